@@ -66,6 +66,7 @@ run it again to resume. With --detach, the work continues in the background.`,
 	root.SetOut(a.Stdout)
 	root.SetErr(a.Stderr)
 	root.SetFlagErrorFunc(a.FlagError)
+	a.RootFor = func(args []string) *cobra.Command { return newRoot(&cli.App{Lookup: a.Lookup, Args: args}) }
 	// Defining the flags of all commands takes 3 ms, so only the one that is called is defined.
 	for _, c := range topCommands {
 		if len(a.Args) > 0 && a.Args[0] == c.name {

@@ -20,7 +20,7 @@ var advisedCommand = sync.OnceValue(func() *regexp.Regexp {
 // WithTarget adds to the subcommands that a text advises the flags with which they reach the same server or
 // data folder as this command.
 func (a *App) WithTarget(text string) string {
-	if a.Command == nil {
+	if a.Command == nil || a.RootFor == nil {
 		return text
 	}
 	return advisedCommand().ReplaceAllStringFunc(text, func(match string) string {
@@ -43,7 +43,7 @@ func (a *App) CommandLine(words ...string) string {
 }
 
 func (a *App) missingTargetFlags(words []string) []string {
-	advised, _, err := a.Command.Root().Find(words[:2])
+	advised, _, err := a.RootFor(words).Find(words[:2])
 	if err != nil || advised.Name() != words[1] || slices.Contains(words, "--help") {
 		return nil
 	}

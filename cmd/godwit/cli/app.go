@@ -48,6 +48,8 @@ type App struct {
 	Args           []string
 	// Command is the command that runs, once its flags are parsed.
 	Command *cobra.Command
+	// RootFor returns a root that has the command of other arguments. The root of Command lacks the other top commands.
+	RootFor func(args []string) *cobra.Command
 	// Version is that of this program.
 	Version string
 	// Format is the value of -o: Table, JSON or YAML. Commands bind the flag to this field.
