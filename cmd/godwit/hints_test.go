@@ -123,7 +123,7 @@ func TestFlagsOfOtherPrograms(t *testing.T) {
 		"sync A B --failed":              "'godwit sync run NAME --failed'",
 		"sync retry n":                   "'godwit sync run n --failed'",
 		"serve --listen 127.0.0.1:1":     "use --api-addr",
-		"sync B":                         "an argument is missing",
+		"sync B":                         "the destination is missing",
 		"get -nc URL":                    "use --if-exists skip",
 		"get -r -np URL":                 "omit it",
 		"get -nd URL":                    "no equivalent",

@@ -193,7 +193,7 @@ func (c *getCommand) localRequests(args []string) ([]*file, error) {
 			found, err = c.lists.entryRequests([]manifest.Entry{e})
 		}
 		if err != nil {
-			return nil, err
+			return nil, adviseOfList(err, e.URL)
 		}
 		all = append(all, found...)
 	}

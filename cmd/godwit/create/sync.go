@@ -42,12 +42,7 @@ folders could not be listed.`,
   godwit sync /srv/out/ s3://backup/out/ --delete --dry-run
   godwit sync create nightly https://example.com/pub/ /srv/mirror/ --cron '0 3 * * *' \
     --server http://127.0.0.1:7480`,
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 1 && len(cli.SimilarCommands(cmd, args[0])) > 0 {
-				return cli.UnknownCommand(cmd, args[0])
-			}
-			return cli.Arguments(2, 2)(cmd, args)
-		},
+		Args: checkSyncArguments,
 	}
 	c := &syncCommand{command: newCommand(a, syncCmd, cmd)}
 	cmd.RunE = c.handler(func(ctx context.Context, args []string) error {

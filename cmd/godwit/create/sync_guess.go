@@ -7,9 +7,24 @@ import (
 	"io/fs"
 	"os"
 
+	"github.com/spf13/cobra"
+
 	"godwit/cmd/godwit/cli"
 	"godwit/transfer/syncs"
 )
+
+// checkSyncArguments wants two folders. A single word is taken for a mistyped subcommand only if no folder has
+// that name, and if it has at least three letters: shorter words resemble too many commands.
+func checkSyncArguments(cmd *cobra.Command, args []string) error {
+	if len(args) != 1 {
+		return cli.Arguments(2, 2)(cmd, args)
+	}
+	word := args[0]
+	if _, err := os.Lstat(word); err != nil && len(word) >= 3 && len(cli.SimilarCommands(cmd, word)) > 0 {
+		return cli.UnknownCommand(cmd, word)
+	}
+	return cli.Usagef("the destination is missing: %s", cmd.UseLine())
+}
 
 // refuseGuessedCommand fails if the two arguments of sync are meant as a subcommand and the name of a sync. The
 // first is then no local folder, and either a usual word for a subcommand or followed by a sync that exists.

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
@@ -114,6 +116,9 @@ func (r *Runner) adviceFor(t *pb.Transfer, e *client.Error) string {
 		return fmt.Sprintf("Check the credentials: pass %suser USER:PASSWORD, or for SFTP a private key with %[1]skey.", flagPrefix(t, e.Message))
 	case code == errcode.DestExists:
 		return r.adviceForExisting(t)
+	case t.GetError().GetWebErrorStatus() == "NOT_FOUND" && r.typedRange(t) != nil:
+		found := r.typedRange(t)
+		return fmt.Sprintf("godwit does not expand ranges such as %s, but the shell does: write {%s..%s} outside the quotes.", found[0], found[1], found[2])
 	case code == errcode.Status && !progress.CodeMisleads(t):
 		return adviceForStatus(t)
 	case code == errcode.StatusRetry && isWithinFileServer(t):
@@ -122,6 +127,19 @@ func (r *Runner) adviceFor(t *pb.Transfer, e *client.Error) string {
 		return fmt.Sprintf("Gave up after %d attempts since the transfer was created. %s", t.GetAttempts(), code.AdviceFor(e.Message))
 	}
 	return ""
+}
+
+// curlRange matches a range in curl's notation, and its two ends.
+var curlRange = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\[(\d+|[a-zA-Z])-(\d+|[a-zA-Z])\]`) })
+
+// typedRange returns the match of [curlRange] in the URL of a download from a web server, or nil. With --globoff
+// the user has said that brackets are part of the name.
+func (r *Runner) typedRange(t *pb.Transfer) []string {
+	url := t.GetSource().GetUrl()
+	if t.GetDirection() == pb.Transfer_UPLOAD || !place.SchemeOf(url).TakesHTTPOptions() || r.App.Given("globoff") {
+		return nil
+	}
+	return curlRange().FindStringSubmatch(place.DecodeEscapes(url))
 }
 
 // hasRetried reports whether a transfer may retry and has had several attempts. Those of earlier commands count too.
