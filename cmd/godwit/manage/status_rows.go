@@ -122,6 +122,8 @@ func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) *pb.StatusRow {
 		transferSteps(t).advise(a, row)
 		if mayHaveExpired(t) {
 			row.Description += "; if the link has expired, give a fresh one before you retry: " + a.CommandLine(kindTransfer, "set", t.GetId(), "--url", "NEW_URL")
+		} else if step := loginStep(t); step != nil {
+			row.Description += "; give a valid login before you retry: " + a.CommandLine(step...)
 		}
 	case client.Terminal(t.GetStatus()):
 		row.Section = pb.StatusRow_ENDED

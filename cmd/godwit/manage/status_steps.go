@@ -10,6 +10,7 @@ import (
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 // This file has the advice for work that needs attention. Only the node decides whether it does.
@@ -67,6 +68,27 @@ func mayHaveExpired(t *pb.Transfer) bool {
 	e := t.GetError()
 	refused := e.GetCode() == string(errcode.WebPage) || (e.GetCode() == string(errcode.Status) && slices.Contains(refusals, e.GetWebErrorStatus()))
 	return refused && t.GetDirection() == pb.Transfer_DOWNLOAD && (t.GetSource().GetQueryHidden() || t.GetProgress().GetBytesDone() > 0)
+}
+
+// loginStep returns the command that changes the login which a web server has refused, or nil. A retry alone would
+// be refused again. A message with advice of its own concerns another login, such as that for the target of a redirect.
+func loginStep(t *pb.Transfer) []string {
+	e := t.GetError()
+	refuser := t.GetSource()
+	if t.GetDirection() == pb.Transfer_UPLOAD {
+		if errcode.IsAboutSource(e.GetMessage()) { // transfer set changes only the destination of an upload
+			return nil
+		}
+		refuser = t.GetDestination()
+	}
+	switch url := refuser.GetUrl(); {
+	case e.GetWebErrorStatus() != "UNAUTHORIZED", errcode.HasAdvice(e.GetMessage()), !place.SchemeOf(url).TakesHTTPOptions():
+	case refuser.GetRemote() != "":
+		return []string{"remote", "set", refuser.GetRemote(), "--secret-file", "FILE"}
+	case !refuser.GetQueryHidden():
+		return []string{kindTransfer, "set", t.GetId(), "--url", strings.Replace(url, "://", "://USER:PASSWORD@", 1)}
+	}
+	return nil
 }
 
 // syncSteps returns the steps for a sync that needs attention.
