@@ -65,7 +65,7 @@ func TestScriptS3(t *testing.T) {
 
 func runScripts(t *testing.T, dir string, size int64, variables map[string]string) {
 	speedtest.Slow(t)
-	testscript.Run(t, testscript.Params{
+	testscript.RunT(adviceChecker{t}, testscript.Params{
 		Dir:                 dir,
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,

@@ -42,7 +42,11 @@ func playSituations(t *testing.T, all []situation) {
 			s.play(t, s.commands, func(w *copyWorld, args []string, last bool) {
 				if !last {
 					w.godwit(t, 0, args...)
-				} else if out := w.godwit(t, s.code, args...); !strings.Contains(out, s.says) {
+					return
+				}
+				out := w.godwit(t, s.code, args...)
+				checkPrintedAdvice(t, args, out)
+				if !strings.Contains(out, s.says) {
 					t.Errorf("the output lacks %q:\n%s", s.says, out)
 				}
 			})
