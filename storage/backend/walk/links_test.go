@@ -19,7 +19,8 @@ func TestLoopOfUnresolvedLinksEnds(t *testing.T) {
 	defer cancel()
 	reads := 0
 	readDir := func(_ context.Context, dir string, add func(backend.Info) error) error {
-		if reads++; reads > mostReads {
+		reads++
+		if reads > mostReads {
 			cancel()
 		}
 		if strings.Count(dir, "/") > mostLinks {
