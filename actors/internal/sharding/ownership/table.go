@@ -39,9 +39,9 @@ type view struct {
 	Successors map[string]Owner
 	// Releases reports whether an owner may be asked to release a shard.
 	Releases func(Owner) bool
-	// Barred reports whether an incarnation must not get shards, because it is impaired or cut off. That node
-	// may not know this, and keep requesting shards. Its requests for active shards are ignored but stay in
-	// the table, because it would only write them again.
+	// Barred reports whether an incarnation must not get shards, because it is impaired, cut off, held or
+	// cordoned. That node may think otherwise, and keep requesting shards. Its requests for active shards are
+	// ignored but stay in the table, because it would only write them again.
 	Barred func(Owner) bool
 	// Yields reports whether this node must release a shard although no node has requested it, as in a drain,
 	// and must not acquire it again.

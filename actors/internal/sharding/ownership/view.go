@@ -2,6 +2,7 @@ package ownership
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"godwit/cluster/placement"
@@ -41,8 +42,14 @@ func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *view, rech
 	retains := self != nil && t.Retains(self)
 	leaving := self == nil || self.Draining || (self.Cordoned && !retains) || self.State == placement.Draining
 	sidelined := map[string]bool{}
+	ineligible := map[Owner]bool{}
+	eligible := placement.Eligible(t.Members)
 	for _, m := range t.Members {
 		sidelined[m.Name] = t.Sidelined(&m)
+		// A node whose hold or cordon has ended requests shards before gossip has told their owners. An owner that
+		// granted them would request them back at once, and the shards would move to and fro until it has the news.
+		// TestShardsWaitUntilTheirOwnerKnowsThatANodeIsBack shows this.
+		ineligible[Owner{m.Name, m.Incarnation}] = m.Serves() && !slices.Contains(eligible, m)
 	}
 	return &view{
 		Proposed:   k.proposal(t),
@@ -54,7 +61,7 @@ func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *view, rech
 		Releases: func(o Owner) bool {
 			return !retains && (others.cutOff[o] || (serves(t, o) && member(t, o).Impairment != placement.NoStore))
 		},
-		Barred: func(o Owner) bool { return others.silent[o] || sidelined[o.Node] },
+		Barred: func(o Owner) bool { return others.silent[o] || sidelined[o.Node] || ineligible[o] },
 		Yields: func(int) bool { return leaving || k.cutOff },
 	}, len(suspects) > 0
 }
