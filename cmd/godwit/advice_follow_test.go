@@ -97,7 +97,10 @@ func TestStatusAdvisesALoginBeforeARetry(t *testing.T) {
 			w.addState(t, []string{"login=ann:sesame"})
 			expand := strings.NewReplacer("$SITE", web, "FILE", "login", "USER:PASSWORD", "ann:sesame").Replace
 			w.godwit(t, 0, "remote", "create", "web", web+"/")
-			w.godwit(t, 1, "get", expand(source), "saved", "--id", "a")
+			failure := w.godwit(t, 1, "get", expand(source), "saved", "--id", "a")
+			if strings.Contains(failure, "remote set web --secret-file FILE") != (source == "web:private") {
+				t.Errorf("only a remote needs a new secret, but the command says:\n%s", failure)
+			}
 			status := w.godwit(t, 0, "status")
 			for _, words := range commandsIn(status) {
 				if !slices.Contains(words, "ack") {

@@ -101,6 +101,7 @@ const vanishedAdvice = "It was deleted, or a failover or restore of the state st
 // adviceFor returns what to do about the error of a transfer, or "" if the advice of its code fits.
 func (r *Runner) adviceFor(t *pb.Transfer, e *client.Error) string {
 	login := r.loginFlags(flagPrefix(t, e.Message))
+	refused := errcode.Code(e.Code) == errcode.Login || t.GetError().GetWebErrorStatus() == "UNAUTHORIZED"
 	switch code := errcode.Code(e.Code); {
 	case code == errcode.MaybeDuplicate && outgoing.Protocol(t.GetUpload().GetChosenProtocol()).WritesFiles():
 		return "Ask the receiver what has arrived. To send the file again: " + r.retryCommand(t.GetId()) + "."
@@ -110,8 +111,10 @@ func (r *Runner) adviceFor(t *pb.Transfer, e *client.Error) string {
 		return vanishedAdvice
 	case errcode.HasAdvice(e.Message):
 		return ""
-	case (code == errcode.Login || t.GetError().GetWebErrorStatus() == "UNAUTHORIZED") && len(login) > 0:
+	case refused && len(login) > 0:
 		return "The server has refused the login: check the value of " + strings.Join(login, " and ") + "."
+	case refused && remoteOf(t, e.Message) != "": // the login of a remote takes precedence over --user
+		return "The remote needs a valid login: " + r.App.CommandLine("remote", "set", remoteOf(t, e.Message), "--secret-file", "FILE") + "."
 	case code == errcode.Login && flagPrefix(t, e.Message) != "--":
 		return fmt.Sprintf("Check the credentials: pass %suser USER:PASSWORD, or for SFTP a private key with %[1]skey.", flagPrefix(t, e.Message))
 	case code == errcode.DestExists:
@@ -191,6 +194,14 @@ func flagPrefix(t *pb.Transfer, message string) string {
 		return "--source-"
 	}
 	return "--dest-"
+}
+
+// remoteOf returns the remote of the server that an error message concerns, or "".
+func remoteOf(t *pb.Transfer, message string) string {
+	if t.GetDirection() == pb.Transfer_DOWNLOAD || errcode.IsAboutSource(message) {
+		return t.GetSource().GetRemote()
+	}
+	return t.GetDestination().GetRemote()
 }
 
 // adviceForStatus returns what to do about the HTTP status with which a transfer has failed, or "".
