@@ -1,6 +1,6 @@
 // Completion groups and transfer groups as rows of Activity. A group shows some of its running members, and unfolds into all.
 
-import { completionStatus, finishedMembers, groupButton, groupEnded, limitOf, pauseButton, queueStatus, retryButton } from '../groups/describe.js';
+import { completionStatus, finishedMembers, groupButton, groupEnded, groupPercent, limitOf, pauseButton, queueStatus, retryButton } from '../groups/describe.js';
 import { explain } from '../lib/advice.js';
 import { h } from '../lib/dom.js';
 import { count, tally } from '../lib/format.js';
@@ -13,10 +13,14 @@ import { transferRow } from './transfers.js';
 const maxRunning = 3; // members below a folded group
 const maxUnfolded = 20;
 
+function runningMembers({ lists }, field, name) {
+  return (lists.active ?? lists.page).transfers.filter((t) => t[field] === name && t.status === 'RUNNING');
+}
+
 // withMembers completes the row of a group. filter selects its transfers.
 function withMembers(page, row, filter, total) {
   const [[field, name]] = Object.entries(filter);
-  const running = (page.lists.active ?? page.lists.page).transfers.filter((t) => t[field] === name && t.status === 'RUNNING');
+  const running = runningMembers(page, field, name);
   const unfolded = page.unfolded.has(row.key);
   const listed = unfolded && page.parts.get(row.key)?.transfers;
   const brief = page.query.flat ? [] : running.toReversed().slice(0, maxRunning);
@@ -56,13 +60,20 @@ function taskTag(g) {
   return present && h('span', { class: 'tag move', title: text }, icon('bolt', 's'), h('bdi', {}, text));
 }
 
-function completionState(g, status) {
+// A member that finishes leaves the list of running transfers before the group is read again. Until then, the bar keeps
+// its value instead of falling back.
+function reachedPercent(page, g) {
+  g.reached = Math.max(g.reached ?? 0, groupPercent(g, runningMembers(page, 'completionGroup', g.id)));
+  return g.reached;
+}
+
+function completionState(page, g, status) {
   const { total, completed, failed, canceled } = g.members;
   const finished = finishedMembers(g);
   const losses = tally({ failed, canceled });
   const whole = [count(total, 'transfer'), losses].filter(Boolean).join(', ');
   if (g.status === 'OPEN') return remark(status, whole);
-  if (status === 'Running') return meter(g.id, (100 * finished) / Math.max(1, total), share(finished, whole));
+  if (status === 'Running') return meter(g.id, reachedPercent(page, g), share(finished, whole));
   return remark(status, `${completed} of ${count(total, 'transfer')} succeeded`, losses, g.error && explain(g.error));
 }
 
@@ -92,7 +103,7 @@ export function completionRow(page, g) {
     tone,
     status,
     route: taskTag(g),
-    state: completionState(g, status),
+    state: completionState(page, g, status),
     created: g.createTime,
     time: section === 'scheduled' ? new Date(enableTime(g)).toISOString() : g.finishTime ?? g.createTime,
     actions: completionActions(page, g, section, retried),

@@ -5,12 +5,25 @@ import { ask } from '../lib/dialog.js';
 import { count } from '../lib/format.js';
 import { may } from '../lib/session.js';
 import { actionButton, attemptButton } from '../lib/widgets.js';
-import { lossesView } from '../transfers/describe.js';
+import { done, ended, lossesView, percent, total } from '../transfers/describe.js';
 
 const maxChecked = 100; // failed members whose losses are named
 
 export const groupEnded = (g) => g.status === 'DONE' || g.status === 'FAILED';
 export const finishedMembers = ({ members }) => members.completed + members.failed + members.canceled;
+
+const sum = (items, valueOf) => items.reduce((result, item) => result + valueOf(item), 0);
+
+// groupPercent is the progress of a completion group, of which listed are some or all members. If the sizes of all are
+// known, it counts bytes. Otherwise each member has an equal share, which its bytes fill.
+export function groupPercent(g, listed) {
+  const sized = listed.filter((t) => total(t) !== undefined);
+  const size = sum(sized, total);
+  if (sized.length === g.members.total && size > 0) return (100 * sum(sized, (t) => (ended(t) ? total(t) : done(t)))) / size;
+  // The list may be older than the group, and a member that has finished since must not count twice.
+  const unfinished = sized.filter((t) => g.members.waitingOn.includes(t.id));
+  return (100 * finishedMembers(g) + sum(unfinished, percent)) / Math.max(1, g.members.total);
+}
 
 // completionStatus returns the section, the tone and the status of a completion group.
 export function completionStatus(g, retried) {

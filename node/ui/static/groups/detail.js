@@ -1,11 +1,11 @@
 // One completion group: its members, and the deliveries of its task.
 
 import { call } from '../lib/api.js';
-import { card, dateText, figures, head, labelsText, meter, panel, split, steps } from '../lib/detail.js';
+import { card, dateText, figures, head, labelsText, panel, split, steps } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
 import { count, duration, moment, secondsBetween } from '../lib/format.js';
-import { address, badge, facts, link, table } from '../lib/widgets.js';
-import { completionStatus, finishedMembers, groupButton, groupEnded, retryButton } from './describe.js';
+import { address, badge, bar, facts, link, table } from '../lib/widgets.js';
+import { completionStatus, finishedMembers, groupButton, groupEnded, groupPercent, retryButton } from './describe.js';
 import { members } from './members.js';
 import { attemptText, groupSteps, loadTask, redeliverButton, taskEnded } from './steps.js';
 
@@ -32,12 +32,12 @@ export function view(page) {
   return [
     head({ name: g.id, tags: badge(tone, text), route: ['Completion group'], buttons }),
     split(
-      [progress(g), members(page.transfers, { completionGroup: g.id }), deliveries(task)],
+      [progress(g, page.transfers), members(page.transfers, { completionGroup: g.id }), deliveries(task)],
       [card(groupEnded(g) ? 'What happened' : 'What happens next', steps(groupSteps(g, task))), details(g)]),
   ];
 }
 
-function progress(g) {
+function progress(g, transfers) {
   const { total, failed, canceled } = g.members;
   return h('section', { key: 'progress', class: 'card pad note' },
     figures([
@@ -46,7 +46,7 @@ function progress(g) {
       ['Canceled', canceled > 0 && canceled.toLocaleString()],
       ['Took', g.finishTime && duration(secondsBetween(g.createTime, g.finishTime))],
     ]),
-    meter('Finished transfers', finishedMembers(g), total));
+    bar(`Progress of ${g.id}`, groupPercent(g, transfers), 100));
 }
 
 function deliveries(task) {
