@@ -96,10 +96,12 @@ func TestWhatHappensAfterATransfer(t *testing.T) {
 	}
 	p.until(`document.querySelector('.ranges .c-run') && document.querySelector('.ranges .c-track')`)
 	p.pictures("transfer")
+	p.keepsNamesWhole(id)
 
 	p.press(group)
 	p.press("Enable " + group)
 	p.shows(".head", "Running")
+	p.until(`((bar) => bar?.position > 0 && bar.position <= 0.5)(document.querySelector('[aria-label="Progress of %s"]'))`, group)
 	p.press(id)
 	p.shows(".steps", "This file arrives")
 	release()

@@ -515,6 +515,13 @@ func TestSortAndFilterAFolder(t *testing.T) {
 	p.wantNames("z/", "Scan-10", "scan-2", "notes", "scan-1000")
 	p.press("Sort the source by modified")
 	p.wantNames("z/", "scan-1000", "notes", "scan-2", "Scan-10")
+	// Some systems have only a wide font.
+	p.do(chromedp.EmulateViewport(390, 768), evaluate(`document.body.style.fontFamily = 'DejaVu Sans'`))
+	const clipped = `[...document.querySelectorAll('.pane, .entries, .entries td')].filter((e) => e.scrollWidth > e.clientWidth).map((e) => e.outerHTML)`
+	for _, element := range value[[]string](p, clipped) {
+		t.Errorf("on a phone, this element is clipped: %s", element)
+	}
+	p.pictures("sorted")
 	p.fill("fromFilter", "SCAN-1")
 	p.wantNames("scan-1000", "Scan-10")
 	p.shows(".bulk", "also what the filter hides")

@@ -197,6 +197,34 @@ func (p *tab) pictures(name string) {
 	}
 }
 
+// keepsNamesWhole fails if a line ends within a name in the details, at any width near that of a phone.
+func (p *tab) keepsNamesWhole(name string) {
+	p.t.Helper()
+	broken := value[[]int](p, `(() => {
+		const facts = document.querySelector('main .facts');
+		const texts = document.createTreeWalker(facts, NodeFilter.SHOW_TEXT);
+		const ranges = [];
+		while (texts.nextNode()) {
+			const text = texts.currentNode;
+			if (!text.data.endsWith(%[1]q)) continue;
+			const range = new Range();
+			range.setStart(text, text.length - %[1]q.length);
+			range.setEnd(text, text.length);
+			ranges.push(range);
+		}
+		const broken = [];
+		for (let width = 240; width <= 400; width += 10) {
+			facts.style.width = width + 'px';
+			if (ranges.length === 0 || ranges.some((range) => range.getClientRects().length > 1)) broken.push(width);
+		}
+		facts.style.width = '';
+		return broken;
+	})()`, name)
+	if len(broken) > 0 {
+		p.t.Errorf("the name %s is missing or broken in details of the widths %v", name, broken)
+	}
+}
+
 // poorContrast lists texts whose contrast to what is behind them is below 4.5:1, as
 // WCAG 2.2 computes it.
 const poorContrast = `(() => {

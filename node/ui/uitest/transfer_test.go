@@ -28,6 +28,13 @@ func verify(t *testing.T, origin *webtest.Origin, file string) {
 	check(t, origin.Content().Verify(got))
 }
 
+func (p *tab) isNotVerified() {
+	p.t.Helper()
+	if head := p.text(".head"); strings.Contains(head, "Verified") {
+		p.t.Errorf("no checksum was compared, but the transfer is shown as %q", head)
+	}
+}
+
 func TestAddAndWatchToTheEnd(t *testing.T) {
 	t.Parallel()
 	origin, release := stalling(t)
@@ -37,12 +44,18 @@ func TestAddAndWatchToTheEnd(t *testing.T) {
 	p.press("New")
 	p.fill("urls", origin.URL("/"+name))
 	p.fill("destination", s.place("").GetUrl())
+	p.fill("sha256", origin.Content().SHA256())
 	p.press("Download")
 	p.shows("h1", name)
 	p.shows(".badge", "Running")
+	p.isNotVerified()
 	release()
 	p.shows(".badge", "Completed")
+	p.shows(".head", "Verified")
+	p.pictures("verified")
 	verify(t, origin, filepath.Join(s.files, name))
+	p.goTo("#/transfers?search=" + name)
+	p.rowShows(name, "Completed and verified")
 }
 
 func TestAddAsksBeforeItOverwrites(t *testing.T) {
@@ -123,12 +136,16 @@ func TestFailureIsExplainedAndRetried(t *testing.T) {
 func TestEditTheURLOfAFailedTransfer(t *testing.T) {
 	t.Parallel()
 	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1000})
-	origin.Handle("/old", http.NotFoundHandler())
+	origin.Handle("/old", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))
 	s := sharedServer(t)
 	id := unique("moved")
 	s.download(t, id, origin.URL("/old"), id)
-	p := visit(t, s, "#/transfers/"+id)
+	p := visit(t, s, "#/transfers?search="+id)
+	p.rowShows(id, "Edit")
+	p.press(id)
 	p.shows(".badge", "Failed")
+	p.shows(".reasons", "choose Edit")
+	p.pictures("forbidden")
 	p.press("Edit " + id)
 	p.fill("url", "gopher://127.0.0.1/new")
 	p.fill("priority", "HIGH")
@@ -182,6 +199,7 @@ func TestEditTheRateOfARunningTransfer(t *testing.T) {
 	id := unique("slow")
 	wanted := s.transfer(id, origin.URL("/slow"), id)
 	wanted.LimitRate = 10 << 10
+	wanted.Digest = "sha256" // computed, but not compared
 	_, err := s.Create(t.Context(), wanted, true)
 	check(t, err)
 	p := visit(t, s, "#/transfers/"+id)
@@ -193,6 +211,8 @@ func TestEditTheRateOfARunningTransfer(t *testing.T) {
 	p.press("Save")
 	p.shows(".badge", "Completed")
 	p.shows("main", "500.0 MiB/s")
+	p.shows("main .facts", "SHA-256")
+	p.isNotVerified()
 }
 
 // The browser saves a completed file, also behind a proxy. If the file is gone, the page says so.

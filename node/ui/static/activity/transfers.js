@@ -8,8 +8,9 @@ import { may } from '../lib/session.js';
 import { address } from '../lib/widgets.js';
 import { isCopyName } from '../syncs/title.js';
 import { buttons } from '../transfers/actions.js';
-import { amount, destination, done, ended, hidesProblem, name, percent, statusText, timeLeft, total, why } from '../transfers/describe.js';
+import { amount, destination, done, ended, hidesProblem, isVerified, name, percent, statusText, timeLeft, total, why } from '../transfers/describe.js';
 import { downloadButton } from '../transfers/download.js';
+import { editButton, needsEdit } from '../transfers/edit.js';
 import { end, isSetAside, meter, remark, remedy, route, share } from './cells.js';
 
 // A retry would only repeat these failures, or could make a server execute a request twice.
@@ -69,7 +70,7 @@ function stateOf(t, section) {
   const status = section === 'scheduled' ? 'Waiting' : statusText(t.status);
   if (t.status === 'COMPLETED') {
     const seconds = secondsBetween(t.createTime, t.finishTime);
-    return remark(status, why(t) || (seconds < 1 ? amount(t) : `${amount(t)} in ${duration(seconds)}`));
+    return remark(isVerified(t) ? 'Completed and verified' : status, why(t) || (seconds < 1 ? amount(t) : `${amount(t)} in ${duration(seconds)}`));
   }
   if (section !== 'running') return remark(status, why(t), !ended(t) && done(t) > 0 && amount(t));
   if (total(t) === undefined) return remark(status, amount(t), why(t));
@@ -82,6 +83,7 @@ function actionsOf(page, t, section) {
   if (section !== 'attention') return [...offer('Pause', 'Resume', 'Retry'), downloadButton(page, t)];
   const open = (text) => may('TransferService/UpdateTransfer') && remedy(text, address('transfers', t.id), `${text} ${name(t)}`);
   if (needsLogin(t.error)) return [open('Log in'), ...offer('Acknowledge')];
+  if (needsEdit(t)) return [editButton(page, t), ...offer('Acknowledge')];
   if (t.status === 'COMPLETED' || isSetAside(t.error) || notForRetry.includes(t.error?.code)) return [open('Explain'), ...offer('Acknowledge')];
   return offer('Start', 'Resume', 'Retry', 'Acknowledge');
 }

@@ -8,7 +8,7 @@ import { icon } from '../lib/icons.js';
 import { splitLogin, takesLogin } from '../lib/login.js';
 import { asFolder, below, endpoint, mayHaveSecret, parent } from '../lib/places.js';
 import { may } from '../lib/session.js';
-import { address, empty, ignoreDoubleClick, when } from '../lib/widgets.js';
+import { address, empty, ignoreDoubleClick, pathView, when } from '../lib/widgets.js';
 import { editRemote } from '../remotes/edit.js';
 import { saveButton } from '../transfers/download.js';
 import { Listing, batchSize } from './listing.js';
@@ -78,7 +78,7 @@ class Pane {
         h('button', { type: 'button', 'aria-label': `Up from the ${side}`, disabled: !this.place, onclick: up }, icon('up', 's'), 'Up'),
         h('input', { name: this.#side, 'aria-label': label, value: this.place, placeholder: 'Path, REMOTE:PATH or URL', ...literal }),
         h('button', { 'aria-label': `Open the ${side}` }, 'Open')),
-      h('small', { class: 'whole-path' }, h('bdi', {}, this.place)),
+      h('small', { class: 'whole-path' }, pathView(this.place)),
       this.#listing.partial && this.#partialNote(page),
       h('div', { key: 'entries', class: 'entries', tabindex: 0, role: 'region', 'aria-label': `${label} folder` },
         this.place ? this.#folder(page, selectable) : this.#places(page)),
@@ -148,13 +148,13 @@ class Pane {
       ignoreDoubleClick(event);
       $(`#${this.#side} .entries`).focus(); // the link is about to disappear
     };
-    return h('a', { class: 'entry', href: this.#address(page, place), onclick }, icon('folder'), h('bdi', {}, text));
+    return h('a', { class: 'entry', href: this.#address(page, place), onclick }, icon('folder'), pathView(text));
   }
 
   #places(page) {
     if (page.places.length === 0) return empty('There are no file roots and no ', h('a', { href: '#/remotes' }, 'remotes'), '.');
     return h('ul', {}, page.places.map(({ place, url, readOnly }) => h('li', { key: place },
-      this.#link(page, place, place), h('small', {}, url ?? 'file root', readOnly && ', read-only'))));
+      this.#link(page, place, place), h('small', {}, pathView(url) ?? 'file root', readOnly && ', read-only'))));
   }
 
   #folder(page, selectable) {
@@ -227,7 +227,7 @@ class Pane {
     return h('tr', { key: entry.rawPath ?? path },
       selectable && h('td', { class: 'pick' }, h('input', checkbox)),
       h('th', { scope: 'row' },
-        mayBeFolder(entry) ? this.#link(page, asFolder(place), path) : h('span', { class: 'entry' }, icon('file'), h('bdi', {}, path)),
+        mayBeFolder(entry) ? this.#link(page, asFolder(place), path) : h('span', { class: 'entry' }, icon('file'), pathView(path)),
         obstacle && h('small', {}, obstacle)),
       h('td', { class: 'by-size' }, entry.size && bytes(entry.size)),
       h('td', { class: 'by-modTime' }, when(entry.modTime)),

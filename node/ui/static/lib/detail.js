@@ -3,15 +3,15 @@
 import { h } from './dom.js';
 import { clockText, dayText, isToday } from './format.js';
 import { icon } from './icons.js';
-import { bar, withUnit } from './widgets.js';
+import { bar, pathView, withUnit } from './widgets.js';
 
 const maxSegments = 48; // in a meter
 
 // head names the work. route is [kind, from, to].
 export function head({ name, tags, route: [kind, from, to], buttons }) {
   const crumb = h('a', { class: 'crumb', href: '#/activity', 'aria-label': 'Back to Activity' }, 'Activity /');
-  const origin = from ? [h('bdi', {}, from), ' ', icon('to', 's', 'to')] : 'to';
-  const ends = to && [' · ', origin, ' ', h('bdi', {}, to)];
+  const origin = from ? [pathView(from), ' ', icon('to', 's', 'to')] : 'to';
+  const ends = to && [' · ', origin, ' ', pathView(to)];
   return h('div', { key: 'head', class: 'head' },
     h('div', {},
       h('div', { class: 'row' }, crumb, h('h1', {}, h('bdi', {}, name)), tags),

@@ -14,6 +14,12 @@ export function address(section, id, params = {}) {
 
 export const link = (href, text) => h('a', { href }, h('bdi', {}, text));
 
+// pathView shows a place, whose lines end after a slash. A name that is longer than a line breaks at its punctuation.
+export function pathView(place) {
+  const nameView = (name) => h('span', {}, name.split(/(?=\.)|(?<=_)/).map((part, i) => [i > 0 && h('wbr'), part]));
+  return place && h('bdi', { class: 'path' }, place.split(/(?<=\/)(?!\/)/).map(nameView));
+}
+
 // ignoreDoubleClick drops a second click, which may hit something that the first one has brought up.
 export function ignoreDoubleClick(event) {
   if (event.detail > 1) event.preventDefault();
@@ -115,7 +121,7 @@ export function actionButton(page, { text, subject, method, request, confirm, do
 }
 
 // attemptButton runs an action of several steps, which gets the label of the button, and reports its failure.
-export function attemptButton(page, text, subject, action) {
+export function attemptButton(page, text, subject, action, content = text) {
   const label = `${text} ${subject}`;
-  return h('button', { key: text, 'aria-label': label, onclick: () => page.attempt(label, () => action(label)) }, text);
+  return h('button', { key: text, 'aria-label': label, onclick: () => page.attempt(label, () => action(label)) }, content);
 }

@@ -5,7 +5,7 @@ import { Failure } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { listFolder, listRemotes } from '../lib/places.js';
 import { may } from '../lib/session.js';
-import { actionButton, address, badge, empty, link, table } from '../lib/widgets.js';
+import { actionButton, address, badge, empty, link, pathView, table } from '../lib/widgets.js';
 import { editRemote } from './edit.js';
 
 const pollInterval = 10_000; // ms
@@ -33,7 +33,7 @@ export function view(page) {
 const columns = (page) => [
   ['Name', 'name', (r) => [
     may(listEntries) ? link(address('files', null, { from: `${r.name}:` }), r.name) : r.name,
-    h('small', {}, r.url, r.s3?.endpoint && ` at ${r.s3.endpoint}`)]],
+    h('small', {}, pathView(r.url), r.s3?.endpoint && ` at ${r.s3.endpoint}`)]],
   ['Login', 'labeled', (r) => [r.user, r.secretKind].filter(Boolean).join(', ') || 'none'],
   ['Access', 'time labeled', (r) => (r.readOnly ? 'read-only' : 'read and write')],
   ['Status', 'status', (r) => (r.error ? failed(explain(r.error)) : page.tests.get(version(r)) ?? badge('idle', 'Not tested'))],

@@ -5,7 +5,7 @@ import { Failure } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { bytes, lower } from '../lib/format.js';
 import { stream } from '../lib/stream.js';
-import { table } from '../lib/widgets.js';
+import { pathView, table } from '../lib/widgets.js';
 
 const maxFiles = 500; // in one list
 
@@ -32,7 +32,7 @@ export function fileList(sync, label, list) {
   if (error) return h('p', { class: 'bad' }, error.message);
   if (files.length === 0) return h('p', {}, 'The report has no such files, or has expired.');
   const columns = [
-    ['Path', 'name', (file) => [h('bdi', {}, file.path), file.error && h('small', {}, explain(file.error))]],
+    ['Path', 'name', (file) => [pathView(file.path), file.error && h('small', {}, explain(file.error))]],
     ['Size', 'size number num', (file) => Number(file.size) > 0 && bytes(file.size)], // 0 also means unknown
   ];
   return [

@@ -6,7 +6,7 @@ import { panel } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
 import { capitalized, count, countName, lower } from '../lib/format.js';
 import { placeOf } from '../lib/places.js';
-import { chip, table } from '../lib/widgets.js';
+import { chip, pathView, table } from '../lib/widgets.js';
 import { active, preview, syncButton } from './describe.js';
 import { fileList, readFiles } from './files.js';
 import { syncAddress } from './title.js';
@@ -63,7 +63,7 @@ export function failures({ sync }) {
   const columns = [
     ['Cause', 'name', ({ error }) => [link(sync, error.code), h('small', {}, explain(error))]],
     ['Files', 'size number labeled', (failure) => failure.count.toLocaleString()],
-    ['Example', 'labeled', (failure) => h('bdi', {}, failure.path)],
+    ['Example', 'labeled', (failure) => pathView(failure.path)],
   ];
   return panel({ kind: 'causes', title: 'Failed files by cause' },
     table({ label: 'Failed files by cause', kind: 'failures', columns, items: sync.failures, key: ({ error }) => error.code }));

@@ -15,6 +15,14 @@ export const awaitsRepair = (t) => t.status === 'PAUSED' && hasProblem(t);
 // hidesProblem reports whether the status of a transfer does not tell that something is wrong.
 export const hidesProblem = (t) => hasDoubt(t) || awaitsRepair(t);
 
+// isVerified reports that the content was compared with an expected checksum. The API does not tell an expected SHA-256
+// from one that was only computed on request, so a transfer with such a request does not count.
+export function isVerified({ status, skipped, checksums, digest, upload }) {
+  const { sha256, sha512, sha384, sha1, md5 } = checksums ?? {};
+  const expected = sha512 || sha384 || sha1 || md5 || (sha256 && !digest && !upload?.digestHeaders);
+  return status === 'COMPLETED' && !skipped && Boolean(expected);
+}
+
 export const statusText = (status) => (status === 'IDLE' ? 'Not started' : capitalized(status));
 export const statusBadge = (t) => (hidesProblem(t) ? badge('attention', 'Needs attention') : badge(lower(t.status), statusText(t.status)));
 

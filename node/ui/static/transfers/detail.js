@@ -11,12 +11,12 @@ import { icon } from '../lib/icons.js';
 import { nodes } from '../lib/nodes.js';
 import { folderOf, placeOf } from '../lib/places.js';
 import { history, observe, rate } from '../lib/rate.js';
-import { address, facts, link, statusIcon } from '../lib/widgets.js';
+import { address, facts, link, pathView, statusIcon } from '../lib/widgets.js';
 import { buttons } from './actions.js';
 import { bytesChart, timelineChart } from './charts.js';
-import { awaitsRepair, destination, done, ended, explainError, name, percent, sending, statusBadge, timeLeft, total } from './describe.js';
+import { awaitsRepair, destination, done, ended, explainError, isVerified, name, percent, sending, statusBadge, timeLeft, total } from './describe.js';
 import { downloadButton } from './download.js';
-import { editButton } from './edit.js';
+import { editButton, needsEdit } from './edit.js';
 import { historyTable, spansOf } from './history.js';
 import { loginForm } from './login.js';
 
@@ -80,6 +80,7 @@ export function view(page) {
   const withNodes = nodes.length > 1 || Boolean(takeover);
   const tags = [
     statusBadge(t),
+    isVerified(t) && h('span', { class: 'tag ok', title: 'The content matches its expected checksum' }, icon('shield', 's'), 'Verified'),
     withNodes && !ended(t) && t.owner && h('span', { class: 'tag soft' }, `on ${t.owner.node}`),
     takeover && h('span', { class: 'tag move' }, icon('hop', 's'), `Taken over from ${takeover.takenFrom.node}`),
   ];
@@ -110,6 +111,7 @@ function reasons(page, t) {
   if (t.status === 'COMPLETED') return page.reasons.slice(1).filter((reason) => !repeatsWarning(t, reason)); // the first one repeats the status
   if (!t.error) return page.reasons;
   if (awaitsRepair(t)) return [explainError(t), 'Correct the URL or the login, and resume the transfer.'];
+  if (needsEdit(t)) return [explainError(t), 'If the link has expired or needs a login, choose Edit and enter a new URL or headers.'];
   return page.reasons.map((reason) => (reason.endsWith(`[${t.error.code}]`) ? `last failure: ${explainError(t)}` : reason));
 }
 
@@ -181,9 +183,9 @@ function details(t, withNodes) {
   const linkTo = (section, id) => id && link(address(section, id), id);
   const checksums = Object.entries(checksumNames).map(([kind, label]) => [label, t.checksums?.[kind] && h('code', {}, t.checksums[kind])]);
   const entries = facts([
-    ['Source', sourceOf(t)],
-    ['Mirrors', t.mirrors.length > 0 && t.mirrors.map((mirror) => h('div', {}, placeOf(mirror)))],
-    ['Destination', destinationOf(t)],
+    ['Source', pathView(sourceOf(t))],
+    ['Mirrors', t.mirrors.length > 0 && t.mirrors.map((mirror) => h('div', {}, pathView(placeOf(mirror))))],
+    ['Destination', pathView(destinationOf(t))],
     ...checksums,
     ['Sync', linkTo('syncs', t.sync)],
     ['Transfer group', linkTo('groups', t.group)],

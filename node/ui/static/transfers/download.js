@@ -1,6 +1,8 @@
 // Saves the file of a completed download, or a file in a place, on the user's device.
 
 import { apiURL, call, send } from '../lib/api.js';
+import { h } from '../lib/dom.js';
+import { icon } from '../lib/icons.js';
 import { may } from '../lib/session.js';
 import { attemptButton } from '../lib/widgets.js';
 import { name } from './describe.js';
@@ -29,5 +31,6 @@ export function saveButton(page, { url, headers }, fileName) {
     const { path } = await call(linkContent, { url, ttl: linkLifetime });
     saveLink(path, fileName);
   };
-  return may(linkContent) && !headers && attemptButton(page, 'Download', fileName, save);
+  const content = [icon('save'), h('span', { class: 'wide' }, 'Download')];
+  return may(linkContent) && !headers && attemptButton(page, 'Download', fileName, save, content);
 }

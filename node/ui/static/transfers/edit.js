@@ -15,6 +15,13 @@ export const continuations = {
   FAILED: { label: 'Retry after saving', method: 'TransferService/RetryTransfer' },
 };
 
+// needsEdit reports that a server has responded with 403, which a retry alone would repeat. The login of a remote is
+// changed under Remotes.
+export function needsEdit(t) {
+  const forbidden = t.error?.code === 'http.status' && t.error.webErrorStatus === 'FORBIDDEN';
+  return t.status === 'FAILED' && forbidden && !t.source?.remote && !t.destination?.remote && may(update);
+}
+
 export function editButton(page, t) {
   if (!may(update) || t.status === 'COMPLETED' || t.status === 'CANCELED') return null;
   return attemptButton(page, 'Edit', name(t), (label) => edit(page, t, label));

@@ -7,7 +7,7 @@ import { card, figures, head, panel, remarks, split, steps } from '../lib/detail
 import { h } from '../lib/dom.js';
 import { bytes, capitalized, count, fileName, lower, relative } from '../lib/format.js';
 import { placeOf } from '../lib/places.js';
-import { actionButton, address, badge, chip, facts, link, table, when } from '../lib/widgets.js';
+import { actionButton, address, badge, chip, facts, link, pathView, table, when } from '../lib/widgets.js';
 import { scheduleCard } from '../syncs/settings.js';
 import { runButton, statusBadge } from './describe.js';
 
@@ -56,8 +56,8 @@ function lastRun(set) {
 }
 
 const details = (set) => card('Details', facts([
-  ['List', placeOf(set.download.source) || 'sent when the set was created'],
-  ['Destination', placeOf(set.download.destination)],
+  ['List', pathView(placeOf(set.download.source)) || 'sent when the set was created'],
+  ['Destination', pathView(placeOf(set.download.destination))],
   ['Versions kept', set.keep > 1 && set.keep],
   ['Size limit', Number(set.maxBytes) > 0 && bytes(set.maxBytes)],
   ['Left out', set.leftOut > 0 && `${count(set.leftOut, 'URL')} beyond the limit of ${set.maxItems.toLocaleString()}`],
@@ -85,7 +85,7 @@ function items(set, selected) {
 const columns = [
   ['Name', 'name', (item) => {
     const name = fileName(item.destination || item.url);
-    return [item.transfer ? link(address('transfers', item.transfer), name) : h('bdi', {}, name), h('small', {}, item.url)];
+    return [item.transfer ? link(address('transfers', item.transfer), name) : h('bdi', {}, name), h('small', {}, pathView(item.url))];
   }],
   ['Outcome', 'status', (item) => [
     badge(tones[outcomeOf(item)], capitalized(outcomeOf(item))), h('small', {}, [item.error, ...item.warnings].filter(Boolean).map((e) => explain(e)).join('; '))]],
