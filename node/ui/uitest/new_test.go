@@ -4,6 +4,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -51,6 +52,16 @@ func (p *tab) pick(names ...string) {
 	}
 }
 
+// loadLinks chooses a file of links, whose content is the value of an expression.
+func (p *tab) loadLinks(content string) {
+	p.t.Helper()
+	p.do(evaluate(`{
+		const chosen = new DataTransfer();
+		chosen.items.add(new File([%s], 'links.txt'));
+		Object.assign(document.querySelector('.loader [type=file]'), { files: chosen.files }).dispatchEvent(new Event('change'));
+	}`, content))
+}
+
 func (p *tab) wantValue(field, want string) {
 	p.t.Helper()
 	p.until(`document.querySelector('dialog [name=%q]') !== null`, field)
@@ -76,12 +87,13 @@ func TestNewFillsInAndRemembersTheDestination(t *testing.T) {
 	p := visit(t, s, "#/add")
 	p.wantValue("destination", s.files+"/")
 	p.fill("urls", site+"one")
-	for _, wrong := range []string{"downloads", "typo:downloads/"} {
+	for _, wrong := range []string{"~/downloads", "me@host.example:downloads", "typo:downloads/"} {
 		p.fill("destination", wrong)
 		p.press("Download")
 		p.blames("destination", "Use a folder in "+s.files+"/")
 	}
-	p.fill("destination", s.files+"/downloads") // An existing folder needs no slash.
+	p.fill("destination", "./downloads") // An existing folder needs no slash.
+	p.shows("dialog", "The full path is "+s.files+"/downloads.")
 	p.press("Download")
 	p.shows(".badge", "Completed")
 	s.wantFiles(t, "", map[string]string{"downloads/one": "one"})
@@ -90,6 +102,10 @@ func TestNewFillsInAndRemembersTheDestination(t *testing.T) {
 	check(t, err)
 	p.press("New")
 	p.wantValue("destination", s.files+"/downloads/")
+	p.fill("urls", site+"two")
+	p.fill("destination", "box")
+	p.press("Download")
+	p.blames("destination", "not a full path")
 	p.press("box:")
 	p.wantValue("destination", "box:")
 	p.fill("urls", s.files+"/downloads") // A folder keeps its name in an offered place.
@@ -105,6 +121,26 @@ func TestNewShowsEachErrorAtItsField(t *testing.T) {
 	p.do(chromedp.EmulateViewport(1366, 500))
 	p.press("Download")
 	p.blames("urls", "Enter a URL")
+	for content, want := range map[string]string{
+		`new Uint8Array(2 ** 20 + 1)`:       "larger than 1.0 MiB",
+		`new Uint8Array([80, 75, 3, 4, 0])`: "not a text file",
+		`new Uint8Array([97, 252, 98])`:     "not a text file",
+		`'# nothing\r\n'`:                   "has no links",
+		`'s3://b/one\r\n  out=renamed.iso'`: "Line 2 of links.txt",
+	} {
+		p.loadLinks(content)
+		p.blames("urls", want)
+		p.fill("urls", "")
+	}
+	for _, content := range []string{
+		`'\ufeffs3://b/ü\r\n'`,
+		`Uint16Array.from('\ufeffs3://b/ü\r\n', (c) => c.charCodeAt(0))`,
+		`Uint8Array.from([...'\ufeffs3://b/ü'].flatMap((c) => [c.charCodeAt(0) >> 8, c.charCodeAt(0) & 255]))`,
+	} {
+		p.fill("urls", "")
+		p.loadLinks(content)
+		p.until(`document.querySelector('[name=urls]').value === 's3://b/ü'`)
+	}
 	p.fill("urls", nowhere+"file.iso")
 	p.fill("destination", s.files+"/"+unique("errors")+"/")
 	for _, c := range []struct{ then, field, wrong string }{
@@ -151,7 +187,10 @@ func TestNewDownloadsInOrderAndReportsTheEnd(t *testing.T) {
 	t.Cleanup(receiver.Close)
 	p := visit(t, s, "#/add")
 	p.do(evaluate(`window.ids = []`), amend("CreateTransfer", "ids.push(message.id)"))
-	p.fill("urls", site+"slow\n"+site+"second\n"+site+"third")
+	p.fill("urls", site+"slow")
+	p.loadLinks(strconv.Quote("# a comment\r\n" + site + "second\r\n\r\n" + site + "third\r\n" + site + "slow"))
+	p.shows(".loader", "3 links")
+	p.pictures("links")
 	p.fill("destination", s.files+"/"+name)
 	p.press("In order")
 	p.fill("then", "webhook")

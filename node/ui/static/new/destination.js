@@ -42,6 +42,17 @@ export function usableAdvice(places) {
   return `Use a folder in ${new Intl.ListFormat('en-GB', { type: 'disjunction' }).format([...offered, ...others])}`;
 }
 
+// fullDestination returns the place of a relative path below the only file root, and otherwise undefined. A home folder,
+// USER@HOST:PATH and the name of a remote without its colon are meant to be elsewhere.
+export function fullDestination(typed, places) {
+  const path = typed.trimStart();
+  const [first] = path.split('/');
+  const roots = places.filter(({ place }) => place.startsWith('/'));
+  const isElsewhere = /^[~\\]|:/.test(first) || places.some(({ place }) => place === `${first.trimEnd()}:`);
+  if (!first || isElsewhere || roots.length !== 1) return undefined;
+  return below(roots[0].place, path.replace(/^\.(\/|$)/, ''));
+}
+
 // checkDestination refuses a relative path and an unknown remote, for which the server would ask for a URL.
 export function checkDestination(place, places) {
   const refuse = (cause) => new Failure(400, { field: 'destination', message: `${cause} ${usableAdvice(places)}` });

@@ -6,10 +6,11 @@ import { $, render } from '../lib/dom.js';
 import { asFolder, isFolder, knownPlaces, mayHaveSecret } from '../lib/places.js';
 import { may } from '../lib/session.js';
 import { address } from '../lib/widgets.js';
-import { checkDestination, remember } from './destination.js';
+import { checkDestination, fullDestination, remember } from './destination.js';
 import { startDownloads } from './downloads.js';
 import { Draft, fileFields, isNamed } from './draft.js';
 import { decidesOnFiles, previewFolder, startFolder } from './folder.js';
+import { readLinks } from './links.js';
 import { problemOf } from './problem.js';
 import { allowNotices } from './then.js';
 import { view } from './view.js';
@@ -105,6 +106,19 @@ class Job {
     this.focus(files.length > 0 ? 'destination' : 'urls');
   }
 
+  // loadLinks adds the links of a text file to those that the form has.
+  async loadLinks(file) {
+    try {
+      const links = await readLinks(file);
+      if (this.status || this.closed.aborted) return;
+      this.set('urls', [...new Set([...this.draft.sources, ...links])].join('\n'));
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      this.added = undefined;
+      if (!this.closed.aborted) this.#show(error);
+    }
+  }
+
   #changed(name) {
     if (this.problem?.name === name) this.problem = undefined;
     if (decidesOnFiles.includes(name)) this.preview = undefined;
@@ -174,6 +188,8 @@ class Job {
   #check() {
     const { draft } = this;
     if (draft.kind !== 'upload' && draft.sources.length === 0) throw new Failure(400, { field: 'urls', message: 'Enter a URL or a folder.' });
+    const full = fullDestination(draft.destination, draft.places);
+    if (full) this.set('destination', full);
     checkDestination(draft.destination.trim(), draft.places);
     const invalid = this.element.querySelector('[name]:invalid');
     if (invalid) throw new Failure(400, { field: invalid.name, message: invalid.validationMessage });

@@ -5,12 +5,13 @@ import { h } from '../lib/dom.js';
 import { icon } from '../lib/icons.js';
 import { asFolder, below, byName, listFolder, parent } from '../lib/places.js';
 import { empty, ignoreDoubleClick } from '../lib/widgets.js';
+import { fullDestination } from './destination.js';
 
 const maxEntries = 1000;
 
 export function togglePicker(job, name) {
   const { draft } = job;
-  const [place = ''] = name === 'urls' ? draft.sources : [draft.destination];
+  const [place = ''] = name === 'urls' ? draft.sources : [fullDestination(draft.destination, draft.places) ?? draft.destination];
   job.picker = job.picker?.name === name ? undefined : { name };
   if (job.picker) list(job, name, place === asFolder(place) ? place : parent(place));
   else job.draw();

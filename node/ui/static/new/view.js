@@ -9,9 +9,9 @@ import { icon } from '../lib/icons.js';
 import { nameOf } from '../lib/places.js';
 import { scheduleText } from '../lib/schedule.js';
 import { may } from '../lib/session.js';
-import { ignoreDoubleClick } from '../lib/widgets.js';
+import { ignoreDoubleClick, pathView } from '../lib/widgets.js';
 import { scheduleOf } from '../syncs/options.js';
-import { offeredPlaces } from './destination.js';
+import { fullDestination, offeredPlaces } from './destination.js';
 import { isRepeated } from './draft.js';
 import { needsDryRun } from './folder.js';
 import { pickerView, togglePicker } from './picker.js';
@@ -96,7 +96,24 @@ function source(job) {
     h('input', { type: 'file', multiple: true, hidden: true, onchange: ({ target }) => job.useFiles([...target.files]) }),
   ];
   const hint = items.length > 0 ? `Only ${count(items.length, 'selected item')}:` : 'URLs, one per line, or a folder or remote. You can also drop files here.';
-  return [placeField(job, 'textarea', { name: 'urls', rows, wrap: 'off', onchange: job.sourceEntered }, hint, device), items.length > 0 && nameList(items)];
+  return [
+    placeField(job, 'textarea', { name: 'urls', rows, wrap: 'off', onchange: job.sourceEntered }, hint, device),
+    items.length > 0 && nameList(items),
+    job.draft.kind !== 'folder' && linkLoader(job),
+  ];
+}
+
+function linkLoader(job) {
+  const { kind, sources } = job.draft;
+  const onchange = ({ target }) => {
+    const [file] = target.files;
+    target.value = ''; // or choosing the same file again would be no change
+    if (file) job.loadLinks(file);
+  };
+  return h('div', { key: 'links', class: 'buttons loader' },
+    h('button', { type: 'button', class: 'sm', onclick: ({ target }) => target.nextSibling.click() }, 'Load links from a file …'),
+    h('input', { type: 'file', hidden: true, onchange }),
+    kind === 'list' && h('small', {}, count(sources.length, 'link')));
 }
 
 function chosenFiles(job) {
@@ -120,7 +137,8 @@ function destinationHint({ kind, sources: [first = ''], items, destination: plac
 
 function destination(job) {
   const { draft } = job;
-  const hint = destinationHint(draft);
+  const full = fullDestination(draft.destination, draft.places);
+  const hint = [full && ['The full path is ', pathView(full), '. '], destinationHint(draft)];
   const offer = (place) => h('button', { type: 'button', class: 'sm', onclick: () => job.offer(place) }, h('bdi', {}, place));
   const places = offeredPlaces(draft.places);
   const filledIn = places.length === 1 && draft.destination.startsWith(places[0]);
