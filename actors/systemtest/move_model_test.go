@@ -518,11 +518,12 @@ func (c *moveCase) configure(l *life) {
 		rareRenewals(cfg)
 	}
 	random := rand.New(rand.NewPCG(c.seed, uint64(c.lives)+1)) // the hook cannot wait for its turn
-	c.hook = func(storagetest.Call) storagetest.Fault {
+	c.hook = func(call storagetest.Call) storagetest.Fault {
 		if executed, survives := l.next(); !survives {
 			return storagetest.Fault{Kind: storage.ErrUnknown, Executed: executed}
 		}
-		if c.storeFails.Load() && random.IntN(15) == 0 {
+		// With rare renewals, a failed release of the lease would be repeated only after minutes, and a stop would time out.
+		if c.storeFails.Load() && random.IntN(15) == 0 && call.Name != ownLease {
 			return storagetest.LostReply()
 		}
 		return storagetest.Fault{}
