@@ -57,6 +57,8 @@ func (m *machine) startQueued() bool {
 		last.Earlier.Table = nil
 	} else if m.SourceChange != nil {
 		run.Mounts = m.SourceChange.Mounts
+	} else {
+		run.Mounts = m.Spec.mounts()
 	}
 	m.Runs = append([]Run{run}, m.Runs[:min(len(m.Runs), MaxRuns-1)]...)
 	m.Queued = false
@@ -64,6 +66,17 @@ func (m *machine) startQueued() bool {
 	m.QueuedBinding = nil
 	m.Work = Work{}
 	return true
+}
+
+// mounts returns the disks that held the folders when the sync was requested. After a crash, the first run may start
+// without them. If it did not pass them on, a repeated command, which replaces the settings, would fill the mount point.
+func (s *Spec) mounts() (points []string) {
+	for _, point := range []string{s.Template.SourceMount, s.Template.DestinationMount} {
+		if point != "" && !slices.Contains(points, point) {
+			points = append(points, point)
+		}
+	}
+	return points
 }
 
 // takeRun gives the activity the active run.

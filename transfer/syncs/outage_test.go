@@ -1,6 +1,7 @@
 package syncs_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -187,5 +188,16 @@ func TestRepeatedCommandKeepsThePatienceAndTheDisks(t *testing.T) {
 	got := w.sync.Spec.Template
 	if got.RateLimit != 1000 || got.RetryFor != patience || got.SourceMount != "/from" || got.DestinationMount != "/to" {
 		t.Errorf("rate %d, patience %s, disks %q and %q", got.RateLimit, got.RetryFor, got.SourceMount, got.DestinationMount)
+	}
+}
+
+// The process has died before the first run has seen its disk.
+func TestFirstRunKnowsTheDiskOfTheRequest(t *testing.T) {
+	w := newSimulation(t, page{copies: 1})
+	spec := settings()
+	spec.Template.DestinationMount = "/mnt/usb"
+	w.apply(syncs.Create{Spec: &spec, Run: true})
+	if got := w.sync.Last().Mounts; !slices.Equal(got, []string{"/mnt/usb"}) {
+		t.Errorf("the first run starts with the mount points %q, want that of the request", got)
 	}
 }
