@@ -77,17 +77,24 @@ func (m *Manager) snapshot(state *pb.Transfer) *Transfer {
 	if end, ok := errors.AsType[*client.Error](client.ErrorOf(state)); ok {
 		end.Op = "transfer"
 		t.Err = translate(end)
-	} else if t.Status != Completed {
+	} else if t.Status != Completed && !isHeldBack(state) {
 		t.Err = errorOf("transfer", t.ID, state.GetError())
 	}
 	return t
+}
+
+// isHeldBack reports whether a user or a crash has paused a transfer. Its last error is then no reason for the pause, and
+// an application that saw an earlier refusal would renew a link that it has already replaced.
+func isHeldBack(state *pb.Transfer) bool {
+	code := state.GetAttention().GetCode()
+	return code == "work.paused" || code == "work.interrupted"
 }
 
 // httpStatus prefers the status of a refusal, which only the attempts have. After Renew, that refusal no longer counts.
 func httpStatus(state *pb.Transfer) int {
 	status := state.GetResponse().GetStatusCode()
 	stopped := state.GetStatus() == pb.Transfer_PAUSED || state.GetStatus() == pb.Transfer_FAILED || state.GetRetryTime() != nil
-	if attempts := state.GetAttemptHistory(); stopped && len(attempts) > 0 {
+	if attempts := state.GetAttemptHistory(); stopped && !isHeldBack(state) && len(attempts) > 0 {
 		status = cmp.Or(attempts[len(attempts)-1].GetStatusCode(), status)
 	}
 	return int(status)

@@ -2,6 +2,8 @@ package godwit
 
 import (
 	"context"
+	"errors"
+	"io/fs"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -88,5 +90,20 @@ func TestWatchDropsEqualStates(t *testing.T) {
 	}
 	if !slices.Equal(attempts, []int32{1, 2, 3}) {
 		t.Errorf("Watch yields the attempts %v, want each once", attempts)
+	}
+}
+
+func TestEarlierRefusalIsNoReasonForAnotherPause(t *testing.T) {
+	refusal := &pb.Error{Code: "http.status", WebErrorStatus: "FORBIDDEN"}
+	for attention, want := range map[string]bool{"http.status": true, "work.interrupted": false, "work.paused": false} {
+		got := new(Manager).snapshot(&pb.Transfer{
+			Status:         pb.Transfer_PAUSED,
+			Error:          refusal,
+			Attention:      &pb.Error{Code: attention},
+			AttemptHistory: []*pb.Attempt{{StatusCode: http.StatusForbidden}},
+		})
+		if errors.Is(got.Err, fs.ErrPermission) != want || (got.HTTPStatus == http.StatusForbidden) != want {
+			t.Errorf("a pause with %s has the error %v and the status %d; want a refusal: %t", attention, got.Err, got.HTTPStatus, want)
+		}
 	}
 }
