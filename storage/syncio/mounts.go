@@ -9,6 +9,7 @@ import (
 	"github.com/moby/sys/mountinfo"
 
 	"godwit/storage/backend"
+	"godwit/storage/disk"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -61,6 +62,10 @@ func (m *Mounts) Check(known []string, sample func(folder string) []syncs.Entry)
 	})
 	for _, point := range known {
 		if slices.Contains(mounts, point) {
+			continue
+		}
+		// The mount point of a request may be missing from the system's list, as a subvolume of btrfs is.
+		if mounted, _ := disk.IsMountPoint(point); mounted {
 			continue
 		}
 		if folder, concerns := m.mountIn(m.destination, point); concerns && m.policy.hasLostCopies(m.destination, folder, sample) {
