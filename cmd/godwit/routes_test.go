@@ -268,9 +268,10 @@ func (f *fault) outcomeOf(r route) outcome {
 func TestRoutes(t *testing.T) {
 	speedtest.Slow(t)
 	world := newRouteWorld(t)
-	// Trips mostly wait, so more of them run at a time than t.Parallel allows.
+	// Trips mostly wait, so more of them run at a time than t.Parallel allows. Under the race detector they compete
+	// for one processor, and so many would exceed their time limits.
 	var trips errgroup.Group
-	trips.SetLimit(24)
+	trips.SetLimit(speedtest.Size(24, 6))
 	for i, f := range faults {
 		for _, r := range f.routes(speedtest.Current(), i) {
 			trips.Go(func() error {
