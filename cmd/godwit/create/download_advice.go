@@ -28,7 +28,7 @@ func adviseOfFolder(ctx context.Context, s *session.Session, t *pb.Transfer, err
 	return err
 }
 
-// adviseOfList adds advice to the error of an argument that is no URL, and may be the name of a list.
+// adviseOfList adds advice to the error of an argument that is not a URL, and may be the name of a list.
 func adviseOfList(err error, arg string) error {
 	if cli.Describe(err).GetCode() == string(errcode.URLScheme) && !strings.Contains(arg, ":") {
 		return cli.WithAdvice(err, "Start a URL with its scheme; a list of URLs is given with -i FILE.")
