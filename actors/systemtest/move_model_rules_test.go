@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/minio/crc64nvme"
 
@@ -34,6 +35,8 @@ type fileVersion struct {
 // fileArrival is the appearance of a version at the destination.
 type fileArrival struct {
 	name, text string
+	// second is the time of the arrival in seconds since 1970.
+	second int64
 	// event is the id of the event that has announced it.
 	event string
 	// resent counts how often the partner has since put the file under this name again. That is a new delivery,
@@ -142,7 +145,7 @@ func (c *moveCase) checkArrival(name, text string, raced bool) {
 	}
 	v.copies++
 	delete(v.lostCopies, name)
-	c.arrivals = append(c.arrivals, &fileArrival{name: name, text: text, wiped: v.damaged, raced: raced})
+	c.arrivals = append(c.arrivals, &fileArrival{name: name, text: text, second: time.Now().Unix(), wiped: v.damaged, raced: raced})
 }
 
 type announcedFile struct {
@@ -222,11 +225,23 @@ func (c *moveCase) checkSuccess(before files, names map[string]int) {
 	}
 }
 
+// isRenamedLookalike reports whether an arrival on a file server has the size and the second of the one before it, and
+// was announced under a later name of its source. If the node has missed the reply to its write, neither the server
+// nor the source shows that the earlier file was replaced.
+func (c *moveCase) isRenamedLookalike(i int) bool {
+	a := c.arrivals[i]
+	_, onServer := c.to.(moveServer)
+	looksAlike := func(earlier *fileArrival) bool {
+		return earlier.name == a.name && len(earlier.text) == len(a.text) && earlier.second == a.second
+	}
+	return onServer && c.versions[a.text].announced && slices.ContainsFunc(c.arrivals[:i], looksAlike)
+}
+
 // checkEnd is called when the node has had time without faults.
 func (c *moveCase) checkEnd() {
-	for _, a := range c.arrivals {
+	for i, a := range c.arrivals {
 		// The partner may replace a file before its event. The event then names only the later version.
-		replaced := c.versions[a.text].destroyed && c.destination[a.name] != a.text
+		replaced := (c.versions[a.text].destroyed || c.isRenamedLookalike(i)) && c.destination[a.name] != a.text
 		untraceable := a.wiped || (a.doubtful && (a.collected || a.raced))
 		if a.event == "" && !replaced && !untraceable && c.spec.Task != nil {
 			c.violate("%s has arrived, and was never announced", a.text)

@@ -79,6 +79,19 @@ func TestMoveModelWithLookalikeCopy(t *testing.T) {
 	})
 }
 
+// A stop hides a write that nothing can show later: the copy has the size, time and ETag of the file that it replaces,
+// and the partner has renamed its source. The content is announced once, under the new name.
+func TestMoveModelWithRenamedLookalike(t *testing.T) {
+	t.Parallel()
+	playSeed(t, 12368, func(r *randomCase) {
+		c := newMoveCase(r)
+		c.chooseKind()
+		c.allowAccidents()
+		c.allowStops()
+		c.play()
+	})
+}
+
 // The entry of a reused name restores the file that was left aside, before that file's own entry looks for it.
 func TestMoveModelWithRestoredFile(t *testing.T) {
 	t.Parallel()
