@@ -42,9 +42,15 @@ func attached(a *Attachment) godwitv1connect.TransferServiceClient {
 // does.
 func goOn(t *testing.T, dir string) *pb.Transfer {
 	t.Helper()
+	return followToEnd(t, mustAttach(t, dir))
+}
+
+// followToEnd returns transfer t1 when it has ended, and resumes it if it is paused.
+func followToEnd(t *testing.T, a *Attachment) *pb.Transfer {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	client := attached(mustAttach(t, dir))
+	client := attached(a)
 	stream, err := client.WatchTransfers(ctx, connect.NewRequest(&pb.WatchTransfersRequest{Ids: []string{"t1"}}))
 	if err != nil {
 		t.Fatal(err)
@@ -125,6 +131,32 @@ func TestTheNextTakesOver(t *testing.T) {
 		t.Fatalf("after the first process has closed the transfer ended as %v, want COMPLETED", got)
 	}
 	checkContent(t, dest, origin)
+}
+
+// An entry for each completed transfer would take over 100 MiB at the end of a list of a million files.
+func TestCompletedTransferHasNoCommand(t *testing.T) {
+	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 100})
+	a := mustAttach(t, t.TempDir())
+	dest := filepath.Join(t.TempDir(), "f")
+	_, err := attached(a).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
+		Transfer: &pb.Transfer{Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "file://" + dest}},
+		Start:    new(false),
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if command, _ := a.callers.SlotsOf("t1", ""); command == "" {
+		t.Fatal("the idle transfer has no command")
+	}
+	if _, err := attached(a).StartTransfer(t.Context(), connect.NewRequest(&pb.StartTransferRequest{Id: "t1"})); err != nil {
+		t.Fatal(err)
+	}
+	if got := followToEnd(t, a); got.GetStatus() != pb.Transfer_COMPLETED {
+		t.Fatalf("the transfer ended as %v, want COMPLETED", got)
+	}
+	if command, _ := a.callers.SlotsOf("t1", ""); command != "" {
+		t.Errorf("the completed transfer still has the command %s", command)
+	}
 }
 
 func TestManyAttachAtOnce(t *testing.T) {

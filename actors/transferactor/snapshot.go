@@ -197,6 +197,9 @@ func (t *transferActor) onSaved(ctx actor.Context, msg *recordSaved) {
 			t.cfg.ReportEnd(*t.unrecordedEnd)
 			t.unrecordedEnd = nil
 		}
+		if msg.phase == transfer.PhaseCompleted && t.recordedPhase != msg.phase && !t.state.HasLeftovers() {
+			t.cfg.Stores.Release(t.ID)
+		}
 		if t.cfg.MayRollBack && t.recordedPhase == transfer.PhaseRunning && msg.phase != t.recordedPhase {
 			ctx.Send(t.Reports, &RunEnded{ID: t.ID})
 		}

@@ -19,7 +19,7 @@ import (
 type Opener func(Settings, Secrets) (*backend.Resolver, error)
 
 // Registry knows the commands of a node and the transfers that each works on. It implements
-// [places.Callers] and is safe for concurrent use.
+// [ends.Callers] and is safe for concurrent use.
 type Registry struct {
 	// HostedByKeeper reports that a keeper runs the node. Abandoned, if not nil, is called with the work
 	// that must stop because its command has ended. Both are set before the first command attaches.
@@ -125,7 +125,7 @@ func callerOf(ctx context.Context) *caller {
 	return c
 }
 
-// OfRequest implements [places.Callers].
+// OfRequest implements [ends.Callers].
 func (r *Registry) OfRequest(ctx context.Context) *backend.Resolver {
 	if c := callerOf(ctx); c != nil {
 		return c.backends
@@ -133,7 +133,7 @@ func (r *Registry) OfRequest(ctx context.Context) *backend.Resolver {
 	return r.nobody
 }
 
-// OfTransfer implements [places.Callers]. It returns the backends of one command. The first choice
+// OfTransfer implements [ends.Callers]. It returns the backends of one command. The first choice
 // is a running command that works on the transfer. The second is a running command with the
 // settings that the transfer was created with. The third is a command that has ended, but worked on
 // the transfer until then.
@@ -219,6 +219,13 @@ func (r *Registry) unassign(c *caller, id string) {
 	if len(r.workers[id]) == 0 {
 		delete(r.workers, id)
 	}
+}
+
+// Release implements [ends.Callers].
+func (r *Registry) Release(id string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.workers, id)
 }
 
 func (r *Registry) hasOtherWorker(c *caller, id string) bool {

@@ -21,6 +21,8 @@ type Callers interface {
 	// OfTransfer returns the backends of the command that works on a transfer. If there is no such
 	// command, it returns backends without credentials and false.
 	OfTransfer(spec *request.Spec) (backends *backend.Resolver, found bool)
+	// Release forgets which commands have worked on a transfer.
+	Release(id string)
 }
 
 type behalfKey struct{}
@@ -89,6 +91,14 @@ func (s Stores) LacksCredentials(spec *request.Spec) bool {
 	}
 	_, found := s.Callers.OfTransfer(workOf(spec))
 	return !found
+}
+
+// Release tells the commands that a transfer is completed and needs their backends no more. They would otherwise
+// keep an entry for each line of a list.
+func (s Stores) Release(id string) {
+	if s.Callers != nil {
+		s.Callers.Release(id)
+	}
 }
 
 // Uses reports whether a transfer reads from or writes to a place with a capability. Mirrors do not
