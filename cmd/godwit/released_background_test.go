@@ -32,6 +32,7 @@ func TestWriteReleasedStateInBackground(t *testing.T) {
 	<-r.server.partner.stalled
 	r.awaitFiles(true, partnerFolder+"/all/a", partnerFolder+"/all/folder/b")
 	killKeeper(t, r.path("data"))
+	r.moveTickets("/nonexistent", strings.Repeat("0", 32)) // an archive must not identify the machine that wrote it
 	r.pack("testdata/released/background/new.tar.gz")
 }
 
@@ -54,6 +55,11 @@ func TestReleasedStateInBackground(t *testing.T) {
 // adoptTickets replaces the machine and the folder in which the tickets were written with those of the test.
 func (r *released) adoptTickets() {
 	id, _ := os.ReadFile("/etc/machine-id") // a container may have none
+	r.moveTickets(r.folder, strings.TrimSpace(string(id)))
+}
+
+// moveTickets sets the folder and the machine of all tickets.
+func (r *released) moveTickets(folder, machine string) {
 	paths, _ := filepath.Glob(r.path("data/background/tickets/*"))
 	for _, path := range paths {
 		var ticket map[string]any
@@ -64,8 +70,8 @@ func (r *released) adoptTickets() {
 		if err != nil {
 			r.Fatal(err)
 		}
-		ticket["dir"] = r.folder
-		ticket["environment"].(map[string]any)["machine"] = strings.TrimSpace(string(id))
+		ticket["dir"] = folder
+		ticket["environment"].(map[string]any)["machine"] = machine
 		text, _ = json.Marshal(ticket)
 		if err := os.WriteFile(path, text, 0o600); err != nil {
 			r.Fatal(err)

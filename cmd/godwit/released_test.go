@@ -73,6 +73,9 @@ func TestReleasedState(t *testing.T) {
 		if r.has("format11") {
 			r.finishFormat11()
 		}
+		if r.has("format13") {
+			r.finishFormat13()
+		}
 		r.server.mu.Lock()
 		defer r.server.mu.Unlock()
 		if form := string(r.server.uploads["form"]); !strings.Contains(form, releasedText) {
@@ -199,6 +202,7 @@ func TestWriteReleasedState(t *testing.T) {
 	r.writeStores()
 	r.writeFormat10()
 	r.writeFormat11()
+	r.writeFormat13()
 	address, stop := r.startNode("--data-dir", "inbox")
 	r.createInbox(address)
 	r.fillInbox(address)

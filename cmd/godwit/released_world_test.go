@@ -103,6 +103,7 @@ func startReleasedServer(t *testing.T, state string, half bool) *releasedServer 
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /files/{$}", f.index)
 	mux.HandleFunc("GET /files/{name}", f.file)
+	mux.HandleFunc("GET /away/{name}", f.away)
 	mux.HandleFunc("OPTIONS /tus/", f.tusOptions)
 	mux.HandleFunc("POST /tus/{$}", f.tusCreate)
 	mux.HandleFunc("HEAD /tus/{id}", f.tusOffset)
@@ -155,6 +156,22 @@ func (f *releasedServer) file(w http.ResponseWriter, r *http.Request) {
 		content.cutAt = 64 << 10
 	}
 	http.ServeContent(w, r, "", time.Unix(1_700_000_000, 0), content)
+}
+
+// offeredName is the name that the server gives to the file "nameless".
+const offeredName = "offered"
+
+// away fails while the state is written, and serves the file afterwards.
+func (f *releasedServer) away(w http.ResponseWriter, r *http.Request) {
+	if f.half {
+		http.Error(w, "the server is away", http.StatusBadGateway)
+		return
+	}
+	if r.PathValue("name") == "nameless" {
+		w.Header().Set("Content-Disposition", "attachment; filename="+offeredName)
+		r.SetPathValue("name", offeredName)
+	}
+	f.file(w, r)
 }
 
 // halfReader counts what is read of a file, and may stop half-way.
