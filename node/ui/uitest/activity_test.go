@@ -129,8 +129,8 @@ func TestGroupInActivity(t *testing.T) {
 	p.press("Enable set")
 	p.rowShows("set", "1 of 2 transfers")
 	p.rowShows("set", "Calls 127.0.0.1")
-	// One member has finished, and the other has stalled before its end.
-	p.until(`((bar) => bar?.position > 0.6 && bar.position <= 0.75)(document.querySelector('[aria-label="Progress of set"]'))`)
+	// The member with one byte has finished, and the other has stalled before its middle. Equal shares would give more than half.
+	p.until(`((bar) => bar?.position > 0.2 && bar.position < 0.51)(document.querySelector('[aria-label="Progress of set"]'))`)
 	p.sectionLists("Running", "set", "slow")
 	p.sectionLists("Recently ended")
 	p.press("Members of set")

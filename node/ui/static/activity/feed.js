@@ -14,6 +14,7 @@ const absence = 10_000; // ms after which a user's input counts as coming back
 const idlePoll = 10_000; // ms between two reads of syncs and groups that are at rest
 const maxWork = 1000; // of each kind, which is the largest page of the API
 const maxMembers = 100;
+const maxMeasured = 5; // completion groups whose bars count bytes
 
 // The lists of syncs and groups, by the field of their response.
 const workLists = {
@@ -127,9 +128,20 @@ async function listWork(field, search, signal) {
 
 async function loadWork(page, _, signal) {
   const responses = await Promise.all(Object.keys(workLists).map((field) => listWork(field, page.query.search, signal)));
-  page.work = Object.assign({ ...page.work }, ...responses);
+  const work = Object.assign({}, ...responses);
+  await measureGroups(work.completionGroups, signal);
+  page.work = { ...page.work, ...work };
   page.workIsCut = responses.some((response) => response.nextPageToken);
   for (const sync of page.work.syncs.filter(isRunning)) observe(sync);
+}
+
+// measureGroups lists the members of the newest running groups. No other list has the sizes of their finished members.
+async function measureGroups(groups, signal) {
+  const isMeasurable = (g) => g.status === 'ENABLED' && g.members.total <= maxMembers;
+  await Promise.all(groups.filter(isMeasurable).slice(0, maxMeasured).map(async (g) => {
+    const list = await loadMembers({ completionGroup: g.id }, signal);
+    g.listed = list.transfers;
+  }));
 }
 
 async function loadWarmSets(page, _, signal) {
@@ -141,7 +153,8 @@ const nextRun = ({ nextRunTime, paused }) => (nextRunTime && !paused ? Date.pars
 
 // A group changes without its members while it delivers its task, at growing intervals.
 function groupDue(g) {
-  const { status, members, task } = g;
+  const { status, members, task, listed } = g;
+  if (listed?.some(isRunning)) return 0;
   const finished = finishedMembers(g) === members.total;
   const delivering = status === 'TRIGGERED' || (status === 'ENABLED' && finished) || ['PENDING', 'RUNNING'].includes(task?.status);
   return delivering ? Date.now() + 1000 * (task?.attempts ?? 0) ** 2 : Infinity;

@@ -63,7 +63,7 @@ function taskTag(g) {
 // A member that finishes leaves the list of running transfers before the group is read again. Until then, the bar keeps
 // its value instead of falling back.
 function reachedPercent(page, g) {
-  g.reached = Math.max(g.reached ?? 0, groupPercent(g, runningMembers(page, 'completionGroup', g.id)));
+  g.reached = Math.max(g.reached ?? 0, groupPercent(g, g.listed ?? runningMembers(page, 'completionGroup', g.id)));
   return g.reached;
 }
 

@@ -76,7 +76,7 @@ class Pane {
       h('header', {}, h('h2', {}, label), this.place && this.#filterBox(page), this.#uploadButton(page)),
       h('form', { onsubmit },
         h('button', { type: 'button', 'aria-label': `Up from the ${side}`, disabled: !this.place, onclick: up }, icon('up', 's'), 'Up'),
-        h('input', { name: this.#side, 'aria-label': label, value: this.place, placeholder: 'Path, REMOTE:PATH or URL', ...literal }),
+        h('input', { name: this.#side, 'aria-label': label, value: this.place, placeholder: 'Path, URL or REMOTE:', ...literal }),
         h('button', { 'aria-label': `Open the ${side}` }, 'Open')),
       h('small', { class: 'whole-path' }, pathView(this.place)),
       this.#listing.partial && this.#partialNote(page),
