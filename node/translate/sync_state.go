@@ -285,7 +285,7 @@ func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
 			reasons = append(reasons, validText(fmt.Sprintf(format, args...)))
 		}
 	}
-	add(s.Paused, "The sync is paused; no run starts or proceeds until it is resumed.")
+	add(s.Paused, "The sync is paused; until it is resumed, only a run that is requested by hand proceeds.")
 	silent := s.Silent(time.Now())
 	add(silent, "The sync is silent: %s (--expect-every). If its runs complete, the source has nothing new.", s.SilenceReason())
 	add(run == nil, "The sync has not run yet.")

@@ -185,7 +185,7 @@ var codeTable = [...]Info{
 	{StoreFull, Transient, "UNKNOWN", exitFailed, 507, "Free up space at the destination."},
 	{StoreUnavailable, Transient, "SERVER_UNREACHABLE", exitFailed, 503, "Check that the disk or the object store is available, and retry."},
 	{StoreCorrupt, Restart, "UNKNOWN", exitFailed, 502, "Check the disk or the object store for faults, and retry."},
-	{StoreInvalid, Permanent, "UNEXPECTED_CLIENT_ERROR", exitFailed, 502, "Check that the folder or bucket exists and accepts this name."},
+	{StoreInvalid, Permanent, "UNEXPECTED_CLIENT_ERROR", exitFailed, 502, "Check that the folder or bucket exists, and accepts this name and size."},
 	{StoreUnsafe, Permanent, "UNKNOWN", exitFailed, 503, "Run 'godwit doctor' to see which guarantee the state store lacks."},
 	{UploadLost, Restart, "UNKNOWN", exitFailed, 502, "Check that no lifecycle rule or cleanup job removes unfinished uploads or partial files, and retry."},
 

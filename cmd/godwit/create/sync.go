@@ -118,7 +118,7 @@ func (c *syncCommand) createSync(ctx context.Context, args []string) error {
 		m, err := s.CreateSync(ctx, &pb.CreateSyncRequest{Sync: want, Replace: c.replace, Run: runNow})
 		if err != nil {
 			if cli.Describe(err).GetCode() == string(errcode.IDConflict) && !c.replace {
-				return cli.WithAdvice(err, "Choose another name, change some settings with 'godwit sync set', or all with --replace.")
+				return cli.WithAdvice(err, "Choose another name, change some settings with 'godwit sync set "+args[0]+"', or all with --replace.")
 			}
 			return err
 		}
