@@ -52,7 +52,7 @@ var flagHints = []flagHint{
 	{"R", "cp mv ls rm", "use --recursive"},
 	{"a archive", likeCp, "use --recursive; for links and permissions between local folders, see 'godwit sync --help-all'"},
 	{"t times", "sync", "omit it: modification times are kept where the destination allows that"},
-	{"p preserve", likeCp, "for permissions between local folders, use 'godwit sync --perms'"},
+	{"p preserve", likeCp, "for permissions on disks and SFTP servers, use 'godwit sync --perms'"},
 	{"p", "sync", "use --perms if both folders are local or on SFTP, or else omit it"},
 	{"l", "sync", "use --links keep if both folders are local, or else omit it"},
 	{"L copy-links follow-symlinks", "sync cp mv", "use --links follow-all if SRC is local or on SFTP or FTP, or else omit it"},
