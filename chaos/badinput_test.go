@@ -110,11 +110,11 @@ func badHeaders() []badInput {
 		add("header.name", name, canary)
 	}
 	rows = append(rows, badInput{name: "colon in header", fields: headers("X:Y", canary), code: "header.name"})
-	for _, name := range []string{"Transfer-Encoding", "Trailer", "Upgrade", "Range", "If-Range", "If-Match", "Proxy-Authorization", "proxy-x"} {
+	for _, name := range []string{"Transfer-Encoding", "Trailer", "Upgrade", "Range", "If-Match", "Proxy-Authorization", "proxy-x"} {
 		add("header.reserved", name, canary)
 	}
-	// The command line drops connection-specific headers, which a copied command may contain.
-	for _, name := range []string{"content-length", "Connection", "TE", "Expect"} {
+	// The command line drops the headers for a connection or a cache, which a copied command may contain.
+	for _, name := range []string{"content-length", "Connection", "TE", "Expect", "If-Range"} {
 		rows = append(rows, badInput{name: "header " + name, fields: headers(name, canary), only: "api", code: "header.reserved"})
 	}
 	rows = append(rows, badInput{name: ":authority", fields: headers(":authority", canary), code: "header.reserved"})

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"godwit/cmd/godwit/cli"
+	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
 
@@ -37,7 +38,10 @@ func (c *getCommand) applyCurlFlags(args []string) ([]string, error) {
 	case len(data) > 0 && c.bodyFile != "":
 		return nil, cli.Usagef("give the body once: with --body, or with --data-raw or --data-binary")
 	case slices.ContainsFunc(c.headers, isHeader("Proxy-Authorization")):
-		return nil, cli.Usagef("for the login of a proxy, omit Proxy-Authorization and use --proxy http://USER:PASSWORD@HOST:PORT")
+		return nil, &cli.Error{
+			Code:    string(errcode.HeaderResrvd),
+			Message: "for the login of a proxy, omit Proxy-Authorization and use --proxy http://USER:PASSWORD@HOST:PORT",
+		}
 	}
 	args = slices.Concat(f.urls, args)
 	for i, arg := range args {
