@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"runtime/metrics"
 	"sync/atomic"
 	"syscall"
@@ -100,6 +101,7 @@ func watchClock(seconds *atomic.Int64) {
 			idle = 0
 		case idle < idleLooks:
 			idle++
+			runtime.GC() // on a busy machine, a goroutine that waits for a collection would look stuck
 		default:
 			panic("virtual time has stopped: a goroutine waits for a mutex whose holder sleeps, or for something outside the bubble")
 		}
