@@ -15,6 +15,9 @@ import (
 // which adds a tenth to the CPU time of a small download.
 func TestInitializationAllocatesLittle(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Race {
+		t.Skip("the race detector enlarges allocations")
+	}
 	const budget = 1 << 20
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^$")
 	cmd.Env = cloudtest.Environ(os.Environ(), "GODEBUG=inittrace=1")
