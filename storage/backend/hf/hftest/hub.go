@@ -63,13 +63,20 @@ type Hub struct {
 	mu      sync.Mutex // guards the fields below
 	faults  Faults
 	head    string
-	commits map[string]map[string][]byte
+	commits map[string]map[string]file
 	blobs   map[string][]byte
+}
+
+// file is a file in a commit. Its hash is computed once: for a large file, doing so for each request would take
+// seconds on a busy machine.
+type file struct {
+	content []byte
+	hash    string
 }
 
 // New starts a hub with empty repositories. The test fails if a token reaches the CDN.
 func New(t testing.TB) *Hub {
-	h := &Hub{commits: map[string]map[string][]byte{}, blobs: map[string][]byte{}}
+	h := &Hub{commits: map[string]map[string]file{}, blobs: map[string][]byte{}}
 	h.Commit(nil)
 	hub := httptest.NewServer(http.HandlerFunc(h.serveHub))
 	cdn := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -94,13 +101,17 @@ func (h *Hub) Set(f Faults) {
 
 // Commit adds or replaces files on the branch main, and returns the commit.
 func (h *Hub) Commit(files map[string][]byte) string {
+	added := map[string]file{}
+	for name, content := range files {
+		added[name] = file{content, hashOf(content)}
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	all := map[string][]byte{}
+	all := map[string]file{}
 	maps.Copy(all, h.commits[h.head])
-	for name, content := range files {
-		all[name] = content
-		h.blobs[hashOf(content)] = content
+	for name, f := range added {
+		all[name] = f
+		h.blobs[f.hash] = f.content
 	}
 	h.head = fmt.Sprintf("%x", sha1.Sum([]byte(h.head)))
 	h.commits[h.head] = all
@@ -121,7 +132,7 @@ func (h *Hub) Remove(name string) {
 func (h *Hub) Squash() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.commits = map[string]map[string][]byte{h.head: h.commits[h.head]}
+	h.commits = map[string]map[string]file{h.head: h.commits[h.head]}
 }
 
 func gitHash(content []byte) string {
@@ -142,7 +153,7 @@ func (h *Hub) currentFaults() Faults {
 }
 
 // at returns the commit and the files of a revision; nil if there is none.
-func (h *Hub) at(revision string) (string, map[string][]byte) {
+func (h *Hub) at(revision string) (string, map[string]file) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if revision == "main" || revision == "refs/pr/1" {
@@ -197,26 +208,25 @@ func (h *Hub) serveHub(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (h *Hub) serveFile(w http.ResponseWriter, r *http.Request, files map[string][]byte, path string) {
-	content, found := files[path]
+func (h *Hub) serveFile(w http.ResponseWriter, r *http.Request, files map[string]file, path string) {
+	f, found := files[path]
 	if !found {
 		refuse(w, http.StatusNotFound, "EntryNotFound")
 		return
 	}
-	hash := hashOf(content)
 	header := "Etag"
-	if len(content) >= LFSSize {
+	if len(f.content) >= LFSSize {
 		header = "X-Linked-Etag"
-		w.Header().Set("X-Linked-Size", strconv.Itoa(len(content)))
+		w.Header().Set("X-Linked-Size", strconv.Itoa(len(f.content)))
 	}
 	if !h.currentFaults().NoHashes {
-		w.Header().Set(header, `"`+hash+`"`)
+		w.Header().Set(header, `"`+f.hash+`"`)
 	}
-	if len(content) >= LFSSize {
-		http.Redirect(w, r, h.cdn+"/"+hash+"?Signature=signed", http.StatusFound)
+	if len(f.content) >= LFSSize {
+		http.Redirect(w, r, h.cdn+"/"+f.hash+"?Signature=signed", http.StatusFound)
 		return
 	}
-	h.serveContent(w, r, content)
+	h.serveContent(w, r, f.content)
 }
 
 func (h *Hub) serveCDN(w http.ResponseWriter, r *http.Request) {
@@ -242,21 +252,21 @@ func (h *Hub) serveContent(w http.ResponseWriter, r *http.Request, content []byt
 }
 
 // serveTree responds with a page of a listing, in which folders come first.
-func (h *Hub) serveTree(w http.ResponseWriter, r *http.Request, files map[string][]byte, dir string) {
+func (h *Hub) serveTree(w http.ResponseWriter, r *http.Request, files map[string]file, dir string) {
 	query := r.URL.Query()
 	prefix := strings.TrimPrefix(dir+"/", "/")
 	recursive := strings.EqualFold(query.Get("recursive"), "true")
 	found := map[string]map[string]any{}
-	for path, content := range files {
+	for path, f := range files {
 		if !strings.HasPrefix(path, prefix) {
 			continue
 		}
-		found[path] = map[string]any{"type": "file", "path": path, "size": len(content)}
-		if len(content) < LFSSize {
-			found[path]["oid"] = gitHash(content)
+		found[path] = map[string]any{"type": "file", "path": path, "size": len(f.content)}
+		if len(f.content) < LFSSize {
+			found[path]["oid"] = f.hash
 		} else {
 			found[path]["oid"] = gitHash([]byte("pointer"))
-			found[path]["lfs"] = map[string]any{"oid": hashOf(content), "size": len(content), "pointerSize": 134}
+			found[path]["lfs"] = map[string]any{"oid": f.hash, "size": len(f.content), "pointerSize": 134}
 		}
 		for i := len(prefix); i < len(path); i++ {
 			if path[i] == '/' {
