@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	mathrand "math/rand/v2"
 	"path/filepath"
@@ -35,8 +34,6 @@ const (
 	// per request.
 	submitters = 8
 	pageSize   = 1000
-	// callTimeout limits how long one call is retried on other nodes.
-	callTimeout = 30 * time.Second
 )
 
 // purpose is what a transfer of a mix is for.
@@ -347,61 +344,6 @@ func (j *mixJob) plain() string { return namespace.Plain(j.id) }
 
 // result returns the name of the result of a download.
 func (j *mixJob) result() string { return j.team.folder() + j.id }
-
-// say makes an API call, trying each node in turn until one responds or rejects the call. It
-// records each attempt.
-func say[T any](ctx context.Context, l *mixLoad, call history.Call, ask func(context.Context, *nodes.Node) (T, error)) (T, error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	for {
-		var none T
-		for _, n := range l.m.c.Live() {
-			e := history.Event{At: l.m.rec.Now(), Node: n.Name, Life: n.Life()}
-			answer, err := ask(ctx, n)
-			c := call
-			c.Outcome, c.Code = outcomeOfCall(call.Op, err)
-			if t, ok := any(answer).(*pb.Transfer); ok && err == nil {
-				c.Status = t.GetStatus().String()
-			}
-			e.End = l.m.rec.Now()
-			e.Call = &c
-			l.m.rec.Add(e)
-			if c.Outcome != history.Unknown || c.Code == "transfer.not_found" {
-				return answer, err
-			}
-		}
-		if err := nodes.Idle(ctx, 5*nodes.Glance); err != nil {
-			return none, err
-		}
-	}
-}
-
-// insist is like say, but repeats the call until it succeeds, is refused, or ctx ends.
-func insist[T any](ctx context.Context, l *mixLoad, call history.Call, ask func(context.Context, *nodes.Node) (T, error)) (T, error) {
-	for {
-		answer, err := say(ctx, l, call, ask)
-		if outcome, _ := outcomeOfCall(call.Op, err); outcome != history.Unknown || ctx.Err() != nil {
-			return answer, err
-		}
-	}
-}
-
-// outcomeOfCall returns the outcome of a call that ended with err.
-func outcomeOfCall(call string, err error) (history.Outcome, string) {
-	if err == nil {
-		return history.OK, ""
-	}
-	var refused *client.Error
-	if !errors.As(err, &refused) {
-		return history.Unknown, ""
-	}
-	// A delete also gets this error if an earlier attempt succeeded but its response was lost.
-	gone := call == "delete" && refused.Code == "transfer.not_found"
-	if gone || refused.Retryable || refused.Err != nil || refused.Code == client.CodeInternal {
-		return history.Unknown, refused.Code
-	}
-	return history.Refused, refused.Code
-}
 
 // completion makes a completion group of a few transfers and enables it.
 func (l *mixLoad) completion(ctx context.Context) {

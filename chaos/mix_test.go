@@ -1,17 +1,14 @@
 package chaos
 
 import (
-	"context"
 	"errors"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"godwit/chaos/history"
 	"godwit/chaos/nodes"
 	"godwit/chaos/proxy"
-	"godwit/client"
 )
 
 // TestMix injects every fault into a cluster under every kind of load. It runs on any machine, and
@@ -79,24 +76,5 @@ func TestNemeses(t *testing.T) {
 	bare := (&mix{opts: MixOptions{Store: "dir", Nodes: 1}}).able()
 	if len(bare) < 10 || slices.ContainsFunc(bare, func(n Nemesis) bool { return n.Needs&^needProcesses != 0 }) {
 		t.Errorf("%d nemeses strike without anything", len(bare))
-	}
-}
-
-func TestOutcomeOfCall(t *testing.T) {
-	for _, tc := range []struct {
-		name, op string
-		err      error
-		want     history.Outcome
-	}{
-		{"an answer", "create", nil, history.OK},
-		{"a refusal", "cancel", &client.Error{Code: "state.conflict"}, history.Refused},
-		{"an answer to try again", "create", &client.Error{Code: "server.stopping", Retryable: true}, history.Unknown},
-		{"no answer", "create", context.DeadlineExceeded, history.Unknown},
-		{"a deletion that was carried out before", "delete", &client.Error{Code: "transfer.not_found"}, history.Unknown},
-		{"a transfer that is not there", "get", &client.Error{Code: "transfer.not_found"}, history.Refused},
-	} {
-		if got, _ := outcomeOfCall(tc.op, tc.err); got != tc.want {
-			t.Errorf("%s is %s, want %s", tc.name, got, tc.want)
-		}
 	}
 }

@@ -7,7 +7,8 @@ import (
 	"godwit/chaos/history"
 )
 
-// Recovery is how long the other nodes may take to replace a node that cannot work.
+// Recovery is how soon after a node has stopped working the others must accept each new call. Such a call
+// may wait 10 s for its shard, so this allows the 30 s that docs/failures.md gives for a node that is cut off.
 const Recovery = 20 * time.Second
 
 // othersTakeOver checks promise L5: when a node is broken for good, the others soon accept all new

@@ -1,0 +1,91 @@
+package chaos
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"godwit/chaos/history"
+	"godwit/chaos/nodes"
+	"godwit/client"
+	pb "godwit/protos/godwit/v1"
+)
+
+// callTimeout limits an attempt of a call, and the time in which further attempts begin.
+const callTimeout = 30 * time.Second
+
+// say makes an API call, trying each node in turn until one responds or rejects the call. It
+// records each attempt.
+func say[T any](ctx context.Context, l *mixLoad, call history.Call, ask func(context.Context, *nodes.Node) (T, error)) (T, error) {
+	var answer T
+	var err error
+	unanswered := inTurn(ctx, l.m.c.Live, func(ctx context.Context, n *nodes.Node) bool {
+		e := history.Event{At: l.m.rec.Now(), Node: n.Name, Life: n.Life()}
+		answer, err = ask(ctx, n)
+		c := call
+		c.Outcome, c.Code = outcomeOfCall(call.Op, err)
+		if t, ok := any(answer).(*pb.Transfer); ok && err == nil {
+			c.Status = t.GetStatus().String()
+		}
+		e.End = l.m.rec.Now()
+		e.Call = &c
+		l.m.rec.Add(e)
+		return c.Outcome != history.Unknown || c.Code == "transfer.not_found"
+	})
+	if unanswered != nil {
+		var none T
+		return none, unanswered
+	}
+	return answer, err
+}
+
+// inTurn calls attempt for one live node after another, until it reports a response. It returns an error if
+// callTimeout passes first, or ctx ends.
+func inTurn(ctx context.Context, live func() []*nodes.Node, attempt func(context.Context, *nodes.Node) bool) error {
+	retrying, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	for {
+		for _, n := range live() {
+			if retrying.Err() != nil {
+				break
+			}
+			// With only the rest of the time, a late attempt would fail, and the checks would blame its node.
+			whole, cancel := context.WithTimeout(ctx, callTimeout)
+			answered := attempt(whole, n)
+			cancel()
+			if answered {
+				return nil
+			}
+		}
+		if err := nodes.Idle(retrying, 5*nodes.Glance); err != nil {
+			return err
+		}
+	}
+}
+
+// insist is like say, but repeats the call until it succeeds, is refused, or ctx ends.
+func insist[T any](ctx context.Context, l *mixLoad, call history.Call, ask func(context.Context, *nodes.Node) (T, error)) (T, error) {
+	for {
+		answer, err := say(ctx, l, call, ask)
+		if outcome, _ := outcomeOfCall(call.Op, err); outcome != history.Unknown || ctx.Err() != nil {
+			return answer, err
+		}
+	}
+}
+
+// outcomeOfCall returns the outcome of a call that ended with err.
+func outcomeOfCall(call string, err error) (history.Outcome, string) {
+	if err == nil {
+		return history.OK, ""
+	}
+	var refused *client.Error
+	if !errors.As(err, &refused) {
+		return history.Unknown, ""
+	}
+	// A delete also gets this error if an earlier attempt succeeded but its response was lost.
+	gone := call == "delete" && refused.Code == "transfer.not_found"
+	if gone || refused.Retryable || refused.Err != nil || refused.Code == client.CodeInternal {
+		return history.Unknown, refused.Code
+	}
+	return history.Refused, refused.Code
+}
