@@ -15,6 +15,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.uber.org/goleak"
@@ -286,6 +287,24 @@ func TestCallerGivesUp(t *testing.T) {
 	if err := <-ended; err == nil {
 		t.Error("the handler continues")
 	}
+}
+
+// A caller whose own timer is late must not get what the handler made of the timeout as a response.
+func TestNoResponseAfterTheTimeout(t *testing.T) {
+	n := start(t, "a", func(ctx context.Context, _, _ string, _ []byte) ([]byte, error) {
+		<-ctx.Done()
+		return []byte("the store is unavailable"), nil
+	})
+	synctest.Test(t, func(t *testing.T) {
+		req := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/kind", nil)
+		req.Header.Set(incarnationHeader, n.incarnation)
+		req.Header.Set(timeoutHeader, "3s")
+		res := httptest.NewRecorder()
+		n.serve(res, req)
+		if res.Code != http.StatusInternalServerError {
+			t.Errorf("the response is %d %q, want a failure", res.Code, res.Body)
+		}
+	})
 }
 
 func TestNobodyThere(t *testing.T) {

@@ -102,6 +102,11 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	answer, err := s.handle(ctx, r.Header.Get(fromHeader), strings.TrimPrefix(r.URL.Path, "/"), body)
+	if err == nil {
+		// After the timeout, the handler's answer may only report that. A caller whose own timer is late would
+		// take it as final, and would not retry at the node that takes over.
+		err = ctx.Err()
+	}
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
