@@ -23,7 +23,9 @@ func TestFeedModel(t *testing.T) {
 		stops.Add(int64(c.stops))
 	})
 	t.Logf("%d cases with %d arrivals, %d deaths and %d stops", cases, arrivals.Load(), deaths.Load(), stops.Load())
-	if !t.Failed() && (arrivals.Load() < int64(cases) || 4*min(deaths.Load(), stops.Load()) < int64(cases)) {
+	// The race detector gets only four cases, which may all lack a stop.
+	lacksStops := !speedtest.Race && 4*stops.Load() < int64(cases)
+	if !t.Failed() && (arrivals.Load() < int64(cases) || 4*deaths.Load() < int64(cases) || lacksStops) {
 		t.Error("too little has happened to test anything")
 	}
 }
