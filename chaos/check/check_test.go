@@ -41,6 +41,13 @@ func served(bytes int64) history.Event {
 	return at(2, history.Event{Serve: &history.Serve{ID: "t", Generation: 1, Bytes: bytes, Status: 206}})
 }
 
+// givenUp is a request whose connection is closed when it arrives.
+func givenUp(s float64) history.Event {
+	e := at(s, served(0))
+	e.End = e.At
+	return e
+}
+
 func member(id string) history.Event {
 	return at(1, history.Event{Call: &history.Call{Op: "create", ID: id, Outcome: history.OK, Group: "one"}})
 }
@@ -144,6 +151,8 @@ func TestPromises(t *testing.T) {
 		{"S22", "two at a time", Violated, events{answered(1, "a"), answered(2.5, "b")}},
 		{"S22", "three in a second", Violated, events{at(1, served(1)), at(1.4, served(1)), at(1.9, served(1))}},
 		{"S22", "one is held by a route", Held, events{fault(0.9, "broken.route"), at(1, served(1)), at(1.4, served(1)), at(1.9, served(1))}},
+		{"S22", "a held one was given up", Held, events{answered(0.5, "a"), fault(0.9, "broken.route"), givenUp(1)}},
+		{"S22", "a held one is served", Violated, events{answered(0.5, "a"), fault(0.9, "broken.route"), answered(1, "b")}},
 		{"S22", "after the repair of a route", Violated, events{fault(0.8, "broken.route"), at(1, served(1)), at(1.4, served(1)), at(1.9, served(1))}},
 		{"S22", "around a restart of all nodes", Held, events{at(1, served(1)), process(1.2, history.StepStart, false), at(1.4, served(1)), at(1.9, served(1))}},
 		{"L3", "delivered", Held, events{delivery(1, "w", "COMPLETED"), group("SUCCEEDED", true)}},

@@ -22,6 +22,9 @@ func withinStatedLimits(v *view) Result {
 	}
 	var open []*history.Event
 	for _, e := range v.Serves {
+		if v.heldByRoute(e) && e.Serve.Bytes == 0 && e.End == e.At {
+			continue // its node has given it up, and has returned the connection to the limit
+		}
 		open = slices.DeleteFunc(open, func(earlier *history.Event) bool { return earlier.End <= e.At })
 		open = append(open, e)
 		if len(open) > v.Run.OriginConnections {
