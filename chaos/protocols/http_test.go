@@ -17,12 +17,20 @@ import (
 	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/webpage"
 )
 
 // These methods select the variant of an HTTP server. A server that redirects has a separate URL
 // for each of the two versions, but reports the same entity tag and time for both.
 func (f *faults) redirects() bool { return f.Variant%3 == 0 }
 func (f *faults) sendsETag() bool { return f.Variant%4 != 0 }
+
+// changesToMessage reports whether a later response may be short and lack the validators of the first.
+// godwit takes that for an error message, and keeps the stored bytes.
+func (f *faults) changesToMessage() bool {
+	losesValidators := f.Refuse == "validators" && f.RefuseNth > 1
+	return losesValidators && f.changes() && f.NewSize < min(f.Size, webpage.HeadSize)
+}
 
 var httpDown = subject{
 	name: "http-down",
@@ -32,6 +40,9 @@ var httpDown = subject{
 		return f
 	},
 	mustComplete: func(f *faults) bool {
+		if f.changesToMessage() {
+			return false
+		}
 		return f.SizeLie != larger && (f.TimeLie != unstable || f.sendsETag()) && !(f.Checksum && f.changes())
 	},
 	start: func(w *world, cfg *actors.Config) func(*scenario, *request.Spec) {
