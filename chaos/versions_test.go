@@ -83,7 +83,7 @@ func rollBack(t *testing.T, old string) {
 	if err := n1.Revive(ctx, false); err == nil || !strings.Contains(err.Error(), "upgrade all nodes to") {
 		t.Fatalf("this version joined the release with %v, want it to exit and say why", err)
 	}
-	r := godwit(t, env, "get", fake.Endpoint+"/state/file", filepath.Join(c.Files(), "file"), "--max-size", "1M", "--server", n2.URL())
+	r := godwit(t, env, "get", fake.Endpoint+"/state/file", filepath.Join(c.Files(), "file"), "--retry-for", "1h", "--server", n2.URL())
 	if r.code == 0 || !strings.Contains(r.stderr, "node.outdated") {
 		t.Errorf("a command with an option that the release lacks ended with %+v, want node.outdated", r)
 	}

@@ -18,8 +18,8 @@ type holder struct {
 	// Socket is where the process listens. If the path of the data dir is long, the socket is in the
 	// temporary folder of that process, which another process cannot guess.
 	Socket string
-	// Nice is the result of [Niceness]. Release 0.6.0 has left it out.
-	Nice *int
+	// Nice is the result of [Niceness].
+	Nice int
 }
 
 // Niceness returns the nice value of this process, or 0 on a system other than Linux.
@@ -33,22 +33,20 @@ func Niceness() (nice int) {
 
 // IgnoredSetting warns of a setting of this process that the node of a data dir cannot apply, or returns "". A process
 // cannot raise its priority again. Lesser differences than that of the program nice are usual, as for jobs of zsh.
-func IgnoredSetting(dataDir string, slots int) string {
-	const wayOut = "; wait until it has ended, or choose another folder with --data-dir"
-	switch h := readHolder(dataDir); {
-	case h.PID != 0 && h.Nice == nil && slots > 0:
-		return "--slots has no effect while an earlier version of godwit does the work of this data folder" + wayOut
-	case h.Nice != nil && *h.Nice >= max(Niceness(), 0)+10:
-		return fmt.Sprintf("process %d does the work of this data folder at a low CPU priority (nice %d)%s", h.PID, *h.Nice, wayOut)
+func IgnoredSetting(dataDir string) string {
+	h := readHolder(dataDir)
+	if h.Nice < max(Niceness(), 0)+10 {
+		return ""
 	}
-	return ""
+	return fmt.Sprintf("process %d does the work of this data folder at a low CPU priority (nice %d); "+
+		"wait until it has ended, or choose another folder with --data-dir", h.PID, h.Nice)
 }
 
 // announceHolder describes this process in the lock file, which it must hold. Closing the result
 // removes the description and then closes lock.
 func announceHolder(dataDir, socket string, lock io.Closer) io.Closer {
 	machine, _ := os.Hostname()
-	text, _ := json.Marshal(holder{Machine: machine, PID: os.Getpid(), Socket: socket, Nice: new(Niceness())})
+	text, _ := json.Marshal(holder{Machine: machine, PID: os.Getpid(), Socket: socket, Nice: Niceness()})
 	path := filepath.Join(dataDir, lockFile)
 	_ = os.WriteFile(path, text, 0o600) // a full disk must not keep a command from deleting transfers
 	return announced{path, lock}

@@ -13,7 +13,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/actors"
-	"godwit/node/config"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
@@ -28,8 +27,6 @@ const (
 	// markerPrefix is the name prefix of the marker files with which nodes check that they see the
 	// same folders.
 	markerPrefix = ".godwit-hello-"
-	// waitsForRoots is the record format of the first version whose work waits for a file root that the node lacks.
-	waitsForRoots = 12
 )
 
 // checkMembers sends a hello to every member. Its error describes what to change on this node.
@@ -46,11 +43,11 @@ func (m *member) checkMembers(ctx context.Context) error {
 		}
 		res, err := m.askMember(ctx, other, hello)
 		if err != nil {
-			n.cfg.Logger.WarnContext(ctx, "a member was not asked whether it has the same key and file roots",
+			n.cfg.Logger.WarnContext(ctx, "a member was not asked whether it has the same key",
 				slog.String("node", other.Name), slog.Any("error", err))
 			continue
 		}
-		if err := compare(other, n.cfg.FileRoots, hello, res); err != nil {
+		if err := compareKeys(other.Name, hello, res); err != nil {
 			return err
 		}
 	}
@@ -62,19 +59,6 @@ func (m *member) askMember(ctx context.Context, to actors.Member, hello *cluster
 	defer cancel()
 	res := &clusterpb.HelloResult{}
 	return res, m.exchange(ctx, to, kindHello, hello, res)
-}
-
-// compare returns an error if a member differs in a setting that must be the same on all nodes.
-func compare(other actors.Member, roots []string, hello *clusterpb.Hello, res *clusterpb.HelloResult) error {
-	if err := compareKeys(other.Name, hello, res); err != nil {
-		return err
-	}
-	// A node of 0.6.0 fails the work for a root that it lacks, and does not start again beside a node with other roots.
-	theirs := cleaned(res.GetRoots())
-	if other.Format < waitsForRoots && !slices.Equal(cleaned(roots), theirs) {
-		return config.Errorf("file-root", "node %s has the folders %q: upgrade all nodes before you change them", other.Name, theirs)
-	}
-	return nil
 }
 
 func cleaned(roots []string) []string {

@@ -62,7 +62,7 @@ func (m *member) ConnectFrom(ctx context.Context, witness string, to reach.Targe
 	return m.callWitness(ctx, witness, kindConnect, encodeTarget(to), &emptypb.Empty{})
 }
 
-// UsedBy implements [reach.Cluster]. A witness that does not respond, or has version 0.6.0, names no server.
+// UsedBy implements [reach.Cluster]. A witness that does not respond names no server.
 func (m *member) UsedBy(ctx context.Context, witness string) (used []reach.Target) {
 	var res clusterpb.UsedResult
 	_ = m.callWitness(ctx, witness, kindUsed, &emptypb.Empty{}, &res)

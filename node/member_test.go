@@ -193,17 +193,12 @@ func TestCompareNodes(t *testing.T) {
 		res *clusterpb.HelloResult
 		key string
 	}{
-		"the same":        {&clusterpb.HelloResult{SameKey: true, Roots: []string{"/b", "/a/"}, Shared: []string{"/a", "/b"}}, ""},
-		"another key":     {&clusterpb.HelloResult{Roots: []string{"/b", "/a"}, Shared: []string{"/a", "/b"}}, "secrets-key-file"},
-		"one root less":   {&clusterpb.HelloResult{SameKey: true, Roots: []string{"/a"}, Shared: []string{"/a"}}, "file-root"},
-		"one root more":   {&clusterpb.HelloResult{SameKey: true, Roots: []string{"/a", "/b", "/c"}, Shared: []string{"/a", "/b"}}, "file-root"},
-		"one not shared":  {&clusterpb.HelloResult{SameKey: true, Roots: []string{"/a", "/b"}, Shared: []string{"/a"}}, ""},
-		"an empty answer": {&clusterpb.HelloResult{}, "secrets-key-file"},
+		"the same":          {&clusterpb.HelloResult{SameKey: true, Roots: []string{"/b", "/a/"}}, ""},
+		"other roots":       {&clusterpb.HelloResult{SameKey: true, Roots: []string{"/a", "/c"}}, ""},
+		"another key":       {&clusterpb.HelloResult{Roots: []string{"/b", "/a"}}, "secrets-key-file"},
+		"an empty response": {&clusterpb.HelloResult{}, "secrets-key-file"},
 	} {
-		err := compare(actors.Member{Name: "n2", Format: waitsForRoots - 1}, ours.GetRoots(), ours, tc.res)
-		if current := compare(actors.Member{Format: record.NewestFormat}, ours.GetRoots(), ours, tc.res); (current == nil) != tc.res.GetSameKey() {
-			t.Errorf("%s: %v beside a node of this version, want only another key refused", name, current)
-		}
+		err := compareKeys("n2", ours, tc.res)
 		var ce *config.Error
 		if (tc.key == "" && err != nil) || (tc.key != "" && (!errors.As(err, &ce) || ce.Key != tc.key)) {
 			t.Errorf("%s: %v, want %q", name, err, tc.key)

@@ -11,12 +11,10 @@ import (
 // RootIdentity tells a file root from another folder at its path.
 type RootIdentity struct {
 	ID string
-	// Shared means that two nodes have seen the root.
-	Shared bool
 }
 
 func identityOf(m *recordpb.RootIdentity) RootIdentity {
-	return RootIdentity{ID: m.GetId(), Shared: m.GetShared()}
+	return RootIdentity{ID: m.GetId()}
 }
 
 // ReadRoots returns the identities of the file roots by path. Its errors are *errcode.Error.
@@ -45,7 +43,7 @@ func SwapRoot(ctx context.Context, store storage.RecordStore, path string, old, 
 		if cluster.Roots == nil {
 			cluster.Roots = map[string]*recordpb.RootIdentity{}
 		}
-		cluster.Roots[path] = &recordpb.RootIdentity{Id: next.ID, Shared: next.Shared}
+		cluster.Roots[path] = &recordpb.RootIdentity{Id: next.ID}
 		if err := writeCluster(ctx, store, cluster, version); !isWriteConflict(err) {
 			return next, err
 		}

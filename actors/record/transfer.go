@@ -66,13 +66,13 @@ const (
 	// formatLinksAndModes is the format of syncs that follow links or copy modes where readers of format 12 cannot.
 	formatLinksAndModes = 13
 	// LastReleaseFormat is the newest format that LastRelease knows. Nodes that know fewer are refused.
-	LastReleaseFormat = formatFeeds
+	LastReleaseFormat = formatLinksAndModes
 	// NewestFormat is the newest format that this version knows.
 	NewestFormat = formatLinksAndModes
 )
 
 // LastRelease is the oldest release whose nodes can form a cluster with this version.
-const LastRelease = "0.6.0"
+const LastRelease = "0.7.0"
 
 // formatOf returns the format in which a body is written.
 func formatOf(body proto.Message) uint32 {

@@ -24,7 +24,7 @@ import (
 )
 
 // TestReleasedSurface checks that the commands, flags, exit codes, API, metrics and exports of
-// packages client and embedded of a released version still exist. Each release adds its new items to
+// packages godwit, client and embedded of a released version still exist. Each release adds its new items to
 // the list. Defaults must not change either, except as listed in newDefaults.
 func TestReleasedSurface(t *testing.T) {
 	const list = "testdata/released/surface.txt"
@@ -47,9 +47,9 @@ func TestReleasedSurface(t *testing.T) {
 	}
 }
 
-func TestSurfaceHasTheEngine(t *testing.T) {
+func TestSurfaceHasThePackages(t *testing.T) {
 	now := surface(t)
-	for _, want := range []string{"embedded func (*Engine) Close() (error)", "embedded type Engine embeds *client.Client"} {
+	for _, want := range []string{"embedded func (*Engine) Close() (error)", "embedded type Engine embeds *client.Client", "godwit type Manager struct"} {
 		if !slices.Contains(now, want) {
 			t.Errorf("missing: %s", want)
 		}
@@ -81,6 +81,7 @@ func surface(t *testing.T) []string {
 		lines = append(lines, apiSurface(f)...)
 		return true
 	})
+	lines = append(lines, packageSurface(t, ".")...)
 	lines = append(lines, packageSurface(t, "client")...)
 	lines = append(lines, packageSurface(t, "embedded")...)
 	lines = append(lines, matchesIn(t, "route", "../../node/openapi/openapi.yaml", `(?m)^  '?(/\S+?)'?:$`)...)
@@ -162,9 +163,10 @@ func enumSurface(all protoreflect.EnumDescriptors) (lines []string) {
 	return lines
 }
 
-// packageSurface lists the exports of a package from its source, without names of parameters.
-func packageSurface(t *testing.T, pkg string) (lines []string) {
-	names, err := filepath.Glob("../../" + pkg + "/*.go")
+// packageSurface lists the exports of the package in a folder from its source, without names of parameters.
+func packageSurface(t *testing.T, folder string) (lines []string) {
+	var pkg string
+	names, err := filepath.Glob("../../" + folder + "/*.go")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -176,6 +178,7 @@ func packageSurface(t *testing.T, pkg string) (lines []string) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		pkg = file.Name.Name
 		for _, decl := range file.Decls {
 			switch d := decl.(type) {
 			case *ast.FuncDecl:

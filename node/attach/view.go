@@ -17,7 +17,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// View is how a process sees the machine. Only Linux has namespaces, and a command of release 0.6.0 sends no View.
+// View is how a process sees the machine. Only Linux has namespaces.
 type View struct {
 	Mount, Network, User string // the IDs of the namespaces
 	UID                  int

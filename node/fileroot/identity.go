@@ -52,8 +52,7 @@ func (w *Watcher) settle(ctx context.Context, r *root) error {
 // claim stores a new identity for this node's folder in place of old, unless another node is first. An accepted
 // folder cannot keep the id, because the old marker is still on the old disk, or hidden beneath the mount.
 func (w *Watcher) claim(ctx context.Context, r *root, old record.RootIdentity) error {
-	// Nodes of 0.6.0 would vote on an identity that is not shared.
-	next := record.RootIdentity{Shared: true}
+	var next record.RootIdentity
 	err := w.inFolder(r, func(f folder) (err error) {
 		next.ID, err = f.mark()
 		return err

@@ -19,11 +19,11 @@ type Verdict struct {
 
 // Severity returns how serious the faults are of the roots that another node has too; 0 if there is none. Other
 // roots do not count, or a rolling restart that adds or removes a read-only root would impair the nodes that have it
-// (TestRootThatOthersLackMovesNoShard). Without theirs, which a node of 0.6.0 does not send, all roots count.
+// (TestRootThatOthersLackMovesNoShard).
 func (w *Watcher) Severity(theirs []string) (sum uint32) {
 	for _, r := range w.roots {
 		isSame := func(path string) bool { return filepath.Clean(path) == r.path }
-		if len(theirs) == 0 || slices.ContainsFunc(theirs, isSame) {
+		if slices.ContainsFunc(theirs, isSame) {
 			sum += r.state.Load().severity()
 		}
 	}

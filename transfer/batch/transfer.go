@@ -27,7 +27,7 @@ func CheckResult(end *transfer.State, listed *content.Version) *errcode.Error {
 }
 
 // mayBeWrongFile reports whether a transfer warns that it may not have saved the listed file: its end is
-// unconfirmed, or a node of version 0.6.0 has saved a web page.
+// unconfirmed, or its record is of version 0.6.0, which has saved a web page.
 func mayBeWrongFile(end *transfer.State, listed *content.Version) bool {
 	switch warning := end.Gen.Warning; {
 	case warning == nil:

@@ -125,7 +125,7 @@ type Spec struct {
 	// MaxSize bounds a download in bytes, and MaxTime each of its attempts; 0 means no limit.
 	MaxSize int64         `option:"max_size"`
 	MaxTime time.Duration `option:"max_time"`
-	// RefusePage marks a download of a list. Nodes of version 0.6.0 refuse a web page only if it is set.
+	// RefusePage marks a download of a list, which fails sooner if its host is dead.
 	RefusePage bool `option:"refuse_page"`
 	// PartSize is the wanted part size in bytes, 0 for the planner's choice.
 	PartSize int64 `option:"part_size" template:"part_size"`

@@ -52,7 +52,7 @@ func (dl *downloader) inspectSources(ctx context.Context, s *session.Session, al
 // The files of a slow host are named while the list runs, unless the command needs all names first.
 func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*file) (err error) {
 	mayNameLater := len(all) == 1 && dl.mayNameLater(all[0])
-	if mayNameLater && dl.local() && nodeKnows(ctx, s, &pb.Transfer{NameLater: new(true)}) {
+	if mayNameLater && dl.local() {
 		return dl.nameNowOrLater(ctx, s, all[0])
 	}
 	byHost := map[string][]*file{}

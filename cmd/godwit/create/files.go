@@ -8,7 +8,6 @@ import (
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
 	"godwit/internal/manifest"
-	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
 )
 
@@ -106,13 +105,6 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 			return cli.Usagef("--dry-run lists files; it does not apply to forms, requests with a body, or standard input and output")
 		}
 	}
-	var options []*pb.Transfer
-	for i, f := range all {
-		if i == 0 || f.request.Options != all[i-1].request.Options {
-			options = append(options, f.request.Options)
-		}
-	}
-	c.fitPatience(ctx, s, options...)
 	if r == downloads {
 		if all, err = c.downloader.inspectSources(ctx, s, all); err != nil {
 			return err

@@ -65,7 +65,6 @@ func (b *syncBuilder) askName(ctx context.Context, s *session.Session, want *pb.
 		labels := map[string]string{syncs.DetachedLabel: "true"}
 		proto.Merge(want.GetTemplate(), &pb.Transfer{Labels: labels})
 	}
-	b.fitPatience(ctx, s, want.GetTemplate())
 	name, err := s.NameSync(ctx, &pb.NameSyncRequest{Sync: want, Command: b.flagSet.Name()})
 	want.Name = name
 	return err

@@ -1,20 +1,16 @@
 package create
 
 import (
-	"context"
 	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"godwit/client"
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
-	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
 
@@ -101,27 +97,6 @@ func (inv *invocation) patience() *durationpb.Duration {
 		return durationpb.New(request.BackgroundRetryFor)
 	}
 	return nil
-}
-
-// fitPatience removes the patience from requests that a node of release 0.6.0 would refuse for it, unless the user
-// has asked for patience. After an upgrade, the background process of that release may run the node for days.
-func (inv *invocation) fitPatience(ctx context.Context, s *session.Session, all ...*pb.Transfer) {
-	if inv.patience() == nil || inv.retryFor > 0 || nodeKnows(ctx, s, &pb.Transfer{RetryFor: inv.patience()}) {
-		return
-	}
-	for _, t := range all {
-		t.RetryFor = nil
-	}
-	if !inv.flagSet.Changed("retry-for") {
-		inv.warn(session.NotPatient)
-	}
-}
-
-// nodeKnows reports whether the node knows some options of a transfer.
-func nodeKnows(ctx context.Context, s *session.Session, options *pb.Transfer) bool {
-	// This request has no source, so a node that knows the options refuses it too, but with another code.
-	_, err := s.Inspect(ctx, &pb.InspectSourceRequest{Transfer: options})
-	return client.CodeOf(err) != string(errcode.NodeOutdated)
 }
 
 // objectHeaders returns the headers of --s3-header and --storage-class.

@@ -62,7 +62,6 @@ func (c *syncCommand) syncFolders(ctx context.Context, args []string) error {
 	}
 	return c.Target.With(ctx, c.App, func(s *session.Session) error {
 		c.locator.warnOfMissingColon(ctx, s, args[1])
-		c.fitPatience(ctx, s, want.GetTemplate())
 		if cli.IsTerminal(c.App.Stdin) {
 			if err := c.confirmReversal(ctx, s, want); err != nil {
 				return err

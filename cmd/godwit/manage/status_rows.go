@@ -116,7 +116,6 @@ func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) *pb.StatusRow {
 	} else if progress.Position(t) > 0 {
 		row.Description = cli.JoinParts(row.GetDescription(), strings.TrimSpace(progress.Percent(t)+" "+progress.Amount(t)))
 	}
-	supplyTransferAttention(t)
 	switch {
 	case t.GetAttention() != nil:
 		transferSteps(t).advise(a, row)
@@ -198,7 +197,6 @@ func syncStatus(a *cli.App, m *pb.Sync, now time.Time) *pb.StatusRow {
 	if cause := m.GetAttention(); cause != nil && !stateShows(m, cause) {
 		row.Description += "; " + progress.ErrorText(cause)
 	}
-	supplySyncAttention(m)
 	switch {
 	case m.GetAttention() != nil:
 		syncSteps(m).advise(a, row)

@@ -1,13 +1,11 @@
 package manage
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -110,27 +108,4 @@ func syncSteps(m *pb.Sync) steps {
 		return steps{"run", "ack"}
 	}
 	return steps{"explain", "ack"}
-}
-
-// A server of release 0.6.0 sets no attention. Its failed and stopped work would look as if nothing were wrong,
-// so the next two functions supply the field in states that always have it on later servers.
-// See TestStatusOfAServerWithoutAttention.
-
-func supplyTransferAttention(t *pb.Transfer) {
-	unseenFailure := t.GetStatus() == pb.Transfer_FAILED && t.GetAcknowledgeTime() == nil
-	if t.GetAttention() == nil && (unseenFailure || session.WaitsForUser(t)) {
-		t.Attention = cmp.Or(t.GetError(), &pb.Error{})
-	}
-}
-
-func supplySyncAttention(m *pb.Sync) {
-	if m.GetAttention() != nil || m.GetAcknowledgeTime() != nil {
-		return
-	}
-	switch m.GetStatus() {
-	case pb.Sync_NEEDS_APPROVAL:
-		m.Attention = &pb.Error{Code: string(errcode.NeedsApproval)}
-	case pb.Sync_PAUSED, pb.Sync_FAILED, pb.Sync_INCOMPLETE:
-		m.Attention = cmp.Or(m.GetError(), &pb.Error{})
-	}
 }

@@ -9,12 +9,10 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
 
@@ -175,10 +173,7 @@ func (w *watchCommand) finish(ctx context.Context, s *session.Session, ids []str
 			t, err := do(s, ctx, id)
 			if err == nil && s.Embedded() && t.GetRetryFor() == nil && t.GetRetries() == request.DefaultRetries {
 				// The transfer may have ended meanwhile, and then needs no patience.
-				_, refusal := s.Update(ctx, &pb.UpdateTransferRequest{Id: id, RetryFor: durationpb.New(request.BackgroundRetryFor)})
-				if client.CodeOf(refusal) == string(errcode.NodeOutdated) {
-					w.a.Warn(id + ": " + session.NotPatient)
-				}
+				_, _ = s.Update(ctx, &pb.UpdateTransferRequest{Id: id, RetryFor: durationpb.New(request.BackgroundRetryFor)})
 			}
 			if err == nil {
 				s.Keep(t.GetId(), t.GetStatus(), t)

@@ -34,12 +34,6 @@ func Unattended(t *pb.Transfer) bool {
 	return slices.Contains(reasons, pb.Transfer_SYSTEM_POLICY) && !slices.Contains(reasons, pb.Transfer_APPLICATION) && t.GetWaitReason() == ""
 }
 
-// WaitsForUser reports whether a transfer is paused until somebody resumes it.
-func WaitsForUser(t *pb.Transfer) bool {
-	reasons := t.GetPauseReasons()
-	return Unattended(t) || slices.Contains(reasons, pb.Transfer_APPLICATION) || slices.Contains(reasons, pb.Transfer_RECOVERABLE_ERROR)
-}
-
 // WouldHaveFailed reports whether a transfer has used up its retries, and waits only because of its patience.
 func WouldHaveFailed(t *pb.Transfer) bool {
 	return t.GetStatus() == pb.Transfer_QUEUED && t.GetAttention() != nil && t.GetAttentionDeadline() != nil

@@ -29,9 +29,6 @@ const leaveTimeout = 30 * time.Second
 // PageSize is how many transfers are listed with one call.
 const PageSize = 500
 
-// NotPatient is the warning for background work on a node of release 0.6.0.
-const NotPatient = "an earlier version of godwit is using the data folder, so this work fails if its server is away for more than a few minutes"
-
 // rejoinTimeout is how long a call is repeated when the process that ran the
 // node has ended.
 const rejoinTimeout = time.Minute
@@ -112,7 +109,7 @@ func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error)
 		b.close()
 		return nil, err
 	}
-	if why := node.IgnoredSetting(dir, int(t.Slots)); why != "" && t.Role == Works {
+	if why := node.IgnoredSetting(dir); why != "" && t.Role == Works {
 		a.Warn(why)
 	}
 	// The process that runs the node may be killed during a call. This process then takes over the

@@ -66,7 +66,7 @@ func responseOf(r *pb.Response) content.Response {
 	return response
 }
 
-// failureOf is like [client.ErrorOf], but also fails if a server of version 0.6.0 has saved a web page with a warning.
+// failureOf is like [client.ErrorOf], but also fails for a record in which version 0.6.0 has warned of a saved web page.
 func failureOf(t *pb.Transfer) error {
 	warnsOfPage := func(warning *pb.Error) bool { return warning.GetCode() == string(errcode.WebPage) }
 	if t.GetStatus() == pb.Transfer_COMPLETED && slices.ContainsFunc(t.GetWarnings(), warnsOfPage) {

@@ -46,12 +46,7 @@ func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, 
 	if want.GetTemplate().GetRetryFor().AsDuration() > 0 {
 		f.waiting = func(Verdict) {} // the display shows the reason
 	}
-	request := &pb.CreateSyncRequest{Sync: want, Replace: true, Run: true}
-	m, err := s.CreateSync(ctx, request)
-	if f.strict && client.CodeOf(err) == string(errcode.NodeOutdated) { // judgeForOldNode takes the place of the option
-		want.RequireListed = false
-		m, err = s.CreateSync(ctx, request)
-	}
+	m, err := s.CreateSync(ctx, &pb.CreateSyncRequest{Sync: want, Replace: true, Run: true})
 	if err != nil {
 		if ctx.Err() != nil && !want.GetDryRun() { // the node may have received the request
 			s.PauseInterrupted(ctx, want.GetName())
@@ -254,7 +249,6 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	if doubt := last.GetAttention(); doubt.GetCode() == string(errcode.LinksSkipped) && !slices.Contains(last.GetWarnings(), doubt.GetMessage()) {
 		f.App.Warn(doubt.GetMessage())
 	}
-	f.judgeForOldNode(last)
 	missing := f.reportMissing(ctx, last)
 	if f.App.Format == cli.Table {
 		if last.GetDryRun() && !client.SyncActive(last) && last.GetError() == nil && (!f.Quiet.Quiet || f.Verbose) {

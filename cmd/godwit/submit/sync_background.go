@@ -47,7 +47,7 @@ func KeepSyncGoing(ctx context.Context, r *Runner, s *session.Session, run backg
 		// Somebody else may have requested a run for other files, which says nothing about those that have failed.
 		// TestKeeperReportsItsOwnRun shows this.
 		if result == nil || (!last.GetPartial() && !isUpToDate(result)) {
-			f.judgeForOldNode(last)
+			f.requireListed(last)
 			result = last
 		}
 		// A run that was resumed is followed by another, which lists the source again. The ticket has only the first.

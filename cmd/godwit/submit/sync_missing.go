@@ -67,31 +67,13 @@ func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
 	return e
 }
 
-// judgeForOldNode makes a run incomplete if its counts prove that it lacks what was asked for. A node of release
-// 0.6.0 completes such a run; a later node has already judged it. See TestJudgeForOldNode.
-func (f syncFollower) judgeForOldNode(m *pb.Sync) {
+// requireListed makes a strict run incomplete if the source has lacked a listed path. The node has already done that,
+// unless release 0.6.0 has created the sync: then only the ticket says that the run is strict.
+func (f syncFollower) requireListed(m *pb.Sync) {
 	mayBeIdle := (m.GetRemoveSource() || m.GetOutbox()) && m.GetRun() > 1
-	if m.GetStatus() != pb.Sync_COMPLETED || f.onlyFailed || mayBeIdle {
-		return
-	}
-	n := m.GetCounts()
-	filter := m.GetFilter()
-	// The counts omit the files that exist but are beyond a limit of size or age, or wait for a marker.
-	mayOmit := filter.GetMinSize()+filter.GetMaxSize() > 0 || filter.GetMinAge() != nil || filter.GetMaxAge() != nil || m.GetDoneFile() != ""
-	found := n.GetNew() + n.GetChanged() + n.GetRepaired() + n.GetAdopted() + n.GetUnchanged() + n.GetUnstable() + n.GetDeleted() + n.GetRenamedFolders()
 	lacked := f.lackedPaths(m)
-	allLacked := lacked == filter.GetFileCount() || (!mayOmit && (f.listsFiles || len(filter.GetInclude())+len(filter.GetExclude()) > 0))
-	switch links := n.GetSkippedLinks(); {
-	case lacked > 0 && f.strict:
+	if f.strict && lacked > 0 && !mayBeIdle && m.GetStatus() == pb.Sync_COMPLETED {
+		m.Status = pb.Sync_INCOMPLETE
 		m.Reason = syncs.SomeListedMissing(int64(lacked))
-	case lacked > 0 && allLacked && found+n.GetSkipped() == 0:
-		m.Reason = syncs.NoListedPath
-	case links > 0 && m.GetLinks() == pb.Sync_FOLLOW:
-		m.Reason = "some symbolic links could not be followed"
-	case links > 0 && links == n.GetSkipped() && found == 0 && !mayOmit && !m.GetRemoveSourceDirs():
-		m.Reason = "nothing was copied, because the source has only symbolic links"
-	default:
-		return
 	}
-	m.Status = pb.Sync_INCOMPLETE
 }

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// verifyKept checks a destination that a server of version 0.6.0 has kept because of --if-exists skip. A later
+// verifyKept checks a destination that version 0.6.0 has kept unexamined because of --if-exists skip. A later
 // node examines the file itself, and reports its size.
 func verifyKept(ctx context.Context, s *session.Session, t, want *pb.Transfer) error {
 	if !keptWhatExisted(t) || t.GetDirection() == pb.Transfer_UPLOAD || t.GetProgress().GetBytesDone() > 0 {
