@@ -95,6 +95,8 @@ type Info struct {
 
 	// Only a [PartWriter] sets the remaining fields, and not in listings.
 
+	// ServerTime is the date of a bucket's response to Stat, by the clock that has set ModTime. It is zero if unknown.
+	ServerTime time.Time
 	// Token is the BeginOptions.Token that the file was built with, if the backend keeps it and the
 	// size is still the same.
 	Token string

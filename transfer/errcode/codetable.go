@@ -174,7 +174,7 @@ var codeTable = [...]Info{
 	{ListUnsorted, Permanent, "UNKNOWN", exitFailed, 502, "List again with --sort-first."},
 	{NotFolder, Refused, "BAD_REQUEST", exitUsage, 400, "Pass a folder, or pass the file without a trailing slash."},
 	{DestMissing, Permanent, "CONFLICT", exitFailed, 409, "Run the sync to copy the file again."},
-	{DestChanged, Permanent, "CONFLICT", exitFailed, 409, "Run the sync with --compare checksum to replace the file."},
+	{DestChanged, Permanent, "CONFLICT", exitFailed, 409, "To replace the file, repeat the command. If sync verify has found the change, add --compare checksum."},
 	{DestUnmounted, Permanent, "CONFLICT", exitFailed, 409, "Mount the disk of the destination, and try again."},
 	{SourceUnmounted, Permanent, "NOT_FOUND", exitNotFound, 404, "Mount the disk of the source, and try again."},
 	{NameCollision, Permanent, "CONFLICT", exitConflict, 409, "Rename or exclude one of the two paths at the source."},

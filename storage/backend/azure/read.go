@@ -64,6 +64,7 @@ func (o object) stat(ctx context.Context) (backend.Info, error) {
 		return backend.Info{}, err
 	}
 	info, err := parseInfo(o.name, header)
+	info.ServerTime = objstore.ServerTime(header)
 	if copyStateOf(header, info.Size).unfinished() {
 		info.Size = content.UnknownSize
 		info.Checksum = content.Checksum{}

@@ -94,6 +94,10 @@ type Entry struct {
 
 func (e Entry) unknown() bool { return !e.Exists && !e.Missing }
 
+func (e Entry) isSameAs(o *Entry) bool {
+	return e.Exists == o.Exists && e.Size == o.Size && e.Modified.Equal(o.Modified)
+}
+
 // WriteOptions are the arguments of [Conn.Write].
 type WriteOptions struct {
 	// Offset is where writing begins, both in the content and in the file.

@@ -93,6 +93,9 @@ func (p Publisher) send(ctx context.Context, u *upload.Upload, from int64, progr
 		if u.Outgoing.InPlace {
 			return a.sendInPlace(from, progress)
 		}
+		if err := a.noteReplaceable(); err != nil {
+			return err
+		}
 		return a.sendPartial(from, progress)
 	})
 	if f != nil {
@@ -141,6 +144,8 @@ type attempt struct {
 	destination, partial string
 	// exposed means that an in-place upload may have written the destination.
 	exposed bool
+	// replaceable is what the destination had when the attempt began, or nil if it may replace any file.
+	replaceable *Entry
 }
 
 // try runs an attempt, and describes its failure. session is the URL of the temporary file, "" for
@@ -194,6 +199,18 @@ func (a *attempt) remove(name string) error {
 	return a.conn.Remove(name)
 }
 
+// noteReplaceable remembers the destination for [upload.Upload.KeepChanged], because sending may take hours.
+func (a *attempt) noteReplaceable() error {
+	if !a.upload.KeepChanged || !a.upload.Replace {
+		return nil
+	}
+	there, err := a.lookup(a.destination)
+	if err == nil && !there.unknown() {
+		a.replaceable = &there
+	}
+	return err
+}
+
 // checkDestination looks up the destination, and fails if the upload must not write there.
 func (a *attempt) checkDestination() (Entry, error) {
 	there, err := a.lookup(a.destination)
@@ -210,6 +227,8 @@ func (a *attempt) mayWrite(there Entry) error {
 	switch {
 	case there.Dir: // even with Replace: some servers would delete everything in the folder
 		return errFolder()
+	case there.Exists && a.replaceable != nil && !there.isSameAs(a.replaceable):
+		return errcode.NewerDestination()
 	case there.Missing, a.upload.Replace:
 		return nil
 	case there.Exists:

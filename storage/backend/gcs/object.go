@@ -44,6 +44,9 @@ type object struct {
 	ContentLanguage    string            `json:"contentLanguage,omitempty"`
 	CacheControl       string            `json:"cacheControl,omitempty"`
 	Metadata           map[string]string `json:"metadata,omitempty"`
+
+	// serverTime is the date of the response that has described the object, or zero.
+	serverTime time.Time
 }
 
 func (o *object) valid() bool { return o.Generation != "" && o.Size >= 0 }
@@ -138,6 +141,7 @@ func (o *object) info() backend.Info {
 		ModTime:    uploaded,
 		Precision:  time.Second,
 		Changed:    uploaded,
+		ServerTime: o.serverTime,
 		ETag:       o.Generation,
 		OpaqueETag: true,
 		Tagged:     o.CustomTime != "",

@@ -47,7 +47,10 @@ func (c *client) explainMissing(ctx context.Context, name string, err error) err
 
 func (c *client) stat(ctx context.Context, name string) (*object, error) {
 	var o object
-	_, err := c.call(ctx, objectRequest("stat", http.MethodGet, name), requestTimeout, &o)
+	resp, err := c.call(ctx, objectRequest("stat", http.MethodGet, name), requestTimeout, &o)
+	if err == nil {
+		o.serverTime = objstore.ServerTime(resp.Header)
+	}
 	return &o, err
 }
 

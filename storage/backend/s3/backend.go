@@ -269,6 +269,7 @@ func objectInfo(o minio.ObjectInfo, header http.Header) backend.Info {
 		Changed:   o.LastModified,
 		ETag:      o.ETag,
 	}
+	info.ServerTime = objstore.ServerTime(header)
 	info.Metadata, info.Token = parseMetadata(header)
 	info.Metadata.ModTime = cmp.Or(info.Metadata.ModTime, info.ModTime)
 	info.Mode = fs.FileMode(info.Metadata.Mode)
