@@ -36,6 +36,10 @@ type absentPlace struct {
 	end *pb.Endpoint
 	put func(name string, content []byte)
 	get func(name string) []byte
+	// folder has the files, and is "" for a bucket.
+	folder string
+	// refusesReads is the status with which a server for PUT responds to GET and HEAD, or 0.
+	refusesReads atomic.Int64
 	// portal responds in place of an HTTP server that is away. Without one, all connections break.
 	portal http.HandlerFunc
 	// budget is the number of bytes that pass before the server is away.
@@ -120,6 +124,7 @@ func (p *absentPlace) serve(handler http.Handler) string {
 }
 
 func (p *absentPlace) inFolder(folder string) {
+	p.folder = folder
 	p.put = func(name string, content []byte) {
 		if err := os.WriteFile(filepath.Join(folder, name), content, 0o600); err != nil {
 			p.Fatal(err)
@@ -143,6 +148,8 @@ func newAbsentPlace(t *testing.T, scheme string) *absentPlace {
 		p.end.Url = "http://" + p.serve(http.FileServer(http.Dir(folder))) + "/"
 	case "webdav":
 		p.end.Url = "webdav://" + p.serve(&webdav.Handler{FileSystem: webdav.Dir(folder), LockSystem: webdav.NewMemLS()}) + "/"
+	case "put":
+		p.end.Url = "http://" + p.serve(p.acceptPut(folder)) + "/"
 	case "ftp":
 		p.end.Url = "ftp://" + ftptest.NewOn(t, folder, p.listen).Addr + "/"
 		p.end.Headers = []*pb.Header{basicLogin(ftptest.User, ftptest.Password)}
@@ -153,12 +160,29 @@ func newAbsentPlace(t *testing.T, scheme string) *absentPlace {
 		p.end.Network = &pb.Network{HostKey: ssh.FingerprintSHA256(server.HostKey)}
 	case "s3":
 		fake := s3test.NewServer()
+		p.folder = ""
 		p.end.Url = "s3://bucket/"
 		p.end.S3 = &pb.S3Settings{Endpoint: "http://" + p.serve(fake)}
 		p.put = func(name string, content []byte) { placetest.PutObject(t, fake, "bucket/"+name, content) }
 		p.get = func(name string) []byte { return fake.Objects()["bucket/"+name] }
 	}
 	return p
+}
+
+// acceptPut serves a folder as a plain web server that also stores files.
+func (p *absentPlace) acceptPut(folder string) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		switch status := int(p.refusesReads.Load()); {
+		case r.Method == http.MethodPut:
+			content, _ := io.ReadAll(r.Body)
+			p.put(r.URL.Path, content)
+		case r.Method == http.MethodOptions:
+		case status != 0:
+			w.WriteHeader(status)
+		default:
+			http.FileServer(http.Dir(folder)).ServeHTTP(w, r)
+		}
+	}
 }
 
 func basicLogin(user, password string) *pb.Header {

@@ -134,7 +134,7 @@ func (m *machine) handleCommand(ev Event) *errcode.Error {
 	case Cancel:
 		return m.onCancel(ev)
 	case Retry:
-		return m.onRetry()
+		return m.onRetry(ev)
 	case Acknowledge:
 		return m.onAcknowledge()
 	case Purge:
@@ -149,7 +149,7 @@ func (m *machine) handleCommand(ev Event) *errcode.Error {
 	return nil
 }
 
-// handlePaused handles events that pause or resume a transfer.
+// handlePaused handles events that concern the waiting of a transfer.
 func (m *machine) handlePaused(ev Event) {
 	switch ev := ev.(type) {
 	case Woken:
@@ -164,6 +164,10 @@ func (m *machine) handlePaused(ev Event) {
 		m.onHostAway(ev)
 	case Flowing:
 		m.Overdue = false
+	case Repeated:
+		m.onRepeated()
+	case Yielded:
+		m.onYielded(ev)
 	}
 }
 

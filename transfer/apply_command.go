@@ -22,6 +22,7 @@ func (m *machine) onStart() *errcode.Error {
 	case m.AwaitsContent():
 		return m.conflict("start", "it starts when its content is sent with PUT")
 	case m.Phase == PhaseIdle:
+		m.renewOrder()
 		m.queue(time.Time{})
 	case m.Phase.Terminal():
 		return m.conflict("start", "it has ended; retry it if it failed, or create another")
@@ -83,6 +84,7 @@ func (m *machine) addPause(r PauseReason) bool {
 }
 
 func (m *machine) pause() {
+	m.noteWait()
 	m.halt()
 	m.Phase = PhasePaused
 	m.persist()
@@ -98,6 +100,7 @@ func (m *machine) onResume() *errcode.Error {
 		m.tryAtOnce()
 		return nil
 	}
+	m.noteWait() // the start of a planned transfer may have passed during the pause
 	m.Failures = 0
 	m.Overdue = false
 	// A restart must not move the deadline. If that has passed while nothing ran, the first failure would be the last.
@@ -149,11 +152,16 @@ func (m *machine) onCancel(ev Cancel) *errcode.Error {
 	return nil
 }
 
-func (m *machine) onRetry() *errcode.Error {
+func (m *machine) onRetry(ev Retry) *errcode.Error {
 	switch m.Phase {
 	case PhaseFailed:
 		if m.Purging {
 			return m.conflict("retry", "it is being deleted")
+		}
+		if ev.KeepOrder {
+			m.noteWait()
+		} else {
+			m.renewOrder()
 		}
 		m.Acknowledged = time.Time{}
 		m.Announced = false
@@ -183,6 +191,9 @@ func (m *machine) onRetry() *errcode.Error {
 		return m.conflict("retry", "it has not been started")
 	case PhaseQueued, PhaseCompleting:
 		m.tryAtOnce()
+	}
+	if !ev.KeepOrder {
+		m.onRepeated()
 	}
 	return nil
 }

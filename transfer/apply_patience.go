@@ -37,6 +37,7 @@ func (m *machine) intercepted(err *errcode.Error) bool {
 // error, countOutage returns the delay before the next attempt and true.
 func (m *machine) countOutage(err *errcode.Error) (delay time.Duration, patient bool) {
 	m.Err = err
+	m.noteWait()
 	if !m.Outlasts(err) {
 		m.Outages++
 		return 0, false

@@ -19,6 +19,10 @@ func (m *machine) onRecovered(ev Recovered) {
 	if m.Gen.Upload == (UploadRef{}) && !m.uploads() && !m.Phase.Terminal() && m.Phase != PhaseIdle && !m.Delivered {
 		m.MaybeBegun = true
 	}
+	// A takeover within a service is no wait. The record of an earlier version shows a wait only by its outages.
+	if !m.Phase.Terminal() && (ev.Hold || m.Outages > 0) {
+		m.noteWait()
+	}
 	if m.interrupted() {
 		return
 	}

@@ -68,6 +68,8 @@
 //     fails only when they have gone on for that long without progress. It waits in QUEUED, or in COMPLETING without a
 //     slot. Once the usual retries would have ended, it needs attention until bytes flow again. Patience never
 //     shortens the waits above.
+//   - After an outage, a pause or the end of its command's process, a transfer has waited. It then fails instead of
+//     replacing or moving a file that was written after its order; see apply_order.go.
 //
 // A failed transfer usually keeps resumable bytes for [Retry], but drops them after some errors, such as a wrong
 // checksum, a wrong size or a destination that exists. A canceled transfer removes them. [State.Attention] says why a

@@ -30,8 +30,11 @@ type (
 	Resume struct{}
 	// Cancel ends the transfer permanently and removes its bytes.
 	Cancel struct{ By, Reason string }
-	// Retry runs a failed transfer again, keeping its bytes.
-	Retry struct{}
+	// Retry runs a failed transfer again, keeping its bytes. It is a new order, unless KeepOrder says that no person
+	// has asked for it.
+	Retry struct{ KeepOrder bool }
+	// Repeated reports that a user has requested the transfer again.
+	Repeated struct{}
 	// Acknowledge records that a user has seen the end of the transfer.
 	Acknowledge struct{}
 	// Purge deletes an ended transfer, and the partial data of a failed transfer. If EndedBefore is
@@ -216,6 +219,11 @@ type (
 		MaxParts int
 		Err      *errcode.Error
 	}
+	// Yielded answers Complete, Send or PrepareMove, if a file was written after the order with the time Order.
+	Yielded struct {
+		Order time.Time
+		Err   *errcode.Error
+	}
 	// Woken reports that the time of WakeAt may have come.
 	Woken struct{}
 	// Announced answers Announce.
@@ -366,6 +374,8 @@ func (MustWait) event()          {}
 func (MayRun) event()            {}
 func (HostAway) event()          {}
 func (Flowing) event()           {}
+func (Repeated) event()          {}
+func (Yielded) event()           {}
 func (Resolved) event()          {}
 func (Probed) event()            {}
 func (SessionOpened) event()     {}

@@ -215,6 +215,10 @@ type State struct {
 	// patience outlasts. Overdue means that they have gone on for longer than the usual retries.
 	FailingSince time.Time `record:"failing_since"`
 	Overdue      bool      `record:"overdue"`
+	// Reordered is when a user last started, repeated or retried the transfer, or zero if that was its creation. Waited
+	// is that of the order; see [State.Order].
+	Reordered time.Time `record:"reordered"`
+	Waited    bool      `record:"waited"`
 	// Suspicion is the evidence that the transfer crashes the nodes that run it.
 	Suspicion Suspicion `record:"suspicion,omitempty"`
 	// AttentionDeadline is when a transfer that waits for attention fails. Resolves counts the

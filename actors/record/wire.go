@@ -81,7 +81,7 @@ func EncodeCommand(id, etag string, ev transfer.Event, sealer Sealer) (*clusterp
 	case transfer.Purge:
 		c.Command = &clusterpb.CommandCall_Delete{Delete: &clusterpb.Delete{}}
 	case transfer.Retry:
-		c.Command = &clusterpb.CommandCall_Retry{Retry: &clusterpb.Retry{}}
+		c.Command = &clusterpb.CommandCall_Retry{Retry: &clusterpb.Retry{KeepOrder: ev.KeepOrder}}
 	case transfer.Cancel:
 		c.Command = &clusterpb.CommandCall_Cancel{Cancel: &clusterpb.Cancel{By: ev.By, Reason: ev.Reason}}
 	case transfer.Update:
@@ -152,7 +152,7 @@ func DecodeCommand(c *clusterpb.CommandCall, sealer Sealer) (transfer.Event, err
 	case *clusterpb.CommandCall_Delete:
 		return transfer.Purge{}, nil
 	case *clusterpb.CommandCall_Retry:
-		return transfer.Retry{}, nil
+		return transfer.Retry{KeepOrder: cmd.Retry.GetKeepOrder()}, nil
 	case *clusterpb.CommandCall_Cancel:
 		return transfer.Cancel{By: cmd.Cancel.GetBy(), Reason: cmd.Cancel.GetReason()}, nil
 	case *clusterpb.CommandCall_Update:

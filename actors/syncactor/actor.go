@@ -188,13 +188,19 @@ func (a *syncActor) decode(r *message.EntityRequest) (syncs.Event, *errcode.Erro
 			By:       call.GetCaller(),
 		}, nil
 	case message.OpRun:
-		return syncs.RequestRun{DryRun: call.GetDryRun(), Files: call.GetFiles(), Retry: call.GetRetry(), Binding: record.DecodeBinding(call.GetBinding())}, nil
+		return syncs.RequestRun{
+			DryRun:    call.GetDryRun(),
+			Files:     call.GetFiles(),
+			Retry:     call.GetRetry(),
+			Binding:   record.DecodeBinding(call.GetBinding()),
+			KeepOrder: call.GetKeepOrder(),
+		}, nil
 	case message.OpPause:
 		return syncs.Pause{}, nil
 	case message.OpInterrupt:
 		return syncs.Interrupt{}, nil
 	case message.OpResume:
-		return syncs.Resume{}, nil
+		return syncs.Resume{Followed: call.GetFollowed()}, nil
 	case message.OpCancel:
 		return syncs.Cancel{}, nil
 	case message.OpApprove:

@@ -208,6 +208,16 @@ func (s *Requests) Run(ctx context.Context, name string, dryRun bool, files ...s
 	return s.call(ctx, name, message.OpRun, &recordpb.SyncCall{DryRun: dryRun, Files: files})
 }
 
+// Repeat is like [Requests.Run] for a run that no person has asked for; see [syncs.RequestRun].
+func (s *Requests) Repeat(ctx context.Context, name string) (*syncs.State, error) {
+	return s.call(ctx, name, message.OpRun, &recordpb.SyncCall{KeepOrder: true})
+}
+
+// Continue is like [Requests.Resume] for a caller that has followed the run; see [syncs.Resume].
+func (s *Requests) Continue(ctx context.Context, name string) (*syncs.State, error) {
+	return s.call(ctx, name, message.OpResume, &recordpb.SyncCall{Followed: true})
+}
+
 // Pause stops the active run and the schedule until Resume.
 func (s *Requests) Pause(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpPause)

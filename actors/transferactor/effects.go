@@ -349,9 +349,13 @@ func (t *transferActor) complete(ctx actor.Context, e transfer.Complete) {
 	held := t.inMemory
 	large := t.isLargePut()
 	inherit := t.inheritance()
+	newer := t.newerCheck()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if mismatch != nil {
 			return transfer.StoreFailed{Err: mismatch}
+		}
+		if ev := newer.beforePublishing(c, &to); ev != nil {
+			return ev
 		}
 		if err := inherit(c, &to); err != nil {
 			return storeFailed(err)

@@ -30,7 +30,11 @@ func (t *transferActor) prepareMove(ctx actor.Context) {
 	renames := t.state.TriesRename()
 	probe := new(filemove.Probe)
 	t.moveProbe = probe
+	newer := t.newerCheck()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
+		if err == nil {
+			err = newer.move(c, src, renames)
+		}
 		if err == nil {
 			err = probe.CheckDistinct(c, src, target)
 		}
@@ -39,7 +43,7 @@ func (t *transferActor) prepareMove(ctx actor.Context) {
 			proof, err = filemove.FindCopy(c, src, dst, sums...)
 		}
 		if err != nil {
-			return transfer.MovePrepared{Err: backend.AsError(err)}
+			return newer.yielded(err, transfer.MovePrepared{Err: backend.AsError(err)})
 		}
 		if proof == nil && renames {
 			return planRename(c, src, dst, target.Replace, sums)

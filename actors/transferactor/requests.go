@@ -11,6 +11,7 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/syncs"
 )
 
 // This file handles requests of users, and the response to the request for a slot.
@@ -108,6 +109,10 @@ func (t *transferActor) recreate(ctx actor.Context, msg *message.Create, sender 
 	wanted := msg.State.Spec.Site
 	other := place.IsOtherSite(begun, wanted) || place.IsOtherSite(wanted, begun) // either may be AWS
 	same := !other && record.SameSpec(&msg.State.Spec, &t.state.Spec)
+	// A batch requests its transfers again whenever it resumes, which is no new order.
+	if _, ofSync := syncs.SyncOfTransfer(t.ID); same && !ofSync {
+		_ = t.apply(ctx, transfer.Repeated{})
+	}
 	switch {
 	case !same && msg.Replace && !other && t.mayTake(&msg.State.Spec):
 		t.command(ctx, &message.Command{ID: t.ID, Event: transfer.Replace{Spec: msg.State.Spec, Nonce: msg.State.Nonce}}, sender)

@@ -49,7 +49,13 @@ func (t *transferActor) carryOutSending(ctx actor.Context, e any) bool {
 	case transfer.FindSession:
 		t.sending(ctx, (*send.Sender).Find)
 	case transfer.Send:
-		t.sending(ctx, func(s *send.Sender, c context.Context) transfer.Event { return s.Send(c, e.From) })
+		newer := t.newerCheck()
+		t.sending(ctx, func(s *send.Sender, c context.Context) transfer.Event {
+			if err := newer.destination(c, s.Size(), s.CRC64); err != nil {
+				return newer.yielded(err, s.Failed(c, err))
+			}
+			return s.Send(c, e.From)
+		})
 	case transfer.Digest:
 		digests := t.state.Digests()
 		t.withSender(ctx, nil, func(s *send.Sender, c context.Context) transfer.Event { return s.Digest(c, digests) })
@@ -133,6 +139,7 @@ func (t *transferActor) upload() upload.Upload {
 		Network:         spec.Destination.Network,
 		ContentType:     spec.ContentType(),
 		Replace:         spec.Replaces(),
+		KeepChanged:     t.state.Order().Waited,
 		SHA256:          t.state.SHA256,
 		Outgoing:        spec.Outgoing,
 		PartSize:        spec.PartSize,

@@ -84,7 +84,11 @@ func (t *transferActor) copyFile(ctx actor.Context, to filecopy.Target) {
 	from := t.original()
 	inherit := t.inheritance()
 	to.NoMetadata = t.state.Spec.NoMetadata
+	newer := t.newerCheck()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
+		if ev := newer.beforePublishing(c, &to); ev != nil {
+			return ev
+		}
 		if err := inherit(c, &to); err != nil {
 			return storeFailed(err)
 		}

@@ -32,7 +32,7 @@ func (s *service) ResumeTransfer(ctx context.Context, req *connect.Request[pb.Re
 }
 
 func (s *service) RetryTransfer(ctx context.Context, req *connect.Request[pb.RetryTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	return s.command(ctx, req.Msg.GetId(), transfer.Retry{}, "")
+	return s.command(ctx, req.Msg.GetId(), transfer.Retry{KeepOrder: req.Msg.GetKeepOrder()}, "")
 }
 
 func (s *service) AcknowledgeTransfer(ctx context.Context, req *connect.Request[pb.AcknowledgeTransferRequest]) (*connect.Response[pb.Transfer], error) {

@@ -51,6 +51,9 @@ type Syncs interface {
 	Run(ctx context.Context, name string, dryRun bool, files ...string) (*syncs.State, error)
 	Pause(ctx context.Context, name string) (*syncs.State, error)
 	Resume(ctx context.Context, name string) (*syncs.State, error)
+	// Repeat is Run with keep_order, and Continue is Resume with followed.
+	Repeat(ctx context.Context, name string) (*syncs.State, error)
+	Continue(ctx context.Context, name string) (*syncs.State, error)
 	Cancel(ctx context.Context, name string) (*syncs.State, error)
 	// Approve fails unless run is 0 or the number of the last run.
 	Approve(ctx context.Context, name string, run int64) (*syncs.State, error)
@@ -252,6 +255,9 @@ func (s syncService) PauseSync(ctx context.Context, req *connect.Request[pb.Paus
 }
 
 func (s syncService) ResumeSync(ctx context.Context, req *connect.Request[pb.ResumeSyncRequest]) (*connect.Response[pb.Sync], error) {
+	if req.Msg.GetFollowed() {
+		return startedSync.call(ctx, req.Msg.GetName(), s.syncs.Continue)
+	}
 	return startedSync.call(ctx, req.Msg.GetName(), s.syncs.Resume)
 }
 

@@ -24,6 +24,10 @@ func (s syncService) create(ctx context.Context, spec *syncs.Spec, req *pb.Creat
 
 func (s syncService) run(ctx context.Context, name string, req *pb.RunSyncRequest) (*syncs.State, error) {
 	switch {
+	case req.GetKeepOrder() && (req.GetDryRun() || req.GetFailed() || len(req.GetFiles()) > 0 || req.GetPreview() != nil):
+		return nil, errcode.Invalid(errcode.Field, "keepOrder", "a run that keeps the last order takes no other options")
+	case req.GetKeepOrder():
+		return s.syncs.Repeat(ctx, name)
 	case req.GetFailed() && len(req.GetFiles()) > 0:
 		return nil, errcode.Invalid(errcode.Filter, "failed", "a run covers either the failed files or a list of files")
 	case req.GetPreview() == nil && req.GetFailed():

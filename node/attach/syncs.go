@@ -61,6 +61,16 @@ func (s callerSyncs) Resume(ctx context.Context, name string) (*syncs.State, err
 	return s.then(ctx, name, s.Syncs.Resume)
 }
 
+// Repeat implements [api.Syncs].
+func (s callerSyncs) Repeat(ctx context.Context, name string) (*syncs.State, error) {
+	return s.then(ctx, name, s.Syncs.Repeat)
+}
+
+// Continue implements [api.Syncs].
+func (s callerSyncs) Continue(ctx context.Context, name string) (*syncs.State, error) {
+	return s.then(ctx, name, s.Syncs.Continue)
+}
+
 // Cancel implements [api.Syncs].
 func (s callerSyncs) Cancel(ctx context.Context, name string) (*syncs.State, error) {
 	return s.then(ctx, name, s.Syncs.Cancel)

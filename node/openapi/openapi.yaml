@@ -6052,6 +6052,9 @@ components:
       examples:
         - name: mirror
       properties:
+        followed:
+          description: The caller has watched the run until the process of its node ended, so the sync does not count as one that has waited. Only commands without a service need this.
+          type: boolean
         name:
           description: Required.
           type: string
@@ -6088,6 +6091,9 @@ components:
         id:
           description: Required.
           type: string
+        keepOrder:
+          description: No person has asked for this retry. The transfer then counts as one that has waited, and fails with dest.changed instead of replacing a file that was written after the original request.
+          type: boolean
       required:
         - id
       type: object
@@ -6132,6 +6138,9 @@ components:
           items:
             type: string
           type: array
+        keepOrder:
+          description: No person has asked for this run, which repeats the last one. The sync then counts as one that has waited, and leaves alone what was written after the original request. Only with name.
+          type: boolean
         name:
           description: Required.
           type: string

@@ -56,6 +56,7 @@ type applier struct {
 	resumed bool
 
 	attributes attributeKeeper
+	newer      newerCheck
 	prover     prover
 	preparer   preparer
 	reader     reader
@@ -69,6 +70,7 @@ type applier struct {
 func (s *Syncer) newApplier(p *page, at *attempt, hooks *Hooks, again *relister) *applier {
 	a := &applier{page: p, attempt: at, shown: s.Shown, learned: &s.learned, archive: s.archive, resumed: hooks.Resumed}
 	a.attributes = attributeKeeper{page: p}
+	a.newer = newerCheck{page: p, learned: &s.learned}
 	a.prover = prover{p}
 	a.preparer = preparer{page: p, backups: backupMaker{pair: s.pair, backup: s.backup}}
 	a.reader = reader{page: p, attempt: at, preparer: &a.preparer, relister: again, transferred: hooks.Transferred}
@@ -82,6 +84,7 @@ func (s *Syncer) newApplier(p *page, at *attempt, hooks *Hooks, again *relister)
 		reader:    &a.reader,
 		verifier:  &a.verifier,
 		stability: &a.stability,
+		newer:     &a.newer,
 		memory:    hooks.Memory,
 		learned:   &s.learned,
 	}
@@ -132,6 +135,9 @@ func (a *applier) deliver(ctx context.Context, e *syncs.Entry, write func(contex
 			return err
 		}
 	}
+	if err := a.newer.leaveSource(ctx, e); err != nil {
+		return err
+	}
 	if err := a.stability.confirmStable(ctx, e); err != nil {
 		return err
 	}
@@ -149,6 +155,9 @@ func (a *applier) deliver(ctx context.Context, e *syncs.Entry, write func(contex
 		return nil
 	}
 	if err := a.checkShown(ctx, e, a.shown); err != nil {
+		return err
+	}
+	if err := a.newer.keepDestination(ctx, e); err != nil {
 		return err
 	}
 	pending := *e

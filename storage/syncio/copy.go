@@ -23,6 +23,7 @@ type copier struct {
 	reader    *reader
 	verifier  *verifier
 	stability *stability
+	newer     *newerCheck
 	memory    filecopy.Memory
 	learned   *learned
 	// alternate is [filecopy.Target.Alternate] for the next write.

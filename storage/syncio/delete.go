@@ -165,6 +165,13 @@ func (d *deleter) delete(ctx context.Context, e *syncs.Entry, item *filework.Ite
 			return nil
 		}
 	}
+	switch newer, err := d.isNewerThanOrder(ctx, e); {
+	case err != nil:
+		return err
+	case newer:
+		e.KeepChanged()
+		return nil
+	}
 	switch wanted, err := d.isWantedAsAlias(ctx, e.Path); {
 	case err != nil:
 		return err

@@ -84,6 +84,9 @@ func (s *Syncer) execute(
 			return err
 		}
 		one.attempt.maybeWritten = true
+		if s.spec.MayWait() && backend.IsTransient(err) {
+			s.learned.hasWaited.Store(true)
+		}
 		return s.explainRefusal(backend.AsError(err))
 	}
 	work.Done = func(it *filework.Item, failure *errcode.Error) {

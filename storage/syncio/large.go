@@ -60,6 +60,9 @@ func (s *Syncer) Overtaken(ctx context.Context, e *syncs.Entry, guard Guard) err
 				return err
 			}
 		}
+		if err := a.newer.keepDestination(ctx, e); err != nil {
+			return err
+		}
 		return a.copier.prepareLarge(ctx, e)
 	})
 }

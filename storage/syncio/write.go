@@ -26,6 +26,9 @@ func leftTruncated() error {
 
 // write publishes a small file at the destination, and ends the entry.
 func (c *copier) write(ctx context.Context, e *syncs.Entry, file *filecopy.File, read filetree.Digest, metadata content.Metadata) error {
+	if err := c.newer.keepDestination(ctx, e); err != nil {
+		return err
+	}
 	if err := c.preparer.makeRoom(ctx, e, c.attempt.maybeWritten); err != nil {
 		return err
 	}

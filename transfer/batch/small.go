@@ -90,6 +90,7 @@ func (s *State) restricted() bool { return s.restriction != "" && s.remainingSma
 func (m *machine) advanceSmall() {
 	switch {
 	case m.restricted():
+		m.Spec = m.Spec.AfterWait()
 		m.stopSmall()
 	case m.small.phase == noAttempt && m.remainingSmall() > 0:
 		m.small.phase = awaitingSlot

@@ -112,6 +112,8 @@ type Spec struct {
 	ReplaceETag string `record:"replace_etag"`
 	// OfMove means that the transfer's sync removes the source, which is an object; see [Spec.KeepsAttributes].
 	OfMove bool `record:"of_move"`
+	// ParentWaited means that the transfer copies a file for a sync that has waited, and so has waited itself.
+	ParentWaited bool `record:"parent_waited"`
 	// Stream means that a client sends the content after it has created the transfer. Source is then
 	// spooled, and until the content has arrived it is only the beginning of the content's URL.
 	Stream bool `record:"stream"`

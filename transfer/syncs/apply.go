@@ -96,6 +96,9 @@ func (m *machine) handle(ev Event) *errcode.Error {
 func (m *machine) onRecovered(ev Recovered) {
 	m.Interrupted = m.Interrupted || (ev.OtherProcess && (m.OnDemand || ev.ByCommand))
 	m.checkInterruption()
+	if m.Order.Time.IsZero() && !m.Outage.Since.IsZero() { // an earlier version has left the sync waiting
+		m.noteStop()
+	}
 	// The batches of an interrupted process wait for a user too, so they need no request to pause.
 	m.batchesPaused = m.Interrupted
 	m.counted = m.tally()

@@ -504,6 +504,9 @@ func (m *machine) count() {
 		}
 		working = working || p.status.Reason == ""
 	}
+	if waiting != "" {
+		m.noteWait()
+	}
 	switch {
 	case unreached != nil:
 		run.Reason = "a batch is not reachable: " + unreached.Message

@@ -67,6 +67,9 @@ func (m *machine) change(ev Event) *errcode.Error {
 	case Interrupt:
 		m.Interrupted = m.Interrupted || m.Active() != nil || m.Queued
 	case Resume:
+		if !ev.Followed || m.Paused {
+			m.noteInterruption()
+		}
 		m.resume(m.unpause)
 	case Cancel:
 		m.dropQueued()
@@ -136,6 +139,7 @@ func (m *machine) create(ev Create) *errcode.Error {
 	}
 	if ev.Run {
 		m.bind(ev.Binding)
+		m.renewOrder()
 	}
 	switch {
 	case !ev.Run:
@@ -346,6 +350,7 @@ func (m *machine) cancelRun() {
 // approve resumes a run that is waiting for approval of its deletions, and lets it execute them.
 func (m *machine) approve(ev Approve) *errcode.Error {
 	last := m.Last()
+	m.noteInterruption()
 	switch {
 	case last != nil && ev.Run != 0 && ev.Run != last.Number:
 		return m.refuse(errcode.State, "the approval is not for the last run; review the deletions of the last run")

@@ -84,6 +84,7 @@ func (m *machine) takeRun() {
 	spec := m.Spec
 	spec.MaxDelete.SourceChange = m.SourceChange
 	spec.Binding = m.Last().Binding
+	spec.Order = m.orderOfRun()
 	m.Last().restrict(&spec)
 	m.activity.number = m.Last().Number
 	m.activity.spec = &spec
@@ -251,6 +252,7 @@ func (m *machine) onPagePlanned(ev PagePlanned) {
 // whose listing has used up the retries does not begin again.
 func (m *machine) onPlanDelayed(ev PlanDelayed) {
 	if m.isPlanning(ev.Plan) {
+		m.noteWait()
 		m.activity.planning.failures++
 		m.activity.planning.reason = RetryReason("the listing", ev.Err)
 		m.hurry()
@@ -272,6 +274,7 @@ func (m *machine) onPlanEnded(ev PlanEnded) {
 		m.fail(ev.Err)
 		return
 	default:
+		m.noteWait()
 		backoff := min(errcode.Backoff(failures, m.Random), maxPlanDelay)
 		a.planning = planning{
 			failures: failures,
@@ -349,7 +352,8 @@ func (m *machine) endStep() {
 	case pass.Run.DryRun:
 		m.endRun(a.status, a.reason, m.Index)
 	case !pass.Run.Partial && a.spec.changesFolders():
-		m.call(FinishFolders{Pass: pass, Prune: a.spec.Delete == DeleteAll && a.status == StatusSucceeded, Done: m.Work.Done})
+		prune := a.spec.Delete == DeleteAll && a.status == StatusSucceeded && !a.spec.Order.Resumed
+		m.call(FinishFolders{Pass: pass, Prune: prune, Done: m.Work.Done})
 	default:
 		m.onFoldersFinished(nil)
 	}
@@ -424,7 +428,9 @@ func (m *machine) endPreview(status Status, reason string, err *errcode.Error) {
 func (m *machine) endRun(status Status, reason string, index Table) {
 	run := m.Last()
 	run.Status = status
-	m.repeatAfterOutage(run, cmp.Or(run.Err, m.activity.cause))
+	cause := cmp.Or(run.Err, m.activity.cause)
+	m.repeatAfterOutage(run, cause)
+	m.Order.noteEnd(run, cause)
 	run.Reason = reason
 	run.Finished = m.Now.UTC()
 	run.InFlight = 0

@@ -44,6 +44,10 @@
 // waits in its place. Followers of the old run get the new one. The old run creates no event, unless files have been
 // delivered that no later run could name. The [Outage] and its deadline last until a run makes progress.
 //
+// A sync that has waited, for an outage, a pause or after a crash, acts on an old [Order]. It replaces and moves no file
+// that was written after that order, makes no copy again that was taken away, and deletes unasked only its own unchanged
+// files. A schedule of a service has no such order.
+//
 // Absence needs evidence. A listed file that is then missing has vanished, which is no failure, only if a second listing
 // lacks it too, the source is not empty, and the run has not opened it on a server that may deliver a file only once.
 // A run records the mount points of its local folders, because an unmounted disk looks like an empty folder.
@@ -116,5 +120,6 @@
 //  4. The state machine: apply.go, apply_requests.go, apply_activity.go, apply_run.go, apply_dispatch.go and
 //     apply_events.go.
 //  5. As needed: scope.go (runs of named paths), preview.go (dry runs), rename.go, source_change.go, identity.go (the
-//     names of the syncs of commands), history.go, outage.go (--retry-for) and silence.go (--expect-every).
+//     names of the syncs of commands), history.go, outage.go (--retry-for), order.go and silence.go
+//     (--expect-every).
 package syncs

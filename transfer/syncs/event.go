@@ -38,13 +38,18 @@ type (
 		Retry bool
 		// Binding binds the run to a preview; nil for none.
 		Binding *Binding
+		// KeepOrder means that no person has asked for the run, which repeats the last [Order] for all paths.
+		KeepOrder bool
 	}
 	// Pause stops the active run and the schedule.
 	Pause struct{}
 	// Interrupt reports that the command of the sync has ended, while its node continues to run.
 	Interrupt struct{}
 	// Resume ends a pause. An unfinished run is followed by a new one.
-	Resume struct{}
+	Resume struct {
+		// Followed means that the caller has watched the run until its node moved to another process, so it has not waited.
+		Followed bool
+	}
 	// Cancel ends the active run and drops the queued run. During a preview of a sync whose runs
 	// wait for a user, it ends only the preview.
 	Cancel struct{}

@@ -15,6 +15,10 @@ type Findings struct {
 	Indexed int64 `record:"indexed_files"`
 	// Extra counts the files that only the destination has, and that the run keeps.
 	Extra int64 `record:"extra_files"`
+	// ForeignDeletions counts the planned deletions of files that the sync has not written, or that have changed since.
+	ForeignDeletions int64 `record:"foreign_deletions"`
+	// TakenAway counts the copies that were removed while the sync waited, and that it does not make again.
+	TakenAway int64 `record:"taken_away"`
 	// UnusedChecksums counts the declared checksums whose file the source lacks, and FirstUnused is
 	// the path of the first.
 	UnusedChecksums int64  `record:"unused_checksums"`
@@ -81,6 +85,10 @@ func warningsOf(spec *Spec, run *Run) (warnings []warning) {
 		add(errcode.ExtraKept, "--delete keeps %s that only the destination has, because no index shows what this sync has written; "+
 			"keep the data folder between runs, or use --delete=all", files(found.Extra))
 	}
+	if found.TakenAway > 0 {
+		add(errcode.DestChanged, "somebody has removed %s from the destination while the sync waited; to copy such files again, repeat the command",
+			files(found.TakenAway))
+	}
 	if run.Counts.SkippedDeletions > 0 {
 		add(errcode.NotDeleted, "--delete keeps %s that somebody has changed at the destination, or whose folder is a symbolic link in the source; "+
 			"see 'godwit sync report %s --only skipped'", files(run.Counts.SkippedDeletions), namespace.Plain(spec.Name))
@@ -90,7 +98,7 @@ func warningsOf(spec *Spec, run *Run) (warnings []warning) {
 		switch {
 		case listed.Source == 0 && !deletes:
 			add(errcode.SourceEmptied, "the source has no selected files, but earlier runs have copied %s; %s", files(found.Indexed), adviceIfEmpty(spec.Template.Source.Scheme()))
-		case listed.Destination == 0 && listed.Source > 0 && run.Counts.Done[Unchanged].Files == 0:
+		case listed.Destination == 0 && listed.Source > 0 && run.Counts.Done[Unchanged].Files+found.TakenAway == 0:
 			add(errcode.DestEmptied, "the destination was empty, but earlier runs have left %s there; %s", files(found.Indexed), adviceIfEmpty(spec.Template.Destination.Scheme()))
 		}
 	}

@@ -31,11 +31,11 @@ var identityFields = map[string]func(*syncs.Spec){
 
 // optionFields has the other fields, by the struct that contains them.
 var optionFields = map[string]string{
-	"": "Name Compare IfExists Delete MaxDelete BackupDir Perms StableFor DryRun Checksums Every Cron ExpectEvery Task Notifications Binding",
+	"": "Name Compare IfExists Delete MaxDelete BackupDir Perms StableFor DryRun Checksums Every Cron ExpectEvery Task Notifications Binding Order",
 	"Options.": `KeepRuns Update EmptyDirs BackupSuffix DeleteExcluded IgnoreErrors SkipArchived SortFirst AnyIndex ArchiveDir
 		RemoveSourceDirs Outbox RequireListed`,
 	"Template.": `ID Direction Mirrors Method Body ContinueFrom Previous Settings SHA256 Declared WantSHA256 RemoteTime RandomAccess
-		NoShare IgnoreSize NoMetadata RemoveSource ReplaceETag OfMove Stream ObjectHeaders Size IfExists Priority Cost PartSize
+		NoShare IgnoreSize NoMetadata RemoveSource ReplaceETag OfMove ParentWaited Stream ObjectHeaders Size IfExists Priority Cost PartSize
 		Connections RateLimit RateSchedule TotalRate TotalRateKey Start WhileAttached Retries RetryFor Recoverable Labels Group
 		CompletionGroup Resolver MaxSize MaxTime RefusePage AttentionTTL BodySource BodyPin Notifications Webhook Outgoing Traceparent CreatedBy
 		SourceMount DestinationMount NameLater`,

@@ -25,6 +25,12 @@ func Next(spec *Spec, run *Run) (step Step, status Status, reason string) {
 	// shows this in the case "missing disk".
 	complete := run.FolderErrorCount == 0 || (spec.IgnoreErrors && run.avoidsFolderErrors())
 	verdict, reason := Deletions(spec.MaxDelete, obstacles, run.Cursor.Listed, complete)
+	advice := "raise --max-delete"
+	if late := spec.Order.holds(run.Cursor.Findings.ForeignDeletions); late != "" && verdict == Proceed {
+		verdict = Held
+		reason = late
+		advice = "repeat the command"
+	}
 	if reason == emptySource && spec.Filter.Restricts() {
 		reason = "no file of the source is selected"
 	}
@@ -51,11 +57,11 @@ func Next(spec *Spec, run *Run) (step Step, status Status, reason string) {
 	case verdict == Proceed:
 		return StepDelete, "", ""
 	case verdict == Held && counts.Done[Failed].Files+run.FolderErrorCount > counts.Blocked:
-		reason += "; raise --max-delete, because a run with errors does not wait for approval"
+		reason += "; " + advice + ", because a run with errors does not wait for approval"
 	case verdict == Held && counts.Blocked == 0:
 		return "", StatusHeld, reason
 	case verdict == Held:
-		reason += "; raise --max-delete to make room for the files that have failed"
+		reason += "; " + advice + " to make room for the files that have failed"
 	}
 	return "", StatusIncomplete, "nothing was deleted, because " + reason
 }

@@ -53,6 +53,7 @@ func (m *machine) awaitReturn(err *errcode.Error) bool {
 	if step == errcode.GiveUp {
 		return false
 	}
+	m.noteStop()
 	m.Outage.Since = since
 	m.Outage.Err = err
 	m.nextAttempt = m.Now.Add(delay)

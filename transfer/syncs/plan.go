@@ -314,6 +314,12 @@ func (p *planner) decide(path string, from, to side, last *Entry) {
 	if e.Action == Delete && belowLink {
 		e.skipDeletion(errcode.Errorf(errcode.ListFailed, "a folder above the file is a symbolic link in the source, so the file is not deleted"))
 	}
+	if e.Action == Delete && e.OwnCopy() == nil {
+		p.at.Findings.ForeignDeletions++
+	}
+	if e.isTakenAway() {
+		p.at.Findings.TakenAway++
+	}
 	if selected && source == nil && destination != nil && e.Action != Delete && e.Outcome != Skipped {
 		p.at.Findings.Extra++
 	}

@@ -33,10 +33,13 @@ func (r *Rules) recoverCopy(last *Entry, found *content.Version) *Entry {
 	// within the same second and with the same size. Without a record, the run would adopt the stale copy by
 	// its size and time. This record makes the copy the sync's own, and its unknown source version makes the
 	// run compare the content. TestFileOfAnUnfinishedRunIsNotAdoptedByItsTime shows this.
-	unknown := content.Version{Kind: last.Source.Kind, Size: -1}
-	e := &Entry{Path: last.Path, Synced: &Synced{Source: unknown, Destination: *found}}
+	e := &Entry{Path: last.Path, Synced: &Synced{Source: unknownSource(last.Source.Kind), Destination: *found}}
 	r.inheritFailure(e, last)
 	return e
+}
+
+func unknownSource(kind content.Kind) content.Version {
+	return content.Version{Kind: kind, Size: content.UnknownSize}
 }
 
 // mayHavePublished reports whether the entry was interrupted, or has ended after a write with an unknown result.

@@ -58,8 +58,8 @@ func (m *machine) beginPlan() {
 	run := m.run()
 	begins := run.isPlanning() && run.Cursor.Paths == 0 && !run.DryRun && !run.Partial
 	// A run that is bound to a preview moves file by file, because a folder may have gained files that the
-	// preview has not shown.
-	if begins && m.activity.spec.RenamesFolders() && run.Binding == nil {
+	// preview has not shown. So does a run that has waited.
+	if spec := m.activity.spec; begins && spec.RenamesFolders() && run.Binding == nil && !spec.Order.Waited {
 		m.call(RenameFolders{m.pass()})
 		return
 	}

@@ -102,6 +102,8 @@ type Rules struct {
 	Perms bool
 	// Checksums are the declared digests by path.
 	Checksums map[string]content.Checksum
+	// Order limits what a run that has waited may destroy.
+	Order Order
 	// Run is the number of the run, from 1, and Started is its start.
 	Run     int64
 	Started time.Time
@@ -155,6 +157,7 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 		}
 	default:
 		r.decide(&e, false)
+		r.keepLaterChange(&e, last)
 	}
 	// The file was in sync and has not changed. A new entry would differ from the old one by the number of the
 	// run, so every run would have to store every page of the index again. With the old entry, a page without

@@ -85,8 +85,13 @@ func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 		return err
 	case ev.DryRun:
 		return m.preview(&m.Spec, m.Sealed.Sync, nil, scope)
+	case ev.KeepOrder:
+		m.noteStop()
+		m.requestRun(m.allowRuns)
+		return nil
 	case !scope.Partial:
 		m.bind(ev.Binding)
+		m.renewOrder()
 		m.requestRun(m.allowRuns)
 		return nil
 	case m.Queued && m.QueuedScope.with(scope).tooLarge():
@@ -94,6 +99,11 @@ func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 	}
 	if ev.Binding != nil {
 		m.bind(ev.Binding)
+	}
+	if m.hasWholeRunLeft() { // a request for some paths says nothing about the others
+		m.noteInterruption()
+	} else {
+		m.renewOrder()
 	}
 	m.queue(m.Spec.DryRun, scope)
 	m.SupersedePreview()

@@ -75,6 +75,8 @@ type Spec struct {
 
 	// Binding is not a setting: a run that is bound to a preview sets it for its batches.
 	Binding *Binding `record:"binding"`
+	// Order is not a setting either: each run sets it.
+	Order Order `record:"order,omitempty"`
 }
 
 // Options are the settings of a sync that [Rules] has too. Readers of format 4 know none of them.
@@ -208,6 +210,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 		DestinationScheme: destination,
 		DestinationMoved:  s.MaxDelete.SourceChange.movesDestination(),
 		Checksums:         s.Checksums,
+		Order:             s.Order,
 		Run:               run,
 		Started:           started,
 		MayHaveRecipient:  s.mayHaveRecipient(),
@@ -232,6 +235,7 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	if e.Destination != nil && f.Destination.Scheme().HasBuckets() {
 		f.ReplaceETag = e.Destination.ETag
 	}
+	f.ParentWaited = s.Order.Waited
 	f.OfMove = s.RemoveSource && f.Source.Scheme().HasBuckets()
 	// Some file servers report the size 0 for all files. With that expected size, every copy would fail.
 	sized := e.Source != nil && (e.Source.Size != 0 || !f.Source.Scheme().ReadsUnchecked())

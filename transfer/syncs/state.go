@@ -155,6 +155,7 @@ type State struct {
 	LastArrival time.Time   `record:"last_arrival"`
 	Expectation Expectation `record:",inline"`
 	Outage      Outage      `record:",inline"`
+	Order       Order       `record:"order,omitempty"`
 	// Inherited has the concerns of the runs before the last. They count until a whole run has replaced them.
 	Inherited    Concerns     `record:",inline"`
 	Acknowledged Acknowledged `record:",inline"`

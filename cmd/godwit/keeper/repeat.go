@@ -51,12 +51,12 @@ func (r *result) failedWith(t *background.Ticket, isKind func(*pb.Error) bool) (
 // repeat starts work again, and reports whether it has started any. A user may have removed or paused it meanwhile.
 func (k *keeper) repeat(ctx context.Context, transfers, syncs []string) (started bool) {
 	for _, id := range transfers {
-		_, err := k.session.Retry(ctx, id)
+		_, err := k.session.Repeat(ctx, id)
 		started = started || err == nil
 	}
 	for _, name := range syncs {
 		if m, err := k.session.Sync(ctx, name); err == nil && !m.GetPaused() {
-			_, err = k.session.RunSync(ctx, name, false)
+			_, err = k.session.RepeatSync(ctx, name)
 			started = started || err == nil
 		}
 	}

@@ -2202,7 +2202,10 @@ type RunSyncRequest struct {
 	Preview *SyncPreview `protobuf:"bytes,4,opt,name=preview,proto3" json:"preview,omitempty"`
 	// The run covers only the files that have failed in the last run, as if they were in files. The call
 	// fails with state.conflict if there are none, or if only a whole run can repeat what has failed.
-	Failed        bool `protobuf:"varint,80,opt,name=failed,proto3" json:"failed,omitempty"`
+	Failed bool `protobuf:"varint,80,opt,name=failed,proto3" json:"failed,omitempty"`
+	// No person has asked for this run, which repeats the last one. The sync then counts as one that has waited,
+	// and leaves alone what was written after the original request. Only with name.
+	KeepOrder     bool `protobuf:"varint,81,opt,name=keep_order,json=keepOrder,proto3" json:"keep_order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2268,6 +2271,13 @@ func (x *RunSyncRequest) GetPreview() *SyncPreview {
 func (x *RunSyncRequest) GetFailed() bool {
 	if x != nil {
 		return x.Failed
+	}
+	return false
+}
+
+func (x *RunSyncRequest) GetKeepOrder() bool {
+	if x != nil {
+		return x.KeepOrder
 	}
 	return false
 }
@@ -2378,7 +2388,10 @@ func (x *PauseSyncRequest) GetName() string {
 type ResumeSyncRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required.
-	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The caller has watched the run until the process of its node ended, so the sync does not count as one that
+	// has waited. Only commands without a service need this.
+	Followed      bool `protobuf:"varint,2,opt,name=followed,proto3" json:"followed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2418,6 +2431,13 @@ func (x *ResumeSyncRequest) GetName() string {
 		return x.Name
 	}
 	return ""
+}
+
+func (x *ResumeSyncRequest) GetFollowed() bool {
+	if x != nil {
+		return x.Followed
+	}
+	return false
 }
 
 type CancelSyncRequest struct {
@@ -3254,20 +3274,23 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x05syncs\x18\x01 \x03(\v2\x0f.godwit.v1.SyncR\x05syncs\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12*\n" +
 	"\x0eall_namespaces\x18\x03 \x01(\bH\x00R\rallNamespaces\x88\x01\x01B\x11\n" +
-	"\x0f_all_namespaces\"\x9d\x01\n" +
+	"\x0f_all_namespaces\"\xbc\x01\n" +
 	"\x0eRunSyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\x12\x14\n" +
 	"\x05files\x18\x03 \x03(\tR\x05files\x120\n" +
 	"\apreview\x18\x04 \x01(\v2\x16.godwit.v1.SyncPreviewR\apreview\x12\x16\n" +
-	"\x06failed\x18P \x01(\bR\x06failed\"3\n" +
+	"\x06failed\x18P \x01(\bR\x06failed\x12\x1d\n" +
+	"\n" +
+	"keep_order\x18Q \x01(\bR\tkeepOrder\"3\n" +
 	"\vSyncPreview\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\x05R\x03run\"&\n" +
 	"\x10PauseSyncRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"'\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"C\n" +
 	"\x11ResumeSyncRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"'\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
+	"\bfollowed\x18\x02 \x01(\bR\bfollowed\"'\n" +
 	"\x11CancelSyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"a\n" +
 	"\x12ApproveSyncRequest\x12\x12\n" +

@@ -4211,7 +4211,10 @@ func (x *CancelTransferRequest) GetReason() string {
 type RetryTransferRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required.
-	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// No person has asked for this retry. The transfer then counts as one that has waited, and fails with
+	// dest.changed instead of replacing a file that was written after the original request.
+	KeepOrder     bool `protobuf:"varint,2,opt,name=keep_order,json=keepOrder,proto3" json:"keep_order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4251,6 +4254,13 @@ func (x *RetryTransferRequest) GetId() string {
 		return x.Id
 	}
 	return ""
+}
+
+func (x *RetryTransferRequest) GetKeepOrder() bool {
+	if x != nil {
+		return x.KeepOrder
+	}
+	return false
 }
 
 type AcknowledgeTransferRequest struct {
@@ -5812,9 +5822,11 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"?\n" +
 	"\x15CancelTransferRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"&\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"E\n" +
 	"\x14RetryTransferRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\",\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
+	"\n" +
+	"keep_order\x18\x02 \x01(\bR\tkeepOrder\",\n" +
 	"\x1aAcknowledgeTransferRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"'\n" +
 	"\x15DeleteTransferRequest\x12\x0e\n" +

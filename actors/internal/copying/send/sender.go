@@ -116,6 +116,19 @@ func (s *Sender) Send(ctx context.Context, from int64) transfer.Event {
 	return s.answered(ctx, answer)
 }
 
+// Size returns the size of the content in bytes.
+func (s *Sender) Size() int64 { return s.content.Size() }
+
+// CRC64 returns the CRC-64/NVME of the first n bytes of the content.
+func (s *Sender) CRC64(ctx context.Context, n int64) (uint64, error) {
+	return s.content.crc64(ctx, 0, n)
+}
+
+// Failed returns the event for an error that has kept the caller from sending.
+func (s *Sender) Failed(ctx context.Context, err error) transfer.Event {
+	return s.failed(ctx, &upload.Failure{Err: backend.AsError(err)})
+}
+
 // Digest computes the SHA-256 and the CRC-64/NVME of the content, and its digests in other algorithms.
 func (s *Sender) Digest(ctx context.Context, algorithms []string) transfer.Event {
 	if !slices.Contains(algorithms, "sha256") {

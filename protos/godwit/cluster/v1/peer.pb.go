@@ -411,6 +411,7 @@ func (*Resume) Descriptor() ([]byte, []int) {
 
 type Retry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	KeepOrder     bool                   `protobuf:"varint,1,opt,name=keep_order,json=keepOrder,proto3" json:"keep_order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -443,6 +444,13 @@ func (x *Retry) ProtoReflect() protoreflect.Message {
 // Deprecated: Use Retry.ProtoReflect.Descriptor instead.
 func (*Retry) Descriptor() ([]byte, []int) {
 	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Retry) GetKeepOrder() bool {
+	if x != nil {
+		return x.KeepOrder
+	}
+	return false
 }
 
 type Acknowledge struct {
@@ -4232,8 +4240,10 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"unattended\x18\x01 \x01(\bR\n" +
 	"unattended\"\b\n" +
-	"\x06Resume\"\a\n" +
-	"\x05Retry\"\r\n" +
+	"\x06Resume\"&\n" +
+	"\x05Retry\x12\x1d\n" +
+	"\n" +
+	"keep_order\x18\x01 \x01(\bR\tkeepOrder\"\r\n" +
 	"\vAcknowledge\"\b\n" +
 	"\x06Delete\"I\n" +
 	"\x06Supply\x12\x16\n" +

@@ -888,7 +888,11 @@ type Transfer struct {
 	// When the first attempt since the last progress has failed.
 	FailingSince *timestamppb.Timestamp `protobuf:"bytes,200,opt,name=failing_since,json=failingSince,proto3" json:"failing_since,omitempty"`
 	// The transfer is past its retries, and continues only because of retry_for_ms.
-	Overdue       bool `protobuf:"varint,201,opt,name=overdue,proto3" json:"overdue,omitempty"`
+	Overdue bool `protobuf:"varint,201,opt,name=overdue,proto3" json:"overdue,omitempty"`
+	// When a user last started, repeated or retried the transfer, and whether it has waited since its first order. A node
+	// that ignores these acts as its version always has, so they need no newer format.
+	Reordered     *timestamppb.Timestamp `protobuf:"bytes,260,opt,name=reordered,proto3" json:"reordered,omitempty"`
+	Waited        bool                   `protobuf:"varint,261,opt,name=waited,proto3" json:"waited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1308,6 +1312,20 @@ func (x *Transfer) GetOverdue() bool {
 	return false
 }
 
+func (x *Transfer) GetReordered() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Reordered
+	}
+	return nil
+}
+
+func (x *Transfer) GetWaited() bool {
+	if x != nil {
+		return x.Waited
+	}
+	return false
+}
+
 // Suspicion is the evidence that a transfer crashes the nodes that run it.
 type Suspicion struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1706,7 +1724,9 @@ type Spec struct {
 	// A node that ignores this field fails the work sooner and keeps its bytes, so it needs no newer format.
 	RetryForMs int64 `protobuf:"varint,200,opt,name=retry_for_ms,json=retryForMs,proto3" json:"retry_for_ms,omitempty"`
 	// The name in the destination is replaced when the source responds.
-	NameLater     bool `protobuf:"varint,230,opt,name=name_later,json=nameLater,proto3" json:"name_later,omitempty"`
+	NameLater bool `protobuf:"varint,230,opt,name=name_later,json=nameLater,proto3" json:"name_later,omitempty"`
+	// The transfer copies a file for a sync that has waited.
+	ParentWaited  bool `protobuf:"varint,260,opt,name=parent_waited,json=parentWaited,proto3" json:"parent_waited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2136,6 +2156,13 @@ func (x *Spec) GetRetryForMs() int64 {
 func (x *Spec) GetNameLater() bool {
 	if x != nil {
 		return x.NameLater
+	}
+	return false
+}
+
+func (x *Spec) GetParentWaited() bool {
+	if x != nil {
+		return x.ParentWaited
 	}
 	return false
 }
@@ -5883,7 +5910,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05nodes\x18\x02 \x03(\v2\x17.godwit.record.v1.OwnerR\x05nodes\x12\x14\n" +
 	"\x05owner\x18\x03 \x03(\rR\x05owner\x12\x12\n" +
 	"\x04next\x18\x04 \x03(\rR\x04next\x12\x12\n" +
-	"\x04lent\x18\x05 \x03(\rR\x04lent\"\xce\x10\n" +
+	"\x04lent\x18\x05 \x03(\rR\x04lent\"\xa2\x11\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x14\n" +
@@ -5949,7 +5976,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\arenames\x18x \x01(\bR\arenames\x12\x1c\n" +
 	"\twork_left\x18\xa0\x01 \x01(\bR\bworkLeft\x12@\n" +
 	"\rfailing_since\x18\xc8\x01 \x01(\v2\x1a.google.protobuf.TimestampR\ffailingSince\x12\x19\n" +
-	"\aoverdue\x18\xc9\x01 \x01(\bR\aoverdueB\b\n" +
+	"\aoverdue\x18\xc9\x01 \x01(\bR\aoverdue\x129\n" +
+	"\treordered\x18\x84\x02 \x01(\v2\x1a.google.protobuf.TimestampR\treordered\x12\x17\n" +
+	"\x06waited\x18\x85\x02 \x01(\bR\x06waitedB\b\n" +
 	"\x06_crc64B\x0e\n" +
 	"\f_answer_size\"T\n" +
 	"\tSuspicion\x12\x16\n" +
@@ -5978,7 +6007,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"end_reason\x18\t \x01(\tR\tendReason\x12\x1f\n" +
 	"\vlater_bytes\x18\n" +
 	" \x01(\x03R\n" +
-	"laterBytes\"\xa9\x11\n" +
+	"laterBytes\"\xcf\x11\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -6050,7 +6079,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\fretry_for_ms\x18\xc8\x01 \x01(\x03R\n" +
 	"retryForMs\x12\x1e\n" +
 	"\n" +
-	"name_later\x18\xe6\x01 \x01(\bR\tnameLater\x1a9\n" +
+	"name_later\x18\xe6\x01 \x01(\bR\tnameLater\x12$\n" +
+	"\rparent_waited\x18\x84\x02 \x01(\bR\fparentWaited\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
@@ -6546,103 +6576,104 @@ var file_godwit_record_v1_record_proto_depIdxs = []int32{
 	11,  // 24: godwit.record.v1.Transfer.span:type_name -> godwit.record.v1.Span
 	10,  // 25: godwit.record.v1.Transfer.suspicion:type_name -> godwit.record.v1.Suspicion
 	53,  // 26: godwit.record.v1.Transfer.failing_since:type_name -> google.protobuf.Timestamp
-	53,  // 27: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
-	53,  // 28: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	33,  // 29: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
-	53,  // 30: godwit.record.v1.Attempt.end_time:type_name -> google.protobuf.Timestamp
-	48,  // 31: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
-	19,  // 32: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
-	20,  // 33: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
-	53,  // 34: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
-	16,  // 35: godwit.record.v1.Spec.source_account:type_name -> godwit.record.v1.Account
-	16,  // 36: godwit.record.v1.Spec.destination_account:type_name -> godwit.record.v1.Account
-	15,  // 37: godwit.record.v1.Spec.source_limits:type_name -> godwit.record.v1.HostLimits
-	15,  // 38: godwit.record.v1.Spec.destination_limits:type_name -> godwit.record.v1.HostLimits
-	16,  // 39: godwit.record.v1.Remote.account:type_name -> godwit.record.v1.Account
-	53,  // 40: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
-	53,  // 41: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
-	15,  // 42: godwit.record.v1.Remote.host_limits:type_name -> godwit.record.v1.HostLimits
-	53,  // 43: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
-	53,  // 44: godwit.record.v1.Pin.original:type_name -> google.protobuf.Timestamp
-	28,  // 45: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
-	24,  // 46: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
-	26,  // 47: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
-	30,  // 48: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
-	23,  // 49: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
-	28,  // 50: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
-	28,  // 51: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
-	23,  // 52: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
-	22,  // 53: godwit.record.v1.Secret.metadata:type_name -> godwit.record.v1.Metadata
-	35,  // 54: godwit.record.v1.Secret.webhook:type_name -> godwit.record.v1.TaskSpec
-	53,  // 55: godwit.record.v1.Metadata.modified:type_name -> google.protobuf.Timestamp
-	49,  // 56: godwit.record.v1.Metadata.user:type_name -> godwit.record.v1.Metadata.UserEntry
-	19,  // 57: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
-	25,  // 58: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
-	28,  // 59: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
-	19,  // 60: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
-	27,  // 61: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
-	53,  // 62: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
-	53,  // 63: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
-	30,  // 64: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
-	31,  // 65: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
-	31,  // 66: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
-	33,  // 67: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
-	19,  // 68: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
-	28,  // 69: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
-	53,  // 70: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
-	53,  // 71: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
-	50,  // 72: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
-	20,  // 73: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
-	53,  // 74: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
-	53,  // 75: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
-	53,  // 76: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
-	33,  // 77: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
-	14,  // 78: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
-	21,  // 79: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
-	53,  // 80: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
-	28,  // 81: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
-	37,  // 82: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
-	53,  // 83: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
-	53,  // 84: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
-	53,  // 85: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
-	33,  // 86: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
-	53,  // 87: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
-	53,  // 88: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
-	53,  // 89: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
-	53,  // 90: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
-	33,  // 91: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
-	51,  // 92: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
-	52,  // 93: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
-	53,  // 94: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
-	53,  // 95: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
-	40,  // 96: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
-	41,  // 97: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
-	53,  // 98: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
-	53,  // 99: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	53,  // 100: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
-	14,  // 101: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
-	21,  // 102: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
-	34,  // 103: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
-	35,  // 104: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
-	53,  // 105: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
-	53,  // 106: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
-	53,  // 107: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
-	53,  // 108: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
-	53,  // 109: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
-	45,  // 110: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
-	33,  // 111: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
-	42,  // 112: godwit.record.v1.WarmSetChange.settings:type_name -> godwit.record.v1.WarmSet
-	33,  // 113: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
-	46,  // 114: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
-	53,  // 115: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
-	53,  // 116: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
-	33,  // 117: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
-	4,   // 118: godwit.record.v1.Cluster.RootsEntry.value:type_name -> godwit.record.v1.RootIdentity
-	119, // [119:119] is the sub-list for method output_type
-	119, // [119:119] is the sub-list for method input_type
-	119, // [119:119] is the sub-list for extension type_name
-	119, // [119:119] is the sub-list for extension extendee
-	0,   // [0:119] is the sub-list for field type_name
+	53,  // 27: godwit.record.v1.Transfer.reordered:type_name -> google.protobuf.Timestamp
+	53,  // 28: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
+	53,  // 29: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	33,  // 30: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
+	53,  // 31: godwit.record.v1.Attempt.end_time:type_name -> google.protobuf.Timestamp
+	48,  // 32: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
+	19,  // 33: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
+	20,  // 34: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
+	53,  // 35: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
+	16,  // 36: godwit.record.v1.Spec.source_account:type_name -> godwit.record.v1.Account
+	16,  // 37: godwit.record.v1.Spec.destination_account:type_name -> godwit.record.v1.Account
+	15,  // 38: godwit.record.v1.Spec.source_limits:type_name -> godwit.record.v1.HostLimits
+	15,  // 39: godwit.record.v1.Spec.destination_limits:type_name -> godwit.record.v1.HostLimits
+	16,  // 40: godwit.record.v1.Remote.account:type_name -> godwit.record.v1.Account
+	53,  // 41: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
+	53,  // 42: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
+	15,  // 43: godwit.record.v1.Remote.host_limits:type_name -> godwit.record.v1.HostLimits
+	53,  // 44: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
+	53,  // 45: godwit.record.v1.Pin.original:type_name -> google.protobuf.Timestamp
+	28,  // 46: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
+	24,  // 47: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
+	26,  // 48: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
+	30,  // 49: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
+	23,  // 50: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
+	28,  // 51: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
+	28,  // 52: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
+	23,  // 53: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
+	22,  // 54: godwit.record.v1.Secret.metadata:type_name -> godwit.record.v1.Metadata
+	35,  // 55: godwit.record.v1.Secret.webhook:type_name -> godwit.record.v1.TaskSpec
+	53,  // 56: godwit.record.v1.Metadata.modified:type_name -> google.protobuf.Timestamp
+	49,  // 57: godwit.record.v1.Metadata.user:type_name -> godwit.record.v1.Metadata.UserEntry
+	19,  // 58: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
+	25,  // 59: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
+	28,  // 60: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
+	19,  // 61: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
+	27,  // 62: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
+	53,  // 63: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
+	53,  // 64: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
+	30,  // 65: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
+	31,  // 66: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
+	31,  // 67: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
+	33,  // 68: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
+	19,  // 69: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
+	28,  // 70: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
+	53,  // 71: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
+	53,  // 72: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
+	50,  // 73: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
+	20,  // 74: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
+	53,  // 75: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
+	53,  // 76: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
+	53,  // 77: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
+	33,  // 78: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
+	14,  // 79: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
+	21,  // 80: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
+	53,  // 81: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
+	28,  // 82: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
+	37,  // 83: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
+	53,  // 84: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
+	53,  // 85: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
+	53,  // 86: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
+	33,  // 87: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
+	53,  // 88: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
+	53,  // 89: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
+	53,  // 90: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
+	53,  // 91: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
+	33,  // 92: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
+	51,  // 93: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
+	52,  // 94: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
+	53,  // 95: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
+	53,  // 96: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
+	40,  // 97: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
+	41,  // 98: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
+	53,  // 99: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
+	53,  // 100: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	53,  // 101: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
+	14,  // 102: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
+	21,  // 103: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
+	34,  // 104: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
+	35,  // 105: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
+	53,  // 106: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
+	53,  // 107: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
+	53,  // 108: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
+	53,  // 109: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
+	53,  // 110: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
+	45,  // 111: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
+	33,  // 112: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
+	42,  // 113: godwit.record.v1.WarmSetChange.settings:type_name -> godwit.record.v1.WarmSet
+	33,  // 114: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
+	46,  // 115: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
+	53,  // 116: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
+	53,  // 117: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
+	33,  // 118: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
+	4,   // 119: godwit.record.v1.Cluster.RootsEntry.value:type_name -> godwit.record.v1.RootIdentity
+	120, // [120:120] is the sub-list for method output_type
+	120, // [120:120] is the sub-list for method input_type
+	120, // [120:120] is the sub-list for extension type_name
+	120, // [120:120] is the sub-list for extension extendee
+	0,   // [0:120] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_record_proto_init() }

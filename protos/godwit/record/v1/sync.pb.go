@@ -89,7 +89,9 @@ type Sync struct {
 	OutageError    *Error                 `protobuf:"bytes,111,opt,name=outage_error,json=outageError,proto3" json:"outage_error,omitempty"`
 	OutageInFlight int64                  `protobuf:"varint,112,opt,name=outage_in_flight,json=outageInFlight,proto3" json:"outage_in_flight,omitempty"`
 	// The last run that may proceed in spite of a pause. Earlier versions drop it, so that the run waits too.
-	AllowedRun    int64 `protobuf:"varint,130,opt,name=allowed_run,json=allowedRun,proto3" json:"allowed_run,omitempty"`
+	AllowedRun int64 `protobuf:"varint,130,opt,name=allowed_run,json=allowedRun,proto3" json:"allowed_run,omitempty"`
+	// Earlier versions drop it, and act as they always have.
+	Order         *SyncOrder `protobuf:"bytes,160,opt,name=order,proto3" json:"order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -404,6 +406,85 @@ func (x *Sync) GetAllowedRun() int64 {
 	return 0
 }
 
+func (x *Sync) GetOrder() *SyncOrder {
+	if x != nil {
+		return x.Order
+	}
+	return nil
+}
+
+// SyncOrder is the request on which the runs of a sync act.
+type SyncOrder struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Time  *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
+	// The work has been held up since then.
+	Waited bool `protobuf:"varint,2,opt,name=waited,proto3" json:"waited,omitempty"`
+	// It has even stopped, and lists its folders again.
+	Resumed bool `protobuf:"varint,3,opt,name=resumed,proto3" json:"resumed,omitempty"`
+	// The lowest run number of the entries that a run has left in sync under this order.
+	FirstRun      int64 `protobuf:"varint,4,opt,name=first_run,json=firstRun,proto3" json:"first_run,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SyncOrder) Reset() {
+	*x = SyncOrder{}
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncOrder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncOrder) ProtoMessage() {}
+
+func (x *SyncOrder) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncOrder.ProtoReflect.Descriptor instead.
+func (*SyncOrder) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *SyncOrder) GetTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
+func (x *SyncOrder) GetWaited() bool {
+	if x != nil {
+		return x.Waited
+	}
+	return false
+}
+
+func (x *SyncOrder) GetResumed() bool {
+	if x != nil {
+		return x.Resumed
+	}
+	return false
+}
+
+func (x *SyncOrder) GetFirstRun() int64 {
+	if x != nil {
+		return x.FirstRun
+	}
+	return 0
+}
+
 // SyncPastRun is a run in the history. Its table has at least the entries that it has changed.
 type SyncPastRun struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -418,7 +499,7 @@ type SyncPastRun struct {
 
 func (x *SyncPastRun) Reset() {
 	*x = SyncPastRun{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[1]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -430,7 +511,7 @@ func (x *SyncPastRun) String() string {
 func (*SyncPastRun) ProtoMessage() {}
 
 func (x *SyncPastRun) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[1]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -443,7 +524,7 @@ func (x *SyncPastRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncPastRun.ProtoReflect.Descriptor instead.
 func (*SyncPastRun) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{1}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SyncPastRun) GetRun() *SyncRun {
@@ -477,7 +558,7 @@ type SyncOpenEvents struct {
 
 func (x *SyncOpenEvents) Reset() {
 	*x = SyncOpenEvents{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[2]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -489,7 +570,7 @@ func (x *SyncOpenEvents) String() string {
 func (*SyncOpenEvents) ProtoMessage() {}
 
 func (x *SyncOpenEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[2]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -502,7 +583,7 @@ func (x *SyncOpenEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncOpenEvents.ProtoReflect.Descriptor instead.
 func (*SyncOpenEvents) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{2}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SyncOpenEvents) GetSeries() []*SyncEventSeries {
@@ -526,7 +607,7 @@ type SyncEventSeries struct {
 
 func (x *SyncEventSeries) Reset() {
 	*x = SyncEventSeries{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[3]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -538,7 +619,7 @@ func (x *SyncEventSeries) String() string {
 func (*SyncEventSeries) ProtoMessage() {}
 
 func (x *SyncEventSeries) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[3]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -551,7 +632,7 @@ func (x *SyncEventSeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncEventSeries.ProtoReflect.Descriptor instead.
 func (*SyncEventSeries) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{3}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SyncEventSeries) GetFirst() string {
@@ -589,7 +670,7 @@ type SyncScope struct {
 
 func (x *SyncScope) Reset() {
 	*x = SyncScope{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[4]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -601,7 +682,7 @@ func (x *SyncScope) String() string {
 func (*SyncScope) ProtoMessage() {}
 
 func (x *SyncScope) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[4]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -614,7 +695,7 @@ func (x *SyncScope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncScope.ProtoReflect.Descriptor instead.
 func (*SyncScope) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{4}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SyncScope) GetRequested() bool {
@@ -669,7 +750,7 @@ type SyncSourceChange struct {
 
 func (x *SyncSourceChange) Reset() {
 	*x = SyncSourceChange{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -681,7 +762,7 @@ func (x *SyncSourceChange) String() string {
 func (*SyncSourceChange) ProtoMessage() {}
 
 func (x *SyncSourceChange) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -694,7 +775,7 @@ func (x *SyncSourceChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncSourceChange.ProtoReflect.Descriptor instead.
 func (*SyncSourceChange) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{5}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SyncSourceChange) GetPending() bool {
@@ -782,7 +863,7 @@ type SyncPreview struct {
 
 func (x *SyncPreview) Reset() {
 	*x = SyncPreview{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -794,7 +875,7 @@ func (x *SyncPreview) String() string {
 func (*SyncPreview) ProtoMessage() {}
 
 func (x *SyncPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -807,7 +888,7 @@ func (x *SyncPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncPreview.ProtoReflect.Descriptor instead.
 func (*SyncPreview) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{6}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SyncPreview) GetSealed() []byte {
@@ -869,7 +950,7 @@ type SyncWork struct {
 
 func (x *SyncWork) Reset() {
 	*x = SyncWork{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -881,7 +962,7 @@ func (x *SyncWork) String() string {
 func (*SyncWork) ProtoMessage() {}
 
 func (x *SyncWork) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -894,7 +975,7 @@ func (x *SyncWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncWork.ProtoReflect.Descriptor instead.
 func (*SyncWork) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{7}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SyncWork) GetOpen() []*SyncBatch {
@@ -987,7 +1068,7 @@ type SyncBatch struct {
 
 func (x *SyncBatch) Reset() {
 	*x = SyncBatch{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[8]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -999,7 +1080,7 @@ func (x *SyncBatch) String() string {
 func (*SyncBatch) ProtoMessage() {}
 
 func (x *SyncBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[8]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1012,7 +1093,7 @@ func (x *SyncBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncBatch.ProtoReflect.Descriptor instead.
 func (*SyncBatch) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{8}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SyncBatch) GetId() string {
@@ -1090,7 +1171,7 @@ type SyncRun struct {
 
 func (x *SyncRun) Reset() {
 	*x = SyncRun{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1102,7 +1183,7 @@ func (x *SyncRun) String() string {
 func (*SyncRun) ProtoMessage() {}
 
 func (x *SyncRun) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1115,7 +1196,7 @@ func (x *SyncRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncRun.ProtoReflect.Descriptor instead.
 func (*SyncRun) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{9}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SyncRun) GetNumber() int64 {
@@ -1385,13 +1466,15 @@ type SyncCursor struct {
 	LeftProbe           []byte                 `protobuf:"bytes,45,opt,name=left_probe,json=leftProbe,proto3" json:"left_probe,omitempty"`
 	OtherModes          int64                  `protobuf:"varint,60,opt,name=other_modes,json=otherModes,proto3" json:"other_modes,omitempty"`
 	FirstOtherMode      []byte                 `protobuf:"bytes,61,opt,name=first_other_mode,json=firstOtherMode,proto3" json:"first_other_mode,omitempty"`
+	ForeignDeletions    int64                  `protobuf:"varint,160,opt,name=foreign_deletions,json=foreignDeletions,proto3" json:"foreign_deletions,omitempty"`
+	TakenAway           int64                  `protobuf:"varint,161,opt,name=taken_away,json=takenAway,proto3" json:"taken_away,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
 
 func (x *SyncCursor) Reset() {
 	*x = SyncCursor{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1403,7 +1486,7 @@ func (x *SyncCursor) String() string {
 func (*SyncCursor) ProtoMessage() {}
 
 func (x *SyncCursor) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1416,7 +1499,7 @@ func (x *SyncCursor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncCursor.ProtoReflect.Descriptor instead.
 func (*SyncCursor) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{10}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SyncCursor) GetAfter() []byte {
@@ -1552,6 +1635,20 @@ func (x *SyncCursor) GetFirstOtherMode() []byte {
 	return nil
 }
 
+func (x *SyncCursor) GetForeignDeletions() int64 {
+	if x != nil {
+		return x.ForeignDeletions
+	}
+	return 0
+}
+
+func (x *SyncCursor) GetTakenAway() int64 {
+	if x != nil {
+		return x.TakenAway
+	}
+	return 0
+}
+
 type SyncGap struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Folder        []byte                 `protobuf:"bytes,1,opt,name=folder,proto3" json:"folder,omitempty"`
@@ -1563,7 +1660,7 @@ type SyncGap struct {
 
 func (x *SyncGap) Reset() {
 	*x = SyncGap{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[11]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1575,7 +1672,7 @@ func (x *SyncGap) String() string {
 func (*SyncGap) ProtoMessage() {}
 
 func (x *SyncGap) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[11]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1588,7 +1685,7 @@ func (x *SyncGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncGap.ProtoReflect.Descriptor instead.
 func (*SyncGap) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{11}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SyncGap) GetFolder() []byte {
@@ -1658,14 +1755,16 @@ type SyncSpec struct {
 	ExpectEveryNs    int64                  `protobuf:"varint,91,opt,name=expect_every_ns,json=expectEveryNs,proto3" json:"expect_every_ns,omitempty"`
 	RequireListed    bool                   `protobuf:"varint,100,opt,name=require_listed,json=requireListed,proto3" json:"require_listed,omitempty"`
 	// In the settings of a batch, the preview that its run is bound to.
-	Binding       *SyncBinding `protobuf:"bytes,50,opt,name=binding,proto3" json:"binding,omitempty"`
+	Binding *SyncBinding `protobuf:"bytes,50,opt,name=binding,proto3" json:"binding,omitempty"`
+	// In the settings of a batch, the order of its run.
+	Order         *SyncOrder `protobuf:"bytes,160,opt,name=order,proto3" json:"order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SyncSpec) Reset() {
 	*x = SyncSpec{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[12]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1677,7 +1776,7 @@ func (x *SyncSpec) String() string {
 func (*SyncSpec) ProtoMessage() {}
 
 func (x *SyncSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[12]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1690,7 +1789,7 @@ func (x *SyncSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncSpec.ProtoReflect.Descriptor instead.
 func (*SyncSpec) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{12}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SyncSpec) GetName() string {
@@ -1994,6 +2093,13 @@ func (x *SyncSpec) GetBinding() *SyncBinding {
 	return nil
 }
 
+func (x *SyncSpec) GetOrder() *SyncOrder {
+	if x != nil {
+		return x.Order
+	}
+	return nil
+}
+
 // SyncCall is the request that creates a sync, starts a run, approves its deletions or acknowledges its end.
 type SyncCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2020,13 +2126,16 @@ type SyncCall struct {
 	Retry bool `protobuf:"varint,100,opt,name=retry,proto3" json:"retry,omitempty"`
 	// The run that is acknowledged; 0 for the whole sync.
 	AcknowledgedRun int64 `protobuf:"varint,101,opt,name=acknowledged_run,json=acknowledgedRun,proto3" json:"acknowledged_run,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// As in RunSyncRequest and ResumeSyncRequest.
+	KeepOrder     bool `protobuf:"varint,160,opt,name=keep_order,json=keepOrder,proto3" json:"keep_order,omitempty"`
+	Followed      bool `protobuf:"varint,161,opt,name=followed,proto3" json:"followed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SyncCall) Reset() {
 	*x = SyncCall{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[13]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2038,7 +2147,7 @@ func (x *SyncCall) String() string {
 func (*SyncCall) ProtoMessage() {}
 
 func (x *SyncCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[13]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2051,7 +2160,7 @@ func (x *SyncCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncCall.ProtoReflect.Descriptor instead.
 func (*SyncCall) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{13}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SyncCall) GetSealed() []byte {
@@ -2145,6 +2254,20 @@ func (x *SyncCall) GetAcknowledgedRun() int64 {
 	return 0
 }
 
+func (x *SyncCall) GetKeepOrder() bool {
+	if x != nil {
+		return x.KeepOrder
+	}
+	return false
+}
+
+func (x *SyncCall) GetFollowed() bool {
+	if x != nil {
+		return x.Followed
+	}
+	return false
+}
+
 // SyncBinding has the entries of the preview that a run is bound to.
 type SyncBinding struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2158,7 +2281,7 @@ type SyncBinding struct {
 
 func (x *SyncBinding) Reset() {
 	*x = SyncBinding{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[14]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2170,7 +2293,7 @@ func (x *SyncBinding) String() string {
 func (*SyncBinding) ProtoMessage() {}
 
 func (x *SyncBinding) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[14]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2183,7 +2306,7 @@ func (x *SyncBinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncBinding.ProtoReflect.Descriptor instead.
 func (*SyncBinding) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{14}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SyncBinding) GetTable() []*PageRef {
@@ -2211,7 +2334,7 @@ var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa4\x0e\n" +
+	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd8\x0e\n" +
 	"\x04Sync\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x124\n" +
@@ -2260,7 +2383,13 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\foutage_error\x18o \x01(\v2\x17.godwit.record.v1.ErrorR\voutageError\x12(\n" +
 	"\x10outage_in_flight\x18p \x01(\x03R\x0eoutageInFlight\x12 \n" +
 	"\vallowed_run\x18\x82\x01 \x01(\x03R\n" +
-	"allowedRun\"n\n" +
+	"allowedRun\x122\n" +
+	"\x05order\x18\xa0\x01 \x01(\v2\x1b.godwit.record.v1.SyncOrderR\x05order\"\x8a\x01\n" +
+	"\tSyncOrder\x12.\n" +
+	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x16\n" +
+	"\x06waited\x18\x02 \x01(\bR\x06waited\x12\x18\n" +
+	"\aresumed\x18\x03 \x01(\bR\aresumed\x12\x1b\n" +
+	"\tfirst_run\x18\x04 \x01(\x03R\bfirstRun\"n\n" +
 	"\vSyncPastRun\x12+\n" +
 	"\x03run\x18\x01 \x01(\v2\x19.godwit.record.v1.SyncRunR\x03run\x12\x18\n" +
 	"\acompact\x18\x02 \x01(\bR\acompact\x12\x18\n" +
@@ -2356,7 +2485,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\abinding\x18< \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x12>\n" +
 	"\facknowledged\x18d \x01(\v2\x1a.google.protobuf.TimestampR\facknowledged\x12\x1f\n" +
 	"\vrepeated_by\x18n \x01(\x03R\n" +
-	"repeatedBy\"\xc2\x05\n" +
+	"repeatedBy\"\x90\x06\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
@@ -2381,11 +2510,14 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"left_probe\x18- \x01(\fR\tleftProbe\x12\x1f\n" +
 	"\vother_modes\x18< \x01(\x03R\n" +
 	"otherModes\x12(\n" +
-	"\x10first_other_mode\x18= \x01(\fR\x0efirstOtherMode\"w\n" +
+	"\x10first_other_mode\x18= \x01(\fR\x0efirstOtherMode\x12,\n" +
+	"\x11foreign_deletions\x18\xa0\x01 \x01(\x03R\x10foreignDeletions\x12\x1e\n" +
+	"\n" +
+	"taken_away\x18\xa1\x01 \x01(\x03R\ttakenAway\"w\n" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
-	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xe1\f\n" +
+	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\x95\r\n" +
 	"\bSyncSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x122\n" +
 	"\btemplate\x18\x02 \x01(\v2\x16.godwit.record.v1.SpecR\btemplate\x12A\n" +
@@ -2436,12 +2568,13 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\tdone_file\x18Z \x01(\tR\bdoneFile\x12&\n" +
 	"\x0fexpect_every_ns\x18[ \x01(\x03R\rexpectEveryNs\x12%\n" +
 	"\x0erequire_listed\x18d \x01(\bR\rrequireListed\x127\n" +
-	"\abinding\x182 \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x1a<\n" +
+	"\abinding\x182 \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x122\n" +
+	"\x05order\x18\xa0\x01 \x01(\v2\x1b.godwit.record.v1.SyncOrderR\x05order\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x13\n" +
 	"\x11_max_delete_filesB\x15\n" +
-	"\x13_max_delete_percent\"\xb4\x03\n" +
+	"\x13_max_delete_percent\"\xf1\x03\n" +
 	"\bSyncCall\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\areplace\x18\x02 \x01(\bR\areplace\x12\x10\n" +
@@ -2456,7 +2589,10 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x0eonly_deletions\x18\x15 \x01(\bR\ronlyDeletions\x12\x19\n" +
 	"\bbased_on\x18P \x01(\fR\abasedOn\x12\x14\n" +
 	"\x05retry\x18d \x01(\bR\x05retry\x12)\n" +
-	"\x10acknowledged_run\x18e \x01(\x03R\x0facknowledgedRun\"\x91\x01\n" +
+	"\x10acknowledged_run\x18e \x01(\x03R\x0facknowledgedRun\x12\x1e\n" +
+	"\n" +
+	"keep_order\x18\xa0\x01 \x01(\bR\tkeepOrder\x12\x1b\n" +
+	"\bfollowed\x18\xa1\x01 \x01(\bR\bfollowed\"\x91\x01\n" +
 	"\vSyncBinding\x12/\n" +
 	"\x05table\x18\x01 \x03(\v2\x19.godwit.record.v1.PageRefR\x05table\x12\x12\n" +
 	"\x04sync\x18\x02 \x01(\tR\x04sync\x12=\n" +
@@ -2474,92 +2610,96 @@ func file_godwit_record_v1_sync_proto_rawDescGZIP() []byte {
 	return file_godwit_record_v1_sync_proto_rawDescData
 }
 
-var file_godwit_record_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_godwit_record_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_godwit_record_v1_sync_proto_goTypes = []any{
 	(*Sync)(nil),                  // 0: godwit.record.v1.Sync
-	(*SyncPastRun)(nil),           // 1: godwit.record.v1.SyncPastRun
-	(*SyncOpenEvents)(nil),        // 2: godwit.record.v1.SyncOpenEvents
-	(*SyncEventSeries)(nil),       // 3: godwit.record.v1.SyncEventSeries
-	(*SyncScope)(nil),             // 4: godwit.record.v1.SyncScope
-	(*SyncSourceChange)(nil),      // 5: godwit.record.v1.SyncSourceChange
-	(*SyncPreview)(nil),           // 6: godwit.record.v1.SyncPreview
-	(*SyncWork)(nil),              // 7: godwit.record.v1.SyncWork
-	(*SyncBatch)(nil),             // 8: godwit.record.v1.SyncBatch
-	(*SyncRun)(nil),               // 9: godwit.record.v1.SyncRun
-	(*SyncCursor)(nil),            // 10: godwit.record.v1.SyncCursor
-	(*SyncGap)(nil),               // 11: godwit.record.v1.SyncGap
-	(*SyncSpec)(nil),              // 12: godwit.record.v1.SyncSpec
-	(*SyncCall)(nil),              // 13: godwit.record.v1.SyncCall
-	(*SyncBinding)(nil),           // 14: godwit.record.v1.SyncBinding
-	nil,                           // 15: godwit.record.v1.SyncSpec.ChecksumsEntry
-	(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
-	(*PageRef)(nil),               // 17: godwit.record.v1.PageRef
-	(*Error)(nil),                 // 18: godwit.record.v1.Error
-	(*Counts)(nil),                // 19: godwit.record.v1.Counts
-	(*Spec)(nil),                  // 20: godwit.record.v1.Spec
-	(*Secret)(nil),                // 21: godwit.record.v1.Secret
-	(*TaskSpec)(nil),              // 22: godwit.record.v1.TaskSpec
-	(*Notification)(nil),          // 23: godwit.record.v1.Notification
+	(*SyncOrder)(nil),             // 1: godwit.record.v1.SyncOrder
+	(*SyncPastRun)(nil),           // 2: godwit.record.v1.SyncPastRun
+	(*SyncOpenEvents)(nil),        // 3: godwit.record.v1.SyncOpenEvents
+	(*SyncEventSeries)(nil),       // 4: godwit.record.v1.SyncEventSeries
+	(*SyncScope)(nil),             // 5: godwit.record.v1.SyncScope
+	(*SyncSourceChange)(nil),      // 6: godwit.record.v1.SyncSourceChange
+	(*SyncPreview)(nil),           // 7: godwit.record.v1.SyncPreview
+	(*SyncWork)(nil),              // 8: godwit.record.v1.SyncWork
+	(*SyncBatch)(nil),             // 9: godwit.record.v1.SyncBatch
+	(*SyncRun)(nil),               // 10: godwit.record.v1.SyncRun
+	(*SyncCursor)(nil),            // 11: godwit.record.v1.SyncCursor
+	(*SyncGap)(nil),               // 12: godwit.record.v1.SyncGap
+	(*SyncSpec)(nil),              // 13: godwit.record.v1.SyncSpec
+	(*SyncCall)(nil),              // 14: godwit.record.v1.SyncCall
+	(*SyncBinding)(nil),           // 15: godwit.record.v1.SyncBinding
+	nil,                           // 16: godwit.record.v1.SyncSpec.ChecksumsEntry
+	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
+	(*PageRef)(nil),               // 18: godwit.record.v1.PageRef
+	(*Error)(nil),                 // 19: godwit.record.v1.Error
+	(*Counts)(nil),                // 20: godwit.record.v1.Counts
+	(*Spec)(nil),                  // 21: godwit.record.v1.Spec
+	(*Secret)(nil),                // 22: godwit.record.v1.Secret
+	(*TaskSpec)(nil),              // 23: godwit.record.v1.TaskSpec
+	(*Notification)(nil),          // 24: godwit.record.v1.Notification
 }
 var file_godwit_record_v1_sync_proto_depIdxs = []int32{
-	16, // 0: godwit.record.v1.Sync.created:type_name -> google.protobuf.Timestamp
-	16, // 1: godwit.record.v1.Sync.updated:type_name -> google.protobuf.Timestamp
-	9,  // 2: godwit.record.v1.Sync.runs:type_name -> godwit.record.v1.SyncRun
-	17, // 3: godwit.record.v1.Sync.index:type_name -> godwit.record.v1.PageRef
-	16, // 4: godwit.record.v1.Sync.last_success:type_name -> google.protobuf.Timestamp
-	16, // 5: godwit.record.v1.Sync.next_run:type_name -> google.protobuf.Timestamp
-	7,  // 6: godwit.record.v1.Sync.work:type_name -> godwit.record.v1.SyncWork
-	6,  // 7: godwit.record.v1.Sync.preview:type_name -> godwit.record.v1.SyncPreview
-	5,  // 8: godwit.record.v1.Sync.source_change:type_name -> godwit.record.v1.SyncSourceChange
-	4,  // 9: godwit.record.v1.Sync.queued_scope:type_name -> godwit.record.v1.SyncScope
-	2,  // 10: godwit.record.v1.Sync.open_events:type_name -> godwit.record.v1.SyncOpenEvents
-	14, // 11: godwit.record.v1.Sync.queued_binding:type_name -> godwit.record.v1.SyncBinding
-	1,  // 12: godwit.record.v1.Sync.past:type_name -> godwit.record.v1.SyncPastRun
-	16, // 13: godwit.record.v1.Sync.last_arrival:type_name -> google.protobuf.Timestamp
-	16, // 14: godwit.record.v1.Sync.awaited_since:type_name -> google.protobuf.Timestamp
-	18, // 15: godwit.record.v1.Sync.inherited_failure:type_name -> godwit.record.v1.Error
-	18, // 16: godwit.record.v1.Sync.inherited_doubt:type_name -> godwit.record.v1.Error
-	16, // 17: godwit.record.v1.Sync.acknowledged:type_name -> google.protobuf.Timestamp
-	16, // 18: godwit.record.v1.Sync.outage_since:type_name -> google.protobuf.Timestamp
-	18, // 19: godwit.record.v1.Sync.outage_error:type_name -> godwit.record.v1.Error
-	9,  // 20: godwit.record.v1.SyncPastRun.run:type_name -> godwit.record.v1.SyncRun
-	3,  // 21: godwit.record.v1.SyncOpenEvents.series:type_name -> godwit.record.v1.SyncEventSeries
-	17, // 22: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
-	16, // 23: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
-	9,  // 24: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
-	5,  // 25: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
-	8,  // 26: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
-	17, // 27: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
-	17, // 28: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
-	16, // 29: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
-	16, // 30: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
-	10, // 31: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
-	19, // 32: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
-	11, // 33: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
-	18, // 34: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
-	17, // 35: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
-	9,  // 36: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
-	16, // 37: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
-	4,  // 38: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
-	16, // 39: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
-	14, // 40: godwit.record.v1.SyncRun.binding:type_name -> godwit.record.v1.SyncBinding
-	16, // 41: godwit.record.v1.SyncRun.acknowledged:type_name -> google.protobuf.Timestamp
-	18, // 42: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
-	20, // 43: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
-	21, // 44: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
-	15, // 45: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
-	22, // 46: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
-	23, // 47: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
-	14, // 48: godwit.record.v1.SyncSpec.binding:type_name -> godwit.record.v1.SyncBinding
-	5,  // 49: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
-	14, // 50: godwit.record.v1.SyncCall.binding:type_name -> godwit.record.v1.SyncBinding
-	17, // 51: godwit.record.v1.SyncBinding.table:type_name -> godwit.record.v1.PageRef
-	16, // 52: godwit.record.v1.SyncBinding.sync_created:type_name -> google.protobuf.Timestamp
-	53, // [53:53] is the sub-list for method output_type
-	53, // [53:53] is the sub-list for method input_type
-	53, // [53:53] is the sub-list for extension type_name
-	53, // [53:53] is the sub-list for extension extendee
-	0,  // [0:53] is the sub-list for field type_name
+	17, // 0: godwit.record.v1.Sync.created:type_name -> google.protobuf.Timestamp
+	17, // 1: godwit.record.v1.Sync.updated:type_name -> google.protobuf.Timestamp
+	10, // 2: godwit.record.v1.Sync.runs:type_name -> godwit.record.v1.SyncRun
+	18, // 3: godwit.record.v1.Sync.index:type_name -> godwit.record.v1.PageRef
+	17, // 4: godwit.record.v1.Sync.last_success:type_name -> google.protobuf.Timestamp
+	17, // 5: godwit.record.v1.Sync.next_run:type_name -> google.protobuf.Timestamp
+	8,  // 6: godwit.record.v1.Sync.work:type_name -> godwit.record.v1.SyncWork
+	7,  // 7: godwit.record.v1.Sync.preview:type_name -> godwit.record.v1.SyncPreview
+	6,  // 8: godwit.record.v1.Sync.source_change:type_name -> godwit.record.v1.SyncSourceChange
+	5,  // 9: godwit.record.v1.Sync.queued_scope:type_name -> godwit.record.v1.SyncScope
+	3,  // 10: godwit.record.v1.Sync.open_events:type_name -> godwit.record.v1.SyncOpenEvents
+	15, // 11: godwit.record.v1.Sync.queued_binding:type_name -> godwit.record.v1.SyncBinding
+	2,  // 12: godwit.record.v1.Sync.past:type_name -> godwit.record.v1.SyncPastRun
+	17, // 13: godwit.record.v1.Sync.last_arrival:type_name -> google.protobuf.Timestamp
+	17, // 14: godwit.record.v1.Sync.awaited_since:type_name -> google.protobuf.Timestamp
+	19, // 15: godwit.record.v1.Sync.inherited_failure:type_name -> godwit.record.v1.Error
+	19, // 16: godwit.record.v1.Sync.inherited_doubt:type_name -> godwit.record.v1.Error
+	17, // 17: godwit.record.v1.Sync.acknowledged:type_name -> google.protobuf.Timestamp
+	17, // 18: godwit.record.v1.Sync.outage_since:type_name -> google.protobuf.Timestamp
+	19, // 19: godwit.record.v1.Sync.outage_error:type_name -> godwit.record.v1.Error
+	1,  // 20: godwit.record.v1.Sync.order:type_name -> godwit.record.v1.SyncOrder
+	17, // 21: godwit.record.v1.SyncOrder.time:type_name -> google.protobuf.Timestamp
+	10, // 22: godwit.record.v1.SyncPastRun.run:type_name -> godwit.record.v1.SyncRun
+	4,  // 23: godwit.record.v1.SyncOpenEvents.series:type_name -> godwit.record.v1.SyncEventSeries
+	18, // 24: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
+	17, // 25: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
+	10, // 26: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
+	6,  // 27: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
+	9,  // 28: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
+	18, // 29: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
+	18, // 30: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
+	17, // 31: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
+	17, // 32: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
+	11, // 33: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
+	20, // 34: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
+	12, // 35: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
+	19, // 36: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
+	18, // 37: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
+	10, // 38: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
+	17, // 39: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
+	5,  // 40: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
+	17, // 41: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
+	15, // 42: godwit.record.v1.SyncRun.binding:type_name -> godwit.record.v1.SyncBinding
+	17, // 43: godwit.record.v1.SyncRun.acknowledged:type_name -> google.protobuf.Timestamp
+	19, // 44: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
+	21, // 45: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
+	22, // 46: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
+	16, // 47: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
+	23, // 48: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
+	24, // 49: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
+	15, // 50: godwit.record.v1.SyncSpec.binding:type_name -> godwit.record.v1.SyncBinding
+	1,  // 51: godwit.record.v1.SyncSpec.order:type_name -> godwit.record.v1.SyncOrder
+	6,  // 52: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
+	15, // 53: godwit.record.v1.SyncCall.binding:type_name -> godwit.record.v1.SyncBinding
+	18, // 54: godwit.record.v1.SyncBinding.table:type_name -> godwit.record.v1.PageRef
+	17, // 55: godwit.record.v1.SyncBinding.sync_created:type_name -> google.protobuf.Timestamp
+	56, // [56:56] is the sub-list for method output_type
+	56, // [56:56] is the sub-list for method input_type
+	56, // [56:56] is the sub-list for extension type_name
+	56, // [56:56] is the sub-list for extension extendee
+	0,  // [0:56] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_sync_proto_init() }
@@ -2569,14 +2709,14 @@ func file_godwit_record_v1_sync_proto_init() {
 	}
 	file_godwit_record_v1_page_proto_init()
 	file_godwit_record_v1_record_proto_init()
-	file_godwit_record_v1_sync_proto_msgTypes[12].OneofWrappers = []any{}
+	file_godwit_record_v1_sync_proto_msgTypes[13].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_record_v1_sync_proto_rawDesc), len(file_godwit_record_v1_sync_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

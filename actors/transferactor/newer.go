@@ -1,0 +1,129 @@
+package transferactor
+
+import (
+	"context"
+	"errors"
+	"net/http" //nolint:depguard // only for its statuses; no request is made here
+
+	"godwit/actors/internal/copying/ends"
+	"godwit/storage/backend"
+	"godwit/storage/filecompare"
+	"godwit/storage/filecopy"
+	"godwit/storage/filemove"
+	"godwit/transfer"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/evidence"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// newerCheck looks for files that were written after the order of a transfer that has waited. Its methods
+// accept a nil receiver, and return nil if the transfer may proceed.
+type newerCheck struct {
+	order  evidence.Order
+	stores ends.Stores
+	spec   request.Spec
+	// at is the file that the transfer writes, and replaces means that an existing one would be lost.
+	at       backend.Location
+	replaces bool
+	// tokens mark the files that a download has published itself.
+	tokens transfer.Tokens
+}
+
+// newerCheck returns nil unless the transfer has waited.
+func (t *transferActor) newerCheck() *newerCheck {
+	order := t.state.Order()
+	if !order.Waited {
+		return nil
+	}
+	n := &newerCheck{order: order, stores: t.cfg.Stores, spec: t.state.Spec, tokens: t.state.ResultTokens()}
+	n.at = backend.LocationOf(&n.spec, n.spec.Destination)
+	n.replaces = n.spec.Replaces()
+	if t.uploads() {
+		n.at.Place = place.Of(t.state.SendURL())
+		n.replaces = n.replaces || (n.putsOverHTTP() && t.state.WritesFile())
+	}
+	return n
+}
+
+// putsOverHTTP reports whether the destination is a web server, which decides itself what an upload replaces.
+func (n *newerCheck) putsOverHTTP() bool {
+	return n.spec.Direction == request.Upload && !n.at.Scheme().ServesFiles()
+}
+
+// destination checks the file that new content is about to replace. For the arguments, see [filecompare.Replacement].
+func (n *newerCheck) destination(ctx context.Context, size int64, crc func(context.Context, int64) (uint64, error)) error {
+	if n == nil || !n.replaces {
+		return nil
+	}
+	store, err := n.stores.Destination(&n.spec)
+	if err != nil {
+		return nil //nolint:nilerr // the write reports it
+	}
+	there, err := store.Stat(ctx, n.at)
+	if err != nil || n.tokens.Contain(there.Token) {
+		return n.ifTemporary(err)
+	}
+	r := filecompare.Replacement{Backend: store, At: n.at, Size: size, CRC64: crc}
+	r.InPlace = n.spec.Outgoing.InPlace || n.putsOverHTTP()
+	return r.Check(ctx, n.order, &there)
+}
+
+// beforePublishing checks the destination of a download.
+func (n *newerCheck) beforePublishing(ctx context.Context, to *filecopy.Target) transfer.Event {
+	size := to.Size
+	if to.NoCRC64 { // the content has not passed through this node, and cannot be compared
+		size = content.UnknownSize
+	}
+	err := n.destination(ctx, size, func(context.Context, int64) (uint64, error) { return to.CRC64, nil })
+	if err == nil {
+		return nil
+	}
+	return n.yielded(err, storeFailed(err))
+}
+
+// move checks the source of a move, and the destination too if the source may be renamed to it.
+func (n *newerCheck) move(ctx context.Context, src filemove.File, renames bool) error {
+	if n == nil {
+		return nil
+	}
+	source, err := src.Backend.Stat(ctx, src.At)
+	switch {
+	case err != nil:
+		return n.ifTemporary(err)
+	case filecompare.IsNewer(n.order, &source):
+		return errNewerSource
+	case !renames:
+		return nil
+	}
+	return n.destination(ctx, source.Size, func(ctx context.Context, size int64) (uint64, error) {
+		return filecompare.ReadCRC64(ctx, src.Backend, src.At, size)
+	})
+}
+
+var errNewerSource = errors.New("the source is newer than the order")
+
+// ifTemporary returns the error of a look at a file if another look may succeed. After any other error there is no
+// evidence, as with a missing file or a login that may only write.
+func (n *newerCheck) ifTemporary(err error) error {
+	if !backend.IsTransient(err) {
+		return nil
+	}
+	// An endpoint that takes only uploads may always respond like this to other requests.
+	if status := backend.AsError(err).Status; n.putsOverHTTP() && (status == http.StatusInternalServerError || status == http.StatusNotImplemented) {
+		return nil
+	}
+	return err
+}
+
+// yielded returns the event for the error of a check, or otherwise if the error is not about a newer file.
+func (n *newerCheck) yielded(err error, otherwise transfer.Event) transfer.Event {
+	switch {
+	case errors.Is(err, errNewerSource):
+		return transfer.Yielded{Order: n.order.Time, Err: errcode.NewerSource()}
+	case n != nil && errcode.Has(err, errcode.DestChanged):
+		return transfer.Yielded{Order: n.order.Time, Err: backend.AsError(err)}
+	}
+	return otherwise
+}

@@ -1,0 +1,63 @@
+package transfer
+
+import (
+	"cmp"
+	"time"
+
+	"godwit/transfer/evidence"
+)
+
+// This file keeps the [evidence.Order] of a transfer. The actor of a transfer that has waited looks at a file before it
+// replaces or moves it, and reports [Yielded] if the file is newer than the order.
+
+// Order returns the order on which the transfer acts. A planned transfer means the files as they are at its start.
+func (s *State) Order() evidence.Order {
+	order := evidence.Order{Time: cmp.Or(s.Reordered, s.Created), Waited: s.Waited || s.Spec.ParentWaited}
+	if s.Spec.Start.After(order.Time) {
+		order.Time = s.Spec.Start
+	}
+	return order
+}
+
+// onRepeated gives an unfinished transfer the time of its repeated command. It may still be waiting, so Waited stays.
+// The record is written only if the order can matter, because a repeated list may have a million transfers.
+func (m *machine) onRepeated() {
+	mayDestroy := m.Spec.Replaces() || m.Spec.RemoveSource || m.uploads()
+	if mayDestroy && !m.Phase.Terminal() && (m.Waited || m.Spec.RetryFor > 0) {
+		m.Reordered = m.c.Now
+		m.persist()
+	}
+}
+
+// renewOrder gives a transfer that is about to be queued the order of a user who starts or retries it.
+func (m *machine) renewOrder() {
+	m.Reordered = m.c.Now
+	m.Waited = false
+}
+
+// noteWait records that the transfer is held up, unless it is not due yet.
+func (m *machine) noteWait() {
+	m.Waited = m.Waited || !m.c.Now.Before(m.Spec.Start)
+}
+
+func (m *machine) onYielded(ev Yielded) {
+	// The command was repeated while the actor looked at the file, and may cover it.
+	outdated := !ev.Order.Equal(m.Order().Time)
+	publishes := m.Phase == PhaseCompleting && !m.Delivered
+	if m.running() {
+		m.Session.Sent = false // the request was recorded before the look
+	}
+	switch {
+	case publishes && outdated:
+		m.complete(true)
+	case publishes:
+		m.onStoreFailed(StoreFailed{Err: ev.Err})
+	case !m.running():
+	case outdated:
+		m.halt()
+		m.queue(time.Time{})
+	default:
+		m.recordAttempt(0, ev.Err)
+		m.end(PhaseFailed, ev.Err)
+	}
+}
