@@ -29,6 +29,14 @@ func TestWaitingModelWithLargeFiles(t *testing.T) {
 	playWaitingCases(t, speedtest.Cases(2, 8, 200), true)
 }
 
+// A run of a move ends in an outage, and a user rewrites its large source with the same size. The transfer of that
+// file then copies the new content, and the next run finds a copy that equals the source.
+func TestWaitingModelWithRewrittenLargeSource(t *testing.T) {
+	speedtest.Slow(t)
+	t.Parallel()
+	playSeed(t, 63, func(r *randomCase) { newWaitingCase(r, true).play() })
+}
+
 func playWaitingCases(t *testing.T, cases int, large bool) {
 	var waited, disturbed int
 	play := func(r *randomCase) {

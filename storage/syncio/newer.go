@@ -53,6 +53,13 @@ func (n *newerCheck) leaveSource(ctx context.Context, e *syncs.Entry) error {
 	return nil
 }
 
+// isRewrittenAfterOrder reports whether the source of a move that has waited has changed since its plan, and is
+// newer than the order.
+func (p *pair) isRewrittenAfterOrder(planned, now content.Version) bool {
+	planned.Changed = time.Time{} // the move itself changes it, by taking another hard link to the file
+	return p.rules.RemoveSource && p.rules.SourceChanged(planned, now) && p.rules.Order.Yields(&now, time.Now())
+}
+
 // keepDestination fails if the copy of an entry would replace a file that somebody else has written after the order.
 // It is called before the source is opened, which some servers allow only once, and again just before the write.
 func (n *newerCheck) keepDestination(ctx context.Context, e *syncs.Entry) error {

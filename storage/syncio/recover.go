@@ -125,8 +125,14 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *syncs.Entry) error {
 		e.Outcome = syncs.Changed
 	}
 	if verdict == evidence.Equal {
+		rewritten := r.isRewrittenAfterOrder(*e.Source, c.source)
 		r.succeed(e, filetree.Digest{Version: c.source, CRC64: c.Source.CRC64}, *found)
 		e.Synced.MarkProven()
+		// The transfer of a large file has outlived its run, and has copied what a user wrote during the outage. The order
+		// does not cover the removal of that source. TestWaitingModelWithRewrittenLargeSource shows this.
+		if rewritten {
+			e.Supersede(syncs.Unstable)
+		}
 		return nil
 	}
 	r.succeed(e, filetree.Digest{Version: *e.Source, CRC64: c.Copy.CRC64}, *found)
