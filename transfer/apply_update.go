@@ -155,7 +155,7 @@ func (m *machine) replaceSource(url string) {
 		url, _, _ = strings.Cut(url, "#")
 	}
 	m.Spec.Source = m.Spec.Source.MovedTo(place.Of(url))
-	m.Spec.SourceMount = ""
+	m.Spec.SetDisks(request.Disks{Destination: m.Spec.Disks().Destination})
 	m.Spec.Mirrors = nil
 	m.sourcesReplaced()
 }
@@ -210,10 +210,11 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 	spec.Destination.Place = old.Destination.Place
 	spec.NameLater = old.NameLater
 	spec.Site = place.CompleteSite(old.Site, spec.Site)
-	spec.DestinationMount = cmp.Or(old.DestinationMount, spec.DestinationMount)
-	if spec.Source.Place == old.Source.Place {
-		spec.SourceMount = cmp.Or(old.SourceMount, spec.SourceMount)
+	disks := old.Disks()
+	if spec.Source.Place != old.Source.Place {
+		disks.Source = request.Disk{}
 	}
+	spec.SetDisks(disks.Or(spec.Disks()))
 	m.Spec = spec
 	if spec.Source.Place != old.Source.Place || !slices.Equal(spec.Mirrors, old.Mirrors) {
 		m.sourcesReplaced()

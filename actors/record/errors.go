@@ -5,6 +5,7 @@ import (
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
+	"godwit/transfer/request"
 )
 
 // NotFound is the error for a transfer that does not exist.
@@ -85,6 +86,14 @@ func IDConflict(id string) *errcode.Error {
 		Field:   "id",
 		Message: "there is another transfer with this ID and different settings",
 	}
+}
+
+// OtherDisk is the error for a request to resume a transfer on another disk than its own.
+func OtherDisk(id string) *errcode.Error {
+	e := IDConflict(id)
+	e.Field = request.OtherDiskField
+	e.Message = "the transfer with this ID needs another disk at the same mount point"
+	return e
 }
 
 // Quarantined is the error for a record whose actor cannot work. See also [Unreadable].

@@ -39,6 +39,7 @@ var (
 	sourceChangeFields = fields[syncs.SourceChange, recordpb.SyncSourceChange]()
 	previewFields      = fields[syncs.Preview, recordpb.SyncPreview]()
 	bindingFields      = fields[syncs.Binding, recordpb.SyncBinding]()
+	disksFields        = fields[request.Disks, recordpb.SyncDisks]()
 	seriesFields       = fields[syncs.EventSeries, recordpb.SyncEventSeries]()
 
 	groupFields        = fields[group.State, recordpb.Group]()

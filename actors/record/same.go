@@ -18,8 +18,7 @@ import (
 func SameSpec(a, b *request.Spec) bool {
 	there := *b
 	there.Site = a.Site
-	there.SourceMount = a.SourceMount // a repeated command must not make the work forget a missing disk
-	there.DestinationMount = a.DestinationMount
+	there.SetDisks(a.Disks()) // a repeated command must not make the work forget a missing disk
 	there.Start = a.Start
 	there.Traceparent = a.Traceparent
 	there.NoShare = a.NoShare

@@ -9,6 +9,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/content"
 	"godwit/transfer/namespace"
+	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
 
@@ -188,6 +189,12 @@ func DecodeBinding(b *recordpb.SyncBinding) *syncs.Binding {
 	}
 	return new(bindingFields.Value(b))
 }
+
+// EncodeDisks returns the message for the disks of a sync.
+func EncodeDisks(d request.Disks) *recordpb.SyncDisks { return disksFields.Message(&d) }
+
+// DecodeDisks is the inverse of EncodeDisks.
+func DecodeDisks(b *recordpb.SyncDisks) request.Disks { return disksFields.Value(b) }
 
 // EncodeSyncWork returns the part of a sync's record that only its owners read.
 func EncodeSyncWork(w *syncs.Work) *recordpb.SyncWork { return syncWorkFields.Message(w) }

@@ -184,6 +184,7 @@ func (a *syncActor) decode(r *message.EntityRequest) (syncs.Event, *errcode.Erro
 			BasedOn:  call.GetBasedOn(),
 			Run:      call.GetRun(),
 			Binding:  record.DecodeBinding(call.GetBinding()),
+			Disks:    record.DecodeDisks(call.GetDisks()),
 			Takeover: record.DecodeSourceChange(call.GetTakeover()),
 			By:       call.GetCaller(),
 		}, nil
@@ -194,6 +195,7 @@ func (a *syncActor) decode(r *message.EntityRequest) (syncs.Event, *errcode.Erro
 			Retry:     call.GetRetry(),
 			Binding:   record.DecodeBinding(call.GetBinding()),
 			KeepOrder: call.GetKeepOrder(),
+			Disks:     record.DecodeDisks(call.GetDisks()),
 		}, nil
 	case message.OpPause:
 		return syncs.Pause{}, nil

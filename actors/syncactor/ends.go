@@ -5,10 +5,12 @@ import (
 	"iter"
 	"strings"
 
+	"godwit/actors/internal/copying/ends"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/pages"
 	"godwit/transfer/errcode"
+	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
 
@@ -35,6 +37,11 @@ func (w *worker) pinSource(ctx context.Context, pass *syncs.Pass) (syncs.Result,
 	return syncs.SourcePinned{Source: url}, nil
 }
 
+// findDisks returns the disks that hold the local folders of a sync now.
+func findDisks(stores ends.Stores, spec *syncs.Spec) request.Disks {
+	return stores.FindDisks(&spec.Template, spec.Template.Destination.Path())
+}
+
 func (w *worker) checkMounts(ctx context.Context, c *syncs.CheckMounts) (syncs.Result, *errcode.Error) {
 	remotes, failure := w.awaitRemotes(ctx, c.Spec)
 	if failure != nil {
@@ -43,7 +50,7 @@ func (w *worker) checkMounts(ctx context.Context, c *syncs.CheckMounts) (syncs.R
 	syncer, err := w.cfg.NewSyncer(c.Spec, c.Rules())
 	if err != nil { // the planner and the batches report it, or wait
 		w.confirmMounts = func(context.Context) *errcode.Error { return nil }
-		return syncs.MountsChecked{Mounts: c.Run.Mounts, Remotes: remotes}, nil
+		return syncs.MountsChecked{Mounts: c.Run.Mounts, Disks: findDisks(w.cfg.Stores, c.Spec), Remotes: remotes}, nil
 	}
 	syncer.Mounts().AwaitRoots(ctx)
 	sample := func(folder string) []syncs.Entry { return w.sampleIndex(ctx, c.Index, folder) }
@@ -56,7 +63,7 @@ func (w *worker) checkMounts(ctx context.Context, c *syncs.CheckMounts) (syncs.R
 	if !c.Run.DryRun && !w.destination.MayBeReplaced() { // a change between two steps counts too
 		w.destination = syncer.WatchDestination()
 	}
-	return syncs.MountsChecked{Mounts: known, FolderErrors: folderErrs, Remotes: remotes}, failure
+	return syncs.MountsChecked{Mounts: known, Disks: findDisks(w.cfg.Stores, c.Spec), FolderErrors: folderErrs, Remotes: remotes}, failure
 }
 
 func (w *worker) confirmEnds(ctx context.Context, c *syncs.ConfirmMounts) (syncs.Result, *errcode.Error) {

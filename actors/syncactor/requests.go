@@ -92,7 +92,12 @@ func (s *Requests) create(ctx context.Context, spec *syncs.Spec, call *recordpb.
 	if len(call.GetBasedOn()) == 0 { // an update keeps the servers, whatever the environment of its command
 		own.Template.Site = s.Stores.For(ctx).SiteOf(&own.Template)
 	}
-	s.Stores.RecordMounts(&own.Template, own.Template.Destination.Path())
+	found := findDisks(s.Stores, &own)
+	own.Template.SourceMount = cmp.Or(own.Template.SourceMount, found.Source.MountPoint)
+	own.Template.DestinationMount = cmp.Or(own.Template.DestinationMount, found.Destination.MountPoint)
+	if call.GetRun() {
+		call.Disks = record.EncodeDisks(found)
+	}
 	sealed, err := record.SealSync(&own, syncAt(own.Name).Key(), s.Sealer)
 	if err != nil {
 		return nil, backend.AsError(err)
@@ -205,7 +210,15 @@ func (s *Requests) List(ctx context.Context, after string, limit int) ([]*syncs.
 // run is resumed and ends first. A dry run is a [syncs.Preview], and changes nothing else. With
 // files, the run covers only those paths.
 func (s *Requests) Run(ctx context.Context, name string, dryRun bool, files ...string) (*syncs.State, error) {
-	return s.call(ctx, name, message.OpRun, &recordpb.SyncCall{DryRun: dryRun, Files: files})
+	call := &recordpb.SyncCall{DryRun: dryRun, Files: files}
+	if !dryRun && len(files) == 0 {
+		state, err := s.Get(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		call.Disks = record.EncodeDisks(findDisks(s.Stores, &state.Spec))
+	}
+	return s.call(ctx, name, message.OpRun, call)
 }
 
 // Repeat is like [Requests.Run] for a run that no person has asked for; see [syncs.RequestRun].

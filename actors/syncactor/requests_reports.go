@@ -102,7 +102,8 @@ func (s *Requests) Verify(ctx context.Context, name string, content bool) iter.S
 		if err != nil {
 			return nil, err
 		}
-		return s.pagesOf(&state.State).Verify(ctx, state.Index, rules, m, content), nil
+		index := state.IndexFor(findDisks(s.Stores, spec).Destination.UUID)
+		return s.pagesOf(&state.State).Verify(ctx, index, rules, m, content), nil
 	})
 }
 

@@ -114,6 +114,8 @@ func (t *transferActor) recreate(ctx actor.Context, msg *message.Create, sender 
 		_ = t.apply(ctx, transfer.Repeated{})
 	}
 	switch {
+	case msg.Replace && t.state.Spec.Disks().Differ(msg.State.Spec.Disks()):
+		ctx.Send(sender, &message.Result{Err: record.OtherDisk(t.ID)})
 	case !same && msg.Replace && !other && t.mayTake(&msg.State.Spec):
 		t.command(ctx, &message.Command{ID: t.ID, Event: transfer.Replace{Spec: msg.State.Spec, Nonce: msg.State.Nonce}}, sender)
 	case !same:

@@ -43,9 +43,9 @@ func LocationOf(spec *request.Spec, end place.End) Location {
 	at.ChecksNames = spec.RetryFor > 0
 	switch end.Place {
 	case spec.Destination.Place:
-		at.Disk = Disk{spec.DestinationMount, errcode.DestUnmounted}
+		at.Disk = Disk{spec.Disks().Destination, errcode.DestUnmounted}
 	case spec.Source.Place:
-		at.Disk = Disk{spec.SourceMount, errcode.SourceUnmounted}
+		at.Disk = Disk{spec.Disks().Source, errcode.SourceUnmounted}
 	}
 	return at
 }

@@ -1,16 +1,37 @@
 package backend
 
-import "godwit/transfer/errcode"
+import (
+	"errors"
+	"io/fs"
 
-// Disk is the disk that held a local end when its work was created. The zero value is a disk that is always there.
+	"godwit/storage/disk"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// Disk is the disk that work needs for a local end. The zero value is a disk that is always there.
 type Disk struct {
-	MountPoint string
+	request.Disk
 	// Code is dest.unmounted or source.unmounted.
 	Code errcode.Code
 }
 
-// Unmounted returns the error for work that needs the disk while it is not mounted.
-func (d Disk) Unmounted() *errcode.Error {
-	return errcode.Errorf(d.Code, "the disk that was mounted at %s is not mounted; mount it or, if it is gone for good, "+
-		"run 'godwit transfer rm ID' or 'godwit sync rm NAME' and then repeat the command", d.MountPoint)
+// Check is the one judge of whether a disk is missing. It fails if nothing is mounted at the mount point, or a disk
+// that is provably another. After an error such as EIO the disk counts as mounted, and the work meets that error itself.
+func (d Disk) Check() *errcode.Error {
+	if d.MountPoint == "" {
+		return nil
+	}
+	mount, mounted, err := disk.MountAt(d.MountPoint)
+	switch {
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return nil
+	case !mounted:
+		return errcode.Errorf(d.Code, "the disk that was mounted at %s is not mounted; mount it or, if it is gone for good, "+
+			"run 'godwit transfer rm ID' or 'godwit sync rm NAME' and then repeat the command", d.MountPoint)
+	case d.UUID != "" && d.Differs(request.Disk{MountPoint: d.MountPoint, UUID: mount.UUID(d.MountPoint)}):
+		return errcode.Errorf(d.Code, "the disk that was mounted at %s is not mounted, and another disk is in its place; "+
+			"mount the first disk, or repeat the command to use this one", d.MountPoint)
+	}
+	return nil
 }

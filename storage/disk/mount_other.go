@@ -2,7 +2,30 @@
 
 package disk
 
-import "github.com/moby/sys/mountinfo"
+import (
+	"io/fs"
+	"os"
 
-// IsMountPoint reports whether a file system is mounted at a path.
-func IsMountPoint(path string) (bool, error) { return mountinfo.Mounted(path) }
+	"github.com/moby/sys/mountinfo"
+)
+
+// Mount tells a mounted file system from the others by one of its files.
+type Mount struct{ file fs.FileInfo }
+
+// Equal reports whether two paths are known to have been on the same mount.
+func (m Mount) Equal(o Mount) bool { return os.SameFile(m.file, o.file) }
+
+// MountOf returns the mount that holds a path, with one system call.
+func MountOf(path string) (Mount, error) {
+	info, err := os.Stat(path)
+	return Mount{info}, err
+}
+
+// MountAt reports whether a file system is mounted at a path.
+func MountAt(path string) (m Mount, mounted bool, err error) {
+	mounted, err = mountinfo.Mounted(path)
+	return m, mounted, err
+}
+
+// UUID returns "", because only Linux is asked.
+func (Mount) UUID(string) string { return "" }

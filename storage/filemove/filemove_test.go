@@ -21,6 +21,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/request"
 )
 
 func must(t *testing.T, err error) {
@@ -169,7 +170,7 @@ func TestMoveDoesNotEndWithoutItsDisks(t *testing.T) {
 		if code == errcode.DestUnmounted {
 			end = &src.Copy
 		}
-		end.At.Disk = backend.Disk{MountPoint: dir, Code: code}
+		end.At.Disk = backend.Disk{Disk: request.Disk{MountPoint: dir}, Code: code}
 		var err error
 		end.Backend, err = end.Backend.(*file.Backend).Bind(end.At, backend.Guard{})
 		must(t, err)

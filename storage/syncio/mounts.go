@@ -1,6 +1,7 @@
 package syncio
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"slices"
@@ -9,13 +10,13 @@ import (
 	"github.com/moby/sys/mountinfo"
 
 	"godwit/storage/backend"
-	"godwit/storage/disk"
 	"godwit/transfer/errcode"
+	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
 
-// Mounts notices when a disk of an earlier run is missing. The backend of each end refuses its calls without the
-// disk that the last command has found. That leaves disks inside the folders, and commands that have found no disk.
+// Mounts knows which disks a run needs, and lets [backend.Disk.Check] judge them. Besides those of the run, these are
+// the disks of earlier runs: some are inside the folders, and a command may have found no disk.
 type Mounts struct {
 	*pair
 	// systemMounts returns all mount points.
@@ -55,6 +56,9 @@ func systemMounts() (points []string) {
 // inside the source, it is a folder error. Otherwise it is an error, because a run would fill the wrong disk or
 // delete what is on the missing one.
 func (m *Mounts) Check(known []string, sample func(folder string) []syncs.Entry) (mounts []string, folderErrs []syncs.FolderError, err *errcode.Error) {
+	if missing := m.CheckStillMounted(nil); missing != nil {
+		return known, nil, missing
+	}
 	// A file root may be a mount point on one node and a plain folder on another. If that point were recorded,
 	// the other node would take the disk for missing.
 	mounts = slices.DeleteFunc(m.Points(), func(point string) bool {
@@ -65,16 +69,18 @@ func (m *Mounts) Check(known []string, sample func(folder string) []syncs.Entry)
 			continue
 		}
 		// The mount point of a request may be missing from the system's list, as a subvolume of btrfs is.
-		if mounted, _ := disk.IsMountPoint(point); mounted {
+		missing := checkPoint(point, errcode.DestUnmounted)
+		if missing == nil {
 			continue
 		}
 		if folder, concerns := m.mountIn(m.destination, point); concerns && m.policy.hasLostCopies(m.destination, folder, sample) {
-			return known, nil, backend.Disk{MountPoint: point, Code: errcode.DestUnmounted}.Unmounted()
+			return known, nil, missing
 		}
 		switch folder, concerns := m.mountIn(m.source, point); {
 		case !concerns || !m.source.hasLost(folder, sample):
 		case folder == "":
-			return known, nil, backend.Disk{MountPoint: point, Code: errcode.SourceUnmounted}.Unmounted()
+			missing.Code = errcode.SourceUnmounted
+			return known, nil, missing
 		default:
 			e := errcode.Errorf(errcode.ListFailed, "the disk that was mounted at %s is not mounted; "+
 				"mount it, or remove or exclude that folder if the disk is gone for good", point)
@@ -83,6 +89,11 @@ func (m *Mounts) Check(known []string, sample func(folder string) []syncs.Entry)
 		}
 	}
 	return mounts, folderErrs, nil
+}
+
+// checkPoint fails with a code if no disk is mounted at a point.
+func checkPoint(point string, code errcode.Code) *errcode.Error {
+	return backend.Disk{Disk: request.Disk{MountPoint: point}, Code: code}.Check()
 }
 
 // holdsRoot reports whether a mount point holds a file root, whose loss the backend notices.
@@ -131,20 +142,31 @@ func (m *Mounts) Points() (mounts []string) {
 	return mounts
 }
 
-// CheckStillMounted fails if one of the mount points, which this process has seen, held the source or
-// the destination and has been unmounted since.
+// CheckStillMounted fails if a disk of the run is missing, or if one of the mount points, which this process has
+// seen, held the source or the destination and has been unmounted since. It reports the destination first.
 func (m *Mounts) CheckStillMounted(seen []string) *errcode.Error {
-	if len(seen) == 0 {
-		return nil
+	if len(seen) > 0 {
+		// A mount that a later one covers is still in the system's list, although nothing is mounted at its path.
+		listed := m.Points()
+		seen = slices.DeleteFunc(slices.Clone(seen), func(point string) bool { return slices.Contains(listed, point) })
 	}
-	mounts := m.Points()
-	for _, point := range seen {
-		switch {
-		case slices.Contains(mounts, point):
-		case m.destination.isBelow(point):
-			return errcode.Errorf(errcode.DestUnmounted, "the disk at %s was unmounted during the run", point)
-		case m.source.isBelow(point):
-			return errcode.Errorf(errcode.SourceUnmounted, "the disk at %s was unmounted during the run", point)
+	t := &m.spec.Template
+	return cmp.Or(
+		backend.LocationOf(t, t.Destination).Disk.Check(),
+		m.destination.checkPoints(seen, errcode.DestUnmounted),
+		backend.LocationOf(t, t.Source).Disk.Check(),
+		m.source.checkPoints(seen, errcode.SourceUnmounted),
+	)
+}
+
+// checkPoints fails with a code if no disk is mounted at one of the points that hold the side.
+func (x *side) checkPoints(points []string, code errcode.Code) *errcode.Error {
+	for _, point := range points {
+		if !x.isBelow(point) {
+			continue
+		}
+		if missing := checkPoint(point, code); missing != nil {
+			return missing
 		}
 	}
 	return nil

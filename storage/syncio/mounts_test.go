@@ -13,7 +13,7 @@ import (
 func TestDiskThatTheSystemDoesNotListIsMounted(t *testing.T) {
 	folder := speedtest.MemoryDir(t)
 	point := filepath.Dir(folder)
-	if mounted, _ := disk.IsMountPoint(point); !mounted {
+	if _, mounted, _ := disk.MountAt(point); !mounted {
 		t.Skip("this machine has no file system in memory")
 	}
 	p := newPair(t, "file", "file")

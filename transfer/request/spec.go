@@ -86,6 +86,9 @@ type Spec struct {
 	// created. They are "" for an end that needs no such disk, and in records of earlier versions.
 	SourceMount      string `record:"source_mount"`
 	DestinationMount string `record:"destination_mount"`
+	// SourceUUID and DestinationUUID complete the [Disks]. The stored template of a sync has none, but each run has.
+	SourceUUID      string `record:"source_uuid"`
+	DestinationUUID string `record:"destination_uuid"`
 	// Settings identifies the settings of the command that created the transfer. It is zero on a
 	// service and in records of earlier versions.
 	Settings Fingerprint `record:",inline"`

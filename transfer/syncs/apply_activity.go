@@ -271,6 +271,7 @@ func (m *machine) onIndexRewritten(r IndexRewritten) {
 		return
 	}
 	m.Index = r.Index
+	m.OtherIndexes = nil // they have the versions of the other source
 	m.Apart = false
 	m.SourceChange = m.SourceChange.Applied(&m.Spec, r.Files)
 	m.persist()

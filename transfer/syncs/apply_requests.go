@@ -6,6 +6,7 @@ import (
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
+	"godwit/transfer/request"
 	"godwit/transfer/schedule"
 )
 
@@ -137,6 +138,7 @@ func (m *machine) create(ev Create) *errcode.Error {
 	if changed && !keepsSchedule {
 		m.NextRun = schedule.Next(spec.Every, spec.Cron, m.Now, m.Now)
 	}
+	m.takeDisks(ev.Disks)
 	if ev.Run {
 		m.bind(ev.Binding)
 		m.renewOrder()
@@ -336,6 +338,7 @@ func (m *machine) dropQueued() {
 	m.Queued = false
 	m.QueuedScope = Scope{}
 	m.QueuedBinding = nil
+	m.QueuedDisks = request.Disks{}
 	m.Work.Followed = false
 	m.Work.Outdated = false
 }

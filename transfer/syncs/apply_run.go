@@ -7,6 +7,7 @@ import (
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/request"
 )
 
 const (
@@ -29,6 +30,7 @@ func (m *machine) startQueued() bool {
 		Step:    StepCopy,
 		Scope:   m.QueuedScope,
 		Binding: m.QueuedBinding,
+		Disks:   m.QueuedDisks,
 		Started: m.Now.UTC(),
 
 		ConfiguredBy: m.ConfiguredBy,
@@ -52,6 +54,7 @@ func (m *machine) startQueued() bool {
 		m.remember(last)
 		run.Mounts = last.Mounts
 		last.Mounts = nil
+		last.Disks = request.Disks{}
 		last.Table = nil
 		last.FolderErrors = nil
 		last.Earlier.Table = nil
@@ -64,6 +67,7 @@ func (m *machine) startQueued() bool {
 	m.Queued = false
 	m.QueuedScope = Scope{}
 	m.QueuedBinding = nil
+	m.QueuedDisks = request.Disks{}
 	m.Work = Work{}
 	return true
 }
@@ -90,6 +94,8 @@ func (m *machine) takeRun() {
 	m.activity.spec = &spec
 	m.activity.index = m.Index
 	m.pin(m.Work.Source)
+	m.releaseDisks()
+	m.requireDisks()
 }
 
 // run returns the run that the activity executes.
@@ -170,6 +176,7 @@ func (m *machine) pin(source string) {
 func (m *machine) onMountsChecked(r MountsChecked) {
 	run := m.run()
 	run.Mounts = r.Mounts
+	m.onDisksFound(r.Disks)
 	run.AddFolderErrors(r.FolderErrors)
 	m.beginPlan()
 }
@@ -432,6 +439,7 @@ func (m *machine) endRun(status Status, reason string, index Table) {
 	m.repeatAfterOutage(run, cause)
 	m.Order.noteEnd(run, cause)
 	run.Reason = reason
+	m.passOnDisks(run)
 	run.Finished = m.Now.UTC()
 	run.InFlight = 0
 	run.Files = nil
@@ -497,6 +505,9 @@ func (m *machine) wrapUp() WrapUp {
 	}
 	for i := range m.Past {
 		call.Keep = append(call.Keep, m.Past[i].Table)
+	}
+	for _, other := range m.OtherIndexes {
+		call.Keep = append(call.Keep, other.Index)
 	}
 	if m.Preview != nil {
 		call.Keep = append(call.Keep, m.Preview.Run.Table)

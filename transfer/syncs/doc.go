@@ -50,7 +50,8 @@
 //
 // Absence needs evidence. A listed file that is then missing has vanished, which is no failure, only if a second listing
 // lacks it too, the source is not empty, and the run has not opened it on a server that may deliver a file only once.
-// A run records the mount points of its local folders, because an unmounted disk looks like an empty folder.
+// A run records the mount points of its local folders, because an unmounted disk looks like an empty folder. It
+// takes another disk at such a point for missing too; see disks.go.
 //
 // # Mirrors
 //

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
+	"godwit/transfer/request"
 )
 
 // Event is an input of [Apply]. Only the types in this package implement it.
@@ -24,6 +25,8 @@ type (
 		Run bool
 		// Binding binds that run to a preview; nil for none.
 		Binding *Binding
+		// Disks are those that the request has found, if it asks for a run.
+		Disks request.Disks
 		// Takeover is set if the sync takes over the index of another sync.
 		Takeover *SourceChange
 		// By is the name of the caller, or "".
@@ -34,6 +37,8 @@ type (
 		DryRun bool
 		// Files are the only paths that the run has to cover; empty for all.
 		Files []string
+		// Disks are those that the request has found.
+		Disks request.Disks
 		// Retry is that of the [Scope].
 		Retry bool
 		// Binding binds the run to a preview; nil for none.
@@ -131,9 +136,10 @@ type (
 	CallFailed struct{ Err *errcode.Error }
 	// SourcePinned has the source at its present revision; "" if it has no revisions.
 	SourcePinned struct{ Source string }
-	// MountsChecked has the new value of Run.Mounts, and a folder error for each missing disk, and the remotes.
+	// MountsChecked has the new value of Run.Mounts, the present disks, a folder error for each missing disk, and the remotes.
 	MountsChecked struct {
 		Mounts       []string
+		Disks        request.Disks
 		FolderErrors []FolderError
 		Remotes      Remotes
 	}

@@ -87,9 +87,11 @@ func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 		return m.preview(&m.Spec, m.Sealed.Sync, nil, scope)
 	case ev.KeepOrder:
 		m.noteStop()
+		m.keepDisks()
 		m.requestRun(m.allowRuns)
 		return nil
 	case !scope.Partial:
+		m.takeDisks(ev.Disks)
 		m.bind(ev.Binding)
 		m.renewOrder()
 		m.requestRun(m.allowRuns)

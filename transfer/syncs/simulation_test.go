@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
+	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 	"godwit/transfer/task"
 )
@@ -26,6 +27,7 @@ type simulation struct {
 	now     time.Time
 	nodes   int
 	remotes syncs.Remotes
+	disks   request.Disks
 	// listingErr ends every plan, batchErr every batch, and fileErr fails every file. Each may be nil.
 	listingErr, batchErr, fileErr *errcode.Error
 
@@ -366,7 +368,7 @@ func (w *simulation) answer() {
 	case syncs.PinSource:
 		result = syncs.SourcePinned{}
 	case syncs.CheckMounts:
-		result = syncs.MountsChecked{Remotes: w.remotes}
+		result = w.checkMounts(&c)
 	case syncs.ConfirmMounts:
 		result = syncs.MountsConfirmed{Remotes: w.remotes}
 	case syncs.ReadRefs:

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
+	"godwit/transfer/request"
 )
 
 // Status is the status of a run.
@@ -104,6 +105,8 @@ type Run struct {
 	// Mounts are the mount points that held the local folders of the sync, or were inside them, when
 	// this run or an earlier one last checked.
 	Mounts []string `record:"mounts"`
+	// Disks are those to which the run belongs, as far as they have a UUID.
+	Disks request.Disks `record:"disks,omitempty"`
 
 	// Reason says why the run waits or is paused, why its deletions were held or refused, or what it lacks.
 	Reason string `record:"reason,text"`
@@ -149,6 +152,10 @@ type State struct {
 	Past []PastRun `record:"past"`
 	// Index has the files that previous runs have left in sync.
 	Index Table `record:"index"`
+	// IndexDisk is the UUID of the disk that Index describes, or "". OtherIndexes are for the disks that have been at
+	// the destination before, the last one first. The slice is replaced and never modified.
+	IndexDisk    string      `record:"index_disk"`
+	OtherIndexes []DiskIndex `record:"other_indexes"`
 	// LastSuccess is the end of the last successful run, not counting dry runs.
 	LastSuccess time.Time `record:"last_success"`
 	// LastArrival is when a run last delivered a new or changed file; zero if that is not known.
@@ -171,6 +178,8 @@ type State struct {
 	QueuedRun int64 `record:"queued_run"`
 	// QueuedScope covers all requests that share the queued run.
 	QueuedScope Scope `record:"queued_scope"`
+	// QueuedDisks are the Disks of the queued run.
+	QueuedDisks request.Disks `record:"queued_disks,omitempty"`
 	// QueuedBinding is the Binding of the queued run.
 	QueuedBinding *Binding `record:"queued_binding"`
 	// Apart means that a run has checked that the source and the destination of a move are not two names for
@@ -274,6 +283,8 @@ func (s *State) Numbered(number int64) *Run {
 	switch {
 	case number == 0:
 		return s.Requested()
+	case tooOld && s.Runs[MaxRuns-1].RepeatedBy != 0: // the repetitions may have ended before the current run
+		return s.Numbered(s.Runs[MaxRuns-1].RepeatedBy)
 	case tooOld: // the follower of a run that was often repeated must not take a preview for its end
 		return s.Current()
 	case s.Queued && number == s.QueuedRun:

@@ -183,6 +183,9 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (a
 	same := proto.CloneOf(want)
 	same.Id = last.GetId()
 	t, err := q.whileBusy(ctx, same, func() (*pb.Transfer, error) { return q.session.Replace(ctx, same, q.start) })
+	if isForOtherDisk(err) {
+		return acquired{}, q.cancelForOtherDisk(ctx, last)
+	}
 	if client.CodeOf(err) == string(errcode.State) {
 		q.settle(ctx, last)
 		return acquired{}, &cli.Error{

@@ -219,6 +219,7 @@ type syncFollower struct {
 
 // finish waits for the end of the run of m, and prints the result.
 func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
+	f.warnOfOtherDisk(ctx, m)
 	if f.Detached() {
 		f.session.KeepSync(m, background.RunKind{Partial: f.listsFiles || f.onlyFailed, Strict: f.strict})
 		return f.App.Print(m, func(w io.Writer) { fmt.Fprintln(w, cli.Printable(m.GetName())) })

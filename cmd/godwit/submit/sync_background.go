@@ -44,6 +44,9 @@ func KeepSyncGoing(ctx context.Context, r *Runner, s *session.Session, run backg
 			break
 		}
 		f.awaitAllEvents(ctx, append(earlier, last))
+		if canceled := canceledForOtherDisk(append(earlier, last), run.Run); canceled != nil {
+			return canceled, nil
+		}
 		// Somebody else may have requested a run for other files, which says nothing about those that have failed.
 		// TestKeeperReportsItsOwnRun shows this.
 		if result == nil || (!last.GetPartial() && !isUpToDate(result)) {

@@ -1,60 +1,67 @@
 package file
 
 import (
-	"errors"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"godwit/storage"
 	"godwit/storage/disk"
+	"godwit/transfer/request"
 )
 
-// MountPoint returns the mount point of the disk that holds a path, which need not exist. It returns "" for the
+// DiskOf returns the disk that holds a path, which need not exist. It returns the zero value for the
 // root file system, and for a disk that holds a root or [Config.DataDir].
-func (o *Backend) MountPoint(path string) string {
-	info, err := os.Stat(path)
+func (o *Backend) DiskOf(path string) request.Disk {
+	mount, err := disk.MountOf(path)
 	if err != nil {
-		return o.findMountPoint(path)
+		return o.findMount(path).identify()
 	}
 	last := o.lastMount.Load()
-	if last == nil || last.path != path || !os.SameFile(last.info, info) {
-		last = &knownMount{path, info, o.findMountPoint(path)}
+	if last == nil || last.path != path || !last.holder.Equal(mount) {
+		last = &knownMount{path, mount, o.findMount(path)}
 		o.lastMount.Store(last)
 	}
-	return last.point
+	return last.identify()
 }
 
 // knownMount saves the files of a list from searching the mount point of their folder again. After a disk has been
-// mounted or unmounted, the path names another folder than info.
+// mounted or unmounted, the path has another holder.
 type knownMount struct {
-	path  string
-	info  fs.FileInfo
-	point string
+	path   string
+	holder disk.Mount
+	mountPoint
 }
 
-func (o *Backend) findMountPoint(path string) string {
+// mountPoint is a path and what is mounted there. The zero value stands for a disk that is always there.
+type mountPoint struct {
+	point string
+	mount disk.Mount
+}
+
+func (m mountPoint) identify() request.Disk {
+	if m.point == "" {
+		return request.Disk{}
+	}
+	return request.Disk{MountPoint: m.point, UUID: m.mount.UUID(m.point)}
+}
+
+func (o *Backend) findMount(path string) mountPoint {
 	point, err := realPath(path)
 	holds := func(folder string) bool { return strings.HasPrefix(folder+"/", point+"/") }
 	for err == nil && point != filepath.Dir(point) && !slices.ContainsFunc(o.anchors, holds) {
-		if mounted, _ := disk.IsMountPoint(point); mounted {
-			return point
+		if mount, mounted, _ := disk.MountAt(point); mounted {
+			return mountPoint{point, mount}
 		}
 		point = filepath.Dir(point)
 	}
-	return ""
+	return mountPoint{}
 }
 
-// checkDisk fails if the disk on which the work began is not mounted. It compares no device numbers, because those
-// change with a reboot. After an error such as EIO the disk counts as mounted, and the call itself meets that error.
+// checkDisk fails if the disk of the work is missing.
 func (o *Backend) checkDisk(name string) error {
-	if o.disk.MountPoint == "" {
-		return nil
+	if missing := o.disk.Check(); missing != nil {
+		return &storage.Error{Op: "use", Name: name, Kind: storage.ErrUnavailable, Err: missing}
 	}
-	if mounted, err := disk.IsMountPoint(o.disk.MountPoint); mounted || (err != nil && !errors.Is(err, fs.ErrNotExist)) {
-		return nil
-	}
-	return &storage.Error{Op: "use", Name: name, Kind: storage.ErrUnavailable, Err: o.disk.Unmounted()}
+	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"godwit/storage/storagetest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/request"
 )
 
 func TestMountPoint(t *testing.T) {
@@ -33,7 +34,7 @@ func TestMountPoint(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := files.MountPoint(c.path); got != c.want {
+		if got := files.DiskOf(c.path).MountPoint; got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
@@ -47,7 +48,7 @@ func TestCallsNeedTheirDisk(t *testing.T) {
 	}
 	for _, point := range []string{folder, folder + "/removed"} {
 		at := backend.At(place.FileURL(point + "/to/a"))
-		at.Disk = backend.Disk{MountPoint: point, Code: errcode.SourceUnmounted}
+		at.Disk = backend.Disk{Disk: request.Disk{MountPoint: point}, Code: errcode.SourceUnmounted}
 		bound, _ := files.Bind(at, backend.Guard{})
 		b := bound.(*Backend)
 		errs := map[string]error{"remove": b.Remove(t.Context(), at), "unlink": b.Unlink(t.Context(), at), "mkdir": b.MakeFolder(t.Context(), at)}

@@ -4,8 +4,8 @@
 // partial file beside its destination, with a journal of the completed parts, and is renamed when
 // it is complete and synced. A small object is written in one step and needs no journal.
 //
-// An unmounted disk looks like an empty folder. New work therefore records the [Backend.MountPoint] of each local
-// end, and the backend of that end refuses every call while nothing is mounted there. It looks before the call, again
+// An unmounted disk looks like an empty folder. New work therefore records the [Backend.DiskOf] each local
+// end, and the backend of that end refuses every call while that disk is missing. It looks before the call, again
 // before a rename or a removal, and before it reports a file as missing.
 //
 // There are no guarantees on network file systems, whose renames are unreliable.

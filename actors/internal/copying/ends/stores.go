@@ -1,7 +1,6 @@
 package ends
 
 import (
-	"cmp"
 	"errors"
 
 	"godwit/storage"
@@ -54,22 +53,26 @@ func (s Stores) SiteOf(spec *request.Spec) string {
 	return lines
 }
 
-// RecordMounts gives new work the mount points of its local ends. A large file of a sync keeps those of its sync.
-// The argument folder is the path into which the work writes.
-func (s Stores) RecordMounts(spec *request.Spec, folder string) {
-	spec.SourceMount = cmp.Or(spec.SourceMount, s.mountPoint(spec.Source.Place, spec.Source.Path()))
-	spec.DestinationMount = cmp.Or(spec.DestinationMount, s.mountPoint(spec.Destination.Place, folder))
+// FindDisks returns the disks that hold the local ends of work now. The argument folder is the path into which
+// the work writes.
+func (s Stores) FindDisks(spec *request.Spec, folder string) request.Disks {
+	return request.Disks{Source: s.diskOf(spec.Source.Place, spec.Source.Path()), Destination: s.diskOf(spec.Destination.Place, folder)}
 }
 
-// mountPoint returns the mount point of a path in the store of a place, or "" if that store is not local.
-func (s Stores) mountPoint(p place.Place, name string) string {
+// diskFinder is the store of local files.
+type diskFinder interface {
+	DiskOf(path string) request.Disk
+}
+
+// diskOf returns the disk of a path in the store of a place, or the zero value if that store is not local.
+func (s Stores) diskOf(p place.Place, name string) request.Disk {
 	if !p.Scheme().IsLocal() {
-		return ""
+		return request.Disk{}
 	}
-	if files, ok := s.At(p.URL()).(interface{ MountPoint(path string) string }); ok {
-		return files.MountPoint(name)
+	if files, ok := s.At(p.URL()).(diskFinder); ok {
+		return files.DiskOf(name)
 	}
-	return ""
+	return request.Disk{}
 }
 
 // IsFree reports whether an error from Stat means that the object may not exist. That includes a

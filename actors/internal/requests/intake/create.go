@@ -82,7 +82,8 @@ func (in *Intake) CreateAccepted(ctx context.Context, spec request.Spec, start, 
 		return nil, false, e
 	}
 	t.Spec.Site = in.siteOf(ctx, &t.Spec)
-	in.Stores.RecordMounts(&t.Spec, path.Dir(t.Spec.Destination.Path()))
+	found := in.Stores.FindDisks(&t.Spec, path.Dir(t.Spec.Destination.Path()))
+	t.Spec.SetDisks(t.Spec.Disks().Or(found)) // a large file of a sync keeps the disks of its run
 	in.initialize(t, start)
 	check := in.checkDownload
 	if spec.Direction == request.Upload {

@@ -355,9 +355,7 @@ func (x *Cluster) GetRoots() map[string]*RootIdentity {
 type RootIdentity struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The end of the name of the root's marker file.
-	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Two nodes have seen the root, so its identity is never replaced.
-	Shared        bool `protobuf:"varint,2,opt,name=shared,proto3" json:"shared,omitempty"`
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -397,13 +395,6 @@ func (x *RootIdentity) GetId() string {
 		return x.Id
 	}
 	return ""
-}
-
-func (x *RootIdentity) GetShared() bool {
-	if x != nil {
-		return x.Shared
-	}
-	return false
 }
 
 // KeyHistory has what outlives the secrets keys that a store has had.
@@ -1685,10 +1676,13 @@ type Spec struct {
 	Site string `protobuf:"bytes,27,opt,name=site,proto3" json:"site,omitempty"`
 	// The mount points of the disks that held the local ends when the work was created. A node that
 	// ignores them works as it did before, so they need no newer format.
-	SourceMount      []byte                 `protobuf:"bytes,210,opt,name=source_mount,json=sourceMount,proto3" json:"source_mount,omitempty"`
-	DestinationMount []byte                 `protobuf:"bytes,211,opt,name=destination_mount,json=destinationMount,proto3" json:"destination_mount,omitempty"`
-	RandomAccess     bool                   `protobuf:"varint,28,opt,name=random_access,json=randomAccess,proto3" json:"random_access,omitempty"`
-	StartTime        *timestamppb.Timestamp `protobuf:"bytes,29,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	SourceMount      []byte `protobuf:"bytes,210,opt,name=source_mount,json=sourceMount,proto3" json:"source_mount,omitempty"`
+	DestinationMount []byte `protobuf:"bytes,211,opt,name=destination_mount,json=destinationMount,proto3" json:"destination_mount,omitempty"`
+	// The UUIDs of the file systems on those disks; empty if they are not known.
+	SourceUuid      string                 `protobuf:"bytes,240,opt,name=source_uuid,json=sourceUuid,proto3" json:"source_uuid,omitempty"`
+	DestinationUuid string                 `protobuf:"bytes,241,opt,name=destination_uuid,json=destinationUuid,proto3" json:"destination_uuid,omitempty"`
+	RandomAccess    bool                   `protobuf:"varint,28,opt,name=random_access,json=randomAccess,proto3" json:"random_access,omitempty"`
+	StartTime       *timestamppb.Timestamp `protobuf:"bytes,29,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	// The trace that the transfer was created in.
 	Traceparent string `protobuf:"bytes,30,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
 	// The name of the caller who created the transfer.
@@ -1983,6 +1977,20 @@ func (x *Spec) GetDestinationMount() []byte {
 		return x.DestinationMount
 	}
 	return nil
+}
+
+func (x *Spec) GetSourceUuid() string {
+	if x != nil {
+		return x.SourceUuid
+	}
+	return ""
+}
+
+func (x *Spec) GetDestinationUuid() string {
+	if x != nil {
+		return x.DestinationUuid
+	}
+	return ""
 }
 
 func (x *Spec) GetRandomAccess() bool {
@@ -5868,10 +5876,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\n" +
 	"RootsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x124\n" +
-	"\x05value\x18\x02 \x01(\v2\x1e.godwit.record.v1.RootIdentityR\x05value:\x028\x01\"6\n" +
+	"\x05value\x18\x02 \x01(\v2\x1e.godwit.record.v1.RootIdentityR\x05value:\x028\x01\"$\n" +
 	"\fRootIdentity\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
-	"\x06shared\x18\x02 \x01(\bR\x06shared\"?\n" +
+	"\x02id\x18\x01 \x01(\tR\x02idJ\x04\b\x02\x10\x03\"?\n" +
 	"\n" +
 	"KeyHistory\x121\n" +
 	"\x04keys\x18\x01 \x03(\v2\x1d.godwit.record.v1.DerivedKeysR\x04keys\"9\n" +
@@ -6007,7 +6014,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"end_reason\x18\t \x01(\tR\tendReason\x12\x1f\n" +
 	"\vlater_bytes\x18\n" +
 	" \x01(\x03R\n" +
-	"laterBytes\"\xcf\x11\n" +
+	"laterBytes\"\x9d\x12\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -6046,7 +6053,10 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\rcontinue_from\x18\x1a \x01(\tR\fcontinueFrom\x12\x12\n" +
 	"\x04site\x18\x1b \x01(\tR\x04site\x12\"\n" +
 	"\fsource_mount\x18\xd2\x01 \x01(\fR\vsourceMount\x12,\n" +
-	"\x11destination_mount\x18\xd3\x01 \x01(\fR\x10destinationMount\x12#\n" +
+	"\x11destination_mount\x18\xd3\x01 \x01(\fR\x10destinationMount\x12 \n" +
+	"\vsource_uuid\x18\xf0\x01 \x01(\tR\n" +
+	"sourceUuid\x12*\n" +
+	"\x10destination_uuid\x18\xf1\x01 \x01(\tR\x0fdestinationUuid\x12#\n" +
 	"\rrandom_access\x18\x1c \x01(\bR\frandomAccess\x129\n" +
 	"\n" +
 	"start_time\x18\x1d \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12 \n" +

@@ -84,6 +84,11 @@ type Sync struct {
 	AcknowledgedDoubts []string               `protobuf:"bytes,103,rep,name=acknowledged_doubts,json=acknowledgedDoubts,proto3" json:"acknowledged_doubts,omitempty"`
 	// The first run whose list of paths had all of the present list.
 	ListedFrom int64 `protobuf:"varint,104,opt,name=listed_from,json=listedFrom,proto3" json:"listed_from,omitempty"`
+	// The disks of the queued run, the UUID of the disk that the index describes, and the indexes of other disks,
+	// the last used first. Earlier versions drop them, and then use one index for all disks.
+	QueuedDisks  *SyncDisks       `protobuf:"bytes,240,opt,name=queued_disks,json=queuedDisks,proto3" json:"queued_disks,omitempty"`
+	IndexDisk    string           `protobuf:"bytes,241,opt,name=index_disk,json=indexDisk,proto3" json:"index_disk,omitempty"`
+	OtherIndexes []*SyncDiskIndex `protobuf:"bytes,242,rep,name=other_indexes,json=otherIndexes,proto3" json:"other_indexes,omitempty"`
 	// Since when a patient sync has waited for a place, why, and the bytes in flight at its last progress.
 	OutageSince    *timestamppb.Timestamp `protobuf:"bytes,110,opt,name=outage_since,json=outageSince,proto3" json:"outage_since,omitempty"`
 	OutageError    *Error                 `protobuf:"bytes,111,opt,name=outage_error,json=outageError,proto3" json:"outage_error,omitempty"`
@@ -378,6 +383,27 @@ func (x *Sync) GetListedFrom() int64 {
 	return 0
 }
 
+func (x *Sync) GetQueuedDisks() *SyncDisks {
+	if x != nil {
+		return x.QueuedDisks
+	}
+	return nil
+}
+
+func (x *Sync) GetIndexDisk() string {
+	if x != nil {
+		return x.IndexDisk
+	}
+	return ""
+}
+
+func (x *Sync) GetOtherIndexes() []*SyncDiskIndex {
+	if x != nil {
+		return x.OtherIndexes
+	}
+	return nil
+}
+
 func (x *Sync) GetOutageSince() *timestamppb.Timestamp {
 	if x != nil {
 		return x.OutageSince
@@ -485,6 +511,165 @@ func (x *SyncOrder) GetFirstRun() int64 {
 	return 0
 }
 
+// SyncDisks has the disks that hold the local folders of a sync.
+type SyncDisks struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Source        *SyncDisk              `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
+	Destination   *SyncDisk              `protobuf:"bytes,2,opt,name=destination,proto3" json:"destination,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SyncDisks) Reset() {
+	*x = SyncDisks{}
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncDisks) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncDisks) ProtoMessage() {}
+
+func (x *SyncDisks) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncDisks.ProtoReflect.Descriptor instead.
+func (*SyncDisks) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *SyncDisks) GetSource() *SyncDisk {
+	if x != nil {
+		return x.Source
+	}
+	return nil
+}
+
+func (x *SyncDisks) GetDestination() *SyncDisk {
+	if x != nil {
+		return x.Destination
+	}
+	return nil
+}
+
+type SyncDisk struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	MountPoint []byte                 `protobuf:"bytes,1,opt,name=mount_point,json=mountPoint,proto3" json:"mount_point,omitempty"`
+	// The UUID of the file system.
+	Uuid          string `protobuf:"bytes,2,opt,name=uuid,proto3" json:"uuid,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SyncDisk) Reset() {
+	*x = SyncDisk{}
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncDisk) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncDisk) ProtoMessage() {}
+
+func (x *SyncDisk) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncDisk.ProtoReflect.Descriptor instead.
+func (*SyncDisk) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *SyncDisk) GetMountPoint() []byte {
+	if x != nil {
+		return x.MountPoint
+	}
+	return nil
+}
+
+func (x *SyncDisk) GetUuid() string {
+	if x != nil {
+		return x.Uuid
+	}
+	return ""
+}
+
+// SyncDiskIndex is the index of a mirror for one disk at its destination.
+type SyncDiskIndex struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Uuid          string                 `protobuf:"bytes,1,opt,name=uuid,proto3" json:"uuid,omitempty"`
+	Index         []*PageRef             `protobuf:"bytes,2,rep,name=index,proto3" json:"index,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SyncDiskIndex) Reset() {
+	*x = SyncDiskIndex{}
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncDiskIndex) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncDiskIndex) ProtoMessage() {}
+
+func (x *SyncDiskIndex) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncDiskIndex.ProtoReflect.Descriptor instead.
+func (*SyncDiskIndex) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *SyncDiskIndex) GetUuid() string {
+	if x != nil {
+		return x.Uuid
+	}
+	return ""
+}
+
+func (x *SyncDiskIndex) GetIndex() []*PageRef {
+	if x != nil {
+		return x.Index
+	}
+	return nil
+}
+
 // SyncPastRun is a run in the history. Its table has at least the entries that it has changed.
 type SyncPastRun struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -499,7 +684,7 @@ type SyncPastRun struct {
 
 func (x *SyncPastRun) Reset() {
 	*x = SyncPastRun{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[2]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -511,7 +696,7 @@ func (x *SyncPastRun) String() string {
 func (*SyncPastRun) ProtoMessage() {}
 
 func (x *SyncPastRun) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[2]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -524,7 +709,7 @@ func (x *SyncPastRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncPastRun.ProtoReflect.Descriptor instead.
 func (*SyncPastRun) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{2}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SyncPastRun) GetRun() *SyncRun {
@@ -558,7 +743,7 @@ type SyncOpenEvents struct {
 
 func (x *SyncOpenEvents) Reset() {
 	*x = SyncOpenEvents{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[3]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -570,7 +755,7 @@ func (x *SyncOpenEvents) String() string {
 func (*SyncOpenEvents) ProtoMessage() {}
 
 func (x *SyncOpenEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[3]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -583,7 +768,7 @@ func (x *SyncOpenEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncOpenEvents.ProtoReflect.Descriptor instead.
 func (*SyncOpenEvents) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{3}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SyncOpenEvents) GetSeries() []*SyncEventSeries {
@@ -607,7 +792,7 @@ type SyncEventSeries struct {
 
 func (x *SyncEventSeries) Reset() {
 	*x = SyncEventSeries{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[4]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -619,7 +804,7 @@ func (x *SyncEventSeries) String() string {
 func (*SyncEventSeries) ProtoMessage() {}
 
 func (x *SyncEventSeries) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[4]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -632,7 +817,7 @@ func (x *SyncEventSeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncEventSeries.ProtoReflect.Descriptor instead.
 func (*SyncEventSeries) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{4}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SyncEventSeries) GetFirst() string {
@@ -670,7 +855,7 @@ type SyncScope struct {
 
 func (x *SyncScope) Reset() {
 	*x = SyncScope{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -682,7 +867,7 @@ func (x *SyncScope) String() string {
 func (*SyncScope) ProtoMessage() {}
 
 func (x *SyncScope) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -695,7 +880,7 @@ func (x *SyncScope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncScope.ProtoReflect.Descriptor instead.
 func (*SyncScope) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{5}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SyncScope) GetRequested() bool {
@@ -750,7 +935,7 @@ type SyncSourceChange struct {
 
 func (x *SyncSourceChange) Reset() {
 	*x = SyncSourceChange{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -762,7 +947,7 @@ func (x *SyncSourceChange) String() string {
 func (*SyncSourceChange) ProtoMessage() {}
 
 func (x *SyncSourceChange) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -775,7 +960,7 @@ func (x *SyncSourceChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncSourceChange.ProtoReflect.Descriptor instead.
 func (*SyncSourceChange) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{6}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SyncSourceChange) GetPending() bool {
@@ -863,7 +1048,7 @@ type SyncPreview struct {
 
 func (x *SyncPreview) Reset() {
 	*x = SyncPreview{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -875,7 +1060,7 @@ func (x *SyncPreview) String() string {
 func (*SyncPreview) ProtoMessage() {}
 
 func (x *SyncPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -888,7 +1073,7 @@ func (x *SyncPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncPreview.ProtoReflect.Descriptor instead.
 func (*SyncPreview) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{7}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SyncPreview) GetSealed() []byte {
@@ -950,7 +1135,7 @@ type SyncWork struct {
 
 func (x *SyncWork) Reset() {
 	*x = SyncWork{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[8]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -962,7 +1147,7 @@ func (x *SyncWork) String() string {
 func (*SyncWork) ProtoMessage() {}
 
 func (x *SyncWork) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[8]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -975,7 +1160,7 @@ func (x *SyncWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncWork.ProtoReflect.Descriptor instead.
 func (*SyncWork) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{8}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SyncWork) GetOpen() []*SyncBatch {
@@ -1068,7 +1253,7 @@ type SyncBatch struct {
 
 func (x *SyncBatch) Reset() {
 	*x = SyncBatch{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1080,7 +1265,7 @@ func (x *SyncBatch) String() string {
 func (*SyncBatch) ProtoMessage() {}
 
 func (x *SyncBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1093,7 +1278,7 @@ func (x *SyncBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncBatch.ProtoReflect.Descriptor instead.
 func (*SyncBatch) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{9}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SyncBatch) GetId() string {
@@ -1139,6 +1324,7 @@ type SyncRun struct {
 	Task      string     `protobuf:"bytes,16,opt,name=task,proto3" json:"task,omitempty"`
 	IndexLost bool       `protobuf:"varint,20,opt,name=index_lost,json=indexLost,proto3" json:"index_lost,omitempty"`
 	Mounts    [][]byte   `protobuf:"bytes,21,rep,name=mounts,proto3" json:"mounts,omitempty"`
+	Disks     *SyncDisks `protobuf:"bytes,240,opt,name=disks,proto3" json:"disks,omitempty"`
 	// The run that had to end first for the caller of this one: its number, counts and table.
 	Earlier *SyncRun `protobuf:"bytes,22,opt,name=earlier,proto3" json:"earlier,omitempty"`
 	// The caller who made the settings with which the run started.
@@ -1171,7 +1357,7 @@ type SyncRun struct {
 
 func (x *SyncRun) Reset() {
 	*x = SyncRun{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1183,7 +1369,7 @@ func (x *SyncRun) String() string {
 func (*SyncRun) ProtoMessage() {}
 
 func (x *SyncRun) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1196,7 +1382,7 @@ func (x *SyncRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncRun.ProtoReflect.Descriptor instead.
 func (*SyncRun) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{10}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SyncRun) GetNumber() int64 {
@@ -1328,6 +1514,13 @@ func (x *SyncRun) GetIndexLost() bool {
 func (x *SyncRun) GetMounts() [][]byte {
 	if x != nil {
 		return x.Mounts
+	}
+	return nil
+}
+
+func (x *SyncRun) GetDisks() *SyncDisks {
+	if x != nil {
+		return x.Disks
 	}
 	return nil
 }
@@ -1474,7 +1667,7 @@ type SyncCursor struct {
 
 func (x *SyncCursor) Reset() {
 	*x = SyncCursor{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[11]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1486,7 +1679,7 @@ func (x *SyncCursor) String() string {
 func (*SyncCursor) ProtoMessage() {}
 
 func (x *SyncCursor) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[11]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1499,7 +1692,7 @@ func (x *SyncCursor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncCursor.ProtoReflect.Descriptor instead.
 func (*SyncCursor) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{11}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SyncCursor) GetAfter() []byte {
@@ -1660,7 +1853,7 @@ type SyncGap struct {
 
 func (x *SyncGap) Reset() {
 	*x = SyncGap{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[12]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1672,7 +1865,7 @@ func (x *SyncGap) String() string {
 func (*SyncGap) ProtoMessage() {}
 
 func (x *SyncGap) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[12]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1685,7 +1878,7 @@ func (x *SyncGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncGap.ProtoReflect.Descriptor instead.
 func (*SyncGap) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{12}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SyncGap) GetFolder() []byte {
@@ -1764,7 +1957,7 @@ type SyncSpec struct {
 
 func (x *SyncSpec) Reset() {
 	*x = SyncSpec{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[13]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1776,7 +1969,7 @@ func (x *SyncSpec) String() string {
 func (*SyncSpec) ProtoMessage() {}
 
 func (x *SyncSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[13]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1789,7 +1982,7 @@ func (x *SyncSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncSpec.ProtoReflect.Descriptor instead.
 func (*SyncSpec) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{13}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SyncSpec) GetName() string {
@@ -2120,6 +2313,8 @@ type SyncCall struct {
 	Binding *SyncBinding `protobuf:"bytes,20,opt,name=binding,proto3" json:"binding,omitempty"`
 	// No run follows the approved deletions.
 	OnlyDeletions bool `protobuf:"varint,21,opt,name=only_deletions,json=onlyDeletions,proto3" json:"only_deletions,omitempty"`
+	// The disks that the request for a run has found.
+	Disks *SyncDisks `protobuf:"bytes,240,opt,name=disks,proto3" json:"disks,omitempty"`
 	// The SHA-256 of the sealed settings from which the new ones were made; empty if they replace any.
 	BasedOn []byte `protobuf:"bytes,80,opt,name=based_on,json=basedOn,proto3" json:"based_on,omitempty"`
 	// The files are those that have failed in the last run.
@@ -2135,7 +2330,7 @@ type SyncCall struct {
 
 func (x *SyncCall) Reset() {
 	*x = SyncCall{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[14]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2147,7 +2342,7 @@ func (x *SyncCall) String() string {
 func (*SyncCall) ProtoMessage() {}
 
 func (x *SyncCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[14]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2160,7 +2355,7 @@ func (x *SyncCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncCall.ProtoReflect.Descriptor instead.
 func (*SyncCall) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{14}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SyncCall) GetSealed() []byte {
@@ -2233,6 +2428,13 @@ func (x *SyncCall) GetOnlyDeletions() bool {
 	return false
 }
 
+func (x *SyncCall) GetDisks() *SyncDisks {
+	if x != nil {
+		return x.Disks
+	}
+	return nil
+}
+
 func (x *SyncCall) GetBasedOn() []byte {
 	if x != nil {
 		return x.BasedOn
@@ -2281,7 +2483,7 @@ type SyncBinding struct {
 
 func (x *SyncBinding) Reset() {
 	*x = SyncBinding{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[15]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2293,7 +2495,7 @@ func (x *SyncBinding) String() string {
 func (*SyncBinding) ProtoMessage() {}
 
 func (x *SyncBinding) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[15]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2306,7 +2508,7 @@ func (x *SyncBinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncBinding.ProtoReflect.Descriptor instead.
 func (*SyncBinding) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{15}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SyncBinding) GetTable() []*PageRef {
@@ -2334,7 +2536,7 @@ var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd8\x0e\n" +
+	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x80\x10\n" +
 	"\x04Sync\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x124\n" +
@@ -2378,7 +2580,11 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\facknowledged\x18f \x01(\v2\x1a.google.protobuf.TimestampR\facknowledged\x12/\n" +
 	"\x13acknowledged_doubts\x18g \x03(\tR\x12acknowledgedDoubts\x12\x1f\n" +
 	"\vlisted_from\x18h \x01(\x03R\n" +
-	"listedFrom\x12=\n" +
+	"listedFrom\x12?\n" +
+	"\fqueued_disks\x18\xf0\x01 \x01(\v2\x1b.godwit.record.v1.SyncDisksR\vqueuedDisks\x12\x1e\n" +
+	"\n" +
+	"index_disk\x18\xf1\x01 \x01(\tR\tindexDisk\x12E\n" +
+	"\rother_indexes\x18\xf2\x01 \x03(\v2\x1f.godwit.record.v1.SyncDiskIndexR\fotherIndexes\x12=\n" +
 	"\foutage_since\x18n \x01(\v2\x1a.google.protobuf.TimestampR\voutageSince\x12:\n" +
 	"\foutage_error\x18o \x01(\v2\x17.godwit.record.v1.ErrorR\voutageError\x12(\n" +
 	"\x10outage_in_flight\x18p \x01(\x03R\x0eoutageInFlight\x12 \n" +
@@ -2389,7 +2595,17 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x16\n" +
 	"\x06waited\x18\x02 \x01(\bR\x06waited\x12\x18\n" +
 	"\aresumed\x18\x03 \x01(\bR\aresumed\x12\x1b\n" +
-	"\tfirst_run\x18\x04 \x01(\x03R\bfirstRun\"n\n" +
+	"\tfirst_run\x18\x04 \x01(\x03R\bfirstRun\"}\n" +
+	"\tSyncDisks\x122\n" +
+	"\x06source\x18\x01 \x01(\v2\x1a.godwit.record.v1.SyncDiskR\x06source\x12<\n" +
+	"\vdestination\x18\x02 \x01(\v2\x1a.godwit.record.v1.SyncDiskR\vdestination\"?\n" +
+	"\bSyncDisk\x12\x1f\n" +
+	"\vmount_point\x18\x01 \x01(\fR\n" +
+	"mountPoint\x12\x12\n" +
+	"\x04uuid\x18\x02 \x01(\tR\x04uuid\"T\n" +
+	"\rSyncDiskIndex\x12\x12\n" +
+	"\x04uuid\x18\x01 \x01(\tR\x04uuid\x12/\n" +
+	"\x05index\x18\x02 \x03(\v2\x19.godwit.record.v1.PageRefR\x05index\"n\n" +
 	"\vSyncPastRun\x12+\n" +
 	"\x03run\x18\x01 \x01(\v2\x19.godwit.record.v1.SyncRunR\x03run\x12\x18\n" +
 	"\acompact\x18\x02 \x01(\bR\acompact\x12\x18\n" +
@@ -2442,7 +2658,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\tSyncBatch\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04page\x18\x02 \x01(\x03R\x04page\x121\n" +
-	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xc6\n" +
+	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xfa\n" +
 	"\n" +
 	"\aSyncRun\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x03R\x06number\x12\x17\n" +
@@ -2465,7 +2681,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x04task\x18\x10 \x01(\tR\x04task\x12\x1d\n" +
 	"\n" +
 	"index_lost\x18\x14 \x01(\bR\tindexLost\x12\x16\n" +
-	"\x06mounts\x18\x15 \x03(\fR\x06mounts\x123\n" +
+	"\x06mounts\x18\x15 \x03(\fR\x06mounts\x122\n" +
+	"\x05disks\x18\xf0\x01 \x01(\v2\x1b.godwit.record.v1.SyncDisksR\x05disks\x123\n" +
 	"\aearlier\x18\x16 \x01(\v2\x19.godwit.record.v1.SyncRunR\aearlier\x12#\n" +
 	"\rconfigured_by\x18\x17 \x01(\tR\fconfiguredBy\x126\n" +
 	"\bapproved\x18\x18 \x01(\v2\x1a.google.protobuf.TimestampR\bapproved\x12\x1f\n" +
@@ -2574,7 +2791,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x13\n" +
 	"\x11_max_delete_filesB\x15\n" +
-	"\x13_max_delete_percent\"\xf1\x03\n" +
+	"\x13_max_delete_percent\"\xa5\x04\n" +
 	"\bSyncCall\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\areplace\x18\x02 \x01(\bR\areplace\x12\x10\n" +
@@ -2586,7 +2803,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	" \x01(\tR\x06caller\x12\x14\n" +
 	"\x05files\x18\v \x03(\tR\x05files\x127\n" +
 	"\abinding\x18\x14 \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x12%\n" +
-	"\x0eonly_deletions\x18\x15 \x01(\bR\ronlyDeletions\x12\x19\n" +
+	"\x0eonly_deletions\x18\x15 \x01(\bR\ronlyDeletions\x122\n" +
+	"\x05disks\x18\xf0\x01 \x01(\v2\x1b.godwit.record.v1.SyncDisksR\x05disks\x12\x19\n" +
 	"\bbased_on\x18P \x01(\fR\abasedOn\x12\x14\n" +
 	"\x05retry\x18d \x01(\bR\x05retry\x12)\n" +
 	"\x10acknowledged_run\x18e \x01(\x03R\x0facknowledgedRun\x12\x1e\n" +
@@ -2610,96 +2828,106 @@ func file_godwit_record_v1_sync_proto_rawDescGZIP() []byte {
 	return file_godwit_record_v1_sync_proto_rawDescData
 }
 
-var file_godwit_record_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_godwit_record_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_godwit_record_v1_sync_proto_goTypes = []any{
 	(*Sync)(nil),                  // 0: godwit.record.v1.Sync
 	(*SyncOrder)(nil),             // 1: godwit.record.v1.SyncOrder
-	(*SyncPastRun)(nil),           // 2: godwit.record.v1.SyncPastRun
-	(*SyncOpenEvents)(nil),        // 3: godwit.record.v1.SyncOpenEvents
-	(*SyncEventSeries)(nil),       // 4: godwit.record.v1.SyncEventSeries
-	(*SyncScope)(nil),             // 5: godwit.record.v1.SyncScope
-	(*SyncSourceChange)(nil),      // 6: godwit.record.v1.SyncSourceChange
-	(*SyncPreview)(nil),           // 7: godwit.record.v1.SyncPreview
-	(*SyncWork)(nil),              // 8: godwit.record.v1.SyncWork
-	(*SyncBatch)(nil),             // 9: godwit.record.v1.SyncBatch
-	(*SyncRun)(nil),               // 10: godwit.record.v1.SyncRun
-	(*SyncCursor)(nil),            // 11: godwit.record.v1.SyncCursor
-	(*SyncGap)(nil),               // 12: godwit.record.v1.SyncGap
-	(*SyncSpec)(nil),              // 13: godwit.record.v1.SyncSpec
-	(*SyncCall)(nil),              // 14: godwit.record.v1.SyncCall
-	(*SyncBinding)(nil),           // 15: godwit.record.v1.SyncBinding
-	nil,                           // 16: godwit.record.v1.SyncSpec.ChecksumsEntry
-	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
-	(*PageRef)(nil),               // 18: godwit.record.v1.PageRef
-	(*Error)(nil),                 // 19: godwit.record.v1.Error
-	(*Counts)(nil),                // 20: godwit.record.v1.Counts
-	(*Spec)(nil),                  // 21: godwit.record.v1.Spec
-	(*Secret)(nil),                // 22: godwit.record.v1.Secret
-	(*TaskSpec)(nil),              // 23: godwit.record.v1.TaskSpec
-	(*Notification)(nil),          // 24: godwit.record.v1.Notification
+	(*SyncDisks)(nil),             // 2: godwit.record.v1.SyncDisks
+	(*SyncDisk)(nil),              // 3: godwit.record.v1.SyncDisk
+	(*SyncDiskIndex)(nil),         // 4: godwit.record.v1.SyncDiskIndex
+	(*SyncPastRun)(nil),           // 5: godwit.record.v1.SyncPastRun
+	(*SyncOpenEvents)(nil),        // 6: godwit.record.v1.SyncOpenEvents
+	(*SyncEventSeries)(nil),       // 7: godwit.record.v1.SyncEventSeries
+	(*SyncScope)(nil),             // 8: godwit.record.v1.SyncScope
+	(*SyncSourceChange)(nil),      // 9: godwit.record.v1.SyncSourceChange
+	(*SyncPreview)(nil),           // 10: godwit.record.v1.SyncPreview
+	(*SyncWork)(nil),              // 11: godwit.record.v1.SyncWork
+	(*SyncBatch)(nil),             // 12: godwit.record.v1.SyncBatch
+	(*SyncRun)(nil),               // 13: godwit.record.v1.SyncRun
+	(*SyncCursor)(nil),            // 14: godwit.record.v1.SyncCursor
+	(*SyncGap)(nil),               // 15: godwit.record.v1.SyncGap
+	(*SyncSpec)(nil),              // 16: godwit.record.v1.SyncSpec
+	(*SyncCall)(nil),              // 17: godwit.record.v1.SyncCall
+	(*SyncBinding)(nil),           // 18: godwit.record.v1.SyncBinding
+	nil,                           // 19: godwit.record.v1.SyncSpec.ChecksumsEntry
+	(*timestamppb.Timestamp)(nil), // 20: google.protobuf.Timestamp
+	(*PageRef)(nil),               // 21: godwit.record.v1.PageRef
+	(*Error)(nil),                 // 22: godwit.record.v1.Error
+	(*Counts)(nil),                // 23: godwit.record.v1.Counts
+	(*Spec)(nil),                  // 24: godwit.record.v1.Spec
+	(*Secret)(nil),                // 25: godwit.record.v1.Secret
+	(*TaskSpec)(nil),              // 26: godwit.record.v1.TaskSpec
+	(*Notification)(nil),          // 27: godwit.record.v1.Notification
 }
 var file_godwit_record_v1_sync_proto_depIdxs = []int32{
-	17, // 0: godwit.record.v1.Sync.created:type_name -> google.protobuf.Timestamp
-	17, // 1: godwit.record.v1.Sync.updated:type_name -> google.protobuf.Timestamp
-	10, // 2: godwit.record.v1.Sync.runs:type_name -> godwit.record.v1.SyncRun
-	18, // 3: godwit.record.v1.Sync.index:type_name -> godwit.record.v1.PageRef
-	17, // 4: godwit.record.v1.Sync.last_success:type_name -> google.protobuf.Timestamp
-	17, // 5: godwit.record.v1.Sync.next_run:type_name -> google.protobuf.Timestamp
-	8,  // 6: godwit.record.v1.Sync.work:type_name -> godwit.record.v1.SyncWork
-	7,  // 7: godwit.record.v1.Sync.preview:type_name -> godwit.record.v1.SyncPreview
-	6,  // 8: godwit.record.v1.Sync.source_change:type_name -> godwit.record.v1.SyncSourceChange
-	5,  // 9: godwit.record.v1.Sync.queued_scope:type_name -> godwit.record.v1.SyncScope
-	3,  // 10: godwit.record.v1.Sync.open_events:type_name -> godwit.record.v1.SyncOpenEvents
-	15, // 11: godwit.record.v1.Sync.queued_binding:type_name -> godwit.record.v1.SyncBinding
-	2,  // 12: godwit.record.v1.Sync.past:type_name -> godwit.record.v1.SyncPastRun
-	17, // 13: godwit.record.v1.Sync.last_arrival:type_name -> google.protobuf.Timestamp
-	17, // 14: godwit.record.v1.Sync.awaited_since:type_name -> google.protobuf.Timestamp
-	19, // 15: godwit.record.v1.Sync.inherited_failure:type_name -> godwit.record.v1.Error
-	19, // 16: godwit.record.v1.Sync.inherited_doubt:type_name -> godwit.record.v1.Error
-	17, // 17: godwit.record.v1.Sync.acknowledged:type_name -> google.protobuf.Timestamp
-	17, // 18: godwit.record.v1.Sync.outage_since:type_name -> google.protobuf.Timestamp
-	19, // 19: godwit.record.v1.Sync.outage_error:type_name -> godwit.record.v1.Error
-	1,  // 20: godwit.record.v1.Sync.order:type_name -> godwit.record.v1.SyncOrder
-	17, // 21: godwit.record.v1.SyncOrder.time:type_name -> google.protobuf.Timestamp
-	10, // 22: godwit.record.v1.SyncPastRun.run:type_name -> godwit.record.v1.SyncRun
-	4,  // 23: godwit.record.v1.SyncOpenEvents.series:type_name -> godwit.record.v1.SyncEventSeries
-	18, // 24: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
-	17, // 25: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
-	10, // 26: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
-	6,  // 27: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
-	9,  // 28: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
-	18, // 29: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
-	18, // 30: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
-	17, // 31: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
-	17, // 32: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
-	11, // 33: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
-	20, // 34: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
-	12, // 35: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
-	19, // 36: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
-	18, // 37: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
-	10, // 38: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
-	17, // 39: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
-	5,  // 40: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
-	17, // 41: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
-	15, // 42: godwit.record.v1.SyncRun.binding:type_name -> godwit.record.v1.SyncBinding
-	17, // 43: godwit.record.v1.SyncRun.acknowledged:type_name -> google.protobuf.Timestamp
-	19, // 44: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
-	21, // 45: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
-	22, // 46: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
-	16, // 47: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
-	23, // 48: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
-	24, // 49: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
-	15, // 50: godwit.record.v1.SyncSpec.binding:type_name -> godwit.record.v1.SyncBinding
-	1,  // 51: godwit.record.v1.SyncSpec.order:type_name -> godwit.record.v1.SyncOrder
-	6,  // 52: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
-	15, // 53: godwit.record.v1.SyncCall.binding:type_name -> godwit.record.v1.SyncBinding
-	18, // 54: godwit.record.v1.SyncBinding.table:type_name -> godwit.record.v1.PageRef
-	17, // 55: godwit.record.v1.SyncBinding.sync_created:type_name -> google.protobuf.Timestamp
-	56, // [56:56] is the sub-list for method output_type
-	56, // [56:56] is the sub-list for method input_type
-	56, // [56:56] is the sub-list for extension type_name
-	56, // [56:56] is the sub-list for extension extendee
-	0,  // [0:56] is the sub-list for field type_name
+	20, // 0: godwit.record.v1.Sync.created:type_name -> google.protobuf.Timestamp
+	20, // 1: godwit.record.v1.Sync.updated:type_name -> google.protobuf.Timestamp
+	13, // 2: godwit.record.v1.Sync.runs:type_name -> godwit.record.v1.SyncRun
+	21, // 3: godwit.record.v1.Sync.index:type_name -> godwit.record.v1.PageRef
+	20, // 4: godwit.record.v1.Sync.last_success:type_name -> google.protobuf.Timestamp
+	20, // 5: godwit.record.v1.Sync.next_run:type_name -> google.protobuf.Timestamp
+	11, // 6: godwit.record.v1.Sync.work:type_name -> godwit.record.v1.SyncWork
+	10, // 7: godwit.record.v1.Sync.preview:type_name -> godwit.record.v1.SyncPreview
+	9,  // 8: godwit.record.v1.Sync.source_change:type_name -> godwit.record.v1.SyncSourceChange
+	8,  // 9: godwit.record.v1.Sync.queued_scope:type_name -> godwit.record.v1.SyncScope
+	6,  // 10: godwit.record.v1.Sync.open_events:type_name -> godwit.record.v1.SyncOpenEvents
+	18, // 11: godwit.record.v1.Sync.queued_binding:type_name -> godwit.record.v1.SyncBinding
+	5,  // 12: godwit.record.v1.Sync.past:type_name -> godwit.record.v1.SyncPastRun
+	20, // 13: godwit.record.v1.Sync.last_arrival:type_name -> google.protobuf.Timestamp
+	20, // 14: godwit.record.v1.Sync.awaited_since:type_name -> google.protobuf.Timestamp
+	22, // 15: godwit.record.v1.Sync.inherited_failure:type_name -> godwit.record.v1.Error
+	22, // 16: godwit.record.v1.Sync.inherited_doubt:type_name -> godwit.record.v1.Error
+	20, // 17: godwit.record.v1.Sync.acknowledged:type_name -> google.protobuf.Timestamp
+	2,  // 18: godwit.record.v1.Sync.queued_disks:type_name -> godwit.record.v1.SyncDisks
+	4,  // 19: godwit.record.v1.Sync.other_indexes:type_name -> godwit.record.v1.SyncDiskIndex
+	20, // 20: godwit.record.v1.Sync.outage_since:type_name -> google.protobuf.Timestamp
+	22, // 21: godwit.record.v1.Sync.outage_error:type_name -> godwit.record.v1.Error
+	1,  // 22: godwit.record.v1.Sync.order:type_name -> godwit.record.v1.SyncOrder
+	20, // 23: godwit.record.v1.SyncOrder.time:type_name -> google.protobuf.Timestamp
+	3,  // 24: godwit.record.v1.SyncDisks.source:type_name -> godwit.record.v1.SyncDisk
+	3,  // 25: godwit.record.v1.SyncDisks.destination:type_name -> godwit.record.v1.SyncDisk
+	21, // 26: godwit.record.v1.SyncDiskIndex.index:type_name -> godwit.record.v1.PageRef
+	13, // 27: godwit.record.v1.SyncPastRun.run:type_name -> godwit.record.v1.SyncRun
+	7,  // 28: godwit.record.v1.SyncOpenEvents.series:type_name -> godwit.record.v1.SyncEventSeries
+	21, // 29: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
+	20, // 30: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
+	13, // 31: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
+	9,  // 32: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
+	12, // 33: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
+	21, // 34: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
+	21, // 35: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
+	20, // 36: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
+	20, // 37: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
+	14, // 38: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
+	23, // 39: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
+	15, // 40: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
+	22, // 41: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
+	21, // 42: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
+	2,  // 43: godwit.record.v1.SyncRun.disks:type_name -> godwit.record.v1.SyncDisks
+	13, // 44: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
+	20, // 45: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
+	8,  // 46: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
+	20, // 47: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
+	18, // 48: godwit.record.v1.SyncRun.binding:type_name -> godwit.record.v1.SyncBinding
+	20, // 49: godwit.record.v1.SyncRun.acknowledged:type_name -> google.protobuf.Timestamp
+	22, // 50: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
+	24, // 51: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
+	25, // 52: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
+	19, // 53: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
+	26, // 54: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
+	27, // 55: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
+	18, // 56: godwit.record.v1.SyncSpec.binding:type_name -> godwit.record.v1.SyncBinding
+	1,  // 57: godwit.record.v1.SyncSpec.order:type_name -> godwit.record.v1.SyncOrder
+	9,  // 58: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
+	18, // 59: godwit.record.v1.SyncCall.binding:type_name -> godwit.record.v1.SyncBinding
+	2,  // 60: godwit.record.v1.SyncCall.disks:type_name -> godwit.record.v1.SyncDisks
+	21, // 61: godwit.record.v1.SyncBinding.table:type_name -> godwit.record.v1.PageRef
+	20, // 62: godwit.record.v1.SyncBinding.sync_created:type_name -> google.protobuf.Timestamp
+	63, // [63:63] is the sub-list for method output_type
+	63, // [63:63] is the sub-list for method input_type
+	63, // [63:63] is the sub-list for extension type_name
+	63, // [63:63] is the sub-list for extension extendee
+	0,  // [0:63] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_sync_proto_init() }
@@ -2709,14 +2937,14 @@ func file_godwit_record_v1_sync_proto_init() {
 	}
 	file_godwit_record_v1_page_proto_init()
 	file_godwit_record_v1_record_proto_init()
-	file_godwit_record_v1_sync_proto_msgTypes[13].OneofWrappers = []any{}
+	file_godwit_record_v1_sync_proto_msgTypes[16].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_record_v1_sync_proto_rawDesc), len(file_godwit_record_v1_sync_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
