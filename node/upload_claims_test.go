@@ -8,7 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"godwit/transfer/errcode"
 )
@@ -19,6 +21,8 @@ type uploadSite struct {
 	url    string
 	mu     sync.Mutex
 	stored string
+	// away makes every request fail, as those below /busy do.
+	away atomic.Bool
 }
 
 func startUploadSite(t *testing.T) *uploadSite {
@@ -30,7 +34,7 @@ func startUploadSite(t *testing.T) *uploadSite {
 func (s *uploadSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	switch {
-	case strings.HasPrefix(r.URL.Path, "/busy"):
+	case s.away.Load(), strings.HasPrefix(r.URL.Path, "/busy"):
 		w.WriteHeader(http.StatusServiceUnavailable)
 	case strings.HasPrefix(r.URL.Path, "/tus"):
 		w.Header().Set("Tus-Version", "1.0.0")
@@ -127,6 +131,37 @@ func TestOlderUploadDoesNotReplaceANewerOne(t *testing.T) {
 		defer s.mu.Unlock()
 		if s.stored != "newer" {
 			t.Errorf("the server has %q, want the newer file", s.stored)
+		}
+	})
+}
+
+func TestLaterUploadDisplacesAStalledOne(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		const patient = `, "retryFor": "86400s"`
+		s := startUploadSite(t)
+		s.want("", createTransfer, s.upload("zero", "/latest", ""))
+		s.awaitTransfer("zero")
+		s.away.Store(true)
+		s.want("", createTransfer, s.upload("one", "/latest", patient))
+		s.want("", createTransfer, s.upload("first", "/maybe-tus", patient))
+		time.Sleep(5 * time.Second)
+
+		s.want(errcode.DestBusy, createTransfer, s.upload("second", "/maybe-tus", patient))
+		s.want(errcode.DestBusy, createTransfer, s.upload("planned", "/latest", patient+startsLater))
+		if got := s.want("", createTransfer, s.upload("two", "/latest", patient)); got.field("displaced") != "one" {
+			t.Errorf("the response does not name the stalled upload: %s", got.body)
+		}
+		if got := s.awaitTransfer("one"); got.field("status") != "CANCELED" || !strings.Contains(got.body, "transfer two needed") {
+			t.Errorf("the stalled upload is %s, want it canceled with a reason", got.body)
+		}
+		s.want("", "TransferService/CancelTransfer", `{"id": "first"}`)
+		s.away.Store(false)
+		s.want("", "TransferService/ResumeTransfer", `{"id": "two"}`)
+		s.awaitTransfer("two")
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.stored != "two" {
+			t.Errorf("the server has %q, want the last file", s.stored)
 		}
 	})
 }

@@ -39,8 +39,10 @@ func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 func (s *State) Apply(ev Event, c Context) ([]Effect, *errcode.Error) {
 	m := &machine{State: s, c: c}
 	m.OnWire += c.OnWire
+	before := m.setbacks()
 	err := m.handleAndTrackCrashes(ev)
 	if err == nil {
+		m.noteStall(ev, before)
 		m.deleteWhenClean()
 	}
 	if err == nil && len(m.effects) > 0 {
@@ -132,6 +134,9 @@ func (m *machine) handleCommand(ev Event) *errcode.Error {
 	case Resume:
 		return m.onResume()
 	case Cancel:
+		if ev.IfStalled {
+			return m.onDisplaced(ev)
+		}
 		return m.onCancel(ev)
 	case Retry:
 		return m.onRetry(ev)

@@ -76,6 +76,12 @@
 // person should look at a transfer: it has failed, has completed with a doubt, waits unusually long, or continues only if
 // somebody acts.
 //
+// # A later transfer
+//
+// A transfer is stalled from a failure, or from the end of the command that ran it, until bytes flow in the middle of
+// its content. A later transfer that overwrites the same destination cancels a stalled one, even in COMPLETING. Beside
+// one that runs or waits for its turn or its time, it is refused. [State.YieldsTo] has the whole rule.
+//
 // # Crashes
 //
 // The next owner reads the record and applies [Recovered]. A running transfer is queued again, or is paused if a

@@ -215,6 +215,8 @@ type State struct {
 	// patience outlasts. Overdue means that they have gone on for longer than the usual retries.
 	FailingSince time.Time `record:"failing_since"`
 	Overdue      bool      `record:"overdue"`
+	// Stalled means that the transfer has made no progress since a failure or an interruption; see [State.IsStalled].
+	Stalled bool `record:"stalled"`
 	// Reordered is when a user last started, repeated or retried the transfer, or zero if that was its creation. Waited
 	// is that of the order; see [State.Order].
 	Reordered time.Time `record:"reordered"`

@@ -25,6 +25,8 @@ type Snapshot struct {
 	// InFlight is the number of bytes that are not stored or confirmed yet. OnWire is the total
 	// number of bytes received or sent.
 	InFlight, OnWire int64
+	// Displaced is the transfer that was canceled for this one. Only the snapshot that its creator gets has it.
+	Displaced string
 }
 
 // Moment orders snapshots of one transfer: by owner, by writes of the record, and by received

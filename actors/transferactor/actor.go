@@ -114,6 +114,8 @@ type transferActor struct {
 	firstResponse firstResponse
 	// flow is what the last tick has seen of a patient transfer.
 	flow flow
+	// position is what the last tick has seen of a stalled transfer.
+	position position
 
 	// What watchers, the shard, the log and traces are told (show.go, log.go).
 

@@ -97,6 +97,7 @@ func (t *transferActor) onTick(ctx actor.Context) {
 		}
 		t.run.Sample()
 		t.checkFlow(ctx)
+		t.checkAdvance(ctx)
 		t.checkLinks(ctx)
 		t.reportProgress(ctx, false)
 		t.publishProgress(ctx)

@@ -4269,7 +4269,7 @@ components:
     FindResultResponse:
       properties:
         sourceChanged:
-          description: The upload is unfinished and cannot send what its source has now. Always present, except from servers of earlier versions, which compare neither uploads nor moves.
+          description: The upload with this id is unfinished and cannot send what its source has now, or the download with this derived id is unfinished and has another source. Always present, except from servers of earlier versions, which compare neither uploads nor moves.
           type: boolean
         transfer:
           $ref: '#/components/schemas/Transfer'
@@ -6526,6 +6526,10 @@ components:
           description: 'Output only: the sync from which this one is taking over the files at the destination, and which it then removes; see CreateSyncRequest.replace.'
           readOnly: true
           type: string
+        predecessorCanceled:
+          description: 'Output only: an unfinished run of the predecessor was canceled for this sync.'
+          readOnly: true
+          type: boolean
         previewRun:
           description: 'Output only: the number of a dry run, if nothing was requested after it. Such a run does not change the status of the sync; WatchSync and the field runs show it.'
           format: int32
@@ -7223,6 +7227,10 @@ components:
             - DOWNLOAD
             - UPLOAD
           type: string
+        displaced:
+          description: 'Output only, and only in the response that creates the transfer: the id of the transfer that was canceled because it had the same destination.'
+          readOnly: true
+          type: string
         error:
           $ref: '#/components/schemas/Error'
           description: 'Output only: the error that made the transfer wait, pause or fail.'
@@ -7406,6 +7414,10 @@ components:
           description: 'Output only: an opaque value that differs for each user name with which the source is read. Absent without a user name, for a remote, and if another node of a cluster owns the transfer.'
           readOnly: true
           type: string
+        stalled:
+          description: 'Output only: the unfinished transfer has made no progress since a failure or an interruption. A new transfer that overwrites its destination cancels it.'
+          readOnly: true
+          type: boolean
         startTime:
           description: The transfer does not run before this time, unless it is resumed.
           format: date-time

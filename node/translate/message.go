@@ -63,6 +63,12 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	m.CompletionGroup = namespace.Plain(spec.CompletionGroup)
 	m.CanceledBy = namespace.PlainText(ns, st.CanceledBy)
 	m.CancelReason = namespace.PlainText(ns, st.CancelReason)
+	if st.IsStalled(time.Now()) {
+		m.Stalled = new(true)
+	}
+	if snap.Displaced != "" {
+		m.Displaced = new(namespace.Plain(snap.Displaced))
+	}
 	m.Upload = fromUpload(st)
 	fillAfter(m, st)
 	m.AcknowledgeTime = moment(st.Acknowledged)

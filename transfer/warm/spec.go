@@ -45,6 +45,9 @@ type Spec struct {
 	Keep int `option:"keep"`
 }
 
+// IsRunID reports whether a completion group may be that of a run of a set.
+func IsRunID(group string) bool { return strings.HasPrefix(namespace.Plain(group), groupPrefix) }
+
 // GroupID returns the id that a set's completion group template has.
 func GroupID(name string) string {
 	return namespace.Derive(name, func(name string) string { return groupPrefix + name })

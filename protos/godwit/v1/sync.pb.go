@@ -483,6 +483,8 @@ type Sync struct {
 	// Output only: the sync from which this one is taking over the files at the destination, and which
 	// it then removes; see CreateSyncRequest.replace.
 	Predecessor string `protobuf:"bytes,59,opt,name=predecessor,proto3" json:"predecessor,omitempty"`
+	// Output only: an unfinished run of the predecessor was canceled for this sync.
+	PredecessorCanceled *bool `protobuf:"varint,250,opt,name=predecessor_canceled,json=predecessorCanceled,proto3,oneof" json:"predecessor_canceled,omitempty"`
 	// Output only, and only in a list of all namespaces.
 	Namespace *string `protobuf:"bytes,60,opt,name=namespace,proto3,oneof" json:"namespace,omitempty"`
 	// Output only: the caller who last changed the settings, and the caller who approved the deletions
@@ -950,6 +952,13 @@ func (x *Sync) GetPredecessor() string {
 		return x.Predecessor
 	}
 	return ""
+}
+
+func (x *Sync) GetPredecessorCanceled() bool {
+	if x != nil && x.PredecessorCanceled != nil {
+		return *x.PredecessorCanceled
+	}
+	return false
 }
 
 func (x *Sync) GetNamespace() string {
@@ -3021,7 +3030,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xbb\x19\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\x8d\x1a\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -3092,20 +3101,21 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\vpreview_run\x189 \x01(\x05R\n" +
 	"previewRun\x12\"\n" +
 	"\ronly_dry_runs\x18: \x01(\bR\vonlyDryRuns\x12 \n" +
-	"\vpredecessor\x18; \x01(\tR\vpredecessor\x12!\n" +
-	"\tnamespace\x18< \x01(\tH\x00R\tnamespace\x88\x01\x01\x12#\n" +
+	"\vpredecessor\x18; \x01(\tR\vpredecessor\x127\n" +
+	"\x14predecessor_canceled\x18\xfa\x01 \x01(\bH\x00R\x13predecessorCanceled\x88\x01\x01\x12!\n" +
+	"\tnamespace\x18< \x01(\tH\x01R\tnamespace\x88\x01\x01\x12#\n" +
 	"\rconfigured_by\x18= \x01(\tR\fconfiguredBy\x12\x1f\n" +
 	"\vapproved_by\x18> \x01(\tR\n" +
 	"approvedBy\x12\x1d\n" +
-	"\aoverdue\x18? \x01(\bH\x01R\aoverdue\x88\x01\x01\x12\x1b\n" +
-	"\x06commit\x18@ \x01(\tH\x02R\x06commit\x88\x01\x01\x12\x1c\n" +
-	"\aone_off\x18A \x01(\bH\x03R\x06oneOff\x88\x01\x01\x12'\n" +
+	"\aoverdue\x18? \x01(\bH\x02R\aoverdue\x88\x01\x01\x12\x1b\n" +
+	"\x06commit\x18@ \x01(\tH\x03R\x06commit\x88\x01\x01\x12\x1c\n" +
+	"\aone_off\x18A \x01(\bH\x04R\x06oneOff\x88\x01\x01\x12'\n" +
 	"\x0fhidden_settings\x18Q \x03(\tR\x0ehiddenSettings\x12=\n" +
 	"\farrival_time\x18\\ \x01(\v2\x1a.google.protobuf.TimestampR\varrivalTime\x12\x1b\n" +
-	"\x06silent\x18] \x01(\bH\x04R\x06silent\x88\x01\x01\x12.\n" +
+	"\x06silent\x18] \x01(\bH\x05R\x06silent\x88\x01\x01\x12.\n" +
 	"\tattention\x18^ \x01(\v2\x10.godwit.v1.ErrorR\tattention\x12E\n" +
 	"\x10acknowledge_time\x18` \x01(\v2\x1a.google.protobuf.TimestampR\x0facknowledgeTime\x12\x1d\n" +
-	"\apartial\x18a \x01(\bH\x05R\apartial\x88\x01\x01\x1a<\n" +
+	"\apartial\x18a \x01(\bH\x06R\apartial\x88\x01\x01\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x90\x01\n" +
@@ -3138,7 +3148,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
 	"\x06FOLLOW\x10\x03\x12\x0e\n" +
 	"\n" +
-	"FOLLOW_ALL\x10\x04B\f\n" +
+	"FOLLOW_ALL\x10\x04B\x17\n" +
+	"\x15_predecessor_canceledB\f\n" +
 	"\n" +
 	"_namespaceB\n" +
 	"\n" +

@@ -668,7 +668,13 @@ type Transfer struct {
 	// the name in the destination is temporary. When the source responds, the transfer takes the name
 	// that the server offers, or else the name in the URL. It may then fail with name.collision, or
 	// because that file exists.
-	NameLater     *bool `protobuf:"varint,230,opt,name=name_later,json=nameLater,proto3,oneof" json:"name_later,omitempty"`
+	NameLater *bool `protobuf:"varint,230,opt,name=name_later,json=nameLater,proto3,oneof" json:"name_later,omitempty"`
+	// Output only: the unfinished transfer has made no progress since a failure or an interruption. A
+	// new transfer that overwrites its destination cancels it.
+	Stalled *bool `protobuf:"varint,250,opt,name=stalled,proto3,oneof" json:"stalled,omitempty"`
+	// Output only, and only in the response that creates the transfer: the id of the transfer that was
+	// canceled because it had the same destination.
+	Displaced     *string `protobuf:"bytes,251,opt,name=displaced,proto3,oneof" json:"displaced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1233,6 +1239,20 @@ func (x *Transfer) GetNameLater() bool {
 		return *x.NameLater
 	}
 	return false
+}
+
+func (x *Transfer) GetStalled() bool {
+	if x != nil && x.Stalled != nil {
+		return *x.Stalled
+	}
+	return false
+}
+
+func (x *Transfer) GetDisplaced() string {
+	if x != nil && x.Displaced != nil {
+		return *x.Displaced
+	}
+	return ""
 }
 
 // Network specifies how the server is reached.
@@ -5211,8 +5231,9 @@ type FindResultResponse struct {
 	// The completed transfer whose result is current; absent if the content must be
 	// copied.
 	Transfer *Transfer `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
-	// The upload is unfinished and cannot send what its source has now. Always present, except from
-	// servers of earlier versions, which compare neither uploads nor moves.
+	// The upload with this id is unfinished and cannot send what its source has now, or the download
+	// with this derived id is unfinished and has another source. Always present, except from servers
+	// of earlier versions, which compare neither uploads nor moves.
 	SourceChanged *bool `protobuf:"varint,2,opt,name=source_changed,json=sourceChanged,proto3,oneof" json:"source_changed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5364,7 +5385,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb9\x1e\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x97\x1f\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x12\x17\n" +
@@ -5460,7 +5481,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\tauto_name\x18\xbe\x01 \x01(\bH\n" +
 	"R\bautoName\x88\x01\x01\x12#\n" +
 	"\n" +
-	"name_later\x18\xe6\x01 \x01(\bH\vR\tnameLater\x88\x01\x01\x1a9\n" +
+	"name_later\x18\xe6\x01 \x01(\bH\vR\tnameLater\x88\x01\x01\x12\x1e\n" +
+	"\astalled\x18\xfa\x01 \x01(\bH\fR\astalled\x88\x01\x01\x12\"\n" +
+	"\tdisplaced\x18\xfb\x01 \x01(\tH\rR\tdisplaced\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -5503,7 +5526,11 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x05_lineB\f\n" +
 	"\n" +
 	"_auto_nameB\r\n" +
-	"\v_name_later\"\xb8\x04\n" +
+	"\v_name_laterB\n" +
+	"\n" +
+	"\b_stalledB\f\n" +
+	"\n" +
+	"_displaced\"\xb8\x04\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +

@@ -68,13 +68,18 @@ func (in *Intake) createWithinQuota(ctx context.Context, spec request.Spec, star
 		return nil, false, err
 	}
 	defer done()
-	return in.CreateAccepted(ctx, spec, start, replace)
+	return in.create(ctx, spec, start, replace, true)
 }
 
 // CreateAccepted is like Create, or like Replace if replace is set, for the transfers of tasks, syncs
 // and warm sets. They count toward the quota of waiting transfers but are never rejected by it,
 // because the work was already accepted and no client would repeat the call.
 func (in *Intake) CreateAccepted(ctx context.Context, spec request.Spec, start, replace bool) (snap *record.Snapshot, created bool, err error) {
+	return in.create(ctx, spec, start, replace, false)
+}
+
+// create checks and records a transfer. See [Intake.freeDestination] for requested.
+func (in *Intake) create(ctx context.Context, spec request.Spec, start, replace, requested bool) (*record.Snapshot, bool, error) {
 	msg := &message.Create{ID: spec.ID, Replace: replace}
 	t := &msg.State
 	t.Spec = spec
@@ -96,8 +101,12 @@ func (in *Intake) CreateAccepted(ctx context.Context, spec request.Spec, start, 
 		return nil, false, err
 	}
 	res, err := in.Router.Request(ctx, msg)
-	if errcode.Has(err, errcode.DestBusy) && in.freeDestination(ctx, t) {
-		res, err = in.Router.Request(ctx, msg)
+	var displaced string
+	if errcode.Has(err, errcode.DestBusy) {
+		var again bool
+		if displaced, again = in.freeDestination(ctx, t, requested); again {
+			res, err = in.Router.Request(ctx, msg)
+		}
 	}
 	if err != nil {
 		return nil, false, err
@@ -105,7 +114,12 @@ func (in *Intake) CreateAccepted(ctx context.Context, spec request.Spec, start, 
 	if !res.Created {
 		err = groups.Rejoin(ctx, in.Groups, &res.Snapshot.State)
 	}
-	return res.Snapshot, res.Created, err
+	snap := res.Snapshot
+	if displaced != "" {
+		snap = new(*snap) // watchers share the original
+		snap.Displaced = displaced
+	}
+	return snap, res.Created, err
 }
 
 func (in *Intake) checkDownload(ctx context.Context, t *transfer.State) error {

@@ -16,12 +16,12 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/namespace"
 	"godwit/transfer/outgoing"
-	"godwit/transfer/request"
+	"godwit/transfer/syncs"
+	"godwit/transfer/warm"
 )
 
-// Two kinds of transfers give up their destination when another transfer needs it. One is a stream that waits for
-// content for ever, because its client was killed or refused by a proxy. The other is a stopped upload, which would
-// replace the newer file if it were resumed.
+// A transfer gives up its destination when a later one needs it, if [transfer.State.YieldsTo] says so. So does a stream
+// that waits for content for ever, because its client was killed or refused by a proxy.
 
 // displaceDelay lets the client of a new stream begin its request, and lets a request that was just cut off end.
 const displaceDelay = time.Second
@@ -30,35 +30,45 @@ const displaceDelay = time.Second
 const maxDisplaced = 8
 
 // freeDestination is called when the destination of the new transfer t is busy. It reports whether another attempt to
-// create t may succeed.
-func (in *Intake) freeDestination(ctx context.Context, t *transfer.State) bool {
+// create t may succeed, and returns the id of a transfer that it has canceled, or "". The argument requested means
+// that a caller has asked for t, and not a task, a sync or a warm set.
+func (in *Intake) freeDestination(ctx context.Context, t *transfer.State, requested bool) (displaced string, again bool) {
 	// The URL may be a tus endpoint, which takes many files. Without the probe, the upload of one file would refuse
 	// or cancel that of another. See TestUploadsShareAnEndpoint in package node.
 	if t.Spec.Outgoing.Protocol == outgoing.ProtocolAuto && !t.Spec.Destination.Scheme().ServesFiles() {
 		session, err := in.Inspector.Probe(ctx, &t.Spec)
-		if err != nil {
-			return false
+		if err != nil && !in.isKnownAsFile(ctx, t) {
+			return "", false
 		}
-		if !session.Protocol.AppendsName() {
+		if err == nil && !session.Protocol.AppendsName() {
 			t.Session = session
-			return true
+			return "", true
 		}
 	}
 	q := sameDestination(t)
-	q.Statuses = []string{transfer.PhaseIdle.Status(), transfer.PhasePaused.Status()}
+	q.Statuses = []string{transfer.PhaseIdle.Status(), transfer.PhaseQueued.Status(), transfer.PhaseRunning.Status(), transfer.PhasePaused.Status()}
 	q.Limit = maxDisplaced
 	page, err := in.Lister.List(ctx, q)
 	if err != nil {
-		return false
+		return "", false
 	}
-	found := false
 	for _, rival := range page.Transfers {
-		if isStoppedUpload(&rival.State) || (rival.State.AwaitsContent() && retry.Sleep(ctx, displaceDelay) == nil) {
-			in.cancelIfUnused(ctx, rival.State.Spec.ID, &t.Spec)
-			found = true
+		if rival.State.AwaitsContent() && retry.Sleep(ctx, displaceDelay) != nil {
+			return "", false
+		}
+		if id := rival.State.Spec.ID; in.displace(ctx, id, t, requested) {
+			displaced = id
 		}
 	}
-	return found
+	return displaced, true // a rival may also have ended by itself
+}
+
+// isKnownAsFile reports whether an earlier upload has found that the URL of t names a file.
+func (in *Intake) isKnownAsFile(ctx context.Context, t *transfer.State) bool {
+	q := sameDestination(t)
+	q.Descending = true
+	earlier, _ := in.first(ctx, q, func(s *transfer.State) bool { return s.Session.Protocol.AppendsName() })
+	return earlier != nil
 }
 
 // sameDestination returns a query, without a limit, for the transfers that have the namespace and the destination of t.
@@ -66,26 +76,35 @@ func sameDestination(t *transfer.State) index.Query {
 	return index.Query{Namespace: namespace.Of(t.Spec.ID), Direction: t.Spec.Direction, Destination: index.DestinationKey(t)}
 }
 
-func isStoppedUpload(s *transfer.State) bool {
-	return s.Spec.Direction == request.Upload && s.IsStopped()
-}
-
-func (in *Intake) cancelIfUnused(ctx context.Context, id string, next *request.Spec) {
+// displace cancels the transfer with an id if it yields to a later one, and reports whether it has.
+func (in *Intake) displace(ctx context.Context, id string, later *transfer.State, requested bool) bool {
 	snap, err := in.Router.Get(ctx, id)
 	if err != nil {
-		return
+		return false
 	}
-	reason := "it was paused"
-	switch {
-	case snap.State.AwaitsContent() && !in.mayBeReceiving(ctx, id):
-		reason = "it had received no content"
-	case !isStoppedUpload(&snap.State):
-		return
-	}
-	reason += " when transfer " + namespace.Plain(next.ID) + " needed its destination"
+	earlier := &snap.State
+	_, ofSync := syncs.SyncOfTransfer(id)
+	standalone := requested && !ofSync && !warm.IsRunID(earlier.Spec.CompletionGroup)
+	cancel := transfer.Cancel{By: later.Spec.CreatedBy}
 	// Without the ETag, the command would also cancel a transfer that has just been resumed or got its content.
+	etag := snap.ETag
+	switch why := earlier.YieldsTo(later, standalone); {
+	case earlier.AwaitsContent() && !in.mayBeReceiving(ctx, id):
+		cancel.Reason = "it had received no content"
+	case why == transfer.YieldsPaused:
+		cancel.Reason = "it was paused"
+	case why == transfer.YieldsStalled:
+		cancel.Reason = "it was making no progress"
+		// Each attempt changes the ETag, and so does the revival after a crash, so the transfer itself checks again.
+		cancel.IfStalled = true
+		etag = ""
+	default:
+		return false
+	}
+	cancel.Reason += " when transfer " + namespace.Plain(later.Spec.ID) + " needed its destination"
 	// After any failure the destination stays busy, which the caller reports.
-	_, _ = in.Router.Command(ctx, id, transfer.Cancel{By: next.CreatedBy, Reason: reason}, snap.ETag)
+	snap, err = in.Router.Command(ctx, id, cancel, etag)
+	return err == nil && snap.State.Phase.Terminal()
 }
 
 // mayBeReceiving asks all nodes, because a client may send content to any of them. A node that does not respond

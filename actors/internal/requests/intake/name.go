@@ -2,6 +2,7 @@ package intake
 
 import (
 	"context"
+	"time"
 
 	"godwit/transfer"
 	"godwit/transfer/content"
@@ -80,11 +81,11 @@ func (in *Intake) Name(ctx context.Context, spec request.Spec) error {
 	if err := in.CheckName(ctx, spec); err != nil && (!spec.Replaces() || !errcode.Has(err, errcode.NameCollision)) {
 		return err
 	}
-	t := &transfer.State{Spec: spec}
+	t := &transfer.State{Spec: spec, Phase: transfer.PhaseRunning, Created: time.Now()}
 	writer, err := in.first(ctx, sameDestination(t), func(s *transfer.State) bool { return s.Spec.ID != spec.ID && !s.Phase.Terminal() })
 	switch {
 	case err != nil:
-	case writer != nil:
+	case writer != nil && !in.displace(ctx, writer.State.Spec.ID, t, true):
 		err = errcode.Errorf(errcode.DestBusy, "transfer %s is writing to %s", writer.State.Spec.ID, spec.Destination.NameInFolder())
 	case spec.IfExists == request.IfExistsFail:
 		err = in.checkFree(ctx, t)

@@ -37,6 +37,21 @@ func (in *Intake) findRepeated(ctx context.Context, spec *request.Spec) (Result,
 	return Result{Current: last}, nil
 }
 
+// unfinishedDownload returns the spec of the unfinished download that a command asks about, or nil.
+func (in *Intake) unfinishedDownload(ctx context.Context, spec *request.Spec) *request.Spec {
+	if spec.Direction == request.Upload || !spec.HasDerivedID() {
+		return nil
+	}
+	if snap, err := in.Router.Get(ctx, spec.ID); err != nil || snap.State.Phase.Terminal() {
+		return nil
+	}
+	rec, err := in.Records.Read(ctx, spec.ID) // the URLs from other nodes have no query
+	if err != nil {
+		return nil
+	}
+	return &rec.State().Spec
+}
+
 // sourceChanged reports whether an unfinished upload was created for another version of its source. A
 // source that cannot be examined is left to the upload.
 func (in *Intake) sourceChanged(ctx context.Context, spec *request.Spec, last *record.Snapshot) bool {

@@ -112,7 +112,8 @@ func (in *Intake) wroteForOtherUser(ctx context.Context, spec *request.Spec) (bo
 type Result struct {
 	// Current is the completed transfer whose result is current, or nil if the content must be copied.
 	Current *record.Snapshot
-	// SourceChanged: the upload is unfinished, and cannot send what its source has now.
+	// SourceChanged: the transfer with the id is unfinished. It is an upload that cannot send what its source has
+	// now, or a download of another source.
 	SourceChanged bool
 }
 
@@ -130,6 +131,9 @@ func (in *Intake) FindResult(ctx context.Context, spec request.Spec, adopt bool)
 		return Result{}, nil // its content is not known
 	}
 	spec.Site = in.siteOf(ctx, &spec)
+	if earlier := in.unfinishedDownload(ctx, &spec); earlier != nil {
+		return Result{SourceChanged: !sameSource(*earlier, &spec)}, nil
+	}
 	if spec.Direction == request.Upload || spec.RemoveSource {
 		return in.findRepeated(ctx, &spec)
 	}

@@ -579,9 +579,11 @@ func (x *Supply) GetPin() *v1.Pin {
 }
 
 type Cancel struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	By            string                 `protobuf:"bytes,1,opt,name=by,proto3" json:"by,omitempty"`
-	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	By     string                 `protobuf:"bytes,1,opt,name=by,proto3" json:"by,omitempty"`
+	Reason string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Cancels only a stalled transfer.
+	IfStalled     bool `protobuf:"varint,3,opt,name=if_stalled,json=ifStalled,proto3" json:"if_stalled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -628,6 +630,13 @@ func (x *Cancel) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *Cancel) GetIfStalled() bool {
+	if x != nil {
+		return x.IfStalled
+	}
+	return false
 }
 
 // Update changes the fields that are set.
@@ -4248,10 +4257,12 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x06Delete\"I\n" +
 	"\x06Supply\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12'\n" +
-	"\x03pin\x18\x02 \x01(\v2\x15.godwit.record.v1.PinR\x03pin\"0\n" +
+	"\x03pin\x18\x02 \x01(\v2\x15.godwit.record.v1.PinR\x03pin\"O\n" +
 	"\x06Cancel\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xda\x05\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1d\n" +
+	"\n" +
+	"if_stalled\x18\x03 \x01(\bR\tifStalled\"\xda\x05\n" +
 	"\x06Update\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x1d\n" +
 	"\n" +

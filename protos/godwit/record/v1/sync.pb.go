@@ -95,6 +95,8 @@ type Sync struct {
 	OutageInFlight int64                  `protobuf:"varint,112,opt,name=outage_in_flight,json=outageInFlight,proto3" json:"outage_in_flight,omitempty"`
 	// The last run that may proceed in spite of a pause. Earlier versions drop it, so that the run waits too.
 	AllowedRun int64 `protobuf:"varint,130,opt,name=allowed_run,json=allowedRun,proto3" json:"allowed_run,omitempty"`
+	// The unfinished work has made no progress since a failure or an interruption. Earlier versions drop it.
+	Stalled bool `protobuf:"varint,250,opt,name=stalled,proto3" json:"stalled,omitempty"`
 	// Earlier versions drop it, and act as they always have.
 	Order         *SyncOrder `protobuf:"bytes,160,opt,name=order,proto3" json:"order,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -430,6 +432,13 @@ func (x *Sync) GetAllowedRun() int64 {
 		return x.AllowedRun
 	}
 	return 0
+}
+
+func (x *Sync) GetStalled() bool {
+	if x != nil {
+		return x.Stalled
+	}
+	return false
 }
 
 func (x *Sync) GetOrder() *SyncOrder {
@@ -929,8 +938,10 @@ type SyncSourceChange struct {
 	// The folder is on another server, or is reached as another user.
 	SourceMoved      bool `protobuf:"varint,9,opt,name=source_moved,json=sourceMoved,proto3" json:"source_moved,omitempty"`
 	DestinationMoved bool `protobuf:"varint,10,opt,name=destination_moved,json=destinationMoved,proto3" json:"destination_moved,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// An unfinished run of the predecessor was canceled for this change.
+	PredecessorCanceled bool `protobuf:"varint,11,opt,name=predecessor_canceled,json=predecessorCanceled,proto3" json:"predecessor_canceled,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *SyncSourceChange) Reset() {
@@ -1029,6 +1040,13 @@ func (x *SyncSourceChange) GetSourceMoved() bool {
 func (x *SyncSourceChange) GetDestinationMoved() bool {
 	if x != nil {
 		return x.DestinationMoved
+	}
+	return false
+}
+
+func (x *SyncSourceChange) GetPredecessorCanceled() bool {
+	if x != nil {
+		return x.PredecessorCanceled
 	}
 	return false
 }
@@ -2536,7 +2554,7 @@ var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x80\x10\n" +
+	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9b\x10\n" +
 	"\x04Sync\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x124\n" +
@@ -2589,7 +2607,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\foutage_error\x18o \x01(\v2\x17.godwit.record.v1.ErrorR\voutageError\x12(\n" +
 	"\x10outage_in_flight\x18p \x01(\x03R\x0eoutageInFlight\x12 \n" +
 	"\vallowed_run\x18\x82\x01 \x01(\x03R\n" +
-	"allowedRun\x122\n" +
+	"allowedRun\x12\x19\n" +
+	"\astalled\x18\xfa\x01 \x01(\bR\astalled\x122\n" +
 	"\x05order\x18\xa0\x01 \x01(\v2\x1b.godwit.record.v1.SyncOrderR\x05order\"\x8a\x01\n" +
 	"\tSyncOrder\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x16\n" +
@@ -2621,7 +2640,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\trequested\x18\x01 \x01(\bR\trequested\x12\x18\n" +
 	"\apartial\x18\x02 \x01(\bR\apartial\x12\x14\n" +
 	"\x05files\x18\x03 \x03(\tR\x05files\x12\x14\n" +
-	"\x05retry\x18\x04 \x01(\bR\x05retry\"\x81\x03\n" +
+	"\x05retry\x18\x04 \x01(\bR\x05retry\"\xb4\x03\n" +
 	"\x10SyncSourceChange\x12\x18\n" +
 	"\apending\x18\x01 \x01(\bR\apending\x12/\n" +
 	"\x05index\x18\x02 \x03(\v2\x19.godwit.record.v1.PageRefR\x05index\x12 \n" +
@@ -2634,7 +2653,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"sameSource\x12!\n" +
 	"\fsource_moved\x18\t \x01(\bR\vsourceMoved\x12+\n" +
 	"\x11destination_moved\x18\n" +
-	" \x01(\bR\x10destinationMoved\"\xbb\x01\n" +
+	" \x01(\bR\x10destinationMoved\x121\n" +
+	"\x14predecessor_canceled\x18\v \x01(\bR\x13predecessorCanceled\"\xbb\x01\n" +
 	"\vSyncPreview\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12+\n" +
 	"\x03run\x18\x02 \x01(\v2\x19.godwit.record.v1.SyncRunR\x03run\x12\x1e\n" +

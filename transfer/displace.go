@@ -1,0 +1,118 @@
+package transfer
+
+import (
+	"slices"
+	"time"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// A destination has one unfinished transfer at a time. This file decides when that transfer gives way to a later one.
+// If it never did, an hourly job would deliver the first file of an outage, and be refused all newer ones.
+
+// Advanced reports that bytes are flowing in the middle of the content, which ends a stall.
+type Advanced struct{}
+
+func (Advanced) event() {}
+
+// Yielding is why a transfer is canceled for a later transfer that has the same destination.
+type Yielding int
+
+// The values of Yielding.
+const (
+	// KeepsDestination means that the later transfer is refused.
+	KeepsDestination Yielding = iota
+	// YieldsStalled means that the transfer is stalled, and that nobody would keep its result.
+	YieldsStalled
+	// YieldsPaused means that the transfer waits for a user, and would replace the newer file if it were resumed.
+	YieldsPaused
+)
+
+// YieldsTo decides whether the transfer gives its destination to a new one. The argument standalone means that a caller
+// has asked for each of the two. A sync or a warm set would only repeat a canceled transfer, or count it as failed.
+func (s *State) YieldsTo(later *State, standalone bool) Yielding {
+	isUpload := s.Spec.Direction == request.Upload
+	switch {
+	case !standalone && isUpload && s.IsStopped():
+		return YieldsPaused
+	case !standalone:
+		return KeepsDestination
+	// A cancel has no effect while the outcome of publishing is unknown, which lasts as long as the store is away.
+	case s.IsStalled(later.Created) && (later.overwritesAtOnce() || s.CancelWanted):
+		return YieldsStalled
+	case !s.waitsForUser():
+		return KeepsDestination
+	// A program that has paused its download expects to find it again. A command has no other way to the destination.
+	case isUpload, later.overwritesAtOnce() && later.Spec.HasDerivedID():
+		return YieldsPaused
+	}
+	return KeepsDestination
+}
+
+// IsStalled reports whether an unfinished transfer has made no progress since a failure or an interruption. That
+// includes its attempts, or else the fate of a later transfer would depend on the moment at which it is created.
+func (s *State) IsStalled(now time.Time) bool {
+	removesSource := s.Phase == PhaseCompleting && s.Delivered
+	return s.Stalled && !s.Phase.Terminal() && !s.isPlanned(now) && !removesSource
+}
+
+func (s *State) isPlanned(now time.Time) bool { return s.Spec.Start.After(now) }
+
+// waitsForUser reports whether a transfer is paused until somebody asks for it. A patient transfer whose process has
+// ended is about to be resumed by a background process.
+func (s *State) waitsForUser() bool {
+	needsRepair := slices.Contains(s.Pauses, PauseRecoverableError)
+	abandoned := s.held() && s.Spec.RetryFor == 0
+	return s.IsStopped() && (slices.Contains(s.Pauses, PauseApplication) || needsRepair || abandoned)
+}
+
+// overwritesAtOnce reports whether a new transfer replaces whatever its destination has, without waiting for a time or a user.
+func (s *State) overwritesAtOnce() bool {
+	putsFile := s.Spec.Direction == request.Upload && !s.Spec.Destination.Scheme().ServesFiles()
+	overwrites := s.Spec.IfExists == request.IfExistsOverwrite || putsFile
+	starts := s.Phase != PhaseIdle || s.Spec.Stream || s.Spec.CompletionGroup != ""
+	return overwrites && starts && !s.isPlanned(s.Created)
+}
+
+// setbacks changes with each failed attempt. Its error may be that of the last attempt, and progress resets its count.
+type setbacks struct {
+	count int
+	err   *errcode.Error
+}
+
+func (s *State) setbacks() setbacks { return setbacks{s.Failures + s.Outages, s.Err} }
+
+// noteStall updates [State.Stalled] after an event.
+func (m *machine) noteStall(ev Event, before setbacks) {
+	now := m.setbacks()
+	failed := now.count > 0 && now.err != nil && now != before
+	_, advanced := ev.(Advanced)
+	recovered, _ := ev.(Recovered)
+	switch {
+	case advanced, m.Phase.Terminal():
+		m.Stalled = false
+	case failed, m.Phase == PhaseCompleting && recovered.Hold:
+		m.Stalled = true
+	case m.held():
+		// The start of an attempt is not recorded, so a queued transfer may have been running. A member of a
+		// queue more likely waits for its turn.
+		awaitsTurn := m.Spec.Group != "" && m.Started.IsZero()
+		m.Stalled = m.Stalled || (!awaitsTurn && !m.isPlanned(m.c.Now))
+	}
+}
+
+// onDisplaced cancels a stalled transfer even if its file may have been published. Finding that out needs the store
+// that is away, and the later transfer replaces the file in either case. A move keeps its source.
+func (m *machine) onDisplaced(ev Cancel) *errcode.Error {
+	if !m.IsStalled(m.c.Now) {
+		return m.conflict("displace", "it is not stalled")
+	}
+	if m.Phase != PhaseCompleting {
+		return m.onCancel(Cancel{By: ev.By, Reason: ev.Reason})
+	}
+	m.CanceledBy = ev.By
+	m.CancelReason = ev.Reason
+	m.end(PhaseCanceled, nil)
+	return nil
+}
