@@ -67,6 +67,7 @@ func encodeStatus(s batch.Status) *recordpb.BatchStatus {
 		Current:  chars.EscapeInvalid(s.Current),
 		Reason:   chars.EscapeInvalid(s.Reason),
 		Paused:   s.Paused,
+		Failing:  s.Failing,
 		Result:   encodeResult(s.Result),
 		Error:    record.EncodeError(s.Err),
 	}

@@ -155,7 +155,8 @@ func (a *syncActor) show(to *actor.PID) *errcode.Error {
 	}
 	shown := record.EncodeSync(a.sync.Shown(), a.sync.Sealed)
 	shown.Node = a.cfg.Self.Node
-	shown.Work = record.EncodeSyncWork(&syncs.Work{Open: a.sync.Work.Open, Done: a.sync.Work.Done}) // for the Explainer and Changes
+	work := &a.sync.Work // the Explainer, Changes and takeover need a part of it
+	shown.Work = record.EncodeSyncWork(&syncs.Work{Open: work.Open, Done: work.Done, Announce: work.Announce})
 	a.Answer(to, func() proto.Message { return shown })
 	return nil
 }

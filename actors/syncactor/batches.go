@@ -75,6 +75,7 @@ func (c *Config) askBatch(
 		Current:  res.GetCurrent(),
 		Reason:   res.GetReason(),
 		Paused:   res.GetPaused(),
+		Failing:  res.GetFailing(),
 		Err:      record.DecodeError(res.GetError()),
 	}
 	if res.GetResult() != nil {

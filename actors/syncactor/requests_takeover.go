@@ -10,8 +10,10 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// A sync that is about to become idle is checked every takeoverPoll, for at most takeoverTimeout.
+// A sync that is about to become idle is checked every takeoverPoll, for at most takeoverTimeout. If it only
+// cleans up after its run, it gets cleanupTimeout for that.
 const (
+	cleanupTimeout  = 2 * time.Second
 	takeoverPoll    = 100 * time.Millisecond
 	takeoverTimeout = 20 * time.Second
 )
@@ -26,7 +28,7 @@ func (s *Requests) takeover(ctx context.Context, spec *syncs.Spec, replace bool)
 		return nil, err
 	}
 	canceled := false
-	deadline := time.Now().Add(takeoverTimeout)
+	began := time.Now()
 	for {
 		all, err := s.all(ctx)
 		if err != nil {
@@ -41,6 +43,7 @@ func (s *Requests) takeover(ctx context.Context, spec *syncs.Spec, replace bool)
 			if _, err := s.Get(ctx, takeover.Change.Predecessor); errcode.Has(err, errcode.NotOwner) {
 				return nil, err
 			}
+			takeover.Change.PredecessorCanceled = canceled
 			return takeover.Change, nil
 		case takeover.Busy == "":
 			return nil, nil
@@ -49,8 +52,16 @@ func (s *Requests) takeover(ctx context.Context, spec *syncs.Spec, replace bool)
 				return nil, err
 			}
 			canceled = true
+		case takeover.Cancel && time.Since(began) > cleanupTimeout:
+			// Removing the partial files takes minutes while their server is away, but the index is already final.
+			// Giving up would leave neither sync to deliver anything.
+			if other, err := s.getWhole(ctx, takeover.Busy); err == nil && other.Work.Announce && !other.Queued {
+				change := other.Handover(spec)
+				change.PredecessorCanceled = true
+				return change, nil
+			}
 		}
-		if time.Now().After(deadline) {
+		if time.Since(began) > takeoverTimeout {
 			return nil, takeover.StillBusy()
 		}
 		if err := retry.Sleep(ctx, takeoverPoll); err != nil {

@@ -38,6 +38,9 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	if s.SourceChange != nil {
 		m.Predecessor = namespace.Plain(s.SourceChange.Predecessor)
 	}
+	if m.GetPredecessor() != "" && s.SourceChange.PredecessorCanceled {
+		m.PredecessorCanceled = new(true)
+	}
 	if preview := s.Previewed(); preview != nil {
 		m.PreviewRun = int32(preview.Number)
 	}

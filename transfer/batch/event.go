@@ -79,6 +79,8 @@ type (
 		Index  int
 		Done   int64
 		Reason string
+		// Failing means that the transfer has made no progress since an error.
+		Failing bool
 	}
 	// LargeEnded is the last response to CopyLarge. Entry is still pending if the work was stopped,
 	// or if there is an Err, which affects the whole run. Exhausted means that the transfer has

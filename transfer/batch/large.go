@@ -18,6 +18,8 @@ type largeFile struct {
 	// done is the number of bytes copied, and reason is why the transfer waits.
 	done   int64
 	reason string
+	// failing is [LargeProgress.Failing].
+	failing bool
 }
 
 // onLargeFound adds the transfer of an entry to the record. The write precedes every CopyLarge.
@@ -71,6 +73,7 @@ func (m *machine) onLargeProgress(ev LargeProgress) {
 	if f := m.large[ev.Index]; f != nil {
 		f.done = ev.Done
 		f.reason = ev.Reason
+		f.failing = ev.Failing
 	}
 }
 

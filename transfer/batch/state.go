@@ -136,6 +136,8 @@ type Status struct {
 	// Reason is why the batch waits; "" while it works.
 	Reason string
 	Paused bool
+	// Failing means that an attempt to copy a file has failed, and that the file waits for another.
+	Failing bool
 	// Result is nil until the batch has ended. Err is the error that has ended the batch, or after
 	// which the batch waits.
 	Result *syncs.PageRef
@@ -165,10 +167,12 @@ func (s *State) Status(read int64) Status {
 	if status.Paused {
 		return status
 	}
+	status.Failing = s.problem.err != nil || s.small.retrying != ""
 	working := s.small.running()
 	inFlight := s.small.inFlight(read)
 	for _, f := range s.large {
 		inFlight += f.done
+		status.Failing = status.Failing || (f.running && f.failing)
 		working = working || (f.running && f.reason == "")
 		status.Reason = max(status.Reason, f.reason) // any reason, but always the same
 	}

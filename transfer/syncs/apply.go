@@ -37,6 +37,7 @@ func Apply(s Sync, ev Event, c Context) (Sync, []Effect, *errcode.Error) {
 	}
 	if m.Exists() {
 		m.advance()
+		m.checkStall()
 	}
 	_, recovered := ev.(Recovered)
 	if m.persisted || recovered {

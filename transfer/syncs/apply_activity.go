@@ -49,6 +49,7 @@ type activity struct {
 	began, saved time.Time
 	dirty        bool
 	planning     planning
+	headway      headway
 	// hadBatches means that a page has had work.
 	hadBatches bool
 	// dispatcher is nil before and after the pages of the step are executed.

@@ -457,6 +457,7 @@ func (m *machine) endRound() {
 	} else {
 		m.count()
 		m.noteProgress(run)
+		m.noteHeadway(run)
 	}
 	if d.named || (a.dirty && m.Now.Sub(a.saved) >= checkpointInterval) {
 		m.persist()

@@ -215,6 +215,8 @@ type BatchStatus struct {
 	// Reason is why the batch waits; "" while it works.
 	Reason string
 	Paused bool
+	// Failing means that an attempt to copy a file has failed, and that the file waits for another.
+	Failing bool
 	// Result is nil until the batch has ended. Err is then the error with which it has given up.
 	Result *PageRef
 	Err    *errcode.Error

@@ -26,6 +26,8 @@ type SourceChange struct {
 	Created     time.Time `record:"predecessor_created"`
 	Index       Table     `record:"index"`
 	Mounts      []string  `record:"mounts"`
+	// PredecessorCanceled means that an unfinished run of the predecessor was canceled for this change.
+	PredecessorCanceled bool `record:"predecessor_canceled"`
 	// Files is the number of files that were taken over, and Limit is how many files a run may delete
 	// without approval. While Pending is set, they are those of an earlier change that is not over.
 	Files int64 `record:"files"`

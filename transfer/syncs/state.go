@@ -189,6 +189,8 @@ type State struct {
 	OpenEvents []EventSeries
 	// Interrupted: the process of a command has ended, and its runs wait until a user resumes them.
 	Interrupted bool `record:"interrupted"`
+	// Stalled: the unfinished work has made no progress since a failure or an interruption.
+	Stalled bool `record:"stalled"`
 	// SourceChange is nil unless the index was made with another source.
 	SourceChange *SourceChange `record:"source_change"`
 	// Users are those with which the index was made.

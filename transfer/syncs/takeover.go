@@ -39,6 +39,9 @@ func DecideTakeover(spec *Spec, replace bool, all []*State, onDemand bool) (Take
 	// On a node that runs for commands, the other sync is paused because its command was interrupted. The user
 	// has since typed the command with a new source, so the interrupted run may be canceled.
 	abandoned := onDemand && (other.Interrupted || other.Paused)
+	// The new sync would replace all that a stalled run has yet to copy. If it were refused, an hourly job would
+	// deliver the first snapshot of an outage instead of the last.
+	abandoned = abandoned || (other.Stalled && !other.Paused)
 	switch {
 	case slices.ContainsFunc(rivals, func(r *State) bool { return r.SourceChange.BlocksRuns() }):
 		return Takeover{Busy: other.Spec.Name}, nil

@@ -20,6 +20,10 @@ func TestDecideTakeover(t *testing.T) {
 		"dry run during a run": {other: syncs.State{Runs: running}, dry: true, want: "take over"},
 		"paused on a server":   {other: syncs.State{Paused: true}, want: "refuse"},
 		"interrupted":          {other: syncs.State{Runs: running, Interrupted: true}, onDemand: true, want: "cancel"},
+		"stalled":              {other: syncs.State{Runs: running, Stalled: true}, want: "cancel"},
+		"stalled and named":    {other: syncs.State{Runs: running, Stalled: true}, named: true, want: "refuse"},
+		"stalled and paused":   {other: syncs.State{Runs: running, Stalled: true, Paused: true}, want: "refuse"},
+		"dry run in a stall":   {other: syncs.State{Runs: running, Stalled: true}, dry: true, want: "take over"},
 		"changing its source":  {other: syncs.State{SourceChange: &syncs.SourceChange{Pending: true}}, want: "wait"},
 	} {
 		deleting := func(source string) *syncs.Spec {
