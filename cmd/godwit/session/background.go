@@ -8,6 +8,7 @@ import (
 	"os/signal"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 	"unicode/utf8"
@@ -51,6 +52,10 @@ type backgroundWork struct {
 	work     *background.Work
 	// unfinished reports that some of the work has not ended yet.
 	unfinished bool
+
+	// detached has the transfers that tickets named when it was first needed.
+	detached     map[string]bool
+	readDetached sync.Once
 }
 
 func newBackgroundWork(a *cli.App, t *Target, dataDir string) *backgroundWork {
@@ -252,13 +257,34 @@ func (s *Session) InBackground() Followed {
 	return f
 }
 
+// WasDetached reports whether a transfer belongs to background work, even if that is interrupted or paused. It reads the
+// tickets only once, because a list asks for each of its files.
+func (s *Session) WasDetached(id string) bool {
+	b := s.background
+	if b == nil {
+		return false
+	}
+	b.readDetached.Do(func() {
+		// A ticket that cannot be read has no work. One that is revived between these calls is seen by at least one.
+		idle, _ := b.folder.Idle()
+		followed, _ := b.folder.Followed()
+		b.detached = map[string]bool{}
+		for _, t := range slices.Concat(idle, followed) {
+			for _, id := range t.Transfers {
+				b.detached[id] = b.detached[id] || t.Owner != background.Failed
+			}
+		}
+	})
+	return b.detached[id]
+}
+
 // keepPaused records that a user has interrupted work. If that work has been in the background before, and its
 // keeper has died, the next login would otherwise resume it.
-func (s *Session) keepPaused(transfers []string, sync string) {
+func (s *Session) keepPaused(transfers []string, syncName string) {
 	if s.background == nil {
 		return
 	}
-	if err := s.background.folder.Pause(transfers, sync); err != nil {
+	if err := s.background.folder.Pause(transfers, syncName); err != nil {
 		s.background.app.Warn("the work may resume in the background: " + err.Error())
 	}
 }

@@ -119,6 +119,8 @@ type acquirer struct {
 	start bool
 	// detached reports that the command does not wait for the transfer.
 	detached bool
+	// hurry is nil unless the command is detached.
+	hurry *hurry
 	// derivedID reports that the id was derived from source and destination, so a different id may
 	// be used. Otherwise the user chose the id.
 	derivedID bool
@@ -275,7 +277,7 @@ func tooManyTransfers() error {
 // createOrGet creates the transfer, or returns the existing one and whether it has the same
 // options.
 func (q *acquirer) createOrGet(ctx context.Context, want *pb.Transfer) (got *pb.Transfer, same bool, err error) {
-	got, err = q.whileBusy(ctx, want, func() (*pb.Transfer, error) { return q.session.Create(ctx, want, q.start) })
+	got, err = q.createTransfer(ctx, want)
 	if client.CodeOf(err) != string(errcode.IDConflict) {
 		return got, true, err
 	}

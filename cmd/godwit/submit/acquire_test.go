@@ -112,6 +112,7 @@ func TestAcquire(t *testing.T) {
 
 func TestQueuedDownloadKeepsItsSource(t *testing.T) {
 	const other = "https://a.test/2/f"
+	unreachable := &pb.Error{Code: "net.connect"}
 	byUser := []pb.Transfer_PauseReason{pb.Transfer_APPLICATION}
 	for name, c := range map[string]struct {
 		last     *pb.Transfer
@@ -120,13 +121,16 @@ func TestQueuedDownloadKeepsItsSource(t *testing.T) {
 	}{
 		"queued":                {&pb.Transfer{Status: pb.Transfer_QUEUED}, other, "dest.busy"},
 		"queued, renewed URL":   {&pb.Transfer{Status: pb.Transfer_QUEUED}, "https://a.test/1/f?signature=2", ""},
-		"queued after an error": {&pb.Transfer{Status: pb.Transfer_QUEUED, Error: &pb.Error{Code: "net.connect"}}, other, ""},
+		"queued after an error": {&pb.Transfer{Status: pb.Transfer_QUEUED, Error: unreachable}, other, "dest.busy"},
+		"corrected host":        {&pb.Transfer{Status: pb.Transfer_QUEUED, Error: unreachable}, "https://b.test/1/f", ""},
+		"another host":          {&pb.Transfer{Status: pb.Transfer_QUEUED}, "https://b.test/1/f", "dest.busy"},
+		"failed":                {&pb.Transfer{Status: pb.Transfer_FAILED, Error: unreachable}, other, ""},
 		"scheduled":             {&pb.Transfer{Status: pb.Transfer_PAUSED, WaitReason: "starts later"}, other, "dest.busy"},
 		"scheduled and paused":  {&pb.Transfer{Status: pb.Transfer_PAUSED, WaitReason: "starts later", PauseReasons: byUser}, other, ""},
 	} {
 		c.last.Id = "u"
 		c.last.Source = &pb.Endpoint{Url: "https://a.test/1/f?signature=1"}
-		_, handler := godwitv1connect.NewTransferServiceHandler(&apitest.Transfers{ByID: map[string]*pb.Transfer{"u": c.last}})
+		_, handler := godwitv1connect.NewTransferServiceHandler(&apitest.Transfers{ByID: map[string]*pb.Transfer{"u": c.last}, Busy: "t"})
 		server := httptest.NewServer(handler)
 		cl, err := client.New(client.Config{Servers: []string{server.URL}})
 		if err != nil {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,8 +25,8 @@ import (
 const settleTimeout = 10 * time.Second
 
 // acquireDownload resumes the last download to the same destination even if its options differ, for
-// example because a signed URL was renewed, a token replaced or a host corrected. If there is
-// nothing to resume, it creates a new download.
+// example because a signed URL was renewed, a token replaced or a host corrected; see [acquirer.mayContinue].
+// If there is nothing to resume, it creates a new download.
 func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acquired, error) {
 	last, err := q.lastDownloadTo(ctx, want.GetDestination())
 	if err != nil {
@@ -52,11 +51,12 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 	}
 	q.continueExistingFile(ctx, want)
 	found, err = q.create(ctx, last, want)
-	if err == nil {
-		q.supersede(ctx, last)
+	if err != nil {
+		return found, q.explainRefusal(ctx, last, err)
 	}
-	if err != nil || !found.done {
-		return found, err
+	q.supersede(ctx, last)
+	if !found.done {
+		return found, nil
 	}
 	if err := verifyChecksums(ctx, q.session, found.transfer, want); err != nil {
 		return acquired{}, err
@@ -82,8 +82,24 @@ func (q *acquirer) interrupt(ctx context.Context, t, want *pb.Transfer) (*pb.Tra
 			return paused, err
 		}
 	}
+	if q.detached && isFailing(t) { // publishing lasts as long as the store is away
+		return t, nil
+	}
 	q.note(progress.Name(t) + " waits: an earlier command is still downloading it")
+	if q.detached {
+		return q.awaitEndOrFailure(ctx, t)
+	}
 	return followOne(ctx, q.session, acquired{transfer: t}, &progress.Silent{Notes: io.Discard, Errors: io.Discard}, false)
+}
+
+// awaitEndOrFailure returns the state in which a transfer has ended, or an attempt has failed.
+func (q *acquirer) awaitEndOrFailure(ctx context.Context, t *pb.Transfer) (last *pb.Transfer, err error) {
+	for last, err = range q.session.WatchAndResume(ctx, t.GetId()) {
+		if err != nil || isFailing(last) {
+			break
+		}
+	}
+	return last, err
 }
 
 // mayReadOldVersion reports whether t is a running download of an earlier command, for which --if-newer asks again.
@@ -159,18 +175,14 @@ func (q *acquirer) useExisting(ctx context.Context, last, want *pb.Transfer) (ac
 	case q.readsReplacedFile(ctx, last, want):
 		return acquired{}, q.cancelOutdated(ctx, last)
 	}
+	if !q.mayContinue(ctx, last, want) {
+		return acquired{}, nil
+	}
 	return q.continueLast(ctx, last, want)
 }
 
 // continueLast resumes an unfinished download to the same destination.
 func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
-	if awaitsOtherSource(last, want) {
-		return acquired{}, &cli.Error{
-			Code:    string(errcode.DestBusy),
-			Advice:  "Choose another destination, or cancel that transfer: godwit transfer cancel " + cli.Quote(last.GetId()),
-			Message: fmt.Sprintf("transfer %s waits to write another source to %s", last.GetId(), cli.ShownPlace(last.GetDestination().GetUrl())),
-		}
-	}
 	if want.GetContinueFrom() == nil {
 		want.ContinueFrom = last.GetContinueFrom()
 	}
@@ -203,34 +215,34 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (a
 	return found, err
 }
 
-// awaitsOtherSource reports whether a download of another file only waits for its turn or its time. If it took
-// the source of want, its own command would report success for a file that has never arrived.
-// See TestQueuedDownloadKeepsItsSource.
-func awaitsOtherSource(last, want *pb.Transfer) bool {
-	waits := last.GetStatus() == pb.Transfer_QUEUED || last.GetWaitReason() != ""
-	stopped := last.GetError() != nil || session.Unattended(last) || slices.Contains(last.GetPauseReasons(), pb.Transfer_APPLICATION)
-	sameURL := place.RedactURL(last.GetSource().GetUrl()) == place.RedactURL(want.GetSource().GetUrl())
-	sameSource := sameURL && !place.OtherUser(last.GetSourceUserKey(), sourceUserKey(want))
-	return waits && !stopped && !sameSource && numberInSeries(last.GetId(), want.GetId()) == 0
-}
-
 // settle lets a running download come to rest if it is about to end, or if no command has asked it to run. A download
 // whose command was stopped while it published its file does that as soon as any request reaches it, and starts
 // over if its content was only in memory.
 func (q *acquirer) settle(ctx context.Context, last *pb.Transfer) {
-	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
-	defer cancel()
-	for t, err := range q.session.Watch(ctx, last.GetId()) {
-		p := t.GetProgress()
-		hasAll := p != nil && p.BytesTotal != nil && p.GetBytesDone() == p.GetBytesTotal()
-		if err != nil || t.GetStatus() != pb.Transfer_RUNNING || !hasAll {
-			break
-		}
-	}
+	q.awaitPublishing(ctx, last)
 	if session.Unattended(last) {
 		_, _ = q.session.Pause(ctx, last.GetId()) // the caller's next attempt meets the cause of a failure
 	}
 }
+
+// awaitPublishing waits briefly while a download publishes its file, unless that has already failed.
+func (q *acquirer) awaitPublishing(ctx context.Context, last *pb.Transfer) {
+	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	defer cancel()
+	for t, err := range q.session.Watch(ctx, last.GetId()) {
+		if err != nil || t.GetStatus() != pb.Transfer_RUNNING || !hasAllBytes(t) || isFailing(t) {
+			break
+		}
+	}
+}
+
+func hasAllBytes(t *pb.Transfer) bool {
+	p := t.GetProgress()
+	return p != nil && p.BytesTotal != nil && p.GetBytesDone() == p.GetBytesTotal()
+}
+
+// isFailing reports whether a transfer has made no progress since an error.
+func isFailing(t *pb.Transfer) bool { return t.GetStalled() && t.GetError() != nil }
 
 // create creates a transfer with the next free id of its series. last is the latest transfer with
 // the same destination, or nil. An id whose transfer has ended is skipped, unless that transfer is
@@ -244,7 +256,7 @@ func (q *acquirer) create(ctx context.Context, last, want *pb.Transfer) (acquire
 		if n > 1 {
 			want.Id = fmt.Sprintf("%s-%d", base, n)
 		}
-		t, err := q.whileBusy(ctx, want, func() (*pb.Transfer, error) { return q.session.Create(ctx, want, q.start) })
+		t, err := q.createTransfer(ctx, want)
 		switch {
 		case client.CodeOf(err) == string(errcode.IDConflict):
 		case err == nil && client.Terminal(t.GetStatus()) && !t.GetCreateTime().AsTime().After(last.GetCreateTime().AsTime()):

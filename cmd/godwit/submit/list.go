@@ -58,6 +58,7 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 			note:         display.Note,
 			start:        !r.NoStart,
 			detached:     r.Detached(),
+			hurry:        r.newHurry(),
 			derivedID:    true,
 			onlyNewer:    r.OnlyNewer,
 			asksServers:  r.AsksServers,

@@ -12,6 +12,7 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
+	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -56,7 +57,7 @@ func (q *acquirer) isCurrent(ctx context.Context, done, want *pb.Transfer) (bool
 		q.note(progress.Name(done) + ": checking the earlier upload")
 	}
 	var found *pb.FindResultResponse
-	err := q.withRetries(ctx, want, isTemporary, func() (err error) {
+	err := q.askServer(ctx, want, func() (err error) {
 		found, err = q.compareRepeated(ctx, done, want)
 		return err
 	})
@@ -75,9 +76,11 @@ func (q *acquirer) isOutdated(ctx context.Context, t, want *pb.Transfer) (bool, 
 	return found.GetSourceChanged(), err
 }
 
-// readsLocalFile reports whether a copy has its local source open.
+// readsLocalFile reports whether a copy has its local source open, or has read all of it. A copy that was interrupted
+// while it published its file does not look at its source again.
 func readsLocalFile(t *pb.Transfer) bool {
-	return t.GetStatus() == pb.Transfer_RUNNING && t.GetResponse() != nil && place.SchemeOf(t.GetSource().GetUrl()).IsLocal()
+	reads := t.GetStatus() == pb.Transfer_RUNNING || (session.Unattended(t) && hasAllBytes(t))
+	return reads && t.GetResponse() != nil && place.SchemeOf(t.GetSource().GetUrl()).IsLocal()
 }
 
 // readsReplacedFile reports whether the running copy t of the same command has opened another version of its source.
@@ -95,7 +98,7 @@ func (q *acquirer) readsReplacedFile(ctx context.Context, t, want *pb.Transfer) 
 // cancelOutdated cancels a transfer of another version of the source, so that a new one can take its place.
 // It refuses to interrupt an upload that may still have a result that its user wants.
 func (q *acquirer) cancelOutdated(ctx context.Context, t *pb.Transfer) error {
-	mayFinish := t.GetStatus() == pb.Transfer_RUNNING && (t.GetRemoveSource() || t.GetIgnoreSize())
+	mayFinish := t.GetStatus() == pb.Transfer_RUNNING && !t.GetStalled() && (t.GetRemoveSource() || t.GetIgnoreSize())
 	refusal := &cli.Error{
 		Code:    string(errcode.IDConflict),
 		Message: fmt.Sprintf("transfer %s is unfinished, and its source has changed since it was created", t.GetId()),
@@ -108,7 +111,10 @@ func (q *acquirer) cancelOutdated(ctx context.Context, t *pb.Transfer) error {
 		refusal.Advice = fmt.Sprintf("Wait for it with 'godwit transfer watch %s', then run this command again.", cli.Quote(t.GetId()))
 		return refusal
 	}
-	_, err := q.session.Cancel(ctx, t.GetId(), "replaced by the same command, because the source has changed")
+	canceled, err := q.session.Cancel(ctx, t.GetId(), "replaced by the same command, because the source has changed")
+	if canceled.GetStatus() == pb.Transfer_RUNNING { // it keeps its destination until publishing has succeeded or failed
+		q.awaitPublishing(ctx, t)
+	}
 	if client.CodeOf(err) == string(errcode.State) { // it has ended meanwhile
 		return nil
 	}

@@ -94,6 +94,7 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		note:         r.note,
 		start:        !r.NoStart,
 		detached:     r.Detached(),
+		hurry:        r.newHurry(),
 		derivedID:    !r.CustomID,
 		onlyNewer:    r.OnlyNewer,
 		asksServers:  r.AsksServers,

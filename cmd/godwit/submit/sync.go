@@ -58,6 +58,9 @@ func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, 
 	}
 	if other := m.GetPredecessor(); other != "" && !r.Quiet.Quiet && r.App.Format == cli.Table {
 		fmt.Fprintf(r.App.Stderr, "This sync replaces %s, which had another source, and takes over its files at the destination.\n", cli.Printable(other))
+		if m.GetPredecessorCanceled() {
+			fmt.Fprintln(r.App.Stderr, "The unfinished run of that sync was canceled.")
+		}
 	}
 	return f.finish(ctx, m)
 }

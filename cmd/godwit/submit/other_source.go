@@ -1,0 +1,84 @@
+package submit
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+
+	"godwit/client"
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/progress"
+	"godwit/cmd/godwit/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// A command may find a download of another source at its destination. If that download took the new source, whoever
+// waits for it would be told of success for a file that has never arrived. The command therefore creates its own
+// transfer, and the node either cancels the earlier one or refuses; see transfer.State.YieldsTo.
+
+// mayContinue reports whether last, an unfinished or failed download to the same destination, may get the settings of want.
+func (q *acquirer) mayContinue(ctx context.Context, last, want *pb.Transfer) bool {
+	if numberInSeries(last.GetId(), want.GetId()) > 0 {
+		return true
+	}
+	// On a server, the download of an interrupted command keeps trying its mistyped host or its expired link.
+	corrects := !q.detached && last.GetError() != nil && pathOfSource(last) == pathOfSource(want)
+	if (isStopped(last) || corrects) && !q.session.WasDetached(last.GetId()) {
+		return true
+	}
+	return q.hasSameSource(ctx, last, want)
+}
+
+// isStopped reports whether a transfer stays as it is until somebody asks for it.
+func isStopped(t *pb.Transfer) bool {
+	reasons := t.GetPauseReasons()
+	paused := slices.Contains(reasons, pb.Transfer_APPLICATION) || slices.Contains(reasons, pb.Transfer_RECOVERABLE_ERROR)
+	return paused || session.Unattended(t) || t.GetStatus() == pb.Transfer_FAILED || t.GetStatus() == pb.Transfer_IDLE
+}
+
+func pathOfSource(t *pb.Transfer) string {
+	source, err := url.Parse(t.GetSource().GetUrl())
+	if err != nil {
+		return t.GetSource().GetUrl()
+	}
+	return source.Path
+}
+
+// hasSameSource reports whether want asks for the file of last, perhaps with a renewed signature.
+func (q *acquirer) hasSameSource(ctx context.Context, last, want *pb.Transfer) bool {
+	sameURL := place.RedactURL(last.GetSource().GetUrl()) == place.RedactURL(want.GetSource().GetUrl())
+	if !sameURL || place.OtherUser(last.GetSourceUserKey(), sourceUserKey(want)) {
+		return false
+	}
+	if last.GetStatus() == pb.Transfer_FAILED {
+		return true
+	}
+	found, _ := q.compareRepeated(ctx, last, want) // only the node knows the query; the next call meets an error again
+	return !found.GetSourceChanged()
+}
+
+// explainRefusal returns the error of a command whose download was refused beside last, which may be nil.
+func (q *acquirer) explainRefusal(ctx context.Context, last *pb.Transfer, err error) error {
+	conflicts := []errcode.Code{errcode.DestBusy, errcode.DestExists, errcode.NameCollision}
+	if last == nil || client.Terminal(last.GetStatus()) || !slices.Contains(conflicts, errcode.Code(client.CodeOf(err))) {
+		return err
+	}
+	q.awaitPublishing(ctx, last)
+	return &cli.Error{
+		Code:    string(errcode.DestBusy),
+		Advice:  "Choose another destination, or cancel that transfer: godwit transfer cancel " + cli.Quote(last.GetId()),
+		Message: fmt.Sprintf("transfer %s has yet to write another source to %s", last.GetId(), cli.ShownPlace(last.GetDestination().GetUrl())),
+	}
+}
+
+// createTransfer creates a transfer, and says so if the node has canceled another one for it.
+func (q *acquirer) createTransfer(ctx context.Context, want *pb.Transfer) (*pb.Transfer, error) {
+	t, err := q.whileBusy(ctx, want, func() (*pb.Transfer, error) { return q.session.Create(ctx, want, q.start) })
+	if earlier := t.GetDisplaced(); earlier != "" {
+		q.note(fmt.Sprintf("%s: canceled the unfinished transfer %s, which had the same destination", progress.Name(t), cli.Printable(earlier)))
+	}
+	return t, err
+}
