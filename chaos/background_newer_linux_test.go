@@ -90,6 +90,40 @@ func TestWorkOfAProgramKeepsAnEditAfterACrash(t *testing.T) {
 	l.wantStatus("a", pb.Transfer_FAILED)
 }
 
+// One file is copied at a time, so the second has no transfer yet when the work is interrupted.
+func TestSyncOfLargeFilesAfterACrash(t *testing.T) {
+	for name, edits := range map[string]bool{"nothing happens": false, "the second is edited": true} {
+		t.Run(name, func(t *testing.T) {
+			l := newLaptop(t)
+			l.writeText("index/big1", "")
+			l.writeText("index/big2", "")
+			site := http.NewServeMux()
+			site.Handle("/{$}", http.FileServer(http.Dir(l.path("index"))))
+			site.Handle("/", l.heldOrigin)
+			server := httptest.NewServer(site)
+			t.Cleanup(server.Close)
+			t.Cleanup(l.release)
+			l.writeText("to/big1", "old")
+			l.writeText("to/big2", "old")
+			l.run("godwit sync " + server.URL + "/ to/ --backup-dir kept/ --connections 1 --detach --then 'echo $GODWIT_STATUS >ended'")
+			l.until("the first file is being copied", func() bool { return strings.Contains(l.run("godwit transfer ls -o json"), "RUNNING") })
+			l.reboots(func() {
+				if edits {
+					l.run("rm to/big2; printf mine >to/big2")
+				}
+				l.release()
+			})
+			l.has("to/big1")
+			if edits {
+				l.reads("to/big2", "mine")
+				return
+			}
+			l.has("to/big2")
+			l.reads("ended", "COMPLETED\n")
+		})
+	}
+}
+
 func TestWaitingWorkReplacesWhatItsCommandHasFound(t *testing.T) {
 	for _, command := range []string{"godwit get $SITE/a mirror/a --if-exists overwrite", "godwit sync $SITE/ mirror/"} {
 		t.Run(command, func(t *testing.T) {
@@ -151,12 +185,8 @@ func (l *laptop) laterServer() (start func()) {
 	return func() { started.Store(true) }
 }
 
-// The first command runs the node, and takes it along when it ends.
-func TestSyncThatOutlivesAnotherCommandHasNotWaited(t *testing.T) {
-	l := newLaptop(t)
-	l.writeText("mirror/stale", "old")
-	first := l.start("exec godwit get $URL/a")
-	l.awaitHeld("a")
+// startHeldMirror hands over a sync with --delete=all, whose listing gets no response until release is called.
+func (l *laptop) startHeldMirror() (release func()) {
 	l.write("served/b")
 	var requests atomic.Int64
 	released := make(chan struct{})
@@ -168,12 +198,36 @@ func TestSyncThatOutlivesAnotherCommandHasNotWaited(t *testing.T) {
 		case <-r.Context().Done():
 		}
 	}))
-	t.Cleanup(server.Close)
+	l.t.Cleanup(server.Close)
+	l.t.Cleanup(l.crash) // the server waits for its requests
 	l.run("godwit sync " + server.URL + "/ mirror/ --delete=all --detach --then 'echo $GODWIT_STATUS >ended'")
 	l.until("the sync lists its source", func() bool { return requests.Load() > 0 })
+	return func() { close(released) }
+}
+
+// The keeper of the later command has the same settings, and so takes over the work of the one that has died.
+func TestSyncThatAnotherCommandRevivesHasWaited(t *testing.T) {
+	l := newLaptop(t)
+	release := l.startHeldMirror()
+	l.crash()
+	l.writeText("mirror/b", "a day's work")
+	release()
+	l.run("godwit get $URL/free --detach --then true")
+	l.awaitQuiet()
+	l.reads("mirror/b", "a day's work")
+	l.reads("ended", "INCOMPLETE\n")
+}
+
+// The first command runs the node, and takes it along when it ends.
+func TestSyncThatOutlivesAnotherCommandHasNotWaited(t *testing.T) {
+	l := newLaptop(t)
+	l.writeText("mirror/stale", "old")
+	first := l.start("exec godwit get $URL/a")
+	l.awaitHeld("a")
+	release := l.startHeldMirror()
 	l.release()
 	wait(t, first)
-	close(released)
+	release()
 	l.awaitQuiet()
 	l.reads("ended", "COMPLETED\n")
 	l.lacks("mirror/stale")

@@ -111,7 +111,7 @@ func (m *machine) onResume() *errcode.Error {
 	m.clearAttention()
 	m.stopWaiting() // it is told again if it must
 	if !slices.Contains(m.Pauses, PauseApplication) && !m.held() {
-		m.Spec.Start = time.Time{} // whoever resumes what nobody has paused wants it to run
+		m.startNow() // whoever resumes what nobody has paused wants it to run
 	}
 	// The user may know that the network is back.
 	m.unpause(PauseApplication, PauseRecoverableError, PauseNoNetwork, PauseSystemPolicy)

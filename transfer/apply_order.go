@@ -12,7 +12,7 @@ import (
 
 // Order returns the order on which the transfer acts. A planned transfer means the files as they are at its start.
 func (s *State) Order() evidence.Order {
-	order := evidence.Order{Time: cmp.Or(s.Reordered, s.Created), Waited: s.Waited || s.Spec.ParentWaited}
+	order := evidence.Order{Time: cmp.Or(s.OrderedAt, s.Created), Waited: s.Waited || s.Spec.ParentWaited}
 	if s.Spec.Start.After(order.Time) {
 		order.Time = s.Spec.Start
 	}
@@ -24,15 +24,27 @@ func (s *State) Order() evidence.Order {
 func (m *machine) onRepeated() {
 	mayDestroy := m.Spec.Replaces() || m.Spec.RemoveSource || m.uploads()
 	if mayDestroy && !m.Phase.Terminal() && (m.Waited || m.Spec.RetryFor > 0) {
-		m.Reordered = m.c.Now
+		m.OrderedAt = m.c.Now
 		m.persist()
 	}
 }
 
 // renewOrder gives a transfer that is about to be queued the order of a user who starts or retries it.
 func (m *machine) renewOrder() {
-	m.Reordered = m.c.Now
+	m.OrderedAt = m.c.Now
 	m.Waited = false
+}
+
+// startNow drops the planned start of a transfer. Its order still covers the files that were written until then.
+func (m *machine) startNow() {
+	if m.Spec.Start.IsZero() {
+		return
+	}
+	m.OrderedAt = m.Order().Time
+	if m.OrderedAt.After(m.c.Now) {
+		m.OrderedAt = m.c.Now
+	}
+	m.Spec.Start = time.Time{}
 }
 
 // noteWait records that the transfer is held up, unless it is not due yet.

@@ -53,6 +53,15 @@ func TestPlannedTransferIsOrderedForItsStart(t *testing.T) {
 	if order := r.Order(); order.Waited || !order.Time.Equal(r.Spec.Start) {
 		t.Errorf("the order is %+v", order)
 	}
+
+	start := r.now
+	r.apply(Granted{})
+	r.apply(OpenFailed{Err: errcode.Errorf(errcode.Offline, "there is no route")})
+	r.now = r.now.Add(time.Hour)
+	r.apply(Resume{})
+	if order := r.Order(); !order.Waited || !order.Time.Equal(start) {
+		t.Errorf("after resuming, the order is %+v", order)
+	}
 }
 
 func TestOutageInAnEarlierVersionCountsAsAWait(t *testing.T) {

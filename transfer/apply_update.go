@@ -187,7 +187,7 @@ func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 	if !m.TakesPatienceOf(&spec) {
 		spec.RetryFor = m.Spec.RetryFor
 	}
-	m.Reordered = m.c.Now
+	m.OrderedAt = m.c.Now
 	if m.uploads() {
 		m.Spec = m.Spec.WithOptionsOf(&spec)
 	} else {

@@ -37,7 +37,7 @@ type (
 	// Retry runs a failed transfer again, keeping its bytes. It is a new order, unless KeepOrder says that no person
 	// has asked for it.
 	Retry struct{ KeepOrder bool }
-	// Repeated reports that a user has requested the transfer again.
+	// Repeated reports that the transfer was requested again, by a user or by a sync that has just looked at the destination.
 	Repeated struct{}
 	// Acknowledge records that a user has seen the end of the transfer.
 	Acknowledge struct{}

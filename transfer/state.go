@@ -217,9 +217,9 @@ type State struct {
 	Overdue      bool      `record:"overdue"`
 	// Stalled means that the transfer has made no progress since a failure or an interruption; see [State.IsStalled].
 	Stalled bool `record:"stalled"`
-	// Reordered is when a user last started, repeated or retried the transfer, or zero if that was its creation. Waited
+	// OrderedAt is when a user last started, repeated or retried the transfer, or zero if that was its creation. Waited
 	// is that of the order; see [State.Order].
-	Reordered time.Time `record:"reordered"`
+	OrderedAt time.Time `record:"ordered_at"`
 	Waited    bool      `record:"waited"`
 	// Suspicion is the evidence that the transfer crashes the nodes that run it.
 	Suspicion Suspicion `record:"suspicion,omitempty"`

@@ -83,6 +83,9 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 		c.Entry.Fail(refusal)
 		return nil
 	}
+	if err := syncer.KeepNewer(ctx, &c.Entry); err != nil || c.Entry.Action == syncs.NoAction {
+		return err
+	}
 	spec, invalid := c.spec.File(c.Transfer, &c.Entry)
 	if invalid != nil {
 		c.Entry.Fail(invalid)
@@ -98,8 +101,13 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 	// The checks of the new transfer use the backends of the command that runs the sync.
 	end, err := c.cfg.Transfers.Run(ends.OnBehalfOf(scope, &spec), watching, &spec, c.since, func(snap *record.Snapshot) {
 		s := &snap.State
-		failing := s.Stalled && s.Err != nil
-		c.report(batch.LargeProgress{Index: c.Index, Done: s.Done() + snap.InFlight, Reason: batch.WaitReason(s), Failing: failing})
+		c.report(batch.LargeProgress{
+			Index:   c.Index,
+			Done:    s.Done() + snap.InFlight,
+			Reason:  batch.WaitReason(s),
+			Failing: s.Stalled && s.Err != nil,
+			Waited:  s.Waited,
+		})
 		opened = s.SourceOpened() // a request counts only until it is refused
 		earlier = min(earlier, s.Outages)
 		if e := batch.Outage(s); e != nil && !errcode.Retry(e.Code.Class(), s.Outages-earlier, spec.Retries) {

@@ -11,7 +11,6 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // This file handles requests of users, and the response to the request for a slot.
@@ -109,8 +108,7 @@ func (t *transferActor) recreate(ctx actor.Context, msg *message.Create, sender 
 	wanted := msg.State.Spec.Site
 	other := place.IsOtherSite(begun, wanted) || place.IsOtherSite(wanted, begun) // either may be AWS
 	same := !other && record.SameSpec(&msg.State.Spec, &t.state.Spec)
-	// A batch requests its transfers again whenever it resumes, which is no new order.
-	if _, ofSync := syncs.SyncOfTransfer(t.ID); same && !ofSync {
+	if same {
 		_ = t.apply(ctx, transfer.Repeated{})
 	}
 	switch {

@@ -139,7 +139,7 @@ func (t *transferActor) upload() upload.Upload {
 		Network:         spec.Destination.Network,
 		ContentType:     spec.ContentType(),
 		Replace:         spec.Replaces(),
-		KeepChanged:     t.state.Order().Waited,
+		OnlyUnchanged:   t.state.Order().Waited,
 		SHA256:          t.state.SHA256,
 		Outgoing:        spec.Outgoing,
 		PartSize:        spec.PartSize,

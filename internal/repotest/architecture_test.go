@@ -87,7 +87,7 @@ var layers = map[string][]string{
 	"client":   {"protos/..."},
 	"embedded": {"client", "node", "node/background", "node/config", "protos/godwit/v1", "transfer/errcode", "transfer/request"},
 	"node":     {"actors", "actors/record", "cluster/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
-	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "storage/filecopy", "storage/filemove", "storage/filetree", "storage/syncio", "storage/pages", "internal/caller", "internal/hostgate", "internal/invariants", "internal/manifest", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
+	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "storage/filecompare", "storage/filecopy", "storage/filemove", "storage/filetree", "storage/syncio", "storage/pages", "internal/caller", "internal/hostgate", "internal/invariants", "internal/manifest", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
 	"cluster":  {"internal/retry", "protos/..."},
 	"storage":  {"internal/hostgate", "internal/network/...", "internal/openssh", "internal/retry", "transfer/*", "protos/godwit/record/v1"},
 	"internal": {"transfer/..."},

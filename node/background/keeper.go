@@ -20,6 +20,8 @@ type Keeper struct {
 	locks []*os.File
 	// ended reports that the keeper holds the start lock, and gets no more tickets.
 	ended bool
+	// found has the tickets that an earlier keeper with the same key has left.
+	found []Name
 }
 
 // BecomeKeeper makes this process the keeper that another one has started. It reads the settings from input.
@@ -30,7 +32,9 @@ func (f Folder) BecomeKeeper(input io.Reader) (*Keeper, error) {
 	}
 	closeInherited()
 	setUmask(s.Environment.Umask)
-	return &Keeper{Folder: f, setup: s, locks: []*os.File{os.NewFile(keeperLockFD, "lock")}}, nil
+	k := &Keeper{Folder: f, setup: s, locks: []*os.File{os.NewFile(keeperLockFD, "lock")}}
+	k.found, _ = k.Tickets() // the next look at the tickets reports the error
+	return k, nil
 }
 
 // Configure adds the settings of the keeper to those that this process would attach with.
@@ -43,6 +47,9 @@ func (k *Keeper) Configure(cfg *node.EmbedConfig) {
 
 // Revived reports whether the keeper resumes the work of an earlier one.
 func (k *Keeper) Revived() bool { return k.setup.Revived }
+
+// Inherited reports whether a ticket was that of an earlier keeper, so that nobody has followed its work for some time.
+func (k *Keeper) Inherited(name Name) bool { return k.Revived() || slices.Contains(k.found, name) }
 
 // Tickets lists the tickets of the keeper.
 func (k *Keeper) Tickets() ([]Name, error) {

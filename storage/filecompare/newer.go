@@ -48,21 +48,27 @@ func (r *Replacement) Check(ctx context.Context, order evidence.Order, there *ba
 	if !mayBeOwn || there.Size < 0 || there.Link {
 		return errcode.NewerDestination()
 	}
-	wanted, err := r.CRC64(ctx, there.Size)
-	if err != nil {
-		return err
-	}
-	found := there.CRC64
-	if !there.HasCRC64 {
-		found, err = ReadCRC64(ctx, r.Backend, r.At, there.Size)
-	}
+	found, err := r.crcOf(ctx, there)
 	switch {
 	case backend.IsTransient(err):
 		return err
-	case err != nil, found != wanted:
+	case err != nil && r.InPlace: // with a login that may not read, the work would otherwise leave its own file truncated
+		return nil
+	case err != nil:
 		return errcode.NewerDestination()
 	}
-	return nil
+	wanted, err := r.CRC64(ctx, there.Size)
+	if err == nil && found != wanted {
+		return errcode.NewerDestination()
+	}
+	return err
+}
+
+func (r *Replacement) crcOf(ctx context.Context, there *backend.Info) (uint64, error) {
+	if there.HasCRC64 {
+		return there.CRC64, nil
+	}
+	return ReadCRC64(ctx, r.Backend, r.At, there.Size)
 }
 
 // ReadCRC64 returns the CRC-64/NVME of the first n bytes of a file.

@@ -45,6 +45,16 @@ func (c *copier) prepareLarge(ctx context.Context, e *syncs.Entry) error {
 	return err
 }
 
+// KeepNewer fails the entry of a large file if the run has waited, and its transfer would replace a newer file. It is
+// called just before that transfer starts or resumes, which may be days after [Syncer.Apply]. From then on, the
+// transfer itself keeps what is written.
+func (s *Syncer) KeepNewer(ctx context.Context, e *syncs.Entry) error {
+	if !s.rules.Order.Waited || e.Destination == nil {
+		return nil
+	}
+	return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *syncs.Entry) error { return a.newer.keepDestination(ctx, e) })
+}
+
 // Overtaken handles the transfer of a large file that has not found the version that it was to replace. As for a
 // small file, the entry ends, or is left to the caller to replace what the destination has now.
 func (s *Syncer) Overtaken(ctx context.Context, e *syncs.Entry, guard Guard) error {
@@ -59,9 +69,6 @@ func (s *Syncer) Overtaken(ctx context.Context, e *syncs.Entry, guard Guard) err
 			if err := a.reader.keepIfNewer(ctx, e); err != nil || e.Action != syncs.Copy {
 				return err
 			}
-		}
-		if err := a.newer.keepDestination(ctx, e); err != nil {
-			return err
 		}
 		return a.copier.prepareLarge(ctx, e)
 	})

@@ -162,6 +162,7 @@ func (m *machine) onReport(ev Event) {
 		return
 	case SmallRetrying:
 		m.small.retrying = ev.Reason
+		m.Spec = m.Spec.AfterFailure()
 		return
 	case LargeProgress:
 		m.onLargeProgress(ev)
@@ -324,6 +325,7 @@ func (m *machine) onProblem(err *errcode.Error) {
 	if p.givenUp {
 		return
 	}
+	m.Spec = m.Spec.AfterFailure()
 	p.err = err
 	p.failures++
 	p.givenUp = !errcode.Retry(err.Code.Class(), p.failures, m.Spec.Template.Retries)

@@ -75,6 +75,9 @@ func (m *machine) onLargeProgress(ev LargeProgress) {
 		f.reason = ev.Reason
 		f.failing = ev.Failing
 	}
+	if ev.Waited {
+		m.Spec = m.Spec.AfterWait()
+	}
 }
 
 func (m *machine) onLargeEnded(ev LargeEnded) {

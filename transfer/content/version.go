@@ -124,9 +124,9 @@ const (
 	// tagResolution is how long after a change another change may still produce the same entity
 	// tag, on servers that build tags from a time in seconds.
 	tagResolution = 2 * time.Second
-	// maxAhead is how far a wrong clock or time zone may put the time of a fresh change into the
+	// MaxAhead is how far a wrong clock or time zone may put the time of a fresh change into the
 	// future. A later time was set on purpose.
-	maxAhead = 24 * time.Hour
+	MaxAhead = 24 * time.Hour
 	// maxBehind is how much older a fresh change may look in a listing, whose time zone is unknown.
 	maxBehind = 13 * time.Hour
 )
@@ -147,7 +147,7 @@ func (v *Version) Stable(scheme place.Scheme) bool {
 	case scheme.IsStore(), scheme.Hashes, v.ModTime.IsZero():
 		return true
 	}
-	return age >= tagResolution || age <= -maxAhead
+	return age >= tagResolution || age <= -MaxAhead
 }
 
 // HasFineTag reports whether the entity tag contains the modification time in hexadecimal

@@ -7,16 +7,11 @@ import (
 	"godwit/transfer/content"
 )
 
-const (
-	// clockTolerance covers the two dates in whole seconds from which the age of a file on a server follows.
-	clockTolerance = 2 * time.Second
-	// maxAhead is how far a wrong clock or time zone may put a fresh change into the future. A later time was set
-	// on purpose, and says nothing about when the file was written.
-	maxAhead = 24 * time.Hour
-)
+// clockTolerance covers the two dates in whole seconds from which the age of a file on a server follows.
+const clockTolerance = 2 * time.Second
 
 // Order is the command on which work acts. Its permission to replace and remove files covers what was there when it
-// was given. The design is in docs/adr/waiting.md.
+// was given.
 type Order struct {
 	// Time is when the command was given, or last repeated.
 	Time time.Time `record:"time"`
@@ -38,5 +33,5 @@ func (o Order) Yields(file *content.Version, now time.Time) bool {
 		age := cmp.Or(file.Seen, now).Sub(written)
 		written = now.Add(-age - clockTolerance)
 	}
-	return written.After(o.Time) && written.Before(now.Add(maxAhead))
+	return written.After(o.Time) && written.Before(now.Add(content.MaxAhead))
 }

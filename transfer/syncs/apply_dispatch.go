@@ -504,9 +504,9 @@ func (m *machine) count() {
 			waiting = p.status.Reason
 		}
 		working = working || p.status.Reason == ""
-	}
-	if waiting != "" {
-		m.noteWait()
+		if p.status.Waited {
+			m.limitRun(m.activity.spec.AfterWait())
+		}
 	}
 	switch {
 	case unreached != nil:

@@ -259,7 +259,7 @@ func (m *machine) onPagePlanned(ev PagePlanned) {
 // whose listing has used up the retries does not begin again.
 func (m *machine) onPlanDelayed(ev PlanDelayed) {
 	if m.isPlanning(ev.Plan) {
-		m.noteWait()
+		m.limitRun(m.activity.spec.AfterFailure())
 		m.activity.planning.failures++
 		m.activity.planning.reason = RetryReason("the listing", ev.Err)
 		m.hurry()
@@ -281,7 +281,7 @@ func (m *machine) onPlanEnded(ev PlanEnded) {
 		m.fail(ev.Err)
 		return
 	default:
-		m.noteWait()
+		m.limitRun(m.activity.spec.AfterFailure())
 		backoff := min(errcode.Backoff(failures, m.Random), maxPlanDelay)
 		a.planning = planning{
 			failures: failures,

@@ -217,6 +217,8 @@ type BatchStatus struct {
 	Paused bool
 	// Failing means that an attempt to copy a file has failed, and that the file waits for another.
 	Failing bool
+	// Waited means that the batch was held up, or has been told that the run was.
+	Waited bool
 	// Result is nil until the batch has ended. Err is then the error with which it has given up.
 	Result *PageRef
 	Err    *errcode.Error

@@ -23,17 +23,22 @@ type Order struct {
 	FirstRun int64 `record:"first_run"`
 }
 
-// MayWait reports whether a run with these settings counts as having waited once it is held up.
-func (s *Spec) MayWait() bool { return s.Template.RetryFor > 0 && !s.Order.Time.IsZero() }
-
 // AfterWait returns the settings with which a run continues after it was held up.
 func (s *Spec) AfterWait() *Spec {
-	if s.Order.Waited || !s.MayWait() {
+	if s.Order.Waited || s.Order.Time.IsZero() {
 		return s
 	}
 	waited := *s
 	waited.Order.Waited = true
 	return &waited
+}
+
+// AfterFailure is like [Spec.AfterWait], for a temporary error. The usual retries of a run without patience are no wait.
+func (s *Spec) AfterFailure() *Spec {
+	if s.Template.RetryFor == 0 {
+		return s
+	}
+	return s.AfterWait()
 }
 
 // orderOfRun returns the order that limits the active run. Each run of a schedule is a new order, and an approval
@@ -63,10 +68,10 @@ func (m *machine) renewOrder() {
 	m.setOrder(order)
 }
 
-// noteWait records that the active run is held up.
-func (m *machine) noteWait() {
-	if spec := m.activity.spec; m.activity.kind == runActivity && spec.MayWait() && !m.Order.Waited {
-		m.setOrder(spec.AfterWait().Order)
+// limitRun records the wait that the settings of the active run may have gained.
+func (m *machine) limitRun(spec *Spec) {
+	if m.activity.kind == runActivity && spec != m.activity.spec {
+		m.setOrder(spec.Order)
 	}
 }
 
@@ -94,16 +99,12 @@ func (m *machine) unrecordedOrder() time.Time {
 	return at
 }
 
-// noteInterruption is called before a request that may resume work without repeating its command. A service without
-// patience is paused only by its operator, who sees to it as before.
+// noteInterruption is called before a request that may resume work without repeating its command.
 func (m *machine) noteInterruption() {
-	stopped := m.Interrupted || (m.Paused && (m.OnDemand || m.Spec.Template.RetryFor > 0))
-	if stopped && m.isUnfinished() {
+	if m.waits() && (m.Active() != nil || m.Queued) {
 		m.noteStop()
 	}
 }
-
-func (s *State) isUnfinished() bool { return s.Active() != nil || s.Queued }
 
 // hasWholeRunLeft reports whether an unfinished run covers all paths.
 func (s *State) hasWholeRunLeft() bool {

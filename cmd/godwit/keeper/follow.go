@@ -30,7 +30,7 @@ func (k *keeper) follow(ctx context.Context, t *background.Ticket) (*result, err
 	})
 	for i, run := range t.Syncs {
 		g.Go(func() (err error) {
-			r.syncs[i], err = submit.KeepSyncGoing(followCtx, k.runner, k.session, run, waiting)
+			r.syncs[i], err = submit.KeepSyncGoing(followCtx, k.runner, k.session, run, k.Inherited(t.Name), waiting)
 			if client.CodeOf(err) == string(errcode.SyncNotFound) {
 				r.syncs[i] = &pb.Sync{Name: run.Name, Status: pb.Sync_CANCELED}
 				return nil

@@ -53,7 +53,7 @@ func keep(ctx context.Context, a *cli.App, target *session.Target, folder backgr
 	k := &keeper{
 		Keeper:    own,
 		app:       a,
-		runner:    &submit.Runner{App: a, Revived: own.Revived()},
+		runner:    &submit.Runner{App: a},
 		following: map[background.Name]context.CancelFunc{},
 		done:      make(chan background.Name, maxFollowed),
 	}

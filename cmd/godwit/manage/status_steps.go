@@ -54,10 +54,16 @@ func transferSteps(t *pb.Transfer) steps {
 		return steps{"show", "ack"}
 	case t.GetDestination() == nil: // the record cannot be read, and so cannot be acknowledged
 		return steps{"explain", "rm"}
-	case notForRetry[errcode.Code(t.GetAttention().GetCode())]:
+	case notForRetry[errcode.Code(t.GetAttention().GetCode())], sendsOldVersion(t):
 		return steps{"explain", "ack"}
 	}
 	return steps{"retry", "ack"}
+}
+
+// sendsOldVersion reports whether an upload is bound to a version of its local source that is gone.
+func sendsOldVersion(t *pb.Transfer) bool {
+	local := place.SchemeOf(t.GetSource().GetUrl()).IsLocal()
+	return local && t.GetDirection() == pb.Transfer_UPLOAD && t.GetAttention().GetCode() == string(errcode.SourceChanged)
 }
 
 // mayHaveExpired reports whether a web server refuses a source that may be a signed link, or that has worked before.

@@ -41,8 +41,6 @@ type Runner struct {
 	// ContinueFile makes a download resume from a file that another program has left at the
 	// destination.
 	ContinueFile bool
-	// Revived means that the work has had no process for an unknown time, as after a crash.
-	Revived bool
 	// NoStart means that transfers are created and not started.
 	NoStart bool
 	// InOrder means that each transfer of a list starts only when the previous one has ended.

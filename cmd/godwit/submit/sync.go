@@ -351,7 +351,9 @@ func (f syncFollower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, ea
 		case err != nil:
 			return nil, nil, err
 		case f.orphaned(last):
-			if m, err = f.adopt(ctx, m.GetName()); err != nil {
+			// The node moves whenever the command that runs it ends. If that counted as a wait, a mirror would need an approval
+			// just because another command ran beside it; see TestSyncThatOutlivesAnotherCommandHasNotWaited.
+			if m, err = f.session.ContinueSync(ctx, m.GetName()); err != nil {
 				return nil, nil, err
 			}
 			run = cmp.Or(m.GetEarlierRun(), m.GetRun())
@@ -368,15 +370,6 @@ func (f syncFollower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, ea
 // ended.
 func (f syncFollower) orphaned(m *pb.Sync) bool {
 	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil && f.session.Embedded() && f.works
-}
-
-// adopt resumes an orphaned run. The node moves whenever the command that runs it ends. If that counted as a wait, a mirror
-// would need an approval just because another command ran beside it; see TestSyncThatOutlivesAnotherCommandHasNotWaited.
-func (f syncFollower) adopt(ctx context.Context, name string) (*pb.Sync, error) {
-	if f.Revived {
-		return f.session.ResumeSync(ctx, name)
-	}
-	return f.session.ContinueSync(ctx, name)
 }
 
 // endsAtPause reports whether it is pointless to wait for a paused run.

@@ -32,12 +32,20 @@ func (r *Runner) checkSourceBeforeLeaving(ctx context.Context, s *session.Sessio
 
 // KeepSyncGoing follows a run of a sync for a keeper, and then the runs that were requested meanwhile, until the last
 // has ended, has been stopped by an error, or has been paused by a user. It returns the given run, or a later one
-// that has done its work again. It calls waiting while a run would have failed without patience.
-func KeepSyncGoing(ctx context.Context, r *Runner, s *session.Session, run background.SyncRun, waiting func(Verdict)) (*pb.Sync, error) {
+// that has done its work again. It calls waiting while a run would have failed without patience. With inherited,
+// nobody has followed the run for an unknown time, as after a crash.
+func KeepSyncGoing(
+	ctx context.Context, r *Runner, s *session.Session, run background.SyncRun, inherited bool, waiting func(Verdict),
+) (*pb.Sync, error) {
 	f := syncFollower{Runner: r, session: s, works: true, leavesPaused: true, strict: run.Strict, waiting: waiting}
 	var result *pb.Sync
 	m, err := CurrentRun(ctx, s, run.Name, run.Run)
 	for err == nil {
+		if inherited && f.orphaned(m) {
+			if m, err = s.ResumeSync(ctx, run.Name); err != nil {
+				break
+			}
+		}
 		var last *pb.Sync
 		var earlier []*pb.Sync
 		if last, earlier, err = f.follow(ctx, m); err != nil {

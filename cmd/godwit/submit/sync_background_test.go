@@ -54,7 +54,7 @@ func TestKeeperReportsItsOwnRun(t *testing.T) {
 				t.Fatal(err)
 			}
 			r := &Runner{App: &cli.App{Stdout: io.Discard, Stderr: io.Discard}}
-			got, err := KeepSyncGoing(t.Context(), r, &session.Session{Client: api}, background.SyncRun{Name: "s", Run: 1}, nil)
+			got, err := KeepSyncGoing(t.Context(), r, &session.Session{Client: api}, background.SyncRun{Name: "s", Run: 1}, false, nil)
 			if err != nil || got.GetRun() != c.want {
 				t.Errorf("KeepSyncGoing returns run %d and %v, want run %d", got.GetRun(), err, c.want)
 			}

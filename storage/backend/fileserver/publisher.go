@@ -199,9 +199,9 @@ func (a *attempt) remove(name string) error {
 	return a.conn.Remove(name)
 }
 
-// noteReplaceable remembers the destination for [upload.Upload.KeepChanged], because sending may take hours.
+// noteReplaceable remembers the destination for [upload.Upload.OnlyUnchanged], because sending may take hours.
 func (a *attempt) noteReplaceable() error {
-	if !a.upload.KeepChanged || !a.upload.Replace {
+	if !a.upload.OnlyUnchanged || !a.upload.Replace {
 		return nil
 	}
 	there, err := a.lookup(a.destination)

@@ -39,8 +39,8 @@ type Upload struct {
 	// opened yet. Mode may be nil.
 	Replace bool
 	Mode    func() fs.FileMode
-	// KeepChanged limits Replace to the file that was there when Send began.
-	KeepChanged bool
+	// OnlyUnchanged limits Replace to the file that was there when Send began.
+	OnlyUnchanged bool
 	// ExactMode asks an SFTP server for all the permissions of Mode, which must not be nil. After a refusal,
 	// a temporary file does not get its final name.
 	ExactMode bool

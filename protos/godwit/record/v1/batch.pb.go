@@ -212,7 +212,9 @@ type BatchStatus struct {
 	// The quotas and limits that hold back the small files; only in the response to "explain".
 	Limits []string `protobuf:"bytes,7,rep,name=limits,proto3" json:"limits,omitempty"`
 	// An attempt to copy a file has failed, and the file waits for another.
-	Failing       bool `protobuf:"varint,8,opt,name=failing,proto3" json:"failing,omitempty"`
+	Failing bool `protobuf:"varint,8,opt,name=failing,proto3" json:"failing,omitempty"`
+	// The batch works as one that has waited; see SyncOrder.
+	Waited        bool `protobuf:"varint,60,opt,name=waited,proto3" json:"waited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -310,6 +312,13 @@ func (x *BatchStatus) GetFailing() bool {
 	return false
 }
 
+func (x *BatchStatus) GetWaited() bool {
+	if x != nil {
+		return x.Waited
+	}
+	return false
+}
+
 var File_godwit_record_v1_batch_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_batch_proto_rawDesc = "" +
@@ -332,7 +341,7 @@ const file_godwit_record_v1_batch_proto_rawDesc = "" +
 	"\x05error\x18\x10 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x1c\n" +
 	"\ttransfers\x18\x11 \x03(\tR\ttransfers\x12\x1d\n" +
 	"\n" +
-	"min_format\x18\x12 \x01(\rR\tminFormat\"\xba\x02\n" +
+	"min_format\x18\x12 \x01(\rR\tminFormat\"\xd2\x02\n" +
 	"\vBatchStatus\x120\n" +
 	"\x06counts\x18\x01 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\x12\x1b\n" +
 	"\tin_flight\x18\x02 \x01(\x03R\binFlight\x12\x18\n" +
@@ -342,7 +351,8 @@ const file_godwit_record_v1_batch_proto_rawDesc = "" +
 	"\x06result\x18\x05 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\x12-\n" +
 	"\x05error\x18\x06 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x16\n" +
 	"\x06limits\x18\a \x03(\tR\x06limits\x12\x18\n" +
-	"\afailing\x18\b \x01(\bR\afailingB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
+	"\afailing\x18\b \x01(\bR\afailing\x12\x16\n" +
+	"\x06waited\x18< \x01(\bR\x06waitedB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (
 	file_godwit_record_v1_batch_proto_rawDescOnce sync.Once

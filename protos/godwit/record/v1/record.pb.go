@@ -884,7 +884,7 @@ type Transfer struct {
 	Stalled bool `protobuf:"varint,250,opt,name=stalled,proto3" json:"stalled,omitempty"`
 	// When a user last started, repeated or retried the transfer, and whether it has waited since its first order. A node
 	// that ignores these acts as its version always has, so they need no newer format.
-	Reordered     *timestamppb.Timestamp `protobuf:"bytes,260,opt,name=reordered,proto3" json:"reordered,omitempty"`
+	OrderedAt     *timestamppb.Timestamp `protobuf:"bytes,260,opt,name=ordered_at,json=orderedAt,proto3" json:"ordered_at,omitempty"`
 	Waited        bool                   `protobuf:"varint,261,opt,name=waited,proto3" json:"waited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1312,9 +1312,9 @@ func (x *Transfer) GetStalled() bool {
 	return false
 }
 
-func (x *Transfer) GetReordered() *timestamppb.Timestamp {
+func (x *Transfer) GetOrderedAt() *timestamppb.Timestamp {
 	if x != nil {
-		return x.Reordered
+		return x.OrderedAt
 	}
 	return nil
 }
@@ -5926,7 +5926,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05nodes\x18\x02 \x03(\v2\x17.godwit.record.v1.OwnerR\x05nodes\x12\x14\n" +
 	"\x05owner\x18\x03 \x03(\rR\x05owner\x12\x12\n" +
 	"\x04next\x18\x04 \x03(\rR\x04next\x12\x12\n" +
-	"\x04lent\x18\x05 \x03(\rR\x04lent\"\xbd\x11\n" +
+	"\x04lent\x18\x05 \x03(\rR\x04lent\"\xbe\x11\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x14\n" +
@@ -5993,8 +5993,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\twork_left\x18\xa0\x01 \x01(\bR\bworkLeft\x12@\n" +
 	"\rfailing_since\x18\xc8\x01 \x01(\v2\x1a.google.protobuf.TimestampR\ffailingSince\x12\x19\n" +
 	"\aoverdue\x18\xc9\x01 \x01(\bR\aoverdue\x12\x19\n" +
-	"\astalled\x18\xfa\x01 \x01(\bR\astalled\x129\n" +
-	"\treordered\x18\x84\x02 \x01(\v2\x1a.google.protobuf.TimestampR\treordered\x12\x17\n" +
+	"\astalled\x18\xfa\x01 \x01(\bR\astalled\x12:\n" +
+	"\n" +
+	"ordered_at\x18\x84\x02 \x01(\v2\x1a.google.protobuf.TimestampR\torderedAt\x12\x17\n" +
 	"\x06waited\x18\x85\x02 \x01(\bR\x06waitedB\b\n" +
 	"\x06_crc64B\x0e\n" +
 	"\f_answer_size\"T\n" +
@@ -6596,7 +6597,7 @@ var file_godwit_record_v1_record_proto_depIdxs = []int32{
 	11,  // 24: godwit.record.v1.Transfer.span:type_name -> godwit.record.v1.Span
 	10,  // 25: godwit.record.v1.Transfer.suspicion:type_name -> godwit.record.v1.Suspicion
 	53,  // 26: godwit.record.v1.Transfer.failing_since:type_name -> google.protobuf.Timestamp
-	53,  // 27: godwit.record.v1.Transfer.reordered:type_name -> google.protobuf.Timestamp
+	53,  // 27: godwit.record.v1.Transfer.ordered_at:type_name -> google.protobuf.Timestamp
 	53,  // 28: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
 	53,  // 29: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
 	33,  // 30: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
