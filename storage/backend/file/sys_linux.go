@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"strconv"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -146,31 +144,4 @@ func mountOf(f *os.File) string {
 		return ""
 	}
 	return fmt.Sprintf("%s/%x", bytes.TrimSpace(boot), stat.Mnt_id)
-}
-
-// identity returns the inode of a file and the time of its last change of any kind, in
-// nanoseconds.
-func identity(info fs.FileInfo) (inode uint64, changed int64) {
-	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
-		return stat.Ino, stat.Ctim.Nano()
-	}
-	return 0, 0
-}
-
-// Umask returns the mask of this process without changing it; 022 if it cannot be read.
-func Umask() fs.FileMode {
-	const usual = 0o022
-	status, err := os.ReadFile("/proc/self/status")
-	if err != nil {
-		return usual
-	}
-	for line := range bytes.Lines(status) {
-		if text, ok := bytes.CutPrefix(line, []byte("Umask:")); ok {
-			mask, err := strconv.ParseUint(string(bytes.TrimSpace(text)), 8, 16)
-			if err == nil {
-				return fs.FileMode(mask) & fs.ModePerm
-			}
-		}
-	}
-	return usual
 }

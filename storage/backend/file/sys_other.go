@@ -50,9 +50,3 @@ func cloneOwnerAndAttrs(*os.File, string, fs.FileInfo) {}
 
 // mountOf returns "", because this platform does not identify mounts.
 func mountOf(*os.File) string { return "" }
-
-// identity returns only the modification time on this platform.
-func identity(info fs.FileInfo) (inode uint64, changed int64) { return 0, info.ModTime().UnixNano() }
-
-// Umask returns the usual mask.
-func Umask() fs.FileMode { return 0o022 }

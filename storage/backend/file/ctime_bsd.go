@@ -1,0 +1,7 @@
+//go:build darwin || freebsd || netbsd
+
+package file
+
+import "syscall"
+
+func statusTime(stat *syscall.Stat_t) *syscall.Timespec { return &stat.Ctimespec }

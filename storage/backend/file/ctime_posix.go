@@ -1,0 +1,7 @@
+//go:build unix && !darwin && !freebsd && !netbsd
+
+package file
+
+import "syscall"
+
+func statusTime(stat *syscall.Stat_t) *syscall.Timespec { return &stat.Ctim }

@@ -1,0 +1,11 @@
+//go:build !unix
+
+package file
+
+import "io/fs"
+
+// identity returns only the modification time on this platform.
+func identity(info fs.FileInfo) (inode uint64, changed int64) { return 0, info.ModTime().UnixNano() }
+
+// Umask returns the usual mask.
+func Umask() fs.FileMode { return 0o022 }
