@@ -22,7 +22,33 @@ jobs:
       options: --privileged --init --shm-size 4g
     timeout-minutes: 150
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # tests build the released versions
+      # .ci/run gets the programs that Debian lacks with micromamba.
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+      # The versions of those programs are in .ci/run.
+      - uses: actions/cache@v5
+        with:
+          path: |
+            /go/bin
+            /go/pkg/mod
+            ~/.cache/go-build
+            ~/.cache/godwit
+            ~/.cache/golangci-lint
+          key: check-${{ runner.arch }}-${{ hashFiles('**/go.sum', '.ci/run') }}
+          restore-keys: check-${{ runner.arch }}-
       - run: .ci/run ${{ inputs.all && 'all' || '' }}
+
+  macos:
+    runs-on: macos-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6 # it caches the modules and what was compiled
+        with:
+          go-version-file: go.mod
+      - run: go vet ./...
+      - run: go test -timeout 30m ./...
