@@ -40,6 +40,7 @@ type released struct {
 }
 
 func newReleased(t *testing.T, program string, half bool) *released {
+	speedtest.Linux(t, "/proc")
 	r := &released{T: t, program: program, folder: t.TempDir()}
 	r.server = startReleasedServer(t, r.folder, half)
 	return r

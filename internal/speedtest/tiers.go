@@ -3,6 +3,7 @@ package speedtest
 import (
 	"os"
 	"os/exec"
+	"runtime"
 	"testing"
 )
 
@@ -82,6 +83,14 @@ func Program(tb testing.TB, name string) string {
 		Missing(tb, err)
 	}
 	return path
+}
+
+// Linux skips a test on other systems. The argument need is what only Linux has, such as "/proc".
+func Linux(tb testing.TB, need string) {
+	tb.Helper()
+	if runtime.GOOS != "linux" {
+		tb.Skipf("the test needs Linux, for %s", need)
+	}
 }
 
 // Missing skips a test because a program is missing. With GODWIT_TEST_ALL=1 it fails the test

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/net/webdav"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/s3/s3test"
@@ -275,6 +276,7 @@ func TestUnrecordedReplacementCountsAsChanged(t *testing.T) {
 
 // Both versions have the same size and time, so only the token shows that the run has written the second.
 func TestUnrecordedReplacementIsDeletedWithItsSource(t *testing.T) {
+	speedtest.Linux(t, "extended attributes")
 	p := newPair(t, "file", "file")
 	source := filepath.Join(p.from.folder, "f")
 	write := func(text string) {

@@ -81,6 +81,9 @@ func (p *pair) copyChangeDelete() {
 func TestRepeatedPage(t *testing.T) {
 	for _, destination := range destinations {
 		t.Run(destination, func(t *testing.T) {
+			if destination == "file" {
+				speedtest.Linux(t, "extended attributes")
+			}
 			t.Parallel()
 			p := newPair(t, "file", destination)
 			p.from.put("a", "content")

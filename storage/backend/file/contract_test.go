@@ -16,6 +16,7 @@ import (
 )
 
 func TestObjects(t *testing.T) {
+	speedtest.Linux(t, "extended attributes")
 	speedtest.Slow(t)
 	t.Run("anywhere", func(t *testing.T) {
 		storagetest.Objects(t, func(t *testing.T) storagetest.ObjectFixture { return fixture(t, t.TempDir()) })

@@ -10,6 +10,7 @@ import (
 
 	"github.com/minio/crc64nvme"
 
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
@@ -206,6 +207,7 @@ func MountAgain(t *testing.T, path string) {
 // parts are durable while the file system stays mounted; after a remount, only synced parts are.
 // Even durable parts are read before an upload that was begun by another owner is published.
 func TestDurablePartsAreNotReadAgain(t *testing.T) {
+	speedtest.Linux(t, "extended attributes")
 	o, err := New(Config{})
 	if err != nil {
 		t.Fatal(err)

@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"io"
 	"log"
 	"net"
 	"net/http"
+	"runtime"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -28,6 +31,9 @@ type Server struct {
 func StartFor[O any, S interface{ Close() }](tb testing.TB, opts O, start func(O) (S, error)) S {
 	tb.Helper()
 	s, err := start(opts)
+	if errors.Is(err, syscall.EADDRNOTAVAIL) && runtime.GOOS != "linux" {
+		tb.Skipf("the test needs a second loopback address, as Linux has: %v", err)
+	}
 	if err != nil {
 		tb.Fatal(err)
 	}
