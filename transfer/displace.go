@@ -16,36 +16,40 @@ type Advanced struct{}
 
 func (Advanced) event() {}
 
-// Yielding is why a transfer is canceled for a later transfer that has the same destination.
-type Yielding int
+// Displacement is why a transfer is canceled for a later transfer that has the same destination.
+type Displacement int
 
-// The values of Yielding.
+// The values of Displacement.
 const (
 	// KeepsDestination means that the later transfer is refused.
-	KeepsDestination Yielding = iota
-	// YieldsStalled means that the transfer is stalled, and that nobody would keep its result.
-	YieldsStalled
-	// YieldsPaused means that the transfer waits for a user, and would replace the newer file if it were resumed.
-	YieldsPaused
+	KeepsDestination Displacement = iota
+	// DisplacedStalled means that the transfer is stalled, and that nobody would keep its result.
+	DisplacedStalled
+	// DisplacedPaused means that the transfer waits for a user, and would replace the newer file if it were resumed.
+	DisplacedPaused
 )
 
-// YieldsTo decides whether the transfer gives its destination to a new one. The argument standalone means that a caller
-// has asked for each of the two. A sync or a warm set would only repeat a canceled transfer, or count it as failed.
-func (s *State) YieldsTo(later *State, standalone bool) Yielding {
+// DisplacementBy decides whether the transfer gives its destination to another. The argument standalone means that a
+// caller has asked for the later one, and that the earlier one belongs to no sync or warm set. Those would only repeat
+// a canceled transfer, or count it as failed.
+func (s *State) DisplacementBy(later *State, standalone bool) Displacement {
 	isUpload := s.Spec.Direction == request.Upload
 	switch {
+	// A download that learns its name while it runs may have waited for days, and must not cancel newer work.
+	case later.Phase == PhaseRunning && !s.Order().Time.Before(later.Order().Time):
+		return KeepsDestination
 	case !standalone && isUpload && s.IsStopped():
-		return YieldsPaused
+		return DisplacedPaused
 	case !standalone:
 		return KeepsDestination
 	// A cancel has no effect while the outcome of publishing is unknown, which lasts as long as the store is away.
 	case s.IsStalled(later.Created) && (later.overwritesAtOnce() || s.CancelWanted):
-		return YieldsStalled
+		return DisplacedStalled
 	case !s.waitsForUser():
 		return KeepsDestination
 	// A program that has paused its download expects to find it again. A command has no other way to the destination.
 	case isUpload, later.overwritesAtOnce() && later.Spec.HasDerivedID():
-		return YieldsPaused
+		return DisplacedPaused
 	}
 	return KeepsDestination
 }
@@ -53,7 +57,7 @@ func (s *State) YieldsTo(later *State, standalone bool) Yielding {
 // IsStalled reports whether an unfinished transfer has made no progress since a failure or an interruption. That
 // includes its attempts, or else the fate of a later transfer would depend on the moment at which it is created.
 func (s *State) IsStalled(now time.Time) bool {
-	removesSource := s.Phase == PhaseCompleting && s.Delivered
+	removesSource := s.Delivered && (!s.Renames || s.Phase == PhaseCompleting)
 	return s.Stalled && !s.Phase.Terminal() && !s.isPlanned(now) && !removesSource
 }
 
@@ -115,4 +119,9 @@ func (m *machine) onDisplaced(ev Cancel) *errcode.Error {
 	m.CancelReason = ev.Reason
 	m.end(PhaseCanceled, nil)
 	return nil
+}
+
+// NeedsOtherDisk reports whether the transfer has work left on another disk than a repeated request has found.
+func (s *State) NeedsOtherDisk(found request.Disks) bool {
+	return s.Phase != PhaseCompleted && s.Phase != PhaseCanceled && s.Spec.Disks().Differ(found)
 }

@@ -12,7 +12,7 @@ import (
 
 var storeAway = StoreFailed{Err: errcode.Errorf(errcode.StoreUnavailable, "status 503")}
 
-func TestYieldsTo(t *testing.T) {
+func TestDisplacementBy(t *testing.T) {
 	crash := Recovered{Hold: true}
 	outage := []Event{cannotConnect}
 	tomorrow := time.Unix(1e9, 0).Add(24 * time.Hour)
@@ -22,25 +22,34 @@ func TestYieldsTo(t *testing.T) {
 		s.Phase = PhaseCompleting
 		s.Delivered = true
 	}
+	betweenRemovals := func(s *State) { s.Delivered = true }
+	named := func(ordered time.Time) func(*State) {
+		return func(s *State) {
+			s.Phase = PhaseRunning
+			s.OrderedAt = ordered
+		}
+	}
 	keepsFile := func(s *State) { s.Spec.IfExists = request.IfExistsFail }
 	upload := func(s *State) { s.Spec.Direction = request.Upload }
 	for name, c := range map[string]struct {
 		earlier, later func(*State)
 		events         []Event
 		ofSync         bool
-		want           Yielding
+		want           Displacement
 	}{
-		"between attempts":           {events: outage, want: YieldsStalled},
-		"during an attempt":          {events: []Event{cannotConnect, Granted{}}, want: YieldsStalled},
-		"without patience":           {earlier: func(s *State) { s.Spec.RetryFor = 0 }, events: outage, want: YieldsStalled},
-		"after a crash":              {events: []Event{crash}, want: YieldsStalled},
-		"revived":                    {events: []Event{crash, Resume{}, Granted{}}, want: YieldsStalled},
-		"publishing fails":           {earlier: publishing, events: []Event{storeAway}, want: YieldsStalled},
-		"crash while publishing":     {earlier: publishing, events: []Event{crash, Granted{}}, want: YieldsStalled},
-		"its cancel awaits a store":  {earlier: publishing, events: []Event{storeAway, Cancel{}}, later: keepsFile, want: YieldsStalled},
-		"paused upload":              {earlier: upload, events: []Event{Pause{}}, later: keepsFile, want: YieldsPaused},
-		"paused upload of a sync":    {earlier: upload, events: []Event{Pause{}}, ofSync: true, want: YieldsPaused},
-		"paused, and then a command": {events: []Event{Pause{}}, later: func(s *State) { s.Spec.ID = request.DeriveID("a", "b") }, want: YieldsPaused},
+		"between attempts":           {events: outage, want: DisplacedStalled},
+		"during an attempt":          {events: []Event{cannotConnect, Granted{}}, want: DisplacedStalled},
+		"without patience":           {earlier: func(s *State) { s.Spec.RetryFor = 0 }, events: outage, want: DisplacedStalled},
+		"after a crash":              {events: []Event{crash}, want: DisplacedStalled},
+		"revived":                    {events: []Event{crash, Resume{}, Granted{}}, want: DisplacedStalled},
+		"publishing fails":           {earlier: publishing, events: []Event{storeAway}, want: DisplacedStalled},
+		"crash while publishing":     {earlier: publishing, events: []Event{crash, Granted{}}, want: DisplacedStalled},
+		"its cancel awaits a store":  {earlier: publishing, events: []Event{storeAway, Cancel{}}, later: keepsFile, want: DisplacedStalled},
+		"a newer download is named":  {events: outage, later: named(tomorrow), want: DisplacedStalled},
+		"a rename has failed":        {earlier: func(s *State) { s.Delivered, s.Renames = true, true }, events: outage, want: DisplacedStalled},
+		"paused upload":              {earlier: upload, events: []Event{Pause{}}, later: keepsFile, want: DisplacedPaused},
+		"paused upload of a sync":    {earlier: upload, events: []Event{Pause{}}, ofSync: true, want: DisplacedPaused},
+		"paused, and then a command": {events: []Event{Pause{}}, later: func(s *State) { s.Spec.ID = request.DeriveID("a", "b") }, want: DisplacedPaused},
 
 		"running":                    {},
 		"queued":                     {earlier: queued},
@@ -53,6 +62,8 @@ func TestYieldsTo(t *testing.T) {
 		"postponed during an outage": {events: []Event{cannotConnect, Update{Start: &tomorrow}}},
 		"in a queue, after a crash":  {earlier: func(s *State) { s.Spec.Group = "q" }, events: []Event{crash, Resume{}}},
 		"removing its source":        {earlier: delivered, events: []Event{crash}},
+		"between removals":           {earlier: betweenRemovals, events: outage},
+		"an older download is named": {earlier: func(s *State) { s.OrderedAt = tomorrow }, events: outage, later: named(tomorrow.Add(-time.Hour))},
 		"file of a sync":             {events: outage, ofSync: true},
 		"not overwriting":            {events: outage, later: keepsFile},
 		"upload, not overwriting":    {earlier: upload, events: []Event{crash}, later: keepsFile},
@@ -72,7 +83,7 @@ func TestYieldsTo(t *testing.T) {
 		if c.later != nil {
 			c.later(later)
 		}
-		if got := r.YieldsTo(later, !c.ofSync); got != c.want {
+		if got := r.DisplacementBy(later, !c.ofSync); got != c.want {
 			t.Errorf("%s: got %d, want %d", name, got, c.want)
 		}
 	}
@@ -93,5 +104,18 @@ func TestDisplacementStopsPublishing(t *testing.T) {
 	}
 	if late := r.apply(Published{}); len(late) > 0 || r.StillNeeds(Complete{}) {
 		t.Errorf("the canceled move goes on: %v", late)
+	}
+}
+
+func TestNeedsOtherDisk(t *testing.T) {
+	card := func(uuid string) request.Disks {
+		return request.Disks{Source: request.Disk{MountPoint: "/card", UUID: uuid}}
+	}
+	for phase, want := range map[Phase]bool{PhaseQueued: true, PhaseFailed: true, PhaseCompleted: false, PhaseCanceled: false} {
+		s := &State{Phase: phase}
+		s.Spec.SetDisks(card("a"))
+		if s.NeedsOtherDisk(card("b")) != want || s.NeedsOtherDisk(card("a")) || s.NeedsOtherDisk(card("")) {
+			t.Errorf("a transfer that is %s has the wrong verdict", phase)
+		}
 	}
 }

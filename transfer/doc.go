@@ -80,7 +80,7 @@
 //
 // A transfer is stalled from a failure, or from the end of the command that ran it, until bytes flow in the middle of
 // its content. A later transfer that overwrites the same destination cancels a stalled one, even in COMPLETING. Beside
-// one that runs or waits for its turn or its time, it is refused. [State.YieldsTo] has the whole rule.
+// one that runs or waits for its turn or its time, it is refused. [State.DisplacementBy] has the whole rule.
 //
 // # Crashes
 //

@@ -88,11 +88,11 @@ func IDConflict(id string) *errcode.Error {
 	}
 }
 
-// OtherDisk is the error for a request to resume a transfer on another disk than its own.
+// OtherDisk is the error for a request to repeat or resume a transfer on another disk than its own.
 func OtherDisk(id string) *errcode.Error {
 	e := IDConflict(id)
 	e.Field = request.OtherDiskField
-	e.Message = "the transfer with this ID needs another disk at the same mount point"
+	e.Message = "the transfer with this ID needs another disk at the same mount point; mount that disk, or cancel the transfer and choose another ID"
 	return e
 }
 

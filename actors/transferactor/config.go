@@ -86,7 +86,7 @@ type Config struct {
 	// spec, "" if none is known; it may be nil.
 	LastType func(ctx context.Context, spec *request.Spec) string
 	// Name gives a running download the destination of spec, unless that belongs to another file.
-	Name func(ctx context.Context, spec request.Spec) error
+	Name func(ctx context.Context, spec request.Spec, ordered time.Time) error
 	// Publish delivers a snapshot to watchers. The snapshot must not be changed afterwards.
 	Publish func(id string, s *record.Snapshot)
 	// MayRollBack means that the state store can lose its last writes, and with them a whole takeover.

@@ -104,6 +104,10 @@ func (t *transferActor) command(ctx actor.Context, msg *message.Command, sender 
 // recreate handles a second creation with the same id: it is a conflict unless the specs are the
 // same.
 func (t *transferActor) recreate(ctx actor.Context, msg *message.Create, sender *actor.PID) {
+	if t.state.NeedsOtherDisk(msg.State.Spec.Disks()) { // the caller would wait for the disk that it has just replaced
+		ctx.Send(sender, &message.Result{Err: record.OtherDisk(t.ID)})
+		return
+	}
 	begun := t.state.Spec.Site
 	wanted := msg.State.Spec.Site
 	other := place.IsOtherSite(begun, wanted) || place.IsOtherSite(wanted, begun) // either may be AWS
@@ -112,8 +116,6 @@ func (t *transferActor) recreate(ctx actor.Context, msg *message.Create, sender 
 		_ = t.apply(ctx, transfer.Repeated{})
 	}
 	switch {
-	case msg.Replace && t.state.Spec.Disks().Differ(msg.State.Spec.Disks()):
-		ctx.Send(sender, &message.Result{Err: record.OtherDisk(t.ID)})
 	case !same && msg.Replace && !other && t.mayTake(&msg.State.Spec):
 		t.command(ctx, &message.Command{ID: t.ID, Event: transfer.Replace{Spec: msg.State.Spec, Nonce: msg.State.Nonce}}, sender)
 	case !same:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"path"
+	"time"
 
 	"godwit/actors/internal/copying/fetch"
 	"godwit/storage"
@@ -25,10 +26,12 @@ type pageCheck struct {
 	spec request.Spec
 	// upload is the transfer's own spec if the transfer replaces a file on a file server, or nil.
 	upload *request.Spec
+	// ordered is the time of the transfer's order.
+	ordered time.Time
 }
 
 func (t *transferActor) pageCheck(url string) *pageCheck {
-	p := &pageCheck{cfg: t.cfg, run: t.run, spec: t.state.Spec}
+	p := &pageCheck{cfg: t.cfg, run: t.run, spec: t.state.Spec, ordered: t.state.Order().Time}
 	p.spec.Source.Place = place.Of(url)
 	return p
 }
@@ -60,7 +63,7 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 	refusal, err := check.Judge(ctx, resp)
 	p.run.AwaitSource(-1)
 	if p.spec.NameLater && refusal == nil && err == nil && storeErr == nil { // a portal's page must not name the file
-		if e := p.cfg.Name(ctx, p.spec); e != nil {
+		if e := p.cfg.Name(ctx, p.spec, p.ordered); e != nil {
 			return transfer.OpenFailed{Err: backend.AsError(e), Final: !backend.IsTransient(e)}
 		}
 	}

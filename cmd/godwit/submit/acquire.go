@@ -183,6 +183,12 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 			want.Id = fmt.Sprintf("%s-%d", base, n)
 		}
 		got, same, err := q.createOrGet(ctx, want)
+		if q.derivedID && isForOtherDisk(err) {
+			if err := q.cancelForOtherDisk(ctx, want); err != nil {
+				return acquired{}, err
+			}
+			continue
+		}
 		if err == nil && same {
 			got, err = q.interrupt(ctx, got, want)
 		}
@@ -278,7 +284,7 @@ func tooManyTransfers() error {
 // options.
 func (q *acquirer) createOrGet(ctx context.Context, want *pb.Transfer) (got *pb.Transfer, same bool, err error) {
 	got, err = q.createTransfer(ctx, want)
-	if client.CodeOf(err) != string(errcode.IDConflict) {
+	if client.CodeOf(err) != string(errcode.IDConflict) || isForOtherDisk(err) {
 		return got, true, err
 	}
 	got, err = q.session.Get(ctx, want.GetId())

@@ -12,6 +12,8 @@ import (
 // A command that finds another disk at a mount point takes that disk. The work of an earlier command ends as canceled,
 // so that its --then does not report the files of one camera card as those of another.
 
+const needsOtherDisk = "it needs another disk at the same mount point; if it was writing to that disk, its partial data stays there"
+
 // isForOtherDisk reports whether a node has refused to resume a transfer because that needs another disk.
 func isForOtherDisk(err error) bool {
 	return err != nil && cli.Describe(err).GetField() == "transfer."+request.OtherDiskField
@@ -22,7 +24,7 @@ func (q *acquirer) cancelForOtherDisk(ctx context.Context, t *pb.Transfer) error
 	if _, err := q.session.Cancel(ctx, t.GetId(), request.ReasonOtherDisk); err != nil {
 		return err
 	}
-	q.note("transfer " + t.GetId() + " is canceled, because it needs another disk at the same mount point.")
+	q.note("transfer " + t.GetId() + " is canceled, because " + needsOtherDisk + ".")
 	return nil
 }
 
@@ -33,7 +35,7 @@ func (f syncFollower) warnOfOtherDisk(ctx context.Context, m *pb.Sync) {
 	}
 	earlier, _ := CurrentRun(ctx, f.session, m.GetName(), m.GetEarlierRun()) // the next call meets the error again
 	if earlier.GetReason() == request.ReasonOtherDisk {
-		f.App.Warn("the earlier run is canceled and stays unfinished, because it needs another disk at the same mount point")
+		f.App.Warn("the earlier run is canceled and stays unfinished, because " + needsOtherDisk)
 	}
 }
 

@@ -20,7 +20,7 @@ import (
 	"godwit/transfer/warm"
 )
 
-// A transfer gives up its destination when a later one needs it, if [transfer.State.YieldsTo] says so. So does a stream
+// A transfer gives up its destination when a later one needs it, if [transfer.State.DisplacementBy] says so. So does a stream
 // that waits for content for ever, because its client was killed or refused by a proxy.
 
 // displaceDelay lets the client of a new stream begin its request, and lets a request that was just cut off end.
@@ -76,7 +76,7 @@ func sameDestination(t *transfer.State) index.Query {
 	return index.Query{Namespace: namespace.Of(t.Spec.ID), Direction: t.Spec.Direction, Destination: index.DestinationKey(t)}
 }
 
-// displace cancels the transfer with an id if it yields to a later one, and reports whether it has.
+// displace cancels the transfer with an id if a later one displaces it, and reports whether it has.
 func (in *Intake) displace(ctx context.Context, id string, later *transfer.State, requested bool) bool {
 	snap, err := in.Router.Get(ctx, id)
 	if err != nil {
@@ -88,12 +88,12 @@ func (in *Intake) displace(ctx context.Context, id string, later *transfer.State
 	cancel := transfer.Cancel{By: later.Spec.CreatedBy}
 	// Without the ETag, the command would also cancel a transfer that has just been resumed or got its content.
 	etag := snap.ETag
-	switch why := earlier.YieldsTo(later, standalone); {
+	switch why := earlier.DisplacementBy(later, standalone); {
 	case earlier.AwaitsContent() && !in.mayBeReceiving(ctx, id):
 		cancel.Reason = "it had received no content"
-	case why == transfer.YieldsPaused:
+	case why == transfer.DisplacedPaused:
 		cancel.Reason = "it was paused"
-	case why == transfer.YieldsStalled:
+	case why == transfer.DisplacedStalled:
 		cancel.Reason = "it was making no progress"
 		// Each attempt changes the ETag, and so does the revival after a crash, so the transfer itself checks again.
 		cancel.IfStalled = true

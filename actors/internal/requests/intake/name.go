@@ -76,12 +76,13 @@ func (in *Intake) LockName(destination string) (unlock func()) {
 }
 
 // Name gives a running download the destination of spec, after the checks that a new download would get.
-func (in *Intake) Name(ctx context.Context, spec request.Spec) error {
+// The argument ordered is the time of its [transfer.State.Order].
+func (in *Intake) Name(ctx context.Context, spec request.Spec, ordered time.Time) error {
 	defer in.LockName(spec.Destination.Qualified())()
 	if err := in.CheckName(ctx, spec); err != nil && (!spec.Replaces() || !errcode.Has(err, errcode.NameCollision)) {
 		return err
 	}
-	t := &transfer.State{Spec: spec, Phase: transfer.PhaseRunning, Created: time.Now()}
+	t := &transfer.State{Spec: spec, Phase: transfer.PhaseRunning, Created: time.Now(), OrderedAt: ordered}
 	writer, err := in.first(ctx, sameDestination(t), func(s *transfer.State) bool { return s.Spec.ID != spec.ID && !s.Phase.Terminal() })
 	switch {
 	case err != nil:
