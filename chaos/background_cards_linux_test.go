@@ -154,6 +154,31 @@ func TestBackupDisksTakeTurns(t *testing.T) {
 	}
 }
 
+func TestSnapshotOnAnotherDiskWarnsOfOldFiles(t *testing.T) {
+	l := newLaptopWithCards(t)
+	l.write("1/gone", "1/a", "1/b", "2/a", "2/b", "3/a", "3/b")
+	l.withCards(`
+		backup() { plug $1; godwit sync $2/ usb/to/ --delete 2>said; }
+		backup a 1
+		backup b 2
+		backup a 3
+		grep -q 'keeps 1 file' said`)
+}
+
+func TestNamedTransferIsNotJoinedOnAnotherDisk(t *testing.T) {
+	l := newLaptopWithCards(t)
+	l.write("from/f")
+	l.withCards(`
+		plug a
+		godwit cp from/f usb/to/ --id first --start-at +24h --detach
+		plug b
+		if godwit cp from/f usb/to/ --id first --detach 2>said; then exit 1; fi
+		grep -q 'choose another ID' said
+		godwit transfer cancel first
+		godwit cp from/f usb/to/ --id second
+		cmp from/f usb/to/f`)
+}
+
 func TestCompletedCommandIsRepeatedOnAnotherDisk(t *testing.T) {
 	l := newLaptopWithCards(t)
 	l.write("from/f")

@@ -138,7 +138,10 @@ func TestLaterSyncIsAcceptedDuringACleanup(t *testing.T) {
 		}
 		return s3test.Fault{}
 	})
-	l.run("godwit sync --delete served/1/ s3://bucket/out/ --detach")
+	var told atomic.Bool
+	hook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { told.Store(true) }))
+	defer hook.Close()
+	l.run("godwit sync --delete served/1/ s3://bucket/out/ --detach --webhook " + hook.URL)
 	l.until("the later sync is accepted", func() bool {
 		output := l.run("godwit sync --delete served/2/ s3://bucket/out/ --detach || true")
 		if !strings.Contains(output, "is running") {
@@ -147,6 +150,7 @@ func TestLaterSyncIsAcceptedDuringACleanup(t *testing.T) {
 		}
 		return false
 	})
+	l.until("the webhook has heard of the canceled run", told.Load)
 }
 
 func TestRewrittenFileArrivesAfterAnOutage(t *testing.T) {

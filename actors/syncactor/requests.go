@@ -102,7 +102,9 @@ func (s *Requests) create(ctx context.Context, spec *syncs.Spec, call *recordpb.
 	if err != nil {
 		return nil, backend.AsError(err)
 	}
-	takeover, err := s.takeover(ctx, &own, call.GetReplace())
+	located := own
+	located.Template.SetDisks(found)
+	takeover, err := s.takeover(ctx, &located, call.GetReplace())
 	if err != nil {
 		return nil, err
 	}

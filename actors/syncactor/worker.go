@@ -121,11 +121,12 @@ func (w *worker) wrapUp(ctx context.Context, c *syncs.WrapUp) {
 		return
 	}
 	w.cfg.tellBatches(ctx, c.Batches, message.OpDelete)
+	// The tasks come first, because a successor may remove this sync while its transfers wait for their server.
+	w.createTasks(ctx, c.Tasks...)
+	w.createTasks(ctx, c.Notices.Tasks(cause)...)
 	if c.RemoveTransfers {
 		w.removeTransfers(ctx)
 	}
-	w.createTasks(ctx, c.Tasks...)
-	w.createTasks(ctx, c.Notices.Tasks(cause)...)
 	if c.Arrivals != nil {
 		w.announce(ctx, c.Arrivals, c.Ended.Run.Table)
 	}

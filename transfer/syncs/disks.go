@@ -23,9 +23,15 @@ type DiskIndex struct {
 // takeDisks gives the run that is about to be queued the disks that its request has found. An unfinished run for
 // another disk is canceled, or else today's backup would wait behind it for last week's disk.
 func (m *machine) takeDisks(found request.Disks) {
+	queued := m.QueuedDisks
 	if active := m.Active(); active != nil && active.Disks.Differ(found) {
 		m.cancelRun()
 		active.Reason = request.ReasonOtherDisk // a detached command does not wait for the end of that run
+		queued = queued.Or(active.Disks)
+	}
+	// A repeated command waits for the queued run. If that kept its number, the command would hear of the next card's success.
+	if queued.Differ(found) {
+		m.Requeue()
 	}
 	m.QueuedDisks = found.Identified().Or(m.stillNeeded(m.QueuedDisks))
 }

@@ -98,6 +98,43 @@ func TestWaitingRunBelongsToItsDisks(t *testing.T) {
 	}
 }
 
+func TestQueuedRunBelongsToItsDisks(t *testing.T) {
+	for next, want := range map[string]syncs.Status{"a": syncs.StatusSucceeded, "b": syncs.StatusCanceled} {
+		w := newSimulation(t, page{copies: 1})
+		w.disks = card("a")
+		w.batchErr = errAway
+		w.command()
+		w.pass(10 * time.Minute)
+		w.command()
+		queued := w.sync.QueuedRun
+		w.disks = card(next)
+		w.command()
+		w.batchErr = nil
+		w.pass(20 * time.Minute)
+		if got := w.sync.Shown().Numbered(queued).Status; got != want || w.sync.Last().Status != syncs.StatusSucceeded {
+			t.Errorf("card %s: the run of the repeated command is %s, want %s; the last is %s", next, got, want, w.sync.Last().Status)
+		}
+	}
+}
+
+func TestSuccessorDoubtsTheIndexOfAnotherDisk(t *testing.T) {
+	for _, c := range []struct {
+		indexed, found string
+		all, want      bool
+	}{{"a", "b", false, true}, {"a", "b", true, false}, {"a", "a", false, false}, {"", "b", false, false}, {"a", "", false, false}} {
+		earlier := syncs.State{Spec: settings(), IndexDisk: c.indexed}
+		spec := settings()
+		spec.Delete = syncs.DeleteOwn
+		if c.all {
+			spec.Delete = syncs.DeleteAll
+		}
+		spec.Template.SetDisks(usb(c.found))
+		if got := earlier.Handover(&spec).DestinationMoved; got != c.want {
+			t.Errorf("%+v: the destination has moved: %t", c, got)
+		}
+	}
+}
+
 // The process dies before the run has looked at its disks.
 func TestRunBelongsToTheDisksOfItsRequest(t *testing.T) {
 	w := newSimulation(t, page{copies: 1})

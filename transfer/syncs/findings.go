@@ -79,7 +79,7 @@ func warningsOf(spec *Spec, run *Run) (warnings []warning) {
 	switch {
 	case spec.Delete != DeleteOwn || run.Partial || found.Extra == 0:
 	case run.DestinationMoved:
-		add(errcode.ExtraKept, "--delete keeps %s that only the destination has, because the index was made with another server or user; "+
+		add(errcode.ExtraKept, "--delete keeps %s that only the destination has, because the index was made with another server, user or disk; "+
 			"use a remote for each server, or --delete=all", files(found.Extra))
 	case found.Indexed == 0 || run.IndexLost:
 		add(errcode.ExtraKept, "--delete keeps %s that only the destination has, because no index shows what this sync has written; "+

@@ -6,6 +6,7 @@ import (
 
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
+	"godwit/transfer/request"
 )
 
 // SourceChange is the state of a sync whose index was made with another source, such as the snapshot
@@ -16,7 +17,7 @@ type SourceChange struct {
 	// [Trust.Apply] has removed them.
 	Pending bool `record:"pending"`
 	// SameSource means that the source is the same folder as before. SourceMoved and DestinationMoved
-	// mean that an end has another URL, server or user.
+	// mean that an end has another URL, server or user, or that the index belongs to another disk.
 	SameSource       bool `record:"same_source"`
 	SourceMoved      bool `record:"source_moved"`
 	DestinationMoved bool `record:"destination_moved"`
@@ -61,12 +62,17 @@ func (s *State) changeTo(spec *Spec, users Users) *SourceChange {
 	return &next
 }
 
-// Handover returns the change with which the sync of a spec takes over from this one.
+// Handover returns the change with which the sync of a spec takes over from this one. The spec has the present disks.
 func (s *State) Handover(spec *Spec) *SourceChange {
 	next := s.changeTo(spec, Users{})
 	next.Predecessor = s.Spec.Name
 	next.Created = s.Created
 	next.Index = s.Index
+	// Only one index is handed over. With that of another backup disk, old files would be kept without a warning.
+	found := spec.Template.Disks().Destination
+	if spec.Delete == DeleteOwn && found.Differs(request.Disk{MountPoint: found.MountPoint, UUID: s.IndexDisk}) {
+		next.DestinationMoved = true
+	}
 	if last := s.Last(); last != nil {
 		next.Mounts = last.Mounts
 	}

@@ -11,7 +11,7 @@ const steadyTime = 2 * time.Second
 
 // headway follows how far an activity has come.
 type headway struct {
-	// furthest is the largest sum of changed files and copied bytes.
+	// furthest is the largest sum of finished files and copied bytes.
 	furthest int64
 	// first and last are when that sum has grown; zero if it has not since the last stall.
 	first, last time.Time
@@ -23,6 +23,10 @@ func (m *machine) noteHeadway(run *Run) {
 	done := &run.Counts.Done
 	files := run.Counts.Changes() - done[Failed].Files
 	position := files + done[New].Bytes + done[Changed].Bytes + done[Repaired].Bytes + run.InFlight
+	// Comparing a large tree is healthy work, except in an outage, in which each attempt compares the same files again.
+	if m.Outage.Since.IsZero() {
+		position += done[Unchanged].Files + done[Adopted].Files
+	}
 	switch {
 	case m.Work.Ending != "": // the caller who has canceled a stalled run is waiting for its end
 	case position > h.furthest:

@@ -13,13 +13,17 @@ func TestHeadway(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		crashed bool
-		rounds  []round
-		want    bool
+		// compares means that each round finds another file unchanged.
+		compares, outage bool
+		rounds           []round
+		want             bool
 	}{
 		"the listing fails":          {rounds: []round{{0, true}}, want: true},
 		"the server goes away":       {rounds: []round{{1, false}, {2, false}, {3, true}, {3, true}, {3, true}}, want: true},
 		"revived":                    {crashed: true, rounds: []round{{0, false}, {0, false}, {0, false}}, want: true},
 		"a small file is read again": {crashed: true, rounds: []round{{9, false}, {0, false}, {9, false}, {9, false}}, want: true},
+		"comparing in an outage":     {crashed: true, compares: true, outage: true, rounds: make([]round, 3), want: true},
+		"comparing after a crash":    {crashed: true, compares: true, rounds: make([]round, 3)},
 		"running":                    {rounds: []round{{1, false}, {2, false}}},
 		"waiting for a response":     {rounds: []round{{0, false}, {0, false}, {0, false}}},
 		"failures beside progress":   {rounds: []round{{1, true}, {1, true}, {2, true}, {2, true}}},
@@ -32,13 +36,21 @@ func TestHeadway(t *testing.T) {
 		m.Interrupted = c.crashed
 		m.checkStall()
 		m.Interrupted = false
+		if c.outage {
+			m.Outage.Since = m.Now
+		}
+		run := &Run{}
 		for _, r := range c.rounds {
 			m.activity.planning = planning{}
 			if r.retries {
 				m.activity.planning.reason = "the listing will be retried"
 			}
 			m.Now = m.Now.Add(time.Second)
-			m.noteHeadway(&Run{InFlight: r.inFlight})
+			run.InFlight = r.inFlight
+			if c.compares {
+				run.Counts.Done[Unchanged].Files++
+			}
+			m.noteHeadway(run)
 			m.checkStall()
 		}
 		if m.Stalled != c.want {

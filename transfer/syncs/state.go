@@ -94,7 +94,7 @@ type Run struct {
 	FolderErrorCount int64         `record:"gap_count"`
 	// IndexLost: the plan has skipped pages of the index that were missing or damaged.
 	IndexLost bool `record:"index_lost"`
-	// DestinationMoved: the index was made with another server or user at the destination.
+	// DestinationMoved: the index was made with another server, user or disk at the destination.
 	DestinationMoved bool `record:"destination_moved"`
 	// RenamedFolders counts the whole folders that the run has renamed. Their files have no entries. Renaming
 	// has the paths of those that it is about to rename, with "" for the source itself.
@@ -292,8 +292,11 @@ func (s *State) Numbered(number int64) *Run {
 	case s.Queued && number == s.QueuedRun:
 		return s.queued()
 	}
-	return &Run{Number: number, Status: StatusCanceled, Reason: "the run was canceled or replaced"}
+	return &Run{Number: number, Status: StatusCanceled, Reason: ReasonDropped}
 }
+
+// ReasonDropped is the reason of a run that was dropped before its start.
+const ReasonDropped = "the run was canceled or replaced"
 
 // queued describes the queued run.
 func (s *State) queued() *Run {

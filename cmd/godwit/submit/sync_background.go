@@ -12,6 +12,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/syncs"
 )
 
 // checkSourceBeforeLeaving refuses a detached sync whose local source does not exist, because its user would learn of
@@ -57,7 +58,9 @@ func KeepSyncGoing(
 		}
 		// Somebody else may have requested a run for other files, which says nothing about those that have failed.
 		// TestKeeperReportsItsOwnRun shows this.
-		if result == nil || (!last.GetPartial() && !isUpToDate(result)) {
+		// Nor does the run that has replaced a dropped one, because it has another disk or other settings.
+		dropped := result.GetReason() == syncs.ReasonDropped
+		if result == nil || (!last.GetPartial() && !isUpToDate(result) && !dropped) {
 			f.requireListed(last)
 			result = last
 		}

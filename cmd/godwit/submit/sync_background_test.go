@@ -16,6 +16,7 @@ import (
 	"godwit/node/background"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
+	"godwit/transfer/syncs"
 )
 
 // runsServer has a sync whose runs have ended.
@@ -40,6 +41,7 @@ func TestKeeperReportsItsOwnRun(t *testing.T) {
 	}{
 		"a failure, and a run of other files": {&pb.Sync{Status: pb.Sync_INCOMPLETE}, &pb.Sync{Status: pb.Sync_COMPLETED, Partial: new(true)}, 1},
 		"a failure, and a whole run":          {&pb.Sync{Status: pb.Sync_FAILED}, &pb.Sync{Status: pb.Sync_COMPLETED}, 2},
+		"a dropped run, and its replacement":  {&pb.Sync{Status: pb.Sync_CANCELED, Reason: syncs.ReasonDropped}, &pb.Sync{Status: pb.Sync_COMPLETED}, 1},
 		"a success, and a failure":            {&pb.Sync{Status: pb.Sync_COMPLETED, FinishTime: end, SuccessTime: end}, &pb.Sync{Status: pb.Sync_FAILED}, 1},
 		"a resumed run, and its successor":    {&pb.Sync{Status: pb.Sync_COMPLETED, FinishTime: end}, &pb.Sync{Status: pb.Sync_FAILED}, 2},
 	} {
