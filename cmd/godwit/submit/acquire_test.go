@@ -1,9 +1,16 @@
 package submit
 
 import (
+	"context"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/client"
 	"godwit/cmd/godwit/apitest"
@@ -11,6 +18,7 @@ import (
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
+	"godwit/transfer/place"
 )
 
 func TestNextStep(t *testing.T) {
@@ -141,6 +149,76 @@ func TestQueuedDownloadKeepsItsSource(t *testing.T) {
 		server.Close()
 		if codeOf(err) != c.wantCode {
 			t.Errorf("%s: a download of %s to the same destination got %v, want code %q", name, c.source, err, c.wantCode)
+		}
+	}
+}
+
+// comparingServer compares a source with that of its only download, as a node does.
+type comparingServer struct {
+	apitest.Transfers
+	source string
+	err    error
+}
+
+func (s *comparingServer) FindResult(_ context.Context, r *connect.Request[pb.FindResultRequest]) (*connect.Response[pb.FindResultResponse], error) {
+	changed := !place.IsRenewal(s.source, r.Msg.GetTransfer().GetSource().GetUrl())
+	return connect.NewResponse(&pb.FindResultResponse{SourceChanged: &changed}), s.err
+}
+
+func TestRetryingDownloadKeepsItsSource(t *testing.T) {
+	const source = "https://a.test/get?id=7&signature=1"
+	ann := []*pb.Header{{Name: "Authorization", Value: "Basic YW5uOng="}}
+	for name, c := range map[string]struct {
+		id, source string
+		headers    []*pb.Header
+		err        error
+		want       bool
+	}{
+		"the same command":       {id: "u", source: source, want: true},
+		"a renewed signature":    {source: "https://a.test/get?id=7&signature=2", want: true},
+		"a corrected host":       {source: "https://b.test/get?id=7&signature=2", want: true},
+		"another query":          {source: "https://a.test/get?id=8&signature=1"},
+		"another host and query": {source: "https://b.test/get?id=8&signature=1"},
+		"another user":           {id: "u", source: source, headers: ann},
+		"the comparison fails":   {source: source, err: apitest.Refusal(connect.CodeFailedPrecondition, "state.conflict")},
+	} {
+		_, handler := godwitv1connect.NewTransferServiceHandler(&comparingServer{source: source, err: c.err})
+		server := httptest.NewServer(handler)
+		cl, err := client.New(client.Config{Servers: []string{server.URL}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		q := acquirer{session: &session.Session{Client: cl, Servers: []string{server.URL}}}
+		last := &pb.Transfer{Id: "u", Status: pb.Transfer_QUEUED, Error: &pb.Error{}, SourceUserKey: new("bob"), Source: &pb.Endpoint{Url: "https://a.test/get"}}
+		got, err := q.mayContinue(t.Context(), last, &pb.Transfer{Id: c.id, Source: &pb.Endpoint{Url: c.source}, Headers: c.headers})
+		server.Close()
+		if got != c.want || (err != nil) != (c.err != nil) {
+			t.Errorf("%s: mayContinue returns %t and %v", name, got, err)
+		}
+	}
+}
+
+func TestIsUntouchedResult(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "f")
+	if err := os.WriteFile(path, []byte("f"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Chtimes(path, time.Time{}, time.Unix(1e9, 0)); err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		change func(*pb.Transfer)
+		want   bool
+	}{
+		"downloaded":             {func(*pb.Transfer) {}, true},
+		"adopted":                {func(d *pb.Transfer) { d.Skipped = true }, false},
+		"canceled":               {func(d *pb.Transfer) { d.Status = pb.Transfer_CANCELED }, false},
+		"replaced by an old one": {func(d *pb.Transfer) { d.FinishTime = timestamppb.New(time.Now().Add(-time.Hour)) }, false},
+	} {
+		last := &pb.Transfer{Status: pb.Transfer_COMPLETED, Progress: &pb.Progress{BytesDone: 1}, FinishTime: timestamppb.New(time.Now().Add(time.Hour))}
+		c.change(last)
+		if got := isUntouchedResult(path, last); got != c.want {
+			t.Errorf("%s: got %t", name, got)
 		}
 	}
 }

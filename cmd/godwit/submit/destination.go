@@ -175,8 +175,8 @@ func (q *acquirer) useExisting(ctx context.Context, last, want *pb.Transfer) (ac
 	case q.readsReplacedFile(ctx, last, want):
 		return acquired{}, q.cancelOutdated(ctx, last)
 	}
-	if !q.mayContinue(ctx, last, want) {
-		return acquired{}, nil
+	if continues, err := q.mayContinue(ctx, last, want); !continues {
+		return acquired{}, err
 	}
 	return q.continueLast(ctx, last, want)
 }

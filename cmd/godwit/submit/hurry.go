@@ -3,6 +3,7 @@ package submit
 import (
 	"context"
 	"errors"
+	"os"
 	"sync"
 	"time"
 
@@ -11,10 +12,12 @@ import (
 
 	"godwit/client"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/file"
 	"godwit/transfer/place"
 )
 
-// A repeated command asks its servers whether anything is left to do. With --detach, it does not wait for one that is away.
+// A repeated command asks its server whether anything is left to do. With --if-newer and --detach, it may give up on a
+// server that is away, and download the file again in the background.
 
 const (
 	// hurriedWait is how long after its start a detached command repeats a question to a server that has answered none.
@@ -39,35 +42,48 @@ func (r *Runner) newHurry() *hurry {
 	return &hurry{deadline: time.Now().Add(hurriedWait)}
 }
 
-// askServer repeats a question about the places of want after temporary errors. It returns the last error.
-func (q *acquirer) askServer(ctx context.Context, want *pb.Transfer, ask func() error) error {
-	h := q.hurry
-	if h == nil {
-		return q.withRetries(ctx, want, isTemporary, ask)
+// mayHurry reports whether the command may do without the answer of its server. The download then overwrites the file
+// unasked, so that file must be godwit's own: with an answer, the command might have kept anybody else's.
+func (q *acquirer) mayHurry(last, want *pb.Transfer) bool {
+	return q.hurry != nil && q.onlyNewer && q.derivedID && isUntouchedResult(localFile(q.session, want), last)
+}
+
+// isUntouchedResult reports whether the file at path, which may be "", is as the download last has written it.
+func isUntouchedResult(path string, last *pb.Transfer) bool {
+	if last.GetStatus() != pb.Transfer_COMPLETED || last.GetSkipped() {
+		return false
 	}
+	info, err := os.Stat(path)
+	return err == nil && info.Size() == last.GetProgress().GetBytesDone() && !file.ChangeTime(info).After(last.GetFinishTime().AsTime())
+}
+
+// findInHurry is [acquirer.findResult] for a command that [acquirer.mayHurry]. It finds nothing if the server is away.
+func (q *acquirer) findInHurry(ctx context.Context, want *pb.Transfer) (found *pb.Transfer, err error) {
+	h := q.hurry
+	limitResponseTime(want)
 	hosts := [2]string{place.Of(want.GetSource().GetUrl()).Host(), place.Of(want.GetDestination().GetUrl()).Host()}
 	mayRepeat := func(e *client.Error) bool {
 		_, answered := h.answered.Load(hosts)
 		return isTemporary(e) && ((answered && e.Busy) || time.Until(h.deadline) > e.RetryAfter)
 	}
-	err := q.withRetries(ctx, want, mayRepeat, ask)
+	err = q.withRetries(ctx, want, mayRepeat, func() (err error) {
+		found, err = q.session.FindResult(ctx, want, true)
+		return err
+	})
 	if err == nil {
 		h.answered.Store(hosts, true)
 	}
-	return err
+	if refusal, refused := errors.AsType[*client.Error](err); refused && isTemporary(refusal) {
+		return nil, nil
+	}
+	return found, err
 }
 
-// leavesToTransfer reports whether a detached command creates its transfer after a question has failed with err.
-func (q *acquirer) leavesToTransfer(err error) bool {
-	refusal, refused := errors.AsType[*client.Error](err)
-	return q.hurry != nil && q.onlyNewer && refused && isTemporary(refusal)
-}
-
-// limitResponseTime changes the question of a detached command with --if-newer, unless the user has said how long to wait.
-func (q *acquirer) limitResponseTime(question *pb.Transfer) {
+// limitResponseTime shortens the wait for the response to a question, unless the user has said how long to wait.
+func limitResponseTime(question *pb.Transfer) {
 	source := question.GetSource()
 	chosen := question.GetNetwork().GetFirstByteTimeout() != nil || source.GetNetwork().GetFirstByteTimeout() != nil
-	if q.hurry == nil || !q.onlyNewer || chosen || !place.SchemeOf(source.GetUrl()).TakesHTTPOptions() {
+	if chosen || !place.SchemeOf(source.GetUrl()).TakesHTTPOptions() {
 		return
 	}
 	limit := &pb.Network{FirstByteTimeout: durationpb.New(hurriedResponse)}

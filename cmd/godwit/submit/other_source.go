@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
@@ -17,17 +19,23 @@ import (
 
 // A command may find a download of another source at its destination. If that download took the new source, whoever
 // waits for it would be told of success for a file that has never arrived. The command therefore creates its own
-// transfer, and the node either cancels the earlier one or refuses; see transfer.State.YieldsTo.
+// transfer, and the node either cancels the earlier one or refuses; see transfer.State.DisplacementBy.
 
 // mayContinue reports whether last, an unfinished or failed download to the same destination, may get the settings of want.
-func (q *acquirer) mayContinue(ctx context.Context, last, want *pb.Transfer) bool {
-	if numberInSeries(last.GetId(), want.GetId()) > 0 {
-		return true
+func (q *acquirer) mayContinue(ctx context.Context, last, want *pb.Transfer) (bool, error) {
+	otherUser := place.OtherUser(last.GetSourceUserKey(), sourceUserKey(want))
+	if !otherUser && numberInSeries(last.GetId(), want.GetId()) > 0 {
+		return true, nil
 	}
-	// On a server, the download of an interrupted command keeps trying its mistyped host or its expired link.
-	corrects := !q.detached && last.GetError() != nil && pathOfSource(last) == pathOfSource(want)
-	if (isStopped(last) || corrects) && !q.session.WasDetached(last.GetId()) {
-		return true
+	wasDetached := q.session.WasDetached(last.GetId())
+	switch {
+	case isStopped(last) && !wasDetached:
+		return true, nil
+	case otherUser:
+		return false, nil
+	case !q.detached && !wasDetached && last.GetError() != nil:
+		// On a server, the download of an interrupted command keeps trying its mistyped host.
+		want = withHostOf(last, want)
 	}
 	return q.hasSameSource(ctx, last, want)
 }
@@ -39,25 +47,33 @@ func isStopped(t *pb.Transfer) bool {
 	return paused || session.Unattended(t) || t.GetStatus() == pb.Transfer_FAILED || t.GetStatus() == pb.Transfer_IDLE
 }
 
-func pathOfSource(t *pb.Transfer) string {
-	source, err := url.Parse(t.GetSource().GetUrl())
-	if err != nil {
-		return t.GetSource().GetUrl()
+// withHostOf returns want with its source on the server of last.
+func withHostOf(last, want *pb.Transfer) *pb.Transfer {
+	earlier, earlierErr := url.Parse(last.GetSource().GetUrl())
+	source, err := url.Parse(want.GetSource().GetUrl())
+	if err != nil || earlierErr != nil || earlier.Host == "" || source.Host == "" {
+		return want
 	}
-	return source.Path
+	source.Scheme = earlier.Scheme
+	source.Host = earlier.Host
+	moved := proto.CloneOf(want)
+	moved.Source.Url = source.String()
+	return moved
 }
 
 // hasSameSource reports whether want asks for the file of last, perhaps with a renewed signature.
-func (q *acquirer) hasSameSource(ctx context.Context, last, want *pb.Transfer) bool {
-	sameURL := place.RedactURL(last.GetSource().GetUrl()) == place.RedactURL(want.GetSource().GetUrl())
-	if !sameURL || place.OtherUser(last.GetSourceUserKey(), sourceUserKey(want)) {
-		return false
+func (q *acquirer) hasSameSource(ctx context.Context, last, want *pb.Transfer) (bool, error) {
+	if place.RedactURL(last.GetSource().GetUrl()) != place.RedactURL(want.GetSource().GetUrl()) {
+		return false, nil
 	}
 	if last.GetStatus() == pb.Transfer_FAILED {
-		return true
+		return true, nil
 	}
-	found, _ := q.compareRepeated(ctx, last, want) // only the node knows the query; the next call meets an error again
-	return !found.GetSourceChanged()
+	found, err := q.compareRepeated(ctx, last, want) // only the node knows the query
+	if err != nil {
+		return false, err
+	}
+	return !found.GetSourceChanged(), nil
 }
 
 // explainRefusal returns the error of a command whose download was refused beside last, which may be nil.

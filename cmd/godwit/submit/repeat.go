@@ -2,7 +2,6 @@ package submit
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,29 +22,11 @@ import (
 // slowComparison is the size in bytes from which the command says that a file is being compared.
 const slowComparison = 64 << 20
 
-// compareRepeated asks the node about the upload or move t, which has the ends of want.
+// compareRepeated asks the node about the transfer t, which has the ends of want.
 func (q *acquirer) compareRepeated(ctx context.Context, t, want *pb.Transfer) (*pb.FindResultResponse, error) {
 	same := proto.CloneOf(want)
 	same.Id = t.GetId()
-	found, err := q.session.CompareResult(ctx, &pb.FindResultRequest{Transfer: same})
-	if isFromOlderServer(found, err) {
-		return nil, errCannotCompare
-	}
-	return found, err
-}
-
-var errCannotCompare = &cli.Error{
-	Code:    string(errcode.NodeOutdated),
-	Message: "the node runs a version of godwit before 0.5.0, which cannot tell whether an earlier upload or move is still current",
-}
-
-// isFromOlderServer reports whether the outcome of FindResult shows that the server has compared nothing.
-func isFromOlderServer(found *pb.FindResultResponse, err error) bool {
-	refusal, refused := errors.AsType[*client.Error](err)
-	if !refused {
-		return err == nil && found.SourceChanged == nil
-	}
-	return refusal.Code == client.CodeIncompatible || (refusal.Code == string(errcode.Enum) && refusal.Field == "transfer.direction")
+	return q.session.CompareResult(ctx, &pb.FindResultRequest{Transfer: same})
 }
 
 // isCurrent reports whether a completed upload or move has left nothing to do.
@@ -57,7 +38,7 @@ func (q *acquirer) isCurrent(ctx context.Context, done, want *pb.Transfer) (bool
 		q.note(progress.Name(done) + ": checking the earlier upload")
 	}
 	var found *pb.FindResultResponse
-	err := q.askServer(ctx, want, func() (err error) {
+	err := q.withRetries(ctx, want, isTemporary, func() (err error) {
 		found, err = q.compareRepeated(ctx, done, want)
 		return err
 	})

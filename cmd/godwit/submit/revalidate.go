@@ -130,24 +130,25 @@ func (q *acquirer) findResult(ctx context.Context, last, want *pb.Transfer) (acq
 	if n := numberInSeries(last.GetId(), want.GetId()); n > 0 && q.derivedID {
 		next.Id = fmt.Sprintf("%s-%d", want.GetId(), n+1)
 	}
-	q.limitResponseTime(next)
 	var t *pb.Transfer
 	var err error
 	refusedIfUnproven := q.asksServers && !overwrites(want) && !hasStoredSource(want) && numberInSeries(last.GetId(), want.GetId()) > 0
-	if (q.onlyNewer && q.session.Embedded()) || refusedIfUnproven {
+	switch {
+	case q.mayHurry(last, want):
+		t, err = q.findInHurry(ctx, next)
+	case (q.onlyNewer && q.session.Embedded()) || refusedIfUnproven:
 		// A brief outage of the source must not cause a new download, nor its refusal.
-		err = q.askServer(ctx, next, func() (err error) {
+		err = q.withRetries(ctx, next, isTemporary, func() (err error) {
 			t, err = q.session.FindResult(ctx, next, q.onlyNewer)
 			return err
 		})
-		if q.leavesToTransfer(err) {
-			return acquired{}, nil
+	default:
+		if t, err = q.session.FindResult(ctx, next, q.onlyNewer); err != nil {
+			return acquired{}, ctx.Err() // the transfer will report the error
 		}
-		if err != nil {
-			return acquired{}, fmt.Errorf("ask whether the source has changed: %w", err)
-		}
-	} else if t, err = q.session.FindResult(ctx, next, q.onlyNewer); err != nil {
-		return acquired{}, ctx.Err() // the transfer will report the error
+	}
+	if err != nil {
+		return acquired{}, fmt.Errorf("ask whether the source has changed: %w", err)
 	}
 	return acquired{transfer: t, done: t != nil, unchanged: t != nil}, nil
 }
