@@ -12,7 +12,7 @@ import (
 
 	"godwit/client"
 	pb "godwit/protos/godwit/v1"
-	"godwit/storage/backend/file"
+	"godwit/storage/disk"
 	"godwit/transfer/place"
 )
 
@@ -54,7 +54,7 @@ func isUntouchedResult(path string, last *pb.Transfer) bool {
 		return false
 	}
 	info, err := os.Stat(path)
-	return err == nil && info.Size() == last.GetProgress().GetBytesDone() && !file.ChangeTime(info).After(last.GetFinishTime().AsTime())
+	return err == nil && info.Size() == last.GetProgress().GetBytesDone() && !disk.ChangeTime(info).After(last.GetFinishTime().AsTime())
 }
 
 // findInHurry is [acquirer.findResult] for a command that [acquirer.mayHurry]. It finds nothing if the server is away.

@@ -9,13 +9,15 @@ import (
 	"strconv"
 	"sync"
 	"syscall"
+
+	"godwit/storage/disk"
 )
 
 // identity returns the inode of a file and the time of its last change of any kind, in
 // nanoseconds.
 func identity(info fs.FileInfo) (inode uint64, changed int64) {
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
-		return stat.Ino, statusTime(stat).Nano()
+		return stat.Ino, disk.ChangeTime(info).UnixNano()
 	}
 	return 0, 0
 }

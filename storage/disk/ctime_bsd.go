@@ -1,6 +1,6 @@
 //go:build darwin || freebsd || netbsd
 
-package file
+package disk
 
 import "syscall"
 
