@@ -217,10 +217,10 @@ type State struct {
 	Overdue      bool      `record:"overdue"`
 	// Stalled means that the transfer has made no progress since a failure or an interruption; see [State.IsStalled].
 	Stalled bool `record:"stalled"`
-	// OrderedAt is when a user last started, repeated or retried the transfer, or zero if that was its creation. Waited
-	// is that of the order; see [State.Order].
-	OrderedAt time.Time `record:"ordered_at"`
+	// Waited is that of the order; see [State.Order]. OrderedAt is when a user last started, repeated or retried the
+	// transfer, or zero if that was its creation.
 	Waited    bool      `record:"waited"`
+	OrderedAt time.Time `record:"ordered_at"`
 	// Suspicion is the evidence that the transfer crashes the nodes that run it.
 	Suspicion Suspicion `record:"suspicion,omitempty"`
 	// AttentionDeadline is when a transfer that waits for attention fails. Resolves counts the

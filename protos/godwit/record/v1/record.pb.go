@@ -882,10 +882,10 @@ type Transfer struct {
 	Overdue bool `protobuf:"varint,201,opt,name=overdue,proto3" json:"overdue,omitempty"`
 	// The transfer has made no progress since a failure or an interruption.
 	Stalled bool `protobuf:"varint,250,opt,name=stalled,proto3" json:"stalled,omitempty"`
-	// When a user last started, repeated or retried the transfer, and whether it has waited since its first order. A node
-	// that ignores these acts as its version always has, so they need no newer format.
-	OrderedAt     *timestamppb.Timestamp `protobuf:"bytes,260,opt,name=ordered_at,json=orderedAt,proto3" json:"ordered_at,omitempty"`
+	// Whether the transfer has waited, and when a user last started, repeated or retried it. A node that ignores these
+	// acts as its version always has, so they need no newer format.
 	Waited        bool                   `protobuf:"varint,261,opt,name=waited,proto3" json:"waited,omitempty"`
+	OrderedAt     *timestamppb.Timestamp `protobuf:"bytes,260,opt,name=ordered_at,json=orderedAt,proto3" json:"ordered_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1312,18 +1312,18 @@ func (x *Transfer) GetStalled() bool {
 	return false
 }
 
-func (x *Transfer) GetOrderedAt() *timestamppb.Timestamp {
-	if x != nil {
-		return x.OrderedAt
-	}
-	return nil
-}
-
 func (x *Transfer) GetWaited() bool {
 	if x != nil {
 		return x.Waited
 	}
 	return false
+}
+
+func (x *Transfer) GetOrderedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.OrderedAt
+	}
+	return nil
 }
 
 // Suspicion is the evidence that a transfer crashes the nodes that run it.
@@ -5993,10 +5993,10 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\twork_left\x18\xa0\x01 \x01(\bR\bworkLeft\x12@\n" +
 	"\rfailing_since\x18\xc8\x01 \x01(\v2\x1a.google.protobuf.TimestampR\ffailingSince\x12\x19\n" +
 	"\aoverdue\x18\xc9\x01 \x01(\bR\aoverdue\x12\x19\n" +
-	"\astalled\x18\xfa\x01 \x01(\bR\astalled\x12:\n" +
+	"\astalled\x18\xfa\x01 \x01(\bR\astalled\x12\x17\n" +
+	"\x06waited\x18\x85\x02 \x01(\bR\x06waited\x12:\n" +
 	"\n" +
-	"ordered_at\x18\x84\x02 \x01(\v2\x1a.google.protobuf.TimestampR\torderedAt\x12\x17\n" +
-	"\x06waited\x18\x85\x02 \x01(\bR\x06waitedB\b\n" +
+	"ordered_at\x18\x84\x02 \x01(\v2\x1a.google.protobuf.TimestampR\torderedAtB\b\n" +
 	"\x06_crc64B\x0e\n" +
 	"\f_answer_size\"T\n" +
 	"\tSuspicion\x12\x16\n" +
