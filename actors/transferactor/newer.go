@@ -85,7 +85,9 @@ func (n *newerCheck) beforePublishing(ctx context.Context, to *filecopy.Target) 
 
 // move checks the source of a move, and the destination too if the source may be renamed to it.
 func (n *newerCheck) move(ctx context.Context, src filemove.File, renames bool) error {
-	if n == nil {
+	// An upload from a disk or a bucket is bound to the version that its command has found. If it failed here, the next
+	// command of an hourly job could not cancel it.
+	if n == nil || (n.spec.Direction == request.Upload && !n.spec.BetweenServers()) {
 		return nil
 	}
 	source, err := src.Backend.Stat(ctx, src.At)
