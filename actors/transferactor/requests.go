@@ -122,6 +122,10 @@ func (t *transferActor) recreate(ctx actor.Context, msg *message.Create, sender 
 		ctx.Send(sender, &message.Result{Err: record.IDConflict(t.ID)})
 	case t.state.TakesPatienceOf(&msg.State.Spec):
 		t.command(ctx, &message.Command{ID: t.ID, Event: transfer.Update{RetryFor: &msg.State.Spec.RetryFor}}, sender)
+	case t.visibleState() != &t.state:
+		// The transfer has just ended, perhaps by yielding to a file that this request may replace. If it were shown as
+		// running, the caller would follow it to its failure instead of retrying it.
+		t.command(ctx, &message.Command{ID: t.ID, Event: transfer.Repeated{}}, sender)
 	default:
 		ctx.Send(sender, &message.Result{Snapshot: t.snapshot()})
 	}
