@@ -79,7 +79,7 @@ func SyncSummary(label string, m *pb.Sync) string {
 	switch {
 	case m.GetDryRun():
 		return line + "; dry run, " + copied + " would be copied"
-	case m.GetFinishTime() == nil:
+	case m.GetFinishTime() == nil, m.GetRunTime() == nil:
 		return line + "; " + copied + " copied"
 	}
 	return line + "; " + copied + " copied in " + cli.ShortDuration(m.GetFinishTime().AsTime().Sub(m.GetRunTime().AsTime()))

@@ -7,6 +7,7 @@ import (
 	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/request"
+	"godwit/transfer/syncs"
 )
 
 // A command that finds another disk at a mount point takes that disk. The work of an earlier command ends as canceled,
@@ -34,8 +35,11 @@ func (f syncFollower) warnOfOtherDisk(ctx context.Context, m *pb.Sync) {
 		return
 	}
 	earlier, _ := CurrentRun(ctx, f.session, m.GetName(), m.GetEarlierRun()) // the next call meets the error again
-	if earlier.GetReason() == request.ReasonOtherDisk {
+	switch earlier.GetReason() {
+	case request.ReasonOtherDisk:
 		f.App.Warn("the earlier run is canceled and stays unfinished, because " + needsOtherDisk)
+	case syncs.ReasonDropped: // the request came between two attempts, and nothing records why the second was dropped
+		f.App.Warn("the earlier run is canceled and stays unfinished, because it needs another disk or has other settings")
 	}
 }
 
