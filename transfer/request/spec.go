@@ -256,8 +256,11 @@ func (s *Spec) UsesRemote(name string) bool {
 }
 
 // Places returns what a transfer writes and reads, except its mirrors. Some of the places may be zero.
-func (s *Spec) Places() []place.Place {
-	places := []place.Place{s.Destination.Place, s.Source.Place, s.BodySource, s.ContinueFrom}
+// It is small enough to be inlined, so that the slice can stay on the stack: each write of a record calls it.
+func (s *Spec) Places() []place.Place { return s.appendPlaces(make([]place.Place, 0, 4)) }
+
+func (s *Spec) appendPlaces(places []place.Place) []place.Place {
+	places = append(places, s.Destination.Place, s.Source.Place, s.BodySource, s.ContinueFrom)
 	for _, part := range s.Outgoing.Form.Parts {
 		places = append(places, part.Source)
 	}
