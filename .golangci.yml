@@ -5,6 +5,7 @@ version: "2"
 
 run:
   timeout: 15m
+  build-tags: [integration]
 
 linters:
   default: none

@@ -1,8 +1,9 @@
+//go:build integration
+
 package godwit
 
 import (
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -10,110 +11,12 @@ import (
 
 	"godwit/client"
 	"godwit/embedded"
-	"godwit/node/background"
 	pb "godwit/protos/godwit/v1"
 )
-
-// group returns a group whose texts begin with the folder of the world.
-func (w *world) group(run string) Group {
-	return Group{ID: "album", Run: run, Success: w.dir + " {total} ready", Failure: w.dir + " {id} lacks {failed}+{canceled}"}
-}
-
-// startAlbum starts a group of two downloads, the second from a path of the server.
-func (w *world) startAlbum(m *Manager, run, second string) []*Transfer {
-	w.Helper()
-	members, err := m.StartGroup(w.ctx, w.group(run), w.get("/file", "a"), w.get(second, "b"))
-	check(w.T, err)
-	return members
-}
-
-// ends returns the runs of commands and the notifications so far.
-func (w *world) ends() (runs, shown string) {
-	for line := range strings.Lines(readFile(bin + "/shown")) {
-		if text, ours := strings.CutPrefix(line, w.dir+" "); ours {
-			shown += text
-		}
-	}
-	return strings.ReplaceAll(readFile(w.dir+"/runs"), " it's $1\n", "\n"), shown
-}
 
 func (w *world) awaitRuns(n int) {
 	w.Helper()
 	w.await("a run of the command", func() bool { return strings.Count(readFile(w.dir+"/runs"), "\n") >= n })
-}
-
-func (w *world) wantEnds(wantRuns, wantShown string) {
-	w.Helper()
-	w.awaitQuiet()
-	if runs, shown := w.ends(); runs != wantRuns || shown != wantShown {
-		w.Errorf("got the runs %q and the notifications %q, want %q and %q", runs, shown, wantRuns, wantShown)
-	}
-}
-
-// pause pauses a member, and waits until the keeper has parked the ticket of its group.
-func (w *world) pause(member *Transfer) {
-	w.Helper()
-	check(w.T, member.Pause(w.ctx))
-	w.await("the parking of the ticket", func() bool {
-		return len(must(filepath.Glob(w.dir+"/state/background/tickets/*."+background.Paused))) > 0
-	})
-}
-
-func (w *world) awaitRequest() {
-	w.Helper()
-	w.await("the request", func() bool { return w.held.Load() > 0 })
-}
-
-func TestGroupEndsOnce(t *testing.T) {
-	// Each case begins while the second member waits for the server.
-	for name, meanwhile := range map[string]func(*world, *Manager, *Transfer){
-		"exit": func(*world, *Manager, *Transfer) {},
-		"repeat": func(w *world, m *Manager, _ *Transfer) {
-			w.startAlbum(m, "finish", "/held")
-			other := w.open()
-			w.startAlbum(other, "finish", "/held")
-			other.Close()
-		},
-		"pause": func(w *world, m *Manager, held *Transfer) {
-			w.pause(held)
-			m.Close()
-			w.wantEnds("", "")
-			next := w.open()
-			check(w.T, must(next.Get(w.ctx, held.ID)).Resume(w.ctx))
-			next.Close()
-		},
-		"killed keeper": func(w *world, m *Manager, held *Transfer) {
-			w.signal(syscall.SIGKILL, "--keeper")
-			must(m.Get(w.ctx, held.ID))
-		},
-		"killed relay": func(w *world, m *Manager, held *Transfer) {
-			w.signal(syscall.SIGKILL, "--relay")
-			must(m.Get(w.ctx, held.ID))
-		},
-		"power loss": func(w *world, m *Manager, _ *Transfer) {
-			m.Close()
-			w.signal(syscall.SIGKILL, "")
-			w.open().Close()
-		},
-		"shutdown": func(w *world, m *Manager, _ *Transfer) {
-			w.signal(syscall.SIGTERM, "")
-			w.open().Close()
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
-			m := w.open()
-			members := w.startAlbum(m, "finish", "/held")
-			w.awaitRequest()
-			meanwhile(w, m, members[1])
-			m.Close()
-			w.release()
-			w.wantEnds("album COMPLETED\n", "2 ready\n")
-			if got := readFile(w.dir+"/a") + readFile(w.dir+"/b"); got != content+content {
-				t.Errorf("the files have %q", got)
-			}
-		})
-	}
 }
 
 func TestGroupOfAnEngineEndsOnce(t *testing.T) {

@@ -1,3 +1,5 @@
+//go:build integration
+
 package godwit
 
 import (
@@ -13,7 +15,6 @@ import (
 	"syscall"
 	"testing"
 
-	"godwit/internal/speedtest"
 	"godwit/transfer/request"
 )
 
@@ -113,7 +114,6 @@ func TestRelayForwardsUnknownFields(t *testing.T) {
 }
 
 func TestApplicationIsSmall(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	dir := t.TempDir()
 	root := must(os.Getwd())
@@ -144,7 +144,6 @@ func TestApplicationIsSmall(t *testing.T) {
 }
 
 func TestDocumentationIsShort(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	if lines := bytes.Count(must(exec.Command("go", "doc", "-all", ".").Output()), []byte("\n")); lines > 200 {
 		t.Errorf("go doc -all prints %d lines, want at most 200", lines)

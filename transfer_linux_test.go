@@ -1,3 +1,5 @@
+//go:build integration
+
 package godwit
 
 import (
@@ -5,7 +7,6 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -85,32 +86,6 @@ func TestErrors(t *testing.T) {
 	c := must(client.New(client.Config{Servers: []string{"localhost"}, HTTPClient: &http.Client{Transport: noSocket}, MinBackoff: 1}))
 	_, err = New(c).Get(w.ctx, "a")
 	wantKind(t, "missing socket", err, nil)
-}
-
-func TestTransferIsFoundUntilAcknowledged(t *testing.T) {
-	w := newWorld(t)
-	m := w.open()
-	r := w.get("/file", "50%41 a?b#c\n100%")
-	r.ID = "a"
-	r.Labels = map[string]string{"album": "7"}
-	last := must(w.run(m, r))
-	size := int64(len(content))
-	if last.Status != Completed || last.Path != r.Path || last.Done != size || last.Total != size || !maps.Equal(last.Labels, r.Labels) {
-		t.Errorf("the last state is %+v", last)
-	}
-	if got := must(os.ReadFile(r.Path)); string(got) != content {
-		t.Errorf("the file has %q", got)
-	}
-	if got := must(io.ReadAll(must(last.Open(w.ctx)))); string(got) != content {
-		t.Errorf("Open reads %q", got)
-	}
-	if again := must(m.Start(w.ctx, r)); again.Status != Completed || w.unacknowledged(m) != "a" {
-		t.Errorf("a repeated request finds %+v among %q", again, w.unacknowledged(m))
-	}
-	check(t, last.Acknowledge(w.ctx))
-	if got := w.unacknowledged(m); got != "" {
-		t.Errorf("after Acknowledge, Transfers yields %q", got)
-	}
 }
 
 func TestAcknowledgeFreesAnID(t *testing.T) {

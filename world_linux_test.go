@@ -19,6 +19,7 @@ import (
 
 	"godwit/internal/cloudtest"
 	"godwit/internal/speedtest"
+	"godwit/node/background"
 )
 
 const content = "the content of every file"
@@ -70,7 +71,6 @@ type world struct {
 }
 
 func newWorld(t *testing.T) *world {
-	speedtest.Slow(t)
 	if output, err := build(); err != nil {
 		t.Fatalf("building godwit: %v\n%s", err, output)
 	}
@@ -194,4 +194,49 @@ func (w *world) unacknowledged(m *Manager) string {
 	}
 	slices.Sort(ids)
 	return strings.Join(ids, " ")
+}
+
+// group returns a group whose texts begin with the folder of the world.
+func (w *world) group(run string) Group {
+	return Group{ID: "album", Run: run, Success: w.dir + " {total} ready", Failure: w.dir + " {id} lacks {failed}+{canceled}"}
+}
+
+// startAlbum starts a group of two downloads, the second from a path of the server.
+func (w *world) startAlbum(m *Manager, run, second string) []*Transfer {
+	w.Helper()
+	members, err := m.StartGroup(w.ctx, w.group(run), w.get("/file", "a"), w.get(second, "b"))
+	check(w.T, err)
+	return members
+}
+
+// ends returns the runs of commands and the notifications so far.
+func (w *world) ends() (runs, shown string) {
+	for line := range strings.Lines(readFile(bin + "/shown")) {
+		if text, ours := strings.CutPrefix(line, w.dir+" "); ours {
+			shown += text
+		}
+	}
+	return strings.ReplaceAll(readFile(w.dir+"/runs"), " it's $1\n", "\n"), shown
+}
+
+func (w *world) wantEnds(wantRuns, wantShown string) {
+	w.Helper()
+	w.awaitQuiet()
+	if runs, shown := w.ends(); runs != wantRuns || shown != wantShown {
+		w.Errorf("got the runs %q and the notifications %q, want %q and %q", runs, shown, wantRuns, wantShown)
+	}
+}
+
+// pause pauses a member, and waits until the keeper has parked the ticket of its group.
+func (w *world) pause(member *Transfer) {
+	w.Helper()
+	check(w.T, member.Pause(w.ctx))
+	w.await("the parking of the ticket", func() bool {
+		return len(must(filepath.Glob(w.dir+"/state/background/tickets/*."+background.Paused))) > 0
+	})
+}
+
+func (w *world) awaitRequest() {
+	w.Helper()
+	w.await("the request", func() bool { return w.held.Load() > 0 })
 }

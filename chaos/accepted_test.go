@@ -1,3 +1,5 @@
+//go:build integration
+
 package chaos
 
 import (
@@ -13,7 +15,6 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/client"
-	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
@@ -53,7 +54,6 @@ var acceptedURLs = []struct {
 // TestAcceptedURLs creates the same transfer with every spelling of its URL, over JSON, gRPC and
 // both modes of the command line.
 func TestAcceptedURLs(t *testing.T) {
-	speedtest.Full(t)
 	t.Parallel()
 	s := serve(t, nil)
 	api := godwitv1connect.NewTransferServiceClient(h2c(t), s.url, connect.WithGRPC())
@@ -153,7 +153,6 @@ func detailOf(t *testing.T, err error) *pb.Error {
 
 // TestURLsAreSentAsGiven looks at the request line that the origin gets.
 func TestURLsAreSentAsGiven(t *testing.T) {
-	speedtest.Full(t)
 	t.Parallel()
 	var got atomic.Value
 	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

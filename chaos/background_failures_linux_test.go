@@ -1,3 +1,5 @@
+//go:build integration
+
 package chaos
 
 import (
@@ -48,7 +50,7 @@ func (l *laptop) hasResumedBig() {
 }
 
 func TestNextCommandRevivesAfterACrash(t *testing.T) {
-	l := newQuickLaptop(t)
+	l := newLaptop(t)
 	l.startBig()
 	l.crash()
 	l.says(l.run("godwit status"), "interrupted in the background", "godwit background --detach")

@@ -1,3 +1,5 @@
+//go:build integration
+
 package chaos
 
 import (
@@ -18,32 +20,6 @@ import (
 )
 
 // The tests of this file hand work to the background of a machine on which nothing fails.
-
-func TestDetachedWorkOutlastsItsTerminal(t *testing.T) {
-	l := newQuickLaptop(t)
-	l.write("up", "original/copied", "inbox/moved", "tree/a", "tree/sub/b")
-	// The first three are still under way when the terminal closes.
-	l.runOnTerminal(`
-		godwit get --detach $URL/down
-		godwit put --detach up $URL/up
-		godwit cp --detach --limit-rate 1K --id cp original/copied .
-		godwit mv --detach --start-at +2s inbox/moved .
-		godwit sync --detach tree/ mirror/`)
-	l.awaitHeld("down")
-	l.awaitHeld("up")
-	l.wantKeepers(1)
-	l.run("godwit transfer set cp --limit-rate 1G")
-	l.release()
-	l.awaitQuiet()
-	l.has("down", "copied", "moved", "mirror/a", "mirror/sub/b")
-	l.lacks("inbox/moved")
-	if got := l.file("up").uploaded.Load(); got == nil || !bytes.Equal(*got, heldContent("up")) {
-		t.Error("the server has not received the upload")
-	}
-	if left := files(t, filepath.Join(l.data, "background")); len(left) != 2 {
-		t.Errorf("the background folder has %q, want only the log and the start lock", left)
-	}
-}
 
 func TestDetachKeepsNoDescriptorAndNoFolder(t *testing.T) {
 	speedtest.Program(t, "flock")
@@ -282,7 +258,7 @@ func TestOneNotificationForAList(t *testing.T) {
 }
 
 func TestDetachRefusals(t *testing.T) {
-	l := newQuickLaptop(t)
+	l := newLaptop(t)
 	for flags, want := range map[string]string{
 		"- --detach":                             "standard output",
 		"--detach --save-cookies jar":            "--save-cookies",

@@ -40,15 +40,8 @@ type laptop struct {
 	env []string
 }
 
-// newLaptop marks a parallel test of the gate.
+// newLaptop also marks the test as parallel.
 func newLaptop(t *testing.T) *laptop {
-	t.Helper()
-	speedtest.Full(t)
-	return newQuickLaptop(t)
-}
-
-// newQuickLaptop marks a parallel test that a plain go test runs too.
-func newQuickLaptop(t *testing.T) *laptop {
 	t.Helper()
 	program := binary(t)
 	t.Parallel()

@@ -1,3 +1,5 @@
+//go:build integration
+
 package chaos
 
 import (
@@ -10,7 +12,6 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/encoding/protojson"
 
-	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/errcode"
@@ -251,7 +252,6 @@ func manyLabels(n int) (args []string) {
 // the command line, both to a server and to the command's own node. The error is the same
 // everywhere, nothing is recorded, no secret is echoed, and the server keeps running.
 func TestBadInput(t *testing.T) {
-	speedtest.Full(t)
 	t.Parallel()
 	s := serve(t, nil)
 	rows := slices.Concat(badURLs(), badHeaders(), badNumbers(), badDestinations(), badBodies(), badUploads())

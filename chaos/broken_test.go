@@ -1,3 +1,5 @@
+//go:build integration
+
 package chaos
 
 import (
@@ -5,20 +7,7 @@ import (
 	"testing"
 
 	"godwit/chaos/nodes"
-	"godwit/internal/speedtest"
 )
-
-// brokenMix returns the settings of a mix in which one node has a fault for a short time.
-func brokenMix(kind string) MixOptions {
-	return MixOptions{Nodes: 3, Faults: 1, Transfers: 8, Secured: true, Scenario: Scenario{Name: kind, Kinds: []string{kind}}}
-}
-
-// brokenForGood is like brokenMix, and the fault then returns until all work has ended.
-func brokenForGood(kind string) MixOptions {
-	o := brokenMix(kind)
-	o.Permanent = kind
-	return o
-}
 
 // wantHeld reports all violations, and each of the given promises that was not judged.
 func wantHeld(t *testing.T, r MixReport, promises ...string) {
@@ -107,7 +96,6 @@ func TestAllNodesBroken(t *testing.T) {
 
 // TestOrdinaryDays lets each ordinary day pass in a simulated cluster.
 func TestOrdinaryDays(t *testing.T) {
-	speedtest.Full(t)
 	for _, n := range ordinaryNemeses {
 		if n.Needs&needProcesses != 0 {
 			continue

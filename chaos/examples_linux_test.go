@@ -1,3 +1,5 @@
+//go:build integration
+
 package chaos
 
 import (
@@ -254,7 +256,7 @@ func forEachExample(t *testing.T, machine func(*testing.T) *laptop, test func(*v
 }
 
 func TestExamplesInTheBackground(t *testing.T) {
-	forEachExample(t, newQuickLaptop, func(v *visitor, r exampleRun) {
+	forEachExample(t, newLaptop, func(v *visitor, r exampleRun) {
 		r.finish(v, r.start(v, "", r.args))
 	})
 }

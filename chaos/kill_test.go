@@ -1,3 +1,5 @@
+//go:build integration
+
 package chaos
 
 import (
@@ -8,83 +10,13 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"godwit/chaos/nodes"
-	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
 )
-
-const (
-	// size is the size in bytes of the download during which the node is killed or stopped.
-	//
-	// rate is how many bytes per second the origin sends on each of two connections. It is low
-	// enough for a busy machine to keep up, because unread bytes in socket buffers are lost with
-	// the connection and would count as fetched.
-	size = 64 * mib
-	rate = 8 * mib
-	// inFlight is how many bytes one kill may waste: the bytes that a busy machine has not yet
-	// recorded as stored. Restarting from the beginning each time would waste more.
-	inFlight = 40 * mib
-)
-
-func TestMain(m *testing.M) {
-	ServeSimulation()
-	speedtest.Parallel(8)
-	code := m.Run()
-	if built.folder != "" {
-		_ = os.RemoveAll(built.folder)
-	}
-	os.Exit(code)
-}
-
-// built is the godwit that all tests run.
-var built struct {
-	once        sync.Once
-	folder, bin string
-	err         error
-}
-
-// binary compiles godwit when a test first needs it.
-func binary(t testing.TB) string {
-	t.Helper()
-	speedtest.Slow(t)
-	built.once.Do(build)
-	if built.err != nil {
-		t.Fatal(built.err)
-	}
-	return built.bin
-}
-
-// afterBuild returns a context whose timeout begins once godwit is compiled.
-func afterBuild(t *testing.T, timeout time.Duration) context.Context {
-	t.Helper()
-	binary(t)
-	ctx, cancel := context.WithTimeout(t.Context(), timeout)
-	t.Cleanup(cancel)
-	return ctx
-}
-
-// build compiles the binary. The binary and its folder outlive the first test that needs them.
-func build() {
-	if built.folder, built.err = os.MkdirTemp("", "godwit-chaos-"); built.err == nil {
-		built.bin, built.err = nodes.Build(context.Background(), built.folder)
-	}
-}
-
-// everything reports whether the tests that take minutes are enabled.
-var everything = os.Getenv("GODWIT_TEST_LONG") == "1"
-
-// long skips a test that takes minutes, unless it is asked for.
-func long(t testing.TB) {
-	t.Helper()
-	if !everything {
-		t.Skip("long: set GODWIT_TEST_LONG=1")
-	}
-}
 
 // chosen reports whether the i-th row of a table also gets the slower tests that each start a
 // process. One row in eight does, or every row if the long tests are enabled.
@@ -171,7 +103,6 @@ func (k *killed) judgeWaste(kills int, each int64) {
 }
 
 func TestKillGetToFile(t *testing.T) {
-	speedtest.Full(t)
 	t.Parallel()
 	dest := filepath.Join(t.TempDir(), "big")
 	k := newKilled(t, size, dest)

@@ -1,3 +1,5 @@
+//go:build integration
+
 package chaos
 
 import (
@@ -8,7 +10,6 @@ import (
 	"testing"
 
 	"godwit/client"
-	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 )
@@ -123,7 +124,6 @@ func TestMirrors(t *testing.T) {
 // TestRedirects redirects a download to a different origin. The content arrives, and no credentials
 // are sent to that origin.
 func TestRedirects(t *testing.T) {
-	speedtest.Full(t)
 	t.Parallel()
 	first := webtest.New(t, webtest.Options{Size: contentSize, Seed: 1})
 	second := webtest.New(t, webtest.Options{Size: contentSize, Seed: 1})

@@ -1,3 +1,5 @@
+//go:build integration
+
 package chaos
 
 import (
@@ -9,7 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -45,7 +46,6 @@ var remoteNames = []struct {
 // TestRemoteNames downloads into a folder, with and without a server. The result is one file whose
 // name has a single component, and an existing file of that name is kept.
 func TestRemoteNames(t *testing.T) {
-	speedtest.Full(t)
 	t.Parallel()
 	s := serve(t, nil)
 	env := environment(t)

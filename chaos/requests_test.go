@@ -1,3 +1,5 @@
+//go:build integration
+
 package chaos
 
 import (
@@ -19,14 +21,12 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/client"
-	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 )
 
 // TestBadRequests sends requests that are invalid regardless of their content.
 func TestBadRequests(t *testing.T) {
-	speedtest.Full(t)
 	t.Parallel()
 	s := serve(t, nil)
 	var zipped bytes.Buffer
@@ -83,7 +83,6 @@ func TestBadRequests(t *testing.T) {
 
 // TestBadFraming writes broken HTTP to the API.
 func TestBadFraming(t *testing.T) {
-	speedtest.Full(t)
 	t.Parallel()
 	s := serve(t, nil)
 	addr := strings.TrimPrefix(s.url, "http://")
@@ -126,7 +125,6 @@ func TestBadFraming(t *testing.T) {
 // encoding disagree about where it ends, with a second request hidden behind it. The hidden request
 // must not be executed, whichever header comes first.
 func TestTwoLengths(t *testing.T) {
-	speedtest.Full(t)
 	t.Parallel()
 	s := serve(t, nil)
 	addr := strings.TrimPrefix(s.url, "http://")
@@ -174,7 +172,6 @@ func (s *server) code(procedure, body string) string {
 
 // TestIdempotence repeats and contradicts requests.
 func TestIdempotence(t *testing.T) {
-	speedtest.Full(t)
 	t.Parallel()
 	finish := make(chan struct{})
 	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 14, Behavior: webtest.Behavior{
@@ -239,7 +236,6 @@ func TestIdempotence(t *testing.T) {
 
 // TestBadPlaces uses destinations that are not files below the root.
 func TestBadPlaces(t *testing.T) {
-	speedtest.Full(t)
 	t.Parallel()
 	o := webtest.New(t, webtest.Options{Size: 1000, Seed: 15})
 	s := serve(t, nil)

@@ -1,3 +1,5 @@
+//go:build integration
+
 package chaos
 
 import (
@@ -12,14 +14,12 @@ import (
 	"godwit/chaos/history"
 	"godwit/chaos/nodes"
 	"godwit/client"
-	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 	"godwit/storage/postgres/postgrestest"
 )
 
 func TestSimulatedRollbacks(t *testing.T) {
-	speedtest.Full(t)
 	t.Parallel()
 	scenario, err := FindScenario(history.FaultRollback)
 	postgrestest.Check(t, err)

@@ -1,3 +1,5 @@
+//go:build integration
+
 package chaos
 
 import (
@@ -8,14 +10,12 @@ import (
 	"strings"
 	"testing"
 
-	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 )
 
 // TestAdvisedCommandAcceptsARoot runs the command as in a pod: without a shell, and with the variables of the service.
 func TestAdvisedCommandAcceptsARoot(t *testing.T) {
-	speedtest.Full(t)
 	t.Parallel()
 	s := serve(t, nil)
 	if err := errors.Join(os.Rename(s.files, t.TempDir()+"/old"), os.Mkdir(s.files, 0o700)); err != nil {

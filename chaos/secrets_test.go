@@ -1,3 +1,5 @@
+//go:build integration
+
 package chaos
 
 import (
@@ -10,7 +12,6 @@ import (
 	"testing"
 
 	"godwit/client"
-	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
@@ -23,7 +24,6 @@ func placed(where string) string { return "SECRET-" + where + "-8d1f" }
 // TestSecrets puts a secret in every place that can hold one, and runs transfers with every kind of
 // end. It searches for the secrets in all output, logs, responses and stored data.
 func TestSecrets(t *testing.T) {
-	speedtest.Full(t)
 	t.Parallel()
 	h := newHaystack(t)
 	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 11})
@@ -145,7 +145,6 @@ func TestSecretsOfCommands(t *testing.T) {
 // TestWrongSecretsKey starts a server with a different key than its records were sealed with. The
 // transfers that need the key report that, and the server keeps running.
 func TestWrongSecretsKey(t *testing.T) {
-	speedtest.Full(t)
 	t.Parallel()
 	o := webtest.New(t, webtest.Options{Size: 1000, Seed: 13})
 	s := serve(t, nil)

@@ -242,7 +242,7 @@ func TestSimulatedBugsAreSeen(t *testing.T) {
 
 func TestProtocolBugsAreSeen(t *testing.T) {
 	long(t)
-	program := buildSeeded(t, "./protocols", "test", "-c", "-vet=off")
+	program := buildSeeded(t, "./protocols", "test", "-c", "-tags=integration", "-vet=off")
 	for name, subject := range protocolBugs {
 		t.Run(name, func(t *testing.T) {
 			cmd := exec.CommandContext(t.Context(), program, "-test.run", "Property/"+subject, "-cases", "2000")
@@ -258,7 +258,7 @@ func TestProtocolBugsAreSeen(t *testing.T) {
 
 func TestMoveBugsAreSeen(t *testing.T) {
 	long(t)
-	program := buildSeeded(t, "../actors/systemtest", "test", "-c", "-vet=off")
+	program := buildSeeded(t, "../actors/systemtest", "test", "-c", "-tags=integration", "-vet=off")
 	violation := regexp.MustCompile(`GODWIT_TEST_SEED=\d+: (.* is lost|an event names .*)`)
 	for _, name := range moveBugs {
 		t.Run(name, func(t *testing.T) {
@@ -272,4 +272,16 @@ func TestMoveBugsAreSeen(t *testing.T) {
 			t.Logf("%s", violation.Find(out))
 		})
 	}
+}
+
+// brokenMix returns the settings of a mix in which one node has a fault for a short time.
+func brokenMix(kind string) MixOptions {
+	return MixOptions{Nodes: 3, Faults: 1, Transfers: 8, Secured: true, Scenario: Scenario{Name: kind, Kinds: []string{kind}}}
+}
+
+// brokenForGood is like brokenMix, and the fault then returns until all work has ended.
+func brokenForGood(kind string) MixOptions {
+	o := brokenMix(kind)
+	o.Permanent = kind
+	return o
 }

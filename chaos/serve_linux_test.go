@@ -1,3 +1,5 @@
+//go:build integration
+
 package chaos
 
 import (
@@ -6,7 +8,6 @@ import (
 	"syscall"
 	"testing"
 
-	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 )
@@ -14,7 +15,6 @@ import (
 // TestDiskFull downloads to a disk that is too small. No truncated file is published, the reason is
 // shown, and the download resumes when space is free.
 func TestDiskFull(t *testing.T) {
-	speedtest.Full(t)
 	if os.Geteuid() != 0 {
 		t.Skip("only root can make a small disk")
 	}

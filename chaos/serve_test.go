@@ -1,3 +1,5 @@
+//go:build integration
+
 package chaos
 
 import (
@@ -13,7 +15,6 @@ import (
 
 	"godwit/chaos/nodes"
 	"godwit/client"
-	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 )
@@ -173,7 +174,6 @@ func TestDeadStore(t *testing.T) {
 // TestCarelessUmask runs a server and a command with umask 0. Other users must be able neither to
 // read their private files nor to write their results.
 func TestCarelessUmask(t *testing.T) {
-	speedtest.Full(t)
 	t.Parallel()
 	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 17, Behavior: webtest.Behavior{Rate: 16 << 20}})
 	home := t.TempDir()

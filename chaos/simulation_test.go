@@ -1,3 +1,5 @@
+//go:build integration
+
 package chaos
 
 import (
@@ -10,9 +12,8 @@ import (
 	"godwit/internal/speedtest"
 )
 
-// TestSimulation injects 20 faults into simulated clusters, or 100 in the gate.
+// TestSimulation injects 100 faults into simulated clusters, or 20 under the race detector.
 func TestSimulation(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	const seeds = 2
 	faults := speedtest.Cases(20, 100, 100)
@@ -35,7 +36,6 @@ func TestSimulation(t *testing.T) {
 }
 
 func TestCrashedSeedKeepsItsLog(t *testing.T) {
-	speedtest.Slow(t)
 	program := filepath.Join(t.TempDir(), "worker")
 	if err := os.WriteFile(program, []byte("#!/bin/sh\necho 'panic: on purpose'\nexit 2\n"), 0o700); err != nil {
 		t.Fatal(err)

@@ -1,3 +1,5 @@
+//go:build integration
+
 package chaos
 
 import (
@@ -6,7 +8,6 @@ import (
 	"testing"
 
 	"godwit/client"
-	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
@@ -33,7 +34,6 @@ var denials = []struct {
 // TestStoresThatDeny writes to stores that deny writes, through a server and with a command. A
 // denied request is not repeated, the cause is shown, and nothing is left.
 func TestStoresThatDeny(t *testing.T) {
-	speedtest.Full(t)
 	t.Parallel()
 	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 18})
 	for _, c := range denials {

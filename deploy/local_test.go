@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package deploy_test runs the scripts of this folder.
 package deploy_test
 

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -8,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"godwit/internal/speedtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
@@ -37,7 +38,6 @@ func (p *parity) refusesEverywhere(place, server, code string) {
 }
 
 func TestStateInS3IsOutOfReach(t *testing.T) {
-	speedtest.Slow(t)
 	fake := s3test.NewFake(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", s3test.AccessKey)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", s3test.SecretKey)
@@ -67,7 +67,6 @@ func TestStateInS3IsOutOfReach(t *testing.T) {
 }
 
 func TestStateBelowAFileRootIsOutOfReach(t *testing.T) {
-	speedtest.Slow(t)
 	server := newOrigin(t).URL("/f")
 	p := newParity(t, func(c *config.Config) { c.FileRoots = append(c.FileRoots, c.DataDir) })
 	data := p.cfg.DataDir

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -104,7 +106,6 @@ func zipped(t *testing.T, text string) string {
 
 // TestListsOfAllKinds requests nonexistent pages from each list.
 func TestListsOfAllKinds(t *testing.T) {
-	speedtest.Slow(t)
 	b := startBad(t, nil)
 	other := startBad(t, nil)
 	lists := []string{"TransferService/ListTransfers", "GroupService/ListGroups", "CompletionService/ListCompletionGroups", "TaskService/ListTasks"}
@@ -203,7 +204,6 @@ func TestQuotas(t *testing.T) {
 // TestHiddenCharacters checks that characters that could control a terminal are refused, and that
 // text that only looks like markup is unchanged.
 func TestHiddenCharacters(t *testing.T) {
-	speedtest.Slow(t)
 	b := startBad(t, nil)
 	for _, text := range []string{`\u001b[31m`, `\u009b31m`, `\u0007`, `a\nb`, `\u202e`, `\u2066`, `\u0000`, strings.Repeat("a", 257), strings.Repeat("a", 1<<20)} {
 		for _, kind := range b.kinds() {

@@ -1,4 +1,4 @@
-//go:build linux
+//go:build (integration || race) && linux
 
 package node
 
@@ -12,7 +12,6 @@ import (
 	"syscall"
 	"testing"
 
-	"godwit/internal/speedtest"
 	"godwit/node/config"
 	"godwit/node/subprocess"
 	pb "godwit/protos/godwit/v1"
@@ -124,7 +123,6 @@ func TestArgumentsAndEnvironmentOfACommand(t *testing.T) {
 }
 
 func TestCommandsThatMisbehave(t *testing.T) {
-	speedtest.Slow(t)
 	endless, endlessGone := pipe(t)
 	forking, forkingGone := pipe(t)
 	b := startFromFile(t, fmt.Sprintf(`

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -16,7 +18,6 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/internal/speedtest"
 	"godwit/node/api"
 	"godwit/node/attach"
 	pb "godwit/protos/godwit/v1"
@@ -153,7 +154,6 @@ func TestCommandsUseTheirOwnServerAndKeys(t *testing.T) {
 // If a command with keys for a different server takes over the node, the transfer is not resumed
 // with those keys. The original command, rerun with new keys, finishes the transfer.
 func TestTransferWaitsForItsCommand(t *testing.T) {
-	speedtest.Slow(t)
 	dir := t.TempDir()
 	store := newKeyedStore(t, func(op, key string) s3test.Fault {
 		if op == "PutObject" && key == "old" {

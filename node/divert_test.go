@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -114,7 +116,6 @@ func (c *trio) wantNobodyImpaired() {
 }
 
 func TestOneServerMovesOnlyItsShards(t *testing.T) {
-	speedtest.Slow(t)
 	inTrio(t, func(c *trio) {
 		partner := c.serveAt(partnerIP, 0)
 		public := c.serveAt(publicIP, 30)
@@ -253,7 +254,6 @@ func TestLookupGoesToAnotherNode(t *testing.T) {
 
 // A load balancer chooses a node for each connection, as a Service of Kubernetes does.
 func TestLookupBehindALoadBalancer(t *testing.T) {
-	speedtest.Slow(t)
 	inTrio(t, func(c *trio) {
 		var dials atomic.Int32
 		transport := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {

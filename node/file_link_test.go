@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -11,7 +13,6 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/internal/speedtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -29,7 +30,6 @@ func linkToFile(t *testing.T, n *Node, token, url string) (string, error) {
 }
 
 func TestLinkToAFileGivesOnlyThatFile(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	root := t.TempDir()
 	err := errors.Join(os.Mkdir(root+"/ml", 0o700), os.Symlink("../foreign", root+"/ml/link"))
@@ -70,7 +70,6 @@ func TestLinkToAFileGivesOnlyThatFile(t *testing.T) {
 }
 
 func TestLinkToAFileThatIsCutOff(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Length", "200000")

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -12,7 +14,6 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
 
-	"godwit/internal/speedtest"
 	"godwit/node/config"
 )
 
@@ -47,7 +48,6 @@ func TestGRPCHealthFollowsReadiness(t *testing.T) {
 }
 
 func TestGRPCReflection(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	n := startNode(t, withRootToken(t, config.Config{}))
 	c := grpcreflect.NewClient(grpcClient(t), "http://"+n.Addr(), connect.WithGRPC())

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -416,7 +418,6 @@ func (m team) wantOwnLists() {
 }
 
 func TestWatchOfAllTransfersStaysInItsNamespace(t *testing.T) {
-	speedtest.Slow(t)
 	p := newParity(t)
 	teams := []team{p.team("default"), p.team("ml")}
 	for _, m := range teams {

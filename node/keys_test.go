@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -471,7 +473,6 @@ func TestWorkWaitsForUnservedRecords(t *testing.T) {
 }
 
 func TestRecordsReturnWithTheirKey(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		const ip = "10.0.0.1"
 		origin := webtest.New(s, webtest.Options{Seed: 1, Size: 1000, Addr: ":80", Listen: s.servers.Listen})

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -14,7 +16,6 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/internal/speedtest"
 	"godwit/node/apigate"
 	"godwit/node/config"
 	"godwit/node/statestore"
@@ -47,7 +48,6 @@ func (p *parity) synced(s *pb.Sync) (last *pb.Sync) {
 }
 
 func TestFilesOfANamespaceAreItsOwn(t *testing.T) {
-	speedtest.Slow(t)
 	p := newParity(t)
 	ml := p.team("ml")
 	web := p.team("web")
@@ -112,7 +112,6 @@ func TestSyncAboveTheRootOfANamespaceLeavesItAlone(t *testing.T) {
 }
 
 func TestSyncKeepsItsCopyOfAFolderThatANamespaceGets(t *testing.T) {
-	speedtest.Slow(t)
 	backup := t.TempDir()
 	p := newParity(t, func(c *config.Config) { c.FileRoots = append(c.FileRoots, backup) })
 	p.local("own", "content")
@@ -171,7 +170,6 @@ func TestTransferWaitsWhileItsNamespaceDoesNotAllowIt(t *testing.T) {
 }
 
 func TestTransferCanBeRemovedAfterItsNamespaceLostThePlace(t *testing.T) {
-	speedtest.Slow(t)
 	p := newParity(t)
 	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 64 << 20})
 	lake := newKeyedStore(t, nil)
@@ -331,7 +329,6 @@ func TestMadeSecretsDifferBetweenNamespaces(t *testing.T) {
 }
 
 func TestExportAndImportKeepNamespaces(t *testing.T) {
-	speedtest.Slow(t)
 	p := newParity(t)
 	ml := p.team("ml")
 	if err := os.Mkdir(ml.file("tree"), 0o700); err != nil {

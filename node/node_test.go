@@ -504,3 +504,7 @@ func TestNodeSaysWhyItIsNotReady(t *testing.T) {
 		}
 	}
 }
+
+func between(id, source, destination string) *pb.Transfer {
+	return &pb.Transfer{Id: id, Source: &pb.Endpoint{Url: source}, Destination: &pb.Endpoint{Url: destination}}
+}

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -17,7 +19,6 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"godwit/internal/speedtest"
 	"godwit/node/config"
 	"godwit/node/openapi"
 )
@@ -203,7 +204,6 @@ func (d *describedNode) prepare(method string) {
 // TestOpenAPIExamples checks that a node accepts the example of each method, that it refuses the example
 // without a required field, and that responses have their required fields.
 func TestOpenAPIExamples(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	d := startDescribed(t)
 	d.origin.Handle("/march.csv", http.NotFoundHandler())
@@ -261,7 +261,6 @@ func (s apiSchema) sample() any {
 // TestFieldsOfTheServerAreReadOnly sends each field that the document allows in a resource. The invalid name
 // keeps the requests from taking effect.
 func TestFieldsOfTheServerAreReadOnly(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	d := startDescribed(t)
 	for _, name := range []string{"Transfer", "Sync", "Group", "CompletionGroup", "WarmSet", "Remote"} {

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -7,12 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 )
 
 func TestWatchShowsAnOutageOfTheStore(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		var down atomic.Bool
 		store, err := s.servers.Serve(":9001", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -11,7 +13,6 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/internal/speedtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -129,7 +130,6 @@ func (s *simulation) startSlowDownloads(api string, n int) (owners map[string]st
 }
 
 func TestRatesOutliveTheirNode(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		const downloads = 6
 		api := s.start(ip1)
@@ -183,7 +183,6 @@ func TestRatesOutliveTheirNode(t *testing.T) {
 }
 
 func TestAttemptSaysWhyItsNodeStopped(t *testing.T) {
-	speedtest.Slow(t)
 	for event, reason := range map[string]string{"kill": "died", "drain": "drained", "cordon": "drained", "join": "balanced"} {
 		t.Run(event, func(t *testing.T) {
 			simulate(t, func(s *simulation) {
@@ -262,7 +261,6 @@ func (s *simulation) createRestingWork(api string) {
 }
 
 func TestListsAreFilteredAndOrdered(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		api := s.start(ip1)
 		s.start(ip2)
@@ -304,7 +302,6 @@ func TestListsAreFilteredAndOrdered(t *testing.T) {
 }
 
 func TestIdlePageCostsTheStateStoreNothing(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		var requests atomic.Int64
 		addr, err := s.servers.Serve(":9001", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

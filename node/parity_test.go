@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -26,7 +28,6 @@ type parityLine struct {
 }
 
 func TestParity(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	for _, paragraph := range []struct {
 		name  string

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -10,7 +12,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )
@@ -73,7 +74,6 @@ func (u *waitingUpload) ends(code errcode.Code, content string) {
 }
 
 func TestTransferThatHasWaitedKeepsANewerFile(t *testing.T) {
-	speedtest.Slow(t)
 	days := map[string]func(*waitingUpload){
 		"nothing happens": func(u *waitingUpload) { u.ends("", "ordered") },
 		"done by hand": func(u *waitingUpload) {
@@ -106,7 +106,6 @@ func TestTransferThatHasWaitedKeepsANewerFile(t *testing.T) {
 
 // An endpoint for uploads need not respond to other requests.
 func TestUploadThatHasWaitedNeedsNoLookAtItsDestination(t *testing.T) {
-	speedtest.Slow(t)
 	for _, status := range []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusMethodNotAllowed, http.StatusInternalServerError} {
 		t.Run(http.StatusText(status), func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
@@ -119,7 +118,6 @@ func TestUploadThatHasWaitedNeedsNoLookAtItsDestination(t *testing.T) {
 }
 
 func TestUploadThatHasWaitedKeepsAnEditThatIsMadeWhileItRuns(t *testing.T) {
-	speedtest.Slow(t)
 	for _, scheme := range []string{"webdav", "sftp", "ftp"} {
 		t.Run(scheme, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {

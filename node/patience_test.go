@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -163,7 +165,6 @@ func (w *cutWriter) Write(b []byte) (int, error) {
 }
 
 func TestPortalOnlyDelays(t *testing.T) {
-	speedtest.Slow(t)
 	for name, portal := range map[string]http.HandlerFunc{
 		"page":     portalPage,
 		"redirect": portalRedirect,
@@ -203,7 +204,6 @@ func TestPortalOnlyDelays(t *testing.T) {
 }
 
 func TestPortalDoesNotSwallowAnUpload(t *testing.T) {
-	speedtest.Slow(t)
 	loginPage := func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, "<html><form><input type=password></form></html>")
 	}
@@ -253,7 +253,6 @@ func TestPortalDoesNotSwallowAnUpload(t *testing.T) {
 }
 
 func TestResumeTriesAtOnce(t *testing.T) {
-	speedtest.Slow(t)
 	inVirtualTime(t, func(t *testing.T) {
 		server := startUnsteadyServer(t, 8<<20, hangUp)
 		n := startPatientNode(t)
@@ -272,7 +271,6 @@ func TestResumeTriesAtOnce(t *testing.T) {
 }
 
 func TestAttentionEndsWhenBytesFlow(t *testing.T) {
-	speedtest.Slow(t)
 	inVirtualTime(t, func(t *testing.T) {
 		server := startUnsteadyServer(t, 8<<20, hangUp)
 		n := startPatientNode(t)
@@ -288,7 +286,6 @@ func TestAttentionEndsWhenBytesFlow(t *testing.T) {
 }
 
 func TestWhatPatienceDoesNotOutlast(t *testing.T) {
-	speedtest.Slow(t)
 	inVirtualTime(t, func(t *testing.T) {
 		refusing := startUnsteadyServer(t, 8, respondWith(http.StatusUnauthorized))
 		away := startUnsteadyServer(t, 8, hangUp)
@@ -312,7 +309,6 @@ func TestWhatPatienceDoesNotOutlast(t *testing.T) {
 }
 
 func TestMistypedNameFailsOnceOthersResolve(t *testing.T) {
-	speedtest.Slow(t)
 	inVirtualTime(t, func(t *testing.T) {
 		network := clustertest.NewNetwork(1)
 		host := network.Host("127.0.0.1")

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -176,7 +178,6 @@ func TestNodeWithAnotherCertificateIsCutOff(t *testing.T) {
 }
 
 func TestWorkLeavesANodeWithoutARoute(t *testing.T) {
-	speedtest.Slow(t)
 	var f faults
 	inTrio(t, func(c *trio) {
 		f.noRoute.Store(true)
@@ -341,7 +342,6 @@ func TestConnectionsOfAllProtocolsAreCompared(t *testing.T) {
 }
 
 func TestConnectionForAnotherNodeObeysEgressRules(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		s.start(ip1)
 		server := network.Target{Scheme: "http", Address: serversIP + ":9000"}

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -17,7 +19,6 @@ import (
 	"golang.org/x/crypto/ssh"
 	"google.golang.org/protobuf/proto"
 
-	"godwit/internal/speedtest"
 	"godwit/node/config"
 	"godwit/node/secret"
 	"godwit/node/statestore"
@@ -35,10 +36,6 @@ func accessKey(id string) *pb.RemoteSecret {
 
 func s3Remote(name string, server *keyedStore) *pb.Remote {
 	return &pb.Remote{Name: name, Url: "s3://data/ml", S3: &pb.S3Settings{Endpoint: server.Endpoint}, Secret: accessKey(name)}
-}
-
-func between(id, source, destination string) *pb.Transfer {
-	return &pb.Transfer{Id: id, Source: &pb.Endpoint{Url: source}, Destination: &pb.Endpoint{Url: destination}}
 }
 
 func (p *parity) remote(r *pb.Remote) *pb.Remote {
@@ -151,7 +148,6 @@ func TestNewAccessKeyReachesARunningTransfer(t *testing.T) {
 
 // A node may have the old login in its cache when the server begins to refuse it.
 func TestNewPasswordIsUsedAfterARefusal(t *testing.T) {
-	speedtest.Slow(t)
 	p := newParity(t)
 	var password, received atomic.Value
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -7,7 +9,6 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/internal/speedtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
@@ -17,7 +18,6 @@ import (
 // The permission to put objects is enough to store results in S3, both new results and results that
 // an error has interrupted.
 func TestRightToPutIsEnough(t *testing.T) {
-	speedtest.Slow(t)
 	fake := s3test.NewFake(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", s3test.AccessKey)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", s3test.SecretKey)

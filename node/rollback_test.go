@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -75,7 +77,6 @@ func TestRevocationOutlivesARollback(t *testing.T) {
 }
 
 func TestRollbackOfAStoppedNodeIsReported(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		const ip = "10.0.0.1"
 		folder := s.TempDir()
@@ -173,7 +174,6 @@ func TestSyncRemovesOnlyPartialFilesOfLostTransfers(t *testing.T) {
 }
 
 func TestInboxOfAStoppedNodeOutlivesARollback(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		const ip = "10.0.0.1"
 		var accepts, named atomic.Bool

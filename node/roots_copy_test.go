@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -8,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"godwit/internal/speedtest"
 	"godwit/node/config"
 	"godwit/node/fileroot"
 	pb "godwit/protos/godwit/v1"
@@ -52,7 +53,6 @@ func (s *simulation) marker() string {
 }
 
 func TestMountsChangeToACopyOneAtATime(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		s.startNodes(2)
 		m := s.copyOfShare()
@@ -84,7 +84,6 @@ func TestMountsChangeToACopyOneAtATime(t *testing.T) {
 }
 
 func TestStoppedClusterMovesToACopy(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		s.startNodes(2)
 		s.kills[ip1]()
@@ -99,7 +98,6 @@ func TestStoppedClusterMovesToACopy(t *testing.T) {
 
 // A stale copy cannot be told from a planned move, so the node with the share must not be told that it has the copy.
 func TestFirstNodeOfAStoppedClusterHasAStaleCopy(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		s.startNodes(2)
 		s.kills[ip1]()
@@ -120,7 +118,6 @@ func TestFirstNodeOfAStoppedClusterHasAStaleCopy(t *testing.T) {
 }
 
 func TestCopyIsMountedUnderARunningNode(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		m := newMount(s.T)
 		s.start(ip1, m.attach) // the oldest node has no privilege
@@ -141,7 +138,6 @@ func TestCopyIsMountedUnderARunningNode(t *testing.T) {
 }
 
 func TestNodeWithACopyMeetsTheOthersLater(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		s.start(ip1)
 		time.Sleep(time.Minute)
@@ -154,7 +150,6 @@ func TestNodeWithACopyMeetsTheOthersLater(t *testing.T) {
 
 // The second node has the share, but a cache hides its files from the first for a while.
 func TestShareThatLookedLikeACopyIsUsedLater(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		s.start(ip1)
 		m := s.copyOfShare()
@@ -174,7 +169,6 @@ func TestShareThatLookedLikeACopyIsUsedLater(t *testing.T) {
 }
 
 func TestCleanupsStopNothing(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		s.start(ip1)
 		s.writeInRoot("result")
@@ -208,7 +202,6 @@ func TestCleanupsStopNothing(t *testing.T) {
 }
 
 func TestRootIsAddedInARollingRestart(t *testing.T) {
-	speedtest.Slow(t)
 	for name, isFirst := range map[string]bool{"first root": true, "second root": false} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(s *simulation) {

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -212,7 +214,6 @@ func TestFaultOfAllRootsMovesNoShard(t *testing.T) {
 
 // The nodes are in the middle of a rolling restart that adds or removes a root.
 func TestRootThatOthersLackMovesNoShard(t *testing.T) {
-	speedtest.Slow(t)
 	for name, hasShare := range map[string]bool{"only root": false, "second root": true} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(s *simulation) {
@@ -243,7 +244,6 @@ func TestRootThatOthersLackMovesNoShard(t *testing.T) {
 }
 
 func TestFaultOfAnotherRootHidesNoLostShare(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		extra := newMount(s.T)
 		extra.only = s.TempDir()
@@ -260,7 +260,6 @@ func TestFaultOfAnotherRootHidesNoLostShare(t *testing.T) {
 }
 
 func TestFirstNodeOfANewClusterLacksTheShare(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		m := newMount(s.T)
 		m.fault.Store(unmounted)
@@ -294,7 +293,6 @@ func TestFirstNodeOfANewClusterLacksTheShare(t *testing.T) {
 }
 
 func TestSingleNodeWaitsUntilAReplacedRootIsAccepted(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		origin := webtest.New(s, webtest.Options{Size: 1, Addr: ":80", Listen: s.servers.Listen})
 		api := s.client(s.start(ip1))
@@ -343,7 +341,6 @@ func TestSingleNodeWaitsUntilAReplacedRootIsAccepted(t *testing.T) {
 }
 
 func TestAcceptedRootDiffersFromItsMountPoint(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		m := newMount(s.T)
 		m.fault.Store(unmounted)

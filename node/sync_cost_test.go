@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -13,7 +15,6 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -111,7 +112,6 @@ func TestIdleInboxCostsAtMostADollarAMonth(t *testing.T) {
 }
 
 func TestRunOfNamedFilesKeepsOtherPagesUnread(t *testing.T) {
-	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		const files = 200 // three pages in a cluster
 		api, b := s.startBilled(2)

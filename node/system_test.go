@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -16,7 +18,6 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/internal/speedtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
@@ -157,7 +158,6 @@ func TestHangupReadsTokensAgain(t *testing.T) {
 }
 
 func TestNodeOnS3(t *testing.T) {
-	speedtest.Slow(t)
 	fake := s3test.NewFake(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", s3test.AccessKey)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", s3test.SecretKey)

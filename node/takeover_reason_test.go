@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -5,13 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"godwit/internal/speedtest"
 	"godwit/node/config"
 	"godwit/storage/backend/webtest"
 )
 
 func TestOnlyDeathsCountAsDeaths(t *testing.T) {
-	speedtest.Slow(t)
 	for _, event := range []string{"drain", "stop", "kill"} {
 		t.Run(event, func(t *testing.T) {
 			simulate(t, func(s *simulation) {

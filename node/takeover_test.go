@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -10,7 +12,6 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/internal/cloudtest"
-	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 )
@@ -18,7 +19,6 @@ import (
 // startHost runs another process that serves the data dir.
 func startHost(t *testing.T, dir string) *exec.Cmd {
 	t.Helper()
-	speedtest.Slow(t)
 	cmd := exec.CommandContext(t.Context(), os.Args[0])
 	cmd.Env = cloudtest.Environ(os.Environ(), hostDir+"="+dir)
 	out, err := cmd.StdoutPipe()
@@ -39,7 +39,6 @@ func startHost(t *testing.T, dir string) *exec.Cmd {
 }
 
 func TestTakeoverFromAKilledProcess(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	const size = 96 << 20
 	origin := webtest.New(t, webtest.Options{Seed: 4, Size: size, Behavior: webtest.Behavior{Rate: 16 << 20}})

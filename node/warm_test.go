@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package node
 
 import (
@@ -214,7 +216,6 @@ func TestWarmSetKeepsTheLastGoodList(t *testing.T) {
 // transfers no content. When run as a long test, it uses a set's default number of URLs, and spends
 // most of its time on their first downloads.
 func TestWarmSetUnchanged(t *testing.T) {
-	speedtest.Slow(t)
 	n := 100
 	if speedtest.Current() == speedtest.TierLong {
 		n = 1000
@@ -311,7 +312,6 @@ func TestWarmSetChangedWhileItRuns(t *testing.T) {
 
 // TestWarmSetRemovedWhileItCreatesDownloads checks that no download remains.
 func TestWarmSetRemovedWhileItCreatesDownloads(t *testing.T) {
-	speedtest.Slow(t)
 	o := newOrigin(t)
 	turnOn(o, "/held", 100<<10)
 	p := newParity(t)
@@ -358,7 +358,6 @@ func TestWarmSetGoesOnAfterARestart(t *testing.T) {
 }
 
 func TestWarmSetRefuses(t *testing.T) {
-	speedtest.Slow(t)
 	lists := newShelf(t, nil)
 	p := newParity(t)
 	for field, change := range map[string]func(*pb.WarmSet){

@@ -27,7 +27,6 @@ import (
 // steps of the node they may act, a user may pause or cancel, the destination may lose its files or get
 // false copies, and the node may die or be stopped. The consumer of an outbox does not wait for events.
 func TestMoveModel(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	var arrivals, renamed, collected, events, deaths, stops atomic.Int64
 	cases := playCases(t, func(r *randomCase) {

@@ -76,7 +76,6 @@ func model(o modelOptions, source, destination files, owners map[string]authorsh
 
 // TestSyncModel runs random commands on random trees, while nodes die and sources fail.
 func TestSyncModel(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	var commands, successes atomic.Int64
 	cases := playCases(t, func(r *randomCase) {

@@ -17,7 +17,6 @@ import (
 // meanwhile. The work must then do what is left of its order without destroying anything newer. A new request must
 // have its usual result.
 func TestWaitingModel(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	playWaitingCases(t, speedtest.Cases(12, 100, 1000), false)
 }

@@ -5,9 +5,9 @@
 // changes the content and refuses one optional request. A case never combines faults that no client
 // could detect, such as new content with the old size and the old time.
 //
-//	go test ./chaos/protocols                       # 60 cases of each protocol and direction
-//	GODWIT_TEST_LONG=1 go test ./chaos/protocols    # 10,000
-//	go test ./chaos/protocols -run 'Property/ftp-down' -seed 4711 -cases 1
+//	go test -tags integration ./chaos/protocols                       # 60 cases of each protocol and direction
+//	GODWIT_TEST_LONG=1 go test -tags integration ./chaos/protocols    # 10,000
+//	go test -tags integration ./chaos/protocols -run 'Property/ftp-down' -seed 4711 -cases 1
 //
 // This package is not a supported API, and may change in any release.
 package protocols

@@ -1,3 +1,5 @@
+//go:build integration
+
 package protocols
 
 import (
@@ -75,7 +77,6 @@ func (w *world) scenarioOf(path string) *scenario {
 }
 
 func TestProperty(t *testing.T) {
-	speedtest.Slow(t)
 	cases := speedtest.Cases(8, 60, 10_000)
 	if *caseCount > 0 {
 		cases = *caseCount

@@ -1,3 +1,5 @@
+//go:build integration
+
 package scaleout
 
 import (
@@ -61,14 +63,12 @@ func wantEfficiency(t *testing.T, c Case, want float64) simulated {
 }
 
 func TestUnevenNodesAndFiles(t *testing.T) {
-	speedtest.Full(t)
 	for _, c := range Uneven() {
 		t.Run(c.Name, func(t *testing.T) { wantEfficiency(t, c, 1/1.3) })
 	}
 }
 
 func TestEightNodes(t *testing.T) {
-	speedtest.Full(t)
 	for _, c := range EqualNodes(8) {
 		t.Run(c.Name, func(t *testing.T) { wantEfficiency(t, c, 0.9) })
 	}

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -11,7 +13,6 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"godwit/internal/speedtest"
 	"godwit/storage/backend/sftp/sftptest"
 )
 
@@ -21,7 +22,6 @@ var flagInAdvice = regexp.MustCompile(`(?:use|give|with) (--?[a-z-]+(?: [A-Z][^\
 // Each command fails. The test runs the commands that its error advises, or else puts the advised flag in
 // place of the mistake. The command must then succeed.
 func TestAdviceLeadsToSuccess(t *testing.T) {
-	speedtest.Slow(t)
 	for _, c := range []struct{ before, command, mistake string }{
 		{"", "remote create partner sftp://bob@$SFTP/~/", "--password sesame"},
 		{"remote create partner sftp://bob:old@$SFTP/~/", "remote set partner", "--password sesame"},
@@ -89,7 +89,6 @@ func privateFile(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestStatusAdvisesALoginBeforeARetry(t *testing.T) {
-	speedtest.Slow(t)
 	for _, source := range []string{"$SITE/private", "web:private"} {
 		t.Run(source, func(t *testing.T) {
 			w := newCopyWorld(t)

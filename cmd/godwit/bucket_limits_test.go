@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -78,7 +80,6 @@ func TestMoveToAnotherBucketTakesItsKey(t *testing.T) {
 }
 
 func TestKeysOfGoogleAndAzureStayWithTheirBucket(t *testing.T) {
-	speedtest.Slow(t)
 	for _, move := range fileAndFolder {
 		w := newCopyWorld(t)
 		google := useGoogle(t)

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -25,7 +27,6 @@ func fileNamedF(t *testing.T, data []byte) string {
 }
 
 func TestPastedSASURL(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}
@@ -153,7 +154,6 @@ func TestMoveRemovesMarkersOfEmptiedFolders(t *testing.T) {
 
 // Terraform's markers have a byte of content.
 func TestListingAcceptsSmallMarkers(t *testing.T) {
-	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	google := useGoogle(t)
 	google.Put("bucket", "a/", gcstest.Object{Data: []byte(" ")})
@@ -167,7 +167,6 @@ func TestListingAcceptsSmallMarkers(t *testing.T) {
 }
 
 func TestOddMetadataIsCopied(t *testing.T) {
-	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	azure := useAzure(t)
 	useGoogle(t).Put("bucket", "f", gcstest.Object{Data: []byte("x"), Metadata: map[string]string{"v1/width": "7", "bell": "\a"}})

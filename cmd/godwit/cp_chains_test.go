@@ -1,14 +1,13 @@
+//go:build integration || race
+
 package main
 
 import (
 	"strings"
 	"testing"
-
-	"godwit/internal/speedtest"
 )
 
 func TestDestinationIsAnotherSourceThroughALink(t *testing.T) {
-	speedtest.Slow(t)
 	const files = "p/s/x=1 p/s/s/x=2 q->p"
 	for _, s := range []situation{
 		{commands: "mv @p/s/** @q/ --if-exists overwrite", code: 2, says: "both a source and the destination"},

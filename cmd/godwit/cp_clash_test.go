@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -8,12 +10,9 @@ import (
 	"testing"
 
 	"golang.org/x/net/webdav"
-
-	"godwit/internal/speedtest"
 )
 
 func TestClashCheckSelectsAsTheRunDoes(t *testing.T) {
-	speedtest.Slow(t)
 	playSituations(t, []situation{
 		{
 			name:     "links that are skipped",
@@ -65,7 +64,6 @@ func lowerCaseServer(t *testing.T) (url, folder string) {
 }
 
 func TestNamesThatDifferInCase(t *testing.T) {
-	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	t.Chdir(t.TempDir())
 	sources := map[string]string{"a/IMG.jpg": "1", "a/img.jpg": "2", "b/Img.jpg": "3", "c/S/x": "4", "c/s/x": "5"}

@@ -1,15 +1,14 @@
+//go:build integration || race
+
 package main
 
 import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"godwit/internal/speedtest"
 )
 
 func TestDifferentFolderCopiesHaveDifferentNames(t *testing.T) {
-	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	t.Chdir(t.TempDir())
 	writeFiles(t, ".", map[string]string{"a/x": "1"})
@@ -28,7 +27,6 @@ func TestDifferentFolderCopiesHaveDifferentNames(t *testing.T) {
 }
 
 func TestUploadKeepsItsUser(t *testing.T) {
-	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	t.Chdir(t.TempDir())
 	writeFiles(t, ".", map[string]string{"f": "1"})

@@ -1,15 +1,15 @@
+//go:build integration || race
+
 package main
 
 import (
 	"net/url"
 	"testing"
 
-	"godwit/internal/speedtest"
 	"godwit/storage/backend/placetest"
 )
 
 func TestCopyIntoAFolderKeepsTheName(t *testing.T) {
-	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	folder := w.destination(t, "file")
 	bucket := w.destination(t, "s3")

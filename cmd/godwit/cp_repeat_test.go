@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -12,7 +14,6 @@ import (
 )
 
 func TestRepeatedCopyAsksTheFileServer(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}

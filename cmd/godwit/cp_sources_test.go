@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -12,7 +14,6 @@ import (
 )
 
 func TestCopySources(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}
@@ -151,7 +152,6 @@ func TestCopySources(t *testing.T) {
 }
 
 func TestWildcardsAndFoldersOnEveryPlace(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -94,7 +96,6 @@ func asNginx(server http.Handler, module bool) http.HandlerFunc {
 }
 
 func TestWarningOfDotFilesOnNginx(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -29,7 +31,6 @@ func echoRequest(w http.ResponseWriter, r *http.Request) {
 
 // The arguments are what the shell makes of the commands that Chromium and Firefox write.
 func TestCopyAsCurl(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}

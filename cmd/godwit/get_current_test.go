@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -78,7 +80,6 @@ func (n nightly) expect(what, content string, kept bool) {
 }
 
 func TestGetKeepsOnlyTheCurrentVersion(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}
@@ -177,7 +178,6 @@ func TestGetComparesVersionsOfOneResource(t *testing.T) {
 }
 
 func TestGetNoticesWebPage(t *testing.T) {
-	speedtest.Slow(t)
 	t.Chdir(t.TempDir())
 	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
 	const table, page = "id,name\n", "<!DOCTYPE html><title>Sign in</title>"

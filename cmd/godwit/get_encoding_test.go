@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -75,7 +77,6 @@ func encodingServer(t *testing.T) string {
 }
 
 func TestCompressedResponses(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}
@@ -129,7 +130,6 @@ func TestCompressedResponses(t *testing.T) {
 }
 
 func TestCompressedResponsesInCopiesAndSyncs(t *testing.T) {
-	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	t.Chdir(t.TempDir())
 	url := encodingServer(t) + "always/"

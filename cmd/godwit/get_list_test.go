@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -9,8 +11,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-
-	"godwit/internal/speedtest"
 )
 
 // TestLongListReportsItsExceptions has enough files for brief states, which must hide nothing.
@@ -65,7 +65,6 @@ func TestListWithOneDestinationBehindLink(t *testing.T) {
 }
 
 func TestListOnBusyServer(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	var requests atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -115,7 +117,6 @@ func (s *pageSite) wantSaved(want string) {
 
 // eachPageCase runs a test for each case, by itself and in a list.
 func eachPageCase(t *testing.T, cases []pageCase, test func(s *pageSite, asList bool)) {
-	speedtest.Slow(t)
 	t.Parallel()
 	for _, c := range cases {
 		for _, asList := range []bool{false, true} {
@@ -223,7 +224,6 @@ func TestSavedPageIsReplaced(t *testing.T) {
 }
 
 func TestSavedPageWithoutRecordIsNoResult(t *testing.T) {
-	speedtest.Slow(t)
 	s := newPageSite(t, pageCase{path: "/cells.h5ad"})
 	s.get(0, false) // nothing shows yet that this is no page
 	forget := []string{"transfer", "rm", filepath.Join(s.dir, "out", "cells.h5ad"), "--data-dir", filepath.Join(s.dir, "data")}
@@ -237,7 +237,6 @@ func TestSavedPageWithoutRecordIsNoResult(t *testing.T) {
 }
 
 func TestMessageInPlaceOfTheRest(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	file := strings.Repeat(zipStart, 10_000)
 	for name, c := range map[string]struct {
@@ -289,7 +288,6 @@ func TestMessageInPlaceOfTheRest(t *testing.T) {
 }
 
 func TestKeptFileIsVerifiedByTheNode(t *testing.T) {
-	speedtest.Slow(t)
 	sum := fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(zipStart)))
 	for _, c := range []struct {
 		kept, status string

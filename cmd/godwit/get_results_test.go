@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -190,7 +192,6 @@ func TestListKeepsFolders(t *testing.T) {
 }
 
 func TestListLimitsEachFile(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}

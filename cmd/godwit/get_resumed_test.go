@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -40,7 +42,6 @@ func getWithCode(t *testing.T, want int, args ...string) string {
 }
 
 func TestListTakesOneCommit(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}
@@ -114,7 +115,6 @@ func TestListTakesOneCommit(t *testing.T) {
 }
 
 func TestListsThatNeedNoHub(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}
@@ -161,7 +161,6 @@ func (f *versionedFile) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestIfNewerAsksAgainForUnfinishedWork(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}

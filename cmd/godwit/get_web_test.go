@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -94,7 +96,6 @@ func TestGetCarriesCookies(t *testing.T) {
 }
 
 func TestGetFollowsRedirectsWithLogins(t *testing.T) {
-	speedtest.Slow(t)
 	dir := t.TempDir()
 	content := strings.Repeat("0123456789abcde\n", 1<<20)
 	file := filepath.Join(dir, "big.txt")

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -7,12 +9,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/client"
-	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 )
 
 func TestHiddenQueryIsRefusedAsInput(t *testing.T) {
-	speedtest.Slow(t)
 	ctx := t.Context()
 	root := t.TempDir()
 	c, err := client.New(client.Config{Servers: []string{serveHere(t, root)}})

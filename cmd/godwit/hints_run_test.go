@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -71,7 +73,6 @@ func TestAdvisedCommandsWork(t *testing.T) {
 }
 
 func TestFoldersNamedLikeGuessedCommands(t *testing.T) {
-	speedtest.Slow(t)
 	playSituations(t, []situation{
 		{name: "the folder exists", before: "status/f=1", commands: "sync status b", after: "status/f=1 b/f=1"},
 		{name: "a missing folder resembles a command", commands: "sync src b", code: 4},

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -103,7 +105,6 @@ func TestEveryCommandKeepsToHostConnections(t *testing.T) {
 }
 
 func TestHostLimitsAreCheckedAndStored(t *testing.T) {
-	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	t.Chdir(t.TempDir())
 	url, _ := serveSerially(t)

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -9,13 +11,11 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"godwit/internal/speedtest"
 	"godwit/storage/backend/hf/hftest"
 )
 
 // TestFolders runs the scripts for hf:// URLs, get -r and wildcards. $SITE serves the working folder.
 func TestFolders(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	type hubKey struct{}
 	testscript.Run(t, testscript.Params{

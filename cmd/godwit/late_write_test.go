@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -13,7 +15,6 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/net/webdav"
 
-	"godwit/internal/speedtest"
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/sftp/sftptest"
 )
@@ -146,7 +147,6 @@ func (l *lateWrite) deliver(args ...string) {
 }
 
 func TestUploadSurvivesLateWrite(t *testing.T) {
-	speedtest.Slow(t)
 	for protocol, serve := range map[string]func(*lateWrite) []string{
 		"WebDAV": (*lateWrite).serveWebDAV,
 		"FTP":    (*lateWrite).serveFTP,
@@ -167,7 +167,6 @@ func TestUploadSurvivesLateWrite(t *testing.T) {
 
 // The third write of a sync has the temporary name of the first.
 func TestSyncRepairsVeryLateWrite(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	l := newLateWrite(t, 2)
 	writeDated(t, filepath.Join(l.served, "file"), "older", time.Now().Add(-2*time.Hour))
@@ -178,7 +177,6 @@ func TestSyncRepairsVeryLateWrite(t *testing.T) {
 }
 
 func TestFailedRepairOfLateWriteKeepsBackup(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	l := newLateWrite(t, 2)
 	l.laterFailures = 1
@@ -192,7 +190,6 @@ func TestFailedRepairOfLateWriteKeepsBackup(t *testing.T) {
 
 // A short file at a name that was free may be that of another writer.
 func TestSyncReportsVeryLateWrite(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	l := newLateWrite(t, 2)
 	args := append([]string{"sync", l.source + "/"}, l.serveFTP()...)
@@ -203,7 +200,6 @@ func TestSyncReportsVeryLateWrite(t *testing.T) {
 }
 
 func TestUploadLogsTheTemporaryFileThatStays(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	l := newLateWrite(t, 1)
 	handler := &webdav.Handler{FileSystem: webdav.Dir(l.served), LockSystem: webdav.NewMemLS()}

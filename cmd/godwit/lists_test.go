@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -16,14 +18,12 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"godwit/internal/cloudtest"
-	"godwit/internal/speedtest"
 )
 
 // TestScriptLists runs the scripts about lists and checksums. $SITE and $OTHER are two web servers, see
 // [listSite]. $MD5, $SHA256 and $SHA384 are digests of the content of their files, $WRONG is another
 // SHA-256. These variables are also expanded in the files of a script.
 func TestScriptLists(t *testing.T) {
-	speedtest.Slow(t)
 	t.Parallel()
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/lists", RequireExplicitExec: true,

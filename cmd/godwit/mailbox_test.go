@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -171,7 +173,6 @@ func TestMoveToAMailboxKeepsOneCopy(t *testing.T) {
 
 // A sync looks at the first bytes of a large file on a web server, which may count as its delivery.
 func TestLargeFileThatAWebServerSendsOnceFails(t *testing.T) {
-	speedtest.Slow(t)
 	root := speedtest.MemoryDir(t)
 	writeDated(t, filepath.Join(root, "once"), strings.Repeat("x", syncs.LargeFile+1), time.Now().Add(-time.Hour))
 	writeDated(t, filepath.Join(root, "stays"), "x", time.Now().Add(-time.Hour))
@@ -201,7 +202,6 @@ func (w removesAtHeader) WriteHeader(status int) {
 }
 
 func TestMailboxThatLooksLikeOpenSSH(t *testing.T) {
-	speedtest.Slow(t)
 	for _, command := range []string{"get", "sync"} {
 		m := newMailboxTest(t, &sftptest.Mailbox{LosesOpenFile: true}, 10)
 		m.server.LikeOpenSSH.Store(true)

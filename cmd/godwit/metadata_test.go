@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -65,7 +67,6 @@ func (w *copyWorld) wantHeaders(t *testing.T, name string, want http.Header) {
 }
 
 func TestCopiesOfObjectsKeepTheirHeaders(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}
@@ -91,7 +92,6 @@ func TestCopiesOfObjectsKeepTheirHeaders(t *testing.T) {
 }
 
 func TestOptionsOfObjectsApplyToEveryCopy(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}
@@ -281,7 +281,6 @@ func TestCopiesAreNotMoreOpenThanTheirSources(t *testing.T) {
 }
 
 func TestObjectsFromFileServersGetTheTypeOfTheirNames(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -87,7 +89,6 @@ func (w *copyWorld) wantStoredWith(t *testing.T, name string, want http.Header) 
 }
 
 func TestMoveWithinS3KeepsAttributes(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}
@@ -102,7 +103,6 @@ func TestMoveWithinS3KeepsAttributes(t *testing.T) {
 }
 
 func TestMoveWithinAzureKeepsAttributes(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}
@@ -134,7 +134,6 @@ func TestMoveWithinAzureKeepsAttributes(t *testing.T) {
 }
 
 func TestMoveWithinGoogleKeepsAttributes(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}
@@ -179,7 +178,6 @@ func TestMoveKeepsBlobOfAnotherType(t *testing.T) {
 }
 
 func TestMoveKeepsSourceOfPoorerCopy(t *testing.T) {
-	speedtest.Slow(t)
 	for code, move := range fileAndFolder {
 		w := newCopyWorld(t)
 		w.putObject("bucket/from/file", []byte("same"), http.Header{"X-Amz-Tagging": {"retain=forever"}})
@@ -225,7 +223,6 @@ func TestMoveWhoseTagsAreRefused(t *testing.T) {
 }
 
 func TestMoveToAnotherKindOfPlaceWarns(t *testing.T) {
-	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	useGoogle(t)
 	for _, to := range []string{"gs://bucket/", t.TempDir() + "/"} {
@@ -249,7 +246,6 @@ func TestArchivedSourceKeepsAttributes(t *testing.T) {
 }
 
 func TestMoveBetweenBucketsKeepsEmptyFolders(t *testing.T) {
-	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	azure := useAzure(t)
 	azure.Hierarchical = true

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -12,7 +14,6 @@ import (
 
 	"golang.org/x/net/webdav"
 
-	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
 )
 
@@ -38,7 +39,6 @@ func TestProbeIsWrittenAtTheSource(t *testing.T) {
 }
 
 func TestProbeThatStaysIsReported(t *testing.T) {
-	speedtest.Slow(t)
 	for _, move := range fileAndFolder {
 		w := newCopyWorld(t)
 		w.putObject("bucket/from/file", []byte("text"), http.Header{})

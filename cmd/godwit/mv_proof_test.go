@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -221,7 +223,6 @@ func TestLastingDamageKeepsTheSource(t *testing.T) {
 
 // This WebDAV server keeps no times, so a damaged copy looks like the file of another writer.
 func TestDamagedCopyOfUnknownOriginStays(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}
@@ -265,7 +266,6 @@ func TestFileThatReplacesANewCopyIsKept(t *testing.T) {
 }
 
 func TestUnreadableCopyKeepsTheSource(t *testing.T) {
-	speedtest.Slow(t)
 	for name, code := range map[string]int{"mv": 1, "mv -r": 7, "webhook": 7} {
 		w := newCopyWorld(t)
 		var readable atomic.Bool
@@ -297,7 +297,6 @@ func TestUnreadableCopyKeepsTheSource(t *testing.T) {
 }
 
 func TestMoveToWriteOnlyBucket(t *testing.T) {
-	speedtest.Slow(t)
 	for _, c := range []struct {
 		name             string
 		ignores, damages bool
@@ -385,7 +384,6 @@ func TestMoveOntoALinkToTheSource(t *testing.T) {
 
 // Another mover takes the source, or gives it its name back, while it is set aside.
 func TestSourceThatAnotherMoverTakes(t *testing.T) {
-	speedtest.Slow(t)
 	for _, c := range []struct {
 		name, before string
 		restores     bool

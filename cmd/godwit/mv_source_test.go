@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -59,7 +61,6 @@ func TestMoveRemovesOnlyProvenSources(t *testing.T) {
 }
 
 func TestMoveOntoAnotherNameOfTheSource(t *testing.T) {
-	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	for _, to := range placetest.Destinations(t, t.TempDir(), w.s3) {
 		if to.Folder == "" {
@@ -195,7 +196,6 @@ func TestMoveToProtectedArchive(t *testing.T) {
 }
 
 func TestOppositeMoves(t *testing.T) {
-	speedtest.Slow(t)
 	for _, other := range []string{"s3://two/x", filepath.Join(t.TempDir(), "x")} {
 		w := newCopyWorld(t)
 		placetest.PutObject(t, w.s3, "one/x", []byte("one"))

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -28,7 +30,6 @@ func playOnFTP(t *testing.T, s situation) {
 }
 
 func TestFoldersThatOverlapOnAServer(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}
@@ -60,7 +61,6 @@ func TestMoveOntoALinkToAFolderOnAServer(t *testing.T) {
 }
 
 func TestFolderInsideAnother(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -14,7 +16,6 @@ import (
 )
 
 func TestLatestPutCommandWins(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}

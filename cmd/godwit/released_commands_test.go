@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -8,7 +10,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/internal/speedtest"
 )
 
 // TestReleasedSurfaceOfVariables checks that a released variable applies to the same released commands as before.
@@ -37,7 +38,6 @@ func TestVersionIgnoresAnArgument(t *testing.T) {
 }
 
 func TestReleasedCommandLines(t *testing.T) {
-	speedtest.Slow(t)
 	t.Setenv("GODWIT_DRY_RUN", "1")
 	t.Setenv("GODWIT_EXCLUDE", "x")
 	playSituations(t, []situation{

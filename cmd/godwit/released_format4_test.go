@@ -1,4 +1,4 @@
-//go:build linux
+//go:build (integration || race) && linux
 
 package main
 

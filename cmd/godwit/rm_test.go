@@ -1,15 +1,15 @@
+//go:build integration || race
+
 package main
 
 import (
 	"strings"
 	"testing"
 
-	"godwit/internal/speedtest"
 	"godwit/storage/backend/ftp/ftptest"
 )
 
 func TestRemovalsDoNotGuessPatterns(t *testing.T) {
-	speedtest.Slow(t)
 	playSituations(t, []situation{
 		{
 			name:     "rm again",

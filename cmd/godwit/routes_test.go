@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -266,7 +268,6 @@ func (f *fault) outcomeOf(r route) outcome {
 }
 
 func TestRoutes(t *testing.T) {
-	speedtest.Slow(t)
 	world := newRouteWorld(t)
 	// Trips mostly wait, so more of them run at a time than t.Parallel allows. Under the race detector they compete
 	// for one processor, and so many would exceed their time limits.

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -40,7 +42,7 @@ var unwatchedWays = []way{detached, crashed, byAPI}
 // sampledWays returns the unwatched ways of one row of the table below the long tier. They start processes or a
 // service, so the default tier has only one; shift varies its choice.
 func sampledWays(tier speedtest.Tier, shift int) []way {
-	if tier >= speedtest.TierAll {
+	if tier >= speedtest.TierIntegration {
 		return unwatchedWays
 	}
 	return []way{unwatchedWays[shift%len(unwatchedWays)]}

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -31,7 +33,6 @@ func (w *copyWorld) exits(t *testing.T, code int, args ...string) string {
 }
 
 func TestSyncOfLargeFileWithoutConditionalWrites(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -26,7 +28,6 @@ func largeFolder(t *testing.T) (folder string, content []byte) {
 }
 
 func TestRequestsForLargeFileOfSync(t *testing.T) {
-	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	from, content := largeFolder(t)
 	var mu sync.Mutex

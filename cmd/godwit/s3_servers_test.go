@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -11,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/transfer/syncs"
 )
@@ -76,7 +77,6 @@ func TestObjectInPartsIsNotAdoptedByItsUploadTime(t *testing.T) {
 }
 
 func TestLargeFileGoesToTheS3ServerOfItsSync(t *testing.T) {
-	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	local := filepath.Dir(fileWith(t, strings.Repeat("x", syncs.LargeFile+1)))
 	w.exits(t, 0, "sync", "create", "named", local, "s3://bucket/to/")

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -62,7 +64,6 @@ func TestPatternThatTheShellHasExpanded(t *testing.T) {
 }
 
 func TestPatternThatCannotMatch(t *testing.T) {
-	speedtest.Slow(t)
 	const before = "logs/old=1 logs/keep/a=2 b/keep/c=3 list=logs/keep s3://one/logs/keep/a=4"
 	playSituations(t, slices.Concat(
 		refused(before, `write "/keep"`,
@@ -133,7 +134,6 @@ func onFileServers(t *testing.T, kinds []string, test func(t *testing.T, p place
 }
 
 func TestMoveFromALinkOnAServer(t *testing.T) {
-	speedtest.Slow(t)
 	onFileServers(t, []string{"sftp", "ftp"}, func(t *testing.T, p placetest.Place, godwit func(int, ...string) string) {
 		writeFiles(t, p.Folder, map[string]string{"a/x": "1"})
 		if err := os.Symlink("a", filepath.Join(p.Folder, "link")); err != nil {
@@ -154,7 +154,6 @@ func TestMoveFromALinkOnAServer(t *testing.T) {
 }
 
 func TestNameWithTwoReadings(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}
@@ -211,7 +210,6 @@ func TestListWithUntidyPaths(t *testing.T) {
 }
 
 func TestListWhosePathsAllMiss(t *testing.T) {
-	speedtest.Slow(t)
 	const before = "a/x=1 b/ list=y"
 	const move = "sync a b --remove-source --files-from list"
 	playSituations(t, []situation{
@@ -265,7 +263,6 @@ func TestNeedlessBackslash(t *testing.T) {
 }
 
 func TestAdoptedCopyGetsTheTimeOfItsSource(t *testing.T) {
-	speedtest.Slow(t)
 	onFileServers(t, []string{"sftp", "ftp"}, func(t *testing.T, p placetest.Place, godwit func(int, ...string) string) {
 		modified := time.Unix(1e9, 0)
 		writeDated(t, "x", "1", modified)
@@ -284,7 +281,6 @@ func TestAdoptedCopyGetsTheTimeOfItsSource(t *testing.T) {
 }
 
 func TestNextReleaseWithTheSameDate(t *testing.T) {
-	speedtest.Slow(t)
 	npm := time.Unix(499162500, 0)
 	onFileServers(t, []string{"sftp", "ftp", "webdav"}, func(t *testing.T, p placetest.Place, godwit func(int, ...string) string) {
 		writeFiles(t, p.Folder, map[string]string{"live/version": ""})

@@ -40,12 +40,22 @@ type inMemory struct{ tests *testing.M }
 
 func (m inMemory) Run() int { return speedtest.RunInMemory(m.tests) }
 
+// journeys are the scripts that run without the tag integration: one for each main command, and two for operators.
+var journeys = []string{"get", "put", "sync", "mv", "teams", "transfers"}
+
 // TestScript runs the command as a process. $API is a server with a few nodes and a few transfers
 // in all states. $DEAD is an address without a server. $ORIGIN is a web server that has the same
 // content (12 MiB, three parts) under every path, and $SHA256 is the digest of that content.
 func TestScript(t *testing.T) {
 	t.Parallel()
-	runScripts(t, "testdata/script", 12<<20, nil)
+	scripts := testscript.Params{Dir: "testdata/script"}
+	if speedtest.Current() < speedtest.TierIntegration {
+		for _, name := range journeys {
+			scripts.Files = append(scripts.Files, filepath.Join(scripts.Dir, name+".txtar"))
+		}
+		scripts.Dir = ""
+	}
+	runScripts(t, scripts, 12<<20, nil)
 }
 
 // TestScriptS3 adds two real S3 stores. The buckets of the first are folders in $BUCKETS. The
@@ -56,17 +66,17 @@ func TestScriptS3(t *testing.T) {
 	other := s3test.StartVersity(t)
 	store.Bucket(t, "results")
 	other.Bucket(t, "results")
-	runScripts(t, "testdata/s3", 32<<20, map[string]string{
+	runScripts(t, testscript.Params{Dir: "testdata/s3"}, 32<<20, map[string]string{
 		"AWS_ENDPOINT_URL_S3": store.Endpoint, "AWS_REGION": "us-east-1", "BUCKETS": store.Dir,
 		"OTHER_ENDPOINT": other.Endpoint, "OTHER_BUCKETS": other.Dir,
 		"AWS_ACCESS_KEY_ID": s3test.AccessKey, "AWS_SECRET_ACCESS_KEY": s3test.SecretKey,
 	})
 }
 
-func runScripts(t *testing.T, dir string, size int64, variables map[string]string) {
-	speedtest.Slow(t)
+func runScripts(t *testing.T, scripts testscript.Params, size int64, variables map[string]string) {
 	testscript.RunT(adviceChecker{t}, testscript.Params{
-		Dir:                 dir,
+		Dir:                 scripts.Dir,
+		Files:               scripts.Files,
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
 		Condition:           scriptCondition,
@@ -82,16 +92,12 @@ func runScripts(t *testing.T, dir string, size int64, variables map[string]strin
 	})
 }
 
-// scriptCondition defines the condition [full], which is to scripts what [speedtest.Full] is to tests,
-// and the condition [dbusmock].
+// scriptCondition defines the condition [dbusmock].
 func scriptCondition(name string) (bool, error) {
-	switch name {
-	case "full":
-		return speedtest.Current() >= speedtest.TierAll, nil
-	case "dbusmock":
-		return exec.Command("/usr/bin/python3", "-c", "import dbusmock").Run() == nil, nil
+	if name != "dbusmock" {
+		return false, fmt.Errorf("unknown condition %q", name)
 	}
-	return false, fmt.Errorf("unknown condition %q", name)
+	return exec.Command("/usr/bin/python3", "-c", "import dbusmock").Run() == nil, nil
 }
 
 func setUp(env *testscript.Env, size int64) error {

@@ -1,15 +1,14 @@
+//go:build integration || race
+
 package main
 
 import (
 	"fmt"
 	"os"
 	"testing"
-
-	"godwit/internal/speedtest"
 )
 
 func TestSlotsLimitTheFilesOfACommand(t *testing.T) {
-	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("file", []byte("content"), 0o600); err != nil {

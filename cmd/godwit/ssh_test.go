@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -52,7 +54,6 @@ func (h sshHome) run(command string, code int, says string) {
 }
 
 func TestSSHConfiguration(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}
@@ -160,7 +161,6 @@ func TestFileThatGrows(t *testing.T) {
 }
 
 func TestWrongPasswordIsSentOnce(t *testing.T) {
-	speedtest.Slow(t)
 	h := newSSHHome(t)
 	server := sftptest.New(t, h.dir, nil)
 	h.write(".ssh/known_hosts", server.KnownHost())

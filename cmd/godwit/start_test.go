@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -14,7 +16,6 @@ import (
 // TestInitializationAllocatesLittle keeps the first garbage collection from starting before main has postponed it,
 // which adds a tenth to the CPU time of a small download.
 func TestInitializationAllocatesLittle(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Race {
 		t.Skip("the race detector enlarges allocations")
 	}

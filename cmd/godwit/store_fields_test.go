@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -52,7 +54,6 @@ func TestChangeOfMetadataDoesNotRenewGoogleObject(t *testing.T) {
 }
 
 func TestUnfinishedAzureCopyIsNotAnEmptyFile(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}

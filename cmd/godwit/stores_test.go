@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -157,7 +159,6 @@ func TestStaleMD5OfABlob(t *testing.T) {
 }
 
 func TestCommandsInEachStore(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}
@@ -182,7 +183,6 @@ func TestCommandsInEachStore(t *testing.T) {
 }
 
 func TestSameCommandInAnotherAccount(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}

@@ -1,13 +1,10 @@
+//go:build integration || race
+
 package main
 
-import (
-	"testing"
-
-	"godwit/internal/speedtest"
-)
+import "testing"
 
 func TestRunThatLacksWhatWasAskedFor(t *testing.T) {
-	speedtest.Slow(t)
 	const cache = "blobs/1=w a/model->../blobs/1"
 	playSituations(t, []situation{
 		{name: "only links", before: "a/ " + cache, after: cache, commands: "sync a b", code: 7, says: "nothing was copied"},

@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -135,7 +137,6 @@ func TestOddNamesThereAndBack(t *testing.T) {
 }
 
 func TestCopyKeepsOddNames(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}

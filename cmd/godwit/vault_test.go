@@ -1,3 +1,5 @@
+//go:build integration || race
+
 package main
 
 import (
@@ -35,7 +37,6 @@ func init() {
 // TestNewObjectStore uses an object store that no file of the product knows as the source, the destination
 // and the remote of cp and sync.
 func TestNewObjectStore(t *testing.T) {
-	speedtest.Slow(t)
 	if speedtest.Fork(t) {
 		return
 	}

@@ -65,7 +65,7 @@ type listed struct {
 // listWithDependencies returns the packages of the module in a folder, their tests and their dependencies. Each
 // package comes after those that it imports.
 func listWithDependencies(t *testing.T, folder, system string) (all []listed) {
-	cmd := exec.CommandContext(t.Context(), "go", "list", "-deps", "-test", "-json=ImportPath,Dir,GoFiles,ImportMap,DepOnly", "./...")
+	cmd := exec.CommandContext(t.Context(), "go", "list", "-tags=integration", "-deps", "-test", "-json=ImportPath,Dir,GoFiles,ImportMap,DepOnly", "./...")
 	cmd.Dir = folder
 	cmd.Env = append(cmd.Environ(), "GOOS="+system, "GOARCH=arm64", "CGO_ENABLED=0")
 	cmd.Stderr = t.Output()

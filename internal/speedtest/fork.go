@@ -47,7 +47,6 @@ func runCopy(t *testing.T) (output string, err error) {
 		"-test.v",
 		"-test.run=^" + regexp.QuoteMeta(t.Name()) + "$",
 		"-test.skip=" + testFlag("skip"),
-		"-test.short=" + testFlag("short"),
 	}
 	// A copy that hangs must end first. Otherwise it would stay behind, and nobody would see its stacks.
 	if deadline, ok := t.Deadline(); ok {

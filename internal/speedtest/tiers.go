@@ -4,6 +4,10 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
 	"testing"
 )
 
@@ -12,41 +16,47 @@ type Tier int
 
 // The tiers, and the commands that choose them.
 const (
-	TierShort   Tier = iota // go test -short: no other processes
-	TierDefault             // go test: only what needs nothing but Go
-	TierAll                 // GODWIT_TEST_ALL=1: also real servers, the browser and other programs
-	TierLong                // GODWIT_TEST_LONG=1: also what takes minutes
+	TierDefault     Tier = iota // go test: only what is quick, and needs nothing but Go
+	TierIntegration             // go test -tags integration: also the suites of the whole program, real servers and the browser
+	TierLong                    // GODWIT_TEST_LONG=1: also what takes minutes
 )
 
-// Current returns the tier of this run.
-func Current() Tier { return tierOf(testing.Short(), os.Getenv) }
+// tagged reports whether the program was built with the tag integration. A constant in a tagged file would make
+// the go command compile all tests that import this package a second time.
+var tagged = sync.OnceValue(func() bool {
+	info, ok := debug.ReadBuildInfo()
+	return ok && slices.ContainsFunc(info.Settings, func(s debug.BuildSetting) bool {
+		return s.Key == "-tags" && slices.Contains(strings.Split(s.Value, ","), "integration")
+	})
+})
 
-func tierOf(short bool, getenv func(string) string) Tier {
+// Current returns the tier of this run.
+func Current() Tier { return tierOf(tagged(), os.Getenv("GODWIT_TEST_LONG")) }
+
+func tierOf(integration bool, long string) Tier {
 	switch {
-	case short:
-		return TierShort
-	case getenv("GODWIT_TEST_LONG") == "1":
+	case long == "1":
 		return TierLong
-	case getenv("GODWIT_TEST_ALL") != "":
-		return TierAll
+	case integration:
+		return TierIntegration
 	}
 	return TierDefault
 }
 
-// Slow skips a test with -short. It marks a test that starts a process, or takes about a second.
+// Slow is like [Full], but the race detector runs the test even without the tag. It marks a test that starts a
+// process, or takes about a second.
 func Slow(tb testing.TB) {
 	tb.Helper()
-	if Current() < TierDefault {
-		tb.Skip("slow: run without -short")
+	if !Race {
+		Full(tb)
 	}
 }
 
-// Full skips a test unless GODWIT_TEST_ALL is set. It marks a test that needs a program other
-// than Go, or takes a few seconds.
+// Full skips a test in the default tier. It marks a test that needs a program other than Go, or takes a few seconds.
 func Full(tb testing.TB) {
 	tb.Helper()
-	if Current() < TierAll {
-		tb.Skip("set GODWIT_TEST_ALL=1")
+	if Current() < TierIntegration {
+		tb.Skip("run with -tags integration")
 	}
 }
 
@@ -59,14 +69,11 @@ func Long(tb testing.TB) {
 	}
 }
 
-// Cases returns the number of cases of a random test: few by default, a quarter of them with
-// -short, and more in the higher tiers.
-func Cases(few, all, long int) int {
+// Cases returns the number of cases of a random test: few by default, and more in the higher tiers.
+func Cases(few, integration, long int) int {
 	switch Current() {
-	case TierShort:
-		return max(few/4, 1)
-	case TierAll:
-		return Size(all, few)
+	case TierIntegration:
+		return Size(integration, few)
 	case TierLong:
 		return long
 	}
@@ -93,11 +100,11 @@ func Linux(tb testing.TB, need string) {
 	}
 }
 
-// Missing skips a test because a program is missing. With GODWIT_TEST_ALL=1 it fails the test
+// Missing skips a test because a program is missing. With the tag integration it fails the test
 // instead, so that a skip is not mistaken for a pass.
 func Missing(tb testing.TB, why any) {
 	tb.Helper()
-	if os.Getenv("GODWIT_TEST_ALL") != "" {
+	if tagged() {
 		tb.Fatal(why)
 	}
 	tb.Skip(why)

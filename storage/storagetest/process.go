@@ -30,7 +30,6 @@ func Main(m *testing.M) {
 // Role returns the arguments that were passed to [Process], for TestRole. In other processes it
 // skips the test.
 func Role(t *testing.T) (role, root string) {
-	speedtest.Slow(t)
 	role = os.Getenv(roleEnv)
 	if role == "" {
 		t.Skip("only of use in a process started by another test")
@@ -50,6 +49,7 @@ func Process(role, root string) *exec.Cmd {
 // with "ack ". It returns the rest of the last such line. The process may also kill itself earlier.
 func KillAfter(t *testing.T, cmd *exec.Cmd, acks int) (last string) {
 	t.Helper()
+	speedtest.Slow(t)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)

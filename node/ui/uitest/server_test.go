@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package uitest tests the web page in a real browser, against nodes in separate processes.
 //
 // The tests do not depend on the wording of a node's messages: they compare the page with the API.

@@ -75,7 +75,7 @@ func StartSeaweedFS(tb testing.TB) (endpoint string) {
 }
 
 // command returns a command that has a folder of its own, and none of the user's settings. These
-// programs are not in Debian, so a missing one skips the test even with GODWIT_TEST_ALL.
+// programs are not in Debian, so a missing one skips the test even with the tag integration.
 func command(tb testing.TB, program string) *exec.Cmd {
 	tb.Helper()
 	if speedtest.Current() < speedtest.TierLong {
