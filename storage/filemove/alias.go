@@ -173,7 +173,7 @@ func markerName(token, name string) string {
 //
 // The destination may be a FUSE mount of the source folder. Its cache can hide a marker, and can still show a
 // file while the source is set aside. The move would take the source for its own copy and remove it. So a
-// file that was already on such a mount is not accepted as a copy. TestFileOnAMountIsNoCopy in cmd/godwit
+// file that was already on such a mount is not accepted as a copy. TestFileOnAMountIsNoCopy in cmd/godwit/systemtest
 // shows this.
 func CheckAdoptable(src, found File) error {
 	if !found.At.Scheme().IsLocal() || !disk.IsFUSEView(found.At.Path()) {

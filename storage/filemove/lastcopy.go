@@ -40,7 +40,7 @@ func RemoveDuplicate(ctx context.Context, src Copied, existed bool) error {
 	// Two equal objects A and B exist, and "mv A B" runs at the same time as "mv B A". Each move finds its
 	// copy, and without this branch each would remove its source, so that both objects are lost. An object
 	// cannot be set aside, so the move announces its removal with a marker, and checkStays keeps a source
-	// whose copy has such a marker. TestOppositeMoves in cmd/godwit shows this.
+	// whose copy has such a marker. TestOppositeMoves in cmd/godwit/systemtest shows this.
 	if existed && src.At.Scheme().HasBuckets() {
 		marker := src.leavingMarker()
 		// The error is ignored. What keeps the marker from being removed normally keeps the source too, and

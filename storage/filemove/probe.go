@@ -60,13 +60,13 @@ func (p *Probe) run(ctx context.Context, src File, dst filecopy.Target, plan mar
 	// in front of the source folder. Its cache can hide a marker that was just written at the source. The two
 	// would then pass for different folders, and the move would take the source for its own copy. A marker
 	// that is written through the destination appears at the source in spite of that cache.
-	// TestProbeFindsTheSourceBehindACache in cmd/godwit shows this.
+	// TestProbeFindsTheSourceBehindACache in cmd/godwit/systemtest shows this.
 	sourceFirst := dst.At.Scheme().HasBuckets() || (src.At.Scheme().IsLocal() && !p.SharesNames)
 	if sourceFirst {
 		// The marker was written at the source, but the destination allows only writes and refuses the
 		// lookup. That does not show that the two differ. If they are the same, a move that overwrites would
 		// write the file onto itself and then remove it. So after a refusal a second marker is tried in the
-		// other direction. TestProbeFindsTheSourceBehindAWriteOnlyDestination in cmd/godwit shows this.
+		// other direction. TestProbeFindsTheSourceBehindAWriteOnlyDestination in cmd/godwit/systemtest shows this.
 		if from = atSource(); from.written && !from.refused {
 			return from.found, from.err
 		}

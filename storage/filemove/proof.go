@@ -38,7 +38,7 @@ func Prove(ctx context.Context, src Copied) error {
 	// An outbox has written its copy to an SFTP mailbox, which removes a file once it has been read. Reading
 	// the copy back would remove it before the recipient gets it. The missing copy would then count as
 	// collected, and the source would be removed too. So the copy stays unopened, and an equal size is
-	// enough. TestOutboxLeavesItsCopyInAMailbox in cmd/godwit shows this.
+	// enough. TestOutboxLeavesItsCopyInAMailbox in cmd/godwit/systemtest shows this.
 	dst.KeepUnopened = src.CopyMayBeGone && src.Written != nil && src.Written.Compare(now) != content.Unequal
 	c := filecompare.Comparison{Need: evidence.Proof, Copy: dst}
 	c.WithinStore = src.Written != nil && src.At.SharesStore(src.Copy.At.End)
@@ -67,7 +67,7 @@ func Prove(ctx context.Context, src Copied) error {
 	// The move has written its copy, and now finds other content of the same size. The copy may be damaged,
 	// or another program may have replaced it just after the write. Removing the file as a damaged copy would
 	// destroy that program's data. So both files stay, unless the file is known to be the move's own.
-	// TestFileThatReplacesANewCopyIsKept in cmd/godwit shows this.
+	// TestFileThatReplacesANewCopyIsKept in cmd/godwit/systemtest shows this.
 	case !src.hasWritten(dst, now):
 		return errDamaged(errcode.DestExists, "%s has other content than was sent, so the source was kept; "+
 			"it was damaged on the way, or another program has replaced it; check it, and remove it or repeat the command with --if-exists overwrite",
@@ -291,7 +291,7 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 	// an older file of the same name and size. Comparing the two would consume the source. If they then
 	// differ, the move may not replace the destination, and the source's content is lost. A file that is
 	// older than the source is unlikely to be its copy, so the move fails without opening the mailbox's file,
-	// unless there are checksums to verify. TestMailboxKeepsAFileWhoseNameIsTaken in cmd/godwit shows this,
+	// unless there are checksums to verify. TestMailboxKeepsAFileWhoseNameIsTaken in cmd/godwit/systemtest shows this,
 	// in the case "mv FILE DST".
 	src.keepUnopened = len(sums) == 0 && from.NewerThan(to)
 	c, err := checkEqual(ctx, src, from, dst, to, sums...)

@@ -99,7 +99,7 @@ func (c *Copied) take(ctx context.Context, dispose disposal) error {
 		// Two moves share a source folder. This move has set a file aside, and the other move removes it or
 		// renames it back while this one is comparing it. The removal then starts over, and finds the file
 		// gone or under its own name. Otherwise the move would fail although the file has been copied.
-		// TestSourceThatAnotherMoverTakes in cmd/godwit shows this.
+		// TestSourceThatAnotherMoverTakes in cmd/godwit/systemtest shows this.
 		if !errors.Is(err, errTaken) {
 			break
 		}
@@ -360,7 +360,7 @@ func (c *Copied) takeInPlace(ctx context.Context, dispose disposal) error {
 // The move has found an equal file at the destination, on the WebDAV server that also has the source. That
 // file may be a link to the source, but WebDAV shows no links, and without a rename the link cannot be
 // exposed by breaking it. Removing the source would lose the file. The server gives both names the same
-// entity tag and time, so the source is kept if those are equal. TestMoveOntoALinkToTheSource in cmd/godwit
+// entity tag and time, so the source is kept if those are equal. TestMoveOntoALinkToTheSource in cmd/godwit/systemtest
 // shows this, in the case "long name".
 func (c *Copied) checkNoAlias(ctx context.Context, source *content.Version) error {
 	oneServer := c.Copy.Backend != nil && c.At.Scheme() == c.Copy.At.Scheme() && c.At.Host() == c.Copy.At.Host()

@@ -1,0 +1,55 @@
+// Package root assembles the commands, and runs a command line. Tests can import it, unlike package main.
+//
+// This package is not a supported API, and may change in any release.
+package root
+
+import (
+	"context"
+	"crypto/x509"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"slices"
+
+	"godwit/transfer/place"
+)
+
+// Main prepares the process, runs its command line, and exits.
+func Main() {
+	postponeCollection()
+	limitHeap()
+	addProcessors()
+	preloadCertificates(os.Args[1:])
+	os.Exit(Run(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+}
+
+// postponeCollection raises the heap size of the first garbage collection from 4 to 16 MiB: most
+// commands end before they reach it.
+func postponeCollection() {
+	const postponed = 400
+	usual := debug.SetGCPercent(postponed)
+	first := new(*byte) // becomes garbage at once, so the first collection runs the cleanup
+	runtime.AddCleanup(first, func(percent int) {
+		if chosen := debug.SetGCPercent(percent); chosen != postponed {
+			debug.SetGCPercent(chosen) // the command has set its own value meanwhile
+		}
+	}, usual)
+}
+
+// addProcessors doubles GOMAXPROCS on machines with one or two CPUs. A goroutine that syncs a file
+// keeps its processor until the runtime takes it away, often for longer than the sync takes. Two
+// such goroutines would block all others.
+func addProcessors() {
+	if n := runtime.GOMAXPROCS(0); n <= 2 && os.Getenv("GOMAXPROCS") == "" {
+		runtime.GOMAXPROCS(2 * n)
+	}
+}
+
+// preloadCertificates starts loading the system's CA certificates if an argument is a URL that
+// needs them. Loading takes about as long as starting the node, and would otherwise begin only
+// afterwards.
+func preloadCertificates(args []string) {
+	if slices.ContainsFunc(args, func(arg string) bool { return place.SchemeOf(arg).TLS }) {
+		go func() { _, _ = x509.SystemCertPool() }() // package x509 keeps the result and the error
+	}
+}

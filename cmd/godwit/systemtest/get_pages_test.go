@@ -1,0 +1,320 @@
+//go:build integration || race
+
+package systemtest
+
+import (
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"godwit/internal/speedtest"
+)
+
+const (
+	articlePage = "<!DOCTYPE html>\n<html lang=en><head><title>Waders</title></head><body><input type=password><p>Not found here.</body></html>"
+	folderPage  = "<html>\n<head><title>Index of /pub/</title></head><body><a href=a.csv>a.csv</a></body></html>"
+	zipStart    = "PK\x03\x04\x14\x00\x00\x00"
+	someDate    = "Mon, 01 Jan 2024 00:00:00 GMT"
+)
+
+// pageCase is a download. By default, the server sends articlePage as text/html, and godwit names the file.
+type pageCase struct {
+	// path is requested, and redirects to target if that is set. A target that begins with @ is on another server.
+	path, target    string
+	name            string
+	mediaType, body string
+	// header is a further header of the response, and accept the Accept header of the request.
+	header, accept string
+}
+
+// pageSite serves one case.
+type pageSite struct {
+	*testing.T
+	pageCase
+	dir, url string
+	// loggedIn makes the server send zipStart for path.
+	loggedIn atomic.Bool
+}
+
+func newPageSite(t *testing.T, c pageCase) *pageSite {
+	t.Parallel()
+	s := &pageSite{T: t, pageCase: c, dir: speedtest.MemoryDir(t)}
+	other := httptest.NewServer(http.HandlerFunc(s.send))
+	t.Cleanup(other.Close)
+	first := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case s.loggedIn.Load():
+			_, _ = io.WriteString(w, zipStart)
+		case c.target != "" && r.RequestURI == c.path:
+			http.Redirect(w, r, strings.Replace(c.target, "@", other.URL, 1), http.StatusFound)
+		default:
+			s.send(w, r)
+		}
+	}))
+	t.Cleanup(first.Close)
+	s.url = first.URL + c.path
+	return s
+}
+
+func (s *pageSite) send(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", cmp.Or(s.mediaType, "text/html; charset=utf-8"))
+	if name, value, found := strings.Cut(s.header, ": "); found {
+		w.Header().Set(name, value)
+	}
+	_, _ = io.WriteString(w, cmp.Or(s.body, articlePage))
+}
+
+// get downloads the case, by itself or in a list, and checks the exit code.
+func (s *pageSite) get(exit int, asList bool, flags ...string) string {
+	s.Helper()
+	out := filepath.Join(s.dir, "out") + "/"
+	args := []string{s.url, out + s.name}
+	if asList {
+		writeFiles(s.T, s.dir, map[string]string{"list": s.url + "\t" + s.name + "\n"})
+		args = []string{"-i", filepath.Join(s.dir, "list"), out}
+	}
+	if s.accept != "" {
+		args = append(args, "-H", "Accept: "+s.accept)
+	}
+	return getInto(s.T, exit, s.dir, append(args, flags...)...)
+}
+
+// getInto runs get with a data folder in dir, checks the exit code, and returns the output.
+func getInto(t *testing.T, exit int, dir string, args ...string) string {
+	t.Helper()
+	var out strings.Builder
+	args = append([]string{"get", "-q", "--data-dir", filepath.Join(dir, "data")}, args...)
+	if got := run(t.Context(), args, http.NoBody, &out, &out); got != exit {
+		t.Fatalf("%v exits with %d, want %d:\n%s", args, got, exit, &out)
+	}
+	return out.String()
+}
+
+// wantSaved compares the content of all saved files.
+func (s *pageSite) wantSaved(want string) {
+	s.Helper()
+	names, _ := filepath.Glob(filepath.Join(s.dir, "out", "*"))
+	var got []byte
+	for _, name := range names {
+		data, _ := os.ReadFile(name)
+		got = append(got, data...)
+	}
+	if string(got) != want {
+		s.Errorf("%v have %q, want %q", names, got, want)
+	}
+}
+
+// eachPageCase runs a test for each case, by itself and in a list.
+func eachPageCase(t *testing.T, cases []pageCase, test func(s *pageSite, asList bool)) {
+	t.Parallel()
+	for _, c := range cases {
+		for _, asList := range []bool{false, true} {
+			t.Run(fmt.Sprint(c.path, ">", c.target, ",", c.name, ",", asList), func(t *testing.T) { test(newPageSite(t, c), asList) })
+		}
+	}
+}
+
+func TestHarmlessDownloads(t *testing.T) {
+	var packed bytes.Buffer
+	z := gzip.NewWriter(&packed)
+	_, _ = io.WriteString(z, articlePage)
+	_ = z.Close()
+	eachPageCase(t, []pageCase{
+		{path: "/"},
+		{path: "/", name: "home.txt"},
+		{path: "/", target: "/en/", name: "example.org"},
+		{path: "/index.html"},
+		{path: "/index.html", name: "copy.txt"},
+		{path: "/about"},
+		{path: "/login"},
+		{path: "/item.php?id=7"},
+		{path: "/wiki/File:Godwit.jpg", name: "godwit.html"},
+		{path: "/sample.dat", accept: "text/html"},
+		{path: "/pub/", body: folderPage},
+		{path: "/docs", target: "/docs/"},
+		{path: "/docs/v1.x", target: "/docs/v1.x/"},
+		{path: "/old.html", target: "/articles/new"},
+		{path: "/x7Kq", target: "@/2024/waders.html"},
+		{path: "/x7Kq", target: "@/articles/waders", name: "page.tmp"},
+		{path: "/x7Kq", target: "@/blog/logins-explained"},
+		{path: "/index.php?title=Godwit", target: "/wiki/Godwit"},
+		{path: "/abs/2301.07041"},
+		{path: "/abs/2301.07041", target: "/paper/2301.07041v2"},
+		{path: "/users/j.doe"},
+		{path: "/users/j.doe", target: "@/people/j.doe/profile"},
+		{path: "/users/j.doe", target: "/users/jane.doe"},
+		{path: "/download?id=3", header: "Content-Disposition: attachment; filename=report.html"},
+		{path: "/download?id=4", header: "Content-Disposition: attachment; filename=report.xls"},
+		{path: "/download.php?id=5", body: "a,b\n1,2\n"},
+		{path: "/report.xls", mediaType: "application/vnd.ms-excel"},
+		{path: "/README.md", mediaType: "text/plain"},
+		{path: "/mail.tmpl", target: "@/blobs/9f3c", mediaType: "application/octet-stream"},
+		{path: "/page.html.gz", header: "Content-Encoding: gzip", body: packed.String()},
+		{path: "/a.zip", body: zipStart},
+		{path: "/a.zip", target: "@/mirror/a.zip", mediaType: "application/zip", body: zipStart},
+		{path: "/cells.h5ad", target: "@/get.php?key=1", body: "\x89HDF\r\n\x1a\n\x00"},
+		{path: "/a.pdf", mediaType: "text/plain", body: "%PDF-1.4\n% error"},
+		{path: "/a.json", mediaType: "application/json", body: `{"error": "expired"}`},
+		{path: "/a.json.gz", mediaType: "application/json", header: "Last-Modified: " + someDate, body: `{"rows": []}`},
+		{path: "/error.log", mediaType: "text/plain", body: "error: access denied\n"},
+		{path: "/feed.xml", body: `<?xml version="1.0"?><rss></rss>`},
+		{path: "/logo.svg", target: "@/assets/3f1", mediaType: "image/svg+xml", body: "<svg></svg>"},
+		{path: "/one.bin", mediaType: "application/octet-stream", body: "1"},
+	}, func(s *pageSite, asList bool) {
+		if out := s.get(0, asList); out != "" {
+			s.Errorf("the command prints %q", out)
+		}
+		s.loggedIn.Store(s.name != "") // a repeated command must not fetch the file again
+		s.get(0, asList)
+		s.wantSaved(cmp.Or(s.body, articlePage))
+	})
+}
+
+func TestPageInPlaceOfTheFileFails(t *testing.T) {
+	eachPageCase(t, []pageCase{
+		{path: "/a.zip"},
+		{path: "/a.zip", header: "Content-Disposition: attachment"},
+		{path: "/pub/", name: "a.zip"},
+		{path: "/cells.h5ad", target: "/login"},
+		{path: "/SRR1.sra", target: "@/maintenance.html"},
+		{path: "/genome.2bit", target: "/"},
+		{path: "/s/x7Kq", target: "/welcome", name: "B04.jp2"},
+		{path: "/api/datafile/12", target: "@/users/sign_in?next=12"},
+		{path: "/download?id=1"},
+		{path: "/download?id=1", target: "/blocked.html"},
+		{path: "/file?id=1", target: "/blocked.html"},
+		{path: "/pub", target: "/pub/", body: folderPage},
+		{path: "/a.zip", mediaType: "application/json", body: `{"message": "gone"}`},
+		{path: "/a.iso", mediaType: "text/plain", body: "This link has expired.\n"},
+	}, func(s *pageSite, asList bool) {
+		if out := s.get(1, asList); !strings.Contains(out, "source.web_page") {
+			s.Errorf("the command prints %q", out)
+		}
+		s.wantSaved("")
+		s.loggedIn.Store(true)
+		s.get(0, asList)
+		s.wantSaved(zipStart)
+	})
+}
+
+// With the header Accept, a download saves the page without a warning, as version 0.6.0 did without it.
+func TestSavedPageIsReplaced(t *testing.T) {
+	eachPageCase(t, []pageCase{
+		{path: "/cells.h5ad", target: "@/login", header: `ETag: "form"`},
+		{path: "/pub", target: "/pub/", body: folderPage},
+	}, func(s *pageSite, asList bool) {
+		s.get(0, asList, "-H", "Accept: text/html")
+		s.get(1, asList)
+		s.get(1, asList)
+		s.loggedIn.Store(true)
+		s.get(0, asList)
+		s.wantSaved(zipStart)
+	})
+}
+
+func TestSavedPageWithoutRecordIsNoResult(t *testing.T) {
+	s := newPageSite(t, pageCase{path: "/cells.h5ad"})
+	s.get(0, false) // nothing shows yet that this is no page
+	forget := []string{"transfer", "rm", filepath.Join(s.dir, "out", "cells.h5ad"), "--data-dir", filepath.Join(s.dir, "data")}
+	for _, exit := range []int{0, 5} {
+		if got := run(t.Context(), forget, http.NoBody, io.Discard, io.Discard); got != 0 {
+			t.Fatalf("transfer rm exits with %d", got)
+		}
+		s.get(exit, false)
+		s.loggedIn.Store(true)
+	}
+}
+
+func TestMessageInPlaceOfTheRest(t *testing.T) {
+	t.Parallel()
+	file := strings.Repeat(zipStart, 10_000)
+	for name, c := range map[string]struct {
+		ranges, chunked bool
+		mediaType, date string
+		exit            int
+	}{
+		"JSON":                {ranges: true, mediaType: "application/json", exit: 1},
+		"JSON without a size": {ranges: true, chunked: true, mediaType: "application/json", exit: 1},
+		"the same type":       {ranges: true, mediaType: "application/octet-stream", exit: 1},
+		"no ranges":           {mediaType: "text/plain", exit: 1},
+		"a new version":       {ranges: true, mediaType: "text/plain", date: "Tue, 02 Jan 2024 00:00:00 GMT"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var requests atomic.Int32
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				h := w.Header()
+				if requests.Add(1) == 1 {
+					h.Set("Content-Type", "application/octet-stream")
+					h.Set("Content-Length", strconv.Itoa(len(file)))
+					h.Set("Last-Modified", someDate)
+					if c.ranges {
+						h.Set("Accept-Ranges", "bytes")
+					}
+					_, _ = io.WriteString(w, file[:len(file)/2])
+					return
+				}
+				h.Set("Content-Type", c.mediaType)
+				if c.date != "" {
+					h.Set("Last-Modified", c.date)
+				}
+				_, _ = io.WriteString(w, "gone")
+				if c.chunked {
+					w.(http.Flusher).Flush()
+				}
+			}))
+			defer server.Close()
+			dir := speedtest.MemoryDir(t)
+			result := filepath.Join(dir, "data.raw")
+			for range 2 {
+				out := getInto(t, c.exit, dir, server.URL+"/data.raw", result)
+				if _, err := os.Stat(result); c.exit != 0 && (err == nil || !strings.Contains(out, "source.web_page")) {
+					t.Fatalf("looking at the file gives %v, and the command prints %q", err, out)
+				}
+			}
+		})
+	}
+}
+
+func TestKeptFileIsVerifiedByTheNode(t *testing.T) {
+	sum := fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(zipStart)))
+	for _, c := range []struct {
+		kept, status string
+		// late means that the file appears while the download runs.
+		late bool
+		exit int
+	}{
+		{kept: zipStart, status: "COMPLETED"},
+		{kept: zipStart, status: "COMPLETED", late: true},
+		{kept: "PK", status: "FAILED", exit: 9},
+		{kept: "PK", status: "FAILED", exit: 9, late: true},
+	} {
+		dir := speedtest.MemoryDir(t)
+		result := filepath.Join(dir, "a.zip")
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			_ = os.WriteFile(result, []byte(c.kept), 0o600)
+			_, _ = io.WriteString(w, zipStart)
+		}))
+		defer server.Close()
+		if !c.late {
+			writeFiles(t, dir, map[string]string{"a.zip": c.kept})
+		}
+		getInto(t, c.exit, dir, server.URL+"/a.zip", result, "--id", "kept", "--if-exists", "skip", "--checksum", sum)
+		var shown strings.Builder
+		run(t.Context(), []string{"transfer", "show", "kept", "-o", "json", "--data-dir", filepath.Join(dir, "data")}, http.NoBody, &shown, &shown)
+		if got, _ := os.ReadFile(result); string(got) != c.kept || !strings.Contains(shown.String(), `"status": "`+c.status) {
+			t.Errorf("%+v: the file has %q, and the transfer is %s", c, got, &shown)
+		}
+	}
+}

@@ -1,0 +1,37 @@
+//go:build integration || race
+
+package systemtest
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"godwit/storage/disk"
+)
+
+// killKeeper kills the process that runs the node of a data folder, if there is one, and waits until it has ended.
+func killKeeper(t *testing.T, dataDir string) {
+	t.Helper()
+	lock, err := os.OpenFile(filepath.Join(dataDir, "node.lock"), os.O_RDWR, 0)
+	if err != nil {
+		return // no node has run
+	}
+	defer lock.Close()
+	// A killed process leaves its id in the file, and another process may have that id by now.
+	if free, err := disk.TryLock(lock); free || err != nil {
+		_ = disk.Unlock(lock)
+		return
+	}
+	var holder struct{ PID int }
+	if json.NewDecoder(lock).Decode(&holder) == nil && holder.PID > 0 { // a keeper that is exiting has emptied the file
+		if keeper, err := os.FindProcess(holder.PID); err == nil {
+			_ = keeper.Kill()
+		}
+	}
+	if err := disk.Lock(lock); err != nil {
+		t.Fatal(err)
+	}
+	_ = disk.Unlock(lock) // a child process that is being started would keep the lock
+}

@@ -1,0 +1,38 @@
+//go:build integration || race
+
+package systemtest
+
+import (
+	"os"
+	"os/exec"
+	"regexp"
+	"strconv"
+	"testing"
+
+	"godwit/internal/cloudtest"
+	"godwit/internal/speedtest"
+)
+
+// TestInitializationAllocatesLittle keeps the first garbage collection from starting before main has postponed it,
+// which adds a tenth to the CPU time of a small download.
+func TestInitializationAllocatesLittle(t *testing.T) {
+	if speedtest.Race {
+		t.Skip("the race detector enlarges allocations")
+	}
+	const budget = 1 << 20
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^$")
+	cmd.Env = cloudtest.Environ(os.Environ(), "GODEBUG=inittrace=1")
+	trace, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("running the test binary with inittrace: %v: %s", err, trace)
+	}
+	total := 0
+	for _, line := range regexp.MustCompile(`(?m)^init godwit/.* (\d+) bytes`).FindAllStringSubmatch(string(trace), -1) {
+		size, _ := strconv.Atoi(line[1]) // the pattern matches only digits
+		total += size
+		t.Log(line[0])
+	}
+	if total == 0 || total > budget {
+		t.Errorf("the packages of this module allocate %d bytes, want 1 to %d", total, budget)
+	}
+}

@@ -1,0 +1,35 @@
+//go:build integration || race
+
+package systemtest
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+)
+
+// TestStatusNamesTheFailureOfAList: the one failure is older than most of the completed files.
+func TestStatusNamesTheFailureOfAList(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/small-0003.bin" {
+			http.NotFound(w, r)
+			return
+		}
+		w.Header().Set("Content-Type", "application/octet-stream")
+		_, _ = io.WriteString(w, siteContent)
+	}))
+	defer server.Close()
+	w := newCopyWorld(t)
+	w.exits(t, 7, "get", "-q", "-i", listOfSmallFiles(t, server.URL, 60), t.TempDir()+"/")
+	out := w.exits(t, 0, "status")
+	for _, want := range []string{"small-0003.bin  failed", "next: godwit transfer retry ", "more transfers: ", "All transfers: 59 completed, 1 failed"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("the status lacks %q:\n%s", want, out)
+		}
+	}
+	if lines := strings.Count(out, "\n"); lines != 12 {
+		t.Errorf("the status has %d lines, want 12:\n%s", lines, out)
+	}
+}

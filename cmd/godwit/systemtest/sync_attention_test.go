@@ -1,0 +1,27 @@
+//go:build integration || race
+
+package systemtest
+
+import "testing"
+
+func TestRunThatLacksWhatWasAskedFor(t *testing.T) {
+	const cache = "blobs/1=w a/model->../blobs/1"
+	playSituations(t, []situation{
+		{name: "only links", before: "a/ " + cache, after: cache, commands: "sync a b", code: 7, says: "nothing was copied"},
+		{name: "copy of only links", before: "a/ " + cache, after: cache, commands: "cp -r a b", code: 7, says: "nothing was copied"},
+		{name: "dry run", before: "a/ " + cache, after: cache, commands: "sync a b --dry-run", code: 7, says: "nothing was copied"},
+		{name: "link out of the source", before: "a/x=1 " + cache, commands: "sync a b --links follow", code: 7, says: "could not be followed", after: cache + " a/x=1 b/x=1"},
+		{name: "excluded link", before: "a/ " + cache, after: cache, commands: "sync a b --links follow --exclude model"},
+		{name: "empty source", before: "a/", commands: "sync a b"},
+		{name: "files that are too small", before: "a/x=1 " + cache, commands: "sync a b --min-size 5"},
+		{name: "kept file", before: "a/x=1 b/x=22 " + cache, commands: "sync a b --if-exists skip"},
+		{name: "idle inbox", before: "a/x=1 " + cache, commands: "sync a b --remove-source; sync a b --remove-source", after: cache + " b/x=1"},
+		{
+			name:     "move of another list",
+			before:   "a/x=1 one=x two=y",
+			commands: "sync a b --remove-source --files-from one; sync a b --remove-source --files-from two",
+			code:     4,
+			after:    "a/ b/x=1 one=x two=y",
+		},
+	})
+}
