@@ -76,6 +76,8 @@ linters:
     rules:
       - path: _test\.go$
         linters: [errcheck, revive, unparam] # a test fails where it looks
+      - path: ^actors/systemtest/
+        linters: [errcheck, unparam] # the helpers of tests
       - source: '^\s*defer .*\.Close\(\)'
         linters: [errcheck] # what was written is synced, and closed where it is looked at
       - path: ^actors/(system|transferactor/held|taskactor/delivery\w*|syncactor/endings|internal/\w+/(ownership/(lease_guard|nodes|directory|keeper|give|view)|admission/(bandwidth\w*|memory)|owner/scope\w*|entity/(ask|list)))\.go$

@@ -16,7 +16,7 @@ import (
 func whileAttached(s *request.Spec) { s.WhileAttached = true }
 
 // follow starts a client that follows a transfer until leave is called.
-func (b *bubble) follow(sys *actors.System, id string) (leave context.CancelFunc) {
+func (b *Bubble) follow(sys *actors.System, id string) (leave context.CancelFunc) {
 	ctx, cancel := context.WithCancel(b.Context())
 	go func() {
 		watch := sys.Watch([]string{id})
@@ -31,7 +31,7 @@ func (b *bubble) follow(sys *actors.System, id string) (leave context.CancelFunc
 }
 
 // waitsForClient fails the test unless a transfer is paused because no client is watching.
-func (b *bubble) waitsForClient(sys *actors.System, id string) {
+func (b *Bubble) waitsForClient(sys *actors.System, id string) {
 	b.Helper()
 	b.waits(sys, id, transfer.PauseSystemPolicy, "no client is watching")
 }
@@ -40,42 +40,42 @@ func (b *bubble) waitsForClient(sys *actors.System, id string) {
 // last client leaves.
 func TestWhileAttached(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 160, func(b *bubble) {
-		b.config = rareRenewals
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-		sys := b.node()
-		b.create(sys, b.spec("a", whileAttached, oneConnection), true)
-		b.create(sys, b.spec("late", whileAttached, func(s *request.Spec) { s.Start = time.Now().Add(10 * time.Minute) }), true)
-		settle(30 * time.Second)
-		b.want(sys, "a", transfer.PhaseRunning) // its creator may come back
-		settle(10 * time.Second)
+	InBubble(t, 160, func(b *Bubble) {
+		b.Config = RareRenewals
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", whileAttached, OneConnection), true)
+		b.Create(sys, b.Spec("late", whileAttached, func(s *request.Spec) { s.Start = time.Now().Add(10 * time.Minute) }), true)
+		Settle(30 * time.Second)
+		b.Want(sys, "a", transfer.PhaseRunning) // its creator may come back
+		Settle(10 * time.Second)
 		b.waitsForClient(sys, "a")
-		if n := transferActors(sys); n > 0 {
+		if n := TransferActors(sys); n > 0 {
 			b.Errorf("%d actors while nobody follows anything", n)
 		}
 
 		leave := b.follow(sys, "a")
-		settle(time.Minute)
-		b.want(sys, "a", transfer.PhaseRunning)
+		Settle(time.Minute)
+		b.Want(sys, "a", transfer.PhaseRunning)
 		leave()
-		settle(30 * time.Second)
-		b.want(sys, "a", transfer.PhaseRunning)
-		settle(10 * time.Second)
+		Settle(30 * time.Second)
+		b.Want(sys, "a", transfer.PhaseRunning)
+		Settle(10 * time.Second)
 		b.waitsForClient(sys, "a")
 
-		b.command(sys, "a", transfer.Resume{})
-		settle(time.Second)
+		b.Command(sys, "a", transfer.Resume{})
+		Settle(time.Second)
 		b.waitsForClient(sys, "a")
 		no := false
-		b.command(sys, "a", transfer.Update{WhileAttached: &no})
-		b.completed(sys, "a")
+		b.Command(sys, "a", transfer.Update{WhileAttached: &no})
+		b.Completed(sys, "a")
 
-		settle(10 * time.Minute)
+		Settle(10 * time.Minute)
 		b.waitsForClient(sys, "late")
 		leave = b.follow(sys, "late")
 		defer leave()
-		settle(time.Minute)
-		b.want(sys, "late", transfer.PhaseCompleted)
+		Settle(time.Minute)
+		b.Want(sys, "late", transfer.PhaseCompleted)
 	})
 }
 
@@ -84,26 +84,26 @@ func TestWhileAttached(t *testing.T) {
 func TestClusterWhileAttached(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
-	inCluster(t, 200, 3, func(c *testCluster) {
-		c.slow()
-		c.create(c.any(0), c.spec("a", whileAttached, oneConnection), true)
-		settle(time.Minute)
-		c.waitsForClient(c.any(0), "a")
-		owner := c.get(c.any(0), "a").Node
+	InCluster(t, 200, 3, func(c *Cluster) {
+		c.Slow()
+		c.Create(c.Any(0), c.Spec("a", whileAttached, OneConnection), true)
+		Settle(time.Minute)
+		c.waitsForClient(c.Any(0), "a")
+		owner := c.Get(c.Any(0), "a").Node
 		at := ""
-		for name := range c.systems {
+		for name := range c.Systems {
 			if name != owner {
 				at = name
 			}
 		}
-		leave := c.follow(c.systems[at], "a")
-		settle(time.Minute)
-		c.want(c.any(0), "a", transfer.PhaseRunning)
-		c.kill(owner, true)
-		settle(time.Minute)
-		c.want(c.any(0), "a", transfer.PhaseRunning)
+		leave := c.follow(c.Systems[at], "a")
+		Settle(time.Minute)
+		c.Want(c.Any(0), "a", transfer.PhaseRunning)
+		c.Kill(owner, true)
+		Settle(time.Minute)
+		c.Want(c.Any(0), "a", transfer.PhaseRunning)
 		leave()
-		settle(time.Minute)
-		c.waitsForClient(c.any(0), "a")
+		Settle(time.Minute)
+		c.waitsForClient(c.Any(0), "a")
 	})
 }

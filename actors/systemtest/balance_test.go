@@ -24,7 +24,7 @@ import (
 
 // balanced is a cluster of three nodes that report their loads, with a store that is 50 ms away.
 type balanced struct {
-	*testCluster
+	*Cluster
 	loadsMu     sync.Mutex
 	loads       map[string]placement.Load
 	ownerWrites atomic.Int64
@@ -55,22 +55,22 @@ func (g gossip) Loads() map[string]placement.Load {
 // "once" cannot resume. The argument old names a node that does not report its load.
 func inBalanced(t *testing.T, slots int, old string, test func(c *balanced)) {
 	t.Helper()
-	inCluster(t, 8, 0, func(tc *testCluster) {
-		c := &balanced{testCluster: tc, loads: map[string]placement.Load{}}
-		c.source.Script = func(_ int, req backend.Request) actorstest.Answer {
+	InCluster(t, 8, 0, func(tc *Cluster) {
+		c := &balanced{Cluster: tc, loads: map[string]placement.Load{}}
+		c.Source.Script = func(_ int, req backend.Request) actorstest.Answer {
 			if strings.Contains(req.URL, "quick") {
-				return actorstest.Answer{Rate: 2 * partSize}
+				return actorstest.Answer{Rate: 2 * PartSize}
 			}
-			return actorstest.Answer{Rate: 8 * partSize / 60, NoRanges: strings.Contains(req.URL, "once")}
+			return actorstest.Answer{Rate: 8 * PartSize / 60, NoRanges: strings.Contains(req.URL, "once")}
 		}
-		c.hook = func(call storagetest.Call) storagetest.Fault {
+		c.Hook = func(call storagetest.Call) storagetest.Fault {
 			if call.Name == ownership.Key && call.Op == storagetest.OpSwap {
 				c.ownerWrites.Add(1)
 			}
 			return storagetest.Fault{Delay: 50 * time.Millisecond}
 		}
 		for _, name := range []string{"n1", "n2", "n3"} {
-			c.config = func(cfg *actors.Config) {
+			c.Config = func(cfg *actors.Config) {
 				if name == "n3" {
 					cfg.Constrained = c.constrained.Load
 					cfg.Records = (&storagetest.Faults{Hook: func(storagetest.Call) storagetest.Fault {
@@ -85,9 +85,9 @@ func inBalanced(t *testing.T, slots int, old string, test func(c *balanced)) {
 					cfg.Gossip = gossip{c, name}
 				}
 			}
-			c.start(name)
+			c.Start(name)
 		}
-		settle(5 * time.Second)
+		Settle(5 * time.Second)
 		c.ownerWrites.Store(0)
 		test(c)
 	})
@@ -100,7 +100,7 @@ func (c *balanced) createOn(node, prefix string, n int, priority request.Priorit
 	for len(ids) < n {
 		c.ids++
 		if id := fmt.Sprint(prefix, c.ids); home[record.ShardOf(id)] == node {
-			c.create(c.any(0), c.spec(id, oneConnection, func(s *request.Spec) { s.Priority = priority }), true)
+			c.Create(c.Any(0), c.Spec(id, OneConnection, func(s *request.Spec) { s.Priority = priority }), true)
 			ids = append(ids, id)
 		}
 	}
@@ -110,7 +110,7 @@ func (c *balanced) createOn(node, prefix string, n int, priority request.Priorit
 func (c *balanced) wantRunning(ids []string, want map[string]int) {
 	c.Helper()
 	got := map[string]int{}
-	for _, snap := range c.getAll(ids) {
+	for _, snap := range c.GetAll(ids) {
 		if snap.State.Phase == transfer.PhaseRunning {
 			got[snap.Node]++
 		}
@@ -127,30 +127,30 @@ func TestWaitingTransfersMoveAndShardsReturn(t *testing.T) {
 	t.Parallel()
 	inBalanced(t, 2, "", func(c *balanced) {
 		ids := c.createOn("n1", "once", 6, request.PriorityDefault)
-		settle(3 * time.Second)
+		Settle(3 * time.Second)
 		c.wantRunning(ids, twoOnEach)
 		writes := c.ownerWrites.Load()
-		settle(50 * time.Second)
+		Settle(50 * time.Second)
 		if n := c.ownerWrites.Load() - writes; n > 0 {
 			c.Errorf("the owners were written %d times while the shards had work", n)
 		}
 		for _, id := range ids {
-			c.completed(c.any(0), id)
+			c.Completed(c.Any(0), id)
 		}
-		if n := len(c.source.Requests()); n != len(ids) {
+		if n := len(c.Source.Requests()); n != len(ids) {
 			c.Errorf("%d requests for %d downloads", n, len(ids))
 		}
-		settle(40 * time.Second)
+		Settle(40 * time.Second)
 		writes = c.ownerWrites.Load()
-		settle(time.Minute)
+		Settle(time.Minute)
 		if n := c.ownerWrites.Load() - writes; n > 0 {
 			c.Errorf("the idle cluster wrote the owners %d times", n)
 		}
 		for _, id := range ids {
-			c.command(c.any(0), id, transfer.Purge{})
-			c.create(c.any(0), c.spec(id, func(s *request.Spec) { s.Destination.Place = place.Of(s.Destination.URL() + "-again") }), false)
+			c.Command(c.Any(0), id, transfer.Purge{})
+			c.Create(c.Any(0), c.Spec(id, func(s *request.Spec) { s.Destination.Place = place.Of(s.Destination.URL() + "-again") }), false)
 		}
-		if owners := c.owners(ids); owners["n1"] != len(ids) {
+		if owners := c.Owners(ids); owners["n1"] != len(ids) {
 			c.Errorf("the shards are on %v, want all on n1 again", owners)
 		}
 	})
@@ -162,18 +162,18 @@ func TestRunningTransfersMoveOnlyIfTheyResume(t *testing.T) {
 	inBalanced(t, 32, "", func(c *balanced) {
 		once := c.createOn("n1", "once", 2, request.PriorityDefault)
 		ids := append(c.createOn("n1", "t", 4, request.PriorityDefault), once...)
-		settle(5 * time.Second)
+		Settle(5 * time.Second)
 		// The helpers race for the downloads, and one may get three. Each download has the same rate wherever it runs,
 		// so that node is no straggler, and passes none on.
-		onN2 := min(max(c.owners(ids)["n2"], 1), 3)
+		onN2 := min(max(c.Owners(ids)["n2"], 1), 3)
 		c.wantRunning(ids, map[string]int{"n1": 2, "n2": onN2, "n3": 4 - onN2})
 		c.wantRunning(once, map[string]int{"n1": 2})
 		for _, id := range ids {
-			if s := c.completed(c.any(0), id).State; s.Restarts > 0 {
+			if s := c.Completed(c.Any(0), id).State; s.Restarts > 0 {
 				c.Errorf("%s started again", id)
 			}
 		}
-		if got, want := c.source.Served(), int64(len(ids))*8*partSize; got != want {
+		if got, want := c.Source.Served(), int64(len(ids))*8*PartSize; got != want {
 			c.Errorf("%d bytes were fetched, want %d", got, want)
 		}
 	})
@@ -188,8 +188,8 @@ func TestSlowSourceMovesOnce(t *testing.T) {
 			for _, node := range []string{"n1", "n2", "n3"} {
 				c.createOn(node, "quick", 1, request.PriorityDefault)
 			}
-			settle(10 * time.Second)
-			c.completed(c.any(0), c.createOn("n1", prefix, 1, request.PriorityDefault)[0])
+			Settle(10 * time.Second)
+			c.Completed(c.Any(0), c.createOn("n1", prefix, 1, request.PriorityDefault)[0])
 			if got := c.ownerWrites.Load(); got != want {
 				c.Errorf("%s: %d moves, want %d", prefix, got, want)
 			}
@@ -204,10 +204,10 @@ func TestHighPriorityTakesTheSlotOfLowOnAnotherNode(t *testing.T) {
 		once := c.createOn("n3", "once", 1, request.PriorityLow)
 		low := c.createOn("n2", "low", 1, request.PriorityLow)
 		high := c.createOn("n1", "high", 2, request.PriorityHigh)
-		settle(5 * time.Second)
+		Settle(5 * time.Second)
 		c.wantRunning(high, map[string]int{"n1": 1, "n2": 1})
 		c.wantRunning(once, map[string]int{"n3": 1})
-		if s := c.completed(c.any(0), low[0]).State; s.Restarts > 0 {
+		if s := c.Completed(c.Any(0), low[0]).State; s.Restarts > 0 {
 			c.Error("the preempted download started again")
 		}
 	})
@@ -217,7 +217,7 @@ func TestNothingMovesBesideANodeThatReportsNoLoad(t *testing.T) {
 	t.Parallel()
 	inBalanced(t, 2, "n3", func(c *balanced) {
 		ids := c.createOn("n1", "t", 6, request.PriorityDefault)
-		settle(5 * time.Second)
+		Settle(5 * time.Second)
 		c.wantRunning(ids, map[string]int{"n1": 2})
 	})
 }
@@ -228,10 +228,10 @@ func TestNodeThatCannotWorkAttractsNothing(t *testing.T) {
 		inBalanced(t, 2, "", func(c *balanced) {
 			c.cutOff.Store(fault == "store")
 			c.constrained.Store(fault == "shortage")
-			settle(8 * time.Second)
+			Settle(8 * time.Second)
 			ids := c.createOn("n1", "once", 6, request.PriorityDefault)
-			settle(5 * time.Second)
-			if owners, want := c.owners(ids), map[string]int{"n1": 4, "n2": 2}; !maps.Equal(owners, want) {
+			Settle(5 * time.Second)
+			if owners, want := c.Owners(ids), map[string]int{"n1": 4, "n2": 2}; !maps.Equal(owners, want) {
 				c.Errorf("%s: the owners are %v, want %v", fault, owners, want)
 			}
 		})
@@ -241,12 +241,12 @@ func TestNodeThatCannotWorkAttractsNothing(t *testing.T) {
 func TestLostHintIsRepeated(t *testing.T) {
 	t.Parallel()
 	inBalanced(t, 2, "", func(c *balanced) {
-		settle(30 * time.Second) // idle nodes read the owners seldom
+		Settle(30 * time.Second) // idle nodes read the owners seldom
 		var hints atomic.Int64
-		c.refused.set(func(_, kind string) bool { return kind == "owners" && hints.Add(1) <= 2 })
+		c.Refused.Set(func(_, kind string) bool { return kind == "owners" && hints.Add(1) <= 2 })
 		c.createOn("n1", "once", 6, request.PriorityDefault)
-		settle(3 * time.Second)
-		if active, _ := c.source.Active(); active != 6 {
+		Settle(3 * time.Second)
+		if active, _ := c.Source.Active(); active != 6 {
 			c.Errorf("%d downloads run, want 6", active)
 		}
 	})
@@ -256,14 +256,14 @@ func TestNewIDsFallOnNodesWithRoom(t *testing.T) {
 	t.Parallel()
 	inBalanced(t, 2, "", func(c *balanced) {
 		ids := c.createOn("n1", "once", 2, request.PriorityDefault)
-		settle(time.Second)
+		Settle(time.Second)
 		for range 4 {
-			ids = append(ids, c.any(0).NewID(c.Context()))
+			ids = append(ids, c.Any(0).NewID(c.Context()))
 		}
 		for _, id := range ids[2:] {
-			c.create(c.any(0), c.spec(id), true)
+			c.Create(c.Any(0), c.Spec(id), true)
 		}
-		settle(2 * time.Second)
+		Settle(2 * time.Second)
 		c.wantRunning(ids, twoOnEach)
 		if n := c.ownerWrites.Load(); n > 0 {
 			c.Errorf("the owners were written %d times", n)
@@ -273,23 +273,23 @@ func TestNewIDsFallOnNodesWithRoom(t *testing.T) {
 
 func TestSilentHostDoesNotHoldSlots(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 2, func(b *bubble) {
-		b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
+	InBubble(t, 2, func(b *Bubble) {
+		b.Source.Script = func(_ int, req backend.Request) actorstest.Answer {
 			if strings.Contains(req.URL, "origin.example") {
 				return actorstest.Answer{Delay: 10 * time.Minute}
 			}
-			return actorstest.Answer{Rate: partSize / 4}
+			return actorstest.Answer{Rate: PartSize / 4}
 		}
-		b.config = func(c *actors.Config) { c.Slots = 1 }
-		sys := b.node()
-		silent := b.createMany(sys, 2)
+		b.Config = func(c *actors.Config) { c.Slots = 1 }
+		sys := b.Node()
+		silent := b.CreateMany(sys, 2)
 		for _, host := range []string{"first", "second"} {
-			b.create(sys, b.spec(host, oneConnection, func(s *request.Spec) { s.Source.Place = place.Of("https://" + host + ".example/") }), true)
-			settle(time.Millisecond)
+			b.Create(sys, b.Spec(host, OneConnection, func(s *request.Spec) { s.Source.Place = place.Of("https://" + host + ".example/") }), true)
+			Settle(time.Millisecond)
 		}
-		settle(8 * time.Second)
-		b.want(sys, silent[1], transfer.PhaseQueued)
-		b.want(sys, "first", transfer.PhaseRunning)
-		b.want(sys, "second", transfer.PhaseQueued) // a host that responds keeps its slot
+		Settle(8 * time.Second)
+		b.Want(sys, silent[1], transfer.PhaseQueued)
+		b.Want(sys, "first", transfer.PhaseRunning)
+		b.Want(sys, "second", transfer.PhaseQueued) // a host that responds keeps its slot
 	})
 }

@@ -31,7 +31,7 @@ import (
 
 // batchFixture acts as the sync that runs batches between two real folders.
 type batchFixture struct {
-	*bubble
+	*Bubble
 	from, to string
 	settings syncs.Spec
 	backends *backend.Resolver
@@ -39,22 +39,22 @@ type batchFixture struct {
 	prefix   string
 }
 
-func newBatchFixture(b *bubble, rate int64) *batchFixture {
+func newBatchFixture(b *Bubble, rate int64) *batchFixture {
 	b.Helper()
 	files, err := file.New(file.Config{Buffers: backend.NewBufferPool(64 << 20)})
 	if err != nil {
 		b.Fatal(err)
 	}
-	f := &batchFixture{bubble: b, from: b.TempDir(), to: b.TempDir(), backends: &backend.Resolver{}, prefix: pages.Prefix("s", time.Now())}
+	f := &batchFixture{Bubble: b, from: b.TempDir(), to: b.TempDir(), backends: &backend.Resolver{}, prefix: pages.Prefix("s", time.Now())}
 	f.backends.Register(files.Bind, "file")
-	f.store = pages.Open(b.records, f.prefix)
+	f.store = pages.Open(b.Records, f.prefix)
 	template := request.Spec{Source: place.EndAt("file://" + f.from + "/"), Destination: place.EndAt("file://" + f.to + "/"), RateLimit: rate, Retries: 10}
 	spec, invalid := syncs.Normalize(syncs.Spec{Name: "s", Template: template, Delete: syncs.DeleteAll})
 	if invalid != nil {
 		b.Fatalf("Normalize of the fixture's sync: %v", invalid)
 	}
 	f.settings = spec
-	b.config = func(c *actors.Config) { c.Backends = f.backends }
+	b.Config = func(c *actors.Config) { c.Backends = f.backends }
 	return f
 }
 
@@ -117,7 +117,7 @@ func (f *batchFixture) ask(sys *actors.System, id, op string, body proto.Message
 // poll polls a batch as its sync does, for a time or until its end.
 func (f *batchFixture) poll(sys *actors.System, id string, limit time.Duration) *recordpb.BatchStatus {
 	f.Helper()
-	for end := time.Now().Add(limit); ; settle(time.Second) {
+	for end := time.Now().Add(limit); ; Settle(time.Second) {
 		if status := f.ask(sys, id, message.OpGet, nil); status.GetResult() != nil || !time.Now().Before(end) {
 			return status
 		}
@@ -150,7 +150,7 @@ func (f *batchFixture) wantLeft(files int) {
 	if names, _ := os.ReadDir(f.to); len(names) != files {
 		f.Errorf("the destination has %v, want %d files", names, files)
 	}
-	if keys, err := f.records.List(f.Context(), "shards/", "", 10); err != nil || len(keys) > 0 {
+	if keys, err := f.Records.List(f.Context(), "shards/", "", 10); err != nil || len(keys) > 0 {
 		f.Errorf("records are left: %v, %v", keys, err)
 	}
 }
@@ -163,20 +163,20 @@ func isBatchWrite(c storagetest.Call) bool {
 
 func TestBatchTakeoverCopiesOnlyFilesInFlight(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 1, 0, func(c *testCluster) {
+	InCluster(t, 1, 0, func(c *Cluster) {
 		const files, size = 40, 1000
-		f := newBatchFixture(c.bubble, 2*size)
-		c.config = func(cfg *actors.Config) {
+		f := newBatchFixture(c.Bubble, 2*size)
+		c.Config = func(cfg *actors.Config) {
 			cfg.Backends = f.backends
 			cfg.HostRules = actorstest.HostConnections(2)
 		}
 		f.write(f.from, "f", files, size)
-		c.start("n1")
-		c.start("n2")
-		settle(5 * time.Second)
-		f.ask(c.any(0), "b1", message.OpCreate, f.plan("b1"))
-		f.poll(c.any(0), "b1", 15*time.Second) // between two records of progress
-		stored, err := c.records.Get(c.Context(), batchAt("b1").Key())
+		c.Start("n1")
+		c.Start("n2")
+		Settle(5 * time.Second)
+		f.ask(c.Any(0), "b1", message.OpCreate, f.plan("b1"))
+		f.poll(c.Any(0), "b1", 15*time.Second) // between two records of progress
+		stored, err := c.Records.Get(c.Context(), batchAt("b1").Key())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -185,14 +185,14 @@ func TestBatchTakeoverCopiesOnlyFilesInFlight(t *testing.T) {
 		if err := proto.Unmarshal(envelope.GetBody(), body); err != nil || len(body.GetFinished().GetEntries()) < 10 {
 			t.Errorf("the record has %d finished entries after 15 s; %v", len(body.GetFinished().GetEntries()), err)
 		}
-		c.kill(envelope.GetOwner().GetNode(), true)
-		before := c.meter.count("received")
-		settle(2 * time.Second)
-		if c.meter.count("received") == before {
+		c.Kill(envelope.GetOwner().GetNode(), true)
+		before := c.Meter.Count("received")
+		Settle(2 * time.Second)
+		if c.Meter.Count("received") == before {
 			t.Error("the batch has not resumed within 2 s")
 		}
-		f.finish(c.any(0), "b1", files)
-		if got := c.meter.count("received"); got > (files+4)*size {
+		f.finish(c.Any(0), "b1", files)
+		if got := c.Meter.Count("received"); got > (files+4)*size {
 			t.Errorf("%d bytes were read for %d", got, files*size)
 		}
 	})
@@ -200,34 +200,34 @@ func TestBatchTakeoverCopiesOnlyFilesInFlight(t *testing.T) {
 
 func TestBatchResumesLargeFileAfterRestart(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		const size = syncs.LargeFile + 1
 		f := newBatchFixture(b, 1<<20)
 		id := syncs.TransferID("s", "large000")
-		b.config = func(c *actors.Config) {
+		b.Config = func(c *actors.Config) {
 			c.Backends = f.backends
 			c.OnDemand = true
 		}
 		f.write(f.from, "large", 1, size)
-		sys := b.node()
+		sys := b.Node()
 		create := f.plan("b1")
 		f.ask(sys, "b1", message.OpCreate, create)
 		if status := f.poll(sys, "b1", 6*time.Second); status.GetInFlight() < 4<<20 || status.GetInFlight() > 8<<20 {
 			t.Errorf("status after 6 s at 1 MiB/s: %v", status)
 		}
 		f.ask(sys, "b1", message.OpPause, nil)
-		settle(time.Second)
-		b.want(sys, id, transfer.PhasePaused)
+		Settle(time.Second)
+		b.Want(sys, id, transfer.PhasePaused)
 		f.ask(sys, "b1", message.OpCreate, create)
 		f.poll(sys, "b1", 6*time.Second)
 		sys.Abandon()
-		sys = b.node()
+		sys = b.Node()
 		if status := f.poll(sys, "b1", 10*time.Second); !status.GetPaused() {
 			t.Errorf("no command has resumed the batch, but its status is %v", status)
 		}
 		f.ask(sys, "b1", message.OpCreate, create)
 		f.finish(sys, "b1", 1)
-		if got := b.meter.count("received"); got > size+size/2 {
+		if got := b.Meter.Count("received"); got > size+size/2 {
 			t.Errorf("%d bytes were read for %d", got, size)
 		}
 	})
@@ -236,14 +236,14 @@ func TestBatchResumesLargeFileAfterRestart(t *testing.T) {
 func TestBatchLeavesNothingWhenCanceledOrOrphaned(t *testing.T) {
 	t.Parallel()
 	for _, orphan := range []bool{false, true} {
-		inBubble(t, 1, func(b *bubble) {
+		InBubble(t, 1, func(b *Bubble) {
 			f := newBatchFixture(b, 10<<10)
 			f.write(f.from, "large", 1, syncs.LargeFile+1)
-			sys := b.node()
+			sys := b.Node()
 			f.ask(sys, "b1", message.OpCreate, f.plan("b1"))
 			f.poll(sys, "b1", 5*time.Second)
 			if orphan {
-				settle(time.Minute)
+				Settle(time.Minute)
 			} else {
 				f.ask(sys, "b1", message.OpCancel, nil)
 				if status := f.poll(sys, "b1", 2*time.Second); status.GetResult().GetCounts().GetPendingFiles() != 1 {

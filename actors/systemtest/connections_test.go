@@ -21,28 +21,28 @@ import (
 // slots.
 func TestCoordinatorsThatDoNotAnswer(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 1, 0, func(c *testCluster) {
-		c.config = func(cfg *actors.Config) { cfg.Slots = 2 }
-		c.start("n1")
-		c.start("n2")
-		settle(time.Second)
-		c.mu.Lock()
-		c.cut.set(func(from, to string) bool { return from != to })
-		c.mu.Unlock()
+	InCluster(t, 1, 0, func(c *Cluster) {
+		c.Config = func(cfg *actors.Config) { cfg.Slots = 2 }
+		c.Start("n1")
+		c.Start("n2")
+		Settle(time.Second)
+		c.Mu.Lock()
+		c.Cut.Set(func(from, to string) bool { return from != to })
+		c.Mu.Unlock()
 		var ids []string
 		for i := range 16 {
 			id := fmt.Sprintf("t%03d", i)
-			spec := c.spec(id, func(s *request.Spec) { s.Source.Place = place.Of(fmt.Sprintf("https://h%d.example/x", i)) })
-			if _, _, err := c.systems["n1"].Create(c.Context(), spec, true); err == nil {
+			spec := c.Spec(id, func(s *request.Spec) { s.Source.Place = place.Of(fmt.Sprintf("https://h%d.example/x", i)) })
+			if _, _, err := c.Systems["n1"].Create(c.Context(), spec, true); err == nil {
 				ids = append(ids, id)
 			}
 		}
-		settle(15 * time.Second)
+		Settle(15 * time.Second)
 		if len(ids) == 0 {
 			t.Error("n1 has no shard")
 		}
 		for _, id := range ids {
-			c.want(c.systems["n1"], id, transfer.PhaseCompleted)
+			c.Want(c.Systems["n1"], id, transfer.PhaseCompleted)
 		}
 	})
 }
@@ -51,38 +51,38 @@ func TestCoordinatorsThatDoNotAnswer(t *testing.T) {
 // the only connection to its host.
 func TestDelayedHoldNoConnections(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 1, 0, func(c *testCluster) {
-		c.config = func(cfg *actors.Config) { cfg.HostRules = actorstest.HostConnections(1) }
+	InCluster(t, 1, 0, func(c *Cluster) {
+		c.Config = func(cfg *actors.Config) { cfg.HostRules = actorstest.HostConnections(1) }
 		for i := range 3 {
-			c.start(fmt.Sprintf("n%d", i+1))
+			c.Start(fmt.Sprintf("n%d", i+1))
 		}
-		settle(5 * time.Second)
-		c.source.Script = func(_ int, req backend.Request) actorstest.Answer {
+		Settle(5 * time.Second)
+		c.Source.Script = func(_ int, req backend.Request) actorstest.Answer {
 			if req.URL == "https://origin.example/t000" {
 				return actorstest.Answer{Err: errcode.Errorf(errcode.Reset, "as ever")}
 			}
 			return actorstest.Answer{}
 		}
-		c.create(c.any(0), c.spec("t000", oneConnection, func(s *request.Spec) { s.Retries = 30 }), true)
-		for wait := time.Duration(0); wait < 30*time.Second; wait = time.Until(c.get(c.any(0), "t000").State.NotBefore) {
-			settle(time.Second)
+		c.Create(c.Any(0), c.Spec("t000", OneConnection, func(s *request.Spec) { s.Retries = 30 }), true)
+		for wait := time.Duration(0); wait < 30*time.Second; wait = time.Until(c.Get(c.Any(0), "t000").State.NotBefore) {
+			Settle(time.Second)
 		}
 		// The transfer's node holds the connection again, for another transfer.
-		at := c.get(c.any(0), "t000").Node
+		at := c.Get(c.Any(0), "t000").Node
 		other := ""
 		for i := 1; other != at; i++ {
 			id := fmt.Sprintf("t%03d", i)
-			c.create(c.any(i), c.spec(id, oneConnection), true)
-			other = c.completed(c.any(i), id).Node
+			c.Create(c.Any(i), c.Spec(id, OneConnection), true)
+			other = c.Completed(c.Any(i), id).Node
 		}
-		settle(3 * time.Second)
+		Settle(3 * time.Second)
 		for i := range 12 {
-			c.create(c.any(i), c.spec(fmt.Sprintf("u%03d", i), oneConnection), true)
+			c.Create(c.Any(i), c.Spec(fmt.Sprintf("u%03d", i), OneConnection), true)
 		}
-		settle(3 * time.Second)
+		Settle(3 * time.Second)
 		for i := range 12 {
 			id := fmt.Sprintf("u%03d", i)
-			if got := c.get(c.any(i), id); got.State.Phase != transfer.PhaseCompleted {
+			if got := c.Get(c.Any(i), id); got.State.Phase != transfer.PhaseCompleted {
 				t.Errorf("%s is %s on %s, and t000 waits on %s", id, got.State.Phase, got.Node, at)
 			}
 		}
@@ -96,23 +96,23 @@ func TestHostLimitOfLaterTransfers(t *testing.T) {
 	t.Parallel()
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
-			inCluster(t, 8, 0, func(c *testCluster) {
-				c.config = func(cfg *actors.Config) { cfg.HostRules = actorstest.HostConnections(6) }
+			InCluster(t, 8, 0, func(c *Cluster) {
+				c.Config = func(cfg *actors.Config) { cfg.HostRules = actorstest.HostConnections(6) }
 				for i := range nodes {
-					c.start(fmt.Sprintf("n%d", i+1))
+					c.Start(fmt.Sprintf("n%d", i+1))
 				}
-				settle(5 * time.Second)
-				c.slow()
+				Settle(5 * time.Second)
+				c.Slow()
 				var ids []string
 				for i := range 30 {
 					ids = append(ids, fmt.Sprintf("t%03d", i))
-					c.create(c.any(i), c.spec(ids[i]), true)
-					settle(25 * time.Millisecond)
+					c.Create(c.Any(i), c.Spec(ids[i]), true)
+					Settle(25 * time.Millisecond)
 				}
 				for i, id := range ids {
-					c.completed(c.any(i), id)
+					c.Completed(c.Any(i), id)
 				}
-				if _, most := c.source.Active(); most != 6 {
+				if _, most := c.Source.Active(); most != 6 {
 					c.Errorf("%d connections at a time to a host that takes 6", most)
 				}
 			})

@@ -16,7 +16,7 @@ import (
 )
 
 // describe returns the description of the content of transfer "a".
-func (b *bubble) describe(sys *actors.System) watch.Content {
+func (b *Bubble) describe(sys *actors.System) watch.Content {
 	b.Helper()
 	c, err := sys.Describe(b.Context(), "a", 0)
 	if err != nil {
@@ -29,28 +29,28 @@ func (b *bubble) describe(sys *actors.System) watch.Content {
 // another writer has replaced the result.
 func TestContentKeepsItsTag(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 8, func(b *bubble) {
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-		sys := b.node()
-		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
+	InBubble(t, 8, func(b *Bubble) {
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 		first := b.describe(sys)
-		if first.Size != 8*partSize || first.Name != "a" || first.Tag == "" {
-			b.Fatalf("the content is described as %+v, want the name a, %d bytes and a tag", first, 8*partSize)
+		if first.Size != 8*PartSize || first.Name != "a" || first.Tag == "" {
+			b.Fatalf("the content is described as %+v, want the name a, %d bytes and a tag", first, 8*PartSize)
 		}
-		body, err := sys.Read(b.Context(), "a", watch.ReadOptions{Tag: first.Tag, Offset: partSize})
+		body, err := sys.Read(b.Context(), "a", watch.ReadOptions{Tag: first.Tag, Offset: PartSize})
 		if err != nil {
 			b.Fatal(err)
 		}
 		got, err := io.ReadAll(body)
-		if err != nil || int64(len(got)) != 7*partSize {
+		if err != nil || int64(len(got)) != 7*PartSize {
 			b.Fatalf("%d bytes, %v", len(got), err)
 		}
-		b.completed(sys, "a")
+		b.Completed(sys, "a")
 		if last := b.describe(sys); last != first {
 			b.Errorf("%+v at the end, %+v at the beginning", last, first)
 		}
 		_, err = sys.Read(b.Context(), "a", watch.ReadOptions{Tag: "1-other"})
-		b.code(err, errcode.SourceChanged)
+		b.Code(err, errcode.SourceChanged)
 	})
 }
 
@@ -58,21 +58,21 @@ func TestContentKeepsItsTag(t *testing.T) {
 // its timeout.
 func TestContentOfPaused(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 8, func(b *bubble) {
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-		sys := b.node()
-		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), false)
+	InBubble(t, 8, func(b *Bubble) {
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", func(s *request.Spec) { s.Connections = 1 }), false)
 		_, err := sys.Describe(b.Context(), "a", 0)
-		b.code(err, errcode.Paused)
+		b.Code(err, errcode.Paused)
 		for _, ev := range []transfer.Event{transfer.Start{}, transfer.Pause{}} {
 			if _, err := sys.Command(b.Context(), "a", ev, ""); err != nil {
 				b.Fatal(err)
 			}
-			settle(3500 * time.Millisecond)
+			Settle(3500 * time.Millisecond)
 		}
-		snap := b.want(sys, "a", transfer.PhasePaused)
+		snap := b.Want(sys, "a", transfer.PhasePaused)
 		stored := snap.State.Done()
-		if stored < 3*partSize || stored > 4*partSize {
+		if stored < 3*PartSize || stored > 4*PartSize {
 			b.Fatalf("%d bytes are stored", stored)
 		}
 		body, err := sys.Read(b.Context(), "a", watch.ReadOptions{PausedTimeout: 10 * time.Second})
@@ -81,7 +81,7 @@ func TestContentOfPaused(t *testing.T) {
 		}
 		began := time.Now()
 		got, err := io.ReadAll(body)
-		b.code(err, errcode.Paused)
+		b.Code(err, errcode.Paused)
 		if int64(len(got)) != stored || time.Since(began) != 10*time.Second {
 			b.Errorf("%d bytes of %d after %v", len(got), stored, time.Since(began))
 		}
@@ -89,7 +89,7 @@ func TestContentOfPaused(t *testing.T) {
 			b.Fatal(err)
 		}
 		_, err = io.ReadAll(body)
-		b.code(err, errcode.Paused)
+		b.Code(err, errcode.Paused)
 	})
 }
 
@@ -97,17 +97,17 @@ func TestContentOfPaused(t *testing.T) {
 // timeout, and the timeout always gives the same error.
 func TestClusterContentOfPaused(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 8, 2, func(c *testCluster) {
-		c.create(c.any(0), c.spec("a"), false)
+	InCluster(t, 8, 2, func(c *Cluster) {
+		c.Create(c.Any(0), c.Spec("a"), false)
 		for _, timeout := range []time.Duration{0, 12 * time.Second} {
-			for _, sys := range c.systems {
+			for _, sys := range c.Systems {
 				began := time.Now()
 				body, err := sys.Read(c.Context(), "a", watch.ReadOptions{PausedTimeout: timeout})
 				if err != nil {
 					c.Fatal(err)
 				}
 				_, err = io.ReadAll(body)
-				c.code(err, errcode.Paused)
+				c.Code(err, errcode.Paused)
 				if err := body.Close(); err != nil {
 					c.Error(err)
 				}
@@ -122,13 +122,13 @@ func TestClusterContentOfPaused(t *testing.T) {
 // TestContentBeyondGaps reads bytes that several connections have stored after a gap.
 func TestContentBeyondGaps(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 16, func(b *bubble) {
-		b.objects = actorstest.NewObjects(fileLimits())
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-		sys := b.node()
-		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 2 }), true)
-		settle(3500 * time.Millisecond)
-		snap := b.want(sys, "a", transfer.PhaseRunning)
+	InBubble(t, 16, func(b *Bubble) {
+		b.Objects = actorstest.NewObjects(fileLimits())
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", func(s *request.Spec) { s.Connections = 2 }), true)
+		Settle(3500 * time.Millisecond)
+		snap := b.Want(sys, "a", transfer.PhaseRunning)
 		ranges := snap.State.Gen.Ledger.Ranges()
 		if len(ranges) < 2 {
 			b.Fatalf("there is no gap: %v", ranges)
@@ -144,7 +144,7 @@ func TestContentBeyondGaps(t *testing.T) {
 			b.Fatalf("after %v: %v", time.Since(began), err)
 		}
 		want := make([]byte, 100)
-		if _, err := io.ReadFull(b.source.Content().Reader(ranges[1].Offset+5), want); err != nil || !bytes.Equal(got, want) {
+		if _, err := io.ReadFull(b.Source.Content().Reader(ranges[1].Offset+5), want); err != nil || !bytes.Equal(got, want) {
 			b.Errorf("other bytes: %v", err)
 		}
 	})
@@ -155,22 +155,22 @@ func TestContentBeyondGaps(t *testing.T) {
 func TestRandomAccess(t *testing.T) {
 	t.Parallel()
 	t.Run("file", func(t *testing.T) { testRandomAccess(t, fileLimits()) })
-	t.Run("S3", func(t *testing.T) { testRandomAccess(t, s3Limits()) })
+	t.Run("S3", func(t *testing.T) { testRandomAccess(t, S3Limits()) })
 }
 
 func testRandomAccess(t *testing.T, limits backend.Limits) {
-	inBubble(t, 64, func(b *bubble) {
-		b.objects = actorstest.NewObjects(limits)
-		b.source.Script = func(int, backend.Request) actorstest.Answer {
-			return actorstest.Answer{Delay: 50 * time.Millisecond, Rate: 4 * partSize}
+	InBubble(t, 64, func(b *Bubble) {
+		b.Objects = actorstest.NewObjects(limits)
+		b.Source.Script = func(int, backend.Request) actorstest.Answer {
+			return actorstest.Answer{Delay: 50 * time.Millisecond, Rate: 4 * PartSize}
 		}
-		sys := b.node()
-		b.create(sys, b.spec("a", func(s *request.Spec) {
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", func(s *request.Spec) {
 			s.Connections = 2
 			s.RandomAccess = true
 		}), true)
-		settle(2 * time.Second)
-		for _, offset := range []int64{63*partSize + 11, 40 * partSize, 7} {
+		Settle(2 * time.Second)
+		for _, offset := range []int64{63*PartSize + 11, 40 * PartSize, 7} {
 			body, err := sys.Read(b.Context(), "a", watch.ReadOptions{Offset: offset})
 			if err != nil {
 				b.Fatal(err)
@@ -184,7 +184,7 @@ func testRandomAccess(t *testing.T, limits backend.Limits) {
 			if took := time.Since(began); took > 300*time.Millisecond {
 				b.Errorf("the first bytes from %d came after %v", offset, took)
 			}
-			if _, err := io.ReadFull(b.source.Content().Reader(offset), want); err != nil || !bytes.Equal(got, want) {
+			if _, err := io.ReadFull(b.Source.Content().Reader(offset), want); err != nil || !bytes.Equal(got, want) {
 				b.Errorf("other bytes from %d: %v", offset, err)
 			}
 			if err := body.Close(); err != nil {
@@ -192,10 +192,10 @@ func testRandomAccess(t *testing.T, limits backend.Limits) {
 			}
 		}
 		got, err := b.readAll(sys, 0)
-		if err != nil || int64(len(got)) != 64*partSize {
+		if err != nil || int64(len(got)) != 64*PartSize {
 			b.Errorf("read %d bytes, %v", len(got), err)
 		}
-		b.completed(sys, "a")
+		b.Completed(sys, "a")
 	})
 }
 
@@ -203,16 +203,16 @@ func testRandomAccess(t *testing.T, limits backend.Limits) {
 // description, and then for the bytes.
 func TestReadAtOnce(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 64, func(b *bubble) {
+	InBubble(t, 64, func(b *Bubble) {
 		const latency = 50 * time.Millisecond
-		b.objects = actorstest.NewObjects(fileLimits())
-		b.source.Script = func(int, backend.Request) actorstest.Answer {
-			return actorstest.Answer{Delay: latency, Rate: 128 * partSize}
+		b.Objects = actorstest.NewObjects(fileLimits())
+		b.Source.Script = func(int, backend.Request) actorstest.Answer {
+			return actorstest.Answer{Delay: latency, Rate: 128 * PartSize}
 		}
-		sys := b.node()
-		b.create(sys, b.spec("a", func(s *request.Spec) { s.RandomAccess = true }), true)
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", func(s *request.Spec) { s.RandomAccess = true }), true)
 		began := time.Now()
-		body, err := sys.Read(b.Context(), "a", watch.ReadOptions{Offset: 60 * partSize, Tag: b.describe(sys).Tag})
+		body, err := sys.Read(b.Context(), "a", watch.ReadOptions{Offset: 60 * PartSize, Tag: b.describe(sys).Tag})
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -227,34 +227,34 @@ func TestReadAtOnce(t *testing.T) {
 // and the next read gets the new content.
 func TestContentChangesUnderReader(t *testing.T) {
 	t.Parallel()
-	for name, limits := range map[string]backend.Limits{"file": fileLimits(), "S3": s3Limits()} {
+	for name, limits := range map[string]backend.Limits{"file": fileLimits(), "S3": S3Limits()} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 64, func(b *bubble) {
-				b.objects = actorstest.NewObjects(limits)
-				b.source.Script = func(int, backend.Request) actorstest.Answer {
-					return actorstest.Answer{Delay: 50 * time.Millisecond, Rate: partSize}
+			InBubble(t, 64, func(b *Bubble) {
+				b.Objects = actorstest.NewObjects(limits)
+				b.Source.Script = func(int, backend.Request) actorstest.Answer {
+					return actorstest.Answer{Delay: 50 * time.Millisecond, Rate: PartSize}
 				}
-				sys := b.node()
-				b.create(sys, b.spec("a", func(s *request.Spec) {
+				sys := b.Node()
+				b.Create(sys, b.Spec("a", func(s *request.Spec) {
 					s.Connections = 2
 					s.RandomAccess = true
 				}), true)
-				settle(2 * time.Second)
+				Settle(2 * time.Second)
 				old := b.describe(sys)
-				b.source.Change()
+				b.Source.Change()
 				began := time.Now()
-				body, err := sys.Read(b.Context(), "a", watch.ReadOptions{Offset: 60 * partSize, Tag: old.Tag})
+				body, err := sys.Read(b.Context(), "a", watch.ReadOptions{Offset: 60 * PartSize, Tag: old.Tag})
 				if err == nil {
 					_, err = io.ReadAll(body)
 				}
-				b.code(err, errcode.SourceChanged)
+				b.Code(err, errcode.SourceChanged)
 				if took := time.Since(began); took > 5*time.Second {
 					b.Errorf("it took %v", took)
 				}
 				if now := b.describe(sys); now.Tag == old.Tag {
 					b.Errorf("the new content has the old tag")
 				}
-				b.completed(sys, "a")
+				b.Completed(sys, "a")
 			})
 		})
 	}
@@ -265,24 +265,24 @@ func TestContentChangesUnderReader(t *testing.T) {
 func TestClusterRandomAccess(t *testing.T) {
 	t.Parallel()
 	t.Run("file", func(t *testing.T) { testClusterRandomAccess(t, fileLimits()) })
-	t.Run("S3", func(t *testing.T) { testClusterRandomAccess(t, s3Limits()) })
+	t.Run("S3", func(t *testing.T) { testClusterRandomAccess(t, S3Limits()) })
 }
 
 func testClusterRandomAccess(t *testing.T, limits backend.Limits) {
-	inCluster(t, 64, 3, func(c *testCluster) {
-		c.objects = actorstest.NewObjects(limits)
-		c.source.Script = func(int, backend.Request) actorstest.Answer {
-			return actorstest.Answer{Delay: 50 * time.Millisecond, Rate: 4 * partSize}
+	InCluster(t, 64, 3, func(c *Cluster) {
+		c.Objects = actorstest.NewObjects(limits)
+		c.Source.Script = func(int, backend.Request) actorstest.Answer {
+			return actorstest.Answer{Delay: 50 * time.Millisecond, Rate: 4 * PartSize}
 		}
-		c.create(c.any(0), c.spec("a", func(s *request.Spec) {
+		c.Create(c.Any(0), c.Spec("a", func(s *request.Spec) {
 			s.Connections = 1
 			s.RandomAccess = true
 		}), true)
-		settle(2 * time.Second)
-		owner := c.get(c.any(0), "a").Node
-		other := c.systems["n1"]
+		Settle(2 * time.Second)
+		owner := c.Get(c.Any(0), "a").Node
+		other := c.Systems["n1"]
 		if owner == "n1" {
-			other = c.systems["n2"]
+			other = c.Systems["n2"]
 		}
 		read := func(offset int64, most time.Duration) {
 			began := time.Now()
@@ -296,12 +296,12 @@ func testClusterRandomAccess(t *testing.T, limits backend.Limits) {
 			if _, err := io.ReadFull(body, got); err != nil || time.Since(began) > most {
 				c.Fatalf("bytes from %d after %v: %v", offset, time.Since(began), err)
 			}
-			if _, err := io.ReadFull(c.source.Content().Reader(offset), want); err != nil || !bytes.Equal(got, want) {
+			if _, err := io.ReadFull(c.Source.Content().Reader(offset), want); err != nil || !bytes.Equal(got, want) {
 				c.Errorf("other bytes from %d: %v", offset, err)
 			}
 		}
-		read(40*partSize+3, 300*time.Millisecond)
-		c.kill(owner, true)
-		read(50*partSize+3, 1500*time.Millisecond)
+		read(40*PartSize+3, 300*time.Millisecond)
+		c.Kill(owner, true)
+		read(50*PartSize+3, 1500*time.Millisecond)
 	})
 }

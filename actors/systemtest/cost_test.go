@@ -20,14 +20,14 @@ import (
 // end. The allocations include those of the stores and the source in memory.
 func TestCostOfSmallDownload(t *testing.T) {
 	invariantstest.TurnOff(t)
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		const files = 100
 		counts := countRequests(b)
-		b.source = actorstest.NewSource(100)
-		sys := b.node()
+		b.Source = actorstest.NewSource(100)
+		sys := b.Node()
 		download := func(id string) {
-			b.create(sys, b.spec(id), true)
-			settle(time.Millisecond)
+			b.Create(sys, b.Spec(id), true)
+			Settle(time.Millisecond)
 		}
 		download("first")
 		before := costtest.Allocated()
@@ -35,14 +35,14 @@ func TestCostOfSmallDownload(t *testing.T) {
 			download(fmt.Sprint(i))
 		}
 		costtest.Allocated().Since(before).Check(b.T, files, costtest.Allocations{Count: 480, Bytes: 66 << 10})
-		requests := len(b.source.Requests())
+		requests := len(b.Source.Requests())
 		writes := counts.writes.Load()
 		reads := counts.reads.Load()
 		if writes != 3*(files+1) || reads != 0 || requests != files+1 {
 			b.Errorf("%d files took %d writes and %d reads of records, and %d requests", files+1, writes, reads, requests)
 		}
 		for i := range files {
-			b.completed(sys, fmt.Sprint(i))
+			b.Completed(sys, fmt.Sprint(i))
 		}
 	})
 }
@@ -50,9 +50,9 @@ func TestCostOfSmallDownload(t *testing.T) {
 // TestCostOfASyncRun bounds the requests to the state store, apart from the node's lease, for a
 // scheduled run that finds no change. The manual has the figures.
 func TestCostOfASyncRun(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		var requests atomic.Int64
-		b.hook = func(c storagetest.Call) storagetest.Fault {
+		b.Hook = func(c storagetest.Call) storagetest.Fault {
 			free := c.Op == storagetest.OpDelete
 			if !free && !strings.HasPrefix(c.Name, ownership.LeasePrefix) {
 				requests.Add(1)
@@ -62,15 +62,15 @@ func TestCostOfASyncRun(t *testing.T) {
 		f := newBatchFixture(b, 0)
 		f.write(f.from, "f", 1, 1)
 		f.settings.Every = time.Minute
-		b.config = func(c *actors.Config) {
+		b.Config = func(c *actors.Config) {
 			c.Backends = f.backends
 			storeOverNetwork(c)
 		}
-		sys := b.node()
+		sys := b.Node()
 		f.mustSync(f.startSync(sys))
-		settle(50 * time.Second)
+		Settle(50 * time.Second)
 		requests.Store(0)
-		settle(time.Minute)
+		Settle(time.Minute)
 		n := requests.Load()
 		if run := f.awaitRun(sys, syncs.StatusSucceeded); run.Number != 2 || n > 15 {
 			b.Errorf("run %d took %d requests", run.Number, n)

@@ -1,5 +1,6 @@
-// Package systemtest has the tests that run whole actor systems, on one node or several, mostly in virtual
-// time. world_test.go sets up one node, and cluster_test.go a cluster.
+// Package systemtest runs whole actor systems for tests, mostly in virtual time. [InBubble] sets up one node, and
+// [InCluster] several. The tests of transferactor, completionactor and taskactor use it. Its own tests are those of
+// takeovers, leases, lists and syncs, and the models.
 //
 // This package is not a supported API, and may change in any release.
 package systemtest

@@ -17,13 +17,13 @@ import (
 // that is not the reason for its wait.
 func TestExplainDelayed(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 1, 3, func(c *testCluster) {
-		c.source.Script = func(int, backend.Request) actorstest.Answer {
+	InCluster(t, 1, 3, func(c *Cluster) {
+		c.Source.Script = func(int, backend.Request) actorstest.Answer {
 			return actorstest.Answer{Err: &errcode.Error{Code: errcode.Connect, Message: "refused"}}
 		}
-		c.group(group.Spec{Name: "q", Behavior: group.Serialized})
-		id := c.queueUp(1, ofGroup("q"))[0]
-		settle(5 * time.Second)
+		c.Group(group.Spec{Name: "q", Behavior: group.Serialized})
+		id := c.queueUp(1, OfGroup("q"))[0]
+		Settle(5 * time.Second)
 		c.explains(id, "before the next attempt")
 	})
 }
@@ -31,20 +31,20 @@ func TestExplainDelayed(t *testing.T) {
 // TestExplainUnconfirmed explains a transfer whose completion group cannot record its membership.
 func TestExplainUnconfirmed(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 1, 0, func(c *testCluster) {
+	InCluster(t, 1, 0, func(c *Cluster) {
 		var away atomic.Bool
-		c.hook = func(call storagetest.Call) storagetest.Fault {
+		c.Hook = func(call storagetest.Call) storagetest.Fault {
 			if away.Load() && call.Op == storagetest.OpSwap && strings.HasSuffix(call.Name, "/g/g") {
 				return storagetest.Refused()
 			}
 			return storagetest.Fault{}
 		}
-		c.start("n1")
-		c.completion("g")
+		c.Start("n1")
+		c.Completion("g")
 		away.Store(true)
 		created := make(chan error, 1)
 		go func() {
-			_, _, err := c.any(0).Create(c.Context(), c.spec("a", inGroup("g")), true)
+			_, _, err := c.Any(0).Create(c.Context(), c.Spec("a", InGroup("g")), true)
 			created <- err
 		}()
 		if err := <-created; err == nil {
@@ -52,6 +52,6 @@ func TestExplainUnconfirmed(t *testing.T) {
 		}
 		c.explains("a", "completion group g has not confirmed the transfer")
 		away.Store(false)
-		c.completed(c.any(0), "a")
+		c.Completed(c.Any(0), "a")
 	})
 }

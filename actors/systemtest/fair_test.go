@@ -37,7 +37,7 @@ func (s *settings) Lookup(name string) (namespace.Settings, bool) {
 
 // sharedCluster is a cluster with the namespaces "a" and "b", whose downloads are from one host.
 type sharedCluster struct {
-	*testCluster
+	*Cluster
 	settings
 	ids []string
 	// numbered is the number of candidate ids generated so far.
@@ -48,20 +48,20 @@ type sharedCluster struct {
 func inShared(t *testing.T, nodes, connections int, duration time.Duration, test func(c *sharedCluster)) {
 	t.Helper()
 	const parts = 4
-	inCluster(t, parts, 0, func(tc *testCluster) {
-		c := &sharedCluster{testCluster: tc}
+	InCluster(t, parts, 0, func(tc *Cluster) {
+		c := &sharedCluster{Cluster: tc}
 		c.set(namespace.Settings{Name: "a"}, namespace.Settings{Name: "b"})
-		c.source.Script = func(int, backend.Request) actorstest.Answer {
-			return actorstest.Answer{Rate: int64(parts * partSize / duration.Seconds())}
+		c.Source.Script = func(int, backend.Request) actorstest.Answer {
+			return actorstest.Answer{Rate: int64(parts * PartSize / duration.Seconds())}
 		}
-		c.config = func(cfg *actors.Config) {
+		c.Config = func(cfg *actors.Config) {
 			cfg.Namespaces = &c.settings
 			cfg.HostRules = actorstest.HostConnections(connections)
 		}
 		for i := range nodes {
-			c.start(fmt.Sprint("n", i+1))
+			c.Start(fmt.Sprint("n", i+1))
 		}
-		settle(5 * time.Second)
+		Settle(5 * time.Second)
 		test(c)
 	})
 }
@@ -74,7 +74,7 @@ func (c *sharedCluster) next(ns, node string) request.Spec {
 		c.numbered++
 		name := fmt.Sprint(ns, c.numbered)
 		if id := namespace.Qualify(ns, name); node == "" || home[record.ShardOf(id)] == node {
-			spec := c.spec(name, oneConnection)
+			spec := c.Spec(name, OneConnection)
 			spec.ID = id
 			return spec
 		}
@@ -84,7 +84,7 @@ func (c *sharedCluster) next(ns, node string) request.Spec {
 func (c *sharedCluster) submit(ns, node string, n int) (ids []string) {
 	c.Helper()
 	for range n {
-		ids = append(ids, c.create(c.any(0), c.next(ns, node), true).State.Spec.ID)
+		ids = append(ids, c.Create(c.Any(0), c.next(ns, node), true).State.Spec.ID)
 	}
 	c.ids = append(c.ids, ids...)
 	return ids
@@ -93,7 +93,7 @@ func (c *sharedCluster) submit(ns, node string, n int) (ids []string) {
 // running returns the number of running downloads by namespace.
 func (c *sharedCluster) running() map[string]int {
 	counts := map[string]int{}
-	for _, snap := range c.getAll(c.ids) {
+	for _, snap := range c.GetAll(c.ids) {
 		if snap.State.Phase == transfer.PhaseRunning {
 			counts[namespace.Of(snap.State.Spec.ID)]++
 		}
@@ -119,23 +119,23 @@ func TestAShareComesBackFromLongDownloads(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inShared(t, test.nodes, 4, 2*time.Minute, func(c *sharedCluster) {
 				c.submit("a", test.a, 6)
-				settle(10 * time.Second)
+				Settle(10 * time.Second)
 				c.submit("b", test.b, 1)
-				settle(29 * time.Second)
+				Settle(29 * time.Second)
 				c.wantRunning(map[string]int{"a": 4})
-				settle(6 * time.Second)
+				Settle(6 * time.Second)
 				c.wantRunning(map[string]int{"a": 3, "b": 1})
-				if got := c.meter.count("transfers b RUNNING DOWNLOAD"); got != 1 {
+				if got := c.Meter.Count("transfers b RUNNING DOWNLOAD"); got != 1 {
 					c.Errorf("the meter has %d running downloads of b, want 1", got)
 				}
 				for _, id := range c.ids {
-					c.want(c.any(0), c.await(c.any(0), id).State.Spec.ID, transfer.PhaseCompleted)
-					c.checkResult(namespace.Plain(id))
+					c.Want(c.Any(0), c.Await(c.Any(0), id).State.Spec.ID, transfer.PhaseCompleted)
+					c.CheckResult(namespace.Plain(id))
 				}
-				if _, most := c.source.Active(); most > 4 {
+				if _, most := c.Source.Active(); most > 4 {
 					c.Errorf("%d connections were open, want at most 4", most)
 				}
-				if got, want := c.meter.count("received"), len(c.ids)*4*partSize; got != want {
+				if got, want := c.Meter.Count("received"), len(c.ids)*4*PartSize; got != want {
 					c.Errorf("%d bytes were received, want %d", got, want)
 				}
 			})
@@ -150,9 +150,9 @@ func TestWeightsHoldInACluster(t *testing.T) {
 		c.set(namespace.Settings{Name: "a", Weight: 2}, namespace.Settings{Name: "b"})
 		c.submit("b", "", 120)
 		c.submit("a", "", 220)
-		settle(time.Minute)
+		Settle(time.Minute)
 		done := map[string]float64{}
-		for _, snap := range c.getAll(c.ids) {
+		for _, snap := range c.GetAll(c.ids) {
 			if snap.State.Phase == transfer.PhaseCompleted {
 				done[namespace.Of(snap.State.Spec.ID)]++
 			}
@@ -170,19 +170,19 @@ func TestMaxRunningHoldsInACluster(t *testing.T) {
 	inShared(t, 3, 32, 20*time.Second, func(c *sharedCluster) {
 		c.set(namespace.Settings{Name: "a", MaxRunning: 2})
 		ids := slices.Concat(c.submit("a", "n1", 4), c.submit("a", "n2", 4), c.submit("a", "n3", 4))
-		settle(7 * time.Second)
+		Settle(7 * time.Second)
 		c.wantRunning(map[string]int{"a": 2})
-		_, reasons, err := c.any(0).Explain(c.Context(), ids[11])
+		_, reasons, err := c.Any(0).Explain(c.Context(), ids[11])
 		if err != nil || !strings.Contains(reasons[0], "(--max-running 2)") {
 			c.Errorf("the reasons are %q, %v", reasons, err)
 		}
 		c.set(namespace.Settings{Name: "a", MaxRunning: 5})
-		settle(6 * time.Second)
+		Settle(6 * time.Second)
 		c.wantRunning(map[string]int{"a": 5})
 		for _, id := range ids {
-			c.want(c.any(0), c.await(c.any(0), id).State.Spec.ID, transfer.PhaseCompleted)
+			c.Want(c.Any(0), c.Await(c.Any(0), id).State.Spec.ID, transfer.PhaseCompleted)
 		}
-		if _, most := c.source.Active(); most != 5 {
+		if _, most := c.Source.Active(); most != 5 {
 			c.Errorf("%d downloads ran at a time, want 5", most)
 		}
 	})
@@ -213,28 +213,28 @@ func TestMaxQueuedHoldsInACluster(t *testing.T) {
 		c.set(namespace.Settings{Name: "a", MaxRunning: 1, MaxQueued: 10}, namespace.Settings{Name: "b"})
 		want := func(node int, ns string, n, want int) {
 			c.Helper()
-			if got := c.accepted(c.any(node), ns, n); got != want {
+			if got := c.accepted(c.Any(node), ns, n); got != want {
 				c.Fatalf("%d of %d downloads were accepted, want %d", got, n, want)
 			}
 		}
 		want(0, "b", 20, 20)
 		ids := c.submit("a", "", 3)
-		settle(2 * time.Second)
+		Settle(2 * time.Second)
 		want(0, "a", 30, 8) // one runs, and two wait
 		want(1, "a", 2, 0)
-		if got := c.meter.count("quota a"); got != 24 {
+		if got := c.Meter.Count("quota a"); got != 24 {
 			c.Errorf("%d refusals were counted, want 24", got)
 		}
 
 		// Repeating the request for an existing transfer creates nothing, so the quota does not
 		// reject it.
-		again := c.spec(namespace.Plain(ids[2]), oneConnection)
+		again := c.Spec(namespace.Plain(ids[2]), OneConnection)
 		again.ID = ids[2]
-		if _, created, err := c.any(0).Create(c.Context(), again, true); created || err != nil {
+		if _, created, err := c.Any(0).Create(c.Context(), again, true); created || err != nil {
 			c.Fatalf("created %v, %v", created, err)
 		}
-		waiting := slices.IndexFunc(c.getAll(ids), func(s *record.Snapshot) bool { return s.State.Phase == transfer.PhaseQueued })
-		c.command(c.any(0), ids[waiting], transfer.Cancel{})
+		waiting := slices.IndexFunc(c.GetAll(ids), func(s *record.Snapshot) bool { return s.State.Phase == transfer.PhaseQueued })
+		c.Command(c.Any(0), ids[waiting], transfer.Cancel{})
 		synctest.Wait()
 		want(1, "a", 3, 1)
 		c.set(namespace.Settings{Name: "a", MaxRunning: 1, MaxQueued: 15})
@@ -253,15 +253,15 @@ func TestTotalRateHoldsInACluster(t *testing.T) {
 				spec := c.next("a", node)
 				spec.TotalRate = "64K"
 				spec.TotalRateKey = key
-				ids = append(ids, c.create(c.any(0), spec, true).State.Spec.ID)
+				ids = append(ids, c.Create(c.Any(0), spec, true).State.Spec.ID)
 			}
 		}
-		settle(3 * time.Second)
-		if _, reasons, err := c.any(0).Explain(c.Context(), ids[0]); err != nil || !strings.Contains(fmt.Sprint(reasons), "(--total-rate 64K)") {
+		Settle(3 * time.Second)
+		if _, reasons, err := c.Any(0).Explain(c.Context(), ids[0]); err != nil || !strings.Contains(fmt.Sprint(reasons), "(--total-rate 64K)") {
 			c.Errorf("the reasons are %q, %v", reasons, err)
 		}
 		for _, id := range ids {
-			c.want(c.any(0), c.await(c.any(0), id).State.Spec.ID, transfer.PhaseCompleted)
+			c.Want(c.Any(0), c.Await(c.Any(0), id).State.Spec.ID, transfer.PhaseCompleted)
 		}
 		// Each key has 1 MiB.
 		if took := time.Since(began); took < 15*time.Second || took > 18*time.Second {
@@ -272,16 +272,16 @@ func TestTotalRateHoldsInACluster(t *testing.T) {
 
 func TestScheduleOfTotalRatePausesTransfers(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 2, func(b *bubble) {
-		b.config = rareRenewals
-		sys := b.node()
+	InBubble(t, 2, func(b *Bubble) {
+		b.Config = RareRenewals
+		sys := b.Node()
 		now := time.Now().Local()
 		schedule := now.Format("15:04") + ",0 " + now.Add(time.Hour).Format("15:04") + ",off"
-		b.create(sys, b.spec("a", func(s *request.Spec) { s.TotalRate = schedule }), true)
-		settle(59 * time.Minute)
-		if why := b.want(sys, "a", transfer.PhasePaused).State.WaitReason; !strings.Contains(why, "--total-rate is 0 until") {
+		b.Create(sys, b.Spec("a", func(s *request.Spec) { s.TotalRate = schedule }), true)
+		Settle(59 * time.Minute)
+		if why := b.Want(sys, "a", transfer.PhasePaused).State.WaitReason; !strings.Contains(why, "--total-rate is 0 until") {
 			b.Errorf("it waits because %q", why)
 		}
-		b.completed(sys, "a")
+		b.Completed(sys, "a")
 	})
 }

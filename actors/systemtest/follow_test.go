@@ -18,7 +18,7 @@ import (
 )
 
 // readAll opens a result and reads it to its end.
-func (b *bubble) readAll(sys *actors.System, offset int64) ([]byte, error) {
+func (b *Bubble) readAll(sys *actors.System, offset int64) ([]byte, error) {
 	b.Helper()
 	body, err := sys.Read(b.Context(), "a", watch.ReadOptions{Offset: offset, PausedTimeout: watch.NoTimeout})
 	if err != nil {
@@ -33,16 +33,16 @@ func (b *bubble) readAll(sys *actors.System, offset int64) ([]byte, error) {
 func TestFollow(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
-	for name, limits := range map[string]backend.Limits{"folder": fileLimits(), "objects": s3Limits()} {
-		for _, offset := range []int64{0, 1, partSize, 3*partSize - 1, 8 * partSize} {
+	for name, limits := range map[string]backend.Limits{"folder": fileLimits(), "objects": S3Limits()} {
+		for _, offset := range []int64{0, 1, PartSize, 3*PartSize - 1, 8 * PartSize} {
 			t.Run(name, func(t *testing.T) {
-				inBubble(t, 8, func(b *bubble) {
-					b.objects = actorstest.NewObjects(limits)
-					b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-					sys := b.node()
-					b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
-					settle(2500 * time.Millisecond)
-					want, err := io.ReadAll(b.source.Content().Reader(offset))
+				InBubble(t, 8, func(b *Bubble) {
+					b.Objects = actorstest.NewObjects(limits)
+					b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+					sys := b.Node()
+					b.Create(sys, b.Spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
+					Settle(2500 * time.Millisecond)
+					want, err := io.ReadAll(b.Source.Content().Reader(offset))
 					if err != nil {
 						b.Fatal(err)
 					}
@@ -63,18 +63,18 @@ func TestFollow(t *testing.T) {
 // TestFollowGrows checks that stored bytes are delivered before the transfer has ended.
 func TestFollowGrows(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 8, func(b *bubble) {
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-		sys := b.node()
-		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
+	InBubble(t, 8, func(b *Bubble) {
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 		body, err := sys.Read(b.Context(), "a", watch.ReadOptions{PausedTimeout: watch.NoTimeout})
 		if err != nil {
 			b.Fatal(err)
 		}
-		if _, err := io.ReadFull(body, make([]byte, 2*partSize)); err != nil {
+		if _, err := io.ReadFull(body, make([]byte, 2*PartSize)); err != nil {
 			b.Fatal(err)
 		}
-		if snap := b.want(sys, "a", transfer.PhaseRunning); snap.State.Done() > 4*partSize {
+		if snap := b.Want(sys, "a", transfer.PhaseRunning); snap.State.Done() > 4*PartSize {
 			b.Errorf("two parts came when %d bytes were stored", snap.State.Done())
 		}
 		if err := body.Close(); err != nil {
@@ -90,41 +90,41 @@ func TestFollowGrows(t *testing.T) {
 // part of the result.
 func TestFollowChangedContent(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 8, func(b *bubble) {
-		b.source.Script = func(int, backend.Request) actorstest.Answer {
-			return actorstest.Answer{Rate: 2 * partSize, Cut: 5*partSize + 1}
+	InBubble(t, 8, func(b *Bubble) {
+		b.Source.Script = func(int, backend.Request) actorstest.Answer {
+			return actorstest.Answer{Rate: 2 * PartSize, Cut: 5*PartSize + 1}
 		}
-		sys := b.node()
-		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 		go func() {
-			pass(2 * time.Second)
-			b.source.Change()
+			Pass(2 * time.Second)
+			b.Source.Change()
 		}()
 		_, err := b.readAll(sys, 0)
-		b.code(err, errcode.SourceChanged)
-		b.completed(sys, "a")
+		b.Code(err, errcode.SourceChanged)
+		b.Completed(sys, "a")
 	})
 }
 
 // TestFollowNoResult checks that a read fails if there will be no result.
 func TestFollowNoResult(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 8, func(b *bubble) {
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-		sys := b.node()
-		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
+	InBubble(t, 8, func(b *Bubble) {
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 		canceled := make(chan struct{})
 		go func() {
 			defer close(canceled)
-			pass(3 * time.Second)
+			Pass(3 * time.Second)
 			if _, err := sys.Command(b.Context(), "a", transfer.Cancel{}, ""); err != nil {
 				b.Error(err)
 			}
 		}()
-		_, err := b.readAll(sys, 7*partSize)
-		b.code(err, errcode.NoResult)
+		_, err := b.readAll(sys, 7*PartSize)
+		b.Code(err, errcode.NoResult)
 		_, err = b.readAll(sys, 0)
-		b.code(err, errcode.NoResult)
+		b.Code(err, errcode.NoResult)
 		if errors.Is(err, io.EOF) {
 			b.Error("a missing result looks like an empty one")
 		}
@@ -136,36 +136,36 @@ func TestFollowNoResult(t *testing.T) {
 // end: immediately, or when the source has reported its size.
 func TestFollowBeyondTheEnd(t *testing.T) {
 	t.Parallel()
-	const size = 8 * partSize
-	for name, limits := range map[string]backend.Limits{"folder": fileLimits(), "objects": s3Limits()} {
+	const size = 8 * PartSize
+	for name, limits := range map[string]backend.Limits{"folder": fileLimits(), "objects": S3Limits()} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 8, func(b *bubble) {
-				b.objects = actorstest.NewObjects(limits)
-				b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-				sys := b.node()
-				b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), false)
+			InBubble(t, 8, func(b *Bubble) {
+				b.Objects = actorstest.NewObjects(limits)
+				b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+				sys := b.Node()
+				b.Create(sys, b.Spec("a", func(s *request.Spec) { s.Connections = 1 }), false)
 				early := make(chan error, 1)
 				go func() {
 					_, err := b.readAll(sys, size+1)
 					early <- err
 				}()
-				settle(time.Second)
+				Settle(time.Second)
 				if _, err := sys.Command(b.Context(), "a", transfer.Start{}, ""); err != nil {
 					b.Fatal(err)
 				}
-				settle(2500 * time.Millisecond)
+				Settle(2500 * time.Millisecond)
 				select {
 				case err := <-early:
-					b.code(err, errcode.Offset)
+					b.Code(err, errcode.Offset)
 				default:
 					b.Fatal("it waits for what will never come")
 				}
-				b.want(sys, "a", transfer.PhaseRunning)
+				b.Want(sys, "a", transfer.PhaseRunning)
 				_, err := b.readAll(sys, size+1)
-				b.code(err, errcode.Offset)
-				b.completed(sys, "a")
+				b.Code(err, errcode.Offset)
+				b.Completed(sys, "a")
 				_, err = b.readAll(sys, size+1)
-				b.code(err, errcode.Offset)
+				b.Code(err, errcode.Offset)
 				if got, err := b.readAll(sys, size); err != nil || len(got) > 0 {
 					b.Errorf("read %d bytes at the end, %v", len(got), err)
 				}

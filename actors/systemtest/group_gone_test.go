@@ -19,23 +19,23 @@ func TestGroupStaysDeleted(t *testing.T) {
 	for i := range 6 {
 		name := fmt.Sprint("q", i)
 		t.Run(name, func(t *testing.T) {
-			inCluster(t, 1, 3, func(c *testCluster) {
-				c.group(group.Spec{Name: name, Behavior: group.Serialized})
-				c.create(c.any(0), c.spec("t", ofGroup(name)), false)
-				c.mu.Lock()
+			InCluster(t, 1, 3, func(c *Cluster) {
+				c.Group(group.Spec{Name: name, Behavior: group.Serialized})
+				c.Create(c.Any(0), c.Spec("t", OfGroup(name)), false)
+				c.Mu.Lock()
 				until := time.Now().Add(time.Hour)
-				c.refused.set(func(_, kind string) bool { return kind == "entity" && time.Now().Before(until) })
-				c.mu.Unlock()
-				c.command(c.systems["n1"], "t", transfer.Cancel{By: "test"})
-				settle(time.Second)
-				c.mu.Lock()
+				c.Refused.Set(func(_, kind string) bool { return kind == "entity" && time.Now().Before(until) })
+				c.Mu.Unlock()
+				c.Command(c.Systems["n1"], "t", transfer.Cancel{By: "test"})
+				Settle(time.Second)
+				c.Mu.Lock()
 				until = time.Now()
-				c.mu.Unlock()
-				if err := c.any(0).DeleteGroup(c.Context(), name); err != nil {
+				c.Mu.Unlock()
+				if err := c.Any(0).DeleteGroup(c.Context(), name); err != nil {
 					t.Fatal(err)
 				}
-				settle(5 * time.Second)
-				if _, err := c.any(1).Group(c.Context(), name); codeOf(err) != errcode.GroupNotFound {
+				Settle(5 * time.Second)
+				if _, err := c.Any(1).Group(c.Context(), name); CodeOf(err) != errcode.GroupNotFound {
 					t.Errorf("it is there again: %v", err)
 				}
 			})

@@ -15,73 +15,34 @@ import (
 	"godwit/transfer/request"
 )
 
-func ofGroup(name string) func(*request.Spec) {
-	return func(s *request.Spec) {
-		s.Group = name
-		s.Connections = 1
-	}
-}
-
-func (c *testCluster) group(spec group.Spec) {
+func (c *Cluster) getGroup(name string) actors.Group {
 	c.Helper()
-	if spec.Behavior == "" {
-		spec.Behavior = group.Parallel
-	}
-	if spec.Behavior == group.Serialized {
-		spec.Limit = 1
-	}
-	if _, created, err := c.any(2).CreateGroup(c.Context(), spec); err != nil || !created {
-		c.Fatalf("group %s: %v, created %v", spec.Name, err, created)
-	}
-}
-
-func (c *testCluster) getGroup(name string) actors.Group {
-	c.Helper()
-	got, err := c.any(1).Group(c.Context(), name)
+	got, err := c.Any(1).Group(c.Context(), name)
 	if err != nil {
 		c.Fatalf("group %s: %v", name, err)
 	}
 	return got
 }
 
-func (c *testCluster) change(name string, change group.Change) {
-	c.Helper()
-	if _, err := c.any(0).ChangeGroup(c.Context(), name, change, ""); err != nil {
-		c.Fatalf("change group %s: %v", name, err)
-	}
-}
-
 // queueUp creates members a moment apart, so that their order is certain.
-func (c *testCluster) queueUp(n int, change ...func(*request.Spec)) []string {
+func (c *Cluster) queueUp(n int, change ...func(*request.Spec)) []string {
 	c.Helper()
 	var ids []string
 	for i := range n {
 		id := fmt.Sprintf("t%03d", i)
-		c.create(c.any(i), c.spec(id, change...), true)
+		c.Create(c.Any(i), c.Spec(id, change...), true)
 		ids = append(ids, id)
-		pass(time.Millisecond)
+		Pass(time.Millisecond)
 	}
 	return ids
 }
 
-// running returns the ids of the running transfers.
-func (c *testCluster) running(ids []string) []string {
-	c.Helper()
-	var out []string
-	for _, id := range ids {
-		if c.get(c.any(0), id).State.Phase.Status() == "RUNNING" {
-			out = append(out, id)
-		}
-	}
-	return out
-}
-
 // ends returns the transfers in the order in which they ended.
-func (c *testCluster) ends(ids []string) []string {
+func (c *Cluster) ends(ids []string) []string {
 	c.Helper()
 	at := map[string]time.Time{}
 	for i, id := range ids {
-		at[id] = c.completed(c.any(i), id).State.Finished
+		at[id] = c.Completed(c.Any(i), id).State.Finished
 	}
 	out := slices.Clone(ids)
 	slices.SortFunc(out, func(a, b string) int { return at[a].Compare(at[b]) })
@@ -89,20 +50,20 @@ func (c *testCluster) ends(ids []string) []string {
 }
 
 // checkMaxActive checks how many requests were open at the same time.
-func (c *testCluster) checkMaxActive(want int) {
+func (c *Cluster) checkMaxActive(want int) {
 	c.Helper()
-	if _, most := c.source.Active(); most > want {
+	if _, most := c.Source.Active(); most > want {
 		c.Errorf("%d at a time, want at most %d", most, want)
 	}
 }
 
 func TestGroupSerialized(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 2, 3, func(c *testCluster) {
-		c.slow()
-		c.group(group.Spec{Name: "q", Behavior: group.Serialized})
-		ids := c.queueUp(6, ofGroup("q"))
-		settle(time.Second)
+	InCluster(t, 2, 3, func(c *Cluster) {
+		c.Slow()
+		c.Group(group.Spec{Name: "q", Behavior: group.Serialized})
+		ids := c.queueUp(6, OfGroup("q"))
+		Settle(time.Second)
 		if got := c.getGroup("q"); got.Total != 6 || got.Running != 1 || got.Queued != 5 || !slices.Equal(got.Order, ids) {
 			c.Errorf("the serialized group is %+v, want 6 members, 1 running and 5 queued, in the order %v", got, ids)
 		}
@@ -110,14 +71,14 @@ func TestGroupSerialized(t *testing.T) {
 			c.Errorf("ended in the order %v", got)
 		}
 		c.checkMaxActive(1)
-		settle(time.Minute)
+		Settle(time.Minute)
 		if got := c.getGroup("q"); got.Total != 0 {
 			c.Errorf("a minute after all transfers have ended the group is %+v, want no members", got)
 		}
-		if err := c.any(0).DeleteGroup(c.Context(), "q"); err != nil {
+		if err := c.Any(0).DeleteGroup(c.Context(), "q"); err != nil {
 			c.Fatal(err)
 		}
-		if _, err := c.any(1).Group(c.Context(), "q"); codeOf(err) != errcode.GroupNotFound {
+		if _, err := c.Any(1).Group(c.Context(), "q"); CodeOf(err) != errcode.GroupNotFound {
 			c.Errorf("Group after DeleteGroup: %v, want %s", err, errcode.GroupNotFound)
 		}
 	})
@@ -125,18 +86,18 @@ func TestGroupSerialized(t *testing.T) {
 
 func TestGroupLimit(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 3, 3, func(c *testCluster) {
-		c.slow()
-		c.group(group.Spec{Name: "q", Limit: 2})
-		ids := c.queueUp(7, ofGroup("q"))
-		settle(time.Second)
-		if got := c.running(ids); !slices.Equal(got, ids[:2]) {
+	InCluster(t, 3, 3, func(c *Cluster) {
+		c.Slow()
+		c.Group(group.Spec{Name: "q", Limit: 2})
+		ids := c.queueUp(7, OfGroup("q"))
+		Settle(time.Second)
+		if got := c.Running(ids); !slices.Equal(got, ids[:2]) {
 			c.Errorf("%v run", got)
 		}
-		if _, why, err := c.any(0).Explain(c.Context(), ids[4]); err != nil || len(why) == 0 || !strings.Contains(why[0], "turn in the transfer group q") {
+		if _, why, err := c.Any(0).Explain(c.Context(), ids[4]); err != nil || len(why) == 0 || !strings.Contains(why[0], "turn in the transfer group q") {
 			c.Errorf("explained by %q, %v", why, err)
 		}
-		if err := c.any(0).DeleteGroup(c.Context(), "q"); codeOf(err) != errcode.State {
+		if err := c.Any(0).DeleteGroup(c.Context(), "q"); CodeOf(err) != errcode.State {
 			c.Errorf("deleted with members: %v", err)
 		}
 		c.ends(ids)
@@ -147,10 +108,10 @@ func TestGroupLimit(t *testing.T) {
 // TestGroupUpsert creates a transfer in a group that does not exist yet.
 func TestGroupUpsert(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 1, 3, func(c *testCluster) {
-		ids := c.queueUp(3, ofGroup("new"))
+	InCluster(t, 1, 3, func(c *Cluster) {
+		ids := c.queueUp(3, OfGroup("new"))
 		c.ends(ids)
-		page, more, err := c.any(1).Groups(c.Context(), "", 10)
+		page, more, err := c.Any(1).Groups(c.Context(), "", 10)
 		if err != nil || more || len(page) != 1 || page[0].State.Spec.Name != "new" || page[0].State.Spec.Behavior != group.Parallel {
 			c.Errorf(`Groups = %+v, %v, %v; want only the parallel group "new", false, nil`, page, more, err)
 		}
@@ -159,19 +120,19 @@ func TestGroupUpsert(t *testing.T) {
 
 func TestGroupPriorities(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 2, 3, func(c *testCluster) {
-		c.slow()
-		c.group(group.Spec{Name: "q", Behavior: group.Serialized})
+	InCluster(t, 2, 3, func(c *Cluster) {
+		c.Slow()
+		c.Group(group.Spec{Name: "q", Behavior: group.Serialized})
 		of := func(p request.Priority) func(*request.Spec) {
 			return func(s *request.Spec) { s.Priority = p }
 		}
-		first := c.queueUp(1, ofGroup("q"))
-		settle(500 * time.Millisecond)
+		first := c.queueUp(1, OfGroup("q"))
+		Settle(500 * time.Millisecond)
 		for _, m := range []struct {
 			id       string
 			priority request.Priority
 		}{{"low", request.PriorityLow}, {"default", request.PriorityDefault}, {"high", request.PriorityHigh}} {
-			c.create(c.any(0), c.spec(m.id, ofGroup("q"), of(m.priority)), true)
+			c.Create(c.Any(0), c.Spec(m.id, OfGroup("q"), of(m.priority)), true)
 		}
 		want := []string{first[0], "high", "default", "low"}
 		if got := c.ends(want); !slices.Equal(got, want) {
@@ -184,23 +145,23 @@ func TestGroupPausedHeadDoesNotBlock(t *testing.T) {
 	t.Parallel()
 	for _, strict := range []bool{false, true} {
 		t.Run(fmt.Sprint("strict ", strict), func(t *testing.T) {
-			inCluster(t, 4, 3, func(c *testCluster) {
-				c.slow()
-				c.group(group.Spec{Name: "q", Behavior: group.Serialized, StrictOrder: strict})
-				ids := c.queueUp(3, ofGroup("q"))
-				settle(1500 * time.Millisecond)
-				if _, err := c.any(0).Command(c.Context(), ids[0], transfer.Pause{}, ""); err != nil {
+			InCluster(t, 4, 3, func(c *Cluster) {
+				c.Slow()
+				c.Group(group.Spec{Name: "q", Behavior: group.Serialized, StrictOrder: strict})
+				ids := c.queueUp(3, OfGroup("q"))
+				Settle(1500 * time.Millisecond)
+				if _, err := c.Any(0).Command(c.Context(), ids[0], transfer.Pause{}, ""); err != nil {
 					c.Fatal(err)
 				}
-				settle(2 * time.Second)
+				Settle(2 * time.Second)
 				want := ids[1:2]
 				if strict {
 					want = nil
 				}
-				if got := c.running(ids); !slices.Equal(got, want) {
+				if got := c.Running(ids); !slices.Equal(got, want) {
 					c.Errorf("%v run, want %v", got, want)
 				}
-				if _, err := c.any(0).Command(c.Context(), ids[0], transfer.Resume{}, ""); err != nil {
+				if _, err := c.Any(0).Command(c.Context(), ids[0], transfer.Resume{}, ""); err != nil {
 					c.Fatal(err)
 				}
 				c.ends(ids)
@@ -213,14 +174,14 @@ func TestGroupPausedHeadDoesNotBlock(t *testing.T) {
 // TestGroupPlayFromHere makes a transfer in the middle the current one.
 func TestGroupPlayFromHere(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 4, 3, func(c *testCluster) {
-		c.slow()
-		c.group(group.Spec{Name: "q", Behavior: group.Serialized})
-		ids := c.queueUp(5, ofGroup("q"))
-		settle(1500 * time.Millisecond)
-		c.change("q", group.Change{Move: &group.Move{ID: ids[2], Where: group.PlayFromHere}})
-		settle(2 * time.Second)
-		if got := c.running(ids); !slices.Equal(got, ids[2:3]) {
+	InCluster(t, 4, 3, func(c *Cluster) {
+		c.Slow()
+		c.Group(group.Spec{Name: "q", Behavior: group.Serialized})
+		ids := c.queueUp(5, OfGroup("q"))
+		Settle(1500 * time.Millisecond)
+		c.Change("q", group.Change{Move: &group.Move{ID: ids[2], Where: group.PlayFromHere}})
+		Settle(2 * time.Second)
+		if got := c.Running(ids); !slices.Equal(got, ids[2:3]) {
 			c.Errorf("%v run", got)
 		}
 		want := append(slices.Clone(ids[2:]), ids[:2]...)
@@ -237,30 +198,30 @@ func TestGroupPlayFromHere(t *testing.T) {
 // TestGroupMoveOfStrangers moves transfers that are not members.
 func TestGroupMoveOfStrangers(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 2, 2, func(c *testCluster) {
-		c.group(group.Spec{Name: "q", Behavior: group.Serialized})
-		c.create(c.any(0), c.spec("outside"), false)
+	InCluster(t, 2, 2, func(c *Cluster) {
+		c.Group(group.Spec{Name: "q", Behavior: group.Serialized})
+		c.Create(c.Any(0), c.Spec("outside"), false)
 		for _, members := range []string{"none", "some", "ended"} {
 			if members == "some" {
-				c.create(c.any(0), c.spec("t", ofGroup("q")), true)
+				c.Create(c.Any(0), c.Spec("t", OfGroup("q")), true)
 			}
 			began := time.Now()
-			_, err := c.any(1).ChangeGroup(c.Context(), "q", group.Change{Move: &group.Move{ID: "outside", Where: group.First}}, "")
-			if took := time.Since(began); codeOf(err) != errcode.NotFound || took > time.Second {
+			_, err := c.Any(1).ChangeGroup(c.Context(), "q", group.Change{Move: &group.Move{ID: "outside", Where: group.First}}, "")
+			if took := time.Since(began); CodeOf(err) != errcode.NotFound || took > time.Second {
 				c.Errorf("with %s members: %v after %v", members, err, took)
 			}
 			if members == "some" {
-				c.completed(c.any(0), "t")
-				settle(time.Minute)
+				c.Completed(c.Any(0), "t")
+				Settle(time.Minute)
 			}
 		}
 	})
 }
 
 // explains checks why a transfer does not run.
-func (c *testCluster) explains(id, want string) {
+func (c *Cluster) explains(id, want string) {
 	c.Helper()
-	_, reasons, err := c.any(1).Explain(c.Context(), id)
+	_, reasons, err := c.Any(1).Explain(c.Context(), id)
 	if err != nil || !strings.Contains(strings.Join(reasons, "\n"), want) {
 		c.Errorf("%s is explained by %q, %v, want %q", id, reasons, err, want)
 	}
@@ -268,26 +229,26 @@ func (c *testCluster) explains(id, want string) {
 
 func TestGroupPaused(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 4, 3, func(c *testCluster) {
-		c.slow()
-		c.group(group.Spec{Name: "q", Limit: 2})
-		ids := c.queueUp(4, ofGroup("q"))
-		settle(1500 * time.Millisecond)
+	InCluster(t, 4, 3, func(c *Cluster) {
+		c.Slow()
+		c.Group(group.Spec{Name: "q", Limit: 2})
+		ids := c.queueUp(4, OfGroup("q"))
+		Settle(1500 * time.Millisecond)
 		yes := true
 		no := false
 		c.explains(ids[3], "runs 2 at a time")
-		c.change("q", group.Change{Paused: &yes})
-		settle(2 * time.Second)
+		c.Change("q", group.Change{Paused: &yes})
+		Settle(2 * time.Second)
 		c.explains(ids[3], "is paused")
-		if got := c.running(ids); len(got) > 0 || !c.getGroup("q").State.Paused {
+		if got := c.Running(ids); len(got) > 0 || !c.getGroup("q").State.Paused {
 			c.Errorf("%v run although the group is paused", got)
 		}
-		before := c.meter.count("received")
-		settle(time.Minute)
-		if got := c.meter.count("received"); got != before {
+		before := c.Meter.Count("received")
+		Settle(time.Minute)
+		if got := c.Meter.Count("received"); got != before {
 			c.Errorf("%d bytes came while the group was paused", got-before)
 		}
-		c.change("q", group.Change{Paused: &no})
+		c.Change("q", group.Change{Paused: &no})
 		c.ends(ids)
 		c.checkMaxActive(2)
 	})
@@ -300,14 +261,14 @@ func TestGroupOwnerKilled(t *testing.T) {
 	t.Parallel()
 	for _, proof := range []bool{true, false} {
 		t.Run(fmt.Sprint("proof ", proof), func(t *testing.T) {
-			inCluster(t, 3, 4, func(c *testCluster) {
-				c.slow()
-				c.group(group.Spec{Name: "q", Behavior: group.Serialized})
-				ids := c.queueUp(12, ofGroup("q"))
+			InCluster(t, 3, 4, func(c *Cluster) {
+				c.Slow()
+				c.Group(group.Spec{Name: "q", Behavior: group.Serialized})
+				ids := c.queueUp(12, OfGroup("q"))
 				for i := range 3 {
-					settle(4 * time.Second)
-					c.kill(fmt.Sprintf("n%d", i+1), proof)
-					c.start(fmt.Sprintf("m%d", i+1))
+					Settle(4 * time.Second)
+					c.Kill(fmt.Sprintf("n%d", i+1), proof)
+					c.Start(fmt.Sprintf("m%d", i+1))
 				}
 				if got := c.ends(ids); !slices.Equal(got, ids) {
 					c.Errorf("ended in the order %v", got)
@@ -322,11 +283,11 @@ func TestGroupOwnerKilled(t *testing.T) {
 func TestGroupManyMembers(t *testing.T) {
 	speedtest.Full(t)
 	t.Parallel()
-	inCluster(t, 1, 3, func(c *testCluster) {
-		c.group(group.Spec{Name: "q", Limit: 4})
-		ids := c.queueUp(speedtest.Size(300, 50), ofGroup("q"))
+	InCluster(t, 1, 3, func(c *Cluster) {
+		c.Group(group.Spec{Name: "q", Limit: 4})
+		ids := c.queueUp(speedtest.Size(300, 50), OfGroup("q"))
 		for i, id := range ids {
-			c.completed(c.any(i), id)
+			c.Completed(c.Any(i), id)
 		}
 		c.checkMaxActive(4)
 	})
@@ -336,28 +297,28 @@ func TestGroupManyMembers(t *testing.T) {
 // none.
 func TestGroupLeft(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 9, 3, func(c *testCluster) {
-		c.slow()
-		c.group(group.Spec{Name: "q", Behavior: group.Serialized})
-		c.group(group.Spec{Name: "p", Behavior: group.Serialized})
-		ids := c.queueUp(4, ofGroup("q"))
-		settle(1500 * time.Millisecond)
+	InCluster(t, 9, 3, func(c *Cluster) {
+		c.Slow()
+		c.Group(group.Spec{Name: "q", Behavior: group.Serialized})
+		c.Group(group.Spec{Name: "p", Behavior: group.Serialized})
+		ids := c.queueUp(4, OfGroup("q"))
+		Settle(1500 * time.Millisecond)
 		none := ""
 		other := "p"
-		c.command(c.any(0), ids[2], transfer.Update{Group: &none})
-		c.command(c.any(1), ids[3], transfer.Update{Group: &other})
-		settle(2 * time.Second)
-		if got := c.running(ids); !slices.Equal(got, []string{ids[0], ids[2], ids[3]}) {
+		c.Command(c.Any(0), ids[2], transfer.Update{Group: &none})
+		c.Command(c.Any(1), ids[3], transfer.Update{Group: &other})
+		Settle(2 * time.Second)
+		if got := c.Running(ids); !slices.Equal(got, []string{ids[0], ids[2], ids[3]}) {
 			c.Errorf("%v run", got)
 		}
 		// The one that runs leaves, and gives its turn to the next.
-		c.command(c.any(2), ids[0], transfer.Update{Group: &none})
-		settle(time.Second)
-		if got := c.running(ids); !slices.Equal(got, ids) {
+		c.Command(c.Any(2), ids[0], transfer.Update{Group: &none})
+		Settle(time.Second)
+		if got := c.Running(ids); !slices.Equal(got, ids) {
 			c.Errorf("%v run", got)
 		}
 		for i, id := range ids {
-			c.completed(c.any(i), id)
+			c.Completed(c.Any(i), id)
 		}
 	})
 }

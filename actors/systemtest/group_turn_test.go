@@ -16,14 +16,14 @@ import (
 // node too.
 func TestGroupPassesConnections(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 2, 3, func(c *testCluster) {
-		c.slow()
-		c.group(group.Spec{Name: "q", Behavior: group.Serialized})
-		ids := c.queueUp(9, ofGroup("q"))
-		nodes := c.owners(ids)
-		settle(19 * time.Second)
+	InCluster(t, 2, 3, func(c *Cluster) {
+		c.Slow()
+		c.Group(group.Spec{Name: "q", Behavior: group.Serialized})
+		ids := c.queueUp(9, OfGroup("q"))
+		nodes := c.Owners(ids)
+		Settle(19 * time.Second)
 		for i, id := range ids {
-			if got := c.get(c.any(i), id); got.State.Phase != transfer.PhaseCompleted {
+			if got := c.Get(c.Any(i), id); got.State.Phase != transfer.PhaseCompleted {
 				t.Errorf("%s is %s after 19 s, of which 18 are for the bytes; nodes: %v", id, got.State.Phase, nodes)
 			}
 		}
@@ -43,17 +43,17 @@ func TestGroupCountsSoon(t *testing.T) {
 			continue
 		}
 		t.Run(killed+" "+blind, func(t *testing.T) {
-			inCluster(t, 30, 3, func(c *testCluster) {
-				c.slow()
-				c.group(group.Spec{Name: "q", Behavior: group.Serialized})
-				ids := c.queueUp(4, ofGroup("q"))
-				settle(2 * time.Second)
+			InCluster(t, 30, 3, func(c *Cluster) {
+				c.Slow()
+				c.Group(group.Spec{Name: "q", Behavior: group.Serialized})
+				ids := c.queueUp(4, OfGroup("q"))
+				Settle(2 * time.Second)
 				c.crashUnnoticed(killed, true)
 				c.announceTopologyExceptTo(blind)
-				settle(time.Second)
+				Settle(time.Second)
 				c.announceTopology()
-				settle(time.Second)
-				if got := c.running(ids); len(got) != 1 {
+				Settle(time.Second)
+				if got := c.Running(ids); len(got) != 1 {
 					t.Errorf("%v run", got)
 				}
 			})
@@ -69,37 +69,37 @@ func TestGroupTurnLost(t *testing.T) {
 	t.Parallel()
 	for strike := range 7 {
 		t.Run(fmt.Sprint(strike), func(t *testing.T) {
-			inCluster(t, 8, 4, func(c *testCluster) {
-				c.slow()
-				c.group(group.Spec{Name: "q", Behavior: group.Serialized})
-				ids := c.queueUp(12, ofGroup("q"))
+			InCluster(t, 8, 4, func(c *Cluster) {
+				c.Slow()
+				c.Group(group.Spec{Name: "q", Behavior: group.Serialized})
+				ids := c.queueUp(12, OfGroup("q"))
 				turns := 0
 				struck := make(chan string, 1)
-				c.mu.Lock()
-				c.arrives.set(func(to, kind string) {
-					c.mu.Lock()
-					defer c.mu.Unlock()
+				c.Mu.Lock()
+				c.arrives.Set(func(to, kind string) {
+					c.Mu.Lock()
+					defer c.Mu.Unlock()
 					if kind != "turn" {
 						return
 					}
 					turns++
 					if turns == strike+1 {
-						c.cut.set(func(from, _ string) bool { return from == to })
+						c.Cut.Set(func(from, _ string) bool { return from == to })
 						struck <- to
 					}
 				})
-				c.mu.Unlock()
+				c.Mu.Unlock()
 				to := <-struck
-				settle(100 * time.Millisecond)
-				c.mu.Lock()
-				c.cut.set(nil)
-				c.mu.Unlock()
-				c.kill(to, true)
+				Settle(100 * time.Millisecond)
+				c.Mu.Lock()
+				c.Cut.Set(nil)
+				c.Mu.Unlock()
+				c.Kill(to, true)
 				if strike%2 == 1 {
-					c.start(to)
+					c.Start(to)
 				}
-				settle(3 * time.Second)
-				if got := c.running(ids); len(got) != 1 {
+				Settle(3 * time.Second)
+				if got := c.Running(ids); len(got) != 1 {
 					t.Errorf("%v run", got)
 				}
 			})
@@ -113,28 +113,28 @@ func TestGroupTurnLost(t *testing.T) {
 func TestGroupPauseMessages(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
-	inCluster(t, 30, 3, func(c *testCluster) {
+	InCluster(t, 30, 3, func(c *Cluster) {
 		const members = 150
-		c.slow()
-		c.group(group.Spec{Name: "q"})
-		ids := c.queueUp(members, ofGroup("q"))
-		settle(time.Second)
+		c.Slow()
+		c.Group(group.Spec{Name: "q"})
+		ids := c.queueUp(members, OfGroup("q"))
+		Settle(time.Second)
 		var asked atomic.Int64
-		c.arrives.set(func(_, kind string) {
+		c.arrives.Set(func(_, kind string) {
 			if kind == "turn" {
 				asked.Add(1)
 				time.Sleep(10 * time.Millisecond) // the network
 			}
 		})
-		c.change("q", group.Change{Paused: new(true)})
-		settle(time.Second)
+		c.Change("q", group.Change{Paused: new(true)})
+		Settle(time.Second)
 		n := asked.Load()
-		running := c.running(ids)
+		running := c.Running(ids)
 		if n > 3*members || len(running) > 0 {
 			t.Errorf("%d requests to %d members, and %v run", n, members, running)
 		}
 		for _, id := range ids[members-30:] {
-			if c.get(c.any(0), id).State.Attempts > 0 {
+			if c.Get(c.Any(0), id).State.Attempts > 0 {
 				t.Fatalf("%s was started", id)
 			}
 		}

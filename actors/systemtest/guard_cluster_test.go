@@ -22,30 +22,30 @@ func TestPausedAttempt(t *testing.T) {
 		cfg.TaskActions.Finished = func(id string, at time.Time, c *actors.Completion, members [][]byte) (webhook.Event, error) {
 			if paused.CompareAndSwap(false, true) {
 				revoke()
-				pass(time.Minute)
+				Pass(time.Minute)
 			}
 			return render(id, at, c, members)
 		}
 	}
-	inCluster(t, 1, 0, func(c *testCluster) {
-		r := c.withReceiver()
-		with := c.config
+	InCluster(t, 1, 0, func(c *Cluster) {
+		r := c.WithReceiver()
+		with := c.Config
 		revoke = c.revoke
-		c.config = func(cfg *actors.Config) {
+		c.Config = func(cfg *actors.Config) {
 			with(cfg)
 			rendering(cfg)
 		}
-		c.start("n1")
-		c.fired("g", 1)
-		settle(2 * time.Minute)
-		group, err := c.any(0).Completion(c.Context(), "g")
+		c.Start("n1")
+		c.Fired("g", 1)
+		Settle(2 * time.Minute)
+		group, err := c.Any(0).Completion(c.Context(), "g")
 		if err != nil {
 			c.Fatal(err)
 		}
-		if n := len(r.ids()); n != 1 || !paused.Load() {
+		if n := len(r.IDs()); n != 1 || !paused.Load() {
 			c.Errorf("%d deliveries", n)
 		}
-		if got := c.getTask(group.State.TaskID); got.Phase != task.PhaseSucceeded {
+		if got := c.GetTask(group.State.TaskID); got.Phase != task.PhaseSucceeded {
 			c.Errorf("the task is %+v", got)
 		}
 	})

@@ -17,11 +17,11 @@ import (
 )
 
 // createAt starts n downloads from a host.
-func (b *bubble) createAt(sys *actors.System, host string, n, retries int) (ids []string) {
+func (b *Bubble) createAt(sys *actors.System, host string, n, retries int) (ids []string) {
 	for i := range n {
 		id := fmt.Sprint(host, i)
 		ids = append(ids, id)
-		b.create(sys, b.spec(id, oneConnection, func(s *request.Spec) {
+		b.Create(sys, b.Spec(id, OneConnection, func(s *request.Spec) {
 			s.Source.Place = place.Of("https://" + host + ".example/" + id)
 			s.Retries = retries
 		}), true)
@@ -59,34 +59,34 @@ func TestDownloadsFromAHostThatDoesNotRespond(t *testing.T) {
 		"no route":        {offline, 12 * time.Minute, 5, 0, usual, 14 * time.Minute, transfer.PhaseCompleted, 100 * files},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 1, func(b *bubble) {
+			InBubble(t, 1, func(b *Bubble) {
 				end := time.Now().Add(tc.outage)
 				var requests atomic.Int64
-				b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
+				b.Source.Script = func(_ int, req backend.Request) actorstest.Answer {
 					if !strings.Contains(req.URL, "bad") || time.Now().After(end) {
 						return actorstest.Answer{Delay: time.Second}
 					}
 					requests.Add(1)
 					return tc.answer
 				}
-				b.config = func(c *actors.Config) { c.OnDemand = true }
-				sys := b.node()
+				b.Config = func(c *actors.Config) { c.OnDemand = true }
+				sys := b.Node()
 				b.createAt(sys, "earlier", tc.before, usual)
-				settle(2 * time.Second)
+				Settle(2 * time.Second)
 				ids := b.createAt(sys, "bad", files, tc.retries)
 				b.createAt(sys, "sound", tc.beside, usual)
-				settle(tc.after)
+				Settle(tc.after)
 				for _, id := range ids {
-					b.want(sys, id, tc.want)
+					b.Want(sys, id, tc.want)
 				}
 				asked := requests.Load()
 				if asked > tc.requests {
 					b.Errorf("%d downloads sent %d requests in vain, want at most %d", files, asked, tc.requests)
 				}
 				if tc.want == transfer.PhaseFailed {
-					settle(10 * time.Second)
-					b.command(sys, ids[0], transfer.Retry{})
-					settle(time.Second)
+					Settle(10 * time.Second)
+					b.Command(sys, ids[0], transfer.Retry{})
+					Settle(time.Second)
 					if requests.Load() == asked {
 						b.Errorf("a later retry sent no request, want the host to be asked again")
 					}
@@ -109,25 +109,25 @@ func TestHostWithoutARoute(t *testing.T) {
 		"a single download": {false, 5, transfer.PhasePaused},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 1, func(b *bubble) {
-				b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
+			InBubble(t, 1, func(b *Bubble) {
+				b.Source.Script = func(_ int, req backend.Request) actorstest.Answer {
 					if strings.Contains(req.URL, "bad") {
 						return actorstest.Answer{Err: errcode.Errorf(errcode.Offline, "no route")}
 					}
 					return actorstest.Answer{Delay: time.Second}
 				}
-				b.config = func(c *actors.Config) { c.OnDemand = true }
-				sys := b.node()
+				b.Config = func(c *actors.Config) { c.OnDemand = true }
+				sys := b.Node()
 				b.createAt(sys, "earlier", 5, request.DefaultRetries)
-				settle(2 * time.Second)
-				b.create(sys, b.spec("a", func(s *request.Spec) {
+				Settle(2 * time.Second)
+				b.Create(sys, b.Spec("a", func(s *request.Spec) {
 					s.Source.Place = place.Of("https://bad.example/a")
 					s.Retries = request.DefaultRetries
 					s.RefusePage = tc.listed
 				}), true)
 				b.createAt(sys, "sound", tc.beside, request.DefaultRetries)
-				settle(6 * time.Minute)
-				b.want(sys, "a", tc.want)
+				Settle(6 * time.Minute)
+				b.Want(sys, "a", tc.want)
 			})
 		})
 	}

@@ -26,7 +26,7 @@ import (
 
 // inbox is a move between two servers in memory, with the recipient of its events.
 type inbox struct {
-	*bubble
+	*Bubble
 	sys      *actors.System
 	spec     syncs.Spec
 	onDemand bool
@@ -53,7 +53,7 @@ type inbox struct {
 
 func inInbox(t *testing.T, test func(*inbox)) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		server := func(host string) moveServer {
 			p := &serverPlace{scheme: "sftp", host: host, keepsTimes: true, faults: &sourceFaults{}, nodes: map[string]*serverFile{}}
 			hooks := placeHooks{
@@ -64,8 +64,8 @@ func inInbox(t *testing.T, test func(*inbox)) {
 			}
 			return moveServer{p, hooks}
 		}
-		in := &inbox{bubble: b, from: server("from.example"), to: server("to.example"), room: never, status: http.StatusOK, taken: files{}}
-		in.spec = syncs.Spec{Name: "s", Task: hookTask()}
+		in := &inbox{Bubble: b, from: server("from.example"), to: server("to.example"), room: never, status: http.StatusOK, taken: files{}}
+		in.spec = syncs.Spec{Name: "s", Task: HookTask()}
 		in.spec.RemoveSource = true
 		in.spec.Template = request.Spec{Source: place.EndAt(in.from.url() + inboxDir), Destination: place.EndAt(in.to.url() + arrivalDir), Retries: 1}
 		test(in)
@@ -142,7 +142,7 @@ func (in *inbox) start() {
 		}
 		return limitedServer{in.to.backend(l).(moveClient), in}, nil
 	}, "sftp")
-	in.config = func(cfg *actors.Config) {
+	in.Config = func(cfg *actors.Config) {
 		cfg.Backends = backends
 		cfg.OnDemand = in.onDemand
 		cfg.TaskActions.Notice = func(id string, _ time.Time, t *task.State) (webhook.Event, error) {
@@ -151,10 +151,10 @@ func (in *inbox) start() {
 		cfg.TaskActions.Deliver = in.deliver
 		cfg.StoreOverNetwork = in.failsOver
 		if !in.failsOver {
-			rareRenewals(cfg)
+			RareRenewals(cfg)
 		}
 	}
-	in.sys = in.node()
+	in.sys = in.Node()
 	if _, err := in.sys.Syncs().Create(in.Context(), &spec, false, false); err != nil {
 		in.Fatal(err)
 	}
@@ -170,7 +170,7 @@ func (in *inbox) deliver(_ context.Context, d webhook.Delivery) (webhook.Answer,
 	if err := json.Unmarshal(d.Body, &event); err != nil {
 		in.Error(err)
 	}
-	pass(time.Second) // the recipient works
+	Pass(time.Second) // the recipient works
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if in.status == http.StatusGone {
@@ -207,7 +207,7 @@ func (in *inbox) request() *syncs.Run {
 // after returns the last run after a time.
 func (in *inbox) after(d time.Duration) *syncs.Run {
 	in.Helper()
-	pass(d)
+	Pass(d)
 	state, err := in.sys.Syncs().Get(in.Context(), "s")
 	if err != nil {
 		in.Fatal(err)

@@ -16,32 +16,32 @@ import (
 // members. Once they meet, the transfers that each accepted for the other's shards run.
 func TestClusterMeets(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 1, 0, func(c *testCluster) {
-		c.config = func(cfg *actors.Config) { cfg.Slots = 2 }
-		c.start("n1")
-		c.start("n2")
-		c.mu.Lock()
+	InCluster(t, 1, 0, func(c *Cluster) {
+		c.Config = func(cfg *actors.Config) { cfg.Slots = 2 }
+		c.Start("n1")
+		c.Start("n2")
+		c.Mu.Lock()
 		for _, self := range []string{"n1", "n2"} {
 			c.version++
-			c.systems[self].SetTopology(actors.Topology{Version: c.version, Members: []actors.Member{*c.members[self]}})
+			c.Systems[self].SetTopology(actors.Topology{Version: c.version, Members: []actors.Member{*c.members[self]}})
 		}
-		c.mu.Unlock()
-		settle(time.Second)
-		c.slow()
+		c.Mu.Unlock()
+		Settle(time.Second)
+		c.Slow()
 		var ids []string
 		for i := range 12 {
 			id := fmt.Sprintf("t%03d", i)
-			c.create(c.systems[[]string{"n1", "n2"}[i%2]], c.spec(id, oneConnection), true)
+			c.Create(c.Systems[[]string{"n1", "n2"}[i%2]], c.Spec(id, OneConnection), true)
 			ids = append(ids, id)
 		}
 		c.announceTopology()
-		settle(20 * time.Second)
-		page, err := c.any(0).List(c.Context(), actors.Query{Limit: 100})
+		Settle(20 * time.Second)
+		page, err := c.Any(0).List(c.Context(), actors.Query{Limit: 100})
 		if err != nil || len(page.Transfers) != len(ids) {
 			c.Errorf("%d of %d are listed, %v", len(page.Transfers), len(ids), err)
 		}
 		for i, id := range ids {
-			if got := c.get(c.any(i), id); got.State.Phase != transfer.PhaseCompleted {
+			if got := c.Get(c.Any(i), id); got.State.Phase != transfer.PhaseCompleted {
 				c.Errorf("%s is %s on %s", id, got.State.Phase, got.Node)
 			}
 		}
@@ -54,31 +54,31 @@ func TestClusterMeets(t *testing.T) {
 func TestClusterOverlookedRunsOnce(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
-	inCluster(t, 20, 0, func(c *testCluster) {
-		c.start("n2")
-		c.start("n1")
-		settle(2 * time.Second)
-		c.slow()
+	InCluster(t, 20, 0, func(c *Cluster) {
+		c.Start("n2")
+		c.Start("n1")
+		Settle(2 * time.Second)
+		c.Slow()
 		heal := c.partitionFrom("n2", "n1")
 		var ids []string
 		for i := range 12 {
 			id := fmt.Sprintf("t%03d", i)
-			c.create(c.systems["n2"], c.spec(id, oneConnection), true)
+			c.Create(c.Systems["n2"], c.Spec(id, OneConnection), true)
 			ids = append(ids, id)
 		}
-		settle(2 * time.Second)
+		Settle(2 * time.Second)
 		for _, id := range ids {
-			c.get(c.systems["n1"], id)
+			c.Get(c.Systems["n1"], id)
 		}
-		settle(3 * time.Second)
+		Settle(3 * time.Second)
 		for _, id := range ids {
-			if got := c.get(c.systems["n2"], id); got.Epoch > 1 {
+			if got := c.Get(c.Systems["n2"], id); got.Epoch > 1 {
 				t.Errorf("%s was taken by %s", id, got.Node)
 			}
 		}
 		heal()
 		for i, id := range ids {
-			c.completed(c.any(i), id)
+			c.Completed(c.Any(i), id)
 		}
 	})
 }
@@ -89,24 +89,24 @@ func TestClusterOverlookedRunsOnce(t *testing.T) {
 func TestClusterOverlookedTakesOnce(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
-	inCluster(t, 30, 0, func(c *testCluster) {
-		c.objects = actorstest.NewObjects(s3Limits())
-		c.start("n2")
-		c.start("n1")
-		settle(2 * time.Second)
-		c.slow()
-		ids := c.createMany(12, oneConnection)
-		settle(2 * time.Second)
+	InCluster(t, 30, 0, func(c *Cluster) {
+		c.Objects = actorstest.NewObjects(S3Limits())
+		c.Start("n2")
+		c.Start("n1")
+		Settle(2 * time.Second)
+		c.Slow()
+		ids := c.CreateMany(12, OneConnection)
+		Settle(2 * time.Second)
 		heal := c.partitionFrom("n2", "n1")
-		settle(20 * time.Second)
+		Settle(20 * time.Second)
 		for _, id := range ids {
-			if got := c.get(c.systems["n2"], id); got.Epoch > 2 {
+			if got := c.Get(c.Systems["n2"], id); got.Epoch > 2 {
 				t.Errorf("%s was taken %d times", id, got.Epoch-1)
 			}
 		}
 		heal()
 		for i, id := range ids {
-			c.completed(c.any(i), id)
+			c.Completed(c.Any(i), id)
 		}
 	})
 }

@@ -36,7 +36,7 @@ func (h slowMessages) Handle(ctx context.Context, r slog.Record) error {
 	}
 	r.Attrs(func(a slog.Attr) bool {
 		if a.Key == "type" && slices.Contains(h.types, a.Value.String()) {
-			pass(100 * time.Millisecond)
+			Pass(100 * time.Millisecond)
 		}
 		return true
 	})
@@ -47,14 +47,14 @@ func (h slowMessages) Handle(ctx context.Context, r slog.Record) error {
 // the shard lags behind the reports of its transfers.
 func TestListsShowAnsweredCommands(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 4, func(b *bubble) {
-		b.config = func(c *actors.Config) {
+	InBubble(t, 4, func(b *Bubble) {
+		b.Config = func(c *actors.Config) {
 			c.Logger = slog.New(slowMessages{b.log, []string{"*job.Changed", "*job.Purged"}})
 		}
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: time.Minute} }
-		sys := b.node()
-		b.create(sys, b.spec("a"), true)
-		settle(time.Second)
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: time.Minute} }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a"), true)
+		Settle(time.Second)
 		for _, step := range []struct {
 			event transfer.Event
 			want  []string
@@ -64,7 +64,7 @@ func TestListsShowAnsweredCommands(t *testing.T) {
 			{transfer.Cancel{}, []string{"CANCELED"}},
 			{transfer.Purge{}, nil},
 		} {
-			b.command(sys, "a", step.event)
+			b.Command(sys, "a", step.event)
 			page, err := sys.List(b.Context(), actors.Query{Limit: 10, Brief: true})
 			if err != nil {
 				b.Fatal(err)
@@ -85,31 +85,31 @@ func TestListsShowAnsweredCommands(t *testing.T) {
 // still be able to reuse the destination.
 func TestDestinationFreeAfterRead(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		same := func(s *request.Spec) {
-			s.Destination.Place = place.Of(dest("shared"))
+			s.Destination.Place = place.Of(Dest("shared"))
 			s.IfExists = request.IfExistsOverwrite
 		}
 		ended := make(chan struct{})
 		var first atomic.Bool
-		b.hook = func(call storagetest.Call) storagetest.Fault {
+		b.Hook = func(call storagetest.Call) storagetest.Fault {
 			if call.Op == storagetest.OpGet && strings.HasSuffix(call.Name, "/t/a") && first.CompareAndSwap(true, false) {
 				return storagetest.Fault{Until: ended}
 			}
 			return storagetest.Fault{}
 		}
-		b.config = func(c *actors.Config) {
+		b.Config = func(c *actors.Config) {
 			c.Logger = slog.New(slowMessages{b.log, []string{"*admission.Request", "*owner.workResult"}})
 		}
-		sys := b.node()
-		b.create(sys, b.spec("a", same), false)
-		b.command(sys, "a", transfer.Start{})
-		settle(time.Millisecond) // it waits without an actor
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", same), false)
+		b.Command(sys, "a", transfer.Start{})
+		Settle(time.Millisecond) // it waits without an actor
 		first.Store(true)
 		go func() {
 			defer close(ended)
-			for phase := ""; phase != string(transfer.PhaseCompleted); pass(time.Millisecond) {
-				rec, err := b.records.Get(b.Context(), record.TransferKey("a"))
+			for phase := ""; phase != string(transfer.PhaseCompleted); Pass(time.Millisecond) {
+				rec, err := b.Records.Get(b.Context(), record.TransferKey("a"))
 				if err != nil {
 					b.Error(err)
 					return
@@ -117,7 +117,7 @@ func TestDestinationFreeAfterRead(t *testing.T) {
 				envelope(func(_ *recordpb.Envelope, body *recordpb.Transfer) { phase = body.Phase })(rec.Body)
 			}
 		}()
-		b.want(sys, "a", transfer.PhaseCompleted)
-		b.create(sys, b.spec("b", same), true)
+		b.Want(sys, "a", transfer.PhaseCompleted)
+		b.Create(sys, b.Spec("b", same), true)
 	})
 }

@@ -13,24 +13,24 @@ import (
 )
 
 // startWith starts nodes whose requests to the stores pass through hook.
-func (c *testCluster) startWith(hook func(storagetest.Call) storagetest.Fault, names ...string) {
-	c.hook = hook
+func (c *Cluster) startWith(hook func(storagetest.Call) storagetest.Fault, names ...string) {
+	c.Hook = hook
 	for _, name := range names {
-		c.start(name)
+		c.Start(name)
 	}
 }
 
 // misjudge makes the other nodes believe that a living node is dead.
-func (c *testCluster) misjudge(name string, refused bool) {
-	c.mu.Lock()
+func (c *Cluster) misjudge(name string, refused bool) {
+	c.Mu.Lock()
 	c.members[name].State = actors.MemberDead
 	c.members[name].Gone = refused
-	c.mu.Unlock()
+	c.Mu.Unlock()
 	c.announceTopologyExceptTo(name)
 }
 
 // revocations counts the leases that nodes have revoked.
-func (c *testCluster) revocations() (n int) {
+func (c *Cluster) revocations() (n int) {
 	for _, line := range c.log.all() {
 		if strings.Contains(line, "lease revoked") {
 			n++
@@ -43,7 +43,7 @@ func (c *testCluster) revocations() (n int) {
 // minute, and that a transfer still starts immediately.
 func TestIdleClusterOnlyReads(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 1, 0, func(c *testCluster) {
+	InCluster(t, 1, 0, func(c *Cluster) {
 		var reads, others atomic.Int32
 		c.startWith(func(call storagetest.Call) storagetest.Fault {
 			if call.Op == storagetest.OpGet {
@@ -53,19 +53,19 @@ func TestIdleClusterOnlyReads(t *testing.T) {
 			}
 			return storagetest.Fault{}
 		}, "n1", "n2", "n3")
-		settle(time.Minute)
+		Settle(time.Minute)
 		reads.Store(0)
 		others.Store(0)
-		settle(10 * time.Minute)
+		Settle(10 * time.Minute)
 		if reads.Load() > 400 || others.Load() > 0 {
 			c.Errorf("%d reads and %d other requests in 10 minutes", reads.Load(), others.Load())
 		}
 		began := time.Now()
-		c.create(c.any(0), c.spec("a"), true)
+		c.Create(c.Any(0), c.Spec("a"), true)
 		if took := time.Since(began); took > 0 {
 			c.Errorf("creating a transfer took %v", took)
 		}
-		c.completed(c.any(0), "a")
+		c.Completed(c.Any(0), "a")
 	})
 }
 
@@ -74,15 +74,15 @@ func TestIdleClusterOnlyReads(t *testing.T) {
 func TestIdleNodes(t *testing.T) {
 	speedtest.Full(t)
 	t.Parallel()
-	inCluster(t, 1, 3, func(c *testCluster) {
-		settle(time.Minute)
+	InCluster(t, 1, 3, func(c *Cluster) {
+		Settle(time.Minute)
 		c.misjudge("n1", false)
-		settle(2 * time.Minute)
+		Settle(2 * time.Minute)
 		if n := c.revocations(); n > 0 {
 			c.Fatalf("%d leases of living nodes were revoked", n)
 		}
-		c.kill("n2", false)
-		settle(8500 * time.Millisecond)
+		c.Kill("n2", false)
+		Settle(8500 * time.Millisecond)
 		if n := c.revocations(); n != 1 {
 			c.Errorf("%d leases were revoked 8.5 s after the death of a node", n)
 		}
@@ -94,19 +94,19 @@ func TestIdleNodes(t *testing.T) {
 func TestMisleadingRefusal(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
-	inCluster(t, 60, 2, func(c *testCluster) {
-		c.slow()
-		ids := c.createMany(6, oneConnection)
+	InCluster(t, 60, 2, func(c *Cluster) {
+		c.Slow()
+		ids := c.CreateMany(6, OneConnection)
 		for range 3 {
 			c.misjudge("n1", true)
-			settle(15 * time.Second)
+			Settle(15 * time.Second)
 		}
 		if n := c.revocations(); n != 1 {
 			c.Errorf("the lease was revoked %d times", n)
 		}
-		c.kill("n1", true)
+		c.Kill("n1", true)
 		for _, id := range ids {
-			c.completed(c.any(0), id)
+			c.Completed(c.Any(0), id)
 		}
 	})
 }
@@ -122,9 +122,9 @@ func TestOutageForAllNodes(t *testing.T) {
 		"writes":       func(call storagetest.Call) bool { return call.Op != storagetest.OpGet },
 	} {
 		t.Run(name, func(t *testing.T) {
-			inCluster(t, 30, 0, func(c *testCluster) {
+			InCluster(t, 30, 0, func(c *Cluster) {
 				var away, back atomic.Bool
-				c.slow()
+				c.Slow()
 				c.startWith(func(call storagetest.Call) storagetest.Fault {
 					isRecord := call.Name == "owners" || strings.HasPrefix(call.Name, "nodes/") || strings.HasPrefix(call.Name, "shards/")
 					if away.Load() && isRecord && refuses(call) {
@@ -135,17 +135,17 @@ func TestOutageForAllNodes(t *testing.T) {
 					}
 					return storagetest.Fault{}
 				}, "n1", "n2", "n3")
-				ids := c.createMany(6, oneConnection)
-				settle(5 * time.Second)
+				ids := c.CreateMany(6, OneConnection)
+				Settle(5 * time.Second)
 				away.Store(true)
 				c.misjudge("n1", false)
-				settle(30 * time.Second)
+				Settle(30 * time.Second)
 				back.Store(true)
 				away.Store(false)
-				settle(15 * time.Second)
+				Settle(15 * time.Second)
 				back.Store(false)
 				for _, id := range ids {
-					if snap := c.completed(c.any(1), id); snap.Epoch != 1 {
+					if snap := c.Completed(c.Any(1), id); snap.Epoch != 1 {
 						c.Errorf("%s completed in epoch %d", id, snap.Epoch)
 					}
 				}
@@ -164,23 +164,23 @@ func TestStoreErrorsAreNoFailures(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []storage.Kind{storage.ErrDenied, storage.ErrInvalid, storage.ErrUnsupported} {
 		t.Run(string(kind), func(t *testing.T) {
-			inCluster(t, 10, 0, func(c *testCluster) {
+			InCluster(t, 10, 0, func(c *Cluster) {
 				var rejects atomic.Bool
-				c.slow()
+				c.Slow()
 				c.startWith(func(call storagetest.Call) storagetest.Fault {
 					if rejects.Load() && call.Op == storagetest.OpGet && strings.HasPrefix(call.Name, "shards/") {
 						return storagetest.Fault{Kind: kind}
 					}
 					return storagetest.Fault{}
 				}, "n1", "n2")
-				ids := c.createMany(6, oneConnection)
-				settle(2 * time.Second)
+				ids := c.CreateMany(6, OneConnection)
+				Settle(2 * time.Second)
 				rejects.Store(true)
-				c.kill("n1", true)
-				settle(5 * time.Second)
+				c.Kill("n1", true)
+				Settle(5 * time.Second)
 				rejects.Store(false)
 				for _, id := range ids {
-					c.completed(c.any(0), id)
+					c.Completed(c.Any(0), id)
 				}
 			})
 		})

@@ -29,9 +29,9 @@ const ownLease = "nodes/n1"
 // writes nothing, and resumes them without reading a record when the lease can be written again.
 func TestLeaseNotRenewable(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 8, func(b *bubble) {
+	InBubble(t, 8, func(b *Bubble) {
 		var away, watched atomic.Bool
-		b.hook = func(c storagetest.Call) storagetest.Fault {
+		b.Hook = func(c storagetest.Call) storagetest.Fault {
 			if away.Load() && c.Name == ownLease {
 				return storagetest.Refused()
 			}
@@ -43,34 +43,34 @@ func TestLeaseNotRenewable(t *testing.T) {
 			}
 			return storagetest.Fault{}
 		}
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize / 4} }
-		b.config = func(c *actors.Config) { c.Slots = 2 }
-		sys := b.node()
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize / 4} }
+		b.Config = func(c *actors.Config) { c.Slots = 2 }
+		sys := b.Node()
 		for _, id := range []string{"a", "b", "c"} {
-			b.create(sys, b.spec(id, func(s *request.Spec) { s.Connections = 1 }), true)
+			b.Create(sys, b.Spec(id, func(s *request.Spec) { s.Connections = 1 }), true)
 		}
-		settle(10 * time.Second)
+		Settle(10 * time.Second)
 		away.Store(true)
-		settle(12 * time.Second)
+		Settle(12 * time.Second)
 		watched.Store(true)
-		served := b.source.Served()
-		settle(time.Minute)
-		if now := b.source.Served(); now != served {
+		served := b.Source.Served()
+		Settle(time.Minute)
+		if now := b.Source.Served(); now != served {
 			b.Errorf("%d bytes were read while the lease was late", now-served)
 		}
-		b.want(sys, "a", transfer.PhaseRunning)
+		b.Want(sys, "a", transfer.PhaseRunning)
 		away.Store(false)
-		settle(10 * time.Second)
+		Settle(10 * time.Second)
 		watched.Store(false)
 		for _, id := range []string{"a", "b", "c"} {
-			if snap := b.completed(sys, id); snap.Epoch != 1 {
+			if snap := b.Completed(sys, id); snap.Epoch != 1 {
 				b.Errorf("%s completed in epoch %d, want 1", id, snap.Epoch)
 			}
 		}
-		if got := b.meter.count("received"); got != 24*partSize {
-			b.Errorf("received %d bytes for %d", got, 24*partSize)
+		if got := b.Meter.Count("received"); got != 24*PartSize {
+			b.Errorf("received %d bytes for %d", got, 24*PartSize)
 		}
-		if left := b.objects.Uploads(); len(left) > 0 {
+		if left := b.Objects.Uploads(); len(left) > 0 {
 			b.Errorf("left behind: %v", left)
 		}
 	})
@@ -80,29 +80,29 @@ func TestLeaseNotRenewable(t *testing.T) {
 // Records that are not read yet are neither reported as unknown nor omitted.
 func TestLooksWhileReloading(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		var slow atomic.Bool
-		b.hook = func(c storagetest.Call) storagetest.Fault {
+		b.Hook = func(c storagetest.Call) storagetest.Fault {
 			if slow.Load() && c.Op == storagetest.OpList {
 				return storagetest.Fault{Delay: time.Second}
 			}
 			return storagetest.Fault{}
 		}
-		sys := b.node()
-		b.create(sys, b.spec("a"), false)
+		sys := b.Node()
+		b.Create(sys, b.Spec("a"), false)
 		slow.Store(true)
 		b.revoke()
 		refused := false
 		for range 60 {
-			settle(time.Second / 2)
+			Settle(time.Second / 2)
 			if _, err := sys.Get(b.Context(), "a"); err != nil {
 				refused = true
-				b.code(err, errcode.ShuttingDown)
-				_, _, err = sys.Create(b.Context(), b.spec("b"), false)
-				b.code(err, errcode.ShuttingDown)
+				b.Code(err, errcode.ShuttingDown)
+				_, _, err = sys.Create(b.Context(), b.Spec("b"), false)
+				b.Code(err, errcode.ShuttingDown)
 			}
 			if page, err := sys.List(b.Context(), actors.Query{Limit: 10}); err != nil {
-				b.code(err, errcode.ShuttingDown)
+				b.Code(err, errcode.ShuttingDown)
 			} else if len(page.Transfers) != 1 {
 				b.Fatalf("%d transfers are listed, want 1", len(page.Transfers))
 			}
@@ -110,8 +110,8 @@ func TestLooksWhileReloading(t *testing.T) {
 		if !refused {
 			b.Error("the node did not read its records again")
 		}
-		settle(time.Minute)
-		b.get(sys, "a")
+		Settle(time.Minute)
+		b.Get(sys, "a")
 	})
 }
 
@@ -124,20 +124,20 @@ func TestLeaseWriteLost(t *testing.T) {
 		"and arrives late":  {Delay: 8 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 60, func(b *bubble) {
+			InBubble(t, 60, func(b *Bubble) {
 				var armed atomic.Bool
-				b.hook = func(c storagetest.Call) storagetest.Fault {
+				b.Hook = func(c storagetest.Call) storagetest.Fault {
 					if c.Name == ownLease && c.Op == storagetest.OpSwap && armed.CompareAndSwap(true, false) {
 						return fault
 					}
 					return storagetest.Fault{}
 				}
-				b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-				sys := b.node()
-				b.create(sys, b.spec("a", oneConnection), true)
-				settle(10 * time.Second)
+				b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+				sys := b.Node()
+				b.Create(sys, b.Spec("a", OneConnection), true)
+				Settle(10 * time.Second)
 				armed.Store(true)
-				if snap := b.completed(sys, "a"); snap.Epoch != 1 {
+				if snap := b.Completed(sys, "a"); snap.Epoch != 1 {
 					b.Errorf("it went on in epoch %d: the node had stopped it", snap.Epoch)
 				}
 				if log := strings.Join(b.log.all(), "\n"); strings.Contains(log, "lease is late") {
@@ -152,26 +152,26 @@ func TestLeaseWriteLost(t *testing.T) {
 // responds again, the node starts one new incarnation.
 func TestLeaseRegainedOnce(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 60, func(b *bubble) {
+	InBubble(t, 60, func(b *Bubble) {
 		var away atomic.Bool
 		answers := make(chan struct{})
-		b.hook = func(c storagetest.Call) storagetest.Fault {
+		b.Hook = func(c storagetest.Call) storagetest.Fault {
 			if away.Load() && c.Name == ownLease {
 				return storagetest.Fault{Until: answers}
 			}
 			return storagetest.Fault{}
 		}
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-		sys := b.node()
-		b.create(sys, b.spec("a", oneConnection), true)
-		settle(10 * time.Second)
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", OneConnection), true)
+		Settle(10 * time.Second)
 		away.Store(true)
-		settle(20 * time.Second)
+		Settle(20 * time.Second)
 		b.revoke()
 		away.Store(false)
 		close(answers)
-		settle(10 * time.Second)
-		b.completed(sys, "a")
+		Settle(10 * time.Second)
+		b.Completed(sys, "a")
 		fenced := 0
 		for _, line := range b.log.all() {
 			if strings.Contains(line, "could not renew its lease") {
@@ -188,31 +188,31 @@ func TestLeaseRegainedOnce(t *testing.T) {
 // the reason.
 func TestLeaseTaken(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 4, func(b *bubble) {
-		first := b.node()
-		settle(10 * time.Second)
-		second := b.node()
+	InBubble(t, 4, func(b *Bubble) {
+		first := b.Node()
+		Settle(10 * time.Second)
+		second := b.Node()
 		select {
 		case err := <-first.Failed():
-			b.code(err, errcode.NotOwner)
+			b.Code(err, errcode.NotOwner)
 		case <-time.After(time.Minute):
 			b.Fatal("the first process did not notice")
 		}
 		_, err := first.Get(b.Context(), "a")
-		b.code(err, errcode.ShuttingDown)
+		b.Code(err, errcode.ShuttingDown)
 		ctx, cancel := context.WithTimeout(b.Context(), 10*time.Second)
 		defer cancel()
 		if err := first.Stop(ctx); err != nil {
 			b.Errorf("it has no lease to release, yet stopping waits for one: %v", err)
 		}
-		settle(time.Minute)
+		Settle(time.Minute)
 		select {
 		case err := <-second.Failed():
 			b.Errorf("the second process failed: %v", err)
 		default:
 		}
-		b.create(second, b.spec("a"), true)
-		b.completed(second, "a")
+		b.Create(second, b.Spec("a"), true)
+		b.Completed(second, "a")
 	})
 }
 
@@ -220,9 +220,9 @@ func TestLeaseTaken(t *testing.T) {
 // notices only when it releases the lease.
 func TestLeaseTakenWhileStopping(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		first := b.node()
-		b.node()
+	InBubble(t, 1, func(b *Bubble) {
+		first := b.Node()
+		b.Node()
 		ctx, cancel := context.WithTimeout(b.Context(), 10*time.Second)
 		defer cancel()
 		if err := first.Stop(ctx); err != nil {
@@ -235,9 +235,9 @@ func TestLeaseTakenWhileStopping(t *testing.T) {
 // its lease. The node reads the lease and keeps running.
 func TestLeaseReplyLost(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 4, func(b *bubble) {
+	InBubble(t, 4, func(b *Bubble) {
 		var lost atomic.Int32
-		b.hook = func(c storagetest.Call) storagetest.Fault {
+		b.Hook = func(c storagetest.Call) storagetest.Fault {
 			switch {
 			case c.Name != ownLease:
 			case c.Op == storagetest.OpSwap && lost.CompareAndSwap(0, 1):
@@ -247,8 +247,8 @@ func TestLeaseReplyLost(t *testing.T) {
 			}
 			return storagetest.Fault{}
 		}
-		sys := b.node()
-		settle(time.Minute)
+		sys := b.Node()
+		Settle(time.Minute)
 		if lost.Load() != 2 {
 			b.Fatal("no reply was lost")
 		}
@@ -257,16 +257,16 @@ func TestLeaseReplyLost(t *testing.T) {
 			b.Fatalf("the node gave up: %v", err)
 		default:
 		}
-		b.create(sys, b.spec("a"), true)
-		if snap := b.completed(sys, "a"); snap.Epoch != 1 {
+		b.Create(sys, b.Spec("a"), true)
+		if snap := b.Completed(sys, "a"); snap.Epoch != 1 {
 			b.Errorf("completed in epoch %d, want 1", snap.Epoch)
 		}
 	})
 }
 
-func (b *bubble) lease() *recordpb.Lease {
+func (b *Bubble) lease() *recordpb.Lease {
 	b.Helper()
-	rec, err := b.records.Get(b.Context(), ownLease)
+	rec, err := b.Records.Get(b.Context(), ownLease)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -278,15 +278,15 @@ func (b *bubble) lease() *recordpb.Lease {
 }
 
 // revoke revokes the lease of n1, as another node would.
-func (b *bubble) revoke() {
+func (b *Bubble) revoke() {
 	b.Helper()
-	rec, err := b.records.Get(b.Context(), ownLease)
+	rec, err := b.Records.Get(b.Context(), ownLease)
 	if err != nil {
 		b.Fatal(err)
 	}
 	body, err := proto.Marshal(ownership.Revoked(b.lease(), ownership.Nobody, "n9", false))
 	if err == nil {
-		_, err = b.records.CompareAndSwap(b.Context(), ownLease, body, rec.Version)
+		_, err = b.Records.CompareAndSwap(b.Context(), ownLease, body, rec.Version)
 	}
 	if err != nil {
 		b.Fatal(err)
@@ -297,15 +297,15 @@ func (b *bubble) revoke() {
 // lease, and its next incarnation must not fetch stored data again.
 func TestStopReleases(t *testing.T) {
 	t.Parallel()
-	for name, limits := range map[string]backend.Limits{"folder": fileLimits(), "objects": s3Limits()} {
+	for name, limits := range map[string]backend.Limits{"folder": fileLimits(), "objects": S3Limits()} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 8, func(b *bubble) {
-				b.objects = actorstest.NewObjects(limits)
-				b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-				sys := b.node()
-				b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
-				settle(3100 * time.Millisecond)
-				commits := b.objects.Commits()
+			InBubble(t, 8, func(b *Bubble) {
+				b.Objects = actorstest.NewObjects(limits)
+				b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+				sys := b.Node()
+				b.Create(sys, b.Spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
+				Settle(3100 * time.Millisecond)
+				commits := b.Objects.Commits()
 				began := time.Now()
 				if err := sys.Stop(b.Context()); err != nil {
 					b.Fatal(err)
@@ -316,7 +316,7 @@ func TestStopReleases(t *testing.T) {
 				if !b.lease().Released {
 					b.Error("the lease was not released")
 				}
-				rec, err := b.records.Get(b.Context(), record.TransferKey("a"))
+				rec, err := b.Records.Get(b.Context(), record.TransferKey("a"))
 				if err != nil {
 					b.Fatal(err)
 				}
@@ -328,9 +328,9 @@ func TestStopReleases(t *testing.T) {
 				if commits == 0 {
 					b.Fatal("nothing was stored before the stop")
 				}
-				sys = b.node()
-				b.completed(sys, "a")
-				if got := b.objects.Commits(); got != 8 {
+				sys = b.Node()
+				b.Completed(sys, "a")
+				if got := b.Objects.Commits(); got != 8 {
 					b.Errorf("%d parts were stored, want each of 8 once", got)
 				}
 			})
@@ -345,16 +345,16 @@ func TestStopWhileRenewing(t *testing.T) {
 	faults := map[string]storagetest.Fault{"slow": {Delay: 900 * time.Millisecond}, "refused": storagetest.Refused()}
 	for name, fault := range faults {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 4, func(b *bubble) {
+			InBubble(t, 4, func(b *Bubble) {
 				since := time.Now()
-				b.hook = func(c storagetest.Call) storagetest.Fault {
+				b.Hook = func(c storagetest.Call) storagetest.Fault {
 					if at := time.Since(since); c.Name == ownLease && c.Op == storagetest.OpSwap && at < 5*time.Second {
 						return fault
 					}
 					return storagetest.Fault{}
 				}
-				sys := b.node()
-				settle(3600 * time.Millisecond)
+				sys := b.Node()
+				Settle(3600 * time.Millisecond)
 				ctx, cancel := context.WithTimeout(b.Context(), time.Minute)
 				defer cancel()
 				if err := sys.Stop(ctx); err != nil {
@@ -376,23 +376,23 @@ func TestStopWhileRenewing(t *testing.T) {
 // TestStopTwice: a second Stop does nothing.
 func TestStopTwice(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		sys := b.node()
+	InBubble(t, 1, func(b *Bubble) {
+		sys := b.Node()
 		if err := sys.Stop(b.Context()); err != nil {
 			b.Fatal(err)
 		}
 		err := sys.Stop(b.Context())
-		b.code(err, errcode.ShuttingDown)
+		b.Code(err, errcode.ShuttingDown)
 		_, err = sys.Get(b.Context(), "a")
-		b.code(err, errcode.ShuttingDown)
+		b.Code(err, errcode.ShuttingDown)
 	})
 }
 
 // TestStartGivesUp checks that Start ends with its context if the store does not respond.
 func TestStartGivesUp(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		b.hook = func(c storagetest.Call) storagetest.Fault {
+	InBubble(t, 1, func(b *Bubble) {
+		b.Hook = func(c storagetest.Call) storagetest.Fault {
 			if c.Op == storagetest.OpList {
 				return storagetest.Refused()
 			}
@@ -400,9 +400,9 @@ func TestStartGivesUp(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(b.Context(), 30*time.Second)
 		defer cancel()
-		if _, err := b.tryNode(ctx); !errors.Is(err, context.DeadlineExceeded) {
+		if _, err := b.TryNode(ctx); !errors.Is(err, context.DeadlineExceeded) {
 			b.Errorf("error %v, want the context's", err)
 		}
-		pass(time.Minute)
+		Pass(time.Minute)
 	})
 }

@@ -20,11 +20,11 @@ import (
 // withLink makes the nodes of a test use the link l, or no link if timetable is empty. Each process
 // knows only the recorded state of the link. withLink returns a function that returns the links of
 // the most recently started process.
-func (b *bubble) withLink(l link.Link, timetable string) func() *admission.Links {
+func (b *Bubble) withLink(l link.Link, timetable string) func() *admission.Links {
 	b.Helper()
 	var links *admission.Links
-	b.config = func(c *actors.Config) {
-		rareRenewals(c)
+	b.Config = func(c *actors.Config) {
+		RareRenewals(c)
 		links = admission.NewLinks()
 		if b.clock != nil {
 			links.Now = b.clock
@@ -37,7 +37,7 @@ func (b *bubble) withLink(l link.Link, timetable string) func() *admission.Links
 	return func() *admission.Links { return links }
 }
 
-func (b *bubble) setLink(links *admission.Links, l link.Link, timetable string) {
+func (b *Bubble) setLink(links *admission.Links, l link.Link, timetable string) {
 	b.Helper()
 	table, err := link.ParseTimetable(timetable)
 	if err != nil {
@@ -51,9 +51,9 @@ func (b *bubble) setLink(links *admission.Links, l link.Link, timetable string) 
 }
 
 // waits checks that a transfer waits for the given reason only.
-func (b *bubble) waits(sys *actors.System, id string, reason transfer.PauseReason, words string) transfer.State {
+func (b *Bubble) waits(sys *actors.System, id string, reason transfer.PauseReason, words string) transfer.State {
 	b.Helper()
-	s := b.want(sys, id, transfer.PhasePaused).State
+	s := b.Want(sys, id, transfer.PhasePaused).State
 	if !slices.Equal(s.Pauses, []transfer.PauseReason{reason}) || !strings.Contains(s.WaitReason, words) {
 		b.Fatalf("%s waits for %v: %s", id, s.Pauses, s.WaitReason)
 	}
@@ -70,32 +70,32 @@ func TestWindow(t *testing.T) {
 	t.Parallel()
 	for name, killed := range map[string]bool{"alive": false, "killed": true} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 4, func(b *bubble) { // from Saturday at midnight
+			InBubble(t, 4, func(b *Bubble) { // from Saturday at midnight
 				b.withLink(link.Link{}, "00:00,2K 00:01,0 02:00,off")
-				sys := b.node()
+				sys := b.Node()
 				began := time.Now()
-				b.create(sys, b.spec("a"), true)
-				settle(time.Hour)
+				b.Create(sys, b.Spec("a"), true)
+				Settle(time.Hour)
 				s := b.waits(sys, "a", transfer.PauseSystemPolicy, "the link lte is closed, until 02:00 UTC")
 				if s.OnWire < 100<<10 || s.OnWire > 140<<10 {
 					b.Errorf("%d bytes in a minute at 2 KiB/s", s.OnWire)
 				}
-				b.create(sys, b.spec("later"), true)
-				settle(time.Second)
+				b.Create(sys, b.Spec("later"), true)
+				Settle(time.Second)
 				b.waits(sys, "later", transfer.PauseSystemPolicy, "02:00")
-				if n := transferActors(sys); n > 0 {
+				if n := TransferActors(sys); n > 0 {
 					b.Errorf("%d actors while the link is closed", n)
 				}
 				if killed {
 					sys.Abandon()
-					sys = b.node()
+					sys = b.Node()
 				}
-				settle(time.Until(began.Add(2*time.Hour)) - time.Second)
-				b.want(sys, "a", transfer.PhasePaused)
-				settle(2 * time.Second)
-				b.want(sys, "a", transfer.PhaseCompleted)
-				b.want(sys, "later", transfer.PhaseCompleted)
-				b.checkResult("a")
+				Settle(time.Until(began.Add(2*time.Hour)) - time.Second)
+				b.Want(sys, "a", transfer.PhasePaused)
+				Settle(2 * time.Second)
+				b.Want(sys, "a", transfer.PhaseCompleted)
+				b.Want(sys, "later", transfer.PhaseCompleted)
+				b.CheckResult("a")
 			})
 		})
 	}
@@ -104,33 +104,33 @@ func TestWindow(t *testing.T) {
 // TestCostPolicy makes transfers wait for a different policy, a different link and a user.
 func TestCostPolicy(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		links := b.withLink(link.Link{Class: link.Metered}, "off")
-		sys := b.node()
+		sys := b.Node()
 		for _, id := range []string{"changed", "paused", "patient"} {
-			b.create(sys, b.spec(id, func(s *request.Spec) { s.Cost = request.CostUnrestrictedOnly }), true)
+			b.Create(sys, b.Spec(id, func(s *request.Spec) { s.Cost = request.CostUnrestrictedOnly }), true)
 		}
-		b.create(sys, b.spec("default"), true)
-		settle(time.Hour)
-		b.want(sys, "default", transfer.PhaseCompleted)
+		b.Create(sys, b.Spec("default"), true)
+		Settle(time.Hour)
+		b.Want(sys, "default", transfer.PhaseCompleted)
 		for _, id := range []string{"changed", "paused", "patient"} {
 			b.waits(sys, id, transfer.PauseCostedNetwork, "is metered")
 		}
 		usual := request.CostDefault
-		b.command(sys, "changed", transfer.Update{Cost: &usual})
-		b.command(sys, "paused", transfer.Pause{})
-		b.command(sys, "patient", transfer.Resume{})
-		settle(time.Second)
-		b.want(sys, "changed", transfer.PhaseCompleted)
+		b.Command(sys, "changed", transfer.Update{Cost: &usual})
+		b.Command(sys, "paused", transfer.Pause{})
+		b.Command(sys, "patient", transfer.Resume{})
+		Settle(time.Second)
+		b.Want(sys, "changed", transfer.PhaseCompleted)
 		b.waits(sys, "patient", transfer.PauseCostedNetwork, "is metered")
 		b.setLink(links(), link.Link{Class: link.Free}, "off")
-		settle(time.Second)
-		b.want(sys, "patient", transfer.PhaseCompleted)
-		if s := b.want(sys, "paused", transfer.PhasePaused).State; !slices.Equal(s.Pauses, []transfer.PauseReason{transfer.PauseApplication}) {
+		Settle(time.Second)
+		b.Want(sys, "patient", transfer.PhaseCompleted)
+		if s := b.Want(sys, "paused", transfer.PhasePaused).State; !slices.Equal(s.Pauses, []transfer.PauseReason{transfer.PauseApplication}) {
 			b.Errorf("paused because %v", s.Pauses)
 		}
-		b.command(sys, "paused", transfer.Resume{})
-		b.completed(sys, "paused")
+		b.Command(sys, "paused", transfer.Resume{})
+		b.Completed(sys, "paused")
 	})
 }
 
@@ -138,23 +138,23 @@ func TestCostPolicy(t *testing.T) {
 // them to another node. Transfers that may run there start, and the rest are unchanged.
 func TestNextNodeMayTake(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		b.withLink(link.Link{Class: link.Expensive}, "off")
-		sys := b.node()
-		b.create(sys, b.spec("a"), true)
-		later := b.create(sys, b.spec("later", func(s *request.Spec) { s.Start = time.Now().Add(time.Hour) }), true)
-		settle(time.Second)
+		sys := b.Node()
+		b.Create(sys, b.Spec("a"), true)
+		later := b.Create(sys, b.Spec("later", func(s *request.Spec) { s.Start = time.Now().Add(time.Hour) }), true)
+		Settle(time.Second)
 		b.waits(sys, "a", transfer.PauseCostedNetwork, "is expensive")
 		sys.Abandon()
 		b.withLink(link.Link{Class: link.Free}, "off")
-		sys = b.node()
-		settle(10 * time.Second)
-		b.want(sys, "a", transfer.PhaseCompleted)
-		if b.get(sys, "later").ETag != later.ETag {
+		sys = b.Node()
+		Settle(10 * time.Second)
+		b.Want(sys, "a", transfer.PhaseCompleted)
+		if b.Get(sys, "later").ETag != later.ETag {
 			b.Error("what must wait was written more than once")
 		}
-		settle(time.Hour)
-		b.want(sys, "later", transfer.PhaseCompleted)
+		Settle(time.Hour)
+		b.Want(sys, "later", transfer.PhaseCompleted)
 	})
 }
 
@@ -163,31 +163,31 @@ func TestNextNodeMayTake(t *testing.T) {
 func TestBudget(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
-	inBubble(t, 32, func(b *bubble) {
-		const budget, inFlight = 8 << 20, 10 * partSize
+	InBubble(t, 32, func(b *Bubble) {
+		const budget, inFlight = 8 << 20, 10 * PartSize
 		b.withLink(link.Link{Class: link.Free, Budget: link.Budget{Bytes: budget, Period: link.Day}}, "256K")
-		sys := b.node()
+		sys := b.Node()
 		ids := strings.Split("abcdefghij", "")
 		for _, id := range ids {
-			b.create(sys, b.spec(id, func(s *request.Spec) { s.Connections = 1 }), true)
+			b.Create(sys, b.Spec(id, func(s *request.Spec) { s.Connections = 1 }), true)
 		}
 		for range 2 {
-			settle(10 * time.Second)
+			Settle(10 * time.Second)
 			sys.Abandon()
-			sys = b.node()
+			sys = b.Node()
 		}
-		settle(time.Hour)
-		if n := b.meter.count("received"); n > budget+inFlight || n < budget*7/10 {
+		Settle(time.Hour)
+		if n := b.Meter.Count("received"); n > budget+inFlight || n < budget*7/10 {
 			b.Errorf("%d bytes were moved with a budget of %d", n, budget)
 		}
 		for _, id := range ids {
-			if b.get(sys, id).State.Phase != transfer.PhaseCompleted {
+			if b.Get(sys, id).State.Phase != transfer.PhaseCompleted {
 				b.waits(sys, id, transfer.PauseCostedNetwork, "has used up its budget, until Sun 2 Jan 00:00 UTC")
 			}
 		}
-		settle(72 * time.Hour)
+		Settle(72 * time.Hour)
 		for _, id := range ids {
-			b.want(sys, id, transfer.PhaseCompleted)
+			b.Want(sys, id, transfer.PhaseCompleted)
 		}
 	})
 }
@@ -196,32 +196,32 @@ func TestBudget(t *testing.T) {
 // early and changes another.
 func TestStartTime(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		b.config = rareRenewals
-		sys := b.node()
+	InBubble(t, 1, func(b *Bubble) {
+		b.Config = RareRenewals
+		sys := b.Node()
 		tomorrow := time.Now().Add(24 * time.Hour)
 		ids := []string{"later", "resumed", "changed", "paused"}
 		for _, id := range ids {
-			b.create(sys, b.spec(id, func(s *request.Spec) { s.Start = tomorrow }), true)
+			b.Create(sys, b.Spec(id, func(s *request.Spec) { s.Start = tomorrow }), true)
 		}
-		settle(23 * time.Hour)
+		Settle(23 * time.Hour)
 		for _, id := range ids {
 			if s := b.waits(sys, id, transfer.PauseSystemPolicy, "the transfer is scheduled to start at"); !s.WakeAt().Equal(tomorrow) {
 				b.Errorf("%s wakes at %s", id, s.WakeAt())
 			}
 		}
-		b.command(sys, "resumed", transfer.Resume{})
-		b.command(sys, "changed", transfer.Update{Start: &time.Time{}})
-		b.command(sys, "paused", transfer.Pause{})
-		b.command(sys, "paused", transfer.Resume{})
-		settle(time.Second)
-		b.want(sys, "resumed", transfer.PhaseCompleted)
-		b.want(sys, "changed", transfer.PhaseCompleted)
-		b.want(sys, "later", transfer.PhasePaused)
-		b.want(sys, "paused", transfer.PhasePaused)
-		settle(time.Hour)
-		b.want(sys, "later", transfer.PhaseCompleted)
-		b.want(sys, "paused", transfer.PhaseCompleted)
+		b.Command(sys, "resumed", transfer.Resume{})
+		b.Command(sys, "changed", transfer.Update{Start: &time.Time{}})
+		b.Command(sys, "paused", transfer.Pause{})
+		b.Command(sys, "paused", transfer.Resume{})
+		Settle(time.Second)
+		b.Want(sys, "resumed", transfer.PhaseCompleted)
+		b.Want(sys, "changed", transfer.PhaseCompleted)
+		b.Want(sys, "later", transfer.PhasePaused)
+		b.Want(sys, "paused", transfer.PhasePaused)
+		Settle(time.Hour)
+		b.Want(sys, "later", transfer.PhaseCompleted)
+		b.Want(sys, "paused", transfer.PhaseCompleted)
 	})
 }
 
@@ -239,7 +239,7 @@ func TestClockJumps(t *testing.T) {
 	} {
 		for id, after := range map[string]time.Duration{"start": tt.start, "link": tt.link} {
 			t.Run(name+"/"+id, func(t *testing.T) {
-				inBubble(t, 1, func(b *bubble) { // from midnight
+				InBubble(t, 1, func(b *Bubble) { // from midnight
 					var ahead atomic.Int64
 					b.clock = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 					timetable := "00:00,0 02:00,off"
@@ -249,16 +249,16 @@ func TestClockJumps(t *testing.T) {
 						start = time.Now().Add(2 * time.Hour)
 					}
 					b.withLink(link.Link{}, timetable)
-					sys := b.node()
-					b.create(sys, b.spec(id, func(s *request.Spec) { s.Start = start }), true)
-					settle(30 * time.Minute)
+					sys := b.Node()
+					b.Create(sys, b.Spec(id, func(s *request.Spec) { s.Start = start }), true)
+					Settle(30 * time.Minute)
 					ahead.Store(int64(tt.jump))
-					settle(after - time.Second)
+					Settle(after - time.Second)
 					if after != soon {
-						b.want(sys, id, transfer.PhasePaused)
+						b.Want(sys, id, transfer.PhasePaused)
 					}
-					settle(2 * time.Second)
-					b.want(sys, id, transfer.PhaseCompleted)
+					Settle(2 * time.Second)
+					b.Want(sys, id, transfer.PhaseCompleted)
 				})
 			})
 		}
@@ -268,30 +268,30 @@ func TestClockJumps(t *testing.T) {
 // TestOpenedLink opens a link for an hour. Waiting transfers run, and wait again afterwards.
 func TestOpenedLink(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		b.withLink(link.Link{Class: link.Expensive}, "00:00,0")
-		sys := b.node()
-		b.create(sys, b.spec("a"), true)
-		settle(time.Hour)
+		sys := b.Node()
+		b.Create(sys, b.Spec("a"), true)
+		Settle(time.Hour)
 		b.waits(sys, "a", transfer.PauseSystemPolicy, "is closed")
 		opened, err := sys.OpenLink(b.Context(), "lte", time.Hour, "ann")
 		if err != nil || opened.Now.Down == 0 || opened.Openings[0].By != "ann" {
 			b.Errorf("opened: %+v, %v", opened, err)
 		}
-		settle(time.Second)
-		b.want(sys, "a", transfer.PhaseCompleted)
+		Settle(time.Second)
+		b.Want(sys, "a", transfer.PhaseCompleted)
 		sys.Abandon()
-		sys = b.node()
-		settle(10 * time.Second)
+		sys = b.Node()
+		Settle(10 * time.Second)
 		if l := sys.Links(); l[0].Now.Down == 0 {
 			b.Error("it is closed after a death of the node")
 		}
-		settle(time.Hour)
-		b.create(sys, b.spec("b"), true)
-		settle(time.Second)
+		Settle(time.Hour)
+		b.Create(sys, b.Spec("b"), true)
+		Settle(time.Second)
 		b.waits(sys, "b", transfer.PauseSystemPolicy, "is closed")
 		_, err = sys.OpenLink(b.Context(), "dsl", time.Hour, "ann")
-		b.code(err, errcode.LinkNotFound)
+		b.Code(err, errcode.LinkNotFound)
 	})
 }
 
@@ -306,32 +306,32 @@ func TestClusterSharesALink(t *testing.T) {
 }
 
 func shareALink(t *testing.T, killed string) {
-	inBubble(t, 400, func(b *bubble) {
+	InBubble(t, 400, func(b *Bubble) {
 		const rate = 1 << 20
 		b.withLink(link.Link{}, "1M")
-		b.config = func(with func(*actors.Config)) func(*actors.Config) {
+		b.Config = func(with func(*actors.Config)) func(*actors.Config) {
 			return func(c *actors.Config) {
 				with(c)
 				c.LeaseRenewal = 0
 				c.LeaseTimeout = 0
 			}
-		}(b.config)
-		c := &testCluster{bubble: b, systems: map[string]*actors.System{}, members: map[string]*actors.Member{}, calls: map[string]int{}}
+		}(b.Config)
+		c := &Cluster{Bubble: b, Systems: map[string]*actors.System{}, members: map[string]*actors.Member{}, Calls: map[string]int{}}
 		for _, name := range []string{"n1", "n2", "n3"} {
-			c.start(name)
+			c.Start(name)
 		}
-		ids := c.createMany(9, oneConnection)
-		if owners := c.owners(ids); len(owners) != 3 {
+		ids := c.CreateMany(9, OneConnection)
+		if owners := c.Owners(ids); len(owners) != 3 {
 			b.Fatalf("owned by %v, want all three", owners)
 		}
-		settle(time.Second)
-		moved := []int{b.meter.count("received")}
+		Settle(time.Second)
+		moved := []int{b.Meter.Count("received")}
 		for second := range 40 {
 			if second == 15 {
-				c.kill(killed, true)
+				c.Kill(killed, true)
 			}
-			settle(time.Second)
-			moved = append(moved, b.meter.count("received"))
+			Settle(time.Second)
+			moved = append(moved, b.Meter.Count("received"))
 		}
 		for i := 10; i < len(moved); i++ {
 			if n := moved[i] - moved[i-10]; n < 10*rate*95/100 || n > 10*rate*105/100 {
@@ -339,7 +339,7 @@ func shareALink(t *testing.T, killed string) {
 			}
 		}
 		for _, id := range ids {
-			_, _ = c.any(0).Command(b.Context(), id, transfer.Cancel{}, "")
+			_, _ = c.Any(0).Command(b.Context(), id, transfer.Cancel{}, "")
 		}
 	})
 }
@@ -348,9 +348,9 @@ func shareALink(t *testing.T, killed string) {
 func TestGroupWindow(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
-	inBubble(t, 4, func(b *bubble) { // from midnight
-		b.config = rareRenewals
-		sys := b.node()
+	InBubble(t, 4, func(b *Bubble) { // from midnight
+		b.Config = RareRenewals
+		sys := b.Node()
 		local := time.Now().Local()
 		opens := local.Add(2 * time.Hour)
 		spec, e := group.Normalize(group.Spec{Name: "nightly", Timetable: opens.Format("15:04") + ",off " + opens.Add(time.Hour).Format("15:04") + ",0"})
@@ -360,14 +360,14 @@ func TestGroupWindow(t *testing.T) {
 		if _, _, err := sys.CreateGroup(b.Context(), spec); err != nil {
 			b.Fatal(err)
 		}
-		b.create(sys, b.spec("a", func(s *request.Spec) { s.Group = "nightly" }), true)
-		settle(2*time.Hour - time.Second)
-		b.want(sys, "a", transfer.PhaseQueued)
-		settle(2 * time.Second)
-		b.want(sys, "a", transfer.PhaseCompleted)
-		settle(time.Hour)
-		b.create(sys, b.spec("b", func(s *request.Spec) { s.Group = "nightly" }), true)
-		settle(time.Minute)
-		b.want(sys, "b", transfer.PhaseQueued)
+		b.Create(sys, b.Spec("a", func(s *request.Spec) { s.Group = "nightly" }), true)
+		Settle(2*time.Hour - time.Second)
+		b.Want(sys, "a", transfer.PhaseQueued)
+		Settle(2 * time.Second)
+		b.Want(sys, "a", transfer.PhaseCompleted)
+		Settle(time.Hour)
+		b.Create(sys, b.Spec("b", func(s *request.Spec) { s.Group = "nightly" }), true)
+		Settle(time.Minute)
+		b.Want(sys, "b", transfer.PhaseQueued)
 	})
 }

@@ -73,7 +73,7 @@ func startWithIdleTransfers(b *testing.B, many int) *actors.System {
 		group.Go(func() error {
 			id := fmt.Sprintf("t%06d", i)
 			spec, err := request.Normalize(request.Spec{
-				ID: id, Direction: request.Download, Source: place.EndAt("https://origin.example/" + id), Destination: place.EndAt(dest(id)), Size: int64(i),
+				ID: id, Direction: request.Download, Source: place.EndAt("https://origin.example/" + id), Destination: place.EndAt(Dest(id)), Size: int64(i),
 			})
 			if err != nil {
 				return err

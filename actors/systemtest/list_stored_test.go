@@ -10,7 +10,7 @@ import (
 
 // listed reads a list page by page, and checks that it has the wanted transfers in order. No page
 // may take much longer than the timeout for another node's response.
-func (c *testCluster) listed(sys *actors.System, want []string, q actors.Query) map[string]*record.Snapshot {
+func (c *Cluster) listed(sys *actors.System, want []string, q actors.Query) map[string]*record.Snapshot {
 	c.Helper()
 	var got []string
 	out := map[string]*record.Snapshot{}

@@ -21,16 +21,16 @@ import (
 // Each transfer that existed throughout appears exactly once, in order of creation.
 func TestPagesWhileThingsChange(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		b.source.Script = slowly
-		b.config = func(c *actors.Config) { c.Slots = 3 }
-		sys := b.node()
+	InBubble(t, 1, func(b *Bubble) {
+		b.Source.Script = slowly
+		b.Config = func(c *actors.Config) { c.Slots = 3 }
+		sys := b.Node()
 		ids := make([]string, 60)
 		for i := range ids {
 			// The order of the ids differs from the order of creation.
 			ids[i] = fmt.Sprintf("t%03d", (i*37)%100)
-			b.create(sys, b.spec(ids[i]), true)
-			settle(time.Millisecond)
+			b.Create(sys, b.Spec(ids[i]), true)
+			Settle(time.Millisecond)
 		}
 		var got []string
 		q := actors.Query{Limit: 7}
@@ -49,8 +49,8 @@ func TestPagesWhileThingsChange(t *testing.T) {
 				break
 			}
 			q.After = *page.Next
-			b.create(sys, b.spec(fmt.Sprintf("new%03d", n)), true)
-			settle(100 * time.Millisecond)
+			b.Create(sys, b.Spec(fmt.Sprintf("new%03d", n)), true)
+			Settle(100 * time.Millisecond)
 		}
 		old := slices.DeleteFunc(slices.Clone(got), func(id string) bool { return id[0] == 'n' })
 		if !slices.Equal(old, ids) {
@@ -63,15 +63,15 @@ func TestPagesWhileThingsChange(t *testing.T) {
 // until it is deleted.
 func TestListByDestination(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		sys := b.node()
+	InBubble(t, 1, func(b *Bubble) {
+		sys := b.Node()
 		here := func(s *request.Spec) {
-			s.Destination.Place = place.Of(dest("here"))
+			s.Destination.Place = place.Of(Dest("here"))
 			s.IfExists = request.IfExistsOverwrite
 		}
 		want := func(ids ...string) {
 			b.Helper()
-			page, err := sys.List(b.Context(), actors.Query{Destination: dest("here"), Limit: 10})
+			page, err := sys.List(b.Context(), actors.Query{Destination: Dest("here"), Limit: 10})
 			if err != nil {
 				b.Fatal(err)
 			}
@@ -84,15 +84,15 @@ func TestListByDestination(t *testing.T) {
 			}
 		}
 		want()
-		for _, spec := range []request.Spec{b.spec("a", here), b.spec("b", here), b.spec("elsewhere")} {
-			b.create(sys, spec, true)
-			b.await(sys, spec.ID)
+		for _, spec := range []request.Spec{b.Spec("a", here), b.Spec("b", here), b.Spec("elsewhere")} {
+			b.Create(sys, spec, true)
+			b.Await(sys, spec.ID)
 		}
 		want("a", "b")
 		if _, err := sys.Command(b.Context(), "a", transfer.Purge{}, ""); err != nil {
 			b.Fatal(err)
 		}
-		settle(time.Second)
+		Settle(time.Second)
 		want("b")
 	})
 }
@@ -101,17 +101,17 @@ func TestListByDestination(t *testing.T) {
 // other transfers as well.
 func TestFilters(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		sys := b.node()
+	InBubble(t, 1, func(b *Bubble) {
+		sys := b.Node()
 		for i := range 30 {
-			b.create(sys, b.spec(fmt.Sprintf("t%02d", i), func(s *request.Spec) {
+			b.Create(sys, b.Spec(fmt.Sprintf("t%02d", i), func(s *request.Spec) {
 				if i%3 == 0 {
 					s.Labels = map[string]string{"team": "a", "n": fmt.Sprint(i)}
 				}
 			}), i%2 == 0)
-			settle(time.Millisecond)
+			Settle(time.Millisecond)
 		}
-		settle(time.Minute)
+		Settle(time.Minute)
 		tests := map[string]struct {
 			query actors.Query
 			want  int
@@ -153,18 +153,18 @@ func TestFilters(t *testing.T) {
 // TestListAfterRestart checks that a list is the same after a restart.
 func TestListAfterRestart(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		sys := b.node()
+	InBubble(t, 1, func(b *Bubble) {
+		sys := b.Node()
 		for i := range 10 {
-			b.create(sys, b.spec(fmt.Sprint("t", 9-i)), false)
-			settle(time.Millisecond)
+			b.Create(sys, b.Spec(fmt.Sprint("t", 9-i)), false)
+			Settle(time.Millisecond)
 		}
 		before, err := sys.List(b.Context(), actors.Query{Limit: 100})
 		if err != nil {
 			b.Fatal(err)
 		}
 		sys.Abandon()
-		sys = b.node()
+		sys = b.Node()
 		after, err := sys.List(b.Context(), actors.Query{Limit: 100})
 		if err != nil {
 			b.Fatal(err)
@@ -181,17 +181,17 @@ func TestListAfterRestart(t *testing.T) {
 // by the end of the watch.
 func TestWatchCoalesces(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 8, func(b *bubble) {
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-		sys := b.node()
-		b.create(sys, b.spec("a"), true)
-		b.create(sys, b.spec("b"), true)
+	InBubble(t, 8, func(b *Bubble) {
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a"), true)
+		b.Create(sys, b.Spec("b"), true)
 		watch := sys.Watch([]string{"a"})
 		defer watch.Close()
 		if snap, err := watch.Next(b.Context()); err != nil || snap.State.Phase.Terminal() {
 			b.Fatalf("first %s: %v", snap.State.Phase, err)
 		}
-		settle(time.Hour)
+		Settle(time.Hour)
 		snap, err := watch.Next(b.Context())
 		if err != nil || snap.State.Phase != transfer.PhaseCompleted || snap.State.Spec.ID != "a" {
 			b.Fatalf("then %s %s: %v", snap.State.Spec.ID, snap.State.Phase, err)
@@ -206,10 +206,10 @@ func TestWatchCoalesces(t *testing.T) {
 // never decreases.
 func TestWatchShowsProgress(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 8, func(b *bubble) {
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-		sys := b.node()
-		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
+	InBubble(t, 8, func(b *Bubble) {
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 		watch := sys.Watch([]string{"a"})
 		defer watch.Close()
 		var done, wire int64
@@ -232,7 +232,7 @@ func TestWatchShowsProgress(t *testing.T) {
 			done = snap.State.Done()
 			wire = snap.OnWire
 		}
-		if done != 8*partSize || looks < 20 || looks > 80 {
+		if done != 8*PartSize || looks < 20 || looks > 80 {
 			b.Errorf("%d looks, %d bytes at the end", looks, done)
 		}
 	})
@@ -242,10 +242,10 @@ func TestWatchShowsProgress(t *testing.T) {
 // indefinitely.
 func TestWatchAll(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		sys := b.node()
+	InBubble(t, 1, func(b *Bubble) {
+		sys := b.Node()
 		for i := range 250 {
-			b.create(sys, b.spec(fmt.Sprintf("t%03d", i)), false)
+			b.Create(sys, b.Spec(fmt.Sprintf("t%03d", i)), false)
 		}
 		watch := sys.Watch(nil)
 		defer watch.Close()
@@ -260,7 +260,7 @@ func TestWatchAll(t *testing.T) {
 		if len(seen) != 250 {
 			b.Errorf("%d of 250 were delivered", len(seen))
 		}
-		b.create(sys, b.spec("new"), false)
+		b.Create(sys, b.Spec("new"), false)
 		snap, err := watch.Next(b.Context())
 		if err != nil || snap.State.Spec.ID != "new" {
 			b.Errorf("%s came: %v", snap.State.Spec.ID, err)

@@ -21,9 +21,9 @@ type messageLog struct {
 	counts map[string]int
 }
 
-func countMessages(b *bubble) *messageLog {
+func countMessages(b *Bubble) *messageLog {
 	l := &messageLog{Handler: b.log, counts: map[string]int{}}
-	b.config = func(c *actors.Config) { c.Logger = slog.New(l) }
+	b.Config = func(c *actors.Config) { c.Logger = slog.New(l) }
 	return l
 }
 
@@ -61,17 +61,17 @@ func (l *messageLog) take() (sum int, counts map[string]int) {
 // the connection is still being closed when the last part is stored.
 func TestMessagesOfADownload(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		messages := countMessages(b)
-		sys := b.node()
-		settle(100 * time.Millisecond)
+		sys := b.Node()
+		Settle(100 * time.Millisecond)
 		messages.take()
-		b.create(sys, b.spec("a"), true)
-		settle(100 * time.Millisecond)
+		b.Create(sys, b.Spec("a"), true)
+		Settle(100 * time.Millisecond)
 		if n, counts := messages.take(); n > 16 {
 			t.Errorf("%d messages: %v", n, counts)
 		}
-		b.want(sys, "a", transfer.PhaseCompleted)
+		b.Want(sys, "a", transfer.PhaseCompleted)
 	})
 }
 
@@ -79,22 +79,22 @@ func TestMessagesOfADownload(t *testing.T) {
 // only transfer runs again.
 func TestMessagesOfADeath(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 8, 0, func(c *testCluster) {
-		messages := countMessages(c.bubble)
+	InCluster(t, 8, 0, func(c *Cluster) {
+		messages := countMessages(c.Bubble)
 		for _, name := range []string{"n1", "n2", "n3"} {
-			c.start(name)
+			c.Start(name)
 		}
-		c.slow()
-		c.create(c.any(0), c.spec("a", oneConnection), true)
-		settle(time.Second)
-		c.crashUnnoticed(c.get(c.any(0), "a").Node, true)
-		settle(0)
+		c.Slow()
+		c.Create(c.Any(0), c.Spec("a", OneConnection), true)
+		Settle(time.Second)
+		c.crashUnnoticed(c.Get(c.Any(0), "a").Node, true)
+		Settle(0)
 		messages.take()
 		c.announceTopology()
-		settle(200 * time.Millisecond)
+		Settle(200 * time.Millisecond)
 		if n, counts := messages.take(); n > 30 {
 			t.Errorf("%d messages: %v", n, counts)
 		}
-		c.want(c.any(0), "a", transfer.PhaseRunning)
+		c.Want(c.Any(0), "a", transfer.PhaseRunning)
 	})
 }

@@ -199,7 +199,7 @@ func (c *moveCase) choosePlace(name string, fake *s3test.Fake, hooks placeHooks)
 }
 
 func (c *moveCase) chooseSettings() {
-	spec := syncs.Spec{Name: "s", Task: hookTask()}
+	spec := syncs.Spec{Name: "s", Task: HookTask()}
 	spec.Template = request.Spec{Source: place.EndAt(c.from.url() + inboxDir), Destination: place.EndAt(c.to.url() + arrivalDir), Retries: 2}
 	spec.RemoveSource = true
 	spec.StableFor = pick(c, 0, 0, 5*time.Second, time.Minute)
@@ -331,7 +331,7 @@ func (c *moveCase) wait(d time.Duration) {
 		case verb = <-c.request:
 		case <-c.life.died:
 			c.sys.Abandon()
-			pass(d)
+			Pass(d)
 		}
 	})
 	switch verb {
@@ -499,7 +499,7 @@ func (c *moveCase) revive() {
 	c.life = &life{lands: c.chance(2), died: make(chan struct{}), around: c.step}
 	c.life.steps.Store(never)
 	c.configure(c.life)
-	c.yield(func() { c.sys = c.node() })
+	c.yield(func() { c.sys = c.Node() })
 	if c.lives == 1 {
 		c.ask(func(ctx context.Context, _ string) (*syncs.State, error) {
 			return c.sys.Syncs().Create(ctx, new(c.spec), false, false)
@@ -518,7 +518,7 @@ func (c *moveCase) configure(l *life) {
 		}
 		return to, nil
 	}, "file", "s3", "az", "gs", "sftp", "ftp", "webdav")
-	c.config = func(cfg *actors.Config) {
+	c.Config = func(cfg *actors.Config) {
 		cfg.Backends = backends
 		cfg.OnDemand = c.onDemand
 		cfg.TaskActions.Notice = func(id string, _ time.Time, t *task.State) (webhook.Event, error) {
@@ -527,10 +527,10 @@ func (c *moveCase) configure(l *life) {
 		cfg.TaskActions.Deliver = func(ctx context.Context, d webhook.Delivery) (webhook.Answer, error) {
 			return c.deliver(ctx, l, d)
 		}
-		rareRenewals(cfg)
+		RareRenewals(cfg)
 	}
 	random := rand.New(rand.NewPCG(c.seed, uint64(c.lives)+1)) // the hook cannot wait for its turn
-	c.hook = func(call storagetest.Call) storagetest.Fault {
+	c.Hook = func(call storagetest.Call) storagetest.Fault {
 		if executed, survives := l.next(); !survives {
 			return storagetest.Fault{Kind: storage.ErrUnknown, Executed: executed}
 		}

@@ -28,32 +28,32 @@ func TestDownloadRunsUntilItsShardCanLeave(t *testing.T) {
 	}
 	running := find("running", func(shard int) bool { return home[shard] == "n2" })
 	slow := find("slow", func(shard int) bool { return shard == record.ShardOf(running) })
-	inCluster(t, 40, 0, func(c *testCluster) {
-		c.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-		c.hook = func(call storagetest.Call) storagetest.Fault {
+	InCluster(t, 40, 0, func(c *Cluster) {
+		c.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+		c.Hook = func(call storagetest.Call) storagetest.Fault {
 			if call.Op == storagetest.OpCreate && strings.HasSuffix(call.Name, slow) {
 				return storagetest.Fault{Delay: 20 * time.Second}
 			}
 			return storagetest.Fault{}
 		}
-		first := c.start("n1")
-		c.create(first, c.spec(running, oneConnection), true)
+		first := c.Start("n1")
+		c.Create(first, c.Spec(running, OneConnection), true)
 		var others sync.WaitGroup
-		others.Go(func() { _, _, _ = first.Create(c.Context(), c.spec(slow), false) }) // it times out for the caller
-		settle(time.Second)
+		others.Go(func() { _, _, _ = first.Create(c.Context(), c.Spec(slow), false) }) // it times out for the caller
+		Settle(time.Second)
 		others.Go(func() {
 			for range 12 {
-				before := c.meter.count("received")
-				pass(2 * time.Second)
-				if c.meter.count("received") == before {
+				before := c.Meter.Count("received")
+				Pass(2 * time.Second)
+				if c.Meter.Count("received") == before {
 					c.Errorf("the download stands still at %v", time.Now())
 					return
 				}
 			}
 		})
-		second := c.start("n2")
+		second := c.Start("n2")
 		others.Wait()
-		if snap := c.completed(second, running); snap.Node != "n2" {
+		if snap := c.Completed(second, running); snap.Node != "n2" {
 			c.Errorf("the download has ended on %s, want n2", snap.Node)
 		}
 	})

@@ -18,42 +18,42 @@ import (
 
 // setFormats makes n2 a node of the third release, in a cluster whose records have a format. Only n1
 // learns that, because such a node knows no formats.
-func (c *testCluster) setFormats(cluster uint32) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (c *Cluster) setFormats(cluster uint32) {
+	c.Mu.Lock()
+	defer c.Mu.Unlock()
 	n1 := *c.members["n1"]
 	n2 := *c.members["n2"]
 	n1.Format = record.NewestFormat
 	n1.ClusterFormat = cluster
 	n2.Format = record.FormatSyncs
-	c.systems["n1"].SetTopology(placement.MarkOutdated(actors.Topology{Members: []actors.Member{n1, n2}}))
+	c.Systems["n1"].SetTopology(placement.MarkOutdated(actors.Topology{Members: []actors.Member{n1, n2}}))
 }
 
 func TestOutdatedNode(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 1, 2, func(c *testCluster) {
-		n1 := c.systems["n1"]
-		newer := c.spec("newer", func(s *request.Spec) { s.NoMetadata = true })
+	InCluster(t, 1, 2, func(c *Cluster) {
+		n1 := c.Systems["n1"]
+		newer := c.Spec("newer", func(s *request.Spec) { s.NoMetadata = true })
 		c.setFormats(record.FormatSyncs)
-		ids := c.createMany(8)
+		ids := c.CreateMany(8)
 		_, _, err := n1.Create(c.Context(), newer, true)
-		c.code(err, errcode.NodeOutdated)
-		if owners := c.owners(ids); len(owners) != 2 {
+		c.Code(err, errcode.NodeOutdated)
+		if owners := c.Owners(ids); len(owners) != 2 {
 			c.Errorf("without newer records, the owners are %v", owners)
 		}
 
 		c.setFormats(record.NewestFormat)
-		c.create(n1, newer, true)
+		c.Create(n1, newer, true)
 		for range 3 {
-			settle(10 * time.Second)
+			Settle(10 * time.Second)
 			if nodes, err := n1.Nodes(c.Context()); err != nil || nodes[0].Shards != record.Shards || nodes[1].Shards != 0 {
 				c.Fatalf("with newer records: %+v, %v", nodes, err)
 			}
 		}
-		c.completed(n1, "newer")
+		c.Completed(n1, "newer")
 
 		c.setFormats(0)
-		settle(10 * time.Second)
+		Settle(10 * time.Second)
 		if nodes, err := n1.Nodes(c.Context()); err != nil || nodes[1].Shards == 0 {
 			c.Errorf("after they are gone: %+v, %v", nodes, err)
 		}
@@ -62,21 +62,21 @@ func TestOutdatedNode(t *testing.T) {
 
 func TestOutdatedNodePreventsNewerTemplates(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 1, 2, func(c *testCluster) {
-		n1 := c.systems["n1"]
+	InCluster(t, 1, 2, func(c *Cluster) {
+		n1 := c.Systems["n1"]
 		c.setFormats(record.FormatSyncs)
-		template := c.spec("a", func(s *request.Spec) { s.NoMetadata = true })
+		template := c.Spec("a", func(s *request.Spec) { s.NoMetadata = true })
 		group := completion.Spec{ID: "g", Task: &task.Spec{Kind: task.Submit, Template: &template}}
 		_, _, err := n1.CreateCompletion(c.Context(), group)
-		c.code(err, errcode.NodeOutdated)
+		c.Code(err, errcode.NodeOutdated)
 
 		set := warm.Spec{
 			Name:     "w",
 			List:     []byte("https://origin.example/a\n"),
-			Download: request.Spec{Destination: place.EndAt(dest("")), Size: content.UnknownSize, NoMetadata: true},
+			Download: request.Spec{Destination: place.EndAt(Dest("")), Size: content.UnknownSize, NoMetadata: true},
 		}
 		_, _, err = n1.CreateWarmSet(c.Context(), set, false, "")
-		c.code(err, errcode.NodeOutdated)
+		c.Code(err, errcode.NodeOutdated)
 		c.createWarmSet(n1, warm.Spec{}, "a")
 	})
 }

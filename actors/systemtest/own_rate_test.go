@@ -28,30 +28,30 @@ func byMinute(rates ...string) (schedule string) {
 func TestTransferFollowsItsSchedule(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
-	inBubble(t, 512, func(b *bubble) {
-		sys := b.node()
-		b.create(sys, b.spec("a", func(s *request.Spec) { s.RateSchedule = byMinute("1K", "8K", "0", "off") }), true)
+	InBubble(t, 512, func(b *Bubble) {
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", func(s *request.Spec) { s.RateSchedule = byMinute("1K", "8K", "0", "off") }), true)
 		for _, want := range []int{60 << 10, 540 << 10} {
-			settle(time.Minute)
-			if got := b.meter.count("received"); got < want*3/4 || got > want*5/4 {
+			Settle(time.Minute)
+			if got := b.Meter.Count("received"); got < want*3/4 || got > want*5/4 {
 				b.Errorf("%d bytes were received, want about %d", got, want)
 			}
 		}
-		settle(30 * time.Second)
+		Settle(30 * time.Second)
 		b.waits(sys, "a", transfer.PauseSystemPolicy, "schedule")
-		settle(35 * time.Second)
-		b.want(sys, "a", transfer.PhaseCompleted)
-		b.checkResult("a")
+		Settle(35 * time.Second)
+		b.Want(sys, "a", transfer.PhaseCompleted)
+		b.CheckResult("a")
 	})
 }
 
 func TestBatchFollowsItsSchedule(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		f := newBatchFixture(b, 0)
 		f.settings.Template.RateSchedule = byMinute("2K", "0", "off")
 		f.write(f.from, "f", 60, 4<<10)
-		sys := b.node()
+		sys := b.Node()
 		f.ask(sys, "b1", message.OpCreate, f.plan("b1"))
 		counts := pages.CountsOf(f.poll(sys, "b1", 110*time.Second).GetCounts())
 		if got := counts.Done[syncs.New].Files; got < 25 || got > 35 {
@@ -65,26 +65,26 @@ func TestBatchFollowsItsSchedule(t *testing.T) {
 
 func TestUploadResumesWithOtherOptions(t *testing.T) {
 	t.Parallel()
-	inUpload(t, outgoing.ProtocolTus, 8, func(b *bubble, far *actorstest.UploadServer) {
-		sys := b.node()
-		b.create(sys, uploadSpec("a", func(s *request.Spec) { s.RateLimit = chunk }), true)
-		settle(4 * time.Second)
-		faster := uploadSpec("a", func(s *request.Spec) {
+	InUpload(t, outgoing.ProtocolTus, 8, func(b *Bubble, far *actorstest.UploadServer) {
+		sys := b.Node()
+		b.Create(sys, UploadSpec("a", func(s *request.Spec) { s.RateLimit = Chunk }), true)
+		Settle(4 * time.Second)
+		faster := UploadSpec("a", func(s *request.Spec) {
 			s.Retries = 3
 			s.Server().Headers = []place.Header{{Name: "Authorization", Value: "Bearer renewed"}}
 		})
 		_, err := sys.Replace(b.Context(), faster, true)
-		b.code(err, errcode.State)
-		b.command(sys, "a", transfer.Pause{})
-		_, err = sys.Replace(b.Context(), uploadSpec("a", func(s *request.Spec) { s.Server().Headers = []place.Header{{Name: "X-Author", Value: "b"}} }), true)
-		b.code(err, errcode.IDConflict)
+		b.Code(err, errcode.State)
+		b.Command(sys, "a", transfer.Pause{})
+		_, err = sys.Replace(b.Context(), UploadSpec("a", func(s *request.Spec) { s.Server().Headers = []place.Header{{Name: "X-Author", Value: "b"}} }), true)
+		b.Code(err, errcode.IDConflict)
 		if _, err = sys.Replace(b.Context(), faster, true); err != nil {
 			b.Fatal(err)
 		}
 		resumed := time.Now()
-		b.command(sys, "a", transfer.Resume{})
-		b.sent(sys, far, "a")
-		if time.Since(resumed) > time.Second || far.Read() > 10*chunk {
+		b.Command(sys, "a", transfer.Resume{})
+		b.Sent(sys, far, "a")
+		if time.Since(resumed) > time.Second || far.Read() > 10*Chunk {
 			b.Errorf("the rest took %v, and the server got %d bytes", time.Since(resumed), far.Read())
 		}
 	})

@@ -15,7 +15,7 @@ import (
 )
 
 // explained checks that the explanation of a running transfer contains the words.
-func (b *bubble) explained(sys *actors.System, id string, words ...string) {
+func (b *Bubble) explained(sys *actors.System, id string, words ...string) {
 	b.Helper()
 	_, reasons, err := sys.Explain(b.Context(), id)
 	if err != nil {
@@ -33,36 +33,36 @@ func TestWhatLimitsADownload(t *testing.T) {
 	t.Parallel()
 	slow := func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 8 << 10} }
 	for name, tc := range map[string]struct {
-		prepare func(b *bubble)
+		prepare func(b *Bubble)
 		change  func(*request.Spec)
 		want    []string
 	}{
 		"server": {
-			func(b *bubble) { b.source.Script = slow }, nil,
+			func(b *Bubble) { b.Source.Script = slow }, nil,
 			[]string{" KiB/s over 16 connections, about ", " left", "limited by the server origin.example or the network path to it"},
 		},
 		"connections to the host": {
-			func(b *bubble) {
-				b.source.Script = slow
-				b.config = func(c *actors.Config) { c.HostRules = actorstest.HostConnections(2) }
+			func(b *Bubble) {
+				b.Source.Script = slow
+				b.Config = func(c *actors.Config) { c.HostRules = actorstest.HostConnections(2) }
 			}, nil,
 			[]string{" KiB/s over 2 connections", "limited by the number of connections to origin.example"},
 		},
 		"own connections": {
-			func(b *bubble) { b.source.Script = slow }, func(s *request.Spec) { s.Connections = 3 },
+			func(b *Bubble) { b.Source.Script = slow }, func(s *request.Spec) { s.Connections = 3 },
 			[]string{" KiB/s over 3 connections", "more connections may help"},
 		},
 		"own rate": {
-			func(*bubble) {}, func(s *request.Spec) { s.RateLimit = 32 << 10 },
+			func(*Bubble) {}, func(s *request.Spec) { s.RateLimit = 32 << 10 },
 			[]string{" KiB/s over 1 connection,", "limited by the transfer's rate limit of 32 KiB/s"},
 		},
 		"link": {
-			func(b *bubble) { b.withLink(link.Link{}, "00:00,64K") }, nil,
+			func(b *Bubble) { b.withLink(link.Link{}, "00:00,64K") }, nil,
 			[]string{" KiB/s over 1 connection,", "limited by the link lte"},
 		},
 		"store": {
-			func(b *bubble) {
-				b.hook = func(c storagetest.Call) storagetest.Fault {
+			func(b *Bubble) {
+				b.Hook = func(c storagetest.Call) storagetest.Fault {
 					if c.Op == storagetest.OpCommit {
 						return storagetest.Fault{Delay: time.Second}
 					}
@@ -73,15 +73,15 @@ func TestWhatLimitsADownload(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 512, func(b *bubble) {
+			InBubble(t, 512, func(b *Bubble) {
 				tc.prepare(b)
-				sys := b.node()
-				b.create(sys, b.spec("a", func(s *request.Spec) {
+				sys := b.Node()
+				b.Create(sys, b.Spec("a", func(s *request.Spec) {
 					if tc.change != nil {
 						tc.change(s)
 					}
 				}), true)
-				settle(20 * time.Second)
+				Settle(20 * time.Second)
 				b.explained(sys, "a", tc.want...)
 			})
 		})
@@ -96,15 +96,15 @@ func TestWhatLimitsAnUpload(t *testing.T) {
 		own  int64
 		want string
 	}{
-		"server":   {far: chunk, want: "limited by the server"},
-		"own rate": {own: chunk, want: "limited by the transfer's rate limit"},
+		"server":   {far: Chunk, want: "limited by the server"},
+		"own rate": {own: Chunk, want: "limited by the transfer's rate limit"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inUpload(t, outgoing.ProtocolTus, 64, func(b *bubble, far *actorstest.UploadServer) {
+			InUpload(t, outgoing.ProtocolTus, 64, func(b *Bubble, far *actorstest.UploadServer) {
 				far.Script = func(actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: tc.far} }
-				sys := b.node()
-				b.create(sys, uploadSpec("a", func(s *request.Spec) { s.RateLimit = tc.own }), true)
-				settle(10 * time.Second)
+				sys := b.Node()
+				b.Create(sys, UploadSpec("a", func(s *request.Spec) { s.RateLimit = tc.own }), true)
+				Settle(10 * time.Second)
 				b.explained(sys, "a", "with the protocol tus", "/s over 1 connection, about ", tc.want)
 			})
 		})

@@ -21,13 +21,13 @@ func TestKeptRecordsOutlastTheRetention(t *testing.T) {
 	t.Parallel()
 	for _, brief := range []bool{false, true} {
 		t.Run(fmt.Sprint("brief ", brief), func(t *testing.T) {
-			inBubble(t, 1, func(b *bubble) {
-				b.config = func(c *actors.Config) {
-					rareRenewals(c)
+			InBubble(t, 1, func(b *Bubble) {
+				b.Config = func(c *actors.Config) {
+					RareRenewals(c)
 					c.Brief = brief
 					c.OnDemand = brief
 				}
-				b.source.Script = func(int, backend.Request) actorstest.Answer {
+				b.Source.Script = func(int, backend.Request) actorstest.Answer {
 					return actorstest.Answer{Err: &errcode.Error{Code: errcode.Status, Status: 404}}
 				}
 				stop := func(sys *actors.System) {
@@ -37,10 +37,10 @@ func TestKeptRecordsOutlastTheRetention(t *testing.T) {
 					}
 				}
 				visit := func(after time.Duration, want map[string]bool) {
-					settle(after)
-					stop(b.node())
-					sys := b.node()
-					settle(record.OverdueGrace + time.Hour)
+					Settle(after)
+					stop(b.Node())
+					sys := b.Node()
+					Settle(record.OverdueGrace + time.Hour)
 					for id, kept := range want {
 						_, err := sys.Get(b.Context(), id)
 						if id == "group" {
@@ -54,21 +54,21 @@ func TestKeptRecordsOutlastTheRetention(t *testing.T) {
 				}
 				labels := map[string]string{request.KeepLabel: "true"}
 				keep := func(s *request.Spec) { s.Labels = labels }
-				sys := b.node()
+				sys := b.Node()
 				if _, _, err := sys.CreateCompletion(b.Context(), completion.Spec{ID: "group", Policy: completion.AllFinished, Labels: labels}); err != nil {
 					b.Fatal(err)
 				}
-				b.create(sys, b.spec("plain"), true)
-				b.create(sys, b.spec("seen", keep), true)
-				b.create(sys, b.spec("unseen", keep, inGroup("group")), true)
+				b.Create(sys, b.Spec("plain"), true)
+				b.Create(sys, b.Spec("seen", keep), true)
+				b.Create(sys, b.Spec("unseen", keep, InGroup("group")), true)
 				if _, err := sys.EnableCompletion(b.Context(), "group"); err != nil {
 					b.Fatal(err)
 				}
-				settle(time.Minute)
+				Settle(time.Minute)
 				stop(sys)
 				visit(30*24*time.Hour, map[string]bool{"plain": false, "seen": true, "unseen": true, "group": true})
-				sys = b.node()
-				b.command(sys, "seen", transfer.Acknowledge{})
+				sys = b.Node()
+				b.Command(sys, "seen", transfer.Acknowledge{})
 				stop(sys)
 				visit(time.Hour, map[string]bool{"seen": false, "unseen": true, "group": true})
 				visit(request.MaxKeep, map[string]bool{"unseen": false, "group": false})

@@ -33,14 +33,14 @@ func (k killer) kill() {
 }
 
 // restartUntilStable restarts the node after each kill, until it survives two minutes.
-func (k killer) restartUntilStable(b *bubble, sys *actors.System) (_ *actors.System, deaths int) {
+func (k killer) restartUntilStable(b *Bubble, sys *actors.System) (_ *actors.System, deaths int) {
 	b.Helper()
 	for ; deaths < 20; deaths++ {
 		select {
 		case <-k:
-			settle(time.Millisecond)
+			Settle(time.Millisecond)
 			sys.Abandon()
-			sys = b.node()
+			sys = b.Node()
 		case <-time.After(2 * time.Minute):
 			return sys, deaths
 		}
@@ -49,9 +49,9 @@ func (k killer) restartUntilStable(b *bubble, sys *actors.System) (_ *actors.Sys
 	return nil, 0
 }
 
-func (b *bubble) suspicion(id string) transfer.Suspicion {
+func (b *Bubble) suspicion(id string) transfer.Suspicion {
 	b.Helper()
-	rec, err := (&record.Store{Records: b.records, Sealer: actorstest.Sealer{}}).Read(b.Context(), id)
+	rec, err := (&record.Store{Records: b.Records, Sealer: actorstest.Sealer{}}).Read(b.Context(), id)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -60,13 +60,13 @@ func (b *bubble) suspicion(id string) transfer.Suspicion {
 
 // makeSuspects kills the node until its running transfers are suspected of causing the crashes, and
 // returns the restarted node.
-func (b *bubble) makeSuspects(sys *actors.System) *actors.System {
+func (b *Bubble) makeSuspects(sys *actors.System) *actors.System {
 	for range 3 {
-		settle(time.Second)
+		Settle(time.Second)
 		sys.Abandon()
-		sys = b.node()
+		sys = b.Node()
 	}
-	settle(time.Second)
+	Settle(time.Second)
 	return sys
 }
 
@@ -74,10 +74,10 @@ func (b *bubble) makeSuspects(sys *actors.System) *actors.System {
 // that transfer may fail, although none of the others makes progress in the meantime.
 func TestKillerIsQuarantined(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 2, func(b *bubble) {
+	InBubble(t, 2, func(b *Bubble) {
 		k := make(killer, 1)
 		var fixed atomic.Bool
-		b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
+		b.Source.Script = func(_ int, req backend.Request) actorstest.Answer {
 			if fixed.Load() {
 				return actorstest.Answer{}
 			}
@@ -86,22 +86,22 @@ func TestKillerIsQuarantined(t *testing.T) {
 			}
 			return actorstest.Answer{Delay: 3 * time.Minute}
 		}
-		b.config = rareRenewals
-		sys := b.node()
+		b.Config = RareRenewals
+		sys := b.Node()
 		for i := range 7 {
-			b.create(sys, b.spec(fmt.Sprint("innocent-", i), oneConnection), true)
+			b.Create(sys, b.Spec(fmt.Sprint("innocent-", i), OneConnection), true)
 		}
-		b.create(sys, b.spec("guilty"), true)
+		b.Create(sys, b.Spec("guilty"), true)
 		sys, deaths := k.restartUntilStable(b, sys)
-		if err := b.want(sys, "guilty", transfer.PhaseFailed).State.Err; err.Code != errcode.Quarantined || deaths != 6 {
+		if err := b.Want(sys, "guilty", transfer.PhaseFailed).State.Err; err.Code != errcode.Quarantined || deaths != 6 {
 			b.Errorf("after %d deaths: %v", deaths, err)
 		}
 		fixed.Store(true)
 		for i := range 7 {
-			b.completed(sys, fmt.Sprint("innocent-", i))
+			b.Completed(sys, fmt.Sprint("innocent-", i))
 		}
-		b.command(sys, "guilty", transfer.Retry{})
-		b.completed(sys, "guilty")
+		b.Command(sys, "guilty", transfer.Retry{})
+		b.Completed(sys, "guilty")
 	})
 }
 
@@ -112,26 +112,26 @@ func TestKillerKeepsItsData(t *testing.T) {
 	t.Parallel()
 	for _, op := range []storagetest.Op{storagetest.OpBegin, storagetest.OpReadBack, storagetest.OpComplete} {
 		t.Run(string(op), func(t *testing.T) {
-			inBubble(t, 4, func(b *bubble) {
+			InBubble(t, 4, func(b *Bubble) {
 				k := make(killer, 1)
 				var fixed atomic.Bool
-				b.hook = func(c storagetest.Call) storagetest.Fault {
+				b.Hook = func(c storagetest.Call) storagetest.Fault {
 					if c.Op != op || fixed.Load() {
 						return storagetest.Fault{}
 					}
 					k.kill()
 					return storagetest.Fault{Delay: time.Hour}
 				}
-				b.config = rareRenewals
-				sys := b.node()
-				b.create(sys, b.spec("a", func(s *request.Spec) { s.WantSHA256 = true }), true)
+				b.Config = RareRenewals
+				sys := b.Node()
+				b.Create(sys, b.Spec("a", func(s *request.Spec) { s.WantSHA256 = true }), true)
 				sys, _ = k.restartUntilStable(b, sys)
-				b.code(b.want(sys, "a", transfer.PhaseFailed).State.Err, errcode.Quarantined)
+				b.Code(b.Want(sys, "a", transfer.PhaseFailed).State.Err, errcode.Quarantined)
 				fixed.Store(true)
-				received := b.meter.count("received")
-				b.command(sys, "a", transfer.Retry{})
-				b.completed(sys, "a")
-				if again := b.meter.count("received") - received; again > 0 && op != storagetest.OpBegin {
+				received := b.Meter.Count("received")
+				b.Command(sys, "a", transfer.Retry{})
+				b.Completed(sys, "a")
+				if again := b.Meter.Count("received") - received; again > 0 && op != storagetest.OpBegin {
 					b.Errorf("%d bytes were fetched again", again)
 				}
 			})
@@ -146,24 +146,24 @@ func TestKilledNodesQuarantineNothing(t *testing.T) {
 	t.Parallel()
 	for _, interval := range []time.Duration{time.Millisecond, 4 * time.Second, 9900 * time.Millisecond, 13 * time.Second} {
 		t.Run(interval.String(), func(t *testing.T) {
-			inBubble(t, 2, func(b *bubble) {
+			InBubble(t, 2, func(b *Bubble) {
 				var fixed atomic.Bool
-				b.source.Script = func(int, backend.Request) actorstest.Answer {
+				b.Source.Script = func(int, backend.Request) actorstest.Answer {
 					if fixed.Load() {
 						return actorstest.Answer{}
 					}
 					return silent
 				}
-				sys := b.node()
-				b.create(sys, b.spec("a"), true)
+				sys := b.Node()
+				b.Create(sys, b.Spec("a"), true)
 				for range 12 {
-					settle(interval)
+					Settle(interval)
 					sys.Abandon()
-					sys = b.node()
+					sys = b.Node()
 				}
 				fixed.Store(true)
 				sys.Abandon()
-				b.completed(b.node(), "a")
+				b.Completed(b.Node(), "a")
 			})
 		})
 	}
@@ -172,18 +172,18 @@ func TestKilledNodesQuarantineNothing(t *testing.T) {
 // TestProgressClearsSuspicion: a transfer whose node dies after every part is never delayed.
 func TestProgressClearsSuspicion(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 12, func(b *bubble) {
-		b.objects = actorstest.NewObjects(s3Limits()) // progress is rarely recorded
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-		sys := b.node()
-		b.create(sys, b.spec("a", oneConnection), true)
+	InBubble(t, 12, func(b *Bubble) {
+		b.Objects = actorstest.NewObjects(S3Limits()) // progress is rarely recorded
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", OneConnection), true)
 		for range 8 {
-			settle(1500 * time.Millisecond)
-			b.want(sys, "a", transfer.PhaseRunning)
+			Settle(1500 * time.Millisecond)
+			b.Want(sys, "a", transfer.PhaseRunning)
 			sys.Abandon()
-			sys = b.node()
+			sys = b.Node()
 		}
-		b.completed(sys, "a")
+		b.Completed(sys, "a")
 	})
 }
 
@@ -191,28 +191,28 @@ func TestProgressClearsSuspicion(t *testing.T) {
 // to be suspected of crashing its node.
 func TestOrderlyEndsAreNoDeaths(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 2, func(b *bubble) {
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return silent }
-		sys := b.node()
-		b.create(sys, b.spec("a"), true)
+	InBubble(t, 2, func(b *Bubble) {
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return silent }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a"), true)
 		for range 4 {
-			settle(time.Second)
+			Settle(time.Second)
 			if err := sys.Stop(b.Context()); err != nil {
 				b.Fatal(err)
 			}
-			sys = b.node()
+			sys = b.Node()
 		}
-		settle(time.Second)
+		Settle(time.Second)
 		if s := b.suspicion("a"); s.Deaths != 0 {
 			b.Errorf("after graceful stops: %+v", s)
 		}
-		epoch := b.get(sys, "a").Epoch
+		epoch := b.Get(sys, "a").Epoch
 		for range 4 {
 			b.revoke()
-			settle(3 * time.Second)
+			Settle(3 * time.Second)
 		}
 		s := b.suspicion("a")
-		claims := b.get(sys, "a").Epoch - epoch
+		claims := b.Get(sys, "a").Epoch - epoch
 		if s.Deaths > 1 || claims != 4 {
 			b.Errorf("after %d lost leases: %+v", claims, s)
 		}
@@ -223,17 +223,17 @@ func TestOrderlyEndsAreNoDeaths(t *testing.T) {
 // waiting suspect reports why it waits, and gives up its slot if it is paused meanwhile.
 func TestSuspectsTakeTurns(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 2, func(b *bubble) {
-		b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
+	InBubble(t, 2, func(b *Bubble) {
+		b.Source.Script = func(_ int, req backend.Request) actorstest.Answer {
 			if strings.HasSuffix(req.URL, "/new") {
 				return actorstest.Answer{}
 			}
 			return silent
 		}
-		b.config = func(c *actors.Config) { c.Slots = 2 }
-		sys := b.node()
-		b.create(sys, b.spec("a"), true)
-		b.create(sys, b.spec("b"), true)
+		b.Config = func(c *actors.Config) { c.Slots = 2 }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a"), true)
+		b.Create(sys, b.Spec("b"), true)
 		sys = b.makeSuspects(sys)
 		first := "a"
 		second := "b"
@@ -245,15 +245,15 @@ func TestSuspectsTakeTurns(t *testing.T) {
 		if err != nil || snap.State.Phase != transfer.PhaseQueued || !strings.Contains(strings.Join(reasons, " "), "one at a time") {
 			b.Fatalf("the second suspect: %q, %v", reasons, err)
 		}
-		b.command(sys, second, transfer.Pause{})
-		b.create(sys, b.spec("new"), true)
-		b.completed(sys, "new")
-		b.command(sys, second, transfer.Resume{})
-		settle(time.Second)
-		b.want(sys, second, transfer.PhaseQueued)
-		settle(transfer.TrialTime)
-		b.want(sys, first, transfer.PhaseRunning)
-		b.want(sys, second, transfer.PhaseRunning)
+		b.Command(sys, second, transfer.Pause{})
+		b.Create(sys, b.Spec("new"), true)
+		b.Completed(sys, "new")
+		b.Command(sys, second, transfer.Resume{})
+		Settle(time.Second)
+		b.Want(sys, second, transfer.PhaseQueued)
+		Settle(transfer.TrialTime)
+		b.Want(sys, first, transfer.PhaseRunning)
+		b.Want(sys, second, transfer.PhaseRunning)
 		if s := b.suspicion(first); s.Deaths != 0 || s.OnTrial {
 			b.Errorf("after a survived trial: %+v", s)
 		}
@@ -263,25 +263,25 @@ func TestSuspectsTakeTurns(t *testing.T) {
 // TestKillerInGroup: a serialized group continues after its member was quarantined.
 func TestKillerInGroup(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 2, func(b *bubble) {
+	InBubble(t, 2, func(b *Bubble) {
 		k := make(killer, 1)
-		b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
+		b.Source.Script = func(_ int, req backend.Request) actorstest.Answer {
 			if strings.HasSuffix(req.URL, "/guilty") {
 				k.kill()
 				return silent
 			}
 			return actorstest.Answer{}
 		}
-		b.config = rareRenewals
-		sys := b.node()
+		b.Config = RareRenewals
+		sys := b.Node()
 		if _, _, err := sys.CreateGroup(b.Context(), group.Spec{Name: "g", Behavior: group.Serialized}); err != nil {
 			b.Fatal(err)
 		}
 		for _, id := range []string{"guilty", "next"} {
-			b.create(sys, b.spec(id, func(s *request.Spec) { s.Group = "g" }), true)
+			b.Create(sys, b.Spec(id, func(s *request.Spec) { s.Group = "g" }), true)
 		}
 		sys, _ = k.restartUntilStable(b, sys)
-		b.code(b.want(sys, "guilty", transfer.PhaseFailed).State.Err, errcode.Quarantined)
-		b.completed(sys, "next")
+		b.Code(b.Want(sys, "guilty", transfer.PhaseFailed).State.Err, errcode.Quarantined)
+		b.Completed(sys, "next")
 	})
 }

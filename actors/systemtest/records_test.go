@@ -23,14 +23,14 @@ import (
 )
 
 // rewrite changes a stored record behind the node's back.
-func (b *bubble) rewrite(id string, change func(body []byte) []byte) {
+func (b *Bubble) rewrite(id string, change func(body []byte) []byte) {
 	b.Helper()
 	key := record.TransferKey(id)
-	rec, err := b.records.Get(b.Context(), key)
+	rec, err := b.Records.Get(b.Context(), key)
 	if err != nil {
 		b.Fatal(err)
 	}
-	if _, err := b.records.CompareAndSwap(b.Context(), key, change(rec.Body), rec.Version); err != nil {
+	if _, err := b.Records.CompareAndSwap(b.Context(), key, change(rec.Body), rec.Version); err != nil {
 		b.Fatal(err)
 	}
 }
@@ -78,16 +78,16 @@ func TestBadRecordsConcernNobodyElse(t *testing.T) {
 	}
 	for name, damage := range cases {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 3, func(b *bubble) {
-				sys := b.node()
-				b.create(sys, b.spec("bad"), false)
-				b.create(sys, b.spec("good"), false)
+			InBubble(t, 3, func(b *Bubble) {
+				sys := b.Node()
+				b.Create(sys, b.Spec("bad"), false)
+				b.Create(sys, b.Spec("good"), false)
 				sys.Abandon()
 				b.rewrite("bad", damage)
-				before, _ := b.records.Get(b.Context(), record.TransferKey("bad"))
+				before, _ := b.Records.Get(b.Context(), record.TransferKey("bad"))
 
-				sys = b.node()
-				snap := b.want(sys, "bad", transfer.PhaseFailed)
+				sys = b.Node()
+				snap := b.Want(sys, "bad", transfer.PhaseFailed)
 				if snap.State.Err.Code != errcode.Quarantined {
 					b.Errorf("shown as %v, want %s", snap.State.Err, errcode.Quarantined)
 				}
@@ -96,15 +96,15 @@ func TestBadRecordsConcernNobodyElse(t *testing.T) {
 				}
 				for _, ev := range []transfer.Event{transfer.Start{}, transfer.Cancel{}, transfer.Retry{}} {
 					_, err := sys.Command(b.Context(), "bad", ev, "")
-					b.code(err, errcode.Quarantined)
+					b.Code(err, errcode.Quarantined)
 				}
-				b.command(sys, "good", transfer.Start{})
-				b.completed(sys, "good")
+				b.Command(sys, "good", transfer.Start{})
+				b.Completed(sys, "good")
 				page, err := sys.List(b.Context(), actors.Query{Limit: 10})
 				if err != nil || len(page.Transfers) != 2 {
 					b.Errorf("%d transfers are listed (%v), want 2", len(page.Transfers), err)
 				}
-				after, _ := b.records.Get(b.Context(), record.TransferKey("bad"))
+				after, _ := b.Records.Get(b.Context(), record.TransferKey("bad"))
 				if !bytes.Equal(before.Body, after.Body) {
 					b.Error("the damaged record was written")
 				}
@@ -117,11 +117,11 @@ func TestBadRecordsConcernNobodyElse(t *testing.T) {
 // the owner has released it.
 func TestRecordOfAnotherNode(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 3, func(b *bubble) {
-		sys := b.node()
-		b.create(sys, b.spec("theirs"), true)
-		b.create(sys, b.spec("ours"), false)
-		b.completed(sys, "theirs")
+	InBubble(t, 3, func(b *Bubble) {
+		sys := b.Node()
+		b.Create(sys, b.Spec("theirs"), true)
+		b.Create(sys, b.Spec("ours"), false)
+		b.Completed(sys, "theirs")
 		sys.Abandon()
 		foreign := func(released bool) func([]byte) []byte {
 			return envelope(func(env *recordpb.Envelope, body *recordpb.Transfer) {
@@ -130,27 +130,27 @@ func TestRecordOfAnotherNode(t *testing.T) {
 			})
 		}
 		b.rewrite("theirs", foreign(false))
-		before, _ := b.records.Get(b.Context(), record.TransferKey("theirs"))
+		before, _ := b.Records.Get(b.Context(), record.TransferKey("theirs"))
 		b.keepLease("n2", "x")
 
-		sys = b.node()
-		settle(time.Minute)
-		if snap := b.want(sys, "theirs", transfer.PhaseQueued); snap.Node != "n2" {
+		sys = b.Node()
+		Settle(time.Minute)
+		if snap := b.Want(sys, "theirs", transfer.PhaseQueued); snap.Node != "n2" {
 			b.Errorf("shown as owned by %s, want n2", snap.Node)
 		}
 		_, err := sys.Command(b.Context(), "theirs", transfer.Cancel{}, "")
-		b.code(err, errcode.NotOwner)
-		b.want(sys, "theirs", transfer.PhaseQueued)
-		b.command(sys, "ours", transfer.Start{})
-		after, _ := b.records.Get(b.Context(), record.TransferKey("theirs"))
+		b.Code(err, errcode.NotOwner)
+		b.Want(sys, "theirs", transfer.PhaseQueued)
+		b.Command(sys, "ours", transfer.Start{})
+		after, _ := b.Records.Get(b.Context(), record.TransferKey("theirs"))
 		if after.Version != before.Version {
 			b.Error("a record of another node was written")
 		}
 		sys.Abandon()
 
 		b.rewrite("theirs", foreign(true))
-		sys = b.node()
-		snap := b.await(sys, "theirs")
+		sys = b.Node()
+		snap := b.Await(sys, "theirs")
 		if snap.Epoch != 2 || snap.Node != "n1" {
 			b.Errorf("claimed by %s in epoch %d, want n1 in epoch 2", snap.Node, snap.Epoch)
 		}
@@ -162,9 +162,9 @@ func TestRecordOfAnotherNode(t *testing.T) {
 // byte for byte.
 func TestUnknownFieldsSurvive(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 3, func(b *bubble) {
-		sys := b.node()
-		b.create(sys, b.spec("a"), false)
+	InBubble(t, 3, func(b *Bubble) {
+		sys := b.Node()
+		b.Create(sys, b.Spec("a"), false)
 		sys.Abandon()
 		unknown := func(n int) []byte {
 			out := protowire.AppendTag(nil, 1000, protowire.BytesType)
@@ -175,13 +175,13 @@ func TestUnknownFieldsSurvive(t *testing.T) {
 			body.ProtoReflect().SetUnknown(unknown(2))
 			body.Spec.ProtoReflect().SetUnknown(unknown(3))
 		}))
-		sys = b.node()
-		b.command(sys, "a", transfer.Start{})
-		b.completed(sys, "a")
+		sys = b.Node()
+		b.Command(sys, "a", transfer.Start{})
+		b.Completed(sys, "a")
 		if err := sys.Stop(b.Context()); err != nil {
 			b.Fatal(err)
 		}
-		rec, err := b.records.Get(b.Context(), record.TransferKey("a"))
+		rec, err := b.Records.Get(b.Context(), record.TransferKey("a"))
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -202,36 +202,36 @@ func TestUnknownFieldsSurvive(t *testing.T) {
 // neither the record nor the object.
 func TestFencedByARecord(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 4, func(b *bubble) {
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-		sys := b.node()
-		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
-		b.create(sys, b.spec("b", func(s *request.Spec) { s.Connections = 1 }), true)
-		settle(1500 * time.Millisecond)
+	InBubble(t, 4, func(b *Bubble) {
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
+		b.Create(sys, b.Spec("b", func(s *request.Spec) { s.Connections = 1 }), true)
+		Settle(1500 * time.Millisecond)
 		b.keepLease("n2", "x")
 		b.rewrite("a", envelope(func(env *recordpb.Envelope, _ *recordpb.Transfer) {
 			env.Owner = &recordpb.Owner{Node: "n2", Incarnation: "x"}
 			env.Epoch++
 		}))
-		taken, _ := b.records.Get(b.Context(), record.TransferKey("a"))
-		uploads := b.objects.Uploads()
+		taken, _ := b.Records.Get(b.Context(), record.TransferKey("a"))
+		uploads := b.Objects.Uploads()
 		_, err := sys.Command(b.Context(), "a", transfer.Cancel{}, "")
-		b.code(err, errcode.NotOwner)
-		b.completed(sys, "b")
-		settle(time.Hour)
-		if now, _ := b.records.Get(b.Context(), record.TransferKey("a")); now.Version != taken.Version {
+		b.Code(err, errcode.NotOwner)
+		b.Completed(sys, "b")
+		Settle(time.Hour)
+		if now, _ := b.Records.Get(b.Context(), record.TransferKey("a")); now.Version != taken.Version {
 			b.Error("the record of the new owner was written")
 		}
-		for _, up := range b.objects.Uploads() {
+		for _, up := range b.Objects.Uploads() {
 			uploads = slices.DeleteFunc(uploads, func(u string) bool { return u == up })
 		}
-		if len(uploads) > 1 || b.objects.Result("/results/a") != nil {
+		if len(uploads) > 1 || b.Objects.Result("/results/a") != nil {
 			b.Errorf("the fenced owner removed or published: %v", uploads)
 		}
-		if b.meter.count("fenced") == 0 {
+		if b.Meter.Count("fenced") == 0 {
 			b.Error("no fenced write was counted")
 		}
-		if snap := b.get(sys, "a"); snap.Node != "n2" {
+		if snap := b.Get(sys, "a"); snap.Node != "n2" {
 			b.Errorf("shown as owned by %s, want n2", snap.Node)
 		}
 	})

@@ -13,24 +13,24 @@ import (
 // third of the shards. There must not be one request per shard.
 func TestFewLists(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 1, 0, func(c *testCluster) {
+	InCluster(t, 1, 0, func(c *Cluster) {
 		var lists atomic.Int32
-		c.hook = func(call storagetest.Call) storagetest.Fault {
+		c.Hook = func(call storagetest.Call) storagetest.Fault {
 			if call.Op == storagetest.OpList && strings.HasPrefix(call.Name, "shards/") {
 				lists.Add(1)
 			}
 			return storagetest.Fault{}
 		}
 		for _, name := range []string{"n1", "n2", "n3"} {
-			c.start(name)
-			settle(10 * time.Second)
+			c.Start(name)
+			Settle(10 * time.Second)
 		}
 		started := lists.Swap(0)
-		ids := c.createMany(20)
-		c.kill("n2", true)
-		settle(10 * time.Second)
+		ids := c.CreateMany(20)
+		c.Kill("n2", true)
+		Settle(10 * time.Second)
 		for i, id := range ids {
-			c.completed(c.any(i), id)
+			c.Completed(c.Any(i), id)
 		}
 		if took := lists.Load(); started > 20 || took > 20 {
 			c.Errorf("%d lists to start three nodes, %d to go on without one of them", started, took)

@@ -15,18 +15,18 @@ import (
 // first process.
 func TestLifeOverNodes(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: 20 * time.Second} }
-		b.config = func(c *actors.Config) { c.Slots = 1 }
-		sys := b.node()
-		b.create(sys, b.spec("first"), true)
-		settle(time.Second)
-		b.create(sys, b.spec("second"), true)
-		settle(10 * time.Second)
+	InBubble(t, 1, func(b *Bubble) {
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: 20 * time.Second} }
+		b.Config = func(c *actors.Config) { c.Slots = 1 }
+		sys := b.Node()
+		b.Create(sys, b.Spec("first"), true)
+		Settle(time.Second)
+		b.Create(sys, b.Spec("second"), true)
+		Settle(10 * time.Second)
 		sys.Abandon()
-		sys = b.node()
-		b.completed(sys, "first")
-		b.completed(sys, "second")
+		sys = b.Node()
+		b.Completed(sys, "first")
+		b.Completed(sys, "second")
 		var life []string
 		for _, line := range b.log.all() {
 			if strings.Contains(line, "transfer=first ") {
@@ -42,10 +42,10 @@ func TestLifeOverNodes(t *testing.T) {
 			b.Errorf("the claim is logged as %q, want reason=restart host=origin.example bytes=0", life[1])
 		}
 		// One transfer resumes after 11 s, the other 20 s later; the first had stored nothing yet.
-		if got := b.meter.count("waited DEFAULT"); got < 40 || got > 45 {
+		if got := b.Meter.Count("waited DEFAULT"); got < 40 || got > 45 {
 			b.Errorf("%d s in the queue", got)
 		}
-		if got := b.meter.count("ended COMPLETED"); got != 2 {
+		if got := b.Meter.Count("ended COMPLETED"); got != 2 {
 			b.Errorf("%d ended", got)
 		}
 	})

@@ -11,12 +11,12 @@ import (
 
 func TestRollbackLosesNoPageAfterAWaitInVain(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		journal := &rollback.Journal{Objects: b.records, Lost: func(context.Context, string) {}}
+	InBubble(t, 1, func(b *Bubble) {
+		journal := &rollback.Journal{Objects: b.Records, Lost: func(context.Context, string) {}}
 		if _, err := journal.Get(b.Context(), "pages/swept"); err == nil {
 			b.Fatal("a page was found that nobody has written")
 		}
-		restore := b.records.Snapshot()
+		restore := b.Records.Snapshot()
 		if _, err := journal.Create(b.Context(), "pages/lost", []byte("x")); err != nil {
 			b.Fatal(err)
 		}

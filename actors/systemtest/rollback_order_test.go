@@ -39,21 +39,21 @@ func (s forgetfulStore) Create(ctx context.Context, key string, body []byte) (st
 }
 
 // forgetfulNode starts a node with a forgetfulStore and the completion group "g". The first delivery fails.
-func (b *bubble) forgetfulNode(part string) (*actors.System, *receiver) {
-	r := &receiver{answer: func(n int) (webhook.Answer, error) {
+func (b *Bubble) forgetfulNode(part string) (*actors.System, *Receiver) {
+	r := &Receiver{Answer: func(n int) (webhook.Answer, error) {
 		if n == 1 {
 			return webhook.Answer{}, &errcode.Error{Code: errcode.WebhookStatus, Status: http.StatusServiceUnavailable}
 		}
 		return webhook.Answer{Status: http.StatusOK}, nil
 	}}
 	once := &sync.Once{}
-	b.config = func(cfg *actors.Config) {
-		cfg.TaskActions = r.outlets()
+	b.Config = func(cfg *actors.Config) {
+		cfg.TaskActions = r.Outlets()
 		cfg.StoreOverNetwork = true
 		cfg.Records = forgetfulStore{cfg.Records, part, once}
 	}
-	sys := b.node()
-	if _, _, err := sys.CreateCompletion(b.Context(), completion.Spec{ID: "g", Policy: completion.AllFinished, Task: hookTask()}); err != nil {
+	sys := b.Node()
+	if _, _, err := sys.CreateCompletion(b.Context(), completion.Spec{ID: "g", Policy: completion.AllFinished, Task: HookTask()}); err != nil {
 		b.Fatal(err)
 	}
 	return sys, r
@@ -61,11 +61,11 @@ func (b *bubble) forgetfulNode(part string) (*actors.System, *receiver) {
 
 func TestRollbackLosesNoTaskOfATransfer(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		sys, r := b.forgetfulNode("/k/")
-		b.create(sys, b.spec("a", notified), true)
-		settle(time.Minute)
-		if got := r.ids(); len(got) != 2 {
+		b.Create(sys, b.Spec("a", Notified), true)
+		Settle(time.Minute)
+		if got := r.IDs(); len(got) != 2 {
 			t.Errorf("the deliveries are %q, want two", got)
 		}
 	})
@@ -73,14 +73,14 @@ func TestRollbackLosesNoTaskOfATransfer(t *testing.T) {
 
 func TestRollbackLosesNoTaskOfAGroup(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		sys, r := b.forgetfulNode("/k/")
-		b.create(sys, b.spec("a", inGroup("g")), true)
+		b.Create(sys, b.Spec("a", InGroup("g")), true)
 		if _, err := sys.EnableCompletion(b.Context(), "g"); err != nil {
 			t.Fatal(err)
 		}
-		settle(time.Minute)
-		if got := r.ids(); len(got) != 2 {
+		Settle(time.Minute)
+		if got := r.IDs(); len(got) != 2 {
 			t.Errorf("the deliveries are %q, want two", got)
 		}
 	})
@@ -95,12 +95,12 @@ func TestRollbackLosesNoEvent(t *testing.T) {
 			inInbox(t, func(in *inbox) {
 				var mu sync.Mutex
 				var restore func()
-				in.hook = func(c storagetest.Call) storagetest.Fault {
+				in.Hook = func(c storagetest.Call) storagetest.Fault {
 					mu.Lock()
 					defer mu.Unlock()
 					switch {
 					case restore == nil && c.Op == storagetest.OpCreate && strings.Contains(c.Name, "/k/"):
-						restore = in.records.Snapshot()
+						restore = in.Records.Snapshot()
 					case restore != nil && c.Op == storagetest.OpSwap:
 						if writes == 0 {
 							restore()
@@ -116,10 +116,10 @@ func TestRollbackLosesNoEvent(t *testing.T) {
 				if _, err := in.sys.Syncs().Run(in.Context(), "s", false); err != nil {
 					t.Fatal(err)
 				}
-				settle(10 * time.Second)
+				Settle(10 * time.Second)
 				in.change(func() { in.status = http.StatusOK })
 				_, _ = in.sys.Syncs().Get(in.Context(), "s") // a failover without an outage may show only in the next read
-				settle(5 * time.Minute)
+				Settle(5 * time.Minute)
 				in.change(func() {
 					if len(in.taken) != 1 {
 						t.Error("no event has named the file")
@@ -133,7 +133,7 @@ func TestRollbackLosesNoEvent(t *testing.T) {
 func TestRollbackLosesNoPageOfMembers(t *testing.T) {
 	speedtest.Full(t)
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		const members = 1005
 		sys, _ := b.forgetfulNode(record.MemberPrefix)
 		for i := range members {
@@ -141,7 +141,7 @@ func TestRollbackLosesNoPageOfMembers(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got, err := b.records.List(b.Context(), record.MemberPrefix, "", members); err != nil || len(got) != 1 {
+		if got, err := b.Records.List(b.Context(), record.MemberPrefix, "", members); err != nil || len(got) != 1 {
 			t.Errorf("the pages are %q, want one in place of the lost one: %v", got, err)
 		}
 	})
@@ -149,29 +149,29 @@ func TestRollbackLosesNoPageOfMembers(t *testing.T) {
 
 func TestTaskWaitsForALostCancellation(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		sys, r := b.forgetfulNode("no key")
-		r.answer = nil
-		b.create(sys, b.spec("a", inGroup("g")), false)
-		settle(time.Second)
-		idle, err := b.records.Get(b.Context(), record.TransferKey("a"))
+		r.Answer = nil
+		b.Create(sys, b.Spec("a", InGroup("g")), false)
+		Settle(time.Second)
+		idle, err := b.Records.Get(b.Context(), record.TransferKey("a"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		b.command(sys, "a", transfer.Cancel{})
-		settle(time.Second)
-		canceled, _ := b.records.Get(b.Context(), idle.Key)
-		if _, err := b.records.CompareAndSwap(b.Context(), idle.Key, idle.Body, canceled.Version); err != nil {
+		b.Command(sys, "a", transfer.Cancel{})
+		Settle(time.Second)
+		canceled, _ := b.Records.Get(b.Context(), idle.Key)
+		if _, err := b.Records.CompareAndSwap(b.Context(), idle.Key, idle.Body, canceled.Version); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := sys.EnableCompletion(b.Context(), "g"); err != nil {
 			t.Fatal(err)
 		}
-		settle(10 * time.Second)
-		b.command(sys, "a", transfer.Cancel{})
-		settle(10 * time.Minute)
-		if len(r.ids()) != 1 || r.last().Canceled != 1 {
-			t.Errorf("the deliveries are %q, want one that reports the member as canceled", r.ids())
+		Settle(10 * time.Second)
+		b.Command(sys, "a", transfer.Cancel{})
+		Settle(10 * time.Minute)
+		if len(r.IDs()) != 1 || r.Last().Canceled != 1 {
+			t.Errorf("the deliveries are %q, want one that reports the member as canceled", r.IDs())
 		}
 	})
 }
@@ -182,14 +182,14 @@ func TestRollbackLosesNoCopy(t *testing.T) {
 		in.failsOver = true
 		in.stalls = "large"
 		in.start()
-		restore := in.records.Snapshot()
+		restore := in.Records.Snapshot()
 		in.put("a", "large")
 		in.request()
 		in.change(func() { delete(in.from.nodes, inboxDir+"a") })
 		restore()
-		settle(10 * time.Second)
+		Settle(10 * time.Second)
 		in.change(func() { in.stalls = "" })
-		settle(time.Minute)
+		Settle(time.Minute)
 		in.want(in.request(), syncs.StatusSucceeded, "", "large a")
 	})
 }
@@ -199,7 +199,7 @@ func TestRollbackDuringARecovery(t *testing.T) {
 	inInbox(t, func(in *inbox) {
 		var restore func()
 		var recovering, restored atomic.Bool
-		in.hook = func(c storagetest.Call) storagetest.Fault {
+		in.Hook = func(c storagetest.Call) storagetest.Fault {
 			switch {
 			case c.Op != storagetest.OpSwap:
 			case strings.HasSuffix(c.Name, "/s/s") && recovering.Swap(false):
@@ -212,14 +212,14 @@ func TestRollbackDuringARecovery(t *testing.T) {
 		in.failsOver = true
 		in.status = http.StatusServiceUnavailable
 		in.start()
-		restore = in.records.Snapshot()
+		restore = in.Records.Snapshot()
 		in.put("a")
 		in.request()
 		restore()
 		recovering.Store(true)
-		settle(20 * time.Second)
+		Settle(20 * time.Second)
 		in.change(func() { in.status = http.StatusOK })
-		settle(5 * time.Minute)
+		Settle(5 * time.Minute)
 		in.want(in.request(), syncs.StatusSucceeded, "", "a")
 	})
 }

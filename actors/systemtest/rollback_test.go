@@ -19,17 +19,17 @@ import (
 
 // withRollbacks runs a test whose downloads take 8 s, and checks how many rollbacks the node reports. Without
 // remote, only the lease can show one.
-func withRollbacks(t *testing.T, remote bool, want int, test func(*bubble)) {
+func withRollbacks(t *testing.T, remote bool, want int, test func(*Bubble)) {
 	t.Helper()
-	inBubble(t, 8, func(b *bubble) {
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-		b.config = func(c *actors.Config) {
+	InBubble(t, 8, func(b *Bubble) {
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+		b.Config = func(c *actors.Config) {
 			c.StoreOverNetwork = remote
-			c.OnRollback = func(string) { b.meter.add("rollbacks", 1) }
+			c.OnRollback = func(string) { b.Meter.Add("rollbacks", 1) }
 		}
 		test(b)
-		settle(time.Minute)
-		if got := b.meter.count("rollbacks"); got != want {
+		Settle(time.Minute)
+		if got := b.Meter.Count("rollbacks"); got != want {
 			b.Errorf("%d rollbacks were reported, want %d", got, want)
 		}
 	})
@@ -40,16 +40,16 @@ func TestDownloadOutlivesARollback(t *testing.T) {
 	t.Parallel()
 	for _, lost := range []time.Duration{3 * time.Second, time.Minute} { // the second includes the end
 		for _, kept := range []time.Duration{0, 2500 * time.Millisecond} {
-			withRollbacks(t, true, 1, func(b *bubble) {
-				sys := b.node()
-				b.create(sys, b.spec("a", oneConnection), true)
-				settle(kept)
-				restore := b.records.Snapshot()
-				settle(lost)
+			withRollbacks(t, true, 1, func(b *Bubble) {
+				sys := b.Node()
+				b.Create(sys, b.Spec("a", OneConnection), true)
+				Settle(kept)
+				restore := b.Records.Snapshot()
+				Settle(lost)
 				restore()
-				settle(20 * time.Second)
-				b.want(sys, "a", transfer.PhaseCompleted)
-				b.checkResult("a")
+				Settle(20 * time.Second)
+				b.Want(sys, "a", transfer.PhaseCompleted)
+				b.CheckResult("a")
 			})
 		}
 	}
@@ -57,56 +57,56 @@ func TestDownloadOutlivesARollback(t *testing.T) {
 
 func TestRollbackAdoptsNoForeignFile(t *testing.T) {
 	t.Parallel()
-	withRollbacks(t, true, 1, func(b *bubble) {
-		sys := b.node()
-		b.create(sys, b.spec("a", oneConnection), true)
-		settle(time.Second)
-		restore := b.records.Snapshot()
-		b.completed(sys, "a")
-		b.objects.Publish("/results/a", make([]byte, 8*partSize))
+	withRollbacks(t, true, 1, func(b *Bubble) {
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", OneConnection), true)
+		Settle(time.Second)
+		restore := b.Records.Snapshot()
+		b.Completed(sys, "a")
+		b.Objects.Publish("/results/a", make([]byte, 8*PartSize))
 		restore()
-		settle(time.Minute)
-		b.code(b.want(sys, "a", transfer.PhaseFailed).State.Err, errcode.DestExists)
+		Settle(time.Minute)
+		b.Code(b.Want(sys, "a", transfer.PhaseFailed).State.Err, errcode.DestExists)
 	})
 }
 
 // TestRollbackMixesNoVersions loses the record of an upload whose parts are from an earlier version of the source.
 func TestRollbackMixesNoVersions(t *testing.T) {
 	t.Parallel()
-	withRollbacks(t, true, 0, func(b *bubble) {
+	withRollbacks(t, true, 0, func(b *Bubble) {
 		var restore func()
-		b.source.Script = func(int, backend.Request) actorstest.Answer {
+		b.Source.Script = func(int, backend.Request) actorstest.Answer {
 			if restore == nil {
-				restore = b.records.Snapshot()
+				restore = b.Records.Snapshot()
 			}
-			return actorstest.Answer{Rate: partSize}
+			return actorstest.Answer{Rate: PartSize}
 		}
-		sys := b.node()
-		b.create(sys, b.spec("a", oneConnection), true)
-		settle(6500 * time.Millisecond)
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", OneConnection), true)
+		Settle(6500 * time.Millisecond)
 		sys.Abandon()
 		restore()
-		b.source.Change()
-		sys = b.node()
-		settle(2500 * time.Millisecond)
+		b.Source.Change()
+		sys = b.Node()
+		Settle(2500 * time.Millisecond)
 		sys.Abandon()
-		b.completed(b.node(), "a")
+		b.Completed(b.Node(), "a")
 	})
 }
 
 func TestRollbackToBeforeTheFirstLease(t *testing.T) {
 	t.Parallel()
-	withRollbacks(t, true, 1, func(b *bubble) {
-		if _, err := record.CheckCluster(b.Context(), b.records); err != nil {
+	withRollbacks(t, true, 1, func(b *Bubble) {
+		if _, err := record.CheckCluster(b.Context(), b.Records); err != nil {
 			b.Fatal(err)
 		}
-		restore := b.records.Snapshot()
-		sys := b.node()
-		b.create(sys, b.spec("a"), false)
+		restore := b.Records.Snapshot()
+		sys := b.Node()
+		b.Create(sys, b.Spec("a"), false)
 		restore()
-		settle(10 * time.Second)
-		b.create(sys, b.spec("a"), true)
-		b.completed(sys, "a")
+		Settle(10 * time.Second)
+		b.Create(sys, b.Spec("a"), true)
+		b.Completed(sys, "a")
 	})
 }
 
@@ -123,27 +123,27 @@ func TestRollbackBetweenRenewals(t *testing.T) {
 		"found by the shard":      {false, false, true, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withRollbacks(t, tc.remote, tc.reports, func(b *bubble) {
+			withRollbacks(t, tc.remote, tc.reports, func(b *Bubble) {
 				var away atomic.Bool
-				b.hook = func(c storagetest.Call) storagetest.Fault {
+				b.Hook = func(c storagetest.Call) storagetest.Fault {
 					if c.Name == ownLease && away.Swap(false) {
 						return storagetest.Refused()
 					}
 					return storagetest.Fault{}
 				}
-				sys := b.node()
-				b.create(sys, b.spec("a", oneConnection), true)
-				settle(2500 * time.Millisecond)
-				restore := b.records.Snapshot()
-				b.command(sys, "a", transfer.Pause{})
-				settle(time.Millisecond)
+				sys := b.Node()
+				b.Create(sys, b.Spec("a", OneConnection), true)
+				Settle(2500 * time.Millisecond)
+				restore := b.Records.Snapshot()
+				b.Command(sys, "a", transfer.Pause{})
+				Settle(time.Millisecond)
 				restore()
 				away.Store(tc.outage)
 				if tc.read {
 					_, _ = sys.Get(b.Context(), "a")
 				}
-				settle(20 * time.Second)
-				b.checkResult("a")
+				Settle(20 * time.Second)
+				b.CheckResult("a")
 			})
 		})
 	}
@@ -152,17 +152,17 @@ func TestRollbackBetweenRenewals(t *testing.T) {
 // TestDeletionIsRolledBackBetweenRenewals leaves a record that says RUNNING, and that its shard does not know.
 func TestDeletionIsRolledBackBetweenRenewals(t *testing.T) {
 	t.Parallel()
-	withRollbacks(t, true, 0, func(b *bubble) {
-		sys := b.node()
-		b.create(sys, b.spec("a", oneConnection), true)
-		settle(2500 * time.Millisecond)
-		restore := b.records.Snapshot()
-		b.command(sys, "a", transfer.Cancel{})
-		b.command(sys, "a", transfer.Purge{})
-		settle(time.Millisecond)
+	withRollbacks(t, true, 0, func(b *Bubble) {
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", OneConnection), true)
+		Settle(2500 * time.Millisecond)
+		restore := b.Records.Snapshot()
+		b.Command(sys, "a", transfer.Cancel{})
+		b.Command(sys, "a", transfer.Purge{})
+		Settle(time.Millisecond)
 		restore()
-		settle(20 * time.Second)
-		b.checkResult("a")
+		Settle(20 * time.Second)
+		b.CheckResult("a")
 	})
 }
 
@@ -174,13 +174,13 @@ func TestInboxOutlivesARollback(t *testing.T) {
 		in.sweeps = true
 		in.status = http.StatusServiceUnavailable
 		in.start()
-		restore := in.records.Snapshot()
+		restore := in.Records.Snapshot()
 		in.put("a", "b")
 		in.want(in.request(), syncs.StatusSucceeded, "", "")
 		restore()
 		in.change(func() { in.status = http.StatusOK })
 		in.put("c")
-		settle(10 * time.Second)
+		Settle(10 * time.Second)
 		in.want(in.request(), syncs.StatusSucceeded, "", "a b c")
 		if len(in.taken) != 3 {
 			t.Errorf("the recipient has only %v", in.taken)
@@ -190,13 +190,13 @@ func TestInboxOutlivesARollback(t *testing.T) {
 
 func TestRunningTransferWithoutAnActorIsRestarted(t *testing.T) {
 	t.Parallel()
-	withRollbacks(t, false, 0, func(b *bubble) {
-		sys := b.node()
-		b.create(sys, b.spec("a", oneConnection), true)
-		settle(2500 * time.Millisecond)
+	withRollbacks(t, false, 0, func(b *Bubble) {
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", OneConnection), true)
+		Settle(2500 * time.Millisecond)
 		system := sys.Internals().Actors.System
 		system.Root.Stop(system.NewLocalPID(transferActorNames(sys)[0]))
-		settle(20 * time.Second)
-		b.checkResult("a")
+		Settle(20 * time.Second)
+		b.CheckResult("a")
 	})
 }

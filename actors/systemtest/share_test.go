@@ -22,42 +22,42 @@ import (
 
 // share creates n transfers of one URL and waits until all of them run. Transfer s0 is created
 // first and fetches the content for all. The source takes 250 ms per part on each connection.
-func (b *bubble) share(sys *actors.System, n int, change ...func(*request.Spec)) {
+func (b *Bubble) share(sys *actors.System, n int, change ...func(*request.Spec)) {
 	b.Helper()
 	for i := range n {
-		b.create(sys, b.sharedSpec(fmt.Sprint("s", i), change...), true)
-		settle(100 * time.Millisecond)
+		b.Create(sys, b.sharedSpec(fmt.Sprint("s", i), change...), true)
+		Settle(100 * time.Millisecond)
 	}
 }
 
-func (b *bubble) sharedSpec(id string, change ...func(*request.Spec)) request.Spec {
+func (b *Bubble) sharedSpec(id string, change ...func(*request.Spec)) request.Spec {
 	b.Helper()
-	return b.spec(id, append(change, func(s *request.Spec) {
+	return b.Spec(id, append(change, func(s *request.Spec) {
 		s.Source.Place = place.Of("https://origin.example/shared")
 		s.Connections = 1
 	})...)
 }
 
 func limitedRate(int, backend.Request) actorstest.Answer {
-	return actorstest.Answer{Rate: 4 * partSize}
+	return actorstest.Answer{Rate: 4 * PartSize}
 }
 
 // served fails the test unless the source has served its content the given number of times, plus at
 // most two parts for each of n transfers.
-func (b *bubble) served(times, n int64) {
+func (b *Bubble) served(times, n int64) {
 	b.Helper()
-	size := b.source.Content().Size
-	served := b.source.Served()
-	if served < times*size || served > times*size+2*n*partSize {
+	size := b.Source.Content().Size
+	served := b.Source.Served()
+	if served < times*size || served > times*size+2*n*PartSize {
 		b.Errorf("the source has served %d bytes to %d transfers, its content has %d", served, n, size)
 	}
 }
 
 // digest is the SHA-256 of the content.
-func (b *bubble) digest() string {
+func (b *Bubble) digest() string {
 	b.Helper()
 	h := sha256.New()
-	if _, err := io.Copy(h, b.source.Content().Reader(0)); err != nil {
+	if _, err := io.Copy(h, b.Source.Content().Reader(0)); err != nil {
 		b.Fatal(err)
 	}
 	return hex.EncodeToString(h.Sum(nil))
@@ -66,22 +66,22 @@ func (b *bubble) digest() string {
 // TestShare downloads one URL to several places at the same time: it is fetched once.
 func TestShare(t *testing.T) {
 	t.Parallel()
-	for name, limits := range map[string]func(*bubble){
-		"files": func(*bubble) {},
-		"S3":    func(b *bubble) { b.objects = actorstest.NewObjects(s3Limits()) },
+	for name, limits := range map[string]func(*Bubble){
+		"files": func(*Bubble) {},
+		"S3":    func(b *Bubble) { b.Objects = actorstest.NewObjects(S3Limits()) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 32, func(b *bubble) {
+			InBubble(t, 32, func(b *Bubble) {
 				limits(b)
-				b.source.Script = limitedRate
-				sys := b.node()
+				b.Source.Script = limitedRate
+				sys := b.Node()
 				b.share(sys, 5, func(s *request.Spec) { s.WantSHA256 = true })
 				_, reasons, err := sys.Explain(b.Context(), "s3")
 				if text := strings.Join(reasons, "\n"); err != nil || !strings.Contains(text, "transfer s0 downloads") {
 					b.Errorf(`Explain(s3) = %q, %v; want "transfer s0 downloads" in it, nil`, text, err)
 				}
 				for i := range 5 {
-					if snap := b.completed(sys, fmt.Sprint("s", i)); snap.State.SHA256 != b.digest() {
+					if snap := b.Completed(sys, fmt.Sprint("s", i)); snap.State.SHA256 != b.digest() {
 						b.Errorf("s%d has the digest %q", i, snap.State.SHA256)
 					}
 				}
@@ -99,21 +99,21 @@ func TestShareWithoutLeader(t *testing.T) {
 		"canceled": transfer.Cancel{}, "paused": transfer.Pause{}, "slowed": transfer.Update{RateLimit: ref(int64(1 << 10))},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 32, func(b *bubble) {
-				b.source.Script = limitedRate
-				sys := b.node()
+			InBubble(t, 32, func(b *Bubble) {
+				b.Source.Script = limitedRate
+				sys := b.Node()
 				b.share(sys, 4)
-				pass(4 * time.Second)
-				b.command(sys, "s0", end)
+				Pass(4 * time.Second)
+				b.Command(sys, "s0", end)
 				began := time.Now()
 				for _, id := range []string{"s1", "s2", "s3"} {
-					b.completed(sys, id)
+					b.Completed(sys, id)
 				}
 				if took := time.Since(began); took > 8*time.Second {
 					b.Errorf("it took %v", took)
 				}
-				if served := b.source.Served(); served > 44*partSize {
-					b.Errorf("%d parts were served", served/partSize)
+				if served := b.Source.Served(); served > 44*PartSize {
+					b.Errorf("%d parts were served", served/PartSize)
 				}
 			})
 		})
@@ -128,9 +128,9 @@ func TestShareChecksums(t *testing.T) {
 	t.Parallel()
 	for _, wrong := range []string{"s0", "s2"} {
 		t.Run(wrong, func(t *testing.T) {
-			inBubble(t, 32, func(b *bubble) {
-				b.source.Script = limitedRate
-				sys := b.node()
+			InBubble(t, 32, func(b *Bubble) {
+				b.Source.Script = limitedRate
+				sys := b.Node()
 				right := b.digest()
 				b.share(sys, 4, func(s *request.Spec) {
 					s.SHA256 = right
@@ -140,11 +140,11 @@ func TestShareChecksums(t *testing.T) {
 				})
 				for i := range 4 {
 					if id := fmt.Sprint("s", i); id != wrong {
-						b.completed(sys, id)
+						b.Completed(sys, id)
 					}
 				}
-				b.await(sys, wrong)
-				if snap := b.want(sys, wrong, transfer.PhaseFailed); snap.State.Err.Code != errcode.Mismatch {
+				b.Await(sys, wrong)
+				if snap := b.Want(sys, wrong, transfer.PhaseFailed); snap.State.Err.Code != errcode.Mismatch {
 					b.Error(snap.State.Err)
 				}
 				b.served(2, 4)
@@ -157,17 +157,17 @@ func TestShareChecksums(t *testing.T) {
 // do not fail.
 func TestShareAmongWrongChecksums(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 16, func(b *bubble) {
-		b.source.Script = limitedRate
-		sys := b.node()
+	InBubble(t, 16, func(b *Bubble) {
+		b.Source.Script = limitedRate
+		sys := b.Node()
 		b.share(sys, 8, func(s *request.Spec) {
 			if s.ID != "s7" {
 				s.SHA256 = strings.Repeat("0", 64)
 			}
 		})
-		b.completed(sys, "s7")
-		b.await(sys, "s3")
-		b.want(sys, "s3", transfer.PhaseFailed)
+		b.Completed(sys, "s7")
+		b.Await(sys, "s3")
+		b.Want(sys, "s3", transfer.PhaseFailed)
 	})
 }
 
@@ -175,22 +175,22 @@ func TestShareAmongWrongChecksums(t *testing.T) {
 // download to a file, and then another download to S3.
 func TestShareFilesAndS3(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 32, func(b *bubble) {
-		b.source.Script = limitedRate
-		b.config = func(c *actors.Config) { actorstest.UseStore(c.Backends, "s3", actorstest.NewObjects(s3Limits())) }
-		sys := b.node()
+	InBubble(t, 32, func(b *Bubble) {
+		b.Source.Script = limitedRate
+		b.Config = func(c *actors.Config) { actorstest.UseStore(c.Backends, "s3", actorstest.NewObjects(S3Limits())) }
+		sys := b.Node()
 		for i, destination := range []string{"s3://results/s0", "file:///results/s1", "s3://results/s2"} {
-			b.create(sys, b.sharedSpec(fmt.Sprint("s", i), func(s *request.Spec) { s.Destination.Place = place.Of(destination) }), true)
-			settle(time.Second)
+			b.Create(sys, b.sharedSpec(fmt.Sprint("s", i), func(s *request.Spec) { s.Destination.Place = place.Of(destination) }), true)
+			Settle(time.Second)
 		}
 		began := time.Now()
-		b.completed(sys, "s1")
+		b.Completed(sys, "s1")
 		if took := time.Since(began); took > 9*time.Second {
 			b.Errorf("the file took %v", took)
 		}
 		for _, id := range []string{"s0", "s2"} {
-			b.await(sys, id)
-			b.want(sys, id, transfer.PhaseCompleted)
+			b.Await(sys, id)
+			b.Want(sys, id, transfer.PhaseCompleted)
 		}
 		b.served(2, 3)
 	})
@@ -200,14 +200,14 @@ func TestShareFilesAndS3(t *testing.T) {
 // copy the replacement.
 func TestShareChangedResult(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 32, func(b *bubble) {
-		b.source.Script = limitedRate
-		sys := b.node()
+	InBubble(t, 32, func(b *Bubble) {
+		b.Source.Script = limitedRate
+		sys := b.Node()
 		b.share(sys, 3)
-		b.await(sys, "s0")
-		b.objects.Publish("/results/s0", make([]byte, b.source.Content().Size))
-		b.completed(sys, "s1")
-		b.completed(sys, "s2")
+		b.Await(sys, "s0")
+		b.Objects.Publish("/results/s0", make([]byte, b.Source.Content().Size))
+		b.Completed(sys, "s1")
+		b.Completed(sys, "s2")
 		b.served(1, 3)
 	})
 }
@@ -260,12 +260,12 @@ func TestShareNothing(t *testing.T) {
 		"rate limit":     func(s *request.Spec) { s.RateLimit = 1 << 30 },
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 8, func(b *bubble) {
-				b.source.Script = limitedRate
-				sys := b.node()
+			InBubble(t, 8, func(b *Bubble) {
+				b.Source.Script = limitedRate
+				sys := b.Node()
 				b.share(sys, 2, change)
-				b.completed(sys, "s0")
-				b.completed(sys, "s1")
+				b.Completed(sys, "s0")
+				b.Completed(sys, "s1")
 				b.served(2, 0)
 			})
 		})
@@ -279,15 +279,15 @@ func TestClusterShare(t *testing.T) {
 	t.Parallel()
 	for _, kill := range []bool{false, true} {
 		t.Run(fmt.Sprint("kill ", kill), func(t *testing.T) {
-			inCluster(t, 64, 3, func(c *testCluster) {
-				c.source.Script = limitedRate
-				c.share(c.any(0), 9)
-				pass(4 * time.Second)
+			InCluster(t, 64, 3, func(c *Cluster) {
+				c.Source.Script = limitedRate
+				c.share(c.Any(0), 9)
+				Pass(4 * time.Second)
 				if kill {
-					c.kill(c.get(c.any(0), "s0").Node, true)
+					c.Kill(c.Get(c.Any(0), "s0").Node, true)
 				}
 				for i := range 9 {
-					c.completed(c.any(i), fmt.Sprint("s", i))
+					c.Completed(c.Any(i), fmt.Sprint("s", i))
 				}
 				c.served(1, 9)
 			})

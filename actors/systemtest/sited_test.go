@@ -27,21 +27,21 @@ func (s server) At(site string) backend.PartWriter { return s.sites[site] }
 // choose. For a command that names a different server, the same URL is a different destination.
 func TestSameCommandWithOtherSettings(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 2, func(b *bubble) {
+	InBubble(t, 2, func(b *Bubble) {
 		const private, other = "http://private?", "http://other?"
 		node := func(site string) *actors.System {
-			b.config = func(c *actors.Config) {
+			b.Config = func(c *actors.Config) {
 				store := ends.Stores{Backends: c.Backends}.At("file:///")
 				actorstest.UseStore(c.Backends, "file", server{store, site, map[string]backend.PartWriter{private: store, other: store}})
 			}
-			return b.node()
+			return b.Node()
 		}
 		sys := node(private)
-		b.create(sys, b.spec("a"), false)
+		b.Create(sys, b.Spec("a"), false)
 		sys.Abandon()
 
 		sys = node("?region=x")
-		if _, err := sys.Replace(b.Context(), b.spec("a", func(s *request.Spec) { s.Retries = 3 }), true); err != nil {
+		if _, err := sys.Replace(b.Context(), b.Spec("a", func(s *request.Spec) { s.Retries = 3 }), true); err != nil {
 			b.Fatal(err)
 		}
 		if snap, err := sys.Get(b.Context(), "a"); err != nil || snap.State.Spec.Site != private {
@@ -50,11 +50,11 @@ func TestSameCommandWithOtherSettings(t *testing.T) {
 		sys.Abandon()
 
 		sys = node(other)
-		page, err := sys.List(b.Context(), actors.Query{Destination: b.spec("a").Destination.URL(), Limit: 1})
+		page, err := sys.List(b.Context(), actors.Query{Destination: b.Spec("a").Destination.URL(), Limit: 1})
 		if err != nil || len(page.Transfers) != 0 {
 			b.Errorf("found %d transfers to the same name at another server, %v", len(page.Transfers), err)
 		}
-		_, _, err = sys.Create(b.Context(), b.spec("a"), false)
+		_, _, err = sys.Create(b.Context(), b.Spec("a"), false)
 		if e := new(errcode.Error); !errors.As(err, &e) || e.Code != errcode.IDConflict {
 			b.Errorf("the same id at another server: %v", err)
 		}

@@ -22,30 +22,20 @@ func slowly(int, backend.Request) actorstest.Answer {
 	return actorstest.Answer{Delay: 50 * time.Millisecond}
 }
 
-func (b *bubble) createMany(sys *actors.System, n int) []string {
-	b.Helper()
-	ids := make([]string, n)
-	for i := range ids {
-		ids[i] = fmt.Sprintf("t%04d", i)
-		b.create(sys, b.spec(ids[i], func(s *request.Spec) { s.Connections = 1 }), true)
-	}
-	return ids
-}
-
 // TestThousand submits a thousand transfers together. All complete, and the number of running
 // transfers never exceeds the slots.
 func TestThousand(t *testing.T) {
 	speedtest.Full(t)
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		b.source.Script = slowly
-		b.config = func(c *actors.Config) { c.Slots = 8 }
-		sys := b.node()
-		ids := b.createMany(sys, speedtest.Size(1000, 100))
+	InBubble(t, 1, func(b *Bubble) {
+		b.Source.Script = slowly
+		b.Config = func(c *actors.Config) { c.Slots = 8 }
+		sys := b.Node()
+		ids := b.CreateMany(sys, speedtest.Size(1000, 100))
 		for _, id := range ids {
-			b.completed(sys, id)
+			b.Completed(sys, id)
 		}
-		if _, most := b.source.Active(); most > 8 {
+		if _, most := b.Source.Active(); most > 8 {
 			b.Errorf("%d ran at a time, want at most 8", most)
 		}
 	})
@@ -56,23 +46,23 @@ func TestThousand(t *testing.T) {
 func TestSlotsAfterRestart(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
-	inBubble(t, 2, func(b *bubble) {
+	InBubble(t, 2, func(b *Bubble) {
 		running := 0
-		b.source.Script = func(int, backend.Request) actorstest.Answer {
-			return actorstest.Answer{Delay: 50 * time.Millisecond, Rate: 4 * partSize}
+		b.Source.Script = func(int, backend.Request) actorstest.Answer {
+			return actorstest.Answer{Delay: 50 * time.Millisecond, Rate: 4 * PartSize}
 		}
-		b.config = func(c *actors.Config) { c.Slots = 3 }
-		sys := b.node()
-		ids := b.createMany(sys, 40)
-		settle(time.Second)
+		b.Config = func(c *actors.Config) { c.Slots = 3 }
+		sys := b.Node()
+		ids := b.CreateMany(sys, 40)
+		Settle(time.Second)
 		sys.Abandon()
-		settle(time.Second)
-		sys = b.node()
+		Settle(time.Second)
+		sys = b.Node()
 		for range 300 {
-			settle(30 * time.Millisecond)
+			Settle(30 * time.Millisecond)
 			now := 0
 			for _, id := range ids {
-				if b.get(sys, id).State.Phase.Status() == "RUNNING" {
+				if b.Get(sys, id).State.Phase.Status() == "RUNNING" {
 					now++
 				}
 			}
@@ -82,7 +72,7 @@ func TestSlotsAfterRestart(t *testing.T) {
 			b.Errorf("%d run at a time, want at most 3", running)
 		}
 		for _, id := range ids {
-			b.completed(sys, id)
+			b.Completed(sys, id)
 		}
 	})
 }
@@ -90,21 +80,21 @@ func TestSlotsAfterRestart(t *testing.T) {
 // TestUpdateOfAWaiting changes a transfer at every moment around the grant of its slot.
 func TestUpdateOfAWaiting(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		b.source.Script = slowly
-		b.config = func(c *actors.Config) { c.Slots = 1 }
-		sys := b.node()
-		ids := b.createMany(sys, 20)
+	InBubble(t, 1, func(b *Bubble) {
+		b.Source.Script = slowly
+		b.Config = func(c *actors.Config) { c.Slots = 1 }
+		sys := b.Node()
+		ids := b.CreateMany(sys, 20)
 		high := request.PriorityHigh
 		for _, id := range ids {
-			if b.get(sys, id).State.Phase == transfer.PhaseQueued {
-				b.command(sys, id, transfer.Update{Priority: &high})
+			if b.Get(sys, id).State.Phase == transfer.PhaseQueued {
+				b.Command(sys, id, transfer.Update{Priority: &high})
 			}
 		}
 		for _, id := range ids {
-			b.completed(sys, id)
+			b.Completed(sys, id)
 		}
-		if _, most := b.source.Active(); most > 1 {
+		if _, most := b.Source.Active(); most > 1 {
 			b.Errorf("%d ran at a time, want 1", most)
 		}
 	})
@@ -121,34 +111,34 @@ func TestSmallFilesWaitForTheDiskTogether(t *testing.T) {
 	}{
 		"files":         {32, 128, fileLimits()},
 		"reduced slots": {4, 4, fileLimits()},
-		"s3":            {32, 32, s3Limits()},
+		"s3":            {32, 32, S3Limits()},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 1, func(b *bubble) {
+			InBubble(t, 1, func(b *Bubble) {
 				const earlier = 100 // they must give back what they had
 				var puts atomic.Int64
 				disk := make(chan struct{})
-				b.objects = actorstest.NewObjects(c.limits)
-				b.hook = func(call storagetest.Call) storagetest.Fault {
+				b.Objects = actorstest.NewObjects(c.limits)
+				b.Hook = func(call storagetest.Call) storagetest.Fault {
 					if call.Op == storagetest.OpPut && puts.Add(1) > earlier {
 						return storagetest.Fault{Until: disk}
 					}
 					return storagetest.Fault{}
 				}
-				b.config = func(cfg *actors.Config) { cfg.Slots = c.slots }
-				sys := b.node()
+				b.Config = func(cfg *actors.Config) { cfg.Slots = c.slots }
+				sys := b.Node()
 				for i := range earlier {
-					b.create(sys, b.spec(fmt.Sprint("earlier", i)), true)
+					b.Create(sys, b.Spec(fmt.Sprint("earlier", i)), true)
 				}
-				settle(time.Second)
-				ids := b.createMany(sys, 200)
-				settle(time.Second)
+				Settle(time.Second)
+				ids := b.CreateMany(sys, 200)
+				Settle(time.Second)
 				if n := int(puts.Load()) - earlier; n != c.want {
 					b.Errorf("%d files wait for the disk, want %d", n, c.want)
 				}
 				close(disk)
 				for _, id := range ids {
-					b.completed(sys, id)
+					b.Completed(sys, id)
 				}
 			})
 		})
@@ -159,16 +149,16 @@ func TestSmallFilesWaitForTheDiskTogether(t *testing.T) {
 // every transfer.
 func TestWatchSkipsQueued(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: 2 * time.Second} }
-		b.config = func(c *actors.Config) { c.Slots = 1 }
-		sys := b.node()
+	InBubble(t, 1, func(b *Bubble) {
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: 2 * time.Second} }
+		b.Config = func(c *actors.Config) { c.Slots = 1 }
+		sys := b.Node()
 		for _, id := range []string{"ended", "running", "queued"} {
-			b.create(sys, b.spec(id), true)
-			settle(time.Millisecond)
+			b.Create(sys, b.Spec(id), true)
+			Settle(time.Millisecond)
 		}
-		b.create(sys, b.spec("attached", func(s *request.Spec) { s.WhileAttached = true }), true)
-		settle(3 * time.Second)
+		b.Create(sys, b.Spec("attached", func(s *request.Spec) { s.WhileAttached = true }), true)
+		Settle(3 * time.Second)
 		w := sys.Watch([]string{"attached", "ended", "queued", "running"})
 		began := time.Now()
 		defer w.Close()
@@ -193,27 +183,27 @@ func TestWatchSkipsQueued(t *testing.T) {
 // second time.
 func TestSmallFileIsGrantedASlotWhileItIsSynced(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 1, 0, func(c *testCluster) {
+	InCluster(t, 1, 0, func(c *Cluster) {
 		var puts atomic.Int64
 		disk := make(chan struct{})
-		c.withReceiver()
-		c.hook = func(call storagetest.Call) storagetest.Fault {
+		c.WithReceiver()
+		c.Hook = func(call storagetest.Call) storagetest.Fault {
 			if call.Op == storagetest.OpPut && puts.Add(1) == 1 {
 				return storagetest.Fault{Until: disk}
 			}
 			return storagetest.Fault{}
 		}
-		c.start("n1")
-		c.completion("g")
-		c.create(c.any(0), c.spec("a"), true)
-		settle(time.Second)
-		if _, err := c.any(0).Command(c.Context(), "a", transfer.Update{CompletionGroup: new("g")}, ""); err != nil {
+		c.Start("n1")
+		c.Completion("g")
+		c.Create(c.Any(0), c.Spec("a"), true)
+		Settle(time.Second)
+		if _, err := c.Any(0).Command(c.Context(), "a", transfer.Update{CompletionGroup: new("g")}, ""); err != nil {
 			c.Fatal(err)
 		}
-		settle(time.Second)
+		Settle(time.Second)
 		close(disk)
-		settle(time.Second)
-		c.want(c.any(0), "a", transfer.PhaseCompleted)
+		Settle(time.Second)
+		c.Want(c.Any(0), "a", transfer.PhaseCompleted)
 		if n := puts.Load(); n != 1 {
 			c.Errorf("published %d times", n)
 		}
@@ -223,26 +213,26 @@ func TestSmallFileIsGrantedASlotWhileItIsSynced(t *testing.T) {
 // If the request stayed, and the shard then moved, a slot and the connections of the host would be granted to nobody, for ever.
 func TestCanceledTransferWithdrawsItsRequest(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: 20 * time.Second} }
-		b.config = func(c *actors.Config) { c.Slots = 1 }
-		sys := b.node()
-		running := b.createMany(sys, 1)[0]
-		settle(100 * time.Millisecond)
+	InBubble(t, 1, func(b *Bubble) {
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: 20 * time.Second} }
+		b.Config = func(c *actors.Config) { c.Slots = 1 }
+		sys := b.Node()
+		running := b.CreateMany(sys, 1)[0]
+		Settle(100 * time.Millisecond)
 		waiting := b.createAt(sys, "other.test", 1, 0)[0]
 		isWanted := func() bool {
-			settle(200 * time.Millisecond)
+			Settle(200 * time.Millisecond)
 			hosts, err := sys.HostsHere(b.Context())
 			return err != nil || strings.Contains(fmt.Sprint(hosts), "other.test")
 		}
-		b.want(sys, waiting, transfer.PhaseQueued)
+		b.Want(sys, waiting, transfer.PhaseQueued)
 		if !isWanted() {
 			b.Fatal("no job waits for the second host")
 		}
-		b.command(sys, waiting, transfer.Cancel{})
+		b.Command(sys, waiting, transfer.Cancel{})
 		if isWanted() {
 			b.Error("the canceled transfer still waits for a slot")
 		}
-		b.command(sys, running, transfer.Cancel{})
+		b.Command(sys, running, transfer.Cancel{})
 	})
 }

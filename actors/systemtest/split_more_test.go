@@ -17,10 +17,10 @@ import (
 
 // partitionFrom makes one node believe that a second node has ended, until heal is called. The
 // second node does not notice.
-func (c *testCluster) partitionFrom(by, missed string) (heal func()) {
+func (c *Cluster) partitionFrom(by, missed string) (heal func()) {
 	tell := func(state actors.MemberState) {
-		c.mu.Lock()
-		defer c.mu.Unlock()
+		c.Mu.Lock()
+		defer c.Mu.Unlock()
 		c.version++
 		t := actors.Topology{Version: c.version}
 		for _, name := range []string{"n1", "n2"} {
@@ -30,25 +30,25 @@ func (c *testCluster) partitionFrom(by, missed string) (heal func()) {
 			}
 			t.Members = append(t.Members, m)
 		}
-		c.systems[by].SetTopology(t)
+		c.Systems[by].SetTopology(t)
 	}
 	tell(actors.MemberDead)
-	settle(5 * time.Second)
+	Settle(5 * time.Second)
 	return func() {
 		tell(actors.MemberAlive)
-		settle(10 * time.Second)
+		Settle(10 * time.Second)
 	}
 }
 
 // createWhilePartitioned creates transfers on n2, started or not, while it believes that n1 has
 // ended.
-func (c *testCluster) createWhilePartitioned(start bool) []string {
+func (c *Cluster) createWhilePartitioned(start bool) []string {
 	c.Helper()
 	heal := c.partitionFrom("n2", "n1")
 	var ids []string
 	for i := range 12 {
 		id := fmt.Sprintf("t%03d", i)
-		c.create(c.systems["n2"], c.spec(id, oneConnection), start)
+		c.Create(c.Systems["n2"], c.Spec(id, OneConnection), start)
 		ids = append(ids, id)
 	}
 	heal()
@@ -59,28 +59,28 @@ func (c *testCluster) createWhilePartitioned(start bool) []string {
 // without the second node's knowledge. It then requests these transfers from the second node.
 func TestClusterOverlookedIsNotDenied(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 2, 2, func(c *testCluster) {
-		n1 := c.systems["n1"]
+	InCluster(t, 2, 2, func(c *Cluster) {
+		n1 := c.Systems["n1"]
 		for i, id := range c.createWhilePartitioned(false) {
 			switch i % 4 {
 			case 0:
-				c.want(n1, id, transfer.PhaseIdle)
+				c.Want(n1, id, transfer.PhaseIdle)
 			case 1:
-				c.command(n1, id, transfer.Start{})
-				c.completed(n1, id)
+				c.Command(n1, id, transfer.Start{})
+				c.Completed(n1, id)
 			case 2:
-				if snap, created, err := n1.Create(c.Context(), c.spec(id, oneConnection), false); err != nil || created || snap.State.Spec.ID != id {
+				if snap, created, err := n1.Create(c.Context(), c.Spec(id, OneConnection), false); err != nil || created || snap.State.Spec.ID != id {
 					c.Errorf("%s again: %v, %v", id, created, err)
 				}
 			case 3:
-				_, _, err := n1.Create(c.Context(), c.spec(id, func(s *request.Spec) { s.Retries = 7 }), false)
-				c.code(err, errcode.IDConflict)
+				_, _, err := n1.Create(c.Context(), c.Spec(id, func(s *request.Spec) { s.Retries = 7 }), false)
+				c.Code(err, errcode.IDConflict)
 			}
 		}
 		_, err := n1.Get(c.Context(), "nobody")
-		c.code(err, errcode.NotFound)
+		c.Code(err, errcode.NotFound)
 		_, err = n1.Command(c.Context(), "nobody", transfer.Start{}, "")
-		c.code(err, errcode.NotFound)
+		c.Code(err, errcode.NotFound)
 	})
 }
 
@@ -88,14 +88,14 @@ func TestClusterOverlookedIsNotDenied(t *testing.T) {
 // any request for them.
 func TestClusterOverlookedRuns(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 2, 2, func(c *testCluster) {
-		c.config = func(cfg *actors.Config) { cfg.Slots = 1 }
-		c.slow()
+	InCluster(t, 2, 2, func(c *Cluster) {
+		c.Config = func(cfg *actors.Config) { cfg.Slots = 1 }
+		c.Slow()
 		ids := c.createWhilePartitioned(true)
-		settle(2 * time.Hour)
+		Settle(2 * time.Hour)
 		for i, id := range ids {
-			c.want(c.any(i), id, transfer.PhaseCompleted)
-			c.checkResult(id)
+			c.Want(c.Any(i), id, transfer.PhaseCompleted)
+			c.CheckResult(id)
 		}
 	})
 }
@@ -104,10 +104,10 @@ func TestClusterOverlookedRuns(t *testing.T) {
 // the transfer may exist.
 func TestClusterUnknownWithoutStore(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 2, 0, func(c *testCluster) {
+	InCluster(t, 2, 0, func(c *Cluster) {
 		var away atomic.Bool
 		var reads atomic.Int32
-		c.hook = func(call storagetest.Call) storagetest.Fault {
+		c.Hook = func(call storagetest.Call) storagetest.Fault {
 			if strings.HasSuffix(call.Name, "/nobody") {
 				reads.Add(1)
 				if away.Load() {
@@ -116,19 +116,19 @@ func TestClusterUnknownWithoutStore(t *testing.T) {
 			}
 			return storagetest.Fault{}
 		}
-		n1 := c.start("n1")
+		n1 := c.Start("n1")
 		away.Store(true)
 		_, err := n1.Get(c.Context(), "nobody")
-		c.code(err, errcode.StoreUnavailable)
+		c.Code(err, errcode.StoreUnavailable)
 		_, err = n1.Command(c.Context(), "nobody", transfer.Start{}, "")
-		c.code(err, errcode.StoreUnavailable)
+		c.Code(err, errcode.StoreUnavailable)
 		if err := n1.Alive(c.Context()); err != nil {
 			c.Errorf("not alive without the store: %v", err)
 		}
 		away.Store(false)
 		before := reads.Load()
 		_, err = n1.Get(c.Context(), "nobody")
-		c.code(err, errcode.NotFound)
+		c.Code(err, errcode.NotFound)
 		if n := reads.Load() - before; n != 1 {
 			c.Errorf("%d reads for one request", n)
 		}
@@ -140,9 +140,9 @@ func TestClusterUnknownWithoutStore(t *testing.T) {
 func TestClusterSplitAndDeath(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
-	inCluster(t, 2, 2, func(c *testCluster) {
+	InCluster(t, 2, 2, func(c *Cluster) {
 		c.split("n1", "n2")
-		settle(5 * time.Second)
+		Settle(5 * time.Second)
 		var ids []string
 		for i := range 12 {
 			id := fmt.Sprintf("t%03d", i)
@@ -150,11 +150,11 @@ func TestClusterSplitAndDeath(t *testing.T) {
 			ids = append(ids, id)
 		}
 		c.announceTopology() // but what one says to the other is still lost
-		settle(time.Second)
-		c.listed(c.systems["n1"], ids, actors.Query{Limit: 100})
-		c.kill("n2", true)
-		settle(10 * time.Second)
-		page, err := c.systems["n1"].List(c.Context(), actors.Query{Limit: 100})
+		Settle(time.Second)
+		c.listed(c.Systems["n1"], ids, actors.Query{Limit: 100})
+		c.Kill("n2", true)
+		Settle(10 * time.Second)
+		page, err := c.Systems["n1"].List(c.Context(), actors.Query{Limit: 100})
 		if err != nil || len(page.Transfers) != len(ids) {
 			c.Errorf("%d of %d are listed, %v", len(page.Transfers), len(ids), err)
 		}

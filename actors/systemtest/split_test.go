@@ -11,10 +11,10 @@ import (
 )
 
 // split partitions two nodes from each other.
-func (c *testCluster) split(a, b string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.cut.set(func(from, to string) bool { return from != to })
+func (c *Cluster) split(a, b string) {
+	c.Mu.Lock()
+	defer c.Mu.Unlock()
+	c.Cut.Set(func(from, to string) bool { return from != to })
 	for _, self := range []string{a, b} {
 		c.version++
 		t := actors.Topology{Version: c.version}
@@ -25,19 +25,19 @@ func (c *testCluster) split(a, b string) {
 			}
 			t.Members = append(t.Members, m)
 		}
-		c.systems[self].SetTopology(t)
+		c.Systems[self].SetTopology(t)
 	}
 }
 
 // accept creates a transfer on whichever of two nodes owns its shard. The other node cannot reach
 // the owner and rejects the request.
-func (c *testCluster) accept(a, b, id string, start bool) (by string) {
+func (c *Cluster) accept(a, b, id string, start bool) (by string) {
 	c.Helper()
 	for _, name := range []string{a, b} {
-		_, created, err := c.systems[name].Create(c.Context(), c.spec(id, oneConnection), start)
+		_, created, err := c.Systems[name].Create(c.Context(), c.Spec(id, OneConnection), start)
 		switch {
 		case err != nil:
-			c.code(err, errcode.ShuttingDown)
+			c.Code(err, errcode.ShuttingDown)
 		case !created || by != "":
 			c.Errorf("%s is accepted by %s, created %v, and by %q", id, name, created, by)
 		default:
@@ -55,9 +55,9 @@ func (c *testCluster) accept(a, b, id string, start bool) (by string) {
 func TestClusterSplit(t *testing.T) {
 	speedtest.Full(t)
 	t.Parallel()
-	inCluster(t, 2, 2, func(c *testCluster) {
+	InCluster(t, 2, 2, func(c *Cluster) {
 		c.split("n1", "n2")
-		settle(5 * time.Second)
+		Settle(5 * time.Second)
 		var ids []string
 		by := map[string]int{}
 		for i := range 20 {
@@ -68,23 +68,23 @@ func TestClusterSplit(t *testing.T) {
 		if len(by) != 2 {
 			c.Errorf("accepted by %v", by)
 		}
-		settle(time.Second)
+		Settle(time.Second)
 		for _, name := range []string{"n1", "n2"} {
-			c.listed(c.systems[name], ids, actors.Query{Limit: 7})
+			c.listed(c.Systems[name], ids, actors.Query{Limit: 7})
 		}
-		c.mu.Lock()
-		c.cut.set(nil)
-		c.mu.Unlock()
+		c.Mu.Lock()
+		c.Cut.Set(nil)
+		c.Mu.Unlock()
 		c.announceTopology()
-		settle(20 * time.Second)
+		Settle(20 * time.Second)
 		for i, id := range ids {
 			if i%4 >= 2 {
 				for _, name := range []string{"n1", "n2"} {
-					c.get(c.systems[name], id)
+					c.Get(c.Systems[name], id)
 				}
 				continue
 			}
-			c.completed(c.any(i), id)
+			c.Completed(c.Any(i), id)
 		}
 	})
 }

@@ -40,19 +40,19 @@ func ptr[T any](v T) *T { return &v }
 // runSetsWithFault runs one completion group, and at the k-th store call injects fault or kills the
 // node. It returns false if there are fewer than k calls.
 func runSetsWithFault(t *testing.T, k int, fault *storagetest.Fault) (more bool) {
-	inNodes(t, 2, 0, func(c *testCluster, r *receiver) {
+	InNodes(t, 2, 0, func(c *Cluster, r *Receiver) {
 		calls := 0
 		dead := make(chan struct{}, 1)
-		count := c.hook
-		c.hook = func(call storagetest.Call) storagetest.Fault {
+		count := c.Hook
+		c.Hook = func(call storagetest.Call) storagetest.Fault {
 			count(call)
 			if (!strings.HasPrefix(call.Name, "shards/") && !strings.HasPrefix(call.Name, "members/")) || call.Op == storagetest.OpList {
 				return storagetest.Fault{}
 			}
-			r.mu.Lock()
+			r.Mu.Lock()
 			calls++
 			armed := calls == k
-			r.mu.Unlock()
+			r.Mu.Unlock()
 			switch {
 			case armed && fault != nil:
 				return *fault
@@ -62,69 +62,69 @@ func runSetsWithFault(t *testing.T, k int, fault *storagetest.Fault) (more bool)
 			}
 			return storagetest.Fault{}
 		}
-		c.start("n1")
+		c.Start("n1")
 		if fault == nil {
-			c.start("n2")
+			c.Start("n2")
 			go func() {
 				select {
 				case <-dead:
-					c.kill("n1", true)
+					c.Kill("n1", true)
 				case <-c.Context().Done():
 				}
 			}()
 		}
 		accepted := c.createGroupWithRetry()
-		got := c.wantCompletion("g", completion.PhaseDone)
-		settle(time.Minute)
-		if got.Completed != accepted || !slices.Equal(r.distinct(), []string{got.State.TaskID}) {
-			c.Errorf("call %d: %d of %d completed, delivered %v", k, got.Completed, accepted, r.ids())
+		got := c.WantCompletion("g", completion.PhaseDone)
+		Settle(time.Minute)
+		if got.Completed != accepted || !slices.Equal(r.Distinct(), []string{got.State.TaskID}) {
+			c.Errorf("call %d: %d of %d completed, delivered %v", k, got.Completed, accepted, r.IDs())
 		}
-		if told := r.last(); len(told.Members) != accepted {
+		if told := r.Last(); len(told.Members) != accepted {
 			c.Errorf("call %d: told of %v", k, told.Members)
 		}
-		r.mu.Lock()
+		r.Mu.Lock()
 		more = calls >= k && !t.Failed()
-		r.mu.Unlock()
+		r.Mu.Unlock()
 	})
 	return more
 }
 
 // createGroupWithRetry creates and enables a group with two members, and retries temporary errors.
 // It returns how many members were accepted.
-func (c *testCluster) createGroupWithRetry() (accepted int) {
+func (c *Cluster) createGroupWithRetry() (accepted int) {
 	c.Helper()
 	c.again("create the group", func() error {
-		_, _, err := c.any(0).CreateCompletion(c.Context(), completion.Spec{
-			ID: "g", Policy: completion.AllFinished, StartOnEnable: true, Task: hookTask(),
+		_, _, err := c.Any(0).CreateCompletion(c.Context(), completion.Spec{
+			ID: "g", Policy: completion.AllFinished, StartOnEnable: true, Task: HookTask(),
 		})
 		return err
 	})
 	for i := range 2 {
 		c.again("create a member", func() error {
-			_, _, err := c.any(0).Create(c.Context(), c.spec(fmt.Sprint("t", i), inGroup("g"), ofGroup("q")), true)
+			_, _, err := c.Any(0).Create(c.Context(), c.Spec(fmt.Sprint("t", i), InGroup("g"), OfGroup("q")), true)
 			return err
 		})
 		accepted++
 	}
 	c.again("enable the group", func() error {
-		_, err := c.any(0).EnableCompletion(c.Context(), "g")
+		_, err := c.Any(0).EnableCompletion(c.Context(), "g")
 		return err
 	})
 	return accepted
 }
 
 // again repeats a call that fails because of the store or a node.
-func (c *testCluster) again(what string, try func() error) {
+func (c *Cluster) again(what string, try func() error) {
 	c.Helper()
 	for range 100 {
 		err := try()
 		if err == nil {
 			return
 		}
-		if code := codeOf(err); code.Class() != errcode.Transient {
+		if code := CodeOf(err); code.Class() != errcode.Transient {
 			c.Fatalf("%s: %v, want success or a transient error", what, err)
 		}
-		settle(time.Second)
+		Settle(time.Second)
 	}
 	c.Fatalf("%s: it never works", what)
 }

@@ -45,9 +45,9 @@ func idsOnPage(n int) (ids []string) {
 // requestCounts counts the requests to the state store for records of shards and for summaries.
 type requestCounts struct{ reads, writes, pageWrites atomic.Int32 }
 
-func countRequests(b *bubble) *requestCounts {
+func countRequests(b *Bubble) *requestCounts {
 	n := &requestCounts{}
-	b.hook = func(c storagetest.Call) storagetest.Fault {
+	b.Hook = func(c storagetest.Call) storagetest.Fault {
 		writes := c.Op == storagetest.OpCreate || c.Op == storagetest.OpSwap
 		switch inShard := strings.HasPrefix(c.Name, "shards/"); {
 		case inShard && c.Op == storagetest.OpGet:
@@ -77,15 +77,15 @@ func (s withoutVersions) ListVersions(ctx context.Context, prefix, after string,
 }
 
 // completeAll completes transfers and waits until their summaries are written.
-func (b *bubble) completeAll(sys *actors.System, ids []string, change ...func(*request.Spec)) {
+func (b *Bubble) completeAll(sys *actors.System, ids []string, change ...func(*request.Spec)) {
 	b.Helper()
 	for _, id := range ids {
-		b.create(sys, b.spec(id, change...), true)
+		b.Create(sys, b.Spec(id, change...), true)
 	}
-	settle(time.Minute)
+	Settle(time.Minute)
 }
 
-func (b *bubble) wantCompleted(sys *actors.System, n int, complete bool) {
+func (b *Bubble) wantCompleted(sys *actors.System, n int, complete bool) {
 	b.Helper()
 	sum, err := sys.Summary(b.Context())
 	if err != nil || sum.Transfers["COMPLETED"] != n || sum.Complete != complete {
@@ -105,15 +105,15 @@ func TestStartReadsNoEndedRecords(t *testing.T) {
 }
 
 func testStartReadsNoEndedRecords(t *testing.T, config func(*actors.Config)) {
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		counts := countRequests(b)
 		ids := idsOnPage(endedCount)
-		b.config = func(c *actors.Config) {
+		b.Config = func(c *actors.Config) {
 			config(c)
-			rareRenewals(c)
+			RareRenewals(c)
 			c.Retention = time.Hour
 		}
-		sys := b.node()
+		sys := b.Node()
 		b.completeAll(sys, ids)
 		w := counts.writes.Load()
 		p := counts.pageWrites.Load()
@@ -124,22 +124,22 @@ func testStartReadsNoEndedRecords(t *testing.T, config func(*actors.Config)) {
 			b.Fatal(err)
 		}
 		counts.reads.Store(0)
-		sys = b.node()
+		sys = b.Node()
 		b.wantCompleted(sys, endedCount, true)
-		settle(time.Minute)
+		Settle(time.Minute)
 		if counts.reads.Load() >= maxUnsummarized {
 			b.Errorf("%d of %d ended records were read", counts.reads.Load(), endedCount)
 		}
 		for _, id := range ids {
-			if _, created, err := sys.Create(b.Context(), b.spec(id), true); created || err != nil {
+			if _, created, err := sys.Create(b.Context(), b.Spec(id), true); created || err != nil {
 				b.Fatalf("%s: created again %v, %v", id, created, err)
 			}
-			if page, err := sys.List(b.Context(), actors.Query{Destination: dest(id), Limit: 2}); err != nil || len(page.Transfers) != 1 {
+			if page, err := sys.List(b.Context(), actors.Query{Destination: Dest(id), Limit: 2}); err != nil || len(page.Transfers) != 1 {
 				b.Fatalf("%s: %d transfers to its destination, %v", id, len(page.Transfers), err)
 			}
 		}
-		settle(2 * time.Hour)
-		if keys, _ := b.records.List(b.Context(), "shards/", "", 10); len(keys) > 0 {
+		Settle(2 * time.Hour)
+		if keys, _ := b.Records.List(b.Context(), "shards/", "", 10); len(keys) > 0 {
 			b.Errorf("%v are kept after their retention", keys)
 		}
 	})
@@ -148,20 +148,20 @@ func testStartReadsNoEndedRecords(t *testing.T, config func(*actors.Config)) {
 // TestSummarizedAreDeleted: a node deletes expired transfers although no request has concerned their shards.
 func TestSummarizedAreDeleted(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		b.config = func(c *actors.Config) {
-			rareRenewals(c)
+	InBubble(t, 1, func(b *Bubble) {
+		b.Config = func(c *actors.Config) {
+			RareRenewals(c)
 			c.Retention = time.Hour
 		}
-		sys := b.node()
+		sys := b.Node()
 		b.completeAll(sys, idsOnPage(maxUnsummarized))
 		if err := sys.Stop(b.Context()); err != nil {
 			b.Fatal(err)
 		}
-		b.node()
+		b.Node()
 		for _, want := range []int{maxUnsummarized, 0} {
-			settle(50 * time.Minute)
-			if keys, _ := b.records.List(b.Context(), "shards/", "", 100); len(keys) != want {
+			Settle(50 * time.Minute)
+			if keys, _ := b.Records.List(b.Context(), "shards/", "", 100); len(keys) != want {
 				b.Errorf("%d records are kept, want %d", len(keys), want)
 			}
 		}
@@ -176,49 +176,49 @@ func TestOutdatedSummaries(t *testing.T) {
 	t.Parallel()
 	for _, versions := range []bool{true, false} {
 		t.Run(fmt.Sprint("versions listed ", versions), func(t *testing.T) {
-			inBubble(t, 2, func(b *bubble) {
+			InBubble(t, 2, func(b *Bubble) {
 				counts := countRequests(b)
 				ids := idsOnPage(endedCount + 1)
 				failed := ids[0]
 				reused := ids[1]
 				deleted := ids[2]
-				b.config = storeOverNetwork
-				sys := b.node()
-				b.source.Script = func(int, backend.Request) actorstest.Answer {
+				b.Config = storeOverNetwork
+				sys := b.Node()
+				b.Source.Script = func(int, backend.Request) actorstest.Answer {
 					return actorstest.Answer{Err: &errcode.Error{Code: errcode.Mismatch}}
 				}
-				b.create(sys, b.spec(failed), true)
-				settle(time.Second)
-				b.want(sys, failed, transfer.PhaseFailed)
-				b.source.Script = nil
+				b.Create(sys, b.Spec(failed), true)
+				Settle(time.Second)
+				b.Want(sys, failed, transfer.PhaseFailed)
+				b.Source.Script = nil
 				b.completeAll(sys, ids[1:])
 				sys.Abandon()
 
-				b.config = nil
-				b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 1} }
-				sys = b.node()
-				b.command(sys, failed, transfer.Retry{})
-				b.command(sys, deleted, transfer.Purge{})
-				b.command(sys, reused, transfer.Purge{})
-				b.create(sys, b.spec(reused, func(s *request.Spec) { s.Destination.Place = place.Of(dest("other")) }), true)
+				b.Config = nil
+				b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 1} }
+				sys = b.Node()
+				b.Command(sys, failed, transfer.Retry{})
+				b.Command(sys, deleted, transfer.Purge{})
+				b.Command(sys, reused, transfer.Purge{})
+				b.Create(sys, b.Spec(reused, func(s *request.Spec) { s.Destination.Place = place.Of(Dest("other")) }), true)
 				sys.Abandon()
-				settle(time.Second)
+				Settle(time.Second)
 
-				b.source.Script = nil
-				b.config = func(c *actors.Config) {
+				b.Source.Script = nil
+				b.Config = func(c *actors.Config) {
 					storeOverNetwork(c)
 					if !versions {
 						c.Records = withoutVersions{c.Records}
 					}
 				}
 				counts.reads.Store(0)
-				sys = b.node()
+				sys = b.Node()
 				if sum, _ := sys.Summary(b.Context()); sum.Complete != versions || counts.reads.Load() > endedCount/2 {
 					b.Errorf("ready after %d reads; counts are complete: %v", counts.reads.Load(), sum.Complete)
 				}
-				settle(time.Minute) // without a request that concerns them
-				b.checkResult(failed)
-				b.checkResult("other")
+				Settle(time.Minute) // without a request that concerns them
+				b.CheckResult(failed)
+				b.CheckResult("other")
 				b.wantCompleted(sys, endedCount, true)
 			})
 		})
@@ -227,15 +227,15 @@ func TestOutdatedSummaries(t *testing.T) {
 
 func TestDamagedSummaries(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		counts := countRequests(b)
-		b.config = storeOverNetwork
-		sys := b.node()
+		b.Config = storeOverNetwork
+		sys := b.Node()
 		b.completeAll(sys, idsOnPage(endedCount))
-		page, err := b.records.Get(b.Context(), record.EndedPrefix+"0")
+		page, err := b.Records.Get(b.Context(), record.EndedPrefix+"0")
 		if err == nil {
 			damaged := page.Body[:len(page.Body)-1] // a cut between two summaries would leave a valid page
-			_, err = b.records.CompareAndSwap(b.Context(), page.Key, damaged, page.Version)
+			_, err = b.Records.CompareAndSwap(b.Context(), page.Key, damaged, page.Version)
 		}
 		if err != nil {
 			b.Fatal(err)
@@ -243,9 +243,9 @@ func TestDamagedSummaries(t *testing.T) {
 		for _, want := range []int32{endedCount, 0} { // the first start writes them again
 			sys.Abandon()
 			counts.reads.Store(0)
-			sys = b.node()
+			sys = b.Node()
 			b.wantCompleted(sys, endedCount, true)
-			settle(time.Minute)
+			Settle(time.Minute)
 			if counts.reads.Load() < want || counts.reads.Load() >= want+maxUnsummarized {
 				b.Errorf("%d records were read, want %d", counts.reads.Load(), want)
 			}
@@ -258,43 +258,43 @@ func TestDamagedSummaries(t *testing.T) {
 func TestTakeoverReadsNoEndedRecords(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
-	inCluster(t, 1, 0, func(c *testCluster) {
-		c.withReceiver()
-		with := c.config
-		counts := countRequests(c.bubble)
-		c.config = func(cfg *actors.Config) {
+	InCluster(t, 1, 0, func(c *Cluster) {
+		c.WithReceiver()
+		with := c.Config
+		counts := countRequests(c.Bubble)
+		c.Config = func(cfg *actors.Config) {
 			with(cfg)
 			storeOverNetwork(cfg)
 		}
 		ids := idsOnPage(endedCount)
-		c.start("n1")
+		c.Start("n1")
 		const groupCount = 5 // their tasks are on other pages
 		for _, id := range ids[:groupCount] {
-			c.fired(id, 1)
+			c.Fired(id, 1)
 		}
 		for _, id := range ids {
-			c.create(c.any(0), c.spec(id), true)
-			if err := groups.CreateTask(c.Context(), c.any(0).Internals().Router, actorstest.Sealer{}, &task.State{ID: id, Spec: task.Spec{Kind: task.Notification, Text: "done", Channel: "ops"}}); err != nil {
+			c.Create(c.Any(0), c.Spec(id), true)
+			if err := groups.CreateTask(c.Context(), c.Any(0).Internals().Router, actorstest.Sealer{}, &task.State{ID: id, Spec: task.Spec{Kind: task.Notification, Text: "done", Channel: "ops"}}); err != nil {
 				c.Fatal(err)
 			}
 		}
-		settle(time.Minute)
+		Settle(time.Minute)
 		counts.reads.Store(0)
-		c.start("n2")
-		settle(10 * time.Second)
-		c.kill("n1", true)
-		settle(20 * time.Second)
-		c.wantCompleted(c.any(0), endedCount+groupCount, true)
+		c.Start("n2")
+		Settle(10 * time.Second)
+		c.Kill("n1", true)
+		Settle(20 * time.Second)
+		c.wantCompleted(c.Any(0), endedCount+groupCount, true)
 		if n := counts.reads.Load(); n >= maxUnsummarized+3*groupCount {
 			c.Errorf("%d records were read", n)
 		}
-		if tasks, _, err := c.any(0).Internals().Lister.Entities(c.Context(), record.KindTask, "", 2*endedCount); len(tasks) != endedCount+groupCount {
+		if tasks, _, err := c.Any(0).Internals().Lister.Entities(c.Context(), record.KindTask, "", 2*endedCount); len(tasks) != endedCount+groupCount {
 			c.Errorf("%d tasks are listed, %v", len(tasks), err)
 		}
-		if got := c.getCompletion(ids[0]).State.Phase; !got.Ended() {
+		if got := c.GetCompletion(ids[0]).State.Phase; !got.Ended() {
 			c.Errorf("the completion group is %s", got)
 		}
-		if got := c.getTask(ids[0]); got.Phase != task.PhaseSucceeded {
+		if got := c.GetTask(ids[0]); got.Phase != task.PhaseSucceeded {
 			c.Errorf("the task is %s", got.Phase)
 		}
 	})
@@ -304,23 +304,23 @@ func TestTakeoverReadsNoEndedRecords(t *testing.T) {
 func TestListOfLostNodeUsesSummaries(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
-	inCluster(t, 1, 0, func(c *testCluster) {
-		counts := countRequests(c.bubble)
+	InCluster(t, 1, 0, func(c *Cluster) {
+		counts := countRequests(c.Bubble)
 		ids := idsOnPage(2 * endedCount)
-		c.config = storeOverNetwork
-		c.start("n1")
-		c.completeAll(c.any(0), ids)
-		c.start("n2")
-		settle(10 * time.Second)
-		c.cut.set(func(string, string) bool { return true })
+		c.Config = storeOverNetwork
+		c.Start("n1")
+		c.completeAll(c.Any(0), ids)
+		c.Start("n2")
+		Settle(10 * time.Second)
+		c.Cut.Set(func(string, string) bool { return true })
 		counts.reads.Store(0)
-		page, err := c.any(0).List(c.Context(), actors.Query{Destination: dest(ids[0]), Limit: 5})
+		page, err := c.Any(0).List(c.Context(), actors.Query{Destination: Dest(ids[0]), Limit: 5})
 		if err != nil || len(page.Transfers) != 1 || counts.reads.Load() > maxUnsummarized {
 			c.Fatalf("%d transfers after %d reads, %v", len(page.Transfers), counts.reads.Load(), err)
 		}
 		var got []string
 		for next := new(index.Cursor); next != nil; next = page.Next {
-			if page, err = c.any(0).List(c.Context(), actors.Query{Order: index.ByID, After: *next, Limit: 40}); err != nil {
+			if page, err = c.Any(0).List(c.Context(), actors.Query{Order: index.ByID, After: *next, Limit: 40}); err != nil {
 				c.Fatal(err)
 			}
 			for _, snap := range page.Transfers {
@@ -337,18 +337,18 @@ func TestListOfLostNodeUsesSummaries(t *testing.T) {
 // TestProgressWritesToRemoteStore: a download to a file writes its record every ten seconds.
 func TestProgressWritesToRemoteStore(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 120, func(b *bubble) {
+	InBubble(t, 120, func(b *Bubble) {
 		counts := countRequests(b)
-		b.config = storeOverNetwork
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-		sys := b.node()
-		b.create(sys, b.spec("a", oneConnection), true)
-		settle(5 * time.Second)
+		b.Config = storeOverNetwork
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", OneConnection), true)
+		Settle(5 * time.Second)
 		counts.writes.Store(0)
-		settle(100 * time.Second)
+		Settle(100 * time.Second)
 		if counts.writes.Load() < 9 || counts.writes.Load() > 10 {
 			b.Errorf("%d writes in 100 s", counts.writes.Load())
 		}
-		b.completed(sys, "a")
+		b.Completed(sys, "a")
 	})
 }

@@ -21,14 +21,14 @@ import (
 // among them.
 func TestOrders(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 1, 3, func(c *testCluster) {
-		settle(time.Minute)
+	InCluster(t, 1, 3, func(c *Cluster) {
+		Settle(time.Minute)
 		for i := range 20 {
-			c.create(c.any(i), c.spec(fmt.Sprintf("t%02d", (i*7)%20), func(s *request.Spec) {
+			c.Create(c.Any(i), c.Spec(fmt.Sprintf("t%02d", (i*7)%20), func(s *request.Spec) {
 				s.Size = int64(1000 - i)
 				s.Source.Place = place.Of(fmt.Sprintf("https://Origin.example/%s/%d?key=hidden", []string{"images", "Films"}[i%2], i))
 			}), false)
-			settle(time.Millisecond)
+			Settle(time.Millisecond)
 		}
 		created := []string{"t00", "t07", "t14", "t01", "t08", "t15", "t02", "t09", "t16", "t03", "t10", "t17", "t04", "t11", "t18", "t05", "t12", "t19", "t06", "t13"}
 		latest := slices.Clone(created)
@@ -49,7 +49,7 @@ func TestOrders(t *testing.T) {
 			"end":         {actors.Query{Order: index.ByEnd}, slices.Sorted(slices.Values(created))},
 			"by URL":      {actors.Query{Search: "origin.EXAMPLE/films"}, films},
 			"by id":       {actors.Query{Search: "T1", Order: index.ByID, Descending: true}, []string{"t19", "t18", "t17", "t16", "t15", "t14", "t13", "t12", "t11", "t10"}},
-			"by target":   {actors.Query{Search: strings.ToUpper(dest("t07"))}, []string{"t07"}},
+			"by target":   {actors.Query{Search: strings.ToUpper(Dest("t07"))}, []string{"t07"}},
 			"not queries": {actors.Query{Search: "hidden"}, nil},
 		} {
 			test.query.Limit = 3
@@ -65,12 +65,12 @@ func TestOrders(t *testing.T) {
 // TestListAfterUpdate finds a transfer by the URL and the labels that it has now.
 func TestListAfterUpdate(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 8, func(b *bubble) {
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-		sys := b.node()
-		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
+	InBubble(t, 8, func(b *Bubble) {
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 		source := "https://elsewhere.example/b"
-		replaced := b.spec("a", func(s *request.Spec) {
+		replaced := b.Spec("a", func(s *request.Spec) {
 			s.Source.Place = place.Of("https://third.example/c")
 			s.Labels = map[string]string{"k": "v"}
 		})
@@ -81,13 +81,13 @@ func TestListAfterUpdate(t *testing.T) {
 			{transfer.Update{Source: &source}, actors.Query{Search: "ELSEWHERE.example/b"}},
 			{transfer.Replace{Spec: replaced}, actors.Query{Search: "third", Labels: map[string]string{"k": "v"}}},
 		} {
-			settle(time.Second)
+			Settle(time.Second)
 			for _, event := range []transfer.Event{transfer.Resume{}, transfer.Pause{}, step.event} {
 				if _, err := sys.Command(b.Context(), "a", event, ""); err != nil {
 					b.Fatal(err)
 				}
 			}
-			settle(time.Second)
+			Settle(time.Second)
 			step.query.Limit = 9
 			if page, err := sys.List(b.Context(), step.query); err != nil || len(page.Transfers) != 1 {
 				b.Errorf("after %T: %d transfers, %v", step.event, len(page.Transfers), err)
@@ -97,10 +97,10 @@ func TestListAfterUpdate(t *testing.T) {
 }
 
 // pages reads a list, alternating between nodes.
-func (c *testCluster) pages(q actors.Query) (ids []string) {
+func (c *Cluster) pages(q actors.Query) (ids []string) {
 	c.Helper()
 	for i := 0; ; i++ {
-		page, err := c.any(i).List(c.Context(), q)
+		page, err := c.Any(i).List(c.Context(), q)
 		if err != nil {
 			c.Fatal(err)
 		}
@@ -118,25 +118,25 @@ func (c *testCluster) pages(q actors.Query) (ids []string) {
 // unresponsive node is noticed.
 func TestSummary(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 8, 3, func(c *testCluster) {
-		c.source.Script = func(_ int, r backend.Request) actorstest.Answer {
+	InCluster(t, 8, 3, func(c *Cluster) {
+		c.Source.Script = func(_ int, r backend.Request) actorstest.Answer {
 			if strings.HasSuffix(r.URL, "gone") {
 				return actorstest.Answer{Err: &errcode.Error{Code: errcode.Status, Status: 404}}
 			}
-			return actorstest.Answer{Rate: partSize}
+			return actorstest.Answer{Rate: PartSize}
 		}
-		settle(time.Minute)
+		Settle(time.Minute)
 		for i := range 9 {
-			c.create(c.any(i), c.spec(fmt.Sprintf("idle%d", i)), false)
+			c.Create(c.Any(i), c.Spec(fmt.Sprintf("idle%d", i)), false)
 		}
-		c.create(c.any(0), c.spec("runs", func(s *request.Spec) { s.Connections = 1 }), true)
-		c.create(c.any(1), c.spec("gone"), true)
-		c.create(c.any(1), c.spec("waits", func(s *request.Spec) {
+		c.Create(c.Any(0), c.Spec("runs", func(s *request.Spec) { s.Connections = 1 }), true)
+		c.Create(c.Any(1), c.Spec("gone"), true)
+		c.Create(c.Any(1), c.Spec("waits", func(s *request.Spec) {
 			s.Source.Place = place.Of("https://origin.example/also-gone")
 			s.Recoverable = []int{404}
 		}), true)
-		settle(6 * time.Second)
-		got, err := c.any(2).Summary(c.Context())
+		Settle(6 * time.Second)
+		got, err := c.Any(2).Summary(c.Context())
 		if err != nil || !got.Complete {
 			t.Fatalf("Summary = %+v, %v; want a complete summary, nil", got, err)
 		}
@@ -146,21 +146,21 @@ func TestSummary(t *testing.T) {
 		if len(got.Attention) != 1 || got.Attention["http.status"] != 2 {
 			t.Errorf("attention %v", got.Attention)
 		}
-		spec := c.spec("runs")
+		spec := c.Spec("runs")
 		if got.Rates[string(spec.Kind())] != got.Received || got.Rates["upload"] != 0 {
 			t.Errorf("rates %v, but %d bytes per second are received", got.Rates, got.Received)
 		}
-		if got.Received < partSize/2 || got.Sent != 0 {
+		if got.Received < PartSize/2 || got.Sent != 0 {
 			t.Errorf("%d bytes a second in, %d out", got.Received, got.Sent)
 		}
 		if ids := c.pages(actors.Query{NeedsAttention: true, AttentionCode: "http.status", Order: index.ByID, Limit: 1}); !slices.Equal(ids, []string{"gone", "waits"}) {
 			t.Errorf("%v need attention", ids)
 		}
-		if _, err := c.any(0).Command(c.Context(), "gone", transfer.Acknowledge{}, ""); err != nil {
+		if _, err := c.Any(0).Command(c.Context(), "gone", transfer.Acknowledge{}, ""); err != nil {
 			t.Fatal(err)
 		}
-		c.kill("n1", false)
-		if got, err := c.systems["n2"].Summary(c.Context()); err != nil || got.Complete || got.Attention["http.status"] > 1 {
+		c.Kill("n1", false)
+		if got, err := c.Systems["n2"].Summary(c.Context()); err != nil || got.Complete || got.Attention["http.status"] > 1 {
 			t.Errorf("with a dead node %+v, %v", got, err)
 		}
 	})

@@ -30,24 +30,24 @@ func TestPanicsRestartOneTransfer(t *testing.T) {
 	}
 	for _, op := range ops {
 		t.Run(string(op), func(t *testing.T) {
-			inBubble(t, 4, func(b *bubble) {
+			InBubble(t, 4, func(b *Bubble) {
 				var fired atomic.Bool
-				b.hook = func(c storagetest.Call) storagetest.Fault {
+				b.Hook = func(c storagetest.Call) storagetest.Fault {
 					if c.Op == op && aboutA(c.Name) && fired.CompareAndSwap(false, true) {
 						panic("a bug in the store")
 					}
 					return storagetest.Fault{}
 				}
-				sys := b.node()
+				sys := b.Node()
 				for _, id := range []string{"a", "b"} {
-					b.create(sys, b.spec(id, func(s *request.Spec) { s.WantSHA256 = true }), true)
+					b.Create(sys, b.Spec(id, func(s *request.Spec) { s.WantSHA256 = true }), true)
 				}
 				began := time.Now()
-				b.completed(sys, "b")
+				b.Completed(sys, "b")
 				if took := time.Since(began); took > 100*time.Millisecond {
 					b.Errorf("the neighbour took %v", took)
 				}
-				b.completed(sys, "a")
+				b.Completed(sys, "a")
 				if !fired.Load() {
 					b.Error("nothing has panicked")
 				}
@@ -56,19 +56,19 @@ func TestPanicsRestartOneTransfer(t *testing.T) {
 	}
 	for _, answer := range []actorstest.Answer{{Panic: "a bug in the source"}, {PanicBody: "a bug in a body"}} {
 		t.Run(answer.Panic+answer.PanicBody, func(t *testing.T) {
-			inBubble(t, 4, func(b *bubble) {
+			InBubble(t, 4, func(b *Bubble) {
 				var fired atomic.Bool
-				b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
+				b.Source.Script = func(_ int, req backend.Request) actorstest.Answer {
 					if req.URL == "https://origin.example/a" && fired.CompareAndSwap(false, true) {
 						return answer
 					}
 					return actorstest.Answer{}
 				}
-				sys := b.node()
-				b.create(sys, b.spec("a"), true)
-				b.create(sys, b.spec("b"), true)
-				b.completed(sys, "b")
-				b.completed(sys, "a")
+				sys := b.Node()
+				b.Create(sys, b.Spec("a"), true)
+				b.Create(sys, b.Spec("b"), true)
+				b.Completed(sys, "b")
+				b.Completed(sys, "a")
 			})
 		})
 	}
@@ -83,22 +83,22 @@ func aboutA(name string) bool {
 // can be retried by a user.
 func TestPoisonIsQuarantined(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 4, func(b *bubble) {
+	InBubble(t, 4, func(b *Bubble) {
 		var fixed atomic.Bool
 		var tries []time.Time
-		b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
+		b.Source.Script = func(_ int, req backend.Request) actorstest.Answer {
 			if !fixed.Load() && req.URL == "https://origin.example/a" {
 				tries = append(tries, time.Now())
 				return actorstest.Answer{Panic: "poison"}
 			}
 			return actorstest.Answer{}
 		}
-		b.config = func(c *actors.Config) { c.Slots = 1 }
-		sys := b.node()
-		b.create(sys, b.spec("a"), true)
-		b.create(sys, b.spec("b"), true)
-		b.completed(sys, "b")
-		snap := b.await(sys, "a")
+		b.Config = func(c *actors.Config) { c.Slots = 1 }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a"), true)
+		b.Create(sys, b.Spec("b"), true)
+		b.Completed(sys, "b")
+		snap := b.Await(sys, "a")
 		if snap.State.Phase != transfer.PhaseFailed || snap.State.Err.Code != errcode.Quarantined {
 			b.Fatalf("ended %s: %v", snap.State.Phase, snap.State.Err)
 		}
@@ -110,18 +110,18 @@ func TestPoisonIsQuarantined(t *testing.T) {
 				b.Errorf("waits between tries do not grow: %v", tries)
 			}
 		}
-		settle(time.Hour)
-		b.want(sys, "a", transfer.PhaseFailed)
+		Settle(time.Hour)
+		b.Want(sys, "a", transfer.PhaseFailed)
 		page, err := sys.List(b.Context(), actors.Query{Statuses: []string{"FAILED"}, Limit: 10})
 		if err != nil || len(page.Transfers) != 1 {
 			b.Fatalf("%d failed transfers are listed (%v), want 1", len(page.Transfers), err)
 		}
-		b.create(sys, b.spec("c"), true)
-		b.completed(sys, "c")
+		b.Create(sys, b.Spec("c"), true)
+		b.Completed(sys, "c")
 		fixed.Store(true)
-		b.command(sys, "a", transfer.Retry{})
-		b.completed(sys, "a")
-		if left := b.objects.Uploads(); len(left) > 0 {
+		b.Command(sys, "a", transfer.Retry{})
+		b.Completed(sys, "a")
+		if left := b.Objects.Uploads(); len(left) > 0 {
 			b.Errorf("left behind: %v", left)
 		}
 	})
@@ -131,11 +131,11 @@ func TestPoisonIsQuarantined(t *testing.T) {
 // after a panic: the list must not wait for it.
 func TestLooksWhileCrashed(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 4, func(b *bubble) {
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Panic: "poison"} }
-		sys := b.node()
-		b.create(sys, b.spec("a"), true)
-		settle(200 * time.Millisecond)
+	InBubble(t, 4, func(b *Bubble) {
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Panic: "poison"} }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a"), true)
+		Settle(200 * time.Millisecond)
 		began := time.Now()
 		if _, err := sys.List(b.Context(), actors.Query{Limit: 10}); err != nil {
 			b.Fatal(err)
@@ -150,11 +150,11 @@ func TestLooksWhileCrashed(t *testing.T) {
 // again.
 func TestStopsWhileCrashed(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 4, func(b *bubble) {
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Panic: "poison"} }
-		sys := b.node()
-		b.create(sys, b.spec("a"), true)
-		settle(8 * time.Second)
+	InBubble(t, 4, func(b *Bubble) {
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Panic: "poison"} }
+		sys := b.Node()
+		b.Create(sys, b.Spec("a"), true)
+		Settle(8 * time.Second)
 		began := time.Now()
 		if err := sys.Stop(b.Context()); err != nil {
 			b.Fatal(err)
@@ -171,16 +171,16 @@ func TestCrashAtTheTop(t *testing.T) {
 	t.Parallel()
 	for name, ends := range map[string]bool{"shards": true, "lease": true, "slots": false} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 4, func(b *bubble) {
-				b.config = func(c *actors.Config) { c.Slots = 1 }
-				b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
-				sys := b.node()
+			InBubble(t, 4, func(b *Bubble) {
+				b.Config = func(c *actors.Config) { c.Slots = 1 }
+				b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: PartSize} }
+				sys := b.Node()
 				for _, id := range []string{"a", "b", "c"} {
-					b.create(sys, b.spec(id, oneConnection), true)
+					b.Create(sys, b.Spec(id, OneConnection), true)
 				}
-				settle(time.Second)
-				crashActor(sys, name)
-				settle(time.Second)
+				Settle(time.Second)
+				CrashActor(sys, name)
+				Settle(time.Second)
 				select {
 				case err := <-sys.Failed():
 					if !ends {
@@ -193,7 +193,7 @@ func TestCrashAtTheTop(t *testing.T) {
 					b.Fatal("the node continues")
 				}
 				for _, id := range []string{"a", "b", "c"} {
-					b.completed(sys, id)
+					b.Completed(sys, id)
 				}
 			})
 		})
@@ -219,7 +219,7 @@ func (s *panickingSource) Open(ctx context.Context, req backend.Request) (*backe
 func firstPanic() error { panic("the first panic") }
 
 // loggedPanics returns the log lines with a stack.
-func (b *bubble) loggedPanics() []string {
+func (b *Bubble) loggedPanics() []string {
 	return slices.DeleteFunc(b.log.all(), func(line string) bool { return !strings.Contains(line, " stack=") })
 }
 
@@ -238,20 +238,20 @@ func TestPanicOfEndpointIsCrash(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 4, func(b *bubble) {
+			InBubble(t, 4, func(b *Bubble) {
 				const crashes = owner.CrashLimit + 1
-				source := &panickingSource{Source: b.source, run: run}
+				source := &panickingSource{Source: b.Source, run: run}
 				source.left.Store(crashes)
-				b.config = func(c *actors.Config) { actorstest.UseSource(c.Backends, source) }
-				sys := b.node()
-				b.create(sys, b.spec("a"), true)
-				b.code(b.await(sys, "a").State.Err, errcode.Quarantined)
+				b.Config = func(c *actors.Config) { actorstest.UseSource(c.Backends, source) }
+				sys := b.Node()
+				b.Create(sys, b.Spec("a"), true)
+				b.Code(b.Await(sys, "a").State.Err, errcode.Quarantined)
 				logged := b.loggedPanics()
 				if len(logged) != crashes || !strings.Contains(logged[0], "firstPanic") {
 					b.Errorf("%d crashes are logged as %q", crashes, logged)
 				}
-				b.command(sys, "a", transfer.Retry{})
-				b.completed(sys, "a")
+				b.Command(sys, "a", transfer.Retry{})
+				b.Completed(sys, "a")
 			})
 		})
 	}
@@ -262,17 +262,17 @@ func TestPanicOfWorkerKeepsItsStack(t *testing.T) {
 	t.Parallel()
 	for _, op := range []storagetest.Op{storagetest.OpBegin, storagetest.OpReadFrom, storagetest.OpCommit} {
 		t.Run(string(op), func(t *testing.T) {
-			inBubble(t, 4, func(b *bubble) {
+			InBubble(t, 4, func(b *Bubble) {
 				var fired atomic.Bool
-				b.hook = func(c storagetest.Call) storagetest.Fault {
+				b.Hook = func(c storagetest.Call) storagetest.Fault {
 					if c.Op == op && fired.CompareAndSwap(false, true) {
 						_ = firstPanic()
 					}
 					return storagetest.Fault{}
 				}
-				sys := b.node()
-				b.create(sys, b.spec("a"), true)
-				b.completed(sys, "a")
+				sys := b.Node()
+				b.Create(sys, b.Spec("a"), true)
+				b.Completed(sys, "a")
 				if logged := b.loggedPanics(); len(logged) != 1 || !strings.Contains(logged[0], "firstPanic") {
 					b.Errorf("logged %q", logged)
 				}
@@ -285,23 +285,23 @@ func TestPanicOfWorkerKeepsItsStack(t *testing.T) {
 // not stop the node.
 func TestPanicOfShardWorkFailsOneRequest(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 4, func(b *bubble) {
+	InBubble(t, 4, func(b *Bubble) {
 		var broken atomic.Bool
-		b.hook = func(c storagetest.Call) storagetest.Fault {
+		b.Hook = func(c storagetest.Call) storagetest.Fault {
 			if broken.Load() && (c.Name == record.TransferKey("a") || (c.Op == storagetest.OpCreate && c.Name == record.TransferKey("b"))) {
 				_ = firstPanic()
 			}
 			return storagetest.Fault{}
 		}
-		sys := b.node()
-		b.create(sys, b.spec("a"), false)
+		sys := b.Node()
+		b.Create(sys, b.Spec("a"), false)
 		broken.Store(true)
 		_, err := sys.Get(b.Context(), "a")
-		b.code(err, errcode.Internal)
-		_, _, err = sys.Create(b.Context(), b.spec("b"), true)
-		b.code(err, errcode.Internal)
+		b.Code(err, errcode.Internal)
+		_, _, err = sys.Create(b.Context(), b.Spec("b"), true)
+		b.Code(err, errcode.Internal)
 		broken.Store(false)
-		b.command(sys, "a", transfer.Start{})
-		b.completed(sys, "a")
+		b.Command(sys, "a", transfer.Start{})
+		b.Completed(sys, "a")
 	})
 }

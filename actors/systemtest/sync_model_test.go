@@ -125,9 +125,9 @@ func playCases(t *testing.T, play func(*randomCase)) int {
 }
 
 func playSeed(t *testing.T, seed uint64, play func(*randomCase)) {
-	inBubble(t, 1, func(b *bubble) {
-		b.Cleanup(func() { pass(time.Hour) }) // a late dead letter starts a timer of the actor library
-		play(&randomCase{bubble: b, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), stores: rand.New(rand.NewPCG(seed, 1))})
+	InBubble(t, 1, func(b *Bubble) {
+		b.Cleanup(func() { Pass(time.Hour) }) // a late dead letter starts a timer of the actor library
+		play(&randomCase{Bubble: b, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), stores: rand.New(rand.NewPCG(seed, 1))})
 	})
 }
 
@@ -168,7 +168,7 @@ func (l *life) step(ctx context.Context, do func() error) (err error) {
 
 // randomCase has the choices and the history of one case.
 type randomCase struct {
-	*bubble
+	*Bubble
 	seed   uint64
 	random *rand.Rand
 	stores *rand.Rand
@@ -266,7 +266,7 @@ func (c *modelCase) play() {
 			c.chooseOptions()
 		}
 		c.command(round == rounds)
-		pass(pick(c, 0, 0, 3*time.Second, 2*time.Minute))
+		Pass(pick(c, 0, 0, 3*time.Second, 2*time.Minute))
 	}
 }
 
@@ -324,7 +324,7 @@ func (c *modelCase) changeSource() {
 
 func (c *modelCase) changeDestination() {
 	// A change within the second of a copy can only be found on servers that tell their time.
-	pass(2 * time.Second)
+	Pass(2 * time.Second)
 	before := c.to.files()
 	switch c.random.IntN(3) {
 	case 0:
@@ -342,7 +342,7 @@ func (c *modelCase) changeDestination() {
 			}
 		}
 	}
-	pass(2 * time.Second)
+	Pass(2 * time.Second)
 }
 
 // chooseFaults lets the source fail in one way, or not at all.
@@ -504,7 +504,7 @@ func (c *modelCase) execute(dry bool, steps int64) syncs.Run {
 		case run.Status.Ended():
 			return *run
 		}
-		pass(300 * time.Millisecond)
+		Pass(300 * time.Millisecond)
 	}
 	if l.steps.Load() > 0 {
 		c.fail("the command has ended with %v", err)
@@ -524,18 +524,18 @@ func (c *modelCase) start(l *life) *actors.System {
 		}
 		return to, nil
 	}, "s3", "az", "gs", "sftp", "ftp", "https", "webdav")
-	c.config = func(cfg *actors.Config) {
+	c.Config = func(cfg *actors.Config) {
 		cfg.Backends = backends
 		cfg.OnDemand = true
-		rareRenewals(cfg)
+		RareRenewals(cfg)
 	}
-	c.hook = func(storagetest.Call) storagetest.Fault {
+	c.Hook = func(storagetest.Call) storagetest.Fault {
 		if executed, survives := l.next(); !survives {
 			return storagetest.Fault{Kind: storage.ErrUnknown, Executed: executed}
 		}
 		return storagetest.Fault{}
 	}
-	return c.node()
+	return c.Node()
 }
 
 func (c *modelCase) settings(dry bool) *syncs.Spec {

@@ -55,24 +55,24 @@ func (f *batchFixture) writeLarge() {
 
 func TestSyncIsOverdueWhenItsRunsFail(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		f := newBatchFixture(b, 0)
 		m := &syncMeter{}
-		b.config = func(c *actors.Config) {
+		b.Config = func(c *actors.Config) {
 			c.Backends = f.backends
 			c.SyncMeter = m
 		}
 		f.settings.Every = time.Minute
-		sys := b.node()
+		sys := b.Node()
 		f.runSync(sys, syncs.StatusSucceeded)
-		settle(150 * time.Second)
+		Settle(150 * time.Second)
 		if h := m.health.Load(); m.succeeded.Load() != 3 || !h.Overdue.After(time.Now()) {
 			b.Errorf("%d runs have succeeded, the health is %+v", m.succeeded.Load(), h)
 		}
 		if err := os.Remove(f.from); err != nil {
 			b.Fatal(err)
 		}
-		settle(2 * time.Minute)
+		Settle(2 * time.Minute)
 		if h := m.health.Load(); h.Overdue.IsZero() || h.Overdue.After(time.Now()) || h.LastStatus != syncs.StatusFailed {
 			b.Errorf("the health is %+v at %v", h, time.Now())
 		}
@@ -85,24 +85,24 @@ func TestSyncIsOverdueWhenItsRunsFail(t *testing.T) {
 
 func TestUnreadableSyncHasNoHealth(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		f := newBatchFixture(b, 0)
 		m := &syncMeter{}
-		b.config = func(c *actors.Config) {
+		b.Config = func(c *actors.Config) {
 			c.Backends = f.backends
 			c.SyncMeter = m
 		}
 		f.settings.Every = time.Minute
-		f.runSync(b.node(), syncs.StatusSucceeded)
+		f.runSync(b.Node(), syncs.StatusSucceeded)
 		key := record.Address{Kind: record.KindSync, ID: "s"}.Key()
-		rec, err := b.records.Get(b.Context(), key)
+		rec, err := b.Records.Get(b.Context(), key)
 		if err == nil {
-			_, err = b.records.CompareAndSwap(b.Context(), key, []byte("damaged"), rec.Version)
+			_, err = b.Records.CompareAndSwap(b.Context(), key, []byte("damaged"), rec.Version)
 		}
 		if err != nil {
 			b.Fatal(err)
 		}
-		settle(2 * time.Minute)
+		Settle(2 * time.Minute)
 		if h := m.health.Load(); h != nil {
 			b.Errorf("the health is still %+v", h)
 		}
@@ -111,30 +111,30 @@ func TestUnreadableSyncHasNoHealth(t *testing.T) {
 
 func TestOnlyTheOwnerReportsASync(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 1, 0, func(c *testCluster) {
-		f := newBatchFixture(c.bubble, 0)
+	InCluster(t, 1, 0, func(c *Cluster) {
+		f := newBatchFixture(c.Bubble, 0)
 		f.settings.Every = 24 * time.Hour
 		meters := map[string]*syncMeter{}
 		start := func(name string) {
 			meters[name] = &syncMeter{}
-			c.config = func(cfg *actors.Config) {
+			c.Config = func(cfg *actors.Config) {
 				cfg.Backends = f.backends
 				cfg.SyncMeter = meters[name]
 			}
-			c.start(name)
+			c.Start(name)
 		}
 		for _, name := range []string{"n1", "n2", "n3"} {
 			start(name)
 		}
-		settle(5 * time.Second)
-		f.runSync(c.any(0), syncs.StatusSucceeded)
-		ownerNow := func() string { return f.mustSync(c.any(0).Syncs().Get(c.Context(), "s")).Node }
+		Settle(5 * time.Second)
+		f.runSync(c.Any(0), syncs.StatusSucceeded)
+		ownerNow := func() string { return f.mustSync(c.Any(0).Syncs().Get(c.Context(), "s")).Node }
 		want := *meters[ownerNow()].health.Load()
 		if want.LastSuccess.IsZero() || want.LastStatus != syncs.StatusSucceeded {
 			c.Fatalf("the health is %+v", want)
 		}
 		check := func(after string) {
-			settle(time.Minute)
+			Settle(time.Minute)
 			var reporters []string
 			for name, m := range meters { // before any request wakes the sync
 				h := m.health.Load()
@@ -151,14 +151,14 @@ func TestOnlyTheOwnerReportsASync(t *testing.T) {
 			}
 		}
 		first := ownerNow()
-		c.kill(first, true) // its shards stop without a handover, as after the loss of a lease
+		c.Kill(first, true) // its shards stop without a handover, as after the loss of a lease
 		check("a takeover")
 		start(first)
 		check("a restart and a handover")
 		if ownerNow() != first {
 			c.Error("the sync has not moved back")
 		}
-		if _, err := c.any(0).Drain(c.Context(), first); err != nil {
+		if _, err := c.Any(0).Drain(c.Context(), first); err != nil {
 			c.Fatal(err)
 		}
 		check("a drain")
@@ -170,22 +170,22 @@ func TestOnlyTheOwnerReportsASync(t *testing.T) {
 
 func TestARunHasOneSpanAboveItsTransfers(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		f := newBatchFixture(b, 10<<10)
 		f.write(f.from, "small", 2, 10)
 		f.writeLarge()
 		out := tracetest.NewInMemoryExporter()
 		provider := sdk.NewTracerProvider(sdk.WithSyncer(out), sdk.WithIDGenerator(actors.SpanIDs{}))
-		b.config = func(c *actors.Config) {
+		b.Config = func(c *actors.Config) {
 			c.Backends = f.backends
 			c.Tracer = provider.Tracer("test")
 		}
-		sys := b.node()
+		sys := b.Node()
 		started := f.mustSync(f.startSync(sys)).Last().Started
-		settle(5 * time.Second)
+		Settle(5 * time.Second)
 		sys.Abandon()
-		sys = b.node()
-		settle(5 * time.Second)
+		sys = b.Node()
+		Settle(5 * time.Second)
 		f.mustSync(sys.Syncs().Cancel(b.Context(), "s"))
 		f.awaitRun(sys, syncs.StatusCanceled)
 
@@ -208,7 +208,7 @@ func TestARunHasOneSpanAboveItsTransfers(t *testing.T) {
 	})
 }
 
-func wantLimit(b *bubble, limits []string, words string) {
+func wantLimit(b *Bubble, limits []string, words string) {
 	b.Helper()
 	if len(limits) != 1 || !strings.Contains(limits[0], words) {
 		b.Errorf("the limits are %q, want only one with %q", limits, words)
@@ -217,20 +217,20 @@ func wantLimit(b *bubble, limits []string, words string) {
 
 func TestLimitsOfASyncAreNamed(t *testing.T) {
 	t.Parallel()
-	oneRunning := func(_ *bubble, c *actors.Config) {
+	oneRunning := func(_ *Bubble, c *actors.Config) {
 		c.Namespaces = &namespace.Fixed{{Name: namespace.Default, MaxRunning: 1}}
 	}
 	for name, c := range map[string]struct {
-		limit func(*bubble, *actors.Config)
+		limit func(*Bubble, *actors.Config)
 		large bool
 		want  string
 	}{
 		"quota":            {oneRunning, false, "--max-running 1"},
 		"quota, transfers": {oneRunning, true, "--max-running 1"},
-		"slots":            {func(_ *bubble, c *actors.Config) { c.Slots = 1 }, false, "all slots"},
+		"slots":            {func(_ *Bubble, c *actors.Config) { c.Slots = 1 }, false, "all slots"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 1, func(b *bubble) {
+			InBubble(t, 1, func(b *Bubble) {
 				slow := newBatchFixture(b, 1024)
 				slow.settings.Name = "slow"
 				slow.write(slow.from, "f", 1, 1<<20)
@@ -240,15 +240,15 @@ func TestLimitsOfASyncAreNamed(t *testing.T) {
 				} else {
 					f.write(f.from, "f", 1, 10)
 				}
-				b.config = func(cfg *actors.Config) {
+				b.Config = func(cfg *actors.Config) {
 					cfg.Backends = f.backends
 					c.limit(b, cfg)
 				}
-				sys := b.node()
+				sys := b.Node()
 				slow.mustSync(slow.startSync(sys))
-				settle(time.Second)
+				Settle(time.Second)
 				f.mustSync(f.startSync(sys))
-				settle(2 * time.Second)
+				Settle(2 * time.Second)
 				wantLimit(b, sys.Syncs().SyncLimits(b.Context(), "s"), c.want)
 				if limits := sys.Syncs().SyncLimits(b.Context(), "slow"); limits != nil {
 					b.Errorf("the sync that runs has the limits %q", limits)
@@ -268,16 +268,16 @@ func TestSharedResourcesOfASyncAreNamed(t *testing.T) {
 		"--total-rate 1K": func(f *batchFixture, c *actors.Config) { f.settings.Template.TotalRate = "1K" },
 	} {
 		t.Run(want, func(t *testing.T) {
-			inBubble(t, 1, func(b *bubble) {
+			InBubble(t, 1, func(b *Bubble) {
 				f := newBatchFixture(b, 0)
 				f.write(f.from, "f", 12, 512<<10)
-				b.config = func(c *actors.Config) {
+				b.Config = func(c *actors.Config) {
 					c.Backends = f.backends
 					limit(f, c)
 				}
-				sys := b.node()
+				sys := b.Node()
 				f.mustSync(f.startSync(sys))
-				settle(2 * time.Second)
+				Settle(2 * time.Second)
 				wantLimit(b, sys.Syncs().SyncLimits(b.Context(), "s"), want)
 			})
 		})
@@ -310,13 +310,13 @@ func TestLimitsOfAServerAreNamed(t *testing.T) {
 		"the link lte":                           {linkRate: "1K"},
 	} {
 		t.Run(want, func(t *testing.T) {
-			inBubble(t, 1, func(b *bubble) {
+			InBubble(t, 1, func(b *Bubble) {
 				server := folderServer{actorstest.NewSource(256 << 10)}
 				server.Script = func(int, backend.Request) actorstest.Answer { return c.answer }
 				f := newBatchFixture(b, 0)
 				f.settings.Template.Source = place.EndAt("ftp://origin.example/folder/")
 				actorstest.UseSource(f.backends, server)
-				b.config = func(cfg *actors.Config) {
+				b.Config = func(cfg *actors.Config) {
 					cfg.Backends = f.backends
 					cfg.HostRules = actorstest.HostConnections(c.connections)
 					cfg.Links = admission.NewLinks()
@@ -324,9 +324,9 @@ func TestLimitsOfAServerAreNamed(t *testing.T) {
 						b.setLink(cfg.Links, link.Link{}, c.linkRate)
 					}
 				}
-				sys := b.node()
+				sys := b.Node()
 				f.mustSync(f.startSync(sys))
-				settle(6 * time.Second) // the first file is copied alone
+				Settle(6 * time.Second) // the first file is copied alone
 				wantLimit(b, sys.Syncs().SyncLimits(b.Context(), "s"), want)
 			})
 		})
@@ -335,12 +335,12 @@ func TestLimitsOfAServerAreNamed(t *testing.T) {
 
 func TestQuotaOfAWarmSetIsNamed(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		b.config = func(c *actors.Config) { c.Namespaces = &namespace.Fixed{{Name: namespace.Default, MaxRunning: 1}} }
-		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 1024} }
-		sys := b.node()
+	InBubble(t, 1, func(b *Bubble) {
+		b.Config = func(c *actors.Config) { c.Namespaces = &namespace.Fixed{{Name: namespace.Default, MaxRunning: 1}} }
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 1024} }
+		sys := b.Node()
 		b.createWarmSet(sys, warm.Spec{}, strings.Split("abcdefghijkl", "")...)
-		settle(5 * time.Second)
+		Settle(5 * time.Second)
 		set := b.warmSet(sys)
 		limits := sys.WarmLimits(b.Context(), &set)
 		wantLimit(b, slices.DeleteFunc(limits, func(s string) bool { return strings.Contains(s, "speed") }), "--max-running 1")

@@ -18,7 +18,7 @@ func TestFullDestinationEndsTheRunAfterTheRetries(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
 	for _, size := range []int{10, syncs.LargeFile + 1} {
-		inBubble(t, 1, func(b *bubble) {
+		InBubble(t, 1, func(b *Bubble) {
 			f := newBatchFixture(b, 0)
 			f.write(f.from, "f", 1, size)
 			bucket := bucketPlace{b.T, s3test.NewServer(), "bucket-to/", &sourceFaults{}}
@@ -38,9 +38,9 @@ func TestFullDestinationEndsTheRunAfterTheRetries(t *testing.T) {
 				b.Fatalf("Normalize of the sync to the bucket: %v", invalid)
 			}
 			f.settings = spec
-			sys := b.node()
+			sys := b.Node()
 			f.mustSync(f.startSync(sys))
-			settle(time.Second)
+			Settle(time.Second)
 			if run := f.mustSync(sys.Syncs().Get(b.Context(), "s")).Last(); !syncs.IsRetryReason(run.Reason) {
 				b.Errorf("%d bytes: the run is %s: %q", size, run.Status, run.Reason)
 			}

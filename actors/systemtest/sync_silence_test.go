@@ -18,18 +18,18 @@ import (
 // feed is a mirror that expects a file every hour, and tells a webhook and a channel when none comes.
 type feed struct {
 	*batchFixture
-	receiver *receiver
+	receiver *Receiver
 }
 
-func newFeed(b *bubble) *feed {
-	f := &feed{batchFixture: newBatchFixture(b, 0), receiver: &receiver{}}
+func newFeed(b *Bubble) *feed {
+	f := &feed{batchFixture: newBatchFixture(b, 0), receiver: &Receiver{}}
 	f.settings.Delete = ""
 	f.settings.ExpectEvery = time.Hour
-	f.settings.Task = hookTask()
+	f.settings.Task = HookTask()
 	f.settings.Notifications = []request.Notification{{Channel: "ops", Failure: "{id} is {status}: {error}"}}
-	b.config = func(c *actors.Config) {
+	b.Config = func(c *actors.Config) {
 		c.Backends = f.backends
-		c.TaskActions = f.receiver.outlets()
+		c.TaskActions = f.receiver.Outlets()
 	}
 	f.write(f.from, "first", 1, 10)
 	return f
@@ -39,8 +39,8 @@ func newFeed(b *bubble) *feed {
 func (f *feed) want(sys *actors.System, after string, silences int, silent bool) {
 	f.Helper()
 	var events, notices int
-	f.receiver.mu.Lock()
-	for _, d := range f.receiver.deliveries {
+	f.receiver.Mu.Lock()
+	for _, d := range f.receiver.Deliveries {
 		switch body := string(d.Body); {
 		case strings.Contains(body, "s is SILENT: no file has arrived since "):
 			notices++
@@ -48,7 +48,7 @@ func (f *feed) want(sys *actors.System, after string, silences int, silent bool)
 			events++
 		}
 	}
-	f.receiver.mu.Unlock()
+	f.receiver.Mu.Unlock()
 	got := f.mustSync(sys.Syncs().Get(f.Context(), "s")).Silent(time.Now())
 	if events != silences || notices != silences || got != silent {
 		f.Fatalf("after %s there are %d events and %d notices, and silent is %t; want %d of each, and %t", after, events, notices, got, silences, silent)
@@ -57,54 +57,54 @@ func (f *feed) want(sys *actors.System, after string, silences int, silent bool)
 
 func TestSilenceIsReportedOnceAcrossTakeovers(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 1, 0, func(c *testCluster) {
-		f := newFeed(c.bubble)
+	InCluster(t, 1, 0, func(c *Cluster) {
+		f := newFeed(c.Bubble)
 		f.settings.ExpectEvery = 3 * time.Minute
 		for _, name := range []string{"n1", "n2", "n3"} {
-			c.start(name)
+			c.Start(name)
 		}
-		settle(5 * time.Second)
+		Settle(5 * time.Second)
 		killOwner := func() {
-			owner := f.mustSync(c.any(0).Syncs().Get(c.Context(), "s")).Node
-			c.kill(owner, true)
-			settle(time.Minute)
-			c.start(owner)
+			owner := f.mustSync(c.Any(0).Syncs().Get(c.Context(), "s")).Node
+			c.Kill(owner, true)
+			Settle(time.Minute)
+			c.Start(owner)
 		}
-		f.runSync(c.any(0), syncs.StatusSucceeded)
+		f.runSync(c.Any(0), syncs.StatusSucceeded)
 		killOwner()
-		f.want(c.any(0), "a takeover before the time", 0, false)
-		settle(150 * time.Second) // no run is due, and no request wakes the sync
-		f.want(c.any(0), "the time", 1, true)
+		f.want(c.Any(0), "a takeover before the time", 0, false)
+		Settle(150 * time.Second) // no run is due, and no request wakes the sync
+		f.want(c.Any(0), "the time", 1, true)
 		killOwner()
-		settle(time.Minute)
-		f.want(c.any(0), "a takeover during the silence", 1, true)
+		Settle(time.Minute)
+		f.want(c.Any(0), "a takeover during the silence", 1, true)
 		f.write(f.from, "second", 1, 10)
-		f.runSync(c.any(0), syncs.StatusSucceeded)
-		f.want(c.any(0), "an arrival", 1, false)
-		settle(200 * time.Second)
-		f.want(c.any(0), "a second silence", 2, true)
+		f.runSync(c.Any(0), syncs.StatusSucceeded)
+		f.want(c.Any(0), "an arrival", 1, false)
+		Settle(200 * time.Second)
+		f.want(c.Any(0), "a second silence", 2, true)
 	})
 }
 
 func TestFailedRunsAndRepairsAreNoArrivals(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		f := newFeed(b)
 		f.settings.Every = 25 * time.Minute
-		sys := b.node()
+		sys := b.Node()
 		f.runSync(sys, syncs.StatusSucceeded)
 		arrived := f.mustSync(sys.Syncs().Get(b.Context(), "s")).LastArrival
 		if err := os.Remove(filepath.Join(f.to, "first000")); err != nil {
 			b.Fatal(err)
 		}
-		settle(30 * time.Minute)
+		Settle(30 * time.Minute)
 		f.wantEqualFolders()
 		if err := os.RemoveAll(f.from); err != nil {
 			b.Fatal(err)
 		}
-		settle(31 * time.Minute)
+		Settle(31 * time.Minute)
 		f.want(sys, "a repair and a failed run", 1, true)
-		settle(90 * time.Minute)
+		Settle(90 * time.Minute)
 		f.want(sys, "further failed runs", 1, true)
 		if got := f.mustSync(sys.Syncs().Get(b.Context(), "s")).LastArrival; arrived.IsZero() || !got.Equal(arrived) {
 			b.Errorf("the last arrival was at %v and is now at %v; want that it is known and stays", arrived, got)
@@ -112,7 +112,7 @@ func TestFailedRunsAndRepairsAreNoArrivals(t *testing.T) {
 		explains := func(text string) bool {
 			return strings.HasPrefix(text, "s is FAILED: ") && strings.HasSuffix(text, " [source.not_found]")
 		}
-		if texts := f.receiver.texts(); !slices.ContainsFunc(texts, explains) {
+		if texts := f.receiver.Texts(); !slices.ContainsFunc(texts, explains) {
 			b.Errorf("the notices are %q, want one with the message and the code of the failure", texts)
 		}
 	})
@@ -120,14 +120,14 @@ func TestFailedRunsAndRepairsAreNoArrivals(t *testing.T) {
 
 func TestNoticeSaysWhyFilesHaveFailed(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		f := newFeed(b)
 		if err := os.MkdirAll(filepath.Join(f.to, "first000", "occupied"), 0o700); err != nil {
 			b.Fatal(err)
 		}
-		f.runSync(b.node(), syncs.StatusIncomplete)
-		settle(time.Minute)
-		texts := f.receiver.texts()
+		f.runSync(b.Node(), syncs.StatusIncomplete)
+		Settle(time.Minute)
+		texts := f.receiver.Texts()
 		explains := func(text string) bool {
 			return strings.HasPrefix(text, "s is INCOMPLETE: 1 file failed; first000: ") && strings.HasSuffix(text, "]")
 		}
@@ -139,17 +139,17 @@ func TestNoticeSaysWhyFilesHaveFailed(t *testing.T) {
 
 func TestPauseAndSettingsOfASilentSync(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		f := newFeed(b)
-		sys := b.node()
+		sys := b.Node()
 		f.runSync(sys, syncs.StatusSucceeded)
 		f.mustSync(sys.Syncs().Pause(b.Context(), "s"))
-		settle(70 * time.Minute)
+		Settle(70 * time.Minute)
 		f.want(sys, "a long pause", 0, false)
 		f.mustSync(sys.Syncs().Resume(b.Context(), "s"))
-		settle(59 * time.Minute)
+		Settle(59 * time.Minute)
 		f.want(sys, "the end of the pause", 0, false)
-		settle(2 * time.Minute)
+		Settle(2 * time.Minute)
 		f.want(sys, "another hour", 1, true)
 		f.settings.ExpectEvery = 30 * time.Minute
 		f.runSync(sys, syncs.StatusSucceeded)
@@ -157,7 +157,7 @@ func TestPauseAndSettingsOfASilentSync(t *testing.T) {
 		f.settings.ExpectEvery = 70 * time.Minute
 		f.runSync(sys, syncs.StatusSucceeded)
 		f.want(sys, "a longer time", 1, false)
-		settle(10 * time.Minute)
+		Settle(10 * time.Minute)
 		f.want(sys, "the longer time has passed", 2, true)
 	})
 }
@@ -171,7 +171,7 @@ func TestSilenceDoesNotOvertakeTheEventOfAFile(t *testing.T) {
 		in.put("a")
 		in.start()
 		first := in.request()
-		pass(20*time.Minute - 40*time.Second)
+		Pass(20*time.Minute - 40*time.Second)
 		in.change(func() { in.status = http.StatusOK })
 		in.after(time.Minute)
 		if event, err := in.sys.Task(in.Context(), first.TaskID); err != nil || event.State.Phase != task.PhasePending {
@@ -202,7 +202,7 @@ func TestRunThatFindsASilenceWaitsForItsEvent(t *testing.T) {
 		in.onDemand = true
 		in.sweeps = true
 		in.start()
-		pass(2 * time.Minute)
+		Pass(2 * time.Minute)
 		in.put("a")
 		in.want(in.request(), syncs.StatusSucceeded, "", "a")
 		in.wantSilences("the run", 1)

@@ -38,7 +38,7 @@ func (f *batchFixture) mustSync(state *syncs.State, err error) *syncs.State {
 // awaitRun waits until the last run has ended with a status.
 func (f *batchFixture) awaitRun(sys *actors.System, want syncs.Status) *syncs.Run {
 	f.Helper()
-	for end := time.Now().Add(10 * time.Minute); ; settle(time.Second) {
+	for end := time.Now().Add(10 * time.Minute); ; Settle(time.Second) {
 		state := f.mustSync(sys.Syncs().Get(f.Context(), "s"))
 		run := state.Last()
 		if (run != nil && run.Status.Ended() && !state.Queued) || time.Now().After(end) {
@@ -76,9 +76,9 @@ func (f *batchFixture) wantNoTrace(sys *actors.System) {
 	if err := sys.Syncs().Delete(f.Context(), "s"); err != nil {
 		f.Fatal(err)
 	}
-	settle(time.Minute)
+	Settle(time.Minute)
 	for _, prefix := range []string{"shards/", "pages/"} {
-		if keys, err := f.records.List(f.Context(), prefix, "", 10); err != nil || len(keys) > 0 {
+		if keys, err := f.Records.List(f.Context(), prefix, "", 10); err != nil || len(keys) > 0 {
 			f.Errorf("left: %v, %v", keys, err)
 		}
 	}
@@ -89,11 +89,11 @@ func TestSyncSurvivesCrashAtEveryWrite(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
 	for crashed, n := true, 0; crashed && !t.Failed(); n++ {
-		inBubble(t, 1, func(b *bubble) {
+		InBubble(t, 1, func(b *Bubble) {
 			f := newBatchFixture(b, 0)
 			writes := 0
 			reached := atomic.Bool{}
-			b.hook = func(c storagetest.Call) storagetest.Fault {
+			b.Hook = func(c storagetest.Call) storagetest.Fault {
 				if reached.Load() {
 					return storagetest.Fault{Delay: time.Hour}
 				}
@@ -109,13 +109,13 @@ func TestSyncSurvivesCrashAtEveryWrite(t *testing.T) {
 			}
 			f.write(f.from, "f", 2, 10)
 			f.write(f.to, "extra", 1, 10)
-			sys := b.node()
+			sys := b.Node()
 			_, _ = f.startSync(sys)
-			settle(5 * time.Second)
+			Settle(5 * time.Second)
 			crashed = reached.Load()
 			sys.Abandon()
-			b.hook = nil
-			sys = b.node()
+			b.Hook = nil
+			sys = b.Node()
 			if _, err := sys.Syncs().Get(b.Context(), "s"); err != nil {
 				f.mustSync(f.startSync(sys))
 			}
@@ -142,20 +142,20 @@ func (f *batchFixture) published() (n int) {
 
 func TestSyncOfKilledCommandWaitsForTheCommand(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		f := newBatchFixture(b, 1024)
-		b.config = func(c *actors.Config) {
+		b.Config = func(c *actors.Config) {
 			c.Backends = f.backends
 			c.OnDemand = true
 		}
 		f.write(f.from, "f", 20, 1000)
-		sys := b.node()
+		sys := b.Node()
 		f.mustSync(f.startSync(sys))
-		settle(5 * time.Second)
+		Settle(5 * time.Second)
 		sys.Abandon()
-		sys = b.node()
+		sys = b.Node()
 		before := f.published()
-		settle(5 * time.Minute)
+		Settle(5 * time.Minute)
 		if before == 20 || f.published() != before {
 			b.Fatalf("%d files at the start of an unrelated command, %d later", before, f.published())
 		}
@@ -170,23 +170,23 @@ func TestSyncOfKilledCommandWaitsForTheCommand(t *testing.T) {
 
 func TestSyncContinuesOnAnotherNode(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 1, 0, func(c *testCluster) {
-		f := newBatchFixture(c.bubble, 1024)
+	InCluster(t, 1, 0, func(c *Cluster) {
+		f := newBatchFixture(c.Bubble, 1024)
 		f.write(f.from, "f", 20, 1000)
 		for _, name := range []string{"n1", "n2", "n3"} {
-			c.start(name)
+			c.Start(name)
 		}
-		settle(5 * time.Second)
-		node := f.mustSync(f.startSync(c.any(0))).Node
-		settle(5 * time.Second)
-		c.kill(node, true)
-		settle(15 * time.Second)
-		if run := f.awaitRun(c.any(0), syncs.StatusSucceeded); run.Number != 1 || run.Counts.Done[syncs.New].Files != 20 {
+		Settle(5 * time.Second)
+		node := f.mustSync(f.startSync(c.Any(0))).Node
+		Settle(5 * time.Second)
+		c.Kill(node, true)
+		Settle(15 * time.Second)
+		if run := f.awaitRun(c.Any(0), syncs.StatusSucceeded); run.Number != 1 || run.Counts.Done[syncs.New].Files != 20 {
 			c.Errorf("run %d has the counts %+v", run.Number, run.Counts)
 		}
 		f.wantEqualFolders()
-		f.wantNoTrace(c.any(1))
-		if _, err := c.any(0).Syncs().Get(c.Context(), "s"); err == nil || backend.AsError(err).Code != errcode.SyncNotFound {
+		f.wantNoTrace(c.Any(1))
+		if _, err := c.Any(0).Syncs().Get(c.Context(), "s"); err == nil || backend.AsError(err).Code != errcode.SyncNotFound {
 			c.Errorf("after the deletion: %v", err)
 		}
 	})
@@ -194,48 +194,48 @@ func TestSyncContinuesOnAnotherNode(t *testing.T) {
 
 func TestSyncExplainsThatItCannotReachABatch(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 1, 0, func(c *testCluster) {
-		f := newBatchFixture(c.bubble, 0)
+	InCluster(t, 1, 0, func(c *Cluster) {
+		f := newBatchFixture(c.Bubble, 0)
 		f.write(f.from, "f", 101, 1)
-		c.start("n1")
-		c.start("n2")
-		settle(5 * time.Second)
-		sys := c.systems[f.mustSync(c.any(0).Syncs().Create(c.Context(), &f.settings, false, false)).Node]
-		c.refused.set(func(_, kind string) bool { return kind == "entity" })
+		c.Start("n1")
+		c.Start("n2")
+		Settle(5 * time.Second)
+		sys := c.Systems[f.mustSync(c.Any(0).Syncs().Create(c.Context(), &f.settings, false, false)).Node]
+		c.Refused.Set(func(_, kind string) bool { return kind == "entity" })
 		f.mustSync(f.startSync(sys))
-		settle(time.Minute)
+		Settle(time.Minute)
 		run := f.mustSync(sys.Syncs().Get(c.Context(), "s")).Last()
 		if run.Status != syncs.StatusRunning || !strings.HasPrefix(run.Reason, "a batch is not reachable: its node n") {
 			c.Errorf("the run is %s: %q", run.Status, run.Reason)
 		}
-		c.refused.set(nil)
+		c.Refused.Set(nil)
 		f.awaitRun(sys, syncs.StatusSucceeded)
 	})
 }
 
 func TestSlowRemovalOfASyncSaysSo(t *testing.T) {
 	t.Parallel()
-	inCluster(t, 1, 0, func(c *testCluster) {
+	InCluster(t, 1, 0, func(c *Cluster) {
 		slowPages := &storagetest.Faults{Hook: func(call storagetest.Call) storagetest.Fault {
 			if call.Op == storagetest.OpDelete && strings.HasPrefix(call.Name, "pages/") {
 				return storagetest.Fault{Delay: time.Minute}
 			}
 			return storagetest.Fault{}
 		}}
-		f := newBatchFixture(c.bubble, 1024)
-		c.config = func(cfg *actors.Config) {
+		f := newBatchFixture(c.Bubble, 1024)
+		c.Config = func(cfg *actors.Config) {
 			cfg.Backends = f.backends
 			cfg.Pages = slowPages.Records(cfg.Records)
 		}
 		f.write(f.from, "f", 20, 1000)
-		c.start("n1")
-		f.mustSync(f.startSync(c.any(0)))
-		settle(5 * time.Second)
-		if err := c.any(0).Syncs().Delete(c.Context(), "s"); !errcode.Has(err, errcode.State) || !strings.Contains(err.Error(), "runs no more") {
+		c.Start("n1")
+		f.mustSync(f.startSync(c.Any(0)))
+		Settle(5 * time.Second)
+		if err := c.Any(0).Syncs().Delete(c.Context(), "s"); !errcode.Has(err, errcode.State) || !strings.Contains(err.Error(), "runs no more") {
 			c.Errorf("the removal returns %v", err)
 		}
-		settle(5 * time.Minute)
-		if _, err := c.any(0).Syncs().Get(c.Context(), "s"); !errcode.Has(err, errcode.SyncNotFound) {
+		Settle(5 * time.Minute)
+		if _, err := c.Any(0).Syncs().Get(c.Context(), "s"); !errcode.Has(err, errcode.SyncNotFound) {
 			c.Errorf("after the cleanup: %v", err)
 		}
 	})
@@ -243,11 +243,11 @@ func TestSlowRemovalOfASyncSaysSo(t *testing.T) {
 
 func TestSlowSyncDoesNotBlockOtherSyncs(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		quick := newBatchFixture(b, 0)
 		slow := newBatchFixture(b, 1024)
 		buffers := backend.NewBufferPool(4 << 20)
-		b.config = func(c *actors.Config) {
+		b.Config = func(c *actors.Config) {
 			c.Backends = slow.backends
 			c.Buffers = buffers
 		}
@@ -255,9 +255,9 @@ func TestSlowSyncDoesNotBlockOtherSyncs(t *testing.T) {
 		slow.write(slow.from, "f", 6, 1<<20)
 		quick.write(quick.from, "f", 3, 300<<10)
 		quick.write(quick.from, "too large for the budget", 1, 2<<20)
-		sys := b.node()
+		sys := b.Node()
 		slow.mustSync(slow.startSync(sys))
-		settle(5 * time.Second)
+		Settle(5 * time.Second)
 		if buffers.InUse() == 0 {
 			b.Fatal("the slow sync holds none of the node's memory")
 		}
@@ -271,17 +271,17 @@ func TestSlowSyncDoesNotBlockOtherSyncs(t *testing.T) {
 
 func TestRateLimitLeavesConnectionsToOtherSyncs(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		quick := newBatchFixture(b, 0)
 		slow := newBatchFixture(b, 10<<10)
 		slow.settings.Name = "slow"
 		slow.write(slow.from, "f", 64, 20<<10)
 		quick.write(quick.from, "f", 1, 10)
-		sys := b.node()
+		sys := b.Node()
 		slow.mustSync(slow.startSync(sys))
-		settle(3 * time.Second)
+		Settle(3 * time.Second)
 		quick.mustSync(quick.startSync(sys))
-		settle(5 * time.Second)
+		Settle(5 * time.Second)
 		quick.wantEqualFolders()
 	})
 }

@@ -14,17 +14,17 @@ import (
 func TestClusterSecondDeath(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
-	inCluster(t, 20, 3, func(c *testCluster) {
-		c.slow()
-		ids := c.createMany(24, oneConnection)
-		settle(time.Second)
-		c.kill("n3", true)
-		settle(time.Second)
+	InCluster(t, 20, 3, func(c *Cluster) {
+		c.Slow()
+		ids := c.CreateMany(24, OneConnection)
+		Settle(time.Second)
+		c.Kill("n3", true)
+		Settle(time.Second)
 		killed := time.Now()
-		c.kill("n2", true)
-		c.start("n3")
-		settle(time.Until(killed.Add(500 * time.Millisecond)))
-		for i, snap := range c.getAll(ids) {
+		c.Kill("n2", true)
+		c.Start("n3")
+		Settle(time.Until(killed.Add(500 * time.Millisecond)))
+		for i, snap := range c.GetAll(ids) {
 			if snap.State.Phase != transfer.PhaseRunning {
 				t.Errorf("%s is %s half a second after the death of its node", ids[i], snap.State.Phase)
 			}

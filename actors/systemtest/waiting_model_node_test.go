@@ -48,7 +48,7 @@ type waitingNode struct {
 // call makes a call of the node to a server.
 func (n *waitingNode) call(ctx context.Context, do func() error) error {
 	lost := errcode.Errorf(errcode.Connect, "the network is down")
-	pass(n.latency)
+	Pass(n.latency)
 	if n.offline.Load() || ctx.Err() != nil {
 		return lost
 	}
@@ -84,19 +84,19 @@ func (c *waitingCase) start() {
 		}
 		return to, nil
 	}, "s3", "az", "gs", "sftp", "ftp", "webdav")
-	c.config = func(cfg *actors.Config) {
+	c.Config = func(cfg *actors.Config) {
 		cfg.Backends = backends
 		cfg.OnDemand = c.onDemand
-		rareRenewals(cfg)
+		RareRenewals(cfg)
 	}
-	c.hook = func(storagetest.Call) storagetest.Fault {
+	c.Hook = func(storagetest.Call) storagetest.Fault {
 		if _, survives := l.next(); !survives {
 			return storagetest.Fault{Kind: storage.ErrUnknown}
 		}
 		return storagetest.Fault{}
 	}
 	c.life = l
-	c.sys = c.node()
+	c.sys = c.Node()
 }
 
 func (c *waitingCase) must(state *syncs.State, err error) *syncs.State {
@@ -119,7 +119,7 @@ func (c *waitingCase) request(byCommand bool) {
 
 // follow waits until the work has ended, or a condition holds.
 func (c *waitingCase) follow(until func(*syncs.State) bool) *syncs.State {
-	for began := time.Now(); ; settle(c.latency + time.Since(began)/4) {
+	for began := time.Now(); ; Settle(c.latency + time.Since(began)/4) {
 		state := c.state()
 		run := state.Current()
 		if run.Status.Ended() || until(state) {
@@ -151,7 +151,7 @@ func (c *waitingCase) holdUp() {
 	if c.chance(2) {
 		c.letOtherFilesArrive()
 	}
-	settle(0)
+	Settle(0)
 	c.callsLeft.Store(0)
 	c.offline.Store(true)
 	c.waited = !c.state().Current().Status.Ended()
@@ -170,13 +170,13 @@ func (c *waitingCase) holdUp() {
 // but only the others can arrive now.
 func (c *waitingCase) letOtherFilesArrive() {
 	before := textsOf(c.to)
-	pass(recordingTime)
+	Pass(recordingTime)
 	for path, text := range textsOf(c.to) {
 		if text != before[path] && text == c.ordered.source[path] {
 			c.recorded[path] = true
 		}
 	}
-	pass(recordingTime)
+	Pass(recordingTime)
 	c.tell("the node has had time to record %v", c.recorded)
 }
 

@@ -136,16 +136,16 @@ func (c *waitingCase) play() {
 	c.ordered = c.look("at the request")
 	c.holdUp()
 	c.stopped = c.look("at the stop")
-	pass(pick(c, 5*time.Second, 3*time.Minute))
+	Pass(pick(c, 5*time.Second, 3*time.Minute))
 	for range pick(c, 0, 1, 1, 2, 4) {
 		c.userActs()
 	}
 	c.changed = c.look("after the user's changes")
-	pass(pick(c, 0, time.Minute))
+	Pass(pick(c, 0, time.Minute))
 	c.release()
 	c.checkOldOrder(c.awaitResult())
 
-	pass(time.Minute)
+	Pass(time.Minute)
 	before := c.look("at the new request")
 	c.request(c.chance(2))
 	c.checkNewOrder(before, c.awaitResult())

@@ -40,13 +40,13 @@ func (c *waitingCase) prepare() {
 			c.to.put(path, c.text())
 		}
 	}
-	pass(time.Minute) // a mirror adopts a file that has the size and the time of its source
+	Pass(time.Minute) // a mirror adopts a file that has the size and the time of its source
 	for i, path := range c.names {
 		if i < 2 || c.chance(2) {
 			putText(c.from, path, c.sourceText(path))
 		}
 	}
-	pass(time.Minute)
+	Pass(time.Minute)
 }
 
 // mirrorEarlierFiles completes an earlier order, and then removes some of its sources.
@@ -56,11 +56,11 @@ func (c *waitingCase) mirrorEarlierFiles() {
 			c.from.put(path, c.text())
 		}
 	}
-	pass(time.Minute)
+	Pass(time.Minute)
 	c.request(true)
 	c.wantStatus(c.awaitResult(), syncs.StatusSucceeded)
 	c.own = c.to.files()
-	pass(time.Minute)
+	Pass(time.Minute)
 	for _, path := range c.names {
 		if c.chance(2) {
 			c.from.remove(path)

@@ -23,10 +23,10 @@ import (
 )
 
 // createWarmSet creates the set "w" of some files of the source.
-func (b *bubble) createWarmSet(sys *actors.System, spec warm.Spec, names ...string) {
+func (b *Bubble) createWarmSet(sys *actors.System, spec warm.Spec, names ...string) {
 	b.Helper()
 	spec.Name = "w"
-	spec.Download = request.Spec{Destination: place.EndAt(dest("")), Size: content.UnknownSize, Retries: 5}
+	spec.Download = request.Spec{Destination: place.EndAt(Dest("")), Size: content.UnknownSize, Retries: 5}
 	for _, name := range names {
 		spec.List = fmt.Appendf(spec.List, "https://%[1]s.example/%[1]s\n", name)
 	}
@@ -35,7 +35,7 @@ func (b *bubble) createWarmSet(sys *actors.System, spec warm.Spec, names ...stri
 	}
 }
 
-func (b *bubble) warmSet(sys *actors.System) warm.State {
+func (b *Bubble) warmSet(sys *actors.System) warm.State {
 	b.Helper()
 	s, err := sys.WarmSet(b.Context(), "w")
 	if err != nil {
@@ -45,8 +45,8 @@ func (b *bubble) warmSet(sys *actors.System) warm.State {
 }
 
 // hangWhile makes the file "slow" hang while the flag is set.
-func (b *bubble) hangWhile(hangs *atomic.Bool) {
-	b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
+func (b *Bubble) hangWhile(hangs *atomic.Bool) {
+	b.Source.Script = func(_ int, req backend.Request) actorstest.Answer {
 		if hangs.Load() && strings.HasSuffix(req.URL, "/slow") {
 			return actorstest.Answer{Delay: 10 * time.Minute}
 		}
@@ -56,43 +56,43 @@ func (b *bubble) hangWhile(hangs *atomic.Bool) {
 
 func TestIdleWarmSetWaitsWithoutTheStore(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
+	InBubble(t, 1, func(b *Bubble) {
 		var calls atomic.Int64
-		b.config = rareRenewals
-		b.hook = func(c storagetest.Call) storagetest.Fault {
+		b.Config = RareRenewals
+		b.Hook = func(c storagetest.Call) storagetest.Fault {
 			if strings.HasPrefix(c.Name, record.WarmPrefix) {
 				calls.Add(1)
 			}
 			return storagetest.Fault{}
 		}
-		sys := b.node()
+		sys := b.Node()
 		b.createWarmSet(sys, warm.Spec{Every: time.Hour}, "a")
-		settle(5 * time.Second)
+		Settle(5 * time.Second)
 		sys.Abandon()
-		b.node()
-		settle(5 * time.Second)
+		b.Node()
+		Settle(5 * time.Second)
 		calls.Store(0)
-		b.source.Change()
-		settle(59 * time.Minute)
+		b.Source.Change()
+		Settle(59 * time.Minute)
 		if n := calls.Load(); n > 0 {
 			t.Errorf("%d requests to the store between two runs", n)
 		}
-		settle(time.Minute)
-		b.checkResult("a")
+		Settle(time.Minute)
+		b.CheckResult("a")
 	})
 }
 
 func TestCommandDoesNotRunWarmSets(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		sys := b.node()
+	InBubble(t, 1, func(b *Bubble) {
+		sys := b.Node()
 		b.createWarmSet(sys, warm.Spec{Every: time.Minute}, "a")
-		settle(5 * time.Second)
+		Settle(5 * time.Second)
 		before := b.warmSet(sys)
 		sys.Abandon()
-		b.config = func(c *actors.Config) { c.OnDemand = true }
-		sys = b.node()
-		settle(2 * time.Minute)
+		b.Config = func(c *actors.Config) { c.OnDemand = true }
+		sys = b.Node()
+		Settle(2 * time.Minute)
 		if after := b.warmSet(sys); after.Run != before.Run {
 			t.Errorf("the run %s has begun", after.Run)
 		}
@@ -101,17 +101,17 @@ func TestCommandDoesNotRunWarmSets(t *testing.T) {
 
 func TestWarmSetRestartsAfterAPanic(t *testing.T) {
 	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		b.source.Script = func(n int, _ backend.Request) actorstest.Answer {
+	InBubble(t, 1, func(b *Bubble) {
+		b.Source.Script = func(n int, _ backend.Request) actorstest.Answer {
 			if n == 1 {
 				return actorstest.Answer{Panic: "while asking for the size"}
 			}
 			return actorstest.Answer{}
 		}
-		sys := b.node()
+		sys := b.Node()
 		b.createWarmSet(sys, warm.Spec{MaxBytes: 1 << 30}, "a")
-		settle(time.Minute)
-		b.checkResult("a")
+		Settle(time.Minute)
+		b.CheckResult("a")
 		if s := b.warmSet(sys); s.Running || s.Succeeded.IsZero() {
 			t.Errorf("a minute after the panic the set is %+v, want a run that has ended and succeeded", s)
 		}
@@ -121,51 +121,51 @@ func TestWarmSetRestartsAfterAPanic(t *testing.T) {
 // crashInRun starts a run of a warm set and kills the node at its n-th write to a store. The run
 // replaces an old version, and one of its downloads hangs. crashInRun returns false if the run
 // makes fewer than n writes.
-func (b *bubble) crashInRun(n int64, hangs *atomic.Bool) bool {
+func (b *Bubble) crashInRun(n int64, hangs *atomic.Bool) bool {
 	var left atomic.Int64
 	left.Store(1 << 40)
 	b.hangWhile(hangs)
-	b.hook = func(c storagetest.Call) storagetest.Fault {
+	b.Hook = func(c storagetest.Call) storagetest.Fault {
 		changes := []storagetest.Op{storagetest.OpCreate, storagetest.OpSwap, storagetest.OpPut, storagetest.OpRemove}
 		if slices.Contains(changes, c.Op) && !strings.HasPrefix(c.Name, actors.LeasePrefix) && left.Add(-1) < 0 {
 			return storagetest.Fault{Delay: time.Hour, Kind: storagetest.Refused().Kind}
 		}
 		return storagetest.Fault{}
 	}
-	sys := b.node()
+	sys := b.Node()
 	for bound := range int64(2) {
-		b.source.Change()
+		b.Source.Change()
 		b.createWarmSet(sys, warm.Spec{Keep: 2, MaxBytes: bound << 30}, "a")
-		settle(3 * time.Second)
+		Settle(3 * time.Second)
 	}
-	b.source.Change()
+	b.Source.Change()
 	hangs.Store(true)
 	left.Store(n + 1)
 	b.createWarmSet(sys, warm.Spec{Keep: 2}, "a", "slow")
-	settle(4 * time.Second)
+	Settle(4 * time.Second)
 	for _, item := range b.warmSet(sys).Items {
 		for _, v := range item.Versions {
-			if b.objects.Result(strings.TrimPrefix(v.Destination, "file://")) == nil {
+			if b.Objects.Result(strings.TrimPrefix(v.Destination, "file://")) == nil {
 				b.Errorf("%s was removed while the record names it", v.Destination)
 			}
 		}
 	}
 	crashed := left.Load() < 0
 	sys.Abandon()
-	b.hook = nil
+	b.Hook = nil
 	return crashed
 }
 
 // wantNothingOpen fails the test if a transfer or a completion group has not ended.
-func (b *bubble) wantNothingOpen(sys *actors.System) {
+func (b *Bubble) wantNothingOpen(sys *actors.System) {
 	b.Helper()
-	keys, err := b.records.List(b.Context(), "shards/", "", 1000)
+	keys, err := b.Records.List(b.Context(), "shards/", "", 1000)
 	if err != nil {
 		b.Fatal(err)
 	}
 	transfers, entities := record.SplitKeys(keys)
 	for _, id := range transfers {
-		if phase := b.get(sys, id).State.Phase; phase != transfer.PhaseCompleted && phase != transfer.PhaseCanceled {
+		if phase := b.Get(sys, id).State.Phase; phase != transfer.PhaseCompleted && phase != transfer.PhaseCanceled {
 			b.Errorf("%s is %s", id, phase)
 		}
 	}
@@ -181,22 +181,22 @@ func TestInterruptedWarmRunLeavesNothing(t *testing.T) {
 	t.Parallel()
 	for n, crashed := int64(0), true; crashed && !t.Failed(); n++ {
 		remove := n%2 == 1
-		inBubble(t, 1, func(b *bubble) {
+		InBubble(t, 1, func(b *Bubble) {
 			var hangs atomic.Bool
 			crashed = b.crashInRun(n/2, &hangs)
 			hangs.Store(remove)
-			sys := b.node()
+			sys := b.Node()
 			if remove {
 				if err := sys.DeleteWarmSet(b.Context(), "w"); err != nil {
 					b.Fatal(err)
 				}
 			}
-			settle(time.Minute)
+			Settle(time.Minute)
 			b.wantNothingOpen(sys)
-			files := b.objects.Published("/results/")
+			files := b.Objects.Published("/results/")
 			if remove {
 				_, err := sys.WarmSet(b.Context(), "w")
-				b.code(err, errcode.WarmNotFound)
+				b.Code(err, errcode.WarmNotFound)
 				if len(files) != 2 {
 					b.Errorf("crash %d: two versions should stay: %q", n/2, files)
 				}

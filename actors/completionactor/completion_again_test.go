@@ -1,0 +1,145 @@
+package completionactor_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"godwit/actors/systemtest"
+	"godwit/storage/storagetest"
+	"godwit/transfer"
+	"godwit/transfer/completion"
+	"godwit/transfer/errcode"
+)
+
+// replace replaces a completion group that has ended.
+func replace(c *systemtest.Cluster, id string) {
+	c.Helper()
+	spec := completion.Spec{ID: id, Policy: completion.AllFinished, StartOnEnable: true, Task: systemtest.HookTask()}
+	spec.Task.Secret = "" // the one that its receiver knows
+	got, created, err := c.Any(2).RecreateCompletion(c.Context(), spec)
+	if err != nil || !created || got.State.Phase != completion.PhaseOpen || got.Total != 0 {
+		c.Fatalf("%s again: %+v, created %v, %v", id, got, created, err)
+	}
+}
+
+// TestCompletionEveryNight fires a group with the same name every night, after replacing it or
+// deleting and recreating it. Each firing is a separate event about its own members, which may have
+// been downloaded before.
+func TestCompletionEveryNight(t *testing.T) {
+	t.Parallel()
+	systemtest.InThreeNodes(t, 1, func(c *systemtest.Cluster, r *systemtest.Receiver) {
+		for night := range 4 {
+			switch {
+			case night == 0:
+				c.Completion("nightly")
+			case night%2 == 0:
+				replace(c, "nightly")
+			default:
+				if err := c.Any(night).DeleteCompletion(c.Context(), "nightly"); err != nil {
+					t.Fatal(err)
+				}
+				c.Completion("nightly")
+			}
+			c.Create(c.Any(night), c.Spec(fmt.Sprint("t", night), systemtest.InGroup("nightly")), true)
+			if _, created, err := c.Any(night).Create(c.Context(), c.Spec("t0", systemtest.InGroup("nightly")), true); err != nil || created {
+				t.Fatalf("night %d: the first one once more: created %v, %v", night, created, err)
+			}
+			c.Completed(c.Any(night), fmt.Sprint("t", night))
+			c.Enable("nightly")
+			c.WantCompletion("nightly", completion.PhaseDone)
+			systemtest.Settle(time.Minute)
+			want := []string{"t0"}
+			if night > 0 {
+				want = append(want, fmt.Sprint("t", night))
+			}
+			members := []string{}
+			for id := range r.Last().Members {
+				members = append(members, id)
+			}
+			slices.Sort(members)
+			if !slices.Equal(members, want) {
+				t.Errorf("night %d: told of %v, want %v", night, members, want)
+			}
+			if got := c.GetTask("task_nightly"); got.ID != c.TaskOf("nightly") {
+				t.Errorf("night %d: the task of nightly is %s", night, got.ID)
+			}
+			if ids := r.Distinct(); len(ids) != night+1 || len(r.IDs()) != night+1 {
+				t.Errorf("night %d: delivered %v", night, r.IDs())
+			}
+		}
+	})
+}
+
+// TestCompletionAgainTooEarly checks that a group that still waits for a member cannot be replaced,
+// and that the error for an ended group explains how to proceed.
+func TestCompletionAgainTooEarly(t *testing.T) {
+	t.Parallel()
+	systemtest.InCluster(t, 4, 1, func(c *systemtest.Cluster) {
+		c.Slow()
+		c.Completion("g", func(s *completion.Spec) { s.Task = nil })
+		c.Create(c.Any(0), c.Spec("t", systemtest.InGroup("g"), systemtest.OneConnection), true)
+		c.Enable("g")
+		_, _, err := c.Any(0).RecreateCompletion(c.Context(), completion.Spec{ID: "g", Policy: completion.AllFinished})
+		c.Code(err, errcode.State)
+		c.WantCompletion("g", completion.PhaseDone)
+		_, _, err = c.Any(0).Create(c.Context(), c.Spec("late", systemtest.InGroup("g")), true)
+		c.Code(err, errcode.CompletionEnabled)
+		if !strings.Contains(err.Error(), "--again") {
+			t.Errorf("it does not say how to go on: %v", err)
+		}
+		// A deleted transfer is in no group.
+		replacePlain(c, "g")
+		c.Command(c.Any(0), "t", transfer.Purge{})
+	})
+}
+
+func replacePlain(c *systemtest.Cluster, id string) {
+	c.Helper()
+	if _, _, err := c.Any(0).RecreateCompletion(c.Context(), completion.Spec{ID: id, Policy: completion.AllFinished}); err != nil {
+		c.Fatal(err)
+	}
+}
+
+// TestCompletionForgetsMembers deletes a group of an older version while the store refuses to
+// delete its markers. The next group with that name has only its own members.
+func TestCompletionForgetsMembers(t *testing.T) {
+	t.Parallel()
+	systemtest.InCluster(t, 1, 0, func(c *systemtest.Cluster) {
+		c.WithReceiver()
+		var away atomic.Bool
+		c.Hook = func(call storagetest.Call) storagetest.Fault {
+			if away.Load() && call.Op == storagetest.OpDelete && strings.HasPrefix(call.Name, "members/") {
+				return storagetest.Refused()
+			}
+			return storagetest.Fault{}
+		}
+		c.Start("n1")
+		for _, member := range []string{"monday", "tuesday"} {
+			c.Completion("nightly")
+			c.Create(c.Any(0), c.Spec(member, systemtest.InGroup("nightly")), true)
+			c.Completed(c.Any(0), member)
+			c.Enable("nightly")
+			if got := c.WantCompletion("nightly", completion.PhaseDone); got.Total != 1 {
+				t.Errorf("%s: the group has %d members", member, got.Total)
+			}
+			if _, err := c.Records.Create(c.Context(), "members/nightly/"+member, []byte(member)); err != nil {
+				t.Fatal(err)
+			}
+			away.Store(true)
+			deleted := make(chan error, 1)
+			go func() { deleted <- c.Any(0).DeleteCompletion(c.Context(), "nightly") }()
+			systemtest.Settle(5 * time.Second)
+			away.Store(false)
+			if err := <-deleted; err != nil {
+				t.Error(err)
+			}
+			if keys, err := c.Records.List(c.Context(), "members/", "", 10); err != nil || len(keys) > 0 {
+				t.Errorf("left behind: %v, %v", keys, err)
+			}
+		}
+	})
+}
