@@ -5,6 +5,7 @@ package systemtest
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -309,6 +310,11 @@ func (p *trip) check() {
 	}
 	if !p.fault.sameSecond {
 		modified = modified.Add(time.Minute)
+	} else if p.way == crashed && slices.Contains(fileBackends, p.destination) {
+		// The old copy has the time of its source, which is ahead. A file server has no other time, so after the
+		// crash the copy would count as written while the work waited.
+		past := time.Now().Add(-time.Hour)
+		p.must(os.Chtimes(filepath.Join(p.to, routeFile), past, past))
 	}
 	p.put(p.newVersion[:p.size], modified)
 	p.later.Store(true)
