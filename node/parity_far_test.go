@@ -53,6 +53,10 @@ func (f *farSide) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusNoContent) // speaks nothing
 		return
 	}
+	if r.Method == http.MethodGet { // an upload that has waited looks for a newer file
+		http.NotFound(w, r)
+		return
+	}
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		return // it was cut off
