@@ -18,6 +18,10 @@ func TestDisplacementBy(t *testing.T) {
 	tomorrow := time.Unix(1e9, 0).Add(24 * time.Hour)
 	queued := func(s *State) { s.Phase = PhaseQueued }
 	publishing := func(s *State) { s.Phase = PhaseCompleting }
+	renamed := func(s *State) {
+		s.Delivered = true
+		s.Renames = true
+	}
 	delivered := func(s *State) {
 		s.Phase = PhaseCompleting
 		s.Delivered = true
@@ -46,7 +50,7 @@ func TestDisplacementBy(t *testing.T) {
 		"crash while publishing":     {earlier: publishing, events: []Event{crash, Granted{}}, want: DisplacedStalled},
 		"its cancel awaits a store":  {earlier: publishing, events: []Event{storeAway, Cancel{}}, later: keepsFile, want: DisplacedStalled},
 		"a newer download is named":  {events: outage, later: named(tomorrow), want: DisplacedStalled},
-		"a rename has failed":        {earlier: func(s *State) { s.Delivered, s.Renames = true, true }, events: outage, want: DisplacedStalled},
+		"a rename has failed":        {earlier: renamed, events: outage, want: DisplacedStalled},
 		"paused upload":              {earlier: upload, events: []Event{Pause{}}, later: keepsFile, want: DisplacedPaused},
 		"paused upload of a sync":    {earlier: upload, events: []Event{Pause{}}, ofSync: true, want: DisplacedPaused},
 		"paused, and then a command": {events: []Event{Pause{}}, later: func(s *State) { s.Spec.ID = request.DeriveID("a", "b") }, want: DisplacedPaused},
