@@ -203,7 +203,10 @@ func (s *Spec) OnOneServer() bool {
 }
 
 // DefaultPlaces is like [Spec.Places], without the ends whose accounts select their own server.
-func (s *Spec) DefaultPlaces() []place.Place {
+// It is small enough to be inlined, so that the slice can stay on the stack: each request of a transfer calls it.
+func (s *Spec) DefaultPlaces() []place.Place { return s.appendDefaultPlaces(make([]place.Place, 0, 4)) }
+
+func (s *Spec) appendDefaultPlaces(places []place.Place) []place.Place {
 	others := *s
 	if s.Source.Account.HasOwnServer() {
 		others.Source.Place = place.Place{}
@@ -211,7 +214,7 @@ func (s *Spec) DefaultPlaces() []place.Place {
 	if s.Destination.Account.HasOwnServer() {
 		others.Destination.Place = place.Place{}
 	}
-	return others.Places()
+	return others.appendPlaces(places)
 }
 
 // HasHostLimits reports whether the user has limited the requests to an end.
@@ -256,7 +259,6 @@ func (s *Spec) UsesRemote(name string) bool {
 }
 
 // Places returns what a transfer writes and reads, except its mirrors. Some of the places may be zero.
-// It is small enough to be inlined, so that the slice can stay on the stack: each write of a record calls it.
 func (s *Spec) Places() []place.Place { return s.appendPlaces(make([]place.Place, 0, 4)) }
 
 func (s *Spec) appendPlaces(places []place.Place) []place.Place {
