@@ -27,8 +27,7 @@ func New(c *client.Client) *Manager {
 	return m
 }
 
-// Start returns when the transfer no longer depends on this program. After an outage or a crash, Overwrite covers only
-// a file that was written before the last Start of the request.
+// Start returns when the transfer no longer depends on this program.
 func (m *Manager) Start(ctx context.Context, r Request) (*Transfer, error) {
 	t, err := m.message(r)
 	if err != nil {
