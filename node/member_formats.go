@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -65,5 +66,7 @@ func (m *member) refuseOutdated(ctx context.Context, from string, body []byte) *
 	cfg.Logger.WarnContext(ctx, "refused a node whose version is too old", slog.String("node", from))
 	reason := fmt.Sprintf("a version of godwit that works only with %s or later: upgrade this node, and ignore the advice about folders. "+
 		"Node %s runs version %s", record.LastRelease, cfg.Name, cfg.Version)
-	return &clusterpb.HelloResult{SameKey: true, Roots: append(hello.GetRoots(), reason), Shared: hello.GetRoots()}
+	// Version 0.6.0 does not name its roots. Without those of this node, it would report them as missing here instead.
+	roots := slices.Concat(hello.GetRoots(), []string{reason}, cfg.FileRoots)
+	return &clusterpb.HelloResult{SameKey: true, Roots: roots, Shared: hello.GetRoots()}
 }
