@@ -107,7 +107,7 @@ func TestDisplacementStopsPublishing(t *testing.T) {
 		t.Fatalf("the transfer is %s because of %q, with the effects %v", r.Phase, r.CancelReason, effects)
 	}
 	if late := r.apply(Published{}); len(late) > 0 || r.StillNeeds(Complete{}) {
-		t.Errorf("the canceled move goes on: %v", late)
+		t.Errorf("the canceled move continues: %v", late)
 	}
 }
 

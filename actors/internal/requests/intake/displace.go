@@ -60,7 +60,7 @@ func (in *Intake) freeDestination(ctx context.Context, t *transfer.State, reques
 			displaced = id
 		}
 	}
-	return displaced, true // a rival may also have ended by itself
+	return displaced, true // a rival may also have finished meanwhile
 }
 
 // isKnownAsFile reports whether an earlier upload has found that the URL of t names a file.
