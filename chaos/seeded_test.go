@@ -97,7 +97,7 @@ var protocolBugs = map[string]string{
 	"unsynced_bytes": "sftp-up",
 }
 
-// moveBugs are those that TestMoveModel of package systemtest must detect as a lost file or a false event.
+// moveBugs are those that TestMoveModel of package syncactor must detect as a lost file or a false event.
 var moveBugs = []string{"missing_copy", "unread_copy", "broken_link"}
 
 // patchedSources applies all patches, and returns the changed and the added files by their path in the module.
@@ -258,12 +258,12 @@ func TestProtocolBugsAreSeen(t *testing.T) {
 
 func TestMoveBugsAreSeen(t *testing.T) {
 	long(t)
-	program := buildSeeded(t, "../actors/systemtest", "test", "-c", "-tags=integration", "-vet=off")
+	program := buildSeeded(t, "../actors/syncactor", "test", "-c", "-tags=integration", "-vet=off")
 	violation := regexp.MustCompile(`GODWIT_TEST_SEED=\d+: (.* is lost|an event names .*)`)
 	for _, name := range moveBugs {
 		t.Run(name, func(t *testing.T) {
 			cmd := exec.CommandContext(t.Context(), program, "-test.run", "TestMoveModel$")
-			cmd.Dir = "../actors/systemtest"
+			cmd.Dir = "../actors/syncactor"
 			cmd.Env = append(cmd.Environ(), bugVariable+"="+name, "GODWIT_TEST_SEED=1")
 			out, err := cmd.CombinedOutput()
 			if !violation.Match(out) {

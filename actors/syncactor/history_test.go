@@ -82,7 +82,7 @@ func TestHistoryOutlastsIdleRunsOutagesAndNodes(t *testing.T) {
 }
 
 func TestHistoryKeepsOnlyTheChangesOfALargeFolder(t *testing.T) {
-	speedtest.Full(t)
+	speedtest.Slow(t)
 	inBubble(t, func(f *fixture) {
 		f.start()
 		f.write(f.from, "m", 1100, 1)

@@ -102,7 +102,7 @@ func (f *fixture) useBuckets(b *equalBuckets) {
 }
 
 func TestUnchangedBucketsAreListedInRanges(t *testing.T) {
-	speedtest.Full(t)
+	speedtest.Slow(t)
 	syncUnchangedKeys(t, 50_000, 3*time.Second)
 }
 

@@ -26,6 +26,9 @@ import (
 // PartSize is the size of a part in virtual time, in bytes.
 const PartSize = 64 << 10
 
+// OwnLease is the key of the lease of the node that [Bubble.Node] starts.
+const OwnLease = "nodes/n1"
+
 // Bubble is an environment without I/O for testing/synctest: time is virtual, and synctest.Wait
 // returns when nothing runs.
 type Bubble struct {
@@ -41,7 +44,8 @@ type Bubble struct {
 	clock func() time.Time
 	Meter *meter
 	log   *errorLog
-	lives int
+	// Lives counts the starts of the node.
+	Lives int
 }
 
 // InBubble runs a test in virtual time. The size of the source's content is parts times PartSize.
@@ -92,11 +96,11 @@ func RareRenewals(c *actors.Config) {
 
 // TryNode is like Node, but returns the error of the start.
 func (b *Bubble) TryNode(ctx context.Context) (*actors.System, error) {
-	b.lives++
+	b.Lives++
 	faults := &storagetest.Faults{Hook: b.Hook}
 	cfg := actors.Config{
 		Node:        "n1",
-		Incarnation: fmt.Sprint("life-", b.lives),
+		Incarnation: fmt.Sprint("life-", b.Lives),
 		Records:     faults.Records(b.Records),
 		Backends:    actorstest.Backends(b.Source, map[string]backend.PartWriter{"file": faults.Objects(b.Objects)}),
 		Sealer:      actorstest.Sealer{},

@@ -2,18 +2,12 @@ package systemtest
 
 import (
 	"fmt"
-	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/internal/sharding/ownership"
 	"godwit/internal/costtest"
 	"godwit/internal/invariants/invariantstest"
-	"godwit/storage/storagetest"
-	"godwit/transfer/syncs"
 )
 
 // TestCostOfSmallDownload bounds what the engine spends on each small file, from its creation to its
@@ -43,37 +37,6 @@ func TestCostOfSmallDownload(t *testing.T) {
 		}
 		for i := range files {
 			b.Completed(sys, fmt.Sprint(i))
-		}
-	})
-}
-
-// TestCostOfASyncRun bounds the requests to the state store, apart from the node's lease, for a
-// scheduled run that finds no change. The manual has the figures.
-func TestCostOfASyncRun(t *testing.T) {
-	InBubble(t, 1, func(b *Bubble) {
-		var requests atomic.Int64
-		b.Hook = func(c storagetest.Call) storagetest.Fault {
-			free := c.Op == storagetest.OpDelete
-			if !free && !strings.HasPrefix(c.Name, ownership.LeasePrefix) {
-				requests.Add(1)
-			}
-			return storagetest.Fault{}
-		}
-		f := newBatchFixture(b, 0)
-		f.write(f.from, "f", 1, 1)
-		f.settings.Every = time.Minute
-		b.Config = func(c *actors.Config) {
-			c.Backends = f.backends
-			storeOverNetwork(c)
-		}
-		sys := b.Node()
-		f.mustSync(f.startSync(sys))
-		Settle(50 * time.Second)
-		requests.Store(0)
-		Settle(time.Minute)
-		n := requests.Load()
-		if run := f.awaitRun(sys, syncs.StatusSucceeded); run.Number != 2 || n > 15 {
-			b.Errorf("run %d took %d requests", run.Number, n)
 		}
 	})
 }

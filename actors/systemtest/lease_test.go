@@ -23,8 +23,6 @@ import (
 	"godwit/transfer/request"
 )
 
-const ownLease = "nodes/n1"
-
 // TestLeaseNotRenewable makes the lease fail while transfers run: the node suspends all of them,
 // writes nothing, and resumes them without reading a record when the lease can be written again.
 func TestLeaseNotRenewable(t *testing.T) {
@@ -32,7 +30,7 @@ func TestLeaseNotRenewable(t *testing.T) {
 	InBubble(t, 8, func(b *Bubble) {
 		var away, watched atomic.Bool
 		b.Hook = func(c storagetest.Call) storagetest.Fault {
-			if away.Load() && c.Name == ownLease {
+			if away.Load() && c.Name == OwnLease {
 				return storagetest.Refused()
 			}
 			if watched.Load() && away.Load() && c.Op != storagetest.OpGet {
@@ -127,7 +125,7 @@ func TestLeaseWriteLost(t *testing.T) {
 			InBubble(t, 60, func(b *Bubble) {
 				var armed atomic.Bool
 				b.Hook = func(c storagetest.Call) storagetest.Fault {
-					if c.Name == ownLease && c.Op == storagetest.OpSwap && armed.CompareAndSwap(true, false) {
+					if c.Name == OwnLease && c.Op == storagetest.OpSwap && armed.CompareAndSwap(true, false) {
 						return fault
 					}
 					return storagetest.Fault{}
@@ -156,7 +154,7 @@ func TestLeaseRegainedOnce(t *testing.T) {
 		var away atomic.Bool
 		answers := make(chan struct{})
 		b.Hook = func(c storagetest.Call) storagetest.Fault {
-			if away.Load() && c.Name == ownLease {
+			if away.Load() && c.Name == OwnLease {
 				return storagetest.Fault{Until: answers}
 			}
 			return storagetest.Fault{}
@@ -239,7 +237,7 @@ func TestLeaseReplyLost(t *testing.T) {
 		var lost atomic.Int32
 		b.Hook = func(c storagetest.Call) storagetest.Fault {
 			switch {
-			case c.Name != ownLease:
+			case c.Name != OwnLease:
 			case c.Op == storagetest.OpSwap && lost.CompareAndSwap(0, 1):
 				return storagetest.LostReply()
 			case c.Op == storagetest.OpGet && lost.CompareAndSwap(1, 2):
@@ -266,7 +264,7 @@ func TestLeaseReplyLost(t *testing.T) {
 
 func (b *Bubble) lease() *recordpb.Lease {
 	b.Helper()
-	rec, err := b.Records.Get(b.Context(), ownLease)
+	rec, err := b.Records.Get(b.Context(), OwnLease)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -280,13 +278,13 @@ func (b *Bubble) lease() *recordpb.Lease {
 // revoke revokes the lease of n1, as another node would.
 func (b *Bubble) revoke() {
 	b.Helper()
-	rec, err := b.Records.Get(b.Context(), ownLease)
+	rec, err := b.Records.Get(b.Context(), OwnLease)
 	if err != nil {
 		b.Fatal(err)
 	}
 	body, err := proto.Marshal(ownership.Revoked(b.lease(), ownership.Nobody, "n9", false))
 	if err == nil {
-		_, err = b.Records.CompareAndSwap(b.Context(), ownLease, body, rec.Version)
+		_, err = b.Records.CompareAndSwap(b.Context(), OwnLease, body, rec.Version)
 	}
 	if err != nil {
 		b.Fatal(err)
@@ -348,7 +346,7 @@ func TestStopWhileRenewing(t *testing.T) {
 			InBubble(t, 4, func(b *Bubble) {
 				since := time.Now()
 				b.Hook = func(c storagetest.Call) storagetest.Fault {
-					if at := time.Since(since); c.Name == ownLease && c.Op == storagetest.OpSwap && at < 5*time.Second {
+					if at := time.Since(since); c.Name == OwnLease && c.Op == storagetest.OpSwap && at < 5*time.Second {
 						return fault
 					}
 					return storagetest.Fault{}

@@ -30,24 +30,11 @@ func (b *Bubble) withLink(l link.Link, timetable string) func() *admission.Links
 			links.Now = b.clock
 		}
 		if timetable != "" {
-			b.setLink(links, l, timetable)
+			b.SetLink(links, l, timetable)
 		}
 		c.Links = links
 	}
 	return func() *admission.Links { return links }
-}
-
-func (b *Bubble) setLink(links *admission.Links, l link.Link, timetable string) {
-	b.Helper()
-	table, err := link.ParseTimetable(timetable)
-	if err != nil {
-		b.Fatal(err)
-	}
-	l.Name = "lte"
-	l.Timetable = table
-	l.Location = time.UTC
-	l.Rates = link.Rates{Down: link.Unlimited, Up: link.Unlimited}
-	links.Set(admission.LinksConfig{Links: []*link.Link{&l}})
 }
 
 // waits checks that a transfer waits for the given reason only.
@@ -123,7 +110,7 @@ func TestCostPolicy(t *testing.T) {
 		Settle(time.Second)
 		b.Want(sys, "changed", transfer.PhaseCompleted)
 		b.waits(sys, "patient", transfer.PauseCostedNetwork, "is metered")
-		b.setLink(links(), link.Link{Class: link.Free}, "off")
+		b.SetLink(links(), link.Link{Class: link.Free}, "off")
 		Settle(time.Second)
 		b.Want(sys, "patient", transfer.PhaseCompleted)
 		if s := b.Want(sys, "paused", transfer.PhasePaused).State; !slices.Equal(s.Pauses, []transfer.PauseReason{transfer.PauseApplication}) {

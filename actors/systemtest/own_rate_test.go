@@ -1,36 +1,24 @@
 package systemtest
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
 	"godwit/actors/actorstest"
-	"godwit/actors/internal/base/message"
 	"godwit/internal/speedtest"
-	"godwit/storage/pages"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
-
-// byMinute returns a schedule that switches to the next rate every minute, starting now.
-func byMinute(rates ...string) (schedule string) {
-	for i, rate := range rates {
-		schedule += fmt.Sprintf("%s,%s ", time.Now().Add(time.Duration(i)*time.Minute).Format("15:04"), rate)
-	}
-	return schedule
-}
 
 func TestTransferFollowsItsSchedule(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
 	InBubble(t, 512, func(b *Bubble) {
 		sys := b.Node()
-		b.Create(sys, b.Spec("a", func(s *request.Spec) { s.RateSchedule = byMinute("1K", "8K", "0", "off") }), true)
+		b.Create(sys, b.Spec("a", func(s *request.Spec) { s.RateSchedule = ByMinute("1K", "8K", "0", "off") }), true)
 		for _, want := range []int{60 << 10, 540 << 10} {
 			Settle(time.Minute)
 			if got := b.Meter.Count("received"); got < want*3/4 || got > want*5/4 {
@@ -42,24 +30,6 @@ func TestTransferFollowsItsSchedule(t *testing.T) {
 		Settle(35 * time.Second)
 		b.Want(sys, "a", transfer.PhaseCompleted)
 		b.CheckResult("a")
-	})
-}
-
-func TestBatchFollowsItsSchedule(t *testing.T) {
-	t.Parallel()
-	InBubble(t, 1, func(b *Bubble) {
-		f := newBatchFixture(b, 0)
-		f.settings.Template.RateSchedule = byMinute("2K", "0", "off")
-		f.write(f.from, "f", 60, 4<<10)
-		sys := b.Node()
-		f.ask(sys, "b1", message.OpCreate, f.plan("b1"))
-		counts := pages.CountsOf(f.poll(sys, "b1", 110*time.Second).GetCounts())
-		if got := counts.Done[syncs.New].Files; got < 25 || got > 35 {
-			b.Errorf("%d files of 4 KiB were copied in a minute at 2 KiB/s and during a stop", got)
-		}
-		if status := f.poll(sys, "b1", 15*time.Second); status.GetResult() == nil {
-			b.Errorf("the batch has not ended without a limit: %v", status)
-		}
 	})
 }
 

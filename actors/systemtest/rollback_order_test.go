@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,11 +15,9 @@ import (
 	"godwit/internal/speedtest"
 	"godwit/internal/webhook"
 	"godwit/storage"
-	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // forgetfulStore loses the first record whose key has a part, like a rollback that undoes only that write.
@@ -86,50 +83,6 @@ func TestRollbackLosesNoTaskOfAGroup(t *testing.T) {
 	})
 }
 
-// TestRollbackLosesNoEvent goes back to before the event's task at each of the following writes.
-func TestRollbackLosesNoEvent(t *testing.T) {
-	speedtest.Slow(t)
-	t.Parallel()
-	for writes := range 4 {
-		t.Run(fmt.Sprint(writes), func(t *testing.T) {
-			inInbox(t, func(in *inbox) {
-				var mu sync.Mutex
-				var restore func()
-				in.Hook = func(c storagetest.Call) storagetest.Fault {
-					mu.Lock()
-					defer mu.Unlock()
-					switch {
-					case restore == nil && c.Op == storagetest.OpCreate && strings.Contains(c.Name, "/k/"):
-						restore = in.Records.Snapshot()
-					case restore != nil && c.Op == storagetest.OpSwap:
-						if writes == 0 {
-							restore()
-						}
-						writes--
-					}
-					return storagetest.Fault{}
-				}
-				in.failsOver = true
-				in.put("a")
-				in.start()
-				in.change(func() { in.status = http.StatusServiceUnavailable })
-				if _, err := in.sys.Syncs().Run(in.Context(), "s", false); err != nil {
-					t.Fatal(err)
-				}
-				Settle(10 * time.Second)
-				in.change(func() { in.status = http.StatusOK })
-				_, _ = in.sys.Syncs().Get(in.Context(), "s") // a failover without an outage may show only in the next read
-				Settle(5 * time.Minute)
-				in.change(func() {
-					if len(in.taken) != 1 {
-						t.Error("no event has named the file")
-					}
-				})
-			})
-		})
-	}
-}
-
 func TestRollbackLosesNoPageOfMembers(t *testing.T) {
 	speedtest.Full(t)
 	t.Parallel()
@@ -173,53 +126,5 @@ func TestTaskWaitsForALostCancellation(t *testing.T) {
 		if len(r.IDs()) != 1 || r.Last().Canceled != 1 {
 			t.Errorf("the deliveries are %q, want one that reports the member as canceled", r.IDs())
 		}
-	})
-}
-
-// TestRollbackLosesNoCopy loses a run that has copied a file, which the partner then takes back.
-func TestRollbackLosesNoCopy(t *testing.T) {
-	inInbox(t, func(in *inbox) {
-		in.failsOver = true
-		in.stalls = "large"
-		in.start()
-		restore := in.Records.Snapshot()
-		in.put("a", "large")
-		in.request()
-		in.change(func() { delete(in.from.nodes, inboxDir+"a") })
-		restore()
-		Settle(10 * time.Second)
-		in.change(func() { in.stalls = "" })
-		Settle(time.Minute)
-		in.want(in.request(), syncs.StatusSucceeded, "", "large a")
-	})
-}
-
-// TestRollbackDuringARecovery loses the restored state of an inbox again, before the node's next lease.
-func TestRollbackDuringARecovery(t *testing.T) {
-	inInbox(t, func(in *inbox) {
-		var restore func()
-		var recovering, restored atomic.Bool
-		in.Hook = func(c storagetest.Call) storagetest.Fault {
-			switch {
-			case c.Op != storagetest.OpSwap:
-			case strings.HasSuffix(c.Name, "/s/s") && recovering.Swap(false):
-				restored.Store(true)
-			case c.Name == ownLease && restored.Swap(false):
-				restore()
-			}
-			return storagetest.Fault{}
-		}
-		in.failsOver = true
-		in.status = http.StatusServiceUnavailable
-		in.start()
-		restore = in.Records.Snapshot()
-		in.put("a")
-		in.request()
-		restore()
-		recovering.Store(true)
-		Settle(20 * time.Second)
-		in.change(func() { in.status = http.StatusOK })
-		Settle(5 * time.Minute)
-		in.want(in.request(), syncs.StatusSucceeded, "", "a")
 	})
 }

@@ -1,7 +1,6 @@
 package systemtest
 
 import (
-	"net/http"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -14,7 +13,6 @@ import (
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // withRollbacks runs a test whose downloads take 8 s, and checks how many rollbacks the node reports. Without
@@ -126,7 +124,7 @@ func TestRollbackBetweenRenewals(t *testing.T) {
 			withRollbacks(t, tc.remote, tc.reports, func(b *Bubble) {
 				var away atomic.Bool
 				b.Hook = func(c storagetest.Call) storagetest.Fault {
-					if c.Name == ownLease && away.Swap(false) {
+					if c.Name == OwnLease && away.Swap(false) {
 						return storagetest.Refused()
 					}
 					return storagetest.Fault{}
@@ -163,28 +161,6 @@ func TestDeletionIsRolledBackBetweenRenewals(t *testing.T) {
 		restore()
 		Settle(20 * time.Second)
 		b.CheckResult("a")
-	})
-}
-
-// TestInboxOutlivesARollback loses a whole run whose event was not delivered. The next event would make the
-// recipient destroy the only copies.
-func TestInboxOutlivesARollback(t *testing.T) {
-	inInbox(t, func(in *inbox) {
-		in.failsOver = true
-		in.sweeps = true
-		in.status = http.StatusServiceUnavailable
-		in.start()
-		restore := in.Records.Snapshot()
-		in.put("a", "b")
-		in.want(in.request(), syncs.StatusSucceeded, "", "")
-		restore()
-		in.change(func() { in.status = http.StatusOK })
-		in.put("c")
-		Settle(10 * time.Second)
-		in.want(in.request(), syncs.StatusSucceeded, "", "a b c")
-		if len(in.taken) != 3 {
-			t.Errorf("the recipient has only %v", in.taken)
-		}
 	})
 }
 

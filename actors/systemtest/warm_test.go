@@ -17,6 +17,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/warm"
@@ -205,4 +206,18 @@ func TestInterruptedWarmRunLeavesNothing(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestQuotaOfAWarmSetIsNamed(t *testing.T) {
+	t.Parallel()
+	InBubble(t, 1, func(b *Bubble) {
+		b.Config = func(c *actors.Config) { c.Namespaces = &namespace.Fixed{{Name: namespace.Default, MaxRunning: 1}} }
+		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 1024} }
+		sys := b.Node()
+		b.createWarmSet(sys, warm.Spec{}, strings.Split("abcdefghijkl", "")...)
+		Settle(5 * time.Second)
+		set := b.warmSet(sys)
+		limits := sys.WarmLimits(b.Context(), &set)
+		b.WantLimit(slices.DeleteFunc(limits, func(s string) bool { return strings.Contains(s, "speed") }), "--max-running 1")
+	})
 }

@@ -279,7 +279,7 @@ func (c *Copied) findCopy(ctx context.Context) error {
 // The copy on a file server may be a link to the source, which findCopy notices because the link is broken.
 // But if the sender has just stored a new file under the source's name, the link leads to that file and
 // passes for a copy. The source would be removed without having been copied. So the copy is read again.
-// TestMoveModelWithLinkToSuccessor in actors/systemtest shows this.
+// TestMoveModelWithLinkToSuccessor in actors/syncactor shows this.
 func (c *Copied) checkNotSuccessor(ctx context.Context) error {
 	scheme := c.Copy.At.Scheme()
 	if c.Copy.Backend == nil || !c.HasCRC64 || !scheme.HasHost() || scheme.HasBuckets() {

@@ -25,7 +25,7 @@ type page struct {
 
 // publishing returns the context for the requests that publish a file. If such a request were cut off, the recipient of
 // an outbox could collect a file that the run has not recorded, and the file would be delivered again. So when ctx
-// ends, no further change begins, but one that has begun gets its answer. TestFeedModel in package systemtest shows this.
+// ends, no further change begins, but one that has begun gets its answer. TestFeedModel in package syncactor shows this.
 func (p *page) publishing(ctx context.Context) (_ context.Context, done func()) {
 	if p.grace == nil || !p.rules.Outbox || ctx.Err() != nil {
 		return ctx, func() {}

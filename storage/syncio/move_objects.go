@@ -57,7 +57,7 @@ func (c *copier) keepingAttributes(ctx context.Context, e *syncs.Entry, action f
 	// The copy has been written to an outbox, and the check of its attributes was interrupted or has found no
 	// file. The recipient may collect the copy before the next attempt, which would then send the file a
 	// second time. So in an outbox, only a copy that is known to lack its attributes is a failure.
-	// TestMoveModelWithPausedOutbox in actors/systemtest shows this.
+	// TestMoveModelWithPausedOutbox in actors/syncactor shows this.
 	if err != nil && c.rules.Outbox && (ctx.Err() != nil || filetree.IsMissing(err) || !filetree.IsRefused(err)) {
 		return nil
 	}

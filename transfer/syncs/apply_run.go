@@ -136,13 +136,13 @@ func (m *machine) startStep(step Step) {
 	case m.mustCheckEvents() && m.Spec.Outbox:
 		// The recipient may be back hours before the next attempt of a failed event is due, and would learn of
 		// newer files first. An outbox does not wait for the event, but each run tries it once.
-		// TestEachRunOfAnOutboxTriesItsOpenEvents in package systemtest shows this.
+		// TestEachRunOfAnOutboxTriesItsOpenEvents in package syncactor shows this.
 		m.call(TryEvents{m.OpenEvents})
 	case m.mustCheckEvents():
 		// An event of this move has not been delivered yet, and its recipient may clear the whole destination
 		// when it gets the event. Files that the run moved in the meantime would be cleared before any event
 		// names them, and their sources would be gone. The step waits for the event.
-		// TestInboxWaitsForItsOpenEvent in package systemtest shows this.
+		// TestInboxWaitsForItsOpenEvent in package syncactor shows this.
 		m.call(CheckEvents{m.OpenEvents, m.activity.awaited.tryAgain})
 	case m.activity.pinned:
 		m.call(CheckMounts{m.pass(), m.activity.index})
@@ -189,7 +189,7 @@ func (m *machine) planAndDispatch() {
 	// A move has copied more files than one event can name, and the recipient may clear the destination after
 	// the first event. If all sources had been removed by then, the files of the later events would be lost.
 	// The step removes only the sources of one event, and then waits for that event.
-	// TestRecipientClearsTheDestinationOfALargeRun in package systemtest shows this.
+	// TestRecipientClearsTheDestinationOfALargeRun in package syncactor shows this.
 	if m.mayNeedSeveralEvents() {
 		m.call(FindEventEnd{Run: run.Number, Table: run.Table, After: run.Early.After})
 		return
@@ -301,7 +301,7 @@ func (m *machine) onDispatched() {
 	case m.removesAfterFailure() && m.run().Counts.Removable > 0:
 		// The destination of a move has become full after some files were copied. If the failed run ended
 		// here, the sources of those files would stay, although their copies are complete. The run removes
-		// them first, and then fails. TestFullDestinationFreesTheSourcesOfCompleteCopies in package systemtest
+		// them first, and then fails. TestFullDestinationFreesTheSourcesOfCompleteCopies in package syncactor
 		// shows this.
 		m.removeAfterFailure()
 	case !m.confirmArrivals():

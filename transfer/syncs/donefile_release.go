@@ -208,19 +208,19 @@ func (r *Release) decideCopy(d *delivery) {
 	// their sources, and the copy of the done file has then failed in several runs. By now the source has only
 	// the done file, and the index has forgotten the others. Without the recorded flag, the done file would
 	// never arrive, and the recipient would never process the files. TestDoneFileOutlastsInterruptions in
-	// package systemtest shows this in the case "full at READY".
+	// package syncactor shows this in the case "full at READY".
 	e.FilesDelivered = e.FilesDelivered || e.Synced != nil || d.files&fileArrived != 0 || (d.movedEarlier && !d.endedEarlier)
 	switch {
 	case d.files&fileLate != 0:
 		// A file that the done file covers has not arrived: its copy has failed, or the partner has written it
 		// after the plan listed the folder. Copying the done file would tell the recipient that an incomplete
 		// set is complete, so the done file continues to wait. TestDoneFileWaitsForAFileThatThePlanHasMissed
-		// in package systemtest shows this.
+		// in package syncactor shows this.
 	case d.lost != "":
 		// A file has failed in an earlier run, and somebody has then removed it from the source. All remaining
 		// files have arrived, so the done file would be copied, and the recipient would process a set that
 		// lacks a file. The done file fails until the file is back or the done file is written again.
-		// TestDoneFileStaysWithoutItsFailedFile in package systemtest shows this.
+		// TestDoneFileStaysWithoutItsFailedFile in package syncactor shows this.
 		e.Withheld = false
 		e.Run = r.rules.Run
 		e.Fail(errIncompleteDelivery(d.lost))

@@ -40,7 +40,7 @@ func (r *Rules) isStale(doneFile *File, e *Entry, indexed map[string]Entry) bool
 	delivered := last.Synced.isArrival() && !last.Removed && !r.SourceChanged(last.Synced.Source, doneFile.Version)
 	// A move has delivered "a", and "a.ok" has stayed at the source, because it is excluded or cannot be
 	// removed. The partner then begins to write another "a". The old done file would let the move take that
-	// file while it is incomplete. TestDoneFileThatStaysCoversNoLaterFile in package systemtest shows this.
+	// file while it is incomplete. TestDoneFileThatStaysCoversNoLaterFile in package syncactor shows this.
 	return delivered || !r.Filter.SelectsPath(doneFile.Path)
 }
 

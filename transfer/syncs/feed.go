@@ -39,7 +39,7 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 	// A mirror has copied the file, and the user has then turned the mirror into a feed. The copy is still
 	// there, but no event has named it, so a recipient that waits for events would never take it. The feed
 	// drops the record, compares the copy and announces it. TestFeedNamesTheCopiesOfAMirror in package
-	// systemtest shows this.
+	// syncactor shows this.
 	unnamed := !e.Synced.isArrival() && e.Destination != nil
 	if e.Synced == nil || unnamed || r.isRewrittenDoneFile(e) {
 		e.Synced = nil
@@ -48,7 +48,7 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 	}
 	// The partner has written a whole set again, and one file has the content that it had before. If the feed left
 	// that file out, the new done file would announce an incomplete set. A copy that is still there belongs to the
-	// earlier set, and will be collected with it. TestFeedDeliversTheWholeSetOfANewDoneFile in package systemtest
+	// earlier set, and will be collected with it. TestFeedDeliversTheWholeSetOfANewDoneFile in package syncactor
 	// shows this.
 	if r.DoneFile != "" && e.isWrittenAgain() {
 		r.deliverAgain(e)
@@ -69,7 +69,7 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 	// The feed has fetched the file just after it was written, and the partner has rewritten it within the
 	// same second and with the same size. The version is the same, so the new content would never be
 	// delivered. The copy may have been collected, so Verify compares the source with the recorded checksum.
-	// TestFeedDeliversAVersionOfTheSameSecond in package systemtest shows this.
+	// TestFeedDeliversAVersionOfTheSameSecond in package syncactor shows this.
 	doubtful := hasChecksum && (was.Recent || r.Compare == CompareChecksum)
 	mayBeSame := e.hasSyncedSource() || e.Source.Size < 0 || e.Source.Size == was.Size()
 	switch {

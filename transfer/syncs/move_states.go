@@ -16,7 +16,7 @@ import (
 // has failed, or is from an earlier run, is repeated before the removal.
 //
 // A rename within one place is copy, proof and removal in one request; see [Rules.EndRenamed]. TestMoveModel in
-// package systemtest checks these rules against crashes and other programs.
+// package syncactor checks these rules against crashes and other programs.
 
 // sourceState is how far the move of a file has come. It is derived from the flags of its entry.
 type sourceState uint8

@@ -1,4 +1,4 @@
-package systemtest
+package syncactor_test
 
 import (
 	"net/http"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/actors/systemtest"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 	"godwit/transfer/task"
@@ -18,14 +19,14 @@ import (
 // feed is a mirror that expects a file every hour, and tells a webhook and a channel when none comes.
 type feed struct {
 	*batchFixture
-	receiver *Receiver
+	receiver *systemtest.Receiver
 }
 
-func newFeed(b *Bubble) *feed {
-	f := &feed{batchFixture: newBatchFixture(b, 0), receiver: &Receiver{}}
+func newFeed(b *systemtest.Bubble) *feed {
+	f := &feed{batchFixture: newBatchFixture(b, 0), receiver: &systemtest.Receiver{}}
 	f.settings.Delete = ""
 	f.settings.ExpectEvery = time.Hour
-	f.settings.Task = HookTask()
+	f.settings.Task = systemtest.HookTask()
 	f.settings.Notifications = []request.Notification{{Channel: "ops", Failure: "{id} is {status}: {error}"}}
 	b.Config = func(c *actors.Config) {
 		c.Backends = f.backends
@@ -57,38 +58,38 @@ func (f *feed) want(sys *actors.System, after string, silences int, silent bool)
 
 func TestSilenceIsReportedOnceAcrossTakeovers(t *testing.T) {
 	t.Parallel()
-	InCluster(t, 1, 0, func(c *Cluster) {
+	systemtest.InCluster(t, 1, 0, func(c *systemtest.Cluster) {
 		f := newFeed(c.Bubble)
 		f.settings.ExpectEvery = 3 * time.Minute
 		for _, name := range []string{"n1", "n2", "n3"} {
 			c.Start(name)
 		}
-		Settle(5 * time.Second)
+		systemtest.Settle(5 * time.Second)
 		killOwner := func() {
 			owner := f.mustSync(c.Any(0).Syncs().Get(c.Context(), "s")).Node
 			c.Kill(owner, true)
-			Settle(time.Minute)
+			systemtest.Settle(time.Minute)
 			c.Start(owner)
 		}
 		f.runSync(c.Any(0), syncs.StatusSucceeded)
 		killOwner()
 		f.want(c.Any(0), "a takeover before the time", 0, false)
-		Settle(150 * time.Second) // no run is due, and no request wakes the sync
+		systemtest.Settle(150 * time.Second) // no run is due, and no request wakes the sync
 		f.want(c.Any(0), "the time", 1, true)
 		killOwner()
-		Settle(time.Minute)
+		systemtest.Settle(time.Minute)
 		f.want(c.Any(0), "a takeover during the silence", 1, true)
 		f.write(f.from, "second", 1, 10)
 		f.runSync(c.Any(0), syncs.StatusSucceeded)
 		f.want(c.Any(0), "an arrival", 1, false)
-		Settle(200 * time.Second)
+		systemtest.Settle(200 * time.Second)
 		f.want(c.Any(0), "a second silence", 2, true)
 	})
 }
 
 func TestFailedRunsAndRepairsAreNoArrivals(t *testing.T) {
 	t.Parallel()
-	InBubble(t, 1, func(b *Bubble) {
+	systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 		f := newFeed(b)
 		f.settings.Every = 25 * time.Minute
 		sys := b.Node()
@@ -97,14 +98,14 @@ func TestFailedRunsAndRepairsAreNoArrivals(t *testing.T) {
 		if err := os.Remove(filepath.Join(f.to, "first000")); err != nil {
 			b.Fatal(err)
 		}
-		Settle(30 * time.Minute)
+		systemtest.Settle(30 * time.Minute)
 		f.wantEqualFolders()
 		if err := os.RemoveAll(f.from); err != nil {
 			b.Fatal(err)
 		}
-		Settle(31 * time.Minute)
+		systemtest.Settle(31 * time.Minute)
 		f.want(sys, "a repair and a failed run", 1, true)
-		Settle(90 * time.Minute)
+		systemtest.Settle(90 * time.Minute)
 		f.want(sys, "further failed runs", 1, true)
 		if got := f.mustSync(sys.Syncs().Get(b.Context(), "s")).LastArrival; arrived.IsZero() || !got.Equal(arrived) {
 			b.Errorf("the last arrival was at %v and is now at %v; want that it is known and stays", arrived, got)
@@ -120,13 +121,13 @@ func TestFailedRunsAndRepairsAreNoArrivals(t *testing.T) {
 
 func TestNoticeSaysWhyFilesHaveFailed(t *testing.T) {
 	t.Parallel()
-	InBubble(t, 1, func(b *Bubble) {
+	systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 		f := newFeed(b)
 		if err := os.MkdirAll(filepath.Join(f.to, "first000", "occupied"), 0o700); err != nil {
 			b.Fatal(err)
 		}
 		f.runSync(b.Node(), syncs.StatusIncomplete)
-		Settle(time.Minute)
+		systemtest.Settle(time.Minute)
 		texts := f.receiver.Texts()
 		explains := func(text string) bool {
 			return strings.HasPrefix(text, "s is INCOMPLETE: 1 file failed; first000: ") && strings.HasSuffix(text, "]")
@@ -139,17 +140,17 @@ func TestNoticeSaysWhyFilesHaveFailed(t *testing.T) {
 
 func TestPauseAndSettingsOfASilentSync(t *testing.T) {
 	t.Parallel()
-	InBubble(t, 1, func(b *Bubble) {
+	systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 		f := newFeed(b)
 		sys := b.Node()
 		f.runSync(sys, syncs.StatusSucceeded)
 		f.mustSync(sys.Syncs().Pause(b.Context(), "s"))
-		Settle(70 * time.Minute)
+		systemtest.Settle(70 * time.Minute)
 		f.want(sys, "a long pause", 0, false)
 		f.mustSync(sys.Syncs().Resume(b.Context(), "s"))
-		Settle(59 * time.Minute)
+		systemtest.Settle(59 * time.Minute)
 		f.want(sys, "the end of the pause", 0, false)
-		Settle(2 * time.Minute)
+		systemtest.Settle(2 * time.Minute)
 		f.want(sys, "another hour", 1, true)
 		f.settings.ExpectEvery = 30 * time.Minute
 		f.runSync(sys, syncs.StatusSucceeded)
@@ -157,7 +158,7 @@ func TestPauseAndSettingsOfASilentSync(t *testing.T) {
 		f.settings.ExpectEvery = 70 * time.Minute
 		f.runSync(sys, syncs.StatusSucceeded)
 		f.want(sys, "a longer time", 1, false)
-		Settle(10 * time.Minute)
+		systemtest.Settle(10 * time.Minute)
 		f.want(sys, "the longer time has passed", 2, true)
 	})
 }
@@ -171,7 +172,7 @@ func TestSilenceDoesNotOvertakeTheEventOfAFile(t *testing.T) {
 		in.put("a")
 		in.start()
 		first := in.request()
-		Pass(20*time.Minute - 40*time.Second)
+		systemtest.Pass(20*time.Minute - 40*time.Second)
 		in.change(func() { in.status = http.StatusOK })
 		in.after(time.Minute)
 		if event, err := in.sys.Task(in.Context(), first.TaskID); err != nil || event.State.Phase != task.PhasePending {
@@ -202,7 +203,7 @@ func TestRunThatFindsASilenceWaitsForItsEvent(t *testing.T) {
 		in.onDemand = true
 		in.sweeps = true
 		in.start()
-		Pass(2 * time.Minute)
+		systemtest.Pass(2 * time.Minute)
 		in.put("a")
 		in.want(in.request(), syncs.StatusSucceeded, "", "a")
 		in.wantSilences("the run", 1)

@@ -1,4 +1,4 @@
-package systemtest
+package syncactor_test
 
 import (
 	"maps"
@@ -19,7 +19,7 @@ func TestFeedModel(t *testing.T) {
 	cases := playCases(t, func(r *randomCase) {
 		c := playFeed(r)
 		arrivals.Add(int64(len(c.arrivals)))
-		deaths.Add(int64(c.lives - 1 - c.stops))
+		deaths.Add(int64(c.Lives - 1 - c.stops))
 		stops.Add(int64(c.stops))
 	})
 	t.Logf("%d cases with %d arrivals, %d deaths and %d stops", cases, arrivals.Load(), deaths.Load(), stops.Load())

@@ -1,4 +1,4 @@
-package systemtest
+package syncactor_test
 
 import (
 	"maps"

@@ -1,4 +1,4 @@
-package systemtest
+package syncactor_test
 
 import (
 	"maps"
@@ -114,7 +114,7 @@ func (c *moveCase) wipe() files {
 	gone := c.clear()
 	for name, text := range gone {
 		if v := c.versions[text]; v != nil {
-			v.lostCopies[name] = &lostCopy{life: c.lives}
+			v.lostCopies[name] = &lostCopy{life: c.Lives}
 		}
 	}
 	for _, text := range delivered {
@@ -177,7 +177,7 @@ func (c *moveCase) noteLook(answered bool) {
 // mayBelieveInCopy reports whether the node has had no chance to notice that a version has lost its copy.
 func (c *moveCase) mayBelieveInCopy(v *fileVersion) bool {
 	for _, lost := range v.lostCopies {
-		if !lost.missed && lost.life == c.lives {
+		if !lost.missed && lost.life == c.Lives {
 			return true
 		}
 	}
@@ -192,7 +192,7 @@ func (c *moveCase) checkNamedCopy(a *fileArrival) {
 		return
 	}
 	seemsThere := c.destination[a.name] == a.text || slices.Contains(c.linked, a.name)
-	if lost.missed && lost.life == c.lives && !seemsThere {
+	if lost.missed && lost.life == c.Lives && !seemsThere {
 		c.violate("an event names %s, whose copy was known to be gone", a.text)
 	}
 	v.consumed = true

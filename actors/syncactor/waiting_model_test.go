@@ -1,10 +1,11 @@
-package systemtest
+package syncactor_test
 
 import (
 	"fmt"
 	"testing"
 	"time"
 
+	"godwit/actors/systemtest"
 	"godwit/internal/seedtest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
@@ -136,16 +137,16 @@ func (c *waitingCase) play() {
 	c.ordered = c.look("at the request")
 	c.holdUp()
 	c.stopped = c.look("at the stop")
-	Pass(pick(c, 5*time.Second, 3*time.Minute))
+	systemtest.Pass(pick(c, 5*time.Second, 3*time.Minute))
 	for range pick(c, 0, 1, 1, 2, 4) {
 		c.userActs()
 	}
 	c.changed = c.look("after the user's changes")
-	Pass(pick(c, 0, time.Minute))
+	systemtest.Pass(pick(c, 0, time.Minute))
 	c.release()
 	c.checkOldOrder(c.awaitResult())
 
-	Pass(time.Minute)
+	systemtest.Pass(time.Minute)
 	before := c.look("at the new request")
 	c.request(c.chance(2))
 	c.checkNewOrder(before, c.awaitResult())

@@ -1,4 +1,4 @@
-package systemtest
+package syncactor_test
 
 import (
 	"context"
@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -19,13 +18,13 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/scheduling/admission"
 	"godwit/actors/record"
+	"godwit/actors/systemtest"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/link"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/syncs"
-	"godwit/transfer/warm"
 )
 
 // syncMeter keeps the health of one sync, and counts successful runs.
@@ -55,7 +54,7 @@ func (f *batchFixture) writeLarge() {
 
 func TestSyncIsOverdueWhenItsRunsFail(t *testing.T) {
 	t.Parallel()
-	InBubble(t, 1, func(b *Bubble) {
+	systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 		f := newBatchFixture(b, 0)
 		m := &syncMeter{}
 		b.Config = func(c *actors.Config) {
@@ -65,14 +64,14 @@ func TestSyncIsOverdueWhenItsRunsFail(t *testing.T) {
 		f.settings.Every = time.Minute
 		sys := b.Node()
 		f.runSync(sys, syncs.StatusSucceeded)
-		Settle(150 * time.Second)
+		systemtest.Settle(150 * time.Second)
 		if h := m.health.Load(); m.succeeded.Load() != 3 || !h.Overdue.After(time.Now()) {
 			b.Errorf("%d runs have succeeded, the health is %+v", m.succeeded.Load(), h)
 		}
 		if err := os.Remove(f.from); err != nil {
 			b.Fatal(err)
 		}
-		Settle(2 * time.Minute)
+		systemtest.Settle(2 * time.Minute)
 		if h := m.health.Load(); h.Overdue.IsZero() || h.Overdue.After(time.Now()) || h.LastStatus != syncs.StatusFailed {
 			b.Errorf("the health is %+v at %v", h, time.Now())
 		}
@@ -85,7 +84,7 @@ func TestSyncIsOverdueWhenItsRunsFail(t *testing.T) {
 
 func TestUnreadableSyncHasNoHealth(t *testing.T) {
 	t.Parallel()
-	InBubble(t, 1, func(b *Bubble) {
+	systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 		f := newBatchFixture(b, 0)
 		m := &syncMeter{}
 		b.Config = func(c *actors.Config) {
@@ -102,7 +101,7 @@ func TestUnreadableSyncHasNoHealth(t *testing.T) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		Settle(2 * time.Minute)
+		systemtest.Settle(2 * time.Minute)
 		if h := m.health.Load(); h != nil {
 			b.Errorf("the health is still %+v", h)
 		}
@@ -111,7 +110,7 @@ func TestUnreadableSyncHasNoHealth(t *testing.T) {
 
 func TestOnlyTheOwnerReportsASync(t *testing.T) {
 	t.Parallel()
-	InCluster(t, 1, 0, func(c *Cluster) {
+	systemtest.InCluster(t, 1, 0, func(c *systemtest.Cluster) {
 		f := newBatchFixture(c.Bubble, 0)
 		f.settings.Every = 24 * time.Hour
 		meters := map[string]*syncMeter{}
@@ -126,7 +125,7 @@ func TestOnlyTheOwnerReportsASync(t *testing.T) {
 		for _, name := range []string{"n1", "n2", "n3"} {
 			start(name)
 		}
-		Settle(5 * time.Second)
+		systemtest.Settle(5 * time.Second)
 		f.runSync(c.Any(0), syncs.StatusSucceeded)
 		ownerNow := func() string { return f.mustSync(c.Any(0).Syncs().Get(c.Context(), "s")).Node }
 		want := *meters[ownerNow()].health.Load()
@@ -134,7 +133,7 @@ func TestOnlyTheOwnerReportsASync(t *testing.T) {
 			c.Fatalf("the health is %+v", want)
 		}
 		check := func(after string) {
-			Settle(time.Minute)
+			systemtest.Settle(time.Minute)
 			var reporters []string
 			for name, m := range meters { // before any request wakes the sync
 				h := m.health.Load()
@@ -170,7 +169,7 @@ func TestOnlyTheOwnerReportsASync(t *testing.T) {
 
 func TestARunHasOneSpanAboveItsTransfers(t *testing.T) {
 	t.Parallel()
-	InBubble(t, 1, func(b *Bubble) {
+	systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 		f := newBatchFixture(b, 10<<10)
 		f.write(f.from, "small", 2, 10)
 		f.writeLarge()
@@ -182,10 +181,10 @@ func TestARunHasOneSpanAboveItsTransfers(t *testing.T) {
 		}
 		sys := b.Node()
 		started := f.mustSync(f.startSync(sys)).Last().Started
-		Settle(5 * time.Second)
+		systemtest.Settle(5 * time.Second)
 		sys.Abandon()
 		sys = b.Node()
-		Settle(5 * time.Second)
+		systemtest.Settle(5 * time.Second)
 		f.mustSync(sys.Syncs().Cancel(b.Context(), "s"))
 		f.awaitRun(sys, syncs.StatusCanceled)
 
@@ -208,29 +207,22 @@ func TestARunHasOneSpanAboveItsTransfers(t *testing.T) {
 	})
 }
 
-func wantLimit(b *Bubble, limits []string, words string) {
-	b.Helper()
-	if len(limits) != 1 || !strings.Contains(limits[0], words) {
-		b.Errorf("the limits are %q, want only one with %q", limits, words)
-	}
-}
-
 func TestLimitsOfASyncAreNamed(t *testing.T) {
 	t.Parallel()
-	oneRunning := func(_ *Bubble, c *actors.Config) {
+	oneRunning := func(_ *systemtest.Bubble, c *actors.Config) {
 		c.Namespaces = &namespace.Fixed{{Name: namespace.Default, MaxRunning: 1}}
 	}
 	for name, c := range map[string]struct {
-		limit func(*Bubble, *actors.Config)
+		limit func(*systemtest.Bubble, *actors.Config)
 		large bool
 		want  string
 	}{
 		"quota":            {oneRunning, false, "--max-running 1"},
 		"quota, transfers": {oneRunning, true, "--max-running 1"},
-		"slots":            {func(_ *Bubble, c *actors.Config) { c.Slots = 1 }, false, "all slots"},
+		"slots":            {func(_ *systemtest.Bubble, c *actors.Config) { c.Slots = 1 }, false, "all slots"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			InBubble(t, 1, func(b *Bubble) {
+			systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 				slow := newBatchFixture(b, 1024)
 				slow.settings.Name = "slow"
 				slow.write(slow.from, "f", 1, 1<<20)
@@ -246,10 +238,10 @@ func TestLimitsOfASyncAreNamed(t *testing.T) {
 				}
 				sys := b.Node()
 				slow.mustSync(slow.startSync(sys))
-				Settle(time.Second)
+				systemtest.Settle(time.Second)
 				f.mustSync(f.startSync(sys))
-				Settle(2 * time.Second)
-				wantLimit(b, sys.Syncs().SyncLimits(b.Context(), "s"), c.want)
+				systemtest.Settle(2 * time.Second)
+				b.WantLimit(sys.Syncs().SyncLimits(b.Context(), "s"), c.want)
 				if limits := sys.Syncs().SyncLimits(b.Context(), "slow"); limits != nil {
 					b.Errorf("the sync that runs has the limits %q", limits)
 				}
@@ -268,7 +260,7 @@ func TestSharedResourcesOfASyncAreNamed(t *testing.T) {
 		"--total-rate 1K": func(f *batchFixture, c *actors.Config) { f.settings.Template.TotalRate = "1K" },
 	} {
 		t.Run(want, func(t *testing.T) {
-			InBubble(t, 1, func(b *Bubble) {
+			systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 				f := newBatchFixture(b, 0)
 				f.write(f.from, "f", 12, 512<<10)
 				b.Config = func(c *actors.Config) {
@@ -277,8 +269,8 @@ func TestSharedResourcesOfASyncAreNamed(t *testing.T) {
 				}
 				sys := b.Node()
 				f.mustSync(f.startSync(sys))
-				Settle(2 * time.Second)
-				wantLimit(b, sys.Syncs().SyncLimits(b.Context(), "s"), want)
+				systemtest.Settle(2 * time.Second)
+				b.WantLimit(sys.Syncs().SyncLimits(b.Context(), "s"), want)
 			})
 		})
 	}
@@ -310,7 +302,7 @@ func TestLimitsOfAServerAreNamed(t *testing.T) {
 		"the link lte":                           {linkRate: "1K"},
 	} {
 		t.Run(want, func(t *testing.T) {
-			InBubble(t, 1, func(b *Bubble) {
+			systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 				server := folderServer{actorstest.NewSource(256 << 10)}
 				server.Script = func(int, backend.Request) actorstest.Answer { return c.answer }
 				f := newBatchFixture(b, 0)
@@ -321,28 +313,14 @@ func TestLimitsOfAServerAreNamed(t *testing.T) {
 					cfg.HostRules = actorstest.HostConnections(c.connections)
 					cfg.Links = admission.NewLinks()
 					if c.linkRate != "" {
-						b.setLink(cfg.Links, link.Link{}, c.linkRate)
+						b.SetLink(cfg.Links, link.Link{}, c.linkRate)
 					}
 				}
 				sys := b.Node()
 				f.mustSync(f.startSync(sys))
-				Settle(6 * time.Second) // the first file is copied alone
-				wantLimit(b, sys.Syncs().SyncLimits(b.Context(), "s"), want)
+				systemtest.Settle(6 * time.Second) // the first file is copied alone
+				b.WantLimit(sys.Syncs().SyncLimits(b.Context(), "s"), want)
 			})
 		})
 	}
-}
-
-func TestQuotaOfAWarmSetIsNamed(t *testing.T) {
-	t.Parallel()
-	InBubble(t, 1, func(b *Bubble) {
-		b.Config = func(c *actors.Config) { c.Namespaces = &namespace.Fixed{{Name: namespace.Default, MaxRunning: 1}} }
-		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 1024} }
-		sys := b.Node()
-		b.createWarmSet(sys, warm.Spec{}, strings.Split("abcdefghijkl", "")...)
-		Settle(5 * time.Second)
-		set := b.warmSet(sys)
-		limits := sys.WarmLimits(b.Context(), &set)
-		wantLimit(b, slices.DeleteFunc(limits, func(s string) bool { return strings.Contains(s, "speed") }), "--max-running 1")
-	})
 }

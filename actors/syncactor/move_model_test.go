@@ -1,4 +1,4 @@
-package systemtest
+package syncactor_test
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/actors/systemtest"
 	"godwit/internal/speedtest"
 	"godwit/internal/webhook"
 	"godwit/storage"
@@ -45,7 +46,7 @@ func TestMoveModel(t *testing.T) {
 		}
 		arrivals.Add(int64(len(c.arrivals)))
 		events.Add(int64(len(c.events)))
-		deaths.Add(int64(c.lives - 1 - c.stops))
+		deaths.Add(int64(c.Lives - 1 - c.stops))
 		stops.Add(int64(c.stops))
 	})
 	t.Logf("%d cases with %d arrivals (%d renamed, %d collected without an event), %d events, %d deaths and %d stops",
@@ -199,7 +200,7 @@ func (c *moveCase) choosePlace(name string, fake *s3test.Fake, hooks placeHooks)
 }
 
 func (c *moveCase) chooseSettings() {
-	spec := syncs.Spec{Name: "s", Task: HookTask()}
+	spec := syncs.Spec{Name: "s", Task: systemtest.HookTask()}
 	spec.Template = request.Spec{Source: place.EndAt(c.from.url() + inboxDir), Destination: place.EndAt(c.to.url() + arrivalDir), Retries: 2}
 	spec.RemoveSource = true
 	spec.StableFor = pick(c, 0, 0, 5*time.Second, time.Minute)
@@ -331,7 +332,7 @@ func (c *moveCase) wait(d time.Duration) {
 		case verb = <-c.request:
 		case <-c.life.died:
 			c.sys.Abandon()
-			Pass(d)
+			systemtest.Pass(d)
 		}
 	})
 	switch verb {
@@ -500,7 +501,7 @@ func (c *moveCase) revive() {
 	c.life.steps.Store(never)
 	c.configure(c.life)
 	c.yield(func() { c.sys = c.Node() })
-	if c.lives == 1 {
+	if c.Lives == 1 {
 		c.ask(func(ctx context.Context, _ string) (*syncs.State, error) {
 			return c.sys.Syncs().Create(ctx, new(c.spec), false, false)
 		})
@@ -527,15 +528,15 @@ func (c *moveCase) configure(l *life) {
 		cfg.TaskActions.Deliver = func(ctx context.Context, d webhook.Delivery) (webhook.Answer, error) {
 			return c.deliver(ctx, l, d)
 		}
-		RareRenewals(cfg)
+		systemtest.RareRenewals(cfg)
 	}
-	random := rand.New(rand.NewPCG(c.seed, uint64(c.lives)+1)) // the hook cannot wait for its turn
+	random := rand.New(rand.NewPCG(c.seed, uint64(c.Lives)+1)) // the hook cannot wait for its turn
 	c.Hook = func(call storagetest.Call) storagetest.Fault {
 		if executed, survives := l.next(); !survives {
 			return storagetest.Fault{Kind: storage.ErrUnknown, Executed: executed}
 		}
 		// With rare renewals, a failed release of the lease would be repeated only after minutes, and a stop would time out.
-		if c.storeFails.Load() && random.IntN(15) == 0 && call.Name != ownLease {
+		if c.storeFails.Load() && random.IntN(15) == 0 && call.Name != systemtest.OwnLease {
 			return storagetest.LostReply()
 		}
 		return storagetest.Fault{}

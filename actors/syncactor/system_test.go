@@ -1,4 +1,4 @@
-package systemtest
+package syncactor_test
 
 import (
 	"bytes"
@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/systemtest"
 	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -38,7 +40,7 @@ func (f *batchFixture) mustSync(state *syncs.State, err error) *syncs.State {
 // awaitRun waits until the last run has ended with a status.
 func (f *batchFixture) awaitRun(sys *actors.System, want syncs.Status) *syncs.Run {
 	f.Helper()
-	for end := time.Now().Add(10 * time.Minute); ; Settle(time.Second) {
+	for end := time.Now().Add(10 * time.Minute); ; systemtest.Settle(time.Second) {
 		state := f.mustSync(sys.Syncs().Get(f.Context(), "s"))
 		run := state.Last()
 		if (run != nil && run.Status.Ended() && !state.Queued) || time.Now().After(end) {
@@ -76,7 +78,7 @@ func (f *batchFixture) wantNoTrace(sys *actors.System) {
 	if err := sys.Syncs().Delete(f.Context(), "s"); err != nil {
 		f.Fatal(err)
 	}
-	Settle(time.Minute)
+	systemtest.Settle(time.Minute)
 	for _, prefix := range []string{"shards/", "pages/"} {
 		if keys, err := f.Records.List(f.Context(), prefix, "", 10); err != nil || len(keys) > 0 {
 			f.Errorf("left: %v, %v", keys, err)
@@ -89,7 +91,7 @@ func TestSyncSurvivesCrashAtEveryWrite(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
 	for crashed, n := true, 0; crashed && !t.Failed(); n++ {
-		InBubble(t, 1, func(b *Bubble) {
+		systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 			f := newBatchFixture(b, 0)
 			writes := 0
 			reached := atomic.Bool{}
@@ -111,7 +113,7 @@ func TestSyncSurvivesCrashAtEveryWrite(t *testing.T) {
 			f.write(f.to, "extra", 1, 10)
 			sys := b.Node()
 			_, _ = f.startSync(sys)
-			Settle(5 * time.Second)
+			systemtest.Settle(5 * time.Second)
 			crashed = reached.Load()
 			sys.Abandon()
 			b.Hook = nil
@@ -142,7 +144,7 @@ func (f *batchFixture) published() (n int) {
 
 func TestSyncOfKilledCommandWaitsForTheCommand(t *testing.T) {
 	t.Parallel()
-	InBubble(t, 1, func(b *Bubble) {
+	systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 		f := newBatchFixture(b, 1024)
 		b.Config = func(c *actors.Config) {
 			c.Backends = f.backends
@@ -151,11 +153,11 @@ func TestSyncOfKilledCommandWaitsForTheCommand(t *testing.T) {
 		f.write(f.from, "f", 20, 1000)
 		sys := b.Node()
 		f.mustSync(f.startSync(sys))
-		Settle(5 * time.Second)
+		systemtest.Settle(5 * time.Second)
 		sys.Abandon()
 		sys = b.Node()
 		before := f.published()
-		Settle(5 * time.Minute)
+		systemtest.Settle(5 * time.Minute)
 		if before == 20 || f.published() != before {
 			b.Fatalf("%d files at the start of an unrelated command, %d later", before, f.published())
 		}
@@ -170,17 +172,17 @@ func TestSyncOfKilledCommandWaitsForTheCommand(t *testing.T) {
 
 func TestSyncContinuesOnAnotherNode(t *testing.T) {
 	t.Parallel()
-	InCluster(t, 1, 0, func(c *Cluster) {
+	systemtest.InCluster(t, 1, 0, func(c *systemtest.Cluster) {
 		f := newBatchFixture(c.Bubble, 1024)
 		f.write(f.from, "f", 20, 1000)
 		for _, name := range []string{"n1", "n2", "n3"} {
 			c.Start(name)
 		}
-		Settle(5 * time.Second)
+		systemtest.Settle(5 * time.Second)
 		node := f.mustSync(f.startSync(c.Any(0))).Node
-		Settle(5 * time.Second)
+		systemtest.Settle(5 * time.Second)
 		c.Kill(node, true)
-		Settle(15 * time.Second)
+		systemtest.Settle(15 * time.Second)
 		if run := f.awaitRun(c.Any(0), syncs.StatusSucceeded); run.Number != 1 || run.Counts.Done[syncs.New].Files != 20 {
 			c.Errorf("run %d has the counts %+v", run.Number, run.Counts)
 		}
@@ -194,16 +196,16 @@ func TestSyncContinuesOnAnotherNode(t *testing.T) {
 
 func TestSyncExplainsThatItCannotReachABatch(t *testing.T) {
 	t.Parallel()
-	InCluster(t, 1, 0, func(c *Cluster) {
+	systemtest.InCluster(t, 1, 0, func(c *systemtest.Cluster) {
 		f := newBatchFixture(c.Bubble, 0)
 		f.write(f.from, "f", 101, 1)
 		c.Start("n1")
 		c.Start("n2")
-		Settle(5 * time.Second)
+		systemtest.Settle(5 * time.Second)
 		sys := c.Systems[f.mustSync(c.Any(0).Syncs().Create(c.Context(), &f.settings, false, false)).Node]
 		c.Refused.Set(func(_, kind string) bool { return kind == "entity" })
 		f.mustSync(f.startSync(sys))
-		Settle(time.Minute)
+		systemtest.Settle(time.Minute)
 		run := f.mustSync(sys.Syncs().Get(c.Context(), "s")).Last()
 		if run.Status != syncs.StatusRunning || !strings.HasPrefix(run.Reason, "a batch is not reachable: its node n") {
 			c.Errorf("the run is %s: %q", run.Status, run.Reason)
@@ -215,7 +217,7 @@ func TestSyncExplainsThatItCannotReachABatch(t *testing.T) {
 
 func TestSlowRemovalOfASyncSaysSo(t *testing.T) {
 	t.Parallel()
-	InCluster(t, 1, 0, func(c *Cluster) {
+	systemtest.InCluster(t, 1, 0, func(c *systemtest.Cluster) {
 		slowPages := &storagetest.Faults{Hook: func(call storagetest.Call) storagetest.Fault {
 			if call.Op == storagetest.OpDelete && strings.HasPrefix(call.Name, "pages/") {
 				return storagetest.Fault{Delay: time.Minute}
@@ -230,11 +232,11 @@ func TestSlowRemovalOfASyncSaysSo(t *testing.T) {
 		f.write(f.from, "f", 20, 1000)
 		c.Start("n1")
 		f.mustSync(f.startSync(c.Any(0)))
-		Settle(5 * time.Second)
+		systemtest.Settle(5 * time.Second)
 		if err := c.Any(0).Syncs().Delete(c.Context(), "s"); !errcode.Has(err, errcode.State) || !strings.Contains(err.Error(), "runs no more") {
 			c.Errorf("the removal returns %v", err)
 		}
-		Settle(5 * time.Minute)
+		systemtest.Settle(5 * time.Minute)
 		if _, err := c.Any(0).Syncs().Get(c.Context(), "s"); !errcode.Has(err, errcode.SyncNotFound) {
 			c.Errorf("after the cleanup: %v", err)
 		}
@@ -243,7 +245,7 @@ func TestSlowRemovalOfASyncSaysSo(t *testing.T) {
 
 func TestSlowSyncDoesNotBlockOtherSyncs(t *testing.T) {
 	t.Parallel()
-	InBubble(t, 1, func(b *Bubble) {
+	systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 		quick := newBatchFixture(b, 0)
 		slow := newBatchFixture(b, 1024)
 		buffers := backend.NewBufferPool(4 << 20)
@@ -257,7 +259,7 @@ func TestSlowSyncDoesNotBlockOtherSyncs(t *testing.T) {
 		quick.write(quick.from, "too large for the budget", 1, 2<<20)
 		sys := b.Node()
 		slow.mustSync(slow.startSync(sys))
-		Settle(5 * time.Second)
+		systemtest.Settle(5 * time.Second)
 		if buffers.InUse() == 0 {
 			b.Fatal("the slow sync holds none of the node's memory")
 		}
@@ -271,7 +273,7 @@ func TestSlowSyncDoesNotBlockOtherSyncs(t *testing.T) {
 
 func TestRateLimitLeavesConnectionsToOtherSyncs(t *testing.T) {
 	t.Parallel()
-	InBubble(t, 1, func(b *Bubble) {
+	systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 		quick := newBatchFixture(b, 0)
 		slow := newBatchFixture(b, 10<<10)
 		slow.settings.Name = "slow"
@@ -279,9 +281,40 @@ func TestRateLimitLeavesConnectionsToOtherSyncs(t *testing.T) {
 		quick.write(quick.from, "f", 1, 10)
 		sys := b.Node()
 		slow.mustSync(slow.startSync(sys))
-		Settle(3 * time.Second)
+		systemtest.Settle(3 * time.Second)
 		quick.mustSync(quick.startSync(sys))
-		Settle(5 * time.Second)
+		systemtest.Settle(5 * time.Second)
 		quick.wantEqualFolders()
+	})
+}
+
+// TestCostOfASyncRun bounds the requests to the state store, apart from the node's lease, for a
+// scheduled run that finds no change. The manual has the figures.
+func TestCostOfASyncRun(t *testing.T) {
+	systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
+		var requests atomic.Int64
+		b.Hook = func(c storagetest.Call) storagetest.Fault {
+			free := c.Op == storagetest.OpDelete
+			if !free && !strings.HasPrefix(c.Name, ownership.LeasePrefix) {
+				requests.Add(1)
+			}
+			return storagetest.Fault{}
+		}
+		f := newBatchFixture(b, 0)
+		f.write(f.from, "f", 1, 1)
+		f.settings.Every = time.Minute
+		b.Config = func(c *actors.Config) {
+			c.Backends = f.backends
+			c.StoreOverNetwork = true
+		}
+		sys := b.Node()
+		f.mustSync(f.startSync(sys))
+		systemtest.Settle(50 * time.Second)
+		requests.Store(0)
+		systemtest.Settle(time.Minute)
+		n := requests.Load()
+		if run := f.awaitRun(sys, syncs.StatusSucceeded); run.Number != 2 || n > 15 {
+			b.Errorf("run %d took %d requests", run.Number, n)
+		}
 	})
 }

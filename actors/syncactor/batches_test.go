@@ -1,4 +1,4 @@
-package systemtest
+package syncactor_test
 
 import (
 	"bytes"
@@ -17,6 +17,7 @@ import (
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/record"
+	"godwit/actors/systemtest"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
@@ -31,7 +32,7 @@ import (
 
 // batchFixture acts as the sync that runs batches between two real folders.
 type batchFixture struct {
-	*Bubble
+	*systemtest.Bubble
 	from, to string
 	settings syncs.Spec
 	backends *backend.Resolver
@@ -39,7 +40,7 @@ type batchFixture struct {
 	prefix   string
 }
 
-func newBatchFixture(b *Bubble, rate int64) *batchFixture {
+func newBatchFixture(b *systemtest.Bubble, rate int64) *batchFixture {
 	b.Helper()
 	files, err := file.New(file.Config{Buffers: backend.NewBufferPool(64 << 20)})
 	if err != nil {
@@ -117,7 +118,7 @@ func (f *batchFixture) ask(sys *actors.System, id, op string, body proto.Message
 // poll polls a batch as its sync does, for a time or until its end.
 func (f *batchFixture) poll(sys *actors.System, id string, limit time.Duration) *recordpb.BatchStatus {
 	f.Helper()
-	for end := time.Now().Add(limit); ; Settle(time.Second) {
+	for end := time.Now().Add(limit); ; systemtest.Settle(time.Second) {
 		if status := f.ask(sys, id, message.OpGet, nil); status.GetResult() != nil || !time.Now().Before(end) {
 			return status
 		}
@@ -163,7 +164,7 @@ func isBatchWrite(c storagetest.Call) bool {
 
 func TestBatchTakeoverCopiesOnlyFilesInFlight(t *testing.T) {
 	t.Parallel()
-	InCluster(t, 1, 0, func(c *Cluster) {
+	systemtest.InCluster(t, 1, 0, func(c *systemtest.Cluster) {
 		const files, size = 40, 1000
 		f := newBatchFixture(c.Bubble, 2*size)
 		c.Config = func(cfg *actors.Config) {
@@ -173,7 +174,7 @@ func TestBatchTakeoverCopiesOnlyFilesInFlight(t *testing.T) {
 		f.write(f.from, "f", files, size)
 		c.Start("n1")
 		c.Start("n2")
-		Settle(5 * time.Second)
+		systemtest.Settle(5 * time.Second)
 		f.ask(c.Any(0), "b1", message.OpCreate, f.plan("b1"))
 		f.poll(c.Any(0), "b1", 15*time.Second) // between two records of progress
 		stored, err := c.Records.Get(c.Context(), batchAt("b1").Key())
@@ -187,7 +188,7 @@ func TestBatchTakeoverCopiesOnlyFilesInFlight(t *testing.T) {
 		}
 		c.Kill(envelope.GetOwner().GetNode(), true)
 		before := c.Meter.Count("received")
-		Settle(2 * time.Second)
+		systemtest.Settle(2 * time.Second)
 		if c.Meter.Count("received") == before {
 			t.Error("the batch has not resumed within 2 s")
 		}
@@ -200,7 +201,7 @@ func TestBatchTakeoverCopiesOnlyFilesInFlight(t *testing.T) {
 
 func TestBatchResumesLargeFileAfterRestart(t *testing.T) {
 	t.Parallel()
-	InBubble(t, 1, func(b *Bubble) {
+	systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 		const size = syncs.LargeFile + 1
 		f := newBatchFixture(b, 1<<20)
 		id := syncs.TransferID("s", "large000")
@@ -216,7 +217,7 @@ func TestBatchResumesLargeFileAfterRestart(t *testing.T) {
 			t.Errorf("status after 6 s at 1 MiB/s: %v", status)
 		}
 		f.ask(sys, "b1", message.OpPause, nil)
-		Settle(time.Second)
+		systemtest.Settle(time.Second)
 		b.Want(sys, id, transfer.PhasePaused)
 		f.ask(sys, "b1", message.OpCreate, create)
 		f.poll(sys, "b1", 6*time.Second)
@@ -236,14 +237,14 @@ func TestBatchResumesLargeFileAfterRestart(t *testing.T) {
 func TestBatchLeavesNothingWhenCanceledOrOrphaned(t *testing.T) {
 	t.Parallel()
 	for _, orphan := range []bool{false, true} {
-		InBubble(t, 1, func(b *Bubble) {
+		systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 			f := newBatchFixture(b, 10<<10)
 			f.write(f.from, "large", 1, syncs.LargeFile+1)
 			sys := b.Node()
 			f.ask(sys, "b1", message.OpCreate, f.plan("b1"))
 			f.poll(sys, "b1", 5*time.Second)
 			if orphan {
-				Settle(time.Minute)
+				systemtest.Settle(time.Minute)
 			} else {
 				f.ask(sys, "b1", message.OpCancel, nil)
 				if status := f.poll(sys, "b1", 2*time.Second); status.GetResult().GetCounts().GetPendingFiles() != 1 {
@@ -254,4 +255,22 @@ func TestBatchLeavesNothingWhenCanceledOrOrphaned(t *testing.T) {
 			f.wantLeft(0)
 		})
 	}
+}
+
+func TestBatchFollowsItsSchedule(t *testing.T) {
+	t.Parallel()
+	systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
+		f := newBatchFixture(b, 0)
+		f.settings.Template.RateSchedule = systemtest.ByMinute("2K", "0", "off")
+		f.write(f.from, "f", 60, 4<<10)
+		sys := b.Node()
+		f.ask(sys, "b1", message.OpCreate, f.plan("b1"))
+		counts := pages.CountsOf(f.poll(sys, "b1", 110*time.Second).GetCounts())
+		if got := counts.Done[syncs.New].Files; got < 25 || got > 35 {
+			b.Errorf("%d files of 4 KiB were copied in a minute at 2 KiB/s and during a stop", got)
+		}
+		if status := f.poll(sys, "b1", 15*time.Second); status.GetResult() == nil {
+			b.Errorf("the batch has not ended without a limit: %v", status)
+		}
+	})
 }

@@ -1,10 +1,11 @@
-package systemtest
+package syncactor_test
 
 import (
 	"net/http"
 	"testing"
 	"time"
 
+	"godwit/actors/systemtest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3/s3test"
@@ -18,7 +19,7 @@ func TestFullDestinationEndsTheRunAfterTheRetries(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
 	for _, size := range []int{10, syncs.LargeFile + 1} {
-		InBubble(t, 1, func(b *Bubble) {
+		systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 			f := newBatchFixture(b, 0)
 			f.write(f.from, "f", 1, size)
 			bucket := bucketPlace{b.T, s3test.NewServer(), "bucket-to/", &sourceFaults{}}
@@ -40,7 +41,7 @@ func TestFullDestinationEndsTheRunAfterTheRetries(t *testing.T) {
 			f.settings = spec
 			sys := b.Node()
 			f.mustSync(f.startSync(sys))
-			Settle(time.Second)
+			systemtest.Settle(time.Second)
 			if run := f.mustSync(sys.Syncs().Get(b.Context(), "s")).Last(); !syncs.IsRetryReason(run.Reason) {
 				b.Errorf("%d bytes: the run is %s: %q", size, run.Status, run.Reason)
 			}

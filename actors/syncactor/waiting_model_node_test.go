@@ -1,4 +1,4 @@
-package systemtest
+package syncactor_test
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/actors/systemtest"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
@@ -48,7 +49,7 @@ type waitingNode struct {
 // call makes a call of the node to a server.
 func (n *waitingNode) call(ctx context.Context, do func() error) error {
 	lost := errcode.Errorf(errcode.Connect, "the network is down")
-	Pass(n.latency)
+	systemtest.Pass(n.latency)
 	if n.offline.Load() || ctx.Err() != nil {
 		return lost
 	}
@@ -87,7 +88,7 @@ func (c *waitingCase) start() {
 	c.Config = func(cfg *actors.Config) {
 		cfg.Backends = backends
 		cfg.OnDemand = c.onDemand
-		RareRenewals(cfg)
+		systemtest.RareRenewals(cfg)
 	}
 	c.Hook = func(storagetest.Call) storagetest.Fault {
 		if _, survives := l.next(); !survives {
@@ -119,7 +120,7 @@ func (c *waitingCase) request(byCommand bool) {
 
 // follow waits until the work has ended, or a condition holds.
 func (c *waitingCase) follow(until func(*syncs.State) bool) *syncs.State {
-	for began := time.Now(); ; Settle(c.latency + time.Since(began)/4) {
+	for began := time.Now(); ; systemtest.Settle(c.latency + time.Since(began)/4) {
 		state := c.state()
 		run := state.Current()
 		if run.Status.Ended() || until(state) {
@@ -151,7 +152,7 @@ func (c *waitingCase) holdUp() {
 	if c.chance(2) {
 		c.letOtherFilesArrive()
 	}
-	Settle(0)
+	systemtest.Settle(0)
 	c.callsLeft.Store(0)
 	c.offline.Store(true)
 	c.waited = !c.state().Current().Status.Ended()
@@ -170,13 +171,13 @@ func (c *waitingCase) holdUp() {
 // but only the others can arrive now.
 func (c *waitingCase) letOtherFilesArrive() {
 	before := textsOf(c.to)
-	Pass(recordingTime)
+	systemtest.Pass(recordingTime)
 	for path, text := range textsOf(c.to) {
 		if text != before[path] && text == c.ordered.source[path] {
 			c.recorded[path] = true
 		}
 	}
-	Pass(recordingTime)
+	systemtest.Pass(recordingTime)
 	c.tell("the node has had time to record %v", c.recorded)
 }
 

@@ -1,4 +1,4 @@
-package systemtest
+package syncactor_test
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/actors/systemtest"
 	"godwit/internal/speedtest"
 	"godwit/internal/webhook"
 	"godwit/storage/backend"
@@ -26,7 +27,7 @@ import (
 
 // inbox is a move between two servers in memory, with the recipient of its events.
 type inbox struct {
-	*Bubble
+	*systemtest.Bubble
 	sys      *actors.System
 	spec     syncs.Spec
 	onDemand bool
@@ -53,7 +54,7 @@ type inbox struct {
 
 func inInbox(t *testing.T, test func(*inbox)) {
 	t.Parallel()
-	InBubble(t, 1, func(b *Bubble) {
+	systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 		server := func(host string) moveServer {
 			p := &serverPlace{scheme: "sftp", host: host, keepsTimes: true, faults: &sourceFaults{}, nodes: map[string]*serverFile{}}
 			hooks := placeHooks{
@@ -65,7 +66,7 @@ func inInbox(t *testing.T, test func(*inbox)) {
 			return moveServer{p, hooks}
 		}
 		in := &inbox{Bubble: b, from: server("from.example"), to: server("to.example"), room: never, status: http.StatusOK, taken: files{}}
-		in.spec = syncs.Spec{Name: "s", Task: HookTask()}
+		in.spec = syncs.Spec{Name: "s", Task: systemtest.HookTask()}
 		in.spec.RemoveSource = true
 		in.spec.Template = request.Spec{Source: place.EndAt(in.from.url() + inboxDir), Destination: place.EndAt(in.to.url() + arrivalDir), Retries: 1}
 		test(in)
@@ -151,7 +152,7 @@ func (in *inbox) start() {
 		cfg.TaskActions.Deliver = in.deliver
 		cfg.StoreOverNetwork = in.failsOver
 		if !in.failsOver {
-			RareRenewals(cfg)
+			systemtest.RareRenewals(cfg)
 		}
 	}
 	in.sys = in.Node()
@@ -170,7 +171,7 @@ func (in *inbox) deliver(_ context.Context, d webhook.Delivery) (webhook.Answer,
 	if err := json.Unmarshal(d.Body, &event); err != nil {
 		in.Error(err)
 	}
-	Pass(time.Second) // the recipient works
+	systemtest.Pass(time.Second) // the recipient works
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if in.status == http.StatusGone {
@@ -207,7 +208,7 @@ func (in *inbox) request() *syncs.Run {
 // after returns the last run after a time.
 func (in *inbox) after(d time.Duration) *syncs.Run {
 	in.Helper()
-	Pass(d)
+	systemtest.Pass(d)
 	state, err := in.sys.Syncs().Get(in.Context(), "s")
 	if err != nil {
 		in.Fatal(err)

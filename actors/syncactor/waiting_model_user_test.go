@@ -1,4 +1,4 @@
-package systemtest
+package syncactor_test
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"godwit/actors/systemtest"
 	"godwit/transfer/syncs"
 )
 
@@ -40,13 +41,13 @@ func (c *waitingCase) prepare() {
 			c.to.put(path, c.text())
 		}
 	}
-	Pass(time.Minute) // a mirror adopts a file that has the size and the time of its source
+	systemtest.Pass(time.Minute) // a mirror adopts a file that has the size and the time of its source
 	for i, path := range c.names {
 		if i < 2 || c.chance(2) {
 			putText(c.from, path, c.sourceText(path))
 		}
 	}
-	Pass(time.Minute)
+	systemtest.Pass(time.Minute)
 }
 
 // mirrorEarlierFiles completes an earlier order, and then removes some of its sources.
@@ -56,11 +57,11 @@ func (c *waitingCase) mirrorEarlierFiles() {
 			c.from.put(path, c.text())
 		}
 	}
-	Pass(time.Minute)
+	systemtest.Pass(time.Minute)
 	c.request(true)
 	c.wantStatus(c.awaitResult(), syncs.StatusSucceeded)
 	c.own = c.to.files()
-	Pass(time.Minute)
+	systemtest.Pass(time.Minute)
 	for _, path := range c.names {
 		if c.chance(2) {
 			c.from.remove(path)

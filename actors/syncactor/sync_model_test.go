@@ -1,4 +1,4 @@
-package systemtest
+package syncactor_test
 
 import (
 	"cmp"
@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/actors/systemtest"
 	"godwit/internal/seedtest"
 	"godwit/internal/speedtest"
 	"godwit/storage"
@@ -125,8 +126,8 @@ func playCases(t *testing.T, play func(*randomCase)) int {
 }
 
 func playSeed(t *testing.T, seed uint64, play func(*randomCase)) {
-	InBubble(t, 1, func(b *Bubble) {
-		b.Cleanup(func() { Pass(time.Hour) }) // a late dead letter starts a timer of the actor library
+	systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
+		b.Cleanup(func() { systemtest.Pass(time.Hour) }) // a late dead letter starts a timer of the actor library
 		play(&randomCase{Bubble: b, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), stores: rand.New(rand.NewPCG(seed, 1))})
 	})
 }
@@ -168,7 +169,7 @@ func (l *life) step(ctx context.Context, do func() error) (err error) {
 
 // randomCase has the choices and the history of one case.
 type randomCase struct {
-	*Bubble
+	*systemtest.Bubble
 	seed   uint64
 	random *rand.Rand
 	stores *rand.Rand
@@ -266,7 +267,7 @@ func (c *modelCase) play() {
 			c.chooseOptions()
 		}
 		c.command(round == rounds)
-		Pass(pick(c, 0, 0, 3*time.Second, 2*time.Minute))
+		systemtest.Pass(pick(c, 0, 0, 3*time.Second, 2*time.Minute))
 	}
 }
 
@@ -324,7 +325,7 @@ func (c *modelCase) changeSource() {
 
 func (c *modelCase) changeDestination() {
 	// A change within the second of a copy can only be found on servers that tell their time.
-	Pass(2 * time.Second)
+	systemtest.Pass(2 * time.Second)
 	before := c.to.files()
 	switch c.random.IntN(3) {
 	case 0:
@@ -342,7 +343,7 @@ func (c *modelCase) changeDestination() {
 			}
 		}
 	}
-	Pass(2 * time.Second)
+	systemtest.Pass(2 * time.Second)
 }
 
 // chooseFaults lets the source fail in one way, or not at all.
@@ -504,7 +505,7 @@ func (c *modelCase) execute(dry bool, steps int64) syncs.Run {
 		case run.Status.Ended():
 			return *run
 		}
-		Pass(300 * time.Millisecond)
+		systemtest.Pass(300 * time.Millisecond)
 	}
 	if l.steps.Load() > 0 {
 		c.fail("the command has ended with %v", err)
@@ -527,7 +528,7 @@ func (c *modelCase) start(l *life) *actors.System {
 	c.Config = func(cfg *actors.Config) {
 		cfg.Backends = backends
 		cfg.OnDemand = true
-		RareRenewals(cfg)
+		systemtest.RareRenewals(cfg)
 	}
 	c.Hook = func(storagetest.Call) storagetest.Fault {
 		if executed, survives := l.next(); !survives {
