@@ -1,4 +1,4 @@
-package godwit
+package systemtest
 
 import (
 	"io"
@@ -6,19 +6,21 @@ import (
 	"os"
 	"syscall"
 	"testing"
+
+	"godwit"
 )
 
 func TestGroupEndsOnce(t *testing.T) {
 	// Each case begins while the second member waits for the server.
-	for name, meanwhile := range map[string]func(*world, *Manager, *Transfer){
-		"exit": func(*world, *Manager, *Transfer) {},
-		"repeat": func(w *world, m *Manager, _ *Transfer) {
+	for name, meanwhile := range map[string]func(*world, *godwit.Manager, *godwit.Transfer){
+		"exit": func(*world, *godwit.Manager, *godwit.Transfer) {},
+		"repeat": func(w *world, m *godwit.Manager, _ *godwit.Transfer) {
 			w.startAlbum(m, "finish", "/held")
 			other := w.open()
 			w.startAlbum(other, "finish", "/held")
 			other.Close()
 		},
-		"pause": func(w *world, m *Manager, held *Transfer) {
+		"pause": func(w *world, m *godwit.Manager, held *godwit.Transfer) {
 			w.pause(held)
 			m.Close()
 			w.wantEnds("", "")
@@ -26,20 +28,20 @@ func TestGroupEndsOnce(t *testing.T) {
 			check(w.T, must(next.Get(w.ctx, held.ID)).Resume(w.ctx))
 			next.Close()
 		},
-		"killed keeper": func(w *world, m *Manager, held *Transfer) {
+		"killed keeper": func(w *world, m *godwit.Manager, held *godwit.Transfer) {
 			w.signal(syscall.SIGKILL, "--keeper")
 			must(m.Get(w.ctx, held.ID))
 		},
-		"killed relay": func(w *world, m *Manager, held *Transfer) {
+		"killed relay": func(w *world, m *godwit.Manager, held *godwit.Transfer) {
 			w.signal(syscall.SIGKILL, "--relay")
 			must(m.Get(w.ctx, held.ID))
 		},
-		"power loss": func(w *world, m *Manager, _ *Transfer) {
+		"power loss": func(w *world, m *godwit.Manager, _ *godwit.Transfer) {
 			m.Close()
 			w.signal(syscall.SIGKILL, "")
 			w.open().Close()
 		},
-		"shutdown": func(w *world, m *Manager, _ *Transfer) {
+		"shutdown": func(w *world, m *godwit.Manager, _ *godwit.Transfer) {
 			w.signal(syscall.SIGTERM, "")
 			w.open().Close()
 		},
@@ -68,7 +70,7 @@ func TestTransferIsFoundUntilAcknowledged(t *testing.T) {
 	r.Labels = map[string]string{"album": "7"}
 	last := must(w.run(m, r))
 	size := int64(len(content))
-	if last.Status != Completed || last.Path != r.Path || last.Done != size || last.Total != size || !maps.Equal(last.Labels, r.Labels) {
+	if last.Status != godwit.Completed || last.Path != r.Path || last.Done != size || last.Total != size || !maps.Equal(last.Labels, r.Labels) {
 		t.Errorf("the last state is %+v", last)
 	}
 	if got := must(os.ReadFile(r.Path)); string(got) != content {
@@ -77,7 +79,7 @@ func TestTransferIsFoundUntilAcknowledged(t *testing.T) {
 	if got := must(io.ReadAll(must(last.Open(w.ctx)))); string(got) != content {
 		t.Errorf("Open reads %q", got)
 	}
-	if again := must(m.Start(w.ctx, r)); again.Status != Completed || w.unacknowledged(m) != "a" {
+	if again := must(m.Start(w.ctx, r)); again.Status != godwit.Completed || w.unacknowledged(m) != "a" {
 		t.Errorf("a repeated request finds %+v among %q", again, w.unacknowledged(m))
 	}
 	check(t, last.Acknowledge(w.ctx))

@@ -1,6 +1,6 @@
 //go:build integration
 
-package godwit
+package systemtest
 
 import (
 	"context"
@@ -16,9 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"godwit"
 	"godwit/client"
-	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/request"
 )
 
 // wantKind checks that an error has a code, and matches one sentinel or none.
@@ -27,7 +26,7 @@ func wantKind(t *testing.T, what string, err, want error) {
 	if client.CodeOf(err) == "" {
 		t.Errorf("%s: the error %v has no code", what, err)
 	}
-	for _, kind := range []error{fs.ErrExist, fs.ErrNotExist, fs.ErrPermission, ErrCanceled, ErrUnknown, ErrOutdated} {
+	for _, kind := range []error{fs.ErrExist, fs.ErrNotExist, fs.ErrPermission, godwit.ErrCanceled, godwit.ErrUnknown, godwit.ErrOutdated} {
 		if got := errors.Is(err, kind); got != errors.Is(want, kind) {
 			t.Errorf("%s: errors.Is(%v, %q) = %v", what, err, kind, got)
 		}
@@ -39,7 +38,7 @@ func TestErrors(t *testing.T) {
 	m := w.open()
 	check(t, os.WriteFile(w.dir+"/there", nil, 0o600))
 	for name, tc := range map[string]struct {
-		request Request
+		request godwit.Request
 		want    error
 	}{
 		"404":            {w.get("/status/404", "a"), fs.ErrNotExist},
@@ -48,14 +47,14 @@ func TestErrors(t *testing.T) {
 		"403":            {w.get("/status/403", "d"), fs.ErrPermission},
 		"400":            {w.get("/status/400", "e"), nil},
 		"existing file":  {w.get("/file", "there"), fs.ErrExist},
-		"missing upload": {Request{Upload: true, URL: w.url + "/up", Path: w.dir + "/missing"}, fs.ErrNotExist},
-		"wrong checksum": {Request{URL: w.url + "/file", Path: w.dir + "/f", SHA256: strings.Repeat("AB", 32)}, nil},
-		"no URL":         {Request{Path: w.dir + "/g"}, nil},
-		"no path":        {Request{URL: w.url + "/file"}, nil},
+		"missing upload": {godwit.Request{Upload: true, URL: w.url + "/up", Path: w.dir + "/missing"}, fs.ErrNotExist},
+		"wrong checksum": {godwit.Request{URL: w.url + "/file", Path: w.dir + "/f", SHA256: strings.Repeat("AB", 32)}, nil},
+		"no URL":         {godwit.Request{Path: w.dir + "/g"}, nil},
+		"no path":        {godwit.Request{URL: w.url + "/file"}, nil},
 	} {
 		last, err := w.run(m, tc.request)
 		wantKind(t, name, err, tc.want)
-		if last != nil && (last.Status != Failed || last.Attention == nil) {
+		if last != nil && (last.Status != godwit.Failed || last.Attention == nil) {
 			t.Errorf("%s: the last state is %+v", name, last)
 		}
 		if status, notNumber := strconv.Atoi(name); notNumber == nil && last.HTTPStatus != status {
@@ -73,25 +72,25 @@ func TestErrors(t *testing.T) {
 	held := must(m.Start(w.ctx, w.get("/held", "held")))
 	check(t, held.Cancel(w.ctx))
 	_, err = held.Wait(w.ctx)
-	wantKind(t, "canceled", err, ErrCanceled)
+	wantKind(t, "canceled", err, godwit.ErrCanceled)
 	_, err = m.Get(w.ctx, "nobody")
-	wantKind(t, "unknown transfer", err, ErrUnknown)
-	wantKind(t, "unknown group", m.RetryGroup(w.ctx, "nobody"), ErrUnknown)
-	_, err = New(m.Client()).Start(w.ctx, Request{URL: w.url + "/file", Path: "relative"})
+	wantKind(t, "unknown transfer", err, godwit.ErrUnknown)
+	wantKind(t, "unknown group", m.RetryGroup(w.ctx, "nobody"), godwit.ErrUnknown)
+	_, err = godwit.New(m.Client()).Start(w.ctx, godwit.Request{URL: w.url + "/file", Path: "relative"})
 	wantKind(t, "relative path on a service", err, nil)
 
 	noSocket := &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) {
 		return net.Dial("unix", w.dir+"/no.sock")
 	}}
 	c := must(client.New(client.Config{Servers: []string{"localhost"}, HTTPClient: &http.Client{Transport: noSocket}, MinBackoff: 1}))
-	_, err = New(c).Get(w.ctx, "a")
+	_, err = godwit.New(c).Get(w.ctx, "a")
 	wantKind(t, "missing socket", err, nil)
 }
 
 func TestAcknowledgeFreesAnID(t *testing.T) {
 	w := newWorld(t)
 	m := w.open()
-	backup := Request{ID: "a", Upload: true, URL: w.url + "/backup", Path: w.dir + "/backup"}
+	backup := godwit.Request{ID: "a", Upload: true, URL: w.url + "/backup", Path: w.dir + "/backup"}
 	for _, text := range []string{"Monday", "Friday"} {
 		check(t, os.WriteFile(backup.Path, []byte(text), 0o600))
 		last := must(w.run(m, backup))
@@ -121,12 +120,12 @@ func TestUploads(t *testing.T) {
 	check(t, os.WriteFile(path, []byte(content), 0o600))
 	header := http.Header{"X-Test": {"yes"}}
 	for _, tc := range []struct {
-		request Request
+		request godwit.Request
 		want    []string
 	}{
-		{Request{Upload: true, URL: w.url + "/a", Path: path, Header: header}, []string{"PUT yes " + content}},
+		{godwit.Request{Upload: true, URL: w.url + "/a", Path: path, Header: header}, []string{"PUT yes " + content}},
 		{
-			Request{Upload: true, URL: w.url + "/b", Header: header, Form: []Part{{Name: "title", Text: "Dawn"}, {Name: "photo", Path: path}}},
+			godwit.Request{Upload: true, URL: w.url + "/b", Header: header, Form: []godwit.Part{{Name: "title", Text: "Dawn"}, {Name: "photo", Path: path}}},
 			[]string{"POST yes ", "Dawn", `name="photo"; filename="photo.jpg"`, content},
 		},
 	} {
@@ -147,19 +146,19 @@ func TestWatchYieldsEachRefusalOnce(t *testing.T) {
 	r := w.get("/status/403?1", "a")
 	r.PauseOn = []int{403}
 	links := []string{"/status/403?2", "/file"}
-	var last *Transfer
+	var last *godwit.Transfer
 	for state, err := range must(w.open().Start(w.ctx, r)).Watch(w.ctx) {
 		last = must(state, err)
 		if last.HTTPStatus != http.StatusForbidden {
 			continue
 		}
-		if len(links) == 0 || last.Status != Paused || !errors.Is(last.Err, fs.ErrPermission) {
+		if len(links) == 0 || last.Status != godwit.Paused || !errors.Is(last.Err, fs.ErrPermission) {
 			t.Fatalf("Watch has yielded an unexpected refusal: %+v", last)
 		}
 		check(t, last.Renew(w.ctx, w.url+links[0]))
 		links = links[1:]
 	}
-	if last.Status != Completed {
+	if last.Status != godwit.Completed {
 		t.Errorf("the last state is %+v", last)
 	}
 }
@@ -177,9 +176,9 @@ func TestRefusalInMidDownload(t *testing.T) {
 		http.ServeContent(rw, r, "a.bin", time.Unix(1e9, 0), strings.NewReader(strings.Repeat("a", 2<<20)))
 	}))
 	defer server.Close()
-	r := Request{URL: server.URL, Path: w.dir + "/a", PauseOn: []int{403}}
+	r := godwit.Request{URL: server.URL, Path: w.dir + "/a", PauseOn: []int{403}}
 	for state, err := range must(w.open().Start(w.ctx, r)).Watch(w.ctx) {
-		if must(state, err).Status == Paused {
+		if must(state, err).Status == godwit.Paused {
 			if state.HTTPStatus != http.StatusForbidden || state.Total != 2<<20 {
 				t.Errorf("the paused state is %+v", state)
 			}
@@ -192,7 +191,7 @@ func TestRefusalInMidDownload(t *testing.T) {
 func TestCloseEndsAWait(t *testing.T) {
 	w := newWorld(t)
 	m := w.open()
-	var last *Transfer
+	var last *godwit.Transfer
 	var err error
 	for last, err = range must(m.Start(w.ctx, w.get("/held", "a"))).Watch(w.ctx) {
 		check(t, m.Close())
@@ -205,8 +204,8 @@ func TestCloseEndsAWait(t *testing.T) {
 func TestQueueContinuesFromTheCurrentTransfer(t *testing.T) {
 	w := newWorld(t)
 	m := w.open()
-	var tracks []*Transfer
-	for _, r := range []Request{w.get("/held", "0"), w.get("/held", "1"), w.get("/file", "2")} {
+	var tracks []*godwit.Transfer
+	for _, r := range []godwit.Request{w.get("/held", "0"), w.get("/held", "1"), w.get("/file", "2")} {
 		r.Queue = "playlist"
 		tracks = append(tracks, must(m.Start(w.ctx, r)))
 	}
@@ -215,15 +214,4 @@ func TestQueueContinuesFromTheCurrentTransfer(t *testing.T) {
 	}
 	check(t, tracks[2].MakeCurrent(w.ctx))
 	must(tracks[2].Wait(w.ctx))
-}
-
-func TestTransfersArePatient(t *testing.T) {
-	m := New(nil)
-	if got := must(m.message(Request{Path: "/a"})).GetRetryFor().AsDuration(); got != request.BackgroundRetryFor {
-		t.Errorf("a transfer is retried for %v", got)
-	}
-	once := func(t *pb.Transfer) { t.Retries = new(int32(0)) }
-	if got := must(m.message(Request{Path: "/a", Edit: once})).GetRetryFor(); got != nil {
-		t.Errorf("a transfer with a number of retries is retried for %v", got)
-	}
 }

@@ -1,4 +1,4 @@
-package godwit
+package systemtest
 
 import (
 	"context"
@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit"
 	"godwit/internal/cloudtest"
 	"godwit/internal/speedtest"
 	"godwit/node/background"
@@ -42,7 +43,7 @@ var build = sync.OnceValues(func() ([]byte, error) {
 	if err := os.WriteFile(bin+"/notify-send", []byte("#!/bin/sh\necho \"$4\" >>"+bin+"/shown\n"), 0o700); err != nil {
 		return nil, err
 	}
-	return exec.Command("go", "build", "-o", bin, "./cmd/godwit").CombinedOutput()
+	return exec.Command("go", "build", "-o", bin, "../cmd/godwit").CombinedOutput()
 })
 
 func must[T any](value T, err error) T {
@@ -126,8 +127,8 @@ func (w *world) commands() map[string][]string {
 	}
 }
 
-func (w *world) open() *Manager {
-	m := must(Open(w.ctx, w.dir+"/state", &Options{Commands: w.commands()}))
+func (w *world) open() *godwit.Manager {
+	m := must(godwit.Open(w.ctx, w.dir+"/state", &godwit.Options{Commands: w.commands()}))
 	w.Cleanup(func() { m.Close() })
 	return m
 }
@@ -173,12 +174,12 @@ func (w *world) awaitQuiet() {
 }
 
 // get is the request for a download from a path of the server to a file.
-func (w *world) get(path, name string) Request {
-	return Request{URL: w.url + path, Path: w.dir + "/" + name}
+func (w *world) get(path, name string) godwit.Request {
+	return godwit.Request{URL: w.url + path, Path: w.dir + "/" + name}
 }
 
 // run starts a transfer and waits for its end.
-func (w *world) run(m *Manager, r Request) (*Transfer, error) {
+func (w *world) run(m *godwit.Manager, r godwit.Request) (*godwit.Transfer, error) {
 	t, err := m.Start(w.ctx, r)
 	if err != nil {
 		return nil, err
@@ -187,7 +188,7 @@ func (w *world) run(m *Manager, r Request) (*Transfer, error) {
 }
 
 // unacknowledged returns the IDs that Transfers yields, sorted.
-func (w *world) unacknowledged(m *Manager) string {
+func (w *world) unacknowledged(m *godwit.Manager) string {
 	var ids []string
 	for t, err := range m.Transfers(w.ctx) {
 		ids = append(ids, must(t, err).ID)
@@ -197,12 +198,12 @@ func (w *world) unacknowledged(m *Manager) string {
 }
 
 // group returns a group whose texts begin with the folder of the world.
-func (w *world) group(run string) Group {
-	return Group{ID: "album", Run: run, Success: w.dir + " {total} ready", Failure: w.dir + " {id} lacks {failed}+{canceled}"}
+func (w *world) group(run string) godwit.Group {
+	return godwit.Group{ID: "album", Run: run, Success: w.dir + " {total} ready", Failure: w.dir + " {id} lacks {failed}+{canceled}"}
 }
 
 // startAlbum starts a group of two downloads, the second from a path of the server.
-func (w *world) startAlbum(m *Manager, run, second string) []*Transfer {
+func (w *world) startAlbum(m *godwit.Manager, run, second string) []*godwit.Transfer {
 	w.Helper()
 	members, err := m.StartGroup(w.ctx, w.group(run), w.get("/file", "a"), w.get(second, "b"))
 	check(w.T, err)
@@ -228,7 +229,7 @@ func (w *world) wantEnds(wantRuns, wantShown string) {
 }
 
 // pause pauses a member, and waits until the keeper has parked the ticket of its group.
-func (w *world) pause(member *Transfer) {
+func (w *world) pause(member *godwit.Transfer) {
 	w.Helper()
 	check(w.T, member.Pause(w.ctx))
 	w.await("the parking of the ticket", func() bool {

@@ -19,6 +19,18 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
+// managerOf serves a service until the test ends, and returns a manager that calls it.
+func managerOf(t *testing.T, service http.Handler) *Manager {
+	t.Helper()
+	server := httptest.NewServer(service)
+	t.Cleanup(server.Close)
+	c, err := client.New(client.Config{Servers: []string{server.URL}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return New(c)
+}
+
 // replay is a service that sends some states to each watch. A real node may skip any of them.
 type replay struct {
 	godwitv1connect.UnimplementedTransferServiceHandler
@@ -62,9 +74,7 @@ func TestWaitEndsForAnAbandonedMember(t *testing.T) {
 	mux := http.NewServeMux()
 	mux.Handle(godwitv1connect.NewTransferServiceHandler(idle{}))
 	mux.Handle(godwitv1connect.NewCompletionServiceHandler(idle{}))
-	server := httptest.NewServer(mux)
-	defer server.Close()
-	m := New(must(client.New(client.Config{Servers: []string{server.URL}})))
+	m := managerOf(t, mux)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	last, err := m.snapshot(idleMember("open")).Wait(ctx)
@@ -81,12 +91,13 @@ func TestWatchDropsEqualStates(t *testing.T) {
 		{Id: "a", Status: pb.Transfer_QUEUED, Attempts: 2, Priority: pb.PriorityClass_HIGH},
 		{Id: "a", Status: pb.Transfer_COMPLETED, Attempts: 3},
 	}})
-	server := httptest.NewServer(handler)
-	defer server.Close()
-	m := New(must(client.New(client.Config{Servers: []string{server.URL}})))
+	m := managerOf(t, handler)
 	var attempts []int32
 	for state, err := range m.snapshot(&pb.Transfer{Id: "a"}).Watch(t.Context()) {
-		attempts = append(attempts, must(state, err).attempts)
+		if err != nil {
+			t.Fatal(err)
+		}
+		attempts = append(attempts, state.attempts)
 	}
 	if !slices.Equal(attempts, []int32{1, 2, 3}) {
 		t.Errorf("Watch yields the attempts %v, want each once", attempts)

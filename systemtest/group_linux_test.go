@@ -1,6 +1,6 @@
 //go:build integration
 
-package godwit
+package systemtest
 
 import (
 	"os"
@@ -9,9 +9,11 @@ import (
 	"syscall"
 	"testing"
 
+	"godwit"
 	"godwit/client"
 	"godwit/embedded"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/request"
 )
 
 func (w *world) awaitRuns(n int) {
@@ -22,7 +24,7 @@ func (w *world) awaitRuns(n int) {
 func TestGroupOfAnEngineEndsOnce(t *testing.T) {
 	w := newWorld(t)
 	engine := must(embedded.Open(w.ctx, w.dir+"/state", &embedded.Options{Background: "godwit", Commands: w.commands()}))
-	w.startAlbum(New(engine.Client), "finish", "/held")
+	w.startAlbum(godwit.New(engine.Client), "finish", "/held")
 	check(t, engine.Close())
 	w.release()
 	w.wantEnds("album COMPLETED\n", "2 ready\n")
@@ -30,12 +32,12 @@ func TestGroupOfAnEngineEndsOnce(t *testing.T) {
 
 func TestBackgroundLogTellsOfAGroup(t *testing.T) {
 	w := newWorld(t)
-	m := must(Open(w.ctx, w.dir+"/state", &Options{Commands: map[string][]string{"fail": {"false"}}}))
+	m := must(godwit.Open(w.ctx, w.dir+"/state", &godwit.Options{Commands: map[string][]string{"fail": {"false"}}}))
 	r := w.get("/file", "a")
 	r.Edit = func(t *pb.Transfer) {
 		t.Notifications = []*pb.Notification{{Channel: "log", Success: "it has arrived"}}
 	}
-	must(m.StartGroup(w.ctx, Group{ID: "album", Run: "fail"}, r))
+	must(m.StartGroup(w.ctx, godwit.Group{ID: "album", Run: "fail"}, r))
 	m.Close()
 	w.awaitQuiet()
 	log := readFile(w.dir + "/state/background/log")
@@ -103,7 +105,7 @@ func TestRetriedGroupEndsOnceMore(t *testing.T) {
 	if err := m.RetryGroup(w.ctx, "album"); client.CodeOf(err) != "state.conflict" {
 		t.Errorf("a retry without a failed member got %v", err)
 	}
-	if got := w.startAlbum(m, "finish", "/flaky")[1]; got.Status != Completed || got.Group != "album-r2" {
+	if got := w.startAlbum(m, "finish", "/flaky")[1]; got.Status != godwit.Completed || got.Group != "album-r2" {
 		t.Errorf("a repeated StartGroup finds %+v", got)
 	}
 	w.acknowledge(w.startAlbum(m, "finish", "/flaky")...)
@@ -113,7 +115,7 @@ func TestRetriedGroupEndsOnceMore(t *testing.T) {
 }
 
 // acknowledge waits for transfers, acknowledges them, and takes their files.
-func (w *world) acknowledge(transfers ...*Transfer) {
+func (w *world) acknowledge(transfers ...*godwit.Transfer) {
 	w.Helper()
 	for _, t := range transfers {
 		check(w.T, must(t.Wait(w.ctx)).Acknowledge(w.ctx))
@@ -129,12 +131,12 @@ func TestAcknowledgedGroupRunsAgain(t *testing.T) {
 	w.acknowledge(must(m.Start(w.ctx, earlier)))
 	members := w.startAlbum(m, "finish", "/file")
 	for _, member := range members {
-		if member.Status != Queued || member.Attention != nil {
+		if member.Status != godwit.Queued || member.Attention != nil {
 			t.Errorf("StartGroup returns %+v", member)
 		}
 	}
 	w.acknowledge(members[0])
-	if got := w.startAlbum(m, "finish", "/file")[0]; got.Status != Completed {
+	if got := w.startAlbum(m, "finish", "/file")[0]; got.Status != godwit.Completed {
 		t.Errorf("while a member is not acknowledged, StartGroup finds %+v", got)
 	}
 	w.acknowledge(members[1])
@@ -150,7 +152,7 @@ func TestStartedProgramFindsItsAcknowledgedGroup(t *testing.T) {
 	t.Cleanup(func() { os.Unsetenv("GODWIT_GROUP") })
 	w := newWorld(t)
 	m := w.open()
-	group := Group{ID: id, Run: "finish"}
+	group := godwit.Group{ID: id, Run: "finish"}
 	w.acknowledge(must(m.StartGroup(w.ctx, group, w.get("/file", "a")))...)
 	w.awaitRuns(1)
 	must(m.StartGroup(w.ctx, group, w.get("/file", "a")))
@@ -164,27 +166,37 @@ func TestStartedProgramFindsItsAcknowledgedGroup(t *testing.T) {
 func TestGroupKeepsTheOrderOfAQueue(t *testing.T) {
 	w := newWorld(t)
 	m := w.open()
-	var requests []Request
+	var requests []godwit.Request
 	var want []string
 	for _, id := range strings.Fields("h g f e d c b a") {
-		requests = append(requests, Request{ID: id, URL: w.url + "/held?" + id, Path: w.dir + "/" + id, Queue: "playlist"})
+		requests = append(requests, godwit.Request{ID: id, URL: w.url + "/held?" + id, Path: w.dir + "/" + id, Queue: "playlist"})
 		want = append(want, id)
 	}
-	must(m.StartGroup(w.ctx, Group{}, requests...))
+	must(m.StartGroup(w.ctx, godwit.Group{}, requests...))
 	w.awaitRequest()
 	if got := must(m.Client().Group(w.ctx, "playlist")).GetMembers().GetOrder(); !slices.Equal(got, want) {
 		t.Errorf("the queue has the order %v", got)
 	}
-	w.await("the start of the first transfer", func() bool { return must(m.Get(w.ctx, "h")).Status == Running })
+	w.await("the start of the first transfer", func() bool { return must(m.Get(w.ctx, "h")).Status == godwit.Running })
 }
 
 // TestKeeperEnablesAGroup leaves a ticket as a relay does that dies before it has enabled the group.
 func TestKeeperEnablesAGroup(t *testing.T) {
 	w := newWorld(t)
 	m := w.open()
-	must(m.Client().CreateCompletionGroup(w.ctx, w.group("finish").message()))
-	member := must(m.message(w.get("/file", "a")))
-	member.CompletionGroup = "album"
+	keep := map[string]string{request.KeepLabel: "true"}
+	must(m.Client().CreateCompletionGroup(w.ctx, &pb.CompletionGroup{
+		Id:            "album",
+		Exec:          "finish",
+		Labels:        keep,
+		Notifications: []*pb.Notification{{Channel: "desktop", Success: w.dir + " ready", Failure: w.dir + " failed"}},
+	}))
+	member := &pb.Transfer{
+		Source:          &pb.Endpoint{Url: w.url + "/file"},
+		Destination:     &pb.Endpoint{Url: "file://" + w.dir + "/a"},
+		Labels:          keep,
+		CompletionGroup: "album",
+	}
 	id := must(m.Client().Create(w.ctx, member, false)).GetId()
 	m.Close()
 	machine := strings.TrimSpace(readFile("/etc/machine-id"))
@@ -199,15 +211,17 @@ func TestRefusedGroupStartsNothing(t *testing.T) {
 	w := newWorld(t)
 	m := w.open()
 	good := w.get("/file", "a")
-	for code, start := range map[string]func() ([]*Transfer, error){
-		"exec.unknown":     func() ([]*Transfer, error) { return m.StartGroup(w.ctx, Group{Run: "nothing"}, good) },
-		"template.invalid": func() ([]*Transfer, error) { return m.StartGroup(w.ctx, Group{Success: "{nothing}"}, good) },
-		"label.invalid": func() ([]*Transfer, error) {
-			return m.StartGroup(w.ctx, Group{Success: strings.Repeat("a", 257)}, good)
+	for code, start := range map[string]func() ([]*godwit.Transfer, error){
+		"exec.unknown": func() ([]*godwit.Transfer, error) { return m.StartGroup(w.ctx, godwit.Group{Run: "nothing"}, good) },
+		"template.invalid": func() ([]*godwit.Transfer, error) {
+			return m.StartGroup(w.ctx, godwit.Group{Success: "{nothing}"}, good)
 		},
-		"members.invalid": func() ([]*Transfer, error) { return m.StartGroup(w.ctx, Group{Run: "finish"}) },
-		"url.scheme": func() ([]*Transfer, error) {
-			return m.StartGroup(w.ctx, w.group("finish"), good, Request{URL: "nothing://a/b", Path: w.dir + "/b"})
+		"label.invalid": func() ([]*godwit.Transfer, error) {
+			return m.StartGroup(w.ctx, godwit.Group{Success: strings.Repeat("a", 257)}, good)
+		},
+		"members.invalid": func() ([]*godwit.Transfer, error) { return m.StartGroup(w.ctx, godwit.Group{Run: "finish"}) },
+		"url.scheme": func() ([]*godwit.Transfer, error) {
+			return m.StartGroup(w.ctx, w.group("finish"), good, godwit.Request{URL: "nothing://a/b", Path: w.dir + "/b"})
 		},
 	} {
 		if _, err := start(); client.CodeOf(err) != code {
@@ -215,7 +229,7 @@ func TestRefusedGroupStartsNothing(t *testing.T) {
 		}
 	}
 	w.startAlbum(m, "finish", "/file")
-	for code, requests := range map[string][]Request{
+	for code, requests := range map[string][]godwit.Request{
 		"id.conflict":        {w.get("/other", "a")},
 		"completion.enabled": {good, w.get("/file", "b"), w.get("/file", "c")},
 	} {

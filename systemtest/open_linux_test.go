@@ -1,12 +1,15 @@
 //go:build integration
 
-package godwit
+package systemtest
 
 import (
 	"bytes"
+	"context"
 	"debug/buildinfo"
+	"encoding/json"
 	"errors"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -15,23 +18,43 @@ import (
 	"syscall"
 	"testing"
 
+	"godwit"
 	"godwit/transfer/request"
 )
 
+// script creates a shell script, and returns its path.
+func (w *world) script(name, text string) string {
+	w.Helper()
+	path := w.dir + "/" + name
+	// The script is written by another process, because a fork of this one could keep it open for writing.
+	check(w.T, exec.Command("sh", "-c", `printf '#!/bin/sh\n%s\n' "$1" >"$0"; chmod +x "$0"`, path, text).Run())
+	return path
+}
+
+// openWithSocket also returns a function that tells the socket of the latest relay, which it reads from its greeting.
+func (w *world) openWithSocket() (m *godwit.Manager, socket func() string) {
+	program := w.script("wrapper", `godwit "$@" | { read -r line; printf '%s\n' "$line" >"$0.greeting"; cat "$0.greeting"; }`)
+	m = must(godwit.Open(w.ctx, w.dir+"/state", &godwit.Options{Program: program, Commands: w.commands()}))
+	w.Cleanup(func() { m.Close() })
+	return m, func() string {
+		var greeting struct{ Socket string }
+		check(w.T, json.Unmarshal([]byte(readFile(program+".greeting")), &greeting))
+		return greeting.Socket
+	}
+}
+
 func TestOpenExplainsItsFailure(t *testing.T) {
 	w := newWorld(t)
-	// The script is written by another process, because a fork of this one could keep it open for writing.
-	old := w.dir + "/old"
-	check(t, exec.Command("sh", "-c", `printf '#!/bin/sh\necho unknown flag >&2; exit 2\n' >"$0"; chmod +x "$0"`, old).Run())
-	for program, want := range map[string]error{old: ErrOutdated, w.dir + "/none": exec.ErrNotFound, "no-godwit": exec.ErrNotFound} {
-		if _, err := Open(w.ctx, w.dir+"/state", &Options{Program: program}); !errors.Is(err, want) {
+	old := w.script("old", "echo unknown flag >&2; exit 2")
+	for program, want := range map[string]error{old: godwit.ErrOutdated, w.dir + "/none": exec.ErrNotFound, "no-godwit": exec.ErrNotFound} {
+		if _, err := godwit.Open(w.ctx, w.dir+"/state", &godwit.Options{Program: program}); !errors.Is(err, want) {
 			t.Errorf("with the program %s: got %v, want %v", program, err, want)
 		}
 	}
-	if _, err := Open(w.ctx, old+"/state", nil); err == nil || errors.Is(err, ErrOutdated) || !strings.Contains(err.Error(), "not a directory") {
+	if _, err := godwit.Open(w.ctx, old+"/state", nil); err == nil || errors.Is(err, godwit.ErrOutdated) || !strings.Contains(err.Error(), "not a directory") {
 		t.Errorf("with a folder below a file: %v", err)
 	}
-	if _, err := Open(w.ctx, w.dir+"/state", &Options{Commands: map[string][]string{"a": {"no-program"}}}); err == nil || !strings.Contains(err.Error(), "no-program") {
+	if _, err := godwit.Open(w.ctx, w.dir+"/state", &godwit.Options{Commands: map[string][]string{"a": {"no-program"}}}); err == nil || !strings.Contains(err.Error(), "no-program") {
 		t.Errorf("with a command that does not exist: %v", err)
 	}
 }
@@ -66,11 +89,10 @@ func TestTransferOutlastsItsManager(t *testing.T) {
 // TestCloseEndsUnreadContent expects the relay to exit without an error, and so before the end of its grace period.
 func TestCloseEndsUnreadContent(t *testing.T) {
 	w := newWorld(t)
-	program := w.dir + "/wrapper"
-	check(t, exec.Command("sh", "-c", `printf '#!/bin/sh\ngodwit "$@"\necho $? >"$0.code"\n' >"$0"; chmod +x "$0"`, program).Run())
-	m := must(Open(w.ctx, w.dir+"/state", &Options{Program: program}))
+	program := w.script("wrapper", `godwit "$@"; echo $? >"$0.code"`)
+	m := must(godwit.Open(w.ctx, w.dir+"/state", &godwit.Options{Program: program}))
 	check(t, os.WriteFile(w.dir+"/large", make([]byte, 8<<20), 0o600))
-	last := must(w.run(m, Request{URL: "file://" + w.dir + "/large", Path: w.dir + "/copy"}))
+	last := must(w.run(m, godwit.Request{URL: "file://" + w.dir + "/large", Path: w.dir + "/copy"}))
 	unread := must(last.Open(w.ctx))
 	defer unread.Close()
 	must(unread.Read(make([]byte, 1)))
@@ -83,15 +105,15 @@ func TestCloseEndsUnreadContent(t *testing.T) {
 
 func TestRelayKeepsItsFolderUntilClose(t *testing.T) {
 	w := newWorld(t)
-	m := w.open()
-	first := filepath.Dir(m.relay.socket)
+	m, socket := w.openWithSocket()
+	first := filepath.Dir(socket())
 	w.signal(syscall.SIGTERM, "--relay")
 	if err := os.Remove(first); err != nil {
 		t.Errorf("after a signal, another user could create the folder of the socket: %v", err)
 	}
 	w.unacknowledged(m)
 	check(t, m.Close())
-	if _, err := os.Stat(filepath.Dir(m.relay.socket)); err == nil {
+	if _, err := os.Stat(filepath.Dir(socket())); err == nil {
 		t.Error("the folder of the socket outlasts Close")
 	}
 }
@@ -99,7 +121,12 @@ func TestRelayKeepsItsFolderUntilClose(t *testing.T) {
 // TestRelayForwardsUnknownFields expects the refusal of the node. A relay that dropped the field would get none.
 func TestRelayForwardsUnknownFields(t *testing.T) {
 	w := newWorld(t)
-	relay := &http.Client{Transport: w.open().relay.transport}
+	_, socket := w.openWithSocket()
+	transport := &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) {
+		return net.Dial("unix", socket())
+	}}
+	defer transport.CloseIdleConnections()
+	relay := &http.Client{Transport: transport}
 	for method, body := range map[string]string{
 		"TransferService/CreateTransfer":          `{"transfer": {"future": 1, "source": {"url": "` + w.url + `"}, "destination": {"url": "file://` + w.dir + `/a"}}}`,
 		"CompletionService/CreateCompletionGroup": `{"completionGroup": {"future": 1, "exec": "finish"}}`,
@@ -116,12 +143,12 @@ func TestRelayForwardsUnknownFields(t *testing.T) {
 func TestApplicationIsSmall(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	root := must(os.Getwd())
-	module, requirements, _ := strings.Cut(readFile("go.mod"), "\n")
+	root := must(filepath.Abs(".."))
+	module, requirements, _ := strings.Cut(readFile("../go.mod"), "\n")
 	module = strings.TrimPrefix(module, "module ")
 	for name, text := range map[string]string{
 		"go.mod": "module example.org/app\n" + requirements + "require " + module + " v0.0.0\nreplace " + module + " => " + root + "\n",
-		"go.sum": readFile("go.sum"),
+		"go.sum": readFile("../go.sum"),
 		"main.go": `package main
 			import ("context"; "fmt"; "` + module + `")
 			func main() {
@@ -145,7 +172,7 @@ func TestApplicationIsSmall(t *testing.T) {
 
 func TestDocumentationIsShort(t *testing.T) {
 	t.Parallel()
-	if lines := bytes.Count(must(exec.Command("go", "doc", "-all", ".").Output()), []byte("\n")); lines > 200 {
+	if lines := bytes.Count(must(exec.Command("go", "doc", "-all", "..").Output()), []byte("\n")); lines > 200 {
 		t.Errorf("go doc -all prints %d lines, want at most 200", lines)
 	}
 }
