@@ -11,15 +11,14 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"connectrpc.com/connect"
 
 	"godwit/node/api"
 	"godwit/node/attach"
+	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/aws"
 	"godwit/storage/backend/s3/s3test"
@@ -37,7 +36,7 @@ type testCommand struct {
 func startCommand(t *testing.T, dir, name string, settings attach.Settings) testCommand {
 	t.Helper()
 	settings.AWS.Identity = name
-	a, err := attachWith(t.Context(), EmbedConfig{DataDir: dir, Logger: testLogger(t)}, settings, attach.Secrets{
+	a, err := attachWith(t.Context(), EmbedConfig{DataDir: dir, Logger: nodetest.Logger(t)}, settings, attach.Secrets{
 		Credentials: func(context.Context, aws.Server) (aws.Credentials, error) {
 			return aws.Credentials{ID: name, Secret: "secret"}, nil
 		},
@@ -59,7 +58,7 @@ func (c testCommand) end() {
 }
 
 func (c testCommand) create(id, source, destination string) error {
-	_, err := attached(c.Attachment).CreateTransfer(c.t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
+	_, err := nodetest.Attached(c.Attachment).CreateTransfer(c.t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
 		Transfer: &pb.Transfer{Id: id, Source: &pb.Endpoint{Url: source}, Destination: &pb.Endpoint{Url: destination}},
 	}))
 	return err
@@ -68,7 +67,7 @@ func (c testCommand) create(id, source, destination string) error {
 // await returns a transfer when it has ended.
 func (c testCommand) await(id string) *pb.Transfer {
 	c.t.Helper()
-	stream, err := attached(c.Attachment).WatchTransfers(c.t.Context(), connect.NewRequest(&pb.WatchTransfersRequest{Ids: []string{id}}))
+	stream, err := nodetest.Attached(c.Attachment).WatchTransfers(c.t.Context(), connect.NewRequest(&pb.WatchTransfersRequest{Ids: []string{id}}))
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -95,50 +94,17 @@ func wantCompleted(t *testing.T, got *pb.Transfer) {
 	}
 }
 
-// keyedStore is an S3 server that records the keys of its requests.
-type keyedStore struct {
-	*s3test.Fake
-	mu   sync.Mutex // guards keys
-	keys []string
-}
-
-func newKeyedStore(t *testing.T, fault func(op, key string) s3test.Fault) *keyedStore {
-	s := &keyedStore{Fake: s3test.NewFake(t)}
-	s.SetFaults(func(c s3test.Call) s3test.Fault {
-		_, key, _ := strings.Cut(c.Header.Get("Authorization"), "Credential=")
-		key, _, _ = strings.Cut(key, "/")
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.keys = append(s.keys, key)
-		if fault == nil {
-			return s3test.Fault{}
-		}
-		return fault(c.Op, key)
-	})
-	return s
-}
-
-func (s *keyedStore) settings() attach.Settings {
+func settingsFor(s *nodetest.KeyedStore) attach.Settings {
 	return attach.Settings{AWS: aws.Settings{Endpoint: s.Endpoint}}
-}
-
-// wantKeys checks the keys that were used, in the order of their use.
-func (s *keyedStore) wantKeys(t *testing.T, want string) {
-	t.Helper()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if got := strings.Join(slices.Compact(slices.Clone(s.keys)), " "); got != want {
-		t.Errorf("requests were signed by %q, want %q", got, want)
-	}
 }
 
 func TestCommandsUseTheirOwnServerAndKeys(t *testing.T) {
 	dir := t.TempDir()
-	one := newKeyedStore(t, nil)
-	two := newKeyedStore(t, nil)
+	one := nodetest.NewKeyedStore(t, nil)
+	two := nodetest.NewKeyedStore(t, nil)
 	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 1 << 10})
-	host := startCommand(t, dir, "host", one.settings())
-	guest := startCommand(t, dir, "guest", two.settings())
+	host := startCommand(t, dir, "host", settingsFor(one))
+	guest := startCommand(t, dir, "guest", settingsFor(two))
 	wantCompleted(t, host.get("a", origin.URL("/f"), "s3://bucket/key"))
 	if err := guest.create("a", origin.URL("/f"), "s3://bucket/key"); err == nil {
 		t.Error("a transfer to another server counts as the same")
@@ -146,39 +112,39 @@ func TestCommandsUseTheirOwnServerAndKeys(t *testing.T) {
 	wantCompleted(t, guest.get("b", origin.URL("/f"), "s3://bucket/key"))
 	copied := filepath.Join(t.TempDir(), "f")
 	wantCompleted(t, guest.get("c", "s3://bucket/key", "file://"+copied))
-	checkContent(t, copied, origin)
-	one.wantKeys(t, "host")
-	two.wantKeys(t, "guest")
+	nodetest.CheckContent(t, copied, origin)
+	one.WantKeys(t, "host")
+	two.WantKeys(t, "guest")
 }
 
 // If a command with keys for a different server takes over the node, the transfer is not resumed
 // with those keys. The original command, rerun with new keys, finishes the transfer.
 func TestTransferWaitsForItsCommand(t *testing.T) {
 	dir := t.TempDir()
-	store := newKeyedStore(t, func(op, key string) s3test.Fault {
+	store := nodetest.NewKeyedStore(t, func(op, key string) s3test.Fault {
 		if op == "PutObject" && key == "old" {
 			return s3test.Fault{Status: http.StatusForbidden, Code: "AccessDenied"}
 		}
 		return s3test.Fault{}
 	})
 	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 1 << 10})
-	first := startCommand(t, dir, "old", store.settings())
+	first := startCommand(t, dir, "old", settingsFor(store))
 	if got := first.get("a", origin.URL("/f"), "s3://bucket/key"); got.GetStatus() != pb.Transfer_FAILED {
 		t.Fatalf("with a key that the store denies the transfer is %v, want FAILED", got)
 	}
 	first.end()
 
-	stranger := startCommand(t, dir, "stranger", newKeyedStore(t, nil).settings())
+	stranger := startCommand(t, dir, "stranger", settingsFor(nodetest.NewKeyedStore(t, nil)))
 	retry := connect.NewRequest(&pb.RetryTransferRequest{Id: "a"})
-	if _, err := attached(stranger.Attachment).RetryTransfer(t.Context(), retry); err == nil || !strings.Contains(err.Error(), "another server") {
+	if _, err := nodetest.Attached(stranger.Attachment).RetryTransfer(t.Context(), retry); err == nil || !strings.Contains(err.Error(), "another server") {
 		t.Errorf("retry with the settings for another server: %v", err)
 	}
-	again := startCommand(t, dir, "new", store.settings())
-	if _, err := attached(again.Attachment).RetryTransfer(t.Context(), connect.NewRequest(retry.Msg)); err != nil {
+	again := startCommand(t, dir, "new", settingsFor(store))
+	if _, err := nodetest.Attached(again.Attachment).RetryTransfer(t.Context(), connect.NewRequest(retry.Msg)); err != nil {
 		t.Fatal(err)
 	}
 	wantCompleted(t, again.await("a"))
-	store.wantKeys(t, "old new")
+	store.WantKeys(t, "old new")
 }
 
 func TestCommandsUseTheirOwnUmaskLoginAndCAs(t *testing.T) {
@@ -241,7 +207,7 @@ func TestNodeThatTakesNoSettingsIsRefused(t *testing.T) {
 	})}
 	go func() { _ = earlier.Serve(listener) }()
 	defer func() { _ = earlier.Close() }()
-	_, err = attachWith(t.Context(), EmbedConfig{DataDir: dir, Logger: testLogger(t)}, attach.Settings{}, attach.Secrets{})
+	_, err = attachWith(t.Context(), EmbedConfig{DataDir: dir, Logger: nodetest.Logger(t)}, attach.Settings{}, attach.Secrets{})
 	if !errcode.Has(err, errcode.NodeOutdated) {
 		t.Errorf("attaching returned %v, want node.outdated", err)
 	}

@@ -14,6 +14,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/internal/speedtest"
+	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )
@@ -44,8 +45,8 @@ func TestRepeatedDeathsOfCommands(t *testing.T) {
 			dir := t.TempDir()
 			dest := filepath.Join(t.TempDir(), "f")
 			for life := range tc.deaths {
-				host := startHost(t, dir)
-				client := attached(mustAttach(t, dir))
+				host := nodetest.StartHost(t, dir)
+				client := nodetest.Attached(mustAttach(t, dir))
 				victims <- host.Process
 				// The process may end before it responds.
 				if life == 0 {
@@ -57,7 +58,7 @@ func TestRepeatedDeathsOfCommands(t *testing.T) {
 				}
 				_ = host.Wait()
 			}
-			if got := goOn(t, dir); got.GetError().GetCode() != want {
+			if got := nodetest.FollowToEnd(t, mustAttach(t, dir)); got.GetError().GetCode() != want {
 				t.Fatalf("ended as %v, want the error %q", got, want)
 			}
 			report, _ := os.ReadFile(filepath.Join(dir, lastCrashFile))

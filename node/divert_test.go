@@ -19,6 +19,7 @@ import (
 	"godwit/client"
 	"godwit/internal/speedtest"
 	"godwit/node/config"
+	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -52,9 +53,9 @@ type slowServer struct {
 
 func (c *trio) serveAt(ip string, seconds int) *slowServer {
 	server := &slowServer{url: "http://" + ip + "/"}
-	host := c.network.Host(ip)
-	c.kills[ip] = host.Kill
-	must(host.Serve(":80", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	host := c.Network.Host(ip)
+	c.Kills[ip] = host.Kill
+	nodetest.Must(host.Serve(":80", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		server.requests.Add(1)
 		w.Header().Set("Content-Length", fmt.Sprint(seconds+1))
 		io.WriteString(w, "x")
@@ -76,7 +77,7 @@ func (s *slowServer) wantRequests(t testing.TB, want int) {
 
 // ownerOf asks the last node, from which the shards move. An idle node may have an older table.
 func (c *trio) ownerOf(id string) string {
-	return c.simulation.nodes[ip3].member.system.Load().Internals().Router.OwnerName(id)
+	return c.simulation.Nodes[nodetest.IP3].member.system.Load().Internals().Router.OwnerName(id)
 }
 
 // idWhere returns a new id with some property.
@@ -100,9 +101,9 @@ func (c *trio) idBeside(other string) string {
 // fetch creates a download without retries, and returns its id.
 func (c *trio) fetch(id string, from *slowServer) string {
 	c.Helper()
-	t := between(id, from.url+id, "file://"+c.shared.root+"/"+id)
+	t := nodetest.Between(id, from.url+id, "file://"+c.Shared.Root+"/"+id)
 	t.Retries = new(int32(0))
-	c.after(c.client(ip1+":7480"), 0, t)
+	c.After(c.Client(nodetest.IP1+":7480"), 0, t)
 	return id
 }
 
@@ -119,20 +120,20 @@ func TestOneServerMovesOnlyItsShards(t *testing.T) {
 	inTrio(t, func(c *trio) {
 		partner := c.serveAt(partnerIP, 0)
 		public := c.serveAt(publicIP, 30)
-		unrelated := []string{c.fetch(c.idAt(ip2), public), c.fetch(c.idAt(ip3), public)}
-		before := c.nodes()[ip1].GetShards()
-		ids := []string{c.fetch(c.idAt(ip2), partner), c.fetch(c.idAt(ip3), partner)}
+		unrelated := []string{c.fetch(c.idAt(nodetest.IP2), public), c.fetch(c.idAt(nodetest.IP3), public)}
+		before := c.nodes()[nodetest.IP1].GetShards()
+		ids := []string{c.fetch(c.idAt(nodetest.IP2), partner), c.fetch(c.idAt(nodetest.IP3), partner)}
 		c.wantStatus(pb.Transfer_COMPLETED, 10*time.Second, ids)
 		c.wantNobodyImpaired()
-		if got := c.nodes()[ip1].GetShards(); got != before+2 {
+		if got := c.nodes()[nodetest.IP1].GetShards(); got != before+2 {
 			c.Errorf("the first node has %d shards, want %d", got, before+2)
 		}
 		c.wantStatus(pb.Transfer_COMPLETED, 35*time.Second, unrelated)
 		public.wantRequests(c, len(unrelated))
-		if got := c.nodes()[ip1].GetShards(); got != before {
+		if got := c.nodes()[nodetest.IP1].GetShards(); got != before {
 			c.Errorf("without work the first node has %d shards, want %d again", got, before)
 		}
-	}, allowlist{partnerIP: ip1}.install)
+	}, allowlist{partnerIP: nodetest.IP1}.install)
 }
 
 func TestDivertedWorkWaitsForATransferThatCannotResume(t *testing.T) {
@@ -140,12 +141,12 @@ func TestDivertedWorkWaitsForATransferThatCannotResume(t *testing.T) {
 	inTrio(t, func(c *trio) {
 		partner := c.serveAt(partnerIP, 0)
 		public := c.serveAt(publicIP, 200)
-		long := c.fetch(c.idAt(ip3), public)
+		long := c.fetch(c.idAt(nodetest.IP3), public)
 		small := c.fetch(c.idBeside(long), partner)
-		c.wantStatus(pb.Transfer_COMPLETED, 15*time.Second, []string{c.fetch(c.idAt(ip3), partner)})
+		c.wantStatus(pb.Transfer_COMPLETED, 15*time.Second, []string{c.fetch(c.idAt(nodetest.IP3), partner)})
 		c.wantStatus(pb.Transfer_COMPLETED, 200*time.Second, []string{long, small})
 		public.wantRequests(c, 1)
-	}, allowlist{partnerIP: ip1}.install)
+	}, allowlist{partnerIP: nodetest.IP1}.install)
 }
 
 // The other nodes have free slots all the time, so load would send the waiting transfers back.
@@ -155,7 +156,7 @@ func TestDivertedShardsStayWhileTheyHaveWork(t *testing.T) {
 		partner := c.serveAt(partnerIP, 40)
 		var ids []string
 		for range 3 {
-			ids = append(ids, c.fetch(c.idAt(ip3), partner))
+			ids = append(ids, c.fetch(c.idAt(nodetest.IP3), partner))
 		}
 		time.Sleep(30 * time.Second)
 		c.tableWrites.Store(0)
@@ -164,7 +165,7 @@ func TestDivertedShardsStayWhileTheyHaveWork(t *testing.T) {
 			c.Errorf("the table of owners was written %d times while the transfers waited, want 0", n)
 		}
 		c.wantStatus(pb.Transfer_COMPLETED, 90*time.Second, ids)
-	}, allowlist{partnerIP: ip1}.install, func(cfg *config.Config) { cfg.Slots = 1 })
+	}, allowlist{partnerIP: nodetest.IP1}.install, func(cfg *config.Config) { cfg.Slots = 1 })
 }
 
 func TestShardWithWorkForTwoNodes(t *testing.T) {
@@ -172,28 +173,28 @@ func TestShardWithWorkForTwoNodes(t *testing.T) {
 	inTrio(t, func(c *trio) {
 		first := c.serveAt(partnerIP, 60)
 		second := c.serveAt(secondPartnerIP, 60)
-		c.fetch(c.idAt(ip1), c.serveAt(publicIP, 200))
-		one := c.fetch(c.idAt(ip3), first)
+		c.fetch(c.idAt(nodetest.IP1), c.serveAt(publicIP, 200))
+		one := c.fetch(c.idAt(nodetest.IP3), first)
 		other := c.fetch(c.idBeside(one), second)
 		time.Sleep(30 * time.Second)
 		c.wantNobodyImpaired()
 		c.wantStatus(pb.Transfer_COMPLETED, 120*time.Second, []string{one, other})
 		first.wantRequests(c, 1)
 		second.wantRequests(c, 1)
-	}, allowlist{partnerIP: ip1, secondPartnerIP: ip2}.install)
+	}, allowlist{partnerIP: nodetest.IP1, secondPartnerIP: nodetest.IP2}.install)
 }
 
 func TestWorkThatNoSingleNodeCanDoFails(t *testing.T) {
 	speedtest.Full(t)
 	inTrio(t, func(c *trio) {
 		second := c.serveAt(secondPartnerIP, 0)
-		host := c.network.Host(partnerIP)
-		c.kills[partnerIP] = host.Kill
-		must(host.Serve(":80", http.RedirectHandler(second.url, http.StatusFound)))(c)
-		c.fetch(c.idAt(ip1), c.serveAt(publicIP, 200))
-		id := c.fetch(c.idAt(ip3), &slowServer{url: "http://" + partnerIP + "/"})
+		host := c.Network.Host(partnerIP)
+		c.Kills[partnerIP] = host.Kill
+		nodetest.Must(host.Serve(":80", http.RedirectHandler(second.url, http.StatusFound)))(c)
+		c.fetch(c.idAt(nodetest.IP1), c.serveAt(publicIP, 200))
+		id := c.fetch(c.idAt(nodetest.IP3), &slowServer{url: "http://" + partnerIP + "/"})
 		c.wantStatus(pb.Transfer_FAILED, 2*time.Minute, []string{id})
-	}, allowlist{partnerIP: ip1, secondPartnerIP: ip2}.install)
+	}, allowlist{partnerIP: nodetest.IP1, secondPartnerIP: nodetest.IP2}.install)
 }
 
 func TestOnlyWitnessAmongMany(t *testing.T) {
@@ -214,24 +215,24 @@ func TestOnlyWitnessAmongMany(t *testing.T) {
 func TestOnlyWitnessLeaves(t *testing.T) {
 	speedtest.Full(t)
 	for name, leave := range map[string]func(*trio){
-		"drains": func(c *trio) { must(c.client(ip1+":7480").Drain(c.Context(), ip2))(c) },
-		"dies":   func(c *trio) { c.kills[ip2]() },
+		"drains": func(c *trio) { nodetest.Must(c.Client(nodetest.IP1+":7480").Drain(c.Context(), nodetest.IP2))(c) },
+		"dies":   func(c *trio) { c.Kills[nodetest.IP2]() },
 	} {
 		t.Run(name, func(t *testing.T) {
 			inTrio(t, func(c *trio) {
 				partner := c.serveAt(partnerIP, 300)
 				public := c.serveAt(publicIP, 100)
-				long := c.fetch(c.idAt(ip3), public)
-				ids := []string{c.fetch(c.idBeside(long), partner), c.fetch(c.idAt(ip3), partner)}
+				long := c.fetch(c.idAt(nodetest.IP3), public)
+				ids := []string{c.fetch(c.idBeside(long), partner), c.fetch(c.idAt(nodetest.IP3), partner)}
 				time.Sleep(15 * time.Second)
-				if got := []string{c.ownerOf(ids[0]), c.ownerOf(ids[1])}; !slices.Equal(got, []string{ip3, ip2}) {
+				if got := []string{c.ownerOf(ids[0]), c.ownerOf(ids[1])}; !slices.Equal(got, []string{nodetest.IP3, nodetest.IP2}) {
 					c.Fatalf("the transfers are at %v, want one that waits and one that has moved", got)
 				}
 				leave(c)
 				c.wantStatus(pb.Transfer_FAILED, 40*time.Second, ids)
 				c.wantStatus(pb.Transfer_COMPLETED, time.Minute, []string{long})
 				public.wantRequests(c, 1)
-			}, allowlist{partnerIP: ip2}.install)
+			}, allowlist{partnerIP: nodetest.IP2}.install)
 		})
 	}
 }
@@ -239,17 +240,17 @@ func TestOnlyWitnessLeaves(t *testing.T) {
 func TestLookupGoesToAnotherNode(t *testing.T) {
 	speedtest.Full(t)
 	inTrio(t, func(c *trio) {
-		req := &pb.InspectSourceRequest{Transfer: between("", c.serveAt(partnerIP, 0).url+"f", "file://"+c.shared.root+"/f")}
-		must(c.client(ip3+":7480", ip1+":7480").Inspect(c.Context(), req))(c)
-		if _, err := c.client(ip3+":7480").Inspect(c.Context(), req); !strings.Contains(fmt.Sprint(err), "although node "+ip1+" can") {
+		req := &pb.InspectSourceRequest{Transfer: nodetest.Between("", c.serveAt(partnerIP, 0).url+"f", "file://"+c.Shared.Root+"/f")}
+		nodetest.Must(c.Client(nodetest.IP3+":7480", nodetest.IP1+":7480").Inspect(c.Context(), req))(c)
+		if _, err := c.Client(nodetest.IP3+":7480").Inspect(c.Context(), req); !strings.Contains(fmt.Sprint(err), "although node "+nodetest.IP1+" can") {
 			c.Errorf("a lookup at the last node alone gives %v, want the name of the node that can do it", err)
 		}
-		nameless := between("", "http://"+partnerIP+"/get?id=1", "file://"+c.shared.root+"/")
-		results := must(c.client(ip3+":7480", ip1+":7480").CreateMany(c.Context(), &pb.CreateTransfersRequest{Transfers: []*pb.Transfer{nameless}}))(c)
+		nameless := nodetest.Between("", "http://"+partnerIP+"/get?id=1", "file://"+c.Shared.Root+"/")
+		results := nodetest.Must(c.Client(nodetest.IP3+":7480", nodetest.IP1+":7480").CreateMany(c.Context(), &pb.CreateTransfersRequest{Transfers: []*pb.Transfer{nameless}}))(c)
 		if results[0].GetError() != nil {
 			c.Errorf("a call for many transfers gives %v, want it to go on to the first node", results)
 		}
-	}, allowlist{partnerIP: ip1}.install)
+	}, allowlist{partnerIP: nodetest.IP1}.install)
 }
 
 // A load balancer chooses a node for each connection, as a Service of Kubernetes does.
@@ -257,21 +258,21 @@ func TestLookupBehindALoadBalancer(t *testing.T) {
 	inTrio(t, func(c *trio) {
 		var dials atomic.Int32
 		transport := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return c.servers.Dial(ctx, []string{ip1, ip3}[dials.Add(1)%2]+":7480")
+			return c.Servers.Dial(ctx, []string{nodetest.IP1, nodetest.IP3}[dials.Add(1)%2]+":7480")
 		}}
 		defer transport.CloseIdleConnections()
-		api := must(client.New(client.Config{Servers: []string{ip3 + ":7480"}, HTTPClient: &http.Client{Transport: transport}}))(c)
-		req := &pb.InspectSourceRequest{Transfer: between("", c.serveAt(partnerIP, 0).url+"f", "file://"+c.shared.root+"/f")}
-		must(api.Inspect(c.Context(), req))(c)
-	}, allowlist{partnerIP: ip1}.install)
+		api := nodetest.Must(client.New(client.Config{Servers: []string{nodetest.IP3 + ":7480"}, HTTPClient: &http.Client{Transport: transport}}))(c)
+		req := &pb.InspectSourceRequest{Transfer: nodetest.Between("", c.serveAt(partnerIP, 0).url+"f", "file://"+c.Shared.Root+"/f")}
+		nodetest.Must(api.Inspect(c.Context(), req))(c)
+	}, allowlist{partnerIP: nodetest.IP1}.install)
 }
 
 func TestTwoListedServersImpairNoIdleNode(t *testing.T) {
 	speedtest.Full(t)
 	inTrio(t, func(c *trio) {
 		c.wantStatus(pb.Transfer_COMPLETED, 10*time.Minute, c.createMany(c.serveAt(publicIP, 0).url, nil))
-		ids := []string{c.fetch(c.idAt(ip3), c.serveAt(partnerIP, 0)), c.fetch(c.idAt(ip3), c.serveAt(secondPartnerIP, 0))}
+		ids := []string{c.fetch(c.idAt(nodetest.IP3), c.serveAt(partnerIP, 0)), c.fetch(c.idAt(nodetest.IP3), c.serveAt(secondPartnerIP, 0))}
 		c.wantStatus(pb.Transfer_COMPLETED, 30*time.Second, ids)
 		c.wantNobodyImpaired()
-	}, allowlist{partnerIP: ip1, secondPartnerIP: ip1}.install)
+	}, allowlist{partnerIP: nodetest.IP1, secondPartnerIP: nodetest.IP1}.install)
 }

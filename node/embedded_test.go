@@ -9,77 +9,21 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"connectrpc.com/connect"
 
 	"godwit/internal/speedtest"
+	"godwit/node/nodetest"
 	"godwit/node/secret"
 	pb "godwit/protos/godwit/v1"
-	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/storage/backend/webtest"
 )
-
-func mustAttach(t *testing.T, dir string) *Attachment {
-	t.Helper()
-	a, err := Attach(t.Context(), EmbedConfig{DataDir: dir, Logger: testLogger(t)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := a.Close(context.WithoutCancel(t.Context())); err != nil {
-			t.Errorf("close: %v", err)
-		}
-	})
-	return a
-}
-
-func attached(a *Attachment) godwitv1connect.TransferServiceClient {
-	return godwitv1connect.NewTransferServiceClient(a.HTTPClient(), AttachedURL)
-}
-
-// goOn attaches to a data dir whose node has ended and resumes transfer t1, as a waiting command
-// does.
-func goOn(t *testing.T, dir string) *pb.Transfer {
-	t.Helper()
-	return followToEnd(t, mustAttach(t, dir))
-}
-
-// followToEnd returns transfer t1 when it has ended, and resumes it if it is paused.
-func followToEnd(t *testing.T, a *Attachment) *pb.Transfer {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	client := attached(a)
-	stream, err := client.WatchTransfers(ctx, connect.NewRequest(&pb.WatchTransfersRequest{Ids: []string{"t1"}}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = stream.Close() }()
-	var last *pb.Transfer
-	resumed := false
-	for stream.Receive() {
-		// At first the transfer may still be shown as owned by the node that has ended.
-		if last = stream.Msg().GetTransfer(); last.GetStatus() == pb.Transfer_PAUSED {
-			// The stream may show the pause again after the first call has led to the transfer's end.
-			_, err := client.ResumeTransfer(ctx, connect.NewRequest(&pb.ResumeTransferRequest{Id: "t1"}))
-			if err != nil && (!resumed || connect.CodeOf(err) != connect.CodeFailedPrecondition) {
-				t.Fatal(err)
-			}
-			resumed = true
-		}
-	}
-	if stream.Err() != nil {
-		t.Fatalf("it is %v: %v", last, stream.Err())
-	}
-	return last
-}
 
 func TestOneNodeForAllOnADataDir(t *testing.T) {
 	dir := t.TempDir()
 	first := mustAttach(t, dir)
 	second := mustAttach(t, dir)
-	_, err := attached(second).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
+	_, err := nodetest.Attached(second).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
 		Transfer: &pb.Transfer{
 			Id: "t1", Source: &pb.Endpoint{Url: "http://127.0.0.1:1/f"},
 			Destination: &pb.Endpoint{Url: "file://" + filepath.Join(t.TempDir(), "f")},
@@ -88,7 +32,7 @@ func TestOneNodeForAllOnADataDir(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := attached(first).GetTransfer(t.Context(), connect.NewRequest(&pb.GetTransferRequest{Id: "t1"}))
+	got, err := nodetest.Attached(first).GetTransfer(t.Context(), connect.NewRequest(&pb.GetTransferRequest{Id: "t1"}))
 	if err != nil || got.Msg.GetStatus() != pb.Transfer_IDLE {
 		t.Fatalf("GetTransfer through the first process = %v, %v; want an IDLE transfer, nil", got, err)
 	}
@@ -113,7 +57,7 @@ func TestTheNextTakesOver(t *testing.T) {
 	dest := filepath.Join(t.TempDir(), "f")
 	first := mustAttach(t, dir)
 	second := mustAttach(t, dir)
-	_, err := attached(second).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
+	_, err := nodetest.Attached(second).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
 		Transfer: &pb.Transfer{Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "file://" + dest}},
 	}))
 	if err != nil {
@@ -127,10 +71,10 @@ func TestTheNextTakesOver(t *testing.T) {
 	}
 	<-second.Closed()
 	origin.Set(func(b *webtest.Behavior) { b.Rate = 0 })
-	if got := goOn(t, dir); got.GetStatus() != pb.Transfer_COMPLETED {
+	if got := nodetest.FollowToEnd(t, mustAttach(t, dir)); got.GetStatus() != pb.Transfer_COMPLETED {
 		t.Fatalf("after the first process has closed the transfer ended as %v, want COMPLETED", got)
 	}
-	checkContent(t, dest, origin)
+	nodetest.CheckContent(t, dest, origin)
 }
 
 // An entry for each completed transfer would take over 100 MiB at the end of a list of a million files.
@@ -138,7 +82,7 @@ func TestCompletedTransferHasNoCommand(t *testing.T) {
 	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 100})
 	a := mustAttach(t, t.TempDir())
 	dest := filepath.Join(t.TempDir(), "f")
-	_, err := attached(a).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
+	_, err := nodetest.Attached(a).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
 		Transfer: &pb.Transfer{Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "file://" + dest}},
 		Start:    new(false),
 	}))
@@ -148,10 +92,10 @@ func TestCompletedTransferHasNoCommand(t *testing.T) {
 	if command, _ := a.callers.SlotsOf("t1", ""); command == "" {
 		t.Fatal("the idle transfer has no command")
 	}
-	if _, err := attached(a).StartTransfer(t.Context(), connect.NewRequest(&pb.StartTransferRequest{Id: "t1"})); err != nil {
+	if _, err := nodetest.Attached(a).StartTransfer(t.Context(), connect.NewRequest(&pb.StartTransferRequest{Id: "t1"})); err != nil {
 		t.Fatal(err)
 	}
-	if got := followToEnd(t, a); got.GetStatus() != pb.Transfer_COMPLETED {
+	if got := nodetest.FollowToEnd(t, a); got.GetStatus() != pb.Transfer_COMPLETED {
 		t.Fatalf("the transfer ended as %v, want COMPLETED", got)
 	}
 	if command, _ := a.callers.SlotsOf("t1", ""); command != "" {
@@ -189,7 +133,7 @@ func TestSocketOfALongPath(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), strings.Repeat("long", 40))
 	first := mustAttach(t, dir)
 	second := mustAttach(t, dir)
-	if _, err := attached(second).ListTransfers(t.Context(), connect.NewRequest(&pb.ListTransfersRequest{})); err != nil {
+	if _, err := nodetest.Attached(second).ListTransfers(t.Context(), connect.NewRequest(&pb.ListTransfersRequest{})); err != nil {
 		t.Fatal(err)
 	}
 	socket, err := socketPath(dir)

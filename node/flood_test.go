@@ -20,52 +20,8 @@ import (
 
 	"godwit/internal/speedtest"
 	"godwit/node/config"
+	"godwit/node/nodetest"
 )
-
-// flooder is one HTTP/2 connection of a malicious client.
-type flooder struct {
-	t *testing.T
-	*http2.Framer
-	conn net.Conn
-	// request is the header block of a call that is allowed.
-	request []byte
-}
-
-// newFlooder speaks HTTP/2 on a connection from its first byte (RFC 9113,
-// section 3.3).
-func newFlooder(t *testing.T, conn net.Conn, path string) *flooder {
-	t.Helper()
-	t.Cleanup(func() { _ = conn.Close() })
-	if _, err := io.WriteString(conn, http2.ClientPreface); err != nil {
-		t.Fatal(err)
-	}
-	f := &flooder{t: t, conn: conn, Framer: http2.NewFramer(conn, conn)}
-	if err := f.WriteSettings(); err != nil {
-		t.Fatal(err)
-	}
-	var block bytes.Buffer
-	encoder := hpack.NewEncoder(&block)
-	for _, field := range [][2]string{
-		{":method", "POST"},
-		{":scheme", "http"},
-		{":authority", "localhost"},
-		{":path", path},
-		{"content-type", "application/json"},
-	} {
-		if err := encoder.WriteField(hpack.HeaderField{Name: field[0], Value: field[1]}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	f.request = block.Bytes()
-	return f
-}
-
-// open begins a call whose body is never sent.
-func (f *flooder) open(stream int) error {
-	return f.WriteHeaders(http2.HeadersFrameParam{
-		StreamID: uint32(2*stream + 1), BlockFragment: f.request, EndHeaders: true,
-	})
-}
 
 const listProcedure = "/godwit.v1.TransferService/ListTransfers"
 
@@ -78,24 +34,24 @@ func TestHTTP2Floods(t *testing.T) {
 	for _, flood := range []struct {
 		name  string
 		times int
-		once  func(f *flooder, i int) error
+		once  func(f *nodetest.Flooder, i int) error
 		// ends means that the node must close the connection before everything is sent. Closing is
 		// not required for floods that leave no state behind, such as refused streams, or frames
 		// that each replace the previous one.
 		ends bool
 	}{
-		{"rapid reset", 100_000, func(f *flooder, i int) error {
-			return errors.Join(f.open(i), f.WriteRSTStream(uint32(2*i+1), http2.ErrCodeCancel))
+		{"rapid reset", 100_000, func(f *nodetest.Flooder, i int) error {
+			return errors.Join(f.Open(i), f.WriteRSTStream(uint32(2*i+1), http2.ErrCodeCancel))
 		}, false},
-		{"streams", 100_000, (*flooder).open, false},
-		{"continuation", 4096, func(f *flooder, i int) error { // of 16 KiB each
+		{"streams", 100_000, (*nodetest.Flooder).Open, false},
+		{"continuation", 4096, func(f *nodetest.Flooder, i int) error { // of 16 KiB each
 			if i == 0 {
-				return f.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: f.request})
+				return f.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: f.Request})
 			}
 			return f.WriteContinuation(1, false, literal(i, 16<<10))
 		}, true},
-		{"settings", 400_000, func(f *flooder, _ int) error { return f.WriteSettings() }, false},
-		{"ping", 4_000_000, func(f *flooder, _ int) error { return f.WritePing(false, [8]byte{}) }, true},
+		{"settings", 400_000, func(f *nodetest.Flooder, _ int) error { return f.WriteSettings() }, false},
+		{"ping", 4_000_000, func(f *nodetest.Flooder, _ int) error { return f.WritePing(false, [8]byte{}) }, true},
 	} {
 		t.Run(flood.name, func(t *testing.T) {
 			goroutines := runtime.NumGoroutine()
@@ -104,7 +60,7 @@ func TestHTTP2Floods(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			f := newFlooder(t, conn, listProcedure)
+			f := nodetest.NewFlooder(t, conn, listProcedure)
 			// The flood is stronger with many frames in each packet.
 			packets := bufio.NewWriterSize(conn, 32<<10)
 			f.Framer = http2.NewFramer(packets, conn)
@@ -118,7 +74,7 @@ func TestHTTP2Floods(t *testing.T) {
 			if flood.ends && err == nil {
 				t.Error("the node took it all")
 			}
-			get(t, http.DefaultClient, "http://"+n.Addr()+"/livez", http.StatusOK)
+			nodetest.Get(t, http.DefaultClient, "http://"+n.Addr()+"/livez", http.StatusOK)
 			// Each accepted stream has a goroutine, and the number of streams is bounded (RFC 9113,
 			// section 5.1.2).
 			if now := runtime.NumGoroutine(); now > goroutines+300 {
@@ -132,7 +88,7 @@ func TestHTTP2Floods(t *testing.T) {
 			_ = conn.Close()
 		})
 	}
-	get(t, http.DefaultClient, "http://"+n.Addr()+"/readyz", http.StatusOK)
+	nodetest.Get(t, http.DefaultClient, "http://"+n.Addr()+"/readyz", http.StatusOK)
 }
 
 func heapInUse() uint64 {
@@ -170,11 +126,11 @@ func TestSlowHeaders(t *testing.T) {
 		}, readHeaderTimeout},
 		// In HTTP/2 the header is an unfinished frame, during which a ping cannot be acknowledged.
 		"HTTP/2": {func(t *testing.T, conn net.Conn) func(int) error {
-			f := newFlooder(t, conn, listProcedure)
-			if err := f.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: f.request}); err != nil {
+			f := nodetest.NewFlooder(t, conn, listProcedure)
+			if err := f.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: f.Request}); err != nil {
 				t.Fatal(err)
 			}
-			return func(i int) error { return f.WriteContinuation(1, false, f.request[:0]) }
+			return func(i int) error { return f.WriteContinuation(1, false, f.Request[:0]) }
 		}, 2 * pingAfter},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -217,7 +173,7 @@ func TestSlowHeaders(t *testing.T) {
 // inBubble returns a configuration that opens no network sockets.
 func inBubble(t *testing.T) config.Config {
 	cfg, err := config.Config{
-		Name: "n1", DataDir: t.TempDir(), APIAddr: "127.0.0.1:0", RemoteAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0", Logger: testLogger(t),
+		Name: "n1", DataDir: t.TempDir(), APIAddr: "127.0.0.1:0", RemoteAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0", Logger: nodetest.Logger(t),
 	}.Validate()
 	if err != nil {
 		t.Fatal(err)

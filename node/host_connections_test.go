@@ -14,6 +14,7 @@ import (
 	"godwit/client"
 	"godwit/internal/speedtest"
 	"godwit/node/config"
+	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -21,7 +22,7 @@ import (
 func (s *simulation) downloadMany(c *client.Client, files int) {
 	for i := range files {
 		id := fmt.Sprint("t", i)
-		s.after(c, 0, between(id, "http://"+serversIP+"/"+id, "s3://results/"+id))
+		s.After(c, 0, nodetest.Between(id, "http://"+nodetest.ServersIP+"/"+id, "s3://results/"+id))
 	}
 }
 
@@ -29,7 +30,7 @@ func (s *simulation) downloadMany(c *client.Client, files int) {
 func (s *simulation) expectDownloaded(c *client.Client, files int) {
 	s.Helper()
 	for i := range files {
-		if got := s.get(c, fmt.Sprint("t", i)); got.GetStatus() != pb.Transfer_COMPLETED {
+		if got := s.Get(c, fmt.Sprint("t", i)); got.GetStatus() != pb.Transfer_COMPLETED {
 			s.Fatalf("a transfer is %v, want it completed", got)
 		}
 	}
@@ -39,7 +40,9 @@ func TestIdleConnectionsCountForTheLimitOfACluster(t *testing.T) {
 	speedtest.Full(t)
 	simulate(t, func(s *simulation) {
 		const limit, files = 2, 48
-		c := s.startNodes(3, func(cfg *config.Config) { cfg.Hosts = map[string]config.HostLimits{serversIP: {Connections: limit}} })
+		c := s.StartNodes(3, func(cfg *config.Config) {
+			cfg.Hosts = map[string]config.HostLimits{nodetest.ServersIP: {Connections: limit}}
+		})
 		var open atomic.Int32
 		server := &http.Server{
 			ConnState: func(_ net.Conn, state http.ConnState) {
@@ -53,7 +56,7 @@ func TestIdleConnectionsCountForTheLimitOfACluster(t *testing.T) {
 				http.ServeContent(w, r, "", time.Unix(1, 0), strings.NewReader(r.URL.Path))
 			}),
 		}
-		listener, err := s.servers.Listen(":80")
+		listener, err := s.Servers.Listen(":80")
 		if err != nil {
 			s.Fatal(err)
 		}

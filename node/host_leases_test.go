@@ -16,6 +16,7 @@ import (
 	"godwit/client"
 	"godwit/internal/speedtest"
 	"godwit/node/config"
+	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 )
@@ -50,20 +51,10 @@ func (s *strictServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	http.ServeContent(w, r, "", time.Unix(1, 0), strings.NewReader(r.URL.Path))
 }
 
-// startNodes starts a cluster, and returns a client once the shards have found their nodes.
-func (s *simulation) startNodes(n int, change ...func(*config.Config)) *client.Client {
-	var apis []string
-	for i := range n {
-		apis = append(apis, s.start(fmt.Sprint("10.0.0.", i+1), change...))
-	}
-	time.Sleep(15 * time.Second)
-	return s.client(apis...)
-}
-
 // downloadFromStrictServer creates the downloads t0, t1 and so on.
 func (s *simulation) downloadFromStrictServer(c *client.Client, files int) *strictServer {
 	server := &strictServer{}
-	if _, err := s.servers.Serve(":80", server); err != nil {
+	if _, err := s.Servers.Serve(":80", server); err != nil {
 		s.Fatal(err)
 	}
 	s.downloadMany(c, files)
@@ -77,9 +68,9 @@ func TestClusterKeepsToWhatAServerAllows(t *testing.T) {
 	for name, test := range map[string]struct{ stated, refused float64 }{"learned": {0, 0.2}, "stated": {allowedRate, 0.01}} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(s *simulation) {
-				c := s.startNodes(3, func(cfg *config.Config) {
+				c := s.StartNodes(3, func(cfg *config.Config) {
 					if test.stated > 0 {
-						cfg.Hosts = map[string]config.HostLimits{serversIP: {RequestRate: test.stated}}
+						cfg.Hosts = map[string]config.HostLimits{nodetest.ServersIP: {RequestRate: test.stated}}
 					}
 				})
 				began := time.Now()
@@ -87,7 +78,7 @@ func TestClusterKeepsToWhatAServerAllows(t *testing.T) {
 				limit := files * time.Second / allowedRate * 3 / 2
 				time.Sleep(time.Until(began.Add(limit)))
 				for i := range files {
-					if got := s.get(c, fmt.Sprint("t", i)); got.GetStatus() != pb.Transfer_COMPLETED {
+					if got := s.Get(c, fmt.Sprint("t", i)); got.GetStatus() != pb.Transfer_COMPLETED {
 						s.Errorf("after %v a transfer is %v, want it completed", limit, got)
 						break
 					}
@@ -112,11 +103,13 @@ func TestClusterShowsTheRateThatLimitsIt(t *testing.T) {
 	speedtest.Full(t)
 	simulate(t, func(s *simulation) {
 		const files = 30
-		c := s.startNodes(2, func(cfg *config.Config) { cfg.Hosts = map[string]config.HostLimits{serversIP: {RequestRate: 2}} })
+		c := s.StartNodes(2, func(cfg *config.Config) {
+			cfg.Hosts = map[string]config.HostLimits{nodetest.ServersIP: {RequestRate: 2}}
+		})
 		s.downloadFromStrictServer(c, files)
 		time.Sleep(5 * time.Second)
-		const want = "the request rate for " + serversIP + " (--request-rate 2)"
-		engine := s.nodes["10.0.0.1"].engine
+		const want = "the request rate for " + nodetest.ServersIP + " (--request-rate 2)"
+		engine := s.Nodes["10.0.0.1"].engine
 		hosts, err := engine.Hosts(s.Context())
 		if err != nil || len(hosts) == 0 || hosts[0].Bottleneck() != want || len(hosts[0].Waiting) != 2 {
 			s.Errorf("the hosts are %+v (%v), want two nodes that wait for %s", hosts, err, want)
@@ -141,9 +134,9 @@ const bucketRoundTrip = 200 * time.Millisecond
 func (s *simulation) fillDistantBucket(files int) {
 	for i := range files {
 		put := httptest.NewRequest(http.MethodPut, fmt.Sprintf("/lake/%05d", i), strings.NewReader("content"))
-		s.store.ServeHTTP(httptest.NewRecorder(), put)
+		s.Store.ServeHTTP(httptest.NewRecorder(), put)
 	}
-	s.store.SetFaults(func(call s3test.Call) s3test.Fault {
+	s.Store.SetFaults(func(call s3test.Call) s3test.Fault {
 		if !strings.HasPrefix(call.Name, "lake/") {
 			return s3test.Fault{}
 		}
@@ -157,7 +150,7 @@ func (s *simulation) fillDistantBucket(files int) {
 func (s *simulation) syncDistantBucket(c *client.Client, files int) time.Duration {
 	s.fillDistantBucket(files)
 	began := time.Now()
-	last := &pb.Sync{Name: "lake", Template: between("", "s3://lake/", "file://"+s.shared.root+"/copy/")}
+	last := &pb.Sync{Name: "lake", Template: nodetest.Between("", "s3://lake/", "file://"+s.Shared.Root+"/copy/")}
 	if _, err := c.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: last, Run: true}); err != nil {
 		s.Fatal(err)
 	}
@@ -167,7 +160,7 @@ func (s *simulation) syncDistantBucket(c *client.Client, files int) time.Duratio
 		}
 		last = now
 	}
-	if last.GetStatus() != pb.Sync_COMPLETED || s.store.Calls("GetObject") < files {
+	if last.GetStatus() != pb.Sync_COMPLETED || s.Store.Calls("GetObject") < files {
 		s.Fatalf("the sync is %v, want %d copied files", last, files)
 	}
 	return time.Since(began)
@@ -177,7 +170,7 @@ func (s *simulation) syncDistantBucket(c *client.Client, files int) time.Duratio
 func timeOnNodes(t *testing.T, nodes, files int, change ...func(*config.Config)) (took time.Duration) {
 	t.Run(fmt.Sprint(nodes), func(t *testing.T) { // returns when its parallel subtest has ended
 		t.Run("nodes", func(t *testing.T) {
-			simulate(t, func(s *simulation) { took = s.syncDistantBucket(s.startNodes(nodes, change...), files) })
+			simulate(t, func(s *simulation) { took = s.syncDistantBucket(s.StartNodes(nodes, change...), files) })
 		})
 	})
 	t.Logf("%d files on %d nodes took %v", files, nodes, took)
@@ -209,15 +202,15 @@ func TestSlotsDoNotLimitSmallDownloadsFromABucket(t *testing.T) {
 	files := speedtest.Size(640, 320)
 	simulate(t, func(s *simulation) {
 		s.fillDistantBucket(files)
-		c := s.startNodes(1)
+		c := s.StartNodes(1)
 		var all sync.WaitGroup
 		for i := range files {
 			name := fmt.Sprintf("%05d", i)
-			all.Go(func() { s.after(c, 0, between("t"+name, "s3://lake/"+name, "file://"+s.shared.root+"/"+name)) })
+			all.Go(func() { s.After(c, 0, nodetest.Between("t"+name, "s3://lake/"+name, "file://"+s.Shared.Root+"/"+name)) })
 		}
 		all.Wait()
 		time.Sleep(7 * bucketRoundTrip) // in which 32 slots would copy 224 files
-		if copied, _ := filepath.Glob(s.shared.root + "/0*"); len(copied) != files {
+		if copied, _ := filepath.Glob(s.Shared.Root + "/0*"); len(copied) != files {
 			s.Errorf("%d files were copied, want %d", len(copied), files)
 		}
 	})

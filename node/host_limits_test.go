@@ -16,6 +16,7 @@ import (
 	"godwit/client"
 	"godwit/internal/speedtest"
 	"godwit/node/config"
+	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -29,7 +30,7 @@ type countingServer struct {
 func (s *simulation) countingServer() *countingServer {
 	server := &countingServer{simulation: s}
 	var err error
-	server.addr, err = s.servers.Serve(":8080", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server.addr, err = s.Servers.Serve(":8080", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		server.requests.Add(1)
 		http.ServeContent(w, r, "", time.Unix(1, 0), strings.NewReader("content"))
 	}))
@@ -44,7 +45,7 @@ func (s *countingServer) download(c *client.Client, folder string, limits *pb.Ho
 	s.Helper()
 	for i := range 150 {
 		id := fmt.Sprint("f", i)
-		t := between(id, folder+id, "s3://results/"+id)
+		t := nodetest.Between(id, folder+id, "s3://results/"+id)
 		t.Source.HostLimits = limits
 		if _, err := c.Create(s.Context(), t, true); err != nil {
 			s.Fatal(err)
@@ -59,7 +60,7 @@ func (s *countingServer) wantRate(rate int64) {
 	time.Sleep(5 * time.Second)
 	s.requests.Store(0)
 	time.Sleep(seconds * time.Second)
-	most := rate*seconds + int64(len(s.nodes)) // a node may send at both ends of the time
+	most := rate*seconds + int64(len(s.Nodes)) // a node may send at both ends of the time
 	least := rate * seconds * 3 / 4
 	if got := s.requests.Load(); got < least || got > most {
 		s.Errorf("got %d requests in %d s, want %d to %d", got, seconds, least, most)
@@ -70,8 +71,8 @@ func TestRequestRateOfAServiceIsReloaded(t *testing.T) {
 	speedtest.Full(t)
 	simulate(t, func(s *simulation) {
 		server := s.countingServer()
-		file := config.Config{Hosts: map[string]config.HostLimits{serversIP: {RequestRate: 1}}}
-		c := s.client(s.start("10.0.0.1", func(cfg *config.Config) {
+		file := config.Config{Hosts: map[string]config.HostLimits{nodetest.ServersIP: {RequestRate: 1}}}
+		c := s.Client(s.Start("10.0.0.1", func(cfg *config.Config) {
 			cfg.Hosts = file.Hosts
 			cfg.Reload = func() (config.Config, error) { return file, nil }
 		}))
@@ -79,8 +80,8 @@ func TestRequestRateOfAServiceIsReloaded(t *testing.T) {
 		server.wantRate(1)
 
 		for _, rate := range []float64{3, -1} {
-			file.Hosts = map[string]config.HostLimits{serversIP: {RequestRate: rate}}
-			if err := s.nodes["10.0.0.1"].Reload(); (err != nil) != (rate < 0) {
+			file.Hosts = map[string]config.HostLimits{nodetest.ServersIP: {RequestRate: rate}}
+			if err := s.Nodes["10.0.0.1"].Reload(); (err != nil) != (rate < 0) {
 				s.Errorf("reloading the rate %v: got the error %v", rate, err)
 			}
 			server.wantRate(3)
@@ -92,7 +93,7 @@ func TestRequestRateOfTransfersHoldsAcrossNodes(t *testing.T) {
 	speedtest.Full(t)
 	simulate(t, func(s *simulation) {
 		server := s.countingServer()
-		c := s.client(s.start("10.0.0.1"), s.start("10.0.0.2"))
+		c := s.Client(s.Start("10.0.0.1"), s.Start("10.0.0.2"))
 		time.Sleep(10 * time.Second) // until both have shards
 		server.download(c, "http://"+server.addr+"/", &pb.HostLimits{RequestRate: 2})
 		server.wantRate(2)
@@ -103,7 +104,7 @@ func TestRequestRateOfARemoteReachesQueuedWork(t *testing.T) {
 	speedtest.Full(t)
 	simulate(t, func(s *simulation) {
 		server := s.countingServer()
-		c := s.client(s.start("10.0.0.1"))
+		c := s.Client(s.Start("10.0.0.1"))
 		box := &pb.Remote{Name: "box", Url: "http://" + server.addr + "/", HostLimits: &pb.HostLimits{RequestRate: 4}}
 		if _, err := c.CreateRemote(s.Context(), box); err != nil {
 			s.Fatal(err)
@@ -131,7 +132,7 @@ func TestHostsAndMetricsNameTheLimit(t *testing.T) {
 	speedtest.Full(t)
 	simulate(t, func(s *simulation) {
 		server := s.countingServer()
-		c := s.client(s.start("10.0.0.1", func(cfg *config.Config) {
+		c := s.Client(s.Start("10.0.0.1", func(cfg *config.Config) {
 			cfg.RequestRate = 2
 			cfg.Hosts = map[string]config.HostLimits{"s3://results": {RequestRate: 1000}}
 		}))
@@ -146,7 +147,7 @@ func TestHostsAndMetricsNameTheLimit(t *testing.T) {
 			s.Errorf("got %v, want %s limited by a request-rate of 2", h, server.addr)
 		}
 		response := httptest.NewRecorder()
-		s.nodes["10.0.0.1"].metrics.Handler().ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+		s.Nodes["10.0.0.1"].metrics.Handler().ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 		for _, series := range []string{
 			`godwit_host_request_rate{host=%q,state="allowed"} 2\n`,
 			`godwit_host_waiting{host=%q,limit="request-rate"} [1-9]`,

@@ -12,6 +12,7 @@ import (
 
 	"godwit/internal/speedtest"
 	"godwit/node/config"
+	"godwit/node/nodetest"
 	"godwit/transfer/hostlimit"
 )
 
@@ -61,13 +62,15 @@ func TestHostThatSaysStopIsLeftAlone(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(s *simulation) {
-				c := s.startNodes(tc.nodes, func(cfg *config.Config) { cfg.Hosts = map[string]config.HostLimits{serversIP: {RequestRate: 3}} })
-				if _, err := s.servers.Serve(":80", tc.ban); err != nil {
+				c := s.StartNodes(tc.nodes, func(cfg *config.Config) {
+					cfg.Hosts = map[string]config.HostLimits{nodetest.ServersIP: {RequestRate: 3}}
+				})
+				if _, err := s.Servers.Serve(":80", tc.ban); err != nil {
 					s.Fatal(err)
 				}
 				s.downloadMany(c, files)
 				time.Sleep(tc.ban.length)
-				engine := s.nodes["10.0.0.1"].engine
+				engine := s.Nodes["10.0.0.1"].engine
 				if hosts, err := engine.Hosts(s.Context()); err != nil || len(hosts) == 0 || hosts[0].Cause() != hostlimit.ByRefusals {
 					s.Errorf("during the ban the hosts are %+v (%v), want one that is limited by refusals", hosts, err)
 				}
@@ -95,9 +98,9 @@ func TestSyncOutlastsABan(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		const connections = 4
 		b := &ban{status: http.StatusTooManyRequests, length: 10 * time.Minute}
-		from := s.serveFolder(s.folderWith(60), b.refusal)
-		api := s.start("10.0.0.1", func(c *config.Config) { c.HostConnections = connections })
-		s.syncWithin(12*time.Minute, api, "banned", from, "file://"+s.shared.root+"/copy/")
+		from := s.serveFolder(s.FolderWith(60), b.refusal)
+		api := s.Start("10.0.0.1", func(c *config.Config) { c.HostConnections = connections })
+		s.syncWithin(12*time.Minute, api, "banned", from, "file://"+s.Shared.Root+"/copy/")
 		if got := b.refused.Load(); got == 0 || got > connections+20 {
 			s.Errorf("the ban got %d requests, want 1 to %d", got, connections+20)
 		}

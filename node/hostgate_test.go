@@ -17,6 +17,7 @@ import (
 
 	"godwit/internal/speedtest"
 	"godwit/node/config"
+	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -24,7 +25,7 @@ import (
 // unless that is 0.
 func (s *simulation) serveFolder(folder string, refusal func() int) string {
 	files := &webdav.Handler{FileSystem: webdav.Dir(folder), LockSystem: webdav.NewMemLS()}
-	addr, err := s.servers.Serve(":8088", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	addr, err := s.Servers.Serve(":8088", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		status := refusal()
 		time.Sleep(5 * time.Millisecond)
 		if status != 0 {
@@ -42,8 +43,8 @@ func (s *simulation) serveFolder(folder string, refusal func() int) string {
 // syncWithin runs a sync, which must complete in the given time.
 func (s *simulation) syncWithin(limit time.Duration, api, name, from, to string) {
 	s.Helper()
-	c := s.client(api)
-	m := &pb.Sync{Name: name, Template: between("", from, to)}
+	c := s.Client(api)
+	m := &pb.Sync{Name: name, Template: nodetest.Between("", from, to)}
 	_, err := c.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: m, Run: true})
 	began := time.Now()
 	for err == nil && m.GetStatus() != pb.Sync_COMPLETED && time.Since(began) < limit {
@@ -70,7 +71,7 @@ func TestSyncAdaptsToARateLimit(t *testing.T) {
 			simulate(t, func(s *simulation) {
 				limiter := rate.NewLimiter(rate.Limit(tc.perSecond), tc.burst)
 				var requests, refused atomic.Int64
-				from := s.serveFolder(s.folderWith(tc.files), func() int {
+				from := s.serveFolder(s.FolderWith(tc.files), func() int {
 					requests.Add(1)
 					if limiter.Allow() {
 						return 0
@@ -78,8 +79,8 @@ func TestSyncAdaptsToARateLimit(t *testing.T) {
 					refused.Add(1)
 					return tc.status
 				})
-				to := filepath.Join(s.shared.root, "copy")
-				s.syncWithin(tc.limit, s.start("10.0.0.1"), "limited", from, "file://"+to+"/")
+				to := filepath.Join(s.Shared.Root, "copy")
+				s.syncWithin(tc.limit, s.Start("10.0.0.1"), "limited", from, "file://"+to+"/")
 				copied, _ := os.ReadDir(to)
 				s.Logf("%d of %d requests were refused", refused.Load(), requests.Load())
 				if len(copied) != tc.files || 100*refused.Load() > int64(tc.percent)*requests.Load() {
@@ -93,14 +94,14 @@ func TestSyncAdaptsToARateLimit(t *testing.T) {
 func TestCopiesWithinAHostWithOneConnection(t *testing.T) {
 	speedtest.Full(t)
 	simulate(t, func(s *simulation) {
-		folder := s.folderWith(5)
+		folder := s.FolderWith(5)
 		large := bytes.Repeat([]byte("0123456789"), 2<<20)
 		if err := os.WriteFile(filepath.Join(folder, "large"), large, 0o600); err != nil {
 			s.Fatal(err)
 		}
-		server := s.serveFolder(s.shared.root, func() int { return 0 })
-		api := s.start("10.0.0.1", func(c *config.Config) { c.HostConnections = 1 })
-		last := filepath.Join(s.shared.root, "last")
+		server := s.serveFolder(s.Shared.Root, func() int { return 0 })
+		api := s.Start("10.0.0.1", func(c *config.Config) { c.HostConnections = 1 })
+		last := filepath.Join(s.Shared.Root, "last")
 		way := []string{server + filepath.Base(folder), server + "second", "s3://lake/a", "s3://lake/b", "file://" + last}
 		for i, to := range way[1:] {
 			s.syncWithin(4*time.Second, api, fmt.Sprint("step", i), way[i]+"/", to+"/")

@@ -15,13 +15,11 @@ import (
 
 	"godwit/internal/speedtest"
 	"godwit/node/config"
+	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/storage/backend/webtest"
 )
-
-// The nodes of a trio. Faults affect the last one.
-const ip1, ip2, ip3 = "10.0.0.1", "10.0.0.2", "10.0.0.3"
 
 // trio is a cluster of three nodes, each of which reaches the state store at an address of its own.
 type trio struct {
@@ -43,8 +41,8 @@ func inTrio(t *testing.T, test func(*trio), change ...func(*config.Config)) {
 	simulate(t, func(s *simulation) {
 		c := &trio{simulation: s, refuses: map[string]*atomic.Pointer[func(*http.Request) bool]{}}
 		c.mounts = map[string]*mount{}
-		c.origin = webtest.New(s, webtest.Options{Size: 1, Addr: ":80", Listen: s.servers.Listen})
-		for _, ip := range []string{ip1, ip2, ip3} {
+		c.origin = webtest.New(s, webtest.Options{Size: 1, Addr: ":80", Listen: s.Servers.Listen})
+		for _, ip := range []string{nodetest.IP1, nodetest.IP2, nodetest.IP3} {
 			c.start(ip, change...)
 		}
 		time.Sleep(30 * time.Second)
@@ -59,7 +57,7 @@ func inTrio(t *testing.T, test func(*trio), change ...func(*config.Config)) {
 func (c *trio) start(ip string, change ...func(*config.Config)) {
 	refuses := &atomic.Pointer[func(*http.Request) bool]{}
 	c.refuses[ip] = refuses
-	gate := c.network.Host(storeOf(ip))
+	gate := c.Network.Host(storeOf(ip))
 	addr, err := gate.Serve(":9000", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		time.Sleep(20 * time.Millisecond)
 		if writesTable(r) {
@@ -69,14 +67,14 @@ func (c *trio) start(ip string, change ...func(*config.Config)) {
 			http.Error(w, "<Error><Code>AccessDenied</Code></Error>", http.StatusForbidden)
 			return
 		}
-		c.store.ServeHTTP(w, r)
+		c.Store.ServeHTTP(w, r)
 	}))
 	if err != nil {
 		c.Fatal(err)
 	}
-	c.kills[addr] = gate.Kill
+	c.Kills[addr] = gate.Kill
 	c.mounts[ip] = newMount(c.T)
-	c.simulation.start(ip, c.mounts[ip].attach, func(cfg *config.Config) {
+	c.simulation.Start(ip, c.mounts[ip].attach, func(cfg *config.Config) {
 		cfg.StateStore = "s3://state/cluster?endpoint=http://" + addr
 		cfg.MinFreeDisk = 1 << 20
 		for _, f := range change {
@@ -96,7 +94,7 @@ func writesTable(r *http.Request) bool { return writes(r) && strings.HasSuffix(r
 // nodes returns the members as the first node sees them.
 func (c *trio) nodes() map[string]*pb.Node {
 	c.Helper()
-	list, err := c.client(ip1 + ":7480").Nodes(c.Context())
+	list, err := c.Client(nodetest.IP1 + ":7480").Nodes(c.Context())
 	if err != nil {
 		c.Fatal(err)
 	}
@@ -109,7 +107,7 @@ func (c *trio) nodes() map[string]*pb.Node {
 
 func (c *trio) isReady(ip string) bool {
 	c.Helper()
-	res, err := c.servers.Client().Get("http://" + ip + ":7480/readyz")
+	res, err := c.Servers.Client().Get("http://" + ip + ":7480/readyz")
 	if err != nil {
 		c.Fatal(err)
 	}
@@ -133,15 +131,15 @@ func (c *trio) work(ips ...string) {
 }
 
 func (c *trio) complete(ip, id string) {
-	api := godwitv1connect.NewTransferServiceClient(c.servers.Client(), "http://"+ip+":7480")
-	transfer := between(id, c.origin.URL("/"+id), "file://"+c.shared.root+"/"+id)
+	api := godwitv1connect.NewTransferServiceClient(c.Servers.Client(), "http://"+ip+":7480")
+	transfer := nodetest.Between(id, c.origin.URL("/"+id), "file://"+c.Shared.Root+"/"+id)
 	_, err := api.CreateTransfer(c.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: transfer}))
 	if err != nil {
 		c.Errorf("create %s at %s: %v", id, ip, err)
 		return
 	}
 	time.Sleep(5 * time.Second)
-	if got, err := c.client(ip+":7480").Get(c.Context(), id); got.GetStatus() != pb.Transfer_COMPLETED {
+	if got, err := c.Client(ip+":7480").Get(c.Context(), id); got.GetStatus() != pb.Transfer_COMPLETED {
 		c.Errorf("%s at %s: %v, %v", id, ip, got, err)
 	}
 }
@@ -150,7 +148,7 @@ func (c *trio) complete(ip, id string) {
 func (c *trio) wantShards(want bool) {
 	c.Helper()
 	n := c.nodes()
-	if others := n[ip1].GetShards() + n[ip2].GetShards(); (others < 1024) != want || others+n[ip3].GetShards() != 1024 {
+	if others := n[nodetest.IP1].GetShards() + n[nodetest.IP2].GetShards(); (others < 1024) != want || others+n[nodetest.IP3].GetShards() != 1024 {
 		c.Errorf("the last node should have shards: %v; the nodes are %v", want, n)
 	}
 }
@@ -158,26 +156,26 @@ func (c *trio) wantShards(want bool) {
 func TestNodeWithoutStoreGivesUpItsShards(t *testing.T) {
 	speedtest.Full(t)
 	for name, lose := range map[string]func(*trio){
-		"silent":    func(c *trio) { c.network.Cut(ip3, storeOf(ip3)) },
-		"denied":    func(c *trio) { c.deny(ip3, everything) },
-		"read-only": func(c *trio) { c.deny(ip3, writes) },
+		"silent":    func(c *trio) { c.Network.Cut(nodetest.IP3, storeOf(nodetest.IP3)) },
+		"denied":    func(c *trio) { c.deny(nodetest.IP3, everything) },
+		"read-only": func(c *trio) { c.deny(nodetest.IP3, writes) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			inTrio(t, func(c *trio) {
 				lose(c)
 				time.Sleep(20 * time.Second)
-				c.work(ip1, ip2, ip3)
+				c.work(nodetest.IP1, nodetest.IP2, nodetest.IP3)
 				c.wantShards(false)
-				if got := c.nodes()[ip3]; got.GetImpairment() != "no-store" || c.isReady(ip3) || !c.isReady(ip1) {
-					c.Errorf("the node is %v and ready: %v", got, c.isReady(ip3))
+				if got := c.nodes()[nodetest.IP3]; got.GetImpairment() != "no-store" || c.isReady(nodetest.IP3) || !c.isReady(nodetest.IP1) {
+					c.Errorf("the node is %v and ready: %v", got, c.isReady(nodetest.IP3))
 				}
 
-				c.network.Uncut(ip3, storeOf(ip3))
-				c.allow(ip3)
+				c.Network.Uncut(nodetest.IP3, storeOf(nodetest.IP3))
+				c.allow(nodetest.IP3)
 				time.Sleep(20 * time.Second)
 				c.wantShards(true)
-				if got := c.nodes()[ip3]; got.GetImpairment() != "" || got.GetEpoch() != 2 || !c.isReady(ip3) {
-					c.Errorf("with the store, the node is %v and ready: %v", got, c.isReady(ip3))
+				if got := c.nodes()[nodetest.IP3]; got.GetImpairment() != "" || got.GetEpoch() != 2 || !c.isReady(nodetest.IP3) {
+					c.Errorf("with the store, the node is %v and ready: %v", got, c.isReady(nodetest.IP3))
 				}
 			})
 		})
@@ -189,9 +187,9 @@ func TestFlappingNodeIsHeldLonger(t *testing.T) {
 	speedtest.Full(t)
 	inTrio(t, func(c *trio) {
 		for _, want := range []bool{true, false} {
-			c.deny(ip3, everything)
+			c.deny(nodetest.IP3, everything)
 			time.Sleep(20 * time.Second)
-			c.allow(ip3)
+			c.allow(nodetest.IP3)
 			time.Sleep(9 * time.Second)
 			c.wantShards(want)
 		}
@@ -202,20 +200,20 @@ func TestFlappingNodeIsHeldLonger(t *testing.T) {
 func TestOutageOfTheStoreMovesNothing(t *testing.T) {
 	speedtest.Full(t)
 	inTrio(t, func(c *trio) {
-		before := string(c.store.Objects()["state/cluster/owners"])
-		for _, ip := range []string{ip1, ip2, ip3} {
+		before := string(c.Store.Objects()["state/cluster/owners"])
+		for _, ip := range []string{nodetest.IP1, nodetest.IP2, nodetest.IP3} {
 			c.deny(ip, everything)
 		}
 		time.Sleep(20 * time.Second)
-		if !c.isReady(ip1) {
+		if !c.isReady(nodetest.IP1) {
 			c.Error("a node is not ready, although no other node is better off")
 		}
-		for _, ip := range []string{ip1, ip2, ip3} {
+		for _, ip := range []string{nodetest.IP1, nodetest.IP2, nodetest.IP3} {
 			c.allow(ip)
 			time.Sleep(2 * time.Second)
 		}
 		time.Sleep(10 * time.Second)
-		if after := string(c.store.Objects()["state/cluster/owners"]); after != before || before == "" {
+		if after := string(c.Store.Objects()["state/cluster/owners"]); after != before || before == "" {
 			c.Errorf("the table of owners has changed: %v", c.nodes())
 		}
 	})
@@ -224,9 +222,9 @@ func TestOutageOfTheStoreMovesNothing(t *testing.T) {
 func TestRequestsGoAroundACut(t *testing.T) {
 	speedtest.Full(t)
 	inTrio(t, func(c *trio) {
-		c.network.Cut(ip1, ip3)
+		c.Network.Cut(nodetest.IP1, nodetest.IP3)
 		time.Sleep(20 * time.Second)
-		c.work(ip1, ip3)
+		c.work(nodetest.IP1, nodetest.IP3)
 		c.wantShards(true)
 	})
 }
@@ -234,26 +232,26 @@ func TestRequestsGoAroundACut(t *testing.T) {
 func TestNodeThatIsCutOffGivesUpItsShards(t *testing.T) {
 	speedtest.Full(t)
 	for name, cuts := range map[string][][2]string{
-		"hears nothing": {{ip1, ip3}, {ip2, ip3}},
-		"is not heard":  {{ip3, ip1}, {ip3, ip2}},
+		"hears nothing": {{nodetest.IP1, nodetest.IP3}, {nodetest.IP2, nodetest.IP3}},
+		"is not heard":  {{nodetest.IP3, nodetest.IP1}, {nodetest.IP3, nodetest.IP2}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inTrio(t, func(c *trio) {
 				for _, cut := range cuts {
-					c.network.Cut(cut[0], cut[1])
+					c.Network.Cut(cut[0], cut[1])
 				}
 				time.Sleep(20 * time.Second)
-				c.work(ip1, ip2)
+				c.work(nodetest.IP1, nodetest.IP2)
 				c.wantShards(false)
-				if c.isReady(ip3) {
+				if c.isReady(nodetest.IP3) {
 					c.Error("the node is ready")
 				}
 				for _, cut := range cuts {
-					c.network.Uncut(cut[0], cut[1])
+					c.Network.Uncut(cut[0], cut[1])
 				}
 				time.Sleep(20 * time.Second)
 				c.wantShards(true)
-				if !c.isReady(ip3) {
+				if !c.isReady(nodetest.IP3) {
 					c.Error("the node is not ready again")
 				}
 			})
@@ -266,18 +264,18 @@ func TestNodeThatIsCutOffTakesNoFreeShards(t *testing.T) {
 	inTrio(t, func(c *trio) {
 		const ip4 = "10.0.0.4"
 		c.start(ip4)
-		for _, ip := range []string{ip1, ip2, ip4} {
-			c.network.Cut(ip, ip3)
+		for _, ip := range []string{nodetest.IP1, nodetest.IP2, ip4} {
+			c.Network.Cut(ip, nodetest.IP3)
 		}
 		time.Sleep(25 * time.Second)
 		// The node that is cut off gets the first chance to write the table.
-		for _, ip := range []string{ip1, ip2} {
+		for _, ip := range []string{nodetest.IP1, nodetest.IP2} {
 			c.deny(ip, writesTable)
 		}
-		c.kills[ip4]()
+		c.Kills[ip4]()
 		time.Sleep(3 * time.Second)
-		c.allow(ip1)
-		c.allow(ip2)
+		c.allow(nodetest.IP1)
+		c.allow(nodetest.IP2)
 		time.Sleep(2 * time.Second)
 		c.wantShards(false)
 	})
@@ -287,12 +285,12 @@ func TestNodeThatIsCutOffTakesNoFreeShards(t *testing.T) {
 func TestNodesThatAreAllCutOffStayReady(t *testing.T) {
 	speedtest.Full(t)
 	inTrio(t, func(c *trio) {
-		for _, pair := range [][2]string{{ip1, ip2}, {ip2, ip3}, {ip3, ip1}} {
-			c.network.Cut(pair[0], pair[1])
-			c.network.Cut(pair[1], pair[0])
+		for _, pair := range [][2]string{{nodetest.IP1, nodetest.IP2}, {nodetest.IP2, nodetest.IP3}, {nodetest.IP3, nodetest.IP1}} {
+			c.Network.Cut(pair[0], pair[1])
+			c.Network.Cut(pair[1], pair[0])
 		}
 		time.Sleep(25 * time.Second)
-		for _, ip := range []string{ip1, ip2, ip3} {
+		for _, ip := range []string{nodetest.IP1, nodetest.IP2, nodetest.IP3} {
 			if !c.isReady(ip) {
 				c.Errorf("%s is not ready", ip)
 			}
@@ -307,30 +305,30 @@ func TestNodeWithAFullDiskGivesUpItsShards(t *testing.T) {
 	speedtest.Full(t)
 	inTrio(t, func(c *trio) {
 		// No node is better off if the disk is full for all.
-		for _, ip := range []string{ip1, ip2, ip3} {
-			c.network.SetFreeSpace(ip, 0)
+		for _, ip := range []string{nodetest.IP1, nodetest.IP2, nodetest.IP3} {
+			c.Network.SetFreeSpace(ip, 0)
 		}
 		time.Sleep(15 * time.Second)
 		c.wantShards(true)
-		api := c.client(ip3 + ":7480")
+		api := c.Client(nodetest.IP3 + ":7480")
 		for i := range 12 {
 			id := fmt.Sprint("waiting", i)
-			c.after(api, 0, between(id, c.origin.URL("/"+id), "file://"+c.shared.root+"/"+id))
+			c.After(api, 0, nodetest.Between(id, c.origin.URL("/"+id), "file://"+c.Shared.Root+"/"+id))
 		}
 
-		c.network.SetFreeSpace(ip1, 1<<30)
-		c.network.SetFreeSpace(ip2, 1<<30)
+		c.Network.SetFreeSpace(nodetest.IP1, 1<<30)
+		c.Network.SetFreeSpace(nodetest.IP2, 1<<30)
 		time.Sleep(20 * time.Second)
 		for i := range 12 {
-			if got := c.get(api, fmt.Sprint("waiting", i)); got.GetStatus() != pb.Transfer_COMPLETED {
+			if got := c.Get(api, fmt.Sprint("waiting", i)); got.GetStatus() != pb.Transfer_COMPLETED {
 				c.Errorf("20 seconds after space was freed the transfer is %v, want COMPLETED", got)
 			}
 		}
-		if got := c.nodes()[ip3]; got.GetImpairment() != "shortage" || got.GetShards() > 0 || !c.isReady(ip3) {
-			c.Errorf("the node is %v and ready: %v", got, c.isReady(ip3))
+		if got := c.nodes()[nodetest.IP3]; got.GetImpairment() != "shortage" || got.GetShards() > 0 || !c.isReady(nodetest.IP3) {
+			c.Errorf("the node is %v and ready: %v", got, c.isReady(nodetest.IP3))
 		}
 
-		c.network.SetFreeSpace(ip3, 1<<30)
+		c.Network.SetFreeSpace(nodetest.IP3, 1<<30)
 		time.Sleep(40 * time.Second)
 		c.wantShards(true)
 	})

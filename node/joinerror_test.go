@@ -6,6 +6,7 @@ import (
 
 	"godwit/cluster"
 	"godwit/node/config"
+	"godwit/node/nodetest"
 )
 
 func TestJoinErrorsNameTheSetting(t *testing.T) {
@@ -16,18 +17,9 @@ func TestJoinErrorsNameTheSetting(t *testing.T) {
 		"gossip-key-file": &cluster.KeyMismatchError{Seed: "10.0.0.1:7482", Err: errors.New("no")},
 		"gossip-addr":     &cluster.ListenError{Err: errors.New("address already in use")},
 	} {
-		wantConfigError(t, joinError(err), key)
+		nodetest.WantConfigError(t, joinError(err), key)
 	}
 	if e := (*config.Error)(nil); errors.As(joinError(errors.New("another")), &e) {
 		t.Errorf("joinError of an unrelated error is the configuration error %v, want none", e)
-	}
-}
-
-// wantConfigError checks that err names the key.
-func wantConfigError(t *testing.T, err error, key string) {
-	t.Helper()
-	var e *config.Error
-	if !errors.As(err, &e) || e.Key != key {
-		t.Fatalf("error %v, want one about %q", err, key)
 	}
 }

@@ -25,6 +25,7 @@ import (
 	"godwit/client"
 	"godwit/internal/speedtest"
 	"godwit/node/config"
+	"godwit/node/nodetest"
 	"godwit/node/secret"
 	"godwit/node/statestore"
 	clusterpb "godwit/protos/godwit/cluster/v1"
@@ -47,9 +48,9 @@ func (s *simulation) writeKeys(path string, keys ...byte) *secret.Sealer {
 	for _, key := range keys {
 		text += hex.EncodeToString(bytes.Repeat([]byte{key}, secret.KeySize)) + "\n"
 	}
-	s.check(os.WriteFile(path, []byte(text), 0o600))
+	s.Check(os.WriteFile(path, []byte(text), 0o600))
 	sealer, err := secret.FindSealer(path, "")
-	s.check(err)
+	s.Check(err)
 	return sealer
 }
 
@@ -62,29 +63,22 @@ func (s *simulation) withKeys(keys ...byte) func(*config.Config) {
 }
 
 func (s *simulation) reload(ip string, keys ...byte) error {
-	s.writeKeys(s.nodes[ip].cfg.SecretsKeyFile, keys...)
-	return s.nodes[ip].Reload()
+	s.writeKeys(s.Nodes[ip].cfg.SecretsKeyFile, keys...)
+	return s.Nodes[ip].Reload()
 }
 
 func (s *simulation) rekey(through string, keys ...byte) (statestore.RekeyReport, error) {
 	sealer := s.writeKeys(filepath.Join(s.TempDir(), "keys"), keys...)
-	return statestore.RekeyRecords(s.Context(), s.nodes[through].records, statestore.RekeyConfig{Sealer: sealer, LeaseExpiry: 16 * time.Second})
-}
-
-func (s *simulation) check(err error) {
-	s.Helper()
-	if err != nil {
-		s.Fatal(err)
-	}
+	return statestore.RekeyRecords(s.Context(), s.Nodes[through].records, statestore.RekeyConfig{Sealer: sealer, LeaseExpiry: 16 * time.Second})
 }
 
 func errorOnly[T any](_ T, err error) error { return err }
 
 func (s *simulation) syncRequest(origin *webtest.Origin, name string) *pb.CreateSyncRequest {
-	root := "file://" + s.shared.root
+	root := "file://" + s.Shared.Root
 	return &pb.CreateSyncRequest{Run: true, Sync: &pb.Sync{
 		Name:     name,
-		Template: between("", root+"/src/", root+"/copy-"+name+"/"),
+		Template: nodetest.Between("", root+"/src/", root+"/copy-"+name+"/"),
 		Delete:   pb.Sync_OWN,
 		Webhook:  &pb.Webhook{Url: origin.URL("/hook")},
 	}}
@@ -95,24 +89,24 @@ func (s *simulation) createEveryKind(c *client.Client, origin *webtest.Origin, n
 	s.Helper()
 	ctx := s.Context()
 	origin.Handle("/hook", http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	s.check(os.MkdirAll(filepath.Join(s.shared.root, "src"), 0o700))
-	s.check(os.WriteFile(filepath.Join(s.shared.root, "src", "a"), []byte("a"), 0o600))
-	s.check(errorOnly(c.CreateSync(ctx, s.syncRequest(origin, name))))
-	s.check(errorOnly(c.CreateGroup(ctx, &pb.Group{Name: name})))
-	s.check(errorOnly(c.CreateRemote(ctx, &pb.Remote{Name: name, Url: origin.URL("/"), Secret: &pb.RemoteSecret{Token: "t"}})))
-	s.check(errorOnly(c.CreateWarmSet(ctx, &pb.WarmSet{
+	s.Check(os.MkdirAll(filepath.Join(s.Shared.Root, "src"), 0o700))
+	s.Check(os.WriteFile(filepath.Join(s.Shared.Root, "src", "a"), []byte("a"), 0o600))
+	s.Check(errorOnly(c.CreateSync(ctx, s.syncRequest(origin, name))))
+	s.Check(errorOnly(c.CreateGroup(ctx, &pb.Group{Name: name})))
+	s.Check(errorOnly(c.CreateRemote(ctx, &pb.Remote{Name: name, Url: origin.URL("/"), Secret: &pb.RemoteSecret{Token: "t"}})))
+	s.Check(errorOnly(c.CreateWarmSet(ctx, &pb.WarmSet{
 		Name:     name,
 		Manifest: []byte(origin.URL("/item") + "\n"),
 		Download: &pb.Transfer{Destination: &pb.Endpoint{Url: "s3://results/warm-" + name + "/"}},
 	})))
-	s.check(errorOnly(c.CreateCompletionGroup(ctx, &pb.CompletionGroup{Id: name, Webhook: &pb.Webhook{Url: origin.URL("/hook")}})))
-	member := between(name, origin.URL("/f"), "s3://results/"+name)
+	s.Check(errorOnly(c.CreateCompletionGroup(ctx, &pb.CompletionGroup{Id: name, Webhook: &pb.Webhook{Url: origin.URL("/hook")}})))
+	member := nodetest.Between(name, origin.URL("/f"), "s3://results/"+name)
 	member.CompletionGroup = name
-	s.after(c, time.Second, member)
-	s.check(errorOnly(c.EnableCompletionGroup(ctx, name)))
+	s.After(c, time.Second, member)
+	s.Check(errorOnly(c.EnableCompletionGroup(ctx, name)))
 	time.Sleep(5 * time.Second)
 	group, err := c.CompletionGroup(ctx, name)
-	s.check(err)
+	s.Check(err)
 	return map[record.Kind]string{
 		record.KindTransfer:   name,
 		record.KindSync:       name,
@@ -152,7 +146,7 @@ func addListed[T interface{ GetError() *pb.Error }](s *simulation, all map[recor
 // metric returns the lines of a metric of a node.
 func (s *simulation) metric(ip, name string) (lines []string) {
 	response := httptest.NewRecorder()
-	s.nodes[ip].metrics.Handler().ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	s.Nodes[ip].metrics.Handler().ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	for line := range strings.Lines(response.Body.String()) {
 		if strings.HasPrefix(line, name) && !strings.HasSuffix(line, " 0\n") {
 			lines = append(lines, line)
@@ -165,28 +159,28 @@ func TestKeyChangesWhileNodesWork(t *testing.T) {
 	speedtest.Full(t)
 	simulate(t, func(s *simulation) {
 		ctx := s.Context()
-		origin := webtest.New(s, webtest.Options{Seed: 1, Size: 1000, Addr: ":80", Listen: s.servers.Listen})
-		slow := webtest.New(s, webtest.Options{Seed: 1, Size: 600_000, Addr: ":81", Listen: s.servers.Listen, Behavior: webtest.Behavior{Rate: 10_000}})
+		origin := webtest.New(s, webtest.Options{Seed: 1, Size: 1000, Addr: ":80", Listen: s.Servers.Listen})
+		slow := webtest.New(s, webtest.Options{Seed: 1, Size: 600_000, Addr: ":81", Listen: s.Servers.Listen, Behavior: webtest.Behavior{Rate: 10_000}})
 		ips := []string{"10.0.0.1", "10.0.0.2"}
-		c := s.client(s.start(ips[0], s.withKeys(oldKey)), s.start(ips[1], s.withKeys(oldKey)))
+		c := s.Client(s.Start(ips[0], s.withKeys(oldKey)), s.Start(ips[1], s.withKeys(oldKey)))
 		time.Sleep(5 * time.Second)
 		s.createEveryKind(c, origin, "x")
 		sync, err := c.CreateSync(ctx, s.syncRequest(origin, "x"))
-		s.check(err)
-		repeated := between("once", origin.URL("/f"), "s3://results/once")
-		s.after(c, time.Second, repeated)
-		s.check(c.Delete(ctx, "once"))
-		running := s.after(c, time.Second, between("running", slow.URL("/f"), "s3://results/running"))
+		s.Check(err)
+		repeated := nodetest.Between("once", origin.URL("/f"), "s3://results/once")
+		s.After(c, time.Second, repeated)
+		s.Check(c.Delete(ctx, "once"))
+		running := s.After(c, time.Second, nodetest.Between("running", slow.URL("/f"), "s3://results/running"))
 
 		// A node does not seal with a key that another node lacks, and rekey waits for that.
 		if err := s.reload(ips[0], newKey, oldKey); err == nil || !strings.Contains(err.Error(), "node 10.0.0.2 lacks the first secrets key") {
 			s.Fatalf("a new first key on one node: %v", err)
 		}
-		s.check(s.reload(ips[1], newKey, oldKey))
+		s.Check(s.reload(ips[1], newKey, oldKey))
 		if _, err := s.rekey(ips[0], newKey, oldKey); !errors.Is(err, statestore.ErrOtherKey) || !strings.Contains(err.Error(), "node 10.0.0.1 seals") {
 			s.Fatalf("rekey beside a node with the old key: %v", err)
 		}
-		s.check(s.nodes[ips[0]].Reload())
+		s.Check(s.Nodes[ips[0]].Reload())
 		report, err := s.rekey(ips[0], newKey, oldKey)
 		if err != nil || !report.Complete() || report.Resealed < 7 {
 			s.Fatalf("rekey: %+v, %v", report, err)
@@ -195,28 +189,28 @@ func TestKeyChangesWhileNodesWork(t *testing.T) {
 			s.Errorf("rekey again: %+v, %v", again, err)
 		}
 		for _, ip := range ips {
-			s.check(s.reload(ip, newKey))
+			s.Check(s.reload(ip, newKey))
 		}
 
 		// The running transfer has kept its owner, who has not written the old ciphertext back.
-		if got := s.get(c, "running"); got.GetStatus() != pb.Transfer_RUNNING {
+		if got := s.Get(c, "running"); got.GetStatus() != pb.Transfer_RUNNING {
 			s.Fatalf("the transfer did not run throughout: %v", got)
 		}
 		time.Sleep(time.Minute)
-		if got := s.get(c, "running"); got.GetStatus() != pb.Transfer_COMPLETED || !proto.Equal(got.GetOwner(), running.GetOwner()) {
+		if got := s.Get(c, "running"); got.GetStatus() != pb.Transfer_COMPLETED || !proto.Equal(got.GetOwner(), running.GetOwner()) {
 			s.Errorf("the transfer of %v: %v", running.GetOwner(), got)
 		}
 		for _, ip := range ips {
 			if fenced := s.metric(ip, "godwit_fenced_writes_total"); fenced != nil {
 				s.Errorf("node %s has godwit_fenced_writes_total %v, want no such series", ip, fenced)
 			}
-			s.kills[ip]()
+			s.Kills[ip]()
 		}
 
-		if _, err := s.try(ips[0], s.withKeys(oldKey)); err == nil || !strings.Contains(err.Error(), report.Key) {
+		if _, err := s.Try(ips[0], s.withKeys(oldKey)); err == nil || !strings.Contains(err.Error(), report.Key) {
 			s.Fatalf("a node with only the old key: %v", err)
 		}
-		c = s.client(s.start(ips[0], s.withKeys(newKey)))
+		c = s.Client(s.Start(ips[0], s.withKeys(newKey)))
 		time.Sleep(20 * time.Second)
 		for at, failure := range s.listed(c) {
 			if failure != "" {
@@ -299,7 +293,7 @@ func (s *simulation) refuseReads(records ...record.Address) {
 	for _, at := range records {
 		refused.Store("state/cluster/"+at.Key(), true)
 	}
-	s.store.SetFaults(func(call s3test.Call) s3test.Fault {
+	s.Store.SetFaults(func(call s3test.Call) s3test.Fault {
 		if call.Op == "DeleteObject" {
 			refused.Delete(call.Name)
 		}
@@ -312,22 +306,22 @@ func (s *simulation) refuseReads(records ...record.Address) {
 
 // corruptEveryKind starts a node on a store with a healthy and an unreadable record of each kind.
 func (s *simulation) corruptEveryKind(ip string, origin *webtest.Origin, reason record.Reason) (*client.Client, []record.Address) {
-	c := s.client(s.start(ip, s.withKeys(oldKey)))
+	c := s.Client(s.Start(ip, s.withKeys(oldKey)))
 	s.createEveryKind(c, origin, "healthy")
 	broken := s.createEveryKind(c, origin, "broken")
-	s.kills[ip]()
+	s.Kills[ip]()
 	time.Sleep(time.Second) // for writes that are on their way
-	state := s.nodes[ip].state
-	state.S3.Dial = s.servers.Dial
+	state := s.Nodes[ip].state
+	state.S3.Dial = s.Servers.Dial
 	records, err := state.OpenRecords()
-	s.check(err)
+	s.Check(err)
 	var corrupted []record.Address
 	for kind, id := range broken {
 		at := record.Address{Kind: kind, ID: id}
 		rec, err := records.Get(s.Context(), at.Key())
-		s.check(err)
+		s.Check(err)
 		if body := corruptions[reason](rec.Key, rec.Body); body != nil {
-			s.check(errorOnly(records.CompareAndSwap(s.Context(), rec.Key, body, rec.Version)))
+			s.Check(errorOnly(records.CompareAndSwap(s.Context(), rec.Key, body, rec.Version)))
 			corrupted = append(corrupted, at)
 		}
 	}
@@ -335,7 +329,7 @@ func (s *simulation) corruptEveryKind(ip string, origin *webtest.Origin, reason 
 		s.refuseReads(corrupted...)
 	}
 	errorsExpected := func(c *config.Config) { c.Logger = slog.New(slog.DiscardHandler) }
-	c = s.client(s.start(ip, s.withKeys(oldKey), errorsExpected))
+	c = s.Client(s.Start(ip, s.withKeys(oldKey), errorsExpected))
 	time.Sleep(30 * time.Second)
 	if got := s.metric(ip, "godwit_records_unreadable"); len(got) != len(corrupted) || len(corrupted) < 5 {
 		s.Errorf("%v are unreadable, and the metric is %q", corrupted, got)
@@ -350,7 +344,7 @@ func TestUnreadableRecordIsOneRecord(t *testing.T) {
 			simulate(t, func(s *simulation) {
 				const ip = "10.0.0.1"
 				ctx := s.Context()
-				origin := webtest.New(s, webtest.Options{Seed: 1, Size: 1000, Addr: ":80", Listen: s.servers.Listen})
+				origin := webtest.New(s, webtest.Options{Seed: 1, Size: 1000, Addr: ":80", Listen: s.Servers.Listen})
 				c, corrupted := s.corruptEveryKind(ip, origin, reason)
 				if got := s.metric(ip, `godwit_records_unreadable{kind="sync",name="broken",namespace="default",reason="`+string(reason)); got == nil {
 					s.Error("the metric does not name the sync")
@@ -361,15 +355,15 @@ func TestUnreadableRecordIsOneRecord(t *testing.T) {
 						s.Errorf("%s is listed with the error %q", at, failure)
 					}
 				}
-				s.check(errorOnly(c.CreateSync(ctx, s.syncRequest(origin, "new"))))
+				s.Check(errorOnly(c.CreateSync(ctx, s.syncRequest(origin, "new"))))
 
 				// Neither a selection nor a repair removes them.
 				_, _ = c.Bulk(ctx, &pb.BulkTransfersRequest{
 					Action: pb.BulkTransfersRequest_DELETE,
 					Filter: &pb.ListTransfersRequest{Statuses: []pb.Transfer_Status{pb.Transfer_FAILED}},
 				})
-				n := s.nodes[ip]
-				s.check(errorOnly(statestore.CheckRecords(ctx, statestore.CheckConfig{Records: n.records, Sealer: n.sealer, Repair: true, SkipLeftovers: true})))
+				n := s.Nodes[ip]
+				s.Check(errorOnly(statestore.CheckRecords(ctx, statestore.CheckConfig{Records: n.records, Sealer: n.sealer, Repair: true, SkipLeftovers: true})))
 				d := &doctor{ctx: ctx}
 				d.records(n.state, n.records, n.sealer)
 				if len(d.report.Findings) != len(corrupted) || d.report.Safe() {
@@ -409,7 +403,7 @@ func TestUnreadableRecordIsOneRecord(t *testing.T) {
 				if !maps.Equal(before, after) || s.metric(ip, "godwit_records_unreadable") != nil {
 					s.Errorf("after the removal: %v, want %v; metric %q", after, before, s.metric(ip, "godwit_records_unreadable"))
 				}
-				s.check(errorOnly(c.CreateSync(ctx, s.syncRequest(origin, "broken"))))
+				s.Check(errorOnly(c.CreateSync(ctx, s.syncRequest(origin, "broken"))))
 			})
 		})
 	}
@@ -419,7 +413,7 @@ func TestRecordsReturnWhenTheStoreServesThem(t *testing.T) {
 	speedtest.Full(t)
 	simulate(t, func(s *simulation) {
 		const ip = "10.0.0.1"
-		origin := webtest.New(s, webtest.Options{Seed: 1, Size: 1000, Addr: ":80", Listen: s.servers.Listen})
+		origin := webtest.New(s, webtest.Options{Seed: 1, Size: 1000, Addr: ":80", Listen: s.Servers.Listen})
 		c, _ := s.corruptEveryKind(ip, origin, record.Unserved)
 		time.Sleep(5 * time.Minute) // the first recheck fails
 		s.refuseReads()
@@ -440,19 +434,19 @@ func TestWorkWaitsForUnservedRecords(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		const ip = "10.0.0.1"
 		ctx := s.Context()
-		origin := webtest.New(s, webtest.Options{Seed: 1, Size: 600_000, Addr: ":80", Listen: s.servers.Listen, Behavior: webtest.Behavior{Rate: 10_000}})
-		c := s.client(s.start(ip, s.withKeys(oldKey)))
+		origin := webtest.New(s, webtest.Options{Seed: 1, Size: 600_000, Addr: ":80", Listen: s.Servers.Listen, Behavior: webtest.Behavior{Rate: 10_000}})
+		c := s.Client(s.Start(ip, s.withKeys(oldKey)))
 		s.createEveryKind(c, origin, "x")
-		s.kills[ip]()
-		s.store.SetFaults(func(call s3test.Call) s3test.Fault {
+		s.Kills[ip]()
+		s.Store.SetFaults(func(call s3test.Call) s3test.Fault {
 			at := record.AddressOf(call.Name)
 			if call.Op == "GetObject" && (at == record.TransferAt("x") || at.Kind == record.KindBatch || at.Kind == record.KindRemote) {
 				return s3test.Fault{Status: http.StatusForbidden, Code: "InvalidObjectState"}
 			}
 			return s3test.Fault{}
 		})
-		c = s.client(s.start(ip, s.withKeys(oldKey), func(c *config.Config) { c.Logger = slog.New(slog.DiscardHandler) }))
-		s.check(errorOnly(c.CreateSync(ctx, s.syncRequest(origin, "new"))))
+		c = s.Client(s.Start(ip, s.withKeys(oldKey), func(c *config.Config) { c.Logger = slog.New(slog.DiscardHandler) }))
+		s.Check(errorOnly(c.CreateSync(ctx, s.syncRequest(origin, "new"))))
 		time.Sleep(time.Minute)
 		if s.metric(ip, `godwit_records_unreadable{kind="batch"`) == nil {
 			s.Error("no batch is set aside")
@@ -460,13 +454,13 @@ func TestWorkWaitsForUnservedRecords(t *testing.T) {
 		if group, err := c.CompletionGroup(ctx, "x"); err != nil || group.GetTask() != nil {
 			s.Errorf("the group has not waited: %v, %v", group, err)
 		}
-		if _, err := s.nodes[ip].remotes.In("default").Current(ctx, "x"); !errcode.Has(err, errcode.StoreUnavailable) {
+		if _, err := s.Nodes[ip].remotes.In("default").Current(ctx, "x"); !errcode.Has(err, errcode.StoreUnavailable) {
 			s.Errorf("transfers do not wait for the remote: %v", err)
 		}
 		s.refuseReads()
 		time.Sleep(6 * time.Minute)
-		s.check(errorOnly(os.Stat(filepath.Join(s.shared.root, "copy-new", "a"))))
-		if group, err := c.CompletionGroup(ctx, "x"); err != nil || group.GetTask() == nil || s.get(c, "x").GetStatus() != pb.Transfer_COMPLETED {
+		s.Check(errorOnly(os.Stat(filepath.Join(s.Shared.Root, "copy-new", "a"))))
+		if group, err := c.CompletionGroup(ctx, "x"); err != nil || group.GetTask() == nil || s.Get(c, "x").GetStatus() != pb.Transfer_COMPLETED {
 			s.Errorf("the member has not resumed: %v, %v", group, err)
 		}
 	})
@@ -475,12 +469,12 @@ func TestWorkWaitsForUnservedRecords(t *testing.T) {
 func TestRecordsReturnWithTheirKey(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		const ip = "10.0.0.1"
-		origin := webtest.New(s, webtest.Options{Seed: 1, Size: 1000, Addr: ":80", Listen: s.servers.Listen})
+		origin := webtest.New(s, webtest.Options{Seed: 1, Size: 1000, Addr: ":80", Listen: s.Servers.Listen})
 		c, _ := s.corruptEveryKind(ip, origin, record.UnknownKey)
-		if _, err := c.Create(s.Context(), between("broken", origin.URL("/f"), "s3://results/other"), true); client.CodeOf(err) != string(errcode.Quarantined) {
+		if _, err := c.Create(s.Context(), nodetest.Between("broken", origin.URL("/f"), "s3://results/other"), true); client.CodeOf(err) != string(errcode.Quarantined) {
 			s.Errorf("a transfer with the id of an unreadable one: %v", err)
 		}
-		s.check(s.reload(ip, oldKey, newKey))
+		s.Check(s.reload(ip, oldKey, newKey))
 		time.Sleep(time.Minute)
 		if got := s.metric(ip, "godwit_records_unreadable"); got != nil {
 			s.Errorf("with the key: %q", got)

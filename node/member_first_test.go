@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"godwit/node/config"
+	"godwit/node/nodetest"
 )
 
 func joining(ips ...string) func(*config.Config) {
@@ -22,7 +23,7 @@ func joining(ips ...string) func(*config.Config) {
 // wantReady checks that exactly the given nodes of those that were started are ready.
 func (s *simulation) wantReady(when string, ips ...string) {
 	s.Helper()
-	for ip, n := range s.nodes {
+	for ip, n := range s.Nodes {
 		if err := n.readiness.check(); (err == nil) != slices.Contains(ips, ip) {
 			s.Errorf("%s, the readiness of %s is %v; want only %v to be ready", when, ip, err, ips)
 		}
@@ -31,54 +32,54 @@ func (s *simulation) wantReady(when string, ips ...string) {
 
 func TestNodeIsReadyWhenItHasJoined(t *testing.T) {
 	simulate(t, func(s *simulation) {
-		s.start(ip1, joining(ip2))
-		s.wantReady("at the first start", ip1)
-		s.network.Cut(ip2, ip1)
-		s.start(ip2)
+		s.Start(nodetest.IP1, joining(nodetest.IP2))
+		s.wantReady("at the first start", nodetest.IP1)
+		s.Network.Cut(nodetest.IP2, nodetest.IP1)
+		s.Start(nodetest.IP2)
 		time.Sleep(time.Minute)
-		s.wantReady("while the nodes are apart", ip1)
-		s.network.Uncut(ip2, ip1)
+		s.wantReady("while the nodes are apart", nodetest.IP1)
+		s.Network.Uncut(nodetest.IP2, nodetest.IP1)
 		time.Sleep(10 * time.Second)
-		s.wantReady("after they have met", ip1, ip2)
+		s.wantReady("after they have met", nodetest.IP1, nodetest.IP2)
 	})
 }
 
 func TestNodeThatIsApartIsReadyWhenTheOthersHaveDied(t *testing.T) {
 	simulate(t, func(s *simulation) {
-		s.start(ip1)
-		s.start(ip2, joining(ip3))
+		s.Start(nodetest.IP1)
+		s.Start(nodetest.IP2, joining(nodetest.IP3))
 		time.Sleep(time.Minute)
-		s.wantReady("with a wrong seed", ip1)
-		s.kills[ip1]()
+		s.wantReady("with a wrong seed", nodetest.IP1)
+		s.Kills[nodetest.IP1]()
 		time.Sleep(20 * time.Second)
-		s.wantReady("after the death of the other", ip2)
+		s.wantReady("after the death of the other", nodetest.IP2)
 	})
 }
 
 func TestFirstNodeAfterAKillOfAllIsReady(t *testing.T) {
 	simulate(t, func(s *simulation) {
-		for _, ip := range []string{ip1, ip2, ip3} {
-			s.start(ip)
+		for _, ip := range []string{nodetest.IP1, nodetest.IP2, nodetest.IP3} {
+			s.Start(ip)
 		}
 		time.Sleep(time.Minute)
-		for _, ip := range []string{ip1, ip2, ip3} {
-			s.kills[ip]()
+		for _, ip := range []string{nodetest.IP1, nodetest.IP2, nodetest.IP3} {
+			s.Kills[ip]()
 		}
-		s.start(ip3)
+		s.Start(nodetest.IP3)
 		time.Sleep(10 * time.Second)
-		s.wantReady("when the leases have expired", ip3)
+		s.wantReady("when the leases have expired", nodetest.IP3)
 	})
 }
 
 func TestOneOfTheNodesThatStartApartIsReady(t *testing.T) {
 	simulate(t, func(s *simulation) {
-		s.start(ip1, joining(ip3))
+		s.Start(nodetest.IP1, joining(nodetest.IP3))
 		time.Sleep(time.Second)
-		s.start(ip2, joining(ip3))
+		s.Start(nodetest.IP2, joining(nodetest.IP3))
 		// The first node reads the leases late, and finds that of the second.
-		first := s.nodes[ip1]
+		first := s.Nodes[nodetest.IP1]
 		first.readiness.apart.Store(true)
 		first.member.findEarlierNodes(first.member.meta().Incarnation)
-		s.wantReady("without a common seed", ip1)
+		s.wantReady("without a common seed", nodetest.IP1)
 	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/record"
+	"godwit/node/nodetest"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/storagetest"
@@ -23,7 +24,7 @@ func nodeOfFormat(t *testing.T, format uint32) *Node {
 		t.Fatal(err)
 	}
 	n := &Node{formats: record.NewFormats(store, func() {})}
-	n.cfg.Logger = testLogger(t)
+	n.cfg.Logger = nodetest.Logger(t)
 	return n
 }
 

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"os"
 	"path/filepath"
@@ -16,30 +15,11 @@ import (
 	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/node/config"
+	"godwit/node/nodetest"
 	"godwit/node/peers"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	pb "godwit/protos/godwit/v1"
 )
-
-// pair holds the settings that the nodes of one cluster share.
-type pair struct {
-	state, key, root string
-}
-
-func newPair(t *testing.T) pair {
-	t.Helper()
-	key := filepath.Join(t.TempDir(), "key")
-	secret := make([]byte, 32)
-	_, _ = rand.Read(secret)
-	if err := os.WriteFile(key, secret, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return pair{state: "dir://" + t.TempDir(), key: key, root: t.TempDir()}
-}
-
-func (p pair) config(name string, join ...string) config.Config {
-	return config.Config{Name: name, StateStore: p.state, SecretsKeyFile: p.key, FileRoots: []string{p.root}, Join: join}
-}
 
 // gossipAddr returns the gossip address of a running node.
 func gossipAddr(t *testing.T, n *Node) string {
@@ -77,25 +57,25 @@ func untilNodes(t *testing.T, n *Node, fine func([]actors.NodeStatus) bool) {
 }
 
 func TestNodesFormACluster(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		p := newPair(t)
-		first := startNode(t, p.config("n1"))
-		second := startNode(t, p.config("n2", gossipAddr(t, first)))
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		p := nodetest.NewPair(t)
+		first := startNode(t, p.Config("n1"))
+		second := startNode(t, p.Config("n2", gossipAddr(t, first)))
 		for _, n := range []*Node{first, second} {
 			untilNodes(t, n, func(nodes []actors.NodeStatus) bool {
 				return len(nodes) == 2 && nodes[0].Shards > 0 && nodes[1].Shards > 0 && nodes[0].Shards+nodes[1].Shards == record.Shards
 			})
 		}
 		for i, id := range []string{"a", "b", "c", "d", "e", "f"} {
-			at := rpc(first)
-			other := rpc(second)
+			at := nodetest.RPC(first)
+			other := nodetest.RPC(second)
 			if i%2 == 1 {
 				at, other = other, at
 			}
 			no := false
 			_, err := at.CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Start: &no, Transfer: &pb.Transfer{
 				Id: id, Source: &pb.Endpoint{Url: "https://origin.example/" + id + "?token=secret"},
-				Destination: &pb.Endpoint{Url: "file://" + filepath.Join(p.root, id)}, Headers: []*pb.Header{{Name: "X-Key", Value: "secret"}},
+				Destination: &pb.Endpoint{Url: "file://" + filepath.Join(p.Root, id)}, Headers: []*pb.Header{{Name: "X-Key", Value: "secret"}},
 			}}))
 			if err != nil {
 				t.Fatal(err)
@@ -118,15 +98,15 @@ func TestNodesFormACluster(t *testing.T) {
 // TestNodesSpeakInSecret forms a cluster with certificates and a gossip key. A node without a
 // certificate sees the other nodes but cannot call them.
 func TestNodesSpeakInSecret(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		p := newPair(t)
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		p := nodetest.NewPair(t)
 		cert, key := writeCertificate(t, t.TempDir())
 		secret := func(name string, join ...string) config.Config {
-			cfg := p.config(name, join...)
+			cfg := p.Config(name, join...)
 			cfg.TLSCert = cert
 			cfg.TLSKey = key
 			cfg.TLSCA = cert
-			cfg.GossipKeyFile = p.key
+			cfg.GossipKeyFile = p.Key
 			return cfg
 		}
 		first := startNode(t, secret("n1"))
@@ -139,7 +119,7 @@ func TestNodesSpeakInSecret(t *testing.T) {
 			remote = nodes[0].RemoteAddr
 			return len(nodes) == 2 && nodes[1].Shards > 0
 		})
-		stranger := peers.NewClient("n2", nil, hostOf(t).Dial)
+		stranger := peers.NewClient("n2", nil, nodetest.HostOf(t).Dial)
 		defer stranger.Close()
 		if answer, err := stranger.Call(t.Context(), remote, first.member.self.Incarnation, "status", nil); !errors.Is(err, peers.ErrNotCarriedOut) {
 			t.Errorf("a node without a certificate is answered: %q, %v", answer, err)
@@ -152,26 +132,26 @@ func TestNodesSpeakInSecret(t *testing.T) {
 func TestForeignersAreRefused(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		change func(c *config.Config, other pair)
+		change func(c *config.Config, other nodetest.Pair)
 		want   string
 	}{
-		"another state store": {func(c *config.Config, other pair) { c.StateStore = other.state }, "--state-store"},
-		"another secrets key": {func(c *config.Config, other pair) { c.SecretsKeyFile = other.key }, "secrets-key-file"},
-		"another gossip key":  {func(c *config.Config, other pair) { c.GossipKeyFile = other.key }, "gossip key"},
-		"the same name":       {func(c *config.Config, _ pair) { c.Name = "n1" }, "--name"},
+		"another state store": {func(c *config.Config, other nodetest.Pair) { c.StateStore = other.State }, "--state-store"},
+		"another secrets key": {func(c *config.Config, other nodetest.Pair) { c.SecretsKeyFile = other.Key }, "secrets-key-file"},
+		"another gossip key":  {func(c *config.Config, other nodetest.Pair) { c.GossipKeyFile = other.Key }, "gossip key"},
+		"the same name":       {func(c *config.Config, _ nodetest.Pair) { c.Name = "n1" }, "--name"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inVirtualTime(t, func(t *testing.T) {
-				p := newPair(t)
-				first := startNode(t, p.config("n1"))
-				cfg := p.config("n2", gossipAddr(t, first))
-				cfg.Host = hostOf(t)
+			nodetest.InVirtualTime(t, func(t *testing.T) {
+				p := nodetest.NewPair(t)
+				first := startNode(t, p.Config("n1"))
+				cfg := p.Config("n2", gossipAddr(t, first))
+				cfg.Host = nodetest.HostOf(t)
 				cfg.DataDir = t.TempDir()
 				cfg.APIAddr = "127.0.0.1:0"
 				cfg.RemoteAddr = "127.0.0.1:0"
 				cfg.GossipAddr = "127.0.0.1:0"
-				cfg.Logger = testLogger(t)
-				tc.change(&cfg, newPair(t))
+				cfg.Logger = nodetest.Logger(t)
+				tc.change(&cfg, nodetest.NewPair(t))
 				n, err := New(cfg)
 				if err != nil {
 					t.Fatal(err)
@@ -208,10 +188,10 @@ func TestCompareNodes(t *testing.T) {
 
 // TestOneMarkerRemains checks that only the marker of its identity remains in a root, and that no other file is read.
 func TestOneMarkerRemains(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		p := newPair(t)
-		n := startNode(t, p.config("n1"))
-		left, err := os.ReadDir(p.root)
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		p := nodetest.NewPair(t)
+		n := startNode(t, p.Config("n1"))
+		left, err := os.ReadDir(p.Root)
 		if err != nil || len(left) != 1 {
 			t.Errorf("left behind: %v, %v", left, err)
 		}

@@ -1,9 +1,6 @@
 package node
 
 import (
-	"bufio"
-	"cmp"
-	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -11,10 +8,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
-	"errors"
 	"fmt"
-	"io"
-	"log/slog"
 	"math/big"
 	"net"
 	"net/http"
@@ -29,98 +23,18 @@ import (
 
 	"godwit/internal/speedtest"
 	"godwit/node/config"
+	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
 )
 
-// startNode runs a node until the test ends and returns it when it is ready.
-func startNode(t *testing.T, cfg config.Config) *Node {
-	t.Helper()
-	if cfg.DataDir == "" {
-		cfg.DataDir = speedtest.MemoryDir(t)
-	}
-	if cfg.APIAddr == "" {
-		cfg.APIAddr = "127.0.0.1:0"
-	}
-	if cfg.GossipAddr == "" {
-		cfg.RemoteAddr = "127.0.0.1:0"
-		cfg.GossipAddr = "127.0.0.1:0"
-	}
-	cfg.Name = cmp.Or(cfg.Name, "n1")
-	cfg.Host = hostOf(t)
-	if cfg.Logger == nil {
-		cfg.Logger = testLogger(t)
-	}
-	n, err := New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, stop := context.WithCancel(t.Context())
-	ended := make(chan error, 1)
-	go func() { ended <- n.Run(ctx) }()
-	t.Cleanup(func() {
-		stop()
-		if err := <-ended; err != nil {
-			t.Errorf("the node ended with %v", err)
-		}
-	})
-	select {
-	case <-n.readiness.became:
-	case err := <-ended:
-		ended <- nil
-		t.Fatalf("the node did not start: %v", err)
-	}
-	return n
-}
-
-// testLogger logs to t. A logged error fails the test, because it indicates a bug in godwit.
-func testLogger(t *testing.T) *slog.Logger {
-	t.Helper()
-	return slog.New(slog.NewTextHandler(logWriter{t}, nil))
-}
-
-type logWriter struct{ t *testing.T }
-
-func (w logWriter) Write(p []byte) (int, error) {
-	if strings.Contains(string(p), "level=ERROR") {
-		w.t.Errorf("logged: %s", p)
-	}
-	return len(p), nil
-}
-
-// rpc returns a client without compression, which would take most of the time of tests that read
-// results.
-func rpc(n *Node) godwitv1connect.TransferServiceClient {
-	return godwitv1connect.NewTransferServiceClient(httpClient(n), "http://"+n.Addr(), connect.WithAcceptCompression("gzip", nil, nil))
-}
-
-// await watches transfer t1 to its end.
-func await(t *testing.T, client godwitv1connect.TransferServiceClient) *pb.Transfer {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	stream, err := client.WatchTransfers(ctx, connect.NewRequest(&pb.WatchTransfersRequest{Ids: []string{"t1"}}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = stream.Close() }()
-	var last *pb.Transfer
-	for stream.Receive() {
-		last = stream.Msg().GetTransfer()
-	}
-	if stream.Err() != nil {
-		t.Fatal(stream.Err())
-	}
-	return last
-}
-
 func TestNodeDownloadsAFile(t *testing.T) {
 	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 3<<20 + 17})
 	root := t.TempDir()
 	n := startNode(t, config.Config{FileRoots: []string{root}, EgressAllow: []string{"127.0.0.0/8"}})
-	client := rpc(n)
+	client := nodetest.RPC(n)
 	dest := filepath.Join(root, "f")
 	_, err := client.CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
 		Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f?token=CANARY")}, Destination: &pb.Endpoint{Url: "file://" + dest},
@@ -130,29 +44,14 @@ func TestNodeDownloadsAFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := await(t, client)
+	got := nodetest.Await(t, client)
 	if got.GetStatus() != pb.Transfer_COMPLETED || got.GetChecksums().GetSha256() != origin.SHA256() {
 		t.Fatalf("the download ended as %v, want COMPLETED with the SHA-256 %s", got, origin.SHA256())
 	}
-	checkContent(t, dest, origin)
+	nodetest.CheckContent(t, dest, origin)
 	checkRead(t, client, "t1", origin)
 	checkMetrics(t, n)
-	noCanary(t, n.cfg.DataDir)
-}
-
-func checkContent(t *testing.T, path string, origin *webtest.Origin) {
-	t.Helper()
-	got, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := make([]byte, origin.Content().Size)
-	if _, err := origin.Content().ReadAt(want, 0); err != nil && !errors.Is(err, io.EOF) {
-		t.Fatal(err)
-	}
-	if string(got) != string(want) {
-		t.Fatalf("the file has %d bytes and differs from the %d of the origin", len(got), len(want))
-	}
+	nodetest.NoCanary(t, n.cfg.DataDir)
 }
 
 func checkRead(t *testing.T, client godwitv1connect.TransferServiceClient, id string, origin *webtest.Origin) {
@@ -174,7 +73,7 @@ func checkRead(t *testing.T, client godwitv1connect.TransferServiceClient, id st
 
 func checkMetrics(t *testing.T, n *Node) {
 	t.Helper()
-	text := get(t, http.DefaultClient, "http://"+n.Addr()+"/metrics", http.StatusOK)
+	text := nodetest.Get(t, http.DefaultClient, "http://"+n.Addr()+"/metrics", http.StatusOK)
 	for _, want := range []string{
 		`godwit_transfers{direction="DOWNLOAD",state="COMPLETED"} 1`, `godwit_transfers{direction="DOWNLOAD",state="RUNNING"} 0`, `godwit_transfer_bytes_total{direction="DOWNLOAD"} `,
 		`godwit_state_writes_total{op=`, `godwit_cluster_members{state="ALIVE"} 1`, `godwit_fenced_writes_total 0`,
@@ -191,42 +90,8 @@ func checkMetrics(t *testing.T, n *Node) {
 	}
 }
 
-// noCanary looks for the secret in everything a node has written.
-func noCanary(t *testing.T, dir string) {
-	t.Helper()
-	files := 0
-	err := filepath.WalkDir(dir, func(path string, d os.DirEntry, err error) error {
-		if err != nil || !d.Type().IsRegular() {
-			return err
-		}
-		content, err := os.ReadFile(path)
-		if strings.Contains(string(content), "CANARY") {
-			t.Errorf("%s holds the secret", path)
-		}
-		files++
-		return err
-	})
-	if err != nil || files < 3 {
-		t.Fatalf("%d files, %v", files, err)
-	}
-}
-
-func get(t *testing.T, client *http.Client, url string, want int) string {
-	t.Helper()
-	resp, err := client.Get(url)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = resp.Body.Close() }()
-	body, err := io.ReadAll(resp.Body)
-	if err != nil || resp.StatusCode != want {
-		t.Fatalf("GET %s = %d %s, %v; want %d", url, resp.StatusCode, body, err, want)
-	}
-	return string(body)
-}
-
 func TestNodeRefusesWhatItNeverRuns(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	nodetest.InVirtualTime(t, func(t *testing.T) {
 		root := t.TempDir()
 		n := startNode(t, config.Config{FileRoots: []string{root}, EgressAllow: []string{"10.0.0.0/8"}})
 		inside := "file://" + filepath.Join(root, "f")
@@ -247,7 +112,7 @@ func TestNodeRefusesWhatItNeverRuns(t *testing.T) {
 			if tt.mirror != "" {
 				m.Mirrors = []*pb.Endpoint{{Url: tt.mirror}}
 			}
-			_, err := rpc(n).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: m}))
+			_, err := nodetest.RPC(n).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: m}))
 			if connect.CodeOf(err) != connect.CodePermissionDenied || !strings.Contains(err.Error(), string(tt.code)) {
 				t.Errorf("%s: %v, want %s", name, err, tt.code)
 			}
@@ -257,34 +122,15 @@ func TestNodeRefusesWhatItNeverRuns(t *testing.T) {
 
 func TestNodeNeedsASafeStart(t *testing.T) {
 	_, err := New(config.Config{APIAddr: "0.0.0.0:0", DataDir: t.TempDir()})
-	wantConfigError(t, err, "api-addr")
+	nodetest.WantConfigError(t, err, "api-addr")
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	_, err = New(config.Config{APIAddr: "127.0.0.1:0", DataDir: file})
-	wantConfigError(t, err, "data-dir")
+	nodetest.WantConfigError(t, err, "data-dir")
 	_, err = New(config.Config{APIAddr: "127.0.0.1:0", DataDir: t.TempDir(), APITokenFile: file})
-	wantConfigError(t, err, "api-token-file")
-}
-
-// raw sends bytes, and returns the first line of the response and whether the node then closed the
-// connection.
-func raw(t *testing.T, n *Node, request string) (string, bool) {
-	t.Helper()
-	conn, err := net.Dial("tcp", n.Addr())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = conn.Close() }()
-	go func() { _, _ = io.WriteString(conn, request) }()
-	r := bufio.NewReader(conn)
-	line, err := r.ReadString('\n')
-	if err != nil {
-		return "", true
-	}
-	_, err = io.Copy(io.Discard, r)
-	return strings.TrimSpace(line), err == nil || errors.Is(err, io.EOF) || strings.Contains(err.Error(), "reset")
+	nodetest.WantConfigError(t, err, "api-token-file")
 }
 
 func TestMalformedHTTPIsRefused(t *testing.T) {
@@ -301,12 +147,12 @@ func TestMalformedHTTPIsRefused(t *testing.T) {
 		"no host":             {"GET /livez HTTP/1.1\r\n\r\n", "400"},
 		"TRACE":               {"TRACE /livez HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n", "404"},
 	} {
-		line, closed := raw(t, n, tt.request)
+		line, closed := nodetest.Raw(t, n, tt.request)
 		if (line != "" && !strings.Contains(line, " "+tt.status+" ")) || !closed {
 			t.Errorf("%s: %q, closed %v", name, line, closed)
 		}
 	}
-	get(t, http.DefaultClient, "http://"+n.Addr()+"/livez", http.StatusOK)
+	nodetest.Get(t, http.DefaultClient, "http://"+n.Addr()+"/livez", http.StatusOK)
 }
 
 func TestHTTP2WithoutTLS(t *testing.T) {
@@ -445,29 +291,22 @@ func TestTLSAndTokens(t *testing.T) {
 	if err := os.Chmod(tokens, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	wantConfigError(t, n.Reload(), "api-token-file")
+	nodetest.WantConfigError(t, n.Reload(), "api-token-file")
 }
 
 func TestStopLeavesNothingOwned(t *testing.T) {
 	speedtest.Slow(t)
-	inVirtualTime(t, func(t *testing.T) {
-		origin := startOrigin(t, webtest.Options{Seed: 2, Size: 16 << 20, Behavior: webtest.Behavior{Rate: 1 << 20}})
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		origin := nodetest.StartOrigin(t, webtest.Options{Seed: 2, Size: 16 << 20, Behavior: webtest.Behavior{Rate: 1 << 20}})
 		root := t.TempDir()
 		data := t.TempDir()
 		cfg := config.Config{
 			DataDir: data, FileRoots: []string{root}, EgressAllow: []string{"127.0.0.0/8"}, APIAddr: "127.0.0.1:0", RemoteAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0",
-			Name: "n1", Logger: testLogger(t), Host: hostOf(t),
+			Name: "n1", Logger: nodetest.Logger(t), Host: nodetest.HostOf(t),
 		}
-		n, err := New(cfg)
-		if err != nil {
-			t.Fatal(err)
-		}
-		ctx, stop := context.WithCancel(t.Context())
+		n, stop := nodetest.Run(t.Context(), t, New, cfg)
 		defer stop()
-		ended := make(chan error, 1)
-		go func() { ended <- n.Run(ctx) }()
-		<-n.readiness.became
-		_, err = rpc(n).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
+		_, err := nodetest.RPC(n).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
 			Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "file://" + filepath.Join(root, "f")},
 		}}))
 		if err != nil {
@@ -477,18 +316,15 @@ func TestStopLeavesNothingOwned(t *testing.T) {
 			t.Fatal(err)
 		}
 		stop()
-		if err := <-ended; err != nil {
-			t.Fatalf("Run: %v", err)
-		}
-		if _, err := hostOf(t).Dial(t.Context(), n.Addr()); err == nil {
+		if _, err := nodetest.HostOf(t).Dial(t.Context(), n.Addr()); err == nil {
 			t.Error("the API still listens")
 		}
 		origin.Set(func(b *webtest.Behavior) { b.Rate = 0 })
 		again := startNode(t, config.Config{DataDir: data, FileRoots: cfg.FileRoots, EgressAllow: cfg.EgressAllow})
-		if got := await(t, rpc(again)); got.GetStatus() != pb.Transfer_COMPLETED {
+		if got := nodetest.Await(t, nodetest.RPC(again)); got.GetStatus() != pb.Transfer_COMPLETED {
 			t.Fatalf("after the restart the transfer ended as %v, want COMPLETED", got)
 		}
-		checkContent(t, filepath.Join(root, "f"), origin)
+		nodetest.CheckContent(t, filepath.Join(root, "f"), origin)
 	})
 }
 
@@ -503,8 +339,4 @@ func TestNodeSaysWhyItIsNotReady(t *testing.T) {
 			t.Errorf("%v, want %v", got, step.want)
 		}
 	}
-}
-
-func between(id, source, destination string) *pb.Transfer {
-	return &pb.Transfer{Id: id, Source: &pb.Endpoint{Url: source}, Destination: &pb.Endpoint{Url: destination}}
 }

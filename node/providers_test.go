@@ -12,6 +12,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/node/attach"
+	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/account"
 	"godwit/storage/backend/gcs/gcstest"
@@ -33,7 +34,7 @@ func TestCommandsUseTheirOwnAccountAndToken(t *testing.T) {
 		}))
 		t.Cleanup(server.Close)
 		settings := attach.Settings{Stores: map[string]*account.Environment{"gs": {Settings: account.Settings{Endpoint: server.URL}}}}
-		a, err := attachWith(t.Context(), EmbedConfig{DataDir: dir, Logger: testLogger(t)}, settings, attach.Secrets{
+		a, err := attachWith(t.Context(), EmbedConfig{DataDir: dir, Logger: nodetest.Logger(t)}, settings, attach.Secrets{
 			Token: func(context.Context, string) (account.Token, error) { return account.Token{Value: name}, failure },
 		})
 		if err != nil {
@@ -58,7 +59,7 @@ func TestCommandsUseTheirOwnAccountAndToken(t *testing.T) {
 	if err := expired.create("c", "gs://bucket/key", "file://"+t.TempDir()+"/f"); err == nil || !strings.Contains(err.Error(), "log in again") {
 		t.Errorf("without a token: %v", err)
 	}
-	_, err := attached(host.Attachment).RetryTransfer(t.Context(), connect.NewRequest(&pb.RetryTransferRequest{Id: "b"}))
+	_, err := nodetest.Attached(host.Attachment).RetryTransfer(t.Context(), connect.NewRequest(&pb.RetryTransferRequest{Id: "b"}))
 	if err == nil || !strings.Contains(err.Error(), "another server or account") {
 		t.Errorf("retry in another account: %v", err)
 	}

@@ -21,6 +21,7 @@ import (
 	"godwit/internal/network"
 	"godwit/internal/speedtest"
 	"godwit/node/config"
+	"godwit/node/nodetest"
 	"godwit/node/reach"
 	"godwit/node/secret"
 	pb "godwit/protos/godwit/v1"
@@ -43,11 +44,11 @@ type faultyHost struct {
 }
 
 func (h faultyHost) Dial(ctx context.Context, addr string) (net.Conn, error) {
-	if h.ip == ip3 && strings.HasPrefix(addr, serversIP) && h.faults.noRoute.Load() {
+	if h.ip == nodetest.IP3 && strings.HasPrefix(addr, nodetest.ServersIP) && h.faults.noRoute.Load() {
 		return nil, &net.OpError{Op: "dial", Err: syscall.ENETUNREACH}
 	}
 	conn, err := h.Host.Dial(ctx, addr)
-	if err == nil && (addr == ip3+":7481" || (h.ip == ip3 && strings.HasSuffix(addr, ":7481"))) {
+	if err == nil && (addr == nodetest.IP3+":7481" || (h.ip == nodetest.IP3 && strings.HasSuffix(addr, ":7481"))) {
 		conn = &narrowConn{Conn: conn, faults: h.faults}
 	}
 	return conn, err
@@ -70,15 +71,15 @@ func (c *narrowConn) Write(p []byte) (int, error) {
 // wantImpaired checks that the last node has lost its shards, and that all nodes name the cause.
 func (c *trio) wantImpaired(want placement.Impairment, cause string) {
 	c.Helper()
-	got := must(c.simulation.nodes[ip1].engine.Nodes(c.Context()))(c)[2]
+	got := nodetest.Must(c.simulation.Nodes[nodetest.IP1].engine.Nodes(c.Context()))(c)[2]
 	if got.Impairment != want || !strings.Contains(got.Trouble(), cause) || got.Shards > 0 {
 		c.Errorf("the last node is %+v, want %s because of %q, and no shards", got, want, cause)
 	}
-	for ip, n := range c.simulation.nodes {
+	for ip, n := range c.simulation.Nodes {
 		d := &doctor{}
 		d.impairments(n.cfg)
-		named := slices.ContainsFunc(d.report.Findings, func(f Finding) bool { return f.Check == ip3 && strings.Contains(f.Detail, cause) })
-		healthy := ip != ip3
+		named := slices.ContainsFunc(d.report.Findings, func(f Finding) bool { return f.Check == nodetest.IP3 && strings.Contains(f.Detail, cause) })
+		healthy := ip != nodetest.IP3
 		if !named || d.report.Safe() != healthy || (n.readiness.check() == nil) != healthy {
 			c.Errorf("at %s doctor finds %v and the readiness is %v, want %q for the last node only", ip, d.report, n.readiness.check(), cause)
 		}
@@ -88,7 +89,7 @@ func (c *trio) wantImpaired(want placement.Impairment, cause string) {
 func (c *trio) wantRecovered() {
 	c.Helper()
 	time.Sleep(25 * time.Second)
-	for _, got := range must(c.simulation.nodes[ip1].engine.Nodes(c.Context()))(c) {
+	for _, got := range nodetest.Must(c.simulation.Nodes[nodetest.IP1].engine.Nodes(c.Context()))(c) {
 		if got.Trouble() != "" || got.Shards < 200 {
 			c.Errorf("after the repair a node is %+v, want no fault and its shards", got)
 		}
@@ -101,11 +102,11 @@ func (c *trio) createMany(source string, webhook *pb.Webhook) (ids []string) {
 	for range 12 {
 		c.made++
 		id := fmt.Sprint("t", c.made)
-		t := between(id, source+id, "file://"+c.shared.root+"/"+id)
+		t := nodetest.Between(id, source+id, "file://"+c.Shared.Root+"/"+id)
 		t.Retries = new(int32(0))
 		t.Webhook = webhook
 		t.Headers = []*pb.Header{{Name: "Authorization", Value: "Basic dTpw"}}
-		c.after(c.client(ip1+":7480"), 0, t)
+		c.After(c.Client(nodetest.IP1+":7480"), 0, t)
 		ids = append(ids, id)
 	}
 	return ids
@@ -114,7 +115,7 @@ func (c *trio) createMany(source string, webhook *pb.Webhook) (ids []string) {
 // createAtTwoServers is createMany for two servers on the same machine.
 func (c *trio) createAtTwoServers() []string {
 	c.Helper()
-	second := webtest.New(c, webtest.Options{Size: 1, Addr: ":81", Listen: c.servers.Listen})
+	second := webtest.New(c, webtest.Options{Size: 1, Addr: ":81", Listen: c.Servers.Listen})
 	return slices.Concat(c.createMany(c.origin.URL("/"), nil), c.createMany(second.URL("/"), nil))
 }
 
@@ -122,7 +123,7 @@ func (c *trio) wantStatus(want pb.Transfer_Status, after time.Duration, ids []st
 	c.Helper()
 	time.Sleep(after)
 	for _, id := range ids {
-		if got := c.get(c.client(ip1+":7480"), id); got.GetStatus() != want {
+		if got := c.Get(c.Client(nodetest.IP1+":7480"), id); got.GetStatus() != want {
 			c.Errorf("after %v a transfer is %v, want %v", after, got, want)
 		}
 	}
@@ -134,12 +135,12 @@ func TestNodeThatLosesLargePacketsIsCutOff(t *testing.T) {
 	inTrio(t, func(c *trio) {
 		f.smallPackets.Store(true)
 		time.Sleep(15 * time.Second)
-		if got := c.nodes()[ip3]; got.GetShards() == 0 {
+		if got := c.nodes()[nodetest.IP3]; got.GetShards() == 0 {
 			c.Errorf("before the takeover the node is %v, want its shards counted", got)
 		}
 		time.Sleep(20 * time.Second)
 		c.wantImpaired(placement.CutOff, "MTU")
-		c.work(ip1, ip2)
+		c.work(nodetest.IP1, nodetest.IP2)
 		f.smallPackets.Store(false)
 		c.wantRecovered()
 	}, f.install)
@@ -151,28 +152,28 @@ func TestNodeWithAnotherCertificateIsCutOff(t *testing.T) {
 	keys := t.TempDir() + "/keys"
 	var once sync.Once
 	secure := func(cfg *config.Config) {
-		once.Do(func() { must(secret.InitAuthority(keys))(t) })
-		bundle := must(secret.IssueNode(keys, cfg.Name, []string{cfg.Name}))(t)
+		once.Do(func() { nodetest.Must(secret.InitAuthority(keys))(t) })
+		bundle := nodetest.Must(secret.IssueNode(keys, cfg.Name, []string{cfg.Name}))(t)
 		cfg.TLSCA = bundle.Path(secret.AuthorityCert)
 		cfg.TLSCert = bundle.Path(secret.NodeCert)
 		cfg.TLSKey = bundle.Path(secret.NodeKey)
 	}
 	inTrio(t, func(c *trio) {
-		n := c.simulation.nodes[ip3]
+		n := c.simulation.Nodes[nodetest.IP3]
 		replace := func(name, host string) {
-			bundle := must(secret.IssueNode(keys, name, []string{host}))(c)
+			bundle := nodetest.Must(secret.IssueNode(keys, name, []string{host}))(c)
 			os.Rename(bundle.Path(secret.NodeCert), n.cfg.TLSCert)
 			os.Rename(bundle.Path(secret.NodeKey), n.cfg.TLSKey)
 			n.cert.Reload()
 		}
 		replace("wrong", "10.0.0.9")
 		time.Sleep(100 * time.Millisecond)
-		for _, other := range c.simulation.nodes {
+		for _, other := range c.simulation.Nodes {
 			other.member.client.Close()
 		}
 		time.Sleep(35 * time.Second)
 		c.wantImpaired(placement.CutOff, "certificate is valid for")
-		replace("right", ip3)
+		replace("right", nodetest.IP3)
 		c.wantRecovered()
 	}, secure)
 }
@@ -183,8 +184,8 @@ func TestWorkLeavesANodeWithoutARoute(t *testing.T) {
 		f.noRoute.Store(true)
 		c.wantStatus(pb.Transfer_COMPLETED, 15*time.Second, c.createAtTwoServers())
 		c.wantImpaired(placement.NoRoute, "there is no route")
-		must(c.client(ip1+":7480").Create(c.Context(), between("idle", c.origin.URL("/f"), "s3://results/f"), false))(c)
-		if _, reasons, _ := c.simulation.nodes[ip1].engine.Explain(c.Context(), "idle"); !strings.Contains(fmt.Sprint(reasons), "there is no route") {
+		nodetest.Must(c.Client(nodetest.IP1+":7480").Create(c.Context(), nodetest.Between("idle", c.origin.URL("/f"), "s3://results/f"), false))(c)
+		if _, reasons, _ := c.simulation.Nodes[nodetest.IP1].engine.Explain(c.Context(), "idle"); !strings.Contains(fmt.Sprint(reasons), "there is no route") {
 			c.Errorf("explain says %q, want the fault of the last node", reasons)
 		}
 		f.noRoute.Store(false)
@@ -217,16 +218,16 @@ func TestWorkLeavesANodeWhoseConnectionsFallSilent(t *testing.T) {
 	speedtest.Full(t)
 	inTrio(t, func(c *trio) {
 		const ip = "10.0.1.2"
-		host := c.network.Host(ip)
-		c.kills[ip] = host.Kill
-		must(host.Serve(":80", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		host := c.Network.Host(ip)
+		c.Kills[ip] = host.Kill
+		nodetest.Must(host.Serve(":80", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			time.Sleep(5 * time.Second)
 			io.WriteString(w, "content")
 		})))(c)
 		ids := c.createMany("http://"+ip+"/", nil)
 		time.Sleep(time.Second)
-		c.network.Cut(ip3, ip)
-		c.network.Cut(ip, ip3)
+		c.Network.Cut(nodetest.IP3, ip)
+		c.Network.Cut(ip, nodetest.IP3)
 		c.wantStatus(pb.Transfer_COMPLETED, 55*time.Second, ids)
 		c.wantNobodyImpaired()
 	})
@@ -237,12 +238,12 @@ func TestWorkLeavesANodeWithADeadProxy(t *testing.T) {
 	for name, port := range map[string]string{"refuses": ":3128", "hangs": ":3129"} {
 		t.Run(name, func(t *testing.T) {
 			inTrio(t, func(c *trio) {
-				must(c.servers.Serve(":3129", http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })))(c)
+				nodetest.Must(c.Servers.Serve(":3129", http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })))(c)
 				c.wantStatus(pb.Transfer_COMPLETED, 50*time.Second, c.createAtTwoServers())
-				c.wantImpaired(placement.NoRoute, "the proxy "+serversIP+port)
+				c.wantImpaired(placement.NoRoute, "the proxy "+nodetest.ServersIP+port)
 			}, func(cfg *config.Config) {
-				if cfg.Name == ip3 {
-					cfg.Proxy = "http://" + serversIP + port
+				if cfg.Name == nodetest.IP3 {
+					cfg.Proxy = "http://" + nodetest.ServersIP + port
 				}
 			})
 		})
@@ -254,9 +255,9 @@ func TestWebhooksLeaveANodeWithoutARoute(t *testing.T) {
 	speedtest.Full(t)
 	var f faults
 	inTrio(t, func(c *trio) {
-		origin := webtest.New(c, webtest.Options{Size: 1, Addr: ":80", Listen: c.network.Host("10.0.1.2").Listen})
+		origin := webtest.New(c, webtest.Options{Size: 1, Addr: ":80", Listen: c.Network.Host("10.0.1.2").Listen})
 		var events atomic.Int32
-		addr := must(c.servers.Serve(":8080", http.HandlerFunc(func(http.ResponseWriter, *http.Request) { events.Add(1) })))(c)
+		addr := nodetest.Must(c.Servers.Serve(":8080", http.HandlerFunc(func(http.ResponseWriter, *http.Request) { events.Add(1) })))(c)
 		f.noRoute.Store(true)
 		ids := c.createMany(origin.URL("/"), &pb.Webhook{Url: "http://" + addr})
 		time.Sleep(30 * time.Second)
@@ -271,29 +272,29 @@ func TestSyncsLeaveANodeThatCannotReachABucket(t *testing.T) {
 	speedtest.Full(t)
 	var f faults
 	simulate(t, func(s *simulation) {
-		s.shared.state = "dir://" + s.TempDir()
+		s.Shared.State = "dir://" + s.TempDir()
 		c := &trio{simulation: s}
-		for _, ip := range []string{ip1, ip2, ip3} {
-			s.start(ip, f.install)
+		for _, ip := range []string{nodetest.IP1, nodetest.IP2, nodetest.IP3} {
+			s.Start(ip, f.install)
 		}
 		time.Sleep(10 * time.Second)
-		api := s.client(ip1 + ":7480")
-		settings := &pb.S3Settings{Endpoint: "http://" + serversIP + ":9000"}
-		must(api.CreateRemote(s.Context(), &pb.Remote{Name: "lake", Url: "s3://results", S3: settings, Secret: accessKey("lake")}))(s)
+		api := s.Client(nodetest.IP1 + ":7480")
+		settings := &pb.S3Settings{Endpoint: "http://" + nodetest.ServersIP + ":9000"}
+		nodetest.Must(api.CreateRemote(s.Context(), &pb.Remote{Name: "lake", Url: "s3://results", S3: settings, Secret: nodetest.AccessKey("lake")}))(s)
 		f.noRoute.Store(true)
-		os.Mkdir(s.shared.root+"/src", 0o700)
-		os.WriteFile(s.shared.root+"/src/f", []byte("content"), 0o600)
+		os.Mkdir(s.Shared.Root+"/src", 0o700)
+		os.WriteFile(s.Shared.Root+"/src/f", []byte("content"), 0o600)
 		const syncs = 9
 		for i := range syncs {
 			name := fmt.Sprint("s", i)
-			template := between("", "file://"+s.shared.root+"/src/", "lake:"+name+"/")
+			template := nodetest.Between("", "file://"+s.Shared.Root+"/src/", "lake:"+name+"/")
 			template.Retries = new(int32(0))
-			must(api.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: &pb.Sync{Name: name, Template: template}, Run: true}))(s)
+			nodetest.Must(api.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: &pb.Sync{Name: name, Template: template}, Run: true}))(s)
 		}
 		time.Sleep(30 * time.Second)
 		for i := range syncs {
-			got := must(api.Sync(s.Context(), fmt.Sprint("s", i)))(s)
-			if got.GetStatus() != pb.Sync_COMPLETED || string(s.store.Objects()["results/"+got.GetName()+"/f"]) != "content" {
+			got := nodetest.Must(api.Sync(s.Context(), fmt.Sprint("s", i)))(s)
+			if got.GetStatus() != pb.Sync_COMPLETED || string(s.Store.Objects()["results/"+got.GetName()+"/f"]) != "content" {
 				s.Errorf("a sync is %v, want its file in the bucket", got)
 			}
 		}
@@ -305,12 +306,12 @@ func TestServersThatAreDownForAllMoveNothing(t *testing.T) {
 	speedtest.Full(t)
 	inTrio(t, func(c *trio) {
 		const silent = "10.0.1.2"
-		c.wantStatus(pb.Transfer_FAILED, time.Second, c.createMany("http://"+serversIP+":8080/", nil))
-		c.network.Pause(silent)
+		c.wantStatus(pb.Transfer_FAILED, time.Second, c.createMany("http://"+nodetest.ServersIP+":8080/", nil))
+		c.Network.Pause(silent)
 		for i := range 12 {
 			id := fmt.Sprint("dead", i)
-			host := []string{silent, serversIP, "unknown.test"}[i%3]
-			c.after(c.client(ip1+":7480"), 0, between(id, fmt.Sprintf("http://%s:%d/f", host, 8000+i), "s3://results/"+id))
+			host := []string{silent, nodetest.ServersIP, "unknown.test"}[i%3]
+			c.After(c.Client(nodetest.IP1+":7480"), 0, nodetest.Between(id, fmt.Sprintf("http://%s:%d/f", host, 8000+i), "s3://results/"+id))
 		}
 		time.Sleep(10 * time.Minute)
 		if n := c.tableWrites.Load(); n > 0 {
@@ -327,12 +328,12 @@ func TestConnectionsOfAllProtocolsAreCompared(t *testing.T) {
 			var f faults
 			inTrio(t, func(c *trio) {
 				f.noRoute.Store(true)
-				must(c.servers.Serve(":8080", http.NotFoundHandler()))(c)
-				ids := c.createMany(scheme+"://"+serversIP+":8080/", nil)
+				nodetest.Must(c.Servers.Serve(":8080", http.NotFoundHandler()))(c)
+				ids := c.createMany(scheme+"://"+nodetest.ServersIP+":8080/", nil)
 				time.Sleep(20 * time.Second)
 				for _, id := range ids {
-					got := c.get(c.client(ip1+":7480"), id)
-					if c.ownerOf(id) == ip3 || strings.Contains(got.GetError().GetMessage(), "no route") {
+					got := c.Get(c.Client(nodetest.IP1+":7480"), id)
+					if c.ownerOf(id) == nodetest.IP3 || strings.Contains(got.GetError().GetMessage(), "no route") {
 						c.Errorf("a transfer is %v, want it to have left the last node without an attempt", got)
 					}
 				}
@@ -343,10 +344,10 @@ func TestConnectionsOfAllProtocolsAreCompared(t *testing.T) {
 
 func TestConnectionForAnotherNodeObeysEgressRules(t *testing.T) {
 	simulate(t, func(s *simulation) {
-		s.start(ip1)
-		server := network.Target{Scheme: "http", Address: serversIP + ":9000"}
+		s.Start(nodetest.IP1)
+		server := network.Target{Scheme: "http", Address: nodetest.ServersIP + ":9000"}
 		for ns, want := range map[string]bool{"default": true, "other": false} {
-			if err := s.nodes[ip1].member.ConnectFrom(s.Context(), ip1, reach.Target{Namespace: ns, Target: server}); (err == nil) != want {
+			if err := s.Nodes[nodetest.IP1].member.ConnectFrom(s.Context(), nodetest.IP1, reach.Target{Namespace: ns, Target: server}); (err == nil) != want {
 				s.Errorf("a connection for the namespace %s gives %v, want success: %v", ns, err, want)
 			}
 		}

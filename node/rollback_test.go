@@ -18,6 +18,7 @@ import (
 	"godwit/internal/speedtest"
 	"godwit/node/auth"
 	"godwit/node/config"
+	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/syncs"
 )
@@ -37,16 +38,16 @@ func TestRevocationOutlivesARollback(t *testing.T) {
 		t.Run(how, func(t *testing.T) {
 			simulate(t, func(s *simulation) {
 				sameFolder := expectingRollbacks(s.TempDir())
-				s.start(ip, sameFolder)
-				registry := s.nodes[ip].teams
+				s.Start(ip, sameFolder)
+				registry := s.Nodes[ip].teams
 				for _, name := range []string{"kept", "leaked"} {
-					s.check(errorOnly(registry.CreateToken(s.Context(), "default", "root", &pb.CreateTokenRequest{Name: name, Role: "writer"})))
+					s.Check(errorOnly(registry.CreateToken(s.Context(), "default", "root", &pb.CreateTokenRequest{Name: name, Role: "writer"})))
 				}
 				if how == "idle while another node starts" {
 					time.Sleep(30 * time.Second)
 				}
-				earlier := s.store.Snapshot("state/")
-				s.check(registry.RevokeToken(s.Context(), auth.Scope{Namespace: "default"}, "leaked"))
+				earlier := s.Store.Snapshot("state/")
+				s.Check(registry.RevokeToken(s.Context(), auth.Scope{Namespace: "default"}, "leaked"))
 				time.Sleep(5 * time.Second)
 				if lines := s.metric(ip, "godwit_state_rollback_timestamp_seconds"); lines != nil {
 					s.Errorf("before the rollback: %s", lines)
@@ -55,16 +56,16 @@ func TestRevocationOutlivesARollback(t *testing.T) {
 				case "running":
 					earlier.Restore()
 				case "stopped":
-					s.kills[ip]()
+					s.Kills[ip]()
 					earlier.Restore()
-					s.start(ip, sameFolder)
+					s.Start(ip, sameFolder)
 				default:
 					earlier.Restore()
-					s.start("10.0.0.2")
+					s.Start("10.0.0.2")
 				}
 				time.Sleep(6 * time.Second)
-				teams, err := record.DecodeTeams(s.store.Objects()["state/cluster/teams"])
-				s.check(err)
+				teams, err := record.DecodeTeams(s.Store.Objects()["state/cluster/teams"])
+				s.Check(err)
 				if tokens := teams.GetTokens(); len(tokens) != 1 || tokens[0].GetName() != "kept" {
 					s.Errorf("the store has the tokens %v", tokens)
 				}
@@ -81,12 +82,12 @@ func TestRollbackOfAStoppedNodeIsReported(t *testing.T) {
 		const ip = "10.0.0.1"
 		folder := s.TempDir()
 		reports := func() bool {
-			s.start(ip, expectingRollbacks(folder))
-			defer s.kills[ip]()
+			s.Start(ip, expectingRollbacks(folder))
+			defer s.Kills[ip]()
 			return s.metric(ip, "godwit_state_rollback_timestamp_seconds") != nil
 		}
 		reports()
-		earlier := s.store.Snapshot("state/")
+		earlier := s.Store.Snapshot("state/")
 		if reports() {
 			s.Error("a restart counts as a rollback")
 		}
@@ -100,15 +101,15 @@ func TestRollbackOfAStoppedNodeIsReported(t *testing.T) {
 // largeFileIn creates the smallest file that a sync copies with a transfer, and returns its path.
 func (s *simulation) largeFileIn(folder string) string {
 	path := filepath.Join(folder, "large.bin")
-	s.check(os.MkdirAll(folder, 0o700))
-	s.check(os.WriteFile(path, nil, 0o600))
-	s.check(os.Truncate(path, syncs.LargeFile+1))
+	s.Check(os.MkdirAll(folder, 0o700))
+	s.Check(os.WriteFile(path, nil, 0o600))
+	s.Check(os.Truncate(path, syncs.LargeFile+1))
 	return path
 }
 
 func (s *simulation) hiddenFilesIn(folder string) []string {
 	paths, err := filepath.Glob(filepath.Join(folder, ".*"))
-	s.check(err)
+	s.Check(err)
 	return paths
 }
 
@@ -118,17 +119,17 @@ func TestSyncRemovesOnlyPartialFilesOfLostTransfers(t *testing.T) {
 		t.Run(lost, func(t *testing.T) {
 			simulate(t, func(s *simulation) {
 				const ip = "10.0.0.1"
-				c := s.client(s.start(ip, expectingRollbacks(s.TempDir())))
-				from := s.folderWith(1)
-				to := s.folderWith(0)
+				c := s.Client(s.Start(ip, expectingRollbacks(s.TempDir())))
+				from := s.FolderWith(1)
+				to := s.FolderWith(0)
 				source := s.largeFileIn(filepath.Join(from, "sub"))
-				mirror := &pb.Sync{Name: "s", Template: between("", "file://"+from, "file://"+to)}
+				mirror := &pb.Sync{Name: "s", Template: nodetest.Between("", "file://"+from, "file://"+to)}
 				mirror.Template.LimitRate = 2 << 20
-				s.check(errorOnly(c.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: mirror})))
+				s.Check(errorOnly(c.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: mirror})))
 				id := syncs.TransferID("s", "sub/large.bin")
-				withoutRun := s.store.Snapshot("state/")
-				withoutTransfer := s.store.Snapshot("state/cluster/" + record.TransferKey(id))
-				s.check(errorOnly(c.RunSync(s.Context(), "s", false)))
+				withoutRun := s.Store.Snapshot("state/")
+				withoutTransfer := s.Store.Snapshot("state/cluster/" + record.TransferKey(id))
+				s.Check(errorOnly(c.RunSync(s.Context(), "s", false)))
 				time.Sleep(4 * time.Second)
 				folder := filepath.Join(to, "sub")
 				partial := s.hiddenFilesIn(folder)
@@ -136,26 +137,26 @@ func TestSyncRemovesOnlyPartialFilesOfLostTransfers(t *testing.T) {
 					s.Fatalf("the transfer has the files %q", partial)
 				}
 				want := []string{filepath.Join(folder, ".large.bin.nonce."+syncs.TransferMark("another cluster", id)+".1.godwit-part")}
-				s.check(os.WriteFile(want[0], nil, 0o600))
+				s.Check(os.WriteFile(want[0], nil, 0o600))
 
 				switch lost {
 				case "run and source":
 					withoutRun.Restore()
-					s.check(os.Remove(source))
+					s.Check(os.Remove(source))
 					time.Sleep(10 * time.Second)
-					s.check(errorOnly(c.RunSync(s.Context(), "s", false)))
+					s.Check(errorOnly(c.RunSync(s.Context(), "s", false)))
 				case "transfer":
-					s.kills[ip]()
+					s.Kills[ip]()
 					withoutTransfer.Restore()
-					c = s.client(s.start(ip))
+					c = s.Client(s.Start(ip))
 				default: // the next run lists the files of a transfer that it then resumes
-					s.check(errorOnly(c.Pause(s.Context(), id)))
-					s.kills[ip]()
-					paused := s.store.Snapshot("state/cluster/" + record.TransferKey(id))
+					s.Check(errorOnly(c.Pause(s.Context(), id)))
+					s.Kills[ip]()
+					paused := s.Store.Snapshot("state/cluster/" + record.TransferKey(id))
 					withoutRun.Restore()
 					paused.Restore()
-					c = s.client(s.start(ip))
-					s.check(errorOnly(c.RunSync(s.Context(), "s", false)))
+					c = s.Client(s.Start(ip))
+					s.Check(errorOnly(c.RunSync(s.Context(), "s", false)))
 					time.Sleep(time.Second)
 					if got := s.hiddenFilesIn(folder); !slices.Equal(got, slices.Concat(partial, want)) {
 						s.Errorf("the resumed transfer has %q instead of %q", got, partial)
@@ -177,7 +178,7 @@ func TestInboxOfAStoppedNodeOutlivesARollback(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		const ip = "10.0.0.1"
 		var accepts, named atomic.Bool
-		recipient, err := s.servers.Serve(":80", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		recipient, err := s.Servers.Serve(":80", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			event, _ := io.ReadAll(r.Body)
 			if !accepts.Load() {
 				w.WriteHeader(http.StatusServiceUnavailable)
@@ -185,31 +186,31 @@ func TestInboxOfAStoppedNodeOutlivesARollback(t *testing.T) {
 				named.Store(true)
 			}
 		}))
-		s.check(err)
+		s.Check(err)
 		data := s.TempDir()
-		c := s.client(s.start(ip, expectingRollbacks(data)))
-		from := s.folderWith(1)
+		c := s.Client(s.Start(ip, expectingRollbacks(data)))
+		from := s.FolderWith(1)
 		inbox := &pb.Sync{
 			Name:         "inbox",
-			Template:     between("", "file://"+from, "s3://lake/in/"),
+			Template:     nodetest.Between("", "file://"+from, "s3://lake/in/"),
 			RemoveSource: true,
 			Webhook:      &pb.Webhook{Url: "http://" + recipient},
 		}
-		s.check(errorOnly(c.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: inbox})))
-		earlier := s.store.Snapshot("state/")
-		s.check(errorOnly(c.RunSync(s.Context(), "inbox", false)))
+		s.Check(errorOnly(c.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: inbox})))
+		earlier := s.Store.Snapshot("state/")
+		s.Check(errorOnly(c.RunSync(s.Context(), "inbox", false)))
 		time.Sleep(time.Minute)
 		if left, _ := os.ReadDir(from); len(left) > 0 {
 			s.Fatalf("the source still has %v", left)
 		}
 
-		s.kills[ip]()
+		s.Kills[ip]()
 		earlier.Restore()
 		time.Sleep(3 * time.Hour)
 		checkpoints := checkpointFolder(filepath.Join(data, checkpointsName))
-		s.check(checkpoints.Write("damaged", []byte("{")))
+		s.Check(checkpoints.Write("damaged", []byte("{")))
 		accepts.Store(true)
-		s.start(ip, expectingRollbacks(data))
+		s.Start(ip, expectingRollbacks(data))
 		time.Sleep(time.Minute)
 		if !named.Load() {
 			s.Error("no event names the file")

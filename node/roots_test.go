@@ -18,6 +18,7 @@ import (
 	"godwit/internal/speedtest"
 	"godwit/node/config"
 	"godwit/node/fileroot"
+	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 )
@@ -74,20 +75,20 @@ func (m *mount) Mount(root string, write bool) (string, error) {
 // startOnAllShards starts enough downloads and mirrors that each node gets some. The result checks that all
 // have completed.
 func (c *trio) startOnAllShards() (wantDone func()) {
-	api := c.client(ip1 + ":7480")
-	root := "file://" + c.shared.root
+	api := c.Client(nodetest.IP1 + ":7480")
+	root := "file://" + c.Shared.Root
 	c.writeInRoot("source/f")
 	const n = 9
 	for i := range n {
 		id := fmt.Sprint("job", i)
-		c.after(api, 0, between(id, c.origin.URL("/"+id), root+"/"+id))
-		c.runSync(api, &pb.Sync{Name: id, Template: between("", root+"/source/", root+"/copy-"+id+"/")})
+		c.After(api, 0, nodetest.Between(id, c.origin.URL("/"+id), root+"/"+id))
+		c.runSync(api, &pb.Sync{Name: id, Template: nodetest.Between("", root+"/source/", root+"/copy-"+id+"/")})
 	}
 	return func() {
 		c.Helper()
 		for i := range n {
 			id := fmt.Sprint("job", i)
-			if got := c.get(api, id); got.GetStatus() != pb.Transfer_COMPLETED {
+			if got := c.Get(api, id); got.GetStatus() != pb.Transfer_COMPLETED {
 				c.Errorf("the download is %v, want it completed", got)
 			}
 			c.wantSynced(api, id, "copy-"+id+"/f")
@@ -98,8 +99,8 @@ func (c *trio) startOnAllShards() (wantDone func()) {
 // wantFailover checks that a client which asks the last node first can create a copy of a local file.
 func (c *trio) wantFailover() {
 	c.Helper()
-	req := &pb.CreateTransfersRequest{Transfers: []*pb.Transfer{between("copy", "file://"+c.shared.root+"/source/f", "s3://results/f")}}
-	results, err := c.client(ip3+":7480", ip1+":7480").CreateMany(c.Context(), req)
+	req := &pb.CreateTransfersRequest{Transfers: []*pb.Transfer{nodetest.Between("copy", "file://"+c.Shared.Root+"/source/f", "s3://results/f")}}
+	results, err := c.Client(nodetest.IP3+":7480", nodetest.IP1+":7480").CreateMany(c.Context(), req)
 	if err != nil || results[0].GetError() != nil {
 		c.Errorf("creating a copy: %v, %v; want it accepted by some node", results, err)
 	}
@@ -117,7 +118,7 @@ func (s *simulation) wantSynced(api *client.Client, name, file string) {
 	if got, err := api.Sync(s.Context(), name); got.GetStatus() != pb.Sync_COMPLETED {
 		s.Errorf("the sync is %v, %v; want it completed", got, err)
 	}
-	if _, err := os.Stat(filepath.Join(s.shared.root, file)); err != nil {
+	if _, err := os.Stat(filepath.Join(s.Shared.Root, file)); err != nil {
 		s.Errorf("after the sync %s: %v", name, err)
 	}
 }
@@ -125,30 +126,15 @@ func (s *simulation) wantSynced(api *client.Client, name, file string) {
 // wantFault checks how the first node lists a node.
 func (s *simulation) wantFault(ip, fault string) {
 	s.Helper()
-	got, err := s.client(ip1+":7480").Node(s.Context(), ip)
+	got, err := s.Client(nodetest.IP1+":7480").Node(s.Context(), ip)
 	if err != nil || (got.GetImpairment() == "no-root") != (fault != mounted) || !strings.Contains(got.GetCause(), fault) {
 		s.Errorf("the node is %v, %v; want the fault %q", got, err, fault)
 	}
 }
 
-// namesIn returns the names in a file root, without its marker.
-func namesIn(t testing.TB, root string) (names []string) {
-	t.Helper()
-	entries, err := os.ReadDir(root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, e := range entries {
-		if !strings.HasPrefix(e.Name(), fileroot.MarkerPrefix) {
-			names = append(names, e.Name())
-		}
-	}
-	return names
-}
-
 func (s *simulation) writeInRoot(name string) {
 	s.Helper()
-	path := filepath.Join(s.shared.root, name)
+	path := filepath.Join(s.Shared.Root, name)
 	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, nil, 0o600)); err != nil {
 		s.Fatal(err)
 	}
@@ -159,19 +145,19 @@ func TestNodeWithAFaultyRootLosesItsWork(t *testing.T) {
 	for _, fault := range []string{unmounted, frozenMount, readOnlyMount} {
 		t.Run(fault, func(t *testing.T) {
 			inTrio(t, func(c *trio) {
-				c.mounts[ip3].fault.Store(fault)
+				c.mounts[nodetest.IP3].fault.Store(fault)
 				wantDone := c.startOnAllShards()
 				time.Sleep(35 * time.Second)
 				wantDone()
-				c.wantFault(ip3, fault)
+				c.wantFault(nodetest.IP3, fault)
 				c.wantShards(false)
 				c.wantFailover()
 
-				c.mounts[ip3].fault.Store(mounted)
+				c.mounts[nodetest.IP3].fault.Store(mounted)
 				time.Sleep(20 * time.Second)
-				c.wantFault(ip3, mounted)
+				c.wantFault(nodetest.IP3, mounted)
 				c.wantShards(true)
-				c.work(ip3)
+				c.work(nodetest.IP3)
 			})
 		})
 	}
@@ -180,11 +166,11 @@ func TestNodeWithAFaultyRootLosesItsWork(t *testing.T) {
 func TestDrainEndsDespiteAFrozenRoot(t *testing.T) {
 	speedtest.Full(t)
 	inTrio(t, func(c *trio) {
-		c.mounts[ip3].fault.Store(frozenMount)
+		c.mounts[nodetest.IP3].fault.Store(frozenMount)
 		wantDone := c.startOnAllShards()
 		ctx, cancel := context.WithTimeout(c.Context(), 25*time.Second)
 		defer cancel()
-		if _, err := c.client(ip1+":7480").Drain(ctx, ip3); err != nil {
+		if _, err := c.Client(nodetest.IP1+":7480").Drain(ctx, nodetest.IP3); err != nil {
 			c.Fatalf("the drain has not ended: %v", err)
 		}
 		time.Sleep(10 * time.Second)
@@ -196,16 +182,16 @@ func TestFaultOfAllRootsMovesNoShard(t *testing.T) {
 	speedtest.Full(t)
 	inTrio(t, func(c *trio) {
 		for _, fault := range []string{unmounted, mounted, frozenMount, mounted, readOnlyMount} {
-			for _, ip := range []string{ip1, ip2, ip3} {
+			for _, ip := range []string{nodetest.IP1, nodetest.IP2, nodetest.IP3} {
 				c.mounts[ip].fault.Store(fault)
 				time.Sleep(time.Second)
 			}
 			time.Sleep(25 * time.Second)
 			if fault != readOnlyMount {
-				c.wantFault(ip2, fault)
+				c.wantFault(nodetest.IP2, fault)
 			}
 		}
-		c.wantFault(ip2, mounted) // a root may be read-only on purpose
+		c.wantFault(nodetest.IP2, mounted) // a root may be read-only on purpose
 		if n := c.tableWrites.Load(); n > 0 {
 			c.Errorf("the table of owners was written %d times, want never", n)
 		}
@@ -224,18 +210,18 @@ func TestRootThatOthersLackMovesNoShard(t *testing.T) {
 				}
 				m := newMount(s.T)
 				m.only = s.TempDir()
-				s.start(ip1, roots)
-				s.start(ip2, roots, m.attach, func(cfg *config.Config) { cfg.FileRoots = append(cfg.FileRoots, m.only+"/") })
+				s.Start(nodetest.IP1, roots)
+				s.Start(nodetest.IP2, roots, m.attach, func(cfg *config.Config) { cfg.FileRoots = append(cfg.FileRoots, m.only+"/") })
 				for _, fault := range []string{readOnlyMount, unmounted, frozenMount} {
 					m.fault.Store(fault)
 					time.Sleep(25 * time.Second)
-					if got, err := s.client(ip1+":7480").Node(s.Context(), ip2); got.GetShards() == 0 {
+					if got, err := s.Client(nodetest.IP1+":7480").Node(s.Context(), nodetest.IP2); got.GetShards() == 0 {
 						s.Errorf("the node whose own root %s is %v, %v; want it to have shards", fault, got, err)
 					}
 					if fault == readOnlyMount {
-						s.wantFault(ip2, mounted)
+						s.wantFault(nodetest.IP2, mounted)
 					} else {
-						s.wantFault(ip2, fault)
+						s.wantFault(nodetest.IP2, fault)
 					}
 				}
 			})
@@ -248,12 +234,12 @@ func TestFaultOfAnotherRootHidesNoLostShare(t *testing.T) {
 		extra := newMount(s.T)
 		extra.only = s.TempDir()
 		share := newMount(s.T)
-		s.start(ip1, extra.attach, func(cfg *config.Config) { cfg.FileRoots = append(cfg.FileRoots, extra.only) })
-		s.start(ip2, share.attach)
+		s.Start(nodetest.IP1, extra.attach, func(cfg *config.Config) { cfg.FileRoots = append(cfg.FileRoots, extra.only) })
+		s.Start(nodetest.IP2, share.attach)
 		extra.fault.Store(unmounted)
 		share.fault.Store(unmounted)
 		time.Sleep(25 * time.Second)
-		if got, err := s.client(ip1+":7480").Node(s.Context(), ip2); err != nil || got.GetShards() > 0 {
+		if got, err := s.Client(nodetest.IP1+":7480").Node(s.Context(), nodetest.IP2); err != nil || got.GetShards() > 0 {
 			s.Errorf("the node without the share is %v, %v; want it to have no shards", got, err)
 		}
 	})
@@ -263,80 +249,80 @@ func TestFirstNodeOfANewClusterLacksTheShare(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		m := newMount(s.T)
 		m.fault.Store(unmounted)
-		s.start(ip1, m.attach)
-		s.start(ip2)
-		s.start(ip3)
+		s.Start(nodetest.IP1, m.attach)
+		s.Start(nodetest.IP2)
+		s.Start(nodetest.IP3)
 		time.Sleep(15 * time.Second)
-		s.wantFault(ip2, unmounted)
-		if left, err := os.ReadDir(s.shared.root); len(left) > 0 {
+		s.wantFault(nodetest.IP2, unmounted)
+		if left, err := os.ReadDir(s.Shared.Root); len(left) > 0 {
 			s.Errorf("the share has %v, %v; want it unused while the first node uses its own disk", left, err)
 		}
 
 		s.writeInRoot(acceptance)
 		time.Sleep(15 * time.Second)
-		s.wantFault(ip1, unmounted)
-		s.wantFault(ip2, mounted)
-		s.wantFault(ip3, mounted)
-		if left, err := os.ReadDir(s.shared.root); len(left) != 1 {
+		s.wantFault(nodetest.IP1, unmounted)
+		s.wantFault(nodetest.IP2, mounted)
+		s.wantFault(nodetest.IP3, mounted)
+		if left, err := os.ReadDir(s.Shared.Root); len(left) != 1 {
 			s.Errorf("the share has %v, %v; want one marker", left, err)
 		}
 
 		// A majority does not replace the identity.
 		other := &mount{local: m.local}
 		other.fault.Store(unmounted)
-		s.kills[ip2]()
-		s.start(ip2, other.attach)
+		s.Kills[nodetest.IP2]()
+		s.Start(nodetest.IP2, other.attach)
 		time.Sleep(15 * time.Second)
-		s.wantFault(ip2, unmounted)
-		s.wantFault(ip3, mounted)
+		s.wantFault(nodetest.IP2, unmounted)
+		s.wantFault(nodetest.IP3, mounted)
 	})
 }
 
 func TestSingleNodeWaitsUntilAReplacedRootIsAccepted(t *testing.T) {
 	simulate(t, func(s *simulation) {
-		origin := webtest.New(s, webtest.Options{Size: 1, Addr: ":80", Listen: s.servers.Listen})
-		api := s.client(s.start(ip1))
-		root := "file://" + s.shared.root + "/"
+		origin := webtest.New(s, webtest.Options{Size: 1, Addr: ":80", Listen: s.Servers.Listen})
+		api := s.Client(s.Start(nodetest.IP1))
+		root := "file://" + s.Shared.Root + "/"
 		marker := filepath.Base(s.marker())
 		s.writeInRoot("f")
-		s.runSync(api, &pb.Sync{Name: "out", Template: between("", root, "s3://results/"), Delete: pb.Sync_ALL, MaxDelete: "off"})
+		s.runSync(api, &pb.Sync{Name: "out", Template: nodetest.Between("", root, "s3://results/"), Delete: pb.Sync_ALL, MaxDelete: "off"})
 		time.Sleep(10 * time.Second)
-		if _, copied := s.store.Objects()["results/"+marker]; copied {
+		if _, copied := s.Store.Objects()["results/"+marker]; copied {
 			s.Error("the sync has copied the marker")
 		}
 
-		s.kills[ip1]()
-		if err := errors.Join(os.RemoveAll(s.shared.root), os.Mkdir(s.shared.root, 0o700)); err != nil {
+		s.Kills[nodetest.IP1]()
+		if err := errors.Join(os.RemoveAll(s.Shared.Root), os.Mkdir(s.Shared.Root, 0o700)); err != nil {
 			s.Fatal(err)
 		}
-		s.start(ip1)
+		s.Start(nodetest.IP1)
 		if _, err := api.RunSync(s.Context(), "out", false); err != nil {
 			s.Fatal(err)
 		}
-		s.after(api, 5*time.Minute, between("t", origin.URL("/t"), root+"t"))
-		s.wantFault(ip1, unmounted)
+		s.After(api, 5*time.Minute, nodetest.Between("t", origin.URL("/t"), root+"t"))
+		s.wantFault(nodetest.IP1, unmounted)
 		if _, reasons, err := api.Explain(s.Context(), "t"); !strings.Contains(fmt.Sprint(reasons), acceptance) {
 			s.Errorf("the transfer is explained with %q, %v; want the repair", reasons, err)
 		}
 		if got, err := api.ExplainSync(s.Context(), "out"); !strings.Contains(got.String(), unmounted) {
 			s.Errorf("the sync is explained with %v, %v; want the lost root", got, err)
 		}
-		if _, kept := s.store.Objects()["results/f"]; !kept {
+		if _, kept := s.Store.Objects()["results/f"]; !kept {
 			s.Error("the sync has taken the lost root for an empty folder")
 		}
-		if left, _ := os.ReadDir(s.shared.root); len(left) > 0 {
+		if left, _ := os.ReadDir(s.Shared.Root); len(left) > 0 {
 			s.Errorf("the node has written %v to the wrong folder", left)
 		}
 
 		s.writeInRoot("f")
 		s.writeInRoot(acceptance)
 		time.Sleep(15 * time.Second)
-		s.wantFault(ip1, mounted)
+		s.wantFault(nodetest.IP1, mounted)
 		s.wantSynced(api, "out", "t")
-		s.runSync(api, &pb.Sync{Name: "in", Template: between("", "s3://results/", root), Delete: pb.Sync_ALL, MaxDelete: "off"})
+		s.runSync(api, &pb.Sync{Name: "in", Template: nodetest.Between("", "s3://results/", root), Delete: pb.Sync_ALL, MaxDelete: "off"})
 		time.Sleep(10 * time.Second)
 		s.wantSynced(api, "in", "f")
-		s.wantFault(ip1, mounted)
+		s.wantFault(nodetest.IP1, mounted)
 	})
 }
 
@@ -344,7 +330,7 @@ func TestAcceptedRootDiffersFromItsMountPoint(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		m := newMount(s.T)
 		m.fault.Store(unmounted)
-		s.start(ip1, m.attach)
+		s.Start(nodetest.IP1, m.attach)
 		hidden, err := os.ReadDir(m.local)
 		if len(hidden) != 1 {
 			s.Fatalf("the mount point has %v, %v; want one marker", hidden, err)
@@ -353,18 +339,18 @@ func TestAcceptedRootDiffersFromItsMountPoint(t *testing.T) {
 		for _, fault := range []string{mounted, unmounted, mounted} {
 			m.fault.Store(fault)
 			time.Sleep(15 * time.Second)
-			s.wantFault(ip1, fault)
+			s.wantFault(nodetest.IP1, fault)
 		}
 	})
 }
 
 func TestDoctorNamesALostRoot(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		p := newPair(t)
-		cfg := p.config("n1")
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		p := nodetest.NewPair(t)
+		cfg := p.Config("n1")
 		cfg.DataDir = t.TempDir()
 		startNode(t, cfg)
-		if err := errors.Join(os.RemoveAll(p.root), os.Mkdir(p.root, 0o700)); err != nil {
+		if err := errors.Join(os.RemoveAll(p.Root), os.Mkdir(p.Root, 0o700)); err != nil {
 			t.Fatal(err)
 		}
 		report := Doctor(t.Context(), DoctorConfig{Config: cfg})

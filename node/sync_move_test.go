@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"godwit/node/config"
+	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -16,15 +17,15 @@ func TestMovingSyncIsAuditedAndCounted(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		const ip = "10.0.0.1"
 		log := s.TempDir() + "/audit"
-		c := s.client(s.start(ip, func(c *config.Config) { c.AuditLog = log }))
-		from := "file://" + s.folderWith(3) + "/"
-		to := "file://" + s.folderWith(0) + "/"
-		inbox := &pb.Sync{Name: "inbox", Template: between("", from, to), RemoveSource: true}
+		c := s.Client(s.Start(ip, func(c *config.Config) { c.AuditLog = log }))
+		from := "file://" + s.FolderWith(3) + "/"
+		to := "file://" + s.FolderWith(0) + "/"
+		inbox := &pb.Sync{Name: "inbox", Template: nodetest.Between("", from, to), RemoveSource: true}
 		_, err := c.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: inbox})
-		s.check(err)
+		s.Check(err)
 		for _, dryRun := range []bool{true, false, false} { // only the second run removes files
 			_, err := c.RunSync(s.Context(), "inbox", dryRun)
-			s.check(err)
+			s.Check(err)
 			time.Sleep(10 * time.Second)
 		}
 
@@ -32,11 +33,11 @@ func TestMovingSyncIsAuditedAndCounted(t *testing.T) {
 		if got := s.metric(ip, metric); !slices.Equal(got, []string{metric + " 3\n"}) {
 			s.Errorf("the metric is %q, want 3", got)
 		}
-		lines, text := readAudit(s.T, log)
-		announced := slices.ContainsFunc(lines, func(l auditLine) bool {
+		lines, text := nodetest.ReadAudit(s.T, log)
+		announced := slices.ContainsFunc(lines, func(l nodetest.AuditLine) bool {
 			return l.Action == "SyncService/CreateSync" && l.Details["removeSource"] == "true"
 		})
-		removals := slices.DeleteFunc(lines, func(l auditLine) bool { return l.Action != "SyncRemovedSources" })
+		removals := slices.DeleteFunc(lines, func(l nodetest.AuditLine) bool { return l.Action != "SyncRemovedSources" })
 		want := map[string]string{"source": from, "destination": to, "run": "2", "status": "COMPLETED", "removed": "3"}
 		if !announced || len(removals) != 1 || !maps.Equal(removals[0].Details, want) {
 			s.Errorf("the audit log has\n%s", text)

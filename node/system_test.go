@@ -17,8 +17,10 @@ import (
 	"testing"
 
 	"connectrpc.com/connect"
+	"connectrpc.com/grpchealth"
 
 	"godwit/node/config"
+	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
@@ -27,7 +29,7 @@ import (
 // Every series exists before the first transfer.
 func TestMetricsBeginAtZero(t *testing.T) {
 	n := startNode(t, config.Config{})
-	text := get(t, http.DefaultClient, "http://"+n.Addr()+"/metrics", http.StatusOK)
+	text := nodetest.Get(t, http.DefaultClient, "http://"+n.Addr()+"/metrics", http.StatusOK)
 	for _, state := range []string{"CANCELED", "COMPLETED", "FAILED", "IDLE", "PAUSED", "QUEUED", "RUNNING"} {
 		for _, direction := range []string{"DOWNLOAD", "UPLOAD"} {
 			if want := fmt.Sprintf("godwit_transfers{direction=%q,state=%q} 0\n", direction, state); !strings.Contains(text, want) {
@@ -83,7 +85,7 @@ func wantNotice(t *testing.T, conn *net.UnixConn, want string) {
 func TestServiceManagerIsTold(t *testing.T) {
 	manager := serviceManager(t)
 	t.Setenv("WATCHDOG_USEC", "20000")
-	n, err := New(config.Config{DataDir: t.TempDir(), APIAddr: "127.0.0.1:0", RemoteAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0", Logger: testLogger(t)})
+	n, err := New(config.Config{DataDir: t.TempDir(), APIAddr: "127.0.0.1:0", RemoteAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0", Logger: nodetest.Logger(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +123,7 @@ func TestHangupReadsTokensAgain(t *testing.T) {
 	if err := os.WriteFile(tokens, []byte("the-first-token-1234\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	h := heard{testLogger(t).Handler(), "keys, tokens, certificate and limits were read again", make(chan struct{}, 1)}
+	h := heard{nodetest.Logger(t).Handler(), "keys, tokens, certificate and limits were read again", make(chan struct{}, 1)}
 	n, err := New(config.Config{DataDir: t.TempDir(), APIAddr: "127.0.0.1:0", RemoteAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0", APITokenFile: tokens, Logger: slog.New(h)})
 	if err != nil {
 		t.Fatal(err)
@@ -163,14 +165,14 @@ func TestNodeOnS3(t *testing.T) {
 	t.Setenv("AWS_SECRET_ACCESS_KEY", s3test.SecretKey)
 	origin := webtest.New(t, webtest.Options{Seed: 5, Size: 20 << 20})
 	n := startNode(t, config.Config{StateStore: "s3://state/cluster?endpoint=" + fake.Endpoint, EgressAllow: []string{"127.0.0.0/8"}})
-	client := rpc(n)
+	client := nodetest.RPC(n)
 	_, err := client.CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
 		Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "s3://bucket/key"},
 	}}))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := await(t, client); got.GetStatus() != pb.Transfer_COMPLETED || got.GetChecksums().GetCrc64Nvme() == "" {
+	if got := nodetest.Await(t, client); got.GetStatus() != pb.Transfer_COMPLETED || got.GetChecksums().GetCrc64Nvme() == "" {
 		t.Fatalf("the download to S3 ended as %v, want COMPLETED with a CRC64", got)
 	}
 	checkRead(t, client, "t1", origin)
@@ -196,5 +198,27 @@ func TestSocketIsPrivateFromTheStart(t *testing.T) {
 	defer l.Close()
 	if info, err := os.Lstat(path); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("Lstat of the socket = mode %v, %v; want 0600, nil", info.Mode(), err)
+	}
+}
+
+func TestGRPCHealthFollowsReadiness(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, nodetest.WithRootToken(t, config.Config{}))
+	health := grpchealth.NewClient(nodetest.GRPCClient(t), "http://"+n.Addr(), connect.WithGRPC())
+	want := func(status grpchealth.Status) {
+		t.Helper()
+		for _, service := range []string{"", "godwit.v1.SyncService"} {
+			if got, err := health.Check(t.Context(), &grpchealth.CheckRequest{Service: service}); err != nil || got.Status != status {
+				t.Errorf("service %q: %v, %v, want %s", service, got, err, status)
+			}
+		}
+	}
+	want(grpchealth.StatusServing)
+	n.readiness.drain(true)
+	want(grpchealth.StatusNotServing)
+	for service, code := range map[string]connect.Code{"other": connect.CodeNotFound, strings.Repeat("x", 2000): connect.CodeResourceExhausted} {
+		if _, err := health.Check(t.Context(), &grpchealth.CheckRequest{Service: service}); connect.CodeOf(err) != code {
+			t.Errorf("service %.10s: %v, want %s", service, err, code)
+		}
 	}
 }

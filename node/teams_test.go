@@ -3,307 +3,42 @@
 package node
 
 import (
-	"context"
-	"encoding/json"
-	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"os"
-	"path/filepath"
-	"slices"
-	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/golang-jwt/jwt/v5"
-	"github.com/oauth2-proxy/mockoidc"
-
 	"godwit/actors"
 	"godwit/client"
-	"godwit/node/config"
-	pb "godwit/protos/godwit/v1"
+	"godwit/node/nodetest"
 )
 
-// getAs returns the response to a GET request, whose body the test closes.
-func getAs(t *testing.T, n *Node, token, path string) *http.Response {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	t.Cleanup(cancel)
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+n.Addr()+path, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	req.Header.Set("Authorization", "Bearer "+token)
-	res, err := httpClient(n).Do(req)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = res.Body.Close() })
-	return res
-}
-
-// idleTransfer is never started.
-func idleTransfer(id, folder string) *pb.Transfer {
-	return &pb.Transfer{Id: id, Source: &pb.Endpoint{Url: "http://127.0.0.1:1/a?sig=hidden"}, Destination: &pb.Endpoint{Url: "file://" + filepath.Join(folder, id)}}
-}
-
 func TestARevokedTokenIsRefusedByAllNodes(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		p := newPair(t)
-		nodes := []*Node{startNode(t, withRootToken(t, p.config("n1")))}
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		p := nodetest.NewPair(t)
+		nodes := []*Node{startNode(t, nodetest.WithRootToken(t, p.Config("n1")))}
 		for _, name := range []string{"n2", "n3"} {
-			nodes = append(nodes, startNode(t, withRootToken(t, p.config(name, gossipAddr(t, nodes[0])))))
+			nodes = append(nodes, startNode(t, nodetest.WithRootToken(t, p.Config(name, gossipAddr(t, nodes[0])))))
 		}
 		untilNodes(t, nodes[0], func(all []actors.NodeStatus) bool { return len(all) == 3 })
-		token := issueToken(t, nodes[0], "", "viewer")
+		token := nodetest.IssueToken(t, nodes[0], "", "viewer")
 		var watches []*http.Response
 		for _, n := range nodes {
-			watches = append(watches, getAs(t, n, token, "/v1/summary?watch=1"))
+			watches = append(watches, nodetest.GetAs(t, n, token, "/v1/summary?watch=1"))
 		}
 		began := time.Now()
-		if err := clientAs(t, nodes[0], rootToken, "").RevokeToken(t.Context(), "viewer"); err != nil {
+		if err := nodetest.ClientAs(t, nodes[0], nodetest.RootToken, "").RevokeToken(t.Context(), "viewer"); err != nil {
 			t.Fatal(err)
 		}
 		for i, n := range nodes {
 			if _, err := io.ReadAll(watches[i].Body); watches[i].StatusCode != http.StatusOK || os.IsTimeout(err) {
 				t.Errorf("the watch at %s: %s, %v", n.cfg.Name, watches[i].Status, err)
 			}
-			if _, err := clientAs(t, n, token, "").Caller(t.Context()); client.CodeOf(err) != client.CodeAuth {
+			if _, err := nodetest.ClientAs(t, n, token, "").Caller(t.Context()); client.CodeOf(err) != client.CodeAuth {
 				t.Errorf("a call at %s: %v", n.cfg.Name, err)
 			}
 		}
 		t.Logf("all watches ended %s after the revocation", time.Since(began))
 	})
-}
-
-func TestAWatchContinuesWithTheNextToken(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		folder := t.TempDir()
-		n := startNode(t, withRootToken(t, config.Config{FileRoots: []string{folder}, EgressAllow: []string{"127.0.0.1"}}))
-		root := clientAs(t, n, rootToken, "")
-		tokens := []string{issueToken(t, n, "", "viewer"), issueToken(t, n, "", "writer")}
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
-		if _, err := root.Create(ctx, idleTransfer("a", folder), false); err != nil {
-			t.Fatal(err)
-		}
-		var requests atomic.Int32
-		c, err := client.New(client.Config{Servers: []string{n.Addr()}, HTTPClient: httpClient(n), TokenFunc: func(context.Context) (string, error) {
-			return tokens[min(requests.Add(1)-1, 1)], nil
-		}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, err := range c.Watch(ctx, "a") {
-			if err != nil {
-				t.Fatal(err)
-			}
-			if requests.Load() > 1 {
-				return
-			}
-			_ = root.RevokeToken(ctx, "viewer") // if this fails, the watch times out
-		}
-		t.Error("the watch has ended")
-	})
-}
-
-// auditLine is a line of the audit log.
-type auditLine struct {
-	Kind, Caller, Role, Namespace, Action, Result, Cause, From string
-	Targets                                                    []string
-	Details                                                    map[string]string
-}
-
-func readAudit(t *testing.T, path string) (lines []auditLine, text string) {
-	t.Helper()
-	content, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for raw := range strings.Lines(string(content)) {
-		var line auditLine
-		if err := json.Unmarshal([]byte(raw), &line); err != nil || (line.From == "") != (line.Action == "SyncDeletedFiles" || line.Action == "SyncRemovedSources") {
-			t.Fatalf("the audit line %s: %v; want JSON with a From unless a sync deleted or removed files", raw, err)
-		}
-		lines = append(lines, line)
-	}
-	return lines, string(content)
-}
-
-func TestAuditLogAndNamesOfCallers(t *testing.T) {
-	root := t.TempDir()
-	log := filepath.Join(t.TempDir(), "audit")
-	var admin, operator string
-	t.Run("calls", func(t *testing.T) { // the log is complete when the node has stopped
-		n := startNode(t, withRootToken(t, config.Config{FileRoots: []string{root}, EgressAllow: []string{"127.0.0.1"}, AuditLog: log}))
-		addNamespaces(t, n, &pb.Namespace{Name: "ml", Roots: []string{root + "/ml"}, EgressAllow: []string{"127.0.0.1"}})
-		admin = issueToken(t, n, "ml", "admin")
-		operator = issueToken(t, n, "", "operator")
-		team := clientAs(t, n, admin, "")
-		ctx := t.Context()
-		for _, c := range []*client.Client{team, clientAs(t, n, rootToken, "ml")} { // a colleague may repeat the request
-			if created, err := c.Create(ctx, idleTransfer("a", root+"/ml"), false); created.GetCreatedBy() != "ml/admin" {
-				t.Errorf("created by %q, %v", created.GetCreatedBy(), err)
-			}
-		}
-		if canceled, err := clientAs(t, n, operator, "ml").Cancel(ctx, "a", ""); canceled.GetCanceledBy() != "operator" {
-			t.Errorf("canceled by %q, %v", canceled.GetCanceledBy(), err)
-		}
-		_, _ = team.Create(ctx, idleTransfer("b", t.TempDir()), false)
-		_, _ = team.CreateToken(ctx, "up", "operator", 0)
-		_ = team.RevokeToken(ctx, admin)
-		_, _ = clientAs(t, n, admin, "default").Caller(ctx)
-		getAs(t, n, admin, "/v1/transfers/a") // the status is not logged
-		getAs(t, n, admin, "/v1/transfers/a/content")
-		getAs(t, n, operator, "/v1/transfers/a/content")
-		getAs(t, n, admin+"X", "/v1/transfers")
-	})
-	lines, text := readAudit(t, log)
-	var got []string
-	for _, l := range lines {
-		got = append(got, fmt.Sprint(l.Kind, " ", l.Caller, " ", l.Namespace, " ", l.Action, " ", l.Targets, " ", l.Result))
-	}
-	want := []string{
-		"change root default TeamService/CreateNamespace [ml] ok",
-		"change root ml TeamService/CreateToken [admin] ok",
-		"change root default TeamService/CreateToken [operator] ok",
-		"change ml/admin ml TransferService/CreateTransfer [a] ok",
-		"change root ml TransferService/CreateTransfer [a] ok",
-		"change operator ml TransferService/CancelTransfer [a] ok",
-		"refusal ml/admin ml TransferService/CreateTransfer [b] path.denied",
-		"refusal ml/admin ml TeamService/CreateToken [up] auth.denied",
-		"change ml/admin ml TeamService/RevokeToken [[token]] token.invalid",
-		"refusal ml/admin default TeamService/GetCaller [] namespace.not_found",
-		"read ml/admin ml Content [a] result.not_ready",
-		"refusal operator default Content [a] auth.denied",
-		"refusal   /v1/transfers [] auth.required",
-	}
-	if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
-		t.Errorf("the audit log has\n%s", strings.Join(got, "\n"))
-	}
-	for _, secret := range []string{admin, operator, rootToken, "hidden"} {
-		if strings.Contains(text, secret) {
-			t.Errorf("the audit log contains %s:\n%s", secret, text)
-		}
-	}
-}
-
-func TestOIDC(t *testing.T) {
-	issuer, err := mockoidc.Run()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = issuer.Shutdown() }()
-	session, err := issuer.SessionStore.NewSession("openid groups", "", &mockoidc.MockUser{Subject: "ann", Groups: []string{"research"}}, "", "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	valid, err := session.IDToken(issuer.Config(), issuer.Keypair, time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	sign := func(method jwt.SigningMethod, key any, changed jwt.MapClaims) string {
-		claims := jwt.MapClaims{"iss": issuer.Issuer(), "aud": issuer.ClientID, "sub": "ann", "groups": "research", "exp": time.Now().Add(time.Hour).Unix()}
-		maps.Copy(claims, changed)
-		token, err := jwt.NewWithClaims(method, claims).SignedString(key)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return token
-	}
-	with := func(claim string, value any) string {
-		return sign(jwt.SigningMethodRS256, issuer.Keypair.PrivateKey, jwt.MapClaims{claim: value})
-	}
-	other := with("sub", "bob")
-	refused := map[string]string{ // by a part of the cause
-		"is not configured": with("iss", issuer.Issuer()+"/other"),
-		"expected audience": with("aud", "another-service"),
-		"it expired at":     with("exp", time.Now().Add(-time.Minute).Unix()),
-		"not before":        with("nbf", time.Now().Add(time.Hour).Unix()),
-		"no binding":        with("groups", []string{"sales"}),
-		`algorithm "HS256"`: sign(jwt.SigningMethodHS256, issuer.Keypair.PublicKey.N.Bytes(), nil),
-		`algorithm "none"`:  sign(jwt.SigningMethodNone, jwt.UnsafeAllowNoneSignatureType, nil),
-		"verify signature":  other[:strings.LastIndex(other, ".")] + valid[strings.LastIndex(valid, "."):],
-	}
-	log := filepath.Join(t.TempDir(), "audit")
-	t.Run("calls", func(t *testing.T) { // the log is complete when the node has stopped
-		n := startNode(t, withRootToken(t, config.Config{AuditLog: log, Issuers: map[string]config.Issuer{"sso": {URL: issuer.Issuer(), Audience: issuer.ClientID}}}))
-		addNamespaces(t, n, &pb.Namespace{Name: "ml"})
-		root := clientAs(t, n, rootToken, "ml")
-		binding, err := root.CreateBinding(t.Context(), &pb.Binding{Issuer: "sso", Group: "research", Role: "writer"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		for token, name := range map[string]string{valid: "sso:ann", other: "sso:bob"} {
-			if caller, err := clientAs(t, n, token, "").Caller(t.Context()); caller.GetName() != name || caller.GetRole() != "writer" || !slices.Equal(caller.GetNamespaces(), []string{"ml"}) {
-				t.Errorf("%s is %v, %v", name, caller, err)
-			}
-		}
-		for cause, token := range refused {
-			if status := getAs(t, n, token, "/v1/transfers").StatusCode; status != http.StatusUnauthorized && status != http.StatusForbidden {
-				t.Errorf("%s: status %d", cause, status)
-			}
-		}
-		if err := root.DeleteBinding(t.Context(), binding.GetId()); err != nil || getAs(t, n, valid, "/v1/transfers").StatusCode != http.StatusForbidden {
-			t.Errorf("the token works without its binding; %v", err)
-		}
-	})
-	lines, text := readAudit(t, log)
-	for cause, token := range refused {
-		if strings.Contains(text, token) || !slices.ContainsFunc(lines, func(l auditLine) bool { return l.Kind == "refusal" && strings.Contains(l.Cause, cause) }) {
-			t.Errorf("the audit log lacks %q, or has the token:\n%s", cause, text)
-		}
-	}
-}
-
-func TestAServiceWithoutAuthenticationCreatesNoTokens(t *testing.T) {
-	c := clientAs(t, startNode(t, config.Config{}), "", "")
-	if caller, err := c.Caller(t.Context()); caller.GetName() != "api" || caller.GetRole() != "root" {
-		t.Errorf("the caller is %v, %v", caller, err)
-	}
-	if _, err := c.CreateToken(t.Context(), "ci", "viewer", 0); client.CodeOf(err) != "token.invalid" {
-		t.Errorf("got %v", err)
-	}
-}
-
-func TestLinkWorksAsLongAsItsToken(t *testing.T) {
-	t.Parallel()
-	root := t.TempDir()
-	source := filepath.Join(root, "a")
-	if err := os.WriteFile(source, []byte("content"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	n := startNode(t, withRootToken(t, config.Config{FileRoots: []string{root}}))
-	admin := clientAs(t, n, rootToken, "")
-	token, err := admin.CreateToken(t.Context(), "ci", "writer", time.Hour)
-	if err != nil {
-		t.Fatal(err)
-	}
-	ci := clientAs(t, n, token.GetSecret(), "")
-	if _, err := ci.Create(t.Context(), between("t", "file://"+source, "file://"+source+".copy"), true); err != nil {
-		t.Fatal(err)
-	}
-	link, expires, err := ci.LinkContent(t.Context(), "t", 0)
-	if err != nil || expires.After(token.GetExpireTime().AsTime()) {
-		t.Fatalf("the link expires at %s; %v", expires, err)
-	}
-	ofRoot, _, _ := admin.LinkContent(t.Context(), "t", 0)
-	want := func(link string, status int) {
-		t.Helper()
-		if res := getAs(t, n, "", strings.TrimPrefix(link, "http://"+n.Addr())); res.StatusCode != status {
-			t.Errorf("%s: %s, want %d", link, res.Status, status)
-		}
-	}
-	want(link, http.StatusOK)
-	if err := admin.RevokeToken(t.Context(), "ci"); err != nil {
-		t.Fatal(err)
-	}
-	unbound, _, _ := strings.Cut(link, "&signer=")
-	_, signer, _ := strings.Cut(ofRoot, "&signer=")
-	for _, refused := range []string{link, unbound, strings.Replace(unbound, "expires=0", "expires=", 1), unbound + "&signer=" + signer} {
-		want(refused, http.StatusForbidden)
-	}
-	want(ofRoot, http.StatusOK)
 }

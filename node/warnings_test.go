@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"godwit/node/config"
+	"godwit/node/nodetest"
 	"godwit/node/secret"
 )
 
@@ -21,7 +22,7 @@ import (
 func (s *simulation) sample(ip, series string) float64 {
 	s.Helper()
 	w := httptest.NewRecorder()
-	s.nodes[ip].metrics.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	s.Nodes[ip].metrics.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	_, rest, _ := strings.Cut(w.Body.String(), "\n"+series+" ")
 	text, _, _ := strings.Cut(rest, "\n")
 	value, err := strconv.ParseFloat(text, 64)
@@ -35,15 +36,15 @@ func TestWarningsReachOtherNodes(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		var file config.Config
 		var unreadable error
-		api := s.client(s.start(ip1))
-		s.start(ip2)
-		s.start(ip3, func(c *config.Config) {
+		api := s.Client(s.Start(nodetest.IP1))
+		s.Start(nodetest.IP2)
+		s.Start(nodetest.IP3, func(c *config.Config) {
 			file = *c
 			c.Reload = func() (config.Config, error) { return file, unreadable }
 		})
 		want := func(warning, detail string, reloaded, differ float64) {
 			s.Helper()
-			_ = s.nodes[ip3].Reload()
+			_ = s.Nodes[nodetest.IP3].Reload()
 			time.Sleep(30 * time.Second)
 			nodes, err := api.Nodes(s.Context())
 			if err != nil {
@@ -53,12 +54,12 @@ func TestWarningsReachOtherNodes(t *testing.T) {
 				s.Errorf("the first and the last node have the warnings %s, want none and %q", got, warning)
 			}
 			d := &doctor{ctx: s.Context()}
-			d.members(s.nodes[ip1], s.nodes[ip1].records)
+			d.members(s.Nodes[nodetest.IP1], s.Nodes[nodetest.IP1].records)
 			if got := fmt.Sprint(d.report.Findings); !strings.Contains(got, detail) {
 				s.Errorf("doctor finds %s, want %q", got, detail)
 			}
 			for series, value := range map[string]float64{"godwit_config_reload_success": reloaded, "godwit_config_hosts_differ": differ} {
-				if got := s.sample(ip3, series); got != value {
+				if got := s.sample(nodetest.IP3, series); got != value {
 					s.Errorf("with the warning %q, %s is %v, want %v", warning, series, got, value)
 				}
 			}
@@ -70,42 +71,42 @@ func TestWarningsReachOtherNodes(t *testing.T) {
 		want(warnRestart, "until a restart: slots}", 1, 0)
 		file.Slots = config.DefaultSlots
 		file.Hosts = map[string]config.HostLimits{"example.org": {Connections: 2}}
-		want(warnHosts, "differ from those of "+ip3, 1, 1)
+		want(warnHosts, "differ from those of "+nodetest.IP3, 1, 1)
 		file.Hosts = nil
-		s.network.SetFreeSpace(ip3, 0)
+		s.Network.SetFreeSpace(nodetest.IP3, 0)
 		want(warnDataDir, "is full", 1, 0)
 		d := &doctor{}
-		d.dataDir(s.nodes[ip3].cfg)
+		d.dataDir(s.Nodes[nodetest.IP3].cfg)
 		if d.report.Safe() {
 			s.Errorf("doctor finds %v in a full data folder, want an error", d.report)
 		}
-		s.network.SetFreeSpace(ip3, 1<<30)
+		s.Network.SetFreeSpace(nodetest.IP3, 1<<30)
 		want("", "[]", 1, 0)
 	})
 }
 
 func TestLargeHistoryWarnsWithARetentionThatFits(t *testing.T) {
 	simulate(t, func(s *simulation) {
-		api := s.client(s.start(ip1))
-		n := s.nodes[ip1]
+		api := s.Client(s.Start(nodetest.IP1))
+		n := s.Nodes[nodetest.IP1]
 		folder := s.serveFolder(s.TempDir(), func() int { return http.StatusNotFound })
 		end := func(ids ...string) {
 			for _, id := range ids {
-				s.after(api, time.Second, between(id, folder+id, "s3://results/"+id))
+				s.After(api, time.Second, nodetest.Between(id, folder+id, "s3://results/"+id))
 			}
 		}
 		want := func(advice string, metric float64) {
 			s.Helper()
 			n.warnOfHistory(s.Context(), 5)
 			got := n.warnings.get()[warnHistory]
-			if (got == "") != (advice == "") || !strings.Contains(got, advice) || s.sample(ip1, "godwit_history_large") != metric {
+			if (got == "") != (advice == "") || !strings.Contains(got, advice) || s.sample(nodetest.IP1, "godwit_history_large") != metric {
 				s.Errorf("the warning is %q, want %q and the metric %v", got, advice, metric)
 			}
 		}
 		end("a", "b", "c")
 		time.Sleep(5 * time.Minute)
 		end("d")
-		s.must(api.Create(s.Context(), between("waits", folder+"waits", "s3://results/waits"), false))
+		s.Must(api.Create(s.Context(), nodetest.Between("waits", folder+"waits", "s3://results/waits"), false))
 		want("", 0)
 		end("e")
 		want("--retention 4m0s,", 1)
@@ -122,9 +123,9 @@ func TestLargeHistoryWarnsWithARetentionThatFits(t *testing.T) {
 		n.cfg.Retention = time.Hour
 		want("", 0)
 		for _, id := range []string{"f", "g", "h"} {
-			kept := between(id, folder+id, "s3://results/"+id)
+			kept := nodetest.Between(id, folder+id, "s3://results/"+id)
 			kept.Labels = map[string]string{"godwit/keep": "true"}
-			s.after(api, time.Second, kept)
+			s.After(api, time.Second, kept)
 		}
 		want("acknowledge those with the label godwit/keep", 1)
 	})
@@ -138,10 +139,10 @@ func TestCertificatesAreChecked(t *testing.T) {
 		severity Severity
 		detail   string
 	}{
-		"31 days left": {ip2, 699 * day, SeverityOK, "valid until"},
-		"29 days left": {ip2, 701 * day, SeverityWarning, "expires at"},
-		"expired":      {ip2, 731 * day, SeverityError, "expired at"},
-		"another host": {ip3, 0, SeverityError, "reach this one at " + ip2},
+		"31 days left": {nodetest.IP2, 699 * day, SeverityOK, "valid until"},
+		"29 days left": {nodetest.IP2, 701 * day, SeverityWarning, "expires at"},
+		"expired":      {nodetest.IP2, 731 * day, SeverityError, "expired at"},
+		"another host": {nodetest.IP3, 0, SeverityError, "reach this one at " + nodetest.IP2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(s *simulation) {
@@ -166,9 +167,9 @@ func TestCertificatesAreChecked(t *testing.T) {
 				expiry := time.Now().Add(730 * day).Unix()
 				time.Sleep(tc.age)
 
-				s.start(ip2, keys) // a node that is alone always starts
-				n := s.nodes[ip2]
-				if got := s.sample(ip2, "godwit_certificate_expiry_timestamp_seconds"); int64(got) != expiry {
+				s.Start(nodetest.IP2, keys) // a node that is alone always starts
+				n := s.Nodes[nodetest.IP2]
+				if got := s.sample(nodetest.IP2, "godwit_certificate_expiry_timestamp_seconds"); int64(got) != expiry {
 					s.Errorf("the metric of the expiry is %v, want %d", got, expiry)
 				}
 				if got := n.warnings.names(); (got == warnCertificate) == (tc.severity == SeverityOK) {
@@ -180,10 +181,10 @@ func TestCertificatesAreChecked(t *testing.T) {
 				if f := find(s.T, d.report, "configuration", "certificate"); f.Severity != tc.severity || !strings.Contains(f.Detail, tc.detail) {
 					s.Errorf("doctor finds %v, want %s with %q", f, tc.severity, tc.detail)
 				}
-				s.kills[ip2]()
+				s.Kills[nodetest.IP2]()
 
-				s.start(ip1, issue(ip1))
-				_, err = s.try(ip2, keys)
+				s.Start(nodetest.IP1, issue(nodetest.IP1))
+				_, err = s.Try(nodetest.IP2, keys)
 				if (err != nil) != (tc.severity == SeverityError) || (err != nil && !strings.Contains(err.Error(), tc.detail)) {
 					s.Errorf("start beside another node: %v, want the errors of doctor and no other", err)
 				}

@@ -65,7 +65,7 @@ func (s *State) Doubtful() bool {
 // size shows. A destination that is hidden contradicts nothing.
 func (s *State) CheckResult(there current.Destination) error {
 	keptOtherFile := s.Skipped && s.Spec.IfExists == request.IfExistsSkip
-	// A web server that only accepts uploads may describe a page of its own. See TestStreamToAWebServer in package node.
+	// A web server that only accepts uploads may describe a page of its own. See TestStreamToAWebServer in node/systemtest.
 	anySize := there.Hidden || there.Size < 0 || keptOtherFile || s.Spec.Destination.Scheme().TakesHTTPOptions()
 	if !there.Missing && (anySize || there.Size == s.Done()) {
 		return nil

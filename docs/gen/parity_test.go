@@ -150,7 +150,7 @@ func TestParityPageIsComplete(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, err := filepath.Glob(filepath.Join(root, "node/parity_*_test.go"))
+	files, err := filepath.Glob(filepath.Join(root, "node/systemtest/parity_*_test.go"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -175,7 +175,7 @@ func TestParityPageIsComplete(t *testing.T) {
 func TestNoTest(t *testing.T) {
 	for name, there := range map[string]bool{
 		"docs/gen.TestNoTest": true, "docs/gen.TestNone": false, "TestNoTest": false, "none.TestNoTest": false,
-		"node.TestParity/Control/start is idempotent": true, "node.TestParity/Control/stop is": false, "transfer.TestHistories/offline": true,
+		"node/systemtest.TestParity/Control/start is idempotent": true, "node/systemtest.TestParity/Control/stop is": false, "transfer.TestHistories/offline": true,
 	} {
 		if why := noTest(name, map[string]string{}); (why == "") != there {
 			t.Errorf("noTest(%q) = %q, want the test found: %t", name, why, there)

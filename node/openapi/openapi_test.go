@@ -113,7 +113,7 @@ func checkMethod(t *testing.T, doc document, service protoreflect.ServiceDescrip
 	}
 }
 
-// ofEventOrLine matches the schemas that TestOpenAPIDescribesEventsAndLines in package node compares with real ones.
+// ofEventOrLine matches the schemas that TestOpenAPIDescribesEventsAndLines in node/systemtest compares with real ones.
 var ofEventOrLine = regexp.MustCompile(`(Event|Data|Line)$`)
 
 func TestSchemasAreTheMessages(t *testing.T) {

@@ -1,4 +1,4 @@
-# An example request for each method. TestOpenAPIExamples of package node sends them to a node in this order.
+# An example request for each method. TestOpenAPIExamples in node/systemtest sends them to a node in this order.
 CreateGroup: {group: {name: reports, limit: 2}}
 CreateTransfer:
   transfer:

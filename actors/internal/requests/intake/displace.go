@@ -34,7 +34,7 @@ const maxDisplaced = 8
 // that a caller has asked for t, and not a task, a sync or a warm set.
 func (in *Intake) freeDestination(ctx context.Context, t *transfer.State, requested bool) (displaced string, again bool) {
 	// The URL may be a tus endpoint, which takes many files. Without the probe, the upload of one file would refuse
-	// or cancel that of another. See TestUploadsShareAnEndpoint in package node.
+	// or cancel that of another. See TestUploadsShareAnEndpoint in node/systemtest.
 	if t.Spec.Outgoing.Protocol == outgoing.ProtocolAuto && !t.Spec.Destination.Scheme().ServesFiles() {
 		session, err := in.Inspector.Probe(ctx, &t.Spec)
 		if err != nil && !in.isKnownAsFile(ctx, t) {

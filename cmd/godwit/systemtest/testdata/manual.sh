@@ -20,7 +20,7 @@ create home/you/export/2025/orders.csv 391550
 create home/you/export/tmp/draft.csv 1200
 mkdir -p home/you/.ssh srv/files srv/in srv/mirror usr/local/bin
 
-# The real scripts need jq and gpg, and are tested in package node.
+# The real scripts need jq and gpg, and are tested in node/systemtest.
 for script in after-sync.sh unpack.sh; do
 	printf '#!/bin/sh\ncat >/dev/null\n' >"usr/local/bin/$script"
 	chmod +x "usr/local/bin/$script"

@@ -1,0 +1,100 @@
+package nodetest
+
+import (
+	"bufio"
+	"context"
+	"net/http"
+	"os"
+	"os/exec"
+	"testing"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"godwit/internal/cloudtest"
+	pb "godwit/protos/godwit/v1"
+	"godwit/protos/godwit/v1/godwitv1connect"
+)
+
+// Attachment is a *node.Attachment.
+type Attachment interface {
+	HTTPClient() *http.Client
+	Closed() <-chan struct{}
+	Close(context.Context) error
+}
+
+// Attach attaches to a data dir until the test ends, as a command does.
+func Attach[A Attachment, Config any](t *testing.T, attach func(context.Context, Config) (A, error), cfg Config) A {
+	t.Helper()
+	a, err := attach(t.Context(), cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := a.Close(context.WithoutCancel(t.Context())); err != nil {
+			t.Errorf("close: %v", err)
+		}
+	})
+	return a
+}
+
+// Attached returns a client of the node behind an attachment.
+func Attached(a Attachment) godwitv1connect.TransferServiceClient {
+	return godwitv1connect.NewTransferServiceClient(a.HTTPClient(), "http://localhost")
+}
+
+// FollowToEnd returns transfer t1 when it has ended, and resumes it if it is paused.
+func FollowToEnd(t *testing.T, a Attachment) *pb.Transfer {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	client := Attached(a)
+	stream, err := client.WatchTransfers(ctx, connect.NewRequest(&pb.WatchTransfersRequest{Ids: []string{"t1"}}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = stream.Close() }()
+	var last *pb.Transfer
+	resumed := false
+	for stream.Receive() {
+		// At first the transfer may still be shown as owned by the node that has ended.
+		if last = stream.Msg().GetTransfer(); last.GetStatus() == pb.Transfer_PAUSED {
+			// The stream may show the pause again after the first call has led to the transfer's end.
+			_, err := client.ResumeTransfer(ctx, connect.NewRequest(&pb.ResumeTransferRequest{Id: "t1"}))
+			if err != nil && (!resumed || connect.CodeOf(err) != connect.CodeFailedPrecondition) {
+				t.Fatal(err)
+			}
+			resumed = true
+		}
+	}
+	if stream.Err() != nil {
+		t.Fatalf("it is %v: %v", last, stream.Err())
+	}
+	return last
+}
+
+// hostDir, when set, makes the test binary a process that serves a data dir
+// until it is killed.
+const hostDir = "GODWIT_TEST_HOST_DIR"
+
+// StartHost runs another process that serves the data dir.
+func StartHost(t *testing.T, dir string) *exec.Cmd {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), os.Args[0])
+	cmd.Env = cloudtest.Environ(os.Environ(), hostDir+"="+dir)
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	})
+	if line, err := bufio.NewReader(out).ReadString('\n'); line != "ready\n" {
+		t.Fatalf("the other process says %q, %v", line, err)
+	}
+	return cmd
+}
