@@ -15,6 +15,12 @@ const switchLetters = "acfghilnpqrtuvxyzDHLPR"
 // flagShape matches an argument that has the form of a flag, or of the end of flags.
 var flagShape = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(--|(--[a-z][a-z0-9-]*|-[A-Za-z]+)(=.*)?)$`) })
 
+// curlSwitches matches the switches that users of curl write after its -O, which takes no value. Letters that also
+// make names, such as "svg" and "f4", count only beside L, J or #.
+var curlSwitches = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^([fksvRS]+|[gqIN]|[fgiknqsvINRSZ46]*[JL#][fgiknqsvIJLNRSZ46#]*)$`)
+})
+
 // swallowed is a value of a flag that was probably meant as another flag.
 type swallowed struct {
 	flag  *pflag.Flag
@@ -34,11 +40,16 @@ func swallowedFlags(flags *pflag.FlagSet, args []string) (all []swallowed) {
 			if flagShape().MatchString(args[i]) {
 				all = append(all, swallowed{flag: flag, value: args[i]})
 			}
-		case rest != "" && strings.Trim(rest, switchLetters) == "":
+		case rest != "" && strings.Trim(rest, switchLetters) == "", isCurlGroup(flag, rest):
 			all = append(all, swallowed{flag: flag, value: rest, attached: true})
 		}
 	}
 	return all
+}
+
+// isCurlGroup reports whether a flag and its attached value are switches of curl, as in -OL.
+func isCurlGroup(flag *pflag.Flag, value string) bool {
+	return flag.Shorthand == "O" && curlSwitches().MatchString(value)
 }
 
 // valueFlag returns the flag in an argument that needs a value, if any, and the text after that flag.
@@ -66,6 +77,10 @@ func (a *App) checkSwallowed() error {
 	destroys := a.isOneOf("cp mv sync") || a.Command.Name() == "rm"
 	for _, s := range swallowedFlags(a.Command.Flags(), a.Args) {
 		switch isOwn := !s.attached && a.isOwnFlag(s.value); {
+		case s.attached && isCurlGroup(s.flag, s.value):
+			if err := a.setSwitches(s); err != nil {
+				return err
+			}
 		case destroys, isOwn:
 			return a.swallowedError(s, isOwn)
 		case !s.attached: // in curl, -uann is common
@@ -73,6 +88,22 @@ func (a *App) checkSwallowed() error {
 		}
 	}
 	return nil
+}
+
+// setSwitches takes the value of -O for the switches that it is in curl. What curl's -O does is the default of get.
+func (a *App) setSwitches(s swallowed) error {
+	flags := a.Command.Flags()
+	for letter := range strings.SplitSeq(s.value, "") {
+		flag := flags.ShorthandLookup(letter)
+		if flag == nil || flag.NoOptDefVal == "" || flags.Set(flag.Name, flag.NoOptDefVal) != nil {
+			return Usagef("%s, and godwit has no switch -%s; %s", s.cause(false), letter, s.remedy())
+		}
+	}
+	if s.flag.Value.String() != s.value { // a later -O has named the file
+		return nil
+	}
+	s.flag.Changed = false
+	return s.flag.Value.Set("")
 }
 
 // checkDashes refuses a flag whose hyphens a word processor has replaced with a dash, because it would be taken for a file.

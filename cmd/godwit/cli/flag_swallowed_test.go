@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
 
@@ -36,6 +38,41 @@ func TestSwallowedFlags(t *testing.T) {
 	} {
 		if got := swallowedFlags(exampleFlags(), strings.Fields(line)); len(got) != want {
 			t.Errorf("%s: %d values look like flags, want %d", line, len(got), want)
+		}
+	}
+}
+
+func TestSwitchesAfterCurlsO(t *testing.T) {
+	for line, want := range map[string]string{
+		"-sOL": "L s", "-OJ": "J", "-LOJ": "J L", "-OJLs": "J L s", "-Os": "s", "-OL -OJ": "J L", "-OL -Oa": "L O=a",
+		"-OL#": "refused", "-OLi": "refused", "-OR": "refused",
+		"-Oout.bin": "O=out.bin", "-Olog": "O=log", "-Osvg": "O=svg", "-Of4": "O=f4", "-O6": "O=6", "-OLICENSE": "O=LICENSE",
+		"-sO-": "O=- s", "-O=L": "O=L", "-O L": "O=L", "--out=J": "O=J", "-uann": "u=ann", "-uL": "u=L",
+	} {
+		a := &App{Command: &cobra.Command{Use: "get"}, Args: strings.Fields(line)}
+		flags := a.Command.Flags()
+		flags.StringP("out", "O", "", "")
+		flags.StringP("user", "u", "", "")
+		flags.StringP("input-file", "i", "", "")
+		for _, letter := range []string{"J", "L", "s"} {
+			flags.BoolP("switch-"+letter, letter, false, "")
+		}
+		if err := flags.Parse(a.Args); err != nil {
+			t.Fatal(err)
+		}
+		err := a.checkSwallowed()
+		var set []string
+		flags.VisitAll(func(f *pflag.Flag) {
+			if f.Changed || f.Value.String() != f.DefValue {
+				set = append(set, strings.TrimSuffix(f.Shorthand+"="+f.Value.String(), "=true"))
+			}
+		})
+		slices.Sort(set)
+		if err != nil {
+			set = []string{"refused"}
+		}
+		if got := strings.Join(set, " "); got != want {
+			t.Errorf("%s: got %q and %v, want %q", line, got, err, want)
 		}
 	}
 }
