@@ -44,8 +44,13 @@ func (r *Runner) isPaced(all []*Request, embedded bool, own config.Memory) (bool
 	if paced || fits {
 		return paced, nil
 	}
+	if !embedded { // the server may have more memory than is assumed
+		r.App.Warn("the server needs about " + cli.HumanBytes(int64(len(all))*int64(config.MemoryPerQueued)) +
+			" of memory for this list; if it has less, split the list")
+		return false, nil
+	}
 	return false, cli.WithAdvice(cli.Usagef("%d transfers would be queued at once, but %s of memory hold only %d", len(all), cli.HumanBytes(int64(memory)), most),
-		"Split the list, and run one part after another. Downloads have no such limit without --detach, --no-start, --server and groups.")
+		"Split the list, and run one part after another. Downloads have no such limit without --detach, --no-start and groups.")
 }
 
 // mayWait reports whether a request can be paced. The members of a group decide when its tasks run. Copies of local

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
@@ -84,14 +85,18 @@ func TestListIsPacedOrMustFit(t *testing.T) {
 		"unknown memory":       {&detached, download, most + 1, false, config.Memory{}, "at once"},
 		"a million in 4 GiB":   {&detached, download, 1_000_000, false, config.Memory{Machine: 4 << 30}, "at once"},
 		"a million, server":    {&Runner{}, download, 1_000_000, true, small, "at once"},
-		"four million, server": {&Runner{}, download, 4_000_000, true, small, "refused"},
+		"four million, server": {&Runner{}, download, 4_000_000, true, small, "warned"},
 	} {
+		var stderr strings.Builder
+		tc.runner.App = &cli.App{Stderr: &stderr}
 		paced, err := tc.runner.isPaced(slices.Repeat([]*Request{tc.request}, tc.lines), !tc.server, tc.memory)
 		got := "at once"
 		if err != nil {
 			got = "refused"
 		} else if paced {
 			got = "paced"
+		} else if stderr.Len() > 0 {
+			got = "warned"
 		}
 		if got != tc.want {
 			t.Errorf("%s: the list is %s (%v), want %s", name, got, err, tc.want)
