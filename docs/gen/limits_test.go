@@ -88,7 +88,7 @@ var limits = map[string]string{
 	"paths in one event of a move":                                    "transfer/syncs.maxEventText",
 	"`--stable-for` at most":                                          "transfer/syncs.maxStableFor",
 	"time for which a feed remembers a file that its source lacks":    "transfer/syncs.feedMemory",
-	"line of a list, except in JSON and XML":                          "internal/manifest.maxRow",
+	"line of a list, or entry in JSON or XML":                         "internal/manifest.maxEntry",
 	"list, Metalink or checksum file that is read from a server":      "cmd/godwit/create.maxDocument",
 	"paths of a sync":                                                 "transfer/syncs.MaxPaths",
 	"bytes of one pattern":                                            "transfer/syncs.maxPattern",

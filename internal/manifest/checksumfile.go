@@ -51,7 +51,7 @@ const maxUnpackedChecksums = 256 << 20
 // Get-FileHash, and Gentoo's DIGESTS and Manifest files; the file may be compressed with gzip. Lines without
 // a supported checksum, such as those of a signature, are skipped.
 func ParseChecksumFile(saved []byte) (ChecksumFile, error) {
-	text, err := decode(saved, maxUnpackedChecksums)
+	text, err := decode(saved, Options{MaxBytes: maxUnpackedChecksums})
 	if err != nil {
 		return ChecksumFile{}, err
 	}

@@ -76,6 +76,6 @@ func (p *lineParser) isSavedList(lines []string) bool {
 	}
 	i := slices.IndexFunc(lines, func(line string) bool { return !isComment(strings.TrimFunc(line, isBlank)) })
 	return i < 0 || !slices.ContainsFunc(strings.Split(lines[i], "\t"), func(cell string) bool {
-		return !isSource(cell) && (p.options.IsRemote == nil || !p.options.IsRemote(cell))
+		return !isSource(cell) && !p.isRemote(cell)
 	})
 }

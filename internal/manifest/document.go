@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -77,49 +76,49 @@ var listMembers = []string{"files", "urls", "items", "entries"}
 // that follow each other, as in JSON Lines.
 func (b *builder) parseJSON(whole []byte) error {
 	text := withoutComments(whole)
-	list, outer, err := b.readJSON(text)
+	list, err := splitDocuments(text)
 	unit := "entry"
 	damaged := err != nil && (looksLikeJSONLines(text) || beginsWithObjects(text)) // as by Python, which writes NaN
-	if damaged {
+	var algorithm []field
+	switch {
+	case damaged:
 		unit = "line"
 		above, _, _ := bytes.Cut(whole, text)
-		list = make([]json.RawMessage, bytes.Count(above, []byte("\n")))
-		for line := range bytes.Lines(text) {
-			list = append(list, line)
-		}
-	} else if err != nil {
+		list = slices.AppendSeq(make([][]byte, bytes.Count(above, []byte("\n"))), bytes.Lines(text))
+	case err != nil:
 		return fmt.Errorf("the JSON cannot be read: %w", err)
-	}
-	// The document may name the algorithm for all of its entries.
-	var algorithm []field
-	for _, f := range outer {
-		if f.role == roleAlgorithm {
-			f.object = 0
-			algorithm = append(algorithm, f)
-		} else {
-			b.warnIfDigest(f)
+	case len(list) == 1:
+		if list, algorithm, err = b.findList(list[0]); err != nil {
+			return err
 		}
 	}
-	for i := range list {
-		entry := decodeJSON(list[i])
-		if url, isText := entry.(string); isText {
-			entry = map[string]any{"url": url}
-		}
+	for i, entry := range list {
 		var invalid error
-		objects := 0
 		switch {
-		case damaged && isBlankOrComment(list[i]):
-		case damaged && !json.Valid(list[i]):
+		case damaged && isBlankOrComment(entry):
+		case bytes.Contains(entry, []byte(overlongValue)):
+			invalid = errOverlong("an entry")
+		case damaged && !json.Valid(entry):
 			invalid = errors.New("this is not valid JSON")
 		default:
-			invalid = b.add(i+1, append(b.flatten(nil, "", "", entry, &objects), algorithm...))
+			invalid = b.add(i+1, append(b.flatten(entryMembers(bytes.TrimSpace(entry))), algorithm...))
 		}
 		if invalid != nil {
-			if err := b.reject(i+1, string(list[i]), locate(invalid, unit, i+1)); err != nil {
+			if err := b.reject(i+1, string(entry), locate(invalid, unit, i+1)); err != nil {
 				return err
 			}
 		}
-		list[i] = nil
+	}
+	return nil
+}
+
+// entryMembers returns the members of an entry, which may be a mere URL.
+func entryMembers(entry []byte) []jsonMember {
+	switch entry[0] {
+	case '"':
+		return []jsonMember{{"url", entry}}
+	case '{':
+		return membersOf(entry)
 	}
 	return nil
 }
@@ -155,115 +154,131 @@ func isBlankOrComment(line []byte) bool {
 	return len(line) == 0 || line[0] == '#'
 }
 
-// readJSON returns the entries of a document, and the fields outside of the entries. The entries are not decoded
-// yet, because they would take ten times the memory.
-func (b *builder) readJSON(text []byte) (list []json.RawMessage, outer []field, err error) {
-	var documents []json.RawMessage
-	d := json.NewDecoder(bytes.NewReader(text))
-	for len(bytes.TrimLeft(text[d.InputOffset():], " \t\n")) > 0 {
-		var document json.RawMessage
-		if err := d.Decode(&document); err != nil {
-			return nil, nil, err
+// splitDocuments returns the JSON values that follow each other in a text, or the first syntax error.
+func splitDocuments(text []byte) (documents [][]byte, err error) {
+	for document := range valuesOf(text) {
+		if !json.Valid(document) {
+			return nil, json.Unmarshal(document, new(any))
 		}
 		documents = append(documents, document)
 	}
-	if len(documents) > 1 {
-		return documents, nil, nil
+	return documents, nil
+}
+
+// findList returns the entries of the only document, and the fields that name the algorithm for all of them.
+func (b *builder) findList(document []byte) (list [][]byte, algorithm []field, err error) {
+	if document[0] == '[' {
+		return slices.Collect(elementsOf(document)), nil, nil
 	}
-	if isArray(documents[0]) {
-		err = json.Unmarshal(documents[0], &list)
-		return list, nil, err
-	}
-	var members map[string]json.RawMessage
-	_ = json.Unmarshal(documents[0], &members) // it is a valid object
-	if bytes.HasPrefix(members["url"], []byte(`"`)) && !hasArray(members) {
-		return documents, nil, nil
+	members := entryMembers(document)
+	findArray := func(name string) int {
+		return slices.IndexFunc(members, func(m jsonMember) bool { return m.value[0] == '[' && strings.EqualFold(m.key, name) })
 	}
 	names := listMembers
 	chosen, inner, isNested := strings.Cut(b.options.URLColumn, ".")
-	for key, value := range members {
-		if strings.EqualFold(key, chosen) && isArray(value) {
-			if !isNested {
-				return documents, nil, nil // JSON Lines with one line
-			}
-			names = []string{key}
-			b.options.URLColumn = inner
+	if chosen != "" && findArray(chosen) >= 0 {
+		if !isNested {
+			return [][]byte{document}, nil, nil // JSON Lines with one line
 		}
+		names = []string{chosen}
+		b.options.URLColumn = inner
 	}
 	for _, name := range names {
-		for _, key := range slices.Sorted(maps.Keys(members)) {
-			if isArray(members[key]) && strings.EqualFold(key, name) {
-				err = json.Unmarshal(members[key], &list)
-				delete(members, key)
-				others, _ := json.Marshal(members) // they were decoded from JSON
-				return list, b.flatten(nil, "", "", decodeJSON(others), new(int)), err
-			}
+		if i := findArray(name); i >= 0 {
+			list = slices.Collect(elementsOf(members[i].value))
+			return list, b.readOuter(slices.Delete(members, i, i+1)), nil
 		}
 	}
-	if chosen != "" {
-		return documents, nil, nil
+	if chosen == "" {
+		err = b.checkOnlyEntry(b.flatten(members), bytes.Contains(document, []byte("\n")))
 	}
-	return nil, nil, errors.New(`it has no list "files"`)
+	return [][]byte{document}, nil, err
 }
 
-// decodeJSON returns the value of valid JSON, and nil for other text.
-func decodeJSON(text []byte) (value any) {
-	d := json.NewDecoder(bytes.NewReader(text))
-	d.UseNumber()
-	_ = d.Decode(&value) // the caller checks the text
-	return value
-}
-
-func isArray(value json.RawMessage) bool { return bytes.HasPrefix(value, []byte("[")) }
-
-func hasArray(members map[string]json.RawMessage) bool {
-	for key, value := range members {
-		if isArray(value) && !strings.EqualFold(key, "mirrors") {
-			return true
-		}
-	}
-	return false
-}
-
-// maxLabel bounds the path of a JSON member in bytes. Longer paths keep their end.
-const maxLabel = 200
-
-// flatten appends a field for each text and number in a value, labeled with its path. Objects counts
-// the objects visited so far. For item, see [field].
-func (b *builder) flatten(fields []field, path, item string, value any, objects *int) []field {
-	object := *objects
-	var walk func(path string, position int, value any)
-	walk = func(path string, position int, value any) {
-		path = path[max(0, len(path)-maxLabel):]
-		switch v := value.(type) {
-		case nil, bool:
-		case map[string]any:
-			*objects++
-			inner := item
-			if position > 0 && len(item) < maxLabel {
-				inner += strconv.Itoa(*objects) + "."
-			}
-			fields = b.flatten(fields, path+".", inner, v, objects)
-		case []any:
-			for i, element := range v {
-				walk(path, i+1, element)
-			}
+// readOuter returns the fields beside the list that name an algorithm, and warns of checksums and of further lists.
+func (b *builder) readOuter(members []jsonMember) (algorithm []field) {
+	for _, f := range b.flatten(members) {
+		switch {
+		case f.role == roleAlgorithm:
+			f.object = 0
+			algorithm = append(algorithm, f)
+		case isSource(f.value) && (f.column > 0 || f.item != "") && b.options.URLColumn == "":
+			b.warnOfURLs(f)
 		default:
-			text := strings.TrimFunc(fmt.Sprint(v), isBlank)
-			fields = append(fields, field{
-				fieldName: b.nameOf(path),
-				label:     path,
-				value:     text,
-				member:    true,
-				column:    position,
-				object:    int32(object),
-				item:      item,
-			})
+			b.warnIfDigest(f)
 		}
 	}
-	members, _ := value.(map[string]any)
-	for _, key := range slices.Sorted(maps.Keys(members)) {
-		walk(path+key, 0, members[key])
+	return algorithm
+}
+
+// checkOnlyEntry returns an error unless a document without a list can be taken for an entry. A release in the API of
+// GitHub cannot: its "url" leads to a description, and its files are in an array.
+func (b *builder) checkOnlyEntry(fields []field, indented bool) error {
+	nested := ""
+	for _, f := range fields {
+		if f.item != "" && f.role == roleURL && isSource(f.value) && (nested == "" || promisesFile(f.label)) {
+			nested = f.label
+		}
+	}
+	sources := b.usualSources(fields)
+	hasOwnURL := len(sources) > 0 && fields[sources[0]].item == ""
+	switch {
+	case nested != "" && (hasOwnURL || indented):
+		return fmt.Errorf(`the JSON has no list "files"; choose the field with the URLs, as in --url-column %.60q`, nested)
+	case len(sources) == 0 && indented:
+		return errors.New(`the JSON has no list "files"`)
+	}
+	return nil
+}
+
+const (
+	// maxLabel bounds the path of a JSON member in bytes. Longer paths keep their end.
+	maxLabel = 200
+	// maxDepth bounds the levels of an entry that are read, because each level scans its text again.
+	maxDepth = 100
+	// maxNumbers is the number of fields from which on the numbers in arrays are data, whatever their name.
+	maxNumbers = 1 << 16
+)
+
+// flatten returns a field for each text and number in an object that may concern a download, labeled with its path.
+func (b *builder) flatten(members []jsonMember) (fields []field) {
+	var objects int32
+	var walk func(f field, value []byte, depth int)
+	walk = func(f field, value []byte, depth int) {
+		switch c := value[0]; {
+		case c == 'n', c == 't', c == 'f', depth > maxDepth:
+		case c == '{':
+			objects++
+			inner := field{object: objects, item: f.item}
+			if f.column > 0 && len(f.item) < maxLabel {
+				inner.item += strconv.Itoa(int(objects)) + "."
+			}
+			for _, m := range membersOf(value) {
+				walk(b.labeled(inner, f.label+"."+m.key), m.value, depth+1)
+			}
+		case c == '[':
+			f.column = 0
+			for element := range elementsOf(value) {
+				f.column++
+				walk(f, element, depth+1)
+			}
+		case c == '"' || (f.role != roleOther && (f.column == 0 || len(fields) < maxNumbers)):
+			f.value = strings.TrimFunc(textOf(value), isBlank)
+			if f.role != roleOther || isSource(f.value) || LooksLikeDigest(f.value) {
+				fields = append(fields, f)
+			}
+		}
+	}
+	for _, m := range members {
+		walk(b.labeled(field{}, m.key), m.value, 0)
 	}
 	return fields
+}
+
+// labeled returns a field as the JSON member with a path.
+func (b *builder) labeled(f field, path string) field {
+	f.label = path[max(0, len(path)-maxLabel):]
+	f.fieldName = b.nameOf(f.label)
+	f.member = true
+	return f
 }

@@ -293,10 +293,14 @@ func (b *builder) use(files []file, fields []field, f field) error {
 			e = &entries[0]
 		}
 		e.Mirrors = append(e.Mirrors, f.value)
+		// In GitHub's list of a folder, "url" leads to a description with the name of the file.
+		if f.role == roleURL && promisesFile(f.label) && !promisesFile(fields[files[0].source].label) && b.options.URLColumn == "" {
+			b.warn("%s is used only as a mirror; to download its URLs, pass --url-column %.60q", f, f.label)
+		}
 	case (f.role == roleDigest || f.role == roleSize) && entries != nil:
 		return b.describe(entries, f)
-	case f.role != roleDigest && onServer(f.value) && !f.member:
-		b.warn("%s has URLs that are not used; a column of mirrors is called \"mirror\"", f)
+	case f.isUnusedURL():
+		b.warnOfURLs(f)
 	case f.role == roleDest && len(entries) == 1:
 		return b.name(&entries[0], fields, f)
 	case f.role == roleDest, f.role == roleOption, f.role == roleMirror && f.subject == "" && !isMissing(f.value):
@@ -305,6 +309,21 @@ func (b *builder) use(files []file, fields []field, f field) error {
 		b.warnIfDigest(f)
 	}
 	return nil
+}
+
+// isUnusedURL reports whether a field that is neither a source nor a mirror has a URL that may have been meant as one.
+func (f field) isUnusedURL() bool {
+	switch f.role {
+	case roleDigest, roleOption:
+		return false
+	case roleDest: // a destination may be in a bucket
+		return onServer(f.value) && !(f.member && strings.EqualFold(f.label, "name"))
+	}
+	return onServer(f.value) || (f.role == roleURL && isSource(f.value))
+}
+
+func (b *builder) warnOfURLs(f field) {
+	b.warn("%s has URLs that are not used; choose the URLs to download with --url-column, or call it \"mirror\"", f)
 }
 
 // entriesOf returns the entries that a field describes, or nil if that is not clear.

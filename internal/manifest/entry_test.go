@@ -130,7 +130,7 @@ func TestUnusedFieldsAreNamedOnce(t *testing.T) {
 	checkList(t, "url,digest,md5\nhttp://h/a,blake3:SHA256HEX,MD5HEX", "http://h/a md5:MD5HEX", `"digest"`)
 	checkList(t, `{"algorithm": "sha3-256", "files": [{"url": "http://h/a", "hash": "SHA256HEX"}]}`, "http://h/a", `"hash"`)
 	checkList(t, `{"sums": {"a": "MD5HEX"}, "files": ["http://h/a"]}`, "http://h/a", `"sums.a"`)
-	checkList(t, `[{"url": "http://h/a", "thumbnail": {"url": "http://h/t", "md5": "MD5HEX"}}]`, "http://h/a", `"thumbnail.md5"`)
+	checkList(t, `[{"url": "http://h/a", "thumbnail": {"url": "http://h/t", "md5": "MD5HEX"}}]`, "http://h/a", `"thumbnail.md5"`, `"thumbnail.url"`)
 	checkList(t, `[{"url": "http://h/a", "filename": "b", "headers": {"A": "1"}}]`, "http://h/a", `"filename"`, `"headers.A"`)
 	checkList(t, "homepage,url,md5_url\nhttp://h/,http://h/a,http://h/a.md5", "http://h/a", `"homepage"`, `"md5_url"`)
 	checkList(t, "url,size\nhttp://h/a,12\nhttp://h/b,1.5", two, `"size"`)
@@ -172,7 +172,7 @@ func TestTablesOfArchives(t *testing.T) {
 		"ftp://ftp.h.test/a md5:MD5HEX 1, ftp://ftp.h.test/b md5:OTHERMD5 2")
 	checkList(t, "source,url,Size (bytes),mirror 1,url2\nNASA,http://h/a,17,http://m/x,ftp://m/a", "http://h/a|http://m/x|ftp://m/a 17")
 	checkList(t, "Exported 01/02/2026\tby\tme\nname,url\nb,s3://bucket/a", "s3://bucket/a >b")
-	checkList(t, `["s3://bucket/a", {"url": "http://h/b", "size": "17", "html_url": "http://h/blob/b"}]`, "s3://bucket/a, http://h/b 17")
+	checkList(t, `["s3://bucket/a", {"url": "http://h/b", "size": "17", "html_url": "http://h/blob/b"}]`, "s3://bucket/a, http://h/b 17", `"html_url"`)
 }
 
 func TestCellsWithLineBreaks(t *testing.T) {

@@ -9,10 +9,13 @@ import (
 func TestEntriesOfUnevenLists(t *testing.T) {
 	whole := "http://h/a\thttp://m/a\n  dir=d\n  out=x y\n  size=3\n  checksum=md5:" + strings.Repeat("a", 32) + "\n  header=A: b\n"
 	isRemote := func(name string) bool { return strings.HasPrefix(name, "nas:") }
+	isFolder := func(path string) bool { return path == "/srv" }
 	for _, c := range []struct{ name, text, column, want string }{
 		{"all options", whole, "", whole},
 		{"name after a space", "http://h/a x.bin\ns3://b/a key\n", "", "http://h/a\n  out=x.bin\ns3://b/a key\n"},
-		{"outside after a space", "http://h/a /x\nhttp://h/a b/../../x\nhttp://h/a 's3://b/x'\nhttp://h/a nas:x\n", "", "!1!2!3!4"},
+		{"rest of a URL", "http://h/Reports /a.pdf\nhttp://h/Reports /2026/a.pdf\n", "", "!1!2"},
+		{"absolute after a space", "http://h/a.bin /new/x\nhttp://h/a?id=1 /srv/x\n", "", "http://h/a.bin\n  out=/new/x\nhttp://h/a?id=1\n  out=/srv/x\n"},
+		{"outside after a space", "http://h/a ../x\nhttp://h/a nas:x\n", "", "http://h/a\n  out=../x\nhttp://h/a\n  out=nas:x\n"},
 		{"inside after a space", "http://h/a b/..x\nhttp://h/a 12:30\n", "", "http://h/a\n  out=b/..x\nhttp://h/a\n  out=12:30\n"},
 		{"outside after a tab", "http://h/a\t/x\nhttp://h/a\tnas:x\n", "", "http://h/a\n  out=/x\nhttp://h/a\n  out=nas:x\n"},
 		{"session", "http://h/a\thttp://m/a\t\n gid=2089b05ecca3d829\n split=5\n out=x\n", "", "http://h/a\thttp://m/a\n  out=x\n"},
@@ -22,7 +25,7 @@ func TestEntriesOfUnevenLists(t *testing.T) {
 		{"member", `[{"big": "http://h/a", "url": "http://h/page"}, {}]`, "big", "http://h/a\n"},
 		{"line break in a URL", `["http://h/a\n out=/x"]`, "", "http://h/a%0A out=/x\n"},
 	} {
-		list, err := Parse([]byte(c.text), Options{URLColumn: c.column, SkipInvalid: true, IsRemote: isRemote})
+		list, err := Parse([]byte(c.text), Options{URLColumn: c.column, SkipInvalid: true, IsRemote: isRemote, IsFolder: isFolder})
 		got := ""
 		for _, e := range list.Entries {
 			got += Format(e)

@@ -8,13 +8,12 @@ import (
 	"fmt"
 	"net/url"
 	"path"
-	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 
-	"godwit/internal/textfile"
-	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
 
@@ -29,6 +28,8 @@ type lineParser struct {
 	row int
 	// session is set if aria2 has saved the list.
 	session bool
+	// hiddenRow is the first line that is a comment, but looks like a row.
+	hiddenRow int
 }
 
 func (b *builder) parseLines(text []byte) error {
@@ -50,7 +51,7 @@ func (b *builder) parseLines(text []byte) error {
 		for ; freed < p.row-1; freed++ {
 			lines[freed] = ""
 		}
-		n := p.rowLength(lines[i:])
+		n := p.rowLength(i+1, lines[i:])
 		if invalid := p.line(i+1, strings.Join(lines[i:i+n], "\n")); invalid != nil {
 			if err := p.rejectRow(i+1, lines[:i+n], invalid); err != nil {
 				return err
@@ -86,35 +87,13 @@ func (p *lineParser) rowIsValid() bool {
 	return len(p.Entries) > 0 && p.Entries[len(p.Entries)-1].Line == p.row
 }
 
-// maxRow bounds a row in bytes, because its cells are examined many times before their lengths are checked.
-const maxRow = 4 << 20
-
-// errLongRow is the error for a row above maxRow.
-func errLongRow() error {
-	return errcode.Errorf(errcode.URLTooLong, "a line has at most %d bytes", maxRow)
-}
-
-// CheckStart returns an error if the bytes that were read of a saved list end within an overlong line. The caller
-// then need not read the rest. Only documents in JSON and XML may have such lines.
-func CheckStart(read []byte) error {
-	start := len(read) - 2*(maxRow+1) // a character of UTF-16 may take twice the bytes
-	if start < 0 || bytes.ContainsAny(read[start:], "\r\n") {
-		return nil
-	}
-	head := textfile.Normalize(read[:64<<10])
-	if LooksLikeMetalink(head) || looksLikePrefetchList(head) || looksLikeJSON(withoutComments(head)) || isCompressed(read) {
-		return nil
-	}
-	return locate(errLongRow(), "line", bytes.Count(read, []byte("\n"))+1)
-}
-
 // maxRowLines is how many lines are searched for the end of a quoted cell.
 const maxRowLines = 100
 
-// rowLength returns the number of lines of the first row. A quoted cell of a table may have line
+// rowLength returns the number of lines of the first row, which is in line n. A quoted cell of a table may have line
 // breaks.
-func (p *lineParser) rowLength(lines []string) int {
-	if len(p.columns) < 2 || !strings.Contains(lines[0], `"`) || strings.HasPrefix(lines[0], "#") {
+func (p *lineParser) rowLength(n int, lines []string) int {
+	if len(p.columns) < 2 || len(lines[0]) > maxEntry || !strings.Contains(lines[0], `"`) || isRemark(lines[0]) {
 		return 1
 	}
 	r := csv.NewReader(strings.NewReader(lines[0]))
@@ -128,7 +107,68 @@ func (p *lineParser) rowLength(lines []string) int {
 	if cells, err := r.Read(); err != nil || len(cells) != len(p.columns) {
 		return 1
 	}
-	return strings.Count(strings.TrimSuffix(text[:r.InputOffset()], "\n"), "\n") + 1
+	length := strings.Count(strings.TrimSuffix(text[:r.InputOffset()], "\n"), "\n") + 1
+	isRow := func(line string) bool {
+		cells := p.split(line)
+		return len(cells) >= len(p.columns) && p.hasURL(cells)
+	}
+	if p.hasURL(p.split(lines[0])) && slices.ContainsFunc(lines[1:length], isRow) {
+		if p.separator == '\t' { // most programs write such tables without quoting, so the quotes belong to the text
+			return 1
+		}
+		p.warn("a quoted cell that begins in line %d contains lines that look like rows; they are not downloaded", n)
+	}
+	return length
+}
+
+// split returns the cells of a row. In a table with tabs, a stray quote does not swallow the cells after it.
+func (p *lineParser) split(text string) []string {
+	cells := splitCells(text, p.separator)
+	if p.separator != '\t' || len(cells) >= len(p.columns) {
+		return cells
+	}
+	plain := strings.Split(text, "\t")
+	if len(plain) > len(cells) && (len(plain) == len(p.columns) || strings.Count(text, `"`)%2 == 1) {
+		return trimCells(plain)
+	}
+	return cells
+}
+
+// hasURL reports whether cells have a URL in a column from which the table's files may come.
+func (p *lineParser) hasURL(cells []string) bool {
+	hasURLColumn := slices.ContainsFunc(p.columns, func(label string) bool { return p.nameOf(label).role == roleURL })
+	for i, cell := range cells[:min(len(cells), len(p.columns))] {
+		f := field{fieldName: p.nameOf(p.columns[i]), label: p.columns[i], value: cell}
+		isPath := f.role != roleOther && cell != "" && cell != f.label && (p.base != nil || p.isRemote(cell))
+		if (f.role == roleURL || !hasURLColumn) && (isSource(cell) || isHostPath(f) || isPath) {
+			return true
+		}
+	}
+	return false
+}
+
+// isRemark reports whether a text begins with # and a space.
+func isRemark(text string) bool {
+	return strings.HasPrefix(text, "#") && strings.HasPrefix(strings.TrimLeft(text, "#"), " ")
+}
+
+// isRowWithHash reports whether line n is a row whose first cell begins with #, as an order number or "#N/A" does.
+// If a user may as well have disabled the row, it remains a comment, with a warning.
+func (p *lineParser) isRowWithHash(n int, text string) bool {
+	if len(p.columns) < 2 || !strings.HasPrefix(strings.TrimLeftFunc(text, isBlank), "#") {
+		return false
+	}
+	cells := p.split(text)
+	first := p.nameOf(p.columns[0]).role
+	if (first == roleURL && !isMissing(cells[0])) || strings.Contains(cells[0], "://") || len(cells) < 2 || !p.hasURL(cells) {
+		return false
+	}
+	if isRemark(cells[0]) || (first == roleDest && !isMissing(cells[0])) {
+		p.hiddenRow = cmp.Or(p.hiddenRow, n)
+		p.warn("rows that begin with # are skipped as comments; the first is line %d; to download one, put its first cell in quotes", p.hiddenRow)
+		return false
+	}
+	return true
 }
 
 // isBlank reports whether a character is trimmed from a text. That applies to white space,
@@ -143,32 +183,53 @@ func isComment(trimmed string) bool {
 
 func (p *lineParser) line(n int, text string) error {
 	trimmed := strings.TrimFunc(text, isBlank)
-	if isComment(trimmed) {
+	indented := !strings.HasPrefix(text, trimmed)
+	if len(text) > maxEntry {
+		if !indented || !isOption(trimmed) {
+			p.row = n
+		}
+		return errOverlong("a line")
+	}
+	if isComment(trimmed) && !p.isRowWithHash(n, text) {
 		return nil
 	}
 	if len(p.columns) > 0 && p.separator == '\t' && !isOption(trimmed) && strings.Count(text, "\t") == len(p.columns)-1 {
 		return p.addRow(n, text) // a leading tab follows an empty cell
 	}
-	if indented := !strings.HasPrefix(text, trimmed); !indented || startsWithURL(trimmed) {
+	if !indented || startsWithURL(trimmed) {
 		return p.addRow(n, trimmed)
 	}
 	return p.option(trimmed)
 }
 
-// addRow adds the downloads of a row. A word after a mere space may be the rest of the URL, so it must not
-// choose a place outside the destination folder.
+// maxCells bounds the cells of a row, each of which takes about 100 bytes of memory.
+const maxCells = 1 << 20
+
+// joinedCells matches a line that is probably a row such as URL,NAME. It cannot be split, because /a.js,b.js is a
+// valid URL too. It has a second URL, a name after an extension, or a name with an extension after a query.
+var joinedCells = sync.OnceValue(func() *regexp.Regexp {
+	const extension = `\.[[:alpha:]][[:alnum:]]{0,6}`
+	return regexp.MustCompile(`^[^?]*[,;] ?"?\w+://|^[^?]*` + extension + `[,;][^=?]*$|\?.*[,;][^=&]*` + extension + `"?$`)
+})
+
+// addRow adds the downloads of a row.
 func (p *lineParser) addRow(n int, text string) error {
 	p.row = n
-	if len(text) > maxRow {
-		return errLongRow()
-	}
 	if fields := p.checksumFields(text); fields != nil {
 		return p.add(n, fields)
 	}
 	cells, guessed := p.cells(text)
-	if guessed && !slices.ContainsFunc(cells, LooksLikeDigest) && p.leavesFolder(cells[1]) {
-		return errors.New("the word after the URL would be a name outside the destination folder; " +
-			"write a space within a URL as %20, or put a tab before the name")
+	if len(cells) > maxCells {
+		return fmt.Errorf("a row has at most %d cells", maxCells)
+	}
+	if len(p.columns) == 0 && (len(cells) == 1 || guessed) && strings.ContainsAny(text, ",;") && joinedCells().MatchString(text) {
+		p.warn("a comma or semicolon is taken as part of the URL, because the list has no heading; " +
+			"if it separates columns, add a first line such as url,name")
+	}
+	if guessed && !slices.ContainsFunc(cells, LooksLikeDigest) {
+		if err := p.checkGuessedName(cells[0], cells[1]); err != nil {
+			return err
+		}
 	}
 	return p.add(n, p.fields(cells))
 }
@@ -193,10 +254,24 @@ func (p *lineParser) checksumFields(text string) []field {
 	}
 }
 
-// leavesFolder reports whether a destination is not below the folder of the list.
-func (p *lineParser) leavesFolder(name string) bool {
-	isRemote := p.options.IsRemote != nil && p.options.IsRemote(name)
-	return isRemote || strings.Contains(name, "://") || (name != "" && !filepath.IsLocal(name))
+// checkGuessedName warns if the word after a URL and a space may be the rest of the URL. In "/pub/Reports /a.pdf", the
+// word would even be an absolute path, so such a path must begin with a folder that exists.
+func (p *lineParser) checkGuessedName(source, name string) error {
+	if !strings.Contains(source, "?") && strings.Contains(place.FileName(source), ".") {
+		return nil
+	}
+	if below, isAbsolute := strings.CutPrefix(name, "/"); isAbsolute {
+		if top, _, _ := strings.Cut(below, "/"); p.options.IsFolder == nil || !p.options.IsFolder("/"+top) {
+			return errors.New("the word after the URL would be a name outside the destination folder; " +
+				"write a space within a URL as %20, or put a tab before the name")
+		}
+	}
+	p.warn("the word after a URL and a space is used as the file name; write a space within a URL as %%20")
+	return nil
+}
+
+func (p *lineParser) isRemote(name string) bool {
+	return p.options.IsRemote != nil && p.options.IsRemote(name)
 }
 
 // startsWithURL reports whether a text begins with a URL, after quotes and list marks.
@@ -209,13 +284,13 @@ func (p *lineParser) findHeading(lines []string) (skip int) {
 		trimmed := strings.TrimFunc(line, isBlank)
 		switch {
 		case isComment(trimmed):
-		case len(line) > maxRow:
+		case len(line) > maxHeading:
 			return skip
 		case p.heading(line):
 			skip = i + 1
 		case hasAddress(trimmed):
-			if skip == 0 && i > 0 {
-				p.commentedHeading(lines[i-1], line)
+			if skip == 0 && i > 0 && p.commentedHeading(lines[i-1], line) {
+				return i
 			}
 			return skip
 		}
@@ -225,16 +300,21 @@ func (p *lineParser) findHeading(lines []string) (skip int) {
 
 // commentedHeading reads a heading that begins with #, as in the indexes of many archives. The
 // heading is used only if the next row has the same number of tab-separated cells.
-func (p *lineParser) commentedHeading(comment, row string) {
+func (p *lineParser) commentedHeading(comment, row string) bool {
 	names, isComment := strings.CutPrefix(comment, "#")
 	cells := splitCells(strings.TrimLeft(names, "# "), '\t')
 	if isComment && !strings.Contains(names, "://") && len(cells) > 1 && len(cells) == strings.Count(row, "\t")+1 && p.namesColumns(cells) {
 		p.columns = cells
 	}
+	return len(p.columns) > 0
 }
 
-// maxTitleLines is how many lines are searched for a heading.
-const maxTitleLines = 1000
+const (
+	// maxTitleLines is how many lines are searched for a heading.
+	maxTitleLines = 1000
+	// maxHeading bounds a heading in bytes, because its cells are examined many times.
+	maxHeading = 4 << 20
+)
 
 // hasAddress reports whether the first word of any cell has a slash.
 func hasAddress(line string) bool {
@@ -289,6 +369,10 @@ func splitCells(text string, separator rune) []string {
 			cells = quoted
 		}
 	}
+	return trimCells(cells)
+}
+
+func trimCells(cells []string) []string {
 	for i, cell := range cells {
 		cells[i] = unquote(strings.TrimFunc(cell, isBlank))
 	}
@@ -322,15 +406,10 @@ func (p *lineParser) cells(text string) (cells []string, guessed bool) {
 		text = strings.TrimPrefix(text, mark)
 	}
 	if words := strings.Fields(text); len(p.columns) == 0 && len(words) == 2 && areCells(words) {
-		mayContinue := strings.Contains(words[0], "?") || !strings.Contains(place.FileName(words[0]), ".")
-		guessed = !strings.Contains(text, "\t")
-		if mayContinue && guessed && !slices.ContainsFunc(words, LooksLikeDigest) {
-			p.warn("the word after a URL and a space is used as the file name; write a space within a URL as %%20")
-		}
 		words[1] = unquote(words[1])
-		return words, guessed
+		return words, !strings.Contains(text, "\t")
 	}
-	return splitCells(text, p.separator), false
+	return p.split(text), false
 }
 
 // areCells reports whether a space separates two cells: a URL and a digest in either order, or a URL and a name.

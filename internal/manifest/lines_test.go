@@ -9,12 +9,12 @@ import (
 )
 
 func TestOverlongRowIsNotExamined(t *testing.T) {
-	long := strings.Repeat("a,", maxRow/2)
-	for heading, row := range map[string]string{"#": "http://h/" + long, "": long + "a", "url,note": "http://h/a," + long} {
+	long := strings.Repeat("a,", maxEntry/2)
+	for heading, row := range map[string]string{"#": "http://h/" + long, "": long + "a", "url,note": `http://h/a,"` + long} {
 		text := []byte(heading + "\n" + row + "\n  out=x\nhttp://h/b\n")
 		before := costtest.Allocated()
 		list, err := Parse(text, Options{SkipInvalid: true})
-		costtest.Allocated().Since(before).Check(t, 1, costtest.Allocations{Count: 10_000, Bytes: 8 * maxRow})
+		costtest.Allocated().Since(before).Check(t, 1, costtest.Allocations{Count: 10_000, Bytes: 4 * maxEntry})
 		if err != nil || len(list.Invalid) != 1 || !strings.Contains(list.Invalid[0].Err.Error(), "line 2: a line has at most") {
 			t.Fatalf("heading %q: got %v and %d invalid lines, want the refusal of line 2", heading, err, len(list.Invalid))
 		}
@@ -22,25 +22,70 @@ func TestOverlongRowIsNotExamined(t *testing.T) {
 			t.Errorf("heading %q: got %.200v, want only the last line", heading, list.Entries)
 		}
 	}
-	if list, err := Parse([]byte("url,note\nhttp://h/a,"+strings.Repeat("z", 200_000)), Options{}); err != nil || len(list.Entries) != 1 {
+	if list, err := Parse([]byte("url,note\nhttp://h/a,"+strings.Repeat("z", 5<<20)), Options{}); err != nil || len(list.Entries) != 1 {
 		t.Errorf("a row with a long note: %v", err)
 	}
 }
 
-func TestCheckStartRefusesOnlyOverlongLines(t *testing.T) {
-	long := strings.Repeat("a", 2*maxRow+2)
-	for head, refused := range map[string]bool{
-		"http://h/a\nhttp://h/": true, "// files\n[\"http://h/": false, "\ufeff{": false, "<?xml?><metalink>": false, "\x1f\x8b": false,
+func TestRowsThatBeginWithAHash(t *testing.T) {
+	for _, text := range []string{
+		"order,url\n#1001,http://h/a\n#N/A,http://h/b",
+		"order;url;note\n#1;http://h/a\n#;http://h/b;x",
+		"tag\turl\n#cats\thttp://h/a\n #REF!\thttp://h/b",
+		"order,note,url\n#1,\"two\nlines\",http://h/a\n\"# 2\",,http://h/b",
+		"##source\thttp://h/about\n#order\turl\n1\thttp://h/a\n#2\thttp://h/b",
+		// These are comments.
+		"url,note\nhttp://h/a,x\n#http://h/c,x\n# http://h/c,x\nhttp://h/b,x",
+		"url,mirror\nhttp://h/a,\n#http://h/c,http://m/c\nhttp://h/b,",
+		"order,url\n1,http://h/a\n# the rest, from May\n#order,url\n#3,\n#http://h/c\n2,http://h/b",
+		"order,url,note\n1,http://h/a,\n#see,also,http://h/c\n2,http://h/b,",
+		"order,url\n# say,\"hello\n1,http://h/a\n2,\"http://h/b\"",
+		"#1,http://h/c\norder,url\n1,http://h/a\n2,http://h/b",
+		"http://h/a\n#1\thttp://h/c\nhttp://h/b",
+		"url\nhttp://h/a\n#http://h/c\nhttp://h/b",
 	} {
-		if err := CheckStart([]byte(head + long)); (err != nil) != refused {
-			t.Errorf("after %q: got %v", head, err)
-		}
+		checkList(t, text, "http://h/a, http://h/b")
 	}
-	for _, end := range []string{"\n", "\r"} {
-		if err := CheckStart([]byte(long[:maxRow] + end + long[:2*maxRow])); err != nil {
-			t.Errorf("a line that is not too long in UTF-16: %v", err)
-		}
+	checkList(t, "order,url\n# 1,http://h/c\n# 2,http://h/d\n3,http://h/a", "http://h/a", "the first is line 2")
+	checkList(t, "name,url\nx,http://h/a\n#old,http://h/c", "http://h/a >x", "the first is line 3")
+	checkList(t, "run\tfastq_ftp\n#1\th.org/a", "ftp://h.org/a")
+	checkOptions(t, Options{URLColumn: "image"}, "id,image\n#1,http://h/a", "http://h/a")
+	checkOptions(t, Options{Base: "http://h/"}, "id,url\n#1,a\n#id,url", "http://h/a")
+}
+
+func TestStrayQuotes(t *testing.T) {
+	for _, text := range []string{
+		"url\tnote\tmd5\nhttp://h/a\t\"Best of\tMD5HEX\nhttp://h/b\t12\"\tMD5HEX",
+		"note\turl\tmd5\n\"Best of\thttp://h/a\tMD5HEX\n12\"\thttp://h/b\tMD5HEX",
+		"url\tnote\tmd5\nhttp://h/a\t\"Best\" of\tMD5HEX\nhttp://h/b\t\"\tMD5HEX",
+		"url\tnote\tmd5\tmore\nhttp://h/a\t\"Best\tMD5HEX\nhttp://h/b\t\tMD5HEX",
+		"a\turl\tb\tmd5\n\"x\thttp://h/a\ty\"\tMD5HEX\n\thttp://h/b\t\tMD5HEX",
+		// These quotes are those of a spreadsheet.
+		"url\tnote\tmd5\nhttp://h/a\t\"see\nhttp://h/c\"\tMD5HEX\nhttp://h/b\t\"x\ty\"\tMD5HEX",
+		"note\turl\tmd5\n\"two\nlines\"\thttp://h/a\tMD5HEX\n\"12\"\"\"\t\"http://h/b\"\tMD5HEX",
+		"note,url,md5\n\"two\nlines\",http://h/a,MD5HEX\n\"x,y\",http://h/b,MD5HEX",
+		"url\tnote\tmd5\nhttp://h/a\t\"x\ny\tz\"\tMD5HEX\nhttp://h/b\t\tMD5HEX",
+	} {
+		checkList(t, text, "http://h/a md5:MD5HEX, http://h/b md5:MD5HEX")
 	}
+	checkList(t, "url,note\nhttp://h/a,\"Best of\nhttp://h/b,12\"", "http://h/a", "begins in line 2")
+}
+
+func TestCommasWithoutAHeading(t *testing.T) {
+	for _, line := range []string{
+		"http://h/a.bin,b.bin", "http://h/a.bin;b", "http://h/a.tar.gz,dir/b.tgz,17", "http://h/get?id=1,b.pdf", "http://h/a,http://h/b", "b,http://h/a",
+	} {
+		checkList(t, line, line, "add a first line such as url,name")
+	}
+	checkList(t, "http://h/a.bin, b.bin", "http://h/a.bin, >b.bin", "add a first line such as url,name")
+	for _, line := range []string{
+		"http://h/a?x=1,2;3", "http://h/w_100,h_200/a.jpg", "http://h/Smith,John.pdf", "http://h/1.5,2.5.png", "http://h/a.jpg,w=100",
+		"http://h/a.do;jsessionid=1F", "http://h/map?box=1.5,2.5", "http://h/a?f=x,y&name=b.pdf", "http://h.org/a,b", "http://h/iiif/0,0,9,9/full/a.jpg",
+	} {
+		checkList(t, line, line)
+	}
+	checkList(t, "url\nhttp://h/a.js,b.js", "http://h/a.js,b.js")
+	checkList(t, "http://h/a.js,b.js\tc.js", "http://h/a.js,b.js >c.js")
 }
 
 func TestPartsMakeTheWholeList(t *testing.T) {

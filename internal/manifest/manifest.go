@@ -4,10 +4,8 @@ package manifest
 
 import (
 	"bytes"
-	"compress/gzip"
 	"errors"
 	"fmt"
-	"io"
 	"net/url"
 	"slices"
 	"strings"
@@ -58,7 +56,7 @@ type InvalidLine struct {
 type Options struct {
 	// Base is the URL that relative URLs are resolved against, "" for none.
 	Base string
-	// MaxBytes bounds a compressed list after decompression.
+	// MaxBytes bounds the text that [Read] reads, and that of a compressed list.
 	MaxBytes int64
 	// URLColumn is the only column or JSON member whose URLs are downloaded, in any case. If it is "", the names
 	// and values decide.
@@ -67,6 +65,8 @@ type Options struct {
 	SkipInvalid bool
 	// IsRemote, if not nil, reports whether a destination has the form REMOTE:PATH.
 	IsRemote func(name string) bool
+	// IsFolder, if not nil, reports whether a local folder exists.
+	IsFolder func(path string) bool
 	// Take, if not nil, receives the first entries of a long list in parts, so that they need not be in memory
 	// together. [Parse] then returns only the rest. Take may change a part, but must not keep it.
 	Take func(part List)
@@ -75,13 +75,13 @@ type Options struct {
 // Parse reads a list in UTF-8 or UTF-16, which may be compressed with gzip. Documents are recognized
 // by their beginning; everything else is read line by line. A line has a URL and, after tabs, a
 // destination, checksums or mirrors; indented lines below it are options in the syntax of aria2.
-// Tables have a heading or quotes, and may then use commas or semicolons. Empty lines and lines that
-// begin with # are skipped.
+// Tables have a heading or quotes, and may then use commas or semicolons. Empty lines are skipped, and so
+// are lines that begin with #, unless they are rows of a table.
 //
 // Errors name the line and the field, but no value except a checksum. An error in a checksum is an
 // [errcode.Error].
 func Parse(saved []byte, o Options) (List, error) {
-	text, err := decode(saved, o.MaxBytes)
+	text, err := decode(saved, o)
 	if err != nil {
 		return List{}, err
 	}
@@ -121,17 +121,10 @@ func Parse(saved []byte, o Options) (List, error) {
 func isCompressed(saved []byte) bool { return bytes.HasPrefix(saved, []byte("\x1f\x8b")) }
 
 // decode returns the text of a saved list.
-func decode(saved []byte, maxBytes int64) ([]byte, error) {
+func decode(saved []byte, o Options) (_ []byte, err error) {
 	if isCompressed(saved) {
-		r, err := gzip.NewReader(bytes.NewReader(saved))
-		if err == nil {
-			saved, err = io.ReadAll(io.LimitReader(r, maxBytes+1))
-		}
-		if err != nil {
-			return nil, fmt.Errorf("the file cannot be decompressed: %w", err)
-		}
-		if int64(len(saved)) > maxBytes {
-			return nil, fmt.Errorf("the file has more than %d bytes after decompression", maxBytes)
+		if saved, err = Read(bytes.NewReader(saved), 0, o, func() error { return nil }); err != nil {
+			return nil, err
 		}
 	}
 	return textfile.Decode(saved)
@@ -187,6 +180,9 @@ func (b *builder) warn(format string, args ...any) {
 func (b *builder) reject(line int, text string, err error) error {
 	if !b.options.SkipInvalid {
 		return err
+	}
+	if len(text) > maxEntry {
+		text = fmt.Sprintf("%.200s...", text)
 	}
 	b.Invalid = append(b.Invalid, InvalidLine{line, err, text})
 	return nil

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 	utf16le "unicode/utf16"
+	"unicode/utf8"
 
 	"godwit/transfer/content"
 	"godwit/transfer/place"
@@ -127,6 +128,10 @@ func FuzzParse(f *testing.F) {
 			if e.URL == "" || e.Line < 1 {
 				t.Fatalf("with a base, %q has the entry %+v, want a URL and a line number", text, e)
 			}
+		}
+		read, err := Read(strings.NewReader(text), 0, Options{MaxBytes: 1 << 20}, noCheck)
+		if utf8.ValidString(text) && !strings.Contains(text, "\x00") && (err != nil || string(read) != text) {
+			t.Fatalf("%q is read as %q, %v", text, read, err)
 		}
 		entries, err := parse(text)
 		lenient, fatal := Parse([]byte(text), Options{SkipInvalid: true})

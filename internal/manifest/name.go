@@ -102,7 +102,7 @@ func (b *builder) nameOf(label string) fieldName {
 	if !known {
 		name = parseName(label)
 		if b.isURLColumn(label) {
-			name.alternative = name.role == roleMirror || strings.Contains(splitWords(label), "download")
+			name.alternative = name.role == roleMirror || promisesFile(label)
 			name.role = roleURL
 			name.chosen = true
 		}
@@ -110,6 +110,9 @@ func (b *builder) nameOf(label string) fieldName {
 	}
 	return name
 }
+
+// promisesFile reports whether a name such as "download_url" says that its URL leads to the file itself.
+func promisesFile(label string) bool { return strings.Contains(strings.ToLower(label), "download") }
 
 // parseName returns the meaning of the name of a column or the path of a JSON member.
 func parseName(label string) fieldName {

@@ -3,8 +3,10 @@
 package textfile
 
 import (
+	"bufio"
 	"bytes"
 	"fmt"
+	"io"
 	"strings"
 	"unicode/utf8"
 
@@ -28,6 +30,16 @@ func narrow(content []byte) []byte {
 		content, _ = unicode.UTF16(order, unicode.UseBOM).NewDecoder().Bytes(content) // it replaces what is invalid
 	}
 	return bytes.TrimPrefix(content, []byte("\ufeff"))
+}
+
+// NewReader returns a reader that converts UTF-16 to UTF-8, and passes any other encoding unchanged.
+func NewReader(content io.Reader) io.Reader {
+	buffered := bufio.NewReader(content)
+	head, _ := buffered.Peek(2) // an error occurs again
+	if order, wide := utf16(head); wide {
+		return unicode.UTF16(order, unicode.UseBOM).NewDecoder().Reader(buffered)
+	}
+	return buffered
 }
 
 // Decode is like [Normalize], for a text that must be Unicode. For an encoding other than UTF-8 and

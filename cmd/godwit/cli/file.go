@@ -3,7 +3,6 @@ package cli
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"io"
 	"os"
 	"strings"
@@ -26,8 +25,8 @@ type File struct {
 	Stdin io.Reader
 	// MaxSize is the size in bytes above which the file is refused; 0 means 16 MiB.
 	MaxSize int64
-	// Check, if not nil, receives all bytes that were read so far, after each 4 MiB. Its error ends the reading.
-	Check func(read []byte) error
+	// Read, if not nil, returns the content in place of its plain bytes. size is their number, or 0 if that is unknown.
+	Read func(in io.Reader, size int64) ([]byte, error)
 }
 
 // Text returns the text of the file, whatever its encoding and line endings; see [textfile.Decode].
@@ -79,7 +78,7 @@ func (f File) isStdin() bool { return f.Stdin != nil && f.Name == "-" }
 
 // Head returns the first n bytes of the file, or all bytes of a shorter file.
 func (f File) Head(n int64) ([]byte, error) {
-	var content bytes.Buffer
+	var size int64
 	in := f.Stdin
 	if !f.isStdin() {
 		file, err := os.Open(f.Name)
@@ -88,21 +87,17 @@ func (f File) Head(n int64) ([]byte, error) {
 		}
 		defer file.Close()
 		in = file
-		if info, err := file.Stat(); err == nil { // growing would take several times the memory of a long list
-			content.Grow(int(min(info.Size(), n)) + bytes.MinRead)
+		if info, err := file.Stat(); err == nil {
+			size = min(info.Size(), n)
 		}
 	}
-	for in = io.LimitReader(in, n); ; {
-		_, err := io.CopyN(&content, in, 4<<20)
-		switch {
-		case errors.Is(err, io.EOF):
-			return content.Bytes(), nil
-		case err != nil:
-			return nil, Unreadable(f.Flag, err)
-		case f.Check != nil:
-			if err := f.Check(content.Bytes()); err != nil {
-				return nil, err
-			}
-		}
+	in = io.LimitReader(in, n)
+	if f.Read != nil {
+		return f.Read(in, size)
 	}
+	content := bytes.NewBuffer(make([]byte, 0, size+bytes.MinRead)) // growing would take several times the memory
+	if _, err := content.ReadFrom(in); err != nil {
+		return nil, Unreadable(f.Flag, err)
+	}
+	return content.Bytes(), nil
 }

@@ -114,7 +114,8 @@ func TestListMustFitIntoTheMemoryLimit(t *testing.T) {
 		refused  bool
 		wantRead int
 	}{
-		"compressed":  {compressed.String(), tooSmall, true, filesPerLook},
+		"compressed":  {compressed.String(), tooSmall, true, 0},
+		"one line":    {`["` + strings.Join(strings.Fields(urlLines(3*filesPerLook)), `","`) + `"]`, tooSmall, true, filesPerLook},
 		"long text":   {urlLines(1) + strings.Repeat("# "+strings.Repeat("a", 1<<20)+"\n", 5), tooSmall, true, 0},
 		"many lines":  {urlLines(longList), tooSmall, true, 0},
 		"short list":  {urlLines(10), tooSmall, false, 10},
@@ -131,13 +132,12 @@ func TestListMustFitIntoTheMemoryLimit(t *testing.T) {
 	}
 }
 
-func TestOverlongLineIsNotReadWhole(t *testing.T) {
-	list := "http://h/a\nhttp://h/" + strings.Repeat("b", 13<<20) + "\nhttp://h/c\n"
-	in := strings.NewReader(list)
+func TestOverlongLineIsNotKeptWhole(t *testing.T) {
+	list := "http://h/a\nhttp://h/" + strings.Repeat("b", 18<<20) + "\nhttp://h/c\n"
 	c := newGetCommand(parse(t, getCmd, "-i", "-"))
-	c.App.Stdin = in
-	if _, err := c.lists.readList(nil); err == nil || !strings.Contains(err.Error(), "line 2: a line has at most") || in.Len() == 0 {
-		t.Errorf("got %v with %d bytes left, want the refusal of line 2 before its end", err, in.Len())
+	c.App.Stdin = strings.NewReader(list)
+	if text, err := c.lists.readFile("--input-file", "-"); err != nil || len(text) > 17<<20 {
+		t.Errorf("got %d of %d bytes and %v, want a shortened line", len(text), len(list), err)
 	}
 	if _, all := filesOf(t, list, nil); len(all) != 2 {
 		t.Errorf("with --skip-invalid, got %d downloads, want 2", len(all))

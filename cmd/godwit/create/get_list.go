@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
+	"io"
+	"io/fs"
 	"os"
 	"path"
 	"runtime"
@@ -50,7 +53,7 @@ func (r *listReader) readList(args []string) ([]*file, error) {
 	if r.isStoredList() {
 		return nil, nil
 	}
-	saved, err := cli.File{Flag: "--input-file", Name: r.input, Stdin: r.App.Stdin, MaxSize: cli.MaxList, Check: r.checkStart}.Bytes()
+	saved, err := r.readFile("--input-file", r.input)
 	if err != nil {
 		return nil, err
 	}
@@ -62,13 +65,20 @@ func (r *listReader) readList(args []string) ([]*file, error) {
 	})
 }
 
-// checkStart refuses an overlong line before it is read whole, unless the lines after it are needed. It also
-// refuses a text that fills the memory.
-func (r *listReader) checkStart(read []byte) error {
-	if err := manifest.CheckStart(read); err != nil && !r.skipInvalid {
-		return listError(err)
+// readFile returns the text of a local list. It refuses a text that fills the memory.
+func (r *listReader) readFile(flag, name string) ([]byte, error) {
+	read := func(in io.Reader, size int64) ([]byte, error) {
+		options := manifest.Options{MaxBytes: cli.MaxList, URLColumn: r.urlColumn}
+		text, err := manifest.Read(in, size, options, func() error { return r.checks.checkMemory(0) })
+		if _, isRefusal := errors.AsType[*cli.Error](err); err == nil || isRefusal {
+			return text, err
+		}
+		if _, isFileError := errors.AsType[*fs.PathError](err); isFileError {
+			return nil, cli.Unreadable(flag, err)
+		}
+		return nil, listError(err)
 	}
-	return r.checks.checkMemory(0)
+	return cli.File{Flag: flag, Name: name, Stdin: r.App.Stdin, MaxSize: cli.MaxList, Read: read}.Bytes()
 }
 
 // entryCheck returns the error of an entry of the input file, which it may also change.
@@ -126,7 +136,15 @@ func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file
 
 // parseList reads a list and prints its warnings. For take, which may be nil, see [manifest.Options.Take].
 func (r *listReader) parseList(saved []byte, base string, take func(manifest.List)) (manifest.List, error) {
-	options := manifest.Options{Base: base, MaxBytes: cli.MaxList, URLColumn: r.urlColumn, SkipInvalid: true, IsRemote: r.places.Names, Take: take}
+	options := manifest.Options{
+		Base:        base,
+		MaxBytes:    cli.MaxList,
+		URLColumn:   r.urlColumn,
+		SkipInvalid: true,
+		IsRemote:    r.places.Names,
+		IsFolder:    isLocalFolder,
+		Take:        take,
+	}
 	list, err := manifest.Parse(saved, options)
 	if err != nil {
 		return list, listError(err)
@@ -187,7 +205,7 @@ func (r *listReader) listRequests(saved []byte, check entryCheck) ([]*file, erro
 			return nil, err
 		}
 	}
-	tuneCollector(lines) // too few for a compressed list, which take corrects
+	tuneCollector(lines) // too few for JSON on one line, which take corrects
 	rest, err := r.parseList(saved, r.base, take)
 	if err != nil {
 		return nil, err
@@ -208,6 +226,11 @@ func isSameFile(a, b string) bool {
 	first, _ := os.Stat(a)
 	second, _ := os.Stat(b)
 	return a != "" && (a == b || os.SameFile(first, second))
+}
+
+func isLocalFolder(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
 }
 
 // isPipe reports whether an input file is standard input, or cannot be read twice for another reason.

@@ -26,7 +26,7 @@ func isLocalMetalink(arg string) bool { return isMetalink(arg) && !isSource(arg)
 // readMetalink returns the downloads of the local Metalink that an argument names. Its destination is
 // a folder, or standard output.
 func (r *listReader) readMetalink(arg manifest.Entry) ([]*file, error) {
-	saved, err := cli.File{Flag: arg.URL, Name: arg.URL, MaxSize: cli.MaxList}.Bytes()
+	saved, err := r.readFile(arg.URL, arg.URL)
 	if err != nil {
 		return nil, err
 	}

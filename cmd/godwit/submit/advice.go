@@ -218,6 +218,8 @@ func adviceForStatus(t *pb.Transfer) string {
 		return "The server does not accept " + t.GetMethod() + " at this URL: check the URL, or choose another --method or --protocol."
 	case sends && (status == "NOT_FOUND" || status == "CONFLICT"):
 		return "If the folder does not exist on the server, create it first; a webdav:// or webdavs:// URL does that automatically."
+	case status == "NOT_FOUND" && strings.ContainsAny(place.FileName(t.GetSource().GetUrl()), ",;"):
+		return "Check the URL. A comma or semicolon separates the columns of a list only below a first line such as url,name."
 	case status == "NOT_FOUND" || status == "GONE":
 		return "Check the URL."
 	}

@@ -1,0 +1,170 @@
+package manifest
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"godwit/internal/textfile"
+	"godwit/transfer/errcode"
+)
+
+const (
+	// maxEntry bounds a line, or an entry of a document, in bytes.
+	maxEntry = 16 << 20
+	// maxXMLText is how many bytes are kept of a text in XML. That is still too long for a URL.
+	maxXMLText = 1 << 20
+	// overlongValue takes the place of a JSON value above maxEntry.
+	overlongValue = `"\u0000overlong"`
+	// lookahead is how many bytes of a JSON value are searched for a URL, and headSize how many decide the format.
+	lookahead = 4 << 10
+	headSize  = 64 << 10
+	// checkInterval is the number of bytes between two calls of the check of [Read].
+	checkInterval = 4 << 20
+)
+
+// errOverlong is the error for a line or an entry above maxEntry.
+func errOverlong(what string) error {
+	return errcode.Errorf(errcode.URLTooLong, "%s has at most %d bytes", what, maxEntry)
+}
+
+// Read returns the text of a saved list for [Parse]. It keeps only enough of an overlong entry for that entry to be
+// refused. size is the expected number of bytes, or 0. As the text grows, Read calls check, whose error ends it.
+func Read(saved io.Reader, size int64, o Options, check func() error) ([]byte, error) {
+	buffered := bufio.NewReader(io.MultiReader(saved)) // a terminal reports its end only once
+	limited := &io.LimitedReader{R: buffered, N: o.MaxBytes + 1}
+	magic, _ := buffered.Peek(2) // an error occurs again
+	compressed := isCompressed(magic)
+	if compressed {
+		var err error
+		if limited.R, err = gzip.NewReader(buffered); err != nil {
+			return nil, fmt.Errorf("the file cannot be decompressed: %w", err)
+		}
+	}
+	r := reader{in: bufio.NewReaderSize(textfile.NewReader(limited), headSize), text: make([]byte, 0, size), check: check}
+	head, _ := r.in.Peek(headSize)
+	switch head = textfile.Normalize(head); {
+	case LooksLikeMetalink(head), looksLikePrefetchList(head):
+		r.copyXML()
+	case looksLikeJSON(withoutComments(head)):
+		r.copyJSON(o.URLColumn)
+	default:
+		for len(r.peek()) > 0 {
+			r.copyThrough("\r\n", maxEntry)
+		}
+	}
+	switch {
+	case limited.N == 0:
+		return nil, fmt.Errorf("the text has more than %d bytes", o.MaxBytes)
+	case compressed && r.failed != nil:
+		return nil, fmt.Errorf("the file cannot be decompressed: %w", r.failed)
+	}
+	return r.text, cmp.Or(r.failed, r.refused)
+}
+
+// reader copies a list into memory.
+type reader struct {
+	in    *bufio.Reader
+	text  []byte
+	check func() error
+	// failed is an error of the input, and refused any other reason to stop.
+	failed, refused error
+}
+
+// peek returns the next bytes without consuming them, and none at the end or after an error.
+func (r *reader) peek() []byte {
+	ahead, err := r.in.Peek(max(lookahead, r.in.Buffered()))
+	if err != nil && !errors.Is(err, io.EOF) {
+		r.failed = err
+	}
+	if r.failed != nil || r.refused != nil {
+		return nil
+	}
+	return ahead
+}
+
+// keep appends the next bytes to the text.
+func (r *reader) keep(next []byte) {
+	if len(r.text)%checkInterval+len(next) >= checkInterval {
+		r.refused = r.check()
+	}
+	r.text = append(r.text, next...)
+	_, _ = r.in.Discard(len(next)) // they are buffered
+}
+
+// copyPart copies bytes until end, which sees each byte once, returns a position. Once it has copied more than limit
+// bytes, it discards the rest, and reports true.
+func (r *reader) copyPart(limit int, end func(next []byte) int) (cut bool) {
+	start := len(r.text)
+	for n := -1; n < 0 && len(r.peek()) > 0; {
+		next := r.peek()
+		if n = end(next); n >= 0 {
+			next = next[:n]
+		}
+		if cut {
+			_, _ = r.in.Discard(len(next)) // they are buffered
+		} else {
+			r.keep(next)
+			cut = len(r.text)-start > limit
+		}
+	}
+	for i := len(r.text) - 1; cut && i >= start && r.text[i] >= utf8.RuneSelf; i-- {
+		r.text[i] = '_' // half of a character would make the whole list unreadable
+	}
+	return cut
+}
+
+// copyThrough is copyPart for the text before the next of some characters, and then copies that character.
+func (r *reader) copyThrough(chars string, limit int) {
+	r.copyPart(limit, func(next []byte) int { return bytes.IndexAny(next, chars) })
+	if next := r.peek(); len(next) > 0 {
+		r.keep(next[:1])
+	}
+}
+
+// copyXML shortens overlong texts, and refuses an entry that is overlong because it has too many elements.
+func (r *reader) copyXML() {
+	for entry := 0; len(r.peek()) > 0; r.copyThrough(`<>"`, maxXMLText) {
+		if bytes.HasPrefix(r.peek(), []byte("file")) || bytes.HasPrefix(r.peek(), []byte("uri")) {
+			entry = len(r.text)
+		} else if len(r.text)-entry > maxEntry {
+			r.refused = errOverlong("an entry")
+		}
+	}
+}
+
+// copyJSON replaces overlong values with overlongValue. A list may have any length, so the limit applies to its
+// elements. A member may be the list if its name says so, or if it begins with URLs.
+func (r *reader) copyJSON(urlColumn string) {
+	chosen, _, _ := strings.Cut(urlColumn, ".")
+	names := append([]string{chosen}, listMembers...)
+	var key []byte
+	mayBeList := func(head []byte) bool {
+		return len(key) == 0 || bytes.Contains(head, []byte(`://`)) || bytes.Contains(head, []byte(`:\/`)) ||
+			slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, string(bytes.Trim(key, `"`))) })
+	}
+	inList := false
+	for next := r.peek(); len(next) > 0; next = r.peek() {
+		switch c := next[0]; {
+		case strings.IndexByte(betweenValues, c) >= 0:
+			r.keep(next[:1])
+		case c == ']', c == '}', (c == '[' || c == '{') && !inList && mayBeList(next[:min(len(next), lookahead)]):
+			inList = c == '['
+			key = nil
+			r.keep(next[:1])
+		default:
+			start := len(r.text)
+			if r.copyPart(maxEntry, new(valueScanner).end) {
+				r.text = append(r.text[:start], overlongValue...)
+			}
+			key = r.text[start:]
+		}
+	}
+}
