@@ -145,7 +145,7 @@ func (w *routeWorld) repeat(t *testing.T, c *change, r repetition) {
 	p := w.trip(t, &fault{sameSecond: true}, r.route)
 	p.modified = time.Now().Add(-time.Hour)
 	if c.fresh {
-		p.modified = time.Now().Add(time.Minute)
+		p.modified = time.Now().Add(hangTime)
 	} else {
 		p.later.Store(true) // the clock of the source is an hour past the time of the file
 	}

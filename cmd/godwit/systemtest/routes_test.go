@@ -302,7 +302,7 @@ func TestRoutes(t *testing.T) {
 func (p *trip) check() {
 	modified := time.Now().Add(-time.Hour)
 	if p.fault.sameSecond {
-		modified = time.Now().Add(time.Minute) // the second must not pass, however slow the test is
+		modified = time.Now().Add(hangTime) // the second must not pass, however slow the test is
 	}
 	p.put(p.old(), modified)
 	if !p.fault.firstCopy {

@@ -29,6 +29,10 @@ import (
 // routeFile is the name of the file that every trip copies.
 const routeFile = "data.bin"
 
+// hangTime ends a command that hangs. It says nothing about speed: two dozen trips share one process with their
+// servers, so on a busy machine a trip with a large file may get too little CPU time to end within a minute.
+const hangTime = 5 * time.Minute
+
 // trip sends one fault through one route.
 type trip struct {
 	*testing.T
@@ -118,7 +122,7 @@ func (p *trip) godwit(args ...string) (int, string) {
 	if p.server != "" {
 		where = []string{"--server", p.server}
 	}
-	ctx, cancel := context.WithTimeout(p.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(p.Context(), hangTime)
 	defer cancel()
 	var output lockedBuffer
 	exit := run(ctx, slices.Concat(args, where), strings.NewReader(""), &output, &output)

@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
@@ -81,7 +80,7 @@ func (p *trip) work(args ...string) (exit int, output string) {
 // process is like [trip.godwit] in a process of its own, because a keeper is the same program as its command.
 // It inherits the cloud settings of the [routeWorld].
 func (p *trip) process(args ...string) (exit int, output string) {
-	ctx, cancel := context.WithTimeout(p.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(p.Context(), hangTime)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "godwit", append(args, "--data-dir", p.data)...)
 	out, err := cmd.CombinedOutput()
@@ -130,7 +129,7 @@ func (p *trip) request(name string) *pb.Transfer {
 
 // createTransfer creates a transfer through the API and, if it is started, waits for its end.
 func (p *trip) createTransfer(request *pb.Transfer, start bool) (exit int, output string) {
-	ctx, cancel := context.WithTimeout(p.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(p.Context(), hangTime)
 	defer cancel()
 	c := p.client()
 	t, err := c.Create(ctx, request, start)
@@ -148,7 +147,7 @@ func (p *trip) createTransfer(request *pb.Transfer, start bool) (exit int, outpu
 
 // runSync creates the sync of the trip through the API unless it exists, and waits for a run.
 func (p *trip) runSync() (exit int, output string) {
-	ctx, cancel := context.WithTimeout(p.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(p.Context(), hangTime)
 	defer cancel()
 	c := p.client()
 	m, err := c.CreateSync(ctx, &pb.CreateSyncRequest{Sync: &pb.Sync{Name: "sync", Template: p.request("")}})
