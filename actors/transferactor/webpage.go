@@ -41,7 +41,7 @@ func (t *transferActor) pageCheck(url string) *pageCheck {
 func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened transfer.Opened) transfer.Event {
 	if p.spec.NameLater { // the name comes with the content, because some links work only once
 		name := content.AnswerName(resp.Shown, p.spec.Source.URL())
-		if name == "" || webpage.Misnames(p.spec.Source, resp.Shown) {
+		if name == "" || webpage.JudgeName(p.spec.Source, resp.Shown) != webpage.Accept {
 			name = p.spec.Source.NameInFolder()
 		}
 		folder, _ := path.Split(p.spec.Destination.URL())
@@ -55,12 +55,15 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 			return previous, storeErr
 		},
 	}
-	// The sync has compared a large file with its listing, and knows that it is the file even if it contains HTML.
-	if _, ofSync := syncs.SyncOfTransfer(p.spec.ID); ofSync && resp.Size > syncs.LargeFile {
+	switch _, ofSync := syncs.SyncOfTransfer(p.spec.ID); {
+	case ofSync && resp.Size > syncs.LargeFile:
+		// The sync has compared a large file with its listing, and knows that it is the file even if it contains HTML.
 		check.Listing = webpage.ListedAlike
+	case ofSync:
+		check.Listing = webpage.Listed
 	}
 	p.run.AwaitSource(1)
-	refusal, err := check.Judge(ctx, resp)
+	doubt, refusal, err := check.Judge(ctx, resp)
 	p.run.AwaitSource(-1)
 	if p.spec.NameLater && refusal == nil && err == nil && storeErr == nil { // a portal's page must not name the file
 		if e := p.cfg.Name(ctx, p.spec, p.ordered); e != nil {
@@ -74,6 +77,7 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 		return transfer.OpenFailed{Err: backend.AsError(err)}
 	}
 	opened.PageErr = refusal
+	opened.PageDoubt = doubt
 	return opened
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"godwit/storage/backend"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 	"godwit/transfer/webpage"
@@ -23,32 +24,55 @@ type PageCheck struct {
 	Previous func(context.Context) (webpage.Previous, error)
 }
 
-// Judge returns a refusal if a response is a web page or an error message in place of the file. The error
-// is that of the body or of c.Previous. The body still delivers all its bytes afterwards.
-func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (refusal *errcode.Error, _ error) {
+// Judge returns a refusal if a response is a web page or an error message in place of the file, and a doubt if it may
+// be one. The error is that of the body or of c.Previous. The body still delivers all its bytes afterwards.
+func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (doubt, refusal *errcode.Error, _ error) {
 	encoding := resp.Validator.Encoding
 	readable := encoding == "" || encoding == "gzip"
 	if !readable || resp.Offset != 0 || resp.Stored || !webpage.Applies(c.Spec, resp.ContentType) {
-		return nil, nil
+		return nil, nil, nil
 	}
-	head, err := peek(resp)
+	head, err := peek(resp, webpage.NeedsWholeHead(c.Spec.Source.URL(), resp.Shown))
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	response := webpage.Content{Type: resp.ContentType, Head: head, Listing: c.Listing, Size: resp.Size, Encoded: encoding != "", Shown: resp.Shown}
-	verdict, refusal := webpage.Judge(c.Spec, response, nil)
-	if verdict != webpage.NeedsPrevious {
-		return refusal, nil
+	verdict, finding := webpage.Judge(c.Spec, response, nil)
+	if verdict == webpage.NeedsPrevious {
+		previous, err := c.Previous(ctx)
+		if err != nil {
+			return nil, nil, err
+		}
+		if encoding != "" { // the previous response was stored as it was sent
+			previous.Head = webpage.Inflate(previous.Head)
+		}
+		verdict, finding = webpage.Judge(c.Spec, response, &previous)
 	}
-	previous, err := c.Previous(ctx)
-	if err != nil {
-		return nil, err
+	if verdict == webpage.Doubt {
+		return finding, nil, nil
 	}
-	if encoding != "" { // the previous response was stored as it was sent
-		previous.Head = webpage.Inflate(previous.Head)
+	if verdict == webpage.Refuse && c.Spec.HasChecksum() {
+		if matches, err := mayMatch(resp, c.Spec.Checksums()[0]); matches || err != nil {
+			return nil, nil, err
+		}
 	}
-	_, refusal = webpage.Judge(c.Spec, response, &previous)
-	return refusal, nil
+	return nil, finding, nil
+}
+
+// mayMatch reports whether a response has a checksum, or is too large for a portal's page. It puts the bytes back.
+// Without it, patient work would wait for the end of a portal if the file itself is HTML.
+func mayMatch(resp *backend.Response, want content.Checksum) (bool, error) {
+	body, err := io.ReadAll(io.LimitReader(resp.Body, webpage.MaxSize))
+	again := &peeked{ReadCloser: resp.Body, head: body}
+	resp.Body = again
+	if err != nil || len(body) == webpage.MaxSize {
+		return true, err
+	}
+	again.err = io.EOF
+	digester := content.NewDigester(want.Algorithm)
+	_, _ = digester.Write(body) // never fails
+	sum, other := digester.Sums()
+	return want.Digits == sum || want.Digits == other, nil
 }
 
 // ReadPrevious describes the file at a destination, which need not exist. If the file cannot be read,
@@ -75,10 +99,10 @@ func ReadPrevious(ctx context.Context, b backend.Backend, at backend.Location) (
 
 var heads = sync.Pool{New: func() any { return new([webpage.HeadSize]byte) }}
 
-// peek returns the first bytes of a response, decompressed if they are encoded, and puts them back. It
-// stops reading once [webpage.Decided] reports true, so that a slow stream is not delayed. The result is
-// valid until the body is read.
-func peek(resp *backend.Response) ([]byte, error) {
+// peek returns the first bytes of a response, decompressed if they are encoded, and puts them back. Unless
+// whole is true, it stops reading once [webpage.Decided] reports true, so that a slow stream is not delayed. The
+// result is valid until the body is read.
+func peek(resp *backend.Response, whole bool) ([]byte, error) {
 	encoded := resp.Validator.Encoding != ""
 	buffer := heads.Get().(*[webpage.HeadSize]byte)
 	head := buffer[:0]
@@ -88,7 +112,7 @@ func peek(resp *backend.Response) ([]byte, error) {
 		var n int
 		n, err = resp.Body.Read(head[len(head):cap(head)])
 		head = head[:len(head)+n]
-		decided = !encoded && webpage.Decided(head)
+		decided = !encoded && !whole && webpage.Decided(head)
 	}
 	if err != nil && !errors.Is(err, io.EOF) && !decided {
 		return nil, err
@@ -103,7 +127,7 @@ func peek(resp *backend.Response) ([]byte, error) {
 // peeked is a body whose first bytes have been read; err is the error of that read, if any.
 type peeked struct {
 	io.ReadCloser
-	// head has the unread bytes of buffer, which returns to its pool with the last of them.
+	// head has the unread bytes. Their buffer, if it is from the pool, returns there with the last of them.
 	buffer *[webpage.HeadSize]byte
 	head   []byte
 	err    error
@@ -115,7 +139,7 @@ func (b *peeked) Read(p []byte) (int, error) {
 	case len(b.head) > 0:
 		n := copy(p, b.head)
 		b.head = b.head[n:]
-		if len(b.head) == 0 {
+		if len(b.head) == 0 && b.buffer != nil {
 			heads.Put(b.buffer)
 		}
 		return n, nil

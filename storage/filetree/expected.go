@@ -49,7 +49,7 @@ func (e *Expected) RefusePage(ctx context.Context, resp *backend.Response) error
 		Listing:  webpage.CompareListing(e.Listed, &got, resp.Validator.Encoding != ""),
 		Previous: e.previous,
 	}
-	refusal, err := check.Judge(ctx, resp)
+	_, refusal, err := check.Judge(ctx, resp) // there is no doubt about a listed file
 	if refusal != nil {
 		return refusal
 	}

@@ -158,6 +158,7 @@ var codeTable = [...]Info{
 	{OtherCopy, Transient, "PRECONDITION_FAILED", exitFailed, 502, "Pass --checksum, which lets godwit resume even if the servers behind the URL report different ETags."},
 	{Encoded, Permanent, "UNKNOWN", exitFailed, 502, "Save the file under a name that ends in the extension of its compression, such as .gz, .br, .zst or .zz, and decompress it."},
 	{WebPage, Permanent, "UNEXPECTED_STATUS_CODE", exitFailed, 502, "Open the URL in a browser to see what the page requires, then renew the link, the login or the cookies."},
+	{MaybePage, Permanent, "UNKNOWN", exitFailed, 502, "This is a warning. If you wanted the web page, give it a name that ends in .html."},
 	{WrongSize, Restart, "UNKNOWN", exitFailed, 502, "Retry, and pass --checksum to verify the file."},
 	{Mismatch, Permanent, "UNKNOWN", exitMismatch, 502, "Check that the checksum belongs to this version of the file."},
 	{SizeExceeded, Permanent, "UNKNOWN", exitFailed, 502, "Check that the expected size belongs to this version of the file, or raise the maximum size."},

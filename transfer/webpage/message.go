@@ -2,34 +2,44 @@ package webpage
 
 import (
 	"bytes"
-	"path"
 	"regexp"
-	"strings"
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
-// neverText lists the extensions of formats that have binary data in their first bytes, or else "%PDF".
-const neverText = " .zip .gz .tgz .bz2 .xz .zst .7z .rar .tar .iso .img .dmg .exe .msi .rpm .jar .whl .apk .pdf .epub .docx .xlsx" +
-	" .parquet .nc .h5 .h5ad .hdf .bam .npy .npz .safetensors .gguf .jpg .jpeg .png .gif .webp .tif .tiff .mp3 .mp4 .mkv "
-
-// mayBeText lists the extensions of data that is text or anything else, but is no report of an error.
-const mayBeText = " .csv .tsv .bin "
+// mayBeReport lists the extensions of data that may itself be JSON or XML about errors.
+const mayBeReport = " json jsonl ndjson geojson yaml yml dat data dump bak model "
 
 // complaint matches the words of the usual error messages.
 var complaint = regexp.MustCompile(`(?i)error|expired|denied|forbidden|unauthori[sz]ed|not found|invalid|exceeded|too many|try again|(log|sign) ?in`)
 
+// noError matches the field in which an API says that all is well.
+var noError = regexp.MustCompile(`(?i)"errors?"\s*:\s*(null|false|0|""|\[\])`)
+
 // judgeText is [Judge] for a response that is no HTML.
-func judgeText(spec *request.Spec, response *Content) (Verdict, *errcode.Error) {
-	extension := strings.ToLower(path.Ext(spec.Destination.URL()))
-	contradictsListing := response.Listing == ListedOtherwise && response.Size >= 0
-	// These formats may be text too, so only a complaint in the format of an API tells, or one that begins like a message.
-	isReport := isDataType(response.Type) || hasPrefixFold(response.Head, "error: ")
-	replacesData := strings.Contains(mayBeText, " "+extension+" ") && isReport && isComplaint(response.Head)
-	unexpected := strings.Contains(neverText, " "+extension+" ") || contradictsListing || replacesData
-	if !unexpected || !isMessage(response) {
+func judgeText(spec *request.Spec, response *Content, previous *Previous) (Verdict, *errcode.Error) {
+	if !isMessage(response) {
+		return Accept, nil
+	}
+	complains := isComplaint(response.Head)
+	name := spec.Destination.URL()
+	// The name at the source is weaker evidence, because an API may describe a.zip under that name.
+	if nameKind(name) == kindUnknown && complains {
+		name = place.FileName(spec.Source.URL())
+	}
+	// Data may be text too, so only a complaint in the format of an API tells, or one that begins like a message.
+	isReport := complains && (isDataType(response.Type) || hasPrefixFold(response.Head, "error: "))
+	switch k := nameKind(name); { // the first two cases need no previous copy to refuse
+	case k == kindBinary, response.Listing == ListedOtherwise && response.Size >= 0:
+	case k == kindData && isReport && !hasExtension(name, mayBeReport):
+	case k != kindUnknown || !complains:
+		return Accept, nil
+	case previous == nil:
+		return NeedsPrevious, nil
+	case !isBinary(Inflate(previous.Head)):
 		return Accept, nil
 	}
 	return Refuse, errcode.Errorf(errcode.WebPage, "the server sent a short text in place of the file; nothing was saved. "+
@@ -44,17 +54,16 @@ func isMessage(response *Content) bool {
 	if len(head) <= longestSignature || response.Size >= HeadSize || isBinary(head) || bytes.Contains(head, []byte("%PDF")) {
 		return false
 	}
-	isStored := response.Shown.Header("Last-Modified") != ""
 	// An API generates a.json.gz with the type of its content, and compresses it or sends it without a size.
 	// See TestGeneratedArchiveIsNoMessage.
 	isShortData := isDataType(response.Type) && response.Size >= 0 && !response.Encoded
-	return !isStored && (isHTMLType(response.Type) || isShortData || isComplaint(head))
+	return !response.isStoredFile() && (isHTMLType(response.Type) || isShortData || isComplaint(head))
 }
 
 // isComplaint reports whether the first bytes of a response are few, and have the words of an error message.
 func isComplaint(head []byte) bool {
 	const longestComplaint = 1 << 10
-	return len(head) <= longestComplaint && complaint.Match(head)
+	return len(head) <= longestComplaint && complaint.Match(noError.ReplaceAll(head, nil))
 }
 
 // isDataType reports whether a Content-Type is one in which APIs report errors.
@@ -70,8 +79,7 @@ func isDataType(contentType string) bool {
 // began to arrive with the response earlier, and has at least fileSize bytes. A new version of the file would keep its
 // type and have a version of its own.
 func Interrupts(earlier, response *content.Response, fileSize, size int64) bool {
-	isStored := response.Header("Last-Modified") != "" || strings.HasPrefix(response.Header("Etag"), `"`)
-	if earlier.StatusCode == 0 || isStored {
+	if earlier.StatusCode == 0 || isStored(response) {
 		return false
 	}
 	otherType := mediaType(earlier.ContentType()) != mediaType(response.ContentType())

@@ -11,6 +11,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/request"
 )
 
 var (
@@ -18,41 +19,62 @@ var (
 	loginPath = regexp.MustCompile(`(?i)[^/]/((wp-|service)?log-?[io]n|sign[-_]?in|authorize|openid-connect|saml2|sso)([./;]|$)`)
 	// fileExtension matches a name with any extension, but not a number such as 2301.07041v2.
 	fileExtension = regexp.MustCompile(`(?i)\.[0-9]?[a-z][a-z0-9]{0,7}$`)
-	// fileScript matches a URL whose query selects a file.
-	fileScript = regexp.MustCompile(`(?i)/(dl|get|get-?file|file|fetch|export|attachment)(\.[a-z]+)?\?`)
-	loginForm  = regexp.MustCompile(`(?i)<input\s[^>]*type\s*=\s*["']?password`)
+	loginForm     = regexp.MustCompile(`(?i)<input\s[^>]*type\s*=\s*["']?password`)
+	// nameHash matches what a command adds to a name that several URLs share.
+	nameHash = regexp.MustCompile(`-[0-9a-f]{12}`)
 )
 
-// neutralExtensions are those of temporary files, and of pages that a server generates.
-const neutralExtensions = " .tmp .temp .part .new .old .phtml .mhtml .jsf .jspx "
-
-// isDiverted reports whether redirects have led from the URL of a file to something else. Names has the
-// file's names at the destination and at the source. See TestHarmlessDownloads for the redirects that must pass.
-func isDiverted(source, final string, names []string) bool {
-	asked := place.RedactURL(source)
-	if loginPath.MatchString(final) && !loginPath.MatchString(asked) {
-		return true
+// guess returns why the user may not want a page against which there is no evidence, or "", and what to do about it.
+func guess(spec *request.Spec, response *Content) (reason, advice string) {
+	source := spec.Source.URL()
+	final := response.Shown.ActualURL
+	hasOwnName := nameHash.ReplaceAllString(path.Base(spec.Destination.URL()), "") != place.FileName(source)
+	switch {
+	case !response.isShownAsPage():
+	case leadsToLogin(source, final), losesExtension(source, final):
+		return "a redirect has led to " + final, "if you wanted a file, the link may have expired or need a login"
+	case !hasOwnName && isFolderIndex(response):
+		return "it is the index page of a folder", "to download the files in the folder, use get -r"
 	}
-	// A redirect to HTTPS, to a mirror or to a folder keeps the name.
-	final = strings.ToLower(final) + "/"
-	if final == "/" || asksForPage(source) || strings.Contains(final, "/"+strings.ToLower(path.Base(asked))) {
-		return false
-	}
-	isLost := func(name string) bool {
-		extension := strings.ToLower(fileExtension.FindString(name))
-		namesFile := extension != "" && !place.Nameless("/"+name) && !strings.Contains(neutralExtensions, " "+extension+" ")
-		return namesFile && !strings.Contains(final, extension+"/")
-	}
-	return fileScript.MatchString(source) || slices.ContainsFunc(names, isLost)
+	return "", ""
 }
 
-// isFolderIndex reports whether a server has redirected a URL without a final slash to the index page of a folder.
-func isFolderIndex(source string, response *Content) bool {
-	if strings.HasSuffix(place.RedactURL(source), "/") || !strings.HasSuffix(response.Shown.ActualURL, "/") {
+// NeedsWholeHead reports whether the verdict on a response depends on more than the first tag, so that [Decided]
+// does not apply.
+func NeedsWholeHead(source string, shown content.Response) bool {
+	return shown.Page() && (leadsToLogin(source, shown.ActualURL) || strings.HasSuffix(shown.ActualURL, "/"))
+}
+
+// leadsToLogin reports whether redirects have led from another URL to a login address.
+func leadsToLogin(asked, final string) bool {
+	return loginPath.MatchString(final) && !loginPath.MatchString(place.RedactURL(asked))
+}
+
+// isPersonal reports whether a response is private or cannot be cached, as a login page is, and a manual's page about
+// logins is not. A stored page with no-cache can be cached, and is only validated first.
+func isPersonal(r *content.Response) bool {
+	return slices.ContainsFunc(r.Headers, func(h place.Header) bool {
+		has := func(directive string) bool { return strings.Contains(strings.ToLower(h.Value), directive) }
+		return h.Name == "Cache-Control" && (has("private") || has("no-store") || (has("no-cache") && !isStored(r)))
+	})
+}
+
+// losesExtension reports whether redirects have led from a name with an extension to a URL without it. A portal
+// does that to a file, but so does the resolver of a DOI.
+func losesExtension(source, final string) bool {
+	extension := strings.ToLower(fileExtension.FindString(place.FileName(source)))
+	if final == "" || extension == "" || asksForPage(source) || place.Nameless(source) {
 		return false
 	}
+	// A redirect to HTTPS, to a mirror or to a folder keeps the name.
+	return !strings.Contains(strings.ToLower(final)+"/", extension+"/")
+}
+
+// isFolderIndex reports whether a page is the index page of a folder.
+func isFolderIndex(response *Content) bool {
 	_, title, _ := bytes.Cut(bytes.ToLower(response.Head), []byte("<title>"))
-	return hasPrefixFold(title, "index of /") || hasPrefixFold(title, "directory listing for /")
+	hasTitle := hasPrefixFold(title, "index of /") || hasPrefixFold(title, "directory listing for /")
+	return hasTitle && strings.HasSuffix(response.Shown.ActualURL, "/")
 }
 
 // JudgeUpload returns a refusal if a login page or a portal has taken an upload to url, and a doubt if that may have
@@ -68,7 +90,7 @@ func JudgeUpload(url string, writesFile, interceptable bool, response *content.R
 	isLogin := isPage && nameKind(place.FileName(url)) != kindHTML && loginForm.Match(body) // a server may echo an uploaded page
 	lostName := isPage && place.FileName(final) != place.FileName(url)
 	switch {
-	case loginPath.MatchString(final) && !loginPath.MatchString(place.RedactURL(url)), writesFile && (isLogin || lostName):
+	case leadsToLogin(url, final), writesFile && (isLogin || lostName):
 		refusal = errcode.Errorf(errcode.Status, "the upload has ended at a web page, %s; the server or a network's portal may need a login", final)
 		refusal.Status = response.StatusCode
 	case isLogin, writesFile && interceptable && (isPage || place.OriginOf(final) != place.OriginOf(url)):

@@ -48,6 +48,26 @@ func TestJudgeUpload(t *testing.T) {
 	}
 }
 
+func TestGuessIsADoubtOnlyForAPlainDownload(t *testing.T) {
+	for name, c := range map[string]struct {
+		spec    request.Spec
+		listing Listing
+		want    Verdict
+	}{
+		"download":          {want: Doubt},
+		"move":              {spec: request.Spec{RemoveSource: true}, want: Refuse},
+		"listed file":       {listing: Listed, want: Refuse},
+		"listing that fits": {listing: ListedAlike, want: Accept},
+	} {
+		c.spec.Source = place.EndAt("http://h/run.xyz")
+		c.spec.Destination = place.EndAt("file:///run.xyz")
+		response := Content{Type: "text/html", Head: []byte(page), Listing: c.listing, Shown: content.Response{ActualURL: "http://hotel/welcome"}}
+		if got, err := Judge(&c.spec, response, &Previous{}); got != c.want {
+			t.Errorf("%s: verdict %d, %v; want %d", name, got, err, c.want)
+		}
+	}
+}
+
 func TestRefusalNamesAPortal(t *testing.T) {
 	spec := &request.Spec{Source: place.EndAt("http://h/a.iso"), Destination: place.EndAt("file:///a.iso")}
 	_, err := Judge(spec, Content{Type: "text/html", Head: []byte(page)}, &Previous{})

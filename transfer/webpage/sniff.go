@@ -10,6 +10,9 @@ import (
 // HeadSize is the largest number of bytes at the start of the content that are examined.
 const HeadSize = 4 << 10
 
+// MaxSize is the size in bytes up to which content may be a page in place of a file.
+const MaxSize = 1 << 20
+
 const (
 	space   = " \t\r\n\f"
 	utf8BOM = "\xef\xbb\xbf"
@@ -18,8 +21,8 @@ const (
 // Content that starts with one of documentTags is HTML regardless of its Content-Type. Content that
 // starts with one of otherTags counts as HTML only if the server labels it as HTML.
 const (
-	documentTags = " html head body "
-	otherTags    = " script meta title link style base iframe frameset noscript form input div span p a b br hr" +
+	documentTags = " html head "
+	otherTags    = " body script meta title link style base iframe frameset noscript form input div span p a b br hr" +
 		" h1 h2 h3 h4 center font table img pre ul main section article header nav strong "
 )
 

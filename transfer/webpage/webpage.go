@@ -1,5 +1,20 @@
 // Package webpage decides whether a response is a web page or an error message in place of the requested
-// file. Servers send login forms, quota notices and virus warnings with status 200. They do so for uploads too.
+// file. Servers send login forms, quota notices and virus warnings with status 200, but users also download pages
+// on purpose. Only evidence therefore fails a download. [Judge] has five rules:
+//
+//  1. If a checksum, a declared size or a listing confirms the response, or the user has asked for a page, the
+//     response is the file.
+//  2. A page fails if the file is known to be something else: from the request (its extension, the form of its URL
+//     or its Accept header), from the listing, or from the previous copy. A short error message fails in place of
+//     a binary format or a table.
+//  3. The request is no evidence against a stored file, which has a date or a strong ETag, unless the server labels
+//     that file as HTML. A name in which users keep any output, such as page.txt, is no evidence either.
+//  4. After a redirect to a login address, a page fails only if it has a password field, or is private or uncacheable.
+//  5. The rest are guesses: a login address alone, a redirect that loses an unknown extension, and an index page to
+//     which the user has given no name. The page is saved, and the download needs attention.
+//
+// A guess fails a file that a listing has named, because the listing says that the file is there. It also fails a
+// move, which would remove the source. [JudgeUpload] has the rules for the response to an upload.
 //
 // This package is not a supported API, and may change in any release.
 package webpage
@@ -87,6 +102,8 @@ const (
 	Accept Verdict = iota
 	// Refuse: the response is an unexpected web page or an error message.
 	Refuse
+	// Doubt: the response is a web page, and a guess says that the user wants something else.
+	Doubt
 	// NeedsPrevious: the verdict depends on the previous version, which was not given.
 	NeedsPrevious
 )
@@ -103,18 +120,15 @@ func Applies(spec *request.Spec, contentType string) bool {
 }
 
 // Judge decides what to do with the response to a download. Previous is nil if it has not been
-// looked up. With Refuse, the error names the cause and the remedy.
+// looked up. With Refuse and Doubt, the error names the cause and the remedy. A declared checksum that
+// the response has overrules a refusal, but only the caller can read the whole response.
 func Judge(spec *request.Spec, response Content, previous *Previous) (Verdict, *errcode.Error) {
 	hasDeclaredSize := spec.Size > 0 && spec.Size == response.Size
 	if response.Listing == ListedAlike || hasDeclaredSize || !Applies(spec, response.Type) {
 		return Accept, nil
 	}
 	if !isHTML(response.Head, isHTMLType(response.Type)) {
-		return judgeText(spec, &response)
-	}
-	if isFolderIndex(spec.Source.URL(), &response) {
-		return Refuse, errcode.Errorf(errcode.WebPage, "the URL names a folder, and the server sent its index page; "+
-			"download the files in the folder with get -r, or end the URL with a slash to get the page")
+		return judgeText(spec, &response, previous)
 	}
 	reason := objection(spec, &response)
 	if reason == "" && previous == nil {
@@ -123,44 +137,69 @@ func Judge(spec *request.Spec, response Content, previous *Previous) (Verdict, *
 	if reason == "" && contradicts(previous, spec, &response) {
 		reason = "the previous version was not HTML"
 	}
-	if reason == "" {
-		return Accept, nil
+	if reason != "" {
+		return Refuse, refusal(reason)
 	}
-	return Refuse, errcode.Errorf(errcode.WebPage, "the server sent an HTML page, but %s; nothing was saved. "+
+	reason, advice := guess(spec, &response)
+	switch {
+	case reason == "":
+		return Accept, nil
+	case response.Listing != Unlisted, spec.RemoveSource, spec.HasChecksum():
+		return Refuse, refusal(reason)
+	}
+	return Doubt, errcode.Errorf(errcode.MaybePage, "the result is a web page, and %s; %s", reason, advice)
+}
+
+func refusal(reason string) *errcode.Error {
+	return errcode.Errorf(errcode.WebPage, "the server sent an HTML page, but %s; nothing was saved. "+
 		"The link may have expired, or the server or a network's portal may need a login. If you want the page, give it a name that ends in .html, "+
 		"or send the header 'Accept: text/html'", reason)
 }
 
-// Misnames reports whether a redirect offers the name of an unexpected web page for a download. Under a name
-// such as login.html, [Judge] would accept the page.
-func Misnames(source place.End, shown content.Response) bool {
-	if !shown.Page() || content.AnswerName(shown, source.URL()) == "" || asksForFile(shown.ActualURL) {
-		return false
-	}
+// JudgeName decides by the headers of a response whether a download may take the name that a redirect offers. Under
+// a name such as login.html, [Judge] would accept any page. With Doubt, the download keeps the name in its URL.
+func JudgeName(source place.End, shown content.Response) Verdict {
 	spec := &request.Spec{Source: source}
 	response := Content{Type: shown.ContentType(), Shown: shown}
-	return Applies(spec, response.Type) && objection(spec, &response) != ""
+	offersPage := shown.Page() && content.AnswerName(shown, source.URL()) != "" && !asksForFile(shown.ActualURL)
+	switch {
+	case !offersPage || !Applies(spec, response.Type):
+		return Accept
+	case objection(spec, &response) != "":
+		return Refuse
+	case response.isShownAsPage() && leadsToLogin(source.URL(), shown.ActualURL):
+		return Doubt
+	}
+	return Accept
 }
 
-// WasSaved reports whether a file that begins with head, and came with the given response, is a web page that [Judge]
-// would refuse.
-func WasSaved(spec *request.Spec, shown content.Response, head []byte) bool {
+// JudgeSaved is [Judge] for a saved file that begins with head, and came with the given response. It accepts
+// everything but web pages.
+func JudgeSaved(spec *request.Spec, shown content.Response, head []byte) Verdict {
 	response := Content{Type: shown.ContentType(), Head: Inflate(head), Size: shown.FileSize(), Shown: shown}
+	if !isHTML(response.Head, shown.Page()) || spec.HasChecksum() {
+		return Accept
+	}
 	verdict, _ := Judge(spec, response, &Previous{})
-	return verdict == Refuse && isHTML(response.Head, shown.Page())
+	return verdict
 }
 
-// objection returns why the download is not expected to be a web page, or "".
+// objection returns the evidence that the download is no web page, or "".
 func objection(spec *request.Spec, response *Content) string {
-	if declaredKind(spec) == kindBinary {
+	if response.isStoredFile() && response.Listing != ListedOtherwise {
+		return ""
+	}
+	if declaredKind(spec) == kindData {
 		return "the request declares another media type"
 	}
 	source := spec.Source.URL()
-	// A server that offers a page as an attachment means it as a file, such as a table in HTML named report.xls.
-	shownAsPage := isHTMLType(response.Type) && response.Shown.Header("Content-Disposition") == ""
-	names := []string{path.Base(spec.Destination.URL()), place.FileName(source)}
+	shownAsPage := response.isShownAsPage()
+	names := []string{place.FileName(source)}
+	if name := path.Base(spec.Destination.URL()); !holdsAnyOutput(name) || name == place.FileName(response.Shown.ActualURL) {
+		names = append(names, name)
+	}
 	for _, name := range names {
-		if k := nameKind(name); k == kindBinary || (k == kindText && shownAsPage && !asksForPage(source)) {
+		if k := nameKind(name); k >= kindData || (k == kindText && shownAsPage && !asksForPage(source)) {
 			return fmt.Sprintf("the name %q is not that of a web page", name)
 		}
 	}
@@ -171,10 +210,24 @@ func objection(spec *request.Spec, response *Content) string {
 		return ""
 	case asksForFile(source):
 		return "the URL is that of a file"
-	case isDiverted(source, response.Shown.ActualURL, names):
-		return "a redirect has led away from the file, to " + response.Shown.ActualURL
+	case leadsToLogin(source, response.Shown.ActualURL) && (loginForm.Match(response.Head) || isPersonal(&response.Shown)):
+		return "a redirect has led to a login page, " + response.Shown.ActualURL
 	}
 	return ""
+}
+
+// isShownAsPage reports whether a browser would show the response. A server that offers a page as an attachment
+// means it as a file, such as a table in HTML named report.xls.
+func (c *Content) isShownAsPage() bool {
+	return isHTMLType(c.Type) && c.Shown.Header("Content-Disposition") == ""
+}
+
+// isStoredFile reports whether the server has the response as a file that it does not take for a page.
+func (c *Content) isStoredFile() bool { return isStored(&c.Shown) && !isHTMLType(c.Type) }
+
+// isStored reports whether a response has a date or a strong ETag, which a generated response rarely has.
+func isStored(r *content.Response) bool {
+	return r.Header("Last-Modified") != "" || strings.HasPrefix(r.Header("Etag"), `"`)
 }
 
 // contradicts reports whether the previous version shows that the download is no web page.
@@ -215,50 +268,6 @@ func asksForFile(url string) bool {
 	return isNumbered || isScript || slices.ContainsFunc(fileParameters, hasParameter)
 }
 
-// kind is the kind of content that a name or a declared type indicates.
-type kind int
-
-const (
-	kindUnknown kind = iota
-	kindHTML
-	// kindText is a format that may contain HTML. kindBinary is a format that never starts with
-	// HTML.
-	kindText
-	kindBinary
-)
-
-// Extensions by kind. Any other extension is ignored, because the last segment of a page's URL may
-// contain a dot, as in /users/j.doe and /abs/2301.07041.
-const (
-	htmlExtensions = " html htm xhtml xht shtml "
-	textExtensions = " txt text log md rst xml sh bash ps1 bat py conf cfg ini out doc xls "
-	// Archives, packages, images of disks, tables, models, scientific data, documents and media.
-	binaryExtensions = " zip gz tgz bz2 tbz tbz2 xz txz zst lz4 lz lzma z 7z rar tar cab cpio" +
-		" deb rpm apk aab ipa jar war whl egg gem crate nupkg msi msix exe dll dmg pkg appimage snap wasm" +
-		" iso img qcow2 vmdk vdi vhd vhdx ova squashfs bin dat data dump bak sig asc gpg pem crt der p12 torrent" +
-		" csv tsv json jsonl ndjson geojson yaml yml toml sql db sqlite sqlite3 duckdb mmdb mdb dbf parquet orc avro arrow feather" +
-		" safetensors gguf ggml ckpt pt pth onnx tflite pb h5 keras npy npz pkl pickle joblib tfrecord model weights" +
-		" nc nc4 cdf hdf hdf4 hdf5 he5 grib grib2 grb grb2 fits mat rds rdata dta sav shp gpkg kmz pbf las laz mbtiles" +
-		" fasta fastq fa fq bam cram vcf bed dcm nii" +
-		" pdf epub mobi docx xlsx pptx ppt odt ods odp rtf ics ttf otf woff woff2" +
-		" jpg jpeg png gif webp avif heic tif tiff bmp ico psd" +
-		" mp3 m4a aac flac ogg opus wav mp4 m4v mkv mov avi webm wmv mpg mpeg "
-)
-
-func nameKind(name string) kind {
-	extension := " " + strings.ToLower(strings.TrimPrefix(path.Ext(name), ".")) + " "
-	switch {
-	case strings.Count(extension, " ") > 2:
-	case strings.Contains(htmlExtensions, extension), strings.HasSuffix(name, ".html.gz"), strings.HasSuffix(name, ".html.bak"):
-		return kindHTML
-	case strings.Contains(textExtensions, extension):
-		return kindText
-	case strings.Contains(binaryExtensions, extension):
-		return kindBinary
-	}
-	return kindUnknown
-}
-
 // declaredKind returns the kind that the Accept header indicates, or else the kind of the S3
 // object's type. An Accept header that lists HTML among other types, as a browser's does, indicates
 // nothing.
@@ -269,7 +278,7 @@ func declaredKind(spec *request.Spec) kind {
 		case !slices.ContainsFunc(types, func(t string) bool { return !isHTMLType(t) }):
 			return kindHTML
 		case !slices.ContainsFunc(types, func(t string) bool { return isHTMLType(t) || t == "*/*" || t == "text/*" }):
-			return kindBinary
+			return kindData
 		}
 	}
 	return kindUnknown

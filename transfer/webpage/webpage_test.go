@@ -77,6 +77,28 @@ func TestJudge(t *testing.T) {
 	}
 }
 
+func TestMessageKeepsABinaryCopy(t *testing.T) {
+	spec := &request.Spec{Source: place.EndAt("https://example.com/latest"), Destination: place.EndAt("file:///latest")}
+	for _, c := range []struct {
+		previous, body string
+		want           Verdict
+	}{
+		{archive, `{"error": "quota exceeded"}`, Refuse},
+		{archive, `{"rows": [], "error": null}`, Accept},
+		{`{"error": null}`, `{"error": "quota exceeded"}`, Accept},
+		{"", `{"error": "quota exceeded"}`, Accept},
+	} {
+		response := Content{Type: "application/json", Head: []byte(c.body), Size: int64(len(c.body))}
+		got, _ := Judge(spec, response, nil)
+		if got == NeedsPrevious {
+			got, _ = Judge(spec, response, &Previous{Exists: true, Content: Content{Head: []byte(c.previous)}})
+		}
+		if got != c.want {
+			t.Errorf("%+v: verdict %d", c, got)
+		}
+	}
+}
+
 func TestGeneratedArchiveIsNoMessage(t *testing.T) {
 	const expired = `{"error": "token expired"}`
 	rows := []byte("[" + strings.Repeat(`{"id": 1, "error": null},`, 100))
@@ -106,7 +128,7 @@ func TestGeneratedArchiveIsNoMessage(t *testing.T) {
 
 // Whether content is a document does not depend on how its first bytes are split into reads.
 func FuzzDecided(f *testing.F) {
-	for _, seed := range []string{page, archive, table, "\xef\xbb\xbf <!-- <a> --> <html>", "\xfe\xff\x00<\x00b\x00o\x00d\x00y\x00>", "<!doctype\n                html>"} {
+	for _, seed := range []string{page, archive, table, "\xef\xbb\xbf <!-- <a> --> <html>", "\xfe\xff\x00<\x00h\x00e\x00a\x00d\x00>", "<!doctype\n                html>"} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, head []byte) {

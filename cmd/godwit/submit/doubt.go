@@ -55,7 +55,7 @@ func (q *acquirer) doubts(ctx context.Context, last, want *pb.Transfer) bool {
 	result := q.session.Read(ctx, last.GetId(), 0)
 	defer result.Close()
 	head, _ := io.ReadAll(io.LimitReader(result, webpage.HeadSize)) // a result that is gone is no page
-	return webpage.WasSaved(spec, response, head)
+	return webpage.JudgeSaved(spec, response, head) != webpage.Accept
 }
 
 func responseOf(r *pb.Response) content.Response {

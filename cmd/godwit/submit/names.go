@@ -145,7 +145,7 @@ func (a *NameAsker) ask(ctx context.Context, n *Naming, want *pb.Transfer) Answe
 	return Answer{
 		Name:     found.GetFileName(),
 		Page:     response.Page() && response.Header("Content-Disposition") == "",
-		Diverted: webpage.Misnames(sourceOf(want), response),
+		Diverted: webpage.JudgeName(sourceOf(want), response) == webpage.Refuse,
 		Err:      err,
 	}
 }

@@ -21,7 +21,12 @@ import (
 	"godwit/internal/speedtest"
 )
 
+// The rule for web pages has a table for each of its results: TestHarmlessDownloads, TestGuessOnlyNeedsAttention
+// and TestPageInPlaceOfTheFileFails. A change of the rule needs neighbors in all three.
+
 const (
+	plainPage = "<!DOCTYPE html><html><title>Tides</title><p>Low water is at six.</html>"
+	// articlePage has a password field, as do many pages that are no login forms.
 	articlePage = "<!DOCTYPE html>\n<html lang=en><head><title>Waders</title></head><body><input type=password><p>Not found here.</body></html>"
 	folderPage  = "<html>\n<head><title>Index of /pub/</title></head><body><a href=a.csv>a.csv</a></body></html>"
 	zipStart    = "PK\x03\x04\x14\x00\x00\x00"
@@ -141,7 +146,24 @@ func TestHarmlessDownloads(t *testing.T) {
 		{path: "/item.php?id=7"},
 		{path: "/wiki/File:Godwit.jpg", name: "godwit.html"},
 		{path: "/sample.dat", accept: "text/html"},
-		{path: "/pub/", body: folderPage},
+		{path: "/pub/", name: "versions", body: folderPage},
+		{path: "/pub", target: "/pub/", name: "pub.txt", body: folderPage},
+		{path: "/tides", name: "page.txt"},
+		{path: "/tides", target: "/en/tides", name: "tides.out"},
+		{path: "/cron.php", name: "cron.log", body: "<pre>ok</pre>"},
+		{path: "/tides.html", name: "tides.bak"},
+		{path: "/start", target: "/en/", name: "example.org"},
+		{path: "/wiki/Vue.js"},
+		{path: "/10.1000/j.cell.2020.01.001", target: "@/article/7"},
+		{path: "/file?id=1", target: "/articles/1"},
+		{path: "/login", header: "Cache-Control: no-store"},
+		{path: "/inbox", target: "/mail/1", header: "Cache-Control: private"},
+		{path: "/fixture.dat", mediaType: "application/octet-stream", header: "Last-Modified: " + someDate},
+		{path: "/index.php.bak", mediaType: "text/plain", header: `ETag: "1"`},
+		{path: "/broken.zip", mediaType: "text/plain", header: `ETag: "1"`, body: "an invalid archive\n"},
+		{path: "/buses", accept: "text/xml", mediaType: "text/xml", body: "<body><bus/></body>"},
+		{path: "/about/a.zip", name: "facts", mediaType: "application/json", body: `{"size": 1000}`},
+		{path: "/status", name: "status.dat", mediaType: "application/json", body: `{"error": "disk 2"}`},
 		{path: "/docs", target: "/docs/"},
 		{path: "/docs/v1.x", target: "/docs/v1.x/"},
 		{path: "/old.html", target: "/articles/new"},
@@ -181,6 +203,72 @@ func TestHarmlessDownloads(t *testing.T) {
 	})
 }
 
+func TestGuessOnlyNeedsAttention(t *testing.T) {
+	eachPageCase(t, []pageCase{
+		{path: "/10.1000/bmj.n71", target: "@/content/71"},
+		{path: "/10.1000/j.1365.2008.01390.x", target: "@/article/4"},
+		{path: "/users/j.doe", target: "/people/42"},
+		{path: "/run.xyz", target: "@/welcome", name: "run.txt"},
+		{path: "/manual/auth", target: "/manual/sso", body: plainPage},
+		{path: "/manual/old", target: "/manual/login/", body: plainPage, header: "Cache-Control: max-age=600"},
+		{path: "/pub", target: "/pub/", body: folderPage},
+	}, func(s *pageSite, asList bool) {
+		if out := s.get(0, asList); !strings.Contains(out, "the result is a web page") {
+			s.Errorf("the command prints %q", out)
+		}
+		s.wantSaved(cmp.Or(s.body, articlePage))
+		if out := s.needingAttention(); !strings.Contains(out, "source.maybe_page") {
+			s.Errorf("these transfers need attention: %s", out)
+		}
+		s.loggedIn.Store(true)
+		s.get(0, asList)
+		s.wantSaved(zipStart)
+	})
+}
+
+func (s *pageSite) needingAttention() string {
+	var out strings.Builder
+	run(s.Context(), []string{"transfer", "ls", "--needs-attention", "-o", "json", "--data-dir", filepath.Join(s.dir, "data")}, http.NoBody, &out, &out)
+	return out.String()
+}
+
+func TestGuessWithoutAName(t *testing.T) {
+	eachPageCase(t, []pageCase{
+		{path: "/pub/", body: folderPage},
+		{path: "/get.php?id=1", target: "/login.html", body: plainPage},
+	}, func(s *pageSite, asList bool) {
+		s.get(0, asList)
+		s.wantSaved(s.body)
+		if out := s.needingAttention(); !strings.Contains(out, "source.maybe_page") {
+			s.Errorf("these transfers need attention: %s", out)
+		}
+	})
+}
+
+func TestRepeatedIDKeepsItsDoubt(t *testing.T) {
+	s := newPageSite(t, pageCase{path: "/10.1000/bmj.n71", target: "@/content/71"})
+	for range 2 {
+		if out := s.get(0, false, "--id", "paper"); !strings.Contains(out, "the result is a web page") {
+			t.Errorf("the command prints %q", out)
+		}
+	}
+}
+
+// Patient work looks for a portal's page even if it has a checksum.
+func TestChecksumConfirmsAPageForPatientWork(t *testing.T) {
+	t.Parallel()
+	sum := fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(articlePage)))
+	for _, c := range []pageCase{{path: "/fixture.dat"}, {path: "/10.1000/bmj.n71", target: "@/content/71"}} {
+		t.Run(c.path, func(t *testing.T) {
+			s := newPageSite(t, c)
+			if out := s.get(0, false, "--checksum", sum, "--retry-for", "1h", "--retries", "0"); out != "" {
+				t.Errorf("the command prints %q", out)
+			}
+			s.wantSaved(articlePage)
+		})
+	}
+}
+
 func TestPageInPlaceOfTheFileFails(t *testing.T) {
 	eachPageCase(t, []pageCase{
 		{path: "/a.zip"},
@@ -193,8 +281,19 @@ func TestPageInPlaceOfTheFileFails(t *testing.T) {
 		{path: "/api/datafile/12", target: "@/users/sign_in?next=12"},
 		{path: "/download?id=1"},
 		{path: "/download?id=1", target: "/blocked.html"},
-		{path: "/file?id=1", target: "/blocked.html"},
-		{path: "/pub", target: "/pub/", body: folderPage},
+		{path: "/get.php?id=1", target: "/login.html", name: "result"},
+		{path: "/get.php?id=2", target: "/login.html", body: plainPage, header: "Cache-Control: no-store"},
+		{path: "/reports/7", target: "/login", name: "report.txt"},
+		{path: "/reports/8", target: "@/sso/start", body: plainPage, header: "Cache-Control: max-age=0, Private"},
+		{path: "/reports/9", target: "/signin", body: plainPage, header: "Cache-Control: no-cache"},
+		{path: "/requirements.txt", name: "wanted.txt"},
+		{path: "/latest", name: "install.sh"},
+		{path: "/item/7", accept: "application/pdf"},
+		{path: "/backup.tar.gz.001"},
+		{path: "/static.zip", header: "Last-Modified: " + someDate},
+		{path: "/generated.zip", mediaType: "application/octet-stream", header: `ETag: W/"1"`},
+		{path: "/model.pt", mediaType: "application/json", body: `{"error": "token expired"}`},
+		{path: "/a.iso", name: "image", mediaType: "text/plain", body: "Access denied\n"},
 		{path: "/a.zip", mediaType: "application/json", body: `{"message": "gone"}`},
 		{path: "/a.iso", mediaType: "text/plain", body: "This link has expired.\n"},
 	}, func(s *pageSite, asList bool) {
@@ -212,7 +311,7 @@ func TestPageInPlaceOfTheFileFails(t *testing.T) {
 func TestSavedPageIsReplaced(t *testing.T) {
 	eachPageCase(t, []pageCase{
 		{path: "/cells.h5ad", target: "@/login", header: `ETag: "form"`},
-		{path: "/pub", target: "/pub/", body: folderPage},
+		{path: "/api/datafile/12", target: "/login"},
 	}, func(s *pageSite, asList bool) {
 		s.get(0, asList, "-H", "Accept: text/html")
 		s.get(1, asList)
@@ -224,9 +323,9 @@ func TestSavedPageIsReplaced(t *testing.T) {
 }
 
 func TestSavedPageWithoutRecordIsNoResult(t *testing.T) {
-	s := newPageSite(t, pageCase{path: "/cells.h5ad"})
+	s := newPageSite(t, pageCase{path: "/cells.xyz"})
 	s.get(0, false) // nothing shows yet that this is no page
-	forget := []string{"transfer", "rm", filepath.Join(s.dir, "out", "cells.h5ad"), "--data-dir", filepath.Join(s.dir, "data")}
+	forget := []string{"transfer", "rm", filepath.Join(s.dir, "out", "cells.xyz"), "--data-dir", filepath.Join(s.dir, "data")}
 	for _, exit := range []int{0, 5} {
 		if got := run(t.Context(), forget, http.NoBody, io.Discard, io.Discard); got != 0 {
 			t.Fatalf("transfer rm exits with %d", got)

@@ -13,18 +13,28 @@ import (
 
 // Versions up to 0.6.0 have saved web pages in place of files, some without a warning.
 
-// maxPageSize is the size in bytes up to which a result without a record may be such a page.
-const maxPageSize = 1 << 20
-
 // Doubts reports whether the result of the completed transfer done is no proof for spec, which repeats it.
 func (in *Inspector) Doubts(ctx context.Context, spec *request.Spec, done *transfer.State) bool {
-	return done.Doubtful() || (done.Response.Page() && webpage.WasSaved(spec, done.Response, in.savedHead(ctx, spec)))
+	return done.Doubtful() || in.judgeSaved(ctx, spec, done) != webpage.Accept
 }
 
-// DoubtsUnrecorded is like Doubts for a result of size bytes whose record has expired. If the result is HTML, the
+// Disproves is like Doubts, but needs evidence. A repeated request that cannot replace the result fails only then.
+func (in *Inspector) Disproves(ctx context.Context, spec *request.Spec, done *transfer.State) bool {
+	warning := done.Warning()
+	return (warning != nil && warning.Code.DisprovesContent()) || in.judgeSaved(ctx, spec, done) == webpage.Refuse
+}
+
+func (in *Inspector) judgeSaved(ctx context.Context, spec *request.Spec, done *transfer.State) webpage.Verdict {
+	if !done.Response.Page() {
+		return webpage.Accept
+	}
+	return webpage.JudgeSaved(spec, done.Response, in.savedHead(ctx, spec))
+}
+
+// DoubtsUnrecorded is like Disproves for a result of size bytes whose record has expired. If the result is HTML, the
 // source shows whether that is right.
 func (in *Inspector) DoubtsUnrecorded(ctx context.Context, spec *request.Spec, size int64) bool {
-	if size > maxPageSize {
+	if size > webpage.MaxSize {
 		return false
 	}
 	head := in.savedHead(ctx, spec)
@@ -33,7 +43,7 @@ func (in *Inspector) DoubtsUnrecorded(ctx context.Context, spec *request.Spec, s
 	}
 	now, err := in.Inspect(ctx, *spec, content.Validator{}, 0)
 	sendsFile := err == nil && !now.Response.Page() && now.Size != size
-	return sendsFile || webpage.WasSaved(spec, now.Response, head)
+	return sendsFile || webpage.JudgeSaved(spec, now.Response, head) == webpage.Refuse
 }
 
 // savedHead returns the first bytes of the destination, or nil if it cannot be read or may have any content.

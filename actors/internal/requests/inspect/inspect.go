@@ -61,7 +61,7 @@ func (in *Inspector) inspect(ctx context.Context, spec request.Spec, known conte
 		Name:      content.AnswerName(answer.Shown, spec.Source.URL()),
 		Unchanged: isKnown(known, answer),
 	}
-	if webpage.Misnames(spec.Source, answer.Shown) {
+	if webpage.JudgeName(spec.Source, answer.Shown) != webpage.Accept {
 		found.Name = ""
 	}
 	if read > 0 && !found.Unchanged {

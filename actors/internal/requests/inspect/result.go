@@ -25,11 +25,11 @@ func (in *Inspector) CheckResult(ctx context.Context, spec *request.Spec, done *
 	if err != nil {
 		return backend.AsError(err)
 	}
-	if err := done.CheckResult(there); err != nil || !in.Doubts(ctx, spec, done) {
+	if err := done.CheckResult(there); err != nil || !in.Disproves(ctx, spec, done) {
 		return err
 	}
 	return errcode.Invalid(errcode.IDConflict, "id",
-		"transfer %s has completed, but its result may be a web page or incomplete; use another id, and overwrite the file", done.Spec.ID)
+		"transfer %s has completed, but its result is a web page or is still compressed; use another id, and overwrite the file", done.Spec.ID)
 }
 
 func (in *Inspector) resultFile(ctx context.Context, spec *request.Spec, done *transfer.State) (filemove.File, error) {

@@ -74,8 +74,12 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 		return false
 	}
 	recorded := last != nil && last.State.Gen.Token == there.Token
-	if recorded && in.Inspector.Doubts(ctx, &t.Spec, &last.State) {
+	if recorded && in.Inspector.Disproves(ctx, &t.Spec, &last.State) {
 		return false
+	}
+	var doubt *errcode.Error // it stays with the result
+	if recorded && last.State.Doubtful() {
+		doubt = last.State.Warning()
 	}
 	if !recorded && onlyReads(&t.Spec) && in.Inspector.DoubtsUnrecorded(ctx, &t.Spec, there.Size) {
 		return false
@@ -87,6 +91,7 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 	if remembered == nil && !t.Spec.Source.Scheme().IsStore() {
 		// No server is queried here; callers that need that check use FindResult.
 		t.FindResult(inspect.AsDestination(there), content.Response{}, content.Validator{})
+		t.Gen.Warning = doubt
 		return true
 	}
 	c, err := in.Inspector.CompareWith(ctx, &t.Spec, inspect.AsDestination(there), remembered, current.Policy{Adopt: true, Strictness: current.ByContent})
@@ -94,6 +99,7 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 		return false
 	}
 	t.FindResult(inspect.AsDestination(there), c.Response, c.Source.Validator)
+	t.Gen.Warning = doubt
 	return true
 }
 

@@ -1,0 +1,74 @@
+package webpage
+
+import (
+	"path"
+	"regexp"
+	"strings"
+)
+
+// kind is the kind of content that a name or a declared type indicates. Each kind is less like a page than the one before.
+type kind int
+
+const (
+	kindUnknown kind = iota
+	kindHTML
+	// kindText is a format that may contain HTML.
+	kindText
+	// kindData is a format that never starts with HTML, but may be text.
+	kindData
+	// kindBinary is a format that has binary data in its first bytes, or else "%PDF".
+	kindBinary
+)
+
+// Extensions by kind. Any other extension is no evidence, because the last segment of a page's URL may contain a dot,
+// as in /users/j.doe and /abs/2301.07041. For that reason, do not add one that also ends names or domains, such as js or br.
+const (
+	htmlExtensions = " html htm xhtml xht shtml "
+	textExtensions = " txt text log md rst xml sh bash ps1 bat py conf cfg ini out doc xls "
+	// The lines have packages and disks, tables, models, scientific data, and documents.
+	dataExtensions = " z cpio pkg vmdk bin dat data dump bak sig asc gpg pem crt der p12 torrent" +
+		" csv tsv json jsonl ndjson geojson yaml yml toml sql db mdb dbf arff sas7bdat xpt" +
+		" ckpt pt pth pb pkl pickle joblib model weights msgpack pdparams" +
+		" cdf grib grib2 grb grb2 bufr fits mat rds rdata rda dta sav segy sgy mseed mtx edf bdf" +
+		" fasta fastq fa fq fna faa vcf bed bedgraph gtf gff gff3 gbff mzml pdb cif mmcif sdf mol2" +
+		" rtf ics "
+	// The lines have archives, packages, images of disks, tables, models, scientific data, documents and media.
+	binaryExtensions = " zip zipx gz tgz bgz bz2 tbz tbz2 xz txz zst zstd tzst lz4 lz lzma lzo 7z rar tar cab" +
+		" deb udeb rpm ipk apk xapk aab aar ipa jar war whl egg conda gem crate nupkg vsix xpi crx" +
+		" msi msix msixbundle msu appx exe dll dmg appimage flatpak snap wasm" +
+		" iso img qcow2 vdi vhd vhdx ova squashfs sif wim" +
+		" sqlite sqlite3 duckdb mmdb parquet geoparquet orc avro arrow feather" +
+		" safetensors gguf ggml llamafile onnx tflite h5 keras npy npz tfrecord tfrecords mlmodel caffemodel nemo" +
+		" nc nc4 hdf hdf4 hdf5 he5 h5ad h5mu loom nwb shp shx gpkg fgb kmz pbf las laz e57 mbtiles pmtiles jp2 ecw" +
+		" bam bai cram crai bcf tbi sra 2bit bigwig bigbed fast5 pod5 dcm nii mgz mrc czi nd2 svs ndpi" +
+		" pdf epub mobi docx xlsx pptx ppt odt ods odp ttf otf woff woff2" +
+		" jpg jpeg png gif webp avif heic tif tiff bmp ico psd" +
+		" mp3 m4a aac flac ogg opus wav mp4 m4v mkv mov avi webm wmv mpg mpeg "
+)
+
+// archivePart matches the parts of a split archive, such as a.7z.001, a.tar.gz.part-aa and a.z01. A number alone is
+// not enough, because many DOIs end in one.
+var archivePart = regexp.MustCompile(`(?i)\.((7z|zip|rar|tar|t?gz|bz2|xz|zst|iso|img|gguf)[._-](part[._-]?)?([0-9]+|[a-z]{2})|[rz][0-9]{2})$`)
+
+func nameKind(name string) kind {
+	switch {
+	case hasExtension(name, htmlExtensions), strings.HasSuffix(name, ".html.gz"), strings.HasSuffix(name, ".html.bak"):
+		return kindHTML
+	case hasExtension(name, textExtensions):
+		return kindText
+	case hasExtension(name, dataExtensions):
+		return kindData
+	case hasExtension(name, binaryExtensions), archivePart.MatchString(path.Base(name)):
+		return kindBinary
+	}
+	return kindUnknown
+}
+
+// holdsAnyOutput reports whether users give such a name to whatever a command delivers.
+func holdsAnyOutput(name string) bool { return hasExtension(name, " txt text log out bak ") }
+
+// hasExtension reports whether a name has one of the extensions, each of which stands between spaces.
+func hasExtension(name, extensions string) bool {
+	extension := strings.ToLower(strings.TrimPrefix(path.Ext(name), "."))
+	return !strings.Contains(extension, " ") && strings.Contains(extensions, " "+extension+" ")
+}
