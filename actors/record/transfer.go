@@ -65,10 +65,13 @@ const (
 	formatNameLater = 12
 	// formatLinksAndModes is the format of syncs that follow links or copy modes where readers of format 12 cannot.
 	formatLinksAndModes = 13
+	// FormatLongLists is the format of syncs whose paths or checksums are stored outside the record. Readers of
+	// format 13 would select every file.
+	FormatLongLists = 14
 	// LastReleaseFormat is the newest format that LastRelease knows. Nodes that know fewer are refused.
 	LastReleaseFormat = formatLinksAndModes
 	// NewestFormat is the newest format that this version knows.
-	NewestFormat = formatLinksAndModes
+	NewestFormat = FormatLongLists
 )
 
 // LastRelease is the oldest release whose nodes can form a cluster with this version.
@@ -132,6 +135,9 @@ func specFormat(s *request.Spec) uint32 {
 // SyncFormat returns the format that the settings of a sync need, or 0 if readers of format 4 know them
 // all. It applies to the records of the sync and of its batches.
 func SyncFormat(s *syncs.Spec) uint32 {
+	if s.LongList.Name != "" {
+		return FormatLongLists
+	}
 	template := specFormat(&s.Template)
 	fromServer := !s.Template.Source.Scheme().IsLocal()
 	hasServer := fromServer || !s.Template.Destination.Scheme().IsLocal()

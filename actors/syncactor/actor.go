@@ -29,6 +29,7 @@ type syncActor struct {
 	timer  *time.Timer
 	// removers wait until the sync is deleted.
 	removers []*actor.PID
+	lists    listState
 }
 
 // New returns the actor of a sync.
@@ -45,6 +46,7 @@ func New(cfg *Config, start entity.Start) actor.Actor {
 func (a *syncActor) Restore(ctx actor.Context, body []byte) error {
 	a.Stopped(ctx)
 	a.sync = syncs.Sync{Name: a.At.ID, OnDemand: a.cfg.OnDemand}
+	a.lists = listState{}
 	if body == nil {
 		return nil
 	}
@@ -60,10 +62,16 @@ func (a *syncActor) Restore(ctx actor.Context, body []byte) error {
 	a.sync.Work = record.DecodeSyncWork(b.GetWork())
 	a.sync.Sealed = syncs.Sealed{Sync: b.GetSealed(), Preview: b.GetPreview().GetSealed()}
 	writer := a.Record.Envelope.GetOwner().GetIncarnation()
-	a.report(syncs.Recovered{
+	recovered := syncs.Recovered{
 		OtherProcess: writer != a.cfg.Self.Incarnation,
 		ByCommand:    record.LeftByCommand(a.Record.Envelope, a.cfg.Self.Node, state.Spec.Destroys() && state.Spec.OneOff()),
-	})
+	}
+	a.lists.unread = len(state.LongLists()) > 0
+	if a.lists.unread && !a.sync.AwaitsRequest() {
+		a.readLists(ctx, recovered)
+	} else {
+		a.report(recovered)
+	}
 	return nil
 }
 
@@ -73,11 +81,15 @@ func (a *syncActor) Encode() (proto.Message, error) { return a.encode(), nil }
 func (a *syncActor) encode() *recordpb.Sync {
 	b := record.EncodeSync(&a.sync.State, a.sync.Sealed)
 	b.Work = record.EncodeSyncWork(&a.sync.Work)
+	dropLongScopes(b)
 	return b
 }
 
 // Idle implements entity.Logic.
-func (a *syncActor) Idle() (bool, time.Time) { return a.sync.Idle() }
+func (a *syncActor) Idle() (bool, time.Time) {
+	idle, until := a.sync.Idle()
+	return idle && !a.lists.reading, until
+}
 
 // Stopped implements entity.Logic.
 func (a *syncActor) Stopped(ctx actor.Context) {
@@ -87,11 +99,13 @@ func (a *syncActor) Stopped(ctx actor.Context) {
 		owner.Refuse(ctx, to, record.OutcomeUnknown(a.At.ID))
 	}
 	a.removers = nil
+	a.refuseHeld(ctx, record.NotHere(a.At.ID))
 }
 
 // apply applies an event and queues its effects.
 func (a *syncActor) apply(ev syncs.Event) *errcode.Error {
 	c := syncs.Context{Now: time.Now(), Random: a.cfg.Random(), OwnerOf: a.cfg.OwnerOf, Nodes: a.cfg.Nodes(), Seal: a.seal}
+	lists := a.sync.LongLists()
 	next, effects, err := syncs.Apply(a.sync, ev, c)
 	a.sync = next
 	for _, effect := range effects {
@@ -104,11 +118,12 @@ func (a *syncActor) apply(ev syncs.Event) *errcode.Error {
 			a.Queue(effect)
 		}
 	}
+	a.queueListChanges(lists)
 	return err
 }
 
 func (a *syncActor) seal(spec *syncs.Spec) ([]byte, *errcode.Error) {
-	sealed, err := record.SealSync(spec, a.At.Key(), a.cfg.Records.Sealer)
+	sealed, err := record.SealSync(spec.WithoutLongList(), a.At.Key(), a.cfg.Records.Sealer)
 	if err != nil {
 		return nil, backend.AsError(err)
 	}
@@ -121,7 +136,10 @@ func (a *syncActor) report(ev syncs.Event) {
 }
 
 // HandleRequest implements entity.Logic.
-func (a *syncActor) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (a *syncActor) HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+	if a.holdForLists(ctx, r, to) {
+		return nil
+	}
 	if r.Op == message.OpGet {
 		return a.show(to)
 	}
@@ -154,6 +172,7 @@ func (a *syncActor) show(to *actor.PID) *errcode.Error {
 		return syncs.NotFound(a.At.ID)
 	}
 	shown := record.EncodeSync(a.sync.Shown(), a.sync.Sealed)
+	dropLongScopes(shown)
 	shown.Node = a.cfg.Self.Node
 	work := &a.sync.Work // the Explainer, Changes and takeover need a part of it
 	shown.Work = record.EncodeSyncWork(&syncs.Work{Open: work.Open, Done: work.Done, Announce: work.Announce})
@@ -178,9 +197,14 @@ func (a *syncActor) decode(r *message.EntityRequest) (syncs.Event, *errcode.Erro
 		if err != nil {
 			return nil, record.Quarantined(a.At, err)
 		}
+		sealed := call.GetSealed()
+		var failure *errcode.Error
+		if spec.LongList.Name != "" {
+			sealed, failure = a.seal(spec)
+		}
 		return syncs.Create{
 			Spec:     spec,
-			Sealed:   call.GetSealed(),
+			Sealed:   sealed,
 			Replace:  call.GetReplace(),
 			BasedOn:  call.GetBasedOn(),
 			Run:      call.GetRun(),
@@ -188,7 +212,7 @@ func (a *syncActor) decode(r *message.EntityRequest) (syncs.Event, *errcode.Erro
 			Disks:    record.DecodeDisks(call.GetDisks()),
 			Takeover: record.DecodeSourceChange(call.GetTakeover()),
 			By:       call.GetCaller(),
-		}, nil
+		}, failure
 	case message.OpRun:
 		return syncs.RequestRun{
 			DryRun:    call.GetDryRun(),
@@ -217,9 +241,14 @@ func (a *syncActor) decode(r *message.EntityRequest) (syncs.Event, *errcode.Erro
 }
 
 // HandleResult implements entity.Logic.
-func (a *syncActor) HandleResult(_ actor.Context, msg any) {
-	if ev, ok := msg.(syncs.Event); ok {
-		a.report(ev)
+func (a *syncActor) HandleResult(ctx actor.Context, msg any) {
+	switch msg := msg.(type) {
+	case syncs.Event:
+		a.report(msg)
+	case listsRead:
+		a.onListsRead(ctx, msg)
+	case listsChanged:
+		a.onListsChanged(ctx, msg)
 	}
 }
 
@@ -240,6 +269,10 @@ func (a *syncActor) Perform(ctx actor.Context, effect any) {
 		a.Go(ctx, func(context.Context) any {
 			return syncs.PlanEnded{Plan: e.Plan, Err: w.plan(w.ctx, &e, report)}
 		})
+	case storeList:
+		a.storeList(ctx, e)
+	case removeList:
+		a.removeList(ctx, e)
 	case syncs.EndActivity:
 		a.endActivity()
 	case syncs.DeleteBatches:

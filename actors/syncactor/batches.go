@@ -37,7 +37,10 @@ func (w *worker) pollBatch(
 	case syncs.CancelBatch:
 		return w.cfg.askBatch(ctx, r.ID, message.OpCancel, &recordpb.Batch{})
 	}
-	spec := *pass.Spec
+	spec, failure := w.batchSpec(ctx, pass, r.Plan)
+	if failure != nil {
+		return nil, record.Quarantined(batchAt(r.ID), failure)
+	}
 	spec.Template.Traceparent = w.spans.Traceparent(&pass.Run) // for the transfers of large files
 	sealed, err := record.SealSync(&spec, batchAt(r.ID).Key(), w.cfg.Records.Sealer)
 	if err != nil {

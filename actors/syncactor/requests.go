@@ -69,6 +69,9 @@ func (s *Requests) Update(ctx context.Context, name string, change func(*syncs.S
 		if old.Draft {
 			return nil, syncs.NotFound(name)
 		}
+		if err := s.readLists(ctx, &old.State); err != nil {
+			return nil, err
+		}
 		spec, err := change(&old.Spec)
 		if err != nil {
 			return nil, err
@@ -140,6 +143,11 @@ func (s *Requests) check(ctx context.Context, spec *syncs.Spec) error {
 func syncAt(name string) record.Address { return record.Address{Kind: record.KindSync, ID: name} }
 
 func (s *Requests) call(ctx context.Context, name, op string, call *recordpb.SyncCall) (*syncs.State, error) {
+	if syncs.IsLongScope(call.GetFiles()) {
+		if err := s.RequireFormat(func() uint32 { return record.FormatLongLists }); err != nil {
+			return nil, err
+		}
+	}
 	call.Caller = caller.Name(ctx)
 	res := &recordpb.Sync{}
 	err := entity.Ask(ctx, s.Router, syncAt(name), op, call, res)

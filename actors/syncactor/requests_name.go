@@ -30,5 +30,10 @@ func (s *Requests) Name(ctx context.Context, spec *syncs.Spec, command string) (
 	case !errcode.Has(err, errcode.SyncNotFound):
 		return "", err
 	}
+	for _, other := range known {
+		if err := s.readLists(ctx, other); err != nil {
+			return "", err
+		}
+	}
 	return own.NameFor(command, known, s.OnDemand), nil
 }

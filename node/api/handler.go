@@ -155,6 +155,7 @@ func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []stri
 		connect.WithInterceptors(interceptor{svc, cfg.Called}, apigate.Interceptor{}),
 		connect.WithRecover(svc.recovered),
 	)
+	withLists := connect.WithHandlerOptions(options, connect.WithReadMaxBytes(apigate.MaxListRequest))
 	closed := http.NewServeMux()
 	serve := func(path string, make func() http.Handler) {
 		closed.Handle(path, apigate.WhenStarted(cfg.Started, onDemand(make)))
@@ -174,13 +175,13 @@ func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []stri
 	service(godwitv1connect.CompletionServiceName, func() (string, http.Handler) { return godwitv1connect.NewCompletionServiceHandler(svc, options) })
 	service(godwitv1connect.GroupServiceName, func() (string, http.Handler) { return godwitv1connect.NewGroupServiceHandler(svc, options) })
 	service(godwitv1connect.TaskServiceName, func() (string, http.Handler) { return godwitv1connect.NewTaskServiceHandler(svc, options) })
-	service(godwitv1connect.PlaceServiceName, func() (string, http.Handler) { return godwitv1connect.NewPlaceServiceHandler(svc, options) })
+	service(godwitv1connect.PlaceServiceName, func() (string, http.Handler) { return godwitv1connect.NewPlaceServiceHandler(svc, withLists) })
 	if cfg.Remotes != nil {
 		service(godwitv1connect.RemoteServiceName, func() (string, http.Handler) { return godwitv1connect.NewRemoteServiceHandler(svc, options) })
 	}
 	if cfg.Syncs != nil {
 		service(godwitv1connect.SyncServiceName, func() (string, http.Handler) {
-			return godwitv1connect.NewSyncServiceHandler(syncService{svc, cfg.Syncs}, options)
+			return godwitv1connect.NewSyncServiceHandler(syncService{svc, cfg.Syncs}, withLists)
 		})
 	}
 	if cfg.Warm != nil {

@@ -16,7 +16,7 @@ import (
 )
 
 // maxInspected is the maximum number of content bytes in a response.
-const maxInspected = 4 << 20
+const maxInspected = 32 << 20
 
 func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.InspectSourceRequest]) (*connect.Response[pb.InspectSourceResponse], error) {
 	read := req.Msg.GetReadBytes()
@@ -24,7 +24,7 @@ func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.Ins
 		return nil, &errcode.Error{
 			Code:    errcode.SizeInvalid,
 			Field:   "readBytes",
-			Message: "the number of bytes to read must be 0 to 4 MiB",
+			Message: "the number of bytes to read must be 0 to 32 MiB",
 		}
 	}
 	asked := proto.CloneOf(req.Msg.GetTransfer())

@@ -8,6 +8,7 @@ import (
 	"mime"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,6 +24,14 @@ const MaxRequest = 3 << 19
 
 // bodyTimeout is how long a client may take to send its request's body.
 const bodyTimeout = 30 * time.Second
+
+// MaxListRequest and listTimeout take their place for the calls that may have a long list of paths or checksums.
+const (
+	MaxListRequest = 64 << 20
+	listTimeout    = 5 * time.Minute
+)
+
+var listCalls = []protoreflect.Name{"CreateSync", "UpdateSync", "NameSync", "RunSync", "ComparePlaces", "PlanRemoval"}
 
 // envelopeSize is the length of the frame around a message of a stream: one
 // byte of flags, four of length.
@@ -125,15 +134,21 @@ func checkStream(r *http.Request, frame framing) *errcode.Error {
 // strictly match the called method. A client that never ends its body times out, because these
 // calls carry only one message.
 func checkBody(w http.ResponseWriter, r *http.Request, frame framing) *errcode.Error {
+	limit := int64(MaxRequest)
+	timeout := bodyTimeout
+	if slices.Contains(listCalls, methodOf(r.URL.Path).Name()) {
+		limit = MaxListRequest
+		timeout = listTimeout
+	}
 	deadline := http.NewResponseController(w)
 	// The error is ignored, because only tests have connections without deadlines.
-	_ = deadline.SetReadDeadline(time.Now().Add(bodyTimeout))
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxRequest))
+	_ = deadline.SetReadDeadline(time.Now().Add(timeout))
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, limit))
 	_ = deadline.SetReadDeadline(time.Time{})
 	var tooLarge *http.MaxBytesError
 	switch {
 	case errors.As(err, &tooLarge):
-		return errcode.Errorf(errcode.TooLarge, "a request has at most %d bytes", MaxRequest)
+		return errcode.Errorf(errcode.TooLarge, "a request has at most %d bytes", limit)
 	case err != nil:
 		return &errcode.Error{Code: errcode.JSON, Message: "the request body was cut off or timed out", Err: err}
 	}

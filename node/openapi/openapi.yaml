@@ -4757,7 +4757,7 @@ components:
         lastModified:
           type: string
         readBytes:
-          description: How many bytes of the content to return, at most 4 MiB; none when 0.
+          description: How many bytes of the content to return, at most 32 MiB; none when 0.
           format: int64
           type: string
         transfer:

@@ -36,8 +36,8 @@ const (
 	incarnationHeader = "Godwit-Incarnation"
 	timeoutHeader     = "Godwit-Timeout"
 
-	// maxBody bounds requests and responses, in bytes.
-	maxBody = 16 << 20
+	// maxBody bounds requests and responses, in bytes. The largest has the list of paths and checksums of a sync.
+	maxBody = 64 << 20
 	// maxWait bounds calls whose context ends later or never.
 	maxWait = time.Minute
 	// dialTimeout bounds connecting, and then the TLS handshake.

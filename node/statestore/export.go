@@ -79,6 +79,9 @@ func (c *copyWriter) sync(ctx context.Context, records storage.RecordStore, obje
 	for range maxIndexChanges {
 		s := syncOf(rec)
 		if !record.MayDeliverOnce(s) {
+			if err := copyLists(ctx, objects, s, write); err != nil {
+				return fmt.Errorf("read the lists of %s: %w", rec.Key, err)
+			}
 			return c.record(rec.Key, rec.Body)
 		}
 		if err := pages.Open(objects, pagePrefix(s)).Each(ctx, isNew, write); err != nil {
@@ -95,6 +98,14 @@ func (c *copyWriter) sync(ctx context.Context, records storage.RecordStore, obje
 		rec = now.Record
 	}
 	return fmt.Errorf("the index of %s keeps changing; pause that sync, and export again", rec.Key)
+}
+
+// copyLists writes the long lists of a sync, which are part of its settings. The sync may be nil.
+func copyLists(ctx context.Context, objects pages.Objects, s *recordpb.Sync, write func(key string, body []byte) error) error {
+	if s.GetMinFormat() < record.FormatLongLists {
+		return nil
+	}
+	return pages.Open(objects, pagePrefix(s)).Each(ctx, pages.IsList, write)
 }
 
 // syncOf returns nil for a record that this version cannot read.

@@ -2,6 +2,8 @@ package statestore
 
 import (
 	"bytes"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -86,5 +88,27 @@ func TestBackupHasThePagesOfAFeed(t *testing.T) {
 		if entries, err := pages.Open(to, prefix).Get(ctx, ref); err != nil || len(entries) != 1 {
 			t.Errorf("the index in a %T has %v, %v; want the delivered file", to, entries, err)
 		}
+	}
+}
+
+func TestExportHasTheLongListOfAMirror(t *testing.T) {
+	ctx := t.Context()
+	w := newTestStore(t)
+	created := time.Unix(100, 0)
+	prefix := pages.Prefix("s", created)
+	list := syncs.List{Files: []string{"a", strings.Repeat("b", 5<<20)}}
+	name := list.Name()
+	if err := pages.Open(w.records, prefix).PutList(ctx, name, list); err != nil {
+		t.Fatal(err)
+	}
+	w.put(kindSync, "s", &recordpb.Sync{Id: "s", Created: record.Timestamp(created), MinFormat: record.FormatLongLists})
+	text, _ := export(t, w.records)
+	restored := newTestStore(t)
+	if _, err := ImportRecords(ctx, restored.records, bytes.NewReader(text), ImportConfig{Replace: true}); err != nil {
+		t.Fatal(err)
+	}
+	got, err := pages.Open(restored.records, prefix).Lists(ctx, map[string]syncs.List{name: {}})
+	if err != nil || !slices.Equal(got[name].Files, list.Files) {
+		t.Errorf("the restored list has %d paths, want the 2 exported ones; %v", len(got[name].Files), err)
 	}
 }

@@ -205,7 +205,7 @@ func syncSettings(spec *syncs.Spec) *pb.Sync {
 	m.Name = namespace.Plain(spec.Name)
 	m.DryRun = spec.DryRun
 	m.Links = max(m.GetLinks(), pb.Sync_SKIP)
-	m.Filter.FileCount = int32(len(spec.Filter.Files))
+	m.Filter.FileCount = max(int32(len(spec.Filter.Files)), int32(spec.LongList.Paths))
 	m.Notifications = fromNotifications(spec.Notifications)
 	m.Template = fromTemplate(&spec.Template)
 	m.Template.Id = ""
@@ -230,7 +230,7 @@ func syncSettings(spec *syncs.Spec) *pb.Sync {
 func HiddenSettings(spec *syncs.Spec) (fields []string) {
 	t := &spec.Template
 	for field, set := range map[string]bool{
-		"checksums":                    len(spec.Checksums) > 0,
+		"checksums":                    len(spec.Checksums) > 0 || spec.LongList.Checksums > 0,
 		"template.objectHeaders":       len(t.ObjectHeaders) > 0,
 		"template.source.headers":      len(t.Source.Headers) > 0,
 		"template.source.network":      t.Source.Network != place.Network{},

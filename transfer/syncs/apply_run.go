@@ -424,7 +424,7 @@ func (m *machine) endPreview(status Status, reason string, err *errcode.Error) {
 	run.Status = status
 	run.Reason = reason
 	run.Err = err
-	run.Files = nil
+	run.dropFiles()
 	run.Finished = m.Now.UTC()
 	m.persist()
 	m.endActivity()
@@ -442,7 +442,7 @@ func (m *machine) endRun(status Status, reason string, index Table) {
 	m.passOnDisks(run)
 	run.Finished = m.Now.UTC()
 	run.InFlight = 0
-	run.Files = nil
+	run.dropFiles()
 	run.Binding = nil
 	run.Current = ""
 	m.renewEventSalt(run)

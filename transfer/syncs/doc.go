@@ -122,6 +122,6 @@
 //  4. The state machine: apply.go, apply_requests.go, apply_activity.go, apply_run.go, apply_dispatch.go and
 //     apply_events.go.
 //  5. As needed: scope.go (runs of named paths), preview.go (dry runs), rename.go, source_change.go, identity.go (the
-//     names of the syncs of commands), history.go, outage.go (--retry-for), order.go and silence.go
-//     (--expect-every).
+//     names of the syncs of commands), history.go, outage.go (--retry-for), order.go, silence.go
+//     (--expect-every) and lists.go (long lists of paths and checksums).
 package syncs

@@ -74,6 +74,7 @@ func (s *Spec) Selection() Selection {
 	selection := s.Filter.Compile()
 	selection.Done = parseDonePattern(s.DoneFile)
 	selection.err = cmp.Or(
+		s.checkListIsRead(),
 		s.Filter.checkRelativeTo(s.Template.Source.URL(), "source"),
 		s.Filter.checkRelativeTo(s.Template.Destination.URL(), "destination"),
 		selection.err,

@@ -31,7 +31,7 @@ var identityFields = map[string]func(*syncs.Spec){
 
 // optionFields has the other fields, by the struct that contains them.
 var optionFields = map[string]string{
-	"": "Name Compare IfExists Delete MaxDelete BackupDir Perms StableFor DryRun Checksums Every Cron ExpectEvery Task Notifications Binding Order",
+	"": "Name Compare IfExists Delete MaxDelete BackupDir Perms StableFor DryRun Checksums LongList Every Cron ExpectEvery Task Notifications Binding Order",
 	"Options.": `KeepRuns Update EmptyDirs BackupSuffix DeleteExcluded IgnoreErrors SkipArchived SortFirst AnyIndex ArchiveDir
 		RemoveSourceDirs Outbox RequireListed`,
 	"Template.": `ID Direction Mirrors Method Body ContinueFrom Previous Settings SHA256 Declared WantSHA256 RemoteTime RandomAccess

@@ -10,7 +10,7 @@ import (
 // A partial run covers only named paths. It asks both ends for those paths instead of listing them, and keeps the other
 // pages of the index by reference. It deletes nothing, and does not count as the last success.
 
-// maxScope limits the paths of a [Scope] in bytes, because they are stored in a record.
+// maxScope limits the paths of a [Scope] that a record holds, in bytes.
 const maxScope = 512 << 10
 
 // Scope says what a run covers, and for whom. The zero value is a scheduled run.
@@ -20,6 +20,8 @@ type Scope struct {
 	// Partial means that the run covers only Files, which are sorted. An ended run does not keep them.
 	Partial bool     `record:"partial"`
 	Files   []string `record:"files"`
+	// LongList is the name of Files if they are stored outside the record, and otherwise "".
+	LongList string `record:"long_list"`
 	// Retry means that Files are those that have failed in the run before.
 	Retry bool `record:"retry"`
 }
@@ -35,28 +37,44 @@ func requestedScope(paths []string) (Scope, *errcode.Error) {
 			return Scope{}, errcode.Invalid(e.Code, field, "%.80q: %s; paths are relative to the source", path, e.Message)
 		}
 	}
-	scope := Scope{Requested: true, Partial: len(paths) > 0, Files: slices.Compact(slices.Sorted(slices.Values(paths)))}
-	if scope.tooLarge() {
-		return Scope{}, errcode.Invalid(errcode.TooLarge, field, "the paths have more than 512 KiB; split the list, or run the whole sync")
-	}
-	return scope, nil
+	scope := Scope{Requested: true, Partial: len(paths) > 0}
+	scope.setFiles(slices.Clone(paths))
+	return scope, List{Files: scope.Files}.checkSize(field)
 }
 
-func (s Scope) tooLarge() bool {
-	size := 0
-	for _, path := range s.Files {
-		size += len(path) + 1
+// setFiles sorts paths, and makes them the files of a scope that has none.
+func (s *Scope) setFiles(paths []string) {
+	slices.Sort(paths)
+	s.Files = slices.Compact(paths)
+	if IsLongScope(s.Files) {
+		s.LongList = List{Files: s.Files}.Name()
 	}
-	return size > maxScope
+}
+
+// IsLongScope reports whether the paths of a run are stored outside the record.
+func IsLongScope(paths []string) bool { return textSize(paths)+len(paths) > maxScope }
+
+// dropFiles forgets the paths of a run that has ended.
+func (s *Scope) dropFiles() {
+	s.Files = nil
+	s.LongList = ""
+}
+
+// canJoin reports whether a request may share a queued run. A program that requests one path after another during
+// a pause would have a long list stored again for each of them, so short lists do not add up to a long one.
+func (s Scope) canJoin(queued Scope) bool {
+	both := s.with(queued)
+	if s.LongList == "" {
+		return both.LongList == "" || both.LongList == queued.LongList
+	}
+	return List{Files: both.Files}.checkSize("") == nil
 }
 
 // with returns the scope of one run that serves for two.
 func (s Scope) with(o Scope) Scope {
 	both := Scope{Requested: s.Requested || o.Requested, Partial: s.Partial && o.Partial, Retry: s.Retry && o.Retry}
 	if both.Partial {
-		both.Files = slices.Concat(s.Files, o.Files)
-		slices.Sort(both.Files)
-		both.Files = slices.Compact(both.Files)
+		both.setFiles(slices.Concat(s.Files, o.Files))
 	}
 	return both
 }
@@ -96,8 +114,8 @@ func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 		m.renewOrder()
 		m.requestRun(m.allowRuns)
 		return nil
-	case m.Queued && m.QueuedScope.with(scope).tooLarge():
-		return m.refuse(errcode.State, "512 KiB of paths already wait for the next run; try again when it has started")
+	case m.Queued && !scope.canJoin(m.QueuedScope):
+		return m.refuse(errcode.State, "too many paths already wait for the next run; try again when it has started")
 	}
 	if ev.Binding != nil {
 		m.bind(ev.Binding)

@@ -14,7 +14,7 @@ func (s *State) FailedPaths(failed func(*Run) iter.Seq2[[]Entry, error]) ([]stri
 	if err := s.checkRetry(); err != nil {
 		return nil, err
 	}
-	var scope Scope
+	var list List
 	for entries, err := range failed(s.Last()) {
 		if err != nil {
 			return nil, err
@@ -26,16 +26,16 @@ func (s *State) FailedPaths(failed func(*Run) iter.Seq2[[]Entry, error]) ([]stri
 			case !utf8.ValidString(e.Path) || CheckPath(e.Path) != nil:
 				return nil, s.needsWholeRun("a failed file has a name that only a listing can find")
 			}
-			scope.Files = append(scope.Files, e.Path)
+			list.Files = append(list.Files, e.Path)
 		}
-		if scope.tooLarge() {
-			return nil, s.needsWholeRun("the paths of the failed files have more than 512 KiB")
+		if list.checkSize("") != nil {
+			return nil, s.needsWholeRun("too many files have failed")
 		}
 	}
-	if len(scope.Files) == 0 {
+	if len(list.Files) == 0 {
 		return nil, s.needsWholeRun("no file has failed in the last run")
 	}
-	return scope.Files, nil
+	return list.Files, nil
 }
 
 func (s *State) checkRetry() *errcode.Error {

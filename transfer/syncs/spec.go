@@ -24,8 +24,7 @@ import (
 // Limits of a Spec.
 const (
 	maxSyncName = 64
-	// maxListed limits the total size of the patterns, paths and checksums in bytes, because they
-	// are stored in a record.
+	// maxListed limits the total size of the patterns, paths and checksums that a record holds, in bytes.
 	maxListed = 1 << 20
 )
 
@@ -62,7 +61,9 @@ type Spec struct {
 	DryRun bool `record:"dry_run"`
 	// Checksums are the declared digests by path.
 	Checksums map[string]content.Checksum
-	Options   `option:",inline"`
+	// LongList is set by [Normalize] if Filter.Files and Checksums are stored outside the record.
+	LongList ListRef `record:"long_list,omitempty"`
+	Options  `option:",inline"`
 
 	// Every and Cron are the schedule. If neither is set, the sync runs only on request.
 	Every time.Duration `option:"every"`
@@ -449,12 +450,8 @@ func normalizeBackupDir(s *Spec) *errcode.Error {
 // normalizeLists checks patterns, paths and checksums.
 func normalizeLists(s *Spec) *errcode.Error {
 	f := &s.Filter
-	size := 0
 	for _, list := range []*[]string{&f.Include, &f.Exclude, &f.Files} {
 		*list = slices.Compact(slices.Sorted(slices.Values(*list)))
-		for _, text := range *list {
-			size += len(text)
-		}
 	}
 	for _, path := range f.Files {
 		if e := CheckPath(strings.TrimSuffix(path, "/")); e != nil {
@@ -471,11 +468,10 @@ func normalizeLists(s *Spec) *errcode.Error {
 			return errcode.Invalid(e.Code, "checksums", "%.80q: %s", path, e.Message)
 		}
 		sums[path] = sum
-		size = size + len(path) + len(sum.Digits)
 	}
 	s.Checksums = sums
-	if size > maxListed {
-		return errcode.Invalid(errcode.TooLarge, "filter", "patterns, paths and checksums have %d bytes together, more than the limit of 1 MiB; split the sync by subfolder", size)
+	if e := s.noteLongList(); e != nil {
+		return e
 	}
 	selection := s.Selection()
 	return selection.Err()

@@ -13,8 +13,12 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxDocument bounds a list, a Metalink or a file of checksums on a server, in bytes.
-const maxDocument = 4 << 20
+const (
+	// maxDocument bounds a list, a Metalink or a file of checksums on a server, in bytes.
+	maxDocument = 32 << 20
+	// shortDocument is the most that a node of 0.7.0 agrees to read.
+	shortDocument = 4 << 20
+)
 
 // documentReader reads lists, Metalinks and files of checksums, here or on a server.
 type documentReader struct {
@@ -47,15 +51,18 @@ func (d *documentReader) read(ctx context.Context, s *session.Session, flag, at 
 	template.BodySource = nil
 	template.Mirrors = nil
 	template.ExpectedSize = nil
-	found, err := submit.InspectWhileBusy(ctx, s, template, &pb.InspectSourceRequest{ReadBytes: maxDocument}, func(line string) {
+	warn := func(line string) {
 		if !d.Quiet.Quiet {
 			d.App.Warn(line)
 		}
-	})
-	if len(found.GetContent()) >= maxDocument {
-		return nil, cli.Usagef("%s has %s or more; download it first, and name the file", cli.Printable(place.FileName(at)), cli.HumanBytes(maxDocument))
 	}
-	return found.GetContent(), err
+	for _, limit := range []int{shortDocument, maxDocument} {
+		found, err := submit.InspectWhileBusy(ctx, s, template, &pb.InspectSourceRequest{ReadBytes: int64(limit)}, warn)
+		if len(found.GetContent()) < limit {
+			return found.GetContent(), err
+		}
+	}
+	return nil, cli.Usagef("%s has %s or more; download it first, and name the file", cli.Printable(place.FileName(at)), cli.HumanBytes(maxDocument))
 }
 
 // shownDocument returns the path of a document, or its URL without secrets.

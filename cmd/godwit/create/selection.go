@@ -9,6 +9,9 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
+// maxPathFile bounds a file of patterns or paths, in bytes. Its lines may repeat the path of the source.
+const maxPathFile = 64 << 20
+
 // selector converts the flags that select files, and their lists, to a filter.
 type selector struct {
 	*invocation
@@ -62,7 +65,7 @@ func (sel *selector) readLists(flag string, names []string, read func(cli.File) 
 	}
 	var all []string
 	for _, name := range names {
-		items, err := read(cli.File{Flag: flag, Name: name, Stdin: sel.App.Stdin})
+		items, err := read(cli.File{Flag: flag, Name: name, Stdin: sel.App.Stdin, MaxSize: maxPathFile})
 		if err != nil {
 			return nil, err
 		}

@@ -5011,7 +5011,7 @@ type InspectSourceRequest struct {
 	// earlier response.
 	Etag         string `protobuf:"bytes,2,opt,name=etag,proto3" json:"etag,omitempty"`
 	LastModified string `protobuf:"bytes,3,opt,name=last_modified,json=lastModified,proto3" json:"last_modified,omitempty"`
-	// How many bytes of the content to return, at most 4 MiB; none when 0.
+	// How many bytes of the content to return, at most 32 MiB; none when 0.
 	ReadBytes     int64 `protobuf:"varint,4,opt,name=read_bytes,json=readBytes,proto3" json:"read_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -857,7 +857,9 @@ type SyncScope struct {
 	Partial   bool                   `protobuf:"varint,2,opt,name=partial,proto3" json:"partial,omitempty"`
 	Files     []string               `protobuf:"bytes,3,rep,name=files,proto3" json:"files,omitempty"`
 	// The files are those that have failed in the run before.
-	Retry         bool `protobuf:"varint,4,opt,name=retry,proto3" json:"retry,omitempty"`
+	Retry bool `protobuf:"varint,4,opt,name=retry,proto3" json:"retry,omitempty"`
+	// The name of the stored list that takes the place of files.
+	LongList      string `protobuf:"bytes,5,opt,name=long_list,json=longList,proto3" json:"long_list,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -920,6 +922,75 @@ func (x *SyncScope) GetRetry() bool {
 	return false
 }
 
+func (x *SyncScope) GetLongList() string {
+	if x != nil {
+		return x.LongList
+	}
+	return ""
+}
+
+// SyncListRef stands for paths and checksums that are stored beside the pages of a sync.
+type SyncListRef struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The numbers of paths and of checksums.
+	Paths         int64 `protobuf:"varint,2,opt,name=paths,proto3" json:"paths,omitempty"`
+	Checksums     int64 `protobuf:"varint,3,opt,name=checksums,proto3" json:"checksums,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SyncListRef) Reset() {
+	*x = SyncListRef{}
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncListRef) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncListRef) ProtoMessage() {}
+
+func (x *SyncListRef) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncListRef.ProtoReflect.Descriptor instead.
+func (*SyncListRef) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *SyncListRef) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SyncListRef) GetPaths() int64 {
+	if x != nil {
+		return x.Paths
+	}
+	return 0
+}
+
+func (x *SyncListRef) GetChecksums() int64 {
+	if x != nil {
+		return x.Checksums
+	}
+	return 0
+}
+
 // SyncSourceChange is the state of an index that was made with another source.
 type SyncSourceChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -946,7 +1017,7 @@ type SyncSourceChange struct {
 
 func (x *SyncSourceChange) Reset() {
 	*x = SyncSourceChange{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -958,7 +1029,7 @@ func (x *SyncSourceChange) String() string {
 func (*SyncSourceChange) ProtoMessage() {}
 
 func (x *SyncSourceChange) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -971,7 +1042,7 @@ func (x *SyncSourceChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncSourceChange.ProtoReflect.Descriptor instead.
 func (*SyncSourceChange) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{9}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SyncSourceChange) GetPending() bool {
@@ -1066,7 +1137,7 @@ type SyncPreview struct {
 
 func (x *SyncPreview) Reset() {
 	*x = SyncPreview{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1078,7 +1149,7 @@ func (x *SyncPreview) String() string {
 func (*SyncPreview) ProtoMessage() {}
 
 func (x *SyncPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1091,7 +1162,7 @@ func (x *SyncPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncPreview.ProtoReflect.Descriptor instead.
 func (*SyncPreview) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{10}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SyncPreview) GetSealed() []byte {
@@ -1153,7 +1224,7 @@ type SyncWork struct {
 
 func (x *SyncWork) Reset() {
 	*x = SyncWork{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[11]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1165,7 +1236,7 @@ func (x *SyncWork) String() string {
 func (*SyncWork) ProtoMessage() {}
 
 func (x *SyncWork) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[11]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1178,7 +1249,7 @@ func (x *SyncWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncWork.ProtoReflect.Descriptor instead.
 func (*SyncWork) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{11}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SyncWork) GetOpen() []*SyncBatch {
@@ -1271,7 +1342,7 @@ type SyncBatch struct {
 
 func (x *SyncBatch) Reset() {
 	*x = SyncBatch{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[12]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1283,7 +1354,7 @@ func (x *SyncBatch) String() string {
 func (*SyncBatch) ProtoMessage() {}
 
 func (x *SyncBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[12]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1296,7 +1367,7 @@ func (x *SyncBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncBatch.ProtoReflect.Descriptor instead.
 func (*SyncBatch) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{12}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SyncBatch) GetId() string {
@@ -1375,7 +1446,7 @@ type SyncRun struct {
 
 func (x *SyncRun) Reset() {
 	*x = SyncRun{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[13]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1387,7 +1458,7 @@ func (x *SyncRun) String() string {
 func (*SyncRun) ProtoMessage() {}
 
 func (x *SyncRun) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[13]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1400,7 +1471,7 @@ func (x *SyncRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncRun.ProtoReflect.Descriptor instead.
 func (*SyncRun) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{13}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SyncRun) GetNumber() int64 {
@@ -1685,7 +1756,7 @@ type SyncCursor struct {
 
 func (x *SyncCursor) Reset() {
 	*x = SyncCursor{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[14]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1697,7 +1768,7 @@ func (x *SyncCursor) String() string {
 func (*SyncCursor) ProtoMessage() {}
 
 func (x *SyncCursor) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[14]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1710,7 +1781,7 @@ func (x *SyncCursor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncCursor.ProtoReflect.Descriptor instead.
 func (*SyncCursor) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{14}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SyncCursor) GetAfter() []byte {
@@ -1871,7 +1942,7 @@ type SyncGap struct {
 
 func (x *SyncGap) Reset() {
 	*x = SyncGap{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[15]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1883,7 +1954,7 @@ func (x *SyncGap) String() string {
 func (*SyncGap) ProtoMessage() {}
 
 func (x *SyncGap) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[15]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1896,7 +1967,7 @@ func (x *SyncGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncGap.ProtoReflect.Descriptor instead.
 func (*SyncGap) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{15}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SyncGap) GetFolder() []byte {
@@ -1965,6 +2036,8 @@ type SyncSpec struct {
 	DoneFile         string                 `protobuf:"bytes,90,opt,name=done_file,json=doneFile,proto3" json:"done_file,omitempty"`
 	ExpectEveryNs    int64                  `protobuf:"varint,91,opt,name=expect_every_ns,json=expectEveryNs,proto3" json:"expect_every_ns,omitempty"`
 	RequireListed    bool                   `protobuf:"varint,100,opt,name=require_listed,json=requireListed,proto3" json:"require_listed,omitempty"`
+	// If this is set, only a SyncCall has files and checksums.
+	LongList *SyncListRef `protobuf:"bytes,270,opt,name=long_list,json=longList,proto3" json:"long_list,omitempty"`
 	// In the settings of a batch, the preview that its run is bound to.
 	Binding *SyncBinding `protobuf:"bytes,50,opt,name=binding,proto3" json:"binding,omitempty"`
 	// In the settings of a batch, the order of its run.
@@ -1975,7 +2048,7 @@ type SyncSpec struct {
 
 func (x *SyncSpec) Reset() {
 	*x = SyncSpec{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[16]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1987,7 +2060,7 @@ func (x *SyncSpec) String() string {
 func (*SyncSpec) ProtoMessage() {}
 
 func (x *SyncSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[16]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2000,7 +2073,7 @@ func (x *SyncSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncSpec.ProtoReflect.Descriptor instead.
 func (*SyncSpec) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{16}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SyncSpec) GetName() string {
@@ -2297,6 +2370,13 @@ func (x *SyncSpec) GetRequireListed() bool {
 	return false
 }
 
+func (x *SyncSpec) GetLongList() *SyncListRef {
+	if x != nil {
+		return x.LongList
+	}
+	return nil
+}
+
 func (x *SyncSpec) GetBinding() *SyncBinding {
 	if x != nil {
 		return x.Binding
@@ -2348,7 +2428,7 @@ type SyncCall struct {
 
 func (x *SyncCall) Reset() {
 	*x = SyncCall{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[17]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2360,7 +2440,7 @@ func (x *SyncCall) String() string {
 func (*SyncCall) ProtoMessage() {}
 
 func (x *SyncCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[17]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2373,7 +2453,7 @@ func (x *SyncCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncCall.ProtoReflect.Descriptor instead.
 func (*SyncCall) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{17}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SyncCall) GetSealed() []byte {
@@ -2501,7 +2581,7 @@ type SyncBinding struct {
 
 func (x *SyncBinding) Reset() {
 	*x = SyncBinding{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[18]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2513,7 +2593,7 @@ func (x *SyncBinding) String() string {
 func (*SyncBinding) ProtoMessage() {}
 
 func (x *SyncBinding) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[18]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2526,7 +2606,7 @@ func (x *SyncBinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncBinding.ProtoReflect.Descriptor instead.
 func (*SyncBinding) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{18}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SyncBinding) GetTable() []*PageRef {
@@ -2635,12 +2715,17 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x05first\x18\x01 \x01(\tR\x05first\x12\x12\n" +
 	"\x04part\x18\x02 \x01(\x03R\x04part\x12\x1f\n" +
 	"\vnames_files\x18\x03 \x01(\bR\n" +
-	"namesFiles\"o\n" +
+	"namesFiles\"\x8c\x01\n" +
 	"\tSyncScope\x12\x1c\n" +
 	"\trequested\x18\x01 \x01(\bR\trequested\x12\x18\n" +
 	"\apartial\x18\x02 \x01(\bR\apartial\x12\x14\n" +
 	"\x05files\x18\x03 \x03(\tR\x05files\x12\x14\n" +
-	"\x05retry\x18\x04 \x01(\bR\x05retry\"\xb4\x03\n" +
+	"\x05retry\x18\x04 \x01(\bR\x05retry\x12\x1b\n" +
+	"\tlong_list\x18\x05 \x01(\tR\blongList\"U\n" +
+	"\vSyncListRef\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05paths\x18\x02 \x01(\x03R\x05paths\x12\x1c\n" +
+	"\tchecksums\x18\x03 \x01(\x03R\tchecksums\"\xb4\x03\n" +
 	"\x10SyncSourceChange\x12\x18\n" +
 	"\apending\x18\x01 \x01(\bR\apending\x12/\n" +
 	"\x05index\x18\x02 \x03(\v2\x19.godwit.record.v1.PageRefR\x05index\x12 \n" +
@@ -2754,7 +2839,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
-	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\x95\r\n" +
+	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xd2\r\n" +
 	"\bSyncSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x122\n" +
 	"\btemplate\x18\x02 \x01(\v2\x16.godwit.record.v1.SpecR\btemplate\x12A\n" +
@@ -2804,7 +2889,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x06outbox\x18- \x01(\bR\x06outbox\x12\x1b\n" +
 	"\tdone_file\x18Z \x01(\tR\bdoneFile\x12&\n" +
 	"\x0fexpect_every_ns\x18[ \x01(\x03R\rexpectEveryNs\x12%\n" +
-	"\x0erequire_listed\x18d \x01(\bR\rrequireListed\x127\n" +
+	"\x0erequire_listed\x18d \x01(\bR\rrequireListed\x12;\n" +
+	"\tlong_list\x18\x8e\x02 \x01(\v2\x1d.godwit.record.v1.SyncListRefR\blongList\x127\n" +
 	"\abinding\x182 \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x122\n" +
 	"\x05order\x18\xa0\x01 \x01(\v2\x1b.godwit.record.v1.SyncOrderR\x05order\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
@@ -2848,7 +2934,7 @@ func file_godwit_record_v1_sync_proto_rawDescGZIP() []byte {
 	return file_godwit_record_v1_sync_proto_rawDescData
 }
 
-var file_godwit_record_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_godwit_record_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_godwit_record_v1_sync_proto_goTypes = []any{
 	(*Sync)(nil),                  // 0: godwit.record.v1.Sync
 	(*SyncOrder)(nil),             // 1: godwit.record.v1.SyncOrder
@@ -2859,95 +2945,97 @@ var file_godwit_record_v1_sync_proto_goTypes = []any{
 	(*SyncOpenEvents)(nil),        // 6: godwit.record.v1.SyncOpenEvents
 	(*SyncEventSeries)(nil),       // 7: godwit.record.v1.SyncEventSeries
 	(*SyncScope)(nil),             // 8: godwit.record.v1.SyncScope
-	(*SyncSourceChange)(nil),      // 9: godwit.record.v1.SyncSourceChange
-	(*SyncPreview)(nil),           // 10: godwit.record.v1.SyncPreview
-	(*SyncWork)(nil),              // 11: godwit.record.v1.SyncWork
-	(*SyncBatch)(nil),             // 12: godwit.record.v1.SyncBatch
-	(*SyncRun)(nil),               // 13: godwit.record.v1.SyncRun
-	(*SyncCursor)(nil),            // 14: godwit.record.v1.SyncCursor
-	(*SyncGap)(nil),               // 15: godwit.record.v1.SyncGap
-	(*SyncSpec)(nil),              // 16: godwit.record.v1.SyncSpec
-	(*SyncCall)(nil),              // 17: godwit.record.v1.SyncCall
-	(*SyncBinding)(nil),           // 18: godwit.record.v1.SyncBinding
-	nil,                           // 19: godwit.record.v1.SyncSpec.ChecksumsEntry
-	(*timestamppb.Timestamp)(nil), // 20: google.protobuf.Timestamp
-	(*PageRef)(nil),               // 21: godwit.record.v1.PageRef
-	(*Error)(nil),                 // 22: godwit.record.v1.Error
-	(*Counts)(nil),                // 23: godwit.record.v1.Counts
-	(*Spec)(nil),                  // 24: godwit.record.v1.Spec
-	(*Secret)(nil),                // 25: godwit.record.v1.Secret
-	(*TaskSpec)(nil),              // 26: godwit.record.v1.TaskSpec
-	(*Notification)(nil),          // 27: godwit.record.v1.Notification
+	(*SyncListRef)(nil),           // 9: godwit.record.v1.SyncListRef
+	(*SyncSourceChange)(nil),      // 10: godwit.record.v1.SyncSourceChange
+	(*SyncPreview)(nil),           // 11: godwit.record.v1.SyncPreview
+	(*SyncWork)(nil),              // 12: godwit.record.v1.SyncWork
+	(*SyncBatch)(nil),             // 13: godwit.record.v1.SyncBatch
+	(*SyncRun)(nil),               // 14: godwit.record.v1.SyncRun
+	(*SyncCursor)(nil),            // 15: godwit.record.v1.SyncCursor
+	(*SyncGap)(nil),               // 16: godwit.record.v1.SyncGap
+	(*SyncSpec)(nil),              // 17: godwit.record.v1.SyncSpec
+	(*SyncCall)(nil),              // 18: godwit.record.v1.SyncCall
+	(*SyncBinding)(nil),           // 19: godwit.record.v1.SyncBinding
+	nil,                           // 20: godwit.record.v1.SyncSpec.ChecksumsEntry
+	(*timestamppb.Timestamp)(nil), // 21: google.protobuf.Timestamp
+	(*PageRef)(nil),               // 22: godwit.record.v1.PageRef
+	(*Error)(nil),                 // 23: godwit.record.v1.Error
+	(*Counts)(nil),                // 24: godwit.record.v1.Counts
+	(*Spec)(nil),                  // 25: godwit.record.v1.Spec
+	(*Secret)(nil),                // 26: godwit.record.v1.Secret
+	(*TaskSpec)(nil),              // 27: godwit.record.v1.TaskSpec
+	(*Notification)(nil),          // 28: godwit.record.v1.Notification
 }
 var file_godwit_record_v1_sync_proto_depIdxs = []int32{
-	20, // 0: godwit.record.v1.Sync.created:type_name -> google.protobuf.Timestamp
-	20, // 1: godwit.record.v1.Sync.updated:type_name -> google.protobuf.Timestamp
-	13, // 2: godwit.record.v1.Sync.runs:type_name -> godwit.record.v1.SyncRun
-	21, // 3: godwit.record.v1.Sync.index:type_name -> godwit.record.v1.PageRef
-	20, // 4: godwit.record.v1.Sync.last_success:type_name -> google.protobuf.Timestamp
-	20, // 5: godwit.record.v1.Sync.next_run:type_name -> google.protobuf.Timestamp
-	11, // 6: godwit.record.v1.Sync.work:type_name -> godwit.record.v1.SyncWork
-	10, // 7: godwit.record.v1.Sync.preview:type_name -> godwit.record.v1.SyncPreview
-	9,  // 8: godwit.record.v1.Sync.source_change:type_name -> godwit.record.v1.SyncSourceChange
+	21, // 0: godwit.record.v1.Sync.created:type_name -> google.protobuf.Timestamp
+	21, // 1: godwit.record.v1.Sync.updated:type_name -> google.protobuf.Timestamp
+	14, // 2: godwit.record.v1.Sync.runs:type_name -> godwit.record.v1.SyncRun
+	22, // 3: godwit.record.v1.Sync.index:type_name -> godwit.record.v1.PageRef
+	21, // 4: godwit.record.v1.Sync.last_success:type_name -> google.protobuf.Timestamp
+	21, // 5: godwit.record.v1.Sync.next_run:type_name -> google.protobuf.Timestamp
+	12, // 6: godwit.record.v1.Sync.work:type_name -> godwit.record.v1.SyncWork
+	11, // 7: godwit.record.v1.Sync.preview:type_name -> godwit.record.v1.SyncPreview
+	10, // 8: godwit.record.v1.Sync.source_change:type_name -> godwit.record.v1.SyncSourceChange
 	8,  // 9: godwit.record.v1.Sync.queued_scope:type_name -> godwit.record.v1.SyncScope
 	6,  // 10: godwit.record.v1.Sync.open_events:type_name -> godwit.record.v1.SyncOpenEvents
-	18, // 11: godwit.record.v1.Sync.queued_binding:type_name -> godwit.record.v1.SyncBinding
+	19, // 11: godwit.record.v1.Sync.queued_binding:type_name -> godwit.record.v1.SyncBinding
 	5,  // 12: godwit.record.v1.Sync.past:type_name -> godwit.record.v1.SyncPastRun
-	20, // 13: godwit.record.v1.Sync.last_arrival:type_name -> google.protobuf.Timestamp
-	20, // 14: godwit.record.v1.Sync.awaited_since:type_name -> google.protobuf.Timestamp
-	22, // 15: godwit.record.v1.Sync.inherited_failure:type_name -> godwit.record.v1.Error
-	22, // 16: godwit.record.v1.Sync.inherited_doubt:type_name -> godwit.record.v1.Error
-	20, // 17: godwit.record.v1.Sync.acknowledged:type_name -> google.protobuf.Timestamp
+	21, // 13: godwit.record.v1.Sync.last_arrival:type_name -> google.protobuf.Timestamp
+	21, // 14: godwit.record.v1.Sync.awaited_since:type_name -> google.protobuf.Timestamp
+	23, // 15: godwit.record.v1.Sync.inherited_failure:type_name -> godwit.record.v1.Error
+	23, // 16: godwit.record.v1.Sync.inherited_doubt:type_name -> godwit.record.v1.Error
+	21, // 17: godwit.record.v1.Sync.acknowledged:type_name -> google.protobuf.Timestamp
 	2,  // 18: godwit.record.v1.Sync.queued_disks:type_name -> godwit.record.v1.SyncDisks
 	4,  // 19: godwit.record.v1.Sync.other_indexes:type_name -> godwit.record.v1.SyncDiskIndex
-	20, // 20: godwit.record.v1.Sync.outage_since:type_name -> google.protobuf.Timestamp
-	22, // 21: godwit.record.v1.Sync.outage_error:type_name -> godwit.record.v1.Error
+	21, // 20: godwit.record.v1.Sync.outage_since:type_name -> google.protobuf.Timestamp
+	23, // 21: godwit.record.v1.Sync.outage_error:type_name -> godwit.record.v1.Error
 	1,  // 22: godwit.record.v1.Sync.order:type_name -> godwit.record.v1.SyncOrder
-	20, // 23: godwit.record.v1.SyncOrder.time:type_name -> google.protobuf.Timestamp
+	21, // 23: godwit.record.v1.SyncOrder.time:type_name -> google.protobuf.Timestamp
 	3,  // 24: godwit.record.v1.SyncDisks.source:type_name -> godwit.record.v1.SyncDisk
 	3,  // 25: godwit.record.v1.SyncDisks.destination:type_name -> godwit.record.v1.SyncDisk
-	21, // 26: godwit.record.v1.SyncDiskIndex.index:type_name -> godwit.record.v1.PageRef
-	13, // 27: godwit.record.v1.SyncPastRun.run:type_name -> godwit.record.v1.SyncRun
+	22, // 26: godwit.record.v1.SyncDiskIndex.index:type_name -> godwit.record.v1.PageRef
+	14, // 27: godwit.record.v1.SyncPastRun.run:type_name -> godwit.record.v1.SyncRun
 	7,  // 28: godwit.record.v1.SyncOpenEvents.series:type_name -> godwit.record.v1.SyncEventSeries
-	21, // 29: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
-	20, // 30: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
-	13, // 31: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
-	9,  // 32: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
-	12, // 33: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
-	21, // 34: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
-	21, // 35: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
-	20, // 36: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
-	20, // 37: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
-	14, // 38: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
-	23, // 39: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
-	15, // 40: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
-	22, // 41: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
-	21, // 42: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
+	22, // 29: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
+	21, // 30: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
+	14, // 31: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
+	10, // 32: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
+	13, // 33: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
+	22, // 34: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
+	22, // 35: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
+	21, // 36: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
+	21, // 37: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
+	15, // 38: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
+	24, // 39: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
+	16, // 40: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
+	23, // 41: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
+	22, // 42: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
 	2,  // 43: godwit.record.v1.SyncRun.disks:type_name -> godwit.record.v1.SyncDisks
-	13, // 44: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
-	20, // 45: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
+	14, // 44: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
+	21, // 45: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
 	8,  // 46: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
-	20, // 47: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
-	18, // 48: godwit.record.v1.SyncRun.binding:type_name -> godwit.record.v1.SyncBinding
-	20, // 49: godwit.record.v1.SyncRun.acknowledged:type_name -> google.protobuf.Timestamp
-	22, // 50: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
-	24, // 51: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
-	25, // 52: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
-	19, // 53: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
-	26, // 54: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
-	27, // 55: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
-	18, // 56: godwit.record.v1.SyncSpec.binding:type_name -> godwit.record.v1.SyncBinding
-	1,  // 57: godwit.record.v1.SyncSpec.order:type_name -> godwit.record.v1.SyncOrder
-	9,  // 58: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
-	18, // 59: godwit.record.v1.SyncCall.binding:type_name -> godwit.record.v1.SyncBinding
-	2,  // 60: godwit.record.v1.SyncCall.disks:type_name -> godwit.record.v1.SyncDisks
-	21, // 61: godwit.record.v1.SyncBinding.table:type_name -> godwit.record.v1.PageRef
-	20, // 62: godwit.record.v1.SyncBinding.sync_created:type_name -> google.protobuf.Timestamp
-	63, // [63:63] is the sub-list for method output_type
-	63, // [63:63] is the sub-list for method input_type
-	63, // [63:63] is the sub-list for extension type_name
-	63, // [63:63] is the sub-list for extension extendee
-	0,  // [0:63] is the sub-list for field type_name
+	21, // 47: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
+	19, // 48: godwit.record.v1.SyncRun.binding:type_name -> godwit.record.v1.SyncBinding
+	21, // 49: godwit.record.v1.SyncRun.acknowledged:type_name -> google.protobuf.Timestamp
+	23, // 50: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
+	25, // 51: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
+	26, // 52: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
+	20, // 53: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
+	27, // 54: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
+	28, // 55: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
+	9,  // 56: godwit.record.v1.SyncSpec.long_list:type_name -> godwit.record.v1.SyncListRef
+	19, // 57: godwit.record.v1.SyncSpec.binding:type_name -> godwit.record.v1.SyncBinding
+	1,  // 58: godwit.record.v1.SyncSpec.order:type_name -> godwit.record.v1.SyncOrder
+	10, // 59: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
+	19, // 60: godwit.record.v1.SyncCall.binding:type_name -> godwit.record.v1.SyncBinding
+	2,  // 61: godwit.record.v1.SyncCall.disks:type_name -> godwit.record.v1.SyncDisks
+	22, // 62: godwit.record.v1.SyncBinding.table:type_name -> godwit.record.v1.PageRef
+	21, // 63: godwit.record.v1.SyncBinding.sync_created:type_name -> google.protobuf.Timestamp
+	64, // [64:64] is the sub-list for method output_type
+	64, // [64:64] is the sub-list for method input_type
+	64, // [64:64] is the sub-list for extension type_name
+	64, // [64:64] is the sub-list for extension extendee
+	0,  // [0:64] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_sync_proto_init() }
@@ -2957,14 +3045,14 @@ func file_godwit_record_v1_sync_proto_init() {
 	}
 	file_godwit_record_v1_page_proto_init()
 	file_godwit_record_v1_record_proto_init()
-	file_godwit_record_v1_sync_proto_msgTypes[16].OneofWrappers = []any{}
+	file_godwit_record_v1_sync_proto_msgTypes[17].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_record_v1_sync_proto_rawDesc), len(file_godwit_record_v1_sync_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   20,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,195 @@
+package syncactor
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
+	"godwit/storage/pages"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// This file reads and stores the long lists of a sync; see [syncs.State.LongLists]. A list is stored before any
+// record names it, and is removed after the first record that does not.
+
+// listState says whether the sync has its long lists.
+type listState struct {
+	unread, reading bool
+	// held has the requests that wait for the lists.
+	held []message.Held
+}
+
+type (
+	// storeList and removeList are effects for which later effects wait.
+	storeList struct {
+		name string
+		list syncs.List
+	}
+	removeList struct{ name string }
+
+	listsChanged struct{ err *errcode.Error }
+	listsRead    struct {
+		lists map[string]syncs.List
+		err   *errcode.Error
+		// first is the event that has waited for the lists, or nil.
+		first syncs.Event
+	}
+)
+
+var errListLost = errors.New("its list of paths and checksums is missing or damaged in the state store")
+
+func (a *syncActor) pages() *pages.Store {
+	return pages.Open(a.cfg.Pages, pages.Prefix(a.At.ID, a.sync.Created))
+}
+
+// holdForLists holds a request if it needs lists that have not been read. A look at an idle sync does not, or else
+// "godwit status" would read the lists of all earlier commands into memory.
+func (a *syncActor) holdForLists(ctx actor.Context, r *message.EntityRequest, to *actor.PID) (held bool) {
+	mayRun := slices.Contains([]string{message.OpCreate, message.OpRun, message.OpResume, message.OpApprove}, r.Op)
+	if a.lists.unread && mayRun && !a.lists.reading {
+		a.readLists(ctx, nil)
+	}
+	if a.lists.reading {
+		a.lists.held = append(a.lists.held, message.Held{Message: r, Sender: to})
+	}
+	return a.lists.reading
+}
+
+func (a *syncActor) readLists(ctx actor.Context, first syncs.Event) {
+	a.lists.reading = true
+	store := a.pages()
+	wanted := a.sync.LongLists()
+	a.Go(ctx, func(c context.Context) any {
+		read := listsRead{first: first}
+		read.err = a.cfg.UsePages(c, func() (err error) {
+			read.lists, err = store.Lists(c, wanted)
+			return err
+		})
+		return read
+	})
+}
+
+func (a *syncActor) onListsRead(ctx actor.Context, read listsRead) {
+	if err := read.err; err != nil {
+		if pages.IsLost(err.Err) {
+			err = record.Unreadable(a.At, errListLost)
+		}
+		a.refuseHeld(ctx, err)
+		if read.first != nil { // the unfinished work cannot continue
+			a.Close(ctx, err)
+			ctx.Send(a.Reports, &entity.Faulty{At: a.At, Err: err})
+		}
+		return
+	}
+	held := a.lists.held
+	a.lists = listState{}
+	a.sync.SetLongLists(read.lists)
+	if read.first != nil {
+		a.report(read.first)
+	}
+	for _, h := range held {
+		a.OnRequest(ctx, h.Message, h.Sender)
+	}
+}
+
+func (a *syncActor) refuseHeld(ctx actor.Context, err *errcode.Error) {
+	for _, h := range a.lists.held {
+		owner.Refuse(ctx, h.Sender, err)
+	}
+	a.lists.held = nil
+	a.lists.reading = false
+}
+
+// queueListChanges queues the effects that make the stored lists follow an event.
+func (a *syncActor) queueListChanges(before map[string]syncs.List) {
+	after := a.sync.LongLists()
+	for name, list := range after {
+		if _, stored := before[name]; !stored {
+			// A write that is queued already would record the present state, so the list goes first.
+			a.Pending = slices.Insert(a.Pending, 0, any(storeList{name, list}))
+		}
+	}
+	for name := range before {
+		if _, used := after[name]; !used && a.sync.Exists() && !a.sync.Work.Removing {
+			a.Queue(entity.Save{}, removeList{name})
+		}
+	}
+}
+
+func (a *syncActor) storeList(ctx actor.Context, e storeList) {
+	store := a.pages()
+	a.Await(ctx, func(c context.Context) any {
+		return listsChanged{a.cfg.UsePages(c, func() error { return store.PutList(c, e.name, e.list) })}
+	})
+}
+
+func (a *syncActor) removeList(ctx actor.Context, e removeList) {
+	if _, usedAgain := a.sync.LongLists()[e.name]; usedAgain {
+		return
+	}
+	store := a.pages()
+	a.Await(ctx, func(c context.Context) any {
+		if err := store.RemoveList(c, e.name); err != nil {
+			a.cfg.warn(c, a.At.ID, "old list not removed", backend.StoreError(err))
+		}
+		return listsChanged{}
+	})
+}
+
+// onListsChanged gives up a state whose list could not be stored. The next actor begins with the record.
+func (a *syncActor) onListsChanged(ctx actor.Context, changed listsChanged) {
+	if changed.err != nil {
+		a.Lose(ctx, changed.err)
+		a.Stopped(ctx)
+		ctx.Send(a.Reports, &entity.Lost{At: a.At})
+	}
+}
+
+// dropLongScopes removes the paths from the scopes of a record that name their list.
+func dropLongScopes(b *recordpb.Sync) {
+	scopes := []*recordpb.SyncScope{b.GetQueuedScope(), b.GetPreview().GetRun().GetScope()}
+	for _, run := range b.GetRuns() {
+		scopes = append(scopes, run.GetScope())
+	}
+	for _, scope := range scopes {
+		if scope.GetLongList() != "" {
+			scope.Files = nil
+			b.MinFormat = max(b.GetMinFormat(), record.FormatLongLists)
+		}
+	}
+}
+
+// batchSpec returns the settings for the batch that works on a page.
+func (w *worker) batchSpec(ctx context.Context, pass *syncs.Pass, page syncs.PageRef) (syncs.Spec, *errcode.Error) {
+	if pass.Spec.LongList.Name == "" {
+		return *pass.Spec, nil
+	}
+	var entries []syncs.Entry
+	failure := w.cfg.UsePages(ctx, func() (err error) {
+		entries, err = w.pages.Get(ctx, page)
+		return err
+	})
+	return *pass.Spec.ForPage(entries, pass.Rules()), failure
+}
+
+// readLists completes a state that the owner has shown.
+func (s *Requests) readLists(ctx context.Context, state *syncs.State) error {
+	lists, err := s.pagesOf(state).Lists(ctx, state.LongLists())
+	switch {
+	case pages.IsLost(err):
+		return record.Unreadable(syncAt(state.Spec.Name), errListLost)
+	case err != nil:
+		return backend.StoreError(err)
+	}
+	state.SetLongLists(lists)
+	return nil
+}
