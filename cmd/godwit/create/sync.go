@@ -222,11 +222,7 @@ func newSyncRun(a *cli.App) *cobra.Command {
 		}
 		if m.GetPaused() && !c.sync.GetDryRun() {
 			// Programs announce new files in this way, so their paths must neither defeat the pause nor be lost.
-			resume := submit.SyncCommandLine(&c.Target, "resume", name)
-			if !c.Detached() {
-				return nil, &cli.Error{Code: string(errcode.State), Message: "the sync is paused; resume it first: " + resume}
-			}
-			c.App.Warn("the sync is paused, so the paths wait for: " + resume)
+			c.App.Warn("the sync is paused, so the paths wait for: " + submit.SyncCommandLine(&c.Target, "resume", name))
 		}
 		return s.RunSyncFiles(ctx, name, paths, c.sync.GetDryRun())
 	})

@@ -3,6 +3,8 @@
 package systemtest
 
 import (
+	"bufio"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -215,10 +217,6 @@ func TestListWhosePathsAllMiss(t *testing.T) {
 	playSituations(t, []situation{
 		{name: "sync", before: before, commands: "sync a b --files-from list", code: 4, says: "none of the listed"},
 		{name: "sync run", before: before, commands: "sync create n a b; sync run n --files-from list", code: 4},
-		{
-			name: "paused sync", before: "a/x=1 list=x", commands: "sync create n a b; sync pause n; sync run n --files-from list --timeout 20s",
-			code: 1, says: "resume it first: godwit sync resume n",
-		},
 		{name: "stored list", before: before, commands: "sync create n a b --files-from list; sync run n", code: 4},
 		{name: "move", before: before, commands: move, code: 4},
 		{name: "move after another run", before: before, commands: "sync a b --include z; " + move, code: 4},
@@ -228,6 +226,34 @@ func TestListWhosePathsAllMiss(t *testing.T) {
 		{name: "rm of a small file", before: "a/y=1 list=y", commands: "rm -r --yes a --files-from list --min-size 5"},
 		{name: "quiet get", before: "list=", commands: "get -q -i list", says: "no URLs"},
 	})
+}
+
+// An upload hook names a file while somebody has paused the sync.
+func TestListedPathsWaitForTheEndOfAPause(t *testing.T) {
+	w := newCopyWorld(t)
+	root := t.TempDir()
+	t.Chdir(root)
+	server := serveHere(t, root)
+	writeFiles(t, ".", map[string]string{"a/x": "1", "a/unlisted": "2", "list": "x"})
+	w.godwit(t, 0, "sync", "create", "n", root+"/a", root+"/b", "--cron", "0 0 29 2 *", "--server", server)
+	w.godwit(t, 0, "sync", "pause", "n", "--server", server)
+	warnings, stderr := io.Pipe()
+	code := make(chan int, 1)
+	go func() {
+		defer stderr.Close()
+		code <- run(t.Context(), []string{"sync", "run", "n", "--files-from", "list", "--server", server}, strings.NewReader(""), io.Discard, stderr)
+	}()
+	if line, _ := bufio.NewReader(warnings).ReadString('\n'); !strings.Contains(line, "the paths wait for: godwit sync resume n") {
+		t.Errorf("the command says %q, want how to end the pause", line)
+	}
+	w.godwit(t, 0, "sync", "resume", "n", "--server", server)
+	rest, _ := io.ReadAll(warnings)
+	if got := <-code; got != 0 {
+		t.Fatalf("exit code %d, want 0:\n%s", got, rest)
+	}
+	if got := filesIn(t, "b"); !maps.Equal(got, map[string]string{"x": "1"}) {
+		t.Errorf("copied %q, want only x", got)
+	}
 }
 
 func TestTimeInTheNameOfAFolder(t *testing.T) {
