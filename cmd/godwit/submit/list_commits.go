@@ -27,12 +27,22 @@ func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Requ
 		}
 	}
 	retries := isTemporary
+	// Work that is handed over outlasts an outage, so its command must neither wait for the hub nor fail.
+	handsOver := r.Detached() || r.NoStart
+	if handsOver {
+		retries = func(*client.Error) bool { return false }
+	}
 	for revision, files := range revisions {
 		if len(files) == 1 || place.IsCommit(revision.Revision) {
 			continue
 		}
 		commit, err := r.chooseCommit(ctx, s, revision.ID, files, retries)
-		if err != nil { // the other lines of the list must not wait for the hub once for each repository
+		if handsOver && ctx.Err() == nil && errcode.Code(client.CodeOf(err)).Retryable() {
+			r.App.Warn("the hub does not respond, so each file of " + revision.ID + " takes the commit that is current when it starts; " +
+				"to get one commit, write @COMMIT in the URLs")
+			continue
+		}
+		if err != nil && !handsOver { // the other lines of the list must not wait for the hub once for each repository
 			retries = isBusy
 		}
 		var packer Packer

@@ -133,6 +133,17 @@ func TestListsThatNeedNoHub(t *testing.T) {
 	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
 	getWithCode(t, 0, append(files, "--if-exists", "skip")...)
 	getWithCode(t, 0, "hf://Org/model@"+commit+"/a.bin", "hf://Org/model@"+commit+"/b.bin", "pinned/", "--no-start")
+
+	// The files of a branch are handed over too, and arrive when the hub is back.
+	root := t.TempDir()
+	args := append(files, root+"/", "--server", serveHere(t, root))
+	if out := getWithCode(t, 0, append(args, "--detach")...); !strings.Contains(out, "write @COMMIT") {
+		t.Errorf("get --detach does not warn of mixed commits:\n%s", out)
+	}
+	hub.Set(hftest.Faults{})
+	getWithCode(t, 0, args...)
+	expectFilled(t, root+"/a.bin", 'a', 1)
+	expectFilled(t, root+"/b.bin", 'b', 1)
 }
 
 // versionedFile serves a file that is filled with a letter. The response with the letter 1 stalls in its middle.
