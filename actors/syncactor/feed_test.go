@@ -137,3 +137,32 @@ func TestOutboxDeliversTheWholeSetAfterALateCollection(t *testing.T) {
 		})
 	}
 }
+
+// The recipient leaves its files in place, and the partner repeats an upload.
+func TestOutboxAdoptsARepeatedFileWithItsOwnDoneFile(t *testing.T) {
+	for _, removes := range []bool{false, true} {
+		t.Run(fmt.Sprint("removes ", removes), func(t *testing.T) {
+			inFeed(t, func(in *inbox) {
+				in.spec.RemoveSource = removes
+				in.spec.DoneFile = "{name}.done"
+				in.spec.Task = nil
+				left := "a a.done"
+				if removes {
+					left = ""
+				}
+				in.put("a", "a.done")
+				in.start()
+				in.want(in.request(), syncs.StatusSucceeded, left, "")
+				in.putLater("a", 1)
+				in.putLater("a.done", 2)
+				in.want(in.request(), syncs.StatusSucceeded, left, "")
+				in.want(in.request(), syncs.StatusSucceeded, left, "")
+
+				// Other content still waits for the recipient.
+				in.change(func() { in.from.write(inboxDir+"a", "b", preservedTime.Add(3*time.Hour)) })
+				in.putLater("a.done", 4)
+				in.want(in.request(), syncs.StatusIncomplete, "a.done b", "")
+			})
+		})
+	}
+}

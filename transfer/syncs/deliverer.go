@@ -40,7 +40,7 @@ func (r *Rules) decideArrival(e *Entry) {
 		e.Outcome = New
 	case r.IfExists == request.IfExistsSkip, !mayBeEqual(s, d):
 		r.replace(e, Changed)
-	case r.Outbox && r.DoneFile != "" && !r.Filter.Done.Matches(e.Path) && modifiedAfter(s, d):
+	case r.Outbox && r.needsOwnCopy() && !r.Filter.Done.Matches(e.Path) && modifiedAfter(s, d):
 		// The older file belongs to an earlier set that the recipient has yet to collect. If it were adopted as the
 		// copy, it would leave with that set, and the new done file would arrive without it.
 		r.replace(e, Changed)
@@ -50,6 +50,13 @@ func (r *Rules) decideArrival(e *Entry) {
 		e.Action = Verify
 		e.Outcome = Adopted
 	}
+}
+
+// needsOwnCopy reports whether a file that was written again for a new done file cannot adopt an equal older copy.
+// A done file for one name announces no set that could be incomplete. If a partner repeats such an upload, a refusal
+// would fail every run until the copy is collected, which some recipients never do.
+func (r *Rules) needsOwnCopy() bool {
+	return r.DoneFile != "" && (r.Filter.Done.variable != nameVariable || r.IfExists != request.IfExistsFail)
 }
 
 func (e *Entry) hasSyncedSource() bool {

@@ -50,7 +50,7 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 	// that file out, the new done file would announce an incomplete set. A copy that is still there belongs to the
 	// earlier set, and will be collected with it. TestFeedDeliversTheWholeSetOfANewDoneFile in package syncactor
 	// shows this.
-	if r.DoneFile != "" && e.isWrittenAgain() {
+	if r.DoneFile != "" && e.isWrittenAgain() && (e.Destination == nil || r.needsOwnCopy()) {
 		r.deliverAgain(e)
 		return
 	}
