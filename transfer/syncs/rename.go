@@ -3,6 +3,7 @@ package syncs
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -90,7 +91,7 @@ func renameWarnings(spec *Spec, run *Run) (warnings []warning) {
 		warnings = append(warnings, warning{informative, fmt.Sprintf("%s had to be copied instead of renamed; %s", files(n), errcode.LostInCopy)})
 	}
 	if keepsLinks(spec, run) {
-		text := fmt.Sprintf("the source keeps its symbolic links (%d)", counts.SkippedLinks)
+		text := fmt.Sprintf("%s (%d)", keptLinks, counts.SkippedLinks)
 		if spec.Template.Source.Scheme().IsLocal() {
 			text += "; to move them, pass --links keep"
 		}
@@ -98,6 +99,12 @@ func renameWarnings(spec *Spec, run *Run) (warnings []warning) {
 	}
 	return warnings
 }
+
+// keptLinks begins the warning of a move that has left links behind.
+const keptLinks = "the source keeps its symbolic links"
+
+// IsLinkWarning reports whether a warning of a run is about the links that it has skipped.
+func IsLinkWarning(text string) bool { return strings.HasPrefix(text, keptLinks) }
 
 // keepsLinks reports whether a move within one place has taken files or folders, and has left links behind unasked.
 func keepsLinks(spec *Spec, run *Run) bool {

@@ -24,8 +24,9 @@ func (s *State) shortfall(spec *Spec, run *Run) string {
 	// The cursor also counts the files that are beyond a limit of size or age.
 	hasFiles := run.Cursor.Listed.Source > 0 || counts.Entries() > counts.Done[Ignored].Files+vanished+uncopyable
 	mayHaveFolders := !run.Partial && spec.Filter.ListsFolders() && vanished < int64(len(spec.Filter.Files))
-	// The source of a move or a feed has no files between deliveries, and may well keep a link.
-	mayBeIdle := spec.DeliversOnce() && (run.isScheduled() || !s.LastArrival.IsZero())
+	// The source of a move or a feed has no files between deliveries, and patterns may select none today. Such a
+	// source may well keep a link, which is only a doubt.
+	mayBeIdle := spec.DeliversOnce() || len(spec.Filter.Include)+len(spec.Filter.Exclude) > 0
 	switch {
 	case missing > 0 && spec.RequireListed:
 		return SomeListedMissing(missing)
@@ -41,8 +42,6 @@ func (s *State) shortfall(spec *Spec, run *Run) string {
 		return ""
 	case counts.SkippedLinks > 0:
 		return fmt.Sprintf("nothing was copied, because the source has only %s; %s", links(counts.SkippedLinks), adviceOnLinks(spec))
-	case uncopyable > 0:
-		return "nothing was copied, because the source has only devices, pipes or sockets"
 	}
 	return ""
 }

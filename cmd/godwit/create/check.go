@@ -205,11 +205,13 @@ func (c *checkCommand) summarize(n *pb.ComparisonCounts) error {
 		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: unequal + "; " + equal})
 	}
 	// A sync is incomplete in the first case, and warns in the second, unless the user has asked it to skip links.
-	unasked := cli.Enum[pb.Sync_Links](pb.Sync_Links_value, c.links) != pb.Sync_SKIP
-	if n.GetSkipped() > 0 && n.GetEqual() == 0 && unasked {
+	// A check has no earlier run to tell it which links are known, so -q omits the warning.
+	links := int(n.GetSkippedLinks())
+	unasked := links > 0 && cli.Enum[pb.Sync_Links](pb.Sync_Links_value, c.links) != pb.Sync_SKIP
+	if unasked && n.GetEqual() == 0 {
 		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: "nothing was compared: " + equal, Advice: "To compare links, pass --links."})
 	}
-	if links := int(n.GetSkippedLinks()); links > 0 && unasked {
+	if unasked && !c.Quiet.Quiet {
 		c.App.Warn("the comparison has skipped " + cli.Counted(links, "symbolic link", "symbolic links") + "; pass --links, or exclude the links")
 	}
 	if !c.App.Structured() && !c.Quiet.Quiet {

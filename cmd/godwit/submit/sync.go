@@ -34,15 +34,16 @@ func RunSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync) 
 	if err := r.checkSourceBeforeLeaving(ctx, s, want); err != nil {
 		return err
 	}
-	return runSync(ctx, r, s, want, false)
+	return runSync(ctx, r, s, want, false, nil)
 }
 
-func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, once bool) error {
+func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, once bool, removed *pb.Sync) error {
 	var hadWebhook []string
 	if hook := want.GetWebhook(); hook != nil && hook.GetSecret() == "" {
 		hadWebhook = syncsWithWebhook(ctx, s)
 	}
 	f := syncFollower{Runner: r, session: s, works: true, once: once, strict: want.GetRequireListed(), again: cli.SameCommand(r.App.Args)}
+	f.removed = removed
 	if want.GetTemplate().GetRetryFor().AsDuration() > 0 {
 		f.waiting = func(Verdict) {} // the display shows the reason
 	}
@@ -85,7 +86,7 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 	}
 	want.RequireListed = len(want.GetFilter().GetFiles()) > 0 && r.App.Command.Name() != "get"
 	if want.GetDryRun() {
-		return runSync(ctx, r, s, want, true)
+		return runSync(ctx, r, s, want, true, nil)
 	}
 	// An earlier command may have left its sync for the sake of the result. As a finished move, that sync would excuse
 	// a missing source, and as a copy it would take a removed destination for a missing disk. See sync_attention.txtar.
@@ -102,7 +103,7 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 			return m.GetStatus() == pb.Sync_FAILED || (m.GetStatus() == pb.Sync_COMPLETED && m.GetAttention() == nil)
 		})
 	}
-	return runSync(ctx, r, s, want, true)
+	return runSync(ctx, r, s, want, true, earlier)
 }
 
 // repeatsSeenDoubt reports whether a single run has only the doubt that a user has acknowledged in the sync of an
@@ -211,6 +212,8 @@ type syncFollower struct {
 	strict bool
 	// once reports that the sync and its report are removed when the run has completed.
 	once bool
+	// removed is the sync that the same command had left before this run, or nil.
+	removed *pb.Sync
 	// onlyFailed reports that the run repeats the files that have failed.
 	onlyFailed bool
 	// leavesPaused reports that the command does not wait for a user who has paused the run.
@@ -241,17 +244,12 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	if n := len(earlier); n > 0 && !earlier[n-1].GetDryRun() { // the counts include that run
 		last.RunTime = earlier[n-1].GetRunTime()
 	}
-	for _, warning := range last.GetWarnings() {
-		f.App.Warn(warning)
-	}
+	f.printRunWarnings(ctx, last)
 	if last.GetSilent() {
 		f.App.Warn("the sync is silent: no file has arrived within " + cli.ShortDuration(last.GetExpectEvery().AsDuration()))
 	}
 	if last.GetDryRun() && last.GetStatus() == pb.Sync_COMPLETED && last.GetReason() != "" {
 		f.App.Warn("a run would wait for approval of its deletions: " + last.GetReason())
-	}
-	if doubt := last.GetAttention(); doubt.GetCode() == string(errcode.LinksSkipped) && !slices.Contains(last.GetWarnings(), doubt.GetMessage()) {
-		f.App.Warn(doubt.GetMessage())
 	}
 	missing := f.reportMissing(ctx, last)
 	if f.App.Format == cli.Table {
