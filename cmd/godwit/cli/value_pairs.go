@@ -48,8 +48,8 @@ func ParseLabels(pairs []string) (map[string]string, error) {
 	return labels, nil
 }
 
-// ErrNotifyWithoutServer refuses a notification that nobody would see. Only a service has channels and a log to read.
-var ErrNotifyWithoutServer = Usagef("--notify has no effect without --server")
+// NotifyWithoutServer warns of a notification that nobody would see. Only a service has channels and a log to read.
+const NotifyWithoutServer = "--notify has no effect without --server"
 
 // ParseNotifications reads channels with their texts.
 func ParseNotifications(lines []string) ([]*pb.Notification, error) {

@@ -1193,7 +1193,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: &inv.notify,
 				in:    fileCmds,
 				on:    singleFiles,
-				needs: []condition{withServer.essentially()},
+				needs: []condition{withServer},
 				usage: "send a `message` when the transfer ends, as 'CHANNEL:SUCCESS|FAILURE', " +
 					"such as 'log:{id} is done|{id}: {error}' (repeatable)",
 			},

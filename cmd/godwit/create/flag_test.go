@@ -93,7 +93,7 @@ func TestFlagsWithoutEffect(t *testing.T) {
 		{"--no-start", []use{stdout}, refused},
 		{"--resolver=x", []use{web}, warned},
 		{"--resolver=x --recoverable=403", []use{web}, silent},
-		{"--notify=log:a", []use{web}, refused},
+		{"--notify=log:a", []use{web}, warned},
 		{"--checksum-file=", []use{web}, refused},
 		{"--api-token-file=x", []use{web}, warned},
 		{"--digest-headers --part-size=8M", []use{upload("https://h/", "tus")}, silent},

@@ -34,7 +34,7 @@ To change the source, a key, a certificate or a proxy, use 'godwit sync create -
 			return err
 		}
 		if len(c.notifyRun) > 0 && c.local() {
-			return cli.ErrNotifyWithoutServer
+			a.Warn(cli.NotifyWithoutServer)
 		}
 		return c.Target.With(ctx, a, func(s *session.Session) error {
 			if err := s.ResolveSyncs(ctx, args); err != nil {

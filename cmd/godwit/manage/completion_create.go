@@ -122,7 +122,7 @@ func (c *completionCommand) request(args []string, now time.Time) (*pb.Completio
 		return nil, err
 	}
 	if len(c.notify) > 0 && len(c.target.Servers) == 0 {
-		return nil, cli.ErrNotifyWithoutServer
+		c.a.Warn(cli.NotifyWithoutServer)
 	}
 	return g, c.addTask(g)
 }
