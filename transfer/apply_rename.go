@@ -18,6 +18,10 @@ func (s *State) Warning() *errcode.Error {
 		return e
 	}
 	copied := s.Phase == PhaseCompleted && s.Attempts > 0 && !s.Renames && !s.Skipped
+	if s.Gen.Warning == nil && copied && s.Spec.ReplaceOtherURL {
+		return errcode.Errorf(errcode.NameCollision, "the download has replaced the file of another URL, which had the same name; "+
+			"if these are different files, give each a name of its own")
+	}
 	if s.Gen.Warning != nil || !copied || !s.Spec.RemoveSource || !s.Spec.MayRename() {
 		return s.Gen.Warning
 	}

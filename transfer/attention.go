@@ -50,7 +50,7 @@ func (s *State) Doubt() *errcode.Error {
 	if s.Phase != PhaseCompleted || warning == nil {
 		return nil
 	}
-	if warning.Code.DoubtsContent() || warning.Code == errcode.AttributesLost {
+	if warning.Code.DoubtsContent() || warning.Code == errcode.AttributesLost || warning.Code == errcode.NameCollision {
 		return warning
 	}
 	return nil

@@ -23,6 +23,8 @@ func SameSpec(a, b *request.Spec) bool {
 	there.Traceparent = a.Traceparent
 	there.NoShare = a.NoShare
 	there.ParentWaited = a.ParentWaited
+	there.ListedSize = a.ListedSize
+	there.ReplaceOtherURL = a.ReplaceOtherURL
 	there.RetryFor = a.RetryFor     // a command without --detach may join background work
 	there.CreatedBy = a.CreatedBy   // a colleague may repeat the request
 	there.Previous = a.Previous     // earlier versions do not set it

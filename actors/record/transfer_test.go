@@ -91,6 +91,7 @@ var anySpec = rapid.Custom(func(t *rapid.T) request.Spec {
 		MaxSize:      rapid.Int64().Draw(t, "max size"),
 		MaxTime:      anyWait.Draw(t, "max time"),
 		RefusePage:   rapid.Bool().Draw(t, "refuse page"),
+		ListedSize:   rapid.Int64Min(0).Draw(t, "listed size"),
 		SourceUUID:   anyWord.Draw(t, "source disk"),
 		NameLater:    rapid.Bool().Draw(t, "name later"),
 		AttentionTTL: anyWait.Draw(t, "attention"),

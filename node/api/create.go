@@ -43,7 +43,7 @@ func (s *service) CreateTransfer(ctx context.Context, req *connect.Request[pb.Cr
 
 // create creates a transfer, or returns the one with its id unless the result of that one is gone.
 func (s *service) create(ctx context.Context, w *wanted, start, replace bool) (snap *record.Snapshot, err error) {
-	if w.autoName {
+	if w.autoName && !w.ReplaceOtherURL {
 		unlock := s.engine.LockName(w.Destination.Qualified())
 		defer unlock()
 		if err := s.checkName(ctx, w, replace); err != nil {

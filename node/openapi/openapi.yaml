@@ -7384,6 +7384,9 @@ components:
         removeSource:
           description: 'Moves the file: removes the version of the source that was copied, once the copy is durable. The transfer completes only after that. An existing destination with the same content counts as the copy; with IF_EXISTS_SKIP the source stays if the destination exists.'
           type: boolean
+        replaceOtherUrl:
+          description: 'With auto_name and OVERWRITE: the download replaces the file of another URL, and completes with the warning name.collision. Set it after a call has failed with that code.'
+          type: boolean
         resolver:
           $ref: '#/components/schemas/Webhook'
           description: A webhook that is asked for a new URL or new headers when a recoverable status pauses the transfer.

@@ -69,6 +69,8 @@ type Spec struct {
 	Destination place.End
 	// NameLater means that the name in Destination is temporary, and is replaced when the source responds.
 	NameLater bool `record:"name_later"`
+	// ReplaceOtherURL means that the source has chosen the name of another URL's file, which the result replaces with a warning.
+	ReplaceOtherURL bool `option:"replace_other_url"`
 	// Method is the HTTP method. The default is GET for a download and PUT for an upload, or POST
 	// for a form and for outgoing.ProtocolPost.
 	Method string `option:"method"`
@@ -117,6 +119,8 @@ type Spec struct {
 	OfMove bool `record:"of_move"`
 	// ParentWaited means that the transfer copies a file for a sync that has waited, and so has waited itself.
 	ParentWaited bool `record:"parent_waited"`
+	// ListedSize is the size in bytes that a sync has found for the source, or 0. Unlike Size, it need not hold.
+	ListedSize int64 `record:"listed_size"`
 	// Stream means that a client sends the content after it has created the transfer. Source is then
 	// spooled, and until the content has arrived it is only the beginning of the content's URL.
 	Stream bool `record:"stream"`

@@ -38,7 +38,7 @@ var optionFields = map[string]string{
 		NoShare IgnoreSize NoMetadata RemoveSource ReplaceETag OfMove ParentWaited Stream ObjectHeaders Size IfExists Priority Cost PartSize
 		Connections RateLimit RateSchedule TotalRate TotalRateKey Start WhileAttached Retries RetryFor Recoverable Labels Group
 		CompletionGroup Resolver MaxSize MaxTime RefusePage AttentionTTL BodySource BodyPin Notifications Webhook Outgoing Traceparent CreatedBy
-		SourceMount DestinationMount SourceUUID DestinationUUID NameLater`,
+		SourceMount DestinationMount SourceUUID DestinationUUID NameLater ReplaceOtherURL ListedSize`,
 }
 
 func singleRun(changes ...func(*syncs.Spec)) *syncs.Spec {

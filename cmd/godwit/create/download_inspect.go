@@ -233,11 +233,11 @@ func (dl *downloader) useAnswers(files []*file, answers []submit.Answer) {
 	}
 }
 
-// replacesAnyFile reports whether the user has asked to overwrite whatever has the name of a URL on the command
-// line. A nightly script does so with export?date=…, whose file always has the same name.
+// replacesAnyFile reports whether the user has asked to overwrite whatever has the name that a server chooses.
+// A nightly script does so with export?date=…, whose file always has the same name.
 // See TestNameFromTheServerKeepsTheFileOfAnotherURL.
 func (dl *downloader) replacesAnyFile() bool {
-	return dl.ifExists == "overwrite" && !dl.OnlyNewer && dl.input == ""
+	return dl.ifExists == "overwrite" && !dl.OnlyNewer
 }
 
 // scriptOf returns the URL of a download up to the first value of its query.

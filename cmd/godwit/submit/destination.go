@@ -194,7 +194,7 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (a
 	}
 	same := proto.CloneOf(want)
 	same.Id = last.GetId()
-	t, err := q.whileBusy(ctx, same, func() (*pb.Transfer, error) { return q.session.Replace(ctx, same, q.start) })
+	t, err := q.takeName(ctx, same, func() (*pb.Transfer, error) { return q.session.Replace(ctx, same, q.start) })
 	if isForOtherDisk(err) {
 		return acquired{}, q.cancelForOtherDisk(ctx, last)
 	}

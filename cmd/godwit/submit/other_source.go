@@ -90,9 +90,22 @@ func (q *acquirer) explainRefusal(ctx context.Context, last *pb.Transfer, err er
 	}
 }
 
+// takeName is whileBusy for a call that submits want. If another URL has the name that the server has chosen, --if-newer
+// replaces that file, because the URL of a nightly script may have a new time stamp or session. A list does not, or
+// repeating its failed lines would destroy the files of the others.
+func (q *acquirer) takeName(ctx context.Context, want *pb.Transfer, call func() (*pb.Transfer, error)) (*pb.Transfer, error) {
+	t, err := q.whileBusy(ctx, want, call)
+	isListed := want.GetRefusePage()
+	if client.CodeOf(err) != string(errcode.NameCollision) || !q.onlyNewer || isListed {
+		return t, err
+	}
+	want.ReplaceOtherUrl = new(true)
+	return q.whileBusy(ctx, want, call)
+}
+
 // createTransfer creates a transfer, and says so if the node has canceled another one for it.
 func (q *acquirer) createTransfer(ctx context.Context, want *pb.Transfer) (*pb.Transfer, error) {
-	t, err := q.whileBusy(ctx, want, func() (*pb.Transfer, error) { return q.session.Create(ctx, want, q.start) })
+	t, err := q.takeName(ctx, want, func() (*pb.Transfer, error) { return q.session.Create(ctx, want, q.start) })
 	if earlier := t.GetDisplaced(); earlier != "" {
 		q.note(fmt.Sprintf("%s: canceled the unfinished transfer %s, which had the same destination", progress.Name(t), cli.Printable(earlier)))
 	}

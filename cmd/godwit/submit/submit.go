@@ -19,6 +19,7 @@ import (
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
 )
 
 // Runner has the flags and the logic of all commands that create transfers and wait for them.
@@ -212,6 +213,11 @@ func (r *Runner) printHint(t *pb.Transfer) {
 // printWarnings prints the warnings of a completed transfer, even with --quiet.
 func (r *Runner) printWarnings(name string, t *pb.Transfer) {
 	r.printHint(t)
+	// A URL with a time stamp has this warning every night, and cron would mail it. The transfer keeps its attention.
+	recurs := slices.ContainsFunc(t.GetWarnings(), func(w *pb.Error) bool { return w.GetCode() == string(errcode.NameCollision) })
+	if recurs && r.Quiet.Quiet && !cli.IsTerminal(r.App.Stderr) {
+		return
+	}
 	if t.GetStatus() == pb.Transfer_COMPLETED && len(t.GetWarnings()) > 0 {
 		r.App.Warn(name + ": " + progress.WarningText(t.GetWarnings()))
 	}

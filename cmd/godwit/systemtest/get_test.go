@@ -62,7 +62,6 @@ func TestNameFromTheServerKeepsTheFileOfAnotherURL(t *testing.T) {
 	}{
 		{"doc=1&sig=a", 0, "1"},
 		{"doc=2&sig=a", 5, "1"},
-		{"doc=2&sig=a --if-newer", 5, "1"},
 		{"doc=22&sig=a --if-exists skip", 5, "1"},
 		{"doc=1&sig=b --if-newer", 0, "1"},
 		{"doc=22&sig=a report.csv --if-exists overwrite", 0, "22"},

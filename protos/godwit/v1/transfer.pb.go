@@ -674,9 +674,12 @@ type Transfer struct {
 	Stalled *bool `protobuf:"varint,250,opt,name=stalled,proto3,oneof" json:"stalled,omitempty"`
 	// Output only, and only in the response that creates the transfer: the id of the transfer that was
 	// canceled because it had the same destination.
-	Displaced     *string `protobuf:"bytes,251,opt,name=displaced,proto3,oneof" json:"displaced,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Displaced *string `protobuf:"bytes,251,opt,name=displaced,proto3,oneof" json:"displaced,omitempty"`
+	// With auto_name and OVERWRITE: the download replaces the file of another URL, and completes with
+	// the warning name.collision. Set it after a call has failed with that code.
+	ReplaceOtherUrl *bool `protobuf:"varint,280,opt,name=replace_other_url,json=replaceOtherUrl,proto3,oneof" json:"replace_other_url,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Transfer) Reset() {
@@ -1253,6 +1256,13 @@ func (x *Transfer) GetDisplaced() string {
 		return *x.Displaced
 	}
 	return ""
+}
+
+func (x *Transfer) GetReplaceOtherUrl() bool {
+	if x != nil && x.ReplaceOtherUrl != nil {
+		return *x.ReplaceOtherUrl
+	}
+	return false
 }
 
 // Network specifies how the server is reached.
@@ -5385,7 +5395,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x97\x1f\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdf\x1f\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x12\x17\n" +
@@ -5483,7 +5493,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
 	"name_later\x18\xe6\x01 \x01(\bH\vR\tnameLater\x88\x01\x01\x12\x1e\n" +
 	"\astalled\x18\xfa\x01 \x01(\bH\fR\astalled\x88\x01\x01\x12\"\n" +
-	"\tdisplaced\x18\xfb\x01 \x01(\tH\rR\tdisplaced\x88\x01\x01\x1a9\n" +
+	"\tdisplaced\x18\xfb\x01 \x01(\tH\rR\tdisplaced\x88\x01\x01\x120\n" +
+	"\x11replace_other_url\x18\x98\x02 \x01(\bH\x0eR\x0freplaceOtherUrl\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -5530,7 +5541,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
 	"\b_stalledB\f\n" +
 	"\n" +
-	"_displaced\"\xb8\x04\n" +
+	"_displacedB\x14\n" +
+	"\x12_replace_other_url\"\xb8\x04\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +

@@ -168,6 +168,11 @@ func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt boo
 	if !spec.BodySource.IsZero() || (last != nil && !transfer.SameRequest(&last.State.Spec, &spec)) {
 		return nil, nil
 	}
+	// The files of export?day=1 and export?day=2 may have the same name, size and date.
+	lacksTag := last != nil && last.State.Gen.Validator.ETag == ""
+	if policy.Overwrite && lacksTag && !place.IsRenewal(last.State.Spec.Source.URL(), spec.Source.URL()) {
+		return nil, nil
+	}
 	if last != nil && in.Inspector.Doubts(ctx, &t.Spec, &last.State) {
 		return nil, nil
 	}

@@ -1729,7 +1729,11 @@ type Spec struct {
 	// The name in the destination is replaced when the source responds.
 	NameLater bool `protobuf:"varint,230,opt,name=name_later,json=nameLater,proto3" json:"name_later,omitempty"`
 	// The transfer copies a file for a sync that has waited.
-	ParentWaited  bool `protobuf:"varint,260,opt,name=parent_waited,json=parentWaited,proto3" json:"parent_waited,omitempty"`
+	ParentWaited bool `protobuf:"varint,260,opt,name=parent_waited,json=parentWaited,proto3" json:"parent_waited,omitempty"`
+	// A node that ignores this field only omits a warning, so it needs no newer format.
+	ReplaceOtherUrl bool `protobuf:"varint,280,opt,name=replace_other_url,json=replaceOtherUrl,proto3" json:"replace_other_url,omitempty"`
+	// The size of the source in the listing of a sync. A node that ignores it decodes a compressed response.
+	ListedSize    int64 `protobuf:"varint,281,opt,name=listed_size,json=listedSize,proto3" json:"listed_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2182,6 +2186,20 @@ func (x *Spec) GetParentWaited() bool {
 		return x.ParentWaited
 	}
 	return false
+}
+
+func (x *Spec) GetReplaceOtherUrl() bool {
+	if x != nil {
+		return x.ReplaceOtherUrl
+	}
+	return false
+}
+
+func (x *Spec) GetListedSize() int64 {
+	if x != nil {
+		return x.ListedSize
+	}
+	return 0
 }
 
 // HostLimits are the limits that a user has set for the requests to a server or a bucket.
@@ -6025,7 +6043,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"end_reason\x18\t \x01(\tR\tendReason\x12\x1f\n" +
 	"\vlater_bytes\x18\n" +
 	" \x01(\x03R\n" +
-	"laterBytes\"\x9d\x12\n" +
+	"laterBytes\"\xec\x12\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -6101,7 +6119,10 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"retryForMs\x12\x1e\n" +
 	"\n" +
 	"name_later\x18\xe6\x01 \x01(\bR\tnameLater\x12$\n" +
-	"\rparent_waited\x18\x84\x02 \x01(\bR\fparentWaited\x1a9\n" +
+	"\rparent_waited\x18\x84\x02 \x01(\bR\fparentWaited\x12+\n" +
+	"\x11replace_other_url\x18\x98\x02 \x01(\bR\x0freplaceOtherUrl\x12 \n" +
+	"\vlisted_size\x18\x99\x02 \x01(\x03R\n" +
+	"listedSize\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
