@@ -64,7 +64,8 @@ func (s *State) encodingWarning() *errcode.Error {
 		return nil
 	}
 	extra := s.Response.ExtraEncoding(s.Gen.Validator.Encoding, s.Spec.Source.URL(), s.Spec.DeclaredEncoding())
-	if extra == "" {
+	isStoredFile := s.Done() > 0 && s.Done() == s.Spec.KnownSize()
+	if extra == "" || isStoredFile {
 		return nil
 	}
 	return errcode.Errorf(errcode.Encoded, "the file is compressed, because the server sent it with Content-Encoding %s; decompress it", extra)

@@ -36,6 +36,7 @@ func (t *transferActor) sourceRequest() backend.Request {
 		HasChecksum:       spec.HasChecksum(),
 		AcceptUnconfirmed: true,
 		KeptEncoding:      spec.KeptEncoding(),
+		KnownSize:         spec.KnownSize(),
 	}
 }
 

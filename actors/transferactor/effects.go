@@ -211,6 +211,7 @@ func RequestFor(s *transfer.State, url string, offset, length int64) backend.Req
 		HasChecksum:       s.Spec.HasChecksum(),
 		AcceptUnconfirmed: true,
 		KeptEncoding:      s.Spec.KeptEncoding(),
+		KnownSize:         s.Spec.KnownSize(),
 	}
 }
 

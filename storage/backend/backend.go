@@ -78,6 +78,8 @@ type Info struct {
 	Special bool
 	// Size is in bytes, or content.UnknownSize.
 	Size int64
+	// Decoded is that of the [Response] that has described the file.
+	Decoded bool
 	// ModTime is zero if the server reports none. Precision is its granularity. A time without a
 	// zone, as in FTP's LIST and in index pages, is read as UTC.
 	ModTime   time.Time

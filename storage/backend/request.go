@@ -65,6 +65,11 @@ type Request struct {
 	// KeptEncoding is the content coding that the copy is meant to hold, [content.AnyEncoding], or "". A web server's
 	// response with another compression is decoded or refused, unless the file is an archive.
 	KeptEncoding string
+	// KnownSize, if positive, is the size in bytes of the file according to a listing, its copy or the user. A compressed
+	// response of exactly that size is the file as it is stored, and is not decoded.
+	KnownSize int64
+	// Listed means that the file was found in a folder, so that other evidence of its stored size counts too.
+	Listed bool
 }
 
 // Location returns the place of a request with its headers and network settings.
@@ -100,6 +105,8 @@ type Response struct {
 	// Stored reports whether the body comes from a store of this node rather than from the server.
 	// A body that reads from both updates the field with each read.
 	Stored bool
+	// Decoded means that the body is the decompressed content of the response, whose size is unknown.
+	Decoded bool
 	// Exact reports whether the body is certain to begin at Offset. Some servers only claim that it
 	// does.
 	Exact bool
@@ -133,6 +140,7 @@ func (r *Response) Info() Info {
 	}
 	return Info{
 		Size:      r.Size,
+		Decoded:   r.Decoded,
 		ModTime:   r.ModTime,
 		Precision: time.Second,
 		ETag:      r.Validator.ETag,

@@ -53,7 +53,9 @@ func (c *checker) judge(ctx context.Context, it *filework.Item, e *syncs.Entry) 
 // compareContent compares two files whose versions do not tell whether they are equal.
 func (c *checker) compareContent(ctx context.Context, it *filework.Item, file *filetree.Expected) (syncs.ComparisonResult, error) {
 	openSource := func(ctx context.Context) (*filetree.File, error) { return open(ctx, it, file) }
-	openCopy := func(ctx context.Context) (*filetree.File, error) { return c.destination.Open(ctx, file.Path, false) }
+	openCopy := func(ctx context.Context) (*filetree.File, error) {
+		return c.destination.OpenListed(ctx, file.Path, file.Replaced.Size)
+	}
 	comparison := filecompare.Comparison{
 		Need:   evidence.Likely,
 		Source: c.source.Comparable(file.Path, new(*file.Version), openSource),
@@ -90,6 +92,7 @@ func open(ctx context.Context, it *filework.Item, file *filetree.Expected) (*fil
 	mayBeMailbox := false
 	var refusal error
 	req := file.From.Request(file.Path, false)
+	req.KnownSize = file.KnownSize()
 	req.BeforeOpen = func(info backend.Info) *errcode.Error {
 		mayBeMailbox = true
 		if refusal = it.CheckStranded(); refusal != nil {
@@ -126,12 +129,13 @@ func refine(ctx context.Context, tree *filetree.Tree, path string, listed *conte
 	if err != nil {
 		return nil, err
 	}
-	return new(filetree.Described(listed, tree.Version(info))), nil
+	return new(tree.Refined(listed, info)), nil
 }
 
 // checkReadable reads one byte of a file.
 func checkReadable(ctx context.Context, tree *filetree.Tree, path string, size int64) error {
 	req := tree.At(path).Request()
+	req.KeptEncoding = content.AnyEncoding // a range cannot be decoded
 	switch {
 	case size == 0:
 	case tree.Scheme.OverHTTP(): // a web server may have no ranges

@@ -107,6 +107,7 @@ func (f *File) Learn(object backend.Info) {
 func (f *File) copyTo(ctx context.Context, w io.Writer, expected []content.Checksum) (crc uint64, size int64, err error) {
 	req := f.at.Request()
 	req.Whole = f.at.Scheme().OverHTTP()
+	req.KnownSize = f.version.Size
 	if f.at.Scheme().HasBuckets() && f.version.ETag != "" {
 		req.Validator.ETag = `"` + f.version.ETag + `"`
 	}

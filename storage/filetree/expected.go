@@ -24,6 +24,15 @@ type Expected struct {
 	Replaced *content.Version
 }
 
+// KnownSize returns the [backend.Request.KnownSize] of the file. Where the listing has no size, the copy shows that
+// the file was mirrored as it is stored.
+func (e *Expected) KnownSize() int64 {
+	if e.Version.Size < 0 && e.Replaced != nil {
+		return e.Replaced.Size
+	}
+	return e.Version.Size
+}
+
 // Check returns an error unless f may be the expected file. The file still delivers all its bytes afterwards.
 func (e *Expected) Check(ctx context.Context, f *File) error {
 	if err := e.RefusePage(ctx, f.Response); err != nil {
@@ -46,7 +55,7 @@ func (e *Expected) RefusePage(ctx context.Context, resp *backend.Response) error
 			ObjectHeaders: e.Spec.Template.ObjectHeaders,
 			Declared:      e.Spec.Checksums[e.Path],
 		},
-		Listing:  webpage.CompareListing(e.Listed, &got, resp.Validator.Encoding != ""),
+		Listing:  webpage.CompareListing(e.Listed, &got, resp.Validator.Encoding != "" && got.Size != e.Listed.Size),
 		Previous: e.previous,
 	}
 	_, refusal, err := check.Judge(ctx, resp) // there is no doubt about a listed file

@@ -36,11 +36,19 @@ func (t *Tree) Open(ctx context.Context, path string, whole bool) (*File, error)
 	return t.OpenRequest(ctx, t.Request(path, whole))
 }
 
+// OpenListed opens a file that is expected to have size bytes; see [backend.Request.KnownSize].
+func (t *Tree) OpenListed(ctx context.Context, path string, size int64) (*File, error) {
+	req := t.Request(path, false)
+	req.KnownSize = size
+	return t.OpenRequest(ctx, req)
+}
+
 // Request returns the request with which [Tree.Open] opens a file.
 func (t *Tree) Request(path string, whole bool) backend.Request {
 	req := t.At(path).Request()
 	req.Whole = whole || t.Growing || t.Scheme.OverHTTP()
 	req.Growing = t.Growing
+	req.Listed = path != ""
 	return req
 }
 

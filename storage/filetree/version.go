@@ -74,6 +74,16 @@ func Recorded(listed *content.Version, read content.Version) content.Version {
 	return Described(listed, read)
 }
 
+// Refined is [Described] for the result of Stat. If that is of a compressed response, the file has the listed size,
+// whether the server stores it compressed or has compressed it on the way.
+func (t *Tree) Refined(listed *content.Version, info backend.Info) content.Version {
+	reported := t.Version(info)
+	if info.Decoded && reported.Size < 0 {
+		reported.Size = listed.Size
+	}
+	return Described(listed, reported)
+}
+
 // Described returns the version that a server reports for a listed file. If the server tells no time,
 // as an FTP server without MDTM, the coarse time of the listing is kept.
 func Described(listed *content.Version, reported content.Version) content.Version {

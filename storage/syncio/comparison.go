@@ -39,7 +39,7 @@ type opener = func(context.Context) (*filetree.File, error)
 
 func (v *verifier) openers(e *syncs.Entry) (source, destination opener) {
 	source = func(ctx context.Context) (*filetree.File, error) { return v.reader.openSource(ctx, e) }
-	destination = func(ctx context.Context) (*filetree.File, error) { return v.reader.openDestination(ctx, e.Path) }
+	destination = func(ctx context.Context) (*filetree.File, error) { return v.reader.openDestination(ctx, e) }
 	return source, destination
 }
 

@@ -21,10 +21,11 @@ import (
 // and creates the backup.
 func (c *copier) prepareLarge(ctx context.Context, e *syncs.Entry) error {
 	if !filetree.Exact(e.Source) {
-		if v, err := c.source.Stat(ctx, e.Path); err != nil {
+		switch info, err := c.source.Describe(ctx, e.Path); {
+		case err == nil && !info.Dir:
+			e.Source = new(c.source.Refined(e.Source, info))
+		case err != nil && !filetree.IsMissing(err) && !errors.Is(err, backend.ErrFolder):
 			return err
-		} else if v != nil {
-			e.Source = new(filetree.Described(e.Source, *v))
 		}
 	}
 	if err := c.preparer.obstacle(ctx, e); err != nil {

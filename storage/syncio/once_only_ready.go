@@ -19,6 +19,7 @@ var errUnchecked = errors.New("the destination was not checked")
 func (r *reader) openWhenReady(ctx context.Context, e *syncs.Entry) (*filetree.File, error) {
 	req := r.source.Request(e.Path, r.whole)
 	req.KeptEncoding = r.spec.Template.DeclaredEncoding()
+	req.KnownSize = r.expected(e).KnownSize()
 	checked := r.isReady(e)
 	req.BeforeOpen = r.beforeOpen(e, &checked)
 	r.described = nil

@@ -1,6 +1,7 @@
 package syncio
 
 import (
+	"cmp"
 	"context"
 
 	"godwit/storage/filetree"
@@ -60,8 +61,8 @@ func (r *reader) readSource(ctx context.Context, e *syncs.Entry) (filetree.Diges
 }
 
 // readDestination is readSource for the destination.
-func (r *reader) readDestination(ctx context.Context, path string) (filetree.Digest, error) {
-	f, err := r.destination.Open(ctx, path, false)
+func (r *reader) readDestination(ctx context.Context, path string, size int64) (filetree.Digest, error) {
+	f, err := r.destination.OpenListed(ctx, path, size)
 	if err != nil {
 		return filetree.Digest{}, err
 	}
@@ -69,8 +70,8 @@ func (r *reader) readDestination(ctx context.Context, path string) (filetree.Dig
 }
 
 // openDestination opens the destination. Reading it from a server counts towards the rate limit.
-func (r *reader) openDestination(ctx context.Context, path string) (*filetree.File, error) {
-	f, err := r.destination.Open(ctx, path, false)
+func (r *reader) openDestination(ctx context.Context, e *syncs.Entry) (*filetree.File, error) {
+	f, err := r.destination.OpenListed(ctx, e.Path, cmp.Or(e.Destination, e.Source).Size)
 	if err == nil && r.destination.Local == nil && r.transferred != nil {
 		f.Transferred = func(n int) error { return filework.Stop(r.transferred(ctx, n)) }
 	}

@@ -20,7 +20,7 @@ func (v *verifier) needsRecheck(e *syncs.Entry) bool {
 // recheck executes the action Verify for such a destination, by reading it.
 func (v *verifier) recheck(ctx context.Context, e *syncs.Entry) error {
 	was := *e.Synced
-	there, err := v.reader.readDestination(ctx, e.Path)
+	there, err := v.reader.readDestination(ctx, e.Path, e.Synced.Destination.Size)
 	switch {
 	case err != nil && !filetree.IsMissing(err) && filetree.IsRefused(err):
 		// The server accepts files but does not send them, so its version is all that is known.

@@ -32,7 +32,11 @@ func (v *verifier) statBoth(ctx context.Context, e *syncs.Entry) error {
 		if err != nil {
 			return v.reader.sourceFailed(ctx, e, err)
 		}
-		source = new(filetree.Described(source, v.source.Version(info)))
+		source = new(v.source.Refined(source, info))
+		// Neither the listing nor a compressed response has a size. Without the recorded one, every run would copy the file.
+		if info.Decoded && source.Size < 0 && e.Synced != nil && e.Synced.Source.Compare(source) == content.Equal {
+			source.Size = e.Synced.Source.Size
+		}
 	}
 	if destination != nil && !filetree.Exact(destination) {
 		var err error

@@ -16,6 +16,7 @@ func (r *reader) refuseLargePage(ctx context.Context, e *syncs.Entry) error {
 	}
 	req := r.source.At(e.Path).Request()
 	req.Length = webpage.HeadSize
+	req.KnownSize = e.Source.Size
 	resp, err := r.source.Backend.Open(ctx, req)
 	r.noteOpened(e, err)
 	if err != nil {

@@ -36,6 +36,10 @@ func (s *Spec) KeptEncoding() string {
 	return ""
 }
 
+// KnownSize returns the size in bytes that the user has declared or a sync has listed, or 0. A compressed response of
+// that size is the file itself.
+func (s *Spec) KnownSize() int64 { return max(s.Size, s.ListedSize, 0) }
+
 // headerValue returns the value of the first header with a name, converted to lower case, or "".
 func headerValue(headers []place.Header, name string) string {
 	i := slices.IndexFunc(headers, func(h place.Header) bool { return strings.EqualFold(h.Name, name) })

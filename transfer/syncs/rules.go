@@ -231,6 +231,9 @@ func (r *Rules) Differs(e *Entry) {
 
 // InSync returns the Synced record for a source and a destination that have the same content.
 func (r *Rules) InSync(source, destination content.Version) *Synced {
+	if source.Size < 0 { // a decoded response has no size, and no later listing would match a version without one
+		source.Size = destination.Size
+	}
 	synced := &Synced{Source: source, Destination: destination, Arrived: r.policy().arrival(r.Run)}
 	synced.Source.Seen = time.Time{}
 	synced.Destination.Seen = time.Time{}

@@ -237,6 +237,9 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 		f.ReplaceETag = e.Destination.ETag
 	}
 	f.ParentWaited = s.Order.Waited
+	if e.Source != nil && f.Source.Scheme().OverHTTP() {
+		f.ListedSize = max(e.Source.Size, 0)
+	}
 	f.OfMove = s.RemoveSource && f.Source.Scheme().HasBuckets()
 	// Some file servers report the size 0 for all files. With that expected size, every copy would fail.
 	sized := e.Source != nil && (e.Source.Size != 0 || !f.Source.Scheme().ReadsUnchecked())

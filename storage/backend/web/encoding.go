@@ -2,9 +2,11 @@ package web
 
 import (
 	"bufio"
+	"bytes"
 	"compress/gzip"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -32,9 +34,20 @@ func acceptedEncoding(req *backend.Request, given string) string {
 // decode returns r, or a response with the file itself if the server has compressed it unasked. Ranges, sizes and
 // digests refer to the compressed bytes, so such a response has none.
 func (c *Client) decode(ctx context.Context, req backend.Request, first hop, r *backend.Response) (*backend.Response, error) {
-	switch extra := r.Shown.ExtraEncoding(r.Validator.Encoding, req.URL, req.KeptEncoding); {
-	case extra == "":
+	extra := r.Shown.ExtraEncoding(r.Validator.Encoding, req.URL, req.KeptEncoding)
+	if extra == "" {
 		return r, nil
+	}
+	if err := measure(r, req.KnownSize); err != nil {
+		_ = r.Body.Close() // it has failed
+		return nil, err
+	}
+	switch {
+	case isStoredCompressed(&req, r):
+		return r, nil
+	case r.Size < 0 && req.KnownSize > maxMeasured && req.Whole && req.Method == http.MethodGet:
+		_ = r.Body.Close() // it is too large to be measured
+		return c.openByRange(ctx, req, first)
 	case extra != "gzip" && req.Method != http.MethodHead:
 		_ = r.Body.Close() // the content is of no use
 		return nil, &errcode.Error{
@@ -54,7 +67,53 @@ func (c *Client) decode(ctx context.Context, req backend.Request, first hop, r *
 	r.Size = content.UnknownSize
 	r.Length = content.UnknownSize
 	r.Ranges = false
+	r.Decoded = true
 	return r, nil
+}
+
+// isStoredCompressed reports whether a compressed response has the size of the file on the server, as map tiles do.
+// A mirror of their decoded content would differ from the listing in every run.
+func isStoredCompressed(req *backend.Request, r *backend.Response) bool {
+	// Apache's index pages round the sizes, but its entity tags begin with the exact one.
+	isTagged := req.Listed && strings.HasPrefix(r.Validator.ETag, fmt.Sprintf(`"%x-`, r.Size))
+	return r.Size > 0 && (r.Size == req.KnownSize || isTagged)
+}
+
+// maxMeasured is the largest size in bytes that measure confirms, because it holds the body in memory.
+const maxMeasured = 1 << 20
+
+// measure gives a response without a length the size that is expected, if its body has that size. Go's file server
+// sends no length together with a Content-Encoding. The body still delivers all its bytes afterwards.
+func measure(r *backend.Response, expected int64) error {
+	if r.Size >= 0 || expected <= 0 || expected > maxMeasured {
+		return nil
+	}
+	start, err := io.ReadAll(io.LimitReader(r.Body, expected+1))
+	r.Body = struct {
+		io.Reader
+		io.Closer
+	}{io.MultiReader(bytes.NewReader(start), r.Body), r.Body}
+	if int64(len(start)) == expected {
+		r.Size = expected
+		r.Length = expected
+	}
+	return err
+}
+
+// openByRange requests a whole file as a range, whose response must tell its size. Unless that is the known size, the
+// file is requested once more, and decoded.
+func (c *Client) openByRange(ctx context.Context, req backend.Request, first hop) (*backend.Response, error) {
+	ranged := req
+	ranged.Whole = false
+	ranged.KeptEncoding = content.AnyEncoding
+	if r, err := c.OpenObserved(ctx, ranged, first.observe); err == nil {
+		if r.Size == req.KnownSize && r.Length == r.Size {
+			return r, nil
+		}
+		_ = r.Body.Close() // the content is of no use
+	}
+	req.KnownSize = 0
+	return c.OpenObserved(ctx, req, first.observe)
 }
 
 // gzipMagic is how gzip data begins.

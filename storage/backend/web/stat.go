@@ -15,7 +15,7 @@ import (
 // and discards the body.
 func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Info, error) {
 	info, err := backend.StatByHead(hostgate.BeforeGET(ctx), c.openFile, at)
-	if e, ok := errors.AsType[*errcode.Error](err); (err == nil && info.Size > 0) || (ok && e.Status == 0) {
+	if e, ok := errors.AsType[*errcode.Error](err); (err == nil && (info.Size > 0 || info.Decoded)) || (ok && e.Status == 0) {
 		return info, err
 	}
 	req := at.Request()
