@@ -83,11 +83,12 @@ func (a *syncActor) onListsRead(ctx actor.Context, read listsRead) {
 		if pages.IsLost(err.Err) {
 			err = record.Unreadable(a.At, errListLost)
 		}
-		a.refuseHeld(ctx, err)
 		if read.first != nil { // the unfinished work cannot continue
-			a.Close(ctx, err)
+			// The shard hears of it first, so that a request which is repeated at once finds a new actor.
 			ctx.Send(a.Reports, &entity.Faulty{At: a.At, Err: err})
+			a.Close(ctx, err)
 		}
+		a.refuseHeld(ctx, err)
 		return
 	}
 	held := a.lists.held
@@ -181,9 +182,11 @@ func (w *worker) batchSpec(ctx context.Context, pass *syncs.Pass, page syncs.Pag
 	return *pass.Spec.ForPage(entries, pass.Rules()), failure
 }
 
-// readLists completes a state that the owner has shown.
-func (s *Requests) readLists(ctx context.Context, state *syncs.State) error {
-	lists, err := s.pagesOf(state).Lists(ctx, state.LongLists())
+// readList completes the settings in a state that the owner has shown. It leaves out the paths of runs, which the
+// owner may remove at any moment.
+func (s *Requests) readList(ctx context.Context, state *syncs.State) error {
+	settings := syncs.State{Spec: state.Spec}
+	lists, err := s.pagesOf(state).Lists(ctx, settings.LongLists())
 	switch {
 	case pages.IsLost(err):
 		return record.Unreadable(syncAt(state.Spec.Name), errListLost)
@@ -192,4 +195,18 @@ func (s *Requests) readLists(ctx context.Context, state *syncs.State) error {
 	}
 	state.SetLongLists(lists)
 	return nil
+}
+
+// restoreList stores the long list of a repeated command again if the record of its sync names that list, and reports
+// whether it did. Otherwise a lost list would cost the user the sync with its index. See TestRepeatedCommandRestoresItsList.
+func (s *Requests) restoreList(ctx context.Context, spec *syncs.Spec) bool {
+	state, err := s.read(ctx, spec.Name)
+	if err != nil {
+		return false
+	}
+	name := spec.LongList.Name
+	if _, named := state.LongLists()[name]; !named {
+		return false
+	}
+	return s.pagesOf(state).PutList(ctx, name, syncs.List{Files: spec.Filter.Files, Checksums: spec.Checksums}) == nil
 }

@@ -40,6 +40,16 @@ func (in *inbox) listPieces() (pieces []string) {
 	return pieces
 }
 
+func (in *inbox) loseLists() {
+	in.Helper()
+	for _, key := range in.listPieces() {
+		piece, _ := in.Records.Get(in.Context(), key)
+		if err := in.Records.Delete(in.Context(), key, piece.Version); err != nil {
+			in.Fatal(err)
+		}
+	}
+}
+
 func (in *inbox) restart() {
 	in.sys.Abandon()
 	in.sys = in.Node()
@@ -116,10 +126,7 @@ func TestLongListOfAnIdleSync(t *testing.T) {
 		}
 
 		// Without its list, the move must not take every file.
-		piece, _ := in.Records.Get(in.Context(), second[0])
-		if err := in.Records.Delete(in.Context(), piece.Key, piece.Version); err != nil {
-			in.Fatal(err)
-		}
+		in.loseLists()
 		in.restart()
 		if _, err := in.sys.Syncs().Run(in.Context(), "s", false); !errcode.Has(err, errcode.Quarantined) {
 			in.Errorf("a run without the list: %v; want a refusal", err)
@@ -129,4 +136,36 @@ func TestLongListOfAnIdleSync(t *testing.T) {
 			in.Error(err)
 		}
 	})
+}
+
+func TestRepeatedCommandRestoresItsList(t *testing.T) {
+	for _, stalls := range []string{"", "large"} {
+		t.Run(fmt.Sprintf("stalls at %q", stalls), func(t *testing.T) {
+			inInbox(t, func(in *inbox) {
+				in.put("a", "large", "unlisted")
+				in.stalls = stalls
+				in.failsOver = true
+				in.spec.Filter.Files = longList("a", "b", "large")
+				in.start()
+				spec, invalid := syncs.Normalize(in.spec)
+				if invalid != nil {
+					in.Fatal(invalid)
+				}
+				repeat := func() {
+					in.Helper()
+					if _, err := in.sys.Syncs().Create(in.Context(), &spec, true, true); err != nil {
+						in.Fatal(err)
+					}
+				}
+				repeat()
+				in.after(30 * time.Second)
+				in.loseLists()
+				in.restart()
+				in.put("b")
+				in.change(func() { in.stalls = "" })
+				repeat()
+				in.want(in.after(5*time.Minute), syncs.StatusSucceeded, "unlisted", "a large b")
+			})
+		})
+	}
 }

@@ -69,7 +69,7 @@ func (s *Requests) Update(ctx context.Context, name string, change func(*syncs.S
 		if old.Draft {
 			return nil, syncs.NotFound(name)
 		}
-		if err := s.readLists(ctx, &old.State); err != nil {
+		if err := s.readList(ctx, &old.State); err != nil {
 			return nil, err
 		}
 		spec, err := change(&old.Spec)
@@ -113,7 +113,11 @@ func (s *Requests) create(ctx context.Context, spec *syncs.Spec, call *recordpb.
 	}
 	call.Sealed = sealed
 	call.Takeover = record.EncodeSourceChange(takeover)
-	return s.call(ctx, own.Name, message.OpCreate, call)
+	state, err := s.call(ctx, own.Name, message.OpCreate, call)
+	if syncAt(own.Name).Unreadable(err) && s.restoreList(ctx, &own) {
+		return s.call(ctx, own.Name, message.OpCreate, call)
+	}
+	return state, err
 }
 
 // check applies the access rules.
@@ -194,6 +198,11 @@ func (s *Requests) getOrRead(ctx context.Context, name string) (*syncs.State, er
 	if !errcode.Has(err, errcode.NotOwner) {
 		return state, err
 	}
+	return s.read(ctx, name)
+}
+
+// read returns the recorded state of a sync.
+func (s *Requests) read(ctx context.Context, name string) (*syncs.State, error) {
 	rec, failure := s.Records.ReadEntity(ctx, syncAt(name))
 	if failure != nil {
 		return nil, failure

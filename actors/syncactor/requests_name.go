@@ -31,8 +31,15 @@ func (s *Requests) Name(ctx context.Context, spec *syncs.Spec, command string) (
 		return "", err
 	}
 	for _, other := range known {
-		if err := s.readLists(ctx, other); err != nil {
-			return "", err
+		switch list := other.Spec.LongList; {
+		case list.Paths == 0: // checksums are no part of the identity
+		case list == own.LongList:
+			other.Spec.Filter.Files = own.Filter.Files
+		default:
+			// A sync that has lost its paths matches no command, so the work gets another name.
+			if err := s.readList(ctx, other); err != nil && !syncAt(other.Spec.Name).Unreadable(err) {
+				return "", err
+			}
 		}
 	}
 	return own.NameFor(command, known, s.OnDemand), nil

@@ -97,7 +97,7 @@ func (s *Requests) Verify(ctx context.Context, name string, content bool) iter.S
 			return nil, errcode.Errorf(errcode.State, "there is nothing to verify: sync %s remembers only the files of its last run, "+
 				"which has moved none; each copy was proven before its source was removed", name)
 		}
-		if err := s.readLists(ctx, &state.State); err != nil {
+		if err := s.readList(ctx, &state.State); err != nil {
 			return nil, err
 		}
 		rules := spec.Rules(run.Number, run.Started)

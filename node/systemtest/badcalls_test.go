@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"godwit/internal/speedtest"
+	"godwit/node/apigate"
 	"godwit/node/nodetest"
 	_ "godwit/protos/godwit/v1" // registers the services
 	"godwit/transfer/errcode"
@@ -48,6 +49,10 @@ func TestStrictCalls(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	b := startBad(t, nil)
+	withLists := []string{
+		"SyncService/CreateSync", "SyncService/UpdateSync", "SyncService/NameSync", "SyncService/RunSync",
+		"PlaceService/ComparePlaces", "PlaceService/PlanRemoval",
+	}
 	for _, method := range methods(t) {
 		for _, body := range []string{
 			"", "null", "[]", `"x"`, "NaN", "1", "{", "{}x", "{}{}", "\xef\xbb\xbf{}", "{\"x\":\"\xff\"}", `{"CANARY":1}`,
@@ -59,6 +64,10 @@ func TestStrictCalls(t *testing.T) {
 			}
 		}
 		path := "/godwit.v1." + method
+		tooLong := 2 << 20
+		if slices.Contains(withLists, method) {
+			tooLong = apigate.MaxListRequest
+		}
 		for _, row := range []struct {
 			what   string
 			got    answer
@@ -67,7 +76,7 @@ func TestStrictCalls(t *testing.T) {
 			{"text", b.send("POST", path, `{}`, "Content-Type", "text/plain"), http.StatusUnsupportedMediaType},
 			{"form", b.send("POST", path, `a=b`, "Content-Type", "application/x-www-form-urlencoded"), http.StatusUnsupportedMediaType},
 			{"gzip", b.send("POST", path, zipped(t, `{}`), "Content-Encoding", "gzip"), http.StatusUnsupportedMediaType},
-			{"2 MiB", b.send("POST", path, `{"id":"`+strings.Repeat("a", 2<<20)+`"}`), http.StatusRequestEntityTooLarge},
+			{"too long", b.send("POST", path, `{"id":"`+strings.Repeat("a", tooLong)+`"}`), http.StatusRequestEntityTooLarge},
 			{"GET", b.send("GET", path+"?message=%7B%7D&encoding=json", ""), http.StatusMethodNotAllowed},
 			{"PUT", b.send("PUT", path, `{}`), http.StatusMethodNotAllowed},
 			{"override", b.send("GET", path, `{}`, "X-HTTP-Method-Override", "POST"), http.StatusMethodNotAllowed},

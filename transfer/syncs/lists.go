@@ -174,14 +174,14 @@ func (s *State) SetLongLists(lists map[string]List) {
 	}
 }
 
-// listHolders returns the settings and scopes that have a long list.
+// listHolders returns the settings and scopes that have a long list and need it.
 func (s *State) listHolders() ([]*Spec, []*Scope) {
 	specs := []*Spec{&s.Spec}
 	scopes := []*Scope{&s.QueuedScope}
 	if run := s.Last(); run != nil {
 		scopes = append(scopes, &run.Scope)
 	}
-	if p := s.Preview; p != nil {
+	if p := s.Preview; s.Previewing() { // the report of a preview needs no list
 		specs = append(specs, &p.Spec)
 		scopes = append(scopes, &p.Run.Scope)
 	}

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -61,6 +62,7 @@ func TestLongListsOfPaths(t *testing.T) {
 			create = append(create, "--cron", "0 0 29 2 *")
 		}
 		godwit(0, create...)
+		godwit(0, "sync", "run", "n", "--files-from", "list", "--dry-run")
 		godwit(0, "sync", "run", "n", "--files-from", "list")
 		expect(name+"/named", "a d/b")
 		godwit(0, "sync", "set", "n", "--files-from", "list")
@@ -77,6 +79,21 @@ func TestLongListsOfPaths(t *testing.T) {
 		godwit(7, "mv", "-r", src, root+"/"+name+"/moved/", "--files-from", "list")
 		expect(name+"/moved", "a d/b")
 		expect(src, "unlisted")
+	}
+}
+
+func TestRepeatedCopyOutlastsTheLossOfItsList(t *testing.T) {
+	w := newCopyWorld(t)
+	t.Chdir(t.TempDir())
+	writeFiles(t, ".", map[string]string{"src/a": "1", "src/unlisted": "2", "list": "a\nb\n" + absentPaths("")})
+	w.godwit(t, 7, "cp", "-r", "src/", "dst/", "--files-from", "list")
+	if err := os.Rename(filepath.Join(w.data, "state", "pages"), filepath.Join(w.data, "lost")); err != nil {
+		t.Fatal(err)
+	}
+	writeFiles(t, "src", map[string]string{"b": "3"})
+	w.godwit(t, 7, "cp", "-r", "src/", "dst/", "--files-from", "list")
+	if got, want := filesIn(t, "dst"), map[string]string{"a": "1", "b": "3"}; !maps.Equal(got, want) {
+		t.Errorf("copied %q, want %q", got, want)
 	}
 }
 
