@@ -206,18 +206,16 @@ func TestPortalOnlyDelays(t *testing.T) {
 
 // The resolver of a DOI looks like a portal, so neither patient work nor a repeated request may fail for that guess.
 func TestGuessedPortalOnlyNeedsAttention(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	nodetest.InVirtualTime(t, func(t *testing.T) {
 		server := startUnsteadyServer(t, 0, func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("ETag", `"1"`)
 			portalRedirect(w, r)
 		})
 		n := startPatientNode(t)
-		for _, id := range []string{"first", "again"} {
-			paper := n.download("paper", server.url+"/10.1000/bmj.n71")
-			paper.Id = id
-			n.start(paper)
+		for range 2 {
+			n.start(n.download("paper", server.url+"/10.1000/bmj.n71"))
 			time.Sleep(time.Minute)
-			if m := n.expect(id, pb.Transfer_COMPLETED, true); m.GetAttention().GetCode() != "source.maybe_page" {
+			if m := n.expect("paper", pb.Transfer_COMPLETED, true); m.GetAttention().GetCode() != "source.maybe_page" {
 				t.Errorf("the transfer is %v", m)
 			}
 		}
