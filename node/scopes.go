@@ -3,9 +3,7 @@ package node
 import (
 	"context"
 	"net/netip"
-	"net/url"
 	"slices"
-	"strings"
 	"sync"
 
 	"godwit/actors"
@@ -92,7 +90,7 @@ func (s *scopes) open(ns string, g grant) *scope {
 			Commands:    g.commands,
 		})
 		config.Policy = made.rules.Policy
-		config.Network.Proxy = withoutLogin(config.Network.Proxy)
+		config.Network.Proxy = network.ProxyWithoutLogin(config.Network.Proxy)
 		hub.Token = ""
 	}
 	config.Observer = n.servers.Observer(ns)
@@ -107,22 +105,6 @@ func (s *scopes) open(ns string, g grant) *scope {
 	files := n.fileStore.Within(made.rules.Roots, g.foreign)
 	made.backends = n.newResolver(made.rules, routes, n.serviceSSH(), hub, n.objects, n.accounts, files)
 	return made
-}
-
-// withoutLogin returns the URL of a proxy without its user and password.
-func withoutLogin(proxy string) string {
-	if !strings.Contains(proxy, "@") {
-		return proxy
-	}
-	if !strings.Contains(proxy, "://") {
-		proxy = "http://" + proxy
-	}
-	u, err := url.Parse(proxy)
-	if err != nil {
-		return ""
-	}
-	u.User = nil
-	return u.String()
 }
 
 // serviceHub returns the settings of a service for the Hugging Face Hub.

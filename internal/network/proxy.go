@@ -63,14 +63,26 @@ func proxyOf(n place.Network, u *url.URL) (*url.URL, *errcode.Error) {
 	}
 	judge := httpproxy.Config{HTTPProxy: "proxy", HTTPSProxy: "proxy", NoProxy: n.NoProxy}
 	// Package httpproxy supports only http and https, so map other schemes to one of these.
-	u = &url.URL{Scheme: cmp.Or(place.SchemeNamed(u.Scheme).Over, "https"), Host: u.Host}
-	used, err := judge.ProxyFunc()(u)
+	scheme := place.SchemeNamed(u.Scheme)
+	used, err := judge.ProxyFunc()(&url.URL{Scheme: cmp.Or(scheme.Over, "https"), Host: u.Host})
 	// An explicit proxy for all URLs also applies to this machine. A proxy from the environment
 	// never does.
 	if err != nil || (used == nil && (n.Proxy == "" || !isLocal(u.Hostname()) || excluded(n.NoProxy, u.Hostname()))) {
 		return nil, nil
 	}
-	return parseProxy(raw)
+	proxy, e := parseProxy(raw)
+	if e != nil && n.Proxy == "" {
+		e.Message = "check the variables " + proxyVariables[scheme.Proxy] + " and all_proxy: " + e.Message
+	}
+	return proxy, e
+}
+
+// proxyVariables has the environment variable of each proxy setting.
+var proxyVariables = map[place.Proxy]string{
+	place.HTTPProxy:  "http_proxy",
+	place.HTTPSProxy: "https_proxy",
+	place.FTPProxy:   "ftp_proxy",
+	place.SFTPProxy:  "sftp_proxy",
 }
 
 func isLocal(host string) bool {
@@ -95,6 +107,7 @@ func parseProxy(raw string) (*url.URL, *errcode.Error) {
 	if !strings.Contains(raw, "://") {
 		raw = "http://" + raw
 	}
+	raw, login := cutProxyLogin(raw)
 	u, err := url.Parse(raw)
 	if err != nil || u.Hostname() == "" {
 		return nil, badNetwork("the proxy is not written [http://][NAME:PASSWORD@]HOST:PORT; percent-encode special characters")
@@ -106,5 +119,45 @@ func parseProxy(raw string) (*url.URL, *errcode.Error) {
 	default:
 		return nil, badNetwork("a proxy is an http, https or socks5 URL")
 	}
-	return &url.URL{Scheme: u.Scheme, User: u.User, Host: u.Host}, nil
+	return &url.URL{Scheme: u.Scheme, User: login, Host: u.Host}, nil
+}
+
+// cutProxyLogin returns the URL of a proxy without its login, and the login or nil. Like curl, and unlike package url,
+// it accepts logins such as CORP\bob:100%.
+func cutProxyLogin(raw string) (string, *url.Userinfo) {
+	scheme, rest, _ := strings.Cut(raw, "://")
+	authority := rest[:strings.IndexAny(rest+"/", "/?#")]
+	at := strings.LastIndexByte(authority, '@')
+	if at < 0 {
+		return raw, nil
+	}
+	raw = scheme + "://" + rest[at+1:]
+	name, password, hasPassword := strings.Cut(authority[:at], ":")
+	if !hasPassword {
+		return raw, url.User(unescapeLogin(name))
+	}
+	return raw, url.UserPassword(unescapeLogin(name), unescapeLogin(password))
+}
+
+// unescapeLogin decodes percent escapes, and keeps a percent sign that begins none.
+func unescapeLogin(s string) string {
+	pieces := strings.Split(s, "%")
+	for i := 1; i < len(pieces); i++ {
+		decoded, err := url.PathUnescape("%" + pieces[i])
+		if err != nil {
+			decoded = "%" + pieces[i]
+		}
+		pieces[i] = decoded
+	}
+	return strings.Join(pieces, "")
+}
+
+// ProxyWithoutLogin returns the URL of a proxy without its user and password, or "" if the URL is invalid.
+func ProxyWithoutLogin(raw string) string {
+	u, _ := parseProxy(raw)
+	if u == nil {
+		return ""
+	}
+	u.User = nil
+	return u.String()
 }

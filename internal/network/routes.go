@@ -71,13 +71,11 @@ type Route struct {
 }
 
 // Check rejects unusable proxies and certificates. Its errors have the code network.invalid and do
-// not quote the settings. The proxies for FTP and SFTP are checked when they are used, so that an
-// unusable ftp_proxy does not stop HTTP transfers.
+// not quote the settings. The proxies for single schemes come from variables. They are checked when they
+// are used, so that an unusable one stops no other work.
 func Check(n place.Network) *errcode.Error {
-	for _, proxy := range []string{n.Proxy, n.HTTPProxy, n.HTTPSProxy} {
-		if _, e := parseProxy(proxy); e != nil {
-			return e
-		}
+	if _, e := parseProxy(n.Proxy); e != nil {
+		return e
 	}
 	if n.Authorities == "" && n.Certificate == "" && n.Key == "" {
 		return nil

@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"net/http/httptrace"
 	"net/url"
+	"strings"
 	"testing"
 
 	"godwit/transfer/place"
@@ -29,6 +30,13 @@ func TestProxyOf(t *testing.T) {
 		{place.Network{Proxy: "p", NoProxy: "*"}, "http://localhost/", ""},
 		{place.Network{Proxy: "p", NoProxy: "*"}, "http://a.example/", ""},
 		{place.Network{Proxy: "http://u:p%40@p"}, "http://a.example/", "http://u:p%40@p"},
+		{place.Network{Proxy: `CORP\bob:a^[b]@p:1`}, "http://a.example/", "http://CORP%5Cbob:a%5E%5Bb%5D@p:1"},
+		{place.Network{Proxy: "http://u:100%@p/"}, "http://a.example/", "http://u:100%25@p"},
+		{place.Network{Proxy: "http://u:%zz%41+@p"}, "http://a.example/", "http://u:%25zzA+@p"},
+		{place.Network{Proxy: "socks5://u@corp:a:b@[::1]:1"}, "http://a.example/", "socks5://u%40corp:a%3Ab@[::1]:1"},
+		{place.Network{Proxy: "http://token@p"}, "http://a.example/", "http://token@p"},
+		{place.Network{HTTPSProxy: "socks4://p"}, "http://a.example/", ""},
+		{place.Network{HTTPSProxy: "socks4://p", NoProxy: "a.example"}, "https://a.example/", ""},
 		{environment, "http://a.example/", "http://plain:1"},
 		{environment, "https://a.example/", "socks5://s"},
 		{environment, "http://a.corp.example/", ""},
@@ -49,6 +57,36 @@ func TestProxyOf(t *testing.T) {
 			t.Errorf("%+v, %s: %q, %v, want %q", tc.network, tc.url, got, e, tc.want)
 		}
 	}
+}
+
+func TestProxyVariableIsCheckedWhereItIsUsed(t *testing.T) {
+	n := place.Network{HTTPSProxy: "socks4://bob:CANARY@p"}
+	if e := Check(n); e != nil {
+		t.Errorf("Check = %v", e)
+	}
+	_, e := proxyOf(n, &url.URL{Scheme: "webdavs", Host: "a.example"})
+	if e == nil || !strings.Contains(e.Message, "https_proxy") || strings.Contains(e.Message, "CANARY") {
+		t.Errorf("error %v, want one that names the variable and not its value", e)
+	}
+}
+
+// A route parses the canonical form of its proxy again, and must find the same login.
+func FuzzParseProxy(f *testing.F) {
+	for _, seed := range []string{"p:1", `http://CORP\bob:100%@p`, "socks5h://a@b:%41@[::1]/", "http://bob:a#b@p", "://@"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, raw string) {
+		u, _ := parseProxy(raw)
+		if u == nil {
+			return
+		}
+		if _, login := cutProxyLogin(u.String()); login.String() != u.User.String() {
+			t.Errorf("the login of %q is first %q, and then %q", raw, u.User, login)
+		}
+		if _, login := cutProxyLogin(ProxyWithoutLogin(raw)); login != nil {
+			t.Errorf("the login of %q is not removed", raw)
+		}
+	})
 }
 
 // TestIdleConnectionsAreBounded sends requests to many hosts, all served by one server. The
