@@ -135,11 +135,11 @@ func (m *machine) askedWhole() bool {
 	return (last >= 0 && m.History[last].Whole) || (m.Spec.Method != "" && m.Spec.Method != http.MethodGet)
 }
 
-// LoginRefused returns the time of the last request whose login the server refused, or zero. It
+// LoginRefused returns the time of the last request whose login the server or a proxy refused, or zero. It
 // also returns zero while that request is merely being repeated without a range.
 func (s *State) LoginRefused() time.Time {
 	for i, a := range slices.Backward(s.History) {
-		if a.Err == nil || (a.Err.Code != errcode.Login && a.Err.Status != http.StatusUnauthorized) {
+		if a.Err == nil || (a.Err.Code != errcode.Login && a.Err.Code != errcode.ProxyAuth && a.Err.Status != http.StatusUnauthorized) {
 			continue
 		}
 		if i == len(s.History)-2 && !a.Whole && s.History[i+1].Whole {

@@ -103,6 +103,9 @@ type Config struct {
 
 	// OneRequest closes each connection after its request.
 	OneRequest bool
+
+	// proxyLogins tracks the logins at proxies. Copies of a Config share it, so that it covers all protocols.
+	proxyLogins *Logins
 }
 
 // ResponseTimeout returns how long to wait for the start of a response. brief marks a request that can be
@@ -145,6 +148,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.UserAgent == "" {
 		c.UserAgent = "godwit"
+	}
+	if c.proxyLogins == nil {
+		c.proxyLogins = new(Logins)
 	}
 	if c.Lookup == nil {
 		c.Lookup = func(ctx context.Context, host string) ([]netip.Addr, error) {

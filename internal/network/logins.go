@@ -85,10 +85,7 @@ func (l *Logins) Connect(ctx context.Context, account any, login func() error) e
 	defer a.End()
 	err := login()
 	if e, ok := err.(*errcode.Error); ok && e.Code == errcode.Login && ctx.Value(optionalKey{}) == nil { //nolint:errorlint // a wrapped refusal is not the result
-		// Some servers reject an additional connection with the same reply that they use for a
-		// wrong password.
-		a.refused(e)
-		a.update(func(s *loginState) { s.acceptedAt = time.Time{} })
+		a.refusedAtLogin(e)
 	} else if err == nil {
 		a.accepted()
 	}
@@ -256,6 +253,13 @@ func (a *LoginAttempt) refused(e *errcode.Error) {
 			s.refusals = s.refusals[max(0, len(s.refusals)-maxRefusedFolders):]
 		}
 	})
+}
+
+// refusedAtLogin records a refusal. If the password has just been accepted, the refusal only puts it on trial again.
+// Some servers give the reply for a wrong password to an additional connection, and some proxies give it for a blocked site.
+func (a *LoginAttempt) refusedAtLogin(e *errcode.Error) {
+	a.refused(e)
+	a.update(func(s *loginState) { s.acceptedAt = time.Time{} })
 }
 
 // Responded records the final status of the server that got the password. For status 401, refusal

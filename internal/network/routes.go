@@ -32,6 +32,7 @@ func New(config Config) (*Routes, error) {
 	if e := Check(config.Network); e != nil {
 		return nil, e
 	}
+	config.proxyLogins = nil // a new command tries its password, even if another has just been refused
 	return &Routes{config: config.withDefaults(), routes: make(map[routeKey]*Route)}, nil
 }
 

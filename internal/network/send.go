@@ -21,7 +21,7 @@ type Auth struct {
 // Send makes the request of an exchange with a transport of the route. A Basic login in the request
 // is sent as Digest to a server that asks for that. A proxy's refusal of its login is an error, and so
 // is a server's demand for Basic on a route that allows only Digest.
-func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, auth *Auth) (*http.Response, error) {
+func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, auth *Auth) (response *http.Response, err error) {
 	login := digestRequest{Method: r.Method, Target: r.URL.EscapedPath(), HasBody: r.ContentLength != 0}
 	if r.URL.RawQuery != "" || r.URL.ForceQuery {
 		login.Target += "?" + r.URL.RawQuery
@@ -38,6 +38,12 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 		}
 	}
 	if t.forwards && !place.SchemeNamed(r.URL.Scheme).TLS {
+		attempt, e := t.proxy.beginLogin(r.Context())
+		if e != nil {
+			return nil, e
+		}
+		// A proxy may refuse a request for other reasons before it looks at the password.
+		defer func() { attempt.endAtProxy(response != nil && response.StatusCode < http.StatusBadRequest, err) }()
 		t.proxy.authorize(r, login, &auth.proxy)
 		r = withForwarded(r)
 	}
@@ -51,7 +57,7 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 	}
 	x.isHEAD.Store(r.Method == http.MethodHead)
 	auth.Repeat = false
-	response, err := RoundTrip(x.pass.Load(), transport, r)
+	response, err = RoundTrip(x.pass.Load(), transport, r)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +73,7 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 		auth.Repeat = auth.proxy.Refused(response.Header.Values("Proxy-Authenticate"))
 		if !auth.Repeat {
 			_ = response.Body.Close()
-			return nil, errProxyAuth(response.Header)
+			return nil, errProxyAuth(t.Proxy, response.Header)
 		}
 	}
 	return response, nil
@@ -77,11 +83,4 @@ func errNoDigest() error {
 	e := StatusError(http.StatusUnauthorized, nil, time.Time{})
 	e.Message += " and does not offer Digest, so the password was not sent; omit --digest to send it as Basic"
 	return e
-}
-
-func errProxyAuth(h http.Header) error {
-	if what := unsupportedDigest(h.Values("Proxy-Authenticate")); what != "" {
-		return errcode.Errorf(errcode.ProxyAuth, "the proxy requires authentication with %s, which godwit does not support", what)
-	}
-	return errcode.Errorf(errcode.ProxyAuth, "the proxy requires a valid user name and password")
 }

@@ -96,7 +96,17 @@ func noTunnel(e *errcode.Error) error {
 var errChallenged = errors.New("the proxy has sent a challenge")
 
 // tunnel connects to host:port through the proxy.
-func (p *proxyDialer) tunnel(ctx context.Context, network, address string) (net.Conn, error) {
+func (p *proxyDialer) tunnel(ctx context.Context, network, address string) (conn net.Conn, err error) {
+	attempt, e := p.beginLogin(ctx)
+	if e != nil {
+		return nil, e
+	}
+	defer func() { attempt.endAtProxy(conn != nil, err) }()
+	return p.negotiate(ctx, network, address)
+}
+
+// negotiate asks the proxy for a tunnel, and asks again after a challenge.
+func (p *proxyDialer) negotiate(ctx context.Context, network, address string) (net.Conn, error) {
 	var login digestLogin
 	for {
 		conn, err := p.open(ctx, network, "")
@@ -135,6 +145,9 @@ func (p *proxyDialer) requestSocks(ctx context.Context, conn net.Conn, address s
 		return errcode.Errorf(errcode.Internal, "the SOCKS client is not available")
 	}
 	_, err = socks.DialWithConn(ctx, conn, "tcp", address)
+	if isSocksRefusal(err) {
+		return errProxyAuth(p.url.Host, nil)
+	}
 	return err
 }
 
@@ -164,7 +177,7 @@ func (p *proxyDialer) requestTunnel(ctx context.Context, conn net.Conn, address 
 	case status == http.StatusProxyAuthRequired && login.Refused(header.Values("Proxy-Authenticate")):
 		return errChallenged
 	case status == http.StatusProxyAuthRequired:
-		return errProxyAuth(header)
+		return errProxyAuth(p.url.Host, header)
 	case status == http.StatusForbidden, status == http.StatusMethodNotAllowed, status == http.StatusNotImplemented:
 		return noTunnel(errcode.Errorf(errcode.Network, "the proxy %s refuses CONNECT to %s (%d %s); use a proxy that allows this port, or exclude the host with --no-proxy",
 			p.url.Host, address, status, http.StatusText(status)))
