@@ -1,6 +1,8 @@
 package translate
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/hostlimit"
@@ -51,7 +53,7 @@ func readEnds(m *pb.Transfer, spec *request.Spec) (e *errcode.Error) {
 		if spec.Source.Headers, spec.Source.Network, e = toConnection(other, "transfer.source."); e != nil {
 			return e
 		}
-	case hasConnection(other):
+	case hasConnection(other) && !repeatsProxy(other, server):
 		return unsupported(otherField, "headers and network belong to an end that is on a server")
 	case hasConnection(m) && hasConnection(server):
 		return unsupported(serverField, "give headers and network in the transfer or in its "+serverField+", not in both")
@@ -61,6 +63,13 @@ func readEnds(m *pb.Transfer, spec *request.Spec) (e *errcode.Error) {
 	}
 	spec.Server().Headers, spec.Server().Network, e = toConnection(server, "transfer."+serverField+".")
 	return e
+}
+
+// repeatsProxy reports whether an end in S3 has only the network settings of the other end, which has no server.
+// They apply to both ends anyway.
+func repeatsProxy(end, other *pb.Endpoint) bool {
+	inS3 := place.SchemeOf(end.GetUrl()).S3 && !place.SchemeOf(other.GetUrl()).HasHost()
+	return inS3 && len(end.GetHeaders()) == 0 && proto.Equal(end.GetNetwork(), other.GetNetwork())
 }
 
 func toConnection(c connection, parent string) ([]place.Header, place.Network, *errcode.Error) {

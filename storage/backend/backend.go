@@ -41,6 +41,11 @@ type Location struct {
 func LocationOf(spec *request.Spec, end place.End) Location {
 	at := Location{End: end, Site: end.Scheme().SiteIn(spec.Site), Admitted: true, Side: sideOf(spec, end), Patience: patienceOf(spec, end)}
 	at.ChecksNames = spec.RetryFor > 0
+	// Without a server, the source has the network settings of both ends. The proxy of a server is for that
+	// server alone, because the bucket may be in the local network.
+	if end.Scheme().S3 && !spec.Server().Scheme().HasHost() {
+		at.Network = spec.Server().Network
+	}
 	switch end.Place {
 	case spec.Destination.Place:
 		at.Disk = Disk{spec.Disks().Destination, errcode.DestUnmounted}

@@ -154,6 +154,13 @@ var (
 		holds:     func(u use) bool { return u.uses(place.Scheme.HasHost) },
 		otherwise: "on local files and buckets; a bucket is reached with the settings of its account",
 	}
+	takesProxy = condition{
+		holds: func(u use) bool {
+			inS3 := place.SchemeOf(u.GetSource().GetUrl()).S3 || place.SchemeOf(u.GetDestination().GetUrl()).S3
+			return notInStore.holds(u) || (inS3 && !u.server)
+		},
+		otherwise: "on local files, on Azure and Google Cloud Storage, and on S3 with --server",
+	}
 	withHost = condition{
 		holds:     func(u use) bool { return u.uses(place.Scheme.OverNetwork) || toBucket.holds(u) },
 		otherwise: "between local files",

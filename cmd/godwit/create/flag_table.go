@@ -971,7 +971,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				short: "x",
 				value: &inv.both.proxy,
 				in:    allCmds,
-				needs: []condition{notInStore},
+				needs: []condition{takesProxy},
 				usage: "use the proxy at this `URL`: http://, https:// or socks5://, " +
 					"with an optional USER:PASSWORD@ (default: from http_proxy, https_proxy, ftp_proxy, " +
 					"sftp_proxy or all_proxy)",
@@ -980,7 +980,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				name:  "no-proxy",
 				value: &inv.noProxy,
 				in:    allCmds,
-				needs: []condition{notInStore},
+				needs: []condition{takesProxy},
 				usage: "comma-separated `hosts`, domains and networks to reach without a proxy; * for all " +
 					"(default: from no_proxy)",
 			},
@@ -988,7 +988,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				name:  "proxy-insecure",
 				value: &inv.proxyInsecure,
 				in:    allCmds,
-				needs: []condition{notInStore},
+				needs: []condition{takesProxy},
 				usage: "do not verify the certificate of an https:// proxy; " +
 					"anyone on the network path can read the proxy password",
 			},

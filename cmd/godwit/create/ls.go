@@ -97,8 +97,8 @@ func (c *lsCommand) run(ctx context.Context, args []string) error {
 	if folder.Scheme().HasHost() {
 		at.Headers = headers
 		at.Network = network
-	} else if c.firstByte != 0 {
-		at.Network = c.connector.listingNetwork()
+	} else {
+		at.Network = c.connector.bucketNetwork()
 	}
 	listing := &pb.ListEntriesRequest{
 		Place:     at,

@@ -228,9 +228,22 @@ func (c *connector) limit(at *pb.Endpoint, mirrors ...string) {
 	}
 }
 
-// listingNetwork returns the network settings that apply to the listing of a bucket.
-func (c *connector) listingNetwork() *pb.Network {
-	return &pb.Network{FirstByteTimeout: durationpb.New(c.firstByte)}
+// bucketNetwork returns the network settings that apply to buckets, or nil.
+func (c *connector) bucketNetwork() *pb.Network {
+	n := &pb.Network{}
+	if c.firstByte != 0 {
+		n.FirstByteTimeout = durationpb.New(c.firstByte)
+	}
+	if c.both.proxy != "" && c.local() {
+		n.Proxy = c.both.proxy
+		n.NoProxy = c.noProxy
+		n.ProxyInsecure = c.proxyInsecure
+		fromProxyVariables(n, c.App.Lookup)
+	}
+	if proto.Size(n) == 0 {
+		return nil
+	}
+	return n
 }
 
 // loginFor returns NAME:PASSWORD for a URL, or "". Any part that --user and the URL omit comes from
@@ -292,8 +305,11 @@ func (c *connector) connectEnds(t *pb.Transfer, r route, f *file) error {
 		return err
 	}
 
-	if !fromServer && !toServer && c.firstByte != 0 && (f.from.Scheme().HasBuckets() || f.to.Scheme().HasBuckets()) {
-		t.Source.Network = c.listingNetwork() // it applies to the listings of both ends
+	if !fromServer && !toServer && (f.from.Scheme().HasBuckets() || f.to.Scheme().HasBuckets()) {
+		t.Source.Network = c.bucketNetwork() // it applies to both ends
+		if f.to.Scheme().S3 && t.GetSource().GetNetwork().GetProxy() != "" {
+			t.Destination.Network = c.bucketNetwork() // commands also ask about the destination alone
+		}
 	}
 	connect := func(s *side, e operand, at *pb.Endpoint) error {
 		if !e.Scheme().HasHost() {

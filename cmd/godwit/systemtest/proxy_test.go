@@ -11,7 +11,9 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/ftp/ftptest"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/backend/webtest"
 )
@@ -56,5 +58,61 @@ func TestFileServersThroughTheProxyOfTheEnvironment(t *testing.T) {
 				t.Errorf("exit %d, %q, through the proxy %v: %s", code, got, proxy.Requests(), &out)
 			}
 		})
+	}
+}
+
+// The S3 server has a name that only the proxy can resolve.
+func TestS3ThroughTheProxyOfTheCommand(t *testing.T) {
+	if speedtest.Fork(t) {
+		return
+	}
+	w := newCopyWorld(t)
+	t.Setenv("AWS_ENDPOINT_URL", strings.Replace(w.s3.Endpoint, "127.0.0.1", "s3.invalid", 1))
+	proxy := webtest.NewProxy(t, false)
+	bucket := "s3://" + s3test.Bucket + "/"
+	t.Chdir(t.TempDir())
+	if err := os.Mkdir("in", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	mustWrite(t, "in/a", "content")
+	mustWrite(t, "in/large", string(noise(1, 20<<20)))
+	for _, args := range [][]string{
+		{"cp", "in/a", bucket + "one"},
+		{"put", "in/a", bucket + "put/"},
+		{"cp", bucket + "one", bucket + "two"},
+		{"mv", bucket + "two", bucket + "three"},
+		{"get", bucket + "three", "got"},
+		{"sync", "in/", bucket + "folder/"},
+		{"check", "in/", bucket + "folder/"},
+		{"cp", "-r", bucket + "folder/", "out/"},
+		{"cp", bucket + "folder/a*", "matches/"},
+		{"ls", bucket},
+		{"rm", bucket + "one"},
+	} {
+		before := len(proxy.Requests())
+		out := w.exits(t, 0, append(args, "--proxy", proxy.URL)...)
+		if len(proxy.Requests()) == before || strings.Contains(out, "no effect") {
+			t.Errorf("%v has not used the proxy: %s", args, out)
+		}
+	}
+	w.exits(t, 0, "check", "in/", "out/", "--content")
+}
+
+// A store in the local network is reached as before.
+func TestS3WithoutTheProxy(t *testing.T) {
+	if speedtest.Fork(t) {
+		return
+	}
+	w := newCopyWorld(t)
+	proxy := webtest.NewProxy(t, false)
+	origin := webtest.New(t, webtest.Options{Size: 10})
+	t.Chdir(t.TempDir())
+	bucket := "s3://" + s3test.Bucket + "/"
+	w.cp(t, 0, origin.URL("/f"), bucket+"f", "--proxy", proxy.URL)
+	w.cp(t, 0, bucket+"f", "excluded", "--proxy", proxy.URL, "--no-proxy", "127.0.0.1")
+	for _, r := range proxy.Requests() {
+		if r.Host != origin.Addr() {
+			t.Errorf("the proxy has got a request for %s", r.Host)
+		}
 	}
 }

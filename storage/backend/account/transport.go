@@ -4,7 +4,6 @@ import (
 	"context"
 	"net"
 	"net/http"
-	"net/url"
 
 	"godwit/internal/network"
 	"godwit/storage/backend/objstore"
@@ -34,10 +33,11 @@ func (c *Config) transport(restricted bool, authorities string) (*http.Transport
 			return c.Network.Dial(ctx, "tcp", address)
 		}
 	}
-	var proxy func(*http.Request) (*url.URL, error)
+	var proxy place.Network
 	if c.Environment != nil {
-		choose := c.Environment.Proxy.ProxyFunc()
-		proxy = func(r *http.Request) (*url.URL, error) { return choose(r.URL) }
+		proxy = network.FromVariables(c.Environment.Proxy)
 	}
-	return objstore.NewTransport(c.Network.Observer.OwnStore(objstore.Direct(dial)), proxy, trust.RootCAs), nil
+	t := objstore.NewTransport(c.Network.Observer.OwnStore(objstore.Direct(dial)), network.ProxyFunc(proxy), trust.RootCAs)
+	network.UseRoutesForProxy(t, proxy)
+	return t, nil
 }

@@ -14,10 +14,10 @@ import (
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 
+	"godwit/internal/network"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
-	"godwit/transfer/errcode"
 )
 
 // maxErrorBody is how many bytes of an error response are read.
@@ -192,7 +192,7 @@ func (x *exchange) classify(err error) (storage.Kind, error) {
 	if e, ok := errors.AsType[*storage.Error](err); ok { // of the login
 		return e.Kind, e.Err
 	}
-	if e, ok := errors.AsType[*errcode.Error](err); ok && e.Code == errcode.Egress {
+	if e := network.Refusal(err); e != nil {
 		return storage.ErrDenied, e
 	}
 	if e, ok := errors.AsType[*net.DNSError](err); ok && e.IsNotFound {

@@ -15,7 +15,6 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
-	"godwit/transfer/errcode"
 )
 
 const (
@@ -129,7 +128,7 @@ func (r *request) refused(e *responseError, header http.Header) error {
 func (r *request) interrupted(cause error) error {
 	dial, _ := errors.AsType[*net.OpError](cause)
 	switch {
-	case errcode.Has(cause, errcode.Egress), errors.As(cause, new(*tls.CertificateVerificationError)):
+	case network.Refusal(cause) != nil, errors.As(cause, new(*tls.CertificateVerificationError)):
 		return r.fail(storage.ErrDenied, cause)
 	case r.method == http.MethodGet, dial != nil && dial.Op == "dial", errors.As(cause, new(*objstore.WithheldError)):
 		return r.fail(storage.ErrUnavailable, cause)

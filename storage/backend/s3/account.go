@@ -24,6 +24,8 @@ type Account struct {
 	Refresh func(context.Context) error
 	// Authorities holds CA certificates in PEM form that are trusted in addition to the store's.
 	Authorities string
+	// Proxy, if it is not zero, replaces the proxy variables and applies to any server.
+	Proxy place.Network
 	// Dial, when not nil, makes the connections to the account's own endpoint.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 }
@@ -67,6 +69,7 @@ func (s *Backend) As(a Account) (*Backend, error) {
 	if a.Authorities != "" {
 		cfg.RootCAs = withAuthorities(cfg.RootCAs, a.Authorities)
 	}
+	cfg.proxy = cmp.Or(a.Proxy, cfg.proxy)
 	return New(cfg)
 }
 

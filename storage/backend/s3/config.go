@@ -11,12 +11,12 @@ import (
 	"strings"
 
 	"github.com/minio/minio-go/v7"
-	"golang.org/x/net/http/httpproxy"
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
 	"godwit/storage/backend/s3/aws"
+	"godwit/transfer/place"
 )
 
 // DefaultEndpoint and DefaultRegion are used where a Config names none.
@@ -59,8 +59,8 @@ type Config struct {
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// WrapTransport, when not nil, wraps the HTTP transport, for tests and metrics.
 	WrapTransport func(http.RoundTripper) http.RoundTripper
-	// proxy, find and profiles are set by WithSettings.
-	proxy    httpproxy.Config
+	// proxy, find and profiles are set by WithSettings. An [Account] may have its own proxy.
+	proxy    place.Network
 	find     aws.Finder
 	profiles map[string]aws.Profile
 	// refresh, dial, unsigned and requesterPays are those of an [Account].
@@ -128,7 +128,7 @@ func (c Config) WithSettings(settings aws.Settings, find aws.Finder) (Config, er
 	c.Endpoint = cmp.Or(c.Endpoint, settings.Endpoint)
 	c.Region = cmp.Or(c.Region, settings.Region)
 	c.Addressing = cmp.Or(c.Addressing, Addressing(settings.Addressing))
-	c.proxy = settings.Proxy
+	c.proxy = network.FromVariables(settings.Proxy)
 	c.find = find
 	c.profiles = settings.Profiles
 	if c.RootCAs == nil && settings.CABundle != nil {

@@ -67,6 +67,7 @@ type accountKey struct {
 	account     place.Account
 	site        string
 	authorities string
+	proxy       place.Network
 	// hasKeys reports whether the remote has an access key.
 	hasKeys bool
 }
@@ -80,10 +81,14 @@ func (d *driver) site(site string) *Backend {
 
 // account returns the backend for the account of a location. The remote may be nil.
 func (d *driver) account(at backend.Location, r *remote.Remote) *Backend {
-	if at.Account.IsZero() && !d.cfg.NoIdentity {
+	key := accountKey{account: at.Account}
+	// On a service, the proxy of a client would see the credentials of the service or of a remote.
+	if n := at.Network; n.Proxy != "" && d.cfg.Personal {
+		key.proxy = place.Network{Proxy: n.Proxy, NoProxy: n.NoProxy, ProxyInsecure: n.ProxyInsecure}
+	}
+	if key == (accountKey{}) && !d.cfg.NoIdentity {
 		return d.site(at.Site)
 	}
-	key := accountKey{account: at.Account}
 	if at.Account.S3.Endpoint == "" {
 		key.site = at.Site
 	}
@@ -112,7 +117,7 @@ func (d *driver) account(at backend.Location, r *remote.Remote) *Backend {
 }
 
 func (d *driver) open(key accountKey, opened *openAccount) (*Backend, error) {
-	a := Account{S3: key.account.S3, Authorities: key.authorities}
+	a := Account{S3: key.account.S3, Authorities: key.authorities, Proxy: key.proxy}
 	if key.hasKeys {
 		a.Find = opened.keys
 		a.Refresh = func(ctx context.Context) error { return opened.refresh(ctx, d.cfg.Remotes) }

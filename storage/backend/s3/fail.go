@@ -10,10 +10,10 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"godwit/internal/network"
 	"godwit/storage"
 	"godwit/storage/backend/objstore"
 	"godwit/storage/backend/s3/aws"
-	"godwit/transfer/errcode"
 )
 
 // fail converts an error from minio-go into a storage error. err must not be wrapped, because
@@ -33,7 +33,7 @@ func (t *exchange) fail(op, name string, n requestKind, err error) error {
 			}
 			return &storage.Error{Op: op, Name: name, Kind: kind, Err: missing}
 		}
-		if refusal := (*errcode.Error)(nil); errors.As(cause, &refusal) && refusal.Code == errcode.Egress {
+		if refusal := network.Refusal(cause); refusal != nil {
 			return &storage.Error{Op: op, Name: name, Kind: storage.ErrDenied, Err: refusal}
 		}
 		if wrong := configError(cause); wrong != nil {

@@ -3,7 +3,9 @@ package s3
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
@@ -11,23 +13,48 @@ import (
 	"sync"
 	"time"
 
+	"godwit/internal/network"
 	"godwit/storage/backend/objstore"
 	"godwit/storage/backend/s3/aws"
+	"godwit/transfer/place"
 )
 
-// newTransport returns a transport for one store. The environment's proxy is used only for AWS,
-// because other stores are often in the local network.
+// newTransport returns a transport for one store. The proxy variables apply only to AWS, because other stores are
+// often in the local network.
 func newTransport(cfg Config) *http.Transport {
-	var proxy func(*http.Request) (*url.URL, error)
-	if aws.IsAWS(cfg.Endpoint) && cfg.dial == nil {
-		choose := cfg.proxy.ProxyFunc()
-		proxy = func(r *http.Request) (*url.URL, error) { return choose(r.URL) }
+	if cfg.dial != nil {
+		return objstore.NewTransport(cfg.dial, nil, cfg.RootCAs)
 	}
-	dial := cfg.dial
-	if dial == nil {
-		dial = cfg.Observer.OwnStore(objstore.Direct(cfg.Dial))
+	dial := cfg.Observer.OwnStore(objstore.Direct(cfg.Dial))
+	proxy := cfg.proxy
+	switch {
+	case proxy.Proxy != "", aws.IsAWS(cfg.Endpoint):
+	case proxy.HTTPProxy+proxy.HTTPSProxy != "" && !cfg.holdsState:
+		return objstore.NewTransport(withProxyAdvice(dial, proxy, cfg.Endpoint), nil, cfg.RootCAs)
+	default:
+		proxy = place.Network{}
 	}
-	return objstore.NewTransport(dial, proxy, cfg.RootCAs)
+	t := objstore.NewTransport(dial, network.ProxyFunc(proxy), cfg.RootCAs)
+	if !cfg.holdsState { // one refusal would keep the node from renewing its lease for a minute
+		network.UseRoutesForProxy(t, proxy)
+	}
+	return t
+}
+
+// withProxyAdvice adds advice to the errors of dial, if other programs would reach the endpoint through the proxy
+// of the variables.
+func withProxyAdvice(dial objstore.Dialer, variables place.Network, endpoint string) objstore.Dialer {
+	u, _ := url.Parse(endpoint) // it has been checked
+	if proxy, _ := network.ProxyFunc(variables)(&http.Request{URL: u}); proxy == nil {
+		return dial
+	}
+	return func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := dial(ctx, address)
+		if err != nil {
+			return nil, fmt.Errorf("%w; the proxy variables apply only to AWS, so pass --proxy if this server needs a proxy", err)
+		}
+		return conn, nil
+	}
 }
 
 // exchange holds the additional options of one request, and the details observed in its response.

@@ -1,0 +1,89 @@
+package network
+
+import (
+	"errors"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+
+	"golang.org/x/net/http/httpproxy"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// FromVariables returns the settings that the proxy variables of a process make for object stores.
+func FromVariables(env httpproxy.Config) place.Network {
+	if env.CGI {
+		env.HTTPProxy = "" // a request's header may have set it
+	}
+	return place.Network{HTTPProxy: env.HTTPProxy, HTTPSProxy: env.HTTPSProxy, NoProxy: env.NoProxy}
+}
+
+// ProxyFunc returns a value for [http.Transport.Proxy].
+func ProxyFunc(n place.Network) func(*http.Request) (*url.URL, error) {
+	return func(r *http.Request) (*url.URL, error) {
+		proxy, e := proxyOf(n, r.URL)
+		if e != nil {
+			return nil, e
+		}
+		return proxy, nil
+	}
+}
+
+// UseRoutesForProxy makes the transport of an object store hand its requests for a proxy to a [Route]. Package net/http
+// would send a refused password with each request, and report the refusal like an outage.
+func UseRoutesForProxy(t *http.Transport, n place.Network) {
+	if n.Proxy+n.HTTPProxy+n.HTTPSProxy == "" {
+		return
+	}
+	config := Config{Policy: ForegroundPolicy(), Dial: t.DialContext, RootCAs: t.TLSClientConfig.RootCAs, IdleTimeout: t.IdleConnTimeout}
+	routes, _ := New(config) // only a proxy in the configuration can be invalid
+	s := storeProxy{network: n, routes: routes}
+	t.RegisterProtocol("http", s)
+	t.RegisterProtocol("https", s)
+}
+
+// storeProxy sends those requests of an object store to which a proxy applies.
+type storeProxy struct {
+	network place.Network
+	routes  *Routes
+}
+
+// RoundTrip implements [http.RoundTripper].
+func (s storeProxy) RoundTrip(r *http.Request) (*http.Response, error) {
+	if proxy, _ := proxyOf(s.network, r.URL); proxy == nil { // the transport reports an invalid proxy
+		return nil, http.ErrSkipAltProtocol
+	}
+	route, err := s.routes.Reach(s.network, r.URL)
+	if err != nil {
+		return nil, err
+	}
+	x := new(Exchange) // the store has its own timeouts, and has passed the gate
+	ctx := httptrace.WithClientTrace(r.Context(), &httptrace.ClientTrace{GotConn: func(info httptrace.GotConnInfo) { x.took(info.Conn) }})
+	var auth Auth
+	for {
+		r = r.Clone(ctx)
+		response, err := route.Send(x, route.Sources, r, &auth)
+		if err != nil || !auth.Repeat || (r.ContentLength != 0 && r.GetBody == nil) {
+			return response, err
+		}
+		_ = response.Body.Close() // it is a challenge
+		if r.GetBody == nil {
+			continue
+		}
+		if r.Body, err = r.GetBody(); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// Refusal returns the error with which the egress rules, the proxy settings or a proxy have refused a request, or nil.
+// Such a request has not reached its server, and a repetition would not help.
+func Refusal(err error) *errcode.Error {
+	e, ok := errors.AsType[*errcode.Error](err)
+	if ok && (e.Code == errcode.Egress || e.Code == errcode.Network || e.Code == errcode.ProxyAuth) {
+		return e
+	}
+	return nil
+}
