@@ -135,6 +135,9 @@ func (b *body) explain(err error) error {
 		return e
 	}
 	e := b.x.Explain(err)
+	if b.x.TooSlow != nil && (e.Code == errcode.Stall || e.Code == errcode.Slow) {
+		b.x.TooSlow()
+	}
 	e.Op = "read"
 	e.Subject = b.host
 	return e

@@ -41,6 +41,8 @@ type Exchange struct {
 	underTLS atomic.Pointer[underTLS]
 	// Informed is called for each informational response to an upload.
 	Informed func(status int, header http.Header)
+	// TooSlow, if not nil, is called when the body is given up because it has stalled or is too slow.
+	TooSlow func()
 	// most is how long the server may stay silent after it has received the whole request, or 0 for
 	// no limit. silence is the timer for this limit.
 	most           time.Duration

@@ -16,6 +16,7 @@ import (
 	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/internal/network/cookies"
+	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/storage/backend/web/autoindex"
 	"godwit/storage/backend/web/httpupload"
@@ -41,11 +42,12 @@ type Client struct {
 	config  network.Config
 	// rangeLength is boundedRange, except in tests.
 	rangeLength int64
+	held        *heldURLs
 }
 
 // New returns a Client that reaches servers by these routes.
 func New(routes *network.Routes) *Client {
-	return &Client{uploads: httpupload.New(routes), routes: routes, config: routes.Config(), rangeLength: boundedRange}
+	return &Client{uploads: httpupload.New(routes), routes: routes, config: routes.Config(), rangeLength: boundedRange, held: new(heldURLs)}
 }
 
 // Close closes the idle connections.
@@ -235,6 +237,7 @@ func (c *Client) sendOnce(ctx context.Context, req *backend.Request, h *hop, aut
 		return nil, err
 	}
 	x := network.NewExchange(ctx, h.url.Host, through.Proxy)
+	x.TooSlow = func() { c.held.add(req.URL) }
 	r, err := http.NewRequestWithContext(x.Context, h.method, h.url.String()+h.typeCode, http.NoBody)
 	if err != nil {
 		x.Cancel(nil)
@@ -258,7 +261,10 @@ func (c *Client) sendOnce(ctx context.Context, req *backend.Request, h *hop, aut
 	}
 	timeout := c.responseTimeout(req)
 	network.HoldLogins(ctx, timeout)
-	timer := time.AfterFunc(timeout, func() { x.Cancel(network.ErrNoAnswer) })
+	timer := time.AfterFunc(timeout, panics.Guard(x.Context, func() {
+		x.TooSlow()
+		x.Cancel(network.ErrNoAnswer)
+	}))
 	resp, err := through.Send(x, through.Sources, r, auth)
 	timer.Stop()
 	if err != nil {
@@ -272,7 +278,11 @@ func (c *Client) sendOnce(ctx context.Context, req *backend.Request, h *hop, aut
 
 // responseTimeout returns how long to wait for the start of the response to a request.
 func (c *Client) responseTimeout(req *backend.Request) time.Duration {
-	return c.config.ResponseTimeout(req.Network, req.Length > 0 && !req.Whole)
+	most := c.config.ResponseTimeout(req.Network, false)
+	if req.Length <= 0 || req.Whole {
+		return most
+	}
+	return min(most, c.config.ResponseTimeout(req.Network, true)*c.held.tolerance(req.URL))
 }
 
 // setHeaders sets our headers and the user's.
@@ -340,6 +350,10 @@ func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resou
 		// response were aborted.
 		config.StallTimeout = max(config.StallTimeout, c.responseTimeout(req))
 		config.MinRate = -1
+	} else {
+		tolerance := c.held.tolerance(req.URL)
+		config.StallTimeout *= tolerance
+		config.RateWindow *= tolerance
 	}
 	r.Body = x.Body(r.Length, config)
 	if !req.HasChecksum {

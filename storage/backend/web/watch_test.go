@@ -68,6 +68,28 @@ func TestSlowSourceIsFound(t *testing.T) {
 	})
 }
 
+// Only the URL that has stalled gets more time, and only for a while.
+func TestStalledURLGetsMoreTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := pipeClient(t, func(far net.Conn, _ *http.Request) {
+			_, _ = io.WriteString(far, wholeHeader)
+			_, _ = io.Copy(io.Discard, far) // until the client goes
+		})
+		expect := func(url string, want time.Duration) {
+			t.Helper()
+			start := time.Now()
+			if _, _, err := fetch(t, c, first(url)); code(err) != errcode.Stall || time.Since(start) != want {
+				t.Errorf("%s: %v after %v, want a stall after %v", url, err, time.Since(start), want)
+			}
+		}
+		expect("http://h.example/f", time.Minute)
+		expect("http://h.example/f", 5*time.Minute)
+		expect("http://h.example/other", time.Minute)
+		time.Sleep(heldMemory)
+		expect("http://h.example/f", time.Minute)
+	})
+}
+
 func TestSlowEnoughIsNotAnError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := pipeClient(t, func(far net.Conn, _ *http.Request) {
@@ -134,7 +156,7 @@ func TestHeaderMustComeInTime(t *testing.T) {
 					part.Length = 5
 					part.Network.FirstByteTimeout = most
 					start := time.Now()
-					if _, err := c.Open(t.Context(), part); code(err) != errcode.Timeout || time.Since(start) != want {
+					if _, err := pipeClient(t, serve).Open(t.Context(), part); code(err) != errcode.Timeout || time.Since(start) != want {
 						t.Errorf("a part: %v after %v, want %v", err, time.Since(start), want)
 					}
 				}
