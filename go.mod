@@ -2,6 +2,9 @@ module godwit
 
 go 1.26.0
 
+// Some gateways that inspect TLS issue certificates with negative serial numbers. They are verified like any other.
+godebug x509negativeserial=1
+
 require (
 	cloud.google.com/go/compute/metadata v0.9.0
 	connectrpc.com/connect v1.21.1

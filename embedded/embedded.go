@@ -3,6 +3,9 @@
 // The engine is that of the godwit command. It may use every file and address that the program may use,
 // with the credentials of the program's environment, so check URLs that come from untrusted users. It opens
 // no TCP port and handles no signals.
+//
+// Some gateways that inspect TLS issue certificates with negative serial numbers. Go can accept those only for a whole
+// process, so [Open] adds x509negativeserial=1 to the variable GODEBUG, unless the variable has that setting.
 package embedded
 
 import (
@@ -12,6 +15,7 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
+	"strings"
 
 	"godwit/client"
 	"godwit/embedded/handover"
@@ -61,6 +65,9 @@ func Open(ctx context.Context, dataDir string, opts *Options) (*Engine, error) {
 	if len(opts.Commands) > 0 && opts.Background == "" {
 		return nil, errors.New("open engine: the option Commands needs the option Background")
 	}
+	if err := acceptNegativeSerials(); err != nil {
+		return nil, fmt.Errorf("open engine: %w", err)
+	}
 	e := &Engine{}
 	calls := client.Config{Servers: []string{node.AttachedURL}}
 	cfg := node.EmbedConfig{
@@ -88,6 +95,16 @@ func Open(ctx context.Context, dataDir string, opts *Options) (*Engine, error) {
 		return nil, errors.Join(err, e.Close())
 	}
 	return e, nil
+}
+
+// acceptNegativeSerials does for the program what the line godebug in go.mod does for the godwit command. Go ignores that
+// line in a dependency.
+func acceptNegativeSerials() error {
+	settings := os.Getenv("GODEBUG")
+	if strings.Contains(settings, "x509negativeserial=") {
+		return nil
+	}
+	return os.Setenv("GODEBUG", strings.TrimPrefix(settings+",x509negativeserial=1", ","))
 }
 
 // Close stops running transfers, records their progress and releases the data folder. With [Options.Background]
