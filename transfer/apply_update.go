@@ -30,6 +30,10 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 	if ev.Network != nil {
 		m.Spec.Server().Network = *ev.Network
 	}
+	if ev.ProxyVariables != nil {
+		takeProxyVariables(&m.Spec.Source, ev.ProxyVariables)
+		takeProxyVariables(&m.Spec.Destination, ev.ProxyVariables)
+	}
 	before := len(m.Garbage)
 	if ev.Source != nil {
 		m.replaceSource(*ev.Source)
@@ -74,6 +78,22 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 	return nil
 }
 
+// takeProxyVariables gives an end on a server other proxy variables, unless it has a proxy for all schemes. The hosts
+// that were excluded stay so, because the user may have named them for this transfer.
+func takeProxyVariables(end *place.End, variables *place.Network) {
+	n := &end.Network
+	if !end.Scheme().HasHost() || n.Proxy != "" {
+		return
+	}
+	n.HTTPProxy = variables.HTTPProxy
+	n.HTTPSProxy = variables.HTTPSProxy
+	n.FTPProxy = variables.FTPProxy
+	n.SFTPProxy = variables.SFTPProxy
+	if !strings.Contains(","+n.NoProxy+",", ","+variables.NoProxy+",") {
+		n.NoProxy = strings.Trim(n.NoProxy+","+variables.NoProxy, ",")
+	}
+}
+
 // TakesPatienceOf reports whether a repeated request changes how long the transfer keeps trying. A request without
 // patience changes only a failed transfer, because a command that joins background work must not make it fail sooner.
 func (s *State) TakesPatienceOf(repeated *request.Spec) bool {
@@ -111,7 +131,7 @@ func (m *machine) checkChange(url *string, headers *[]place.Header, network *pla
 // onlyJoins reports whether the update changes only the completion group, which even an ended
 // transfer may join.
 func (u *Update) onlyJoins() bool {
-	return u.CompletionGroup != nil && !u.changesRequest() && u.RetryFor == nil &&
+	return u.CompletionGroup != nil && !u.changesRequest() && u.RetryFor == nil && u.ProxyVariables == nil &&
 		u.Priority == nil && u.Cost == nil && u.RateLimit == nil && u.RateSchedule == "" && u.Start == nil && u.WhileAttached == nil && u.Group == nil
 }
 

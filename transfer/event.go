@@ -67,6 +67,8 @@ type (
 		SetHeaders    []place.Header
 		AppendHeaders []place.Header
 		Network       *place.Network
+		// ProxyVariables replaces the proxies for single schemes, and adds to NoProxy.
+		ProxyVariables *place.Network
 
 		Priority *request.Priority
 		Cost     *request.CostPolicy

@@ -129,6 +129,13 @@ func wireUpdate(id string, ev *transfer.Update, sealer Sealer) (*clusterpb.Updat
 		secret.Headers = encodeHeaders(*ev.Headers)
 	}
 	var err error
+	if ev.ProxyVariables != nil {
+		u.HasProxyVariables = true
+		variables := &recordpb.Secret{Network: networkFields.Optional(ev.ProxyVariables)}
+		if u.SealedProxyVariables, err = sealSecret(variables, id, sealer); err != nil {
+			return nil, err
+		}
+	}
 	if u.Sealed, err = sealSecret(secret, id, sealer); err != nil || !u.AppendHeaders {
 		return u, err
 	}
@@ -189,6 +196,13 @@ func updateEvent(id string, u *clusterpb.Update, sealer Sealer) (transfer.Event,
 	if u.GetHasNetwork() {
 		network := networkFields.Value(secret.GetNetwork())
 		ev.Network = &network
+	}
+	if u.GetHasProxyVariables() {
+		variables, err := openSecret(u.GetSealedProxyVariables(), id, sealer)
+		if err != nil {
+			return nil, err
+		}
+		ev.ProxyVariables = new(networkFields.Value(variables.GetNetwork()))
 	}
 	headers := decodeHeaders(secret.GetHeaders())
 	switch {

@@ -46,6 +46,8 @@ func TestCommandsTravel(t *testing.T) {
 		transfer.Update{RemoveHeaders: []string{"X", "Y"}},
 		transfer.Update{Network: &place.Network{Proxy: "http://u:SECRET@p", Key: "SECRET", InsecureTLS: true}},
 		transfer.Update{Network: &place.Network{}},
+		transfer.Update{ProxyVariables: &place.Network{HTTPProxy: "http://u:SECRET@p"}},
+		transfer.Update{ProxyVariables: &place.Network{}},
 		transfer.Update{SetHeaders: all, AppendHeaders: []place.Header{{Name: "Y", Value: "SECRET"}}, RemoveHeaders: []string{"Z"}},
 		transfer.Update{Cost: &cost, Start: &at, WhileAttached: &yes, Group: &group, CompletionGroup: &group},
 	}

@@ -7688,6 +7688,9 @@ components:
             - DEFAULT
             - HIGH
           type: string
+        proxyVariables:
+          $ref: '#/components/schemas/Network'
+          description: Replaces the proxies for single schemes, such as http_proxy, and adds to no_proxy. Its other fields are ignored. It has no effect on an end with network.proxy. A running transfer uses them from its next attempt on.
         removeHeaders:
           description: Names of headers to be removed.
           items:

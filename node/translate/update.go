@@ -53,6 +53,13 @@ func ToUpdate(m *pb.UpdateTransferRequest) (transfer.Update, *errcode.Error) {
 		}
 		ev.Network = &network
 	}
+	if m.GetProxyVariables() != nil {
+		variables, e := toNetwork(m.GetProxyVariables())
+		if e != nil {
+			return ev, e
+		}
+		ev.ProxyVariables = &variables
+	}
 	return headerChange(m, ev)
 }
 

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 
-	"golang.org/x/net/http/httpproxy"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -116,7 +115,7 @@ func (c *connector) loadServer(own *side, shared serverFlags) (s *server, err er
 		n.FirstByteTimeout = durationpb.New(c.firstByte)
 	}
 	if c.local() && !c.onlyGivenLogins {
-		fromProxyVariables(n, a.Lookup)
+		login.ReadProxyVariables(n, a.Lookup)
 		c.netrc = login.ReadNetrc(a)
 		s.netrc = c.netrc
 		// Without --server, --tls-ca can only be meant for the server of the URL.
@@ -168,29 +167,6 @@ func (c *connector) loadCookies() error {
 	return c.Target.Cookies.Load("--load-cookies", c.cookieFile, c.App.Warn)
 }
 
-// fromProxyVariables reads the usual environment variables, in lower and upper case.
-func fromProxyVariables(n *pb.Network, lookup func(string) (string, bool)) {
-	env := httpproxy.FromEnvironment()
-	if env.CGI {
-		env.HTTPProxy = "" // a request's header may have set it
-	}
-	variable := func(name string) string {
-		lower, _ := lookup(name)
-		upper, _ := lookup(strings.ToUpper(name))
-		return cmp.Or(lower, upper)
-	}
-	all := variable("all_proxy")
-	if n.GetProxy() == "" {
-		n.HttpProxy = cmp.Or(env.HTTPProxy, all)
-		n.HttpsProxy = cmp.Or(env.HTTPSProxy, all)
-		n.FtpProxy = cmp.Or(variable("ftp_proxy"), all)
-		n.SftpProxy = cmp.Or(variable("sftp_proxy"), all)
-	}
-	if cmp.Or(n.GetProxy(), n.GetHttpProxy(), n.GetHttpsProxy(), n.GetFtpProxy(), n.GetSftpProxy()) != "" {
-		n.NoProxy = cmp.Or(n.GetNoProxy(), env.NoProxy)
-	}
-}
-
 // connect returns the headers and the network settings for an endpoint and its mirrors. It removes the
 // credentials from the endpoint's URL: they become a header, which is stored as a secret. --user takes
 // precedence over credentials in the URL and in the .netrc file.
@@ -238,7 +214,7 @@ func (c *connector) bucketNetwork() *pb.Network {
 		n.Proxy = c.both.proxy
 		n.NoProxy = c.noProxy
 		n.ProxyInsecure = c.proxyInsecure
-		fromProxyVariables(n, c.App.Lookup)
+		login.ReadProxyVariables(n, c.App.Lookup)
 	}
 	if proto.Size(n) == 0 {
 		return nil

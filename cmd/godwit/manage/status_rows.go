@@ -200,6 +200,9 @@ func syncStatus(a *cli.App, m *pb.Sync, now time.Time) *pb.StatusRow {
 	switch {
 	case m.GetAttention() != nil:
 		syncSteps(m).advise(a, row)
+		if m.GetAttention().GetCode() == string(errcode.ProxyAuth) {
+			row.Description += "; a sync keeps its proxy, so to change that, repeat its command or use 'godwit sync create --replace'"
+		}
 	case client.SyncActive(m):
 		row.Section = pb.StatusRow_RUNNING
 	case m.GetNextRunTime() != nil:

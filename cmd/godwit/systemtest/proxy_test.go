@@ -4,9 +4,11 @@ package systemtest
 
 import (
 	"bytes"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"golang.org/x/crypto/ssh"
@@ -16,6 +18,7 @@ import (
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/backend/webtest"
+	"godwit/transfer/place"
 )
 
 // The servers have names that only the proxy can resolve.
@@ -114,5 +117,49 @@ func TestS3WithoutTheProxy(t *testing.T) {
 		if r.Host != origin.Addr() {
 			t.Errorf("the proxy has got a request for %s", r.Host)
 		}
+	}
+}
+
+func TestRetryUsesTheCurrentProxyVariables(t *testing.T) {
+	if speedtest.Fork(t) {
+		return
+	}
+	var missing atomic.Bool
+	proxy := strings.TrimPrefix(site(t, func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.Header.Get("Proxy-Authorization") != place.LoginHeader("bob:new").Value:
+			w.WriteHeader(http.StatusProxyAuthRequired)
+		case missing.Load():
+			w.WriteHeader(http.StatusNotFound)
+		}
+	}), "http://")
+	w := newCopyWorld(t)
+	t.Setenv("no_proxy", "")
+	t.Setenv("NO_PROXY", "")
+	right := "bob:new@" + proxy
+	wrong := "bob:old@" + proxy
+	for id, tc := range map[string]struct {
+		// before and after are the values of the variable.
+		before, after string
+		flags         []string
+		missing       bool
+		first, retry  int
+	}{
+		"password-has-changed": {before: wrong, after: right, first: 3},
+		"proxy-has-gone":       {before: "127.0.0.1:1", after: right, first: 1},
+		"variable-was-invalid": {before: "socks4://" + proxy, after: right, first: 2},
+		"flag-stays":           {before: wrong, after: right, flags: []string{"--proxy", wrong}, first: 3, retry: 3},
+		"working-proxy-stays":  {before: right, after: wrong, missing: true, first: 1},
+	} {
+		t.Run(id, func(t *testing.T) {
+			t.Setenv("http_proxy", tc.before)
+			t.Setenv("HTTP_PROXY", tc.before)
+			missing.Store(tc.missing)
+			w.exits(t, tc.first, append([]string{"get", "http://files.invalid/f", id, "--id", id, "--retries", "0"}, tc.flags...)...)
+			t.Setenv("http_proxy", tc.after)
+			t.Setenv("HTTP_PROXY", tc.after)
+			missing.Store(false)
+			w.exits(t, tc.retry, "transfer", "retry", id)
+		})
 	}
 }

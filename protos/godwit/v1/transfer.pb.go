@@ -3882,6 +3882,9 @@ type UpdateTransferRequest struct {
 	Group *string `protobuf:"bytes,12,opt,name=group,proto3,oneof" json:"group,omitempty"`
 	// Replaces all network settings.
 	Network *Network `protobuf:"bytes,13,opt,name=network,proto3" json:"network,omitempty"`
+	// Replaces the proxies for single schemes, such as http_proxy, and adds to no_proxy. Its other fields are
+	// ignored. It has no effect on an end with network.proxy. A running transfer uses them from its next attempt on.
+	ProxyVariables *Network `protobuf:"bytes,16,opt,name=proxy_variables,json=proxyVariables,proto3" json:"proxy_variables,omitempty"`
 	// The new start time. A time in the past lets the transfer run.
 	StartTime     *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	WhileAttached *bool                  `protobuf:"varint,15,opt,name=while_attached,json=whileAttached,proto3,oneof" json:"while_attached,omitempty"`
@@ -4014,6 +4017,13 @@ func (x *UpdateTransferRequest) GetGroup() string {
 func (x *UpdateTransferRequest) GetNetwork() *Network {
 	if x != nil {
 		return x.Network
+	}
+	return nil
+}
+
+func (x *UpdateTransferRequest) GetProxyVariables() *Network {
+	if x != nil {
+		return x.ProxyVariables
 	}
 	return nil
 }
@@ -5822,7 +5832,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\vRateHistory\x125\n" +
 	"\bend_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x125\n" +
 	"\binterval\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\binterval\x12\x14\n" +
-	"\x05rates\x18\x03 \x03(\x03R\x05rates\"\xc0\x06\n" +
+	"\x05rates\x18\x03 \x03(\x03R\x05rates\"\xfd\x06\n" +
 	"\x15UpdateTransferRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04etag\x18\x02 \x01(\tR\x04etag\x12\x15\n" +
@@ -5840,7 +5850,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	" \x03(\v2\x11.godwit.v1.HeaderR\rappendHeaders\x12.\n" +
 	"\x10completion_group\x18\v \x01(\tH\x02R\x0fcompletionGroup\x88\x01\x01\x12\x19\n" +
 	"\x05group\x18\f \x01(\tH\x03R\x05group\x88\x01\x01\x12,\n" +
-	"\anetwork\x18\r \x01(\v2\x12.godwit.v1.NetworkR\anetwork\x129\n" +
+	"\anetwork\x18\r \x01(\v2\x12.godwit.v1.NetworkR\anetwork\x12;\n" +
+	"\x0fproxy_variables\x18\x10 \x01(\v2\x12.godwit.v1.NetworkR\x0eproxyVariables\x129\n" +
 	"\n" +
 	"start_time\x18\x0e \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12*\n" +
 	"\x0ewhile_attached\x18\x0f \x01(\bH\x04R\rwhileAttached\x88\x01\x01\x127\n" +
@@ -6147,68 +6158,69 @@ var file_godwit_v1_transfer_proto_depIdxs = []int32{
 	5,   // 78: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
 	23,  // 79: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
 	9,   // 80: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
-	71,  // 81: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
-	72,  // 82: godwit.v1.UpdateTransferRequest.retry_for:type_name -> google.protobuf.Duration
-	7,   // 83: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
-	35,  // 84: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
-	70,  // 85: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
-	8,   // 86: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
-	25,  // 87: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
-	72,  // 88: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
-	71,  // 89: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
-	8,   // 90: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
-	27,  // 91: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
-	8,   // 92: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 93: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
-	8,   // 94: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
-	28,  // 95: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
-	30,  // 96: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
-	31,  // 97: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
-	34,  // 98: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
-	35,  // 99: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
-	37,  // 100: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
-	40,  // 101: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
-	41,  // 102: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
-	42,  // 103: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
-	43,  // 104: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
-	44,  // 105: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
-	45,  // 106: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
-	46,  // 107: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
-	49,  // 108: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
-	47,  // 109: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
-	51,  // 110: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
-	53,  // 111: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
-	55,  // 112: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
-	57,  // 113: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
-	59,  // 114: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
-	61,  // 115: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
-	63,  // 116: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
-	8,   // 117: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
-	32,  // 118: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
-	8,   // 119: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
-	36,  // 120: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
-	38,  // 121: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
-	8,   // 122: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
-	8,   // 123: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
-	8,   // 124: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
-	8,   // 125: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
-	8,   // 126: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
-	8,   // 127: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
-	8,   // 128: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
-	50,  // 129: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
-	48,  // 130: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
-	52,  // 131: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
-	54,  // 132: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
-	56,  // 133: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
-	58,  // 134: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
-	60,  // 135: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
-	62,  // 136: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
-	64,  // 137: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
-	117, // [117:138] is the sub-list for method output_type
-	96,  // [96:117] is the sub-list for method input_type
-	96,  // [96:96] is the sub-list for extension type_name
-	96,  // [96:96] is the sub-list for extension extendee
-	0,   // [0:96] is the sub-list for field type_name
+	9,   // 81: godwit.v1.UpdateTransferRequest.proxy_variables:type_name -> godwit.v1.Network
+	71,  // 82: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
+	72,  // 83: godwit.v1.UpdateTransferRequest.retry_for:type_name -> google.protobuf.Duration
+	7,   // 84: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
+	35,  // 85: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
+	70,  // 86: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
+	8,   // 87: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
+	25,  // 88: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
+	72,  // 89: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
+	71,  // 90: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
+	8,   // 91: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
+	27,  // 92: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
+	8,   // 93: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 94: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
+	8,   // 95: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
+	28,  // 96: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
+	30,  // 97: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
+	31,  // 98: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
+	34,  // 99: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
+	35,  // 100: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
+	37,  // 101: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
+	40,  // 102: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
+	41,  // 103: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
+	42,  // 104: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
+	43,  // 105: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
+	44,  // 106: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
+	45,  // 107: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
+	46,  // 108: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
+	49,  // 109: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
+	47,  // 110: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
+	51,  // 111: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
+	53,  // 112: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
+	55,  // 113: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
+	57,  // 114: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
+	59,  // 115: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
+	61,  // 116: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
+	63,  // 117: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
+	8,   // 118: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
+	32,  // 119: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
+	8,   // 120: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
+	36,  // 121: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
+	38,  // 122: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
+	8,   // 123: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
+	8,   // 124: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
+	8,   // 125: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
+	8,   // 126: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
+	8,   // 127: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
+	8,   // 128: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
+	8,   // 129: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
+	50,  // 130: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
+	48,  // 131: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
+	52,  // 132: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
+	54,  // 133: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
+	56,  // 134: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
+	58,  // 135: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
+	60,  // 136: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
+	62,  // 137: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
+	64,  // 138: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
+	118, // [118:139] is the sub-list for method output_type
+	97,  // [97:118] is the sub-list for method input_type
+	97,  // [97:97] is the sub-list for extension type_name
+	97,  // [97:97] is the sub-list for extension extendee
+	0,   // [0:97] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_transfer_proto_init() }

@@ -662,9 +662,12 @@ type Update struct {
 	HasNetwork    bool                   `protobuf:"varint,13,opt,name=has_network,json=hasNetwork,proto3" json:"has_network,omitempty"`
 	StartTime     *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	WhileAttached *bool                  `protobuf:"varint,15,opt,name=while_attached,json=whileAttached,proto3,oneof" json:"while_attached,omitempty"`
-	RetryForMs    *int64                 `protobuf:"varint,200,opt,name=retry_for_ms,json=retryForMs,proto3,oneof" json:"retry_for_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// A sealed godwit.record.v1.Secret whose network settings are the new proxy variables.
+	SealedProxyVariables []byte `protobuf:"bytes,16,opt,name=sealed_proxy_variables,json=sealedProxyVariables,proto3" json:"sealed_proxy_variables,omitempty"`
+	HasProxyVariables    bool   `protobuf:"varint,17,opt,name=has_proxy_variables,json=hasProxyVariables,proto3" json:"has_proxy_variables,omitempty"`
+	RetryForMs           *int64 `protobuf:"varint,200,opt,name=retry_for_ms,json=retryForMs,proto3,oneof" json:"retry_for_ms,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *Update) Reset() {
@@ -805,6 +808,20 @@ func (x *Update) GetStartTime() *timestamppb.Timestamp {
 func (x *Update) GetWhileAttached() bool {
 	if x != nil && x.WhileAttached != nil {
 		return *x.WhileAttached
+	}
+	return false
+}
+
+func (x *Update) GetSealedProxyVariables() []byte {
+	if x != nil {
+		return x.SealedProxyVariables
+	}
+	return nil
+}
+
+func (x *Update) GetHasProxyVariables() bool {
+	if x != nil {
+		return x.HasProxyVariables
 	}
 	return false
 }
@@ -4262,7 +4279,7 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1d\n" +
 	"\n" +
-	"if_stalled\x18\x03 \x01(\bR\tifStalled\"\xda\x05\n" +
+	"if_stalled\x18\x03 \x01(\bR\tifStalled\"\xc0\x06\n" +
 	"\x06Update\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x1d\n" +
 	"\n" +
@@ -4286,7 +4303,9 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"hasNetwork\x129\n" +
 	"\n" +
 	"start_time\x18\x0e \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12*\n" +
-	"\x0ewhile_attached\x18\x0f \x01(\bH\x05R\rwhileAttached\x88\x01\x01\x12&\n" +
+	"\x0ewhile_attached\x18\x0f \x01(\bH\x05R\rwhileAttached\x88\x01\x01\x124\n" +
+	"\x16sealed_proxy_variables\x18\x10 \x01(\fR\x14sealedProxyVariables\x12.\n" +
+	"\x13has_proxy_variables\x18\x11 \x01(\bR\x11hasProxyVariables\x12&\n" +
 	"\fretry_for_ms\x18\xc8\x01 \x01(\x03H\x06R\n" +
 	"retryForMs\x88\x01\x01B\v\n" +
 	"\t_priorityB\a\n" +
