@@ -12,11 +12,7 @@ import (
 
 // Outlasts reports whether the transfer is patient, and waits for the end of an error.
 func (s *State) Outlasts(err *errcode.Error) bool {
-	return s.Spec.RetryFor > 0 && s.Spec.Patience().Outlasts(err, s.reached())
-}
-
-func (s *State) reached() bool {
-	return s.Response.StatusCode != 0 || s.Gen.Number > 0 || s.HighWater > 0
+	return s.Spec.RetryFor > 0 && s.Spec.Patience().Outlasts(err)
 }
 
 // GivesUpAt returns when a transfer fails that waits only because of its patience, and otherwise zero. Every transfer
@@ -47,7 +43,7 @@ func (m *machine) countOutage(err *errcode.Error) (delay time.Duration, patient 
 	if m.FailingSince.IsZero() {
 		m.FailingSince = m.c.Now
 	}
-	streak := errcode.Streak{Failures: m.Outages, Since: m.FailingSince, Err: err, Reached: m.reached()}
+	streak := errcode.Streak{Failures: m.Outages, Since: m.FailingSince, Err: err}
 	step, delay := m.Spec.Patience().Next(streak, m.c.Now, m.c.Random)
 	m.Overdue = m.Overdue || step != errcode.TryAgain
 	return delay, step != errcode.GiveUp

@@ -78,12 +78,10 @@ func fullState(d request.Direction) transfer.State {
 	s.Gen.Found = false
 	// A reason is stored in place of the operation, so an error has only one of them.
 	s.Err.Err = nil
-	s.Err.NoNames = false
 	s.Err.Op = ""
 	s.Err.Reason = errcode.RecordUnreadable
 	for i := range s.History {
 		s.History[i].Err.Err = nil
-		s.History[i].Err.NoNames = false
 		s.History[i].Err.Reason = ""
 		s.History[i].Err.Noun = ""
 	}

@@ -107,7 +107,7 @@ func canceled(cause error, peer string) *errcode.Error {
 
 func nameError(err *net.DNSError) *errcode.Error {
 	if err.IsNotFound {
-		return &errcode.Error{Code: errcode.DNS, Message: "there is no host named " + err.Name, NoNames: errors.Is(err, errNoNames), Err: err}
+		return &errcode.Error{Code: errcode.DNS, Message: "there is no host named " + err.Name, Err: err}
 	}
 	if unreachableText(err.Err) {
 		return &errcode.Error{Code: errcode.Offline, Message: "there is no route to the DNS resolver", Err: err}

@@ -51,7 +51,7 @@ func (d *dialer) resolve(ctx context.Context, host string) ([]netip.Addr, error)
 	var dns *net.DNSError
 	switch {
 	case errors.As(err, &dns):
-		return nil, d.checkResolver(ctx, dns)
+		return nil, dns
 	case err != nil:
 		return nil, &net.DNSError{Err: "lookup failed", Name: host, IsTemporary: true}
 	}

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -327,20 +328,39 @@ func TestWhatPatienceDoesNotOutlast(t *testing.T) {
 	})
 }
 
-func TestMistypedNameFailsOnceOthersResolve(t *testing.T) {
+func TestUnknownNameWaits(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
 		network := clustertest.NewNetwork(1)
 		host := network.Host("127.0.0.1")
 		nodetest.SetHost(t, host)
 		t.Cleanup(host.Kill)
+		network.SetName("public.test", "127.0.0.1")
+		server := startUnsteadyServer(t, 8, nil)
+		server.instead.Store(nil)
+		named := func(name string) string { return strings.Replace(server.url, "127.0.0.1", name, 1) }
 		n := startPatientNode(t)
-		n.start(n.download("a", "http://mistyped.test/a"))
-		time.Sleep(10 * time.Minute)
-		n.expect("a", pb.Transfer_QUEUED, true)
-		network.SetName("a.root-servers.net.", "127.0.0.1")
-		time.Sleep(time.Minute)
-		if m := n.expect("a", pb.Transfer_FAILED, true); m.GetError().GetCode() != string(errcode.DNS) {
-			t.Error(m.GetError())
+		n.start(n.download("public", named("public.test")+"/a"))
+		n.start(n.download("direct", named("internal.test")+"/a"))
+		proxied := n.download("proxied", "http://outside.test/a")
+		proxied.Source.Network = &pb.Network{Proxy: named("proxy.test")}
+		n.start(proxied)
+		impatient := n.download("impatient", named("internal.test")+"/b")
+		impatient.RetryFor = durationpb.New(0)
+		n.start(impatient)
+		for _, pause := range []time.Duration{time.Second, 24 * time.Hour} {
+			time.Sleep(pause)
+			n.expect("public", pb.Transfer_COMPLETED, false)
+			n.expect("impatient", pb.Transfer_FAILED, true)
+			for _, id := range []string{"direct", "proxied"} {
+				if m := n.expect(id, pb.Transfer_QUEUED, true); m.GetError().GetCode() != string(errcode.DNS) {
+					t.Errorf("%s waits with the error %v, want %s", id, m.GetError(), errcode.DNS)
+				}
+			}
 		}
+		network.SetName("internal.test", "127.0.0.1")
+		network.SetName("proxy.test", "127.0.0.1")
+		time.Sleep(10 * time.Minute)
+		n.expect("direct", pb.Transfer_COMPLETED, false)
+		n.expect("proxied", pb.Transfer_COMPLETED, false)
 	})
 }

@@ -30,8 +30,6 @@ type Location struct {
 	Side hostgate.Side
 	// Patience is the value for [hostgate.Call].
 	Patience time.Duration
-	// ChecksNames means that the work needs to know why a name was not found; see network.WithNameCheck.
-	ChecksNames bool
 	// Disk must be mounted for each call.
 	Disk Disk
 }
@@ -40,7 +38,6 @@ type Location struct {
 // were checked when the request was accepted.
 func LocationOf(spec *request.Spec, end place.End) Location {
 	at := Location{End: end, Site: end.Scheme().SiteIn(spec.Site), Admitted: true, Side: sideOf(spec, end), Patience: patienceOf(spec, end)}
-	at.ChecksNames = spec.RetryFor > 0
 	// Without a server, the source has the network settings of both ends. The proxy of a server is for that
 	// server alone, because the bucket may be in the local network.
 	if end.Scheme().S3 && !spec.Server().Scheme().HasHost() {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"godwit/internal/hostgate"
-	"godwit/internal/network"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/hostlimit"
 	"godwit/transfer/place"
@@ -24,8 +23,7 @@ type gateAccess struct {
 	side     hostgate.Side
 	patience time.Duration
 	// limits are those of the work itself.
-	limits      hostlimit.Limits
-	checksNames bool
+	limits hostlimit.Limits
 }
 
 func (r *Resolver) gateAccess(at Location) gateAccess {
@@ -39,8 +37,6 @@ func (r *Resolver) gateAccess(at Location) gateAccess {
 		side:     at.Side,
 		patience: at.Patience,
 		limits:   hostlimit.Limits(at.HostLimits),
-
-		checksNames: at.ChecksNames,
 	}
 }
 
@@ -88,9 +84,6 @@ func (g Guard) gated(ctx context.Context, use Use, url string, r *remote.Remote)
 	c := hostgate.Call{Host: host, Login: g.user, Side: g.side, Writes: use != Read, Patience: g.patience}
 	if c.Writes && !host.IsBucket() { // the transport of a bucket checks each request behind the gate
 		c.Recheck = mayChange
-	}
-	if g.checksNames {
-		ctx = network.WithNameCheck(ctx)
 	}
 	ctx = g.gates.Context(ctx, c)
 	if r != nil && r.HostLimits != (place.HostLimits{}) {

@@ -155,5 +155,5 @@ func isMissing(err error) bool {
 // behind a portal would not wait.
 func isTemporary(err error) bool {
 	patient := errcode.Patience{For: request.MaxRetryFor}
-	return err != nil && (backend.IsTransient(err) || patient.Outlasts(backend.AsError(err), true))
+	return err != nil && (backend.IsTransient(err) || patient.Outlasts(backend.AsError(err)))
 }

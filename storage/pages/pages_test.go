@@ -97,7 +97,6 @@ func fill(t *testing.T, v reflect.Value, n *int64) {
 		for i := range v.NumField() {
 			switch v.Type().Field(i).Name {
 			case "Seen": // the time of an observation is not stored
-			case "NoNames": // it is not stored, because a run that has a page has reached its places
 			case "Reason", "Noun": // they are stored in place of the operation of an error
 			default:
 				fill(t, v.Field(i), n)

@@ -24,8 +24,6 @@ type Error struct {
 	Status int
 	// RetryAfter is how long the server asked to wait, or 0.
 	RetryAfter time.Duration
-	// NoNames means that the DNS resolver has denied a name, but knows no other name either. It is not recorded.
-	NoNames bool
 	// Err is the cause; its text is not shown to users.
 	Err error
 }

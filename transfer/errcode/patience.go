@@ -22,8 +22,6 @@ type Streak struct {
 	Failures int
 	Since    time.Time
 	Err      *Error
-	// Reached means that the server has responded to this work before, so its name is no typing mistake.
-	Reached bool
 }
 
 // Step is what work does after a failure.
@@ -45,7 +43,7 @@ func (p Patience) Next(s Streak, now time.Time, random float64) (Step, time.Dura
 	away := now.Sub(s.Since)
 	quick := Retry(s.Err.Code.Class(), s.Failures, p.Retries)
 	delay := Backoff(s.Failures, random)
-	if away >= p.For || !p.Outlasts(s.Err, s.Reached) {
+	if away >= p.For || !p.Outlasts(s.Err) {
 		if !quick {
 			return GiveUp, 0
 		}
@@ -89,18 +87,16 @@ func usualTime(retries int) (total time.Duration) {
 
 // Outlasts reports whether patient work waits for the end of an error. It does if a network, a portal, a server that
 // is away or a missing disk can cause the error. A refused login is not among these: repeating it can lock an account.
-// The argument reached is as in [Streak].
-func (p Patience) Outlasts(err *Error, reached bool) bool {
+// An unknown name is, because the names of a VPN vanish with it, and nothing tells that from a typing mistake.
+func (p Patience) Outlasts(err *Error) bool {
 	if p.For == 0 {
 		return false
 	}
 	const loginRequired = 511
 	switch err.Code {
-	case Offline, DNSTemporary, Connect, Reset, Timeout, Stall, Slow, TLSHandshake, TLSVerify, StatusRetry,
+	case Offline, DNS, DNSTemporary, Connect, Reset, Timeout, Stall, Slow, TLSHandshake, TLSVerify, StatusRetry,
 		StoreUnavailable, StoreFull, DestUnmounted, SourceUnmounted:
 		return true
-	case DNS: // the names of a VPN vanish with it
-		return reached || err.NoNames
 	case WebPage, ListFailed, RedirectMany, RedirectBody, Downgrade:
 		return p.Interceptable
 	case Status: // a status below 400 is that of a page or a redirect in place of the expected response

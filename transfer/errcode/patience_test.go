@@ -42,25 +42,23 @@ func TestPatienceNext(t *testing.T) {
 
 func TestPatienceOutlasts(t *testing.T) {
 	for _, c := range []struct {
-		err                          Error
-		interceptable, reached, want bool
+		err                 Error
+		interceptable, want bool
 	}{
 		{err: Error{Code: Status, Status: 511}, want: true},
 		{err: Error{Code: DestUnmounted}, want: true},
 		{err: Error{Code: SourceUnmounted}, want: true},
-		{err: Error{Code: DNS}},
-		{err: Error{Code: DNS, NoNames: true}, want: true},
-		{err: Error{Code: DNS}, reached: true, want: true},
+		{err: Error{Code: DNS}, want: true},
 		{err: Error{Code: WebPage}},
 		{err: Error{Code: WebPage}, interceptable: true, want: true},
 		{err: Error{Code: Status, Status: 200}, interceptable: true, want: true},
 		{err: Error{Code: Status, Status: 401}, interceptable: true},
 		{err: Error{Code: Status, Status: 404}, interceptable: true},
-		{err: Error{Code: Login}, interceptable: true, reached: true},
+		{err: Error{Code: Login}, interceptable: true},
 		{err: Error{Code: ProxyAuth, Status: 407}, interceptable: true},
-		{err: Error{Code: HostKey}, reached: true},
+		{err: Error{Code: HostKey}},
 	} {
-		if got := (Patience{For: time.Hour, Interceptable: c.interceptable}).Outlasts(&c.err, c.reached); got != c.want {
+		if got := (Patience{For: time.Hour, Interceptable: c.interceptable}).Outlasts(&c.err); got != c.want {
 			t.Errorf("%+v: got %t", c, got)
 		}
 	}

@@ -37,10 +37,8 @@ func (m *machine) patience() errcode.Patience {
 
 // outlasts reports whether the active run waits for the end of an error, which may be nil, if it has time left.
 func (m *machine) outlasts(err *errcode.Error) bool {
-	return err != nil && m.patience().Outlasts(err, m.hasReachedItsPlaces())
+	return err != nil && m.patience().Outlasts(err)
 }
-
-func (m *machine) hasReachedItsPlaces() bool { return len(m.Index)+len(m.Last().Table) > 0 }
 
 // awaitReturn schedules another attempt after an error, which may be nil, and reports whether it has.
 func (m *machine) awaitReturn(err *errcode.Error) bool {
@@ -48,7 +46,7 @@ func (m *machine) awaitReturn(err *errcode.Error) bool {
 		return false
 	}
 	since := earliest(m.Outage.Since, m.Now.UTC())
-	streak := errcode.Streak{Failures: request.DefaultRetries, Since: since, Err: err, Reached: m.hasReachedItsPlaces()}
+	streak := errcode.Streak{Failures: request.DefaultRetries, Since: since, Err: err}
 	step, delay := m.patience().Next(streak, m.Now, m.Random)
 	if step == errcode.GiveUp {
 		return false

@@ -82,7 +82,7 @@ func (all *outages) responded(host string, now time.Time) {
 
 // failed counts an attempt that began at the given time, and has had no response.
 func (all *outages) failed(host string, err *errcode.Error, patient bool, began, now time.Time) {
-	if err.Code == errcode.DNS { // such a download fails at once
+	if err.Code == errcode.DNS && !patient { // it fails at once, and probes would only delay the next failures
 		return
 	}
 	if all.mayBeOffline(host, err, began, now) {
@@ -128,11 +128,15 @@ func (o *outage) giveUp(err *errcode.Error) {
 // mayBeOffline reports whether the network of this machine may have caused a failure. A refusal or a reset has
 // come through the network, but a timeout says something about a host only while other hosts respond.
 func (all *outages) mayBeOffline(host string, err *errcode.Error, began, now time.Time) bool {
-	if err.Code != errcode.Timeout && err.Code != errcode.DNSTemporary {
+	if err.Code != errcode.Timeout && err.Code != errcode.DNSTemporary && err.Code != errcode.DNS {
 		return err.Code == errcode.Offline
 	}
 	if all.known[host] {
 		all.lastLoss = now
+	}
+	// A resolver has responded. But if it denies a name that has worked, a VPN or its uplink is gone.
+	if err.Code == errcode.DNS {
+		return all.lastLoss.After(all.lastResponse)
 	}
 	if all.lastResponse.After(began) {
 		return false

@@ -58,3 +58,34 @@ func TestPatientJobsGiveUpOnlyAHostThatHasNeverResponded(t *testing.T) {
 		}
 	}
 }
+
+func TestUnknownNameCountsAgainstItsHostWhileOtherNamesWork(t *testing.T) {
+	for name, tc := range map[string]struct {
+		patient bool
+		unknown []string
+		want    bool
+	}{
+		"a dead domain":       {patient: true, unknown: []string{"h"}, want: true},
+		"two dead domains":    {patient: true, unknown: []string{"h", "h2"}, want: true},
+		"the VPN has dropped": {patient: true, unknown: []string{"h", "other"}},
+		"without patience":    {unknown: []string{"h"}},
+	} {
+		all := newOutages()
+		now := at(0)
+		for range minResponses {
+			all.responded("other", now)
+		}
+		for range 2 * downAfter {
+			for _, host := range tc.unknown {
+				now = now.Add(time.Minute)
+				all.failed(host, errcode.Errorf(errcode.DNS, "unknown"), tc.patient, now, now)
+			}
+		}
+		if got := all.verdict("h") != nil; got != tc.want {
+			t.Errorf("%s: the host is given up: %t, want %t", name, got, tc.want)
+		}
+		if !tc.want && len(all.of) > 0 {
+			t.Errorf("%s: the outages %v would hold downloads back", name, all.of)
+		}
+	}
+}
