@@ -163,3 +163,23 @@ func selfSigned(t *testing.T) (certificate, key string) {
 	}
 	return encode("CERTIFICATE", der), encode("PRIVATE KEY", secret)
 }
+
+func TestCacheOfAProxyHidesNoNewVersion(t *testing.T) {
+	cache := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		version := "cached"
+		if r.Header.Get("Cache-Control") == "max-age=0" {
+			version = "current"
+		}
+		if r.URL.Path == "/latest" {
+			http.Redirect(w, r, "http://storage.invalid/"+version, http.StatusFound)
+			return
+		}
+		http.ServeContent(w, r, "", time.Time{}, strings.NewReader(r.URL.Path+" "+version))
+	}))
+	defer cache.Close()
+	req := first("http://name.invalid/latest")
+	req.Network.Proxy = cache.URL
+	if _, got, err := fetch(t, newClient(t, nil), req); err != nil || string(got) != "/current current" {
+		t.Errorf("got %q, %v; want the current content at the current target of the redirect", got, err)
+	}
+}
