@@ -108,9 +108,7 @@ func (m *machine) headersFor(url *string) []place.Header {
 	if url == nil || place.KeepsCredentials(server.URL(), *url) {
 		return server.Headers
 	}
-	return slices.DeleteFunc(slices.Clone(server.Headers), func(h place.Header) bool {
-		return place.IsCredential(h.Name) || h.Name == "Host"
-	})
+	return slices.DeleteFunc(slices.Clone(server.Headers), place.Header.StaysWithServer)
 }
 
 // checkChange checks a new URL with the headers and network settings that will go with it; nil means

@@ -100,12 +100,39 @@ func checkHeaderValue(name, value string) *errcode.Error {
 // ShownHeaderName returns the name of a header for errors.
 func ShownHeaderName(name string) string { return chars.Printable(chars.Cut(name, 63)) }
 
-// IsCredential reports whether a header may have credentials, judging by its name. A false positive
-// only means that the header is not sent to other servers.
+// IsCredential reports whether a header has credentials, judging by its name. Requests that differ only in such
+// headers count as the same, so a mere suspicion belongs in [Header.StaysWithServer].
 func IsCredential(name string) bool {
 	name = strings.ToLower(name)
 	return slices.ContainsFunc([]string{"auth", "cookie", "token", "key", "secret", "credential", "passw", "session", "signature"},
 		func(word string) bool { return strings.Contains(name, word) })
+}
+
+// minKeyLength is the length in bytes from which a random value may be a key.
+const minKeyLength = 16
+
+var (
+	// keyEndings are the last words in the names of headers with keys, as in X-JFrog-Art-Api but not X-Api-Version.
+	keyEndings = []string{"api", "access", "bearer", "jwt", "login", "pass", "pwd", "sig"}
+	// harmlessBeginnings begin the names of headers whose values may look random, but are no keys.
+	harmlessBeginnings = []string{
+		"accept", "content-", "origin", "referer", "sec-", "trace", "user-agent",
+		"x-correlation-id", "x-repo-commit", "x-request-id", "x-trace",
+	}
+)
+
+// StaysWithServer reports whether a header must not go to another server than the one that it was given for. Products
+// name their headers freely, so a value that looks like a key counts too.
+func (h Header) StaysWithServer() bool {
+	name := strings.ToLower(h.Name)
+	lastWord := name[strings.LastIndexAny(name, "-_")+1:]
+	if name == "host" || IsCredential(name) || slices.Contains(keyEndings, lastWord) {
+		return true
+	}
+	if slices.ContainsFunc(harmlessBeginnings, func(beginning string) bool { return strings.HasPrefix(name, beginning) }) {
+		return false
+	}
+	return slices.ContainsFunc(strings.Fields(h.Value), func(word string) bool { return len(word) >= minKeyLength && LooksSecret(word) })
 }
 
 // reservedHeader reports whether a header frames a message or selects the returned bytes (RFC

@@ -79,6 +79,6 @@ func (s *State) headers(source place.Place) []place.Header {
 	trusted := s.Spec.Download.Source.URL() == "" || (err == nil && err2 == nil && home.Scheme == there.Scheme && home.Host == there.Host)
 	return slices.DeleteFunc(slices.Clone(s.Spec.Download.Source.Headers), func(h place.Header) bool {
 		applies := scheme.OverHTTP() || (scheme.HasHost() && h.IsAuthorization() && strings.HasPrefix(h.Value, "Basic "))
-		return !applies || (!trusted && (place.IsCredential(h.Name) || strings.EqualFold(h.Name, "Host")))
+		return !applies || (!trusted && h.StaysWithServer())
 	})
 }

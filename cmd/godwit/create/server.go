@@ -250,7 +250,7 @@ func (c *connector) dropCredentials(t *pb.Transfer, original string) {
 		return
 	}
 	others := slices.DeleteFunc(slices.Clone(t.GetHeaders()), func(h *pb.Header) bool {
-		return place.IsCredential(h.GetName()) || strings.EqualFold(h.GetName(), "Host")
+		return place.Header{Name: h.GetName(), Value: h.GetValue()}.StaysWithServer()
 	})
 	t.Headers = c.Target.Cookies.Add(login.Add(others, c.netrc.Login(to.Hostname(), false)), to.String())
 }

@@ -292,7 +292,7 @@ func (c *Client) setHeaders(r *http.Request, req *backend.Request, h *hop) {
 	if !req.Whole {
 		r.Header.Set("Accept-Encoding", "identity")
 	}
-	network.SetUserHeaders(r.Header, req.Headers, h.trusted)
+	network.SetUserHeaders(r.Header, h.userHeaders(req), h.trusted)
 	if given := r.Header.Get("Accept-Encoding"); given != "" && given != "identity" {
 		r.Header.Set("Accept-Encoding", acceptedEncoding(req, given))
 	}

@@ -1,12 +1,15 @@
 package web
 
 import (
+	"cmp"
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 
 	"godwit/internal/network"
 	"godwit/internal/network/cookies"
+	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -44,6 +47,15 @@ type hop struct {
 }
 
 func (h hop) origin() string { return h.url.Scheme + "://" + h.url.Host }
+
+// userHeaders returns the headers of a request without those that may have a key for another server. A redirect that
+// only adds TLS leads to the same server.
+func (h hop) userHeaders(req *backend.Request) []place.Header {
+	if h.trusted || len(req.Headers) == 0 || place.KeepsCredentials(cmp.Or(req.Home, req.URL), h.url.String()) {
+		return req.Headers
+	}
+	return slices.DeleteFunc(slices.Clone(req.Headers), place.Header.StaysWithServer)
+}
 
 // leadsOn reports whether a 3xx response other than the usual redirects names a URL to follow, as
 // 300 does (RFC 9110, section 15.4.1).

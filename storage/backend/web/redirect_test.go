@@ -227,7 +227,7 @@ func TestCredentialsStayWithTheirOrigin(t *testing.T) {
 		all[i] = webtest.New(t, webtest.Options{Size: 100, Addr: fmt.Sprintf("127.0.0.%d:0", 1+i/2)})
 	}
 	c := newClient(t, nil)
-	names := []string{"Authorization", "Cookie", "X-Api-Key", "Proxy-Authorization", "Private-Token"}
+	names := []string{"Authorization", "Cookie", "X-Api-Key", "Proxy-Authorization", "Private-Token", "X-Jfrog-Art-Api"}
 	rapid.Check(t, func(rt *rapid.T) {
 		for _, o := range all {
 			o.ResetLedger()
@@ -269,6 +269,21 @@ func TestCredentialsStayWithTheirOrigin(t *testing.T) {
 			rt.Fatal("the first origin did not get the header")
 		}
 	})
+}
+
+func TestSuspectedKeyFollowsOnlyARedirectWithinItsServer(t *testing.T) {
+	req := first("http://h.example/a")
+	req.Headers = []place.Header{{Name: "X-Jfrog-Art-Api", Value: "secret"}}
+	for to, want := range map[string]int{"/b": 1, "https://h.example/a": 1, "https://h.example:8443/a": 0, "https://storage.example/a": 0} {
+		from, _ := network.ParseURL(req.URL)
+		n, e := hop{url: from, method: http.MethodGet, trusted: true}.next(302, []string{to})
+		if e != nil {
+			t.Fatal(e)
+		}
+		if got := n.userHeaders(&req); len(got) != want {
+			t.Errorf("%s gets %d headers, want %d", to, len(got), want)
+		}
+	}
 }
 
 func TestDroppedHeadersAreNotRestored(t *testing.T) {
