@@ -3,6 +3,7 @@ package s3_test
 import (
 	"crypto/sha1"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
+	"godwit/storage/backend/s3/aws"
 	"godwit/storage/storagetest"
 )
 
@@ -176,6 +178,44 @@ func TestSourcesOfCredentials(t *testing.T) {
 			calls := strings.Join(append(c.calls, strings.Fields(string(runs))...), " ")
 			if got := strings.Join(c.signers, " "); got != tc.key+" "+tc.key || calls != tc.calls {
 				t.Errorf("signed by %q after calls to %q", got, calls)
+			}
+		})
+	}
+}
+
+func TestSTSFollowsTheEndpointSettings(t *testing.T) {
+	const (
+		wrong    = "http://127.0.0.1:1"
+		role     = roleARN + "source_profile = base\n"
+		general  = "AWS_ENDPOINT_URL"
+		specific = "AWS_ENDPOINT_URL_STS"
+	)
+	for name, tc := range map[string]struct {
+		profile, chosen string
+		token           bool
+		env             map[string]string
+	}{
+		"web identity":           {token: true, env: map[string]string{general: "URL"}},
+		"role":                   {profile: role, env: map[string]string{general: "URL"}},
+		"profile":                {profile: role + "endpoint_url = URL"},
+		"variable first":         {profile: role + "endpoint_url = " + wrong, env: map[string]string{general: "URL"}},
+		"chosen profile first":   {profile: role + "endpoint_url = URL", chosen: "default", env: map[string]string{general: wrong}},
+		"variable of STS first":  {token: true, env: map[string]string{general: wrong, specific: "URL"}},
+		"also before a profile":  {profile: role + "endpoint_url = " + wrong, chosen: "default", env: map[string]string{specific: "URL"}},
+		"section of STS first":   {profile: role + "endpoint_url = " + wrong + "\nservices = s\n[services s]\nsts =\n  endpoint_url = URL"},
+		"not the variable of S3": {token: true, env: map[string]string{general: "URL", "AWS_ENDPOINT_URL_S3": wrong}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			env := map[string]string{specific: ""}
+			maps.Copy(env, tc.env)
+			if tc.token {
+				maps.Copy(env, withToken)
+			}
+			c := &cloud{lifetime: time.Hour}
+			c.open(t, tc.profile, env)
+			found, err := aws.Find(t.Context(), aws.Server{Endpoint: wrong, Region: "us-east-1", Profile: tc.chosen})
+			if err != nil || !strings.HasPrefix(found.ID, "role-of-") {
+				t.Errorf("found the key %q, %v; want that of the role", found.ID, err)
 			}
 		})
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
 	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
 	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go/logging"
 )
 
@@ -148,8 +149,24 @@ func loadOptions(p profile, server Server) []func(*config.LoadOptions) error {
 		config.WithAssumeRoleCredentialOptions(func(o *stscreds.AssumeRoleOptions) {
 			o.RoleSessionName = cmp.Or(o.RoleSessionName, "godwit")
 			o.Duration = cmp.Or(o.Duration, time.Hour)
+			o.Client = withEndpoint(o.Client, p.stsEndpoint(server))
+		}),
+		config.WithWebIdentityRoleCredentialOptions(func(o *stscreds.WebIdentityRoleOptions) {
+			o.Client = withEndpoint(o.Client, p.stsEndpoint(server))
 		}),
 	}
+}
+
+// withEndpoint returns an STS client like the given one, which may be nil, for an endpoint. The SDK creates that client
+// before it reads AWS_ENDPOINT_URL and endpoint_url, and would send the token of a private server to AWS.
+func withEndpoint[Client any](client Client, endpoint string) Client {
+	made, ok := any(client).(*sts.Client)
+	if !ok || endpoint == "" {
+		return client
+	}
+	options := made.Options()
+	options.BaseEndpoint = &endpoint
+	return any(sts.New(options)).(Client)
 }
 
 // isInstanceRole reports whether a provider uses the machine's instance role, which is the fallback

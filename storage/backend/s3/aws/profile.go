@@ -50,7 +50,7 @@ func (p profile) settings() Profile {
 		Region:     cmp.Or(p.get("region"), os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
 		Addressing: nested(p.sections, "s3", "addressing_style"),
 	}
-	inVariables, inFile := p.endpoints()
+	inVariables, inFile := p.endpoints("s3")
 	s.Endpoint = cmp.Or(inFile, inVariables)
 	if path := p.get("ca_bundle"); path != "" {
 		s.CABundle, _ = filepath.Abs(path) // without a current folder the certificates of the system apply
@@ -76,7 +76,7 @@ func LoadSettings() (Settings, error) {
 		return Settings{}, err
 	}
 	s := Settings{
-		Endpoint:   cmp.Or(p.endpoints()),
+		Endpoint:   cmp.Or(p.endpoints("s3")),
 		Region:     cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"), p.get("region")),
 		Addressing: nested(p.sections, "s3", "addressing_style"),
 		Proxy:      *httpproxy.FromEnvironment(),
@@ -219,18 +219,32 @@ func nested(sections []*ini.Section, key, name string) string {
 	return ""
 }
 
-// endpoints returns the URL of the S3 server according to the environment variables, and according
-// to the profile. Each is "" if it is not set. The S3-specific setting takes precedence over the
+// endpoints returns the URL of the service "s3" or "sts" according to the environment variables, and according
+// to the profile. Each is "" if it is not set. The service's own setting takes precedence over the
 // general setting ("Service-specific endpoints", AWS SDKs Reference Guide).
-func (p profile) endpoints() (inVariables, inFile string) {
+func (p profile) endpoints(service string) (inVariables, inFile string) {
 	if strings.EqualFold(cmp.Or(os.Getenv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"), p.get("ignore_configured_endpoint_urls")), "true") {
 		return "", ""
 	}
 	special := ""
 	if name := p.get("services"); name != "" {
 		if section, err := p.config.GetSection("services " + name); err == nil {
-			special = nested([]*ini.Section{section}, "s3", "endpoint_url")
+			special = nested([]*ini.Section{section}, service, "endpoint_url")
 		}
 	}
-	return cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL")), cmp.Or(special, p.get("endpoint_url"))
+	variable := "AWS_ENDPOINT_URL_" + strings.ToUpper(service)
+	return cmp.Or(os.Getenv(variable), os.Getenv("AWS_ENDPOINT_URL")), cmp.Or(special, p.get("endpoint_url"))
+}
+
+// stsEndpoint returns the URL of STS for the credentials of a server, or "" to leave it to the SDK. That is right
+// for a bucket at AWS, whose endpoint serves only S3.
+func (p profile) stsEndpoint(server Server) string {
+	if IsAWS(server.Endpoint) {
+		return ""
+	}
+	inVariables, inFile := p.endpoints("sts")
+	if server.Profile != "" && os.Getenv("AWS_ENDPOINT_URL_STS") == "" { // see [Profile]
+		return cmp.Or(inFile, inVariables)
+	}
+	return cmp.Or(inVariables, inFile)
 }
