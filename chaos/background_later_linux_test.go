@@ -184,6 +184,11 @@ func TestRepeatedDetachDoesNotWaitForItsServer(t *testing.T) {
 	}
 	s.away.Store(false)
 	l.wantDump(s, "newer")
+
+	l.writeText("served/1/dump", "the newest")
+	l.run(command + " --detach --proxy http://proxy.onion:3128") // resolvers deny this name without a query (RFC 7686)
+	l.run(command + " --detach")
+	l.wantDump(s, "the newest")
 }
 
 // Each of these later commands is refused, and the earlier work ends as it would have without it.

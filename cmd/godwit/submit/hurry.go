@@ -2,7 +2,6 @@ package submit
 
 import (
 	"context"
-	"errors"
 	"os"
 	"sync"
 	"time"
@@ -73,7 +72,7 @@ func (q *acquirer) findInHurry(ctx context.Context, want *pb.Transfer) (found *p
 	if err == nil {
 		h.answered.Store(hosts, true)
 	}
-	if refusal, refused := errors.AsType[*client.Error](err); refused && isTemporary(refusal) {
+	if isAway(err) {
 		return nil, nil
 	}
 	return found, err

@@ -27,8 +27,7 @@ func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Requ
 		}
 	}
 	retries := isTemporary
-	// Work that is handed over outlasts an outage, so its command must neither wait for the hub nor fail.
-	handsOver := r.Detached() || r.NoStart
+	handsOver := r.handsOver()
 	if handsOver {
 		retries = func(*client.Error) bool { return false }
 	}
@@ -37,7 +36,7 @@ func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Requ
 			continue
 		}
 		commit, err := r.chooseCommit(ctx, s, revision.ID, files, retries)
-		if handsOver && ctx.Err() == nil && errcode.Code(client.CodeOf(err)).Retryable() {
+		if handsOver && ctx.Err() == nil && isAway(err) {
 			r.App.Warn("the hub does not respond, so each file of " + revision.ID + " takes the commit that is current when it starts; " +
 				"to get one commit, write @COMMIT in the URLs")
 			continue
@@ -63,6 +62,9 @@ func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Requ
 	}
 }
 
+// handsOver reports whether the work outlasts an outage, so that its command must neither wait for the hub nor fail.
+func (r *Runner) handsOver() bool { return r.Detached() || r.NoStart }
+
 // chooseCommit returns the commit for the files of a revision, or "" if all files are kept, and for a refusal that
 // the transfers will report. A command that keeps earlier downloads stays at their commit.
 func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repository string, files []*Request, retries func(*client.Error) bool) (string, error) {
@@ -86,7 +88,7 @@ func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repositor
 		})
 		if code := errcode.Code(client.CodeOf(err)); err == nil || code == errcode.HubNotFound || code == errcode.HubDenied {
 			return commitIn(found.GetResponse().GetHeaders()), nil
-		} else if code.Retryable() || ctx.Err() != nil {
+		} else if code.Retryable() || (r.handsOver() && isAway(err)) || ctx.Err() != nil {
 			return "", err
 		}
 	}

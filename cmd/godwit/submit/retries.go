@@ -61,6 +61,12 @@ func InspectWhileBusy(
 
 func isTemporary(e *client.Error) bool { return errcode.Code(e.Code).Retryable() }
 
+// isAway reports whether work that is handed over may wait for the end of an error, which may be nil.
+func isAway(err error) bool {
+	code := errcode.Code(client.CodeOf(err))
+	return code.Retryable() || code == errcode.DNS
+}
+
 func isBusy(e *client.Error) bool { return e.Busy }
 
 // whileBusy repeats a call for which the node looks at the places of a transfer, while one of them is busy.

@@ -140,6 +140,10 @@ func TestListsThatNeedNoHub(t *testing.T) {
 	if out := getWithCode(t, 0, append(args, "--detach")...); !strings.Contains(out, "write @COMMIT") {
 		t.Errorf("get --detach does not warn of mixed commits:\n%s", out)
 	}
+	const unknownProxy = "http://proxy.onion:3128" // resolvers deny this name without a query (RFC 7686)
+	if out := getWithCode(t, 0, append(files, "later/", "--no-start", "--proxy", unknownProxy)...); !strings.Contains(out, "write @COMMIT") {
+		t.Errorf("without the name of its proxy, get --no-start does not warn of mixed commits:\n%s", out)
+	}
 	hub.Set(hftest.Faults{})
 	getWithCode(t, 0, args...)
 	expectFilled(t, root+"/a.bin", 'a', 1)
