@@ -181,9 +181,9 @@ func (s *State) listHolders() ([]*Spec, []*Scope) {
 	if run := s.Last(); run != nil {
 		scopes = append(scopes, &run.Scope)
 	}
-	if p := s.Preview; s.Previewing() { // the report of a preview needs no list
-		specs = append(specs, &p.Spec)
-		scopes = append(scopes, &p.Run.Scope)
+	if s.Previewing() { // the report of a preview needs no list
+		specs = append(specs, &s.Preview.Spec)
+		scopes = append(scopes, &s.Preview.Run.Scope)
 	}
 	specs = slices.DeleteFunc(specs, func(spec *Spec) bool { return spec.LongList.Name == "" })
 	scopes = slices.DeleteFunc(scopes, func(scope *Scope) bool { return scope.LongList == "" })
