@@ -72,6 +72,9 @@ func withoutComments(text []byte) []byte {
 // preference.
 var listMembers = []string{"files", "urls", "items", "entries"}
 
+// ckanURLs is the field with the files of a data set in the API of CKAN. "result.url" beside it is a home page.
+const ckanURLs = "result.resources.url"
+
 // parseJSON reads an array of URLs or objects, which may also be a member of an object, or objects
 // that follow each other, as in JSON Lines.
 func (b *builder) parseJSON(whole []byte) error {
@@ -189,8 +192,15 @@ func (b *builder) findList(document []byte) (list [][]byte, algorithm []field, e
 			return list, b.readOuter(slices.Delete(members, i, i+1)), nil
 		}
 	}
-	if chosen == "" {
-		err = b.checkOnlyEntry(b.flatten(members), bytes.Contains(document, []byte("\n")))
+	if chosen != "" {
+		return [][]byte{document}, nil, nil
+	}
+	fields := b.flatten(members)
+	if slices.ContainsFunc(fields, func(f field) bool { return f.label == ckanURLs && isSource(f.value) }) {
+		b.options.URLColumn = ckanURLs
+		clear(b.names) // they have been read without that choice
+	} else {
+		err = b.checkOnlyEntry(fields, bytes.Contains(document, []byte("\n")))
 	}
 	return [][]byte{document}, nil, err
 }

@@ -35,9 +35,13 @@ func TestUnusedURLsInJSON(t *testing.T) {
 
 func TestOnlyObjectIsReadAlikeOnOneLine(t *testing.T) {
 	const release = `{"url": "http://h/1", "assets": [{"url": "http://h/2", "download_url": "http://h/a"}]}`
+	const dataSet = `{"help": "http://h/help", "result": {"name": "x", "url": "http://h/home", "resources": [` +
+		`{"name": "A", "url": "http://h/a", "hash": "MD5HEX", "size": 7}, {"name": "B", "url": "http://h/b", "hash": "", "size": null}]}}`
 	for text, want := range map[string]string{
-		release:                                "error",
-		`{"url": "http://h/a", "tags": ["x"]}`: "http://h/a",
+		release: "error",
+		dataSet: "http://h/a md5:MD5HEX 7, http://h/b",
+		`{"result": {"url": "http://h/a", "resources": []}}`:        "http://h/a",
+		`{"url": "http://h/a", "tags": ["x"]}`:                      "http://h/a",
 		`{"download_url": "http://h/a", "size": 7}`:                 "http://h/a 7",
 		`{"links": ["http://h/a", "http://h/b"]}`:                   "http://h/a, http://h/b",
 		`{"url": "http://h/a", "mirrors": [{"url": "http://m/a"}]}`: "http://h/a|http://m/a",

@@ -132,6 +132,9 @@ func (b *builder) findFiles(n int, fields []field) ([]file, error) {
 		f := fields[i]
 		x := file{source: i, subject: f.subject}
 		for _, source := range splitSources(f, fields) {
+			if hasURLAfterQuery(source) {
+				b.warn("a URL after a query and a semicolon is taken as part of that query; if it is another file, give it a row of its own")
+			}
 			e := Entry{Line: n, URL: b.resolve(source)}
 			if f.member && !isSource(e.URL) {
 				return nil, errors.New("there is no URL")
@@ -251,6 +254,14 @@ func splitSources(f field, fields []field) []string {
 	return []string{f.value}
 }
 
+// hasURLAfterQuery reports whether a source may be two URLs that a semicolon joins. A server would ignore the second
+// one as an unknown part of the query, and send the first file.
+func hasURLAfterQuery(source string) bool {
+	_, query, _ := strings.Cut(source, "?")
+	_, rest, found := strings.Cut(query, ";")
+	return found && slices.ContainsFunc(strings.Split(rest, ";"), startsWithURL)
+}
+
 // resolve makes a relative URL absolute if there is a base.
 func (b *builder) resolve(source string) string {
 	if b.base == nil || strings.Contains(source, "://") {
@@ -296,6 +307,9 @@ func (b *builder) use(files []file, fields []field, f field) error {
 		// In GitHub's list of a folder, "url" leads to a description with the name of the file.
 		if f.role == roleURL && promisesFile(f.label) && !promisesFile(fields[files[0].source].label) && b.options.URLColumn == "" {
 			b.warn("%s is used only as a mirror; to download its URLs, pass --url-column %.60q", f, f.label)
+		}
+		if first := fields[files[0].source]; f.label == "" && first.label != "" && place.FileName(f.value) != place.FileName(e.URL) {
+			b.warn("%s has no heading, so its URLs are used only as mirrors; if they are other files, give each a row of its own", f)
 		}
 	case (f.role == roleDigest || f.role == roleSize) && entries != nil:
 		return b.describe(entries, f)

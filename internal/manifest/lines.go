@@ -30,6 +30,8 @@ type lineParser struct {
 	session bool
 	// hiddenRow is the first line that is a comment, but looks like a row.
 	hiddenRow int
+	// hasLabels is set if a row of a list without a heading has a cell before its URL.
+	hasLabels bool
 }
 
 func (b *builder) parseLines(text []byte) error {
@@ -58,6 +60,9 @@ func (b *builder) parseLines(text []byte) error {
 			}
 		}
 		i += n
+	}
+	if p.hiddenRow > 0 && (len(p.columns) > 0 || p.hasLabels) {
+		p.warn("rows that begin with # are skipped as comments; the first is line %d; to download one, put its first cell in quotes", p.hiddenRow)
 	}
 	return nil
 }
@@ -155,6 +160,9 @@ func isRemark(text string) bool {
 // isRowWithHash reports whether line n is a row whose first cell begins with #, as an order number or "#N/A" does.
 // If a user may as well have disabled the row, it remains a comment, with a warning.
 func (p *lineParser) isRowWithHash(n int, text string) bool {
+	if len(p.columns) == 0 && beginsWithLabel(text) {
+		p.hiddenRow = cmp.Or(p.hiddenRow, n)
+	}
 	if len(p.columns) < 2 || !strings.HasPrefix(strings.TrimLeftFunc(text, isBlank), "#") {
 		return false
 	}
@@ -165,10 +173,16 @@ func (p *lineParser) isRowWithHash(n int, text string) bool {
 	}
 	if isRemark(cells[0]) || (first == roleDest && !isMissing(cells[0])) {
 		p.hiddenRow = cmp.Or(p.hiddenRow, n)
-		p.warn("rows that begin with # are skipped as comments; the first is line %d; to download one, put its first cell in quotes", p.hiddenRow)
 		return false
 	}
 	return true
+}
+
+// beginsWithLabel reports whether the first URL of a line is a cell of its own, and follows a cell with text.
+func beginsWithLabel(text string) bool {
+	before, _, found := strings.Cut(text, "://")
+	i := strings.LastIndexAny(before, "\t,;")
+	return found && i >= 0 && strings.Trim(before[:i], "#\t ") != "" && isSource(strings.TrimPrefix(text[i+1:], `"`))
 }
 
 // isBlank reports whether a character is trimmed from a text. That applies to white space,
@@ -226,6 +240,7 @@ func (p *lineParser) addRow(n int, text string) error {
 		p.warn("a comma or semicolon is taken as part of the URL, because the list has no heading; " +
 			"if it separates columns, add a first line such as url,name")
 	}
+	p.hasLabels = p.hasLabels || (len(p.columns) == 0 && len(cells) > 1 && beginsWithLabel(text))
 	if guessed && !slices.ContainsFunc(cells, LooksLikeDigest) {
 		if err := p.checkGuessedName(cells[0], cells[1]); err != nil {
 			return err

@@ -53,6 +53,35 @@ func TestRowsThatBeginWithAHash(t *testing.T) {
 	checkOptions(t, Options{Base: "http://h/"}, "id,url\n#1,a\n#id,url", "http://h/a")
 }
 
+func TestHashWithoutAHeading(t *testing.T) {
+	const want = "http://h/a >cat, http://h/b >bird"
+	const first, last = "cat\thttp://h/a\n", "bird\thttp://h/b\n"
+	checkList(t, first+"#dog at the beach\thttp://h/c\n"+last, want, "the first is line 2")
+	checkList(t, "#dog\thttp://h/c\n"+first+last, want, "the first is line 1")
+	checkList(t, `"cat","http://h/a"`+"\n#2,http://h/c", "http://h/a >cat", "the first is line 2")
+	checkList(t, `"#dog"`+"\thttp://h/c", "http://h/c >#dog")
+	for _, comment := range []string{
+		"#http://h/c", "# http://h/c\tdog", "#\thttp://h/c", "#http://h/c\thttp://m/c", "# pets, from http://h/", "# see also, http://h/", "#name\tplace",
+	} {
+		checkList(t, first+comment+"\n"+last, want)
+	}
+}
+
+func TestFurtherURLsOfARow(t *testing.T) {
+	checkList(t, "url\ttitle\nhttp://h/a\tx\thttp://h/b", "http://h/a|http://h/b", "column 3 has no heading")
+	checkList(t, "url,\nhttp://h/a,http://h/b", "http://h/a|http://h/b", "column 2 has no heading")
+	checkList(t, "url\ttitle\nhttp://h/a\tx\thttp://m/a", "http://h/a|http://m/a")
+	checkList(t, "url,mirror\nhttp://h/a,http://m/b", "http://h/a|http://m/b")
+	checkList(t, "http://h/a\thttp://m/b", "http://h/a|http://m/b")
+
+	const joined = "http://h/a?x=1;http://h/b?x=2"
+	checkList(t, "id,url\n1,"+joined, joined, "part of that query")
+	checkOptions(t, Options{URLColumn: "url"}, "id,url\n1,"+joined, "http://h/a?x=1, http://h/b?x=2")
+	for _, url := range []string{"http://h/a?x=1;y=2", "http://h/a?x=1;from=http://h/b", "http://h/a?http://h/b", "http://h/a;v=1?x=2;"} {
+		checkList(t, "id,url\n1,"+url, url)
+	}
+}
+
 func TestStrayQuotes(t *testing.T) {
 	for _, text := range []string{
 		"url\tnote\tmd5\nhttp://h/a\t\"Best of\tMD5HEX\nhttp://h/b\t12\"\tMD5HEX",
