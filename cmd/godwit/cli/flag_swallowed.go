@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 	"sync"
@@ -16,9 +17,9 @@ const switchLetters = "acfghilnpqrtuvxyzDHLPR"
 var flagShape = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(--|(--[a-z][a-z0-9-]*|-[A-Za-z]+)(=.*)?)$`) })
 
 // curlSwitches matches the switches that users of curl write after its -O, which takes no value. Letters that also
-// make names, such as "svg" and "f4", count only beside L, J or #.
+// make names, such as "svg" and "f4", count only beside L, J or #. "C-" is the end of a group such as -OLC-.
 var curlSwitches = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^([fksvRS]+|[gqIN]|[fgiknqsvINRSZ46]*[JL#][fgiknqsvIJLNRSZ46#]*)$`)
+	return regexp.MustCompile(`^([fksvRS]+|[fksvRS]*C-|[gqIN]|[fgiknqsvINRSZ46]*[JL#][fgiknqsvIJLNRSZ46#]*(C-?)?)$`)
 })
 
 // swallowed is a value of a flag that was probably meant as another flag.
@@ -27,29 +28,32 @@ type swallowed struct {
 	value string
 	// attached means that the value follows a short flag directly, as in -un.
 	attached bool
+	// afterO means that the value follows -O, which takes no value in curl.
+	afterO bool
 }
 
 // swallowedFlags returns the values that look like flags. A value after "=" never does.
 func swallowedFlags(flags *pflag.FlagSet, args []string) (all []swallowed) {
 	for i := 0; i < len(args) && args[i] != "--"; i++ {
 		flag, rest := valueFlag(flags, args[i])
+		afterO := flag != nil && flag.Shorthand == "O" && !strings.HasPrefix(args[i], "--")
 		switch {
 		case flag == nil:
 		case rest == "" && i+1 < len(args):
 			i++
 			if flagShape().MatchString(args[i]) {
-				all = append(all, swallowed{flag: flag, value: args[i]})
+				all = append(all, swallowed{flag: flag, value: args[i], afterO: afterO})
 			}
-		case rest != "" && strings.Trim(rest, switchLetters) == "", isCurlGroup(flag, rest):
-			all = append(all, swallowed{flag: flag, value: rest, attached: true})
+		case rest != "" && strings.Trim(rest, switchLetters) == "", afterO && curlSwitches().MatchString(rest):
+			all = append(all, swallowed{flag: flag, value: rest, attached: true, afterO: afterO})
 		}
 	}
 	return all
 }
 
-// isCurlGroup reports whether a flag and its attached value are switches of curl, as in -OL.
-func isCurlGroup(flag *pflag.Flag, value string) bool {
-	return flag.Shorthand == "O" && curlSwitches().MatchString(value)
+// isCurlGroup reports whether a flag and its value are switches of curl, as in -OL and -O -L.
+func (s swallowed) isCurlGroup() bool {
+	return s.afterO && (s.value == "-C" || curlSwitches().MatchString(strings.TrimPrefix(s.value, "-")))
 }
 
 // valueFlag returns the flag in an argument that needs a value, if any, and the text after that flag.
@@ -77,7 +81,7 @@ func (a *App) checkSwallowed() error {
 	destroys := a.isOneOf("cp mv sync") || a.Command.Name() == "rm"
 	for _, s := range swallowedFlags(a.Command.Flags(), a.Args) {
 		switch isOwn := !s.attached && a.isOwnFlag(s.value); {
-		case s.attached && isCurlGroup(s.flag, s.value):
+		case s.isCurlGroup():
 			if err := a.setSwitches(s); err != nil {
 				return err
 			}
@@ -93,10 +97,11 @@ func (a *App) checkSwallowed() error {
 // setSwitches takes the value of -O for the switches that it is in curl. What curl's -O does is the default of get.
 func (a *App) setSwitches(s swallowed) error {
 	flags := a.Command.Flags()
-	for letter := range strings.SplitSeq(s.value, "") {
+	for letter := range strings.SplitSeq(strings.TrimPrefix(s.value, "-"), "") {
 		flag := flags.ShorthandLookup(letter)
 		if flag == nil || flag.NoOptDefVal == "" || flags.Set(flag.Name, flag.NoOptDefVal) != nil {
-			return Usagef("%s, and godwit has no switch -%s; %s", s.cause(false), letter, s.remedy())
+			advice := cmp.Or(a.foreignFlagAdvice(letter), "omit it")
+			return Usagef("get has no switch -%s, which follows -O; %s; if the letters are a file name, write --out=NAME", letter, advice)
 		}
 	}
 	if s.flag.Value.String() != s.value { // a later -O has named the file
@@ -150,5 +155,8 @@ func (s swallowed) cause(isFlag bool) string {
 }
 
 func (s swallowed) remedy() string {
+	if s.afterO {
+		return "omit curl's -O, because get names the file after the URL by default; if that is the value, write --out=VALUE"
+	}
 	return "if that is the value, write --" + s.flag.Name + "=VALUE"
 }

@@ -46,6 +46,9 @@ func TestSwitchesAfterCurlsO(t *testing.T) {
 	for line, want := range map[string]string{
 		"-sOL": "L s", "-OJ": "J", "-LOJ": "J L", "-OJLs": "J L s", "-Os": "s", "-OL -OJ": "J L", "-OL -Oa": "L O=a",
 		"-OL#": "refused", "-OLi": "refused", "-OR": "refused",
+		"-O -J": "J", "-sO -LJ": "J L s", "-O -L -O a": "L O=a", "-O -i a": "refused", "--out -L": "refused", "-O --user a": "refused",
+		"-OLC-": "refused", "-OC-": "refused", "-OLC -": "refused", "-O -C -": "refused",
+		"-OC": "O=C", "-OC-1": "O=C-1", "-OLC-a.zip": "O=LC-a.zip", "-O LC-": "O=LC-", "-O -": "O=-", "-O -L.txt": "O=-L.txt", "-O=-L": "O=-L",
 		"-Oout.bin": "O=out.bin", "-Olog": "O=log", "-Osvg": "O=svg", "-Of4": "O=f4", "-O6": "O=6", "-OLICENSE": "O=LICENSE",
 		"-sO-": "O=- s", "-O=L": "O=L", "-O L": "O=L", "--out=J": "O=J", "-uann": "u=ann", "-uL": "u=L",
 	} {
@@ -73,6 +76,30 @@ func TestSwitchesAfterCurlsO(t *testing.T) {
 		}
 		if got := strings.Join(set, " "); got != want {
 			t.Errorf("%s: got %q and %v, want %q", line, got, err, want)
+		}
+	}
+}
+
+func TestRepeatedO(t *testing.T) {
+	for line, want := range map[string]Out{
+		"-O http://h/a -LO ftp://h/b": {URLs: []string{"http://h/a", "ftp://h/b"}},
+		"-O http://h/a -OL":           {URLs: []string{"http://h/a"}},
+		"-O -L -O http://h/a":         {URLs: []string{"http://h/a"}},
+		"-O http://h/a -O b":          {Path: "b", URLs: []string{"http://h/a"}},
+		"-O a -O b":                   {Path: "b"},
+		"-O s3://bucket/key":          {Path: "s3://bucket/key"},
+		"-O remote:a":                 {Path: "remote:a"},
+		"-O example.com/a":            {Path: "example.com/a"},
+	} {
+		var got Out
+		a := &App{Command: &cobra.Command{Use: "get"}, Args: strings.Fields(line)}
+		a.Command.Flags().VarP(&got, "out", "O", "")
+		a.Command.Flags().BoolP("location", "L", false, "")
+		if err := a.Command.Flags().Parse(a.Args); err != nil {
+			t.Fatal(err)
+		}
+		if err := a.checkSwallowed(); err != nil || got.Path != want.Path || !slices.Equal(got.URLs, want.URLs) {
+			t.Errorf("%s: got %+v and %v, want %+v", line, got, err, want)
 		}
 	}
 }

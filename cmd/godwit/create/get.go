@@ -107,7 +107,7 @@ func (c *getCommand) run(ctx context.Context, args []string) error {
 // checkPlaces checks the places of the command line that may be local paths. The check comes before
 // DEST is joined to a folder, because a remote in DEST takes precedence over that folder.
 func (c *getCommand) checkPlaces(args []string) error {
-	places := []string{c.input, c.out, c.folder}
+	places := []string{c.input, c.out.Path, c.folder}
 	if len(args) > 1 || (len(args) == 1 && c.input != "") {
 		places = append(places, args[len(args)-1])
 	}
@@ -210,10 +210,7 @@ func endsWithDestination(args []string) bool {
 
 // entries returns an entry for each URL or Metalink of the command line.
 func (c *getCommand) entries(args []string) ([]manifest.Entry, error) {
-	if place.SchemeOf(c.out).HasHost() { // curl's -O, which has no value
-		args = append([]string{c.out}, args...)
-		c.out = ""
-	}
+	args = slices.Concat(c.out.URLs, args)
 	typed := slices.Clone(args)
 	for i, arg := range args {
 		at, err := c.places.Resolve(arg)
@@ -227,7 +224,7 @@ func (c *getCommand) entries(args []string) ([]manifest.Entry, error) {
 			typed[i] = args[i]
 		}
 	}
-	dest := c.out
+	dest := c.out.Path
 	if n := len(args); n > 1 && endsWithDestination(args) {
 		if dest != "" {
 			return nil, cli.Usagef("give the destination once: as DEST or with --out")
@@ -236,13 +233,13 @@ func (c *getCommand) entries(args []string) ([]manifest.Entry, error) {
 		args = args[:n-1]
 	}
 	dest = c.stdout.redirect(dest)
-	forOne := c.transfer.GetId() != "" || c.out != "" || c.stdout.chosen || len(c.downloader.checksum) > 0 || len(c.mirrors) > 0
+	forOne := c.transfer.GetId() != "" || c.out.Path != "" || c.stdout.chosen || len(c.downloader.checksum) > 0 || len(c.mirrors) > 0
 	switch {
 	case len(args) == 0:
 		return nil, cli.Usagef("an argument is missing: godwit get URL... [DEST]")
 	case len(args) > 1 && forOne:
 		return nil, cli.Usagef("--id, --out, --checksum and --mirror apply to a single download; there are %d URLs", len(args))
-	case c.forceDirectories && (c.out != "" || c.stdout.chosen):
+	case c.forceDirectories && (c.out.Path != "" || c.stdout.chosen):
 		return nil, cli.Usagef("--force-directories needs a folder as the destination")
 	case (len(args) > 1 || c.forceDirectories) && dest != "" && !strings.HasSuffix(dest, "/"):
 		dest += "/"

@@ -35,7 +35,7 @@ func (r *listReader) readList(args []string) ([]*file, error) {
 	switch {
 	case len(args) > 1 || (len(args) == 1 && (place.SchemeOf(args[0]).HasHost() || args[0] == "-")):
 		return nil, cli.Usagef("with --input-file only a folder may follow: godwit get -i FILE [FOLDER]")
-	case r.transfer.GetId() != "" || r.out != "":
+	case r.transfer.GetId() != "" || r.out.Path != "" || len(r.out.URLs) > 0:
 		return nil, cli.Usagef("--id and --out name one download; they cannot be combined with --input-file")
 	case len(r.downloader.checksum) > 0:
 		return nil, cli.Usagef("a checksum applies to a single download; write it into the input file, or pass a checksum file with --checksum-file")

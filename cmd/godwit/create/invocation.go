@@ -109,7 +109,8 @@ type options struct {
 	attentionTTL             time.Duration
 
 	// Downloads. out is relative to folder.
-	out, folder, base  string
+	out                cli.Out
+	folder, base       string
 	partial, bodyFile  string
 	mirrors            []string
 	contentDisposition bool
