@@ -205,7 +205,7 @@ func syncSettings(spec *syncs.Spec) *pb.Sync {
 	m.Name = namespace.Plain(spec.Name)
 	m.DryRun = spec.DryRun
 	m.Links = max(m.GetLinks(), pb.Sync_SKIP)
-	m.Filter.FileCount = max(int32(len(spec.Filter.Files)), int32(spec.LongList.Paths))
+	m.Filter.FileCount = int32(spec.ListedPaths())
 	m.Notifications = fromNotifications(spec.Notifications)
 	m.Template = fromTemplate(&spec.Template)
 	m.Template.Id = ""

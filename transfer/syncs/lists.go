@@ -96,6 +96,10 @@ func (s *Spec) noteLongList() *errcode.Error {
 	return nil
 }
 
+// ListedPaths returns the number of paths in Filter.Files. It is also right if a long list has not been read, as in
+// every state that is shown.
+func (s *Spec) ListedPaths() int64 { return max(int64(len(s.Filter.Files)), s.LongList.Paths) }
+
 // WithoutLongList returns the settings as the record of the sync has them.
 func (s *Spec) WithoutLongList() *Spec {
 	short := *s

@@ -78,3 +78,12 @@ func TestListsAreBounded(t *testing.T) {
 		}
 	}
 }
+
+func TestMissingPathsOfUnreadListNeedAttention(t *testing.T) {
+	state := syncs.State{Spec: *withLongList(t, func(*syncs.Spec) {}).WithoutLongList()}
+	run := syncs.Run{Number: 1, Status: syncs.StatusSucceeded}
+	run.Counts.Done[syncs.Vanished].Files = 3
+	if got := state.Attention(&run, time.Time{}); got == nil || got.Code != errcode.ListedMissing {
+		t.Errorf("the attention is %v, want %s", got, errcode.ListedMissing)
+	}
+}

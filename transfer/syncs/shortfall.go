@@ -23,7 +23,7 @@ func (s *State) shortfall(spec *Spec, run *Run) string {
 	uncopyable := counts.SkippedLinks + counts.SkippedSpecial
 	// The cursor also counts the files that are beyond a limit of size or age.
 	hasFiles := run.Cursor.Listed.Source > 0 || counts.Entries() > counts.Done[Ignored].Files+vanished+uncopyable
-	mayHaveFolders := !run.Partial && spec.Filter.ListsFolders() && vanished < int64(len(spec.Filter.Files))
+	mayHaveFolders := !run.Partial && spec.Filter.ListsFolders() && vanished < spec.ListedPaths()
 	// The source of a move or a feed has no files between deliveries, and patterns may select none today. Such a
 	// source may well keep a link, which is only a doubt.
 	mayBeIdle := spec.DeliversOnce() || len(spec.Filter.Include)+len(spec.Filter.Exclude) > 0
@@ -50,7 +50,7 @@ func (s *State) shortfall(spec *Spec, run *Run) string {
 func (s *State) missingPaths(spec *Spec, run *Run) int64 {
 	vanished := run.Counts.Done[Vanished].Files
 	switch {
-	case vanished == 0, run.Retry, !run.Partial && len(spec.Filter.Files) == 0:
+	case vanished == 0, run.Retry, !run.Partial && spec.ListedPaths() == 0:
 		return 0
 	case spec.DeliversOnce() && run.isScheduled(): // the files are yet to come
 		return 0

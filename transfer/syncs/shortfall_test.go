@@ -24,6 +24,7 @@ func TestShortfall(t *testing.T) {
 		want   string
 	}{
 		"no listed path":         {spec: Spec{Filter: list}, counts: counts{vanished: 2}, want: NoListedPath},
+		"an unread long list":    {spec: Spec{LongList: ListRef{Name: "n", Paths: 2}}, counts: counts{vanished: 2}, want: NoListedPath},
 		"no named file":          {scope: Scope{Partial: true}, counts: counts{vanished: 1}, want: NoListedPath},
 		"one required path":      {spec: Spec{Filter: list, Options: Options{RequireListed: true}}, counts: counts{vanished: 1, kept: 1}, want: "lacks 1 of"},
 		"a link is not followed": {spec: Spec{Links: LinksFollow}, counts: counts{links: 1, kept: 1}, want: "could not be followed"},
@@ -43,6 +44,7 @@ func TestShortfall(t *testing.T) {
 		"a listed file is too small": {spec: Spec{Filter: list}, counts: counts{vanished: 1, filtered: 1}},
 		"a listed folder is empty":   {spec: Spec{Filter: Filter{Files: []string{"a", "b/"}}}, counts: counts{vanished: 1}},
 		"a temporary file is gone":   {counts: counts{vanished: 1}},
+		"only checksums are listed":  {spec: Spec{LongList: ListRef{Name: "n", Checksums: 2}}, counts: counts{vanished: 1}},
 		"a failed file is gone":      {scope: Scope{Partial: true, Retry: true}, counts: counts{vanished: 1}},
 		"all files are kept":         {counts: counts{kept: 2, links: 1}},
 		"all files are too old":      {counts: counts{filtered: 2, links: 1}},
