@@ -11,7 +11,7 @@ import (
 )
 
 // mayBeReport lists the extensions of data that may itself be JSON or XML about errors.
-const mayBeReport = " json jsonl ndjson geojson yaml yml dat data dump bak model "
+const mayBeReport = " json jsonl ndjson geojson yaml yml dat data dump bak model ipynb gltf "
 
 // complaint matches the words of the usual error messages.
 var complaint = regexp.MustCompile(`(?i)error|expired|denied|forbidden|unauthori[sz]ed|not found|invalid|exceeded|too many|try again|(log|sign) ?in`)

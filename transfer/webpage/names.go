@@ -31,7 +31,7 @@ const (
 		" ckpt pt pth pb pkl pickle joblib model weights msgpack pdparams" +
 		" cdf grib grib2 grb grb2 bufr fits mat rds rdata rda dta sav segy sgy mseed mtx edf bdf" +
 		" fasta fastq fa fq fna faa vcf bed bedgraph gtf gff gff3 gbff mzml pdb cif mmcif sdf mol2" +
-		" rtf ics "
+		" rtf ics ipynb gltf stl "
 	// The lines have archives, packages, images of disks, tables, models, scientific data, documents and media.
 	binaryExtensions = " zip zipx gz tgz bgz bz2 tbz tbz2 xz txz zst zstd tzst lz4 lz lzma lzo 7z rar tar cab" +
 		" deb udeb rpm ipk apk xapk aab aar ipa jar war whl egg conda gem crate nupkg vsix xpi crx" +
@@ -40,9 +40,9 @@ const (
 		" sqlite sqlite3 duckdb mmdb parquet geoparquet orc avro arrow feather" +
 		" safetensors gguf ggml llamafile onnx tflite h5 keras npy npz tfrecord tfrecords mlmodel caffemodel nemo" +
 		" nc nc4 hdf hdf4 hdf5 he5 h5ad h5mu loom nwb shp shx gpkg fgb kmz pbf las laz e57 mbtiles pmtiles jp2 ecw" +
-		" bam bai cram crai bcf tbi sra 2bit bigwig bigbed fast5 pod5 dcm nii mgz mrc czi nd2 svs ndpi" +
+		" bam bai cram crai bcf tbi sra 2bit bigwig bw bigbed fast5 pod5 dcm nii mgz mrc czi nd2 svs ndpi" +
 		" pdf epub mobi docx xlsx pptx ppt odt ods odp ttf otf woff woff2" +
-		" jpg jpeg png gif webp avif heic tif tiff bmp ico psd" +
+		" jpg jpeg png gif webp avif heic tif tiff bmp ico psd glb" +
 		" mp3 m4a aac flac ogg opus wav mp4 m4v mkv mov avi webm wmv mpg mpeg "
 )
 
