@@ -59,7 +59,7 @@ func TestSecondURLWithTheSameName(t *testing.T) {
 				return w.exits(t, code, append(source, strings.Fields(c.flags)...)...)
 			}
 			download("old", 0)
-			if out := download("new", c.code); (c.code == 0 && out != "") || (c.code != 0 && !strings.Contains(out, "name.collision")) {
+			if out := download("new", c.code); (c.code == 0 && out != "") || (c.code != 0 && !strings.Contains(out, "--if-exists overwrite (without --if-newer) [name.collision]")) {
 				t.Errorf("the second command prints %q", out)
 			}
 			if got, _ := os.ReadFile("report.csv"); string(got) != c.content {
