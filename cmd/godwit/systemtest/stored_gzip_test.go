@@ -32,6 +32,9 @@ type tileServer struct {
 	encoding string
 	// chunked omits Content-Length, and apache derives the entity tag from the stored size.
 	chunked, apache bool
+	// nginx is the format of an entity tag with the size that is sent. With static, the response is the file 1.pbf.gz.
+	nginx  string
+	static bool
 }
 
 var tileTime = time.Unix(1e9, 0)
@@ -45,7 +48,7 @@ func (s tileServer) start(t *testing.T) string {
 		switch {
 		case r.Method != http.MethodGet && r.Method != http.MethodHead:
 			dav.ServeHTTP(w, r)
-		case r.URL.Path == "/t/1.pbf":
+		case r.URL.Path == "/t/1.pbf", s.static && r.URL.Path == "/t/1.pbf.gz":
 			s.serveFile(w, r)
 		case r.URL.Path != "/t/":
 			http.NotFound(w, r)
@@ -69,6 +72,9 @@ func (s tileServer) serveFile(w http.ResponseWriter, r *http.Request) {
 	}
 	if s.apache {
 		w.Header().Set("ETag", fmt.Sprintf(`"%x-38d7ea4c68000"`, len(s.stored)))
+	}
+	if s.nginx != "" {
+		w.Header().Set("ETag", fmt.Sprintf(s.nginx, len(s.sent)))
 	}
 	if !s.chunked {
 		w.Header().Set("Content-Length", strconv.Itoa(len(s.sent)))
@@ -116,6 +122,7 @@ func TestMirrorOfCompressedResponsesSettles(t *testing.T) {
 	}
 	plain := strings.Repeat("coast ", 2000) // too long for net/http to add a length
 	packed := gzipWithoutShrinking(plain)
+	const nginxTag = `"3b9aca00-%x"`
 	largePlain := strings.Repeat("x", syncs.LargeFile+1)
 	largePacked := gzipWithoutShrinking(largePlain)
 	for name, c := range map[string]struct {
@@ -132,20 +139,25 @@ func TestMirrorOfCompressedResponsesSettles(t *testing.T) {
 		"large, Apache":       {server: tileServer{stored: largePacked, sent: largePacked, listing: "rounded", apache: true}, want: largePacked},
 		"no length":           {server: tileServer{stored: packed, sent: packed, listing: "exact", chunked: true}, want: packed},
 		"Apache":              {server: tileServer{stored: packed, sent: packed, listing: "rounded", apache: true}, want: packed},
+		"nginx":               {server: tileServer{stored: packed, sent: packed, listing: "rounded", nginx: nginxTag}, want: packed},
+		"large, nginx":        {server: tileServer{stored: largePacked, sent: largePacked, listing: "rounded", nginx: nginxTag}, want: largePacked},
 		"brotli":              {server: tileServer{stored: "opaque", sent: "opaque", listing: "exact", encoding: "br"}, want: "opaque"},
 		"old mirror":          {server: tileServer{stored: packed, sent: packed, listing: "exact"}, mirrored: true, want: packed},
 		"old mirror, rounded": {server: tileServer{stored: packed, sent: packed, listing: "rounded"}, mirrored: true, want: packed},
 
 		// The file was compressed on its way, or nothing shows otherwise.
-		"proxy, index":     {server: tileServer{stored: plain, sent: packed, listing: "exact"}, want: plain},
-		"proxy, WebDAV":    {server: tileServer{stored: plain, sent: packed, listing: "webdav"}, want: plain},
-		"proxy, large":     {server: tileServer{stored: largePlain, sent: gzipped(largePlain), listing: "exact"}, want: largePlain},
-		"proxy, no length": {server: tileServer{stored: plain, sent: packed, listing: "exact", chunked: true}, want: plain},
-		"proxy, Apache":    {server: tileServer{stored: plain, sent: packed, listing: "rounded", apache: true}, want: plain},
-		"proxy, 2 MiB":     {server: tileServer{stored: largePlain[:2<<20], sent: gzipWithoutShrinking(largePlain[:2<<20]), listing: "exact", chunked: true}, want: largePlain[:2<<20]},
-		"no evidence":      {server: tileServer{stored: packed, sent: packed, listing: "rounded"}, want: plain},
-		"proxy, brotli":    {server: tileServer{stored: plain, sent: "opaque", listing: "exact", encoding: "br"}},
-		"proxy, cut off":   {server: tileServer{stored: plain, sent: packed[:5000], listing: "exact", chunked: true}},
+		"proxy, index":      {server: tileServer{stored: plain, sent: packed, listing: "exact"}, want: plain},
+		"proxy, WebDAV":     {server: tileServer{stored: plain, sent: packed, listing: "webdav"}, want: plain},
+		"proxy, large":      {server: tileServer{stored: largePlain, sent: gzipped(largePlain), listing: "exact"}, want: largePlain},
+		"proxy, no length":  {server: tileServer{stored: plain, sent: packed, listing: "exact", chunked: true}, want: plain},
+		"proxy, Apache":     {server: tileServer{stored: plain, sent: packed, listing: "rounded", apache: true}, want: plain},
+		"proxy, 2 MiB":      {server: tileServer{stored: largePlain[:2<<20], sent: gzipWithoutShrinking(largePlain[:2<<20]), listing: "exact", chunked: true}, want: largePlain[:2<<20]},
+		"weak tag":          {server: tileServer{stored: plain, sent: packed, listing: "rounded", nginx: "W/" + nginxTag}, want: plain},
+		"gzip_static":       {server: tileServer{stored: plain, sent: packed, listing: "rounded", nginx: nginxTag, static: true}, want: plain},
+		"gzip_static, size": {server: tileServer{stored: plain, sent: packed, listing: "exact", nginx: nginxTag, static: true}, want: plain},
+		"no evidence":       {server: tileServer{stored: packed, sent: packed, listing: "rounded"}, want: plain},
+		"proxy, brotli":     {server: tileServer{stored: plain, sent: "opaque", listing: "exact", encoding: "br"}},
+		"proxy, cut off":    {server: tileServer{stored: plain, sent: packed[:5000], listing: "exact", chunked: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newCopyWorld(t)

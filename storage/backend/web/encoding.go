@@ -45,6 +45,13 @@ func (c *Client) decode(ctx context.Context, req backend.Request, first hop, r *
 	switch {
 	case isStoredCompressed(&req, r):
 		return r, nil
+	case req.Listed && hasSizeInNginxTag(r):
+		_ = r.Body.Close() // the host may allow only one request at a time
+		req.Listed = false
+		if c.isOwnTag(ctx, &req, r.Validator.ETag) {
+			req.KnownSize = r.Size
+		}
+		return c.OpenObserved(ctx, req, first.observe)
 	case r.Size < 0 && req.KnownSize > maxMeasured && req.Whole && req.Method == http.MethodGet:
 		_ = r.Body.Close() // it is too large to be measured
 		return c.openByRange(ctx, req, first)
@@ -77,6 +84,37 @@ func isStoredCompressed(req *backend.Request, r *backend.Response) bool {
 	// Apache's index pages round the sizes, but its entity tags begin with the exact one.
 	isTagged := req.Listed && strings.HasPrefix(r.Validator.ETag, fmt.Sprintf(`"%x-`, r.Size))
 	return r.Size > 0 && (r.Size == req.KnownSize || isTagged)
+}
+
+// hasSizeInNginxTag reports whether the entity tag ends in the size of the response, as nginx's does for a file on its
+// disk. A file that is compressed on its way has a weak tag, or one with another size.
+func hasSizeInNginxTag(r *backend.Response) bool {
+	tag := r.Validator.ETag
+	return r.Size > 0 && strings.HasPrefix(tag, `"`) && strings.HasSuffix(tag, fmt.Sprintf(`-%x"`, r.Size))
+}
+
+// isOwnTag reports whether nginx's entity tag is known to describe the requested file. With "gzip_static always", the
+// response for a.css is the file a.css.gz with its tag, and the mirror would get compressed bytes under the plain name.
+func (c *Client) isOwnTag(ctx context.Context, req *backend.Request, tag string) bool {
+	file, query, hasQuery := strings.Cut(req.URL, "?")
+	archive := backend.Request{
+		URL:     file + ".gz",
+		Method:  http.MethodHead,
+		Headers: req.Headers,
+		Home:    req.Home,
+		Network: req.Network,
+		Length:  content.UnknownSize,
+		Size:    content.UnknownSize,
+	}
+	if hasQuery {
+		archive.URL += "?" + query
+	}
+	r, err := c.OpenObserved(ctx, archive, nil)
+	if err != nil {
+		return backend.AsError(err).Status == http.StatusNotFound
+	}
+	_ = r.Body.Close() // it is empty
+	return r.Validator.ETag != tag
 }
 
 // maxMeasured is the largest size in bytes that measure confirms, because it holds the body in memory.
