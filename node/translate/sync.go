@@ -53,9 +53,6 @@ func (n Names) readSync(m *pb.Sync) (spec syncs.Spec, e *errcode.Error) {
 	spec.Name = m.GetName()
 	spec.DryRun = m.GetDryRun()
 	spec.Filter.Files = m.GetFilter().GetFiles()
-	if m.GetLinks() == pb.Sync_SKIP && !spec.RemoveSourceDirs {
-		spec.Links = ""
-	}
 	for _, read := range []func(*pb.Sync, *syncs.Spec) *errcode.Error{readSyncTemplate, readMaxDelete, readSyncChecksums, n.readSyncEnd} {
 		if e := read(m, &spec); e != nil {
 			return spec, e

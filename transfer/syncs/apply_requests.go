@@ -1,6 +1,7 @@
 package syncs
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -170,7 +171,16 @@ func sameSettings(a, b *Spec) bool {
 	x.Template.RetryFor = b.Template.RetryFor // a command may be repeated with or without --detach
 	x.Template.SourceMount = b.Template.SourceMount
 	x.Template.DestinationMount = b.Template.DestinationMount
-	return x.Equal(b)
+	return x.actsLike(*b)
+}
+
+// actsLike is [Spec.Equal], except that [LinksSkip] equals the default where both skip the same links. Responses show
+// the default as SKIP, and older releases have stored SKIP as the default, so neither may count as a change.
+func (s *Spec) actsLike(o Spec) bool {
+	if !s.RemoveSourceDirs && cmp.Or(s.Links, LinksSkip) == cmp.Or(o.Links, LinksSkip) {
+		o.Links = s.Links
+	}
+	return s.Equal(&o)
 }
 
 // sameWork reports whether a plan that was made with one spec is valid for the other.
@@ -184,7 +194,7 @@ func sameWork(a, b *Spec) bool {
 	x.RequireListed = b.RequireListed
 	x.Task = b.Task
 	x.Notifications = b.Notifications
-	return a.SameEnds(b) && a.Template.Site == b.Template.Site && x.Equal(b)
+	return a.SameEnds(b) && a.Template.Site == b.Template.Site && x.actsLike(*b)
 }
 
 // sourceChange returns the change that new settings need, nil if the index fits their source.

@@ -58,7 +58,7 @@ type LinkMode string
 
 // The modes. The zero value skips links, unless they are renamed with the folders of a move.
 const (
-	// LinksSkip also leaves those links behind. Only a sync that removes the folders of its source has it.
+	// LinksSkip also leaves those links behind. The user has asked for it, so skipped links are no doubt.
 	LinksSkip LinkMode = "SKIP"
 	// LinksKeep creates the same link at the destination.
 	LinksKeep LinkMode = "KEEP"

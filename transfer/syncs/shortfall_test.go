@@ -64,3 +64,19 @@ func TestShortfall(t *testing.T) {
 		}
 	}
 }
+
+func TestExplicitSkipIsNoOtherSetting(t *testing.T) {
+	for _, c := range []struct {
+		links        LinkMode
+		movesFolders bool
+		same         bool
+	}{{LinksSkip, false, true}, {LinksSkip, true, false}, {LinksKeep, false, false}} {
+		var usual Spec
+		usual.RemoveSourceDirs = c.movesFolders
+		explicit := usual
+		explicit.Links = c.links
+		if sameSettings(&usual, &explicit) != c.same || sameWork(&explicit, &usual) != c.same {
+			t.Errorf("%+v: the comparison with the default is wrong", c)
+		}
+	}
+}

@@ -28,20 +28,25 @@ func (f syncFollower) printRunWarnings(ctx context.Context, m *pb.Sync) {
 }
 
 // knownLinks returns the number of links that were skipped in the run before, or 0 if that is unknown. A script
-// that copies into a folder for each day has a new sync every night, so other syncs of the source count too.
+// that copies into a folder for each day has a new sync every night, so other syncs of the source count too. Dry runs
+// do not count, because they have not warned.
 func (f syncFollower) knownLinks(ctx context.Context, m *pb.Sync) int32 {
-	if f.removed != nil && m.GetRun() == 1 {
+	if f.removed != nil && !f.removed.GetDryRun() && m.GetRun() == 1 {
 		return f.removed.GetCounts().GetSkippedLinks()
 	}
-	if m.GetRun() > 1 {
-		for before := range f.session.WatchSync(ctx, m.GetName(), m.GetRun()-1) {
+	for number := m.GetRun() - 1; number > max(m.GetRun()-syncs.MaxRuns, 0); number-- {
+		for before := range f.session.WatchSync(ctx, m.GetName(), number) {
+			// A dry run that a later one has replaced is shown as canceled.
+			if before.GetDryRun() || before.GetStatus() == pb.Sync_CANCELED {
+				break
+			}
 			return before.GetCounts().GetSkippedLinks()
 		}
 	}
 	var known int32
 	source := m.GetTemplate().GetSource().GetUrl()
 	for other := range f.session.Syncs(ctx) {
-		if other.GetName() != m.GetName() && other.GetTemplate().GetSource().GetUrl() == source {
+		if other.GetName() != m.GetName() && !other.GetDryRun() && other.GetTemplate().GetSource().GetUrl() == source {
 			known = max(known, other.GetCounts().GetSkippedLinks())
 		}
 	}
