@@ -3,6 +3,7 @@ package webpage
 import (
 	"bytes"
 	"regexp"
+	"sync"
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -14,10 +15,14 @@ import (
 const mayBeReport = " json jsonl ndjson geojson yaml yml dat data dump bak model ipynb gltf "
 
 // complaint matches the words of the usual error messages.
-var complaint = regexp.MustCompile(`(?i)error|expired|denied|forbidden|unauthori[sz]ed|not found|invalid|exceeded|too many|try again|(log|sign) ?in`)
+var complaint = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)error|expired|denied|forbidden|unauthori[sz]ed|not found|invalid|exceeded|too many|try again|(log|sign) ?in`)
+})
 
 // noError matches the field in which an API says that all is well.
-var noError = regexp.MustCompile(`(?i)"errors?"\s*:\s*(null|false|0|""|\[\])`)
+var noError = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)"errors?"\s*:\s*(null|false|0|""|\[\])`)
+})
 
 // judgeText is [Judge] for a response that is no HTML.
 func judgeText(spec *request.Spec, response *Content, previous *Previous) (Verdict, *errcode.Error) {
@@ -63,7 +68,7 @@ func isMessage(response *Content) bool {
 // isComplaint reports whether the first bytes of a response are few, and have the words of an error message.
 func isComplaint(head []byte) bool {
 	const longestComplaint = 1 << 10
-	return len(head) <= longestComplaint && complaint.Match(noError.ReplaceAll(head, nil))
+	return len(head) <= longestComplaint && complaint().Match(noError().ReplaceAll(head, nil))
 }
 
 // isDataType reports whether a Content-Type is one in which APIs report errors.
