@@ -35,7 +35,10 @@ func (f syncFollower) knownLinks(ctx context.Context, m *pb.Sync) int32 {
 		return f.removed.GetCounts().GetSkippedLinks()
 	}
 	for number := m.GetRun() - 1; number > max(m.GetRun()-syncs.MaxRuns, 0); number-- {
-		for before := range f.session.WatchSync(ctx, m.GetName(), number) {
+		for before, err := range f.session.WatchSync(ctx, m.GetName(), number) {
+			if err != nil {
+				return 0
+			}
 			// A dry run that a later one has replaced is shown as canceled.
 			if before.GetDryRun() || before.GetStatus() == pb.Sync_CANCELED {
 				break
@@ -45,7 +48,10 @@ func (f syncFollower) knownLinks(ctx context.Context, m *pb.Sync) int32 {
 	}
 	var known int32
 	source := m.GetTemplate().GetSource().GetUrl()
-	for other := range f.session.Syncs(ctx) {
+	for other, err := range f.session.Syncs(ctx) {
+		if err != nil {
+			break
+		}
 		if other.GetName() != m.GetName() && !other.GetDryRun() && other.GetTemplate().GetSource().GetUrl() == source {
 			known = max(known, other.GetCounts().GetSkippedLinks())
 		}
