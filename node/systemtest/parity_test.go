@@ -140,6 +140,7 @@ func (p *parity) add(t *pb.Transfer) *pb.Transfer {
 	p.Helper()
 	return nodetest.Must(p.c.Create(p.ctx, t, false))(p)
 }
+
 func (p *parity) get(id string) *pb.Transfer { p.Helper(); return nodetest.Must(p.c.Get(p.ctx, id))(p) }
 
 // refused checks that a call has failed with a code.
