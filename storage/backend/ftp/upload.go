@@ -211,7 +211,9 @@ func (c *uploadConn) Explain(err error) *upload.Failure {
 	_, own := errors.AsType[*errcode.Error](err)
 	switch code := codeOf(err); {
 	case own, code == 0:
-	case code == codeStorageAllocation, code == codeNoSpace:
+	case code == codeStorageAllocation: // a server may say so only after the last byte, so each attempt would send the file
+		err = errcode.Errorf(errcode.UploadTooLarge, "the file exceeds the quota or a limit of the server (%v); free up space there, and retry", err)
+	case code == codeNoSpace:
 		err = errcode.Errorf(errcode.StatusRetry, "the server cannot write the file now; its disk may be full: %v", err)
 	case !isPermanent(err):
 		err = errcode.Errorf(errcode.StatusRetry, "the server cannot write the file now: %v", err)

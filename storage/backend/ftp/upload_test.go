@@ -291,3 +291,15 @@ func TestInPlaceKeepsFileThatAppearsWhileSourceOpens(t *testing.T) {
 		t.Errorf("the other file was replaced by %d bytes: %v", len(got), err)
 	}
 }
+
+func TestOnlyAFullDiskIsWaitedFor(t *testing.T) {
+	for reply, want := range map[string]errcode.Code{"552 quota exceeded": errcode.UploadTooLarge, "452 no space": errcode.StatusRetry} {
+		s := newSite(t)
+		s.Refuse = refusing(reply, "STOR", "APPE")
+		u := s.sending("ftp://"+s.Addr, "up")
+		s.begin(t, u, nil)
+		if code := s.finish(t, u); code != want {
+			t.Errorf("after %q: got %q, want %q", reply, code, want)
+		}
+	}
+}
