@@ -377,7 +377,7 @@ func (o *Backend) fail(op, name string, err error) error {
 	if errors.Is(err, backend.ErrOutside) {
 		return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: backend.ErrOutside}
 	}
-	return disk.Error(op, name, storage.ErrUnavailable, err)
+	return diskError(op, name, err)
 }
 
 // isEscape reports whether os.Root has refused to leave its folder, for which there is no exported

@@ -2,9 +2,12 @@ package file
 
 import (
 	"errors"
+	"io/fs"
+	"os"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"testing/synctest"
 
@@ -12,6 +15,7 @@ import (
 
 	_ "godwit/internal/seedtest"
 	"godwit/storage/backend"
+	"godwit/transfer/errcode"
 )
 
 // While one sync runs, all later callers share the next one, which begins after their calls.
@@ -148,4 +152,26 @@ func TestPartialNames(t *testing.T) {
 			t.Fatalf("two names share %q", id)
 		}
 	})
+}
+
+func TestRefusedNameIsNoOutage(t *testing.T) {
+	for _, c := range []struct {
+		err  error
+		want errcode.Code
+	}{
+		{&fs.PathError{Op: "openat", Err: syscall.EINVAL}, errcode.StoreInvalid},
+		{&fs.PathError{Op: "open", Err: syscall.EILSEQ}, errcode.StoreInvalid},
+		{&fs.PathError{Op: "mkdirat", Err: syscall.EINVAL}, errcode.StoreInvalid},
+		{&os.LinkError{Op: "renameat", Err: syscall.EINVAL}, errcode.StoreInvalid},
+		{os.NewSyscallError("renameat", syscall.EINVAL), errcode.StoreInvalid},
+		{&fs.PathError{Op: "openat", Err: syscall.EIO}, errcode.StoreUnavailable},
+		{&fs.PathError{Op: "openat", Err: syscall.ENOTCONN}, errcode.StoreUnavailable},
+		{&fs.PathError{Op: "sync", Err: syscall.EINVAL}, errcode.StoreUnavailable},
+		{&fs.PathError{Op: "write", Err: syscall.EINVAL}, errcode.StoreUnavailable},
+		{os.NewSyscallError("fallocate", syscall.EINVAL), errcode.StoreUnavailable},
+	} {
+		if got := backend.StoreError(new(Backend).fail("put", "/usb/10:11.png", c.err)); got.Code != c.want {
+			t.Errorf("%v becomes %v, want %s", c.err, got, c.want)
+		}
+	}
 }

@@ -1,9 +1,13 @@
 package file
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"unicode/utf8"
 
 	"github.com/cespare/xxhash/v2"
@@ -88,4 +92,27 @@ func checkToken(op, name, token string) error {
 // notFile returns the error for a name that belongs to a folder, a pipe or a device.
 func notFile(op, name string) error {
 	return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: backend.ErrNotFile}
+}
+
+// diskError is like [disk.Error] for a call that may have been given a name that the disk refuses.
+func diskError(op, name string, err error) error {
+	if refusesName(err) {
+		return disk.Invalid(op, name, "the disk does not accept this name; rename or exclude the file")
+	}
+	return disk.Error(op, name, storage.ErrUnavailable, err)
+}
+
+// refusesName reports whether a file system cannot have a name, as NTFS and exFAT cannot have a colon. From calls that
+// take no name, such as fsync, EINVAL means something else.
+func refusesName(err error) bool {
+	if !errors.Is(err, syscall.EINVAL) && !errors.Is(err, syscall.EILSEQ) {
+		return false
+	}
+	if call, ok := errors.AsType[*fs.PathError](err); ok {
+		return strings.HasPrefix(call.Op, "open") || strings.HasPrefix(call.Op, "mkdir") || call.Op == "statat" || call.Op == "lstat"
+	}
+	if call, ok := errors.AsType[*os.SyscallError](err); ok {
+		return call.Syscall == "renameat"
+	}
+	return errors.As(err, new(*os.LinkError))
 }

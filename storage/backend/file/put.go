@@ -8,7 +8,6 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/storage/disk"
 )
 
 // Put implements [backend.PartWriter]. The content is written to a partial file, which gets the
@@ -110,7 +109,7 @@ func (f *wholeFile) rename() {
 
 func (f *wholeFile) fail(err error) {
 	if err != nil {
-		f.err = disk.Error(f.op, f.up.Name, storage.ErrUnavailable, err)
+		f.err = diskError(f.op, f.up.Name, err)
 	}
 }
 
