@@ -119,7 +119,7 @@ func (o *Objects) Stat(_ context.Context, at backend.Location) (backend.Info, er
 	defer o.mu.Unlock()
 	obj, ok := o.published[name]
 	if !ok {
-		return backend.Info{}, backend.ReadError(fail("stat", name, storage.ErrNotFound), 0)
+		return backend.Info{}, backend.ReadError(fail("stat", name, storage.ErrNotFound))
 	}
 	info := obj.info
 	info.Validator = backend.ValidatorOf(info)
@@ -315,10 +315,10 @@ func (o *Objects) Open(_ context.Context, req backend.Request) (*backend.Respons
 	defer o.mu.Unlock()
 	obj, ok := o.published[name]
 	if !ok {
-		return nil, backend.ReadError(fail("open", name, storage.ErrNotFound), req.Offset)
+		return nil, backend.ReadError(fail("open", name, storage.ErrNotFound))
 	}
 	if req.Offset > obj.info.Size {
-		return nil, backend.ReadError(fail("open", name, storage.ErrInvalid), req.Offset)
+		return nil, backend.ReadError(backend.BeyondEnd(name))
 	}
 	return backend.StoredResponse(req, obj.info, io.NopCloser(bytes.NewReader(obj.data[req.Offset:])))
 }

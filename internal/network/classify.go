@@ -54,7 +54,7 @@ func (f failure) classify() *errcode.Error {
 	case errors.As(f.err, &dns):
 		return nameError(dns)
 	}
-	if e := certificateError(f.err, "the server"); e != nil {
+	if e := TLSError(f.err, f.peer()); e != nil {
 		return e
 	}
 	fail := func(code errcode.Code, message string) *errcode.Error {
@@ -64,8 +64,6 @@ func (f failure) classify() *errcode.Error {
 	switch {
 	case isTimeout(f.err):
 		return fail(errcode.Timeout, peer+" timed out")
-	case isPlainHTTP(f.err):
-		return fail(errcode.TLSHandshake, peer+" responds with plain HTTP, not TLS; use http://")
 	case f.handshake:
 		return fail(errcode.TLSHandshake, "the TLS handshake with "+peer+" failed")
 	case isOffline(f.err):
@@ -115,6 +113,15 @@ func nameError(err *net.DNSError) *errcode.Error {
 	return &errcode.Error{Code: errcode.DNSTemporary, Message: "the DNS lookup of " + err.Name + " failed", Err: err}
 }
 
+// TLSError returns the error for a peer that has not proved its identity, or nil for any other error. The peer has
+// received no request. A portal causes these errors too, so they prove nothing about the settings.
+func TLSError(err error, peer string) *errcode.Error {
+	if isPlainHTTP(err) {
+		return errcode.Errorf(errcode.TLSHandshake, "%s responds with plain HTTP, not TLS; use http://", peer)
+	}
+	return certificateError(err, "the server")
+}
+
 // certificateError describes why the certificate of a peer was refused, nil for any other error.
 // It never suggests turning verification off.
 func certificateError(err error, peer string) *errcode.Error {
@@ -126,14 +133,14 @@ func certificateError(err error, peer string) *errcode.Error {
 	switch {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		message = peer + "'s certificate has expired, or is not valid yet"
-	case errors.As(err, &invalid):
-		message = peer + "'s certificate is not acceptable"
 	case errors.As(err, &host):
 		message = peer + "'s certificate is for another host"
 	case errors.As(err, &authority):
 		message = peer + "'s certificate is signed by an unknown CA"
 	case errors.As(err, &roots):
 		message = "this machine has no CA certificates"
+	case errors.As(err, &invalid), errors.As(err, new(*tls.CertificateVerificationError)):
+		message = peer + "'s certificate is not acceptable"
 	default:
 		return nil
 	}

@@ -4,6 +4,7 @@ package systemtest
 
 import (
 	"context"
+	"os"
 	"testing"
 
 	"godwit/node"
@@ -11,7 +12,12 @@ import (
 	"godwit/node/nodetest"
 )
 
+// hubAddress is where nodes look for the Hugging Face Hub. Only simulated hosts listen there.
+const hubAddress = "127.0.0.1:1"
+
 func TestMain(m *testing.M) {
+	_ = os.Setenv("HF_ENDPOINT", "http://"+hubAddress) // parallel tests cannot set variables
+	_ = os.Unsetenv("HF_TOKEN")
 	nodetest.Main(m, func(dir string) (nodetest.Attachment, error) {
 		return node.Attach(context.Background(), node.EmbedConfig{DataDir: dir})
 	})

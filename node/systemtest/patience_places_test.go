@@ -19,9 +19,9 @@ import (
 
 // checkTransfer is like check, for one file of the given size.
 func (a absence) checkTransfer(t *testing.T, size int) {
-	remote := newAbsentPlace(t, a.scheme)
-	remote.portal = a.portal
+	remote := a.newPlace(t)
 	n := startPatientNode(t)
+	remote.introduce(n.Client)
 	content := bytes.Repeat([]byte("godwit\x00\x01"), size/8)
 	far := proto.CloneOf(remote.end)
 	far.Url += "a.zip"
@@ -34,6 +34,11 @@ func (a absence) checkTransfer(t *testing.T, size int) {
 	} else {
 		want.Source = want.GetDestination()
 		want.Destination = far
+	}
+	if a.relay {
+		other := newAbsentPlace(t, "webdav")
+		want.Destination = &pb.Endpoint{Url: other.end.GetUrl() + "a.zip"}
+		path = filepath.Join(other.folder, "a.zip")
 	}
 	remote.budget.Store(a.budget)
 	remote.leavesAt.Store(a.leavesAt)
@@ -50,6 +55,9 @@ func (a absence) checkTransfer(t *testing.T, size int) {
 		time.Sleep(10 * time.Minute)
 	}
 	n.expect("a", pb.Transfer_COMPLETED, false)
+	if m, err := n.Get(t.Context(), "a"); !a.upload && !a.relay && m.GetProgress().GetRestarts() > 0 {
+		t.Errorf("the download has started over: %v, %v", m, err)
+	}
 	source := remote.get("a.zip")
 	result, _ := os.ReadFile(path)
 	if a.upload {
@@ -80,6 +88,10 @@ func TestTransferOutlastsEachKindOfPlace(t *testing.T) {
 			cases[scheme+" download, "+name] = absence{scheme: scheme, portal: portal, lasts: 20 * time.Minute}
 			cases[scheme+" move, "+name] = absence{scheme: scheme, upload: true, move: true, portal: portal, lasts: 20 * time.Minute}
 		}
+	}
+	for name, c := range disturbances() {
+		c.budget = size / 2
+		cases[name] = c
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) { nodetest.InVirtualTime(t, func(t *testing.T) { c.checkTransfer(t, size) }) })

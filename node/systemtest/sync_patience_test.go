@@ -4,8 +4,10 @@ package systemtest
 
 import (
 	"bytes"
+	"crypto/tls"
 	"fmt"
 	"io"
+	"log"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -27,7 +29,10 @@ import (
 	"godwit/node/config"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/azure/azuretest"
 	"godwit/storage/backend/ftp/ftptest"
+	"godwit/storage/backend/gcs/gcstest"
+	"godwit/storage/backend/hf/hftest"
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
@@ -46,6 +51,11 @@ type absentPlace struct {
 	refusesReads atomic.Int64
 	// portal responds in place of an HTTP server that is away. Without one, all connections break.
 	portal http.HandlerFunc
+	// tls is nil if an HTTP server has no TLS. Otherwise intruder greets the clients while the server is away.
+	tls      *tls.Config
+	intruder func(net.Conn)
+	// remote, if not nil, has the settings of end.
+	remote *pb.Remote
 	// budget is the number of bytes that pass before the server is away.
 	budget atomic.Int64
 	// leavesAt makes an HTTP server go away at the first request with this method.
@@ -77,6 +87,10 @@ func (p *absentPlace) listen(addr string) (net.Listener, error) {
 
 func (l absentListener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
+	for err == nil && l.place.intruder != nil && l.place.away() {
+		go l.place.intruder(c)
+		c, err = l.Listener.Accept()
+	}
 	return absentConn{c, l.place}, err
 }
 
@@ -104,10 +118,18 @@ func (c absentConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-func (p *absentPlace) serve(handler http.Handler) string {
-	l, err := p.listen("127.0.0.1:0")
+// serve starts an HTTP server, and returns its URL.
+func (p *absentPlace) serve(handler http.Handler) string { return p.serveAt("127.0.0.1:0", handler) }
+
+func (p *absentPlace) serveAt(address string, handler http.Handler) string {
+	l, err := p.listen(address)
 	if err != nil {
 		p.Fatal(err)
+	}
+	scheme := "http://"
+	if p.tls != nil {
+		l = abruptListener{tls.NewListener(l, p.tls)}
+		scheme = "https://"
 	}
 	server := &httptest.Server{Listener: l, Config: &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == p.leavesAt.Load() {
@@ -122,9 +144,10 @@ func (p *absentPlace) serve(handler http.Handler) string {
 			panic(http.ErrAbortHandler)
 		}
 	})}}
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	server.Start()
 	p.Cleanup(server.Close)
-	return l.Addr().String()
+	return scheme + l.Addr().String()
 }
 
 func (p *absentPlace) inFolder(folder string) {
@@ -141,19 +164,29 @@ func (p *absentPlace) inFolder(folder string) {
 }
 
 func newAbsentPlace(t *testing.T, scheme string) *absentPlace {
-	p := &absentPlace{T: t, end: &pb.Endpoint{}}
+	return absence{scheme: scheme}.newPlace(t)
+}
+
+func (a absence) newPlace(t *testing.T) *absentPlace {
+	p := &absentPlace{T: t, end: &pb.Endpoint{}, portal: a.portal, intruder: a.intruder}
+	var authority string
+	if a.intruder != nil {
+		p.tls, authority = selfSigned()
+		p.end.Network = &pb.Network{CaCertificates: authority}
+	}
 	p.comeBack()
 	folder := speedtest.MemoryDir(t)
 	p.inFolder(folder)
-	switch scheme {
+	switch a.scheme {
 	case "file":
 		p.end.Url = "file://" + folder + "/"
 	case "http":
-		p.end.Url = "http://" + p.serve(http.FileServer(http.Dir(folder))) + "/"
+		p.end.Url = p.serve(http.FileServer(http.Dir(folder))) + "/"
 	case "webdav":
-		p.end.Url = "webdav://" + p.serve(&webdav.Handler{FileSystem: webdav.Dir(folder), LockSystem: webdav.NewMemLS()}) + "/"
+		url := p.serve(&webdav.Handler{FileSystem: webdav.Dir(folder), LockSystem: webdav.NewMemLS()})
+		p.end.Url = strings.Replace(url, "http", "webdav", 1) + "/"
 	case "put":
-		p.end.Url = "http://" + p.serve(p.acceptPut(folder)) + "/"
+		p.end.Url = p.serve(p.acceptPut(folder)) + "/"
 	case "ftp":
 		p.end.Url = "ftp://" + ftptest.NewOn(t, folder, p.listen).Addr + "/"
 		p.end.Headers = []*pb.Header{basicLogin(ftptest.User, ftptest.Password)}
@@ -166,11 +199,59 @@ func newAbsentPlace(t *testing.T, scheme string) *absentPlace {
 		fake := s3test.NewServer()
 		p.folder = ""
 		p.end.Url = "s3://bucket/"
-		p.end.S3 = &pb.S3Settings{Endpoint: "http://" + p.serve(fake)}
+		p.end.S3 = &pb.S3Settings{Endpoint: p.serve(fake)}
 		p.put = func(name string, content []byte) { placetest.PutObject(t, fake, "bucket/"+name, content) }
 		p.get = func(name string) []byte { return fake.Objects()["bucket/"+name] }
+		if authority != "" {
+			p.useRemote(p.end.GetUrl(), p.end.GetS3().GetEndpoint(), authority)
+			p.remote.Secret = &pb.RemoteSecret{AccessKeyId: s3test.AccessKey, SecretAccessKey: s3test.SecretKey}
+		}
+	case "az":
+		fake := &azuretest.Fake{}
+		fake.CreateContainers("bucket")
+		endpoint := p.serve(fake) + "/" + azuretest.Account
+		p.useRemote("az://bucket/", endpoint, authority)
+		p.remote.Secret = &pb.RemoteSecret{Credentials: azuretest.ConnectionString(endpoint)}
+		p.put = func(name string, content []byte) { fake.Put("bucket/"+name, azuretest.Blob{Data: content}) }
+		p.get = func(name string) []byte {
+			blob, _ := fake.Get("bucket/" + name)
+			return blob.Data
+		}
+	case "gs":
+		fake := gcstest.New("bucket")
+		p.useRemote("gs://bucket/", p.serve(fake), authority)
+		p.put = func(name string, content []byte) { fake.Put("bucket", name, gcstest.Object{Data: content}) }
+		p.get = func(name string) []byte {
+			object, _ := fake.Get("bucket", name)
+			return object.Data
+		}
+	case "hf":
+		hub := hftest.NewOn(t, func(h http.Handler) string { return p.serveAt(hubAddress, h) }, p.serve)
+		p.end.Url = "hf://" + hftest.Model + "/"
+		keep := p.put
+		p.put = func(name string, content []byte) {
+			keep(name, content)
+			hub.Commit(map[string][]byte{name: content})
+		}
 	}
 	return p
+}
+
+// useRemote makes the place a bucket of a remote.
+func (p *absentPlace) useRemote(url, endpoint, authority string) {
+	p.folder = ""
+	p.remote = &pb.Remote{Name: "far", Url: url, S3: &pb.S3Settings{Endpoint: endpoint}, CaCertificates: authority}
+	p.end = &pb.Endpoint{Url: url, Remote: "far"}
+}
+
+// introduce creates the remote of the place, if it has one.
+func (p *absentPlace) introduce(c *client.Client) {
+	if p.remote == nil {
+		return
+	}
+	if _, err := c.CreateRemote(p.Context(), p.remote); err != nil {
+		p.Fatal(err)
+	}
 }
 
 // acceptPut serves a folder as a plain web server that also stores files.
@@ -204,12 +285,15 @@ type absence struct {
 	budget   int64
 	leavesAt string
 	portal   http.HandlerFunc
-	lasts    time.Duration
+	// intruder, if not nil, gives the place TLS.
+	intruder func(net.Conn)
+	// relay makes a download go to a WebDAV server.
+	relay bool
+	lasts time.Duration
 }
 
 func (a absence) check(t *testing.T) {
-	remote := newAbsentPlace(t, a.scheme)
-	remote.portal = a.portal
+	remote := a.newPlace(t)
 	local := newAbsentPlace(t, "file")
 	from := remote
 	to := local
@@ -237,6 +321,7 @@ func (a absence) check(t *testing.T) {
 	}))
 	n := startNode(t, config.Config{FileRoots: []string{strings.TrimPrefix(local.end.GetUrl(), "file://")}, EgressAllow: []string{"127.0.0.0/8"}})
 	c := clientOfNode(t, n)
+	remote.introduce(c)
 	remote.budget.Store(a.budget)
 	remote.leavesAt.Store(a.leavesAt)
 	template := &pb.Transfer{Source: from.end, Destination: to.end, RetryFor: durationpb.New(14 * 24 * time.Hour)}
@@ -306,6 +391,13 @@ func TestSyncOutlastsEachKindOfPlace(t *testing.T) {
 	for _, scheme := range []string{"s3", "webdav", "sftp", "ftp"} {
 		cases[scheme+", sync"] = absence{scheme: scheme, budget: 250_000, lasts: lasts}
 		cases[scheme+", move"] = absence{scheme: scheme, upload: true, move: true, budget: 250_000, lasts: lasts}
+	}
+	for name, c := range disturbances() {
+		// A sync cannot list a server for PUT. It takes a page in place of the destination's listing for a defect.
+		if c.scheme != "put" && !c.relay && name != "a page to s3" {
+			c.budget = 250_000
+			cases[name] = c
+		}
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) { nodetest.InVirtualTime(t, c.check) })

@@ -29,12 +29,19 @@ var (
 // that of a folder, or one of its folders is an object.
 var ErrPathTaken = errors.New("a folder or a file is in the way")
 
+// ErrBeyondEnd is a cause of storage.ErrInvalid: a read begins after the end of the file.
+var ErrBeyondEnd = errors.New("the offset is beyond the end")
+
 // ErrUnfinished is a cause of storage.ErrInvalid: the file stands for a copy that another program has not finished.
 var ErrUnfinished = errors.New("the blob is the target of an unfinished copy")
 
 // ErrNotPermitted is a cause of storage.ErrDenied: the credentials are valid but lack a permission. S3
 // also reports it for missing objects to callers that may not list their bucket.
 var ErrNotPermitted = errors.New("these credentials may not do that")
+
+// ErrLapsed is a cause of storage.ErrDenied: the credentials have expired, their source has stopped working, or the
+// clock is wrong.
+var ErrLapsed = errors.New("the login has lapsed")
 
 // Causes of storage.ErrDenied that concern one object, whatever the credentials.
 var (
@@ -59,6 +66,17 @@ type PartLimitError struct {
 func (e *PartLimitError) Error() string { return e.Err.Error() }
 
 func (e *PartLimitError) Unwrap() error { return e.Err }
+
+// ForeignError is a cause of storage.ErrInvalid: a response with this HTTP status is not one of the store. Either the
+// endpoint is wrong, or a portal has responded.
+type ForeignError struct {
+	Status int
+	Err    error
+}
+
+func (e *ForeignError) Error() string { return e.Err.Error() }
+
+func (e *ForeignError) Unwrap() error { return e.Err }
 
 // PauseError is a cause of storage.ErrUnavailable and storage.ErrUnknown: a response with this HTTP
 // status has asked for a pause.

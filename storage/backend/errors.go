@@ -21,8 +21,8 @@ func StoreError(err error) *errcode.Error {
 		}
 		return &errcode.Error{Code: errcode.Internal, Err: err, Message: "an unexpected failure: " + err.Error()}
 	}
-	if refusal, ok := errors.AsType[*errcode.Error](se.Err); ok && (se.Kind == storage.ErrDenied || se.Kind == storage.ErrInvalid || errcode.IsUnmounted(refusal)) {
-		*e = *refusal // of a remote, an account, the egress rules or a disk
+	if cause, ok := errors.AsType[*errcode.Error](se.Err); ok && keepsCode(se.Kind, cause) {
+		*e = *cause
 		e.Err = err
 		return e
 	}
@@ -36,6 +36,9 @@ func StoreError(err error) *errcode.Error {
 	switch se.Kind {
 	case storage.ErrDenied:
 		e.Code = errcode.StoreDenied
+		if errors.Is(err, ErrLapsed) {
+			e.Reason = errcode.Lapsed
+		}
 		if errors.Is(err, ErrArchived) {
 			e.Code = errcode.StoreArchived
 			e.Message = se.Name + " is archived and must be restored before it can be read"
@@ -50,6 +53,9 @@ func StoreError(err error) *errcode.Error {
 		e.Message = "a component of " + se.Name + " is not a folder"
 	case storage.ErrInvalid, storage.ErrUnsupported, storage.ErrNotFound:
 		e.Code = errcode.StoreInvalid
+		if foreign, ok := errors.AsType[*ForeignError](err); ok {
+			e.Status = foreign.Status
+		}
 		switch {
 		case errors.Is(err, ErrOutside):
 			e.Code = errcode.PathDenied
@@ -71,6 +77,16 @@ func StoreError(err error) *errcode.Error {
 		e.Code = errcode.UploadLost
 	}
 	return e
+}
+
+// keepsCode reports whether the cause of an error of some kind says more than the store could. Such a cause comes from
+// a remote, an account, the egress rules, a disk or TLS.
+func keepsCode(kind storage.Kind, cause *errcode.Error) bool {
+	switch cause.Code {
+	case errcode.DestUnmounted, errcode.SourceUnmounted, errcode.TLSVerify, errcode.TLSHandshake:
+		return true
+	}
+	return kind == storage.ErrDenied || kind == storage.ErrInvalid
 }
 
 // Convert gives an error of a store its code, as [StoreError] does. The methods of a [PartWriter]

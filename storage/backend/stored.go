@@ -32,13 +32,13 @@ func StoredResponse(req Request, info Info, stream io.ReadCloser) (*Response, er
 	return r, nil
 }
 
-// ReadError converts the error of describing a stored file, or of opening it at an offset.
-func ReadError(err error, offset int64) *errcode.Error {
+// ReadError converts the error of describing a stored file, or of opening it.
+func ReadError(err error) *errcode.Error {
 	var e *errcode.Error
-	switch kind := storage.KindOf(err); {
-	case kind == storage.ErrNotFound:
+	switch {
+	case storage.KindOf(err) == storage.ErrNotFound:
 		e = MissingSource(err)
-	case kind == storage.ErrInvalid && offset > 0: // the file has become shorter
+	case errors.Is(err, ErrBeyondEnd): // the file has become shorter
 		e = errChanged()
 	case errors.Is(err, ErrKeyUnusable): // in a write, it is the key of all new objects
 		e = StoreError(err)
@@ -48,6 +48,11 @@ func ReadError(err error, offset int64) *errcode.Error {
 	}
 	e.Err = err
 	return e
+}
+
+// BeyondEnd returns the error for opening a file at an offset after its end.
+func BeyondEnd(name string) error {
+	return &storage.Error{Op: "open", Name: name, Kind: storage.ErrInvalid, Err: ErrBeyondEnd}
 }
 
 func errChanged() *errcode.Error {

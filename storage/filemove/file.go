@@ -14,7 +14,6 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/request"
 )
 
 // File is a location together with its backend.
@@ -154,6 +153,5 @@ func isMissing(err error) bool {
 // for a refusal or a missing file, so a move from an unmounted disk would take its source for removed, and a move
 // behind a portal would not wait.
 func isTemporary(err error) bool {
-	patient := errcode.Patience{For: request.MaxRetryFor}
-	return err != nil && (backend.IsTransient(err) || patient.Outlasts(backend.AsError(err)))
+	return err != nil && (backend.IsTransient(err) || backend.AsError(err).IsOutage())
 }

@@ -50,10 +50,13 @@ func (e *Error) Text() string {
 	return e.Message + " [" + string(e.Code) + "]"
 }
 
-// Attribute makes e an error of the operation op. The reason that e had in another operation no longer applies.
+// Attribute makes e an error of the operation op. The reason that e had in another operation no longer applies,
+// except for [Lapsed], without which patient work would not wait for the login.
 func (e *Error) Attribute(op string) {
 	e.Op = op
-	e.Reason = ""
+	if e.Reason != Lapsed {
+		e.Reason = ""
+	}
 }
 
 // Unwrap returns the cause.

@@ -85,22 +85,33 @@ func usualTime(retries int) (total time.Duration) {
 	return total
 }
 
-// Outlasts reports whether patient work waits for the end of an error. It does if a network, a portal, a server that
-// is away or a missing disk can cause the error. A refused login is not among these: repeating it can lock an account.
-// An unknown name is, because the names of a VPN vanish with it, and nothing tells that from a typing mistake.
+// Outlasts reports whether patient work waits for the end of an error.
 func (p Patience) Outlasts(err *Error) bool {
-	if p.For == 0 {
-		return false
-	}
+	return p.For != 0 && (err.IsOutage() || (p.Interceptable && err.mayBePortal()))
+}
+
+// Accepts reports whether new patient work is accepted despite an error. After a lapsed login it is not, because the
+// user is still there to log in again.
+func (p Patience) Accepts(err *Error) bool { return p.Outlasts(err) && err.Reason != Lapsed }
+
+// IsOutage reports whether a network, a portal, a server that is away, a missing disk or a lapsed login can cause an
+// error. A refused login is not among these: repeating it can lock an account. An unknown name is, because the names
+// of a VPN vanish with it, and nothing tells that from a typing mistake.
+func (e *Error) IsOutage() bool {
 	const loginRequired = 511
-	switch err.Code {
+	switch e.Code {
 	case Offline, DNS, DNSTemporary, Connect, Reset, Timeout, Stall, Slow, TLSHandshake, TLSVerify, StatusRetry,
 		StoreUnavailable, StoreFull, DestUnmounted, SourceUnmounted:
 		return true
-	case WebPage, ListFailed, RedirectMany, RedirectBody, Downgrade:
-		return p.Interceptable
-	case Status: // a status below 400 is that of a page or a redirect in place of the expected response
-		return err.Status == loginRequired || (p.Interceptable && err.Status > 0 && err.Status < 400)
 	}
-	return err.Status == loginRequired
+	return (e.Status == loginRequired && !e.mayBePortal()) || e.Reason == Lapsed
+}
+
+// mayBePortal reports whether an error is about a page or a redirect in place of the expected response.
+func (e *Error) mayBePortal() bool {
+	switch e.Code {
+	case WebPage, ListFailed, RedirectMany, RedirectBody, Downgrade:
+		return true
+	}
+	return (e.Code == Status || e.Code == StoreInvalid) && e.Status > 0 && e.Status < 400
 }

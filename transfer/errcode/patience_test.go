@@ -40,6 +40,16 @@ func TestPatienceNext(t *testing.T) {
 	}
 }
 
+func TestNewWorkNeedsALogin(t *testing.T) {
+	patient := Patience{For: time.Hour}
+	if patient.Accepts(&Error{Code: StoreDenied, Reason: Lapsed}) {
+		t.Error("new work is accepted with expired keys")
+	}
+	if !patient.Accepts(&Error{Code: TLSVerify}) {
+		t.Error("new work is refused behind a portal")
+	}
+}
+
 func TestPatienceOutlasts(t *testing.T) {
 	for _, c := range []struct {
 		err                 Error
@@ -57,6 +67,12 @@ func TestPatienceOutlasts(t *testing.T) {
 		{err: Error{Code: Login}, interceptable: true},
 		{err: Error{Code: ProxyAuth, Status: 407}, interceptable: true},
 		{err: Error{Code: HostKey}},
+		{err: Error{Code: StoreInvalid, Status: 302}, interceptable: true, want: true},
+		{err: Error{Code: StoreInvalid, Status: 302}},
+		{err: Error{Code: StoreInvalid}, interceptable: true},
+		{err: Error{Code: StoreDenied}},
+		{err: Error{Code: StoreDenied, Reason: Lapsed}, want: true},
+		{err: Error{Code: UploadTooLarge}},
 	} {
 		if got := (Patience{For: time.Hour, Interceptable: c.interceptable}).Outlasts(&c.err); got != c.want {
 			t.Errorf("%+v: got %t", c, got)

@@ -4,7 +4,7 @@ package errcode
 // takes the place of the operation in logs and records; see [Error.Operation].
 type Reason string
 
-// The reasons. Records of every release have these values.
+// The reasons. Records have these values, so they never change.
 const (
 	// AtSource is the reason of an error that an upload has met at its source.
 	AtSource Reason = "read source"
@@ -14,6 +14,8 @@ const (
 	InTheWay Reason = "make room"
 	// Misnamed means that one place of a sync cannot have the name of a file.
 	Misnamed Reason = "name"
+	// Lapsed means that a store refuses requests until the credentials are renewed, or the clock is corrected.
+	Lapsed Reason = "renew login"
 )
 
 // The reasons for which a record was set aside. [Error.Noun] says what the record describes.

@@ -12,6 +12,7 @@ func TestReasonsAreStoredAsReleasedVersionsReadThem(t *testing.T) {
 		{Error{Reason: PathTaken}, "take path"},
 		{Error{Reason: InTheWay}, "make room"},
 		{Error{Reason: Misnamed}, "name"},
+		{Error{Reason: Lapsed}, "renew login"},
 		{Error{Reason: RecordUnreadable, Noun: "warm set", Message: "it is damaged"}, "read the record of warm set"},
 		{
 			Error{Reason: RecordUnserved, Noun: "sync", Message: "set aside (the state store serves other records, but not this one)"},

@@ -162,9 +162,9 @@ func (v *vault) get(ctx context.Context, name string, offset int64) (vaultObject
 	o, exists := v.server.objects[name]
 	switch {
 	case !exists:
-		return o, backend.ReadError(vaultError(name, storage.ErrNotFound), offset)
+		return o, backend.ReadError(vaultError(name, storage.ErrNotFound))
 	case offset > o.info.Size:
-		return o, backend.ReadError(vaultError(name, storage.ErrInvalid), offset)
+		return o, backend.ReadError(backend.BeyondEnd(name))
 	}
 	return o, nil
 }

@@ -30,7 +30,7 @@ func (b *Backend) Describe(ctx context.Context, at backend.Location) (content.Ob
 	}
 	described, err := o.describe(ctx)
 	if err != nil {
-		return content.Object{}, readError(err, 0)
+		return content.Object{}, readError(err)
 	}
 	return described, nil
 }

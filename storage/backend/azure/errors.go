@@ -2,7 +2,6 @@ package azure
 
 import (
 	"cmp"
-	"crypto/tls"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -14,7 +13,6 @@ import (
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 
-	"godwit/internal/network"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
@@ -184,22 +182,16 @@ func (x *exchange) classify(err error) (storage.Kind, error) {
 		failed = storage.ErrUnknown
 	}
 	if e, ok := errors.AsType[*responseError](err); ok {
-		return cmp.Or(e.kind, failed), objstore.WithPause(e, e.status, x.header)
+		return cmp.Or(e.kind, failed), objstore.WithPause(objstore.IfForeign(e, e.status), e.status, x.header)
 	}
-	if e, ok := errors.AsType[*objstore.WithheldError](err); ok {
-		return storage.ErrUnavailable, e
+	if kind, unsent := objstore.Unsent(err); unsent != nil {
+		return kind, unsent
 	}
 	if e, ok := errors.AsType[*storage.Error](err); ok { // of the login
 		return e.Kind, e.Err
 	}
-	if e := network.Refusal(err); e != nil {
-		return storage.ErrDenied, e
-	}
 	if e, ok := errors.AsType[*net.DNSError](err); ok && e.IsNotFound {
 		return failed, fmt.Errorf("%w; check the name of the storage account", e)
-	}
-	if errors.As(err, new(*tls.CertificateVerificationError)) || errors.As(err, new(tls.RecordHeaderError)) {
-		return storage.ErrInvalid, err
 	}
 	if errors.As(err, new(*azcore.ResponseError)) { // its text has the body
 		return storage.ErrInvalid, errNotAzure
@@ -207,7 +199,7 @@ func (x *exchange) classify(err error) (storage.Kind, error) {
 	return failed, err
 }
 
-var errNotAzure = errors.New("the response is not one of Azure Blob Storage; check the endpoint")
+var errNotAzure = objstore.IfForeign(errors.New("the response is not one of Azure Blob Storage; check the endpoint"), http.StatusOK)
 
 // isAbsent reports whether an error says that an existing container has no such blob.
 func isAbsent(err error) bool {
@@ -215,8 +207,8 @@ func isAbsent(err error) bool {
 }
 
 // readError is [backend.ReadError] in the terms of Azure.
-func readError(err error, offset int64) error {
-	e := backend.ReadError(err, offset)
+func readError(err error) error {
+	e := backend.ReadError(err)
 	if errors.Is(err, backend.ErrNoBucket) {
 		e.Message = "the container does not exist in this storage account"
 	}

@@ -30,7 +30,7 @@ func (b *Backend) List(ctx context.Context, at backend.Location, opts backend.Li
 		}
 		kind, err := c.namespaceOf(ctx, at.Name())
 		if err != nil {
-			yield(backend.Info{}, readError(err, 0))
+			yield(backend.Info{}, readError(err))
 			return
 		}
 		opts.SortFirst = opts.SortFirst || kind != flat
@@ -44,7 +44,7 @@ func (b *Backend) List(ctx context.Context, at backend.Location, opts backend.Li
 func (c *client) keys(ctx context.Context, q objstore.KeyQuery) iter.Seq2[objstore.Key, error] {
 	return func(yield func(objstore.Key, error) bool) {
 		if err := c.yieldKeys(ctx, q, yield); err != nil {
-			yield(objstore.Key{}, readError(err, 0))
+			yield(objstore.Key{}, readError(err))
 		}
 	}
 }

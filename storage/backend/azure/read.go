@@ -27,7 +27,7 @@ func (b *Backend) Stat(ctx context.Context, at backend.Location) (backend.Info, 
 		err = o.addCRC(ctx, &info)
 	}
 	if err != nil {
-		return backend.Info{}, readError(err, 0)
+		return backend.Info{}, readError(err)
 	}
 	info.Validator = backend.ValidatorOf(info)
 	return info, nil
@@ -41,12 +41,12 @@ func (b *Backend) Open(ctx context.Context, req backend.Request) (*backend.Respo
 	}
 	body, info, err := o.open(ctx, req.Offset, req.Length)
 	if err != nil {
-		return nil, readError(err, req.Offset)
+		return nil, readError(err)
 	}
 	if req.Offset == 0 {
 		if err := o.addCRC(hostgate.Nested(ctx), &info); err != nil {
 			_ = body.Close() // it was not read
-			return nil, readError(err, 0)
+			return nil, readError(err)
 		}
 	}
 	return backend.StoredResponse(req, info, body)

@@ -26,11 +26,11 @@ func (o *Backend) Stat(ctx context.Context, at backend.Location) (backend.Info, 
 	}
 	name := at.Name()
 	if ctx.Err() == nil && checkName(op, name) == nil && o.isMissing(name) {
-		return backend.Info{}, backend.ReadError(o.blameRoot(name, o.fail(op, name, fs.ErrNotExist)), 0)
+		return backend.Info{}, backend.ReadError(o.blameRoot(name, o.fail(op, name, fs.ErrNotExist)))
 	}
 	f, info, err := o.openObject(ctx, op, name)
 	if err != nil {
-		return backend.Info{}, backend.ReadError(o.blameRoot(name, err), 0)
+		return backend.Info{}, backend.ReadError(o.blameRoot(name, err))
 	}
 	_ = f.Close()
 	info.Validator = backend.ValidatorOf(info)
@@ -67,11 +67,11 @@ func (o *Backend) Open(ctx context.Context, req backend.Request) (*backend.Respo
 	name := place.NameInStore(req.URL)
 	f, info, err := o.openObject(ctx, op, name)
 	if err != nil {
-		return nil, backend.ReadError(o.blameRoot(name, err), req.Offset)
+		return nil, backend.ReadError(o.blameRoot(name, err))
 	}
 	if req.Offset < 0 || req.Offset > info.Size {
 		_ = f.Close()
-		return nil, backend.ReadError(disk.Invalid(op, name, "the offset is out of range"), req.Offset)
+		return nil, backend.ReadError(backend.BeyondEnd(name))
 	}
 	if req.Offset > 0 {
 		if _, err := f.Seek(req.Offset, io.SeekStart); err != nil {

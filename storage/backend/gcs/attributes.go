@@ -17,7 +17,7 @@ func (b *Backend) Describe(ctx context.Context, at backend.Location) (content.Ob
 	}
 	o, err := c.stat(ctx, at.Name())
 	if err != nil {
-		return content.Object{}, backend.ReadError(err, 0)
+		return content.Object{}, backend.ReadError(err)
 	}
 	key, _, _ := strings.Cut(o.KMSKeyName, "/cryptoKeyVersions/") // a write names no version of the key
 	return content.Object{

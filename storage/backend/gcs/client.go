@@ -193,7 +193,7 @@ type result interface {
 	valid() bool
 }
 
-var errNotAPI = errors.New("the response is not one of Google Cloud Storage")
+var errNotAPI = objstore.IfForeign(errors.New("the response is not one of Google Cloud Storage"), http.StatusOK)
 
 // exchange is like send, but reads and closes the body. It decodes that of a success into out, which may be nil.
 func (c *client) exchange(ctx context.Context, r *request, out result) (*http.Response, error) {

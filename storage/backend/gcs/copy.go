@@ -52,7 +52,7 @@ func (b *Backend) Duplicate(ctx context.Context, from backend.CopySource, to bac
 	}
 	o, err := c.stat(ctx, place.NameInStore(from.URL))
 	if err != nil {
-		return backend.ReadError(err, 0)
+		return backend.ReadError(err)
 	}
 	if from.ETag != "" && from.ETag != o.Generation {
 		return backend.Changed("its generation differs")

@@ -2,7 +2,6 @@ package gcs
 
 import (
 	"cmp"
-	"crypto/tls"
 	"encoding/json"
 	"encoding/xml"
 	"errors"
@@ -121,16 +120,16 @@ func (r *request) refused(e *responseError, header http.Header) error {
 	case e.status == http.StatusNotImplemented, e.status == http.StatusMethodNotAllowed:
 		return r.fail(storage.ErrUnsupported, e)
 	}
-	return r.fail(storage.ErrInvalid, e)
+	return r.fail(storage.ErrInvalid, objstore.IfForeign(e, e.status))
 }
 
 // interrupted returns the error for a request without a usable response.
 func (r *request) interrupted(cause error) error {
+	if kind, unsent := objstore.Unsent(cause); unsent != nil {
+		return r.fail(kind, unsent)
+	}
 	dial, _ := errors.AsType[*net.OpError](cause)
-	switch {
-	case network.Refusal(cause) != nil, errors.As(cause, new(*tls.CertificateVerificationError)):
-		return r.fail(storage.ErrDenied, cause)
-	case r.method == http.MethodGet, dial != nil && dial.Op == "dial", errors.As(cause, new(*objstore.WithheldError)):
+	if r.method == http.MethodGet || (dial != nil && dial.Op == "dial") {
 		return r.fail(storage.ErrUnavailable, cause)
 	}
 	return r.fail(storage.ErrUnknown, cause)

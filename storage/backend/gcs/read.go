@@ -25,7 +25,7 @@ func (b *Backend) Stat(ctx context.Context, at backend.Location) (backend.Info, 
 	}
 	o, err := c.stat(ctx, at.Name())
 	if err != nil {
-		return backend.Info{}, backend.ReadError(c.explainMissing(ctx, at.Name(), err), 0)
+		return backend.Info{}, backend.ReadError(c.explainMissing(ctx, at.Name(), err))
 	}
 	info := o.info()
 	info.Validator = backend.ValidatorOf(info)
@@ -63,7 +63,7 @@ func (b *Backend) Open(ctx context.Context, req backend.Request) (*backend.Respo
 	name := place.NameInStore(req.URL)
 	body, o, err := c.open(ctx, name, req.Offset, req.Length)
 	if err != nil {
-		return nil, backend.ReadError(c.explainMissing(ctx, name, err), req.Offset)
+		return nil, backend.ReadError(c.explainMissing(ctx, name, err))
 	}
 	return backend.StoredResponse(req, o.info(), body)
 }
@@ -127,7 +127,7 @@ func (c *client) openJSON(ctx context.Context, name string, offset, length int64
 	case err != nil:
 		return nil, nil, err
 	case offset > o.Size:
-		return nil, nil, objstore.Invalid("open", name, "offset is after the end")
+		return nil, nil, backend.BeyondEnd(name)
 	case offset == o.Size, length == 0:
 		return http.NoBody, o, nil
 	}

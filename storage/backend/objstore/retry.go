@@ -8,6 +8,7 @@ import (
 	"godwit/internal/retry"
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/transfer/errcode"
 )
 
 // Requests that are safe to repeat get four attempts, with exponential backoff and full jitter.
@@ -38,7 +39,7 @@ func RetryIf(ctx context.Context, repeatable func(error) bool, do func() error) 
 // Repeatable reports whether a retry may succeed. That includes wrong checksums, because bytes may
 // have been damaged in transit. A pause that the server asks for is left to the caller.
 func Repeatable(err error) bool {
-	if errors.As(err, new(*WithheldError)) || errors.As(err, new(*backend.PauseError)) {
+	if errors.As(err, new(*WithheldError)) || errors.As(err, new(*backend.PauseError)) || errcode.Has(err, errcode.TLSVerify) {
 		return false
 	}
 	for _, kind := range []storage.Kind{

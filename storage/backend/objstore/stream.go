@@ -45,7 +45,7 @@ func OpenEnd(ctx context.Context, name string, offset int64, stat StatFunc) (io.
 	case err != nil:
 		return nil, backend.Info{}, err
 	case info.Size != offset:
-		return nil, backend.Info{}, Invalid("open", name, "offset is after the end")
+		return nil, backend.Info{}, backend.BeyondEnd(name)
 	}
 	return http.NoBody, info, nil
 }
@@ -76,7 +76,7 @@ func (s *Stream) Position(info backend.Info, contentRange string, offset, length
 		}
 	}
 	if size < offset {
-		return 0, Invalid("open", s.name, "offset is after the end")
+		return 0, backend.BeyondEnd(s.name)
 	}
 	// The response is the whole object, also if the server was asked for a range.
 	s.left = size

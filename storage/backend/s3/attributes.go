@@ -32,7 +32,7 @@ func (s *Backend) Describe(ctx context.Context, at backend.Location) (content.Ob
 	}
 	info, header, err := s.head(ctx, at.Name())
 	if err != nil {
-		return content.Object{}, backend.ReadError(err, 0)
+		return content.Object{}, backend.ReadError(err)
 	}
 	o := content.Object{ETag: info.ETag, Metadata: info.Metadata}
 	o.Redirect = header.Get(headerRedirect)

@@ -150,7 +150,7 @@ func (s *Backend) Stat(ctx context.Context, at backend.Location) (backend.Info, 
 	}
 	info, err := s.stat(ctx, at.Name())
 	if err != nil {
-		return backend.Info{}, backend.ReadError(err, 0)
+		return backend.Info{}, backend.ReadError(err)
 	}
 	info.Validator = backend.ValidatorOf(info)
 	return info, nil

@@ -169,6 +169,8 @@ func (e *ResponseError) Is(target error) bool {
 	switch target { //nolint:errorlint // Is compares the target itself
 	case backend.ErrNotPermitted:
 		return e.Code == codeAccessDenied
+	case backend.ErrLapsed:
+		return strings.HasPrefix(e.Code, aws.CodeExpired) || e.Code == codeClockSkew
 	case backend.ErrArchived:
 		return e.Code == "InvalidObjectState"
 	case backend.ErrKeyUnusable:

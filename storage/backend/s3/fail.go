@@ -2,18 +2,16 @@ package s3
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
-	"fmt"
 	"net/url"
 	"strings"
 
 	"github.com/minio/minio-go/v7"
 
-	"godwit/internal/network"
 	"godwit/storage"
 	"godwit/storage/backend/objstore"
 	"godwit/storage/backend/s3/aws"
+	"godwit/transfer/errcode"
 )
 
 // fail converts an error from minio-go into a storage error. err must not be wrapped, because
@@ -23,8 +21,8 @@ func (t *exchange) fail(op, name string, n requestKind, err error) error {
 	r := failedReply{Status: resp.StatusCode, Code: resp.Code, Sent: t.wasSent()}
 	if resp.StatusCode == 0 && resp.Code == "" {
 		cause := t.cause(err)
-		if withheld, ok := errors.AsType[*objstore.WithheldError](cause); ok {
-			return &storage.Error{Op: op, Name: name, Kind: storage.ErrUnavailable, Err: withheld}
+		if kind, unsent := objstore.Unsent(cause); unsent != nil {
+			return &storage.Error{Op: op, Name: name, Kind: kind, Err: withBundleAdvice(unsent)}
 		}
 		if missing := (*aws.CredentialsError)(nil); errors.As(cause, &missing) {
 			kind := storage.ErrDenied
@@ -33,11 +31,8 @@ func (t *exchange) fail(op, name string, n requestKind, err error) error {
 			}
 			return &storage.Error{Op: op, Name: name, Kind: kind, Err: missing}
 		}
-		if refusal := network.Refusal(cause); refusal != nil {
-			return &storage.Error{Op: op, Name: name, Kind: storage.ErrDenied, Err: refusal}
-		}
-		if wrong := configError(cause); wrong != nil {
-			return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: wrong}
+		if wrong, ok := errors.AsType[*storage.Error](cause); ok { // of the settings
+			return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: wrong.Err}
 		}
 		return &storage.Error{Op: op, Name: name, Kind: classify(n, r), Err: cause}
 	}
@@ -62,19 +57,12 @@ func (t *exchange) fail(op, name string, n requestKind, err error) error {
 	return failure
 }
 
-// configError returns the error for wrong settings, which no retry can fix, else nil.
-func configError(cause error) error {
-	var certificate *tls.CertificateVerificationError
-	var wrong *storage.Error
-	switch {
-	case errors.As(cause, &wrong):
-		return wrong.Err
-	case errors.As(cause, &certificate):
-		return fmt.Errorf("%w; for a private CA, set AWS_CA_BUNDLE to its certificate file", cause)
-	case strings.Contains(cause.Error(), "server gave HTTP response to HTTPS client"):
-		return errors.New("the server does not use TLS; start the endpoint with http://")
+// withBundleAdvice adds to the error for a certificate how the tools of AWS are told about a CA.
+func withBundleAdvice(err error) error {
+	if e, ok := errors.AsType[*errcode.Error](err); ok && e.Code == errcode.TLSVerify {
+		return errcode.Errorf(e.Code, "%s; for a private CA, set AWS_CA_BUNDLE to its certificate file", e.Message)
 	}
-	return nil
+	return err
 }
 
 // cause returns the error of the transport, without the URL that net/http adds.

@@ -22,7 +22,7 @@ func (s *Backend) Open(ctx context.Context, req backend.Request) (*backend.Respo
 	}
 	body, info, err := s.openRange(ctx, place.NameInStore(req.URL), req.Offset, req.Length)
 	if err != nil {
-		return nil, backend.ReadError(err, req.Offset)
+		return nil, backend.ReadError(err)
 	}
 	return backend.StoredResponse(req, info, body)
 }

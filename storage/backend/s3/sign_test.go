@@ -14,6 +14,7 @@ import (
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/storagetest"
+	"godwit/transfer/errcode"
 )
 
 // certificateOf returns the certificate of a server in PEM form.
@@ -98,8 +99,8 @@ func TestEndpointWithPath(t *testing.T) {
 	}
 	cfg.RootCAs = nil
 	_, err := openObjects(t, cfg).Stat(t.Context(), storagetest.At("bucket/k"))
-	wantKind(t, err, storage.ErrInvalid)
-	if !strings.Contains(err.Error(), "AWS_CA_BUNDLE") {
+	wantKind(t, err, storage.ErrUnavailable)
+	if !errcode.Has(err, errcode.TLSVerify) || !strings.Contains(err.Error(), "AWS_CA_BUNDLE") {
 		t.Errorf("no way out: %v", err)
 	}
 }

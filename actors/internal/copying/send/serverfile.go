@@ -38,7 +38,9 @@ type ServerFile struct {
 // destination.
 func SourceError(err error) *errcode.Error {
 	e := *backend.AsError(err)
-	e.Reason = errcode.AtSource
+	if e.Reason != errcode.Lapsed { // patient work would no longer wait for the login
+		e.Reason = errcode.AtSource
+	}
 	e.Message = errcode.AboutSource(e.Message)
 	return &e
 }

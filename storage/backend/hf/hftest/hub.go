@@ -76,19 +76,25 @@ type file struct {
 
 // New starts a hub with empty repositories. The test fails if a token reaches the CDN.
 func New(t testing.TB) *Hub {
+	start := func(handler http.Handler) string {
+		server := httptest.NewServer(handler)
+		t.Cleanup(server.Close)
+		return server.URL
+	}
+	return NewOn(t, start, start)
+}
+
+// NewOn is like [New], with functions that start the servers of the hub and of the CDN, and return their URLs.
+func NewOn(t testing.TB, startHub, startCDN func(http.Handler) string) *Hub {
 	h := &Hub{commits: map[string]map[string]file{}, blobs: map[string][]byte{}}
 	h.Commit(nil)
-	hub := httptest.NewServer(http.HandlerFunc(h.serveHub))
-	cdn := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	h.URL = startHub(http.HandlerFunc(h.serveHub))
+	h.cdn = startCDN(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "" {
 			t.Error("the CDN has received credentials")
 		}
 		h.serveCDN(w, r)
 	}))
-	t.Cleanup(hub.Close)
-	t.Cleanup(cdn.Close)
-	h.URL = hub.URL
-	h.cdn = cdn.URL
 	return h
 }
 

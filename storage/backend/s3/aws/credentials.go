@@ -22,6 +22,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go/logging"
+
+	"godwit/storage/backend"
 )
 
 // Timeouts of one request for credentials. The metadata service is on the machine itself, if there
@@ -51,7 +53,12 @@ type CredentialsError struct {
 	Message string
 	// Temporary reports whether a later attempt may succeed without the user's help.
 	Temporary bool
+	// Lapsed reports whether the source has worked before.
+	Lapsed bool
 }
+
+// Is matches [backend.ErrLapsed].
+func (e *CredentialsError) Is(target error) bool { return e.Lapsed && target == backend.ErrLapsed }
 
 func (e *CredentialsError) Error() string { return "cannot get AWS credentials: " + e.Message }
 

@@ -2,6 +2,7 @@ package aws
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -44,6 +45,10 @@ func (p *provider) Retrieve() (credentials.Value, error) {
 	found, err := p.find(ctx, p.server)
 	if err == nil && found.ID == "" && p.last.ID != "" {
 		err = &CredentialsError{Message: "the credentials that were in use are no longer available", Temporary: true}
+	}
+	// A credential_process fails while the network is away, and an SSO login works again once the user has renewed it.
+	if failure, ok := errors.AsType[*CredentialsError](err); ok && p.last.ID != "" {
+		err = &CredentialsError{Message: failure.Message, Temporary: failure.Temporary, Lapsed: true}
 	}
 	switch {
 	case err == nil:

@@ -2,10 +2,13 @@ package aws
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"godwit/storage/backend"
 )
 
 func TestCredentialsServeUntilTheyExpire(t *testing.T) {
@@ -29,6 +32,23 @@ func TestCredentialsServeUntilTheyExpire(t *testing.T) {
 			found = Credentials{} // the source has none from now on
 		}
 	})
+}
+
+func TestOnlyASourceThatHasWorkedLapses(t *testing.T) {
+	works := false
+	cache := NewCache(func(context.Context, Server) (Credentials, error) {
+		if works {
+			return Credentials{ID: "id", Secret: "s"}, nil
+		}
+		return Credentials{}, &CredentialsError{Message: "credential_process has failed"}
+	}, Server{})
+	for i, step := range []struct{ works, lapsed bool }{{false, false}, {true, false}, {false, true}, {true, false}} {
+		works = step.works
+		cache.Expire()
+		if _, err := cache.GetWithContext(nil); (err == nil) != works || errors.Is(err, backend.ErrLapsed) != step.lapsed {
+			t.Errorf("step %d: %v", i, err)
+		}
+	}
 }
 
 func TestMissingCredentialsAreLookedForOnceAMinute(t *testing.T) {
