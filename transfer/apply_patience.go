@@ -1,9 +1,11 @@
 package transfer
 
 import (
+	"net/http"
 	"time"
 
 	"godwit/transfer/errcode"
+	"godwit/transfer/request"
 )
 
 // This file applies [errcode.Patience] to a transfer. The failures that patience outlasts count as Outages, and not as
@@ -12,7 +14,16 @@ import (
 
 // Outlasts reports whether the transfer is patient, and waits for the end of an error.
 func (s *State) Outlasts(err *errcode.Error) bool {
-	return s.Spec.RetryFor > 0 && s.Spec.Patience().Outlasts(err)
+	return s.Spec.RetryFor > 0 && s.Spec.Patience().Outlasts(err) && (!err.IsResponse() || !s.actsAgain())
+}
+
+// actsAgain reports whether a server may act on each repetition of the request, as it does for a POST.
+func (s *State) actsAgain() bool {
+	if s.Spec.Direction == request.Upload && s.Session.Protocol == "" { // only a probe has been sent
+		return false
+	}
+	method := s.Spec.Method
+	return method != "" && method != http.MethodGet && method != http.MethodHead && !s.repeatable()
 }
 
 // GivesUpAt returns when a transfer fails that waits only because of its patience, and otherwise zero. Every transfer

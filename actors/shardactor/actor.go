@@ -167,6 +167,8 @@ func (s *shard) Receive(ctx actor.Context) {
 		s.toRunning(ctx, msg.ID, msg)
 	case *admission.HostDead:
 		s.toRunning(ctx, msg.ID, msg)
+	case *admission.Broken:
+		s.onBroken(ctx, msg)
 	case *MayMove:
 		ctx.Respond(s.mayMove(msg))
 	case *transferactor.Changed:
@@ -319,6 +321,13 @@ func (s *shard) onGranted(ctx actor.Context, msg *admission.Granted) {
 		return
 	}
 	s.deliver(ctx, t, msg, nil)
+}
+
+// onBroken passes the message on, also to a transfer whose actor has stopped until its next attempt.
+func (s *shard) onBroken(ctx actor.Context, msg *admission.Broken) {
+	if t, ok := s.transfers[msg.ID]; ok && !s.leaving && t.isUsable() {
+		s.deliver(ctx, t, msg, nil)
+	}
 }
 
 // toRunning passes a message from admission to a transfer that has a slot.

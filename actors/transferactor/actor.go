@@ -102,6 +102,8 @@ type transferActor struct {
 
 	// The transfer's share of the node, which package admission grants (requests.go, links.go).
 
+	// granted is when the transfer last got a slot.
+	granted time.Time
 	// connections is how many connections the transfer may open.
 	connections int
 	// path counts and limits the bytes on the node's network links. It is nil before the first request.

@@ -2,6 +2,7 @@ package transferactor
 
 import (
 	"strings"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -9,6 +10,7 @@ import (
 	"godwit/actors/internal/scheduling/admission"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/hostlimit"
 )
 
 // Admission finds out which hosts are dead from the failed requests of all transfers.
@@ -30,11 +32,16 @@ func (t *transferActor) reportFailedRequest(ctx actor.Context, ev transfer.Event
 func (t *transferActor) hostResponded(err *errcode.Error) bool {
 	switch err.Code {
 	case errcode.Connect, errcode.Reset, errcode.Timeout, errcode.TLSHandshake, errcode.DNS, errcode.DNSTemporary, errcode.Offline:
-		server := t.state.Server()
-		redirected := server.Scheme().OverHTTP() && err.Subject != "" && !strings.EqualFold(err.Subject, server.Host())
-		return redirected
+		return t.isFromOtherHost(err)
 	}
 	return true
+}
+
+// isFromOtherHost reports whether a request has failed at the target of a redirect, or at a proxy.
+func (t *transferActor) isFromOtherHost(err *errcode.Error) bool {
+	server := t.state.Server()
+	namesHost := err.Subject != "" && !strings.Contains(err.Subject, "/")
+	return server.Scheme().OverHTTP() && namesHost && !strings.EqualFold(err.Subject, server.Host())
 }
 
 // onHostDead ends the wait for a first response.
@@ -59,22 +66,61 @@ func (t *transferActor) reportAttempt(ctx actor.Context, ev transfer.Event, befo
 	if !s.SharesProbes() || s.Spec.HostKey() == "" {
 		return
 	}
-	report := &admission.Attempted{ID: t.ID, Host: string(s.Spec.HostKey())}
+	away := s.Err != nil && s.Outlasts(s.Err) && s.Phase != transfer.PhaseCompleted
+	ended := s.Phase.Terminal() && s.Phase != before.Phase && s.Phase != transfer.PhaseCanceled && !s.Skipped
 	switch ev.(type) {
 	case transfer.HostAway:
 		return
-	case transfer.Flowing, transfer.Resume, transfer.Retry: // the user may know that the host is back
-		ctx.Send(t.cfg.Admission, report)
+	case transfer.Flowing:
+		ctx.Send(t.cfg.Admission, t.attempt(true))
+		return
+	case transfer.Resume, transfer.Retry: // the user may know that the host is back
+		ctx.Send(t.cfg.Admission, t.attempt(false))
 		return
 	}
-	away := s.Err != nil && s.Outlasts(s.Err) && s.Phase != transfer.PhaseCompleted
-	ended := s.Phase.Terminal() && s.Phase != before.Phase && s.Phase != transfer.PhaseCanceled && !s.Skipped
 	switch {
 	case away && s.Outages > before.Outages && !isLocal(s.Err.Code):
-		report.Err = s.Err
-		ctx.Send(t.cfg.Admission, report)
+		ctx.Send(t.cfg.Admission, t.failedAttempt(ev))
 	case !away && (ended || s.Failures > before.Failures):
-		ctx.Send(t.cfg.Admission, report)
+		ctx.Send(t.cfg.Admission, t.attempt(s.Phase == transfer.PhaseCompleted))
+	}
+}
+
+// attempt returns the report of the current attempt.
+func (t *transferActor) attempt(delivered bool) *admission.Attempted {
+	spec := &t.state.Spec
+	return &admission.Attempted{
+		ID:              t.ID,
+		Host:            string(spec.HostKey()),
+		ReplyTo:         t.Reports,
+		Listed:          spec.RefusePage || spec.CompletionGroup != "",
+		CompletionGroup: spec.CompletionGroup,
+		Began:           t.granted,
+		Delivered:       delivered,
+		HasBytes:        t.state.HighWater > 0,
+	}
+}
+
+// failedAttempt returns the report of an attempt that has failed with an event.
+func (t *transferActor) failedAttempt(ev transfer.Event) *admission.Attempted {
+	report := t.attempt(false)
+	report.Err = t.state.Err
+	switch ev.(type) {
+	case transfer.StoreFailed, transfer.SendFailed:
+		report.FailedHost = string(hostlimit.KeyOf(t.state.Spec.Destination.Place))
+	case transfer.OpenFailed, transfer.FetchFailed:
+		if t.isFromOtherHost(report.Err) {
+			report.FailedHost = strings.ToLower(report.Err.Subject)
+			report.Redirected = true
+		}
+	}
+	return report
+}
+
+// onBroken ends the patience of a transfer that still fails. Its usual retries remain.
+func (t *transferActor) onBroken(ctx actor.Context) {
+	if t.state.Phase == transfer.PhaseQueued && t.state.Outages > 0 {
+		_ = t.apply(ctx, transfer.Update{RetryFor: new(time.Duration(0))})
 	}
 }
 

@@ -1,6 +1,8 @@
 package transferactor
 
 import (
+	"time"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/base/message"
@@ -44,6 +46,8 @@ func (t *transferActor) OnRequest(ctx actor.Context, request any, sender *actor.
 		t.onPreempt(ctx, msg)
 	case *admission.HostDead:
 		t.onHostDead(ctx, msg)
+	case *admission.Broken:
+		t.onBroken(ctx)
 	case *TurnRevoked:
 		t.onTurnRevoked(ctx)
 	}
@@ -58,6 +62,7 @@ func (t *transferActor) onGranted(ctx actor.Context, msg *admission.Granted) {
 		_ = t.apply(ctx, transfer.HostAway{Err: msg.Away})
 		return
 	}
+	t.granted = time.Now()
 	t.connections = msg.Connections
 	t.deadHostErr = msg.Verdict
 	t.run.Share(msg.Connections, nil)

@@ -134,8 +134,8 @@ func TestWaitingTransfersShareOneProbe(t *testing.T) {
 				}
 				time.Sleep(c.away)
 				t.Logf("%d requests", server.requests.Load())
-				if got := server.requests.Load(); got > mostRequests-int64((24*time.Hour-c.away)/(10*time.Minute)) {
-					t.Errorf("the server has had %d requests", got)
+				if got := server.requests.Load() - int64(transfers); got > mostRequests-int64((24*time.Hour-c.away)/(10*time.Minute)) {
+					t.Errorf("the server has had %d requests after the first attempts", got)
 				}
 				for i := range transfers {
 					if m, err := n.Get(t.Context(), fmt.Sprint(i)); m.GetAttention() == nil || client.Terminal(m.GetStatus()) {

@@ -43,6 +43,7 @@
 // planned nothing waits, and then begins again. Any other ends and keeps its results in the index, and a new run
 // waits in its place. Followers of the old run get the new one. The old run creates no event, unless files have been
 // delivered that no later run could name. The [Outage] and its deadline last until a run makes progress.
+// If a response about a file recurs in the new run while other files are in sync, no place is away, and that run ends.
 // A sync that is [State.Stalled] gives way to a later deleting sync from another source; see [DecideTakeover].
 //
 // A sync that has waited, for an outage, a pause or after a crash, acts on an old [Order]. It replaces and moves no file

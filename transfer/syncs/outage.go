@@ -65,11 +65,20 @@ func (r *Run) isUntouched() bool { return !r.Planned && len(r.Table) == 0 && r.F
 func (m *machine) onFailuresFound(failures []Failure) {
 	for _, f := range failures {
 		// A page in place of one subfolder's index is usually an index.html, and not a portal's.
-		if f.Err.Code != errcode.ListFailed && m.outlasts(f.Err) {
+		if f.Err.Code != errcode.ListFailed && m.outlasts(f.Err) && !m.isBrokenFile(f.Err) {
 			m.activity.cause = cmp.Or(m.activity.cause, f.Err)
 		}
 	}
 	m.confirmAndEnd()
+}
+
+// isBrokenFile reports whether a response has recurred in a repeated run, although its server works for other files.
+// Progress ends the outage, so a portal that interrupts the repeated run is waited for again.
+func (m *machine) isBrokenFile(err *errcode.Error) bool {
+	recurs := m.Outage.Err != nil && m.Outage.Err.MayConcernOneFile() && err.MayConcernOneFile()
+	// The files that a move has delivered are no longer among those of its next run.
+	hasMoved := m.Spec.RemoveSource && !m.run().Partial && m.LastArrival.After(m.Order.Time)
+	return recurs && (m.run().Counts.Done[Unchanged].Files > 0 || hasMoved)
 }
 
 // repeatAfterOutage queues the run that takes the place of the one that is ending, or else ends the outage.

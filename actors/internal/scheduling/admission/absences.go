@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"cmp"
 	"container/heap"
 	"maps"
 	"time"
@@ -10,7 +11,8 @@ import (
 )
 
 // Patient transfers may wait for days. If each of them kept trying, a thousand would send a host that is away
-// 200,000 requests a day. They therefore share one probe.
+// 200,000 requests a day. They therefore share one probe. Only a job whose own last attempt has found a host away waits
+// for that probe, or else broken URLs would hold back the sound ones of their host.
 
 // absence is a series of attempts of patient jobs that have all found their host away.
 type absence struct {
@@ -29,16 +31,20 @@ func absenceKeyOf(id, host string) absenceKey { return absenceKey{namespace.Of(i
 // absences has the hosts that are away for patient jobs.
 type absences struct {
 	of map[absenceKey]*absence
+	// foundBy has the host that the last attempt of a job has found away.
+	foundBy map[string]absenceKey
 	// swept is when absences without recent probes were last forgotten.
 	swept time.Time
 }
 
 // failed counts an attempt that has found its host away.
-func (all *absences) failed(key absenceKey, err *errcode.Error, now time.Time) {
+func (all *absences) failed(id string, key absenceKey, err *errcode.Error, now time.Time) {
 	if now.Sub(all.swept) > errcode.LaterPause {
 		all.swept = now
 		maps.DeleteFunc(all.of, func(_ absenceKey, a *absence) bool { return now.Sub(a.probed) > 2*errcode.LaterPause })
+		maps.DeleteFunc(all.foundBy, func(_ string, k absenceKey) bool { return all.of[k] == nil })
 	}
+	all.foundBy[id] = key
 	if all.of[key] == nil {
 		all.of[key] = &absence{since: now}
 	}
@@ -52,10 +58,10 @@ func (all *absences) failed(key absenceKey, err *errcode.Error, now time.Time) {
 
 // absenceOf returns the absence that holds a job back, or nil. It holds no job whose host was given up.
 func (s *scheduler) absenceOf(r *Request) *absence {
-	if !r.Patient {
+	if !r.Patient || r.untried {
 		return nil
 	}
-	if a := s.absences.of[absenceKeyOf(r.ID, r.Host)]; a != nil && a.failures >= downAfter && s.outages.verdictFor(r) == nil {
+	if a := s.absences.of[s.absences.foundBy[r.ID]]; a != nil && a.failures >= downAfter && s.outages.verdictFor(r) == nil {
 		return a
 	}
 	return nil
@@ -71,10 +77,6 @@ func (w *waiter) dueAt() time.Time {
 
 // turnOf returns when a job may probe the host.
 func (a *absence) turnOf(e *waiter) time.Time {
-	// A user who adds a transfer may know that the host is back. The members of a group are not new when they arrive.
-	if e.retryAt.IsZero() && e.request.Group == "" && e.arrived.After(a.probed) {
-		return a.probed.Add(minProbePause)
-	}
 	away := a.probed.Sub(a.since)
 	next := a.probed.Add(min(max(away/2, minProbePause), errcode.LongestPause(away)))
 	// The job that has waited longest goes first, by less than a second. Otherwise one broken URL could be the only
@@ -107,13 +109,23 @@ func (s *scheduler) takeTurn(e *waiter, now time.Time) {
 	}
 }
 
-// attempted applies the report of a patient job. If its host is back, the jobs that wait for it may run.
+// attempted applies the report of a patient job, and reports whether other jobs may run now.
 func (s *scheduler) attempted(msg *Attempted, now time.Time) (woken bool) {
-	key := absenceKeyOf(msg.ID, msg.Host)
-	if msg.Err != nil {
-		s.absences.failed(key, msg.Err, now)
-		return false
+	key := absenceKeyOf(msg.ID, cmp.Or(msg.FailedHost, msg.Host))
+	away := msg.Err != nil && !msg.Err.MayConcernOneFile()
+	if earlier, ok := s.absences.foundBy[msg.ID]; ok && (!away || earlier != key) {
+		delete(s.absences.foundBy, msg.ID)
+		woken = s.endAbsence(earlier, now)
 	}
+	if away {
+		s.absences.failed(msg.ID, key, msg.Err, now)
+		return woken
+	}
+	return s.endAbsence(key, now) || woken
+}
+
+// endAbsence lets the jobs run that wait for a host, and reports whether it has held any.
+func (s *scheduler) endAbsence(key absenceKey, now time.Time) bool {
 	a := s.absences.of[key]
 	delete(s.absences.of, key)
 	if a == nil || a.failures < downAfter {
@@ -121,7 +133,7 @@ func (s *scheduler) attempted(msg *Attempted, now time.Time) (woken bool) {
 	}
 	for _, e := range s.delayed.all {
 		switch {
-		case !e.request.Patient || e.request.Host != msg.Host:
+		case !e.request.Patient || s.absences.foundBy[e.request.ID] != key:
 		case now.Sub(a.since) < errcode.LaterPause: // a few broken URLs must not be retried after each success
 			e.request.NotBefore = e.retryAt
 		default:

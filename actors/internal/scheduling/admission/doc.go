@@ -87,9 +87,11 @@
 //     one at a time. It is dead after 10 minutes, or after 210 s if it has never responded while other hosts have. Its
 //     downloads then fail without a request, except those that have stored bytes, have mirrors, or have their own
 //     number of retries or timeout for the first byte. Failures that a lost network may have caused do not count.
-//   - Patient transfers give up only a host that has never responded. On every node, they share one probe once 12 of
-//     their attempts in a row have found a host away. A job that has been held for nine minutes is granted the host's
-//     last error in place of an attempt. The first attempt that moves bytes or gets a final response ends the hold.
+//   - Patient transfers give up only a host that has never responded, and each has an attempt of its own first. On
+//     every node, those that have found a host away share one probe after 12 such attempts in a row. A job that has been
+//     held for nine minutes is granted the host's last error in place of an attempt. The first attempt that moves bytes
+//     or gets a response about its file ends the hold; see absences.go.
+//   - A file of a patient list is [Broken] if its error recurs while other files of that list arrive; see broken.go.
 //
 // # Invariants
 //

@@ -187,7 +187,7 @@ func (all *outages) started(host string, now time.Time) {
 // heldUntil returns when a job may probe its host, or zero unless the host is down.
 func (all *outages) heldUntil(e *waiter) time.Time {
 	o := all.of[e.request.Host]
-	if o == nil || o.nextProbe.IsZero() || o.verdict != nil {
+	if o == nil || o.nextProbe.IsZero() || o.verdict != nil || e.request.untried {
 		return time.Time{}
 	}
 	// Untried URLs go first, in the random order of their shards. Otherwise a series of broken URLs would be
@@ -208,9 +208,10 @@ func (all *outages) verdict(host string) *errcode.Error {
 	return nil
 }
 
-// verdictFor is like verdict, but a patient job gives up only a host that has never responded while others have.
+// verdictFor is like verdict, but a patient job gives up only a host that has never responded while others have,
+// and only after an attempt of its own.
 func (all *outages) verdictFor(r *Request) *errcode.Error {
-	if r.Patient && !all.isStranger(r.Host) {
+	if r.untried || (r.Patient && !all.isStranger(r.Host)) {
 		return nil
 	}
 	return all.verdict(r.Host)
@@ -240,6 +241,7 @@ func (s *scheduler) reviewOutages(now time.Time) (hopeless []*grant) {
 			s.outages.begin(g.Host, now).verdict = errcode.Errorf(errcode.Timeout,
 				"the server %s has not responded to any request for minutes; pass --first-byte-timeout to wait longer", g.Host)
 		}
+		g.untried = g.untried && now.Sub(g.since) < forgetAfter/2 // a silent host must not cost each file a whole timeout
 		if !g.hasResponse() && s.outages.verdictFor(&g.Request) != nil {
 			hopeless = append(hopeless, g)
 		}

@@ -59,6 +59,7 @@ type scheduler struct {
 	loginKey func() []byte
 	outages  outages
 	absences absences
+	lists    lists
 	// inClass counts the running jobs, and lightLimit is the current limit for the light ones.
 	inClass    [classes]int
 	lightLimit int
@@ -125,7 +126,8 @@ func newScheduler(slots, hostConnections int) *scheduler {
 		parked:      map[command]*queue{},
 		delayed:     &waiters{before: byTime},
 		held:        map[int]*waiters{},
-		absences:    absences{of: map[absenceKey]*absence{}},
+		absences:    absences{of: map[absenceKey]*absence{}, foundBy: map[string]absenceKey{}},
+		lists:       lists{of: map[listKey]*list{}},
 	}
 }
 
@@ -136,6 +138,7 @@ func (s *scheduler) add(w Request) {
 		return
 	}
 	s.remove(w.ID)
+	w.untried = w.Patient && w.NotBefore.IsZero()
 	e := &waiter{request: w, tenant: s.join(w.ID), host: s.host(w.Host), shard: record.ShardOf(w.ID)}
 	e.login = pseudonym(s.loginKey, w.Login)
 	e.retryAt = w.NotBefore

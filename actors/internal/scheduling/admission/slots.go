@@ -94,6 +94,8 @@ type (
 		MaxConnections int
 		// Patient means that the job waits for a host that is away, and reports its attempts with Attempted.
 		Patient bool
+		// untried means that a patient job has had no failure since a user last asked for it. It is set on arrival.
+		untried bool
 		// away is the value for Granted.Away.
 		away *errcode.Error
 		// command is set on arrival, from [Config.SlotsOf].
@@ -116,11 +118,24 @@ type (
 		// Away is nil unless the host is away and it is not this job's turn to try. The job then sends no request.
 		Away *errcode.Error
 	}
-	// Attempted reports the error with which a patient job has found its host away, or nil if the host may be back.
+	// Attempted reports the outcome of an attempt of a patient job. The response, if any, is Broken.
 	Attempted struct {
 		ID, Host string
-		Err      *errcode.Error
+		ReplyTo  *actor.PID
+		// Err is an error whose end the job waits for, or nil if the host may be back. FailedHost has caused it.
+		Err        *errcode.Error
+		FailedHost string
+		// Redirected means that the job has got to FailedHost by way of Host.
+		Redirected bool
+		// Listed means that the job is a line of a list, or a member of CompletionGroup.
+		Listed          bool
+		CompletionGroup string
+		// Began is when the attempt began. Delivered means that it has moved content, and HasBytes that any attempt has.
+		Began               time.Time
+		Delivered, HasBytes bool
 	}
+	// Broken tells a patient job that its error concerns only its file, so that waiting is of no use.
+	Broken struct{ ID string }
 	// HostDead tells a job that waits for its first response that the host is dead.
 	HostDead struct {
 		ID  string
@@ -280,6 +295,9 @@ func (s *slots) Receive(ctx actor.Context) {
 	case *RequestFailed:
 		s.scheduler.requestFailed(msg, time.Now())
 	case *Attempted:
+		if msg.Listed && s.scheduler.lists.attempted(msg, time.Now()) {
+			ctx.Send(msg.ReplyTo, &Broken{ID: msg.ID})
+		}
 		if s.scheduler.attempted(msg, time.Now()) {
 			s.admit(ctx)
 		}

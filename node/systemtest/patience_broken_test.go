@@ -1,0 +1,202 @@
+//go:build integration || race
+
+package systemtest
+
+import (
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/net/webdav"
+
+	"godwit/cluster/clustertest"
+	"godwit/node/nodetest"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+)
+
+// startList starts downloads as a list does. Their IDs are the prefix and a number.
+func (n *patientNode) startList(url, prefix string, count int) {
+	for i := range count {
+		id := fmt.Sprint(prefix, i)
+		line := n.download(id, url+"/"+id+".zip")
+		line.RefusePage = new(true)
+		n.start(line)
+	}
+}
+
+func TestPatientListEndsDespiteBrokenLinks(t *testing.T) {
+	for name, broken := range map[string]http.HandlerFunc{
+		"500":  respondWith(http.StatusInternalServerError),
+		"502":  respondWith(http.StatusBadGateway),
+		"page": portalPage,
+	} {
+		t.Run(name, func(t *testing.T) {
+			nodetest.InVirtualTime(t, func(t *testing.T) {
+				server := startUnsteadyServer(t, 80, nil)
+				server.instead.Store(new(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+					if strings.HasPrefix(r.URL.Path, "/bad") {
+						broken(w, r)
+						return
+					}
+					server.serve(w, r)
+				})))
+				n := startPatientNode(t)
+				n.startList(server.url, "bad", 20)
+				n.start(n.download("single", server.url+"/bad.zip"))
+				time.Sleep(time.Minute)
+				n.startList(server.url, "good", 3)
+				time.Sleep(5 * time.Second)
+				for i := range 3 {
+					n.expect(fmt.Sprint("good", i), pb.Transfer_COMPLETED, false)
+				}
+				time.Sleep(time.Hour)
+				if name != "502" { // these files take turns, so they need hours to fail three times each
+					for i := range 20 {
+						n.expect(fmt.Sprint("bad", i), pb.Transfer_FAILED, true)
+					}
+				}
+				n.expect("single", pb.Transfer_QUEUED, true)
+				server.instead.Store(nil)
+				time.Sleep(10 * time.Minute)
+				n.expect("single", pb.Transfer_COMPLETED, false)
+			})
+		})
+	}
+}
+
+func TestListOutlastsAnOutageInItsMiddle(t *testing.T) {
+	for name, outage := range map[string]http.HandlerFunc{"500": respondWith(http.StatusInternalServerError), "portal": portalPage} {
+		t.Run(name, func(t *testing.T) {
+			nodetest.InVirtualTime(t, func(t *testing.T) {
+				server := startUnsteadyServer(t, 80, nil)
+				server.instead.Store(nil)
+				n := startPatientNode(t)
+				n.startList(server.url, "early", 10)
+				time.Sleep(500 * time.Millisecond)
+				server.instead.Store(&outage)
+				n.startList(server.url, "late", 3)
+				time.Sleep(50 * time.Minute)
+				server.instead.Store(nil)
+				time.Sleep(time.Minute)
+				for i := range 3 {
+					n.expect(fmt.Sprint("late", i), pb.Transfer_COMPLETED, false)
+				}
+			})
+		})
+	}
+}
+
+func TestOutageAfterARedirectHoldsOnlyItsOwnFiles(t *testing.T) {
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		target := startUnsteadyServer(t, 80, hangUp)
+		origin := startUnsteadyServer(t, 80, nil)
+		origin.instead.Store(new(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/here" {
+				origin.serve(w, r)
+				return
+			}
+			http.Redirect(w, r, target.url+r.URL.Path, http.StatusFound)
+		})))
+		n := startPatientNode(t)
+		const files = 20
+		for i := range files {
+			n.start(n.download(fmt.Sprint(i), fmt.Sprint(origin.url, "/", i)))
+		}
+		time.Sleep(2 * time.Hour)
+		before := target.requests.Load()
+		n.start(n.download("here", origin.url+"/here"))
+		time.Sleep(5 * time.Minute)
+		n.expect("here", pb.Transfer_COMPLETED, false)
+		if got := target.requests.Load() - before; got > 2 {
+			t.Errorf("a success at the origin has caused %d requests at the target", got)
+		}
+		target.instead.Store(nil)
+		time.Sleep(10 * time.Minute)
+		for i := range files {
+			n.expect(fmt.Sprint(i), pb.Transfer_COMPLETED, false)
+		}
+	})
+}
+
+func TestPatienceRepeatsOnlyAnUnansweredPost(t *testing.T) {
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		answering := startUnsteadyServer(t, 8, portalPage)
+		silent := startUnsteadyServer(t, 8, hangUp)
+		n := startPatientNode(t)
+		for id, server := range map[string]*unsteadyServer{"answered.zip": answering, "unanswered.zip": silent} {
+			post := n.download(id, server.url+"/export.zip")
+			post.Method = http.MethodPost
+			post.Body = []byte("day=1")
+			n.start(post)
+		}
+		time.Sleep(30 * time.Minute)
+		n.expect("answered.zip", pb.Transfer_FAILED, true)
+		n.expect("unanswered.zip", pb.Transfer_QUEUED, true)
+		if got := answering.requests.Load(); got != 1 {
+			t.Errorf("the POST was sent %d times", got)
+		}
+	})
+}
+
+func TestPatientSyncEndsDespiteABrokenFile(t *testing.T) {
+	for name, c := range map[string]struct {
+		status int
+		move   bool
+		want   pb.Sync_Status
+	}{
+		"500":           {http.StatusInternalServerError, false, pb.Sync_INCOMPLETE},
+		"500 in a move": {http.StatusInternalServerError, true, pb.Sync_INCOMPLETE},
+		"502":           {http.StatusBadGateway, false, pb.Sync_RUNNING},
+	} {
+		t.Run(name, func(t *testing.T) {
+			nodetest.InVirtualTime(t, func(t *testing.T) {
+				remote := newAbsentPlace(t, "file")
+				remote.put("good.zip", []byte("good"))
+				remote.put("bad.zip", []byte("bad"))
+				files := &webdav.Handler{FileSystem: webdav.Dir(remote.folder), LockSystem: webdav.NewMemLS()}
+				url := remote.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+					if r.Method == http.MethodGet && r.URL.Path == "/bad.zip" {
+						w.WriteHeader(c.status)
+						return
+					}
+					time.Sleep(time.Millisecond)
+					files.ServeHTTP(w, r)
+				}))
+				n := startPatientNode(t)
+				template := &pb.Transfer{
+					Source:      &pb.Endpoint{Url: strings.Replace(url, "http", "webdav", 1) + "/"},
+					Destination: &pb.Endpoint{Url: "file://" + filepath.Join(n.root, "out") + "/"},
+				}
+				want := &pb.Sync{Name: "s", Template: template, RemoveSource: c.move}
+				if _, err := n.CreateSync(t.Context(), &pb.CreateSyncRequest{Sync: want, Run: true}); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(time.Hour)
+				if m := stateOfFirstRun(t, n.Client); m.GetStatus() != c.want {
+					t.Errorf("want %s: %v", c.want, m)
+				}
+			})
+		})
+	}
+}
+
+func TestShortListEndsDespiteADeadDomain(t *testing.T) {
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		host := clustertest.NewNetwork(1).Host("127.0.0.1")
+		nodetest.SetHost(t, host)
+		t.Cleanup(host.Kill)
+		server := startUnsteadyServer(t, 8, nil)
+		server.instead.Store(nil)
+		n := startPatientNode(t)
+		n.startList(server.url, "good", 2)
+		n.startList("http://dead.test", "dead", 1)
+		time.Sleep(5 * time.Minute)
+		if m := n.expect("dead0", pb.Transfer_FAILED, true); m.GetError().GetCode() != string(errcode.DNS) {
+			t.Errorf("the error is %v, want %s", m.GetError(), errcode.DNS)
+		}
+	})
+}

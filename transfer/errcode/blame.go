@@ -1,0 +1,22 @@
+package errcode
+
+// IsResponse reports whether an error is about what a web server has responded.
+func (e *Error) IsResponse() bool {
+	switch e.Code {
+	case WebPage, RedirectMany, RedirectBody, Downgrade:
+		return true
+	case Status, StatusRetry: // FTP and SFTP have these codes too, but no status
+		return e.Status != 0
+	}
+	return false
+}
+
+// MayConcernOneFile reports whether an error is a response that says nothing about the other files of its server.
+func (e *Error) MayConcernOneFile() bool {
+	const tooManyRequests, badGateway, unavailable, gatewayTimeout, loginRequired = 429, 502, 503, 504, 511
+	switch e.Status {
+	case tooManyRequests, badGateway, unavailable, gatewayTimeout, loginRequired:
+		return false
+	}
+	return e.IsResponse() && e.RetryAfter == 0
+}
