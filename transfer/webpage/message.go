@@ -3,7 +3,8 @@ package webpage
 import (
 	"bytes"
 	"regexp"
-	"sync"
+	"slices"
+	"strings"
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -14,15 +15,14 @@ import (
 // mayBeReport lists the extensions of data that may itself be JSON or XML about errors.
 const mayBeReport = " json jsonl ndjson geojson yaml yml dat data dump bak model ipynb gltf "
 
-// complaint matches the words of the usual error messages.
-var complaint = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?i)error|expired|denied|forbidden|unauthori[sz]ed|not found|invalid|exceeded|too many|try again|(log|sign) ?in`)
-})
+// complaints are the words of the usual error messages.
+var complaints = []string{
+	"error", "expired", "denied", "forbidden", "unauthorised", "unauthorized", "not found", "invalid", "exceeded",
+	"too many", "try again", "login", "log in", "signin", "sign in",
+}
 
 // noError matches the field in which an API says that all is well.
-var noError = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?i)"errors?"\s*:\s*(null|false|0|""|\[\])`)
-})
+var noError = regexp.MustCompile(`"errors?"\s*:\s*(null|false|0|""|\[\])`)
 
 // judgeText is [Judge] for a response that is no HTML.
 func judgeText(spec *request.Spec, response *Content, previous *Previous) (Verdict, *errcode.Error) {
@@ -68,7 +68,11 @@ func isMessage(response *Content) bool {
 // isComplaint reports whether the first bytes of a response are few, and have the words of an error message.
 func isComplaint(head []byte) bool {
 	const longestComplaint = 1 << 10
-	return len(head) <= longestComplaint && complaint().Match(noError().ReplaceAll(head, nil))
+	if len(head) > longestComplaint {
+		return false
+	}
+	text := noError.ReplaceAllString(strings.ToLower(string(head)), "")
+	return slices.ContainsFunc(complaints, func(words string) bool { return strings.Contains(text, words) })
 }
 
 // isDataType reports whether a Content-Type is one in which APIs report errors.
