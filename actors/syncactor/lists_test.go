@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"godwit/actors/record"
-	"godwit/storage/pages"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -29,7 +28,7 @@ func (in *inbox) listPieces() (pieces []string) {
 		in.Fatal(err)
 	}
 	for _, object := range listed {
-		if pages.IsList(object.Key) {
+		if strings.Contains(object.Key, "/list-") {
 			pieces = append(pieces, object.Key)
 		}
 	}

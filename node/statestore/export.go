@@ -23,7 +23,7 @@ const maxIndexChanges = 10
 
 // ExportRecords writes a copy of all records except the leases of nodes. Nodes may keep running: each
 // record is read atomically, at some time during the export. Damaged and unserved records are omitted,
-// and named in the summary. The copy also has the pages of feeds and moves, which are read from objects.
+// and named in the summary. The copy also has the pages of syncs, which are read from objects.
 //
 // Each record is read before the records that it refers to. The order is warm sets, completion
 // groups, transfers, groups, tasks. A group that has fired is therefore exported with its task.
@@ -67,8 +67,8 @@ func ExportRecords(ctx context.Context, records storage.RecordStore, objects pag
 	return Summary{Header: header, Trailer: c.trailer}, nil
 }
 
-// sync writes the record of a sync. If that is a feed or a move, it first writes the pages, because nothing else
-// shows what has been delivered. A run that ends meanwhile removes pages, so the record is then read again.
+// sync writes the pages of a sync, and then its record. Without its index, a feed would deliver everything again, and
+// a mirror would keep files that have left its source. A run that ends meanwhile removes pages, so the record is then read again.
 func (c *copyWriter) sync(ctx context.Context, records storage.RecordStore, objects pages.Objects, rec storage.Record) error {
 	written := map[string]bool{}
 	isNew := func(key string) bool { return !written[key] }
@@ -78,10 +78,7 @@ func (c *copyWriter) sync(ctx context.Context, records storage.RecordStore, obje
 	}
 	for range maxIndexChanges {
 		s := syncOf(rec)
-		if !record.MayDeliverOnce(s) {
-			if err := copyLists(ctx, objects, s, write); err != nil {
-				return fmt.Errorf("read the lists of %s: %w", rec.Key, err)
-			}
+		if s == nil {
 			return c.record(rec.Key, rec.Body)
 		}
 		if err := pages.Open(objects, pagePrefix(s)).Each(ctx, isNew, write); err != nil {
@@ -97,15 +94,10 @@ func (c *copyWriter) sync(ctx context.Context, records storage.RecordStore, obje
 		}
 		rec = now.Record
 	}
-	return fmt.Errorf("the index of %s keeps changing; pause that sync, and export again", rec.Key)
-}
-
-// copyLists writes the long lists of a sync, which are part of its settings. The sync may be nil.
-func copyLists(ctx context.Context, objects pages.Objects, s *recordpb.Sync, write func(key string, body []byte) error) error {
-	if s.GetMinFormat() < record.FormatLongLists {
-		return nil
+	if !record.MayDeliverOnce(syncOf(rec)) { // a mirror rebuilds the pages that are missing
+		return c.record(rec.Key, rec.Body)
 	}
-	return pages.Open(objects, pagePrefix(s)).Each(ctx, pages.IsList, write)
+	return fmt.Errorf("the index of %s keeps changing; pause that sync, and export again", rec.Key)
 }
 
 // syncOf returns nil for a record that this version cannot read.

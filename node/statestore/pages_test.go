@@ -42,8 +42,12 @@ func TestPagesOfSyncs(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := check(t, CheckConfig{Records: restored.records, Pages: restored.records})
+	if len(r.Findings) > 0 || r.Records["syncs"] != 1 {
+		t.Errorf("a restored sync should have its index: %+v", r)
+	}
+	r = check(t, CheckConfig{Records: restored.records, Pages: pages.Folder(t.TempDir())})
 	if r.Damaged() || len(r.Findings) != 1 || r.Findings[0].Subject != recordKey(kindSync, "kept") {
-		t.Errorf("a restored sync has no index: %+v", r)
+		t.Errorf("a sync without its index should cause a warning: %+v", r)
 	}
 
 	earlier, _ := write("kept", created.Add(-time.Second))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -22,9 +21,6 @@ const (
 	// pieceSize is the length in bytes of all pieces but the last, which is shorter.
 	pieceSize = storage.MaxRecordSize / 2
 )
-
-// IsList reports whether a key is that of a piece of a list.
-func IsList(key string) bool { return strings.HasPrefix(path.Base(key), listMark) }
 
 func pieceName(list string, number int) string { return fmt.Sprint(listMark, list, "-", number) }
 
