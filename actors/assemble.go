@@ -97,6 +97,7 @@ func newSystem(cfg Config) *System {
 		Stores:           stores,
 		Throughput:       &s.throughput,
 		Recent:           &s.listed,
+		Warnings:         cfg.Warnings,
 		Timeout:          cfg.RouteTimeout,
 	})
 	checkTask := func(ns string, spec *task.Spec, format uint32) *errcode.Error {

@@ -96,6 +96,8 @@ type Config struct {
 	// Shortage returns the resource that this node lacks for a transfer, or "". It may be nil.
 	// Links must be notified of changes.
 	Shortage func(spec *request.Spec) string
+	// Warnings returns the descriptions of the node's warnings by name; it may be nil.
+	Warnings func() map[string]string
 	// Constrained reports whether Shortage holds back any transfers; it may be nil. Other nodes
 	// take the shards of such a node if they have no shortage.
 	Constrained func() bool

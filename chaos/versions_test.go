@@ -97,3 +97,46 @@ func rollBack(t *testing.T, old string) {
 	must(n2.Start(ctx))
 	succeed("sync", "create", "nightly", source, filepath.Join(c.Files(), "copy"), "--cron", "0 3 1 1 *")
 }
+
+// TestUpgradeLeavesNoWarning replaces the last release, which announces fewer settings, on one node after another.
+func TestUpgradeLeavesNoWarning(t *testing.T) {
+	long(t)
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	old, err := nodes.BuildCommit(t.Context(), t.TempDir(), nodes.LastRelease)
+	if errors.Is(err, nodes.ErrNoHistory) {
+		t.Skip(err)
+	}
+	must(err)
+	ctx := afterBuild(t, 3*time.Minute)
+	state := "dir://" + t.TempDir()
+	c, err := nodes.New(ctx, nodes.Options{
+		Binary: old,
+		Folder: t.TempDir(),
+		Nodes:  3,
+		Token:  rootToken,
+		Store:  func(int) (string, []string) { return state, nil },
+	})
+	if c != nil {
+		t.Cleanup(c.Close)
+	}
+	must(err)
+	for _, n := range c.Nodes() {
+		_, err := n.Terminate(ctx)
+		must(err)
+		n.SetBinary(binary(t))
+		must(n.Start(ctx))
+		must(c.AwaitMembers(ctx))
+		members, err := n.Members(ctx)
+		must(err)
+		for name, member := range members {
+			if len(member.Warnings) > 0 {
+				t.Errorf("after the upgrade of %s, %s has the warnings %v", n.Name, name, member.Warnings)
+			}
+		}
+	}
+}

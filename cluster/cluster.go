@@ -177,6 +177,9 @@ func (c *Cluster) Update(meta Meta) error {
 	return c.announce(meta)
 }
 
+// Addr returns the address at which other nodes reach gossip, as ip:port.
+func (c *Cluster) Addr() string { return c.addr }
+
 // Topology returns the latest topology. The node itself is in it, unless Failed
 // has an error.
 func (c *Cluster) Topology() Topology { return *c.topology.Load() }

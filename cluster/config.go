@@ -41,6 +41,8 @@ type Config struct {
 	// Seeds are host:port of any nodes of the cluster; this node may be among
 	// them. A host name stands for all its addresses.
 	Seeds []string
+	// Contact, if not "", is one more seed for Start. It is forgotten when its node leaves.
+	Contact string
 	// Key encrypts gossip: 32 bytes, or none.
 	Key []byte
 	// Label marks gossip of this kind of cluster, DefaultLabel when empty.

@@ -74,8 +74,12 @@ func (c *Cluster) firstJoin() error {
 	defer stop()
 	verdicts := make(chan joinResult)
 	attempts := 0
-	for i := range c.seeds {
-		s := &c.seeds[i]
+	seeds := c.seeds
+	if c.cfg.Contact != "" {
+		seeds = append(slices.Clip(seeds), seed{configured: c.cfg.Contact})
+	}
+	for i := range seeds {
+		s := &seeds[i]
 		addrs, err := s.resolve(ctx)
 		if err != nil {
 			c.log.Warn("cannot look up a seed", slog.String("seed", s.configured), slog.String("error", err.Error()))
@@ -115,6 +119,14 @@ func (c *Cluster) firstJoin() error {
 		c.log.Warn("a seed is not a node of this cluster, which was joined through another seed", slog.Any("error", err))
 	}
 	return nil
+}
+
+// Join makes one attempt to join the node at a gossip address.
+func (c *Cluster) Join(addr string) error {
+	if addr == c.addr {
+		return errors.New("it advertises the same address as this node")
+	}
+	return c.join(addr)
 }
 
 // tryJoin joins one address and judges the outcome.

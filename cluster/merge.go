@@ -109,6 +109,7 @@ func (l instance) member(s connState) Member {
 		ClusterFormat: l.meta.ClusterFormat,
 		Warnings:      l.meta.Warnings,
 		HostLimits:    l.meta.HostLimits,
+		Settings:      l.meta.Settings,
 		State:         state,
 		Gone:          gone,
 	}

@@ -35,6 +35,7 @@ type Meta struct {
 	Format, ClusterFormat    uint32
 	Warnings                 string
 	HostLimits               uint32
+	Settings                 placement.Settings
 
 	// ClusterID is the identity of the state store, and Shards is its number of shards. Protocol
 	// distinguishes incompatible versions. Nodes that differ in any of these fields reject each
@@ -65,6 +66,7 @@ func (m Meta) encode(joining bool) ([]byte, error) {
 		ClusterFormat: m.ClusterFormat,
 		Warnings:      m.Warnings,
 		HostLimits:    m.HostLimits,
+		Settings:      m.Settings[:],
 	}
 	room := min(maxCause, max(0, maxMeta-proto.Size(wire)-causeOverhead))
 	if len(m.Cause) > room { // advice follows a semicolon, and half of a command could do harm
@@ -87,6 +89,8 @@ func decodeMeta(body []byte) (m Meta, joining bool, err error) {
 	if err := proto.Unmarshal(body, &wire); err != nil {
 		return Meta{}, false, fmt.Errorf("read what a node says of itself: %w", err)
 	}
+	var settings placement.Settings
+	copy(settings[:], wire.GetSettings())
 	return Meta{
 		Incarnation:   wire.GetIncarnation(),
 		Epoch:         wire.GetEpoch(),
@@ -106,6 +110,7 @@ func decodeMeta(body []byte) (m Meta, joining bool, err error) {
 		ClusterFormat: wire.GetClusterFormat(),
 		Warnings:      wire.GetWarnings(),
 		HostLimits:    wire.GetHostLimits(),
+		Settings:      settings,
 	}, wire.GetJoining(), nil
 }
 

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"godwit/actors/record"
+	"godwit/node/auth"
 	"godwit/node/config"
 	"godwit/node/fileroot"
 	"godwit/node/secret"
@@ -100,6 +101,8 @@ type doctor struct {
 	roots  *fileroot.Watcher
 	// cert is nil unless the node has a readable certificate.
 	cert *config.Certificate
+	// tokens is nil unless the node has a readable token file.
+	tokens *auth.FileTokens
 }
 
 func (d *doctor) add(area, check string, severity Severity, detail string) {
@@ -174,6 +177,7 @@ func (d *doctor) files(cfg config.Config) {
 	err := n.openCredentials()
 	if err == nil {
 		d.cert = n.cert
+		d.tokens = n.tokens
 		_, err = cfg.LoadChannels()
 	}
 	d.note("configuration", "files", err, "certificates, tokens and keys can be read")
@@ -251,9 +255,10 @@ func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 	if err == nil { // otherwise another finding reports the key
 		records = statestore.WithClient(records)
 		d.records(state, records, sealer)
-		d.members(&Node{cfg: cfg, cert: d.cert, sealer: sealer}, records)
+		d.members(&Node{cfg: cfg, cert: d.cert, tokens: d.tokens, sealer: sealer}, records)
 		d.remotes(cfg, state, &record.Store{Records: records, Sealer: sealer})
 	}
+	d.formerCluster(cfg.DataDir, records)
 	d.teams(cfg, records)
 	d.roots.Records = records
 	_ = d.roots.Load(d.ctx) // no node has started yet, or another finding reports the record

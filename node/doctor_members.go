@@ -7,13 +7,14 @@ import (
 	"sync"
 	"syscall"
 
+	"godwit/actors"
 	"godwit/internal/panics"
 	"godwit/node/statestore"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage"
 )
 
-// members asks the running nodes of a state store for their warnings, and compares their limits of hosts
+// members asks the running nodes of a state store for their warnings, and compares their shared settings
 // with those of self.
 func (d *doctor) members(self *Node, records storage.RecordStore) {
 	leases, _ := statestore.MemberLeases(d.ctx, records) // another finding reports a store that cannot be read
@@ -24,7 +25,7 @@ func (d *doctor) members(self *Node, records storage.RecordStore) {
 		all.Go(panics.Guard(d.ctx, func() { results[i], failures[i] = self.askHolder(d.ctx, lease) }))
 	}
 	all.Wait()
-	var different []string
+	var others []actors.Member
 	for i, lease := range leases {
 		if err := failures[i]; err != nil && !errors.Is(err, syscall.ECONNREFUSED) { // a crashed node leaves its lease behind
 			d.add("nodes", lease.GetNode(), SeverityWarning, "the node cannot be called: "+err.Error())
@@ -33,12 +34,16 @@ func (d *doctor) members(self *Node, records storage.RecordStore) {
 		for _, name := range slices.Sorted(maps.Keys(warnings)) {
 			d.add("nodes", lease.GetNode(), SeverityWarning, warnings[name])
 		}
-		theirs := results[i].GetHostLimits()
-		if theirs != 0 && theirs != self.cfg.HostLimitsHash() && lease.GetNode() != self.cfg.Name {
-			different = append(different, lease.GetNode())
+		if lease.GetNode() != self.cfg.Name {
+			other := actors.Member{Name: lease.GetNode(), HostLimits: results[i].GetHostLimits()}
+			copy(other.Settings[:], results[i].GetSettings())
+			others = append(others, other)
 		}
 	}
-	if len(different) > 0 {
-		d.add("configuration", "hosts", SeverityWarning, hostsDiffer(different).Error())
+	own := &actors.Member{HostLimits: self.cfg.HostLimitsHash(), Settings: self.settings()}
+	for _, setting := range sharedSettings() {
+		if different, _ := setting.compare(own, others); len(different) > 0 {
+			d.add("configuration", setting.check, SeverityWarning, setting.differsFrom(different).Error())
+		}
 	}
 }

@@ -60,7 +60,7 @@ func (d *doctor) impairments(cfg config.Config) {
 	if !serviceRuns(cfg.DataDir) {
 		return
 	}
-	facts := readLastSeen(cfg.DataDir)
+	facts := readFacts(cfg.DataDir, lastSeenFile)
 	for _, name := range slices.Sorted(maps.Keys(facts.Troubles)) {
 		severity := SeverityWarning
 		if name == facts.Node {

@@ -43,7 +43,7 @@ func newLastSeen(folder string) *lastSeen {
 
 // load reads the file, unless it is damaged or belongs to another cluster or node.
 func (l *lastSeen) load(cluster, node string) {
-	facts := readLastSeen(l.folder)
+	facts := readFacts(l.folder, lastSeenFile)
 	facts.Troubles = nil
 	if facts.Cluster != cluster || facts.Node != node {
 		facts = storeFacts{Cluster: cluster, Node: node}
@@ -51,9 +51,9 @@ func (l *lastSeen) load(cluster, node string) {
 	l.update(func() { l.facts = facts })
 }
 
-// readLastSeen returns the zero value if the file in a folder is missing or damaged.
-func readLastSeen(folder string) (facts storeFacts) {
-	text, err := os.ReadFile(filepath.Join(folder, lastSeenFile))
+// readFacts returns the zero value if a file in a folder is missing or damaged.
+func readFacts(folder, name string) (facts storeFacts) {
+	text, err := os.ReadFile(filepath.Join(folder, name))
 	if err != nil || json.Unmarshal(text, &facts) != nil {
 		return storeFacts{}
 	}
@@ -80,10 +80,7 @@ func (l *lastSeen) update(change func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	change()
-	select {
-	case l.changed <- struct{}{}:
-	default:
-	}
+	wake(l.changed)
 }
 
 // keepSaving writes the file after each change, and a last time when ctx ends.

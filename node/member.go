@@ -186,6 +186,7 @@ func (m *member) became(self actors.Self) {
 	m.mu.Lock()
 	m.self = self
 	m.held = self.UncleanStart && (m.held || m.holding != self.Incarnation)
+	m.warnOfMembers()
 	m.mu.Unlock()
 	m.server.SetIncarnation(self.Incarnation)
 	m.node.readiness.drain(self.Role.Draining)
@@ -193,9 +194,12 @@ func (m *member) became(self actors.Self) {
 }
 
 // tell schedules an announcement to the other nodes.
-func (n *Node) tell() {
+func (n *Node) tell() { wake(n.announce) }
+
+// wake sends a signal, unless one is pending.
+func wake(c chan<- struct{}) {
 	select {
-	case n.announce <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }
@@ -225,6 +229,7 @@ func (m *member) meta() cluster.Meta {
 		ClusterFormat: m.clusterFormat(),
 		Warnings:      m.node.warnings.names(),
 		HostLimits:    m.node.hostLimits.Load(),
+		Settings:      m.node.settings(),
 		ClusterID:     m.clusterID,
 		Shards:        record.Shards,
 		Protocol:      wireVersion,
@@ -237,7 +242,7 @@ func (m *member) join(ctx context.Context, clusterID string, self actors.Self) e
 	m.clusterID = clusterID
 	m.self = self
 	cfg := &m.node.cfg
-	m.node.readiness.apart.Store(len(cfg.Join) > 0)
+	m.node.readiness.apart.Store(true)
 	var transport cluster.Transport
 	var err error
 	if cfg.Host != nil {
@@ -250,6 +255,7 @@ func (m *member) join(ctx context.Context, clusterID string, self actors.Self) e
 		BindAddr:      cfg.GossipAddr,
 		AdvertiseAddr: cfg.AdvertisedAddr(cfg.GossipAddr),
 		Seeds:         cfg.Join,
+		Contact:       m.findContact(ctx),
 		Key:           m.node.gossipKey,
 		Meta:          m.meta(),
 		Logger:        cfg.Logger.With(slog.String("component", "cluster")),
@@ -412,6 +418,7 @@ func (m *member) missed() bool {
 func (m *member) onTopology(t cluster.Topology) {
 	m.mu.Lock()
 	m.gossiped = t
+	m.warnOfMembers()
 	m.mu.Unlock()
 	if len(t.Others(m.node.cfg.Name)) > 0 {
 		m.node.readiness.apart.Store(false)

@@ -79,6 +79,7 @@ func (n *Node) onHello(ctx context.Context, body []byte) ([]byte, error) {
 	res := &clusterpb.HelloResult{SameKey: n.sharesKeys(&hello), Keys: n.sealer.KeyIDs(), Roots: n.cfg.FileRoots}
 	res.Warnings = n.warnings.get()
 	res.HostLimits = n.hostLimits.Load()
+	res.Settings = new(n.settings())[:]
 	if !strings.HasPrefix(hello.GetMarker(), markerPrefix) || filepath.Base(hello.GetMarker()) != hello.GetMarker() {
 		return nil, fmt.Errorf("%q is not a valid marker name", hello.GetMarker())
 	}

@@ -47,9 +47,10 @@ func TestNodeIsReadyWhenItHasJoined(t *testing.T) {
 func TestNodeThatIsApartIsReadyWhenTheOthersHaveDied(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		s.Start(nodetest.IP1)
-		s.Start(nodetest.IP2, joining(nodetest.IP3))
+		s.Network.Cut(nodetest.IP2, nodetest.IP1)
+		s.Start(nodetest.IP2, joining())
 		time.Sleep(time.Minute)
-		s.wantReady("with a wrong seed", nodetest.IP1)
+		s.wantReady("behind a firewall", nodetest.IP1)
 		s.Kills[nodetest.IP1]()
 		time.Sleep(20 * time.Second)
 		s.wantReady("after the death of the other", nodetest.IP2)
@@ -75,11 +76,13 @@ func TestOneOfTheNodesThatStartApartIsReady(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		s.Start(nodetest.IP1, joining(nodetest.IP3))
 		time.Sleep(time.Second)
+		s.Network.Cut(nodetest.IP2, nodetest.IP1)
 		s.Start(nodetest.IP2, joining(nodetest.IP3))
 		// The first node reads the leases late, and finds that of the second.
 		first := s.Nodes[nodetest.IP1]
 		first.readiness.apart.Store(true)
-		first.member.findEarlierNodes(first.member.meta().Incarnation)
-		s.wantReady("without a common seed", nodetest.IP1)
+		first.member.findOthers(first.member.meta().Incarnation)
+		time.Sleep(10 * time.Second)
+		s.wantReady("behind a firewall", nodetest.IP1)
 	})
 }

@@ -21,13 +21,7 @@ import (
 // name, but not if a firewall keeps the two apart.
 func (n *Node) checkName(ctx context.Context, lease *recordpb.Lease) error {
 	addr := lease.GetRemoteAddr()
-	if addr == "" || lease.GetReleased() {
-		return nil
-	}
-	// Watching the lease of a dead process takes seconds, which would delay each restart after a crash.
-	_, err := n.askHolder(ctx, lease)
-	ownAddr := addr == n.cfg.AdvertisedAddr(n.cfg.RemoteAddr)
-	if errors.Is(err, syscall.ECONNREFUSED) || (err != nil && ownAddr) {
+	if addr == "" || lease.GetReleased() || n.holderIsGone(ctx, lease) {
 		return nil
 	}
 	// A response is no proof, because this node may run on a copy of the other node's state store.
@@ -37,6 +31,14 @@ func (n *Node) checkName(ctx context.Context, lease *recordpb.Lease) error {
 		return joinError(&cluster.NameTakenError{Name: n.cfg.Name, Addr: lease.GetGossipAddr()})
 	}
 	return err
+}
+
+// holderIsGone reports whether a call shows that the holder of a lease has ended. Watching the lease of a dead
+// process takes seconds, which would delay each restart after a crash.
+func (n *Node) holderIsGone(ctx context.Context, lease *recordpb.Lease) bool {
+	_, err := n.askHolder(ctx, lease)
+	ownAddr := lease.GetRemoteAddr() == n.cfg.AdvertisedAddr(n.cfg.RemoteAddr)
+	return errors.Is(err, syscall.ECONNREFUSED) || (err != nil && ownAddr)
 }
 
 // askHolder sends a hello to the holder of a lease. This node need not be a member.

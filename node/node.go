@@ -177,6 +177,9 @@ func newNode(cfg config.Config, r role) (*Node, error) {
 		namespaces: namespace.Fixed{},
 	}
 	n.living, n.kill = context.WithCancel(context.Background())
+	for _, name := range allWarnings() {
+		n.metrics.Warning(name, false)
+	}
 	if err := n.setLimits(&cfg); err != nil {
 		return nil, err
 	}
@@ -240,7 +243,7 @@ func (n *Node) openAccess(self []netip.AddrPort) error {
 			filepath.Join(n.cfg.DataDir, secret.KeyFile),
 			filepath.Join(n.cfg.DataDir, lockFile), filepath.Join(n.cfg.DataDir, serveLock), filepath.Join(n.cfg.DataDir, crashFile),
 			filepath.Join(n.cfg.DataDir, socketFile), filepath.Join(n.cfg.DataDir, lastCrashFile),
-			filepath.Join(n.cfg.DataDir, lastSeenFile), filepath.Join(n.cfg.DataDir, lastSeenDraft),
+			filepath.Join(n.cfg.DataDir, lastSeenFile), filepath.Join(n.cfg.DataDir, lastSeenDraft), filepath.Join(n.cfg.DataDir, formerFile),
 			filepath.Join(n.cfg.DataDir, checkpointsName), filepath.Join(n.cfg.DataDir, BackgroundFolder),
 			n.cfg.SecretsKeyFile, n.cfg.GossipKeyFile, n.cfg.APITokenFile, n.cfg.TLSKey, n.cfg.File, n.cfg.AuditLog,
 		},
@@ -461,6 +464,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		Links:            n.links,
 		HostRules:        n.hostRules.Load,
 		Shortage:         n.whyWait,
+		Warnings:         n.warnings.get,
 		Frozen:           n.roots.HoldsWork,
 		Retention:        n.cfg.Retention,
 		OpenFiles:        disk.OpenFileLimit(),
@@ -531,6 +535,10 @@ func (n *Node) checkRecords(ctx context.Context) (clusterID string, err error) {
 			err = n.roots.Load(ctx)
 		}
 		if err == nil && n.teams != nil {
+			err = n.keepFormerCluster(ctx, clusterID)
+		}
+		if err == nil && n.teams != nil {
+			n.warnOfFormerCluster()
 			n.lastSeen.load(clusterID, n.cfg.Name)
 			n.teams.Remember(n.lastSeen.get().Revoked)
 			err = n.teams.Open(ctx, n.remotes.Records)
@@ -569,6 +577,9 @@ func (n *Node) startActors(ctx context.Context, cfg actors.Config) (system *acto
 // startMember joins the cluster and then starts the system.
 func (n *Node) startMember(ctx context.Context, cfg actors.Config, clusterID string) (*actors.System, error) {
 	err := n.member.join(ctx, clusterID, actors.Self{Incarnation: cfg.Incarnation, Epoch: cfg.MinEpoch})
+	if gossip := n.member.gossip; gossip != nil {
+		cfg.GossipAddr = gossip.Addr() // the system may have chosen the port
+	}
 	var system *actors.System
 	if err == nil {
 		system, err = n.startActors(ctx, cfg)
@@ -577,7 +588,7 @@ func (n *Node) startMember(ctx context.Context, cfg actors.Config, clusterID str
 		return nil, errors.Join(err, n.member.close(ctx))
 	}
 	n.member.admit(system)
-	n.member.findEarlierNodes(cfg.Incarnation)
+	n.member.findOthers(cfg.Incarnation)
 	if err := system.AwaitLoaded(ctx); err != nil {
 		return nil, errors.Join(err, n.stopSystem(ctx, system))
 	}

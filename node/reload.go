@@ -104,6 +104,7 @@ func (n *Node) Reload() error {
 	if err != nil {
 		err = fmt.Errorf("reload failed, what could not be read stays as it was: %w", err)
 	}
+	n.tell() // of other tokens or keys
 	n.metrics.Reloaded(err == nil)
 	n.warn(warnReload, err)
 	return err
@@ -133,7 +134,6 @@ func (n *Node) setLimits(cfg *config.Config) error {
 	if hostsErr == nil {
 		n.hostRules.Store(rules)
 		n.hostLimits.Store(cfg.HostLimitsHash())
-		n.tell()
 	}
 	return errors.Join(linksErr, hostsErr)
 }

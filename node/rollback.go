@@ -14,10 +14,7 @@ func (n *Node) onRollback(key string) {
 	n.cfg.Logger.Error("the state store has gone back in time, as after a failover or a restore: "+
 		"work resumes from the older records, and recent requests may have to be repeated", slog.String("record", key))
 	n.metrics.RolledBack()
-	select {
-	case n.rolledBack <- struct{}{}:
-	default:
-	}
+	wake(n.rolledBack)
 }
 
 // restoreRevocations reconciles the revocations of all nodes after each rollback, until ctx ends. It also does so

@@ -64,6 +64,7 @@ func (n *Node) openAPI() error {
 		cfg.Syncs = n.callers.Syncs(cfg.Syncs)
 	} else {
 		cfg.Warm = n.engine
+		cfg.ClusterID = func() string { return n.lastSeen.get().Cluster }
 		if !n.cfg.NoUI {
 			cfg.Page = ui.Handler()
 		}

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -22,10 +21,22 @@ const (
 	warnReload      = "reload-failed"
 	warnRestart     = "restart-needed"
 	warnHosts       = "hosts-differ"
+	warnTokens      = "tokens-differ"
+	warnEgress      = "egress-differs"
+	warnCommands    = "commands-differ"
+	warnDrained     = "all-drained"
+	warnNewCluster  = "new-cluster"
 	warnRoots       = "roots-differ"
 	warnDataDir     = "data-dir-full"
 	warnHistory     = "history-large"
 )
+
+func allWarnings() []string {
+	return []string{
+		warnCertificate, warnReload, warnRestart, warnHosts, warnTokens, warnEgress, warnCommands,
+		warnDrained, warnNewCluster, warnRoots, warnDataDir, warnHistory,
+	}
+}
 
 const (
 	// warningInterval is how often a node checks itself.
@@ -70,6 +81,7 @@ func (n *Node) warn(name string, cause error) {
 		return
 	}
 	n.tell()
+	n.metrics.Warning(name, cause != nil)
 	if cause == nil {
 		n.cfg.Logger.Info("warning has ended", slog.String("warning", name))
 		return
@@ -85,9 +97,7 @@ func (n *Node) watchWarnings(ctx context.Context) error {
 		n.warnOfCertificate()
 		n.warn(warnDataDir, checkDataSpace(n.cfg))
 		if n.readiness.started() == nil {
-			err := n.compareHostLimits()
-			n.metrics.HostsDiffer(err != nil)
-			n.warn(warnHosts, err)
+			n.warnOfFormerCluster()
 			n.warn(warnRoots, n.roots.Lacking())
 			n.warnOfHistory(ctx, n.cfg.MaxHistory())
 		}
@@ -121,7 +131,6 @@ func (n *Node) warnOfHistory(ctx context.Context, most int) {
 	} else if fitting < 0 {
 		err = fmt.Errorf("the memory holds about %d ended transfers, and is filling up: acknowledge those with the label godwit/keep, or give the node more memory", most)
 	}
-	n.metrics.HistoryLarge(err != nil)
 	n.warn(warnHistory, err)
 }
 
@@ -135,26 +144,4 @@ func checkDataSpace(cfg config.Config) error {
 		return fmt.Errorf("the disk of the data folder %s is full (less than %s is left): free up space", cfg.DataDir, minDataSpace)
 	}
 	return nil
-}
-
-// compareHostLimits returns an error unless most members have the same limits of hosts as this node.
-func (n *Node) compareHostLimits() error {
-	same := 1
-	var different []string
-	for _, other := range n.member.others() {
-		if other.HostLimits == n.hostLimits.Load() {
-			same++
-		} else {
-			different = append(different, other.Name)
-		}
-	}
-	if same > len(different) {
-		return nil
-	}
-	return hostsDiffer(different)
-}
-
-func hostsDiffer(nodes []string) error {
-	return errors.New("hosts, host-connections or request-rate differ from those of " + strings.Join(nodes, ", ") +
-		", so a limit may be exceeded: give all nodes the same values")
 }

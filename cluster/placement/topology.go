@@ -41,6 +41,7 @@ type Member struct {
 	Warnings string
 	// HostLimits is a hash of the member's limits of hosts, or 0 if it is unknown.
 	HostLimits uint32
+	Settings   Settings
 	// State is the member's state. SUSPECT and DEAD take precedence over DRAINING.
 	State State
 	// Gone is set if the member's port once accepted connections and now refuses them. Its process
@@ -48,6 +49,9 @@ type Member struct {
 	// be unreachable.
 	Gone bool
 }
+
+// Settings has hashes of the other settings that members should have in common, or zeros if they are unknown.
+type Settings [4]uint32
 
 // Serves reports whether requests may be sent to the member.
 func (m *Member) Serves() bool { return m.State != Dead && !m.Gone }

@@ -224,6 +224,9 @@ tests:
       - {series: 'godwit_config_reload_success{job="godwit",instance="n2"}', values: 1x20}
       - {series: 'godwit_config_hosts_differ{job="godwit",instance="n1"}', values: 1x20}
       - {series: 'godwit_config_hosts_differ{job="godwit",instance="n2"}', values: 0x17 1x2}
+      - {series: 'godwit_node_warning{job="godwit",instance="n1",warning="all-drained"}', values: 1x20}
+      - {series: 'godwit_node_warning{job="godwit",instance="n2",warning="tokens-differ"}', values: 0x17 1x2}
+      - {series: 'godwit_node_warning{job="godwit",instance="n2",warning="restart-needed"}', values: 1x20}
       - {series: 'godwit_history_large{job="godwit",instance="n1"}', values: 1x20}
       - {series: 'godwit_history_large{job="godwit",instance="n2"}', values: 0x20}
     promql_expr_test:
@@ -234,6 +237,7 @@ tests:
           - {labels: '{alertname="GodwitReloadFailed",instance="n1"}', value: 1}
           - {labels: '{alertname="GodwitHostLimitsDiffer",instance="n1"}', value: 1}
           - {labels: '{alertname="GodwitHistoryLarge",instance="n1"}', value: 1}
+          - {labels: '{alertname="GodwitNodeWarns",instance="n1"}', value: 1}
 
   - name: an unreadable record is named once, until it is removed
     interval: 1m

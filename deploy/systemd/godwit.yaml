@@ -23,7 +23,6 @@ memory-budget: 256M
 # /etc/godwit/keys, credentials of S3 into /etc/godwit/environment, and say
 #name: n1
 #advertise: 10.0.0.1
-#join: ["10.0.0.1:7482", "10.0.0.2:7482", "10.0.0.3:7482"]
 #state-store: s3://state/godwit?endpoint=https://s3.example
 #api-addr: 0.0.0.0:7480
 #remote-addr: 0.0.0.0:7481

@@ -37,6 +37,8 @@ type Config struct {
 	RootsRespond func(context.Context) error
 	// Roots returns the file roots of a namespace. It is required with Teams.
 	Roots func(namespace string) []string
+	// ClusterID returns the id of the node's cluster. It may be nil.
+	ClusterID func() string
 	// Remotes is nil for a node that has none.
 	Remotes Remotes
 	// Syncs is nil for a node that has none.
@@ -191,7 +193,7 @@ func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []stri
 	}
 	if cfg.Teams != nil {
 		service(godwitv1connect.TeamServiceName, func() (string, http.Handler) {
-			return godwitv1connect.NewTeamServiceHandler(teamService{cfg.Teams, cfg.Roots, cfg.Tokens != nil}, options)
+			return godwitv1connect.NewTeamServiceHandler(teamService{cfg.Teams, cfg.Roots, cfg.Tokens != nil, cfg.ClusterID}, options)
 		})
 	}
 	serve("PUT "+ContentPath, func() http.Handler {

@@ -22,6 +22,7 @@ type teamService struct {
 	roots func(namespace string) []string
 	// authenticates is false for a node without authentication.
 	authenticates bool
+	clusterID     func() string
 }
 
 var _ godwitv1connect.TeamServiceHandler = teamService{}
@@ -46,6 +47,9 @@ func (t teamService) GetCaller(ctx context.Context, _ *connect.Request[pb.GetCal
 		Namespaces: selectable(access, snapshot),
 		Methods:    access.Methods(),
 		ExpireTime: record.Timestamp(access.Expires),
+	}
+	if t.clusterID != nil {
+		m.ClusterId = t.clusterID()
 	}
 	if slices.Contains(m.GetMethods(), "PlaceService/ListEntries") {
 		m.Roots = t.roots(access.Namespace)

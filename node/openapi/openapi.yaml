@@ -3301,6 +3301,9 @@ components:
     Caller:
       description: Caller describes the identity of a caller.
       properties:
+        clusterId:
+          description: The id of the cluster that has identified the caller, as in its events and its backups.
+          type: string
         expireTime:
           description: Absent if the credential does not expire.
           format: date-time
@@ -5566,8 +5569,13 @@ components:
           $ref: '#/components/schemas/NodeTransfers'
         version:
           type: string
+        warningDetails:
+          additionalProperties:
+            type: string
+          description: The cause and the remedy of each warning in a sentence for people, by its name. Absent for a node that does not respond or runs an earlier version.
+          type: object
         warnings:
-          description: 'What an operator should fix although the node keeps its work: "certificate", "reload-failed", "restart-needed", "hosts-differ", "roots-differ", "data-dir-full" or "history-large". The node''s log has the details.'
+          description: 'What an operator should fix although the node keeps its work: "certificate", "reload-failed", "restart-needed", "hosts-differ", "tokens-differ", "egress-differs", "commands-differ", "roots-differ", "all-drained", "new-cluster", "data-dir-full" or "history-large".'
           items:
             type: string
           type: array

@@ -42,6 +42,7 @@ type Meter struct {
 	reloaded    prometheus.Gauge
 	hostsDiffer prometheus.Gauge
 	history     prometheus.Gauge
+	warnings    *prometheus.GaugeVec
 	stateWrites *prometheus.CounterVec
 	members     *prometheus.GaugeVec
 	impaired    *prometheus.GaugeVec
@@ -90,6 +91,7 @@ func NewMeter(version string) *Meter {
 	m.reloaded.Set(1)
 	m.hostsDiffer = m.gauge("godwit_config_hosts_differ", "1 unless most members have the same limits of hosts as this node.").WithLabelValues()
 	m.history = m.gauge("godwit_history_large", "1 if ended transfers are about to fill the memory of the node.").WithLabelValues()
+	m.warnings = m.gauge("godwit_node_warning", "1 while the node has the warning.", "warning")
 	m.stateWrites = m.counter("godwit_state_writes_total", "Writes to the state store, by operation and result.", "op", "result")
 	m.storeTimes = m.histogram("godwit_state_write_seconds", "Duration of writes to the state store, by operation.", shortTimes, "op")
 	m.calls = m.histogram("godwit_api_seconds", "Duration of API calls, by method.", shortTimes, "method")
@@ -242,11 +244,16 @@ func (m *Meter) Certificate(overdue, expiry time.Time) {
 // Reloaded sets whether the last reload has succeeded.
 func (m *Meter) Reloaded(ok bool) { m.reloaded.Set(oneIf(ok)) }
 
-// HostsDiffer sets whether the node's limits of hosts differ from those of its cluster.
-func (m *Meter) HostsDiffer(differ bool) { m.hostsDiffer.Set(oneIf(differ)) }
-
-// HistoryLarge records whether the node keeps too many ended transfers.
-func (m *Meter) HistoryLarge(large bool) { m.history.Set(oneIf(large)) }
+// Warning sets whether the node has the warning of a name. Two warnings also have metrics of their own.
+func (m *Meter) Warning(name string, raised bool) {
+	m.warnings.WithLabelValues(name).Set(oneIf(raised))
+	switch name {
+	case "hosts-differ":
+		m.hostsDiffer.Set(oneIf(raised))
+	case "history-large":
+		m.history.Set(oneIf(raised))
+	}
+}
 
 // StateWrite implements [actors.Meter].
 func (m *Meter) StateWrite(op, result string, took time.Duration) {

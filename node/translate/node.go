@@ -43,6 +43,7 @@ func ToNode(n actors.NodeStatus) *pb.Node {
 	}
 	if n.Serves() {
 		m.Warnings = strings.Fields(n.Warnings)
+		m.WarningDetails = n.WarningDetails
 	}
 	return m
 }

@@ -31,6 +31,9 @@ func nodeTable(a *cli.App, w io.Writer, nodes []*pb.Node) {
 		if n.GetCause() != "" {
 			fmt.Fprintf(w, "%s: %s\n", cli.Printable(n.GetName()), cli.Printable(n.GetCause()))
 		}
+		for _, text := range nodeWarnings(a, n) {
+			fmt.Fprintf(w, "%s: %s\n", cli.Printable(n.GetName()), cli.Printable(text))
+		}
 	}
 }
 
@@ -77,6 +80,9 @@ func nodeDetails(w io.Writer, n *pb.Node) {
 
 // printNode prints the state of a node.
 func printNode(a *cli.App, n *pb.Node) error {
+	if text := n.GetWarningDetails()[allDrained]; text != "" {
+		a.Warn(text)
+	}
 	return a.Print(n, func(w io.Writer) {
 		fmt.Fprintf(w, "%s %s, %s\n", cli.Printable(n.GetName()), nodeStateText(n), nodeLoad(n))
 	})

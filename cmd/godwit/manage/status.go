@@ -43,11 +43,15 @@ command that dismisses it. The command starts and resumes nothing.`,
   godwit status --server http://127.0.0.1:7480 -o json`,
 		Args: cli.Arguments(0, 0),
 	}, func(ctx context.Context, s *session.Session, _ []string) error {
+		warnings, err := nodeRows(ctx, a, s)
+		if err != nil {
+			return err
+		}
 		rows, err := statusRows(ctx, a, s)
 		if err != nil {
 			return err
 		}
-		report := shortReport(rows)
+		report := shortReport(append(warnings, rows...))
 		panics.ForEach(ctx, session.MaxCalls, report.GetRows(), func(_ int, row *pb.StatusRow) { addPace(ctx, s, row) })
 		if report.Summary, err = s.Summary(ctx); err != nil {
 			return err

@@ -28,7 +28,7 @@ func (n *nodeFlags) add(cmd *cobra.Command) {
 	c.RemoteAddr = ""
 	c.GossipAddr = ""
 	fs.StringVar(&c.Advertise, "advertise", "", "`host` at which other nodes reach this node (default: the listen address)")
-	fs.StringSliceVar(&c.Join, "join", nil, "join the nodes at these gossip addresses, `host:port,…`; one reachable node is enough")
+	fs.StringSliceVar(&c.Join, "join", nil, "join the nodes at these gossip addresses, `host:port,…` (default: those that the state store names)")
 	fs.StringVar(&c.GossipKeyFile, "gossip-key-file", "", "`file` with the 32-byte key that encrypts gossip, the same on all nodes")
 	c.GossipProbeInterval = config.DefaultGossipProbeInterval
 	fs.Var(cli.DurationValue(&c.GossipProbeInterval), "gossip-probe-interval", "how often gossip probes another node")

@@ -32,11 +32,11 @@ func NewServe(a *cli.App) *cobra.Command {
 Flags take precedence over GODWIT_… variables, and those over the --config file. The keys of that file
 are the flag names; it also defines commands and notification channels.
 
-Nodes that --join each other form one service: any node accepts any request, and if a node dies the
-others resume its transfers. All nodes need the same --state-store and --secrets-key-file, and the
-same shared folders as --file-root.`,
+Nodes with the same --state-store form one service: any node accepts any request, and if a node dies
+the others resume its transfers. All nodes need the same --secrets-key-file, and the same shared
+folders as --file-root.`,
 		Example: `  godwit serve --file-root /srv/files
-  godwit serve --name n2 --join 10.0.0.1:7482 --advertise 10.0.0.2 \
+  godwit serve --name n2 --advertise 10.0.0.2 \
     --state-store 's3://state/godwit?endpoint=http://10.0.0.9:7070' --keys-dir certs/n2
   godwit serve --config /etc/godwit.yaml --api-addr 0.0.0.0:7480 \
     --api-token-file /etc/godwit.tokens --tls-cert cert.pem --tls-key key.pem`,
@@ -74,7 +74,7 @@ same shared folders as --file-root.`,
 	}
 	flags.add(cmd)
 	a.SetHelpLayout(cmd, nodeLayout("config data-dir file-root state-store api-addr keys-dir api-token-file tls-cert tls-key "+
-		"name join advertise slots host-connections limit-rate egress-allow"))
+		"name advertise slots host-connections limit-rate egress-allow"))
 	return cmd
 }
 

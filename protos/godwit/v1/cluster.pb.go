@@ -109,8 +109,12 @@ type Node struct {
 	// Why the node is impaired, or why calls to it fail, in a sentence for people. Absent otherwise.
 	Cause *string `protobuf:"bytes,13,opt,name=cause,proto3,oneof" json:"cause,omitempty"`
 	// What an operator should fix although the node keeps its work: "certificate", "reload-failed",
-	// "restart-needed", "hosts-differ", "roots-differ", "data-dir-full" or "history-large". The node's log has the details.
+	// "restart-needed", "hosts-differ", "tokens-differ", "egress-differs", "commands-differ", "roots-differ",
+	// "all-drained", "new-cluster", "data-dir-full" or "history-large".
 	Warnings []string `protobuf:"bytes,20,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The cause and the remedy of each warning in a sentence for people, by its name. Absent for a node that
+	// does not respond or runs an earlier version.
+	WarningDetails map[string]string `protobuf:"bytes,40,rep,name=warning_details,json=warningDetails,proto3" json:"warning_details,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The bytes per second that the node has moved for all namespaces over the last five seconds. A
 	// byte that is received and sent counts once. Absent for a node that does not respond.
 	Rate *int64 `protobuf:"varint,21,opt,name=rate,proto3,oneof" json:"rate,omitempty"`
@@ -248,6 +252,13 @@ func (x *Node) GetCause() string {
 func (x *Node) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
+	}
+	return nil
+}
+
+func (x *Node) GetWarningDetails() map[string]string {
+	if x != nil {
+		return x.WarningDetails
 	}
 	return nil
 }
@@ -1312,7 +1323,7 @@ var File_godwit_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17godwit/v1/cluster.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xd8\x05\n" +
+	"\x17godwit/v1/cluster.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xe9\x06\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12+\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x15.godwit.v1.Node.StateR\x05state\x12\x19\n" +
@@ -1332,11 +1343,15 @@ const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"impairment\x18\f \x01(\tH\x01R\n" +
 	"impairment\x88\x01\x01\x12\x19\n" +
 	"\x05cause\x18\r \x01(\tH\x02R\x05cause\x88\x01\x01\x12\x1a\n" +
-	"\bwarnings\x18\x14 \x03(\tR\bwarnings\x12\x17\n" +
+	"\bwarnings\x18\x14 \x03(\tR\bwarnings\x12L\n" +
+	"\x0fwarning_details\x18( \x03(\v2#.godwit.v1.Node.WarningDetailsEntryR\x0ewarningDetails\x12\x17\n" +
 	"\x04rate\x18\x15 \x01(\x03H\x03R\x04rate\x88\x01\x01\x129\n" +
 	"\frate_history\x18\x16 \x01(\v2\x16.godwit.v1.RateHistoryR\vrateHistory\x129\n" +
 	"\n" +
-	"state_time\x18\x17 \x01(\v2\x1a.google.protobuf.TimestampR\tstateTime\"N\n" +
+	"state_time\x18\x17 \x01(\v2\x1a.google.protobuf.TimestampR\tstateTime\x1aA\n" +
+	"\x13WarningDetailsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"N\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05ALIVE\x10\x01\x12\f\n" +
@@ -1442,7 +1457,7 @@ func file_godwit_v1_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_godwit_v1_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_godwit_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_godwit_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_godwit_v1_cluster_proto_goTypes = []any{
 	(Node_State)(0),               // 0: godwit.v1.Node.State
 	(*Node)(nil),                  // 1: godwit.v1.Node
@@ -1464,51 +1479,53 @@ var file_godwit_v1_cluster_proto_goTypes = []any{
 	(*ListHostsResponse)(nil),     // 17: godwit.v1.ListHostsResponse
 	(*Host)(nil),                  // 18: godwit.v1.Host
 	(*HostQueue)(nil),             // 19: godwit.v1.HostQueue
-	(*RateHistory)(nil),           // 20: godwit.v1.RateHistory
-	(*timestamppb.Timestamp)(nil), // 21: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 22: google.protobuf.Duration
-	(*HostLimits)(nil),            // 23: godwit.v1.HostLimits
+	nil,                           // 20: godwit.v1.Node.WarningDetailsEntry
+	(*RateHistory)(nil),           // 21: godwit.v1.RateHistory
+	(*timestamppb.Timestamp)(nil), // 22: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 23: google.protobuf.Duration
+	(*HostLimits)(nil),            // 24: godwit.v1.HostLimits
 }
 var file_godwit_v1_cluster_proto_depIdxs = []int32{
 	0,  // 0: godwit.v1.Node.state:type_name -> godwit.v1.Node.State
 	3,  // 1: godwit.v1.Node.transfers:type_name -> godwit.v1.NodeTransfers
 	2,  // 2: godwit.v1.Node.load:type_name -> godwit.v1.NodeLoad
-	20, // 3: godwit.v1.Node.rate_history:type_name -> godwit.v1.RateHistory
-	21, // 4: godwit.v1.Node.state_time:type_name -> google.protobuf.Timestamp
-	5,  // 5: godwit.v1.Link.budget:type_name -> godwit.v1.LinkBudget
-	6,  // 6: godwit.v1.Link.openings:type_name -> godwit.v1.LinkOpening
-	21, // 7: godwit.v1.LinkBudget.start_time:type_name -> google.protobuf.Timestamp
-	21, // 8: godwit.v1.LinkBudget.end_time:type_name -> google.protobuf.Timestamp
-	21, // 9: godwit.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	21, // 10: godwit.v1.LinkOpening.end_time:type_name -> google.protobuf.Timestamp
-	4,  // 11: godwit.v1.ListLinksResponse.links:type_name -> godwit.v1.Link
-	22, // 12: godwit.v1.OpenLinkRequest.duration:type_name -> google.protobuf.Duration
-	1,  // 13: godwit.v1.ListNodesResponse.nodes:type_name -> godwit.v1.Node
-	18, // 14: godwit.v1.ListHostsResponse.hosts:type_name -> godwit.v1.Host
-	23, // 15: godwit.v1.Host.stated:type_name -> godwit.v1.HostLimits
-	23, // 16: godwit.v1.Host.allowed:type_name -> godwit.v1.HostLimits
-	19, // 17: godwit.v1.Host.waiting:type_name -> godwit.v1.HostQueue
-	10, // 18: godwit.v1.ClusterService.ListNodes:input_type -> godwit.v1.ListNodesRequest
-	12, // 19: godwit.v1.ClusterService.GetNode:input_type -> godwit.v1.GetNodeRequest
-	13, // 20: godwit.v1.ClusterService.DrainNode:input_type -> godwit.v1.DrainNodeRequest
-	14, // 21: godwit.v1.ClusterService.CordonNode:input_type -> godwit.v1.CordonNodeRequest
-	15, // 22: godwit.v1.ClusterService.UncordonNode:input_type -> godwit.v1.UncordonNodeRequest
-	16, // 23: godwit.v1.ClusterService.ListHosts:input_type -> godwit.v1.ListHostsRequest
-	7,  // 24: godwit.v1.ClusterService.ListLinks:input_type -> godwit.v1.ListLinksRequest
-	9,  // 25: godwit.v1.ClusterService.OpenLink:input_type -> godwit.v1.OpenLinkRequest
-	11, // 26: godwit.v1.ClusterService.ListNodes:output_type -> godwit.v1.ListNodesResponse
-	1,  // 27: godwit.v1.ClusterService.GetNode:output_type -> godwit.v1.Node
-	1,  // 28: godwit.v1.ClusterService.DrainNode:output_type -> godwit.v1.Node
-	1,  // 29: godwit.v1.ClusterService.CordonNode:output_type -> godwit.v1.Node
-	1,  // 30: godwit.v1.ClusterService.UncordonNode:output_type -> godwit.v1.Node
-	17, // 31: godwit.v1.ClusterService.ListHosts:output_type -> godwit.v1.ListHostsResponse
-	8,  // 32: godwit.v1.ClusterService.ListLinks:output_type -> godwit.v1.ListLinksResponse
-	4,  // 33: godwit.v1.ClusterService.OpenLink:output_type -> godwit.v1.Link
-	26, // [26:34] is the sub-list for method output_type
-	18, // [18:26] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	20, // 3: godwit.v1.Node.warning_details:type_name -> godwit.v1.Node.WarningDetailsEntry
+	21, // 4: godwit.v1.Node.rate_history:type_name -> godwit.v1.RateHistory
+	22, // 5: godwit.v1.Node.state_time:type_name -> google.protobuf.Timestamp
+	5,  // 6: godwit.v1.Link.budget:type_name -> godwit.v1.LinkBudget
+	6,  // 7: godwit.v1.Link.openings:type_name -> godwit.v1.LinkOpening
+	22, // 8: godwit.v1.LinkBudget.start_time:type_name -> google.protobuf.Timestamp
+	22, // 9: godwit.v1.LinkBudget.end_time:type_name -> google.protobuf.Timestamp
+	22, // 10: godwit.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	22, // 11: godwit.v1.LinkOpening.end_time:type_name -> google.protobuf.Timestamp
+	4,  // 12: godwit.v1.ListLinksResponse.links:type_name -> godwit.v1.Link
+	23, // 13: godwit.v1.OpenLinkRequest.duration:type_name -> google.protobuf.Duration
+	1,  // 14: godwit.v1.ListNodesResponse.nodes:type_name -> godwit.v1.Node
+	18, // 15: godwit.v1.ListHostsResponse.hosts:type_name -> godwit.v1.Host
+	24, // 16: godwit.v1.Host.stated:type_name -> godwit.v1.HostLimits
+	24, // 17: godwit.v1.Host.allowed:type_name -> godwit.v1.HostLimits
+	19, // 18: godwit.v1.Host.waiting:type_name -> godwit.v1.HostQueue
+	10, // 19: godwit.v1.ClusterService.ListNodes:input_type -> godwit.v1.ListNodesRequest
+	12, // 20: godwit.v1.ClusterService.GetNode:input_type -> godwit.v1.GetNodeRequest
+	13, // 21: godwit.v1.ClusterService.DrainNode:input_type -> godwit.v1.DrainNodeRequest
+	14, // 22: godwit.v1.ClusterService.CordonNode:input_type -> godwit.v1.CordonNodeRequest
+	15, // 23: godwit.v1.ClusterService.UncordonNode:input_type -> godwit.v1.UncordonNodeRequest
+	16, // 24: godwit.v1.ClusterService.ListHosts:input_type -> godwit.v1.ListHostsRequest
+	7,  // 25: godwit.v1.ClusterService.ListLinks:input_type -> godwit.v1.ListLinksRequest
+	9,  // 26: godwit.v1.ClusterService.OpenLink:input_type -> godwit.v1.OpenLinkRequest
+	11, // 27: godwit.v1.ClusterService.ListNodes:output_type -> godwit.v1.ListNodesResponse
+	1,  // 28: godwit.v1.ClusterService.GetNode:output_type -> godwit.v1.Node
+	1,  // 29: godwit.v1.ClusterService.DrainNode:output_type -> godwit.v1.Node
+	1,  // 30: godwit.v1.ClusterService.CordonNode:output_type -> godwit.v1.Node
+	1,  // 31: godwit.v1.ClusterService.UncordonNode:output_type -> godwit.v1.Node
+	17, // 32: godwit.v1.ClusterService.ListHosts:output_type -> godwit.v1.ListHostsResponse
+	8,  // 33: godwit.v1.ClusterService.ListLinks:output_type -> godwit.v1.ListLinksResponse
+	4,  // 34: godwit.v1.ClusterService.OpenLink:output_type -> godwit.v1.Link
+	27, // [27:35] is the sub-list for method output_type
+	19, // [19:27] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_cluster_proto_init() }
@@ -1525,7 +1542,7 @@ func file_godwit_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_v1_cluster_proto_rawDesc), len(file_godwit_v1_cluster_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   19,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

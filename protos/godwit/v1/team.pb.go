@@ -357,7 +357,9 @@ type Caller struct {
 	// Absent if the credential does not expire.
 	ExpireTime *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
 	// The absolute paths of the namespace's file roots. Empty if the caller may not list files.
-	Roots         []string `protobuf:"bytes,7,rep,name=roots,proto3" json:"roots,omitempty"`
+	Roots []string `protobuf:"bytes,7,rep,name=roots,proto3" json:"roots,omitempty"`
+	// The id of the cluster that has identified the caller, as in its events and its backups.
+	ClusterId     string `protobuf:"bytes,8,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -439,6 +441,13 @@ func (x *Caller) GetRoots() []string {
 		return x.Roots
 	}
 	return nil
+}
+
+func (x *Caller) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
 }
 
 type GetCallerRequest struct {
@@ -1251,7 +1260,7 @@ const file_godwit_v1_team_proto_rawDesc = "" +
 	"\x05group\x18\x05 \x01(\tR\x05group\x12\x12\n" +
 	"\x04role\x18\x06 \x01(\tR\x04role\x12;\n" +
 	"\vcreate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"createTime\"\xdb\x01\n" +
+	"createTime\"\xfa\x01\n" +
 	"\x06Caller\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x1c\n" +
@@ -1262,7 +1271,9 @@ const file_godwit_v1_team_proto_rawDesc = "" +
 	"\amethods\x18\x05 \x03(\tR\amethods\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"expireTime\x12\x14\n" +
-	"\x05roots\x18\a \x03(\tR\x05roots\"\x12\n" +
+	"\x05roots\x18\a \x03(\tR\x05roots\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\b \x01(\tR\tclusterId\"\x12\n" +
 	"\x10GetCallerRequest\"L\n" +
 	"\x16CreateNamespaceRequest\x122\n" +
 	"\tnamespace\x18\x01 \x01(\v2\x14.godwit.v1.NamespaceR\tnamespace\")\n" +

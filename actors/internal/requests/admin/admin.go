@@ -38,6 +38,8 @@ type NodeStatus struct {
 	placement.Member
 	// Shards is the number of shards that the node owns; Running and Queued count its transfers.
 	Shards, Running, Queued int
+	// WarningDetails has the descriptions of the node's warnings by name, if the node responds.
+	WarningDetails map[string]string
 	// Load is the node's last reported load, or nil.
 	Load *placement.Load
 	// Rate is in bytes per second, and nil if the node does not respond. History has its past values.
@@ -88,6 +90,7 @@ func (a *Nodes) fillStatus(ctx context.Context, n *NodeStatus) {
 		n.Shards = int(st.GetShards())
 		n.Running = int(st.GetTransfers()[string(transfer.PhaseRunning)])
 		n.Queued = int(st.GetTransfers()[string(transfer.PhaseQueued)])
+		n.WarningDetails = st.GetWarnings()
 		n.Rate = new(int64)
 		for _, rate := range st.GetRates() {
 			*n.Rate += rate

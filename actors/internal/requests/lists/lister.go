@@ -36,6 +36,8 @@ type Config struct {
 	Throughput *Throughput
 	// Recent must be told about all writes of Records. It may be nil.
 	Recent *Recent
+	// Warnings returns the descriptions of the node's warnings by name. It may be nil.
+	Warnings func() map[string]string
 	// Timeout is how long a list waits for transfers that move between nodes.
 	Timeout time.Duration
 }

@@ -8,11 +8,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// ExplainOutage names the cause of server.stopping while the cluster lacks its state store. A node that waits
-// for the store does not respond, just like a node that has stopped, but no other node can help. The code stays,
+// ExplainOutage names the cause of server.stopping while all nodes are drained or lack the state store. A node
+// that waits for the store does not respond, just like a node that has stopped, but no other node can help. The code stays,
 // because released clients repeat a call after server.stopping and not after store.unavailable.
 func (rt *Router) ExplainOutage(err *errcode.Error) *errcode.Error {
-	if err.Code != errcode.ShuttingDown || rt.stopping.Load() || !rt.storeIsDown() {
+	if err.Code != errcode.ShuttingDown || rt.stopping.Load() {
 		return err
 	}
 	e := &errcode.Error{
@@ -20,8 +20,15 @@ func (rt *Router) ExplainOutage(err *errcode.Error) *errcode.Error {
 		Reason:  err.Reason,
 		Op:      err.Op,
 		Subject: err.Subject,
-		Message: "the state store is unavailable, so the nodes have suspended their work",
 		Err:     err,
+	}
+	switch t := rt.Topology(); {
+	case rt.storeIsDown():
+		e.Message = "the state store is unavailable, so the nodes have suspended their work"
+	case t != nil && len(placement.Eligible(t.Members)) == 0:
+		e.Message = "no node takes work, because all are draining; run 'godwit node uncordon " + rt.cfg.Node + "'"
+	default:
+		return err
 	}
 	if !errors.Is(err, record.ErrNotHere) {
 		e.Message += "; the outcome of the request is unknown, so check the current state"

@@ -40,6 +40,15 @@ groups:
           description: "Some nodes count {{ $value }} members that are alive and others fewer: the network between them is cut or leaky."
           runbook: docs/monitoring.md#godwitmembersdisagree
 
+      - alert: GodwitNodeWarns
+        expr: godwit_node_warning{warning=~"all-drained|new-cluster|tokens-differ|egress-differs|commands-differ|roots-differ"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has the warning {{ $labels.warning }}"
+          description: "Work stands still, or depends on the node that gets it. godwit node ls has the cause and the remedy."
+          runbook: docs/monitoring.md#godwitnodewarns
+
       - alert: GodwitStateWritesFail
         expr: |
           sum by (job) (rate(godwit_state_writes_total{result=~"error|unknown"}[5m]))

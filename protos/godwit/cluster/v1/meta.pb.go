@@ -62,7 +62,9 @@ type Meta struct {
 	// The names of the node's warnings, separated by spaces.
 	Warnings string `protobuf:"bytes,30,opt,name=warnings,proto3" json:"warnings,omitempty"`
 	// A hash of the node's limits of hosts.
-	HostLimits    uint32 `protobuf:"fixed32,31,opt,name=host_limits,json=hostLimits,proto3" json:"host_limits,omitempty"`
+	HostLimits uint32 `protobuf:"fixed32,31,opt,name=host_limits,json=hostLimits,proto3" json:"host_limits,omitempty"`
+	// Hashes that depend on the secrets key: of nothing, of the tokens, of the egress rules and of the commands.
+	Settings      []uint32 `protobuf:"fixed32,32,rep,packed,name=settings,proto3" json:"settings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -228,6 +230,13 @@ func (x *Meta) GetHostLimits() uint32 {
 		return x.HostLimits
 	}
 	return 0
+}
+
+func (x *Meta) GetSettings() []uint32 {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
 }
 
 // Note is a direct message from one node to another.
@@ -614,7 +623,7 @@ var File_godwit_cluster_v1_meta_proto protoreflect.FileDescriptor
 
 const file_godwit_cluster_v1_meta_proto_rawDesc = "" +
 	"\n" +
-	"\x1cgodwit/cluster/v1/meta.proto\x12\x11godwit.cluster.v1\"\x97\x04\n" +
+	"\x1cgodwit/cluster/v1/meta.proto\x12\x11godwit.cluster.v1\"\xb3\x04\n" +
 	"\x04Meta\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\tR\vincarnation\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x19\n" +
@@ -640,7 +649,8 @@ const file_godwit_cluster_v1_meta_proto_rawDesc = "" +
 	"\x05cause\x18\x14 \x01(\tR\x05cause\x12\x1a\n" +
 	"\bwarnings\x18\x1e \x01(\tR\bwarnings\x12\x1f\n" +
 	"\vhost_limits\x18\x1f \x01(\aR\n" +
-	"hostLimits\"Y\n" +
+	"hostLimits\x12\x1a\n" +
+	"\bsettings\x18  \x03(\aR\bsettings\"Y\n" +
 	"\x04Note\x12\x1a\n" +
 	"\aleaving\x18\x01 \x01(\tH\x00R\aleaving\x12-\n" +
 	"\x04load\x18\x02 \x01(\v2\x17.godwit.cluster.v1.LoadH\x00R\x04loadB\x06\n" +

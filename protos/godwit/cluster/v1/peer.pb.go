@@ -1865,7 +1865,9 @@ type StatusResult struct {
 	Rates map[string]int64 `protobuf:"bytes,21,rep,name=rates,proto3" json:"rates,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// Some counts come from cached summaries of ended records, which have not yet been checked
 	// against the records themselves.
-	Unverified    bool `protobuf:"varint,20,opt,name=unverified,proto3" json:"unverified,omitempty"`
+	Unverified bool `protobuf:"varint,20,opt,name=unverified,proto3" json:"unverified,omitempty"`
+	// The descriptions of the node's warnings, by name.
+	Warnings      map[string]string `protobuf:"bytes,40,rep,name=warnings,proto3" json:"warnings,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1947,6 +1949,13 @@ func (x *StatusResult) GetUnverified() bool {
 		return x.Unverified
 	}
 	return false
+}
+
+func (x *StatusResult) GetWarnings() map[string]string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 // RatesCall reports what nodes have moved.
@@ -4022,7 +4031,7 @@ type HostDemand_Claim struct {
 
 func (x *HostDemand_Claim) Reset() {
 	*x = HostDemand_Claim{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[62]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4034,7 +4043,7 @@ func (x *HostDemand_Claim) String() string {
 func (*HostDemand_Claim) ProtoMessage() {}
 
 func (x *HostDemand_Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[62]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4089,7 +4098,7 @@ type HostsResult_Waiting struct {
 
 func (x *HostsResult_Waiting) Reset() {
 	*x = HostsResult_Waiting{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[65]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4101,7 +4110,7 @@ func (x *HostsResult_Waiting) String() string {
 func (*HostsResult_Waiting) ProtoMessage() {}
 
 func (x *HostsResult_Waiting) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[65]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4154,7 +4163,7 @@ type HostsResult_Host struct {
 
 func (x *HostsResult_Host) Reset() {
 	*x = HostsResult_Host{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[66]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4166,7 +4175,7 @@ func (x *HostsResult_Host) String() string {
 func (*HostsResult_Host) ProtoMessage() {}
 
 func (x *HostsResult_Host) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[66]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4401,7 +4410,7 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\fOwnersResult\"*\n" +
 	"\n" +
 	"StatusCall\x12\x1c\n" +
-	"\tnamespace\x18\x01 \x01(\tR\tnamespace\"\x96\x04\n" +
+	"\tnamespace\x18\x01 \x01(\tR\tnamespace\"\x9e\x05\n" +
 	"\fStatusResult\x12\x16\n" +
 	"\x06shards\x18\x01 \x01(\x05R\x06shards\x12L\n" +
 	"\ttransfers\x18\x04 \x03(\v2..godwit.cluster.v1.StatusResult.TransfersEntryR\ttransfers\x12L\n" +
@@ -4411,7 +4420,8 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x05rates\x18\x15 \x03(\v2*.godwit.cluster.v1.StatusResult.RatesEntryR\x05rates\x12\x1e\n" +
 	"\n" +
 	"unverified\x18\x14 \x01(\bR\n" +
-	"unverified\x1a<\n" +
+	"unverified\x12I\n" +
+	"\bwarnings\x18( \x03(\v2-.godwit.cluster.v1.StatusResult.WarningsEntryR\bwarnings\x1a<\n" +
 	"\x0eTransfersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\x1a<\n" +
@@ -4421,7 +4431,10 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"RatesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\x02\x10\x03J\x04\b\x03\x10\x04\"^\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a;\n" +
+	"\rWarningsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x02\x10\x03J\x04\b\x03\x10\x04\"^\n" +
 	"\tRatesCall\x127\n" +
 	"\areports\x18\x01 \x03(\v2\x1d.godwit.cluster.v1.RateReportR\areports\x12\x18\n" +
 	"\aforward\x18\x02 \x01(\bR\aforward\"\xd1\x01\n" +
@@ -4627,7 +4640,7 @@ func file_godwit_cluster_v1_peer_proto_rawDescGZIP() []byte {
 	return file_godwit_cluster_v1_peer_proto_rawDescData
 }
 
-var file_godwit_cluster_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
+var file_godwit_cluster_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
 var file_godwit_cluster_v1_peer_proto_goTypes = []any{
 	(*CreateCall)(nil),            // 0: godwit.cluster.v1.CreateCall
 	(*CommandCall)(nil),           // 1: godwit.cluster.v1.CommandCall
@@ -4690,22 +4703,23 @@ var file_godwit_cluster_v1_peer_proto_goTypes = []any{
 	nil,                           // 58: godwit.cluster.v1.StatusResult.TransfersEntry
 	nil,                           // 59: godwit.cluster.v1.StatusResult.AttentionEntry
 	nil,                           // 60: godwit.cluster.v1.StatusResult.RatesEntry
-	nil,                           // 61: godwit.cluster.v1.RateReport.RatesEntry
-	(*HostDemand_Claim)(nil),      // 62: godwit.cluster.v1.HostDemand.Claim
-	nil,                           // 63: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
-	nil,                           // 64: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
-	(*HostsResult_Waiting)(nil),   // 65: godwit.cluster.v1.HostsResult.Waiting
-	(*HostsResult_Host)(nil),      // 66: godwit.cluster.v1.HostsResult.Host
-	(*v1.Transfer)(nil),           // 67: godwit.record.v1.Transfer
-	(*v1.Pin)(nil),                // 68: godwit.record.v1.Pin
-	(*timestamppb.Timestamp)(nil), // 69: google.protobuf.Timestamp
-	(*v1.Error)(nil),              // 70: godwit.record.v1.Error
-	(*v1.CompletionGroup)(nil),    // 71: godwit.record.v1.CompletionGroup
-	(*v1.Task)(nil),               // 72: godwit.record.v1.Task
-	(*v1.Group)(nil),              // 73: godwit.record.v1.Group
+	nil,                           // 61: godwit.cluster.v1.StatusResult.WarningsEntry
+	nil,                           // 62: godwit.cluster.v1.RateReport.RatesEntry
+	(*HostDemand_Claim)(nil),      // 63: godwit.cluster.v1.HostDemand.Claim
+	nil,                           // 64: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
+	nil,                           // 65: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
+	(*HostsResult_Waiting)(nil),   // 66: godwit.cluster.v1.HostsResult.Waiting
+	(*HostsResult_Host)(nil),      // 67: godwit.cluster.v1.HostsResult.Host
+	(*v1.Transfer)(nil),           // 68: godwit.record.v1.Transfer
+	(*v1.Pin)(nil),                // 69: godwit.record.v1.Pin
+	(*timestamppb.Timestamp)(nil), // 70: google.protobuf.Timestamp
+	(*v1.Error)(nil),              // 71: godwit.record.v1.Error
+	(*v1.CompletionGroup)(nil),    // 72: godwit.record.v1.CompletionGroup
+	(*v1.Task)(nil),               // 73: godwit.record.v1.Task
+	(*v1.Group)(nil),              // 74: godwit.record.v1.Group
 }
 var file_godwit_cluster_v1_peer_proto_depIdxs = []int32{
-	67, // 0: godwit.cluster.v1.CreateCall.transfer:type_name -> godwit.record.v1.Transfer
+	68, // 0: godwit.cluster.v1.CreateCall.transfer:type_name -> godwit.record.v1.Transfer
 	2,  // 1: godwit.cluster.v1.CommandCall.start:type_name -> godwit.cluster.v1.Start
 	3,  // 2: godwit.cluster.v1.CommandCall.pause:type_name -> godwit.cluster.v1.Pause
 	4,  // 3: godwit.cluster.v1.CommandCall.resume:type_name -> godwit.cluster.v1.Resume
@@ -4715,53 +4729,54 @@ var file_godwit_cluster_v1_peer_proto_depIdxs = []int32{
 	6,  // 7: godwit.cluster.v1.CommandCall.acknowledge:type_name -> godwit.cluster.v1.Acknowledge
 	7,  // 8: godwit.cluster.v1.CommandCall.delete:type_name -> godwit.cluster.v1.Delete
 	8,  // 9: godwit.cluster.v1.CommandCall.supply:type_name -> godwit.cluster.v1.Supply
-	68, // 10: godwit.cluster.v1.Supply.pin:type_name -> godwit.record.v1.Pin
-	69, // 11: godwit.cluster.v1.Update.start_time:type_name -> google.protobuf.Timestamp
+	69, // 10: godwit.cluster.v1.Supply.pin:type_name -> godwit.record.v1.Pin
+	70, // 11: godwit.cluster.v1.Update.start_time:type_name -> google.protobuf.Timestamp
 	16, // 12: godwit.cluster.v1.Result.snapshot:type_name -> godwit.cluster.v1.Snapshot
-	70, // 13: godwit.cluster.v1.Result.error:type_name -> godwit.record.v1.Error
-	67, // 14: godwit.cluster.v1.Snapshot.transfer:type_name -> godwit.record.v1.Transfer
+	71, // 13: godwit.cluster.v1.Result.error:type_name -> godwit.record.v1.Error
+	68, // 14: godwit.cluster.v1.Snapshot.transfer:type_name -> godwit.record.v1.Transfer
 	17, // 15: godwit.cluster.v1.Snapshot.ranges:type_name -> godwit.cluster.v1.Range
 	57, // 16: godwit.cluster.v1.ListCall.labels:type_name -> godwit.cluster.v1.ListCall.LabelsEntry
 	16, // 17: godwit.cluster.v1.ListResult.transfers:type_name -> godwit.cluster.v1.Snapshot
-	70, // 18: godwit.cluster.v1.ListResult.error:type_name -> godwit.record.v1.Error
+	71, // 18: godwit.cluster.v1.ListResult.error:type_name -> godwit.record.v1.Error
 	16, // 19: godwit.cluster.v1.FollowResult.transfers:type_name -> godwit.cluster.v1.Snapshot
 	58, // 20: godwit.cluster.v1.StatusResult.transfers:type_name -> godwit.cluster.v1.StatusResult.TransfersEntry
 	59, // 21: godwit.cluster.v1.StatusResult.attention:type_name -> godwit.cluster.v1.StatusResult.AttentionEntry
 	60, // 22: godwit.cluster.v1.StatusResult.rates:type_name -> godwit.cluster.v1.StatusResult.RatesEntry
-	27, // 23: godwit.cluster.v1.RatesCall.reports:type_name -> godwit.cluster.v1.RateReport
-	69, // 24: godwit.cluster.v1.RateReport.end_time:type_name -> google.protobuf.Timestamp
-	61, // 25: godwit.cluster.v1.RateReport.rates:type_name -> godwit.cluster.v1.RateReport.RatesEntry
-	31, // 26: godwit.cluster.v1.HostLimitCall.demands:type_name -> godwit.cluster.v1.HostDemand
-	69, // 27: godwit.cluster.v1.HostDemand.busy_until:type_name -> google.protobuf.Timestamp
-	62, // 28: godwit.cluster.v1.HostDemand.claims:type_name -> godwit.cluster.v1.HostDemand.Claim
-	63, // 29: godwit.cluster.v1.HostDemand.logins_busy_until:type_name -> godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
-	32, // 30: godwit.cluster.v1.HostDemand.stated:type_name -> godwit.cluster.v1.HostLimits
-	33, // 31: godwit.cluster.v1.HostDemand.warnings:type_name -> godwit.cluster.v1.HostWarning
-	32, // 32: godwit.cluster.v1.HostWarning.learned:type_name -> godwit.cluster.v1.HostLimits
-	35, // 33: godwit.cluster.v1.HostLimitResult.leases:type_name -> godwit.cluster.v1.HostLease
-	69, // 34: godwit.cluster.v1.HostLease.busy_until:type_name -> google.protobuf.Timestamp
-	64, // 35: godwit.cluster.v1.HostLease.logins_busy_until:type_name -> godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
-	32, // 36: godwit.cluster.v1.HostLease.stated:type_name -> godwit.cluster.v1.HostLimits
-	33, // 37: godwit.cluster.v1.HostLease.warnings:type_name -> godwit.cluster.v1.HostWarning
-	66, // 38: godwit.cluster.v1.HostsResult.hosts:type_name -> godwit.cluster.v1.HostsResult.Host
-	70, // 39: godwit.cluster.v1.EntityResult.error:type_name -> godwit.record.v1.Error
-	44, // 40: godwit.cluster.v1.CensusResult.members:type_name -> godwit.cluster.v1.Member
-	69, // 41: godwit.cluster.v1.Member.created:type_name -> google.protobuf.Timestamp
-	69, // 42: godwit.cluster.v1.Member.not_before:type_name -> google.protobuf.Timestamp
-	71, // 43: godwit.cluster.v1.CompletionState.group:type_name -> godwit.record.v1.CompletionGroup
-	72, // 44: godwit.cluster.v1.TaskState.task:type_name -> godwit.record.v1.Task
-	73, // 45: godwit.cluster.v1.GroupState.group:type_name -> godwit.record.v1.Group
-	51, // 46: godwit.cluster.v1.GroupChange.move:type_name -> godwit.cluster.v1.Move
-	69, // 47: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
-	69, // 48: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
-	32, // 49: godwit.cluster.v1.HostsResult.Host.stated:type_name -> godwit.cluster.v1.HostLimits
-	32, // 50: godwit.cluster.v1.HostsResult.Host.allowed:type_name -> godwit.cluster.v1.HostLimits
-	65, // 51: godwit.cluster.v1.HostsResult.Host.waiting:type_name -> godwit.cluster.v1.HostsResult.Waiting
-	52, // [52:52] is the sub-list for method output_type
-	52, // [52:52] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	61, // 23: godwit.cluster.v1.StatusResult.warnings:type_name -> godwit.cluster.v1.StatusResult.WarningsEntry
+	27, // 24: godwit.cluster.v1.RatesCall.reports:type_name -> godwit.cluster.v1.RateReport
+	70, // 25: godwit.cluster.v1.RateReport.end_time:type_name -> google.protobuf.Timestamp
+	62, // 26: godwit.cluster.v1.RateReport.rates:type_name -> godwit.cluster.v1.RateReport.RatesEntry
+	31, // 27: godwit.cluster.v1.HostLimitCall.demands:type_name -> godwit.cluster.v1.HostDemand
+	70, // 28: godwit.cluster.v1.HostDemand.busy_until:type_name -> google.protobuf.Timestamp
+	63, // 29: godwit.cluster.v1.HostDemand.claims:type_name -> godwit.cluster.v1.HostDemand.Claim
+	64, // 30: godwit.cluster.v1.HostDemand.logins_busy_until:type_name -> godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
+	32, // 31: godwit.cluster.v1.HostDemand.stated:type_name -> godwit.cluster.v1.HostLimits
+	33, // 32: godwit.cluster.v1.HostDemand.warnings:type_name -> godwit.cluster.v1.HostWarning
+	32, // 33: godwit.cluster.v1.HostWarning.learned:type_name -> godwit.cluster.v1.HostLimits
+	35, // 34: godwit.cluster.v1.HostLimitResult.leases:type_name -> godwit.cluster.v1.HostLease
+	70, // 35: godwit.cluster.v1.HostLease.busy_until:type_name -> google.protobuf.Timestamp
+	65, // 36: godwit.cluster.v1.HostLease.logins_busy_until:type_name -> godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
+	32, // 37: godwit.cluster.v1.HostLease.stated:type_name -> godwit.cluster.v1.HostLimits
+	33, // 38: godwit.cluster.v1.HostLease.warnings:type_name -> godwit.cluster.v1.HostWarning
+	67, // 39: godwit.cluster.v1.HostsResult.hosts:type_name -> godwit.cluster.v1.HostsResult.Host
+	71, // 40: godwit.cluster.v1.EntityResult.error:type_name -> godwit.record.v1.Error
+	44, // 41: godwit.cluster.v1.CensusResult.members:type_name -> godwit.cluster.v1.Member
+	70, // 42: godwit.cluster.v1.Member.created:type_name -> google.protobuf.Timestamp
+	70, // 43: godwit.cluster.v1.Member.not_before:type_name -> google.protobuf.Timestamp
+	72, // 44: godwit.cluster.v1.CompletionState.group:type_name -> godwit.record.v1.CompletionGroup
+	73, // 45: godwit.cluster.v1.TaskState.task:type_name -> godwit.record.v1.Task
+	74, // 46: godwit.cluster.v1.GroupState.group:type_name -> godwit.record.v1.Group
+	51, // 47: godwit.cluster.v1.GroupChange.move:type_name -> godwit.cluster.v1.Move
+	70, // 48: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
+	70, // 49: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
+	32, // 50: godwit.cluster.v1.HostsResult.Host.stated:type_name -> godwit.cluster.v1.HostLimits
+	32, // 51: godwit.cluster.v1.HostsResult.Host.allowed:type_name -> godwit.cluster.v1.HostLimits
+	66, // 52: godwit.cluster.v1.HostsResult.Host.waiting:type_name -> godwit.cluster.v1.HostsResult.Waiting
+	53, // [53:53] is the sub-list for method output_type
+	53, // [53:53] is the sub-list for method input_type
+	53, // [53:53] is the sub-list for extension type_name
+	53, // [53:53] is the sub-list for extension extendee
+	0,  // [0:53] is the sub-list for field type_name
 }
 
 func init() { file_godwit_cluster_v1_peer_proto_init() }
@@ -4788,7 +4803,7 @@ func file_godwit_cluster_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_cluster_v1_peer_proto_rawDesc), len(file_godwit_cluster_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   67,
+			NumMessages:   68,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,126 @@
+package node
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"godwit/actors"
+	"godwit/cluster/placement"
+	"godwit/node/config"
+)
+
+// The indexes of [placement.Settings]. They are part of the protocol between nodes.
+const (
+	settingKey = iota
+	settingTokens
+	settingEgress
+	settingCommands
+)
+
+// sharedSetting is something that all nodes should have in common. A node runs although its value differs.
+type sharedSetting struct {
+	warning, check string
+	// keys names the settings, and effect says what a difference causes.
+	keys, effect string
+	// hash returns 0 if the member's value is unknown.
+	hash func(*actors.Member) uint32
+}
+
+func sharedSettings() []sharedSetting {
+	at := func(i int) func(*actors.Member) uint32 {
+		return func(m *actors.Member) uint32 { return m.Settings[i] }
+	}
+	hosts := func(m *actors.Member) uint32 { return m.HostLimits }
+	return []sharedSetting{
+		{warnHosts, "hosts", "hosts, host-connections or request-rate", "a limit may be exceeded", hosts},
+		{warnTokens, "tokens", "the tokens in api-token-file or the issuers", "one node accepts callers that another refuses", at(settingTokens)},
+		{warnEgress, "egress", "the networks in egress-allow", "work fails on some nodes", at(settingEgress)},
+		{warnCommands, "commands", "the commands or channels", "a task depends on the node that runs it", at(settingCommands)},
+	}
+}
+
+// compare returns the names of the members whose value differs from that of self, and how many have the same value.
+func (s sharedSetting) compare(self *actors.Member, others []actors.Member) (different []string, same int) {
+	for _, other := range others {
+		// While the secrets key is being changed, equal values have different hashes.
+		if other.Settings[settingKey] != self.Settings[settingKey] {
+			other.Settings = placement.Settings{}
+		}
+		switch s.hash(&other) {
+		case 0:
+		case s.hash(self):
+			same++
+		default:
+			different = append(different, other.Name)
+		}
+	}
+	return different, same
+}
+
+func (s sharedSetting) differsFrom(nodes []string) error {
+	return fmt.Errorf("%s differ from those of %s, so %s: give all nodes the same values", s.keys, strings.Join(nodes, ", "), s.effect)
+}
+
+// settings returns the hashes that nodes compare. They depend on the secrets key, so that nobody who reads
+// them can test guesses of a token. The order of values does not matter.
+func (n *Node) settings() placement.Settings {
+	key := n.sealer.SigningKeys()[0]
+	hash := func(values []string) uint32 {
+		slices.Sort(values)
+		mac := hmac.New(sha256.New, key)
+		fmt.Fprintf(mac, "godwit settings %q", slices.Compact(values))
+		return binary.BigEndian.Uint32(mac.Sum(nil))
+	}
+	tokens := slices.Collect(maps.Keys(n.cfg.Issuers))
+	if n.tokens != nil {
+		for _, grant := range n.tokens.Grants() {
+			tokens = append(tokens, fmt.Sprint(grant.Source))
+		}
+	}
+	var networks []string
+	prefixes, _ := config.ParsePrefixes(n.cfg.EgressAllow) // the configuration is valid
+	for _, prefix := range prefixes {
+		networks = append(networks, prefix.String())
+	}
+	// The environment of a command and the URL of a channel may be meant for one machine.
+	commands := slices.Collect(maps.Keys(n.cfg.Channels))
+	for name, command := range n.cfg.Commands {
+		commands = append(commands, fmt.Sprintf("%s %q", name, command.Argv))
+	}
+	return placement.Settings{
+		settingKey:      hash(nil),
+		settingTokens:   hash(tokens),
+		settingEgress:   hash(networks),
+		settingCommands: hash(commands),
+	}
+}
+
+// warnOfMembers warns of each setting that this node does not share with most members, and if no member takes
+// work. The caller holds m.mu.
+func (m *member) warnOfMembers() {
+	n := m.node
+	self := m.gossiped.Member(n.cfg.Name)
+	if self == nil {
+		return
+	}
+	others := m.gossiped.Others(n.cfg.Name)
+	for _, setting := range sharedSettings() {
+		var err error
+		if different, same := setting.compare(self, others); len(different) > same {
+			err = setting.differsFrom(different)
+		}
+		n.warn(setting.warning, err)
+	}
+	// A node that is stopping also announces that it drains, so only the role of this one counts.
+	excused := m.self.Role.Draining || m.self.Role.Cordoned
+	var err error
+	if excused && !slices.ContainsFunc(others, func(other actors.Member) bool { return !other.Draining && !other.Cordoned }) {
+		err = fmt.Errorf("all nodes that run are drained or cordoned, so no work starts: run 'godwit node uncordon %s'", n.cfg.Name)
+	}
+	n.warn(warnDrained, err)
+}
