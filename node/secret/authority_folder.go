@@ -121,6 +121,32 @@ func readShared(dir, name string) ([]byte, error) {
 	return data, nil
 }
 
+// ChangedCopies returns the tokens and keys in the folders of nodes that differ from their originals in dir,
+// and are newer. Such an original has probably been retired.
+func ChangedCopies(dir string) (paths []string) {
+	certificates, _ := fs.Glob(os.DirFS(dir), "*/"+NodeCert)
+	for _, name := range []string{GossipKey, SecretsKey, TokenFile} {
+		original, written := readWithTime(filepath.Join(dir, name))
+		for _, certificate := range certificates {
+			path := filepath.Join(dir, filepath.Dir(certificate), name)
+			if data, changed := readWithTime(path); original != "" && data != original && changed.After(written) {
+				paths = append(paths, path)
+			}
+		}
+	}
+	return paths
+}
+
+// readWithTime returns the content and the modification time of a file, or zero values.
+func readWithTime(path string) (string, time.Time) {
+	data, err := os.ReadFile(path)
+	info, statErr := os.Stat(path)
+	if err != nil || statErr != nil {
+		return "", time.Time{}
+	}
+	return string(data), info.ModTime()
+}
+
 // sharedKey returns a new key in the form that nodes read.
 func sharedKey() []byte {
 	key := make([]byte, sharedKeySize)

@@ -79,6 +79,8 @@ func DescribeKey(key string) string {
 
 // Report is the result of Check.
 type Report struct {
+	// Store is the URL of the state store, without secrets.
+	Store string `json:"store"`
 	// Records are counted by kind: transfers, completion groups, groups, tasks, syncs and
 	// nodes.
 	Records  map[string]int `json:"records"`

@@ -60,6 +60,8 @@ type Trailer struct {
 type Summary struct {
 	Header
 	Trailer
+	// Store is the URL of the state store that was read or written, without secrets.
+	Store string `json:"store"`
 	// Access is nil after an export.
 	*Access
 	// WrongKeys means that the configured secrets keys open nothing that an import has restored.

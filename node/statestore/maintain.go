@@ -70,6 +70,7 @@ func OpenError(err error) error {
 func Export(ctx context.Context, cfg config.Config, w io.Writer) (out Summary, err error) {
 	err = withRecords(cfg, false, func(cfg config.Config, at config.StateStore, records storage.RecordStore) error {
 		out, err = ExportRecords(ctx, records, at.Pages(records), cfg.Version, w)
+		out.Store = at.Redacted()
 		return err
 	})
 	return out, err
@@ -86,6 +87,7 @@ func Import(ctx context.Context, cfg config.Config, r io.ReadSeeker, replace boo
 		if err != nil {
 			return err
 		}
+		out.Store = at.Redacted()
 		if sealer, _ := sealerIfAny(cfg); sealer != nil { // an import needs no key
 			err := CheckKeys(ctx, records, sealer)
 			out.WrongKeys = err != nil && storage.KindOf(err) == ""
@@ -142,6 +144,7 @@ func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unc
 			return err
 		}
 		out, err = CheckRecords(ctx, check)
+		out.Store = at.Redacted()
 		if guess.unread > 0 {
 			out.Findings = append(out.Findings, Finding{
 				Severity: SeverityWarning,

@@ -6,7 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"net"
-	"slices"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -72,12 +72,18 @@ func newCertsNode(a *cli.App) *cobra.Command {
 years and signed by the CA from 'godwit certs init DIR'. Each HOST is a DNS name or an address at
 which nodes and clients reach the node; the default is NAME. Loopback addresses are always included.
 
-To renew a certificate, move the node's folder away, run this command again, copy the new folder to
-the node and send the node SIGHUP.`,
+The token and the keys are copies of those in DIR, so when you change one on the nodes, change it in DIR too.
+
+To renew a certificate, move the node's folder away, run this command again, copy node.pem and node.key
+to the node and send the node SIGHUP.`,
 		Example: `  godwit certs node certs n1=10.0.0.1,n1.example.com n2=10.0.0.2 n3=10.0.0.3
   godwit certs node certs n1 n2 n3`,
 		Args: cli.Arguments(2, -1),
 		RunE: func(_ *cobra.Command, args []string) error {
+			for _, path := range secret.ChangedCopies(args[0]) {
+				original := filepath.Join(args[0], filepath.Base(path))
+				a.Warn(fmt.Sprintf("%s was changed after %s, of which new nodes get a copy; if that is retired, replace it and the new copies", path, original))
+			}
 			var all []secret.Bundle
 			for _, arg := range args[1:] {
 				name, list, _ := strings.Cut(arg, "=")
@@ -130,28 +136,14 @@ certificate.`,
 	return cmd
 }
 
-// serveCommands returns the commands that start the nodes. If each node has a host of its own,
-// they join each other.
+// serveCommands returns the commands that start the nodes.
 func serveCommands(all []secret.Bundle) []string {
 	lines := []string{"Copy each folder to its node, readable only by the user that runs godwit. Then start the nodes, adding --state-store:"}
-	var seeds []string
 	for _, m := range all {
-		if seed := net.JoinHostPort(m.Hosts[0], gossipPort); !slices.Contains(seeds, seed) {
-			seeds = append(seeds, seed)
-		}
-	}
-	for _, m := range all {
-		command := serveCommand(m)
-		if len(seeds) == len(all) && len(all) > 1 {
-			command = append(command, "--join", strings.Join(seeds, ","))
-		}
-		lines = append(lines, "  "+cli.QuoteAll(command))
+		lines = append(lines, "  "+cli.QuoteAll(serveCommand(m)))
 	}
 	return lines
 }
-
-// gossipPort is the port in config.DefaultGossipAddr.
-var _, gossipPort, _ = net.SplitHostPort(config.DefaultGossipAddr)
 
 // wildcardAddr returns the default address of a listener with the host 0.0.0.0.
 func wildcardAddr(addr string) string {

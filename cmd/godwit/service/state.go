@@ -38,7 +38,7 @@ Secrets stay encrypted, so back up the secrets key too, in a separate place.`,
   godwit state export - --state-store 's3://state/godwit?endpoint=http://127.0.0.1:7070' | zstd > backup.tar.zst`,
 		Args: cli.Arguments(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cfg, err := flags.config(a, cmd.Flags())
+			cfg, err := flags.storeConfig(a, cmd)
 			if err != nil {
 				return err
 			}
@@ -241,6 +241,7 @@ func printSummary(a *cli.App, s statestore.Summary, path, what string) error {
 	}
 	fmt.Fprintf(w, "%s of cluster %s %s, as of %s, SHA-256 %s\n", cli.Counted(int(s.Records), "record", "records"),
 		cli.Printable(s.ClusterID), what, s.Time.Format(time.RFC3339), cli.Printable(s.SHA256))
+	fmt.Fprintf(w, "state store: %s\n", cli.Printable(s.Store))
 	if s.Access != nil {
 		printAccess(w, s.Access)
 	}

@@ -40,7 +40,7 @@ The exit code is 1 if a record is damaged or refers to a missing record.`,
 			if unclaimed && !repair {
 				return cli.Usagef("--unclaimed needs --repair")
 			}
-			cfg, err := flags.config(a, cmd.Flags())
+			cfg, err := flags.storeConfig(a, cmd)
 			if err != nil {
 				return err
 			}
@@ -73,6 +73,7 @@ func printCheck(a *cli.App, r statestore.Report) error {
 }
 
 func writeCheck(a *cli.App, w io.Writer, r statestore.Report) {
+	fmt.Fprintf(w, "state store: %s\n", cli.Printable(r.Store))
 	writeFindings(a, w, r.Findings)
 	writeFormats(w, r.Formats)
 	var counts []string

@@ -26,7 +26,7 @@ removed. Keep the old key for as long as you keep older backups.`,
   godwit state rekey --state-store 's3://state/godwit?endpoint=http://127.0.0.1:7070' --secrets-key-file secrets.key`,
 		Args: cli.Arguments(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, err := flags.config(a, cmd.Flags())
+			cfg, err := flags.storeConfig(a, cmd)
 			if err != nil {
 				return err
 			}
