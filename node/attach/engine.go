@@ -57,7 +57,7 @@ func (e engine) create(ctx context.Context, spec *request.Spec, replace bool, do
 	first := !e.registry.hasOtherWorker(c, spec.ID)
 	if !first {
 		there, err := e.Get(ctx, spec.ID)
-		first = err != nil || (replace && !isActive(there) && !c.namesOtherServer(&there.State.Spec))
+		first = err != nil || (((replace && !isActive(there)) || hasLapsed(there.State.Err)) && !c.namesOtherServer(&there.State.Spec))
 	}
 	added := first && e.registry.assign(c, spec.ID, true)
 	err := do()
@@ -97,7 +97,8 @@ func (e engine) Command(ctx context.Context, id string, ev transfer.Event, etag 
 		return nil, c.backends.Reaches(there.State.Spec.Places()...)
 	case !c.isStranger(&there.State.Spec):
 		_, start := ev.(transfer.Start) // it leaves a paused transfer as it is
-		e.registry.assign(c, id, runs && !isActive(there) && (!start || there.State.Phase == transfer.PhaseIdle))
+		wakes := !isActive(there) && (!start || there.State.Phase == transfer.PhaseIdle)
+		e.registry.assign(c, id, runs && (wakes || hasLapsed(there.State.Err)))
 	case runs || (deletes && there.State.HasLeftovers()):
 		return nil, &errcode.Error{
 			Code:    errcode.State,
@@ -120,3 +121,7 @@ func isActive(snap *record.Snapshot) bool {
 	phase := snap.State.Phase
 	return phase != transfer.PhaseIdle && phase != transfer.PhasePaused && !phase.Terminal()
 }
+
+// hasLapsed reports whether work waits for a new login. A later command then takes it over, because the keys in the
+// variables of the earlier one can never be renewed.
+func hasLapsed(err *errcode.Error) bool { return err != nil && err.Reason == errcode.Lapsed }

@@ -4,7 +4,11 @@ import (
 	"context"
 	"testing"
 
+	"godwit/actors/record"
+	"godwit/node/api"
 	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -49,4 +53,37 @@ func TestWhoseSettingsATransferGets(t *testing.T) {
 	endAlice()
 	attach("carol")
 	want("both have ended", "bob")
+}
+
+// waitingEngine has one queued transfer.
+type waitingEngine struct {
+	api.Engine
+	err *errcode.Error
+}
+
+func (e waitingEngine) Get(context.Context, string) (*record.Snapshot, error) {
+	return &record.Snapshot{State: transfer.State{Phase: transfer.PhaseQueued, Err: e.err}}, nil
+}
+
+func (e waitingEngine) Command(ctx context.Context, id string, _ transfer.Event, _ string) (*record.Snapshot, error) {
+	return e.Get(ctx, id)
+}
+
+func TestResumeReplacesOnlyALapsedLogin(t *testing.T) {
+	for reason, wantNew := range map[errcode.Reason]bool{errcode.Lapsed: true, "": false} {
+		r := NewRegistry(func(Settings, Secrets) (*backend.Resolver, error) { return &backend.Resolver{}, nil }, nil)
+		engine := r.Engine(waitingEngine{err: &errcode.Error{Code: errcode.StoreDenied, Reason: reason}})
+		var last *caller
+		for range 2 {
+			id, _, _ := r.Attach(Settings{}, Secrets{})
+			ctx := r.withCaller(t.Context(), id)
+			last = callerOf(ctx)
+			if _, err := engine.Command(ctx, "a", transfer.Resume{}, ""); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got, _ := r.OfTransfer(&request.Spec{ID: "a"}); (got == last.backends) != wantNew {
+			t.Errorf("with the reason %q, want the settings of the last command: %t", reason, wantNew)
+		}
+	}
 }

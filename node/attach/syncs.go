@@ -35,7 +35,8 @@ func (s callerSyncs) assign(ctx context.Context, name string, first bool, places
 
 // then assigns a sync to the calling command, and then calls request.
 func (s callerSyncs) then(ctx context.Context, name string, request func(context.Context, string) (*syncs.State, error)) (*syncs.State, error) {
-	if err := s.assign(ctx, name, false); err != nil {
+	there, _ := s.Get(ctx, name) // the request reports any error
+	if err := s.assign(ctx, name, there != nil && hasLapsed(there.Outage.Err)); err != nil {
 		return nil, err
 	}
 	return request(ctx, name)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
 )
@@ -172,4 +173,25 @@ func TestRefusedTokensAreRenewed(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestOnlyALoginThatHasWorkedLapses(t *testing.T) {
+	for _, hasWorked := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			valid := hasWorked
+			tokens := NewTokens(func(context.Context) (Token, error) {
+				if !valid {
+					return Token{}, &TokenError{Message: "invalid_grant"}
+				}
+				return Token{Value: "token", Expires: time.Now().Add(time.Hour)}, nil
+			})
+			_, _ = tokens.Get(t.Context())
+			valid = false
+			time.Sleep(2 * time.Hour)
+			_, err := tokens.Get(t.Context())
+			if e := backend.StoreError(err); e.Code != errcode.StoreDenied || e.IsOutage() != hasWorked {
+				t.Errorf("got %v, want store.denied and an outage: %t", e, hasWorked)
+			}
+		})
+	}
 }

@@ -27,12 +27,16 @@ type TokenError struct {
 	// Missing means that no source of tokens was found. That is temporary if an earlier search has found one,
 	// because the token service of a machine is not found while it restarts.
 	Missing bool
+	// lapsed means that the source has worked before.
+	lapsed bool
 }
 
 func (e *TokenError) Error() string { return e.Message }
 
-// Is makes commands wait for a busy token service as they do for a busy store.
-func (e *TokenError) Is(target error) bool { return e.Busy && target == backend.ErrBusy }
+// Is makes commands wait for a busy token service as they do for a busy store, and patient work for a new login.
+func (e *TokenError) Is(target error) bool {
+	return (e.Busy && target == backend.ErrBusy) || (e.lapsed && target == backend.ErrLapsed)
+}
 
 const (
 	// renewAhead is how long before its expiry a token is renewed.
@@ -125,8 +129,11 @@ func (c *Tokens) failure() error {
 		return nil
 	}
 	hasWorked := c.token.Value != ""
-	if e, ok := errors.AsType[*TokenError](c.err); ok && (e.Temporary || (e.Missing && hasWorked)) {
+	switch e, ok := errors.AsType[*TokenError](c.err); {
+	case ok && (e.Temporary || (e.Missing && hasWorked)):
 		return noToken(storage.ErrUnavailable, c.err)
+	case ok && hasWorked:
+		return noToken(storage.ErrDenied, &TokenError{Message: e.Message, lapsed: true})
 	}
 	return noToken(storage.ErrDenied, c.err)
 }

@@ -62,7 +62,7 @@ func expiryOf(u *url.URL) (end time.Time, expired bool) {
 // general advice is about buckets.
 func meaningOf(code string, req *http.Request) meaning {
 	if end, expired := expiryOf(req.URL); expired && (code == "AuthenticationFailed" || code == "AuthorizationFailure") {
-		return meaning{storage.ErrDenied, nil, "the SAS expired on " + end.Format(time.DateTime) + " UTC; create a new SAS"}
+		return meaning{storage.ErrDenied, backend.ErrLapsed, "the SAS expired on " + end.Format(time.DateTime) + " UTC; create a new SAS"}
 	}
 	switch code {
 	case "ContainerNotFound", "ContainerBeingDeleted":
