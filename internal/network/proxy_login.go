@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"net/url"
 	"strings"
 
 	"godwit/transfer/errcode"
@@ -41,8 +42,16 @@ func errProxyAuth(proxy string, h http.Header) error {
 	return errcode.Errorf(errcode.ProxyAuth, "%s requires a valid user name and password", subject)
 }
 
-// isSocksRefusal reports whether a SOCKS proxy has refused a login, or wants one. The client has no types for these errors.
-func isSocksRefusal(err error) bool {
+// IsSocksRefusal reports whether a SOCKS proxy has refused a login, or wants one. The client has no types for these errors.
+func IsSocksRefusal(err error) bool {
 	op, ok := errors.AsType[*net.OpError](err)
 	return ok && (strings.Contains(op.Err.Error(), "authentication method") || strings.Contains(op.Err.Error(), "username/password"))
+}
+
+// CheckTunnel is a value for [http.Transport.OnProxyConnectResponse]. It gives the refusal of a login its code.
+func CheckTunnel(_ context.Context, proxy *url.URL, _ *http.Request, response *http.Response) error {
+	if response.StatusCode == http.StatusProxyAuthRequired {
+		return errProxyAuth(proxy.Host, nil)
+	}
+	return nil
 }

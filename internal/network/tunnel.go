@@ -145,7 +145,7 @@ func (p *proxyDialer) requestSocks(ctx context.Context, conn net.Conn, address s
 		return errcode.Errorf(errcode.Internal, "the SOCKS client is not available")
 	}
 	_, err = socks.DialWithConn(ctx, conn, "tcp", address)
-	if isSocksRefusal(err) {
+	if IsSocksRefusal(err) {
 		return errProxyAuth(p.url.Host, nil)
 	}
 	return err

@@ -26,6 +26,9 @@ func (t *exchange) fail(op, name string, n requestKind, err error) error {
 		}
 		if missing := (*aws.CredentialsError)(nil); errors.As(cause, &missing) {
 			kind := storage.ErrDenied
+			if missing.ProxyRefused {
+				return &storage.Error{Op: op, Name: name, Kind: kind, Err: errcode.Errorf(errcode.ProxyAuth, "%v", missing)}
+			}
 			if missing.Temporary {
 				kind = storage.ErrUnavailable
 			}

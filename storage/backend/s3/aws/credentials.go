@@ -23,7 +23,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go/logging"
 
+	"godwit/internal/network"
 	"godwit/storage/backend"
+	"godwit/transfer/errcode"
 )
 
 // Timeouts of one request for credentials. The metadata service is on the machine itself, if there
@@ -55,6 +57,8 @@ type CredentialsError struct {
 	Temporary bool
 	// Lapsed reports whether the source has worked before.
 	Lapsed bool
+	// ProxyRefused reports whether a proxy has refused its own login.
+	ProxyRefused bool
 }
 
 // Is matches [backend.ErrLapsed].
@@ -144,13 +148,14 @@ func loadOptions(p profile, server Server) []func(*config.LoadOptions) error {
 		Logger:     logging.Nop{},
 		Endpoint:   cmp.Or(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), p.get("ec2_metadata_service_endpoint")),
 	})
+	checkTunnels := func(t *http.Transport) { t.OnProxyConnectResponse = network.CheckTunnel }
 	return []func(*config.LoadOptions) error{
 		config.WithSharedConfigFiles([]string{configFile()}),
 		config.WithSharedCredentialsFiles([]string{credentialsFile()}),
 		config.WithRegion(server.Region),
 		config.WithLogger(logging.Nop{}),
 		config.WithDefaultsMode(sdk.DefaultsModeLegacy), // "auto" would query the metadata service
-		config.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(serviceTimeout)),
+		config.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(serviceTimeout).WithTransportOptions(checkTunnels)),
 		config.WithRetryer(func() sdk.Retryer { return sdk.NopRetryer{} }), // callers retry temporary errors
 		config.WithEC2RoleCredentialOptions(func(o *ec2rolecreds.Options) { o.Client = metadata }),
 		config.WithAssumeRoleCredentialOptions(func(o *stscreds.AssumeRoleOptions) {
@@ -209,11 +214,13 @@ func describe(err error) error {
 	if strings.Contains(message, "parse failed of process output") {
 		return &CredentialsError{Message: "the output of credential_process is not valid JSON"}
 	}
+	if errcode.Has(err, errcode.ProxyAuth) || network.IsSocksRefusal(err) || statusOf(err) == http.StatusProxyAuthRequired {
+		return &CredentialsError{Message: "a proxy refuses its login: " + message, ProxyRefused: true}
+	}
 	if strings.Contains(message, "SSO") {
 		message += "; run aws sso login"
 	}
-	var network *net.OpError
-	temporary := errors.As(err, &network) || errors.Is(err, context.DeadlineExceeded) || statusOf(err) == http.StatusTooManyRequests ||
+	temporary := errors.As(err, new(*net.OpError)) || errors.Is(err, context.DeadlineExceeded) || statusOf(err) == http.StatusTooManyRequests ||
 		retry.IsErrorRetryables(retry.DefaultRetryables).IsErrorRetryable(err).Bool()
 	return &CredentialsError{Message: message, Temporary: temporary}
 }

@@ -13,6 +13,8 @@ const (
 	findTimeout = 90 * time.Second
 	// renewAhead is the maximum time before expiry at which credentials are renewed.
 	renewAhead = 5 * time.Minute
+	// refusalMemory is how long a password that a proxy has refused is not sent again.
+	refusalMemory = time.Minute
 )
 
 // NewCache returns cached credentials for minio-go. The cache calls find at first use, and calls it
@@ -29,6 +31,9 @@ type provider struct {
 	last   Credentials
 	// renewAt is zero if last need not be renewed.
 	renewAt time.Time
+	// refusal is the last refusal of a proxy, and refusedAt its time.
+	refusal   error
+	refusedAt time.Time
 }
 
 // RetrieveWithCredContext implements [credentials.Provider]. It ignores the client and the context
@@ -39,15 +44,13 @@ func (p *provider) RetrieveWithCredContext(*credentials.CredContext) (credential
 
 // Retrieve implements [credentials.Provider].
 func (p *provider) Retrieve() (credentials.Value, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), findTimeout)
-	defer cancel()
 	early := p.IsExpired()
-	found, err := p.find(ctx, p.server)
+	found, err := p.search()
 	if err == nil && found.ID == "" && p.last.ID != "" {
 		err = &CredentialsError{Message: "the credentials that were in use are no longer available", Temporary: true}
 	}
 	// A credential_process fails while the network is away, and an SSO login works again once the user has renewed it.
-	if failure, ok := errors.AsType[*CredentialsError](err); ok && p.last.ID != "" {
+	if failure, ok := errors.AsType[*CredentialsError](err); ok && p.last.ID != "" && !failure.ProxyRefused {
 		err = &CredentialsError{Message: failure.Message, Temporary: failure.Temporary, Lapsed: true}
 	}
 	switch {
@@ -70,6 +73,21 @@ func (p *provider) Retrieve() (credentials.Value, error) {
 		SessionToken:    p.last.Session,
 		SignerType:      credentials.SignatureV4,
 	}, nil
+}
+
+// search calls find, unless a proxy has just refused its password. Each file would otherwise send it again.
+func (p *provider) search() (Credentials, error) {
+	if time.Since(p.refusedAt) < refusalMemory {
+		return Credentials{}, p.refusal
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), findTimeout)
+	defer cancel()
+	found, err := p.find(ctx, p.server)
+	if failure, ok := errors.AsType[*CredentialsError](err); ok && failure.ProxyRefused {
+		p.refusal = err
+		p.refusedAt = time.Now()
+	}
+	return found, err
 }
 
 // IsExpired implements [credentials.Provider].

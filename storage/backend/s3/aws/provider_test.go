@@ -4,10 +4,15 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 )
 
@@ -65,4 +70,42 @@ func TestMissingCredentialsAreLookedForOnceAMinute(t *testing.T) {
 			t.Errorf("%d searches in 100 s", searches)
 		}
 	})
+}
+
+func TestRefusedProxyPasswordIsNotRepeated(t *testing.T) {
+	if speedtest.Fork(t) { // package net/http reads the variables once
+		return
+	}
+	var sent atomic.Int64
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		sent.Add(1)
+		w.WriteHeader(http.StatusProxyAuthRequired)
+	}))
+	defer proxy.Close()
+	home := t.TempDir()
+	token := filepath.Join(home, "token")
+	if err := os.WriteFile(token, []byte("token"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	login := "http://bob:old@" + proxy.Listener.Addr().String()
+	for name, value := range map[string]string{
+		"HOME": home, "AWS_PROFILE": "", "AWS_ACCESS_KEY_ID": "", "AWS_SECRET_ACCESS_KEY": "", "NO_PROXY": "", "no_proxy": "",
+		"HTTP_PROXY": login, "http_proxy": login, "HTTPS_PROXY": login, "https_proxy": login,
+		"AWS_WEB_IDENTITY_TOKEN_FILE": token, "AWS_ROLE_ARN": "arn:aws:iam::123456789012:role/r",
+	} {
+		t.Setenv(name, value)
+	}
+	for _, endpoint := range []string{"https://sts.invalid", "http://sts.invalid"} {
+		t.Setenv("AWS_ENDPOINT_URL_STS", endpoint)
+		p := &provider{find: Find, server: Server{Region: "us-east-1"}, last: Credentials{ID: "expired"}}
+		for range 3 {
+			_, err := p.Retrieve()
+			if e, ok := errors.AsType[*CredentialsError](err); !ok || !e.ProxyRefused || e.Temporary || e.Lapsed {
+				t.Errorf("%s: got %#v, want a refusal", endpoint, err)
+			}
+		}
+		if got := sent.Swap(0); got != 1 {
+			t.Errorf("%s: the password was sent %d times", endpoint, got)
+		}
+	}
 }
