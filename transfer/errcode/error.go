@@ -51,10 +51,10 @@ func (e *Error) Text() string {
 }
 
 // Attribute makes e an error of the operation op. The reason that e had in another operation no longer applies,
-// except for [Lapsed], without which patient work would not wait for the login.
+// except for those without which patient work would not wait.
 func (e *Error) Attribute(op string) {
 	e.Op = op
-	if e.Reason != Lapsed {
+	if e.Reason != Lapsed && e.Reason != Unproved {
 		e.Reason = ""
 	}
 }

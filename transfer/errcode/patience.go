@@ -87,7 +87,7 @@ func usualTime(retries int) (total time.Duration) {
 
 // Outlasts reports whether patient work waits for the end of an error.
 func (p Patience) Outlasts(err *Error) bool {
-	return p.For != 0 && (err.IsOutage() || (p.Interceptable && err.mayBePortal()))
+	return p.For != 0 && (err.IsOutage() || (p.Interceptable && err.MayBePortal()))
 }
 
 // Accepts reports whether new patient work is accepted despite an error. After a lapsed login it is not, because the
@@ -104,11 +104,11 @@ func (e *Error) IsOutage() bool {
 		StoreUnavailable, StoreFull, DestUnmounted, SourceUnmounted:
 		return true
 	}
-	return (e.Status == loginRequired && !e.mayBePortal()) || e.Reason == Lapsed
+	return (e.Status == loginRequired && !e.MayBePortal()) || e.Reason == Lapsed || e.Reason == Unproved
 }
 
-// mayBePortal reports whether an error is about a page or a redirect in place of the expected response.
-func (e *Error) mayBePortal() bool {
+// MayBePortal reports whether an error is about a page or a redirect in place of the expected response.
+func (e *Error) MayBePortal() bool {
 	switch e.Code {
 	case WebPage, ListFailed, RedirectMany, RedirectBody, Downgrade:
 		return true

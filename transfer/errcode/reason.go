@@ -16,6 +16,8 @@ const (
 	Misnamed Reason = "name"
 	// Lapsed means that a store refuses requests until the credentials are renewed, or the clock is corrected.
 	Lapsed Reason = "renew login"
+	// Unproved means that a response is not what its server would send, and that no certificate proves who has sent it.
+	Unproved Reason = "pass portal"
 )
 
 // The reasons for which a record was set aside. [Error.Noun] says what the record describes.

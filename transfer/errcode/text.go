@@ -33,7 +33,7 @@ func (e *Error) Operation() string {
 func FromStored(stored Error) *Error {
 	e := stored
 	switch reason := Reason(stored.Op); reason {
-	case AtSource, PathTaken, InTheWay, Misnamed, Lapsed:
+	case AtSource, PathTaken, InTheWay, Misnamed, Lapsed, Unproved:
 		e.Op = ""
 		e.Reason = reason
 	}

@@ -131,7 +131,7 @@ func (c *Client) open(ctx context.Context, req backend.Request, file place.RepoP
 func (c *Client) identify(ctx context.Context, at backend.Location, file place.RepoPath, r *backend.Response, header http.Header) *errcode.Error {
 	commit := header.Get(place.CommitHeader)
 	if !place.IsCommit(commit) {
-		return notHub("the response names no commit")
+		return c.notHub("the response names no commit")
 	}
 	size, ok := network.ParseNumber(header.Get("X-Linked-Size"))
 	if !ok {
@@ -147,7 +147,7 @@ func (c *Client) identify(ctx context.Context, at backend.Location, file place.R
 		size = listed.Size
 		sum = content.RepositoryChecksum(listed.ETag, listed.Size)
 		if sum.Digits == "" {
-			return notHub("the file has no hash")
+			return c.notHub("the file has no hash")
 		}
 	}
 	if r.Size >= 0 && r.Size != size {
@@ -215,11 +215,11 @@ func (c *Client) send(ctx context.Context, req backend.Request, about place.Repo
 	})
 	if err == nil && first.RawQuery != "" && hub.RawQuery == "" { // a listing would silently lack its subfolders
 		_ = r.Body.Close()
-		return nil, nil, notHub("a redirect of the API has lost the query")
+		return nil, nil, c.notHub("a redirect of the API has lost the query")
 	} else if err == nil {
 		return r, all, nil
 	}
-	e := backend.AsError(err)
+	e := c.suspectPortal(backend.AsError(err))
 	if e.Status == 0 || e.Status != lastStatus { // the error is that of a CDN
 		return nil, nil, e
 	}

@@ -50,6 +50,16 @@ func explain(refusal *errcode.Error, header http.Header, p place.RepoPath, hasTo
 }
 
 // notHub returns the error for a response that lacks something that a hub always sends.
-func notHub(what string) *errcode.Error {
-	return errcode.Errorf(errcode.Status, "%s; check that HF_ENDPOINT names a Hugging Face hub", what)
+func (c *Client) notHub(what string) *errcode.Error {
+	e := errcode.Errorf(errcode.Status, "%s; check that HF_ENDPOINT names a Hugging Face hub", what)
+	e.Status = http.StatusOK
+	return c.suspectPortal(e)
+}
+
+// suspectPortal marks an error that a portal may have caused. An hf:// URL does not show whether its hub has TLS.
+func (c *Client) suspectPortal(e *errcode.Error) *errcode.Error {
+	if e.MayBePortal() && !place.SchemeOf(c.config.Endpoint).TLS {
+		e.Reason = errcode.Unproved
+	}
+	return e
 }

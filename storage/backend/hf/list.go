@@ -55,7 +55,7 @@ func (c *Client) pin(ctx context.Context, at backend.Location, p place.RepoPath)
 		return p, e
 	}
 	if !place.IsCommit(info.SHA) {
-		return p, notHub("the response names no commit")
+		return p, c.notHub("the response names no commit")
 	}
 	p.Revision = info.SHA
 	return p, nil
@@ -148,7 +148,7 @@ func (c *Client) readTree(ctx context.Context, at backend.Location, dir place.Re
 			return web.PageError(len(seen), e)
 		}
 		if page == nil {
-			return notHub("the response is not a listing")
+			return c.notHub("the response is not a listing")
 		}
 		for i := range page {
 			if info, e := page[i].info(prefix); e != nil || !each(info) {
@@ -228,7 +228,7 @@ func (c *Client) callOnce(ctx context.Context, req backend.Request, p place.Repo
 		return nil, backend.AsError(err)
 	}
 	if json.Unmarshal(body, result) != nil {
-		return nil, notHub("the response is not the expected JSON")
+		return nil, c.notHub("the response is not the expected JSON")
 	}
 	return header, nil
 }

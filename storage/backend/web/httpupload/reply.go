@@ -11,6 +11,7 @@ import (
 	"godwit/internal/network"
 	"godwit/internal/panics"
 	"godwit/storage/backend/upload"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -52,6 +53,9 @@ func (r *Reply) Accepted() bool { return r.OK() || r.Status == http.StatusSeeOth
 func (r *Reply) whole() (*Reply, *upload.Failure) {
 	if !r.Accepted() || r.Left == 0 || declaresComplete(r.Header) {
 		return r, nil
+	}
+	if r.Status == http.StatusOK && content.IsPage(r.Header.Get("Content-Type")) {
+		return nil, r.Failed(errcode.Status, "a web page has ended the upload early; the server or a network's portal may need a login")
 	}
 	return nil, r.Failed(errcode.UploadIncomplete, "the server responded with %d when %d bytes were still to be sent", r.Status, r.Left)
 }
