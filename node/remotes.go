@@ -1,30 +1,23 @@
 package node
 
 import (
-	"context"
-	"net"
-
 	"godwit/actors/record"
 	"godwit/internal/network"
 	"godwit/node/auth"
 	"godwit/node/config"
 	s3backend "godwit/storage/backend/s3"
 	"godwit/transfer/namespace"
-	"godwit/transfer/place"
 )
 
 // s3Config returns the settings of the S3 driver. A service treats the S3 endpoints that callers
 // name like web servers: its egress rules and its proxy apply to them.
 func (n *Node) s3Config(ns string, reach network.Config, objects *s3backend.Backend) s3backend.DriverConfig {
-	transport := network.NewTransport(reach, "https")
 	return s3backend.DriverConfig{
 		Store:      objects,
 		Remotes:    n.remotes.In(ns),
 		Personal:   n.role.foreground,
 		NoIdentity: ns != namespace.Default,
-		Dial: func(ctx context.Context, address string) (net.Conn, error) {
-			return transport.Dial(ctx, place.Network{}, address)
-		},
+		Dial:       network.NewTransport(reach, "https").Dial,
 	}
 }
 

@@ -140,7 +140,7 @@ func (m *machine) onRemoveFailed(ev RemoveFailed) {
 func (s *State) FailsWithHost() bool {
 	spec := &s.Spec
 	plain := spec.Direction != request.Upload && spec.Source.Scheme().HasHost() && len(spec.Mirrors) == 0 && s.Gen.Ledger.Bytes() == 0
-	impatient := spec.RetryFor == 0 || spec.RefusePage
+	impatient := spec.RetryFor == 0 || spec.Listed
 	return plain && impatient && spec.Retries == request.DefaultRetries && spec.Source.Network.FirstByteTimeout == 0
 }
 

@@ -29,7 +29,7 @@ func (s *State) actsAgain() bool {
 // GivesUpAt returns when a transfer fails that waits only because of its patience, and otherwise zero. Every transfer
 // waits for a network, for free space and for the outcome of publishing.
 func (s *State) GivesUpAt() time.Time {
-	if !s.Overdue || s.Phase != PhaseQueued || s.Err == nil || s.Err.Code == errcode.Offline || s.Err.Code == errcode.StoreFull {
+	if !s.Overdue || s.Spec.RetryFor == 0 || s.Phase != PhaseQueued || s.Err == nil || s.Err.Code == errcode.Offline || s.Err.Code == errcode.StoreFull {
 		return time.Time{}
 	}
 	return s.FailingSince.Add(s.Spec.RetryFor)

@@ -31,8 +31,8 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 		m.Spec.Server().Network = *ev.Network
 	}
 	if ev.ProxyVariables != nil {
-		takeProxyVariables(&m.Spec.Source, ev.ProxyVariables)
-		takeProxyVariables(&m.Spec.Destination, ev.ProxyVariables)
+		m.Spec.Source.TakeProxyVariables(ev.ProxyVariables)
+		m.Spec.Destination.TakeProxyVariables(ev.ProxyVariables)
 	}
 	before := len(m.Garbage)
 	if ev.Source != nil {
@@ -76,22 +76,6 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 		m.tryAtOnce()
 	}
 	return nil
-}
-
-// takeProxyVariables gives an end on a server other proxy variables, unless it has a proxy for all schemes. The hosts
-// that were excluded stay so, because the user may have named them for this transfer.
-func takeProxyVariables(end *place.End, variables *place.Network) {
-	n := &end.Network
-	if !end.Scheme().HasHost() || n.Proxy != "" {
-		return
-	}
-	n.HTTPProxy = variables.HTTPProxy
-	n.HTTPSProxy = variables.HTTPSProxy
-	n.FTPProxy = variables.FTPProxy
-	n.SFTPProxy = variables.SFTPProxy
-	if !strings.Contains(","+n.NoProxy+",", ","+variables.NoProxy+",") {
-		n.NoProxy = strings.Trim(n.NoProxy+","+variables.NoProxy, ",")
-	}
 }
 
 // TakesPatienceOf reports whether a repeated request changes how long the transfer keeps trying. A request without

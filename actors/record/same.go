@@ -25,10 +25,11 @@ func SameSpec(a, b *request.Spec) bool {
 	there.ParentWaited = a.ParentWaited
 	there.ListedSize = a.ListedSize
 	there.ReplaceOtherURL = a.ReplaceOtherURL
-	there.RetryFor = a.RetryFor     // a command without --detach may join background work
-	there.CreatedBy = a.CreatedBy   // a colleague may repeat the request
-	there.Previous = a.Previous     // earlier versions do not set it
-	there.RefusePage = a.RefusePage // a list may join a download of another command or version
+	there.RetryFor = a.RetryFor   // a command without --detach may join background work
+	there.CreatedBy = a.CreatedBy // a colleague may repeat the request
+	there.Previous = a.Previous   // earlier versions do not set it
+	there.Listed = a.Listed       // a list may join a download of another command or version
+	there.ListID = a.ListID
 	if !usesFileServer(a) {
 		// Ignore these proxies: commands add them from the environment, but commands of earlier
 		// versions did not.

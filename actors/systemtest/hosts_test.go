@@ -123,7 +123,7 @@ func TestHostWithoutARoute(t *testing.T) {
 				b.Create(sys, b.Spec("a", func(s *request.Spec) {
 					s.Source.Place = place.Of("https://bad.example/a")
 					s.Retries = request.DefaultRetries
-					s.RefusePage = tc.listed
+					s.Listed = tc.listed
 				}), true)
 				b.createAt(sys, "sound", tc.beside, request.DefaultRetries)
 				Settle(6 * time.Minute)

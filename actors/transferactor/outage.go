@@ -1,6 +1,9 @@
 package transferactor
 
 import (
+	"cmp"
+	"context"
+	"net/http"
 	"strings"
 	"time"
 
@@ -11,6 +14,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/hostlimit"
+	"godwit/transfer/request"
 )
 
 // Admission finds out which hosts are dead from the failed requests of all transfers.
@@ -23,8 +27,7 @@ func (t *transferActor) reportFailedRequest(ctx actor.Context, ev transfer.Event
 	}
 	responded := t.hostResponded(failed.Err)
 	if responded || t.state.FailsWithHost() {
-		listed := t.state.Spec.RefusePage // commands set this option only for lists
-		ctx.Send(t.cfg.Admission, &admission.RequestFailed{ID: t.ID, Err: failed.Err, Responded: responded, Listed: listed})
+		ctx.Send(t.cfg.Admission, &admission.RequestFailed{ID: t.ID, Err: failed.Err, Responded: responded, Listed: t.state.Spec.Listed})
 	}
 }
 
@@ -89,15 +92,36 @@ func (t *transferActor) reportAttempt(ctx actor.Context, ev transfer.Event, befo
 // attempt returns the report of the current attempt.
 func (t *transferActor) attempt(delivered bool) *admission.Attempted {
 	spec := &t.state.Spec
-	return &admission.Attempted{
-		ID:              t.ID,
-		Host:            string(spec.HostKey()),
-		ReplyTo:         t.Reports,
-		Listed:          spec.RefusePage || spec.CompletionGroup != "",
-		CompletionGroup: spec.CompletionGroup,
-		Began:           t.granted,
-		Delivered:       delivered,
-		HasBytes:        t.state.HighWater > 0,
+	report := &admission.Attempted{
+		ID:        t.ID,
+		Host:      string(spec.HostKey()),
+		ReplyTo:   t.Reports,
+		Listed:    spec.Listed || spec.CompletionGroup != "",
+		List:      cmp.Or(spec.ListID, spec.CompletionGroup),
+		Began:     t.granted,
+		Delivered: delivered,
+		HasBytes:  t.state.HighWater > 0,
+	}
+	// A POST must not be sent again, and a file server may deliver a file only once.
+	isGet := spec.Source.Scheme().OverHTTP() && cmp.Or(spec.Method, http.MethodGet) == http.MethodGet
+	if delivered && report.Listed && isGet && spec.Direction == request.Download {
+		report.Recheck = t.recheck()
+	}
+	return report
+}
+
+// recheck returns the value for [admission.Attempted.Recheck]. The function outlives the actor.
+func (t *transferActor) recheck() func(context.Context) bool {
+	open := t.cfg.Stores.Source(new(t.state.Spec))
+	firstByte := RequestFor(&t.state, t.state.Spec.Source.URL(), 0, 1)
+	size := t.state.Size()
+	return func(ctx context.Context) bool {
+		resp, err := open(ctx, firstByte)
+		if err != nil {
+			return false
+		}
+		_ = resp.Body.Close()                                         // the header suffices
+		return (size >= 0 && resp.Size == size) || !resp.Shown.Page() // any other page may be a portal's
 	}
 }
 

@@ -124,6 +124,7 @@ func New(cfg Config) http.Handler {
 
 		serviceRuns: cfg.ServiceRuns,
 		localState:  cfg.LocalState,
+		noService:   cfg.NoService,
 		retryFor:    cfg.RetryFor,
 	}
 	guard := apigate.Guard{Tokens: cfg.Tokens, Teams: cfg.Teams, Issuers: cfg.Issuers}

@@ -31,8 +31,9 @@ type service struct {
 	secrets webhookSecrets
 	names   translate.Names
 	traces  bool
-	// localState is [Config.LocalState].
+	// localState is [Config.LocalState], and noService is [Config.NoService].
 	localState bool
+	noService  bool
 	closing    <-chan struct{}
 	log        *slog.Logger
 

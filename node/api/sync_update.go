@@ -45,6 +45,10 @@ func (s syncService) UpdateSync(ctx context.Context, req *connect.Request[pb.Upd
 
 // updated returns the settings after a change, which passes the same checks as a new sync.
 func (s syncService) updated(ctx context.Context, old *syncs.Spec, req *pb.UpdateSyncRequest) (*syncs.Spec, error) {
+	// On a service, a colleague could get the stored logins by naming a proxy.
+	if slices.Equal(req.GetUpdateMask().GetPaths(), []string{"proxy_variables"}) && s.noService {
+		return translate.WithProxyVariables(old, req.GetSync().GetTemplate().GetNetwork())
+	}
 	values := translate.WithFoldersOf(old, req.GetSync())
 	if e := s.resolveSync(ctx, values); e != nil {
 		return nil, e

@@ -5499,7 +5499,7 @@ components:
           description: Hosts, domains and networks that are reached directly, separated by commas; "*" is all.
           type: string
         proxy:
-          description: 'The proxy for every host that no_proxy does not name: an http://, https:// or socks5:// URL, with user name and password if the proxy requires them.'
+          description: 'The proxy for every host that no_proxy does not name: an http://, https:// or socks5:// URL, with user name and password if the proxy requires them. The proxy of a server also leads to the other end if that is in S3 and names the same proxy.'
           type: string
         proxyInsecure:
           description: Accepts any certificate of an https:// proxy that this message names. The proxy of the node's configuration is always verified.
@@ -6352,6 +6352,11 @@ components:
           $ref: '#/components/schemas/Error'
           description: 'Output only: why a person should look at the sync. Its run has failed, does not continue until somebody acts, or has completed with a doubt; or the sync is overdue or silent. The result of a run needs attention until AcknowledgeSync, or until a whole run replaces it. WatchSync omits the results of other runs.'
           readOnly: true
+        attentionDeadline:
+          description: 'Output only: when the run gives up, if it continues only because of template.retry_for; absent otherwise.'
+          format: date-time
+          readOnly: true
+          type: string
         backupDir:
           description: The URL of a folder on the destination's server that receives replaced and deleted files.
           type: string
@@ -7297,6 +7302,10 @@ components:
           description: 'Only in the output of godwit get -i: the line of the list, counted from 1.'
           format: int32
           type: integer
+        listId:
+          description: 'Input only: tells the downloads of one list from those of others, in the form of an id. With retry_for, a download stops waiting if its error recurs while others of its list arrive.'
+          type: string
+          writeOnly: true
         maxSize:
           description: A download of more bytes fails with size.exceeded; 0 is no limit.
           format: int64
@@ -7622,7 +7631,7 @@ components:
           $ref: '#/components/schemas/Sync'
           description: Required. The name of the sync, and the new values.
         updateMask:
-          description: Required. The settings to change, such as cron, filter.exclude or template.limit_rate. One that has no value in sync gets its default. The headers in template.source.headers and template.destination.headers replace only those of the same name. The folders, their network settings and dry_run cannot be changed; see CreateSyncRequest.replace. Names of fields, separated by commas.
+          description: Required. The settings to change, such as cron, filter.exclude or template.limit_rate. One that has no value in sync gets its default. The headers in template.source.headers and template.destination.headers replace only those of the same name. The folders, their network settings and dry_run cannot be changed; see CreateSyncRequest.replace. Without a service, the single path proxy_variables applies template.network like UpdateTransferRequest.proxy_variables. Names of fields, separated by commas.
           type: string
       required:
         - sync

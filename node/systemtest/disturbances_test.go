@@ -57,17 +57,16 @@ func disturbances() map[string]absence {
 			c.portal = outage.portal
 			c.intruder = outage.intruder
 			always := j == len(outages)-1 && (c.scheme == "s3" || c.scheme == "az" || c.scheme == "gs")
+			isPortal := outage.name == "a page" || outage.name == "a redirect"
+			always = always || (isPortal && (c.scheme == "hf" || c.scheme == "put" || c.scheme == "s3"))
 			if always || (i+j)%stride == 0 {
 				add(outage.name, c)
 			}
 		}
 	}
-	// The hub counts as a server with TLS, so a page or a redirect is its own. Yet here it has no TLS, because
-	// all tests of a process have the same endpoint.
-	for _, outage := range []string{"a page", "a redirect", "plain HTTP", "a foreign certificate"} {
-		delete(cases, outage+" from hf")
-	}
-	delete(cases, "a page to put") // that server may have stored a part of the file, so the upload fails
+	// The hub has no TLS, because all tests of a process have the same endpoint.
+	delete(cases, "plain HTTP from hf")
+	delete(cases, "a foreign certificate from hf")
 	expired := refuseAsS3(http.StatusBadRequest, "ExpiredToken")
 	add("expired keys", absence{scheme: "s3", portal: expired})
 	add("expired keys", absence{scheme: "s3", portal: expired, upload: true})

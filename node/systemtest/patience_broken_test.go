@@ -20,10 +20,15 @@ import (
 
 // startList starts downloads as a list does. Their IDs are the prefix and a number.
 func (n *patientNode) startList(url, prefix string, count int) {
+	n.startNamedList("list", url, prefix, count)
+}
+
+func (n *patientNode) startNamedList(list, url, prefix string, count int) {
 	for i := range count {
 		id := fmt.Sprint(prefix, i)
 		line := n.download(id, url+"/"+id+".zip")
 		line.RefusePage = new(true)
+		line.ListId = &list
 		n.start(line)
 	}
 }
@@ -63,6 +68,52 @@ func TestPatientListEndsDespiteBrokenLinks(t *testing.T) {
 				server.instead.Store(nil)
 				time.Sleep(10 * time.Minute)
 				n.expect("single", pb.Transfer_COMPLETED, false)
+			})
+		})
+	}
+}
+
+func TestListEndsDespiteBrokenLinksAtItsEnd(t *testing.T) {
+	for name, broken := range map[string]http.HandlerFunc{"500": respondWith(http.StatusInternalServerError), "page": portalPage} {
+		t.Run(name, func(t *testing.T) {
+			nodetest.InVirtualTime(t, func(t *testing.T) {
+				server := startUnsteadyServer(t, 80, nil)
+				server.instead.Store(new(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+					if strings.HasPrefix(r.URL.Path, "/bad") {
+						broken(w, r)
+						return
+					}
+					server.serve(w, r)
+				})))
+				n := startPatientNode(t)
+				n.startList(server.url, "good", 2)
+				time.Sleep(5 * time.Second)
+				n.startList(server.url, "bad", 5)
+				time.Sleep(30 * time.Minute)
+				for i := range 5 {
+					n.expect(fmt.Sprint("bad", i), pb.Transfer_FAILED, true)
+				}
+			})
+		})
+	}
+}
+
+// The host of one list needs a VPN, while another list makes progress.
+func TestListsShareNoEvidence(t *testing.T) {
+	for list, want := range map[string]pb.Transfer_Status{"list": pb.Transfer_FAILED, "other": pb.Transfer_QUEUED} {
+		t.Run(list, func(t *testing.T) {
+			nodetest.InVirtualTime(t, func(t *testing.T) {
+				host := clustertest.NewNetwork(1).Host("127.0.0.1")
+				nodetest.SetHost(t, host)
+				t.Cleanup(host.Kill)
+				server := startUnsteadyServer(t, 8, nil)
+				server.instead.Store(nil)
+				n := startPatientNode(t)
+				n.startNamedList(list, "http://vpn.test", "inside", 2)
+				time.Sleep(10 * time.Second)
+				n.startList(server.url, "good", 10)
+				time.Sleep(30 * time.Minute)
+				n.expect("inside0", want, true)
 			})
 		})
 	}

@@ -331,7 +331,7 @@ func (a absence) check(t *testing.T) {
 	}
 
 	time.Sleep(a.lasts)
-	if m := stateOfFirstRun(t, c); m.GetStatus() != pb.Sync_RUNNING || m.GetAttention() == nil {
+	if m := stateOfFirstRun(t, c); m.GetStatus() != pb.Sync_RUNNING || m.GetAttention() == nil || m.GetAttentionDeadline() == nil {
 		t.Fatalf("while the place is away: %v", m)
 	}
 	remote.comeBack()
@@ -341,7 +341,7 @@ func (a absence) check(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 	}
 	m := stateOfFirstRun(t, c)
-	if m.GetStatus() != pb.Sync_COMPLETED || m.GetAttention() != nil || int(m.GetCounts().GetNew()+m.GetCounts().GetAdopted()) != len(files) {
+	if m.GetStatus() != pb.Sync_COMPLETED || m.GetAttention() != nil || m.GetAttentionDeadline() != nil || int(m.GetCounts().GetNew()+m.GetCounts().GetAdopted()) != len(files) {
 		t.Fatalf("after the return: %v", m)
 	}
 	for name, content := range files {
@@ -393,8 +393,8 @@ func TestSyncOutlastsEachKindOfPlace(t *testing.T) {
 		cases[scheme+", move"] = absence{scheme: scheme, upload: true, move: true, budget: 250_000, lasts: lasts}
 	}
 	for name, c := range disturbances() {
-		// A sync cannot list a server for PUT. It takes a page in place of the destination's listing for a defect.
-		if c.scheme != "put" && !c.relay && name != "a page to s3" {
+		// A sync cannot list a server for PUT.
+		if c.scheme != "put" && !c.relay {
 			c.budget = 250_000
 			cases[name] = c
 		}

@@ -1,7 +1,7 @@
 package translate
 
 import (
-	"google.golang.org/protobuf/proto"
+	"cmp"
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -46,6 +46,8 @@ func readEnds(m *pb.Transfer, spec *request.Spec) (e *errcode.Error) {
 		server, other = other, server
 		serverField, otherField = otherField, serverField
 	}
+	settings := connection(server)
+	parent := "transfer." + serverField + "."
 	switch {
 	case spec.BetweenServers() && hasConnection(m):
 		return unsupported("headers", "both ends are on servers; give headers and network in source and in destination")
@@ -53,23 +55,23 @@ func readEnds(m *pb.Transfer, spec *request.Spec) (e *errcode.Error) {
 		if spec.Source.Headers, spec.Source.Network, e = toConnection(other, "transfer.source."); e != nil {
 			return e
 		}
-	case hasConnection(other) && !repeatsProxy(other, server):
+	case hasConnection(other) && !repeatsProxy(other, cmp.Or(m.GetNetwork(), server.GetNetwork())):
 		return unsupported(otherField, "headers and network belong to an end that is on a server")
 	case hasConnection(m) && hasConnection(server):
 		return unsupported(serverField, "give headers and network in the transfer or in its "+serverField+", not in both")
 	case hasConnection(m):
-		spec.Server().Headers, spec.Server().Network, e = toConnection(m, "transfer.")
-		return e
+		settings = m
+		parent = "transfer."
 	}
-	spec.Server().Headers, spec.Server().Network, e = toConnection(server, "transfer."+serverField+".")
+	spec.Server().Headers, spec.Server().Network, e = toConnection(settings, parent)
+	spec.Server().Network.ProxyS3 = hasConnection(other) && place.SchemeOf(other.GetUrl()).S3
 	return e
 }
 
-// repeatsProxy reports whether an end in S3 has only the network settings of the other end, which has no server.
-// They apply to both ends anyway.
-func repeatsProxy(end, other *pb.Endpoint) bool {
-	inS3 := place.SchemeOf(end.GetUrl()).S3 && !place.SchemeOf(other.GetUrl()).HasHost()
-	return inS3 && len(end.GetHeaders()) == 0 && proto.Equal(end.GetNetwork(), other.GetNetwork())
+// repeatsProxy reports whether an end in S3 only names the proxy of the settings that apply to it anyway.
+func repeatsProxy(end *pb.Endpoint, n *pb.Network) bool {
+	sameProxy := n.GetProxy() != "" && n.GetProxy() == end.GetNetwork().GetProxy()
+	return sameProxy && place.SchemeOf(end.GetUrl()).S3 && len(end.GetHeaders()) == 0
 }
 
 func toConnection(c connection, parent string) ([]place.Header, place.Network, *errcode.Error) {

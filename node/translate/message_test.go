@@ -47,7 +47,7 @@ func full() *record.Snapshot {
 			Body:        []byte("CANARY"), SHA256: "00", WantSHA256: true, Size: 3 << 20, IfExists: request.IfExistsSkip,
 			Priority: request.PriorityDefault, Cost: request.CostDefault, PartSize: 1 << 20, Connections: 4,
 			Group: "g", CompletionGroup: "c", AttentionTTL: time.Hour,
-			MaxSize: 1 << 40, MaxTime: time.Minute, RefusePage: true,
+			MaxSize: 1 << 40, MaxTime: time.Minute, Listed: true,
 			Resolver:      request.Webhook{URL: "https://resolver.example/?CANARY", Secret: "CANARY"},
 			Notifications: []request.Notification{{Channel: "log", Success: "{id} is there", TTL: time.Minute}},
 			RateLimit:     1 << 20, Retries: 3, Recoverable: []int{503}, Labels: map[string]string{"team": "a"},

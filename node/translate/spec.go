@@ -49,6 +49,7 @@ func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 		ContinueFrom:  place.Of(m.GetContinueFrom().GetUrl()),
 		Outgoing:      toOutgoing(m.GetUpload()),
 		Stream:        m.GetUpload().GetStream(),
+		ListID:        m.GetListId(),
 	}
 	transferFields.Decode(&spec, m)
 	spec.IfExists = cmp.Or(spec.IfExists, request.IfExistsFail)

@@ -82,6 +82,7 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	m.IndexLost = run.IndexLost
 	m.ApprovedBy = run.ApprovedBy
 	m.AcknowledgeTime = moment(run.Acknowledged)
+	m.AttentionDeadline = moment(s.GivesUpAt(run))
 	if run.Partial {
 		m.Partial = new(true)
 	}

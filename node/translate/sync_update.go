@@ -45,6 +45,18 @@ func (n Names) UpdateSyncSpec(old *syncs.Spec, values *pb.Sync, fields []string)
 	return old.Updated(next, fields)
 }
 
+// WithProxyVariables returns the settings of a sync with other proxy variables.
+func WithProxyVariables(old *syncs.Spec, m *pb.Network) (*syncs.Spec, error) {
+	variables, e := toNetwork(m)
+	if e != nil {
+		return nil, e
+	}
+	next := *old
+	next.Template.Source.TakeProxyVariables(&variables)
+	next.Template.Destination.TakeProxyVariables(&variables)
+	return &next, nil
+}
+
 // copySyncField copies the setting with a path of an update mask, and reports whether that setting can be changed.
 func copySyncField(to, from *syncs.Spec, path string) bool {
 	if set := syncSetters[path]; set != nil {

@@ -38,10 +38,10 @@ type Location struct {
 // were checked when the request was accepted.
 func LocationOf(spec *request.Spec, end place.End) Location {
 	at := Location{End: end, Site: end.Scheme().SiteIn(spec.Site), Admitted: true, Side: sideOf(spec, end), Patience: patienceOf(spec, end)}
-	// Without a server, the source has the network settings of both ends. The proxy of a server is for that
+	// Without a server, the source has the network settings of both ends. The proxy of a server may be for that
 	// server alone, because the bucket may be in the local network.
-	if end.Scheme().S3 && !spec.Server().Scheme().HasHost() {
-		at.Network = spec.Server().Network
+	if server := spec.Server(); end.Scheme().S3 && (!server.Scheme().HasHost() || server.Network.ProxyS3) {
+		at.Network = server.Network
 	}
 	switch end.Place {
 	case spec.Destination.Place:

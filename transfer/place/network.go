@@ -20,6 +20,8 @@ type Network struct {
 	// NoProxy are hosts, domains and networks, separated by commas, that are
 	// connected to directly; "*" is all.
 	NoProxy string `option:"no_proxy"`
+	// ProxyS3 means that the Proxy of a server also leads to the other end, if that is in S3.
+	ProxyS3 bool `record:"proxy_s3" json:",omitempty"`
 	// Authorities are PEM CA certificates that are trusted in addition to those of the system.
 	Authorities string `api:"ca_certificates" record:"authorities"`
 	// Certificate and Key are in PEM, for servers that request a client certificate. A Key without
@@ -48,6 +50,22 @@ type Network struct {
 // cannot lead a secret to someone else.
 func (n Network) WithoutRouting() Network {
 	return Network{DigestOnly: n.DigestOnly, FirstByteTimeout: n.FirstByteTimeout, SFTPMode: n.SFTPMode}
+}
+
+// TakeProxyVariables gives an end on a server other proxy variables, unless it has a proxy for all schemes. The hosts
+// that were excluded stay so, because the user may have named them for this work.
+func (e *End) TakeProxyVariables(variables *Network) {
+	n := &e.Network
+	if !e.Scheme().HasHost() || n.Proxy != "" {
+		return
+	}
+	n.HTTPProxy = variables.HTTPProxy
+	n.HTTPSProxy = variables.HTTPSProxy
+	n.FTPProxy = variables.FTPProxy
+	n.SFTPProxy = variables.SFTPProxy
+	if !strings.Contains(","+n.NoProxy+",", ","+variables.NoProxy+",") {
+		n.NoProxy = strings.Trim(n.NoProxy+","+variables.NoProxy, ",")
+	}
 }
 
 // HostKeyProblem returns why no server can match a value of [Network.HostKey], or "".

@@ -134,8 +134,10 @@ type Spec struct {
 	// MaxSize bounds a download in bytes, and MaxTime each of its attempts; 0 means no limit.
 	MaxSize int64         `option:"max_size"`
 	MaxTime time.Duration `option:"max_time"`
-	// RefusePage marks a download of a list, which fails sooner if its host is dead.
-	RefusePage bool `option:"refuse_page"`
+	// Listed marks a download of a list, which fails sooner if its host is dead. ListID tells that list from others.
+	// It is "" if the client has not named the list.
+	Listed bool   `option:"refuse_page"`
+	ListID string `record:"list_id"`
 	// PartSize is the wanted part size in bytes, 0 for the planner's choice.
 	PartSize int64 `option:"part_size" template:"part_size"`
 	// Connections bounds the connections of this transfer, 0 for automatic.

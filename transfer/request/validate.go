@@ -201,6 +201,8 @@ func checkNumbers(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Rate, "rate_limit", "give a rate or a schedule, not both")
 	case s.IgnoreSize && (s.RandomAccess || !s.ContinueFrom.IsZero()):
 		return errcode.Invalid(errcode.Field, "ignoreSize", "--ignore-size reads a file from its start, so it excludes --continue and --random-access")
+	case s.ListID != "" && CheckID(s.ListID) != nil:
+		return errcode.Invalid(errcode.Field, "listId", "listId has the form of an id")
 	case s.RandomAccess && s.Direction == Upload:
 		return errcode.Invalid(errcode.Field, "randomAccess", "only a download can be read while it runs")
 	}

@@ -37,7 +37,7 @@ var optionFields = map[string]string{
 	"Template.": `ID Direction Mirrors Method Body ContinueFrom Previous Settings SHA256 Declared WantSHA256 RemoteTime RandomAccess
 		NoShare IgnoreSize NoMetadata RemoveSource ReplaceETag OfMove ParentWaited Stream ObjectHeaders Size IfExists Priority Cost PartSize
 		Connections RateLimit RateSchedule TotalRate TotalRateKey Start WhileAttached Retries RetryFor Recoverable Labels Group
-		CompletionGroup Resolver MaxSize MaxTime RefusePage AttentionTTL BodySource BodyPin Notifications Webhook Outgoing Traceparent CreatedBy
+		CompletionGroup Resolver MaxSize MaxTime Listed ListID AttentionTTL BodySource BodyPin Notifications Webhook Outgoing Traceparent CreatedBy
 		SourceMount DestinationMount SourceUUID DestinationUUID NameLater ReplaceOtherURL ListedSize`,
 }
 

@@ -3,7 +3,6 @@ package syncs
 import (
 	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	"godwit/transfer/errcode"
@@ -65,7 +64,8 @@ func (r *Run) isUntouched() bool { return !r.Planned && len(r.Table) == 0 && r.F
 func (m *machine) onFailuresFound(failures []Failure) {
 	for _, f := range failures {
 		// A page in place of one subfolder's index is usually an index.html, and not a portal's.
-		if f.Err.Code != errcode.ListFailed && m.outlasts(f.Err) && !m.isBrokenFile(f.Err) {
+		isIndexPage := f.Err.Code == errcode.ListFailed && f.Path != ""
+		if !isIndexPage && m.outlasts(f.Err) && !m.isBrokenFile(f.Err) {
 			m.activity.cause = cmp.Or(m.activity.cause, f.Err)
 		}
 	}
@@ -117,12 +117,15 @@ func (m *machine) keepPatience(ev *Create) (err *errcode.Error) {
 
 func (s *State) outageDeadline() time.Time { return s.Outage.Since.Add(s.Spec.Template.RetryFor) }
 
-const outageReason = "the run is retried until "
+// GivesUpAt returns when a run fails that would have ended without patience, and otherwise zero.
+func (s *State) GivesUpAt(run *Run) time.Time {
+	if s.Outage.Err == nil || run.Status != StatusRunning {
+		return time.Time{}
+	}
+	return s.outageDeadline()
+}
 
 // outageReason returns the reason of a run that waits for the end of an outage.
 func (s *State) outageReason() string {
-	return fmt.Sprintf("%s%s: %s", outageReason, s.outageDeadline().Format(time.RFC3339), s.Outage.Err.Text())
+	return fmt.Sprintf("the run is retried until %s: %s", s.outageDeadline().Format(time.RFC3339), s.Outage.Err.Text())
 }
-
-// IsOutageReason reports whether the reason of an unfinished run says that it would have ended without patience.
-func IsOutageReason(reason string) bool { return strings.HasPrefix(reason, outageReason) }

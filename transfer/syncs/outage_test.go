@@ -97,7 +97,7 @@ func TestAttemptsThatPlanNothingAreOneRun(t *testing.T) {
 	w := startPatientRun(t)
 	w.listingErr = errAway
 	w.pass(time.Hour)
-	if n := w.record.Last().Number; n != 1 || !syncs.IsOutageReason(w.sync.Shown().Last().Reason) {
+	if n := w.record.Last().Number; n != 1 || w.sync.GivesUpAt(w.sync.Shown().Last()).IsZero() {
 		t.Errorf("run %d has the reason %q", n, w.sync.Shown().Last().Reason)
 	}
 }

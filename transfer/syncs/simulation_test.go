@@ -393,7 +393,7 @@ func (w *simulation) answer() {
 	case syncs.FinishFolders:
 		result = syncs.FoldersFinished{}
 	case syncs.FindFailures:
-		result = syncs.FailuresFound{Failures: []syncs.Failure{{Err: w.fileErr}}}
+		result = syncs.FailuresFound{Failures: []syncs.Failure{{Err: w.fileErr, Path: "a"}}}
 	case syncs.RewriteIndex:
 		result = syncs.IndexRewritten{Index: c.Index, Files: 100 * c.Index.Len()}
 	case syncs.PauseBatches:

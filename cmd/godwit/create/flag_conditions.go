@@ -156,10 +156,9 @@ var (
 	}
 	takesProxy = condition{
 		holds: func(u use) bool {
-			inS3 := place.SchemeOf(u.GetSource().GetUrl()).S3 || place.SchemeOf(u.GetDestination().GetUrl()).S3
-			return notInStore.holds(u) || (inS3 && !u.server)
+			return notInStore.holds(u) || proxyReachesS3(u.server, u.GetSource(), u.GetDestination())
 		},
-		otherwise: "on local files, on Azure and Google Cloud Storage, and on S3 with --server",
+		otherwise: "on local files, on Azure and Google Cloud Storage, and on the remotes of a service",
 	}
 	withHost = condition{
 		holds:     func(u use) bool { return u.uses(place.Scheme.OverNetwork) || toBucket.holds(u) },

@@ -2,6 +2,7 @@ package create
 
 import (
 	"context"
+	"crypto/rand"
 	"path"
 	"slices"
 	"strings"
@@ -168,6 +169,7 @@ func (c *getCommand) limitFiles() error {
 	}
 	if c.input != "" {
 		c.transfer.RefusePage = new(true)
+		c.transfer.ListId = new(rand.Text())
 	} else { // variables for lists
 		c.ReportFile = ""
 		c.FailedFile = ""

@@ -98,7 +98,7 @@ func (c *lsCommand) run(ctx context.Context, args []string) error {
 		at.Headers = headers
 		at.Network = network
 	} else {
-		at.Network = c.connector.bucketNetwork()
+		at.Network = c.connector.bucketNetwork(at)
 	}
 	listing := &pb.ListEntriesRequest{
 		Place:     at,

@@ -204,22 +204,50 @@ func (c *connector) limit(at *pb.Endpoint, mirrors ...string) {
 	}
 }
 
-// bucketNetwork returns the network settings that apply to buckets, or nil.
-func (c *connector) bucketNetwork() *pb.Network {
+// bucketNetwork returns the network settings that apply to the buckets among some ends, or nil.
+func (c *connector) bucketNetwork(ends ...*pb.Endpoint) *pb.Network {
 	n := &pb.Network{}
 	if c.firstByte != 0 {
 		n.FirstByteTimeout = durationpb.New(c.firstByte)
 	}
-	if c.both.proxy != "" && c.local() {
+	if c.both.proxy != "" && proxyReachesS3(!c.local(), ends...) {
 		n.Proxy = c.both.proxy
 		n.NoProxy = c.noProxy
 		n.ProxyInsecure = c.proxyInsecure
+	}
+	if n.GetProxy() != "" && c.local() {
 		login.ReadProxyVariables(n, c.App.Lookup)
 	}
 	if proto.Size(n) == 0 {
 		return nil
 	}
 	return n
+}
+
+// proxyReachesS3 reports whether --proxy applies to an end in S3. A service reaches its remotes with its own settings.
+func proxyReachesS3(onService bool, ends ...*pb.Endpoint) bool {
+	inS3 := func(at *pb.Endpoint) bool { return place.SchemeOf(at.GetUrl()).S3 }
+	inRemote := func(at *pb.Endpoint) bool { return at.GetRemote() != "" }
+	return slices.ContainsFunc(ends, inS3) && (!onService || !slices.ContainsFunc(ends, inRemote))
+}
+
+// connectBuckets adds the network settings for buckets, once the server, if any, has its own.
+func (c *connector) connectBuckets(t *pb.Transfer, f *file) {
+	n := c.bucketNetwork(t.GetSource(), t.GetDestination())
+	hasServer := f.from.Scheme().HasHost() || f.to.Scheme().HasHost()
+	switch server := cmp.Or(t.GetNetwork(), t.GetSource().GetNetwork(), t.GetDestination().GetNetwork()); {
+	case !hasServer && server != nil: // a single transfer has the settings as a whole
+		return
+	case !hasServer:
+		t.Source.Network = n // it applies to both ends
+	case n.GetProxy() != server.GetProxy(): // --source-proxy and --dest-proxy are for the server alone
+		return
+	}
+	for _, at := range []*pb.Endpoint{t.GetSource(), t.GetDestination()} {
+		if n.GetProxy() != "" && place.SchemeOf(at.GetUrl()).S3 {
+			at.Network = n
+		}
+	}
 }
 
 // loginFor returns NAME:PASSWORD for a URL, or "". Any part that --user and the URL omit comes from
@@ -257,6 +285,14 @@ func (c *connector) dropCredentials(t *pb.Transfer, original string) {
 
 // connectEnds adds the headers, the login and the network settings of each end.
 func (c *connector) connectEnds(t *pb.Transfer, r route, f *file) error {
+	err := c.connectServers(t, r, f)
+	if err == nil && (f.from.Scheme().HasBuckets() || f.to.Scheme().HasBuckets()) {
+		c.connectBuckets(t, f)
+	}
+	return err
+}
+
+func (c *connector) connectServers(t *pb.Transfer, r route, f *file) error {
 	fromServer := f.from.Scheme().HasHost()
 	toServer := f.to.Scheme().HasHost()
 	twoServers := fromServer && toServer
@@ -281,12 +317,6 @@ func (c *connector) connectEnds(t *pb.Transfer, r route, f *file) error {
 		return err
 	}
 
-	if !fromServer && !toServer && (f.from.Scheme().HasBuckets() || f.to.Scheme().HasBuckets()) {
-		t.Source.Network = c.bucketNetwork() // it applies to both ends
-		if f.to.Scheme().S3 && t.GetSource().GetNetwork().GetProxy() != "" {
-			t.Destination.Network = c.bucketNetwork() // commands also ask about the destination alone
-		}
-	}
 	connect := func(s *side, e operand, at *pb.Endpoint) error {
 		if !e.Scheme().HasHost() {
 			return nil

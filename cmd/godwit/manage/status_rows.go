@@ -15,7 +15,6 @@ import (
 	"godwit/internal/retry"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // The values of [pb.StatusRow.Kind], which are also the commands for each kind.
@@ -164,7 +163,7 @@ func transferPace(ctx context.Context, s *session.Session, id string) string {
 func syncPace(ctx context.Context, s *session.Session, name string) string {
 	m, _ := s.Sync(ctx, name)
 	p := m.GetProgress()
-	if m.GetStatus() != pb.Sync_RUNNING || p.GetListing() || p.GetBytesDone() == 0 || awaitsReturn(m) {
+	if m.GetStatus() != pb.Sync_RUNNING || p.GetListing() || p.GetBytesDone() == 0 || progress.AwaitsReturn(m) {
 		return ""
 	}
 	return progress.Pace(m.GetRunTime().AsTime(), 0, p.GetBytesDone(), p.GetBytesTotal())
@@ -201,7 +200,7 @@ func syncStatus(a *cli.App, m *pb.Sync, now time.Time) *pb.StatusRow {
 	case m.GetAttention() != nil:
 		syncSteps(m).advise(a, row)
 		if m.GetAttention().GetCode() == string(errcode.ProxyAuth) {
-			row.Description += "; a sync keeps its proxy, so to change that, repeat its command or use 'godwit sync create --replace'"
+			row.Description += "; to change a proxy that --proxy has set, repeat the command of the sync or use 'godwit sync create --replace'"
 		}
 	case client.SyncActive(m):
 		row.Section = pb.StatusRow_RUNNING
@@ -223,7 +222,7 @@ func syncActivity(a *cli.App, m *pb.Sync, row *pb.StatusRow, now time.Time) stri
 		return status + ", has not run yet"
 	case isInterrupted(m):
 		return status + " (interrupted), " + progress.SyncAmount(m.GetProgress())
-	case awaitsReturn(m):
+	case progress.AwaitsReturn(m):
 		return "waiting, " + progress.SyncAmount(m.GetProgress())
 	case client.SyncActive(m):
 		return status + ", " + progress.SyncAmount(m.GetProgress())
@@ -253,16 +252,11 @@ func isInterrupted(m *pb.Sync) bool {
 	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil
 }
 
-// awaitsReturn reports whether a patient run waits for a place that is away. Its reason has the cause and the deadline.
-func awaitsReturn(m *pb.Sync) bool {
-	return m.GetStatus() == pb.Sync_RUNNING && syncs.IsOutageReason(m.GetReason())
-}
-
 // stateShows reports whether the description of the state of a sync already tells why it needs attention. It does
 // not tell a doubt, or the failure of an earlier run.
 func stateShows(m *pb.Sync, cause *pb.Error) bool {
 	ofSchedule := []errcode.Code{errcode.WorkPaused, errcode.SyncOverdue, errcode.SyncSilent}
-	return slices.Contains(ofSchedule, errcode.Code(cause.GetCode())) || !slices.Contains(calmStatuses, m.GetStatus()) || awaitsReturn(m)
+	return slices.Contains(ofSchedule, errcode.Code(cause.GetCode())) || !slices.Contains(calmStatuses, m.GetStatus()) || progress.AwaitsReturn(m)
 }
 
 // endedText returns a text like "completed 3m12s ago".

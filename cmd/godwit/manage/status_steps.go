@@ -6,6 +6,7 @@ import (
 
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/progress"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -102,7 +103,7 @@ func syncSteps(m *pb.Sync) steps {
 	switch code := errcode.Code(m.GetAttention().GetCode()); {
 	case isSetAside(m.GetError()):
 		return steps{"explain", "rm"}
-	case m.GetStatus() == pb.Sync_PAUSED, awaitsReturn(m):
+	case m.GetStatus() == pb.Sync_PAUSED, progress.AwaitsReturn(m):
 		return steps{"resume", "cancel"}
 	case code == errcode.WorkPaused:
 		return steps{"resume", "rm"}

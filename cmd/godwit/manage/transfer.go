@@ -169,7 +169,7 @@ func selectedTransfers(ctx context.Context, s *session.Session, filter *pb.ListT
 // finish starts transfers, and waits until they have ended or sends them to the background.
 func (w *watchCommand) finish(ctx context.Context, s *session.Session, ids []string, do func(*session.Session, context.Context, string) (*pb.Transfer, error)) error {
 	for _, id := range ids {
-		renewProxy(ctx, w.a, s, id)
+		s.RenewProxy(ctx, w.a, id)
 	}
 	if w.target.Detach.On {
 		return eachTransfer(w.a, ids, func(id string) (*pb.Transfer, error) {

@@ -161,6 +161,9 @@ func SyncCommand(r *Runner, cmd *cobra.Command, works bool, start func(*session.
 						return ErrEmptyServer
 					}
 				}
+				if works && s.Embedded() && !dryRun {
+					s.RenewSyncProxy(ctx, a, args[0], cmd.Name() == "resume")
+				}
 				m, err := start(s, ctx, args[0])
 				switch {
 				case errors.Is(err, ErrNoPaths), errors.Is(err, ErrNoFailures):
@@ -407,7 +410,7 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 		if !client.SyncActive(m) {
 			continue
 		}
-		if syncs.IsOutageReason(m.GetReason()) {
+		if progress.AwaitsReturn(m) {
 			if f.waiting == nil {
 				break
 			}

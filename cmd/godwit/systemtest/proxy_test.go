@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -78,6 +79,10 @@ func TestS3ThroughTheProxyOfTheCommand(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustWrite(t, "in/a", "content")
+	origin := webtest.New(t, webtest.Options{Size: 10})
+	served := t.TempDir()
+	mustWrite(t, filepath.Join(served, "a"), "served")
+	files := "ftp://" + ftptest.User + ":" + ftptest.Password + "@" + ftptest.New(t, served).Addr + "/"
 	mustWrite(t, "in/large", string(noise(1, 20<<20)))
 	for _, args := range [][]string{
 		{"cp", "in/a", bucket + "one"},
@@ -89,6 +94,12 @@ func TestS3ThroughTheProxyOfTheCommand(t *testing.T) {
 		{"check", "in/", bucket + "folder/"},
 		{"cp", "-r", bucket + "folder/", "out/"},
 		{"cp", bucket + "folder/a*", "matches/"},
+		{"cp", "http://files.invalid" + origin.URL("/f")[len("http://127.0.0.1"):], bucket + "from-web"},
+		{"cp", files + "a", bucket + "from-ftp"},
+		{"cp", bucket + "one", files + "from-bucket"},
+		{"sync", files, bucket + "mirror/"},
+		{"check", files, bucket + "mirror/"},
+		{"sync", bucket + "folder/", files + "back/"},
 		{"ls", bucket},
 		{"rm", bucket + "one"},
 	} {
@@ -111,7 +122,7 @@ func TestS3WithoutTheProxy(t *testing.T) {
 	origin := webtest.New(t, webtest.Options{Size: 10})
 	t.Chdir(t.TempDir())
 	bucket := "s3://" + s3test.Bucket + "/"
-	w.cp(t, 0, origin.URL("/f"), bucket+"f", "--proxy", proxy.URL)
+	w.cp(t, 0, origin.URL("/f"), bucket+"f", "--source-proxy", proxy.URL)
 	w.cp(t, 0, bucket+"f", "excluded", "--proxy", proxy.URL, "--no-proxy", "127.0.0.1")
 	for _, r := range proxy.Requests() {
 		if r.Host != origin.Addr() {
@@ -161,5 +172,51 @@ func TestRetryUsesTheCurrentProxyVariables(t *testing.T) {
 			missing.Store(false)
 			w.exits(t, tc.retry, "transfer", "retry", id)
 		})
+	}
+}
+
+func TestSyncTakesTheCurrentProxyVariables(t *testing.T) {
+	if speedtest.Fork(t) {
+		return
+	}
+	served := t.TempDir()
+	mustWrite(t, filepath.Join(served, "a"), "content")
+	files := http.FileServer(http.Dir(served))
+	proxy := strings.TrimPrefix(site(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Proxy-Authorization") != place.LoginHeader("bob:new").Value {
+			w.WriteHeader(http.StatusProxyAuthRequired)
+			return
+		}
+		files.ServeHTTP(w, r)
+	}), "http://")
+	w := newCopyWorld(t)
+	t.Setenv("no_proxy", "")
+	t.Setenv("NO_PROXY", "")
+	t.Chdir(t.TempDir())
+	use := func(value string) {
+		t.Setenv("http_proxy", value)
+		t.Setenv("HTTP_PROXY", value)
+	}
+	for _, step := range []string{"resume", "run"} {
+		use("bob:old@" + proxy)
+		w.syncExits(t, 0, "create", step, "http://files.invalid/", step+"/")
+		w.syncExits(t, 3, "run", step)
+		use("")
+		w.syncExits(t, 3, "run", step) // as from cron
+		use("bob:new@" + proxy)
+		w.syncExits(t, 0, step, step)
+		use("")
+		w.syncExits(t, 0, "run", step)
+		use("bob:old@" + proxy)
+		w.syncExits(t, 0, "run", step) // a proxy that works stays
+	}
+}
+
+func (w *copyWorld) syncExits(t *testing.T, code int, args ...string) {
+	t.Helper()
+	var out lockedBuffer
+	args = slices.Concat([]string{"sync"}, args, []string{"--data-dir", w.data})
+	if got := run(t.Context(), args, strings.NewReader(""), &out, &out); got != code {
+		t.Errorf("%s: exit code %d, want %d\n%s", args, got, code, out.String())
 	}
 }

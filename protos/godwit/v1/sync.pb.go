@@ -510,6 +510,8 @@ type Sync struct {
 	// run needs attention until AcknowledgeSync, or until a whole run replaces it. WatchSync omits the results
 	// of other runs.
 	Attention *Error `protobuf:"bytes,94,opt,name=attention,proto3" json:"attention,omitempty"`
+	// Output only: when the run gives up, if it continues only because of template.retry_for; absent otherwise.
+	AttentionDeadline *timestamppb.Timestamp `protobuf:"bytes,169,opt,name=attention_deadline,json=attentionDeadline,proto3" json:"attention_deadline,omitempty"`
 	// Output only: when a user acknowledged the result of the run.
 	AcknowledgeTime *timestamppb.Timestamp `protobuf:"bytes,96,opt,name=acknowledge_time,json=acknowledgeTime,proto3" json:"acknowledge_time,omitempty"`
 	// Output only: true if the run covers only some files, as with RunSyncRequest.files; absent otherwise.
@@ -1027,6 +1029,13 @@ func (x *Sync) GetSilent() bool {
 func (x *Sync) GetAttention() *Error {
 	if x != nil {
 		return x.Attention
+	}
+	return nil
+}
+
+func (x *Sync) GetAttentionDeadline() *timestamppb.Timestamp {
+	if x != nil {
+		return x.AttentionDeadline
 	}
 	return nil
 }
@@ -1948,7 +1957,8 @@ type UpdateSyncRequest struct {
 	// Required. The settings to change, such as cron, filter.exclude or template.limit_rate. One that
 	// has no value in sync gets its default. The headers in template.source.headers and
 	// template.destination.headers replace only those of the same name. The folders, their network
-	// settings and dry_run cannot be changed; see CreateSyncRequest.replace.
+	// settings and dry_run cannot be changed; see CreateSyncRequest.replace. Without a service, the single
+	// path proxy_variables applies template.network like UpdateTransferRequest.proxy_variables.
 	UpdateMask    *fieldmaskpb.FieldMask `protobuf:"bytes,2,opt,name=update_mask,json=updateMask,proto3" json:"update_mask,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3030,7 +3040,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\x8d\x1a\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xd9\x1a\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -3113,7 +3123,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x0fhidden_settings\x18Q \x03(\tR\x0ehiddenSettings\x12=\n" +
 	"\farrival_time\x18\\ \x01(\v2\x1a.google.protobuf.TimestampR\varrivalTime\x12\x1b\n" +
 	"\x06silent\x18] \x01(\bH\x05R\x06silent\x88\x01\x01\x12.\n" +
-	"\tattention\x18^ \x01(\v2\x10.godwit.v1.ErrorR\tattention\x12E\n" +
+	"\tattention\x18^ \x01(\v2\x10.godwit.v1.ErrorR\tattention\x12J\n" +
+	"\x12attention_deadline\x18\xa9\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x11attentionDeadline\x12E\n" +
 	"\x10acknowledge_time\x18` \x01(\v2\x1a.google.protobuf.TimestampR\x0facknowledgeTime\x12\x1d\n" +
 	"\apartial\x18a \x01(\bH\x06R\apartial\x88\x01\x01\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
@@ -3442,66 +3453,67 @@ var file_godwit_v1_sync_proto_depIdxs = []int32{
 	6,  // 22: godwit.v1.Sync.runs:type_name -> godwit.v1.SyncRun
 	41, // 23: godwit.v1.Sync.arrival_time:type_name -> google.protobuf.Timestamp
 	40, // 24: godwit.v1.Sync.attention:type_name -> godwit.v1.Error
-	41, // 25: godwit.v1.Sync.acknowledge_time:type_name -> google.protobuf.Timestamp
-	0,  // 26: godwit.v1.SyncRun.status:type_name -> godwit.v1.Sync.Status
-	41, // 27: godwit.v1.SyncRun.run_time:type_name -> google.protobuf.Timestamp
-	41, // 28: godwit.v1.SyncRun.finish_time:type_name -> google.protobuf.Timestamp
-	8,  // 29: godwit.v1.SyncRun.counts:type_name -> godwit.v1.SyncCounts
-	40, // 30: godwit.v1.SyncRun.error:type_name -> godwit.v1.Error
-	37, // 31: godwit.v1.SyncFilter.min_age:type_name -> google.protobuf.Duration
-	37, // 32: godwit.v1.SyncFilter.max_age:type_name -> google.protobuf.Duration
-	40, // 33: godwit.v1.SyncFailure.error:type_name -> godwit.v1.Error
-	4,  // 34: godwit.v1.SyncEntry.outcome:type_name -> godwit.v1.SyncEntry.Outcome
-	41, // 35: godwit.v1.SyncEntry.mod_time:type_name -> google.protobuf.Timestamp
-	40, // 36: godwit.v1.SyncEntry.error:type_name -> godwit.v1.Error
-	5,  // 37: godwit.v1.CreateSyncRequest.sync:type_name -> godwit.v1.Sync
-	20, // 38: godwit.v1.CreateSyncRequest.preview:type_name -> godwit.v1.SyncPreview
-	5,  // 39: godwit.v1.NameSyncRequest.sync:type_name -> godwit.v1.Sync
-	5,  // 40: godwit.v1.UpdateSyncRequest.sync:type_name -> godwit.v1.Sync
-	42, // 41: godwit.v1.UpdateSyncRequest.update_mask:type_name -> google.protobuf.FieldMask
-	0,  // 42: godwit.v1.ListSyncsRequest.statuses:type_name -> godwit.v1.Sync.Status
-	5,  // 43: godwit.v1.ListSyncsResponse.syncs:type_name -> godwit.v1.Sync
-	20, // 44: godwit.v1.RunSyncRequest.preview:type_name -> godwit.v1.SyncPreview
-	5,  // 45: godwit.v1.ExplainSyncResponse.sync:type_name -> godwit.v1.Sync
-	4,  // 46: godwit.v1.ListSyncEntriesRequest.outcomes:type_name -> godwit.v1.SyncEntry.Outcome
-	11, // 47: godwit.v1.ListSyncEntriesResponse.entries:type_name -> godwit.v1.SyncEntry
-	12, // 48: godwit.v1.SyncService.CreateSync:input_type -> godwit.v1.CreateSyncRequest
-	13, // 49: godwit.v1.SyncService.NameSync:input_type -> godwit.v1.NameSyncRequest
-	15, // 50: godwit.v1.SyncService.UpdateSync:input_type -> godwit.v1.UpdateSyncRequest
-	16, // 51: godwit.v1.SyncService.GetSync:input_type -> godwit.v1.GetSyncRequest
-	17, // 52: godwit.v1.SyncService.ListSyncs:input_type -> godwit.v1.ListSyncsRequest
-	19, // 53: godwit.v1.SyncService.RunSync:input_type -> godwit.v1.RunSyncRequest
-	21, // 54: godwit.v1.SyncService.PauseSync:input_type -> godwit.v1.PauseSyncRequest
-	22, // 55: godwit.v1.SyncService.ResumeSync:input_type -> godwit.v1.ResumeSyncRequest
-	23, // 56: godwit.v1.SyncService.CancelSync:input_type -> godwit.v1.CancelSyncRequest
-	24, // 57: godwit.v1.SyncService.ApproveSync:input_type -> godwit.v1.ApproveSyncRequest
-	25, // 58: godwit.v1.SyncService.AcknowledgeSync:input_type -> godwit.v1.AcknowledgeSyncRequest
-	26, // 59: godwit.v1.SyncService.DeleteSync:input_type -> godwit.v1.DeleteSyncRequest
-	28, // 60: godwit.v1.SyncService.ExplainSync:input_type -> godwit.v1.ExplainSyncRequest
-	30, // 61: godwit.v1.SyncService.WatchSync:input_type -> godwit.v1.WatchSyncRequest
-	31, // 62: godwit.v1.SyncService.ListSyncEntries:input_type -> godwit.v1.ListSyncEntriesRequest
-	33, // 63: godwit.v1.SyncService.VerifySync:input_type -> godwit.v1.VerifySyncRequest
-	5,  // 64: godwit.v1.SyncService.CreateSync:output_type -> godwit.v1.Sync
-	14, // 65: godwit.v1.SyncService.NameSync:output_type -> godwit.v1.NameSyncResponse
-	5,  // 66: godwit.v1.SyncService.UpdateSync:output_type -> godwit.v1.Sync
-	5,  // 67: godwit.v1.SyncService.GetSync:output_type -> godwit.v1.Sync
-	18, // 68: godwit.v1.SyncService.ListSyncs:output_type -> godwit.v1.ListSyncsResponse
-	5,  // 69: godwit.v1.SyncService.RunSync:output_type -> godwit.v1.Sync
-	5,  // 70: godwit.v1.SyncService.PauseSync:output_type -> godwit.v1.Sync
-	5,  // 71: godwit.v1.SyncService.ResumeSync:output_type -> godwit.v1.Sync
-	5,  // 72: godwit.v1.SyncService.CancelSync:output_type -> godwit.v1.Sync
-	5,  // 73: godwit.v1.SyncService.ApproveSync:output_type -> godwit.v1.Sync
-	5,  // 74: godwit.v1.SyncService.AcknowledgeSync:output_type -> godwit.v1.Sync
-	27, // 75: godwit.v1.SyncService.DeleteSync:output_type -> godwit.v1.DeleteSyncResponse
-	29, // 76: godwit.v1.SyncService.ExplainSync:output_type -> godwit.v1.ExplainSyncResponse
-	5,  // 77: godwit.v1.SyncService.WatchSync:output_type -> godwit.v1.Sync
-	32, // 78: godwit.v1.SyncService.ListSyncEntries:output_type -> godwit.v1.ListSyncEntriesResponse
-	32, // 79: godwit.v1.SyncService.VerifySync:output_type -> godwit.v1.ListSyncEntriesResponse
-	64, // [64:80] is the sub-list for method output_type
-	48, // [48:64] is the sub-list for method input_type
-	48, // [48:48] is the sub-list for extension type_name
-	48, // [48:48] is the sub-list for extension extendee
-	0,  // [0:48] is the sub-list for field type_name
+	41, // 25: godwit.v1.Sync.attention_deadline:type_name -> google.protobuf.Timestamp
+	41, // 26: godwit.v1.Sync.acknowledge_time:type_name -> google.protobuf.Timestamp
+	0,  // 27: godwit.v1.SyncRun.status:type_name -> godwit.v1.Sync.Status
+	41, // 28: godwit.v1.SyncRun.run_time:type_name -> google.protobuf.Timestamp
+	41, // 29: godwit.v1.SyncRun.finish_time:type_name -> google.protobuf.Timestamp
+	8,  // 30: godwit.v1.SyncRun.counts:type_name -> godwit.v1.SyncCounts
+	40, // 31: godwit.v1.SyncRun.error:type_name -> godwit.v1.Error
+	37, // 32: godwit.v1.SyncFilter.min_age:type_name -> google.protobuf.Duration
+	37, // 33: godwit.v1.SyncFilter.max_age:type_name -> google.protobuf.Duration
+	40, // 34: godwit.v1.SyncFailure.error:type_name -> godwit.v1.Error
+	4,  // 35: godwit.v1.SyncEntry.outcome:type_name -> godwit.v1.SyncEntry.Outcome
+	41, // 36: godwit.v1.SyncEntry.mod_time:type_name -> google.protobuf.Timestamp
+	40, // 37: godwit.v1.SyncEntry.error:type_name -> godwit.v1.Error
+	5,  // 38: godwit.v1.CreateSyncRequest.sync:type_name -> godwit.v1.Sync
+	20, // 39: godwit.v1.CreateSyncRequest.preview:type_name -> godwit.v1.SyncPreview
+	5,  // 40: godwit.v1.NameSyncRequest.sync:type_name -> godwit.v1.Sync
+	5,  // 41: godwit.v1.UpdateSyncRequest.sync:type_name -> godwit.v1.Sync
+	42, // 42: godwit.v1.UpdateSyncRequest.update_mask:type_name -> google.protobuf.FieldMask
+	0,  // 43: godwit.v1.ListSyncsRequest.statuses:type_name -> godwit.v1.Sync.Status
+	5,  // 44: godwit.v1.ListSyncsResponse.syncs:type_name -> godwit.v1.Sync
+	20, // 45: godwit.v1.RunSyncRequest.preview:type_name -> godwit.v1.SyncPreview
+	5,  // 46: godwit.v1.ExplainSyncResponse.sync:type_name -> godwit.v1.Sync
+	4,  // 47: godwit.v1.ListSyncEntriesRequest.outcomes:type_name -> godwit.v1.SyncEntry.Outcome
+	11, // 48: godwit.v1.ListSyncEntriesResponse.entries:type_name -> godwit.v1.SyncEntry
+	12, // 49: godwit.v1.SyncService.CreateSync:input_type -> godwit.v1.CreateSyncRequest
+	13, // 50: godwit.v1.SyncService.NameSync:input_type -> godwit.v1.NameSyncRequest
+	15, // 51: godwit.v1.SyncService.UpdateSync:input_type -> godwit.v1.UpdateSyncRequest
+	16, // 52: godwit.v1.SyncService.GetSync:input_type -> godwit.v1.GetSyncRequest
+	17, // 53: godwit.v1.SyncService.ListSyncs:input_type -> godwit.v1.ListSyncsRequest
+	19, // 54: godwit.v1.SyncService.RunSync:input_type -> godwit.v1.RunSyncRequest
+	21, // 55: godwit.v1.SyncService.PauseSync:input_type -> godwit.v1.PauseSyncRequest
+	22, // 56: godwit.v1.SyncService.ResumeSync:input_type -> godwit.v1.ResumeSyncRequest
+	23, // 57: godwit.v1.SyncService.CancelSync:input_type -> godwit.v1.CancelSyncRequest
+	24, // 58: godwit.v1.SyncService.ApproveSync:input_type -> godwit.v1.ApproveSyncRequest
+	25, // 59: godwit.v1.SyncService.AcknowledgeSync:input_type -> godwit.v1.AcknowledgeSyncRequest
+	26, // 60: godwit.v1.SyncService.DeleteSync:input_type -> godwit.v1.DeleteSyncRequest
+	28, // 61: godwit.v1.SyncService.ExplainSync:input_type -> godwit.v1.ExplainSyncRequest
+	30, // 62: godwit.v1.SyncService.WatchSync:input_type -> godwit.v1.WatchSyncRequest
+	31, // 63: godwit.v1.SyncService.ListSyncEntries:input_type -> godwit.v1.ListSyncEntriesRequest
+	33, // 64: godwit.v1.SyncService.VerifySync:input_type -> godwit.v1.VerifySyncRequest
+	5,  // 65: godwit.v1.SyncService.CreateSync:output_type -> godwit.v1.Sync
+	14, // 66: godwit.v1.SyncService.NameSync:output_type -> godwit.v1.NameSyncResponse
+	5,  // 67: godwit.v1.SyncService.UpdateSync:output_type -> godwit.v1.Sync
+	5,  // 68: godwit.v1.SyncService.GetSync:output_type -> godwit.v1.Sync
+	18, // 69: godwit.v1.SyncService.ListSyncs:output_type -> godwit.v1.ListSyncsResponse
+	5,  // 70: godwit.v1.SyncService.RunSync:output_type -> godwit.v1.Sync
+	5,  // 71: godwit.v1.SyncService.PauseSync:output_type -> godwit.v1.Sync
+	5,  // 72: godwit.v1.SyncService.ResumeSync:output_type -> godwit.v1.Sync
+	5,  // 73: godwit.v1.SyncService.CancelSync:output_type -> godwit.v1.Sync
+	5,  // 74: godwit.v1.SyncService.ApproveSync:output_type -> godwit.v1.Sync
+	5,  // 75: godwit.v1.SyncService.AcknowledgeSync:output_type -> godwit.v1.Sync
+	27, // 76: godwit.v1.SyncService.DeleteSync:output_type -> godwit.v1.DeleteSyncResponse
+	29, // 77: godwit.v1.SyncService.ExplainSync:output_type -> godwit.v1.ExplainSyncResponse
+	5,  // 78: godwit.v1.SyncService.WatchSync:output_type -> godwit.v1.Sync
+	32, // 79: godwit.v1.SyncService.ListSyncEntries:output_type -> godwit.v1.ListSyncEntriesResponse
+	32, // 80: godwit.v1.SyncService.VerifySync:output_type -> godwit.v1.ListSyncEntriesResponse
+	65, // [65:81] is the sub-list for method output_type
+	49, // [49:65] is the sub-list for method input_type
+	49, // [49:49] is the sub-list for extension type_name
+	49, // [49:49] is the sub-list for extension extendee
+	0,  // [0:49] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_sync_proto_init() }

@@ -655,6 +655,9 @@ type Transfer struct {
 	// Marks a download of a list, which fails sooner if its host is dead. Every download refuses an unexpected
 	// web page; a server of version 0.6.0 does so only with this field, and otherwise warns.
 	RefusePage *bool `protobuf:"varint,162,opt,name=refuse_page,json=refusePage,proto3,oneof" json:"refuse_page,omitempty"`
+	// Input only: tells the downloads of one list from those of others, in the form of an id. With retry_for, a
+	// download stops waiting if its error recurs while others of its list arrive.
+	ListId *string `protobuf:"bytes,169,opt,name=list_id,json=listId,proto3,oneof" json:"list_id,omitempty"`
 	// Only in the output of godwit get -i: the line of the list, counted from 1.
 	Line *int32 `protobuf:"varint,163,opt,name=line,proto3,oneof" json:"line,omitempty"`
 	// Output only: why a person should look at the transfer. It has failed, does not continue until
@@ -1216,6 +1219,13 @@ func (x *Transfer) GetRefusePage() bool {
 	return false
 }
 
+func (x *Transfer) GetListId() string {
+	if x != nil && x.ListId != nil {
+		return *x.ListId
+	}
+	return ""
+}
+
 func (x *Transfer) GetLine() int32 {
 	if x != nil && x.Line != nil {
 		return *x.Line
@@ -1269,7 +1279,8 @@ func (x *Transfer) GetReplaceOtherUrl() bool {
 type Network struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The proxy for every host that no_proxy does not name: an http://, https:// or socks5:// URL,
-	// with user name and password if the proxy requires them.
+	// with user name and password if the proxy requires them. The proxy of a server also leads to the
+	// other end if that is in S3 and names the same proxy.
 	Proxy string `protobuf:"bytes,1,opt,name=proxy,proto3" json:"proxy,omitempty"`
 	// Proxies for the URLs of one scheme each. They take precedence over proxy, and are never used
 	// for the node's own machine. If this message has no proxy for a URL, the proxy from the node's
@@ -5405,7 +5416,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdf\x1f\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8a \n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x12\x17\n" +
@@ -5495,16 +5506,17 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\bmax_size\x18\xa0\x01 \x01(\x03H\aR\amaxSize\x88\x01\x01\x125\n" +
 	"\bmax_time\x18\xa1\x01 \x01(\v2\x19.google.protobuf.DurationR\amaxTime\x12%\n" +
 	"\vrefuse_page\x18\xa2\x01 \x01(\bH\bR\n" +
-	"refusePage\x88\x01\x01\x12\x18\n" +
-	"\x04line\x18\xa3\x01 \x01(\x05H\tR\x04line\x88\x01\x01\x12/\n" +
+	"refusePage\x88\x01\x01\x12\x1d\n" +
+	"\alist_id\x18\xa9\x01 \x01(\tH\tR\x06listId\x88\x01\x01\x12\x18\n" +
+	"\x04line\x18\xa3\x01 \x01(\x05H\n" +
+	"R\x04line\x88\x01\x01\x12/\n" +
 	"\tattention\x18\xa4\x01 \x01(\v2\x10.godwit.v1.ErrorR\tattention\x12!\n" +
-	"\tauto_name\x18\xbe\x01 \x01(\bH\n" +
-	"R\bautoName\x88\x01\x01\x12#\n" +
+	"\tauto_name\x18\xbe\x01 \x01(\bH\vR\bautoName\x88\x01\x01\x12#\n" +
 	"\n" +
-	"name_later\x18\xe6\x01 \x01(\bH\vR\tnameLater\x88\x01\x01\x12\x1e\n" +
-	"\astalled\x18\xfa\x01 \x01(\bH\fR\astalled\x88\x01\x01\x12\"\n" +
-	"\tdisplaced\x18\xfb\x01 \x01(\tH\rR\tdisplaced\x88\x01\x01\x120\n" +
-	"\x11replace_other_url\x18\x98\x02 \x01(\bH\x0eR\x0freplaceOtherUrl\x88\x01\x01\x1a9\n" +
+	"name_later\x18\xe6\x01 \x01(\bH\fR\tnameLater\x88\x01\x01\x12\x1e\n" +
+	"\astalled\x18\xfa\x01 \x01(\bH\rR\astalled\x88\x01\x01\x12\"\n" +
+	"\tdisplaced\x18\xfb\x01 \x01(\tH\x0eR\tdisplaced\x88\x01\x01\x120\n" +
+	"\x11replace_other_url\x18\x98\x02 \x01(\bH\x0fR\x0freplaceOtherUrl\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -5543,7 +5555,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
 	"_namespaceB\v\n" +
 	"\t_max_sizeB\x0e\n" +
-	"\f_refuse_pageB\a\n" +
+	"\f_refuse_pageB\n" +
+	"\n" +
+	"\b_list_idB\a\n" +
 	"\x05_lineB\f\n" +
 	"\n" +
 	"_auto_nameB\r\n" +

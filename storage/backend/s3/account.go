@@ -26,7 +26,7 @@ type Account struct {
 	Authorities string
 	// Proxy, if it is not zero, replaces the proxy variables and applies to any server.
 	Proxy place.Network
-	// Dial, when not nil, makes the connections to the account's own endpoint.
+	// Dial, when not nil, makes the connections to the server.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 }
 
@@ -42,6 +42,7 @@ func (s *Backend) As(a Account) (*Backend, error) {
 	cfg.unusable = nil
 	cfg.requesterPays = a.RequesterPays
 	cfg.unsigned = a.Unsigned
+	cfg.dial = a.Dial
 	cfg.AwaitRenewal = cfg.AwaitRenewal && !ownIdentity && a.Profile == ""
 	if a.Profile != "" {
 		if err := cfg.useProfile(a.Profile); err != nil {
@@ -49,7 +50,7 @@ func (s *Backend) As(a Account) (*Backend, error) {
 		}
 	}
 	if a.Endpoint != "" {
-		cfg.useEndpoint(a.Endpoint, a.Dial)
+		cfg.useEndpoint(a.Endpoint)
 		if ownIdentity {
 			cfg.Region = ""
 			cfg.Addressing = AddressAuto
@@ -111,9 +112,8 @@ func (c *Config) useProfile(name string) error {
 // useEndpoint replaces the server. The state store's object names stay reserved, because a
 // different address may lead to the same server. Names are also checked with the endpoint's path
 // prepended, because that path may begin with the bucket.
-func (c *Config) useEndpoint(endpoint string, dial func(context.Context, string) (net.Conn, error)) {
+func (c *Config) useEndpoint(endpoint string) {
 	c.Endpoint = endpoint
-	c.dial = dial
 	if u, err := url.Parse(endpoint); err == nil && c.Reserved != nil {
 		reserved := c.Reserved
 		c.Reserved = func(name string) bool { return reserved(name) || reserved(path.Join("/", u.Path, name)[1:]) }

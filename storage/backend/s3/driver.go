@@ -22,9 +22,9 @@ type DriverConfig struct {
 	Remotes backend.Remotes
 	// Personal means that the credentials and profiles of Store belong to the same user who
 	// specifies an endpoint. If it is false, they are never used with a user-specified endpoint,
-	// and connections to such an endpoint are opened with Dial.
+	// and connections to such an endpoint are opened with Dial. So are those through the proxy of a user.
 	Personal bool
-	Dial     func(ctx context.Context, address string) (net.Conn, error)
+	Dial     func(ctx context.Context, proxy place.Network, address string) (net.Conn, error)
 	// NoIdentity means that the credentials of Store are never used.
 	NoIdentity bool
 }
@@ -82,8 +82,8 @@ func (d *driver) site(site string) *Backend {
 // account returns the backend for the account of a location. The remote may be nil.
 func (d *driver) account(at backend.Location, r *remote.Remote) *Backend {
 	key := accountKey{account: at.Account}
-	// On a service, the proxy of a client would see the credentials of the service or of a remote.
-	if n := at.Network; n.Proxy != "" && d.cfg.Personal {
+	// A service reaches a remote only with the remote's own settings.
+	if n := at.Network; n.Proxy != "" && (d.cfg.Personal || at.Account.Remote == "") {
 		key.proxy = place.Network{Proxy: n.Proxy, NoProxy: n.NoProxy, ProxyInsecure: n.ProxyInsecure}
 	}
 	if key == (accountKey{}) && !d.cfg.NoIdentity {
@@ -126,7 +126,14 @@ func (d *driver) open(key accountKey, opened *openAccount) (*Backend, error) {
 		if a.Profile != "" {
 			return nil, place.NoProfiles("")
 		}
-		a.Dial = d.cfg.Dial
+		a.Proxy = place.Network{} // Dial uses it, and obeys the egress rules
+		// Without TLS, the proxy of a client would see requests with the credentials of the service.
+		own := d.site(key.site).cfg
+		if a.Endpoint != "" || (place.SchemeOf(own.Endpoint).TLS && own.usesProxy(key.proxy)) {
+			a.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+				return d.cfg.Dial(ctx, key.proxy, address)
+			}
+		}
 		a.Unsigned = a.Unsigned || (a.Endpoint != "" && !key.hasKeys)
 	}
 	if d.cfg.NoIdentity && !a.Unsigned && !key.hasKeys {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"godwit/internal/network"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -58,7 +59,7 @@ func TestRefusedProxyPasswordIsSentOnce(t *testing.T) {
 		"https://minio.test": {Proxy: login},
 		"http://minio.test":  {Proxy: login},
 	} {
-		transport := newTransport(Config{Endpoint: endpoint, proxy: n, Dial: toProxy})
+		transport := newTransport(Config{Endpoint: endpoint, proxy: n, Dial: toProxy, holdsState: endpoint == DefaultEndpoint})
 		for range 3 {
 			req, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, endpoint, nil)
 			_, err := transport.RoundTrip(req)
@@ -84,6 +85,40 @@ func TestUnreachableServerNamesTheProxyFlag(t *testing.T) {
 		_, err := newTransport(Config{Endpoint: "https://minio.test", proxy: variables, Dial: dial}).RoundTrip(req)
 		if err == nil || !strings.HasPrefix(err.Error(), "minio.test:443") || strings.Contains(err.Error(), "--proxy") != want {
 			t.Errorf("%+v: error %v, want advice: %t", variables, err, want)
+		}
+	}
+}
+
+func TestServiceUsesTheProxyOfAClient(t *testing.T) {
+	named := place.Account{S3: place.S3{Endpoint: "http://named.test"}}
+	for name, c := range map[string]struct {
+		own, noProxy string
+		account      place.Account
+		want         bool
+	}{
+		"the client's server":     {own: "http://own.test", account: named, want: true},
+		"its own store":           {own: "https://own.test", want: true},
+		"its own store, excluded": {own: "https://own.test", noProxy: "own.test"},
+		"its own store, no TLS":   {own: "http://own.test"},
+		"a remote":                {own: "https://own.test", account: place.Account{Remote: "r"}},
+	} {
+		refusal := errcode.Errorf(errcode.Egress, "refused")
+		direct := func(context.Context, string) (net.Conn, error) { return nil, refusal }
+		store, err := New(Config{Pool: backend.NewBufferPool(1 << 20), Endpoint: c.own, Dial: direct, Keys: Keys{ID: "id", Secret: "secret"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var proxied atomic.Bool
+		dial := func(_ context.Context, n place.Network, _ string) (net.Conn, error) {
+			proxied.Store(n.Proxy != "")
+			return nil, refusal
+		}
+		d := &driver{cfg: DriverConfig{Store: store, Dial: dial}, accounts: map[accountKey]*openAccount{}}
+		at := backend.At("s3://bucket/key")
+		at.Account = c.account
+		at.Network = place.Network{Proxy: "p:1", NoProxy: c.noProxy}
+		if _, err = d.account(at, nil).stat(t.Context(), "bucket/key"); !errcode.Has(err, errcode.Egress) || proxied.Load() != c.want {
+			t.Errorf("%s: %v; through the proxy: %t", name, err, proxied.Load())
 		}
 	}
 }

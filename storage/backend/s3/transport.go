@@ -29,25 +29,28 @@ func newTransport(cfg Config) *http.Transport {
 	proxy := cfg.proxy
 	switch {
 	case proxy.Proxy != "", aws.IsAWS(cfg.Endpoint):
-	case proxy.HTTPProxy+proxy.HTTPSProxy != "" && !cfg.holdsState:
-		return objstore.NewTransport(withProxyAdvice(dial, proxy, cfg.Endpoint), nil, cfg.RootCAs)
+	case cfg.usesProxy(proxy) && !cfg.holdsState:
+		return objstore.NewTransport(withProxyAdvice(dial), nil, cfg.RootCAs)
 	default:
 		proxy = place.Network{}
 	}
 	t := objstore.NewTransport(dial, network.ProxyFunc(proxy), cfg.RootCAs)
-	if !cfg.holdsState { // one refusal would keep the node from renewing its lease for a minute
-		network.UseRoutesForProxy(t, proxy)
-	}
+	network.UseRoutesForProxy(t, proxy)
 	return t
 }
 
-// withProxyAdvice adds advice to the errors of dial, if other programs would reach the endpoint through the proxy
-// of the variables.
-func withProxyAdvice(dial objstore.Dialer, variables place.Network, endpoint string) objstore.Dialer {
-	u, _ := url.Parse(endpoint) // it has been checked
-	if proxy, _ := network.ProxyFunc(variables)(&http.Request{URL: u}); proxy == nil {
-		return dial
+// usesProxy reports whether some settings have a proxy for the endpoint.
+func (c Config) usesProxy(n place.Network) bool {
+	u, err := url.Parse(c.Endpoint)
+	if err != nil {
+		return false
 	}
+	proxy, _ := network.ProxyFunc(n)(&http.Request{URL: u})
+	return proxy != nil
+}
+
+// withProxyAdvice adds advice to the errors of dial, for a server that other programs would reach through a proxy.
+func withProxyAdvice(dial objstore.Dialer) objstore.Dialer {
 	return func(ctx context.Context, address string) (net.Conn, error) {
 		conn, err := dial(ctx, address)
 		if err != nil {

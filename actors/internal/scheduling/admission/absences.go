@@ -61,7 +61,7 @@ func (s *scheduler) absenceOf(r *Request) *absence {
 	if !r.Patient || r.untried {
 		return nil
 	}
-	if a := s.absences.of[s.absences.foundBy[r.ID]]; a != nil && a.failures >= downAfter && s.outages.verdictFor(r) == nil {
+	if a := s.absences.of[s.absences.foundBy[r.ID]]; a != nil && a.failures >= downAfter && s.verdictFor(r) == nil {
 		return a
 	}
 	return nil

@@ -2,6 +2,7 @@ package admission
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"time"
 
@@ -11,7 +12,7 @@ import (
 
 // One dead link must not keep a patient list from ending. But its error looks like that of a portal, a dropped VPN or
 // a failing server, which the list must outlast. A file therefore counts as broken only if its error recurs while other
-// files of its list arrive.
+// files of its list arrive. At the end of a list, a file that has arrived is requested again for that purpose.
 
 const (
 	// An error recurs from the attempt that follows minRecurrences failures.
@@ -24,15 +25,19 @@ const (
 	listMemory = time.Hour
 )
 
-// listKey names a completion group. The lists of a namespace that have no such group share one key.
-type listKey struct{ namespace, group string }
+// listKey names a list. Those of a namespace that have no name share one key.
+type listKey struct{ namespace, name string }
 
 // lists has the outcomes of the recent attempts of patient lists.
 type lists struct {
 	of map[listKey]*list
+	// failing has the list of each job whose last attempt has failed.
+	failing map[string]*list
 	// swept is when idle lists were last forgotten.
 	swept time.Time
 }
+
+func newLists() lists { return lists{of: map[listKey]*list{}, failing: map[string]*list{}} }
 
 type list struct {
 	// all sums up byHost.
@@ -44,7 +49,9 @@ type list struct {
 
 // arrivals describes the attempts that have delivered a file, or a part of it.
 type arrivals struct {
-	count int
+	// witness is the last of them that can be repeated, or nil. rechecked is when it last was.
+	witness   *Attempted
+	rechecked time.Time
 	// began is the latest time at which one of them has begun, and last is when the last has delivered.
 	began, last time.Time
 }
@@ -58,37 +65,65 @@ type suspect struct {
 	began, failed time.Time
 }
 
-func (a *arrivals) add(began, now time.Time) {
-	a.count++
+func (a *arrivals) add(msg *Attempted, now time.Time) {
 	a.last = now
-	if began.After(a.began) {
-		a.began = began
+	if msg.Began.After(a.began) {
+		a.began = msg.Began
+	}
+	if msg.Recheck != nil {
+		a.witness = msg
 	}
 }
 
-// attempted applies the report of a member of a list, and reports whether its file is broken.
-func (all *lists) attempted(msg *Attempted, now time.Time) (broken bool) {
+// repeat returns the report of a new attempt at a file that has arrived, or nil if that attempt fails.
+func (a *Attempted) repeat(ctx context.Context) any {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	again := *a
+	again.Began = time.Now()
+	if !a.Recheck(ctx) {
+		return nil
+	}
+	return &again
+}
+
+// attempted applies a report, and reports whether its file is broken. If a witness is returned, repeating it may tell.
+func (all *lists) attempted(msg *Attempted, now time.Time) (broken bool, witness *Attempted) {
+	if !msg.Listed {
+		return false, nil
+	}
 	if now.Sub(all.swept) > listMemory {
 		all.swept = now
 		maps.DeleteFunc(all.of, func(_ listKey, l *list) bool { return now.Sub(l.used) > listMemory })
+		maps.DeleteFunc(all.failing, func(_ string, l *list) bool { return now.Sub(l.used) > listMemory })
 	}
-	key := listKey{namespace.Of(msg.ID), msg.CompletionGroup}
+	key := listKey{namespace.Of(msg.ID), msg.List}
 	if all.of[key] == nil {
 		all.of[key] = &list{byHost: map[string]*arrivals{}, suspects: map[string]*suspect{}}
 	}
 	l := all.of[key]
 	l.used = now
+	all.failing[msg.ID] = l
+	if msg.Err == nil {
+		delete(all.failing, msg.ID)
+	}
 	switch {
 	case msg.Delivered:
 		l.arrived(msg, now)
 	case msg.Err != nil && mayBeBroken(msg):
-		broken = l.failed(msg, now)
-		if !broken {
-			return false
+		if broken, witness = l.failed(msg, now); !broken {
+			return false, witness
 		}
 	}
 	delete(l.suspects, msg.ID)
-	return broken
+	return broken, nil
+}
+
+// awaitsFirstFile reports whether a job has failed in a list of which nothing has arrived. Such a list may need a VPN
+// that other commands do not need.
+func (all *lists) awaitsFirstFile(id string) bool {
+	l := all.failing[id]
+	return l != nil && len(l.byHost) == 0
 }
 
 // mayBeBroken reports whether a failure may be that of a dead link. A host that is busy or does not respond is not:
@@ -112,8 +147,8 @@ func (l *list) arrived(msg *Attempted, now time.Time) {
 	if l.byHost[msg.Host] == nil {
 		l.byHost[msg.Host] = &arrivals{}
 	}
-	l.byHost[msg.Host].add(msg.Began, now)
-	l.all.add(msg.Began, now)
+	l.byHost[msg.Host].add(msg, now)
+	l.all.add(msg, now)
 	// If a file arrives after all, its error was that of an outage. The files with the same error begin anew, or else
 	// the next outage would end those that have not had their turn yet.
 	if cleared := l.suspects[msg.ID]; cleared != nil && cleared.failures > minRecurrences {
@@ -123,8 +158,8 @@ func (l *list) arrived(msg *Attempted, now time.Time) {
 	}
 }
 
-// failed counts a failure, and reports whether the file is broken.
-func (l *list) failed(msg *Attempted, now time.Time) bool {
+// failed counts a failure. Its results are those of [lists.attempted].
+func (l *list) failed(msg *Attempted, now time.Time) (broken bool, witness *Attempted) {
 	if l.suspects[msg.ID] == nil {
 		l.suspects[msg.ID] = &suspect{host: msg.Host, began: msg.Began, failed: now}
 	}
@@ -134,28 +169,16 @@ func (l *list) failed(msg *Attempted, now time.Time) bool {
 	isStranger := l.byHost[s.host] == nil
 	// Once a host has delivered, the files of other hosts say nothing about its failures.
 	others := cmp.Or(l.byHost[s.host], &l.all)
+	// One file that fails at the moment at which the others arrive is hardly the beginning of an outage.
+	isOnlyFailure := len(l.suspects) == 1 && len(l.byHost) > 0 && s.began.Sub(others.last) < simultaneous
 	switch {
 	case s.failures <= minRecurrences, isStranger && now.Sub(s.failed) < strangerGrace:
-		return false
-	case others.began.After(s.failed):
-		return true
-	case !isStranger && !s.err.MayConcernOneFile():
-		return false
+	case others.began.After(s.failed), isOnlyFailure && (isStranger || s.err.MayConcernOneFile()):
+		return true, nil
+	case msg.FailedHost != "" && !msg.Redirected: // a witness says nothing about the destination
+	case now.Sub(others.rechecked) >= others.rechecked.Sub(others.last): // so an outage of weeks costs about 20 requests
+		others.rechecked = now
+		return false, others.witness
 	}
-	// In a short list, and at the end of any list, no later attempt is left to succeed.
-	return s.began.Sub(others.last) < simultaneous && len(l.suspects) <= l.all.count && !l.endsInFailures(others)
-}
-
-// endsInFailures reports whether several files fail that began after all that have arrived, as when an outage begins.
-func (l *list) endsInFailures(others *arrivals) bool {
-	later := 0
-	for _, s := range l.suspects {
-		if !s.began.Before(others.began) {
-			later++
-		}
-		if later > 1 {
-			return true
-		}
-	}
-	return false
+	return false, nil
 }

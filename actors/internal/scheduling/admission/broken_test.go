@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -36,7 +37,7 @@ func TestFileIsBrokenOnlyIfOthersArrive(t *testing.T) {
 		"a busy server":               {status(503), "x +a x +b x x", ""},
 		"a broken connection":         {errcode.Errorf(errcode.Reset, "reset"), "x +a x +b x x", ""},
 	} {
-		all := lists{of: map[listKey]*list{}}
+		all := newLists()
 		now := at(0)
 		var broken []string
 		for word := range strings.FieldsSeq(c.attempts) {
@@ -45,7 +46,7 @@ func TestFileIsBrokenOnlyIfOthersArrive(t *testing.T) {
 				continue
 			}
 			id, delivered := strings.CutPrefix(word, "+")
-			msg := &Attempted{ID: id, Host: "h", Began: now.Add(time.Millisecond), Delivered: delivered}
+			msg := &Attempted{ID: id, Host: "h", Listed: true, Began: now.Add(time.Millisecond), Delivered: delivered}
 			if id == "z" {
 				msg.Host = "other"
 			}
@@ -53,12 +54,31 @@ func TestFileIsBrokenOnlyIfOthersArrive(t *testing.T) {
 				msg.Err = c.err
 			}
 			now = now.Add(10 * time.Millisecond)
-			if all.attempted(msg, now) {
+			if isBroken, _ := all.attempted(msg, now); isBroken {
 				broken = append(broken, id)
 			}
 		}
 		if !slices.Equal(broken, strings.Fields(c.broken)) {
 			t.Errorf("%s: the files %q are broken, want %q", name, broken, c.broken)
+		}
+	}
+}
+
+func TestWitnessIsRarelyRepeated(t *testing.T) {
+	for failedHost, want := range map[string][2]int{"": {10, 25}, "destination": {0, 0}} {
+		all := newLists()
+		refuse := func(context.Context) bool { return false }
+		all.attempted(&Attempted{ID: "a", Host: "h", Listed: true, Delivered: true, Recheck: refuse}, at(0))
+		repeats := 0
+		for away := time.Minute; away < 14*24*time.Hour; away += time.Minute {
+			now := at(0).Add(away)
+			failure := &Attempted{ID: "x", Host: "h", FailedHost: failedHost, Listed: true, Began: now, Err: errcode.Errorf(errcode.WebPage, "a page")}
+			if _, witness := all.attempted(failure, now); witness != nil {
+				repeats++
+			}
+		}
+		if repeats < want[0] || repeats > want[1] {
+			t.Errorf("after failures at %q, the witness was repeated %d times, want %d to %d", failedHost, repeats, want[0], want[1])
 		}
 	}
 }

@@ -208,13 +208,13 @@ func (all *outages) verdict(host string) *errcode.Error {
 	return nil
 }
 
-// verdictFor is like verdict, but a patient job gives up only a host that has never responded while others have,
-// and only after an attempt of its own.
-func (all *outages) verdictFor(r *Request) *errcode.Error {
-	if r.untried || (r.Patient && !all.isStranger(r.Host)) {
+// verdictFor is like verdict, but a patient job gives up only a host that has never responded while its list has got
+// other files, and only after an attempt of its own.
+func (s *scheduler) verdictFor(r *Request) *errcode.Error {
+	if r.untried || (r.Patient && (!s.outages.isStranger(r.Host) || s.lists.awaitsFirstFile(r.ID))) {
 		return nil
 	}
-	return all.verdict(r.Host)
+	return s.outages.verdict(r.Host)
 }
 
 // requestFailed applies the report of a running job.
@@ -242,7 +242,7 @@ func (s *scheduler) reviewOutages(now time.Time) (hopeless []*grant) {
 				"the server %s has not responded to any request for minutes; pass --first-byte-timeout to wait longer", g.Host)
 		}
 		g.untried = g.untried && now.Sub(g.since) < forgetAfter/2 // a silent host must not cost each file a whole timeout
-		if !g.hasResponse() && s.outages.verdictFor(&g.Request) != nil {
+		if !g.hasResponse() && s.verdictFor(&g.Request) != nil {
 			hopeless = append(hopeless, g)
 		}
 	}

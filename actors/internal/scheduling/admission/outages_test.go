@@ -53,7 +53,8 @@ func TestPatientJobsGiveUpOnlyAHostThatHasNeverResponded(t *testing.T) {
 			now = now.Add(time.Minute)
 			all.failed("h", errcode.Errorf(errcode.Connect, "refused"), true, now, now)
 		}
-		if got := all.verdictFor(&Request{Host: "h", Patient: true}) != nil; got != want {
+		s := &scheduler{outages: all}
+		if got := s.verdictFor(&Request{Host: "h", Patient: true}) != nil; got != want {
 			t.Errorf("after responses of %q, the host is given up: %t", responder, got)
 		}
 	}

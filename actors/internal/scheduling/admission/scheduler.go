@@ -127,7 +127,7 @@ func newScheduler(slots, hostConnections int) *scheduler {
 		delayed:     &waiters{before: byTime},
 		held:        map[int]*waiters{},
 		absences:    absences{of: map[absenceKey]*absence{}, foundBy: map[string]absenceKey{}},
-		lists:       lists{of: map[listKey]*list{}},
+		lists:       newLists(),
 	}
 }
 

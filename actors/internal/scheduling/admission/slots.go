@@ -127,12 +127,14 @@ type (
 		FailedHost string
 		// Redirected means that the job has got to FailedHost by way of Host.
 		Redirected bool
-		// Listed means that the job is a line of a list, or a member of CompletionGroup.
-		Listed          bool
-		CompletionGroup string
+		// Listed means that the job is a line of a list, or a member of a completion group. List names either one, or is "".
+		Listed bool
+		List   string
 		// Began is when the attempt began. Delivered means that it has moved content, and HasBytes that any attempt has.
 		Began               time.Time
 		Delivered, HasBytes bool
+		// Recheck, if not nil, asks for the delivered file again, and reports whether its server still has it.
+		Recheck func(context.Context) bool
 	}
 	// Broken tells a patient job that its error concerns only its file, so that waiting is of no use.
 	Broken struct{ ID string }
@@ -295,12 +297,7 @@ func (s *slots) Receive(ctx actor.Context) {
 	case *RequestFailed:
 		s.scheduler.requestFailed(msg, time.Now())
 	case *Attempted:
-		if msg.Listed && s.scheduler.lists.attempted(msg, time.Now()) {
-			ctx.Send(msg.ReplyTo, &Broken{ID: msg.ID})
-		}
-		if s.scheduler.attempted(msg, time.Now()) {
-			s.admit(ctx)
-		}
+		s.onAttempted(ctx, msg)
 	case *slotDue:
 		s.admit(ctx)
 	case *Progress:
@@ -412,7 +409,7 @@ func (s *slots) admit(ctx actor.Context) {
 		now := time.Now()
 		for _, w := range s.scheduler.admit(now) {
 			share := s.scheduler.connectionsChanged(w.ID, now)
-			ctx.Send(w.ReplyTo, &Granted{ID: w.ID, Connections: share.Connections, Verdict: s.scheduler.outages.verdictFor(&w), Away: w.away})
+			ctx.Send(w.ReplyTo, &Granted{ID: w.ID, Connections: share.Connections, Verdict: s.scheduler.verdictFor(&w), Away: w.away})
 		}
 		again = s.demand(ctx, s.scheduler.takeUrgent(now))
 	}
@@ -445,5 +442,17 @@ func stop(t **time.Timer) {
 	if *t != nil {
 		(*t).Stop()
 		*t = nil
+	}
+}
+
+func (s *slots) onAttempted(ctx actor.Context, msg *Attempted) {
+	switch broken, witness := s.scheduler.lists.attempted(msg, time.Now()); {
+	case broken:
+		ctx.Send(msg.ReplyTo, &Broken{ID: msg.ID})
+	case witness != nil:
+		s.scope.Go(ctx, witness.repeat)
+	}
+	if s.scheduler.attempted(msg, time.Now()) {
+		s.admit(ctx)
 	}
 }

@@ -1720,10 +1720,11 @@ type Spec struct {
 	SourceLimits       *HostLimits `protobuf:"bytes,120,opt,name=source_limits,json=sourceLimits,proto3" json:"source_limits,omitempty"`
 	DestinationLimits  *HostLimits `protobuf:"bytes,121,opt,name=destination_limits,json=destinationLimits,proto3" json:"destination_limits,omitempty"`
 	// A client sends the content after it has created the transfer.
-	Stream     bool  `protobuf:"varint,140,opt,name=stream,proto3" json:"stream,omitempty"`
-	MaxSize    int64 `protobuf:"varint,160,opt,name=max_size,json=maxSize,proto3" json:"max_size,omitempty"`
-	MaxTimeMs  int64 `protobuf:"varint,161,opt,name=max_time_ms,json=maxTimeMs,proto3" json:"max_time_ms,omitempty"`
-	RefusePage bool  `protobuf:"varint,162,opt,name=refuse_page,json=refusePage,proto3" json:"refuse_page,omitempty"`
+	Stream     bool   `protobuf:"varint,140,opt,name=stream,proto3" json:"stream,omitempty"`
+	MaxSize    int64  `protobuf:"varint,160,opt,name=max_size,json=maxSize,proto3" json:"max_size,omitempty"`
+	MaxTimeMs  int64  `protobuf:"varint,161,opt,name=max_time_ms,json=maxTimeMs,proto3" json:"max_time_ms,omitempty"`
+	RefusePage bool   `protobuf:"varint,162,opt,name=refuse_page,json=refusePage,proto3" json:"refuse_page,omitempty"`
+	ListId     string `protobuf:"bytes,169,opt,name=list_id,json=listId,proto3" json:"list_id,omitempty"`
 	// A node that ignores this field fails the work sooner and keeps its bytes, so it needs no newer format.
 	RetryForMs int64 `protobuf:"varint,200,opt,name=retry_for_ms,json=retryForMs,proto3" json:"retry_for_ms,omitempty"`
 	// The name in the destination is replaced when the source responds.
@@ -2165,6 +2166,13 @@ func (x *Spec) GetRefusePage() bool {
 		return x.RefusePage
 	}
 	return false
+}
+
+func (x *Spec) GetListId() string {
+	if x != nil {
+		return x.ListId
+	}
+	return ""
 }
 
 func (x *Spec) GetRetryForMs() int64 {
@@ -3038,6 +3046,7 @@ type Network struct {
 	DigestOnly         bool                   `protobuf:"varint,14,opt,name=digest_only,json=digestOnly,proto3" json:"digest_only,omitempty"`
 	SshConfig          string                 `protobuf:"bytes,20,opt,name=ssh_config,json=sshConfig,proto3" json:"ssh_config,omitempty"`
 	SftpMode           string                 `protobuf:"bytes,21,opt,name=sftp_mode,json=sftpMode,proto3" json:"sftp_mode,omitempty"`
+	ProxyS3            bool                   `protobuf:"varint,22,opt,name=proxy_s3,json=proxyS3,proto3" json:"proxy_s3,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -3182,6 +3191,13 @@ func (x *Network) GetSftpMode() string {
 		return x.SftpMode
 	}
 	return ""
+}
+
+func (x *Network) GetProxyS3() bool {
+	if x != nil {
+		return x.ProxyS3
+	}
+	return false
 }
 
 // Outgoing specifies how an upload is sent.
@@ -6043,7 +6059,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"end_reason\x18\t \x01(\tR\tendReason\x12\x1f\n" +
 	"\vlater_bytes\x18\n" +
 	" \x01(\x03R\n" +
-	"laterBytes\"\xec\x12\n" +
+	"laterBytes\"\x86\x13\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -6114,7 +6130,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\bmax_size\x18\xa0\x01 \x01(\x03R\amaxSize\x12\x1f\n" +
 	"\vmax_time_ms\x18\xa1\x01 \x01(\x03R\tmaxTimeMs\x12 \n" +
 	"\vrefuse_page\x18\xa2\x01 \x01(\bR\n" +
-	"refusePage\x12!\n" +
+	"refusePage\x12\x18\n" +
+	"\alist_id\x18\xa9\x01 \x01(\tR\x06listId\x12!\n" +
 	"\fretry_for_ms\x18\xc8\x01 \x01(\x03R\n" +
 	"retryForMs\x12\x1e\n" +
 	"\n" +
@@ -6209,7 +6226,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\tUserEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01B\a\n" +
-	"\x05_mode\"\x81\x04\n" +
+	"\x05_mode\"\x9c\x04\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +
@@ -6232,7 +6249,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"digestOnly\x12\x1d\n" +
 	"\n" +
 	"ssh_config\x18\x14 \x01(\tR\tsshConfig\x12\x1b\n" +
-	"\tsftp_mode\x18\x15 \x01(\tR\bsftpMode\"\xd6\x04\n" +
+	"\tsftp_mode\x18\x15 \x01(\tR\bsftpMode\x12\x19\n" +
+	"\bproxy_s3\x18\x16 \x01(\bR\aproxyS3\"\xd6\x04\n" +
 	"\bOutgoing\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x124\n" +
 	"\n" +

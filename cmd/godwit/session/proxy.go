@@ -1,13 +1,14 @@
-package manage
+package session
 
 import (
 	"cmp"
 	"context"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/login"
-	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )
@@ -17,10 +18,10 @@ var proxyFailures = []errcode.Code{
 	errcode.ProxyAuth, errcode.Network, errcode.Connect, errcode.Offline, errcode.Timeout, errcode.DNS, errcode.DNSTemporary,
 }
 
-// renewProxy gives a transfer of the data folder the proxy variables of this command, if the transfer cannot reach its
+// RenewProxy gives a transfer of the data folder the proxy variables of this command, if the transfer cannot reach its
 // server. Its password may have changed, or the laptop may have left the office. Any other transfer keeps its proxy,
 // because this command may run in a shell that lacks the variables.
-func renewProxy(ctx context.Context, a *cli.App, s *session.Session, id string) {
+func (s *Session) RenewProxy(ctx context.Context, a *cli.App, id string) {
 	t, _ := s.Get(ctx, id) // the call that follows reports any error
 	if t.GetStatus() == pb.Transfer_CANCELED || !slices.Contains(proxyFailures, errcode.Code(cmp.Or(t.GetError(), t.GetAttention()).GetCode())) {
 		return
@@ -29,5 +30,19 @@ func renewProxy(ctx context.Context, a *cli.App, s *session.Session, id string) 
 	login.ReadProxyVariables(variables, a.Lookup)
 	if _, err := s.Update(ctx, &pb.UpdateTransferRequest{Id: id, ProxyVariables: variables}); err != nil {
 		a.Warn("the transfer keeps its old proxy variables; to change them, repeat its command")
+	}
+}
+
+// RenewSyncProxy is like RenewProxy, for a sync. Only a command that resumes the sync may leave it without a proxy,
+// because cron starts runs without the variables.
+func (s *Session) RenewSyncProxy(ctx context.Context, a *cli.App, name string, resumes bool) {
+	m, _ := s.Sync(ctx, name) // the call that follows reports any error
+	variables := &pb.Network{}
+	login.ReadProxyVariables(variables, a.Lookup)
+	if !slices.Contains(proxyFailures, errcode.Code(cmp.Or(m.GetError(), m.GetAttention()).GetCode())) || (!resumes && proto.Size(variables) == 0) {
+		return
+	}
+	if _, err := s.UpdateSync(ctx, &pb.Sync{Name: name, Template: &pb.Transfer{Network: variables}}, "proxy_variables"); err != nil {
+		a.Warn("the sync keeps its old proxy variables; to change them, repeat its command")
 	}
 }
