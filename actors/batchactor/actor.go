@@ -3,6 +3,7 @@ package batchactor
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -38,6 +39,8 @@ type batchActor struct {
 	slot *slot
 	// stopLarge has the function that stops each large file, by index.
 	stopLarge map[int]context.CancelFunc
+	// closed means that no further small file may begin, because the batch is about to move.
+	closed atomic.Bool
 }
 
 // tickDue is the message of the timer.
@@ -81,6 +84,10 @@ func (a *batchActor) Receive(ctx actor.Context) {
 			a.onExplanation(msg)
 			a.Step(ctx)
 		}
+	case *message.AskPins:
+		a.closed.Store(msg.Closed)
+		// Until the shard closes, new files keep beginning, so there is nothing to wait for.
+		msg.Respond(ctx, msg.Closed && a.slot.copies())
 	case *message.StopAll:
 		a.leave(ctx)
 	default:

@@ -26,6 +26,10 @@ type slot struct {
 	read, blocked atomic.Int64
 	// unshared means that each file needs a session of its own, because an SFTP server is not recognized.
 	unshared atomic.Bool
+	// closed is that of the actor. open counts the connections of files, and used is set when a file has closed one.
+	closed *atomic.Bool
+	open   atomic.Int64
+	used   atomic.Bool
 
 	// connections has a token for each connection that may be opened now. allowed is the connection
 	// limit: those tokens plus the open connections.
@@ -66,11 +70,28 @@ func (s *slot) connect(ctx context.Context) (release func(), err error) {
 	defer s.blocked.Add(-1)
 	select {
 	case <-s.connections:
-		return s.disconnect, nil
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
+	s.open.Add(1) // before the check, so that copies cannot miss a file that begins
+	if !s.closed.Load() {
+		return s.endFile, nil
+	}
+	s.open.Add(-1)
+	s.disconnect()
+	<-ctx.Done()
+	return nil, context.Cause(ctx)
 }
+
+func (s *slot) endFile() {
+	s.used.Store(true)
+	s.open.Add(-1)
+	s.disconnect()
+}
+
+// copies reports whether small files, which cannot resume, have been in flight since the last call. A file that has
+// just closed its connection may still be waiting for the disk. The slot may be nil.
+func (s *slot) copies() bool { return s != nil && (s.open.Load() > 0 || s.used.Swap(false)) }
 
 // disconnect frees a connection. A lowered limit takes precedence over waiting files.
 func (s *slot) disconnect() {
@@ -92,7 +113,7 @@ func (s *slot) reduce() bool {
 func (a *batchActor) host() string { return a.state.Spec.Template.Server().Host() }
 
 func (a *batchActor) requestSlot(ctx actor.Context, e batch.RequestSlot) {
-	a.slot = &slot{connections: make(chan struct{}, maxConnections), reduced: make(chan struct{}, 1)}
+	a.slot = &slot{connections: make(chan struct{}, maxConnections), reduced: make(chan struct{}, 1), closed: &a.closed}
 	a.slot.usable = min(a.state.MaxConnections(), maxConnections)
 	t := &a.state.Spec.Template
 	ctx.Send(a.cfg.Admission, &admission.Request{

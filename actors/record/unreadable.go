@@ -69,6 +69,15 @@ var kindWords = map[Kind]struct{ noun, command string }{
 // Noun returns the name of a kind for users, or "" for an unknown kind.
 func (k Kind) Noun() string { return kindWords[k].noun }
 
+// Describe names a record for a user who sees all namespaces.
+func (a Address) Describe() string {
+	ns, id := namespace.Split(a.ID)
+	if ns != namespace.Default {
+		id += " in namespace " + ns
+	}
+	return a.Kind.Noun() + " " + id
+}
+
 // Unreadable is the error for a record that cannot be read for a [Reason].
 func Unreadable(at Address, cause error) *errcode.Error {
 	ns, name := namespace.Split(at.ID)

@@ -50,6 +50,9 @@ type shard struct {
 	waking   waking
 	// spawned counts started actors, so that their names are unique.
 	spawned int
+	// departure is the step of a planned move. Until divertedUntil, the move waits for nothing.
+	departure     departure
+	divertedUntil time.Time
 	// leaving means that the shard is being released or stopped, and starts nothing new.
 	leaving bool
 	// postponedStop is the request to leave, until it is passed on to the transfers; see
@@ -101,6 +104,8 @@ type transferRow struct {
 }
 
 func (t *transferRow) id() string { return t.entry.ID }
+
+func (t *transferRow) address() record.Address { return record.TransferAt(t.entry.ID) }
 
 // needsRead reports whether the record must be read before the transfer may handle a request.
 func (t *transferRow) needsRead() bool {
@@ -170,7 +175,7 @@ func (s *shard) Receive(ctx actor.Context) {
 	case *admission.Broken:
 		s.onBroken(ctx, msg)
 	case *MayMove:
-		ctx.Respond(s.mayMove(msg))
+		s.onMayMove(ctx, msg)
 	case *transferactor.Changed:
 		s.onChanged(ctx, msg)
 	case *message.Answer:
@@ -195,7 +200,7 @@ func (s *shard) Receive(ctx actor.Context) {
 	case *message.StopAll:
 		s.onStopAll(ctx, msg)
 	default:
-		if !s.receiveEntities(ctx) && !s.receiveMembers(ctx) && !s.receiveUpkeep(ctx) {
+		if !s.receiveEntities(ctx) && !s.receiveMembers(ctx) && !s.receiveUpkeep(ctx) && !s.receiveDeparture(ctx) {
 			s.receiveRecords(ctx)
 		}
 	}
@@ -280,6 +285,10 @@ func (s *shard) activate(ctx actor.Context, t *transferRow, request *message.Hel
 
 // deliver passes a request to the transfer's actor, starting the actor if necessary.
 func (s *shard) deliver(ctx actor.Context, t *transferRow, msg any, sender *actor.PID) {
+	if _, granted := msg.(*admission.Granted); granted && s.isClosed() { // the next owner requests a slot again
+		s.refuse(ctx, t, msg, sender)
+		return
+	}
 	t.retried = t.retried || isRetry(msg)
 	if t.writing || t.stopping {
 		t.hold(msg, sender)

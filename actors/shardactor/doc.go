@@ -45,14 +45,18 @@
 //
 // # Releasing a shard
 //
-// When a shard moves or the node stops, the shard starts nothing new. Its running transfers get a grace period to
-// store their parts in flight: 1.5 s if the node stops or is drained, and otherwise 6 s. They are then recorded as
-// released. When the last actor has ended, the registry reports that, and only then is the shard given to its next
+// On a healthy node, a shard that is to move first waits for its running work that cannot resume, whether a drain, a
+// cordon, another node or the load has asked for the move; see departure.go. A stop or an impairment ends that wait.
+//
+// The shard then starts nothing new. A task ends its attempt, and records that it was interrupted. Running
+// transfers get a grace period to store their parts in flight: 1.5 s if the node stops or is drained, and otherwise
+// 6 s. They are then recorded as released.
+// When the last actor has ended, the registry reports that, and only then is the shard given to its next
 // owner. If the work has not stopped after 30 s, or after 3 s on a node with a frozen mount, the shard is given up
 // anyway, and the next owner continues as after a crash.
 //
 // A node that has lost its lease, or finds that another node owns a shard, stops that work at once and writes
-// nothing. A shard moves to balance the load only if that interrupts nothing but batches and resumable transfers.
+// nothing. A shard is chosen to balance the load only if it runs nothing but batches and resumable transfers.
 // If some of its work is stuck at a server that only another node reaches, groups and syncs may be interrupted too.
 //
 // # Failures
@@ -82,6 +86,6 @@
 //
 // For a shard, read row.go and actor.go, and then follow a transfer through records.go, members.go, queue.go,
 // turns.go, alarms.go, ended.go and retention.go. entities.go has the other records. For the registry, read registry.go,
-// migration.go and registry_shards.go, with load.go and stop.go for the shard's side. The failures are in
-// supervision.go, unreadable.go, lookup.go and stranded.go. The other files serve lists.
+// migration.go and registry_shards.go, with load.go, departure.go and stop.go for the shard's side. The failures
+// are in supervision.go, unreadable.go, lookup.go and stranded.go. The other files serve lists.
 package shardactor

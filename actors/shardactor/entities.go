@@ -35,6 +35,8 @@ type entityRow struct {
 
 func (r *entityRow) id() string { return r.at.ID }
 
+func (r *entityRow) address() record.Address { return r.at }
+
 type (
 	// entityDue starts the actor of a group or task that has something to do.
 	entityDue struct{ at record.Address }
@@ -207,20 +209,25 @@ func (s *shard) stopMonitoring(r *entityRow) {
 	}
 }
 
-// batchGrace is how long a batch may take to finish the files that it is publishing, and to record its progress.
-const batchGrace = owner.PublishGrace + 2*time.Second
+// releaseGraces has the kinds of entities that record something when they stop, with the time that this may take. A
+// batch finishes the files that it is publishing. A task waits for its command, which is killed after 5 s.
+var releaseGraces = map[record.Kind]time.Duration{
+	record.KindBatch: owner.PublishGrace + 2*time.Second,
+	record.KindTask:  12 * time.Second,
+}
 
 // stopEntities stops all entities after their pending messages, which would otherwise get no
 // response. A batch first records its progress, or else a feed would deliver the last files again.
+// A task records its attempt.
 func (s *shard) stopEntities(ctx actor.Context, msg *message.StopAll) {
 	for _, r := range s.entities {
 		r.shown = nil
 		r.schedule(ctx, time.Time{})
 		switch {
 		case !r.isActive():
-		case r.at.Kind == record.KindBatch:
+		case releaseGraces[r.at.Kind] > 0:
 			ctx.Send(r.pid, msg)
-			r.timer = owner.SendLater(ctx, max(msg.Grace, batchGrace), &entity.Released{At: r.at})
+			r.timer = owner.SendLater(ctx, max(msg.Grace, releaseGraces[r.at.Kind]), &entity.Released{At: r.at})
 		default:
 			r.poison(ctx)
 		}

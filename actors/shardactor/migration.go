@@ -31,6 +31,43 @@ func (r *registry) onTopology(ctx actor.Context, topology *placement.Topology) {
 	r.topology = *topology
 	r.prioritizeInterrupted(ctx, &before)
 	r.updateOwnership(ctx)
+	if r.mayWait() {
+		return
+	}
+	for n, run := range r.shards {
+		if run.finish > 0 {
+			r.releaseShard(ctx, n)
+		}
+	}
+	r.load(ctx)
+}
+
+// mayWait reports whether this node can finish its running work. A brief loss of the state store does not count: no
+// shard can be handed over in that time, and after a longer one the node loses its lease.
+func (r *registry) mayWait() bool {
+	self := r.topology.Member(r.self.Node)
+	return self != nil && (self.Impairment == "" || self.Impairment == placement.NoStore || self.Impairment == placement.NoRootAnywhere)
+}
+
+// moveShard releases a shard, on a healthy node only after the work that pins it; see departure.go.
+func (r *registry) moveShard(ctx actor.Context, n int) {
+	if run := r.shards[n]; run.pid != nil && r.mayWait() {
+		ctx.Send(run.pid, &depart{})
+		return
+	}
+	r.releaseShard(ctx, n)
+}
+
+func (r *registry) onPinned(ctx actor.Context, msg *pinned) {
+	run := r.shards[msg.shard]
+	if run == nil || !run.isRunBy(ctx.Sender()) {
+		return
+	}
+	run.pinnedBy = msg.by
+	if len(msg.by) == 0 {
+		r.releaseShard(ctx, msg.shard)
+		r.load(ctx)
+	}
 }
 
 // updateOwnership makes the keeper acquire the shards of this incarnation. A node without a
@@ -102,7 +139,7 @@ func (r *registry) applyOrders(ctx actor.Context, o *ownership.Orders) {
 		if run := r.shards[n]; run != nil {
 			run.finish = o.Number
 			run.restart = false
-			r.releaseShard(ctx, n)
+			r.moveShard(ctx, n)
 		} else {
 			done = append(done, n)
 		}

@@ -2,6 +2,7 @@ package shardactor
 
 import (
 	"slices"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -21,6 +22,17 @@ type (
 	// Movable is the response to MayMove.
 	Movable bool
 )
+
+// diversionTime is how long the order to move a shard with stuck work may take to arrive.
+const diversionTime = 2 * time.Second
+
+func (s *shard) onMayMove(ctx actor.Context, msg *MayMove) {
+	movable := s.mayMove(msg)
+	if movable && len(msg.Stuck) > 0 {
+		s.divertedUntil = time.Now().Add(diversionTime)
+	}
+	ctx.Respond(movable)
+}
 
 // mayMove reports whether moving the shard would interrupt only batches and the given transfers. It must not
 // interrupt the delivery of a task, a group, or a transfer that is being published without a slot.

@@ -35,8 +35,10 @@ func (s *shard) proceed(ctx actor.Context, t *transferRow) {
 }
 
 // whyQueued returns why a queued transfer may not request a slot yet, "" if it may.
-func (t *transferRow) whyQueued() string {
+func (s *shard) whyQueued(t *transferRow) string {
 	switch {
+	case s.isClosed() && t.entry.WantsSlot && !t.entry.Runs():
+		return "the transfer is moving to another node"
 	case t.restarting:
 		return "the transfer's worker has crashed and restarts soon"
 	case !t.entry.Joined && t.entry.WantsSlot:

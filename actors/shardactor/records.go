@@ -177,12 +177,12 @@ func (s *shard) show(ctx actor.Context, t *transferRow, msg *message.Get, sender
 	case msg.SkipQueued && t.pid == nil && t.otherOwner == nil && t.entry.JustQueued():
 		ctx.Send(sender, &message.Result{})
 	case t.created != nil:
-		ctx.Send(sender, &message.Result{Snapshot: t.created.Snapshot, WhyQueued: t.whyQueued()})
+		ctx.Send(sender, &message.Result{Snapshot: t.created.Snapshot, WhyQueued: s.whyQueued(t)})
 	default:
 		root := ctx.ActorSystem().Root
 		self := ctx.Self()
 		ours := t.otherOwner == nil
-		why := t.whyQueued()
+		why := s.whyQueued(t)
 		entry := t.entry
 		ended := entry.Terminal()
 		phase := entry.Phase()

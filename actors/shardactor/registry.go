@@ -142,6 +142,8 @@ func (r *registry) Receive(ctx actor.Context) {
 		r.onShardLoaded(ctx, msg)
 	case *empty:
 		r.onShardEmpty(ctx, msg)
+	case *pinned:
+		r.onPinned(ctx, msg)
 	case *releaseDue:
 		r.onReleaseDue(ctx, msg)
 	case *summariesExpire:

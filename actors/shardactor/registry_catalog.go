@@ -63,6 +63,9 @@ func (r *registry) onStatus(ctx actor.Context, msg *Status) {
 		if run.state >= shardReady {
 			out.Shards++
 		}
+		for _, at := range run.pinnedBy {
+			out.Finishing = append(out.Finishing, at.Describe())
+		}
 		out.Unverified = out.Unverified || run.unverified
 	}
 	ctx.Respond(out)

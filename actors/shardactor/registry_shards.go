@@ -58,6 +58,8 @@ type shardRow struct {
 	// its old actor has ended.
 	finish  uint64
 	restart bool
+	// pinnedBy has the records whose work the release waits for.
+	pinnedBy []record.Address
 	// permitted means that the shard has a permit and is loading its records.
 	permitted bool
 	entities  map[record.Address]struct{}

@@ -25,6 +25,8 @@ type row struct {
 	// stopped.
 	stopping bool
 	held     []message.Held
+	// pins means that a planned move waits for the actor; see departure.go.
+	pins bool
 	// crashes counts crashes in a row.
 	crashes int
 	// fault is why no actor can be started any more, or nil.
@@ -39,6 +41,7 @@ type anyRow interface {
 	common() *row
 	// id returns the qualified id of the record.
 	id() string
+	address() record.Address
 }
 
 func (r *row) common() *row { return r }
@@ -91,7 +94,11 @@ func (s *shard) spawn(ctx actor.Context, of anyRow, kind record.Kind, produce ac
 		return
 	}
 	r.pid = pid
+	r.pins = false
 	s.actors[pid.Id] = of
+	if s.isClosed() {
+		s.askActor(ctx, of) // or else a task would begin its attempt
+	}
 }
 
 // onTerminated handles the end of an actor. Held requests start another one.

@@ -31,6 +31,8 @@ type taskActor struct {
 	timer  *time.Timer
 	// stop cancels the running attempt.
 	stop context.CancelFunc
+	// closed means that further attempts are left to the next owner. stopping means that the running one must end too.
+	closed, stopping bool
 }
 
 // New returns the actor of a task.
@@ -82,7 +84,7 @@ func (t *taskActor) Idle() (bool, time.Time) {
 
 // apply applies an event. It is the only place where the state changes.
 func (t *taskActor) apply(ev task.Event) *errcode.Error {
-	c := task.Context{Now: time.Now().UTC(), Node: t.cfg.Self.Node, Random: t.cfg.Random()}
+	c := task.Context{Now: time.Now().UTC(), Node: t.cfg.Self.Node, Random: t.cfg.Random(), Leaving: t.closed}
 	state, effects, refused := task.Apply(t.state, ev, c)
 	t.state = state
 	for _, e := range effects {
@@ -182,8 +184,9 @@ func (t *taskActor) HandleResult(ctx actor.Context, msg any) {
 		t.report(task.Due{})
 	case *deliveryOutcome:
 		t.cfg.Reached(groups.PointAttemptMade)
-		t.count(&msg.Attempt)
-		t.report(task.Delivered{Number: msg.Number, Attempt: msg.Attempt, Submitted: msg.Submitted})
+		t.onOutcome(msg)
+	case graceOver:
+		t.interrupt()
 	}
 }
 
@@ -203,7 +206,9 @@ func (t *taskActor) Perform(ctx actor.Context, effect any) {
 		t.cfg.Reached(groups.PointAttemptBegun)
 		t.deliver(ctx, e.Number)
 	case task.Stop:
-		t.stop()
+		t.interrupt()
+	case release:
+		t.release(ctx)
 	case task.Wait:
 		t.wait(ctx, e.Until)
 	case task.Report:
@@ -217,6 +222,9 @@ func (t *taskActor) deliver(ctx actor.Context, number int) {
 	state := t.state
 	c, stop := context.WithCancel(t.Scope)
 	t.stop = stop
+	if t.stopping { // the stop has come while the start of the attempt was being recorded
+		stop()
+	}
 	t.Go(ctx, func(context.Context) any {
 		defer stop()
 		return t.cfg.Delivery.attempt(c, &state, number)

@@ -225,6 +225,9 @@ func (t *transferActor) Receive(ctx actor.Context) {
 	case *message.StopAll:
 		t.onStopAll(ctx, msg)
 		return
+	case *message.AskPins:
+		msg.Respond(ctx, !t.Owns() || t.pins()) // a slot may be waiting for the record to be read
+		return
 	case *message.Numbered:
 		if t.returnCreation(ctx, msg.Message) {
 			return

@@ -22,6 +22,9 @@ const (
 	// another node without loss only if a part takes at most this long. It is less than the time that a
 	// moving transfer gets to finish its parts.
 	maxPartTime = 5 * time.Second
+	// responseWait is how long a move waits for the first response to a download, which shows whether the download
+	// can resume. Without a limit, each server that is down would hold up a drain.
+	responseWait = 3 * time.Second
 )
 
 // firstResponse is when a run got its first response, and how many bytes were left then.
@@ -82,9 +85,30 @@ func (t *transferActor) usefulConnections() int {
 // another node, without starting again and without disturbing a reader.
 func (t *transferActor) resumable() bool {
 	s := &t.state
-	return s.Phase == transfer.PhaseRunning && !t.uploads() && s.Gen.Resumable && s.Gen.Upload != (transfer.UploadRef{}) &&
-		(s.Spec.Method == "" || s.Spec.Method == "GET") && len(s.Fallbacks) == 0 && !mayExpire(s.Server().URL()) &&
-		!s.Spec.RandomAccess && !t.copiesFromLeader && t.crashTrial == nil
+	return s.Phase == transfer.PhaseRunning && !t.uploads() && t.anyNodeResumes() &&
+		len(s.Fallbacks) == 0 && !s.Spec.RandomAccess && !t.copiesFromLeader && t.crashTrial == nil
+}
+
+// anyNodeResumes reports whether a new request, from any node, would continue the transfer where it is.
+func (t *transferActor) anyNodeResumes() bool {
+	s := &t.state
+	if t.uploads() {
+		return !s.AwaitsSource() && s.Session.Protocol.KeepsPartial() && !s.Spec.Outgoing.InPlace
+	}
+	return s.Gen.Resumable && s.Gen.Upload != (transfer.UploadRef{}) && t.usesGet() && !mayExpire(s.Server().URL())
+}
+
+func (t *transferActor) usesGet() bool {
+	return t.state.Spec.Method == "" || t.state.Spec.Method == "GET"
+}
+
+// pins reports whether a move to another node would fail the transfer, or make it start over.
+func (t *transferActor) pins() bool {
+	if phase := t.state.Phase; phase != transfer.PhaseRunning && phase != transfer.PhaseVerifying {
+		return false
+	}
+	silent := !t.uploads() && t.usesGet() && t.firstResponse.run != t.run && t.run.OnWire() == 0 && time.Since(t.granted) >= responseWait
+	return !silent && !t.anyNodeResumes()
 }
 
 // mayExpire reports whether a URL looks signed, and may therefore expire. A server may refuse a new

@@ -2,11 +2,13 @@ package api
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"connectrpc.com/connect"
 
 	"godwit/actors"
+	"godwit/node/apigate"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -39,7 +41,7 @@ var _ godwitv1connect.ClusterServiceHandler = (*service)(nil)
 var nodes = kind[actors.NodeStatus, pb.Node]{checkNodeName, func(n actors.NodeStatus) string { return n.Name }, translate.ToNode}
 
 func (s *service) ListNodes(ctx context.Context, _ *connect.Request[pb.ListNodesRequest]) (*connect.Response[pb.ListNodesResponse], error) {
-	members, err := s.cluster.Nodes(ctx)
+	members, err := s.members(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -95,9 +97,21 @@ func checkNodeName(name string) *errcode.Error {
 	}
 }
 
+// members returns all nodes. The role monitor may see them, but not the ids of their work.
+func (s *service) members(ctx context.Context) ([]actors.NodeStatus, error) {
+	members, err := s.cluster.Nodes(ctx)
+	if apigate.AccessOf(ctx).CheckAllNamespaces() != nil {
+		members = slices.Clone(members)
+		for i := range members {
+			members[i].Finishing = nil
+		}
+	}
+	return members, err
+}
+
 // member returns the node with the given name.
 func (s *service) member(ctx context.Context, name string) (actors.NodeStatus, error) {
-	members, err := s.cluster.Nodes(ctx)
+	members, err := s.members(ctx)
 	if err != nil {
 		return actors.NodeStatus{}, err
 	}

@@ -111,9 +111,9 @@ func (a *testAPI) nodes(opts ...connect.ClientOption) godwitv1connect.ClusterSer
 
 const (
 	n1JSON = `{"name":"n1","state":"ALIVE","apiAddr":"10.0.0.1:7480","remoteAddr":"10.0.0.1:7481","gossipAddr":"10.0.0.1:7482",` +
-		`"epoch":"1152921504606846976","shards":341,"transfers":{"running":2,"queued":9},"version":"1.2.3","warnings":[]}`
+		`"epoch":"1152921504606846976","shards":341,"transfers":{"running":2,"queued":9},"version":"1.2.3","warnings":[],"finishing":[]}`
 	n2JSON = `{"name":"n2","state":"SUSPECT","apiAddr":"","remoteAddr":"","gossipAddr":"","epoch":"3","shards":0,` +
-		`"transfers":{"running":0,"queued":0},"version":"","cordoned":true,"warnings":[]}`
+		`"transfers":{"running":0,"queued":0},"version":"","cordoned":true,"warnings":[],"finishing":[]}`
 )
 
 func TestNodesAsJSON(t *testing.T) {
@@ -173,6 +173,18 @@ func TestNodesFailLikeTransfers(t *testing.T) {
 	_, err := a.nodes().CordonNode(t.Context(), connect.NewRequest(&pb.CordonNodeRequest{Name: "n1"}))
 	if connect.CodeOf(err) != connect.CodeUnavailable {
 		t.Errorf("an unreachable node: %v", err)
+	}
+}
+
+func TestWorkOfANodeNeedsTheRightToSeeAllNamespaces(t *testing.T) {
+	a := startAPI(t, nil)
+	_, _ = a.cluster.change("n1", func(n *actors.NodeStatus) { n.Finishing = []string{"transfer payroll"} })
+	if _, body := a.post(t, "ClusterService/GetNode", `{"name":"n1"}`); !strings.Contains(string(body), "transfer payroll") {
+		t.Errorf("root does not see the work in %s", body)
+	}
+	members, err := (&service{cluster: a.cluster}).members(t.Context())
+	if err != nil || members[0].Finishing != nil {
+		t.Errorf("a caller without that right gets %v, %v", members, err)
 	}
 }
 

@@ -5529,6 +5529,11 @@ components:
           description: How many times the node's process has started.
           format: int64
           type: string
+        finishing:
+          description: The running work that cannot resume, and that the node finishes before it hands the rest of its shards over, such as "transfer report" or "task task_1 in namespace ml". Empty for callers who may not see the work of all namespaces.
+          items:
+            type: string
+          type: array
         gossipAddr:
           type: string
         impairment:

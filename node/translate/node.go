@@ -23,6 +23,7 @@ func ToNode(n actors.NodeStatus) *pb.Node {
 		Rate:        n.Rate,
 		RateHistory: ToRateHistory(n.History),
 		StateTime:   moment(n.Since),
+		Finishing:   n.Finishing,
 	}
 	if l := n.Load; l != nil {
 		m.Load = &pb.NodeLoad{

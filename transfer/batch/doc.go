@@ -55,7 +55,8 @@
 //   - [Pause] records the progress and pauses the transfers. The batch continues only at the next Create.
 //   - [Cancel] pauses the transfers, and ends the batch without an error. Its remaining entries stay pending.
 //   - [Preempted] gives the slot to other work, and requests a slot again. The transfers keep running.
-//   - [Leaving] records the progress, when the node stops or the batch moves. The transfers are not paused.
+//   - [Leaving] records the progress, when the node stops or the batch moves. The transfers are not paused. Before
+//     a planned move, the actor lets the files in flight finish.
 //
 // After a crash, the next node reads the record and the page, and does not execute the recorded entries again. The
 // others may have been written since the last record, so the attempt first removes their temporary files and looks

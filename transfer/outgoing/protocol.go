@@ -26,9 +26,10 @@ const (
 	// ProtocolRange sends ranges with PUT and Content-Range (RFC 9110, section
 	// 14.5).
 	ProtocolRange Protocol = "content-range"
-	// ProtocolSFTP and ProtocolFTP follow from the URL; see [Protocol.WritesFiles].
-	ProtocolSFTP Protocol = "sftp"
-	ProtocolFTP  Protocol = "ftp"
+	// ProtocolSFTP, ProtocolFTP and ProtocolWebDAV follow from the URL; see [Protocol.WritesFiles].
+	ProtocolSFTP   Protocol = "sftp"
+	ProtocolFTP    Protocol = "ftp"
+	ProtocolWebDAV Protocol = "webdav"
 )
 
 // Protocols are the protocols that users can choose, in the order they are shown.
@@ -40,6 +41,10 @@ var Protocols = []Protocol{
 func (p Protocol) Resumes() bool {
 	return p.HasSession() || p == ProtocolS3 || p == ProtocolRange
 }
+
+// KeepsPartial reports whether the bytes of an unfinished upload need not be sent again. A session of WebDAV
+// keeps only a complete file.
+func (p Protocol) KeepsPartial() bool { return p.Resumes() && p != ProtocolWebDAV }
 
 // HasSession reports whether the server has a resource for each upload, which can be asked for its
 // progress.

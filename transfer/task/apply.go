@@ -84,7 +84,7 @@ func (m *machine) unknownOutcome(message string) *errcode.Error {
 // onDue starts an attempt, or waits until the attempt is due.
 func (m *machine) onDue() {
 	switch {
-	case m.Phase != PhasePending:
+	case m.Phase != PhasePending || m.c.Leaving:
 	case m.expired(m.c.Now):
 		m.end(PhaseDeadLetter, m.expiredError())
 	case m.NotBefore.After(m.c.Now):
@@ -101,6 +101,11 @@ func (m *machine) begin() {
 }
 
 func (m *machine) attempt() {
+	if m.c.Leaving {
+		m.Phase = PhasePending
+		m.persist()
+		return
+	}
 	m.Phase = PhaseRunning
 	m.Attempts++
 	m.Planned++

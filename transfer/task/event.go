@@ -77,4 +77,6 @@ type Context struct {
 	Node string
 	// Random is uniform in [0,1), for jitter.
 	Random float64
+	// Leaving means that the task is about to get another owner, who makes the next attempt.
+	Leaving bool
 }

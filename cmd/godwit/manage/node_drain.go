@@ -2,6 +2,7 @@ package manage
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -13,6 +14,13 @@ import (
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
+)
+
+const (
+	// maxNamed is how many of the records that a drain waits for are named.
+	maxNamed = 10
+	// remainingTimeout bounds a request for the remaining work. The last one comes after --timeout.
+	remainingTimeout = 2 * time.Second
 )
 
 // drainCommand is one invocation of node drain.
@@ -31,6 +39,9 @@ func newNodeDrain(a *cli.App) *cobra.Command {
 		Long: `Move all shards and transfers of a node to the other nodes, and wait until it has none left. You can
 then stop the node without delaying any transfer. The node gets no work and reports that it is not
 ready until you run 'godwit node uncordon NAME'.
+
+The node first finishes the running work that cannot resume, such as a POST upload, a download
+without ranges or a script. This command names that work. Cancel it if you cannot wait.
 
 If you interrupt this command, the drain continues.`,
 		Example: `  godwit node drain n1 --server http://10.0.0.2:7480,http://10.0.0.3:7480
@@ -88,6 +99,9 @@ func followDrain(ctx context.Context, c drainer, name string, out io.Writer) (dr
 	for {
 		select {
 		case <-done:
+			if errors.Is(context.Cause(ctx), cli.ErrTimedOut) {
+				printRemaining(context.WithoutCancel(ctx), c, name, out)
+			}
 			return drained, true, err
 		case <-ticker.C:
 			printRemaining(ctx, c, name, out)
@@ -98,10 +112,19 @@ func followDrain(ctx context.Context, c drainer, name string, out io.Writer) (dr
 // printRemaining prints the remaining work of a node. Errors are ignored, because the drain itself
 // reports them.
 func printRemaining(ctx context.Context, c drainer, name string, out io.Writer) {
-	ctx, cancel := context.WithTimeout(ctx, progress.LineInterval)
+	ctx, cancel := context.WithTimeout(ctx, remainingTimeout)
 	defer cancel()
-	if now, err := c.Node(ctx, name); err == nil {
-		fmt.Fprintf(out, "%s: %s, %s left\n", cli.Printable(name), nodeStateText(now), nodeLoad(now))
+	now, err := c.Node(ctx, name)
+	if err != nil {
+		return
+	}
+	fmt.Fprintf(out, "%s: %s, %s left\n", cli.Printable(name), nodeStateText(now), nodeLoad(now))
+	if work := now.GetFinishing(); len(work) > 0 {
+		named := strings.Join(work[:min(len(work), maxNamed)], ", ")
+		if len(work) > maxNamed {
+			named += fmt.Sprintf(" and %d more", len(work)-maxNamed)
+		}
+		fmt.Fprintf(out, "  waiting for work that cannot resume: %s\n", cli.Printable(named))
 	}
 }
 

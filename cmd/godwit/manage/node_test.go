@@ -58,6 +58,38 @@ func TestDrainSaysWhatIsLeft(t *testing.T) {
 	})
 }
 
+// pinnedDrain waits for some transfers.
+type pinnedDrain struct {
+	slowDrain
+	transfers int
+}
+
+func (p *pinnedDrain) Node(ctx context.Context, name string) (*pb.Node, error) {
+	n := &pb.Node{Name: name, State: pb.Node_DRAINING, Shards: 1}
+	for range p.transfers {
+		n.Finishing = append(n.Finishing, "transfer p")
+	}
+	return n, ctx.Err()
+}
+
+func TestDrainNamesWhatItWaitsForAtItsTimeout(t *testing.T) {
+	for transfers, want := range map[int]string{
+		0:            "0 queued left\n",
+		1:            "  waiting for work that cannot resume: transfer p\n",
+		maxNamed + 2: ", transfer p and 2 more\n",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeoutCause(t.Context(), time.Second, cli.ErrTimedOut)
+			defer cancel()
+			var said bytes.Buffer
+			_, _, err := followDrain(ctx, &pinnedDrain{slowDrain{shards: 17}, transfers}, "n1", &said)
+			if !errors.Is(err, cli.ErrTimedOut) || !bytes.HasSuffix(said.Bytes(), []byte(want)) {
+				t.Errorf("the drain ends with %v and says %q, want a timeout and %q at the end", err, said.String(), want)
+			}
+		})
+	}
+}
+
 func TestDrainEndsItsWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeoutCause(t.Context(), time.Second, cli.ErrTimedOut)

@@ -123,7 +123,11 @@ type Node struct {
 	RateHistory *RateHistory `protobuf:"bytes,22,opt,name=rate_history,json=rateHistory,proto3" json:"rate_history,omitempty"`
 	// When the responding node saw this node enter its state, or first saw the node. For a DEAD node
 	// that was SUSPECT before, it is the time at which the node became SUSPECT.
-	StateTime     *timestamppb.Timestamp `protobuf:"bytes,23,opt,name=state_time,json=stateTime,proto3" json:"state_time,omitempty"`
+	StateTime *timestamppb.Timestamp `protobuf:"bytes,23,opt,name=state_time,json=stateTime,proto3" json:"state_time,omitempty"`
+	// The running work that cannot resume, and that the node finishes before it hands the rest of its
+	// shards over, such as "transfer report" or "task task_1 in namespace ml". Empty for callers who may
+	// not see the work of all namespaces.
+	Finishing     []string `protobuf:"bytes,30,rep,name=finishing,proto3" json:"finishing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -280,6 +284,13 @@ func (x *Node) GetRateHistory() *RateHistory {
 func (x *Node) GetStateTime() *timestamppb.Timestamp {
 	if x != nil {
 		return x.StateTime
+	}
+	return nil
+}
+
+func (x *Node) GetFinishing() []string {
+	if x != nil {
+		return x.Finishing
 	}
 	return nil
 }
@@ -1323,7 +1334,7 @@ var File_godwit_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17godwit/v1/cluster.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xe9\x06\n" +
+	"\x17godwit/v1/cluster.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\x87\a\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12+\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x15.godwit.v1.Node.StateR\x05state\x12\x19\n" +
@@ -1348,7 +1359,8 @@ const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\x04rate\x18\x15 \x01(\x03H\x03R\x04rate\x88\x01\x01\x129\n" +
 	"\frate_history\x18\x16 \x01(\v2\x16.godwit.v1.RateHistoryR\vrateHistory\x129\n" +
 	"\n" +
-	"state_time\x18\x17 \x01(\v2\x1a.google.protobuf.TimestampR\tstateTime\x1aA\n" +
+	"state_time\x18\x17 \x01(\v2\x1a.google.protobuf.TimestampR\tstateTime\x12\x1c\n" +
+	"\tfinishing\x18\x1e \x03(\tR\tfinishing\x1aA\n" +
 	"\x13WarningDetailsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"N\n" +

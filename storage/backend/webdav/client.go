@@ -22,6 +22,7 @@ import (
 	"godwit/storage/backend/web/httpupload"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
 )
 
@@ -47,7 +48,7 @@ func New(routes *network.Routes) *Client {
 	c := &Client{web: web.New(routes), sender: httpupload.NewSender(routes), known: &knownFolders{}}
 	c.web.OneLogin = true
 	c.sender.OneLogin = true
-	publisher := fileserver.Publisher{Protocol: protocol, NewConn: c.newUploadConn}
+	publisher := fileserver.Publisher{Protocol: outgoing.ProtocolWebDAV, NewConn: c.newUploadConn}
 	c.Backend = fileserver.NewBackend(publisher, fileserver.Operations{
 		Stat:          c.statFile,
 		Open:          c.openFile,

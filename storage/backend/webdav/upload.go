@@ -17,12 +17,8 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/doubling"
 	"godwit/transfer/errcode"
-	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
 )
-
-// protocol is the upload protocol that is shown for WebDAV transfers.
-const protocol outgoing.Protocol = "webdav"
 
 // maxHopefulPut is the size of the largest file that is sent to a folder on the word of another upload.
 // A refused PUT may have cost the whole content.

@@ -97,6 +97,18 @@ type StopAll struct {
 	Balancing bool
 }
 
+// AskPins asks the actor of a record whether it pins its shard: whether it runs work that cannot resume. The response
+// is Pins. Closed means that the actor must start no further work, because the shard is about to move.
+type AskPins struct{ Closed bool }
+
+// Pins is the response to AskPins. Closed is that of the request.
+type Pins struct{ Yes, Closed bool }
+
+// Respond sends the response, with the actor as its sender.
+func (a *AskPins) Respond(ctx actor.Context, yes bool) {
+	ctx.Request(ctx.Sender(), &Pins{Yes: yes, Closed: a.Closed})
+}
+
 // LinksChanged reports that transfers that waited for a link, or for the node, may be able to run.
 type LinksChanged struct{}
 

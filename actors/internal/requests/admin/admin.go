@@ -3,6 +3,7 @@ package admin
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -40,6 +41,8 @@ type NodeStatus struct {
 	Shards, Running, Queued int
 	// WarningDetails has the descriptions of the node's warnings by name, if the node responds.
 	WarningDetails map[string]string
+	// Finishing describes the work that planned moves wait for. It names records of all namespaces.
+	Finishing []string
 	// Load is the node's last reported load, or nil.
 	Load *placement.Load
 	// Rate is in bytes per second, and nil if the node does not respond. History has its past values.
@@ -91,6 +94,7 @@ func (a *Nodes) fillStatus(ctx context.Context, n *NodeStatus) {
 		n.Running = int(st.GetTransfers()[string(transfer.PhaseRunning)])
 		n.Queued = int(st.GetTransfers()[string(transfer.PhaseQueued)])
 		n.WarningDetails = st.GetWarnings()
+		n.Finishing = slices.Sorted(slices.Values(st.GetFinishing()))
 		n.Rate = new(int64)
 		for _, rate := range st.GetRates() {
 			*n.Rate += rate

@@ -104,6 +104,8 @@ type balancer struct {
 	intent map[string]placement.Load
 	// leaving are the shards that were given away and are still here, with their deadlines.
 	leaving map[int]time.Time
+	// unrequested is the last time at which no other node requested a shard of this one.
+	unrequested time.Time
 	// movingUntil is the time until which the load of this node has the Moving flag.
 	movingUntil time.Time
 	borrowed    map[int]*stay
@@ -124,11 +126,12 @@ type stay struct{ arrived, used time.Time }
 
 func newBalancer() *balancer {
 	return &balancer{
-		leaving:  map[int]time.Time{},
-		borrowed: map[int]*stay{},
-		kept:     map[int]*kept{},
-		refused:  map[int]time.Time{},
-		placed:   map[string]int{},
+		unrequested: time.Now(),
+		leaving:     map[int]time.Time{},
+		borrowed:    map[int]*stay{},
+		kept:        map[int]*kept{},
+		refused:     map[int]time.Time{},
+		placed:      map[string]int{},
 	}
 }
 
@@ -274,13 +277,14 @@ func (s *slots) peerLoads() map[string]placement.Load {
 }
 
 // followOwners notes which shards have left and arrived. It reports whether the node is calm: it
-// knows its shards, and no other node requests any of them.
+// knows its shards, and no other node requests any of them. A request that is older than moveTimeout waits for
+// work that cannot resume, which may take hours, and does not count.
 func (s *slots) followOwners(table ownership.Table, running map[int][]string, now time.Time) (calm bool) {
 	b := s.balancer
-	calm = table != nil
+	requested := false
 	for shard, row := range table {
 		own := row.Owner.Node == s.cfg.Node
-		calm = calm && (!own || row.Next == ownership.Nobody)
+		requested = requested || (own && row.Next != ownership.Nobody)
 		if deadline, leaving := b.leaving[shard]; leaving {
 			if now.Before(b.movingUntil) {
 				b.movingUntil = now.Add(settleTime)
@@ -306,7 +310,10 @@ func (s *slots) followOwners(table ownership.Table, running map[int][]string, no
 		}
 	}
 	maps.DeleteFunc(b.refused, func(_ int, until time.Time) bool { return now.After(until) })
-	return calm
+	if !requested {
+		b.unrequested = now
+	}
+	return table != nil && (!requested || now.Sub(b.unrequested) > moveTimeout)
 }
 
 // keep ends the move of a shard.

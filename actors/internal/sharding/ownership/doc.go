@@ -36,8 +36,8 @@
 //  1. Rendezvous hashing over the members that can work proposes an owner for each shard.
 //  2. The proposed node takes a free shard by writing itself as the owner. If the shard has a live owner, it
 //     writes itself as the next owner, and sends a hint.
-//  3. The owner starts nothing new in that shard, and lets its work stop. It writes the new owner only when the work
-//     has stopped or was given up.
+//  3. The owner lets the work of that shard stop, which takes as long as its running work that cannot resume. It
+//     writes the new owner only when the work has stopped or was given up.
 //  4. The new owner reads the table, and loads the shard.
 //
 // A node that is drained or cordoned releases its shards unasked, but a cordoned node keeps them if no other node can
@@ -72,8 +72,8 @@
 //   - A node works on a shard only while its lease is valid, and the table that it last read or wrote names it. A
 //     table that is only planned, or whose write has an unknown outcome, starts no work.
 //   - A shard gets a new owner only from its old owner after the work has stopped or was given up, or after that owner
-//     has ended. The registry gives up work that has not stopped after 30 s, or after 3 s on a node with a frozen
-//     mount.
+//     has ended. The registry gives up work that has not obeyed the order to stop after 30 s, or after 3 s on a
+//     node with a frozen mount.
 //   - Clocks of different nodes are never compared. A node's own time includes suspensions of its machine.
 //
 // Two nodes can still work on one shard for up to 5 s after a live node was revoked for its refusing port. Work that

@@ -71,7 +71,7 @@ const (
 	idle shardState = iota
 	// active means that this node owns the shard and works on it.
 	active
-	// finishing means that running work is coming to an end, and nothing else starts.
+	// finishing means that running work is coming to an end, so that the shard can be released.
 	finishing
 )
 

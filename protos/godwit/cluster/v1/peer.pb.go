@@ -1867,7 +1867,9 @@ type StatusResult struct {
 	// against the records themselves.
 	Unverified bool `protobuf:"varint,20,opt,name=unverified,proto3" json:"unverified,omitempty"`
 	// The descriptions of the node's warnings, by name.
-	Warnings      map[string]string `protobuf:"bytes,40,rep,name=warnings,proto3" json:"warnings,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Warnings map[string]string `protobuf:"bytes,40,rep,name=warnings,proto3" json:"warnings,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Describes the running work of all namespaces that planned moves wait for.
+	Finishing     []string `protobuf:"bytes,41,rep,name=finishing,proto3" json:"finishing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1954,6 +1956,13 @@ func (x *StatusResult) GetUnverified() bool {
 func (x *StatusResult) GetWarnings() map[string]string {
 	if x != nil {
 		return x.Warnings
+	}
+	return nil
+}
+
+func (x *StatusResult) GetFinishing() []string {
+	if x != nil {
+		return x.Finishing
 	}
 	return nil
 }
@@ -4410,7 +4419,7 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\fOwnersResult\"*\n" +
 	"\n" +
 	"StatusCall\x12\x1c\n" +
-	"\tnamespace\x18\x01 \x01(\tR\tnamespace\"\x9e\x05\n" +
+	"\tnamespace\x18\x01 \x01(\tR\tnamespace\"\xbc\x05\n" +
 	"\fStatusResult\x12\x16\n" +
 	"\x06shards\x18\x01 \x01(\x05R\x06shards\x12L\n" +
 	"\ttransfers\x18\x04 \x03(\v2..godwit.cluster.v1.StatusResult.TransfersEntryR\ttransfers\x12L\n" +
@@ -4421,7 +4430,8 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"unverified\x18\x14 \x01(\bR\n" +
 	"unverified\x12I\n" +
-	"\bwarnings\x18( \x03(\v2-.godwit.cluster.v1.StatusResult.WarningsEntryR\bwarnings\x1a<\n" +
+	"\bwarnings\x18( \x03(\v2-.godwit.cluster.v1.StatusResult.WarningsEntryR\bwarnings\x12\x1c\n" +
+	"\tfinishing\x18) \x03(\tR\tfinishing\x1a<\n" +
 	"\x0eTransfersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\x1a<\n" +
