@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"godwit/chaos/history"
@@ -154,6 +155,8 @@ type mix struct {
 	// rollingOut is the binary that nodes are being upgraded to. Only the goroutine that chooses
 	// faults uses it.
 	rollingOut string
+	// fragile counts the work of maintenance days.
+	fragile atomic.Int64
 	// crippled is set before the permanent fault begins. That fault strikes target, unless it is nil.
 	crippled bool
 	target   *nodes.Node

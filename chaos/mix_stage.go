@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"godwit/chaos/history"
 	"godwit/chaos/nodes"
@@ -74,6 +75,7 @@ func (m *mix) prepare(ctx context.Context) error {
 		TLS:      m.opts.Secured,
 		Token:    rootToken,
 		Hosts:    m.hostLimits(),
+		Sleepers: m.sleepers(),
 		Seed:     m.opts.Seed,
 		Driver:   m.opts.Driver,
 		Recorder: m.rec,
@@ -105,6 +107,14 @@ func (m *mix) hostLimits() map[string]config.HostLimits {
 	}
 	limits := config.HostLimits{Connections: m.opts.OriginConnections, RequestRate: float64(m.opts.OriginRate)}
 	return map[string]config.HostLimits{m.origin.Addr(): limits}
+}
+
+// sleepers returns the commands in the settings of the nodes.
+func (m *mix) sleepers() map[string]time.Duration {
+	if !m.opts.Scenario.maintains() {
+		return nil
+	}
+	return map[string]time.Duration{slowCommand: fragileTime}
 }
 
 // drive selects the driver that runs the nodes.

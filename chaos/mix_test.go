@@ -80,3 +80,26 @@ func TestNemeses(t *testing.T) {
 		t.Errorf("%d nemeses strike without anything", len(bare))
 	}
 }
+
+// TestMaintenanceDay lets one maintenance day pass over real processes.
+func TestMaintenanceDay(t *testing.T) {
+	long(t)
+	scenario, err := FindScenario(faultMaintenance)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := RunMix(t.Context(), MixOptions{
+		Binary: binary(t), Scenario: scenario, Folder: t.TempDir(), Driver: nodes.Loopback{},
+		Store: "memory", NearStore: true, Seed: 1, Faults: 1, Pause: time.Second, Transfers: 4, Size: 4 * mib, Logf: t.Logf,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Log(r.String())
+	for _, v := range r.Violations() {
+		t.Errorf("the maintenance broke a promise: %v", v)
+	}
+	if r.Faults[faultMaintenance] != 1 {
+		t.Error("no day has passed")
+	}
+}

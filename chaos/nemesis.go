@@ -47,6 +47,8 @@ const (
 	needSecured
 	// needClocks requires simulated nodes with clocks of their own.
 	needClocks
+	// needMaintenance requires the scenario of the maintenance day, whose nodes have a slow command.
+	needMaintenance
 )
 
 // Nemesis injects one kind of fault into a mix. It is a row of [Nemeses].
@@ -89,13 +91,15 @@ type strike struct {
 	side bool
 	// ordinary marks an ordinary day, which uses only kind, nodes and begin.
 	ordinary bool
+	// harm has what begin has seen go wrong on such a day.
+	harm []string
 	// afresh means that the affected transfers restart from the beginning. hit returns the affected
 	// transfers; it is set only for faults that affect just some of the unfinished transfers.
 	afresh bool
 	hit    func() []string
 }
 
-// Nemeses lists all nemeses except those of a database, which cannot be simulated, and rollbacks.
+// Nemeses lists all nemeses except those of a database, which cannot be simulated, rollbacks and the maintenance day.
 var Nemeses = slices.Concat(processNemeses, linkNemeses, storeNemeses, syncNemeses, sideNemeses, upgradeNemeses, brokenNemeses, ordinaryNemeses)
 
 // have returns the requirements that this mix meets.
@@ -137,6 +141,9 @@ func (m *mix) have() need {
 	if m.opts.OldBinary != "" {
 		have |= needOld
 	}
+	if m.opts.Scenario.maintains() {
+		have |= needMaintenance
+	}
 	if m.opts.hasTeams() {
 		have |= needSyncs
 	}
@@ -146,7 +153,7 @@ func (m *mix) have() need {
 // able returns the nemeses that this mix can and may use.
 func (m *mix) able() []Nemesis {
 	var table []Nemesis
-	for _, n := range slices.Concat(Nemeses, databaseNemeses, rollbackNemeses) {
+	for _, n := range slices.Concat(Nemeses, databaseNemeses, rollbackNemeses, []Nemesis{maintenanceNemesis}) {
 		if n.Needs&^m.have() == 0 && m.opts.Scenario.has(n.Kind) && !slices.Contains(m.opts.Without, n.Kind) {
 			table = append(table, n)
 		}

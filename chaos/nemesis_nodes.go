@@ -311,23 +311,25 @@ func strikeRestart(m *mix, dice *mathrand.Rand) *strike {
 // operation changes the role of the node with a name.
 type operation func(c *client.Client, ctx context.Context, name string) (*pb.Node, error)
 
-// strikeOperate drains or cordons a node.
-func strikeOperate(verb operation) func(*mix, *mathrand.Rand) *strike {
-	operate := func(ctx context.Context, m *mix, verb operation, n *nodes.Node) error {
-		ctx, cancel := context.WithTimeout(ctx, nodes.StartTimeout)
-		defer cancel()
-		for {
-			// The node that receives the command may be affected by another fault.
-			_, err := nodes.AskAny(ctx, m.c, func(ctx context.Context, asked *nodes.Node) (*pb.Node, error) {
-				return verb(asked.Client, ctx, n.Name)
-			})
-			if err == nil || nodes.Idle(ctx, time.Second) != nil {
-				return err
-			}
+// operate repeats an operation until a node has performed it.
+func (m *mix) operate(ctx context.Context, verb operation, n *nodes.Node) error {
+	ctx, cancel := context.WithTimeout(ctx, nodes.StartTimeout)
+	defer cancel()
+	for {
+		// The node that receives the command may be affected by another fault.
+		_, err := nodes.AskAny(ctx, m.c, func(ctx context.Context, asked *nodes.Node) (*pb.Node, error) {
+			return verb(asked.Client, ctx, n.Name)
+		})
+		if err == nil || nodes.Idle(ctx, time.Second) != nil {
+			return err
 		}
 	}
+}
+
+// strikeOperate drains or cordons a node.
+func strikeOperate(verb operation) func(*mix, *mathrand.Rand) *strike {
 	decide := lasting(2, 10, func(ctx context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {
-		return func(ctx context.Context) error { return operate(ctx, m, (*client.Client).Uncordon, n) }, operate(ctx, m, verb, n)
+		return func(ctx context.Context) error { return m.operate(ctx, (*client.Client).Uncordon, n) }, m.operate(ctx, verb, n)
 	})
 	return func(m *mix, dice *mathrand.Rand) *strike {
 		s := decide(m, dice)

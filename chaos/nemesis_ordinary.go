@@ -104,7 +104,7 @@ func (m *mix) spendDay(ctx context.Context, s *strike) error {
 	}
 	stop()
 	watcher.Wait()
-	day := &history.Day{Kind: s.kind, Harm: union(alarms, m.troubles(ctx))}
+	day := &history.Day{Kind: s.kind, Harm: slices.Concat(union(alarms, m.troubles(ctx)), s.harm)}
 	if end != nil {
 		err = errors.Join(err, end(context.WithoutCancel(ctx)))
 	}

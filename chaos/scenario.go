@@ -37,6 +37,11 @@ var Scenarios = []Scenario{
 	},
 	{Name: "drain", About: "drain, restart, add and remove nodes", Kinds: []string{"drain", "restart", "join"}},
 	{
+		Name:  faultMaintenance,
+		About: "drain, restart and uncordon each node, add one and remove one, under work that cannot resume",
+		Kinds: []string{faultMaintenance},
+	},
+	{
 		Name:  "partition",
 		About: "cut nodes off from each other, both ways or one, and from the store",
 		Kinds: []string{"cut", "link"},
@@ -126,6 +131,8 @@ func FindScenario(name string) (Scenario, error) {
 func (s Scenario) Upgrades() bool { return slices.Contains(s.Kinds, faultUpgrade) }
 
 func (s Scenario) rollsBack() bool { return slices.Contains(s.Kinds, history.FaultRollback) }
+
+func (s Scenario) maintains() bool { return slices.Contains(s.Kinds, faultMaintenance) }
 
 // has reports whether the scenario injects a kind of fault.
 func (s Scenario) has(kind string) bool {

@@ -171,6 +171,9 @@ func plan(seed uint64, o MixOptions) simulatedMix {
 	const ms = time.Millisecond
 	o.Seed = seed
 	o.Store = "memory"
+	if o.Scenario.maintains() { // a day takes minutes
+		o.Faults = cmp.Or(o.Faults, 1)
+	}
 	o.Faults = cmp.Or(o.Faults, faultsPerSeed)
 	o.Duration = cmp.Or(o.Duration, time.Duration(o.Faults)*time.Minute)
 	o.Pause = cmp.Or(o.Pause, oneOf(dice, 200*ms, 400*ms, 800*ms))

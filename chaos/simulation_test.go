@@ -35,6 +35,25 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
+func TestSimulatedMaintenanceDay(t *testing.T) {
+	t.Parallel()
+	scenario, err := FindScenario(faultMaintenance)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := Simulate(t.Context(), SimulationOptions{Folder: t.ArtifactDir(), Seed: 1, Seeds: 1, Mix: MixOptions{Scenario: scenario}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Log(r.String())
+	for _, v := range r.Runs[0].Violations() {
+		t.Errorf("go run ./chaos/cmd/chaos -simulate -scenario maintenance: %s", v)
+	}
+	if kinds, _ := r.Faults(); kinds[faultMaintenance] != 1 {
+		t.Error("no day has passed")
+	}
+}
+
 func TestCrashedSeedKeepsItsLog(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "worker")
 	if err := os.WriteFile(program, []byte("#!/bin/sh\necho 'panic: on purpose'\nexit 2\n"), 0o700); err != nil {

@@ -21,13 +21,23 @@ import (
 type taskActions struct {
 	scopes   *scopes
 	commands *subprocess.Runner
+	runner   commandRunner
 	channels map[string]request.Webhook
+}
+
+// commandRunner runs commands. A simulated host may implement it, because virtual time stops during a real process.
+type commandRunner interface {
+	Run(context.Context, subprocess.Request) subprocess.Result
 }
 
 func (n *Node) openTaskActions() (err error) {
 	n.taskActions.scopes = n.scopes
 	if n.taskActions.commands, err = subprocess.New(n.cfg.Commands); err != nil {
 		return config.CommandError(err)
+	}
+	n.taskActions.runner = n.taskActions.commands
+	if simulated, ok := n.cfg.Host.(commandRunner); ok {
+		n.taskActions.runner = simulated
 	}
 	n.taskActions.channels, err = n.cfg.LoadChannels()
 	return err
@@ -100,7 +110,7 @@ func (o *taskActions) run(ctx context.Context, c actors.Command) actors.CommandR
 	if e := o.scopes.in(ctx).rules.CheckCommand(c.Name); e != nil {
 		return actors.CommandResult{Err: e}
 	}
-	r := o.commands.Run(ctx, subprocess.Request(c))
+	r := o.runner.Run(ctx, subprocess.Request(c))
 	return actors.CommandResult{Exit: r.Exit, HasExit: r.HasExit, Output: r.Output, Err: r.Err}
 }
 

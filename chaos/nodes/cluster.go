@@ -21,6 +21,7 @@ import (
 	"godwit/chaos/history"
 	"godwit/client"
 	"godwit/node/config"
+	"godwit/node/subprocess"
 )
 
 // StartTimeout bounds how long nodes may take to become ready.
@@ -40,6 +41,8 @@ type Options struct {
 	Store func(number int) (url string, env []string)
 	// Hosts has the limits of hosts. Only simulated nodes get them.
 	Hosts map[string]config.HostLimits
+	// Sleepers has the commands of the nodes, each with the time for which it does nothing.
+	Sleepers map[string]time.Duration
 	// Proxies has the URL of the HTTP proxy of each node that has one, by number. NoProxy has the servers
 	// that nodes reach directly.
 	Proxies map[int]string
@@ -203,6 +206,10 @@ func (c *Cluster) config(n *Node) config.Config {
 		cfg.TLSCA = c.authority.path("ca")
 		cfg.TLSCert = c.authority.path(n.Name)
 		cfg.TLSKey = c.authority.path("key")
+	}
+	cfg.Commands = map[string]subprocess.Config{}
+	for name, d := range c.opts.Sleepers {
+		cfg.Commands[name] = subprocess.Config{Argv: []string{"/bin/sleep", fmt.Sprint(d.Seconds())}}
 	}
 	if c.opts.Token != "" {
 		cfg.APITokenFile = c.tokenFile()

@@ -130,6 +130,9 @@ func (n *Node) launch() error {
 	fmt.Fprintf(log, "life %d of %s begins\n", n.lives, n.Name)
 	setup := Setup{Binary: n.binary, Config: n.config, Env: n.env, Ahead: n.ahead}
 	setup.Config.DataDir = n.data
+	if err := setup.writeCommands(filepath.Join(n.folder, n.Name+".yaml")); err != nil {
+		return fmt.Errorf("start %s: %w", n.Name, err)
+	}
 	proc, err := n.driver.Launch(n.Number, log, setup)
 	if err != nil {
 		return fmt.Errorf("start %s: %w", n.Name, err)

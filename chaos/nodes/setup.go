@@ -2,6 +2,8 @@ package nodes
 
 import (
 	"context"
+	"encoding/json"
+	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -19,6 +21,26 @@ type Setup struct {
 	Env []string
 	// Ahead is how far the clock of a simulated node is ahead. It needs [HasClocks].
 	Ahead time.Duration
+
+	// file is the configuration file, or "".
+	file string
+}
+
+// writeCommands writes a configuration file if the node has commands, for which there is no flag.
+func (s *Setup) writeCommands(path string) error {
+	if len(s.Config.Commands) == 0 {
+		return nil
+	}
+	commands := map[string]any{}
+	for name, c := range s.Config.Commands {
+		commands[name] = map[string]any{"argv": c.Argv}
+	}
+	text, err := json.Marshal(map[string]any{"commands": commands}) // JSON is YAML
+	if err != nil {
+		return err
+	}
+	s.file = path
+	return os.WriteFile(path, text, 0o600)
 }
 
 // args returns the command line of a process.
@@ -27,6 +49,7 @@ func (s Setup) args() []string {
 	args := []string{"serve"}
 	for _, flag := range [][2]string{
 		{"name", c.Name},
+		{"config", s.file},
 		{"data-dir", c.DataDir},
 		{"api-addr", c.APIAddr},
 		{"remote-addr", c.RemoteAddr},

@@ -17,6 +17,8 @@ import (
 
 	"godwit/cluster/clustertest"
 	"godwit/node"
+	"godwit/node/subprocess"
+	"godwit/transfer/errcode"
 )
 
 const (
@@ -157,6 +159,7 @@ func (s *Simulation) Launch(number int, log *os.File, setup Setup) (Running, err
 	}
 	cfg := setup.Config
 	cfg.Host = p
+	p.commands = cfg.Commands
 	cfg.Logger = slog.New(slog.NewJSONHandler(own, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	// The probe refuses a wrong clock, as S3 would. Other state stores accept it.
 	cfg.StoreProbed = s.lives.Add(1)%probeEvery != 1 || setup.Ahead != 0
@@ -182,6 +185,7 @@ type simulated struct {
 	simulation *Simulation
 	// s3 is the host:port at which the node reaches S3.
 	s3        string
+	commands  map[string]subprocess.Config
 	node      *node.Node
 	log       *os.File
 	terminate context.CancelFunc
@@ -219,6 +223,18 @@ func (p *simulated) Dial(ctx context.Context, addr string) (net.Conn, error) {
 		conn = countedConn{conn, &p.simulation.peerWrites}
 	}
 	return conn, err
+}
+
+// Run stands in for a command of [Options.Sleepers]. Virtual time would stop while a real process runs.
+func (p *simulated) Run(ctx context.Context, req subprocess.Request) subprocess.Result {
+	d, err := time.ParseDuration(p.commands[req.Name].Argv[1] + "s")
+	if err == nil {
+		err = Idle(ctx, d)
+	}
+	if err != nil {
+		return subprocess.Result{Err: errcode.Errorf(errcode.ExecFailed, "the command was killed: %v", err)}
+	}
+	return subprocess.Result{HasExit: true}
 }
 
 // countedConn counts its writes.

@@ -68,6 +68,8 @@ type served struct {
 	webtest.Content
 	whole bool
 	spent map[Fault]bool
+	// responses counts the responses with content.
+	responses int
 }
 
 // StartOrigin serves on a listener, with rate bytes per second on each connection. The caller closes
@@ -95,6 +97,13 @@ func (o *Origin) Add(id string, c webtest.Content, whole bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.contents[id] = &served{Content: c, whole: whole, spent: map[Fault]bool{}}
+}
+
+// Responses returns how many responses with content have begun for an id that is served.
+func (o *Origin) Responses(id string) int {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.contents[id].responses
 }
 
 // Forget stops serving an id.
@@ -215,6 +224,9 @@ func (o *Origin) answer(w http.ResponseWriter, r *http.Request, s *served, e *hi
 		w.WriteHeader(e.Status)
 		return
 	}
+	o.mu.Lock()
+	s.responses++
+	o.mu.Unlock()
 	h.Set("Content-Length", strconv.FormatInt(last-first+1, 10))
 	w.WriteHeader(e.Status)
 	o.stream(w, r, s, c, first, last, e)
