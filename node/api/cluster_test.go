@@ -111,9 +111,9 @@ func (a *testAPI) nodes(opts ...connect.ClientOption) godwitv1connect.ClusterSer
 
 const (
 	n1JSON = `{"name":"n1","state":"ALIVE","apiAddr":"10.0.0.1:7480","remoteAddr":"10.0.0.1:7481","gossipAddr":"10.0.0.1:7482",` +
-		`"epoch":"1152921504606846976","shards":341,"transfers":{"running":2,"queued":9},"version":"1.2.3","warnings":[],"finishing":[]}`
+		`"epoch":"1152921504606846976","shards":341,"transfers":{"running":2,"queued":9},"version":"1.2.3","warnings":[],"warningDetails":{},"finishing":[]}`
 	n2JSON = `{"name":"n2","state":"SUSPECT","apiAddr":"","remoteAddr":"","gossipAddr":"","epoch":"3","shards":0,` +
-		`"transfers":{"running":0,"queued":0},"version":"","cordoned":true,"warnings":[],"finishing":[]}`
+		`"transfers":{"running":0,"queued":0},"version":"","cordoned":true,"warnings":[],"warningDetails":{},"finishing":[]}`
 )
 
 func TestNodesAsJSON(t *testing.T) {
