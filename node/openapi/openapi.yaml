@@ -6268,7 +6268,7 @@ components:
           description: '"transfer" or "sync". A copy or move of a folder is a sync.'
           type: string
         nextStep:
-          description: A command line for a POSIX shell. Set in the section NEEDS_ATTENTION.
+          description: A command line for a POSIX shell. Set in the section NEEDS_ATTENTION, except in a row of the kind "node", whose description is a warning of that node with its remedy.
           type: string
         section:
           description: 'NEEDS_ATTENTION: Has the field attention, or its command of --then has failed. RUNNING: Runs, or waits for a slot or for its next attempt. SCHEDULED: Starts or resumes automatically, at a time or when a condition is met.'

@@ -158,7 +158,8 @@ type StatusRow struct {
 	Destination string `protobuf:"bytes,4,opt,name=destination,proto3" json:"destination,omitempty"`
 	// The state in a sentence, for display.
 	Description string `protobuf:"bytes,5,opt,name=description,proto3" json:"description,omitempty"`
-	// A command line for a POSIX shell. Set in the section NEEDS_ATTENTION.
+	// A command line for a POSIX shell. Set in the section NEEDS_ATTENTION, except in a row of the kind "node",
+	// whose description is a warning of that node with its remedy.
 	NextStep string `protobuf:"bytes,6,opt,name=next_step,json=nextStep,proto3" json:"next_step,omitempty"`
 	// When scheduled work starts, if that is known. Otherwise when the work ended, or else began.
 	Time *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=time,proto3" json:"time,omitempty"`
