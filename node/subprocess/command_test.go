@@ -254,46 +254,55 @@ func TestRunIsCanceled(t *testing.T) {
 	}
 }
 
-func TestSwappedProgramIsNotRun(t *testing.T) {
+// TestDeployedProgram changes a program after the start. It runs as long as it is safe.
+func TestDeployedProgram(t *testing.T) {
 	speedtest.Slow(t)
-	replaced := func(t *testing.T, path string) {
-		evil := script(t, "echo evil")
-		if err := os.Rename(evil, path); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for name, swap := range map[string]func(t *testing.T, path string){
-		"replaced": replaced,
-		"gone": func(t *testing.T, path string) {
-			if err := os.Remove(path); err != nil {
-				t.Fatal(err)
-			}
-		},
-		"written to": func(t *testing.T, path string) {
-			if err := os.WriteFile(path, []byte("#!/bin/sh\necho evil and longer"), 0o700); err != nil {
-				t.Fatal(err)
-			}
-		},
-		"open to others": func(t *testing.T, path string) {
-			if err := os.Chmod(path, 0o707); err != nil {
-				t.Fatal(err)
-			}
-		},
-		"a link": func(t *testing.T, path string) {
-			evil := script(t, "echo evil")
-			if err := errors.Join(os.Remove(path), os.Symlink(evil, path)); err != nil {
-				t.Fatal(err)
-			}
-		},
+	link := func(path, to string) error { return errors.Join(os.Remove(path), os.Symlink(to, path)) }
+	for name, tc := range map[string]struct {
+		deploy func(path, next string) error
+		// refusal is a part of the error, or "" if the new program runs.
+		refusal string
+	}{
+		"renamed":        {func(path, next string) error { return os.Rename(next, path) }, ""},
+		"written to":     {func(path, _ string) error { return os.WriteFile(path, []byte("#!/bin/sh\necho new"), 0o700) }, ""},
+		"a link":         {link, ""},
+		"gone":           {func(path, _ string) error { return os.Remove(path) }, "cannot be found"},
+		"not executable": {func(path, _ string) error { return os.Chmod(path, 0o600) }, "not executable"},
+		"open to others": {func(path, _ string) error { return os.Chmod(path, 0o707) }, "chmod o-w"},
+		"a link to an open program": {func(path, next string) error {
+			return errors.Join(os.Chmod(next, 0o707), link(path, next))
+		}, "chmod o-w"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			path := script(t, "echo good")
+			path := script(t, "echo old")
 			r := newRunner(t, Config{Argv: []string{path}})
-			swap(t, path)
-			if res := run(t, r); res.Err == nil || res.Err.Code != errcode.ExecFailed || res.Output != "" {
-				t.Errorf("Run of a swapped program = %+v, want %s and no output", res, errcode.ExecFailed)
+			if err := tc.deploy(path, script(t, "echo new")); err != nil {
+				t.Fatal(err)
+			}
+			res := run(t, r)
+			if tc.refusal == "" && (res.Err != nil || res.Output != "new\n") {
+				t.Errorf("Run = %+v, want the output of the new program", res)
+			}
+			if tc.refusal != "" && (res.Err == nil || !strings.Contains(res.Err.Message, tc.refusal) || res.Output != "") {
+				t.Errorf("Run = %+v, want an error with %q and no output", res, tc.refusal)
 			}
 		})
+	}
+}
+
+// TestLinkToTheNextRelease points the configured link to another release, and keeps the old one.
+func TestLinkToTheNextRelease(t *testing.T) {
+	speedtest.Slow(t)
+	current := filepath.Join(t.TempDir(), "current")
+	if err := os.Symlink(script(t, "echo old"), current); err != nil {
+		t.Fatal(err)
+	}
+	r := newRunner(t, Config{Argv: []string{current}})
+	if err := errors.Join(os.Remove(current), os.Symlink(script(t, "echo new"), current)); err != nil {
+		t.Fatal(err)
+	}
+	if res := run(t, r); res.Err != nil || res.Output != "new\n" {
+		t.Errorf("Run = %+v, want the output of the new program", res)
 	}
 }
 

@@ -55,10 +55,6 @@ type prepared struct {
 	argv    []string
 	timeout time.Duration
 	env     []string
-	// path is the program's path with symbolic links resolved. checked is the file info from the
-	// time of the check.
-	path    string
-	checked os.FileInfo
 }
 
 // New checks commands and the files they name. It fails with a *ConfigError.
@@ -107,14 +103,8 @@ func prepare(c Config) (prepared, *ConfigError) {
 	for _, name := range slices.Sorted(maps.Keys(c.Env)) {
 		p.env = append(p.env, name+"="+c.Env[name])
 	}
-	path, err := filepath.EvalSymlinks(c.Argv[0])
-	if err != nil {
-		return prepared{}, &ConfigError{Key: "argv", Message: "the program cannot be found", Err: err}
-	}
-	p.path = path
-	var e *ConfigError
-	p.checked, e = checkProgram(path)
-	return p, e
+	_, err := findProgram(c.Argv[0])
+	return p, err
 }
 
 func checkArgv(argv []string) *ConfigError {
@@ -127,28 +117,26 @@ func checkArgv(argv []string) *ConfigError {
 	return nil
 }
 
-// checkProgram returns the file info of a program, or an error if the program must not be run, for
-// example because it is world-writable.
-func checkProgram(path string) (os.FileInfo, *ConfigError) {
+// findProgram returns the path of a program with symbolic links resolved, or an error if the program must not
+// be run, for example because it is world-writable. Each run calls it, because a deployment may replace the
+// program or a link to it.
+func findProgram(name string) (string, *ConfigError) {
+	path, err := filepath.EvalSymlinks(name)
+	if err != nil {
+		return "", &ConfigError{Key: "argv", Message: "the program cannot be found", Err: err}
+	}
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
-		return nil, &ConfigError{Key: "argv", Message: "the program cannot be accessed", Err: err}
+		return "", &ConfigError{Key: "argv", Message: "the program cannot be accessed", Err: err}
 	case !info.Mode().IsRegular():
-		return nil, &ConfigError{Key: "argv", Message: "the program is not a regular file"}
+		return "", &ConfigError{Key: "argv", Message: "the program is not a regular file"}
 	case info.Mode()&0o111 == 0:
-		return nil, &ConfigError{Key: "argv", Message: "the program is not executable"}
+		return "", &ConfigError{Key: "argv", Message: "the program is not executable"}
 	case info.Mode()&0o002 != 0:
-		return nil, &ConfigError{Key: "argv", Message: "others may write the program; use chmod o-w"}
+		return "", &ConfigError{Key: "argv", Message: "others may write the program; use chmod o-w"}
 	}
-	return info, nil
-}
-
-// unchanged reports whether the program is still the file that was checked.
-func (p prepared) unchanged() bool {
-	info, err := checkProgram(p.path)
-	return err == nil && os.SameFile(info, p.checked) && info.Size() == p.checked.Size() &&
-		info.ModTime().Equal(p.checked.ModTime()) && info.Mode() == p.checked.Mode()
+	return path, nil
 }
 
 // checkEnv refuses variables that decide what code runs, and those that the node sets.

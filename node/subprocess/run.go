@@ -59,9 +59,10 @@ func (r *Runner) Run(ctx context.Context, req Request) Result {
 		return Result{Err: failure(errcode.Command, req.Name, "no command of this name is configured here")}
 	case ctx.Err() != nil:
 		return Result{Err: canceled(req.Name, ctx.Err())}
-	case !p.unchanged():
-		return Result{Err: failure(errcode.ExecFailed, req.Name,
-			"the program is not the file that it was when the node started; restart the node if that is right")}
+	}
+	path, unsafe := findProgram(p.argv[0])
+	if unsafe != nil {
+		return Result{Err: failure(errcode.ExecFailed, req.Name, unsafe.Message)}
 	}
 	timed, cancel := context.WithTimeout(ctx, p.timeout)
 	defer cancel()
@@ -69,7 +70,7 @@ func (r *Runner) Run(ctx context.Context, req Request) Result {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	var out tail
-	cmd := p.command(req, &out)
+	cmd := p.command(path, req, &out)
 	cmd.WaitDelay = r.grace // for processes outside of the group that hold its output
 	if err := cmd.Start(); err != nil {
 		e := failure(errcode.ExecFailed, req.Name, "the command could not be started")
@@ -93,7 +94,7 @@ func (r *Runner) Run(ctx context.Context, req Request) Result {
 	return res
 }
 
-func (p prepared) command(req Request, out *tail) *exec.Cmd {
+func (p prepared) command(path string, req Request, out *tail) *exec.Cmd {
 	ns, id := namespace.Split(req.Task)
 	env := append(slices.Clone(p.env), "PATH="+searchPath, "GODWIT_TASK_ID="+id, "GODWIT_TASK_ATTEMPT="+strconv.Itoa(req.Attempt))
 	env = append(env, "GODWIT_ATTENTION="+string(req.Attention))
@@ -104,7 +105,7 @@ func (p prepared) command(req Request, out *tail) *exec.Cmd {
 		env = append(env, "GODWIT_TASK_NAMESPACE="+ns)
 	}
 	return &exec.Cmd{
-		Path:        p.path,
+		Path:        path,
 		Args:        p.argv,
 		Dir:         "/",
 		Env:         env,

@@ -66,28 +66,21 @@ func TestCommandsThatAreNotConfigured(t *testing.T) {
 
 func TestSwappedProgram(t *testing.T) {
 	mark := filepath.Join(t.TempDir(), "mark")
-	file := program(t, "echo good")
-	link := filepath.Join(t.TempDir(), "link")
-	if err := os.Symlink(program(t, "echo good"), link); err != nil {
+	safe := program(t, "echo old")
+	open := program(t, "echo old")
+	b := startFromFile(t, fmt.Sprintf("commands: {safe: {argv: [%s]}, open: {argv: [%s]}}", safe, open))
+	err := errors.Join(os.Rename(program(t, "echo new"), safe), os.Rename(program(t, "echo x > "+mark), open), os.Chmod(open, 0o707))
+	if err != nil {
 		t.Fatal(err)
 	}
-	b := startFromFile(t, fmt.Sprintf("commands: {file: {argv: [%s]}, link: {argv: [%s]}}", file, link))
-	evil := program(t, "echo evil; echo x > "+mark)
-	for _, path := range []string{file, link} {
-		if err := errors.Join(os.Remove(path), os.Symlink(evil, path)); err != nil {
-			t.Fatal(err)
-		}
+	if got := b.fire("c1", `"exec":"safe"`); got.code() != "" || got.Output != "new\n" {
+		t.Errorf("a program that was replaced: %+v", got)
 	}
-	got := b.fire("c1", `"exec":"file"`)
-	if got.code() != errcode.ExecFailed || got.Output != "" || got.Task.Status != "PENDING" {
-		t.Errorf("a file that became a link: %+v", got)
-	}
-	// The symbolic link was resolved when the configuration was loaded.
-	if got := b.fire("c2", `"exec":"link"`); got.code() != "" || got.Output != "good\n" {
-		t.Errorf("a link that leads elsewhere: %+v", got)
+	if got := b.fire("c2", `"exec":"open"`); got.code() != errcode.ExecFailed || got.Task.Status != "PENDING" {
+		t.Errorf("a program that others may write: %+v", got)
 	}
 	if _, err := os.Stat(mark); err == nil {
-		t.Error("another program has run")
+		t.Error("the program that others may write has run")
 	}
 }
 
