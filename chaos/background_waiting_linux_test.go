@@ -72,7 +72,9 @@ func TestCommandsDoNotWaitForPatientTransfers(t *testing.T) {
 	for _, script := range []string{"godwit transfer watch", list, list + " --limit-rate 9M"} {
 		l.says(l.exits(7, script), "511", "continues automatically")
 	}
+	l.exits(10, "godwit completion wait g --timeout 2s")
 	l.exits(10, one+" --retry-for 1h --timeout 1s")
+	l.exits(124, "timeout 2 godwit completion wait g") // the user has now asked for patience
 	l.lacks("ended")
 	login()
 	l.run(one)

@@ -13,6 +13,7 @@ import (
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/request"
 )
 
 // completionWaitCommand is one invocation of completion wait.
@@ -31,7 +32,8 @@ func newCompletionWait(a *cli.App) *cobra.Command {
 		Long: `Wait until a completion group is done or has failed, and print its state.
 
 The exit code is 0 if all members completed, 7 if a member failed or was canceled or the group failed,
-and 10 if --timeout expired first.`,
+and 10 if --timeout expired first. Without --timeout and without a service, the command exits with 1
+once the remaining members have used up their retries, unless you have given them --retry-for.`,
 		Example: `  godwit completion wait release --timeout 2h
   godwit completion wait release -o json`,
 		Args: cli.Arguments(1, 1),
@@ -55,6 +57,10 @@ func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id 
 	var waiting error
 	last, err := s.WaitCompletionGroup(ctx, id, func(g *pb.CompletionGroup) {
 		show(g)
+		// Whoever names a timeout or runs a service has said how long to wait.
+		if c.timeout > 0 || !s.Embedded() {
+			return
+		}
 		if waiting = onlyWaitingMembers(ctx, s, g); waiting != nil {
 			stop()
 		}
@@ -75,7 +81,8 @@ func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id 
 	return groupError(last)
 }
 
-// onlyWaitingMembers returns an error if a group would have ended without the patience of its members.
+// onlyWaitingMembers returns an error if a group would have ended without the patience that its members have
+// got by default. A script that has only passed --detach would otherwise wait for two weeks.
 func onlyWaitingMembers(ctx context.Context, s *session.Session, g *pb.CompletionGroup) error {
 	m := g.GetMembers()
 	open := m.GetTotal() - m.GetCompleted() - m.GetFailed() - m.GetCanceled()
@@ -84,7 +91,8 @@ func onlyWaitingMembers(ctx context.Context, s *session.Session, g *pb.Completio
 		if err != nil {
 			break // the next poll asks again
 		}
-		if session.WouldHaveFailed(t) && g.GetStatus() != pb.CompletionGroup_OPEN {
+		byDefault := t.GetRetryFor().AsDuration() == request.BackgroundRetryFor
+		if byDefault && session.WouldHaveFailed(t) && g.GetStatus() != pb.CompletionGroup_OPEN {
 			open--
 			if open == 0 {
 				return submit.JudgeTransfer(t).Err
