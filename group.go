@@ -243,7 +243,8 @@ func (g Group) message() *pb.CompletionGroup {
 }
 
 // RetryGroup repeats the failed transfers of an ended group, and then its Run and its notification. They keep their
-// IDs, and move to a new group: id+"-r1", at the next call id+"-r2". It fails if no transfer has failed.
+// IDs, and move to a new group: id+"-r1", at the next call id+"-r2". So do those that you have retried
+// yourself. It fails if no transfer has failed.
 func (m *Manager) RetryGroup(ctx context.Context, id string) error {
 	rounds, err := m.rounds(ctx, id)
 	if err == nil {

@@ -50,9 +50,16 @@ func (c *Client) CompletionGroup(ctx context.Context, id string) (*pb.Completion
 // CompletionGroups yields the completion groups with one of the statuses, or all groups if no
 // status is given, ordered by id. It fetches pages as needed. An error ends the sequence.
 func (c *Client) CompletionGroups(ctx context.Context, statuses ...pb.CompletionGroup_Status) iter.Seq2[*pb.CompletionGroup, error] {
-	return pages("", func(token string) ([]*pb.CompletionGroup, string, error) {
-		page, err := call[*pb.ListCompletionGroupsResponse](ctx, c, operation{name: "list completion groups"},
-			&pb.ListCompletionGroupsRequest{PageSize: pageSize, PageToken: token, Statuses: statuses})
+	return c.ListCompletionGroups(ctx, &pb.ListCompletionGroupsRequest{Statuses: statuses})
+}
+
+// ListCompletionGroups is like [Client.CompletionGroups], with all filters of the API.
+func (c *Client) ListCompletionGroups(ctx context.Context, filter *pb.ListCompletionGroupsRequest) iter.Seq2[*pb.CompletionGroup, error] {
+	return pages(filter.GetPageToken(), func(token string) ([]*pb.CompletionGroup, string, error) {
+		req := &pb.ListCompletionGroupsRequest{PageSize: pageSize}
+		proto.Merge(req, filter)
+		req.PageToken = token
+		page, err := call[*pb.ListCompletionGroupsResponse](ctx, c, operation{name: "list completion groups"}, req)
 		return page.GetCompletionGroups(), page.GetNextPageToken(), err
 	})
 }
@@ -71,8 +78,8 @@ func (c *Client) EnableCompletionGroup(ctx context.Context, id string) (*pb.Comp
 		&pb.EnableCompletionGroupRequest{Id: id})
 }
 
-// RetryCompletionGroup creates and returns a new group with the failed members of an ended group.
-// The request is sent to another server only if the first server was not reached.
+// RetryCompletionGroup creates and returns a new group with the failed members of an ended group, including
+// those that have been retried since. The request is sent to another server only if the first server was not reached.
 func (c *Client) RetryCompletionGroup(ctx context.Context, id string) (*pb.CompletionGroup, error) {
 	return call[*pb.CompletionGroup](ctx, c, operation{name: "retry completion group", id: id, nonIdempotent: true},
 		&pb.RetryCompletionGroupRequest{Id: id})

@@ -4,6 +4,8 @@ import (
 	"context"
 	"iter"
 
+	"google.golang.org/protobuf/proto"
+
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -15,9 +17,16 @@ func (c *Client) Task(ctx context.Context, id string) (*pb.Task, error) {
 // Tasks yields the background tasks with one of the statuses, or all tasks if no status is given,
 // ordered by id. It fetches pages as needed. An error ends the sequence.
 func (c *Client) Tasks(ctx context.Context, statuses ...pb.Task_Status) iter.Seq2[*pb.Task, error] {
-	return pages("", func(token string) ([]*pb.Task, string, error) {
-		page, err := call[*pb.ListTasksResponse](ctx, c, operation{name: "list tasks"},
-			&pb.ListTasksRequest{PageSize: pageSize, PageToken: token, Statuses: statuses})
+	return c.ListTasks(ctx, &pb.ListTasksRequest{Statuses: statuses})
+}
+
+// ListTasks is like [Client.Tasks], with all filters of the API.
+func (c *Client) ListTasks(ctx context.Context, filter *pb.ListTasksRequest) iter.Seq2[*pb.Task, error] {
+	return pages(filter.GetPageToken(), func(token string) ([]*pb.Task, string, error) {
+		req := &pb.ListTasksRequest{PageSize: pageSize}
+		proto.Merge(req, filter)
+		req.PageToken = token
+		page, err := call[*pb.ListTasksResponse](ctx, c, operation{name: "list tasks"}, req)
 		return page.GetTasks(), page.GetNextPageToken(), err
 	})
 }

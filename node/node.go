@@ -398,6 +398,7 @@ func (n *Node) runSystem(ctx context.Context) error {
 	n.engine.System = system
 	n.engine.syncs = *system.Syncs()
 	n.metrics.WatchHosts(system.HostsHere)
+	n.metrics.WatchAttention(system.TroubledHere)
 	if !n.role.ofCommand() {
 		debug.FreeOSMemory() // loading leaves as much garbage as it keeps, and an idle node would hold it for minutes
 	}

@@ -92,6 +92,22 @@ func TestStartedProgramDoesNotStartItself(t *testing.T) {
 	w.wantEnds("album COMPLETED\n", "2 ready\n")
 }
 
+func TestGroupEndsOnceMoreAfterItsMemberWasRetried(t *testing.T) {
+	w := newWorld(t)
+	m := w.open()
+	flaky := w.startAlbum(m, "finish", "/flaky")[1]
+	w.awaitRuns(1)
+	w.release()
+	must(m.Client().Retry(w.ctx, flaky.ID))
+	for _, err := range m.Client().Watch(w.ctx, flaky.ID) {
+		check(t, err)
+	}
+	check(t, m.RetryGroup(w.ctx, "album"))
+	w.awaitRuns(2)
+	m.Close()
+	w.wantEnds("album FAILED\nalbum-r1 COMPLETED\n", "album lacks 1+0\n1 ready\n")
+}
+
 func TestRetriedGroupEndsOnceMore(t *testing.T) {
 	w := newWorld(t)
 	m := w.open()

@@ -130,6 +130,11 @@ func (a *aggregator) Idle() (bool, time.Time) {
 	return true, a.expiry()
 }
 
+// Attention implements [entity.Judge].
+func (a *aggregator) Attention() *errcode.Error {
+	return a.state.Attention(len(a.state.Members), a.state.Completed+a.state.Failed+a.state.Canceled)
+}
+
 // expiry returns when an ended group is deleted. A program that comes back after a month may still retry its group.
 func (a *aggregator) expiry() time.Time {
 	due := a.ExpiresAt(a.state.Finished)
@@ -200,6 +205,8 @@ func (a *aggregator) HandleRequest(_ actor.Context, r *message.EntityRequest, to
 		return a.answerAfter(to, completion.Enable{})
 	case message.OpDelete:
 		return a.answerAfter(to, completion.Delete{})
+	case message.OpRetryCreated:
+		return a.answerAfter(to, completion.RetryCreated{})
 	case message.OpTaskEnded:
 		var c recordpb.Task
 		if err := entity.Decode(r, &c); err != nil {

@@ -59,7 +59,7 @@ func (a *aggregator) Perform(ctx actor.Context, effect any) {
 	}
 }
 
-// onPhaseRecorded updates the meter once the group's decision is recorded.
+// onPhaseRecorded updates the meter and the log once the group's decision is recorded.
 func (a *aggregator) onPhaseRecorded(phase completion.Phase) {
 	switch {
 	case phase == completion.PhaseTriggered:
@@ -69,6 +69,7 @@ func (a *aggregator) onPhaseRecorded(phase completion.Phase) {
 		a.cfg.Meter.GroupTrigger("fired")
 	case phase == completion.PhaseFailed && a.state.TaskID == "":
 		a.cfg.Meter.GroupTrigger("failed")
+		a.cfg.Logger.Warn("completion group failed", slog.String("completion_group", a.At.ID), slog.Any("error", a.state.Err))
 	}
 	if phase.Ended() {
 		a.cfg.Reached(groups.PointGroupEnded)
@@ -176,8 +177,8 @@ func (a *aggregator) adopt(ctx actor.Context, ids []string) {
 	})
 }
 
-// adopt adds a failed transfer to a different group and retries it. If an earlier owner of the
-// group has already retried the transfer, the retry fails, and the error is ignored.
+// adopt adds a failed transfer to a different group and retries it. If a user or an earlier owner of the
+// group has already retried the transfer, the retry may fail, and the error is ignored.
 func (c *Config) adopt(ctx context.Context, completionID, id string) *errcode.Error {
 	if err := c.command(ctx, id, transfer.Update{CompletionGroup: &completionID}); err != nil {
 		return err

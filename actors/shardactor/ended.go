@@ -88,7 +88,7 @@ func (s *shard) addSummaries(ctx actor.Context, ended []index.Summary) (unverifi
 // addEndedEntity adds an entity that needs no actor until it expires. An entity that has just ended
 // gets an actor, which reports the end again. So does one that is due, because a command would not wait for a timer.
 func (s *shard) addEndedEntity(ctx actor.Context, summary *index.Summary) {
-	ctx.Send(s.cfg.Registry, &entity.Listed{At: summary.At})
+	ctx.Send(s.cfg.Registry, &entity.Listed{At: summary.At, Verdict: entity.Calm})
 	r := s.findOrAdd(summary.At)
 	due := r.expiry.At(summary.Finished(), time.Now(), s.cfg.Entities.Retention)
 	if time.Since(summary.Finished()) < reportedAgainFor || time.Until(due) <= 0 {
@@ -160,10 +160,11 @@ func (s *shard) summarize(t *transferRow, version storage.Version) bool {
 }
 
 // summarizeEntity keeps the summary of an idle completion group or task. An idle entity of these
-// kinds has either ended or does not exist.
+// kinds has either ended or does not exist. One that needs attention gets no summary, so that the next owner
+// reads its record, and learns of the attention.
 func (s *shard) summarizeEntity(r *entityRow, msg *entity.Idle) {
 	switch {
-	case msg.Absent:
+	case msg.Absent, msg.NeedsAttention:
 		s.cfg.Index.RemoveEntity(r.at)
 	case (r.at.Kind == record.KindCompletion || r.at.Kind == record.KindTask) && !msg.Until.IsZero():
 		s.cfg.Index.PutEntity(index.EntitySummary(r.at, r.expiry.Finished(), msg.Version))

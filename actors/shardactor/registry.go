@@ -7,6 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/base/owner"
 	"godwit/actors/internal/scheduling/admission"
@@ -298,6 +299,6 @@ func (r *registry) actorOf(ctx actor.Context, n int, run *shardRow) *actor.PID {
 	}
 	run.pid = pid
 	r.numbers[pid.Id] = n
-	run.entities = map[record.Address]struct{}{}
+	run.entities = map[record.Address]entity.Verdict{}
 	return pid
 }

@@ -1,6 +1,7 @@
 package shardactor
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -23,7 +24,12 @@ type (
 		Kind      record.Kind
 		After     string
 		Limit     int
+		// WithoutCalm omits those that are known to need no attention.
+		WithoutCalm bool
 	}
+	// CountTroubled requests how many transfers, completion groups and tasks of this node need attention although
+	// no user holds them back. The response is a map[record.Kind]int.
+	CountTroubled struct{}
 	// ListedEntities is the response to ListEntities for some shards.
 	ListedEntities struct {
 		IDs    []string
@@ -55,6 +61,8 @@ func (r *registry) receiveSets(ctx actor.Context) {
 		r.onEntityListed(msg)
 	case *ListEntities:
 		r.onEntityList(ctx, msg)
+	case *CountTroubled:
+		ctx.Respond(r.countTroubled())
 	case *Members:
 		r.onMembers(ctx, msg)
 	case *ownership.ReportRunning:
@@ -83,7 +91,7 @@ func (r *registry) onEntityListed(msg *entity.Listed) {
 	case msg.Gone:
 		delete(run.entities, msg.At)
 	default:
-		run.entities[msg.At] = struct{}{}
+		run.entities[msg.At] = cmp.Or(msg.Verdict, run.entities[msg.At])
 	}
 }
 
@@ -94,7 +102,10 @@ func (r *registry) onEntityList(ctx actor.Context, msg *ListEntities) {
 			continue
 		}
 		out.Shards.Add(n)
-		for at := range run.entities {
+		for at, verdict := range run.entities {
+			if msg.WithoutCalm && verdict == entity.Calm {
+				continue
+			}
 			if at.Kind == msg.Kind && at.ID > msg.After && namespace.Selects(msg.Namespace, namespace.Of(at.ID)) {
 				out.IDs = append(out.IDs, at.ID)
 			}
@@ -103,6 +114,22 @@ func (r *registry) onEntityList(ctx actor.Context, msg *ListEntities) {
 	slices.Sort(out.IDs)
 	out.IDs = out.IDs[:min(len(out.IDs), msg.Limit+1)]
 	ctx.Respond(out)
+}
+
+func (r *registry) countTroubled() map[record.Kind]int {
+	counts := map[record.Kind]int{}
+	_, byCode := r.index.Counts("")
+	for _, n := range byCode {
+		counts[record.KindTransfer] += int(n)
+	}
+	for _, run := range r.shards {
+		for at, verdict := range run.entities {
+			if verdict == entity.Troubled {
+				counts[at.Kind]++
+			}
+		}
+	}
+	return counts
 }
 
 func (r *registry) onMembers(ctx actor.Context, msg *Members) {

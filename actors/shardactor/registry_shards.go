@@ -6,6 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/base/owner"
 	"godwit/actors/internal/sharding/index"
@@ -62,7 +63,7 @@ type shardRow struct {
 	pinnedBy []record.Address
 	// permitted means that the shard has a permit and is loading its records.
 	permitted bool
-	entities  map[record.Address]struct{}
+	entities  map[record.Address]entity.Verdict
 }
 
 // releaseShard stops a shard: running transfers finish their parts and are recorded as released.

@@ -85,8 +85,10 @@ func (t *taskActor) Idle() (bool, time.Time) {
 // apply applies an event. It is the only place where the state changes.
 func (t *taskActor) apply(ev task.Event) *errcode.Error {
 	c := task.Context{Now: time.Now().UTC(), Node: t.cfg.Self.Node, Random: t.cfg.Random(), Leaving: t.closed}
+	before := t.state.Phase
 	state, effects, refused := task.Apply(t.state, ev, c)
 	t.state = state
+	t.logFailure(ev, before)
 	for _, e := range effects {
 		if _, ok := e.(task.Persist); ok {
 			t.Queue(entity.Save{})

@@ -177,6 +177,22 @@ tests:
         eval_time: 40m
         exp_samples: []
 
+  - name: work needs attention for long, also while it moves, and other work only briefly
+    interval: 1m
+    input_series:
+      - {series: 'godwit_needs_attention{job="godwit",instance="n1",kind="task"}', values: "1x20 stale"}
+      - {series: 'godwit_needs_attention{job="godwit",instance="n2",kind="task"}', values: "0x22 1x27 0x20"}
+      - {series: 'godwit_needs_attention{job="godwit",instance="n2",kind="transfer"}', values: "0x20 6x15 0x35"}
+      - {series: 'godwit_needs_attention{job="godwit",instance="n2",kind="sync"}', values: "0x70"}
+    promql_expr_test:
+      - expr: 'count by (alertname, kind) (ALERTS{alertstate="firing"})'
+        eval_time: 35m
+        exp_samples:
+          - {labels: '{alertname="GodwitNeedsAttention",kind="task"}', value: 1}
+      - expr: 'count by (alertname, kind) (ALERTS{alertstate="firing"})'
+        eval_time: 60m
+        exp_samples: []
+
   - name: transfers, groups and tasks are in trouble
     interval: 1m
     input_series:

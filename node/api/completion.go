@@ -87,8 +87,14 @@ func (s *service) ListCompletionGroups(ctx context.Context, req *connect.Request
 	if err != nil {
 		return nil, err
 	}
-	page, next, err := completions.orderedPage(ctx, s.pages, req.Msg, completionOrdering, s.sets.Completions,
-		func(c actors.Completion) bool { return match(string(c.State.Phase)) })
+	needsAttention := req.Msg.GetNeedsAttention()
+	if needsAttention {
+		ctx = actors.WithoutCalm(ctx)
+	}
+	keep := func(c actors.Completion) bool {
+		return match(string(c.State.Phase)) && (!needsAttention || (c.Task == nil && c.Attention() != nil))
+	}
+	page, next, err := completions.orderedPage(ctx, s.pages, req.Msg, completionOrdering, s.sets.Completions, keep)
 	if err != nil {
 		return nil, err
 	}

@@ -54,7 +54,14 @@ func (s *service) ListTasks(ctx context.Context, req *connect.Request[pb.ListTas
 	if err != nil {
 		return nil, err
 	}
-	page, next, err := tasks.page(ctx, s.pages, req.Msg, s.sets.Tasks, func(t actors.Task) bool { return match(string(t.State.Phase)) })
+	needsAttention := req.Msg.GetNeedsAttention()
+	if needsAttention {
+		ctx = actors.WithoutCalm(ctx)
+	}
+	keep := func(t actors.Task) bool {
+		return match(string(t.State.Phase)) && (!needsAttention || t.State.Attention() != nil)
+	}
+	page, next, err := tasks.page(ctx, s.pages, req.Msg, s.sets.Tasks, keep)
 	if err != nil {
 		return nil, err
 	}

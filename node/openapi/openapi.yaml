@@ -339,7 +339,7 @@ paths:
         - CompletionService
   /godwit.v1.CompletionService/RetryCompletionGroup:
     post:
-      description: Creates a new group from an ended group, with that group's task and failed members. It then retries those members, enables the new group and returns it.
+      description: Creates a new group from an ended group, with that group's task and failed members. It then retries those members, enables the new group and returns it. The new group also takes the members that have been retried since the end.
       operationId: RetryCompletionGroup
       requestBody:
         content:
@@ -2050,6 +2050,11 @@ paths:
           name: orderBy
           schema:
             type: string
+        - description: Only the groups that need attention and have no task yet. ListTasks has the tasks that need attention.
+          in: query
+          name: needsAttention
+          schema:
+            type: boolean
       responses:
         "200":
           content:
@@ -2551,6 +2556,11 @@ paths:
             items:
               type: string
             type: array
+        - description: Only the tasks that have the field attention.
+          in: query
+          name: needsAttention
+          schema:
+            type: boolean
       responses:
         "200":
           content:
@@ -3514,6 +3524,10 @@ components:
     CompletionGroup:
       description: CompletionGroup is a set of transfers with a task that runs once, when all of them have ended.
       properties:
+        attention:
+          $ref: '#/components/schemas/Error'
+          description: 'Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its task needs attention, or its members have ended and nothing will enable it.'
+          readOnly: true
         autoEnableAfter:
           description: Enables the group automatically this long after its creation, unless it is already enabled. Seconds followed by s, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
@@ -4545,6 +4559,10 @@ components:
     GroupFinishedData:
       description: A CompletionGroup with its members.
       properties:
+        attention:
+          $ref: '#/components/schemas/Error'
+          description: 'Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its task needs attention, or its members have ended and nothing will enable it.'
+          readOnly: true
         autoEnableAfter:
           description: Enables the group automatically this long after its creation, unless it is already enabled. Seconds followed by s, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
@@ -4900,6 +4918,9 @@ components:
         - statuses:
             - OPEN
       properties:
+        needsAttention:
+          description: Only the groups that need attention and have no task yet. ListTasks has the tasks that need attention.
+          type: boolean
         orderBy:
           description: id (the default), create_time or finish_time. Append " desc" to reverse the order. A missing finish time sorts as the smallest value.
           type: string
@@ -5203,6 +5224,9 @@ components:
         - statuses:
             - DEAD_LETTER
       properties:
+        needsAttention:
+          description: Only the tasks that have the field attention.
+          type: boolean
         pageSize:
           description: At most 1000; 100 when 0.
           format: int32
@@ -6226,7 +6250,7 @@ components:
         - id
       type: object
     StatusReport:
-      description: StatusReport is a short list of transfers and syncs.
+      description: StatusReport is a short list of transfers and syncs, and of the completion groups and tasks that need attention.
       properties:
         rows:
           description: Ordered by section.
@@ -6237,7 +6261,7 @@ components:
           $ref: '#/components/schemas/Summary'
           description: The counts of all transfers, including those that syncs have created for their files.
         truncatedSections:
-          description: The sections for which there are more transfers or syncs than rows.
+          description: The sections for which there is more work than rows.
           items:
             description: 'NEEDS_ATTENTION: Has the field attention, or its command of --then has failed. RUNNING: Runs, or waits for a slot or for its next attempt. SCHEDULED: Starts or resumes automatically, at a time or when a condition is met.'
             enum:
@@ -6250,22 +6274,22 @@ components:
           type: array
       type: object
     StatusRow:
-      description: StatusRow describes one transfer or sync.
+      description: StatusRow describes one transfer, sync, completion group or task.
       properties:
         description:
           description: The state in a sentence, for display.
           type: string
         destination:
-          description: The file or folder that is written, for display.
+          description: The file or folder that is written, or the receiver of a task, for display.
           type: string
         dismissStep:
           description: 'Like next_step: the command line that takes the row out of that section without doing the work.'
           type: string
         id:
-          description: The id of the transfer, or the name of the sync.
+          description: The id of the work, or the name of the sync.
           type: string
         kind:
-          description: '"transfer" or "sync". A copy or move of a folder is a sync.'
+          description: '"transfer", "sync", "completion" or "task". A copy or move of a folder is a sync.'
           type: string
         nextStep:
           description: A command line for a POSIX shell. Set in the section NEEDS_ATTENTION, except in a row of the kind "node", whose description is a warning of that node with its remedy.
@@ -7026,6 +7050,9 @@ components:
         attempts:
           format: int32
           type: integer
+        attention:
+          $ref: '#/components/schemas/Error'
+          description: 'Why a person should look at the task: it was abandoned, or has failed twice and is still being retried. A canceled task needs no attention.'
         completionGroup:
           description: The completion group that triggered the task. If a transfer triggered it, the next field is set instead.
           type: string

@@ -88,6 +88,19 @@ func TestOperatorFindsLastNightsSyncs(t *testing.T) {
 		if want := `godwit_sync_last_run_status{name="failing",namespace="ml",status="FAILED"} 1`; !strings.Contains(metrics, want) {
 			t.Errorf("the metrics lack %s", want)
 		}
+		wantAttention := func(kind string, count int) {
+			t.Helper()
+			_, metrics := bodyAs(t, n, nodetest.RootToken, "/metrics")
+			if want := fmt.Sprintf("godwit_needs_attention{kind=%q} %d\n", kind, count); !strings.Contains(metrics, want) {
+				t.Errorf("the metrics lack %s", want)
+			}
+		}
+		wantAttention("sync", 2)
+		wantAttention("task", 0)
+		if _, err := writer.AcknowledgeSync(t.Context(), "failing", 0); err != nil {
+			t.Fatal(err)
+		}
+		wantAttention("sync", 1)
 	})
 
 	text, err := os.ReadFile(log.Name())

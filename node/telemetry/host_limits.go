@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// hostsTimeout is how long a busy node may take to describe its hosts, so that it still reports the other metrics.
-const hostsTimeout = time.Second
+// askTimeout is how long a busy node may take to describe its hosts or its work, so that it still reports the other metrics.
+const askTimeout = time.Second
 
 // hostLimits reports this node's share of the limits of each host, and its use of that share.
 type hostLimits struct {
@@ -44,7 +44,7 @@ func (h *hostLimits) Describe(out chan<- *prometheus.Desc) {
 
 // Collect implements [prometheus.Collector]. It reports nothing if the hosts are not available in time.
 func (h *hostLimits) Collect(out chan<- prometheus.Metric) {
-	ctx, cancel := context.WithTimeout(context.Background(), hostsTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
 	defer cancel()
 	hosts, err := h.list(ctx)
 	if err != nil {

@@ -17,6 +17,7 @@ func TestMetricsAreTheDocumentedOnes(t *testing.T) {
 	m := NewMeter("v")
 	m.Use(1, backend.NewBufferPool(1), nil)
 	m.WatchHosts(nil)
+	m.WatchAttention(nil)
 	m.registry.Describe(descriptions)
 	close(descriptions)
 	var got, want []string

@@ -23,7 +23,7 @@ func (n Names) ToCompletionSpec(m *pb.CompletionGroup) (spec completion.Spec, ma
 		return spec, "", Missing("completionGroup")
 	}
 	if e := refuseOutputOnly(m, "completionGroup", "enabled", "status", "members", "task", "parent",
-		"create_time", "enable_time", "finish_time", "etag", "error"); e != nil {
+		"create_time", "enable_time", "finish_time", "etag", "error", "attention"); e != nil {
 		return spec, "", e
 	}
 	if e := knownWord(m.GetPolicy(), "completionGroup.policy"); e != nil {
@@ -174,6 +174,9 @@ func ToCompletion(c actors.Completion) *pb.CompletionGroup {
 	}
 	if st.Err != nil {
 		m.Error = ErrorIn(namespace.Of(spec.ID), st.Err)
+	}
+	if cause := c.Attention(); cause != nil {
+		m.Attention = ErrorIn(namespace.Of(spec.ID), cause)
 	}
 	if c.Task != nil {
 		m.Task = &pb.TaskSummary{

@@ -34,6 +34,9 @@ func ToTask(t actors.Task) *pb.Task {
 	if st.Err != nil {
 		m.Error = ErrorIn(ns, st.Err)
 	}
+	if cause := st.Attention(); cause != nil {
+		m.Attention = ErrorIn(ns, cause)
+	}
 	for _, attempt := range st.History {
 		m.AttemptHistory = append(m.AttemptHistory, toAttempt(ns, attempt))
 	}

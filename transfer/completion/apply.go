@@ -101,6 +101,8 @@ func (m *machine) handle(ev Event) *errcode.Error {
 		m.markCreated(func(e Effect) bool { n, ok := e.(Notify); return ok && n.Index == ev.Index })
 	case TaskEnded:
 		m.onTaskEnded(ev)
+	case RetryCreated:
+		m.onRetryCreated()
 	case Tick:
 		m.onTick()
 	}

@@ -104,6 +104,8 @@ type State struct {
 	AutoEnable time.Time `record:"auto_enable"`
 	// Err is why the group has failed.
 	Err *errcode.Error `record:"error"`
+	// HasRetry means that the group has failed without a task, and that another group retries it.
+	HasRetry bool `record:"has_retry"`
 
 	memory memory
 }

@@ -51,24 +51,27 @@ type (
 		Succeeded bool
 		Err       *errcode.Error
 	}
+	// RetryCreated reports that the group which retries this group exists.
+	RetryCreated struct{}
 	// Tick reports that the time of the last WakeAt has come.
 	Tick struct{}
 )
 
-func (Join) event()        {}
-func (Enable) event()      {}
-func (Delete) event()      {}
-func (Recovered) event()   {}
-func (Left) event()        {}
-func (Ended) event()       {}
-func (Retried) event()     {}
-func (MembersRead) event() {}
-func (Adopted) event()     {}
-func (AdoptFailed) event() {}
-func (TaskCreated) event() {}
-func (Notified) event()    {}
-func (TaskEnded) event()   {}
-func (Tick) event()        {}
+func (Join) event()         {}
+func (Enable) event()       {}
+func (Delete) event()       {}
+func (Recovered) event()    {}
+func (Left) event()         {}
+func (Ended) event()        {}
+func (Retried) event()      {}
+func (MembersRead) event()  {}
+func (Adopted) event()      {}
+func (AdoptFailed) event()  {}
+func (TaskCreated) event()  {}
+func (Notified) event()     {}
+func (TaskEnded) event()    {}
+func (RetryCreated) event() {}
+func (Tick) event()         {}
 
 // Context has the inputs of Apply that are not part of an event.
 type Context struct{ Now time.Time }

@@ -1,27 +1,65 @@
 package completion
 
 import (
+	"maps"
+	"slices"
 	"time"
 
+	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/task"
 )
 
-// RetrySpec returns the spec of a group that retries the failed members of the group parent.
-// Pass the spec to New, with failed as the members to adopt. The new group's id is derived from the
-// parent's, so that a repeated retry finds the same group.
-//
-// A deadline that has passed is removed. A quorum is reduced by the number of completed members,
-// but stays between one and the number of members. The retry is refused with state.conflict if the
-// parent still waits for its members, or no member has failed.
-func RetrySpec(parent State, failed []string, now time.Time) (Spec, *errcode.Error) {
-	m := &machine{State: parent}
-	if !parent.Phase.Ended() && parent.Phase != PhaseTriggered { // a task may retry its own group
-		return Spec{}, m.refuse(errcode.State, "retry", "it has not ended yet")
+// IsRetryOf reports whether the group retries parent, and not an earlier group with the same id.
+func (s *State) IsRetryOf(parent *State) bool {
+	return s.Spec.Parent == parent.Spec.ID && !s.Created.Before(parent.Created)
+}
+
+// RetryCandidates returns the members that a retry of the group may adopt, in order.
+func (s *State) RetryCandidates() []string {
+	if s.passesOnAll() {
+		return slices.Sorted(maps.Keys(s.Members))
 	}
-	if len(failed) == 0 {
+	return s.Unsuccessful
+}
+
+// passesOnAll reports whether a retry also adopts the members that have completed. A task that submits transfers
+// does so only for the members of its own group, so the others would never get their transfers.
+func (s *State) passesOnAll() bool {
+	return s.missedPolicy() && s.Failed > 0 && s.Spec.Task != nil && s.Spec.Task.Kind == task.Submit
+}
+
+// PassesOn reports whether a retry of the group adopts a candidate, given the present state of that transfer.
+//
+// A member that has been retried by itself is adopted too, or else nothing would lead to the task any more. But if
+// a quorum has decided while members were running, a member that has not failed may never have done so.
+func (s *State) PassesOn(member *transfer.State) bool {
+	if member.Phase == transfer.PhaseFailed {
+		return true
+	}
+	allHadEnded := len(s.Unsuccessful) == s.Failed+s.Canceled
+	stayed := member.Spec.CompletionGroup == s.Spec.ID && member.Phase != transfer.PhaseCanceled
+	return stayed && s.Failed > 0 && allHadEnded
+}
+
+// RetrySpec returns the spec of a group that retries the group parent. Pass the spec to New, with the members
+// to adopt; see [State.PassesOn]. The new group's id is derived from the parent's, so that a repeated retry
+// finds the same group.
+//
+// A deadline that has passed is removed. A quorum is reduced by the number of completed members that stay
+// behind, but stays between one and the number of members. The retry is refused with state.conflict if the
+// parent still waits for its members, or there is no member to adopt.
+func RetrySpec(parent State, adopt []string, now time.Time) (Spec, *errcode.Error) {
+	m := &machine{State: parent}
+	switch {
+	case !parent.Phase.Ended() && parent.Phase != PhaseTriggered: // a task may retry its own group
+		return Spec{}, m.refuse(errcode.State, "retry", "it has not ended yet")
+	case len(adopt) == 0 && parent.TaskID == "":
+		return Spec{}, m.refuse(errcode.State, "retry", "none of its members can be retried; to start over, use 'godwit completion create --again'")
+	case len(adopt) == 0:
 		return Spec{}, m.refuse(errcode.State, "retry", "none of its members has failed; to repeat its task, use 'godwit task redeliver'")
 	}
-	for _, id := range failed {
+	for _, id := range adopt {
 		if _, member := parent.Members[id]; !member {
 			return Spec{}, m.refuse(errcode.Members, "retry", "it has no member "+id)
 		}
@@ -34,7 +72,10 @@ func RetrySpec(parent State, failed []string, now time.Time) (Spec, *errcode.Err
 		spec.Deadline = time.Time{}
 	}
 	if spec.Policy == Quorum {
-		spec.Quorum = max(1, min(spec.Quorum-parent.Completed, len(failed)))
+		if !parent.passesOnAll() {
+			spec.Quorum -= parent.Completed
+		}
+		spec.Quorum = max(1, min(spec.Quorum, len(adopt)))
 	}
 	return spec, nil
 }

@@ -26,3 +26,8 @@ func IsMissing(err error) bool {
 
 // IsUnmounted reports whether the disk of a source or a destination is not mounted.
 func IsUnmounted(err error) bool { return Has(err, DestUnmounted) || Has(err, SourceUnmounted) }
+
+// IsHeldBack reports whether the code says that work waits only because a user has not let it run.
+func (c Code) IsHeldBack() bool {
+	return c == WorkPaused || c == WorkInterrupted || c == WorkNotStarted
+}

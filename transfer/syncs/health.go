@@ -2,6 +2,7 @@ package syncs
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"godwit/transfer/schedule"
@@ -31,6 +32,8 @@ type Health struct {
 	Deadline, Overdue time.Time
 	// LastArrival is that of the [State], and SilentFrom is [State.SilentFrom].
 	LastArrival, SilentFrom time.Time
+	// TroubledFrom is when the sync needs attention although no user holds it back. Zero means never.
+	TroubledFrom time.Time
 }
 
 // health returns nil for a sync that does not exist for its users. Schedules are in the given zone.
@@ -57,7 +60,20 @@ func (s *Sync) health(zone *time.Location) *Health {
 	if !s.scheduled().IsZero() {
 		h.Overdue = s.overdueTime(zone)
 	}
+	h.TroubledFrom = s.troubledFrom(zone, s.Created, h.SilentFrom, h.Overdue.Add(time.Second))
 	return h
+}
+
+// troubledFrom returns the earliest of some times at which the sync needs attention, if its record stays as it is.
+func (s *Sync) troubledFrom(zone *time.Location, times ...time.Time) time.Time {
+	shown := s.Shown()
+	slices.SortFunc(times, time.Time.Compare)
+	for _, at := range times {
+		if cause := shown.Attention(shown.Current(), at.In(zone)); !at.Before(s.Created) && cause != nil && !cause.Code.IsHeldBack() {
+			return at
+		}
+	}
+	return time.Time{}
 }
 
 // Overdue reports whether two scheduled runs were due since the last success. The schedule is in the

@@ -19,7 +19,7 @@ import (
 // statusSection says how a section of the status is shown.
 type statusSection struct {
 	title string
-	// rows is how many transfers are shown at most, and also how many syncs.
+	// rows is how many rows of each kind are shown at most.
 	rows int
 	// filters are the flags of transfer ls that together list the transfers of the section.
 	filters []string
@@ -37,8 +37,9 @@ func NewStatus(a *cli.App) *cobra.Command {
 	return new(session.Target).Command(a, &cobra.Command{
 		Use:   "status",
 		Short: "Show what needs attention, runs, is scheduled or has ended",
-		Long: `Show transfers and syncs in one short list. Whatever needs attention has its next step, and a
-command that dismisses it. The command starts and resumes nothing.`,
+		Long: `Show transfers and syncs in one short list, with the completion groups and tasks that need attention.
+Whatever needs attention has its next step, and a command that dismisses it. The command starts and
+resumes nothing.`,
 		Example: `  godwit status
   godwit status --server http://127.0.0.1:7480 -o json`,
 		Args: cli.Arguments(0, 0),
@@ -60,7 +61,7 @@ command that dismisses it. The command starts and resumes nothing.`,
 	})
 }
 
-// shortReport orders rows, and keeps the first of each section. Transfers and syncs are counted
+// shortReport orders rows, and keeps the first of each section. The kinds of work are counted
 // separately, so that a long list of files cannot hide a sync.
 func shortReport(rows []*pb.StatusRow) *pb.StatusReport {
 	type category struct {
@@ -141,8 +142,10 @@ func printListCommands(a *cli.App, w io.Writer, rows []*pb.StatusRow, section pb
 			fmt.Fprintf(w, "  more transfers: %s\n", a.CommandLine(strings.Fields("transfer ls "+filter)...))
 		}
 	}
-	if shown[kindSync] == layout.rows {
-		fmt.Fprintf(w, "  more syncs: %s\n", a.CommandLine("sync", "ls"))
+	for _, kind := range []string{kindSync, kindCompletion, kindTask} {
+		if shown[kind] == layout.rows {
+			fmt.Fprintf(w, "  more %ss: %s\n", kind, a.CommandLine(kind, "ls"))
+		}
 	}
 }
 

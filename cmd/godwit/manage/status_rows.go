@@ -19,8 +19,10 @@ import (
 
 // The values of [pb.StatusRow.Kind], which are also the commands for each kind.
 const (
-	kindTransfer = "transfer"
-	kindSync     = "sync"
+	kindTransfer   = "transfer"
+	kindSync       = "sync"
+	kindCompletion = "completion"
+	kindTask       = "task"
 )
 
 // maxExamined is how many transfers the status reads of one list, including those that belong to syncs.
@@ -39,11 +41,15 @@ func statusLists() []*pb.ListTransfersRequest {
 	}
 }
 
-// statusRows returns a row for each sync, and for more transfers of each section than are shown.
+// statusRows returns a row for each sync, and for more of the other work of each section than is shown.
 func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]*pb.StatusRow, error) {
 	inBackground := readBackgroundStatus(ctx, a, s)
 	rows := inBackground.commands
 	now := time.Now()
+	troubled, err := groupAndTaskRows(ctx, a, s, now)
+	if err != nil {
+		return nil, err
+	}
 	seen := map[string]bool{} // a transfer can be in two lists
 	for _, filter := range statusLists() {
 		transfers, err := firstOwnTransfers(ctx, s, filter)
@@ -53,7 +59,9 @@ func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]*pb.Stat
 		for _, t := range transfers {
 			if !seen[t.GetId()] {
 				seen[t.GetId()] = true
-				rows = append(rows, inBackground.describe(transferStatus(a, t, now), session.Unattended(t)))
+				row := inBackground.describe(transferStatus(a, t, now), session.Unattended(t))
+				adviseGroupRetry(a, row, t.GetCompletionGroup(), troubled)
+				rows = append(rows, row)
 			}
 		}
 	}
@@ -61,7 +69,7 @@ func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]*pb.Stat
 	for _, m := range all {
 		rows = append(rows, inBackground.describe(syncStatus(a, m, now), isInterrupted(m)))
 	}
-	return rows, err
+	return append(rows, troubled...), err
 }
 
 // firstOwnTransfers returns one page of a list, without the transfers that copy the files of syncs.
@@ -136,11 +144,12 @@ func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) *pb.StatusRow {
 
 // addPace adds the speed and the time left to the row of work that runs. Work that cannot be read gets neither.
 func addPace(ctx context.Context, s *session.Session, row *pb.StatusRow) {
-	pace := syncPace
-	if row.GetKind() == kindTransfer {
-		pace = transferPace
+	switch row.GetKind() {
+	case kindTransfer:
+		row.Description = cli.JoinParts(row.GetDescription(), transferPace(ctx, s, row.GetId()))
+	case kindSync:
+		row.Description = cli.JoinParts(row.GetDescription(), syncPace(ctx, s, row.GetId()))
 	}
-	row.Description = cli.JoinParts(row.GetDescription(), pace(ctx, s, row.GetId()))
 }
 
 // transferPace takes a second, because the API has no speed. A transfer that repeats a failed request has no pace:

@@ -48,3 +48,37 @@ func TestDoubtsNeedAttention(t *testing.T) {
 	p.press("Acknowledge links")
 	p.sectionLists("Needs attention")
 }
+
+// The tasks of a group and of a transfer need attention until they are delivered or deleted.
+func TestAbandonedTasksNeedAttention(t *testing.T) {
+	t.Parallel()
+	var mended atomic.Bool
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost && !mended.Load() {
+			w.WriteHeader(http.StatusGone)
+		}
+	}))
+	defer origin.Close()
+	s := newServer(t, "n1")
+	hook := &pb.Webhook{Url: origin.URL + "/hook"}
+	_, err := s.CreateCompletionGroup(t.Context(), &pb.CompletionGroup{Id: "release", Webhook: hook})
+	check(t, err)
+	_, err = s.EnableCompletionGroup(t.Context(), "release")
+	check(t, err)
+	_, err = s.WaitCompletionGroup(t.Context(), "release", nil)
+	check(t, err)
+	single := s.transfer("single", origin.URL+"/file", "file")
+	single.Webhook = hook
+	_, err = s.Create(t.Context(), single, true)
+	check(t, err)
+
+	p := visit(t, s, "")
+	p.sectionLists("Needs attention", "single", "release")
+	p.rowShows("single", "Not delivered after 1 attempt")
+	mended.Store(true)
+	p.press("Redeliver the task of single")
+	p.sectionLists("Needs attention", "release")
+	p.press("Delete release")
+	p.press("Delete")
+	p.sectionLists("Needs attention")
+}

@@ -190,8 +190,11 @@ type CompletionGroup struct {
 	Notifications []*Notification `protobuf:"bytes,21,rep,name=notifications,proto3" json:"notifications,omitempty"`
 	// Sends the event godwit.completion_group.failed to the webhook if the policy cannot be met.
 	WebhookOnFailure *bool `protobuf:"varint,140,opt,name=webhook_on_failure,json=webhookOnFailure,proto3,oneof" json:"webhook_on_failure,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its
+	// task needs attention, or its members have ended and nothing will enable it.
+	Attention     *Error `protobuf:"bytes,160,opt,name=attention,proto3" json:"attention,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CompletionGroup) Reset() {
@@ -376,6 +379,13 @@ func (x *CompletionGroup) GetWebhookOnFailure() bool {
 		return *x.WebhookOnFailure
 	}
 	return false
+}
+
+func (x *CompletionGroup) GetAttention() *Error {
+	if x != nil {
+		return x.Attention
+	}
+	return nil
 }
 
 type CompletionMembers struct {
@@ -676,9 +686,11 @@ type ListCompletionGroupsRequest struct {
 	Search string `protobuf:"bytes,4,opt,name=search,proto3" json:"search,omitempty"`
 	// id (the default), create_time or finish_time. Append " desc" to reverse the order. A missing
 	// finish time sorts as the smallest value.
-	OrderBy       string `protobuf:"bytes,5,opt,name=order_by,json=orderBy,proto3" json:"order_by,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	OrderBy string `protobuf:"bytes,5,opt,name=order_by,json=orderBy,proto3" json:"order_by,omitempty"`
+	// Only the groups that need attention and have no task yet. ListTasks has the tasks that need attention.
+	NeedsAttention bool `protobuf:"varint,160,opt,name=needs_attention,json=needsAttention,proto3" json:"needs_attention,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ListCompletionGroupsRequest) Reset() {
@@ -744,6 +756,13 @@ func (x *ListCompletionGroupsRequest) GetOrderBy() string {
 		return x.OrderBy
 	}
 	return ""
+}
+
+func (x *ListCompletionGroupsRequest) GetNeedsAttention() bool {
+	if x != nil {
+		return x.NeedsAttention
+	}
+	return false
 }
 
 type ListCompletionGroupsResponse struct {
@@ -1028,7 +1047,7 @@ var File_godwit_v1_completion_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_completion_proto_rawDesc = "" +
 	"\n" +
-	"\x1agodwit/v1/completion.proto\x12\tgodwit.v1\x1a\x14godwit/v1/task.proto\x1a\x18godwit/v1/transfer.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa3\n" +
+	"\x1agodwit/v1/completion.proto\x12\tgodwit.v1\x1a\x14godwit/v1/task.proto\x1a\x18godwit/v1/transfer.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd4\n" +
 	"\n" +
 	"\x0fCompletionGroup\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
@@ -1056,7 +1075,8 @@ const file_godwit_v1_completion_proto_rawDesc = "" +
 	"\x04etag\x18\x13 \x01(\tR\x04etag\x12&\n" +
 	"\x05error\x18\x14 \x01(\v2\x10.godwit.v1.ErrorR\x05error\x12=\n" +
 	"\rnotifications\x18\x15 \x03(\v2\x17.godwit.v1.NotificationR\rnotifications\x122\n" +
-	"\x12webhook_on_failure\x18\x8c\x01 \x01(\bH\x01R\x10webhookOnFailure\x88\x01\x01\x1a9\n" +
+	"\x12webhook_on_failure\x18\x8c\x01 \x01(\bH\x01R\x10webhookOnFailure\x88\x01\x01\x12/\n" +
+	"\tattention\x18\xa0\x01 \x01(\v2\x10.godwit.v1.ErrorR\tattention\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\\\n" +
@@ -1093,14 +1113,15 @@ const file_godwit_v1_completion_proto_rawDesc = "" +
 	"\x10completion_group\x18\x01 \x01(\v2\x1a.godwit.v1.CompletionGroupR\x0fcompletionGroup\x12\x14\n" +
 	"\x05again\x18\x02 \x01(\bR\x05again\"+\n" +
 	"\x19GetCompletionGroupRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xcb\x01\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xf5\x01\n" +
 	"\x1bListCompletionGroupsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x02 \x01(\tR\tpageToken\x12=\n" +
 	"\bstatuses\x18\x03 \x03(\x0e2!.godwit.v1.CompletionGroup.StatusR\bstatuses\x12\x16\n" +
 	"\x06search\x18\x04 \x01(\tR\x06search\x12\x19\n" +
-	"\border_by\x18\x05 \x01(\tR\aorderBy\"\x8f\x01\n" +
+	"\border_by\x18\x05 \x01(\tR\aorderBy\x12(\n" +
+	"\x0fneeds_attention\x18\xa0\x01 \x01(\bR\x0eneedsAttention\"\x8f\x01\n" +
 	"\x1cListCompletionGroupsResponse\x12G\n" +
 	"\x11completion_groups\x18\x01 \x03(\v2\x1a.godwit.v1.CompletionGroupR\x10completionGroups\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"C\n" +
@@ -1177,30 +1198,31 @@ var file_godwit_v1_completion_proto_depIdxs = []int32{
 	17, // 11: godwit.v1.CompletionGroup.finish_time:type_name -> google.protobuf.Timestamp
 	19, // 12: godwit.v1.CompletionGroup.error:type_name -> godwit.v1.Error
 	20, // 13: godwit.v1.CompletionGroup.notifications:type_name -> godwit.v1.Notification
-	21, // 14: godwit.v1.TaskSummary.status:type_name -> godwit.v1.Task.Status
-	22, // 15: godwit.v1.SubmitTemplate.transfer:type_name -> godwit.v1.Transfer
-	2,  // 16: godwit.v1.CreateCompletionGroupRequest.completion_group:type_name -> godwit.v1.CompletionGroup
-	0,  // 17: godwit.v1.ListCompletionGroupsRequest.statuses:type_name -> godwit.v1.CompletionGroup.Status
-	2,  // 18: godwit.v1.ListCompletionGroupsResponse.completion_groups:type_name -> godwit.v1.CompletionGroup
-	6,  // 19: godwit.v1.CompletionService.CreateCompletionGroup:input_type -> godwit.v1.CreateCompletionGroupRequest
-	7,  // 20: godwit.v1.CompletionService.GetCompletionGroup:input_type -> godwit.v1.GetCompletionGroupRequest
-	8,  // 21: godwit.v1.CompletionService.ListCompletionGroups:input_type -> godwit.v1.ListCompletionGroupsRequest
-	10, // 22: godwit.v1.CompletionService.AddTransfers:input_type -> godwit.v1.AddTransfersRequest
-	11, // 23: godwit.v1.CompletionService.EnableCompletionGroup:input_type -> godwit.v1.EnableCompletionGroupRequest
-	12, // 24: godwit.v1.CompletionService.RetryCompletionGroup:input_type -> godwit.v1.RetryCompletionGroupRequest
-	13, // 25: godwit.v1.CompletionService.DeleteCompletionGroup:input_type -> godwit.v1.DeleteCompletionGroupRequest
-	2,  // 26: godwit.v1.CompletionService.CreateCompletionGroup:output_type -> godwit.v1.CompletionGroup
-	2,  // 27: godwit.v1.CompletionService.GetCompletionGroup:output_type -> godwit.v1.CompletionGroup
-	9,  // 28: godwit.v1.CompletionService.ListCompletionGroups:output_type -> godwit.v1.ListCompletionGroupsResponse
-	2,  // 29: godwit.v1.CompletionService.AddTransfers:output_type -> godwit.v1.CompletionGroup
-	2,  // 30: godwit.v1.CompletionService.EnableCompletionGroup:output_type -> godwit.v1.CompletionGroup
-	2,  // 31: godwit.v1.CompletionService.RetryCompletionGroup:output_type -> godwit.v1.CompletionGroup
-	14, // 32: godwit.v1.CompletionService.DeleteCompletionGroup:output_type -> godwit.v1.DeleteCompletionGroupResponse
-	26, // [26:33] is the sub-list for method output_type
-	19, // [19:26] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	19, // 14: godwit.v1.CompletionGroup.attention:type_name -> godwit.v1.Error
+	21, // 15: godwit.v1.TaskSummary.status:type_name -> godwit.v1.Task.Status
+	22, // 16: godwit.v1.SubmitTemplate.transfer:type_name -> godwit.v1.Transfer
+	2,  // 17: godwit.v1.CreateCompletionGroupRequest.completion_group:type_name -> godwit.v1.CompletionGroup
+	0,  // 18: godwit.v1.ListCompletionGroupsRequest.statuses:type_name -> godwit.v1.CompletionGroup.Status
+	2,  // 19: godwit.v1.ListCompletionGroupsResponse.completion_groups:type_name -> godwit.v1.CompletionGroup
+	6,  // 20: godwit.v1.CompletionService.CreateCompletionGroup:input_type -> godwit.v1.CreateCompletionGroupRequest
+	7,  // 21: godwit.v1.CompletionService.GetCompletionGroup:input_type -> godwit.v1.GetCompletionGroupRequest
+	8,  // 22: godwit.v1.CompletionService.ListCompletionGroups:input_type -> godwit.v1.ListCompletionGroupsRequest
+	10, // 23: godwit.v1.CompletionService.AddTransfers:input_type -> godwit.v1.AddTransfersRequest
+	11, // 24: godwit.v1.CompletionService.EnableCompletionGroup:input_type -> godwit.v1.EnableCompletionGroupRequest
+	12, // 25: godwit.v1.CompletionService.RetryCompletionGroup:input_type -> godwit.v1.RetryCompletionGroupRequest
+	13, // 26: godwit.v1.CompletionService.DeleteCompletionGroup:input_type -> godwit.v1.DeleteCompletionGroupRequest
+	2,  // 27: godwit.v1.CompletionService.CreateCompletionGroup:output_type -> godwit.v1.CompletionGroup
+	2,  // 28: godwit.v1.CompletionService.GetCompletionGroup:output_type -> godwit.v1.CompletionGroup
+	9,  // 29: godwit.v1.CompletionService.ListCompletionGroups:output_type -> godwit.v1.ListCompletionGroupsResponse
+	2,  // 30: godwit.v1.CompletionService.AddTransfers:output_type -> godwit.v1.CompletionGroup
+	2,  // 31: godwit.v1.CompletionService.EnableCompletionGroup:output_type -> godwit.v1.CompletionGroup
+	2,  // 32: godwit.v1.CompletionService.RetryCompletionGroup:output_type -> godwit.v1.CompletionGroup
+	14, // 33: godwit.v1.CompletionService.DeleteCompletionGroup:output_type -> godwit.v1.DeleteCompletionGroupResponse
+	27, // [27:34] is the sub-list for method output_type
+	20, // [20:27] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_completion_proto_init() }

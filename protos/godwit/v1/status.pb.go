@@ -82,12 +82,12 @@ func (StatusRow_Section) EnumDescriptor() ([]byte, []int) {
 	return file_godwit_v1_status_proto_rawDescGZIP(), []int{1, 0}
 }
 
-// StatusReport is a short list of transfers and syncs.
+// StatusReport is a short list of transfers and syncs, and of the completion groups and tasks that need attention.
 type StatusReport struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Ordered by section.
 	Rows []*StatusRow `protobuf:"bytes,1,rep,name=rows,proto3" json:"rows,omitempty"`
-	// The sections for which there are more transfers or syncs than rows.
+	// The sections for which there is more work than rows.
 	TruncatedSections []StatusRow_Section `protobuf:"varint,2,rep,packed,name=truncated_sections,json=truncatedSections,proto3,enum=godwit.v1.StatusRow_Section" json:"truncated_sections,omitempty"`
 	// The counts of all transfers, including those that syncs have created for their files.
 	Summary       *Summary `protobuf:"bytes,3,opt,name=summary,proto3" json:"summary,omitempty"`
@@ -146,15 +146,15 @@ func (x *StatusReport) GetSummary() *Summary {
 	return nil
 }
 
-// StatusRow describes one transfer or sync.
+// StatusRow describes one transfer, sync, completion group or task.
 type StatusRow struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Section StatusRow_Section      `protobuf:"varint,1,opt,name=section,proto3,enum=godwit.v1.StatusRow_Section" json:"section,omitempty"`
-	// "transfer" or "sync". A copy or move of a folder is a sync.
+	// "transfer", "sync", "completion" or "task". A copy or move of a folder is a sync.
 	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
-	// The id of the transfer, or the name of the sync.
+	// The id of the work, or the name of the sync.
 	Id string `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`
-	// The file or folder that is written, for display.
+	// The file or folder that is written, or the receiver of a task, for display.
 	Destination string `protobuf:"bytes,4,opt,name=destination,proto3" json:"destination,omitempty"`
 	// The state in a sentence, for display.
 	Description string `protobuf:"bytes,5,opt,name=description,proto3" json:"description,omitempty"`

@@ -161,7 +161,10 @@ type Task struct {
 	Submitted []string `protobuf:"bytes,13,rep,name=submitted,proto3" json:"submitted,omitempty"`
 	Etag      string   `protobuf:"bytes,14,opt,name=etag,proto3" json:"etag,omitempty"`
 	// The sync whose webhook or command this is.
-	Sync          *string `protobuf:"bytes,15,opt,name=sync,proto3,oneof" json:"sync,omitempty"`
+	Sync *string `protobuf:"bytes,15,opt,name=sync,proto3,oneof" json:"sync,omitempty"`
+	// Why a person should look at the task: it was abandoned, or has failed twice and is still being retried. A
+	// canceled task needs no attention.
+	Attention     *Error `protobuf:"bytes,160,opt,name=attention,proto3" json:"attention,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -299,6 +302,13 @@ func (x *Task) GetSync() string {
 		return *x.Sync
 	}
 	return ""
+}
+
+func (x *Task) GetAttention() *Error {
+	if x != nil {
+		return x.Attention
+	}
+	return nil
 }
 
 // TaskAttempt is one delivery.
@@ -446,11 +456,13 @@ func (x *GetTaskRequest) GetId() string {
 type ListTasksRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// At most 1000; 100 when 0.
-	PageSize      int32         `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken     string        `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	Statuses      []Task_Status `protobuf:"varint,3,rep,packed,name=statuses,proto3,enum=godwit.v1.Task_Status" json:"statuses,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	PageSize  int32         `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken string        `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	Statuses  []Task_Status `protobuf:"varint,3,rep,packed,name=statuses,proto3,enum=godwit.v1.Task_Status" json:"statuses,omitempty"`
+	// Only the tasks that have the field attention.
+	NeedsAttention bool `protobuf:"varint,160,opt,name=needs_attention,json=needsAttention,proto3" json:"needs_attention,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ListTasksRequest) Reset() {
@@ -502,6 +514,13 @@ func (x *ListTasksRequest) GetStatuses() []Task_Status {
 		return x.Statuses
 	}
 	return nil
+}
+
+func (x *ListTasksRequest) GetNeedsAttention() bool {
+	if x != nil {
+		return x.NeedsAttention
+	}
+	return false
 }
 
 type ListTasksResponse struct {
@@ -787,7 +806,7 @@ var File_godwit_v1_task_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_task_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/task.proto\x12\tgodwit.v1\x1a\x18godwit/v1/transfer.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x99\x06\n" +
+	"\x14godwit/v1/task.proto\x12\tgodwit.v1\x1a\x18godwit/v1/transfer.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xca\x06\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12.\n" +
 	"\x06status\x18\x02 \x01(\x0e2\x16.godwit.v1.Task.StatusR\x06status\x12(\n" +
@@ -806,7 +825,8 @@ const file_godwit_v1_task_proto_rawDesc = "" +
 	"\x06target\x18\f \x01(\tR\x06target\x12\x1c\n" +
 	"\tsubmitted\x18\r \x03(\tR\tsubmitted\x12\x12\n" +
 	"\x04etag\x18\x0e \x01(\tR\x04etag\x12\x17\n" +
-	"\x04sync\x18\x0f \x01(\tH\x00R\x04sync\x88\x01\x01\"Z\n" +
+	"\x04sync\x18\x0f \x01(\tH\x00R\x04sync\x88\x01\x01\x12/\n" +
+	"\tattention\x18\xa0\x01 \x01(\v2\x10.godwit.v1.ErrorR\tattention\"Z\n" +
 	"\x06Status\x12\x16\n" +
 	"\x12STATUS_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aPENDING\x10\x01\x12\v\n" +
@@ -834,12 +854,13 @@ const file_godwit_v1_task_proto_rawDesc = "" +
 	"\n" +
 	"_exit_code\" \n" +
 	"\x0eGetTaskRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\x82\x01\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xac\x01\n" +
 	"\x10ListTasksRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x02 \x01(\tR\tpageToken\x122\n" +
-	"\bstatuses\x18\x03 \x03(\x0e2\x16.godwit.v1.Task.StatusR\bstatuses\"b\n" +
+	"\bstatuses\x18\x03 \x03(\x0e2\x16.godwit.v1.Task.StatusR\bstatuses\x12(\n" +
+	"\x0fneeds_attention\x18\xa0\x01 \x01(\bR\x0eneedsAttention\"b\n" +
 	"\x11ListTasksResponse\x12%\n" +
 	"\x05tasks\x18\x01 \x03(\v2\x0f.godwit.v1.TaskR\x05tasks\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"&\n" +
@@ -903,29 +924,30 @@ var file_godwit_v1_task_proto_depIdxs = []int32{
 	12, // 4: godwit.v1.Task.create_time:type_name -> google.protobuf.Timestamp
 	12, // 5: godwit.v1.Task.finish_time:type_name -> google.protobuf.Timestamp
 	13, // 6: godwit.v1.Task.error:type_name -> godwit.v1.Error
-	12, // 7: godwit.v1.TaskAttempt.start_time:type_name -> google.protobuf.Timestamp
-	12, // 8: godwit.v1.TaskAttempt.end_time:type_name -> google.protobuf.Timestamp
-	13, // 9: godwit.v1.TaskAttempt.error:type_name -> godwit.v1.Error
-	0,  // 10: godwit.v1.ListTasksRequest.statuses:type_name -> godwit.v1.Task.Status
-	2,  // 11: godwit.v1.ListTasksResponse.tasks:type_name -> godwit.v1.Task
-	14, // 12: godwit.v1.UpdateTaskRequest.webhook:type_name -> godwit.v1.Webhook
-	4,  // 13: godwit.v1.TaskService.GetTask:input_type -> godwit.v1.GetTaskRequest
-	5,  // 14: godwit.v1.TaskService.ListTasks:input_type -> godwit.v1.ListTasksRequest
-	7,  // 15: godwit.v1.TaskService.RedeliverTask:input_type -> godwit.v1.RedeliverTaskRequest
-	8,  // 16: godwit.v1.TaskService.UpdateTask:input_type -> godwit.v1.UpdateTaskRequest
-	9,  // 17: godwit.v1.TaskService.CancelTask:input_type -> godwit.v1.CancelTaskRequest
-	10, // 18: godwit.v1.TaskService.DeleteTask:input_type -> godwit.v1.DeleteTaskRequest
-	2,  // 19: godwit.v1.TaskService.GetTask:output_type -> godwit.v1.Task
-	6,  // 20: godwit.v1.TaskService.ListTasks:output_type -> godwit.v1.ListTasksResponse
-	2,  // 21: godwit.v1.TaskService.RedeliverTask:output_type -> godwit.v1.Task
-	2,  // 22: godwit.v1.TaskService.UpdateTask:output_type -> godwit.v1.Task
-	2,  // 23: godwit.v1.TaskService.CancelTask:output_type -> godwit.v1.Task
-	11, // 24: godwit.v1.TaskService.DeleteTask:output_type -> godwit.v1.DeleteTaskResponse
-	19, // [19:25] is the sub-list for method output_type
-	13, // [13:19] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	13, // 7: godwit.v1.Task.attention:type_name -> godwit.v1.Error
+	12, // 8: godwit.v1.TaskAttempt.start_time:type_name -> google.protobuf.Timestamp
+	12, // 9: godwit.v1.TaskAttempt.end_time:type_name -> google.protobuf.Timestamp
+	13, // 10: godwit.v1.TaskAttempt.error:type_name -> godwit.v1.Error
+	0,  // 11: godwit.v1.ListTasksRequest.statuses:type_name -> godwit.v1.Task.Status
+	2,  // 12: godwit.v1.ListTasksResponse.tasks:type_name -> godwit.v1.Task
+	14, // 13: godwit.v1.UpdateTaskRequest.webhook:type_name -> godwit.v1.Webhook
+	4,  // 14: godwit.v1.TaskService.GetTask:input_type -> godwit.v1.GetTaskRequest
+	5,  // 15: godwit.v1.TaskService.ListTasks:input_type -> godwit.v1.ListTasksRequest
+	7,  // 16: godwit.v1.TaskService.RedeliverTask:input_type -> godwit.v1.RedeliverTaskRequest
+	8,  // 17: godwit.v1.TaskService.UpdateTask:input_type -> godwit.v1.UpdateTaskRequest
+	9,  // 18: godwit.v1.TaskService.CancelTask:input_type -> godwit.v1.CancelTaskRequest
+	10, // 19: godwit.v1.TaskService.DeleteTask:input_type -> godwit.v1.DeleteTaskRequest
+	2,  // 20: godwit.v1.TaskService.GetTask:output_type -> godwit.v1.Task
+	6,  // 21: godwit.v1.TaskService.ListTasks:output_type -> godwit.v1.ListTasksResponse
+	2,  // 22: godwit.v1.TaskService.RedeliverTask:output_type -> godwit.v1.Task
+	2,  // 23: godwit.v1.TaskService.UpdateTask:output_type -> godwit.v1.Task
+	2,  // 24: godwit.v1.TaskService.CancelTask:output_type -> godwit.v1.Task
+	11, // 25: godwit.v1.TaskService.DeleteTask:output_type -> godwit.v1.DeleteTaskResponse
+	20, // [20:26] is the sub-list for method output_type
+	14, // [14:20] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_task_proto_init() }

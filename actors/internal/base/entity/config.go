@@ -68,6 +68,8 @@ type (
 		Version storage.Version
 		// Shown is the response to a list, if the entity has done nothing since. Otherwise it is nil.
 		Shown []byte
+		// NeedsAttention is the result of a [Judge].
+		NeedsAttention bool
 	}
 	// Released reports that the entity is ready to move to another node.
 	Released struct{ At record.Address }
@@ -84,5 +86,7 @@ type (
 	Listed struct {
 		At   record.Address
 		Gone bool
+		// Verdict replaces an earlier verdict, unless it is Unjudged.
+		Verdict Verdict
 	}
 )

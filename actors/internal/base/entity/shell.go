@@ -54,6 +54,9 @@ type Shell struct {
 	// anything else happens.
 	lister *actor.PID
 	shown  []byte
+	// judge is the logic once it has loaded its record, if it is a Judge. verdict is its last reported verdict.
+	judge   Judge
+	verdict Verdict
 }
 
 // New returns the actor that runs a logic.
@@ -88,6 +91,7 @@ func (e *Shell) Receive(ctx actor.Context) {
 		return
 	}
 	e.Actor.Receive(ctx)
+	e.reportVerdict(ctx)
 }
 
 // Load implements owner.Logic.
@@ -127,6 +131,7 @@ func (e *Shell) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	if e.WasUnreadable {
 		ctx.Send(e.Reports, &Readable{At: e.At})
 	}
+	e.judge, _ = e.logic.(Judge)
 	e.Own(ctx)
 }
 
@@ -189,12 +194,13 @@ func (e *Shell) OnResult(ctx actor.Context, msg any) {
 func (e *Shell) OnIdle(ctx actor.Context, lastSeen int) {
 	if idle, until := e.logic.Idle(); idle {
 		ctx.Request(e.Reports, &Idle{
-			At:       e.At,
-			LastSeen: lastSeen,
-			Absent:   e.Record.Version == "",
-			Until:    until,
-			Version:  e.Record.Version,
-			Shown:    e.shown,
+			At:             e.At,
+			LastSeen:       lastSeen,
+			Absent:         e.Record.Version == "",
+			Until:          until,
+			Version:        e.Record.Version,
+			Shown:          e.shown,
+			NeedsAttention: e.judge != nil && e.judge.Attention() != nil,
 		})
 	}
 }

@@ -43,10 +43,12 @@ const (
 	OpMembers = "members"
 	// OpRetrySource returns the whole group, so that another group can retry its members.
 	OpRetrySource = "retry-source"
-	OpChange      = "change"
-	OpRedeliver   = "redeliver"
-	OpTryAgain    = "try-again"
-	OpCancel      = "cancel"
+	// OpRetryCreated reports that another group retries a completion group.
+	OpRetryCreated = "retry-created"
+	OpChange       = "change"
+	OpRedeliver    = "redeliver"
+	OpTryAgain     = "try-again"
+	OpCancel       = "cancel"
 	// OpPause stops a sync or a batch until it receives OpResume or OpCreate. OpRun starts a run of
 	// a sync. OpApprove starts the deletions that a run has held back.
 	OpPause   = "pause"

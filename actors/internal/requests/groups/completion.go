@@ -11,7 +11,6 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
-	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
@@ -46,7 +45,22 @@ func (s *Requests) createCompletion(ctx context.Context, op string, state comple
 
 // Completion returns a completion group.
 func (s *Requests) Completion(ctx context.Context, id string) (Completion, error) {
-	return s.askCompletion(ctx, id, message.OpGet)
+	c, err := s.askCompletion(ctx, id, message.OpGet)
+	s.noteRetry(ctx, &c.State)
+	return c, err
+}
+
+// noteRetry tells a failed group if its retry exists, which ends its attention. Each read does so, because the
+// creator of the retry may have died first, or may be of an earlier release. The next read makes up for an error.
+func (s *Requests) noteRetry(ctx context.Context, g *completion.State) {
+	if !g.AwaitsRetry() {
+		return
+	}
+	next, err := s.askCompletion(ctx, completion.RetryID(g.Spec), message.OpGet)
+	if err == nil && next.State.IsRetryOf(g) {
+		g.HasRetry = true
+		_, _ = s.askCompletion(ctx, g.Spec.ID, message.OpRetryCreated)
+	}
 }
 
 // EnableCompletion closes a group and lets it fire. It does nothing if the group is enabled.
@@ -74,8 +88,8 @@ func (s *Requests) DeleteCompletion(ctx context.Context, id string) error {
 	return entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindCompletion, ID: id}, message.OpDelete, &clusterpb.Empty{}, nil)
 }
 
-// RetryCompletion creates a group from the failed members of an ended group, and retries them. A
-// second call returns the same group.
+// RetryCompletion creates a group from the failed members of an ended group, and retries them unless
+// that has happened. A second call returns the same group.
 func (s *Requests) RetryCompletion(ctx context.Context, id string) (Completion, error) {
 	var res clusterpb.CompletionState
 	if err := entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindCompletion, ID: id}, message.OpRetrySource, &clusterpb.Empty{}, &res); err != nil {
@@ -85,36 +99,45 @@ func (s *Requests) RetryCompletion(ctx context.Context, id string) (Completion, 
 	if err != nil {
 		return Completion{}, errcode.Errorf(errcode.Internal, "%v", err)
 	}
-	var failed []string
-	for _, member := range parent.Unsuccessful {
+	c, err := s.retryOf(ctx, &parent)
+	if err != nil {
+		return c, err
+	}
+	s.noteRetry(ctx, &parent)
+	return s.adopted(ctx, c)
+}
+
+// retryOf finds or creates the group that retries a parent.
+func (s *Requests) retryOf(ctx context.Context, parent *completion.State) (Completion, error) {
+	var adopt []string
+	for _, member := range parent.RetryCandidates() {
 		snap, err := s.cluster.Get(ctx, member)
 		switch {
 		case err != nil && backend.AsError(err).Code == errcode.NotFound:
 		case err != nil:
 			return Completion{}, err
-		case snap.State.Phase == transfer.PhaseFailed:
-			failed = append(failed, member)
+		case parent.PassesOn(&snap.State):
+			adopt = append(adopt, member)
 		}
 	}
-	// A group with this id may be left over from the retry of an earlier parent group. By default,
-	// replace it.
-	op := message.OpCreateAgain
+	// The members are read first, because a retry that another call creates meanwhile takes them away.
 	last, err := s.Completion(ctx, completion.RetryID(parent.Spec))
-	if err == nil && !last.State.Created.Before(parent.Created) {
-		op = message.OpCreate
-		if len(failed) == 0 || len(failed) < int(parent.Failed) {
-			return last, nil // it has been retried already
-		}
+	op := message.OpCreate
+	switch {
+	case errcode.Has(err, errcode.CompletionNotFound):
+	case err != nil:
+		return Completion{}, err
+	case last.State.IsRetryOf(parent):
+		return last, nil
+	case last.State.Created.Before(parent.Created): // left over from an earlier group with the id of the parent
+		op = message.OpCreateAgain
 	}
-	spec, refused := completion.RetrySpec(parent, failed, time.Now().UTC())
+	spec, refused := completion.RetrySpec(*parent, adopt, time.Now().UTC())
 	if refused != nil {
 		return Completion{}, refused
 	}
-	c, _, err := s.createCompletion(ctx, op, completion.State{Spec: spec, Adopting: failed})
-	if err != nil {
-		return c, err
-	}
-	return s.adopted(ctx, c)
+	c, _, err := s.createCompletion(ctx, op, completion.State{Spec: spec, Adopting: adopt})
+	return c, err
 }
 
 // adoptedPoll is the interval for checking a group that takes over members.

@@ -22,6 +22,14 @@ type Completion struct {
 	Task *Task
 }
 
+// Attention returns why a person should look at the group or its task, or nil.
+func (c *Completion) Attention() *errcode.Error {
+	if c.Task != nil {
+		return c.Task.State.Attention()
+	}
+	return c.State.Attention(c.Total, c.Completed+c.Failed+c.Canceled)
+}
+
 // Task is a task without secrets.
 type Task struct {
 	State task.State

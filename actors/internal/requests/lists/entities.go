@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/sharding/router"
 	"godwit/actors/record"
@@ -19,12 +20,17 @@ import (
 // Entities returns the sorted ids of up to limit entities of a kind, starting after the given id.
 // It covers the namespace of ctx, which may be [namespace.All], on all nodes.
 func (l *Lister) Entities(ctx context.Context, kind record.Kind, after string, limit int) (ids []string, more bool, err error) {
-	ns := caller.Namespace(ctx)
+	call := &clusterpb.EntityListCall{
+		Namespace:      caller.Namespace(ctx),
+		Kind:           string(kind),
+		After:          after,
+		Limit:          int32(limit),
+		NeedsAttention: entity.OmitsCalm(ctx),
+	}
 	here := func(ctx context.Context) (found[string], error) {
-		return l.entitiesHere(ctx, ns, kind, after, limit)
+		return l.entitiesHere(ctx, call)
 	}
 	there := func(ctx context.Context, to placement.Member) (found[string], error) {
-		call := &clusterpb.EntityListCall{Namespace: ns, Kind: string(kind), After: after, Limit: int32(limit)}
 		var res clusterpb.EntityListResult
 		err := l.cfg.Cluster.Call(ctx, to, router.KindEntities, call, &res)
 		return found[string]{res.GetIds(), res.GetShards()}, err
@@ -42,12 +48,13 @@ func (l *Lister) Entities(ctx context.Context, kind record.Kind, after string, l
 	return ids[:min(len(ids), limit)], more, nil
 }
 
-func (l *Lister) entitiesHere(ctx context.Context, ns string, kind record.Kind, after string, limit int) (found[string], error) {
+func (l *Lister) entitiesHere(ctx context.Context, c *clusterpb.EntityListCall) (found[string], error) {
 	res, err := message.Ask[*shardactor.ListedEntities](ctx, l.cfg.Registry, &shardactor.ListEntities{
-		Namespace: ns,
-		Kind:      kind,
-		After:     after,
-		Limit:     limit,
+		Namespace:   cmp.Or(c.GetNamespace(), namespace.Default),
+		Kind:        record.Kind(c.GetKind()),
+		After:       c.GetAfter(),
+		Limit:       int(c.GetLimit()),
+		WithoutCalm: c.GetNeedsAttention(),
 	})
 	if err != nil {
 		return found[string]{}, err
@@ -57,7 +64,6 @@ func (l *Lister) entitiesHere(ctx context.Context, ns string, kind record.Kind, 
 
 // ServeEntities handles a request from another node.
 func (l *Lister) ServeEntities(ctx context.Context, c *clusterpb.EntityListCall) (*clusterpb.EntityListResult, error) {
-	ns := cmp.Or(c.GetNamespace(), namespace.Default)
-	here, err := l.entitiesHere(ctx, ns, record.Kind(c.GetKind()), c.GetAfter(), int(c.GetLimit()))
+	here, err := l.entitiesHere(ctx, c)
 	return &clusterpb.EntityListResult{Ids: here.values, Shards: here.shards}, err
 }

@@ -197,6 +197,16 @@ groups:
           description: "More deliveries failed than arrived. They are repeated, and dead letters in the end."
           runbook: docs/monitoring.md#godwitdeliveriesfail
 
+      # The range bridges the time in which work moves to another node.
+      - alert: GodwitNeedsAttention
+        expr: max_over_time(sum by (job, kind) (godwit_needs_attention)[5m:1m]) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Work of the kind {{ $labels.kind }} needs attention"
+          description: "It has failed, has a doubt or cannot go on. 'godwit status' lists it with the next step."
+          runbook: docs/monitoring.md#godwitneedsattention
+
       # The series of a sync move with it to another node. The ranges bridge that gap.
       - alert: GodwitSyncFailed
         expr: |

@@ -22,6 +22,7 @@ const workLists = {
   completionGroups: 'CompletionService/ListCompletionGroups',
   groups: 'GroupService/ListGroups',
 };
+const listTasks = 'TaskService/ListTasks';
 const listWarmSets = 'WarmService/ListWarmSets';
 
 // follow loads the data into the page until a request fails.
@@ -128,7 +129,8 @@ async function listWork(field, search, signal) {
 
 async function loadWork(page, _, signal) {
   const responses = await Promise.all(Object.keys(workLists).map((field) => listWork(field, page.query.search, signal)));
-  const work = Object.assign({}, ...responses);
+  const { tasks } = may(listTasks) ? await call(listTasks, { pageSize: maxWork, needsAttention: true }, signal) : { tasks: [] };
+  const work = Object.assign({ tasks }, ...responses);
   await measureGroups(work.completionGroups, signal);
   page.work = { ...page.work, ...work };
   page.workIsCut = responses.some((response) => response.nextPageToken);

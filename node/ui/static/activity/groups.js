@@ -6,8 +6,9 @@ import { h } from '../lib/dom.js';
 import { count, tally } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
 import { polledRate } from '../lib/rate.js';
-import { actionButton, address } from '../lib/widgets.js';
+import { address } from '../lib/widgets.js';
 import { meter, remark, share } from './cells.js';
+import { taskActions } from './tasks.js';
 import { transferRow } from './transfers.js';
 
 const maxRunning = 3; // members below a folded group
@@ -74,26 +75,27 @@ function completionState(page, g, status) {
   const whole = [count(total, 'transfer'), losses].filter(Boolean).join(', ');
   if (g.status === 'OPEN') return remark(status, whole);
   if (status === 'Running') return meter(g.id, reachedPercent(page, g), share(finished, whole));
+  if (g.task && g.attention) return remark(status, explain(g.attention));
   return remark(status, `${completed} of ${count(total, 'transfer')} succeeded`, losses, g.error && explain(g.error));
 }
 
 const deletion = { text: 'This deletes the record of the group. Its transfers and their files are kept.' };
 
 function completionActions(page, g, section, retried) {
-  const redeliver = () => actionButton(page, { text: 'Redeliver', subject: g.id, method: 'TaskService/RedeliverTask', request: { id: g.task.id } });
+  if (g.task && g.attention) return taskActions(page, g.task, g.id);
   return [
     g.status === 'OPEN' && groupButton(page, g, 'Enable'),
-    g.task?.status === 'DEAD_LETTER' ? redeliver() : !retried && retryButton(page, g),
+    !retried && retryButton(page, g),
     groupEnded(g) && section === 'attention' && groupButton(page, g, 'Delete', deletion),
   ];
 }
 
-const enableTime = (g) => Date.parse(g.createTime) + 1000 * parseFloat(g.autoEnableAfter);
+const enableTime = (g) => g.autoEnableAfter && new Date(Date.parse(g.createTime) + 1000 * parseFloat(g.autoEnableAfter)).toISOString();
 
 export function completionRow(page, g) {
   const { completionGroups, warmSets } = page.work;
   const retried = g.members.failed > 0 && completionGroups.some(({ parent }) => parent === g.id);
-  const [section, tone, status] = completionStatus(g, retried);
+  const [section, tone, status] = completionStatus(g);
   return withMembers(page, {
     key: `sets/${g.id}`,
     // Each run of a warm set has a group, for which the row of the set stands.
@@ -105,7 +107,7 @@ export function completionRow(page, g) {
     route: taskTag(g),
     state: completionState(page, g, status),
     created: g.createTime,
-    time: section === 'scheduled' ? new Date(enableTime(g)).toISOString() : g.finishTime ?? g.createTime,
+    time: section === 'scheduled' ? enableTime(g) : g.finishTime ?? g.createTime,
     actions: completionActions(page, g, section, retried),
   }, { completionGroup: g.id }, g.members.total);
 }

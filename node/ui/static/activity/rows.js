@@ -8,6 +8,7 @@
 import { completionRow, queueRow } from './groups.js';
 import { pageSize, sections } from './query.js';
 import { syncRow, warmRow } from './syncs.js';
+import { taskRow } from './tasks.js';
 import { transferRow } from './transfers.js';
 
 const timeOf = (time) => Date.parse(time) || 0;
@@ -36,12 +37,14 @@ const usualOrders = {
 
 // workRows returns the rows of everything but transfers, whatever the address selects.
 export function workRows(page) {
-  const { syncs, completionGroups, groups, warmSets } = page.work;
+  const { syncs, completionGroups, groups, warmSets, tasks } = page.work;
+  const ofGroups = new Set(completionGroups.map((group) => group.task?.id)); // the row of a group stands for its task
   return [
     ...syncs.map((sync) => syncRow(page, sync)),
     ...warmSets.map((set) => warmRow(page, set)),
     ...completionGroups.map((group) => completionRow(page, group)),
     ...groups.map((group) => queueRow(page, group)),
+    ...tasks.filter(({ id }) => !ofGroups.has(id)).map((task) => taskRow(page, task)),
   ];
 }
 

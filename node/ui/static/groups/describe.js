@@ -25,13 +25,17 @@ export function groupPercent(g, listed) {
   return (100 * finishedMembers(g) + sum(unfinished, percent)) / Math.max(1, g.members.total);
 }
 
+// undelivered is the status of a task that needs attention.
+export const undelivered = ({ status, attempts }) => `Not ${status === 'DEAD_LETTER' ? '' : 'yet '}delivered after ${count(attempts, 'attempt')}`;
+
 // completionStatus returns the section, the tone and the status of a completion group.
-export function completionStatus(g, retried) {
-  if (g.status === 'OPEN') return g.autoEnableAfter ? ['scheduled', 'scheduled', 'Open'] : ['attention', 'idle', 'Not enabled'];
+export function completionStatus(g) {
+  const section = (usual) => (g.attention ? 'attention' : usual);
+  if (g.status === 'OPEN') return g.autoEnableAfter ? ['scheduled', 'scheduled', 'Open'] : [section('scheduled'), 'idle', 'Not enabled'];
   if (g.status === 'ENABLED') return ['running', 'running', 'Running'];
-  if (g.task?.status === 'DEAD_LETTER') return ['attention', 'failed', `Not delivered after ${count(g.task.attempts, 'attempt')}`];
+  if (g.task && (g.attention || g.task.status === 'DEAD_LETTER')) return [section('ended'), 'failed', undelivered(g.task)];
   if (g.status === 'TRIGGERED' || ['PENDING', 'RUNNING'].includes(g.task?.status)) return ['running', 'running', 'Running its task'];
-  if (g.status === 'FAILED' && g.task?.status !== 'SUCCEEDED') return [retried ? 'ended' : 'attention', 'failed', 'Failed'];
+  if (g.status === 'FAILED' && g.task?.status !== 'SUCCEEDED') return [section('ended'), 'failed', 'Failed'];
   return ['ended', 'completed', 'Done'];
 }
 

@@ -2861,9 +2861,11 @@ type EntityListCall struct {
 	After string                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
 	Limit int32                  `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
 	// Empty for the default namespace.
-	Namespace     string `protobuf:"bytes,4,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Namespace string `protobuf:"bytes,4,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	// Omits the entities that are known to need no attention. Earlier versions ignore it.
+	NeedsAttention bool `protobuf:"varint,160,opt,name=needs_attention,json=needsAttention,proto3" json:"needs_attention,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *EntityListCall) Reset() {
@@ -2922,6 +2924,13 @@ func (x *EntityListCall) GetNamespace() string {
 		return x.Namespace
 	}
 	return ""
+}
+
+func (x *EntityListCall) GetNeedsAttention() bool {
+	if x != nil {
+		return x.NeedsAttention
+	}
+	return false
 }
 
 type EntityListResult struct {
@@ -4539,12 +4548,13 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x04body\x18\x01 \x01(\fR\x04body\x12-\n" +
 	"\x05error\x18\x02 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x1c\n" +
 	"\telsewhere\x18\x03 \x01(\bR\telsewhere\x12\x16\n" +
-	"\x06holder\x18\x04 \x01(\tR\x06holder\"n\n" +
+	"\x06holder\x18\x04 \x01(\tR\x06holder\"\x98\x01\n" +
 	"\x0eEntityListCall\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\tR\x05after\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\x05R\x05limit\x12\x1c\n" +
-	"\tnamespace\x18\x04 \x01(\tR\tnamespace\"V\n" +
+	"\tnamespace\x18\x04 \x01(\tR\tnamespace\x12(\n" +
+	"\x0fneeds_attention\x18\xa0\x01 \x01(\bR\x0eneedsAttention\"V\n" +
 	"\x10EntityListResult\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x16\n" +

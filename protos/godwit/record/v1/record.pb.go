@@ -4307,8 +4307,10 @@ type CompletionGroup struct {
 	// The record format that the sealed task needs; 0 for a format below 3, or if it is not known.
 	MinFormat        uint32 `protobuf:"varint,29,opt,name=min_format,json=minFormat,proto3" json:"min_format,omitempty"`
 	WebhookOnFailure bool   `protobuf:"varint,140,opt,name=webhook_on_failure,json=webhookOnFailure,proto3" json:"webhook_on_failure,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The group has failed without a task, and another group retries it.
+	HasRetry      bool `protobuf:"varint,160,opt,name=has_retry,json=hasRetry,proto3" json:"has_retry,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CompletionGroup) Reset() {
@@ -4547,6 +4549,13 @@ func (x *CompletionGroup) GetMinFormat() uint32 {
 func (x *CompletionGroup) GetWebhookOnFailure() bool {
 	if x != nil {
 		return x.WebhookOnFailure
+	}
+	return false
+}
+
+func (x *CompletionGroup) GetHasRetry() bool {
+	if x != nil {
+		return x.HasRetry
 	}
 	return false
 }
@@ -6359,7 +6368,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05field\x18\x04 \x01(\tR\x05field\x12\x18\n" +
 	"\amessage\x18\x05 \x01(\tR\amessage\x12\x16\n" +
 	"\x06status\x18\x06 \x01(\x05R\x06status\x12$\n" +
-	"\x0eretry_after_ms\x18\a \x01(\x03R\fretryAfterMs\"\xa8\t\n" +
+	"\x0eretry_after_ms\x18\a \x01(\x03R\fretryAfterMs\"\xc6\t\n" +
 	"\x0fCompletionGroup\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05phase\x18\x02 \x01(\tR\x05phase\x12\x16\n" +
@@ -6394,7 +6403,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\fmember_pages\x18\x1c \x03(\tR\vmemberPages\x12\x1d\n" +
 	"\n" +
 	"min_format\x18\x1d \x01(\rR\tminFormat\x12-\n" +
-	"\x12webhook_on_failure\x18\x8c\x01 \x01(\bR\x10webhookOnFailure\x1a9\n" +
+	"\x12webhook_on_failure\x18\x8c\x01 \x01(\bR\x10webhookOnFailure\x12\x1c\n" +
+	"\thas_retry\x18\xa0\x01 \x01(\bR\bhasRetry\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x96\x04\n" +

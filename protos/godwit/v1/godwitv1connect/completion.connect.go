@@ -68,7 +68,8 @@ type CompletionServiceClient interface {
 	// Closes a group to new members and allows it to fire. Has no effect on an enabled group.
 	EnableCompletionGroup(context.Context, *connect.Request[v1.EnableCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
 	// Creates a new group from an ended group, with that group's task and failed members. It then
-	// retries those members, enables the new group and returns it.
+	// retries those members, enables the new group and returns it. The new group also takes the members that
+	// have been retried since the end.
 	RetryCompletionGroup(context.Context, *connect.Request[v1.RetryCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
 	// Fails with state.conflict if the group has members and has not ended.
 	DeleteCompletionGroup(context.Context, *connect.Request[v1.DeleteCompletionGroupRequest]) (*connect.Response[v1.DeleteCompletionGroupResponse], error)
@@ -190,7 +191,8 @@ type CompletionServiceHandler interface {
 	// Closes a group to new members and allows it to fire. Has no effect on an enabled group.
 	EnableCompletionGroup(context.Context, *connect.Request[v1.EnableCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
 	// Creates a new group from an ended group, with that group's task and failed members. It then
-	// retries those members, enables the new group and returns it.
+	// retries those members, enables the new group and returns it. The new group also takes the members that
+	// have been retried since the end.
 	RetryCompletionGroup(context.Context, *connect.Request[v1.RetryCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
 	// Fails with state.conflict if the group has members and has not ended.
 	DeleteCompletionGroup(context.Context, *connect.Request[v1.DeleteCompletionGroupRequest]) (*connect.Response[v1.DeleteCompletionGroupResponse], error)

@@ -1,0 +1,34 @@
+package taskactor
+
+import (
+	"log/slog"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/task"
+)
+
+// Attention implements the interface Judge of package entity.
+func (t *taskActor) Attention() *errcode.Error { return t.state.Attention() }
+
+// logFailure logs the end of an attempt that has failed. The argument before is the phase before the event.
+func (t *taskActor) logFailure(ev task.Event, before task.Phase) {
+	s := &t.state
+	_, interrupted := ev.(task.Interrupted)
+	if before != task.PhaseRunning || s.Phase == before || interrupted || s.Err == nil || s.Err.Code == errcode.TaskCanceled {
+		return
+	}
+	text := "task is tried again later"
+	if s.Phase.Ended() {
+		text = "task failed"
+	}
+	trigger := slog.String("transfer", s.Transfer)
+	switch {
+	case s.CompletionGroup != "":
+		trigger = slog.String("completion_group", s.CompletionGroup)
+	case s.OfSync():
+		trigger = slog.String("sync", s.Spec.Tag)
+	}
+	// The subject of the error is omitted, because the path of a webhook may be a secret.
+	t.cfg.Logger.Warn(text, slog.String("task", s.ID), trigger, slog.Int("attempts", s.Attempts),
+		slog.String("code", string(s.Err.Code)), slog.String("error", s.Err.Message))
+}

@@ -1,0 +1,20 @@
+package task
+
+import "godwit/transfer/errcode"
+
+// alarmingFailures is the number of failed attempts after which a task needs attention. The first failure is
+// retried within seconds, but the second only after minutes.
+const alarmingFailures = 2
+
+// Attention returns why a person should look at the task, or nil. The task was abandoned although nobody has
+// canceled it, or it keeps failing.
+func (s *State) Attention() *errcode.Error {
+	failures := s.Planned
+	if s.Phase == PhaseRunning {
+		failures--
+	}
+	if s.Err == nil || s.Err.Code == errcode.TaskCanceled || (!s.Phase.Ended() && failures < alarmingFailures) {
+		return nil
+	}
+	return s.Err
+}
