@@ -229,6 +229,10 @@ func TestOnlyWitnessLeaves(t *testing.T) {
 					c.Fatalf("the transfers are at %v, want one that waits and one that has moved", got)
 				}
 				leave(c)
+				if name == "drains" { // the drain has waited for the download without ranges that had moved there
+					c.wantStatus(pb.Transfer_COMPLETED, time.Second, ids[1:])
+					ids = ids[:1]
+				}
 				c.wantStatus(pb.Transfer_FAILED, 40*time.Second, ids)
 				c.wantStatus(pb.Transfer_COMPLETED, time.Minute, []string{long})
 				public.wantRequests(c, 1)
