@@ -14,6 +14,10 @@
 // new work. The IDs of a group and its members are free when all members are acknowledged, except in the program that
 // the group has started, which would otherwise start itself for ever.
 //
+// If Start, StartGroup or RetryGroup is interrupted, by its context or by a crash, the same call finishes its work. Without
+// an ID, a call after one that has returned is new work, unless it asks for the same unfinished downloads. With New,
+// only an ID finds uploads and ended downloads after a crash.
+//
 // Transfers are patient: while a server is away or responds with 5xx, they stay Queued, and fail only after 14 days
 // without progress. A context ends a call, never a transfer. All methods are safe for concurrent use.
 //

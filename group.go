@@ -3,7 +3,6 @@ package godwit
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -26,8 +25,8 @@ var errAbandoned = errors.New("the transfer was never started; repeat its StartG
 
 // Group says what happens once when all its transfers have ended, with any outcome, even if your program has exited.
 // The program of Run may be your own, which then opens the same folder and finds the members in Manager.Transfers.
-// It is started again only if a reboot cuts it off. On a service, the operator defines the commands and the
-// notification channel "desktop", and a command that fails is repeated.
+// It is started again only if a reboot cuts it off. If it fails, the members have an Attention. On a service, the
+// operator defines the commands and the notification channel "desktop", and a command that fails is repeated.
 type Group struct {
 	ID               string // optional: letters, digits and "_-"; an equal StartGroup then runs nothing twice
 	Run              string // optional: a name in Options.Commands; the program finds ID in $GODWIT_GROUP
@@ -35,8 +34,21 @@ type Group struct {
 }
 
 // StartGroup starts all requests, or none if one is refused. It returns their transfers in the same order.
-func (m *Manager) StartGroup(ctx context.Context, g Group, rs ...Request) ([]*Transfer, error) {
-	g.ID = cmp.Or(g.ID, rand.Text())
+// Without requests it succeeds, but only a service then starts Run and notifies.
+func (m *Manager) StartGroup(ctx context.Context, g Group, rs ...Request) (members []*Transfer, err error) {
+	if g.ID != "" {
+		return m.startGroup(ctx, g, rs)
+	}
+	err = m.chooseID(ctx, g, rs, func(id string) (err error) {
+		g.ID = id
+		members, err = m.startGroup(ctx, g, rs)
+		return err
+	})
+	return members, err
+}
+
+// startGroup is StartGroup for a group with an ID. Each of its steps can be repeated.
+func (m *Manager) startGroup(ctx context.Context, g Group, rs []Request) ([]*Transfer, error) {
 	rounds, err := m.rounds(ctx, g.ID)
 	if err == nil {
 		err = m.freeGroup(ctx, rounds)
@@ -55,6 +67,9 @@ func (m *Manager) StartGroup(ctx context.Context, g Group, rs ...Request) ([]*Tr
 	}
 	if err == nil {
 		err = m.enable(ctx, g, members, fresh)
+		if isInterruption(err) {
+			return nil, translate(err) // the node may still be adding a member, which would join as a canceled one
+		}
 	}
 	if err != nil {
 		m.discard(context.WithoutCancel(ctx), fresh)
@@ -118,6 +133,7 @@ func (m *Manager) freeGroup(ctx context.Context, rounds []string) error {
 func (m *Manager) createMembers(ctx context.Context, rounds []string, rs []Request) (members []*Transfer, _ error) {
 	var wanted []*pb.Transfer
 	atOnce := max(len(rs), 1)
+	attention := map[string]error{}
 	for i, r := range rs {
 		r.ID = cmp.Or(r.ID, fmt.Sprintf("%s.%d", rounds[0], i+1)) // a repeated call must find the same members
 		t, err := m.message(r)
@@ -139,7 +155,7 @@ func (m *Manager) createMembers(ctx context.Context, rounds []string, rs []Reque
 				t, refusal = m.findMember(ctx, rounds, part[i])
 			}
 			if refusal == nil {
-				members = append(members, m.snapshot(t))
+				members = append(members, m.withGroup(ctx, t, attention))
 			}
 			err = cmp.Or(err, refusal)
 		}
@@ -158,23 +174,11 @@ func (m *Manager) findMember(ctx context.Context, rounds []string, want *pb.Tran
 		return nil, err
 	}
 	if joined := found.GetCompletionGroup(); slices.Contains(rounds, joined) {
-		sameEnds := isAt(found.GetSource(), want.GetSource()) && isAt(found.GetDestination(), want.GetDestination())
-		if sameEnds && found.GetAcknowledgeTime() != nil {
-			return found, nil // the application may have taken its file, which the node would call a conflict
-		}
 		want.CompletionGroup = joined
 	} else if err := m.freeID(ctx, found.GetId()); err != nil {
 		return nil, err
 	}
-	return m.client.Create(ctx, want, false) // the node compares the other settings
-}
-
-// isAt reports whether an endpoint that a node shows, without its query, is the wanted one or in the wanted folder.
-func isAt(shown, wanted *pb.Endpoint) bool {
-	url, _, _ := strings.Cut(wanted.GetUrl(), "?")
-	got := cmp.Or(pathOf(shown), shown.GetUrl())
-	want := cmp.Or(pathOf(wanted), url)
-	return got == want || (strings.HasSuffix(want, "/") && strings.HasPrefix(got, want))
+	return m.client.Create(ctx, want, false) // the node decides whether the requests are equal
 }
 
 // enable creates a group, adds the members whose IDs are fresh, and enables it.
@@ -185,8 +189,16 @@ func (m *Manager) enable(ctx context.Context, g Group, members []*Transfer, fres
 			return nil
 		}
 	}
-	if _, err := m.client.CreateCompletionGroup(ctx, g.message()); err != nil {
+	group, err := m.client.CreateCompletionGroup(ctx, g.message())
+	if err != nil {
 		return err
+	}
+	// After an interrupted call, a transfer may name a group that does not know it, and would never start it.
+	if !group.GetEnabled() && int(group.GetMembers().GetTotal()) < len(members) {
+		fresh = nil
+		for _, t := range members {
+			fresh = append(fresh, t.ID)
+		}
 	}
 	for ids := range slices.Chunk(fresh, maxAdded) {
 		if _, err := m.client.AddTransfers(ctx, g.ID, ids...); err != nil {
@@ -197,7 +209,8 @@ func (m *Manager) enable(ctx context.Context, g Group, members []*Transfer, fres
 	begun := map[string]bool{"": true}
 	for _, t := range members {
 		if !begun[t.queue] && t.Status == Idle {
-			if _, err := m.client.Start(ctx, t.ID); err != nil {
+			// An interrupted call may have started it since, and it may have ended.
+			if _, err := m.client.Start(ctx, t.ID); err != nil && client.CodeOf(err) != "state.conflict" {
 				return err
 			}
 		}
@@ -234,6 +247,21 @@ func (m *Manager) endIfAbandoned(ctx context.Context, id string, end context.Can
 	}
 }
 
+// withGroup is like snapshot, but an ended member that is not acknowledged also has the attention of its group, such
+// as the failure of its command. The map known has that attention for the groups that were read before.
+func (m *Manager) withGroup(ctx context.Context, state *pb.Transfer, known map[string]error) *Transfer {
+	t := m.snapshot(state)
+	if t.Group == "" || t.Attention != nil || !client.Terminal(state.GetStatus()) || state.GetAcknowledgeTime() != nil {
+		return t
+	}
+	if _, read := known[t.Group]; !read {
+		g, _ := m.client.CompletionGroup(ctx, t.Group) // its record may have expired
+		known[t.Group] = errorOf("completion group", t.Group, g.GetAttention())
+	}
+	t.Attention = known[t.Group]
+	return t
+}
+
 func (g Group) message() *pb.CompletionGroup {
 	group := &pb.CompletionGroup{Id: g.ID, Exec: g.Run, Labels: map[string]string{keepLabel: "true"}}
 	if g.Success != "" || g.Failure != "" {
@@ -249,7 +277,10 @@ func (m *Manager) RetryGroup(ctx context.Context, id string) error {
 	rounds, err := m.rounds(ctx, id)
 	if err == nil {
 		lastEnded := rounds[max(len(rounds)-2, 0)]
-		_, err = m.client.RetryCompletionGroup(ctx, lastEnded)
+		// The retry of an interrupted call may have ended since, and must not be retried in its turn.
+		err = m.journal.run(id, lastEnded, func(round string) error {
+			return errorOnly(m.client.RetryCompletionGroup(ctx, round))
+		})
 	}
 	return translate(err)
 }

@@ -13,7 +13,8 @@ import (
 type Manager struct {
 	client *client.Client
 	// relay is nil unless the manager comes from Open.
-	relay *relay
+	relay   *relay
+	journal journal
 	// open ends with Close.
 	open     context.Context
 	endWaits context.CancelFunc
@@ -36,17 +37,27 @@ func (m *Manager) Start(ctx context.Context, r Request) (*Transfer, error) {
 	if err := m.createQueue(ctx, r.Queue); err != nil {
 		return nil, err
 	}
-	if err := m.freeID(ctx, t.GetId()); err != nil {
+	var state *pb.Transfer
+	start := func(id string) (err error) {
+		t.Id = id
+		if err = m.freeID(ctx, id); err == nil {
+			state, err = m.client.Create(ctx, t, true)
+		}
+		return err
+	}
+	if t.GetId() != "" {
+		err = start(t.GetId())
+	} else {
+		err = m.chooseID(ctx, nil, []Request{r}, start)
+	}
+	if err != nil {
 		return nil, translate(err)
 	}
-	return m.result(m.client.Create(ctx, t, true))
+	return m.snapshot(state), nil
 }
 
 // freeID deletes the transfer with an ID if it is acknowledged.
 func (m *Manager) freeID(ctx context.Context, id string) error {
-	if id == "" {
-		return nil
-	}
 	t, err := m.client.Get(ctx, id)
 	if t.GetAcknowledgeTime() != nil {
 		err = m.client.Delete(ctx, id)
@@ -70,8 +81,13 @@ func (m *Manager) createQueue(ctx context.Context, name string) error {
 // within the last year. The transfers of one StartGroup come in any order.
 func (m *Manager) Transfers(ctx context.Context) iter.Seq2[*Transfer, error] {
 	return func(yield func(*Transfer, error) bool) {
+		attention := map[string]error{}
 		for t, err := range m.client.List(ctx, &pb.ListTransfersRequest{Unacknowledged: true}) {
-			if t.GetSync() == "" && !yield(m.result(t, err)) {
+			if err != nil {
+				yield(nil, translate(err))
+				return
+			}
+			if t.GetSync() == "" && !yield(m.withGroup(ctx, t, attention), nil) {
 				return
 			}
 		}
@@ -80,15 +96,11 @@ func (m *Manager) Transfers(ctx context.Context) iter.Seq2[*Transfer, error] {
 
 // Get returns the present state of a transfer.
 func (m *Manager) Get(ctx context.Context, id string) (*Transfer, error) {
-	return m.result(m.client.Get(ctx, id))
-}
-
-// result translates the result of a call.
-func (m *Manager) result(t *pb.Transfer, err error) (*Transfer, error) {
+	state, err := m.client.Get(ctx, id)
 	if err != nil {
 		return nil, translate(err)
 	}
-	return m.snapshot(t), nil
+	return m.withGroup(ctx, state, map[string]error{}), nil
 }
 
 // Client returns the whole API.

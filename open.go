@@ -15,13 +15,14 @@ import (
 // Options are the optional settings of Open.
 type Options struct {
 	Program  string              // the godwit program; by default "godwit" beside this executable, or else in $PATH
-	Commands map[string][]string // programs with their arguments, by the name in Group.Run; they run in the folder /
+	Commands map[string][]string // programs with their arguments, by the name in Group.Run; they run in the present working folder
 }
 
 // Open uses a background process with its state in dir, which it creates. It resumes the work that a crash or a
 // reboot has interrupted. Without a godwit program it fails with exec.ErrNotFound. It does not work on Windows.
 // Requests may have relative paths. Several programs may open one dir at a time. The context limits only the
-// start, and opts may be nil. Only StartGroup and RetryGroup need Options.Commands; a started group keeps its command.
+// start, and opts may be nil. A started group keeps its command, unless a path in it is gone, as after an upgrade.
+// Open then gives the group the command with that name in Options.Commands, and lets it run if it was not found.
 func Open(ctx context.Context, dir string, opts *Options) (*Manager, error) {
 	if opts == nil {
 		opts = &Options{}
@@ -40,6 +41,7 @@ func Open(ctx context.Context, dir string, opts *Options) (*Manager, error) {
 	}
 	m := New(c)
 	m.relay = r
+	m.journal.dir = filepath.Join(r.dataDir, "background", "calls")
 	return m, nil
 }
 

@@ -139,7 +139,7 @@ func (t *Transfer) Watch(ctx context.Context) iter.Seq2[*Transfer, error] {
 			}
 			next := t.m.snapshot(state)
 			if client.Terminal(state.GetStatus()) {
-				yield(next, next.Err)
+				yield(t.m.withGroup(ctx, state, map[string]error{}), next.Err)
 				return
 			}
 			if last == nil && next.Status == Idle {

@@ -235,7 +235,6 @@ func TestRefusedGroupStartsNothing(t *testing.T) {
 		"label.invalid": func() ([]*godwit.Transfer, error) {
 			return m.StartGroup(w.ctx, godwit.Group{Success: strings.Repeat("a", 257)}, good)
 		},
-		"members.invalid": func() ([]*godwit.Transfer, error) { return m.StartGroup(w.ctx, godwit.Group{Run: "finish"}) },
 		"url.scheme": func() ([]*godwit.Transfer, error) {
 			return m.StartGroup(w.ctx, w.group("finish"), good, godwit.Request{URL: "nothing://a/b", Path: w.dir + "/b"})
 		},

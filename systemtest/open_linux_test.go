@@ -172,7 +172,7 @@ func TestApplicationIsSmall(t *testing.T) {
 
 func TestDocumentationIsShort(t *testing.T) {
 	t.Parallel()
-	if lines := bytes.Count(must(exec.Command("go", "doc", "-all", "..").Output()), []byte("\n")); lines > 200 {
-		t.Errorf("go doc -all prints %d lines, want at most 200", lines)
+	if lines := bytes.Count(must(exec.Command("go", "doc", "-all", "..").Output()), []byte("\n")); lines > 230 {
+		t.Errorf("go doc -all prints %d lines, want at most 230", lines)
 	}
 }

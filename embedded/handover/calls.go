@@ -26,6 +26,8 @@ func (n *Node) Intercept(ctx context.Context, request proto.Message, call call) 
 	switch r := request.(type) {
 	case *pb.CreateCompletionGroupRequest:
 		return n.createGroup(ctx, r, call)
+	case *pb.GetCompletionGroupRequest:
+		return n.withFailure(r.GetId(), call)
 	case *pb.EnableCompletionGroupRequest:
 		return n.closeGroup(ctx, r.GetId(), r, call)
 	case *pb.RetryCompletionGroupRequest:
@@ -42,6 +44,9 @@ func (n *Node) Intercept(ctx context.Context, request proto.Message, call call) 
 func (n *Node) start(ctx context.Context, request proto.Message, call call) (proto.Message, error) {
 	response, err := call()
 	if err != nil {
+		if ctx.Err() != nil {
+			n.interrupted.Store(true)
+		}
 		return nil, err
 	}
 	ctx = context.WithoutCancel(ctx) // the work has started, and would stop with the keeper if it got no ticket

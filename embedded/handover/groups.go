@@ -4,10 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os/exec"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -15,6 +12,7 @@ import (
 	"godwit/client"
 	"godwit/node/background"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -29,27 +27,6 @@ const (
 
 // desktop is the channel of the notifications that a keeper shows.
 const desktop = "desktop"
-
-// shellCommands returns each command in the syntax of a shell.
-func shellCommands(commands map[string][]string) (map[string]string, error) {
-	all := map[string]string{}
-	for name, words := range commands {
-		if len(words) == 0 {
-			return nil, fmt.Errorf("the command %q names no program", name)
-		}
-		program, err := exec.LookPath(words[0])
-		if err == nil {
-			program, err = filepath.Abs(program)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("the command %q: %w", name, err)
-		}
-		for _, word := range append([]string{program}, words[1:]...) {
-			all[name] += " '" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-	}
-	return all, nil
-}
 
 func isForDesktop(n *pb.Notification) bool { return n.GetChannel() == desktop }
 
@@ -118,12 +95,12 @@ func (n *Node) closeGroup(ctx context.Context, id string, req proto.Message, cal
 		return nil, err
 	}
 	if _, retries := req.(*pb.RetryCompletionGroupRequest); retries {
-		return n.retryGroup(ctx, call)
+		return n.retryGroup(ctx, g, call)
 	}
 	// The ticket comes first, and its keeper enables the group too, so a crash cannot come between the two. An enabled
 	// group gets no other ticket. Otherwise a program that repeats its calls at each start would start itself for ever.
 	if !g.GetEnabled() {
-		if err := n.commitGroup(ctx, g); err != nil {
+		if err := n.commitGroup(ctx, g, &background.Group{ID: id}); err != nil {
 			return nil, err
 		}
 	}
@@ -131,7 +108,15 @@ func (n *Node) closeGroup(ctx context.Context, id string, req proto.Message, cal
 }
 
 // retryGroup makes a call that creates the retry of a group, or that finds the retry which an earlier call has created.
-func (n *Node) retryGroup(ctx context.Context, call call) (proto.Message, error) {
+func (n *Node) retryGroup(ctx context.Context, parent *pb.CompletionGroup, call call) (proto.Message, error) {
+	// The members of the retry are not known yet. If this process dies before it has written their ticket, the keeper of
+	// this earlier ticket makes the call too (TestKeeperRetriesAGroup).
+	id := completion.RetryID(completion.Spec{ID: parent.GetId(), Parent: parent.GetParent()})
+	if _, err := n.Client.CompletionGroup(ctx, id); HasFired(parent) && client.CodeOf(err) == string(errcode.CompletionNotFound) {
+		if err := n.commitGroup(ctx, parent, &background.Group{ID: id, Retries: parent.GetId()}); err != nil {
+			return nil, err
+		}
+	}
 	began := time.Now()
 	response, err := call()
 	if err != nil {
@@ -141,7 +126,7 @@ func (n *Node) retryGroup(ctx context.Context, call call) (proto.Message, error)
 	if HasFired(g) && g.GetCreateTime().AsTime().Before(began) {
 		return g, nil
 	}
-	return g, n.commitGroup(context.WithoutCancel(ctx), g)
+	return g, n.commitGroup(context.WithoutCancel(ctx), g, &background.Group{ID: g.GetId()})
 }
 
 // ticketPoll is the interval at which awaitCommand reads the tickets.
@@ -167,15 +152,14 @@ func HasFired(g *pb.CompletionGroup) bool {
 	return g.GetStatus() != pb.CompletionGroup_OPEN && g.GetStatus() != pb.CompletionGroup_ENABLED
 }
 
-// commitGroup writes the ticket of a group, in place of any earlier one.
-func (n *Node) commitGroup(ctx context.Context, g *pb.CompletionGroup) error {
+// commitGroup writes the ticket for the end of a group, with the labels and the members of g. It replaces any earlier one.
+func (n *Node) commitGroup(ctx context.Context, g *pb.CompletionGroup, end *background.Group) error {
 	labels := g.GetLabels()
+	end.Success = labels[successLabel]
+	end.Failure = labels[failureLabel]
 	work := n.newWork(ctx)
-	work.Group = &background.Group{ID: g.GetId(), Success: labels[successLabel], Failure: labels[failureLabel]}
-	// The variables are those of a service's task. An ID needs no quotes. Without a program, the command does nothing,
-	// but still keeps the ticket through a pause.
-	work.Then = fmt.Sprintf("unset NETRC; GODWIT_GROUP=%[1]s GODWIT_TASK_ID=task_%[1]s-$GODWIT_TASK_ID%s", g.GetId(), n.commands[labels[runLabel]])
-	work.Dir = "/"
+	work.Group = end
+	n.setCommand(&work.Ticket, labels[runLabel])
 	for t, err := range n.Client.List(ctx, &pb.ListTransfersRequest{CompletionGroup: g.GetId()}) {
 		if err != nil {
 			return err
@@ -183,7 +167,7 @@ func (n *Node) commitGroup(ctx context.Context, g *pb.CompletionGroup) error {
 		work.AddTransfer(t.GetId(), t)
 	}
 	if work.Empty() {
-		return refuseGroup(g, errcode.Members, "a group with a command or a desktop notification needs a member")
+		return nil // a program that finds nothing to update at each start would otherwise start itself for ever
 	}
 	return handoverError(n.handover.Commit(ctx, work))
 }

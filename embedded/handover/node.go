@@ -5,6 +5,7 @@
 package handover
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -13,6 +14,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 
 	"godwit/client"
 	"godwit/node"
@@ -27,12 +29,16 @@ type Node struct {
 
 	// commands has the shell command for each name that a completion group may have as its exec.
 	commands map[string]string
-	config   node.EmbedConfig
-	launcher background.Launcher
-	handover *background.Handover
+	// workingDir is where the commands run, so that a relative name means the same to them as to this process.
+	workingDir string
+	config     node.EmbedConfig
+	launcher   background.Launcher
+	handover   *background.Handover
 	// open ends with Close.
 	open     context.Context
 	endCalls context.CancelFunc
+	// interrupted reports that a context has ended during a call, whose work may have started without a ticket.
+	interrupted atomic.Bool
 
 	mu sync.Mutex // guards at; held while attaching
 	// at is nil after Close.
@@ -45,7 +51,8 @@ func Join(ctx context.Context, program string, cfg node.EmbedConfig, commands ma
 	if program, err = exec.LookPath(program); err != nil {
 		return nil, fmt.Errorf("the option Background must name a godwit program: %w", err)
 	}
-	n := &Node{config: cfg}
+	workingDir, _ := os.Getwd() // the folder may have been removed
+	n := &Node{config: cfg, workingDir: cmp.Or(workingDir, "/")}
 	if n.commands, err = shellCommands(commands); err != nil {
 		return nil, err
 	}
@@ -68,8 +75,12 @@ func Join(ctx context.Context, program string, cfg node.EmbedConfig, commands ma
 		return nil, err
 	}
 	n.open, n.endCalls = context.WithCancel(context.WithoutCancel(ctx))
+	n.warn(ctx, n.updateCommands(ctx))
 	n.revive(ctx, func(t *background.Ticket) bool { return t.Resumable(ctx, true) })
 	n.settleGroups(ctx)
+	n.warn(ctx, n.adopt(ctx))
+	// This only waits for the keepers. A transfer that the program adds to a queue would otherwise overtake the others.
+	ResumeQueues(ctx, n.Client, n.folder(), func(*background.Ticket) bool { return false })
 	return n, nil
 }
 
@@ -88,6 +99,11 @@ func (n *Node) folder() background.Folder { return background.Folder{DataDir: n.
 // revive gives a keeper to the selected tickets among those that have none.
 func (n *Node) revive(ctx context.Context, selects func(*background.Ticket) bool) {
 	_, err := n.folder().Revive(ctx, n.launcher, selects)
+	n.warn(ctx, err)
+}
+
+// warn logs an error of resuming work, unless it is nil.
+func (n *Node) warn(ctx context.Context, err error) {
 	if err != nil && n.config.Logger != nil {
 		n.config.Logger.WarnContext(ctx, "some background work was not resumed", slog.Any("error", err))
 	}
@@ -130,6 +146,9 @@ func (n *Node) Do(r *http.Request) (*http.Response, error) {
 
 // Close leaves the node, and lets the keeper exit when its work has ended.
 func (n *Node) Close() error {
+	if n.interrupted.Swap(false) {
+		n.warn(n.open, n.adopt(n.open))
+	}
 	n.endCalls()
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -85,7 +85,7 @@ var layers = map[string][]string{
 	".":        {"client", "protos/godwit/v1"},
 	"examples": {".", "client"},
 	"client":   {"protos/..."},
-	"embedded": {"client", "node", "node/background", "node/config", "protos/godwit/v1", "transfer/errcode", "transfer/request"},
+	"embedded": {"client", "node", "node/background", "node/config", "protos/godwit/v1", "transfer/completion", "transfer/errcode", "transfer/request"},
 	"node":     {"actors", "actors/record", "cluster/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
 	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "storage/filecompare", "storage/filecopy", "storage/filemove", "storage/filetree", "storage/syncio", "storage/pages", "internal/caller", "internal/hostgate", "internal/invariants", "internal/manifest", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
 	"cluster":  {"internal/retry", "protos/..."},

@@ -63,6 +63,10 @@ func (s *service) create(ctx context.Context, w *wanted, start, replace bool) (s
 	if snap.State.Finished.After(w.firstSent) {
 		return snap, nil
 	}
+	// A program takes the files of the members that it acknowledges, and repeats its whole group at each start.
+	if w.CompletionGroup != "" && w.Labels[request.KeepLabel] == "true" && !snap.State.Acknowledged.IsZero() {
+		return snap, nil
+	}
 	return snap, s.engine.CheckResult(ctx, w.Spec, snap)
 }
 

@@ -57,7 +57,8 @@
 // It also stays while a task has not finished its first attempt.
 //
 // A program's completion group has one ticket with all its members; see embedded/handover. The keeper enables the group,
-// waits until the node has seen its end, and shows its notification before it runs the shell command.
+// waits until the node has seen its end, and shows its notification before it runs the shell command. If that command has
+// moved, the next program that joins the folder replaces it through [Folder.Reissue].
 //
 // # Crashes and signals
 //

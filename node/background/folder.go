@@ -74,6 +74,45 @@ func (f Folder) Followed() ([]*Ticket, error) { return f.tickets(true) }
 // Idle is like [Folder.Followed] for all other tickets.
 func (f Folder) Idle() ([]*Ticket, error) { return f.tickets(false) }
 
+// All returns all tickets that can be read.
+func (f Folder) All() []*Ticket {
+	return f.readIf(func(Name) bool { return true })
+}
+
+// ByTransfer returns a ticket for each transfer that has one. It leaves out the tickets that are [Failed].
+func (f Folder) ByTransfer() map[string]*Ticket {
+	tickets := map[string]*Ticket{}
+	for _, t := range f.readIf(func(name Name) bool { return name.Owner != Failed }) {
+		for _, id := range t.Transfers {
+			tickets[id] = t
+		}
+	}
+	return tickets
+}
+
+// FailureOf tells how the shell command of a completion group has failed, or returns "".
+func (f Folder) FailureOf(group string) string {
+	failed := f.readIf(func(name Name) bool { return name.Owner == Failed && name.request() == digest(group) })
+	if len(failed) == 0 {
+		return ""
+	}
+	return failed[0].Problem
+}
+
+// readIf returns the tickets whose names pass a test. It skips those that it cannot read, which Revive reports.
+func (f Folder) readIf(passes func(Name) bool) (found []*Ticket) {
+	names, _ := f.names()
+	for _, name := range names {
+		if !passes(name) {
+			continue
+		}
+		if t, err := f.Read(name); err == nil {
+			found = append(found, t)
+		}
+	}
+	return found
+}
+
 func (f Folder) tickets(followed bool) ([]*Ticket, error) {
 	names, failed := f.names()
 	running := map[string]bool{}

@@ -13,7 +13,11 @@ import (
 )
 
 // failureShown is how long the ticket of a failed shell command is kept, so that the user can see the failure.
-const failureShown = 24 * time.Hour
+// That of a group stays for groupFailureShown, because its program may not be opened every day.
+const (
+	failureShown      = 24 * time.Hour
+	groupFailureShown = 30 * failureShown
+)
 
 // Stopped reports whether a signal has stopped the keeper of a ticket since the machine has started.
 func (t *Ticket) Stopped() bool { return t.Owner == stoppedPrefix+bootID() }
@@ -22,7 +26,13 @@ func (t *Ticket) Stopped() bool { return t.Owner == stoppedPrefix+bootID() }
 func (t *Ticket) Elsewhere() bool { return t.Environment.Machine != machineID() }
 
 // Expired reports whether a ticket only records a failure, and that failure is old.
-func (t *Ticket) Expired() bool { return t.Owner == Failed && time.Since(t.Since) > failureShown }
+func (t *Ticket) Expired() bool {
+	shown := failureShown
+	if t.Group != nil {
+		shown = groupFailureShown
+	}
+	return t.Owner == Failed && time.Since(t.Since) > shown
+}
 
 // Resumable reports whether this process may resume the work of an idle ticket unasked, as after a crash or a reboot.
 // With asked, it also may if a signal has stopped that work.

@@ -44,6 +44,12 @@ func (f Folder) BeganThen(t *Ticket) bool {
 	return err == nil
 }
 
+// RanThen is like [Folder.BeganThen], but returns false if the shell has not found the program or could not execute it.
+func (f Folder) RanThen(t *Ticket) bool {
+	code := firstLine(f.thenPath(t.Name))
+	return f.BeganThen(t) && code != "126" && code != "127"
+}
+
 // Outcome is what a shell command learns about the work of its ticket.
 type Outcome struct {
 	// Status and Attention are the values of GODWIT_STATUS and GODWIT_ATTENTION.
@@ -103,7 +109,9 @@ func (k *Keeper) runShell(ctx context.Context, t *Ticket, outcome Outcome, resul
 	cmd.Stderr = os.Stderr
 	cmd.ExtraFiles = []*os.File{result}
 	cmd.SysProcAttr = newSession()
-	if _, err := os.Stat(t.Dir); err != nil {
+	if _, err := os.Stat(t.Dir); err != nil && t.Group != nil {
+		cmd.Dir = "/" // a program may have been started in a temporary folder, and need only absolute paths
+	} else if err != nil {
 		return &ThenError{fmt.Sprintf("cannot start in its folder: %v", err)}
 	}
 	if err := cmd.Start(); errors.Is(err, syscall.EAGAIN) {

@@ -50,6 +50,10 @@ type Ticket struct {
 // Group is a completion group whose end a keeper announces.
 type Group struct {
 	ID string `json:"id"`
+	// Run is the name of its command, or "".
+	Run string `json:"run,omitempty"`
+	// Retries is "", or the group that this one is about to retry. The ticket then has the members of that group.
+	Retries string `json:"retries,omitempty"`
 	// Success and Failure are the templates of a desktop notification, or "".
 	Success string `json:"success,omitempty"`
 	Failure string `json:"failure,omitempty"`
@@ -86,6 +90,8 @@ const (
 	Waiting = "waiting"
 	// Failed means that the work has ended, but the shell command has failed.
 	Failed = "failed"
+	// reissued is the key of no keeper, so the ticket is revived as after a crash.
+	reissued = "reissued"
 	// stoppedPrefix is followed by the id of the boot in which a signal has stopped the keeper.
 	stoppedPrefix = "stopped-"
 )
@@ -206,4 +212,22 @@ func unlessMissing(err error) error {
 func (f Folder) exists(name Name) bool {
 	_, err := os.Stat(f.ticketPath(name))
 	return err == nil
+}
+
+// Reissue stores a changed ticket of a group under a new name, so that its keeper reads it again, and its shell command
+// counts as not begun. A ticket that was [Failed] becomes idle.
+func (f Folder) Reissue(t *Ticket) error {
+	if f.BeganThen(t) {
+		t.Group.Success = "" // the notification has been shown
+		t.Group.Failure = ""
+	}
+	if t.Owner == Failed {
+		t.Owner = reissued
+	}
+	t.ID = t.newID()
+	if err := f.write(t); err != nil {
+		return err
+	}
+	f.removeEarlier(t.Name)
+	return nil
 }

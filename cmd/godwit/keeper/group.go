@@ -2,7 +2,9 @@ package keeper
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os"
 
 	"godwit/client"
 	"godwit/embedded/handover"
@@ -19,6 +21,34 @@ func (k *keeper) enableGroup(ctx context.Context, t *background.Ticket) error {
 	}
 	_, err := k.session.EnableCompletionGroup(ctx, t.Group.ID)
 	return unlessExpired(err)
+}
+
+// retryGroup creates the retry that a ticket announces, if any, and gives the ticket the members of that retry. The
+// writer of the ticket replaces it under the same lock, unless it dies, or the node refuses the retry. A ticket that was
+// replaced or refused is obsolete.
+func (k *keeper) retryGroup(ctx context.Context, t *background.Ticket) (obsolete bool, _ error) {
+	if t.Group == nil || t.Group.Retries == "" || k.BeganThen(t) {
+		return false, nil
+	}
+	unlock, err := k.LockGroups(ctx)
+	if err != nil {
+		return false, err
+	}
+	defer unlock()
+	if _, err := k.Read(t.Name); err != nil {
+		return errors.Is(err, os.ErrNotExist), err
+	}
+	if _, err := k.session.RetryCompletionGroup(ctx, t.Group.Retries); err != nil {
+		return client.CodeOf(err) == string(errcode.State) || unlessExpired(err) == nil, err
+	}
+	t.Transfers = nil
+	for member, err := range k.session.List(ctx, &pb.ListTransfersRequest{CompletionGroup: t.Group.ID}) {
+		if err != nil {
+			return false, err
+		}
+		t.Transfers = append(t.Transfers, member.GetId())
+	}
+	return len(t.Transfers) == 0, nil
 }
 
 // groupHasFired reports whether the node has seen the end of the ticket's group, if it has one, and adds the group to r.

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
+	"godwit/embedded/handover"
 	"godwit/internal/retry"
 	"godwit/node"
 	"godwit/node/background"
@@ -87,6 +89,7 @@ func (k *keeper) run(ctx context.Context) error {
 	defer cancel()
 	tick := time.NewTicker(poll)
 	defer tick.Stop()
+	k.resumeQueues(ctx)
 	lastBusy := time.Now()
 	for {
 		guests, err := k.session.Guests(ctx)
@@ -111,6 +114,16 @@ func (k *keeper) run(ctx context.Context) error {
 		}
 		k.collect(ctx)
 		k.TrimLog()
+	}
+}
+
+// resumeQueues resumes the members of queues that an earlier keeper has left. Their tickets are followed in any order.
+func (k *keeper) resumeQueues(ctx context.Context) {
+	names, _ := k.Tickets() // followNew reports the error
+	if slices.ContainsFunc(names, k.Inherited) {
+		handover.ResumeQueues(ctx, k.session.Client, k.Folder, func(t *background.Ticket) bool {
+			return slices.Contains(names, t.Name) && t.LostCredentials(ctx) == ""
+		})
 	}
 }
 
@@ -189,6 +202,12 @@ func (k *keeper) finish(ctx context.Context, t *background.Ticket) error {
 		if lost := t.LostCredentials(ctx); lost != "" && ctx.Err() == nil && !k.session.HasEnded(ctx, t) {
 			return k.Park(t, background.Waiting, lost)
 		}
+	}
+	switch obsolete, err := k.retryGroup(ctx, t); {
+	case obsolete:
+		return k.Remove(t.Name)
+	case err != nil:
+		return err
 	}
 	if err := k.enableGroup(ctx, t); err != nil {
 		return err

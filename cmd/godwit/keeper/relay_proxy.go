@@ -70,9 +70,11 @@ func (p proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	if decode(contentType, body, request) != nil {
 		return p.node.Do(r)
 	}
+	r = r.Clone(ctx)
+	r.Header.Del("Connect-Timeout-Ms") // the same holds if its deadline passes
 	var forwarded *http.Response
 	answer, err := p.node.Intercept(ctx, request, func() (_ proto.Message, err error) {
-		if forwarded, err = p.node.Do(r.WithContext(ctx)); err != nil {
+		if forwarded, err = p.node.Do(r); err != nil {
 			return nil, err
 		}
 		if body, err = reread(&forwarded.Body); err != nil {
@@ -86,9 +88,9 @@ func (p proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	switch {
 	case err != nil && !errors.Is(err, errRefused):
 		return nil, err
-	case forwarded != nil:
+	case forwarded != nil && (err != nil || answer == response):
 		return forwarded, nil
-	case contentType == "application/json": // the handover has made another call in place of this one
+	case contentType == "application/json": // the handover has changed the response, or has made another call
 		body, err = protojson.Marshal(answer)
 	default:
 		body, err = proto.Marshal(answer)
