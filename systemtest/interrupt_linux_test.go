@@ -105,7 +105,7 @@ func (tw *tripwire) ServeHTTP(rw http.ResponseWriter, r *http.Request) {
 	late := r.Clone(tw.ctx)
 	late.Body = io.NopCloser(strings.NewReader(string(must(io.ReadAll(r.Body)))))
 	if f == deadline {
-		late.Header.Set("Connect-Timeout-Ms", "1")
+		late.Header.Set("Connect-Timeout-Ms", "0")
 	}
 	if f == canceledDuring {
 		cancel()
