@@ -38,6 +38,12 @@ func SameSpec(a, b *request.Spec) bool {
 	}
 	there.Settings = a.Settings
 	there.TotalRateKey = a.TotalRateKey
+	if len(a.Outgoing.Form.Parts) > 0 { // version 0.7.0 records no default type
+		here := *a
+		here.Outgoing.Form.Parts = a.Outgoing.Form.TypedParts()
+		there.Outgoing.Form.Parts = b.Outgoing.Form.TypedParts()
+		a = &here
+	}
 	if a.Stream { // the node chooses the source
 		there.Source.Place = a.Source.Place
 		there.Outgoing.SourcePin = a.Outgoing.SourcePin

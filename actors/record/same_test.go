@@ -33,3 +33,17 @@ func TestFileServerProxyCountsForFileServersOnly(t *testing.T) {
 		}
 	}
 }
+
+func TestDefaultTypeOfAFileMakesNoOtherForm(t *testing.T) {
+	form := func(headers ...place.Header) *request.Spec {
+		s := &request.Spec{Direction: request.Upload}
+		s.Outgoing.Form.Parts = []request.FormPart{{Name: "photo", Source: place.Of("file:///a"), Headers: headers}}
+		return s
+	}
+	for mediaType, want := range map[string]bool{request.BinaryType: true, "image/png": false} {
+		typed := form(place.Header{Name: "Content-Type", Value: mediaType})
+		if SameSpec(typed, form()) != want || SameSpec(form(), typed) != want {
+			t.Errorf("a file with the type %s and one without a type: want equal forms: %t", mediaType, want)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package request
 
 import (
+	"slices"
 	"strings"
 
 	"godwit/transfer/place"
@@ -45,7 +46,23 @@ func (s *Spec) ContentType() string {
 	if f := &s.Outgoing.Form; len(f.Parts) > 0 {
 		return `multipart/` + f.Subtype + `; boundary="` + f.Boundary + `"`
 	}
-	return "application/octet-stream"
+	return BinaryType
+}
+
+// BinaryType is the media type of a file for which the user has given none.
+const BinaryType = "application/octet-stream"
+
+// TypedParts returns a copy of the parts in which each file has a media type. Without one, a part is text (RFC 7578,
+// section 4.4), and some servers store no file.
+func (f *Form) TypedParts() []FormPart {
+	isType := func(h place.Header) bool { return strings.EqualFold(h.Name, "Content-Type") }
+	typed := slices.Clone(f.Parts)
+	for i, p := range typed {
+		if !p.Source.IsZero() && !slices.ContainsFunc(p.Headers, isType) {
+			typed[i].Headers = append(slices.Clip(p.Headers), place.Header{Name: "Content-Type", Value: BinaryType})
+		}
+	}
+	return typed
 }
 
 // segments encodes the form according to RFC 2046, section 5.1.1.

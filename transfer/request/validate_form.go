@@ -1,7 +1,6 @@
 package request
 
 import (
-	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -44,7 +43,7 @@ func normalizeForm(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Form, formField,
 			"a boundary is 1 to %d letters, digits and '()+_,-./:=? or spaces, the last no space (RFC 2046)", maxBoundary)
 	}
-	f.Parts = slices.Clone(f.Parts)
+	f.Parts = f.TypedParts()
 	total := 0
 	for i := range f.Parts {
 		p := &f.Parts[i]
