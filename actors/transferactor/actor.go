@@ -123,6 +123,8 @@ type transferActor struct {
 
 	// lastReported has the values that the shard was last told.
 	lastReported outline
+	// shown is the progress of the last snapshot.
+	shown shownPosition
 	// nextTick is the timer for the next publication of progress, or nil. ticks counts those times.
 	nextTick *time.Timer
 	ticks    int

@@ -133,7 +133,7 @@ func (t *transferActor) snapshot() *record.Snapshot {
 		Epoch:    t.epoch,
 		Sequence: t.rec.Envelope.GetSequence(),
 		ETag:     t.etag(),
-		InFlight: t.run.InFlight(),
+		InFlight: t.shownInFlight(known),
 		OnWire:   known.OnWire + t.run.OnWire(),
 	}
 	s.State.Gen.Ledger = known.Gen.Ledger.Clone()
@@ -141,4 +141,23 @@ func (t *transferActor) snapshot() *record.Snapshot {
 		s.State.WaitReason = "waiting for the state store, which is unavailable"
 	}
 	return s
+}
+
+// shownPosition is how many bytes an attempt was last shown to have transferred.
+type shownPosition struct {
+	attempts, restarts int
+	bytes              int64
+}
+
+// shownInFlight returns the bytes to show beside the stored ones. A run stops counting bytes before the actor hears that
+// they are stored, so without the last position, progress would fall back in between, for a small file to 0.
+func (t *transferActor) shownInFlight(s *transfer.State) int64 {
+	inFlight := t.run.InFlight()
+	sameAttempt := s.Phase.Status() == string(transfer.PhaseRunning) && t.shown.attempts == s.Attempts && t.shown.restarts == s.Restarts
+	// An upload may pass over its content twice in one attempt, as after a redirect.
+	if sameAttempt && (!t.uploads() || inFlight == 0) {
+		inFlight = max(inFlight, t.shown.bytes-s.Done())
+	}
+	t.shown = shownPosition{s.Attempts, s.Restarts, s.Done() + inFlight}
+	return inFlight
 }
