@@ -14,11 +14,26 @@ func (s *State) ExaminesKept() bool {
 	return s.Spec.IfExists == request.IfExistsSkip && declared && readable && !s.Spec.Stream && !s.Session.Exposed
 }
 
+// KeepsEqual reports whether a download that may overwrite first looks whether its file already has the declared checksum.
+// Commands, syncs and warm sets do not, because they need a record of the source's version.
+func (s *State) KeepsEqual() bool {
+	spec := &s.Spec
+	toFile := spec.Direction != request.Upload && spec.Destination.Scheme().IsLocal() && !spec.NameLater
+	onlyContent := spec.Method == "GET" && !spec.RemoveSource && !spec.RemoteTime && !spec.Stream
+	isFirst := s.Attempts == 0 // otherwise each attempt during an outage would read the old file again
+	return spec.OfApplication() && spec.IfExists == request.IfExistsOverwrite && spec.HasChecksum() && toFile && onlyContent && isFirst
+}
+
 func (m *machine) onKeptExamined(ev KeptExamined) {
 	if !m.active() || m.Delivered {
 		return
 	}
-	if err := m.compareKept(ev); err != nil {
+	err := m.compareKept(ev)
+	if err != nil && m.Spec.Replaces() {
+		m.onDestinationFree()
+		return
+	}
+	if err != nil {
 		err.Field = "destination.url"
 		err.Message += "; to replace it, pass --if-exists overwrite"
 		m.end(PhaseFailed, err)

@@ -10,7 +10,13 @@ func (m *machine) onAcknowledge() *errcode.Error {
 		return m.conflict("acknowledge", "it has not ended")
 	case m.Acknowledged.IsZero():
 		m.Acknowledged = m.c.Now
+		var left []UploadRef
+		// A user who has seen a failure may repeat the command, which resumes. But an application has lost its handle.
+		if m.Phase == PhaseFailed && m.Spec.OfApplication() {
+			left = m.releaseUploads()
+		}
 		m.persist()
+		m.removeAll(left)
 	}
 	return nil
 }

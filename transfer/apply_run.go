@@ -115,7 +115,7 @@ func (m *machine) beginCopy() {
 		m.onPartsFound(PartsFound{Parts: m.Gen.Ledger.Parts()})
 	case m.Gen.Upload != (UploadRef{}) && m.Gen.Resumable:
 		m.do(ListParts{Upload: m.Gen.Upload})
-	case m.Spec.IfExists == request.IfExistsSkip:
+	case m.Spec.IfExists == request.IfExistsSkip, m.KeepsEqual():
 		m.do(CheckDestination{})
 	default:
 		m.open()

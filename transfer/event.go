@@ -147,7 +147,7 @@ type (
 	BodyLost struct{ Err *errcode.Error }
 	// DestinationExists is the response to CheckDestination if the destination exists.
 	DestinationExists struct{}
-	// KeptExamined replaces any report that the destination exists, if [State.ExaminesKept]. It has the
+	// KeptExamined replaces any report that the destination exists, if [State.ExaminesKept] or [State.KeepsEqual]. It has the
 	// size of that file in bytes, and its digests in the declared algorithms.
 	KeptExamined struct {
 		Size    int64

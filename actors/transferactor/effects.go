@@ -217,6 +217,10 @@ func RequestFor(s *transfer.State, url string, offset, length int64) backend.Req
 }
 
 func (t *transferActor) checkDestination(ctx actor.Context) {
+	if t.state.KeepsEqual() {
+		t.runWork(ctx, t.newKeptCheck().beforeReplacing)
+		return
+	}
 	store := t.store()
 	at := backend.At(t.state.Spec.Destination.URL())
 	t.runWork(ctx, func(c context.Context) transfer.Event {

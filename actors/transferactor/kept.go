@@ -26,6 +26,10 @@ func (t *transferActor) keptCheck() *keptCheck {
 	if !t.state.ExaminesKept() {
 		return nil
 	}
+	return t.newKeptCheck()
+}
+
+func (t *transferActor) newKeptCheck() *keptCheck {
 	k := &keptCheck{stores: t.cfg.Stores, spec: t.state.Spec}
 	k.at = backend.LocationOf(&k.spec, k.spec.Destination)
 	if t.uploads() {
@@ -47,6 +51,15 @@ func (k *keptCheck) review(ctx context.Context, ev transfer.Event) transfer.Even
 		return transfer.SendFailed{Err: backend.AsError(err)}
 	}
 	return storeFailed(err)
+}
+
+// beforeReplacing examines a destination that the transfer may overwrite. A file that cannot be read is replaced.
+func (k *keptCheck) beforeReplacing(ctx context.Context) transfer.Event {
+	examined, err := k.examine(ctx)
+	if err != nil {
+		return transfer.DestinationFree{}
+	}
+	return examined
 }
 
 // reportsExisting includes the events for a file that another writer has created while the transfer ran.
