@@ -4,9 +4,9 @@
 //
 //	m, err := godwit.Open(ctx, stateDir, nil) // check each error
 //	defer m.Close()
-//	_, err = m.Start(ctx, godwit.Request{URL: link, Path: "film.mp4"})
+//	_, err = m.Start(ctx, godwit.Request{ID: "film", URL: link, Path: "film.mp4"})
 //	for t, err := range m.Transfers(ctx) {
-//		t, err = t.Wait(ctx)     // t.Status tells whether err is that of the transfer
+//		t, err = t.Wait(ctx)     // t.Status.Ended() tells whether err is that of the transfer
 //		err = t.Acknowledge(ctx) // only after the end
 //	}
 //
@@ -24,5 +24,7 @@
 // With errors.Is, an error matches fs.ErrNotExist (no such source, status 404 or 410), fs.ErrPermission (status 401
 // or 403) or fs.ErrExist (the destination exists). It can come from Start or from Wait. CodeOf in package godwit/client
 // returns its code, such as "checksum.mismatch".
+//
+// For a small response that your program needs at once, package net/http is the better choice.
 // docs/adr/go-package.md has the reasons for this design.
 package godwit

@@ -3,6 +3,7 @@ package godwit
 import (
 	"errors"
 	"io/fs"
+	"net/http"
 	"slices"
 
 	"godwit/client"
@@ -14,6 +15,9 @@ var (
 	ErrCanceled = errors.New("the transfer was canceled")                // matches the error of a canceled transfer
 	ErrUnknown  = errors.New("no transfer or group has this ID")         // never matches fs.ErrNotExist
 	ErrOutdated = errors.New("the godwit program or service is too old") // an upgrade helps
+	ErrConflict = errors.New("the ID or the destination is in use")      // by another request, such as one with an older token
+	ErrChecksum = errors.New("the content has another checksum")         // than Request.SHA256
+	ErrClosed   = errors.New("the manager is closed")                    // its transfers continue
 )
 
 // failure is an error of package client that also matches a sentinel.
@@ -37,6 +41,10 @@ func translate(err error) error {
 	if errors.Is(e.Err, fs.ErrNotExist) || errors.Is(e.Err, fs.ErrPermission) {
 		cause.Err = nil
 	}
+	if errors.Is(e.Err, http.ErrServerClosed) {
+		cause.Message = ErrClosed.Error() // in place of "context canceled"
+		return &failure{cause: &cause, kind: ErrClosed}
+	}
 	return &failure{cause: &cause, kind: kindOf(e)}
 }
 
@@ -49,6 +57,10 @@ func kindOf(e *client.Error) error {
 		return ErrUnknown
 	case "node.outdated":
 		return ErrOutdated
+	case "id.conflict", "dest.busy":
+		return ErrConflict
+	case "checksum.mismatch":
+		return ErrChecksum
 	case "dest.exists", "name.collision":
 		return fs.ErrExist
 	case "source.not_found", "hub.not_found":

@@ -29,7 +29,7 @@ func Example() {
 	m, err := godwit.Open(ctx, "state", nil)
 	exitOn(err)
 	defer m.Close()
-	_, err = m.Start(ctx, godwit.Request{URL: "https://example.com/film.mp4", Path: "film.mp4"})
+	_, err = m.Start(ctx, godwit.Request{ID: "film", URL: "https://example.com/film.mp4", Path: "film.mp4"})
 	exitOn(err)
 	for t, err := range m.Transfers(ctx) { // in this run or a later one
 		exitOn(err)

@@ -106,7 +106,7 @@ func (m *Manager) Get(ctx context.Context, id string) (*Transfer, error) {
 // Client returns the whole API.
 func (m *Manager) Client() *client.Client { return m.client }
 
-// Close ends each Wait and Watch with an error. Transfers continue.
+// Close ends each Wait and Watch with ErrClosed. Transfers continue.
 func (m *Manager) Close() error {
 	m.endWaits()
 	if m.relay != nil {

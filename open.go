@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"godwit/client"
+	"godwit/internal/abspath"
 )
 
 // Options are the optional settings of Open.
@@ -59,7 +60,7 @@ func findProgram(given string) (string, error) {
 	var err error
 	for _, name := range candidates {
 		if path, err = exec.LookPath(name); err == nil {
-			return filepath.Abs(path)
+			return abspath.Of(path)
 		}
 	}
 	if errors.Is(err, os.ErrNotExist) { // LookPath reports a path and a name differently

@@ -9,8 +9,9 @@ import (
 	"net"
 	"net/http"
 	"os/exec"
-	"path/filepath"
 	"sync"
+
+	"godwit/internal/abspath"
 )
 
 // relayProtocol is the version of the exchange with a relay. The options and the greeting change only by additions.
@@ -54,7 +55,7 @@ func newRelay(dir string, opts *Options) (_ *relay, err error) {
 	if r.program, err = findProgram(opts.Program); err != nil {
 		return nil, err
 	}
-	if r.dataDir, err = filepath.Abs(dir); err != nil {
+	if r.dataDir, err = abspath.Of(dir); err != nil {
 		return nil, err
 	}
 	r.options, err = json.Marshal(relayOptions{Protocol: relayProtocol, Commands: opts.Commands})

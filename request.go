@@ -5,7 +5,6 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,31 +13,33 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/client"
+	"godwit/internal/abspath"
 	pb "godwit/protos/godwit/v1"
 )
 
 // patience is how long a transfer is retried without progress, like the background work of the command.
 const patience = 14 * 24 * time.Hour
 
-// keepLabel asks a node to keep an ended transfer until it is acknowledged.
+// keepLabel marks the work of an application. A node keeps such a transfer until it is acknowledged.
 const keepLabel = "godwit/keep"
 
-// Request describes a download of URL to Path, or an upload.
+// Request describes a download of URL to Path, or an upload. ID and Queue begin with a letter or a digit.
+// A URL with the scheme "file" copies a local file, so check the URLs that others give you.
 type Request struct {
 	ID           string             // optional: letters, digits and "_.-"; an equal request then finds its transfer
 	URL, Path    string             // Path is a plain path; a download to "folder/" is named after its source
-	Upload       bool               // sends Path or Form to URL
+	Upload       bool               // sends Path or Form to URL; the files must stay unchanged until the end
 	Method       string             // by default GET; PUT for an upload; POST, which is not repeated, for a form
 	Header       http.Header        // for the server of URL
 	Form         []Part             // a multipart body, in place of Path
 	SHA256       string             // expected, in hexadecimal; other content fails the transfer
-	Overwrite    bool               // replaces an existing file, even an empty one, which is otherwise an error
+	Overwrite    bool               // replaces an existing file, which is otherwise an error, unless it has SHA256
 	HighPriority bool               // runs before other queued transfers
 	RandomAccess bool               // fetches first what is read through Transfer.Open
-	PauseOn      []int              // HTTP statuses that pause the transfer for Transfer.Renew, and do not fail it
+	PauseOn      []int              // HTTP statuses that pause the transfer for Transfer.Renew; it fails after 7 days
 	Queue        string             // the transfers of one queue run one at a time, in the order of their start
 	Labels       map[string]string  // your own data, up to 256 bytes each
-	Edit         func(*pb.Transfer) // sets any other option of the API
+	Edit         func(*pb.Transfer) `json:"-"` // sets any other option of the API
 }
 
 // Part is a field of a form. It has a Text, or else the content of the file at Path.
@@ -67,10 +68,21 @@ func (m *Manager) message(r Request) (*pb.Transfer, error) {
 	if r.Edit != nil {
 		r.Edit(t)
 	}
+	if isEmptyPut(t) {
+		message := "a download by PUT without a body would empty the file on the server; to send Path, set Upload"
+		return nil, &client.Error{Op: "create transfer", Code: "method.invalid", Field: "Upload", Message: message}
+	}
 	if t.RetryFor == nil && t.Retries == nil {
 		t.RetryFor = durationpb.New(patience)
 	}
 	return t, nil
+}
+
+// isEmptyPut reports whether a request has probably forgotten Upload. With Overwrite, the response would replace the
+// local file too. A node cannot tell, because the command and the API name the source and the destination.
+func isEmptyPut(t *pb.Transfer) bool {
+	hasBody := t.GetBody() != nil || t.GetBodySource() != nil
+	return strings.EqualFold(t.GetMethod(), http.MethodPut) && pathOf(t.GetDestination()) != "" && !hasBody
 }
 
 // options translates all of a request but its places.
@@ -120,15 +132,14 @@ func (m *Manager) form(parts []Part) (_ *pb.Upload, err error) {
 
 // endpoint translates a path. A service has its own folders, so only a manager from Open takes a relative one.
 func (m *Manager) endpoint(path string) (*pb.Endpoint, error) {
-	if path != "" && m.relay != nil && !filepath.IsAbs(path) {
-		folder, err := os.Getwd()
-		if err != nil {
+	if path != "" && m.relay != nil {
+		_, name := filepath.Split(path)
+		var err error
+		if path, err = abspath.Of(path); err != nil {
 			return nil, err
 		}
-		isFolder := strings.HasSuffix(path, "/") || path == "."
-		path = filepath.Join(folder, path)
-		if isFolder {
-			path += "/"
+		if name == "" || name == "." || name == ".." {
+			path = strings.TrimSuffix(path, "/") + "/"
 		}
 	}
 	if !strings.HasPrefix(path, "/") {

@@ -21,18 +21,22 @@ import (
 // Status is the phase of a transfer.
 type Status string
 
-// A transfer has ended if it is Completed, Failed or Canceled.
+// The phases of a transfer.
 const (
 	Idle      Status = "IDLE"      // not started yet; if StartGroup has crashed, Wait fails: repeat StartGroup, or Cancel
 	Queued    Status = "QUEUED"    // waits for its turn, or for its next attempt
 	Running   Status = "RUNNING"   // moves bytes
 	Paused    Status = "PAUSED"    // by Pause, or by a status in Request.PauseOn
 	Completed Status = "COMPLETED" // look at Transfer.Attention too
-	Failed    Status = "FAILED"    // keeps its bytes for Retry
+	Failed    Status = "FAILED"    // keeps its bytes for Retry, until Acknowledge
 	Canceled  Status = "CANCELED"  // by Cancel
 )
 
+// Ended reports whether the status is Completed, Failed or Canceled.
+func (s Status) Ended() bool { return s == Completed || s == Failed || s == Canceled }
+
 // Transfer is a handle, and the state at one moment. It never changes: Wait, Watch and Manager.Get return newer ones.
+// Its methods work only if a Manager has returned it, and act on the transfer that now has its ID.
 type Transfer struct {
 	ID, Path, Group string            // Path is absolute, or "" for a form; Group is a Group.ID, or ""
 	Labels          map[string]string // those of the request
@@ -138,7 +142,7 @@ func (t *Transfer) Watch(ctx context.Context) iter.Seq2[*Transfer, error] {
 				return
 			}
 			next := t.m.snapshot(state)
-			if client.Terminal(state.GetStatus()) {
+			if next.Status.Ended() {
 				yield(t.m.withGroup(ctx, state, map[string]error{}), next.Err)
 				return
 			}
@@ -192,7 +196,8 @@ func (t *Transfer) MakeCurrent(ctx context.Context) error {
 	return errorOnly(t.m.client.MoveTransfer(ctx, move))
 }
 
-// Acknowledge removes an ended transfer from Manager.Transfers, and frees its ID. Its file stays.
+// Acknowledge removes an ended transfer from Manager.Transfers, and frees its ID. Its file stays,
+// but the partial data of a failed transfer is removed.
 func (t *Transfer) Acknowledge(ctx context.Context) error {
 	return errorOnly(t.m.client.Acknowledge(ctx, t.ID))
 }

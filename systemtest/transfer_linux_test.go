@@ -26,7 +26,10 @@ func wantKind(t *testing.T, what string, err, want error) {
 	if client.CodeOf(err) == "" {
 		t.Errorf("%s: the error %v has no code", what, err)
 	}
-	for _, kind := range []error{fs.ErrExist, fs.ErrNotExist, fs.ErrPermission, godwit.ErrCanceled, godwit.ErrUnknown, godwit.ErrOutdated} {
+	for _, kind := range []error{
+		fs.ErrExist, fs.ErrNotExist, fs.ErrPermission, godwit.ErrCanceled, godwit.ErrUnknown, godwit.ErrOutdated,
+		godwit.ErrConflict, godwit.ErrChecksum, godwit.ErrClosed,
+	} {
 		if got := errors.Is(err, kind); got != errors.Is(want, kind) {
 			t.Errorf("%s: errors.Is(%v, %q) = %v", what, err, kind, got)
 		}
@@ -48,7 +51,7 @@ func TestErrors(t *testing.T) {
 		"400":            {w.get("/status/400", "e"), nil},
 		"existing file":  {w.get("/file", "there"), fs.ErrExist},
 		"missing upload": {godwit.Request{Upload: true, URL: w.url + "/up", Path: w.dir + "/missing"}, fs.ErrNotExist},
-		"wrong checksum": {godwit.Request{URL: w.url + "/file", Path: w.dir + "/f", SHA256: strings.Repeat("AB", 32)}, nil},
+		"wrong checksum": {godwit.Request{URL: w.url + "/file", Path: w.dir + "/f", SHA256: strings.Repeat("AB", 32)}, godwit.ErrChecksum},
 		"no URL":         {godwit.Request{Path: w.dir + "/g"}, nil},
 		"no path":        {godwit.Request{URL: w.url + "/file"}, nil},
 	} {
@@ -70,6 +73,10 @@ func TestErrors(t *testing.T) {
 	wantKind(t, "two sources with one name", err, fs.ErrExist)
 
 	held := must(m.Start(w.ctx, w.get("/held", "held")))
+	_, err = m.Start(w.ctx, w.get("/file", "held"))
+	wantKind(t, "busy destination", err, godwit.ErrConflict)
+	_, err = m.Start(w.ctx, godwit.Request{ID: held.ID, URL: w.url + "/file", Path: w.dir + "/other"})
+	wantKind(t, "ID of another request", err, godwit.ErrConflict)
 	check(t, held.Cancel(w.ctx))
 	_, err = held.Wait(w.ctx)
 	wantKind(t, "canceled", err, godwit.ErrCanceled)
@@ -126,7 +133,7 @@ func TestUploads(t *testing.T) {
 		{godwit.Request{Upload: true, URL: w.url + "/a", Path: path, Header: header}, []string{"PUT yes " + content}},
 		{
 			godwit.Request{Upload: true, URL: w.url + "/b", Header: header, Form: []godwit.Part{{Name: "title", Text: "Dawn"}, {Name: "photo", Path: path}}},
-			[]string{"POST yes ", "Dawn", `name="photo"; filename="photo.jpg"`, content},
+			[]string{"POST yes ", "\"title\"\r\n\r\nDawn", `name="photo"; filename="photo.jpg"`, "Content-Type: application/octet-stream\r\n\r\n" + content},
 		},
 	} {
 		body := must(must(w.run(m, tc.request)).Response(w.ctx))
@@ -199,6 +206,9 @@ func TestCloseEndsAWait(t *testing.T) {
 	if last == nil || !errors.Is(err, http.ErrServerClosed) {
 		t.Errorf("the watch has ended with %+v, %v", last, err)
 	}
+	wantKind(t, "watch", err, godwit.ErrClosed)
+	_, err = m.Get(w.ctx, last.ID)
+	wantKind(t, "later call", err, godwit.ErrClosed)
 }
 
 func TestQueueContinuesFromTheCurrentTransfer(t *testing.T) {

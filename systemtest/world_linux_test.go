@@ -72,10 +72,15 @@ type world struct {
 }
 
 func newWorld(t *testing.T) *world {
+	t.Parallel()
+	return newSerialWorld(t)
+}
+
+// newSerialWorld is for a test beside which no other test may run.
+func newSerialWorld(t *testing.T) *world {
 	if output, err := build(); err != nil {
 		t.Fatalf("building godwit: %v\n%s", err, output)
 	}
-	t.Parallel()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), 2*time.Minute)
 	t.Cleanup(cancel)
 	released, release := context.WithCancel(ctx)

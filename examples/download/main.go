@@ -55,7 +55,7 @@ func attach(ctx context.Context, t *godwit.Transfer) error {
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			fmt.Printf("%s: the server has no such file\n", name)
-		case t.Status == godwit.Completed, t.Status == godwit.Failed, t.Status == godwit.Canceled:
+		case t.Status.Ended():
 			fmt.Println(sample.Result(t))
 		case err != nil:
 			return err // only the watch has ended

@@ -82,7 +82,7 @@ func under(path, folder string) bool { return path == folder || strings.HasPrefi
 // import panics.
 var layers = map[string][]string{
 	"cmd":      {"client", "embedded/handover", "node/...", "internal/...", "storage/disk", "transfer/...", "protos/..."},
-	".":        {"client", "protos/godwit/v1"},
+	".":        {"client", "internal/abspath", "protos/godwit/v1"},
 	"examples": {".", "client"},
 	"client":   {"protos/..."},
 	"embedded": {"client", "node", "node/background", "node/config", "protos/godwit/v1", "transfer/completion", "transfer/errcode", "transfer/request"},

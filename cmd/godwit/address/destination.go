@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"godwit/cmd/godwit/cli"
+	"godwit/internal/abspath"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -61,7 +62,7 @@ func (f Folder) file(dest, name string) string {
 		// A node refuses "..", which scripts use as in "$DIR/../data/". It is allowed here, because
 		// the user typed the path.
 		slash := strings.HasSuffix(dest, "/")
-		dest = join(f.current, dest)
+		dest = abspath.Join(f.current, dest)
 		if slash {
 			dest += "/"
 		}

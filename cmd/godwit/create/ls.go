@@ -14,6 +14,7 @@ import (
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
+	"godwit/internal/abspath"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -192,7 +193,7 @@ func pathURL(arg string) (string, error) {
 	if arg == "" {
 		return "", cli.Usagef("PLACE is empty; the current folder is written as a dot")
 	}
-	path, err := address.Abs(arg)
+	path, err := abspath.Of(arg)
 	if err != nil {
 		return "", cli.Unreadable("the current folder", err)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
+	"godwit/internal/abspath"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -112,7 +113,7 @@ func (l *locator) locateFolder(arg, name string) (operand, error) {
 	case arg == "" || op.isStream():
 		return operand{}, cli.Usagef("%s must be a folder; the current folder is written as a dot", name)
 	}
-	path, err := address.Abs(arg)
+	path, err := abspath.Of(arg)
 	if err != nil {
 		return operand{}, cli.Unreadable("the current folder", err)
 	}
@@ -158,7 +159,7 @@ func sourceURL(source string, local bool) (string, error) {
 	case strings.Contains(source, "://"):
 		return "", cli.Usagef("a source is a path, file:///path or an object such as s3://bucket/key; godwit cp copies from a server")
 	default:
-		abs, err := address.Abs(source)
+		abs, err := abspath.Of(source)
 		if err != nil {
 			return "", &cli.Error{Code: cli.CodeUnreadable, Message: "the current folder cannot be found", Err: err}
 		}

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
+	"godwit/internal/abspath"
 )
 
 // locateExactly is like locate, but converts a path to a URL. Spaces and a final slash are kept.
@@ -40,7 +40,7 @@ func exactPathURL(path string) (string, error) {
 	if !endsInDots(path) {
 		return pathURL(path)
 	}
-	folder, err := address.Abs(path)
+	folder, err := abspath.Of(path)
 	if err == nil {
 		folder, err = filepath.EvalSymlinks(folder + "/.")
 	}

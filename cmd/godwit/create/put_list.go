@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
+	"godwit/internal/abspath"
 	"godwit/internal/manifest"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
@@ -93,7 +93,7 @@ func (c *putCommand) expand(s uploadSource) ([]uploadSource, error) {
 	}
 	var found []uploadSource
 	if strings.Contains("/"+at+"/", "/../") { // WalkDir would shorten the path by its text alone
-		if at, err = address.Abs(at); err != nil {
+		if at, err = abspath.Of(at); err != nil {
 			return nil, cli.Unreadable("the current folder", err)
 		}
 	}

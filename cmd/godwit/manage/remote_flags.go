@@ -11,6 +11,7 @@ import (
 
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
+	"godwit/internal/abspath"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
@@ -128,7 +129,7 @@ func setURL(r *pb.Remote, at string) error {
 		return cli.Usagef("a remote is created from a URL or a local path, not from another remote; write ./ before a path with a colon")
 	}
 	if !strings.Contains(url, "://") {
-		path, err := address.Abs(url)
+		path, err := abspath.Of(url)
 		if err != nil {
 			return cli.Unreadable("URL", err)
 		}

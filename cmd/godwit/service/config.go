@@ -4,8 +4,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
+	"godwit/internal/abspath"
 	"godwit/node/config"
 )
 
@@ -108,7 +108,7 @@ func absoluteRoots(roots []string) ([]string, error) {
 			return nil, config.Errorf("file-root", "is empty; the current folder is written as a dot")
 		}
 		var err error
-		if absolute[i], err = address.Abs(root); err != nil {
+		if absolute[i], err = abspath.Of(root); err != nil {
 			return nil, cli.Unreadable("the current folder", err)
 		}
 	}

@@ -65,7 +65,7 @@ func (r repetition) exists() bool {
 		return false
 	case r.command != "put" && r.form == "list", r.form == "detach" && r.way != byService:
 		return false
-	case r.way == byAPI && (r.form != "one" || (r.command == "put" && r.destination != "http")): // the request is that of cp
+	case r.way.isRequest() && (r.form != "one" || (r.command == "put" && r.destination != "http")): // the request is that of cp
 		return false
 	case slices.Contains(unwatchedWays, r.way) && r.size != routeSizes[0]:
 		return false
@@ -87,7 +87,7 @@ func (c *change) routes(tier speedtest.Tier, shift int) (routes []repetition) {
 	destinations := slices.Concat([]string{"", "http", "webdav"}, fileBackends, bucketBackends)
 	if tier == speedtest.TierLong {
 		for _, destination := range destinations {
-			routes = append(routes, repetitions(backends, destination, foreground, byService, detached, crashed, byAPI)...)
+			routes = append(routes, repetitions(backends, destination, foreground, byService, detached, crashed, byAPI, byPackage)...)
 		}
 		return routes
 	}
@@ -130,10 +130,10 @@ var repeatedCalls = difference{page: "client.md", heading: "Repeated calls"}
 //
 // Only the command knows that it is repeated. A request of the API is refused instead; see [repeatedCalls].
 func (c *change) outcomeOf(r repetition) outcome {
-	if r.way == byAPI && c.unfinished {
+	if r.way.isRequest() && c.unfinished {
 		return outcome{errcode.DestBusy, "nothing"}
 	}
-	recognized := c.copied == c.source && (r.way != byAPI || r.command == "mv")
+	recognized := c.copied == c.source && (!r.way.isRequest() || r.command == "mv")
 	if c.copied == "" || recognized || r.overwrite || r.destination == "http" {
 		return outcome{"", c.source}
 	}
@@ -182,7 +182,7 @@ func (w *routeWorld) repeat(t *testing.T, c *change, r repetition) {
 // send runs the command of a repetition once, and waits for its transfer.
 func (p *trip) send(r repetition, options ...string) (outcome, string) {
 	starts := len(options) == 0
-	if r.way == byAPI {
+	if r.way.isRequest() {
 		request := p.request(routeFile)
 		request.RemoveSource = r.command == "mv"
 		if r.overwrite {

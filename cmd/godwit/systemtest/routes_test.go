@@ -214,8 +214,9 @@ func inAllWays(routes []route) []route {
 	for _, r := range routes {
 		for _, w := range append([]way{byService}, unwatchedWays...) {
 			r.way = w
-			sameRequest := r.way == byAPI && r.command == "get" // as that of cp
-			if r.command != "warm" && !sameRequest && (r.size == routeSizes[0] || r.way == crashed) {
+			sameRequest := r.way.isRequest() && r.command == "get" // as that of cp
+			hasCommand := r.command != "warm" && (r.way != byPackage || r.command != "sync")
+			if hasCommand && !sameRequest && (r.size == routeSizes[0] || r.way == crashed) {
 				routes = append(routes, r)
 			}
 		}
@@ -230,6 +231,9 @@ func inSomeWays(routes []route, tier speedtest.Tier, shift int) []route {
 	for i, w := range sampledWays(tier, shift) {
 		r := commands[(5*shift+3*i)%len(commands)]
 		r.way = w
+		if w == byPackage { // it has no syncs
+			r.command = "cp"
+		}
 		r.size = routeSizes[0]
 		routes = append(routes, r)
 	}

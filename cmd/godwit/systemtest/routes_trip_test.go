@@ -162,7 +162,7 @@ func (p *trip) copy() (outcome, string) {
 	switch {
 	case p.way == byAPI && p.command == "sync":
 		exit, output = p.runSync()
-	case p.way == byAPI:
+	case p.way.isRequest():
 		request := p.request(routeFile)
 		request.IfExists = pb.ExistsPolicy_OVERWRITE
 		exit, output = p.createTransfer(request, true)

@@ -13,6 +13,9 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"godwit"
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/internal/speedtest"
@@ -33,10 +36,15 @@ const (
 	crashed way = "crash"
 	// byAPI is a request to a service, without an id and without the rules of the command.
 	byAPI way = "api"
+	// byPackage is a request of an application that has opened the data folder with package godwit.
+	byPackage way = "package"
 )
 
 // unwatchedWays are the ways in which no command sees the end of the work.
-var unwatchedWays = []way{detached, crashed, byAPI}
+var unwatchedWays = []way{detached, crashed, byAPI, byPackage}
+
+// isRequest reports whether a way has no command.
+func (w way) isRequest() bool { return w == byAPI || w == byPackage }
 
 // sampledWays returns the unwatched ways of one row of the table below the long tier. They start processes or a
 // service, so the default tier has only one; shift varies its choice.
@@ -131,6 +139,9 @@ func (p *trip) request(name string) *pb.Transfer {
 func (p *trip) createTransfer(request *pb.Transfer, start bool) (exit int, output string) {
 	ctx, cancel := context.WithTimeout(p.Context(), hangTime)
 	defer cancel()
+	if p.way == byPackage {
+		return p.startInApplication(ctx, request, start)
+	}
 	c := p.client()
 	t, err := c.Create(ctx, request, start)
 	if err != nil {
@@ -143,6 +154,48 @@ func (p *trip) createTransfer(request *pb.Transfer, start bool) (exit int, outpu
 		p.must(err)
 	}
 	return exitOfStatus(t.GetStatus().String()), cli.CompactJSON(t)
+}
+
+// startInApplication is createTransfer through package godwit. It uses Edit only for what a Request cannot say.
+func (p *trip) startInApplication(ctx context.Context, want *pb.Transfer, start bool) (exit int, output string) {
+	p.Cleanup(func() { killKeeper(p.T, p.data) })
+	m, err := godwit.Open(ctx, p.data, nil)
+	p.must(err)
+	defer m.Close()
+	if !start { // the package starts all its transfers
+		_, err := m.Client().Create(ctx, want, false)
+		p.must(err)
+		return 0, ""
+	}
+	r := godwit.Request{URL: want.GetSource().GetUrl(), Overwrite: want.GetIfExists() == pb.ExistsPolicy_OVERWRITE}
+	r.Path = filepath.Join(p.to, routeFile)
+	if p.backend == "folder" && p.destination != "" {
+		r.Upload = true
+		r.URL = want.GetDestination().GetUrl()
+		r.Path = p.path()
+	}
+	r.Edit = func(t *pb.Transfer) {
+		if !r.Upload && p.destination != "" {
+			t.Destination.Url = want.GetDestination().GetUrl()
+		}
+		t.Source.Headers = want.GetSource().GetHeaders()
+		t.Destination.Headers = want.GetDestination().GetHeaders()
+		t.RemoveSource = want.GetRemoveSource()
+		t.Retries = want.Retries
+		if p.fault.trouble == sendsPage { // as for the other background work in [trip.copy]
+			t.RetryFor = durationpb.New(0)
+		}
+	}
+	t, err := m.Start(ctx, r)
+	if err != nil {
+		return refusalOf(err)
+	}
+	t, err = t.Wait(ctx)
+	p.must(t.Acknowledge(ctx))
+	if err != nil {
+		return refusalOf(err)
+	}
+	return 0, ""
 }
 
 // runSync creates the sync of the trip through the API unless it exists, and waits for a run.

@@ -87,7 +87,7 @@ func Mine(ctx context.Context, m *godwit.Manager) ([]*godwit.Transfer, error) {
 func Finish(ctx context.Context, transfers ...*godwit.Transfer) error {
 	for _, t := range transfers {
 		t, err := t.Wait(ctx)
-		if err != nil && t.Status != godwit.Failed && t.Status != godwit.Canceled {
+		if !t.Status.Ended() {
 			return err // only the wait has ended
 		}
 		fmt.Println(Result(t))

@@ -1,4 +1,5 @@
-package address
+// Package abspath decides which file a relative path names, for the command and for package godwit.
+package abspath
 
 import (
 	"io/fs"
@@ -7,21 +8,21 @@ import (
 	"strings"
 )
 
-// Abs is like [filepath.Abs], but ".." after a symbolic link is the parent of the link's target, as for the
+// Of is like [filepath.Abs], but ".." after a symbolic link is the parent of the link's target, as for the
 // operating system. Other links stay in the path.
-func Abs(path string) (string, error) {
+func Of(path string) (string, error) {
 	if filepath.IsAbs(path) {
-		return join("/", path), nil
+		return Join("/", path), nil
 	}
 	current, err := os.Getwd()
 	if err != nil {
 		return "", err
 	}
-	return join(current, path), nil
+	return Join(current, path), nil
 }
 
-// join follows a path from an absolute folder, or from the root if the path is absolute; see [Abs].
-func join(folder, path string) string {
+// Join follows a path from an absolute folder, or from the root if the path is absolute; see [Of].
+func Join(folder, path string) string {
 	if filepath.IsAbs(path) {
 		folder = "/"
 	}
