@@ -86,6 +86,9 @@ func (s StateStore) OpenRecords() (storage.RecordStore, error) {
 		}
 		return s3.OpenRecords(cfg)
 	}
+	if dataDir := filepath.Dir(s.Dir); dataDir == MachineFolder(filepath.Dir(filepath.Dir(dataDir))) {
+		return recordlog.OpenOwn(s.Dir)
+	}
 	return recordlog.Open(s.Dir)
 }
 

@@ -2,5 +2,5 @@
 
 package recordlog
 
-// networkFileSystem returns "", because this platform has no such check.
-func networkFileSystem(string) string { return "" }
+// FileSystemOf returns the zero value, because this platform has no such check.
+func FileSystemOf(string) FileSystem { return FileSystem{} }

@@ -83,12 +83,17 @@ func realSystem() systemCalls {
 // *[storage.Error]: ErrInvalid if root is not an absolute path, ErrUnsupported on a file system
 // whose locks and renames are known to be unreliable, and ErrCorrupt if the log has no readable
 // header.
-func Open(root string) (*Log, error) {
+func Open(root string) (*Log, error) { return openFolder(root, false) }
+
+// OpenOwn is like [Open] for a folder that no other machine uses, and therefore accepts network file systems.
+func OpenOwn(root string) (*Log, error) { return openFolder(root, true) }
+
+func openFolder(root string, own bool) (*Log, error) {
 	if !filepath.IsAbs(root) {
 		return nil, disk.Invalid("open records", root, "the root must be an absolute path")
 	}
 	l := &Log{root: root, path: filepath.Join(root, logName), sys: realSystem(), minGarbage: minGarbage}
-	if err := l.open(); err != nil {
+	if err := l.open(own); err != nil {
 		if l.lock != nil {
 			_ = l.lock.Close()
 		}
@@ -97,16 +102,17 @@ func Open(root string) (*Log, error) {
 	return l, nil
 }
 
-func (l *Log) open() error {
+func (l *Log) open(own bool) error {
 	if err := os.MkdirAll(l.root, 0o700); err != nil {
 		return err
 	}
-	if name := networkFileSystem(l.root); name != "" {
+	if system := FileSystemOf(l.root); system.Refused() && !own {
 		return &storage.Error{
 			Op:   "lock",
 			Name: l.root,
 			Kind: storage.ErrUnsupported,
-			Err:  errors.New("records cannot be kept on " + name + ", whose locks and renames cannot be relied upon"),
+			Err: errors.New("records cannot be kept on " + system.Name + ", whose locks and renames cannot be relied upon; " +
+				"choose a folder on a local disk, for example with --data-dir"),
 		}
 	}
 	var err error

@@ -84,7 +84,7 @@ the backup. With --replace, those that the replaced store has revoked stay revok
   zstd -d < backup.tar.zst | godwit state import - --state-store 's3://state/new?endpoint=http://127.0.0.1:7070'`,
 		Args: cli.Arguments(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cfg, err := flags.config(a, cmd.Flags())
+			cfg, err := flags.stateConfig(a, cmd)
 			if err != nil {
 				return err
 			}

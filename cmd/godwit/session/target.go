@@ -105,7 +105,7 @@ func (t *Target) Flags() []string {
 // DataFolder is the absolute data folder.
 func (t *Target) DataFolder(lookup func(string) (string, bool)) (string, error) {
 	if t.DataDir == "" {
-		return config.DefaultDataDir(lookup)
+		return node.CommandDataDir(lookup)
 	}
 	return filepath.Abs(t.DataDir)
 }

@@ -1,0 +1,78 @@
+package node
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"godwit/node/config"
+	"godwit/storage/recordlog"
+)
+
+func TestDataDirOfCommands(t *testing.T) {
+	nfs := recordlog.FileSystem{Name: "NFS", POSIX: true}
+	lustre := recordlog.FileSystem{Name: "Lustre", POSIX: true, Coherent: true}
+	for name, c := range map[string]struct {
+		system        recordlog.FileSystem
+		noLocks, used bool
+		want          string
+	}{
+		"local disk":                  {want: "usual"},
+		"local disk in use":           {used: true, want: "usual"},
+		"Lustre in use":               {system: lustre, used: true, want: "usual"},
+		"Lustre":                      {system: lustre, want: "own"},
+		"NFS":                         {system: nfs, want: "own"},
+		"home that has moved to NFS":  {system: nfs, used: true, want: "own"},
+		"NFS without locks":           {system: nfs, noLocks: true, want: "local"},
+		"unknown share without locks": {noLocks: true, want: "local"},
+		"SMB":                         {system: recordlog.FileSystem{Name: "SMB"}, want: "local"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			home := t.TempDir()
+			usual := filepath.Join(home, "share", "godwit")
+			if c.used {
+				createRecords(t, usual)
+			}
+			choice := dataDirChoice{
+				local:        t.TempDir(),
+				fileSystemOf: func(string) recordlog.FileSystem { return c.system },
+				lock: func(*os.File) (bool, error) {
+					if c.noLocks {
+						return false, syscall.ENOLCK
+					}
+					return true, nil
+				},
+			}
+			dir, err := choice.choose(usual)
+			got := map[string]string{usual: "usual", config.MachineFolder(usual): "own"}[dir]
+			if strings.HasPrefix(dir, choice.local) {
+				got = "local"
+			}
+			if got != c.want || err != nil {
+				t.Fatalf("the folder is %s (%v), want the %s one", dir, err, c.want)
+			}
+			if left, _ := os.ReadDir(home); len(left) > 0 && !c.used {
+				t.Errorf("the choice has left %v in the home folder", left)
+			}
+
+			createRecords(t, dir)
+			c.noLocks = !c.noLocks
+			if again, err := choice.choose(usual); again != dir || err != nil {
+				t.Errorf("after a change of the lock service the folder is %s (%v), want %s", again, err, dir)
+			}
+		})
+	}
+}
+
+func createRecords(t *testing.T, dataDir string) {
+	t.Helper()
+	log, err := recordlog.Open(filepath.Join(dataDir, config.StateFolder))
+	if err == nil {
+		err = log.Close()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
