@@ -122,8 +122,8 @@ func modePacket(name string, mode fs.FileMode) packet {
 }
 
 func timePacket(name string, modified time.Time) packet {
-	seconds := uint32(modified.Unix())
-	return newPacket(packetSetstat, name).uint32(attrTimes).uint32(seconds).uint32(seconds)
+	accessed := uint32(time.Now().Unix()) // a scratch disk may purge files that look unused
+	return newPacket(packetSetstat, name).uint32(attrTimes).uint32(accessed).uint32(uint32(modified.Unix()))
 }
 
 func appendString(packet []byte, s string) []byte {
