@@ -103,7 +103,8 @@ func (n *Node) openCaller(settings attach.Settings, secrets attach.Secrets) (*ba
 		objects = s3.Unusable(n.buffers, err)
 	}
 	own := accounts{environments: settings.Stores, findToken: secrets.Token}
-	return n.newResolver(n.access, routes, settings.SSH, settings.Hub, objects, own, n.fileStore.WithUmask(settings.Umask)), nil
+	files := n.fileStore.ForCommand(settings.Umask, settings.View.Group())
+	return n.newResolver(n.access, routes, settings.SSH, settings.Hub, objects, own, files), nil
 }
 
 // openWaitingS3 returns a store whose requests are not sent and fail temporarily, so that a transfer

@@ -12,6 +12,7 @@ import (
 	"github.com/moby/sys/mountinfo"
 
 	"godwit/storage/backend"
+	"godwit/storage/backend/file"
 	"godwit/storage/filemove"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -21,6 +22,7 @@ import (
 type View struct {
 	Mount, Network, User string // the IDs of the namespaces
 	UID                  int
+	Groups               []int             // the primary group comes first
 	Mounts               map[string]string // the device and the folder that each mount point shows
 }
 
@@ -33,6 +35,8 @@ func OwnView() View {
 	}
 	v.Network, _ = os.Readlink("/proc/self/ns/net")
 	v.User, _ = os.Readlink("/proc/self/ns/user")
+	others, _ := os.Getgroups()
+	v.Groups = append([]int{os.Getegid()}, others...)
 	mounts, _ := mountinfo.GetMounts(nil)
 	for _, m := range mounts {
 		v.Mounts[m.Mountpoint] = fmt.Sprint(m.Major, ":", m.Minor, m.Root)
@@ -53,9 +57,36 @@ func (v View) check(node View, places ...place.Place) error {
 			return errcode.Errorf(errcode.Isolated, message, p.Shown(), "user")
 		case local && v.Mount != node.Mount && !v.sharesFiles(node, p):
 			return errcode.Errorf(errcode.Isolated, message, p.Shown(), "mount")
+		case local && v.User == node.User && v.UID == node.UID && v.needsOtherGroup(node, p):
+			return errcode.Errorf(errcode.Isolated, "another godwit process does the work of this data folder, "+
+				"and lacks a group that this command has for %s", p.Shown())
 		}
 	}
 	return nil
+}
+
+// Group returns the group that the files of the process get, or [file.OwnGroup] if this process cannot tell.
+func (v View) Group() int {
+	if user, _ := os.Readlink("/proc/self/ns/user"); len(v.Groups) == 0 || v.User != user {
+		return file.OwnGroup
+	}
+	return v.Groups[0]
+}
+
+// needsOtherGroup reports whether the node lacks the primary group of a command, or another of its groups that
+// owns a local place or a folder above it. A process cannot gain a group that its user was granted after its start.
+func (v View) needsOtherGroup(node View, p place.Place) bool {
+	lacks := func(group int) bool { return !slices.Contains(node.Groups, group) }
+	if node.UID == 0 || !slices.ContainsFunc(v.Groups, lacks) {
+		return false
+	}
+	path, _ := filemove.RealPath(context.Background(), filemove.File{At: backend.At(p.URL())}) // a local place has no error
+	for path = filepath.Clean(path); path != filepath.Dir(path); path = filepath.Dir(path) {
+		if group := groupOf(path); lacks(group) && slices.Contains(v.Groups, group) {
+			return true
+		}
+	}
+	return lacks(v.Groups[0])
 }
 
 // sharesFiles reports whether both views have the same files at a local place and below it.

@@ -64,3 +64,29 @@ func TestPlacesThatAViewShares(t *testing.T) {
 		}
 	}
 }
+
+func TestGroupsThatANodeLacks(t *testing.T) {
+	project := t.TempDir()
+	owning := groupOf(project)
+	for name, tc := range map[string]struct {
+		command, node []int
+		uid           int
+		url           string
+		refused       bool
+	}{
+		"new primary group":            {[]int{4711, 7}, []int{7}, 1000, place.FileURL(project + "/a"), true},
+		"new group of the folder":      {[]int{4711, owning}, []int{4711}, 1000, place.FileURL(project + "/new/a"), true},
+		"new group of other folders":   {[]int{4711, 4712}, []int{4711}, 1000, place.FileURL(project + "/a"), false},
+		"primary group that both have": {[]int{4711, 7}, []int{7, 4711}, 1000, place.FileURL(project + "/a"), false},
+		"fewer groups":                 {[]int{7}, []int{7, owning}, 1000, place.FileURL(project + "/a"), false},
+		"server":                       {[]int{4711}, []int{7}, 1000, "s3://bucket/a", false},
+		"root":                         {[]int{4711}, []int{0}, 0, place.FileURL(project + "/a"), false},
+		"earlier release":              {nil, []int{7}, 1000, place.FileURL(project + "/a"), false},
+	} {
+		command := View{Mount: "m", UID: tc.uid, Groups: tc.command}
+		node := View{Mount: "m", UID: tc.uid, Groups: tc.node}
+		if err := command.check(node, place.Of(tc.url)); (err != nil) != tc.refused {
+			t.Errorf("%s: the error is %v", name, err)
+		}
+	}
+}

@@ -29,7 +29,7 @@ type FileSystem interface {
 	// a different link has the name.
 	PutLink(ctx context.Context, at Location, target, token string, replace bool) error
 	// LinkTo creates a hard link to a file or a symbolic link, and replaces any entry at to, which is
-	// reached through other. Both must be on one file system that supports hard links.
+	// reached through other. Both must be on one file system. Without hard links, the error is ErrUnsupported.
 	LinkTo(ctx context.Context, at Location, other FileSystem, to Location, token string) error
 	// MoveTo is like Rename for a name that is reached through other, and creates its folders. Both must be
 	// on one file system.

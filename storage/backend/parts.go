@@ -134,7 +134,7 @@ type CompleteOptions struct {
 	// write the parts.
 	Check bool
 	// Metadata, Inherited and Header are the same as in BeginOptions. A local file gets the permissions in
-	// Metadata without those that the umask clears and those that a replaced file did not grant.
+	// Metadata without those that the umask or a default ACL clears, and those that a replaced file did not grant.
 	Metadata  content.Metadata
 	Inherited content.Attributes
 	Header    http.Header

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 
+	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
 	"godwit/storage/filemove"
@@ -115,7 +116,14 @@ func (b *backupMaker) backUpAs(ctx context.Context, file string, listed content.
 		if err := b.backup.prepareFolders(ctx, path, x, file, false); err != nil {
 			return err
 		}
-		return x.Local.LinkTo(ctx, x.At(file), b.backup.Local, b.backup.At(path), b.token(path))
+		// Without hard links, as on exFAT, the file is copied. After a rename, a failed transfer would leave DST without it.
+		err := x.Local.LinkTo(ctx, x.At(file), b.backup.Local, b.backup.At(path), b.token(path))
+		if storage.KindOf(err) != storage.ErrUnsupported {
+			return err
+		}
+		if v.Kind == content.Link {
+			return b.backup.Local.PutLink(ctx, b.backup.At(path), v.ETag, b.token(path), true)
+		}
 	}
 	if v.Size < 0 || listed != content.Regular {
 		return errcode.Errorf(errcode.PathInvalid, "a link or a file of unknown size cannot be copied to the backup folder")

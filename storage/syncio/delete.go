@@ -193,7 +193,7 @@ func (d *deleter) delete(ctx context.Context, e *syncs.Entry, item *filework.Ite
 				return err
 			}
 		}
-		if e.Destination.Kind == content.Regular && x.Local == nil { // a server may have taken minutes to copy the file
+		if e.Destination.Kind == content.Regular { // it may have taken minutes to copy the file
 			switch same, err := d.isStill(ctx, e.Path, now); {
 			case err != nil:
 				return err

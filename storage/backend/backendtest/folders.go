@@ -12,11 +12,11 @@ import (
 
 // tree holds paths that are chosen so that their byte order differs both from a locale's order and
 // from the order of a walk that sorts each folder by name.
-var tree = []string{"B", "a-b", "a.b", "a/b", "a/c/d", "a0", "b/a", "empty"}
+var tree = []string{"C", "a-b", "a.b", "a/b", "a/c/d", "a0", "b/a", "empty"}
 
 func (p Place) testLister(t *testing.T) {
 	files := slices.Clone(tree)
-	for _, name := range oddNames {
+	for _, name := range p.oddNames() {
 		files = append(files, "odd/"+name)
 	}
 	slices.Sort(files)
@@ -47,7 +47,7 @@ func (p Place) testLister(t *testing.T) {
 		}
 		break // the backend must remain usable
 	}
-	p.stat(t, "list/B")
+	p.stat(t, "list/C")
 	p.checkPlaces(t)
 	if p.Relay != nil {
 		p.checkCutListings(t, files)
@@ -130,11 +130,14 @@ func (p Place) testRemover(t *testing.T) {
 	p.Files.Put(t, kept, []byte(kept), longAgo)
 	// A backend would wrongly remove these files if it treated a name as a pattern or decoded it
 	// twice.
-	bystanders := []string{"remove/a", "remove/A", "remove/a b"}
+	bystanders := []string{"remove/a", "remove/a b"}
+	if !p.FAT {
+		bystanders = append(bystanders, "remove/A")
+	}
 	for _, name := range bystanders {
 		p.Files.Put(t, name, []byte(name), longAgo)
 	}
-	for _, name := range oddNames {
+	for _, name := range p.oddNames() {
 		name = "remove/" + name
 		p.Files.Put(t, name, []byte(name), longAgo)
 		if err := remover.Remove(t.Context(), p.at(name)); err != nil {

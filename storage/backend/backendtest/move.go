@@ -23,7 +23,7 @@ func (p Place) testRenamer(t *testing.T) {
 	last := "rename/first"
 	p.Files.Put(t, last, []byte("moved"), longAgo)
 	p.Files.Put(t, "rename/to/taken", []byte("kept"), longAgo)
-	for _, name := range oddNames {
+	for _, name := range p.oddNames() {
 		name = "rename/to/" + name
 		must(t, renamer.Rename(t.Context(), p.at(last), p.at(name)))
 		p.expectNoFile(t, last)
@@ -67,7 +67,7 @@ func (p Place) testMover(t *testing.T) {
 func (p Place) testMove(t *testing.T) {
 	t.Run("Changed", func(t *testing.T) {
 		names := []string{"a b%41.csv"}
-		if _, renames := p.Backend.(backend.Renamer); renames {
+		if _, renames := p.Backend.(backend.Renamer); renames && !p.FAT {
 			names = append(names, strings.Repeat("n", 240)) // too long to be set aside
 		}
 		for i, name := range names {

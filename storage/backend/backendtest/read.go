@@ -93,7 +93,7 @@ func (p Place) testRanges(t *testing.T) {
 }
 
 func (p Place) testNames(t *testing.T) {
-	for _, name := range oddNames {
+	for _, name := range p.oddNames() {
 		name = "names/" + name + "/" + name
 		p.Files.Put(t, name, []byte(name), longAgo)
 		if info := p.stat(t, name); info.Size != int64(len(name)) {

@@ -15,6 +15,8 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -40,6 +42,10 @@ type Place struct {
 	NoVersions bool
 	// Commits describes a server that reports no times, and keeps the earlier versions of a file.
 	Commits bool
+	// WindowsNames describes a disk that refuses the characters that Windows reserves.
+	WindowsNames bool
+	// FAT describes a disk that ignores case, and has no status change time that would show a rewrite of equal size and date.
+	FAT bool
 }
 
 // Files reads and writes the files of a Place. Names are relative, with slashes and without escapes.
@@ -116,6 +122,12 @@ var sizes = []int{0, 1, 5000, 256 << 10, 256<<10 + 1, 600_001}
 // oddNames are valid on every server, but have a special meaning in a URL, a shell or a listing.
 var oddNames = []string{
 	"with space", "two  spaces", "100%", "%41", "a+b", "a#b", "a?b=c&d", "a;b", "a:b", "-rf", "a'b\"c", "<a>", "[a]*", "a -> b", "~a", "größe-日本",
+}
+
+func (p Place) oddNames() []string {
+	return slices.DeleteFunc(slices.Clone(oddNames), func(name string) bool {
+		return p.WindowsNames && strings.ContainsAny(name, `"*:<>?`)
+	})
 }
 
 // longAgo is old enough for a modification time to identify a version.

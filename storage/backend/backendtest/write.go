@@ -25,7 +25,7 @@ import (
 func (p Place) testPartWriter(t *testing.T) {
 	ctx := t.Context()
 	store := p.Backend.(backend.PartWriter)
-	for i, name := range oddNames {
+	for i, name := range p.oddNames() {
 		name := "parts/" + name
 		want := noise(6, i)
 		options := backend.CompleteOptions{Token: "put", Size: int64(i), CRC64: crc64nvme.Checksum(want)}
@@ -152,7 +152,7 @@ func (p Place) testStreamWriter(t *testing.T) {
 	for _, size := range sizes {
 		files[fmt.Sprint("stream/new folder/", size)] = noise(8, size)
 	}
-	for _, name := range oddNames {
+	for _, name := range p.oddNames() {
 		files["stream/"+name] = []byte(name)
 	}
 	for name, want := range files {

@@ -23,13 +23,6 @@ const (
 	maxPart       = 1 << 40
 )
 
-// Maximum permissions of results whose source has none, and of the folders that are created for
-// results.
-const (
-	newFileMode   fs.FileMode = 0o664
-	newFolderMode fs.FileMode = 0o775
-)
-
 // Backend is the [backend.FileSystem] of a node. Create one with [New].
 //
 // An instance keeps only its configuration between calls. Every upload is fully described by its
@@ -52,6 +45,8 @@ type Backend struct {
 	// umask is the mask for new files and folders. ownUmask is the umask of the process, which the
 	// operating system applies automatically.
 	umask, ownUmask fs.FileMode
+	// group is the group of new files and folders, or OwnGroup.
+	group int
 	// noXattr makes the store behave as on a file system without extended
 	// attributes; for tests.
 	noXattr bool
@@ -94,6 +89,7 @@ func New(cfg Config) (*Backend, error) {
 		folders:   newFolders(),
 		umask:     mask,
 		ownUmask:  mask,
+		group:     OwnGroup,
 	}, nil
 }
 
@@ -107,17 +103,6 @@ func (o *Backend) Bind(at backend.Location, guard backend.Guard) (backend.Backen
 
 // Site implements [backend.PartWriter].
 func (o *Backend) Site() string { return "" }
-
-// WithUmask returns the same store, but new files and folders get mask instead of the umask of the
-// process.
-func (o *Backend) WithUmask(mask fs.FileMode) *Backend {
-	other := *o
-	other.umask = mask
-	return &other
-}
-
-// withheld returns the bits of mode that the umask of the process clears.
-func (o *Backend) withheld(mode fs.FileMode) fs.FileMode { return mode & o.ownUmask }
 
 // Limits implements [backend.PartWriter].
 func (o *Backend) Limits() backend.Limits {
@@ -177,11 +162,13 @@ func (o *Backend) createUpload(p *objectFolder, id string, size int64) error {
 		return err
 	}
 	defer partial.Close()
+	o.giveGroup(p.Root, id)
 	if 0 <= size && size <= preferredPart {
 		return nil
 	}
 	var journal *os.File
-	if err = errors.Join(reserve(partial, size), o.markDurable(partial, 0)); err == nil {
+	if err = reserve(partial, size); err == nil {
+		o.markDurable(partial, 0)
 		journal, err = p.createFile(journalName(id))
 	}
 	if err != nil {
@@ -225,7 +212,7 @@ func (o *Backend) Sync(ctx context.Context, up backend.Upload) (err error) {
 	}
 	defer partial.Close()
 	if err := o.syncParts(p, partial, up.ID); err != nil {
-		return o.discardParts(p, partial, op, up, err)
+		return o.discardParts(p, op, up, err)
 	}
 	if err := o.syncs.Sync(filepath.Dir(up.Name)); err != nil {
 		return o.fail(op, up.Name, err)
@@ -251,13 +238,14 @@ func (o *Backend) syncParts(p *objectFolder, partial *os.File, id string) error 
 	if err := errors.Join(disk.SyncData(partial), disk.SyncData(journal)); err != nil {
 		return err
 	}
-	return o.markDurable(partial, info.Size())
+	o.markDurable(partial, info.Size())
+	return nil
 }
 
-// discardParts forgets all parts after a failed sync. The system marks pages that it could not
+// discardParts forgets all parts after a failed sync or close. The system marks pages that it could not
 // write as clean, so a second sync would succeed without having written them.
-func (o *Backend) discardParts(p *objectFolder, partial *os.File, op string, up backend.Upload, err error) error {
-	err = errors.Join(err, o.forgetParts(p, partial, up.ID))
+func (o *Backend) discardParts(p *objectFolder, op string, up backend.Upload, err error) error {
+	err = errors.Join(err, o.forgetParts(p, up.ID))
 	return disk.Error(op, up.Name, backend.ErrPartLost, err)
 }
 

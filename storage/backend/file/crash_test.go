@@ -107,6 +107,26 @@ func TestLatePartLeavesNoJournal(t *testing.T) {
 	}
 }
 
+func TestPartIsLostIfItsCloseFails(t *testing.T) {
+	o, err := New(Config{})
+	must(t, err)
+	up, err := o.Begin(t.Context(), storagetest.At(filepath.Join(t.TempDir(), "file")), backend.BeginOptions{Token: "tok", Size: backend.UnknownSize})
+	must(t, err)
+	w, err := o.OpenPart(t.Context(), up, 1, 0, 100)
+	must(t, err)
+	defer w.Discard()
+	_, err = w.ReadFrom(strings.NewReader("the content"))
+	must(t, errors.Join(err, w.Flush(), w.(*partWriter).file.Close())) // the next close fails
+	for range 2 {
+		if _, err := w.Commit(t.Context()); !errors.Is(err, backend.ErrPartLost) {
+			t.Errorf("Commit = %v, want ErrPartLost", err)
+		}
+	}
+	if left, err := o.ListParts(t.Context(), up); err != nil || len(left) > 0 {
+		t.Errorf("ListParts = %v, %v; want no part", left, err)
+	}
+}
+
 // die executes the first steps of Complete.
 func die(t *testing.T, o *Backend, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions, done int) {
 	t.Helper()
@@ -169,12 +189,7 @@ func TestFailedSyncForgetsParts(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.Close()
-	partial, err := p.Open(up.ID)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer partial.Close()
-	if err := o.discardParts(p, partial, "sync", up, errors.New("the disk is dying")); !errors.Is(err, backend.ErrPartLost) {
+	if err := o.discardParts(p, "sync", up, errors.New("the disk is dying")); !errors.Is(err, backend.ErrPartLost) {
 		t.Fatal(err)
 	}
 	if left, err := o.ListParts(t.Context(), up); err != nil || len(left) > 0 {

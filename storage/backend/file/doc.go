@@ -2,7 +2,7 @@
 //
 // A file is written to a
 // partial file beside its destination, with a journal of the completed parts, and is renamed when
-// it is complete and synced. A small object is written in one step and needs no journal.
+// it is complete, synced and closed. A small object is written in one step and needs no journal.
 //
 // An unmounted disk looks like an empty folder. New work therefore records the [Backend.DiskOf] each local
 // end, and the backend of that end refuses every call while that disk is missing. It looks before the call, again

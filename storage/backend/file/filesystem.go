@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"godwit/storage"
@@ -136,6 +137,7 @@ func (o *Backend) PutLink(ctx context.Context, at backend.Location, target, toke
 		if err != nil {
 			return err
 		}
+		o.giveGroup(p.Root, p.base)
 		return o.syncs.Sync(p.path)
 	})
 }
@@ -157,8 +159,7 @@ func (p *objectFolder) replaceWith(token string, create func(partial string) err
 // LinkTo implements [backend.FileSystem].
 func (o *Backend) LinkTo(ctx context.Context, at backend.Location, other backend.FileSystem, to backend.Location, token string) error {
 	const op = "back up"
-	impossible := disk.Invalid(op, to.Name(),
-		"the backup folder must be on the file system of the destination, which must have hard links")
+	impossible := disk.Invalid(op, to.Name(), "the backup folder must be on the file system of the destination")
 	target, ok := other.(*Backend)
 	if !ok {
 		return backend.StoreError(impossible)
@@ -172,10 +173,13 @@ func (o *Backend) LinkTo(ctx context.Context, at backend.Location, other backend
 			err := p.replaceWith(token, func(partial string) error {
 				return os.Link(filepath.Join(from.path, from.base), filepath.Join(p.path, partial))
 			})
-			if _, failed := errors.AsType[*os.LinkError](err); failed && disk.KindOf(err, "") == "" {
+			link, failed := errors.AsType[*os.LinkError](err)
+			switch {
+			case errors.Is(err, syscall.EXDEV):
 				return impossible
-			}
-			if err != nil {
+			case failed && link.Op == "link" && (isUnsupported(err) || errors.Is(err, syscall.EMLINK)):
+				return &storage.Error{Op: op, Name: to.Name(), Kind: storage.ErrUnsupported, Err: err}
+			case err != nil:
 				return err
 			}
 			return o.syncs.Sync(p.path)

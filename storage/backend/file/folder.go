@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"godwit/internal/panics"
+	"godwit/storage/disk"
 )
 
 // folderMaxAge is how long an open folder is shared before its path is opened again from its root.
@@ -31,6 +32,10 @@ type folder struct {
 	opened time.Time
 	// inMemory reports whether the file system has no disk.
 	inMemory func() bool
+	// isView is [disk.IsFUSEView] for the folder.
+	isView func() bool
+	// defaultACL returns the ACL that new entries inherit, or nil.
+	defaultACL func() []byte
 	// The following fields are guarded by folders.mu. The last user closes the folder, unless
 	// uploads in it are expected to continue soon.
 	users   int
@@ -43,6 +48,8 @@ type folder struct {
 func newFolder(root *os.Root) (*folder, error) {
 	f := &folder{Root: root, opened: time.Now()}
 	f.inMemory = sync.OnceValue(func() bool { return isInMemory(f.handle) })
+	f.isView = sync.OnceValue(func() bool { return volumeOf(f.info) == 0 && disk.IsFUSEView(root.Name()) })
+	f.defaultACL = sync.OnceValue(func() []byte { return readDefaultACL(root.Name()) })
 	var err error
 	// Without nonBlock, package os sets and clears that flag, with four system calls.
 	if f.handle, err = root.OpenFile(".", os.O_RDONLY|nonBlock, 0); err == nil {

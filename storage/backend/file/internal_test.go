@@ -131,6 +131,16 @@ func FuzzDecodeJournal(f *testing.F) {
 	})
 }
 
+func FuzzParseACL(f *testing.F) {
+	f.Add([]byte("\x02\x00\x00\x00\x01\x00\x07\x00\xff\xff\xff\xff\x10\x00\xff\x00\xff\xff\xff\xff"))
+	f.Add([]byte("\x02\x00\x00\x00\x01"))
+	f.Fuzz(func(t *testing.T, acl []byte) {
+		if mode, found := parseACL(acl); mode != mode.Perm() || (mode != 0 && !found) {
+			t.Fatalf("parseACL = %v, %v", mode, found)
+		}
+	})
+}
+
 // The names of partial files fit the length limit, are hidden, and differ whenever the base name or
 // the token differs.
 func TestPartialNames(t *testing.T) {

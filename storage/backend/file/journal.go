@@ -95,11 +95,8 @@ func (o *Backend) addEntry(p *objectFolder, partial *os.File, id string, part ba
 	if !os.SameFile(opened, named) {
 		return fs.ErrNotExist
 	}
-	if part.Number == 1 {
-		err = o.setLabel(partial, partAttr, string(encodeEntry(part)))
-		if !errors.Is(err, errors.ErrUnsupported) {
-			return err
-		}
+	if part.Number == 1 && o.setLabel(partial, partAttr, string(encodeEntry(part))) {
+		return nil
 	}
 	return p.appendJournal(id, part, os.O_CREATE)
 }
@@ -148,10 +145,7 @@ func (r *journalState) durableParts() map[int]backend.Part {
 
 // readJournal returns the state of the journal of a partial file.
 func (o *Backend) readJournal(p *objectFolder, partial *os.File, id string) (*journalState, error) {
-	label, err := o.label(partial, partAttr)
-	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
-		return nil, err
-	}
+	label, _ := o.label(partial, partAttr)
 	f, err := p.openFile(journalName(id), os.O_RDONLY, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return &journalState{newer: decodeJournal([]byte(label)), noJournal: true}, nil
@@ -164,10 +158,7 @@ func (o *Backend) readJournal(p *objectFolder, partial *os.File, id string) (*jo
 	if err != nil {
 		return nil, err
 	}
-	edge, moved, err := o.durableSize(partial, len(journal))
-	if err != nil {
-		return nil, err
-	}
+	edge, moved := o.durableSize(partial, len(journal))
 	return &journalState{
 		durable:      decodeJournal(append([]byte(label), journal[:edge]...)),
 		newer:        decodeJournal(journal[edge:]),
@@ -177,14 +168,18 @@ func (o *Backend) readJournal(p *objectFolder, partial *os.File, id string) (*jo
 }
 
 // forgetParts removes all entries: the written parts are not reliable any more.
-func (o *Backend) forgetParts(p *objectFolder, partial *os.File, id string) error {
-	err := errors.Join(o.removeLabel(partial, partAttr), o.removeLabel(partial, syncedAttr))
-	f, openErr := p.openFile(journalName(id), os.O_WRONLY|os.O_TRUNC, 0)
-	if openErr == nil {
-		openErr = f.Close()
+func (o *Backend) forgetParts(p *objectFolder, id string) error {
+	if partial, err := p.openFile(id, os.O_RDONLY, 0); err == nil {
+		o.removeLabel(partial, partAttr)
+		o.removeLabel(partial, syncedAttr)
+		_ = partial.Close()
 	}
-	if errors.Is(openErr, fs.ErrNotExist) {
+	f, err := p.openFile(journalName(id), os.O_WRONLY|os.O_TRUNC, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
 		return err
 	}
-	return errors.Join(err, openErr)
+	return f.Close()
 }

@@ -1,7 +1,6 @@
 package file
 
 import (
-	"errors"
 	"os"
 	"strconv"
 	"strings"
@@ -11,6 +10,8 @@ import (
 // object. partAttr holds the only journal entry of a partial file that has no journal. syncedAttr
 // is for a partial file with a journal: it holds the number of journal bytes that describe durable
 // parts, and the id of the mount during which the rest was written.
+//
+// Labels only save work. File systems refuse them with all kinds of errors, so any error counts as a lack of support.
 const (
 	tokenAttr  = "user.godwit.token"
 	partAttr   = "user.godwit.part"
@@ -19,72 +20,57 @@ const (
 
 // markDurable records how many bytes of the journal describe durable parts. Later writes by this
 // machine are reliable for as long as the file system stays mounted.
-func (o *Backend) markDurable(partial *os.File, durable int64) error {
-	err := o.setLabel(partial, syncedAttr, strconv.FormatInt(durable, 10)+" "+mountOf(partial))
-	if errors.Is(err, errors.ErrUnsupported) {
-		return nil
-	}
-	return err
+func (o *Backend) markDurable(partial *os.File, durable int64) {
+	o.setLabel(partial, syncedAttr, strconv.FormatInt(durable, 10)+" "+mountOf(partial))
 }
 
 // durableSize returns the length of the journal's prefix whose parts need no verification, given
 // the journal's size in bytes. moved reports whether the remaining bytes were written before the
 // current mount of the file system.
-func (o *Backend) durableSize(partial *os.File, size int) (edge int, moved bool, err error) {
-	label, err := o.label(partial, syncedAttr)
-	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
-		return 0, false, err
-	}
+func (o *Backend) durableSize(partial *os.File, size int) (edge int, moved bool) {
+	label, _ := o.label(partial, syncedAttr)
 	durable, mount, _ := strings.Cut(label, " ")
 	here := mountOf(partial)
 	if here != "" && mount == here {
-		return size, false, nil
+		return size, false
 	}
 	edge, _ = strconv.Atoi(durable) // 0 without a label
-	return min(edge, size), here != "", nil
+	return min(edge, size), here != ""
 }
 
 // setToken notes the token of an object, and the size that it is published with.
-func (o *Backend) setToken(f *os.File, token string, size int64) error {
+func (o *Backend) setToken(f *os.File, token string, size int64) (stored bool) {
 	return o.setLabel(f, tokenAttr, token+" "+strconv.FormatInt(size, 10))
 }
 
 // token returns the token of a published file of size bytes, or "" if the file was published with a
-// different size. It returns errors.ErrUnsupported if the file system has no extended attributes.
-func (o *Backend) token(f *os.File, size int64) (string, error) {
-	label, err := o.label(f, tokenAttr)
+// different size.
+func (o *Backend) token(f *os.File, size int64) (token string, supported bool) {
+	label, supported := o.label(f, tokenAttr)
 	token, published, noted := strings.Cut(label, " ") // older versions noted no size
 	if noted && published != strconv.FormatInt(size, 10) {
-		return "", err
+		return "", supported
 	}
-	return token, err
+	return token, supported
 }
 
-// setLabel sets an extended attribute of f. It returns errors.ErrUnsupported if the file system has
-// no extended attributes.
-func (o *Backend) setLabel(f *os.File, attr, value string) error {
-	if o.noXattr {
-		return errors.ErrUnsupported
-	}
-	return setAttr(f, attr, value)
+// setLabel sets an extended attribute of f.
+func (o *Backend) setLabel(f *os.File, attr, value string) (stored bool) {
+	return !o.noXattr && setAttr(f, attr, value) == nil
 }
 
-// label returns an extended attribute of f, or "" if it is not set. It returns
-// errors.ErrUnsupported if the file system has no extended attributes.
-func (o *Backend) label(f *os.File, attr string) (string, error) {
+// label returns an extended attribute of f, or "" if it is not set.
+func (o *Backend) label(f *os.File, attr string) (value string, supported bool) {
 	if o.noXattr {
-		return "", errors.ErrUnsupported
+		return "", false
 	}
-	return getAttr(f, attr)
+	value, err := getAttr(f, attr)
+	return value, err == nil
 }
 
 // removeLabel removes an extended attribute of f, if it is set.
-func (o *Backend) removeLabel(f *os.File, attr string) error {
-	if o.noXattr {
-		return nil
+func (o *Backend) removeLabel(f *os.File, attr string) {
+	if !o.noXattr {
+		removeAttr(f, attr)
 	}
-	if err := removeAttr(f, attr); !errors.Is(err, errors.ErrUnsupported) {
-		return err
-	}
-	return nil
 }

@@ -1,7 +1,6 @@
 package file
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -25,8 +24,8 @@ func TestTokenOfAChangedFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	if _, err := o.label(f, tokenAttr); errors.Is(err, errors.ErrUnsupported) {
-		t.Skip(err)
+	if _, supported := o.label(f, tokenAttr); !supported {
+		t.Skip("the file system has no extended attributes")
 	}
 	want := func(when, token string) {
 		t.Helper()
@@ -39,8 +38,8 @@ func TestTokenOfAChangedFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	want("changed", "")
-	if err := o.setLabel(f, tokenAttr, "older"); err != nil {
-		t.Fatal(err)
+	if !o.setLabel(f, tokenAttr, "older") {
+		t.Fatal("the label was refused")
 	}
 	want("published by an older version", "older")
 }

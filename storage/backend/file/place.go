@@ -169,17 +169,21 @@ func (o *Backend) makeSubfolder(p *objectFolder, mode fs.FileMode) error {
 	return nil
 }
 
-// makeFolder creates a folder with a mode, limited by the umask.
+// makeFolder creates a folder with a mode, limited by the umask or the default ACL.
 func (o *Backend) makeFolder(top *os.Root, path string, mode fs.FileMode) error {
-	mode &^= o.umask
-	if err := top.Mkdir(path, mode); err != nil || o.withheld(mode) == 0 {
+	defaultACL := func() []byte { return readDefaultACL(filepath.Join(top.Name(), filepath.Dir(path))) }
+	mode, complete := o.creationMode(defaultACL, mode)
+	if err := top.Mkdir(path, mode); err != nil {
 		return err
 	}
-	info, err := top.Stat(path) // for an inherited setgid bit
-	if err != nil {
-		return err
+	o.giveGroup(top, path)
+	if complete {
+		return nil
 	}
-	return top.Chmod(path, info.Mode()|mode)
+	if info, err := top.Stat(path); err == nil { // for an inherited setgid bit
+		_ = top.Chmod(path, info.Mode()|mode) // some file systems have no modes
+	}
+	return nil
 }
 
 // makeFolders creates the folders of a path below top, and syncs the parent of each.

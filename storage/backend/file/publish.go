@@ -16,7 +16,7 @@ import (
 // Complete implements [backend.PartWriter].
 //
 // Its steps are ordered so that the process may die between any two, and any process may repeat
-// them. First the partial file is checked, labeled with the token and synced. Then it is renamed to
+// them. First the partial file is checked, labeled with the token, synced and closed. Then it is renamed to
 // the object's name. If the system has no rename that refuses to replace a file, the partial file
 // is hard-linked to that name and then unlinked; while both names exist, they refer to the same
 // file. Finally the folder is synced and the journal is removed.
@@ -77,7 +77,22 @@ type publisher struct {
 func (c *publisher) close() {
 	if c.file != nil {
 		_ = c.file.Close()
+		c.file = nil
 	}
+}
+
+// closeWritten closes the partial file, because NFS and FUSE may report only then that they could not store it.
+//
+// A FUSE mount with a cache begins its upload after the last close, and a rename during that upload makes the time of
+// the file unsteady, so that a move would keep its source (TestFileOnAMountIsNoCopy). There, file becomes a duplicate of
+// the descriptor, and elsewhere nil.
+func (c *publisher) closeWritten() error {
+	written := c.file
+	c.file = nil
+	if c.isView() {
+		c.file = duplicate(written)
+	}
+	return written.Close()
 }
 
 // checkCompleted returns ErrNoUpload unless this upload has already published the object.
@@ -106,9 +121,8 @@ func (c *publisher) isOurs(ctx context.Context) (bool, error) {
 	if c.file, err = c.openFile(c.base, os.O_RDONLY|nonBlock, 0); err != nil {
 		return false, err
 	}
-	token, err := c.o.token(c.file, c.opts.Size)
-	if !errors.Is(err, errors.ErrUnsupported) && (err != nil || token != c.opts.Token) {
-		return false, err
+	if token, supported := c.o.token(c.file, c.opts.Size); supported && token != c.opts.Token {
+		return false, nil
 	}
 	buf, err := c.o.buffers.Get(ctx, backend.StreamBuffer)
 	if err != nil {
@@ -119,8 +133,8 @@ func (c *publisher) isOurs(ctx context.Context) (bool, error) {
 	return sum == (contentSum{c.opts.Size, c.opts.CRC64}), err
 }
 
-// prepare verifies the partial file, gives it the size, times and mode of the object, and syncs
-// it.
+// prepare verifies the partial file, gives it the size, times and mode of the object, syncs and
+// closes it, and opens it again for the steps that follow the rename.
 func (c *publisher) prepare(ctx context.Context, parts []backend.Part) error {
 	partial, err := c.file.Stat()
 	if err != nil {
@@ -153,11 +167,18 @@ func (c *publisher) prepare(ctx context.Context, parts []backend.Part) error {
 	if err := c.trim(partial.Size()); err != nil {
 		return err
 	}
-	if err := errors.Join(c.file.Chmod(c.mode(published)|ownerReadWrite), c.setMetadata()); err != nil {
+	if err := c.chmod(c.limit(c.mode(published)) | ownerReadWrite); err != nil {
 		return c.o.fail(c.op, c.up.Name, err)
 	}
-	if err := c.file.Sync(); err != nil {
-		return c.o.discardParts(c.objectFolder, c.file, c.op, c.up, err)
+	c.setMetadata()
+	if err := errors.Join(c.file.Sync(), c.closeWritten()); err != nil {
+		return c.o.discardParts(c.objectFolder, c.op, c.up, err)
+	}
+	if c.file != nil {
+		return nil
+	}
+	if c.file, err = c.openFile(c.up.ID, os.O_RDONLY, 0); err != nil {
+		return noUpload(c.op, c.up, err)
 	}
 	return nil
 }
@@ -204,39 +225,13 @@ func (c *publisher) trim(size int64) error {
 	return nil
 }
 
-// ownerReadWrite are the permissions that a file needs while its labels are set and removed.
-const ownerReadWrite fs.FileMode = 0o600
-
-// mode returns the mode of the new file. It grants no permissions that the source did not grant,
-// and grants group and others none that a replaced file did not grant.
-func (c *publisher) mode(replaced fs.FileInfo) fs.FileMode {
-	const owner = 0o700
-	mode := newFileMode
-	if c.opts.Metadata.HasMode {
-		mode = fs.FileMode(c.opts.Metadata.Mode).Perm()
+// setMetadata sets the token and times of the finished object, if the file system allows that. It leaves the
+// attribute with the journal entry in place, because that entry is needed until the file is published.
+func (c *publisher) setMetadata() {
+	c.labeled = c.o.setToken(c.file, c.opts.Token, c.opts.Size)
+	if modified := c.opts.Metadata.ModTime; !modified.IsZero() {
+		_ = c.setTimes(c.up.ID, modified) // on a share, the file may belong to another user
 	}
-	if c.opts.ExactMode && c.opts.Metadata.HasMode {
-		return mode
-	}
-	if replaced != nil {
-		mode &= replaced.Mode().Perm() | owner
-	}
-	return mode &^ c.o.umask
-}
-
-// setMetadata sets the token and times of the finished object. It leaves the attribute with the
-// journal entry in place, because that entry is needed until the file is published.
-func (c *publisher) setMetadata() error {
-	err := c.o.setToken(c.file, c.opts.Token, c.opts.Size)
-	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
-		return err
-	}
-	c.labeled = err == nil
-	modified := c.opts.Metadata.ModTime
-	if modified.IsZero() {
-		return nil
-	}
-	return c.setTimes(c.up.ID, modified)
 }
 
 // publish renames the file to the object's name, if the precondition of ctx holds.
@@ -278,7 +273,7 @@ func (c *publisher) replace() error {
 	case err != nil:
 	case info != nil && !info.Mode().IsRegular():
 		return notFile(c.op, c.up.Name)
-	case info != nil && c.isLinked():
+	case info != nil && c.file != nil && c.isLinked(): // the closed file of a Put is always new
 		err = c.remove(c.up.ID)
 	default:
 		err = c.Rename(c.up.ID, c.base)
@@ -308,25 +303,19 @@ func (c *publisher) finish() (backend.Info, error) {
 // seal removes the labels of the upload from the published file, and then the permissions that the
 // owner has only for that purpose.
 func (c *publisher) seal() error {
+	if !c.noJournal {
+		c.o.removeLabel(c.file, syncedAttr)
+	}
+	c.o.removeLabel(c.file, partAttr)
+	lent := ownerReadWrite &^ c.limit(c.mode(nil))
+	if lent == 0 {
+		return nil
+	}
 	info, err := c.file.Stat()
 	if err != nil {
 		return err
 	}
-	mode := info.Mode().Perm()
-	if mode&ownerReadWrite != ownerReadWrite {
-		return nil // an earlier Complete has sealed the file
-	}
-	if !c.noJournal {
-		err = c.o.removeLabel(c.file, syncedAttr)
-	}
-	if err := errors.Join(err, c.o.removeLabel(c.file, partAttr)); err != nil {
-		return err
-	}
-	lent := ownerReadWrite &^ c.mode(nil)
-	if lent == 0 {
-		return nil
-	}
-	return errors.Join(c.file.Chmod(mode&^lent), c.file.Sync())
+	return errors.Join(c.chmod(info.Mode().Perm()&^lent), c.file.Sync())
 }
 
 // syncFolder makes the object's name durable.
@@ -347,13 +336,24 @@ func (c *publisher) describe() (backend.Info, error) {
 	if err != nil {
 		return backend.Info{}, disk.Error(c.op, c.up.Name, storage.ErrUnknown, err)
 	}
-	var info backend.Info
+	return c.result(stat), nil
+}
+
+// token returns the token of the published object.
+func (c *publisher) token(stat fs.FileInfo) string {
 	if c.labeled && stat.Size() == c.opts.Size {
-		info = describeWithToken(stat, c.opts.Token)
-	} else {
-		info = c.o.describe(c.file, stat)
+		return c.opts.Token
 	}
+	if c.file == nil {
+		return ""
+	}
+	token, _ := c.o.token(c.file, stat.Size())
+	return token
+}
+
+func (c *publisher) result(stat fs.FileInfo) backend.Info {
+	info := describeWithToken(stat, c.token(stat))
 	info.CRC64 = c.opts.CRC64
 	info.HasCRC64 = true
-	return info, nil
+	return info
 }

@@ -1,6 +1,7 @@
 package file
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -11,7 +12,7 @@ import (
 )
 
 // Put implements [backend.PartWriter]. The content is written to a partial file, which gets the
-// object's name when it is synced.
+// object's name when it is synced and closed.
 func (o *Backend) Put(ctx context.Context, at backend.Location, content []byte, opts backend.CompleteOptions) (_ backend.Info, err error) {
 	const op = "put"
 	defer o.convert(at.Name(), &err)
@@ -32,51 +33,61 @@ func (o *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 	up := backend.Upload{Name: name, ID: partialName(p.base, opts.Token)}
 	c := &publisher{o: o, objectFolder: p, op: op, up: up, opts: opts}
 	defer c.close()
-	if err := c.put(ctx, content); err != nil {
+	return c.put(ctx, content)
+}
+
+// put publishes the content, unless an earlier Put with this token has already done so.
+func (c *publisher) put(ctx context.Context, content []byte) (backend.Info, error) {
+	// A name that must not be replaced is nearly always free, so it is looked up only after a failure.
+	var failure error
+	if content != nil && !c.opts.Replace {
+		info, err := c.putWhole(ctx, content, nil)
+		if err == nil || storage.KindOf(err) == storage.ErrUnknown {
+			return info, err
+		}
+		failure = err
+		c.labeled = false
+	}
+	existing, err := c.lstat(c.base)
+	switch {
+	case existing == nil && failure != nil:
+		return backend.Info{}, failure
+	case err != nil:
+		return backend.Info{}, c.o.fail(c.op, c.up.Name, err)
+	case existing != nil && !existing.IsDir() && c.opts.TrustServer && !c.opts.Replace:
+		return backend.Info{}, &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrExists}
+	case existing != nil && !existing.Mode().IsRegular():
+		return backend.Info{}, notFile(c.op, c.up.Name)
+	case content != nil && c.opts.Replace:
+		return c.putWhole(ctx, content, existing)
+	}
+	if err := c.confirm(ctx, content != nil); err != nil {
 		return backend.Info{}, err
 	}
 	return c.describe()
 }
 
-// put publishes the content, unless an earlier Put with this token has already done so.
-func (c *publisher) put(ctx context.Context, content []byte) error {
-	existing, err := c.lstat(c.base)
-	switch {
-	case err != nil:
-		return c.o.fail(c.op, c.up.Name, err)
-	case existing != nil && !existing.IsDir() && c.opts.TrustServer && !c.opts.Replace:
-		return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrExists}
-	case existing != nil && !existing.Mode().IsRegular():
-		return notFile(c.op, c.up.Name)
-	case content == nil || (existing != nil && !c.opts.Replace):
-		return c.confirm(ctx, content != nil)
-	}
+// putWhole writes and publishes the content. The argument replaced is nil if the name is free.
+func (c *publisher) putWhole(ctx context.Context, content []byte, replaced fs.FileInfo) (backend.Info, error) {
 	f := &wholeFile{publisher: c, ctx: ctx}
 	var folderErr error
-	f.fail(c.writeWhole(content, c.mode(existing)))
-	if f.err == nil {
+	if err := f.write(content, c.mode(replaced)); err != nil {
+		f.fail(err)
+	} else {
 		folderErr = c.o.syncs.Commit(c.o.syncs.volumeOfFolder(c.folder), c.path, f)
 	}
 	if f.err != nil {
-		c.removeOwnPartial()
-		return f.err
+		c.close()
+		f.removeOwnPartial()
+		return backend.Info{}, f.err
 	}
-	return c.outcome(folderErr)
-}
-
-// removeOwnPartial removes the partial file, unless the name now belongs to the file of a node that
-// has taken over. The next attempt removes a file that stays.
-func (c *publisher) removeOwnPartial() {
-	if c.file == nil {
-		return
+	if folderErr != nil {
+		return backend.Info{}, c.outcome(folderErr)
 	}
-	own, err := c.file.Stat()
-	if err != nil {
-		return
+	if c.file != nil {
+		return c.describe()
 	}
-	if named, err := c.Lstat(c.up.ID); err == nil && os.SameFile(own, named) {
-		_ = c.remove(c.up.ID)
-	}
+	return c.result(f.stat), nil
 }
 
 // confirm succeeds if an earlier Put has published the object.
@@ -97,45 +108,72 @@ type wholeFile struct {
 	*publisher
 	ctx context.Context
 	err error
+	// stat describes the file once it is closed.
+	stat fs.FileInfo
 }
 
 func (f *wholeFile) content() (*os.File, int64) { return f.file, f.opts.Size }
 
-func (f *wholeFile) rename() {
-	if f.err == nil {
-		f.err = f.publish(f.ctx)
-	}
-}
-
+// fail also closes the file.
 func (f *wholeFile) fail(err error) {
+	if f.file != nil && f.stat == nil {
+		stat, statErr := f.file.Stat()
+		err = cmp.Or(err, statErr, f.closeWritten())
+		f.stat = stat
+	}
 	if err != nil {
 		f.err = diskError(f.op, f.up.Name, err)
 	}
 }
 
-// writeWhole writes the partial file.
-func (c *publisher) writeWhole(content []byte, mode fs.FileMode) error {
+func (f *wholeFile) rename() {
+	f.fail(nil) // a file in memory is not synced
+	if f.err == nil {
+		f.err = f.publish(f.ctx)
+	}
+	if f.err != nil || f.file != nil {
+		return
+	}
+	// The rename has changed the version of the file. A program that watches the folder may have taken the file already.
+	if named, err := f.Lstat(f.base); err == nil && isSameFile(f.stat, named) {
+		f.stat = named
+	}
+}
+
+// isSameFile is like [os.SameFile], but allows for file systems on which a rename changes the inode number.
+func isSameFile(before, after fs.FileInfo) bool {
+	return os.SameFile(before, after) || (before.Size() == after.Size() && before.ModTime().Equal(after.ModTime()))
+}
+
+// removeOwnPartial removes the partial file, unless the name now belongs to the file of a node that
+// has taken over. The next attempt removes a file that stays.
+func (f *wholeFile) removeOwnPartial() {
+	if named, err := f.Lstat(f.up.ID); err == nil && os.SameFile(f.stat, named) {
+		_ = f.remove(f.up.ID)
+	}
+}
+
+// write writes the partial file.
+func (f *wholeFile) write(content []byte, mode fs.FileMode) (err error) {
 	const create = os.O_RDWR | os.O_CREATE | os.O_EXCL
-	first := mode | ownerReadWrite
-	file, err := c.openFile(c.up.ID, create, first)
+	first, complete := f.o.creationMode(f.defaultACL, mode)
+	f.file, err = f.openFile(f.up.ID, create, first|ownerReadWrite)
 	if errors.Is(err, fs.ErrExist) { // an attempt before a crash has left it
-		if err := c.remove(c.up.ID); err != nil {
+		if err := f.remove(f.up.ID); err != nil {
 			return err
 		}
-		file, err = c.openFile(c.up.ID, create, first)
+		f.file, err = f.openFile(f.up.ID, create, first|ownerReadWrite)
 	}
 	if err != nil {
 		return err
 	}
-	c.file = file
-	if _, err := file.Write(content); err != nil {
+	f.o.giveGroup(f.Root, f.up.ID)
+	if _, err := f.file.Write(content); err != nil {
 		return err
 	}
-	if err := c.setMetadata(); err != nil {
-		return err
-	}
-	if mode == first && c.o.withheld(mode) == 0 && !c.opts.ExactMode {
+	f.setMetadata()
+	if complete && first&ownerReadWrite == ownerReadWrite && !f.exact() {
 		return nil
 	}
-	return file.Chmod(mode)
+	return f.chmod(f.limit(mode))
 }

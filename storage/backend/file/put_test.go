@@ -117,6 +117,20 @@ func TestPutsShareSyncs(t *testing.T) {
 	}
 }
 
+// A program that watches a folder may take a file before Put has returned.
+func TestPutOfAFileThatIsTakenAtOnce(t *testing.T) {
+	o, err := New(Config{})
+	must(t, err)
+	name := filepath.Join(t.TempDir(), "file")
+	o.syncs.volumeOf = func(fs.FileInfo) volume { return 1 }
+	o.syncs.sync = func(string) error { return os.Remove(name) }
+	content := []byte("the content")
+	opts := backend.CompleteOptions{Token: "tok", Size: int64(len(content)), CRC64: crc64nvme.Checksum(content)}
+	if info, err := o.Put(t.Context(), storagetest.At(name), content, opts); err != nil || info.Size != opts.Size {
+		t.Errorf("Put = %+v, %v", info, err)
+	}
+}
+
 // Without extended attributes, an equal file must not pass for the result of a first attempt.
 func TestFirstPutFindsAnEqualFile(t *testing.T) {
 	o, err := New(Config{})

@@ -145,10 +145,7 @@ func changeTime(info fs.FileInfo) time.Time {
 
 // describe returns the description of a published file.
 func (o *Backend) describe(f *os.File, info fs.FileInfo) backend.Info {
-	token, err := o.token(f, info.Size())
-	if err != nil {
-		token = ""
-	}
+	token, _ := o.token(f, info.Size())
 	return describeWithToken(info, token)
 }
 

@@ -13,8 +13,9 @@ import (
 	"godwit/transfer/place"
 )
 
-func newPlace(t *testing.T) backendtest.Place {
-	folder := t.TempDir()
+func newPlace(t *testing.T) backendtest.Place { return placeIn(t, t.TempDir()) }
+
+func placeIn(t *testing.T, folder string) backendtest.Place {
 	files, err := file.New(file.Config{Roots: []string{folder}, Buffers: backend.NewBufferPool(8 << 20)})
 	if err != nil {
 		t.Fatal(err)

@@ -29,15 +29,25 @@ func (f *folder) openFile(name string, flag int, perm fs.FileMode) (*os.File, er
 	}
 }
 
-// setTimes sets the times of a file of the folder, never through a symbolic link.
-func (f *folder) setTimes(name string, t time.Time) error {
-	stamp := unix.NsecToTimespec(t.UnixNano())
+// setTimes sets the modification time of a file of the folder, never through a symbolic link. The access time is
+// the present, or a scratch disk would purge the file as unused.
+func (f *folder) setTimes(name string, modified time.Time) error {
+	stamps := []unix.Timespec{unix.NsecToTimespec(time.Now().UnixNano()), unix.NsecToTimespec(modified.UnixNano())}
 	for {
-		err := unix.UtimesNanoAt(int(f.handle.Fd()), name, []unix.Timespec{stamp, stamp}, unix.AT_SYMLINK_NOFOLLOW)
+		err := unix.UtimesNanoAt(int(f.handle.Fd()), name, stamps, unix.AT_SYMLINK_NOFOLLOW)
 		if !errors.Is(err, unix.EINTR) {
 			return os.NewSyscallError("utimensat", err)
 		}
 	}
+}
+
+// duplicate returns another descriptor for an open file, or nil.
+func duplicate(f *os.File) *os.File {
+	fd, err := unix.FcntlInt(f.Fd(), unix.F_DUPFD_CLOEXEC, 0)
+	if err != nil {
+		return nil
+	}
+	return os.NewFile(uintptr(fd), f.Name())
 }
 
 // reserve allocates space for size bytes without changing the file's size. If the file system
@@ -56,10 +66,10 @@ func reserve(f *os.File, size int64) error {
 		return nil
 	}
 	err := unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_KEEP_SIZE, 0, size)
-	if errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.ENOSYS) {
-		return nil
+	if errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) || errors.Is(err, unix.EFBIG) {
+		return os.NewSyscallError("fallocate", err)
 	}
-	return os.NewSyscallError("fallocate", err)
+	return nil
 }
 
 // startWriteback asks the system to begin writing a range, so that less is left to write when the
@@ -96,16 +106,7 @@ func isUnsupported(err error) bool {
 }
 
 func setAttr(f *os.File, name, value string) error {
-	return attrError("fsetxattr", unix.Fsetxattr(int(f.Fd()), name, []byte(value), 0))
-}
-
-// attrError returns errors.ErrUnsupported if a file system has no extended attributes. Some
-// user-space file systems, such as rclone mounts, report that as an I/O error.
-func attrError(call string, err error) error {
-	if errors.Is(err, unix.EIO) {
-		return errors.ErrUnsupported
-	}
-	return os.NewSyscallError(call, err)
+	return os.NewSyscallError("fsetxattr", unix.Fsetxattr(int(f.Fd()), name, []byte(value), 0))
 }
 
 // getAttr returns an extended attribute, "" when the file has none of that
@@ -117,18 +118,26 @@ func getAttr(f *os.File, name string) (string, error) {
 	case errors.Is(err, unix.ENODATA), errors.Is(err, unix.ERANGE):
 		return "", nil
 	case err != nil:
-		return "", attrError("fgetxattr", err)
+		return "", os.NewSyscallError("fgetxattr", err)
 	}
 	return string(value[:n]), nil
 }
 
 // removeAttr removes an extended attribute if it is set.
-func removeAttr(f *os.File, name string) error {
-	err := unix.Fremovexattr(int(f.Fd()), name)
-	if errors.Is(err, unix.ENODATA) {
+func removeAttr(f *os.File, name string) { _ = unix.Fremovexattr(int(f.Fd()), name) }
+
+// readDefaultACL returns the default ACL of a folder, or nil if it has none.
+func readDefaultACL(folder string) []byte {
+	const name = "system.posix_acl_default"
+	size, err := unix.Getxattr(folder, name, nil)
+	if err != nil {
 		return nil
 	}
-	return attrError("fremovexattr", err)
+	acl := make([]byte, size)
+	if n, err := unix.Getxattr(folder, name, acl); err != nil || n != size {
+		return nil
+	}
+	return acl
 }
 
 // mountOf returns an id of the mount of f's file system, which is never reused; "" if the system

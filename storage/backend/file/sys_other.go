@@ -18,7 +18,7 @@ func (f *folder) openFile(name string, flag int, perm fs.FileMode) (*os.File, er
 	return f.OpenFile(name, flag, perm)
 }
 
-func (f *folder) setTimes(name string, t time.Time) error { return f.Chtimes(name, t, t) }
+func (f *folder) setTimes(name string, t time.Time) error { return f.Chtimes(name, time.Now(), t) }
 
 // reserve and startWriteback do nothing on this platform; they are optimizations for Linux.
 func reserve(*os.File, int64) error { return nil }
@@ -36,6 +36,8 @@ func renameBetween(from, to *objectFolder, replace bool) error {
 	return os.Rename(filepath.Join(from.path, from.base), filepath.Join(to.path, to.base))
 }
 
+func duplicate(*os.File) *os.File { return nil }
+
 func hasWriter(*os.File) bool { return false }
 
 func isUnsupported(err error) bool { return errors.Is(err, errors.ErrUnsupported) }
@@ -44,7 +46,9 @@ func setAttr(*os.File, string, string) error { return errors.ErrUnsupported }
 
 func getAttr(*os.File, string) (string, error) { return "", errors.ErrUnsupported }
 
-func removeAttr(*os.File, string) error { return errors.ErrUnsupported }
+func removeAttr(*os.File, string) {}
+
+func readDefaultACL(string) []byte { return nil }
 
 func cloneOwnerAndAttrs(*os.File, string, fs.FileInfo) {}
 

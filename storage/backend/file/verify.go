@@ -49,9 +49,7 @@ func (o *Backend) ListParts(ctx context.Context, up backend.Upload) (_ []backend
 	if known.remounted {
 		// Record the current mount in the file. If the file returns to the machine that had it
 		// before, that machine must verify the parts that this machine writes from now on.
-		if err := o.markDurable(f, int64(known.durableBytes)); err != nil {
-			return nil, o.fail(op, up.Name, err)
-		}
+		o.markDurable(f, int64(known.durableBytes))
 	}
 	return parts, nil
 }

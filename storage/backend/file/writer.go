@@ -51,6 +51,8 @@ type partWriter struct {
 	// part is the result once committed.
 	part      backend.Part
 	committed bool
+	// lost is the error of a failed close, after which the part cannot be committed.
+	lost error
 }
 
 // OpenPart implements [backend.PartWriter].
@@ -160,8 +162,8 @@ func (w *partWriter) Bytes() []byte { return nil }
 func (w *partWriter) Commit(ctx context.Context) (_ backend.Part, err error) {
 	const op = "commit part"
 	defer w.o.convert(w.up.Name, &err)
-	if w.committed {
-		return w.part, nil
+	if w.committed || w.lost != nil {
+		return w.part, w.lost
 	}
 	if err := ctx.Err(); err != nil {
 		return backend.Part{}, disk.Error(op, w.up.Name, storage.ErrUnavailable, err)
@@ -175,6 +177,10 @@ func (w *partWriter) Commit(ctx context.Context) (_ backend.Part, err error) {
 	}
 	if w.length >= minWriteback {
 		startWriteback(w.file, w.offset, w.length)
+	}
+	if err := w.file.Close(); err != nil { // NFS and FUSE may report only now that they could not store the bytes
+		w.lost = w.o.discardParts(w.p, op, w.up, err)
+		return backend.Part{}, w.lost
 	}
 	w.part = part
 	w.committed = true

@@ -1,0 +1,5 @@
+//go:build !unix
+
+package attach
+
+func groupOf(string) int { return -1 }
