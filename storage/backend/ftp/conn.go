@@ -16,6 +16,7 @@ import (
 	"godwit/internal/network"
 	"godwit/internal/panics"
 	"godwit/storage/backend/fileserver"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
 
@@ -38,6 +39,8 @@ type conn struct {
 	// differs from home.
 	home string
 	away bool
+	// missedFolder is set if the server has refused the last CWD.
+	missedFolder bool
 	// lost is set when the connection is no longer usable.
 	lost bool
 	// idle is the timer that closes the connection if it stays in the pool for too long.
@@ -187,29 +190,40 @@ var timeArgument = sync.OnceValue(func() *regexp.Regexp { return regexp.MustComp
 // requests, that value stays unknown, and refusal is the most informative of the negative replies.
 // Any other failure is returned in err.
 func (c *conn) stat(name string) (found fileserver.File, refusal, err error) {
-	found = fileserver.UnknownFile
+	found.Size, refusal, err = c.size(name)
+	if err == nil {
+		found.Modified, refusal, err = c.modTime(name, refusal)
+	}
+	return found, refusal, err
+}
+
+// size is the first half of stat.
+func (c *conn) size(name string) (size int64, refusal, err error) {
 	r, err := c.optional("SIZE", name)
 	switch {
 	case err == nil:
-		found.Size = r.size()
+		return r.size(), nil, nil
 	case isRefusal(err):
-		refusal = err
-	default:
-		return found, nil, err
+		return content.UnknownSize, err, nil
 	}
+	return content.UnknownSize, nil, err
+}
+
+// modTime is the second half of stat. It gets the refusal of the first half, or nil.
+func (c *conn) modTime(name string, earlier error) (modified time.Time, refusal, err error) {
 	if timeArgument().MatchString(name) {
 		name = "./" + name
 	}
-	r, err = c.optional("MDTM", name)
+	r, err := c.optional("MDTM", name)
 	switch {
 	case err == nil:
-		found.Modified = r.modified()
+		return r.modified(), earlier, nil
 	case !isRefusal(err):
-		return found, nil, err
-	case refusal == nil, !isUnknownCommand(err):
-		refusal = err
+		return time.Time{}, nil, err
+	case earlier == nil, !isUnknownCommand(err):
+		return time.Time{}, err, nil
 	}
-	return found, refusal, nil
+	return time.Time{}, earlier, nil
 }
 
 func isUnknownCommand(err error) bool {
@@ -247,9 +261,34 @@ func (c *conn) changeFolder(name string) error {
 	if strings.HasPrefix(name, "~") || strings.HasPrefix(name, " ") {
 		name = "./" + name // not a user's home folder, and not trimmed
 	}
+	// Pure-FTPd sleeps longer after each refused CWD in a row, and hangs up after 50, so a series of missing
+	// names would take minutes. TestMissingNamesAreNotEntered shows this.
+	if c.missedFolder {
+		if err := c.checkNotMissing(name); err != nil {
+			return err
+		}
+	}
 	err := c.run("CWD", name)
+	c.missedFolder = isRefusal(err)
 	c.away = c.away || err == nil
 	return err
+}
+
+// checkNotMissing returns a refusal if MLST shows that neither a file nor a folder has a name. Only the text of the
+// reply tells, because servers use the same code for a forbidden command.
+func (c *conn) checkNotMissing(name string) error {
+	if !c.features.offers("MLST") {
+		return nil
+	}
+	_, err := c.optional("MLST", name)
+	r, refused := errors.AsType[*reply](err)
+	if !refused || c.lost {
+		return err
+	}
+	if r.code == codeFileUnavailable && r.mentions("no such file", "not found", "not exist", "file existence") {
+		return err
+	}
+	return nil
 }
 
 // leave returns to the login folder. If that fails, the connection is marked as lost.

@@ -166,8 +166,13 @@ func (l *lister) transfer(ctx context.Context, on *conn, command, argument strin
 	confirmed, err := on.finish(data)
 	// vsftpd reports success with an empty listing for a folder that it cannot read, and Pure-FTPd
 	// reports success for a truncated listing.
-	if err == nil && confirmed.mentions("failed to open directory", "output truncated") {
-		err = errcode.Errorf(errcode.ListFailed, "the server has not listed the whole folder (%v); check the folder's permissions", confirmed)
+	const incomplete = "the server has not listed the whole folder (%v); %s"
+	switch {
+	case err != nil:
+	case confirmed.mentions("failed to open directory"):
+		err = errcode.Errorf(errcode.ListFailed, incomplete, confirmed, "check the folder's permissions")
+	case confirmed.mentions("output truncated"):
+		err = errcode.Errorf(errcode.ListFailed, incomplete, confirmed, "raise the server's limit, which Pure-FTPd calls LimitRecursion")
 	}
 	return lines, err
 }

@@ -1,12 +1,16 @@
 package ftp_test
 
 import (
+	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
 )
 
 // Each command costs a round trip, which is most of the time that a small file takes.
@@ -16,9 +20,9 @@ func TestCommandsOfUpload(t *testing.T) {
 		replace, inPlace bool
 		want             string
 	}{
-		"new":      {want: "NOOP EPSV STOR NOOP SIZE MDTM " + missing + " RNFR RNTO"},
-		"replaced": {replace: true, want: "NOOP EPSV STOR NOOP SIZE MDTM SIZE MDTM RNFR RNTO"},
-		"in place": {inPlace: true, want: "NOOP " + missing + " EPSV STOR NOOP SIZE MDTM"},
+		"new":      {want: "NOOP EPSV STOR NOOP SIZE " + missing + " RNFR RNTO"},
+		"replaced": {replace: true, want: "NOOP EPSV STOR NOOP SIZE SIZE RNFR RNTO"},
+		"in place": {inPlace: true, want: "NOOP " + missing + " EPSV STOR NOOP SIZE"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSite(t)
@@ -50,5 +54,37 @@ func TestCommandsOfUpload(t *testing.T) {
 				t.Errorf("%d connections with\n%s, want one with\n%s", s.Accepted.Load(), got, c.want)
 			}
 		})
+	}
+}
+
+func TestMissingNamesAreNotEntered(t *testing.T) {
+	const files = 4
+	for reply, wantCWD := range map[string]int32{
+		"550 Can't check for file existence": 1,
+		"550 Permission denied":              2 * files,
+		"500 Unknown command":                2 * files,
+	} {
+		s := newSite(t)
+		var entered atomic.Int32
+		s.Refuse = func(command, _ string) string {
+			if command == "CWD" {
+				entered.Add(1)
+			}
+			return map[string]string{"FEAT": "211-Features\r\n SIZE\r\n MLST type*;\r\n211 End", "MLST": reply}[command]
+		}
+		for i := range files {
+			u := s.sending("ftp://"+s.Addr, "new"+strconv.Itoa(i))
+			s.begin(t, u, nil)
+			folder := backend.At(u.URL + "/")
+			folder.Headers = u.Headers
+			for _, err := range s.client.List(t.Context(), folder, backend.ListOptions{}) {
+				if !errcode.IsMissing(err) {
+					t.Errorf("%s: the listing of a missing folder yields %v", reply, err)
+				}
+			}
+		}
+		if got := entered.Load(); got != wantCWD {
+			t.Errorf("%s: CWD was sent %d times, want %d", reply, got, wantCWD)
+		}
 	}
 }

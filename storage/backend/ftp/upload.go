@@ -119,35 +119,48 @@ func (c *uploadConn) storeTimeout() time.Duration {
 // Lookup reports no modification time, because many servers cannot set it.
 func (c *uploadConn) Lookup(name string) (there fileserver.Entry, err error) {
 	err = c.call(func() (err error) {
-		there, err = c.findFile(name)
-		// Only the destination can be a folder, and asking costs a command.
-		if err != nil || name != c.destination || there.Size >= 0 {
-			return err
-		}
-		err = c.conn.changeFolder(name)
-		if isRefusal(err) {
-			return nil
-		}
-		if err == nil {
-			there = fileserver.Entry{Exists: true, Dir: true, File: fileserver.UnknownFile}
-			c.conn.leave()
-		}
+		there, err = c.find(name)
 		return err
 	})
 	return there, err
 }
 
-// findFile queries a file with SIZE, MDTM or NLST, whichever the server allows. Code 550 means either
+// find queries a name with SIZE, MLST, MDTM, NLST or CWD, whichever the server allows. Code 550 means either
 // that there is no such file or that the command is forbidden.
-func (c *uploadConn) findFile(name string) (fileserver.Entry, error) {
-	info, refusal, err := c.conn.stat(name)
+func (c *uploadConn) find(name string) (fileserver.Entry, error) {
+	size, refusal, err := c.conn.size(name)
+	if err != nil || size >= 0 {
+		return fileserver.Entry{Exists: err == nil, File: fileserver.File{Size: size}}, err
+	}
+	switch err := c.conn.checkNotMissing(name); {
+	case codeOf(err) == codeFileUnavailable:
+		return fileserver.Entry{Missing: true}, nil
+	case err != nil:
+		return fileserver.Entry{}, err
+	}
+	there, err := c.findUnsized(name, refusal)
+	// Only the destination can be a folder, and asking costs a command.
+	if err != nil || name != c.destination {
+		return there, err
+	}
+	err = c.conn.changeFolder(name)
+	if isRefusal(err) {
+		return there, nil
+	}
 	if err != nil {
 		return fileserver.Entry{}, err
 	}
-	there := fileserver.Entry{File: fileserver.File{Size: info.Size}}
-	if info.Size >= 0 || !info.Modified.IsZero() {
-		there.Exists = true
-		return there, nil
+	c.conn.leave()
+	return fileserver.Entry{Exists: true, Dir: true, File: fileserver.UnknownFile}, nil
+}
+
+// findUnsized queries a file with MDTM and NLST, after SIZE has met a refusal, which may be nil.
+func (c *uploadConn) findUnsized(name string, refusal error) (fileserver.Entry, error) {
+	there := fileserver.Entry{File: fileserver.UnknownFile}
+	modified, refusal, err := c.conn.modTime(name, refusal)
+	if err != nil || !modified.IsZero() {
+		there.Exists = err == nil
+		return there, err
 	}
 	names, err := c.listNames(name)
 	if err != nil && !isRefusal(err) {
