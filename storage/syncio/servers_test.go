@@ -18,11 +18,13 @@ import (
 
 func TestRealServers(t *testing.T) {
 	speedtest.Long(t)
-	for _, server := range []string{"nginx", "vsftpd", "rclone sftp", "rclone webdav"} {
-		t.Run("from "+server, func(t *testing.T) {
-			t.Parallel()
-			newPair(t, server, "file").copyChangeDelete()
-		})
+	for _, server := range []string{"nginx", "vsftpd", "Pure-FTPd", "rclone sftp", "rclone webdav"} {
+		if server != "Pure-FTPd" { // its user may not read the files of the test
+			t.Run("from "+server, func(t *testing.T) {
+				t.Parallel()
+				newPair(t, server, "file").copyChangeDelete()
+			})
+		}
 		if server != "nginx" {
 			t.Run("to "+server, func(t *testing.T) {
 				t.Parallel()
@@ -32,12 +34,35 @@ func TestRealServers(t *testing.T) {
 	}
 }
 
+func TestLighttpd(t *testing.T) {
+	for _, ends := range [][2]string{{"file", "lighttpd"}, {"lighttpd", "file"}} {
+		t.Run(ends[0]+" to "+ends[1], func(t *testing.T) {
+			p := newPair(t, ends[0], ends[1])
+			p.from.put("a.raw", "x")
+			p.from.put("b.known", "y")
+			p.from.put("gone.raw", "z")
+			p.run("a.raw=new", "b.known=new", "gone.raw=new")
+			p.from.remove("gone.raw")
+			p.run("gone.raw=deleted")
+			p.from.put("a.raw", "w")
+			p.run("a.raw=changed")
+			p.to.expect(p.from.files())
+		})
+	}
+}
+
 // realServer serves a folder with an installed program.
 func realServer(t *testing.T, server, folder string) backend.Location {
 	own := filepath.Join(t.TempDir(), "settings")
 	switch server {
 	case "nginx":
 		return backend.At("http://" + backendtest.Nginx(t, folder) + "/")
+	case "lighttpd":
+		return backend.At("webdav://" + backendtest.Lighttpd(t, folder, ".known") + "/dav/")
+	case "Pure-FTPd":
+		at := backend.At("ftp://" + backendtest.PureFTPd(t, folder) + "/")
+		at.Headers = backendtest.Login("bob", "sesame")
+		return at
 	case "rclone webdav":
 		return backend.At("webdav://" + backendtest.Rclone(t, "webdav", folder) + "/")
 	case "rclone sftp":

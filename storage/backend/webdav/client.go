@@ -95,7 +95,8 @@ func (c *Client) statFile(ctx context.Context, at backend.Location) (info backen
 
 func (c *Client) statOnce(ctx context.Context, at backend.Location) (backend.Info, error) {
 	info, err := backend.StatByHead(ctx, c.openFile, at)
-	if err != nil || info.Size > 0 {
+	versioned := info.ETag != "" || !info.ModTime.IsZero()
+	if err != nil || (info.Size > 0 && versioned) {
 		return info, err
 	}
 	// Some servers respond to HEAD without a size, or with the size of the empty response body.
@@ -104,6 +105,13 @@ func (c *Client) statOnce(ctx context.Context, at backend.Location) (backend.Inf
 		return backend.Info{}, e
 	}
 	info.Size = described.Size
+	// For a file of an unknown type, lighttpd has a validator only in PROPFIND. Without it, no listing would match
+	// the version that a sync has recorded, and each run would send the file again. TestLighttpd in package syncio
+	// shows this.
+	if !versioned {
+		info.ETag = described.ETag
+		info.ModTime = described.ModTime
+	}
 	return info, nil
 }
 

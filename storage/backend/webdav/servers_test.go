@@ -106,6 +106,7 @@ func TestSuite(t *testing.T) {
 	for name, start := range map[string]func(t *testing.T, folder string) string{
 		"in process": func(t *testing.T, folder string) string { return serve(t, folder, noFault) },
 		"Apache":     serveApache,
+		"lighttpd":   func(t *testing.T, folder string) string { return backendtest.Lighttpd(t, folder, "") },
 		"rclone": func(t *testing.T, folder string) string {
 			return backendtest.Rclone(t, "webdav", folder, "--baseurl", "/dav", "--user", "ann", "--pass", "sesame")
 		},
@@ -115,7 +116,7 @@ func TestSuite(t *testing.T) {
 			folder := t.TempDir()
 			relay := backendtest.NewRelay(t, start(t, folder))
 			at := root(relay.Addr)
-			if name == "Apache" {
+			if name == "Apache" || name == "lighttpd" {
 				at.Headers = nil // it asks for no login
 			}
 			backendtest.Run(t, backendtest.Place{
