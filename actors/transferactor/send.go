@@ -151,7 +151,7 @@ func (t *transferActor) upload() upload.Upload {
 	}
 	u.Outgoing.Spooled = u.Outgoing.Spooled || t.state.Spool != "" // its permissions are not those of the source
 	if source := t.state.Gen.Metadata; source.HasMode {            // the source is on another server
-		u.Mode = func() fs.FileMode { return fs.FileMode(source.Mode) }
+		u.Mode = func() fs.FileMode { return fs.FileMode(source.ModeOrZero()) }
 	}
 	pin := &u.Outgoing.SourcePin
 	pin.Modified = cmp.Or(pin.Original, pin.Modified) // the time that the file gets on the server

@@ -311,6 +311,9 @@ type TimeSetter interface {
 type ModeSetter interface {
 	// Describe is like Stat, but also describes a folder.
 	Describe(ctx context.Context, at Location) (Info, error)
+	// CreateFolder is like [FolderCreator.CreateFolders], but a new last folder gets no permissions beyond a mode, as far
+	// as the server allows. An existing folder keeps its mode.
+	CreateFolder(ctx context.Context, at Location, mode fs.FileMode) error
 	// SetMode sets the permissions of a file, or the [FolderBits] of a folder. If the server refuses or ignores
 	// the change, the error is not temporary.
 	SetMode(ctx context.Context, at Location, mode fs.FileMode) error

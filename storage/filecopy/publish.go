@@ -116,7 +116,7 @@ func (to *Target) upload() (*upload.Upload, error) {
 		Network:     to.At.Network,
 		Size:        to.Size,
 		Replace:     to.Replace,
-		Mode:        func() fs.FileMode { return fs.FileMode(to.Metadata.Mode) },
+		Mode:        func() fs.FileMode { return fs.FileMode(to.Metadata.ModeOrZero()) },
 		ExactMode:   to.ExactMode,
 		Connections: 1,
 		Outgoing: request.Outgoing{

@@ -112,10 +112,10 @@ func (x *side) besideObstacles(ctx context.Context, path string, taken bool) str
 // backUpAs copies a file of the destination to a path in the backup folder.
 func (b *backupMaker) backUpAs(ctx context.Context, file string, listed content.Kind, v *content.Version, path string) error {
 	x := b.destination
+	if err := b.backup.prepareFolders(ctx, path, x, file, false); err != nil {
+		return err
+	}
 	if x.Local != nil {
-		if err := b.backup.prepareFolders(ctx, path, x, file, false); err != nil {
-			return err
-		}
 		// Without hard links, as on exFAT, the file is copied. After a rename, a failed transfer would leave DST without it.
 		err := x.Local.LinkTo(ctx, x.At(file), b.backup.Local, b.backup.At(path), b.token(path))
 		if storage.KindOf(err) != storage.ErrUnsupported {

@@ -36,6 +36,8 @@ const (
 	ownerListing = 0o500
 	// ownerAccess also lets the sync change the entries of a folder.
 	ownerAccess = 0o700
+	// othersListing is what the usual umask leaves to group and others. A folder that lacks some of it is private.
+	othersListing = 0o055
 )
 
 // foldersOf yields the folders above a path, each with a final slash, beginning with "" for the root.
@@ -56,15 +58,14 @@ func lastFolderOf(path string) string { return path[:strings.LastIndexByte(path,
 // prepareFolders creates the folders above a path with the modes of those above the path original in
 // model, limited by the umask, so that no file becomes reachable for more users than its original. With
 // exact it also sets the modes of existing folders, and ignores the umask. The owner always gets full
-// access; see [Folders.Finish]. Nothing is done unless exact is set, both ends are local, or the side clones folders.
+// access; see [Folders.Finish]. Nothing is done unless both ends have modes, or the side clones folders.
 func (x *side) prepareFolders(ctx context.Context, path string, model *side, original string, exact bool) error {
 	if x.clonesFolders && x != model {
 		if err := x.cloneFolders(ctx, path, model); err != nil {
 			return err
 		}
 	}
-	bothLocal := x.Local != nil && model.Local != nil
-	if !(bothLocal || exact) || x.prepared.isDone(lastFolderOf(path)) {
+	if !x.hasModes() || !model.hasModes() || x.prepared.isDone(lastFolderOf(path)) {
 		return nil
 	}
 	originals := slices.Collect(foldersOf(original))
@@ -77,14 +78,26 @@ func (x *side) prepareFolders(ctx context.Context, path string, model *side, ori
 	return nil
 }
 
+func (x *side) hasModes() bool {
+	_, onServer := x.Backend.(backend.ModeSetter)
+	return onServer || x.Local != nil
+}
+
 func (x *side) prepareFolder(ctx context.Context, folder string, model *side, original string, exact bool) error {
+	if x.Local != nil && model.Local == nil && !exact {
+		if _, exists := x.localFolderMode(folder); exists { // the server need not be asked
+			return nil
+		}
+	}
 	mode, found, err := model.folderMode(ctx, original)
 	if !found {
 		return err
 	}
-	switch creator, onServer := x.Backend.(backend.FolderCreator); {
-	case x.Local == nil && onServer:
-		err = creator.CreateFolders(ctx, x.At(folder))
+	switch server, onServer := x.Backend.(backend.ModeSetter); {
+	case onServer && !exact && mode&othersListing == othersListing:
+		// The upload creates the folder. Doing so here would cost a round trip for each level of a tree.
+	case onServer:
+		err = server.CreateFolder(ctx, x.At(folder), mode|ownerAccess)
 	case folder == "":
 		err = x.WholeLocal.CreateFolder(ctx, x.At(folder), mode|ownerAccess)
 	default:

@@ -67,6 +67,72 @@ func TestPermsOverSFTP(t *testing.T) {
 	}
 }
 
+func (p *side) mode(name string) fs.FileMode {
+	info, err := os.Stat(filepath.Join(p.folder, name))
+	must(p.T, err)
+	return info.Mode().Perm()
+}
+
+func TestPrivateStaysPrivateOverSFTP(t *testing.T) {
+	for _, ends := range endsWithSFTP {
+		t.Run(ends[0]+" to "+ends[1], func(t *testing.T) {
+			p := newPair(t, ends[0], ends[1])
+			modes := map[string]fs.FileMode{".": 0o755, "home": 0o700, "home/inner": 0o755, "open": 0o755, "open/group": 0o750, "shared": 0o700}
+			for _, name := range []string{"home/inner/f", "open/group/f", "shadow", "shared/f"} {
+				p.from.put(name, "x")
+			}
+			if os.Geteuid() == 0 { // no other user can read the file
+				modes["shadow"] = 0
+			}
+			p.from.chmodAll(modes)
+			must(t, os.MkdirAll(filepath.Join(p.to.folder, "shared"), 0o755))
+			usual := p.to.mode("shared")
+			p.run("home/inner/f=new", "open/group/f=new", "shadow=new", "shared/f=new")
+			for name, want := range map[string]fs.FileMode{
+				"home": 0o700, "open/group": 0o750 & usual, "shadow": 0o600, "home/inner": usual, "open": usual, "shared": usual,
+			} {
+				if got := p.to.mode(name); got != want {
+					t.Errorf("%s has the mode %o, want %o", name, got, want)
+				}
+			}
+		})
+	}
+}
+
+func TestMarkerLeavesTheDestinationPrivate(t *testing.T) {
+	for _, ends := range endsWithSFTP {
+		p := newPair(t, ends[0], ends[1])
+		p.from.put("f", "x")
+		p.plan()
+		must(t, p.Overlap().CheckApart(t.Context(), nil))
+		if got := p.to.mode("."); got != 0o700 {
+			t.Errorf("%s to %s: the destination has the mode %o", ends[0], ends[1], got)
+		}
+	}
+}
+
+func TestOnlyPrivateFoldersCostRequests(t *testing.T) {
+	p := newPair(t, "file", "sftp")
+	p.from.put("open/f", "x")
+	p.from.chmodAll(map[string]fs.FileMode{".": 0o755, "open": 0o755})
+	must(t, os.MkdirAll(filepath.Join(p.to.folder, "open"), 0o755))
+	p.to.sftp.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+		if r.Type == "mkdir" {
+			t.Errorf("the upload has sent %+v", r)
+		}
+		serve()
+		return sftptest.OK
+	})
+	p.run("open/f=new")
+}
+
+func TestRefusedModeOfAFolderFailsNoFile(t *testing.T) {
+	p := newPair(t, "file", "sftp")
+	p.from.put("private/f", "x")
+	p.to.answerChmod(sftptest.Denied)
+	p.run("private/f=new")
+}
+
 func TestPermsFailIfAServerIgnoresOrRefusesThem(t *testing.T) {
 	p := newPair(t, "file", "sftp")
 	p.spec.Perms = true

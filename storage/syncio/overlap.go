@@ -39,12 +39,9 @@ func (o *OverlapCheck) CheckApart(ctx context.Context, guard Guard) error {
 		if x == nil || (x.Local != nil && o.source.Local != nil) || (x == o.archive && o.pathInSource(o.archive) != "") {
 			continue
 		}
-		// The folder is created first, with the owner and mode of its source. Writing the marker would create
-		// it with the default mode.
-		if x.clonesFolders {
-			if err := x.cloneFolders(ctx, "", o.source); err != nil {
-				return err
-			}
+		// The folder is created first, like that of the source. Writing the marker would create it with the default mode.
+		if err := x.prepareFolders(ctx, "", o.source, "", o.rules.Perms && x == o.destination); ifStopsRun(err) != nil {
+			return err
 		}
 		other := o.targetIn(x, "")
 		if x == o.destination {

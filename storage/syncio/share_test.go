@@ -187,7 +187,7 @@ func TestSmallFilesShareConnections(t *testing.T) {
 					t.Errorf("%d connections are not released", open.Load())
 				case c.limit > 0 && reserved.Load() < files:
 					t.Errorf("%d files have shared %d connections", files, reserved.Load())
-				case c.limit == 0 && !c.upload && trips > 2*c.trips: // tiny downloads need one wave after the first file
+				case c.limit == 0 && !c.upload && trips > 2*c.trips+1: // the first file, the mode of its new folder, and one wave
 					t.Errorf("%d round trips", trips)
 				case c.limit == 0 && trips > waves*c.trips+opening:
 					t.Errorf("%d round trips", trips)

@@ -25,6 +25,17 @@ type Metadata struct {
 	User map[string]string
 }
 
+// PrivateMode stands for the mode 000 where 0 means that the mode is unknown.
+const PrivateMode = 0o600
+
+// ModeOrZero returns the permission bits, which are 0 only if they are unknown; see [PrivateMode].
+func (m Metadata) ModeOrZero() uint32 {
+	if m.HasMode && m.Mode == 0 {
+		return PrivateMode
+	}
+	return m.Mode
+}
+
 // WithoutHeaders returns the part of the metadata that a file system can store.
 func (m Metadata) WithoutHeaders() Metadata {
 	return Metadata{ModTime: m.ModTime, Mode: m.Mode, HasMode: m.HasMode}

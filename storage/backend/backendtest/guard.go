@@ -155,6 +155,7 @@ func (p Place) calls(ctx context.Context, name string) []call {
 	}
 	if b, ok := p.Backend.(backend.ModeSetter); ok {
 		add("Describe", backend.Read, func() error { return second(b.Describe(ctx, at)) })
+		add("CreateFolder", backend.Change, func() error { return b.CreateFolder(ctx, p.at(name+".private/"), 0o700) })
 		add("SetMode", backend.Change, func() error { return b.SetMode(ctx, at, 0o640) })
 	}
 	if b, ok := p.Backend.(backend.LinkResolver); ok {

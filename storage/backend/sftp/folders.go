@@ -15,12 +15,17 @@ import (
 
 // createFolders is CreateFolders without the guard.
 func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
+	return c.createWith(ctx, at, caller.makeFolder)
+}
+
+// createWith creates a folder by a function that gets its path. A refusal is no error, because the folder may exist.
+func (c *Client) createWith(ctx context.Context, at backend.Location, create func(r caller, name string) error) error {
 	u, err := url.Parse(at.URL())
 	if err != nil {
 		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
 	}
-	create := func(r caller) error { return r.makeFolder(fileserver.Clean(pathOf(u))) }
-	if err := c.inSession(ctx, c.accountFor(at.Request(), u), create); optional(err) != nil {
+	requests := func(r caller) error { return create(r, fileserver.Clean(pathOf(u))) }
+	if err := c.inSession(ctx, c.accountFor(at.Request(), u), requests); optional(err) != nil {
 		return network.Describe(ctx, err, u.Host)
 	}
 	return nil
@@ -33,8 +38,16 @@ func (s *session) mayLackFolder(err error) bool {
 }
 
 // makeFolder creates a folder and its parents, even on a server that refuses STAT.
-func (r caller) makeFolder(name string) error {
-	mkdir := func() error { return r.do(newPacket(packetMkdir, name).uint32(0)) }
+func (r caller) makeFolder(name string) error { return r.makeFolderWith(name, 0) }
+
+// makeFolderWith is like makeFolder, but asks for a mode for the last folder, unless the mode is 0.
+func (r caller) makeFolderWith(name string, mode fs.FileMode) error {
+	mkdir := func() error {
+		if mode == 0 {
+			return r.do(newPacket(packetMkdir, name).uint32(0))
+		}
+		return r.do(newPacket(packetMkdir, name).uint32(attrPermissions).uint32(uint32(mode.Perm())))
+	}
 	refusal := mkdir()
 	parent := fileserver.Dir(name)
 	if parent == name || !r.mayLackFolder(refusal) {

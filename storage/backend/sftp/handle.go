@@ -97,7 +97,7 @@ func describe(a attributes) (fileserver.File, error) {
 	default:
 		return fileserver.File{}, errcode.Errorf(errcode.Status, "the path is not a regular file")
 	}
-	found := fileserver.File{Size: max(a.size, 0), Mode: a.perm()}
+	found := fileserver.File{Size: max(a.size, 0), Mode: a.reportedMode()}
 	if a.modified > 0 {
 		found.Modified = a.modTime()
 	}

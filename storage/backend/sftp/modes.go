@@ -10,6 +10,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
 
@@ -25,6 +26,19 @@ func (a attributes) copiedMode() fs.FileMode {
 		return a.perm() | fs.ModeSticky
 	}
 	return a.perm()
+}
+
+// reportedMode is like copiedMode, but reports the mode 000 of a file or folder as the owner's access, because 0 means
+// unknown. That keeps a copy private, and usable if the server has merely left the bits empty.
+func (a attributes) reportedMode() fs.FileMode {
+	switch {
+	case !a.hasMode || a.perm() != 0:
+	case a.kind() == modeDir:
+		return modeOwnerAccess
+	case a.kind() == modeRegular:
+		return content.PrivateMode
+	}
+	return a.copiedMode()
 }
 
 // Describe implements [backend.ModeSetter].
@@ -46,6 +60,23 @@ func (c *Client) SetMode(ctx context.Context, at backend.Location, mode fs.FileM
 	return c.Guard.SetMode(ctx, at, func(ctx context.Context, at backend.Location) error {
 		return c.withAttributes(ctx, at, func(r caller, name string, found attributes) error {
 			return r.setMode(name, found, mode)
+		})
+	})
+}
+
+// CreateFolder implements [backend.ModeSetter].
+func (c *Client) CreateFolder(ctx context.Context, at backend.Location, mode fs.FileMode) error {
+	return c.Guard.CreateFolders(ctx, at, func(ctx context.Context, at backend.Location) error {
+		return c.createWith(ctx, at, func(r caller, name string) error {
+			if err := r.makeFolderWith(name, mode); err != nil {
+				return err
+			}
+			// Many servers ignore the mode of a new folder.
+			found, err := r.stat(packetStat, name)
+			if err != nil || found.perm()&^mode == 0 {
+				return err
+			}
+			return r.do(newPacket(packetSetstat, name).uint32(attrPermissions).uint32(found.mode & modeBits &^ uint32(fs.ModePerm&^mode)))
 		})
 	})
 }

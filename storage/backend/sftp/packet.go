@@ -202,6 +202,7 @@ type attributes struct {
 	mode, modified uint32
 	owner, group   uint32
 	hasOwner       bool
+	hasMode        bool
 }
 
 func (a attributes) kind() uint32       { return a.mode & modeType }
@@ -216,7 +217,7 @@ type dirEntry struct {
 
 // info returns the entry as a listing has it.
 func (e dirEntry) info() backend.Info {
-	info := backend.Info{Path: e.name, Size: content.UnknownSize, Mode: e.copiedMode()}
+	info := backend.Info{Path: e.name, Size: content.UnknownSize, Mode: e.reportedMode()}
 	if e.modified > 0 {
 		info.ModTime = e.modTime()
 		info.Precision = time.Second
@@ -285,5 +286,6 @@ func parseAttributes(in *cryptobyte.String) (a attributes, ok bool) {
 	a.size = int64(size)
 	a.hasSize = flags&attrSize != 0
 	a.hasOwner = flags&attrOwner != 0
+	a.hasMode = flags&attrPermissions != 0
 	return a, ok
 }

@@ -14,6 +14,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
 
@@ -258,7 +259,10 @@ func (c *uploadConn) SetAttributes(name string, own, replaced fileserver.Entry) 
 	}
 	mode := own.Mode
 	if mode != 0 && !c.writer.KeepMode {
-		mode = cmp.Or(replaced.Mode, sourceMode(c.upload, own.Mode))
+		mode = sourceMode(c.upload, own.Mode)
+		if replaced.Exists {
+			mode = cmp.Or(replaced.Mode, content.PrivateMode)
+		}
 	}
 	exact := c.upload.ExactMode && c.upload.Mode() != 0
 	if exact {

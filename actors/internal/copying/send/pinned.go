@@ -59,7 +59,7 @@ func (p *Pinned) OpenRange(ctx context.Context, offset, length int64) (io.ReadCl
 		_ = resp.Body.Close()
 		return nil, p.changed()
 	}
-	p.mode.Store(resp.File.Metadata.Mode)
+	p.mode.Store(resp.File.Metadata.ModeOrZero())
 	return pinnedRange{ReadCloser: resp.Body, source: p}, nil
 }
 
