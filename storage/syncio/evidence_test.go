@@ -22,6 +22,7 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
+	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
 
@@ -316,7 +317,7 @@ func TestFileThatBecameAFolderIsBlocked(t *testing.T) {
 }
 
 func TestEmptyFoldersMakeRoomForAFile(t *testing.T) {
-	for _, destination := range []string{"file", "sftp", "ftp"} {
+	for _, destination := range []string{"file", "sftp", "ftp", "webdav"} {
 		t.Run(destination, func(t *testing.T) {
 			t.Parallel()
 			p := newPair(t, "file", destination)
@@ -325,6 +326,7 @@ func TestEmptyFoldersMakeRoomForAFile(t *testing.T) {
 			p.from.put("empty", "x")
 			p.from.put("used", "x")
 			p.spec.Delete = ""
+			p.spec.IfExists = request.IfExistsFail
 			p.run("empty=path.invalid", "used=path.invalid")
 			p.spec.Delete = syncs.DeleteOwn
 			p.run("empty=new", "used=path.invalid")

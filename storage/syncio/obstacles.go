@@ -3,6 +3,7 @@ package syncio
 import (
 	"context"
 	"path"
+	"slices"
 
 	"godwit/storage/backend"
 	"godwit/storage/filetree"
@@ -71,30 +72,44 @@ func (p *preparer) obstacle(ctx context.Context, e *syncs.Entry) error {
 	return nil
 }
 
-// clearsFolder reports whether a copy has failed because of a folder without files, and removes that
-// folder if the sync deletes. No deletion of a file would remove it.
+// clearsFolder reports whether a copy has failed because of a folder without files, and removes that folder if the
+// sync may replace or delete files. A killed run can leave such a folder, and no deletion of a file would remove it.
 func (p *preparer) clearsFolder(ctx context.Context, e *syncs.Entry, err error) bool {
-	if p.rules.Delete == "" || !syncs.IsInTheWay(err) || !p.destination.IsFolder(ctx, e.Path) {
+	mayRemove := p.rules.Delete != "" || p.rules.MayReplace()
+	if !mayRemove || !syncs.IsInTheWay(err) || !p.destination.IsFolder(ctx, e.Path) {
 		return false
 	}
 	p.removeEmptyFolders(ctx, e.Path)
 	return !p.destination.HasFolder(ctx, e.Path)
 }
 
-// removeEmptyFolders removes a folder of the destination, unless a file is in it or below it.
+// removeEmptyFolders removes a folder of the destination, unless a file is in it or below it. A sync that deletes
+// also removes the partial files there, which no listing shows. The copy reports a folder that stays.
 func (p *preparer) removeEmptyFolders(ctx context.Context, folder string) {
 	x := p.destination
-	var subfolders []string
-	for info, err := range x.Lister.List(ctx, x.At(folder+"/"), backend.ListOptions{}) {
+	var partials []string
+	opts := backend.ListOptions{Recursive: true, Folders: true, Probes: true}
+	opts.Temporary = func(name string) {
+		if p.rules.Delete != "" && path.Ext(name) != ".godwit-old" { // that is a file whose replacement was interrupted
+			partials = append(partials, path.Join(folder, name))
+		}
+	}
+	folders := []string{folder}
+	for info, err := range x.Lister.List(ctx, x.At(folder+"/"), opts) {
 		if err != nil || !info.Dir {
 			return
 		}
-		subfolders = append(subfolders, path.Join(folder, info.Path))
+		folders = append(folders, path.Join(folder, info.Path))
 	}
-	for _, below := range subfolders {
-		p.removeEmptyFolders(ctx, below)
+	remover, removes := x.Backend.(backend.Remover)
+	for _, partial := range partials {
+		if removes && p.guard.check(ctx) == nil {
+			_ = remover.Remove(ctx, x.At(partial))
+		}
 	}
-	if p.guard.check(ctx) == nil {
-		_ = p.removeIfEmpty(ctx, folder, nil) // the copy reports a folder that stays
+	for _, empty := range slices.Backward(folders) {
+		if p.guard.check(ctx) == nil {
+			_ = p.removeIfEmpty(ctx, empty, nil)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package syncio_test
 
 import (
+	"cmp"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/syncio"
+	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
 
@@ -103,5 +105,45 @@ func TestEarlierBackupIsNoObstacle(t *testing.T) {
 		backup.put("b/f", "5")
 		p.run("a/changed=changed", "a/deleted=deleted", "b=deleted")
 		backup.expect(map[string]string{"a~folder/changed": "1", "a~folder/deleted": "2", "b~file": "3", "a": "4", "b/f": "5"})
+	}
+}
+
+func TestLeftoversOfAKilledRunAreNoObstacle(t *testing.T) {
+	const partial = "d/sub/.f.abc.godwit-part"
+	for _, destination := range []string{"file", "sftp", "ftp", "webdav"} {
+		for name, c := range map[string]struct {
+			delete   syncs.DeleteMode
+			ifExists request.IfExists
+			folder   string
+			file     string
+			blocked  bool
+		}{
+			"empty folders":           {},
+			"a partial file":          {delete: syncs.DeleteOwn, file: partial},
+			"a probe":                 {delete: syncs.DeleteOwn, folder: "d/sub/.godwit-probe-listed"},
+			"nothing may be replaced": {ifExists: request.IfExistsFail, blocked: true},
+			"nothing may be deleted":  {file: partial, blocked: true},
+			"a file that was aside":   {delete: syncs.DeleteOwn, file: "d/sub/.f.abc.godwit-old", blocked: true},
+			"a file of somebody else": {delete: syncs.DeleteOwn, file: "d/sub/.f", blocked: true},
+		} {
+			t.Run(destination+"/"+name, func(t *testing.T) {
+				p := newPair(t, "file", destination)
+				p.spec.Delete = c.delete
+				p.spec.IfExists = c.ifExists
+				p.from.put("d", "x")
+				must(t, os.MkdirAll(filepath.Join(p.to.folder, cmp.Or(c.folder, "d/sub/deep")), 0o700))
+				if c.file != "" {
+					p.to.put(c.file, "y")
+				}
+				if c.blocked {
+					before := p.to.files()
+					p.run("d=path.invalid")
+					p.to.expect(before)
+					return
+				}
+				p.run("d=new")
+				p.to.expect(map[string]string{"d": "x"})
+			})
+		}
 	}
 }
