@@ -110,7 +110,8 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 		})
 		opened = s.SourceOpened() // a request counts only until it is refused
 		earlier = min(earlier, s.Outages)
-		if e := batch.Outage(s); e != nil && !errcode.Retry(e.Code.Class(), s.Outages-earlier, spec.Retries) {
+		e := batch.Outage(s)
+		if e != nil && (syncer.AwaitsRoom(e) || !errcode.Retry(e.Code.Class(), s.Outages-earlier, spec.Retries)) {
 			outage = e
 			stopWatching()
 		} else if s.Overdue && s.Err != nil { // the run waits in its place, so that it has the attention and the deadline

@@ -171,15 +171,16 @@ func dropLongScopes(b *recordpb.Sync) {
 
 // batchSpec returns the settings for the batch that works on a page.
 func (w *worker) batchSpec(ctx context.Context, pass *syncs.Pass, page syncs.PageRef) (syncs.Spec, *errcode.Error) {
-	if pass.Spec.LongList.Name == "" {
-		return *pass.Spec, nil
+	spec := pass.StepSpec()
+	if spec.LongList.Name == "" {
+		return spec, nil
 	}
 	var entries []syncs.Entry
 	failure := w.cfg.UsePages(ctx, func() (err error) {
 		entries, err = w.pages.Get(ctx, page)
 		return err
 	})
-	return *pass.Spec.ForPage(entries, pass.Rules()), failure
+	return *spec.ForPage(entries, pass.Rules()), failure
 }
 
 // readList completes the settings in a state that the owner has shown. It leaves out the paths of runs, which the

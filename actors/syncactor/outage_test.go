@@ -2,6 +2,10 @@ package syncactor_test
 
 import (
 	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -50,6 +54,61 @@ func TestFullDestinationEndsTheRunAfterTheRetries(t *testing.T) {
 			}
 			bucket.fake.SetFaults(nil)
 			f.runSync(sys, syncs.StatusSucceeded)
+		})
+	}
+}
+
+func TestDeletionsMakeRoomOnAFullDestination(t *testing.T) {
+	speedtest.Slow(t)
+	t.Parallel()
+	for name, c := range map[string]struct {
+		size                  int
+		ignoreErrors, renamed bool
+		want                  syncs.Status
+	}{
+		"a small file":          {10, true, true, syncs.StatusSucceeded},
+		"a large file":          {syncs.LargeFile + 1, true, true, syncs.StatusSucceeded},
+		"errors stop deletions": {10, false, true, syncs.StatusFailed},
+		"nothing to delete":     {10, true, false, syncs.StatusFailed},
+	} {
+		systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
+			f := newBatchFixture(b, 0)
+			f.write(f.from, "old", 1, 10)
+			bucket := bucketPlace{b.T, s3test.NewServer(), "bucket-to/", &sourceFaults{}}
+			l := &life{}
+			l.steps.Store(1 << 60)
+			store := bucket.backend(l)
+			f.backends.Register(func(backend.Location, backend.Guard) (backend.Backend, error) { return store, nil }, "s3")
+			template := request.Spec{Source: f.settings.Template.Source, Destination: place.EndAt(bucket.url()), Retries: 2}
+			spec := syncs.Spec{Name: "s", Template: template, Delete: syncs.DeleteOwn}
+			spec.IgnoreErrors = c.ignoreErrors
+			var invalid *errcode.Error
+			if f.settings, invalid = syncs.Normalize(spec); invalid != nil {
+				b.Fatalf("Normalize of the sync to the bucket: %v", invalid)
+			}
+			sys := b.Node()
+			f.runSync(sys, syncs.StatusSucceeded)
+
+			var hasRoom atomic.Bool
+			bucket.fake.SetFaults(func(c s3test.Call) s3test.Fault {
+				if strings.HasPrefix(c.Op, "Delete") && strings.HasSuffix(c.Name, "old000") {
+					hasRoom.Store(true)
+				}
+				if !hasRoom.Load() && (c.Op == "PutObject" || c.Op == "CreateMultipartUpload") {
+					return s3test.Fault{Status: http.StatusInsufficientStorage, Code: "XMinioStorageFull"}
+				}
+				return s3test.Fault{}
+			})
+			f.write(f.from, "new", 1, c.size)
+			if c.renamed {
+				if err := os.Remove(filepath.Join(f.from, "old000")); err != nil {
+					b.Fatal(err)
+				}
+			}
+			run := f.runSync(sys, c.want)
+			if c.want == syncs.StatusFailed && (run.Err.Code != errcode.StoreFull || hasRoom.Load()) {
+				b.Errorf("%s: the run has failed with %v, and has deleted: %t", name, run.Err, hasRoom.Load())
+			}
 		})
 	}
 }

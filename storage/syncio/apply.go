@@ -6,6 +6,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
+	"godwit/storage/filework"
 	"godwit/transfer/content"
 	"godwit/transfer/syncs"
 )
@@ -101,7 +102,11 @@ func (a *applier) try(ctx context.Context, e *syncs.Entry, do step) error {
 		shared = a.attempt.item.Share(ctx, e)
 	}
 	if err := a.copier.keepingAttributes(shared, e, func() error { return do(a, shared, e) }); err != nil {
-		return err
+		blocked := a.rules.AwaitingRoom(backend.AsError(err))
+		if blocked == nil || filework.IsStop(err) {
+			return err
+		}
+		e.Fail(blocked)
 	}
 	a.attempt.item.Disconnect()
 	if copies && e.Action == syncs.NoAction && e.Outcome != syncs.Failed {

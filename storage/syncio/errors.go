@@ -23,8 +23,15 @@ func (s *Syncer) explainRefusal(e *errcode.Error) *errcode.Error {
 // ConcernsRun reports whether the error with which a large file has failed, after all its retries,
 // would fail every other file too.
 func (s *Syncer) ConcernsRun(ctx context.Context, err *errcode.Error) bool {
+	if s.AwaitsRoom(err) {
+		return false
+	}
 	if err.Code == errcode.StoreDenied && err.Err == nil { // a record does not keep the cause
 		return s.pool.IsOutage(ctx)
 	}
 	return filetree.ConcernsAll(err) || (err.Code.Class() == errcode.Transient && s.pool.IsOutage(ctx))
 }
+
+// AwaitsRoom reports whether a file that meets an error is left until the run has deleted; see
+// [godwit/transfer/syncs.Rules.AwaitingRoom].
+func (s *Syncer) AwaitsRoom(err *errcode.Error) bool { return s.rules.AwaitingRoom(err) != nil }

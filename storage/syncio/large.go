@@ -1,6 +1,7 @@
 package syncio
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -154,7 +155,7 @@ func (s *Syncer) FinishFailed(ctx context.Context, e *syncs.Entry, cause *errcod
 			return a.reader.sourceFailed(ctx, e, cause)
 		})
 	}
-	e.Fail(s.explainFailure(cause))
+	e.Fail(cmp.Or(s.rules.AwaitingRoom(cause), s.explainFailure(cause)))
 	return nil
 }
 

@@ -1,7 +1,6 @@
 package syncs
 
 import (
-	"net/http"
 	"slices"
 
 	"godwit/transfer/errcode"
@@ -38,7 +37,7 @@ func (m *machine) removesAfterFailure() bool {
 	if steps := m.Spec.policy().finalSteps(&m.Spec); slices.Index(steps, run.Step) >= slices.Index(steps, StepRemove) {
 		return false
 	}
-	return run.Err.Code == errcode.StoreFull || run.Err.Status == http.StatusInsufficientStorage
+	return isFull(run.Err)
 }
 
 // removeAfterFailure hands the aborted run to an activity that executes its step StepRemove.

@@ -167,7 +167,7 @@ func (e *Entry) IsInSync() bool {
 // hasOutcome reports whether the run has reached the outcome of the entry. Only a removal may still be pending.
 func (e *Entry) hasOutcome() bool { return e.Action == NoAction || e.IsRemoving() }
 
-// Blocked reports whether the entry has failed because another name of the destination is in its
+// Blocked reports whether the entry has failed because other files of the destination are in its
 // way, such as a folder in place of the file or a name that differs only in case.
 func (e *Entry) Blocked() bool {
 	return e.Action == NoAction && e.Outcome == Failed && e.Err != nil && e.Err.Reason == errcode.InTheWay

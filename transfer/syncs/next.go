@@ -52,6 +52,9 @@ func Next(spec *Spec, run *Run) (step Step, status Status, reason string) {
 		return StepUnblock, "", ""
 	case final != "" && !deleted:
 		return final, "", ""
+	case spec.IgnoreErrors && !deleted && counts.Blocked > 0 && counts.Deletable.Files == 0:
+		// No deletion will make room. In this step, a full destination stops the run, which may then wait for space.
+		return StepUnblock, "", ""
 	case deleted, counts.Deletable.Files == 0:
 		return "", statusOf(run), unstableReason(spec, run)
 	case verdict == Proceed:

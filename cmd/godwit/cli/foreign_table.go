@@ -41,7 +41,8 @@ var flagHints = []flagHint{
 	{"remove-source-files", "sync", "use --remove-source"},
 	{"remove-source-files remove-source", "get put cp", "to remove each source after its copy, use 'godwit mv'"},
 	{"remove-source-files remove-source delete-empty-src-dirs", "mv", "omit it: that is the default"},
-	{"del delete-before delete-during delete-delay delete-after", "sync", "use --delete=all, which deletes every file of DST that SRC lacks"},
+	{"delete-before", "sync", "use --delete=all, which deletes after copying; on a full disk, --ignore-errors lets it make room"},
+	{"del delete-during delete-delay delete-after", "sync", "use --delete=all, which deletes every file of DST that SRC lacks"},
 	{"delete", "get put cp", "to delete every file of DST that SRC lacks, use 'godwit sync --delete=all'"},
 
 	// Folders.
