@@ -188,10 +188,10 @@ func IsPackageDate(t time.Time) bool {
 	return !t.IsZero() && (t.Year() < 1990 || t.Unix() == cargoTime)
 }
 
-// isPlaceholder reports whether a time may be a constant of a packaging tool. Besides those of
+// IsPlaceholder reports whether a time may be a constant of a packaging tool. Besides those of
 // [IsPackageDate], tools choose a midnight in some time zone, such as 2010-01-01 in Bazel or 2020-02-02 in
 // Python wheels. If a real time is mistaken for a placeholder, the only cost is that the file is read.
-func isPlaceholder(t, now time.Time) bool {
+func IsPlaceholder(t, now time.Time) bool {
 	const zoneStep = 15 * time.Minute
 	round := t.Truncate(zoneStep).Equal(t) && t.Before(now.AddDate(-1, 0, 0))
 	return round || IsPackageDate(t)
@@ -209,5 +209,5 @@ func isPlaceholder(t, now time.Time) bool {
 func TimeShowsCopy(a, b *content.Version, now time.Time) bool {
 	timeOnly := content.Version{ModTime: a.ModTime, Seen: now}
 	neverSet := a.Changed.Equal(a.ModTime) && b.Changed.Equal(b.ModTime)
-	return a.SameTime(b) && !isPlaceholder(a.ModTime, now) && timeOnly.Stable(place.Scheme{}) && !neverSet
+	return a.SameTime(b) && !IsPlaceholder(a.ModTime, now) && timeOnly.Stable(place.Scheme{}) && !neverSet
 }

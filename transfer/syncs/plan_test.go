@@ -388,6 +388,30 @@ func TestFileWithAPackageDateIsComparedAgain(t *testing.T) {
 	}
 }
 
+func TestCardWithoutDatesIsComparedAgain(t *testing.T) {
+	now := time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)
+	firstOfFAT := time.Date(1980, 1, 1, 0, 0, 6, 0, time.UTC)
+	newYear := time.Date(2010, 1, 1, 0, 0, 0, 0, time.UTC)
+	shot := now.AddDate(-2, 0, 0)
+	for name, c := range map[string]struct {
+		modified, changed time.Time
+		want              Action
+	}{
+		"a card of 1980":            {firstOfFAT, firstOfFAT, Verify},
+		"a card of 2010":            {newYear, newYear, Verify},
+		"a card with dates":         {shot, shot, NoAction},
+		"a package on a local disk": {firstOfFAT, shot, NoAction},
+	} {
+		rules := Rules{SourceScheme: place.SchemeNamed("file"), Run: 2, Started: now}
+		v := file{"one", c.modified}.version()
+		v.Changed = c.changed
+		last := &Entry{Path: "a", Synced: rules.InSync(v, v), Outcome: New, Run: 1}
+		if e, _ := rules.Decide("a", &v, &v, last); e.Action != c.want {
+			t.Errorf("%s: the action is %d; want %d", name, e.Action, c.want)
+		}
+	}
+}
+
 func TestSourceWithOnlyALinkIsEmpty(t *testing.T) {
 	w := newWorld()
 	w.rules.Delete = DeleteAll
