@@ -162,6 +162,39 @@ func ftp(ctx context.Context, s *stage, folder string) (*site, error) {
 	return &site{folder: folder, url: "ftp://" + addr + "/"}, nil
 }
 
+// pureUser is the user "bob" with the password "sesame", who has a folder as root and writes as nobody.
+const pureUser = "bob:$5$9vDT4KWQ6XAFDYrj$t2uuY/NAjnU/NWFkw5E00OLKsHQTLanokHJD7aSe9W.:65534:65534::%s/./::::::::::::\n"
+
+// pureFTPd serves a folder with Pure-FTPd, which starts only as root. Other users must be able to reach the work folder.
+func pureFTPd(ctx context.Context, s *stage, folder string) (*site, error) {
+	if err := s.programs.require("pure-ftpd", "pure-pw"); err != nil {
+		return nil, err
+	}
+	if os.Geteuid() != 0 {
+		return nil, fmt.Errorf("%w: Pure-FTPd needs root", errSkipped)
+	}
+	users := s.path("pure-users")
+	if err := errors.Join(os.WriteFile(users, fmt.Appendf(nil, pureUser, folder), 0o600), os.Chmod(folder, 0o777)); err != nil {
+		return nil, fmt.Errorf("make what Pure-FTPd needs: %w", err)
+	}
+	if output, err := exec.CommandContext(ctx, s.programs["pure-pw"], "mkdb", users+".pdb", "-f", users).CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("make the users of Pure-FTPd: %w: %s", err, output)
+	}
+	addr, err := freeAddr()
+	if err != nil {
+		return nil, err
+	}
+	argv := []string{
+		s.programs["pure-ftpd"], "--bind", strings.Replace(addr, ":", ",", 1), "--login", "puredb:" + users + ".pdb",
+		"--pidfile", s.path("pure-pid"), "--noanonymous", "--dontresolve", "--syslogfacility", "none",
+	}
+	if err := s.serve(ctx, "pure-ftpd", addr, command{argv: argv}); err != nil {
+		return nil, err
+	}
+	flags := map[string][]string{"godwit": {"-u", "bob:sesame"}, "lftp": {"-u", "bob,sesame"}}
+	return &site{folder: folder, url: "ftp://" + addr + "/", flags: flags}, nil
+}
+
 // apacheConfig has the paths of Debian. It keeps connections open, and has a thread for each.
 const apacheConfig = `LoadModule mpm_event_module /usr/lib/apache2/modules/mod_mpm_event.so
 LoadModule authz_core_module /usr/lib/apache2/modules/mod_authz_core.so

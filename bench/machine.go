@@ -42,6 +42,9 @@ func versionOf(ctx context.Context, name, path string) string {
 	if name == "nginx" || name == "apache2" {
 		args = []string{"-v"}
 	}
+	if name == "pure-ftpd" { // it knows no --version, and is a server without arguments
+		args = []string{"--help"}
+	}
 	output, _ := exec.CommandContext(ctx, path, args...).CombinedOutput() // some exit with an error
 	return versionNumber.FindString(string(output))
 }

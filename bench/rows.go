@@ -271,6 +271,14 @@ func treeRows() []row {
 			gauge: &connections,
 		},
 		{
+			name:  "ftp-upload",
+			title: "Small files to Pure-FTPd",
+			files: manyFiles(500, kib),
+			from:  local,
+			to:    pureFTPd,
+			tools: []tool{godwitSync, lftpUpload},
+		},
+		{
 			name:  "webdav-tree",
 			title: "Many folders from a distant WebDAV server",
 			files: manyFolders(2000),

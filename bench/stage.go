@@ -42,7 +42,8 @@ func newStage(ctx context.Context, o options, log io.Writer) (*stage, error) {
 	if err := errors.Join(os.Chmod(dir, 0o711), makeEmpty(s.files), makeEmpty(s.path("logs"))); err != nil {
 		return s, fmt.Errorf("make the work folder: %w", err)
 	}
-	s.programs = find("curl", "wget2", "aria2c", "rclone", "rsync", "nginx", "apache2", "versitygw", "sftp", "sshd", "vsftpd", "azurite-blob", "fake-gcs-server", "chromium")
+	s.programs = find("curl", "wget2", "aria2c", "rclone", "rsync", "nginx", "apache2", "versitygw", "sftp", "sshd", "vsftpd",
+		"pure-ftpd", "pure-pw", "lftp", "azurite-blob", "fake-gcs-server", "chromium")
 	if s.programs["godwit"], err = godwitBinary(ctx, o, s.dir); err != nil {
 		return s, err
 	}

@@ -14,6 +14,10 @@ var (
 	rsync      = tool{"rsync -rt", []string{"rsync"}, func(p programs, work workload) []string {
 		return work.commandLine(p, "rsync", "-rt", work.from.rsync, work.to.rsync)
 	}}
+	lftpUpload = tool{"lftp mirror -R", []string{"lftp"}, func(p programs, work workload) []string {
+		script := "set cmd:fail-exit yes; set ftp:ssl-allow no; mirror -R " + strconv.Quote(work.from.folder) + " .; quit"
+		return append(work.commandLine(p, "lftp", "--norc", "-e", script), work.to.url)
+	}}
 )
 
 // rcloneSyncWith returns rclone's sync with a number of concurrent transfers.
