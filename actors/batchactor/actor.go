@@ -39,8 +39,8 @@ type batchActor struct {
 	slot *slot
 	// stopLarge has the function that stops each large file, by index.
 	stopLarge map[int]context.CancelFunc
-	// closed means that no further small file may begin, because the batch is about to move.
-	closed atomic.Bool
+	// hold is set while no small file may begin because the batch is about to move. Its channel is closed if it stays.
+	hold atomic.Pointer[chan struct{}]
 }
 
 // tickDue is the message of the timer.
@@ -85,7 +85,11 @@ func (a *batchActor) Receive(ctx actor.Context) {
 			a.Step(ctx)
 		}
 	case *message.AskPins:
-		a.closed.Store(msg.Closed)
+		if msg.Closed {
+			a.hold.CompareAndSwap(nil, new(make(chan struct{})))
+		} else if hold := a.hold.Swap(nil); hold != nil {
+			close(*hold)
+		}
 		// Until the shard closes, new files keep beginning, so there is nothing to wait for.
 		msg.Respond(ctx, msg.Closed && a.slot.copies())
 	case *message.StopAll:

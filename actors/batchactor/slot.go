@@ -26,10 +26,10 @@ type slot struct {
 	read, blocked atomic.Int64
 	// unshared means that each file needs a session of its own, because an SFTP server is not recognized.
 	unshared atomic.Bool
-	// closed is that of the actor. open counts the connections of files, and used is set when a file has closed one.
-	closed *atomic.Bool
-	open   atomic.Int64
-	used   atomic.Bool
+	// hold is that of the actor. open counts the connections of files, and used is set when a file has closed one.
+	hold *atomic.Pointer[chan struct{}]
+	open atomic.Int64
+	used atomic.Bool
 
 	// connections has a token for each connection that may be opened now. allowed is the connection
 	// limit: those tokens plus the open connections.
@@ -68,19 +68,25 @@ func (s *slot) noteUnshared() { s.unshared.Store(true) }
 func (s *slot) connect(ctx context.Context) (release func(), err error) {
 	s.blocked.Add(1)
 	defer s.blocked.Add(-1)
-	select {
-	case <-s.connections:
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
+	for {
+		select {
+		case <-s.connections:
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+		s.open.Add(1) // before the check, so that copies cannot miss a file that begins
+		hold := s.hold.Load()
+		if hold == nil {
+			return s.endFile, nil
+		}
+		s.open.Add(-1)
+		s.disconnect()
+		select {
+		case <-*hold:
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
 	}
-	s.open.Add(1) // before the check, so that copies cannot miss a file that begins
-	if !s.closed.Load() {
-		return s.endFile, nil
-	}
-	s.open.Add(-1)
-	s.disconnect()
-	<-ctx.Done()
-	return nil, context.Cause(ctx)
 }
 
 func (s *slot) endFile() {
@@ -113,7 +119,7 @@ func (s *slot) reduce() bool {
 func (a *batchActor) host() string { return a.state.Spec.Template.Server().Host() }
 
 func (a *batchActor) requestSlot(ctx actor.Context, e batch.RequestSlot) {
-	a.slot = &slot{connections: make(chan struct{}, maxConnections), reduced: make(chan struct{}, 1), closed: &a.closed}
+	a.slot = &slot{connections: make(chan struct{}, maxConnections), reduced: make(chan struct{}, 1), hold: &a.hold}
 	a.slot.usable = min(a.state.MaxConnections(), maxConnections)
 	t := &a.state.Spec.Template
 	ctx.Send(a.cfg.Admission, &admission.Request{

@@ -53,6 +53,8 @@ type shard struct {
 	// departure is the step of a planned move. Until divertedUntil, the move waits for nothing.
 	departure     departure
 	divertedUntil time.Time
+	// deniedSlots has the transfers that were granted a slot while the shard was closed.
+	deniedSlots []string
 	// leaving means that the shard is being released or stopped, and starts nothing new.
 	leaving bool
 	// postponedStop is the request to leave, until it is passed on to the transfers; see
@@ -286,6 +288,7 @@ func (s *shard) activate(ctx actor.Context, t *transferRow, request *message.Hel
 // deliver passes a request to the transfer's actor, starting the actor if necessary.
 func (s *shard) deliver(ctx actor.Context, t *transferRow, msg any, sender *actor.PID) {
 	if _, granted := msg.(*admission.Granted); granted && s.isClosed() { // the next owner requests a slot again
+		s.deniedSlots = append(s.deniedSlots, t.id())
 		s.refuse(ctx, t, msg, sender)
 		return
 	}

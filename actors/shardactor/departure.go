@@ -35,6 +35,8 @@ const (
 type (
 	// depart orders a planned move. The shard responds with pinned.
 	depart struct{}
+	// stay calls off a move, as after an uncordon, and opens the shard again. A shard that has departed ignores it.
+	stay struct{}
 	// pinned tells the registry which records a move waits for. If there are none, the shard may be released.
 	pinned struct {
 		shard int
@@ -53,6 +55,8 @@ func (s *shard) receiveDeparture(ctx actor.Context) bool {
 		s.departure = departingOpen
 		s.askActors(ctx)
 		owner.SendLater(ctx, pinInterval, &pinsDue{})
+	case *stay:
+		s.onStay(ctx)
 	case *pinsDue:
 		s.onPinsDue(ctx)
 	case *message.Pins:
@@ -67,8 +71,27 @@ func (s *shard) receiveDeparture(ctx actor.Context) bool {
 	return true
 }
 
+// isDeparting reports whether a planned move is waiting for the shard.
+func (s *shard) isDeparting() bool {
+	return (s.departure == departingOpen || s.departure == departingClosed) && !s.leaving
+}
+
+func (s *shard) onStay(ctx actor.Context) {
+	if !s.isDeparting() {
+		return
+	}
+	s.departure = staying
+	s.askActors(ctx) // so that they learn that the shard is open
+	for _, id := range s.deniedSlots {
+		if t, ok := s.transfers[id]; ok {
+			s.proceed(ctx, t)
+		}
+	}
+	s.deniedSlots = nil
+}
+
 func (s *shard) onPinsDue(ctx actor.Context) {
-	if s.departure == departed || s.leaving {
+	if !s.isDeparting() {
 		return
 	}
 	owner.SendLater(ctx, pinInterval, &pinsDue{})

@@ -63,7 +63,9 @@ func (r *registry) onPinned(ctx actor.Context, msg *pinned) {
 	if run == nil || !run.isRunBy(ctx.Sender()) {
 		return
 	}
-	run.pinnedBy = msg.by
+	if run.finish > 0 { // the move may have been called off
+		run.pinnedBy = msg.by
+	}
 	if len(msg.by) == 0 {
 		r.releaseShard(ctx, msg.shard)
 		r.load(ctx)
@@ -150,13 +152,17 @@ func (r *registry) applyOrders(ctx actor.Context, o *ownership.Orders) {
 	r.begin(ctx, o.Begin)
 }
 
-// begin loads new shards of this node. If the previous actor of a shard has not ended, begin waits
-// for it.
+// begin loads new shards of this node. A shard that still has an actor stays, or else is loaded after that has ended.
 func (r *registry) begin(ctx actor.Context, shards []int) {
 	var free []int
 	for _, n := range shards {
 		if run := r.shards[n]; run != nil {
+			if run.finish > 0 {
+				ctx.Send(run.pid, &stay{})
+			}
 			run.restart = true
+			run.finish = 0
+			run.pinnedBy = nil
 			continue
 		}
 		r.loaded = false

@@ -56,8 +56,14 @@ func drainSecond(c *Cluster) {
 }
 
 // inMovingShard returns an id with a prefix. All such ids are in one shard, which the hash proposes for n2.
-func inMovingShard(prefix string) string {
-	shard := slices.Index(placement.Table([]placement.Member{{Name: "n1"}, {Name: "n2"}}, record.Shards), "n2")
+func inMovingShard(prefix string) string { return inShard(slices.Index(proposals(), "n2"), prefix) }
+
+// proposals returns the node that the hash proposes for each shard while n1 and n2 run.
+func proposals() []string {
+	return placement.Table([]placement.Member{{Name: "n1"}, {Name: "n2"}}, record.Shards)
+}
+
+func inShard(shard int, prefix string) string {
 	for i := 0; ; i++ {
 		if id := fmt.Sprint(prefix, "-", i); record.ShardOf(id) == shard {
 			return id
@@ -73,6 +79,11 @@ func ownerOfMovingShard(c *Cluster) string {
 func withSlowServers(t *testing.T, protocol outgoing.Protocol, test func(c *Cluster, far *actorstest.UploadServer)) {
 	InCluster(t, slowParts, 0, func(c *Cluster) {
 		far := c.FarSide(protocol, slowParts)
+		withUploads := c.Config
+		c.Config = func(cfg *actors.Config) {
+			withUploads(cfg)
+			cfg.TaskActions = new(Receiver).Outlets()
+		}
 		far.Script = func(actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: Chunk} }
 		c.Source.Script = func(_ int, req backend.Request) actorstest.Answer {
 			whole := strings.Contains(req.URL, "whole")
@@ -201,6 +212,86 @@ func TestDrainEndsUnderASteadyFlow(t *testing.T) {
 		}
 		if got := len(far.Arrived(FarURL)); got != len(ids) {
 			c.Errorf("%d uploads have arrived, want %d", got, len(ids))
+		}
+	})
+}
+
+// groupWithMovingTask creates a group whose task will be in a shard that the hash proposes for n2.
+func groupWithMovingTask(c *Cluster) (group string, shard int) {
+	for i := 0; ; i++ {
+		group = fmt.Sprint("g", i)
+		c.Completion(group)
+		if shard = record.ShardOf(c.TaskOf(group)); proposals()[shard] == "n2" {
+			return group, shard
+		}
+	}
+}
+
+// Work that a closed shard has held back must not wait for a move that will not happen.
+func TestShardOpensWhenItsMoveIsCalledOff(t *testing.T) {
+	t.Parallel()
+	for name, move := range map[string]struct {
+		owner                   string
+		prepare, begin, callOff func(c *Cluster)
+	}{
+		"uncordon":          {"n2", startSecond, drainSecond, func(c *Cluster) { cordonSecond(c, false) }},
+		"a new node's kill": {"n1", func(*Cluster) {}, startSecond, func(c *Cluster) { c.Kill("n2", true) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			withSlowServers(t, outgoing.ProtocolPost, func(c *Cluster, _ *actorstest.UploadServer) {
+				move.prepare(c)
+				group, shard := groupWithMovingTask(c)
+				c.Create(c.Any(0), UploadSpec(inShard(shard, "first"), posted), true)
+				Settle(time.Second)
+				move.begin(c)
+				Settle((slowParts - 8) * time.Second)
+				second := inShard(shard, "second")
+				c.Create(c.Any(0), UploadSpec(second, posted), true)
+				Settle(12 * time.Second) // the first has ended, and the shard has closed
+				held := inShard(shard, "held")
+				c.Create(c.Any(0), c.Spec(held, from("quick")), true)
+				c.Enable(group)
+				Settle(2 * time.Second)
+				c.Want(c.Any(0), held, transfer.PhaseQueued)
+				c.WantCompletion(group, completion.PhaseTriggered)
+
+				move.callOff(c)
+				Settle(15 * time.Second)
+				c.Want(c.Any(0), held, transfer.PhaseCompleted)
+				if got := c.GetTask(c.TaskOf(group)); got.Phase != task.PhaseSucceeded {
+					c.Errorf("the task is %s, want it to have succeeded", got.Phase)
+				}
+				c.Want(c.Any(0), second, transfer.PhaseRunning)
+				if got := finishing(c); got != nil {
+					c.Errorf("the nodes still wait for %q", got)
+				}
+				Settle(slowParts * time.Second)
+				if got := c.Want(c.Any(0), second, transfer.PhaseCompleted); got.Node != move.owner {
+					c.Errorf("the shard is on %s, want %s", got.Node, move.owner)
+				}
+			})
+		})
+	}
+}
+
+func TestUncordonEndsTheWaitForADrain(t *testing.T) {
+	t.Parallel()
+	withSlowServers(t, outgoing.ProtocolPost, func(c *Cluster, _ *actorstest.UploadServer) {
+		startSecond(c)
+		c.Create(c.Any(0), UploadSpec(inMovingShard("post"), posted), true)
+		Settle(time.Second)
+		ctx, cancel := context.WithTimeout(c.Context(), time.Minute)
+		defer cancel()
+		result := make(chan error, 1)
+		go func() {
+			_, err := c.Any(0).Drain(ctx, "n2")
+			result <- err
+		}()
+		Settle(5 * time.Second)
+		cordonSecond(c, false)
+		if err := <-result; !errcode.Has(err, errcode.State) {
+			c.Errorf("Drain() = %v, want %s", err, errcode.State)
 		}
 	})
 }

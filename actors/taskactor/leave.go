@@ -19,12 +19,22 @@ type (
 func (t *taskActor) Receive(ctx actor.Context) {
 	switch msg := ctx.Message().(type) {
 	case *message.AskPins:
-		t.closed = t.closed || msg.Closed
+		t.setClosed(ctx, msg.Closed || t.stopping)
 		msg.Respond(ctx, t.runs())
 	case *message.StopAll:
 		t.onStopAll(ctx, msg)
 	default:
 		t.Shell.Receive(ctx)
+	}
+}
+
+// setClosed holds back further attempts, or makes up for the one that was held back.
+func (t *taskActor) setClosed(ctx actor.Context, closed bool) {
+	opens := t.closed && !closed
+	t.closed = closed
+	if opens && t.Owns() && t.exists {
+		t.Queue(taskDue{})
+		t.Step(ctx)
 	}
 }
 

@@ -3,6 +3,7 @@
 package systemtest
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -10,13 +11,16 @@ import (
 	"testing"
 	"time"
 
+	"godwit/client"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 )
 
-// The small files of a sync have no transfers. A drain lets those in flight finish, and leaves the rest to the next node.
-func TestDrainRepeatsNoFileOfASync(t *testing.T) {
-	const files, size, fileTime = 24, 1000, 10 * time.Second
+const fileTime = 10 * time.Second
+
+// duringSync calls maintain while two nodes run a sync of small, slow files. The sync must complete, and request each file once.
+func duringSync(t *testing.T, firstFileTime time.Duration, maintain func(*simulation, *client.Client)) {
+	const files, size = 24, 1000
 	simulate(t, func(s *simulation) {
 		var mu sync.Mutex
 		requests := map[string]int{}
@@ -37,10 +41,14 @@ func TestDrainRepeatsNoFileOfASync(t *testing.T) {
 			}
 			mu.Lock()
 			requests[r.URL.Path]++
+			took := fileTime
+			if len(requests) == 1 {
+				took = firstFileTime
+			}
 			mu.Unlock()
 			_, _ = w.Write(make([]byte, size/2))
 			_ = http.NewResponseController(w).Flush()
-			time.Sleep(fileTime)
+			time.Sleep(took)
 			_, _ = w.Write(make([]byte, size/2))
 		}))
 		s.Check(err)
@@ -51,16 +59,7 @@ func TestDrainRepeatsNoFileOfASync(t *testing.T) {
 			Connections: 2,
 		}
 		s.Must(c.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: &pb.Sync{Name: "s", Template: template}, Run: true}))
-		time.Sleep(fileTime * 3 / 2)
-		for _, name := range []string{nodetest.IP1, nodetest.IP2} {
-			began := time.Now()
-			s.Must(c.Drain(s.Context(), name))
-			if took := time.Since(began); took > 2*fileTime {
-				s.Errorf("the drain of %s has waited %v, which is longer than the files in flight need", name, took)
-			}
-			s.Must(c.Uncordon(s.Context(), name))
-			time.Sleep(fileTime * 3 / 2)
-		}
+		maintain(s, c)
 		time.Sleep(files * fileTime)
 		if run := stateOfFirstRun(s.T, c); run.GetStatus() != pb.Sync_COMPLETED {
 			s.Fatalf("the sync has not completed: %v", run)
@@ -72,5 +71,38 @@ func TestDrainRepeatsNoFileOfASync(t *testing.T) {
 				s.Errorf("file %d was requested %d times", i, got)
 			}
 		}
+	})
+}
+
+// The small files of a sync have no transfers. A drain lets those in flight finish, and leaves the rest to the next node.
+func TestDrainRepeatsNoFileOfASync(t *testing.T) {
+	duringSync(t, fileTime, func(s *simulation, c *client.Client) {
+		time.Sleep(fileTime * 3 / 2)
+		for _, name := range []string{nodetest.IP1, nodetest.IP2} {
+			began := time.Now()
+			s.Must(c.Drain(s.Context(), name))
+			if took := time.Since(began); took > 2*fileTime {
+				s.Errorf("the drain of %s has waited %v, which is longer than the files in flight need", name, took)
+			}
+			s.Must(c.Uncordon(s.Context(), name))
+			time.Sleep(fileTime * 3 / 2)
+		}
+	})
+}
+
+// The drain waits for the first file, and holds back the third.
+func TestSyncGoesOnAfterADrainIsUndone(t *testing.T) {
+	duringSync(t, fileTime*5/2, func(s *simulation, c *client.Client) {
+		time.Sleep(fileTime / 2)
+		for _, name := range []string{nodetest.IP1, nodetest.IP2} {
+			ctx, cancel := context.WithTimeout(s.Context(), fileTime*3/2)
+			_, err := c.Drain(ctx, name)
+			cancel()
+			s.Must(c.Uncordon(s.Context(), name))
+			if err != nil {
+				return
+			}
+		}
+		s.Errorf("no drain has waited for the first file")
 	})
 }

@@ -98,7 +98,7 @@ type StopAll struct {
 }
 
 // AskPins asks the actor of a record whether it pins its shard: whether it runs work that cannot resume. The response
-// is Pins. Closed means that the actor must start no further work, because the shard is about to move.
+// is Pins. Closed means that the actor must start no work until the next request, because the shard is about to move.
 type AskPins struct{ Closed bool }
 
 // Pins is the response to AskPins. Closed is that of the request.

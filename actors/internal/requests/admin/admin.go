@@ -126,13 +126,13 @@ func (a *Nodes) Cordon(ctx context.Context, name string, cordoned bool) (NodeSta
 	return a.node(ctx, name)
 }
 
-// Drain moves everything from a node to others, and returns when that is done. If ctx ends before,
-// the drain continues.
+// Drain moves everything from a node to others, and returns when that is done, or has been undone. If ctx
+// ends before, the drain continues.
 func (a *Nodes) Drain(ctx context.Context, name string) (NodeStatus, error) {
 	if err := a.assign(ctx, name, ownership.Role{Draining: true}); err != nil {
 		return NodeStatus{}, err
 	}
-	for {
+	for begun := false; ; { // the role arrives by gossip
 		n, err := a.node(ctx, name)
 		if err != nil {
 			return n, err
@@ -140,6 +140,11 @@ func (a *Nodes) Drain(ctx context.Context, name string) (NodeStatus, error) {
 		if (n.State == placement.Draining && n.Shards == 0) || !n.Serves() {
 			return n, nil
 		}
+		draining := n.Draining || n.State == placement.Draining
+		if begun && !draining {
+			return n, errcode.Errorf(errcode.State, "the drain of %s was undone before it had ended", name)
+		}
+		begun = draining
 		if err := retry.Sleep(ctx, drainPoll); err != nil {
 			return n, &errcode.Error{
 				Code:    errcode.ShuttingDown,

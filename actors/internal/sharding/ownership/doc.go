@@ -37,7 +37,7 @@
 //  2. The proposed node takes a free shard by writing itself as the owner. If the shard has a live owner, it
 //     writes itself as the next owner, and sends a hint.
 //  3. The owner lets the work of that shard stop, which takes as long as its running work that cannot resume. It
-//     writes the new owner only when the work has stopped or was given up.
+//     writes the new owner only when the work has stopped or was given up, and if the request still stands.
 //  4. The new owner reads the table, and loads the shard.
 //
 // A node that is drained or cordoned releases its shards unasked, but a cordoned node keeps them if no other node can

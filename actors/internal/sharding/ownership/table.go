@@ -94,7 +94,7 @@ func newHeldShards(self Owner, shards int) *heldShards {
 type Orders struct {
 	// Number grows with each order.
 	Number uint64
-	// Begin has the shards to start working on. Finish has the shards whose work must be allowed to
+	// Begin has the shards to start or keep working on. Finish has the shards whose work must be allowed to
 	// end, followed by a call of Finished. Stop has the shards to stop immediately, because another
 	// node has them.
 	Begin, Finish, Stop []int
@@ -119,7 +119,8 @@ func (h *heldShards) apply(t Table, v *view) Orders {
 		case *w == active && (v.Yields(n) || (requested && !v.Barred(row.Next))):
 			*w = finishing
 			out.Finish = append(out.Finish, n)
-		case *w == idle && !v.Yields(n) && !requested:
+		case *w != active && !v.Yields(n) && !requested:
+			// A shard that is still finishing has been granted to nobody, so its move can be called off.
 			// No work begins while any node requests the shard, even a barred one. This node may have granted
 			// the request earlier, with a write that has timed out but still takes effect. Both nodes would
 			// then work on the shard. planOwn first removes the request of a barred node with a write of its
