@@ -84,8 +84,8 @@ func TestTaskRunsOnceHoweverMembersAreRetried(t *testing.T) {
 					}
 					c.WantCompletion("g-r1", completion.PhaseDone)
 				}
-				if ids := r.IDs(); len(ids) != 1 || r.Last().Completed != 2 {
-					c.Errorf("the deliveries are %v, the last with %+v; want one with two completed members", ids, r.Last())
+				if ids := r.IDs(); len(ids) != 1 || r.Last().Completed != 3 {
+					c.Errorf("the deliveries are %v, the last with %+v; want one with three completed members", ids, r.Last())
 				}
 				wantTroubled(c, 3, nil)
 			})

@@ -45,6 +45,7 @@ func TestPassesOn(t *testing.T) {
 		"still failed":             {missed, transfer.PhaseFailed, "g", true},
 		"being retried":            {missed, transfer.PhaseQueued, "g", true},
 		"completed since":          {missed, transfer.PhaseCompleted, "g", true},
+		"repeated without a group": {missed, transfer.PhaseCompleted, "", true},
 		"failed after a quorum":    {early, transfer.PhaseFailed, "g", true},
 		"canceled":                 {missed, transfer.PhaseCanceled, "g", false},
 		"completed in a retry":     {missed, transfer.PhaseCompleted, "g-r1", false},
@@ -58,15 +59,18 @@ func TestPassesOn(t *testing.T) {
 	}
 }
 
-// A task that submits transfers must see the members that have completed before the retry, unless it has seen them.
-func TestRetryOfASubmitTakesAllMembers(t *testing.T) {
+// A task must see the members that have completed before the retry, unless it has seen them.
+func TestRetryBeforeTheTaskTakesAllMembers(t *testing.T) {
 	parent := State{
-		Spec:  Spec{ID: "g", Policy: Quorum, Quorum: 2, Task: &task.Spec{Kind: task.Submit}},
+		Spec:  Spec{ID: "g", Policy: Quorum, Quorum: 2, Task: &task.Spec{Kind: task.Exec}},
 		Phase: PhaseFailed, Members: map[string]transfer.Phase{"a": "", "b": ""}, Unsuccessful: []string{"b"}, Completed: 1, Failed: 1,
 	}
 	all := parent.RetryCandidates()
 	if spec, err := RetrySpec(parent, all, now); !slices.Equal(all, []string{"a", "b"}) || err != nil || spec.Quorum != 2 {
 		t.Errorf("the retry has the members %v and the quorum %d, %v; want both members and 2", all, spec.Quorum, err)
+	}
+	if _, err := RetrySpec(parent, []string{"a"}, now); err == nil {
+		t.Error("the retry is accepted although its failed member is gone")
 	}
 	parent.TaskID = "task_g"
 	if got := parent.RetryCandidates(); !slices.Equal(got, []string{"b"}) {

@@ -7,7 +7,6 @@ import (
 
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/task"
 )
 
 // IsRetryOf reports whether the group retries parent, and not an earlier group with the same id.
@@ -23,23 +22,21 @@ func (s *State) RetryCandidates() []string {
 	return s.Unsuccessful
 }
 
-// passesOnAll reports whether a retry also adopts the members that have completed. A task that submits transfers
-// does so only for the members of its own group, so the others would never get their transfers.
-func (s *State) passesOnAll() bool {
-	return s.missedPolicy() && s.Failed > 0 && s.Spec.Task != nil && s.Spec.Task.Kind == task.Submit
-}
+// passesOnAll reports whether a retry also adopts the members that have completed. A task knows only the members
+// of its own group, so one that has not run yet would never hear of them.
+func (s *State) passesOnAll() bool { return s.missedPolicy() && s.Failed > 0 && s.Spec.Task != nil }
 
 // PassesOn reports whether a retry of the group adopts a candidate, given the present state of that transfer.
 //
-// A member that has been retried by itself is adopted too, or else nothing would lead to the task any more. But if
-// a quorum has decided while members were running, a member that has not failed may never have done so.
+// A member that has been retried by itself is adopted too, or else nothing would lead to the task any more. It has
+// no group if its command was repeated without one. After an early quorum, a member may just have been running.
 func (s *State) PassesOn(member *transfer.State) bool {
 	if member.Phase == transfer.PhaseFailed {
 		return true
 	}
 	allHadEnded := len(s.Unsuccessful) == s.Failed+s.Canceled
-	stayed := member.Spec.CompletionGroup == s.Spec.ID && member.Phase != transfer.PhaseCanceled
-	return stayed && s.Failed > 0 && allHadEnded
+	inOtherGroup := member.Spec.CompletionGroup != "" && member.Spec.CompletionGroup != s.Spec.ID
+	return !inOtherGroup && member.Phase != transfer.PhaseCanceled && s.Failed > 0 && allHadEnded
 }
 
 // RetrySpec returns the spec of a group that retries the group parent. Pass the spec to New, with the members
@@ -51,6 +48,9 @@ func (s *State) PassesOn(member *transfer.State) bool {
 // parent still waits for its members, or there is no member to adopt.
 func RetrySpec(parent State, adopt []string, now time.Time) (Spec, *errcode.Error) {
 	m := &machine{State: parent}
+	if parent.passesOnAll() && !slices.ContainsFunc(parent.Unsuccessful, func(id string) bool { return slices.Contains(adopt, id) }) {
+		adopt = nil // the completed members alone would run the task although nothing has been made up for
+	}
 	switch {
 	case !parent.Phase.Ended() && parent.Phase != PhaseTriggered: // a task may retry its own group
 		return Spec{}, m.refuse(errcode.State, "retry", "it has not ended yet")

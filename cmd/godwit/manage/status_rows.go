@@ -60,7 +60,9 @@ func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]*pb.Stat
 			if !seen[t.GetId()] {
 				seen[t.GetId()] = true
 				row := inBackground.describe(transferStatus(a, t, now), session.Unattended(t))
-				adviseGroupRetry(a, row, t.GetCompletionGroup(), troubled)
+				if !s.Embedded() { // without a service, the retry of a group would leave its members paused
+					adviseGroupRetry(a, row, t.GetCompletionGroup(), troubled)
+				}
 				rows = append(rows, row)
 			}
 		}
