@@ -52,7 +52,7 @@ func (f failure) classify() *errcode.Error {
 	case f.cause != nil:
 		return canceled(f.cause, f.peer())
 	case errors.As(f.err, &dns):
-		return nameError(dns)
+		return f.nameError(dns)
 	}
 	if e := TLSError(f.err, f.peer()); e != nil {
 		return e
@@ -103,14 +103,18 @@ func canceled(cause error, peer string) *errcode.Error {
 	return &errcode.Error{Code: errcode.Reset, Message: "it was canceled", Err: cause}
 }
 
-func nameError(err *net.DNSError) *errcode.Error {
+func (f failure) nameError(err *net.DNSError) *errcode.Error {
+	name := err.Name
+	if f.proxy != "" { // the proxy resolves every other name
+		name += " (the proxy)"
+	}
 	if err.IsNotFound {
-		return &errcode.Error{Code: errcode.DNS, Message: "there is no host named " + err.Name, Err: err}
+		return &errcode.Error{Code: errcode.DNS, Message: "there is no host named " + name, Err: err}
 	}
 	if unreachableText(err.Err) {
 		return &errcode.Error{Code: errcode.Offline, Message: "there is no route to the DNS resolver", Err: err}
 	}
-	return &errcode.Error{Code: errcode.DNSTemporary, Message: "the DNS lookup of " + err.Name + " failed", Err: err}
+	return &errcode.Error{Code: errcode.DNSTemporary, Message: "the DNS lookup of " + name + " failed", Err: err}
 }
 
 // TLSError returns the error for a peer that has not proved its identity, or nil for any other error. The peer has

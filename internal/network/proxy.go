@@ -61,13 +61,15 @@ func proxyOf(n place.Network, u *url.URL) (*url.URL, *errcode.Error) {
 	if raw == "" {
 		return nil, nil
 	}
-	judge := httpproxy.Config{HTTPProxy: "proxy", HTTPSProxy: "proxy", NoProxy: n.NoProxy}
+	// Spaces separate entries too, and the dot at the end of a name makes no difference.
+	noProxy := strings.NewReplacer(" ", ",", ".,", ",", ". ", ",").Replace(n.NoProxy + ",")
+	judge := httpproxy.Config{HTTPProxy: "proxy", HTTPSProxy: "proxy", NoProxy: n.NoProxy + "," + noProxy}
 	// Package httpproxy supports only http and https, so map other schemes to one of these.
 	scheme := place.SchemeNamed(u.Scheme)
 	used, err := judge.ProxyFunc()(&url.URL{Scheme: cmp.Or(scheme.Over, "https"), Host: u.Host})
 	// An explicit proxy for all URLs also applies to this machine. A proxy from the environment
 	// never does.
-	if err != nil || (used == nil && (n.Proxy == "" || !isLocal(u.Hostname()) || excluded(n.NoProxy, u.Hostname()))) {
+	if err != nil || (used == nil && (n.Proxy == "" || !isLocal(u.Hostname()) || excluded(noProxy, u.Hostname()))) {
 		return nil, nil
 	}
 	proxy, e := parseProxy(raw)

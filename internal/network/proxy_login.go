@@ -37,7 +37,7 @@ func (a *LoginAttempt) endAtProxy(passed bool, err error) {
 func errProxyAuth(proxy string, h http.Header) error {
 	subject := strings.TrimSpace("the proxy " + proxy)
 	if what := unsupportedDigest(h.Values("Proxy-Authenticate")); what != "" {
-		return errcode.Errorf(errcode.ProxyAuth, "%s requires authentication with %s, which godwit does not support", subject, what)
+		return errcode.Errorf(errcode.ProxyAuth, "%s requires authentication with %s, which godwit does not support; use a local relay such as Px or Cntlm as the proxy", subject, what)
 	}
 	return errcode.Errorf(errcode.ProxyAuth, "%s requires a valid user name and password", subject)
 }

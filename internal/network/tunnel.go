@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"golang.org/x/net/proxy"
 
@@ -147,6 +148,9 @@ func (p *proxyDialer) requestSocks(ctx context.Context, conn net.Conn, address s
 	_, err = socks.DialWithConn(ctx, conn, "tcp", address)
 	if IsSocksRefusal(err) {
 		return errProxyAuth(p.url.Host, nil)
+	}
+	if err != nil && strings.Contains(err.Error(), "not allowed by ruleset") { // the client has no types for replies
+		return errcode.Errorf(errcode.Network, "the proxy %s does not allow a connection to %s; use another proxy, or exclude the host with --no-proxy", p.url.Host, address)
 	}
 	return err
 }

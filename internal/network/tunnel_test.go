@@ -158,6 +158,15 @@ func TestNoTunnelNoConnection(t *testing.T) {
 	}
 }
 
+func TestUnknownNameOfAProxy(t *testing.T) {
+	unknown := &net.DNSError{Name: "p.invalid", IsNotFound: true}
+	for proxy, want := range map[string]string{"": "there is no host named p.invalid", "p.invalid:1": "there is no host named p.invalid (the proxy)"} {
+		if got := (failure{err: unknown, proxy: proxy}).classify().Message; got != want {
+			t.Errorf("the message is %q, want %q", got, want)
+		}
+	}
+}
+
 // The bytes after the header belong to the server.
 func FuzzReadTunnelResponse(f *testing.F) {
 	for _, seed := range []string{

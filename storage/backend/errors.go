@@ -38,6 +38,9 @@ func StoreError(err error) *errcode.Error {
 		e.Code = errcode.StoreDenied
 		if errors.Is(err, ErrLapsed) {
 			e.Reason = errcode.Lapsed
+			if !errcode.HasAdvice(e.Message) { // the advice of the code is about permissions
+				e.Message += "; renew the credentials"
+			}
 		}
 		if errors.Is(err, ErrArchived) {
 			e.Code = errcode.StoreArchived

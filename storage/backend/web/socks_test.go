@@ -256,7 +256,7 @@ func TestSocks(t *testing.T) {
 	}
 }
 
-// TestSocksRefusals checks that only the refusal of a login is final, and that the errors repeat
+// TestSocksRefusals checks that only the refusal of a login or of a host is final, and that the errors repeat
 // nothing that was sent to the proxy.
 func TestSocksRefusals(t *testing.T) {
 	o := webtest.New(t, webtest.Options{Size: 10})
@@ -282,9 +282,9 @@ func TestSocksRefusals(t *testing.T) {
 			}
 			client := newClient(t, nil, nobody(t), func(config *network.Config) { config.Network.Proxy = s.url(c.userinfo).String() })
 			_, _, err := fetch(t, client, first("http://name.example/f?CANARY"))
-			if s.user != "" {
-				if code(err) != errcode.ProxyAuth || !strings.Contains(err.Error(), "the proxy "+s.addr) {
-					t.Errorf("error %v, want the code %s and the name of the proxy", err, errcode.ProxyAuth)
+			if final, ok := map[byte]errcode.Code{0: errcode.ProxyAuth, 2: errcode.Network}[s.reply]; ok && (s.user != "" || s.reply != 0) {
+				if code(err) != final || !strings.Contains(err.Error(), "the proxy "+s.addr) {
+					t.Errorf("error %v, want the code %s and the name of the proxy", err, final)
 				}
 			} else if !code(err).Retryable() || code(err) == errcode.Internal {
 				t.Errorf("fetch through the failing SOCKS proxy: error %v, want a retryable code other than %s",
