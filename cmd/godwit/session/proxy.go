@@ -11,6 +11,7 @@ import (
 	"godwit/cmd/godwit/login"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 // proxyFailures are the errors that a wrong, missing or unreachable proxy causes.
@@ -18,12 +19,20 @@ var proxyFailures = []errcode.Code{
 	errcode.ProxyAuth, errcode.Network, errcode.Connect, errcode.Offline, errcode.Timeout, errcode.DNS, errcode.DNSTemporary,
 }
 
+// mayBeProxyFailure reports whether a proxy may have caused the error of some work. For a URL without TLS, the proxy's
+// own refusal looks like a response of the server.
+func mayBeProxyFailure(e *pb.Error, work *pb.Transfer) bool {
+	isForwarded := func(end *pb.Endpoint) bool { return place.SchemeOf(end.GetUrl()).Proxy == place.HTTPProxy }
+	isRefusal := slices.Contains([]string{"FORBIDDEN", "BAD_GATEWAY", "SERVICE_UNAVAILABLE", "GATEWAY_TIMEOUT"}, e.GetWebErrorStatus())
+	return slices.Contains(proxyFailures, errcode.Code(e.GetCode())) || (isRefusal && (isForwarded(work.GetSource()) || isForwarded(work.GetDestination())))
+}
+
 // RenewProxy gives a transfer of the data folder the proxy variables of this command, if the transfer cannot reach its
 // server. Its password may have changed, or the laptop may have left the office. Any other transfer keeps its proxy,
 // because this command may run in a shell that lacks the variables.
 func (s *Session) RenewProxy(ctx context.Context, a *cli.App, id string) {
 	t, _ := s.Get(ctx, id) // the call that follows reports any error
-	if t.GetStatus() == pb.Transfer_CANCELED || !slices.Contains(proxyFailures, errcode.Code(cmp.Or(t.GetError(), t.GetAttention()).GetCode())) {
+	if t.GetStatus() == pb.Transfer_CANCELED || !mayBeProxyFailure(cmp.Or(t.GetError(), t.GetAttention()), t) {
 		return
 	}
 	variables := &pb.Network{}
@@ -39,7 +48,7 @@ func (s *Session) RenewSyncProxy(ctx context.Context, a *cli.App, name string, r
 	m, _ := s.Sync(ctx, name) // the call that follows reports any error
 	variables := &pb.Network{}
 	login.ReadProxyVariables(variables, a.Lookup)
-	if !slices.Contains(proxyFailures, errcode.Code(cmp.Or(m.GetError(), m.GetAttention()).GetCode())) || (!resumes && proto.Size(variables) == 0) {
+	if !mayBeProxyFailure(cmp.Or(m.GetError(), m.GetAttention()), m.GetTemplate()) || (!resumes && proto.Size(variables) == 0) {
 		return
 	}
 	if _, err := s.UpdateSync(ctx, &pb.Sync{Name: name, Template: &pb.Transfer{Network: variables}}, "proxy_variables"); err != nil {

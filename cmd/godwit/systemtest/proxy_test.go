@@ -149,6 +149,9 @@ func TestRetryUsesTheCurrentProxyVariables(t *testing.T) {
 	t.Setenv("NO_PROXY", "")
 	right := "bob:new@" + proxy
 	wrong := "bob:old@" + proxy
+	refusing := func(status int) string {
+		return site(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) })
+	}
 	for id, tc := range map[string]struct {
 		// before and after are the values of the variable.
 		before, after string
@@ -158,6 +161,8 @@ func TestRetryUsesTheCurrentProxyVariables(t *testing.T) {
 	}{
 		"password-has-changed": {before: wrong, after: right, first: 3},
 		"proxy-has-gone":       {before: "127.0.0.1:1", after: right, first: 1},
+		"proxy-has-forbidden":  {before: refusing(http.StatusForbidden), after: right, first: 1},
+		"proxy-was-busy":       {before: refusing(http.StatusServiceUnavailable), after: right, first: 1},
 		"variable-was-invalid": {before: "socks4://" + proxy, after: right, first: 2},
 		"flag-stays":           {before: wrong, after: right, flags: []string{"--proxy", wrong}, first: 3, retry: 3},
 		"working-proxy-stays":  {before: right, after: wrong, missing: true, first: 1},
