@@ -359,6 +359,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 			Syncing:     make(chan struct{}, cfg.maxSyncing()),
 			Share:       s.sharing.Source,
 			LastType:    s.intake.LastType,
+			KeptFile:    s.intake.KeptFile,
 			Name:        s.intake.Name,
 			Publish:     s.hub.Publish,
 			Spool:       s.spool,

@@ -85,6 +85,8 @@ type Config struct {
 	// LastType returns the Content-Type of the last completed download to the destination of a
 	// spec, "" if none is known; it may be nil.
 	LastType func(ctx context.Context, spec *request.Spec) string
+	// KeptFile returns a copy of a completed download of the list of a spec, or nil. It prefers one from the same host.
+	KeptFile func(ctx context.Context, spec *request.Spec) *transfer.State
 	// Name gives a running download the destination of spec, unless that belongs to another file.
 	Name func(ctx context.Context, spec request.Spec, ordered time.Time) error
 	// Publish delivers a snapshot to watchers. The snapshot must not be changed afterwards.

@@ -14,6 +14,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/hostlimit"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -102,19 +103,22 @@ func (t *transferActor) attempt(delivered bool) *admission.Attempted {
 		Delivered: delivered,
 		HasBytes:  t.state.HighWater > 0,
 	}
-	// A POST must not be sent again, and a file server may deliver a file only once.
-	isGet := spec.Source.Scheme().OverHTTP() && cmp.Or(spec.Method, http.MethodGet) == http.MethodGet
-	if delivered && report.Listed && isGet && spec.Direction == request.Download {
-		report.Recheck = t.recheck()
+	if delivered && report.Listed {
+		report.Recheck = t.cfg.recheck(&t.state)
 	}
 	return report
 }
 
-// recheck returns the value for [admission.Attempted.Recheck]. The function outlives the actor.
-func (t *transferActor) recheck() func(context.Context) bool {
-	open := t.cfg.Stores.Source(new(t.state.Spec))
-	firstByte := RequestFor(&t.state, t.state.Spec.Source.URL(), 0, 1)
-	size := t.state.Size()
+// recheck returns the value for [admission.Attempted.Recheck] after a delivery. The function outlives the actor.
+func (c *Config) recheck(s *transfer.State) func(context.Context) bool {
+	// A POST must not be sent again, and a file server may deliver a file only once.
+	isGet := s.Spec.Source.Scheme().OverHTTP() && cmp.Or(s.Spec.Method, http.MethodGet) == http.MethodGet
+	if !isGet || s.Spec.Direction != request.Download {
+		return nil
+	}
+	open := c.Stores.Source(new(s.Spec))
+	firstByte := RequestFor(s, s.Spec.Source.URL(), 0, 1)
+	size := s.Size()
 	return func(ctx context.Context) bool {
 		resp, err := open(ctx, firstByte)
 		if err != nil {
@@ -129,6 +133,19 @@ func (t *transferActor) recheck() func(context.Context) bool {
 func (t *transferActor) failedAttempt(ev transfer.Event) *admission.Attempted {
 	report := t.attempt(false)
 	report.Err = t.state.Err
+	cfg := t.cfg
+	spec := t.state.Spec
+	isForwarded := spec.Source.Scheme().Proxy == place.HTTPProxy && cmp.Or(spec.Source.Network.Proxy, spec.Source.Network.HTTPProxy) != ""
+	report.MayBeFromProxy = isForwarded && report.Err.Status == http.StatusServiceUnavailable && report.Err.RetryAfter == 0
+	report.Recheck = func(ctx context.Context) bool {
+		kept := cfg.KeptFile(ctx, &spec)
+		if kept == nil {
+			return false
+		}
+		kept.Spec.Source.TakeProxyVariables(&spec.Source.Network) // or else a wrong proxy would look like a dead link
+		recheck := cfg.recheck(kept)
+		return recheck != nil && recheck(ctx)
+	}
 	switch ev.(type) {
 	case transfer.StoreFailed, transfer.SendFailed:
 		report.FailedHost = string(hostlimit.KeyOf(t.state.Spec.Destination.Place))

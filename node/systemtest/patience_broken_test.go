@@ -3,6 +3,7 @@
 package systemtest
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"path/filepath"
@@ -41,14 +42,7 @@ func TestPatientListEndsDespiteBrokenLinks(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			nodetest.InVirtualTime(t, func(t *testing.T) {
-				server := startUnsteadyServer(t, 80, nil)
-				server.instead.Store(new(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-					if strings.HasPrefix(r.URL.Path, "/bad") {
-						broken(w, r)
-						return
-					}
-					server.serve(w, r)
-				})))
+				server := startBrokenServer(t, broken)
 				n := startPatientNode(t)
 				n.startList(server.url, "bad", 20)
 				n.start(n.download("single", server.url+"/bad.zip"))
@@ -59,10 +53,8 @@ func TestPatientListEndsDespiteBrokenLinks(t *testing.T) {
 					n.expect(fmt.Sprint("good", i), pb.Transfer_COMPLETED, false)
 				}
 				time.Sleep(time.Hour)
-				if name != "502" { // these files take turns, so they need hours to fail three times each
-					for i := range 20 {
-						n.expect(fmt.Sprint("bad", i), pb.Transfer_FAILED, true)
-					}
+				for i := range 20 {
+					n.expect(fmt.Sprint("bad", i), pb.Transfer_FAILED, true)
 				}
 				n.expect("single", pb.Transfer_QUEUED, true)
 				server.instead.Store(nil)
@@ -77,14 +69,7 @@ func TestListEndsDespiteBrokenLinksAtItsEnd(t *testing.T) {
 	for name, broken := range map[string]http.HandlerFunc{"500": respondWith(http.StatusInternalServerError), "page": portalPage} {
 		t.Run(name, func(t *testing.T) {
 			nodetest.InVirtualTime(t, func(t *testing.T) {
-				server := startUnsteadyServer(t, 80, nil)
-				server.instead.Store(new(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-					if strings.HasPrefix(r.URL.Path, "/bad") {
-						broken(w, r)
-						return
-					}
-					server.serve(w, r)
-				})))
+				server := startBrokenServer(t, broken)
 				n := startPatientNode(t)
 				n.startList(server.url, "good", 2)
 				time.Sleep(5 * time.Second)
@@ -93,6 +78,112 @@ func TestListEndsDespiteBrokenLinksAtItsEnd(t *testing.T) {
 				for i := range 5 {
 					n.expect(fmt.Sprint("bad", i), pb.Transfer_FAILED, true)
 				}
+			})
+		})
+	}
+}
+
+// startBrokenServer starts a server on which another handler responds for the names that begin with "bad".
+func startBrokenServer(t *testing.T, broken http.HandlerFunc) *unsteadyServer {
+	server := startUnsteadyServer(t, 80, nil)
+	server.instead.Store(new(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path, "/bad") {
+			broken(w, r)
+			return
+		}
+		server.serve(w, r)
+	})))
+	return server
+}
+
+func TestRepeatedListEndsOnlyIfAKeptFileArrives(t *testing.T) {
+	const deadDomain = "http://dead.test"
+	for name, c := range map[string]struct {
+		list, url string
+		outage    http.HandlerFunc
+		want      pb.Transfer_Status
+	}{
+		"status 500":                        {"list", "", nil, pb.Transfer_FAILED},
+		"an unknown name":                   {"list", deadDomain, nil, pb.Transfer_FAILED},
+		"another list":                      {"other", deadDomain, nil, pb.Transfer_QUEUED},
+		"a portal":                          {"list", "", portalPage, pb.Transfer_QUEUED},
+		"a failing server":                  {"list", "", respondWith(http.StatusInternalServerError), pb.Transfer_QUEUED},
+		"an unknown name without an uplink": {"list", deadDomain, hangUp, pb.Transfer_QUEUED},
+	} {
+		t.Run(name, func(t *testing.T) {
+			nodetest.InVirtualTime(t, func(t *testing.T) {
+				host := clustertest.NewNetwork(1).Host("127.0.0.1")
+				nodetest.SetHost(t, host)
+				t.Cleanup(host.Kill)
+				server := startBrokenServer(t, respondWith(http.StatusInternalServerError))
+				n := startPatientNode(t)
+				n.startList(server.url, "good", 2)
+				time.Sleep(2 * time.Hour)
+				if c.outage != nil {
+					server.instead.Store(&c.outage)
+				}
+				n.startNamedList(c.list, cmp.Or(c.url, server.url), "bad", 1)
+				time.Sleep(30 * time.Minute)
+				n.expect("bad0", c.want, true)
+			})
+		})
+	}
+}
+
+// The kept file that shows the dead link says nothing about the host that needs a VPN.
+func TestRepeatedListWaitsForOneOfItsHosts(t *testing.T) {
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		inside := startBrokenServer(t, portalPage)
+		public := startBrokenServer(t, portalPage)
+		n := startPatientNode(t)
+		n.startList(inside.url, "inside", 1)
+		time.Sleep(time.Minute)
+		n.startList(public.url, "public", 1)
+		time.Sleep(2 * time.Hour)
+		inside.instead.Store(new(http.HandlerFunc(portalPage)))
+		n.startList(public.url, "bad", 1)
+		n.startList(inside.url, "new", 1)
+		time.Sleep(20 * time.Minute)
+		n.expect("bad0", pb.Transfer_FAILED, true)
+		n.expect("new0", pb.Transfer_QUEUED, true)
+	})
+}
+
+func TestListEndsDespiteManyRedirectsToADeadDomain(t *testing.T) {
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		host := clustertest.NewNetwork(1).Host("127.0.0.1")
+		nodetest.SetHost(t, host)
+		t.Cleanup(host.Kill)
+		server := startBrokenServer(t, http.RedirectHandler("http://dead.test/f", http.StatusFound).ServeHTTP)
+		n := startPatientNode(t)
+		n.startList(server.url, "good", 3)
+		time.Sleep(5 * time.Second)
+		const links = 40
+		n.startList(server.url, "bad", links)
+		time.Sleep(5 * time.Minute)
+		for i := range links {
+			n.expect(fmt.Sprint("bad", i), pb.Transfer_FAILED, true)
+		}
+	})
+}
+
+func TestListTellsADeadLinkFromABusyHostBehindAProxy(t *testing.T) {
+	for host, want := range map[string]pb.Transfer_Status{"good.test": pb.Transfer_FAILED, "busy.test": pb.Transfer_QUEUED} {
+		t.Run(host, func(t *testing.T) {
+			nodetest.InVirtualTime(t, func(t *testing.T) {
+				proxy := startBrokenServer(t, respondWith(http.StatusServiceUnavailable))
+				n := startPatientNode(t)
+				for _, link := range [][2]string{{host, "bad"}, {"good.test", "good"}} {
+					line := n.download(link[1], "http://"+link[0]+"/"+link[1])
+					line.RefusePage = new(true)
+					line.ListId = new("list")
+					line.Network = &pb.Network{HttpProxy: proxy.url}
+					n.start(line)
+					time.Sleep(time.Second)
+				}
+				time.Sleep(30 * time.Minute)
+				n.expect("good", pb.Transfer_COMPLETED, false)
+				n.expect("bad", want, true)
 			})
 		})
 	}

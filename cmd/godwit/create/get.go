@@ -2,7 +2,6 @@ package create
 
 import (
 	"context"
-	"crypto/rand"
 	"path"
 	"slices"
 	"strings"
@@ -169,7 +168,6 @@ func (c *getCommand) limitFiles() error {
 	}
 	if c.input != "" {
 		c.transfer.RefusePage = new(true)
-		c.transfer.ListId = new(rand.Text())
 	} else { // variables for lists
 		c.ReportFile = ""
 		c.FailedFile = ""

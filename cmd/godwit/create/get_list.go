@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -311,6 +313,10 @@ func (r *listReader) entryRequests(entries []manifest.Entry) ([]*file, error) {
 // entryRequest makes the download of an entry.
 func (r *listReader) entryRequest(e manifest.Entry, folder address.Folder) (f *file, err error) {
 	e.URL = strings.Clone(e.URL) // the rest of its line can then be freed
+	// A list is named after its first URL, so that it finds its files again when it is repeated, also with more lines.
+	if r.input != "" && r.transfer.ListId == nil {
+		r.transfer.ListId = new(fmt.Sprintf("%.16x", sha256.Sum256([]byte(e.URL))))
+	}
 	r.current = operands{entry: e}
 	f = &file{operands: &r.current, absolute: r.folderGiven || destinationOf(e, r.folder) == destinationOf(e, "")}
 	if f.from, err = r.locator.resolve(e.URL); err != nil {

@@ -236,6 +236,24 @@ func (in *Intake) lastDownload(ctx context.Context, spec *request.Spec) (*record
 	return in.first(ctx, q, func(s *transfer.State) bool { return s.Remembered() != nil })
 }
 
+// KeptFile returns a copy of a completed download of the list of spec, or nil. It prefers one from the same host.
+func (in *Intake) KeptFile(ctx context.Context, spec *request.Spec) *transfer.State {
+	// The index does not know lists, so only the newest downloads are read.
+	q := index.Query{Namespace: namespace.Of(spec.ID), Statuses: []string{transfer.PhaseCompleted.Status()}, Order: index.ByEnd, Descending: true, Limit: 100}
+	isOfList := func(s *record.Snapshot) bool { return spec.ListID != "" && s.State.Spec.ListID == spec.ListID }
+	for _, search := range []string{"//" + spec.Source.Host() + "/", ""} {
+		q.Search = search
+		page, err := in.Lister.List(ctx, q)
+		if err != nil {
+			return nil
+		}
+		if i := slices.IndexFunc(page.Transfers, isOfList); i >= 0 {
+			return new(page.Transfers[i].State)
+		}
+	}
+	return nil
+}
+
 // firstPage is how many transfers first lists at a time. The first is nearly always the match.
 const firstPage = 4
 

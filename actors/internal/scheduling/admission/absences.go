@@ -58,7 +58,7 @@ func (all *absences) failed(id string, key absenceKey, err *errcode.Error, now t
 
 // absenceOf returns the absence that holds a job back, or nil. It holds no job whose host was given up.
 func (s *scheduler) absenceOf(r *Request) *absence {
-	if !r.Patient || r.untried {
+	if !r.Patient || r.untried || s.lists.isNearlyBroken(r.ID) {
 		return nil
 	}
 	if a := s.absences.of[s.absences.foundBy[r.ID]]; a != nil && a.failures >= downAfter && s.verdictFor(r) == nil {

@@ -12,7 +12,8 @@ import (
 
 // One dead link must not keep a patient list from ending. But its error looks like that of a portal, a dropped VPN or
 // a failing server, which the list must outlast. A file therefore counts as broken only if its error recurs while other
-// files of its list arrive. At the end of a list, a file that has arrived is requested again for that purpose.
+// files of its list arrive. At the end of a list, a file that has arrived is requested again for that purpose. If
+// nothing has arrived, as in a list that is repeated, a file that the list has kept from earlier takes its place.
 
 const (
 	// An error recurs from the attempt that follows minRecurrences failures.
@@ -44,7 +45,9 @@ type list struct {
 	all      arrivals
 	byHost   map[string]*arrivals
 	suspects map[string]*suspect
-	used     time.Time
+	// kept has the requests for a kept file. Those for one host say nothing about another, which may need a VPN.
+	kept map[string]*arrivals
+	used time.Time
 }
 
 // arrivals describes the attempts that have delivered a file, or a part of it.
@@ -89,6 +92,9 @@ func (a *Attempted) repeat(ctx context.Context) any {
 
 // attempted applies a report, and reports whether its file is broken. If a witness is returned, repeating it may tell.
 func (all *lists) attempted(msg *Attempted, now time.Time) (broken bool, witness *Attempted) {
+	if msg.onBehalfOf != nil {
+		msg.onBehalfOf.add(msg, now)
+	}
 	if !msg.Listed {
 		return false, nil
 	}
@@ -99,7 +105,7 @@ func (all *lists) attempted(msg *Attempted, now time.Time) (broken bool, witness
 	}
 	key := listKey{namespace.Of(msg.ID), msg.List}
 	if all.of[key] == nil {
-		all.of[key] = &list{byHost: map[string]*arrivals{}, suspects: map[string]*suspect{}}
+		all.of[key] = &list{byHost: map[string]*arrivals{}, suspects: map[string]*suspect{}, kept: map[string]*arrivals{}}
 	}
 	l := all.of[key]
 	l.used = now
@@ -110,7 +116,7 @@ func (all *lists) attempted(msg *Attempted, now time.Time) (broken bool, witness
 	switch {
 	case msg.Delivered:
 		l.arrived(msg, now)
-	case msg.Err != nil && mayBeBroken(msg):
+	case msg.Err != nil && (mayBeBroken(msg) || (msg.MayBeFromProxy && l.byHost[msg.Host] != nil)):
 		if broken, witness = l.failed(msg, now); !broken {
 			return false, witness
 		}
@@ -124,6 +130,13 @@ func (all *lists) attempted(msg *Attempted, now time.Time) (broken bool, witness
 func (all *lists) awaitsFirstFile(id string) bool {
 	l := all.failing[id]
 	return l != nil && len(l.byHost) == 0
+}
+
+// isNearlyBroken reports whether other files have arrived since a job began to fail. Such a job does not wait for its
+// turn to probe a host, or else many dead links would need days for their few remaining attempts.
+func (all *lists) isNearlyBroken(id string) bool {
+	l := all.failing[id]
+	return l != nil && l.suspects[id] != nil && l.evidence(l.suspects[id].host).began.After(l.suspects[id].failed)
 }
 
 // mayBeBroken reports whether a failure may be that of a dead link. A host that is busy or does not respond is not:
@@ -158,23 +171,35 @@ func (l *list) arrived(msg *Attempted, now time.Time) {
 	}
 }
 
+// evidence returns the arrivals that say something about a host. Once it has delivered, those of other hosts do not.
+func (l *list) evidence(host string) *arrivals {
+	if len(l.byHost) == 0 {
+		return l.kept[host]
+	}
+	return cmp.Or(l.byHost[host], &l.all)
+}
+
 // failed counts a failure. Its results are those of [lists.attempted].
 func (l *list) failed(msg *Attempted, now time.Time) (broken bool, witness *Attempted) {
 	if l.suspects[msg.ID] == nil {
 		l.suspects[msg.ID] = &suspect{host: msg.Host, began: msg.Began, failed: now}
 	}
+	if l.kept[msg.Host] == nil {
+		kept := &arrivals{last: now}
+		kept.witness = &Attempted{ID: msg.ID, Host: msg.Host, Recheck: msg.Recheck, onBehalfOf: kept}
+		l.kept[msg.Host] = kept
+	}
 	s := l.suspects[msg.ID]
 	s.err = msg.Err
 	s.failures++
 	isStranger := l.byHost[s.host] == nil
-	// Once a host has delivered, the files of other hosts say nothing about its failures.
-	others := cmp.Or(l.byHost[s.host], &l.all)
+	others := l.evidence(s.host)
 	// One file that fails at the moment at which the others arrive is hardly the beginning of an outage.
-	isOnlyFailure := len(l.suspects) == 1 && len(l.byHost) > 0 && s.began.Sub(others.last) < simultaneous
+	isOnlyFailure := len(l.suspects) == 1 && !others.began.IsZero() && s.began.Sub(others.last) < simultaneous
 	switch {
-	case s.failures <= minRecurrences, isStranger && now.Sub(s.failed) < strangerGrace:
+	case s.failures < minRecurrences, isStranger && now.Sub(s.failed) < strangerGrace:
 	case others.began.After(s.failed), isOnlyFailure && (isStranger || s.err.MayConcernOneFile()):
-		return true, nil
+		return s.failures > minRecurrences, nil
 	case msg.FailedHost != "" && !msg.Redirected: // a witness says nothing about the destination
 	case now.Sub(others.rechecked) >= others.rechecked.Sub(others.last): // so an outage of weeks costs about 20 requests
 		others.rechecked = now

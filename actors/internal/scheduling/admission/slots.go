@@ -133,8 +133,13 @@ type (
 		// Began is when the attempt began. Delivered means that it has moved content, and HasBytes that any attempt has.
 		Began               time.Time
 		Delivered, HasBytes bool
-		// Recheck, if not nil, asks for the delivered file again, and reports whether its server still has it.
+		// MayBeFromProxy means that Err looks like that of a busy host, but may be a proxy's report of a dead link.
+		MayBeFromProxy bool
+		// Recheck asks for the delivered file again, and reports whether its server still has it. It may be nil. With Err,
+		// it is not nil, and asks for a file that the list has kept.
 		Recheck func(context.Context) bool
+		// onBehalfOf is set only in the report of a kept file.
+		onBehalfOf *arrivals
 	}
 	// Broken tells a patient job that its error concerns only its file, so that waiting is of no use.
 	Broken struct{ ID string }
