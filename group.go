@@ -276,7 +276,7 @@ func (g Group) message() *pb.CompletionGroup {
 func (m *Manager) RetryGroup(ctx context.Context, id string) error {
 	rounds, err := m.rounds(ctx, id)
 	if err == nil {
-		lastEnded := rounds[max(len(rounds)-2, 0)]
+		lastEnded := func() string { return rounds[max(len(rounds)-2, 0)] }
 		// The retry of an interrupted call may have ended since, and must not be retried in its turn.
 		err = m.journal.run(id, lastEnded, func(round string) error {
 			return errorOnly(m.client.RetryCompletionGroup(ctx, round))

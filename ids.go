@@ -31,13 +31,13 @@ func (m *Manager) chooseID(ctx context.Context, group any, rs []Request, start f
 		uploads = uploads || r.Upload || len(r.Form) > 0
 	}
 	hash := digest(paths)[:idHashLength]
-	fresh := (hash + rand.Text())[:idLength]
-	err := m.journal.run(arguments, fresh, start)
+	newID := func() string { return (hash + rand.Text())[:idLength] }
+	err := m.journal.run(arguments, newID, start)
 	if client.CodeOf(err) == "id.conflict" { // for example, the file of an interrupted upload has changed since
-		err = m.journal.run(arguments, fresh, start)
+		err = m.journal.run(arguments, newID, start)
 	}
-	// Unfinished downloads refuse their own repetition, which no journal knows of if their call has returned, or has used
-	// a service. A second upload is other work, and a finished download may be out of date.
+	// If an equal call has returned, or has used a service, the journal lacks its ID, and its unfinished downloads make the
+	// node refuse this call. Only those are looked for: a second upload is other work, and a finished download may be old.
 	if uploads || len(rs) == 0 || !slices.Contains([]string{"dest.busy", "dest.exists", "id.conflict"}, client.CodeOf(err)) {
 		return err
 	}

@@ -28,10 +28,11 @@ type journal struct {
 	memory sync.Map
 }
 
-// run makes a call with the ID of an interrupted call that had the same arguments, or else with the given ID.
-func (j *journal) run(arguments any, id string, call func(id string) error) error {
+// run makes a call with the ID of an interrupted call that had the same arguments, or else with one from newID.
+func (j *journal) run(arguments any, newID func() string, call func(id string) error) error {
 	key := digest(arguments)
 	if j.dir == "" {
+		id := newID()
 		if earlier, found := j.memory.LoadAndDelete(key); found {
 			id = earlier.(string)
 		}
@@ -41,7 +42,7 @@ func (j *journal) run(arguments any, id string, call func(id string) error) erro
 		}
 		return err
 	}
-	entry, err := j.claim(key, id)
+	entry, err := j.claim(key, newID)
 	if err != nil {
 		return err
 	}
@@ -54,7 +55,7 @@ func (j *journal) run(arguments any, id string, call func(id string) error) erro
 }
 
 // claim locks the file of an interrupted call, or a new one.
-func (j *journal) claim(key, id string) (*os.File, error) {
+func (j *journal) claim(key string, newID func() string) (*os.File, error) {
 	if err := os.MkdirAll(j.dir, 0o700); err != nil {
 		return nil, err
 	}
@@ -74,8 +75,9 @@ func (j *journal) claim(key, id string) (*os.File, error) {
 				}
 			}
 		}
-		// An equal call may take the new file before it is locked.
-		if entry, err := lock(filepath.Join(j.dir, key+"."+rand.Text()+"."+id), os.O_CREATE); entry != nil || err != nil {
+		// An equal call may take the new file before it is locked. It then has that ID, so the next file needs another.
+		name := key + "." + rand.Text() + "." + newID()
+		if entry, err := lock(filepath.Join(j.dir, name), os.O_CREATE); entry != nil || err != nil {
 			return entry, err
 		}
 	}
