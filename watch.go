@@ -14,19 +14,25 @@ func (m *Manager) Watch(ctx context.Context) iter.Seq2[*Transfer, error] {
 		ctx, cancel := m.untilClosed(ctx)
 		defer cancel(nil)
 		unfinished := map[string]*Transfer{} // package client repeats no final state
+		attention := map[string]error{}
 		for state, err := range m.client.Watch(ctx) {
 			if err != nil {
 				yield(nil, translate(err))
 				return
 			}
-			next := m.snapshot(state)
-			isNew := !reflect.DeepEqual(next, unfinished[next.ID])
-			unfinished[next.ID] = next
+			last := unfinished[state.GetId()]
+			// Another caller may acknowledge a transfer before this watch has seen its end, which must still be yielded.
+			if state.GetSync() != "" || (state.GetAcknowledgeTime() != nil && last == nil) {
+				continue
+			}
+			next := m.withGroup(ctx, state, attention)
 			if next.Status.Ended() {
 				delete(unfinished, next.ID)
+			} else {
+				unfinished[next.ID] = next
+				clear(attention) // a new group may have the ID of one whose command has failed
 			}
-			isListed := state.GetSync() == "" && state.GetAcknowledgeTime() == nil
-			if isNew && isListed && !yield(next, nil) {
+			if !reflect.DeepEqual(next, last) && !yield(next, nil) {
 				return
 			}
 		}

@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"sync"
+	"syscall"
 	"testing"
 
 	"godwit"
+	"godwit/client"
 )
 
 func TestWatchFollowsWhatTransfersYields(t *testing.T) {
@@ -37,6 +40,40 @@ func TestWatchFollowsWhatTransfersYields(t *testing.T) {
 	wantKind(t, "the end of the watch", err, godwit.ErrClosed)
 	if got, want := fmt.Sprint(ends), "map[/later:COMPLETED  /retried:FAILED COMPLETED ]"; got != want {
 		t.Errorf("Watch has yielded the ends %s, want %s", got, want)
+	}
+}
+
+// TestWatchYieldsAnEndThatIsAlreadyAcknowledged kills the relay, so that the watch skips the states between.
+func TestWatchYieldsAnEndThatIsAlreadyAcknowledged(t *testing.T) {
+	w := newWorld(t)
+	m := w.open()
+	film := must(m.Start(w.ctx, w.get("/held", "film")))
+	interrupt := sync.OnceFunc(func() {
+		w.signal(syscall.SIGKILL, "--relay")
+		w.release()
+		w.acknowledge(must(w.open().Get(w.ctx, film.ID)))
+	})
+	for state, err := range m.Watch(w.ctx) {
+		check(t, err)
+		if state.Status.Ended() {
+			return
+		}
+		interrupt()
+	}
+}
+
+func TestWatchHasTheAttentionOfAGroup(t *testing.T) {
+	w := newWorld(t)
+	m := must(godwit.Open(w.ctx, w.dir+"/state", &godwit.Options{Commands: map[string][]string{"finish": {"false"}}}))
+	defer m.Close()
+	member := w.startAlbum(m, "finish", "/file")[0]
+	w.await("the attention", func() bool { return must(m.Get(w.ctx, member.ID)).Attention != nil })
+	for state, err := range m.Watch(w.ctx) {
+		check(t, err)
+		if client.CodeOf(state.Attention) != "exec.failed" {
+			t.Errorf("%s has the attention %v", state.ID, state.Attention)
+		}
+		return
 	}
 }
 
