@@ -189,6 +189,36 @@ func TestCommandAfterAnUpgrade(t *testing.T) {
 	}
 }
 
+func TestCommandKeepsItsArgumentsUnlessOneIsGone(t *testing.T) {
+	for name, tc := range map[string]struct {
+		existed bool
+		want    string
+	}{
+		"a script that has moved":       {existed: true, want: "second\n"},
+		"a destination that is to come": {want: "first\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			open := func(file string) *godwit.Manager {
+				command := []string{"sh", "-c", `echo "${1##*/}" >>"$0/runs"`, w.dir, w.dir + "/" + file}
+				return must(godwit.Open(w.ctx, w.dir+"/state", &godwit.Options{Commands: map[string][]string{"finish": command}}))
+			}
+			file := w.dir + "/other"
+			if tc.existed {
+				file = w.dir + "/first"
+			}
+			check(t, os.WriteFile(file, nil, 0o600))
+			m := open("first")
+			w.startAlbum(m, "finish", "/held")
+			m.Close()
+			check(t, os.Rename(file, w.dir+"/second"))
+			open("second").Close()
+			w.release()
+			w.wantEnds(tc.want, "2 ready\n")
+		})
+	}
+}
+
 func TestCommandRunsInTheFolderOfItsProgram(t *testing.T) {
 	for _, removed := range []bool{false, true} {
 		t.Run(fmt.Sprint("removed=", removed), func(t *testing.T) {

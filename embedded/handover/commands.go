@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -44,6 +45,10 @@ func (n *Node) setCommand(t *background.Ticket, name string) {
 	// but still keeps the ticket through a pause.
 	t.Then = fmt.Sprintf("unset NETRC; GODWIT_GROUP=%[1]s GODWIT_TASK_ID=task_%[1]s-$GODWIT_TASK_ID%s", t.Group.ID, n.commands[name])
 	t.Dir = n.workingDir
+	t.Group.Paths = slices.DeleteFunc(strings.Split(n.commands[name], "'"), func(word string) bool {
+		_, err := os.Stat(word)
+		return err != nil || !filepath.IsAbs(word)
+	})
 }
 
 // updateCommands gives the commands of this process to the groups whose own have moved, as by an upgrade, and
@@ -63,7 +68,7 @@ func (n *Node) updateCommands(ctx context.Context) error {
 			g, _ := n.Client.CompletionGroup(ctx, t.Group.ID)
 			name = g.GetLabels()[runLabel]
 		}
-		if hasMoved(t.Then, n.commands[name]) {
+		if hasMoved(t, n.commands[name]) {
 			n.setCommand(t, name)
 			err = errors.Join(err, n.folder().Reissue(t))
 		}
@@ -71,14 +76,17 @@ func (n *Node) updateCommands(ctx context.Context) error {
 	return err
 }
 
-// hasMoved reports whether a shell command names a missing file where a newer command names one that exists.
-func hasMoved(older, newer string) bool {
-	before := strings.Split(older, "'")
+// hasMoved reports whether the command of a ticket names a file that is gone where a newer command names one that exists.
+// An argument that has never existed is not gone: it may be the destination of this group, and the newer one that of another.
+func hasMoved(t *background.Ticket, newer string) bool {
+	const program = 1 // the first word in quotes; the tickets of version 0.7.0 list no paths
+	before := strings.Split(t.Then, "'")
 	after := strings.Split(newer, "'")
 	for i := range min(len(before), len(after)) {
 		_, beforeErr := os.Stat(before[i])
 		_, afterErr := os.Stat(after[i])
-		if filepath.IsAbs(before[i]) && errors.Is(beforeErr, os.ErrNotExist) && afterErr == nil {
+		existed := i == program || slices.Contains(t.Group.Paths, before[i])
+		if existed && errors.Is(beforeErr, os.ErrNotExist) && afterErr == nil {
 			return true
 		}
 	}

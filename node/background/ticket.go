@@ -52,6 +52,8 @@ type Group struct {
 	ID string `json:"id"`
 	// Run is the name of its command, or "".
 	Run string `json:"run,omitempty"`
+	// Paths has the words of that command that named existing files when the ticket was written.
+	Paths []string `json:"paths,omitempty"`
 	// Retries is "", or the group that this one is about to retry. The ticket then has the members of that group.
 	Retries string `json:"retries,omitempty"`
 	// Success and Failure are the templates of a desktop notification, or "".
