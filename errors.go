@@ -15,9 +15,9 @@ var (
 	ErrCanceled = errors.New("the transfer was canceled")                // matches the error of a canceled transfer
 	ErrUnknown  = errors.New("no transfer or group has this ID")         // never matches fs.ErrNotExist
 	ErrOutdated = errors.New("the godwit program or service is too old") // an upgrade helps
-	ErrConflict = errors.New("the ID or the destination is in use")      // by another request, such as one with an older token
-	ErrChecksum = errors.New("the content has another checksum")         // than Request.SHA256
-	ErrClosed   = errors.New("the manager is closed")                    // its transfers continue
+	ErrConflict = errors.New("the ID or the destination is in use")      // a request with a new token counts as another request
+	ErrChecksum = errors.New("the content has another checksum")         // see Request.SHA256
+	ErrClosed   = errors.New("the manager is closed")                    // the transfers continue
 )
 
 // failure is an error of package client that also matches a sentinel.

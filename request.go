@@ -33,7 +33,7 @@ type Request struct {
 	Header       http.Header        // for the server of URL
 	Form         []Part             // a multipart body, in place of Path
 	SHA256       string             // expected, in hexadecimal; other content fails the transfer
-	Overwrite    bool               // replaces an existing file, which is otherwise an error, unless it has SHA256
+	Overwrite    bool               // permits an existing file, and replaces it; a download keeps one that matches SHA256
 	HighPriority bool               // runs before other queued transfers
 	RandomAccess bool               // fetches first what is read through Transfer.Open
 	PauseOn      []int              // HTTP statuses that pause the transfer for Transfer.Renew; it fails after 7 days

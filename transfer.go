@@ -23,7 +23,7 @@ type Status string
 
 // The phases of a transfer.
 const (
-	Idle      Status = "IDLE"      // not started yet; if StartGroup has crashed, Wait fails: repeat StartGroup, or Cancel
+	Idle      Status = "IDLE"      // not started yet; if StartGroup was interrupted, Wait fails: repeat StartGroup, or Cancel
 	Queued    Status = "QUEUED"    // waits for its turn, or for its next attempt
 	Running   Status = "RUNNING"   // moves bytes
 	Paused    Status = "PAUSED"    // by Pause, or by a status in Request.PauseOn
@@ -46,7 +46,7 @@ type Transfer struct {
 	Restarts        int        // how often it has started over
 	HTTPStatus      int        // of the last response, or 0; a download may end with 206
 	Err             error      // why it waits, has failed or was canceled
-	Attention       error      // why a person should look: it has failed, is stuck, or has completed with a doubt
+	Attention       error      // why a person should look: a failure, a standstill, a doubt, or the failure of its Group.Run
 
 	m     *Manager
 	queue string
