@@ -14,10 +14,12 @@
 package current
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"godwit/transfer/content"
+	"godwit/transfer/evidence"
 	"godwit/transfer/place"
 )
 
@@ -87,8 +89,8 @@ type Strictness int
 
 // The levels of strictness.
 const (
-	// ByVersion is for a file that can simply be copied again. The source is never read for the comparison:
-	// it counts as unchanged only if its version is equal and stable (see [content.Version.Stable]).
+	// ByVersion is for a file that can simply be copied again. The source counts as unchanged only if its version is
+	// equal and stable (see [content.Version.Stable]). It is read only if it is a local file without a real date.
 	ByVersion Strictness = iota
 	// ByContent is for a file whose second copy would be refused, or would be a duplicate. If the version of
 	// the source is in doubt, the source is read and its checksum is compared. An uploaded file that cannot
@@ -206,12 +208,22 @@ func compareSource(source *Source, remembered *Remembered, policy Policy) Status
 	status := compareVersions(&remembered.Source, source)
 	crc := remembered.crc64()
 	switch {
+	// The next memory card of a device without a clock has a file of the same name, size and date. Unless the file is
+	// read, the copy of the first would count as current. TestCompare shows this, in the case "card without dates".
+	case status == Unchanged && crc != nil && source.isUndated(remembered.Finished):
 	case status == Unchanged, policy.Strictness == ByVersion, crc == nil, !worthReading(&remembered.Source, source):
 		return status
-	case source.Checksums == nil:
+	}
+	if source.Checksums == nil {
 		return NeedsSourceChecksum
 	}
 	return compareChecksums(crc, source.Checksums)
+}
+
+// isUndated is [evidence.IsUndated] for a local source. An upload does not know the change time.
+func (s *Source) isUndated(now time.Time) bool {
+	modified := s.Validator.Modified()
+	return place.SchemeOf(s.Requested).IsLocal() && evidence.IsUndated(modified, cmp.Or(s.Changed, modified), now)
 }
 
 // hasOnlySizeAndTime reports whether the source is on a file server that has no entity tags.

@@ -48,6 +48,16 @@ func (f *facts) labels(etag, modified string) {
 	f.remembered.Validator.LastModified = modified
 }
 
+var firstOfFAT = time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// undated gives the source a URL, a placeholder date and a change time.
+func (f *facts) undated(url string, changed time.Time) {
+	f.labels(`"x"`, date(fetchTime.Sub(firstOfFAT)))
+	f.source.Requested = url
+	f.remembered.Requested = url
+	f.source.Changed = changed
+}
+
 func (f *facts) forget() {
 	f.remembered = nil
 	f.policy.Adopt = true
@@ -116,6 +126,12 @@ func TestCompare(t *testing.T) {
 			f.remembered.Requested = "ftp://example.com/a"
 			f.policy.Overwrite = true
 		}, Unproven},
+		{"card without dates", func(f *facts) { f.undated("file:///card/a", firstOfFAT) }, NeedsSourceChecksum},
+		{"same card without dates", func(f *facts) { f.undated("file:///card/a", firstOfFAT); f.source.Checksums = crc(1) }, Unchanged},
+		{"next card without dates", func(f *facts) { f.undated("file:///card/a", firstOfFAT); f.source.Checksums = crc(2) }, Different},
+		{"upload from a card without dates", func(f *facts) { f.undated("file:///card/a", time.Time{}) }, NeedsSourceChecksum},
+		{"unpacked file without a date", func(f *facts) { f.undated("file:///disk/a", fetchTime.Add(-time.Hour)) }, Unchanged},
+		{"object without a date", func(f *facts) { f.undated("s3://bucket/a", firstOfFAT) }, Unchanged},
 		{"weak tag alone", func(f *facts) { f.labels(`W/"x"`, "") }, Unchanged},
 		{"other tag", func(f *facts) { f.labels(`"x"`, date(time.Hour)); f.source.Validator.ETag = `"y"` }, Different},
 		{"same tag, other size", func(f *facts) { f.labels(`"x"`, ""); f.source.Size = 11 }, Different},

@@ -188,13 +188,19 @@ func IsPackageDate(t time.Time) bool {
 	return !t.IsZero() && (t.Year() < 1990 || t.Unix() == cargoTime)
 }
 
-// IsPlaceholder reports whether a time may be a constant of a packaging tool. Besides those of
+// isPlaceholder reports whether a time may be a constant of a packaging tool. Besides those of
 // [IsPackageDate], tools choose a midnight in some time zone, such as 2010-01-01 in Bazel or 2020-02-02 in
 // Python wheels. If a real time is mistaken for a placeholder, the only cost is that the file is read.
-func IsPlaceholder(t, now time.Time) bool {
+func isPlaceholder(t, now time.Time) bool {
 	const zoneStep = 15 * time.Minute
 	round := t.Truncate(zoneStep).Equal(t) && t.Before(now.AddDate(-1, 0, 0))
 	return round || IsPackageDate(t)
+}
+
+// IsUndated reports whether the times of a local file cannot tell it from another. A device without a clock gives the
+// files on all its cards the same date. On FAT that is also the change time, which elsewhere tells files apart.
+func IsUndated(modified, changed, now time.Time) bool {
+	return !changed.IsZero() && isPlaceholder(changed, now) && isPlaceholder(modified, now)
 }
 
 // TimeShowsCopy reports whether one file seems to have got its modification time from the other, as a copy
@@ -209,5 +215,5 @@ func IsPlaceholder(t, now time.Time) bool {
 func TimeShowsCopy(a, b *content.Version, now time.Time) bool {
 	timeOnly := content.Version{ModTime: a.ModTime, Seen: now}
 	neverSet := a.Changed.Equal(a.ModTime) && b.Changed.Equal(b.ModTime)
-	return a.SameTime(b) && !IsPlaceholder(a.ModTime, now) && timeOnly.Stable(place.Scheme{}) && !neverSet
+	return a.SameTime(b) && !isPlaceholder(a.ModTime, now) && timeOnly.Stable(place.Scheme{}) && !neverSet
 }

@@ -114,10 +114,8 @@ func (r *Rules) decideKnown(e *Entry) {
 	was := e.Synced
 	sameSource := was.Source.Same(s) || was.Source.SameListing(s)
 	sameDestination := was.Destination.Same(d) || was.Destination.SameListing(d)
-	// A device without a clock gives the files on all its cards the same date. On FAT that is also the change time,
-	// which elsewhere tells local files apart, so the copy of the first card would pass for that of the second.
-	// TestCardWithoutDatesIsComparedAgain shows this.
-	undated := !s.Changed.IsZero() && evidence.IsPlaceholder(s.Changed, r.Started) && evidence.IsPlaceholder(s.ModTime, r.Started)
+	// The copy of one memory card would pass for that of the next. TestCardWithoutDatesIsComparedAgain shows this.
+	undated := evidence.IsUndated(s.ModTime, s.Changed, r.Started)
 	trusted := !undated && !was.Recent && !was.Superseded && !was.RecentDestination && r.Compare != CompareChecksum && !r.StoredAgain(e)
 	switch {
 	case sameSource && sameDestination && (s.Kind == content.Link || trusted):
