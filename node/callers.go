@@ -29,7 +29,7 @@ func (cfg *EmbedConfig) ownSettings() (attach.Settings, attach.Secrets) {
 		Umask:   file.Umask(),
 		Hub:     hf.ForUser(),
 		Cookies: cfg.Cookies,
-		View:    attach.OwnView(),
+		View:    attach.OwnView().WithGroup(cfg.Group),
 
 		Keeper:      cfg.Keeper,
 		HandsOverTo: cfg.HandsOverTo,

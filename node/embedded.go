@@ -66,6 +66,8 @@ type EmbedConfig struct {
 	Cookies Cookies
 	// SSH is the user's ssh setup.
 	SSH SSH
+	// Group, unless it is 0, takes the place of the primary group of this process; see [attach.View.WithGroup].
+	Group int
 	// Library is set for a program other than godwit. Such a program always runs the node itself, and
 	// fails with [ErrInUse] if it cannot. Its node resumes unfinished work and follows schedules as a
 	// service does, and leaves crash reports and the service manager to the program.

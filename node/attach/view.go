@@ -73,6 +73,15 @@ func (v View) Group() int {
 	return v.Groups[0]
 }
 
+// WithGroup returns the view with another primary group, if the process may give files to that group. Without it, work
+// that is resumed after a reboot would give its files to the group of the login. The group 0 changes nothing.
+func (v View) WithGroup(group int) View {
+	if group != 0 && len(v.Groups) > 0 && (v.UID == 0 || slices.Contains(v.Groups, group)) {
+		v.Groups = append([]int{group}, v.Groups...)
+	}
+	return v
+}
+
 // needsOtherGroup reports whether the node lacks the primary group of a command, or another of its groups that
 // owns a local place or a folder above it. A process cannot gain a group that its user was granted after its start.
 func (v View) needsOtherGroup(node View, p place.Place) bool {

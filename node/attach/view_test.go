@@ -90,3 +90,17 @@ func TestGroupsThatANodeLacks(t *testing.T) {
 		}
 	}
 }
+
+func TestResumedWorkHasTheGroupOfItsCommand(t *testing.T) {
+	for name, tc := range map[string]struct{ uid, stored, want int }{
+		"a group of the user":        {1000, 7, 7},
+		"a group that the user left": {1000, 8, 100},
+		"earlier release":            {1000, 0, 100},
+		"root":                       {0, 8, 8},
+	} {
+		login := View{UID: tc.uid, User: OwnView().User, Groups: []int{100, 0, 7}}
+		if got := login.WithGroup(tc.stored).Group(); got != tc.want {
+			t.Errorf("%s: files get the group %d, want %d", name, got, tc.want)
+		}
+	}
+}

@@ -17,6 +17,8 @@ type Environment struct {
 	// Machine is the id of the machine, or "" if it has none. Several machines may share a home folder.
 	Machine string      `json:"machine,omitempty"`
 	Umask   fs.FileMode `json:"umask"`
+	// Group is the primary group, or 0 in the ticket of an earlier release.
+	Group int `json:"group,omitempty"`
 	// Variables has the settings among the environment variables.
 	Variables map[string]string `json:"variables,omitempty"`
 	// Secrets has a short hash of each variable with a secret. It tells whether a later command has the same.
@@ -92,6 +94,7 @@ func isSecret(name, value string) bool {
 // environmentOf returns the Environment of this process if it had these variables.
 func environmentOf(v Variables) Environment {
 	e := Environment{Machine: machineID(), Umask: file.Umask(), Variables: map[string]string{}, Secrets: map[string]string{}}
+	e.Group = os.Getegid()
 	for name, value := range v.only(isSetting) {
 		switch {
 		case value == "":

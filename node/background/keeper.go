@@ -41,6 +41,7 @@ func (f Folder) BecomeKeeper(input io.Reader) (*Keeper, error) {
 func (k *Keeper) Configure(cfg *node.EmbedConfig) {
 	cfg.Keeper = k.setup.Key
 	cfg.Cookies = k.setup.Cookies
+	cfg.Group = k.setup.Environment.Group
 	cfg.Slots = k.setup.Environment.Slots
 	cfg.MemoryBudget = config.ByteSize(k.setup.Environment.MemoryBudget)
 }

@@ -4,8 +4,8 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -111,7 +111,8 @@ func (f Folder) Revive(ctx context.Context, l Launcher, selects func(*Ticket) bo
 // group is the same for the tickets that can share a keeper.
 func (t *Ticket) group() string {
 	e := t.Environment
-	return digest(e.Umask.String(), strconv.Itoa(e.Slots), Variables(e.Variables).list(), Variables(e.Secrets).list(), t.cookies)
+	numbers := fmt.Sprint(e.Umask, e.Group, e.Slots)
+	return digest(numbers, Variables(e.Variables).list(), Variables(e.Secrets).list(), t.cookies)
 }
 
 // setup returns the settings of a keeper that resumes the work of a ticket.

@@ -39,6 +39,7 @@ var settings = []struct {
 	{"", stored, "PATH LANG TZ"},
 	{"", ofLogin, "DISPLAY WAYLAND_DISPLAY DBUS_SESSION_BUS_ADDRESS XDG_SESSION_ID"},
 	{"Umask", stored, ""},
+	{"Group", stored, ""},
 	{"Slots", stored, ""},
 	{"MemoryBudget", stored, ""},
 	{"Cookies.File", sealed, ""},

@@ -137,6 +137,7 @@ func TestRevivedKeeperHasTheSettingsOfItsCommand(t *testing.T) {
 	want := node.EmbedConfig{DataDir: dir, Slots: 3, MemoryBudget: 4, Cookies: node.Cookies{File: []byte(cookieFile)}}
 	name := storeTicket(t, want)
 	ticket := readTicket(t, dir, name)
+	want.Group = os.Getegid()
 	got := node.EmbedConfig{DataDir: dir}
 	(&Keeper{setup: ticket.setup("")}).Configure(&got)
 	if !reflect.DeepEqual(got, want) {
@@ -144,6 +145,18 @@ func TestRevivedKeeperHasTheSettingsOfItsCommand(t *testing.T) {
 	}
 	if text, _ := os.ReadFile(Folder{dir}.ticketPath(name)); bytes.Contains(text, []byte("hunter2")) || bytes.Contains(ticket.SealedCookies, []byte("hunter2")) {
 		t.Errorf("the cookie is readable in the ticket %s", text)
+	}
+}
+
+func TestRevivedKeeperHasTheGroupOfItsTicket(t *testing.T) {
+	project := Ticket{Environment: Environment{Group: 7}}
+	var got node.EmbedConfig
+	(&Keeper{setup: project.setup("")}).Configure(&got)
+	if got.Group != 7 {
+		t.Errorf("the keeper has the group %d, want 7", got.Group)
+	}
+	if other := (Ticket{Environment: Environment{Group: 8}}); other.group() == project.group() {
+		t.Error("tickets of two groups share a keeper")
 	}
 }
 
