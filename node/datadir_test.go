@@ -3,6 +3,8 @@ package node
 import (
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -31,7 +33,7 @@ func TestDataDirOfCommands(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			home := t.TempDir()
-			usual := filepath.Join(home, "share", "godwit")
+			usual := filepath.Join(home, ".local", "share", "godwit")
 			if c.used {
 				createRecords(t, usual)
 			}
@@ -57,6 +59,10 @@ func TestDataDirOfCommands(t *testing.T) {
 				t.Errorf("the choice has left %v in the home folder", left)
 			}
 
+			if !startsLoginUnit(t, dir, home, choice.local) {
+				t.Errorf("work in %s does not start the systemd user unit", dir)
+			}
+
 			createRecords(t, dir)
 			c.noLocks = !c.noLocks
 			if again, err := choice.choose(usual); again != dir || err != nil {
@@ -64,6 +70,21 @@ func TestDataDirOfCommands(t *testing.T) {
 			}
 		})
 	}
+}
+
+// startsLoginUnit reports whether a ticket in a data folder meets a condition of the unit that resumes work at a login.
+func startsLoginUnit(t *testing.T, dataDir, home, local string) bool {
+	t.Helper()
+	unit, err := os.ReadFile("../deploy/systemd/godwit-background.service")
+	if err != nil {
+		t.Fatal(err)
+	}
+	expand := strings.NewReplacer("%h", home, "%U", strconv.Itoa(os.Getuid()), "/var/tmp", local)
+	return slices.ContainsFunc(strings.Split(string(unit), "\n"), func(line string) bool {
+		pattern, isCondition := strings.CutPrefix(line, "ConditionPathExistsGlob=|")
+		matches, _ := filepath.Match(expand.Replace(pattern), filepath.Join(dataDir, BackgroundFolder, "tickets", "a"))
+		return isCondition && matches
+	})
 }
 
 func createRecords(t *testing.T, dataDir string) {
