@@ -96,8 +96,8 @@ type syncRound struct {
 type newFile interface {
 	// content returns the open file and its size.
 	content() (*os.File, int64)
-	// fail is called with the result of syncing the file.
-	fail(error)
+	// endWrite closes the file. It is called with the result of syncing it.
+	endWrite(error)
 	// rename gives the file its name, unless its sync has failed.
 	rename()
 }
@@ -196,7 +196,7 @@ func (s *dirSync) syncFiles(ctx context.Context, r *syncRound, anyDir string) {
 	if shared, err := s.share(r.volume, anyDir, len(r.files), unwritten); shared {
 		for _, f := range r.files {
 			file, _ := f.content()
-			f.fail(cmp.Or(writebackError(file), err))
+			f.endWrite(cmp.Or(writebackError(file), err))
 		}
 		return
 	}
@@ -206,7 +206,7 @@ func (s *dirSync) syncFiles(ctx context.Context, r *syncRound, anyDir string) {
 	}
 	together(ctx, r.files, func(_ int, f newFile) {
 		file, _ := f.content()
-		f.fail(s.syncFile(file))
+		f.endWrite(s.syncFile(file))
 	})
 }
 

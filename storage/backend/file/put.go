@@ -72,7 +72,7 @@ func (c *publisher) putWhole(ctx context.Context, content []byte, replaced fs.Fi
 	f := &wholeFile{publisher: c, ctx: ctx}
 	var folderErr error
 	if err := f.write(content, c.mode(replaced)); err != nil {
-		f.fail(err)
+		f.endWrite(err)
 	} else {
 		folderErr = c.o.syncs.Commit(c.o.syncs.volumeOfFolder(c.folder), c.path, f)
 	}
@@ -114,8 +114,8 @@ type wholeFile struct {
 
 func (f *wholeFile) content() (*os.File, int64) { return f.file, f.opts.Size }
 
-// fail also closes the file.
-func (f *wholeFile) fail(err error) {
+// endWrite closes the file unless it is closed, and notes err or else the error of the close.
+func (f *wholeFile) endWrite(err error) {
 	if f.file != nil && f.stat == nil {
 		stat, statErr := f.file.Stat()
 		err = cmp.Or(err, statErr, f.closeWritten())
@@ -127,7 +127,7 @@ func (f *wholeFile) fail(err error) {
 }
 
 func (f *wholeFile) rename() {
-	f.fail(nil) // a file in memory is not synced
+	f.endWrite(nil) // a file in memory is not synced
 	if f.err == nil {
 		f.err = f.publish(f.ctx)
 	}
