@@ -2,4 +2,4 @@
 
 package attach
 
-func groupOf(string) int { return -1 }
+func grantingGroup(string, int) int { return -1 }

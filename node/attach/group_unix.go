@@ -4,10 +4,13 @@ package attach
 
 import "syscall"
 
-// groupOf returns the group of a file, or -1.
-func groupOf(path string) int {
+// grantingGroup returns the group of a file if it gives a user more access than others have, and otherwise -1.
+func grantingGroup(path string, uid int) int {
 	var stat syscall.Stat_t
-	if syscall.Stat(path, &stat) != nil {
+	if syscall.Stat(path, &stat) != nil || int(stat.Uid) == uid {
+		return -1
+	}
+	if granted := (stat.Mode >> 3) &^ stat.Mode & 0o7; granted == 0 {
 		return -1
 	}
 	return int(stat.Gid)

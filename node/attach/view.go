@@ -83,7 +83,7 @@ func (v View) WithGroup(group int) View {
 }
 
 // needsOtherGroup reports whether the node lacks the primary group of a command, or another of its groups that
-// owns a local place or a folder above it. A process cannot gain a group that its user was granted after its start.
+// opens a local place or a folder above it. A process cannot gain a group that its user was granted after its start.
 func (v View) needsOtherGroup(node View, p place.Place) bool {
 	lacks := func(group int) bool { return !slices.Contains(node.Groups, group) }
 	if node.UID == 0 || !slices.ContainsFunc(v.Groups, lacks) {
@@ -91,7 +91,7 @@ func (v View) needsOtherGroup(node View, p place.Place) bool {
 	}
 	path, _ := filemove.RealPath(context.Background(), filemove.File{At: backend.At(p.URL())}) // a local place has no error
 	for path = filepath.Clean(path); path != filepath.Dir(path); path = filepath.Dir(path) {
-		if group := groupOf(path); lacks(group) && slices.Contains(v.Groups, group) {
+		if group := grantingGroup(path, v.UID); lacks(group) && slices.Contains(v.Groups, group) {
 			return true
 		}
 	}

@@ -1,6 +1,7 @@
 package attach
 
 import (
+	"errors"
 	"maps"
 	"os"
 	"path/filepath"
@@ -67,21 +68,30 @@ func TestPlacesThatAViewShares(t *testing.T) {
 
 func TestGroupsThatANodeLacks(t *testing.T) {
 	project := t.TempDir()
-	owning := groupOf(project)
+	public := t.TempDir()
+	if err := errors.Join(os.Chmod(filepath.Dir(project), 0o755), os.Chmod(project, 0o770), os.Chmod(public, 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	const user = 4242
+	owning := grantingGroup(project, user)
+	if group := grantingGroup(project, os.Geteuid()); group != -1 {
+		t.Errorf("the owner of a folder needs its group %d", group)
+	}
 	for name, tc := range map[string]struct {
 		command, node []int
 		uid           int
 		url           string
 		refused       bool
 	}{
-		"new primary group":            {[]int{4711, 7}, []int{7}, 1000, place.FileURL(project + "/a"), true},
-		"new group of the folder":      {[]int{4711, owning}, []int{4711}, 1000, place.FileURL(project + "/new/a"), true},
-		"new group of other folders":   {[]int{4711, 4712}, []int{4711}, 1000, place.FileURL(project + "/a"), false},
-		"primary group that both have": {[]int{4711, 7}, []int{7, 4711}, 1000, place.FileURL(project + "/a"), false},
-		"fewer groups":                 {[]int{7}, []int{7, owning}, 1000, place.FileURL(project + "/a"), false},
-		"server":                       {[]int{4711}, []int{7}, 1000, "s3://bucket/a", false},
+		"new primary group":            {[]int{4711, 7}, []int{7}, user, place.FileURL(project + "/a"), true},
+		"new group of the folder":      {[]int{4711, owning}, []int{4711}, user, place.FileURL(project + "/new/a"), true},
+		"new group of a public folder": {[]int{4711, owning}, []int{4711}, user, place.FileURL(public + "/a"), false},
+		"new group of other folders":   {[]int{4711, 4712}, []int{4711}, user, place.FileURL(project + "/a"), false},
+		"primary group that both have": {[]int{4711, 7}, []int{7, 4711}, user, place.FileURL(project + "/a"), false},
+		"fewer groups":                 {[]int{7}, []int{7, owning}, user, place.FileURL(project + "/a"), false},
+		"server":                       {[]int{4711}, []int{7}, user, "s3://bucket/a", false},
 		"root":                         {[]int{4711}, []int{0}, 0, place.FileURL(project + "/a"), false},
-		"earlier release":              {nil, []int{7}, 1000, place.FileURL(project + "/a"), false},
+		"earlier release":              {nil, []int{7}, user, place.FileURL(project + "/a"), false},
 	} {
 		command := View{Mount: "m", UID: tc.uid, Groups: tc.command}
 		node := View{Mount: "m", UID: tc.uid, Groups: tc.node}
