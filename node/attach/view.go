@@ -48,7 +48,8 @@ func OwnView() View {
 // namespaces alone are no reason to refuse, because a sandbox shares most folders with its surroundings.
 func (v View) check(node View, places ...place.Place) error {
 	const message = "another godwit process does the work of this data folder, and would reach %s through another %s namespace"
-	for _, p := range places {
+	for i, p := range places {
+		written := i == 0 && len(places) > 1 // the places of new work begin with its destination
 		switch local := p.Scheme().IsLocal(); {
 		case p.IsZero(), v.Mount == "", node.Mount == "":
 		case !local && v.Network != node.Network:
@@ -57,7 +58,7 @@ func (v View) check(node View, places ...place.Place) error {
 			return errcode.Errorf(errcode.Isolated, message, p.Shown(), "user")
 		case local && v.Mount != node.Mount && !v.sharesFiles(node, p):
 			return errcode.Errorf(errcode.Isolated, message, p.Shown(), "mount")
-		case local && v.User == node.User && v.UID == node.UID && v.needsOtherGroup(node, p):
+		case local && v.User == node.User && v.UID == node.UID && v.needsOtherGroup(node, p, written):
 			return errcode.Errorf(errcode.Isolated, "another godwit process does the work of this data folder, "+
 				"and lacks a group that this command has for %s", p.Shown())
 		}
@@ -82,9 +83,9 @@ func (v View) WithGroup(group int) View {
 	return v
 }
 
-// needsOtherGroup reports whether the node lacks the primary group of a command, or another of its groups that
-// opens a local place or a folder above it. A process cannot gain a group that its user was granted after its start.
-func (v View) needsOtherGroup(node View, p place.Place) bool {
+// needsOtherGroup reports whether the node lacks a group of a command that opens a local place or a folder above it,
+// or the primary group for a place that is written. A process cannot gain a group that its user was granted after its start.
+func (v View) needsOtherGroup(node View, p place.Place, written bool) bool {
 	lacks := func(group int) bool { return !slices.Contains(node.Groups, group) }
 	if node.UID == 0 || !slices.ContainsFunc(v.Groups, lacks) {
 		return false
@@ -95,7 +96,7 @@ func (v View) needsOtherGroup(node View, p place.Place) bool {
 			return true
 		}
 	}
-	return lacks(v.Groups[0])
+	return written && lacks(v.Groups[0])
 }
 
 // sharesFiles reports whether both views have the same files at a local place and below it.

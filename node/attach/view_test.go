@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"godwit/transfer/place"
+	"godwit/transfer/request"
 )
 
 func TestPlacesThatAViewShares(t *testing.T) {
@@ -95,9 +96,16 @@ func TestGroupsThatANodeLacks(t *testing.T) {
 	} {
 		command := View{Mount: "m", UID: tc.uid, Groups: tc.command}
 		node := View{Mount: "m", UID: tc.uid, Groups: tc.node}
-		if err := command.check(node, place.Of(tc.url)); (err != nil) != tc.refused {
+		if err := command.check(node, place.Of(tc.url), place.Of("https://example.com/a")); (err != nil) != tc.refused {
 			t.Errorf("%s: the error is %v", name, err)
 		}
+	}
+	command := View{Mount: "m", UID: user, Groups: []int{4711, 7}}
+	upload := request.Spec{}
+	upload.Source.Place = place.Of(place.FileURL(public + "/a"))
+	upload.Destination.Place = place.Of("https://example.com/a")
+	if err := command.check(View{Mount: "m", UID: user, Groups: []int{7}}, upload.Places()...); err != nil {
+		t.Errorf("an upload with a new primary group: %v", err)
 	}
 }
 
