@@ -46,9 +46,9 @@ func (c dataDirChoice) choose(usual string) (string, error) {
 		return own, nil
 	case hasRecords(local) && checkPrivate(local) == nil:
 		return local, nil
-	case hasRecords(usual) && !system.Refused(), system.Name == "" && !c.refusesLocks(existing):
+	case hasRecords(usual) && !system.Refused(), system.Name == "" && !c.isUnfit(existing):
 		return usual, nil
-	case system.POSIX && !c.refusesLocks(existing):
+	case system.POSIX && !c.isUnfit(existing):
 		return own, nil
 	}
 	if err := privateFolder(local); err != nil {
@@ -61,13 +61,15 @@ func hasRecords(dataDir string) bool {
 	return recordlog.Exists(filepath.Join(dataDir, config.StateFolder))
 }
 
-// refusesLocks reports whether the files of a folder cannot be locked, as on Lustre without the option flock.
-func (c dataDirChoice) refusesLocks(folder string) bool {
+// isUnfit reports whether the files of a folder cannot be locked, as on Lustre without the option flock, or cannot be
+// private, as on a share that shows the same mode for all files.
+func (c dataDirChoice) isUnfit(folder string) bool {
 	f, err := os.CreateTemp(folder, ".godwit-lock-*")
 	if err != nil {
 		return false // the use of the folder reports that
 	}
 	_, err = c.lock(f)
+	info, statErr := f.Stat()
 	_ = errors.Join(f.Close(), os.Remove(f.Name())) // the file is empty
-	return err != nil
+	return err != nil || (statErr == nil && info.Mode().Perm()&0o077 != 0)
 }

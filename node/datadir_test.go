@@ -19,6 +19,7 @@ func TestDataDirOfCommands(t *testing.T) {
 	for name, c := range map[string]struct {
 		system        recordlog.FileSystem
 		noLocks, used bool
+		fixedModes    bool
 		want          string
 	}{
 		"local disk":                  {want: "usual"},
@@ -29,6 +30,7 @@ func TestDataDirOfCommands(t *testing.T) {
 		"home that has moved to NFS":  {system: nfs, used: true, want: "own"},
 		"NFS without locks":           {system: nfs, noLocks: true, want: "local"},
 		"unknown share without locks": {noLocks: true, want: "local"},
+		"share with fixed modes":      {fixedModes: true, want: "local"},
 		"SMB":                         {system: recordlog.FileSystem{Name: "SMB"}, want: "local"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -40,7 +42,10 @@ func TestDataDirOfCommands(t *testing.T) {
 			choice := dataDirChoice{
 				local:        t.TempDir(),
 				fileSystemOf: func(string) recordlog.FileSystem { return c.system },
-				lock: func(*os.File) (bool, error) {
+				lock: func(f *os.File) (bool, error) {
+					if c.fixedModes {
+						return true, f.Chmod(0o666)
+					}
 					if c.noLocks {
 						return false, syscall.ENOLCK
 					}
