@@ -6,9 +6,9 @@ import (
 	"reflect"
 )
 
-// Watch yields the present state of each transfer in Transfers, and then each new state, also of transfers that start
-// later. It needs one connection for all of them. The error of a transfer is in Transfer.Err. The sequence continues
-// when all have ended: only the context, Close or a lost service ends it, with a nil transfer and an error.
+// Watch yields the present state of each transfer in Transfers, and then each new state, also of later transfers, over one
+// connection. The error of a transfer is in Transfer.Err; a later failure of Group.Run is no new state. Only the context,
+// Close or a lost service ends the sequence, with a nil transfer and an error.
 func (m *Manager) Watch(ctx context.Context) iter.Seq2[*Transfer, error] {
 	return func(yield func(*Transfer, error) bool) {
 		ctx, cancel := m.untilClosed(ctx)

@@ -51,6 +51,12 @@ func TestReadmeProgramRunsAgain(t *testing.T) {
 			w.release()
 			w.awaitQuiet()
 		},
+		"after the user has taken the file": func(w *world, first *exec.Cmd) {
+			check(w.T, first.Process.Kill())
+			w.release()
+			w.awaitQuiet()
+			check(w.T, os.Remove(w.dir+"/film.mp4"))
+		},
 		"after a success": func(w *world, first *exec.Cmd) {
 			w.release()
 			check(w.T, first.Wait())
@@ -123,6 +129,27 @@ func TestOverwriteKeepsAFileWithTheChecksum(t *testing.T) {
 		if w.held.Load() != tc.requests || readFile(r.Path) != content || read != content || last.Done != int64(len(content)) {
 			t.Errorf("%s: after %d requests, the file has %q, Open reads %q, and the state is %+v", name, w.held.Load(), readFile(r.Path), read, last)
 		}
+	}
+}
+
+func TestStartAfterAcknowledgeVerifiesTheEarlierDownload(t *testing.T) {
+	w := newWorld(t)
+	w.release()
+	m := w.open()
+	r := w.get("/held", "film")
+	r.ID = "film"
+	r.SHA256 = fmt.Sprintf("%x", sha256.Sum256([]byte(content)))
+	check(t, must(w.run(m, r)).Acknowledge(w.ctx))
+	if err := syscall.Setxattr(w.dir, "user.test", nil, 0); err != nil {
+		t.Skip("the file system cannot store the mark by which godwit recognizes its download:", err)
+	}
+	check(t, must(w.run(m, r)).Acknowledge(w.ctx))
+	damaged := strings.ToUpper(content)
+	check(t, os.WriteFile(r.Path, []byte(damaged), 0o600))
+	_, err := w.run(m, r)
+	wantKind(t, "a damaged file", err, godwit.ErrChecksum)
+	if w.held.Load() != 1 || readFile(r.Path) != damaged {
+		t.Errorf("after %d requests, the file has %q", w.held.Load(), readFile(r.Path))
 	}
 }
 

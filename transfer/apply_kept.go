@@ -14,14 +14,14 @@ func (s *State) ExaminesKept() bool {
 	return s.Spec.IfExists == request.IfExistsSkip && declared && readable && !s.Spec.Stream && !s.Session.Exposed
 }
 
-// KeepsEqual reports whether a download that may overwrite first looks whether its file already has the declared checksum.
+// KeepsEqual reports whether the download of an application first looks whether its file already has the declared checksum.
 // Commands, syncs and warm sets do not, because they need a record of the source's version.
 func (s *State) KeepsEqual() bool {
 	spec := &s.Spec
 	toFile := spec.Direction != request.Upload && spec.Destination.Scheme().IsLocal() && !spec.NameLater
 	onlyContent := spec.Method == "GET" && !spec.RemoveSource && !spec.RemoteTime && !spec.Stream
 	isFirst := s.Attempts == 0 // otherwise each attempt during an outage would read the old file again
-	return spec.OfApplication() && spec.IfExists == request.IfExistsOverwrite && spec.HasChecksum() && toFile && onlyContent && isFirst
+	return spec.OfApplication() && spec.IfExists != request.IfExistsSkip && spec.HasChecksum() && toFile && onlyContent && isFirst
 }
 
 func (m *machine) onKeptExamined(ev KeptExamined) {

@@ -218,7 +218,7 @@ func RequestFor(s *transfer.State, url string, offset, length int64) backend.Req
 
 func (t *transferActor) checkDestination(ctx actor.Context) {
 	if t.state.KeepsEqual() {
-		t.runWork(ctx, t.newKeptCheck().beforeReplacing)
+		t.runWork(ctx, t.newKeptCheck().beforeFetching)
 		return
 	}
 	store := t.store()

@@ -53,8 +53,8 @@ func (k *keptCheck) review(ctx context.Context, ev transfer.Event) transfer.Even
 	return storeFailed(err)
 }
 
-// beforeReplacing examines a destination that the transfer may overwrite. A file that cannot be read is replaced.
-func (k *keptCheck) beforeReplacing(ctx context.Context) transfer.Event {
+// beforeFetching examines the destination under [transfer.State.KeepsEqual]. A file that cannot be read is not kept.
+func (k *keptCheck) beforeFetching(ctx context.Context) transfer.Event {
 	examined, err := k.examine(ctx)
 	if err != nil {
 		return transfer.DestinationFree{}

@@ -64,10 +64,19 @@ func (s *service) create(ctx context.Context, w *wanted, start, replace bool) (s
 		return snap, nil
 	}
 	// A program takes the files of the members that it acknowledges, and repeats its whole group at each start.
-	if w.CompletionGroup != "" && w.Labels[request.KeepLabel] == "true" && !snap.State.Acknowledged.IsZero() {
+	if w.CompletionGroup != "" && w.OfApplication() && !snap.State.Acknowledged.IsZero() {
 		return snap, nil
 	}
-	return snap, s.engine.CheckResult(ctx, w.Spec, snap)
+	err = s.engine.CheckResult(ctx, w.Spec, snap)
+	// A download ends while its application is closed, and the user takes the file. A refusal would stop that application
+	// at each start, before it could acknowledge the transfer. A member stays, because its group has counted it.
+	isSingleDownload := w.Direction != request.Upload && w.CompletionGroup == ""
+	if errcode.Has(err, errcode.IDConflict) && w.OfApplication() && isSingleDownload {
+		if _, err = s.engine.Command(ctx, w.ID, transfer.Purge{Named: true}, ""); err == nil {
+			snap, _, err = s.engine.Create(ctx, w.Spec, start)
+		}
+	}
+	return snap, err
 }
 
 // retryAgeHeader has the milliseconds since a client began the first attempt of a call. retryAgeMargin is added

@@ -63,7 +63,7 @@ func requestHash(token string) string {
 }
 
 // findResult marks the new transfer t as completed if the object at its destination is the result
-// of an earlier transfer with the same request.
+// of an earlier transfer with the same request. It leaves t unchanged if t will verify that object itself.
 func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backend.Info) bool {
 	matches := func(key []byte) bool { return hashRequest(key, &t.Spec) == requestHash(there.Token) }
 	if !slices.ContainsFunc(in.ResultKeys(), matches) || !t.Spec.BodySource.IsZero() {
@@ -87,6 +87,9 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 	var remembered *current.Remembered
 	if recorded && onlyReads(&t.Spec) { // its record knows more than the token
 		remembered = rememberedOf(last)
+	}
+	if remembered == nil && t.KeepsEqual() {
+		return true // the token proves only the size, and reading a large file would outlast this call
 	}
 	if remembered == nil && !t.Spec.Source.Scheme().IsStore() {
 		// No server is queried here; callers that need that check use FindResult.
