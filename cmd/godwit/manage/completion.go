@@ -42,7 +42,7 @@ func NewCompletion(a *cli.App) *cobra.Command {
 			Use:     "retry ID",
 			Short:   "Retry the failed members of an ended group in a new group",
 			Example: "  godwit completion retry release",
-			Do:      (*session.Session).RetryCompletionGroup,
+			Do:      retryCompletion,
 			Print:   printCompletion,
 		}),
 		session.NewVerb(a, session.Removal("rm ID", "Remove a completion group that has ended or has no members", "  godwit completion rm release",

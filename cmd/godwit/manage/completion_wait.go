@@ -78,7 +78,14 @@ func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id 
 	if err := printCompletion(c.a, last); err != nil {
 		return err
 	}
-	return groupError(last)
+	failure := groupError(last)
+	if failure == nil || c.a.Structured() {
+		return failure
+	}
+	if next := retryOf(ctx, s, last); next != nil {
+		fmt.Fprintf(c.a.Stderr, "The group has been retried. To wait for the retry: %s\n", c.a.CommandLine(kindCompletion, "wait", next.GetId()))
+	}
+	return failure
 }
 
 // onlyWaitingMembers returns an error if a group would have ended without the patience that its members have
