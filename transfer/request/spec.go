@@ -119,11 +119,11 @@ type Spec struct {
 	OfMove bool `record:"of_move"`
 	// ParentWaited means that the transfer copies a file for a sync that has waited, and so has waited itself.
 	ParentWaited bool `record:"parent_waited"`
-	// ListedSize is the size in bytes that a sync has found for the source, or 0. Unlike Size, it need not hold.
-	ListedSize int64 `record:"listed_size"`
 	// Stream means that a client sends the content after it has created the transfer. Source is then
 	// spooled, and until the content has arrived it is only the beginning of the content's URL.
 	Stream bool `record:"stream"`
+	// ListedSize is the size in bytes that a sync has found for the source, or 0. Unlike Size, it need not hold.
+	ListedSize int64 `record:"listed_size"`
 	// ObjectHeaders are the headers that a result in S3 is stored with.
 	ObjectHeaders []place.Header
 	// Size is the declared size in bytes, or content.UnknownSize.
