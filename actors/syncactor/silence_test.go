@@ -123,7 +123,10 @@ func TestNoticeSaysWhyFilesHaveFailed(t *testing.T) {
 	t.Parallel()
 	systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 		f := newFeed(b)
-		if err := os.MkdirAll(filepath.Join(f.to, "first000", "occupied"), 0o700); err != nil {
+		if err := os.MkdirAll(filepath.Join(f.to, "first000"), 0o700); err != nil {
+			b.Fatal(err)
+		}
+		if err := os.WriteFile(filepath.Join(f.to, "first000", "occupant"), nil, 0o600); err != nil {
 			b.Fatal(err)
 		}
 		f.runSync(b.Node(), syncs.StatusIncomplete)
