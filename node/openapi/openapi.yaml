@@ -339,7 +339,7 @@ paths:
         - CompletionService
   /godwit.v1.CompletionService/RetryCompletionGroup:
     post:
-      description: Creates a new group from an ended group, with that group's task and failed members. It then retries those members, enables the new group and returns it. The new group also takes the members that have been retried since the end.
+      description: Creates a new group from an ended group, with that group's task and failed members. It then retries those members, enables the new group and returns it. The new group also takes the members that have been retried since the end and, if the task has not run, the completed members.
       operationId: RetryCompletionGroup
       requestBody:
         content:

@@ -66,6 +66,9 @@ func completionRow(a *cli.App, g *pb.CompletionGroup) *pb.StatusRow {
 		row.DismissStep = "" // an open group with members cannot be removed
 	case g.GetMembers().GetFailed() > 0:
 		steps{"retry", "rm"}.advise(a, row)
+	case g.GetMembers().GetCanceled() > 0:
+		row.Description += "; canceled members cannot be retried, so start over with 'godwit completion create --again'"
+		fallthrough
 	default:
 		steps{"show", "rm"}.advise(a, row)
 	}
