@@ -165,8 +165,7 @@ func TestUploadsDrain(t *testing.T) {
 	}
 }
 
-// TestPostsDrain checks that a drain lets non-repeatable requests finish if there is time, and
-// abandons those that take longer.
+// TestPostsDrain checks that a drain lets non-repeatable requests finish, however long they take.
 func TestPostsDrain(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
@@ -179,15 +178,13 @@ func TestPostsDrain(t *testing.T) {
 				if _, err := c.Any(1).Drain(c.Context(), "n1"); err != nil {
 					c.Fatal(err)
 				}
-				failed := 0
 				for i, id := range ids {
-					if snap := c.Await(c.Any(i), id); snap.State.Phase == transfer.PhaseFailed {
-						c.Code(snap.State.Err, errcode.MaybeDuplicate)
-						failed++
+					if snap := c.Await(c.Any(i), id); snap.State.Phase != transfer.PhaseCompleted {
+						c.Errorf("%s is %s: %v", id, snap.State.Phase, snap.State.Err)
 					}
 				}
-				if want := map[string]int{"short": 0, "long": mine}[name]; failed != want || mine == 0 {
-					c.Errorf("%d failed, want %d", failed, want)
+				if left := c.Owners(ids)["n1"]; left != 0 || mine == 0 {
+					c.Errorf("the drained node had %d uploads, and still has %d", mine, left)
 				}
 				if n := far.Count(actorstest.OpSend); n != 12 {
 					c.Errorf("%d requests were made", n)
