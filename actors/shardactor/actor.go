@@ -50,9 +50,11 @@ type shard struct {
 	waking   waking
 	// spawned counts started actors, so that their names are unique.
 	spawned int
-	// departure is the step of a planned move. Until divertedUntil, the move waits for nothing.
+	// departure is the step of a planned move. Until divertedUntil, the move waits for nothing, and until
+	// balancedUntil for no batch.
 	departure     departure
 	divertedUntil time.Time
+	balancedUntil time.Time
 	// deniedSlots has the transfers that were granted a slot while the shard was closed.
 	deniedSlots []string
 	// leaving means that the shard is being released or stopped, and starts nothing new.

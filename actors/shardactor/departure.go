@@ -136,11 +136,18 @@ func (s *shard) askActor(ctx actor.Context, of anyRow) {
 
 // pinnedBy returns the records that the move waits for. A shard that is diverted waits for none: its stuck work goes on
 // only after the move, and mayMove has judged the rest.
+//
+// A move for load does not wait for the small files of a batch, because its purpose is that a faster node copies them.
+// One slow node would otherwise double the time of a sync (TestUnevenNodesAndFiles in chaos/scaleout).
 func (s *shard) pinnedBy() (by []record.Address) {
-	if time.Now().Before(s.divertedUntil) {
+	now := time.Now()
+	if now.Before(s.divertedUntil) {
 		return nil
 	}
 	for _, of := range s.actors {
+		if of.address().Kind == record.KindBatch && now.Before(s.balancedUntil) {
+			continue
+		}
 		if r := of.common(); r.pins && r.isActive() {
 			by = append(by, of.address())
 		}

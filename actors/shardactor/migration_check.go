@@ -23,13 +23,17 @@ type (
 	Movable bool
 )
 
-// diversionTime is how long the order to move a shard with stuck work may take to arrive.
-const diversionTime = 2 * time.Second
+// orderTime is how long the order to move a shard may take to follow its approval.
+const orderTime = 2 * time.Second
 
 func (s *shard) onMayMove(ctx actor.Context, msg *MayMove) {
 	movable := s.mayMove(msg)
-	if movable && len(msg.Stuck) > 0 {
-		s.divertedUntil = time.Now().Add(diversionTime)
+	switch {
+	case !bool(movable):
+	case len(msg.Stuck) > 0:
+		s.divertedUntil = time.Now().Add(orderTime)
+	default:
+		s.balancedUntil = time.Now().Add(orderTime)
 	}
 	ctx.Respond(movable)
 }
