@@ -72,8 +72,14 @@ func TestSeriesChangesNoRequest(t *testing.T) {
 				if len(all) != len(first)+len(alone) {
 					t.Fatalf("%s: %q after %q makes %d downloads, want %d", name, line, before, len(all)-len(first), len(alone))
 				}
-				if len(alone) > 0 && !proto.Equal(all[len(first)].request.Message(), alone[0].request.Message()) {
-					t.Errorf("%s: after %q, got %v, want %v", name, before, all[len(first)].request.Message(), alone[0].request.Message())
+				if len(alone) == 0 {
+					continue
+				}
+				got := proto.CloneOf(all[len(first)].request.Message())
+				want := alone[0].request.Message()
+				got.ListId = want.ListId // it follows from the first line
+				if !proto.Equal(got, want) {
+					t.Errorf("%s: after %q, got %v, want %v", name, before, got, want)
 				}
 			}
 		}
