@@ -111,7 +111,7 @@ func TestRepeatedCommandTakesAnotherDisk(t *testing.T) {
 		godwit background --detach
 		await_other_disk
 		godwit $command 2>said
-		grep -q 'is canceled' said
+		grep -q 'is canceled' said || { cat said; false; }
 		cmp second $result
 		await_end ended
 		test $(cat ended) = CANCELED`)

@@ -26,7 +26,6 @@ func (m *machine) takeDisks(found request.Disks) {
 	queued := m.QueuedDisks
 	if active := m.Active(); active != nil && active.Disks.Differ(found) {
 		m.cancelRun()
-		active.Reason = request.ReasonOtherDisk // a detached command does not wait for the end of that run
 		queued = queued.Or(active.Disks)
 	}
 	// A repeated command waits for the queued run. If that kept its number, the command would hear of the next card's success.
@@ -34,6 +33,12 @@ func (m *machine) takeDisks(found request.Disks) {
 		m.Requeue()
 	}
 	m.QueuedDisks = found.Identified().Or(m.stillNeeded(m.QueuedDisks))
+}
+
+// yieldsToOtherDisk reports whether the active run is being canceled for a request that has found another disk.
+// A detached command does not wait for the end of that run, and the run's own reason changes until then.
+func (s *Sync) yieldsToOtherDisk(run *Run) bool {
+	return s.Work.Ending == StatusCanceled && s.Queued && run.Disks.Differ(s.QueuedDisks)
 }
 
 // keepDisks gives the next run the disks of the last one, unless its request has found others.

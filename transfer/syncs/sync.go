@@ -8,6 +8,7 @@ import (
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
+	"godwit/transfer/request"
 )
 
 // Sync is a sync as its owner sees it. [Apply] changes it. State, Work and Sealed are recorded, and
@@ -129,6 +130,8 @@ func (s *Sync) Shown() *State {
 		run.Finished = time.Time{}
 	case !run.Status.Ended() && s.Work.Ending == "":
 		shown.ShowPause(run)
+	case s.yieldsToOtherDisk(run):
+		run.Reason = request.ReasonOtherDisk
 	}
 	if run != nil && s.Work.Removing {
 		run.Reason = reasonRemoving
