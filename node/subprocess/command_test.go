@@ -306,19 +306,24 @@ func TestLinkToTheNextRelease(t *testing.T) {
 	}
 }
 
-// Changing the target of a link has no effect: it was followed when the configuration was loaded.
-func TestSwappedLinkIsNotFollowed(t *testing.T) {
+// A deployment may change the target of a link, but in a folder that is open to all, so may everybody.
+func TestSwappedLinkIsFollowedOnlyInASafeFolder(t *testing.T) {
 	speedtest.Slow(t)
-	link := filepath.Join(t.TempDir(), "link")
-	if err := os.Symlink(script(t, "echo good"), link); err != nil {
-		t.Fatal(err)
-	}
-	r := newRunner(t, Config{Argv: []string{link}})
-	if err := errors.Join(os.Remove(link), os.Symlink(script(t, "echo evil"), link)); err != nil {
-		t.Fatal(err)
-	}
-	if res := run(t, r); res.Err != nil || res.Output != "good\n" {
-		t.Errorf(`Run after the link was swapped = %+v, want the output "good" of the first program`, res)
+	for mode, want := range map[os.FileMode]string{0o755: "second\n", 0o777 | os.ModeSticky: "second\n", 0o777: ""} {
+		link := filepath.Join(t.TempDir(), "link")
+		if err := errors.Join(os.Symlink(script(t, "echo first"), link), os.Chmod(filepath.Dir(link), mode)); err != nil {
+			t.Fatal(err)
+		}
+		r := newRunner(t, Config{Argv: []string{link}})
+		if res := run(t, r); res.Output != "first\n" {
+			t.Errorf("mode %v: Run = %+v, want the output of the first program", mode, res)
+		}
+		if err := errors.Join(os.Remove(link), os.Symlink(script(t, "echo second"), link)); err != nil {
+			t.Fatal(err)
+		}
+		if res := run(t, r); res.Output != want || (res.Err == nil) != (want != "") {
+			t.Errorf("mode %v: Run after the link was swapped = %+v, want the output %q", mode, res, want)
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package subprocess
 
 import (
+	"cmp"
 	"maps"
 	"os"
 	"path/filepath"
@@ -55,6 +56,8 @@ type prepared struct {
 	argv    []string
 	timeout time.Duration
 	env     []string
+	// first is the program's file when the configuration was loaded.
+	first os.FileInfo
 }
 
 // New checks commands and the files they name. It fails with a *ConfigError.
@@ -103,7 +106,8 @@ func prepare(c Config) (prepared, *ConfigError) {
 	for _, name := range slices.Sorted(maps.Keys(c.Env)) {
 		p.env = append(p.env, name+"="+c.Env[name])
 	}
-	_, err := findProgram(c.Argv[0])
+	p.first, _ = os.Stat(c.Argv[0]) // findProgram reports the error
+	_, err := p.findProgram()
 	return p, err
 }
 
@@ -120,8 +124,8 @@ func checkArgv(argv []string) *ConfigError {
 // findProgram returns the path of a program with symbolic links resolved, or an error if the program must not
 // be run, for example because it is world-writable. Each run calls it, because a deployment may replace the
 // program or a link to it.
-func findProgram(name string) (string, *ConfigError) {
-	path, err := filepath.EvalSymlinks(name)
+func (p prepared) findProgram() (string, *ConfigError) {
+	path, err := filepath.EvalSymlinks(p.argv[0])
 	if err != nil {
 		return "", &ConfigError{Key: "argv", Message: "the program cannot be found", Err: err}
 	}
@@ -136,7 +140,23 @@ func findProgram(name string) (string, *ConfigError) {
 	case info.Mode()&0o002 != 0:
 		return "", &ConfigError{Key: "argv", Message: "others may write the program; use chmod o-w"}
 	}
+	// In a folder that is open to all, any user may have replaced the program or a link to it.
+	same := os.SameFile(info, p.first) && info.ModTime().Equal(p.first.ModTime())
+	if folder := cmp.Or(openFolder(p.argv[0]), openFolder(path)); !same && folder != "" {
+		return "", &ConfigError{Key: "argv", Message: "the program has been replaced, and others may write " + folder + "; use chmod o-w"}
+	}
 	return path, nil
+}
+
+// openFolder returns a folder above a path in which all users may replace files, or "".
+func openFolder(path string) string {
+	for path != filepath.Dir(path) {
+		path = filepath.Dir(path)
+		if info, err := os.Stat(path); err == nil && info.Mode()&(0o002|os.ModeSticky) == 0o002 {
+			return path
+		}
+	}
+	return ""
 }
 
 // checkEnv refuses variables that decide what code runs, and those that the node sets.

@@ -60,7 +60,7 @@ func (r *Runner) Run(ctx context.Context, req Request) Result {
 	case ctx.Err() != nil:
 		return Result{Err: canceled(req.Name, ctx.Err())}
 	}
-	path, unsafe := findProgram(p.argv[0])
+	path, unsafe := p.findProgram()
 	if unsafe != nil {
 		return Result{Err: failure(errcode.ExecFailed, req.Name, unsafe.Message)}
 	}
