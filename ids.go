@@ -56,7 +56,10 @@ func (m *Manager) unfinishedID(ctx context.Context, hash string, membersHaveIDs 
 	if !membersHaveIDs {
 		filter.Search = hash
 	}
-	for t := range m.client.List(ctx, filter) { // after an error, the caller reports its refusal
+	for t, err := range m.client.List(ctx, filter) {
+		if err != nil {
+			break // the caller reports its refusal
+		}
 		if id := cmp.Or(t.GetCompletionGroup(), t.GetId()); strings.HasPrefix(id, hash) && len(id) >= idLength {
 			return id[:idLength]
 		}

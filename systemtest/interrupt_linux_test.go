@@ -424,7 +424,8 @@ func TestCallWithoutIDFindsUnfinishedDownloads(t *testing.T) {
 		t.Errorf("after the end, an equal request got %v", err)
 	}
 	r.Overwrite = true
-	if must(w.run(m, r)).ID == must(w.run(m, r)).ID {
+	second := must(w.run(m, r))
+	if third := must(w.run(m, r)); third.ID == second.ID {
 		t.Error("after the end, a request with Overwrite is no new work")
 	}
 	m.Close()

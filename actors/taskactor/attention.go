@@ -17,10 +17,6 @@ func (t *taskActor) logFailure(ev task.Event, before task.Phase) {
 	if before != task.PhaseRunning || s.Phase == before || interrupted || s.Err == nil || s.Err.Code == errcode.TaskCanceled {
 		return
 	}
-	text := "task is tried again later"
-	if s.Phase.Ended() {
-		text = "task failed"
-	}
 	trigger := slog.String("transfer", s.Transfer)
 	switch {
 	case s.CompletionGroup != "":
@@ -29,6 +25,11 @@ func (t *taskActor) logFailure(ev task.Event, before task.Phase) {
 		trigger = slog.String("sync", s.Spec.Tag)
 	}
 	// The subject of the error is omitted, because the path of a webhook may be a secret.
-	t.cfg.Logger.Warn(text, slog.String("task", s.ID), trigger, slog.Int("attempts", s.Attempts),
+	logger := t.cfg.Logger.With(slog.String("task", s.ID), trigger, slog.Int("attempts", s.Attempts),
 		slog.String("code", string(s.Err.Code)), slog.String("error", s.Err.Message))
+	if s.Phase.Ended() {
+		logger.Warn("task failed")
+	} else {
+		logger.Warn("task is tried again later")
+	}
 }

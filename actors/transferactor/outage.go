@@ -3,7 +3,6 @@ package transferactor
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"strings"
 	"time"
 
@@ -112,7 +111,7 @@ func (t *transferActor) attempt(delivered bool) *admission.Attempted {
 // recheck returns the value for [admission.Attempted.Recheck] after a delivery. The function outlives the actor.
 func (c *Config) recheck(s *transfer.State) func(context.Context) bool {
 	// A POST must not be sent again, and a file server may deliver a file only once.
-	isGet := s.Spec.Source.Scheme().OverHTTP() && cmp.Or(s.Spec.Method, http.MethodGet) == http.MethodGet
+	isGet := s.Spec.Source.Scheme().OverHTTP() && cmp.Or(s.Spec.Method, "GET") == "GET"
 	if !isGet || s.Spec.Direction != request.Download {
 		return nil
 	}
@@ -136,7 +135,8 @@ func (t *transferActor) failedAttempt(ev transfer.Event) *admission.Attempted {
 	cfg := t.cfg
 	spec := t.state.Spec
 	isForwarded := spec.Source.Scheme().Proxy == place.HTTPProxy && cmp.Or(spec.Source.Network.Proxy, spec.Source.Network.HTTPProxy) != ""
-	report.MayBeFromProxy = isForwarded && report.Err.Status == http.StatusServiceUnavailable && report.Err.RetryAfter == 0
+	const serviceUnavailable = 503
+	report.MayBeFromProxy = isForwarded && report.Err.Status == serviceUnavailable && report.Err.RetryAfter == 0
 	report.Recheck = func(ctx context.Context) bool {
 		kept := cfg.KeptFile(ctx, &spec)
 		if kept == nil {

@@ -82,8 +82,8 @@ func ResumeQueues(ctx context.Context, c *client.Client, folder background.Folde
 // interruptedQueues returns the IDs of the interrupted members of each queue, in the order in which they are to run.
 func interruptedQueues(ctx context.Context, c *client.Client) map[string][]string {
 	queues := map[string][]string{}
-	for t := range c.List(ctx, &pb.ListTransfersRequest{Statuses: []pb.Transfer_Status{pb.Transfer_PAUSED}}) {
-		if t.GetGroup() != "" && isInterrupted(t) {
+	for t, err := range c.List(ctx, &pb.ListTransfersRequest{Statuses: []pb.Transfer_Status{pb.Transfer_PAUSED}}) {
+		if err == nil && t.GetGroup() != "" && isInterrupted(t) {
 			queues[t.GetGroup()] = append(queues[t.GetGroup()], t.GetId())
 		}
 	}
