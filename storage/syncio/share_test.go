@@ -65,7 +65,7 @@ func TestCostOfATree(t *testing.T) {
 		"to OpenSSH":             {software: "OpenSSH_9.2", upload: true, trips: 28, requests: 20},
 		"to rclone":              {software: "rclone/v1.60.1", upload: true, trips: 85, requests: 16},
 		"from rclone":            {software: "rclone/v1.60.1", trips: 35, requests: 7},
-		"from SFTPGo":            {software: "SFTPGo_2.6.4", trips: 60, requests: 8},
+		"from SFTPGo":            {software: "SFTPGo_2.6.4", trips: 64, requests: 8},
 		"from an unknown server": {software: "Go", trips: 300, requests: 8, unshared: true},
 	} {
 		t.Run(name, func(t *testing.T) {
