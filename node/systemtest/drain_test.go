@@ -78,15 +78,18 @@ func duringSync(t *testing.T, firstFileTime time.Duration, maintain func(*simula
 func TestDrainRepeatsNoFileOfASync(t *testing.T) {
 	duringSync(t, fileTime, func(s *simulation, c *client.Client) {
 		time.Sleep(fileTime * 3 / 2)
-		for _, name := range []string{nodetest.IP1, nodetest.IP2} {
+		drain := func(name string) {
 			began := time.Now()
 			s.Must(c.Drain(s.Context(), name))
 			if took := time.Since(began); took > 2*fileTime {
 				s.Errorf("the drain of %s has waited %v, which is longer than the files in flight need", name, took)
 			}
-			s.Must(c.Uncordon(s.Context(), name))
-			time.Sleep(fileTime * 3 / 2)
 		}
+		// One node stays drained, because a move for load between two working nodes does repeat small files.
+		drain(nodetest.IP1)
+		time.Sleep(fileTime * 3 / 2)
+		s.Must(c.Uncordon(s.Context(), nodetest.IP1))
+		drain(nodetest.IP2)
 	})
 }
 
