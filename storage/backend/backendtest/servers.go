@@ -2,6 +2,7 @@ package backendtest
 
 import (
 	"bufio"
+	"errors"
 	"encoding/base64"
 	"fmt"
 	"net"
@@ -9,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -49,9 +51,12 @@ func Serve(t *testing.T, program string, args func(port string) []string) (addr 
 	for {
 		if c, err := net.Dial("tcp", addr); err == nil {
 			_ = c.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
-			_, _ = bufio.NewReader(c).ReadString('\n') // some FTP servers fail if their greeting is not read
+			_, err = bufio.NewReader(c).ReadString('\n') // some FTP servers fail if their greeting is not read
 			_ = c.Close()
-			return addr
+			// Until its exec, the child of a parallel test holds the listener that has tried the port, and then resets.
+			if !errors.Is(err, syscall.ECONNRESET) {
+				return addr
+			}
 		}
 		select {
 		case <-ended:
