@@ -2,8 +2,8 @@ package backendtest
 
 import (
 	"bufio"
-	"errors"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"net"
 	"os"
