@@ -4,6 +4,7 @@ import collections
 import contextlib
 import getpass
 import http.client
+import itertools
 import os
 import socket
 import subprocess
@@ -27,10 +28,18 @@ def until(condition):
     return result
 
 
+# The system never assigns these ports, so no connection takes one before its server has started.
+# Each process begins in a range of its own.
+PORTS = itertools.count(10000 + os.getpid() % 100 * 100)
+
+
 def free_addresses(count):
-    with contextlib.ExitStack() as stack:
-        sockets = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(count)]
-        return [f"127.0.0.1:{s.getsockname()[1]}" for s in sockets]
+    addresses = []
+    while len(addresses) < count:
+        port = next(PORTS)
+        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
+            addresses.append(f"127.0.0.1:{port}")
+    return addresses
 
 
 class Cluster:
