@@ -10,8 +10,8 @@ import (
 	"godwit/actors/record"
 	"godwit/actors/taskactor"
 	"godwit/actors/transferactor"
+	"godwit/syncs"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // Meter counts events. Implementations must be safe for concurrent use and must not block.

@@ -13,7 +13,7 @@ import (
 	"godwit/actors/internal/sharding/router"
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
-	"godwit/storage/pages"
+	"godwit/syncs/pages"
 )
 
 // recoveryTime is how long after a rollback a node may still be loading its shards.

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/node/fileroot"
+	"godwit/node/health/fileroot"
 )
 
 // tree lists what is below a folder.

@@ -21,7 +21,7 @@ import (
 
 	"godwit/chaos/nodes"
 	"godwit/client"
-	"godwit/node/fileroot"
+	"godwit/node/health/fileroot"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 )

@@ -9,7 +9,7 @@ import (
 
 	"godwit/chaos/history"
 	"godwit/chaos/proxy"
-	"godwit/storage/postgres/postgrestest"
+	"godwit/storage/state/postgres/postgrestest"
 )
 
 const storePostgres = "postgres"

@@ -14,7 +14,7 @@ import (
 
 	"godwit/chaos/history"
 	"godwit/storage/backend/webtest"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // The files with a part of their own. They sort before all others, so a run begins with them.

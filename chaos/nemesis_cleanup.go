@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"godwit/chaos/nodes"
-	"godwit/node/fileroot"
+	"godwit/node/health/fileroot"
 )
 
 const (

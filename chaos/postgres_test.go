@@ -12,7 +12,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/postgres/postgrestest"
+	"godwit/storage/state/postgres/postgrestest"
 )
 
 // TestStateMovesThroughPostgres moves a cluster from S3 to PostgreSQL behind a pooler, and back. Each store

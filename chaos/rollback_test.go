@@ -16,7 +16,7 @@ import (
 	"godwit/client"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/postgres/postgrestest"
+	"godwit/storage/state/postgres/postgrestest"
 )
 
 func TestSimulatedRollbacks(t *testing.T) {

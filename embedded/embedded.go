@@ -18,8 +18,8 @@ import (
 	"strings"
 
 	"godwit/client"
-	"godwit/embedded/handover"
 	"godwit/node"
+	"godwit/node/background/handover"
 	"godwit/node/config"
 )
 

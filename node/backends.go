@@ -2,8 +2,8 @@ package node
 
 import (
 	"godwit/internal/network"
-	"godwit/node/attach"
-	"godwit/node/auth"
+	"godwit/node/api/auth"
+	"godwit/node/internal/attach"
 	"godwit/storage/backend"
 	"godwit/storage/backend/account"
 	"godwit/storage/backend/azure"

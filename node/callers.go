@@ -7,7 +7,7 @@ import (
 	"net/http"
 
 	"godwit/internal/network"
-	"godwit/node/attach"
+	"godwit/node/internal/attach"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
 	"godwit/storage/backend/hf"

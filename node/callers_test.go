@@ -17,7 +17,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/node/api"
-	"godwit/node/attach"
+	"godwit/node/internal/attach"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/aws"

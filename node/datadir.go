@@ -10,7 +10,7 @@ import (
 
 	"godwit/node/config"
 	"godwit/storage/disk"
-	"godwit/storage/recordlog"
+	"godwit/storage/state/recordlog"
 )
 
 // CommandDataDir returns the data folder of commands that name none. Usually that is [config.DefaultDataDir]. On a network

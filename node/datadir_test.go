@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"godwit/node/config"
-	"godwit/storage/recordlog"
+	"godwit/storage/state/recordlog"
 )
 
 func TestDataDirOfCommands(t *testing.T) {

@@ -16,16 +16,16 @@ import (
 	"time"
 
 	"godwit/actors/record"
-	"godwit/node/auth"
+	"godwit/node/api/auth"
 	"godwit/node/config"
-	"godwit/node/fileroot"
+	"godwit/node/health/fileroot"
 	"godwit/node/secret"
 	"godwit/node/statestore"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
 	"godwit/storage/backend/s3"
-	"godwit/storage/probe"
+	"godwit/storage/state/probe"
 	"godwit/transfer/place"
 )
 

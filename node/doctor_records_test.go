@@ -11,9 +11,9 @@ import (
 	"godwit/node/config"
 	"godwit/node/secret"
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/storage/pages"
 	"godwit/storage/storagetest"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
+	"godwit/syncs/pages"
 )
 
 func TestDoctorFailsOnlyForRecordsThatStopWork(t *testing.T) {

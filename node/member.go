@@ -21,8 +21,8 @@ import (
 	"godwit/cluster/placement"
 	"godwit/internal/panics"
 	"godwit/node/config"
-	"godwit/node/peers"
-	"godwit/node/reach"
+	"godwit/node/health/reach"
+	"godwit/node/internal/peers"
 )
 
 const (

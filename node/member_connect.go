@@ -11,7 +11,7 @@ import (
 	"godwit/actors"
 	"godwit/cluster/placement"
 	"godwit/internal/network"
-	"godwit/node/reach"
+	"godwit/node/health/reach"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage/backend/objstore"
 )

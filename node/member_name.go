@@ -10,7 +10,7 @@ import (
 
 	"godwit/actors"
 	"godwit/cluster"
-	"godwit/node/peers"
+	"godwit/node/internal/peers"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 )

@@ -12,9 +12,9 @@ import (
 
 	"godwit/actors"
 	"godwit/cluster/placement"
+	"godwit/internal/subprocess"
 	"godwit/node/config"
 	"godwit/node/nodetest"
-	"godwit/node/subprocess"
 )
 
 const (

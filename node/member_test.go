@@ -15,8 +15,8 @@ import (
 	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/node/config"
+	"godwit/node/internal/peers"
 	"godwit/node/nodetest"
-	"godwit/node/peers"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	pb "godwit/protos/godwit/v1"
 )

@@ -5,7 +5,7 @@ import (
 
 	"godwit/actors/record"
 	"godwit/node/config"
-	"godwit/storage/recordlog"
+	"godwit/storage/state/recordlog"
 	"godwit/transfer/namespace"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"godwit/internal/network"
-	"godwit/node/attach"
 	"godwit/node/config"
+	"godwit/node/internal/attach"
 	"godwit/storage/backend"
 	"godwit/storage/backend/account"
 	"godwit/storage/backend/s3/aws"

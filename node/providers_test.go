@@ -11,7 +11,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/node/attach"
+	"godwit/node/internal/attach"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/account"

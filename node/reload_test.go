@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"godwit/node/config"
-	"godwit/node/telemetry"
+	"godwit/node/internal/telemetry"
 )
 
 // TestChangedFilesAreReadAgain replaces a mounted certificate as an orchestrator does, through a

@@ -3,7 +3,7 @@ package node
 import (
 	"godwit/actors/record"
 	"godwit/internal/network"
-	"godwit/node/auth"
+	"godwit/node/api/auth"
 	"godwit/node/config"
 	s3backend "godwit/storage/backend/s3"
 	"godwit/transfer/namespace"

@@ -16,11 +16,11 @@ import (
 
 	"godwit/actors/record"
 	"godwit/internal/speedtest"
-	"godwit/node/auth"
+	"godwit/node/api/auth"
 	"godwit/node/config"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // expectingRollbacks gives a node a data folder, and a log in which an error does not fail the test.

@@ -8,7 +8,7 @@ import (
 	"godwit/actors/record"
 	"godwit/cluster/placement"
 	"godwit/internal/panics"
-	"godwit/node/fileroot"
+	"godwit/node/health/fileroot"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 

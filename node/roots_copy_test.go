@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"godwit/node/config"
-	"godwit/node/fileroot"
+	"godwit/node/health/fileroot"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"

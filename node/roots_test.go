@@ -17,7 +17,7 @@ import (
 	"godwit/client"
 	"godwit/internal/speedtest"
 	"godwit/node/config"
-	"godwit/node/fileroot"
+	"godwit/node/health/fileroot"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"

@@ -10,7 +10,7 @@ import (
 	"godwit/internal/caller"
 	"godwit/internal/network"
 	"godwit/internal/webhook"
-	"godwit/node/auth"
+	"godwit/node/api/auth"
 	"godwit/storage/backend"
 	"godwit/storage/backend/hf"
 	"godwit/transfer/namespace"

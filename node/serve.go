@@ -11,9 +11,9 @@ import (
 
 	"godwit/internal/panics"
 	"godwit/node/api"
-	"godwit/node/apigate"
+	"godwit/node/api/apigate"
+	"godwit/node/api/ui"
 	"godwit/node/config"
-	"godwit/node/ui"
 )
 
 // Limits of the API's connections.

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/internal/subprocess"
 	"godwit/internal/webhook"
+	"godwit/node/api/translate"
 	"godwit/node/config"
-	"godwit/node/subprocess"
-	"godwit/node/translate"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 	"godwit/transfer/task"

@@ -8,8 +8,8 @@ import (
 	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/internal/panics"
-	"godwit/node/audit"
-	"godwit/node/auth"
+	"godwit/node/api/audit"
+	"godwit/node/api/auth"
 	"godwit/node/config"
 	"godwit/storage"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"godwit/node/config"
-	"godwit/node/shortage"
+	"godwit/node/health/shortage"
 )
 
 // A warning names something that an operator should fix. Unlike an impairment, it moves no work. The node

@@ -11,7 +11,7 @@ PATH=$bin:$PATH protoc -I . \
   --go_out=. --go_opt=module=godwit/protos \
   --connect-go_out=. --connect-go_opt=module=godwit/protos \
   godwit/v1/*.proto godwit/record/v1/*.proto godwit/cluster/v1/*.proto godwit/reflection/v1/*.proto
-protoc -I . -o ../node/reflection/health.binpb grpc/health/v1/health.proto
+protoc -I . -o ../node/api/reflection/health.binpb grpc/health/v1/health.proto
 protoc -I . --include_imports --include_source_info -o "$bin/api.pb" godwit/v1/*.proto
-go run ../node/openapi/gen <"$bin/api.pb" >"$bin/openapi.yaml"
-cp "$bin/openapi.yaml" ../node/openapi/openapi.yaml
+go run ../node/api/openapi/gen <"$bin/api.pb" >"$bin/openapi.yaml"
+cp "$bin/openapi.yaml" ../node/api/openapi/openapi.yaml

@@ -23,10 +23,10 @@ import (
 
 	"godwit"
 	"godwit/client"
-	"godwit/embedded/handover"
 	"godwit/internal/seedtest"
 	"godwit/node"
 	"godwit/node/background"
+	"godwit/node/background/handover"
 	pb "godwit/protos/godwit/v1"
 )
 

@@ -15,7 +15,7 @@ import (
 	"godwit/actors/internal/scheduling/admission"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/transfer/batch"
+	"godwit/syncs/batch"
 	"godwit/transfer/errcode"
 )
 

@@ -12,11 +12,11 @@ import (
 	"godwit/internal/speedtest"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
-	"godwit/storage/pages"
 	"godwit/storage/storagetest"
+	"godwit/syncs"
+	"godwit/syncs/pages"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/syncs"
 )
 
 func TestBatchOfSmallFilesCostsFourWrites(t *testing.T) {

@@ -12,13 +12,13 @@ import (
 	"godwit/actors/internal/scheduling/admission"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
-	"godwit/storage/pages"
-	"godwit/storage/syncio"
-	"godwit/transfer/batch"
+	"godwit/syncs"
+	"godwit/syncs/batch"
+	"godwit/syncs/pages"
+	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/hostlimit"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // Config is the configuration that the batches of a node share, also with their syncs.

@@ -12,10 +12,10 @@ import (
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage/backend"
-	"godwit/storage/pages"
-	"godwit/storage/syncio"
-	"godwit/transfer/batch"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
+	"godwit/syncs/batch"
+	"godwit/syncs/pages"
+	"godwit/syncs/syncio"
 )
 
 // recordRemoved is the effect that follows the deletion of the record.

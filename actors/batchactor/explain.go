@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/actors/internal/scheduling/admission"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // explain asks admission why the batch waits. The sender gets its response in onExplanation.

@@ -27,13 +27,13 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
-	"godwit/storage/pages"
 	"godwit/storage/storagetest"
-	"godwit/storage/syncio"
+	"godwit/syncs"
+	"godwit/syncs/pages"
+	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // fixture acts as the sync that runs batches between two real folders, on a node that has only batches.

@@ -12,12 +12,12 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
-	"godwit/storage/filetree"
-	"godwit/storage/syncio"
+	"godwit/syncs"
+	"godwit/syncs/batch"
+	"godwit/syncs/filetree"
+	"godwit/syncs/syncio"
 	"godwit/transfer"
-	"godwit/transfer/batch"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // copyLarge copies an entry with a transfer.

@@ -6,10 +6,10 @@ import (
 
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/storage/pages"
-	"godwit/transfer/batch"
+	"godwit/syncs"
+	"godwit/syncs/batch"
+	"godwit/syncs/pages"
 	"godwit/transfer/chars"
-	"godwit/transfer/syncs"
 )
 
 // decodeRecord decodes the body of a record, or of a request that creates it. After an error, the

@@ -8,7 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/scheduling/admission"
-	"godwit/transfer/batch"
+	"godwit/syncs/batch"
 	"godwit/transfer/hostlimit"
 	"godwit/transfer/request"
 )

@@ -10,12 +10,12 @@ import (
 	"godwit/actors/internal/base/owner"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
-	"godwit/storage/syncio"
-	"godwit/transfer/batch"
+	"godwit/syncs"
+	"godwit/syncs/batch"
+	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // copySmall executes the entries that need no transfer.

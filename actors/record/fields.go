@@ -3,7 +3,8 @@ package record
 import (
 	"godwit/internal/protofield"
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/storage/pages"
+	"godwit/syncs"
+	"godwit/syncs/pages"
 	"godwit/transfer"
 	"godwit/transfer/chars"
 	"godwit/transfer/completion"
@@ -14,7 +15,6 @@ import (
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 	"godwit/transfer/task"
 	"godwit/transfer/warm"
 )

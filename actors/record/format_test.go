@@ -6,11 +6,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 	"godwit/transfer/warm"
 )
 

@@ -4,10 +4,10 @@ import (
 	"testing"
 
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 func TestHostLimitsAreStoredForNodesThatKnowThem(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/syncs"
 	"godwit/transfer/content"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // SealSync encrypts the settings of a sync, bound to the key of the record that holds them. A node that

@@ -7,8 +7,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/storage/pages"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
+	"godwit/syncs/pages"
 )
 
 // RestoreSync changes the record of a sync for an import; see [syncs.State.EventSalt]. A backup may lack

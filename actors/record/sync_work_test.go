@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 func TestSyncWorkIsRecordedInFull(t *testing.T) {

@@ -17,13 +17,13 @@ import (
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/chars"
 	"godwit/transfer/completion"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 	"godwit/transfer/task"
 	"godwit/transfer/warm"
 )

@@ -8,9 +8,9 @@ import (
 
 	"godwit/actors/internal/base/entity/entitytest"
 	"godwit/internal/speedtest"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/syncs"
 )
 
 func TestSyncHoldsDeletionsUntilApproved(t *testing.T) {

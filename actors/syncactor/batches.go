@@ -12,10 +12,10 @@ import (
 	"godwit/internal/retry"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
-	"godwit/storage/pages"
-	"godwit/transfer/batch"
+	"godwit/syncs"
+	"godwit/syncs/batch"
+	"godwit/syncs/pages"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 func (w *worker) pollBatches(ctx context.Context, c *syncs.PollBatches) syncs.BatchesPolled {

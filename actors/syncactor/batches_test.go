@@ -21,13 +21,13 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
-	"godwit/storage/pages"
 	"godwit/storage/storagetest"
-	"godwit/storage/syncio"
+	"godwit/syncs"
+	"godwit/syncs/pages"
+	"godwit/syncs/syncio"
 	"godwit/transfer"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // batchFixture acts as the sync that runs batches between two real folders.

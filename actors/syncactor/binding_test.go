@@ -9,10 +9,10 @@ import (
 
 	"godwit/actors/internal/base/entity/entitytest"
 	"godwit/internal/speedtest"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // fill writes files whose content is a text.

@@ -10,9 +10,9 @@ import (
 	"godwit/actors/internal/sharding/rollback"
 	"godwit/actors/record"
 	"godwit/storage"
-	"godwit/storage/pages"
+	"godwit/syncs"
+	"godwit/syncs/pages"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // checkpoint is a [rollback.Checkpoint] whose pages have yet to be read.

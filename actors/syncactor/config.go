@@ -5,7 +5,7 @@ import (
 
 	"godwit/actors/batchactor"
 	"godwit/actors/internal/sharding/rollback"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // Config is the configuration that the syncs of a node share.

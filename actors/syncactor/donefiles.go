@@ -6,9 +6,9 @@ import (
 
 	"godwit/internal/retry"
 	"godwit/storage/backend"
-	"godwit/storage/pages"
+	"godwit/syncs"
+	"godwit/syncs/pages"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // withhold applies the rules of done files to a page that was just planned.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // A watcher that is woken by the end of a run sees that end, and need not wait for its next poll.

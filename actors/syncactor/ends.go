@@ -8,10 +8,10 @@ import (
 	"godwit/actors/internal/copying/ends"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
-	"godwit/storage/pages"
+	"godwit/syncs"
+	"godwit/syncs/pages"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // stepContext returns the context for requests to the ends of a run. A run stops at its first refused

@@ -11,10 +11,10 @@ import (
 	"godwit/internal/panics"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
-	"godwit/storage/pages"
-	"godwit/storage/syncio"
+	"godwit/syncs"
+	"godwit/syncs/pages"
+	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 	"godwit/transfer/task"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 func TestEachRunOfAnOutboxTriesItsOpenEvents(t *testing.T) {

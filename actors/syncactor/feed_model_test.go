@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"godwit/internal/speedtest"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // TestFeedModel plays the cases of [TestMoveModel] for an outbox that keeps its source.

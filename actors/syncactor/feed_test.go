@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 func inFeed(t *testing.T, test func(*inbox)) {

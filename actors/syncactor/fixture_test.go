@@ -26,12 +26,12 @@ import (
 	"godwit/actors/taskactor"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
-	"godwit/storage/pages"
 	"godwit/storage/storagetest"
+	"godwit/syncs"
+	"godwit/syncs/pages"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // fixture has a sync of small files between two real folders, and a node that runs only entities.

@@ -11,9 +11,9 @@ import (
 
 	"godwit/actors/internal/base/entity/entitytest"
 	"godwit/internal/speedtest"
-	"godwit/storage/pages"
+	"godwit/syncs"
+	"godwit/syncs/pages"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 func (f *fixture) wantEntries(entries iter.Seq2[[]syncs.Entry, error], want string) {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"godwit/internal/speedtest"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // putDelivery gives the source files and their done file, and checks their order after each call to a server.

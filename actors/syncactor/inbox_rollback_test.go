@@ -12,7 +12,7 @@ import (
 	"godwit/actors/systemtest"
 	"godwit/internal/speedtest"
 	"godwit/storage/storagetest"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // TestInboxOutlivesARollback loses a whole run whose event was not delivered. The next event would make the

@@ -18,10 +18,10 @@ import (
 	"godwit/internal/webhook"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 	"godwit/transfer/task"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"godwit/actors/record"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // longList returns the paths, and 1.2 MB of others that no source has.

@@ -20,11 +20,11 @@ import (
 	"godwit/actors/record"
 	"godwit/actors/systemtest"
 	"godwit/storage/backend"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
 	"godwit/transfer/link"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
-	"godwit/transfer/syncs"
 )
 
 // syncMeter keeps the health of one sync, and counts successful runs.

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"godwit/storage/backend"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // Some moves are outboxes, whose recipient collects at any step, and some rename their files within one place.

@@ -17,10 +17,10 @@ import (
 	"godwit/storage/backend/account/accounttest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/storagetest"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 	"godwit/transfer/task"
 )
 

@@ -14,8 +14,8 @@ import (
 	"godwit/actors/internal/base/entity/entitytest"
 	"godwit/internal/speedtest"
 	"godwit/storage/storagetest"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // tree has the content of files by path.

@@ -5,10 +5,10 @@ import (
 	"path"
 
 	"godwit/storage/backend"
-	"godwit/storage/pages"
-	"godwit/storage/syncio"
+	"godwit/syncs"
+	"godwit/syncs/pages"
+	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // A rollback of the state store can lose the only record that names a partial file, and no node need notice that.

@@ -13,10 +13,10 @@ import (
 	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3/s3test"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 func TestFullDestinationEndsTheRunAfterTheRetries(t *testing.T) {

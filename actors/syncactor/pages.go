@@ -8,9 +8,9 @@ import (
 	"godwit/actors/internal/base/entity"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
-	"godwit/storage/pages"
+	"godwit/syncs"
+	"godwit/syncs/pages"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // tryPages is like UsePages, but only logs a failure.

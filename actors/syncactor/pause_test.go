@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 func TestRequestedRunDoesNotEndAPause(t *testing.T) {

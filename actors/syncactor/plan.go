@@ -9,11 +9,11 @@ import (
 	"godwit/internal/panics"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
-	"godwit/storage/filetree"
-	"godwit/storage/syncio"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // previewConnections is how many files a dry run compares at a time. It has no slot, so it uses few

@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 
 	"godwit/storage/backend"
-	"godwit/storage/pages"
-	"godwit/storage/syncio"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
+	"godwit/syncs/pages"
+	"godwit/syncs/syncio"
 )
 
 // planner feeds [syncs.Plan] with listings and the index.

@@ -9,7 +9,7 @@ import (
 
 	"godwit/actors/internal/base/entity/entitytest"
 	"godwit/internal/speedtest"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // preview makes a dry run with the given settings, and returns it when it has completed.

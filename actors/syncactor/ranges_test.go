@@ -16,9 +16,9 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
 	"godwit/storage/backend/s3"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/syncs"
 )
 
 const (

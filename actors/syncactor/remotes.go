@@ -8,9 +8,9 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
-	"godwit/transfer/syncs"
 )
 
 // readRemotes returns the present settings of the remotes of a sync.

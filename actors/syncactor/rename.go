@@ -5,8 +5,8 @@ import (
 
 	"godwit/internal/retry"
 	"godwit/storage/backend"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 func (w *worker) renameFolders(ctx context.Context, c *syncs.RenameFolders) (syncs.Result, *errcode.Error) {

@@ -11,7 +11,7 @@ import (
 	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/storagetest"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // startRename is like startMove for a move that renames, as mv -r does.

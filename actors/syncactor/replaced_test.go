@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"godwit/actors/internal/base/entity/entitytest"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // afterFirstCopy starts a run, and returns when it has copied some of its files.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"log/slog"
 
+	"godwit/syncs"
 	"godwit/transfer/namespace"
-	"godwit/transfer/syncs"
 )
 
 // reportEnd logs an ended run, and exports its span. The next owner does so again if this one stops

@@ -15,10 +15,10 @@ import (
 	"godwit/internal/caller"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
-	"godwit/storage/pages"
+	"godwit/syncs"
+	"godwit/syncs/pages"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
-	"godwit/transfer/syncs"
 )
 
 // Requests has the requests for the syncs of all nodes. It is safe for concurrent use. The states

@@ -7,8 +7,8 @@ import (
 	"godwit/actors/internal/base/message"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // CreateBound is like [Requests.Create] with a run, which is bound to a preview of any sync with the same folders.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"godwit/internal/caller"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // maxFamily is how many syncs of one family are examined. Further ones are found by their derived names.

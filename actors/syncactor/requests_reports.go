@@ -5,11 +5,11 @@ import (
 	"iter"
 
 	"godwit/storage/backend"
-	"godwit/storage/pages"
-	"godwit/storage/syncio"
+	"godwit/syncs"
+	"godwit/syncs/pages"
+	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
-	"godwit/transfer/syncs"
 )
 
 // checkEnded refuses a run that does not exist or has not ended.

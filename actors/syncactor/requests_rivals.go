@@ -5,10 +5,10 @@ import (
 
 	"godwit/internal/caller"
 	"godwit/storage/backend"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
-	"godwit/transfer/syncs"
 )
 
 // In this file, changed is nil, or has settings that a remote in the namespace of ctx is about to get.

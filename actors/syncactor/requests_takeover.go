@@ -6,8 +6,8 @@ import (
 
 	"godwit/internal/retry"
 	"godwit/storage/backend"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // A sync that is about to become idle is checked every takeoverPoll, for at most takeoverTimeout. If it only

@@ -8,7 +8,7 @@ import (
 	"godwit/actors/internal/base/entity/entitytest"
 	"godwit/actors/record"
 	"godwit/internal/speedtest"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 	"godwit/transfer/task"
 )
 

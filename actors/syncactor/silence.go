@@ -3,7 +3,7 @@ package syncactor
 import (
 	"context"
 
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // reportSilence creates the tasks that report a silence. It returns nil if ctx has ended, so that the next

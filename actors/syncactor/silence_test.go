@@ -11,8 +11,8 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/systemtest"
+	"godwit/syncs"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 	"godwit/transfer/task"
 )
 

@@ -10,8 +10,8 @@ import (
 	"godwit/actors/internal/base/entity/entitytest"
 	"godwit/storage"
 	"godwit/storage/storagetest"
+	"godwit/syncs"
 	"godwit/transfer/place"
-	"godwit/transfer/syncs"
 )
 
 // useSource gives the sync a folder as its source. An unnamed sync gets the name that follows from it.

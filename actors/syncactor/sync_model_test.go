@@ -22,10 +22,10 @@ import (
 	"godwit/storage/backend/file"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/storagetest"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // authorship says whether a file at the destination is the sync's own.

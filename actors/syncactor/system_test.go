@@ -17,8 +17,8 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // startSync creates the sync of the fixture, or finds it, and starts or resumes a run.

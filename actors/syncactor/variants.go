@@ -5,7 +5,7 @@ import (
 	"iter"
 
 	"godwit/actors/record"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // withVariants chooses the ids for the transfers of a plan. Only a plan with a large file lists the

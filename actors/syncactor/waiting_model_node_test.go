@@ -12,8 +12,8 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
 	"godwit/storage/storagetest"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // This file runs the node of TestWaitingModel, and holds up its work.

@@ -10,8 +10,8 @@ import (
 	"godwit/storage/backend/account/accounttest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/upload"
+	"godwit/syncs"
 	"godwit/transfer/outgoing"
-	"godwit/transfer/syncs"
 )
 
 // This file has the places of TestWaitingModel, which can hold large files.

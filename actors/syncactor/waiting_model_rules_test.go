@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
+	"godwit/syncs"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // This file has what TestWaitingModel demands.

@@ -9,9 +9,9 @@ import (
 	"godwit/internal/seedtest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
+	"godwit/syncs"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // TestWaitingModel holds up a mirror or a move by an outage, a crash or a pause, and lets a user change the folders

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"godwit/actors/systemtest"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // This file has what the user of TestWaitingModel does to the folders, before the order and during the wait.

@@ -13,10 +13,10 @@ import (
 	"godwit/internal/retry"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
-	"godwit/storage/pages"
-	"godwit/storage/syncio"
+	"godwit/syncs"
+	"godwit/syncs/pages"
+	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // worker executes the calls of one activity, one at a time, and its planner beside them. Both run outside

@@ -12,7 +12,7 @@ import (
 	"godwit/actors/internal/sharding/index"
 	"godwit/internal/invariants/invariantstest"
 	"godwit/storage/backend"
-	"godwit/storage/recordlog"
+	"godwit/storage/state/recordlog"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )

@@ -2,7 +2,7 @@ package transferactor
 
 import (
 	"godwit/actors/record"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // Holds reports whether a transfer that another process has left stays paused until somebody resumes it. The

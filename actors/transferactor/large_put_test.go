@@ -11,11 +11,11 @@ import (
 	"godwit/actors/systemtest"
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // slowBucket needs a minute for the content of a Put, and another one for the response.

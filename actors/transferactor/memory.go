@@ -10,11 +10,11 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
+	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
-	"godwit/transfer/syncs"
 )
 
 // maxSyncPut is the size in bytes up to which a sync sends a local file to a bucket in one request.

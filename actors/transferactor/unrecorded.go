@@ -6,9 +6,9 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/parts"
-	"godwit/transfer/syncs"
 )
 
 // If the state store has gone back in time, the destination has more of a download than its record says.

@@ -10,11 +10,11 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
+	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 	"godwit/transfer/webpage"
 )
 

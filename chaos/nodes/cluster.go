@@ -20,8 +20,8 @@ import (
 
 	"godwit/chaos/history"
 	"godwit/client"
+	"godwit/internal/subprocess"
 	"godwit/node/config"
-	"godwit/node/subprocess"
 )
 
 // StartTimeout bounds how long nodes may take to become ready.

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"godwit/cluster/clustertest"
+	"godwit/internal/subprocess"
 	"godwit/node"
-	"godwit/node/subprocess"
 	"godwit/transfer/errcode"
 )
 

@@ -5,7 +5,7 @@ package main
 import (
 	_ "embed"
 
-	"godwit/cmd/godwit/root"
+	"godwit/cmd/godwit/internal/root"
 )
 
 // versionFile has the version of the project. deploy/version.sh changes it.

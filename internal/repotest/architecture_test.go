@@ -81,19 +81,23 @@ func under(path, folder string) bool { return path == folder || strings.HasPrefi
 // go command, "x/..." is x and all packages below it; "x/*" leaves x itself out. Every package may
 // import panics.
 var layers = map[string][]string{
-	"cmd":      {"client", "embedded/handover", "node/...", "internal/...", "storage/disk", "transfer/...", "protos/..."},
+	"cmd":      {"client", "node/...", "internal/...", "syncs", "storage/disk", "transfer/...", "protos/..."},
 	".":        {"client", "internal/abspath", "protos/godwit/v1"},
 	"examples": {".", "client"},
 	"client":   {"protos/..."},
-	"embedded": {"client", "node", "node/background", "node/config", "protos/godwit/v1", "transfer/completion", "transfer/errcode", "transfer/request"},
-	"node":     {"actors", "actors/record", "cluster/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
-	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "storage/filecompare", "storage/filecopy", "storage/filemove", "storage/filetree", "storage/syncio", "storage/pages", "internal/caller", "internal/hostgate", "internal/invariants", "internal/manifest", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
+	"embedded": {"client", "node", "node/background/handover", "node/config", "protos/godwit/v1"},
+	"node":     {"actors", "actors/record", "cluster/...", "syncs/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
+	"actors":   {"cluster/placement", "syncs/...", "storage", "storage/backend", "storage/backend/upload", "storage/filecompare", "storage/filecopy", "storage/filemove", "internal/caller", "internal/hostgate", "internal/invariants", "internal/manifest", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
 	"cluster":  {"internal/retry", "protos/..."},
-	"storage":  {"internal/hostgate", "internal/network/...", "internal/openssh", "internal/retry", "transfer/*", "protos/godwit/record/v1"},
+	"syncs":    {"storage", "storage/backend", "storage/backend/upload", "storage/backend/walk", "storage/disk", "storage/filecompare", "storage/filecopy", "storage/filemove", "internal/hostgate", "internal/network", "internal/retry", "transfer/...", "protos/godwit/record/v1"},
+	"storage":  {"internal/hostgate", "internal/network/...", "internal/openssh", "internal/retry", "transfer/*"},
 	"internal": {"transfer/..."},
 	"docs":     {"transfer/*"},
 	"transfer": {}, "protos": {},
 }
+
+// clientsInNode call a node through its API, as a program does. Nothing else below node may import client.
+var clientsInNode = []string{"node/background/handover"}
 
 // supports are packages that only tests and other such packages import. They may import anything.
 var supports = regexp.MustCompile(`(^|/)(\w+test|chaos|bench)(/|$)`)
@@ -122,6 +126,8 @@ func mayImport(from, to string) bool {
 	case supports.MatchString(to):
 		return false
 	case under(to, folder), to == "internal/panics":
+		return true
+	case to == "client" && slices.Contains(clientsInNode, from):
 		return true
 	}
 	return slices.ContainsFunc(layers[folder], func(pattern string) bool {
@@ -153,9 +159,15 @@ func TestMayImport(t *testing.T) {
 		{"actors", "actors/transferactor", true},
 		{"actors", "cluster", false},
 		{"actors", "cluster/placement", true},
-		{"actors", "node/peers", false},
+		{"actors", "node/internal/peers", false},
 		{"node", "storage/backend/s3", true},
 		{"node", "storage/storagetest", false},
+		{"node/background/handover", "client", true},
+		{"node/background", "client", false},
+		{"syncs/syncio", "storage/filecopy", true},
+		{"syncs/syncio", "storage/backend/file", false},
+		{"storage/filemove", "syncs/filetree", false},
+		{"transfer", "syncs", false},
 		{"client", "node", false},
 		{".", "client", true},
 		{".", "embedded", false},
@@ -222,7 +234,7 @@ var owners = map[string][]string{
 	"github.com/minio/minio-go/v7":        {"storage/backend/s3"},
 	"github.com/asynkron/protoactor-go":   {"actors"},
 	"github.com/hashicorp/memberlist":     {"cluster"},
-	"github.com/prometheus/client_golang": {"node/telemetry"},
+	"github.com/prometheus/client_golang": {"node/internal/telemetry"},
 	"github.com/Azure":                    {"storage/backend/azure"},
 	"golang.org/x/oauth2/google":          {"storage/backend/gcs"},
 	"github.com/spf13":                    {"cmd"},
@@ -233,9 +245,9 @@ var owners = map[string][]string{
 	"github.com/chromedp":                 {"bench"},
 	"connectrpc.com/grpcreflect":          {}, // of tests alone: it slows every start
 	"github.com/pkg/sftp":                 {"storage/backend/sftp/sftptest"},
-	"go.opentelemetry.io/otel":            {"actors", "node/telemetry"},
-	"github.com/coreos/go-oidc":           {"node/auth"},
-	"github.com/go-jose":                  {"node/auth"},
+	"go.opentelemetry.io/otel":            {"actors", "node/internal/telemetry"},
+	"github.com/coreos/go-oidc":           {"node/api/auth"},
+	"github.com/go-jose":                  {"node/api/auth"},
 	"github.com/KimMachineGun":            {"node/config"},
 	"github.com/aws":                      {"storage/backend/s3"},
 }
@@ -254,21 +266,27 @@ func TestModulesHaveOwners(t *testing.T) {
 	}
 }
 
-// purely are all packages that those of transfer may import besides the standard
+// pure matches the packages that only decide.
+var pure = regexp.MustCompile(`^godwit/(transfer(/.*)?|syncs(/batch)?)$`)
+
+// purely are all packages that the pure ones may import besides each other and the standard
 // library; acts are those of the standard library that act on the world.
 var (
 	purely = []string{"github.com/robfig/cron/v3", "golang.org/x/net/idna", "golang.org/x/net/http/httpguts", "golang.org/x/text/cases", "golang.org/x/text/unicode/norm"}
 	acts   = []string{"context", "io", "io/fs", "log", "log/slog", "math/rand", "math/rand/v2", "crypto/rand", "os", "os/exec", "runtime", "sync", "sync/atomic", "syscall", "testing"}
 )
 
+// TestTransferIsPure covers the decisions of syncs too.
 func TestTransferIsPure(t *testing.T) {
 	for _, p := range packages(t) {
-		if !under(p.path(), "transfer") {
+		if !pure.MatchString(p.ImportPath) {
 			continue
 		}
 		for _, imported := range p.Imports {
-			thirdParty := strings.Contains(strings.SplitN(imported, "/", 2)[0], ".") && !strings.HasPrefix(imported, "godwit/")
-			if (thirdParty && !slices.Contains(purely, imported)) || slices.Contains(acts, imported) {
+			first, _, _ := strings.Cut(imported, "/")
+			standard := first != "godwit" && !strings.Contains(first, ".")
+			allowed := standard || pure.MatchString(imported) || slices.Contains(purely, imported)
+			if !allowed || slices.Contains(acts, imported) {
 				t.Errorf("%s imports %s", p.path(), imported)
 			}
 		}

@@ -18,7 +18,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/record"
-	"godwit/node/apigate"
+	"godwit/node/api/apigate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer"

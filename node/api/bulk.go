@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/internal/caller"
-	"godwit/node/translate"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"

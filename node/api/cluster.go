@@ -8,8 +8,8 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/actors"
-	"godwit/node/apigate"
-	"godwit/node/translate"
+	"godwit/node/api/apigate"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/errcode"

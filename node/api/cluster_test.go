@@ -11,7 +11,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/actors"
-	"godwit/node/auth"
+	"godwit/node/api/auth"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/errcode"

@@ -6,9 +6,9 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/node/translate"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
-	"godwit/storage/check"
+	"godwit/syncs/check"
 )
 
 func (s *service) ComparePlaces(ctx context.Context, req *connect.Request[pb.ComparePlacesRequest], stream *connect.ServerStream[pb.ComparePlacesResponse]) error {

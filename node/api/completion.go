@@ -9,7 +9,7 @@ import (
 
 	"godwit/actors"
 	"godwit/internal/caller"
-	"godwit/node/translate"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/completion"

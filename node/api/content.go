@@ -9,7 +9,7 @@ import (
 
 	"godwit/actors"
 	"godwit/internal/caller"
-	"godwit/node/apigate"
+	"godwit/node/api/apigate"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"

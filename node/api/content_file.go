@@ -13,7 +13,7 @@ import (
 
 	"godwit/actors"
 	"godwit/internal/caller"
-	"godwit/node/audit"
+	"godwit/node/api/audit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
 	"godwit/transfer/content"

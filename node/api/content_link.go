@@ -18,8 +18,8 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/internal/caller"
-	"godwit/node/apigate"
-	"godwit/node/auth"
+	"godwit/node/api/apigate"
+	"godwit/node/api/auth"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"

@@ -8,8 +8,8 @@ import (
 	"net/http"
 
 	"godwit/actors/record"
-	"godwit/node/apigate"
-	"godwit/node/translate"
+	"godwit/node/api/apigate"
+	"godwit/node/api/translate"
 	"godwit/transfer/errcode"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"godwit/actors"
-	"godwit/node/auth"
+	"godwit/node/api/auth"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )

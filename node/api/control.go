@@ -8,8 +8,8 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/internal/caller"
-	"godwit/node/auth"
-	"godwit/node/translate"
+	"godwit/node/api/auth"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"

@@ -13,7 +13,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/internal/caller"
-	"godwit/node/translate"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"

@@ -11,14 +11,14 @@ import (
 
 	"godwit/internal/panics"
 	"godwit/internal/retry"
-	"godwit/node/translate"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
 	"godwit/storage/filemove"
-	"godwit/storage/filetree"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // A response has at most maxBatchEntries entries, and about maxBatchBytes of paths. An entry waits

@@ -7,8 +7,8 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/node/auth"
-	"godwit/node/ui"
+	"godwit/node/api/auth"
+	"godwit/node/api/ui"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )

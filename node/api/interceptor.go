@@ -12,9 +12,9 @@ import (
 
 	"godwit/internal/caller"
 	"godwit/internal/panics"
-	"godwit/node/apigate"
-	"godwit/node/audit"
-	"godwit/node/verdict"
+	"godwit/node/api/apigate"
+	"godwit/node/api/audit"
+	"godwit/node/health/verdict"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )

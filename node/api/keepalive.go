@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/internal/panics"
-	"godwit/node/rest"
+	"godwit/node/api/rest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 )

@@ -9,8 +9,8 @@ import (
 
 	"godwit/actors"
 	"godwit/internal/caller"
-	"godwit/node/apigate"
-	"godwit/node/translate"
+	"godwit/node/api/apigate"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"

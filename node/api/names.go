@@ -10,9 +10,9 @@ import (
 	"godwit/internal/caller"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/filemove"
-	"godwit/storage/filetree"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 func (s syncService) NameSync(ctx context.Context, req *connect.Request[pb.NameSyncRequest]) (*connect.Response[pb.NameSyncResponse], error) {

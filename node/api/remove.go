@@ -7,11 +7,11 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/node/audit"
-	"godwit/node/translate"
+	"godwit/node/api/audit"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
-	"godwit/storage/remove"
+	"godwit/syncs/remove"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )

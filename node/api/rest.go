@@ -4,9 +4,9 @@ import (
 	"context"
 	"net/http"
 
-	"godwit/node/apigate"
-	"godwit/node/audit"
-	"godwit/node/rest"
+	"godwit/node/api/apigate"
+	"godwit/node/api/audit"
+	"godwit/node/api/rest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )

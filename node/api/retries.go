@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/internal/retry"
-	"godwit/node/translate"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"

@@ -8,7 +8,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/actors/record"
-	"godwit/node/translate"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer"

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"godwit/internal/caller"
-	"godwit/node/translate"
+	"godwit/node/api/translate"
 	"godwit/transfer/errcode"
 )
 

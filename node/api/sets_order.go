@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
-	"godwit/transfer/syncs"
 )
 
 // Searching and ordering lists of syncs and groups.

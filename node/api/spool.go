@@ -8,7 +8,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/node/apigate"
+	"godwit/node/api/apigate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )

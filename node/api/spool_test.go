@@ -13,8 +13,8 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/internal/speedtest"
-	"godwit/node/apigate"
-	"godwit/node/auth"
+	"godwit/node/api/apigate"
+	"godwit/node/api/auth"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )

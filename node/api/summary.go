@@ -5,7 +5,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/node/translate"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 )
 

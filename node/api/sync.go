@@ -13,15 +13,15 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/internal/caller"
-	"godwit/node/apigate"
-	"godwit/node/audit"
-	"godwit/node/translate"
+	"godwit/node/api/apigate"
+	"godwit/node/api/audit"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
-	"godwit/storage/syncio"
+	"godwit/syncs"
+	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
-	"godwit/transfer/syncs"
 )
 
 // A watch polls its sync at growing intervals, from the first of these durations to the last, so

@@ -5,8 +5,8 @@ import (
 
 	"godwit/internal/caller"
 	pb "godwit/protos/godwit/v1"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // This file chooses between a run that names its preview and one that does not.

@@ -8,12 +8,12 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/node/audit"
-	"godwit/node/translate"
+	"godwit/node/api/audit"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
-	"godwit/storage/syncio"
+	"godwit/syncs"
+	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 func (s syncService) UpdateSync(ctx context.Context, req *connect.Request[pb.UpdateSyncRequest]) (*connect.Response[pb.Sync], error) {

@@ -6,7 +6,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/actors"
-	"godwit/node/translate"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/request"

@@ -7,9 +7,9 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/actors/record"
-	"godwit/node/apigate"
-	"godwit/node/auth"
-	"godwit/node/translate"
+	"godwit/node/api/apigate"
+	"godwit/node/api/auth"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/errcode"

@@ -9,8 +9,8 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/internal/panics"
-	"godwit/node/apigate"
-	"godwit/node/translate"
+	"godwit/node/api/apigate"
+	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )

@@ -4,7 +4,7 @@
 // ordinary command without a terminal. It attaches to that node or runs it, follows work as a waiting command does,
 // and exits when that work has ended. A ticket is a private file that names the transfers and syncs of one command,
 // and the shell command of its --then. Only work with a ticket continues unasked. This package has the files, the
-// locks and the start of processes. The loop of a keeper is in cmd/godwit/keeper.
+// locks and the start of processes. The loop of a keeper is in cmd/godwit/internal/keeper.
 //
 // docs/adr/background.md has the reasons for this design.
 //
@@ -56,7 +56,7 @@
 // A keeper exits a second after its last ticket, unless other commands use its node or are about to give it a ticket.
 // It also stays while a task has not finished its first attempt.
 //
-// A program's completion group has one ticket with all its members; see embedded/handover. The keeper enables the group,
+// A program's completion group has one ticket with all its members; see node/background/handover. The keeper enables the group,
 // waits until the node has seen its end, and shows its notification before it runs the shell command. If that command has
 // moved, the next program that joins the folder replaces it through [Folder.Reissue].
 //
@@ -91,6 +91,6 @@
 // # Order of reading
 //
 // Read ticket.go and folder.go for the files, and then handover.go, process.go and keeper.go for the usual case. Go on
-// with keep.go and follow.go in cmd/godwit/keeper. revive.go has the recovery, with environment.go and needs.go for
+// with keep.go and follow.go in cmd/godwit/internal/keeper. revive.go has the recovery, with environment.go and needs.go for
 // what a ticket keeps of its command; settings.go decides that for each setting. then.go runs the shell command.
 package background

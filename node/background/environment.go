@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/node/attach"
+	"godwit/node/internal/attach"
 	"godwit/storage/backend/file"
 	"godwit/storage/backend/hf"
 )

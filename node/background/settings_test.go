@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"godwit/node"
-	"godwit/node/attach"
+	"godwit/node/internal/attach"
 	"godwit/node/secret"
 )
 
@@ -62,7 +62,7 @@ var variableInSource = regexp.MustCompile(
 
 func TestEveryVariableIsClassed(t *testing.T) {
 	found := map[string]string{}
-	for _, folder := range []string{"actors", "internal", "node", "storage/backend", "cmd/godwit/login"} {
+	for _, folder := range []string{"actors", "internal", "node", "storage/backend", "cmd/godwit/internal/login"} {
 		err := filepath.WalkDir("../../"+folder, func(path string, d fs.DirEntry, err error) error {
 			switch {
 			case err != nil:

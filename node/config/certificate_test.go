@@ -8,7 +8,7 @@ import (
 	"net"
 	"testing"
 
-	"godwit/node/peers"
+	"godwit/node/internal/peers"
 	"godwit/node/secret"
 )
 

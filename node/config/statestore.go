@@ -9,9 +9,9 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
-	"godwit/storage/pages"
-	"godwit/storage/postgres"
-	"godwit/storage/recordlog"
+	"godwit/storage/state/postgres"
+	"godwit/storage/state/recordlog"
+	"godwit/syncs/pages"
 	"godwit/transfer/place"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"godwit/internal/network"
+	"godwit/internal/subprocess"
 	"godwit/internal/textfile"
 	"godwit/node/secret"
-	"godwit/node/subprocess"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"

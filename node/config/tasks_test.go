@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/node/subprocess"
+	"godwit/internal/subprocess"
 	"godwit/transfer/request"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"godwit/node/config"
-	"godwit/node/fileroot"
+	"godwit/node/health/fileroot"
 	"godwit/storage/backend/webtest"
 )
 

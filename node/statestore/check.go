@@ -15,7 +15,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/storage/pages"
+	"godwit/syncs/pages"
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/namespace"

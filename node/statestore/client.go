@@ -7,8 +7,8 @@ import (
 
 	"godwit/internal/retry"
 	"godwit/storage"
-	"godwit/storage/probe"
-	"godwit/storage/recordlog"
+	"godwit/storage/state/probe"
+	"godwit/storage/state/recordlog"
 )
 
 // Retries of one request. Callers that must succeed repeat it afterwards, with longer pauses.

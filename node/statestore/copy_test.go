@@ -18,7 +18,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
-	"godwit/storage/recordlog"
+	"godwit/storage/state/recordlog"
 	"godwit/storage/storagetest"
 )
 

@@ -11,7 +11,7 @@ import (
 	"godwit/internal/speedtest"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
-	"godwit/storage/recordlog"
+	"godwit/storage/state/recordlog"
 )
 
 // damagedLog returns a copy of a store in a state folder. One bit of the entry of a key is flipped, at an

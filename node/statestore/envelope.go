@@ -10,7 +10,7 @@ import (
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
-	"godwit/storage/pages"
+	"godwit/syncs/pages"
 )
 
 // The kinds of records, as the folders of a shard name them. The records of the

@@ -11,7 +11,7 @@ import (
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
-	"godwit/storage/pages"
+	"godwit/syncs/pages"
 )
 
 // ErrNoStore is wrapped by the errors for a place without state, or whose cluster record cannot be

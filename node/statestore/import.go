@@ -17,7 +17,7 @@ import (
 	"godwit/internal/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
-	"godwit/storage/pages"
+	"godwit/syncs/pages"
 )
 
 // Reasons why an import is refused. Nothing was written.

@@ -17,7 +17,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
 	"godwit/storage/backend/s3"
-	"godwit/storage/recordlog"
+	"godwit/storage/state/recordlog"
 	"godwit/transfer/place"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/storage/pages"
+	"godwit/syncs/pages"
 )
 
 // checkPages reports pages whose sync no longer exists. A new sync is never reported by mistake,

@@ -9,8 +9,8 @@ import (
 
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/storage/pages"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
+	"godwit/syncs/pages"
 )
 
 func TestPagesOfSyncs(t *testing.T) {

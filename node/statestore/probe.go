@@ -13,7 +13,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
-	"godwit/storage/probe"
+	"godwit/storage/state/probe"
 	"godwit/transfer/errcode"
 )
 

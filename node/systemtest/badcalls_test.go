@@ -17,7 +17,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"godwit/internal/speedtest"
-	"godwit/node/apigate"
+	"godwit/node/api/apigate"
 	"godwit/node/nodetest"
 	_ "godwit/protos/godwit/v1" // registers the services
 	"godwit/transfer/errcode"

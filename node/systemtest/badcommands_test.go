@@ -12,10 +12,10 @@ import (
 	"syscall"
 	"testing"
 
+	"godwit/internal/subprocess"
 	"godwit/node"
 	"godwit/node/config"
 	"godwit/node/nodetest"
-	"godwit/node/subprocess"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )

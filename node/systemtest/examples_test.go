@@ -15,8 +15,8 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"godwit/internal/speedtest"
+	"godwit/internal/subprocess"
 	"godwit/node/config"
-	"godwit/node/subprocess"
 	"godwit/storage/backend/sftp/sftptest"
 )
 

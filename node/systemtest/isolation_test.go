@@ -25,14 +25,14 @@ import (
 
 	"godwit/client"
 	"godwit/internal/speedtest"
-	"godwit/node/apigate"
+	"godwit/node/api/apigate"
 	"godwit/node/config"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
-	"godwit/transfer/syncs"
 )
 
 // team is a client that works in one namespace. Its root is a folder named "of-NAMESPACE". Tests

@@ -17,15 +17,15 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/node"
-	"godwit/node/apigate"
+	"godwit/node/api/apigate"
 	"godwit/node/config"
 	"godwit/node/nodetest"
 	"godwit/node/statestore"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/pages"
-	"godwit/storage/recordlog"
+	"godwit/storage/state/recordlog"
+	"godwit/syncs/pages"
 )
 
 // entries returns the paths below a folder, or the error of the listing.

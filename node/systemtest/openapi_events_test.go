@@ -21,9 +21,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"godwit/node/api/openapi"
 	"godwit/node/config"
 	"godwit/node/nodetest"
-	"godwit/node/openapi"
 )
 
 // ofEventOrLine matches the schemas that no request uses.

@@ -19,9 +19,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"godwit/node/api/openapi"
 	"godwit/node/config"
 	"godwit/node/nodetest"
-	"godwit/node/openapi"
 )
 
 // apiSchema is the part of a schema that says which fields must or must not be sent.
@@ -210,7 +210,7 @@ func TestOpenAPIExamples(t *testing.T) {
 	d.origin.Handle("/march.csv", http.NotFoundHandler())
 	d.origin.Handle("/urls.txt", http.NotFoundHandler())
 	d.origin.Handle("/hook", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
-	source, err := os.ReadFile("../openapi/gen/examples.yaml")
+	source, err := os.ReadFile("../api/openapi/gen/examples.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

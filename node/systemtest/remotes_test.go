@@ -22,15 +22,15 @@ import (
 	"godwit/actors/record"
 	"godwit/node"
 	"godwit/node/config"
+	"godwit/node/internal/telemetry"
 	"godwit/node/nodetest"
 	"godwit/node/secret"
 	"godwit/node/statestore"
-	"godwit/node/telemetry"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/recordlog"
+	"godwit/storage/state/recordlog"
 	"godwit/transfer/remote"
 )
 

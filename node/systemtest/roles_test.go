@@ -20,9 +20,9 @@ import (
 
 	"godwit/internal/speedtest"
 	"godwit/node"
+	"godwit/node/api/rest"
 	"godwit/node/config"
 	"godwit/node/nodetest"
-	"godwit/node/rest"
 	pb "godwit/protos/godwit/v1"
 )
 

@@ -36,7 +36,7 @@ import (
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // absentPlace is a folder on a server that goes away once it has exchanged some bytes.

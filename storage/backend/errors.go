@@ -3,6 +3,7 @@ package backend
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"net/http"
 	"path"
 	"syscall"
@@ -10,6 +11,11 @@ import (
 	"godwit/storage"
 	"godwit/transfer/errcode"
 )
+
+// IsMissing reports whether an error means that a file does not exist.
+func IsMissing(err error) bool {
+	return errcode.IsMissing(err) || errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrNotFolder) || errors.Is(err, fs.ErrNotExist)
+}
 
 // StoreError converts an error of a store.
 func StoreError(err error) *errcode.Error {

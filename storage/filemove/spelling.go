@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 
 	"godwit/storage/backend"
-	"godwit/storage/filetree"
 )
 
 // SameName reports whether a folder treats two names as one, as it does if it ignores case. The folder may
@@ -20,7 +19,7 @@ func SameName(ctx context.Context, folder File, name, other string) (bool, error
 	defer func() { _ = removeMarker(ctx, marker) }()
 
 	found, err := isMarker(ctx, folder.below(markerName(token, other)))
-	if filetree.IsMissing(err) {
+	if backend.IsMissing(err) {
 		return false, nil
 	}
 	return found, err

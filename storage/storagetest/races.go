@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"godwit/storage"
-	"godwit/storage/probe"
+	"godwit/storage/state/probe"
 )
 
 // racers is how many goroutines compete for one key.

@@ -11,7 +11,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 	"github.com/spf13/cobra"
 
-	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/internal/cli"
 )
 
 // All advice that the scripts and the situations provoke is parsed here. TestAdviceLeadsToSuccess also follows some.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/internal/cli"
 	"godwit/internal/speedtest"
 )
 

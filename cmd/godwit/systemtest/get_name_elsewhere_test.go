@@ -16,7 +16,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/internal/speedtest"
-	"godwit/node/apigate"
+	"godwit/node/api/apigate"
 	"godwit/transfer/errcode"
 )
 

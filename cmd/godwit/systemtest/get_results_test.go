@@ -16,7 +16,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/internal/cli"
 	"godwit/internal/speedtest"
 	"godwit/transfer/errcode"
 )

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/internal/cli"
 	"godwit/internal/speedtest"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/internal/cli"
 	"godwit/internal/speedtest"
 	"godwit/transfer/errcode"
 )

@@ -17,7 +17,7 @@ import (
 
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/sftp/sftptest"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // mailboxTest has a server whose folder "box" delivers each file once.

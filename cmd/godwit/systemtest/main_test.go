@@ -7,7 +7,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"godwit/cmd/godwit/root"
+	"godwit/cmd/godwit/internal/root"
 	"godwit/internal/speedtest"
 )
 

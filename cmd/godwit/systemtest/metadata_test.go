@@ -18,7 +18,7 @@ import (
 
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/file"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // fileSizes has a size for each way in which a file is written.

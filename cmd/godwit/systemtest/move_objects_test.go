@@ -17,7 +17,7 @@ import (
 	"godwit/storage/backend/azure/azuretest"
 	"godwit/storage/backend/gcs/gcstest"
 	"godwit/storage/backend/s3/s3test"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // objectMove is one way to move from/file to to/file.

@@ -27,7 +27,7 @@ import (
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 const (

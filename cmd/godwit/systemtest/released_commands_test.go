@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/internal/cli"
 )
 
 // TestReleasedSurfaceOfVariables checks that a released variable applies to the same released commands as before.

@@ -11,7 +11,7 @@ import (
 	"godwit/client"
 	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
-	"godwit/storage/postgres/postgrestest"
+	"godwit/storage/state/postgres/postgrestest"
 )
 
 // The files of an archive that have the database: at the end, and before the inbox had any files.

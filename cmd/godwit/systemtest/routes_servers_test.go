@@ -30,8 +30,8 @@ import (
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
+	"godwit/syncs"
 	"godwit/transfer/place"
-	"godwit/transfer/syncs"
 	"godwit/transfer/webpage"
 )
 

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/internal/speedtest"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // The table of routes sends every fault of a source through every way of copying a file. The size of

@@ -17,7 +17,7 @@ import (
 
 	"godwit"
 	"godwit/client"
-	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/internal/cli"
 	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"

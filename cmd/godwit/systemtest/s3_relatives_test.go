@@ -19,7 +19,7 @@ import (
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // exits runs a command and returns its output. It fails the test unless the exit code is code.

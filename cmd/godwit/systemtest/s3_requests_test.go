@@ -13,7 +13,7 @@ import (
 
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // largeFolder returns a folder with the file "large", and the content of that file.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"godwit/storage/backend/s3/s3test"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // useNewS3 gives the environment an empty S3 server that replaces each MD5 in its responses.

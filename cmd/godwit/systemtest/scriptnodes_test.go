@@ -10,7 +10,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"godwit/cmd/godwit/apitest"
+	"godwit/cmd/godwit/internal/apitest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 )

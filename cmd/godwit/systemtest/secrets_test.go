@@ -24,7 +24,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 	"github.com/spf13/cobra"
 
-	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/internal/cli"
 	"godwit/internal/speedtest"
 )
 

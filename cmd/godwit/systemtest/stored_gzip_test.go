@@ -19,7 +19,7 @@ import (
 	"golang.org/x/net/webdav"
 
 	"godwit/internal/speedtest"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // tileServer has one file, /t/1.pbf, and sends it with a Content-Encoding.

@@ -20,8 +20,8 @@ import (
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/account/accounttest"
 	"godwit/storage/backend/azure/azuretest"
+	"godwit/syncs"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // servedStore is an account with the bucket "bucket".

@@ -19,7 +19,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"godwit/client"
-	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/internal/cli"
 	"godwit/transfer/errcode"
 )
 
@@ -84,7 +84,7 @@ func surface(t *testing.T) []string {
 	lines = append(lines, packageSurface(t, ".")...)
 	lines = append(lines, packageSurface(t, "client")...)
 	lines = append(lines, packageSurface(t, "embedded")...)
-	lines = append(lines, matchesIn(t, "route", "../../../node/openapi/openapi.yaml", `(?m)^  '?(/\S+?)'?:$`)...)
+	lines = append(lines, matchesIn(t, "route", "../../../node/api/openapi/openapi.yaml", `(?m)^  '?(/\S+?)'?:$`)...)
 	// Take the metrics from the manual. A test of package telemetry checks that the manual matches
 	// the registry.
 	lines = append(lines, matchesIn(t, "metric", "../../../docs/*.md", "(?m)^\\| `(godwit_\\w+)")...)

@@ -18,9 +18,9 @@ import (
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
+	"godwit/syncs"
 	"godwit/transfer/chars"
 	"godwit/transfer/place"
-	"godwit/transfer/syncs"
 )
 
 // oddNames are those of rclone's test FsEncoding that a folder can have, and three that people have. The

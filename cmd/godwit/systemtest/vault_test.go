@@ -19,7 +19,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/account"
 	"godwit/storage/backend/backendtest"
-	"godwit/transfer/syncs"
+	"godwit/syncs"
 )
 
 // withVault is the environment variable that adds the store vault to the test binary. The other tests run

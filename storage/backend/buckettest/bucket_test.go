@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"godwit/storage/backend/backendtest"
-	"godwit/storage/probe"
+	"godwit/storage/state/probe"
 )
 
 var bucket = flag.String("bucket", "", "test the bucket at this `URL`, with the credentials of the environment")

@@ -15,7 +15,7 @@ import (
 	"godwit/storage/backend/account/accounttest"
 	"godwit/storage/backend/azure/azuretest"
 	"godwit/storage/backend/s3/s3test"
-	"godwit/storage/probe"
+	"godwit/storage/state/probe"
 )
 
 // useFakes points the environment at this machine.

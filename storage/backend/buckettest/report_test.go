@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/storage/probe"
+	"godwit/storage/state/probe"
 )
 
 const skipped probe.Outcome = "skip"

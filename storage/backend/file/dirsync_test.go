@@ -20,10 +20,10 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/disk"
 	"godwit/storage/storagetest"
-	"godwit/storage/syncio"
+	"godwit/syncs"
+	"godwit/syncs/syncio"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 func must(t *testing.T, err error) {

@@ -6,7 +6,7 @@ import (
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
-	"godwit/storage/probe"
+	"godwit/storage/state/probe"
 	"godwit/storage/storagetest"
 )
 

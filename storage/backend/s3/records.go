@@ -17,7 +17,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
-	"godwit/storage/probe"
+	"godwit/storage/state/probe"
 )
 
 // Timeouts of one request for a record, including the response.

@@ -8,7 +8,7 @@ import (
 	"godwit/storage/backend/backendtest"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
-	"godwit/storage/probe"
+	"godwit/storage/state/probe"
 	"godwit/storage/storagetest"
 )
 

@@ -7,10 +7,10 @@ import (
 
 	"godwit/actors/record"
 	"godwit/storage/backend"
+	"godwit/syncs"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // Callers has the backends of the commands that share a node, each with the settings of its command.

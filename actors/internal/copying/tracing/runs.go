@@ -11,9 +11,9 @@ import (
 	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/trace"
 
+	"godwit/syncs"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
-	"godwit/transfer/syncs"
 )
 
 // Runs makes the spans of the runs of one sync. Each run is a trace. The ids and the start of its span

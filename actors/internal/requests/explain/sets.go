@@ -13,9 +13,9 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/namespace"
-	"godwit/transfer/syncs"
 	"godwit/transfer/warm"
 )
 

@@ -13,10 +13,10 @@ import (
 	"godwit/cluster/placement"
 	"godwit/internal/retry"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/namespace"
 	"godwit/transfer/outgoing"
-	"godwit/transfer/syncs"
 	"godwit/transfer/warm"
 )
 

@@ -15,6 +15,7 @@ import (
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
 	"godwit/storage/backend"
+	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/current"
@@ -22,7 +23,6 @@ import (
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // A result outlives the record of its transfer. The token stored with the result contains a hash of

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
+	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // countingMeter has the last number of transfers that was reported for a namespace.

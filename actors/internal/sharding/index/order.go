@@ -6,11 +6,11 @@ import (
 	"unicode/utf8"
 
 	"godwit/actors/record"
+	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 )
 
 // Compare compares two positions in the order of the query.

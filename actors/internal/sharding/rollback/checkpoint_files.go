@@ -10,7 +10,7 @@ import (
 
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/storage/pages"
+	"godwit/syncs/pages"
 )
 
 // Files keeps a file for each sync outside the state store, for the next process of a node. It gets one call at a time.

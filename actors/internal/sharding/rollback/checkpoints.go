@@ -15,7 +15,7 @@ import (
 	"godwit/internal/retry"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
-	"godwit/storage/pages"
+	"godwit/syncs/pages"
 	"godwit/transfer/errcode"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"godwit/internal/retry"
 	"godwit/storage"
-	"godwit/storage/pages"
+	"godwit/syncs/pages"
 )
 
 const (

@@ -1,0 +1,126 @@
+package address
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/internal/abspath"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// Folder resolves destinations relative to the current folder. It is not safe for concurrent use.
+type Folder struct {
+	// current is the absolute current folder.
+	current string
+	// isFolder tells whether a path is an existing folder.
+	isFolder func(path string) bool
+}
+
+// Resolve converts DEST to a destination URL. If DEST is empty, is an existing folder or ends with
+// a slash, the name of the source is appended. Relative paths start at the current folder.
+func (f Folder) Resolve(dest, source string) (string, error) {
+	return f.ResolveAs(dest, place.FileName(source))
+}
+
+// ResolveAs is like [Folder.Resolve], but appends name instead of the name of the source.
+func (f Folder) ResolveAs(dest, name string) (string, error) {
+	prefix, rest, isURL := strings.Cut(dest, "://")
+	switch scheme := place.SchemeNamed(prefix); {
+	case dest == "-":
+		return "", cli.Usagef("a download goes to a file or an object; for standard output use 'godwit transfer cat ID'")
+	case !isURL:
+		return place.FileURL(f.file(dest, name)), nil
+	case scheme.IsLocal():
+		if _, invalid := place.Parse(dest, "destination"); invalid != nil && invalid.Code == errcode.PathInvalid {
+			return "", invalid // escaping the path again would hide a mistyped escape
+		}
+		return place.FileURL(f.named(place.NameInStore(dest), name)), nil
+	case scheme.HasBuckets():
+		return scheme.Prefix() + object(rest, name), nil
+	case scheme.TakesHTTPOptions():
+		return "", cli.Usagef("DEST must not be a web address; to download several files list them with -i, one per line")
+	default:
+		return "", cli.Usagef("DEST is a path, file:///path or an object such as s3://bucket/key, not %s://", cli.Printable(prefix))
+	}
+}
+
+// TakesName reports whether DEST is a folder, to which the name of the source is added.
+func (f Folder) TakesName(dest string) bool {
+	a, _ := f.ResolveAs(dest, "a")
+	b, _ := f.ResolveAs(dest, "b")
+	return a != b
+}
+
+func (f Folder) file(dest, name string) string {
+	if dest == "" {
+		return filepath.Join(f.current, name)
+	}
+	if !filepath.IsAbs(dest) || strings.Contains(dest, "/..") {
+		// A node refuses "..", which scripts use as in "$DIR/../data/". It is allowed here, because
+		// the user typed the path.
+		slash := strings.HasSuffix(dest, "/")
+		dest = abspath.Join(f.current, dest)
+		if slash {
+			dest += "/"
+		}
+	}
+	return f.named(dest, name)
+}
+
+// named adds the source's name to a folder.
+func (f Folder) named(path, name string) string {
+	if strings.HasSuffix(path, "/") || f.isFolder(path) {
+		return strings.TrimSuffix(path, "/") + "/" + name
+	}
+	return path
+}
+
+// object adds the source's name to a bucket or a prefix.
+func object(key, name string) string {
+	if !strings.Contains(key, "/") {
+		key += "/"
+	}
+	if strings.HasSuffix(key, "/") {
+		return key + name
+	}
+	return key
+}
+
+// CurrentFolder returns the current folder of this process.
+func CurrentFolder() (Folder, error) {
+	current, err := os.Getwd()
+	if err != nil {
+		return Folder{}, &cli.Error{Code: cli.CodeUnreadable, Message: "the current folder cannot be found", Err: err}
+	}
+	return Folder{current: current, isFolder: new(folderCheck).isFolder}, nil
+}
+
+// folderCheck remembers its last answer, because several questions about one destination follow each
+// other.
+type folderCheck struct {
+	path   string
+	answer bool
+	// parent is the folder of the last path. If that folder is missing, its files need no look.
+	parent        string
+	parentMissing bool
+}
+
+func (c *folderCheck) isFolder(path string) bool {
+	if parent, _ := filepath.Split(path); parent != c.parent {
+		_, err := os.Stat(parent)
+		c.parent = parent
+		c.parentMissing = parent != "" && os.IsNotExist(err)
+	}
+	if c.parentMissing {
+		return false
+	}
+	if path != c.path {
+		info, err := os.Stat(path)
+		c.path = path
+		c.answer = err == nil && info.IsDir()
+	}
+	return c.answer
+}

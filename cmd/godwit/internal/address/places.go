@@ -1,0 +1,189 @@
+package address
+
+import (
+	"context"
+	"os"
+	"regexp"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/node/api/translate"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/remote"
+)
+
+// Places converts the places of a command to endpoints: it resolves NAME:PATH and applies the flags
+// for S3. Remotes are recognized only after [Places.Connect]. Places is not safe for concurrent
+// use.
+type Places struct {
+	// Endpoint, Profile, Payer and Unsigned are the values of the flags for S3 without a remote.
+	Endpoint, Profile, Payer string
+	Unsigned                 bool
+	// TypedEndpoint and TypedProfile report that the flag is on the command line. Its environment variable
+	// applies only to S3, whose server must not receive the token for another store.
+	TypedEndpoint, TypedProfile bool
+
+	get func(name string) (*pb.Remote, error)
+	// known has the result of each lookup, nil for a name that no remote has.
+	known map[string]*pb.Remote
+}
+
+// Connect lets p look remotes up. The session is opened only if a place may name a remote. The caller
+// must call the returned function when the command ends.
+func (p *Places) Connect(ctx context.Context, a *cli.App, t *session.Target) (leave func()) {
+	p.known = map[string]*pb.Remote{}
+	p.get = func(name string) (*pb.Remote, error) {
+		s, err := t.Session(ctx, a)
+		if err != nil {
+			return nil, err
+		}
+		return s.Remote(ctx, name)
+	}
+	return t.Leave
+}
+
+// lookup returns the remote with a name, or nil.
+func (p *Places) lookup(name string) (*pb.Remote, error) {
+	if r, ok := p.known[name]; ok || p.get == nil {
+		return r, nil
+	}
+	r, err := p.get(name)
+	if err != nil && client.CodeOf(err) != string(errcode.RemoteNotFound) {
+		return nil, err
+	}
+	p.known[name] = r
+	return r, nil
+}
+
+// Locate is [Places.Resolve] for a place that may be a local path. It fails if [Places.Check] does.
+func (p *Places) Locate(place string) (*pb.Endpoint, error) {
+	if err := p.Check(place); err != nil {
+		return nil, err
+	}
+	return p.Resolve(place)
+}
+
+// timeStamped matches a path whose first colon belongs to a time of day, such as db-2026-12-26T03:00.sql.
+var timeStamped = regexp.MustCompile(`^([^:]*(\dT|[-_.]))?([01]\d|2[0-3]):[0-5]\d(\D|$)`)
+
+// Check refuses NAME:PATH if NAME could be a remote and is none, so that a mistyped remote does not
+// become a local folder. It accepts the place if its first element exists in the current folder, or if
+// the colon belongs to a time of day.
+func (p *Places) Check(place string) error {
+	name, _, ok := remote.Cut(place)
+	if !ok || p.get == nil || timeStamped.MatchString(place) {
+		return nil
+	}
+	first, _, _ := strings.Cut(place, "/")
+	if _, err := os.Lstat(first); err == nil {
+		return nil
+	}
+	if r, err := p.lookup(name); r != nil || err != nil {
+		return err
+	}
+	local := "./" + cli.Printable(place)
+	if strings.Contains(place, "@") { // the text may be USER:PASSWORD@HOST
+		local = "./ before the name"
+	}
+	return cli.WithAdvice(remote.NotFound(name), "See 'godwit remote ls'. Write "+local+" for a local file or folder, and USER@HOST:PATH for SFTP.")
+}
+
+// Resolve returns the URL and the remote of NAME:PATH. Any other place becomes the URL of the endpoint
+// unchanged.
+func (p *Places) Resolve(place string) (*pb.Endpoint, error) {
+	name, path, ok := remote.Cut(place)
+	if !ok {
+		return &pb.Endpoint{Url: place}, nil
+	}
+	r, err := p.lookup(name)
+	if r == nil {
+		return &pb.Endpoint{Url: place}, err
+	}
+	url, e := remote.Join(r.GetUrl(), path)
+	if e != nil {
+		return nil, e
+	}
+	return &pb.Endpoint{Url: url, Remote: name, S3: proto.CloneOf(r.GetS3())}, nil
+}
+
+// Names reports whether a place is NAME:PATH with the name of a remote. If the lookup fails it reports
+// true, so that Resolve returns the error.
+func (p *Places) Names(place string) bool {
+	name, _, ok := remote.Cut(place)
+	if !ok {
+		return false
+	}
+	r, err := p.lookup(name)
+	return r != nil || err != nil
+}
+
+// Advise adds advice to the error about a place that looks like NAME:PATH, but names no remote.
+func (p *Places) Advise(err error, place string) error {
+	if name, _, ok := remote.Cut(place); ok && err != nil && !p.Names(place) {
+		return cli.WithAdvice(err, "There is no remote named "+name+"; see 'godwit remote ls'. Write a URL with its scheme.")
+	}
+	return err
+}
+
+// Short is the inverse of Resolve: it returns the command-line form of an endpoint.
+func (p *Places) Short(m *pb.Endpoint) string {
+	r := p.known[m.GetRemote()]
+	if r == nil {
+		return m.GetUrl()
+	}
+	path := strings.TrimPrefix(m.GetUrl(), r.GetUrl())
+	if !place.SchemeOf(m.GetUrl()).HasBuckets() {
+		path = place.DecodeEscapes(path)
+	}
+	return r.GetName() + ":" + path
+}
+
+// TakesFlags reports whether the flags for object stores apply to an endpoint.
+func TakesFlags(m *pb.Endpoint) bool {
+	return m.GetRemote() == "" && place.SchemeOf(m.GetUrl()).HasBuckets()
+}
+
+// ApplyFlags adds the flags for S3 to a source and a destination, each of which may be nil.
+func (p *Places) ApplyFlags(source, destination *pb.Endpoint) error {
+	from := place.S3{Endpoint: p.Endpoint, Profile: p.Profile, Unsigned: p.Unsigned, RequesterPays: p.Payer != ""}
+	to := place.S3{Unsigned: p.Unsigned && !TakesFlags(source), RequesterPays: from.RequesterPays}
+	from.RequesterPays = from.RequesterPays && !(from.Unsigned && TakesFlags(destination)) // then only the destination is paid for
+	first := place.SchemeOf(source.GetUrl())
+	if !first.S3 && !p.TypedEndpoint {
+		from.Endpoint = ""
+	}
+	if !first.S3 && !p.TypedProfile {
+		from.Profile = ""
+	}
+	if TakesFlags(source) && TakesFlags(destination) && first != place.SchemeOf(destination.GetUrl()) {
+		// Between two kinds of stores, only the first end that can be paid for is.
+		from.RequesterPays = from.RequesterPays && first.RequesterPays
+		to.RequesterPays = to.RequesterPays && !from.RequesterPays
+	}
+	if err := p.apply(source, from, "source"); err != nil {
+		return err
+	}
+	return p.apply(destination, to, "destination")
+}
+
+func (p *Places) apply(m *pb.Endpoint, settings place.S3, field string) error {
+	if !TakesFlags(m) || settings == (place.S3{}) {
+		return nil
+	}
+	account, e := place.Account{S3: settings}.Normalize(m.GetUrl(), field)
+	if e != nil {
+		return e
+	}
+	translate.WithAccount(m, account)
+	return nil
+}
+
+// Identity returns a string that identifies an endpoint. Endpoints that may name different files
+// get different strings. url is the endpoint's URL in canonical form.
+func Identity(url string, m *pb.Endpoint) string { return url + translate.ToAccount(m).Identity() }

@@ -1,0 +1,119 @@
+package address
+
+import (
+	"path"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"godwit/syncs"
+	"godwit/transfer/place"
+)
+
+// Wildcard is a source whose path contains *, ? or [. The path is split before the first element
+// with such a character.
+type Wildcard struct {
+	// Folder is the part of the source before the split, in the same notation as the source.
+	Folder string
+	// Name is the rest of the path, unescaped. It is needed if the path turns out to be the literal
+	// name of a file.
+	Name string
+	// HasStar reports whether * is among the wildcards.
+	HasStar bool
+
+	// pattern is the rest of the path in the syntax of [syncs.Filter].
+	pattern string
+}
+
+var (
+	// notWildcards escapes the characters that are special in filters but not in a source.
+	notWildcards = strings.NewReplacer(`\`, `\\`, "{", `\{`, "}", `\}`)
+	// escapedWildcards converts percent-encoded wildcard characters to filter escapes, so that they
+	// match literally.
+	escapedWildcards = strings.NewReplacer("%2A", "[*]", "%2a", "[*]", "%3F", `\?`, "%3f", `\?`, "%5B", `\[`, "%5b", `\[`, "%5D", `\]`, "%5d", `\]`,
+		"%5C", `\\`, "%5c", `\\`, "%7B", `\{`, "%7b", `\{`, "%7D", `\}`, "%7d", `\}`)
+)
+
+// CutWildcard returns the wildcard in a URL; nil if there is none. The URL of a web server has one
+// only if it contains * and has neither a query nor a fragment.
+func CutWildcard(url string) *Wildcard {
+	scheme := place.SchemeOf(url)
+	_, rest, _ := strings.Cut(url, "://")
+	_, below, _ := strings.Cut(rest, "/")
+	w := cutWildcard(url, below)
+	switch {
+	case w == nil || scheme.HasBuckets():
+		return w
+	case !scheme.Known():
+		return nil
+	case scheme.TakesHTTPOptions() && (strings.ContainsAny(url, "?#") || !strings.Contains(below, "*")):
+		return nil
+	}
+	w.Name = place.DecodeEscapes(w.Name)
+	w.pattern = place.DecodeEscapes(escapedWildcards.Replace(w.pattern))
+	return w
+}
+
+// CutBucketWildcard returns the wildcard in the URL of an object store, which may also be in the name of
+// the bucket; nil if there is none.
+func CutBucketWildcard(url string) *Wildcard {
+	if !place.SchemeOf(url).HasBuckets() {
+		return nil
+	}
+	_, rest, _ := strings.Cut(url, "://")
+	return cutWildcard(url, rest)
+}
+
+// CutRemoteWildcard is [CutWildcard] for REMOTE:PATH.
+func CutRemoteWildcard(arg string) *Wildcard {
+	_, below, _ := strings.Cut(arg, ":")
+	return cutWildcard(arg, below)
+}
+
+// CutPathWildcard is [CutWildcard] for a local path.
+func CutPathWildcard(path string) *Wildcard {
+	w := cutWildcard(path, path)
+	if w != nil && w.Folder == "" {
+		w.Folder = "./"
+	}
+	return w
+}
+
+// cutWildcard splits an argument that ends with a path.
+func cutWildcard(arg, path string) *Wildcard {
+	first := strings.IndexAny(path, "*?[")
+	if first < 0 {
+		return nil
+	}
+	name := path[strings.LastIndexByte(path[:first], '/')+1:]
+	return &Wildcard{
+		Folder:  strings.TrimSuffix(arg, name),
+		Name:    name,
+		HasStar: strings.Contains(name, "*"),
+		pattern: notWildcards.Replace(name),
+	}
+}
+
+// Filter returns a filter for the matching files and, if recursive is set, for the files in
+// matching folders. Only ** matches a slash.
+func (w *Wildcard) Filter(recursive bool) *syncs.Filter {
+	pattern := w.pattern
+	if last, size := utf8.DecodeLastRuneInString(pattern); unicode.IsSpace(last) { // or it would pass for a mistake
+		pattern = pattern[:len(pattern)-size] + "[" + string(last) + "]"
+	}
+	f := &syncs.Filter{Include: []string{"/" + pattern}}
+	if !recursive && !strings.Contains(w.pattern, "**") {
+		f.Exclude = []string{"/" + strings.Repeat("*/", strings.Count(w.pattern, "/")+1)}
+	}
+	return f
+}
+
+// FolderName returns the name for a copy of the folder at a URL, which is the name of the folder,
+// repository, bucket or host.
+func FolderName(url string) string {
+	if p, e := place.ParseRepoPath(url, ""); place.SchemeOf(url).Repositories && e == nil {
+		return place.SafeName(path.Base(path.Join(p.ID, p.Path)))
+	}
+	at, _ := place.ParseFolder(url, "") // the sync reports an invalid URL
+	return place.SafeName(path.Base(path.Join(at.Host(), at.Path())))
+}

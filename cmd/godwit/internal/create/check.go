@@ -1,0 +1,221 @@
+package create
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+)
+
+// checkCommand executes check.
+type checkCommand struct {
+	*command
+}
+
+// NewCheck makes the command that compares two places.
+func NewCheck(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "check SRC DST",
+		Short: "Compare two files or folders, and change nothing",
+		Long: `Compare SRC and DST, which are paths, URLs or REMOTE:PATH. Each line names a file
+that is missing at DST, is extra at DST, or differs.
+
+Files of equal size are compared by checksum where a place has one. Otherwise an equal
+modification time counts, and files with different times are read. The summary says how
+many files were compared only by size and time; --content reads them all.
+
+The exit code is 0 if all files are equal, 7 if some are not or cannot be read, and 4 if
+SRC is missing or a filter selects no file. Instead of wildcards, use --include.`,
+		Example: `  godwit check ./photos s3://backup/photos/
+  godwit check --content sftp://alice@example.com/~/out ./out
+  godwit check report.csv s3://bucket/2026/`,
+		Args: cli.Arguments(2, 2),
+	}
+	c := &checkCommand{command: newCommand(a, checkCmd, cmd)}
+	cmd.RunE = c.handler(c.run)
+	return cmd
+}
+
+func (c *checkCommand) run(ctx context.Context, args []string) error {
+	from, err := c.locator.locateExactly(args[0])
+	if err != nil {
+		return err
+	}
+	to, err := c.locator.locateExactly(args[1])
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(c.checkSide(&c.source, from), c.checkSide(&c.destination, to)); err != nil {
+		return err
+	}
+	ends, err := c.requests.build(folders, &file{operands: &operands{from: from, to: to}})
+	if err != nil {
+		return err
+	}
+	req := &pb.ComparePlacesRequest{
+		Source:      ends.GetSource(),
+		Destination: ends.GetDestination(),
+		Content:     c.content,
+		OneWay:      c.oneWay,
+		Links:       cli.Enum[pb.Sync_Links](pb.Sync_Links_value, c.links),
+		SortFirst:   c.sync.GetSortFirst(),
+		AnyIndex:    c.sync.GetAnyIndex(),
+		Connections: c.transfer.GetConnections(),
+	}
+	if req.Filter, err = c.selector.filter(ctx, req.GetSource()); err != nil {
+		return err
+	}
+	if err := c.selector.checkPatterns(req.GetFilter(), req.GetSource()); err != nil {
+		return err
+	}
+	if err := c.checkS3Server(req.GetSource()); err != nil {
+		return err
+	}
+	return c.Target.With(ctx, c.App, func(s *session.Session) error {
+		var counts *pb.ComparisonCounts
+		err := c.App.Stream(func(write func(string) error) error {
+			for response, err := range s.ComparePlaces(ctx, req) {
+				if err != nil {
+					return err
+				}
+				if response.GetHidesDotFiles() {
+					if !c.oneWay || from.Scheme().OverHTTP() { // the dot files of SRC are looked up at DST
+						c.warnOfDotFiles(req.GetFilter())
+					}
+					continue
+				}
+				counts = response.GetCounts()
+				if c.oneWay && counts.GetExtra() > 0 {
+					return errNoOneWay
+				}
+				if req.GetLinks() == pb.Sync_FOLLOW_ALL && counts.GetSkipped() > 0 && counts.SkippedLinks == nil {
+					return errNoFollowAll
+				}
+				for _, d := range response.GetDifferences() {
+					if err := c.writeDifference(write, d); err != nil {
+						return err
+					}
+				}
+			}
+			if c.App.Structured() {
+				return c.App.WriteItem(write, counts)
+			}
+			return nil
+		})
+		if err != nil {
+			return c.adviseOfWildcard(err, args[0])
+		}
+		if counts.GetEqual()+counts.GetDiffering()+counts.GetExtra()+counts.GetFailed() > 0 {
+			return c.summarize(counts)
+		}
+
+		// Nothing has shown that DST exists.
+		absent := probe(ctx, s, &pb.ListEntriesRequest{Place: req.GetDestination(), AnyIndex: req.GetAnyIndex()})
+		if client.CodeOf(absent) == string(errcode.SourceMissing) {
+			absent = c.missingDestination(absent, to, args[1])
+			if counts.GetMissing() == 0 {
+				return absent
+			}
+			if !c.App.Structured() {
+				c.App.ReportError(absent)
+			}
+		}
+		if counts.GetMissing() == 0 && proto.Size(req.GetFilter()) > 0 {
+			return errNothingSelected
+		}
+		return c.summarize(counts)
+	})
+}
+
+// missingDestination converts the error of listing DST, which has the code of a missing source.
+func (c *checkCommand) missingDestination(err error, to operand, arg string) error {
+	e := &cli.Error{
+		Code:    string(errcode.DestMissing),
+		Message: "destination: " + to.shown() + ": " + cli.Describe(err).GetMessage(),
+		Advice:  "Check the URL or path of DST.",
+	}
+	if c.locator.wildcardOf(arg) != nil {
+		e.Advice = noWildcards
+	}
+	return cli.WithExit(e, errcode.SourceMissing.Info().Exit)
+}
+
+const noWildcards = "'godwit check' takes no wildcards. Name the folders, and select files with --include PATTERN."
+
+var errNoOneWay = &cli.Error{Code: client.CodeIncompatible, Message: "the server is too old for --one-way"}
+
+var errNoFollowAll = &cli.Error{Code: client.CodeIncompatible, Message: "the server is too old for --links follow-all"}
+
+var errNothingSelected = &cli.Error{
+	Code:    string(errcode.SourceMissing),
+	Message: "nothing was compared: no regular file of SRC or DST is selected",
+	Advice:  "Check the patterns and limits. Patterns are relative to SRC.",
+}
+
+// adviseOfWildcard explains the error for a missing place if its argument looks like a pattern.
+func (c *checkCommand) adviseOfWildcard(err error, arg string) error {
+	e := cli.Describe(err)
+	if e.GetCode() != string(errcode.SourceMissing) || c.locator.wildcardOf(arg) == nil {
+		return err
+	}
+	return &cli.Error{
+		Code:    e.GetCode(),
+		Message: e.GetMessage(),
+		Advice:  noWildcards,
+	}
+}
+
+func (c *checkCommand) writeDifference(write func(string) error, d *pb.Difference) error {
+	if c.App.Structured() {
+		return c.App.WriteItem(write, d)
+	}
+	if d.GetError() != nil {
+		c.App.PrintEntryError(&pb.Entry{Path: d.GetPath(), RawPath: d.GetRawPath(), Error: d.GetError()})
+		return nil
+	}
+	path := cmp.Or(string(d.GetRawPath()), d.GetPath())
+	return write(fmt.Sprintf("%-7s  %s\n", strings.ToLower(d.GetKind().String()), cli.ShownPath(path)))
+}
+
+// summarize prints the counts, or returns them as an error if the places are not known to be equal.
+func (c *checkCommand) summarize(n *pb.ComparisonCounts) error {
+	equal := cli.Counted(int(n.GetEqual()), "file is equal", "files are equal")
+	if n.GetEqualByTime() > 0 {
+		equal += fmt.Sprintf(" (%d only by size and time; --content reads them)", n.GetEqualByTime())
+	}
+	if n.GetSkipped() > 0 {
+		equal += ", " + cli.Counted(int(n.GetSkipped()), "link or special file", "links or special files") + " skipped"
+	}
+	unequal := cli.JoinParts(
+		cli.CountedIf(int(n.GetMissing()), "missing"),
+		cli.CountedIf(int(n.GetExtra()), "extra"),
+		cli.CountedIf(int(n.GetDiffering()), "different"),
+		cli.CountedIf(int(n.GetFailed()), "could not be compared"),
+	)
+	if unequal != "" {
+		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: unequal + "; " + equal})
+	}
+	// A sync is incomplete in the first case, and warns in the second, unless the user has asked it to skip links.
+	// A check has no earlier run to tell it which links are known, so -q omits the warning.
+	links := int(n.GetSkippedLinks())
+	unasked := links > 0 && cli.Enum[pb.Sync_Links](pb.Sync_Links_value, c.links) != pb.Sync_SKIP
+	if unasked && n.GetEqual() == 0 {
+		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: "nothing was compared: " + equal, Advice: "To compare links, pass --links."})
+	}
+	if unasked && !c.Quiet.Quiet {
+		c.App.Warn("the comparison has skipped " + cli.Counted(links, "symbolic link", "symbolic links") + "; pass --links, or exclude the links")
+	}
+	if !c.App.Structured() && !c.Quiet.Quiet {
+		fmt.Fprintln(c.App.Stderr, equal)
+	}
+	return nil
+}

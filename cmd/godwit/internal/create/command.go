@@ -1,0 +1,107 @@
+package create
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/node/config"
+)
+
+// command has the parts from which the commands of this package are built. A part uses only those above it.
+type command struct {
+	*invocation
+	locator    *locator
+	connector  *connector
+	requests   *requestBuilder
+	documents  *documentReader
+	safeguard  *safeguard
+	wildcards  *matcher
+	selector   *selector
+	syncs      *syncBuilder
+	stdout     *stdoutTarget
+	downloader *downloader
+	uploader   *uploader
+	files      *fileCopier
+}
+
+// newCommand gives cmd the flags of its kind.
+func newCommand(a *cli.App, k kind, cmd *cobra.Command) *command {
+	inv := newInvocation(a)
+	inv.addFlags(k, cmd)
+	return assemble(inv)
+}
+
+// assemble connects the parts of a command.
+func assemble(inv *invocation) *command {
+	c := &command{invocation: inv}
+	c.locator = &locator{invocation: inv}
+	c.connector = &connector{invocation: inv, servers: map[serverKey]*server{}}
+	c.requests = &requestBuilder{invocation: inv, connector: c.connector}
+	c.documents = &documentReader{invocation: inv, connector: c.connector}
+	c.safeguard = &safeguard{invocation: inv, locator: c.locator, requests: c.requests}
+	c.wildcards = &matcher{invocation: inv, locator: c.locator, requests: c.requests, safeguard: c.safeguard}
+	c.selector = &selector{invocation: inv, lists: map[string][]string{}}
+	c.syncs = &syncBuilder{
+		invocation: inv,
+		locator:    c.locator,
+		requests:   c.requests,
+		documents:  c.documents,
+		safeguard:  c.safeguard,
+		selector:   c.selector,
+	}
+	c.stdout = &stdoutTarget{invocation: inv}
+	c.downloader = &downloader{invocation: inv, requests: c.requests, documents: c.documents, stdout: c.stdout}
+	c.uploader = &uploader{invocation: inv, requests: c.requests}
+	c.files = &fileCopier{invocation: inv, stdout: c.stdout, downloader: c.downloader, uploader: c.uploader}
+	return c
+}
+
+// checkBackground refuses the flags that need the command itself if its work goes to the background.
+func (c *command) checkBackground() error {
+	c.StayIf(c.sync.GetDryRun())
+	switch {
+	case !c.Detached() || !c.local():
+	case c.savedCookies != "":
+		return cli.Usagef("--save-cookies cannot be combined with --detach, because the command saves the cookies at its end")
+	case c.transfer.GetWhileAttached():
+		return cli.Usagef("--while-attached cannot be combined with --detach, because nothing would watch the transfer")
+	case c.NoStart && c.Target.Detach.HasThen():
+		return cli.Usagef("--then cannot be combined with --no-start; give it to 'godwit transfer start ID --detach'")
+	}
+	c.StayIf(c.NoStart)
+	return nil
+}
+
+// handler returns the function for [cobra.Command.RunE], which applies the flags and then calls run.
+func (c *command) handler(run func(context.Context, []string) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		if err := cmp.Or(c.checkStandardInput(), c.safeguard.checkNotExpanded(args), c.safeguard.checkNotEmpty(c.destroys())); err != nil {
+			return err
+		}
+		c.CustomID = c.transfer.GetId() != ""
+		c.ssh.App = c.App
+		c.ssh.Personal = c.local()
+		c.places.TypedEndpoint = c.isTyped("source-endpoint-url")
+		c.places.TypedProfile = c.isTyped("source-profile")
+		return c.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
+			c.checks = listChecks{ctx: ctx, shown: time.Now(), memoryLimit: int64(config.OwnMemory().Limit)}
+			if c.input != "" && !c.Quiet.Quiet && !c.Quiet.NoProgress {
+				c.checks.progress = c.App.Stderr
+			}
+			if err := c.checkBackground(); err != nil {
+				return err
+			}
+			// The node needs the cookies when the session opens, which the lookup of a remote may cause.
+			if err := c.connector.loadCookies(); err != nil {
+				return err
+			}
+			defer c.places.Connect(ctx, c.App, &c.Target)()
+			return run(client.WithPlaceRetries(ctx, c.retries, c.waitPrinter()), args)
+		})
+	}
+}

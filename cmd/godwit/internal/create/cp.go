@@ -1,0 +1,278 @@
+package create
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"godwit/cmd/godwit/internal/address"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/cmd/godwit/internal/submit"
+	"godwit/internal/manifest"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/sasurl"
+)
+
+// copyCommand executes cp or mv.
+type copyCommand struct {
+	*command
+	finder *sourceFinder
+}
+
+func newCopyCommand(c *command) *copyCommand {
+	return &copyCommand{command: c, finder: &sourceFinder{command: c}}
+}
+
+// NewCopy returns the command that copies files and folders between any two places.
+func NewCopy(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "cp SRC... DST",
+		Short: "Copy files or folders between any two places; run again to resume",
+		Long: `Copy SRC to DST. Each is a path, a URL, REMOTE:PATH, or USER@HOST:PATH for SFTP. After an
+interruption or a crash, run the same command again to resume.
+
+A URL starts with ` + place.Prefixes(place.Scheme.Known) + `.
+A DST that ends in a slash is a folder, in which files keep their names. SRC may have the wildcards
+*, ? and [], in quotes. A SRC of - is standard input, a DST of - is standard output.
+
+With -r the content of the folder SRC is copied into DST, as by 'godwit sync', but no index is kept
+and no different file is replaced by default.
+
+For files, the options are those of get if DST is a path or an object, otherwise those of put. With
+two servers, give each login in its URL, or with --source-user and --dest-user.`,
+		Example: `  godwit cp https://example.com/big.iso sftp://bob@files.example.com/~/images/
+  godwit cp 's3://raw/2026/*.parquet' notes.txt s3://lake/2026/
+  godwit cp -r photos s3://backup/photos --exclude '*.tmp' --dry-run
+  godwit cp sftp://bob@a.example.com/~/out/x.csv ftps://b.example.com/in/ --dest-user ann`,
+		Args: cli.Arguments(2, -1),
+	}
+	c := newCopyCommand(newCommand(a, cpCmd, cmd))
+	cmd.RunE = c.handler(c.run)
+	return cmd
+}
+
+// run executes cp and mv. It makes all requests before anything is copied.
+func (c *copyCommand) run(ctx context.Context, args []string) error {
+	if err := c.resolveIfExists(); err != nil {
+		return err
+	}
+	c.AsksServers = true
+	last := len(args) - 1
+	if slices.Contains(args[:last], "") {
+		return cli.Usagef("SRC is empty")
+	}
+	if args[last] == "" {
+		return cli.Usagef("DST is empty; write . for the current folder")
+	}
+	if err := checkNoTime(args[last]); err != nil {
+		return err
+	}
+	to, err := c.locator.locate(sasurl.ContainerAsFolder(args[last]))
+	if err != nil {
+		return err
+	}
+	all := &sources{to: to, several: last > 1}
+	for _, arg := range args[:last] {
+		if err := c.finder.addSource(ctx, all, arg); err != nil {
+			return err
+		}
+	}
+	if err := c.applyDryRunVariable(all); err != nil {
+		return err
+	}
+	r := downloads
+	if args[0] == standardStream || to.Scheme().HasHost() {
+		r = uploads
+	}
+	defer c.stdout.unlock()
+	if err := c.prepareFiles(r, all); err != nil {
+		return err
+	}
+	return c.Target.With(ctx, c.App, func(s *session.Session) error {
+		c.locator.warnOfMissingColon(ctx, s, args[last])
+		if err := c.finder.checkTargets(ctx, s, all); err != nil {
+			return err
+		}
+		err := c.copySources(ctx, s, r, all)
+		if c.moves && !c.sync.GetDryRun() && !cli.StoppedWaiting(err) {
+			c.removeMarkers(ctx, s, all.markers)
+		}
+		return err
+	})
+}
+
+// applyDryRunVariable makes cp obey GODWIT_DRY_RUN with -r, several sources or a wildcard. The copy of one
+// file is older than its --dry-run, so a variable that a script sets for sync must not stop it.
+func (c *copyCommand) applyDryRunVariable(all *sources) error {
+	if !c.recursive && !all.several {
+		return nil
+	}
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	flags.AddFlag(c.flagSet.Lookup("dry-run"))
+	if err := cli.FromEnvironment(flags, c.App.Lookup); err != nil {
+		return err
+	}
+	for _, folder := range all.folders {
+		folder.DryRun = c.sync.GetDryRun()
+	}
+	return nil
+}
+
+// copySources copies the files, and then each folder. A failure does not stop the other sources.
+func (c *copyCommand) copySources(ctx context.Context, s *session.Session, r route, all *sources) error {
+	var steps []func() error
+	if len(all.files) > 0 {
+		steps = append(steps, func() error { return c.files.copy(ctx, s, r, all.files) })
+	}
+	for _, want := range all.folders {
+		steps = append(steps, func() error { return c.copyFolder(ctx, s, want) })
+	}
+	for _, failure := range all.failures {
+		steps = append(steps, func() error { return failure })
+	}
+	if len(steps) == 0 {
+		return &cli.Error{Code: string(errcode.SourceMissing), Message: "no regular file outside DST matches"}
+	}
+	var failed error
+	for _, step := range steps {
+		err := step()
+		switch {
+		case err == nil:
+		case len(steps) == 1, cli.StoppedWaiting(err):
+			return err
+		default:
+			c.App.ReportError(err)
+			failed = &cli.Error{Code: cli.CodeSomeFailed, Message: "some of the sources failed"}
+		}
+	}
+	return failed
+}
+
+func (c *copyCommand) copyFolder(ctx context.Context, s *session.Session, want *pb.Sync) error {
+	if err := c.syncs.askName(ctx, s, want); err != nil {
+		return err
+	}
+	return submit.RunSyncOnce(ctx, &c.Runner, s, want)
+}
+
+// prepareFiles makes the requests for the single files among the sources.
+func (c *copyCommand) prepareFiles(r route, all *sources) error {
+	if len(all.files) == 0 {
+		return nil
+	}
+	readsStdin := slices.ContainsFunc(all.files, func(f *file) bool { return f.from.isStream() })
+	streams := readsStdin || c.stdout.redirect(all.to.URL()) == standardStream
+	info, err := os.Stat(cmp.Or(all.to.Path(), all.to.URL()))
+	toFolder := all.to.IsFolder() || (!all.to.Scheme().OverNetwork() && err == nil && info.IsDir())
+	switch {
+	case streams && c.moves:
+		return cli.Usagef("mv cannot read standard input or write to standard output; use 'godwit cp'")
+	case streams && all.several:
+		return cli.Usagef("standard input and standard output take a single file")
+	case all.several && !toFolder:
+		return cli.Usagef("with several sources or a wildcard, DST must be a folder: end it with a slash")
+	}
+	for _, f := range all.files {
+		if err := c.locateFile(r, f, all.several); err != nil {
+			return err
+		}
+	}
+	if err := cmp.Or(c.checkSide(&c.destination, all.to), c.checkRoute(r)); err != nil {
+		return err
+	}
+	prepare := c.copyToServer
+	hasChecksum := c.checksumText != ""
+	if r == downloads {
+		if err := c.downloader.loadFlags(); err != nil {
+			return err
+		}
+		prepare = c.copyToStore
+		hasChecksum = len(c.downloader.checksum) > 0 // the flag may name a file of checksums
+	}
+	forOne := hasChecksum || c.CustomID || len(c.mirrors) > 0 || c.upload.GetIdempotencyKey()+c.presigned != ""
+	if forOne && len(all.files) > 1 {
+		return cli.Usagef("--id, --checksum, --mirror, --idempotency-key and --presigned apply to a single file; there are %d", len(all.files))
+	}
+	for i, f := range all.files {
+		f.entry.Line = i + 1
+		if err := prepare(f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// locateFile checks the source of a file, and converts a path to a URL.
+func (c *copyCommand) locateFile(r route, f *file, several bool) error {
+	from := f.from
+	if from.Scheme().Known() && !from.Scheme().TakesHTTPOptions() && from.IsFolder() {
+		return errFolder(place.RedactURL(from.URL()))
+	}
+	if err := c.checkSide(&c.source, from); err != nil {
+		return err
+	}
+	if from.isStream() || from.Scheme().OverNetwork() || (from.remote != "" && r == downloads) {
+		return nil
+	}
+	path := cmp.Or(from.Path(), from.URL())
+	info, err := os.Stat(path)
+	if err == nil && info.IsDir() && c.local() {
+		return errFolder(filepath.Clean(path))
+	}
+	// One of several files fails alone, and an interrupted move may have removed its source already.
+	nodeChecks := (several || (c.moves && err != nil)) && !c.sync.GetDryRun()
+	url, err := sourceURL(from.URL(), c.local() && !nodeChecks)
+	f.from = from.at(url)
+	if from.remote == "" {
+		f.from.typed = url
+	}
+	return err
+}
+
+// copyToServer prepares the upload of cp.
+func (c *copyCommand) copyToServer(f *file) (err error) {
+	if !f.to.Scheme().OverNetwork() && f.to.remote == "" {
+		return cli.Usagef("standard input is copied to a server or to a bucket; for a local file, redirect it with >")
+	}
+	if f.to.IsFolder() && !f.from.isStream() {
+		if f.nameInFolder, err = f.targetName(); err != nil {
+			return err
+		}
+	}
+	return c.uploader.prepare(f)
+}
+
+// copyToStore prepares the download of cp.
+func (c *copyCommand) copyToStore(f *file) error {
+	sums, invalid := manifest.FragmentChecksums(f.from.URL())
+	if invalid != nil {
+		return invalid
+	}
+	folder, err := address.CurrentFolder()
+	if err != nil {
+		return err
+	}
+	if f.to.remote == "" {
+		f.to = operandAt(c.stdout.redirect(f.to.URL()))
+	}
+	f.entry.Mirrors = c.mirrors
+	f.entry.Checksums = sums
+	f.keepsName = f.nameInFolder != "" || !f.from.Scheme().TakesHTTPOptions()
+	return c.downloader.prepare(f, folder)
+}
+
+func errFolder(name string) error {
+	return &cli.Error{
+		Code:    string(errcode.PathInvalid),
+		Message: cli.Printable(name) + " is a folder" + place.WhyFolder(name),
+		Advice:  "Name a file in the folder, or add -r for all of its content.",
+	}
+}

@@ -1,0 +1,130 @@
+package create
+
+import (
+	"context"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/node/api/translate"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+)
+
+// checkChains refuses files of which one would be written to the source of another, also through a link to a
+// folder. It asks about a folder only if a source and another file's destination have one name on one server.
+func (sf *sourceFinder) checkChains(ctx context.Context, s *session.Session, all []*file) error {
+	if err := findChain(all, location.qualified); err != nil {
+		return err
+	}
+	readers := map[string][]*file{}
+	for _, f := range all {
+		name := sourceLocation(f).nameOnServer()
+		readers[name] = append(readers[name], f)
+	}
+	suspects := map[string]bool{}
+	for _, f := range all {
+		to := destinationLocation(f)
+		others := readers[to.nameOnServer()]
+		if to.mayHaveLinks() && (len(others) > 1 || (len(others) == 1 && others[0] != f)) {
+			suspects[to.nameOnServer()] = true
+		}
+	}
+	identities := map[string]string{}
+	var failure error
+	chain := findChain(all, func(at location) string {
+		if failure != nil || !suspects[at.nameOnServer()] {
+			return at.qualified()
+		}
+		folder := at.folder()
+		identity, known := identities[folder.qualified()]
+		if !known {
+			identity, failure = sf.identify(ctx, s, folder)
+			identities[folder.qualified()] = identity
+		}
+		if identity == "" {
+			return at.qualified()
+		}
+		return identity + at.nameOnServer()
+	})
+	if failure != nil {
+		return failure
+	}
+	return chain
+}
+
+// findChain fails if the destination of a file has the same key as the source of another.
+func findChain(all []*file, key func(location) string) error {
+	readers := map[string]*file{}
+	for _, f := range all {
+		readers[key(sourceLocation(f))] = f
+	}
+	for _, f := range all {
+		if other := readers[key(destinationLocation(f))]; other != nil && other != f {
+			return cli.Usagef("%s is both a source and the destination of %s; choose another DST", other.from.shown(), f.from.shown())
+		}
+	}
+	return nil
+}
+
+// location is the URL of a file's source or destination, or of its folder.
+type location struct {
+	of       *file
+	url      string
+	isSource bool
+}
+
+func sourceLocation(f *file) location {
+	return location{of: f, url: f.request.Source, isSource: true}
+}
+
+func destinationLocation(f *file) location {
+	return location{of: f, url: translate.DestinationFile(f.request.Message())}
+}
+
+// endpointOf returns the end of a transfer at which the location is.
+func (at location) endpointOf(t *pb.Transfer) *pb.Endpoint {
+	if at.isSource {
+		return t.GetSource()
+	}
+	return t.GetDestination()
+}
+
+func (at location) qualified() string {
+	return translate.ToAccount(at.endpointOf(at.of.request.Options)).Qualify(at.url)
+}
+
+func (at location) folder() location {
+	at.url, _ = place.ParentURL(at.url)
+	return at
+}
+
+func (at location) mayHaveLinks() bool {
+	scheme := place.SchemeOf(at.url)
+	return scheme.IsLocal() || (scheme.ServesFiles() && !scheme.OverHTTP())
+}
+
+// nameOnServer is like the URL without its folders.
+func (at location) nameOnServer() string {
+	p := place.Of(at.url)
+	return p.Scheme().Prefix() + p.Host() + "/" + p.Path()[strings.LastIndexByte(p.Path(), '/')+1:]
+}
+
+// identify returns a value that all names of a folder have in common, or "" if there is none.
+func (sf *sourceFinder) identify(ctx context.Context, s *session.Session, folder location) (string, error) {
+	template, err := sf.requests.build(folders, &file{operands: &operands{from: folder.of.from, to: folder.of.to}})
+	if err != nil {
+		return "", err
+	}
+	at := proto.CloneOf(folder.endpointOf(template))
+	at.Url = folder.url
+	for entry, err := range s.Entries(ctx, &pb.ListEntriesRequest{Place: at, Identify: new(true)}) {
+		if isNoName(err) {
+			break
+		}
+		return entry.GetEtag(), err
+	}
+	return "", nil
+}

@@ -1,0 +1,331 @@
+package create
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"os"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/address"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/node/api/translate"
+	pb "godwit/protos/godwit/v1"
+	"godwit/syncs"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+const (
+	// maxMatches bounds the files that wildcards select without -r, because each becomes a transfer.
+	maxMatches = 100_000
+	// maxTargets bounds the paths of several sources, which are compared in memory.
+	maxTargets = 1_000_000
+)
+
+// sources is what the arguments of cp or mv stand for.
+type sources struct {
+	to operand
+	// several reports that there are several arguments or a wildcard, so that DST must be a folder.
+	several bool
+	files   []*file
+	// folders has a sync for each folder, and with -r for each wildcard.
+	folders []*pb.Sync
+	// markers are the matches that are not copied, because they only mark folders.
+	markers []marker
+	// failures has an error for each wildcard that could not be listed.
+	failures []error
+}
+
+// sourceFinder finds the files and folders that the arguments of cp or mv stand for.
+type sourceFinder struct {
+	*command
+}
+
+// addSource adds the file, the folder or the matches that an argument names.
+func (sf *sourceFinder) addSource(ctx context.Context, all *sources, arg string) error {
+	from, err := sf.locator.locate(arg)
+	if err != nil {
+		return err
+	}
+	if err := sf.safeguard.checkMovedReading(ctx, arg, from, all.to); err != nil {
+		return err
+	}
+	if url, ok := sf.wildcards.interruptedMove(from.Scheme(), from.URL()); ok && (all.several || all.to.IsFolder()) {
+		from = from.at(url) // the shell has expanded a wildcard
+	}
+	w := sf.locator.wildcardOf(arg)
+	if from.isStream() || (w == nil && !sf.recursive) {
+		all.files = append(all.files, &file{operands: &operands{from: from, to: all.to}})
+		return nil
+	}
+	s, err := sf.Target.Session(ctx, sf.App)
+	if err != nil {
+		return err
+	}
+	if w != nil {
+		switch expands, err := sf.wildcards.expandsSource(ctx, s, w, all.to); {
+		case all.several && errors.As(err, new(undecidedError)):
+			all.failures = append(all.failures, cli.WithLocation(err, from.shown()))
+			return nil
+		case err != nil:
+			return err
+		case expands:
+			all.several = true
+			return sf.addMatches(ctx, s, all, w)
+		}
+	}
+
+	isFolder := false
+	if sf.recursive {
+		if isFolder, err = sf.isFolder(ctx, s, all, from); err != nil {
+			return err
+		}
+	}
+	switch {
+	case !isFolder:
+		all.files = append(all.files, &file{operands: &operands{from: from, to: all.to}})
+		return nil
+	case all.several && !from.IsFolder() && !strings.HasSuffix("/"+arg, "/."):
+		// The shell may have expanded *, and nobody expects that to merge folders.
+		return cli.WithAdvice(
+			cli.Usagef("%s is a folder among several sources, and its name would be lost", from.shown()),
+			"To keep the names of folders, use a wildcard in quotes, such as 'dir/*', or copy each to DST/NAME. "+
+				"To merge their content into DST, end each with a slash.")
+	}
+	return sf.addFolder(ctx, all, arg, nil)
+}
+
+// isFolder reports whether a source of -r is a folder. One that is missing counts as a folder if it is the
+// only source.
+func (sf *sourceFinder) isFolder(ctx context.Context, s *session.Session, all *sources, from operand) (bool, error) {
+	if from.IsFolder() || from.Scheme().TakesHTTPOptions() {
+		return true, nil
+	}
+	if info, err := os.Stat(from.URL()); err == nil && sf.local() {
+		return info.IsDir(), nil
+	}
+	from, err := sf.locator.locateFolder(from.typed, "SRC")
+	if err != nil {
+		return false, err
+	}
+	listing, err := sf.requests.listing(from.at(from.URL()+"/"), all.to, false)
+	if err != nil {
+		return false, err
+	}
+	if probe(ctx, s, listing) == nil {
+		return true, nil
+	}
+	listing.Place.Url = strings.TrimSuffix(listing.GetPlace().GetUrl(), "/")
+	_, err = inspect(ctx, s, listing.GetPlace())
+	return err != nil && !all.several, nil // the copy reports the error
+}
+
+func (sf *sourceFinder) addFolder(ctx context.Context, all *sources, folder string, w *address.Wildcard, exclude ...string) error {
+	if err := sf.checkRoute(folders); err != nil {
+		return err
+	}
+	want, err := sf.syncs.singleRun(ctx, folder, all.to.typed, w)
+	if err != nil {
+		return err
+	}
+	want.Filter.Exclude = append(want.Filter.Exclude, exclude...)
+	all.folders = append(all.folders, want)
+	return nil
+}
+
+// literalPattern escapes a path for a filter.
+var literalPattern = strings.NewReplacer(`\`, `\\`, "*", "[*]", "?", `\?`, "[", `\[`, "]", `\]`, "{", `\{`, "}", `\}`)
+
+// addMatches adds what matches a wildcard, except for DST. Matches keep their paths below its folder.
+func (sf *sourceFinder) addMatches(ctx context.Context, s *session.Session, all *sources, w *address.Wildcard) error {
+	folder, err := sf.locator.locateFolder(w.Folder, "SRC")
+	if err != nil {
+		return err
+	}
+	inside := sf.pathInside(folder, all.to)
+	switch {
+	case sf.recursive && inside != "":
+		return sf.addFolder(ctx, all, w.Folder, w, "./"+literalPattern.Replace(inside))
+	case sf.recursive:
+		return sf.addFolder(ctx, all, w.Folder, w)
+	}
+	listing, err := sf.wildcards.listing(w, all.to)
+	if err != nil {
+		return err
+	}
+	files := w.Filter(false).Compile()
+	withFolders := w.Filter(true).Compile()
+	markers := newMarkerFinder()
+	for entry, err := range sf.wildcards.candidates(sf.watchDotFiles(ctx, w), s, listing) {
+		name := client.EntryPath(entry)
+		markers.observe(name)
+		switch {
+		case err != nil:
+			return err
+		case inside != "" && strings.HasPrefix(name, inside):
+		case !selects(&files, entry):
+			if skipped := matchingFolder(&withFolders, name); skipped != "" {
+				sf.wildcards.warnOfFolder(skipped)
+			}
+		case entry.GetError() != nil:
+			return entryError(entry)
+		case entry.GetLink():
+			sf.wildcards.warnOfLink(name)
+		case entry.GetSpecial():
+			sf.warn("%s is skipped: it is not a regular file", cli.Printable(name))
+		case len(all.files) >= maxMatches:
+			return cli.Usagef("more than %d files match; add -r", maxMatches)
+		default:
+			match := &file{operands: &operands{from: folder.at(urlIn(folder.URL(), name)), to: all.to, nameInFolder: name}}
+			all.files = append(all.files, match)
+			if entry.Size != nil && entry.GetSize() == 0 {
+				markers.addEmpty(match, marker{listing.GetPlace(), entry})
+			}
+		}
+	}
+	all.files = markers.omit(all.files)
+	all.markers = append(all.markers, markers.found...)
+	return nil
+}
+
+// pathInside returns the path of the destination below a folder, with a final slash; "" if it is not there.
+func (sf *sourceFinder) pathInside(folder, to operand) string {
+	to, err := sf.locator.locateFolder(to.typed, "DST")
+	outer := place.Of(urlIn(folder.URL(), ""))
+	inner := place.Of(urlIn(to.URL(), ""))
+	sameStore := to.remote == folder.remote && sf.places.Endpoint+sf.places.Profile == ""
+	if err != nil || !sameStore || !outer.Contains(inner) {
+		return ""
+	}
+	return strings.TrimPrefix(inner.Path(), outer.Path())
+}
+
+// matchingFolder returns the highest folder of a path that a filter selects as a whole, or "".
+func matchingFolder(filter *syncs.Selection, path string) string {
+	for i := range len(path) {
+		if path[i] == '/' && filter.SelectsPath(path[:i+1]) {
+			return path[:i+1]
+		}
+	}
+	return ""
+}
+
+// urlIn returns the URL of a path in a folder whose URL may lack the final slash.
+func urlIn(folder, path string) string {
+	return place.BelowURL(strings.TrimSuffix(folder, "/")+"/", path)
+}
+
+func entryError(entry *pb.Entry) error {
+	return &cli.Error{
+		Code:    entry.GetError().GetCode(),
+		Message: cli.ShownPath(client.EntryPath(entry)) + ": " + cli.Printable(entry.GetError().GetMessage()),
+	}
+}
+
+// checkTargets refuses sources of which two would get the same path at DST, and drops repeated files.
+func (sf *sourceFinder) checkTargets(ctx context.Context, s *session.Session, all *sources) error {
+	if len(all.files)+len(all.folders) < 2 {
+		return nil
+	}
+	taken := targets{}
+	spellings := sf.newSpellingCheck(s)
+	for _, m := range all.folders {
+		from := m.GetTemplate().GetSource()
+		for name, err := range sf.writtenPaths(ctx, s, m) {
+			if err != nil {
+				return err
+			}
+			if _, err := taken.add(name, origin{urlIn(from.GetUrl(), name), from.GetRemote()}); err != nil {
+				return err
+			}
+			if err := spellings.add(ctx, urlIn(m.GetTemplate().GetDestination().GetUrl(), name), m.GetTemplate()); err != nil {
+				return err
+			}
+		}
+	}
+	var distinct []*file
+	for _, f := range all.files {
+		name, err := f.targetName()
+		if err != nil {
+			return err
+		}
+		repeated := false
+		if !f.nameless { // inspectSources compares the names that servers choose
+			if repeated, err = taken.add(name, origin{f.request.Source, f.from.remote}); err != nil {
+				return err
+			}
+		}
+		if !repeated {
+			distinct = append(distinct, f)
+		}
+	}
+	all.files = distinct
+	if len(all.folders) > 0 { // the fileCopier compares the files with each other
+		if err := spellings.addFiles(ctx, distinct); err != nil {
+			return err
+		}
+	}
+	return sf.checkChains(ctx, s, distinct)
+}
+
+// writtenPaths yields the paths that a run of a sync would write to an empty destination. It omits what
+// cannot be listed, which the run reports.
+func (sf *sourceFinder) writtenPaths(ctx context.Context, s *session.Session, m *pb.Sync) iter.Seq2[string, error] {
+	return func(yield func(string, error) bool) {
+		// The folders are copied one after another. A file that is too young now may be old enough by the turn of its
+		// folder, and would then replace that of another source.
+		if sf.ifExists == "overwrite" && m.GetFilter().GetMinAge() != nil {
+			m = proto.CloneOf(m)
+			m.Filter.MinAge = nil
+		}
+		rules, e := translate.ToSyncRules(m)
+		if e != nil {
+			yield("", e)
+			return
+		}
+		listing := &pb.ListEntriesRequest{
+			Place:         m.GetTemplate().GetSource(),
+			Recursive:     true,
+			SortFirst:     m.GetSortFirst(),
+			AnyIndex:      m.GetAnyIndex(),
+			FollowLinks:   m.GetLinks() == pb.Sync_FOLLOW || m.GetLinks() == pb.Sync_FOLLOW_ALL,
+			FollowOutside: m.GetLinks() == pb.Sync_FOLLOW_ALL,
+		}
+		for entry, err := range sf.wildcards.candidates(ctx, s, listing) {
+			if err != nil {
+				if client.CodeOf(err) != string(errcode.SourceMissing) {
+					yield("", err)
+				}
+				return
+			}
+			info := translate.ToInfo(entry)
+			if entry.GetError() == nil && rules.Writes(info.Path, new(info.Version())) && !yield(info.Path, nil) {
+				return
+			}
+		}
+	}
+}
+
+// targets has the source of each path in a destination folder.
+type targets map[string]origin
+
+type origin struct{ url, remote string }
+
+// add notes the source of a path. It fails if the path has another source.
+func (t targets) add(path string, from origin) (repeated bool, err error) {
+	first, repeated := t[path]
+	switch {
+	case repeated && first != from:
+		return false, cli.Usagef("%s and %s have the same destination %s; copy one of them under another name",
+			operandAt(first.url).shown(), operandAt(from.url).shown(), cli.ShownPath(path))
+	case len(t) >= maxTargets:
+		return false, cli.Usagef("the sources have more than %d files; copy one folder at a time with 'godwit cp -r'", maxTargets)
+	}
+	t[path] = from
+	return repeated, nil
+}

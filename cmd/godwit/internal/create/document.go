@@ -1,0 +1,74 @@
+package create
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/login"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/cmd/godwit/internal/submit"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+)
+
+const (
+	// maxDocument bounds a list, a Metalink or a file of checksums on a server, in bytes.
+	maxDocument = 32 << 20
+	// shortDocument is the most that a node of 0.7.0 agrees to read.
+	shortDocument = 4 << 20
+)
+
+// documentReader reads lists, Metalinks and files of checksums, here or on a server.
+type documentReader struct {
+	*invocation
+	connector *connector
+}
+
+// read reads the small file that a flag names, or fetches it with the options of the template.
+func (d *documentReader) read(ctx context.Context, s *session.Session, flag, at string, template *pb.Transfer) ([]byte, error) {
+	from, err := d.places.Locate(at)
+	if err == nil {
+		err = d.places.ApplyFlags(from, nil)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if !isSource(from.GetUrl()) {
+		return cli.File{Flag: flag, Name: at, Stdin: d.App.Stdin, MaxSize: cli.MaxList}.Bytes()
+	}
+	original := template.GetSource().GetUrl()
+	template = proto.CloneOf(template)
+	bare, userinfo := place.CutLogin(from.GetUrl())
+	template.Source = from
+	from.Url = bare
+	d.connector.limit(from)
+	d.connector.dropCredentials(template, original)
+	template.Headers = login.Add(template.GetHeaders(), userinfo)
+	template.Method = ""
+	template.Body = nil
+	template.BodySource = nil
+	template.Mirrors = nil
+	template.ExpectedSize = nil
+	warn := func(line string) {
+		if !d.Quiet.Quiet {
+			d.App.Warn(line)
+		}
+	}
+	for _, limit := range []int{shortDocument, maxDocument} {
+		found, err := submit.InspectWhileBusy(ctx, s, template, &pb.InspectSourceRequest{ReadBytes: int64(limit)}, warn)
+		if len(found.GetContent()) < limit {
+			return found.GetContent(), err
+		}
+	}
+	return nil, cli.Usagef("%s has %s or more; download it first, and name the file", cli.Printable(place.FileName(at)), cli.HumanBytes(maxDocument))
+}
+
+// shownDocument returns the path of a document, or its URL without secrets.
+func shownDocument(at string) string {
+	if isSource(at) {
+		return place.ShownLocation(at)
+	}
+	return at
+}

@@ -1,0 +1,57 @@
+package create
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// adviceTimeout bounds a listing that only serves to advise the user.
+const adviceTimeout = 3 * time.Second
+
+// adviseOfFolder adds advice to the error of a download whose source is a folder. S3 and FTP servers
+// report a folder as a missing file.
+func adviseOfFolder(ctx context.Context, s *session.Session, t *pb.Transfer, err error) error {
+	scheme := place.SchemeOf(t.GetSource().GetUrl())
+	if (scheme.HasBuckets() || (scheme.ReadsUnchecked() && !scheme.SSH)) && cli.Describe(err).GetCode() == string(errcode.SourceMissing) && listsFiles(ctx, s, t) {
+		return cli.WithAdvice(err, "The URL names a folder; for all its files, repeat the command with -r.")
+	}
+	return err
+}
+
+// adviseOfList adds advice to the error of an argument that is not a URL, and may be the name of a list.
+func adviseOfList(err error, arg string) error {
+	if cli.Describe(err).GetCode() == string(errcode.URLScheme) && !strings.Contains(arg, ":") {
+		return cli.WithAdvice(err, "Start a URL with its scheme; a list of URLs is given with -i FILE.")
+	}
+	return err
+}
+
+// listsFiles reports whether the source of a download is a folder with entries.
+func listsFiles(ctx context.Context, s *session.Session, t *pb.Transfer) bool {
+	place, e := place.ParseFolder(t.GetSource().GetUrl(), "url")
+	if e != nil {
+		return false
+	}
+	folder := proto.CloneOf(t.GetSource())
+	folder.Url = place.URL()
+	if place.Scheme().HasHost() {
+		folder.Headers = t.GetHeaders()
+		folder.Network = t.GetNetwork()
+	}
+	ctx, cancel := context.WithTimeout(client.WithPlaceRetries(ctx, 0, nil), adviceTimeout)
+	defer cancel()
+	for _, err := range s.Entries(ctx, &pb.ListEntriesRequest{Place: folder}) {
+		return err == nil
+	}
+	return false
+}

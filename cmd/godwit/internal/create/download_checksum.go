@@ -1,0 +1,121 @@
+package create
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path"
+	"slices"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/internal/manifest"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// resolveChecksum reads --checksum, which is a digest or names a file of checksums.
+func (dl *downloader) resolveChecksum() error {
+	text := dl.checksumText
+	if text == "" {
+		return nil
+	}
+	sum, invalid := content.ReadChecksum(text)
+	if invalid == nil {
+		dl.checksum = content.Checksums{sum}
+		return nil
+	}
+	if _, err := os.Stat(text); err != nil && !isSource(text) {
+		return invalid
+	}
+	if dl.sums != "" {
+		return cli.Usagef("give the checksums once: with --checksum or with --checksum-file")
+	}
+	dl.sums = text
+	return nil
+}
+
+// requireChecksumFile adds the checksums of --checksum-file to the required checksums of the
+// downloads.
+func (dl *downloader) requireChecksumFile(ctx context.Context, s *session.Session, all []*file) error {
+	if dl.sums == "" || len(all) == 0 {
+		return nil
+	}
+	saved, err := dl.documents.read(ctx, s, "--checksum-file", dl.sums, all[0].request.Message())
+	if err != nil {
+		return err
+	}
+	file, err := unlessStopped(ctx, manifest.ParseChecksumFile, saved)
+	if err != nil {
+		return cmp.Or(context.Cause(ctx), cli.Unreadable("--checksum-file", err))
+	}
+	for f := range dl.checks.each(all) {
+		own := f.read()
+		sums, e := file.Find(f.request.Source, place.Literal(f.request.Destination()))
+		switch {
+		case f.failed():
+		case e != nil:
+			return e
+		case len(sums) > 0:
+			f.edit().required = append(slices.Clone(own.required), sums.Strongest())
+			f.edit().listed = slices.Concat(own.listed, sums)
+		case len(own.required) > 0 || (len(own.entry.Checksums) > 0 && !own.fromMetalink):
+			dl.warn("the checksum file has no entry for some downloads; these are verified against their own checksums only")
+		default:
+			return &cli.Error{
+				Code:    string(errcode.Checksum),
+				Message: shownDocument(dl.sums) + " has no entry for " + f.name(),
+			}
+		}
+	}
+	return nil
+}
+
+// name returns the name of the result for messages.
+func (f *file) name() string { return resultName(f.request.Destination()) }
+
+func resultName(url string) string { return cli.Printable(path.Base(place.NameInStore(url))) }
+
+// declareChecksums sets the expected checksums of a download: all that the user required, and the
+// strongest of those from lists and documents. A transfer can have at most a SHA-256 and one other
+// checksum.
+func (dl *downloader) declareChecksums(f *file) error {
+	own := f.read()
+	if len(own.required)+len(own.listed) == 0 {
+		return nil
+	}
+	all, conflict := content.Checksums{}.Add(slices.Concat(own.required, own.listed)...)
+	if conflict != nil {
+		return &cli.Error{
+			Code:    string(conflict.Code),
+			Message: fmt.Sprintf("%s: %s; nothing was downloaded", f.name(), conflict.Message),
+			Advice:  "Check that the checksum and the list or Metalink are for the same version of the file.",
+		}
+	}
+	var declared []content.Checksum
+	fits := func(sum content.Checksum) bool {
+		return sum.Algorithm == "sha256" || !slices.ContainsFunc(declared, func(d content.Checksum) bool { return d != sum && d.Algorithm != "sha256" })
+	}
+	for _, sum := range own.required {
+		if !fits(sum) {
+			return cli.Usagef("%s: two checksums can be checked only if one is a SHA-256; give the stronger one alone", f.name())
+		}
+		declared = append(declared, sum)
+	}
+	if i := slices.IndexFunc(all, fits); i >= 0 {
+		declared = append(declared, all[i])
+		if i > 0 && !slices.ContainsFunc(declared, func(d content.Checksum) bool { return d.Algorithm == "sha256" }) {
+			dl.warn("the %s of the list is not checked, because the command line gives the %s", all[0].Algorithm, all[i].Algorithm)
+		}
+	}
+	t := f.request.Message()
+	for _, sum := range declared {
+		if err := declareChecksum(t, sum.String()); err != nil {
+			return cli.WithLocation(err, f.name())
+		}
+	}
+	f.request = dl.requests.Pack(t)
+	return nil
+}

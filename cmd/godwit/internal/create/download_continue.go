@@ -1,0 +1,43 @@
+package create
+
+import (
+	"os"
+
+	"godwit/cmd/godwit/internal/address"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/submit"
+	pb "godwit/protos/godwit/v1"
+)
+
+// continueFrom makes the download resume from the partial file that another program has left
+// (--continue-from).
+func (dl *downloader) continueFrom(all []*file) error {
+	switch {
+	case dl.partial == "":
+		return nil
+	case !dl.local():
+		return cli.Usagef("--continue-from names a file of this machine, which a server does not read; omit --server")
+	case len(all) != 1 || dl.input != "":
+		return cli.Usagef("--continue-from applies to a single download")
+	}
+	info, err := os.Stat(dl.partial)
+	if err != nil {
+		return cli.Unreadable("--continue-from", err)
+	}
+	if !info.Mode().IsRegular() {
+		return cli.Usagef("--continue-from: %s is not a regular file", cli.Printable(dl.partial))
+	}
+	if warning := submit.SegmentsWarning(dl.partial); warning != "" {
+		dl.warn("%s", warning)
+		return nil
+	}
+	folder, err := address.CurrentFolder()
+	if err != nil {
+		return err
+	}
+	url, err := folder.Resolve(dl.partial, "")
+	t := all[0].request.Message()
+	t.ContinueFrom = &pb.Endpoint{Url: url}
+	all[0].request = dl.requests.Pack(t)
+	return err
+}

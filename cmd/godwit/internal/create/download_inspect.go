@@ -1,0 +1,256 @@
+package create
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"time"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/cmd/godwit/internal/submit"
+	"godwit/internal/manifest"
+	pb "godwit/protos/godwit/v1"
+	"godwit/syncs"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// nameDelay is how long the other files of a list wait for the names from a host.
+const nameDelay = 3 * time.Second
+
+// inspectSources requests from servers the information that the command line lacks: file names, and
+// the content of checksum files.
+func (dl *downloader) inspectSources(ctx context.Context, s *session.Session, all []*file) ([]*file, error) {
+	if err := dl.nameAll(ctx, s, all); err != nil {
+		return nil, err
+	}
+	all, err := dl.distinct(all)
+	switch {
+	case ctx.Err() != nil && dl.input == "":
+		return nil, context.Cause(ctx)
+	case ctx.Err() != nil: // a list is still reported, and none of it is submitted
+		return all, nil
+	case err != nil:
+		return nil, err
+	case len(all) == 1 && dl.input == "" && all[0].failed():
+		return nil, all[0].note().Err
+	}
+	if err := dl.requireChecksumFile(ctx, s, all); err != nil {
+		return nil, err
+	}
+	for f := range dl.checks.each(all) {
+		if err := dl.declareChecksums(f); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// nameAll names the downloads whose names are left to their servers. One that cannot be named is marked as failed.
+// The files of a slow host are named while the list runs, unless the command needs all names first.
+func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*file) (err error) {
+	mayNameLater := len(all) == 1 && dl.mayNameLater(all[0])
+	if mayNameLater && dl.local() {
+		return dl.nameNowOrLater(ctx, s, all[0])
+	}
+	byHost := map[string][]*file{}
+	for _, f := range all {
+		if !f.nameless {
+			continue
+		}
+		host := place.Of(f.request.Source).Host()
+		if dl.InOrder {
+			host = ""
+		}
+		byHost[host] = append(byHost[host], f)
+	}
+	if len(byHost) == 0 {
+		return nil
+	}
+	needsAll := dl.input == "" || dl.sums != "" || dl.InOrder || dl.Detached() || dl.sync.GetDryRun() || dl.transfer.GetGroup() != ""
+	asker := dl.NewNameAsker(s, !needsAll, dl.retryPrinter())
+	namings := map[string]*submit.Naming{}
+	for host, files := range byHost {
+		namings[host] = asker.Start(ctx, requestsOf(files))
+	}
+	patience := context.WithoutCancel(ctx) // the requests end with ctx
+	if !needsAll {
+		var cancel context.CancelFunc
+		patience, cancel = context.WithTimeout(patience, nameDelay)
+		defer cancel()
+	}
+	late := &lateNames{downloader: dl, all: all}
+	for host, files := range byHost {
+		naming := namings[host]
+		switch {
+		case !naming.Await(patience):
+			naming.Apply = func() { late.apply(files, naming.Answers) }
+			for _, f := range files {
+				f.note().Naming = naming
+			}
+		case mayNameLater && needsOtherNode(naming.Answers[0].Err): // the download will move to such a node
+			all[0].request, err = dl.withTemporaryName(all[0])
+			return err
+		default:
+			dl.useAnswers(files, naming.Answers)
+		}
+	}
+	return dl.separateNameless(all)
+}
+
+// needsOtherNode reports whether a lookup has failed because of the node, and so says nothing about the server.
+func needsOtherNode(err error) bool { return client.CodeOf(err) == string(errcode.ShuttingDown) }
+
+// mayNameLater reports whether a single download can be created without its name, which some options need first.
+func (dl *downloader) mayNameLater(f *file) bool {
+	needsName := dl.input != "" || dl.sums != "" || dl.partial != "" || dl.ContinueFile || dl.OnlyNewer || dl.sync.GetDryRun()
+	isPlain := f.request.Options.GetMethod() == "" && len(f.request.Options.GetMirrors()) == 0 && !dl.CustomID
+	return f.nameless && place.SchemeOf(f.request.Source).TakesHTTPOptions() && isPlain && !needsName
+}
+
+// withTemporaryName returns the request for a download that the node names.
+func (dl *downloader) withTemporaryName(f *file) (*submit.Request, error) {
+	t := f.request.Message()
+	t.NameLater = new(true)
+	later := dl.requests.Pack(t)
+	err := dl.setName(later, f.hashedName())
+	dl.LaterID = later.ID()
+	return later, err
+}
+
+// nameNowOrLater names a single download. Without an answer from the server, which --detach awaits for only a
+// second, the download joins unfinished work for its URL, or gets a temporary name that the node replaces.
+func (dl *downloader) nameNowOrLater(ctx context.Context, s *session.Session, f *file) error {
+	later, err := dl.withTemporaryName(f)
+	if err != nil {
+		return err
+	}
+	earlier, err := dl.unfinishedName(ctx, s, f)
+	if err != nil {
+		return err
+	}
+	if earlier == f.hashedName() { // an answer would now lead to a second transfer
+		f.request = later
+		return nil
+	}
+	if dl.Detached() {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Second)
+		defer cancel()
+	}
+	naming := dl.NewNameAsker(s, false, dl.retryPrinter()).Start(ctx, []*submit.Request{f.request})
+	naming.Await(context.WithoutCancel(ctx))
+	a := &naming.Answers[0]
+	isAway := a.Err != nil && !submit.IsBusy(a.Err) && errcode.Code(cli.Describe(a.Err).GetCode()).Retryable()
+	if isAway || (dl.Detached() && (a.Err != nil || a.Diverted)) {
+		if earlier == "" {
+			f.request = later
+			return nil
+		}
+		*a = submit.Answer{Name: earlier}
+	}
+	dl.useAnswers([]*file{f}, naming.Answers)
+	return nil
+}
+
+// unfinishedName returns the file name of an unfinished download of the file's URL into its folder, or "".
+func (dl *downloader) unfinishedName(ctx context.Context, s *session.Session, f *file) (string, error) {
+	unfinished := []pb.Transfer_Status{pb.Transfer_IDLE, pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED}
+	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Search: place.RedactURL(f.request.Source), Statuses: unfinished}) {
+		if err != nil {
+			return "", err
+		}
+		name := place.Of(t.GetDestination().GetUrl()).NameInFolder()
+		named := *f.request
+		if dl.setName(&named, name) == nil && (strings.HasPrefix(t.GetId(), named.ID()) || strings.HasPrefix(t.GetId(), dl.LaterID)) {
+			return name, nil
+		}
+	}
+	return "", nil
+}
+
+// lateNames names files while their list runs. It is safe for concurrent use.
+type lateNames struct {
+	*downloader
+	mu sync.Mutex
+	// all has the files of the list until writers, which counts them by their folded destinations, is made.
+	all     []*file
+	writers map[string]int
+}
+
+// apply names the files of a host. A name that another file has or may have gets a hash.
+func (l *lateNames) apply(files []*file, answers []submit.Answer) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.writers == nil {
+		l.writers = map[string]int{}
+		l.count(l.all)
+		l.all = nil
+	}
+	l.useAnswers(files, answers)
+	l.count(files)
+	for _, f := range files {
+		if !f.nameless && l.writers[syncs.Fold(f.destinationKey())] > 1 {
+			f.note().Err = l.addHash(f)
+		}
+		if l.FailedFile != "" {
+			f.note().Text = manifest.Format(f.savedEntry())
+		}
+	}
+}
+
+func (l *lateNames) count(files []*file) {
+	for _, f := range files {
+		if !f.nameless {
+			l.writers[syncs.Fold(f.destinationKey())]++
+		}
+	}
+}
+
+// useAnswers names the files of a host, or marks them as failed.
+func (dl *downloader) useAnswers(files []*file, answers []submit.Answer) {
+	sendsFiles := map[string]bool{}
+	for i, a := range answers {
+		if a.Name != "" && !a.Page {
+			sendsFiles[scriptOf(files[i])] = true
+		}
+	}
+	for i, f := range files {
+		a := answers[i]
+		switch {
+		case a.Err != nil && (submit.IsBusy(a.Err) || cli.StoppedWaiting(a.Err) || needsOtherNode(a.Err) || !dl.needsTransfer(f.request.Options)):
+			f.note().Err = a.Err
+		case a.Diverted, a.Page && sendsFiles[scriptOf(f)]:
+			f.note().Err = errcode.Errorf(errcode.WebPage, "the server sent an HTML page in place of a file; "+
+				"if you want the page, give it a name that ends in .html")
+		case a.Name != "":
+			f.note().Err = dl.setName(f.request, a.Name)
+		}
+		f.request.AutoName = (a.Name != "" || place.Nameless(f.request.Source)) && !dl.replacesAnyFile()
+		f.nameless = f.failed()
+	}
+}
+
+// replacesAnyFile reports whether the user has asked to overwrite whatever has the name that a server chooses.
+// A nightly script does so with export?date=…, whose file always has the same name.
+// See TestNameFromTheServerKeepsTheFileOfAnotherURL.
+func (dl *downloader) replacesAnyFile() bool {
+	return dl.ifExists == "overwrite" && !dl.OnlyNewer
+}
+
+// scriptOf returns the URL of a download up to the first value of its query.
+func scriptOf(f *file) string {
+	script, _, _ := strings.Cut(f.request.Source, "=")
+	return script
+}
+
+// needsTransfer reports whether a download is created under the name in its URL although its server has failed,
+// because the transfer may recover or someone waits for its end. Other lines of a list fail, since a server that
+// blocks a client may do so with any error.
+func (dl *downloader) needsTransfer(t *pb.Transfer) bool {
+	mayRecover := len(t.GetMirrors())+len(t.GetRecoverableStatuses()) > 0 || t.GetStartTime() != nil || dl.InOrder
+	isAwaited := t.GetCompletionGroup() != "" || t.GetWebhook() != nil || len(t.GetNotifications()) > 0
+	return dl.input == "" || mayRecover || isAwaited
+}

@@ -1,0 +1,92 @@
+package create
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/submit"
+	"godwit/internal/manifest"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// maxInvalidShown is how many lines the refusal of a list names.
+const maxInvalidShown = 20
+
+// listError converts an error of package manifest.
+func listError(err error) error {
+	if coded, ok := errors.AsType[*errcode.Error](err); ok {
+		return &cli.Error{Code: string(coded.Code), Message: cli.Printable(coded.Message), Advice: "Correct the list."}
+	}
+	return cli.Usagef("%s", cli.Printable(err.Error()))
+}
+
+func atLine(err error, line int) error { return cli.WithLocation(err, fmt.Sprintf("line %d", line)) }
+
+func byLine(a, b *submit.Request) int { return cmp.Compare(a.Line, b.Line) }
+
+// reject records an invalid entry. The error names its line.
+func (dl *downloader) reject(e manifest.Entry, err error) {
+	dl.rejectText(e.Line, manifest.Format(e), err)
+}
+
+func (dl *downloader) rejectText(line int, text string, err error) {
+	r := &submit.Request{Line: int32(line), Options: &dl.transfer, Notes: &submit.Notes{Err: err}}
+	if dl.FailedFile != "" {
+		// The entry becomes a comment, because the saved list would otherwise be refused.
+		for line := range strings.Lines(cli.Describe(err).GetMessage() + "\n" + strings.TrimSpace(text)) {
+			r.Notes.Text += "# " + strings.TrimSuffix(line, "\n") + "\n"
+		}
+	}
+	dl.rejected = append(dl.rejected, r)
+}
+
+// checkRejected refuses a command with invalid entries, unless they are to be skipped.
+func (dl *downloader) checkRejected() error {
+	all := dl.rejected
+	if len(all) == 0 || (dl.skipInvalid && dl.input != "") {
+		return nil
+	}
+	slices.SortStableFunc(all, byLine)
+	if len(all) == 1 || dl.input == "" {
+		return all[0].Notes.Err
+	}
+	for _, r := range all[:min(len(all), maxInvalidShown)] {
+		fmt.Fprintln(dl.App.Stderr, cli.Printable(cli.Describe(r.Notes.Err).GetMessage()))
+	}
+	return &cli.Error{
+		Code:    cli.Describe(all[0].Notes.Err).GetCode(),
+		Message: fmt.Sprintf("the list has %d invalid lines", len(all)),
+		Advice:  "Correct the list, or download its other lines with --skip-invalid.",
+	}
+}
+
+// lineRequests returns the requests for the valid and the rejected entries of the input file, in its order.
+func (dl *downloader) lineRequests(all []*file) []*submit.Request {
+	for _, f := range all {
+		if dl.FailedFile != "" && (f.extras != nil || f.askedName) {
+			f.note().Text = manifest.Format(f.savedEntry())
+		}
+		f.request.Line = f.line
+	}
+	requests := append(requestsOf(all), dl.rejected...)
+	slices.SortStableFunc(requests, byLine)
+	return requests
+}
+
+// savedEntry returns the entry for --save-failed.
+func (f *file) savedEntry() manifest.Entry {
+	e := f.read().entry
+	e.Checksums = f.read().listed
+	if f.askedName && !f.nameless && lacksName(e) {
+		// A shorter list may lack the collision that has added a hash to the name.
+		name := path.Base(place.NameInStore(f.request.Destination()))
+		e.Dest = destinationOf(manifest.Entry{Dest: "./" + name}, e.Dest)
+	}
+	return e
+}

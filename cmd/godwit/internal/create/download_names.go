@@ -1,0 +1,137 @@
+package create
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"hash/maphash"
+	"path"
+	"slices"
+	"strings"
+
+	"godwit/cmd/godwit/internal/address"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/submit"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/chars"
+	"godwit/transfer/content"
+	"godwit/transfer/place"
+)
+
+// maxNumberedStem limits the stem of a file name, in bytes, so that a suffix and an extension still
+// fit.
+const maxNumberedStem = 200
+
+// asksServerForName reports whether a download without an explicit name gets its file name from the
+// server.
+func (dl *downloader) asksServerForName(from operand) bool {
+	return (from.Scheme().HasHost() && place.Nameless(from.URL())) || (dl.contentDisposition && from.Scheme().OverHTTP())
+}
+
+// setName changes the last segment of a destination.
+func (dl *downloader) setName(r *submit.Request, name string) error {
+	dl.allDiffer = false
+	folder, _ := path.Split(r.Destination())
+	t := r.Message()
+	t.Destination.Url = place.BelowURL(folder, name)
+	if !dl.CustomID {
+		t.Id = ""
+	}
+	err := setDownloadID(t, dl.curl.data()...)
+	r.Rename(t.GetDestination().GetUrl(), t.GetId())
+	return err
+}
+
+// destinationKey distinguishes destinations, even those with the same URL in different accounts.
+func (f *file) destinationKey() string {
+	return address.Identity(f.request.Destination(), f.request.Options.GetDestination())
+}
+
+// colliding returns the downloads that share their destination with a different URL. It changes its argument.
+func (dl *downloader) colliding(all []*file) []*file {
+	firstID := map[string]string{}
+	contested := map[string]bool{}
+	for f := range dl.checks.each(all) {
+		if key := f.destinationKey(); firstID[key] == "" {
+			firstID[key] = f.request.ID()
+		} else if firstID[key] != f.request.ID() {
+			contested[key] = true
+		}
+	}
+	return slices.DeleteFunc(all, func(f *file) bool { return !contested[f.destinationKey()] })
+}
+
+// askOnCollision lets the servers name the files if several URLs end in the same word without an
+// extension, such as /1/archive and /2/archive. It returns its argument.
+func (dl *downloader) askOnCollision(all []*file) []*file {
+	for _, f := range dl.colliding(dl.sharingDestinations(all)) {
+		if !f.named && path.Ext(f.name()) == "" && place.SchemeOf(f.request.Source).TakesHTTPOptions() {
+			f.nameless = true
+			f.askedName = true
+		}
+	}
+	return all
+}
+
+// separateNameless runs after the servers have named the files. If several URLs still have the same
+// destination, it adds a hash of the URL to each name that was left to the server. The hash is the
+// same in the next run.
+func (dl *downloader) separateNameless(all []*file) error {
+	for _, f := range dl.colliding(slices.DeleteFunc(dl.sharingDestinations(all), func(f *file) bool { return f.nameless })) {
+		if !f.askedName || !dl.asksServerForName(operandAt(f.request.Source)) {
+			continue
+		}
+		if err := dl.addHash(f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (dl *downloader) addHash(f *file) error {
+	dl.warn("several URLs would be saved as %s, so a hash of the URL is added to each name", f.name())
+	return dl.setName(f.request, f.hashedName())
+}
+
+// hashedName returns the name of the file with a hash of its URL.
+func (f *file) hashedName() string {
+	name := f.name()
+	stem := name
+	extension := ""
+	if dot := strings.LastIndexByte(name, '.'); dot > 0 && len(name)-dot <= len(".parquet") {
+		stem = strings.TrimSuffix(name[:dot], ".tar")
+		extension = name[len(stem):]
+	}
+	sum := sha256.Sum256([]byte(f.request.Source))
+	return fmt.Sprintf("%s-%x%s", chars.Cut(stem, maxNumberedStem), sum[:6], extension)
+}
+
+// nameHint returns a function that produces a hint for a completed download that was named after
+// its URL. The hint gives the file name that the server offered, and is "" if that name is the
+// same.
+func nameHint(all []*file) func(*pb.Transfer) string {
+	// Hashes of the destinations keep a long list small. A collision would cost a needless hint.
+	seed := maphash.MakeSeed()
+	namedAfterURL := make([]uint64, 0, len(all))
+	for _, f := range all {
+		if !f.named && !f.askedName {
+			namedAfterURL = append(namedAfterURL, maphash.String(seed, f.request.Destination()))
+		}
+	}
+	slices.Sort(namedAfterURL)
+	return func(t *pb.Transfer) string {
+		to := t.GetDestination().GetUrl()
+		_, found := slices.BinarySearch(namedAfterURL, maphash.String(seed, to))
+		if t.GetResponse() == nil || !found {
+			return ""
+		}
+		var response content.Response
+		for _, h := range t.GetResponse().GetHeaders() {
+			response.Headers = append(response.Headers, place.Header{Name: h.GetName(), Value: h.GetValue()})
+		}
+		offered := content.AnswerName(response, "")
+		if offered == "" || offered == resultName(to) {
+			return ""
+		}
+		return cli.Printable(fmt.Sprintf("the server's name for %s is %s; --content-disposition uses that name", resultName(to), offered))
+	}
+}

@@ -1,0 +1,70 @@
+package create
+
+import (
+	"net/url"
+
+	"godwit/cmd/godwit/internal/submit"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+)
+
+// A message for each line would take most of the time before the first byte of a long list. Consecutive downloads
+// that differ only in their URLs therefore get their options from the first. See TestSeriesChangesNoRequest.
+
+// series is the last request that others may follow.
+type series struct {
+	key  seriesKey
+	last submit.Request
+	// setID derives the id of a download whose URLs are canonical.
+	setID func(*pb.Transfer)
+}
+
+// seriesKey has all that [requestBuilder.build] takes from the source and the destination.
+type seriesKey [2]struct{ scheme, host, remote string }
+
+// seriesKeyOf returns false if the options of a download depend on more than its key.
+func (dl *downloader) seriesKeyOf(f *file) (seriesKey, bool) {
+	key := seriesKey{
+		{f.from.Scheme().Name, f.from.Host(), f.from.remote},
+		{f.to.Scheme().Name, f.to.Host(), f.to.remote},
+	}
+	if dl.requests.connector.netrc != "" || dl.both.user+dl.source.user != "" {
+		if _, err := url.Parse(f.from.URL()); err != nil { // it gets no password; see [server.loginFor]
+			return key, false
+		}
+	} else if f.from.Scheme().TakesHTTPOptions() {
+		key[0].scheme = "http"
+		key[0].host = ""
+	}
+	_, userinfo := place.CutLogin(f.from.URL())
+	return key, userinfo+dl.cookieFile+dl.transfer.GetId() == "" && len(f.entry.Headers)+len(f.entry.Mirrors) == 0
+}
+
+// packedRequest is [downloader.request] in the form that a list keeps.
+func (dl *downloader) packedRequest(f *file) (r *submit.Request, err error) {
+	s := &dl.series
+	key, mayShare := dl.seriesKeyOf(f)
+	if mayShare && s.setID != nil && key == s.key && hasCanonicalURLs(f) {
+		r = s.last.WithURLs(f.from.URL(), f.to.URL(), s.setID)
+		s.last = *r
+		return r, nil
+	}
+	t, err := dl.request(f)
+	if err != nil {
+		return nil, err
+	}
+	r = dl.requests.Pack(t)
+	if mayShare {
+		form := dl.curl.data()
+		*s = series{key: key, last: *r}
+		s.setID = func(t *pb.Transfer) { t.Id = downloadID(t, t.GetSource().GetUrl(), t.GetDestination().GetUrl(), form) }
+	}
+	return r, nil
+}
+
+// hasCanonicalURLs reports whether [setDownloadID] would accept the URLs of a download, and use them as they are.
+func hasCanonicalURLs(f *file) bool {
+	source, badSource := place.ParseSource(f.from.URL(), "source")
+	destination, badDestination := place.ParseStored(f.to.URL(), "destination")
+	return badSource == nil && badDestination == nil && source.URL() == f.from.URL() && destination.URL() == f.to.URL()
+}

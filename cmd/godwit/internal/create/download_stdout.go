@@ -1,0 +1,103 @@
+package create
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/storage/disk"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// stdoutTarget is standard output as the destination of a download.
+type stdoutTarget struct {
+	*invocation
+
+	// chosen reports that the download goes to standard output.
+	chosen bool
+	// lock prevents other commands from using the file of the download.
+	lock *os.File
+}
+
+// redirect returns "-" for any name of standard output, and other destinations unchanged.
+func (o *stdoutTarget) redirect(dest string) string {
+	switch dest {
+	case os.DevNull:
+		o.App.Stdout = io.Discard
+		fallthrough
+	case standardStream, "/dev/stdout":
+		o.chosen = true
+		return standardStream
+	}
+	return dest
+}
+
+// file returns the file for content that goes to standard output. The file is kept until all
+// content is written, so that a repeated command need not fetch it again. Identical commands that
+// run concurrently get separate files, because each removes its file at the end.
+func (o *stdoutTarget) file(url string) (string, error) {
+	if !o.local() {
+		return "", cli.Usagef("with --server the result stays there: give a DEST, and read it with 'godwit transfer cat ID'")
+	}
+	if o.Detached() {
+		return "", cli.Usagef("--detach needs a destination other than standard output, which ends with the command")
+	}
+	dir, err := o.Target.DataFolder(o.App.Lookup)
+	if err != nil {
+		return "", err
+	}
+	file, lock, err := lockFreeName(filepath.Join(dir, "stdout", request.DeriveID(place.RedactURL(url), "-")))
+	if err != nil {
+		return "", cli.Usagef("the data folder cannot be used: %s; name another one with --data-dir", cli.Printable(err.Error()))
+	}
+	o.lock = lock
+	return file, nil
+}
+
+// unlock lets other commands use the file.
+func (o *stdoutTarget) unlock() {
+	if o.lock != nil {
+		_ = os.Remove(o.lock.Name()) // one that remains is empty and does no harm
+		_ = o.lock.Close()
+	}
+}
+
+// lockFreeName returns the first of name, name-2, name-3… that no other process has locked, and its
+// locked lock file.
+func lockFreeName(name string) (string, *os.File, error) {
+	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+		return "", nil, err
+	}
+	for n, free := 1, name; ; {
+		f, err := os.OpenFile(free+".lock", os.O_RDWR|os.O_CREATE, 0o600)
+		if err != nil {
+			return "", nil, err
+		}
+		locked, err := disk.TryLock(f)
+		if locked && isPresent(f) {
+			return free, f, nil
+		}
+		if err = errors.Join(err, f.Close()); err != nil {
+			return "", nil, err
+		}
+		if !locked {
+			n++
+			free = fmt.Sprintf("%s-%d", name, n)
+		}
+	}
+}
+
+// isPresent reports whether an open file still has its name. The process that had it locked may have
+// removed it.
+func isPresent(f *os.File) bool {
+	opened, err := f.Stat()
+	if err != nil {
+		return false
+	}
+	present, err := os.Stat(f.Name())
+	return err == nil && os.SameFile(opened, present)
+}

@@ -1,0 +1,276 @@
+package create
+
+import (
+	"slices"
+
+	"github.com/spf13/pflag"
+
+	"godwit/cmd/godwit/internal/address"
+	"godwit/cmd/godwit/internal/login"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
+	"godwit/transfer/sasurl"
+)
+
+// use is a transfer together with the command that creates it. The conditions of flags are checked
+// against a use.
+type use struct {
+	*pb.Transfer
+	flags *pflag.FlagSet
+	// server reports that the command has --server. stdout reports that the content goes to
+	// standard output.
+	server, stdout bool
+	// absolute reports that the destination does not depend on --directory-prefix.
+	absolute bool
+	// named reports that the user has given the file name.
+	named bool
+	// folder reports that the transfer is the template of a sync.
+	folder bool
+}
+
+// condition is a requirement that must be met for a flag to have an effect.
+type condition struct {
+	holds func(use) bool
+	// otherwise completes the sentence "--flag has no effect".
+	otherwise string
+	// essential means that a check or a protection is lost if the flag has no effect, so the
+	// command is refused.
+	essential bool
+}
+
+// essentially returns the same condition as an essential one.
+func (c condition) essentially() condition {
+	c.essential = true
+	return c
+}
+
+// Conditions on the command.
+var (
+	withServer = condition{
+		holds:     func(u use) bool { return u.server },
+		otherwise: "without --server",
+	}
+	withoutServer = condition{
+		holds:     func(u use) bool { return !u.server },
+		otherwise: "with --server",
+	}
+	withList = condition{
+		holds: func(u use) bool {
+			return slices.ContainsFunc([]string{"include-from", "exclude-from", "files-from"}, u.flags.Changed)
+		},
+		otherwise: "without --include-from, --exclude-from or --files-from",
+	}
+	mayTrustTLSCA = condition{
+		holds:     func(u use) bool { return u.server || !u.flags.Changed("cacert") },
+		otherwise: "with --cacert and without --server",
+	}
+	waitsForResults = condition{
+		holds:     func(u use) bool { return !u.isOn("detach") && !u.isOn("no-start") },
+		otherwise: "while the command does not wait; to get the results later, repeat the command without --detach and --no-start",
+		essential: true,
+	}
+)
+
+// Conditions on the destination.
+var (
+	notStdout = condition{
+		holds:     func(u use) bool { return !u.stdout },
+		otherwise: "with standard output as the destination",
+	}
+	canStayUnstarted = condition{
+		holds:     notStdout.holds,
+		otherwise: "with standard output as the destination, which starts the download",
+		essential: true,
+	}
+	belowPrefix = condition{
+		holds:     func(u use) bool { return !u.absolute },
+		otherwise: "on destinations with a folder of their own",
+	}
+	unnamed = condition{
+		holds:     func(u use) bool { return !u.named },
+		otherwise: "on a destination that has a file name",
+	}
+	toFile = condition{
+		holds:     func(u use) bool { return !place.SchemeOf(u.GetDestination().GetUrl()).HasBuckets() },
+		otherwise: "on a destination in a bucket",
+	}
+	toBucket = condition{
+		holds:     func(u use) bool { return !toFile.holds(u) },
+		otherwise: "on a destination that is not in a bucket",
+	}
+	notSkipping = condition{
+		holds:     func(u use) bool { return u.GetIfExists() != pb.ExistsPolicy_SKIP },
+		otherwise: "with --if-exists skip",
+	}
+	// The command must catch an HTTP upload with the policy FAIL, because a node cannot distinguish
+	// FAIL from the default. Nodes reject the other policies themselves.
+	canFailIfExists = condition{
+		holds: func(u use) bool {
+			return !u.sendsTo(place.Scheme.TakesHTTPOptions) || u.GetIfExists() != pb.ExistsPolicy_FAIL
+		},
+		otherwise: "on an HTTP server, which decides itself whether it replaces a file",
+		essential: true,
+	}
+	canFailIfBlobExists = condition{
+		holds: func(u use) bool {
+			_, signed := sasurl.Parse(u.GetDestination().GetUrl())
+			return !signed || canFailIfExists.holds(u)
+		},
+		otherwise: "on a SAS URL, whose blob is always replaced; save the URL in FILE, " +
+			`run "godwit remote create azure az://CONTAINER/ --secret-file FILE", and copy to azure:PATH`,
+		essential: true,
+	}
+)
+
+// Conditions on the protocol of an upload.
+var (
+	announces = condition{
+		holds:     use.mayAnnounce,
+		otherwise: "with the protocols gcs, content-range and s3-presigned",
+	}
+	announcesDigest = condition{
+		holds:     use.mayAnnounce,
+		otherwise: announces.otherwise + ", so the server would check nothing",
+		essential: true,
+	}
+	hasParts = condition{
+		holds:     use.mayHaveParts,
+		otherwise: "on an upload in one request or to a file server",
+	}
+)
+
+// Conditions on the servers.
+var (
+	overHTTP = condition{
+		holds:     func(u use) bool { return u.uses(place.Scheme.OverHTTP) },
+		otherwise: "without an http:// or https:// URL",
+	}
+	withSSH = condition{
+		holds:     func(u use) bool { return u.uses(overSSH) },
+		otherwise: "without an sftp:// URL",
+	}
+	notInStore = condition{
+		holds:     func(u use) bool { return u.uses(place.Scheme.HasHost) },
+		otherwise: "on local files and buckets; a bucket is reached with the settings of its account",
+	}
+	takesProxy = condition{
+		holds: func(u use) bool {
+			return notInStore.holds(u) || proxyReachesS3(u.server, u.GetSource(), u.GetDestination())
+		},
+		otherwise: "on local files, on Azure and Google Cloud Storage, and on the remotes of a service",
+	}
+	withHost = condition{
+		holds:     func(u use) bool { return u.uses(place.Scheme.OverNetwork) || toBucket.holds(u) },
+		otherwise: "between local files",
+	}
+	waitsForServer = condition{
+		holds: func(u use) bool {
+			inBucket := place.Where(place.Scheme.HasBuckets)
+			listsBucket := u.folder && (inBucket(u.GetSource().GetUrl()) || inBucket(u.GetDestination().GetUrl()))
+			return listsBucket || notInStore.holds(u)
+		},
+		otherwise: notInStore.otherwise,
+	}
+	// A sync has headers only on the ends that are on servers, so the node cannot refuse others.
+	folderOnServer = condition{
+		holds:     func(u use) bool { return !u.folder || notInStore.holds(u) },
+		otherwise: notInStore.otherwise,
+		essential: true,
+	}
+	verifiesServer = condition{
+		holds:     func(u use) bool { return u.uses(overSSH) || !u.uses(unverified) },
+		otherwise: "on ftp:// and http:// URLs, whose servers are not verified",
+		essential: true,
+	}
+	// An http:// URL may redirect to https, and a proxy may speak TLS.
+	mayUseTLS = condition{
+		holds: func(u use) bool {
+			return u.uses(func(s place.Scheme) bool {
+				return s.OverHTTP() || s.TLS || (s.HasHost() && place.SchemeOf(u.GetNetwork().GetProxy()).TLS)
+			})
+		},
+		otherwise: "on ftp://, sftp://, local files and buckets; FTP with TLS is ftps://, " +
+			"and a bucket is reached with the settings of its account",
+	}
+	takesCertificate = condition{
+		holds:     func(u use) bool { return mayUseTLS.holds(u) || u.hasSSHCertificate() },
+		otherwise: mayUseTLS.otherwise,
+	}
+	// If the flag were ignored, the user would read from or write to the wrong server.
+	fromS3 = condition{
+		holds: func(u use) bool {
+			return address.TakesFlags(u.GetSource()) || u.namesObject("input-file") || u.namesObject("checksum-file")
+		},
+		otherwise: "without the URL of a bucket as the source; a remote has its own settings",
+		essential: true,
+	}
+	withS3 = condition{
+		holds:     func(u use) bool { return fromS3.holds(u) || address.TakesFlags(u.GetDestination()) },
+		otherwise: "without the URL of a bucket; a remote has its own settings",
+	}
+)
+
+func with(flag string) condition {
+	return condition{holds: func(u use) bool { return u.flags.Changed(flag) }, otherwise: "without --" + flag}
+}
+
+func without(flag string) condition {
+	return condition{holds: func(u use) bool { return !u.flags.Changed(flag) }, otherwise: "with --" + flag}
+}
+
+// notEmpty returns a condition that detects an empty flag value, as from an unset variable in a
+// script.
+func notEmpty(flag string) condition {
+	return condition{
+		holds:     func(u use) bool { return u.flags.Lookup(flag).Value.String() != "" },
+		otherwise: "with an empty value, so nothing would be checked",
+		essential: true,
+	}
+}
+
+func overSSH(s place.Scheme) bool { return s.SSH }
+
+// unverified reports whether neither a certificate nor a host key identifies the server.
+func unverified(s place.Scheme) bool { return s.HasHost() && !s.TLS && !s.SSH }
+
+func (u use) hasSSHCertificate() bool {
+	return u.uses(overSSH) && login.IsSSHCertificate(u.flags.Lookup("cert").Value.String())
+}
+
+func (u use) isOn(flag string) bool { return u.flags.Lookup(flag).Value.String() == "true" }
+
+// namesObject reports whether the value of a flag is an s3:// URL.
+func (u use) namesObject(flag string) bool {
+	f := u.flags.Lookup(flag)
+	return f != nil && place.SchemeOf(f.Value.String()).HasBuckets()
+}
+
+func (u use) uploads() bool { return u.GetDirection() == pb.Transfer_UPLOAD }
+
+// uses reports whether has is true for the scheme of any of the transfer's URLs that may name a
+// server.
+func (u use) uses(has func(place.Scheme) bool) bool {
+	matches := place.Where(has)
+	if u.uploads() {
+		return u.sendsTo(has) || (place.SchemeOf(u.GetSource().GetUrl()).HasHost() && matches(u.GetSource().GetUrl()))
+	}
+	return matches(u.GetSource().GetUrl()) || slices.ContainsFunc(u.GetMirrors(), func(m *pb.Endpoint) bool { return matches(m.GetUrl()) })
+}
+
+// sendsTo reports whether the transfer is an upload and has is true for the scheme of its
+// destination.
+func (u use) sendsTo(has func(place.Scheme) bool) bool {
+	return u.uploads() && has(place.SchemeOf(u.GetDestination().GetUrl()))
+}
+
+// mayAnnounce reports whether the protocol of an upload can have headers that announce its content.
+func (u use) mayAnnounce() bool {
+	return !slices.Contains([]outgoing.Protocol{outgoing.ProtocolGCS, outgoing.ProtocolRange, outgoing.ProtocolS3}, outgoing.Protocol(u.GetUpload().GetProtocol()))
+}
+
+func (u use) mayHaveParts() bool {
+	protocol := outgoing.Protocol(u.GetUpload().GetProtocol())
+	whole := protocol == outgoing.ProtocolPut || protocol == outgoing.ProtocolPost || u.GetUpload().GetForm() != nil
+	return !whole && !u.sendsTo(place.Scheme.ServesFiles)
+}

@@ -1,0 +1,218 @@
+package create
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/login"
+	pb "godwit/protos/godwit/v1"
+	"godwit/syncs"
+	"godwit/transfer/place"
+)
+
+// maxFolderConnections is the highest value of --connections.
+const maxFolderConnections = 64
+
+// syncBuilder makes the syncs that copy folders.
+type syncBuilder struct {
+	*invocation
+	locator   *locator
+	requests  *requestBuilder
+	documents *documentReader
+	safeguard *safeguard
+	selector  *selector
+}
+
+// build makes the request that copies one folder into another. It opens the session only for a
+// remote, a checksum file, a list of paths, or a name with two readings.
+func (b *syncBuilder) build(ctx context.Context, source, destination string) (m *pb.Sync, err error) {
+	if b.sync.GetDeleteExcluded() {
+		b.delete = cmp.Or(b.delete, "own")
+	}
+	if err := b.checkEmptyValues(); err != nil {
+		return nil, err
+	}
+	switch {
+	case b.sync.GetIgnoreErrors() && b.delete == "":
+		return nil, cli.Usagef("--ignore-errors needs --delete; a run always continues after a file has failed")
+	case b.sync.GetUpdate() && b.ifExists != "" && b.ifExists != "overwrite":
+		return nil, cli.Usagef("--update replaces older files; it cannot be combined with --if-exists %s", b.ifExists)
+	case (b.sync.GetRemoveSource() || b.archiveDir != "") && b.delete != "":
+		return nil, cli.Usagef("--remove-source and --archive-dir cannot be combined with --delete: the next run would delete the copies")
+	case b.sync.GetOutbox() && b.delete != "":
+		return nil, cli.Usagef("--outbox cannot be combined with --delete: a run would delete files that their recipient has not collected")
+	case b.sync.GetMaxDelete() != "" && b.delete == "":
+		return nil, cli.Usagef("--max-delete needs --delete")
+	}
+	b.warnAboutSuffix()
+	if m, err = b.settings(); err != nil {
+		return nil, err
+	}
+
+	from, err := b.locator.locateFolder(source, "SRC")
+	if err != nil {
+		return nil, err
+	}
+	to, err := b.locator.locateFolder(destination, "DST")
+	if err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(b.checkSide(&b.source, from), b.checkSide(&b.destination, to)); err != nil {
+		return nil, err
+	}
+	if m.Template, err = b.requests.build(folders, &file{operands: &operands{from: from, to: to}}); err != nil {
+		return nil, err
+	}
+	if b.Target.Slots > 0 && b.local() { // a batch copies many files in one slot
+		m.Template.Connections = min(b.Target.Slots, cmp.Or(m.Template.GetConnections(), maxFolderConnections))
+	}
+	if err := b.safeguard.checkFolderReadings(ctx, source, destination, m.GetTemplate()); err != nil {
+		return nil, err
+	}
+	if m.Filter, err = b.selector.filter(ctx, m.GetTemplate().GetSource()); err != nil {
+		return nil, err
+	}
+	if err := b.selector.checkPatterns(m.GetFilter(), m.GetTemplate().GetSource()); err != nil {
+		return nil, err
+	}
+	ends := &pb.Transfer{Source: m.GetTemplate().GetSource(), Destination: m.GetTemplate().GetDestination()}
+	if to.Scheme().HasHost() {
+		ends.Direction = pb.Transfer_UPLOAD
+	}
+	if err := b.checkEffects(slices.Values([]use{{Transfer: ends, folder: true}})); err != nil {
+		return nil, err
+	}
+
+	if err := b.addFolderSettings(ctx, m, from, to); err != nil {
+		return nil, err
+	}
+	if b.removesSource() && from.Scheme().IsLocal() && from.remote == "" && !strings.Contains(source, "://") && endsInDots(source) {
+		m.Template.Source.Url = urlIn(from.URL(), ".") // the node refuses a link without the dot
+	}
+	return m, nil
+}
+
+// settings returns the values of the flags that do not depend on the folders.
+func (b *syncBuilder) settings() (m *pb.Sync, err error) {
+	m = proto.CloneOf(&b.sync)
+	m.IfExists = existsPolicy(b.ifExists)
+	m.Delete = cli.Enum[pb.Sync_Delete](pb.Sync_Delete_value, b.delete)
+	m.Links = cli.Enum[pb.Sync_Links](pb.Sync_Links_value, b.links)
+	if m.Notifications, err = cli.ParseNotifications(b.notifyRun); err != nil {
+		return nil, err
+	}
+	if m.Webhook, err = b.requests.hook(); err != nil {
+		return nil, err
+	}
+	return m, nil
+}
+
+// addFolderSettings adds the values of the flags that depend on the folders.
+func (b *syncBuilder) addFolderSettings(ctx context.Context, m *pb.Sync, from, to operand) (err error) {
+	if b.upload.GetInplace() {
+		if !to.Scheme().InPlace {
+			return cli.Usagef("--inplace needs a DST on an SFTP or FTP server")
+		}
+		m.Template.Direction = pb.Transfer_UPLOAD
+		m.Template.Upload = &pb.Upload{Inplace: true}
+	}
+	if m.BackupDir, err = b.folderBeside(to, "DST", b.backupDir, "--backup-dir"); err != nil {
+		return err
+	}
+	if m.ArchiveDir, err = b.folderBeside(from, "SRC", b.archiveDir, "--archive-dir"); err != nil {
+		return err
+	}
+	if b.flagSet.Changed("checksum-file") {
+		s, err := b.Target.Session(ctx, b.App)
+		if err != nil {
+			return err
+		}
+		if m.Checksums, err = b.checksums(ctx, s, m.GetTemplate().GetSource()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkEmptyValues refuses values that would turn their flags off.
+func (b *syncBuilder) checkEmptyValues() error {
+	switch {
+	case b.flagSet.Changed("backup-suffix") && b.sync.GetBackupSuffix() == "" && b.backupDir == "":
+		return cli.Usagef("--backup-suffix is empty, so no file would be kept")
+	case b.flagSet.Changed("backup-dir") && b.backupDir == "":
+		return cli.Usagef("--backup-dir is empty, so no file would be kept")
+	case b.flagSet.Changed("archive-dir") && b.archiveDir == "":
+		return cli.Usagef("--archive-dir is empty, so no file would be kept")
+	case b.flagSet.Changed("done-file") && b.sync.GetDoneFile() == "":
+		return cli.Usagef("--done-file is empty, so no file would wait for a marker")
+	case b.flagSet.Changed("max-size") && b.maxSize == 0:
+		return cli.Usagef("--max-size must be at least 1")
+	case b.flagSet.Changed("keep-runs") && b.sync.GetKeepRuns() < 1:
+		return cli.Usagef("--keep-runs must be at least 1")
+	}
+	return nil
+}
+
+// folderBeside returns the URL for the value of a flag that names a folder on the server of an end, or ""
+// if the value is empty.
+func (b *syncBuilder) folderBeside(e operand, endName, value, flag string) (string, error) {
+	if value == "" {
+		return "", nil
+	}
+	folder, err := b.locator.locateFolder(value, flag)
+	if err != nil {
+		return "", err
+	}
+	if e.Scheme().OverNetwork() && folder.Scheme().IsLocal() && e.remote == "" && flag == "--archive-dir" {
+		return "", cli.Usagef("%s is a local path, but must be on the server of %s; give a URL, such as %s",
+			flag, endName, urlIn(place.ShownLocation(e.URL()), path.Base(value)))
+	}
+	if folder.remote != e.remote {
+		return "", cli.Usagef("%s and %s must both be in the same remote, or in none", flag, endName)
+	}
+	url, _ := place.CutLogin(folder.URL())
+	return url, nil
+}
+
+func (b *requestBuilder) hook() (hook *pb.Webhook, err error) {
+	if b.webhook == "" {
+		if b.webhookSecret != "" {
+			return nil, cli.Usagef("--webhook-secret-file needs --webhook")
+		}
+		return nil, nil
+	}
+	bare, userinfo := place.CutLogin(b.webhook)
+	hook = &pb.Webhook{Url: bare, Headers: login.Add(nil, userinfo)}
+	if b.webhookSecret != "" {
+		if hook.Secret, err = cli.ReadSecret("--webhook-secret-file", b.webhookSecret); err == nil && hook.GetSecret() == "" {
+			err = cli.Usagef("--webhook-secret-file: the file is empty")
+		}
+	}
+	return hook, err
+}
+
+func optionalDuration(d cli.Duration) *durationpb.Duration {
+	if d == 0 {
+		return nil
+	}
+	return durationpb.New(d.Value())
+}
+
+// warnAboutSuffix explains why a move or an outbox will not use its backup suffix.
+func (b *syncBuilder) warnAboutSuffix() {
+	rules := syncs.Rules{}
+	rules.RemoveSource = b.removesSource()
+	rules.Outbox = b.sync.GetOutbox()
+	rules.BackupSuffix = b.sync.GetBackupSuffix()
+	if rules.DeliversOnce() && rules.BackupSuffix != "" && !rules.KeepsAllBackups() && b.ifExists == "" {
+		b.App.Warn("no file is replaced: without {time} in --backup-suffix, one backup would replace another; " +
+			"add {time}, or accept that with --if-exists overwrite")
+	}
+}

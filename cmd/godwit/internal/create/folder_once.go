@@ -1,0 +1,87 @@
+package create
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"path"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cmd/godwit/internal/address"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/syncs"
+	"godwit/transfer/place"
+)
+
+// singleRun returns the sync with which get, cp or mv copies a folder, or what matches a wildcard in it.
+// The wildcard may be nil.
+func (b *syncBuilder) singleRun(ctx context.Context, source, destination string, w *address.Wildcard) (*pb.Sync, error) {
+	if w != nil && len(b.include)+len(b.includeFrom) > 0 {
+		return nil, cli.Usagef("a wildcard cannot be combined with --include; name the folder, and select its files with --include")
+	}
+	want, err := b.build(ctx, source, destination)
+	if err != nil {
+		return nil, err
+	}
+	keepsAll := b.moves && strings.Contains(want.GetBackupSuffix(), "{time}") // a move then replaces files by default
+	if !want.GetUpdate() && !keepsAll {
+		want.IfExists = cmp.Or(want.GetIfExists(), pb.ExistsPolicy_FAIL)
+	}
+	if b.ifExists == "overwrite" && !b.moves { // a move always compares content
+		want.Compare = cmp.Or(want.GetCompare(), pb.Sync_CHECKSUM)
+	}
+	if w != nil {
+		filter := w.Filter(b.recursive)
+		want.Filter.Include = filter.Include
+		want.Filter.Exclude = append(want.Filter.Exclude, filter.Exclude...)
+	}
+	to := want.GetTemplate().GetDestination()
+	if b.moves {
+		if want.GetUpdate() && b.ifExists == "" {
+			return nil, cli.Usagef("--update replaces older files, which mv does only with --if-exists overwrite")
+		}
+		want.RemoveSource = true
+		want.RemoveSourceDirs = true
+		whole := proto.Size(want.GetFilter()) == 0
+		if whole && !b.flagSet.Changed("empty-dirs") && !place.SchemeOf(to.GetUrl()).HasBuckets() {
+			want.EmptyDirs = true
+		}
+		if whole && path.Base(source) == "." { // with a selection, the folder itself stays
+			want.Filter.Include = []string{"**"}
+		}
+	}
+	want.Name = earlierName(b.flagSet.Name(), source, want)
+	return want, nil
+}
+
+// askName gives a sync from singleRun the name that the node has for its work.
+func (b *syncBuilder) askName(ctx context.Context, s *session.Session, want *pb.Sync) error {
+	if b.Detached() && s.Embedded() {
+		labels := map[string]string{syncs.DetachedLabel: "true"}
+		proto.Merge(want.GetTemplate(), &pb.Transfer{Labels: labels})
+	}
+	name, err := s.NameSync(ctx, &pb.NameSyncRequest{Sync: want, Command: b.flagSet.Name()})
+	want.Name = name
+	return err
+}
+
+// earlierName returns the name that release 0.5.0 has given to a single run. The node resumes unfinished work
+// under it, so it must not change.
+func earlierName(command, source string, want *pb.Sync) string {
+	from := want.GetTemplate().GetSource()
+	to := want.GetTemplate().GetDestination()
+	folder := from.GetUrl()
+	if place.SchemeOf(folder).IsLocal() && from.GetRemote() == "" && !strings.Contains(source, "://") {
+		folder = strings.TrimSuffix(folder, "/.")
+	}
+	identity := []string{from.GetRemote(), place.ShownLocation(folder), to.GetRemote(), place.ShownLocation(to.GetUrl())}
+	identity = append(identity, want.GetFilter().GetInclude()...)
+	identity = append(identity, want.GetFilter().GetFiles()...)
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", identity))
+	return fmt.Sprintf("%s-%x", command, sum[:8])
+}

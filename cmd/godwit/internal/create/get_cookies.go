@@ -1,0 +1,49 @@
+package create
+
+import (
+	"net/http"
+	"slices"
+
+	"godwit/cmd/godwit/internal/cli"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+)
+
+// withCookies runs the downloads of a command, and saves the cookies even if the downloads fail.
+func (c *getCommand) withCookies(run func() error) error {
+	file := c.savedCookies
+	cookies := c.Target.Cookies
+	switch {
+	case file == "":
+		if c.local() { // a service does not return cookies
+			c.Revise = c.carryCookies
+		}
+		return run()
+	case !c.local():
+		return cli.Usagef("--save-cookies does not work with --server, because a service does not return cookies")
+	}
+	c.InOrder = true
+	err := run()
+	if err == nil {
+		return cookies.Save("--save-cookies", file)
+	}
+	if !cookies.Empty() { // a mistyped command must not empty the file
+		if unsaved := cookies.Save("--save-cookies", file); unsaved != nil {
+			c.App.Warn(unsaved.Error())
+		}
+	}
+	return err
+}
+
+// carryCookies prepares the retry of a download that the server refused: it adds the cookies that
+// other responses have set, and reports whether any are new. Concurrent downloads do not share
+// cookies from the start, because a server may store the selected file in its session.
+func (c *getCommand) carryCookies(want *pb.Transfer) bool {
+	hasLogin := slices.ContainsFunc(want.GetHeaders(), func(h *pb.Header) bool { return place.Header{Name: h.GetName()}.IsAuthorization() })
+	if hasLogin || (want.GetMethod() != "" && want.GetMethod() != http.MethodGet) {
+		return false
+	}
+	headers, added := c.Target.Cookies.AddReceived(want.GetHeaders(), want.GetSource().GetUrl())
+	want.Headers = headers
+	return added
+}

@@ -1,0 +1,84 @@
+package create
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strings"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// curlFlags are the flags that browsers write for "Copy as cURL", and that no other flag of get replaces.
+type curlFlags struct {
+	urls, cookies       []string
+	raw, binary         []string
+	compressed, globOff bool
+}
+
+// data returns the parts of the request body.
+func (f *curlFlags) data() []string { return slices.Concat(f.raw, f.binary) }
+
+// unescapeGlobs removes the backslashes with which Chromium keeps curl from reading a URL as a pattern.
+var unescapeGlobs = strings.NewReplacer(`\[`, "[", `\]`, "]", `\{`, "{", `\}`, "}")
+
+// applyCurlFlags converts the flags of curl to headers and a body, and returns the arguments with those of --url.
+func (c *getCommand) applyCurlFlags(args []string) ([]string, error) {
+	f := &c.curl
+	data := f.data()
+	switch {
+	case slices.ContainsFunc(f.cookies, place.Where(place.Scheme.HasHost)): // wget's -b, which would send a URL to another server
+		return nil, cli.Usagef("-b is short for --cookie; to download in the background, use --detach")
+	case slices.ContainsFunc(f.cookies, func(cookie string) bool { return !strings.Contains(cookie, "=") }):
+		return nil, cli.Usagef("--cookie takes NAME=VALUE; for a file, use --load-cookies FILE")
+	case slices.ContainsFunc(f.binary, func(text string) bool { return strings.HasPrefix(text, "@") }):
+		return nil, cli.Usagef("--data-binary takes the body itself; for a file, use --body FILE")
+	case len(data) > 0 && c.bodyFile != "":
+		return nil, cli.Usagef("give the body once: with --body, or with --data-raw or --data-binary")
+	case slices.ContainsFunc(c.headers, isHeader("Proxy-Authorization")):
+		return nil, &cli.Error{
+			Code:    string(errcode.HeaderResrvd),
+			Message: "for the login of a proxy, omit Proxy-Authorization and use --proxy http://USER:PASSWORD@HOST:PORT",
+		}
+	}
+	args = slices.Concat(f.urls, args)
+	for i, arg := range args {
+		isWildcard := strings.Contains(arg, "*") && !strings.ContainsAny(arg, "?#") // its escapes are godwit's own
+		if place.SchemeOf(arg).OverHTTP() && !isWildcard {
+			args[i] = unescapeGlobs.Replace(arg)
+		}
+	}
+	if len(f.cookies) > 0 {
+		c.headers = append(c.headers, "Cookie: "+strings.Join(f.cookies, "; "))
+	}
+	if f.compressed && slices.ContainsFunc(args, place.Where(place.Scheme.OverHTTP)) {
+		c.headers = append(slices.DeleteFunc(c.headers, isHeader("Accept-Encoding")), "Accept-Encoding: identity")
+	}
+	if len(data) > 0 {
+		c.downloader.body = []byte(strings.Join(data, "&"))
+		c.transfer.Method = cmp.Or(c.transfer.GetMethod(), http.MethodPost)
+		if !slices.ContainsFunc(c.headers, isHeader("Content-Type")) {
+			c.headers = append(c.headers, "Content-Type: application/x-www-form-urlencoded")
+		}
+	}
+	if method := c.transfer.GetMethod(); method == "" || method == http.MethodGet || method == http.MethodPost {
+		c.headers = slices.DeleteFunc(c.headers, concernsCache)
+	}
+	return args, nil
+}
+
+// isHeader returns a function that reports whether a line such as 'Name: value' has one of some names.
+func isHeader(names ...string) func(line string) bool {
+	return func(line string) bool {
+		given, _, _ := strings.Cut(line, ":")
+		return slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(given, name) })
+	}
+}
+
+// concernsCache reports whether a header only tells what the browser's cache has, or asks for all bytes.
+func concernsCache(line string) bool {
+	isWholeRange := strings.EqualFold(strings.ReplaceAll(line, " ", ""), "Range:bytes=0-")
+	return isWholeRange || isHeader("If-None-Match", "If-Modified-Since", "If-Range")(line)
+}

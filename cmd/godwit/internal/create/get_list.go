@@ -1,0 +1,353 @@
+package create
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"runtime"
+	"strings"
+
+	"godwit/cmd/godwit/internal/address"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/login"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/internal/manifest"
+	"godwit/transfer/place"
+	"godwit/transfer/remote"
+)
+
+// listReader converts the entries of lists and Metalinks to downloads.
+type listReader struct {
+	*command
+	// folderGiven reports that folder is the argument after a list, not the value of --directory-prefix.
+	folderGiven bool
+	// current is reused for each entry, because garbage is expensive beside a long list.
+	current operands
+}
+
+// readList returns the downloads of a local input file, and none if the list is on a server.
+func (r *listReader) readList(args []string) ([]*file, error) {
+	switch {
+	case len(args) > 1 || (len(args) == 1 && (place.SchemeOf(args[0]).HasHost() || args[0] == "-")):
+		return nil, cli.Usagef("with --input-file only a folder may follow: godwit get -i FILE [FOLDER]")
+	case r.transfer.GetId() != "" || r.out.Path != "" || len(r.out.URLs) > 0:
+		return nil, cli.Usagef("--id and --out name one download; they cannot be combined with --input-file")
+	case len(r.downloader.checksum) > 0:
+		return nil, cli.Usagef("a checksum applies to a single download; write it into the input file, or pass a checksum file with --checksum-file")
+	case len(r.mirrors) > 0:
+		return nil, cli.Usagef("a mirror applies to a single download; write it into the input file, after a tab")
+	case isSameFile(r.ReportFile, r.input), isSameFile(r.ReportFile, r.FailedFile):
+		return nil, cli.Usagef("--report would overwrite the list %s", cli.Printable(r.ReportFile))
+	case r.ReportFile == standardStream, r.FailedFile == standardStream:
+		return nil, cli.Usagef("--report and --save-failed need a file; for standard output, use /dev/stdout with --quiet")
+	}
+	if len(args) == 1 {
+		r.folder = args[0]
+		r.folderGiven = true
+	}
+	if r.isStoredList() {
+		return nil, nil
+	}
+	saved, err := r.readFile("--input-file", r.input)
+	if err != nil {
+		return nil, err
+	}
+	return r.listRequests(saved, func(e *manifest.Entry, inMetalink bool) error {
+		if inMetalink { // its destinations are never remotes
+			return nil
+		}
+		return cmp.Or(r.places.Check(e.Dir), r.places.Check(e.Dest))
+	})
+}
+
+// readFile returns the text of a local list. It refuses a text that fills the memory.
+func (r *listReader) readFile(flag, name string) ([]byte, error) {
+	read := func(in io.Reader, size int64) ([]byte, error) {
+		options := manifest.Options{MaxBytes: cli.MaxList, URLColumn: r.urlColumn}
+		text, err := manifest.Read(in, size, options, func() error { return r.checks.checkMemory(0) })
+		if _, isRefusal := errors.AsType[*cli.Error](err); err == nil || isRefusal {
+			return text, err
+		}
+		if _, isFileError := errors.AsType[*fs.PathError](err); isFileError {
+			return nil, cli.Unreadable(flag, err)
+		}
+		return nil, listError(err)
+	}
+	return cli.File{Flag: flag, Name: name, Stdin: r.App.Stdin, MaxSize: cli.MaxList, Read: read}.Bytes()
+}
+
+// entryCheck returns the error of an entry of the input file, which it may also change.
+type entryCheck func(e *manifest.Entry, inMetalink bool) error
+
+// validEntries rejects the invalid entries of the input file, and returns the others.
+func (r *listReader) validEntries(list manifest.List, check entryCheck) []manifest.Entry {
+	valid := list.Entries[:0]
+	for i := range list.Entries {
+		e := &list.Entries[i]
+		err := check(e, list.Metalink)
+		if err == nil && e.Dest == standardStream {
+			err = cli.Usagef("a download of a list cannot go to standard output")
+		}
+		if err != nil {
+			r.downloader.reject(*e, atLine(err, e.Line))
+		} else {
+			valid = append(valid, *e)
+		}
+	}
+	return valid
+}
+
+// fetchList returns the downloads of a list on a server. Such a list cannot write outside the folder
+// of the command, read local files, or direct credentials to another server.
+func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file, error) {
+	input, err := r.locator.resolveChecked(r.input)
+	if err != nil {
+		return nil, err
+	}
+	template, err := r.downloader.request(&file{operands: &operands{from: input, to: operandAt(place.FileURL("/list"))}})
+	if err != nil {
+		return nil, err
+	}
+	saved, err := r.documents.read(ctx, s, "--input-file", r.input, template)
+	if err != nil {
+		return nil, cli.WithLocation(err, "--input-file")
+	}
+	all, err := r.listRequests(saved, func(e *manifest.Entry, _ bool) error {
+		// A list that is stored on a remote may name files of the same remote.
+		if name, _, short := remote.Cut(e.URL); !place.SchemeOf(e.URL).OverNetwork() && (!short || name != input.remote) {
+			return cli.Usagef("the list has no URL of a server here; relative URLs need --base")
+		}
+		if e.Dest != "" || e.Dir != "" {
+			e.Dest = r.plainName(place.SafePath(e.Dir+"/"+e.Dest, e.URL))
+			e.Dir = ""
+		}
+		return nil
+	})
+	for _, f := range all {
+		r.dropDocumentLogin(f, r.input)
+	}
+	return all, err
+}
+
+// parseList reads a list and prints its warnings. For take, which may be nil, see [manifest.Options.Take].
+func (r *listReader) parseList(saved []byte, base string, take func(manifest.List)) (manifest.List, error) {
+	options := manifest.Options{
+		Base:        base,
+		MaxBytes:    cli.MaxList,
+		URLColumn:   r.urlColumn,
+		SkipInvalid: true,
+		IsRemote:    r.places.Names,
+		IsFolder:    isLocalFolder,
+		Take:        take,
+	}
+	list, err := manifest.Parse(saved, options)
+	if err != nil {
+		return list, listError(err)
+	}
+	for _, invalid := range list.Invalid {
+		r.downloader.rejectText(invalid.Line, invalid.Text, listError(invalid.Err))
+	}
+	for _, warning := range list.Warnings {
+		r.warn("%s", warning)
+	}
+	if list.Metalink {
+		for i := range list.Entries {
+			list.Entries[i].Dest = r.plainName(list.Entries[i].Dest)
+		}
+	}
+	return list, nil
+}
+
+// isStoredList reports whether the node has to fetch the input file.
+func (r *listReader) isStoredList() bool { return isSource(r.input) || r.places.Names(r.input) }
+
+// plainName changes a file name from a document, if necessary, so that it is not interpreted as
+// REMOTE:PATH.
+func (r *listReader) plainName(name string) string {
+	if r.places.Names(name) {
+		return strings.Replace(name, ":", "_", 1)
+	}
+	return name
+}
+
+// listRequests makes the downloads of the input file.
+func (r *listReader) listRequests(saved []byte, check entryCheck) ([]*file, error) {
+	var all []*file
+	var failed error
+	take := func(part manifest.List) {
+		if failed != nil {
+			return
+		}
+		if len(all) == 0 && len(part.Entries) >= longList {
+			runtime.GC() // the last collection has counted the text twice, and would let the heap grow accordingly
+		}
+		var files []*file
+		if files, failed = r.entryRequests(r.validEntries(part, check)); failed != nil {
+			all = nil // the rest of the text is still parsed, which needs memory
+		}
+		for _, f := range files {
+			if part.Metalink {
+				f.edit().fromMetalink = true
+			}
+		}
+		all = append(all, files...)
+		tuneCollector(len(all))
+	}
+	lines := bytes.Count(saved, []byte("\n"))
+	if lines >= longList {
+		const stringHeader = 16 // the parser first copies each line into a string
+		if err := r.checks.checkMemory(len(saved) + lines*stringHeader); err != nil {
+			return nil, err
+		}
+	}
+	tuneCollector(lines) // too few for JSON on one line, which take corrects
+	rest, err := r.parseList(saved, r.base, take)
+	if err != nil {
+		return nil, err
+	}
+	take(rest)
+	if failed != nil {
+		return nil, failed
+	}
+	if len(all)+len(r.downloader.rejected) == 0 {
+		r.warn("the list contains no URLs")
+	}
+	r.PipedList = isPipe(r.input)
+	return r.downloader.distinct(r.downloader.askOnCollision(all))
+}
+
+// isSameFile reports whether two paths, which may be "", name one file.
+func isSameFile(a, b string) bool {
+	first, _ := os.Stat(a)
+	second, _ := os.Stat(b)
+	return a != "" && (a == b || os.SameFile(first, second))
+}
+
+func isLocalFolder(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
+// isPipe reports whether an input file is standard input, or cannot be read twice for another reason.
+func isPipe(name string) bool {
+	if name == "-" || name == "/dev/stdin" {
+		return true
+	}
+	info, err := os.Stat(name)
+	return err == nil && !info.Mode().IsRegular()
+}
+
+// destinationOf joins the folder and the name of an entry. The entry's own folder takes precedence
+// over the command's folder.
+func destinationOf(e manifest.Entry, folder string) string {
+	if e.Dir != "" {
+		folder = e.Dir
+	}
+	if folder == "" || strings.Contains(e.Dest, "://") || strings.HasPrefix(e.Dest, "/") {
+		return e.Dest
+	}
+	if folder = strings.TrimSuffix(folder, "/") + "/"; place.SchemeOf(folder).Known() {
+		return place.BelowURL(folder, strings.TrimPrefix(e.Dest, "./"))
+	}
+	return folder + strings.TrimPrefix(e.Dest, "./")
+}
+
+// lacksName reports whether an entry has at most a folder as its destination.
+func lacksName(e manifest.Entry) bool { return e.Dest == "" || strings.HasSuffix(e.Dest, "/") }
+
+// pathOfURL returns the relative destination for --force-directories. That is a folder, in which the file is named
+// as usual, unless the URL is that of an index page.
+func pathOfURL(from place.Place, base string) string {
+	bare, _ := place.CutLogin(from.URL())
+	from = place.Of(bare)
+	folder, name := path.Split(from.Path())
+	bareBase, _ := place.CutLogin(base)
+	root := place.Of(bareBase)
+	rootFolder, _ := path.Split(root.Path())
+	if root.Scheme().HasBuckets() && !root.IsFolder() { // such a base is always a prefix
+		rootFolder = root.Path() + "/"
+	}
+	folder = strings.TrimPrefix(from.Host()+"/"+folder, root.Host()+"/"+rootFolder)
+	// With "./", HOST:PORT is not taken for a remote.
+	index := "./" + place.SafePath(folder+indexPage, "")
+	if name == "" && !strings.Contains(bare, "?") {
+		return index
+	}
+	return strings.TrimSuffix(index, indexPage)
+}
+
+// indexPage is the file name for a URL that ends in a slash, as in wget.
+const indexPage = "index.html"
+
+// entryRequests makes a transfer of each entry.
+func (r *listReader) entryRequests(entries []manifest.Entry) ([]*file, error) {
+	folder, err := address.CurrentFolder()
+	if err != nil {
+		return nil, err
+	}
+	var all []*file
+	for _, e := range entries {
+		if err := r.checks.count(); err != nil {
+			return nil, err
+		}
+		f, err := r.entryRequest(e, folder)
+		switch {
+		case err == nil:
+			all = append(all, f)
+		case r.input == "":
+			return nil, err
+		default:
+			r.downloader.reject(e, atLine(err, e.Line))
+		}
+	}
+	return all, nil
+}
+
+// entryRequest makes the download of an entry.
+func (r *listReader) entryRequest(e manifest.Entry, folder address.Folder) (f *file, err error) {
+	e.URL = strings.Clone(e.URL) // the rest of its line can then be freed
+	// A list is named after its first URL, so that it finds its files again when it is repeated, also with more lines.
+	if r.input != "" && r.transfer.ListId == nil {
+		r.transfer.ListId = new(fmt.Sprintf("%.16x", sha256.Sum256([]byte(e.URL))))
+	}
+	r.current = operands{entry: e}
+	f = &file{operands: &r.current, absolute: r.folderGiven || destinationOf(e, r.folder) == destinationOf(e, "")}
+	if f.from, err = r.locator.resolve(e.URL); err != nil {
+		return nil, err
+	}
+	// A folder in a list takes precedence, because --save-failed writes the folder that was chosen here.
+	if r.forceDirectories && lacksName(e) && (e.Dest == "" || r.input == "") {
+		f.entry.Dest = destinationOf(manifest.Entry{Dest: pathOfURL(f.from.Place, r.base)}, e.Dest)
+	}
+	dest := f.entry.Dest
+	if dest != standardStream && !r.places.Names(dest) {
+		dest = destinationOf(f.entry, r.folder)
+	}
+	if f.to, err = r.locator.resolve(dest); err != nil {
+		return nil, err
+	}
+	err = r.downloader.prepare(f, folder)
+	f.operands = nil
+	return f, err
+}
+
+// dropDocumentLogin removes the credentials meant for the server of a document, such as a list or a
+// Metalink, from a download that the document names.
+func (r *listReader) dropDocumentLogin(f *file, document string) {
+	if place, err := r.places.Resolve(document); err == nil {
+		document = place.GetUrl()
+	}
+	bare, _ := place.CutLogin(document)
+	t := f.request.Message()
+	r.connector.dropCredentials(t, bare)
+	_, userinfo := place.CutLogin(f.read().entry.URL)
+	t.Headers = login.Add(t.GetHeaders(), userinfo)
+	f.request = r.downloader.requests.Pack(t)
+}

@@ -1,0 +1,150 @@
+package create
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/internal/manifest"
+	"godwit/transfer/place"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
+)
+
+// isMetalink reports whether a file or URL has the name of a Metalink.
+func isMetalink(name string) bool {
+	name, _, _ = strings.Cut(name, "?")
+	return slices.Contains([]string{".meta4", ".metalink"}, strings.ToLower(path.Ext(name)))
+}
+
+// isLocalMetalink reports whether an argument names a Metalink on this machine.
+func isLocalMetalink(arg string) bool { return isMetalink(arg) && !isSource(arg) }
+
+// readMetalink returns the downloads of the local Metalink that an argument names. Its destination is
+// a folder, or standard output.
+func (r *listReader) readMetalink(arg manifest.Entry) ([]*file, error) {
+	saved, err := r.readFile(arg.URL, arg.URL)
+	if err != nil {
+		return nil, err
+	}
+	if !manifest.LooksLikeMetalink(saved) {
+		return nil, cli.Usagef("%s is not a Metalink; a list of URLs is given with -i", cli.Printable(arg.URL))
+	}
+	files, err := r.metalinkFiles(saved, arg)
+	if err != nil {
+		return nil, err
+	}
+	if arg.Dest == "-" && len(files) > 1 {
+		return nil, cli.Usagef("standard output takes one download; the Metalink has %d files", len(files))
+	}
+	for i := range files {
+		if arg.Dest == "-" {
+			files[i].Dest = "-"
+		} else if arg.Dest != "" {
+			files[i].Dest = strings.TrimSuffix(arg.Dest, "/") + "/" + files[i].Dest
+		}
+	}
+	return r.metalinkRequests(files, arg)
+}
+
+// followMetalinks replaces the download of each Metalink with the downloads of its files.
+func (r *listReader) followMetalinks(ctx context.Context, s *session.Session, all []*file) ([]*file, error) {
+	out := make([]*file, 0, len(all))
+	for _, f := range all {
+		files, err := r.followMetalink(ctx, s, f)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, files...)
+	}
+	return out, nil
+}
+
+// followMetalink returns the downloads of the files in the Metalink that f requests. It returns f
+// itself if the Metalink goes to standard output, if the user has given the destination a Metalink
+// name, or if the Metalink is in a store (a folder or S3).
+func (r *listReader) followMetalink(ctx context.Context, s *session.Session, f *file) ([]*file, error) {
+	url := f.request.Source
+	if !isMetalink(url) || r.stdout.chosen || (f.named && isMetalink(f.request.Destination())) || place.SchemeOf(url).IsStore() {
+		return []*file{f}, nil
+	}
+	t := f.request.Message()
+	saved, err := r.documents.read(ctx, s, "URL", r.places.Short(t.GetSource()), t)
+	if err != nil || !manifest.LooksLikeMetalink(saved) {
+		return []*file{f}, err
+	}
+	files, err := r.metalinkFiles(saved, f.read().entry)
+	if err != nil {
+		return nil, err
+	}
+	to := f.request.Destination()
+	if name, below, short := remote.Cut(r.places.Short(t.GetDestination())); short {
+		to = name + ":/" + below
+	}
+	folder, _ := path.Split(to)
+	for i := range files {
+		switch {
+		case !f.named:
+			files[i].Dest = place.BelowURL(folder, files[i].Dest)
+		case len(files) == 1:
+			files[i].Dest = to
+		default:
+			files[i].Dest = place.BelowURL(to+"/", files[i].Dest)
+		}
+	}
+	all, err := r.metalinkRequests(files, f.read().entry)
+	for _, one := range all {
+		one.absolute = f.absolute
+		if r.isStoredList() {
+			r.dropDocumentLogin(one, r.input)
+		}
+		r.dropDocumentLogin(one, url)
+	}
+	return all, err
+}
+
+// metalinkFiles returns the files of a Metalink with the options of outer, the Metalink's entry on
+// the command line or in the list.
+func (r *listReader) metalinkFiles(saved []byte, outer manifest.Entry) ([]manifest.Entry, error) {
+	list, err := r.parseList(saved, "", nil)
+	if err != nil {
+		return nil, err
+	}
+	files := list.Entries
+	if len(files) > 1 && (r.transfer.GetId() != "" || len(r.downloader.checksum)+len(outer.Checksums)+len(outer.Mirrors) > 0 || outer.Size > 0) {
+		return nil, cli.Usagef("an id, a checksum, a size and a mirror apply to a single download; the Metalink has %d files. --checksum-file checks several", len(files))
+	}
+	own := slices.DeleteFunc(slices.Clone(outer.Mirrors), isMetalink)
+	if len(own) < len(outer.Mirrors) {
+		r.warn("mirrors of the Metalink itself are not used")
+	}
+	for i := range files {
+		e := &files[i]
+		if outer.Size > 0 && e.Size > 0 && outer.Size != e.Size {
+			return nil, cli.Usagef("line %d declares %d bytes, but its Metalink declares %d", outer.Line, outer.Size, e.Size)
+		}
+		mirrors := slices.Concat(own, e.Mirrors)
+		e.Line = outer.Line
+		e.Headers = outer.Headers
+		e.Size = max(e.Size, outer.Size)
+		e.Mirrors = mirrors[:min(len(mirrors), max(len(own), request.MaxMirrors))]
+	}
+	return files, nil
+}
+
+// metalinkRequests makes the downloads of a Metalink's files.
+func (r *listReader) metalinkRequests(files []manifest.Entry, outer manifest.Entry) ([]*file, error) {
+	all, err := r.entryRequests(files)
+	for _, f := range all {
+		own := f.edit()
+		own.fromMetalink = true
+		if len(outer.Checksums) > 0 {
+			own.required = append(own.required, outer.Checksums.Strongest())
+			own.listed = slices.Concat(own.listed, outer.Checksums)
+		}
+	}
+	return all, err
+}

@@ -1,0 +1,57 @@
+package create
+
+import (
+	"context"
+	"strings"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/address"
+	"godwit/cmd/godwit/internal/cli"
+	pb "godwit/protos/godwit/v1"
+	"godwit/syncs"
+	"godwit/transfer/errcode"
+)
+
+// warnOfDotFiles says that a server hides files, unless one of the filters does not ask for them.
+func (inv *invocation) warnOfDotFiles(filters ...*pb.SyncFilter) {
+	for _, m := range filters {
+		if selection := (syncs.Filter{Include: m.GetInclude(), Exclude: m.GetExclude()}).Compile(); !selection.WantsDotFiles() {
+			return
+		}
+	}
+	inv.warn("%s", syncs.HiddenDotFiles)
+}
+
+// watchDotFiles returns a context whose listings call warnOfDotFiles. The wildcard may be nil.
+func (inv *invocation) watchDotFiles(ctx context.Context, w *address.Wildcard) context.Context {
+	matches := &pb.SyncFilter{}
+	if w != nil {
+		matches.Include = w.Filter(true).Include
+	}
+	return client.WatchDotFiles(ctx, func() { inv.warnOfDotFiles(matches) })
+}
+
+// excusesFolder reports whether a failed entry is a folder that stays only because its server hides files, which
+// the filter does not ask for. It warns of the first such folder of a target.
+func (r *removal) excusesFolder(t *removalTarget, entry *pb.Entry) bool {
+	folder := client.EntryPath(entry)
+	e := entry.GetError()
+	if !entry.GetDir() {
+		return false
+	}
+	if e.GetCode() == string(errcode.DestExists) { // a folder follows its content
+		return t.excused != "" && strings.HasPrefix(t.excused, folder)
+	}
+	m := t.request.GetFilter()
+	selection := syncs.Filter{Include: m.GetInclude(), Exclude: m.GetExclude(), Files: m.GetFiles()}.Compile()
+	hasLimits := m.GetMinSize() > 0 || m.GetMaxSize() > 0 || m.GetMinAge() != nil || m.GetMaxAge() != nil
+	if e.GetCode() != string(errcode.ListHidden) || (!hasLimits && selection.SelectsDotFiles(folder)) {
+		return false
+	}
+	if t.excused == "" {
+		r.App.Warn("the server does not list names that begin with a dot, so such files stay, and so do emptied folders such as " +
+			cli.ShownPath(client.EntryPath(t.located(entry))))
+	}
+	t.excused = folder
+	return true
+}

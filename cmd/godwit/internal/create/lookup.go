@@ -1,0 +1,60 @@
+package create
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+)
+
+// exists reports whether there is a file or a folder at an endpoint.
+func (inv *invocation) exists(ctx context.Context, s *session.Session, at *pb.Endpoint) (bool, error) {
+	err := probe(ctx, s, &pb.ListEntriesRequest{Place: at, SortFirst: inv.sync.GetSortFirst(), AnyIndex: inv.sync.GetAnyIndex()})
+	return err == nil, unlessAbsent(err)
+}
+
+// unlessAbsent returns nil for an error which says that a name does not exist, or cannot exist.
+func unlessAbsent(err error) error {
+	switch errcode.Code(client.CodeOf(err)) {
+	case errcode.NotFolder, errcode.ListDenied, errcode.URLInvalid, errcode.PathInvalid, errcode.PathEscape:
+		return nil
+	}
+	if isNoName(err) {
+		return nil
+	}
+	return err
+}
+
+// probe returns the error with which a listing begins, if any.
+func probe(ctx context.Context, s *session.Session, req *pb.ListEntriesRequest) error {
+	for _, err := range s.Entries(ctx, req) {
+		return err
+	}
+	return nil
+}
+
+// isNoName reports whether an error may mean that nothing has a name. Some servers refuse names with
+// wildcard characters.
+func isNoName(err error) bool {
+	code := errcode.Code(client.CodeOf(err))
+	return code == errcode.SourceMissing || code == errcode.Status || code == errcode.Bucket
+}
+
+// endpointIn returns the endpoint of a path in a folder.
+func endpointIn(folder *pb.Endpoint, name string) *pb.Endpoint {
+	named := proto.CloneOf(folder)
+	named.Url = urlIn(named.GetUrl(), name)
+	return named
+}
+
+// inspect asks for the size and the version of the file at an endpoint that has its own login.
+func inspect(ctx context.Context, s *session.Session, at *pb.Endpoint) (*pb.InspectSourceResponse, error) {
+	t := &pb.Transfer{Source: proto.CloneOf(at), Headers: at.GetHeaders(), Network: at.GetNetwork()}
+	t.Source.Headers = nil
+	t.Source.Network = nil
+	return s.InspectSource(ctx, t, &pb.InspectSourceRequest{})
+}

@@ -1,0 +1,204 @@
+package create
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"os"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/address"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/internal/abspath"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// lsCommand executes ls.
+type lsCommand struct {
+	*command
+}
+
+// NewLs makes the command that lists a folder.
+func NewLs(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "ls PLACE",
+		Short: "List the files in a folder, in a bucket or on a server",
+		Long: `List PLACE: a path, REMOTE:PATH, or a URL that get accepts. A web server must have
+index pages. If PLACE is a file, ls lists that file. To list transfers, use
+'godwit transfer ls'. PLACE may have wildcards in quotes, and s3:// lists the buckets.
+
+Each line has the size in bytes, the modification time in UTC and the path, in the
+byte order of the paths. Folders end in a slash. Symbolic links are listed and not
+followed. With -o json each line is a JSON object.
+
+The exit code is 0 only if the listing is complete: 4 if PLACE does not exist, and 7
+if some folders could not be read.`,
+		Example: `  godwit ls s3://bucket/2026/
+  godwit ls --total --human 's3://bucket/2026/*.csv'
+  godwit ls -r sftp://alice@example.com/~/out
+  godwit ls -r -o json https://example.com/pub/ | jq -r .path
+  godwit ls --server http://127.0.0.1:7480 /srv/files`,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return cli.Usagef("name a folder or URL to list: godwit ls PLACE; did you mean 'godwit transfer ls'?")
+			}
+			if len(args) > 1 {
+				return cli.Usagef("ls takes one PLACE, not %d; run it for each, or put a wildcard in quotes: godwit ls 'DIR/*.csv'", len(args))
+			}
+			return nil
+		},
+	}
+	c := &lsCommand{command: newCommand(a, lsCmd, cmd)}
+	cmd.RunE = c.handler(c.run)
+	return cmd
+}
+
+func (c *lsCommand) run(ctx context.Context, args []string) error {
+	arg := c.locator.expandHost(args[0])
+	if host, _, found := strings.Cut(arg, "/"); found && !c.places.Names(arg) && !strings.ContainsAny(host, "*?") {
+		if _, err := os.Lstat(host); err != nil {
+			arg = address.CompleteExact(arg) // the query of a web address is no wildcard
+		}
+	}
+	w := cmp.Or(address.CutBucketWildcard(arg), c.locator.wildcardOf(arg))
+	if w != nil {
+		arg = w.Folder
+	}
+	folder, err := c.locateListing(arg)
+	if err != nil {
+		return err
+	}
+	c.listStyle.Buckets = folder.IsAllBuckets()
+	at := folder.endpoint()
+	c.connector.limit(at)
+	if err := c.checkS3Server(at); err != nil {
+		return err
+	}
+	if err := c.places.ApplyFlags(at, nil); err != nil {
+		return err
+	}
+	if !utf8.ValidString(folder.URL() + c.after) {
+		return cli.Usagef("PLACE and --after must be valid UTF-8")
+	}
+	server, err := c.connector.loadServer(&c.source, c.both)
+	if err != nil {
+		return err
+	}
+	headers, network, err := server.connect(at, nil, nil)
+	if err != nil {
+		return err
+	}
+	if folder.Scheme().HasHost() {
+		at.Headers = headers
+		at.Network = network
+	} else {
+		at.Network = c.connector.bucketNetwork(at)
+	}
+	listing := &pb.ListEntriesRequest{
+		Place:     at,
+		Recursive: c.recursive,
+		After:     c.after,
+		SortFirst: c.sync.GetSortFirst(),
+		AnyIndex:  c.sync.GetAnyIndex(),
+	}
+	return c.Target.With(ctx, c.App, func(s *session.Session) error {
+		ctx := c.watchDotFiles(ctx, w)
+		entries := s.Entries(ctx, listing)
+		if w != nil {
+			entries = c.listWildcard(ctx, s, listing, w)
+		}
+		err := c.App.PrintEntries(entries, c.listStyle)
+		switch errcode.Code(client.CodeOf(err)) {
+		case errcode.SourceMissing, errcode.NotFolder, errcode.ListDenied, errcode.ListFailed, errcode.Status:
+			return cli.WithLocation(err, cli.ShownPlace(place.ShownLocation(folder.URL())))
+		}
+		return err
+	})
+}
+
+// listWildcard lists what has the literal name of a wildcard or, if nothing has, the files and folders that
+// match. The request is for the wildcard's folder.
+func (c *lsCommand) listWildcard(ctx context.Context, s *session.Session, req *pb.ListEntriesRequest, w *address.Wildcard) iter.Seq2[*pb.Entry, error] {
+	switch named, err := c.wildcards.isName(ctx, s, req.GetPlace(), w); {
+	case err != nil:
+		return func(yield func(*pb.Entry, error) bool) { yield(nil, err) }
+	case named:
+		req.Place = endpointIn(req.GetPlace(), w.Name)
+		return s.Entries(ctx, req)
+	}
+	filter := w.Filter(req.GetRecursive()).Compile()
+	withFolders := w.Filter(true).Compile()
+	req.Recursive = req.GetRecursive() || strings.Contains(strings.TrimSuffix(w.Name, "/"), "/") || strings.Contains(w.Name, "**")
+	return func(yield func(*pb.Entry, error) bool) {
+		matched := req.GetAfter() != ""
+		for entry, err := range s.Entries(ctx, req) {
+			name := client.EntryPath(entry)
+			wanted := err != nil || filter.SelectsPath(name)
+			if strings.HasSuffix(name, "/") && entry.GetError() != nil {
+				wanted = !filter.SkipsFolder(name)
+			} else if entry.GetDir() {
+				wanted = withFolders.SelectsPath(name)
+			}
+			matched = matched || wanted
+			if wanted && !yield(entry, err) {
+				return
+			}
+		}
+		if !matched {
+			yield(nil, errNoMatch)
+		}
+	}
+}
+
+// locateListing returns the operand for PLACE, which as in get may be a web address without a scheme.
+func (c *lsCommand) locateListing(arg string) (operand, error) {
+	e, err := c.locator.resolve(arg)
+	switch {
+	case err != nil:
+		return operand{}, err
+	case e.IsAllBuckets():
+		return e, nil
+	case e.remote == "":
+		url, err := placeURL(arg)
+		if err != nil {
+			return operand{}, err
+		}
+		e = operandAt(url)
+	}
+	if e.Scheme().IsLocal() { // HOST:PORT is the address of a web server
+		return e, c.places.Check(arg)
+	}
+	return e, nil
+}
+
+// placeURL returns the URL for a path, or for an address as get accepts it.
+func placeURL(arg string) (string, error) {
+	if _, err := os.Lstat(arg); err != nil {
+		if url := address.CompleteExact(arg); strings.Contains(url, "://") {
+			return url, nil
+		}
+	}
+	return pathURL(arg)
+}
+
+// pathURL returns the URL for a local path.
+func pathURL(arg string) (string, error) {
+	if arg == "" {
+		return "", cli.Usagef("PLACE is empty; the current folder is written as a dot")
+	}
+	path, err := abspath.Of(arg)
+	if err != nil {
+		return "", cli.Unreadable("the current folder", err)
+	}
+	if strings.HasSuffix(arg, "/") && path != "/" {
+		path += "/"
+	}
+	return place.FileURL(path), nil
+}

@@ -1,0 +1,26 @@
+package create
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+
+	"godwit/cmd/godwit/internal/session"
+	"godwit/transfer/place"
+)
+
+// warnOfMissingColon warns if a destination is a new local path that begins with the name of a remote.
+// A service needs no warning, because it refuses paths outside its file roots.
+func (l *locator) warnOfMissingColon(ctx context.Context, s *session.Session, destination string) {
+	name, path, _ := strings.Cut(destination, "/")
+	if !l.local() || place.CheckRemoteName(name) != nil {
+		return
+	}
+	if _, err := os.Lstat(name); err == nil {
+		return
+	}
+	if _, err := s.Remote(ctx, name); err == nil {
+		l.App.Warn(fmt.Sprintf("%s is a local path; for the remote, write %s:%s", destination, name, path))
+	}
+}

@@ -1,0 +1,246 @@
+package create
+
+import (
+	"os"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cmd/godwit/internal/address"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/internal/abspath"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// standardStream stands for standard input or standard output in place of an operand.
+const standardStream = "-"
+
+// operand is the source or the destination of a copy. The zero operand is the source of a form.
+type operand struct {
+	// Place has no scheme for a path as it was typed. locateFolder, storedSource and downloader.prepare
+	// convert such a path to a URL.
+	place.Place
+	// typed is the text from which the operand was resolved; for a remote that is NAME:PATH.
+	typed string
+	// remote is the name of the remote that has the place, and s3 are the settings of that remote.
+	remote string
+	s3     *pb.S3Settings
+}
+
+// operandAt returns the operand with a URL or a path that names no remote.
+func operandAt(url string) operand { return operand{Place: place.Of(url), typed: url} }
+
+// at returns the operand with another URL in the same remote.
+func (op operand) at(url string) operand {
+	op.Place = place.Of(url)
+	return op
+}
+
+// isStream reports whether the operand is standard input or standard output.
+func (op operand) isStream() bool { return op.URL() == standardStream }
+
+// shown returns the place for messages, without its secrets.
+func (op operand) shown() string {
+	if !op.Scheme().Known() {
+		return cli.Printable(op.URL())
+	}
+	return cli.ShownPlace(op.Shown())
+}
+
+// endpoint returns a new message for the operand.
+func (op operand) endpoint() *pb.Endpoint {
+	return &pb.Endpoint{Url: op.URL(), Remote: op.remote, S3: proto.CloneOf(op.s3)}
+}
+
+// locator reads the arguments of a command as operands.
+type locator struct {
+	*invocation
+}
+
+// resolve returns the operand for a URL, a path or REMOTE:PATH. It takes the text as it is.
+func (l *locator) resolve(text string) (operand, error) {
+	if !l.places.Names(text) {
+		return operandAt(text), nil
+	}
+	m, err := l.places.Resolve(text)
+	if err != nil {
+		return operand{}, err
+	}
+	op := operandAt(text).at(m.GetUrl())
+	op.remote = m.GetRemote()
+	op.s3 = m.GetS3()
+	return op, nil
+}
+
+// resolveChecked is like resolve, but refuses a path that looks like a mistyped remote.
+func (l *locator) resolveChecked(text string) (operand, error) {
+	if err := l.places.Check(text); err != nil {
+		return operand{}, err
+	}
+	return l.resolve(text)
+}
+
+// locate returns the operand for an argument: a URL, a path, REMOTE:PATH, or an address in the syntax of
+// scp. A relative path such as example.com/a is never a web address.
+func (l *locator) locate(arg string) (operand, error) {
+	op, err := l.resolveChecked(l.expandHost(arg))
+	if err != nil || op.remote != "" {
+		return op, err
+	}
+	url := address.CompleteExact(op.URL())
+	if op.Scheme().Known() || place.SchemeOf(url).SSH {
+		return operandAt(url), nil
+	}
+	return op, nil
+}
+
+// locateFolder is like locate for a folder, whose path it makes absolute. Spaces around a URL are
+// removed. The name of the argument is for errors.
+func (l *locator) locateFolder(arg, name string) (operand, error) {
+	op, err := l.resolveChecked(l.expandHost(arg))
+	if err == nil && op.Scheme().HasBuckets() && strings.HasSuffix(arg, "/.") { // a bucket would take the dot for a name
+		return l.locateFolder(strings.TrimSuffix(arg, "."), name)
+	}
+	if err != nil || op.remote != "" {
+		return op, err
+	}
+	url := address.Complete(op.URL())
+	switch {
+	case strings.Contains(op.URL(), "://") || place.SchemeOf(url).SSH:
+		return operandAt(url), nil
+	case arg == "" || op.isStream():
+		return operand{}, cli.Usagef("%s must be a folder; the current folder is written as a dot", name)
+	}
+	path, err := abspath.Of(arg)
+	if err != nil {
+		return operand{}, cli.Unreadable("the current folder", err)
+	}
+	return operandAt(place.FileURL(path)), nil
+}
+
+// expandHost converts HOST:PATH to a URL if the SSH configuration names the host and no remote or
+// file has that name. Otherwise it returns arg unchanged.
+func (l *locator) expandHost(arg string) string {
+	host, path, ok := strings.Cut(arg, ":")
+	if !ok || host == "" || strings.ContainsAny(host, "/@ ") || strings.HasPrefix(path, "//") {
+		return arg
+	}
+	if port, _, _ := strings.Cut(path, "/"); port != "" && strings.Trim(port, "0123456789") == "" {
+		return arg // the address of a web server
+	}
+	if _, err := os.Lstat(arg); err == nil || !l.ssh.Names(host) || l.places.Names(arg) {
+		return arg
+	}
+	if !strings.HasPrefix(path, "/") {
+		path = "/~/" + strings.TrimPrefix(path, "~/")
+	}
+	return "sftp://" + host + path
+}
+
+// storedSource returns a source in a folder or a bucket with its URL; see sourceURL.
+func (l *locator) storedSource(op operand) (operand, error) {
+	url, err := sourceURL(op.URL(), l.local())
+	if op.remote == "" {
+		return operandAt(url), err
+	}
+	return op.at(url), err
+}
+
+// sourceURL converts a source to a URL; relative paths start at the current folder. If local is
+// set, it checks that the file can be read.
+func sourceURL(source string, local bool) (string, error) {
+	path, isFile := place.FilePath(source)
+	switch {
+	case isFile:
+	case place.SchemeOf(source).IsStore():
+		return source, nil
+	case strings.Contains(source, "://"):
+		return "", cli.Usagef("a source is a path, file:///path or an object such as s3://bucket/key; godwit cp copies from a server")
+	default:
+		abs, err := abspath.Of(source)
+		if err != nil {
+			return "", &cli.Error{Code: cli.CodeUnreadable, Message: "the current folder cannot be found", Err: err}
+		}
+		path = abs
+		if strings.HasSuffix(source, "/") {
+			path += "/"
+		}
+	}
+	if local {
+		if err := checkSource(path); err != nil {
+			return "", err
+		}
+	}
+	return place.FileURL(path), nil
+}
+
+func checkSource(path string) error {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil && os.IsNotExist(err):
+		return &cli.Error{Code: string(errcode.SourceMissing), Message: "there is no file " + path, Err: err}
+	case err != nil:
+		return cli.Unreadable("SRC", err)
+	case info.IsDir():
+		return &cli.Error{
+			Code:    string(errcode.PathInvalid),
+			Message: path + " is a folder",
+			Advice:  "End the URL with a slash to send each file of the folder, or send one archive: tar c FOLDER | godwit put - URL.",
+		}
+	case !info.Mode().IsRegular():
+		return &cli.Error{
+			Code:    string(errcode.PathInvalid),
+			Message: path + " is not a regular file",
+			Advice:  "Pipe it: godwit put - URL.",
+		}
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return &cli.Error{
+			Code:    string(errcode.StoreDenied),
+			Message: path + " cannot be read: " + cli.Reason(err),
+			Advice:  "Check the permissions of the file.",
+			Err:     err,
+		}
+	}
+	return f.Close()
+}
+
+// fileName returns the exact name that a source has in a folder. Only a file of a web server gets a
+// name that is derived from its URL.
+func (op operand) fileName() (string, error) {
+	url, _ := place.CutLogin(op.URL())
+	at, invalid := place.Parse(url, "source")
+	switch {
+	case invalid != nil:
+		return "", invalid
+	case at.IsFolder():
+		return "", cli.Usagef("the source has no file name; name the file in DST")
+	}
+	name := at.NameInFolder()
+	if name == "" {
+		return "", cli.Usagef("the name of the source is not safe as a file name; name the file in DST")
+	}
+	return name, nil
+}
+
+// wildcardOf returns the wildcard of a place on the command line; nil if it has none.
+func (l *locator) wildcardOf(arg string) *address.Wildcard {
+	arg = l.expandHost(arg)
+	if l.places.Names(arg) {
+		return address.CutRemoteWildcard(arg)
+	}
+	if url := address.Complete(arg); strings.Contains(arg, "://") || place.SchemeOf(url).SSH {
+		return address.CutWildcard(url)
+	}
+	w := address.CutPathWildcard(arg)
+	if w == nil || (l.has("glob") && (l.glob || w.HasStar)) { // see removesMatches
+		return w
+	}
+	if _, err := os.Lstat(arg); err == nil && l.local() {
+		return nil
+	}
+	return w
+}

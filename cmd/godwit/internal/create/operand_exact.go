@@ -1,0 +1,57 @@
+package create
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"unicode/utf8"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/internal/abspath"
+)
+
+// locateExactly is like locate, but converts a path to a URL. Spaces and a final slash are kept.
+func (l *locator) locateExactly(arg string) (operand, error) {
+	op, err := l.locate(arg)
+	switch {
+	case err != nil:
+		return op, err
+	case op.remote == "" && !strings.Contains(op.URL(), "://"):
+		url, err := exactPathURL(arg)
+		if err != nil {
+			return op, err
+		}
+		op = operandAt(url)
+	}
+	if !utf8.ValidString(op.URL()) {
+		return op, cli.Usagef("%s is not UTF-8; use a pattern that has ? for each other byte", cli.ShownPath(op.Shown()))
+	}
+	return op, nil
+}
+
+// exactPathURL is like pathURL, but a name before ".." must be a folder, and a path that ends in "." or ".."
+// never names a symbolic link.
+func exactPathURL(path string) (string, error) {
+	if i := strings.LastIndex(path+"/", "/../"); i >= 0 {
+		if _, err := os.Stat(path[:i] + "/.."); err != nil {
+			return "", cli.Unreadable("PLACE", err)
+		}
+	}
+	if !endsInDots(path) {
+		return pathURL(path)
+	}
+	folder, err := abspath.Of(path)
+	if err == nil {
+		folder, err = filepath.EvalSymlinks(folder + "/.")
+	}
+	if err != nil {
+		return "", cli.Unreadable("PLACE", err)
+	}
+	return pathURL(folder)
+}
+
+// endsInDots reports whether the last name of a path is "." or "..".
+func endsInDots(path string) bool {
+	name := filepath.Base(path)
+	return path != "" && (name == "." || name == "..")
+}

@@ -1,0 +1,123 @@
+package create
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/internal/abspath"
+	"godwit/internal/manifest"
+	"godwit/transfer/place"
+	"godwit/transfer/remote"
+)
+
+// uploadSource is a file to send, and its name below the destination.
+type uploadSource struct{ source, name string }
+
+// uploadSources returns the files of the arguments and of the list, including those in local
+// folders.
+func (c *putCommand) uploadSources(sources []string) ([]uploadSource, error) {
+	var all []uploadSource
+	for _, source := range sources {
+		all = append(all, uploadSource{source: source})
+	}
+	if c.input != "" {
+		listed, err := c.readSources()
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, listed...)
+	}
+	var files []uploadSource
+	for _, s := range all {
+		found, err := c.expand(s)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, found...)
+	}
+	return files, nil
+}
+
+// readSources reads a list of paths or URLs, one per line, each with an optional name after a tab.
+func (c *putCommand) readSources() ([]uploadSource, error) {
+	lines, err := cli.File{Flag: "--input-file", Name: c.input, Stdin: c.App.Stdin, MaxSize: cli.MaxList}.Names()
+	if err != nil {
+		return nil, err
+	}
+	var all []uploadSource
+	for _, line := range lines {
+		if strings.TrimSpace(line) == "" || strings.HasPrefix(line, "#") {
+			continue
+		}
+		source, name, _ := strings.Cut(line, "\t")
+		all = append(all, uploadSource{source, name})
+	}
+	hasDigest := func(s uploadSource) bool {
+		return slices.ContainsFunc(strings.Split(s.name, "\t"), manifest.LooksLikeDigest)
+	}
+	if slices.ContainsFunc(all, hasDigest) {
+		c.App.Warn("a name in the list looks like a checksum; it is used as a name, and nothing is checked")
+	}
+	return all, nil
+}
+
+// expand returns the source itself or, for a local folder, the files below it. The file names begin
+// with the folder's name, unless the folder was given with a trailing slash.
+func (c *putCommand) expand(s uploadSource) ([]uploadSource, error) {
+	if c.places.Names(s.source) {
+		_, below, _ := remote.Cut(s.source)
+		return []uploadSource{{s.source, cmp.Or(s.name, path.Base(below))}}, nil
+	}
+	at, isURL := place.FilePath(s.source)
+	if !isURL {
+		at = s.source
+	}
+	info, err := os.Stat(at)
+	if place.SchemeOf(s.source).HasBuckets() || !c.local() || err != nil || !info.IsDir() {
+		return []uploadSource{{s.source, cmp.Or(s.name, path.Base(at))}}, nil
+	}
+	below := s.name
+	if base := filepath.Base(at); below == "" && !strings.HasSuffix(at, "/") && base != "." && base != ".." {
+		below = base
+	}
+	dataFolder, err := c.Target.DataFolder(c.App.Lookup)
+	if err != nil {
+		return nil, err
+	}
+	var found []uploadSource
+	if strings.Contains("/"+at+"/", "/../") { // WalkDir would shorten the path by its text alone
+		if at, err = abspath.Of(at); err != nil {
+			return nil, cli.Unreadable("the current folder", err)
+		}
+	}
+	err = filepath.WalkDir(strings.TrimSuffix(at, "/")+"/", func(file string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if entry.IsDir() {
+			if absolute, err := filepath.Abs(file); err == nil && absolute == dataFolder {
+				fmt.Fprintf(c.App.Stderr, "%s is skipped: it is godwit's data folder\n", cli.Printable(file))
+				return fs.SkipDir
+			}
+			return nil
+		}
+		if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
+			fmt.Fprintf(c.App.Stderr, "%s is skipped: it is not a regular file\n", cli.Printable(file))
+			return nil
+		}
+		name, err := filepath.Rel(at, file)
+		found = append(found, uploadSource{file, path.Join(below, name)})
+		return err
+	})
+	if err != nil {
+		return nil, cli.Unreadable("SRC", err)
+	}
+	return found, nil
+}

@@ -1,0 +1,423 @@
+package create
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/encoding/protodelim"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/address"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// A request removes at most removalEntries entries, which have about removalBytes.
+const (
+	removalEntries = 1000
+	removalBytes   = 256 << 10
+)
+
+// rmCommand executes rm.
+type rmCommand struct {
+	*command
+}
+
+// NewRm makes the command that removes files.
+func NewRm(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "rm PLACE...",
+		Short: "Remove files from a folder, a bucket or a server",
+		Long: `Remove each PLACE: a path, a URL or REMOTE:PATH. With * it is a pattern; quote it.
+To remove the record of a transfer, use 'godwit transfer rm'.
+
+A folder needs -r. With -r or the wildcard **, rm lists the files and asks first, unless
+--yes is given. Files that appear or change after the listing are kept. Symbolic links are
+removed, not followed.
+
+The exit code is 4 if PLACE does not exist, and 7 if some of several files were not removed.`,
+		Example: `  godwit rm s3://bucket/report.csv
+  godwit rm 'sftp://alice@example.com/~/out/*.tmp'
+  godwit rm -r --min-age 30d --dry-run s3://bucket/logs/`,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return cli.Usagef("name a file or URL to remove: godwit rm PLACE...; did you mean 'godwit transfer rm'?")
+			}
+			return nil
+		},
+	}
+	c := &rmCommand{command: newCommand(a, rmCmd, cmd)}
+	c.removes = true
+	cmd.RunE = c.handler(c.run)
+	return cmd
+}
+
+// removal is one run of rm.
+type removal struct {
+	*command
+	session *session.Session
+	// plan has the entries of all targets in a temporary file, because there may be millions.
+	plan             *bufio.ReadWriter
+	planned, removed pb.EntryTotals
+	// failures counts the arguments and entries that have failed.
+	failures int
+}
+
+// removalTarget is an argument of rm.
+type removalTarget struct {
+	request *pb.PlanRemovalRequest
+	// wildcard is nil for a plain name. Otherwise the request begins as one for the wildcard's folder.
+	wildcard *address.Wildcard
+	// stays is set for the current folder and its parents, which are only emptied.
+	stays bool
+	// entries is the number of its entries in the plan.
+	entries int
+	// excused is the last folder that stays because its server hides files, or "".
+	excused string
+}
+
+func (c *rmCommand) run(ctx context.Context, args []string) error {
+	targets, err := c.removalTargets(ctx, args)
+	if err != nil {
+		return err
+	}
+	spool, err := os.CreateTemp("", "godwit-rm-")
+	if err != nil {
+		return planError(err)
+	}
+	defer spool.Close()
+	_ = os.Remove(spool.Name()) // the open file stays usable
+	plan := bufio.NewReadWriter(bufio.NewReader(io.NewSectionReader(spool, 0, 1<<62)), bufio.NewWriter(spool))
+	return c.Target.With(ctx, c.App, func(s *session.Session) error {
+		r := &removal{command: c.command, session: s, plan: plan}
+		return r.run(ctx, targets)
+	})
+}
+
+func planError(err error) error {
+	return &cli.Error{
+		Code:    cli.CodeUnwritable,
+		Message: "the list of files cannot be kept in a temporary file: " + cli.Reason(err),
+		Advice:  "Set TMPDIR to a writable folder with free space.",
+		Err:     err,
+	}
+}
+
+// removalTargets checks all arguments before anything is removed.
+func (c *rmCommand) removalTargets(ctx context.Context, args []string) (targets []*removalTarget, err error) {
+	var filter *pb.SyncFilter
+	requestFor := func(arg string) (*pb.PlanRemovalRequest, error) {
+		at, err := c.locator.locateExactly(arg)
+		if err != nil {
+			return nil, err
+		}
+		listing, err := c.requests.listing(at, operand{}, c.recursive)
+		if err != nil {
+			return nil, err
+		}
+		if filter == nil { // its lists may come from standard input
+			if filter, err = c.selector.filter(ctx, listing.GetPlace()); err != nil {
+				return nil, err
+			}
+			if err := c.selector.checkPatterns(filter, listing.GetPlace()); err != nil {
+				return nil, err
+			}
+		}
+		return &pb.PlanRemovalRequest{
+			Place:       listing.GetPlace(),
+			Recursive:   c.recursive,
+			Filter:      filter,
+			SortFirst:   listing.GetSortFirst(),
+			Connections: c.transfer.GetConnections(),
+		}, c.checkS3Server(listing.GetPlace())
+	}
+	switch {
+	case c.flagSet.Changed("max-size") && c.maxSize == 0, c.flagSet.Changed("max-age") && c.maxAge == 0:
+		return nil, cli.Usagef("--max-size and --max-age must be more than 0") // 0 would select everything
+	case len(c.filesFrom) > 0 && len(args) > 1:
+		return nil, cli.Usagef("--files-from names the files of one folder; give one PLACE")
+	}
+	for _, arg := range args {
+		t := &removalTarget{wildcard: c.locator.wildcardOf(arg), stays: endsInDots(arg)}
+		named := arg
+		if t.wildcard != nil {
+			if strings.HasSuffix(arg, "/") && !c.recursive {
+				return nil, cli.Usagef("a pattern that ends in a slash matches folders; remove them and their content with -r")
+			}
+			named = t.wildcard.Folder
+		}
+		if t.request, err = requestFor(named); err != nil {
+			return nil, err
+		}
+		if err := c.safeguard.checkOneReading(ctx, arg, t.request.GetPlace()); err != nil {
+			return nil, err
+		}
+		targets = append(targets, t)
+	}
+	return targets, nil
+}
+
+func (r *removal) run(ctx context.Context, targets []*removalTarget) error {
+	dryRun := r.sync.GetDryRun()
+	anyDepth := func(t *removalTarget) bool { return t.wildcard != nil && strings.Contains(t.wildcard.Name, "**") }
+	asks := (r.recursive || slices.ContainsFunc(targets, anyDepth)) && !r.yes && !dryRun
+	for _, t := range targets {
+		err := r.planTarget(ctx, t, asks || dryRun)
+		if err == nil && t.entries == 0 && r.failures == 0 {
+			err = r.checkListFound(ctx, t.request)
+		}
+		if err == nil {
+			continue
+		}
+		// A refused login must not be repeated, half a listing is not what the user has asked for, and a
+		// mistaken filter concerns all targets.
+		concernsAll := client.CodeOf(err) == string(errcode.Login) || client.CodeOf(err) == string(errcode.Filter)
+		if len(targets) == 1 || t.entries > 0 || ctx.Err() != nil || concernsAll {
+			return cli.WithLocation(err, t.shown())
+		}
+		r.fail(t, &pb.Entry{Error: cli.Describe(err)})
+	}
+	if err := r.plan.Flush(); err != nil {
+		return planError(err)
+	}
+	if dryRun {
+		return r.finish("would remove", &r.planned)
+	}
+	if asks && r.planned.GetFiles()+r.planned.GetFolders() > 0 {
+		if err := r.confirm(ctx); err != nil {
+			return err
+		}
+	}
+	for _, t := range targets {
+		if err := r.remove(ctx, t, !asks || r.Verbose || r.App.Structured()); err != nil {
+			return cli.WithLocation(err, t.shown())
+		}
+	}
+	return r.finish("removed", &r.removed)
+}
+
+// planTarget adds the entries of a target to the plan.
+func (r *removal) planTarget(ctx context.Context, t *removalTarget, show bool) error {
+	if t.wildcard == nil {
+		return r.receivePlan(ctx, t, show)
+	}
+	literal := endpointIn(t.request.GetPlace(), t.wildcard.Name)
+	switch isPattern, err := r.wildcards.removesMatches(ctx, r.session, t.request.GetPlace(), t.wildcard); {
+	case err != nil:
+		return err
+	case !isPattern:
+		t.request.Place = literal
+		err := r.receivePlan(ctx, t, show)
+		if client.CodeOf(err) == string(errcode.SourceMissing) {
+			r.wildcards.warnOfName(t.wildcard)
+		}
+		return err
+	}
+	pattern := t.wildcard.Filter(r.recursive)
+	t.request.Wildcard = &pb.SyncFilter{Include: pattern.Include, Exclude: pattern.Exclude}
+	failures := r.failures
+	err := r.receivePlan(ctx, t, show)
+	if err == nil && !r.recursive && !strings.Contains(t.wildcard.Name, "**") {
+		r.warnOfFolders(ctx, t, "")
+	}
+	unfiltered := proto.Size(t.request.GetFilter()) == 0
+	if err == nil && t.entries == 0 && r.failures == failures && unfiltered {
+		t.request.Place = literal
+		return errNoMatch
+	}
+	return err
+}
+
+// warnOfFolders names the folders below a path that match the wildcard of a target.
+func (r *removal) warnOfFolders(ctx context.Context, t *removalTarget, below string) {
+	files := t.wildcard.Filter(false).Compile()
+	withFolders := t.wildcard.Filter(true).Compile()
+	listing := &pb.ListEntriesRequest{Place: endpointIn(t.request.GetPlace(), below), SortFirst: t.request.GetSortFirst()}
+	var parents []string
+	for entry, err := range r.session.Entries(ctx, listing) {
+		switch name := below + client.EntryPath(entry); {
+		case err != nil, entry.GetError() != nil: // the plan has reported it
+		case !entry.GetDir():
+		case strings.Count(name, "/") <= strings.Count(t.wildcard.Name, "/"):
+			parents = append(parents, name)
+		case withFolders.SelectsPath(name):
+			r.wildcards.warnOfFolder(name)
+		}
+	}
+	for _, parent := range parents {
+		if !files.SkipsFolder(parent) {
+			r.warnOfFolders(ctx, t, parent)
+		}
+	}
+}
+
+func (r *removal) receivePlan(ctx context.Context, t *removalTarget, show bool) error {
+	for response, err := range r.session.PlanRemoval(ctx, t.request) {
+		if err != nil {
+			return err
+		}
+		if response.GetHidesDotFiles() {
+			r.warnOfDotFiles(t.request.GetFilter(), t.request.GetWildcard())
+		}
+		entries := slices.DeleteFunc(response.GetEntries(), func(e *pb.Entry) bool { return t.stays && e.GetPath() == "" })
+		for _, entry := range entries {
+			if entry.GetError() != nil {
+				continue
+			}
+			t.entries++
+			if _, err := protodelim.MarshalTo(r.plan, entry); err != nil {
+				return planError(err)
+			}
+		}
+		if err := r.report(t, entries, "would remove", &r.planned, show); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// confirm returns nil if the user agrees to the plan.
+func (r *removal) confirm(ctx context.Context) error {
+	what := cli.TotalsText(&r.planned, true)
+	if !cli.IsTerminal(r.App.Stdin) {
+		return cli.Usagef("nothing was removed; add --yes to remove %s", what)
+	}
+	return r.App.Confirm(ctx, "Remove "+what+"?", "nothing was removed")
+}
+
+// remove removes the next entries of the plan, which are those of the target.
+func (r *removal) remove(ctx context.Context, t *removalTarget, show bool) error {
+	onlyOne := r.planned.GetFiles()+r.planned.GetFolders() == 1 && r.failures == 0
+	for left := t.entries; left > 0; {
+		req := &pb.RemoveEntriesRequest{Place: t.request.GetPlace(), Connections: t.request.GetConnections()}
+		for size := 0; left > 0 && len(req.Entries) < removalEntries && size < removalBytes; left-- {
+			entry := &pb.Entry{}
+			if err := protodelim.UnmarshalFrom(r.plan, entry); err != nil {
+				return planError(err)
+			}
+			req.Entries = append(req.Entries, entry)
+			size += proto.Size(entry)
+		}
+		if err := r.removeEntries(ctx, req); err != nil {
+			return err
+		}
+		entries := req.GetEntries()
+		if e := entries[0].GetError(); e != nil && onlyOne && entries[0].GetPath() == "" {
+			return &cli.Error{Code: e.GetCode(), Message: e.GetMessage()}
+		}
+		if err := r.report(t, entries, "removed", &r.removed, show); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// report counts entries and prints their errors. With show it also lists the other entries. A reader that
+// closes the pipe does not end the removal.
+func (r *removal) report(t *removalTarget, entries []*pb.Entry, verb string, totals *pb.EntryTotals, show bool) error {
+	show = show && (!r.Quiet.Quiet || r.Verbose || totals == &r.planned)
+	return r.App.Stream(func(write func(string) error) (err error) {
+		for _, entry := range entries {
+			if entry.GetError() != nil {
+				r.fail(t, entry)
+				continue
+			}
+			if t.isImpliedFolder(entry) {
+				continue
+			}
+			cli.CountEntry(totals, entry)
+			if show && r.App.Structured() {
+				err = cmp.Or(err, r.App.WriteItem(write, t.located(entry)))
+			} else if show {
+				err = cmp.Or(err, write(verb+" "+cli.ShownPath(client.EntryPath(t.located(entry)))+"\n"))
+			}
+		}
+		return err
+	})
+}
+
+func (r *removal) fail(t *removalTarget, entry *pb.Entry) {
+	if r.excusesFolder(t, entry) {
+		return
+	}
+	r.failures++
+	r.App.PrintEntryError(t.located(entry))
+}
+
+// finish prints the summary, or returns it as an error if anything has failed.
+func (r *removal) finish(verb string, totals *pb.EntryTotals) error {
+	summary := verb + " " + cli.TotalsText(totals, true)
+	if r.failures > 0 {
+		return &cli.Error{Code: cli.CodeSomeFailed, Message: fmt.Sprintf("%d failed; %s", r.failures, summary)}
+	}
+	if !r.App.Structured() && !r.Quiet.Quiet && (r.recursive || totals.GetFiles() != 1) {
+		fmt.Fprintln(r.App.Stderr, summary)
+	}
+	return nil
+}
+
+// isImpliedFolder reports whether an entry is the target itself, as a prefix that may exist only through
+// its keys. No listing tells whether it has a marker too, so it is removed but not reported.
+func (t *removalTarget) isImpliedFolder(entry *pb.Entry) bool {
+	inBucket := place.SchemeOf(t.request.GetPlace().GetUrl()).HasBuckets()
+	return inBucket && entry.GetPath() == "" && t.entries > 1
+}
+
+func (t *removalTarget) shown() string {
+	url := t.request.GetPlace().GetUrl()
+	if parsed, e := place.Parse(url, ""); e == nil { // a # in a name must not be hidden like a fragment
+		url = parsed.URL()
+	}
+	url = place.ShownLocation(url)
+	if place.SchemeOf(url).HasHost() { // the paths of entries are not escaped either
+		url = place.DecodeEscapes(url)
+	}
+	return cli.ShownPlace(url)
+}
+
+// located returns a copy of an entry whose path begins with the place.
+func (t *removalTarget) located(entry *pb.Entry) *pb.Entry {
+	full := t.shown()
+	if entry.GetPath() != "" || entry.GetDir() {
+		full = strings.TrimSuffix(full, "/") + "/" + client.EntryPath(entry)
+	}
+	entry = proto.CloneOf(entry)
+	entry.Precision = nil
+	entry.Path = strings.ToValidUTF8(full, "\uFFFD")
+	if !utf8.ValidString(full) {
+		entry.RawPath = []byte(full)
+	}
+	return entry
+}
+
+// checkListFound fails if a removal that has selected nothing has a list, and none of its files exists.
+func (r *removal) checkListFound(ctx context.Context, req *pb.PlanRemovalRequest) error {
+	paths := req.GetFilter().GetFiles()
+	if len(paths) == 0 {
+		return nil
+	}
+	if onlyList := proto.Equal(req.GetFilter(), &pb.SyncFilter{Files: paths}); !onlyList || req.GetWildcard() != nil {
+		for _, path := range paths {
+			if found, err := r.exists(ctx, r.session, endpointIn(req.GetPlace(), path)); found || err != nil {
+				return err
+			}
+		}
+	}
+	return &cli.Error{
+		Code:    string(errcode.SourceMissing),
+		Message: "none of the paths in --files-from is a file here, such as " + cli.ShownPath(paths[0]),
+		Advice:  "They may have been removed already. Paths are relative to PLACE, and a folder must end in a slash.",
+	}
+}

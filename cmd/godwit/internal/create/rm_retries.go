@@ -1,0 +1,67 @@
+package create
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/internal/retry"
+	pb "godwit/protos/godwit/v1"
+)
+
+// removeEntries removes the entries of a request, and repeats those that a busy place has refused. It sets the
+// error of each entry that stays, or returns an error if nothing was removed.
+func (r *removal) removeEntries(ctx context.Context, req *pb.RemoveEntriesRequest) error {
+	pending := req.GetEntries()
+	attempted := 0
+	var refusal *client.Error
+	policy := retry.Policy{
+		Retries:    int(r.retries),
+		Retryable:  func(err error) bool { return errors.As(err, &refusal) && refusal.Busy },
+		Backoff:    func(failures int) time.Duration { return max(retry.LikeTransfer(failures), refusal.RetryAfter) },
+		Progressed: func() bool { return len(pending) < attempted },
+		Waiting:    r.retryPrinter(),
+	}
+	err := retry.Do(ctx, policy, func() (err error) {
+		attempted = len(pending)
+		pending, err = r.removeOnce(ctx, req, pending)
+		return err
+	})
+	if err != nil && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	if len(pending) == len(req.GetEntries()) {
+		return err
+	}
+	for _, entry := range pending {
+		entry.Error = cli.Describe(err)
+	}
+	return nil
+}
+
+// removeOnce makes one call for some entries of a request. It returns those that have no result yet, with the reason.
+func (r *removal) removeOnce(ctx context.Context, req *pb.RemoveEntriesRequest, entries []*pb.Entry) (pending []*pb.Entry, err error) {
+	part := proto.CloneOf(req)
+	part.Entries = entries
+	results, err := r.session.RemoveEntries(ctx, part)
+	if err != nil {
+		return entries, err
+	}
+	if len(results) != len(entries) {
+		return entries, errors.New("the service has not reported on all files")
+	}
+	for i, result := range results {
+		e := result.GetError()
+		if e.GetRetryAfter() == nil {
+			entries[i].Error = e
+			continue
+		}
+		pending = append(pending, entries[i])
+		err = &client.Error{Code: e.GetCode(), Message: e.GetMessage(), Retryable: true, Busy: true, RetryAfter: e.GetRetryAfter().AsDuration()}
+	}
+	return pending, err
+}

@@ -1,0 +1,189 @@
+package create
+
+import (
+	"context"
+	"os"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/address"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/submit"
+	pb "godwit/protos/godwit/v1"
+	"godwit/storage/disk"
+	"godwit/syncs"
+	"godwit/transfer/place"
+)
+
+// safeguard has the checks before a removal that the node cannot make, because they concern how a place
+// was typed. See [syncs.Destruction] for the rest.
+type safeguard struct {
+	*invocation
+	locator  *locator
+	requests *requestBuilder
+}
+
+// checkNotRoot refuses a wildcard of mv in the root folder. Without -r the node sees only the matches.
+func (g *safeguard) checkNotRoot(folder *pb.Endpoint) error {
+	at, _ := place.ParseFolder(folder.GetUrl(), "") // the listing reports an invalid URL
+	isRoot := at.Scheme().IsLocal() && (at.Path() == "/" || (g.local() && disk.IsRoot(at.Path())))
+	if e := (syncs.Destruction{Root: isRoot}).Check(); e != nil {
+		return e
+	}
+	return nil
+}
+
+// checkNotEmpty refuses the flags that an unset variable would turn off, if the work removes files.
+func (g *safeguard) checkNotEmpty(destroys bool) error {
+	switch {
+	case !destroys:
+	case g.flagSet.Changed("server") && g.local():
+		return submit.ErrEmptyServer
+	case g.flagSet.Changed("webhook") && g.webhook == "":
+		return cli.Usagef("--webhook is empty, so files would be removed without an event")
+	case g.flagSet.Changed("exec") && g.sync.GetExec() == "":
+		return cli.Usagef("--exec is empty, so files would be removed without an event")
+	case g.flagSet.Changed("max-delete") && g.sync.GetMaxDelete() == "":
+		return cli.Usagef("--max-delete is empty; give a number of files, a percentage, or off")
+	}
+	return nil
+}
+
+// checkNoTime applies [syncs.CheckNoTime] to destinations as they were typed. The name of a source may have {time}.
+func checkNoTime(destinations ...string) error {
+	for _, text := range destinations {
+		if e := syncs.CheckNoTime(text); e != nil {
+			return cli.Usagef("%s", e.Message)
+		}
+	}
+	return nil
+}
+
+// checkNotExpanded refuses a pattern of rm or mv that the shell seems to have expanded, because its second match has
+// become one of the places in args.
+func (g *safeguard) checkNotExpanded(args []string) error {
+	hasSpare := (g.removes && len(args) > 1) || (g.moves && len(args) > 2)
+	for typed := g.App.Args; hasSpare && len(typed) > 2; typed = typed[1:] {
+		flag := typed[0]
+		if (flag == "--include" || flag == "--exclude") && slices.Contains(args, typed[2]) && matchOnePattern(typed[1], typed[2]) {
+			return cli.WithAdvice(
+				cli.Usagef("%s %s is followed by %s, as if the shell had expanded a pattern", flag, cli.ShownPath(typed[1]), cli.ShownPath(typed[2])),
+				"Quote the pattern. If the second name is a place, write "+flag+"=PATTERN.")
+		}
+	}
+	return nil
+}
+
+// matchOnePattern reports whether two paths exist here, and begin or end alike.
+func matchOnePattern(a, b string) bool {
+	const suffixLength = 2 // many unrelated names end in one letter
+	_, errA := os.Lstat(a)
+	_, errB := os.Lstat(b)
+	if errA != nil || errB != nil {
+		return false
+	}
+	a = strings.Trim(a, "/") // /tmp is a usual pattern, and /srv a usual place
+	b = strings.Trim(b, "/")
+	prefix := a[:min(len(a), 1)]
+	suffix := a[max(len(a)-suffixLength, 0):]
+	return strings.HasPrefix(b, prefix) || strings.HasSuffix(b, suffix)
+}
+
+// checkFolderReadings refuses a sync that removes files if an argument has two readings. With --delete that
+// includes the source, because the wrong source would delete the copies of the right one.
+func (g *safeguard) checkFolderReadings(ctx context.Context, source, destination string, ends *pb.Transfer) error {
+	if !g.destroys() {
+		return nil
+	}
+	if err := g.checkFolderReading(ctx, source, ends.GetSource()); err != nil || g.delete == "" {
+		return err
+	}
+	return g.checkFolderReading(ctx, destination, ends.GetDestination())
+}
+
+// checkFolderReading is checkOneReading for the argument of locateFolder, which drops spaces after a URL.
+func (g *safeguard) checkFolderReading(ctx context.Context, arg string, server *pb.Endpoint) error {
+	arg = g.locator.expandHost(arg)
+	exact := address.CompleteExact(arg)
+	if server.GetRemote() == "" && place.SchemeOf(exact).Known() && exact != address.Complete(arg) {
+		switch found, err := g.findsURL(ctx, exact, server); {
+		case err != nil:
+			return err
+		case found:
+			return cli.Usagef("%q ends in white space, which may be part of its name; remove it, or add a final slash to keep it", shownName(exact))
+		}
+	}
+	if g.moves { // addSource has checked the whole argument
+		return nil
+	}
+	return g.checkOneReading(ctx, arg, server)
+}
+
+// checkMovedReading is checkOneReading for a source of mv.
+func (g *safeguard) checkMovedReading(ctx context.Context, arg string, from, to operand) error {
+	if !g.moves || !strings.Contains(arg, "%") || !from.Scheme().ServesFiles() {
+		return nil
+	}
+	listing, err := g.requests.listing(from, to, false)
+	if err != nil {
+		return err
+	}
+	return g.checkOneReading(ctx, arg, listing.GetPlace())
+}
+
+// checkOneReading refuses an argument with percent escapes if a file has that very name, because the
+// command would remove the file with the decoded name. The endpoint has the login for the argument's server.
+func (g *safeguard) checkOneReading(ctx context.Context, arg string, server *pb.Endpoint) error {
+	if server.GetRemote() != "" { // the path in a remote is never decoded
+		return nil
+	}
+	for _, url := range address.LiteralReadings(g.locator.expandHost(arg)) {
+		switch found, err := g.findsURL(ctx, url, server); {
+		case err != nil:
+			return err
+		case found:
+			return errTwoReadings(url)
+		}
+	}
+	return nil
+}
+
+func errTwoReadings(literal string) error {
+	name := shownName(literal)
+	return cli.WithAdvice(
+		cli.Usagef("%s has two readings: the server has that name, but in a URL it stands for %s", cli.ShownPath(name), cli.ShownPath(place.DecodeEscapes(name))),
+		"For the first, write %25 in place of each percent sign. For the second, write the name without escapes.")
+}
+
+// shownName returns the path of a URL, and so no login.
+func shownName(url string) string { return place.Of(url).Path() }
+
+// findsURL reports whether something has the name in a URL on a server, or matches its wildcard.
+func (g *safeguard) findsURL(ctx context.Context, url string, server *pb.Endpoint) (bool, error) {
+	at := proto.CloneOf(server)
+	at.Url, _ = place.CutLogin(url)
+	s, err := g.Target.Session(ctx, g.App)
+	if err != nil {
+		return false, err
+	}
+	found, err := g.exists(ctx, s, at)
+	w := address.CutWildcard(at.GetUrl())
+	if found || err != nil || w == nil || (!g.moves && !g.removes) {
+		return found, err
+	}
+	at.Url = w.Folder
+	matches := w.Filter(true).Compile()
+	deep := strings.Contains(strings.TrimSuffix(w.Name, "/"), "/") || strings.Contains(w.Name, "**")
+	for entry, err := range s.Entries(ctx, &pb.ListEntriesRequest{Place: at, Recursive: deep}) {
+		if err != nil {
+			return false, unlessAbsent(err)
+		}
+		if matches.SelectsPath(client.EntryPath(entry)) {
+			return true, nil
+		}
+	}
+	return false, nil
+}

@@ -1,0 +1,74 @@
+package create
+
+import (
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"godwit/cmd/godwit/internal/cli"
+	pb "godwit/protos/godwit/v1"
+	"godwit/syncs"
+	"godwit/transfer/place"
+)
+
+// maxPatternWarnings is the number of patterns that get a warning of their own.
+const maxPatternWarnings = 10
+
+// listedPatterns returns the pattern on each line. As in rsync and rclone, a line that begins with
+// # or ; is a comment.
+func listedPatterns(lines []string) (patterns []string) {
+	for _, line := range lines {
+		line = strings.TrimSpace(line)
+		if line == "" || line[0] == '#' || line[0] == ';' {
+			continue
+		}
+		// A no-break space may be part of a name, or may have been pasted in place of a space.
+		plain := strings.ReplaceAll(line, "\u00a0", " ")
+		patterns = append(patterns, slices.Compact([]string{plain, line})...)
+	}
+	return patterns
+}
+
+// checkPatterns refuses invalid patterns. A copy warns of
+// mistaken patterns, and a command that removes files refuses them.
+func (sel *selector) checkPatterns(m *pb.SyncFilter, source *pb.Endpoint) error {
+	for _, text := range slices.Concat(m.GetInclude(), m.GetExclude(), m.GetFiles()) {
+		if !utf8.ValidString(text) {
+			return cli.Usagef("%s is not UTF-8; save its list as UTF-8, or select such a name with a pattern that has ? for each other byte", cli.ShownPath(text))
+		}
+	}
+	patterns := syncs.Patterns{Filter: syncs.Filter{Include: m.GetInclude(), Exclude: m.GetExclude()}}
+	selection := patterns.Filter.Compile()
+	if e := selection.Err(); e != nil {
+		return e
+	}
+	warnings := selection.Warnings()
+	if sel.destroys() { // the node also compares the patterns with the folders
+		if e := (syncs.Destruction{Patterns: patterns}).Check(); e != nil {
+			return e
+		}
+	} else {
+		patterns.Source = localView(source)
+		warnings = append(patterns.Mistakes(), warnings...)
+	}
+	for _, warning := range warnings[:min(len(warnings), maxPatternWarnings)] {
+		sel.App.Warn(cli.Printable(warning))
+	}
+	if more := len(warnings) - maxPatternWarnings; more > 0 {
+		sel.App.Warn("there are warnings about " + cli.Counted(more, "more pattern", "more patterns"))
+	}
+	return nil
+}
+
+// localView describes a folder without asking a server, because a warning is not worth a request.
+func localView(at *pb.Endpoint) syncs.Folder {
+	folder := place.EndAt(at.GetUrl())
+	folder.Account.Remote = at.GetRemote()
+	has := func(name string) bool {
+		_, err := os.Lstat(path.Join(folder.Path(), name))
+		return err == nil && folder.Scheme().IsLocal()
+	}
+	return syncs.Folder{End: folder, Has: has}
+}

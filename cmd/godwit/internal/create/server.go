@@ -1,0 +1,343 @@
+package create
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/login"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+)
+
+// serverFlags are the flags that can be given for both ends together, and for each end alone.
+type serverFlags struct {
+	user, proxy               string
+	caFile, certFile, keyFile string
+	hostKey                   string
+	insecure                  bool
+}
+
+// side has the flags that are for the source only, or for the destination only.
+type side struct {
+	// prefix is the prefix of the flag names. noun is the word for this end in messages.
+	prefix, noun string
+	serverFlags
+	headers []string
+}
+
+// over returns the shared flags, overridden by those of f.
+func (f serverFlags) over(shared serverFlags) serverFlags {
+	f.user = cmp.Or(f.user, shared.user)
+	f.proxy = cmp.Or(f.proxy, shared.proxy)
+	f.caFile = cmp.Or(f.caFile, shared.caFile)
+	f.hostKey = cmp.Or(f.hostKey, shared.hostKey)
+	f.insecure = f.insecure || shared.insecure
+	if f.certFile == "" && f.keyFile == "" {
+		f.certFile = shared.certFile
+		f.keyFile = shared.keyFile
+	}
+	return f
+}
+
+// withKeyFor returns the flags without the key, if that is of the wrong kind for an end. A key with an
+// X.509 certificate is for TLS, and any other key is for SSH.
+func (f serverFlags) withKeyFor(e operand) serverFlags {
+	if e.Scheme().SSH != f.hasSSHKey() {
+		f.certFile = ""
+		f.keyFile = ""
+	}
+	return f
+}
+
+// hasSSHKey reports whether --key is for SSH and not for TLS.
+func (f serverFlags) hasSSHKey() bool {
+	return f.keyFile != "" && (f.certFile == "" || login.IsSSHCertificate(f.certFile))
+}
+
+// server has the login and the settings for the servers at one end of a command.
+type server struct {
+	serverFlags
+	headers []string
+	// network is nil if no option was given.
+	network *pb.Network
+	ssh     *login.SSHSettings
+	netrc   login.Netrc
+	cookies *login.Cookies
+	// askPassword, if not nil, asks once on the terminal for the password of --user.
+	askPassword func() (string, error)
+}
+
+// serverKey has the arguments of loadServer. The two ends never share a server, so that a password
+// which the user types for one is not sent to the other.
+type serverKey struct {
+	side   *side
+	shared serverFlags
+}
+
+// connector gives requests the logins and the network settings of their servers.
+type connector struct {
+	*invocation
+
+	// servers and netrc are what loadServer has loaded.
+	servers map[serverKey]*server
+	netrc   login.Netrc
+	// onlyGivenLogins means that the environment must not replace the stored settings of a sync.
+	onlyGivenLogins bool
+}
+
+// loadServer reads the files and the environment for one end, once. A godwit server gets only the
+// settings on the command line, not the proxies and passwords of this user's environment.
+func (c *connector) loadServer(own *side, shared serverFlags) (s *server, err error) {
+	key := serverKey{own, shared}
+	if s := c.servers[key]; s != nil {
+		return s, nil
+	}
+	a := c.App
+	s = &server{serverFlags: own.over(shared), headers: slices.Concat(c.headers, own.headers), ssh: &c.ssh}
+	n := &pb.Network{
+		Proxy:         s.proxy,
+		NoProxy:       c.noProxy,
+		InsecureTls:   s.insecure,
+		ProxyInsecure: c.proxyInsecure,
+		HostKey:       s.hostKey,
+		SftpMode:      c.sftpMode,
+		DigestOnly:    c.digest.login,
+	}
+	if c.firstByte != 0 {
+		n.FirstByteTimeout = durationpb.New(c.firstByte)
+	}
+	if c.local() && !c.onlyGivenLogins {
+		login.ReadProxyVariables(n, a.Lookup)
+		c.netrc = login.ReadNetrc(a)
+		s.netrc = c.netrc
+		// Without --server, --tls-ca can only be meant for the server of the URL.
+		s.caFile = cmp.Or(s.caFile, c.Target.CAFile)
+		if c.Target.CertFile != "" {
+			fmt.Fprintln(a.Stderr, "godwit: --tls-cert has no effect without --server; for the file server, use --cert")
+		}
+	}
+	if s.insecure {
+		fmt.Fprintln(a.Stderr, "godwit: WARNING: --insecure-tls disables certificate verification: "+
+			"anyone on the network path can read and change everything")
+	}
+	if c.proxyInsecure {
+		fmt.Fprintln(a.Stderr, "godwit: WARNING: --proxy-insecure does not verify the proxy: "+
+			"anyone on the network path can read its password")
+	}
+	s.cookies = c.Target.Cookies
+	if n.CaCertificates, err = cli.ReadAuthorities("--cacert", s.caFile); err != nil {
+		return nil, err
+	}
+	if s.hasSSHKey() {
+		n.ClientKey, err = c.ssh.Key(s.keyFile, s.certFile)
+	} else {
+		keyFile := cmp.Or(s.keyFile, s.certFile)
+		n.ClientCertificate, n.ClientKey, err = cli.ReadKeyPair("--cert", s.certFile, "--key", keyFile)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if !proto.Equal(n, &pb.Network{}) {
+		s.network = n
+	}
+	if s.user != "" && !s.hasSSHKey() {
+		s.askPassword = sync.OnceValues(func() (string, error) { return login.Ask(a, "Password of "+s.user) })
+	}
+	c.servers[key] = s
+	return s, nil
+}
+
+// loadCookies loads the cookies of the command, which both ends share.
+func (c *connector) loadCookies() error {
+	if c.Target.Cookies != nil {
+		return nil
+	}
+	c.Target.Cookies = &login.Cookies{Shared: c.savedCookies != ""}
+	if c.cookieFile == "" || login.IsNewJar(c.cookieFile, c.savedCookies) {
+		return nil
+	}
+	return c.Target.Cookies.Load("--load-cookies", c.cookieFile, c.App.Warn)
+}
+
+// connect returns the headers and the network settings for an endpoint and its mirrors. It removes the
+// credentials from the endpoint's URL: they become a header, which is stored as a secret. --user takes
+// precedence over credentials in the URL and in the .netrc file.
+func (s *server) connect(
+	at *pb.Endpoint, moreHeaders []string, mirrors []*pb.Endpoint,
+) ([]*pb.Header, *pb.Network, error) {
+	headers, err := s.headersFor(at, moreHeaders)
+	if err != nil {
+		return nil, nil, err
+	}
+	network, err := s.withSSH(at, mirrors, headers)
+	return headers, network, err
+}
+
+// headersFor is connect without the network settings.
+func (s *server) headersFor(at *pb.Endpoint, moreHeaders []string) ([]*pb.Header, error) {
+	headers, err := cli.ParseHeaders(slices.Concat(s.headers, moreHeaders))
+	if err != nil {
+		return nil, err
+	}
+	bare, userinfo := place.CutLogin(at.GetUrl())
+	at.Url = bare
+	credentials, err := s.loginFor(bare, userinfo)
+	if err != nil {
+		return nil, err
+	}
+	return s.cookies.Add(login.Add(headers, credentials), bare), nil
+}
+
+// limit gives an endpoint the limits of the command, unless it and its mirrors are local.
+func (c *connector) limit(at *pb.Endpoint, mirrors ...string) {
+	overNetwork := place.Where(place.Scheme.OverNetwork)
+	if overNetwork(at.GetUrl()) || slices.ContainsFunc(mirrors, overNetwork) {
+		at.HostLimits = c.hostLimits.Message()
+	}
+}
+
+// bucketNetwork returns the network settings that apply to the buckets among some ends, or nil.
+func (c *connector) bucketNetwork(ends ...*pb.Endpoint) *pb.Network {
+	n := &pb.Network{}
+	if c.firstByte != 0 {
+		n.FirstByteTimeout = durationpb.New(c.firstByte)
+	}
+	if c.both.proxy != "" && proxyReachesS3(!c.local(), ends...) {
+		n.Proxy = c.both.proxy
+		n.NoProxy = c.noProxy
+		n.ProxyInsecure = c.proxyInsecure
+	}
+	if n.GetProxy() != "" && c.local() {
+		login.ReadProxyVariables(n, c.App.Lookup)
+	}
+	if proto.Size(n) == 0 {
+		return nil
+	}
+	return n
+}
+
+// proxyReachesS3 reports whether --proxy applies to an end in S3. A service reaches its remotes with its own settings.
+func proxyReachesS3(onService bool, ends ...*pb.Endpoint) bool {
+	inS3 := func(at *pb.Endpoint) bool { return place.SchemeOf(at.GetUrl()).S3 }
+	inRemote := func(at *pb.Endpoint) bool { return at.GetRemote() != "" }
+	return slices.ContainsFunc(ends, inS3) && (!onService || !slices.ContainsFunc(ends, inRemote))
+}
+
+// connectBuckets adds the network settings for buckets, once the server, if any, has its own.
+func (c *connector) connectBuckets(t *pb.Transfer, f *file) {
+	n := c.bucketNetwork(t.GetSource(), t.GetDestination())
+	hasServer := f.from.Scheme().HasHost() || f.to.Scheme().HasHost()
+	switch server := cmp.Or(t.GetNetwork(), t.GetSource().GetNetwork(), t.GetDestination().GetNetwork()); {
+	case !hasServer && server != nil: // a single transfer has the settings as a whole
+		return
+	case !hasServer:
+		t.Source.Network = n // it applies to both ends
+	case n.GetProxy() != server.GetProxy(): // --source-proxy and --dest-proxy are for the server alone
+		return
+	}
+	for _, at := range []*pb.Endpoint{t.GetSource(), t.GetDestination()} {
+		if n.GetProxy() != "" && place.SchemeOf(at.GetUrl()).S3 {
+			at.Network = n
+		}
+	}
+}
+
+// loginFor returns NAME:PASSWORD for a URL, or "". Any part that --user and the URL omit comes from
+// the netrc file, or else from the terminal.
+func (s *server) loginFor(bare, userinfo string) (string, error) {
+	given := cmp.Or(s.user, strings.TrimSuffix(userinfo, ":"))
+	u, err := url.Parse(bare)
+	scheme := place.SchemeOf(bare)
+	if err != nil || !scheme.HasHost() || scheme.Repositories || strings.Contains(given, ":") {
+		return cmp.Or(s.user, userinfo), nil
+	}
+	if given == "" {
+		return s.netrc.Login(u.Hostname(), true), nil
+	}
+	password := s.netrc.Password(u.Hostname(), given)
+	if password == "" && s.askPassword != nil {
+		password, err = s.askPassword()
+	}
+	return given + ":" + password, err
+}
+
+// dropCredentials removes the credentials from a download whose URL came from a document, if that
+// URL names a different server from the original URL, for which the credentials were given.
+func (c *connector) dropCredentials(t *pb.Transfer, original string) {
+	from, err := url.Parse(original)
+	to, err2 := url.Parse(t.GetSource().GetUrl())
+	if err != nil || err2 != nil || (from.Scheme == to.Scheme && from.Host == to.Host) {
+		return
+	}
+	others := slices.DeleteFunc(slices.Clone(t.GetHeaders()), func(h *pb.Header) bool {
+		return place.Header{Name: h.GetName(), Value: h.GetValue()}.StaysWithServer()
+	})
+	t.Headers = c.Target.Cookies.Add(login.Add(others, c.netrc.Login(to.Hostname(), false)), to.String())
+}
+
+// connectEnds adds the headers, the login and the network settings of each end.
+func (c *connector) connectEnds(t *pb.Transfer, r route, f *file) error {
+	err := c.connectServers(t, r, f)
+	if err == nil && (f.from.Scheme().HasBuckets() || f.to.Scheme().HasBuckets()) {
+		c.connectBuckets(t, f)
+	}
+	return err
+}
+
+func (c *connector) connectServers(t *pb.Transfer, r route, f *file) error {
+	fromServer := f.from.Scheme().HasHost()
+	toServer := f.to.Scheme().HasHost()
+	twoServers := fromServer && toServer
+	if twoServers && (c.both.user != "" || len(c.headers) > 0) {
+		return cli.Usagef("with two servers, --user and --header do not say which one they are for; " +
+			"use --source-user, --dest-user, --source-header and --dest-header")
+	}
+
+	if r != folders && !twoServers {
+		// The settings of the only server are those of the transfer, where all versions look for them.
+		s := &c.source
+		at := t.GetSource()
+		if r == uploads {
+			s = &c.destination
+			at = t.GetDestination()
+		}
+		server, err := c.loadServer(s, c.both)
+		if err != nil {
+			return err
+		}
+		t.Headers, t.Network, err = server.connect(at, f.entry.Headers, t.GetMirrors())
+		return err
+	}
+
+	connect := func(s *side, e operand, at *pb.Endpoint) error {
+		if !e.Scheme().HasHost() {
+			return nil
+		}
+		shared := c.both
+		if twoServers {
+			shared = shared.withKeyFor(e)
+		}
+		server, err := c.loadServer(s, shared)
+		if err != nil {
+			return err
+		}
+		if c.onlyGivenLogins {
+			at.Headers, err = server.headersFor(at, nil)
+			return err
+		}
+		at.Headers, at.Network, err = server.connect(at, nil, nil)
+		return err
+	}
+	if err := connect(&c.source, f.from, t.GetSource()); err != nil {
+		return err
+	}
+	return connect(&c.destination, f.to, t.GetDestination())
+}

@@ -1,0 +1,128 @@
+package create
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"unicode"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/syncs"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// spellingCheck refuses files whose destinations differ only in case or Unicode normalization, if their folder
+// ignores that difference. The second file would replace the first, and a move would lose it.
+type spellingCheck struct {
+	*invocation
+	session *session.Session
+	// first has the first destination for each folded one.
+	first map[string]string
+	// settled has the folders that need no further probe.
+	settled map[probeKey]bool
+}
+
+// probeKey is a folder and a class of names. A folder that tells two ASCII names apart does so with all.
+type probeKey struct {
+	folder string
+	ascii  bool
+}
+
+func (inv *invocation) newSpellingCheck(s *session.Session) *spellingCheck {
+	return &spellingCheck{invocation: inv, session: s, first: map[string]string{}, settled: map[probeKey]bool{}}
+}
+
+// addFiles adds the destinations of prepared files.
+func (c *spellingCheck) addFiles(ctx context.Context, all []*file) error {
+	for f := range c.checks.each(all) {
+		if err := c.add(ctx, f.writtenURL(), f.request.Options); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// writtenURL returns the URL that a prepared file is written to.
+func (f *file) writtenURL() string {
+	if name := f.request.Options.GetUpload().GetName(); name != "" && f.to.IsFolder() {
+		return urlIn(f.request.Destination(), name)
+	}
+	return f.request.Destination()
+}
+
+func (f *file) spelling() string { return spellingOf(f.writtenURL()) }
+
+// spellingOf returns a text that is equal for URLs which may be one file.
+func spellingOf(url string) string {
+	to := place.Of(url)
+	return to.Host() + syncs.Fold(to.Path())
+}
+
+// add adds the URL of a destination. The transfer t has its login.
+func (c *spellingCheck) add(ctx context.Context, url string, t *pb.Transfer) error {
+	if !syncs.MayFold(place.SchemeOf(url)) || c.sync.GetDryRun() { // a dry run writes no probe
+		return nil
+	}
+	key := spellingOf(url)
+	first, found := c.first[key]
+	if !found {
+		c.first[key] = url
+		return nil
+	}
+	folder, name, other := firstDifference(url, place.Of(first).Path())
+	probe := probeKey{folder, !strings.ContainsFunc(name+other, func(r rune) bool { return r > unicode.MaxASCII })}
+	if name == other || c.settled[probe] {
+		return nil
+	}
+	both := cli.ShownPlace(first) + " and " + cli.ShownPlace(url)
+	same, err := c.session.CompareNames(ctx, &pb.CompareNamesRequest{
+		Folder: destinationAt(t, folder),
+		Name:   strings.ToValidUTF8(name, "_"),
+		Other:  strings.ToValidUTF8(other, "_"),
+	})
+	switch {
+	case same:
+		return &cli.Error{
+			Code:    string(errcode.NameCollision),
+			Message: both + " are one file, because the destination ignores case or Unicode normalization",
+			Advice:  "Give one of them another name, or leave it out.",
+		}
+	case err != nil && (ctx.Err() != nil || c.ifExists == "overwrite"):
+		return cli.WithLocation(err, "cannot tell whether "+both+" are one file")
+	case err != nil:
+		c.warn("cannot tell whether %s are one file: %s", both, cli.Describe(err).GetMessage())
+	}
+	c.settled[probe] = probe.ascii || err != nil
+	return nil
+}
+
+// firstDifference returns the first names in which the path of a URL and another path with as many names
+// differ, and the URL of their folder. The names are equal if the paths are.
+func firstDifference(url, otherPath string) (folder, name, other string) {
+	names := strings.Split(place.Of(url).Path(), "/")
+	others := strings.Split(otherPath, "/")
+	for i := len(names) - 1; i >= 0 && !slices.Equal(names[:i+1], others[:i+1]); i-- {
+		url, _ = place.ParentURL(url)
+		name = names[i]
+		other = others[i]
+	}
+	return url, name, other
+}
+
+// destinationAt returns the destination of a transfer with another URL, and with its login.
+func destinationAt(t *pb.Transfer, url string) *pb.Endpoint {
+	at := proto.CloneOf(t.GetDestination())
+	at.Url = url
+	if t.GetDirection() == pb.Transfer_UPLOAD {
+		at.Headers = slices.Concat(t.GetHeaders(), at.GetHeaders())
+		if at.GetNetwork() == nil {
+			at.Network = t.GetNetwork()
+		}
+	}
+	return at
+}

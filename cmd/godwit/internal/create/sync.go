@@ -1,0 +1,229 @@
+package create
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/cmd/godwit/internal/submit"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// syncCommand executes sync or sync create.
+type syncCommand struct {
+	*command
+}
+
+// NewSync returns the command that copies a folder, with sync create below it.
+func NewSync(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "sync SRC DST",
+		Short: "Copy what has changed in a folder or bucket; run again to resume",
+		Long: `Copy new and changed files from the folder SRC into the folder DST. Each is a path, a URL,
+REMOTE:PATH, or USER@HOST:PATH for SFTP. Nothing is deleted without --delete or --remove-source.
+
+Trailing slashes make no difference. Write ./ls for a folder that has the name of a command.
+
+After an interruption or a crash, run the same command again to resume. Later runs copy only what has
+changed. If you change the options, they apply to the same sync.
+
+The exit code is 0 if DST has every selected file that SRC had when the command was given, 4 if SRC
+does not exist, 5 if everything was copied and deletions wait for approval, and 7 if files failed or
+folders could not be listed.`,
+		Example: `  godwit sync s3://data/2026/ /srv/data/
+  godwit sync sftp://partner.example.com/out/ lake:incoming/ --include '*.csv'
+  godwit sync /srv/out/ s3://backup/out/ --delete --dry-run
+  godwit sync create nightly https://example.com/pub/ /srv/mirror/ --cron '0 3 * * *' \
+    --server http://127.0.0.1:7480`,
+		Args: checkSyncArguments,
+	}
+	c := &syncCommand{command: newCommand(a, syncCmd, cmd)}
+	cmd.RunE = c.handler(func(ctx context.Context, args []string) error {
+		return submit.SyncResult(c.syncFolders(ctx, args))
+	})
+	cmd.AddCommand(newSyncCreate(a), newSyncSet(a), newSyncRun(a))
+	return cmd
+}
+
+func (c *syncCommand) syncFolders(ctx context.Context, args []string) error {
+	if err := c.refuseGuessedCommand(ctx, args[0], args[1]); err != nil {
+		return err
+	}
+	want, err := c.syncs.build(ctx, args[0], args[1])
+	if err != nil {
+		return err
+	}
+	return c.Target.With(ctx, c.App, func(s *session.Session) error {
+		c.locator.warnOfMissingColon(ctx, s, args[1])
+		if cli.IsTerminal(c.App.Stdin) {
+			if err := c.confirmReversal(ctx, s, want); err != nil {
+				return err
+			}
+		}
+		return submit.RunSync(ctx, &c.Runner, s, want)
+	})
+}
+
+func newSyncCreate(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "create NAME SRC DST",
+		Short: "Create a named sync, optionally with a schedule",
+		Long: `Create a sync with a name. A server starts the first run immediately, or with --cron at the first
+scheduled time. Without --server, start each run with 'godwit sync run NAME'.
+
+With --dry-run, list what a run with these settings would do, and store nothing.`,
+		Example: `  godwit sync create photos ~/photos/ s3://backup/photos/
+  godwit sync create nightly https://example.com/pub/ /srv/mirror/ --delete --cron '0 3 * * *' \
+    --webhook https://example.com/hook --server http://127.0.0.1:7480`,
+		Args: cli.Arguments(3, 3),
+	}
+	c := &syncCommand{command: newCommand(a, createCmd, cmd)}
+	cmd.RunE = c.handler(c.createSync)
+	return cmd
+}
+
+func (c *syncCommand) createSync(ctx context.Context, args []string) error {
+	if args[0] == "" {
+		return cli.Usagef("NAME is empty")
+	}
+	if err := c.checkSchedule(); err != nil {
+		return err
+	}
+	want, err := c.syncs.build(ctx, args[1], args[2])
+	if err != nil {
+		return err
+	}
+	want.Name = args[0]
+	a := c.App
+	return c.Target.With(ctx, a, func(s *session.Session) error {
+		c.locator.warnOfMissingColon(ctx, s, args[2])
+		if want.GetDryRun() {
+			return submit.RunSync(ctx, &c.Runner, s, want)
+		}
+		want.Every = optionalDuration(c.every)
+		want.Cron = c.cron
+		runNow := !c.local() && c.cron == ""
+		var old *pb.Sync
+		if c.replace {
+			old, _ = s.Sync(ctx, args[0]) // the sync may be new
+		}
+		m, err := s.CreateSync(ctx, &pb.CreateSyncRequest{Sync: want, Replace: c.replace, Run: runNow})
+		if err != nil {
+			if cli.Describe(err).GetCode() == string(errcode.IDConflict) && !c.replace {
+				return cli.WithAdvice(err, "Choose another name, change some settings with 'godwit sync set "+args[0]+"', or all with --replace.")
+			}
+			return err
+		}
+		c.warnOfDropped(ctx, s, old)
+		c.printSecret(m)
+		if c.local() && a.Format == cli.Table {
+			fmt.Fprintf(a.Stderr, "To start a run: %s\n", submit.SyncCommandLine(&c.Target, "run", m.GetName()))
+		}
+		return progress.PrintSync(a, m)
+	})
+}
+
+func (c *syncCommand) checkSchedule() error {
+	if c.local() && (c.every != 0 || c.cron != "") {
+		return cli.WithAdvice(cli.Usagef("--every and --cron need --server: without a server no process would start the runs"),
+			"Without a service, let cron or a systemd timer run the sync.")
+	}
+	return nil
+}
+
+// warnOfDropped names the settings that a sync has lost since it was old, which may be nil.
+func (c *syncCommand) warnOfDropped(ctx context.Context, s *session.Session, old *pb.Sync) {
+	if old == nil || (old.GetDryRun() && !old.GetOnlyDryRuns()) { // a dry run stores no settings
+		return
+	}
+	now, err := s.Sync(ctx, old.GetName())
+	if dropped := progress.SettingsOnlyIn(old, now); err == nil && dropped != "" {
+		c.App.Warn("--replace has dropped " + dropped + "; 'godwit sync set' keeps the settings that are not given")
+	}
+}
+
+func (c *syncCommand) printSecret(m *pb.Sync) {
+	if secret := m.GetWebhook().GetSecret(); secret != "" && c.App.Format == cli.Table {
+		fmt.Fprintf(c.App.Stderr, "The secret that signs the webhook's deliveries: %s\n", secret)
+	}
+}
+
+// runFailed starts a run of the files that have failed.
+func (c *command) runFailed(ctx context.Context, s *session.Session, name string) (*pb.Sync, error) {
+	if len(c.filesFrom) > 0 {
+		return nil, cli.Usagef("--failed cannot be combined with --files-from")
+	}
+	last, err := s.Sync(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	if last.GetStatus() == pb.Sync_COMPLETED && !last.GetDryRun() {
+		return nil, cmp.Or(c.checkEarlierFailures(ctx, s, last), submit.ErrNoFailures)
+	}
+	m, err := s.RunSyncFailed(ctx, name, c.sync.GetDryRun())
+	if n := int(last.GetPendingDeletions()); err == nil && n > 0 {
+		c.App.Warn("only a whole run deletes the " + cli.Counted(n, "file", "files") + " that the last run has kept: " + submit.SyncCommandLine(&c.Target, "run", name))
+	}
+	return m, err
+}
+
+func newSyncRun(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "run NAME",
+		Short: "Start a run, after an unfinished one, and follow it",
+		Example: `  godwit sync run nightly
+  godwit sync run nightly --dry-run
+  godwit sync run nightly --failed
+  echo 2026/a.csv | godwit sync run inbox --files-from - --server http://127.0.0.1:7480 --detach`,
+	}
+	c := assemble(newInvocation(a))
+	fs := cmd.Flags()
+	fs.BoolVar(&c.sync.DryRun, "dry-run", false, "list what the run would do, and change nothing")
+	failed := fs.Bool("failed", false, "copy only the files that failed in the last run")
+	fs.StringArrayVar(&c.filesFrom, "files-from", nil,
+		"copy only the paths listed in this `file`, without listing SRC; - for standard input (repeatable)")
+	fs.BoolVar(&c.from0, "from0", false, "the paths of --files-from end in zero bytes")
+	return submit.SyncCommand(&c.Runner, cmd, true, func(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) {
+		if *failed {
+			return c.runFailed(ctx, s, name)
+		}
+		if len(c.filesFrom) == 0 {
+			return s.RunSync(ctx, name, c.sync.GetDryRun())
+		}
+		m, err := s.Sync(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		lines, err := c.selector.readLists("--files-from", c.filesFrom, cli.File.Names)
+		if err != nil {
+			return nil, err
+		}
+		source := m.GetTemplate().GetSource()
+		if lines, err = withoutURLs(source, lines); err != nil {
+			return nil, err
+		}
+		prefixes, err := remotePrefixes(ctx, s, source, lines)
+		if err != nil {
+			return nil, err
+		}
+		paths := listedPaths(lines, append(prefixes, outsidePrefixes(place.Of(source.GetUrl()))...))
+		if len(paths) == 0 {
+			return nil, submit.ErrNoPaths
+		}
+		if err := c.selector.checkPatterns(&pb.SyncFilter{Files: paths}, source); err != nil {
+			return nil, err
+		}
+		if m.GetPaused() && !c.sync.GetDryRun() {
+			// Programs announce new files in this way, so their paths must neither defeat the pause nor be lost.
+			c.App.Warn("the sync is paused, so the paths wait for: " + submit.SyncCommandLine(&c.Target, "resume", name))
+		}
+		return s.RunSyncFiles(ctx, name, paths, c.sync.GetDryRun())
+	})
+}

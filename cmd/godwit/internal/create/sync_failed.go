@@ -1,0 +1,53 @@
+package create
+
+import (
+	"context"
+	"fmt"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/cmd/godwit/internal/submit"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+)
+
+// checkEarlierFailures fails if a file has failed since the last success of the whole sync, and no later run has
+// handled it. A run of listed files can complete despite such a file.
+func (c *command) checkEarlierFailures(ctx context.Context, s *session.Session, m *pb.Sync) error {
+	handled := map[string]bool{}
+	for _, run := range runsSinceFailure(m) {
+		entries := s.SyncRunEntries(ctx, m.GetName(), run.GetRun(), pb.SyncEntry_FAILED,
+			pb.SyncEntry_NEW, pb.SyncEntry_CHANGED, pb.SyncEntry_REPAIRED, pb.SyncEntry_ADOPTED, pb.SyncEntry_VANISHED)
+		for entry, err := range entries {
+			if err != nil {
+				return err
+			}
+			if entry.GetOutcome() == pb.SyncEntry_FAILED && !handled[entry.GetPath()] {
+				return &cli.Error{
+					Code:    string(errcode.State),
+					Message: fmt.Sprintf("%q failed in run %d, and later runs covered only some files", entry.GetPath(), run.GetRun()),
+					Advice:  "To run the whole sync: " + submit.SyncCommandLine(&c.Target, "run", m.GetName()),
+				}
+			}
+			handled[entry.GetPath()] = true
+		}
+	}
+	return nil
+}
+
+// runsSinceFailure returns the real runs that have reports, from the newest back to the first in which a file
+// failed after the last success.
+func runsSinceFailure(m *pb.Sync) []*pb.SyncRun {
+	var runs []*pb.SyncRun
+	end := 0
+	for _, run := range m.GetRuns() {
+		if run.GetDryRun() || !run.GetHasReport() || !run.GetFinishTime().AsTime().After(m.GetSuccessTime().AsTime()) {
+			continue
+		}
+		runs = append(runs, run)
+		if run.GetCounts().GetFailed() > 0 {
+			end = len(runs)
+		}
+	}
+	return runs[:end]
+}

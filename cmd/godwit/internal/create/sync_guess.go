@@ -1,0 +1,59 @@
+package create
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/syncs"
+)
+
+// checkSyncArguments wants two folders. A single word is taken for a mistyped subcommand only if no folder has
+// that name, and if it has at least three letters: shorter words resemble too many commands.
+func checkSyncArguments(cmd *cobra.Command, args []string) error {
+	if len(args) != 1 {
+		return cli.Arguments(2, 2)(cmd, args)
+	}
+	word := args[0]
+	if _, err := os.Lstat(word); err != nil && len(word) >= 3 && len(cli.SimilarCommands(cmd, word)) > 0 {
+		return cli.UnknownCommand(cmd, word)
+	}
+	return cli.Usagef("the destination is missing: %s", cmd.UseLine())
+}
+
+// refuseGuessedCommand fails if the two arguments of sync are meant as a subcommand and the name of a sync. The
+// first is then no local folder, and either a usual word for a subcommand or followed by a sync that exists.
+func (c *syncCommand) refuseGuessedCommand(ctx context.Context, word, name string) error {
+	if syncs.CheckName(word) != nil || syncs.CheckName(name) != nil {
+		return nil
+	}
+	if _, err := os.Lstat(word); !errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	cmd := c.App.Command
+	if cli.Synonym(cmd, word) == "" && !c.syncExists(ctx, name) {
+		return nil
+	}
+	hint := "see 'godwit sync --help'"
+	if similar := cli.SimilarCommands(cmd, word); len(similar) > 0 {
+		line := cli.CorrectedCommand(cmd, similar[0], []string{name})
+		if word == "retry" {
+			line += " --failed"
+		}
+		hint = fmt.Sprintf("did you mean '%s'?", line)
+	}
+	return cli.Usagef("there is no command or folder %q; %s", word, hint)
+}
+
+func (c *syncCommand) syncExists(ctx context.Context, name string) bool {
+	s, err := c.Target.Session(ctx, c.App)
+	if err == nil {
+		_, err = s.Sync(ctx, name)
+	}
+	return err == nil
+}

@@ -1,0 +1,85 @@
+package create
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+)
+
+// confirmReversal asks before a sync replaces newer files or deletes files, if a known sync copies the other way.
+// Swapped arguments would otherwise replace the user's work with its backup.
+func (c *syncCommand) confirmReversal(ctx context.Context, s *session.Session, want *pb.Sync) error {
+	overwrites := c.ifExists == "overwrite" || (c.ifExists == "" && !c.removesSource() && !c.sync.GetOutbox())
+	if want.GetDryRun() || want.GetUpdate() || !overwrites {
+		return nil
+	}
+	known := reverseOf(ctx, s, want)
+	if known == "" {
+		return nil
+	}
+	counts := previewUpdate(ctx, s, want)
+	newer := counts.GetSkipped() - counts.GetSkippedLinks() - counts.GetSkippedSpecial() - counts.GetSkippedArchived()
+	if newer+counts.GetDeleted() == 0 {
+		return ctx.Err()
+	}
+	question := fmt.Sprintf("The sync %s copies in the other direction. Replace %s and delete %s in %s?",
+		cli.Printable(known), cli.Counted(int(newer), "newer file", "newer files"), cli.Counted(int(counts.GetDeleted()), "file", "files"),
+		cli.ShownPlace(folderOf(want.GetTemplate().GetDestination())))
+	return c.App.Confirm(ctx, question, "nothing was copied")
+}
+
+// reverseOf returns the name of a sync that has the ends of want in the other order, or "". The direction that was known
+// first reverses nothing. Otherwise one restore would make each later backup ask.
+func reverseOf(ctx context.Context, s *session.Session, want *pb.Sync) string {
+	from := folderOf(want.GetTemplate().GetSource())
+	to := folderOf(want.GetTemplate().GetDestination())
+	var first *pb.Sync
+	for m, err := range s.Syncs(ctx) {
+		if err != nil {
+			return "" // the sync itself reports a server that fails
+		}
+		ends := [2]string{folderOf(m.GetTemplate().GetSource()), folderOf(m.GetTemplate().GetDestination())}
+		between := ends == [2]string{from, to} || ends == [2]string{to, from}
+		if between && !m.GetOnlyDryRuns() && (first == nil || m.GetCreateTime().AsTime().Before(first.GetCreateTime().AsTime())) {
+			first = m
+		}
+	}
+	if first == nil || folderOf(first.GetTemplate().GetSource()) == from {
+		return ""
+	}
+	return first.GetName()
+}
+
+// folderOf returns the URL of a folder without its login and its final slash.
+func folderOf(e *pb.Endpoint) string {
+	url, _ := place.CutLogin(e.GetUrl())
+	folder, _ := place.ParseFolder(url, "")
+	return strings.TrimSuffix(place.ShownLocation(folder.URL()), "/")
+}
+
+// previewUpdate returns the counts of a dry run with --update, which skips the files that are newer at the
+// destination. It returns nil after an error, which the real run then reports.
+func previewUpdate(ctx context.Context, s *session.Session, want *pb.Sync) (counts *pb.SyncCounts) {
+	preview := proto.CloneOf(want)
+	preview.DryRun = true
+	preview.Update = true
+	preview.Template.Upload = nil // --update refuses --inplace
+	m, err := s.CreateSync(ctx, &pb.CreateSyncRequest{Sync: preview, Replace: true, Run: true})
+	if err != nil {
+		return nil
+	}
+	for state, err := range s.WatchSync(ctx, m.GetName(), m.GetRun()) {
+		if err != nil {
+			break
+		}
+		counts = state.GetCounts()
+	}
+	return counts
+}

@@ -1,0 +1,77 @@
+package create
+
+import (
+	"slices"
+	"strings"
+
+	"godwit/cmd/godwit/internal/cli"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+)
+
+// changedFields returns the fields that the command line sets or unsets. Environment variables change none.
+func (inv *invocation) changedFields(old *pb.Transfer) ([]string, error) {
+	var fields []string
+	for _, f := range inv.typedFlags() {
+		if f.field != "" {
+			fields = append(fields, f.field)
+		}
+	}
+	for _, name := range inv.unsetNames() {
+		if err := inv.checkUnset(name); err != nil {
+			return nil, err
+		}
+		fields = append(fields, inv.rows[name].field)
+	}
+	if len(fields) == 0 {
+		return nil, cli.Usagef("give at least one setting, such as --cron or --exclude")
+	}
+	return forEachEnd(fields, old)
+}
+
+// unsetNames returns the flags that --unset names.
+func (inv *invocation) unsetNames() []string {
+	names := strings.FieldsFunc(strings.Join(inv.unset, ","), func(r rune) bool { return r == ',' })
+	for i, name := range names {
+		names[i] = strings.TrimPrefix(name, "--")
+	}
+	return names
+}
+
+func (inv *invocation) checkUnset(name string) error {
+	field := inv.rows[name].field
+	switch {
+	case field == "" || name == "webhook-secret-file":
+		return cli.Usagef("--unset: %q is not a flag of this command that has a default", name)
+	case field == excludeField && (inv.isTyped("exclude") || inv.isTyped("exclude-from")): // replaces the list
+	case slices.ContainsFunc(inv.givenFlags(), func(f flag) bool { return f.field == field }):
+		return cli.Usagef("--%s is both given and unset", name)
+	case name == "storage-class":
+		return cli.Usagef("the storage class is one of the object headers; remove them all with --unset s3-header")
+	case strings.HasSuffix(name, "user"):
+		return cli.Usagef("the login is one of the headers; remove them all with --unset %sheader", strings.TrimSuffix(name, "user"))
+	}
+	return nil
+}
+
+// forEachEnd replaces the "*" of fields.
+func forEachEnd(fields []string, t *pb.Transfer) (all []string, _ error) {
+	for _, field := range fields {
+		rest, ofEnds := strings.CutPrefix(field, "*")
+		if !ofEnds {
+			all = append(all, field)
+			continue
+		}
+		before := len(all)
+		if place.SchemeOf(t.GetSource().GetUrl()).OverNetwork() {
+			all = append(all, "template.source"+rest)
+		}
+		if place.SchemeOf(t.GetDestination().GetUrl()).OverNetwork() {
+			all = append(all, "template.destination"+rest)
+		}
+		if len(all) == before {
+			return nil, cli.Usagef("both folders of the sync are local, so it has no login, headers or limits of a host")
+		}
+	}
+	return all, nil
+}

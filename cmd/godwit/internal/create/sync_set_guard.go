@@ -1,0 +1,58 @@
+package create
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/submit"
+	pb "godwit/protos/godwit/v1"
+)
+
+// excludeField is the field of UpdateSync that has the exclusions.
+const excludeField = "filter.exclude"
+
+// checkDestruction refuses an update that leaves in doubt which files the sync may delete or remove.
+func (c *syncCommand) checkDestruction(old, values *pb.Sync, fields []string) error {
+	after := func(field string) *pb.Sync {
+		if slices.Contains(fields, field) {
+			return values
+		}
+		return old
+	}
+	deletes := after("delete").GetDelete() != 0
+	moves := after("remove_source").GetRemoveSource() || values.GetArchiveDir() != ""
+	switch {
+	case deletes && moves && !slices.Contains(fields, "delete"):
+		return cli.Usagef("the next run would delete the files that were moved; add --unset delete")
+	case deletes, moves, values.GetDeleteExcluded():
+		return cmp.Or(c.safeguard.checkNotEmpty(true), c.checkExclusions(old, after(excludeField).GetFilter().GetExclude()))
+	}
+	return nil
+}
+
+// checkExclusions refuses to drop a pattern without --unset.
+func (c *syncCommand) checkExclusions(old *pb.Sync, patterns []string) error {
+	dropped := slices.DeleteFunc(slices.Clone(old.GetFilter().GetExclude()), func(p string) bool { return slices.Contains(patterns, p) })
+	stated := slices.ContainsFunc(c.unsetNames(), func(name string) bool { return c.rows[name].field == excludeField })
+	if len(dropped) == 0 || stated {
+		return nil
+	}
+	line := func(flags ...string) string {
+		return submit.SyncCommandLine(&c.Target, slices.Concat([]string{"set", old.GetName()}, flags, excludeFlags(patterns))...)
+	}
+	return &cli.Error{
+		Code:    cli.CodeUsage,
+		Message: fmt.Sprintf("this would drop %s, so the next run could delete those files", cli.QuoteAll(excludeFlags(dropped))),
+		Advice: fmt.Sprintf("Keep the old patterns or drop them, and repeat any other flags:\n  %s\n  %s",
+			line(excludeFlags(dropped)...), line("--unset", "exclude")),
+	}
+}
+
+func excludeFlags(patterns []string) (flags []string) {
+	for _, pattern := range patterns {
+		flags = append(flags, "--exclude", pattern)
+	}
+	return flags
+}

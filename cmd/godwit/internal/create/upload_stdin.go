@@ -1,0 +1,101 @@
+package create
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+// spool uploads standard input to the server's spool.
+func (u *uploader) spool(ctx context.Context, s *session.Session, t *pb.Transfer) error {
+	k := &spoolReader{r: contextReader{ctx: ctx, r: u.App.Stdin}, w: io.Discard, now: time.Now, lastPrint: time.Now()}
+	terminal := cli.IsTerminal(u.App.Stderr)
+	if !u.Quiet.Quiet && !u.Quiet.NoProgress {
+		k.w = u.App.Stderr
+		k.inPlace = terminal
+		if cli.IsTerminal(u.App.Stdin) {
+			fmt.Fprintln(u.App.Stderr, "Reading standard input; Ctrl-D ends it.")
+		}
+	}
+	url, _, err := s.Spool(ctx, k)
+	k.clearLine()
+	if err != nil {
+		if cli.StoppedWaiting(err) && !u.Quiet.Quiet && u.App.Format != cli.JSON {
+			fmt.Fprintln(u.App.Stderr, "Nothing was sent: standard input had not ended.")
+		}
+		return err
+	}
+	t.Source = &pb.Endpoint{Url: url}
+	t.Upload.Spooled = true
+	return nil
+}
+
+// spoolReader periodically prints how much of standard input has been read. Nothing is sent before
+// the input ends.
+type spoolReader struct {
+	r   io.Reader
+	w   io.Writer
+	now func() time.Time
+	// inPlace reports that each line replaces the previous line.
+	inPlace bool
+	// lastPrint is when the last line was printed; at first, when reading began.
+	lastPrint time.Time
+	n         int64
+	printed   bool
+}
+
+func (k *spoolReader) Read(p []byte) (int, error) {
+	n, err := k.r.Read(p)
+	k.n += int64(n)
+	every := progress.LineInterval
+	end := "\n"
+	if k.inPlace {
+		every = progress.BarInterval
+		end = "\r"
+	}
+	if now := k.now(); now.Sub(k.lastPrint) >= every {
+		fmt.Fprintf(k.w, "standard input: %10s buffered; the upload starts at the end of the input%s", cli.HumanBytes(k.n), end)
+		k.lastPrint = now
+		k.printed = true
+	}
+	return n, err
+}
+
+// clearLine removes the progress line from the terminal.
+func (k *spoolReader) clearLine() {
+	if k.inPlace && k.printed {
+		fmt.Fprintf(k.w, "%62s\r", "")
+	}
+}
+
+// contextReader stops reading when its context ends. The wrapped reader must not be used after
+// that.
+type contextReader struct {
+	ctx context.Context
+	r   io.Reader
+}
+
+func (i contextReader) Read(p []byte) (int, error) {
+	type result struct {
+		n   int
+		err error
+	}
+	own := make([]byte, len(p))
+	done := make(chan result, 1)
+	go func() {
+		n, err := i.r.Read(own)
+		done <- result{n, err}
+	}()
+	select {
+	case r := <-done:
+		return copy(p, own[:r.n]), r.err
+	case <-i.ctx.Done():
+		return 0, context.Cause(i.ctx)
+	}
+}

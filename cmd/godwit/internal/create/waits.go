@@ -1,0 +1,41 @@
+package create
+
+import (
+	"fmt"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"godwit/cmd/godwit/internal/cli"
+	pb "godwit/protos/godwit/v1"
+)
+
+// silentWait is how long a command may wait for a busy place without saying so.
+const silentWait = 2 * time.Second
+
+// waitPrinter returns a function that prints a wait once the waits since the last line add up to silentWait.
+func (inv *invocation) waitPrinter() func(*pb.RetryWait) {
+	var mu sync.Mutex
+	var silent time.Duration
+	return func(wait *pb.RetryWait) {
+		mu.Lock()
+		defer mu.Unlock()
+		delay := wait.GetDelay().AsDuration()
+		silent += delay
+		if silent < silentWait || inv.Quiet.Quiet {
+			return
+		}
+		silent = 0
+		cause := wait.GetCause()
+		inv.App.Warn(fmt.Sprintf("%s [%s], next try in %s", cause.GetMessage(), cause.GetCode(), cli.ShortDuration(max(delay, time.Second))))
+	}
+}
+
+// retryPrinter is like waitPrinter, for the retries of the command itself.
+func (inv *invocation) retryPrinter() func(cause error, delay time.Duration) {
+	printWait := inv.waitPrinter()
+	return func(cause error, delay time.Duration) {
+		printWait(&pb.RetryWait{Cause: cli.Describe(cause), Delay: durationpb.New(delay)})
+	}
+}

@@ -1,0 +1,164 @@
+package create
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"strings"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/address"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/internal/retry"
+	pb "godwit/protos/godwit/v1"
+	"godwit/syncs"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// matcher decides whether a wildcard is a pattern or a name, and finds its matches.
+type matcher struct {
+	*invocation
+	locator   *locator
+	requests  *requestBuilder
+	safeguard *safeguard
+}
+
+// listing returns the request that lists all that may match a wildcard.
+func (m *matcher) listing(w *address.Wildcard, to operand) (*pb.ListEntriesRequest, error) {
+	from, err := m.locator.locateFolder(w.Folder, "SRC")
+	if err != nil {
+		return nil, err
+	}
+	return m.requests.listing(from, to, m.recursive || strings.Contains(w.Name, "/") || strings.Contains(w.Name, "**"))
+}
+
+// expands reports whether w should be treated as a pattern. That is the case if no entry has that
+// literal name and at least one file matches. It waits out an outage, as the transfer of a file with that
+// name would.
+func (m *matcher) expands(ctx context.Context, s *session.Session, w *address.Wildcard, to operand) (bool, error) {
+	policy := retry.Policy{Retries: int(m.retries), Retryable: isOutage, Waiting: m.retryPrinter()}
+	expands, err := retry.Get(ctx, policy, func() (bool, error) { return m.expandsNow(ctx, s, w, to) })
+	if err != nil && ctx.Err() != nil {
+		return false, context.Cause(ctx)
+	}
+	return expands, err
+}
+
+// isOutage reports whether a listing has failed with a temporary error for which the node has not waited.
+func isOutage(err error) bool {
+	e, ok := errors.AsType[*client.Error](err)
+	return ok && errcode.Code(e.Code).Retryable() && !e.Busy
+}
+
+// expandsNow is one attempt of expands.
+func (m *matcher) expandsNow(ctx context.Context, s *session.Session, w *address.Wildcard, to operand) (bool, error) {
+	listing, err := m.listing(w, to)
+	if err != nil {
+		return false, nil //nolint:nilerr // the use of the name reports it
+	}
+	if named, err := m.isName(ctx, s, listing.GetPlace(), w); named || err != nil {
+		return false, ifUndecided(w, err)
+	}
+	matched, err := m.hasMatch(ctx, s, listing, w)
+	return matched, ifUndecided(w, err)
+}
+
+// undecidedError wraps the failure of a listing that was to show what a wildcard stands for.
+type undecidedError struct{ error }
+
+func (e undecidedError) Unwrap() error { return e.error }
+
+// ifUndecided returns the error of a listing if using w as a name could wrongly report a missing file. Other
+// errors are left to that use. Without a star, w is a name wherever its folder cannot be listed at all.
+func ifUndecided(w *address.Wildcard, err error) error {
+	code := errcode.Code(client.CodeOf(err))
+	unlistable := strings.HasPrefix(string(code), "list.") && code != errcode.NotFolder
+	if code.Retryable() || (unlistable && w.HasStar) {
+		return undecidedError{err}
+	}
+	return nil
+}
+
+// hasMatch reports whether a file of a listing matches w. Without --glob it reports false if the listing
+// has the literal name.
+func (m *matcher) hasMatch(ctx context.Context, s *session.Session, listing *pb.ListEntriesRequest, w *address.Wildcard) (bool, error) {
+	literal := strings.TrimSuffix(w.Name, "/")
+	scheme := place.SchemeOf(listing.GetPlace().GetUrl())
+	filter := w.Filter(m.recursive).Compile()
+	matched := false
+	// On a file server, a non-recursive listing is read to its end, so that every matching symbolic
+	// link gets a warning.
+	toEnd := !listing.GetRecursive() && scheme.ReadsUnchecked()
+	hides := false
+	for entry, err := range m.candidates(client.WatchDotFiles(ctx, func() { hides = true }), s, listing) {
+		name := client.EntryPath(entry)
+		named := name == w.Name || strings.HasPrefix(name, literal+"/")
+		if err != nil || (named && !m.glob) {
+			return false, err
+		}
+		switch {
+		case entry.GetDir() || !filter.SelectsPath(name):
+		case entry.GetLink() && (m.links == "" || m.links == "skip"):
+			m.warnOfLink(name)
+		default:
+			matched = true
+		}
+		if matched && !toEnd && name > w.Name+"/" {
+			break
+		}
+	}
+	if !matched && hides { // otherwise the copy of the matches warns
+		m.warnOfDotFiles(&pb.SyncFilter{Include: filter.Include})
+	}
+	if !matched && w.HasStar && !m.glob {
+		m.warn("no file matches %s", cli.Printable(w.Name))
+	}
+	return matched, nil
+}
+
+func (m *matcher) warnOfFolder(name string) {
+	m.warn("%s is skipped: it is a folder; add -r", cli.Printable(name))
+}
+
+func (m *matcher) warnOfLink(name string) {
+	m.warn("%s is skipped: it is a symbolic link; name it without a wildcard", cli.Printable(name))
+}
+
+// candidates lists the entries against which a wildcard is matched.
+func (m *matcher) candidates(ctx context.Context, s *session.Session, listing *pb.ListEntriesRequest) iter.Seq2[*pb.Entry, error] {
+	scheme := place.SchemeOf(listing.GetPlace().GetUrl())
+	return func(yield func(*pb.Entry, error) bool) {
+		for entry, err := range s.Entries(ctx, listing) {
+			if name, ok := m.interruptedMove(scheme, client.EntryPath(entry)); ok {
+				if !m.recursive {
+					m.warn("an interrupted move has left %s; if %s is not found, repeat that move, or add -r",
+						cli.Printable(client.EntryPath(entry)), cli.Printable(name))
+				}
+				entry.RawPath = []byte(name)
+			}
+			if !yield(entry, err) {
+				return
+			}
+		}
+	}
+}
+
+// interruptedMove returns the former path of a file that mv has set aside. Moving that path finishes the move.
+func (m *matcher) interruptedMove(scheme place.Scheme, path string) (string, bool) {
+	if !m.moves || scheme.HasBuckets() {
+		return "", false
+	}
+	original, _, ok := place.ParseAside(path)
+	return original, ok
+}
+
+// selects reports whether an entry is a selected file, or a folder that could not be read and may have one.
+func selects(selection *syncs.Selection, entry *pb.Entry) bool {
+	name := client.EntryPath(entry)
+	if strings.HasSuffix(name, "/") {
+		return entry.GetError() != nil && !selection.SkipsFolder(name)
+	}
+	return selection.SelectsPath(name)
+}

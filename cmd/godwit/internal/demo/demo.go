@@ -1,0 +1,210 @@
+// Package demo shows downloads that survive a kill -9 of their node.
+//
+// This package is not a supported API, and may change in any release.
+package demo
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+)
+
+const (
+	mebibyte = 1 << 20
+	// minSize is the minimum size of a file in bytes. A much smaller file is fetched as one part,
+	// which a kill would lose completely.
+	minSize = 8 * mebibyte
+	// maxTransfers is small enough for all transfers to run on one node.
+	maxTransfers = 32
+	// maxNodes is how many processes one machine can run.
+	maxNodes = 9
+	// maxConnections is how many parts of a file are fetched at a time. A file has at least 16 parts,
+	// and a kill affects only those being fetched.
+	maxConnections = 4
+	// maxWaste is how many bytes of a transfer may be sent twice even if its node is not killed.
+	// These bytes are in the socket buffers when a connection is closed because another connection
+	// has reached its range.
+	maxWaste = maxConnections * mebibyte / 2
+	// defaultPace is how long the origin takes to send a file. It is long enough for a user to
+	// watch.
+	defaultPace = 9 * time.Second
+	// killAtPercent is the percentage of all bytes at which a node is killed.
+	killAtPercent = 40
+)
+
+// command is one invocation of demo.
+type command struct {
+	a          *cli.App
+	nodes      int
+	transfers  int
+	size       int64
+	noProgress bool
+	// ui also shows the demo on the web page.
+	ui bool
+	// pace is how long the origin takes to send a file. Tests shorten it.
+	pace time.Duration
+	// corrupt makes the origin send a wrong byte, so that a test can see the demo
+	// fail.
+	corrupt bool
+}
+
+// New makes the command.
+func New(a *cli.App) *cobra.Command {
+	d := &command{a: a, pace: defaultPace}
+	cmd := &cobra.Command{
+		Use:   "demo",
+		Short: "Watch downloads survive a kill -9",
+		Long: `Start several nodes and kill one of them while they download. The other nodes take over its
+downloads and resume them. The demo takes about ten seconds.
+
+Each node is a process of its own and downloads from a server inside this command. The node with the
+most downloads gets kill -9 halfway. Afterwards every file is compared with its source, and the bytes
+that were downloaded twice are counted. The downloads form a completion group, which calls a webhook
+once when all have ended. Meanwhile the nodes sync a folder, which is compared too.
+
+With --ui you can watch in a browser. The demo then takes under a minute, and the remaining nodes run
+until you press Ctrl-C. With --nodes 1 the killed node is restarted on the same data folder and
+resumes its downloads.
+
+The demo uses only 127.0.0.1 and a temporary folder, which it removes. The exit code is 0 only if all
+checks pass.`,
+		Example: `  godwit demo
+  godwit demo --nodes 5 --transfers 8 --size 256MiB
+  godwit demo --ui
+  godwit demo -o json`,
+		Args: cli.Arguments(0, 0),
+		RunE: func(cmd *cobra.Command, _ []string) error { return d.run(cmd.Context()) },
+	}
+	fs := cmd.Flags()
+	d.size = 64 * mebibyte
+	fs.IntVar(&d.nodes, "nodes", 3, "number of nodes; with 1 the killed node is restarted")
+	fs.IntVar(&d.transfers, "transfers", 4, "number of concurrent downloads")
+	fs.Var((*cli.Bytes)(&d.size), "size", "size of each file")
+	fs.BoolVar(&d.noProgress, "no-progress", false, "do not show progress")
+	fs.BoolVar(&d.ui, "ui", false, "open the web page of a node, and keep running until Ctrl-C")
+	a.AddOutput(cmd)
+	return cmd
+}
+
+// totalSize is the size of all files in bytes.
+func (d *command) totalSize() int64 { return int64(d.transfers) * d.size }
+
+func (d *command) partSize() int64 { return min(d.size/16, 4*mebibyte) }
+
+// connections returns the connections of a download. With a single one, the web page can show exactly
+// which node has fetched which bytes.
+func (d *command) connections() int32 {
+	if d.ui {
+		return 1
+	}
+	return maxConnections
+}
+
+func (d *command) validate() error {
+	switch {
+	case d.nodes < 1 || d.nodes > maxNodes:
+		return cli.Usagef("--nodes: use 1 to %d", maxNodes)
+	case d.transfers < 1 || d.transfers > maxTransfers:
+		return cli.Usagef("--transfers: use 1 to %d", maxTransfers)
+	case d.ui && d.nodes == 1:
+		return cli.Usagef("--ui needs --nodes 2 or more: a surviving node must serve the page")
+	case d.size < minSize:
+		return cli.Usagef("--size: use at least %s, so that the downloads are still running at the kill", cli.Bytes(minSize))
+	}
+	return nil
+}
+
+// run executes the demo, cleans up in every case, and prints the result.
+func (d *command) run(ctx context.Context) error {
+	if err := d.validate(); err != nil {
+		return err
+	}
+	timeout := time.Minute + time.Duration(d.totalSize()/(4*mebibyte))*time.Second // enough for slow machines
+	if d.ui {
+		timeout = pageTimeout
+	}
+	if d.ui && d.pace == defaultPace {
+		d.pace = pagePace
+	}
+	ctx, stop := context.WithTimeoutCause(ctx, timeout, errorf("the demo did not finish in time"))
+	defer stop()
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	p := &demoRun{
+		command: d,
+		display: progress.NewDisplay(d.a, progress.Verbosity{NoProgress: d.noProgress}, d.transfers),
+		fail:    fail,
+	}
+	err := p.execute(ctx)
+	if ctx.Err() != nil {
+		err = context.Cause(ctx) // such as a node that ended by itself
+	}
+	var report outcome
+	if err == nil {
+		report = p.report()
+		p.keepPage(ctx)
+	}
+	p.close()
+	if err != nil {
+		return err
+	}
+	if err := d.a.Print(report, func(w io.Writer) { p.write(w, report, d.a.Colored(w)) }); err != nil {
+		return err
+	}
+	if !report.OK {
+		return errorf("some checks of the demo failed")
+	}
+	return nil
+}
+
+func errorf(format string, args ...any) error {
+	return &cli.Error{Code: cli.CodeDemo, Message: fmt.Sprintf(format, args...)}
+}
+
+// open creates the temporary folder and starts the server. The folder's path has no symbolic links,
+// because a node does not follow them.
+func (p *demoRun) open() (err error) {
+	if p.folder, err = os.MkdirTemp("", "godwit-demo-"); err == nil {
+		p.folder, err = filepath.EvalSymlinks(p.folder)
+	}
+	if err == nil {
+		err = os.Mkdir(p.path("files"), 0o700)
+	}
+	if err == nil {
+		err = os.WriteFile(p.path("secrets.key"), randomBytes(32), 0o600)
+	}
+	if err != nil {
+		return errorf("the demo's temporary folder cannot be created: %v", err)
+	}
+	for n := 1; n <= p.transfers; n++ {
+		p.downloads = append(p.downloads, &download{servedFile: newServedFile(fmt.Sprintf("file-%d.bin", n), p.size, p.pace)})
+	}
+	p.server, err = startOrigin(p.downloads, p.corrupt)
+	return err
+}
+
+func (p *demoRun) path(name string) string { return filepath.Join(p.folder, name) }
+
+// close ends the processes and removes the files.
+func (p *demoRun) close() {
+	p.display.Close()
+	for _, n := range p.cluster {
+		n.kill()
+	}
+	if p.server != nil {
+		_ = p.server.http.Close()
+	}
+	if p.folder != "" {
+		if err := os.RemoveAll(p.folder); err != nil {
+			fmt.Fprintf(p.a.Stderr, "The temporary folder cannot be removed: %v\n", err)
+		}
+	}
+}

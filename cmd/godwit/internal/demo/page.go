@@ -1,0 +1,56 @@
+package demo
+
+import (
+	"context"
+	"os/exec"
+	"runtime"
+	"time"
+
+	"godwit/cmd/godwit/internal/cli"
+)
+
+const (
+	// pagePace is how long the origin takes for a file if the web page is shown. The speed chart gets a
+	// value every five seconds, and needs several before the kill.
+	pagePace = 45 * time.Second
+	// pageTimeout is how long the web page stays available.
+	pageTimeout = 24 * time.Hour
+)
+
+// openPage shows the downloads on the web page of a node that will not be killed.
+func (p *demoRun) openPage(ctx context.Context) {
+	if !p.ui {
+		return
+	}
+	victim, _ := p.busiest()
+	for _, n := range p.cluster {
+		if n != victim {
+			p.page = n
+		}
+	}
+	address := p.page.url + "/ui/"
+	p.notef("Watch the demo at %s", address)
+	openBrowser(ctx, p.a, address)
+}
+
+// keepPage keeps the web page until the user interrupts the command.
+func (p *demoRun) keepPage(ctx context.Context) {
+	if p.ui {
+		p.notef("The demo has finished, and the group has called its webhook. The page is available until you press Ctrl-C.")
+		<-ctx.Done()
+	}
+}
+
+// openBrowser opens an address in the browser. Without a graphical session it does nothing: the
+// address was printed.
+func openBrowser(ctx context.Context, a *cli.App, address string) {
+	program := "xdg-open"
+	if runtime.GOOS == "darwin" {
+		program = "open"
+	} else if _, x := a.Lookup("DISPLAY"); !x {
+		if _, wayland := a.Lookup("WAYLAND_DISPLAY"); !wayland {
+			return
+		}
+	}
+	_ = exec.CommandContext(ctx, program, address).Start()
+}

@@ -1,0 +1,157 @@
+package demo
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer"
+)
+
+// outcome is the machine-readable result of a demo.
+type outcome struct {
+	// OK reports that all checks passed.
+	OK         bool     `json:"ok"`
+	Nodes      int      `json:"nodes"`
+	KilledNode string   `json:"killedNode"`
+	Transfers  []result `json:"transfers"`
+	// Sync is the folder that was synced meanwhile.
+	Sync folderResult `json:"sync"`
+	// TakeoverSeconds is the time from the kill until the last interrupted transfer had an owner
+	// again.
+	TakeoverSeconds float64 `json:"takeoverSeconds"`
+	// TaskRuns is how many tasks the transfers' group has triggered.
+	TaskRuns int `json:"taskRuns"`
+	// Problems describes the failed checks.
+	Problems []string `json:"problems,omitempty"`
+}
+
+// result is the outcome of one transfer.
+type result struct {
+	ID          string `json:"id"`
+	Status      string `json:"status"`
+	SHA256Match bool   `json:"sha256Match"`
+	// Restarts is how often the transfer restarted at byte 0.
+	Restarts int32 `json:"restarts"`
+	// Epochs is how many owners the transfer had.
+	Epochs int `json:"epochs"`
+	// RefetchedBytes is how many bytes were sent more than once.
+	RefetchedBytes int64 `json:"refetchedBytes"`
+
+	*download `json:"-"`
+}
+
+// report checks the demo's downloads against what godwit promises.
+func (p *demoRun) report() outcome {
+	r := outcome{Nodes: p.nodes, KilledNode: p.killed, Sync: p.synced}
+	p.server.runs.Range(func(any, any) bool { r.TaskRuns++; return true })
+	expect := func(held bool, format string, args ...any) {
+		if !held {
+			r.Problems = append(r.Problems, fmt.Sprintf(format, args...))
+		}
+	}
+	interrupted := false
+	for _, d := range p.downloads {
+		t := result{
+			ID:             d.last.GetId(),
+			Status:         d.last.GetStatus().String(),
+			SHA256Match:    d.isSame(p.path("files/" + d.name)),
+			Restarts:       d.last.GetProgress().GetRestarts(),
+			Epochs:         len(d.owners),
+			RefetchedBytes: max(d.sent.Load()-d.size, 0),
+			download:       d,
+		}
+		r.Transfers = append(r.Transfers, t)
+		maxRefetch := int64(maxWaste)
+		epochs := 1 + balancedMoves(d.last)
+		if d.orphaned {
+			// The parts in flight are lost, and another node continues.
+			interrupted = true
+			maxRefetch += maxConnections * p.partSize()
+			epochs = max(2, t.Epochs)
+			r.TakeoverSeconds = max(r.TakeoverSeconds, float64(d.resumed.Sub(p.killedAt).Milliseconds())/1000)
+		}
+		expect(t.Status == "COMPLETED", "%s: the download ended as %s %s", d.name, t.Status, progress.Reason(d.last))
+		expect(t.SHA256Match, "%s: the SHA-256 differs from that of the source", d.name)
+		expect(t.Restarts == 0, "%s: the download restarted at byte 0", d.name)
+		expect(t.RefetchedBytes <= maxRefetch, "%s: %s were fetched twice; the limit is %s", d.name, cli.HumanBytes(t.RefetchedBytes), cli.HumanBytes(maxRefetch))
+		expect(t.Epochs == epochs, "%s: the download had %s", d.name, cli.Counted(t.Epochs, "owner", "owners"))
+	}
+	expect(interrupted, "no transfer was interrupted by the kill")
+	expect(p.group.GetStatus() == pb.CompletionGroup_DONE, "the completion group ended as %s", p.group.GetStatus())
+	expect(r.TaskRuns == 1, "the group's task ran %s", cli.Counted(r.TaskRuns, "time", "times"))
+	expect(r.Sync.Status == "COMPLETED" && r.Sync.EqualFiles == folderFiles, "the sync ended as %s with %d of %d files", r.Sync.Status, r.Sync.EqualFiles, folderFiles)
+	r.OK = len(r.Problems) == 0
+	return r
+}
+
+// balancedMoves counts how often a download has left a healthy node. After a death, the cluster may also
+// move a few shards between the surviving nodes.
+func balancedMoves(t *pb.Transfer) (moves int) {
+	for _, attempt := range t.GetAttemptHistory() {
+		if attempt.GetEndReason() == string(transfer.NodeBalanced) {
+			moves++
+		}
+	}
+	return moves
+}
+
+// isSame reports whether the result has the server's content and the transfer has the right
+// checksum.
+func (d *download) isSame(path string) bool {
+	result, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer result.Close()
+	got, err := hexSHA256(result)
+	want, _ := hexSHA256(d.content()) // no error: it is read from memory
+	return err == nil && got == want && d.last.GetChecksums().GetSha256() == want
+}
+
+// write prints the report.
+func (p *demoRun) write(w io.Writer, r outcome, colored bool) {
+	paint := func(color func(string) string, text string) string {
+		if colored {
+			return color(text)
+		}
+		return text
+	}
+	t := &cli.TextTable{}
+	t.Add("FILE", "STATUS", "SIZE", "SHA-256", "NODES", "EPOCHS", "FETCHED TWICE")
+	orphans := 0
+	refetched := int64(0)
+	all := p.totalSize()
+	for _, d := range r.Transfers {
+		sum := "different"
+		if d.SHA256Match {
+			sum = "equal"
+		}
+		t.Add(d.name, strings.ToLower(d.Status), cli.HumanBytes(p.size), sum, strings.Join(d.owners, ", then "), fmt.Sprint(d.Epochs), cli.HumanBytes(d.RefetchedBytes))
+		refetched += d.RefetchedBytes
+		if d.orphaned {
+			orphans++
+		}
+	}
+	fmt.Fprintln(w)
+	t.Print(w)
+	fmt.Fprintln(w)
+	for _, problem := range r.Problems {
+		fmt.Fprintln(w, paint(cli.Red, "Wrong: "+cli.Printable(problem)))
+	}
+	if !r.OK {
+		return
+	}
+	fmt.Fprintf(w, `%s was killed with kill -9 when %d%% of all bytes had arrived.
+Its %s resumed %.1f s later, from the data already stored:
+%s of %s had to be fetched twice (%.1f%%).
+When all downloads had ended, their group called a signed webhook once.
+Meanwhile a folder of %d files was synced.
+`, p.killed, p.percent, cli.Counted(orphans, "download", "downloads"), r.TakeoverSeconds,
+		cli.HumanBytes(refetched), cli.HumanBytes(all), 100*float64(refetched)/float64(all), r.Sync.Files)
+	fmt.Fprintln(w, paint(cli.Green, "All files are identical to their sources."))
+}

@@ -1,0 +1,128 @@
+// Package keeper has the command "godwit background": the process that follows background work, and the one that
+// starts such processes at a login. The comment of package godwit/node/background tells the whole algorithm.
+//
+// Read keep.go first, which has the loop of a keeper. follow.go keeps the work of one ticket going, outage.go repeats
+// it after an outage, and result.go describes how it has ended. group.go adds what a completion group needs, and
+// relay.go serves package godwit. This file has the command for a login.
+//
+// docs/adr/background.md has the reasons for this design.
+//
+// This package is not a supported API, and may change in any release.
+package keeper
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/internal/retry"
+	"godwit/node/background"
+)
+
+// New makes the command.
+func New(a *cli.App) *cobra.Command {
+	var target session.Target
+	var isKeeper, isRelay, detach bool
+	cmd := &cobra.Command{
+		Use:   "background",
+		Short: "Resume all background work",
+		Long: `Resume the work that was started with --detach and then interrupted by a reboot, a crash or a signal.
+What you have paused stays paused, and 'godwit status' shows the results.
+
+Without --detach, the command waits until no such work is left, as a login unit or a container needs.`,
+		Example: "  godwit background --detach",
+		Args:    cli.Arguments(0, 0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			dataDir, err := target.DataFolder(a.Lookup)
+			if err != nil {
+				return err
+			}
+			folder := background.Folder{DataDir: dataDir}
+			if isKeeper {
+				return keep(cmd.Context(), a, &target, folder)
+			}
+			if isRelay {
+				return relay(cmd.Context(), a, dataDir)
+			}
+			if !detach {
+				return supervise(cmd.Context(), a, folder)
+			}
+			target.Role = session.Resumes
+			return target.With(cmd.Context(), a, func(*session.Session) error { return reportRest(cmd.Context(), a, folder) })
+		},
+	}
+	target.AddDataDir(cmd)
+	cmd.Flags().BoolVar(&detach, "detach", false, "exit at once, and let the work continue in the background")
+	cmd.Flags().BoolVar(&isKeeper, background.KeeperFlag, false, "follow the work that standard input describes")
+	cmd.Flag(background.KeeperFlag).Hidden = true
+	cmd.Flags().BoolVar(&isRelay, "relay", false, "serve the API to the program that writes to standard input")
+	cmd.Flag("relay").Hidden = true
+	return cmd
+}
+
+// supervise starts keepers for all tickets, replaces those that are killed, and waits until none has work.
+func supervise(ctx context.Context, a *cli.App, folder background.Folder) error {
+	program, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	launcher := background.Launcher{Program: program, Supervised: true}
+	var keepers []*background.Process
+	defer func() {
+		for _, k := range keepers {
+			k.Stop()
+		}
+	}()
+	for first := true; ; first = false {
+		// After the first round, a ticket waits or is stopped for a reason that this command cannot remove.
+		revival, err := folder.Revive(ctx, launcher, func(t *background.Ticket) bool {
+			return (first || t.Owner != background.Waiting) && t.Resumable(ctx, first)
+		})
+		keepers = append(keepers, revival.Keepers...)
+		if err != nil && first {
+			a.Warn("some background work was not resumed: " + err.Error())
+		}
+		followed, _ := folder.Followed() // a ticket that cannot be read was reported
+		for _, k := range keepers {
+			if err := k.Err(); err != nil {
+				return err
+			}
+		}
+		// The keepers that have exited are counted once more, because they may have been killed after Revive.
+		if len(keepers)+len(followed) == 0 {
+			return reportRest(ctx, a, folder)
+		}
+		keepers = slices.DeleteFunc(keepers, func(k *background.Process) bool { return !k.Running() && k.Err() == nil })
+		if retry.Sleep(ctx, poll) != nil {
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// reportRest warns of a logout, and of work that could not be resumed. It fails unless that work lacks credentials.
+func reportRest(ctx context.Context, a *cli.App, folder background.Folder) (err error) {
+	folder.WarnOfLogout(ctx, a.Warn)
+	idle, _ := folder.Idle() // a ticket that cannot be read was reported, and a restart would not repair it
+	var reasons []string
+	for _, t := range idle {
+		switch lacks := t.Lacks(ctx); {
+		case t.Owner == background.Paused, t.Owner == background.Failed, t.Stopped():
+		case t.Elsewhere():
+			reasons = append(reasons, "some work stays interrupted, because it was started on another machine")
+		case lacks != "":
+			reasons = append(reasons, "some work waits for credentials: "+lacks)
+		default:
+			err = fmt.Errorf("some background work was not resumed; see %s", folder.LogPath())
+		}
+	}
+	slices.Sort(reasons)
+	for _, reason := range slices.Compact(reasons) {
+		a.Warn(reason + "; see 'godwit status'")
+	}
+	return err
+}

@@ -1,0 +1,277 @@
+package keeper
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/cmd/godwit/internal/submit"
+	"godwit/internal/retry"
+	"godwit/node"
+	"godwit/node/background"
+	"godwit/node/background/handover"
+	pb "godwit/protos/godwit/v1"
+)
+
+const (
+	// poll is how often a keeper looks for new tickets. Their work does not wait for that.
+	poll = 200 * time.Millisecond
+	// linger is how long a keeper stays without tickets and guests, so that the commands of a script share it.
+	linger = time.Second
+	// retryDelay is the pause before a keeper follows a ticket again after an error.
+	retryDelay = 5 * time.Second
+	// maxFollowed bounds the tickets that a keeper follows at a time, each of which takes a connection.
+	maxFollowed = 1000
+)
+
+// keeper follows the tickets of one process.
+type keeper struct {
+	*background.Keeper
+	app     *cli.App
+	session *session.Session
+	runner  *submit.Runner
+
+	// following has a function for each ticket that stops following it. done receives the tickets that are no
+	// longer followed.
+	following map[background.Name]context.CancelFunc
+	done      chan background.Name
+}
+
+// keep makes this process a keeper, and returns when it has no more work.
+func keep(ctx context.Context, a *cli.App, target *session.Target, folder background.Folder) error {
+	own, err := folder.BecomeKeeper(a.Stdin)
+	if err != nil {
+		return cli.Usagef("%v", err)
+	}
+	defer own.Close()
+	a.Format = cli.Table
+	k := &keeper{
+		Keeper:    own,
+		app:       a,
+		runner:    &submit.Runner{App: a},
+		following: map[background.Name]context.CancelFunc{},
+		done:      make(chan background.Name, maxFollowed),
+	}
+	k.runner.Quiet.Quiet = true
+	target.Role = session.Ends
+	target.Configure = func(cfg *node.EmbedConfig) {
+		own.Configure(cfg)
+		cfg.Logger = slog.New(withNotices{cfg.Logger.Handler()})
+	}
+	stop := func() error { return own.Stop(context.WithoutCancel(ctx)) }
+	err = target.With(ctx, a, func(s *session.Session) error {
+		k.session = s
+		err := k.run(ctx)
+		if ctx.Err() != nil {
+			// The tickets are parked before the node stops. Otherwise a command that watches their work would wait for this keeper.
+			return stop()
+		}
+		return err
+	})
+	if ctx.Err() != nil && k.session == nil {
+		return stop()
+	}
+	return err
+}
+
+// run follows tickets until it has had none for a while.
+func (k *keeper) run(ctx context.Context) error {
+	var followers sync.WaitGroup
+	defer followers.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	tick := time.NewTicker(poll)
+	defer tick.Stop()
+	k.resumeQueues(ctx)
+	lastBusy := time.Now()
+	for {
+		guests, err := k.session.Guests(ctx)
+		if err == nil {
+			err = k.followNew(ctx, &followers)
+		}
+		if err != nil {
+			return err
+		}
+		// A keeper that runs the node stays for its guests, because their downloads might have to start over.
+		if guests > 0 || len(k.following) > 0 {
+			lastBusy = time.Now()
+		} else if time.Since(lastBusy) >= linger && !k.delivers(ctx) {
+			if retired, err := k.Retire(ctx); retired || err != nil {
+				return err
+			}
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+		k.collect(ctx)
+		k.TrimLog()
+	}
+}
+
+// resumeQueues resumes the members of queues that an earlier keeper has left. Their tickets are followed in any order.
+func (k *keeper) resumeQueues(ctx context.Context) {
+	names, _ := k.Tickets() // followNew reports the error
+	if slices.ContainsFunc(names, k.Inherited) {
+		handover.ResumeQueues(ctx, k.session.Client, k.Folder, func(t *background.Ticket) bool {
+			return slices.Contains(names, t.Name) && t.LostCredentials(ctx) == ""
+		})
+	}
+}
+
+// delivers reports whether a task has not finished its first attempt. The task of a completion group belongs to
+// no ticket, and would otherwise be cut off by the end of the node.
+func (k *keeper) delivers(ctx context.Context) bool {
+	for task, err := range k.session.Tasks(ctx, pb.Task_PENDING, pb.Task_RUNNING) {
+		if err == nil && task.GetError() == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// followNew starts to follow the new tickets, and stops following those that a repeated command has replaced.
+func (k *keeper) followNew(ctx context.Context, followers *sync.WaitGroup) error {
+	names, err := k.Tickets()
+	if err != nil {
+		return err
+	}
+	present := map[background.Name]bool{}
+	for _, name := range names {
+		present[name] = true
+		if k.following[name] != nil || len(k.following) >= maxFollowed {
+			continue
+		}
+		ctx, cancel := context.WithCancel(ctx)
+		k.following[name] = cancel
+		followers.Go(func() {
+			k.attend(ctx, name)
+			k.done <- name
+		})
+	}
+	for name, cancel := range k.following {
+		if !present[name] {
+			cancel()
+		}
+	}
+	return nil
+}
+
+// collect forgets the tickets that are no longer followed.
+func (k *keeper) collect(ctx context.Context) {
+	if len(k.done) == 0 {
+		return
+	}
+	for len(k.done) > 0 {
+		name := <-k.done
+		k.following[name]()
+		delete(k.following, name)
+	}
+	k.session.Settle(ctx) // a parked ticket may have named the same work
+}
+
+// attend follows one ticket until it is removed or parked. After an error the ticket stays, and is followed again.
+func (k *keeper) attend(ctx context.Context, name background.Name) {
+	t, err := k.Read(name)
+	switch {
+	case errors.Is(err, os.ErrNotExist):
+		return
+	case errors.Is(err, background.ErrDamaged):
+		k.log("%v", err)
+		err = k.Park(&background.Ticket{Name: name}, background.Failed, "")
+	case err == nil:
+		err = k.finish(ctx, t)
+	}
+	if err != nil && ctx.Err() == nil {
+		k.log("trying again in %s: %v", retryDelay, err)
+		_ = retry.Sleep(ctx, retryDelay)
+	}
+}
+
+// finish keeps the work of a ticket going, and then does what its command has asked for at the end.
+func (k *keeper) finish(ctx context.Context, t *background.Ticket) error {
+	if k.Revived() {
+		if lost := t.LostCredentials(ctx); lost != "" && ctx.Err() == nil && !k.session.HasEnded(ctx, t) {
+			return k.Park(t, background.Waiting, lost)
+		}
+	}
+	switch obsolete, err := k.retryGroup(ctx, t); {
+	case obsolete:
+		return k.Remove(t.Name)
+	case err != nil:
+		return err
+	}
+	if err := k.enableGroup(ctx, t); err != nil {
+		return err
+	}
+	r, err := k.followAndRepeat(ctx, t)
+	switch {
+	case err != nil:
+		return err
+	case r.paused() && t.Then == "":
+		return k.Remove(t.Name)
+	case r.paused():
+		return k.Park(t, background.Paused, "")
+	}
+	// An agent may have ended with its login, or the login of a profile may have expired.
+	if transfers, syncs := r.failedWith(t, session.IsDenial); len(transfers)+len(syncs) > 0 {
+		if lost := t.LostCredentials(ctx); lost != "" && ctx.Err() == nil {
+			t.Denied = true
+			return k.Park(t, background.Waiting, lost)
+		}
+	}
+	if fired, err := k.groupHasFired(ctx, t, r); !fired || err != nil {
+		return err // the ticket stays, and is followed again
+	}
+	text := r.String()
+	failure, err := k.runThen(ctx, t, r)
+	if err != nil {
+		return err
+	}
+	if failure != "" {
+		text += "; " + failure
+	}
+	submit.SettleDoubts(ctx, k.session, r.mayHaveWritten)
+	k.tell(ctx, t, text)
+	if failure != "" {
+		return k.Park(t, background.Failed, failure)
+	}
+	return k.Remove(t.Name)
+}
+
+// runThen runs the shell command of a ticket, if it has one, and describes how that command has failed.
+func (k *keeper) runThen(ctx context.Context, t *background.Ticket, r *result) (failure string, err error) {
+	if t.Then == "" {
+		return "", nil
+	}
+	for i, last := range r.transfers {
+		if t.NotAsked[last.GetId()] {
+			r.transfers[i] = submit.WithNotAsked(last)
+		}
+	}
+	event, err := r.event(t.ID, time.Now())
+	if err != nil {
+		return "", err
+	}
+	outcome := background.Outcome{Status: r.status(), Attention: r.attention(), Event: event}
+	if t.Group != nil {
+		outcome.Announce = func() { k.show(ctx, r.notice(t.Group)) }
+	}
+	err = k.RunThen(ctx, t, outcome)
+	if failed, ok := errors.AsType[*background.ThenError](err); ok {
+		return t.ThenName() + " " + failed.Reason, nil
+	}
+	return "", err
+}
+
+func (k *keeper) log(format string, args ...any) {
+	fmt.Fprintf(k.app.Stderr, "%s %s\n", time.Now().Format(time.DateTime), cli.Printable(fmt.Sprintf(format, args...)))
+}

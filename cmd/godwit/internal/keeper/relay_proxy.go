@@ -1,0 +1,148 @@
+package keeper
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httputil"
+	"strings"
+	"time"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"godwit/client"
+	"godwit/node/background/handover"
+	pb "godwit/protos/godwit/v1"
+)
+
+// proxy sends requests to a node, and shows the unary calls to the handover. It forwards the original bytes in both
+// directions, because the program and the node may know fields that this version does not.
+type proxy struct{ node *handover.Node }
+
+func newProxy(n *handover.Node) http.Handler {
+	forward := &httputil.ReverseProxy{
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.Out.URL.Scheme = "http"
+			r.Out.URL.Host = "localhost"
+			r.Out.RequestURI = ""
+			r.Out.Header.Del("Accept-Encoding")
+		},
+		Transport:     proxy{n},
+		FlushInterval: -1,
+		ErrorHandler:  writeError,
+		ErrorLog:      slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), // the client sees each broken stream
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		control := http.NewResponseController(w)
+		// Otherwise the first message of a stream would close a body that the transport still reads.
+		_ = control.EnableFullDuplex()
+		// Otherwise content that the program has stopped reading would hold up its Close (TestCloseEndsUnreadContent).
+		stop := context.AfterFunc(r.Context(), func() { _ = control.SetWriteDeadline(time.Now().Add(time.Second)) })
+		defer stop()
+		forward.ServeHTTP(w, r)
+	})
+}
+
+// errRefused means that the node has responded with an error.
+var errRefused = errors.New("the node has refused the call")
+
+// RoundTrip implements [http.RoundTripper].
+func (p proxy) RoundTrip(r *http.Request) (*http.Response, error) {
+	contentType := r.Header.Get("Content-Type")
+	request, response := messagesOf(r.URL.Path)
+	if request == nil || (contentType != "application/proto" && contentType != "application/json") {
+		return p.node.Do(r)
+	}
+	// If the program is killed during a call, the work that the call has started must still get its ticket.
+	ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context()))
+	defer cancel()
+	body, err := reread(&r.Body)
+	if err != nil {
+		return nil, err
+	}
+	if decode(contentType, body, request) != nil {
+		return p.node.Do(r)
+	}
+	r = r.Clone(ctx)
+	r.Header.Del("Connect-Timeout-Ms") // the same holds if its deadline passes
+	var forwarded *http.Response
+	answer, err := p.node.Intercept(ctx, request, func() (_ proto.Message, err error) {
+		if forwarded, err = p.node.Do(r); err != nil {
+			return nil, err
+		}
+		if body, err = reread(&forwarded.Body); err != nil {
+			return nil, err
+		}
+		if forwarded.StatusCode != http.StatusOK {
+			return nil, errRefused
+		}
+		return response, decode(contentType, body, response)
+	})
+	switch {
+	case err != nil && !errors.Is(err, errRefused):
+		return nil, err
+	case forwarded != nil && (err != nil || answer == response):
+		return forwarded, nil
+	case contentType == "application/json": // the handover has changed the response, or has made another call
+		body, err = protojson.Marshal(answer)
+	default:
+		body, err = proto.Marshal(answer)
+	}
+	header := http.Header{"Content-Type": {contentType}}
+	return &http.Response{StatusCode: http.StatusOK, Header: header, Body: io.NopCloser(bytes.NewReader(body))}, err
+}
+
+// messagesOf returns an empty request and response of the method with a path, or nil if this version knows no such method.
+func messagesOf(path string) (request, response proto.Message) {
+	name := strings.ReplaceAll(strings.TrimPrefix(path, "/"), "/", ".")
+	found, _ := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(name)) // an error leaves nil
+	method, isMethod := found.(protoreflect.MethodDescriptor)
+	if !isMethod {
+		return nil, nil
+	}
+	in, inErr := protoregistry.GlobalTypes.FindMessageByName(method.Input().FullName())
+	out, outErr := protoregistry.GlobalTypes.FindMessageByName(method.Output().FullName())
+	if inErr != nil || outErr != nil {
+		return nil, nil
+	}
+	return in.New().Interface(), out.New().Interface()
+}
+
+// reread returns the bytes of a body, which may be nil, and replaces it with one that has them again.
+func reread(body *io.ReadCloser) ([]byte, error) {
+	if *body == nil {
+		return nil, nil
+	}
+	defer (*body).Close()
+	data, err := io.ReadAll(*body)
+	*body = io.NopCloser(bytes.NewReader(data))
+	return data, err
+}
+
+func decode(contentType string, data []byte, m proto.Message) error {
+	if contentType == "application/proto" {
+		return proto.Unmarshal(data, m)
+	}
+	// The handover sends a group anew, which would drop an unknown field. The node refuses such a request instead.
+	_, sentAnew := m.(*pb.CreateCompletionGroupRequest)
+	return protojson.UnmarshalOptions{DiscardUnknown: !sentAnew}.Unmarshal(data, m)
+}
+
+// writeError responds with an error of the handover as the node would. After any other error the client tries again.
+func writeError(w http.ResponseWriter, r *http.Request, err error) {
+	failure := connect.NewError(connect.CodeUnavailable, err)
+	if e, ok := errors.AsType[*client.Error](err); ok {
+		m := &pb.Error{Code: e.Code, Field: e.Field, Message: e.Message, Retryable: e.Retryable, WebErrorStatus: e.WebErrorStatus}
+		if detail, err := connect.NewErrorDetail(m); err == nil {
+			failure.AddDetail(detail)
+		}
+	}
+	_ = connect.NewErrorWriter().Write(w, r, failure) // the program may have exited
+}

@@ -1,0 +1,64 @@
+package keeper
+
+import (
+	"context"
+
+	"godwit/cmd/godwit/internal/session"
+	"godwit/internal/retry"
+	"godwit/node/background"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+)
+
+// followAndRepeat is like [keeper.follow]. If the ticket has waited for credentials, it repeats the work that was
+// denied. It also repeats work that has found no route, because even with --retries background work waits for one.
+func (k *keeper) followAndRepeat(ctx context.Context, t *background.Ticket) (*result, error) {
+	for denied := t.Denied; ; denied = false {
+		r, err := k.follow(ctx, t)
+		if err != nil || r.paused() {
+			return r, err
+		}
+		transfers, syncs := r.failedWith(t, func(e *pb.Error) bool {
+			return e.GetCode() == string(errcode.Offline) || (denied && session.IsDenial(e))
+		})
+		if len(transfers)+len(syncs) == 0 {
+			return r, nil
+		}
+		if !denied && retry.Sleep(ctx, retryDelay) != nil { // with --retries 0, work fails at once
+			return nil, context.Cause(ctx)
+		}
+		if !k.repeat(ctx, transfers, syncs) {
+			return r, context.Cause(ctx)
+		}
+	}
+}
+
+// failedWith returns the work of a ticket that has failed with an error of some kind, and can be repeated.
+func (r *result) failedWith(t *background.Ticket, isKind func(*pb.Error) bool) (transfers, syncs []string) {
+	for _, last := range r.transfers {
+		if session.TransferFailed(last, isKind) {
+			transfers = append(transfers, last.GetId())
+		}
+	}
+	for i, m := range r.syncs {
+		if !t.Syncs[i].Partial && session.SyncFailed(m, isKind) {
+			syncs = append(syncs, m.GetName())
+		}
+	}
+	return transfers, syncs
+}
+
+// repeat starts work again, and reports whether it has started any. A user may have removed or paused it meanwhile.
+func (k *keeper) repeat(ctx context.Context, transfers, syncs []string) (started bool) {
+	for _, id := range transfers {
+		_, err := k.session.Repeat(ctx, id)
+		started = started || err == nil
+	}
+	for _, name := range syncs {
+		if m, err := k.session.Sync(ctx, name); err == nil && !m.GetPaused() {
+			_, err = k.session.RepeatSync(ctx, name)
+			started = started || err == nil
+		}
+	}
+	return started
+}

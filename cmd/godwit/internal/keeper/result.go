@@ -1,0 +1,161 @@
+package keeper
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/submit"
+	"godwit/internal/webhook"
+	pb "godwit/protos/godwit/v1"
+)
+
+// The statuses that transfers and syncs have in common.
+const (
+	completed = "COMPLETED"
+	failed    = "FAILED"
+	canceled  = "CANCELED"
+)
+
+// result has the last states of the work of one ticket.
+type result struct {
+	runner    *submit.Runner
+	transfers []*pb.Transfer
+	syncs     []*pb.Sync
+	// incomplete reports that the command could not record all of its work.
+	incomplete bool
+	// group is the completion group of the ticket, or nil.
+	group *pb.CompletionGroup
+}
+
+// paused reports whether some of the work waits for the user who has paused it.
+func (r *result) paused() bool {
+	return slices.ContainsFunc(r.transfers, pausedByUser) ||
+		slices.ContainsFunc(r.syncs, func(m *pb.Sync) bool { return m.GetStatus() == pb.Sync_PAUSED && m.GetPaused() })
+}
+
+// mayHaveWritten reports whether a transfer has a destination, or is too brief to tell.
+func (r *result) mayHaveWritten(destination string) bool {
+	return slices.ContainsFunc(r.transfers, func(t *pb.Transfer) bool {
+		return t.GetDestination() == nil || t.GetDestination().GetUrl() == destination
+	})
+}
+
+// verdicts judges each transfer and run as a waiting command would.
+func (r *result) verdicts() (all []submit.Verdict) {
+	for _, t := range r.transfers {
+		all = append(all, submit.JudgeTransfer(t))
+	}
+	for _, m := range r.syncs {
+		all = append(all, r.runner.JudgeRun(m))
+	}
+	return all
+}
+
+// status is COMPLETED if all parts of the work are. Otherwise it is the status that the other parts share, or else FAILED.
+func (r *result) status() string {
+	if r.incomplete {
+		return failed
+	}
+	status := completed
+	for _, v := range r.verdicts() {
+		switch {
+		case v.Err == nil:
+		case status == completed:
+			status = v.Status
+		case status != v.Status:
+			return failed
+		}
+	}
+	return status
+}
+
+// attention returns the code of the first part of the work that needs attention, or "".
+func (r *result) attention() string {
+	for _, v := range r.verdicts() {
+		if v.Attention != nil {
+			return v.Attention.GetCode()
+		}
+	}
+	return ""
+}
+
+// String describes the result in one sentence, for a notification and the log.
+func (r *result) String() string {
+	all := r.verdicts()
+	text := all[0].String()
+	if len(all) > 1 {
+		text = summary(all)
+	}
+	if r.incomplete {
+		text += "; a part of the command had failed at its start"
+	}
+	return text
+}
+
+// summary counts the parts that have completed, and describes the first failure and the first doubt.
+func summary(all []submit.Verdict) string {
+	var bad, doubtful []submit.Verdict
+	for _, v := range all {
+		if v.Err != nil {
+			bad = append(bad, v)
+		} else if v.Attention != nil {
+			doubtful = append(doubtful, v)
+		}
+	}
+	text := fmt.Sprintf("%d of %d completed", len(all)-len(bad), len(all))
+	if len(bad) > 0 {
+		text += "; " + bad[0].String()
+	}
+	if len(doubtful) > 0 {
+		text += "; " + doubtful[0].String()
+	}
+	return text
+}
+
+// members counts the parts of the work by their outcome. A group also remembers members that have been deleted.
+func (r *result) members() *pb.CompletionMembers {
+	if r.group != nil {
+		return r.group.GetMembers()
+	}
+	members := &pb.CompletionMembers{}
+	for _, v := range r.verdicts() {
+		members.Total++
+		switch v.Status {
+		case completed:
+			members.Completed++
+		case canceled:
+			members.Canceled++
+		default:
+			members.Failed++
+		}
+	}
+	return members
+}
+
+// event returns what a task of a completion group would get, if the work were its members.
+func (r *result) event(id string, now time.Time) ([]byte, error) {
+	data, err := json.Marshal(map[string]any{
+		"id":        id,
+		"status":    r.status(),
+		"members":   json.RawMessage(cli.CompactJSON(r.members())),
+		"transfers": encodeAll(r.transfers),
+		"syncs":     encodeAll(r.syncs),
+	})
+	if err != nil {
+		return nil, err
+	}
+	return webhook.Event{Type: webhook.EventCompletionFinished, ID: id, Subject: id, Time: now, Data: data}.Marshal()
+}
+
+func encodeAll[M proto.Message](messages []M) []json.RawMessage {
+	all := make([]json.RawMessage, len(messages))
+	for i, m := range messages {
+		all[i] = json.RawMessage(cli.CompactJSON(m))
+	}
+	return all
+}

@@ -1,0 +1,150 @@
+package login
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/internal/network/cookies"
+	"godwit/internal/textfile"
+	"godwit/node"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+)
+
+// Cookies are the cookies of a command. A nil *Cookies has none.
+type Cookies struct {
+	// Shared means that each download gets the cookies that the downloads before it have received.
+	Shared bool
+	// loaded holds the cookies from the file. current also holds the cookies from responses.
+	loaded, current cookies.Jar
+	// warn prints a warning; it is nil if no cookie file was loaded. reported holds the warnings
+	// about expired cookies that were already printed.
+	warn     func(string)
+	reported map[string]bool
+}
+
+// ForNode returns the settings for the node that makes the requests of the command.
+func (c *Cookies) ForNode() node.Cookies {
+	switch {
+	case c == nil:
+		return node.Cookies{}
+	case c.Shared:
+		return node.Cookies{File: []byte(c.current.File()), Shared: true, Store: c.current.Store}
+	}
+	return node.Cookies{File: []byte(c.loaded.File()), Store: c.current.Store}
+}
+
+// Empty reports whether there is no cookie to save.
+func (c *Cookies) Empty() bool { return c.current.File() == new(cookies.Jar).File() }
+
+// Load reads a cookie file as browsers, curl and wget write it. Warn is called for lines that are
+// skipped, and later for cookies that a URL does not get because they have expired.
+func (c *Cookies) Load(flag, file string, warn func(string)) error {
+	saved, err := cli.File{Flag: flag, Name: file}.Bytes()
+	if err != nil {
+		return err
+	}
+	text := string(textfile.Normalize(saved)) // a line in another encoding is only an invalid cookie
+	c.warn = func(warning string) { warn(flag + ": " + warning) }
+	c.reported = map[string]bool{}
+	c.current.Load(text)
+	switch count, invalid := c.loaded.Load(text); {
+	case len(invalid) > 0 && count == 0:
+		return cli.Usagef("%s: line %d is not a cookie, nor is any other; a line has seven fields separated by tabs, as curl -c and wget --save-cookies write them", flag, invalid[0])
+	case len(invalid) == 1:
+		c.warn(fmt.Sprintf("line %d is not a valid cookie and is skipped", invalid[0]))
+	case len(invalid) > 1:
+		c.warn(fmt.Sprintf("line %d and %d more are not valid cookies and are skipped", invalid[0], len(invalid)-1))
+	}
+	return nil
+}
+
+// Add adds the cookies for a URL to the Cookie header. The header is stored with the transfer, so
+// the cookies are also sent when a service runs the transfer or another command resumes it.
+func (c *Cookies) Add(headers []*pb.Header, to string) []*pb.Header {
+	u, err := url.Parse(to)
+	if c == nil || c.warn == nil || err != nil || !place.SchemeOf(to).OverHTTP() {
+		return headers
+	}
+	valid, expired := c.loaded.Names(u)
+	expired = slices.DeleteFunc(expired, func(name string) bool { return slices.Contains(valid, name) })
+	if text := cli.Printable("expired cookies are not sent to " + u.Hostname() + ": " + strings.Join(expired, ", ")); len(expired) > 0 && !c.reported[text] {
+		c.reported[text] = true
+		c.warn(text)
+	}
+	if len(valid) == 0 {
+		return headers
+	}
+	return withCookies(headers, &c.loaded, u)
+}
+
+// AddReceived is like [Cookies.Add], but includes the cookies that responses have set. It reports
+// whether the URL has more cookies than before.
+func (c *Cookies) AddReceived(headers []*pb.Header, to string) (_ []*pb.Header, added bool) {
+	u, err := url.Parse(to)
+	if c == nil || err != nil || !place.SchemeOf(to).TakesHTTPOptions() {
+		return headers, false
+	}
+	before, _ := c.loaded.Names(u)
+	if now, _ := c.current.Names(u); !slices.ContainsFunc(now, func(name string) bool { return !slices.Contains(before, name) }) {
+		return headers, false
+	}
+	return withCookies(headers, &c.current, u), true
+}
+
+func withCookies(headers []*pb.Header, jar *cookies.Jar, u *url.URL) []*pb.Header {
+	var given []string
+	var others []*pb.Header
+	for _, h := range headers {
+		if strings.EqualFold(h.GetName(), "Cookie") {
+			given = append(given, h.GetValue())
+		} else {
+			others = append(others, h)
+		}
+	}
+	return append(others, &pb.Header{
+		Name:  "Cookie",
+		Value: strings.ToValidUTF8(jar.Header(u, strings.Join(given, ";")), ""),
+	})
+}
+
+// Save writes the cookies to a file that only the user can read. An existing file is replaced in one
+// step.
+func (c *Cookies) Save(flag, file string) error {
+	if err := replaceFile(file, c.current.File()); err != nil {
+		return cli.Usagef("%s: cannot write %s: %s", flag, cli.Printable(file), cli.Reason(err))
+	}
+	return nil
+}
+
+func replaceFile(path, content string) error {
+	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() { // a link, a device or a pipe
+		return os.WriteFile(path, []byte(content), 0o600)
+	}
+	f, err := os.CreateTemp(filepath.Dir(path), ".godwit-cookies-*")
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteString(content)
+	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
+		err = os.Rename(f.Name(), path)
+	}
+	if err != nil {
+		_ = os.Remove(f.Name()) // the first error is reported
+	}
+	return err
+}
+
+// IsNewJar reports whether the file to load is the file to save and does not exist yet, as in the first
+// run of a script.
+func IsNewJar(load, save string) bool {
+	_, err := os.Stat(load)
+	return load == save && errors.Is(err, fs.ErrNotExist)
+}

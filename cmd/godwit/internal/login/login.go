@@ -1,0 +1,35 @@
+// Package login finds the credentials for a server: in a URL or a flag, in ~/.netrc and files of
+// cookies, and in the keys and the user name of ssh.
+//
+// This package is not a supported API, and may change in any release.
+package login
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/node"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+)
+
+// Add adds a login to headers that have none.
+func Add(headers []*pb.Header, login string) []*pb.Header {
+	authorized := slices.ContainsFunc(headers, func(h *pb.Header) bool { return strings.EqualFold(h.GetName(), "Authorization") })
+	if login == "" || authorized {
+		return headers
+	}
+	h := place.LoginHeader(login)
+	return append(headers, &pb.Header{Name: h.Name, Value: h.Value})
+}
+
+// CurrentUser returns who runs the command, as user@host.
+func CurrentUser(a *cli.App) string {
+	host, err := os.Hostname()
+	if err != nil {
+		host = "unknown"
+	}
+	return node.UserSSH(a.Lookup).User + "@" + host
+}

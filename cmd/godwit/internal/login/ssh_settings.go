@@ -1,0 +1,312 @@
+package login
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"net"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/internal/openssh"
+	"godwit/node"
+	"godwit/node/config"
+)
+
+const (
+	// noConfig is the value of --ssh-config that names no file.
+	noConfig = "none"
+	// systemConfig is the file that ssh reads after that of the user.
+	systemConfig = "/etc/ssh/ssh_config"
+	// agentTimeout bounds the request for the keys of an agent.
+	agentTimeout = 5 * time.Second
+	// passphraseAttempts is how often the user is asked for one passphrase.
+	passphraseAttempts = 3
+)
+
+// SSHFlags are the values of the flags for SSH.
+type SSHFlags struct {
+	ConfigFile string
+	Options    []string
+	// Passphrase is the passphrase for keys. PassphraseFile names a file whose first line is the
+	// passphrase.
+	Passphrase, PassphraseFile string
+}
+
+// SSHSettings resolves the flags and the files of a user into the settings of transfers. Files are read
+// when a transfer needs them, so that a defect in ~/.ssh does not stop other protocols.
+type SSHSettings struct {
+	SSHFlags
+	App *cli.App
+	// Personal means that there is no --server. A service gets nothing from ~/.ssh unless a flag names it.
+	Personal bool
+
+	config *openssh.Config
+	// unlocked caches the decrypted key of each key file that was examined. The value is nil if the
+	// key was not decrypted.
+	unlocked map[string][]byte
+	warned   bool
+}
+
+func (s *SSHSettings) load() (err error) {
+	if s.config != nil {
+		return nil
+	}
+	env := openssh.Environment{Home: config.HomeFolder(s.App.Lookup), User: node.UserSSH(s.App.Lookup).User, Lookup: s.App.Lookup}
+	env.Resolves = resolves
+	if s.ConfigFile == "" && s.Personal {
+		env.SystemFile = systemConfig
+	}
+	file := s.ConfigFile
+	usual := filepath.Join(env.Home, ".ssh", "config")
+	if file == "" && s.Personal && env.Home != "" {
+		if _, err := os.Stat(usual); err == nil {
+			file = usual
+		}
+	} else if file == noConfig {
+		file = ""
+	}
+	loaded, err := openssh.LoadConfig(env, file, s.Options)
+	if err != nil {
+		return cli.Usagef("the SSH configuration cannot be used: %s", cli.Printable(err.Error()))
+	}
+	s.config = loaded
+	return nil
+}
+
+func resolves(name string) bool {
+	_, err := net.LookupHost(name)
+	return err == nil
+}
+
+// Names reports whether the configuration has a Host line for a name.
+func (s *SSHSettings) Names(host string) bool { return s.load() == nil && s.config.Names(host) }
+
+// SSHTarget is a server of a transfer, with the login options that the command line has for it.
+type SSHTarget struct {
+	URL *url.URL
+	// User may be empty.
+	User                string
+	HasKey, HasPassword bool
+	// Mirror means that the server is only a mirror of the transfer, so no key is unlocked for it.
+	Mirror bool
+}
+
+// Resolve returns the configuration for a server, and the keys that were unlocked with a passphrase
+// for the server and its jump hosts.
+func (s *SSHSettings) Resolve(target SSHTarget) (text, keys string, err error) {
+	asked := openssh.Host{Name: strings.ToLower(target.URL.Hostname()), Port: target.URL.Port(), User: target.User}
+	route, err := s.route(asked, target.URL.Hostname())
+	if err != nil {
+		return "", "", err
+	}
+	last := len(route.Hosts) - 1
+	needKeys := route.Hosts
+	if target.HasKey || target.HasPassword {
+		needKeys = needKeys[:last]
+	}
+	if s.Personal && !target.Mirror {
+		if keys, err = s.unlockKeys(needKeys); err != nil {
+			return "", "", err
+		}
+	}
+	if server := &route.Hosts[last]; keys != "" && !target.HasKey && len(server.IdentityFiles) == 0 {
+		// List the default key files explicitly. Otherwise the transfer's keys would replace them
+		// and the agent.
+		server.IdentityFiles = node.UserSSH(s.App.Lookup).Keys
+	}
+	return openssh.FormatConfig(asked, route), keys, nil
+}
+
+// route returns the route to a host from the SSH configuration. If the configuration has the host
+// name as the user typed it, that spelling is used.
+func (s *SSHSettings) route(asked openssh.Host, typed string) (route openssh.Route, err error) {
+	if err := s.load(); err != nil {
+		return route, err
+	}
+	if s.config.Names(typed) {
+		asked.Name = typed
+	}
+	if route, err = s.config.Route(asked); err != nil {
+		usage := cli.Usagef("the SSH configuration cannot be used: %s", cli.Printable(err.Error()))
+		if errors.Is(err, openssh.ErrProxyCommand) {
+			return route, cli.WithAdvice(usage, "Use --ssh-option ProxyJump=HOST, or --ssh-option ProxyCommand=none with or without --proxy.")
+		}
+		return route, usage
+	}
+	if len(route.Skipped) > 0 && !s.warned {
+		s.warned = true
+		s.App.Warn("the SSH configuration has settings under 'Match " + route.Skipped[0] + "', which godwit does not evaluate; they are not used")
+	}
+	if !s.Personal && slices.ContainsFunc(route.Hosts, func(h openssh.Host) bool { return h.NamesFiles() }) {
+		return route, cli.Usagef("with --server the SSH configuration must not name files; use --key and --host-key")
+	}
+	return route, nil
+}
+
+// Key reads the key file of --key, and returns the decrypted key followed by its certificate, if
+// any. The file may instead hold a public key, which selects a key of the agent. certificateFile
+// may be empty.
+func (s *SSHSettings) Key(file, certificateFile string) (string, error) {
+	text, err := openssh.ReadKeyFile(file)
+	if err != nil {
+		return "", cli.Unreadable("--key", err)
+	}
+	public, certificate := openssh.KeysBeside(file)
+	if certificateFile != "" {
+		if certificate, err = openssh.ReadKeyFile(certificateFile); err != nil {
+			return "", cli.Unreadable("--cert", err)
+		}
+	}
+	switch keys := openssh.ParseKeys(text); {
+	case len(keys) == 0 && len(openssh.ParseKeys(public)) > 0:
+		text = public // the key is on a security token, which only an agent can use
+	case len(keys) == 0, !keys[0].Locked:
+	case s.inAgent("", slices.Concat(keys, openssh.ParseKeys(public))) && s.Passphrase+s.PassphraseFile == "":
+		text = ssh.MarshalAuthorizedKey(cmp.Or(keys[0].Public, firstPublic(public)))
+	default:
+		if text, err = s.unlock(file, text); err != nil {
+			return "", err
+		} else if text == nil {
+			return "", cli.Usagef("--key: the key has a passphrase; give it with --pass-file, or add the key to ssh-agent")
+		}
+	}
+	if len(certificate) > 0 {
+		text = bytes.Join([][]byte{text, certificate}, []byte("\n"))
+	}
+	return string(text), nil
+}
+
+func firstPublic(text []byte) ssh.PublicKey {
+	if keys := openssh.ParseKeys(text); len(keys) > 0 {
+		return keys[0].Public
+	}
+	return nil
+}
+
+// IsSSHCertificate reports whether a file has a certificate for SSH, and not one for TLS.
+func IsSSHCertificate(file string) bool {
+	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
+		return false // a pipe can be read only once
+	}
+	text, _ := openssh.ReadKeyFile(file)
+	return openssh.Certificate(firstPublic(text)) != nil
+}
+
+// unlockKeys returns the hosts' passphrase-protected keys that are not in the agent, decrypted and
+// with their certificates. The default key files are considered only if a flag gives a passphrase
+// or if there is no other key.
+func (s *SSHSettings) unlockKeys(hosts []openssh.Host) (string, error) {
+	var all []string
+	for _, h := range hosts {
+		files := h.IdentityFiles
+		if defaults := node.UserSSH(s.App.Lookup).Keys; len(files) == 0 && (s.Passphrase+s.PassphraseFile != "" || !s.hasUsableKey(h, defaults)) {
+			files = defaults
+		}
+		for _, file := range files {
+			key, err := s.unlockFile(file, h.Agent)
+			if err != nil {
+				return "", err
+			}
+			if key != nil && !slices.Contains(all, string(key)) {
+				all = append(all, string(key))
+			}
+		}
+	}
+	return strings.Join(all, "\n"), nil
+}
+
+func (s *SSHSettings) hasUsableKey(h openssh.Host, files []string) bool {
+	return slices.ContainsFunc(files, func(file string) bool {
+		text, _ := openssh.ReadKeyFile(file)
+		keys := openssh.ParseKeys(text)
+		return len(keys) > 0 && keys[0].Signer != nil
+	}) || (!h.IdentitiesOnly && len(s.agentKeys(h.Agent)) > 0)
+}
+
+// unlockFile returns nil if the key needs no passphrase or if no passphrase is available.
+func (s *SSHSettings) unlockFile(file, agent string) (key []byte, err error) {
+	if key, done := s.unlocked[file]; done {
+		return key, nil
+	}
+	text, _ := openssh.ReadKeyFile(file) // a refused login names the files that are missing
+	public, certificate := openssh.KeysBeside(file)
+	if keys := openssh.ParseKeys(text); len(keys) > 0 && keys[0].Locked && !s.inAgent(agent, slices.Concat(keys, openssh.ParseKeys(public))) {
+		if key, err = s.unlock(file, text); errors.Is(err, openssh.ErrPassphrase) {
+			s.App.Warn("the passphrase does not unlock " + file) // it may be that of another key
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	if key != nil {
+		key = append(key, certificate...)
+	}
+	if s.unlocked == nil {
+		s.unlocked = map[string][]byte{}
+	}
+	s.unlocked[file] = key
+	return key, nil
+}
+
+// unlock takes the passphrase from the flags or from the terminal. It returns nil if there is none.
+func (s *SSHSettings) unlock(file string, text []byte) (key []byte, err error) {
+	if s.PassphraseFile != "" && s.Passphrase == "" {
+		if s.Passphrase, err = cli.ReadSecret("--pass-file", s.PassphraseFile); err != nil {
+			return nil, err
+		}
+	}
+	if s.Passphrase+s.PassphraseFile != "" {
+		key, err = openssh.Unlock(text, s.Passphrase)
+	} else {
+		key, err = s.askPassphrase(file, text)
+	}
+	if err != nil && !errors.Is(err, context.Canceled) {
+		err = &cli.Error{
+			Code:    cli.CodeUsage,
+			Message: "the key " + cli.Printable(file) + " cannot be unlocked: " + err.Error(),
+			Err:     err,
+		}
+	}
+	return key, err
+}
+
+func (s *SSHSettings) askPassphrase(file string, text []byte) (key []byte, err error) {
+	for range passphraseAttempts {
+		var passphrase string
+		if passphrase, err = Ask(s.App, "Passphrase for "+file); err != nil || passphrase == "" {
+			return nil, err
+		}
+		if key, err = openssh.Unlock(text, passphrase); !errors.Is(err, openssh.ErrPassphrase) {
+			break
+		}
+	}
+	return key, err
+}
+
+// agentKeys returns the public keys of the agent at socket. An empty socket means the agent of the
+// environment.
+func (s *SSHSettings) agentKeys(socket string) (keys []ssh.PublicKey) {
+	if !s.Personal || socket == openssh.NoAgent {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), agentTimeout)
+	defer cancel()
+	for _, signer := range openssh.AgentKeys(ctx, cmp.Or(socket, node.UserSSH(s.App.Lookup).Agent)) {
+		keys = append(keys, signer.PublicKey())
+	}
+	return keys
+}
+
+func (s *SSHSettings) inAgent(socket string, keys []openssh.Key) bool {
+	return slices.ContainsFunc(s.agentKeys(socket), func(held ssh.PublicKey) bool {
+		return slices.ContainsFunc(keys, func(key openssh.Key) bool { return openssh.SameKey(held, key.Public) })
+	})
+}

@@ -1,0 +1,32 @@
+package manage
+
+import (
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/internal/cli"
+)
+
+// allNamespaces is the flag with which a list covers all namespaces.
+type allNamespaces bool
+
+func (all *allNamespaces) add(cmd *cobra.Command) {
+	cmd.Flags().BoolVarP((*bool)(all), "all-namespaces", "A", false, "list all namespaces; needs the role operator or root")
+}
+
+// newTable returns a table for rows from [allNamespaces.row] whose second cell is a status.
+func (all allNamespaces) newTable(a *cli.App, w io.Writer, colors cli.Palette) *cli.TextTable {
+	if all {
+		return a.NewTable(w, 2, colors)
+	}
+	return a.NewTable(w, 1, colors)
+}
+
+// row returns the cells of a row, after the namespace if the flag is set.
+func (all allNamespaces) row(namespace string, cells ...string) []string {
+	if all {
+		return append([]string{namespace}, cells...)
+	}
+	return cells
+}

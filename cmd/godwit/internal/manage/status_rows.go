@@ -1,0 +1,279 @@
+package manage
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/internal/retry"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+)
+
+// The values of [pb.StatusRow.Kind], which are also the commands for each kind.
+const (
+	kindTransfer   = "transfer"
+	kindSync       = "sync"
+	kindCompletion = "completion"
+	kindTask       = "task"
+)
+
+// maxExamined is how many transfers the status reads of one list, including those that belong to syncs.
+const maxExamined = 1000
+
+// statusLists returns the lists of transfers that the status reads, the most urgent first. It takes one
+// page of each, so its cost does not depend on the number of transfers.
+func statusLists() []*pb.ListTransfersRequest {
+	type statuses = []pb.Transfer_Status
+	return []*pb.ListTransfersRequest{
+		{PageSize: 10, NeedsAttention: true, NewestFirst: true},
+		{PageSize: 200, Statuses: statuses{pb.Transfer_PAUSED, pb.Transfer_IDLE}, NewestFirst: true},
+		{PageSize: 10, Statuses: statuses{pb.Transfer_RUNNING}},
+		{PageSize: 10, Statuses: statuses{pb.Transfer_QUEUED}},
+		{PageSize: 10, Statuses: statuses{pb.Transfer_COMPLETED, pb.Transfer_CANCELED, pb.Transfer_FAILED}, OrderBy: "finish_time desc"},
+	}
+}
+
+// statusRows returns a row for each sync, and for more of the other work of each section than is shown.
+func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]*pb.StatusRow, error) {
+	inBackground := readBackgroundStatus(ctx, a, s)
+	rows := inBackground.commands
+	now := time.Now()
+	troubled, err := groupAndTaskRows(ctx, a, s, now)
+	if err != nil {
+		return nil, err
+	}
+	seen := map[string]bool{} // a transfer can be in two lists
+	for _, filter := range statusLists() {
+		transfers, err := firstOwnTransfers(ctx, s, filter)
+		if err != nil {
+			return nil, err
+		}
+		for _, t := range transfers {
+			if !seen[t.GetId()] {
+				seen[t.GetId()] = true
+				row := inBackground.describe(transferStatus(a, t, now), session.Unattended(t))
+				if !s.Embedded() { // without a service, the retry of a group would leave its members paused
+					adviseGroupRetry(a, row, t.GetCompletionGroup(), troubled)
+				}
+				rows = append(rows, row)
+			}
+		}
+	}
+	all, err := syncsWithFailures(ctx, s)
+	for _, m := range all {
+		rows = append(rows, inBackground.describe(syncStatus(a, m, now), isInterrupted(m)))
+	}
+	return append(rows, troubled...), err
+}
+
+// firstOwnTransfers returns one page of a list, without the transfers that copy the files of syncs.
+func firstOwnTransfers(ctx context.Context, s *session.Session, filter *pb.ListTransfersRequest) (own []*pb.Transfer, _ error) {
+	for t, err := range firstTransfers(maxExamined, s.List(ctx, filter)) {
+		if err != nil {
+			return nil, err
+		}
+		if t.GetSync() == "" {
+			own = append(own, t)
+		}
+		if len(own) == int(filter.GetPageSize()) {
+			break
+		}
+	}
+	return own, nil
+}
+
+// syncsWithFailures returns all syncs, those with the latest run first. A list lacks the failed files, so
+// they are requested for as many syncs as can be shown.
+func syncsWithFailures(ctx context.Context, s *session.Session) ([]*pb.Sync, error) {
+	all, err := session.Collect(s.Syncs(ctx))
+	slices.SortStableFunc(all, func(x, y *pb.Sync) int { return y.GetRunTime().AsTime().Compare(x.GetRunTime().AsTime()) })
+	left := statusSections[pb.StatusRow_NEEDS_ATTENTION].rows
+	for i, m := range all {
+		if m.GetStatus() != pb.Sync_INCOMPLETE || left == 0 {
+			continue
+		}
+		left--
+		if whole, err := s.Sync(ctx, m.GetName()); err == nil { // it may have been removed meanwhile
+			all[i] = whole
+		}
+	}
+	return all, err
+}
+
+// transferStatus returns the row of a transfer.
+func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) *pb.StatusRow {
+	row := &pb.StatusRow{
+		Kind:        kindTransfer,
+		Id:          t.GetId(),
+		Destination: progress.Destination(t),
+		Description: progress.StatusLine(t, now),
+		Time:        cmp.Or(t.GetFinishTime(), t.GetCreateTime()),
+	}
+	if session.WouldHaveFailed(t) {
+		row.Description += ", retried until " + cli.Stamp(t.GetAttentionDeadline())
+	}
+	if client.Terminal(t.GetStatus()) {
+		row.Description = cli.JoinParts(endedText(progress.StatusText(t), row, now), progress.Reason(t), doubtText(t))
+	} else if progress.Position(t) > 0 {
+		row.Description = cli.JoinParts(row.GetDescription(), strings.TrimSpace(progress.Percent(t)+" "+progress.Amount(t)))
+	}
+	switch {
+	case t.GetAttention() != nil:
+		transferSteps(t).advise(a, row)
+		if mayHaveExpired(t) {
+			row.Description += "; if the link has expired, give a fresh one before you retry: " + a.CommandLine(kindTransfer, "set", t.GetId(), "--url", "NEW_URL")
+		} else if step := loginStep(t); step != nil {
+			row.Description += "; give a valid login before you retry: " + a.CommandLine(step...)
+		}
+	case client.Terminal(t.GetStatus()):
+		row.Section = pb.StatusRow_ENDED
+	case t.GetStatus() == pb.Transfer_PAUSED, t.GetStatus() == pb.Transfer_IDLE:
+		row.Section = pb.StatusRow_SCHEDULED
+		row.Time = t.GetRetryTime()
+	default:
+		row.Section = pb.StatusRow_RUNNING
+	}
+	return row
+}
+
+// addPace adds the speed and the time left to the row of work that runs. Work that cannot be read gets neither.
+func addPace(ctx context.Context, s *session.Session, row *pb.StatusRow) {
+	switch row.GetKind() {
+	case kindTransfer:
+		row.Description = cli.JoinParts(row.GetDescription(), transferPace(ctx, s, row.GetId()))
+	case kindSync:
+		row.Description = cli.JoinParts(row.GetDescription(), syncPace(ctx, s, row.GetId()))
+	}
+}
+
+// transferPace takes a second, because the API has no speed. A transfer that repeats a failed request has no pace:
+// it may read the same bytes again and again.
+func transferPace(ctx context.Context, s *session.Session, id string) string {
+	flows := func(t *pb.Transfer) bool { return t.GetStatus() == pb.Transfer_RUNNING && t.GetWaitReason() == "" }
+	before, _ := s.Get(ctx, id)
+	began := time.Now()
+	if !flows(before) || retry.Sleep(ctx, time.Second) != nil {
+		return ""
+	}
+	after, _ := s.Get(ctx, id)
+	if !flows(after) {
+		return ""
+	}
+	return progress.Pace(began, progress.Position(before), progress.Position(after), progress.Total(after))
+}
+
+// syncPace is the average of the run. A sync counts its bytes only every few seconds, so most seconds would show none.
+func syncPace(ctx context.Context, s *session.Session, name string) string {
+	m, _ := s.Sync(ctx, name)
+	p := m.GetProgress()
+	if m.GetStatus() != pb.Sync_RUNNING || p.GetListing() || p.GetBytesDone() == 0 || progress.AwaitsReturn(m) {
+		return ""
+	}
+	return progress.Pace(m.GetRunTime().AsTime(), 0, p.GetBytesDone(), p.GetBytesTotal())
+}
+
+// doubtText returns why a completed transfer needs attention, or "".
+func doubtText(t *pb.Transfer) string {
+	if t.GetStatus() != pb.Transfer_COMPLETED {
+		return ""
+	}
+	return progress.ErrorText(t.GetAttention())
+}
+
+// syncStatus returns the row of a sync.
+func syncStatus(a *cli.App, m *pb.Sync, now time.Time) *pb.StatusRow {
+	_, destination := progress.SyncEnds(m)
+	row := &pb.StatusRow{
+		Kind:        kindSync,
+		Id:          m.GetName(),
+		Destination: destination,
+		Time:        cmp.Or(m.GetFinishTime(), m.GetRunTime(), m.GetCreateTime()),
+	}
+	row.Description = cli.JoinParts(syncActivity(a, m, row, now), m.GetReason(), progress.ErrorText(m.GetError()))
+	if m.GetOverdue() {
+		row.Description = "overdue, " + row.GetDescription()
+	}
+	if m.GetSilent() {
+		row.Description = silenceText(m, now) + "; " + row.GetDescription()
+	}
+	if cause := m.GetAttention(); cause != nil && !stateShows(m, cause) {
+		row.Description += "; " + progress.ErrorText(cause)
+	}
+	switch {
+	case m.GetAttention() != nil:
+		syncSteps(m).advise(a, row)
+		if m.GetAttention().GetCode() == string(errcode.ProxyAuth) {
+			row.Description += "; to change a proxy that --proxy has set, repeat the command of the sync or use 'godwit sync create --replace'"
+		}
+	case client.SyncActive(m):
+		row.Section = pb.StatusRow_RUNNING
+	case m.GetNextRunTime() != nil:
+		row.Section = pb.StatusRow_SCHEDULED
+		row.Time = m.GetNextRunTime()
+		row.Description += "; next run in " + cli.ShortDuration(max(row.GetTime().AsTime().Sub(now), 0))
+	default:
+		row.Section = pb.StatusRow_ENDED
+	}
+	return row
+}
+
+// syncActivity describes the current or last run of a sync.
+func syncActivity(a *cli.App, m *pb.Sync, row *pb.StatusRow, now time.Time) string {
+	status := progress.SyncStatus(m)
+	switch {
+	case m.GetStatus() == pb.Sync_IDLE:
+		return status + ", has not run yet"
+	case isInterrupted(m):
+		return status + " (interrupted), " + progress.SyncAmount(m.GetProgress())
+	case progress.AwaitsReturn(m):
+		return "waiting, " + progress.SyncAmount(m.GetProgress())
+	case client.SyncActive(m):
+		return status + ", " + progress.SyncAmount(m.GetProgress())
+	case m.GetStatus() == pb.Sync_NEEDS_APPROVAL:
+		return "deletions wait for approval (to list them: " + a.CommandLine(kindSync, "report", m.GetName(), "--only", "deleted") + ")"
+	}
+	text := endedText(status, row, now)
+	if changes := runChanges(&pb.SyncRun{Counts: m.GetCounts()}); changes != "-" {
+		text += ", " + changes
+	}
+	if failures := m.GetFailures(); len(failures) > 0 {
+		text += fmt.Sprintf(" (%s: %s)", cli.ShownPath(failures[0].GetPath()), progress.ErrorText(failures[0].GetError()))
+	}
+	return text
+}
+
+// silenceText describes a silent sync.
+func silenceText(m *pb.Sync, now time.Time) string {
+	if m.GetArrivalTime() == nil {
+		return "silent: no file has arrived yet"
+	}
+	return "silent: no file for " + cli.Age(m.GetArrivalTime(), now)
+}
+
+// isInterrupted reports whether a run is paused only because its command has ended.
+func isInterrupted(m *pb.Sync) bool {
+	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil
+}
+
+// stateShows reports whether the description of the state of a sync already tells why it needs attention. It does
+// not tell a doubt, or the failure of an earlier run.
+func stateShows(m *pb.Sync, cause *pb.Error) bool {
+	ofSchedule := []errcode.Code{errcode.WorkPaused, errcode.SyncOverdue, errcode.SyncSilent}
+	return slices.Contains(ofSchedule, errcode.Code(cause.GetCode())) || !slices.Contains(calmStatuses, m.GetStatus()) || progress.AwaitsReturn(m)
+}
+
+// endedText returns a text like "completed 3m12s ago".
+func endedText(status string, row *pb.StatusRow, now time.Time) string {
+	if row.GetTime() == nil {
+		return status
+	}
+	return status + " " + cli.Age(row.GetTime(), now) + " ago"
+}

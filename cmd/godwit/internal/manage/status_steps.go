@@ -1,0 +1,118 @@
+package manage
+
+import (
+	"slices"
+	"strings"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// This file has the advice for work that needs attention. Only the node decides whether it does.
+
+// steps are the subcommands that deal with a cause of attention, and that end the attention without doing so.
+type steps struct{ next, dismiss string }
+
+// advise moves a row into the section for attention.
+func (s steps) advise(a *cli.App, row *pb.StatusRow) {
+	row.Section = pb.StatusRow_NEEDS_ATTENTION
+	row.NextStep = a.CommandLine(row.GetKind(), s.next, row.GetId())
+	row.DismissStep = a.CommandLine(row.GetKind(), s.dismiss, row.GetId())
+}
+
+// dismissLabel returns the words before a step that dismisses a row. Only ack is harmless.
+func dismissLabel(step string) string {
+	if words := strings.Fields(step); len(words) > 2 && words[2] == "ack" {
+		return "dismiss"
+	}
+	return "dismiss by giving up"
+}
+
+// notForRetry are the failures that a retry would only repeat, or in which it could make a server execute a request twice.
+var notForRetry = map[errcode.Code]bool{
+	errcode.DestExists:     true,
+	errcode.MaybeDuplicate: true,
+	errcode.Mismatch:       true,
+	errcode.NotFolder:      true,
+	errcode.Quarantined:    true,
+	errcode.SourceMissing:  true,
+	errcode.StoreCorrupt:   true,
+	errcode.WebPage:        true,
+}
+
+// transferSteps returns the steps for a transfer that needs attention.
+func transferSteps(t *pb.Transfer) steps {
+	switch status := t.GetStatus(); {
+	case status == pb.Transfer_IDLE:
+		return steps{"start", "cancel"}
+	case !client.Terminal(status):
+		return steps{"resume", "cancel"}
+	case status == pb.Transfer_COMPLETED:
+		return steps{"show", "ack"}
+	case t.GetDestination() == nil: // the record cannot be read, and so cannot be acknowledged
+		return steps{"explain", "rm"}
+	case notForRetry[errcode.Code(t.GetAttention().GetCode())], sendsOldVersion(t):
+		return steps{"explain", "ack"}
+	}
+	return steps{"retry", "ack"}
+}
+
+// sendsOldVersion reports whether an upload is bound to a version of its local source that is gone.
+func sendsOldVersion(t *pb.Transfer) bool {
+	local := place.SchemeOf(t.GetSource().GetUrl()).IsLocal()
+	return local && t.GetDirection() == pb.Transfer_UPLOAD && t.GetAttention().GetCode() == string(errcode.SourceChanged)
+}
+
+// mayHaveExpired reports whether a web server refuses a source that may be a signed link, or that has worked before.
+func mayHaveExpired(t *pb.Transfer) bool {
+	refusals := []string{"BAD_REQUEST", "UNAUTHORIZED", "FORBIDDEN", "NOT_FOUND", "GONE"}
+	e := t.GetError()
+	refused := e.GetCode() == string(errcode.WebPage) || (e.GetCode() == string(errcode.Status) && slices.Contains(refusals, e.GetWebErrorStatus()))
+	return refused && t.GetDirection() == pb.Transfer_DOWNLOAD && (t.GetSource().GetQueryHidden() || t.GetProgress().GetBytesDone() > 0)
+}
+
+// loginStep returns the command that changes the login which a web server has refused, or nil. A retry alone would
+// be refused again. A message with advice of its own concerns another login, such as that for the target of a redirect.
+func loginStep(t *pb.Transfer) []string {
+	e := t.GetError()
+	refuser := t.GetSource()
+	if t.GetDirection() == pb.Transfer_UPLOAD {
+		if errcode.IsAboutSource(e.GetMessage()) { // transfer set changes only the destination of an upload
+			return nil
+		}
+		refuser = t.GetDestination()
+	}
+	switch url := refuser.GetUrl(); {
+	case e.GetWebErrorStatus() != "UNAUTHORIZED", errcode.HasAdvice(e.GetMessage()), !place.SchemeOf(url).TakesHTTPOptions():
+	case refuser.GetRemote() != "":
+		return []string{"remote", "set", refuser.GetRemote(), "--secret-file", "FILE"}
+	case !refuser.GetQueryHidden():
+		return []string{kindTransfer, "set", t.GetId(), "--url", strings.Replace(url, "://", "://USER:PASSWORD@", 1)}
+	}
+	return nil
+}
+
+// syncSteps returns the steps for a sync that needs attention.
+func syncSteps(m *pb.Sync) steps {
+	counts := m.GetCounts()
+	leftFiles := counts.GetFailed()+counts.GetUnstable()+m.GetUnlistedFolders() > 0
+	switch code := errcode.Code(m.GetAttention().GetCode()); {
+	case isSetAside(m.GetError()):
+		return steps{"explain", "rm"}
+	case m.GetStatus() == pb.Sync_PAUSED, progress.AwaitsReturn(m):
+		return steps{"resume", "cancel"}
+	case code == errcode.WorkPaused:
+		return steps{"resume", "rm"}
+	case code == errcode.WorkNotStarted:
+		return steps{"run", "rm"}
+	case code == errcode.NeedsApproval:
+		return steps{"approve", "ack"}
+	case m.GetStatus() == pb.Sync_FAILED && !notForRetry[code], m.GetStatus() == pb.Sync_INCOMPLETE && leftFiles:
+		return steps{"run", "ack"}
+	}
+	return steps{"explain", "ack"}
+}

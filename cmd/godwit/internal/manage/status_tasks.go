@@ -1,0 +1,120 @@
+package manage
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"strings"
+	"time"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/completion"
+	"godwit/transfer/errcode"
+)
+
+// maxTroubled is how many completion groups the status reads, and also how many tasks.
+const maxTroubled = 100
+
+// groupAndTaskRows returns rows for the completion groups and tasks that need attention.
+func groupAndTaskRows(ctx context.Context, a *cli.App, s *session.Session, now time.Time) (rows []*pb.StatusRow, _ error) {
+	groups, err := firstTroubled(s.ListCompletionGroups(ctx, &pb.ListCompletionGroupsRequest{PageSize: maxTroubled, NeedsAttention: true}))
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range groups {
+		rows = append(rows, completionRow(a, g))
+	}
+	tasks, err := firstTroubled(s.ListTasks(ctx, &pb.ListTasksRequest{PageSize: maxTroubled, NeedsAttention: true}))
+	for _, t := range tasks {
+		rows = append(rows, taskRow(a, t, hasLostGroup(ctx, s, t), now))
+	}
+	return rows, err
+}
+
+// firstTroubled returns the beginning of a list of work that needs attention. A server of the previous release
+// refuses such a list, which must not hide its transfers and syncs.
+func firstTroubled[T any](list iter.Seq2[T, error]) (first []T, _ error) {
+	for item, err := range list {
+		if client.CodeOf(err) == string(errcode.NodeOutdated) {
+			break
+		}
+		if err != nil {
+			return nil, err
+		}
+		first = append(first, item)
+		if len(first) == maxTroubled {
+			break
+		}
+	}
+	return first, nil
+}
+
+func completionRow(a *cli.App, g *pb.CompletionGroup) *pb.StatusRow {
+	row := &pb.StatusRow{
+		Kind:        kindCompletion,
+		Id:          g.GetId(),
+		Destination: cli.Printable(cli.OrDash(taskText(g))),
+		Description: "completion group " + completionStatusLine(g),
+		Time:        cmp.Or(g.GetFinishTime(), g.GetCreateTime()),
+	}
+	switch {
+	case g.GetStatus() == pb.CompletionGroup_OPEN:
+		steps{"enable", "rm"}.advise(a, row)
+		row.DismissStep = "" // an open group with members cannot be removed
+	case g.GetMembers().GetFailed() > 0:
+		steps{"retry", "rm"}.advise(a, row)
+	case g.GetMembers().GetCanceled() > 0:
+		row.Description += "; canceled members cannot be retried, so start over with 'godwit completion create --again'"
+		fallthrough
+	default:
+		steps{"show", "rm"}.advise(a, row)
+	}
+	return row
+}
+
+func taskRow(a *cli.App, t *pb.Task, lostGroup bool, now time.Time) *pb.StatusRow {
+	what := "task"
+	if trigger := cmp.Or(t.GetCompletionGroup(), t.GetTransfer(), t.GetSync()); trigger != "" {
+		what += " of " + trigger
+	}
+	row := &pb.StatusRow{
+		Kind:        kindTask,
+		Id:          t.GetId(),
+		Destination: cli.Printable(cli.OrDash(t.GetTarget())),
+		Description: what + " " + taskStatusLine(t, now),
+		Time:        cmp.Or(t.GetFinishTime(), t.GetCreateTime()),
+	}
+	advice := steps{"redeliver", "rm"}
+	if t.GetStatus() != pb.Task_DEAD_LETTER {
+		advice.dismiss = "cancel"
+	}
+	if lostGroup || isSetAside(t.GetError()) {
+		advice.next = "show"
+	}
+	advice.advise(a, row)
+	return row
+}
+
+// hasLostGroup reports whether the group whose members a task reports has been removed or replaced. No attempt of
+// such a task can succeed.
+func hasLostGroup(ctx context.Context, s *session.Session, t *pb.Task) bool {
+	if t.GetCompletionGroup() == "" || !strings.HasPrefix(t.GetId(), completion.TaskID("", "")) {
+		return false
+	}
+	g, _ := s.CompletionGroup(ctx, t.GetCompletionGroup()) // after an error, the advice is only more careful
+	return g.GetTask().GetId() != t.GetId()
+}
+
+// adviseGroupRetry advises the retry of a failed group in place of the retry of its member, which would not lead to
+// the task.
+func adviseGroupRetry(a *cli.App, member *pb.StatusRow, group string, groups []*pb.StatusRow) {
+	retryGroup := a.CommandLine(kindCompletion, "retry", group)
+	for _, row := range groups {
+		if row.GetNextStep() == retryGroup && member.GetNextStep() == a.CommandLine(kindTransfer, "retry", member.GetId()) {
+			member.NextStep = retryGroup
+		}
+	}
+}

@@ -1,0 +1,165 @@
+package manage
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/cmd/godwit/internal/submit"
+	pb "godwit/protos/godwit/v1"
+)
+
+// SyncCommands returns the commands for syncs that exist.
+func SyncCommands(a *cli.App) []*cobra.Command {
+	return []*cobra.Command{
+		newSyncLs(a), newSyncExplain(a), newSyncHistory(a), newSyncReport(a), newSyncVerify(a),
+		newSyncVerb(a, session.Verb[*pb.Sync]{
+			Use:     "show NAME",
+			Short:   "Show the settings of a sync and its current or last run",
+			Example: "  godwit sync show nightly",
+			Do:      (*session.Session).Sync,
+			Print:   func(a *cli.App, m *pb.Sync) error { return a.Print(m, func(w io.Writer) { syncDetails(w, m) }) },
+		}),
+		newSyncVerb(a, session.Verb[*pb.Sync]{
+			Use:     "pause NAME",
+			Short:   "Pause the run and the schedule of a sync",
+			Example: "  godwit sync pause nightly",
+			Do:      (*session.Session).PauseSync,
+			Print:   progress.PrintSync,
+		}),
+		newSyncVerb(a, session.Verb[*pb.Sync]{
+			Use:     "cancel NAME",
+			Short:   "Cancel the current run; copied files stay",
+			Example: "  godwit sync cancel nightly",
+			Do:      cancelSync,
+			Role:    session.Ends,
+			Print:   progress.PrintSync,
+		}),
+		newSyncVerb(a, session.Verb[*pb.Sync]{
+			Use:     "ack NAME",
+			Short:   "Mark the failure or the warning of a sync as seen",
+			Example: "  godwit sync ack nightly",
+			Do:      acknowledgeSync,
+			Print:   printAcknowledged,
+		}),
+		newSyncVerb(a, session.Removal("rm NAME", "Remove a sync with its index and history; the files stay", "  godwit sync rm nightly",
+			&pb.DeleteSyncResponse{}, (*session.Session).DeleteSync)),
+		submit.SyncCommand(&submit.Runner{App: a}, &cobra.Command{
+			Use:     "watch NAME",
+			Short:   "Follow the current run to its end",
+			Example: "  godwit sync watch nightly",
+		}, false, requestedSync),
+		submit.SyncCommand(&submit.Runner{App: a}, &cobra.Command{
+			Use:     "resume NAME",
+			Short:   "Resume a paused sync, and follow its run",
+			Example: "  godwit sync resume nightly",
+		}, true, (*session.Session).ResumeSync),
+		submit.SyncCommand(&submit.Runner{App: a}, &cobra.Command{
+			Use:     "approve NAME",
+			Short:   "Approve the pending deletions, and follow them",
+			Example: "  godwit sync report nightly --only deleted\n  godwit sync approve nightly",
+		}, true, (*session.Session).ApproveSync),
+	}
+}
+
+// newSyncVerb makes a command whose argument is the name of a sync.
+func newSyncVerb[T any](a *cli.App, v session.Verb[T]) *cobra.Command {
+	v.Resolve = (*session.Session).ResolveSyncs
+	return session.NewVerb(a, v)
+}
+
+// requestedSync returns a sync with the run that was requested last.
+func requestedSync(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) { //nolint:revive // has the signature of (*Session).ResumeSync
+	return submit.CurrentRun(ctx, s, name, 0)
+}
+
+func acknowledgeSync(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) { //nolint:revive // has the signature of (*Session).ResumeSync
+	if err := dismissThen(s, "", name); err != nil {
+		return nil, err
+	}
+	return s.AcknowledgeSync(ctx, name, 0)
+}
+
+// printAcknowledged prints a sync, and says so if acknowledging it was not enough.
+func printAcknowledged(a *cli.App, m *pb.Sync) error {
+	if e := m.GetAttention(); e != nil {
+		a.Warn("the sync needs attention until it is run or removed: " + e.GetMessage())
+	}
+	return progress.PrintSync(a, m)
+}
+
+// cancelSync returns when the run has ended, so that an embedded node can remove its partial files.
+func cancelSync(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) { //nolint:revive // has the signature of (*Session).ResumeSync
+	last, err := s.CancelSync(ctx, name)
+	if err != nil || !client.SyncActive(last) {
+		return last, err
+	}
+	for last, err = range s.WatchSync(ctx, name, last.GetRun()) {
+		if err != nil {
+			break
+		}
+	}
+	return last, err
+}
+
+func newSyncLs(a *cli.App) *cobra.Command {
+	var t session.Target
+	var all allNamespaces
+	var words []string
+	cmd := &cobra.Command{
+		Use:     "ls",
+		Aliases: []string{"list"},
+		Short:   "List syncs",
+		Example: "  godwit sync ls\n  godwit sync ls --all-namespaces --status failed,incomplete",
+		Args:    cli.Arguments(0, 0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			statuses, err := cli.ParseStatuses[pb.Sync_Status](pb.Sync_Status_value, words)
+			if err != nil {
+				return err
+			}
+			filter := &pb.ListSyncsRequest{Statuses: statuses, AllNamespaces: bool(all)}
+			return t.With(cmd.Context(), a, func(s *session.Session) error {
+				found, err := collect(a, s.ListSyncs(cmd.Context(), filter))
+				if err != nil {
+					return err
+				}
+				slices.SortStableFunc(found, func(x, y *pb.Sync) int { return strings.Compare(x.GetNamespace(), y.GetNamespace()) })
+				return a.Print(&pb.ListSyncsResponse{Syncs: found}, func(w io.Writer) { syncTable(a, w, found, all, time.Now()) })
+			})
+		},
+	}
+	cmd.Flags().StringSliceVar(&words, "status", nil, "list only syncs with this `status` (repeatable)")
+	all.add(cmd)
+	t.Add(cmd)
+	a.AddOutput(cmd)
+	return cmd
+}
+
+func newSyncExplain(a *cli.App) *cobra.Command {
+	return newSyncVerb(a, session.Verb[*pb.ExplainSyncResponse]{
+		Use:     "explain NAME",
+		Short:   "Explain what a sync is doing or waiting for",
+		Example: "  godwit sync explain nightly",
+		Do:      (*session.Session).ExplainSync,
+		Print: func(a *cli.App, m *pb.ExplainSyncResponse) error {
+			return a.Print(m, func(w io.Writer) {
+				for _, reason := range m.GetReasons() {
+					fmt.Fprintln(w, cli.Printable(reason))
+				}
+				progress.PrintSyncFailures(w, m.GetSync())
+				if e := m.GetSync().GetAttention(); e != nil {
+					fmt.Fprintln(w, "Needs attention: "+progress.ErrorText(e))
+				}
+			})
+		},
+	})
+}

@@ -1,0 +1,84 @@
+package manage
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+// selectionFlags select the transfers of a command: those named, or those that match the filters.
+type selectionFlags struct {
+	filters     listFilters
+	all, dryRun bool
+}
+
+func (c *selectionFlags) add(cmd *cobra.Command) {
+	c.filters.add(cmd)
+	cmd.Flags().BoolVar(&c.all, "all", false, "select all transfers to which the command applies")
+	cmd.Flags().BoolVar(&c.dryRun, "dry-run", false, "list the selected transfers, and change nothing")
+}
+
+// request returns the request for the transfers that the filters select, or nil if the transfers
+// are named. The request of a dry run shares ids with the caller, who may still resolve them.
+func (c *selectionFlags) request(action pb.BulkTransfersRequest_Action, ids []string) (*pb.BulkTransfersRequest, error) {
+	filter, err := c.filters.request()
+	if err != nil {
+		return nil, err
+	}
+	selects := c.all || !proto.Equal(filter, &pb.ListTransfersRequest{})
+	switch {
+	case len(ids) > 0 && selects:
+		return nil, cli.Usagef("name the transfers or select them by flags, not both")
+	case len(ids) > 0 && !c.dryRun:
+		return nil, nil
+	case len(ids) > 0:
+		return &pb.BulkTransfersRequest{Action: action, Ids: ids, DryRun: true}, nil
+	case !selects:
+		return nil, cli.Usagef("name the transfers, or select them: --status, --search and others, or --all")
+	}
+	return &pb.BulkTransfersRequest{Action: action, Filter: filter, DryRun: c.dryRun}, nil
+}
+
+// changeInBulk changes many transfers and prints the result.
+func changeInBulk(ctx context.Context, a *cli.App, s *session.Session, req *pb.BulkTransfersRequest) error {
+	done, err := s.Bulk(ctx, req)
+	if err != nil {
+		return err
+	}
+	if err := a.Print(done, func(w io.Writer) { bulkText(w, done, req.GetDryRun()) }); err != nil {
+		return err
+	}
+	if n := len(done.GetRefused()); n > 0 {
+		return &cli.Error{
+			Code:    cli.CodeSomeFailed,
+			Message: cli.Counted(n, "transfer was", "transfers were") + " left as before",
+		}
+	}
+	return nil
+}
+
+func bulkText(w io.Writer, done *pb.BulkTransfersResponse, dryRun bool) {
+	for _, id := range slices.Sorted(maps.Keys(done.GetRefused())) {
+		fmt.Fprintf(w, "%s: %s\n", cli.Printable(id), cli.Printable(done.GetRefused()[id].GetMessage()))
+	}
+	if !dryRun {
+		fmt.Fprintf(w, "%s changed\n", cli.Counted(int(done.GetChanged()), "transfer", "transfers"))
+		return
+	}
+	for _, id := range done.GetIds() {
+		fmt.Fprintln(w, cli.Printable(id))
+	}
+	if more := int(done.GetMatched()) - len(done.GetIds()); more > 0 {
+		fmt.Fprintf(w, "and %d more\n", more)
+	}
+	fmt.Fprintf(w, "%s would be changed; nothing was changed\n", cli.Counted(int(done.GetMatched()), "transfer", "transfers"))
+}

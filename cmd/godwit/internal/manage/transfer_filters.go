@@ -1,0 +1,46 @@
+package manage
+
+import (
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/internal/cli"
+	pb "godwit/protos/godwit/v1"
+)
+
+// listFilters select transfers. All must match.
+type listFilters struct {
+	statuses, labels       []string
+	direction, search      string
+	group, completionGroup string
+	unacknowledged         bool
+	attention              bool
+}
+
+func (f *listFilters) add(cmd *cobra.Command) {
+	fs := cmd.Flags()
+	fs.StringSliceVar(&f.statuses, "status", nil, "select transfers with this `status` (repeatable)")
+	fs.StringArrayVar(&f.labels, "label", nil, "select transfers with the label `key=value` (repeatable; all must match)")
+	cli.AddWord(cmd, &f.direction, "direction", "", "select by destination: download for a local file or a bucket, upload for a server", "download", "upload")
+	fs.StringVar(&f.group, "group", "", "select the members of the transfer group with this `name`")
+	fs.StringVar(&f.completionGroup, "completion-group", "", "select the members of the completion group with this `ID`")
+	fs.BoolVar(&f.unacknowledged, "unacknowledged", false, "skip transfers that were marked as seen with 'transfer ack'")
+	fs.BoolVar(&f.attention, "needs-attention", false, "select transfers with a failure or a doubt that nobody has acknowledged")
+	fs.StringVar(&f.search, "search", "", "select transfers with this `text` in their ID or URLs")
+}
+
+func (f *listFilters) request() (*pb.ListTransfersRequest, error) {
+	filter := &pb.ListTransfersRequest{
+		Group:           f.group,
+		CompletionGroup: f.completionGroup,
+		Unacknowledged:  f.unacknowledged,
+		Search:          f.search,
+		NeedsAttention:  f.attention,
+		Direction:       cli.Enum[pb.Transfer_Direction](pb.Transfer_Direction_value, f.direction),
+	}
+	var err error
+	if filter.Statuses, err = cli.ParseStatuses[pb.Transfer_Status](pb.Transfer_Status_value, f.statuses); err != nil {
+		return nil, err
+	}
+	filter.Labels, err = cli.ParseLabels(f.labels)
+	return filter, err
+}

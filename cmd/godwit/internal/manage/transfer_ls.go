@@ -1,0 +1,157 @@
+package manage
+
+import (
+	"io"
+	"iter"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+func newTransferLs(a *cli.App) *cobra.Command {
+	var t session.Target
+	var f transferLsFlags
+	cmd := &cobra.Command{
+		Use:     "ls",
+		Aliases: []string{"list"},
+		Short:   "List transfers, oldest first",
+		Long: `List transfers, oldest first. On a terminal, the table has the unfinished transfers and the latest
+hundred of the others, unless you pass --limit, --sort or --reverse.`,
+		Example: `  godwit transfer ls --status running,queued
+  godwit transfer ls --newest-first --limit 20
+  godwit transfer ls --search images.example.com/2026
+  godwit transfer ls --label project=apollo -o json
+  godwit transfer ls --all-namespaces --needs-attention`,
+		Args: cli.Arguments(0, 0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			filter, err := f.filter()
+			if err != nil {
+				return err
+			}
+			if f.filters.direction != "" && f.kind == "" && !a.Structured() {
+				a.Warn("--direction counts all that goes to a bucket as a download; to select by the column DIRECTION, use --kind " + f.filters.direction)
+			}
+			return t.With(cmd.Context(), a, func(s *session.Session) error {
+				if a.Format == cli.Table && cli.IsTerminal(a.Stdout) && !a.Given("limit") && filter.GetOrderBy() == "" {
+					return f.printRecent(cmd.Context(), a, s, filter)
+				}
+				return printTransferList(a, firstTransfers(f.limit, transfersOfKind(f.kind, s.List(cmd.Context(), filter))), f.all)
+			})
+		},
+	}
+	f.filters.add(cmd)
+	f.all.add(cmd)
+	fs := cmd.Flags()
+	cli.AddWord(cmd, &f.kind, "kind", "", "select by the direction that the list shows", "download", "upload", "copy", "move")
+	fs.BoolVar(&f.newestFirst, "newest-first", false, "list the newest transfers first")
+	cli.AddWord(cmd, &f.sort, "sort", "", "sort by this field", "created", "ended", "size", "id")
+	fs.BoolVar(&f.reverse, "reverse", false, "reverse the order")
+	fs.IntVar(&f.limit, "limit", 0, "list at most this many transfers; 0 for all")
+	t.Add(cmd)
+	a.AddOutput(cmd)
+	return cmd
+}
+
+// transfersOfKind returns the entries of a list that have a kind; "" means all.
+func transfersOfKind(kind string, list iter.Seq2[*pb.Transfer, error]) iter.Seq2[*pb.Transfer, error] {
+	return func(yield func(*pb.Transfer, error) bool) {
+		for t, err := range list {
+			wanted := err != nil || kind == "" || progress.Direction(t) == kind
+			if wanted && !yield(t, err) {
+				return
+			}
+		}
+	}
+}
+
+// firstTransfers returns at most limit entries of a list; 0 means no limit.
+func firstTransfers(limit int, list iter.Seq2[*pb.Transfer, error]) iter.Seq2[*pb.Transfer, error] {
+	return func(yield func(*pb.Transfer, error) bool) {
+		left := limit
+		for t, err := range list {
+			left--
+			if !yield(t, err) || left == 0 {
+				return
+			}
+		}
+	}
+}
+
+// transferLsFlags say which transfers are listed, and how.
+type transferLsFlags struct {
+	filters              listFilters
+	all                  allNamespaces
+	sort, kind           string
+	newestFirst, reverse bool
+	limit                int
+}
+
+// sortFields are the fields of the API for the words of --sort.
+var sortFields = map[string]string{
+	"":        "create_time",
+	"created": "create_time",
+	"ended":   "finish_time",
+	"size":    "size",
+	"id":      "id",
+}
+
+func (f *transferLsFlags) filter() (*pb.ListTransfersRequest, error) {
+	filter, err := f.filters.request()
+	if err != nil {
+		return nil, err
+	}
+	if f.newestFirst && (f.sort != "" || f.reverse) {
+		return nil, cli.Usagef("--newest-first cannot be combined with --sort; use --reverse")
+	}
+	if f.limit < 0 {
+		return nil, cli.Usagef("--limit must not be negative; 0 lists all")
+	}
+	filter.PageSize = session.PageSize
+	filter.AllNamespaces = bool(f.all)
+	filter.NewestFirst = f.newestFirst
+	if f.limit > 0 && f.kind == "" {
+		filter.PageSize = int32(min(f.limit, session.PageSize))
+	}
+	if f.sort != "" {
+		filter.OrderBy = sortFields[f.sort]
+	}
+	if f.reverse {
+		filter.OrderBy = sortFields[f.sort] + " desc"
+	}
+	return filter, nil
+}
+
+func newTransferTable(a *cli.App, w io.Writer, all allNamespaces) *cli.TextTable {
+	tb := all.newTable(a, w, transferColors)
+	tb.AddTitles(all.row("NAMESPACE", "ID", "STATUS", "PROGRESS", "SIZE", "NODE", "AGE", "DIRECTION", "SOURCE", "DESTINATION")...)
+	return tb
+}
+
+func addTransferRows(tb *cli.TextTable, transfers []*pb.Transfer, all allNamespaces, now time.Time) {
+	for _, t := range transfers {
+		size := "-"
+		if n := progress.Total(t); n >= 0 {
+			size = cli.HumanBytes(n)
+		}
+		done := strings.TrimSpace(progress.Percent(t))
+		if done == "" {
+			done = cli.HumanBytes(progress.Position(t))
+		}
+		status := progress.StatusText(t)
+		if doubtText(t) != "" {
+			status += " (needs attention)"
+		}
+		tb.Add(all.row(t.GetNamespace(), t.GetId(), status, done, size, cli.OrDash(t.GetOwner().GetNode()),
+			cli.Age(t.GetCreateTime(), now), progress.Direction(t), progress.Source(t), progress.Destination(t))...)
+	}
+}
+
+// transferColors shows failed transfers in red, paused ones in yellow, and running and completed ones
+// in green.
+var transferColors = cli.Palette{"failed": cli.Red, "paused": cli.Yellow, "running": cli.Green, "completed": cli.Green}

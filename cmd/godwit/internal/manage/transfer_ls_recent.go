@@ -1,0 +1,102 @@
+package manage
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+// latestEnded is how many ended transfers a list on a terminal has at most.
+const latestEnded = 100
+
+// printRecent prints the unfinished transfers of a list and the latest ended ones, and says how many it omits.
+func (f *transferLsFlags) printRecent(ctx context.Context, a *cli.App, s *session.Session, filter *pb.ListTransfersRequest) error {
+	ended, omitted, err := f.latestEnded(ctx, s, filter)
+	if err != nil {
+		return err
+	}
+	slices.SortFunc(ended, func(x, y *pb.Transfer) int { return x.GetCreateTime().AsTime().Compare(y.GetCreateTime().AsTime()) })
+	if f.newestFirst {
+		slices.Reverse(ended)
+	}
+	unfinished := f.listWhere(ctx, s, filter, false)
+	if err := printTransferList(a, mergeByCreation(unfinished, ended, f.newestFirst), f.all); err != nil {
+		return err
+	}
+	if omitted > 0 {
+		fmt.Fprintf(a.Stderr, "%s omitted; to list all, add --limit 0.\n", cli.Counted(omitted, "older ended transfer is", "older ended transfers are"))
+	}
+	return nil
+}
+
+// latestEnded returns the transfers of a list that have ended last, and the number of the others.
+func (f *transferLsFlags) latestEnded(ctx context.Context, s *session.Session, filter *pb.ListTransfersRequest) (latest []*pb.Transfer, omitted int, _ error) {
+	filter = proto.CloneOf(filter)
+	filter.NewestFirst = false
+	unfiltered := f.kind == "" && proto.Equal(filter, &pb.ListTransfersRequest{PageSize: filter.GetPageSize()})
+	filter.OrderBy = "finish_time desc" // a long download must not leave the list at the moment when it fails
+	for t, err := range f.listWhere(ctx, s, filter, true) {
+		switch {
+		case err != nil:
+			return nil, 0, err
+		case len(latest) < latestEnded:
+			latest = append(latest, t)
+		case unfiltered: // the summary has the number, which saves reading the rest
+			summary, err := s.Summary(ctx)
+			counts := summary.GetTransfers()
+			return latest, max(int(counts["COMPLETED"]+counts["CANCELED"]+counts["FAILED"])-latestEnded, 1), err
+		default:
+			omitted++
+		}
+	}
+	return latest, omitted, nil
+}
+
+// listWhere returns either the ended or the unfinished transfers of a list.
+func (f *transferLsFlags) listWhere(ctx context.Context, s *session.Session, filter *pb.ListTransfersRequest, ended bool) iter.Seq2[*pb.Transfer, error] {
+	part := proto.CloneOf(filter)
+	part.Statuses = nil
+	for status := pb.Transfer_IDLE; status <= pb.Transfer_FAILED; status++ {
+		selected := len(filter.GetStatuses()) == 0 || slices.Contains(filter.GetStatuses(), status)
+		if selected && client.Terminal(status) == ended {
+			part.Statuses = append(part.Statuses, status)
+		}
+	}
+	if len(part.GetStatuses()) == 0 {
+		return func(func(*pb.Transfer, error) bool) {}
+	}
+	return transfersOfKind(f.kind, s.List(ctx, part))
+}
+
+// mergeByCreation merges two lists that are in the same order.
+func mergeByCreation(list iter.Seq2[*pb.Transfer, error], others []*pb.Transfer, newestFirst bool) iter.Seq2[*pb.Transfer, error] {
+	precedes := func(x, y *pb.Transfer) bool {
+		return x.GetCreateTime().AsTime().Before(y.GetCreateTime().AsTime()) != newestFirst
+	}
+	return func(yield func(*pb.Transfer, error) bool) {
+		rest := others
+		for t, err := range list {
+			for ; err == nil && len(rest) > 0 && precedes(rest[0], t); rest = rest[1:] {
+				if !yield(rest[0], nil) {
+					return
+				}
+			}
+			if !yield(t, err) {
+				return
+			}
+		}
+		for _, t := range rest {
+			if !yield(t, nil) {
+				return
+			}
+		}
+	}
+}

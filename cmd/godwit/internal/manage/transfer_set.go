@@ -1,0 +1,130 @@
+package manage
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"godwit/cmd/godwit/internal/address"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/login"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+)
+
+// transferSetFlags are the settings that can be changed.
+type transferSetFlags struct {
+	url            string
+	headers        []string
+	append, remove []string
+	replace        bool
+	priority, cost string
+	limitRate      cli.Rate
+	start          cli.StartTime
+	whileAttached  bool
+	retryFor       time.Duration
+	// group, if given and empty, removes the transfer from its group.
+	group, completionGroup string
+	etag                   string
+}
+
+func newTransferSet(a *cli.App) *cobra.Command {
+	var t session.Target
+	var f transferSetFlags
+	cmd := &cobra.Command{
+		Use:   "set ID...",
+		Short: "Change the URL, headers, rate or scheduling of transfers",
+		Long: `Change unfinished transfers. To change the URL or headers, pause the transfer first.
+
+A header replaces existing headers of the same name. A URL on another server drops the login and other
+credentials, so pass them again. With a new URL, a download resumes if the file is the same and starts
+over otherwise; --url also replaces the mirrors. An upload to the same server resumes.
+
+An empty --group removes the transfer from its group. --completion-group works only if the transfer
+has no completion group or that group has ended.`,
+		Example: `  godwit transfer set 01J… --limit-rate 10M
+  godwit transfer set 01J… --url https://example.com/big.iso?token=…`,
+		Args: cli.Arguments(1, -1),
+		RunE: func(cmd *cobra.Command, ids []string) error {
+			change, err := f.request(cmd.Flags())
+			if err != nil {
+				return err
+			}
+			return t.With(cmd.Context(), a, func(s *session.Session) error {
+				if err := s.ResolveTransfers(cmd.Context(), ids); err != nil {
+					return err
+				}
+				return eachTransfer(a, ids, func(id string) (*pb.Transfer, error) {
+					change.Id = id
+					return s.Update(cmd.Context(), change)
+				})
+			})
+		},
+	}
+	fs := cmd.Flags()
+	fs.StringVar(&f.url, "url", "", "use this `URL` as the source of a download or the destination of an upload")
+	fs.StringArrayVarP(&f.headers, "header", "H", nil, "set the request header `'Name: value'` (repeatable)")
+	fs.StringArrayVar(&f.append, "append-header", nil, "add the request header `'Name: value'` and keep others of that name (repeatable)")
+	fs.StringArrayVar(&f.remove, "remove-header", nil, "remove the request headers with this `name` (repeatable)")
+	fs.BoolVar(&f.replace, "replace-headers", false, "remove all request headers that are not given with -H")
+	cli.AddWord(cmd, &f.priority, "priority", "", "priority in the queue", "low", "default", "high")
+	cli.AddWord(cmd, &f.cost, "cost-policy", "", "which network links the transfer may use", "default", "unrestricted-only", "always")
+	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second, such as 10M or the schedule \"08:00,1M 19:00,off\"; 0 for no limit")
+	f.start.Add(fs)
+	fs.Var(cli.DurationValue(&f.retryFor), "retry-for", "keep retrying for this long without progress while a server, the network or a disk is away")
+	fs.BoolVar(&f.whileAttached, "while-attached", false, "run only while a client watches the transfer; =false turns this off")
+	fs.StringVar(&f.group, "group", "", "move to the transfer group with this `name`; empty for none")
+	fs.StringVar(&f.completionGroup, "completion-group", "", "join the completion group with this `ID`")
+	fs.StringVar(&f.etag, "etag", "", "change the transfer only if it still has this `etag`")
+	t.Add(cmd)
+	a.AddOutput(cmd)
+	return cmd
+}
+
+func (f *transferSetFlags) request(given *pflag.FlagSet) (*pb.UpdateTransferRequest, error) {
+	r := &pb.UpdateTransferRequest{
+		Etag:       f.etag,
+		StartTime:  f.start.Message(),
+		Priority:   cli.Enum[pb.PriorityClass_Priority](pb.PriorityClass_Priority_value, f.priority),
+		CostPolicy: cli.Enum[pb.CostClass_CostPolicy](pb.CostClass_CostPolicy_value, f.cost),
+	}
+	userinfo := ""
+	if given.Changed("url") {
+		f.url, userinfo = place.CutLogin(address.Complete(f.url))
+		r.Url = &f.url
+	}
+	if given.Changed("limit-rate") {
+		r.LimitRate = &f.limitRate.Bytes
+		r.LimitRateSchedule = f.limitRate.Schedule
+	}
+	if given.Changed("while-attached") {
+		r.WhileAttached = &f.whileAttached
+	}
+	if given.Changed("retry-for") {
+		r.RetryFor = durationpb.New(f.retryFor)
+	}
+	if given.Changed("group") {
+		r.Group = &f.group
+	}
+	if given.Changed("completion-group") {
+		r.CompletionGroup = &f.completionGroup
+	}
+	var err error
+	if r.Headers, err = cli.ParseHeaders(f.headers); err != nil {
+		return nil, err
+	}
+	r.Headers = login.Add(r.Headers, userinfo)
+	if r.AppendHeaders, err = cli.ParseHeaders(f.append); err != nil {
+		return nil, err
+	}
+	r.RemoveHeaders = f.remove
+	r.ReplaceHeaders = f.replace
+	if proto.Equal(r, &pb.UpdateTransferRequest{Etag: f.etag}) {
+		return nil, cli.Usagef("nothing to change; pass --url, -H, --priority, --cost-policy, --limit-rate, --start-at, --retry-for, --while-attached, --group or --completion-group")
+	}
+	return r, nil
+}

@@ -1,0 +1,58 @@
+package progress
+
+import (
+	"io"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"godwit/cmd/godwit/internal/cli"
+)
+
+// Verbosity says how much is shown.
+type Verbosity struct {
+	Quiet, NoProgress bool
+}
+
+// Add adds the flags.
+func (q *Verbosity) Add(fs *pflag.FlagSet) {
+	fs.BoolVarP(&q.Quiet, "quiet", "q", false, "print only errors and warnings")
+	fs.BoolVar(&q.NoProgress, "no-progress", false, "do not show progress")
+}
+
+// NewDisplay chooses the display for standard error. Expected is the number of transfers, 0 if
+// unknown.
+func NewDisplay(a *cli.App, q Verbosity, expected int) Display {
+	switch {
+	case q.Quiet:
+		return &Silent{Notes: io.Discard, Errors: a.Stderr}
+	case q.NoProgress:
+		return &Silent{Notes: a.Stderr, Errors: a.Stderr}
+	case cli.IsTerminal(a.Stderr):
+		return newBars(a.Stderr, a.Columns(a.Stderr), expected)
+	default:
+		return newLines(a.Stderr, expected, LineInterval, time.Now)
+	}
+}
+
+// NewWatchDisplay is like [NewDisplay] for a command whose purpose is to show each state of its transfers.
+func NewWatchDisplay(a *cli.App, q Verbosity, expected int) Display {
+	d := NewDisplay(a, q, expected)
+	if lines, ok := d.(*Lines); ok {
+		lines.everyState = true
+	}
+	return d
+}
+
+// NewListDisplay is like [NewDisplay] for a command that prints each failure itself, and shows each completed transfer once.
+func NewListDisplay(a *cli.App, q Verbosity, expected int) Display {
+	d := NewDisplay(a, q, expected)
+	switch d := d.(type) {
+	case *Lines:
+		d.omitsFailures = true
+		d.sum.forgets = true
+	case *Bars:
+		d.sum.forgets = true
+	}
+	return d
+}

@@ -1,0 +1,154 @@
+package progress
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+	"time"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	pb "godwit/protos/godwit/v1"
+)
+
+// LineInterval is how often progress is written to output that is not watched live.
+const LineInterval = 5 * time.Second
+
+// ManyTransfers is the number above which only the total is written.
+const ManyTransfers = 20
+
+// Lines writes progress as plain lines: one at each change of state, and one
+// every few seconds in between.
+type Lines struct {
+	w        io.Writer
+	interval time.Duration
+	now      func() time.Time
+	// single reports that there is only one transfer. totalOnly reports that there are too many
+	// transfers to print a line for each.
+	single, totalOnly bool
+	// omitsFailures reports that the command prints the failures.
+	omitsFailures bool
+	// everyState reports that routine states get a line too; see [Lines.isRoutine].
+	everyState bool
+
+	mu    sync.Mutex // guards the fields below
+	seen  map[string]*line
+	sum   tally
+	total meter
+	last  time.Time
+}
+
+// line is the last output for one transfer.
+type line struct {
+	meter  meter
+	status pb.Transfer_Status
+	error  string
+	at     time.Time
+}
+
+// newLines returns a display that writes plain lines, at most one per transfer and interval.
+func newLines(w io.Writer, expected int, interval time.Duration, now func() time.Time) *Lines {
+	return &Lines{
+		w:         w,
+		interval:  interval,
+		now:       now,
+		single:    expected == 1,
+		totalOnly: expected > ManyTransfers,
+		seen:      map[string]*line{},
+		sum:       newTally(expected),
+		last:      now(),
+	}
+}
+
+// Show implements Display.
+func (l *Lines) Show(t *pb.Transfer) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.sum.update(t)
+	switch {
+	case l.omitsFailures && t.GetStatus() == pb.Transfer_FAILED:
+	case l.totalOnly:
+		l.showFailure(t)
+	default:
+		l.showOne(t)
+	}
+	if l.sum.expected > 1 {
+		l.showTotal()
+	}
+}
+
+func (l *Lines) showOne(t *pb.Transfer) {
+	now := l.now()
+	s := l.seen[t.GetId()]
+	if s == nil {
+		s = &line{at: now}
+		l.seen[t.GetId()] = s
+	}
+	s.meter.follow(now, t)
+	changed := s.status != t.GetStatus() || s.error != t.GetError().GetCode()
+	due := t.GetStatus() == pb.Transfer_RUNNING && now.Sub(s.at) >= l.interval
+	if (!changed && !due) || l.isRoutine(t, now) {
+		return
+	}
+	s.at = now
+	s.status = t.GetStatus()
+	s.error = t.GetError().GetCode()
+	if l.single && client.Terminal(t.GetStatus()) {
+		return // the command itself prints the result of its transfer
+	}
+	if t.GetStatus() != pb.Transfer_RUNNING || t.GetWaitReason() != "" {
+		fmt.Fprintf(l.w, "%s: %s\n", Name(t), StatusLine(t, now))
+		return
+	}
+	l.progress(t, &s.meter)
+}
+
+// isRoutine reports whether a new transfer has merely been queued or, among several, has merely started. Such a
+// state gets a line only if it lasts, so that a small file has one line and not three.
+func (l *Lines) isRoutine(t *pb.Transfer, now time.Time) bool {
+	isNew := t.GetCreateTime() != nil && now.Sub(t.GetCreateTime().AsTime()) < l.interval
+	begins := t.GetStatus() == pb.Transfer_QUEUED || (t.GetStatus() == pb.Transfer_RUNNING && !l.single)
+	return !l.everyState && isNew && begins && Reason(t) == ""
+}
+
+func (l *Lines) progress(t *pb.Transfer, m *meter) {
+	pace := answerDue(t)
+	node := t.GetOwner().GetNode()
+	if pace == "" && m.known {
+		pace = cli.JoinParts(rateText(m), etaText(m, Total(t)))
+	}
+	if node != "" {
+		node = "on " + cli.Printable(node)
+	}
+	fmt.Fprintf(l.w, "%s: running, %s\n", Name(t), cli.JoinParts(strings.TrimSpace(Percent(t)), Amount(t), pace, node))
+}
+
+// showFailure writes a line for a failed transfer, once.
+func (l *Lines) showFailure(t *pb.Transfer) {
+	if t.GetStatus() == pb.Transfer_FAILED && l.seen[t.GetId()] == nil {
+		l.seen[t.GetId()] = &line{}
+		fmt.Fprintf(l.w, "%s: %s\n", Name(t), StatusLine(t, l.now()))
+	}
+}
+
+// showTotal writes the total once per interval.
+func (l *Lines) showTotal() {
+	now := l.now()
+	l.total.observe(now, l.sum.moved)
+	if now.Sub(l.last) < l.interval {
+		return
+	}
+	l.last = now
+	fmt.Fprintln(l.w, l.sum.text(&l.total))
+}
+
+// Note implements Display.
+func (l *Lines) Note(text string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	fmt.Fprintln(l.w, text)
+}
+
+// Close implements Display.
+func (l *Lines) Close() {}

@@ -1,0 +1,119 @@
+package progress
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"godwit/cmd/godwit/internal/cli"
+	pb "godwit/protos/godwit/v1"
+)
+
+// Summary returns the line that a command prints for its completed transfer t, which it has found
+// or created in the state first. elapsed is the duration of the command.
+func Summary(first, t *pb.Transfer, elapsed time.Duration) string {
+	size := t.GetProgress().GetBytesDone()
+	words := []string{Destination(t), cli.HumanBytes(size)}
+	words = append(words, Checksums(t)...)
+	if t.GetSkipped() {
+		return strings.Join(append(words, "skipped: already exists"), "  ")
+	}
+	if t.GetDirection() == pb.Transfer_UPLOAD && t.GetResponse() != nil { // SFTP has no statuses
+		words = append(words, answerText(t))
+	}
+	kept := ResumedAt(first, t)
+	words = append(words, TimeAndRate(elapsed, size-kept))
+	if kept > 0 {
+		words = append(words, "resumed at "+cli.HumanBytes(kept))
+	}
+	if n := t.GetAttempts() - earlierAttempts(first) - 1; n > 0 {
+		words = append(words, cli.Counted(int(n), "retry", "retries"))
+	}
+	if n := t.GetProgress().GetRestarts(); n > 0 {
+		words = append(words, cli.Counted(int(n), "restart", "restarts"))
+	}
+	if t.GetUpload().GetMaybeDuplicate() {
+		words = append(words, "may have arrived twice")
+	}
+	words = append(words, Verb(t)+" from "+actualSource(t))
+	return strings.Join(words, "  ")
+}
+
+// earlierAttempts returns the attempts that preceded a command. One that has just begun is its own.
+func earlierAttempts(first *pb.Transfer) int32 {
+	if first.GetStatus() == pb.Transfer_RUNNING && first.GetProgress().GetBytesDone() == 0 {
+		return max(first.GetAttempts()-1, 0)
+	}
+	return first.GetAttempts()
+}
+
+// ListSummary counts the results of a list of transfers.
+type ListSummary struct {
+	// Verb says what was done with the files; see [Verb].
+	Verb string
+	// Moved counts the files that this command transferred, Kept the files that were already in
+	// place.
+	Moved, Kept, Failed   int
+	MovedBytes, KeptBytes int64
+	// Unfinished counts the files that an interruption has left.
+	Unfinished int
+	// ResumedBytes is the part of MovedBytes that earlier commands have transferred.
+	ResumedBytes int64
+}
+
+// String returns a line like "5/6 files, 1 failed, 3.1 GiB: 2 downloaded (1.0 GiB), 3 kept".
+func (s ListSummary) String() string {
+	files := fmt.Sprintf("%d/%d files", s.Moved+s.Kept, s.Moved+s.Kept+s.Failed+s.Unfinished)
+	moved := fmt.Sprintf("%d %s", s.Moved, s.Verb)
+	switch {
+	case s.ResumedBytes > 0:
+		moved += fmt.Sprintf(" (%s, resumed at %s)", cli.HumanBytes(s.MovedBytes), cli.HumanBytes(s.ResumedBytes))
+	case s.Moved > 0 && s.Kept > 0:
+		moved += " (" + cli.HumanBytes(s.MovedBytes) + ")"
+	}
+	files = cli.JoinParts(files, cli.CountedIf(s.Failed, "failed"), cli.CountedIf(s.Unfinished, "unfinished"))
+	return fmt.Sprintf("%s: %s, %d kept", cli.JoinParts(files, cli.HumanBytes(s.MovedBytes+s.KeptBytes)), moved, s.Kept)
+}
+
+// answerText is the status of the last response to an upload, with its URL if that is not the
+// destination.
+func answerText(t *pb.Transfer) string {
+	r := t.GetResponse()
+	text := fmt.Sprintf("response %d", r.GetStatusCode())
+	if url := r.GetActualUrl(); url != "" && cli.ShownPlace(url) != Destination(t) {
+		text += " from " + cli.ShownPlace(url)
+	}
+	return text
+}
+
+// Checksums returns the SHA-256, if it was computed, with its algorithm.
+func Checksums(t *pb.Transfer) []string {
+	if s := t.GetChecksums().GetSha256(); s != "" {
+		return []string{"sha256:" + s}
+	}
+	return nil
+}
+
+// TimeAndRate returns the elapsed time and the average rate.
+func TimeAndRate(elapsed time.Duration, fetched int64) string {
+	text := shortTime(elapsed)
+	if seconds := elapsed.Seconds(); seconds > 0 && fetched > 0 {
+		text += fmt.Sprintf(" (%s/s)", cli.HumanBytes(int64(float64(fetched)/seconds)))
+	}
+	return text
+}
+
+// shortTime formats a duration, with tenths of a second where they matter.
+func shortTime(d time.Duration) string {
+	if d < time.Minute {
+		return fmt.Sprintf("%.1fs", d.Seconds())
+	}
+	return cli.ShortDuration(d)
+}
+
+// ShortSummary is a Summary without time, rate and retries, for transfers that this command did
+// not run.
+func ShortSummary(t *pb.Transfer) string {
+	words := append([]string{Destination(t), cli.HumanBytes(t.GetProgress().GetBytesDone())}, Checksums(t)...)
+	return strings.Join(words, "  ")
+}

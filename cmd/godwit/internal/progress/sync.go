@@ -1,0 +1,137 @@
+package progress
+
+import (
+	"fmt"
+	"io"
+	"path"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"godwit/cmd/godwit/internal/cli"
+	pb "godwit/protos/godwit/v1"
+)
+
+// minSyncBarColumns is the width of the narrowest terminal that has room for the bar of a sync.
+const minSyncBarColumns = 76
+
+// Sync shows the progress of a run of a sync: on a terminal as one line that is redrawn, and elsewhere
+// as a line every few seconds. It is not safe for concurrent use.
+type Sync struct {
+	w io.Writer
+	// width is the width of the terminal, or 0 if w is not a terminal.
+	width        int
+	bytes, files meter
+	first        *pb.SyncProgress
+	last         time.Time
+	drawn        bool
+}
+
+// NewSync returns a display for a run that is followed from now.
+func NewSync(w io.Writer, now time.Time) *Sync {
+	return &Sync{w: w, width: cli.TerminalWidth(w), last: now}
+}
+
+// observe measures from the first progress that it sees. The time before is spent on connecting and
+// listing, and the first step includes what resumed files have kept.
+func (s *Sync) observe(p *pb.SyncProgress, now time.Time) {
+	if s.first == nil {
+		s.first = p
+	}
+	if p.GetBytesDone() != s.first.GetBytesDone() {
+		s.bytes.observe(now, p.GetBytesDone())
+	}
+	s.files.observe(now, int64(p.GetFilesDone()))
+}
+
+// Show displays the latest state.
+func (s *Sync) Show(m *pb.Sync, now time.Time) {
+	s.observe(m.GetProgress(), now)
+	switch passed := now.Sub(s.last); {
+	case s.width > 0 && passed >= BarInterval:
+		line := []rune(s.line(m))
+		fmt.Fprintf(s.w, "\r%s\x1b[K", string(line[:min(len(line), s.width-1)]))
+		s.last = now
+		s.drawn = true
+	case s.width == 0 && passed >= LineInterval:
+		fmt.Fprintln(s.w, s.line(m))
+		s.last = now
+	}
+}
+
+// Close removes the line from a terminal.
+func (s *Sync) Close() {
+	if s.drawn {
+		fmt.Fprint(s.w, "\r\x1b[K")
+		s.drawn = false
+	}
+}
+
+func (s *Sync) line(m *pb.Sync) string {
+	p := m.GetProgress()
+	pace := ""
+	switch {
+	case m.GetStatus() == pb.Sync_PAUSED:
+		pace = "paused"
+	case p.GetListing():
+		pace = cli.JoinParts(s.rate(), "still listing")
+	case p.GetFilesDone() == p.GetFilesTotal() && m.GetPendingDeletions() > 0:
+		pace = fmt.Sprintf("%d to delete", m.GetPendingDeletions())
+	default:
+		pace = cli.JoinParts(s.rate(), s.timeLeft(p))
+	}
+	line := s.bar(m) + cli.JoinParts(SyncAmount(p), pace,
+		cli.CountedIf(int(m.GetCounts().GetFailed()), "failed"), cli.Printable(m.GetReason()), ErrorText(m.GetError()))
+	unchanged := cli.CountedIf(int(m.GetCounts().GetUnchanged()), "unchanged")
+	file := cli.Printable(p.GetCurrentFile())
+	whole := cli.JoinParts(line, unchanged, file)
+	if s.width == 0 || file == "" || utf8.RuneCountInString(whole) < s.width {
+		return whole
+	}
+	room := s.width - 1 - utf8.RuneCountInString(line+", ")
+	if room < minNameWidth {
+		return line
+	}
+	return line + ", " + cli.Shorten(path.Base(file), room)
+}
+
+// bar returns a text like " 45% [===>    ] ". It returns "" on a narrow terminal, while the total is unknown, and
+// when a reason or an error needs the room.
+func (s *Sync) bar(m *pb.Sync) string {
+	p := m.GetProgress()
+	if s.width < minSyncBarColumns || p.GetListing() || p.GetFilesTotal() == 0 || m.GetReason() != "" || m.GetError() != nil {
+		return ""
+	}
+	share := float64(p.GetFilesDone()) / float64(p.GetFilesTotal())
+	if p.GetBytesDone() < p.GetBytesTotal() { // otherwise the listing may have no sizes
+		share = float64(p.GetBytesDone()) / float64(p.GetBytesTotal())
+	}
+	width := min(minBarWidth+(s.width-minSyncBarColumns)/4, maxBarWidth)
+	filled := strings.Repeat("=", int(share*float64(width))) + ">"
+	return fmt.Sprintf("%3d%% [%-*.*s] ", int(share*100), width, width, filled)
+}
+
+func (s *Sync) rate() string {
+	if !s.bytes.stable() {
+		return ""
+	}
+	return rateText(&s.bytes)
+}
+
+// timeLeft estimates the remaining time from the bytes or, if the listing has no sizes, from the
+// number of files.
+func (s *Sync) timeLeft(p *pb.SyncProgress) string {
+	left := s.bytes.remaining(p.GetBytesTotal())
+	if p.GetBytesDone() == p.GetBytesTotal() {
+		left = s.files.remaining(int64(p.GetFilesTotal()))
+	}
+	if left < 0 || (s.bytes.known && !s.bytes.stable()) {
+		return ""
+	}
+	return "ETA " + cli.ShortDuration(left)
+}
+
+// SyncAmount returns a text like "120/2000 files, 450.0 MiB/1.0 GiB".
+func SyncAmount(p *pb.SyncProgress) string {
+	return fmt.Sprintf("%d/%d files, %s/%s", p.GetFilesDone(), p.GetFilesTotal(), cli.HumanBytes(p.GetBytesDone()), cli.HumanBytes(p.GetBytesTotal()))
+}

@@ -1,0 +1,224 @@
+package progress
+
+import (
+	"fmt"
+	"math"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/node/api/translate"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+)
+
+// Name returns a short name for a transfer: the last segment of its destination. For an upload it
+// uses the source instead, unless there is none or the source was spooled.
+func Name(t *pb.Transfer) string {
+	at := t.GetDestination().GetUrl()
+	if source := t.GetSource().GetUrl(); source != "" && t.GetDirection() == pb.Transfer_UPLOAD && !t.GetUpload().GetSpooled() {
+		at = source
+	}
+	return cli.Printable(path.Base(place.Literal(at)))
+}
+
+// Direction returns the direction of a transfer as one word.
+func Direction(t *pb.Transfer) string { return translate.Kind(t) }
+
+// Verb returns what a completed transfer has done, such as "uploaded".
+func Verb(t *pb.Transfer) string { return verbs[Direction(t)] }
+
+var verbs = map[string]string{
+	"download": "downloaded",
+	"upload":   "uploaded",
+	"copy":     "copied",
+	"move":     "moved",
+}
+
+// Source returns the source of a transfer as it is shown to users.
+func Source(t *pb.Transfer) string {
+	switch {
+	case t.GetUpload().GetForm() != nil:
+		return "(form)"
+	case t.GetUpload().GetSpooled():
+		return "(stream)"
+	}
+	return cli.ShownPlace(t.GetSource().GetUrl())
+}
+
+// actualSource is like [Source] for a completed transfer. If the transfer has mirrors, its main source may have
+// been down, so the text names the sources that have delivered the content.
+func actualSource(t *pb.Transfer) string {
+	if len(t.GetMirrors()) == 0 || len(t.GetAttemptHistory()) == 0 {
+		return Source(t)
+	}
+	var sources []string
+	storedLater := int64(math.MaxInt64)
+	for _, a := range slices.Backward(t.GetAttemptHistory()) {
+		stored := a.GetOffset() + a.GetLaterBytes()
+		if stored >= storedLater { // the request has added nothing that was kept
+			continue
+		}
+		storedLater = stored
+		if source := cli.ShownPlace(a.GetUrl()); !slices.Contains(sources, source) {
+			sources = slices.Insert(sources, 0, source)
+		}
+		if a.GetStatusCode() == http.StatusOK { // the server has sent the file from its start, whatever was requested
+			break
+		}
+	}
+	return strings.Join(sources, " and ")
+}
+
+// Destination returns the file that a transfer writes, as it is shown to users.
+func Destination(t *pb.Transfer) string { return cli.ShownPlace(translate.DestinationFile(t)) }
+
+// ResumedAt returns how many bytes a transfer has kept of those that it had in the state first.
+func ResumedAt(first, last *pb.Transfer) int64 {
+	if last.GetProgress().GetRestarts() > first.GetProgress().GetRestarts() {
+		return 0
+	}
+	return first.GetProgress().GetBytesDone()
+}
+
+// Amount returns a text like "450.0 MiB/1.0 GiB". The total is omitted if it is unknown.
+func Amount(t *pb.Transfer) string {
+	done := cli.HumanBytes(Position(t))
+	if size := Total(t); size >= 0 {
+		return done + "/" + cli.HumanBytes(size)
+	}
+	return done
+}
+
+// Percent returns a text like " 45%", which is blank if the size is unknown.
+func Percent(t *pb.Transfer) string {
+	size := Total(t)
+	switch {
+	case size < 0:
+		return "    "
+	case Position(t) >= size && t.GetStatus() != pb.Transfer_COMPLETED && place.SchemeOf(t.GetDestination().GetUrl()).HasBuckets():
+		return " 99%" // the store may still refuse the object
+	case size == 0:
+		return "100%"
+	}
+	return fmt.Sprintf("%3d%%", min(Position(t)*100/size, 100))
+}
+
+func rateText(m *meter) string {
+	if !m.known {
+		return "-"
+	}
+	return cli.HumanBytes(int64(m.rate)) + "/s"
+}
+
+func etaText(m *meter, total int64) string {
+	left := m.remaining(total)
+	if left < 0 {
+		return ""
+	}
+	return "ETA " + cli.ShortDuration(left)
+}
+
+// Pace returns a text like "1.5 MiB/s, ETA 3m20s" for work that has got from one position to another since a time.
+func Pace(since time.Time, from, to, total int64) string {
+	m := meter{at: since, position: min(from, to)}
+	m.observe(time.Now(), to)
+	return cli.JoinParts(rateText(&m), etaText(&m, total))
+}
+
+// answerDue returns a text for an upload that has sent all bytes and waits for the response, else
+// "".
+func answerDue(t *pb.Transfer) string {
+	if n := Total(t); t.GetDirection() == pb.Transfer_UPLOAD && t.GetStatus() == pb.Transfer_RUNNING && n > 0 && Position(t) >= n {
+		return "awaiting the response"
+	}
+	return ""
+}
+
+// StatusText returns the status of a transfer, with the reason if the transfer is not running.
+func StatusText(t *pb.Transfer) string {
+	s := strings.ToLower(t.GetStatus().String())
+	if t.GetStatus() == pb.Transfer_PAUSED {
+		var reasons []string
+		for _, r := range t.GetPauseReasons() {
+			reasons = append(reasons, pauseText(t, r))
+		}
+		s += " (" + strings.Join(reasons, ", ") + ")"
+	}
+	return s
+}
+
+// pauseText is a reason for a pause in a word or two.
+func pauseText(t *pb.Transfer, reason pb.Transfer_PauseReason) string {
+	switch {
+	case reason == pb.Transfer_APPLICATION:
+		return "by user"
+	case reason == pb.Transfer_COSTED_NETWORK:
+		return "metered link"
+	case reason == pb.Transfer_RECOVERABLE_ERROR:
+		return "needs attention"
+	case reason == pb.Transfer_SYSTEM_POLICY && t.GetWaitReason() == "":
+		return "interrupted"
+	case reason == pb.Transfer_SYSTEM_POLICY:
+		return "waiting"
+	}
+	return strings.ReplaceAll(strings.ToLower(reason.String()), "_", " ")
+}
+
+// CodeMisleads reports whether the error of a transfer has an HTTP error code although the transfer
+// uses SFTP or FTP, which share these codes.
+func CodeMisleads(t *pb.Transfer) bool {
+	source := place.SchemeOf(t.GetSource().GetUrl())
+	destination := place.SchemeOf(t.GetDestination().GetUrl())
+	return strings.HasPrefix(t.GetError().GetCode(), "http.") &&
+		(source.HasHost() || destination.HasHost()) && !source.OverHTTP() && !destination.OverHTTP()
+}
+
+// Reason returns why a transfer waits or has failed, or "".
+func Reason(t *pb.Transfer) string {
+	if why := t.GetWaitReason(); why != "" {
+		return why
+	}
+	if CodeMisleads(t) {
+		return cli.Printable(t.GetError().GetMessage())
+	}
+	return ErrorText(t.GetError())
+}
+
+// retryText describes when a waiting transfer is retried, or returns "".
+func retryText(t *pb.Transfer, now time.Time) string {
+	waits := t.GetStatus() == pb.Transfer_QUEUED || t.GetStatus() == pb.Transfer_PAUSED
+	if !waits || t.GetRetryTime() == nil || t.GetWaitReason() != "" { // the wait reason includes the retry time
+		return ""
+	}
+	wait := t.GetRetryTime().AsTime().Sub(now)
+	if wait < time.Second {
+		return ""
+	}
+	return "next try in " + cli.ShortDuration(wait)
+}
+
+// StatusLine is the state of a transfer in one line, for notes and plain logs.
+func StatusLine(t *pb.Transfer, now time.Time) string {
+	return cli.JoinParts(StatusText(t), Reason(t), retryText(t, now))
+}
+
+// ErrorText is an error in a few words, "" for none.
+func ErrorText(e *pb.Error) string {
+	if e.GetCode() == "" {
+		return ""
+	}
+	return cli.Printable(e.GetMessage() + " [" + e.GetCode() + "]")
+}
+
+// WarningText returns warnings as one line, "" for none.
+func WarningText(warnings []*pb.Error) string {
+	texts := make([]string, len(warnings))
+	for i, w := range warnings {
+		texts[i] = ErrorText(w)
+	}
+	return strings.Join(texts, "; ")
+}

@@ -1,0 +1,102 @@
+package root
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+)
+
+// An argument is identified by the parent of its command and by its placeholder in the usage line.
+var (
+	placeArguments = []string{"godwit SRC", "godwit DST", "godwit DEST", "godwit URL", "godwit PLACE", "sync SRC", "sync DST"}
+	nameArguments  = map[string]session.NameKind{
+		"transfer ID":         session.TransferIDs,
+		"group ID":            session.TransferIDs,
+		"completion TRANSFER": session.TransferIDs,
+		"sync NAME":           session.SyncNames,
+		"remote NAME":         session.RemoteNames,
+		"node NAME":           session.NodeNames,
+	}
+)
+
+// completeArguments makes shells complete the arguments of all commands below parent.
+func completeArguments(a *cli.App, parent *cobra.Command) {
+	for _, cmd := range parent.Commands() {
+		completeArguments(a, cmd)
+		if cmd.ValidArgs == nil && cmd.ValidArgsFunction == nil {
+			cmd.ValidArgsFunction = completer{a}.argument
+		}
+	}
+}
+
+// completer finds the candidates for the word that a user has begun to type.
+type completer struct{ app *cli.App }
+
+func (c completer) argument(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+	argument := cmd.Parent().Name() + " " + placeholderAt(cmd, len(args))
+	kind, isName := nameArguments[argument]
+	isPlace := slices.Contains(placeArguments, argument)
+	firstSegment, _, hasSlash := strings.Cut(prefix, "/")
+	switch {
+	case isName && cmd.Name() == "create":
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	case isName:
+		names := session.Names(c.app, cmd, kind, prefix)
+		return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(args, name) }), cobra.ShellCompDirectiveNoFileComp
+	case isPlace && strings.Contains(firstSegment, ":") && len(filesWithPrefix(firstSegment)) == 0:
+		// After the colon of a remote or a URL, bash and fish would insert the names of local files.
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	case isPlace && !hasSlash:
+		return c.place(cmd, args, prefix)
+	}
+	return nil, cobra.ShellCompDirectiveDefault
+}
+
+// place offers remotes. A shell offers files only if it gets no candidates, so files are added
+// beside remotes and subcommands.
+func (c completer) place(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+	var places []string
+	for _, name := range session.Names(c.app, cmd, session.RemoteNames, prefix) {
+		places = append(places, name+":")
+	}
+	matches := func(sub *cobra.Command) bool { return strings.HasPrefix(sub.Name(), prefix) }
+	offersSubcommands := len(args) == 0 && slices.ContainsFunc(cmd.Commands(), matches)
+	if len(places) > 0 || offersSubcommands {
+		places = append(places, filesWithPrefix(prefix)...)
+	}
+	if len(places) == 0 {
+		return nil, cobra.ShellCompDirectiveDefault
+	}
+	return places, cobra.ShellCompDirectiveNoSpace
+}
+
+// placeholderAt returns the word of the usage line for an argument, or "" if cmd takes fewer arguments.
+func placeholderAt(cmd *cobra.Command, position int) string {
+	for i, word := range strings.Fields(cmd.Use)[1:] {
+		if i == position || strings.Contains(word, "...") {
+			return strings.Trim(word, "[].")
+		}
+	}
+	return ""
+}
+
+// filesWithPrefix returns visible names in the current folder. Those of folders end with a slash.
+func filesWithPrefix(prefix string) (names []string) {
+	entries, _ := os.ReadDir(".") // a shell cannot show an error
+	for _, entry := range entries {
+		name := entry.Name()
+		if !strings.HasPrefix(name, prefix) || strings.HasPrefix(name, ".") || cli.Printable(name) != name {
+			continue
+		}
+		if entry.IsDir() {
+			name += "/"
+		}
+		names = append(names, name)
+	}
+	return names
+}

@@ -1,0 +1,216 @@
+package service
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/node/config"
+	"godwit/node/secret"
+)
+
+// NewCerts makes the commands for certificates of a cluster.
+func NewCerts(a *cli.App) *cobra.Command {
+	return cli.Group("certs", "Create TLS certificates and keys for a small cluster",
+		`  godwit certs init certs
+  godwit certs node certs n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3
+  godwit certs client certs alice`,
+		newCertsInit(a), newCertsNode(a), newCertsClient(a),
+	)
+}
+
+func newCertsInit(a *cli.App) *cobra.Command {
+	var keep bool
+	cmd := &cobra.Command{
+		Use:   "init DIR",
+		Short: "Create a CA, the shared cluster keys and an API token",
+		Long: `Create a CA that is valid for 10 years, the keys that all nodes share, and an API token in the folder
+DIR. Existing files are never overwritten.
+
+Anyone with this folder can join the cluster and read its secrets. Keep the folder on a machine that
+runs no node, and back it up.`,
+		Example: `  godwit certs init certs`,
+		Args:    cli.Arguments(1, 1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			made, err := secret.InitAuthority(args[0])
+			if keep && errors.Is(err, fs.ErrExist) {
+				if err := secret.CheckAuthority(args[0]); err != nil {
+					return &cli.Error{
+						Code:    cli.CodeUnreadable,
+						Message: err.Error(),
+						Advice:  "The folder is incomplete: restore the missing files, or move the folder away.",
+						Err:     err,
+					}
+				}
+				return printBundles(a, nil, []string{args[0] + " is already initialized"})
+			}
+			if err != nil {
+				return certsError(err)
+			}
+			next := []string{"Next, for each node: " + cli.QuoteAll([]string{"godwit", "certs", "node", args[0], "NAME=HOST"})}
+			return printBundles(a, []secret.Bundle{made}, next)
+		},
+	}
+	cmd.Flags().BoolVar(&keep, "keep", false, "succeed without changes if the folder is already initialized")
+	a.AddOutput(cmd)
+	return cmd
+}
+
+func newCertsNode(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "node DIR NAME[=HOST,…] …",
+		Short: "Create a folder for each node, with its certificate and the shared keys",
+		Long: `Create a folder DIR/NAME for each node, with the shared keys and a certificate that is valid for 2
+years and signed by the CA from 'godwit certs init DIR'. Each HOST is a DNS name or an address at
+which nodes and clients reach the node; the default is NAME. Loopback addresses are always included.
+
+The token and the keys are copies of those in DIR, so when you change one on the nodes, change it in DIR too.
+
+To renew a certificate, move the node's folder away, run this command again, copy node.pem and node.key
+to the node and send the node SIGHUP.`,
+		Example: `  godwit certs node certs n1=10.0.0.1,n1.example.com n2=10.0.0.2 n3=10.0.0.3
+  godwit certs node certs n1 n2 n3`,
+		Args: cli.Arguments(2, -1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			for _, path := range secret.ChangedCopies(args[0]) {
+				original := filepath.Join(args[0], filepath.Base(path))
+				a.Warn(fmt.Sprintf("%s was changed after %s, of which new nodes get a copy; if that is retired, replace it and the new copies", path, original))
+			}
+			var all []secret.Bundle
+			for _, arg := range args[1:] {
+				name, list, _ := strings.Cut(arg, "=")
+				hosts, err := hostList(arg, list)
+				if err != nil {
+					return err
+				}
+				made, err := secret.IssueNode(args[0], name, hosts)
+				if err != nil {
+					return errors.Join(printBundles(a, all, nil), certsError(err))
+				}
+				all = append(all, made)
+			}
+			return printBundles(a, all, serveCommands(all))
+		},
+	}
+	a.AddOutput(cmd)
+	return cmd
+}
+
+// hostList splits the hosts after the = of an argument, if there are any.
+func hostList(arg, list string) ([]string, error) {
+	switch {
+	case list != "":
+		return strings.Split(list, ","), nil
+	case strings.Contains(arg, "="):
+		return nil, cli.Usagef("%q: a host is missing after the =", arg)
+	}
+	return nil, nil
+}
+
+func newCertsClient(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "client DIR NAME",
+		Short: "Create a folder with a client certificate and the API token",
+		Long: `Create a folder DIR/NAME with the API token and a client certificate that is valid for 2 years and
+signed by the CA from 'godwit certs init DIR'. Nodes with --tls-ca refuse clients without such a
+certificate.`,
+		Example: `  godwit certs client certs alice`,
+		Args:    cli.Arguments(2, 2),
+		RunE: func(_ *cobra.Command, args []string) error {
+			made, err := secret.IssueClient(args[0], args[1])
+			if err != nil {
+				return certsError(err)
+			}
+			return printBundles(a, []secret.Bundle{made}, []string{"To use the certificate:", clientCommand(made)})
+		},
+	}
+	a.AddOutput(cmd)
+	return cmd
+}
+
+// serveCommands returns the commands that start the nodes.
+func serveCommands(all []secret.Bundle) []string {
+	lines := []string{"Copy each folder to its node, readable only by the user that runs godwit. Then start the nodes, adding --state-store:"}
+	for _, m := range all {
+		lines = append(lines, "  "+cli.QuoteAll(serveCommand(m)))
+	}
+	return lines
+}
+
+// wildcardAddr returns the default address of a listener with the host 0.0.0.0.
+func wildcardAddr(addr string) string {
+	_, port, _ := net.SplitHostPort(addr)
+	return net.JoinHostPort("0.0.0.0", port)
+}
+
+// serveCommand returns the command that starts a node with the files of its folder.
+func serveCommand(m secret.Bundle) []string {
+	return []string{
+		"godwit", "serve", "--name", m.Name, "--advertise", m.Hosts[0],
+		"--api-addr", wildcardAddr(config.DefaultAPIAddr), "--keys-dir", m.Folder,
+	}
+}
+
+// clientCommand returns a command that calls a node with the files of a folder.
+func clientCommand(m secret.Bundle) string {
+	return "  " + cli.QuoteAll([]string{"godwit", "node", "ls", "--server", "https://HOST:7480", "--keys-dir", m.Folder})
+}
+
+// certsError gives an error its stable code.
+func certsError(err error) error {
+	code := cli.CodeUnwritable
+	switch {
+	case errors.Is(err, secret.ErrInvalidName):
+		return cli.Usagef("%s", err)
+	case errors.Is(err, fs.ErrExist):
+		return &cli.Error{
+			Code:    cli.CodeFileExists,
+			Message: err.Error(),
+			Advice:  "Move the existing file away, or choose another name.",
+			Err:     err,
+		}
+	case errors.Is(err, secret.ErrAuthority) && errors.Is(err, fs.ErrNotExist):
+		return &cli.Error{
+			Code:    cli.CodeUnreadable,
+			Message: err.Error(),
+			Advice:  "Create a CA with 'godwit certs init DIR'.",
+			Err:     err,
+		}
+	case errors.Is(err, secret.ErrAuthority):
+		code = cli.CodeUnreadable
+	}
+	return &cli.Error{Code: code, Message: err.Error(), Err: err}
+}
+
+// printBundles prints the created files and, to a terminal, what to do next.
+func printBundles(a *cli.App, all []secret.Bundle, next []string) error {
+	return a.Print(map[string][]secret.Bundle{"made": all}, func(w io.Writer) {
+		for _, m := range all {
+			writeBundle(w, m)
+		}
+		for _, line := range next {
+			fmt.Fprintln(w, cli.Printable(line))
+		}
+	})
+}
+
+func writeBundle(w io.Writer, m secret.Bundle) {
+	whose := ""
+	if len(m.Hosts) > 0 {
+		whose = " for " + strings.Join(m.Hosts, ", ")
+	}
+	fmt.Fprintf(w, "%s%s, valid until %s\n", cli.Printable(m.Folder), cli.Printable(whose), m.NotAfter.UTC().Format(time.DateOnly))
+	tb := &cli.TextTable{}
+	for _, f := range m.Files {
+		tb.Add("", f.Name, f.Description)
+	}
+	tb.Print(w)
+}

@@ -1,0 +1,138 @@
+package service
+
+import (
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/internal/abspath"
+	"godwit/node/config"
+)
+
+// nodeFlags are the flags that configure a node.
+type nodeFlags struct {
+	file string
+	cfg  config.Config
+}
+
+func (n *nodeFlags) add(cmd *cobra.Command) {
+	n.addStores(cmd)
+	fs := cmd.Flags()
+	c := &n.cfg
+	c.MemoryBudget = config.DefaultMemoryBudget
+	fs.StringVar(&c.Name, "name", "", "stable `name` of the node (default: the host name)")
+	fs.StringVar(&c.APIAddr, "api-addr", config.DefaultAPIAddr, "listen for API requests on this `host:port`")
+	fs.StringVar(&c.RemoteAddr, "remote-addr", config.DefaultRemoteAddr, "listen for requests from other nodes on this `host:port`")
+	fs.StringVar(&c.GossipAddr, "gossip-addr", config.DefaultGossipAddr, "listen for gossip on this `host:port`, TCP and UDP")
+	// The defaults of these two depend on other settings, and are filled in later.
+	c.RemoteAddr = ""
+	c.GossipAddr = ""
+	fs.StringVar(&c.Advertise, "advertise", "", "`host` at which other nodes reach this node (default: the listen address)")
+	fs.StringSliceVar(&c.Join, "join", nil, "join the nodes at these gossip addresses, `host:port,…` (default: those that the state store names)")
+	fs.StringVar(&c.GossipKeyFile, "gossip-key-file", "", "`file` with the 32-byte key that encrypts gossip, the same on all nodes")
+	c.GossipProbeInterval = config.DefaultGossipProbeInterval
+	fs.Var(cli.DurationValue(&c.GossipProbeInterval), "gossip-probe-interval", "how often gossip probes another node")
+	c.GossipProbeTimeout = config.DefaultGossipProbeTimeout
+	fs.Var(cli.DurationValue(&c.GossipProbeTimeout), "gossip-probe-timeout", "how long a node may take to respond to a probe before it is suspected")
+	fs.IntVar(&c.GossipSuspicion, "gossip-suspicion", config.DefaultGossipSuspicion, "number of probe intervals after which a suspected node counts as dead")
+	fs.IntVar(&c.Slots, "slots", config.DefaultSlots, "maximum number of concurrent transfers")
+	fs.StringVar(&c.LimitRate, "limit-rate", "", "maximum total `rate` in bytes per second, such as 10M, 1M:10M (up:down) or the schedule \"08:00,1M 19:00,off\"")
+	fs.Var((*cli.HostConnections)(&c.HostConnections), "host-connections", "maximum number of connections of all nodes to each server or bucket (default automatic)")
+	fs.Var((*cli.RequestRate)(&c.RequestRate), "request-rate", "maximum number of requests per second of all nodes to each server or bucket")
+	fs.Var((*cli.Bytes)(&c.MinFreeDisk), "min-free-disk", "pause downloads to a disk that has less free space than this, such as 10G")
+	fs.Var((*cli.Bytes)(&c.MinFreeMemory), "min-free-memory", "pause all transfers while the machine has less free memory than this, such as 512M")
+	c.Retention = config.DefaultRetention
+	fs.Var(cli.DurationValue(&c.Retention), "retention", "how long to keep the record of a finished transfer")
+	fs.Var(cli.DurationValue(&c.RetryFor), "retry-for", "how long transfers and syncs keep retrying without progress, unless they have --retries or --retry-for")
+	fs.Var((*cli.Bytes)(&c.MemoryBudget), "memory-budget", "memory for transfer buffers")
+	fs.StringArrayVar(&c.EgressAllow, "egress-allow", nil, "allow connections to this non-public network, in `CIDR` notation (repeatable)")
+	fs.StringVar(&c.Proxy, "proxy", "", "use the proxy at this `URL` for downloads, uploads and webhooks: http://, https:// or socks5://, with an optional USER:PASSWORD@")
+	fs.StringSliceVar(&c.NoProxy, "no-proxy", nil, "comma-separated `hosts`, domains and networks to reach without the proxy")
+	fs.StringVar(&c.KnownHosts, "known-hosts", config.SystemKnownHosts, "`file` with the host keys of SFTP servers, in the format of known_hosts")
+	fs.StringVar(&c.KeysDir, "keys-dir", "", "`folder` from 'godwit certs node' with the token, certificates and keys; with --advertise, listen for other nodes on all interfaces")
+	fs.StringVar(&c.APITokenFile, "api-token-file", "", "`file` with the API bearer tokens, one per line")
+	fs.StringVar(&c.AuditLog, "audit-log", "", "append a JSON line for each change, read of content and refusal to this `file`; - is standard output")
+	fs.StringVar(&c.TLSCert, "tls-cert", "", "PEM `file` with the TLS certificate of the API")
+	fs.StringVar(&c.TLSKey, "tls-key", "", "PEM `file` with the private key for --tls-cert")
+	fs.StringVar(&c.TLSCA, "tls-ca", "", "require client certificates signed by the CA in this PEM `file`")
+	fs.BoolVar(&c.NoUI, "no-ui", false, "disable the web page")
+	fs.BoolVar(&c.Insecure, "insecure", false, "allow the API to listen on a non-loopback address without a token and TLS")
+}
+
+// addStores adds the flags that specify where state and results are stored.
+func (n *nodeFlags) addStores(cmd *cobra.Command) {
+	fs := cmd.Flags()
+	c := &n.cfg
+	fs.StringVar(&n.file, "config", "", "read settings from this YAML `file`, whose keys are the flag names")
+	fs.StringVar(&c.DataDir, "data-dir", "", "`folder` for this node's data (default "+config.ShownDataDir+")")
+	fs.StringVar(&c.StateStore, "state-store", "", "`URL` of the state store, dir:///path, s3://bucket/prefix?endpoint=… or postgres://user@host/database (default: in the data folder)")
+	fs.StringArrayVar(&c.FileRoots, "file-root", nil, "allow transfers to read and write files below this `folder` (repeatable)")
+	fs.StringVar(&c.SecretsKeyFile, "secrets-key-file", "", "`file` with the 32-byte keys of stored secrets, one per line; the first encrypts (default: generated in the data folder)")
+	cli.AddLogLevel(cmd, &c.LogLevel, "info", "minimum level of log messages on standard error")
+}
+
+// config returns the configuration. The order of precedence is flags, environment, file, defaults.
+func (n *nodeFlags) config(a *cli.App, given *pflag.FlagSet) (config.Config, error) {
+	if n.file != "" {
+		err := keepSetFlags(given, func() (err error) {
+			n.cfg, err = config.Load(n.file)
+			return err
+		})
+		if err != nil {
+			return config.Config{}, err
+		}
+	}
+	cfg := n.cfg
+	if given.Changed("file-root") {
+		var err error
+		if cfg.FileRoots, err = absoluteRoots(cfg.FileRoots); err != nil {
+			return config.Config{}, err
+		}
+	}
+	if n.file != "" {
+		cfg.File = n.file
+		cfg.Reload = func() (config.Config, error) { return n.config(a, given) }
+	}
+	cfg.Version = a.Version
+	cfg.Logger = cli.NewLogger(a.Stderr, cfg.LogLevel)
+	return cfg, nil
+}
+
+// absoluteRoots resolves the file roots of a flag or a variable from the current folder. Those of a
+// configuration file must be absolute, because the same file would open other folders if the node
+// were started elsewhere.
+func absoluteRoots(roots []string) ([]string, error) {
+	absolute := make([]string, len(roots))
+	for i, root := range roots {
+		if root == "" { // an unset variable in a script must not open the current folder
+			return nil, config.Errorf("file-root", "is empty; the current folder is written as a dot")
+		}
+		var err error
+		if absolute[i], err = abspath.Of(root); err != nil {
+			return nil, cli.Unreadable("the current folder", err)
+		}
+	}
+	return absolute, nil
+}
+
+// keepSetFlags calls load, which overwrites the variables of the flags, and then restores the
+// values of the flags that were set.
+func keepSetFlags(flags *pflag.FlagSet, load func() error) error {
+	set := map[*pflag.Flag][]string{}
+	flags.VisitAll(func(f *pflag.Flag) {
+		if slice, repeats := f.Value.(pflag.SliceValue); f.Changed && repeats {
+			set[f] = slice.GetSlice()
+		} else if f.Changed {
+			set[f] = []string{f.Value.String()}
+		}
+	})
+	if err := load(); err != nil {
+		return err
+	}
+	for f, values := range set {
+		if err := cli.AssignFlag(f, values); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,120 @@
+package service
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/node/statestore"
+)
+
+func newStateFsck(a *cli.App) *cobra.Command {
+	var flags nodeFlags
+	var buckets []string
+	var repair, unclaimed bool
+	cmd := &cobra.Command{
+		Use:   "fsck",
+		Short: "Check all records, and find leftovers of transfers",
+		Long: `Check all records of a state store, and report those that are damaged or refer to a missing record.
+Nodes may keep running. The records that block a downgrade are listed by their format.
+
+The command also reports leftovers that are older than 24 hours: partial files, multipart uploads and
+temporary upload data that no record refers to. It searches the file roots and the buckets that records
+name. It reads the index of each sync, and reports index pages of syncs that no longer exist.
+
+Nothing is changed without --repair, which deletes the leftovers, damaged records of links, and the
+unreadable batches of syncs if they are damaged or their sync is gone. It never deletes another record,
+a finished file, or anything that a record refers to. Partial files and uploads with an unknown
+destination may belong to another installation, and are deleted only with --unclaimed.
+
+The exit code is 1 if a record is damaged or refers to a missing record.`,
+		Example: `  godwit state fsck --data-dir /var/lib/godwit --file-root /srv/files
+  godwit state fsck --state-store 's3://state/godwit?endpoint=http://127.0.0.1:7070' --bucket results --repair`,
+		Args: cli.Arguments(0, 0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if unclaimed && !repair {
+				return cli.Usagef("--unclaimed needs --repair")
+			}
+			cfg, err := flags.storeConfig(a, cmd)
+			if err != nil {
+				return err
+			}
+			report, err := statestore.Check(cmd.Context(), cfg, buckets, repair, unclaimed)
+			if err != nil {
+				return stateError(err)
+			}
+			if err := printCheck(a, report); err != nil {
+				return err
+			}
+			if report.Damaged() {
+				return &cli.Error{
+					Code:    cli.CodeStateDamaged,
+					Message: "some records are damaged or refer to missing records",
+				}
+			}
+			return nil
+		},
+	}
+	cmd.Flags().StringArrayVar(&buckets, "bucket", nil, "also search this `bucket` or bucket/folder (repeatable)")
+	cmd.Flags().BoolVar(&repair, "repair", false, "delete the leftovers")
+	cmd.Flags().BoolVar(&unclaimed, "unclaimed", false, "with --repair, also delete leftovers of unknown origin; use only if no other installation writes there")
+	flags.addStores(cmd)
+	a.AddOutput(cmd)
+	return cmd
+}
+
+func printCheck(a *cli.App, r statestore.Report) error {
+	return a.Print(r, func(w io.Writer) { writeCheck(a, w, r) })
+}
+
+func writeCheck(a *cli.App, w io.Writer, r statestore.Report) {
+	fmt.Fprintf(w, "state store: %s\n", cli.Printable(r.Store))
+	writeFindings(a, w, r.Findings)
+	writeFormats(w, r.Formats)
+	var counts []string
+	for _, kind := range slices.Sorted(maps.Keys(r.Records)) {
+		counts = append(counts, fmt.Sprintf("%s %d", kind, r.Records[kind]))
+	}
+	fmt.Fprintf(w, "%s; %s\n", strings.Join(counts, ", "), cli.Counted(len(r.Findings), "finding", "findings"))
+}
+
+// maxNamedByFormat is how many records of each format are named in text output.
+const maxNamedByFormat = 20
+
+// writeFormats lists the records that block a downgrade, beginning with the newest format.
+func writeFormats(w io.Writer, formats map[uint32][]string) {
+	for _, format := range slices.Backward(slices.Sorted(maps.Keys(formats))) {
+		keys := formats[format]
+		fmt.Fprintf(w, "A downgrade to a version without format %d is blocked by %s:\n", format, cli.Counted(len(keys), "record", "records"))
+		for _, key := range keys[:min(len(keys), maxNamedByFormat)] {
+			fmt.Fprintf(w, "  %s\n", cli.Printable(statestore.DescribeKey(key)))
+		}
+		if more := len(keys) - maxNamedByFormat; more > 0 {
+			fmt.Fprintf(w, "  and %d more, which -o json lists\n", more)
+		}
+	}
+}
+
+func writeFindings(a *cli.App, w io.Writer, findings []statestore.Finding) {
+	tb := a.NewTable(w, 0, severityColors)
+	if len(findings) > 0 {
+		tb.Add("", "SIZE", "SUBJECT", "DETAIL")
+	}
+	for _, f := range findings {
+		size := ""
+		detail := f.Detail
+		if f.Size > 0 {
+			size = cli.HumanBytes(f.Size)
+		}
+		if f.Removed {
+			detail = "deleted: " + detail
+		}
+		tb.Add(string(f.Severity), size, f.Subject, detail)
+	}
+	tb.Print(w)
+}

@@ -1,0 +1,162 @@
+package session
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/node/api/translate"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/chars"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// This file decides which transfer or sync an argument means. A server gets arguments unchanged, because
+// other people's work may begin to match at any time.
+
+// maxCandidates is how many candidates the error for an ambiguous argument lists.
+const maxCandidates = 10
+
+// candidate is a transfer or a sync that an argument may mean.
+type candidate struct {
+	id, status, destination string
+	// byName means that the argument names the destination. Otherwise it is a prefix of the id.
+	byName bool
+}
+
+// ResolveTransfers is [Session.ResolveTransfersFor] for commands that have no action, such as watch.
+func (s *Session) ResolveTransfers(ctx context.Context, args []string) error {
+	return s.ResolveTransfersFor(ctx, pb.BulkTransfersRequest_ACTION_UNSPECIFIED, args)
+}
+
+// ResolveTransfersFor replaces each argument that is a unique prefix of an id, or the file name of a
+// destination, with the id. An argument that matches nothing stays, so that the command reports it. An
+// ambiguous one is a usage error.
+func (s *Session) ResolveTransfersFor(ctx context.Context, action pb.BulkTransfersRequest_Action, args []string) error {
+	return s.resolve(args, "transfers", func(arg string) ([]candidate, error) {
+		if request.CheckID(arg) == nil {
+			if _, err := s.Get(ctx, arg); client.CodeOf(err) != string(errcode.NotFound) {
+				return nil, nil // the id exists, or the command meets the same error
+			}
+		}
+		preferred := preferredStatuses(action)
+		if preferred != nil {
+			found, err := s.transferCandidates(ctx, arg, preferred, true)
+			if err != nil || slices.ContainsFunc(found, func(c candidate) bool { return c.byName }) {
+				return found, err
+			}
+		}
+		return s.transferCandidates(ctx, arg, nil, preferred != nil)
+	})
+}
+
+// preferredStatuses returns the statuses of the transfers that a file name means first. Someone who pauses
+// big.iso means today's download, not that of last week. A removal prefers nothing, because either may be meant.
+func preferredStatuses(action pb.BulkTransfersRequest_Action) []pb.Transfer_Status {
+	switch action {
+	case pb.BulkTransfersRequest_DELETE:
+		return nil
+	case pb.BulkTransfersRequest_RETRY, pb.BulkTransfersRequest_ACKNOWLEDGE:
+		return []pb.Transfer_Status{pb.Transfer_FAILED}
+	}
+	return []pb.Transfer_Status{pb.Transfer_IDLE, pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED}
+}
+
+// transferCandidates returns the transfers with some statuses that an argument matches, newest first. With
+// latest, an ended transfer does not match by name if a newer candidate has the same destination.
+func (s *Session) transferCandidates(ctx context.Context, arg string, statuses []pb.Transfer_Status, latest bool) (found []candidate, _ error) {
+	name := arg
+	if strings.HasPrefix(arg, "./") {
+		name, _ = filepath.Abs(arg) // without a working folder it is empty, and matches no file
+	}
+	filter := &pb.ListTransfersRequest{Search: searchText(arg), Statuses: statuses, NewestFirst: true, PageSize: PageSize}
+	for t, err := range s.List(ctx, filter) {
+		if err != nil {
+			return nil, err
+		}
+		url := translate.DestinationFile(t)
+		c := candidate{id: t.GetId(), status: cli.Lowered(t.GetStatus()), destination: cli.ShownPlace(url)}
+		replaced := latest && client.Terminal(t.GetStatus()) &&
+			slices.ContainsFunc(found, func(newer candidate) bool { return newer.destination == c.destination })
+		c.byName = !replaced && name != "" && strings.HasSuffix("/"+place.Of(url).Path(), "/"+name)
+		if c.byName || strings.HasPrefix(c.id, arg) {
+			found = append(found, c)
+		}
+		if len(found) > maxCandidates {
+			break
+		}
+	}
+	// A script that removes job1 means that id, also if only job10 is left. So does one that names an upload of a series.
+	if len(found) == 1 && !found[0].byName && strings.Trim(strings.TrimPrefix(found[0].id, arg), "-0123456789") == "" {
+		return nil, nil
+	}
+	return found, nil
+}
+
+// searchText returns the longest part of an argument that no URL escapes, or "".
+func searchText(arg string) string {
+	parts := strings.FieldsFunc(arg, func(r rune) bool { return !chars.Only(string(r), "_.-") })
+	return slices.MaxFunc(append(parts, ""), func(a, b string) int { return cmp.Compare(len(a), len(b)) })
+}
+
+// ResolveSyncs is like [Session.ResolveTransfersFor], for prefixes of the names that godwit has generated.
+// A chosen name is never abbreviated, so that removing "photos" twice does not remove "photos-2025".
+func (s *Session) ResolveSyncs(ctx context.Context, args []string) error {
+	return s.resolve(args, "syncs", func(arg string) (found []candidate, _ error) {
+		if _, err := s.Sync(ctx, arg); client.CodeOf(err) != string(errcode.SyncNotFound) {
+			return nil, nil // the name exists, or the command meets the same error
+		}
+		for m, err := range s.Syncs(ctx) {
+			if err != nil {
+				return nil, err
+			}
+			if m.GetOneOff() && strings.HasPrefix(m.GetName(), arg) {
+				destination := cli.ShownPlace(m.GetTemplate().GetDestination().GetUrl())
+				found = append(found, candidate{id: m.GetName(), status: cli.Lowered(m.GetStatus()), destination: destination})
+			}
+		}
+		return found, nil
+	})
+}
+
+// resolve replaces each argument that has one candidate.
+func (s *Session) resolve(args []string, plural string, candidates func(arg string) ([]candidate, error)) error {
+	for i, arg := range args {
+		if !s.Embedded() || arg == "" {
+			continue
+		}
+		switch found, err := candidates(arg); {
+		case err != nil:
+			return err
+		case len(found) > 1:
+			return ambiguous(arg, plural, found)
+		case len(found) == 1:
+			args[i] = found[0].id
+		}
+	}
+	return nil
+}
+
+func ambiguous(arg, plural string, found []candidate) error {
+	var ids []string // in the message, because JSON has no advice
+	lines := []string{"Nothing was changed. Name one of them:"}
+	for _, c := range found[:min(len(found), maxCandidates)] {
+		ids = append(ids, c.id)
+		lines = append(lines, fmt.Sprintf("  %s  %s  %s", c.id, c.status, c.destination))
+	}
+	if len(found) > maxCandidates {
+		ids = append(ids, "and more")
+	}
+	return &cli.Error{
+		Code:    cli.CodeUsage,
+		Message: fmt.Sprintf("%q matches several %s: %s", arg, plural, strings.Join(ids, ", ")),
+		Advice:  strings.Join(lines, "\n  "),
+	}
+}

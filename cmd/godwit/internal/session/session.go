@@ -1,0 +1,196 @@
+// Package session connects a command to the servers that its flags name, or to the node of a data
+// folder. That node runs in this process unless another process already runs it. The package also
+// creates the commands that need only a session.
+//
+// This package is not a supported API, and may change in any release.
+package session
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/login"
+	"godwit/node"
+	"godwit/node/background"
+	pb "godwit/protos/godwit/v1"
+)
+
+// leaveTimeout is how long an embedded node may take to record its state.
+const leaveTimeout = 30 * time.Second
+
+// PageSize is how many transfers are listed with one call.
+const PageSize = 500
+
+// rejoinTimeout is how long a call is repeated when the process that ran the
+// node has ended.
+const rejoinTimeout = time.Minute
+
+// Session is a client, with the embedded node if there is one.
+type Session struct {
+	*client.Client
+	// Servers are the servers as given by the user; empty for an embedded node.
+	Servers []string
+	// node and background are nil for a session with servers.
+	node       *embeddedNode
+	background *backgroundWork
+	// stopBy is the deadline of an interrupted command, zero for others.
+	stopBy time.Time
+}
+
+// Embedded reports whether the session uses the node of the data folder instead of a server.
+func (s *Session) Embedded() bool { return s.node != nil }
+
+// leave closes the embedded node: its transfers can be resumed. It does not use the command's
+// context, which may have ended already.
+func (s *Session) leave() error {
+	if s.node == nil {
+		return nil
+	}
+	defer s.background.close()
+	end := s.stopBy
+	if end.IsZero() {
+		end = time.Now().Add(leaveTimeout)
+	}
+	ctx, cancel := context.WithDeadline(context.Background(), end)
+	defer cancel()
+	return s.node.leave(ctx)
+}
+
+// open connects to the servers, or joins the embedded node.
+func (t *Target) open(ctx context.Context, a *cli.App) (*Session, error) {
+	if err := t.checkNamespace(a); err != nil {
+		return nil, err
+	}
+	if len(t.Servers) == 0 {
+		return t.openEmbedded(ctx, a)
+	}
+	if err := t.fillKeys(); err != nil {
+		return nil, err
+	}
+	cfg := client.Config{Servers: t.Servers, Namespace: t.namespace}
+	var err error
+	if cfg.TokenFunc, err = tokenSource(t.tokenFile); err != nil {
+		return nil, err
+	}
+	if cfg.TLS, err = t.tlsConfig(); err != nil {
+		return nil, err
+	}
+	c, err := client.New(cfg)
+	if err != nil {
+		return nil, err
+	}
+	return &Session{Client: c, Servers: t.Servers}, nil
+}
+
+func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error) {
+	dir, err := t.DataFolder(a.Lookup)
+	if err != nil {
+		return nil, err
+	}
+	b := newBackgroundWork(a, t, dir)
+	if t.Detach.On {
+		if err := b.openHandover(ctx, &t.Detach, t.embedConfig(a, dir)); err != nil {
+			return nil, err
+		}
+	}
+	m := &embeddedNode{
+		dataDir: dir,
+		join:    func(ctx context.Context) (attachment, error) { return b.attach(ctx, t.embedConfig(a, dir)) },
+	}
+	if _, err := m.current(ctx); err != nil {
+		b.close()
+		return nil, err
+	}
+	if why := node.IgnoredSetting(dir); why != "" && t.Role == Works {
+		a.Warn(why)
+	}
+	// The process that runs the node may be killed during a call. This process then takes over the
+	// node, and the call is repeated.
+	c, err := client.New(client.Config{Servers: []string{node.AttachedURL}, HTTPClient: m, RepeatFor: rejoinTimeout})
+	if err != nil {
+		return nil, err
+	}
+	s := &Session{Client: c, node: m, background: b}
+	if b.work != nil {
+		b.work.HasSecret = background.RemotesWithSecret(ctx, c.Remote)
+	}
+	return s, nil
+}
+
+// tokenSource returns a function that reads the token file for each call, because Kubernetes and CI
+// systems replace short-lived tokens. The function returns the previous token while the file is
+// missing or empty, and if the file is a pipe, which can be read only once.
+func tokenSource(file string) (func(context.Context) (string, error), error) {
+	if file == "" {
+		return nil, nil
+	}
+	first, err := cli.ReadSecret("--api-token-file", file)
+	var last atomic.Pointer[string]
+	last.Store(&first)
+	return func(context.Context) (string, error) {
+		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() {
+			if token, err := cli.ReadSecret("--api-token-file", file); err == nil && token != "" {
+				last.Store(&token)
+			}
+		}
+		return *last.Load(), nil
+	}, err
+}
+
+// copyBuffer is how many bytes of a result are written at a time.
+const copyBuffer = 256 << 10
+
+// Cat writes the result of a transfer to w as it arrives.
+func (s *Session) Cat(ctx context.Context, w io.Writer, id string, offset int64) error {
+	r := s.Read(ctx, id, offset)
+	defer r.Close()
+	_, err := io.CopyBuffer(onlyWriter{w}, r, make([]byte, copyBuffer))
+	return err
+}
+
+// onlyWriter hides other methods of a writer, so that io.CopyBuffer uses the buffer.
+type onlyWriter struct{ io.Writer }
+
+// embedConfig returns the settings with which the command attaches to the node of a data folder.
+func (t *Target) embedConfig(a *cli.App, dataDir string) node.EmbedConfig {
+	netrc := sync.OnceValue(func() login.Netrc { return login.ReadNetrc(a) })
+	cfg := node.EmbedConfig{
+		DataDir: dataDir,
+		Version: a.Version,
+		Slots:   int(t.Slots),
+		Logger:  cli.NewLogger(a.Stderr, t.logLevel),
+		SSH:     node.UserSSH(a.Lookup),
+		Netrc:   login.NetrcPath(a),
+		Cookies: t.Cookies.ForNode(),
+		Login: func(host string) (name, password string, ok bool) {
+			// Ignore the default entry of the netrc file, which is only for hosts that the user
+			// names.
+			return strings.Cut(netrc().Login(host, false), ":")
+		},
+		Waiting: func(why string) { fmt.Fprintln(a.Stderr, "godwit: "+cli.Printable(why)) },
+	}
+	if t.Configure != nil {
+		t.Configure(&cfg)
+	}
+	return cfg
+}
+
+// InspectSource asks the server of a download about its source.
+func (s *Session) InspectSource(ctx context.Context, t *pb.Transfer, what *pb.InspectSourceRequest) (*pb.InspectSourceResponse, error) {
+	what.Transfer = &pb.Transfer{
+		Source:  t.GetSource(),
+		Headers: t.GetHeaders(),
+		Method:  t.GetMethod(),
+		Body:    t.GetBody(),
+		Network: t.GetNetwork(),
+	}
+	return s.Inspect(ctx, what)
+}

@@ -1,0 +1,229 @@
+package session
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/login"
+	"godwit/node"
+	"godwit/node/config"
+	"godwit/node/secret"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+)
+
+// Target has the flags that select servers, or the data folder of an embedded node.
+type Target struct {
+	Servers   []string
+	DataDir   string
+	keysDir   string
+	tokenFile string
+	namespace string
+	// CAFile and CertFile are for connections to the servers.
+	CAFile   string
+	CertFile string
+	keyFile  string
+	logLevel string
+	// Slots is how many files of this command an embedded node copies at a time; 0 means automatic.
+	Slots int32
+	// Cookies are passed to an embedded node; nil for none.
+	Cookies *login.Cookies
+	// Role and Detach say how the command relates to background work. Quiet suppresses the notes about that work.
+	Role   Role
+	Detach Detach
+	Quiet  bool
+	// Configure, if not nil, changes how the command attaches to an embedded node.
+	Configure func(*node.EmbedConfig)
+	// opened is the session that Session has opened, or nil.
+	opened *Session
+}
+
+// Add adds the flags.
+func (t *Target) Add(cmd *cobra.Command) {
+	t.AddServers(cmd)
+	t.AddDataDir(cmd)
+}
+
+// AddDataDir adds the flags of commands that work without a server only.
+func (t *Target) AddDataDir(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&t.DataDir, "data-dir", "", "`folder` for the state of transfers without --server (default "+config.ShownDataDir+")")
+	cli.AddLogLevel(cmd, &t.logLevel, "error", "minimum level of log messages on standard error without --server")
+}
+
+// AddServers adds the flags of commands that work with servers only.
+func (t *Target) AddServers(cmd *cobra.Command) {
+	fs := cmd.Flags()
+	fs.StringSliceVar(&t.Servers, "server", nil, "use the godwit service at this `URL`; repeat for failover")
+	fs.StringVar(&t.keysDir, "keys-dir", "", "`folder` from 'godwit certs client' with the token and certificates for the godwit service")
+	fs.StringVar(&t.tokenFile, "api-token-file", "", "`file` with the API token for the godwit service")
+	fs.StringVarP(&t.namespace, "namespace", "n", "", "`name` of the namespace on the server (default: that of the token, or default)")
+	fs.StringVar(&t.CAFile, "tls-ca", "", "PEM `file` with the CA certificates of the godwit service")
+	fs.StringVar(&t.CertFile, "tls-cert", "", "PEM `file` with a client certificate for the godwit service")
+	fs.StringVar(&t.keyFile, "tls-key", "", "PEM `file` with the private key for --tls-cert")
+}
+
+// checkNamespace rejects --namespace without a server, partly because -n means something else in
+// curl, wget and rsync. A namespace from the environment variable is not an error.
+func (t *Target) checkNamespace(a *cli.App) error {
+	variable, _ := a.Lookup(cli.EnvVariable("namespace"))
+	switch {
+	case t.namespace == "":
+	case len(t.Servers) > 0:
+		if e := namespace.CheckName(t.namespace); e != nil {
+			return cli.Usagef("--namespace (-n): %s", e.Message)
+		}
+	case t.namespace != variable:
+		return cli.Usagef("-n is short for --namespace, and only servers have namespaces; add --server, or omit -n")
+	}
+	return nil
+}
+
+// Flags returns the flags that a suggested command needs to reach the same server or data folder.
+func (t *Target) Flags() []string {
+	switch {
+	case len(t.Servers) > 0 && t.namespace != "":
+		return []string{"--server", strings.Join(t.Servers, ","), "-n", t.namespace}
+	case len(t.Servers) > 0:
+		return []string{"--server", strings.Join(t.Servers, ",")}
+	case t.DataDir != "":
+		return []string{"--data-dir", t.DataDir}
+	}
+	return nil
+}
+
+// DataFolder is the absolute data folder.
+func (t *Target) DataFolder(lookup func(string) (string, bool)) (string, error) {
+	if t.DataDir == "" {
+		return node.CommandDataDir(lookup)
+	}
+	return filepath.Abs(t.DataDir)
+}
+
+// fillKeys takes the files that no flag names from --keys-dir, which is the folder of a client or of a node.
+func (t *Target) fillKeys() error {
+	if t.keysDir == "" {
+		return nil
+	}
+	find := func(name string) string {
+		path := filepath.Join(t.keysDir, name)
+		if _, err := os.Stat(path); os.IsNotExist(err) {
+			return ""
+		}
+		return path
+	}
+	t.CAFile = cmp.Or(t.CAFile, find(secret.AuthorityCert))
+	t.tokenFile = cmp.Or(t.tokenFile, find(secret.TokenFile))
+	t.CertFile = cmp.Or(t.CertFile, find(secret.ClientCert), find(secret.NodeCert))
+	t.keyFile = cmp.Or(t.keyFile, find(secret.ClientKey), find(secret.NodeKey))
+	if t.CertFile == "" || t.keyFile == "" {
+		return cli.Usagef("--keys-dir: %s lacks %s or %s; name a folder that 'godwit certs client' has created", t.keysDir, secret.ClientCert, secret.ClientKey)
+	}
+	return nil
+}
+
+// tlsConfig returns nil for the defaults, which are the system's CAs and no client certificate.
+func (t *Target) tlsConfig() (*tls.Config, error) {
+	if t.CAFile == "" && t.CertFile == "" && t.keyFile == "" {
+		return nil, nil
+	}
+	cfg := &tls.Config{MinVersion: tls.VersionTLS12}
+	authorities, err := cli.ReadAuthorities("--tls-ca", t.CAFile)
+	if err != nil {
+		return nil, err
+	}
+	if authorities != "" {
+		cfg.RootCAs = x509.NewCertPool()
+		cfg.RootCAs.AppendCertsFromPEM([]byte(authorities))
+	}
+	certificate, key, err := cli.ReadKeyPair("--tls-cert", t.CertFile, "--tls-key", t.keyFile)
+	if err != nil || certificate == "" {
+		return cfg, err
+	}
+	pair, err := tls.X509KeyPair([]byte(certificate), []byte(key))
+	cfg.GetClientCertificate = func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		if request.SupportsCertificate(&pair) != nil {
+			return &tls.Certificate{}, nil
+		}
+		// With TLS 1.3, the server's refusal comes after the handshake, and often shows only as a broken pipe.
+		if end := pair.Leaf.NotAfter; time.Now().After(end) {
+			return nil, fmt.Errorf("%s is an expired certificate: it was valid until %s", t.CertFile, end.UTC().Format(time.RFC3339))
+		}
+		return &pair, nil
+	}
+	return cfg, err
+}
+
+// Command sets up cmd to call work with a session, and to print in the format that -o selects.
+func (t *Target) Command(a *cli.App, cmd *cobra.Command, work func(context.Context, *Session, []string) error) *cobra.Command {
+	t.Add(cmd)
+	a.AddOutput(cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return t.With(cmd.Context(), a, func(s *Session) error { return work(cmd.Context(), s, args) })
+	}
+	return cmd
+}
+
+// ClusterCommand is like Command, for commands that require a server.
+func (t *Target) ClusterCommand(a *cli.App, cmd *cobra.Command, work func(context.Context, *Session, []string) error) *cobra.Command {
+	t.AddServers(cmd)
+	a.AddOutput(cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return t.WithCluster(cmd.Context(), a, func(s *Session) error { return work(cmd.Context(), s, args) })
+	}
+	return cmd
+}
+
+// With opens a session for a command and leaves it afterwards.
+func (t *Target) With(ctx context.Context, a *cli.App, do func(*Session) error) error {
+	s, err := t.Session(ctx, a)
+	if err != nil {
+		return err
+	}
+	err = do(s)
+	if s.Embedded() && client.CodeOf(err) == string(errcode.NodeOutdated) {
+		err = cli.WithAdvice(err, "An earlier version of godwit is using the data folder. Omit the option, or wait until its work has ended.")
+	}
+	t.opened = nil
+	err = cmp.Or(s.commit(ctx, err), err)
+	s.Settle(ctx)
+	leaveErr := s.leave()
+	if err == nil {
+		err = leaveErr
+	}
+	return err
+}
+
+// Session returns the session of a command, which is opened at the first call. With or Leave ends it.
+func (t *Target) Session(ctx context.Context, a *cli.App) (s *Session, err error) {
+	if t.opened == nil {
+		t.opened, err = t.open(ctx, a)
+	}
+	return t.opened, err
+}
+
+// Leave ends the session of a command that has failed before it called With.
+func (t *Target) Leave() {
+	if t.opened != nil {
+		_ = t.opened.leave() // the command has an error to report already
+		t.opened = nil
+	}
+}
+
+// WithCluster is like With, but requires servers, because an embedded node has no peers.
+func (t *Target) WithCluster(ctx context.Context, a *cli.App, do func(*Session) error) error {
+	if len(t.Servers) == 0 {
+		return cli.Usagef("--server is missing: name a server of the cluster, such as --server http://127.0.0.1:7480")
+	}
+	return t.With(ctx, a, do)
+}

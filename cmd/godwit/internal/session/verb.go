@@ -1,0 +1,77 @@
+package session
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"iter"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cmd/godwit/internal/cli"
+)
+
+// Verb is a command that does one thing to one object, such as a group or a task, and prints its
+// new state.
+type Verb[T any] struct {
+	Use, Short, Example string
+	Do                  func(*Session, context.Context, string) (T, error)
+	Print               func(*cli.App, T) error
+	// Resolve, if not nil, replaces an abbreviated argument; see [Session.ResolveTransfers].
+	Resolve func(*Session, context.Context, []string) error
+	Role    Role
+}
+
+// NewVerb makes the command.
+func NewVerb[T any](a *cli.App, v Verb[T]) *cobra.Command {
+	return (&Target{Role: v.Role}).Command(a, v.command(), v.run(a))
+}
+
+// NewClusterVerb is like NewVerb, for commands that require a server.
+func NewClusterVerb[T any](a *cli.App, v Verb[T]) *cobra.Command {
+	return new(Target).ClusterCommand(a, v.command(), v.run(a))
+}
+
+func (v Verb[T]) command() *cobra.Command {
+	return &cobra.Command{Use: v.Use, Short: v.Short, Example: v.Example, Args: cli.Arguments(1, 1)}
+}
+
+func (v Verb[T]) run(a *cli.App) func(context.Context, *Session, []string) error {
+	return func(ctx context.Context, s *Session, args []string) error {
+		if v.Resolve != nil {
+			if err := v.Resolve(s, ctx, args); err != nil {
+				return err
+			}
+		}
+		found, err := v.Do(s, ctx, args[0])
+		if err != nil {
+			return err
+		}
+		return v.Print(a, found)
+	}
+}
+
+// Removal is a verb that removes an object; gone is the response to print.
+func Removal(use, short, example string, gone proto.Message, do func(*Session, context.Context, string) error) Verb[string] {
+	return Verb[string]{
+		Use:     use,
+		Short:   short,
+		Example: example,
+		Do:      func(s *Session, ctx context.Context, name string) (string, error) { return name, do(s, ctx, name) },
+		Print: func(a *cli.App, name string) error {
+			return a.Print(gone, func(w io.Writer) { fmt.Fprintf(w, "%s removed\n", cli.Printable(name)) })
+		},
+	}
+}
+
+// Collect returns all values that a list yields.
+func Collect[T any](list iter.Seq2[T, error]) (all []T, err error) {
+	for one, err := range list {
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, one)
+	}
+	return all, nil
+}

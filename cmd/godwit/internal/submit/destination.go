@@ -1,0 +1,324 @@
+package submit
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/node/api/translate"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// settleTimeout is how long a command waits for an earlier download to publish its file.
+const settleTimeout = 10 * time.Second
+
+// acquireDownload resumes the last download to the same destination even if its options differ, for
+// example because a signed URL was renewed, a token replaced or a host corrected; see [acquirer.mayContinue].
+// If there is nothing to resume, it creates a new download.
+func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acquired, error) {
+	last, err := q.lastDownloadTo(ctx, want.GetDestination())
+	if err != nil {
+		return acquired{}, err
+	}
+	if last, err = q.interrupt(ctx, last, want); err != nil {
+		return acquired{}, err
+	}
+	if last.GetUpload().GetStream() && last.GetStatus() == pb.Transfer_IDLE {
+		last = nil // it cannot be resumed, and the node decides whether it gives up the destination
+	}
+	if q.holdsDoubtfulResult(ctx, last, want) {
+		want.IfExists = pb.ExistsPolicy_OVERWRITE
+	}
+	found, err := q.useExisting(ctx, last, want)
+	found.leftRunning = q.mayReadOldVersion(last, want)
+	if group := want.GetCompletionGroup(); err == nil && found.done && group != "" {
+		_, err = q.session.AddTransfers(ctx, group, found.transfer.GetId())
+	}
+	if err != nil || found.transfer != nil {
+		return found, err
+	}
+	q.continueExistingFile(ctx, want)
+	found, err = q.create(ctx, last, want)
+	if err != nil {
+		return found, q.explainRefusal(ctx, last, err)
+	}
+	q.supersede(ctx, last)
+	if !found.done {
+		return found, nil
+	}
+	if err := verifyChecksums(ctx, q.session, found.transfer, want); err != nil {
+		return acquired{}, err
+	}
+	return found, q.checkRecognized(ctx, found.transfer, want)
+}
+
+// interrupt applies --if-newer to a running download, which may be reading an old version. It pauses the download,
+// which asks its source again when it resumes. If that is too late or would lose all bytes, interrupt waits for the
+// end instead. A detached command leaves a download running if that cannot resume, because it would never finish
+// if the command is repeated often. interrupt returns the new state. See TestIfNewerAsksAgainForUnfinishedWork.
+func (q *acquirer) interrupt(ctx context.Context, t, want *pb.Transfer) (*pb.Transfer, error) {
+	if !q.mayReadOldVersion(t, want) || (q.detached && startsOver(t)) {
+		return t, nil
+	}
+	pause := q.session.PauseUnattended
+	if commit := commitIn(want.GetHeaders()); commit != "" && commit != commitIn(t.GetResponse().GetHeaders()) {
+		// The earlier command must not resume the download before it has the commit of this list.
+		pause = q.session.Pause
+	}
+	if !startsOver(t) {
+		if paused, err := pause(ctx, t.GetId()); client.CodeOf(err) != string(errcode.State) {
+			return paused, err
+		}
+	}
+	if q.detached && isFailing(t) { // publishing lasts as long as the store is away
+		return t, nil
+	}
+	q.note(progress.Name(t) + " waits: an earlier command is still downloading it")
+	if q.detached {
+		return q.awaitEndOrFailure(ctx, t)
+	}
+	return followOne(ctx, q.session, acquired{transfer: t}, &progress.Silent{Notes: io.Discard, Errors: io.Discard}, false)
+}
+
+// awaitEndOrFailure returns the state in which a transfer has ended, or an attempt has failed.
+func (q *acquirer) awaitEndOrFailure(ctx context.Context, t *pb.Transfer) (last *pb.Transfer, err error) {
+	for last, err = range q.session.WatchAndResume(ctx, t.GetId()) {
+		if err != nil || isFailing(last) {
+			break
+		}
+	}
+	return last, err
+}
+
+// mayReadOldVersion reports whether t is a running download of an earlier command, for which --if-newer asks again.
+func (q *acquirer) mayReadOldVersion(t, want *pb.Transfer) bool {
+	return q.onlyNewer && q.start && overwrites(t) && t.GetStatus() == pb.Transfer_RUNNING && numberInSeries(t.GetId(), want.GetId()) != 0
+}
+
+// lastDownloadTo returns the download that is writing to a destination, or else the last download
+// that wrote to it, or nil.
+func (q *acquirer) lastDownloadTo(ctx context.Context, to *pb.Endpoint) (*pb.Transfer, error) {
+	destination := destinationKey(to)
+	if t := q.last[destination]; t.GetStatus() == pb.Transfer_COMPLETED && place.SchemeOf(destination).IsLocal() {
+		return t, nil // the usual case when a list is fetched again
+	}
+	found := lastDownloads{}
+	for t, err := range q.session.List(ctx, &pb.ListTransfersRequest{Destination: to.GetUrl(), DestinationS3: to.GetS3(), Direction: pb.Transfer_DOWNLOAD, PageSize: session.PageSize}) {
+		if err != nil {
+			return nil, err
+		}
+		found.add(t)
+	}
+	return found[destination], nil
+}
+
+// destinationKey returns a key that distinguishes objects with the same URL on different S3
+// servers.
+func destinationKey(to *pb.Endpoint) string { return translate.ToAccount(to).Qualify(to.GetUrl()) }
+
+// lastDownloads maps a destination to the download that lastDownloadTo returns for it.
+type lastDownloads map[string]*pb.Transfer
+
+// add adds a transfer. Transfers must be added in the order of their creation.
+func (d lastDownloads) add(t *pb.Transfer) {
+	to := destinationKey(t.GetDestination())
+	if last := d[to]; last == nil || client.Terminal(last.GetStatus()) {
+		d[to] = t
+	}
+}
+
+// listDownloads lists all downloads, which saves a call for each destination. It returns nil if the
+// number of downloads exceeds the limit most, because separate calls are then cheaper.
+func listDownloads(ctx context.Context, s *session.Session, most int) (lastDownloads, error) {
+	found := lastDownloads{}
+	n := 0
+	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Direction: pb.Transfer_DOWNLOAD, PageSize: int32(min(most+1, session.PageSize))}) {
+		if err != nil {
+			return nil, err
+		}
+		n++
+		if n > most {
+			return nil, nil
+		}
+		found.add(t)
+	}
+	return found, nil
+}
+
+// useExisting tries to reuse last, the latest download to the destination, and does any work that
+// remains. last may be nil.
+func (q *acquirer) useExisting(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
+	switch status := last.GetStatus(); {
+	case status == pb.Transfer_COMPLETED:
+		return q.revalidate(ctx, last, want)
+	case last == nil && q.onlyNewer, status == pb.Transfer_CANCELED && overwrites(want):
+		return q.findResult(ctx, last, want)
+	case last == nil, status == pb.Transfer_CANCELED:
+		return acquired{}, nil
+	case status == pb.Transfer_FAILED && overwrites(want) && last.GetProgress().GetBytesDone() == 0:
+		// The result of an earlier download may still be current.
+		if found, err := q.findResult(ctx, last, want); err != nil || found.done {
+			return found, err
+		}
+	case q.readsReplacedFile(ctx, last, want):
+		return acquired{}, q.cancelOutdated(ctx, last)
+	}
+	if continues, err := q.mayContinue(ctx, last, want); !continues {
+		return acquired{}, err
+	}
+	return q.continueLast(ctx, last, want)
+}
+
+// continueLast resumes an unfinished download to the same destination.
+func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
+	if want.GetContinueFrom() == nil {
+		want.ContinueFrom = last.GetContinueFrom()
+	}
+	if last.GetStatus() == pb.Transfer_FAILED {
+		q.continueExistingFile(ctx, want)
+		if err := checkDestinationFree(q.session, want); err != nil {
+			return acquired{}, err
+		}
+	}
+	same := proto.CloneOf(want)
+	same.Id = last.GetId()
+	t, err := q.takeName(ctx, same, func() (*pb.Transfer, error) { return q.session.Replace(ctx, same, q.start) })
+	if isForOtherDisk(err) {
+		return acquired{}, q.cancelForOtherDisk(ctx, last)
+	}
+	if client.CodeOf(err) == string(errcode.State) {
+		q.settle(ctx, last)
+		return acquired{}, &cli.Error{
+			Code:    string(errcode.DestBusy),
+			Err:     err,
+			Advice:  fmt.Sprintf("To follow it: godwit transfer watch %s; to resume with these options: godwit transfer pause %[1]s, then this command again.", cli.Quote(last.GetId())),
+			Message: fmt.Sprintf("transfer %s writes to %s now, with other options", last.GetId(), cli.ShownPlace(last.GetDestination().GetUrl())),
+		}
+	}
+	if err != nil {
+		return acquired{}, err
+	}
+	found, err := q.runStep(ctx, t, true)
+	found.restarts = last.GetProgress().GetRestarts()
+	return found, err
+}
+
+// settle lets a running download come to rest if it is about to end, or if no command has asked it to run. A download
+// whose command was stopped while it published its file does that as soon as any request reaches it, and starts
+// over if its content was only in memory.
+func (q *acquirer) settle(ctx context.Context, last *pb.Transfer) {
+	q.awaitPublishing(ctx, last)
+	if session.Unattended(last) {
+		_, _ = q.session.Pause(ctx, last.GetId()) // the caller's next attempt meets the cause of a failure
+	}
+}
+
+// awaitPublishing waits briefly while a download publishes its file, unless that has already failed.
+func (q *acquirer) awaitPublishing(ctx context.Context, last *pb.Transfer) {
+	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	defer cancel()
+	for t, err := range q.session.Watch(ctx, last.GetId()) {
+		if err != nil || t.GetStatus() != pb.Transfer_RUNNING || !hasAllBytes(t) || isFailing(t) {
+			break
+		}
+	}
+}
+
+func hasAllBytes(t *pb.Transfer) bool {
+	p := t.GetProgress()
+	return p != nil && p.BytesTotal != nil && p.GetBytesDone() == p.GetBytesTotal()
+}
+
+// isFailing reports whether a transfer has made no progress since an error.
+func isFailing(t *pb.Transfer) bool { return t.GetStalled() && t.GetError() != nil }
+
+// create creates a transfer with the next free id of its series. last is the latest transfer with
+// the same destination, or nil. An id whose transfer has ended is skipped, unless that transfer is
+// newer than last. In that case the node has just created it, after finding the result of a
+// transfer whose record had expired.
+func (q *acquirer) create(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
+	want = proto.CloneOf(want)
+	base := want.GetId()
+	before := numberInSeries(last.GetId(), base)
+	for n := before + 1; n <= before+maxSeries; n++ {
+		if n > 1 {
+			want.Id = fmt.Sprintf("%s-%d", base, n)
+		}
+		t, err := q.createTransfer(ctx, want)
+		switch {
+		case client.CodeOf(err) == string(errcode.IDConflict):
+		case err == nil && client.Terminal(t.GetStatus()) && !t.GetCreateTime().AsTime().After(last.GetCreateTime().AsTime()):
+		default:
+			return acquired{transfer: t, done: t.GetStatus() == pb.Transfer_COMPLETED}, err
+		}
+	}
+	return acquired{}, tooManyTransfers()
+}
+
+// numberInSeries returns the number of an id in the series BASE, BASE-2, BASE-3…, or 0.
+func numberInSeries(id, base string) int {
+	if id == base {
+		return 1
+	}
+	suffix, found := strings.CutPrefix(id, base+"-")
+	if n, err := strconv.Atoi(suffix); found && err == nil {
+		return n
+	}
+	return 0
+}
+
+// checkDestinationFree returns an error if the destination exists and must not be overwritten, so
+// that nothing is fetched in vain.
+func checkDestinationFree(s *session.Session, want *pb.Transfer) error {
+	path, isFile := place.FilePath(want.GetDestination().GetUrl())
+	policy := want.GetIfExists()
+	if !isFile || !s.Embedded() || want.GetRemoveSource() || policy == pb.ExistsPolicy_OVERWRITE || policy == pb.ExistsPolicy_SKIP ||
+		want.GetContinueFrom().GetUrl() == want.GetDestination().GetUrl() {
+		return nil
+	}
+	if _, err := os.Lstat(path); err != nil {
+		return nil
+	}
+	return &cli.Error{Code: string(errcode.DestExists), Message: cli.ShownPlace(path) + " exists"}
+}
+
+// continueExistingFile lets a new download resume from the file that another program has left at
+// the destination, if --continue is set or a checksum will verify the result.
+func (q *acquirer) continueExistingFile(ctx context.Context, want *pb.Transfer) {
+	path := localFile(q.session, want)
+	if path == "" || want.GetRemoveSource() || want.GetContinueFrom() != nil || want.GetMethod() != "" || want.GetIfExists() == pb.ExistsPolicy_SKIP {
+		return
+	}
+	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() {
+		return
+	}
+	if q.continueFile && want.GetChecksums() == nil {
+		if warning := SegmentsWarning(path); warning != "" {
+			q.note(warning)
+			return
+		}
+	}
+	if !q.continueFile {
+		if want.GetChecksums() == nil || want.GetIfExists() == pb.ExistsPolicy_OVERWRITE {
+			return
+		}
+		source, err := q.session.InspectSource(ctx, want, &pb.InspectSourceRequest{})
+		if err != nil || info.Size() >= source.GetSize() {
+			return // the file is no part of the source: the transfer will report that it exists
+		}
+	}
+	want.ContinueFrom = proto.CloneOf(want.GetDestination())
+}

@@ -1,0 +1,137 @@
+package submit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"sync"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+)
+
+// restartCause returns the possible reasons why a transfer has started over.
+func restartCause(t *pb.Transfer) string {
+	from := place.Of(t.GetSource().GetUrl()).Scheme()
+	to := place.Of(t.GetDestination().GetUrl()).Scheme()
+	switch {
+	case len(t.GetMirrors()) > 0:
+		return "a mirror has the wrong content or does not support range requests"
+	case from.HasBuckets() && from.Name == to.Name:
+		return "the file has changed or the server cannot copy it"
+	case t.GetDirection() == pb.Transfer_UPLOAD:
+		return "the file has changed or the server cannot resume the upload"
+	}
+	return "the file has changed or the server does not support range requests"
+}
+
+// followOne shows a transfer until it has ended, and returns its last state. Unless the command is patient, it also
+// returns when the transfer would have failed. The error comes from the watch, not from the transfer.
+func followOne(ctx context.Context, s *session.Session, found acquired, d progress.Display, patient bool) (*pb.Transfer, error) {
+	t := found.transfer
+	restarts := found.restarts
+	why := ""
+	d.Show(t)
+	for next, err := range s.WatchAndResume(ctx, t.GetId()) {
+		if err != nil {
+			return t, withReason(err, t, why)
+		}
+		why = lastReason(why, t, next)
+		if waits := repairAdvice(next); waits != "" && waits != repairAdvice(t) {
+			d.Note(waits)
+		}
+		if n := next.GetProgress().GetRestarts(); n > restarts {
+			d.Note(progress.Name(next) + ": starting over, because " + restartCause(next))
+			restarts = n
+		}
+		t = next
+		d.Show(t)
+		if !patient && session.WouldHaveFailed(t) {
+			break
+		}
+	}
+	return t, nil
+}
+
+// lastReason returns why a transfer is waiting or last waited, or "" if it has made progress since.
+func lastReason(before string, old, t *pb.Transfer) string {
+	if why := progress.Reason(t); why != "" || progress.Position(t) > progress.Position(old) {
+		return why
+	}
+	return before
+}
+
+// withReason adds the reason why a transfer is waiting to the error of a command that timed out.
+func withReason(err error, t *pb.Transfer, why string) error {
+	if why == "" || !errors.Is(err, cli.ErrTimedOut) {
+		return err
+	}
+	return &cli.Error{
+		Code:    cli.CodeTimedOut,
+		Message: fmt.Sprintf("%s; %s: %s", cli.Describe(err).GetMessage(), progress.Name(t), why),
+		Err:     err,
+	}
+}
+
+// repairAdvice returns how to resume a transfer that waits for its user, or "".
+func repairAdvice(t *pb.Transfer) string {
+	id := cli.Quote(t.GetId())
+	switch {
+	case slices.Contains(t.GetPauseReasons(), pb.Transfer_APPLICATION):
+		return fmt.Sprintf("%s waits: it was paused\n  To resume: godwit transfer resume %s", progress.Name(t), id)
+	case !slices.Contains(t.GetPauseReasons(), pb.Transfer_RECOVERABLE_ERROR):
+		return ""
+	}
+	return fmt.Sprintf("%s waits: %s\n  To resume: godwit transfer set %s --url … (or -H …), then godwit transfer resume %s",
+		progress.Name(t), progress.Reason(t), id, id)
+}
+
+// ToStdout writes the content to standard output while it arrives, and removes the transfer and
+// its file at the end.
+func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Transfer) error {
+	q := acquirer{session: s, note: r.note, start: true, derivedID: !r.CustomID}
+	found, err := q.acquire(ctx, want)
+	if err != nil {
+		return r.explain(want, err)
+	}
+	// Follow the transfer while reading it, because reading alone does not resume a transfer whose
+	// node has ended.
+	var last *pb.Transfer
+	var followErr error
+	var follower sync.WaitGroup
+	followCtx, stop := context.WithCancel(ctx)
+	defer stop()
+	follower.Go(func() {
+		last, followErr = followOne(followCtx, s, found, &progress.Silent{Notes: io.Discard, Errors: r.App.Stderr}, true)
+	})
+	if err := s.Cat(ctx, r.App.Stdout, found.transfer.GetId(), 0); err != nil {
+		stop()
+		follower.Wait()
+		last, _ = s.Get(ctx, found.transfer.GetId())
+		switch {
+		case cli.StoppedWaiting(err) || ctx.Err() != nil:
+			s.PauseAll(found.transfer.GetId())
+			r.printNextSteps(s, found.transfer, context.Cause(ctx))
+		case client.ErrorOf(last) != nil:
+			MarkSeen(ctx, r.App, s, last)
+			return r.explain(last, client.ErrorOf(last))
+		}
+		return err
+	}
+	follower.Wait()
+	if err = followErr; err == nil {
+		r.printWarnings("standard output", last)
+		err = errors.Join(client.ErrorOf(last), s.Delete(ctx, last.GetId()))
+	}
+	if err != nil {
+		return err
+	}
+	return os.Remove(place.NameInStore(want.GetDestination().GetUrl()))
+}

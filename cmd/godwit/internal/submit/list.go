@@ -1,0 +1,432 @@
+package submit
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/node/config"
+	pb "godwit/protos/godwit/v1"
+)
+
+// chunkSize is how many transfers are created with one call; it is the API's maximum.
+// watchedChunkSize is used instead if each chunk is then followed through a single watch stream,
+// which has to read the record of each transfer that starts before the watch does.
+const (
+	chunkSize        = 1000
+	watchedChunkSize = 256
+)
+
+// maxListedDownloads bounds the earlier downloads that are kept in memory, at about 3 KiB each.
+const maxListedDownloads = 20_000
+
+// maxHints bounds the states that are kept for their hints. Only one hint is printed, and every file may have one.
+const maxHints = 1000
+
+// RunAll runs a list of transfers, many at a time. It clears the list, so that finished requests can be freed.
+func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request) error {
+	paced, err := r.isPaced(all, s.Embedded(), config.OwnMemory())
+	if err != nil {
+		return err
+	}
+	r.pinCommits(ctx, s, all)
+	log, err := r.openLog()
+	if err != nil {
+		return err
+	}
+	results := newResults(all)
+	clear(all)
+	started := time.Now()
+	display := progress.NewListDisplay(r.App, r.Quiet, len(all))
+	l := &listRun{
+		session:   s,
+		results:   results,
+		log:       log,
+		mayRevise: r.Revise != nil,
+		printsIDs: r.Detached() || r.NoStart,
+		display:   display,
+		completed: r.fileLister(display),
+		acquirer: acquirer{
+			session:      s,
+			note:         display.Note,
+			start:        !r.NoStart,
+			detached:     r.Detached(),
+			hurry:        r.newHurry(),
+			derivedID:    true,
+			onlyNewer:    r.OnlyNewer,
+			asksServers:  r.AsksServers,
+			continueFile: r.ContinueFile,
+		},
+		wait:      !r.Detached() && !r.NoStart,
+		paced:     paced,
+		maxListed: len(all),
+		reported:  r.isReported,
+		backlog:   newBacklog(),
+		brief:     len(all) > progress.ManyTransfers && !r.Verbose && !r.App.Structured(),
+	}
+	switch {
+	case results.isSingle():
+		log.printLine = func(string) {}
+	case !r.Quiet.Quiet:
+		log.printLine = display.Note
+	}
+	l.settleAll(results.kept())
+	rest := r.runRounds(ctx, l)
+	kept := results.kept()
+	l.revise(ctx, kept, r.Revise)
+	if ctx.Err() != nil {
+		l.stop(ctx, kept, rest)
+		l.refresh(ctx, kept)
+	}
+	l.settleAll(kept)
+	display.Close()
+	kept = results.kept()
+	for _, o := range kept {
+		if !o.done && ctx.Err() == nil {
+			r.AwaitWebhook(ctx, s, o.last)
+		}
+	}
+	left := pb.Transfer_QUEUED
+	if s.Embedded() {
+		left = pb.Transfer_PAUSED
+	}
+	logErr := log.close(kept, left, context.Cause(ctx))
+	err = r.report(ctx, s, results, kept, time.Since(started))
+	if ctx.Err() != nil {
+		l.saveRest(ctx, rest, r.note)
+		r.printHowToContinue(s, kept, context.Cause(ctx))
+	}
+	return cmp.Or(logErr, err)
+}
+
+// runRounds runs the transfers of a list. After an interruption it returns those that were not submitted, unless
+// they depend on the command for their order or their names.
+func (r *Runner) runRounds(ctx context.Context, l *listRun) (rest []*outcome) {
+	if ctx.Err() != nil {
+		return nil
+	}
+	if r.InOrder {
+		l.runInOrder(ctx, l.results.unsubmitted())
+		return nil
+	}
+	var late sync.WaitGroup
+	defer late.Wait()
+	rounds := linksFirst(l.runWhenNamed(ctx, &late, l.results.unsubmitted()))
+	for i, round := range rounds {
+		if ctx.Err() != nil {
+			return nil
+		}
+		if r.Detached() && l.session.Embedded() && i < len(rounds)-1 {
+			l.runBeforeLeaving(ctx, round)
+			continue
+		}
+		l.run(ctx, round)
+	}
+	late.Wait()
+	return l.results.unsubmitted()
+}
+
+// isReported reports whether the command needs the whole state of a transfer after the list has ended.
+func (r *Runner) isReported(t *pb.Transfer) bool {
+	return r.App.Structured() || !isRoutine(t) || (r.Hint != nil && r.Hint(t) != "" && r.hints.Add(1) <= maxHints)
+}
+
+// listRun submits and follows many transfers.
+type listRun struct {
+	// completed is called once for each transfer that the command has followed to its completion.
+	completed func(*pb.Transfer)
+	// reported selects the states that outcomes keep.
+	reported func(*pb.Transfer) bool
+	results  *results
+	log      *resultLog
+	backlog  *backlog
+	session  *session.Session
+	display  progress.Display
+	acquirer acquirer
+	wait     bool
+	paced    bool
+	// mayRevise means that a refused transfer may run again, and printsIDs that the report has all ids.
+	mayRevise, printsIDs bool
+	// brief means that uneventful transfers are only counted.
+	brief bool
+	// maxListed bounds how many earlier transfers are listed. listed reports that the listing was
+	// attempted.
+	maxListed int
+	listed    bool
+}
+
+func (l *listRun) runInOrder(ctx context.Context, all []*outcome) {
+	for i := 0; i < len(all) && ctx.Err() == nil; i++ {
+		l.run(ctx, all[i:i+1])
+	}
+}
+
+// runBeforeLeaving waits for a round although the command has --detach, because links must have moved before their targets do.
+func (l *listRun) runBeforeLeaving(ctx context.Context, round []*outcome) {
+	l.wait = true
+	l.run(ctx, round)
+	l.wait = false
+}
+
+// revise calls change for each refused transfer. If change modifies the request, revise runs the
+// transfer again. Transfers are rerun one at a time.
+func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Transfer) bool) {
+	l.mayRevise = false
+	// the list is out of date
+	l.listed = true
+	l.acquirer.last = nil
+	for _, o := range all {
+		if change == nil || ctx.Err() != nil || !o.refused() {
+			continue
+		}
+		if want := o.want.Message(); change(want) {
+			revised := new(Packer).Pack(want)
+			revised.Line = o.want.Line
+			revised.Notes = o.want.Notes
+			*o = outcome{want: revised, index: o.index, state: notBegun}
+			l.run(ctx, []*outcome{o}) // run clears its argument, and the caller still needs all
+		}
+	}
+}
+
+// run submits the transfers in chunks, and follows each chunk as soon as it is submitted.
+// It returns early if ctx ends. It clears the slice, so that released outcomes can be freed.
+func (l *listRun) run(ctx context.Context, all []*outcome) {
+	var watchers sync.WaitGroup
+	defer watchers.Wait()
+	for chunk := range l.chunks(ctx, all) {
+		if ctx.Err() != nil {
+			return
+		}
+		l.submit(ctx, chunk)
+		var open []*outcome
+		for _, o := range chunk {
+			if l.wait && o.err == nil && !o.done {
+				open = append(open, o)
+			} else {
+				l.backlog.remove(o)
+			}
+		}
+		clear(chunk)
+		watchers.Go(func() {
+			defer l.backlog.finish(open)
+			if len(open) > 0 {
+				l.follow(ctx, open)
+			}
+		})
+	}
+}
+
+// submit finds or creates the transfers of a chunk, and logs those that need not be followed.
+func (l *listRun) submit(ctx context.Context, chunk []*outcome) {
+	l.acquireAll(ctx, chunk)
+	for _, o := range chunk {
+		if o.err != nil || o.done {
+			l.settle(o)
+		}
+	}
+}
+
+func (l *listRun) acquireAll(ctx context.Context, chunk []*outcome) {
+	completed := l.createNew(ctx, chunk)
+	var g errgroup.Group
+	g.SetLimit(session.MaxCalls)
+	for _, o := range chunk {
+		// After an interruption, acquire would keep asking sources and starting downloads.
+		stopped := ctx.Err() != nil && l.session.Embedded() && l.acquirer.start
+		if o.id != "" || stopped {
+			continue
+		}
+		o.activate()
+		q := l.acquirerFor(ctx, o.want, completed[o])
+		g.Go(func() error {
+			found, err := q.acquire(ctx, o.want.Message())
+			o.done = found.done
+			o.unchanged = found.unchanged
+			o.leftRunning = found.leftRunning
+			o.err = err
+			if found.transfer != nil {
+				l.begin(o, found.transfer)
+			}
+			return nil // one failure does not stop the others
+		})
+	}
+	_ = g.Wait() // the functions return no errors
+}
+
+// acquirerFor returns an acquirer that knows the earlier transfers for a request. The argument only, if
+// not nil, is the only download to the destination.
+func (l *listRun) acquirerFor(ctx context.Context, want *Request, only *pb.Transfer) acquirer {
+	// Errors of listings are ignored, because they recur with the first transfer.
+	switch {
+	case only != nil:
+		q := l.acquirer
+		q.last = lastDownloads{}
+		q.last.add(only)
+		return q
+	case l.listed:
+	case want.Options.GetDirection() == pb.Transfer_UPLOAD:
+		l.acquirer.lastUploads, _ = listUploads(ctx, l.session, l.maxListed)
+	default:
+		l.acquirer.last, _ = listDownloads(ctx, l.session, min(l.maxListed, maxListedDownloads))
+	}
+	l.listed = true
+	return l.acquirer
+}
+
+// createNew creates the downloads with new destinations in one call. acquire handles the other
+// transfers one by one. Of these, createNew returns the ones that the same request has completed before.
+func (l *listRun) createNew(ctx context.Context, chunk []*outcome) map[*outcome]*pb.Transfer {
+	if l.acquirer.onlyNewer || l.acquirer.continueFile {
+		return nil
+	}
+	ctx, cancel := withGrace(ctx, time.Second)
+	defer cancel()
+	req := &pb.CreateTransfersRequest{Start: &l.acquirer.start, NewDestinations: true, Brief: l.brief}
+	var asked []*outcome
+	for _, o := range chunk {
+		if o.want.Options.GetDirection() != pb.Transfer_UPLOAD {
+			want := o.want.Message()
+			want.AutoName = nil // a new destination needs no check of its name
+			req.Transfers = append(req.Transfers, want)
+			asked = append(asked, o)
+		}
+	}
+	// If the call fails or the server does not support it, each transfer is created separately.
+	results, _ := l.session.CreateMany(ctx, req)
+	completed := map[*outcome]*pb.Transfer{}
+	for i, result := range results {
+		switch t := result.GetTransfer(); {
+		case t.GetStatus() == pb.Transfer_COMPLETED:
+			completed[asked[i]] = t
+		case t == nil, client.Terminal(t.GetStatus()), readsLocalFile(t):
+		case session.Unattended(t), liveStep(t, l.acquirer.start) == stepFollow:
+			l.begin(asked[i], t)
+		}
+	}
+	return completed
+}
+
+// begin records the state in which the command has found or created a transfer.
+func (l *listRun) begin(o *outcome, t *pb.Transfer) {
+	o.activate()
+	o.update(t)
+	o.id = t.GetId()
+	o.resumed = t.GetProgress().GetBytesDone()
+	if o.done || o.status != pb.Transfer_COMPLETED { // otherwise follow shows it
+		l.display.Show(t)
+	}
+	l.trim(o)
+}
+
+// trim releases the last state of a transfer unless the report needs it.
+func (l *listRun) trim(o *outcome) {
+	if o.err == nil && !l.reported(o.last) {
+		o.last = nil
+	}
+}
+
+// follow records the states of transfers until all have ended, and removes them from the backlog.
+func (l *listRun) follow(ctx context.Context, all []*outcome) {
+	incomplete := make(map[string]*outcome, len(all))
+	for _, o := range all {
+		incomplete[o.id] = o
+	}
+	for t, err := range l.watch(ctx, all) {
+		if err != nil {
+			failUnfinished(all, err)
+			return
+		}
+		if o := incomplete[t.GetId()]; o != nil {
+			l.observe(o, t)
+			if session.WouldHaveFailed(t) && o.want.Options.GetRetryFor().AsDuration() == 0 {
+				o.err = JudgeTransfer(t).Err
+			}
+			if o.ended() {
+				delete(incomplete, o.id)
+				l.backlog.remove(o)
+				l.end(ctx, o, t)
+			}
+			l.display.Show(t)
+		}
+		if len(incomplete) == 0 { // the watch would go on for those that wait
+			return
+		}
+	}
+}
+
+// end handles the last state of a transfer that the command has followed.
+func (l *listRun) end(ctx context.Context, o *outcome, t *pb.Transfer) {
+	if keptWhatExisted(t) {
+		o.err = verifyKept(ctx, l.session, t, o.want.Message())
+		l.trim(o)
+	}
+	if o.failure() == nil {
+		l.completed(t)
+	}
+	l.settle(o)
+}
+
+// settle logs an outcome once if its result is final, and frees what the report does not need.
+func (l *listRun) settle(o *outcome) {
+	if o.logged || !o.ended() {
+		return
+	}
+	if o.failure() != nil && !o.printed {
+		o.printed = true
+		l.log.printFailure(o)
+	}
+	if l.mayRevise && o.refused() {
+		return
+	}
+	o.logged = true
+	l.log.add(o)
+	if l.brief && o.failure() != nil && o.last.GetWebhook() == nil {
+		o.err = o.failure()
+		o.last = nil
+	}
+	if !l.printsIDs {
+		l.results.release(o)
+	}
+}
+
+func (l *listRun) settleAll(all []*outcome) {
+	for _, o := range all {
+		l.settle(o)
+	}
+}
+
+func (l *listRun) watch(ctx context.Context, all []*outcome) iter.Seq2[*pb.Transfer, error] {
+	req := &pb.WatchTransfersRequest{Ids: make([]string, len(all)), SkipQueued: true, Brief: l.brief}
+	for i, o := range all {
+		req.Ids[i] = o.id
+		if o.status != pb.Transfer_QUEUED {
+			req.SkipQueued = false
+		}
+	}
+	return l.session.Resuming(ctx, l.session.WatchWith(ctx, req))
+}
+
+// observe records a state that a watch has delivered.
+func (l *listRun) observe(o *outcome, t *pb.Transfer) {
+	o.why = lastReason(o.why, o.last, t)
+	o.update(t)
+	if o.why == "" && !keptWhatExisted(t) {
+		l.trim(o)
+	}
+}
+
+func failUnfinished(all []*outcome, err error) {
+	for _, o := range all {
+		if o.unfinished() {
+			o.err = err
+		}
+	}
+}

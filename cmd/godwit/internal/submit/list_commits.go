@@ -1,0 +1,131 @@
+package submit
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// pinCommits gives all downloads from one revision of a repository the same commit, because a push would otherwise
+// leave the shards of two models. See TestListTakesOneCommit.
+func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Request) {
+	revisions := map[place.RepoPath][]*Request{}
+	for _, want := range all {
+		if place.SchemeOf(want.Source).Repositories && want.isDownload() && commitIn(want.Options.GetHeaders()) == "" {
+			p, _ := place.ParseRepoPath(want.Source, "") // the request was checked
+			revision := place.RepoPath{Type: p.Type, ID: p.ID, Revision: cmp.Or(p.Revision, place.DefaultRevision)}
+			revisions[revision] = append(revisions[revision], want)
+		}
+	}
+	retries := isTemporary
+	handsOver := r.handsOver()
+	if handsOver {
+		retries = func(*client.Error) bool { return false }
+	}
+	for revision, files := range revisions {
+		if len(files) == 1 || place.IsCommit(revision.Revision) {
+			continue
+		}
+		commit, err := r.chooseCommit(ctx, s, revision.ID, files, retries)
+		if handsOver && ctx.Err() == nil && isAway(err) {
+			r.App.Warn("the hub does not respond, so each file of " + revision.ID + " takes the commit that is current when it starts; " +
+				"to get one commit, write @COMMIT in the URLs")
+			continue
+		}
+		if err != nil && !handsOver { // the other lines of the list must not wait for the hub once for each repository
+			retries = isBusy
+		}
+		var packer Packer
+		for _, want := range files {
+			if err != nil {
+				want.Notes = new(want.notes())
+				want.Notes.Err = err
+			} else if commit != "" {
+				t := want.Message()
+				t.Headers = append(t.Headers, &pb.Header{Name: place.CommitHeader, Value: commit})
+				want.Options = packer.Pack(t).Options
+				if r.FailedFile != "" { // the saved list lacks the finished files, whose commit a retry must take
+					want.Notes = new(want.notes())
+					want.Notes.Text = want.savedText() + "  header=" + place.CommitHeader + ": " + commit + "\n"
+				}
+			}
+		}
+	}
+}
+
+// handsOver reports whether the work outlasts an outage, so that its command must neither wait for the hub nor fail.
+func (r *Runner) handsOver() bool { return r.Detached() || r.NoStart }
+
+// chooseCommit returns the commit for the files of a revision, or "" if all files are kept, and for a refusal that
+// the transfers will report. A command that keeps earlier downloads stays at their commit.
+func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repository string, files []*Request, retries func(*client.Error) bool) (string, error) {
+	if !r.AsksServers && !overwrites(files[0].Options) {
+		isMissing := func(file *Request) bool {
+			_, err := os.Lstat(localFile(s, file.Message()))
+			return err != nil
+		}
+		// Files that are all in place need no hub, even if their records have expired or name no commit.
+		commit, err := begunCommit(ctx, s, repository, files)
+		if commit != "" || err != nil || (!r.ContinueFile && !slices.ContainsFunc(files, isMissing)) {
+			return commit, err
+		}
+	}
+	q := acquirer{session: s, note: r.note}
+	for _, file := range files {
+		var found *pb.InspectSourceResponse
+		err := q.withRetries(ctx, file.Message(), retries, func() (err error) {
+			found, err = s.InspectSource(ctx, file.Message(), &pb.InspectSourceRequest{})
+			return err
+		})
+		if code := errcode.Code(client.CodeOf(err)); err == nil || code == errcode.HubNotFound || code == errcode.HubDenied {
+			return commitIn(found.GetResponse().GetHeaders()), nil
+		} else if code.Retryable() || (r.handsOver() && isAway(err)) || ctx.Err() != nil {
+			return "", err
+		}
+	}
+	return "", nil
+}
+
+// begunCommit returns the commit of the latest earlier download of these files that is unfinished or in place, or "".
+func begunCommit(ctx context.Context, s *session.Session, repository string, files []*Request) (commit string, _ error) {
+	listed := map[string]bool{}
+	for _, want := range files {
+		listed[want.ID()] = true
+	}
+	var latest time.Time
+	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Search: repository, NewestFirst: true, PageSize: session.PageSize}) {
+		id, _, _ := strings.Cut(t.GetId(), "-") // derived ids have no other hyphen
+		switch read := commitIn(t.GetResponse().GetHeaders()); {
+		case err != nil:
+			return "", err
+		case !listed[id], read == "":
+		case !client.Terminal(t.GetStatus()):
+			return read, nil
+		case t.GetStatus() == pb.Transfer_COMPLETED && t.GetFinishTime().AsTime().After(latest):
+			if inPlace, err := resultInPlace(ctx, s, t); inPlace || err != nil {
+				latest = t.GetFinishTime().AsTime()
+				commit = read
+			}
+		}
+	}
+	return commit, nil
+}
+
+// commitIn returns the value of [place.CommitHeader], or "".
+func commitIn(headers []*pb.Header) string {
+	for _, h := range headers {
+		if h.GetName() == place.CommitHeader {
+			return h.GetValue()
+		}
+	}
+	return ""
+}

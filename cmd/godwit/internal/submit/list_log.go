@@ -1,0 +1,165 @@
+package submit
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"sync"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/internal/manifest"
+	pb "godwit/protos/godwit/v1"
+)
+
+// resultLog prints the failures of a list as they happen, and writes the files of --report and --save-failed.
+// Its methods printFailure and add are safe for concurrent use.
+type resultLog struct {
+	printLine func(string)
+	// report and failed may be nil.
+	report, failed *os.File
+	// failedPath is the name that failed gets when it is whole.
+	failedPath string
+
+	mu sync.Mutex // guards err and the output
+	// err is the first error of a write.
+	err error
+}
+
+// reportLine is a line of --report.
+type reportLine struct {
+	Line   int    `json:"line"`
+	Status string `json:"status"`
+	Path   string `json:"path"`
+	Size   int64  `json:"size"`
+	Code   string `json:"code"`
+}
+
+// openLog opens the files before any download, so that a wrong path does not cost the results.
+func (r *Runner) openLog() (_ *resultLog, err error) {
+	g := &resultLog{printLine: func(line string) { fmt.Fprintln(r.App.Stderr, line) }}
+	if r.FailedFile != "" {
+		if err := g.openFailed(r.FailedFile); err != nil {
+			return nil, unwritable(err)
+		}
+	}
+	if r.ReportFile != "" {
+		if g.report, err = os.OpenFile(r.ReportFile, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o666); err != nil {
+			_ = g.failed.Close() // nothing was written
+			return nil, unwritable(err)
+		}
+	}
+	return g, nil
+}
+
+// openFailed opens a private file beside path, because the entries may have secrets. If path itself were written, a
+// crash would lose an input file, or leave an empty list as if nothing had failed. A link or a pipe is written in place.
+func (g *resultLog) openFailed(path string) (err error) {
+	g.failedPath = path
+	if info, err := os.Lstat(path); err != nil || info.Mode().IsRegular() {
+		path += ".godwit-new"
+	}
+	g.failed, err = os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
+	return err
+}
+
+func unwritable(err error) error {
+	return &cli.Error{
+		Code:    cli.CodeUnreadable,
+		Message: "the results cannot be written: " + cli.Printable(err.Error()),
+		Advice:  "Check the paths of --report and --save-failed.",
+	}
+}
+
+func (g *resultLog) printFailure(o *outcome) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.printLine(failureLine(o))
+}
+
+// add reports an outcome that has ended.
+func (g *resultLog) add(o *outcome) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	status := pb.Transfer_COMPLETED
+	if o.failure() != nil {
+		status = pb.Transfer_FAILED
+	}
+	if g.report != nil {
+		g.writeReport(g.report, o, status, o.failure())
+	}
+}
+
+func (g *resultLog) writeReport(w io.Writer, o *outcome, status pb.Transfer_Status, cause error) {
+	line := reportLine{Status: status.String(), Path: o.path(), Size: o.position}
+	if cause != nil {
+		line.Code = cli.Describe(cause).GetCode()
+	}
+	for _, line.Line = range append([]int{int(o.want.Line)}, o.want.notes().Repeats...) {
+		g.err = cmp.Or(g.err, json.NewEncoder(w).Encode(line))
+	}
+}
+
+// close completes the files. The outcomes that have not ended are reported with a status and a cause.
+func (g *resultLog) close(all []*outcome, status pb.Transfer_Status, cause error) error {
+	if g.report != nil {
+		w := bufio.NewWriter(g.report)
+		for _, o := range all {
+			switch {
+			case o.logged:
+			case o.id == "" && status == pb.Transfer_QUEUED: // the server does not have it
+				g.writeReport(w, o, pb.Transfer_IDLE, cause)
+			default:
+				g.writeReport(w, o, status, cause)
+			}
+		}
+		g.err = cmp.Or(g.err, w.Flush(), g.report.Close())
+	}
+	if g.failed != nil {
+		_ = g.failed.Truncate(0) // a pipe cannot be truncated
+		w := bufio.NewWriter(g.failed)
+		for _, o := range all {
+			if !o.logged || o.failure() != nil {
+				fmt.Fprint(w, o.want.savedText())
+			}
+		}
+		err := cmp.Or(w.Flush(), g.failed.Close())
+		if err == nil && g.failed.Name() != g.failedPath {
+			err = os.Rename(g.failed.Name(), g.failedPath)
+		}
+		g.err = cmp.Or(g.err, err)
+	}
+	if g.err != nil {
+		return unwritable(g.err)
+	}
+	return nil
+}
+
+// savedText returns the entry for --save-failed.
+func (r *Request) savedText() string {
+	return cmp.Or(r.notes().Text, manifest.Format(manifest.Entry{URL: r.Source}))
+}
+
+// failureLine describes a failed outcome.
+func failureLine(o *outcome) string {
+	m := cli.Describe(o.failure())
+	text := cli.Printable(m.GetMessage())
+	if !progress.CodeMisleads(o.last) {
+		text += " [" + m.GetCode() + "]"
+	}
+	if o.want.Source == "" && o.path() == "" {
+		return text
+	}
+	want := o.want.Message()
+	if source := shownPlace(want.GetSource()); o.path() == "" || subjectOf(cmp.Or(o.last, want), m) == source {
+		text = withSubject(source, text)
+	}
+	text = withSubject(cli.Printable(o.path()), text)
+	if o.want.Line > 0 {
+		text = fmt.Sprintf("line %d: %s", o.want.Line, text)
+	}
+	return text
+}

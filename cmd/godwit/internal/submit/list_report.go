@@ -1,0 +1,125 @@
+package submit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+// report prints the results of all transfers and returns the command's error. all are those that results has kept.
+func (r *Runner) report(ctx context.Context, s *session.Session, results *results, all []*outcome, elapsed time.Duration) error {
+	total := len(results.outcomes)
+	list := &pb.ListTransfersResponse{}
+	for _, o := range all {
+		if o.last != nil || r.App.Structured() {
+			if t := o.message(); t != nil {
+				list.Transfers = append(list.Transfers, t)
+			}
+		}
+		if o.id != "" && r.Detached() {
+			s.Keep(o.id, o.status, o.want.Message())
+		}
+	}
+	r.printAllWarnings(list.GetTransfers())
+	if ctx.Err() == nil {
+		r.acknowledgeMoves(ctx, s, list.GetTransfers()...)
+	}
+	r.reportNotAsked(s, all, list)
+	if ctx.Err() == nil && !r.Detached() {
+		// The list has released its uneventful transfers, so any destination may be one of theirs.
+		SettleDoubts(ctx, s, func(string) bool { return true })
+		r.markListSeen(ctx, s, all)
+	}
+	sum := results.summary(all)
+	err := r.App.Print(list, func(w io.Writer) {
+		switch {
+		case r.Detached() || r.NoStart:
+			printIDs(w, all)
+		case !r.Quiet.Quiet:
+			fmt.Fprintf(w, "%s  %s", sum, progress.TimeAndRate(elapsed, sum.MovedBytes-sum.ResumedBytes))
+			if sum.Kept > 0 {
+				fmt.Fprint(w, r.notAsked(results.first.Message()))
+			}
+			fmt.Fprintln(w)
+		}
+	})
+	switch {
+	case ctx.Err() != nil:
+		return stopError(context.Cause(ctx), all)
+	case err == nil && sum.Failed > 0 && results.isSingle():
+		return r.explain(cmp.Or(all[0].last, all[0].want.Message()), all[0].failure())
+	case r.Detached() || r.NoStart:
+		return cmp.Or(err, someFailed(sum.Failed, total))
+	}
+	return cmp.Or(err, someFailed(sum.Failed+sum.Unfinished, total))
+}
+
+// someFailed returns the error of a list, or nil if nothing has failed.
+func someFailed(failed, total int) error {
+	if failed == 0 {
+		return nil
+	}
+	return &cli.Error{Code: cli.CodeSomeFailed, Message: fmt.Sprintf("%d of %d transfers failed", failed, total)}
+}
+
+// stopError adds to the cause of an interruption what an unfinished transfer was waiting for.
+func stopError(cause error, all []*outcome) error {
+	for _, o := range all {
+		switch {
+		case o.ended():
+		case o.why != "":
+			return withReason(cause, o.last, o.why)
+		case o.status == pb.Transfer_RUNNING:
+			return withReason(cause, o.last, "still running")
+		case o.id == "" && o.err != nil && cli.Describe(o.err).GetCode() == cli.CodeTimedOut:
+			return o.err
+		}
+	}
+	return cause
+}
+
+// printHowToContinue prints the next step after an interruption.
+func (r *Runner) printHowToContinue(s *session.Session, all []*outcome, cause error) {
+	ids := unfinishedIDs(all)
+	if !s.Embedded() && slices.ContainsFunc(all, func(o *outcome) bool { return o.id == "" && !o.ended() }) {
+		r.note("The server has not received the whole list. To continue: " + cli.SameCommand(r.App.Args))
+		return
+	}
+	kept := s.InBackground().Transfers
+	if len(ids) > 0 && !slices.ContainsFunc(ids, func(id string) bool { return !kept[id] }) {
+		r.note("The transfers continue in the background. To see them: " + cli.QuoteAll(append([]string{"godwit", "status"}, r.Target.Flags()...)))
+		return
+	}
+	var known []*pb.Transfer
+	for _, o := range all {
+		if o.last != nil && o.unfinished() {
+			known = append(known, o.last)
+		}
+	}
+	r.printNextSteps(s, nil, cause, known...)
+}
+
+func printIDs(w io.Writer, all []*outcome) {
+	for _, o := range all {
+		if o.id != "" {
+			fmt.Fprintln(w, cli.Printable(o.id))
+		}
+	}
+}
+
+func unfinishedIDs(all []*outcome) (ids []string) {
+	for _, o := range all {
+		if o.unfinished() {
+			ids = append(ids, o.id)
+		}
+	}
+	return ids
+}

@@ -1,0 +1,95 @@
+package submit
+
+import (
+	"slices"
+	"sync"
+
+	"godwit/cmd/godwit/internal/progress"
+)
+
+// results has the outcomes of a list. Those with nothing to report are only counted, to save memory.
+type results struct {
+	mu sync.Mutex
+	// outcomes has nil in place of each one that is in counted.
+	outcomes []*outcome
+	counted  progress.ListSummary
+	// first is the first request, or nil. All requests have the options of one command.
+	first *Request
+}
+
+func newResults(all []*Request) *results {
+	r := &results{outcomes: make([]*outcome, len(all)), counted: progress.ListSummary{Verb: "downloaded"}}
+	for i, want := range all {
+		r.outcomes[i] = &outcome{want: want, index: i, state: notBegun}
+		if err := want.notes().Err; err != nil {
+			r.outcomes[i].state = &state{err: err}
+		}
+		if r.first == nil && want.Source != "" {
+			r.first = want
+		}
+	}
+	return r
+}
+
+// isSingle reports whether the list is one valid request, whose error is then that of the command.
+func (r *results) isSingle() bool { return len(r.outcomes) == 1 && r.first != nil }
+
+// release counts and drops the outcome of a completed transfer, unless the report needs it.
+func (r *results) release(o *outcome) {
+	if o.last != nil || o.err != nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	o.addTo(&r.counted)
+	r.outcomes[o.index] = nil
+}
+
+// kept returns a new slice with the outcomes that were not released, in the order of the list.
+func (r *results) kept() []*outcome {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(r.outcomes), func(o *outcome) bool { return o == nil })
+}
+
+// unsubmitted is like kept, but returns only the outcomes that still need a transfer.
+func (r *results) unsubmitted() []*outcome {
+	return slices.DeleteFunc(r.kept(), func(o *outcome) bool { return o.id != "" || o.ended() || o.want.notes().Err != nil })
+}
+
+// summary adds the kept outcomes to the released ones. No transfer may be followed meanwhile.
+func (r *results) summary(kept []*outcome) progress.ListSummary {
+	sum := r.counted
+	if sum.Kept+sum.Moved == 0 && r.first != nil {
+		sum.Verb = progress.Verb(r.first.Message())
+	}
+	for _, o := range kept {
+		o.addTo(&sum)
+	}
+	return sum
+}
+
+func (o *outcome) addTo(sum *progress.ListSummary) {
+	if !o.ended() {
+		sum.Unfinished++
+		return
+	}
+	switch verb := progress.Verb(o.want.Message()); {
+	case o.want.Source == "", verb == sum.Verb:
+	case sum.Failed+sum.Kept+sum.Moved == 0:
+		sum.Verb = verb
+	default:
+		sum.Verb = "transferred"
+	}
+	switch {
+	case o.failure() != nil:
+		sum.Failed++
+	case o.done || o.skipped:
+		sum.Kept++
+		sum.KeptBytes += o.position
+	default:
+		sum.Moved++
+		sum.MovedBytes += o.position
+		sum.ResumedBytes += o.resumed
+	}
+}

@@ -1,0 +1,75 @@
+package submit
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+)
+
+// A repeated get keeps its earlier download without a request. The file may be stale, so each form of output says so.
+
+const (
+	notAskedText    = "the server was not asked for changes"
+	useIfNewer      = " (use --if-newer)"
+	alreadyComplete = "already complete; " + notAskedText + useIfNewer
+	stillRunning    = "still downloading; " + notAskedText + ", because the download would start over"
+)
+
+// skipsServer reports whether the source of an earlier download may have changed unnoticed.
+func (r *Runner) skipsServer(want *pb.Transfer) bool {
+	fromServer := want.GetDirection() != pb.Transfer_UPLOAD && place.SchemeOf(want.GetSource().GetUrl()).HasHost()
+	asks := r.AsksServers || r.OnlyNewer || overwrites(want)
+	return fromServer && !asks && proto.Size(want.GetChecksums()) == 0
+}
+
+// notAsked returns the end of the line about a file that an earlier command has downloaded, or "".
+func (r *Runner) notAsked(want *pb.Transfer) string {
+	if !r.skipsServer(want) {
+		return ""
+	}
+	return "; " + notAskedText + useIfNewer
+}
+
+// noteNotAsked is for a command whose standard output has only ids.
+func (r *Runner) noteNotAsked(what, why string) {
+	if !r.App.Structured() {
+		r.note(what + ": " + why)
+	}
+}
+
+// WithNotAsked returns a copy of t with the warning [cli.CodeNotAsked]. The node does not store that warning,
+// because it concerns one command and not the transfer.
+func WithNotAsked(t *pb.Transfer) *pb.Transfer {
+	t = proto.CloneOf(t)
+	t.Warnings = append(t.Warnings, &pb.Error{Code: cli.CodeNotAsked, Message: notAskedText})
+	return t
+}
+
+// reportNotAsked marks the downloads of a list that were kept without a request, in printed and in the ticket.
+func (r *Runner) reportNotAsked(s *session.Session, all []*outcome, printed *pb.ListTransfersResponse) {
+	ids := map[string]bool{}
+	running := 0
+	for _, o := range all {
+		leftRunning := o.leftRunning && o.err == nil && r.Detached()
+		if leftRunning {
+			running++
+		}
+		if leftRunning || (o.done && !o.unchanged && o.err == nil && r.skipsServer(o.want.Message())) {
+			ids[o.id] = true
+			s.KeepNotAsked(o.id)
+		}
+	}
+	for i, t := range printed.GetTransfers() {
+		if ids[t.GetId()] {
+			printed.Transfers[i] = WithNotAsked(t)
+		}
+	}
+	if running > 0 {
+		r.noteNotAsked(cli.Counted(running, "file", "files"), stillRunning)
+	} else if len(ids) > 0 && (r.Detached() || r.NoStart) {
+		r.noteNotAsked(cli.Counted(len(ids), "file", "files"), alreadyComplete)
+	}
+}

@@ -1,0 +1,79 @@
+package submit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/internal/retry"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// retryPolicy repeats a request about a place after the errors that retries selects, as often as the transfer would.
+func retryPolicy(want *pb.Transfer, retries func(*client.Error) bool) retry.Policy {
+	policy := retry.Policy{Retries: request.DefaultRetries}
+	if want.Retries != nil {
+		policy.Retries = int(want.GetRetries())
+	}
+	var refusal *client.Error
+	policy.Retryable = func(err error) bool { return errors.As(err, &refusal) && retries(refusal) }
+	policy.Backoff = func(failures int) time.Duration { return max(retry.LikeTransfer(failures), refusal.RetryAfter) }
+	return policy
+}
+
+// withRetries repeats a request according to [retryPolicy], and prints the waits.
+func (q *acquirer) withRetries(ctx context.Context, want *pb.Transfer, retries func(*client.Error) bool, ask func() error) error {
+	why := ""
+	policy := retryPolicy(want, retries)
+	policy.Waiting = func(cause error, delay time.Duration) {
+		refusal := cli.Describe(cause)
+		why = cli.Printable(refusal.GetMessage()) + " [" + refusal.GetCode() + "]"
+		q.note(fmt.Sprintf("%s waits: %s, next try in %s", progress.Name(want), why, cli.ShortDuration(delay)))
+	}
+	err := retry.Do(ctx, policy, ask)
+	if policy.Retryable(err) && ctx.Err() != nil {
+		err = context.Cause(ctx)
+	}
+	return withReason(err, want, why)
+}
+
+// InspectWhileBusy inspects the source of a transfer, and repeats that while its server is busy. note prints the waits.
+func InspectWhileBusy(
+	ctx context.Context, s *session.Session, want *pb.Transfer, req *pb.InspectSourceRequest, note func(line string),
+) (found *pb.InspectSourceResponse, err error) {
+	q := acquirer{session: s, note: note}
+	name := place.FileName(want.GetSource().GetUrl()) // for messages, which must not show the query
+	named := &pb.Transfer{Destination: &pb.Endpoint{Url: name}, Retries: want.Retries}
+	err = q.withRetries(ctx, named, isBusy, func() (err error) {
+		found, err = s.InspectSource(ctx, want, req)
+		return err
+	})
+	return found, err
+}
+
+func isTemporary(e *client.Error) bool { return errcode.Code(e.Code).Retryable() }
+
+// isAway reports whether work that is handed over may wait for the end of an error, which may be nil.
+func isAway(err error) bool {
+	code := errcode.Code(client.CodeOf(err))
+	return code.Retryable() || code == errcode.DNS
+}
+
+func isBusy(e *client.Error) bool { return e.Busy }
+
+// whileBusy repeats a call for which the node looks at the places of a transfer, while one of them is busy.
+func (q *acquirer) whileBusy(ctx context.Context, want *pb.Transfer, call func() (*pb.Transfer, error)) (t *pb.Transfer, err error) {
+	err = q.withRetries(ctx, want, isBusy, func() (err error) {
+		t, err = call()
+		return err
+	})
+	return t, err
+}

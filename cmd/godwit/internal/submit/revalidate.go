@@ -1,0 +1,226 @@
+package submit
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/node/api/translate"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// revalidate determines the work that remains after a completed download to the same destination.
+func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
+	if want.GetRemoveSource() {
+		done, err := q.isCurrent(ctx, last, want)
+		return doneIf(done, last), err
+	}
+	if last.GetRemoveSource() { // whatever has the name of its source now is another file
+		return acquired{}, nil
+	}
+	if q.doubts(ctx, last, want) {
+		return acquired{}, nil
+	}
+	if overwrites(want) {
+		return q.findResult(ctx, last, want)
+	}
+	inPlace, err := resultInPlace(ctx, q.session, last)
+	if err != nil || !inPlace {
+		return acquired{}, err
+	}
+	if err := verifyChecksums(ctx, q.session, last, want); err != nil {
+		return acquired{}, err
+	}
+	// Ids are derived from the source and the destination, so a matching id means the same URL.
+	sameURL := strings.HasPrefix(last.GetId(), want.GetId()) || numberInSeries(last.GetId(), q.laterID) > 0
+	otherUser := place.OtherUser(last.GetSourceUserKey(), sourceUserKey(want))
+	if sameURL && !otherUser && !q.asksSource(last, want) {
+		return acquired{transfer: last, done: true}, nil
+	}
+	found, err := q.findResult(ctx, last, want)
+	found.unchanged = found.unchanged && (!sameURL || otherUser)
+	return found, err
+}
+
+// revalidateNamed is like revalidate for a download with an id of the user, which cannot be repeated.
+func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer) (acquired, error) {
+	// The node has refused the id if the result is gone, unless the id looks derived.
+	inPlace, err := resultInPlace(ctx, q.session, done)
+	switch {
+	case err != nil || !inPlace:
+		return acquired{}, err
+	case q.onlyNewer:
+		return q.findResult(ctx, done, want)
+	}
+	if err := verifyChecksums(ctx, q.session, done, want); err != nil {
+		return acquired{}, err
+	}
+	// The record of a skipped download from a server has no version to compare with.
+	unrecorded := done.GetSkipped() && (keptWhatExisted(done) || !hasStoredSource(want))
+	if unrecorded || !q.asksSource(done, want) {
+		return acquired{transfer: done, done: true}, nil
+	}
+	found, err := q.findResult(ctx, done, want)
+	found.unchanged = false
+	return found, err
+}
+
+// asksSource reports whether the source of a download is examined although no file may be replaced. A
+// request with a method or a body is not repeated for that.
+func (q *acquirer) asksSource(last, want *pb.Transfer) bool {
+	onlyReads := want.GetMethod() == "" && len(want.GetBody()) == 0 && want.GetBodySource() == nil
+	had := commitIn(last.GetResponse().GetHeaders())
+	wanted := commitIn(want.GetHeaders())
+	otherCommit := had != "" && wanted != "" && had != wanted
+	return hasStoredSource(want) || otherCommit || (q.asksServers && onlyReads && !keptWhatExisted(last))
+}
+
+func hasStoredSource(t *pb.Transfer) bool { return place.SchemeOf(t.GetSource().GetUrl()).IsStore() }
+
+// checkRecognized returns an error unless the source on a server is no newer than a file that the node has
+// just recognized as the result of an expired download, without asking that server.
+func (q *acquirer) checkRecognized(ctx context.Context, recognized, want *pb.Transfer) error {
+	if !recognized.GetSkipped() || hasStoredSource(want) || !q.asksSource(recognized, want) {
+		return nil
+	}
+	adopting := *q
+	adopting.onlyNewer = true
+	if found, err := adopting.findResult(ctx, recognized, want); err != nil || found.done {
+		return err
+	}
+	return &cli.Error{Code: string(errcode.DestExists), Message: cli.ShownPlace(want.GetDestination().GetUrl()) + " already exists"}
+}
+
+// sourceUserKey returns the [place.End.UserKey] for the source of a requested download.
+func sourceUserKey(want *pb.Transfer) string {
+	source := sourceOf(want)
+	return source.UserKey()
+}
+
+// sourceOf returns the source of a requested download, with its account and headers.
+func sourceOf(want *pb.Transfer) place.End {
+	source := place.EndAt(want.GetSource().GetUrl())
+	source.Account = translate.ToAccount(want.GetSource())
+	for _, h := range slices.Concat(want.GetHeaders(), want.GetSource().GetHeaders()) {
+		source.Headers = append(source.Headers, place.Header{Name: h.GetName(), Value: h.GetValue()})
+	}
+	return source
+}
+
+func overwrites(t *pb.Transfer) bool { return t.GetIfExists() == pb.ExistsPolicy_OVERWRITE }
+
+// findResult asks the node whether the destination holds the current content of the source. The
+// argument last is the last transfer to the destination, or nil.
+func (q *acquirer) findResult(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
+	if want.GetRemoveSource() { // only a transfer proves a copy and removes its source
+		return acquired{}, nil
+	}
+	next := proto.CloneOf(want) // an adopted file is recorded under the next id of the series
+	if n := numberInSeries(last.GetId(), want.GetId()); n > 0 && q.derivedID {
+		next.Id = fmt.Sprintf("%s-%d", want.GetId(), n+1)
+	}
+	var t *pb.Transfer
+	var err error
+	refusedIfUnproven := q.asksServers && !overwrites(want) && !hasStoredSource(want) && numberInSeries(last.GetId(), want.GetId()) > 0
+	switch {
+	case q.mayHurry(last, want):
+		t, err = q.findInHurry(ctx, next)
+	case (q.onlyNewer && q.session.Embedded()) || refusedIfUnproven:
+		// A brief outage of the source must not cause a new download, nor its refusal.
+		err = q.withRetries(ctx, next, isTemporary, func() (err error) {
+			t, err = q.session.FindResult(ctx, next, q.onlyNewer)
+			return err
+		})
+	default:
+		if t, err = q.session.FindResult(ctx, next, q.onlyNewer); err != nil {
+			return acquired{}, ctx.Err() // the transfer will report the error
+		}
+	}
+	if err != nil {
+		return acquired{}, fmt.Errorf("ask whether the source has changed: %w", err)
+	}
+	return acquired{transfer: t, done: t != nil, unchanged: t != nil}, nil
+}
+
+// localFile returns the path of the destination if the embedded node writes it, or "".
+func localFile(s *session.Session, t *pb.Transfer) string {
+	path, isFile := place.FilePath(t.GetDestination().GetUrl())
+	if !isFile || !s.Embedded() {
+		return ""
+	}
+	return path
+}
+
+// throughAbsoluteLink redirects a download to the target of its destination if the destination is
+// an absolute symbolic link, because the node does not follow such links.
+func throughAbsoluteLink(s *session.Session, t *pb.Transfer) *pb.Transfer {
+	link := localFile(s, t)
+	if target, err := os.Readlink(link); err != nil || !filepath.IsAbs(target) {
+		return t
+	}
+	file, err := filepath.EvalSymlinks(link)
+	if err != nil {
+		return t // the transfer will report the broken link
+	}
+	t = proto.CloneOf(t)
+	t.Destination.Url = place.FileURL(file)
+	return t
+}
+
+// addDigest computes the requested digest of an existing result, if the result's transfer did not
+// compute it.
+func addDigest(ctx context.Context, s *session.Session, found, want *pb.Transfer) error {
+	if want.GetDigest() == "" || found.GetChecksums().GetSha256() != "" {
+		return nil
+	}
+	digits, err := digestOf(ctx, s, found, localFile(s, want), "sha256")
+	if err != nil {
+		return err
+	}
+	if found.Checksums == nil {
+		found.Checksums = &pb.Checksums{}
+	}
+	found.Checksums.Sha256 = digits
+	return nil
+}
+
+// digestOf computes the digest of a transfer's result. It reads the file at path or, if path is "",
+// the result on the server.
+func digestOf(ctx context.Context, s *session.Session, t *pb.Transfer, path, algorithm string) (digits string, err error) {
+	d := content.NewDigester(algorithm)
+	if path == "" {
+		if err := s.Cat(ctx, d, t.GetId(), 0); err != nil {
+			return "", err
+		}
+	} else if err := readFile(path, d); err != nil {
+		return "", cli.Unreadable(path, err)
+	}
+	sum, other := d.Sums()
+	return sum + other, nil
+}
+
+func readFile(path string, into io.Writer) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	_, err = io.Copy(into, f)
+	return err
+}
+
+// keptWhatExisted reports whether a transfer has ended because of --if-exists skip.
+func keptWhatExisted(t *pb.Transfer) bool {
+	return t.GetSkipped() && t.GetIfExists() == pb.ExistsPolicy_SKIP
+}

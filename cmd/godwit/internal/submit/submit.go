@@ -1,0 +1,295 @@
+// Package submit creates transfers and waits for them. A repeated command resumes the transfer that
+// it created before, or finds that nothing is left to do.
+//
+// This package is not a supported API, and may change in any release.
+package submit
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+)
+
+// Runner has the flags and the logic of all commands that create transfers and wait for them.
+type Runner struct {
+	App    *cli.App
+	Target session.Target
+	Quiet  progress.Verbosity
+	// Verbose lists each file, even with Quiet.
+	Verbose bool
+	// CustomID reports that the user chose the id. FromStdin reports that the source is standard
+	// input, so a repeated command cannot resume the transfer.
+	CustomID, FromStdin bool
+	// PipedList reports that the list of transfers came from standard input or another pipe.
+	PipedList bool
+	// OnlyNewer means that an existing file is kept if it is current, even without a record of its
+	// download.
+	OnlyNewer bool
+	// AsksServers means that a completed download is compared with its source, even if that is on a server.
+	AsksServers bool
+	// ContinueFile makes a download resume from a file that another program has left at the
+	// destination.
+	ContinueFile bool
+	// NoStart means that transfers are created and not started.
+	NoStart bool
+	// InOrder means that each transfer of a list starts only when the previous one has ended.
+	InOrder bool
+	// ReportFile and FailedFile are the paths of --report and --save-failed, or "".
+	ReportFile, FailedFile string
+	// LaterID is the id that a single download has if it was created before its name was known, or "".
+	LaterID string
+	// Revise, if not nil, is called for each transfer of a list that got status 400, 401 or 403, after all
+	// transfers have ended. If Revise changes the request and returns true, the transfer runs once more.
+	Revise func(want *pb.Transfer) bool
+	// Hint, if not nil, returns a hint about a completed transfer, or "". Only the first is printed.
+	// It must be safe for concurrent use.
+	Hint func(*pb.Transfer) string
+
+	timeout time.Duration
+	hints   atomic.Int64
+}
+
+// Detached reports whether the command does not wait.
+func (r *Runner) Detached() bool { return r.Target.Detach.On }
+
+// AddFlags adds the flags that say where the work runs, and how the command waits for it.
+func (r *Runner) AddFlags(cmd *cobra.Command) {
+	fs := cmd.Flags()
+	r.Target.Role = session.Works
+	r.Target.Detach.Add(cmd)
+	fs.Var(cli.TimeoutValue(&r.timeout), "timeout", "stop waiting after this time, such as 10m, with exit code 10; run the command again to resume")
+	r.Target.Add(cmd)
+	r.Quiet.Add(fs)
+	r.App.AddOutput(cmd)
+}
+
+// RunWithTimeout runs work for as long as the flags allow.
+func (r *Runner) RunWithTimeout(ctx context.Context, work func(context.Context) error) error {
+	if err := r.Target.CheckDetach(); err != nil {
+		return err
+	}
+	r.Target.Quiet = r.Quiet.Quiet
+	ctx, cancel := cli.WithTimeout(ctx, r.timeout)
+	defer cancel()
+	return work(ctx)
+}
+
+// RunOne runs a single transfer to its end.
+func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transfer) error {
+	q := acquirer{
+		session:      s,
+		note:         r.note,
+		start:        !r.NoStart,
+		detached:     r.Detached(),
+		hurry:        r.newHurry(),
+		derivedID:    !r.CustomID,
+		onlyNewer:    r.OnlyNewer,
+		asksServers:  r.AsksServers,
+		continueFile: r.ContinueFile,
+		laterID:      r.LaterID,
+	}
+	started := time.Now()
+	found, err := q.acquire(ctx, want)
+	if err != nil {
+		r.printNextSteps(s, want, err)
+		return r.explain(want, err)
+	}
+	if secret := found.transfer.GetResolver().GetSecret(); secret != "" {
+		fmt.Fprintf(r.App.Stderr, "The resolver's secret, shown here only: %s\n", secret)
+	}
+	r.describeWebhook(want, found)
+	s.Keep(found.transfer.GetId(), found.transfer.GetStatus(), want)
+	if found.done {
+		r.acknowledgeMoves(ctx, s, found.transfer)
+		return r.alreadyDone(s, found, want)
+	}
+	if found.leftRunning && r.Detached() {
+		s.KeepNotAsked(found.transfer.GetId())
+		r.noteNotAsked(progress.Name(found.transfer), stillRunning)
+		return r.printID(WithNotAsked(found.transfer))
+	}
+	if r.Detached() || r.NoStart {
+		return r.printID(found.transfer)
+	}
+	d := progress.NewDisplay(r.App, r.Quiet, 1)
+	last, err := followOne(ctx, s, found, d, want.GetRetryFor().AsDuration() > 0)
+	d.Close()
+	r.AwaitWebhook(ctx, s, last)
+	if err != nil {
+		if cli.StoppedWaiting(err) {
+			s.PauseAll(last.GetId())
+		}
+		r.printNextSteps(s, last, err)
+		return err
+	}
+	if err := verifyKept(ctx, s, last, want); err != nil {
+		return err
+	}
+	r.acknowledgeMoves(ctx, s, last)
+	SettleDoubts(ctx, s, func(destination string) bool { return destination == last.GetDestination().GetUrl() })
+	MarkSeen(ctx, r.App, s, last)
+	return r.finish(found.transfer, last, time.Since(started))
+}
+
+// StayIf makes a command without a server ignore --detach if it starts no work that could continue, as in a dry run.
+func (r *Runner) StayIf(startsNothing bool) {
+	if startsNothing && len(r.Target.Servers) == 0 {
+		if r.Target.Detach.HasThen() {
+			r.App.Warn(session.ThenDoesNotRun)
+		}
+		r.Target.Detach = session.Detach{}
+		r.Target.Role = session.Looks
+	}
+}
+
+// note prints a line about a transfer that is not shown yet.
+func (r *Runner) note(line string) {
+	if !r.Quiet.Quiet {
+		fmt.Fprintln(r.App.Stderr, line)
+	}
+}
+
+func (r *Runner) alreadyDone(s *session.Session, found acquired, want *pb.Transfer) error {
+	t := found.transfer
+	why := "already complete" + r.notAsked(want)
+	if found.unchanged {
+		why = "unchanged on the server"
+	}
+	printed := asSkipped(t)
+	notAsked := !found.unchanged && r.skipsServer(want)
+	if notAsked {
+		printed = WithNotAsked(printed)
+		s.KeepNotAsked(t.GetId())
+	}
+	if r.Detached() || r.NoStart {
+		if notAsked {
+			r.noteNotAsked(progress.Name(t), alreadyComplete)
+		}
+		return r.printID(printed)
+	}
+	r.printWarnings(progress.Name(t), t)
+	return r.App.Print(printed, func(w io.Writer) {
+		if !r.Quiet.Quiet {
+			fmt.Fprintf(w, "%s  %s\n", progress.ShortSummary(t), why)
+			r.printAnswerHint(w, t)
+		}
+	})
+}
+
+// asSkipped returns a transfer that was complete before this command, as the command prints it. Without the field
+// skipped, a script could not tell it from one that has just written its file. A move is left as it is, because
+// there the field says that the source was not moved.
+func asSkipped(t *pb.Transfer) *pb.Transfer {
+	if t.GetRemoveSource() {
+		return t
+	}
+	t = proto.CloneOf(t)
+	t.Skipped = true
+	return t
+}
+
+func (r *Runner) printHint(t *pb.Transfer) {
+	if r.Hint == nil || t.GetStatus() != pb.Transfer_COMPLETED {
+		return
+	}
+	if hint := r.Hint(t); hint != "" {
+		r.Hint = nil
+		r.note("godwit: hint: " + hint)
+	}
+}
+
+// printWarnings prints the warnings of a completed transfer, even with --quiet.
+func (r *Runner) printWarnings(name string, t *pb.Transfer) {
+	r.printHint(t)
+	// A URL with a time stamp has this warning every night, and cron would mail it. The transfer keeps its attention.
+	recurs := slices.ContainsFunc(t.GetWarnings(), func(w *pb.Error) bool { return w.GetCode() == string(errcode.NameCollision) })
+	if recurs && r.Quiet.Quiet && !cli.IsTerminal(r.App.Stderr) {
+		return
+	}
+	if t.GetStatus() == pb.Transfer_COMPLETED && len(t.GetWarnings()) > 0 {
+		r.App.Warn(name + ": " + progress.WarningText(t.GetWarnings()))
+	}
+}
+
+// printAnswerHint prints how to read the response to an upload.
+func (r *Runner) printAnswerHint(w io.Writer, t *pb.Transfer) {
+	if n := t.GetResponse().GetBodyBytes(); n > 0 && t.GetDirection() == pb.Transfer_UPLOAD {
+		fmt.Fprintf(w, "The response has %s: %s\n", cli.HumanBytes(n), cli.QuoteAll(r.command("cat", t.GetId())))
+	}
+}
+
+// command returns a godwit transfer command with the server or data folder of this command.
+func (r *Runner) command(verb, id string) []string {
+	words := append([]string{"godwit", "transfer", verb, id}, r.Target.Flags()...)
+	return slices.DeleteFunc(words, func(word string) bool { return word == "" })
+}
+
+// printID prints the id of a transfer that the command does not wait for.
+func (r *Runner) printID(t *pb.Transfer) error {
+	return r.App.Print(t, func(w io.Writer) { fmt.Fprintln(w, cli.Printable(t.GetId())) })
+}
+
+func (r *Runner) finish(first, t *pb.Transfer, elapsed time.Duration) error {
+	if err := JudgeTransfer(t).Err; err != nil {
+		if !r.Quiet.Quiet && r.App.Format == cli.Table {
+			r.printAnswerHint(r.App.Stderr, t)
+		}
+		return r.explain(t, err)
+	}
+	r.printWarnings(progress.Name(t), t)
+	return r.App.Print(t, func(w io.Writer) {
+		if !r.Quiet.Quiet || r.Verbose {
+			line := progress.Summary(first, t, elapsed)
+			if t.GetSkipped() && !keptWhatExisted(t) { // the node has recognized the file of an expired download
+				line += r.notAsked(t)
+			}
+			fmt.Fprintln(w, line)
+			r.printAnswerHint(w, t)
+		}
+	})
+}
+
+// printNextSteps prints how to continue after the command was interrupted. The transfer is nil for
+// a list.
+func (r *Runner) printNextSteps(s *session.Session, t *pb.Transfer, err error, list ...*pb.Transfer) {
+	if !cli.StoppedWaiting(err) || r.Quiet.Quiet || r.App.Format == cli.JSON {
+		return
+	}
+	next := "The transfer is paused. To resume"
+	if startsOver(t) {
+		next = "The transfer is paused, and cannot resume with this server. To start over"
+	} else if slices.ContainsFunc(list, startsOver) {
+		next = "The transfers are paused; those that cannot resume will start over. To continue"
+	}
+	kept := s.InBackground().Transfers
+	switch {
+	case kept[t.GetId()]:
+		fmt.Fprintf(r.App.Stderr, "The transfer continues in the background. To stop it: %s\n", cli.QuoteAll(r.command("pause", t.GetId())))
+	case s.Embedded() && interruptsUnrepeatable(t):
+		fmt.Fprintln(r.App.Stderr, "The request was cut off, and the server may have processed it: check on the server. This command does not repeat it.")
+	case !s.Embedded():
+		fmt.Fprintf(r.App.Stderr, "The transfer continues. To watch it: %s\n", cli.QuoteAll(r.command("watch", t.GetId())))
+	case r.FromStdin && t.GetId() == "":
+	case r.FromStdin:
+		fmt.Fprintf(r.App.Stderr, "%s: %s\n", next, cli.QuoteAll(r.command("resume", t.GetId())))
+	case r.PipedList:
+		fmt.Fprintf(r.App.Stderr, "%s, pipe the same list to: %s\n", next, cli.SameCommand(r.App.Args))
+	default:
+		fmt.Fprintf(r.App.Stderr, "%s: %s\n", next, cli.SameCommand(r.App.Args))
+	}
+	if s.Embedded() && t.GetId() != "" && !kept[t.GetId()] {
+		fmt.Fprintf(r.App.Stderr, "To cancel and delete the partial data: %s\n", cli.QuoteAll(r.command("cancel", t.GetId())))
+	}
+}

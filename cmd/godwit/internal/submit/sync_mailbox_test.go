@@ -1,0 +1,46 @@
+package submit
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"godwit/node/api/translate"
+	pb "godwit/protos/godwit/v1"
+	"godwit/syncs"
+)
+
+// limitedBy explains a run that has one limit.
+type limitedBy string
+
+func (limit limitedBy) ExplainSync(context.Context, string) (*pb.ExplainSyncResponse, error) {
+	run := &syncs.Run{Status: syncs.StatusRunning}
+	return &pb.ExplainSyncResponse{Reasons: translate.SyncReasons(&syncs.State{}, run, []string{string(limit)})}, nil
+}
+
+func TestMailboxHintIsGivenOnceToALongRun(t *testing.T) {
+	for _, c := range []struct {
+		limit         limitedBy
+		seconds, want int
+	}{
+		{syncs.MailboxLimit, 60, 1},
+		{syncs.MailboxLimit, 3, 0},
+		{"the speed is limited by --limit-rate", 60, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			m := &pb.Sync{Template: &pb.Transfer{Source: &pb.Endpoint{Url: "sftp://127.0.0.1/"}}}
+			hint := mailboxHint{due: time.Now().Add(mailboxHintDelay)}
+			given := 0
+			for range c.seconds {
+				time.Sleep(time.Second)
+				if hint.applies(t.Context(), c.limit, m) {
+					given++
+				}
+			}
+			if given != c.want {
+				t.Errorf("a run of %d s with the limit %q got %d hints, want %d", c.seconds, c.limit, given, c.want)
+			}
+		})
+	}
+}

@@ -1,0 +1,171 @@
+package submit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+// VerboseUsage is the help of --verbose.
+const VerboseUsage = "print a line for each file that is copied, deleted or removed"
+
+// changesPoll is the shortest time between two requests for the files of an unfinished run.
+const changesPoll = 250 * time.Millisecond
+
+// maxEarlyRemovals is how many removed sources are printed before the end of their run. Removed markers
+// may also be printed only at the end.
+const maxEarlyRemovals = 100_000
+
+// fileOutput returns where --verbose writes. Standard output may be needed for one JSON or YAML document.
+func (r *Runner) fileOutput() io.Writer {
+	if r.App.Structured() {
+		return r.App.Stderr
+	}
+	return r.App.Stdout
+}
+
+// fileLister returns the function that prints a completed transfer of a list. It is safe for concurrent use.
+func (r *Runner) fileLister(display progress.Display) func(*pb.Transfer) {
+	var mu sync.Mutex
+	return func(t *pb.Transfer) {
+		if !r.Verbose || t.GetSkipped() {
+			return
+		}
+		line := progress.Verb(t) + " " + progress.Source(t) + " to " + progress.Destination(t)
+		if !r.Quiet.Quiet && cli.IsTerminal(r.fileOutput()) && cli.IsTerminal(r.App.Stderr) {
+			display.Note(line) // above the bars
+			return
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		fmt.Fprintln(r.fileOutput(), line)
+	}
+}
+
+// changeLister prints each copy, deletion and removal of one run of a sync once, as the batches end.
+type changeLister struct {
+	*Runner
+	session *session.Session
+	display *progress.Sync
+	polled  time.Time
+
+	// The copies up to the path lastCopy are printed, except for those in later, which had failed or were unstable then.
+	lastCopy string
+	later    map[string]bool
+	// gone counts the printed deletions or removals, and lastGone is the greatest of their paths. A run deletes in
+	// the order of the paths, but may remove sources in several passes, so removed has each printed removal.
+	gone     int32
+	lastGone string
+	removed  map[string]bool
+}
+
+func (r *Runner) newChangeLister(s *session.Session, display *progress.Sync) *changeLister {
+	return &changeLister{Runner: r, session: s, display: display, later: map[string]bool{}, removed: map[string]bool{}}
+}
+
+func (l *changeLister) update(ctx context.Context, m *pb.Sync) {
+	gone := m.GetCounts().GetDeleted() + min(m.GetCounts().GetRemoved(), maxEarlyRemovals)
+	switch {
+	case !l.Verbose || m.GetDryRun() || m.GetRunTime() == nil:
+	case !client.SyncActive(m):
+		l.display.Close()
+		l.printAfter(ctx, m, "")
+	case time.Since(l.polled) < changesPoll:
+	case gone > l.gone:
+		l.printAfter(ctx, m, l.lastGone)
+	case m.GetProgress().GetFilesDone() > 0:
+		l.printAfter(ctx, m, max(l.lastCopy, l.lastGone))
+	}
+}
+
+// printAfter prints what is new among the changes after a path.
+func (l *changeLister) printAfter(ctx context.Context, m *pb.Sync, after string) {
+	defer func() { l.polled = time.Now() }()
+	active := client.SyncActive(m)
+	for e, err := range l.session.SyncChanges(ctx, m.GetName(), m.GetRun(), after) {
+		if err != nil {
+			if !active { // no later call makes up for it
+				l.App.Warn("the list of files is incomplete: " + cli.Describe(err).GetMessage())
+			}
+			return
+		}
+		if l.takeCopy(e) || l.takeDeletion(e) {
+			l.print(cli.Lowered(e.GetOutcome()), e)
+		}
+		if l.takeRemoval(e, active) {
+			l.print(removalWord(m), e)
+		}
+	}
+}
+
+// takeCopy reports whether an entry is a copy that has to be printed, and notes it as printed.
+func (l *changeLister) takeCopy(e *pb.SyncEntry) bool {
+	path := exactPath(e)
+	switch {
+	case path <= l.lastCopy && !l.later[path]:
+	case isCopy(e):
+		delete(l.later, path)
+		l.lastCopy = max(l.lastCopy, path)
+		return true
+	case e.GetOutcome() == pb.SyncEntry_FAILED, e.GetOutcome() == pb.SyncEntry_UNSTABLE:
+		l.later[path] = true
+	}
+	return false
+}
+
+// takeDeletion is like takeCopy for a file of the destination that was deleted.
+func (l *changeLister) takeDeletion(e *pb.SyncEntry) bool {
+	path := exactPath(e)
+	if e.GetOutcome() != pb.SyncEntry_DELETED || e.GetPending() || path <= l.lastGone {
+		return false
+	}
+	l.noteGone(path)
+	return true
+}
+
+// takeRemoval is like takeCopy for a source that was removed.
+func (l *changeLister) takeRemoval(e *pb.SyncEntry, active bool) bool {
+	path := exactPath(e)
+	if !e.GetSourceRemoved() || l.removed[path] {
+		return false
+	}
+	if len(l.removed) == maxEarlyRemovals {
+		return !active
+	}
+	l.removed[path] = true
+	l.noteGone(path)
+	return true
+}
+
+func (l *changeLister) noteGone(path string) {
+	l.gone++
+	l.lastGone = max(l.lastGone, path)
+}
+
+func removalWord(m *pb.Sync) string {
+	if m.GetArchiveDir() != "" {
+		return "archived"
+	}
+	return "removed"
+}
+
+func (l *changeLister) print(word string, e *pb.SyncEntry) {
+	l.display.Close()
+	fmt.Fprintf(l.fileOutput(), "%-9s  %12d  %s\n", word, e.GetSize(), cli.ShownPath(exactPath(e)))
+}
+
+func exactPath(e *pb.SyncEntry) string { return cmp.Or(string(e.GetRawPath()), e.GetPath()) }
+
+func isCopy(e *pb.SyncEntry) bool {
+	outcome := e.GetOutcome()
+	return !e.GetPending() && (outcome == pb.SyncEntry_NEW || outcome == pb.SyncEntry_CHANGED || outcome == pb.SyncEntry_REPAIRED)
+}

@@ -1,0 +1,97 @@
+package submit
+
+import (
+	"context"
+	"io"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/protos/godwit/v1/godwitv1connect"
+)
+
+// changesServer lists the changes of a run.
+type changesServer struct {
+	godwitv1connect.UnimplementedSyncServiceHandler
+	entries atomic.Pointer[[]*pb.SyncEntry]
+}
+
+func (s *changesServer) ListSyncEntries(_ context.Context, req *connect.Request[pb.ListSyncEntriesRequest], out *connect.ServerStream[pb.ListSyncEntriesResponse]) error {
+	res := &pb.ListSyncEntriesResponse{}
+	for _, e := range *s.entries.Load() {
+		if e.GetPath() > string(req.Msg.GetAfter()) {
+			res.Entries = append(res.Entries, e)
+		}
+	}
+	return out.Send(res)
+}
+
+// set takes changes of the form PATH=OUTCOME, with a minus sign at the end if the source is removed.
+func (s *changesServer) set(changes string) *pb.Sync {
+	m := &pb.Sync{Status: pb.Sync_RUNNING, RunTime: timestamppb.Now(), Counts: &pb.SyncCounts{}, Progress: &pb.SyncProgress{FilesDone: 1}}
+	var entries []*pb.SyncEntry
+	for change := range strings.FieldsSeq(changes) {
+		change, removed := strings.CutSuffix(change, "-")
+		path, outcome, _ := strings.Cut(change, "=")
+		entries = append(entries, &pb.SyncEntry{Path: path, Outcome: pb.SyncEntry_Outcome(pb.SyncEntry_Outcome_value[outcome]), SourceRemoved: removed})
+		if removed {
+			m.Counts.Removed++
+		}
+		if outcome == "DELETED" {
+			m.Counts.Deleted++
+		}
+	}
+	s.entries.Store(&entries)
+	return m
+}
+
+func TestVerbosePrintsEachChangeOnceDuringTheRun(t *testing.T) {
+	changes := &changesServer{}
+	_, handler := godwitv1connect.NewSyncServiceHandler(changes)
+	server := httptest.NewServer(handler)
+	defer server.Close()
+	c, err := client.New(client.Config{Servers: []string{server.URL}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, steps := range map[string][]struct{ changes, want string }{
+		"mirror": {
+			{"b=FAILED d=NEW", "new 0 d"},
+			{"a=DELETED b=NEW", "deleted 0 a new 0 b"},
+			{"a=DELETED b=NEW c=DELETED d=NEW", "deleted 0 c"},
+			{"a=DELETED b=NEW c=DELETED d=NEW e=DELETED", "deleted 0 e"},
+		},
+		"move with a marker": {
+			{"a=UNSTABLE b=NEW c=NEW", "new 0 b new 0 c"},
+			{"a=UNSTABLE b=NEW-", "removed 0 b"},
+			{"a=UNSTABLE b=NEW- c=NEW-", "removed 0 c"},
+			{"a=NEW- b=NEW- c=NEW-", "new 0 a removed 0 a"},
+		},
+	} {
+		var out strings.Builder
+		r := &Runner{App: &cli.App{Stdout: &out, Stderr: &out}, Verbose: true}
+		l := r.newChangeLister(&session.Session{Client: c}, progress.NewSync(io.Discard, time.Now()))
+		for i, step := range steps {
+			m := changes.set(step.changes)
+			if i == len(steps)-1 {
+				m.Status = pb.Sync_COMPLETED
+			}
+			out.Reset()
+			l.polled = time.Time{}
+			l.update(t.Context(), m)
+			if got := strings.Join(strings.Fields(out.String()), " "); got != step.want {
+				t.Errorf("%s, at %s: printed %q, want %q", name, step.changes, got, step.want)
+			}
+		}
+	}
+}

@@ -1,0 +1,140 @@
+package apigate
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"godwit/node/api/auth"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+)
+
+// Access is what the caller of an authorized request may do.
+type Access struct {
+	auth.Identity
+	// Namespace is where the call works. Explicit reports whether the request has named it.
+	Namespace string
+	Explicit  bool
+	// Role is the caller's highest role in the namespace. rights combines the rights of all the
+	// caller's roles there.
+	Role   auth.Role
+	rights rights
+}
+
+type accessKey struct{}
+
+// AccessOf returns the access of a request's context. Without one, the result has no rights.
+func AccessOf(ctx context.Context) Access {
+	access, _ := ctx.Value(accessKey{}).(Access)
+	return access
+}
+
+// MaySelect reports whether the caller has a role in a namespace.
+func (access Access) MaySelect(ns string) bool {
+	return slices.ContainsFunc(access.Grants, func(g auth.Grant) bool { return holdsIn(g, ns) })
+}
+
+func holdsIn(g auth.Grant, ns string) bool { return g.Role.OfCluster() || g.Namespace == ns }
+
+// CheckAllNamespaces returns an error with the code auth.denied unless the caller may see the records of
+// all namespaces.
+func (access Access) CheckAllNamespaces() error {
+	for _, r := range roles {
+		holds := func(g auth.Grant) bool { return g.Role == r.role }
+		if r.role.OfCluster() && r.rights&view != 0 && slices.ContainsFunc(access.Grants, holds) {
+			return nil
+		}
+	}
+	return errcode.Errorf(errcode.Denied, "%s has the role %s, but a list of all namespaces is allowed only for: %s, %s",
+		access.Name, access.Role, auth.Operator, auth.Root)
+}
+
+// Methods returns the methods that the caller may call, as SERVICE/METHOD.
+func (access Access) Methods() []string { return access.rights.methods() }
+
+// check returns an error with the code auth.denied unless the caller may use a route.
+func (access Access) check(route string) error {
+	rule, found := routeRules[route]
+	if !found {
+		return errcode.Errorf(errcode.Denied, "this route has no access rule, so all requests are denied")
+	}
+	if access.rights&rule.needs != 0 {
+		return nil
+	}
+	var allowed []string
+	for _, r := range roles {
+		if r.rights&rule.needs != 0 {
+			allowed = append(allowed, string(r.role))
+		}
+	}
+	return errcode.Errorf(errcode.Denied, "%s has the role %s, but %s is allowed only for: %s",
+		access.Name, access.Role, route[strings.IndexByte(route, '/')+1:], strings.Join(allowed, ", "))
+}
+
+// decide selects the namespace of a call and checks the rule of its route. The argument named holds
+// the values of the namespace header. After an error, the result has the fields that were already
+// known.
+func (g Guard) decide(ctx context.Context, who auth.Identity, named []string, route string) (access Access, err error) {
+	access = Access{Identity: who, Explicit: len(named) > 0 && named[0] != ""}
+	switch {
+	case len(named) > 1:
+		err = errcode.Invalid(errcode.NamespaceInvalid, "namespace", "a request has at most one header %s", NamespaceHeader)
+	case access.Explicit:
+		err = g.selectNamed(ctx, &access, named[0])
+	default:
+		err = access.selectImplied(route)
+	}
+	if err != nil {
+		return access, err
+	}
+	for _, r := range roles {
+		if slices.ContainsFunc(who.Grants, func(g auth.Grant) bool { return g.Role == r.role && holdsIn(g, access.Namespace) }) {
+			access.Role = r.role
+			access.rights = access.rights | r.rights
+		}
+	}
+	return access, access.check(route)
+}
+
+// selectNamed selects the named namespace. It returns the same error for a foreign namespace as for
+// a nonexistent namespace.
+func (g Guard) selectNamed(ctx context.Context, access *Access, ns string) (err error) {
+	if e := namespace.CheckName(ns); e != nil {
+		return e
+	}
+	access.Namespace = ns
+	found := ns == namespace.Default
+	if !found && g.Teams != nil && access.MaySelect(ns) {
+		found, err = g.find(ctx, func(snapshot *auth.Snapshot) bool {
+			_, found := snapshot.Lookup(ns)
+			return found
+		})
+	}
+	if err == nil && (!found || !access.MaySelect(ns)) {
+		return auth.NamespaceNotFound(ns)
+	}
+	return err
+}
+
+// selectImplied selects the only namespace in which the caller has a role of its own, or the default
+// namespace for a caller that has only roles of the cluster.
+func (access *Access) selectImplied(route string) error {
+	var own []string
+	for _, g := range access.Grants {
+		if !g.Role.OfCluster() {
+			own = append(own, g.Namespace)
+		}
+	}
+	own = slices.Compact(slices.Sorted(slices.Values(own)))
+	switch {
+	case len(own) == 0:
+		access.Namespace = namespace.Default
+	case len(own) == 1 || routeRules[route].needs&(identify|monitor|operate) != 0: // these routes are the same in all
+		access.Namespace = own[0]
+	default:
+		return errcode.Invalid(errcode.NamespaceInvalid, "namespace", "%s has roles in several namespaces; select one of %s with --namespace or the header %s",
+			access.Name, strings.Join(own, ", "), NamespaceHeader)
+	}
+	return nil
+}

@@ -1,0 +1,171 @@
+package apigate
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"time"
+
+	"godwit/internal/caller"
+	"godwit/node/api/audit"
+	"godwit/node/api/auth"
+	"godwit/transfer/errcode"
+)
+
+// NamespaceHeader selects the namespace of a call.
+const NamespaceHeader = "Godwit-Namespace"
+
+// Guard is safe for concurrent use.
+type Guard struct {
+	// Tokens are the bearer tokens that grant the role root. If Tokens is nil, authentication is
+	// disabled and every caller has that role.
+	Tokens *auth.FileTokens
+	// Teams is nil for a node that has only the default namespace and no stored tokens.
+	Teams   *auth.Registry
+	Issuers auth.Issuers
+}
+
+type identityKey struct{}
+
+// Authenticate refuses requests without a valid token. The handler must pass all routes through
+// [Guard.Authorize].
+func (g Guard) Authenticate(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if q := r.URL.Query(); g.Tokens != nil && (q.Has("token") || q.Has("access_token")) {
+			Refuse(w, r, http.StatusBadRequest, errcode.Errorf(errcode.Auth, "a token belongs in the Authorization header, never in a URL"))
+			return
+		}
+		who, err := g.identify(r.Context(), bearer(r.Header))
+		audit.From(r.Context()).SetCaller(who.Name, "", "")
+		if err != nil {
+			refuseCall(w, r, err)
+			return
+		}
+		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), identityKey{}, who)))
+	})
+}
+
+// Authorize refuses authenticated requests that the rule of a route does not allow. The context of
+// an allowed request carries the caller and the namespace, and ends when the caller loses the
+// right.
+func (g Guard) Authorize(route string, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		ctx := r.Context()
+		who, _ := ctx.Value(identityKey{}).(auth.Identity) // the zero value has no rights
+		access, err := g.decide(ctx, who, r.Header.Values(NamespaceHeader), route)
+		audit.From(ctx).SetCaller(who.Name, string(access.Role), access.Namespace)
+		audit.From(ctx).SetAction(route, routeRules[route].audit)
+		if id := r.PathValue("id"); id != "" {
+			audit.From(ctx).AddTarget(id)
+		}
+		if err != nil {
+			refuseCall(w, r, err)
+			return
+		}
+		ctx = caller.WithNamespace(context.WithValue(ctx, accessKey{}, access), access.Namespace)
+		if g.Tokens == nil {
+			next.ServeHTTP(w, r.WithContext(ctx))
+			return
+		}
+		token := bearer(r.Header)
+		ctx, stop := supervise(caller.WithName(ctx, who.Name), w, func(ctx context.Context) error { return g.recheck(ctx, access, token, route) })
+		defer stop()
+		next.ServeHTTP(w, r.WithContext(ctx))
+	})
+}
+
+// bearer returns the token of the only Authorization header, or "".
+func bearer(header http.Header) string {
+	values := header.Values("Authorization")
+	if len(values) != 1 {
+		return ""
+	}
+	scheme, token, _ := strings.Cut(values[0], " ")
+	if !strings.EqualFold(scheme, "Bearer") {
+		return ""
+	}
+	return strings.TrimSpace(token)
+}
+
+// identify returns the identity of a token. With an error, the identity may still have a name.
+func (g Guard) identify(ctx context.Context, token string) (auth.Identity, error) {
+	switch {
+	case g.Tokens == nil:
+		return auth.Identity{Name: auth.Anonymous, Grants: []auth.Grant{{Role: auth.Root}}}, nil
+	case g.Tokens.Has(token):
+		return auth.Identity{Name: string(auth.Root), Grants: []auth.Grant{auth.RootGrant(token)}}, nil
+	case g.Teams != nil && strings.HasPrefix(token, auth.TokenPrefix):
+		return g.identifyStored(ctx, token)
+	case g.Teams != nil && auth.IsJWT(token):
+		return g.identifyOIDC(ctx, token)
+	}
+	return auth.Identity{}, errcode.Errorf(errcode.Auth, "send a valid token as Authorization: Bearer …")
+}
+
+func (g Guard) identifyStored(ctx context.Context, token string) (who auth.Identity, err error) {
+	found, err := g.find(ctx, func(s *auth.Snapshot) (found bool) {
+		who, found = s.Token(token)
+		return found
+	})
+	switch {
+	case err != nil:
+		return who, err
+	case !found:
+		return who, errcode.Errorf(errcode.Auth, "the token is unknown or was revoked")
+	case !who.Expires.IsZero() && !time.Now().Before(who.Expires):
+		return who, errcode.Errorf(errcode.Auth, "the token expired at %s", who.Expires.UTC().Format(time.RFC3339))
+	}
+	return who, nil
+}
+
+func (g Guard) identifyOIDC(ctx context.Context, token string) (auth.Identity, error) {
+	claims, err := g.Issuers.Verify(ctx, token)
+	if err != nil {
+		return auth.Identity{}, err
+	}
+	who := auth.Identity{Name: claims.Issuer + ":" + claims.Subject, Expires: claims.Expires}
+	found, err := g.find(ctx, func(s *auth.Snapshot) bool {
+		who.Grants = s.Grants(claims.Issuer, claims.Subject, claims.Groups)
+		return len(who.Grants) > 0
+	})
+	if err == nil && !found {
+		err = errcode.Errorf(errcode.Denied, "no binding of issuer %s matches the subject %q or its groups", claims.Issuer, claims.Subject)
+	}
+	return who, err
+}
+
+// find searches the node's copy of the teams registry. If has finds nothing, find retries with a
+// newer copy, because the item may just have been created on another node.
+func (g Guard) find(ctx context.Context, has func(*auth.Snapshot) bool) (bool, error) {
+	s, err := g.Teams.Current(ctx)
+	if err != nil || has(s) {
+		return err == nil, err
+	}
+	s, err = g.Teams.Latest(ctx)
+	return err == nil && has(s), err
+}
+
+// recheck returns why a call in progress must end, or nil.
+func (g Guard) recheck(ctx context.Context, access Access, token, route string) error {
+	who, err := g.identify(ctx, token)
+	if e, ok := errors.AsType[*errcode.Error](err); ok && e.Code == errcode.Auth {
+		// After this error code, clients reopen the stream with their current token.
+		return errcode.Errorf(errcode.AuthExpired, "the token became invalid during the call: %s", e.Message)
+	}
+	if err == nil {
+		_, err = g.decide(ctx, who, []string{access.Namespace}, route)
+	}
+	return err
+}
+
+func refuseCall(w http.ResponseWriter, r *http.Request, err error) {
+	e, ok := errors.AsType[*errcode.Error](err)
+	if !ok { // the context of the request has ended
+		e = errcode.Errorf(errcode.AuthUnavailable, "the token could not be checked in time")
+	}
+	if e.Code == errcode.Auth {
+		w.Header().Set("WWW-Authenticate", `Bearer realm="godwit"`)
+	}
+	Refuse(w, r, e.Code.Info().HTTP, e)
+}

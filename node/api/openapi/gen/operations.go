@@ -1,0 +1,105 @@
+package main
+
+import (
+	"strings"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"godwit/node/api/rest"
+)
+
+var (
+	failure = object{"$ref": "#/components/responses/Failure"}
+	text    = object{"schema": object{"type": "string"}}
+)
+
+// postOperation describes a method in the Connect protocol.
+func postOperation(method protoreflect.MethodDescriptor) object {
+	media := "application/json"
+	response := "The response."
+	if method.IsStreamingClient() || method.IsStreamingServer() {
+		media = "application/connect+json"
+		response = "The messages of the stream, one envelope each."
+	}
+	return described(object{
+		"operationId": method.Name(),
+		"tags":        []protoreflect.Name{method.Parent().Name()},
+		"requestBody": object{"required": true, "content": object{media: object{"schema": reference(method.Input())}}},
+		"responses": object{
+			"200": object{
+				"description": response,
+				"content":     object{media: object{"schema": reference(method.Output())}},
+			},
+			"default": failure,
+		},
+	}, comment(method))
+}
+
+// getOperation describes a GET route that calls a method.
+func getOperation(route rest.Route, method protoreflect.MethodDescriptor) object {
+	description := "Calls " + string(method.Name()) + "."
+	content := object{"application/json": object{"schema": reference(method.Output())}}
+	lines := object{"schema": object{"description": "One line.", "anyOf": []object{schemaRef(route.Line), schemaRef("ErrorLine")}}}
+	if method.IsStreamingServer() {
+		content = object{"application/x-ndjson": lines}
+	}
+	parameters := parametersOf(route.Path, method.Input().Fields())
+	if route.Watch != "" {
+		description += " With watch, the route sends " + route.Watch + "."
+		content["application/x-ndjson"] = lines
+		content["text/event-stream"] = text
+		parameters = append(parameters, object{"$ref": "#/components/parameters/watch"})
+	}
+	operation := object{
+		"operationId": getOperationID(string(method.Name())),
+		"tags":        []string{"Reading"},
+		"description": description,
+		"responses":   object{"200": object{"description": "The response.", "content": content}, "default": failure},
+	}
+	if len(parameters) > 0 {
+		operation["parameters"] = parameters
+	}
+	return operation
+}
+
+// getOperationID returns fetchTasks for ListTasks and fetchTask for GetTask.
+func getOperationID(method string) string {
+	switch method {
+	case "ExplainTransfer":
+		return "fetchExplanation"
+	case "ExplainSync":
+		return "fetchSyncExplanation"
+	}
+	return "fetch" + strings.TrimPrefix(strings.TrimPrefix(method, "Get"), "List")
+}
+
+// parametersOf describes the fields of a request that can be given in a URL.
+func parametersOf(path string, fields protoreflect.FieldDescriptors) []object {
+	var parameters []object
+	for i := range fields.Len() {
+		field := fields.Get(i)
+		parameter := described(object{"name": field.JSONName(), "in": "query"}, comment(field))
+		switch {
+		case field.IsMap():
+			parameter["schema"] = object{"type": "array", "items": object{"type": "string"}}
+			parameter["description"] = strings.TrimSpace("key=value. " + comment(field))
+		case field.Kind() == protoreflect.MessageKind:
+			continue
+		default:
+			schema := valueSchema(field)
+			if field.Enum() != nil {
+				schema = object{"type": "string"} // parameters also accept lower case and hyphens
+			}
+			if field.IsList() {
+				schema = object{"type": "array", "items": schema}
+			}
+			parameter["schema"] = schema
+		}
+		if strings.Contains(path, "{"+field.JSONName()+"}") {
+			parameter["in"] = "path"
+			parameter["required"] = true
+		}
+		parameters = append(parameters, parameter)
+	}
+	return parameters
+}

@@ -1,0 +1,122 @@
+package rest
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/node/api/apigate"
+	"godwit/node/api/translate"
+	pb "godwit/protos/godwit/v1"
+	"godwit/protos/godwit/v1/godwitv1connect"
+	"godwit/transfer/errcode"
+)
+
+// Transfers provides the transfers that can be watched. Its errors are API errors.
+type Transfers interface {
+	GetSummary(context.Context, *connect.Request[pb.GetSummaryRequest]) (*connect.Response[pb.Summary], error)
+	ListTransfers(context.Context, *connect.Request[pb.ListTransfersRequest]) (*connect.Response[pb.ListTransfersResponse], error)
+	// Follow sends nil, then the current state of each transfer, then each change, until all
+	// transfers have ended or send fails.
+	Follow(ctx context.Context, ids []string, send func(*pb.WatchTransfersResponse) error) error
+}
+
+// watchParam asks for a stream of lines.
+const watchParam = "watch"
+
+// format is the format of a response.
+type format int
+
+const (
+	// formatJSON is a single JSON object.
+	formatJSON format = iota
+	// formatLines is one JSON object per line, until the client disconnects.
+	formatLines
+	// formatEvents sends the same objects as formatLines, as server-sent events.
+	formatEvents
+)
+
+// requestedFormat returns the format that a request asks for.
+func requestedFormat(r *http.Request, params url.Values) format {
+	accept := r.Header.Get("Accept")
+	watch, asked := params[watchParam]
+	switch {
+	case strings.Contains(accept, "text/event-stream"):
+		return formatEvents
+	case strings.Contains(accept, "application/jsonl"), strings.Contains(accept, "application/x-ndjson"):
+		return formatLines
+	case asked && !slices.Contains([]string{"0", "false"}, watch[0]):
+		return formatLines
+	}
+	return formatJSON
+}
+
+// source sends the current state and all changes, until it ends or send fails.
+type source func(ctx context.Context, send func(name string, m proto.Message) error) error
+
+// watch responds with a stream.
+func (g get) watch(w http.ResponseWriter, r *http.Request, f format, body []byte) {
+	from, e := g.source(r, body)
+	if e != nil {
+		apigate.Refuse(w, r, e.Code.Info().HTTP, e)
+		return
+	}
+	s := &stream{w: w, control: http.NewResponseController(w), format: f, list: methodOf(g.route.procedure).IsStreamingServer()}
+	err := s.run(r.Context(), from)
+	method := path.Base(g.route.procedure)
+	switch {
+	case err == nil:
+		err = s.end()
+	case s.begun:
+		err = s.fail(g.Failure(r.Context(), method, err))
+	default:
+		err = connect.NewErrorWriter().Write(w, r, g.Failure(r.Context(), method, err))
+	}
+	if err != nil {
+		panic(http.ErrAbortHandler) // a proxy that has only been slow would take the stream for complete
+	}
+}
+
+// source returns the source for a path.
+func (g get) source(r *http.Request, body []byte) (source, *errcode.Error) {
+	switch g.route.procedure {
+	case godwitv1connect.TransferServiceGetTransferProcedure:
+		ids := []string{r.PathValue(g.route.field)}
+		return func(ctx context.Context, send func(string, proto.Message) error) error {
+			return g.Transfers.Follow(ctx, ids, func(m *pb.WatchTransfersResponse) error {
+				if m == nil {
+					return nil
+				}
+				return send("", m)
+			})
+		}, nil
+	case godwitv1connect.TransferServiceListTransfersProcedure:
+		list := &pb.ListTransfersRequest{}
+		e := translate.ReadJSON(body, list)
+		if list.GetAllNamespaces() { // all watchers of a namespace share their responses
+			return nil, errcode.Invalid(errcode.Filter, "allNamespaces", "only the transfers of one namespace can be watched")
+		}
+		return (&overview{transfers: g.Transfers, list: list}).follow, e
+	case godwitv1connect.CompletionServiceGetCompletionGroupProcedure:
+		return g.completion(r.PathValue(g.route.field)), nil
+	case godwitv1connect.SyncServiceGetSyncProcedure:
+		return g.syncRun(r.PathValue(g.route.field))
+	case godwitv1connect.SyncServiceListSyncEntriesProcedure:
+		return g.syncReport(body)
+	case godwitv1connect.PlaceServiceListEntriesProcedure:
+		return g.entries(r, body)
+	case godwitv1connect.TransferServiceGetSummaryProcedure:
+		return (&overview{transfers: g.Transfers}).follow, nil
+	}
+	return nil, &errcode.Error{
+		Code:    errcode.Filter,
+		Field:   watchParam,
+		Message: "only /v1/transfers, /v1/transfers/{id}, /v1/completions/{id}, /v1/syncs/{name} and /v1/summary can be watched",
+	}
+}

@@ -1,0 +1,79 @@
+package translate
+
+import (
+	pb "godwit/protos/godwit/v1"
+	"godwit/syncs"
+	"godwit/syncs/check"
+	"godwit/transfer/errcode"
+)
+
+// ToSelection returns a spec that has only a filter and a limit of connections.
+func ToSelection(filter *pb.SyncFilter, connections int32) (spec syncs.Spec, e *errcode.Error) {
+	if connections < 0 {
+		return spec, errcode.Invalid(errcode.Field, "connections", "the number of connections must not be negative")
+	}
+	spec.Template.Connections = int(connections)
+	if e := checkValues(filter, "sync.filter"); e != nil {
+		return spec, e
+	}
+	syncFields.Decode(&spec, &pb.Sync{Filter: filter})
+	spec.Filter.Files = filter.GetFiles()
+	e = spec.NormalizeFilter()
+	return spec, e
+}
+
+// ToComparison returns the settings of a comparison, without its places.
+func ToComparison(m *pb.ComparePlacesRequest) (syncs.Spec, *errcode.Error) {
+	spec, e := ToSelection(m.GetFilter(), m.GetConnections())
+	spec.SortFirst = m.GetSortFirst()
+	spec.AnyIndex = m.GetAnyIndex()
+	if m.GetContent() {
+		spec.Compare = syncs.CompareChecksum
+	}
+	switch m.GetLinks() {
+	case pb.Sync_KEEP:
+		spec.Links = syncs.LinksKeep
+	case pb.Sync_FOLLOW:
+		spec.Links = syncs.LinksFollow
+	case pb.Sync_FOLLOW_ALL:
+		spec.Links = syncs.LinksFollowAll
+	}
+	return spec, e
+}
+
+// Differences adds findings to counts, and returns the messages for those that are differences.
+func Differences(findings []check.Finding, counts *pb.ComparisonCounts) (differences []*pb.Difference) {
+	for _, f := range findings {
+		m := &pb.Difference{Path: validText(f.Path), RawPath: rawPath(f.Path)}
+		switch {
+		case f.Err != nil:
+			counts.Failed++
+			m.Kind = pb.Difference_FAILED
+			m.Error = ErrorMessage(f.Err)
+		case f.Result == syncs.OnlyAtSource:
+			counts.Missing++
+			m.Kind = pb.Difference_MISSING
+		case f.Result == syncs.OnlyAtDestination:
+			counts.Extra++
+			m.Kind = pb.Difference_EXTRA
+		case f.Result == syncs.Different:
+			counts.Differing++
+			m.Kind = pb.Difference_DIFFERS
+		case f.Result == syncs.EqualByTime:
+			counts.Equal++
+			counts.EqualByTime++
+		case f.Result == syncs.Equal:
+			counts.Equal++
+		case f.Result == syncs.NotCompared:
+			counts.Skipped++
+			counts.SkippedLinks = new(counts.GetSkippedLinks())
+			if f.Link {
+				*counts.SkippedLinks++
+			}
+		}
+		if m.GetKind() != pb.Difference_KIND_UNSPECIFIED {
+			differences = append(differences, m)
+		}
+	}
+	return differences
+}

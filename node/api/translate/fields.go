@@ -1,0 +1,144 @@
+package translate
+
+import (
+	"errors"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"godwit/internal/protofield"
+	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/transfer/chars"
+	"godwit/transfer/errcode"
+	"godwit/transfer/group"
+	"godwit/transfer/namespace"
+	"godwit/transfer/place"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
+	"godwit/transfer/warm"
+)
+
+// These mappings copy the fields that have the tag "api" or "option". A secret has neither, unless its
+// mapping is used only for requests.
+var (
+	transferFields     = protofield.New[request.Spec, pb.Transfer](protofield.API)
+	uploadFields       = protofield.New[request.Outgoing, pb.Upload](protofield.API)
+	notificationFields = protofield.New[request.Notification, pb.Notification](protofield.API)
+	s3Fields           = protofield.New[place.S3, pb.S3Settings](protofield.API)
+	remoteFields       = protofield.New[remote.Remote, pb.Remote](protofield.API)
+	syncFields         = protofield.New[syncs.Spec, pb.Sync](protofield.API)
+	groupFields        = protofield.New[group.Spec, pb.Group](protofield.API)
+	warmFields         = protofield.New[warm.Spec, pb.WarmSet](protofield.API)
+
+	// Only for requests.
+	networkFields      = protofield.New[place.Network, pb.Network](protofield.API)
+	presignedFields    = protofield.New[request.Presigned, pb.Presigned](protofield.API)
+	remoteSecretFields = protofield.New[remote.Secret, pb.RemoteSecret](protofield.API)
+)
+
+// refuseOutputOnly refuses fields that only the server sets. Parent is the path of the message in
+// the request.
+func refuseOutputOnly(m proto.Message, parent string, names ...protoreflect.Name) *errcode.Error {
+	msg := m.ProtoReflect()
+	for _, name := range names {
+		if fd := msg.Descriptor().Fields().ByName(name); msg.Has(fd) {
+			return &errcode.Error{
+				Code:    errcode.Field,
+				Field:   parent + "." + fd.JSONName(),
+				Message: "only the server sets this field",
+			}
+		}
+	}
+	return nil
+}
+
+// Missing returns the error for a required message that a request lacks.
+func Missing(field string) *errcode.Error {
+	return &errcode.Error{Code: errcode.JSON, Field: field, Message: "is required"}
+}
+
+// knownWord refuses an enum number that has no name. Such numbers occur only in binary messages.
+func knownWord(value protoreflect.Enum, field string) *errcode.Error {
+	if value.Number() != 0 && !Named(value) {
+		return &errcode.Error{Code: errcode.Enum, Field: field, Message: "unknown value"}
+	}
+	return nil
+}
+
+// checkValues refuses the unknown enum numbers and the overlong durations among the fields of a message, which
+// a mapping would read as other values. Parent is the path of the message in the request.
+func checkValues(m proto.Message, parent string) (e *errcode.Error) {
+	m.ProtoReflect().Range(func(field protoreflect.FieldDescriptor, v protoreflect.Value) bool {
+		path := parent + "." + field.JSONName()
+		switch value := v.Interface().(type) {
+		case protoreflect.EnumNumber:
+			if field.Enum().Values().ByNumber(value) == nil {
+				e = &errcode.Error{Code: errcode.Enum, Field: path, Message: "unknown value"}
+			}
+		case protoreflect.Message:
+			if d, ok := value.Interface().(*durationpb.Duration); ok {
+				_, e = toDuration(d, path)
+			}
+		}
+		return e == nil
+	})
+	return e
+}
+
+// fieldOf replaces the field name in an error with the field's path in the request. m is the
+// message that has the field, and parent is the path of m. The map elsewhere gives the paths of
+// fields that are nested deeper or named differently.
+func fieldOf(e *errcode.Error, m proto.Message, parent string, elsewhere map[string]string) *errcode.Error {
+	if e == nil || e.Field == "" {
+		return e
+	}
+	renamed := *e
+	first, rest, deeper := strings.Cut(e.Field, ".")
+	if path, ok := elsewhere[e.Field]; ok {
+		renamed.Field = path
+	} else if fd := m.ProtoReflect().Descriptor().Fields().ByName(protoreflect.Name(first)); fd != nil {
+		renamed.Field = fd.JSONName()
+		if deeper {
+			renamed.Field += "." + rest
+		}
+	}
+	renamed.Field = parent + "." + renamed.Field
+	return &renamed
+}
+
+// warnings returns a list with the warning w, which may be nil.
+func warnings(w *errcode.Error) []*pb.Error {
+	if w == nil {
+		return nil
+	}
+	return []*pb.Error{ErrorMessage(w)}
+}
+
+// ErrorMessage is a failure as API message.
+func ErrorMessage(e *errcode.Error) *pb.Error {
+	message := e.Message
+	if message == "" {
+		message = e.Error()
+	}
+	m := &pb.Error{
+		Code:           string(e.Code),
+		Field:          e.Field,
+		Message:        chars.EscapeInvalid(message),
+		Retryable:      e.Code.Retryable(),
+		WebErrorStatus: e.WebErrorStatus(),
+	}
+	if backend.IsBusy(e) {
+		m.RetryAfter = durationpb.New(e.RetryAfter)
+	}
+	if unknown, ok := errors.AsType[*backend.UnknownHostError](e.Err); ok {
+		m.HostKey = new(unknown.Fingerprint)
+	}
+	return m
+}
+
+// ErrorIn is [ErrorMessage] for an error that may name records of the namespace ns.
+func ErrorIn(ns string, e *errcode.Error) *pb.Error { return ErrorMessage(namespace.PlainError(ns, e)) }

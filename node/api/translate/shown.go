@@ -1,0 +1,46 @@
+package translate
+
+import (
+	pb "godwit/protos/godwit/v1"
+	"godwit/syncs"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// fillShown sets the fields that follow from other fields. Commands call the functions below instead
+// of reading these fields, which requests lack.
+func fillShown(m *pb.Transfer) {
+	m.Kind = new(Kind(m))
+	if file := DestinationFile(m); file != m.GetDestination().GetUrl() {
+		m.DestinationFile = new(file)
+	}
+	if name, ok := syncs.SyncOfTransfer(m.GetId()); ok {
+		m.Sync = new(name)
+	}
+}
+
+// Kind returns "download", "upload", "copy" or "move".
+func Kind(m *pb.Transfer) string {
+	switch {
+	case m.GetRemoveSource():
+		return string(request.KindMove)
+	case m.GetUpload().GetStream():
+		return string(request.KindUpload)
+	}
+	source := place.SchemeOf(m.GetSource().GetUrl())
+	destination := place.SchemeOf(m.GetDestination().GetUrl())
+	return string(request.KindOf(source, destination))
+}
+
+// DestinationFile returns the URL of the destination, with the file name if the transfer uploads into
+// a folder.
+func DestinationFile(m *pb.Transfer) string {
+	url := m.GetDestination().GetUrl()
+	name := m.GetUpload().GetName()
+	protocol := outgoing.Protocol(m.GetUpload().GetChosenProtocol())
+	if name != "" && (protocol.AppendsName() || place.SchemeOf(url).ServesFiles()) {
+		return place.BelowURL(url, name)
+	}
+	return url
+}

@@ -1,0 +1,384 @@
+package translate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize/english"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	pb "godwit/protos/godwit/v1"
+	"godwit/syncs"
+	"godwit/transfer/namespace"
+	"godwit/transfer/place"
+)
+
+var syncStatuses = map[syncs.Status]pb.Sync_Status{
+	syncs.StatusRunning:    pb.Sync_RUNNING,
+	syncs.StatusPaused:     pb.Sync_PAUSED,
+	syncs.StatusSucceeded:  pb.Sync_COMPLETED,
+	syncs.StatusHeld:       pb.Sync_NEEDS_APPROVAL,
+	syncs.StatusIncomplete: pb.Sync_INCOMPLETE,
+	syncs.StatusFailed:     pb.Sync_FAILED,
+	syncs.StatusCanceled:   pb.Sync_CANCELED,
+}
+
+// ToSync returns the message for a sync and one of its runs, which is nil before the first run. The
+// message has no secrets.
+func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
+	m := syncSettings(s.SpecOf(run))
+	ns := namespace.Of(s.Spec.Name)
+	if s.Spec.Template.Destination.URL() == "" { // the sync was set aside
+		m.Template = nil
+	}
+	m.OnlyDryRuns = s.Spec.DryRun && !s.Draft
+	if s.SourceChange != nil {
+		m.Predecessor = namespace.Plain(s.SourceChange.Predecessor)
+	}
+	if m.GetPredecessor() != "" && s.SourceChange.PredecessorCanceled {
+		m.PredecessorCanceled = new(true)
+	}
+	if preview := s.Previewed(); preview != nil {
+		m.PreviewRun = int32(preview.Number)
+	}
+	if s.Overdue(time.Now()) {
+		m.Overdue = new(true)
+	}
+	if s.Silent(time.Now()) {
+		m.Silent = new(true)
+	}
+	if s.Spec.OneOff() {
+		m.OneOff = new(true)
+	}
+	if attention := s.Attention(run, time.Now()); attention != nil {
+		m.Attention = ErrorIn(ns, attention)
+	}
+	m.CreateTime = moment(s.Created)
+	m.SuccessTime = moment(s.LastSuccess)
+	m.ArrivalTime = moment(s.LastArrival)
+	if !s.Paused {
+		m.NextRunTime = moment(s.NextRun)
+	}
+	m.Status = pb.Sync_IDLE
+	m.Paused = s.Paused
+	m.Node = s.Node
+	m.ConfiguredBy = s.ConfiguredBy
+	m.Counts = &pb.SyncCounts{}
+	if run == nil {
+		return m
+	}
+	m.DryRun = m.GetDryRun() || run.DryRun
+	m.Status = syncStatuses[run.Status]
+	m.Run = int32(run.Number)
+	m.RunTime = moment(run.Started)
+	m.FinishTime = moment(run.Finished)
+	m.Task = namespace.Plain(run.TaskID)
+	m.Reason = validText(namespace.PlainText(ns, run.Reason))
+	m.PendingDeletions = int32(run.Counts.Deletable.Files)
+	m.UnlistedFolders = int32(run.FolderErrorCount)
+	m.IndexLost = run.IndexLost
+	m.ApprovedBy = run.ApprovedBy
+	m.AcknowledgeTime = moment(run.Acknowledged)
+	m.AttentionDeadline = moment(s.GivesUpAt(run))
+	if run.Partial {
+		m.Partial = new(true)
+	}
+	if run.Commit != "" {
+		m.Commit = new(run.Commit)
+	}
+	for _, warning := range syncs.Warnings(s.SpecOf(run), run) {
+		m.Warnings = append(m.Warnings, validText(warning))
+	}
+	if active := s.Active(); active != nil && s.Queued && run.Number == s.QueuedRun {
+		m.EarlierRun = int32(active.Number)
+	}
+	whole := *run
+	whole.Counts = run.Total()
+	whole.RenamedFolders += run.Earlier.RenamedFolders
+	m.Counts = syncCounts(&whole)
+	m.Progress = syncProgress(&whole)
+	if run.Err != nil {
+		m.Error = ErrorIn(ns, run.Err)
+	}
+	return m
+}
+
+// ToSyncRuns returns the summaries of the runs that a sync keeps.
+func ToSyncRuns(ns string, s *syncs.State) []*pb.SyncRun {
+	runs := s.KeptRuns()
+	all := make([]*pb.SyncRun, len(runs))
+	for i := range runs {
+		run := &runs[i]
+		all[i] = &pb.SyncRun{
+			Run:         int32(run.Number),
+			Status:      syncStatuses[run.Status],
+			DryRun:      run.DryRun,
+			RunTime:     moment(run.Started),
+			FinishTime:  moment(run.Finished),
+			Counts:      syncCounts(run),
+			BytesCopied: syncProgress(run).GetBytesCopied(),
+			Reason:      validText(namespace.PlainText(ns, run.Reason)),
+		}
+		if run.Err != nil {
+			all[i].Error = ErrorIn(ns, run.Err)
+		}
+		past := s.PastReport(run.Number)
+		if past != nil || (run.Status.Ended() && s.Reported(run.Number) != nil) {
+			all[i].HasReport = new(true)
+		}
+		if past != nil && past.Omitted > 0 {
+			all[i].OmittedFiles = new(int32(past.Omitted))
+		}
+	}
+	return all
+}
+
+func syncCounts(run *syncs.Run) *pb.SyncCounts {
+	files := func(o syncs.Outcome) int32 { return int32(run.Counts.Done[o].Files) }
+	ifAny := func(n int64) *int32 {
+		if n == 0 {
+			return nil
+		}
+		return new(int32(n))
+	}
+	return &pb.SyncCounts{
+		New:       files(syncs.New),
+		Changed:   files(syncs.Changed),
+		Repaired:  files(syncs.Repaired),
+		Adopted:   files(syncs.Adopted),
+		Unchanged: files(syncs.Unchanged),
+		Deleted:   files(syncs.Deleted),
+		Skipped:   files(syncs.Skipped),
+		Vanished:  files(syncs.Vanished),
+		Failed:    files(syncs.Failed),
+		Unstable:  files(syncs.Unstable),
+		Removed:   int32(run.Counts.Removed),
+		Extra:     int32(run.Cursor.Findings.Extra),
+		Verified:  int32(run.Counts.Verified),
+
+		SkippedLinks:    int32(run.Counts.SkippedLinks),
+		SkippedSpecial:  int32(run.Counts.SkippedSpecial),
+		SkippedArchived: int32(run.Counts.SkippedArchived),
+		Renamed:         ifAny(run.Counts.Renamed.Files),
+		RenamedFolders:  ifAny(run.RenamedFolders),
+	}
+}
+
+// ToSyncFailures returns the messages for the failures of a run.
+func ToSyncFailures(ns string, failures []syncs.Failure) (all []*pb.SyncFailure) {
+	for _, f := range failures {
+		all = append(all, &pb.SyncFailure{
+			Error:   ErrorIn(ns, f.Err),
+			Count:   int32(f.Count),
+			Path:    entryPath(f.Path),
+			RawPath: rawPath(f.Path),
+		})
+	}
+	return all
+}
+
+// entryPath returns a path for a report. The root is shown as a folder, because it can fail too.
+func entryPath(path string) string { return validText(cmp.Or(path, "./")) }
+
+func syncProgress(run *syncs.Run) *pb.SyncProgress {
+	p := &pb.SyncProgress{Listing: !run.Planned && !run.Status.Ended(), BytesCopied: run.Counts.UnremovedBytes}
+	for _, outcome := range []syncs.Outcome{syncs.New, syncs.Changed, syncs.Repaired} {
+		p.FilesDone += int32(run.Counts.Done[outcome].Files)
+		p.BytesCopied += run.Counts.Done[outcome].Bytes
+	}
+	p.FilesDone += int32(run.Counts.Done[syncs.Failed].Files)
+	p.FilesTotal = p.GetFilesDone() + int32(run.Counts.Pending.Files)
+	p.BytesTotal = p.GetBytesCopied() + run.Counts.Pending.Bytes
+	p.BytesDone = p.GetBytesCopied() + run.InFlight
+	p.BytesTotal = max(p.GetBytesTotal(), p.GetBytesDone()) // some listings have no sizes
+	p.BytesCopied = max(p.GetBytesCopied()-run.Counts.Renamed.Bytes, 0)
+	if run.Status == syncs.StatusRunning && run.Current != "" {
+		p.CurrentFile = new(run.Current)
+	}
+	return p
+}
+
+func syncSettings(spec *syncs.Spec) *pb.Sync {
+	m := syncFields.Message(spec)
+	m.Name = namespace.Plain(spec.Name)
+	m.DryRun = spec.DryRun
+	m.Links = max(m.GetLinks(), pb.Sync_SKIP)
+	m.Filter.FileCount = int32(spec.ListedPaths())
+	m.Notifications = fromNotifications(spec.Notifications)
+	m.Template = fromTemplate(&spec.Template)
+	m.Template.Id = ""
+	switch limit := spec.MaxDelete; {
+	case limit.Off:
+		m.MaxDelete = "off"
+	case limit.Files != nil:
+		m.MaxDelete = fmt.Sprint(*limit.Files)
+	case limit.Percent != nil:
+		m.MaxDelete = fmt.Sprintf("%g%%", *limit.Percent)
+	}
+	if t := spec.Task; t != nil {
+		m.Exec = t.Command
+		if t.URL != "" {
+			m.Webhook = &pb.Webhook{Url: place.RedactWebhook(t.URL)}
+		}
+	}
+	return m
+}
+
+// HiddenSettings returns the sorted names of the fields that are set, and that no response shows.
+func HiddenSettings(spec *syncs.Spec) (fields []string) {
+	t := &spec.Template
+	for field, set := range map[string]bool{
+		"checksums":                    len(spec.Checksums) > 0 || spec.LongList.Checksums > 0,
+		"template.objectHeaders":       len(t.ObjectHeaders) > 0,
+		"template.source.headers":      len(t.Source.Headers) > 0,
+		"template.source.network":      t.Source.Network != place.Network{},
+		"template.destination.headers": len(t.Destination.Headers) > 0,
+		"template.destination.network": t.Destination.Network != place.Network{},
+	} {
+		if set {
+			fields = append(fields, field)
+		}
+	}
+	slices.Sort(fields)
+	return fields
+}
+
+// ToSyncEntry returns the message for an entry of a report, with the entry's outcome in the
+// reported run.
+func ToSyncEntry(ns string, e *syncs.Entry) *pb.SyncEntry {
+	m := &pb.SyncEntry{
+		Path:    entryPath(e.Path),
+		RawPath: rawPath(e.Path),
+		Size:    e.Size(),
+		Pending: e.Action != syncs.NoAction,
+		Outcome: pb.SyncEntry_Outcome(pb.SyncEntry_Outcome_value[strings.ToUpper(e.Outcome.String())]),
+
+		SourceRemoved: e.Removed,
+	}
+	source := e.Source
+	if source == nil && e.Synced != nil {
+		source = &e.Synced.Source
+		if e.Synced.HasCRC64 {
+			m.Crc64Nvme = fmt.Sprintf("%016x", e.Synced.CRC64)
+		}
+	}
+	if source != nil {
+		m.Etag = validText(source.ETag)
+		if modified := timestamppb.New(source.ModTime); !source.ModTime.IsZero() && modified.IsValid() {
+			m.ModTime = modified
+		}
+	}
+	if e.Err != nil {
+		m.Error = ErrorIn(ns, e.Err)
+	}
+	return m
+}
+
+// SyncReasons says what a sync is doing or waiting for, the most important sentence first. The
+// limits are those that hold back the files of the run.
+func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
+	if s.BeingRemoved() {
+		return []string{"The sync runs no more. It disappears when its unfinished files have been cleaned up."}
+	}
+	var reasons []string
+	add := func(when bool, format string, args ...any) {
+		if when {
+			reasons = append(reasons, validText(fmt.Sprintf(format, args...)))
+		}
+	}
+	add(s.Paused, "The sync is paused; until it is resumed, only a run that is requested by hand proceeds.")
+	silent := s.Silent(time.Now())
+	add(silent, "The sync is silent: %s (--expect-every). If its runs complete, the source has nothing new.", s.SilenceReason())
+	add(run == nil, "The sync has not run yet.")
+	if run != nil {
+		add(true, "Run %d %s.", run.Number, runActivity(&s.Spec, run))
+		add(run.Counts.Removed > 0 && !run.DryRun, "It has removed %s from the source.", counted(run.Counts.Removed, "file"))
+		add(run.Reason != "", "Reason: %s.", run.Reason)
+		for _, limit := range limits {
+			add(limit != run.Reason, "Limit: %s.", limit)
+		}
+		if run.Err != nil {
+			add(true, "%s", strings.TrimSpace("Error: "+run.Err.Text()+". "+run.Err.Code.AdviceFor(run.Err.Message)))
+		}
+		add(!run.Status.Ended() && s.Spec.Template.RateLimit > 0, "The run is limited to %d bytes per second.", s.Spec.Template.RateLimit)
+		add(!run.Status.Ended() && s.Spec.Template.RateSchedule != "", "The run is limited by the schedule %s.", s.Spec.Template.RateSchedule)
+		add(!run.Status.Ended() && s.Spec.Template.Connections > 0, "The run is limited to %s at a time (--connections).", counted(int64(s.Spec.Template.Connections), "file"))
+	}
+	if earlier := failedBefore(s, run); earlier != nil {
+		add(true, "Run %d %s.", earlier.Number, runActivity(&s.Spec, earlier))
+		if earlier.Err != nil {
+			add(true, "Its error: %s.", earlier.Err.Text())
+		}
+	}
+	add(s.Spec.DryRun && !s.Draft, "All runs of this sync are dry runs; to copy files, replace its settings.")
+	add(s.Previewing() && !s.Draft, "A dry run is in progress; other runs wait for its end.")
+	add(s.SourceChange.BlocksRuns(), "The source has changed; runs wait until the index is rewritten.")
+	add(s.Queued, "Another run starts as soon as possible.")
+	add(!s.NextRun.IsZero() && !s.Paused, "The next scheduled run is at %s.", s.NextRun.UTC().Format(time.RFC3339))
+	add(!silent && !s.SilentFrom().IsZero(), "The next file is expected by %s.", s.SilentFrom().UTC().Format(time.RFC3339))
+	add(s.Dropped > 0, "%s omitted because a run was still waiting.", english.Plural(int(s.Dropped), "scheduled run was", "scheduled runs were"))
+	return reasons
+}
+
+// failedBefore returns the run before an unfinished run if it has failed or is incomplete, and otherwise nil.
+func failedBefore(s *syncs.State, run *syncs.Run) *syncs.Run {
+	i := slices.IndexFunc(s.Runs, func(r syncs.Run) bool { return r.Status.Ended() && !r.DryRun })
+	if i < 0 || run == nil || run.Status.Ended() {
+		return nil
+	}
+	if earlier := &s.Runs[i]; earlier.Status == syncs.StatusFailed || earlier.Status == syncs.StatusIncomplete {
+		return earlier
+	}
+	return nil
+}
+
+// counted returns a number with its noun: "1 file", "2 files".
+func counted(n int64, noun string) string { return english.Plural(int(n), noun, "") }
+
+func runActivity(spec *syncs.Spec, run *syncs.Run) string {
+	pending := counted(run.Counts.Pending.Files, "file")
+	counts := &run.Counts
+	switch {
+	case run.Status == syncs.StatusSucceeded && run.DryRun:
+		return "was a dry run, and has changed nothing"
+	case run.Status == syncs.StatusSucceeded && counts.Done[syncs.Unstable].Files > 0:
+		return fmt.Sprintf("has completed, and has left %s that may still be changing to a later run", counted(counts.Done[syncs.Unstable].Files, "file"))
+	case run.Status == syncs.StatusSucceeded && run.Partial:
+		return "has completed; it covered only the paths that were named"
+	case run.Status == syncs.StatusSucceeded:
+		return "has completed: the destination has everything that was selected"
+	case run.Status == syncs.StatusHeld:
+		return "has copied everything, and waits for approval to delete " + counted(counts.Deletable.Files, "file")
+	case run.Status == syncs.StatusIncomplete && counts.Done[syncs.Failed].Files+run.FolderErrorCount == 0:
+		return "is incomplete"
+	case run.Status == syncs.StatusIncomplete:
+		return fmt.Sprintf("is incomplete: %s failed, and %s could not be listed, created or updated",
+			counted(counts.Done[syncs.Failed].Files, "file"), counted(run.FolderErrorCount, "folder"))
+	case run.Status == syncs.StatusFailed:
+		return "has failed"
+	case run.Status == syncs.StatusCanceled:
+		return "was canceled"
+	case run.Status == syncs.StatusPaused:
+		left := counts.Pending.Files + counts.Done[syncs.Unstable].Files
+		if spec.RemoveSource {
+			left += counts.Removable
+		}
+		return fmt.Sprintf("is paused with %s left", counted(left, "file"))
+	case run.Step == syncs.StepCopyDone:
+		return "is copying the markers (--done-file)"
+	case run.Step == syncs.StepRemove, run.Step == syncs.StepRemoveDone:
+		return fmt.Sprintf("is removing %s from the source", counted(counts.Removable, "copied file"))
+	case run.Step == syncs.StepCopy && !run.StableAt.IsZero():
+		return "waits for files to become stable (--stable-for)"
+	case run.Step == syncs.StepDelete:
+		return "is deleting " + counted(counts.Deletable.Files, "file")
+	case run.Step == syncs.StepRetry, run.Step == syncs.StepUnblock:
+		return "is retrying the files that have failed"
+	case !run.Planned:
+		return fmt.Sprintf("has listed %s so far, and has %s left", counted(run.Cursor.Paths, "path"), pending)
+	}
+	return fmt.Sprintf("has listed %s in all, and has %s left", counted(run.Cursor.Paths, "path"), pending)
+}

@@ -1,0 +1,190 @@
+package reach
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cluster/placement"
+	"godwit/internal/panics"
+	"godwit/node/internal/peers"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+)
+
+// KindEcho is the kind of the request that [Members.ServeEcho] handles.
+const KindEcho = "echo"
+
+const (
+	// echoInterval is the mean time between two echoes of a node while all its calls succeed.
+	echoInterval = 5 * time.Second
+	// echoSize, in bytes, is more than a jumbo frame holds.
+	echoSize = 10_000
+	// A path is broken after maxFailures failed echoes in a row.
+	maxFailures = 2
+)
+
+// Members sends calls to other members, and knows to which of them calls fail although their port is open.
+// A failed call may be the fault of its handler, so it only causes an echo, which decides. Members is
+// safe for concurrent use.
+type Members struct {
+	// Self is the name of this node.
+	Self   string
+	Client *peers.Client
+	// Changed is called when the result of Mark has changed.
+	Changed func()
+
+	mu    sync.Mutex
+	paths map[string]*path
+}
+
+// path is the state of the direct calls between this node and a member.
+type path struct {
+	to placement.Member
+	// due is the time of the next echo, and testing is set during one.
+	due      time.Time
+	testing  bool
+	failures int
+	// outbound is why calls to the member fail, and inbound why its calls to this node fail.
+	outbound, inbound string
+}
+
+// failure returns why a path is broken, or "". The path may be nil.
+func (p *path) failure() string {
+	if p == nil {
+		return ""
+	}
+	return cmp.Or(p.outbound, p.inbound)
+}
+
+// Mark sets the members, and returns a copy of t in which those with a broken path are suspect.
+func (ms *Members) Mark(t placement.Topology) placement.Topology {
+	ms.mu.Lock()
+	defer ms.mu.Unlock()
+	t.Members = slices.Clone(t.Members)
+	paths := map[string]*path{}
+	for i, m := range t.Members {
+		if m.Name == ms.Self || !m.Reachable() {
+			continue
+		}
+		p := ms.paths[m.Name]
+		if p == nil || p.to.Incarnation != m.Incarnation {
+			p = &path{to: m}
+		}
+		paths[m.Name] = p
+		if failure := p.failure(); failure != "" {
+			t.Members[i].State = placement.Suspect
+			t.Members[i].Cause = failure
+		}
+	}
+	ms.paths = paths
+	return t
+}
+
+// Failure returns why one of the paths is broken, or "" if none is.
+func (ms *Members) Failure() string {
+	ms.mu.Lock()
+	defer ms.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(ms.paths)) {
+		if failure := ms.paths[name].failure(); failure != "" {
+			return failure
+		}
+	}
+	return ""
+}
+
+// Call is [peers.Client.Call] for a member. It refuses to use a broken path. Otherwise the small calls, or
+// those in one direction, would still succeed, and no node would count as cut off.
+func (ms *Members) Call(ctx context.Context, to placement.Member, kind string, body []byte) ([]byte, error) {
+	ms.mu.Lock()
+	p := ms.paths[to.Name]
+	failure := p.failure()
+	ms.mu.Unlock()
+	if failure != "" {
+		return nil, fmt.Errorf("%w: %s", peers.ErrNotCarriedOut, failure)
+	}
+	answer, err := ms.Client.Call(ctx, to.RemoteAddr, to.Incarnation, kind, body)
+	if p != nil && peers.Unanswered(err) != nil && !errors.Is(err, context.Canceled) {
+		ms.mu.Lock()
+		p.due = time.Time{}
+		ms.mu.Unlock()
+	}
+	return answer, err
+}
+
+// Watch tests the paths until ctx ends.
+func (ms *Members) Watch(ctx context.Context) { everySecond(ctx, ms.startEchoes) }
+
+func (ms *Members) startEchoes(ctx context.Context) {
+	anyBroken := ms.Failure() != ""
+	ms.mu.Lock()
+	defer ms.mu.Unlock()
+	for _, p := range ms.paths {
+		// A broken path may be the fault of this node, which only the other paths show.
+		soon := anyBroken || p.failures > 0
+		if !p.testing && (soon || !time.Now().Before(p.due)) {
+			p.testing = true
+			p.due = time.Now().Add(echoInterval * time.Duration(len(ms.paths)))
+			panics.Go(ctx, func() { ms.echo(ctx, p) })
+		}
+	}
+}
+
+// echo tests a path. Any response of the member counts, even an error, but not one of another process at its address.
+func (ms *Members) echo(ctx context.Context, p *path) {
+	soon, cancel := context.WithTimeout(ctx, testTimeout)
+	defer cancel()
+	answer, err := ms.Client.Call(soon, p.to.RemoteAddr, p.to.Incarnation, KindEcho, encodeEcho(""))
+	var res clusterpb.Echo
+	_ = proto.Unmarshal(answer, &res)
+	if ctx.Err() == nil && ms.record(p, peers.Unanswered(err), res.GetFailure()) {
+		ms.Changed()
+	}
+}
+
+// record notes the result of an echo, and reports whether the failure of the path has changed.
+func (ms *Members) record(p *path, err error, inbound string) (changed bool) {
+	ms.mu.Lock()
+	defer ms.mu.Unlock()
+	before := p.failure()
+	p.testing = false
+	if err == nil {
+		p.failures = 0
+		p.outbound = ""
+		p.inbound = inbound
+		return p.failure() != before
+	}
+	p.failures++
+	if p.failures == maxFailures {
+		why := err.Error()
+		if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
+			why = "they time out; check whether the network drops large packets (MTU)"
+		}
+		p.outbound = fmt.Sprintf("calls from %s to %s fail: %s", ms.Self, p.to.Name, why)
+	}
+	return p.failure() != before
+}
+
+// ServeEcho responds to the echo of a member. A node whose certificate names another address can still call
+// the others, and learns of its fault only from this response.
+func (ms *Members) ServeEcho(from string) []byte {
+	ms.mu.Lock()
+	defer ms.mu.Unlock()
+	if p := ms.paths[from]; p != nil {
+		return encodeEcho(p.outbound)
+	}
+	return encodeEcho("")
+}
+
+func encodeEcho(failure string) []byte {
+	body, _ := proto.Marshal(&clusterpb.Echo{Padding: make([]byte, echoSize), Failure: strings.ToValidUTF8(failure, "")})
+	return body
+}

@@ -1,0 +1,313 @@
+package reach
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"godwit/actors"
+	"godwit/internal/hostgate"
+	"godwit/internal/network"
+	"godwit/internal/panics"
+	"godwit/node/health/verdict"
+	"godwit/transfer/errcode"
+)
+
+const (
+	// A server is compared when it has been silent for slowDial during a dial, or for slowResponse during
+	// a request.
+	slowDial     = 3 * time.Second
+	slowResponse = 20 * time.Second
+	// verdictTime is how long the result of a comparison is valid, and forgetTime how long it is remembered.
+	verdictTime = 10 * time.Second
+	forgetTime  = time.Minute
+	// maxComparisons is how many servers are compared at a time.
+	maxComparisons = 64
+	// minContent is the size in bytes from which a write counts as the progress of an upload.
+	minContent = 4 << 10
+)
+
+// Target is a server, with the namespace whose egress rules apply to it.
+type Target struct {
+	Namespace string
+	network.Target
+}
+
+// Servers observes the connections of a node. When a server fails, Servers compares this node with others,
+// and diverts the work for that server if only they reach it. The zero value compares nothing until Watch is
+// called. Servers is safe for concurrent use.
+type Servers struct {
+	// Logger must be set before Watch.
+	Logger *slog.Logger
+
+	mu sync.Mutex
+	// ctx and cluster are the arguments of Watch.
+	ctx         context.Context
+	cluster     Cluster
+	servers     map[Target]*server
+	comparisons int
+	// former is the last forgotten server that had responded, or nil.
+	former atomic.Pointer[Target]
+	// doubted is when a server last began to fail only here, or nil. judgeSoon signals that.
+	doubted   atomic.Pointer[time.Time]
+	judgeSoon chan struct{}
+}
+
+// server is the state of the connections to a target.
+type server struct {
+	target Target
+	// progress grows when bytes arrive from the server, or content is sent to it.
+	progress atomic.Uint64
+
+	dialing, open int
+	// waiting has the dials and connections of work that has not ended.
+	waiting map[*observedConn]struct{}
+	// pass belongs to some request to the server, or is nil.
+	pass *hostgate.Pass
+	// silence is how long work has waited while progress was equal to seen, which it has been since responded.
+	silence   time.Duration
+	seen      uint64
+	responded time.Time
+	// comparing is nil, or is closed at the end of the current comparison. compared is when the last one ended.
+	comparing chan struct{}
+	compared  time.Time
+	// finding is the result of the last comparison, if the server has been silent since.
+	finding
+}
+
+// Watch compares this node with the others until ctx ends.
+func (ss *Servers) Watch(ctx context.Context, cluster Cluster) {
+	ss.mu.Lock()
+	ss.ctx = ctx
+	ss.cluster = cluster
+	ss.servers = map[Target]*server{}
+	ss.judgeSoon = make(chan struct{}, 1)
+	ss.mu.Unlock()
+	panics.Go(ctx, func() { ss.followRoute(ctx) })
+	everySecond(ctx, ss.review)
+}
+
+// review compares the servers that are silent, and diverts the work for those that only other nodes reach.
+func (ss *Servers) review(context.Context) {
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	var stuck []actors.Stuck
+	for target, s := range ss.servers {
+		maps.DeleteFunc(s.waiting, func(c *observedConn, _ struct{}) bool { return c.work.Err() != nil })
+		switch progress := s.progress.Load(); {
+		case progress != s.seen:
+			s.seen = progress
+			s.silence = 0
+			s.responded = time.Now()
+			s.finding = finding{}
+		case s.dialing > 0 || (s.open > 0 && s.pass.HostIsAwaited()):
+			s.silence += time.Second
+		case s.open == 0 && s.comparing == nil && len(s.waiting) == 0 && min(time.Since(s.compared), time.Since(s.responded)) > forgetTime:
+			delete(ss.servers, target)
+			if s.seen > 0 && !target.OwnStore {
+				ss.former.Store(&target)
+			}
+		default:
+			s.silence = 0
+		}
+		if s.silence >= slowResponse || (s.dialing > 0 && s.silence >= slowDial) {
+			ss.startComparison(s)
+		}
+		stuck = append(stuck, ss.stuckAt(s)...)
+	}
+	if len(stuck) > 0 {
+		ss.cluster.Divert(stuck)
+	}
+}
+
+// stuckAt returns the work that waits for a server which only other nodes reach. The caller holds ss.mu.
+func (ss *Servers) stuckAt(s *server) (stuck []actors.Stuck) {
+	switch {
+	case s.witness == "":
+		return nil
+	case len(s.waiting) > 0:
+		ss.startComparison(s) // the fault may end, and the witness may leave
+	case time.Since(s.compared) > verdictTime:
+		s.finding = finding{}
+	}
+	for c := range s.waiting {
+		stuck = append(stuck, actors.Stuck{ID: c.record, To: s.witness, GiveUp: c.release})
+	}
+	return stuck
+}
+
+// Observer returns the observer for the connections of a namespace.
+func (ss *Servers) Observer(namespace string) network.Observer {
+	return func(ctx context.Context, to network.Target, dial func() (net.Conn, error)) (net.Conn, error) {
+		c := ss.beginDial(ctx, Target{namespace, to})
+		if c == nil {
+			return dial()
+		}
+		conn, err := dial()
+		ss.endDial(c.server, err)
+		if err == nil {
+			c.Conn = conn
+			return c, nil
+		}
+		defer c.release()
+		if ctx.Err() != nil || isDenied(err) {
+			return nil, err
+		}
+		if cause := ss.delayFailure(ctx, c); cause != "" {
+			e := network.Describe(ctx, err, to.Address) // other errors lose their causes on the way
+			e.Err = errors.Join(e.Err, verdict.Error(cause))
+			return nil, e
+		}
+		return nil, err
+	}
+}
+
+// isDenied reports whether the egress rules forbid a connection, which is no fault of the node.
+func isDenied(err error) bool { return errcode.Has(err, errcode.Egress) }
+
+// beginDial returns nil before Watch.
+func (ss *Servers) beginDial(ctx context.Context, to Target) *observedConn {
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	if ss.cluster == nil {
+		return nil
+	}
+	s := ss.servers[to]
+	if s == nil {
+		s = &server{target: to, waiting: map[*observedConn]struct{}{}}
+		ss.servers[to] = s
+	}
+	s.dialing++
+	s.pass = cmp.Or(hostgate.Latest(ctx), s.pass)
+	c := &observedConn{all: ss, server: s}
+	work, record := actors.WorkOf(ctx)
+	c.record = record
+	c.work, c.release = context.WithCancel(work)
+	if record != "" {
+		s.waiting[c] = struct{}{}
+	}
+	return c
+}
+
+func (ss *Servers) endDial(s *server, err error) {
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	s.dialing--
+	if err == nil {
+		s.open++
+	}
+}
+
+// delayFailure returns when a failed dial is known not to be the fault of this node, or when its work has moved or
+// will not move. If the work got the error at once, a transfer without retries would fail, and a webhook would
+// wait for minutes on the next node. It returns the cause if another node reaches the server.
+func (ss *Servers) delayFailure(ctx context.Context, c *observedConn) (cause string) {
+	for {
+		ss.mu.Lock()
+		ss.startComparison(c.server)
+		comparing := c.server.comparing
+		found := c.server.finding
+		ss.mu.Unlock()
+		undecided := comparing != nil && found == finding{}
+		if !undecided && (found.witness == "" || c.record == "") {
+			return found.cause
+		}
+		select {
+		case <-comparing:
+		case <-time.After(time.Second):
+		case <-c.work.Done():
+			return ""
+		case <-ctx.Done():
+			return ""
+		case <-ss.ctx.Done():
+			return ""
+		}
+	}
+}
+
+// startComparison compares this node with others, if that is due. The caller holds ss.mu.
+func (ss *Servers) startComparison(s *server) {
+	if s.comparing != nil || time.Since(s.compared) < verdictTime || ss.comparisons >= maxComparisons {
+		return
+	}
+	s.comparing = make(chan struct{})
+	ss.comparisons++
+	panics.Go(ss.ctx, func() {
+		var f finding
+		defer func() { ss.endComparison(s, f) }()
+		f = ss.compare(s)
+	})
+}
+
+func (ss *Servers) endComparison(s *server, f finding) {
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	ss.comparisons--
+	close(s.comparing)
+	s.comparing = nil
+	s.compared = time.Now()
+	s.silence = 0
+	if f.witness != "" && s.witness == "" {
+		ss.Logger.Warn("work for a server moves to another node", slog.String("reason", f.cause))
+	}
+	s.finding = f
+}
+
+// observedConn reports its progress to its server.
+type observedConn struct {
+	net.Conn
+	all    *Servers
+	server *server
+	// record is the id of the record whose work has dialed, or "" for a call of the API. work ends with that
+	// work, or when release is called.
+	record  string
+	work    context.Context
+	release context.CancelFunc
+	// asked is set after the first write, and answered after the first read.
+	asked, answered, closed atomic.Bool
+}
+
+// NetConn returns the underlying connection.
+func (c *observedConn) NetConn() net.Conn { return c.Conn }
+
+// Read implements io.Reader.
+func (c *observedConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if n > 0 {
+		c.answered.Store(true)
+		c.server.progress.Add(1)
+	}
+	return n, err
+}
+
+// Write implements io.Writer.
+func (c *observedConn) Write(p []byte) (int, error) {
+	c.asked.Store(true)
+	n, err := c.Conn.Write(p)
+	if n >= minContent {
+		c.server.progress.Add(1)
+	}
+	return n, err
+}
+
+// Close implements io.Closer. A request that has got no byte counts as a failure, because a dead proxy may
+// still accept connections.
+func (c *observedConn) Close() error {
+	if !c.closed.Swap(true) {
+		c.release()
+		c.all.mu.Lock()
+		c.server.open--
+		// While other connections are open, this may be the data connection of an FTP upload.
+		if c.asked.Load() && !c.answered.Load() && c.server.open == 0 {
+			c.all.startComparison(c.server)
+		}
+		c.all.mu.Unlock()
+	}
+	return c.Conn.Close()
+}

@@ -1,0 +1,235 @@
+package attach
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"slices"
+	"sync"
+
+	"godwit/actors"
+	"godwit/actors/record"
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// Opener creates the backends for the settings of a command.
+type Opener func(Settings, Secrets) (*backend.Resolver, error)
+
+// Registry knows the commands of a node and the transfers that each works on. It implements
+// [ends.Callers] and is safe for concurrent use.
+type Registry struct {
+	// HostedByKeeper reports that a keeper runs the node. Abandoned, if not nil, is called with the work
+	// that must stop because its command has ended. Both are set before the first command attaches.
+	HostedByKeeper bool
+	Abandoned      func(ids []string)
+
+	open Opener
+	// nobody is the resolver without the credentials of any command.
+	nobody *backend.Resolver
+
+	mu       sync.Mutex // guards the fields below
+	attached map[string]*caller
+	// keepers has the attached keepers by name.
+	keepers map[string]*caller
+	// workers maps a transfer ID to the commands that have worked on the transfer, in order of
+	// precedence.
+	workers map[string][]*caller
+	// byDefault gets the work that no command claims. It may be nil.
+	byDefault *caller
+}
+
+type caller struct {
+	id       string
+	settings Settings
+	backends *backend.Resolver
+}
+
+// NewRegistry returns an empty Registry. The argument nobody is the fallback resolver, for work
+// whose command is not attached.
+func NewRegistry(open Opener, nobody *backend.Resolver) *Registry {
+	return &Registry{
+		open:     open,
+		nobody:   nobody,
+		attached: map[string]*caller{},
+		keepers:  map[string]*caller{},
+		workers:  map[string][]*caller{},
+	}
+}
+
+// Attach adds a command and returns the value of [Header] for its requests, and a function to call
+// when the command has ended.
+func (r *Registry) Attach(settings Settings, secrets Secrets) (id string, detach func(), err error) {
+	backends, err := r.open(settings, secrets)
+	if err != nil {
+		return "", nil, err
+	}
+	own := OwnView()
+	backends.Reaches = func(places ...place.Place) error { return settings.View.check(own, places...) }
+	settings.local = settings.localHash()
+	c := &caller{id: rand.Text(), settings: settings, backends: backends}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if settings.HandsOverTo != "" && r.keeperOf(&settings) == nil {
+		backends.Close()
+		return "", nil, errNoKeeper
+	}
+	r.attached[c.id] = c
+	if settings.Keeper != "" {
+		r.keepers[settings.Keeper] = c
+	}
+	return c.id, func() { r.detach(c) }, nil
+}
+
+func (r *Registry) detach(c *caller) {
+	r.mu.Lock()
+	delete(r.attached, c.id)
+	if r.keepers[c.settings.Keeper] == c {
+		delete(r.keepers, c.settings.Keeper)
+	}
+	abandoned := r.abandonedBy(c)
+	r.mu.Unlock()
+	if len(abandoned) > 0 {
+		r.Abandoned(abandoned)
+	}
+	c.backends.Close()
+}
+
+// SetDefault gives an attached caller the work that no command claims, even if the caller's settings have
+// changed since the work was created. Work for another server than the caller's is excepted.
+func (r *Registry) SetDefault(id string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.byDefault = r.attached[id]
+}
+
+type callerKey struct{}
+
+// withCaller returns the context for a request of a command. If the command hands its work to a keeper, the
+// request counts as one of that keeper.
+func (r *Registry) withCaller(ctx context.Context, id string) context.Context {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	c := r.attached[id]
+	if c != nil {
+		c = cmp.Or(r.keeperOf(&c.settings), c)
+	}
+	return context.WithValue(ctx, callerKey{}, c)
+}
+
+// callerOf returns the command that made a request, or nil.
+func callerOf(ctx context.Context) *caller {
+	c, _ := ctx.Value(callerKey{}).(*caller)
+	return c
+}
+
+// OfRequest implements [ends.Callers].
+func (r *Registry) OfRequest(ctx context.Context) *backend.Resolver {
+	if c := callerOf(ctx); c != nil {
+		return c.backends
+	}
+	return r.nobody
+}
+
+// OfTransfer implements [ends.Callers]. It returns the backends of one command. The first choice
+// is a running command that works on the transfer. The second is a running command with the
+// settings that the transfer was created with. The third is a command that has ended, but worked on
+// the transfer until then.
+func (r *Registry) OfTransfer(spec *request.Spec) (backends *backend.Resolver, found bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	// Skip commands whose credentials are for a different server. Such a command is briefly among
+	// the workers, while its request for the same ID is being refused.
+	workers := r.workers[spec.ID]
+	if isStranger := func(c *caller) bool { return c.isStranger(spec) }; slices.ContainsFunc(workers, isStranger) {
+		workers = slices.DeleteFunc(slices.Clone(workers), isStranger)
+	}
+	if i := slices.IndexFunc(workers, r.isAttached); i >= 0 {
+		return workers[i].backends, true
+	}
+	var fallback *caller
+	for _, c := range r.attached {
+		switch f := c.settings.fingerprint(spec); {
+		case c.settings.HandsOverTo != "": // its backends close when it exits, and its keeper has the same settings
+		case f == spec.Settings:
+			return c.backends, true
+		case f.Identity != "" && f.Identity == spec.Settings.Identity:
+			fallback = c
+		case spec.Settings == request.Fingerprint{} && !c.namesOtherServer(spec): // a record of an earlier version
+			fallback = c
+		}
+	}
+	switch {
+	case len(workers) > 0:
+		return workers[0].backends, true
+	case fallback != nil:
+		return fallback.backends, true
+	case r.byDefault != nil && !r.byDefault.namesOtherServer(spec):
+		return r.byDefault.backends, true
+	}
+	return r.nobody, false
+}
+
+// SlotsOf returns the command that works on a transfer, and its limit. The group of a batch names the sync of that batch.
+func (r *Registry) SlotsOf(id, group string) (command string, slots int) {
+	if name, ok := syncs.SyncOfTransfer(id); ok {
+		id = record.SyncWorkID(name)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, c := range slices.Concat(r.workers[id], r.workers[group]) {
+		if r.isAttached(c) {
+			return c.id, c.settings.Slots
+		}
+	}
+	return "", 0
+}
+
+// isAttached must be called with mu held.
+func (r *Registry) isAttached(c *caller) bool { return r.attached[c.id] == c }
+
+func (c *caller) namesOtherServer(spec *request.Spec) bool {
+	return place.IsOtherSite(spec.Site, actors.Stores{Backends: c.backends}.SiteOf(spec))
+}
+
+// assign records that a command works on a transfer. Unless first is set, commands that already work
+// on the transfer keep their precedence. Commands that have ended are forgotten. It reports whether
+// the command is new to the transfer.
+func (r *Registry) assign(c *caller, id string, first bool) (added bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	added = !slices.Contains(r.workers[id], c)
+	workers := slices.DeleteFunc(r.workers[id], func(w *caller) bool { return !r.isAttached(w) || (first && w == c) })
+	switch {
+	case first:
+		workers = slices.Insert(workers, 0, c)
+	case !slices.Contains(workers, c):
+		workers = append(workers, c)
+	}
+	r.workers[id] = workers
+	return added
+}
+
+func (r *Registry) unassign(c *caller, id string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.workers[id] = slices.DeleteFunc(r.workers[id], func(w *caller) bool { return w == c })
+	if len(r.workers[id]) == 0 {
+		delete(r.workers, id)
+	}
+}
+
+// Release implements [ends.Callers].
+func (r *Registry) Release(id string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.workers, id)
+}
+
+func (r *Registry) hasOtherWorker(c *caller, id string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.workers[id], func(w *caller) bool { return w != c })
+}

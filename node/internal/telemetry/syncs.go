@@ -1,0 +1,112 @@
+package telemetry
+
+import (
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"godwit/syncs"
+	"godwit/transfer/namespace"
+)
+
+// endStatuses are the statuses with which a run can end.
+var endStatuses = []syncs.Status{
+	syncs.StatusSucceeded,
+	syncs.StatusHeld,
+	syncs.StatusIncomplete,
+	syncs.StatusFailed,
+	syncs.StatusCanceled,
+}
+
+// syncMetrics counts the runs of a node's syncs, and collects the health of those syncs.
+type syncMetrics struct {
+	runs, removed *prometheus.CounterVec
+	// health has a *syncs.Health for the qualified name of each sync of this node.
+	health sync.Map
+
+	overdue, lastSuccess, lastStatus, deadline, paused, lastArrival, silent *prometheus.Desc
+}
+
+func newSyncMetrics(m *Meter) *syncMetrics {
+	ofSync := func(name, help string, labels ...string) *prometheus.Desc {
+		return prometheus.NewDesc(name, help, append([]string{"namespace", "name"}, labels...), nil)
+	}
+	s := &syncMetrics{
+		runs:        m.counter("godwit_sync_runs_total", "Runs of syncs that ended, by status. Dry runs do not count.", "status"),
+		removed:     m.counter("godwit_sync_removed_files_total", "Source files that ended runs of syncs have removed or archived."),
+		overdue:     prometheus.NewDesc("godwit_syncs_overdue", "Scheduled syncs that were due twice since their last success.", nil, nil),
+		lastSuccess: ofSync("godwit_sync_last_success_timestamp_seconds", "End of the last successful run of a sync; 0 if there was none."),
+		lastStatus:  ofSync("godwit_sync_last_run_status", "1 for the status of the last run that ended, 0 for the others.", "status"),
+		deadline:    ofSync("godwit_sync_deadline_timestamp_seconds", "When the current or next run of a sync should have ended."),
+		paused:      ofSync("godwit_sync_paused", "1 if a sync is paused, otherwise 0."),
+		lastArrival: ofSync("godwit_sync_last_arrival_timestamp_seconds", "When a file last arrived through a sync; 0 if none is known."),
+		silent:      ofSync("godwit_sync_silent", "1 if no file has arrived in the time that a sync expects, otherwise 0."),
+	}
+	for _, status := range endStatuses {
+		s.runs.WithLabelValues(string(status))
+	}
+	s.removed.WithLabelValues()
+	m.registry.MustRegister(s)
+	return s
+}
+
+// Describe implements [prometheus.Collector].
+func (s *syncMetrics) Describe(to chan<- *prometheus.Desc) {
+	for _, d := range []*prometheus.Desc{s.overdue, s.lastSuccess, s.lastStatus, s.deadline, s.paused, s.lastArrival, s.silent} {
+		to <- d
+	}
+}
+
+// Collect implements [prometheus.Collector].
+func (s *syncMetrics) Collect(to chan<- prometheus.Metric) {
+	gauge := func(d *prometheus.Desc, value float64, labels ...string) {
+		to <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
+	}
+	var overdue float64
+	for key, value := range s.health.Range {
+		h := value.(*syncs.Health)
+		if !h.Overdue.IsZero() && time.Now().After(h.Overdue) {
+			overdue++
+		}
+		if !h.Lasting {
+			continue
+		}
+		ns, name := namespace.Split(key.(string))
+		gauge(s.lastSuccess, float64(max(h.LastSuccess.Unix(), 0)), ns, name)
+		gauge(s.paused, oneIf(h.Paused), ns, name)
+		gauge(s.lastArrival, float64(max(h.LastArrival.Unix(), 0)), ns, name)
+		if !h.SilentFrom.IsZero() {
+			gauge(s.silent, oneIf(!time.Now().Before(h.SilentFrom)), ns, name)
+		}
+		for _, status := range endStatuses {
+			gauge(s.lastStatus, oneIf(status == h.LastStatus), ns, name, string(status))
+		}
+		if !h.Deadline.IsZero() {
+			gauge(s.deadline, float64(h.Deadline.Unix()), ns, name)
+		}
+	}
+	gauge(s.overdue, overdue)
+}
+
+func oneIf(condition bool) float64 {
+	if condition {
+		return 1
+	}
+	return 0
+}
+
+// SyncEnded counts a run of a sync.
+func (m *Meter) SyncEnded(status syncs.Status) { m.syncs.runs.WithLabelValues(string(status)).Inc() }
+
+// SyncRemoved counts source files that a run has removed or archived.
+func (m *Meter) SyncRemoved(files int64) { m.syncs.removed.WithLabelValues().Add(float64(files)) }
+
+// SyncHealth sets the health of a sync of this node; nil removes its series.
+func (m *Meter) SyncHealth(name string, health *syncs.Health) {
+	if health == nil {
+		m.syncs.health.Delete(name)
+	} else {
+		m.syncs.health.Store(name, health)
+	}
+}

@@ -1,0 +1,402 @@
+package batch
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"godwit/syncs"
+	"godwit/transfer/errcode"
+)
+
+const (
+	// tickInterval is how often a batch checks its links and reports its progress.
+	tickInterval = time.Second
+	// checkpointInterval is the shortest time between two writes of progress to the record.
+	checkpointInterval = 10 * time.Second
+	// outboxCheckpointInterval applies with --outbox, where unrecorded files may be delivered twice after a crash.
+	outboxCheckpointInterval = 2 * time.Second
+	// A batch that has received no request for orphanAfter asks its sync whether it is still needed.
+	// An idle batch then asks every orphanRecheck.
+	orphanAfter   = 30 * time.Second
+	orphanRecheck = time.Hour
+	// maxProblemWait is the longest wait after an error that affects the whole run, unless the
+	// server requests a longer wait. maxHostBusy limits such a request.
+	maxProblemWait = 30 * time.Second
+	maxHostBusy    = 5 * time.Minute
+	// internalWait is the wait after a transfer could not be reached.
+	internalWait = 3 * time.Second
+)
+
+// NotFound is the code with which a batch that does not exist responds. No user sees it, and syncs on
+// nodes of earlier releases expect this value.
+const NotFound = errcode.TaskNotFound
+
+// Apply decides what a batch does next. Given the state and an event, it returns the new state and
+// the effects to execute, in order. The given state must not be used afterwards.
+//
+// A request is refused with [NotFound] if the batch does not exist, and with server.overloaded
+// while it is being deleted; the error has no subject. Delete is never refused.
+func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
+	m := machine{State: s, Context: c}
+	var err *errcode.Error
+	switch ev := ev.(type) {
+	case Recovered:
+		m.onRecovered(ev)
+	case Create, Poll, Pause, Cancel, Delete:
+		err = m.onRequest(ev)
+	default:
+		m.onReport(ev)
+	}
+	return m.State, m.effects, err
+}
+
+// machine is the state of one call of Apply. Events only change the state; advance then starts or
+// stops the work that the state calls for.
+type machine struct {
+	State
+	Context
+	effects []Effect
+}
+
+func (m *machine) do(e Effect) { m.effects = append(m.effects, e) }
+
+func (m *machine) persist() {
+	m.checkpoint = checkpoint{time: m.Now, finished: len(m.Finished)}
+	m.do(Persist{})
+}
+
+func (m *machine) hasUnrecordedProgress() bool { return len(m.Finished) > m.checkpoint.finished }
+
+// open replaces the state with that of a record.
+func (m *machine) open(r Record) {
+	m.State = State{
+		Record:     r,
+		counts:     r.Plan.Counts,
+		large:      map[int]*largeFile{},
+		checkpoint: checkpoint{time: m.Now, finished: len(r.Finished)},
+		contact:    contact{last: m.Now},
+	}
+	if m.ended() {
+		m.counts = r.Result.Counts
+	}
+	m.do(WakeAt{m.Now.Add(tickInterval)})
+}
+
+func (m *machine) onRecovered(ev Recovered) {
+	m.open(ev.Record)
+	m.interrupted = true
+	m.held = ev.Held
+	m.parked = ev.Held
+	m.advance()
+}
+
+func (m *machine) onRequest(ev Event) *errcode.Error {
+	_, deletes := ev.(Delete)
+	create, creates := ev.(Create)
+	switch {
+	case m.deleting && !deletes:
+		return &errcode.Error{
+			Code:    errcode.Overloaded,
+			Op:      "reach batch",
+			Message: "the batch is being deleted; try again",
+		}
+	case m.Exists():
+	case deletes:
+		return nil
+	case creates:
+		m.open(create.Record)
+		m.Created = m.Now
+		m.persist()
+	default:
+		return &errcode.Error{Code: NotFound, Op: "find batch", Message: "there is no batch with this id"}
+	}
+	m.contact.last = m.Now
+	m.contact.needed = false
+
+	switch ev := ev.(type) {
+	case Poll:
+		return nil
+	case Create:
+		if m.waitsForResume() {
+			m.resume(&ev.Record)
+		}
+	case Pause:
+		if !m.ended() && !m.Paused {
+			m.Paused = true
+			m.persist()
+		}
+	case Cancel:
+		if !m.Canceled {
+			m.Canceled = true
+			m.persist()
+		}
+	case Delete:
+		m.deleting = true
+	}
+	m.advance()
+	return nil
+}
+
+func (m *machine) resume(settings *Record) {
+	if settings.Spec != nil {
+		m.Spec = settings.Spec
+		m.Sealed = settings.Sealed
+	}
+	m.Paused = false
+	m.held = false
+	m.parked = false
+	m.problem.failures = 0
+	m.problem.notBefore = time.Time{}
+	m.persist()
+}
+
+func (m *machine) onReport(ev Event) {
+	if !m.Exists() {
+		return
+	}
+	switch ev := ev.(type) {
+	// These reports are frequent, and never start or stop work.
+	case SmallDone:
+		m.onSmallDone(ev)
+		return
+	case SmallRetrying:
+		m.small.retrying = ev.Reason
+		m.Spec = m.Spec.AfterFailure()
+		return
+	case LargeProgress:
+		m.onLargeProgress(ev)
+		return
+
+	case Tick:
+		m.onTick(ev)
+	case SyncAnswered:
+		m.onSyncAnswered(ev)
+	case PlanRead:
+		m.onPlanRead(ev)
+	case SlotGranted:
+		m.onSlotGranted()
+	case Preempted:
+		m.stopSmall()
+	case Leaving:
+		m.onLeaving()
+	case SmallEnded:
+		m.onSmallEnded(ev)
+	case LargeFound:
+		m.onLargeFound(ev)
+	case LargeEnded:
+		m.onLargeEnded(ev)
+	case TransfersPaused:
+		m.step = noStep
+	case ResultWritten:
+		m.onResultWritten(ev)
+	case CleanedUp:
+		m.do(Remove{})
+	case Removed:
+		m.State = State{}
+		return
+	}
+	m.advance()
+}
+
+// advance starts and stops work according to the state.
+func (m *machine) advance() {
+	if m.step != noStep {
+		if m.deleting && m.step != removing {
+			m.do(Interrupt{})
+		}
+		return
+	}
+	ending := m.Canceled || m.problem.givenUp
+	complete := m.entries != nil && m.remaining() == 0 && !m.small.running()
+	if m.deleting || m.leaving || ending || complete || m.waitsForResume() {
+		smallStopped := m.stopSmall()
+		largeStopped := m.stopLarge()
+		if !smallStopped || !largeStopped {
+			return
+		}
+	}
+	switch {
+	case m.deleting:
+		m.step = removing
+		m.do(CleanUp{
+			Discard:     m.leftovers(),
+			Transfers:   slices.Clone(m.Transfers),
+			KeepPartial: m.ended() && !m.Canceled,
+		})
+	case m.leaving:
+		m.release()
+	case m.ended():
+	case m.waitsForResume() && !ending:
+		m.park()
+	case m.entries == nil && m.problem.givenUp && !m.parked:
+		m.park()
+	case m.entries == nil && m.problem.givenUp: // the plan cannot be read
+		m.end(m.Plan, m.problem.err)
+	case m.entries == nil:
+		m.step = readingPlan
+		m.do(ReadPlan{})
+	case ending || complete:
+		m.writeResult()
+	default:
+		m.advanceSmall()
+		m.advanceLarge()
+	}
+}
+
+func (m *machine) checkpointInterval() time.Duration {
+	if m.Spec.Outbox {
+		return outboxCheckpointInterval
+	}
+	return checkpointInterval
+}
+
+func (m *machine) onTick(ev Tick) {
+	m.restriction = ev.Restriction
+	m.do(WakeAt{m.Now.Add(tickInterval)})
+	m.reportProgress()
+	if m.deleting {
+		return
+	}
+	if m.hasUnrecordedProgress() && m.Now.Sub(m.checkpoint.time) >= m.checkpointInterval() {
+		m.persist()
+	}
+	if !m.contact.asking && m.Now.Sub(m.contact.last) >= orphanAfter {
+		m.contact.asking = true
+		m.do(AskSync{})
+	}
+}
+
+func (m *machine) onSyncAnswered(ev SyncAnswered) {
+	if !m.contact.asking { // an earlier batch with this id has asked
+		return
+	}
+	m.contact = contact{last: m.Now, needed: ev.Err == nil}
+	if ev.Err != nil && ev.Err.Code == errcode.SyncNotFound {
+		m.deleting = true
+	}
+}
+
+// onPlanRead adds the recorded progress to the entries of the plan.
+func (m *machine) onPlanRead(ev PlanRead) {
+	m.step = noStep
+	if ev.Err != nil {
+		m.problem = problem{err: ev.Err, givenUp: true}
+		return
+	}
+	m.restriction = ev.Restriction
+	m.entries = append([]syncs.Entry{}, ev.Entries...)
+	byPath := func(e syncs.Entry, path string) int { return strings.Compare(e.Path, path) }
+	for _, e := range m.Finished {
+		if i, found := slices.BinarySearchFunc(m.entries, e.Path, byPath); found {
+			m.entries[i] = e
+		}
+	}
+	m.counts = syncs.Counts{}
+	for i := range m.entries {
+		m.counts.Count(&m.entries[i], m.Run)
+	}
+}
+
+// replace replaces a pending entry with what has become of it.
+func (m *machine) replace(i int, e syncs.Entry) {
+	var before syncs.Counts
+	before.Count(&m.entries[i], m.Run)
+	m.counts.Subtract(before)
+	m.counts.Count(&e, m.Run)
+	m.entries[i] = e
+}
+
+// finish notes the outcome of an entry. Any outcome shows that the problem of the run is over.
+func (m *machine) finish(i int, e syncs.Entry) {
+	m.replace(i, e)
+	if e.Action == syncs.NoAction {
+		m.Finished = append(m.Finished, e)
+	}
+	if !m.problem.givenUp {
+		m.problem.err = nil
+		m.problem.failures = 0
+	}
+}
+
+// onProblem decides whether to wait and retry after an error that affects the whole run.
+func (m *machine) onProblem(err *errcode.Error) {
+	p := &m.problem
+	if p.givenUp {
+		return
+	}
+	m.Spec = m.Spec.AfterFailure()
+	p.err = err
+	p.failures++
+	p.givenUp = !errcode.Retry(err.Code.Class(), p.failures, m.Spec.Template.Retries)
+	backoff := min(errcode.Backoff(p.failures, m.Random), maxProblemWait)
+	p.notBefore = m.Now.Add(max(backoff, min(err.RetryAfter, maxHostBusy)))
+}
+
+// onLeaving does not wait for a step, which the next owner repeats. The step may need transfers that have stopped with
+// the node, and would then hold up the stop.
+func (m *machine) onLeaving() {
+	m.leaving = true
+	if m.step != noStep {
+		m.release()
+	}
+}
+
+// release records the progress, so that the next node need not find it out. The transfers keep running.
+func (m *machine) release() {
+	if m.hasUnrecordedProgress() && !m.deleting {
+		m.persist()
+	}
+	m.do(Release{})
+}
+
+// park records the progress of a batch that does not continue, and pauses its transfers.
+func (m *machine) park() {
+	if m.parked {
+		return
+	}
+	m.parked = true
+	if m.hasUnrecordedProgress() {
+		m.persist()
+	}
+	m.step = pausingTransfers
+	m.do(PauseTransfers{slices.Clone(m.Transfers)})
+}
+
+func (m *machine) writeResult() {
+	if m.Canceled || m.remaining() == 0 {
+		m.problem.err = nil
+	}
+	write := WriteResult{Discard: m.leftovers(), Entries: m.entries}
+	// After a crash, a file may have ended without the transfer that is still running for it.
+	if m.Canceled || m.problem.err != nil || m.interrupted {
+		write.Pause = slices.Clone(m.Transfers)
+	}
+	m.step = writingResult
+	m.do(write)
+}
+
+func (m *machine) onResultWritten(ev ResultWritten) {
+	m.step = noStep
+	if ev.Err != nil {
+		m.end(m.Plan, ev.Err)
+		return
+	}
+	m.end(ev.Page, m.problem.err)
+}
+
+// end records the end of the batch. A batch that is being deleted does not end, because the deletion
+// may have interrupted the last step.
+func (m *machine) end(result syncs.PageRef, err *errcode.Error) {
+	if m.deleting {
+		return
+	}
+	m.Result = &result
+	m.Err = err
+	m.Finished = nil
+	m.counts = result.Counts
+	m.entries = nil
+	clear(m.large)
+	m.persist()
+	m.do(Announce{})
+}

@@ -1,0 +1,102 @@
+package batch
+
+import (
+	"maps"
+	"slices"
+
+	"godwit/syncs"
+)
+
+// largeFile is a pending entry that an ordinary transfer copies.
+type largeFile struct {
+	transfer string
+	// begun means that this batch may have started the transfer, so a transfer that has completed
+	// since the batch was created belongs to it.
+	begun bool
+	// running means that a CopyLarge has not ended, and stopping that it was told to.
+	running, stopping bool
+	// done is the number of bytes copied, and reason is why the transfer waits.
+	done   int64
+	reason string
+	// failing is [LargeProgress.Failing].
+	failing bool
+}
+
+// onLargeFound adds the transfer of an entry to the record. The write precedes every CopyLarge.
+func (m *machine) onLargeFound(ev LargeFound) {
+	m.replace(ev.Index, ev.Entry)
+	id := syncs.TransferVariant(m.Spec.Name, ev.Entry.Path, ev.Entry.Variant)
+	// A record of an earlier release has the first variant, whatever the plan says.
+	if i := slices.IndexFunc(m.Transfers, func(recorded string) bool { return syncs.SameFile(recorded, id) }); i >= 0 {
+		m.large[ev.Index] = &largeFile{transfer: m.Transfers[i], begun: true}
+		return
+	}
+	m.large[ev.Index] = &largeFile{transfer: id}
+	m.Transfers = append(m.Transfers, id)
+	m.persist()
+}
+
+// advanceLarge starts transfers. With a limit on the run they run one at a time, after the small files,
+// so that each may use the whole limit.
+func (m *machine) advanceLarge() {
+	limited := m.Spec.HasRunLimit()
+	if m.Now.Before(m.problem.notBefore) || (limited && m.remainingSmall() > 0) {
+		return
+	}
+	for _, i := range slices.Sorted(maps.Keys(m.large)) {
+		if f := m.large[i]; !f.running {
+			m.do(CopyLarge{Index: i, Entry: m.entries[i].Clone(), Transfer: f.transfer, Begun: f.begun})
+			f.running = true
+			f.begun = true
+		}
+		if limited {
+			return
+		}
+	}
+}
+
+// stopLarge stops following the transfers, and reports whether that is done.
+func (m *machine) stopLarge() bool {
+	stopped := true
+	for _, i := range slices.Sorted(maps.Keys(m.large)) {
+		f := m.large[i]
+		if f.running && !f.stopping {
+			f.stopping = true
+			m.do(StopLarge{i})
+		}
+		stopped = stopped && !f.running
+	}
+	return stopped
+}
+
+func (m *machine) onLargeProgress(ev LargeProgress) {
+	if f := m.large[ev.Index]; f != nil {
+		f.done = ev.Done
+		f.reason = ev.Reason
+		f.failing = ev.Failing
+	}
+	if ev.Waited {
+		m.Spec = m.Spec.AfterWait()
+	}
+}
+
+func (m *machine) onLargeEnded(ev LargeEnded) {
+	f := m.large[ev.Index]
+	f.running = false
+	f.stopping = false
+	switch {
+	case ev.Entry.Action == syncs.NoAction:
+		delete(m.large, ev.Index)
+		m.finish(ev.Index, ev.Entry)
+	case ev.Err == nil: // stopped
+	case ev.Exhausted:
+		m.problem.err = ev.Err
+		m.problem.givenUp = true
+	case m.problem.givenUp, m.Now.Before(m.problem.notBefore): // transfers that fail together count once
+	case ev.Internal: // the retries are for the places of the sync
+		m.problem.err = ev.Err
+		m.problem.notBefore = m.Now.Add(internalWait)
+	default:
+		m.onProblem(ev.Err)
+	}
+}

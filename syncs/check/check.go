@@ -1,0 +1,218 @@
+// Package check compares two files or folders for godwit check, and changes nothing. It selects the files that a
+// sync would copy.
+//
+// This package is not a supported API, and may change in any release.
+package check
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+	"godwit/storage/backend/walk"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/syncs/internal/filework"
+	"godwit/syncs/syncio"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// chunkSize is how many paths a comparison holds at a time.
+const chunkSize = 1000
+
+// Spec has the settings of a comparison.
+type Spec struct {
+	syncs.Spec
+	// OneWay ignores the files and folders that only the destination has.
+	OneWay bool
+}
+
+// Finding is the result of comparing one path. If Err is set, Result is unknown.
+type Finding struct {
+	Path   string
+	Result syncs.ComparisonResult
+	Err    *errcode.Error
+	// Link means that the source is a symbolic link.
+	Link bool
+}
+
+// Compare compares two files or folders with the filter and the options of spec, and changes nothing. It
+// passes the findings to report, many at a time. A missing destination counts as empty. The policy is for
+// the errors of [backend.IsBusy].
+func Compare(
+	ctx context.Context, backends *backend.Resolver, from, to backend.Location, spec Spec, busy retry.Policy, report func([]Finding) error,
+) error {
+	opts := backend.ListOptions{AnyIndex: spec.AnyIndex}
+	describe := func(at backend.Location) (backend.Info, error) {
+		return retry.Get(ctx, busy, func() (backend.Info, error) { return walk.Describe(ctx, backends, at, opts) })
+	}
+	source, err := describe(from)
+	if err != nil {
+		return atPlace(false, from, err)
+	}
+	destination, err := describe(to)
+	if err == nil && destination.Dir && !source.Dir {
+		to.Place = filetree.AsFolder(to).Below(source.Path)
+		destination, err = describe(to)
+	}
+	exists := err == nil
+	switch {
+	case !exists && !backend.IsMissing(err):
+		return atPlace(true, to, err)
+	case exists && source.Dir != destination.Dir:
+		e := errcode.Errorf(errcode.PathInvalid, "the source is a file, but the destination is a folder")
+		if source.Dir {
+			e.Message = "the source is a folder, but the destination is a file"
+		}
+		return report([]Finding{{Path: cmp.Or(source.Path, destination.Path), Err: e}})
+	case source.Dir:
+		c, err := newChecker(backends, filetree.AsFolder(from), filetree.AsFolder(to), spec, busy)
+		if err != nil {
+			return err
+		}
+		return c.compareFolders(ctx, report)
+	case spec.Filter.Restricts():
+		return errcode.Invalid(errcode.Filter, "filter", "a filter selects among the files of a folder, but the source is a file")
+	case !exists:
+		return report([]Finding{{Path: source.Path, Result: syncs.OnlyAtSource}})
+	}
+	c, err := newChecker(backends, from, to, spec, busy)
+	if err != nil {
+		return err
+	}
+	pair := syncs.Entry{Source: new(c.source.Version(source)), Destination: new(c.destination.Version(destination))}
+	found, err := c.compareFiles(ctx, []syncs.Entry{pair})
+	if err != nil {
+		return err
+	}
+	found[0].Path = source.Path
+	return report(found)
+}
+
+// checker compares two trees.
+type checker struct {
+	source, destination *filetree.Tree
+	spec                *Spec
+	rules               *syncs.Rules
+	pool                *filework.Pool
+	busy                retry.Policy
+}
+
+// newChecker applies the access rules to two locations.
+func newChecker(backends *backend.Resolver, from, to backend.Location, spec Spec, busy retry.Policy) (*checker, error) {
+	spec.Template.Source = from.End
+	spec.Template.Destination = to.End
+	rules := spec.Rules(1, time.Now())
+	rules.OneWay = spec.OneWay
+	if e := rules.Filter.Err(); e != nil {
+		return nil, e
+	}
+	opts := filetree.Options{
+		Follow:        spec.Links.Follows() || !from.IsFolder(),
+		FollowOutside: spec.Links == syncs.LinksFollowAll,
+		AnyIndex:      spec.AnyIndex,
+		SortFirst:     spec.SortFirst,
+		Connections:   spec.Template.Connections,
+	}
+	source, err := filetree.New(backends, from, opts)
+	if err != nil {
+		return nil, err
+	}
+	destination, err := filetree.New(backends, to, opts)
+	if err != nil {
+		return nil, err
+	}
+	source.Avoid(destination)
+	source.Lister = filetree.Resuming(source.Lister, busy)
+	destination.Lister = filetree.Resuming(destination.Lister, busy)
+	pool := &filework.Pool{Trees: []*filetree.Tree{source, destination}, Connections: opts.Connections}
+	pool.LoggedIn.Store(true) // both places are listed before any file is read
+	return &checker{source: source, destination: destination, spec: &spec, rules: rules, pool: pool, busy: busy}, nil
+}
+
+func (c *checker) compareFolders(ctx context.Context, report func([]Finding) error) (failure error) {
+	var entries []syncs.Entry
+	flush := func() {
+		var found []Finding
+		if failure == nil {
+			found, failure = c.compareFiles(ctx, entries)
+		}
+		if failure == nil {
+			failure = report(found)
+		}
+		entries = entries[:0]
+	}
+	add := func(e syncs.Entry) {
+		entries = append(entries, e)
+		if len(entries) == chunkSize {
+			flush()
+		}
+	}
+	onFolderError := func(folderErr syncs.FolderError) {
+		switch {
+		case folderErr.Folder != "":
+			add(syncs.Entry{Path: folderErr.Folder, Err: atEnd(folderErr.AtDestination, folderErr.Err)})
+		case failure != nil:
+		case folderErr.AtDestination:
+			failure = atPlace(true, c.destination.Root, folderErr.Err)
+		default:
+			failure = atPlace(false, c.source.Root, folderErr.Err)
+		}
+	}
+	lister := syncio.NewLister(c.source, c.destination, c.rules)
+	for e := range c.rules.Pairs(lister.ListSource(ctx, ""), lister.ListDestination(ctx, ""), lister.SourceFolders(ctx), onFolderError) {
+		add(e)
+		if failure != nil {
+			break
+		}
+	}
+	flush()
+	return failure
+}
+
+// compareFiles returns a finding for each entry. It repeats the files that a busy server has refused.
+func (c *checker) compareFiles(ctx context.Context, entries []syncs.Entry) ([]Finding, error) {
+	found := make([]Finding, len(entries))
+	var pending []int
+	for i, e := range entries {
+		found[i] = Finding{Path: e.Path, Err: e.Err, Link: e.Source != nil && e.Source.Kind == content.Link}
+		if e.Err == nil {
+			pending = append(pending, i)
+		}
+	}
+	var attempted int
+	var stopped error
+	policy := c.busy
+	policy.Progressed = func() bool { return len(pending) < attempted }
+	_ = retry.Do(ctx, policy, func() error { // the error is in stopped or in a finding
+		attempted = len(pending)
+		stopped = c.judgeAll(ctx, entries, found, pending)
+		pending = slices.DeleteFunc(pending, func(i int) bool { return found[i].Err == nil || !backend.IsBusy(found[i].Err) })
+		if stopped != nil || len(pending) == 0 {
+			return stopped
+		}
+		return found[pending[0]].Err
+	})
+	return found, cmp.Or(stopped, context.Cause(ctx))
+}
+
+// judgeAll completes the findings with the given indexes. A returned error concerns all files.
+func (c *checker) judgeAll(ctx context.Context, entries []syncs.Entry, found []Finding, indexes []int) error {
+	paths := make([]string, len(indexes))
+	for n, i := range indexes {
+		paths[n] = entries[i].Path
+	}
+	failures, err := c.pool.Each(ctx, paths, func(ctx context.Context, it *filework.Item) (err error) {
+		i := indexes[it.Index]
+		found[i].Result, err = c.judge(it.Share(ctx, &entries[i]), it, &entries[i])
+		return err
+	})
+	for n, i := range indexes {
+		found[i].Err = failures[n]
+	}
+	return err
+}

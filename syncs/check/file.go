@@ -1,0 +1,153 @@
+package check
+
+import (
+	"cmp"
+	"context"
+	"io"
+
+	"godwit/storage/backend"
+	"godwit/storage/filecompare"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/syncs/internal/filework"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/evidence"
+)
+
+// judge compares the two files of an entry.
+func (c *checker) judge(ctx context.Context, it *filework.Item, e *syncs.Entry) (syncs.ComparisonResult, error) {
+	if e.Path != "" {
+		if err := syncs.CheckListed(c.source.Scheme, e.Path); err != nil {
+			return syncs.Undecided, err
+		}
+	}
+	if err := it.Connect(ctx); err != nil {
+		return syncs.Undecided, err
+	}
+	source, err := refine(ctx, c.source, e.Path, e.Source)
+	if err != nil {
+		return syncs.Undecided, atEnd(false, err)
+	}
+	destination, err := refine(ctx, c.destination, e.Path, e.Destination)
+	if err != nil {
+		return syncs.Undecided, atEnd(true, err)
+	}
+	switch result, err := c.rules.Judge(source, destination); {
+	case err != nil:
+		return result, err
+	case result != syncs.Undecided:
+		return result, nil
+	}
+	return c.compareContent(ctx, it, &filetree.Expected{
+		From:     c.source,
+		To:       c.destination,
+		Path:     e.Path,
+		Spec:     &c.spec.Spec,
+		Listed:   cmp.Or(e.Source, source),
+		Version:  source,
+		Replaced: destination,
+	})
+}
+
+// compareContent compares two files whose versions do not tell whether they are equal.
+func (c *checker) compareContent(ctx context.Context, it *filework.Item, file *filetree.Expected) (syncs.ComparisonResult, error) {
+	openSource := func(ctx context.Context) (*filetree.File, error) { return open(ctx, it, file) }
+	openCopy := func(ctx context.Context) (*filetree.File, error) {
+		return c.destination.OpenListed(ctx, file.Path, file.Replaced.Size)
+	}
+	comparison := filecompare.Comparison{
+		Need:   evidence.Likely,
+		Source: c.source.Comparable(file.Path, new(*file.Version), openSource),
+		Copy:   c.destination.Comparable(file.Path, new(*file.Replaced), openCopy),
+	}
+	if !c.rules.MayHide(file.Path) {
+		comparison.Now = c.rules.Started // so that equal times count
+	}
+	if c.rules.Compare == syncs.CompareChecksum || file.Version.Size < 0 || file.Replaced.Size < 0 {
+		comparison.Need = evidence.Digest
+	}
+	switch verdict, err := comparison.Run(ctx); {
+	case err != nil:
+		return syncs.Undecided, atEnd(comparison.Copy.Failed, err)
+	case verdict == evidence.Equal:
+		return syncs.Equal, nil
+	case verdict != evidence.EqualByTime:
+		return syncs.Different, nil
+	}
+	// A time says nothing about a file that nobody can read.
+	for _, tree := range []*filetree.Tree{c.source, c.destination} {
+		if err := checkReadable(ctx, tree, file.Path, file.Version.Size); err != nil {
+			return syncs.Undecided, atEnd(tree == c.destination, err)
+		}
+	}
+	return syncs.EqualByTime, nil
+}
+
+// open opens a file of the source. It keeps the content if the server may deliver the file only once.
+func open(ctx context.Context, it *filework.Item, file *filetree.Expected) (*filetree.File, error) {
+	if held := it.Held(); held != nil {
+		return held, nil
+	}
+	mayBeMailbox := false
+	var refusal error
+	req := file.From.Request(file.Path, false)
+	req.KnownSize = file.KnownSize()
+	req.BeforeOpen = func(info backend.Info) *errcode.Error {
+		mayBeMailbox = true
+		if refusal = it.CheckStranded(); refusal != nil {
+			return backend.Decline(info)
+		}
+		return nil
+	}
+	f, err := file.From.OpenRequest(ctx, req)
+	if err != nil {
+		return nil, cmp.Or(refusal, err)
+	}
+	if err := file.Check(ctx, f); err != nil {
+		f.Close()
+		return nil, err
+	}
+	if !mayBeMailbox {
+		return f, nil
+	}
+	it.Took(file.From)
+	return it.Hold(f)
+}
+
+// refine returns the exact version of a listed file. If listed is nil, it looks for a file that the
+// listing may have omitted.
+func refine(ctx context.Context, tree *filetree.Tree, path string, listed *content.Version) (*content.Version, error) {
+	rules := syncs.Rules{DestinationScheme: tree.Scheme}
+	switch {
+	case listed == nil && rules.MayHide(path) && tree.HiddenPart(path) == "":
+		return tree.Stat(ctx, path)
+	case listed == nil, filetree.Exact(listed), listed.Kind != content.Regular:
+		return listed, nil
+	}
+	info, err := tree.Describe(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	return new(tree.Refined(listed, info)), nil
+}
+
+// checkReadable reads one byte of a file.
+func checkReadable(ctx context.Context, tree *filetree.Tree, path string, size int64) error {
+	req := tree.At(path).Request()
+	req.KeptEncoding = content.AnyEncoding // a range cannot be decoded
+	switch {
+	case size == 0:
+	case tree.Scheme.OverHTTP(): // a web server may have no ranges
+		req.Length = 1
+	default: // an FTP connection is lost unless the file is read to its end
+		req.Offset = size - 1
+	}
+	resp, err := tree.Backend.Open(ctx, req)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	_, err = io.Copy(io.Discard, io.LimitReader(resp.Body, 2))
+	return err
+}

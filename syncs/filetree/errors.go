@@ -1,0 +1,32 @@
+package filetree
+
+import (
+	"errors"
+	"io/fs"
+	"net/http"
+	"syscall"
+
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+)
+
+// StopsRun reports whether the error of a listing or a file should stop the whole run. That is the
+// case for a temporary error and for a refused login or connection, which may be gone when the run
+// is resumed.
+func StopsRun(err *errcode.Error) bool { return err.Code.Retryable() || ConcernsAll(err) }
+
+// IsRefused reports whether an error concerns only one file, and another attempt would not help.
+func IsRefused(err error) bool { return !StopsRun(backend.AsError(err)) }
+
+// ConcernsAll reports whether every other file would fail in the same way.
+func ConcernsAll(e *errcode.Error) bool {
+	switch e.Code {
+	case errcode.StoreFull, errcode.Login, errcode.ProxyAuth, errcode.HostKey, errcode.SSHAlgorithm, errcode.Network, errcode.TLSVerify, errcode.Egress, errcode.DNS,
+		errcode.RemoteNotFound, errcode.RemoteOutside, errcode.RemoteReadOnly, errcode.RemoteSecret, errcode.HubDenied, errcode.HubNotFound,
+		errcode.DestUnmounted, errcode.SourceUnmounted:
+		return true
+	case errcode.StoreDenied: // the credentials are refused, not only the access to one file
+		return errors.Is(e, syscall.EROFS) || (!errors.Is(e, backend.ErrNotPermitted) && !errors.Is(e, fs.ErrPermission))
+	}
+	return e.Status == http.StatusUnauthorized || e.Status == http.StatusTooManyRequests || e.Status == http.StatusInsufficientStorage
+}

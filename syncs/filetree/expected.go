@@ -1,0 +1,93 @@
+package filetree
+
+import (
+	"context"
+
+	"godwit/storage/backend"
+	"godwit/storage/filecopy"
+	"godwit/syncs"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+	"godwit/transfer/webpage"
+)
+
+// Expected describes a file that was requested from a source, to tell it from what a web server may send instead.
+type Expected struct {
+	From, To *Tree
+	Path     string
+	// Spec has the declared checksums and the headers of a copy.
+	Spec *syncs.Spec
+	// Listed is the version in the listing, and Version the most exact one that is known.
+	Listed, Version *content.Version
+	// Replaced is the version at the destination, or nil.
+	Replaced *content.Version
+}
+
+// KnownSize returns the [backend.Request.KnownSize] of the file. Where the listing has no size, the copy shows that
+// the file was mirrored as it is stored.
+func (e *Expected) KnownSize() int64 {
+	if e.Version.Size < 0 && e.Replaced != nil {
+		return e.Replaced.Size
+	}
+	return e.Version.Size
+}
+
+// Check returns an error unless f may be the expected file. The file still delivers all its bytes afterwards.
+func (e *Expected) Check(ctx context.Context, f *File) error {
+	if err := e.RefusePage(ctx, f.Response); err != nil {
+		return err
+	}
+	return e.checkSize(f)
+}
+
+// RefusePage returns an error if a response of the source is a web page in place of the file. The
+// response still delivers all its bytes afterwards.
+func (e *Expected) RefusePage(ctx context.Context, resp *backend.Response) error {
+	if !e.From.Scheme.OverHTTP() {
+		return nil
+	}
+	got := e.From.Version(resp.Info())
+	check := filecopy.PageCheck{
+		Spec: &request.Spec{
+			Source:        e.From.At(e.Path).End,
+			Destination:   e.To.At(e.Path).End,
+			ObjectHeaders: e.Spec.Template.ObjectHeaders,
+			Declared:      e.Spec.Checksums[e.Path],
+		},
+		Listing:  webpage.CompareListing(e.Listed, &got, resp.Validator.Encoding != "" && got.Size != e.Listed.Size),
+		Previous: e.previous,
+	}
+	_, refusal, err := check.Judge(ctx, resp) // there is no doubt about a listed file
+	if refusal != nil {
+		return refusal
+	}
+	return err
+}
+
+// previous describes the file that a copy would replace.
+func (e *Expected) previous(ctx context.Context) (webpage.Previous, error) {
+	if e.Replaced == nil || e.Replaced.Kind != content.Regular {
+		return webpage.Previous{}, nil
+	}
+	previous, err := filecopy.ReadPrevious(ctx, e.To.Backend, e.To.At(e.Path))
+	if err != nil && !IsRefused(err) {
+		return previous, err
+	}
+	return previous, nil
+}
+
+// checkSize refuses a web server's response that has the version of the listed file, but another
+// size. A file that has merely changed since the listing has another time or ETag, and is accepted.
+func (e *Expected) checkSize(f *File) error {
+	listed := e.Version
+	got := &f.Version
+	encoded := f.Validator.Encoding != ""
+	if !e.From.Scheme.OverHTTP() || encoded || listed.Size < 0 || got.Size < 0 || listed.Size == got.Size {
+		return nil
+	}
+	if got.ETag == listed.ETag && (got.ModTime.IsZero() || listed.SameTime(got)) {
+		return errcode.Errorf(errcode.SourceChanged, "the server lists %d bytes and sends %d", listed.Size, got.Size)
+	}
+	return nil
+}

@@ -1,0 +1,99 @@
+package filetree
+
+import (
+	"context"
+	"iter"
+	"path"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"godwit/storage/backend"
+	"godwit/transfer/place"
+)
+
+// ListOptions returns the options that list all files of the tree.
+func (t *Tree) ListOptions() backend.ListOptions {
+	return backend.ListOptions{
+		Recursive:     true,
+		SortFirst:     t.SortFirst,
+		FollowLinks:   t.Follow,
+		FollowOutside: t.FollowOutside,
+		Unfollowed:    t.Unfollowed,
+		AnyIndex:      t.AnyIndex,
+		Concurrency:   t.Connections,
+	}
+}
+
+// IsEmpty reports whether a listing shows a folder to be empty.
+func (t *Tree) IsEmpty(ctx context.Context, folder backend.Location) (bool, error) {
+	for info, err := range t.Lister.List(ctx, folder, backend.ListOptions{AnyIndex: t.AnyIndex}) {
+		if info.Path == "" {
+			return false, err
+		}
+		return false, nil
+	}
+	return true, nil
+}
+
+// ListOnly lists the files among the sorted paths, and the entries whose names are folders of those
+// paths. It yields an error with a path for a folder that cannot be read.
+func (t *Tree) ListOnly(ctx context.Context, paths []string) iter.Seq2[backend.Info, error] {
+	first := paths[0]
+	last := paths[len(paths)-1]
+	opts := t.ListOptions()
+	if t.Scheme.HasBuckets() { // a bucket cannot skip keys, but can begin at one
+		_, size := utf8.DecodeLastRuneInString(first)
+		opts.After = first[:len(first)-size]
+		opts.Concurrency = 1 // ranges would be read beyond the last path
+	} else {
+		opts.Skip = func(path string) bool {
+			_, wanted := slices.BinarySearch(paths, path)
+			return !wanted && !HasPrefix(paths, strings.TrimSuffix(path, "/")+"/")
+		}
+	}
+	return func(yield func(backend.Info, error) bool) {
+		for info, err := range t.Lister.List(ctx, t.Root, opts) {
+			if info.Path > last || !yield(info, err) {
+				return
+			}
+		}
+	}
+}
+
+// HasPrefix reports whether one of the sorted paths begins with a prefix.
+func HasPrefix(paths []string, prefix string) bool {
+	i, _ := slices.BinarySearch(paths, prefix)
+	return i < len(paths) && strings.HasPrefix(paths[i], prefix)
+}
+
+// HasKeysBelow reports whether a bucket has an object in a folder.
+func (t *Tree) HasKeysBelow(ctx context.Context, folder string) (bool, error) {
+	empty, err := t.IsEmpty(ctx, t.At(folder))
+	if backend.IsMissing(err) {
+		return false, nil
+	}
+	return !empty && err == nil, err
+}
+
+// EntryInParent returns the folder as the listing of its parent shows it. On a server, only that listing
+// tells a link from its target. A parent that must not be listed is no error.
+func (t *Tree) EntryInParent(ctx context.Context) (entry backend.Info, listed bool, err error) {
+	parentURL, _ := place.ParentURL(strings.TrimRight(t.Root.URL(), "/"))
+	parent := t.Root
+	parent.Place = place.Of(parentURL)
+	name := path.Base(t.Root.Path())
+	others := func(entry string) bool { return entry != name && entry != name+"/" }
+	for entry, err := range t.Lister.List(ctx, parent, backend.ListOptions{Skip: others}) {
+		if !others(entry.Path) || (err != nil && !IsRefused(err)) {
+			return entry, err == nil, err
+		}
+	}
+	return backend.Info{}, false, nil
+}
+
+// MayBeGarbled reports whether a listed path may stand for another key. Servers that do not escape their
+// listings, such as versitygw, put U+FFFD in place of the characters that XML cannot represent.
+func (t *Tree) MayBeGarbled(path string) bool {
+	return t.Scheme.HasBuckets() && strings.Contains(path, "\uFFFD")
+}

@@ -1,0 +1,91 @@
+package filetree
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/storage/backend/walk"
+	"godwit/storage/disk"
+	"godwit/syncs"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// maxLookups bounds the paths that are looked up in one folder to check patterns.
+const maxLookups = 200
+
+// Safeguard is [syncs.Destruction.Check] with a plain error.
+func Safeguard(d syncs.Destruction) error {
+	if e := d.Check(); e != nil {
+		return e
+	}
+	return nil
+}
+
+// SafeguardPatterns is like [Safeguard], and looks up the patterns of d in the source, and with deletes also in
+// the destination. The destination is nil if nothing is copied.
+func SafeguardPatterns(ctx context.Context, d syncs.Destruction, source, destination *Tree, deletes bool) error {
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	d.Patterns.Source = source.patternFolder(ctx, destination, fail)
+	if deletes {
+		d.Patterns.Destination = destination.patternFolder(ctx, nil, fail)
+	}
+	refusal := Safeguard(d)
+	return cmp.Or(context.Cause(ctx), refusal)
+}
+
+// patternFolder returns the tree as a folder whose paths can be looked up. An error that leaves the answer
+// open is passed to fail, which must end the context.
+func (t *Tree) patternFolder(ctx context.Context, destination *Tree, fail func(error)) syncs.Folder {
+	known := map[string]bool{}
+	has := func(name string) bool {
+		if found, asked := known[name]; asked {
+			return found
+		}
+		isDestination := destination != nil && t.At(name+"/").Contains(destination.Root.Place) // the run creates it
+		if isDestination || len(known) >= maxLookups || ctx.Err() != nil {
+			return true
+		}
+		_, err := walk.Describe(ctx, t.backends, t.At(name), backend.ListOptions{AnyIndex: t.AnyIndex, SortFirst: t.SortFirst})
+		if err != nil && !IsRefused(err) {
+			fail(err)
+		}
+		known[name] = err == nil
+		return err == nil
+	}
+	return syncs.Folder{End: t.Root.End, Has: has}
+}
+
+// IsRoot reports whether the tree is the root folder of this machine.
+func (t *Tree) IsRoot() bool { return t.Local != nil && disk.IsRoot(t.Name("")) }
+
+// IsTop reports whether the folder is a bucket, a file root, or the top of a server or of its remote.
+func (t *Tree) IsTop(ctx context.Context) bool {
+	folder := t.Root
+	if _, hasParent := place.ParentURL(folder.URL()); !hasParent || (folder.Scheme().SSH && folder.Path() == "/~/") {
+		return true
+	}
+	if folder.Account.Remote != "" {
+		r, err := t.backends.Remotes.Cached(ctx, folder.Account.Remote)
+		if err == nil && r.Root == folder.URL() {
+			return true
+		}
+	}
+	return t.backends.Rules != nil && t.backends.Rules(WithoutSlash(folder).URL()) != nil
+}
+
+// LeavesName reports whether the path of a folder on a server has ".." after the name of a folder.
+func LeavesName(path string) bool {
+	names := strings.Split(strings.TrimPrefix(path, "/~/"), "/")
+	first := slices.IndexFunc(names, func(name string) bool { return name != "" && name != "." && name != ".." })
+	return first >= 0 && slices.Contains(names[first:], "..")
+}
+
+// ErrLeavesName returns the error that refuses a path for which [LeavesName] holds.
+func ErrLeavesName() error {
+	return errcode.Errorf(errcode.PathInvalid, `the path has ".." after a name that may be a symbolic link; name the folder without ".."`)
+}

@@ -1,0 +1,95 @@
+package filetree
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+)
+
+// Version returns the version of a file as the index keeps it.
+func (t *Tree) Version(info backend.Info) content.Version {
+	v := info.Version()
+	switch {
+	case v.Kind != content.Regular:
+	case t.Scheme.SSH:
+		v.Mode = uint32(info.Mode.Perm())
+	case t.Local == nil:
+		v.Changed = time.Time{}
+	default:
+		v.ETag = "" // it has the inode, which some file systems do not keep
+		v.Mode = uint32(info.Mode.Perm())
+	}
+	return v
+}
+
+// Stat returns the current version of a path, or nil if no file has the path.
+func (t *Tree) Stat(ctx context.Context, path string) (*content.Version, error) {
+	info, err := t.Describe(ctx, path)
+	switch {
+	case backend.IsMissing(err), errors.Is(err, backend.ErrFolder), err == nil && info.Dir:
+		return nil, nil
+	case err != nil:
+		return nil, err
+	}
+	return new(t.Version(info)), nil
+}
+
+// Describe is like Stat, but follows a local symbolic link only if the tree does.
+func (t *Tree) Describe(ctx context.Context, path string) (backend.Info, error) {
+	if t.Local == nil {
+		return t.Backend.Stat(ctx, t.At(path))
+	}
+	info, err := t.Local.Lstat(ctx, t.At(path))
+	if info.Link && t.Follow && path != "" && !t.Unfollowed(path) {
+		if target, err := t.Backend.Stat(ctx, t.At(path)); err == nil {
+			return target, nil
+		}
+	}
+	return info, err
+}
+
+// Exact reports whether a version changes whenever the content does.
+func Exact(v *content.Version) bool { return v.Same(v) }
+
+// Matches reports whether a file still has its listed version. If the listed version is not exact,
+// only the sizes can be compared.
+func Matches(listed, now *content.Version) bool {
+	if Exact(listed) {
+		return listed.Same(now)
+	}
+	return listed.Kind == now.Kind && (listed.Size < 0 || listed.Size == now.Size)
+}
+
+// Recorded returns the version to record for a file that was listed and then read. The listed version
+// has precedence if both agree, because the next listing will repeat it.
+func Recorded(listed *content.Version, read content.Version) content.Version {
+	if listed.Same(&read) || (Exact(listed) && !Exact(&read) && listed.Size == read.Size) {
+		v := *listed
+		v.Seen = read.Seen
+		return v
+	}
+	return Described(listed, read)
+}
+
+// Refined is [Described] for the result of Stat. If that is of a compressed response, the file has the listed size,
+// whether the server stores it compressed or has compressed it on the way.
+func (t *Tree) Refined(listed *content.Version, info backend.Info) content.Version {
+	reported := t.Version(info)
+	if info.Decoded && reported.Size < 0 {
+		reported.Size = listed.Size
+	}
+	return Described(listed, reported)
+}
+
+// Described returns the version that a server reports for a listed file. If the server tells no time,
+// as an FTP server without MDTM, the coarse time of the listing is kept.
+func Described(listed *content.Version, reported content.Version) content.Version {
+	untimed := reported.Kind == content.Regular && reported.ModTime.IsZero() && reported.ETag == ""
+	if untimed && listed.Coarse() && (reported.Size < 0 || reported.Size == listed.Size) {
+		return *listed
+	}
+	return reported
+}

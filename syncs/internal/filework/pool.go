@@ -1,0 +1,64 @@
+// Package filework works on many files at once, for syncs, check and rm. It bounds the connections, lets
+// small files share them, and retries failed files in rounds.
+//
+// An error that concerns one file fails that file. An error that would fail every file stops [Pool.Run].
+//
+// This package is not a supported API, and may change in any release.
+package filework
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync/atomic"
+
+	"godwit/syncs/filetree"
+	"godwit/transfer/hostlimit"
+)
+
+// defaultConcurrency applies between local folders.
+const defaultConcurrency = 32
+
+// probeName is the name of a nonexistent file, which IsOutage looks up to test whether a server responds.
+const probeName = ".godwit-probe-absent"
+
+// Pool works on the files of one or two trees. It is safe for concurrent use once its fields are set.
+type Pool struct {
+	// Trees has the places that the work uses. The last one is the destination, if there is one.
+	Trees []*filetree.Tree
+	// Connections is the user's limit, or 0.
+	Connections int
+	// Hosts has the stated limits of hosts. It may be nil.
+	Hosts *hostlimit.Rules
+	// Unshared gives each small file a connection of its own.
+	Unshared bool
+	// LoggedIn is set once the servers have accepted their logins. Until then one file is attempted at a time.
+	LoggedIn atomic.Bool
+
+	// packsUploads is set by [Pool.PrepareUploads].
+	packsUploads atomic.Bool
+}
+
+// Concurrency returns the default number of files that use connections at a time. The user's limit only lowers it.
+func (p *Pool) Concurrency() int {
+	limit := defaultConcurrency
+	if slices.ContainsFunc(p.Trees, func(tree *filetree.Tree) bool { return tree.Scheme.OverNetwork() }) {
+		limit = hostlimit.BucketConnections
+	}
+	for _, tree := range p.Trees {
+		if tree.Scheme.HasHost() {
+			stated := p.Hosts.For(hostlimit.KeyOf(tree.Root.Place))
+			limit = min(limit, cmp.Or(tree.Scheme.Connections, max(stated.Connections, hostlimit.ServerConnections))) // the gate applies a lower limit
+		}
+	}
+	return min(limit, cmp.Or(p.Connections, limit))
+}
+
+// IsOutage reports whether files fail because a server is unavailable, as opposed to a problem
+// with those files.
+func (p *Pool) IsOutage(ctx context.Context) bool {
+	return slices.ContainsFunc(p.Trees, func(tree *filetree.Tree) bool {
+		_, err := tree.Stat(ctx, probeName)
+		return err != nil && !filetree.IsRefused(err)
+	})
+}

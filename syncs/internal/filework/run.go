@@ -1,0 +1,143 @@
+package filework
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
+
+	"godwit/internal/panics"
+	"godwit/storage/backend"
+	"godwit/storage/disk"
+	"godwit/syncs/filetree"
+	"godwit/transfer/errcode"
+)
+
+// extraWorkers is how many more files may wait for a local disk, so that many share each flush.
+const extraWorkers = 128
+
+// spareWaiters bounds the files of all pools that wait for a disk beyond those that each run may have. Each may have
+// three files open, and the limit of open files is one for the whole process.
+var spareWaiters = semaphore.NewWeighted(min(16*extraWorkers, disk.OpenFileLimit()/16))
+
+// Work says what to do with each file. Attempt and Done are required.
+type Work struct {
+	// Attempt works on a file, and is called again after a temporary error.
+	Attempt func(ctx context.Context, it *Item) error
+	// Done is called when a file has succeeded, or has failed for good. These calls never overlap.
+	Done func(it *Item, failure *errcode.Error)
+	// Concurrency is how many files use connections at a time; 0 means [Pool.Concurrency]. More files may
+	// wait for a local disk.
+	Concurrency int
+	// Connection is called before a file uses connections, and may block.
+	Connection func(ctx context.Context) (release func(), err error)
+	// Retries is how many rounds may follow the first.
+	Retries int
+	// Final selects temporary errors that get no other round.
+	Final func(error) bool
+	// Backoff returns the delay after so many rounds. If it is nil, files are retried at once.
+	Backoff func(failures int) time.Duration
+	// Waiting is called before such a delay, with one of the failed files.
+	Waiting func(path string, err *errcode.Error)
+	// Unshared is called concurrently for small files that cannot share connections, because an SFTP server is not recognized.
+	Unshared func()
+}
+
+// run is the state of one call of [Pool.Run].
+type run struct {
+	Work
+	pool  *Pool
+	slots chan struct{}
+	// shares divides slots among small files.
+	shares shares
+	// packs is set by [Item.SourceKeepsFiles].
+	packs atomic.Bool
+	// waiters bounds the files that wait for a disk, apart from spareWaiters.
+	waiters *semaphore.Weighted
+	// streak counts the files in a row that have failed with a temporary error.
+	streak atomic.Int32
+	// stranded keeps further files on a mailbox unopened.
+	stranded strandedFiles
+	mu       sync.Mutex // orders the calls of Done
+}
+
+// Run works on the files with the given paths. A returned error concerns all of them, and Done has not been
+// called for those that are unfinished.
+func (p *Pool) Run(ctx context.Context, paths []string, work Work) error {
+	if work.Concurrency <= 0 {
+		work.Concurrency = p.Concurrency()
+	}
+	r := &run{Work: work, pool: p, slots: make(chan struct{}, work.Concurrency)}
+	r.shares = shares{capacity: int64(p.sharing()) * backend.SmallFile, turn: make(chan struct{}, 1)}
+	r.waiters = semaphore.NewWeighted(int64(r.ownWaiters()))
+	items := make([]*Item, len(paths))
+	for i, path := range paths {
+		items[i] = &Item{Index: i, path: path, run: r}
+	}
+	if err := r.rounds(ctx, items); err != nil {
+		return err
+	}
+	if f := r.stranded.other(""); f != nil && r.stranded.heldBack.Load() { // the next call must not lose another file
+		return f.explain()
+	}
+	return nil
+}
+
+// ownWaiters returns how many files may always wait for a disk without a connection.
+func (r *run) ownWaiters() int { return min(r.Concurrency, defaultConcurrency) * r.pool.sharing() }
+
+// round attempts each item once.
+func (r *run) round(ctx context.Context, items []*Item) error {
+	var next atomic.Int64
+	// step attempts the next item, and reports whether there was one.
+	step := func() (bool, error) {
+		i := int(next.Add(1)) - 1
+		if i >= len(items) {
+			return false, nil
+		}
+		defer items[i].Disconnect()
+		err := r.try(ctx, items[i])
+		return err == nil, err
+	}
+	trees := r.pool.Trees
+	hasHost := func(tree *filetree.Tree) bool { return tree.Scheme.HasHost() }
+	// The first item runs alone, because a wrong password that is sent many times may lock the account.
+	if !r.pool.LoggedIn.Load() && slices.ContainsFunc(trees, hasHost) {
+		if more, err := step(); !more {
+			return err
+		}
+		r.pool.LoggedIn.Store(true)
+	}
+	workers := r.Concurrency * r.pool.sharing()
+	if r.pool.mayPack() {
+		workers *= packing
+	}
+	if trees[len(trees)-1].Local != nil {
+		workers = max(workers, 2*r.ownWaiters()) + extraWorkers
+	}
+	// After an error in one item the other items still finish, so that they leave nothing behind.
+	var group errgroup.Group
+	for range min(workers, len(items)) {
+		group.Go(panics.Func(ctx, func() (err error) {
+			defer next.Store(int64(len(items)))
+			for more := true; more; {
+				more, err = step()
+			}
+			return err
+		}))
+	}
+	return group.Wait()
+}
+
+// finish reports an item that needs no other attempt.
+func (r *run) finish(it *Item, failure *errcode.Error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	it.held = nil
+	it.finished = true
+	r.Done(it, failure)
+}

@@ -1,0 +1,149 @@
+package filework
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"godwit/storage/backend"
+	"godwit/storage/disk"
+	"godwit/syncs"
+	"godwit/transfer/content"
+)
+
+// filesPerConnection is how many small files use one connection together, if the protocol
+// allows that. They have no more bytes in flight than one large file.
+const filesPerConnection = 8
+
+// packing is how many tiny files may take the place of one small file; see [Item.SourceKeepsFiles].
+const packing = 8
+
+// packedOpenFiles is the limit of open files from which uploads are packed. All of their sources may be open at once.
+const packedOpenFiles = 4096
+
+// sharing returns how many small files use one connection together.
+func (p *Pool) sharing() int {
+	if p.Unshared || p.Connections > 0 {
+		return 1
+	}
+	shared := 1
+	hasBucket := false
+	for _, tree := range p.Trees {
+		switch {
+		case tree.Scheme.SSH:
+			shared = filesPerConnection
+		case tree.Scheme.HasBuckets():
+			hasBucket = true
+		case tree.Local == nil:
+			return 1
+		}
+	}
+	if hasBucket {
+		return min(shared, max(1, defaultConcurrency/p.Concurrency())) // each file needs a connection to the store
+	}
+	return shared
+}
+
+// mayPack reports whether the files go between shared connections and a local folder.
+func (p *Pool) mayPack() bool {
+	return p.packsUploads.Load() || (p.sharing() > 1 && p.Trees[len(p.Trees)-1].Local != nil)
+}
+
+// PrepareUploads lets many files from a local folder begin together, if their server accepts the login and shares
+// connections. It finds that out by looking up one of them. Copying the first file alone takes at least five round trips.
+func (p *Pool) PrepareUploads(ctx context.Context, files int, path string) {
+	if files <= filesPerConnection || p.sharing() == 1 || p.Trees[0].Local == nil || disk.OpenFileLimit() < packedOpenFiles {
+		return
+	}
+	var unshared atomic.Bool
+	ctx = backend.OnUnshared(ctx, func(bool) { unshared.Store(true) })
+	if _, err := p.Trees[len(p.Trees)-1].Stat(ctx, path); err == nil && !unshared.Load() {
+		p.LoggedIn.Store(true)
+		p.packsUploads.Store(true)
+	}
+}
+
+// SourceKeepsFiles records that the source is no mailbox. Further downloads then take a part of a connection
+// that fits their size, so that more of them share each round trip.
+func (it *Item) SourceKeepsFiles() { it.run.packs.Store(it.run.pool.mayPack()) }
+
+// weight returns the bytes that a small file takes of a connection.
+func (r *run) weight(size int64) int64 {
+	if r.packs.Load() || r.pool.packsUploads.Load() {
+		return max(size, backend.SmallFile/packing)
+	}
+	return backend.SmallFile
+}
+
+// Share returns the context for an attempt that reads or writes the files of an entry. It marks small files,
+// which share a connection.
+func (it *Item) Share(ctx context.Context, e *syncs.Entry) context.Context {
+	large := func(v *content.Version) bool { return v != nil && (v.Size < 0 || v.Size > backend.SmallFile) }
+	if it.run.pool.sharing() == 1 || large(e.Source) || large(e.Destination) {
+		return ctx
+	}
+	return backend.WithSmallFile(backend.OnUnshared(ctx, it.run.noteUnshared), e.Size())
+}
+
+func (r *run) noteUnshared(stated bool) {
+	if !stated && r.Unshared != nil {
+		r.Unshared()
+	}
+}
+
+// shares divides connections among small files. A connection is given to files of a fixed total weight and
+// then released, so that large files and a lowered limit get their turn.
+type shares struct {
+	// capacity is the total weight for one connection.
+	capacity int64
+	// turn is held by the file that is next.
+	turn chan struct{}
+
+	mu sync.Mutex // guards current and its fields
+	// current is the connection that was reserved last, or nil.
+	current *share
+}
+
+// share is a connection of several small files.
+type share struct {
+	// room is the weight of the files that may still join, and active counts those that have not finished.
+	room    int64
+	active  int
+	release func()
+}
+
+// join waits for a part of a connection, of which reserve returns a new one.
+func (s *shares) join(ctx context.Context, weight int64, reserve func(context.Context) (func(), error)) (leave func(), err error) {
+	select {
+	case s.turn <- struct{}{}:
+		defer func() { <-s.turn }()
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+	s.mu.Lock()
+	joined := s.current
+	if joined == nil || joined.room < weight || joined.active == 0 {
+		s.mu.Unlock()
+		release, err := reserve(ctx)
+		if err != nil {
+			return nil, err
+		}
+		joined = &share{room: s.capacity, release: release}
+		s.mu.Lock()
+		s.current = joined
+	}
+	joined.room -= weight
+	joined.active++
+	s.mu.Unlock()
+	return func() { s.leave(joined) }, nil
+}
+
+func (s *shares) leave(joined *share) {
+	s.mu.Lock()
+	joined.active--
+	last := joined.active == 0
+	s.mu.Unlock()
+	if last {
+		joined.release()
+	}
+}

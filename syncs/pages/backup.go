@@ -1,0 +1,94 @@
+package pages
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"godwit/internal/panics"
+	"godwit/storage"
+	"godwit/syncs"
+)
+
+// parallelRestores is the number of pages that are restored concurrently.
+const parallelRestores = 16
+
+// ErrTooLarge means that a [Backup] would exceed its limit.
+var ErrTooLarge = errors.New("the pages are too large to be kept in memory")
+
+// Backup has the stored form of pages, by key.
+type Backup map[string][]byte
+
+// Backup reads all pages of some tables, up to a limit in bytes. See [IsLost] for its other errors.
+func (s *Store) Backup(ctx context.Context, limit int, tables ...syncs.Table) (Backup, error) {
+	backup := Backup{}
+	add := func(name string) error {
+		key := s.prefix + name
+		if name == "" || backup[key] != nil {
+			return nil
+		}
+		object, err := s.objects.Get(ctx, key)
+		backup[key] = object.Body
+		limit -= len(object.Body)
+		if limit < 0 {
+			return ErrTooLarge
+		}
+		return err
+	}
+	var failure error
+	s.walk(ctx, slices.Concat(tables...), Query{}, func(ref syncs.PageRef, err error) bool {
+		if err == nil {
+			err = add(ref.Name)
+		}
+		failure = err
+		return err == nil
+	})
+	return backup, failure
+}
+
+// Each calls visit with the stored form of each page that wanted selects by its key. It omits pages that are removed
+// meanwhile.
+func (s *Store) Each(ctx context.Context, wanted func(key string) bool, visit func(key string, body []byte) error) error {
+	for listed, err := range list(ctx, s.objects, s.prefix) {
+		if err != nil {
+			return err
+		}
+		if !wanted(listed.Key) {
+			continue
+		}
+		object, err := s.objects.Get(ctx, listed.Key)
+		if err == nil {
+			err = visit(listed.Key, object.Body)
+		}
+		if err != nil && !IsLost(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// Size returns the size of the pages in bytes.
+func (b Backup) Size() (size int) {
+	for _, body := range b {
+		size += len(body)
+	}
+	return size
+}
+
+// Restore writes the pages that are missing.
+func (b Backup) Restore(ctx context.Context, objects Objects) error {
+	var writes errgroup.Group
+	writes.SetLimit(parallelRestores)
+	for key, body := range b {
+		writes.Go(panics.Func(ctx, func() error {
+			_, err := objects.Create(ctx, key, body)
+			if storage.KindOf(err) == storage.ErrExists {
+				return nil
+			}
+			return err
+		}))
+	}
+	return writes.Wait()
+}

@@ -1,0 +1,79 @@
+package pages
+
+import (
+	"context"
+	"iter"
+
+	"godwit/syncs"
+)
+
+// Changes is like [Store.Report] for the entries after a path that a run has changed; see
+// [syncs.Entry.ChangedIn]. Until the run has ended they include the unstable files, which it may yet copy.
+func (s *Store) Changes(ctx context.Context, run *syncs.Run, after string, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
+	active := !run.Status.Ended()
+	hasChanges := func(c syncs.Counts) bool {
+		return c.Changes() > 0 || (active && c.Done[syncs.Unstable].Files > 0)
+	}
+	return s.report(ctx, run, only, Query{After: after, Where: hasChanges}, func(e *syncs.Entry) bool {
+		return (after == "" || e.Path > after) && (e.ChangedIn(run.Number) || (active && e.Outcome == syncs.Unstable))
+	})
+}
+
+// CompactChanges stores the changes of a past run as pages of a later run. If there are more than limit, it
+// keeps only the deleted and failed files, up to that limit.
+func (s *Store) CompactChanges(ctx context.Context, run int64, past syncs.Run, limit int64) (syncs.Table, error) {
+	var only []syncs.Outcome
+	if past.Table.Counts().Changes() > limit {
+		only = []syncs.Outcome{syncs.Deleted, syncs.Failed}
+	}
+	past.FolderErrors = nil
+	w := pageWriter{store: s, run: run}
+	for entries, err := range s.Changes(ctx, &past, "", only) {
+		if err != nil {
+			return nil, err
+		}
+		entries = entries[:min(int64(len(entries)), limit)]
+		for _, e := range entries {
+			e.Run = 0 // the outcome is final
+			if err := w.add(ctx, e); err != nil {
+				return nil, err
+			}
+		}
+		limit -= int64(len(entries))
+		if limit == 0 {
+			break
+		}
+	}
+	err := w.flush(ctx)
+	return w.table, err
+}
+
+// pageWriter fills the pages of a table.
+type pageWriter struct {
+	store *Store
+	run   int64
+	table syncs.Table
+	// entries are not stored yet, and text is the size of their texts in bytes.
+	entries []syncs.Entry
+	text    int
+}
+
+func (w *pageWriter) add(ctx context.Context, e syncs.Entry) error {
+	w.entries = append(w.entries, e)
+	w.text += e.TextSize()
+	if !syncs.PageIsFull(len(w.entries), w.text) {
+		return nil
+	}
+	return w.flush(ctx)
+}
+
+func (w *pageWriter) flush(ctx context.Context) error {
+	ref, err := w.store.Put(ctx, w.run, w.entries)
+	if err != nil {
+		return err
+	}
+	w.entries = w.entries[:0]
+	w.text = 0
+	w.table, err = w.store.Append(ctx, w.run, w.table, ref)
+	return err
+}

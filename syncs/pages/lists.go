@@ -1,0 +1,85 @@
+package pages
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+	"godwit/syncs"
+	"godwit/transfer/content"
+)
+
+// A long list is stored as a SyncSpec that has only paths and checksums, in pieces named list-<name>-<number>.
+// They belong to no run, so a sweep leaves them until the sync is removed.
+const (
+	listMark = "list-"
+	// pieceSize is the length in bytes of all pieces but the last, which is shorter.
+	pieceSize = storage.MaxRecordSize / 2
+)
+
+func pieceName(list string, number int) string { return fmt.Sprint(listMark, list, "-", number) }
+
+// PutList durably stores a list under its [syncs.List.Name]. It is safe to repeat.
+func (s *Store) PutList(ctx context.Context, name string, list syncs.List) error {
+	m := &recordpb.SyncSpec{Files: list.Files, Checksums: make(map[string]string, len(list.Checksums))}
+	for file, sum := range list.Checksums {
+		m.Checksums[file] = sum.String()
+	}
+	body, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
+	if err != nil {
+		return s.fail("write list", name, storage.ErrInvalid, err)
+	}
+	for start := 0; start <= len(body); start += pieceSize {
+		piece := body[start:min(start+pieceSize, len(body))]
+		if err := s.create(ctx, pieceName(name, start/pieceSize), piece); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Lists returns the stored lists with the names that are the keys of wanted. See [IsLost] for its errors.
+func (s *Store) Lists(ctx context.Context, wanted map[string]syncs.List) (_ map[string]syncs.List, err error) {
+	lists := map[string]syncs.List{}
+	for name := range wanted {
+		if lists[name], err = s.readList(ctx, name); err != nil {
+			return nil, err
+		}
+	}
+	return lists, nil
+}
+
+func (s *Store) readList(ctx context.Context, name string) (syncs.List, error) {
+	var body []byte
+	for number := 0; len(body) == number*pieceSize; number++ {
+		piece, err := s.objects.Get(ctx, s.prefix+pieceName(name, number))
+		if err != nil {
+			return syncs.List{}, err
+		}
+		body = append(body, piece.Body...)
+	}
+	m := &recordpb.SyncSpec{}
+	err := proto.Unmarshal(body, m)
+	list := syncs.List{Files: m.GetFiles()}
+	if len(m.GetChecksums()) > 0 {
+		list.Checksums = make(map[string]content.Checksum, len(m.GetChecksums()))
+	}
+	for file, text := range m.GetChecksums() {
+		algorithm, digits, _ := strings.Cut(text, ":")
+		list.Checksums[file] = content.Checksum{Algorithm: algorithm, Digits: digits}
+	}
+	if err != nil || list.Name() != name {
+		return syncs.List{}, s.fail("read list", name, storage.ErrCorrupt, errors.New("the content does not match the hash in the name"))
+	}
+	return list, nil
+}
+
+// RemoveList removes a list that no record names any more.
+func (s *Store) RemoveList(ctx context.Context, name string) error {
+	return s.removeIf(ctx, func(piece string) bool { return strings.HasPrefix(piece, listMark+name) })
+}

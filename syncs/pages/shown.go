@@ -1,0 +1,64 @@
+package pages
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"godwit/syncs"
+)
+
+// CopyLosses stores the entries of a preview that show a loss as pages of a run. The preview is in the store from.
+func (s *Store) CopyLosses(ctx context.Context, run int64, from *Store, preview syncs.Table) (losses syncs.Table, _ error) {
+	mayLose := func(c syncs.Counts) bool { return c.Pending.Files+c.Deletable.Files+c.Removed > 0 }
+	for page, err := range from.Pages(ctx, preview, Query{Where: mayLose}) {
+		if err != nil {
+			return nil, err
+		}
+		ref, err := s.Put(ctx, run, slices.DeleteFunc(page.Entries, func(e syncs.Entry) bool { return !e.ShowsLoss() }))
+		if err != nil {
+			return nil, err
+		}
+		if losses, err = s.Append(ctx, run, losses, ref); err != nil {
+			return nil, err
+		}
+	}
+	return losses, nil
+}
+
+// Shown returns what a table, such as one from [Store.CopyLosses], has for the paths of some entries.
+func (s *Store) Shown(ctx context.Context, losses syncs.Table, entries []syncs.Entry) (syncs.Shown, error) {
+	shown := syncs.Shown{}
+	var paths []string
+	for i := range entries {
+		paths = append(paths, entries[i].Path)
+	}
+	slices.Sort(paths)
+	if len(paths) == 0 {
+		return shown, nil
+	}
+	justBefore := paths[0][:max(len(paths[0])-1, 0)]
+	for ref, err := range s.Refs(ctx, losses, Query{After: justBefore}) {
+		if err != nil {
+			return nil, err
+		}
+		if ref.Last < paths[0] {
+			continue
+		}
+		page, err := s.Get(ctx, ref)
+		if err != nil {
+			return nil, err
+		}
+		for ; len(paths) > 0 && paths[0] <= ref.Last; paths = paths[1:] {
+			if i, found := slices.BinarySearchFunc(page, paths[0], comparePath); found {
+				shown[paths[0]] = page[i]
+			}
+		}
+		if len(paths) == 0 {
+			break
+		}
+	}
+	return shown, nil
+}
+
+func comparePath(e syncs.Entry, path string) int { return strings.Compare(e.Path, path) }

@@ -1,0 +1,195 @@
+package pages
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+	"godwit/syncs"
+)
+
+// Objects holds pages. Its methods are those of [storage.RecordStore], so the client of a state
+// store in S3 is an implementation. [Folder] is the other.
+type Objects interface {
+	Create(ctx context.Context, key string, body []byte) (storage.Version, error)
+	Get(ctx context.Context, key string) (storage.Record, error)
+	ListVersions(ctx context.Context, prefix, startAfter string, limit int) ([]storage.Listed, error)
+	Delete(ctx context.Context, key string, old storage.Version) error
+}
+
+// Root is the beginning of the keys of all pages.
+const Root = "pages/"
+
+const (
+	// hashBytes is the length of the part of the SHA-256 that names a page.
+	hashBytes = 16
+	// writeAttempts is how many times a write with an unknown outcome is sent.
+	writeAttempts = 3
+	// maxKnown is the number of pages of the index that a store remembers.
+	maxKnown = 256
+)
+
+// Prefix returns the key prefix of a sync's pages. A sync that is removed and created again gets a
+// different prefix.
+func Prefix(name string, created time.Time) string {
+	return Root + name + "." + strconv.FormatInt(created.UnixMilli(), 10) + "/"
+}
+
+// Store reads and writes the pages of one sync. It is safe for concurrent use.
+type Store struct {
+	objects Objects
+	prefix  string
+
+	mu sync.Mutex
+	// known holds the names of the pages that Index has read most recently, oldest first. Only one
+	// run, whose number is knownIn, may refer to these pages, because a sweep may remove them after
+	// that run. knownIn is 0 until a run asks for them.
+	known   []string
+	knownIn int64
+}
+
+// Open returns the store for a [Prefix]. It sends no request.
+func Open(objects Objects, prefix string) *Store { return &Store{objects: objects, prefix: prefix} }
+
+// IsLost reports whether an error means that a page is missing or damaged.
+func IsLost(err error) bool {
+	kind := storage.KindOf(err)
+	return kind == storage.ErrNotFound || kind == storage.ErrCorrupt
+}
+
+// Put durably stores entries of a run, which must be sorted by path. It sends no request for an
+// empty page, or for a page that [Store.Index] has just read. It is safe to repeat.
+func (s *Store) Put(ctx context.Context, run int64, entries []syncs.Entry) (syncs.PageRef, error) {
+	if len(entries) == 0 {
+		return syncs.PageRef{}, nil
+	}
+	if err := checkOrder(entries); err != nil {
+		return syncs.PageRef{}, s.fail("write page", "", storage.ErrInvalid, err)
+	}
+	name, err := s.write(ctx, run, EntriesProto(entries))
+	if err != nil {
+		return syncs.PageRef{}, err
+	}
+	ref := syncs.PageRef{Name: name, Last: entries[len(entries)-1].Path, Pages: 1}
+	for i := range entries {
+		ref.Counts.Count(&entries[i], run)
+	}
+	return ref, nil
+}
+
+// Get returns the entries of a reference that Put has returned. See [IsLost] for its errors.
+func (s *Store) Get(ctx context.Context, ref syncs.PageRef) ([]syncs.Entry, error) {
+	if ref.Name == "" {
+		return nil, nil
+	}
+	page, err := s.read(ctx, ref.Name)
+	if err != nil {
+		return nil, err
+	}
+	entries, err := EntriesOf(page)
+	if err == nil && len(entries) == 0 {
+		err = errors.New("the page has no entries")
+	}
+	if err != nil {
+		return nil, s.fail("read page", ref.Name, storage.ErrCorrupt, err)
+	}
+	return entries, nil
+}
+
+func (s *Store) write(ctx context.Context, run int64, page *recordpb.Page) (name string, err error) {
+	body, err := encode(page)
+	if err != nil {
+		return "", s.fail("write page", "", storage.ErrInvalid, err)
+	}
+	suffix := hashSuffix(body)
+	if name := s.findKnown(run, suffix); name != "" {
+		return name, nil
+	}
+	name = fmt.Sprint(run, suffix)
+	for range writeAttempts {
+		if err = s.create(ctx, name, body); err == nil {
+			return name, nil
+		}
+		if kind := storage.KindOf(err); (kind != storage.ErrUnknown && kind != storage.ErrConflict) || ctx.Err() != nil {
+			break
+		}
+	}
+	return "", err
+}
+
+// create sends a page once. A store may also refuse it for a concurrent write that then fails, so a page
+// exists only if it can be read.
+func (s *Store) create(ctx context.Context, name string, body []byte) error {
+	_, err := s.objects.Create(ctx, s.prefix+name, body)
+	if storage.KindOf(err) != storage.ErrExists {
+		return err
+	}
+	_, err = s.objects.Get(ctx, s.prefix+name)
+	if storage.KindOf(err) == storage.ErrNotFound {
+		return s.fail("write page", name, storage.ErrConflict, errors.New("the store has refused a page that it does not have"))
+	}
+	return err
+}
+
+func (s *Store) read(ctx context.Context, name string) (*recordpb.Page, error) {
+	const op = "read page"
+	object, err := s.objects.Get(ctx, s.prefix+name)
+	if err != nil {
+		return nil, err
+	}
+	if !strings.HasSuffix(name, hashSuffix(object.Body)) {
+		return nil, s.fail(op, name, storage.ErrCorrupt, errors.New("the content does not match the hash in the name"))
+	}
+	page, err := decode(object.Body)
+	if err != nil { // the page is intact, so another version has written it
+		return nil, s.fail(op, name, storage.ErrUnsupported, err)
+	}
+	return page, nil
+}
+
+func (s *Store) fail(op, name string, kind storage.Kind, err error) error {
+	return &storage.Error{Op: op, Name: s.prefix + name, Kind: kind, Err: err}
+}
+
+// hashSuffix returns the part of a page's name that follows the run.
+func hashSuffix(body []byte) string {
+	sum := sha256.Sum256(body)
+	return "-" + hex.EncodeToString(sum[:hashBytes])
+}
+
+func (s *Store) remember(name string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.known = append(s.known[max(len(s.known)+1-maxKnown, 0):], name)
+}
+
+func (s *Store) forget() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.known = nil
+	s.knownIn = 0
+}
+
+func (s *Store) findKnown(run int64, suffix string) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.knownIn == 0 {
+		s.knownIn = run
+	} else if s.knownIn != run {
+		return ""
+	}
+	for _, name := range s.known {
+		if strings.HasSuffix(name, suffix) {
+			return name
+		}
+	}
+	return ""
+}

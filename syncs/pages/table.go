@@ -1,0 +1,188 @@
+package pages
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+
+	"godwit/internal/panics"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/syncs"
+)
+
+const (
+	// fanOut is the number of references in a page of a table. A table of 100 million paths has three
+	// levels.
+	fanOut = 64
+	// readAhead is the number of pages that an iterator requests concurrently.
+	readAhead = 8
+)
+
+// Append returns table extended by refs, which are further pages of a run. Their paths must follow
+// those already in the table. Append ignores zero references and does not modify table.
+func (s *Store) Append(ctx context.Context, run int64, table syncs.Table, refs ...syncs.PageRef) (syncs.Table, error) {
+	table = slices.Clone(table)
+	for _, ref := range refs {
+		if ref.Name == "" {
+			continue
+		}
+		if len(table) > 0 && ref.Last <= table.Last() {
+			return nil, s.fail("append page", ref.Name, storage.ErrInvalid, fmt.Errorf("%.200q does not follow %.200q", ref.Last, table.Last()))
+		}
+		table = append(table, ref)
+		for start := len(table) - fanOut; start >= 0 && table[start].Pages == table[len(table)-1].Pages; start = len(table) - fanOut {
+			full := table[start:]
+			name, err := s.write(ctx, run, &recordpb.Page{Refs: TableProto(full)})
+			if err != nil {
+				return nil, err
+			}
+			table = append(table[:start], syncs.PageRef{
+				Name:   name,
+				Last:   full.Last(),
+				Pages:  full.Len(),
+				Counts: full.Counts(),
+			})
+		}
+	}
+	return table, nil
+}
+
+// Query selects pages of a table. The zero value selects all of them.
+type Query struct {
+	// After omits the pages that have no path after this one.
+	After string
+	// Where omits the pages for whose counts it returns false. It is also called with the summed
+	// counts of several pages, and must return true for a sum if it does for any of those pages.
+	Where func(syncs.Counts) bool
+}
+
+// Refs yields the references to the selected pages of entries, in order. If a page of the table
+// cannot be read, Refs yields its reference with the error, and the caller may continue.
+func (s *Store) Refs(ctx context.Context, table syncs.Table, q Query) iter.Seq2[syncs.PageRef, error] {
+	return func(yield func(syncs.PageRef, error) bool) {
+		s.walk(ctx, table, q, func(ref syncs.PageRef, err error) bool {
+			return (ref.Pages > 1 && err == nil) || yield(ref, err)
+		})
+	}
+}
+
+// SplitPoints returns the last path and the number of entries of each page, for a listing that expects about the same
+// paths. It reads no page of entries, and omits the parts of the table that cannot be read.
+func (s *Store) SplitPoints(table syncs.Table) backend.SplitPoints {
+	return func(ctx context.Context, after string) iter.Seq2[string, int64] {
+		return func(yield func(string, int64) bool) {
+			for ref, err := range s.Refs(ctx, table, Query{After: after}) {
+				if ctx.Err() != nil {
+					return
+				}
+				if err == nil && !yield(ref.Last, ref.Counts.Entries()) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// walk visits the selected references of all levels until visit returns false.
+func (s *Store) walk(ctx context.Context, table syncs.Table, q Query, visit func(syncs.PageRef, error) bool) bool {
+	for _, ref := range table {
+		if (q.After != "" && ref.Last <= q.After) || (q.Where != nil && !q.Where(ref.Counts)) {
+			continue
+		}
+		var below syncs.Table
+		var err error
+		if ref.Pages > 1 {
+			below, err = s.readTable(ctx, ref)
+		}
+		if !visit(ref, err) || !s.walk(ctx, below, q, visit) {
+			return false
+		}
+	}
+	return true
+}
+
+func (s *Store) readTable(ctx context.Context, ref syncs.PageRef) (syncs.Table, error) {
+	page, err := s.read(ctx, ref.Name)
+	if err != nil {
+		return nil, err
+	}
+	table := TableOf(page.GetRefs())
+	if table.Len() != ref.Pages {
+		return nil, s.fail("read page", ref.Name, storage.ErrCorrupt, errors.New("the page does not match its reference"))
+	}
+	return table, nil
+}
+
+// Page is a page that has been read.
+type Page struct {
+	Ref syncs.PageRef
+	// Entries are all entries of the page, including those before Query.After.
+	Entries []syncs.Entry
+}
+
+// Pages is [Store.Refs] with the entries of each page. It reads ahead.
+func (s *Store) Pages(ctx context.Context, table syncs.Table, q Query) iter.Seq2[Page, error] {
+	type request struct {
+		page Page
+		done <-chan error
+	}
+	return func(yield func(Page, error) bool) {
+		ctx, cancel := context.WithCancel(ctx)
+		var queue []*request
+		defer func() {
+			cancel()
+			for _, r := range queue {
+				<-r.done //nolint:errcheck // nobody wants these pages any more
+			}
+		}()
+		yieldFirst := func() bool {
+			r := queue[0]
+			queue[0] = nil
+			queue = queue[1:]
+			err := <-r.done
+			return yield(r.page, err)
+		}
+		for ref, err := range s.Refs(ctx, table, q) {
+			r := &request{page: Page{Ref: ref}}
+			r.done = panics.Start(ctx, func() error {
+				if err == nil {
+					r.page.Entries, err = s.Get(ctx, ref)
+				}
+				return err
+			})
+			if queue = append(queue, r); len(queue) == readAhead && !yieldFirst() {
+				return
+			}
+		}
+		for len(queue) > 0 && yieldFirst() {
+			continue
+		}
+	}
+}
+
+// Index yields the entries of an index for [syncs.Input], starting with the first page that has a
+// path beyond the argument after. It reports lost pages to onLost and skips them, so that their
+// paths are compared as in a first run. Any other error ends the sequence.
+func (s *Store) Index(ctx context.Context, table syncs.Table, after string, onLost func(error)) iter.Seq2[[]syncs.Entry, error] {
+	return func(yield func([]syncs.Entry, error) bool) {
+		s.forget()
+		for page, err := range s.Pages(ctx, table, Query{After: after}) {
+			switch {
+			case IsLost(err):
+				onLost(err)
+			case err != nil:
+				yield(nil, err)
+				return
+			default:
+				s.remember(page.Ref.Name)
+				if !yield(page.Entries, nil) {
+					return
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,41 @@
+package remove
+
+import (
+	"slices"
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/sasurl"
+)
+
+// checkRemoves refuses a place at which nothing may be removed, or which a server may take for another one.
+func checkRemoves(at backend.Location) error {
+	if signed, ok := sasurl.Parse(at.URL()); ok {
+		return errcode.Errorf(errcode.URLScheme, "removing at a SAS URL needs a remote; %s", signed.Advice())
+	}
+	switch scheme := at.Scheme(); {
+	case !scheme.Removes:
+		removes := func(s place.Scheme) bool { return s.Removes }
+		return errcode.Errorf(errcode.URLScheme, "files at %s URLs cannot be removed; use %s", scheme.Prefix(), place.Prefixes(removes))
+	case scheme.HasBuckets() && slices.Contains(strings.Split(at.Path(), "/"), ".."):
+		return errcode.Errorf(errcode.PathEscape, `the key contains "..", so some servers would remove another object`)
+	case scheme.ServesFiles() && at.IsFolder() && filetree.LeavesName(at.Path()):
+		return filetree.ErrLeavesName()
+	case scheme.HasHost() && strings.HasSuffix(at.Path(), "//"): // often an empty variable; it would also follow a link
+		return errcode.Errorf(errcode.PathInvalid, "the path ends in two slashes; check whether a name is missing between them")
+	}
+	return nil
+}
+
+// newTree applies the access rules to a place. The spec has the options of the listing.
+func newTree(backends *backend.Resolver, at backend.Location, spec *syncs.Spec) (*filetree.Tree, error) {
+	return filetree.New(backends, at, filetree.Options{
+		Follow:      !at.IsFolder(), // a single file may be below a link
+		SortFirst:   spec.SortFirst,
+		Connections: spec.Template.Connections,
+	})
+}

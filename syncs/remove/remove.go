@@ -1,0 +1,230 @@
+// Package remove removes files and folders for godwit rm. [Selection.Plan] finds them and changes nothing, and
+// [Entries] removes those that are still as the plan has seen them.
+//
+// This package is not a supported API, and may change in any release.
+package remove
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/syncs/internal/filework"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// Entries removes entries of a [Selection.Plan] of a place: the files that still have their version, and then
+// the folders that are empty. It returns the failure of each entry, which is nil if the entry is gone. If
+// all further entries would fail in the same way, it also returns that error.
+func Entries(ctx context.Context, backends *backend.Resolver, at backend.Location, spec syncs.Spec, planned []backend.Info) ([]*errcode.Error, error) {
+	if err := checkRemoves(at); err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(planned, func(info backend.Info) bool { return info.Path != "" || info.Dir }) {
+		at = filetree.AsFolder(at)
+	}
+	tree, err := newTree(backends, at, &spec)
+	if err != nil {
+		return nil, err
+	}
+	if err := filetree.Safeguard(syncs.Destruction{Root: at.IsFolder() && tree.IsRoot()}); err != nil {
+		return nil, err
+	}
+	r := &remover{
+		tree:     tree,
+		rules:    backends.Rules,
+		pool:     &filework.Pool{Trees: []*filetree.Tree{tree}, Connections: tree.Connections},
+		planned:  planned,
+		failures: make([]*errcode.Error, len(planned)),
+	}
+	for _, group := range inOrder(planned) {
+		if err == nil {
+			err = r.removeGroup(ctx, group)
+			continue
+		}
+		for _, i := range group {
+			r.failures[i] = backend.AsError(err)
+		}
+	}
+	return r.failures, err
+}
+
+// inOrder returns the indexes of entries, in groups that can be removed at the same time: all files, and then
+// the folders of each depth, from the deepest.
+func inOrder(planned []backend.Info) [][]int {
+	var files []int
+	folders := map[int][]int{}
+	for i, info := range planned {
+		if info.Dir {
+			depth := strings.Count(info.Path, "/")
+			folders[depth] = append(folders[depth], i)
+		} else {
+			files = append(files, i)
+		}
+	}
+	groups := [][]int{files}
+	for _, depth := range slices.Backward(slices.Sorted(maps.Keys(folders))) {
+		groups = append(groups, folders[depth])
+	}
+	return groups
+}
+
+// remover removes the planned entries of a tree.
+type remover struct {
+	tree *filetree.Tree
+	// rules is [backend.Resolver.Rules], and may be nil.
+	rules   func(url string) *errcode.Error
+	pool    *filework.Pool
+	planned []backend.Info
+	// failures has an element for each planned entry.
+	failures []*errcode.Error
+}
+
+// errChanged is the error for a file that no longer has its planned version.
+var errChanged = errors.New("the file has changed since it was listed, and is kept; run the command again to remove it")
+
+// removeGroup removes the entries with the given indexes.
+func (r *remover) removeGroup(ctx context.Context, group []int) error {
+	paths := make([]string, len(group))
+	for n, i := range group {
+		paths[n] = r.planned[i].Path
+	}
+	failures, err := r.pool.Each(ctx, paths, func(ctx context.Context, it *filework.Item) error {
+		i := group[it.Index]
+		err := r.removeEntry(ctx, it, r.planned[i])
+		if errors.Is(err, errChanged) { // the pool would start over after this code
+			r.failures[i] = errcode.Errorf(errcode.SourceChanged, "%v", err)
+			return nil
+		}
+		return err
+	})
+	for n, i := range group {
+		r.failures[i] = cmp.Or(r.failures[i], failures[n])
+		if err == nil && failures[n] != nil && backend.IsBusy(failures[n]) {
+			err = failures[n] // the folders above it have to wait too
+		}
+	}
+	return err
+}
+
+func (r *remover) removeEntry(ctx context.Context, it *filework.Item, info backend.Info) error {
+	name := info.Path
+	if info.Dir {
+		name = strings.TrimSuffix(name, "/")
+	}
+	if err := r.checkPath(info, name); err != nil {
+		return err
+	}
+	ctx = it.Share(ctx, &syncs.Entry{}) // no content travels, so files of any size share a connection
+	if err := it.Connect(ctx); err != nil {
+		return err
+	}
+	if info.Dir {
+		return r.removeFolder(ctx, name)
+	}
+	return r.removeFile(ctx, it, name, new(r.tree.Version(info)))
+}
+
+// checkPath checks the path of an entry, which comes from a caller. The name of a folder has no final slash.
+func (r *remover) checkPath(info backend.Info, name string) error {
+	if info.Path != "" {
+		if e := syncs.CheckListed(r.tree.Scheme, name); e != nil {
+			return e
+		}
+	}
+	// The rules follow links, so a link is judged by its folder and by what the node hides there.
+	if r.tree.Root.IsFolder() && r.tree.HiddenPart(info.Path) != "" {
+		return errcode.Errorf(errcode.PathDenied, "this path has the state or the keys of godwit, or belongs to another namespace")
+	}
+	checked := filetree.WithoutSlash(r.tree.At(name)).URL()
+	if r.tree.Local != nil && !info.Dir && info.Version().Kind == content.Link {
+		checked, _ = place.ParentURL(checked)
+	}
+	if r.rules != nil {
+		if e := r.rules(checked); e != nil {
+			return e
+		}
+	}
+	return r.tree.CheckDispensable(info.Path)
+}
+
+// removeFile removes a file that has its planned version, or returns errChanged.
+func (r *remover) removeFile(ctx context.Context, it *filework.Item, name string, planned *content.Version) error {
+	if r.tree.Local != nil || planned.Kind == content.Regular { // a server describes the target of a link
+		switch now, err := r.tree.Stat(ctx, name); {
+		case errors.Is(err, backend.ErrNotPermitted) && planned.ETag != "": // the removal names the version
+		case err != nil:
+			return err
+		case now == nil && r.tree.MayBeGarbled(name):
+			return errcode.Errorf(errcode.ListName, "the server does not list the exact key of this object")
+		case now != nil && now.Kind == content.Link && planned.Kind == content.Link: // a link has no content to lose
+		case now != nil && planned.Compare(now) == content.Unequal:
+			return errChanged
+		}
+	}
+	if r.tree.Local != nil {
+		it.AwaitDisk(ctx) // many files share a flush
+	}
+	err := r.tree.Remove(ctx, name, planned)
+	if storage.KindOf(err) != storage.ErrMismatch {
+		return r.explainDenial(err)
+	}
+	now, err := r.tree.Stat(ctx, name)
+	if now != nil {
+		return errChanged
+	}
+	return err
+}
+
+// removeFolder removes an empty folder, whose name has no final slash.
+func (r *remover) removeFolder(ctx context.Context, name string) error {
+	at := filetree.WithoutSlash(r.tree.At(name))
+	notEmpty := errcode.Errorf(errcode.DestExists, "the folder is not empty; it has files that are new, were not removed, or belong to godwit")
+	folders, hasFolders := r.tree.Backend.(backend.FolderRemover)
+	switch {
+	case !hasFolders:
+		return nil
+	case r.tree.Local != nil && name == "":
+		folders = r.tree.WholeLocal
+	case r.tree.Scheme.HasHost(): // some servers remove folders together with their content
+		switch empty, err := r.tree.IsEmpty(ctx, filetree.AsFolder(at)); {
+		case backend.IsMissing(err):
+			return nil
+		case err != nil:
+			return err
+		case !empty:
+			return notEmpty
+		}
+	}
+	err := folders.RemoveFolder(ctx, at)
+	switch {
+	case backend.IsMissing(err):
+		return nil
+	case errors.Is(err, fs.ErrExist):
+		return notEmpty
+	}
+	return r.explainDenial(err)
+}
+
+// explainDenial gives a removal that an SFTP or FTP server refuses the code that it has in a folder or a
+// bucket. It returns other errors, and nil, unchanged.
+func (r *remover) explainDenial(err error) error {
+	if r.tree.Scheme.OverHTTP() || !errcode.Has(err, errcode.Status) {
+		return err
+	}
+	return &errcode.Error{
+		Code:    errcode.StoreDenied,
+		Message: backend.AsError(err).Message + "; check that this user may delete in the parent folder",
+		Err:     backend.ErrNotPermitted,
+	}
+}

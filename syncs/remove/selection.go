@@ -1,0 +1,129 @@
+package remove
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+	"godwit/storage/backend/walk"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/transfer/errcode"
+)
+
+// Selection describes the files that a user wants to remove.
+type Selection struct {
+	At backend.Location
+	// Spec has the filter and the options of the listing.
+	Spec syncs.Spec
+	// Wildcard is a second filter. If it has any setting, At is a folder.
+	Wildcard syncs.Filter
+	// Recursive allows At to be a folder, and includes the folders that become empty.
+	Recursive bool
+	// Busy is the policy for the errors of [backend.IsBusy].
+	Busy retry.Policy
+}
+
+// Plan passes to send what [Entries] has to remove, each folder after its content, and changes nothing.
+// The place itself has the path "". An entry with an error cannot be removed.
+func (s Selection) Plan(ctx context.Context, backends *backend.Resolver, send func(backend.Info, error) error) error {
+	if err := checkRemoves(s.At); err != nil {
+		return err
+	}
+	if s.Recursive || s.Wildcard.Restricts() {
+		if err := checkRemoves(filetree.AsFolder(s.At)); err != nil {
+			return err
+		}
+	}
+	folder := filetree.AsFolder(s.At)
+	filter := s.Spec.Filter.CompileIn(folder.URL())
+	if e := filter.Err(); e != nil {
+		return e
+	}
+	tree, err := newTree(backends, folder, &s.Spec)
+	if err != nil {
+		return err
+	}
+	p := &planner{tree: tree, busy: s.Busy, filter: filter, now: time.Now(), wildcard: s.Wildcard.Compile(), folders: s.Recursive, send: send}
+	if e := p.wildcard.Err(); e != nil {
+		return e
+	}
+	if s.Wildcard.Restricts() {
+		if err := s.safeguard(ctx, tree); err != nil {
+			return err
+		}
+		return p.list(ctx, false)
+	}
+	var info backend.Info
+	var isRoot bool
+	err = retry.Do(ctx, s.Busy, func() (err error) {
+		info, isRoot, err = s.lookUp(ctx, backends, tree)
+		return err
+	})
+	if err == nil && info.Dir {
+		err = s.safeguard(ctx, tree)
+	}
+	switch {
+	case backend.IsMissing(err) && !errors.Is(err, backend.ErrNoBucket):
+		return errcode.Errorf(errcode.SourceMissing, "there is no such file or folder")
+	case err != nil:
+		return err
+	case info.Dir && !s.Recursive:
+		for first, err := range filetree.Resuming(tree.Lister, s.Busy).List(ctx, tree.Root, backend.ListOptions{}) {
+			if err != nil && first.Path == "" { // only the URL has said that it is a folder
+				return err
+			}
+			break
+		}
+		return errcode.Errorf(errcode.PathInvalid, "this is a folder; remove it and its content with -r")
+	case info.Dir:
+		return p.list(ctx, !isRoot && !s.Spec.Filter.Restricts())
+	case s.At.IsFolder():
+		return errcode.Errorf(errcode.PathInvalid, "this is a file or a symbolic link, not a folder; to remove it, omit the final slash")
+	case s.Spec.Filter.Restricts():
+		return errcode.Invalid(errcode.Filter, "filter", "a filter selects among the files of a folder, but this is a file or a symbolic link; "+
+			"omit the filter, or name the folder and add -r --include /NAME")
+	}
+	info.Path = ""
+	return send(info, nil)
+}
+
+// lookUp describes the place, which tree has as a folder, without following a link. A root is a folder
+// that can only be emptied: a bucket, a file root, or the top of a remote or a server.
+func (s Selection) lookUp(ctx context.Context, backends *backend.Resolver, tree *filetree.Tree) (info backend.Info, isRoot bool, err error) {
+	folder := backend.Info{Dir: true}
+	named := filetree.WithoutSlash(s.At)
+	switch {
+	case tree.IsTop(ctx):
+		return folder, true, nil
+	case tree.Local != nil:
+		info, err = tree.WholeLocal.Lstat(ctx, named)
+		return info, false, err
+	case tree.Scheme.HasBuckets():
+		if !s.Recursive && !s.At.IsFolder() { // an object may have the name of a folder
+			if info, err = tree.Backend.Stat(ctx, named); !backend.IsMissing(err) {
+				return info, false, err
+			}
+		}
+		info, err = walk.Describe(ctx, backends, s.At, backend.ListOptions{})
+		return info, false, err
+	}
+
+	if entry, listed, err := tree.EntryInParent(ctx); listed || err != nil {
+		return entry, false, err
+	}
+	info, err = walk.Describe(ctx, backends, s.At, backend.ListOptions{})
+	if err == nil && info.Dir && !s.At.IsFolder() {
+		err = errcode.Errorf(errcode.PathInvalid,
+			"the server does not list this folder, so it may be a symbolic link; to remove its content anyway, add a final slash")
+	}
+	return info, false, err
+}
+
+// safeguard refuses to remove files from the root folder, or with patterns that look like a mistake.
+func (s Selection) safeguard(ctx context.Context, tree *filetree.Tree) error {
+	d := syncs.Destruction{Root: tree.IsRoot(), Patterns: syncs.Patterns{Filter: s.Spec.Filter, Removal: true}}
+	return retry.Do(ctx, s.Busy, func() error { return filetree.SafeguardPatterns(ctx, d, tree, nil, false) })
+}

@@ -1,0 +1,196 @@
+package syncio
+
+import (
+	"context"
+	"errors"
+
+	"godwit/storage/backend"
+	"godwit/storage/filemove"
+	"godwit/syncs"
+	"godwit/syncs/internal/filework"
+	"godwit/transfer/content"
+)
+
+// Apply executes all actions except Delete, and changes the entries in place. A returned
+// error concerns the whole run, and the entries that have not ended are still pending.
+func (s *Syncer) Apply(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
+	pending := func(e *syncs.Entry) bool { return e.Action != syncs.NoAction && e.Action != syncs.Delete }
+	if len(entries) > 0 && !s.rules.Outbox { // after a crash, an outbox may deliver the files in flight again
+		s.pool.PrepareUploads(ctx, len(entries), entries[0].Path)
+	}
+	return s.applyEach(ctx, entries, hooks, false, pending, (*applier).apply)
+}
+
+// Preview executes the actions Stat and Verify as [Syncer.Apply] does, and changes nothing at the
+// destination. Afterwards the entries that a run would copy have the action Copy.
+func (s *Syncer) Preview(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
+	undecided := func(e *syncs.Entry) bool { return e.Action == syncs.Stat || e.Action == syncs.Verify || s.mayKeep(e) }
+	return s.applyEach(ctx, entries, hooks, true, undecided, (*applier).apply)
+}
+
+// step is a method of applier, or a function of the same form.
+type step func(*applier, context.Context, *syncs.Entry) error
+
+// applyEach executes a step for each entry that selects accepts.
+func (s *Syncer) applyEach(ctx context.Context, entries []syncs.Entry, hooks Hooks, preview bool, selects func(*syncs.Entry) bool, do step) error {
+	if hooks.Memory == nil {
+		hooks.Memory = backend.NewBufferPool(syncs.LargeFile)
+	}
+	p := &page{pair: s.pair, guard: hooks.Guard, grace: hooks.Grace, preview: preview}
+	again := newRelister(s.pair, entries)
+	return s.execute(ctx, entries, hooks, selects, func(_ int, e *syncs.Entry, at *attempt) action {
+		a := s.newApplier(p, at, &hooks, again)
+		a.copier.alternate = e.Unrecorded
+		return func(ctx context.Context) error { return a.try(ctx, e, do) }
+	})
+}
+
+// applier chooses the steps for the action of an entry.
+type applier struct {
+	*page
+	attempt *attempt
+	shown   syncs.Shown
+	learned *learned
+	// archive is the archive folder, or nil.
+	archive *side
+	// resumed is [Hooks.Resumed].
+	resumed bool
+
+	attributes attributeKeeper
+	newer      newerCheck
+	prover     prover
+	preparer   preparer
+	reader     reader
+	verifier   verifier
+	recovery   recovery
+	stability  stability
+	copier     copier
+	arrivals   arrivalVerifier
+}
+
+func (s *Syncer) newApplier(p *page, at *attempt, hooks *Hooks, again *relister) *applier {
+	a := &applier{page: p, attempt: at, shown: s.Shown, learned: &s.learned, archive: s.archive, resumed: hooks.Resumed}
+	a.attributes = attributeKeeper{page: p}
+	a.newer = newerCheck{page: p, learned: &s.learned}
+	a.prover = prover{p}
+	a.preparer = preparer{page: p, backups: backupMaker{pair: s.pair, backup: s.backup}}
+	a.reader = reader{page: p, attempt: at, preparer: &a.preparer, relister: again, transferred: hooks.Transferred}
+	a.verifier = verifier{page: p, attempt: at, reader: &a.reader, attributes: &a.attributes}
+	a.recovery = recovery{page: p, attempt: at, verifier: &a.verifier}
+	a.stability = stability{page: p, attempt: at, reader: &a.reader, recovery: &a.recovery}
+	a.copier = copier{
+		page:      p,
+		attempt:   at,
+		preparer:  &a.preparer,
+		reader:    &a.reader,
+		verifier:  &a.verifier,
+		stability: &a.stability,
+		newer:     &a.newer,
+		memory:    hooks.Memory,
+		learned:   &s.learned,
+	}
+	a.arrivals = arrivalVerifier{page: p, attempt: at, reader: &a.reader, verifier: &a.verifier, stability: &a.stability}
+	return a
+}
+
+// try makes one attempt at a step.
+func (a *applier) try(ctx context.Context, e *syncs.Entry, do step) error {
+	copies := e.Action == syncs.Copy
+	a.attributes.refusal = nil
+	shared := ctx
+	if !a.reader.whole {
+		shared = a.attempt.item.Share(ctx, e)
+	}
+	if err := a.copier.keepingAttributes(shared, e, func() error { return do(a, shared, e) }); err != nil {
+		blocked := a.rules.AwaitingRoom(backend.AsError(err))
+		if blocked == nil || filework.IsStop(err) {
+			return err
+		}
+		e.Fail(blocked)
+	}
+	a.attempt.item.Disconnect()
+	if copies && e.Action == syncs.NoAction && e.Outcome != syncs.Failed {
+		a.learned.hasCopied.Store(true)
+	}
+	a.copier.confirmKey(ctx, e)
+	a.attributes.reportRefusal(e)
+	return nil
+}
+
+// apply executes actions until the entry has ended or is left to the caller.
+func (a *applier) apply(ctx context.Context, e *syncs.Entry) error {
+	if err := a.attempt.item.Connect(ctx); err != nil {
+		return err
+	}
+	return a.policy.apply(ctx, a, e)
+}
+
+// deliver executes the actions Stat, Verify and Copy. It calls write for the last of them.
+func (a *applier) deliver(ctx context.Context, e *syncs.Entry, write func(context.Context, *syncs.Entry) error) error {
+	if a.resumed && !a.source.Scheme.IsStore() {
+		e.Opened = true // perhaps by the interrupted attempt
+	}
+	if a.attempt.maybeWritten && !a.preview {
+		if err := a.recovery.recover(ctx, e); err != nil {
+			return err
+		}
+	}
+	if e.Action == syncs.Stat {
+		if err := a.verifier.statBoth(ctx, e); err != nil {
+			return err
+		}
+	}
+	if err := a.newer.leaveSource(ctx, e); err != nil {
+		return err
+	}
+	if err := a.stability.confirmStable(ctx, e); err != nil {
+		return err
+	}
+	if e.Action == syncs.Verify {
+		if err := a.policy.verify(ctx, a, e); err != nil {
+			return err
+		}
+	}
+	if a.mayKeep(e) {
+		if err := a.reader.keepIfNewer(ctx, e); err != nil {
+			return err
+		}
+	}
+	if e.Action != syncs.Copy || a.preview {
+		return nil
+	}
+	if err := a.checkShown(ctx, e, a.shown); err != nil {
+		return err
+	}
+	if err := a.newer.keepDestination(ctx, e); err != nil {
+		return err
+	}
+	pending := *e
+	a.copier.verified = false
+	err := write(ctx, e)
+	if err == nil {
+		return a.proveArrival(ctx, e, pending, a.copier.verified)
+	}
+	if a.preparer.clearsFolder(ctx, e, err) {
+		return a.apply(ctx, e)
+	}
+	return err
+}
+
+// proveArrival is [prover.proveArrival]. After a damaged copy, the file of the listing is gone.
+func (a *applier) proveArrival(ctx context.Context, e *syncs.Entry, pending syncs.Entry, verified bool) error {
+	err := a.prover.proveArrival(ctx, e, pending, verified)
+	if errors.Is(err, filemove.ErrDamaged) {
+		a.attempt.listedDestination = nil
+	}
+	return err
+}
+
+// copy executes the action Copy.
+func (a *applier) copy(ctx context.Context, e *syncs.Entry) error {
+	if e.Source.Kind == content.Link && a.rules.Links != syncs.LinksKeep {
+		e.Skip()
+		return nil
+	}
+	return a.copier.copy(ctx, e)
+}

@@ -1,0 +1,166 @@
+package syncio
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"path/filepath"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/filecopy"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// copier copies a small file or a link, and prepares the transfer of a large file.
+type copier struct {
+	*page
+	attempt   *attempt
+	preparer  *preparer
+	reader    *reader
+	verifier  *verifier
+	stability *stability
+	newer     *newerCheck
+	memory    filecopy.Memory
+	learned   *learned
+	// alternate is [filecopy.Target.Alternate] for the next write.
+	alternate bool
+	// keptAll is set if the copy has all the attributes of its source.
+	keptAll bool
+	// verified is set if the store has confirmed a checksum of the copy.
+	verified bool
+}
+
+// copy executes the action Copy. For a large file, which the caller must copy, the action stays
+// pending.
+func (c *copier) copy(ctx context.Context, e *syncs.Entry) error {
+	switch {
+	case e.Source.Kind == content.Link:
+		return c.preparer.explainObstacle(ctx, e, c.copyLink(ctx, e))
+	case e.Source.Size > syncs.LargeFile:
+		if err := c.reader.refuseLargePage(ctx, e); err != nil {
+			return err
+		}
+		return c.prepareLarge(ctx, e)
+	}
+	if copied, err := c.copyOnServer(ctx, e); copied || err != nil {
+		return err
+	}
+	c.reader.copying = true
+	source, err := c.reader.openSource(ctx, e)
+	c.reader.copying = false
+	switch {
+	case errors.Is(err, backend.ErrDeclined):
+		return c.copyDeclined(ctx, e)
+	case err != nil:
+		return c.reader.sourceFailed(ctx, e, err)
+	case c.isUnplanned(e, *cmp.Or(c.reader.described, &source.Version)):
+		source.Close()
+		return c.stability.leaveOpened(ctx, e, source.Version)
+	}
+	var file *filecopy.File
+	if source.Size <= syncs.LargeFile {
+		file, err = filecopy.Load(ctx, c.memory, source.Reader())
+		defer file.Release()
+	}
+	source.Close()
+	switch {
+	case source.Size > syncs.LargeFile, errors.Is(err, filecopy.ErrTooLarge):
+		e.Source = new(filetree.Recorded(e.Source, source.Version))
+		return c.prepareLarge(ctx, e)
+	case err != nil:
+		return c.reader.sourceFailed(ctx, e, err)
+	}
+	if now := c.policy.changedSince(ctx, c.pair, e, source.Version); now != nil {
+		return c.stability.leaveUnstable(ctx, e, *now)
+	}
+	if c.destination.Local != nil {
+		c.attempt.item.AwaitDisk(ctx)
+	}
+	c.noteAttributes(&source.File)
+	read := filetree.Digest{Version: source.Version, CRC64: file.CRC64()}
+	err = c.write(ctx, e, file, read, source.Metadata())
+	switch {
+	case errors.Is(err, errTruncated):
+		return leftTruncated()
+	case err != nil && backend.AsError(err).Code == errcode.DestExists:
+		c.keptAll = false
+		err = c.verifier.existing(ctx, e, read)
+	}
+	return c.preparer.explainObstacle(ctx, e, err)
+}
+
+func (c *copier) copyLink(ctx context.Context, e *syncs.Entry) error {
+	x := c.destination
+	if x.Local == nil || e.Source.ETag == "" {
+		return errcode.Errorf(errcode.PathInvalid, "links can be kept only between local folders")
+	}
+	if c.leadsToDestination(e) {
+		return errcode.Errorf(errcode.DestExists, "the source is a symbolic link to the file that it would replace; remove or exclude the link")
+	}
+	if err := c.preparer.makeRoom(ctx, e, c.attempt.maybeWritten); err != nil {
+		return err
+	}
+	if err := x.Local.PutLink(ctx, x.At(e.Path), e.Source.ETag, c.token(e.Path), e.Destination != nil); err != nil {
+		noteWrite(e, err)
+		return err
+	}
+	e.Succeed(e.Outcome, c.rules.InSync(*e.Source, *e.Source))
+	return nil
+}
+
+// leadsToDestination reports whether the destination is the target of the local link at the source.
+func (c *copier) leadsToDestination(e *syncs.Entry) bool {
+	if e.Destination == nil {
+		return false
+	}
+	target, err := filepath.EvalSymlinks(c.source.Name(e.Path))
+	return err == nil && target == filepath.Join(c.destination.RealPath, e.Path)
+}
+
+// copyOnServer lets an S3 server copy the file, if both ends are on that server and the content
+// does not have to be read. After a refusal the content is copied as usual.
+func (c *copier) copyOnServer(ctx context.Context, e *syncs.Entry) (copied bool, err error) {
+	template := &c.spec.Template
+	_, copies := c.destination.Backend.(backend.Copier)
+	possible := copies && template.Source.SharesStore(template.Destination) && e.Source.ETag != ""
+	mustRead := c.spec.Checksums[e.Path].Algorithm != "" || template.HasRateLimit()
+	if !possible || mustRead || c.learned.noServerCopy.Load() || c.attempt.maybeWritten {
+		return false, nil
+	}
+	if err := c.preparer.makeRoom(ctx, e, c.attempt.maybeWritten); err != nil {
+		return false, err
+	}
+	to := c.target(e, c.attempt.maybeWritten)
+	to.Size = content.UnknownSize
+	if err := c.inherit(ctx, e, &to); err != nil {
+		return false, err
+	}
+	ctx, done := c.publishing(ctx)
+	defer done()
+	info, err := filecopy.OnServer(ctx, c.source.file(e.Path, e.Source), to)
+	noteWrite(e, err)
+	if err != nil || info.ETag == "" {
+		if errors.Is(err, storage.ErrUnsupported) || errors.Is(err, backend.ErrNotPermitted) {
+			c.learned.noServerCopy.Store(true)
+		}
+		c.attempt.maybeWritten = true
+		return false, nil
+	}
+	c.succeedUnread(e, e.Source, info)
+	return true, nil
+}
+
+// copyDeclined continues the action Copy after beforeOpen has declined the source.
+func (c *copier) copyDeclined(ctx context.Context, e *syncs.Entry) error {
+	if c.isUnplanned(e, *c.reader.described) {
+		return c.stability.leaveUnstable(ctx, e, *c.reader.described)
+	}
+	if c.reader.described.Size >= 0 {
+		e.Source = new(filetree.Recorded(e.Source, *c.reader.described))
+	}
+	return c.prepareLarge(ctx, e)
+}

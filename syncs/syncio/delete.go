@@ -1,0 +1,303 @@
+package syncio
+
+import (
+	"context"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"godwit/internal/retry"
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/syncs/internal/filework"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// deleter executes the action Delete.
+type deleter struct {
+	*page
+	shown   syncs.Shown
+	backups backupMaker
+}
+
+// Delete executes the action Delete, as [Syncer.Apply] executes the other actions, and removes the
+// folders that become empty. A file is kept if it has changed at the destination since the listing.
+// An entry fails if the source turns out to have the file, because the listing was wrong or is out
+// of date.
+func (s *Syncer) Delete(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
+	deletes := func(e *syncs.Entry) bool { return e.Action == syncs.Delete }
+	d := &deleter{page: &page{pair: s.pair, guard: hooks.Guard}, shown: s.Shown, backups: backupMaker{pair: s.pair, backup: s.backup}}
+	err := s.execute(ctx, entries, hooks, deletes, func(_ int, e *syncs.Entry, at *attempt) action {
+		return func(ctx context.Context) error { return d.delete(ctx, e, at.item) }
+	})
+	if err != nil {
+		return err
+	}
+	return s.removeEmptied(ctx, entries, hooks)
+}
+
+// removeEmptied removes the folders that deletions have left empty. A folder for which the server stays busy is
+// kept, and is an error only if the server refuses other requests too.
+func (s *Syncer) removeEmptied(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
+	folders := map[string]bool{}
+	for _, e := range entries {
+		for folder := path.Dir(e.Path); e.Outcome == syncs.Deleted && folder != "." && folder != "/"; folder = path.Dir(folder) {
+			folders[folder] = true
+		}
+	}
+	// Iterate in reverse order, so that subfolders are removed before their parents.
+	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(folders))) {
+		if err := hooks.Guard.check(ctx); err != nil {
+			return err
+		}
+		err := s.removeIfEmpty(hooks.Guard.fence(ctx), folder, hooks.Waiting)
+		if backend.IsBusy(err) && s.pool.IsOutage(ctx) {
+			return err
+		}
+	}
+	return nil
+}
+
+// removeIfEmpty removes an empty folder that the source does not have. A folder that stays does no
+// harm, so only the error of a server that stays busy matters.
+func (p *pair) removeIfEmpty(ctx context.Context, folder string, waiting WaitFunc) error {
+	if p.source.Local != nil && !p.rules.Filter.SkipsFolder(folder+"/") {
+		if info, err := p.source.Describe(ctx, folder); err == nil && info.Dir {
+			return nil
+		}
+	}
+	if x := p.destination; !x.Scheme.HasBuckets() || x.keepsFolders(ctx) {
+		return p.removeEmpty(ctx, x, folder+"/", waiting)
+	}
+	return nil
+}
+
+// whileBusy returns the policy for the requests that remove a folder. The function waiting may be nil.
+func (p *pair) whileBusy(folder string, waiting WaitFunc) retry.Policy {
+	policy := retry.Policy{Retries: p.spec.Template.Retries, Retryable: backend.IsBusy}
+	if waiting != nil {
+		policy.Waiting = func(cause error, _ time.Duration) { waiting(folder, backend.AsError(cause)) }
+	}
+	return policy
+}
+
+// removeEmpty repeats [side.removeEmptyOnce] while the server is busy.
+func (p *pair) removeEmpty(ctx context.Context, x *side, folder string, waiting WaitFunc) error {
+	return retry.Do(ctx, p.whileBusy(folder, waiting), func() error { return x.removeEmptyOnce(ctx, folder) })
+}
+
+// keepsFolders reports whether the side is a bucket with real folders.
+func (x *side) keepsFolders(ctx context.Context) bool {
+	keeper, ok := x.Backend.(backend.FolderKeeper)
+	return ok && keeper.KeepsFolders(ctx, x.At(""))
+}
+
+// removeEmptyOnce tries to remove a folder if it is empty. Its path ends in a slash, or is "" for the side itself.
+// In a bucket it also removes an object that only marks the folder.
+func (x *side) removeEmptyOnce(ctx context.Context, folder string) error {
+	at := x.At(folder)
+	at.Place = place.Of(strings.TrimSuffix(at.URL(), "/"))
+	switch remover, removes := x.Backend.(backend.FolderRemover); {
+	case x.At(folder).Path() == "/":
+	case x.Local != nil && folder == "":
+		return x.WholeLocal.RemoveFolder(ctx, at)
+	case x.Local != nil:
+		return x.Local.RemoveFolder(ctx, at)
+	case removes && x.Scheme.HasBuckets():
+		if strings.Contains(at.Name(), "/") { // the bucket itself stays
+			return remover.RemoveFolder(ctx, at)
+		}
+	case removes && !x.Scheme.IsStore():
+		// Some servers remove folders together with their content.
+		if empty, err := x.IsEmpty(ctx, x.At(folder)); !empty {
+			return err
+		}
+		return remover.RemoveFolder(ctx, at)
+	}
+	return nil
+}
+
+func (d *deleter) delete(ctx context.Context, e *syncs.Entry, item *filework.Item) error {
+	ctx = item.Share(ctx, e)
+	// A version with narrower patterns may have planned the deletion.
+	if !d.rules.DeleteExcluded && !d.rules.Filter.SelectsPath(e.Path) {
+		e.Succeed(syncs.Skipped, e.Synced)
+		return nil
+	}
+	if err := d.checkShown(ctx, e, d.shown); err != nil {
+		return err
+	}
+	if err := item.Connect(ctx); err != nil {
+		return err
+	}
+	switch present, err := d.sourceHas(ctx, e.Path); {
+	case err != nil:
+		return err
+	case present:
+		return errcode.Errorf(errcode.ListFailed, "the source has this file although its listing did not; the file was not deleted")
+	}
+	x := d.destination
+	now, err := x.Stat(ctx, e.Path)
+	switch {
+	case err != nil:
+		return err
+	case now == nil && x.MayBeGarbled(e.Path):
+		e.Succeed(syncs.Skipped, nil)
+		return nil
+	case now == nil && e.Destination.Kind == content.Regular:
+		e.Succeed(syncs.Deleted, nil)
+		return nil
+	case now == nil, e.Destination.Kind == content.Link && x.Local == nil: // a server describes the target of a link
+		now = e.Destination
+	default:
+		same, err := d.unchanged(ctx, e, now)
+		if err != nil {
+			return err
+		}
+		if !same {
+			e.KeepChanged()
+			return nil
+		}
+	}
+	switch newer, err := d.isNewerThanOrder(ctx, e); {
+	case err != nil:
+		return err
+	case newer:
+		e.KeepChanged()
+		return nil
+	}
+	switch wanted, err := d.isWantedAsAlias(ctx, e.Path); {
+	case err != nil:
+		return err
+	case wanted:
+		e.Succeed(syncs.Skipped, nil)
+		return nil
+	}
+	if err := d.guard.check(ctx); err != nil {
+		return err
+	}
+	if err := x.CheckDispensable(e.Path); err != nil {
+		return err
+	}
+	d.openFolders(ctx, e.Path)
+	if d.rules.Backups {
+		if err := d.backups.backUp(ctx, e.Path, e.Destination.Kind, now); err != nil {
+			// What is missing may also be a part of the backup folder.
+			if there, statErr := x.Stat(ctx, e.Path); !backend.IsMissing(err) || statErr != nil || there != nil {
+				return err
+			}
+		}
+		if e.Destination.Kind == content.Regular { // it may have taken minutes to copy the file
+			switch same, err := d.isStill(ctx, e.Path, now); {
+			case err != nil:
+				return err
+			case !same:
+				e.KeepChanged()
+				return nil
+			}
+		}
+	}
+	if x.Local != nil {
+		item.AwaitDisk(ctx)
+	}
+	switch err := x.Remove(ctx, e.Path, now); {
+	case storage.KindOf(err) == storage.ErrMismatch:
+		e.KeepChanged()
+	case err != nil:
+		return err
+	default:
+		e.Succeed(syncs.Deleted, nil)
+	}
+	return nil
+}
+
+// sourceHas asks the source for a file.
+func (d *deleter) sourceHas(ctx context.Context, path string) (bool, error) {
+	if !d.rules.SourceMayHave(path) || (d.rules.DeleteExcluded && d.isExcluded(ctx, path)) {
+		return false, nil
+	}
+	present, err := d.source.IsFile(ctx, path)
+	switch {
+	case err == nil && present:
+		marker, err := d.isMarker(ctx, path)
+		return !marker, err
+	case err == nil:
+		return present, nil
+	case backend.AsError(err).Code == errcode.PathInvalid: // a folder or a link is in the way
+		return false, nil
+	case !filetree.ConcernsAll(backend.AsError(err)) && d.source.HasFileAbove(ctx, path):
+		return false, nil
+	}
+	return false, err
+}
+
+// isExcluded reports whether the filter excludes a file, by its path or by the size and
+// the age that it has at the source now.
+func (d *deleter) isExcluded(ctx context.Context, path string) bool {
+	if d.rules.Excludes(path, nil) {
+		return true
+	}
+	source, err := d.source.Stat(ctx, path)
+	return err == nil && d.rules.Excludes(path, source)
+}
+
+// unchanged reports whether the destination is still the file that was listed. If the sync deletes
+// only its own files, the destination must also be the file that the sync wrote.
+//
+// A snapshot of hard links, chmod -R and the backup of an earlier attempt change only the status time. So does a
+// writer that restores the modification time, and only the content tells the two apart; see TestDeleteAfterStatusChange.
+// A copy that was adopted without being read has no checksum, and is judged by its size and modification time.
+func (d *deleter) unchanged(ctx context.Context, e *syncs.Entry, now *content.Version) (bool, error) {
+	listed := *e.Destination
+	own := d.rules.Delete == syncs.DeleteOwn && e.Synced != nil
+	if !filetree.Exact(&listed) && own {
+		listed = e.Synced.Destination
+	}
+	listed.Changed = now.Changed
+	same := filetree.Matches(&listed, now)
+	if !same || !own || !e.Synced.HasCRC64 || e.Synced.Destination.Changed.Equal(now.Changed) {
+		return same, nil
+	}
+	crc, err := d.VerifyContent(ctx, e.Path)
+	if err != nil || crc != e.Synced.CRC64 {
+		return false, err
+	}
+	return d.isStill(ctx, e.Path, now)
+}
+
+// isStill reports whether a file still has the version before, or is gone. It is called after a step that has
+// taken time, such as a read or a backup. A disk, and some servers, remove whichever file has the name, and
+// so would remove a file that was stored meanwhile.
+func (d *deleter) isStill(ctx context.Context, path string, before *content.Version) (bool, error) {
+	now, err := d.destination.Stat(ctx, path)
+	if err != nil || now == nil {
+		return err == nil, err
+	}
+	expected := *before
+	expected.Changed = now.Changed
+	return filetree.Matches(&expected, now), nil
+}
+
+// openFolders gives the owner full access to the existing folders above a path, if they have
+// got the modes of their source.
+func (d *deleter) openFolders(ctx context.Context, path string) {
+	if !d.rules.Perms {
+		return
+	}
+	x := d.destination
+	for folder := range foldersOf(path) {
+		_ = x.opened.do(ctx, folder, func() error { // the deletion reports the error
+			mode, found, err := x.folderMode(ctx, folder)
+			if !found || mode&ownerAccess == ownerAccess {
+				return err
+			}
+			return x.chmodFolder(ctx, folder, mode|ownerAccess)
+		})
+	}
+}

@@ -1,0 +1,48 @@
+package syncio
+
+import (
+	"context"
+
+	"godwit/syncs"
+	"godwit/syncs/internal/filework"
+)
+
+// LookAtCopies reports the state of the copy of each entry that selects accepts, and may add its checksum
+// to the entry. After an error that concerns all files, the remaining states are [syncs.CopyUnknown].
+func (s *Syncer) LookAtCopies(ctx context.Context, entries []syncs.Entry, selects func(*syncs.Entry) bool) ([]syncs.CopyState, error) {
+	states := make([]syncs.CopyState, len(entries))
+	// The work is done on copies of the entries, so that a failed lookup does not mark the entry itself as
+	// failed.
+	scratch := append([]syncs.Entry{}, entries...)
+	proofs := prover{&page{pair: s.pair}}
+	look := func(ctx context.Context, i int, e *syncs.Entry, item *filework.Item) error {
+		ctx = item.Share(ctx, e)
+		if err := item.Connect(ctx); err != nil {
+			return err
+		}
+		present, err := proofs.hasCopy(ctx, e)
+		if err != nil {
+			return err
+		}
+		entries[i].Synced = e.Synced
+		states[i] = syncs.CopyLost
+		if present {
+			states[i] = syncs.CopyPresent
+		}
+		return nil
+	}
+	err := s.execute(ctx, scratch, Hooks{}, selects, func(i int, e *syncs.Entry, at *attempt) action {
+		return func(ctx context.Context) error { return look(ctx, i, e, at.item) }
+	})
+	return states, err
+}
+
+// hasCopy reports whether an event may name the entry. If the source has been removed, there is nothing to
+// compare with or to copy again, so any file at the destination counts.
+func (p *prover) hasCopy(ctx context.Context, e *syncs.Entry) (bool, error) {
+	if !e.Removed {
+		return p.checkCopy(ctx, e, e.Path)
+	}
+	now, err := p.destination.Stat(ctx, e.Path)
+	return now != nil, err
+}

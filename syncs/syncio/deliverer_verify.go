@@ -1,0 +1,119 @@
+package syncio
+
+import (
+	"context"
+	"io"
+
+	"godwit/storage/filecopy"
+	"godwit/storage/filemove"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/transfer/content"
+	"godwit/transfer/evidence"
+)
+
+// arrivalVerifier compares the files of a move or a feed by their content.
+type arrivalVerifier struct {
+	*page
+	attempt   *attempt
+	reader    *reader
+	verifier  *verifier
+	stability *stability
+}
+
+// verify executes the action Verify.
+func (v *arrivalVerifier) verify(ctx context.Context, e *syncs.Entry) error {
+	// The recipient may have taken the file since the listing, so the destination is looked up again.
+	if e.Destination != nil && e.Destination.Kind == content.Regular {
+		now, err := v.destination.Stat(ctx, e.Path)
+		if err != nil {
+			return err
+		}
+		e.Destination = now
+	}
+	if v.rules.Delivered(e) && e.Synced.HasCRC64 {
+		if err := v.compareWithDelivered(ctx, e); err != nil || e.Action != syncs.Verify {
+			return err
+		}
+	}
+	e.Outcome = syncs.Adopted
+	switch {
+	// The plan has listed a file at the destination, and the recipient has taken it since. The new copy could
+	// get the same size and time as that file. If the run were interrupted after the write, the next run
+	// would take the copy for the listed file, and no event would announce it. So the source waits for the
+	// next run, whose plan records that the name is free.
+	case e.Destination == nil && v.copyMayLookListed(e):
+		e.Action = syncs.NoAction
+		e.Outcome = syncs.Unstable
+	case e.Destination == nil:
+		e.Action = syncs.Copy
+		e.Outcome = syncs.New
+	case e.Destination.Kind != content.Regular:
+		v.rules.Differs(e)
+	default:
+		return v.adopt(ctx, e)
+	}
+	return nil
+}
+
+// adopt ends the entry if the file at its destination is a copy, and otherwise chooses its next action.
+func (v *arrivalVerifier) adopt(ctx context.Context, e *syncs.Entry) error {
+	switch err := filemove.CheckAdoptable(v.source.movable(e.Path), v.destination.movable(e.Path)); {
+	case err != nil && v.rules.MayReplace():
+		v.rules.Differs(e)
+		return nil
+	case err != nil:
+		return err
+	case v.rules.Compare == syncs.CompareChecksum, v.spec.Checksums[e.Path].Algorithm != "":
+		return v.verifier.compare(ctx, e, v.verifier.newComparison(e, evidence.Bytes))
+	}
+	return v.verifier.compare(ctx, e, v.verifier.newComparison(e, evidence.Proof))
+}
+
+// copyMayLookListed reports whether a new copy could get the size and the time of the file that the plan has
+// listed at the destination.
+func (v *arrivalVerifier) copyMayLookListed(e *syncs.Entry) bool {
+	listed := v.attempt.listedDestination
+	if listed == nil || listed.Size != e.Source.Size || v.destination.Scheme.HasBuckets() {
+		return false
+	}
+	return listed.SameTime(e.Source) || v.rules.Now().Sub(listed.ModTime).Abs() <= listed.Precision
+}
+
+// compareWithDelivered ends the entry if the source has the content that has arrived before, and chooses
+// the action Copy if the source was only appended to and may replace its copy.
+func (v *arrivalVerifier) compareWithDelivered(ctx context.Context, e *syncs.Entry) error {
+	was := *e.Synced
+	f, err := v.reader.openSource(ctx, e)
+	if err != nil {
+		return v.reader.sourceFailed(ctx, e, err)
+	}
+	unplanned := v.isUnplanned(e, f.Version)
+	longer := e.Source.Size > was.Size()
+	var body io.Reader = f
+	if longer {
+		body = io.LimitReader(f, was.Size())
+	}
+	start := filecopy.NewReader(body, content.UnknownSize)
+	if !unplanned {
+		_, err = io.Copy(io.Discard, start)
+	}
+	f.Close()
+	switch {
+	case unplanned:
+		return v.stability.leaveUnstable(ctx, e, f.Version)
+	case err != nil:
+		return v.reader.sourceFailed(ctx, e, err)
+	case start.Len() != was.Size() || start.CRC64() != was.CRC64:
+	case !longer:
+		confirmed := v.rules.InSync(filetree.Recorded(e.Source, f.Version), was.Destination)
+		was.Source = confirmed.Source
+		was.Recent = confirmed.Recent
+		was.Superseded = false
+		e.Succeed(syncs.Unchanged, &was)
+	case v.policy.mayExtend(e):
+		e.Action = syncs.Copy
+		e.Outcome = syncs.Changed
+	}
+	return nil
+}

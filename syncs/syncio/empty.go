@@ -1,0 +1,107 @@
+package syncio
+
+import (
+	"context"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/transfer/errcode"
+)
+
+// Copy creates the folders of the source that the destination lacks, if the sync copies empty
+// folders. With prune it first removes the empty folders that only the destination has. It is called
+// when no more files are written, and returns the folders that have failed.
+func (f *Folders) Copy(ctx context.Context, prune bool) []syncs.FolderError {
+	if !f.rules.EmptyDirs && !f.movesMarkers() {
+		return nil
+	}
+	ctx = f.guard.fence(ctx)
+	if f.movesMarkers() {
+		return f.copyMarkers(ctx)
+	}
+	want := f.lister.listTree(ctx, f.source.Tree)
+	if len(want.folders) == 0 && !prune { // a move has taken the source
+		return want.folderErrs
+	}
+	have := f.lister.listFolders(ctx, f.destination.Tree, func(folder string) bool { return !prune && !want.folders[folder] })
+	folderErrs := want.folderErrs
+	if prune && len(folderErrs) == 0 {
+		for _, folder := range slices.Backward(slices.Sorted(maps.Keys(have.folders))) {
+			if !want.folders[folder] && folder != "" && f.guard.check(ctx) == nil {
+				if err := f.removeIfEmpty(ctx, strings.TrimSuffix(folder, "/"), f.Waiting); backend.IsBusy(err) {
+					return []syncs.FolderError{{Folder: folder, AtDestination: true, Err: backend.AsError(err)}}
+				}
+			}
+		}
+	}
+	for _, folder := range slices.Sorted(maps.Keys(want.folders)) {
+		if have.folders[folder] {
+			continue
+		}
+		if err := f.createFolder(ctx, folder, have.links); err != nil {
+			e := backend.AsError(err)
+			folderErrs = append(folderErrs, syncs.FolderError{Folder: folder, AtDestination: true, Err: e})
+			if filetree.StopsRun(e) || ctx.Err() != nil || len(folderErrs) >= syncs.MaxFolderErrors {
+				break
+			}
+		}
+	}
+	return folderErrs
+}
+
+// createFolder creates a folder at the destination, unless one of the links is in its path.
+func (f *Folders) createFolder(ctx context.Context, folder string, links map[string]bool) error {
+	x := f.destination
+	name := strings.TrimSuffix(folder, "/")
+	if folder != "" {
+		if err := f.rules.CheckPath(name); err != nil {
+			return err
+		}
+	}
+	if x.HiddenPart(folder) != "" {
+		return errReserved()
+	}
+	inTheWay := errcode.Errorf(errcode.NameCollision, "the folder cannot be created, because a file or a link is in its way; remove that")
+	inTheWay.Message += f.policy.suggestDelete(", or use 'godwit sync --delete' (--delete=all if that sync did not write it)")
+	for above := range foldersOf(folder) {
+		if links[above] {
+			return inTheWay
+		}
+	}
+	if folder != "" && x.HasFileAbove(ctx, folder) {
+		return inTheWay
+	}
+	if err := f.guard.check(ctx); err != nil {
+		return err
+	}
+	if err := x.prepareFolders(ctx, folder, f.source, folder, f.rules.Perms); err != nil {
+		return err
+	}
+	if x.Local != nil {
+		store := x.Local
+		if folder == "" {
+			store = x.WholeLocal
+		}
+		if err := store.CreateFolder(ctx, x.At(folder), fs.ModePerm); err != nil {
+			return err
+		}
+		return store.SyncFolder(ctx, x.At(folder))
+	}
+	if creator, ok := x.Backend.(backend.FolderCreator); ok {
+		if err := creator.CreateFolders(ctx, x.At(folder)); err != nil {
+			return err
+		}
+	}
+	if _, err := x.IsEmpty(ctx, x.At(folder)); err != nil {
+		if filetree.StopsRun(backend.AsError(err)) {
+			return err
+		}
+		return errcode.Errorf(errcode.Status, "the server refuses to create the folder; check the permissions")
+	}
+	return nil
+}

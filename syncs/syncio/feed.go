@@ -1,0 +1,45 @@
+package syncio
+
+import (
+	"context"
+
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+)
+
+// feed is the [policy] of an outbox that keeps its source.
+type feed struct{ deliverer }
+
+// listOptions allows ranges, because the source of a feed is not emptied.
+func (feed) listOptions(x *filetree.Tree) backend.ListOptions { return x.ListOptions() }
+
+// markSources marks nothing. A marked file, which another move has set aside, would be renamed back, and a
+// feed must not change its source.
+func (feed) markSources(_ *filetree.Tree, yield func(syncs.File) bool) func(syncs.File) bool {
+	return yield
+}
+
+func (feed) apply(ctx context.Context, a *applier, e *syncs.Entry) error {
+	if e.Action != syncs.RecoverCopy {
+		return a.deliver(ctx, e, a.copy)
+	}
+	delivered := e.Synced
+	err := a.recovery.recoverCopy(ctx, e)
+	if e.Synced == nil { // the source is missing, and may come back with the delivered version
+		e.Synced = delivered
+	}
+	return err
+}
+
+func (f feed) verify(ctx context.Context, a *applier, e *syncs.Entry) error {
+	err := f.deliverer.verify(ctx, a, e)
+	if e.Outcome == syncs.New && e.Synced != nil {
+		e.Outcome = syncs.Changed
+	}
+	return err
+}
+
+// mayExtend reports false, so a source that has grown does not replace its copy. The recipient may have read
+// the shorter copy and be about to remove it by name, which would remove the longer version unread.
+func (feed) mayExtend(*syncs.Entry) bool { return false }

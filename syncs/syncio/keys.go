@@ -1,0 +1,39 @@
+package syncio
+
+import (
+	"context"
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/transfer/errcode"
+)
+
+// This file handles S3 servers that change keys.
+
+func errGarbled() *errcode.Error {
+	return errcode.Errorf(errcode.ListName,
+		"the server lists a key that it does not have, probably in place of one with a control character; rename the object")
+}
+
+// confirmKey fails an entry that has succeeded with a path such as "a//b", if the destination has stored it
+// as "a/b". Servers that keep their objects in folders do that.
+func (c *copier) confirmKey(ctx context.Context, e *syncs.Entry) {
+	hasEmptyName := strings.HasPrefix(e.Path, "/") || strings.Contains(e.Path, "//")
+	written := e.Action == syncs.NoAction && e.Outcome >= syncs.New && e.Outcome <= syncs.Repaired
+	if !hasEmptyName || !written || c.learned.keepsSlashes.Load() {
+		return
+	}
+	for info, err := range c.destination.ListOnly(ctx, []string{e.Path}) {
+		switch {
+		case info.Path == e.Path:
+			c.learned.keepsSlashes.Store(true)
+			return
+		case info.Path == "" && !backend.IsMissing(err):
+			e.Fail(errcode.Errorf(errcode.ListFailed, "the key cannot be confirmed: %s", backend.AsError(err).Message))
+			return
+		}
+	}
+	e.Fail(errcode.Errorf(errcode.PathInvalid,
+		"the server has stored the object under a key without the extra slash; rename or exclude the file"))
+}

@@ -1,0 +1,168 @@
+package syncio
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"slices"
+	"time"
+
+	"godwit/storage/backend"
+	"godwit/storage/filemove"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// prepareLarge prepares a large file to be copied by a transfer. It performs the steps that the
+// transfer would not: it gets an exact version of the source, refuses a path through a local link,
+// and creates the backup.
+func (c *copier) prepareLarge(ctx context.Context, e *syncs.Entry) error {
+	if !filetree.Exact(e.Source) {
+		switch info, err := c.source.Describe(ctx, e.Path); {
+		case err == nil && !info.Dir:
+			e.Source = new(c.source.Refined(e.Source, info))
+		case err != nil && !backend.IsMissing(err) && !errors.Is(err, backend.ErrFolder):
+			return err
+		}
+	}
+	if err := c.preparer.obstacle(ctx, e); err != nil {
+		return err
+	}
+	if err := c.preparer.makeRoom(ctx, e, c.attempt.maybeWritten); err != nil {
+		return err
+	}
+	if c.destination.Local != nil {
+		return c.destination.Local.MakeFolder(ctx, c.destination.At(e.Path))
+	}
+	if e.Destination == nil {
+		return nil
+	}
+	// The new file inherits the mode of the one that it replaces, and Finish corrects that only later. A file that
+	// has become a secret must not be open to others meanwhile.
+	_, err := c.verifier.attributes.keepModeOnServer(ctx, e, *e.Destination, fs.FileMode(e.Destination.Mode))
+	return err
+}
+
+// KeepNewer fails the entry of a large file if the run has waited, and its transfer would replace a newer file. It is
+// called just before that transfer starts or resumes, which may be days after [Syncer.Apply]. From then on, the
+// transfer itself keeps what is written.
+func (s *Syncer) KeepNewer(ctx context.Context, e *syncs.Entry) error {
+	if !s.rules.Order.Waited || e.Destination == nil {
+		return nil
+	}
+	return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *syncs.Entry) error { return a.newer.keepDestination(ctx, e) })
+}
+
+// Overtaken handles the transfer of a large file that has not found the version that it was to replace. As for a
+// small file, the entry ends, or is left to the caller to replace what the destination has now.
+func (s *Syncer) Overtaken(ctx context.Context, e *syncs.Entry, guard Guard) error {
+	return s.one(ctx, e, guard, func(a *applier, ctx context.Context, e *syncs.Entry) error {
+		switch err := a.copier.lookAgain(ctx, e); {
+		case errcode.Has(err, errcode.DestExists):
+			return a.finishExisting(ctx, e)
+		case err != nil:
+			return err
+		}
+		if a.mayKeep(e) {
+			if err := a.reader.keepIfNewer(ctx, e); err != nil || e.Action != syncs.Copy {
+				return err
+			}
+		}
+		return a.copier.prepareLarge(ctx, e)
+	})
+}
+
+// Finish ends an entry whose large file the caller has copied. stored has the size, the ETag and the CRC-64 of
+// the copy, if the caller knows them. A returned error concerns the whole run, and leaves the entry pending.
+func (s *Syncer) Finish(ctx context.Context, e *syncs.Entry, stored backend.Info) error {
+	return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *syncs.Entry) error {
+		written, err := a.copier.copied(ctx, e, stored)
+		if err == nil {
+			written, err = a.attributes.keep(ctx, e, written, time.Time{})
+		}
+		if err != nil {
+			return err
+		}
+		source := *e.Source
+		if !filetree.Exact(&source) { // the caller has kept the listed version; the copy has the time of its source
+			if v, _ := a.source.Stat(ctx, e.Path); v != nil && v.Size == written.Size && v.SameTime(&written) {
+				source = *v
+				source.Seen = e.Source.Seen
+			}
+		}
+		pending := *e
+		synced := a.rules.InSync(source, written)
+		synced.CRC64 = stored.CRC64
+		synced.HasCRC64 = stored.HasCRC64
+		e.Succeed(e.Outcome, synced)
+		err = a.proveArrival(ctx, e, pending, false)
+		if errors.Is(err, filemove.ErrDamaged) {
+			e.Fail(backend.AsError(err)) // the run retries it with a new transfer
+			return nil
+		}
+		return err
+	})
+}
+
+// copied returns the version of a large file's copy. In a bucket, the ETag that the server has
+// confirmed is the whole version, as it is for a small file.
+func (c *copier) copied(ctx context.Context, e *syncs.Entry, stored backend.Info) (content.Version, error) {
+	if stored.ETag != "" && c.rules.DestinationScheme.HasBuckets() {
+		return c.destination.Version(stored), nil
+	}
+	return c.written(ctx, e.Path, stored.Size)
+}
+
+// FinishExisting is like [Syncer.Finish], for a new file whose name already existed. The entry
+// succeeds if both files have the same content.
+func (s *Syncer) FinishExisting(ctx context.Context, e *syncs.Entry) error {
+	return s.one(ctx, e, nil, (*applier).finishExisting)
+}
+
+func (a *applier) finishExisting(ctx context.Context, e *syncs.Entry) error {
+	r, err := a.reader.readSource(ctx, e)
+	if err != nil {
+		return a.reader.sourceFailed(ctx, e, err)
+	}
+	return a.verifier.existing(ctx, e, r)
+}
+
+// changeCodes are the errors with which a transfer fails if its source has changed.
+var changeCodes = []errcode.Code{errcode.SizeExceeded, errcode.SizeShort, errcode.SourceChanged}
+
+// FinishFailed is like [Syncer.Finish], for a transfer that has failed with an error that concerns only
+// its file. The entry gets the outcome that a small file would have.
+func (s *Syncer) FinishFailed(ctx context.Context, e *syncs.Entry, cause *errcode.Error) error {
+	// The status 404 may also come from the server that an upload writes to.
+	aboutSource := s.spec.Template.Direction == request.Download || cause.Reason == errcode.AtSource
+	switch {
+	case cause.Code == errcode.DestExists:
+		return s.FinishExisting(ctx, e)
+	case s.rules.CopiesListedVersion() && slices.Contains(changeCodes, cause.Code):
+		return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *syncs.Entry) error {
+			err := a.stability.postponeIfChanged(ctx, e)
+			if err == nil && e.Action != syncs.NoAction {
+				e.Fail(cause)
+			}
+			return err
+		})
+	case cause.Code == errcode.SourceMissing, cause.Code == errcode.StoreArchived, aboutSource && errcode.IsMissing(cause):
+		return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *syncs.Entry) error {
+			return a.reader.sourceFailed(ctx, e, cause)
+		})
+	}
+	e.Fail(cmp.Or(s.rules.AwaitingRoom(cause), s.explainFailure(cause)))
+	return nil
+}
+
+// one executes a step for a single entry.
+func (s *Syncer) one(ctx context.Context, e *syncs.Entry, guard Guard, do step) error {
+	entries := []syncs.Entry{*e}
+	err := s.applyEach(ctx, entries, Hooks{Guard: guard}, false, func(*syncs.Entry) bool { return true }, do)
+	*e = entries[0]
+	return err
+}

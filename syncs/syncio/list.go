@@ -1,0 +1,219 @@
+package syncio
+
+import (
+	"context"
+	"iter"
+	"strings"
+
+	"godwit/internal/panics"
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// Lister lists the selected files of two folders for a plan or a comparison.
+type Lister struct {
+	// SplitPoints and Retry are the same as in [backend.ListOptions], for both folders.
+	SplitPoints backend.SplitPoints
+	Retry       retry.Policy
+	// FoundPartial, unless it is nil, gets the partial files that a listing of the destination passes.
+	FoundPartial func(Partial)
+
+	rules               *syncs.Rules
+	policy              folderPolicy
+	source, destination *filetree.Tree
+	// backup is the backup folder, or nil.
+	backup *filetree.Tree
+	// emptied is [Syncer.Emptied].
+	emptied bool
+	// lookups is how many paths are looked up at a time.
+	lookups int
+}
+
+// NewLister returns a Lister for two folders outside a run.
+func NewLister(source, destination *filetree.Tree, rules *syncs.Rules) *Lister {
+	return &Lister{rules: rules, policy: policyOf(rules), source: source, destination: destination, lookups: 1}
+}
+
+// Lister returns the Lister of the run.
+func (s *Syncer) Lister() *Lister {
+	l := NewLister(s.source.Tree, s.destination.Tree, s.rules)
+	l.emptied = s.Emptied
+	l.lookups = s.Concurrency()
+	if s.backup != nil {
+		l.backup = s.backup.Tree
+	}
+	return l
+}
+
+// readAheadFiles is how far a listing runs ahead of its reader.
+const readAheadFiles = 2048
+
+// ListSource yields the source's files whose paths sort after the argument after. An error that
+// ends the listing, such as a missing source, is yielded as a File with an empty Path.
+func (l *Lister) ListSource(ctx context.Context, after string) iter.Seq[syncs.File] {
+	return readAhead(ctx, func(ctx context.Context, yield func(syncs.File) bool) {
+		guarded := l.guardWrites(l.policy.markSources(l.source, yield))
+		ls := l.newListing(l.source, after, func(f syncs.File) bool {
+			if l.rules.MayHideFolder(f.Path, &f.Version) && l.source.LeadsToFolder(ctx, f.Path) {
+				f.Version.ETag = syncs.LinkToFolder
+			}
+			return guarded(f)
+		})
+		flush := l.omitMarkers(ctx, ls)
+		err := ls.list(ctx)
+		if err == nil {
+			flush()
+			return
+		}
+		if err.Code == errcode.SourceMissing && !ls.begun && l.source.IsObject(ctx) {
+			err = errcode.Errorf(errcode.NotFolder, "the URL names an object, not a folder")
+		}
+		if ls.begun || !l.policy.isEmptied(l, err) {
+			yield(syncs.File{Err: err})
+		}
+	})
+}
+
+// ListDestination is like [Lister.ListSource], but lists the destination. A missing destination is
+// treated as empty.
+func (l *Lister) ListDestination(ctx context.Context, after string) iter.Seq[syncs.File] {
+	return readAhead(ctx, func(ctx context.Context, yield func(syncs.File) bool) {
+		ls := l.newListing(l.destination, after, yield)
+		if l.FoundPartial != nil {
+			ls.opts.Temporary = visitPartials("", l.FoundPartial)
+		}
+		if err := ls.list(ctx); err != nil && (ls.begun || err.Code != errcode.SourceMissing) {
+			yield(syncs.File{Err: err})
+		}
+	})
+}
+
+// readAhead runs a listing in a goroutine. A listing that is interrupted ends with an error.
+func readAhead(ctx context.Context, list func(context.Context, func(syncs.File) bool)) iter.Seq[syncs.File] {
+	return func(yield func(syncs.File) bool) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		files := make(chan syncs.File, readAheadFiles)
+		done := panics.Start(ctx, func() error {
+			defer close(files)
+			list(ctx, func(f syncs.File) bool {
+				select {
+				case files <- f:
+					return ctx.Err() == nil
+				case <-ctx.Done():
+					return false
+				}
+			})
+			return ctx.Err()
+		})
+		for f := range files {
+			if !yield(f) {
+				return
+			}
+		}
+		if err := <-done; err != nil {
+			yield(syncs.File{Err: &errcode.Error{
+				Code:    errcode.ListFailed,
+				Message: "the listing was interrupted",
+				Err:     err,
+			}})
+		}
+	}
+}
+
+// listing is the state of one listing.
+type listing struct {
+	*filetree.Tree
+	opts   backend.ListOptions
+	filter *syncs.Selection
+	after  string
+	yield  func(syncs.File) bool
+	begun  bool
+	// folders also yields the folders, as paths that end in a slash.
+	folders bool
+	// skips, unless it is nil, selects further folders to omit.
+	skips func(folder string) bool
+}
+
+// newListing returns the listing of a side. The destination is listed whole if excluded files are deleted.
+func (l *Lister) newListing(x *filetree.Tree, after string, yield func(syncs.File) bool) *listing {
+	ls := &listing{Tree: x, opts: l.policy.listOptions(x), filter: &l.rules.Filter, after: after, yield: yield}
+	ls.opts.SplitPoints = l.SplitPoints
+	ls.opts.Retry = l.Retry
+	if x == l.destination && l.rules.DeleteExcluded {
+		ls.filter = &syncs.Selection{}
+	}
+	return ls
+}
+
+// list runs the listing, and returns the error that ended it, if any.
+func (ls *listing) list(ctx context.Context) *errcode.Error {
+	opts := ls.opts
+	opts.After = ls.after
+	opts.Folders = ls.folders
+	opts.Skip = ls.Hidden
+	if len(ls.filter.Include)+len(ls.filter.Exclude)+len(ls.filter.Files) > 0 || ls.skips != nil {
+		opts.Skip = func(path string) bool {
+			return (strings.HasSuffix(path, "/") && ls.skipsFolder(path)) || (ls.Hidden != nil && ls.Hidden(path))
+		}
+	}
+	for info, err := range ls.Lister.List(ctx, ls.Root, opts) {
+		f := syncs.File{Path: info.Path, Version: ls.Version(info)}
+		if err != nil {
+			switch e := backend.AsError(err); {
+			case info.Path == "", filetree.StopsRun(e):
+				return e
+			case e.Code == errcode.ListName && ls.Scheme.HasBuckets() && info.Size >= 0:
+				// Another bucket can have such a key, so the rules decide.
+			case e.Code == errcode.ListName && syncs.CheckPath(info.Path) != nil && !ls.Scheme.HasBuckets():
+				f.Version = content.Version{Size: max(info.Size, 0)} // the rules fail this entry
+			case strings.HasSuffix(f.Path, "/"):
+				f = syncs.File{Path: f.Path, Err: e}
+			default: // a name with a slash, which would pass for a path
+				f = syncs.File{Path: f.Path + "/", Err: e}
+			}
+		}
+		ls.begun = true
+		if !ls.yield(f) {
+			break
+		}
+	}
+	return nil
+}
+
+func (ls *listing) skipsFolder(folder string) bool {
+	return ls.filter.SkipsFolder(folder) || (ls.skips != nil && ls.skips(folder))
+}
+
+// HidesSource reports whether [Lister.ListSource] omits a path because it belongs to the node or to
+// another namespace.
+func (l *Lister) HidesSource(path string) bool { return l.source.HiddenPart(path) != "" }
+
+// guardWrites wraps yield to withhold the source files whose copies would be written among the
+// node's own files. In their place it yields a folder error: an entry with an error for the protected path.
+func (l *Lister) guardWrites(yield func(syncs.File) bool) func(syncs.File) bool {
+	reported := ""
+	return func(f syncs.File) bool {
+		own := l.destination.HiddenPart(f.Path)
+		if own == "" && l.backup != nil {
+			own = l.backup.HiddenPart(f.Path)
+		}
+		switch {
+		case own == "":
+			return yield(f)
+		case own == reported || !l.rules.Filter.SelectsPath(f.Path):
+			return true
+		}
+		reported = own
+		return yield(syncs.File{Path: own, Err: errReserved()})
+	}
+}
+
+func errReserved() *errcode.Error {
+	return errcode.Errorf(errcode.PathDenied, "this path of the destination has the source, the backups, the state or the keys of godwit, "+
+		"or belongs to another namespace; exclude the path")
+}

@@ -1,0 +1,64 @@
+package syncio
+
+import (
+	"context"
+	"strings"
+	"sync"
+
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/transfer/content"
+)
+
+// folderSet has the selected folders of one side, with final slashes.
+type folderSet struct {
+	folders map[string]bool
+	// occupied has those of the folders that have a file somewhere below them.
+	occupied map[string]bool
+	// links has the symbolic links, with final slashes too.
+	links      map[string]bool
+	folderErrs []syncs.FolderError
+}
+
+// SourceFolders returns a function that reports whether the source has a selected folder. Its first call
+// lists the source.
+func (l *Lister) SourceFolders(ctx context.Context) func(path string) bool {
+	list := sync.OnceValue(func() folderSet { return l.listTree(ctx, l.source) })
+	return func(path string) bool { return list().folders[path] }
+}
+
+// listTree lists the folders of a side.
+func (l *Lister) listTree(ctx context.Context, x *filetree.Tree) folderSet {
+	return l.listFolders(ctx, x, nil)
+}
+
+// listFolders is like listTree, but does not read the folders that skips selects. It may be nil.
+func (l *Lister) listFolders(ctx context.Context, x *filetree.Tree, skips func(folder string) bool) folderSet {
+	t := folderSet{folders: map[string]bool{}, occupied: map[string]bool{}, links: map[string]bool{}}
+	add := func(f syncs.File) bool {
+		switch {
+		case f.Err != nil:
+			t.folderErrs = append(t.folderErrs, syncs.FolderError{Folder: f.Path, Err: f.Err})
+		case f.Version.Kind == content.Link:
+			t.links[f.Path+"/"] = true
+		default:
+			for folder := range foldersOf(f.Path) { // a bucket lists only the folders that have markers
+				t.folders[folder] = true
+				if !strings.HasSuffix(f.Path, "/") {
+					t.occupied[folder] = true
+				}
+			}
+		}
+		return true
+	}
+	ls := l.newListing(x, "", add)
+	ls.folders = true
+	ls.skips = skips
+	switch err := ls.list(ctx); {
+	case err == nil:
+		t.folders[""] = true
+	case !l.policy.isEmptied(l, err):
+		add(syncs.File{Err: err})
+	}
+	return t
+}

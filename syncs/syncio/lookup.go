@@ -1,0 +1,214 @@
+package syncio
+
+import (
+	"context"
+	"iter"
+	"path"
+	"strings"
+	"sync/atomic"
+
+	"godwit/internal/network"
+	"godwit/internal/panics"
+	"godwit/storage/backend"
+	"godwit/storage/backend/walk"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/transfer/errcode"
+)
+
+// Paths are looked up in chunks that grow from the first size to the last, so that a run starts soon, and
+// seldom reads a large folder.
+const (
+	firstChunk = 256
+	lastChunk  = 16384
+)
+
+// NamedSource yields the files of the source with the given sorted paths, without a listing.
+func (l *Lister) NamedSource(ctx context.Context, paths []string) iter.Seq[syncs.File] {
+	return func(yield func(syncs.File) bool) {
+		yield = l.guardWrites(l.policy.markSources(l.source, yield))
+		for _, f := range l.statAll(ctx, l.source, paths) {
+			if !yield(f) {
+				return
+			}
+		}
+	}
+}
+
+// statAll returns an item for each path, or only the error that concerns all of them. Paths that a listing
+// would omit are absent.
+func (l *Lister) statAll(ctx context.Context, x *filetree.Tree, paths []string) []syncs.File {
+	files := make([]syncs.File, len(paths))
+	isPending := func(f *syncs.File) bool { return f.Path == "" || (f.Err != nil && filetree.StopsRun(f.Err)) }
+	var asked, refused atomic.Bool
+	stat := func(ctx context.Context, i int) {
+		name := paths[i]
+		if !l.rules.Filter.SelectsPath(name) || x.HiddenPart(name) != "" || walk.Temporary(path.Base(name)) {
+			files[i] = syncs.File{Path: name, Absent: true}
+			return
+		}
+		files[i] = lookUpPath(ctx, x, name)
+		asked.Store(true)
+	}
+	// The first request is sent alone, because a wrong password that is sent many times may lock the account.
+	// The others are sent in parallel until one fails. A server may allow only one login, so only a failure of a
+	// request that was sent alone counts. TestLookupsNeedOneLogin shows this.
+	inParallel := l.lookups > 1
+	for i := 0; i < len(paths) && ctx.Err() == nil; i++ {
+		if inParallel && asked.Load() {
+			inParallel = false
+			optional := network.Optional(ctx)
+			panics.ForEach(ctx, l.lookups, paths[i:], func(n int, _ string) {
+				if refused.Load() || ctx.Err() != nil {
+					return
+				}
+				stat(optional, i+n)
+				if isPending(&files[i+n]) {
+					refused.Store(true)
+				}
+			})
+		}
+		if !isPending(&files[i]) {
+			continue
+		}
+		stat(ctx, i)
+		if files[i].Err != nil && isPending(&files[i]) {
+			return []syncs.File{{Err: files[i].Err}}
+		}
+	}
+	if err := context.Cause(ctx); err != nil {
+		return []syncs.File{{Err: backend.AsError(err)}}
+	}
+	return files
+}
+
+// lookUpPath returns what a listing would show for a path.
+func lookUpPath(ctx context.Context, x *filetree.Tree, name string) syncs.File {
+	if x.Follow { // only a listing refuses the links that lead out of the folder
+		for info, err := range x.ListOnly(ctx, []string{name}) {
+			if err != nil {
+				return syncs.File{Path: name, Err: backend.AsError(err)}
+			}
+			if info.Path == name {
+				return syncs.File{Path: name, Version: x.Version(info)}
+			}
+		}
+		return syncs.File{Path: name, Absent: true}
+	}
+	switch v, err := x.Stat(ctx, name); {
+	case err != nil:
+		return syncs.File{Path: name, Err: backend.AsError(err)}
+	case v == nil:
+		return syncs.File{Path: name, Absent: true}
+	default:
+		return syncs.File{Path: name, Version: *v}
+	}
+}
+
+// LookUp returns the two listings of a plan that asks the destination only for the paths of the source.
+// One goroutine must read both, and then call stop.
+func (l *Lister) LookUp(ctx context.Context, files iter.Seq[syncs.File]) (source, destination iter.Seq[syncs.File], stop func()) {
+	next, stop := iter.Pull(files)
+	var sources, destinations []syncs.File
+	size := firstChunk
+	fill := func() bool {
+		var chunk []syncs.File
+		for f, ok := next(); ok; f, ok = next() {
+			if chunk = append(chunk, f); len(chunk) == size {
+				break
+			}
+		}
+		size = min(2*size, lastChunk)
+		sources = append(sources, chunk...)
+		destinations = append(destinations, l.counterparts(ctx, chunk)...)
+		return len(chunk) > 0
+	}
+	drain := func(queue *[]syncs.File) iter.Seq[syncs.File] {
+		return func(yield func(syncs.File) bool) {
+			for len(*queue) > 0 || fill() {
+				ready := *queue
+				*queue = nil
+				for _, f := range ready {
+					if !yield(f) {
+						return
+					}
+				}
+			}
+		}
+	}
+	return drain(&sources), drain(&destinations), stop
+}
+
+// counterparts returns what the destination has at the paths of some files of the source.
+func (l *Lister) counterparts(ctx context.Context, chunk []syncs.File) []syncs.File {
+	var paths []string
+	var last string
+	for _, f := range chunk {
+		if f.Err != nil || f.Path <= last {
+			continue
+		}
+		last = f.Path
+		if l.rules.CheckPath(f.Path) == nil && (l.rules.Partial || !l.rules.Excludes(f.Path, &f.Version)) {
+			paths = append(paths, f.Path)
+		}
+	}
+	found := l.statAll(ctx, l.destination, paths)
+	if !l.destination.Scheme.HasBuckets() {
+		found = l.confirmByListing(ctx, found)
+	}
+	// The plan reads both listings in step. Without an item here it would keep asking for the next one of the
+	// destination, and the listing of the source would run far ahead and pile up in memory.
+	if len(paths) == 0 && last != "" {
+		found = append(found, syncs.File{Path: last, Absent: true})
+	}
+	return found
+}
+
+// confirmByListing corrects the items of the destination about which a server may mislead: it follows links,
+// may ignore case, and may describe a folder like a file. Only the folders of such items are read.
+func (l *Lister) confirmByListing(ctx context.Context, files []syncs.File) []syncs.File {
+	x := l.destination
+	mayMislead := func(f *syncs.File) bool {
+		return f.Path != "" && !l.rules.MayHide(f.Path) && (!f.Absent || (x.Local == nil && strings.Contains(f.Path, "/")))
+	}
+	var paths []string
+	for _, f := range files {
+		if mayMislead(&f) {
+			paths = append(paths, f.Path)
+		}
+	}
+	if len(paths) == 0 {
+		return files
+	}
+	listed := map[string]backend.Info{}
+	closed := map[string]*errcode.Error{}
+	for info, err := range x.ListOnly(ctx, paths) {
+		switch {
+		case err == nil:
+			listed[info.Path] = info
+		case info.Path == "" && backend.IsMissing(err):
+		case info.Path == "", filetree.StopsRun(backend.AsError(err)):
+			return []syncs.File{{Err: backend.AsError(err)}}
+		default:
+			closed[info.Path] = backend.AsError(err)
+		}
+		if info.Link {
+			closed[info.Path+"/"] = inTheWay(l.rules, "a link in place of a folder of this file")
+		}
+	}
+	for i, f := range files {
+		switch info, found := listed[f.Path]; {
+		case !mayMislead(&f):
+		case !found:
+			files[i] = syncs.File{Path: f.Path, Absent: true}
+		case f.Absent, f.Err != nil, info.Link, info.Special:
+			files[i] = syncs.File{Path: f.Path, Version: x.Version(info)}
+		}
+		for folder := range foldersOf(f.Path) {
+			if err := closed[folder]; err != nil {
+				files[i] = syncs.File{Path: f.Path, Err: err}
+			}
+		}
+	}
+	return files
+}

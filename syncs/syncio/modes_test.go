@@ -1,0 +1,276 @@
+package syncio_test
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"godwit/storage/backend"
+	"godwit/storage/backend/sftp/sftptest"
+	"godwit/syncs"
+	"godwit/syncs/syncio"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+var endsWithSFTP = [][2]string{{"file", "sftp"}, {"sftp", "file"}, {"sftp", "sftp"}}
+
+func (p *side) chmodAll(modes map[string]fs.FileMode) {
+	for name, mode := range modes {
+		must(p.T, os.Chmod(filepath.Join(p.folder, name), mode))
+	}
+}
+
+// answerChmod makes an SFTP server answer each change of attributes with a status, and change nothing.
+func (p *side) answerChmod(status sftptest.Status) {
+	p.sftp.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+		if r.Type == "setstat" {
+			return status
+		}
+		serve()
+		return sftptest.OK
+	})
+}
+
+func TestPermsOverSFTP(t *testing.T) {
+	for _, ends := range endsWithSFTP {
+		t.Run(ends[0]+" to "+ends[1], func(t *testing.T) {
+			p := newPair(t, ends[0], ends[1])
+			p.spec.Perms = true
+			deploy := func(modes map[string]fs.FileMode, want ...string) {
+				t.Helper()
+				p.from.chmodAll(modes)
+				p.run(want...)
+				if errs := p.Folders(nil).Finish(t.Context()); errs != nil {
+					t.Fatal(errs)
+				}
+				for name, mode := range modes {
+					info, err := os.Stat(filepath.Join(p.to.folder, name))
+					must(t, err)
+					if info.Mode().Perm() != mode {
+						t.Errorf("run %d: %s has the mode %o, want %o", p.number, name, info.Mode().Perm(), mode)
+					}
+				}
+			}
+			p.from.put("d/page", "x")
+			p.from.put("secret", "y")
+			deploy(map[string]fs.FileMode{"d": 0o700, "d/page": 0o600, "secret": 0o666}, "d/page=new", "secret=new")
+			deploy(map[string]fs.FileMode{"d": 0o775, "d/page": 0o755, "secret": 0o600})
+			p.from.put("d/page", "edited")
+			deploy(map[string]fs.FileMode{"d": 0o555, ".": 0o751, "d/page": 0o444}, "d/page=changed")
+			p.from.chmodAll(map[string]fs.FileMode{"d": 0o755, "d/page": 0o644})
+			p.from.put("d/page", "in a read-only folder")
+			deploy(map[string]fs.FileMode{"d": 0o755, "d/page": 0o664}, "d/page=changed")
+		})
+	}
+}
+
+func (p *side) mode(name string) fs.FileMode {
+	info, err := os.Stat(filepath.Join(p.folder, name))
+	must(p.T, err)
+	return info.Mode().Perm()
+}
+
+func TestPrivateStaysPrivateOverSFTP(t *testing.T) {
+	for _, ends := range endsWithSFTP {
+		t.Run(ends[0]+" to "+ends[1], func(t *testing.T) {
+			p := newPair(t, ends[0], ends[1])
+			modes := map[string]fs.FileMode{".": 0o755, "home": 0o700, "home/inner": 0o755, "open": 0o755, "open/group": 0o750, "shared": 0o700}
+			for _, name := range []string{"home/inner/f", "open/group/f", "shadow", "shared/f"} {
+				p.from.put(name, "x")
+			}
+			if os.Geteuid() == 0 { // no other user can read the file
+				modes["shadow"] = 0
+			}
+			p.from.chmodAll(modes)
+			must(t, os.MkdirAll(filepath.Join(p.to.folder, "shared"), 0o755))
+			usual := p.to.mode("shared")
+			p.run("home/inner/f=new", "open/group/f=new", "shadow=new", "shared/f=new")
+			for name, want := range map[string]fs.FileMode{
+				"home": 0o700, "open/group": 0o750 & usual, "shadow": 0o600, "home/inner": usual, "open": usual, "shared": usual,
+			} {
+				if got := p.to.mode(name); got != want {
+					t.Errorf("%s has the mode %o, want %o", name, got, want)
+				}
+			}
+		})
+	}
+}
+
+func TestMarkerLeavesTheDestinationPrivate(t *testing.T) {
+	for _, ends := range endsWithSFTP {
+		p := newPair(t, ends[0], ends[1])
+		p.from.put("f", "x")
+		p.plan()
+		must(t, p.Overlap().CheckApart(t.Context(), nil))
+		if got := p.to.mode("."); got != 0o700 {
+			t.Errorf("%s to %s: the destination has the mode %o", ends[0], ends[1], got)
+		}
+	}
+}
+
+func TestOnlyPrivateFoldersCostRequests(t *testing.T) {
+	p := newPair(t, "file", "sftp")
+	p.from.put("open/f", "x")
+	p.from.chmodAll(map[string]fs.FileMode{".": 0o755, "open": 0o755})
+	must(t, os.MkdirAll(filepath.Join(p.to.folder, "open"), 0o755))
+	p.to.sftp.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+		if r.Type == "mkdir" {
+			t.Errorf("the upload has sent %+v", r)
+		}
+		serve()
+		return sftptest.OK
+	})
+	p.run("open/f=new")
+}
+
+func TestRefusedModeOfAFolderFailsNoFile(t *testing.T) {
+	p := newPair(t, "file", "sftp")
+	p.from.put("private/f", "x")
+	p.to.answerChmod(sftptest.Denied)
+	p.run("private/f=new")
+}
+
+func TestPermsFailIfAServerIgnoresOrRefusesThem(t *testing.T) {
+	p := newPair(t, "file", "sftp")
+	p.spec.Perms = true
+	p.from.put("script", "x")
+	p.run("script=new")
+	p.from.chmodAll(map[string]fs.FileMode{"script": 0o755})
+	for _, status := range []sftptest.Status{sftptest.OK, sftptest.Denied} {
+		p.to.answerChmod(status)
+		p.run("script=" + string(errcode.Status))
+	}
+}
+
+// The recipient could collect a file that has failed, and get it again in each run.
+func TestFileWhoseModeIsRefusedIsNotPublished(t *testing.T) {
+	p := newPair(t, "file", "sftp")
+	p.spec.Delete = ""
+	p.spec.Outbox = true
+	p.spec.Perms = true
+	p.from.put("script", "x")
+	p.from.chmodAll(map[string]fs.FileMode{"script": 0o755})
+	p.to.answerChmod(sftptest.Denied)
+	p.run("script=" + string(errcode.Status))
+	p.to.expect(map[string]string{})
+}
+
+func TestRepeatedMoveNeedsTheMode(t *testing.T) {
+	for _, status := range []sftptest.Status{sftptest.OK, sftptest.Denied} {
+		p := newPair(t, "file", "sftp")
+		p.spec.Delete = ""
+		p.spec.RemoveSource = true
+		p.spec.Perms = true
+		p.spec.Template.Outgoing.InPlace = true
+		p.from.put("script", "x")
+		p.from.chmodAll(map[string]fs.FileMode{"script": 0o750})
+		p.to.answerChmod(status)
+		p.run("script=" + string(errcode.Status))
+		p.run("script=" + string(errcode.Status))
+
+		p.from.chmodAll(map[string]fs.FileMode{"script": 0o700})
+		p.to.sftp.Intercept(func(_ sftptest.Request, serve func()) sftptest.Status {
+			serve()
+			return sftptest.OK
+		})
+		p.run("script=new")
+		info, err := os.Stat(filepath.Join(p.to.folder, "script"))
+		must(t, err)
+		if info.Mode() != 0o700 {
+			t.Errorf("the copy has the mode %o, want 700", info.Mode())
+		}
+	}
+}
+
+func TestOutboxReportsARefusedMode(t *testing.T) {
+	for _, large := range []bool{false, true} {
+		p := newPair(t, "file", "sftp")
+		p.spec.Delete = ""
+		p.spec.Outbox = true
+		p.spec.Perms = true
+		p.spec.Template.Outgoing.InPlace = !large
+		p.from.put("script", "x")
+		p.from.chmodAll(map[string]fs.FileMode{"script": 0o755})
+		p.to.answerChmod(sftptest.Denied)
+		entries := p.plan()
+		if large { // the caller has copied the file
+			p.to.put("script", "x")
+			must(t, p.Finish(t.Context(), &entries[0], backend.Info{Size: 1}))
+		}
+		p.finish(entries, syncio.Hooks{}, "script="+string(errcode.Status))
+		p.to.expect(map[string]string{"script": "x"})
+		p.to.remove("script")
+		p.run()
+		p.to.expect(map[string]string{})
+	}
+}
+
+func TestLargeSecretDoesNotInheritAWiderMode(t *testing.T) {
+	p := newPair(t, "file", "sftp")
+	p.spec.Perms = true
+	p.from.put("large", "")
+	must(t, os.Truncate(filepath.Join(p.from.folder, "large"), syncs.LargeFile+1))
+	p.from.chmodAll(map[string]fs.FileMode{"large": 0o700})
+	p.to.put("large", "old")
+	p.to.chmodAll(map[string]fs.FileMode{"large": 0o644})
+	p.finish(p.plan(), syncio.Hooks{Large: func(int, syncs.Entry) {}}, "large=pending")
+	info, err := os.Stat(filepath.Join(p.to.folder, "large"))
+	must(t, err)
+	if info.Mode() != 0o600 {
+		t.Errorf("the transfer replaces a file with the mode %o, want 600", info.Mode())
+	}
+}
+
+func TestNarrowedCopyIsCounted(t *testing.T) {
+	p := newPair(t, "file", "sftp")
+	p.from.put("script", "x")
+	p.from.chmodAll(map[string]fs.FileMode{"script": 0o755})
+	p.to.answerChmod(sftptest.Denied)
+	p.run("script=new")
+	var counts syncs.Counts
+	counts.Count(&p.index[0], p.number)
+	if counts.Narrowed != 1 {
+		t.Errorf("%d copies count as narrowed, want 1", counts.Narrowed)
+	}
+}
+
+// otherModes returns the number of files of whose modes the next run would warn.
+func (p *pair) otherModes() (n int64) {
+	in := syncs.Input{
+		Source:      p.Lister().ListSource(p.Context(), ""),
+		Destination: p.Lister().ListDestination(p.Context(), ""),
+		Index:       func(yield func([]syncs.Entry, error) bool) { yield(p.index, nil) },
+	}
+	for page, err := range syncs.Plan(p.spec.Rules(p.number+1, time.Now()), in) {
+		must(p.T, err)
+		n = page.Next.Findings.OtherModes
+	}
+	return n
+}
+
+func TestOneRunWarnsOfOtherModes(t *testing.T) {
+	for _, ends := range endsWithSFTP {
+		p := newPair(t, ends[0], ends[1])
+		expect := func(when string, want int64) {
+			if got := p.otherModes(); got != want {
+				t.Errorf("%v, %s: %d files have other modes, want %d", ends, when, got, want)
+			}
+		}
+		p.from.put("page", "x")
+		p.from.put("shared", "y")
+		p.from.chmodAll(map[string]fs.FileMode{"shared": 0o664})
+		p.run("page=new", "shared=new")
+		expect("after the first run", 0)
+		p.from.chmodAll(map[string]fs.FileMode{"page": 0o644})
+		expect("after chmod", 1)
+		p.run()
+		expect("after the warning", 0)
+		p.index = nil
+		expect("without an index", 1)
+		p.spec.IfExists = request.IfExistsFail
+		expect("for a copy command", 0)
+	}
+}

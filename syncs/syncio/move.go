@@ -1,0 +1,59 @@
+package syncio
+
+import (
+	"context"
+
+	"godwit/storage/backend"
+	"godwit/storage/filemove"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+)
+
+// move is the [policy] of a sync that removes its source files. It adds to a [deliverer] the steps that take a
+// file from the source: [sourceRemover] and [renamer]. TestOnlyAMoveTakesSources keeps them from all other code.
+type move struct{ deliverer }
+
+func (move) listOptions(x *filetree.Tree) backend.ListOptions {
+	opts := x.ListOptions()
+	// Listing ranges of keys in parallel takes more requests, which cost money, and an inbox is listed all
+	// day.
+	if x.Scheme.HasBuckets() {
+		opts.Concurrency = 1
+	}
+	return opts
+}
+
+// markSources marks the files that an interrupted removal has renamed.
+func (move) markSources(source *filetree.Tree, yield func(syncs.File) bool) func(syncs.File) bool {
+	if _, renames := source.Backend.(backend.Renamer); !renames {
+		return yield
+	}
+	return func(f syncs.File) bool {
+		if !f.Absent {
+			f.Original, _ = filemove.Original(f.Path)
+		}
+		return yield(f)
+	}
+}
+
+func (move) apply(ctx context.Context, a *applier, e *syncs.Entry) error {
+	remover := sourceRemover{prover: &a.prover, archive: a.archive}
+	switch {
+	case e.IsRemoving():
+		if err := a.checkShown(ctx, e, a.shown); err != nil {
+			return err
+		}
+		return remover.removeSource(ctx, e)
+	case e.Action == syncs.Restore:
+		return remover.restore(ctx, e)
+	}
+	if _, err := remover.finishRemoval(ctx, e, e.Path); err != nil {
+		return err
+	}
+	if e.Action == syncs.RecoverCopy {
+		return a.recovery.recoverCopy(ctx, e)
+	}
+	return a.deliver(ctx, e, renamer{a}.renameOrCopy)
+}
+
+func (move) mayExtend(e *syncs.Entry) bool { return e.MayHaveGrown() }

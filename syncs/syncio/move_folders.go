@@ -1,0 +1,189 @@
+package syncio
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// This file handles the folders of a move.
+
+// openArchive sets the archive folder, if there is one, and hides it from the listings of the source.
+func (s *Syncer) openArchive(backends *backend.Resolver) (err error) {
+	if s.spec.ArchiveDir == "" {
+		return nil
+	}
+	at := s.source.Root
+	at.Place = place.Of(s.spec.ArchiveDir)
+	if s.archive, err = newSide(backends, at, filetree.Options{}); err != nil {
+		return err
+	}
+	folder := s.pathInSource(s.archive)
+	if folder == "" {
+		return s.checkLocalFolders(s.archive)
+	}
+	s.source.hide(func(path string) bool { return strings.HasPrefix(path, folder) })
+	return checkApart(s.destination, s.archive)
+}
+
+// pathInSource returns the path of a folder within the source, or "" if it is elsewhere.
+func (p *pair) pathInSource(x *side) string {
+	folder, inside := strings.CutPrefix(x.Root.Path(), p.source.Root.Path())
+	if p.source.Local != nil {
+		folder, inside = strings.CutPrefix(x.RealPath+"/", p.source.RealPath+"/")
+	}
+	if !inside {
+		return ""
+	}
+	return folder
+}
+
+func (m move) isEmptied(l *Lister, err *errcode.Error) bool {
+	if l.rules.RemoveSourceDirs {
+		return l.emptied && err.Code == errcode.SourceMissing
+	}
+	return m.deliverer.isEmptied(l, err)
+}
+
+// RemoveSource removes the empty folders of the source, if the sync is set to do that. With a filter it
+// removes only the folders of the removed files, and not the source folder itself. A folder that stays does
+// no harm, so the only error is that of a server that stays busy. The result mayHide reports that the
+// server's listings may omit files that the move selects.
+func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (mayHide bool, _ []syncs.FolderError) {
+	x := f.source
+	if !f.rules.RemoveSourceDirs {
+		return false, nil
+	}
+	ctx = f.guard.fence(ctx)
+	markers, err := f.markersAbove(ctx, removed)
+	if backend.IsBusy(err) {
+		return false, []syncs.FolderError{{Err: backend.AsError(err)}}
+	}
+	var folders map[string]bool
+	if f.rules.Filter.Restricts() {
+		folders = foldersAbove(removed)
+	} else if folders, err = f.listSource(ctx); err != nil {
+		return false, []syncs.FolderError{{Err: backend.AsError(err)}}
+	}
+	for folder := range markers {
+		folders[folder] = true
+	}
+	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(folders))) {
+		if cmp.Or(ctx.Err(), f.guard.check(ctx)) != nil {
+			break
+		}
+		err := f.removeEmpty(ctx, x, folder, f.Waiting)
+		if marker := markers[folder]; marker != nil && err == nil {
+			err = f.removeMarker(ctx, folder, marker)
+		}
+		switch {
+		case backend.IsBusy(err):
+			return false, []syncs.FolderError{{Folder: folder, Err: backend.AsError(err)}}
+		case errcode.Has(err, errcode.ListHidden) && f.rules.Filter.SelectsDotFiles(folder):
+			// A server that hides files in this folder does so in all others, so there is no need to try
+			// them.
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// foldersAbove returns the folders that contain any of the paths, except for the root.
+func foldersAbove(paths iter.Seq[string]) map[string]bool {
+	folders := map[string]bool{}
+	for path := range paths {
+		for folder := range foldersOf(path) {
+			folders[folder] = true
+		}
+	}
+	delete(folders, "")
+	return folders
+}
+
+// listSource returns the folders of the source that can be listed. It fails only if the server stays busy.
+func (f *Folders) listSource(ctx context.Context) (map[string]bool, error) {
+	return retry.Get(ctx, f.whileBusy("", f.Waiting), func() (map[string]bool, error) {
+		tree := f.lister.listTree(ctx, f.source.Tree)
+		for _, failed := range tree.folderErrs {
+			if backend.IsBusy(failed.Err) {
+				return nil, failed.Err
+			}
+		}
+		return tree.folders, nil
+	})
+}
+
+// emptiesIntoBucket reports whether the run removes all empty folders of its source, and its destination is a bucket.
+func (f *Folders) emptiesIntoBucket() bool {
+	return f.rules.RemoveSourceDirs && !f.rules.Filter.Restricts() && f.destination.Scheme.HasBuckets()
+}
+
+// movesMarkers reports whether the run moves from one bucket to another and removes empty folders. Those
+// folders must first be created at the destination.
+func (f *Folders) movesMarkers() bool { return f.emptiesIntoBucket() && f.source.Scheme.HasBuckets() }
+
+// unmovedFolders returns the innermost empty folders of the source that the destination lacks, including the source
+// itself with withRoot. The folder errors are those of the source.
+func (f *Folders) unmovedFolders(ctx context.Context, withRoot bool) (folders []string, folderErrs []syncs.FolderError) {
+	want := f.lister.listTree(ctx, f.source.Tree)
+	maps.DeleteFunc(want.folders, func(folder string, _ bool) bool { return want.occupied[folder] || (folder == "" && !withRoot) })
+	if len(want.folders) == 0 {
+		return nil, want.folderErrs
+	}
+	have := f.lister.listTree(ctx, f.destination.Tree).folders
+	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(want.folders))) {
+		if !have[folder] {
+			folders = append(folders, folder)
+		}
+		for above := range foldersOf(folder) {
+			have[above] = true
+		}
+	}
+	return folders, want.folderErrs
+}
+
+// Dropped counts the empty folders that a move is about to remove, and that its destination does not get
+// because it is a bucket and the source is not. It returns 0 if a recipient may have emptied them.
+func (f *Folders) Dropped(ctx context.Context) int64 {
+	if !f.emptiesIntoBucket() || f.movesMarkers() || f.rules.MayHaveRecipient {
+		return 0
+	}
+	// The errors are ignored, because a folder that cannot be listed is not removed either.
+	folders, _ := f.unmovedFolders(ctx, false)
+	return int64(len(folders))
+}
+
+// copyMarkers makes the empty folders of the source exist at the destination, and returns those that have failed.
+func (f *Folders) copyMarkers(ctx context.Context) []syncs.FolderError {
+	x := f.destination
+	store, ok := x.Backend.(backend.FolderMarker)
+	if !ok {
+		return nil
+	}
+	// The source folder itself is included, unless it is a whole bucket, which is never removed.
+	folders, folderErrs := f.unmovedFolders(ctx, f.source.Root.Path() != "")
+	for _, folder := range folders {
+		to := f.targetIn(x, folder)
+		to.Header = placement(f.header)
+		err := store.MarkFolder(ctx, to.At, to.CompleteOptions)
+		if err == nil {
+			continue
+		}
+		e := backend.AsError(err)
+		folderErrs = append(folderErrs, syncs.FolderError{Folder: folder, AtDestination: true, Err: e})
+		if filetree.StopsRun(e) || ctx.Err() != nil || len(folderErrs) >= syncs.MaxFolderErrors {
+			break
+		}
+	}
+	return folderErrs
+}

@@ -1,0 +1,71 @@
+package syncio
+
+import (
+	"context"
+
+	"godwit/storage/backend"
+	"godwit/storage/filecopy"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+)
+
+// This file preserves the attributes of objects, such as metadata and tags, when they are moved.
+
+// movesAttributes reports whether the copies must get all attributes of their source objects.
+func (p *pair) movesAttributes() bool {
+	return p.rules.RemoveSource && p.source.Scheme.HasBuckets() && !p.spec.Template.NoMetadata
+}
+
+// inherit adds the attributes of a moved object to its target.
+func (c *copier) inherit(ctx context.Context, e *syncs.Entry, to *filecopy.Target) error {
+	if !c.movesAttributes() {
+		return nil
+	}
+	err := filecopy.Inherit(ctx, c.source.file(e.Path, e.Source), to)
+	c.keptAll = to.HasAll || (c.keptAll && !c.destination.Scheme.HasBuckets())
+	return err
+}
+
+// noteAttributes records whether the response with an object's content shows that the object has no user
+// metadata and no tags. A copy that becomes a file has then lost nothing, and keepingAttributes makes no
+// requests to check it.
+func (c *copier) noteAttributes(source *backend.Info) {
+	names := len(source.Metadata.User)
+	if _, dated := source.Metadata.User["mtime"]; dated {
+		names--
+	}
+	c.keptAll = names == 0 && !source.Tagged
+}
+
+// keepingAttributes executes an action. If the action finds or makes the copy of a moved object, the entry
+// succeeds only if the copy has the attributes of the object, such as its metadata and tags, or is in a place
+// that cannot store them.
+func (c *copier) keepingAttributes(ctx context.Context, e *syncs.Entry, action func() error) error {
+	if !c.movesAttributes() {
+		return action()
+	}
+	before := e.Clone()
+	c.keptAll = false
+	if err := action(); err != nil {
+		return err
+	}
+	delivers := before.Action == syncs.Copy || before.Action == syncs.Verify || before.Action == syncs.Stat || before.Action == syncs.RecoverCopy
+	if !delivers || c.keptAll || e.Action != syncs.NoAction || e.Outcome == syncs.Failed || !e.Synced.AllowsRemoval() {
+		return nil
+	}
+	warning, err := filecopy.CheckAttributes(ctx, c.source.file(e.Path, &e.Synced.Source), c.target(e, c.attempt.maybeWritten), e.Synced.Destination.ETag)
+	// The copy has been written to an outbox, and the check of its attributes was interrupted or has found no
+	// file. The recipient may collect the copy before the next attempt, which would then send the file a
+	// second time. So in an outbox, only a copy that is known to lack its attributes is a failure.
+	// TestMoveModelWithPausedOutbox in actors/syncactor shows this.
+	if err != nil && c.rules.Outbox && (ctx.Err() != nil || backend.IsMissing(err) || !filetree.IsRefused(err)) {
+		return nil
+	}
+	if err != nil {
+		*e = before
+		return err
+	}
+	// With an archive folder nothing is lost, because the archived object keeps the attributes.
+	e.Stripped = warning != nil && c.spec.ArchiveDir == ""
+	return nil
+}

@@ -1,0 +1,146 @@
+package syncio
+
+import (
+	"context"
+	"errors"
+	"path"
+
+	"godwit/storage/filemove"
+	"godwit/syncs"
+	"godwit/transfer/errcode"
+)
+
+// sourceRemover removes or archives the source of a moved file.
+type sourceRemover struct {
+	*prover
+	// archive is the archive folder, or nil.
+	archive *side
+}
+
+// removeSource executes the pending removal of a source.
+func (r *sourceRemover) removeSource(ctx context.Context, e *syncs.Entry) error {
+	intact, err := r.checkCopy(ctx, e, e.Path)
+	if err != nil {
+		return err
+	}
+	if !intact {
+		return r.keepSource(ctx, e)
+	}
+	switch err := r.take(ctx, e, e.Path); {
+	case errors.Is(err, filemove.ErrCopyLost):
+		e.LoseCopy()
+	case errcode.Has(err, errcode.SourceChanged):
+		e.Supersede(syncs.Unstable)
+	// The destination has turned out to be the source itself. The record of the copy is dropped, so that no
+	// later run removes the source because of it.
+	case errcode.Has(err, errcode.DestInvalid):
+		e.Synced = nil
+		return err
+	case err != nil:
+		return err
+	default:
+		e.EndRemoved()
+	}
+	return nil
+}
+
+// keepSource ends an entry whose copy is lost. If an earlier run has removed the source without recording
+// that, nothing is left to do.
+func (r *sourceRemover) keepSource(ctx context.Context, e *syncs.Entry) error {
+	if !e.ArrivedIn(r.rules.Run) {
+		source, err := r.source.Stat(ctx, e.Path)
+		if err != nil {
+			return err
+		}
+		if source == nil {
+			*e = syncs.Entry{Path: e.Path}
+			return nil
+		}
+	}
+	e.LoseCopy()
+	return nil
+}
+
+// take removes or archives the source at a path, if it has the content in the field Synced.
+func (r *sourceRemover) take(ctx context.Context, e *syncs.Entry, path string) error {
+	if err := r.source.CheckDispensable(path); err != nil {
+		return err
+	}
+	was := e.Synced
+	source := filemove.Copied{File: r.source.movable(path), Version: was.Source, CRC64: was.CRC64, HasCRC64: was.HasCRC64}
+	source.StaysAside = true
+	source.OnlyAside = !e.IsRemoving()
+	if e.ArrivedIn(r.rules.Run) {
+		source.Version.Seen = r.rules.Started
+	}
+	// Copy is set even if the recipient may have taken it, so that the removal notices a destination that is
+	// a link to the source.
+	source.Copy = r.destination.movable(path)
+	source.CopyMayBeGone = r.rules.CopyMayBeGone(e)
+	if err := r.guard.check(ctx); err != nil {
+		return err
+	}
+	if r.archive == nil && !source.CopyMayBeGone {
+		return filemove.RemoveDuplicate(ctx, source, e.Outcome != syncs.New)
+	}
+	if r.archive == nil {
+		return filemove.Remove(ctx, source)
+	}
+	if r.archive.HiddenPart(path) != "" {
+		return errcode.Errorf(errcode.PathDenied, "this path of the archive folder belongs to godwit or to another namespace; exclude the file")
+	}
+	if err := r.archive.prepareFolders(ctx, path, r.source, path, false); err != nil {
+		return err
+	}
+	return filemove.Archive(ctx, source, r.targetIn(r.archive, path))
+}
+
+// finishRemoval removes a source that an earlier run has copied from a path, and has left set aside as
+// NAME.godwit-TAG.moving. It must run before anything replaces e.Synced, which is the only record of that
+// copy. Without the record, the file would be restored and delivered a second time. If the file has other
+// content than was copied, it is restored.
+func (r *sourceRemover) finishRemoval(ctx context.Context, e *syncs.Entry, path string) (restored bool, err error) {
+	if !e.Synced.AllowsRemoval() || r.preview {
+		return false, nil
+	}
+	if intact, err := r.checkCopy(ctx, e, path); err != nil || !intact {
+		return false, err
+	}
+	err = r.take(ctx, e, path)
+	if errcode.Has(err, errcode.SourceChanged) {
+		return true, nil
+	}
+	return false, err
+}
+
+// restore executes the action Restore. A file that gets its name back is left to the next run, unless the
+// entry of that name removes it.
+func (r *sourceRemover) restore(ctx context.Context, e *syncs.Entry) error {
+	original, _ := filemove.Original(e.Path)
+	switch restored, err := r.finishRemoval(ctx, e, original); {
+	case errcode.Has(err, errcode.NotRemoved):
+		// The record of the copy stays in the entry of the file's original name.
+		e.Synced = nil
+		return err
+	case err != nil:
+		return err
+	case restored:
+		e.Succeed(e.Outcome, nil)
+		return nil
+	}
+	if e.Synced == nil {
+		filemove.AwaitRemoval(ctx, r.source.movable(e.Path))
+	}
+	if err := r.guard.check(ctx); err != nil {
+		return err
+	}
+	name, err := filemove.Restore(ctx, r.source.movable(e.Path))
+	if err != nil {
+		return err
+	}
+	if name == "" || (e.Synced != nil && name == path.Base(original)) {
+		e.Outcome = syncs.Ignored
+	}
+	e.Succeed(e.Outcome, nil)
+	return nil
+}

@@ -1,0 +1,184 @@
+package syncio_test
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"godwit/syncs"
+	"godwit/syncs/syncio"
+	"godwit/transfer/request"
+)
+
+// hasWaited gives the next runs an order that is older than all files that [side.edit] or a sync writes. So are those of
+// [side.put], except on a disk and in a bucket, which date every write.
+func (p *pair) hasWaited() {
+	p.spec.Order.Time = time.Now().Add(-time.Minute)
+	p.spec.Order.Waited = true
+}
+
+// edit stores a file with the present time.
+func (p *side) edit(name, content string) {
+	p.put(name, content)
+	if p.folder != "" {
+		must(p.T, os.Chtimes(filepath.Join(p.folder, name), time.Now(), time.Now()))
+	}
+}
+
+var destinationKinds = []string{"file", "s3", "webdav", "sftp", "ftp"}
+
+func TestRunThatHasWaitedKeepsNewerFiles(t *testing.T) {
+	for _, scheme := range destinationKinds {
+		t.Run(scheme, func(t *testing.T) {
+			p := newPair(t, "file", scheme)
+			p.from.put("edited", "first")
+			p.from.put("own", "first")
+			p.run("edited=new", "own=new")
+			for _, name := range []string{"edited", "own", "same size", "unknown"} {
+				p.from.put(name, "ordered")
+			}
+			p.hasWaited()
+			p.to.edit("edited", "a day's work")
+			p.to.edit("same size", "ORDERED")
+			p.to.edit("unknown", "a day's work")
+			p.run("edited=dest.changed", "own=changed", "same size=dest.changed", "unknown=dest.changed")
+			p.to.expect(map[string]string{"edited": "a day's work", "own": "ordered", "same size": "ORDERED", "unknown": "a day's work"})
+
+			p.spec.Order = syncs.Order{}
+			p.run("edited=changed", "same size=changed", "unknown=changed")
+			p.to.expect(p.from.files())
+		})
+	}
+}
+
+func TestRunThatHasWaitedReplacesOlderFiles(t *testing.T) {
+	for _, scheme := range destinationKinds {
+		t.Run(scheme, func(t *testing.T) {
+			p := newPair(t, "file", scheme)
+			p.spec.Delete = syncs.DeleteAll
+			p.from.put("a", "ordered")
+			p.to.put("a", "old")
+			p.to.put("stale", "old")
+			p.hasWaited()
+			p.spec.Order.Time = time.Now()
+			p.run("a=changed", "stale=deleted")
+		})
+	}
+}
+
+func TestRunThatHasWaitedKeepsAnEditDuringItsDownload(t *testing.T) {
+	p := newPair(t, "http", "webdav")
+	p.from.put("a", "ordered")
+	p.to.put("a", "old")
+	p.hasWaited()
+	edit := func(context.Context, int) error {
+		p.to.edit("a", "a day's work")
+		return nil
+	}
+	p.finish(p.plan(), syncio.Hooks{Transferred: edit}, "a=dest.changed")
+}
+
+// A crash has hidden the result of a write, which is newer than the order.
+func TestRunThatHasWaitedRecognizesItsUnrecordedCopy(t *testing.T) {
+	for _, scheme := range destinationKinds {
+		t.Run(scheme, func(t *testing.T) {
+			p := newPair(t, "file", scheme)
+			p.from.put("a", "ordered")
+			p.to.put("a", "old")
+			p.hasWaited()
+			entries := p.plan()
+			p.to.edit("a", "ordered")
+			must(t, p.Apply(t.Context(), entries, syncio.Hooks{Resumed: true}))
+			if !entries[0].IsInSync() {
+				t.Errorf("the file is %s: %v", entries[0].Outcome, entries[0].Err)
+			}
+		})
+	}
+}
+
+func TestRunThatHasWaitedCompletesItsCopyInPlace(t *testing.T) {
+	p := newPair(t, "file", "sftp")
+	p.spec.Template.Outgoing.InPlace = true
+	p.from.put("cut off", "ordered")
+	p.from.put("edited", "ordered")
+	p.hasWaited()
+	p.to.edit("cut off", "ord")
+	p.to.edit("edited", "my")
+	p.run("cut off=changed", "edited=dest.changed")
+}
+
+func TestSnapshotOfHardLinksIsNoEdit(t *testing.T) {
+	p := newPair(t, "file", "file")
+	p.from.put("changed", "first")
+	p.from.put("removed", "first")
+	p.run("changed=new", "removed=new")
+	p.hasWaited()
+	snapshot := t.TempDir()
+	for name := range p.to.files() {
+		must(t, os.Link(filepath.Join(p.to.folder, name), filepath.Join(snapshot, name)))
+	}
+	p.from.put("changed", "ordered")
+	p.from.remove("removed")
+	p.run("changed=changed", "removed=deleted")
+}
+
+func TestRunThatHasWaitedDeletesNoNewerFile(t *testing.T) {
+	for _, scheme := range destinationKinds {
+		t.Run(scheme, func(t *testing.T) {
+			p := newPair(t, "file", scheme)
+			p.spec.Delete = syncs.DeleteAll
+			p.from.put("own", "first")
+			p.run("own=new")
+			p.from.remove("own")
+			p.hasWaited()
+			p.to.edit("notes", "a day's work")
+			p.run("notes=skipped", "own=deleted")
+		})
+	}
+}
+
+func TestRepeatedRunLeavesDeliveredFilesToTheirUsers(t *testing.T) {
+	for _, source := range []string{"file", "http"} {
+		t.Run(source, func(t *testing.T) {
+			p := newPair(t, source, "sftp")
+			p.from.put("replaced", "first")
+			p.from.put("taken", "first")
+			p.run("replaced=new", "taken=new")
+			p.hasWaited()
+			p.spec.Order.Resumed = true
+			p.spec.Order.FirstRun = 1
+			p.to.remove("taken")
+			want := []string{"taken=skipped"}
+			if source == "file" { // a coarse listing leaves the decision to the times
+				p.to.put("replaced", "a copy with an old time")
+				want = []string{"replaced=dest.changed", "taken=skipped"}
+			}
+			p.run(want...)
+			p.run(want...)
+
+			p.spec.Order.FirstRun = p.number + 1 // the command is repeated, and has to wait again
+			p.from.remove("replaced")
+			p.spec.Delete = ""
+			p.run("taken=repaired")
+		})
+	}
+}
+
+func TestMoveThatHasWaitedLeavesLaterSources(t *testing.T) {
+	for _, scheme := range []string{"webdav", "sftp", "ftp"} {
+		t.Run(scheme, func(t *testing.T) {
+			p := newPair(t, scheme, "file")
+			p.from.recognize()
+			p.spec.Delete = ""
+			p.spec.RemoveSource = true
+			p.spec.IfExists = request.IfExistsFail
+			p.from.put("ordered", "first")
+			p.hasWaited()
+			p.from.edit("later", "the next card")
+			p.run("later=source.changed", "ordered=new")
+			p.to.expect(map[string]string{"ordered": "first"})
+		})
+	}
+}

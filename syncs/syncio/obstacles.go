@@ -1,0 +1,115 @@
+package syncio
+
+import (
+	"context"
+	"path"
+	"slices"
+
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/syncs/internal/filework"
+	"godwit/transfer/errcode"
+)
+
+// explainObstacle returns the cause of a failed write if another name of the destination is in its
+// way, and err otherwise. Each kind of server reports that case differently.
+func (p *preparer) explainObstacle(ctx context.Context, e *syncs.Entry, err error) error {
+	if err == nil || filework.IsStop(err) || filetree.ConcernsAll(backend.AsError(err)) {
+		return err
+	}
+	if cause := backend.AsError(err); backend.IsPathTaken(cause) {
+		return p.explainFailure(cause)
+	}
+	if obstacle := p.obstacle(ctx, e); obstacle != nil {
+		return obstacle
+	}
+	return err
+}
+
+// explainFailure returns the error for an entry whose write has failed with err. Most S3 servers let
+// the objects "a" and "a/b" coexist, so only the response to a write shows that one is in the way.
+func (p *pair) explainFailure(err *errcode.Error) *errcode.Error {
+	if !backend.IsPathTaken(err) {
+		return err
+	}
+	return p.folderInTheWay("a folder in place of this file, or a file in place of one of its folders")
+}
+
+// inTheWay returns the error for a file whose place is taken by what.
+func inTheWay(rules *syncs.Rules, what string) *errcode.Error {
+	remedy := "; remove it"
+	if rules.Delete == "" {
+		remedy += policyOf(rules).suggestDelete(", or let 'godwit sync --delete' do that if this sync wrote it")
+	}
+	return syncs.InTheWay(errcode.PathInvalid, "the destination has "+what+remedy)
+}
+
+// folderInTheWay is like inTheWay where the obstacle may be a folder. Backups that stay beside their
+// files keep such a folder from becoming empty, and would be lost with it.
+func (p *pair) folderInTheWay(what string) *errcode.Error {
+	if !p.rules.BackupsInPlace {
+		return inTheWay(p.rules, what)
+	}
+	return syncs.InTheWay(errcode.PathInvalid, "the destination has "+what+
+		"; the folder holds the backups of files deleted from it, which may be the only copies; "+
+		"move it elsewhere, and use --backup-dir to avoid this")
+}
+
+// obstacle returns an error if the destination has a folder in place of the file, or something else in
+// place of one of the file's folders.
+func (p *preparer) obstacle(ctx context.Context, e *syncs.Entry) error {
+	x := p.destination
+	if x.Scheme.HasBuckets() || e.Destination != nil {
+		return nil
+	}
+	switch {
+	case x.IsFolder(ctx, e.Path):
+		return p.folderInTheWay("a folder in place of this file")
+	case x.HasFileAbove(ctx, e.Path):
+		return inTheWay(p.rules, "a file or link in place of a folder of this file")
+	}
+	return nil
+}
+
+// clearsFolder reports whether a copy has failed because of a folder without files, and removes that folder if the
+// sync may replace or delete files. A killed run can leave such a folder, and no deletion of a file would remove it.
+func (p *preparer) clearsFolder(ctx context.Context, e *syncs.Entry, err error) bool {
+	mayRemove := p.rules.Delete != "" || p.rules.MayReplace()
+	if !mayRemove || !syncs.IsInTheWay(err) || !p.destination.IsFolder(ctx, e.Path) {
+		return false
+	}
+	p.removeEmptyFolders(ctx, e.Path)
+	return !p.destination.HasFolder(ctx, e.Path)
+}
+
+// removeEmptyFolders removes a folder of the destination, unless a file is in it or below it. A sync that deletes
+// also removes the partial files there, which no listing shows. The copy reports a folder that stays.
+func (p *preparer) removeEmptyFolders(ctx context.Context, folder string) {
+	x := p.destination
+	var partials []string
+	opts := backend.ListOptions{Recursive: true, Folders: true, Probes: true}
+	opts.Temporary = func(name string) {
+		if p.rules.Delete != "" && path.Ext(name) != ".godwit-old" { // that is a file whose replacement was interrupted
+			partials = append(partials, path.Join(folder, name))
+		}
+	}
+	folders := []string{folder}
+	for info, err := range x.Lister.List(ctx, x.At(folder+"/"), opts) {
+		if err != nil || !info.Dir {
+			return
+		}
+		folders = append(folders, path.Join(folder, info.Path))
+	}
+	remover, removes := x.Backend.(backend.Remover)
+	for _, partial := range partials {
+		if removes && p.guard.check(ctx) == nil {
+			_ = remover.Remove(ctx, x.At(partial))
+		}
+	}
+	for _, empty := range slices.Backward(folders) {
+		if p.guard.check(ctx) == nil {
+			_ = p.removeIfEmpty(ctx, empty, nil)
+		}
+	}
+}

@@ -1,0 +1,149 @@
+package syncio_test
+
+import (
+	"cmp"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/backend/s3"
+	"godwit/storage/backend/s3/s3test"
+	"godwit/syncs"
+	"godwit/syncs/syncio"
+	"godwit/transfer/request"
+)
+
+func TestBucketOnAFileSystemReportsWhatIsInTheWay(t *testing.T) {
+	for code, blocked := range map[string]bool{
+		"ExistingObjectIsDirectory": true, "ObjectParentIsFile": true, "XMinioObjectExistsAsDirectory": true, "XMinioParentIsObject": true,
+		"KeyTooLongError": false,
+	} {
+		p := newPair(t, "file", "s3")
+		p.from.put("f", "x")
+		p.fake.SetFaults(func(c s3test.Call) s3test.Fault {
+			if c.Op == "PutObject" && c.Name == "bucket/to/f" {
+				return s3test.Fault{Status: http.StatusConflict, Code: code}
+			}
+			return s3test.Fault{}
+		})
+		entries := p.plan()
+		must(t, p.Apply(t.Context(), entries, syncio.Hooks{}))
+		if e := entries[0]; e.Outcome != syncs.Failed || e.Blocked() != blocked {
+			t.Errorf("%s: a small file ends with %v", code, e.Err)
+		}
+
+		stored := backend.StoreError(&storage.Error{Op: "complete", Kind: storage.ErrInvalid, Err: &s3.ResponseError{Code: code}})
+		stored.Err = nil // the record of a transfer has no cause
+		var large syncs.Entry
+		must(t, p.FinishFailed(t.Context(), &large, stored))
+		if large.Blocked() != blocked {
+			t.Errorf("%s: a large file ends with %v", code, large.Err)
+		}
+	}
+}
+
+func TestDeleteIsAdvisedOnlyWhereItHelps(t *testing.T) {
+	for _, c := range []struct {
+		destination string
+		delete      syncs.DeleteMode
+		advised     bool
+	}{{"file", "", true}, {"file", syncs.DeleteOwn, false}, {"webdav", "", true}, {"webdav", syncs.DeleteAll, false}} {
+		p := newPair(t, "file", c.destination)
+		p.spec.Delete = c.delete
+		p.from.put("d", "x")
+		p.to.put("d/f", "x")
+		entries := p.plan()
+		must(t, p.Apply(t.Context(), entries, syncio.Hooks{}))
+		if e := entries[0]; !e.Blocked() || strings.Contains(e.Err.Message, "--delete") != c.advised {
+			t.Errorf("%+v: got %v", c, e.Err)
+		}
+	}
+}
+
+func TestFolderWithBackupsIsToBeMoved(t *testing.T) {
+	p := newPair(t, "file", "file")
+	p.spec.BackupSuffix = ".bak"
+	p.from.put("d", "x")
+	p.to.put("d/f.bak", "the only copy")
+	p.run("d=path.invalid")
+	e := p.index[0]
+	if !e.Blocked() || strings.Contains(e.Err.Message, "remove") {
+		t.Errorf("got %v", e.Err)
+	}
+	for _, want := range []string{"holds the backups", "move it", "--backup-dir"} {
+		if !strings.Contains(e.Err.Message, want) {
+			t.Errorf("%q lacks %q", e.Err.Message, want)
+		}
+	}
+}
+
+func TestFileReplacesAFolder(t *testing.T) {
+	for _, destination := range []string{"file", "sftp", "ftp", "webdav"} {
+		p := newPair(t, "file", destination)
+		p.from.put("d", "x")
+		must(t, os.MkdirAll(filepath.Join(p.to.folder, "d", "empty"), 0o700))
+		p.run("d=new")
+		p.to.expect(map[string]string{"d": "x"})
+	}
+}
+
+func TestEarlierBackupIsNoObstacle(t *testing.T) {
+	for _, destination := range []string{"file", "sftp", "ftp", "webdav"} {
+		p := newPair(t, "file", destination)
+		backup := p.to.beside("backup")
+		p.spec.BackupDir = backup.URL()
+		p.spec.Delete = syncs.DeleteAll
+		p.from.put("a/changed", "new content")
+		p.to.put("a/changed", "1")
+		p.to.put("a/deleted", "2")
+		p.to.put("b", "3")
+		backup.put("a", "4")
+		backup.put("b/f", "5")
+		p.run("a/changed=changed", "a/deleted=deleted", "b=deleted")
+		backup.expect(map[string]string{"a~folder/changed": "1", "a~folder/deleted": "2", "b~file": "3", "a": "4", "b/f": "5"})
+	}
+}
+
+func TestLeftoversOfAKilledRunAreNoObstacle(t *testing.T) {
+	const partial = "d/sub/.f.abc.godwit-part"
+	for _, destination := range []string{"file", "sftp", "ftp", "webdav"} {
+		for name, c := range map[string]struct {
+			delete   syncs.DeleteMode
+			ifExists request.IfExists
+			folder   string
+			file     string
+			blocked  bool
+		}{
+			"empty folders":           {},
+			"a partial file":          {delete: syncs.DeleteOwn, file: partial},
+			"a probe":                 {delete: syncs.DeleteOwn, folder: "d/sub/.godwit-probe-listed"},
+			"nothing may be replaced": {ifExists: request.IfExistsFail, blocked: true},
+			"nothing may be deleted":  {file: partial, blocked: true},
+			"a file that was aside":   {delete: syncs.DeleteOwn, file: "d/sub/.f.abc.godwit-old", blocked: true},
+			"a file of somebody else": {delete: syncs.DeleteOwn, file: "d/sub/.f", blocked: true},
+		} {
+			t.Run(destination+"/"+name, func(t *testing.T) {
+				p := newPair(t, "file", destination)
+				p.spec.Delete = c.delete
+				p.spec.IfExists = c.ifExists
+				p.from.put("d", "x")
+				must(t, os.MkdirAll(filepath.Join(p.to.folder, cmp.Or(c.folder, "d/sub/deep")), 0o700))
+				if c.file != "" {
+					p.to.put(c.file, "y")
+				}
+				if c.blocked {
+					before := p.to.files()
+					p.run("d=path.invalid")
+					p.to.expect(before)
+					return
+				}
+				p.run("d=new")
+				p.to.expect(map[string]string{"d": "x"})
+			})
+		}
+	}
+}

@@ -1,0 +1,207 @@
+package syncio
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"godwit/storage/filemove"
+	"godwit/syncs"
+	"godwit/transfer/errcode"
+)
+
+// OverlapCheck finds out whether two folders of a run are one folder under two names. It is not safe for
+// concurrent use.
+type OverlapCheck struct {
+	*pair
+	// Probe writes the markers.
+	Probe filemove.Probe
+	// backup and archive may be nil.
+	backup, archive *side
+	// resolved is set once the real paths on a server have shown no overlap, and probed once a marker has.
+	resolved, probed bool
+}
+
+// Overlap returns the check of the run's folders.
+func (s *Syncer) Overlap() *OverlapCheck { return s.overlap }
+
+// CheckApart fails if the source is also its destination or its archive folder, under another
+// name. It writes and removes a small file, unless [New] could tell.
+func (o *OverlapCheck) CheckApart(ctx context.Context, guard Guard) error {
+	ctx = guard.fence(ctx)
+	if err := o.checkServerLinks(ctx); err != nil {
+		return err
+	}
+	for _, x := range []*side{o.destination, o.archive} {
+		if x == nil || (x.Local != nil && o.source.Local != nil) || (x == o.archive && o.pathInSource(o.archive) != "") {
+			continue
+		}
+		// The folder is created first, like that of the source. Writing the marker would create it with the default mode.
+		if err := x.prepareFolders(ctx, "", o.source, "", o.rules.Perms && x == o.destination); ifStopsRun(err) != nil {
+			return err
+		}
+		other := o.targetIn(x, "")
+		if x == o.destination {
+			other.Header = placement(o.header)
+		}
+		check := o.Probe.CheckApart
+		if x == o.archive {
+			check = o.Probe.CheckArchive
+		}
+		if x == o.destination && o.spec.Nested() {
+			check = o.Probe.CheckSubfolder
+		}
+		if err := check(ctx, o.source.movable(""), other); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CheckPage is called with each page of a sync that keeps its source, before the page is executed. It fails
+// if the folders are on one file server and overlap under other names. It may write and remove a small file.
+func (o *OverlapCheck) CheckPage(ctx context.Context, guard Guard, entries []syncs.Entry) error {
+	acts := func(e syncs.Entry) bool { return e.Action != syncs.NoAction }
+	if o.probed || !o.source.sharesServer(o.destination) || !slices.ContainsFunc(entries, acts) {
+		return nil
+	}
+	mayDestroy := func(e syncs.Entry) bool { return acts(e) && e.Destination != nil }
+	if !slices.ContainsFunc(entries, mayDestroy) {
+		return o.checkServerLinks(guard.fence(ctx))
+	}
+	err := o.CheckApart(ctx, guard)
+	if errcode.Has(err, errcode.NotRemoved) { // a server may refuse the marker and accept the files
+		err = nil
+	}
+	o.probed = err == nil
+	return err
+}
+
+// sharesServer reports whether two sides are on one file server.
+func (x *side) sharesServer(other *side) bool {
+	return x.Scheme.ServesFiles() && other.Scheme.ServesFiles() && x.Root.Host() == other.Root.Host()
+}
+
+// checkServerLinks refuses a destination or a backup folder that overlaps the source through a symbolic link
+// on their server.
+func (o *OverlapCheck) checkServerLinks(ctx context.Context) error {
+	if o.resolved || !o.source.sharesServer(o.destination) {
+		return nil
+	}
+	from, err := filemove.RealPath(ctx, o.source.movable(""))
+	if err != nil {
+		return err
+	}
+	for _, x := range slices.Compact([]*side{o.destination, o.backup}) {
+		if x == nil || from == "" {
+			continue
+		}
+		if err := o.checkServerLink(ctx, from, x); err != nil {
+			return err
+		}
+	}
+	o.resolved = true
+	return nil
+}
+
+// checkServerLink compares a side with the real path of the source. A marker confirms an overlap, because
+// two accounts may have different root folders.
+func (o *OverlapCheck) checkServerLink(ctx context.Context, from string, x *side) error {
+	to, err := filemove.RealPath(ctx, x.movable(""))
+	if to == "" {
+		return err
+	}
+	inSource, isInner := strings.CutPrefix(to, from)
+	inOther, isOuter := strings.CutPrefix(from, to)
+	switch {
+	case x == o.destination && from != to && (inSource == o.spec.NestedDestination() || inOther == o.spec.NestedSource()):
+		return nil
+	case isInner:
+		err = o.Probe.CheckSubfolder(ctx, o.source.movable(inSource), o.targetIn(x, ""))
+	case isOuter:
+		err = o.Probe.CheckSubfolder(ctx, o.source.movable(""), o.targetIn(x, inOther))
+	}
+	if errcode.Has(err, errcode.DestInvalid) || errcode.Has(err, errcode.NotRemoved) {
+		return errOverlap(from, to)
+	}
+	return err
+}
+
+func errOverlap(a, b string) error {
+	return errcode.Errorf(errcode.DestInvalid, "two folders of the sync overlap through a symbolic link or a mount: they are %s and %s", a, b)
+}
+
+// separateFolders hides each folder that is inside another from that one, and refuses any other overlap of local
+// folders. No file is listed or written in a hidden folder.
+func (s *Syncer) separateFolders() error {
+	if folder := s.spec.NestedDestination(); folder != "" {
+		s.source.hide(func(path string) bool { return strings.HasPrefix(path, folder) })
+	}
+	for _, folder := range []string{s.spec.NestedSource(), s.spec.NestedBackups()} {
+		if folder != "" {
+			s.destination.hide(func(path string) bool { return syncs.MayEnter(path, folder) })
+		}
+	}
+	if s.destination.hasSubfolder(s.backup, s.spec.NestedBackups()) {
+		return cmp.Or(s.checkLocalFolders(nil), checkApart(s.source, s.backup))
+	}
+	return s.checkLocalFolders(s.backup)
+}
+
+// hide adds to the paths that the side treats like the node's own files.
+func (x *side) hide(hides func(path string) bool) {
+	hidden := x.Hidden
+	x.Hidden = func(path string) bool { return hides(path) || (hidden != nil && hidden(path)) }
+}
+
+// checkLocalFolders calls checkApart for the source, the destination and another end, which may be nil.
+func (p *pair) checkLocalFolders(other *side) error {
+	if p.destination.hasSubfolder(p.source, p.spec.NestedSource()) {
+		return checkApart(p.destination, other)
+	}
+	if p.source.hasSubfolder(p.destination, p.spec.NestedDestination()) {
+		return checkApart(p.source, other)
+	}
+	return checkApart(p.source, p.destination, other)
+}
+
+// hasSubfolder reports whether inner is at a path below x, and no link or mount makes it another folder.
+func (x *side) hasSubfolder(inner *side, path string) bool {
+	return path != "" && inner.RealPath+"/" == x.RealPath+"/"+path && !contains(inner.RealPath, x.RealPath)
+}
+
+// checkApart refuses local folders that overlap through a symbolic link, a bind mount or a file system
+// that ignores case, which their URLs do not reveal. With such folders a sync would replace or delete
+// files of its own source.
+func checkApart(ends ...*side) error {
+	var folders []string
+	for _, x := range ends {
+		if x == nil || x.Local == nil {
+			continue
+		}
+		folder := cmp.Or(x.RealPath, "/")
+		for _, other := range folders {
+			if contains(folder, other) || contains(other, folder) {
+				return errOverlap(other, folder)
+			}
+		}
+		folders = append(folders, folder)
+	}
+	return nil
+}
+
+// contains reports whether the folder inner is outer, or is below it. Both paths have no links.
+func contains(outer, inner string) bool {
+	outerInfo, _ := os.Stat(outer) // nil for a folder that does not exist yet
+	for at := inner; ; at = filepath.Dir(at) {
+		if info, err := os.Stat(at); at == outer || (err == nil && os.SameFile(info, outerInfo)) {
+			return true
+		}
+		if at == filepath.Dir(at) {
+			return false
+		}
+	}
+}

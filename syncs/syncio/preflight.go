@@ -1,0 +1,61 @@
+package syncio
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"godwit/storage/backend"
+	"godwit/syncs/filetree"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// CheckDestination is called before a run if earlier runs have left files at the destination. It
+// fails if the destination folder is gone and the nearest folder above it is empty, because a mount
+// point looks like that while its disk is not mounted. It works on servers too, and ignores what it
+// cannot list.
+func (s *Syncer) CheckDestination(ctx context.Context) *errcode.Error {
+	x := s.destination
+	if x.Scheme.HasBuckets() || s.rules.MayHaveRecipient {
+		return nil
+	}
+	at := x.Root
+	for depth := 0; ; depth++ {
+		empty, err := x.IsEmpty(ctx, at)
+		parent, hasParent := place.ParentURL(at.URL())
+		switch {
+		case empty && depth > 0:
+			return errcode.Errorf(errcode.DestUnmounted, "the destination has had files and is gone, and %s is empty, as if a disk were not mounted there; "+
+				"mount the disk, or create the destination folder to copy everything again", at.Shown())
+		case err != nil && depth == 0 && filetree.StopsRun(backend.AsError(err)):
+			return backend.AsError(err) // a refused login must not be repeated
+		case !backend.IsMissing(err), !hasParent:
+			return nil
+		}
+		at.Place = place.Of(parent)
+	}
+}
+
+// CheckChecksums fails if checksums are declared and none of them is for a selected file of the source.
+// Such a run would verify nothing, usually because the paths are relative to another folder.
+func (s *Syncer) CheckChecksums(ctx context.Context) *errcode.Error {
+	all := slices.Sorted(maps.Keys(s.spec.Checksums))
+	if len(all) == 0 || s.rules.Partial || s.Emptied {
+		return nil
+	}
+	example := all[0]
+	selected := slices.DeleteFunc(all, func(path string) bool { return !s.rules.Filter.SelectsPath(path) })
+	if len(selected) > 0 {
+		for info, err := range s.source.ListOnly(ctx, selected) {
+			if info.Path == "" {
+				return backend.AsError(err)
+			}
+			if _, declared := slices.BinarySearch(selected, info.Path); declared || (err != nil && filetree.HasPrefix(selected, info.Path)) {
+				return nil
+			}
+		}
+	}
+	return errcode.Errorf(errcode.Checksum, "the checksum file lists none of the selected files of the source; "+
+		"its paths, such as %.200q, must be relative to the source", example)
+}

@@ -1,0 +1,75 @@
+package syncio
+
+import (
+	"context"
+
+	"godwit/storage/filecopy"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// preparer makes room for the copy of an entry, and explains what is in its way.
+type preparer struct {
+	*page
+	backups backupMaker
+}
+
+// makeRoom prepares the destination for a write. It calls the Guard hook, creates local folders, and
+// backs up the existing file, if backups are enabled. If a file is about to replace a local symbolic
+// link, it removes the link. With maybeWritten, an earlier attempt may have replaced the file.
+func (p *preparer) makeRoom(ctx context.Context, e *syncs.Entry, maybeWritten bool) error {
+	if err := p.prepareFolder(ctx, e); err != nil || e.Destination == nil {
+		return err
+	}
+	if e.Destination.Kind == content.Special {
+		return errcode.Errorf(errcode.DestExists, "the destination is a device, a pipe or a socket")
+	}
+	x := p.destination
+	if !p.rules.Backups && (x.Local == nil || e.Destination.Kind != content.Link) {
+		return nil
+	}
+	now, err := x.Stat(ctx, e.Path)
+	if err != nil || now == nil {
+		return err
+	}
+	if err := x.CheckDispensable(e.Path); err != nil {
+		return err
+	}
+	// After an interruption, the destination may already be the new file. Do not back it up then,
+	// because that would overwrite the backup of the old file.
+	if p.rules.Backups && (!maybeWritten || p.rules.KeepsAllBackups() || filetree.Matches(e.Destination, now) || now.Size != e.Source.Size) {
+		if err := p.backups.backUp(ctx, e.Path, e.Destination.Kind, now); err != nil {
+			return err
+		}
+	}
+	if x.Local != nil && now.Kind == content.Link && e.Source.Kind != content.Link {
+		return x.Local.Unlink(ctx, x.At(e.Path))
+	}
+	return nil
+}
+
+// prepareFolder is the part of makeRoom that leaves an existing file alone.
+func (p *preparer) prepareFolder(ctx context.Context, e *syncs.Entry) error {
+	if err := p.guard.check(ctx); err != nil {
+		return err
+	}
+	if err := p.checkFolderSpelling(ctx, e); err != nil {
+		return err
+	}
+	return p.destination.prepareFolders(ctx, e.Path, p.source, e.Path, p.rules.Perms)
+}
+
+func (p *preparer) checkWritable(ctx context.Context, e *syncs.Entry, maybeWritten bool) error {
+	if err := p.prepareFolder(ctx, e); err != nil {
+		return err
+	}
+	to := p.target(e, maybeWritten)
+	to.Replace = true // the write deals with a server that has no conditions
+	to.Size = content.UnknownSize
+	if p.destination.Local != nil {
+		to.Size = 0
+	}
+	return filecopy.CheckWritable(ctx, to)
+}

@@ -1,0 +1,79 @@
+package syncio
+
+import (
+	"cmp"
+	"context"
+
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/syncs/internal/filework"
+	"godwit/transfer/content"
+)
+
+// reader opens the files of an entry, and finds out why a source cannot be read.
+type reader struct {
+	*page
+	attempt  *attempt
+	preparer *preparer
+	relister *relister
+	// transferred is [Hooks.Transferred].
+	transferred func(ctx context.Context, n int) error
+	// whole is set if the server has reported a wrong size for the source, so that the reported
+	// size must be ignored.
+	whole bool
+	// copying is set while the source is opened for its copy.
+	copying bool
+	// described is what the server has reported just before the last attempt to open the source. It is nil
+	// unless the server may deliver the file only once.
+	described *content.Version
+}
+
+// openSource opens the source of the entry, with the hooks and the declared checksum.
+func (r *reader) openSource(ctx context.Context, e *syncs.Entry) (*filetree.File, error) {
+	if held := r.attempt.item.Held(); held != nil {
+		return held, nil
+	}
+	f, err := r.openWhenReady(ctx, e)
+	if err != nil {
+		return nil, err
+	}
+	f.Declared = r.spec.Checksums[e.Path]
+	if r.transferred != nil {
+		f.Transferred = func(n int) error { return filework.Stop(r.transferred(ctx, n)) }
+	}
+	if err := r.expected(e).Check(ctx, f); err != nil {
+		f.Close()
+		return nil, err
+	}
+	if r.described != nil {
+		return r.attempt.item.Hold(f)
+	}
+	return f, nil
+}
+
+// readSource reads the source to its end.
+func (r *reader) readSource(ctx context.Context, e *syncs.Entry) (filetree.Digest, error) {
+	f, err := r.openSource(ctx, e)
+	if err != nil {
+		return filetree.Digest{}, err
+	}
+	return f.Drain()
+}
+
+// readDestination is readSource for the destination.
+func (r *reader) readDestination(ctx context.Context, path string, size int64) (filetree.Digest, error) {
+	f, err := r.destination.OpenListed(ctx, path, size)
+	if err != nil {
+		return filetree.Digest{}, err
+	}
+	return f.Drain()
+}
+
+// openDestination opens the destination. Reading it from a server counts towards the rate limit.
+func (r *reader) openDestination(ctx context.Context, e *syncs.Entry) (*filetree.File, error) {
+	f, err := r.destination.OpenListed(ctx, e.Path, cmp.Or(e.Destination, e.Source).Size)
+	if err == nil && r.destination.Local == nil && r.transferred != nil {
+		f.Transferred = func(n int) error { return filework.Stop(r.transferred(ctx, n)) }
+	}
+	return f, err
+}

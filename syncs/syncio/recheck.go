@@ -1,0 +1,55 @@
+package syncio
+
+import (
+	"context"
+
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+)
+
+// needsRecheck reports whether the destination has its recorded version, but may have been
+// rewritten so soon after it was recorded that the version does not show it.
+func (v *verifier) needsRecheck(e *syncs.Entry) bool {
+	was := e.Synced
+	if was == nil || !was.RecentDestination || v.rules.Compare == syncs.CompareChecksum {
+		return false
+	}
+	return was.Destination.Same(e.Destination)
+}
+
+// recheck executes the action Verify for such a destination, by reading it.
+func (v *verifier) recheck(ctx context.Context, e *syncs.Entry) error {
+	was := *e.Synced
+	there, err := v.reader.readDestination(ctx, e.Path, e.Synced.Destination.Size)
+	switch {
+	case err != nil && !backend.IsMissing(err) && filetree.IsRefused(err):
+		// The server accepts files but does not send them, so its version is all that is known.
+		was.RecentDestination = false
+	case err != nil:
+		return v.differs(e, err)
+	case was.HasCRC64 && was.CRC64 != there.CRC64:
+		v.rules.Differs(e)
+		if e.Action == syncs.Copy && was.Source.Same(e.Source) {
+			e.Outcome = syncs.Repaired
+		}
+		return nil
+	default:
+		e.Destination = new(filetree.Recorded(e.Destination, there.Version))
+		was.RecentDestination = v.rules.InSync(was.Source, *e.Destination).RecentDestination
+	}
+	sameSource := was.Source.Same(e.Source) && !was.Recent
+	if sameSource && !v.rules.Unverified(e) && (was.HasCRC64 || err != nil) {
+		synced, err := v.policy.correctMode(ctx, v.attributes, e, &was)
+		if err == nil {
+			e.Succeed(e.Outcome, synced)
+		}
+		return err
+	}
+	if err == nil {
+		was.CRC64 = there.CRC64
+		was.HasCRC64 = true
+	}
+	e.Synced = &was
+	return v.verify(ctx, e)
+}

@@ -1,0 +1,223 @@
+package syncio
+
+import (
+	"context"
+	"time"
+
+	"godwit/storage/backend"
+	"godwit/storage/filecopy"
+	"godwit/storage/filemove"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/evidence"
+)
+
+// recovery finds what an interrupted attempt has written for an entry.
+type recovery struct {
+	*page
+	attempt  *attempt
+	verifier *verifier
+}
+
+// recover removes the leftovers of an earlier attempt, and ends the entry if that attempt has
+// published the file.
+func (r *recovery) recover(ctx context.Context, e *syncs.Entry) error {
+	if err := r.guard.check(ctx); err != nil {
+		return err
+	}
+	if err := r.discard(ctx, e.Path); err != nil {
+		return err
+	}
+	return r.policy.findPublished(ctx, r, e)
+}
+
+// findByToken ends the entry if its destination has the token of this run. File servers keep no token, so their
+// files are written again.
+func (r *recovery) findByToken(ctx context.Context, e *syncs.Entry) error {
+	x := r.destination
+	if !x.Scheme.IsStore() || (e.Action != syncs.Copy && e.Action != syncs.Verify) || e.Source.Kind != content.Regular {
+		return nil
+	}
+	info, err := x.Backend.Stat(ctx, x.At(e.Path))
+	if err != nil || info.Token != r.token(e.Path) || (e.Source.Size >= 0 && info.Size != e.Source.Size) {
+		return nil //nolint:nilerr // copying reports the error
+	}
+	// The attempt has compared the files and replaced the copy. Another comparison finds that out, unless the source
+	// is gone. If the copy stayed unrecorded then, --delete would keep it as the file of another writer.
+	// TestUnrecordedReplacementIsDeletedWithItsSource shows this.
+	if e.Action == syncs.Verify {
+		if _, err := r.source.Describe(ctx, e.Path); !backend.IsMissing(err) {
+			return nil
+		}
+	}
+	if x.Local != nil {
+		// Check the time too. If another program writes to a local file, the file keeps its token
+		// but gets a new modification time.
+		if !info.ModTime.Before(r.rules.Started) && !info.ModTime.Truncate(e.Source.Precision).Equal(e.Source.ModTime) {
+			return nil
+		}
+		if info.CRC64, err = r.VerifyContent(ctx, e.Path); err != nil {
+			return err
+		}
+		if err := x.Local.SyncFolder(ctx, x.At(e.Path)); err != nil {
+			return err
+		}
+		info.HasCRC64 = true
+	}
+	if e.Action == syncs.Verify {
+		e.Outcome = syncs.Changed
+	}
+	r.succeedUnread(e, r.attempt.listed, info)
+	return nil
+}
+
+// findOwnCopy ends the entry of a move if an earlier attempt has published its file. That file counts as
+// arrived and is announced, even if the source has since changed or disappeared. The source is removed only
+// if it has the same content.
+func (r *recovery) findOwnCopy(ctx context.Context, e *syncs.Entry) error {
+	if err := r.findRenamed(ctx, e); err != nil || e.Renamed {
+		return err
+	}
+	if e.Source.Kind != content.Regular {
+		return nil
+	}
+	found, err := r.destination.Stat(ctx, e.Path)
+	planned := syncs.Entry{Source: e.Source, Destination: r.attempt.listedDestination}
+	if err != nil && !filetree.IsRefused(err) {
+		return err
+	}
+	if !planned.MayHaveWritten(found) {
+		return nil
+	}
+	if err := r.checkSpelling(ctx, e.Path); err != nil {
+		return err
+	}
+	c := r.verifier.comparisonOf(e, evidence.Bytes, unknownVersion, unknownVersion)
+	verdict, err := c.Run(ctx)
+	gone := backend.IsMissing(err)
+	switch {
+	case c.Copy.Failed:
+		return r.policy.explainUnreadable(err)
+	case err != nil && !gone && !errcode.Has(err, errcode.SourceChanged):
+		return err
+	}
+	aside := false
+	if verdict != evidence.Equal {
+		if aside, err = filemove.IsAside(ctx, r.source.movable(e.Path), e.Source); err != nil {
+			return err
+		}
+	}
+	if err := r.flushCopy(ctx, e.Path); err != nil {
+		return err
+	}
+	// The earlier attempt may have ended before the copy had its mode, or because the server has refused that. A move
+	// would go on to remove the only file that has the mode. TestRepeatedMoveNeedsTheMode shows this.
+	if verdict == evidence.Equal && r.rules.Perms {
+		current := syncs.Entry{Path: e.Path, Source: &c.source}
+		if *found, err = r.verifier.attributes.keep(ctx, &current, *found, time.Time{}); err != nil {
+			return err
+		}
+	}
+	e.Outcome = syncs.New
+	if planned.Destination != nil {
+		e.Outcome = syncs.Changed
+	}
+	if verdict == evidence.Equal {
+		rewritten := r.isRewrittenAfterOrder(*e.Source, c.source)
+		r.succeed(e, filetree.Digest{Version: c.source, CRC64: c.Source.CRC64}, *found)
+		e.Synced.MarkProven()
+		// The transfer of a large file has outlived its run, and has copied what a user wrote during the outage. The order
+		// does not cover the removal of that source. TestWaitingModelWithRewrittenLargeSource shows this.
+		if rewritten {
+			e.Supersede(syncs.Unstable)
+		}
+		return nil
+	}
+	r.succeed(e, filetree.Digest{Version: *e.Source, CRC64: c.Copy.CRC64}, *found)
+	// The recorded checksum was just computed from the copy, so the copy needs no further proof.
+	e.Synced.MarkProven()
+	if !gone {
+		e.Outcome = syncs.Unstable
+	}
+	// The source differs from the copy or is gone, so it must not be removed. A source that is set aside is
+	// the exception: it has not been compared yet, and its removal does that.
+	if !aside {
+		e.Supersede(e.Outcome)
+	}
+	return nil
+}
+
+// recoverCopy executes the action RecoverCopy.
+func (r *recovery) recoverCopy(ctx context.Context, e *syncs.Entry) error {
+	if err := r.findOwnCopy(ctx, e); err != nil || e.Action == syncs.NoAction {
+		return err
+	}
+	now, err := r.source.Stat(ctx, e.Path)
+	switch {
+	case err != nil:
+		return err
+	case now != nil:
+		r.rules.Postpone(e, *now)
+	default:
+		*e = syncs.Entry{Path: e.Path, DoneFileID: e.DoneFileID, FailedEarlier: e.FailedEarlier}
+	}
+	return nil
+}
+
+// findRenamed ends the entry if an earlier attempt has renamed its source, unless another file has taken
+// the former name.
+func (r *recovery) findRenamed(ctx context.Context, e *syncs.Entry) error {
+	replaced := r.attempt.listedDestination
+	wasThere := replaced != nil && !r.rules.MayReplace() && e.Source.SurvivesAs(replaced)
+	if !r.rules.Renames || wasThere {
+		return nil
+	}
+	renamed, err := filemove.IsRenamed(ctx, r.source.movable(e.Path), r.destination.movable(e.Path), *e.Source)
+	if errcode.Has(err, errcode.SourceChanged) {
+		return nil
+	}
+	if err != nil || !renamed {
+		return err
+	}
+	e.Outcome = syncs.New
+	if replaced != nil {
+		e.Outcome = syncs.Changed
+	}
+	r.rules.EndRenamed(e, *e.Source)
+	return nil
+}
+
+// discard removes the temporary files that interrupted writes may have left.
+func (p *pair) discard(ctx context.Context, path string) error {
+	to := p.targetIn(p.destination, path)
+	if err := p.discardOne(ctx, to); err != nil || !p.destination.Scheme.ServesFiles() {
+		return err
+	}
+	to.Alternate = true
+	return p.discardOne(ctx, to)
+}
+
+// discardOne removes one temporary file. If a file server refuses that, the file stays; listings ignore it.
+func (p *pair) discardOne(ctx context.Context, to filecopy.Target) error {
+	err := filecopy.Discard(ctx, to)
+	if err != nil && p.destination.Local == nil && filetree.IsRefused(err) {
+		return nil
+	}
+	return err
+}
+
+// Discard removes the temporary files of the pending entries, for a run that is canceled after a
+// crash.
+func (s *Syncer) Discard(ctx context.Context, entries []syncs.Entry) error {
+	for i := range entries {
+		if entries[i].Action == syncs.NoAction {
+			continue
+		}
+		if err := s.discard(ctx, entries[i].Path); err != nil {
+			return backend.AsError(err)
+		}
+	}
+	return nil
+}

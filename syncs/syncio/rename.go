@@ -1,0 +1,129 @@
+package syncio
+
+import (
+	"context"
+
+	"godwit/storage/backend"
+	"godwit/storage/filemove"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// This file renames the files of a move within one place.
+
+// checkRenames turns renaming off if the two folders cannot do it.
+func (p *pair) checkRenames() {
+	p.rules.Renames = p.rules.Renames && filemove.CanRename(p.source.movable(""), p.destination.movable(""))
+	p.destination.clonesFolders = p.rules.Renames
+}
+
+// cloneFolders creates the missing folders above a path with the owners and modes that they have in model.
+func (x *side) cloneFolders(ctx context.Context, path string, model *side) error {
+	for folder := range foldersOf(path) {
+		cloner, ok := x.fromAbove(folder).Backend.(backend.FolderCloner)
+		if !ok {
+			return nil
+		}
+		clone := func() error { return cloner.CloneFolder(ctx, model.At(folder), x.At(folder)) }
+		if err := x.cloned.do(ctx, folder, clone); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// fromAbove is like movable, but can also create and rename the folder of the side itself.
+func (x *side) fromAbove(path string) filemove.File {
+	f := x.movable(path)
+	if path == "" && x.Local != nil {
+		f.Backend = x.WholeLocal
+	}
+	return f
+}
+
+// renamer moves a file by renaming it.
+type renamer struct{ *applier }
+
+// renameOrCopy executes the action Copy for a move.
+func (r renamer) renameOrCopy(ctx context.Context, e *syncs.Entry) error {
+	if r.rules.Renames {
+		if err := r.rename(ctx, e); !errcode.Has(err, errcode.NotRenamed) {
+			return r.preparer.explainObstacle(ctx, e, err)
+		}
+	}
+	return r.copy(ctx, e)
+}
+
+// rename ends the entry, or fails with source.not_renamed if the file is left to a copy.
+func (r renamer) rename(ctx context.Context, e *syncs.Entry) error {
+	verified, err := r.examineSource(ctx, e)
+	if err != nil || e.Action != syncs.Copy {
+		return err
+	}
+	if err := r.source.CheckDispensable(e.Path); err != nil {
+		return err
+	}
+	if err := r.preparer.makeRoom(ctx, e, r.attempt.maybeWritten); err != nil {
+		return err
+	}
+	if r.destination.Local != nil {
+		r.attempt.item.AwaitDisk(ctx) // many files share a flush
+	}
+	replace := e.Destination != nil && e.Source.Kind == content.Regular
+	lasting, done := r.publishing(ctx)
+	defer done()
+	if err := filemove.Rename(lasting, r.source.movable(e.Path), r.destination.movable(e.Path), replace); err != nil {
+		return r.renameFailed(ctx, e, err)
+	}
+	r.rules.EndRenamed(e, *e.Source)
+	if verified != nil {
+		e.Synced.CRC64 = verified.CRC64
+		e.Synced.HasCRC64 = true
+	}
+	return nil
+}
+
+// renameFailed returns the error of a rename, unless that has succeeded in spite of a refusal.
+func (r renamer) renameFailed(ctx context.Context, e *syncs.Entry, cause error) error {
+	if !errcode.Has(cause, errcode.NotRenamed) {
+		return cause
+	}
+	if err := r.attempt.item.Connect(ctx); err != nil {
+		return err
+	}
+	if err := r.recovery.findRenamed(ctx, e); err != nil || e.Renamed {
+		return err
+	}
+	return cause
+}
+
+// examineSource ends the entry unless its source has the planned version. It reads the source, and returns its
+// digest, if a checksum is declared, or for the event that names a small local file.
+func (r renamer) examineSource(ctx context.Context, e *syncs.Entry) (*filetree.Digest, error) {
+	if e.Source.Kind != content.Regular {
+		return nil, nil
+	}
+	now, err := r.source.Stat(ctx, e.Path)
+	switch {
+	case err != nil && !filetree.IsRefused(err):
+		return nil, err
+	case now == nil:
+		return nil, errcode.Errorf(errcode.NotRenamed, "the source cannot be found")
+	case !e.Source.SurvivesAs(now):
+		return nil, r.stability.leaveUnstable(ctx, e, *now)
+	}
+	announced := r.spec.Task != nil && r.source.Local != nil && e.Source.Size <= syncs.LargeFile
+	if !announced && r.spec.Checksums[e.Path].Algorithm == "" {
+		return nil, nil
+	}
+	read, err := r.reader.readSource(ctx, e)
+	if err != nil {
+		return nil, r.reader.sourceFailed(ctx, e, err)
+	}
+	if !e.Source.SurvivesAs(&read.Version) {
+		return nil, r.stability.leaveUnstable(ctx, e, read.Version)
+	}
+	return &read, nil
+}

@@ -1,0 +1,181 @@
+package syncio
+
+import (
+	"context"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/storage/backend/walk"
+	"godwit/storage/filemove"
+	"godwit/syncs/filetree"
+	"godwit/transfer/errcode"
+)
+
+// This file renames the whole folders of a move within one place. What it leaves is moved file by file.
+
+// maxRenaming is how many folders one call finds, because a record holds their paths.
+const maxRenaming = 200
+
+// RenameFolders renames the folders that an earlier call has found, and returns how many have their new names.
+// It then finds the next ones: folders of the source that the destination lacks. A call may be repeated.
+func (s *Syncer) RenameFolders(ctx context.Context, guard Guard, folders []string) (count int64, next []string, err error) {
+	if !s.rules.Renames {
+		return 0, nil, nil
+	}
+	ctx = guard.fence(ctx)
+	search := folderSearch{pair: s.pair, mounts: s.Mounts().Points()}
+	if len(folders) == 0 {
+		if whole, err := search.findsSource(ctx); whole || err != nil {
+			return 0, []string{""}, err
+		}
+	}
+	for _, folder := range folders {
+		renamed, err := s.renameFolder(ctx, folder)
+		if err != nil {
+			return 0, nil, err
+		}
+		if renamed {
+			count++
+		}
+		search.after = folder
+	}
+	err = search.descend(ctx, "")
+	if err == nil && len(search.found) > 0 && search.after == "" {
+		err = s.overlap.CheckApart(ctx, guard)
+	}
+	return count, search.found, err
+}
+
+// renameFolder reports whether a folder has its new name, from this call or an earlier one.
+func (p *pair) renameFolder(ctx context.Context, folder string) (bool, error) {
+	if folder != "" {
+		if err := p.destination.cloneFolders(ctx, strings.TrimSuffix(folder, "/"), p.source); err != nil {
+			return false, ifStopsRun(err)
+		}
+	}
+	err := filemove.Rename(ctx, p.source.fromAbove(folder), p.destination.fromAbove(folder), false)
+	if !errcode.Has(err, errcode.NotRenamed) {
+		return err == nil, err
+	}
+	if _, err := p.source.IsEmpty(ctx, p.source.At(folder)); !backend.IsMissing(err) {
+		return false, ifStopsRun(err)
+	}
+	_, err = p.destination.IsEmpty(ctx, p.destination.At(folder))
+	return err == nil, ifStopsRun(err)
+}
+
+// ifStopsRun returns an error, which may be nil, unless it is one that the plan reports for its path.
+func ifStopsRun(err error) error {
+	if err == nil || filetree.IsRefused(err) {
+		return nil
+	}
+	return err
+}
+
+// folderSearch finds folders that can be renamed, in the order of their paths.
+type folderSearch struct {
+	*pair
+	mounts []string
+	// after is the last folder that an earlier search has found.
+	after string
+	found []string
+}
+
+// findsSource reports whether the source folder itself can be renamed.
+func (f *folderSearch) findsSource(ctx context.Context) (bool, error) {
+	if f.rules.Filter.Restricts() {
+		return false, nil
+	}
+	if isFolder, err := filemove.IsFolder(ctx, f.source.fromAbove("")); !isFolder {
+		return false, err
+	}
+	if _, err := f.destination.IsEmpty(ctx, f.destination.Root); !backend.IsMissing(err) {
+		return false, ifStopsRun(err)
+	}
+	return f.isMovable(ctx, ""), nil
+}
+
+// descend searches a folder that is not renamed itself.
+func (f *folderSearch) descend(ctx context.Context, folder string) error {
+	subfolders, err := f.source.names(ctx, folder, func(name string) bool { return strings.HasSuffix(name, "/") })
+	if err != nil || len(subfolders) == 0 {
+		return ifStopsRun(err)
+	}
+	has := func(names []string, name string) bool {
+		_, found := slices.BinarySearch(names, name)
+		return found
+	}
+	taken, err := f.destination.names(ctx, folder, func(name string) bool { return has(subfolders, name) || has(subfolders, name+"/") })
+	if err != nil && !backend.IsMissing(err) {
+		return ifStopsRun(err)
+	}
+	for _, name := range subfolders {
+		path := folder + name
+		leadsToAfter := path != f.after && strings.HasPrefix(f.after, path)
+		switch {
+		case len(f.found) == maxRenaming:
+			return nil
+		case path <= f.after && !leadsToAfter, has(taken, strings.TrimSuffix(name, "/")), f.isReserved(path):
+		case !leadsToAfter && !has(taken, name) && f.isMovable(ctx, path):
+			f.found = append(f.found, path)
+		default:
+			if err := f.descend(ctx, path); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// names returns the sorted names in a folder that selects accepts. Those of folders end in a slash.
+func (x *side) names(ctx context.Context, folder string, selects func(name string) bool) (names []string, _ error) {
+	for info, err := range x.Lister.List(ctx, x.At(folder), backend.ListOptions{}) {
+		if err != nil && info.Path == "" {
+			return nil, err
+		}
+		if err == nil && selects(info.Path) {
+			names = append(names, info.Path)
+		}
+	}
+	return names, nil
+}
+
+// isReserved reports whether a path belongs to the node at either end.
+func (f *folderSearch) isReserved(path string) bool {
+	return f.source.HiddenPart(path) != "" || f.destination.HiddenPart(path) != ""
+}
+
+// isMovable reports whether a folder has nothing that must stay: a mount point, or what godwit itself uses.
+// The folders of a server are not searched.
+func (f *folderSearch) isMovable(ctx context.Context, folder string) bool {
+	x := f.source
+	if x.Local == nil {
+		return true
+	}
+	isInside := func(point string) bool { return strings.HasPrefix(point+"/", x.RealPath+"/"+folder) }
+	return !slices.ContainsFunc(f.mounts, isInside) && !f.holdsOwnFiles(ctx, folder)
+}
+
+// holdsOwnFiles reports whether a local folder may hold the node's files or temporary files. It reads only
+// names, which takes a fraction of the time of a listing.
+func (f *folderSearch) holdsOwnFiles(ctx context.Context, folder string) bool {
+	x := f.source
+	entries, err := os.ReadDir(x.Name(folder))
+	if ctx.Err() != nil || (err != nil && x.Hidden != nil) {
+		return true
+	}
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		path := folder + e.Name()
+		_, aside := filemove.Original(e.Name())
+		switch {
+		case aside, walk.Temporary(e.Name()), f.isReserved(path):
+			return true
+		case e.Type() == fs.ModeSymlink:
+			return x.CheckDispensable(path) != nil
+		}
+		return e.IsDir() && f.holdsOwnFiles(ctx, path+"/")
+	})
+}

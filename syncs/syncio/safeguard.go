@@ -1,0 +1,94 @@
+package syncio
+
+import (
+	"context"
+	"path"
+
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/transfer/errcode"
+)
+
+// This file observes what [syncs.Destruction] needs to know.
+
+// CheckNewSync applies the safeguard to a normalized spec before it is stored. The argument source is the
+// URL as the caller has written it. A server is asked only about a pattern that repeats the name of a folder.
+func CheckNewSync(ctx context.Context, backends *backend.Resolver, spec *syncs.Spec, source string) error {
+	if !spec.Destroys() {
+		return nil
+	}
+	from := backend.LocationOf(&spec.Template, spec.Template.Source)
+	to := backend.LocationOf(&spec.Template, spec.Template.Destination)
+	from.Admitted = false
+	to.Admitted = false
+	opts := filetree.Options{Follow: spec.Links.Follows(), FollowOutside: spec.Links == syncs.LinksFollowAll, AnyIndex: spec.AnyIndex, SortFirst: spec.SortFirst}
+	sourceSide, sourceErr := newSide(backends, from, opts)
+	destinationSide, destinationErr := newSide(backends, to, opts)
+	selection := spec.Selection()
+	d := syncs.Destruction{Patterns: syncs.Patterns{Filter: spec.Filter}}
+	if sourceErr != nil || destinationErr != nil || selection.Err() != nil { // the access rules or the first run report it, with more detail
+		return filetree.Safeguard(d)
+	}
+	d.Root = destroysInRoot(spec, sourceSide, destinationSide)
+	if sourceSide.Local != nil && spec.MovesFolderItself(source) {
+		d.Link, _ = sourceSide.linkName(ctx) // the run reports a source that it cannot reach
+	}
+	return filetree.SafeguardPatterns(ctx, d, sourceSide.Tree, destinationSide.Tree, spec.Delete != "")
+}
+
+// CheckSourceLink refuses a move from a symbolic link on an SFTP or FTP server. Unlike for a local link,
+// that is left to the run, because a sync can be created while its server is unreachable.
+func (s *Syncer) CheckSourceLink(ctx context.Context) error {
+	x := s.source
+	if !x.Scheme.ServesFiles() || x.Scheme.OverHTTP() || !s.spec.MovesFolderItself(x.Root.URL()) {
+		return nil
+	}
+	link, err := x.linkName(ctx)
+	if err != nil {
+		return err
+	}
+	return filetree.Safeguard(syncs.Destruction{Link: link})
+}
+
+// checkDestruction refuses a run that would remove files in the root folder, or in another folder than it lists.
+func (p *pair) checkDestruction() error {
+	if err := filetree.Safeguard(syncs.Destruction{Root: destroysInRoot(p.spec, p.source, p.destination)}); err != nil {
+		return err
+	}
+	if (p.spec.RemoveSource && p.source.hasTwoMeanings()) || (p.spec.Delete != "" && p.destination.hasTwoMeanings()) {
+		return filetree.ErrLeavesName()
+	}
+	return nil
+}
+
+// destroysInRoot reports whether the folder in which the sync removes files is the local root folder.
+func destroysInRoot(spec *syncs.Spec, source, destination *side) bool {
+	return (spec.RemoveSource && source.IsRoot()) || (spec.Delete != "" && destination.IsRoot())
+}
+
+// linkName returns the name of the folder if that is a symbolic link, and otherwise "". A file root or the
+// top of a remote has been chosen as a folder, even if it is a link.
+func (x *side) linkName(ctx context.Context) (name string, err error) {
+	var info backend.Info
+	switch {
+	case x.IsTop(ctx):
+	case x.Local != nil:
+		info, err = x.WholeLocal.Lstat(ctx, filetree.WithoutSlash(x.Root))
+	default:
+		info, _, err = x.EntryInParent(ctx)
+	}
+	if err != nil && !filetree.IsRefused(err) && !errcode.Has(err, errcode.ListFailed) { // a move does not need the parent
+		return "", err
+	}
+	if !info.Link {
+		return "", nil
+	}
+	return path.Base(x.Root.Path()), nil
+}
+
+// hasTwoMeanings reports whether the server may list one folder and remove files in another. ProFTPD follows a
+// link before ".." only when it changes the folder.
+func (x *side) hasTwoMeanings() bool {
+	return x.Scheme.ServesFiles() && !x.Scheme.SSH && !x.Scheme.OverHTTP() && filetree.LeavesName(x.Root.Path())
+}

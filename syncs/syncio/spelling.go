@@ -1,0 +1,200 @@
+package syncio
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/transfer/errcode"
+)
+
+// checkSpelling fails if the file at the destination has a differently spelled name that the
+// destination treats as equal. File systems that ignore case or Unicode normalization do that.
+func (p *pair) checkSpelling(ctx context.Context, path string) error {
+	x := p.destination
+	if x.Scheme.HasBuckets() || !x.mayHaveAlias(ctx, path) {
+		return nil
+	}
+	exact, other, err := x.spellings(ctx, path)
+	if err != nil || exact || (!other && p.rules.MayHide(path)) {
+		return err
+	}
+	return errOtherSpelling("name")
+}
+
+// isWantedAsAlias reports whether a file that is about to be deleted may be the copy of a source file
+// with another spelling. [pair.checkSpelling] cannot rule that out for a file that listings omit.
+func (d *deleter) isWantedAsAlias(ctx context.Context, path string) (bool, error) {
+	x := d.destination
+	if x.Scheme.HasBuckets() || !d.rules.MayHide(path) {
+		return false, nil
+	}
+	// A destination that distinguishes case may have the new spelling too, but hardly this one.
+	if v, err := x.Stat(ctx, flipLastLetter(path)); err != nil || v == nil {
+		return false, err
+	}
+	if listed, _, err := x.spellings(ctx, path); err != nil || listed {
+		return false, err
+	}
+	_, wanted, err := d.source.spellings(ctx, path)
+	return wanted, err
+}
+
+// spellings reports whether a listing has a file with exactly this path, and with another spelling.
+func (x *side) spellings(ctx context.Context, file string) (exact, other bool, err error) {
+	folded := syncs.Fold(file)
+	opts := x.ListOptions()
+	opts.Skip = func(path string) bool {
+		if strings.HasSuffix(path, "/") {
+			return !strings.HasPrefix(folded, syncs.Fold(path))
+		}
+		return syncs.Fold(path) != folded
+	}
+	for info, err := range x.Lister.List(ctx, x.Root, opts) {
+		if err != nil {
+			return false, false, err
+		}
+		exact = exact || info.Path == file
+		other = other || info.Path != file
+	}
+	return exact, other, nil
+}
+
+// lockSpellings waits until no file with another spelling of a path is being written to a file server. Many servers
+// replace a file in a rename, so "A" and "a" could both find their name free, and one would replace the other.
+func (x *side) lockSpellings(path string) (unlock func()) {
+	if !x.Scheme.ServesFiles() {
+		return func() {}
+	}
+	folded := syncs.Fold(path)
+	done := make(chan struct{})
+	for {
+		other, taken := x.writing.LoadOrStore(folded, done)
+		if !taken {
+			break
+		}
+		<-other.(chan struct{}) // that write ends with the run at the latest
+	}
+	return func() {
+		x.writing.Delete(folded)
+		close(done)
+	}
+}
+
+func errOtherSpelling(what string) error {
+	return syncs.InTheWay(errcode.NameCollision, "the destination has a "+what+" that differs only in case or Unicode normalization, and cannot have both")
+}
+
+// checkFolderSpelling fails if the destination would put a new file into a folder with another spelling.
+// The next listing would then show the file under a path that the source does not have.
+func (p *preparer) checkFolderSpelling(ctx context.Context, e *syncs.Entry) error {
+	x := p.destination
+	if x.Scheme.HasBuckets() || e.Destination != nil {
+		return nil
+	}
+	// Files that begin together check their own folders first, and meanwhile others check the folders above. From
+	// the top down, each level would cost all of them a round trip.
+	for _, folder := range slices.Backward(slices.Collect(foldersOf(e.Path))) {
+		if err := x.spelled.do(ctx, folder, func() error { return x.checkFolder(ctx, folder) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkFolder checks the spelling of the last name in the path of a folder.
+func (x *side) checkFolder(ctx context.Context, folder string) error {
+	if err := x.createFirstSpelling(ctx, folder); err != nil {
+		return err
+	}
+	parent, name := path.Split(strings.TrimSuffix(folder, "/"))
+	ignored := slices.ContainsFunc(otherSpellings(name), func(other string) bool { return x.hasUnlikelyFolder(ctx, parent+other) })
+	if !ignored || !x.HasFolder(ctx, parent+name) {
+		return nil
+	}
+	folded := syncs.Fold(name + "/")
+	opts := backend.ListOptions{Skip: func(entry string) bool { return syncs.Fold(entry) != folded }}
+	var collision error
+	for info, err := range x.Lister.List(ctx, x.At(parent), opts) {
+		switch {
+		case err != nil:
+			return err
+		case info.Path == name+"/":
+			return nil
+		}
+		collision = errOtherSpelling("folder")
+	}
+	return collision
+}
+
+// createFirstSpelling creates the folder on a server that was checked earlier under another spelling, if any. Files
+// for "Docs" and "docs" may be in flight together, and both would pass the check while neither folder exists.
+func (x *side) createFirstSpelling(ctx context.Context, folder string) error {
+	creator, ok := x.Backend.(backend.FolderCreator)
+	if !ok || x.Local != nil || x.clonesFolders { // these folders need the modes of their sources
+		return nil
+	}
+	parent, name := path.Split(strings.TrimSuffix(folder, "/"))
+	first, _ := x.firstSpellings.LoadOrStore(parent+syncs.Fold(name), folder)
+	if first == folder {
+		return nil
+	}
+	return creator.CreateFolders(ctx, x.At(first.(string)))
+}
+
+// hasUnlikelyFolder is HasFolder for a path that is probably missing. Over SFTP it begins with a lookup, because a
+// refused listing is repeated alone in a session, and holds up other files.
+func (x *side) hasUnlikelyFolder(ctx context.Context, path string) bool {
+	if x.Scheme.SSH {
+		if _, err := x.Describe(ctx, path); backend.IsMissing(err) {
+			return false
+		}
+	}
+	return x.HasFolder(ctx, path)
+}
+
+// otherSpellings returns a name in another case and in another normalization form, if it has those.
+func otherSpellings(name string) (others []string) {
+	for _, forms := range [][]string{
+		{strings.ToUpper(name), strings.ToLower(name)},
+		{norm.NFC.String(name), norm.NFD.String(name)},
+	} {
+		if i := slices.IndexFunc(forms, func(form string) bool { return form != name }); i >= 0 {
+			others = append(others, forms[i])
+		}
+	}
+	return others
+}
+
+// mayHaveAlias reports whether the destination may know a path under another spelling.
+func (x *side) mayHaveAlias(ctx context.Context, path string) bool {
+	if strings.ContainsFunc(path, func(r rune) bool { return r > unicode.MaxASCII }) {
+		return true
+	}
+	return slices.ContainsFunc(otherSpellings(path), func(other string) bool {
+		v, err := x.Stat(ctx, other)
+		return err != nil || v != nil
+	})
+}
+
+// flipLastLetter changes the case of the last letter of a path.
+func flipLastLetter(path string) string {
+	runes := []rune(path)
+	for i, r := range slices.Backward(runes) {
+		if unicode.IsUpper(r) {
+			runes[i] = unicode.ToLower(r)
+		} else {
+			runes[i] = unicode.ToUpper(r)
+		}
+		if runes[i] != r {
+			break
+		}
+	}
+	return string(runes)
+}

@@ -1,0 +1,73 @@
+package syncio
+
+import (
+	"context"
+
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/transfer/content"
+)
+
+// stability leaves an entry to a later run while its source is changing.
+type stability struct {
+	*page
+	attempt  *attempt
+	reader   *reader
+	recovery *recovery
+}
+
+// confirmStable waits until the source has had its version for the time of --stable-for, and then checks that
+// it still has that version. The plan admits a file a little early, and may also be old by now. A move also
+// postpones a file that is open for writing.
+func (s *stability) confirmStable(ctx context.Context, e *syncs.Entry) error {
+	if e.Action == syncs.NoAction || e.Source.Kind != content.Regular {
+		return nil
+	}
+	if s.policy.awaitsWriter(ctx, s.source.movable(e.Path)) {
+		return s.leaveUnstable(ctx, e, *e.Source)
+	}
+	if s.rules.StableFor == 0 {
+		return nil
+	}
+	if wait := s.rules.StableIn(e); wait > 0 {
+		s.attempt.item.Disconnect()
+		if err := retry.Sleep(ctx, wait); err != nil {
+			return err
+		}
+		if err := s.attempt.item.Connect(ctx); err != nil {
+			return err
+		}
+	}
+	return s.postponeIfChanged(ctx, e)
+}
+
+// postponeIfChanged ends the entry unless its source still has the planned version.
+func (s *stability) postponeIfChanged(ctx context.Context, e *syncs.Entry) error {
+	info, err := s.source.Backend.Stat(ctx, s.source.At(e.Path))
+	if err != nil {
+		return s.reader.sourceFailed(ctx, e, err)
+	}
+	if now := s.source.Version(info); s.isUnplanned(e, now) {
+		return s.leaveUnstable(ctx, e, now)
+	}
+	return nil
+}
+
+// isUnplanned reports whether the source has a version that this attempt must not copy.
+func (p *pair) isUnplanned(e *syncs.Entry, now content.Version) bool {
+	return p.rules.CopiesListedVersion() && p.rules.SourceChanged(*e.Source, now)
+}
+
+// leaveUnstable ends the entry of a source that has changed.
+func (s *stability) leaveUnstable(ctx context.Context, e *syncs.Entry, now content.Version) error {
+	return s.policy.postpone(ctx, s.recovery, e, now)
+}
+
+// leaveOpened is like leaveUnstable, for a source that was opened and may be gone for that reason.
+func (s *stability) leaveOpened(ctx context.Context, e *syncs.Entry, now content.Version) error {
+	if _, err := s.source.Describe(ctx, e.Path); backend.IsMissing(err) {
+		return s.reader.sourceFailed(ctx, e, err)
+	}
+	return s.leaveUnstable(ctx, e, now)
+}

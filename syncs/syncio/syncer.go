@@ -1,0 +1,137 @@
+package syncio
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/syncs/internal/filework"
+	"godwit/transfer/hostlimit"
+	"godwit/transfer/place"
+)
+
+// Syncer connects the two ends of a sync for one run. It is safe for concurrent use.
+type Syncer struct {
+	// Backoff returns how long to wait after files have failed this many times in a row. If it is
+	// nil, they are retried at once. It must be set before the Syncer is used.
+	Backoff func(failures int) time.Duration
+	// Emptied means that earlier runs of a move may have left nothing of the source. It must be set before
+	// the Syncer is used.
+	Emptied bool
+	// Shown limits what a run that is bound to a preview may destroy. It must be set before the Syncer is used.
+	Shown syncs.Shown
+
+	*pair
+	pool *filework.Pool
+	// backup is the backup folder, or the destination if backups have only a suffix. It is nil without backups.
+	backup *side
+	// archive is the archive folder, or nil.
+	archive *side
+	// systemMounts returns all mount points. Tests replace it.
+	systemMounts func() []string
+	learned      learned
+	overlap      *OverlapCheck
+}
+
+// learned is what a run has found out about its servers.
+type learned struct {
+	// noServerCopy is set once the server has refused a server-side copy.
+	noServerCopy atomic.Bool
+	// hasCopied is set once a file has been copied, which shows that both ends have accepted their logins.
+	hasCopied atomic.Bool
+	// hasWaited is set once a file of a patient run has to be retried; see [syncs.Spec.AfterFailure].
+	hasWaited atomic.Bool
+	// keepsSlashes is set once the destination has listed a key with an empty name.
+	keepsSlashes atomic.Bool
+}
+
+// New returns the Syncer for a run of a normalized spec, whose URLs have passed the access rules. New
+// sends no request, and refuses local folders that overlap, and a root folder that would lose files. It gives
+// the rules the real clock.
+func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syncer, error) {
+	if e := rules.Filter.Err(); e != nil {
+		return nil, e
+	}
+	rules.Now = time.Now
+	t := &spec.Template
+	from := backend.LocationOf(t, t.Source)
+	to := backend.LocationOf(t, t.Destination)
+	// A template has no network settings for the second end unless both are on servers.
+	from.Network.FirstByteTimeout = cmp.Or(from.Network.FirstByteTimeout, t.Server().Network.FirstByteTimeout)
+	to.Network.FirstByteTimeout = cmp.Or(to.Network.FirstByteTimeout, t.Server().Network.FirstByteTimeout)
+	s := &Syncer{pair: &pair{spec: spec, rules: rules, policy: policyOf(rules), header: http.Header{}}, systemMounts: systemMounts}
+	for _, h := range t.ObjectHeaders {
+		s.header.Add(h.Name, h.Value)
+	}
+	opts := filetree.Options{SortFirst: rules.SortFirst, Connections: t.Connections}
+	sourceOpts := opts
+	sourceOpts.Follow = rules.Links.Follows()
+	sourceOpts.FollowOutside = rules.Links == syncs.LinksFollowAll
+	sourceOpts.AnyIndex = rules.AnyIndex
+	sourceOpts.Growing = t.MayGrow(t.Source.Place)
+	var err error
+	if s.source, err = newSide(backends, from, sourceOpts); err != nil {
+		return nil, err
+	}
+	if s.destination, err = newSide(backends, to, opts); err != nil {
+		return nil, err
+	}
+	if err := s.checkDestruction(); err != nil {
+		return nil, err
+	}
+	s.source.Avoid(s.destination.Tree)
+	s.destination.inPlace = t.Outgoing.InPlace
+	s.pool = &filework.Pool{
+		Trees:       []*filetree.Tree{s.source.Tree, s.destination.Tree},
+		Connections: t.Connections,
+		Unshared:    t.Outgoing.InPlace || t.HasRateLimit(),
+	}
+	to.Place = place.Of(spec.BackupDir)
+	if to.URL() != "" {
+		if s.backup, err = newSide(backends, to, filetree.Options{}); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.separateFolders(); err != nil {
+		return s, err
+	}
+	if rules.BackupsInPlace {
+		s.backup = s.destination
+	}
+	s.checkRenames()
+	err = s.openArchive(backends)
+	s.overlap = &OverlapCheck{pair: s.pair, backup: s.backup, archive: s.archive}
+	s.overlap.Probe.SparesSource = rules.IsFeed()
+	return s, err
+}
+
+// Concurrency returns the default number of files that are copied at a time. The user's limit only lowers it.
+func (s *Syncer) Concurrency() int { return s.pool.Concurrency() }
+
+// ListDestination is [Lister.ListDestination], for an audit of the copies.
+func (s *Syncer) ListDestination(ctx context.Context, after string) iter.Seq[syncs.File] {
+	return s.Lister().ListDestination(ctx, after)
+}
+
+// VerifyContent reads a file of the destination and returns its CRC-64/NVME.
+func (p *pair) VerifyContent(ctx context.Context, path string) (uint64, error) {
+	f, err := p.destination.Open(ctx, path, true)
+	if err != nil {
+		return 0, backend.AsError(err)
+	}
+	read, err := f.Drain()
+	if err != nil {
+		return 0, backend.AsError(err)
+	}
+	return read.CRC64, nil
+}
+
+// SetHostRules makes [Syncer.Concurrency] follow the stated limits of servers. It must be called before the Syncer
+// is used.
+func (s *Syncer) SetHostRules(rules *hostlimit.Rules) { s.pool.Hosts = rules }

@@ -1,0 +1,86 @@
+package syncio
+
+import (
+	"context"
+	"errors"
+
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// mayKeep reports whether an entry is about to replace a file that the sync keeps if it is newer.
+func (p *pair) mayKeep(e *syncs.Entry) bool {
+	if !p.rules.Update || e.Action != syncs.Copy || e.Destination == nil {
+		return false
+	}
+	return e.Source.Kind == content.Regular && e.Destination.Kind == content.Regular
+}
+
+// keepIfNewer skips the entry if its destination was modified later than its source.
+func (r *reader) keepIfNewer(ctx context.Context, e *syncs.Entry) error {
+	// Many servers date a file by its upload. The sync's own copy has the time that its source had.
+	if was := e.Synced; was != nil && was.Destination.Same(e.Destination) {
+		if was.Source.NewerThan(e.Source) {
+			e.Skip()
+		}
+		return nil
+	}
+	source, err := r.source.dated(ctx, e.Path, e.Source)
+	if err != nil {
+		return r.sourceFailed(ctx, e, err)
+	}
+	destination, err := r.destination.dated(ctx, e.Path, e.Destination)
+	switch {
+	case backend.IsMissing(err):
+	case err != nil:
+		return err
+	case source.ModTime.IsZero() || destination.ModTime.IsZero():
+		return errcode.Errorf(errcode.DestExists, "the files differ, and a server reports no time that shows "+
+			"which is newer; remove the file at the destination, or omit --update")
+	case destination.NewerThan(source):
+		e.Skip()
+	}
+	return nil
+}
+
+// dated returns a listed version with the best modification time that the place has. The listing of a
+// bucket has the time of the upload, and that of a server may be coarse or in an unknown zone.
+func (x *side) dated(ctx context.Context, path string, listed *content.Version) (*content.Version, error) {
+	if !x.timeOf(listed).IsZero() {
+		return listed, nil
+	}
+	info, err := x.Describe(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	v := x.Version(info)
+	if stored := info.Metadata.ModTime; !stored.IsZero() {
+		v.ModTime = stored
+	}
+	return &v, nil
+}
+
+// errNewer is the error for a source that was not opened, because the sync keeps its destination.
+var errNewer = errors.New("the destination is newer")
+
+// mayKeepUnread reports whether a comparison could take a file from a mailbox that the sync would then skip.
+func (r *reader) mayKeepUnread(e *syncs.Entry) bool {
+	// An earlier run has read this version and the server still has it, so reading does not consume it.
+	wasRead := e.Synced != nil && e.Synced.Source.Same(e.Source)
+	return r.rules.Update && e.Action == syncs.Verify && !wasRead && e.Destination != nil && e.Destination.Kind == content.Regular
+}
+
+// checkNotNewer returns errNewer if the entry would be skipped after its files were found to differ.
+func (r *reader) checkNotNewer(ctx context.Context, e *syncs.Entry) error {
+	trial := *e
+	switch err := new(*r).keepIfNewer(ctx, &trial); {
+	case err != nil && !filetree.IsRefused(err):
+		return err
+	case trial.Action == syncs.NoAction && trial.Outcome == syncs.Skipped:
+		return errNewer
+	}
+	return nil
+}

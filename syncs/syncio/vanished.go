@@ -1,0 +1,129 @@
+package syncio
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/syncs/internal/filework"
+	"godwit/transfer/errcode"
+)
+
+// sourceFailed ends the entry as vanished if its source is gone, or as skipped if the source is archived
+// and the sync skips such objects. It returns any other error.
+func (r *reader) sourceFailed(ctx context.Context, e *syncs.Entry, err error) error {
+	if unopened, ok := errors.AsType[*unopenedError](err); ok {
+		if errors.Is(err, errNewer) {
+			e.Skip()
+			return nil
+		}
+		return unopened.error
+	}
+	r.whole = r.whole || errors.Is(err, &errcode.Error{Code: errcode.WrongSize})
+	if r.rules.SkipArchived && errcode.Has(err, errcode.StoreArchived) {
+		e.Skip()
+		e.Err = backend.AsError(err)
+		return nil
+	}
+	if errors.Is(err, backend.ErrDeclined) {
+		r.compareDeclined(e)
+		return nil
+	}
+	if !backend.IsMissing(err) {
+		return err
+	}
+	if r.source.MayBeGarbled(e.Path) {
+		return errGarbled()
+	}
+	if lost := r.rules.MayBeLost(e, r.source.Scheme); lost != nil {
+		r.restoreDestination(e)
+		return lost
+	}
+	listing, listErr := r.relister.list(ctx)
+	switch {
+	case backend.IsMissing(listErr):
+		return filework.Stop(backend.AsError(listErr))
+	case listErr != nil:
+		return listErr
+	}
+	switch verdict, cause := listing.Judge(e.Path, backend.AsError(err)); verdict {
+	case syncs.SourceGone:
+		return filework.Stop(cause)
+	case syncs.FileUnavailable:
+		return cause
+	}
+	r.restoreDestination(e)
+	e.Vanish()
+	return nil
+}
+
+// restoreDestination gives an entry whose source is gone the destination of the listing. The steps may have seen
+// the copy of an interrupted attempt, which the next run recognizes by the difference.
+func (r *reader) restoreDestination(e *syncs.Entry) {
+	if e.Unrecorded {
+		e.Destination = r.attempt.listedDestination
+	}
+}
+
+// noteOpened records a request for the content of the source, which has ended with err or nil.
+func (r *reader) noteOpened(e *syncs.Entry, err error) {
+	if err == nil {
+		e.Opened = true
+	} else if !errors.Is(err, backend.ErrDeclined) {
+		e.Opened = e.Opened || r.source.Scheme.MayHaveOpened(backend.AsError(err))
+	}
+}
+
+// relister lists the paths of a page at the source again, at most once.
+type relister struct {
+	*pair
+	paths []string
+	// relisted is nil until relisting has succeeded.
+	relisted  *syncs.Relisting
+	relisting perFolder
+}
+
+func newRelister(p *pair, entries []syncs.Entry) *relister {
+	paths := make([]string, len(entries))
+	for i := range entries {
+		paths[i] = entries[i].Path
+	}
+	return &relister{pair: p, paths: paths}
+}
+
+// list returns the second listing.
+func (r *relister) list(ctx context.Context) (*syncs.Relisting, error) {
+	err := r.relisting.do(ctx, "", func() (err error) {
+		r.relisted, err = r.policy.relist(ctx, r.source, r.paths)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return r.relisted, nil
+}
+
+// relist lists the sorted paths.
+func (x *side) relist(ctx context.Context, paths []string) (*syncs.Relisting, error) {
+	listing := &syncs.Relisting{Has: map[string]bool{}, FolderErrors: map[string]*errcode.Error{}}
+	for info, err := range x.ListOnly(ctx, paths) {
+		folder := strings.TrimSuffix(info.Path, "/") + "/"
+		switch {
+		case info.Path == "":
+			return nil, err
+		case errcode.Has(err, errcode.ListName) && x.Scheme.HasBuckets():
+			listing.Has[info.Path] = true
+		case err != nil:
+			listing.FolderErrors[folder] = errcode.Errorf(errcode.ListFailed, "the file is missing, and its folder cannot be listed: %s", backend.AsError(err).Message)
+		case info.Link && x.Follow:
+			listing.FolderErrors[folder] = errcode.Errorf(errcode.ListFailed, "the link that led to the file is broken")
+		default:
+			listing.Has[info.Path] = true
+		}
+	}
+	empty, err := x.IsEmpty(ctx, x.Root)
+	listing.Empty = empty
+	return listing, err
+}

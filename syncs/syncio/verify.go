@@ -1,0 +1,232 @@
+package syncio
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"godwit/storage/backend"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/syncs/internal/filework"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/evidence"
+)
+
+// verifier finds out whether the destination of an entry has the content of its source.
+type verifier struct {
+	*page
+	attempt    *attempt
+	reader     *reader
+	attributes *attributeKeeper
+}
+
+// statBoth executes the action Stat. It asks for the exact version of each file whose listing was imprecise,
+// and then chooses the next action.
+func (v *verifier) statBoth(ctx context.Context, e *syncs.Entry) error {
+	source := e.Source
+	destination := e.Destination
+	if !filetree.Exact(source) || source.ModTime.IsZero() {
+		info, err := v.source.Backend.Stat(ctx, v.source.At(e.Path))
+		if err != nil {
+			return v.reader.sourceFailed(ctx, e, err)
+		}
+		source = new(v.source.Refined(source, info))
+		// Neither the listing nor a compressed response has a size. Without the recorded one, every run would copy the file.
+		if info.Decoded && source.Size < 0 && e.Synced != nil && e.Synced.Source.Compare(source) == content.Equal {
+			source.Size = e.Synced.Source.Size
+		}
+	}
+	if destination != nil && !filetree.Exact(destination) {
+		var err error
+		if destination, err = v.destination.Stat(ctx, e.Path); err != nil {
+			return err
+		}
+		if destination != nil {
+			destination = new(filetree.Described(e.Destination, *destination))
+		}
+		if destination != nil && v.rules.MayHide(e.Path) {
+			if err := v.checkSpelling(ctx, e.Path); err != nil {
+				return err
+			}
+		}
+	}
+	e.Source = source
+	e.Destination = destination
+	return v.decideExactly(ctx, e)
+}
+
+// decideExactly chooses the next action after Stat, and corrects the mode of a file that is in sync.
+func (v *verifier) decideExactly(ctx context.Context, e *syncs.Entry) error {
+	decided := *e
+	v.rules.DecideExactly(&decided)
+	inSync := decided.Action == syncs.NoAction && (decided.Outcome == syncs.Unchanged || decided.Outcome == syncs.Adopted)
+	unrecorded := e.Synced == nil && (v.attempt.maybeWritten || v.rules.MayHide(e.Path))
+	// The two files have the same size and time, and the index has no record of the copy. An interrupted
+	// attempt or a canceled run may have written it, and the source may have been rewritten within the same
+	// second. Accepting the copy by its time would leave the old content there forever, so the content is
+	// compared. TestResumedRunDoesNotAdoptAFileByItsTime shows this.
+	if inSync && unrecorded && e.Source.Kind == content.Regular {
+		e.Action = syncs.Verify
+		e.Outcome = syncs.Adopted
+		return nil
+	}
+	if inSync && v.rules.SetsModes() {
+		var err error
+		if decided.Synced, err = v.policy.correctMode(ctx, v.attributes, e, decided.Synced); err != nil {
+			return err
+		}
+	}
+	*e = decided
+	return nil
+}
+
+// verify executes the action Verify for a mirror. If the index shows that a file has changed, and comparing
+// the two files would cost as much as a copy, they are treated as different.
+func (v *verifier) verify(ctx context.Context, e *syncs.Entry) error {
+	was := e.Synced
+	declared := v.spec.Checksums[e.Path]
+	thorough := v.rules.Compare == syncs.CompareChecksum
+	mustReadSource := v.rules.Unverified(e)
+	hashed := declared.Algorithm == "" && v.source.Scheme.Hashes
+	showsNoChange := was == nil || e.Source.Coarse() || !filetree.Exact(e.Destination)
+	if !mustReadSource && (hashed || (showsNoChange && !thorough)) {
+		return v.adopt(ctx, e)
+	}
+	// A cp with --if-exists overwrite compares only to save a write. Here the source is on an SFTP or FTP
+	// server, which may deliver it only once, and is too large to keep in memory. A comparison would consume
+	// the file, and if the two differ, the copy would find nothing left to download. So the file is copied
+	// without a comparison. TestOverwritingCopyLeavesALargeFileToItsTransfer shows this.
+	if v.rules.CompareMode == syncs.CompareOrOverwrite && v.source.Scheme.ReadsUnchecked() && e.Source.Size > syncs.LargeFile {
+		v.rules.Differs(e)
+		return nil
+	}
+	if thorough {
+		return v.compare(ctx, e, v.newComparison(e, evidence.Bytes))
+	}
+	return v.compare(ctx, e, v.comparisonAfterChange(e))
+}
+
+// adopt executes the action Verify for files about which the index tells nothing. Files of one size are
+// most likely equal then, so they are compared even if that costs as much as a copy.
+func (v *verifier) adopt(ctx context.Context, e *syncs.Entry) error {
+	c := v.newComparison(e, evidence.Likely)
+	v.acceptTimes(e, c)
+	// A large source on a server is not read for the comparison. Downloading it again costs the same, and a
+	// download can resume after an interruption.
+	if e.Source.Size > syncs.LargeFile && c.Copy.Local && !v.rules.MustCompare() {
+		c.Budget = evidence.ReadLocal
+	}
+	return v.compare(ctx, e, c)
+}
+
+// compare runs a comparison. It ends the entry if the files are equal, and otherwise chooses its next action.
+func (v *verifier) compare(ctx context.Context, e *syncs.Entry, c *comparison) error {
+	verdict, err := c.Run(ctx)
+	switch {
+	case filework.IsStop(err), err != nil && ctx.Err() != nil:
+		return err
+	case c.Copy.Failed && v.rules.MustCompare() && v.rules.CompareMode != syncs.CompareOrOverwrite:
+		return v.differs(e, v.policy.explainUnreadable(err))
+	case c.Source.Failed && (v.rules.MustCompare() || e.Source.Size <= syncs.LargeFile || v.rules.Unverified(e)):
+		return v.reader.sourceFailed(ctx, e, err)
+	case verdict == evidence.Equal, verdict == evidence.EqualByTime:
+		return v.confirm(ctx, e, c)
+	}
+	// The files differ, or the comparison was optional and has failed. The destination may be on a server
+	// that accepts files but does not send them, and failing the entry would then keep the file from ever
+	// being updated. Copying needs no readable destination, and for a large source it can resume after a
+	// failed read. TestUnreadableDestinationIsReplaced shows this.
+	v.rules.Differs(e)
+	return nil
+}
+
+// differs handles an error from a comparison. If err means that a file is missing or has a
+// different checksum, differs treats the files as different, chooses the entry's next action and
+// returns nil. It returns any other error.
+func (v *verifier) differs(e *syncs.Entry, err error) error {
+	hasNoContent := backend.IsMissing(err) || errors.Is(err, backend.ErrUnfinished)
+	if cause, ok := err.(*errcode.Error); hasNoContent || (ok && cause.Code == errcode.Mismatch) { //nolint:errorlint // a reader returns it
+		v.rules.Differs(e)
+		return nil
+	}
+	return err
+}
+
+// confirm ends the entry successfully, once a comparison has found its files equal.
+func (v *verifier) confirm(ctx context.Context, e *syncs.Entry, c *comparison) error {
+	destination, err := v.attributes.keep(ctx, e, c.destination, v.source.timeOf(&c.source))
+	if err != nil {
+		return err
+	}
+	synced := v.rules.InSync(c.source, destination)
+	synced.CRC64, synced.HasCRC64 = c.CRC64()
+	synced.MarkProven()
+	// A node has replaced the destination with new content of the same size, and has died before it recorded
+	// that. The next node finds the two files equal. Without this branch, the run would report the file as
+	// unchanged although it has replaced it. TestUnrecordedReplacementCountsAsChanged shows this.
+	if synced.HasCRC64 && v.wasReplaced(e, synced.CRC64) {
+		e.Outcome = syncs.Changed
+	}
+	e.Succeed(e.Outcome, synced)
+	return nil
+}
+
+// wasReplaced reports whether an interrupted attempt of this run has copied the file: the destination
+// was listed as the index has it, and now has another checksum.
+func (v *verifier) wasReplaced(e *syncs.Entry, crc uint64) bool {
+	was := e.Synced
+	return v.attempt.maybeWritten && was != nil && was.HasCRC64 && was.CRC64 != crc && was.Destination.Same(e.Destination)
+}
+
+// existing handles a destination file that was expected to be new but already exists. It ends the
+// entry if that file has the content of the source, and returns an error otherwise.
+func (v *verifier) existing(ctx context.Context, e *syncs.Entry, source filetree.Digest) error {
+	if err := v.checkSpelling(ctx, e.Path); err != nil {
+		return err
+	}
+	c := v.comparisonOf(e, evidence.Bytes, source.Version, unknownVersion)
+	c.Source.NoteRead(source.CRC64, source.Version.Size)
+	switch verdict, err := c.Run(ctx); {
+	case err != nil:
+		return v.policy.explainUnreadable(err)
+	// The name was free in the listing, and the write has found a file there. If an interrupted attempt has
+	// written that file, it is equal and the entry succeeds. This one has other content, so another program
+	// has stored it. Accepting it would record a copy that does not exist, and a move would go on to remove
+	// the source. TestRepeatedPage shows this, with the file "taken".
+	case verdict != evidence.Equal:
+		return errcode.Errorf(errcode.DestExists, "a file with other content has appeared at the destination since the listing; run the sync again")
+	}
+	there, err := v.attributes.keep(ctx, e, c.destination, time.Time{})
+	if err == nil {
+		err = v.policy.adoptFile(ctx, v.destination.movable(e.Path))
+	}
+	if err == nil {
+		v.succeed(e, source, there)
+		e.Synced.MarkProven()
+	}
+	return err
+}
+
+// refresh executes the action Verify for an object that was stored again with the same content. A local
+// copy gets the object's modification time. Any other copy is replaced, to give it the new metadata.
+func (v *verifier) refresh(ctx context.Context, e *syncs.Entry) error {
+	if v.destination.Local == nil {
+		v.rules.Differs(e)
+		return nil
+	}
+	if !e.Synced.Destination.Same(e.Destination) || v.rules.Compare == syncs.CompareChecksum || v.rules.Unverified(e) {
+		return v.verify(ctx, e)
+	}
+	object, err := v.source.Backend.Stat(ctx, v.source.At(e.Path))
+	if err != nil {
+		return v.reader.sourceFailed(ctx, e, err)
+	}
+	synced := *e.Synced
+	synced.Source = *e.Source
+	if synced.Destination, err = v.attributes.keep(ctx, e, *e.Destination, object.Metadata.ModTime); err == nil {
+		e.Succeed(e.Outcome, &synced)
+	}
+	return err
+}

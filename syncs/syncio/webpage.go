@@ -1,0 +1,39 @@
+package syncio
+
+import (
+	"context"
+
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/transfer/webpage"
+)
+
+// refuseLargePage is [filetree.Expected.RefusePage] for a file that a transfer will copy. A transfer does not
+// know the listing, and would save a page under a name without an extension.
+func (r *reader) refuseLargePage(ctx context.Context, e *syncs.Entry) error {
+	if !r.source.Scheme.OverHTTP() {
+		return nil
+	}
+	req := r.source.At(e.Path).Request()
+	req.Length = webpage.HeadSize
+	req.KnownSize = e.Source.Size
+	resp, err := r.source.Backend.Open(ctx, req)
+	r.noteOpened(e, err)
+	if err != nil {
+		return nil //nolint:nilerr // the transfer handles it, and the server may refuse only ranges
+	}
+	defer func() { _ = resp.Body.Close() }()
+	return r.expected(e).RefusePage(ctx, resp)
+}
+
+func (r *reader) expected(e *syncs.Entry) *filetree.Expected {
+	return &filetree.Expected{
+		From:     r.source.Tree,
+		To:       r.destination.Tree,
+		Path:     e.Path,
+		Spec:     r.spec,
+		Listed:   r.attempt.listed,
+		Version:  e.Source,
+		Replaced: e.Destination,
+	}
+}

@@ -1,0 +1,166 @@
+package syncio
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/backend/upload"
+	"godwit/storage/filecopy"
+	"godwit/syncs"
+	"godwit/syncs/filetree"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+var errTruncated = errors.New("the server has published less than it was sent")
+
+// leftTruncated returns the error for a truncated copy that stays at the destination. Its code is permanent,
+// because another attempt would store the truncated copy as the backup of the old file.
+func leftTruncated() error {
+	return errcode.Errorf(errcode.DestExists, "the file on the server is shorter than what was sent; "+
+		"unless another program wrote it, remove it before the next run, which might keep it or back it up")
+}
+
+// write publishes a small file at the destination, and ends the entry.
+func (c *copier) write(ctx context.Context, e *syncs.Entry, file *filecopy.File, read filetree.Digest, metadata content.Metadata) error {
+	if err := c.newer.keepDestination(ctx, e); err != nil {
+		return err
+	}
+	if err := c.preparer.makeRoom(ctx, e, c.attempt.maybeWritten); err != nil {
+		return err
+	}
+	x := c.destination
+	defer x.lockSpellings(e.Path)()
+	to := c.target(e, c.attempt.maybeWritten)
+	to.Metadata = metadata
+	if err := c.inherit(ctx, e, &to); err != nil {
+		return err
+	}
+	if x.Local != nil && !to.Replace && !to.TrustServer {
+		// Without extended attributes the backend would take an equal file for the result of an earlier
+		// attempt, even if it has another spelling and is about to be deleted.
+		if there, _ := x.Stat(ctx, e.Path); there != nil {
+			return &storage.Error{Op: "put", Name: x.Name(e.Path), Kind: storage.ErrExists}
+		}
+	}
+	var resent int64
+	if e.Unrecorded {
+		resent = int64(len(file.Bytes()))
+	}
+	ctx, done := c.publishing(ctx)
+	defer done()
+	// A truncated copy is written again at once or not at all.
+	repairing := false
+	for {
+		to.Alternate = c.alternate
+		c.alternate = !c.alternate
+		info, err := filecopy.Publish(ctx, file, to)
+		noteWrite(e, err)
+		switch {
+		case err != nil && repairing:
+			return errTruncated
+		case storage.KindOf(err) == storage.ErrMismatch:
+			return c.overtaken(ctx, e)
+		case err != nil:
+			return to.Explain(err)
+		}
+		err = c.published(ctx, e, read, info, resent)
+		if !errors.Is(err, errTruncated) {
+			return err
+		}
+		if repairing || e.Destination == nil { // a short file at a free name may be that of another writer
+			return errTruncated
+		}
+		repairing = true
+	}
+}
+
+// noteWrite records a write of the copy, which has ended with err or nil. A refused write has published nothing.
+func noteWrite(e *syncs.Entry, err error) {
+	refused := err != nil && (storage.KindOf(err) == storage.ErrMismatch || filetree.IsRefused(err))
+	e.Unrecorded = e.Unrecorded || !refused
+}
+
+// published ends the entry after a write that the backend has confirmed with info.
+// resent is the size of the file if an earlier attempt may have sent it too, and otherwise 0.
+func (c *copier) published(ctx context.Context, e *syncs.Entry, read filetree.Digest, info backend.Info, resent int64) error {
+	x := c.destination
+	// An attempt that a rollback of the state store has forgotten may have written the listed version.
+	changed := c.attempt.listed != nil && c.rules.SourceChanged(*c.attempt.listed, read.Version)
+	doubtful := (c.attempt.maybeWritten || changed) && x.Scheme.HasBuckets() && !info.HasCRC64
+	switch {
+	case info.ETag == "":
+		written, err := c.written(ctx, e.Path, read.Version.Size)
+		if err != nil {
+			return err
+		}
+		if x.isTruncated(written, resent) {
+			return errTruncated
+		}
+		if written, err = c.verifier.attributes.keepModeOnServer(ctx, e, written, fs.ModePerm); err != nil { // --inplace ignores a refusal
+			return err
+		}
+		c.succeed(e, read, written)
+	// The bucket may have answered with the object of an earlier attempt, because all attempts of a run share
+	// one token. That object may have other content than was just sent.
+	case doubtful:
+		return c.policy.endDoubtful(ctx, c.verifier, e, read, info)
+	default:
+		c.verified = info.Verified
+		c.succeed(e, read, x.Version(info))
+	}
+	return nil
+}
+
+// overtaken handles a write that was refused because another writer has changed the destination. It returns a
+// temporary error, and the next attempt replaces what the destination has now. If that writer is a node that
+// has taken over the run, the Guard hook stops this node before its next attempt.
+func (c *copier) overtaken(ctx context.Context, e *syncs.Entry) error {
+	if err := c.lookAgain(ctx, e); err != nil {
+		return err
+	}
+	return KeepsChanging()
+}
+
+// KeepsChanging returns the error for a file whose writes are overtaken again and again.
+func KeepsChanging() *errcode.Error {
+	return errcode.Errorf(errcode.StatusRetry, "another writer keeps changing the object at the destination")
+}
+
+// lookAgain gives the entry the version that another writer has left at the destination.
+func (c *copier) lookAgain(ctx context.Context, e *syncs.Entry) error {
+	now, err := c.destination.Stat(ctx, e.Path)
+	if err != nil {
+		return err
+	}
+	if now != nil && !c.rules.MayReplace() { // a move was about to replace its own copy
+		return errcode.Errorf(errcode.DestExists, "another writer has changed the object at the destination")
+	}
+	e.Destination = now
+	return nil
+}
+
+// isTruncated reports whether a file server has published less than it was sent. The attempts of a run share two
+// temporary names, so a late write may still truncate a file after its check.
+func (x *side) isTruncated(written content.Version, sent int64) bool {
+	hasSize := written.Size > 0 || (written.Size == 0 && !x.Scheme.SSH) // SFTP may report 0 for no size
+	return x.Scheme.ServesFiles() && !x.inPlace && hasSize && written.Size < sent
+}
+
+// written returns the version of a file of this size, whose write the destination has just confirmed. The recipient of
+// an outbox may have collected the file already, and an error would make the next attempt deliver it again.
+func (p *pair) written(ctx context.Context, path string, size int64) (content.Version, error) {
+	v, err := p.destination.Stat(ctx, path)
+	switch {
+	case v != nil:
+		return *v, nil
+	case p.rules.Outbox:
+		return content.Version{Size: size}, nil
+	case err != nil:
+		return content.Version{}, err
+	}
+	return content.Version{}, upload.Vanished()
+}
