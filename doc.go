@@ -19,13 +19,12 @@
 // an ID, a call after one that has returned is new work, unless it asks for the same unfinished downloads. With New,
 // only an ID finds uploads and ended downloads after a crash.
 //
-// Transfers are patient: while a server is away or responds with 5xx, they stay Queued, and fail only after 14 days
+// Transfers are patient: while a server is unreachable or responds with 5xx, they stay Queued, and fail only after 14 days
 // without progress. A context ends a call, never a transfer. All methods are safe for concurrent use.
 //
-// With errors.Is, an error matches fs.ErrNotExist (no such source, status 404 or 410), fs.ErrPermission (status 401
-// or 403) or fs.ErrExist (the destination exists). It can come from Start or from Wait. CodeOf in package godwit/client
-// returns its code, such as "checksum.mismatch".
+// With errors.Is, an error of Start or Wait matches fs.ErrNotExist (no source, status 404 or 410), fs.ErrPermission
+// (401 or 403) or fs.ErrExist (the destination exists). client.CodeOf returns its code.
 //
-// For a small response that your program needs at once, package net/http is the better choice.
-// docs/adr/go-package.md has the reasons for this design.
+// For a small response that you need at once, net/http is the better choice. docs/adr/go-package.md explains the design.
+// Other modules may rely on this package, client, embedded and protos/godwit/v1, and on no other.
 package godwit

@@ -9,8 +9,6 @@
 //
 // docs/adr/actors.md has the reasons for this design.
 //
-// This package is not a supported API, and may change in any release.
-//
 // # The tree of actors
 //
 //	shards               shardactor: the registry of the shards of this node

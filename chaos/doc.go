@@ -18,6 +18,4 @@
 // To add a nemesis, write a row and its function. The function uses its argument dice as its only
 // source of randomness, reserves the nodes that it affects, and returns the steps that inject and
 // undo the fault.
-//
-// This package is not a supported API, and may change in any release.
 package chaos

@@ -4,8 +4,6 @@
 // It rejects incompatible nodes. It decides neither which node should own a shard (package
 // placement does) nor which node owns it (the state store does).
 //
-// This package is not a supported API, and may change in any release.
-//
 // # Names and processes
 //
 // A member keeps its name across processes. Memberlist sees each process as a separate node, called

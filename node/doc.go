@@ -6,6 +6,4 @@
 //
 // A [Node] serves on an address. [Attach] shares one node among the commands of a user who runs no
 // server. [Doctor] checks a configuration without running it.
-//
-// This package is not a supported API, and may change in any release.
 package node

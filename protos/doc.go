@@ -3,8 +3,6 @@
 // generated code is next to each .proto file. Run go generate after changing a .proto file.
 //
 // The package defines names, numbers and types of fields, and no behaviour.
-//
-// This package is not a supported API, and may change in any release.
 package protos
 
 //go:generate ./generate.sh

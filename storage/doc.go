@@ -7,6 +7,4 @@
 //
 // Package backend is the contract for the places that hold the files of users. Packages filecopy, filecompare
 // and filemove work on one file of any backend.
-//
-// This package is not a supported API, and may change in any release.
 package storage

@@ -5,8 +5,6 @@
 // A sync is one of three kinds. A mirror keeps the destination equal to the source. A move removes each source file
 // after it has been copied. A feed only reads its source, and delivers each version of a file once.
 //
-// This package is not a supported API, and may change in any release.
-//
 // # A run
 //
 // A sync has one record, and the node that runs it is its owner. Each path has an [Entry], and entries are stored in

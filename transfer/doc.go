@@ -7,8 +7,6 @@
 //
 // docs/adr/pure-decisions.md and docs/adr/publishing.md have the reasons for this design.
 //
-// This package is not a supported API, and may change in any release.
-//
 //	           Start            Granted
 //	IDLE ──────────────► QUEUED ─────────► RUNNING ──► VERIFYING ──► COMPLETING ──► COMPLETED
 //	                      ▲  ▲               │ │           │             │

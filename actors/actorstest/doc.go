@@ -3,6 +3,4 @@
 // testing/synctest.
 //
 // To make a store fail, wrap it with storagetest.Faults.
-//
-// This package is not a supported API, and may change in any release.
 package actorstest

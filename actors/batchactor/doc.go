@@ -4,6 +4,4 @@
 // The sync polls its batches, so a lost message causes only a delay.
 //
 // docs/adr/batches.md has the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package batchactor

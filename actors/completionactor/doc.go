@@ -3,6 +3,4 @@
 // Package completion makes the decisions.
 //
 // docs/adr/groups.md has the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package completionactor

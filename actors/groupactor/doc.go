@@ -2,6 +2,4 @@
 // time, and in which order. Package group makes the decisions.
 //
 // docs/adr/groups.md has the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package groupactor

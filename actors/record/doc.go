@@ -6,6 +6,4 @@
 //
 // It does not decide what happens to records, and knows neither actors nor which node should own a
 // record.
-//
-// This package is not a supported API, and may change in any release.
 package record

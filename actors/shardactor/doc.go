@@ -7,8 +7,6 @@
 // actor only for a record that has work. The row of a transfer has an entry, the few fields by which the transfer
 // is scheduled and listed. Neither the registry nor a shard decides what a transfer does; package transfer does.
 //
-// This package is not a supported API, and may change in any release.
-//
 // # Loading a shard
 //
 //  1. The registry lists the keys of the shard. It puts the stored summaries of ended records into the index, if they

@@ -7,6 +7,4 @@
 // [Requests] sends requests to the syncs of all nodes.
 //
 // docs/adr/syncs.md has the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package syncactor

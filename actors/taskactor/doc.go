@@ -3,6 +3,4 @@
 //
 // A [Deliverer] makes the attempts outside the actor: it calls webhooks, runs commands, creates
 // transfers and sends notifications.
-//
-// This package is not a supported API, and may change in any release.
 package taskactor

@@ -3,6 +3,4 @@
 // its state in that record (snapshot.go). Its supervisor is its shard (shardactor/supervision.go).
 //
 // It does not decide what happens next, and knows no other transfers, shards or nodes.
-//
-// This package is not a supported API, and may change in any release.
 package transferactor

@@ -1,5 +1,3 @@
 // Package warmactor has the actor of a warm set, which keeps a list of downloads up to date.
 // Package warm makes the decisions.
-//
-// This package is not a supported API, and may change in any release.
 package warmactor

@@ -3,8 +3,6 @@
 // Each promise is a row of [All] with a function over a history. If the history lacks the events
 // that a function needs, the promise is reported as not judged, which differs from held. The
 // package reads only the history, never a cluster.
-//
-// This package is not a supported API, and may change in any release.
 package check
 
 import (

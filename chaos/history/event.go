@@ -1,8 +1,6 @@
 // Package history records a chaos run as a list of events on one clock. The harness runs origins,
 // the store proxy, receivers, clients and nemeses in one process and records their events; package
 // check judges them.
-//
-// This package is not a supported API, and may change in any release.
 package history
 
 import (

@@ -3,6 +3,4 @@
 //
 // A [Driver] determines where nodes run: on loopback, in network namespaces, or in a [Simulation].
 // The last two can be partitioned ([Links]).
-//
-// This package is not a supported API, and may change in any release.
 package nodes

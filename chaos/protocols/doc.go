@@ -8,6 +8,4 @@
 //	go test -tags integration ./chaos/protocols                       # 60 cases of each protocol and direction
 //	GODWIT_TEST_LONG=1 go test -tags integration ./chaos/protocols    # 10,000
 //	go test -tags integration ./chaos/protocols -run 'Property/ftp-down' -seed 4711 -cases 1
-//
-// This package is not a supported API, and may change in any release.
 package protocols

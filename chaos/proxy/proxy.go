@@ -5,8 +5,6 @@
 // node. It forwards the Host header unchanged, because signatures cover it; clients must use
 // path-style addressing. One [history.Store] is recorded per call, from the arrival of its header
 // to the server's response.
-//
-// This package is not a supported API, and may change in any release.
 package proxy
 
 import (

@@ -1,8 +1,6 @@
 // Package scaleout measures how well a cluster uses its nodes. Each node reaches the source through a link
 // with a rate that the node is not told. The same work runs in virtual time for tests, and with processes
 // for benchmarks.
-//
-// This package is not a supported API, and may change in any release.
 package scaleout
 
 import (

@@ -4,6 +4,4 @@
 //
 // It transports bytes without interpreting them. Packets and dials take [Latency] each way; data
 // written to a connection arrives immediately.
-//
-// This package is not a supported API, and may change in any release.
 package clustertest

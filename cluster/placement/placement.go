@@ -6,8 +6,6 @@
 // godwit package.
 //
 // docs/adr/placement.md and docs/adr/impairments.md have the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package placement
 
 import (

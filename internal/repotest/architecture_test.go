@@ -366,25 +366,6 @@ func TestEveryPackageSaysWhatItIsFor(t *testing.T) {
 	}
 }
 
-// unsupportedNotice is in the comment of each package that other modules can import but must not rely on.
-const unsupportedNotice = "This package is not a supported API, and may change in any release."
-
-// needsNoNotice matches the supported packages, and those that other modules cannot import.
-var needsNoNotice = regexp.MustCompile(`^(\.|client|embedded)$|^protos/godwit/v1(/|$)|(^|/)internal/`)
-
-func TestUnsupportedPackagesSaySo(t *testing.T) {
-	for _, p := range packages(t) {
-		if needsNoNotice.MatchString(p.path()) {
-			continue
-		}
-		for name, file := range parse(t, p) {
-			if file.Doc != nil && file.Name.Name != "main" && !strings.Contains(file.Doc.Text(), unsupportedNotice) {
-				t.Errorf("%s: the package comment lacks %q", name, unsupportedNotice)
-			}
-		}
-	}
-}
-
 func TestEveryExportIsDocumented(t *testing.T) {
 	for _, p := range packages(t) {
 		for name, file := range parse(t, p) {

@@ -13,6 +13,4 @@
 //
 // Commands run with the permissions of the node, and must drop them themselves. Commands run on
 // Linux only.
-//
-// This package is not a supported API, and may change in any release.
 package subprocess

@@ -8,6 +8,4 @@
 // The API never reveals a secret. Request headers and bodies are never returned, and URLs are
 // returned without query and userinfo. The one exception is a webhook secret that the API
 // generated, which is in the response to the call that generated it.
-//
-// This package is not a supported API, and may change in any release.
 package api

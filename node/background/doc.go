@@ -8,8 +8,6 @@
 //
 // docs/adr/background.md has the reasons for this design.
 //
-// This package is not a supported API, and may change in any release.
-//
 // # The folder
 //
 // Locks in the [Folder] tell which processes live, because a process id may belong to a zombie or another program.

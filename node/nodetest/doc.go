@@ -3,6 +3,4 @@
 //
 // It does not import package node, because the tests within that package could then not import it. A function that
 // starts a node takes the constructor as an argument.
-//
-// This package is not a supported API, and may change in any release.
 package nodetest

@@ -6,6 +6,4 @@
 // overwrite a file, never renew or revoke anything, and never read certificates from elsewhere.
 //
 // docs/adr/secrets.md has the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package secret

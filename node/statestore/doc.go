@@ -5,6 +5,4 @@
 // imports them again, checks that they are intact and consistent, and finds leftovers of transfers
 // in stores. Maintenance never decides anything about a transfer, opens secrets only to check them or
 // to seal them with another key, and deletes nothing that a record names.
-//
-// This package is not a supported API, and may change in any release.
 package statestore

@@ -1,5 +1,3 @@
 // Package systemtest has the tests that use whole nodes through their API alone. They need the build tag integration,
 // or the race detector. The parity tests check the rows of docs/gen/testdata/parity.md.
-//
-// This package is not a supported API, and may change in any release.
 package systemtest

@@ -10,6 +10,4 @@
 // of the node and the permissions of a remote, and supplies the remote's current login.
 //
 // docs/adr/backends.md has the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package backend

@@ -2,8 +2,6 @@
 // package evidence asks for, and decides nothing.
 //
 // docs/adr/copying.md has the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package filecompare
 
 import (

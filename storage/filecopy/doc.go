@@ -5,6 +5,4 @@
 // within one place. Nothing here retries or keeps a record; that is up to the caller.
 //
 // docs/adr/copying.md has the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package filecopy

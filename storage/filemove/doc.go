@@ -23,6 +23,4 @@
 // [Rename] moves a source within one place (a disk or a server), which needs no copy.
 //
 // All errors are of type *errcode.Error.
-//
-// This package is not a supported API, and may change in any release.
 package filemove

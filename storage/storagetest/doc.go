@@ -5,6 +5,4 @@
 //
 // [Faults] wraps any store so that chosen calls fail, succeed without a
 // response, or hang. [Memory] is a record store without I/O, for tests in virtual time.
-//
-// This package is not a supported API, and may change in any release.
 package storagetest

@@ -14,8 +14,6 @@
 //
 // docs/adr/batches.md has the reasons for this design.
 //
-// This package is not a supported API, and may change in any release.
-//
 // # The steps
 //
 //  1. The sync sends [Create]. The batch writes its record, and reads its page.

@@ -1,7 +1,5 @@
 // Package check compares two files or folders for godwit check, and changes nothing. It selects the files that a
 // sync would copy.
-//
-// This package is not a supported API, and may change in any release.
 package check
 
 import (

@@ -1,7 +1,5 @@
 // Package filetree describes, lists, reads and removes the files below a folder of any backend, by their
 // relative paths. Packages syncio, check and remove are built on it.
-//
-// This package is not a supported API, and may change in any release.
 package filetree
 
 import (

@@ -13,6 +13,4 @@
 // is opened.
 //
 // docs/adr/syncs.md has the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package pages

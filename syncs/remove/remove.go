@@ -1,7 +1,5 @@
 // Package remove removes files and folders for godwit rm. [Selection.Plan] finds them and changes nothing, and
 // [Entries] removes those that are still as the plan has seen them.
-//
-// This package is not a supported API, and may change in any release.
 package remove
 
 import (

@@ -38,6 +38,4 @@
 //
 // An error that concerns one file fails its entry. An error that would fail every file stops the
 // page and leaves its entries pending; see [filetree.StopsRun].
-//
-// This package is not a supported API, and may change in any release.
 package syncio

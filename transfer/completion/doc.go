@@ -18,6 +18,4 @@
 // the group's id, so that two owners create only one task.
 //
 // docs/adr/groups.md has the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package completion

@@ -9,8 +9,6 @@
 //
 // [Compare] does no input or output. It returns a final [Status] (Unchanged, Different or Unproven), or one
 // that names a missing fact. The caller fetches that fact and calls Compare again.
-//
-// This package is not a supported API, and may change in any release.
 package current
 
 import (

@@ -1,6 +1,4 @@
 // Package doubling computes the delays that double with each attempt.
-//
-// This package is not a supported API, and may change in any release.
 package doubling
 
 import (

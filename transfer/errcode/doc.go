@@ -1,5 +1,3 @@
 // Package errcode defines a stable code for each kind of error, and the meaning of each code for
 // the transfer, the API, the command line and the user.
-//
-// This package is not a supported API, and may change in any release.
 package errcode

@@ -12,8 +12,6 @@
 // [Order.Yields] decides whether work that has waited must leave a file alone. Its design is in docs/adr/waiting.md.
 //
 // A "place" is the disk, bucket or server that holds a file.
-//
-// This package is not a supported API, and may change in any release.
 package evidence
 
 import (

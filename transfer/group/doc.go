@@ -3,8 +3,6 @@
 //
 // docs/adr/groups.md has the reasons for this design.
 //
-// This package is not a supported API, and may change in any release.
-//
 // # Order
 //
 // Members run in the order of their rank, which is the time of creation plus an offset for the

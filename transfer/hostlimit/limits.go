@@ -4,8 +4,6 @@
 // together. Where nothing is stated, [ServerConnections] or [BucketConnections] applies.
 //
 // docs/adr/gate.md has the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package hostlimit
 
 import (

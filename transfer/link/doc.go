@@ -1,5 +1,3 @@
 // Package link decides from schedule, cost and budget when transfers may use a network link, and
 // how fast. Like package transfer, it is pure: the time and the used bytes are inputs.
-//
-// This package is not a supported API, and may change in any release.
 package link

@@ -4,8 +4,6 @@
 // Inside a node, the id or name of a record is qualified: it carries its namespace. Store keys,
 // shards and maps therefore keep namespaces apart without knowing about them. The API qualifies the
 // ids that it receives and shows plain ids. In the namespace [Default], both forms are the same.
-//
-// This package is not a supported API, and may change in any release.
 package namespace
 
 import (

@@ -7,8 +7,6 @@
 //
 // docs/adr/part-sizes.md has the reasons for this design.
 //
-// This package is not a supported API, and may change in any release.
-//
 // # The plan
 //
 // A [Plan] gives each part its offset and size. It is made once for each version of the content, from the size of

@@ -9,6 +9,4 @@
 // literal.
 //
 // The package also removes the secrets of URLs for display, and derives file names from URLs.
-//
-// This package is not a supported API, and may change in any release.
 package place

@@ -1,5 +1,3 @@
 // Package remote describes remotes: named folders that keep the credentials and settings for their
 // server, so that a request can say NAME:PATH and carry no secret.
-//
-// This package is not a supported API, and may change in any release.
 package remote

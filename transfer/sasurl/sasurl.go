@@ -1,6 +1,4 @@
 // Package sasurl recognizes the HTTP URLs of Azure Blob Storage that have a shared access signature (SAS).
-//
-// This package is not a supported API, and may change in any release.
 package sasurl
 
 import (

@@ -7,8 +7,6 @@
 // Daylight saving time is handled as in cron. A time that the clock skips is due right after the
 // gap, and a time that the clock repeats is due only the first time. An expression that matches
 // every hour is not adjusted, and keeps its regular interval.
-//
-// This package is not a supported API, and may change in any release.
 package schedule
 
 import (

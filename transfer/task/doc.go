@@ -2,8 +2,6 @@
 // abandoned, and what is recorded of its attempts. Like package transfer, it is pure: the caller
 // executes the attempts.
 //
-// This package is not a supported API, and may change in any release.
-//
 // # Phases
 //
 //	             Due                  Delivered

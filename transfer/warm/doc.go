@@ -10,6 +10,4 @@
 // [Apply] decides each step, and never reads a clock or a list itself. Each download is added to the
 // record before it is created, and stays there until it ends. Each old version stays in the record
 // until it is removed. The next owner therefore finds everything that a crash leaves behind.
-//
-// This package is not a supported API, and may change in any release.
 package warm

@@ -15,8 +15,6 @@
 //
 // A guess fails a file that a listing has named, because the listing says that the file is there. It also fails a
 // move, which would remove the source. [JudgeUpload] has the rules for the response to an upload.
-//
-// This package is not a supported API, and may change in any release.
 package webpage
 
 import (

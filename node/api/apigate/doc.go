@@ -4,6 +4,4 @@
 // A refused request gets an error with a stable code.
 //
 // docs/adr/tokens.md has the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package apigate

@@ -12,6 +12,4 @@
 // its copy is in use. A node that gets no calls reads nothing.
 //
 // docs/adr/tokens.md has the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package auth

@@ -1,7 +1,5 @@
 // Package openapi holds the OpenAPI document of the API, which protos/generate.sh generates from
 // the .proto files and the routes of package rest.
-//
-// This package is not a supported API, and may change in any release.
 package openapi
 
 import _ "embed"

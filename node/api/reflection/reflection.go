@@ -3,8 +3,6 @@
 //
 // It uses neither connectrpc.com/grpcreflect nor package protodesc, because their initialization adds
 // 3 ms to every command.
-//
-// This package is not a supported API, and may change in any release.
 package reflection
 
 import (

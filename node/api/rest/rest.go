@@ -1,7 +1,5 @@
 // Package rest responds to GET requests such as /v1/transfers/ID, for curl and other plain HTTP
 // clients. Each request corresponds to an API call, which is repeated for clients that watch.
-//
-// This package is not a supported API, and may change in any release.
 package rest
 
 import (

@@ -5,6 +5,4 @@
 //
 // [JSONCodec] is the JSON encoding of the messages. It refuses input that protojson would guess at,
 // and its errors name the invalid field, never its value.
-//
-// This package is not a supported API, and may change in any release.
 package translate

@@ -4,8 +4,6 @@
 // static/app.js maps addresses to screens, static/lib has the code that the screens share, and
 // every other folder has the screens of one section. There is no build step: the files are served as
 // they are written.
-//
-// This package is not a supported API, and may change in any release.
 package ui
 
 import (

@@ -1,7 +1,5 @@
 // Package handover connects a program to the background process of a data folder, and gives that process a ticket for
 // the work of each call. An engine of package embedded uses it directly, and package godwit through a relay.
-//
-// This package is not a supported API, and may change in any release.
 package handover
 
 import (

@@ -4,6 +4,4 @@
 // state store and in the name of a marker file. The marker can be copied and deleted, so a node also remembers
 // the folder that it uses, and shows the other nodes a fresh file in it. The file backend asks the [Watcher] before
 // each call. docs/adr/roots.md has the reasons.
-//
-// This package is not a supported API, and may change in any release.
 package fileroot

@@ -1,6 +1,4 @@
 // Package metered asks NetworkManager whether the connection of this machine is metered.
-//
-// This package is not a supported API, and may change in any release.
 package metered
 
 import (

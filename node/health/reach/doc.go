@@ -1,8 +1,6 @@
 // Package reach finds out from real calls and connections what a node cannot reach. [Members] judges the
 // paths to other nodes, and [Servers] the paths to the servers that work uses. Neither uses the state
 // store; see docs/adr/impairments.md.
-//
-// This package is not a supported API, and may change in any release.
 package reach
 
 import (

@@ -1,6 +1,4 @@
 // Package shortage detects whether a machine has too little disk space or memory for transfers.
-//
-// This package is not a supported API, and may change in any release.
 package shortage
 
 import (

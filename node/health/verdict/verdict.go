@@ -1,7 +1,5 @@
 // Package verdict confirms what a node finds when it compares itself with other nodes, for its file roots and for
 // the servers that it connects to.
-//
-// This package is not a supported API, and may change in any release.
 package verdict
 
 import (

@@ -7,8 +7,6 @@
 // requests them over the connection of the attachment, so that a credential_process runs in the
 // environment of its command. Only hashes of the settings are recorded. A command cannot lend its
 // namespaces, so it is refused the places that the node sees differently; see [View]. A service does not use this package.
-//
-// This package is not a supported API, and may change in any release.
 package attach
 
 import (

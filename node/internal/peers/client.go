@@ -12,8 +12,6 @@
 // given up and sends no body.
 //
 // docs/adr/actors.md has the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package peers
 
 import (

@@ -3,6 +3,4 @@
 //
 // Traces are sent as OTLP over HTTP. OpenTelemetry's own client for that protocol would pull in all
 // of gRPC.
-//
-// This package is not a supported API, and may change in any release.
 package telemetry

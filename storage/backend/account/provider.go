@@ -3,8 +3,6 @@
 // The backend of such a store describes it with a [Provider], and gets a [Login] for each account that is
 // used. The backend does not know whether the login comes from the environment of a command, from that of a
 // service or from a remote, or which of them a namespace may use.
-//
-// This package is not a supported API, and may change in any release.
 package account
 
 import (

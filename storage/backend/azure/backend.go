@@ -2,8 +2,6 @@
 //
 // Inside this package a blob has the name "container/key", and errors are of type *storage.Error until a method
 // of [Backend] returns them.
-//
-// This package is not a supported API, and may change in any release.
 package azure
 
 import (

@@ -5,8 +5,6 @@
 // content that changes between two ranges. Faults that need a dishonest server, such as wrong or
 // missing sizes and refused optional requests, are injected by the property test in chaos/protocols,
 // which runs whole transfers.
-//
-// This package is not a supported API, and may change in any release.
 package backendtest
 
 import (

@@ -4,6 +4,4 @@
 //	go test -C storage/backend/buckettest -timeout 1h -bucket s3://BUCKET
 //
 // Without -bucket it uses only fakes.
-//
-// This package is not a supported API, and may change in any release.
 package buckettest

@@ -11,6 +11,4 @@
 // There are no guarantees on network file systems, whose renames are unreliable.
 //
 // docs/adr/flushes.md and docs/adr/publishing.md have the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package file

@@ -7,6 +7,4 @@
 //
 // [File] describes a file that is read with SFTP or FTP. In both protocols only size and modification
 // time identify the version of a file, and the size that a server reports may be wrong.
-//
-// This package is not a supported API, and may change in any release.
 package fileserver

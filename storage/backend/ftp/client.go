@@ -8,8 +8,6 @@
 // the control connection, whatever address the server names.
 //
 // docs/adr/protocol-clients.md has the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package ftp
 
 import (

@@ -7,6 +7,4 @@
 // the bucket never holds temporary objects. The server checks the CRC-32C of either before it publishes the object.
 //
 // Inside this package an object has the name "bucket/key".
-//
-// This package is not a supported API, and may change in any release.
 package gcs

@@ -4,8 +4,6 @@
 // its hash in the repository, regardless of the version that the CDN reports: the SHA-256 for a
 // file in LFS, and the Git blob hash for any other file. A validator also names its commit, so that
 // later ranges do not depend on a branch that moves.
-//
-// This package is not a supported API, and may change in any release.
 package hf
 
 import (

@@ -2,6 +2,4 @@
 // check of the lease, retries, parts in memory, listings by prefix, and metadata.
 //
 // An object has the name "bucket/key". Errors are of type *storage.Error unless a comment says otherwise.
-//
-// This package is not a supported API, and may change in any release.
 package objstore

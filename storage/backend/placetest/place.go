@@ -1,7 +1,5 @@
 // Package placetest runs a place of every kind in the process of a test, for tests that copy between
 // all of them.
-//
-// This package is not a supported API, and may change in any release.
 package placetest
 
 import (

@@ -12,6 +12,4 @@
 //
 // Package aws finds the endpoints, regions and credentials that the user has set up for AWS. Only
 // packages in this folder import minio-go.
-//
-// This package is not a supported API, and may change in any release.
 package s3

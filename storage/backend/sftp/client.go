@@ -13,8 +13,6 @@
 // to accept arbitrary keys.
 //
 // docs/adr/protocol-clients.md has the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package sftp
 
 import (

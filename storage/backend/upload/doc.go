@@ -3,6 +3,4 @@
 //
 // Package web/httpupload implements these methods for HTTP servers, and package fileserver for SFTP,
 // FTP and WebDAV servers.
-//
-// This package is not a supported API, and may change in any release.
 package upload

@@ -2,8 +2,6 @@
 // order, in bounded memory, and without unsafe names.
 //
 // [Tree] is for places that have folders, and [Keys] is for places that have a flat list of keys.
-//
-// This package is not a supported API, and may change in any release.
 package walk
 
 import (

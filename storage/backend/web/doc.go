@@ -6,8 +6,6 @@
 // itself, sends credentials only to the origin that they were given for, and connects to no address
 // that the [network.Policy] denies. It does not retry.
 //
-// This package is not a supported API, and may change in any release.
-//
 // # Redirects
 //
 // Package net/http would forward credentials to subdomains, other ports and other schemes, so

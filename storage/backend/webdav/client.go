@@ -2,8 +2,6 @@
 //
 // Content is read as from any web server. It is written to a temporary file, which is then renamed
 // with MOVE, except where that would lose the shares of a file. No locks are used.
-//
-// This package is not a supported API, and may change in any release.
 package webdav
 
 import (

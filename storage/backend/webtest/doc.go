@@ -8,6 +8,4 @@
 // records the content uploaded to each path, and injects a [SinkFault] into requests.
 //
 // Neither server decides whether a client behaved correctly; tests check the ledger.
-//
-// This package is not a supported API, and may change in any release.
 package webtest

@@ -5,6 +5,4 @@
 // transactions. Only the primary is used, because a standby may return outdated records.
 //
 // The package uses pgconn, the lower layer of pgx. The upper layer would only make the program larger.
-//
-// This package is not a supported API, and may change in any release.
 package postgres

@@ -1,6 +1,4 @@
 // Package probe tests whether a state store or a backend keeps the promises that godwit depends on.
-//
-// This package is not a supported API, and may change in any release.
 package probe
 
 import (

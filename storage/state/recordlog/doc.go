@@ -11,8 +11,6 @@
 //
 // docs/adr/state-log.md has the reasons for this design.
 //
-// This package is not a supported API, and may change in any release.
-//
 // # Writing and reading
 //
 // The writes of a process wait in a queue. A write whose context ends there has had no effect. Once it has left

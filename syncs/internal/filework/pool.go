@@ -2,8 +2,6 @@
 // small files share them, and retries failed files in rounds.
 //
 // An error that concerns one file fails that file. An error that would fail every file stops [Pool.Run].
-//
-// This package is not a supported API, and may change in any release.
 package filework
 
 import (

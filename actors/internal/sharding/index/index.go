@@ -61,7 +61,7 @@ func NewIndex(meter Meter) *Index {
 	}
 }
 
-// Put implements shard.Index.
+// Put implements shardactor.Index.
 func (x *Index) Put(e *Entry) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -92,7 +92,7 @@ func (x *Index) put(s *shardEntries, e *Entry) (replaced uint64) {
 	return replaced
 }
 
-// Remove implements shard.Index.
+// Remove implements shardactor.Index.
 func (x *Index) Remove(e *Entry) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

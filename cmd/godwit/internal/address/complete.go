@@ -1,7 +1,5 @@
 // Package address resolves the sources and destinations that users type: URLs without a scheme,
 // scp-style addresses, REMOTE:PATH, paths and folders.
-//
-// This package is not a supported API, and may change in any release.
 package address
 
 import (

@@ -1,6 +1,4 @@
 // Package apitest has a fake of the transfer API for tests.
-//
-// This package is not a supported API, and may change in any release.
 package apitest
 
 import (

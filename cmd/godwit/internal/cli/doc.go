@@ -5,6 +5,4 @@
 //   - value_*.go parse the values of flags, and file*.go read the files that flags name.
 //   - text_*.go format sizes, tables, command lines and untrusted names for terminals.
 //   - help*.go print a short page for --help, and everything for --help-all.
-//
-// This package is not a supported API, and may change in any release.
 package cli

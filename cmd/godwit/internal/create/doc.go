@@ -13,6 +13,4 @@
 //  4. The downloader, the uploader or the syncBuilder adds what its route needs (download.go, upload.go,
 //     folder.go). The selector makes the filter of a folder (selection.go).
 //  5. Package submit runs the requests; the fileCopier hands it those of single files (files.go).
-//
-// This package is not a supported API, and may change in any release.
 package create

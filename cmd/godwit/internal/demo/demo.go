@@ -1,6 +1,4 @@
 // Package demo shows downloads that survive a kill -9 of their node.
-//
-// This package is not a supported API, and may change in any release.
 package demo
 
 import (

@@ -6,8 +6,6 @@
 // relay.go serves package godwit. This file has the command for a login.
 //
 // docs/adr/background.md has the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package keeper
 
 import (

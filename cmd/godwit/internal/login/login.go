@@ -1,7 +1,5 @@
 // Package login finds the credentials for a server: in a URL or a flag, in ~/.netrc and files of
 // cookies, and in the keys and the user name of ssh.
-//
-// This package is not a supported API, and may change in any release.
 package login
 
 import (

@@ -1,6 +1,4 @@
 // Package manage has the commands for things that exist: transfers, syncs, groups, completion groups,
 // tasks, warm sets, remotes, nodes, links, namespaces, tokens and bindings. A file is named after its
 // command.
-//
-// This package is not a supported API, and may change in any release.
 package manage

@@ -1,6 +1,4 @@
 // Package progress shows the progress of transfers.
-//
-// This package is not a supported API, and may change in any release.
 package progress
 
 import pb "godwit/protos/godwit/v1"

@@ -1,6 +1,4 @@
 // Package root assembles the commands, and runs a command line. Tests can import it, unlike package main.
-//
-// This package is not a supported API, and may change in any release.
 package root
 
 import (

@@ -1,7 +1,5 @@
 // Package service has the commands that run a node and manage its configuration, state store and
 // certificates.
-//
-// This package is not a supported API, and may change in any release.
 package service
 
 import (

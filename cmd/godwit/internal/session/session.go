@@ -1,8 +1,6 @@
 // Package session connects a command to the servers that its flags name, or to the node of a data
 // folder. That node runs in this process unless another process already runs it. The package also
 // creates the commands that need only a session.
-//
-// This package is not a supported API, and may change in any release.
 package session
 
 import (

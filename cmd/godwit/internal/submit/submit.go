@@ -1,7 +1,5 @@
 // Package submit creates transfers and waits for them. A repeated command resumes the transfer that
 // it created before, or finds that nothing is left to do.
-//
-// This package is not a supported API, and may change in any release.
 package submit
 
 import (

@@ -1,6 +1,4 @@
 // Package accounttest gives the fakes of all stores with a provider one interface, for tests that are the same for each.
-//
-// This package is not a supported API, and may change in any release.
 package accounttest
 
 import (

@@ -1,6 +1,4 @@
 // Package azuretest has servers for tests of Azure Blob Storage: a strict fake, and Microsoft's emulator Azurite.
-//
-// This package is not a supported API, and may change in any release.
 package azuretest
 
 import (

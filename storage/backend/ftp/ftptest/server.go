@@ -1,6 +1,4 @@
 // Package ftptest runs a small FTP server for tests.
-//
-// This package is not a supported API, and may change in any release.
 package ftptest
 
 import (

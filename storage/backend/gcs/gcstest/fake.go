@@ -1,8 +1,6 @@
 // Package gcstest has a strict fake of Google Cloud Storage. Unlike fake-gcs-server, it obeys every condition,
 // checks checksums, resumes uploads as the service documents, and verifies credentials. It starts no goroutine and
 // holds no lock during I/O, so it also works in virtual time.
-//
-// This package is not a supported API, and may change in any release.
 package gcstest
 
 import (

@@ -1,7 +1,5 @@
 // Package hftest is a Hugging Face hub with a CDN, for tests. It follows the requests, headers and
 // error codes that the hub's Python client and its documentation describe.
-//
-// This package is not a supported API, and may change in any release.
 package hftest
 
 import (

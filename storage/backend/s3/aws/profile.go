@@ -1,7 +1,5 @@
 // Package aws finds endpoints, regions and credentials where the AWS command line has them, and
 // signs requests with them.
-//
-// This package is not a supported API, and may change in any release.
 package aws
 
 import (

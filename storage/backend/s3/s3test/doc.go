@@ -4,6 +4,4 @@
 // [NewFake] starts a small in-process server whose requests can be made to fail, before or after
 // they are executed, with a status, a lost response or silence. The fake stores the content that it
 // receives or, for benchmarks, only counts it ([Fake.Discard]).
-//
-// This package is not a supported API, and may change in any release.
 package s3test

@@ -1,6 +1,4 @@
 // Package sftptest runs a small SFTP server for tests.
-//
-// This package is not a supported API, and may change in any release.
 package sftptest
 
 import (

@@ -1,8 +1,6 @@
 // Package autoindex parses the pages that web servers generate for folders: the HTML of nginx, Apache,
 // Caddy, IIS, Nexus, Artifactory, rclone, Go's http.FileServer and Python's http.server, and the JSON of
 // nginx and Caddy.
-//
-// This package is not a supported API, and may change in any release.
 package autoindex
 
 import (

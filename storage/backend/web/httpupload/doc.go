@@ -10,6 +10,4 @@
 // success response that arrives before all content was sent is not valid.
 //
 // docs/adr/uploads.md has the reasons for this design.
-//
-// This package is not a supported API, and may change in any release.
 package httpupload

@@ -1,6 +1,4 @@
 // Package resumabletest provides tus and IETF resumable upload servers that misbehave on demand.
-//
-// This package is not a supported API, and may change in any release.
 package resumabletest
 
 import (

@@ -1,6 +1,4 @@
 // Package postgrestest runs PostgreSQL and PgBouncer on loopback, and a proxy that injects faults.
-//
-// This package is not a supported API, and may change in any release.
 package postgrestest
 
 import (
