@@ -1,4 +1,3 @@
-// Package manage has the commands for things that exist: transfers, syncs, groups, completion groups,
-// tasks, warm sets, remotes, nodes, links, namespaces, tokens and bindings. A file is named after its
-// command.
+// Package manage has the commands that show and control existing transfers and syncs: status, transfer, and
+// the subcommands of sync. A file is named after its command.
 package manage

@@ -7,6 +7,7 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -101,7 +102,7 @@ func syncSteps(m *pb.Sync) steps {
 	counts := m.GetCounts()
 	leftFiles := counts.GetFailed()+counts.GetUnstable()+m.GetUnlistedFolders() > 0
 	switch code := errcode.Code(m.GetAttention().GetCode()); {
-	case isSetAside(m.GetError()):
+	case session.IsSetAside(m.GetError()):
 		return steps{"explain", "rm"}
 	case m.GetStatus() == pb.Sync_PAUSED, progress.AwaitsReturn(m):
 		return steps{"resume", "cancel"}

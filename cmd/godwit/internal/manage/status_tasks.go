@@ -9,6 +9,7 @@ import (
 
 	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
 	"godwit/cmd/godwit/internal/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/completion"
@@ -56,8 +57,8 @@ func completionRow(a *cli.App, g *pb.CompletionGroup) *pb.StatusRow {
 	row := &pb.StatusRow{
 		Kind:        kindCompletion,
 		Id:          g.GetId(),
-		Destination: cli.Printable(cli.OrDash(taskText(g))),
-		Description: "completion group " + completionStatusLine(g),
+		Destination: cli.Printable(cli.OrDash(progress.TaskText(g))),
+		Description: "completion group " + progress.CompletionStatusLine(g),
 		Time:        cmp.Or(g.GetFinishTime(), g.GetCreateTime()),
 	}
 	switch {
@@ -84,14 +85,14 @@ func taskRow(a *cli.App, t *pb.Task, lostGroup bool, now time.Time) *pb.StatusRo
 		Kind:        kindTask,
 		Id:          t.GetId(),
 		Destination: cli.Printable(cli.OrDash(t.GetTarget())),
-		Description: what + " " + taskStatusLine(t, now),
+		Description: what + " " + progress.TaskStatusLine(t, now),
 		Time:        cmp.Or(t.GetFinishTime(), t.GetCreateTime()),
 	}
 	advice := steps{"redeliver", "rm"}
 	if t.GetStatus() != pb.Task_DEAD_LETTER {
 		advice.dismiss = "cancel"
 	}
-	if lostGroup || isSetAside(t.GetError()) {
+	if lostGroup || session.IsSetAside(t.GetError()) {
 		advice.next = "show"
 	}
 	advice.advise(a, row)

@@ -128,7 +128,7 @@ func newSyncLs(a *cli.App) *cobra.Command {
 			}
 			filter := &pb.ListSyncsRequest{Statuses: statuses, AllNamespaces: bool(all)}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
-				found, err := collect(a, s.ListSyncs(cmd.Context(), filter))
+				found, err := session.CollectWithWarnings(a, s.ListSyncs(cmd.Context(), filter))
 				if err != nil {
 					return err
 				}

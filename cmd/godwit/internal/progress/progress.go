@@ -1,4 +1,4 @@
-// Package progress shows the progress of transfers.
+// Package progress shows the progress of transfers and syncs, and words the states that several commands print.
 package progress
 
 import pb "godwit/protos/godwit/v1"

@@ -6,11 +6,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"godwit/cmd/godwit/internal/admin"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/create"
 	"godwit/cmd/godwit/internal/demo"
+	"godwit/cmd/godwit/internal/groups"
 	"godwit/cmd/godwit/internal/keeper"
 	"godwit/cmd/godwit/internal/manage"
+	"godwit/cmd/godwit/internal/remotes"
 	"godwit/cmd/godwit/internal/service"
 )
 
@@ -96,18 +99,18 @@ var topCommands = []struct {
 	{"status", manage.NewStatus},
 	{"transfer", manage.NewTransfer},
 	{"background", keeper.New},
-	{"group", manage.NewGroup},
-	{"completion", manage.NewCompletion},
-	{"task", manage.NewTask},
-	{"warm", manage.NewWarm},
-	{"remote", manage.NewRemote},
-	{"node", manage.NewNode},
-	{"link", manage.NewLink},
-	{"health", manage.NewHealth},
-	{"namespace", manage.NewNamespace},
-	{"token", manage.NewToken},
-	{"binding", manage.NewBinding},
-	{"whoami", manage.NewWhoami},
+	{"group", groups.NewGroup},
+	{"completion", groups.NewCompletion},
+	{"task", groups.NewTask},
+	{"warm", groups.NewWarm},
+	{"remote", remotes.NewRemote},
+	{"node", admin.NewNode},
+	{"link", admin.NewLink},
+	{"health", admin.NewHealth},
+	{"namespace", admin.NewNamespace},
+	{"token", admin.NewToken},
+	{"binding", admin.NewBinding},
+	{"whoami", admin.NewWhoami},
 	{"serve", service.NewServe},
 	{"doctor", service.NewDoctor},
 	{"state", service.NewState},

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"iter"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
@@ -63,15 +62,4 @@ func Removal(use, short, example string, gone proto.Message, do func(*Session, c
 			return a.Print(gone, func(w io.Writer) { fmt.Fprintf(w, "%s removed\n", cli.Printable(name)) })
 		},
 	}
-}
-
-// Collect returns all values that a list yields.
-func Collect[T any](list iter.Seq2[T, error]) (all []T, err error) {
-	for one, err := range list {
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, one)
-	}
-	return all, nil
 }

@@ -1,0 +1,81 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+const bindingExample = "  godwit binding create -n ml --issuer k8s --subject 'system:serviceaccount:ml:*' --role writer"
+
+// NewBinding returns the command binding.
+func NewBinding(a *cli.App) *cobra.Command {
+	return cli.Group("binding", "Give roles to OIDC and Kubernetes tokens", bindingExample+"\n  godwit binding ls",
+		newBindingCreate(a), newBindingLs(a),
+		session.NewClusterVerb(a, session.Removal("rm ID", "Remove a binding", "  godwit binding rm 3f9c1a7e52b0",
+			&pb.DeleteBindingResponse{}, (*session.Session).DeleteBinding)),
+	)
+}
+
+func newBindingCreate(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "create",
+		Short: "Give a role to the tokens of a subject or a group",
+		Args:  cli.Arguments(0, 0),
+		Long: `Give a role to the tokens of an issuer that have a subject or a group. With both
+--subject and --group, a token must match both.
+
+` + rolesHelp,
+		Example: bindingExample + "\n  godwit binding create --issuer sso --group sre --role operator",
+	}
+	role := addRole(cmd)
+	b := &pb.Binding{}
+	cmd.Flags().StringVar(&b.Issuer, "issuer", "", "`name` of an issuer in the configuration of the server")
+	cmd.Flags().StringVar(&b.Subject, "subject", "", "`pattern` for the subject of the token; * matches any text")
+	cmd.Flags().StringVar(&b.Group, "group", "", "`name` of a group that the token must list")
+	return new(session.Target).ClusterCommand(a, cmd, func(ctx context.Context, s *session.Session, _ []string) error {
+		b.Role = *role
+		switch {
+		case b.GetIssuer() == "":
+			return cli.Usagef("--issuer is missing; name an issuer in the configuration of the server")
+		case b.GetRole() == "":
+			return errNoRole
+		}
+		created, err := s.CreateBinding(ctx, b)
+		if err != nil {
+			return err
+		}
+		return a.Print(created, func(w io.Writer) { printBindings(w, created) })
+	})
+}
+
+func newBindingLs(a *cli.App) *cobra.Command {
+	return new(session.Target).ClusterCommand(a, &cobra.Command{
+		Use:     "ls",
+		Aliases: []string{"list"},
+		Short:   "List bindings",
+		Example: "  godwit binding ls\n  godwit binding ls -n ml",
+		Args:    cli.Arguments(0, 0),
+	}, func(ctx context.Context, s *session.Session, _ []string) error {
+		all, err := s.Bindings(ctx)
+		if err != nil {
+			return err
+		}
+		return a.Print(&pb.ListBindingsResponse{Bindings: all}, func(w io.Writer) { printBindings(w, all...) })
+	})
+}
+
+func printBindings(w io.Writer, bindings ...*pb.Binding) {
+	table := &cli.TextTable{}
+	table.AddTitles("ID", "NAMESPACE", "ROLE", "ISSUER", "SUBJECT", "GROUP")
+	for _, b := range bindings {
+		table.Add(b.GetId(), cmp.Or(b.GetNamespace(), wholeCluster), b.GetRole(), b.GetIssuer(), cli.OrDash(b.GetSubject()), cli.OrDash(b.GetGroup()))
+	}
+	table.Print(w)
+}

@@ -1,0 +1,131 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/login"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+// NewLink makes the commands for network links.
+func NewLink(a *cli.App) *cobra.Command {
+	return cli.Group("link", "List network links, and override their schedules",
+		`  godwit link ls --server http://127.0.0.1:7480
+  godwit link open lte --for 2h
+  godwit link close lte`,
+		newLinkLs(a), newLinkOpen(a), newLinkClose(a))
+}
+
+func newLinkLs(a *cli.App) *cobra.Command {
+	return new(session.Target).ClusterCommand(a, &cobra.Command{
+		Use:     "ls",
+		Aliases: []string{"list"},
+		Short:   "List links with their rates and budgets",
+		Example: "  godwit link ls --server http://127.0.0.1:7480",
+		Args:    cli.Arguments(0, 0),
+	}, func(ctx context.Context, s *session.Session, _ []string) error {
+		found, err := s.Links(ctx)
+		if err != nil {
+			return err
+		}
+		return a.Print(&pb.ListLinksResponse{Links: found}, func(w io.Writer) { linkTable(w, found) })
+	})
+}
+
+func newLinkOpen(a *cli.App) *cobra.Command {
+	span := "1h"
+	cmd := newLinkCommand(a, &cobra.Command{
+		Use:   "open NAME",
+		Short: "Let all transfers use a link for some time",
+		Long: `Let all transfers use a link for some time, regardless of its schedule and their cost policies. The
+link's rate limit and budget still apply. The link records who opened it.`,
+		Example: "  godwit link open lte --for 2h --server http://127.0.0.1:7480",
+	}, &span)
+	cmd.Flags().StringVar(&span, "for", span, "keep the link open for this `duration`, such as 90m or 2d; at most 31d")
+	return cmd
+}
+
+func newLinkClose(a *cli.App) *cobra.Command {
+	return newLinkCommand(a, &cobra.Command{
+		Use:     "close NAME",
+		Short:   "End the effect of 'link open' early",
+		Example: "  godwit link close lte --server http://127.0.0.1:7480",
+	}, new(string))
+}
+
+// newLinkCommand returns a command that opens a network link for the duration in span, or closes
+// the link if span is empty.
+func newLinkCommand(a *cli.App, cmd *cobra.Command, span *string) *cobra.Command {
+	var t session.Target
+	cmd.Args = cli.Arguments(1, 1)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		var duration time.Duration
+		if *span != "" {
+			var err error
+			if duration, err = cli.ParseDuration(*span); err != nil {
+				return cli.Usagef("--for: %v", err)
+			}
+		}
+		return t.WithCluster(cmd.Context(), a, func(s *session.Session) error {
+			opened, err := s.OpenLink(cmd.Context(), args[0], duration, login.CurrentUser(a))
+			if err != nil {
+				return err
+			}
+			return a.Print(opened, func(w io.Writer) { linkTable(w, []*pb.Link{opened}) })
+		})
+	}
+	t.AddServers(cmd)
+	a.AddOutput(cmd)
+	return cmd
+}
+
+func linkTable(w io.Writer, links []*pb.Link) {
+	tb := &cli.TextTable{}
+	tb.AddTitles("NAME", "CLASS", "DOWN", "UP", "USED", "BUDGET", "RENEWED", "PRICE", "OPEN UNTIL", "BY")
+	for _, l := range links {
+		used := "-"
+		budget := "-"
+		renewed := "-"
+		if b := l.GetBudget(); b != nil {
+			used = cli.HumanBytes(b.GetUsedBytes())
+			budget = cli.HumanBytes(b.GetBytes())
+			renewed = cli.Stamp(b.GetEndTime())
+		}
+		until := "-"
+		by := "-"
+		if o := l.GetOpenings(); len(o) > 0 && o[0].GetEndTime().AsTime().After(time.Now()) {
+			until = cli.Stamp(o[0].GetEndTime())
+			by = cli.Printable(o[0].GetBy())
+		}
+		tb.Add(l.GetName(), l.GetClass(), linkRate(l.DownRate), linkRate(l.UpRate), used, budget, renewed, linkPrice(l), until, by)
+	}
+	tb.Print(w)
+}
+
+// linkPrice returns the cost of the used part of the budget or, without a budget, the cost of 1 GB.
+func linkPrice(l *pb.Link) string {
+	switch {
+	case l.GetPrice() == 0:
+		return "-"
+	case l.GetBudget() == nil:
+		return fmt.Sprintf("%.4g/GB", l.GetPrice())
+	}
+	return fmt.Sprintf("%.2f", l.GetPrice()*float64(l.GetBudget().GetUsedBytes())/1e9)
+}
+
+func linkRate(rate *int64) string {
+	switch {
+	case rate == nil:
+		return "no limit"
+	case *rate == 0:
+		return "closed"
+	}
+	return cli.HumanBytes(*rate) + "/s"
+}

@@ -1,0 +1,167 @@
+package admin
+
+import (
+	"context"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+// NewNamespace returns the command namespace.
+func NewNamespace(a *cli.App) *cobra.Command {
+	return cli.Group("namespace", "Separate the work of teams on a server",
+		"  godwit namespace create ml --root /srv/ml --weight 2\n  godwit namespace ls",
+		newNamespaceCreate(a), newNamespaceLs(a),
+		session.NewClusterVerb(a, session.Verb[*pb.Namespace]{
+			Use:     "show NAME",
+			Short:   "Show a namespace",
+			Example: "  godwit namespace show ml",
+			Do:      (*session.Session).Namespace,
+			Print:   printNamespace,
+		}),
+		newNamespaceSet(a),
+		session.NewClusterVerb(a, session.Removal("rm NAME", "Remove an empty namespace with its tokens and bindings; its files stay",
+			"  godwit namespace rm ml", &pb.DeleteNamespaceResponse{}, (*session.Session).DeleteNamespace)),
+	)
+}
+
+// namespaceFlags are the flags of the settings, with their names in an update mask.
+var namespaceFlags = [][2]string{
+	{"root", "roots"},
+	{"egress-allow", "egress_allow"},
+	{"command", "commands"},
+	{"weight", "weight"},
+	{"max-running", "max_running"},
+	{"max-queued", "max_queued"},
+}
+
+// addNamespaceFlags adds the flags of the settings, and returns a function that reads them.
+func addNamespaceFlags(cmd *cobra.Command) func(name string) (*pb.Namespace, error) {
+	fs := cmd.Flags()
+	n := &pb.Namespace{}
+	fs.StringArrayVar(&n.Roots, "root", nil, "absolute path of a `folder` for the namespace's files, within a --file-root of the server (repeatable)")
+	fs.StringArrayVar(&n.EgressAllow, "egress-allow", nil, "allow connections to this private network, in `CIDR` form (repeatable)")
+	fs.StringArrayVar(&n.Commands, "command", nil, "allow tasks to run the server's command of this `name` (repeatable)")
+	fs.Int32Var(&n.Weight, "weight", 1, "share of slots and connections relative to other namespaces, a `number` from 1 to 1000")
+	fs.Int32Var(&n.MaxRunning, "max-running", 0, "`number` of transfers that may run at a time; further ones wait (0: no limit)")
+	fs.Int32Var(&n.MaxQueued, "max-queued", 0, "`number` of transfers that may wait; further ones are refused (0: no limit)")
+	return func(name string) (*pb.Namespace, error) {
+		if n.GetWeight() < 1 {
+			return nil, cli.Usagef("--weight must be at least 1")
+		}
+		n.Name = name
+		for _, list := range []*[]string{&n.Roots, &n.EgressAllow, &n.Commands} {
+			*list = slices.DeleteFunc(*list, func(value string) bool { return value == "" })
+		}
+		return n, nil
+	}
+}
+
+func newNamespaceCreate(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "create NAME",
+		Short: "Create a namespace",
+		Args:  cli.Arguments(1, 1),
+		Long: `Create a namespace. It owns transfers, syncs, groups, tasks, warm sets and remotes, and
+cannot see those of others. Its transfers reach only its own roots, public addresses and
+its own private networks. Roots that do not exist are created.`,
+		Example: `  godwit namespace create ml --root /srv/ml
+  godwit namespace create web --root /srv/web --egress-allow 10.2.0.0/16 --weight 2 --max-running 64`,
+	}
+	settings := addNamespaceFlags(cmd)
+	return new(session.Target).ClusterCommand(a, cmd, func(ctx context.Context, s *session.Session, args []string) error {
+		n, err := settings(args[0])
+		if err == nil {
+			n, err = s.CreateNamespace(ctx, n)
+		}
+		if err != nil {
+			return err
+		}
+		return printNamespace(a, n)
+	})
+}
+
+func newNamespaceSet(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "set NAME",
+		Short: "Change a namespace",
+		Args:  cli.Arguments(1, 1),
+		Long: `Change a namespace. A repeatable flag replaces the whole list, and an empty value clears
+it. The namespace default has only a weight and limits.`,
+		Example: "  godwit namespace set ml --weight 3 --max-queued 100000\n  godwit namespace set ml --egress-allow ''",
+	}
+	settings := addNamespaceFlags(cmd)
+	return new(session.Target).ClusterCommand(a, cmd, func(ctx context.Context, s *session.Session, args []string) error {
+		var fields []string
+		for _, flag := range namespaceFlags {
+			if cmd.Flags().Changed(flag[0]) {
+				fields = append(fields, flag[1])
+			}
+		}
+		if len(fields) == 0 {
+			return cli.Usagef("there is nothing to change; see 'godwit namespace set --help'")
+		}
+		n, err := settings(args[0])
+		if err == nil {
+			n, err = s.UpdateNamespace(ctx, n, fields...)
+		}
+		if err != nil {
+			return err
+		}
+		return printNamespace(a, n)
+	})
+}
+
+func newNamespaceLs(a *cli.App) *cobra.Command {
+	return new(session.Target).ClusterCommand(a, &cobra.Command{
+		Use:     "ls",
+		Aliases: []string{"list"},
+		Short:   "List the namespaces that you may use",
+		Example: "  godwit namespace ls",
+		Args:    cli.Arguments(0, 0),
+	}, func(ctx context.Context, s *session.Session, _ []string) error {
+		all, err := s.Namespaces(ctx)
+		if err != nil {
+			return err
+		}
+		return a.Print(&pb.ListNamespacesResponse{Namespaces: all}, func(w io.Writer) {
+			table := &cli.TextTable{}
+			table.AddTitles("NAME", "WEIGHT", "MAX RUNNING", "MAX QUEUED", "ROOTS")
+			for _, n := range all {
+				table.Add(n.GetName(), numberText(n.GetWeight()), cli.OrDash(numberText(n.GetMaxRunning())), cli.OrDash(numberText(n.GetMaxQueued())),
+					cli.OrDash(strings.Join(n.GetRoots(), ", ")))
+			}
+			table.Print(w)
+		})
+	})
+}
+
+// numberText returns "" for 0.
+func numberText(n int32) string {
+	if n == 0 {
+		return ""
+	}
+	return strconv.Itoa(int(n))
+}
+
+func printNamespace(a *cli.App, n *pb.Namespace) error {
+	return a.Print(n, func(w io.Writer) {
+		cli.PrintProperties(w, [][2]string{
+			{"name", n.GetName()},
+			{"roots", strings.Join(n.GetRoots(), ", ")},
+			{"allowed networks", strings.Join(n.GetEgressAllow(), ", ")},
+			{"commands", strings.Join(n.GetCommands(), ", ")},
+			{"weight", numberText(n.GetWeight())},
+			{"max running", numberText(n.GetMaxRunning())},
+			{"max queued", numberText(n.GetMaxQueued())},
+			{"created", cli.Stamp(n.GetCreateTime())},
+		})
+	})
+}

@@ -1,0 +1,68 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+// NewNode makes the commands for the nodes of a cluster.
+func NewNode(a *cli.App) *cobra.Command {
+	return cli.Group("node", "List, drain and cordon the nodes of a cluster",
+		`  godwit node ls --server http://127.0.0.1:7480
+  godwit node drain n1 --server http://10.0.0.1:7480,http://10.0.0.2:7480
+  godwit node uncordon n1`,
+		newNodeLs(a), newNodeHosts(a), newNodeDrain(a),
+		newNodeCommand(a, nodeVerb{"show", "Show the details of a node", (*session.Session).Node, func(a *cli.App, n *pb.Node) error {
+			return a.Print(n, func(w io.Writer) { nodeDetails(w, n) })
+		}}),
+		newNodeCommand(a, nodeVerb{"cordon", "Move all work off a node and assign it no more, without waiting", (*session.Session).Cordon, printNode}),
+		newNodeCommand(a, nodeVerb{"uncordon", "Let a cordoned or drained node take work again", (*session.Session).Uncordon, printNode}),
+	)
+}
+
+func newNodeLs(a *cli.App) *cobra.Command {
+	return new(session.Target).ClusterCommand(a, &cobra.Command{
+		Use:     "ls",
+		Aliases: []string{"list"},
+		Short:   "List the nodes of the cluster and their load",
+		Example: `  godwit node ls --server http://127.0.0.1:7480
+  GODWIT_SERVER=http://10.0.0.1:7480,http://10.0.0.2:7480 godwit node ls -o json`,
+		Args: cli.Arguments(0, 0),
+	}, func(ctx context.Context, s *session.Session, _ []string) error {
+		found, err := s.Nodes(ctx)
+		if err != nil {
+			return err
+		}
+		return a.Print(&pb.ListNodesResponse{Nodes: found}, func(w io.Writer) { nodeTable(a, w, found) })
+	})
+}
+
+// nodeVerb is a command that does one thing to a node.
+type nodeVerb struct {
+	name, short string
+	do          func(*session.Session, context.Context, string) (*pb.Node, error)
+	print       func(*cli.App, *pb.Node) error
+}
+
+func newNodeCommand(a *cli.App, v nodeVerb) *cobra.Command {
+	var t session.Target
+	return t.ClusterCommand(a, &cobra.Command{
+		Use:     v.name + " NAME",
+		Short:   v.short,
+		Example: fmt.Sprintf("  godwit node %s n1 --server http://127.0.0.1:7480", v.name),
+		Args:    cli.Arguments(1, 1),
+	}, func(ctx context.Context, s *session.Session, args []string) error {
+		found, err := v.do(s, ctx, args[0])
+		if err != nil {
+			return err
+		}
+		return v.print(a, found)
+	})
+}

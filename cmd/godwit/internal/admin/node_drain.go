@@ -1,0 +1,140 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+const (
+	// maxNamed is how many of the records that a drain waits for are named.
+	maxNamed = 10
+	// remainingTimeout bounds a request for the remaining work. The last one comes after --timeout.
+	remainingTimeout = 2 * time.Second
+)
+
+// drainCommand is one invocation of node drain.
+type drainCommand struct {
+	a       *cli.App
+	target  session.Target
+	quiet   progress.Verbosity
+	timeout time.Duration
+}
+
+func newNodeDrain(a *cli.App) *cobra.Command {
+	d := &drainCommand{a: a}
+	cmd := &cobra.Command{
+		Use:   "drain NAME",
+		Short: "Move all work off a node, and wait until it is idle",
+		Long: `Move all shards and transfers of a node to the other nodes, and wait until it has none left. You can
+then stop the node without delaying any transfer. The node gets no work and reports that it is not
+ready until you run 'godwit node uncordon NAME'.
+
+The node first finishes the running work that cannot resume, such as a POST upload, a download
+without ranges or a script. This command names that work. Cancel it if you cannot wait.
+
+If you interrupt this command, the drain continues.`,
+		Example: `  godwit node drain n1 --server http://10.0.0.2:7480,http://10.0.0.3:7480
+  godwit node drain n1 --timeout 5m -o json`,
+		Args: cli.Arguments(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, cancel := cli.WithTimeout(cmd.Context(), d.timeout)
+			defer cancel()
+			return d.target.WithCluster(ctx, a, func(s *session.Session) error { return d.run(ctx, s, args[0]) })
+		},
+	}
+	cmd.Flags().Var(cli.TimeoutValue(&d.timeout), "timeout", "stop waiting after this time, such as 10m, with exit code 10; the drain continues")
+	d.target.AddServers(cmd)
+	d.quiet.Add(cmd.Flags())
+	a.AddOutput(cmd)
+	return cmd
+}
+
+func (d *drainCommand) run(ctx context.Context, s *session.Session, name string) error {
+	progress := d.a.Stderr
+	if d.quiet.Quiet || d.quiet.NoProgress {
+		progress = io.Discard
+	}
+	drained, begun, err := followDrain(ctx, s, name, progress)
+	if err != nil {
+		if begun {
+			d.printNextSteps(s, name, err)
+		}
+		return err
+	}
+	return printNode(d.a, drained)
+}
+
+// drainer has the client methods for a drain.
+type drainer interface {
+	Node(ctx context.Context, name string) (*pb.Node, error)
+	Drain(ctx context.Context, name string) (*pb.Node, error)
+}
+
+// followDrain drains a node and periodically prints the remaining work. The result begun reports
+// whether the drain may have started.
+func followDrain(ctx context.Context, c drainer, name string, out io.Writer) (drained *pb.Node, begun bool, err error) {
+	before, err := c.Node(ctx, name)
+	if err != nil {
+		return nil, false, err
+	}
+	fmt.Fprintf(out, "%s: draining, it has %s\n", cli.Printable(name), nodeLoad(before))
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		drained, err = c.Drain(ctx, name)
+	}()
+	ticker := time.NewTicker(progress.LineInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-done:
+			if errors.Is(context.Cause(ctx), cli.ErrTimedOut) {
+				printRemaining(context.WithoutCancel(ctx), c, name, out)
+			}
+			return drained, true, err
+		case <-ticker.C:
+			printRemaining(ctx, c, name, out)
+		}
+	}
+}
+
+// printRemaining prints the remaining work of a node. Errors are ignored, because the drain itself
+// reports them.
+func printRemaining(ctx context.Context, c drainer, name string, out io.Writer) {
+	ctx, cancel := context.WithTimeout(ctx, remainingTimeout)
+	defer cancel()
+	now, err := c.Node(ctx, name)
+	if err != nil {
+		return
+	}
+	fmt.Fprintf(out, "%s: %s, %s left\n", cli.Printable(name), nodeStateText(now), nodeLoad(now))
+	if work := now.GetFinishing(); len(work) > 0 {
+		named := strings.Join(work[:min(len(work), maxNamed)], ", ")
+		if len(work) > maxNamed {
+			named += fmt.Sprintf(" and %d more", len(work)-maxNamed)
+		}
+		fmt.Fprintf(out, "  waiting for work that cannot resume: %s\n", cli.Printable(named))
+	}
+}
+
+// printNextSteps prints how to wait for the drain or to end it, after the command was interrupted.
+func (d *drainCommand) printNextSteps(s *session.Session, name string, err error) {
+	if !cli.StoppedWaiting(err) || d.quiet.Quiet || d.a.Format == cli.JSON {
+		return
+	}
+	command := func(verb string) string {
+		return cli.QuoteAll([]string{"godwit", "node", verb, name, "--server", strings.Join(s.Servers, ",")})
+	}
+	fmt.Fprintf(d.a.Stderr, "The drain continues. To wait for it: %s\n  To end it: %s\n", command("drain"), command("uncordon"))
+}

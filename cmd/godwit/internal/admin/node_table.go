@@ -1,0 +1,96 @@
+package admin
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	pb "godwit/protos/godwit/v1"
+)
+
+func nodeTable(a *cli.App, w io.Writer, nodes []*pb.Node) {
+	tb := a.NewTable(w, 1, nodeColors)
+	titles := []string{"NAME", "STATE", "SHARDS", "RUNNING", "QUEUED", "API", "VERSION", "EPOCH", "FREE"}
+	if slices.ContainsFunc(nodes, func(n *pb.Node) bool { return len(n.GetWarnings()) > 0 }) {
+		titles = append(titles, "WARNINGS")
+	}
+	tb.AddTitles(titles...)
+	for _, n := range nodes {
+		row := []string{
+			n.GetName(), nodeStateText(n),
+			fmt.Sprint(n.GetShards()), fmt.Sprint(n.GetTransfers().GetRunning()), fmt.Sprint(n.GetTransfers().GetQueued()),
+			cli.OrDash(n.GetApiAddr()), cli.OrDash(n.GetVersion()), fmt.Sprint(n.GetEpoch()), cli.OrDash(freeSlots(n)),
+			cli.OrDash(strings.Join(n.GetWarnings(), ",")),
+		}
+		tb.Add(row[:len(titles)]...)
+	}
+	tb.Print(w)
+	for _, n := range nodes {
+		if n.GetCause() != "" {
+			fmt.Fprintf(w, "%s: %s\n", cli.Printable(n.GetName()), cli.Printable(n.GetCause()))
+		}
+		for _, text := range progress.NodeWarnings(a, n) {
+			fmt.Fprintf(w, "%s: %s\n", cli.Printable(n.GetName()), cli.Printable(text))
+		}
+	}
+}
+
+// freeSlots returns the free and the total slots of a node, "" if it reports no load.
+func freeSlots(n *pb.Node) string {
+	if n.GetLoad() == nil {
+		return ""
+	}
+	return fmt.Sprintf("%d/%d", n.GetLoad().GetFreeSlots(), n.GetLoad().GetSlots())
+}
+
+// nodeStateText returns the state of a node, whether the node is cordoned, and its impairment.
+func nodeStateText(n *pb.Node) string {
+	text := n.GetState().String()
+	if n.GetCordoned() {
+		text += ",cordoned"
+	}
+	if n.GetImpairment() != "" {
+		text += "," + cli.Printable(n.GetImpairment())
+	}
+	return text
+}
+
+// nodeColors shows dead nodes in red, serving nodes in green, and all others in yellow.
+var nodeColors = cli.Palette{"DEAD": cli.Red, "DEAD,cordoned": cli.Red, "ALIVE": cli.Green, "": cli.Yellow}
+
+// nodeDetails describes a node in full, one property per line.
+func nodeDetails(w io.Writer, n *pb.Node) {
+	cli.PrintProperties(w, [][2]string{
+		{"name", n.GetName()},
+		{"state", nodeStateText(n)},
+		{"cause", n.GetCause()},
+		{"warnings", strings.Join(n.GetWarnings(), ", ")},
+		{"epoch", fmt.Sprint(n.GetEpoch())},
+		{"shards", fmt.Sprint(n.GetShards())},
+		{"transfers", fmt.Sprintf("%d running, %d queued", n.GetTransfers().GetRunning(), n.GetTransfers().GetQueued())},
+		{"free", freeSlots(n)},
+		{"api", n.GetApiAddr()},
+		{"remote", n.GetRemoteAddr()},
+		{"gossip", n.GetGossipAddr()},
+		{"version", n.GetVersion()},
+	})
+}
+
+// printNode prints the state of a node.
+func printNode(a *cli.App, n *pb.Node) error {
+	if text := n.GetWarningDetails()[progress.AllDrained]; text != "" {
+		a.Warn(text)
+	}
+	return a.Print(n, func(w io.Writer) {
+		fmt.Fprintf(w, "%s %s, %s\n", cli.Printable(n.GetName()), nodeStateText(n), nodeLoad(n))
+	})
+}
+
+// nodeLoad describes the shards and transfers of a node.
+func nodeLoad(n *pb.Node) string {
+	return fmt.Sprintf("%s, %d running, %d queued",
+		cli.Counted(int(n.GetShards()), "shard", "shards"), n.GetTransfers().GetRunning(), n.GetTransfers().GetQueued())
+}

@@ -1,0 +1,101 @@
+package groups
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+// NewCompletion makes the commands for completion groups.
+func NewCompletion(a *cli.App) *cobra.Command {
+	return cli.Group("completion", "Trigger a webhook or command when a set of transfers has ended",
+		`  godwit completion create release --webhook https://ci.example.com/hooks/godwit
+  godwit get --completion-group release --detach https://example.com/big.iso s3://bucket/big.iso
+  godwit completion enable release
+  godwit completion wait release`,
+		newCompletionCreate(a), newCompletionAdd(a),
+		session.NewVerb(a, session.Verb[*pb.CompletionGroup]{
+			Use:     "enable ID",
+			Short:   "Stop adding members, and trigger the task when all have ended",
+			Example: "  godwit completion enable release",
+			Do:      (*session.Session).EnableCompletionGroup,
+			Print:   printCompletion,
+		}),
+		newCompletionLs(a),
+		session.NewVerb(a, session.Verb[*pb.CompletionGroup]{
+			Use:     "show ID",
+			Short:   "Show the details of a completion group",
+			Example: "  godwit completion show release",
+			Do:      (*session.Session).CompletionGroup,
+			Print: func(a *cli.App, g *pb.CompletionGroup) error {
+				return a.Print(g, func(w io.Writer) { completionDetails(w, g) })
+			},
+		}),
+		newCompletionWait(a),
+		session.NewVerb(a, session.Verb[*pb.CompletionGroup]{
+			Use:     "retry ID",
+			Short:   "Retry the failed members of an ended group in a new group",
+			Example: "  godwit completion retry release",
+			Do:      retryCompletion,
+			Print:   printCompletion,
+		}),
+		session.NewVerb(a, session.Removal("rm ID", "Remove a completion group that has ended or has no members", "  godwit completion rm release",
+			&pb.DeleteCompletionGroupResponse{},
+			func(s *session.Session, ctx context.Context, id string) error {
+				return s.DeleteCompletionGroup(ctx, id)
+			})),
+	)
+}
+
+func newCompletionAdd(a *cli.App) *cobra.Command {
+	return new(session.Target).Command(a, &cobra.Command{
+		Use:     "add ID TRANSFER...",
+		Short:   "Add existing transfers to a completion group",
+		Example: `  godwit completion add release 01J… 01H…`,
+		Args:    cli.Arguments(2, -1),
+	}, func(ctx context.Context, s *session.Session, args []string) error {
+		if err := s.ResolveTransfers(ctx, args[1:]); err != nil {
+			return err
+		}
+		changed, err := s.AddTransfers(ctx, args[0], args[1:]...)
+		if err != nil {
+			return err
+		}
+		return printCompletion(a, changed)
+	})
+}
+
+func newCompletionLs(a *cli.App) *cobra.Command {
+	var t session.Target
+	var words []string
+	cmd := &cobra.Command{
+		Use:     "ls",
+		Aliases: []string{"list"},
+		Short:   "List completion groups",
+		Example: `  godwit completion ls --status open,enabled`,
+		Args:    cli.Arguments(0, 0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			wanted, err := cli.ParseStatuses[pb.CompletionGroup_Status](pb.CompletionGroup_Status_value, words)
+			if err != nil {
+				return err
+			}
+			return t.With(cmd.Context(), a, func(s *session.Session) error {
+				found, err := session.CollectWithWarnings(a, s.CompletionGroups(cmd.Context(), wanted...))
+				if err != nil {
+					return err
+				}
+				return a.Print(&pb.ListCompletionGroupsResponse{CompletionGroups: found}, func(w io.Writer) { completionTable(a, w, found, time.Now()) })
+			})
+		},
+	}
+	cmd.Flags().StringSliceVar(&words, "status", nil, "list only groups with this `status` (repeatable)")
+	t.Add(cmd)
+	a.AddOutput(cmd)
+	return cmd
+}

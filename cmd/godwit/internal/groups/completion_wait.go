@@ -1,0 +1,178 @@
+package groups
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/cmd/godwit/internal/submit"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/request"
+)
+
+// completionWaitCommand is one invocation of completion wait.
+type completionWaitCommand struct {
+	a       *cli.App
+	target  session.Target
+	quiet   progress.Verbosity
+	timeout time.Duration
+}
+
+func newCompletionWait(a *cli.App) *cobra.Command {
+	c := &completionWaitCommand{a: a}
+	cmd := &cobra.Command{
+		Use:   "wait ID",
+		Short: "Wait until a completion group and its task have ended",
+		Long: `Wait until a completion group is done or has failed, and print its state.
+
+The exit code is 0 if all members completed, 7 if a member failed or was canceled or the group failed,
+and 10 if --timeout expired first. Without --timeout and without a service, the command exits with 1
+once the remaining members have used up their retries, unless you have given them --retry-for.`,
+		Example: `  godwit completion wait release --timeout 2h
+  godwit completion wait release -o json`,
+		Args: cli.Arguments(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, cancel := cli.WithTimeout(cmd.Context(), c.timeout)
+			defer cancel()
+			return c.target.With(ctx, a, func(s *session.Session) error { return c.run(ctx, s, args[0]) })
+		},
+	}
+	cmd.Flags().Var(cli.TimeoutValue(&c.timeout), "timeout", "stop waiting after this time, such as 10m, with exit code 10; the group continues")
+	c.target.Add(cmd)
+	c.quiet.Add(cmd.Flags())
+	a.AddOutput(cmd)
+	return cmd
+}
+
+func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id string) error {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	show := c.progress(ctx, s)
+	var waiting error
+	last, err := s.WaitCompletionGroup(ctx, id, func(g *pb.CompletionGroup) {
+		show(g)
+		// Whoever names a timeout or runs a service has said how long to wait.
+		if c.timeout > 0 || !s.Embedded() {
+			return
+		}
+		if waiting = onlyWaitingMembers(ctx, s, g); waiting != nil {
+			stop()
+		}
+	})
+	if waiting != nil {
+		return waiting
+	}
+	if err != nil {
+		if cli.StoppedWaiting(err) && c.quiet.NoProgress && !c.quiet.Quiet { // otherwise the progress has said it
+			adviseEnabling(c.a, last)
+		}
+		c.printNextSteps(s, id, err)
+		return err
+	}
+	if err := printCompletion(c.a, last); err != nil {
+		return err
+	}
+	failure := groupError(last)
+	if failure == nil || c.a.Structured() {
+		return failure
+	}
+	if next := retryOf(ctx, s, last); next != nil {
+		fmt.Fprintf(c.a.Stderr, "The group has been retried. To wait for the retry: %s\n", c.a.CommandLine("completion", "wait", next.GetId()))
+	}
+	return failure
+}
+
+// onlyWaitingMembers returns an error if a group would have ended without the patience that its members have
+// got by default. A script that has only passed --detach would otherwise wait for two weeks.
+func onlyWaitingMembers(ctx context.Context, s *session.Session, g *pb.CompletionGroup) error {
+	m := g.GetMembers()
+	open := m.GetTotal() - m.GetCompleted() - m.GetFailed() - m.GetCanceled()
+	waiting := &pb.ListTransfersRequest{CompletionGroup: g.GetId(), NeedsAttention: true, Statuses: []pb.Transfer_Status{pb.Transfer_QUEUED}}
+	for t, err := range s.List(ctx, waiting) {
+		if err != nil {
+			break // the next poll asks again
+		}
+		byDefault := t.GetRetryFor().AsDuration() == request.BackgroundRetryFor
+		if byDefault && session.WouldHaveFailed(t) && g.GetStatus() != pb.CompletionGroup_OPEN {
+			open--
+			if open == 0 {
+				return submit.JudgeTransfer(t).Err
+			}
+		}
+	}
+	return nil
+}
+
+// progress writes a line on standard error when something has changed.
+func (c *completionWaitCommand) progress(ctx context.Context, s *session.Session) func(*pb.CompletionGroup) {
+	if c.quiet.Quiet || c.quiet.NoProgress {
+		return func(*pb.CompletionGroup) {}
+	}
+	lastLine := ""
+	return func(g *pb.CompletionGroup) {
+		if lastLine == "" {
+			adviseEnabling(c.a, g)
+		}
+		if line := cli.JoinParts(progress.CompletionStatusLine(g), deliveryFailure(ctx, s, g.GetTask())); line != lastLine {
+			lastLine = line
+			fmt.Fprintf(c.a.Stderr, "%s: %s\n", cli.Printable(g.GetId()), line)
+		}
+	}
+}
+
+// adviseEnabling says what an open group waits for, unless it is enabled automatically.
+func adviseEnabling(a *cli.App, g *pb.CompletionGroup) {
+	if g.GetStatus() == pb.CompletionGroup_OPEN && autoEnableText(g) == "" && !a.Structured() {
+		fmt.Fprintln(a.Stderr, a.WithTarget("The group accepts members until it is enabled: godwit completion enable "+cli.Quote(g.GetId())))
+	}
+}
+
+// deliveryFailure returns why a task waits for another attempt, or "".
+func deliveryFailure(ctx context.Context, s *session.Session, summary *pb.TaskSummary) string {
+	if summary.GetStatus() != pb.Task_PENDING || summary.GetAttempts() == 0 {
+		return ""
+	}
+	t, _ := s.Task(ctx, summary.GetId()) // the wait does not depend on the reason
+	return progress.ErrorText(t.GetError())
+}
+
+// groupError returns the error for a group that has failed or has failed members.
+func groupError(g *pb.CompletionGroup) error {
+	m := g.GetMembers()
+	if bad := m.GetFailed() + m.GetCanceled(); bad > 0 {
+		return &cli.Error{
+			Code:    cli.CodeSomeFailed,
+			Message: fmt.Sprintf("%d of %s failed or were canceled", bad, cli.Counted(int(m.GetTotal()), "member", "members")),
+		}
+	}
+	if g.GetStatus() != pb.CompletionGroup_FAILED {
+		return nil
+	}
+	message := "the completion group has failed"
+	if why := progress.ErrorText(g.GetError()); why != "" {
+		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: message + ": " + why})
+	}
+	return &cli.Error{Code: cli.CodeSomeFailed, Message: message}
+}
+
+// printNextSteps prints how to wait again, after the command was interrupted.
+func (c *completionWaitCommand) printNextSteps(s *session.Session, id string, err error) {
+	if s.Embedded() || !cli.StoppedWaiting(err) || c.quiet.Quiet || c.a.Format == cli.JSON {
+		return
+	}
+	again := cli.QuoteAll(append([]string{"godwit", "completion", "wait", id}, c.target.Flags()...))
+	fmt.Fprintf(c.a.Stderr, "The group continues. To wait for it: %s\n", again)
+}
+
+// printCompletion prints the state of a completion group.
+func printCompletion(a *cli.App, g *pb.CompletionGroup) error {
+	return a.Print(g, func(w io.Writer) {
+		fmt.Fprintf(w, "%s %s\n", cli.Printable(g.GetId()), progress.CompletionStatusLine(g))
+	})
+}

@@ -1,0 +1,177 @@
+package groups
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+// NewGroup makes the commands for groups.
+func NewGroup(a *cli.App) *cobra.Command {
+	return cli.Group("group", "Manage queues that order transfers and limit their concurrency",
+		`  godwit group create nightly --behavior serialized
+  godwit get --group nightly --detach https://example.com/big.iso s3://bucket/big.iso
+  godwit group move nightly ID --first`,
+		newGroupCreate(a), newGroupLs(a),
+		session.NewVerb(a, session.Verb[*pb.Group]{
+			Use:     "show NAME",
+			Short:   "Show a group and the order of its members",
+			Example: "  godwit group show nightly",
+			Do:      (*session.Session).Group,
+			Print: func(a *cli.App, g *pb.Group) error {
+				return a.Print(g, func(w io.Writer) { groupDetails(w, g) })
+			},
+		}),
+		newGroupSet(a),
+		session.NewVerb(a, session.Removal("rm NAME", "Remove a group that has no unfinished members", "  godwit group rm nightly",
+			&pb.DeleteGroupResponse{}, func(s *session.Session, ctx context.Context, name string) error { return s.DeleteGroup(ctx, name) })),
+		session.NewVerb(a, session.Verb[*pb.Group]{
+			Use:     "pause NAME",
+			Short:   "Pause all members of a group; partial data is kept",
+			Example: "  godwit group pause nightly",
+			Do:      (*session.Session).PauseGroup,
+			Print:   printGroup,
+		}),
+		session.NewVerb(a, session.Verb[*pb.Group]{
+			Use:     "resume NAME",
+			Short:   "Resume a paused group",
+			Example: "  godwit group resume nightly",
+			Do:      (*session.Session).ResumeGroup,
+			Print:   printGroup,
+		}),
+		newGroupMove(a),
+	)
+}
+
+// groupFlags are the settings of a group.
+type groupFlags struct {
+	behavior string
+	limit    int32
+	strict   bool
+	// timetable is the schedule on which members run.
+	timetable string
+}
+
+func (f *groupFlags) add(cmd *cobra.Command) {
+	cli.AddWord(cmd, &f.behavior, "behavior", "", "run members in parallel or one at a time (default parallel)", "parallel", "serialized")
+	cmd.Flags().Int32Var(&f.limit, "limit", 0, "maximum number of members that run at a time; 0 for no limit")
+	cmd.Flags().BoolVar(&f.strict, "strict-order", false, "do not let members pass one that is paused or waiting to retry")
+	cmd.Flags().StringVar(&f.timetable, "timetable", "", "run members on this `schedule`, in the nodes' time zone: '22:00,off 06:00,0' is from 22:00 to 6:00")
+}
+
+func (f *groupFlags) word() pb.Group_Behavior {
+	return cli.Enum[pb.Group_Behavior](pb.Group_Behavior_value, f.behavior)
+}
+
+func newGroupCreate(a *cli.App) *cobra.Command {
+	var t session.Target
+	var f groupFlags
+	var labels []string
+	cmd := &cobra.Command{
+		Use:   "create NAME",
+		Short: "Create a transfer group",
+		Long: `Create a transfer group. Repeating the command returns the existing group. If a transfer names a
+group that does not exist, the group is created with the default settings.`,
+		Example: `  godwit group create nightly --behavior serialized --strict-order
+  godwit group create mirrors --limit 4 --label team=web`,
+		Args: cli.Arguments(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			pairs, err := cli.ParseLabels(labels)
+			if err != nil {
+				return err
+			}
+			want := &pb.Group{
+				Name:        args[0],
+				Behavior:    f.word(),
+				Limit:       f.limit,
+				StrictOrder: f.strict,
+				Timetable:   f.timetable,
+				Labels:      pairs,
+			}
+			return t.With(cmd.Context(), a, func(s *session.Session) error {
+				made, err := s.CreateGroup(cmd.Context(), want)
+				if err != nil {
+					return err
+				}
+				return printGroup(a, made)
+			})
+		},
+	}
+	f.add(cmd)
+	cmd.Flags().StringArrayVar(&labels, "label", nil, "add the label `key=value` (repeatable)")
+	t.Add(cmd)
+	a.AddOutput(cmd)
+	return cmd
+}
+
+func newGroupLs(a *cli.App) *cobra.Command {
+	return new(session.Target).Command(a, &cobra.Command{
+		Use:     "ls",
+		Aliases: []string{"list"},
+		Short:   "List transfer groups",
+		Example: `  godwit group ls -o json`,
+		Args:    cli.Arguments(0, 0),
+	}, func(ctx context.Context, s *session.Session, _ []string) error {
+		found, err := session.CollectWithWarnings(a, s.Groups(ctx))
+		if err != nil {
+			return err
+		}
+		return a.Print(&pb.ListGroupsResponse{Groups: found}, func(w io.Writer) { groupTable(w, found, time.Now()) })
+	})
+}
+
+func newGroupSet(a *cli.App) *cobra.Command {
+	var t session.Target
+	var f groupFlags
+	var etag string
+	cmd := &cobra.Command{
+		Use:     "set NAME",
+		Short:   "Change how the members of a group run",
+		Example: `  godwit group set nightly --behavior parallel --limit 3`,
+		Args:    cli.Arguments(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			change, err := f.change(cmd.Flags())
+			if err != nil {
+				return err
+			}
+			change.Name = args[0]
+			change.Etag = etag
+			return t.With(cmd.Context(), a, func(s *session.Session) error {
+				changed, err := s.UpdateGroup(cmd.Context(), change)
+				if err != nil {
+					return err
+				}
+				return printGroup(a, changed)
+			})
+		},
+	}
+	f.add(cmd)
+	cmd.Flags().StringVar(&etag, "etag", "", "change the group only if it still has this `etag`")
+	t.Add(cmd)
+	a.AddOutput(cmd)
+	return cmd
+}
+
+func (f *groupFlags) change(given *pflag.FlagSet) (*pb.UpdateGroupRequest, error) {
+	r := &pb.UpdateGroupRequest{Behavior: f.word()}
+	if given.Changed("limit") {
+		r.Limit = &f.limit
+	}
+	if given.Changed("strict-order") {
+		r.StrictOrder = &f.strict
+	}
+	if given.Changed("timetable") {
+		r.Timetable = &f.timetable
+	}
+	if f.behavior == "" && r.Limit == nil && r.StrictOrder == nil && r.Timetable == nil {
+		return nil, cli.Usagef("nothing to change; pass --behavior, --limit, --strict-order or --timetable")
+	}
+	return r, nil
+}

@@ -1,0 +1,181 @@
+package groups
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+// NewTask makes the commands for tasks.
+func NewTask(a *cli.App) *cobra.Command {
+	return cli.Group("task", "List and redeliver the webhooks and commands that follow transfers and syncs",
+		`  godwit task ls --status dead-letter
+  godwit task redeliver ID
+  godwit task set ID --webhook https://ci.example.com/hooks/new`,
+		newTaskLs(a),
+		session.NewVerb(a, session.Verb[*pb.Task]{
+			Use:     "show ID",
+			Short:   "Show a task and its last attempts",
+			Example: "  godwit task show ID",
+			Do:      (*session.Session).Task,
+			Print: func(a *cli.App, t *pb.Task) error {
+				return a.Print(t, func(w io.Writer) { taskDetails(w, t, time.Now()) })
+			},
+		}),
+		session.NewVerb(a, session.Verb[*pb.Task]{
+			Use:     "redeliver ID",
+			Short:   "Deliver a succeeded or abandoned task again",
+			Example: "  godwit task redeliver ID",
+			Do:      (*session.Session).RedeliverTask,
+			Print:   printTask,
+		}),
+		newTaskSet(a),
+		session.NewVerb(a, session.Verb[*pb.Task]{
+			Use:     "cancel ID",
+			Short:   "Cancel a task that has not succeeded",
+			Example: "  godwit task cancel ID",
+			Do:      (*session.Session).CancelTask,
+			Print:   printTask,
+		}),
+		session.NewVerb(a, session.Removal("rm ID", "Remove a succeeded or abandoned task", "  godwit task rm ID", &pb.DeleteTaskResponse{},
+			func(s *session.Session, ctx context.Context, id string) error { return s.DeleteTask(ctx, id) })),
+	)
+}
+
+// printTask prints the state of a task.
+func printTask(a *cli.App, t *pb.Task) error {
+	return a.Print(t, func(w io.Writer) {
+		fmt.Fprintf(w, "%s %s\n", cli.Printable(t.GetId()), progress.TaskStatusLine(t, time.Now()))
+	})
+}
+
+func newTaskSet(a *cli.App) *cobra.Command {
+	var t session.Target
+	var hook webhookFlags
+	cmd := &cobra.Command{
+		Use:   "set ID",
+		Short: "Change the webhook that a task calls",
+		Long: `Change the URL, headers, secret or format of the webhook that a task calls, and deliver the task
+immediately. Settings that you omit are kept. Headers that you pass replace all existing headers.`,
+		Example: `  godwit task set ID --webhook https://ci.example.com/hooks/new
+  godwit task set ID -H "Authorization: Bearer $TOKEN"`,
+		Args: cli.Arguments(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			want, err := hook.message()
+			if err != nil {
+				return err
+			}
+			if proto.Equal(want, &pb.Webhook{}) {
+				return cli.Usagef("nothing to change; pass --webhook, -H or another --webhook-…")
+			}
+			return t.With(cmd.Context(), a, func(s *session.Session) error {
+				changed, err := s.UpdateTask(cmd.Context(), args[0], want)
+				if err != nil {
+					return err
+				}
+				return printTask(a, changed)
+			})
+		},
+	}
+	hook.add(cmd)
+	t.Add(cmd)
+	a.AddOutput(cmd)
+	return cmd
+}
+
+func newTaskLs(a *cli.App) *cobra.Command {
+	var t session.Target
+	var words []string
+	cmd := &cobra.Command{
+		Use:     "ls",
+		Aliases: []string{"list"},
+		Short:   "List tasks",
+		Example: `  godwit task ls --status pending,dead-letter`,
+		Args:    cli.Arguments(0, 0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			wanted, err := cli.ParseStatuses[pb.Task_Status](pb.Task_Status_value, words)
+			if err != nil {
+				return err
+			}
+			return t.With(cmd.Context(), a, func(s *session.Session) error {
+				found, err := session.CollectWithWarnings(a, s.Tasks(cmd.Context(), wanted...))
+				if err != nil {
+					return err
+				}
+				return a.Print(&pb.ListTasksResponse{Tasks: found}, func(w io.Writer) { taskTable(a, w, found, time.Now()) })
+			})
+		},
+	}
+	cmd.Flags().StringSliceVar(&words, "status", nil, "list only tasks with this `status` (repeatable)")
+	t.Add(cmd)
+	a.AddOutput(cmd)
+	return cmd
+}
+
+func taskTable(a *cli.App, w io.Writer, tasks []*pb.Task, now time.Time) {
+	tb := a.NewTable(w, 1, setColors)
+	tb.AddTitles("ID", "STATUS", "KIND", "TRIGGER", "ATTEMPTS", "AGE", "TARGET")
+	for _, t := range tasks {
+		tb.Add(t.GetId(), cli.Lowered(t.GetStatus()), cli.Lowered(t.GetKind()), cli.OrDash(t.GetCompletionGroup()+t.GetTransfer()+t.GetSync()),
+			fmt.Sprint(t.GetAttempts()), cli.OrDash(cli.Age(t.GetCreateTime(), now)), cli.OrDash(t.GetTarget()))
+	}
+	tb.Print(w)
+}
+
+// setColors are the colours of groups, completion groups and tasks by status.
+var setColors = cli.Palette{"failed": cli.Red, "dead-letter": cli.Red, "done": cli.Green, "succeeded": cli.Green}
+
+// taskDetails describes a task in full, its last attempts at the end.
+func taskDetails(w io.Writer, t *pb.Task, now time.Time) {
+	rows := [][2]string{
+		{"id", t.GetId()},
+		{"status", progress.TaskStatusLine(t, now)},
+		{"kind", cli.Lowered(t.GetKind())},
+		{"target", t.GetTarget()},
+		{"completion group", t.GetCompletionGroup()},
+		{"transfer", t.GetTransfer()},
+		{"sync", t.GetSync()},
+		{"attempts", fmt.Sprint(t.GetAttempts())},
+		{"submitted", strings.Join(t.GetSubmitted(), " ")},
+		{"created", cli.Stamp(t.GetCreateTime())},
+		{"finished", cli.Stamp(t.GetFinishTime())},
+		{"etag", t.GetEtag()},
+	}
+	for _, attempt := range t.GetAttemptHistory() {
+		rows = append(rows, [2]string{"attempt", attemptText(attempt)})
+		if attempt.GetOutput() != "" {
+			rows = append(rows, [2]string{"output", attempt.GetOutput()})
+		}
+	}
+	cli.PrintProperties(w, rows)
+}
+
+func attemptText(a *pb.TaskAttempt) string {
+	parts := []string{cli.Stamp(a.GetStartTime()), "on " + a.GetNode()}
+	if a.GetEndTime() != nil {
+		parts = append(parts, "took "+a.GetEndTime().AsTime().Sub(a.GetStartTime().AsTime()).Round(time.Millisecond).String())
+	}
+	if a.GetStatusCode() != 0 {
+		parts = append(parts, fmt.Sprintf("status %d", a.GetStatusCode()))
+	}
+	if a.ExitCode != nil {
+		parts = append(parts, fmt.Sprintf("exit %d", a.GetExitCode()))
+	}
+	switch e := a.GetError(); {
+	case e.GetCode() != "":
+		parts = append(parts, progress.ErrorText(e))
+	case a.GetEndTime() != nil:
+		parts = append(parts, "succeeded")
+	}
+	return strings.Join(parts, ", ")
+}

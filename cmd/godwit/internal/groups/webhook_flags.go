@@ -1,0 +1,61 @@
+package groups
+
+import (
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/login"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+)
+
+// webhookFlags specify which receiver a task calls, and how.
+type webhookFlags struct {
+	url, secretFile, format, timeout string
+	headers                          []string
+	summary                          bool
+}
+
+func (f *webhookFlags) add(cmd *cobra.Command) {
+	fs := cmd.Flags()
+	fs.StringVar(&f.url, "webhook", "", "call this `URL` when the members have ended")
+	fs.StringArrayVarP(&f.headers, "webhook-header", "H", nil, "send the header `'Name: value'` to the webhook, such as Authorization (repeatable)")
+	fs.StringVar(&f.secretFile, "webhook-secret-file", "", "`file` with the secret that signs webhook requests, whsec_… (default: a new secret)")
+	cli.AddWord(cmd, &f.format, "webhook-format", "", "format of the event, described in docs/tasks.md (default cloudevents)", "cloudevents", "json", "binary")
+	fs.BoolVar(&f.summary, "webhook-summary", false, "send counts and a link instead of the list of transfers")
+	fs.StringVar(&f.timeout, "webhook-timeout", "", "wait this `duration` for a response, at most 10m (default 30s)")
+}
+
+// message returns the webhook of the flags.
+func (f *webhookFlags) message() (*pb.Webhook, error) {
+	bare, userinfo := place.CutLogin(f.url)
+	hook := &pb.Webhook{Url: bare}
+	if f.format != "" {
+		hook.Format = cli.Enum[pb.Webhook_Format](pb.Webhook_Format_value, f.format).Enum()
+	}
+	if f.summary {
+		hook.Summary = &f.summary
+	}
+	headers, err := cli.ParseHeaders(f.headers)
+	if err != nil {
+		return nil, err
+	}
+	hook.Headers = login.Add(headers, userinfo)
+	if f.timeout != "" {
+		timeout, err := cli.ParseDuration(f.timeout)
+		if err != nil {
+			return nil, cli.Usagef("--webhook-timeout: %v", err)
+		}
+		hook.Timeout = durationpb.New(timeout)
+	}
+	if f.secretFile == "" {
+		return hook, nil
+	}
+	// An empty file is an error, not a request to generate a secret.
+	hook.Secret, err = cli.ReadSecret("--webhook-secret-file", f.secretFile)
+	if err == nil && hook.GetSecret() == "" {
+		err = cli.Usagef("--webhook-secret-file: the file is empty")
+	}
+	return hook, err
+}

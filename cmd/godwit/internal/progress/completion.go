@@ -1,0 +1,51 @@
+package progress
+
+import (
+	"time"
+
+	"godwit/cmd/godwit/internal/cli"
+	pb "godwit/protos/godwit/v1"
+)
+
+// TaskState returns the state of a group's task, or "" if there is no task.
+func TaskState(g *pb.CompletionGroup) string {
+	if t := g.GetTask(); t.GetId() != "" {
+		return cli.Lowered(t.GetStatus())
+	}
+	return ""
+}
+
+// TaskText describes the task of a group, "" for none.
+func TaskText(g *pb.CompletionGroup) string {
+	switch {
+	case g.GetWebhook() != nil:
+		return "webhook " + g.GetWebhook().GetUrl()
+	case g.GetExec() != "":
+		return "exec " + g.GetExec()
+	case g.GetSubmit() != nil:
+		t := g.GetSubmit().GetTransfer()
+		return "submit " + t.GetSource().GetUrl() + " to " + t.GetDestination().GetUrl()
+	}
+	return ""
+}
+
+// CompletionStatusLine is the state of a completion group in one line.
+func CompletionStatusLine(g *pb.CompletionGroup) string {
+	m := g.GetMembers()
+	task := TaskState(g)
+	if task != "" {
+		task = "task " + task
+	}
+	return cli.JoinParts(cli.Lowered(g.GetStatus()), cli.Counted(int(m.GetTotal()), "member", "members"),
+		cli.CountedIf(int(m.GetCompleted()), "completed"), cli.CountedIf(int(m.GetFailed()), "failed"),
+		cli.CountedIf(int(m.GetCanceled()), "canceled"), task, ErrorText(g.GetError()))
+}
+
+// TaskStatusLine is the state of a task in one line.
+func TaskStatusLine(t *pb.Task, now time.Time) string {
+	retry := ""
+	if next := t.GetNextAttemptTime(); next != nil && next.AsTime().After(now) {
+		retry = "next try in " + cli.ShortDuration(next.AsTime().Sub(now))
+	}
+	return cli.JoinParts(cli.Lowered(t.GetStatus()), ErrorText(t.GetError()), retry)
+}

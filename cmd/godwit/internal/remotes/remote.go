@@ -1,0 +1,185 @@
+package remotes
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+// NewRemote returns the command remote.
+func NewRemote(a *cli.App) *cobra.Command {
+	return cli.Group("remote", "Manage named places and their credentials",
+		`  godwit remote create lake s3://data/ml/ --endpoint https://s3.example --secret-file lake.key
+  godwit get lake:2026/a.bin
+  godwit remote import ~/.config/rclone/rclone.conf`,
+		newRemoteCreate(a), newRemoteLs(a),
+		session.NewVerb(a, session.Verb[*pb.Remote]{
+			Use:     "show NAME",
+			Short:   "Show a remote without its secret",
+			Example: "  godwit remote show lake",
+			Do:      (*session.Session).Remote,
+			Print:   printRemote,
+		}),
+		newRemoteSet(a), newRemoteRm(a), newRemoteImport(a),
+	)
+}
+
+const secretHelp = `The file of --secret-file has one of these:
+
+  S3                       KEY_ID:SECRET, or KEY_ID:SECRET:SESSION_TOKEN
+  Azure                    a connection string or a SAS URL; with --user ACCOUNT also a
+                           key, a SAS token, or the JSON of a service principal
+  Google Cloud Storage     the JSON key of a service account
+  SFTP, FTP, HTTP, WebDAV  USER:PASSWORD, or only the password if the user is known
+  SFTP                     a private key without a passphrase
+  HTTP, WebDAV             Bearer TOKEN`
+
+func newRemoteCreate(a *cli.App) *cobra.Command {
+	var f remoteFlags
+	cmd := new(session.Target).Command(a, &cobra.Command{
+		Use:   "create NAME URL",
+		Short: "Create a remote",
+		Long: `Create a remote: a name for the folder at URL, with the credentials that reach it.
+Other commands then take NAME:PATH as a source or a destination. With --server the
+service keeps the remote, otherwise the data folder does. The secret is stored
+encrypted and is never shown.
+
+` + secretHelp,
+		Example: `  godwit remote create lake s3://data/ml/ --endpoint https://s3.example --secret-file lake.key
+  godwit remote create box sftp://bob@files.example.com/export/ --secret-file id_ed25519 --read-only`,
+		Args: cli.Arguments(2, 2),
+	}, func(ctx context.Context, s *session.Session, args []string) error {
+		f.url = args[1]
+		wanted, err := f.remote(a, &pb.Remote{Name: args[0]})
+		if err != nil {
+			return err
+		}
+		created, err := s.CreateRemote(ctx, wanted)
+		if err != nil {
+			return err
+		}
+		return printRemote(a, created)
+	})
+	f.add(cmd)
+	return cmd
+}
+
+func newRemoteSet(a *cli.App) *cobra.Command {
+	var f remoteFlags
+	cmd := new(session.Target).Command(a, &cobra.Command{
+		Use:   "set NAME",
+		Short: "Change a remote",
+		Long: `Change a remote. Running transfers use a new secret within seconds, on all nodes.
+A change of the server, its host key or its CA certificates needs the secret again.
+An empty value removes a setting, and 0 removes a limit.
+
+` + secretHelp,
+		Example: "  godwit remote set lake --secret-file new.key\n  godwit remote set lake --read-only=false",
+		Args:    cli.Arguments(1, 1),
+	}, func(ctx context.Context, s *session.Session, args []string) error {
+		current, err := s.Remote(ctx, args[0])
+		if err != nil {
+			return err
+		}
+		wanted, err := f.remote(a, current)
+		if err != nil {
+			return err
+		}
+		fields := f.changedFields(wanted)
+		if len(fields) == 0 {
+			return cli.Usagef("there is nothing to change; see 'godwit remote set --help'")
+		}
+		changed, err := s.UpdateRemote(ctx, wanted, fields...)
+		if err != nil && cli.Describe(err).GetField() == "secret" && f.secretFile == "" {
+			return cli.WithAdvice(err, "Repeat the command with --secret-file FILE.")
+		}
+		if err != nil {
+			return err
+		}
+		return printRemote(a, changed)
+	})
+	f.add(cmd)
+	cmd.Flags().StringVar(&f.url, "url", "", "`URL` of the root folder")
+	return cmd
+}
+
+func newRemoteLs(a *cli.App) *cobra.Command {
+	return new(session.Target).Command(a, &cobra.Command{
+		Use:     "ls",
+		Aliases: []string{"list"},
+		Short:   "List remotes",
+		Example: "  godwit remote ls",
+		Args:    cli.Arguments(0, 0),
+	}, func(ctx context.Context, s *session.Session, _ []string) error {
+		all, err := session.CollectWithWarnings(a, s.Remotes(ctx))
+		if err != nil {
+			return err
+		}
+		return a.Print(&pb.ListRemotesResponse{Remotes: all}, func(w io.Writer) {
+			table := &cli.TextTable{}
+			table.AddTitles("NAME", "URL", "ENDPOINT", "SECRET", "ACCESS")
+			for _, r := range all {
+				secret := cli.OrDash(r.GetSecretKind())
+				if r.GetError() != nil {
+					secret = "unreadable"
+				}
+				table.Add(r.GetName(), r.GetUrl(), cli.OrDash(r.GetS3().GetEndpoint()), secret, remoteAccess(r))
+			}
+			table.Print(w)
+		})
+	})
+}
+
+func newRemoteRm(a *cli.App) *cobra.Command {
+	var force bool
+	cmd := session.NewVerb(a, session.Removal("rm NAME", "Remove a remote; its files stay", "  godwit remote rm lake", &pb.DeleteRemoteResponse{},
+		func(s *session.Session, ctx context.Context, name string) error {
+			return s.DeleteRemote(ctx, name, force)
+		}))
+	cmd.Flags().BoolVar(&force, "force", false, "remove the remote even if syncs, warm sets or unfinished transfers use it, which then fail")
+	return cmd
+}
+
+func remoteAccess(r *pb.Remote) string {
+	if r.GetReadOnly() {
+		return "read-only"
+	}
+	return "read-write"
+}
+
+func printRemote(a *cli.App, r *pb.Remote) error {
+	yes := map[bool]string{true: "yes"}
+	certificates := ""
+	if n := strings.Count(r.GetCaCertificates(), "BEGIN CERTIFICATE"); n > 0 {
+		certificates = fmt.Sprint(n)
+	}
+	return a.Print(r, func(w io.Writer) {
+		cli.PrintProperties(w, [][2]string{
+			{"name", r.GetName()},
+			{"url", r.GetUrl()},
+			{"access", remoteAccess(r)},
+			{"limits", cli.HostLimitsText(r.GetHostLimits())},
+			{"endpoint", r.GetS3().GetEndpoint()},
+			{"region", r.GetS3().GetRegion()},
+			{"addressing", r.GetS3().GetAddressing()},
+			{"profile", r.GetS3().GetProfile()},
+			{"unsigned", yes[r.GetS3().GetUnsigned()]},
+			{"requester pays", yes[r.GetS3().GetRequesterPays()]},
+			{"user", r.GetUser()},
+			{"host key", r.GetHostKey()},
+			{"SFTP mode", r.GetSftpMode()},
+			{"CA certificates", certificates},
+			{"secret", r.GetSecretKind()},
+			{"error", progress.ErrorText(r.GetError())},
+			{"changed", cli.Stamp(r.GetUpdateTime())},
+		})
+	})
+}

@@ -1,0 +1,197 @@
+package remotes
+
+import (
+	"cmp"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"godwit/cmd/godwit/internal/address"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/internal/abspath"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+	"godwit/transfer/remote"
+)
+
+// remoteFlags are the flags of remote create and remote set.
+type remoteFlags struct {
+	set *pflag.FlagSet
+
+	url, user, secretFile, hostKey, caFile       string
+	sftpMode                                     string
+	endpoint, region, addressing, profile, payer string
+	readOnly, unsigned                           bool
+	limits                                       cli.HostLimits
+}
+
+// remoteFlagFields has the field of a remote that each flag sets.
+var remoteFlagFields = map[string]string{
+	"url":             "url",
+	"user":            "user",
+	"secret-file":     "secret",
+	"host-key":        "host_key",
+	"sftp-mode":       "sftp_mode",
+	"cacert":          "ca_certificates",
+	"read-only":       "read_only",
+	"endpoint":        "s3.endpoint",
+	"region":          "s3.region",
+	"addressing":      "s3.addressing",
+	"profile":         "s3.profile",
+	"no-sign-request": "s3.unsigned",
+	"request-payer":   "s3.requester_pays",
+
+	"host-connections": "host_limits.connections",
+	"request-rate":     "host_limits.request_rate",
+}
+
+func (f *remoteFlags) add(cmd *cobra.Command) {
+	fs := cmd.Flags()
+	f.set = fs
+	fs.StringVar(&f.secretFile, "secret-file", "", "`file` with the credentials; - for standard input")
+	fs.BoolVar(&f.readOnly, "read-only", false, "never write to the remote")
+	fs.Var(&f.limits.Connections, "host-connections", "maximum number of connections of all work with the remote; 0 for no limit of its own")
+	fs.Var(&f.limits.RequestRate, "request-rate", "maximum number of requests per second of all work with the remote; 0 for no limit of its own")
+	fs.StringVar(&f.endpoint, "endpoint", "", "`URL` of the object store (default: from the AWS settings, or the provider's)")
+	fs.StringVar(&f.region, "region", "", "`region` of the S3 server (default: automatic)")
+	fs.StringVar(&f.profile, "profile", "", "use this AWS `profile` instead of a secret; not with --server")
+	cli.AddWord(cmd, &f.addressing, "addressing", "", "S3 addressing style: bucket in the path or in the host name", "auto", "path", "virtual")
+	fs.BoolVar(&f.unsigned, "no-sign-request", false, "send no credentials to the object store")
+	cli.AddWord(cmd, &f.payer, "request-payer", "", "who pays for requests to a bucket", "requester", "owner")
+	fs.StringVar(&f.user, "user", "", "`name` of the user, storage account or project (default: from the URL or the secret file)")
+	fs.StringVar(&f.hostKey, "host-key", "", "expected `fingerprint` of the SFTP host key, SHA256:… (default: from known_hosts)")
+	cli.AddWord(cmd, &f.sftpMode, "sftp-mode", "", "whether the SFTP server keeps a file that has been read", place.SFTPModeWords...)
+	fs.StringVar(&f.caFile, "cacert", "", "trust the CA certificates in this PEM `file`, in addition to the system's")
+}
+
+// remote returns the remote that the command line describes. The name comes from current, as do the
+// URL and the user if the command line has none.
+func (f *remoteFlags) remote(a *cli.App, current *pb.Remote) (r *pb.Remote, err error) {
+	r = &pb.Remote{
+		Name:       current.GetName(),
+		ReadOnly:   f.readOnly,
+		User:       f.user,
+		HostKey:    f.hostKey,
+		SftpMode:   f.sftpMode,
+		HostLimits: f.limits.Message(),
+		S3: &pb.S3Settings{
+			Endpoint:      f.endpoint,
+			Region:        f.region,
+			Addressing:    f.addressing,
+			Profile:       f.profile,
+			Unsigned:      f.unsigned,
+			RequesterPays: f.payer == "requester",
+		},
+	}
+	if f.url != "" {
+		if err := setURL(r, f.url); err != nil {
+			return nil, err
+		}
+	}
+	if r.CaCertificates, err = cli.ReadAuthorities("--cacert", f.caFile); err != nil || f.secretFile == "" {
+		return r, err
+	}
+	text, err := readSettingFile("--secret-file", f.secretFile, a.Stdin)
+	if err != nil {
+		return nil, err
+	}
+	user := r.GetUser()
+	if !f.set.Changed("user") {
+		user = cmp.Or(user, current.GetUser())
+	}
+	r.User, r.Secret, err = parseSecret(text, place.SchemeOf(cmp.Or(r.GetUrl(), current.GetUrl())), user)
+	return r, err
+}
+
+// changedFields returns the fields that the command line sets. A URL or a secret may include the user.
+func (f *remoteFlags) changedFields(r *pb.Remote) (fields []string) {
+	f.set.Visit(func(flag *pflag.Flag) {
+		if field := remoteFlagFields[flag.Name]; field != "" {
+			fields = append(fields, field)
+		}
+	})
+	if r.GetUser() != "" || r.GetSecret().GetToken() != "" {
+		fields = append(fields, "user")
+	}
+	if r.GetSecret() != nil {
+		fields = append(fields, "secret")
+	}
+	return slices.Compact(slices.Sorted(slices.Values(fields)))
+}
+
+// setURL sets the root of a remote to a URL or a local path, and takes the login from the URL.
+func setURL(r *pb.Remote, at string) error {
+	url, userinfo := place.CutLogin(address.Complete(at))
+	if _, _, short := remote.Cut(url); short {
+		return cli.Usagef("a remote is created from a URL or a local path, not from another remote; write ./ before a path with a colon")
+	}
+	if !strings.Contains(url, "://") {
+		path, err := abspath.Of(url)
+		if err != nil {
+			return cli.Unreadable("URL", err)
+		}
+		url = place.FileURL(path)
+	}
+	user, password, _ := strings.Cut(userinfo, ":")
+	r.User = cmp.Or(r.GetUser(), user)
+	r.Url = url
+	if password != "" {
+		r.Secret = &pb.RemoteSecret{Password: password}
+	}
+	return nil
+}
+
+// maxSettingFile is the size limit of a secret file and of an rclone configuration in bytes.
+const maxSettingFile = 4 << 20
+
+// readSettingFile reads a text file in any encoding; the name "-" means standard input.
+func readSettingFile(flag, name string, stdin io.Reader) (string, error) {
+	return cli.File{Flag: flag, Name: name, Stdin: stdin, MaxSize: maxSettingFile}.Text()
+}
+
+// parseSecret parses the text of a secret file for a remote with the given scheme. user is the user
+// name, if it is known. Errors never quote the text.
+func parseSecret(text string, scheme place.Scheme, user string) (string, *pb.RemoteSecret, error) {
+	if scheme.HasProvider() { // the node checks the form
+		if text = strings.TrimSpace(text); text == "" {
+			return "", nil, cli.Usagef("--secret-file: the file is empty")
+		}
+		return user, &pb.RemoteSecret{Credentials: text}, nil
+	}
+	if strings.Contains(text, "-----BEGIN ") {
+		return user, &pb.RemoteSecret{PrivateKey: text}, checkPrivateKey(text)
+	}
+	lines := slices.DeleteFunc(strings.Split(text, "\n"), func(line string) bool { return strings.TrimSpace(line) == "" })
+	if scheme.HasBuckets() {
+		if secret := parseAccessKeys(lines); secret != nil {
+			return user, secret, nil
+		}
+	}
+	line := strings.Join(lines, "\n")
+	before, after, hasColon := strings.Cut(line, ":")
+	token, isToken := strings.CutPrefix(line, "Bearer ")
+	switch {
+	case len(lines) > 1 && scheme.HasBuckets():
+		return "", nil, cli.Usagef("--secret-file: the file must have one line with KEY_ID:SECRET, " +
+			`or one key below the headings "Access key ID" and "Secret access key"`)
+	case len(lines) != 1:
+		return "", nil, cli.Usagef("--secret-file: the file must have one line, or a private key")
+	case scheme.HasBuckets() && !hasColon:
+		return "", nil, cli.Usagef("--secret-file: for S3 the file has KEY_ID:SECRET")
+	case scheme.HasBuckets():
+		key, session, _ := strings.Cut(strings.TrimSpace(after), ":")
+		return user, &pb.RemoteSecret{
+			AccessKeyId:     strings.TrimSpace(before),
+			SecretAccessKey: key,
+			SessionToken:    session,
+		}, nil
+	case isToken && scheme.OverHTTP():
+		return "", &pb.RemoteSecret{Token: strings.TrimSpace(token)}, nil
+	case hasColon && (user == "" || user == before):
+		return before, &pb.RemoteSecret{Password: after}, nil
+	}
+	return user, &pb.RemoteSecret{Password: line}, nil
+}
