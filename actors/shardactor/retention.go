@@ -6,6 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/base/local"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/base/owner"
 	"godwit/actors/internal/sharding/index"
@@ -120,15 +121,15 @@ func (s *shard) deleteInTurn(ctx context.Context, expired []*index.Entry) {
 	case <-ctx.Done():
 		return
 	}
-	var deletions []*actor.Future
+	var deletions []any
 	for _, e := range expired {
 		// Do not delete a transfer that was retried and has ended again meanwhile.
 		purge := transfer.Purge{EndedBefore: e.Finished().Add(time.Nanosecond)}
-		deletions = append(deletions, s.root.RequestFuture(s.self, &message.Command{ID: e.ID, Event: purge}, sweepTimeout))
+		deletions = append(deletions, &message.Command{ID: e.ID, Event: purge})
 	}
-	for _, d := range deletions {
-		_ = d.Wait() // a later sweep retries
-	}
+	ctx, cancel := context.WithTimeout(ctx, sweepTimeout)
+	defer cancel()
+	local.AwaitAll(ctx, s.root.ActorSystem(), s.self, deletions) // a later sweep retries those that fail
 }
 
 // expired returns the expired transfers, and sets next to when the next one expires.

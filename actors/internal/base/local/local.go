@@ -89,8 +89,25 @@ func (a *Actor) Ask(ctx context.Context, request any) (any, error) {
 	}
 }
 
-// answer is an [actor.Process] that receives the response to one request: the first message that is
-// sent to it. It is used because spawning an actor would cost more than most requests do, and the
+// AwaitAll sends requests to any actor at once, and waits until all have a response or ctx ends. It drops the responses.
+func AwaitAll(ctx context.Context, system *actor.ActorSystem, to *actor.PID, requests []any) {
+	responses := make(answer, len(requests))
+	asker, _ := system.ProcessRegistry.Add(responses, system.ProcessRegistry.NextId())
+	defer system.ProcessRegistry.Remove(asker)
+	for _, request := range requests {
+		system.Root.RequestWithCustomSender(to, request, asker)
+	}
+	for range requests {
+		select {
+		case <-responses:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// answer is an [actor.Process] that receives responses, and drops those for which its channel
+// has no room. It is used because spawning an actor would cost more than most requests do, and the
 // futures of the actor library have a race in their timeouts.
 type answer chan any
 
