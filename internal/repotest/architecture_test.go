@@ -97,7 +97,7 @@ var layers = map[string][]string{
 }
 
 // clientsInNode call a node through its API, as a program does. Nothing else below node may import client.
-var clientsInNode = []string{"node/background/handover"}
+var clientsInNode = []string{"node/background/handover", "node/background/relay"}
 
 // supports are packages that only tests and other such packages import. They may import anything.
 var supports = regexp.MustCompile(`(^|/)(\w+test|chaos|bench)(/|$)`)

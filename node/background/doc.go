@@ -4,7 +4,8 @@
 // ordinary command without a terminal. It attaches to that node or runs it, follows work as a waiting command does,
 // and exits when that work has ended. A ticket is a private file that names the transfers and syncs of one command,
 // and the shell command of its --then. Only work with a ticket continues unasked. This package has the files, the
-// locks and the start of processes. The loop of a keeper is in cmd/godwit/internal/keeper.
+// locks and the start of processes. The loop of a keeper is in cmd/godwit/internal/keeper. The packages handover and
+// relay do for Go programs what --detach does for a command.
 //
 // docs/adr/background.md has the reasons for this design.
 //

@@ -1,5 +1,5 @@
 // Package handover connects a program to the background process of a data folder, and gives that process a ticket for
-// the work of each call. An engine of package embedded uses it directly, and package godwit through a relay.
+// the work of each call. An engine of package embedded uses it directly, and package godwit through package relay.
 package handover
 
 import (

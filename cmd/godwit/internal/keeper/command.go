@@ -1,15 +1,16 @@
 // Package keeper has the command "godwit background": the process that follows background work, and the one that
 // starts such processes at a login. The comment of package godwit/node/background tells the whole algorithm.
 //
-// Read keep.go first, which has the loop of a keeper. follow.go keeps the work of one ticket going, outage.go repeats
-// it after an outage, and result.go describes how it has ended. group.go adds what a completion group needs, and
-// relay.go serves package godwit. This file has the command for a login.
+// Read keep.go first, which has the loop of a keeper. follow.go keeps the work of one ticket going, repeat.go repeats
+// it after an outage, and result.go describes how it has ended. group.go adds what a completion group needs.
+// This file has the command for a login, which also starts a keeper or a relay.
 //
 // docs/adr/background.md has the reasons for this design.
 package keeper
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -20,6 +21,7 @@ import (
 	"godwit/cmd/godwit/internal/session"
 	"godwit/internal/retry"
 	"godwit/node/background"
+	"godwit/node/background/relay"
 )
 
 // New makes the command.
@@ -45,7 +47,7 @@ Without --detach, the command waits until no such work is left, as a login unit 
 				return keep(cmd.Context(), a, &target, folder)
 			}
 			if isRelay {
-				return relay(cmd.Context(), a, dataDir)
+				return serveRelay(cmd.Context(), a, dataDir)
 			}
 			if !detach {
 				return supervise(cmd.Context(), a, folder)
@@ -61,6 +63,14 @@ Without --detach, the command waits until no such work is left, as a login unit 
 	cmd.Flags().BoolVar(&isRelay, "relay", false, "serve the API to the program that writes to standard input")
 	cmd.Flag("relay").Hidden = true
 	return cmd
+}
+
+func serveRelay(ctx context.Context, a *cli.App, dataDir string) error {
+	err := relay.Serve(ctx, a.Stdin, a.Stdout, dataDir, a.Version)
+	if errors.Is(err, relay.ErrProtocol) {
+		return cli.Usagef("%v", err)
+	}
+	return err
 }
 
 // supervise starts keepers for all tickets, replaces those that are killed, and waits until none has work.

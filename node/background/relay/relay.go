@@ -1,4 +1,6 @@
-package keeper
+// Package relay is the process that package godwit starts. It serves the API of a data folder to its parent on a private
+// socket, and passes each call through package handover. docs/adr/go-package.md has the reasons for this design.
+package relay
 
 import (
 	"context"
@@ -12,24 +14,26 @@ import (
 	"path/filepath"
 	"time"
 
-	"godwit/cmd/godwit/internal/cli"
 	"godwit/node"
 	"godwit/node/background"
 	"godwit/node/background/handover"
 )
 
 const (
-	// relayProtocol is the version of the exchange with package godwit. Programs that are never rebuilt depend on it, so
+	// protocol is the version of the exchange with package godwit. Programs that are never rebuilt depend on it, so
 	// the options and the greeting change only by additions.
-	relayProtocol = 1
-	// relayGrace is how long a relay waits for the calls that its program has left behind, and for their tickets.
-	relayGrace = 30 * time.Second
+	protocol = 1
+	// grace is how long a relay waits for the calls that its program has left behind, and for their tickets.
+	grace = 30 * time.Second
 	// maxTempDir is the longest name of a temporary folder that leaves room for the name of a socket.
 	maxTempDir = 60
 )
 
-// relayOptions is the line that a relay reads from its standard input.
-type relayOptions struct {
+// ErrProtocol means that the input of a relay does not begin with options of its protocol.
+var ErrProtocol = fmt.Errorf("only package godwit may use --relay, with the protocol %d", protocol)
+
+// options is the line that a relay reads from its standard input.
+type options struct {
 	Protocol int                 `json:"protocol"`
 	Commands map[string][]string `json:"commands"`
 }
@@ -42,27 +46,28 @@ type greeting struct {
 	Error    string `json:"error,omitempty"`
 }
 
-// relay serves the API to the program that has started this process, until standard input ends.
-func relay(ctx context.Context, a *cli.App, dataDir string) error {
-	var opts relayOptions
-	if err := json.NewDecoder(a.Stdin).Decode(&opts); err != nil || opts.Protocol != relayProtocol {
-		return cli.Usagef("only package godwit may use --relay, with the protocol %d", relayProtocol)
+// Serve serves the API to the program that has started this process, until stdin ends. version is that of godwit.
+// An error at the start, other than [ErrProtocol], also reaches that program through stdout.
+func Serve(ctx context.Context, stdin io.Reader, stdout io.Writer, dataDir, version string) error {
+	var opts options
+	if err := json.NewDecoder(stdin).Decode(&opts); err != nil || opts.Protocol != protocol {
+		return ErrProtocol
 	}
 	background.LeaveTerminal() // a program that handles Ctrl-C still needs its relay
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {
-		_, _ = io.Copy(io.Discard, a.Stdin) // an error ends the input too
+		_, _ = io.Copy(io.Discard, stdin) // an error ends the input too
 		cancel(io.EOF)
 	}()
 	greet := func(g greeting) error {
-		g.Protocol = relayProtocol
-		g.Version = a.Version
-		return json.NewEncoder(a.Stdout).Encode(g)
+		g.Protocol = protocol
+		g.Version = version
+		return json.NewEncoder(stdout).Encode(g)
 	}
-	n, err := joinForParent(ctx, node.EmbedConfig{DataDir: dataDir, Version: a.Version, SSH: node.UserSSH(os.LookupEnv)}, opts)
+	n, err := joinForParent(ctx, node.EmbedConfig{DataDir: dataDir, Version: version, SSH: node.UserSSH(os.LookupEnv)}, opts)
 	if err == nil {
-		err = errors.Join(serveRelay(ctx, n, greet), n.Close())
+		err = errors.Join(serveSocket(ctx, n, greet), n.Close())
 	}
 	if err != nil {
 		return errors.Join(err, greet(greeting{Error: err.Error()}))
@@ -70,7 +75,7 @@ func relay(ctx context.Context, a *cli.App, dataDir string) error {
 	return nil
 }
 
-func joinForParent(ctx context.Context, cfg node.EmbedConfig, opts relayOptions) (*handover.Node, error) {
+func joinForParent(ctx context.Context, cfg node.EmbedConfig, opts options) (*handover.Node, error) {
 	if os.Getppid() == 1 {
 		return nil, fmt.Errorf("%w; start the container with an init process", background.ErrInit)
 	}
@@ -81,8 +86,8 @@ func joinForParent(ctx context.Context, cfg node.EmbedConfig, opts relayOptions)
 	return handover.Join(ctx, program, cfg, opts.Commands)
 }
 
-// serveRelay serves on a socket that only this user can reach, until ctx ends.
-func serveRelay(ctx context.Context, n *handover.Node, greet func(greeting) error) error {
+// serveSocket serves on a socket that only this user can reach, until ctx ends.
+func serveSocket(ctx context.Context, n *handover.Node, greet func(greeting) error) error {
 	temp := os.TempDir()
 	if len(temp) > maxTempDir || !filepath.IsAbs(temp) {
 		temp = "/tmp"
@@ -105,13 +110,13 @@ func serveRelay(ctx context.Context, n *handover.Node, greet func(greeting) erro
 	server := &http.Server{
 		Handler:           newProxy(n),
 		BaseContext:       func(net.Listener) context.Context { return ctx }, // its end ends the streams
-		ReadHeaderTimeout: relayGrace,
+		ReadHeaderTimeout: grace,
 	}
 	go func() { _ = server.Serve(listener) }() // if it fails, the program cannot connect, and starts another relay
 	if err = greet(greeting{Socket: socket}); err == nil {
 		<-ctx.Done()
 	}
-	graceCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), relayGrace)
+	graceCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace)
 	defer cancel()
 	return errors.Join(err, server.Shutdown(graceCtx))
 }
