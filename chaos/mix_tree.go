@@ -14,7 +14,7 @@ import (
 
 	"godwit/chaos/history"
 	"godwit/storage/backend/webtest"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // The files with a part of their own. They sort before all others, so a run begins with them.
@@ -63,7 +63,7 @@ func (t *mixTree) content(path string, version int) webtest.Content {
 	seed := xxhash.Sum64String(t.id + "/" + path)
 	size := 64 + int64(seed%2000)
 	if path == largeFile {
-		size += syncs.LargeFile
+		size += plan.LargeFile
 	}
 	return webtest.Content{Seed: seed, Generation: uint64(version), Size: size}
 }

@@ -93,7 +93,7 @@ func (o SimulationOptions) run(ctx context.Context, seed uint64) (SimulatedRun, 
 	if run.Folder, err = os.MkdirTemp(o.Folder, fmt.Sprintf("seed-%d-", seed)); err != nil {
 		return run, fmt.Errorf("simulate: %w", err)
 	}
-	job := plan(seed, o.Mix)
+	job := mixOf(seed, o.Mix)
 	job.Mix.Folder = run.Folder
 	text, err := json.Marshal(job)
 	if err != nil {
@@ -164,9 +164,9 @@ type simulatedMix struct {
 	Tuning nodes.Tuning
 }
 
-// plan chooses the settings of a seed. Few faults at a time reach states that all of them together
+// mixOf chooses the settings of a seed. Few faults at a time reach states that all of them together
 // prevent, so most seeds leave out half of the kinds.
-func plan(seed uint64, o MixOptions) simulatedMix {
+func mixOf(seed uint64, o MixOptions) simulatedMix {
 	dice := mathrand.New(mathrand.NewPCG(seed, 20))
 	const ms = time.Millisecond
 	o.Seed = seed

@@ -12,8 +12,8 @@ import (
 	"godwit/node/secret"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/storagetest"
-	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 )
 
 func TestDoctorFailsOnlyForRecordsThatStopWork(t *testing.T) {
@@ -21,7 +21,7 @@ func TestDoctorFailsOnlyForRecordsThatStopWork(t *testing.T) {
 		body, _ := proto.Marshal(m)
 		return body
 	}
-	index := pages.TableProto(syncs.Table{{Name: "lost", Pages: 1}})
+	index := pages.TableProto(plan.Table{{Name: "lost", Pages: 1}})
 	sync := marshal(&recordpb.Sync{Id: "s", Index: index})
 	envelope := &recordpb.Envelope{Format: 1, Epoch: 1, Owner: &recordpb.Owner{Node: "n1"}, Body: sync, Checksum: xxhash.Sum64(sync)}
 	for name, tc := range map[string]struct {

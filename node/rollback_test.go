@@ -20,7 +20,8 @@ import (
 	"godwit/node/config"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
-	"godwit/syncs"
+	"godwit/syncs/plan"
+	"godwit/transfer/syncid"
 )
 
 // expectingRollbacks gives a node a data folder, and a log in which an error does not fail the test.
@@ -103,7 +104,7 @@ func (s *simulation) largeFileIn(folder string) string {
 	path := filepath.Join(folder, "large.bin")
 	s.Check(os.MkdirAll(folder, 0o700))
 	s.Check(os.WriteFile(path, nil, 0o600))
-	s.Check(os.Truncate(path, syncs.LargeFile+1))
+	s.Check(os.Truncate(path, plan.LargeFile+1))
 	return path
 }
 
@@ -126,7 +127,7 @@ func TestSyncRemovesOnlyPartialFilesOfLostTransfers(t *testing.T) {
 				mirror := &pb.Sync{Name: "s", Template: nodetest.Between("", "file://"+from, "file://"+to)}
 				mirror.Template.LimitRate = 2 << 20
 				s.Check(errorOnly(c.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: mirror})))
-				id := syncs.TransferID("s", "sub/large.bin")
+				id := syncid.Of("s", "sub/large.bin")
 				withoutRun := s.Store.Snapshot("state/")
 				withoutTransfer := s.Store.Snapshot("state/cluster/" + record.TransferKey(id))
 				s.Check(errorOnly(c.RunSync(s.Context(), "s", false)))
@@ -136,7 +137,7 @@ func TestSyncRemovesOnlyPartialFilesOfLostTransfers(t *testing.T) {
 				if len(partial) != 2 {
 					s.Fatalf("the transfer has the files %q", partial)
 				}
-				want := []string{filepath.Join(folder, ".large.bin.nonce."+syncs.TransferMark("another cluster", id)+".1.godwit-part")}
+				want := []string{filepath.Join(folder, ".large.bin.nonce."+syncid.Mark("another cluster", id)+".1.godwit-part")}
 				s.Check(os.WriteFile(want[0], nil, 0o600))
 
 				switch lost {

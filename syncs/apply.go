@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/schedule"
 )
@@ -19,7 +20,7 @@ type Context struct {
 	// Nodes is the number of nodes that accept work, which is at least 1.
 	Nodes int
 	// Seal encrypts settings for [Sealed].
-	Seal func(*Spec) ([]byte, *errcode.Error)
+	Seal func(*plan.Spec) ([]byte, *errcode.Error)
 }
 
 // Apply decides what a sync does next. Given the sync and an event, it returns the new sync and the
@@ -113,7 +114,7 @@ func (m *machine) onRecovered(ev Recovered) {
 // one. If that clock is an hour ahead, a sync that runs every minute would otherwise stand still for an hour.
 // TestSlowerClockDoesNotDelayTheSchedule shows this. In return, a time of a cron expression may come twice.
 func (m *machine) adjustScheduleToClock() {
-	if !m.Updated.After(m.Now.Add(clockMargin)) {
+	if !m.Updated.After(m.Now.Add(plan.ClockMargin)) {
 		return
 	}
 	next := schedule.Next(m.Spec.Every, m.Spec.Cron, m.Now, m.Now)

@@ -3,6 +3,7 @@ package syncs
 import (
 	"time"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -40,10 +41,10 @@ type activity struct {
 	// number is the number of the run.
 	number int64
 	// spec has the settings as they were when the activity began. It is replaced and never modified.
-	spec   *Spec
+	spec   *plan.Spec
 	pinned bool
 	// index is the index that the run is compared with.
-	index Table
+	index plan.Table
 	// began is when the step began, and saved is when its progress was last recorded. dirty means
 	// that there has been progress since then.
 	began, saved time.Time
@@ -55,7 +56,7 @@ type activity struct {
 	// dispatcher is nil before and after the pages of the step are executed.
 	dispatcher *dispatcher
 	// next is the step that begins at due.
-	next Step
+	next plan.Step
 	// awaited is zero while the activity waits for no event.
 	awaited eventWait
 	// triedEvents means that an outbox has tried its open events.
@@ -257,7 +258,7 @@ func (m *machine) changeSource() {
 	m.call(rewrite)
 }
 
-func (m *machine) rewriteIndex(change *SourceChange) RewriteIndex {
+func (m *machine) rewriteIndex(change *plan.SourceChange) RewriteIndex {
 	rewrite := RewriteIndex{Index: m.Index, Of: m.Name, Created: m.Created}
 	if change.Predecessor != "" {
 		rewrite = RewriteIndex{Index: change.Index, Of: change.Predecessor, Created: change.Created}
@@ -301,7 +302,7 @@ func (m *machine) onPreviewsRemoved() {
 }
 
 // planPreview executes the preview like a run, with its own settings and index.
-func (m *machine) planPreview(index Table, change *SourceChange) {
+func (m *machine) planPreview(index plan.Table, change *plan.SourceChange) {
 	spec := m.Preview.Spec
 	spec.DryRun = true
 	m.Preview.Run.restrict(&spec)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // crashToSlowerClock starts another owner, whose clock is an hour behind.
@@ -21,14 +22,14 @@ func TestSlowerClockDoesNotLengthenTheWaitForStableFiles(t *testing.T) {
 	w.until(func() bool { return w.record.Last() != nil && !w.record.Last().StableAt.IsZero() })
 	w.crashToSlowerClock()
 	began := w.now
-	w.until(func() bool { return w.sync.Last().Step == syncs.StepStable })
+	w.until(func() bool { return w.sync.Last().Step == plan.StepStable })
 	if waited := w.now.Sub(began); waited < spec.StableFor || waited > spec.StableFor+5*time.Second {
 		t.Errorf("the next owner waited %v for the files to stop changing, want about %v", waited, spec.StableFor)
 	}
 }
 
 func TestSlowerClockDoesNotDelayTheSchedule(t *testing.T) {
-	for name, schedule := range map[string]syncs.Spec{"every": {Every: 5 * time.Minute}, "cron": {Cron: "*/5 * * * *"}} {
+	for name, schedule := range map[string]plan.Spec{"every": {Every: 5 * time.Minute}, "cron": {Cron: "*/5 * * * *"}} {
 		t.Run(name, func(t *testing.T) {
 			w := newSimulation(t, page{copies: 1})
 			spec := settings()

@@ -5,14 +5,11 @@ import (
 	"slices"
 	"time"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
 const (
-	// batchesPerNode is how many batches of a run are active on each node. More than one is needed
-	// to keep the node busy, because starting and ending a batch takes several requests to the
-	// state store.
-	batchesPerNode = 3
 	// reservePerNode is how many extra batch ids per node one write of the sync's record reserves
 	// in advance.
 	reservePerNode = 6
@@ -37,12 +34,12 @@ type dispatcher struct {
 	// queue has the next page references from the table, and last is the last path in queue.
 	// position is how many references have been taken from queue, and taken is the sum of their
 	// counts.
-	queue    []PageRef
+	queue    []plan.PageRef
 	last     string
 	position int64
-	taken    Counts
+	taken    plan.Counts
 	// prepared is the result of PreparePage for the first page in queue, or nil.
-	prepared *PageRef
+	prepared *plan.PageRef
 	// window has the pages that were taken and are not yet in Work.Done.
 	window []*dispatchedPage
 	// batches has those of them that have a batch, in the order in which the batches are created.
@@ -60,7 +57,7 @@ type dispatcher struct {
 type dispatchedPage struct {
 	// ref refers to the page with the batch's plan until the batch ends, and to the page with its
 	// result afterwards.
-	ref PageRef
+	ref plan.PageRef
 	// position is that of the page in the table.
 	position int64
 	// batch is the id of the batch; "" if the batch has ended or the page has no work.
@@ -157,7 +154,7 @@ func (m *machine) startRound() {
 		switch {
 		case m.activity.kind == abortActivity:
 			request.Op = CancelBatch
-		case p.status == nil && byNode[node] > batchesPerNode:
+		case p.status == nil && byNode[node] > plan.BatchesPerNode:
 			continue
 		case p.status == nil || p.status.Paused:
 			request.Op = CreateBatch
@@ -206,7 +203,7 @@ func (m *machine) onBatchesPolled(reports []BatchReport) {
 	m.fill()
 }
 
-func (m *machine) endBatch(p *dispatchedPage, result PageRef) {
+func (m *machine) endBatch(p *dispatchedPage, result plan.PageRef) {
 	d := m.activity.dispatcher
 	i := slices.IndexFunc(m.Work.Open, func(b OpenBatch) bool { return b.ID == p.batch })
 	m.Work.Open[i].Result = &result
@@ -253,7 +250,7 @@ func (m *machine) fill() {
 	m.retire()
 }
 
-func (m *machine) onRefsRead(refs []PageRef) {
+func (m *machine) onRefsRead(refs []plan.PageRef) {
 	if len(refs) == 0 {
 		m.fail(errcode.Errorf(errcode.Internal, "the plan of the run ends early"))
 		return
@@ -271,8 +268,8 @@ func (m *machine) findOpen(position int64) (i int, found bool) {
 }
 
 // needsBatch reports whether a page has work for the activity.
-func (m *machine) needsBatch(ref PageRef) bool {
-	return m.activity.kind != abortActivity && m.run().Step.hasWork(&ref.Counts)
+func (m *machine) needsBatch(ref plan.PageRef) bool {
+	return m.activity.kind != abortActivity && m.run().Step.HasWork(&ref.Counts)
 }
 
 // windowIsFull reports whether the next page must wait.
@@ -306,9 +303,9 @@ func (m *machine) hasEnoughBatches(remaining int64) bool {
 		// it.
 		return open > 0
 	case d.named && remaining > int64(2*reservePerNode*m.Nodes):
-		return open >= (batchesPerNode+reservePerNode)*m.Nodes
+		return open >= (plan.BatchesPerNode+reservePerNode)*m.Nodes
 	}
-	return open >= batchesPerNode*m.Nodes
+	return open >= plan.BatchesPerNode*m.Nodes
 }
 
 // load returns the number of open batches on each node and on all.
@@ -336,7 +333,7 @@ func (m *machine) assign() *dispatchedPage {
 	if !m.needsBatch(p.ref) {
 		return p
 	}
-	if step := m.run().Step; step != StepCopy && step != StepDelete {
+	if step := m.run().Step; step != plan.StepCopy && step != plan.StepDelete {
 		if d.prepared == nil {
 			return nil
 		}
@@ -416,7 +413,7 @@ func (m *machine) saturatedNodes() (saturated []string) {
 	for _, p := range d.batches {
 		// Only a page of small files counts. A larger page may have large files, whose transfers run on other
 		// nodes and take no bandwidth from this one.
-		if p.ref.Counts.Pending.Bytes <= LargeFile && p.remaining() > remaining/int64(m.Nodes) {
+		if p.ref.Counts.Pending.Bytes <= plan.LargeFile && p.remaining() > remaining/int64(m.Nodes) {
 			saturated = append(saturated, m.OwnerOf(p.batch))
 		}
 	}
@@ -426,7 +423,7 @@ func (m *machine) saturatedNodes() (saturated []string) {
 // retire moves the finished pages at the front of the window to Work.Done.
 func (m *machine) retire() {
 	d := m.activity.dispatcher
-	var refs []PageRef
+	var refs []plan.PageRef
 	for _, p := range d.window[:d.finished()] {
 		refs = append(refs, p.ref)
 	}
@@ -437,7 +434,7 @@ func (m *machine) retire() {
 	m.call(AppendPages{Run: m.run().Number, Table: m.Work.Done, Refs: refs})
 }
 
-func (m *machine) onPagesAppended(done Table) {
+func (m *machine) onPagesAppended(done plan.Table) {
 	d := m.activity.dispatcher
 	d.window = d.window[d.finished():]
 	m.Work.Done = done
@@ -500,7 +497,7 @@ func (m *machine) count() {
 		run.Counts.Add(p.status.Counts)
 		run.InFlight += p.status.InFlight
 		run.Current = cmp.Or(run.Current, p.status.Current)
-		if waiting == "" || IsRetryReason(p.status.Reason) {
+		if waiting == "" || plan.IsRetryReason(p.status.Reason) {
 			waiting = p.status.Reason
 		}
 		working = working || p.status.Reason == ""
@@ -511,7 +508,7 @@ func (m *machine) count() {
 	switch {
 	case unreached != nil:
 		run.Reason = "a batch is not reachable: " + unreached.Message
-	case waiting == "", working && !IsRetryReason(waiting):
+	case waiting == "", working && !plan.IsRetryReason(waiting):
 		run.Reason = m.activity.planning.reason
 	default:
 		run.Reason = waiting

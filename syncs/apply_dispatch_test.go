@@ -1,9 +1,15 @@
 package syncs
 
-import "testing"
+import (
+	"testing"
+
+	"godwit/syncs/plan"
+)
 
 func TestNodeWithTheLastLongBatchGetsNoOther(t *testing.T) {
-	pending := func(bytes int64) PageRef { return PageRef{Counts: Counts{Pending: Amount{Bytes: bytes}}} }
+	pending := func(bytes int64) plan.PageRef {
+		return plan.PageRef{Counts: plan.Counts{Pending: plan.Amount{Bytes: bytes}}}
+	}
 	for undispatched, want := range map[int64]string{1000: "even", 10: "odd"} {
 		var m machine
 		m.Nodes = 2
@@ -13,7 +19,7 @@ func TestNodeWithTheLastLongBatchGetsNoOther(t *testing.T) {
 			}
 			return "even"
 		}
-		m.Runs = []Run{{Status: StatusRunning, Planned: true, Table: Table{pending(undispatched)}}}
+		m.Runs = []Run{{Status: StatusRunning, Planned: true, Table: plan.Table{pending(undispatched)}}}
 		m.activity = &activity{dispatcher: &dispatcher{window: []*dispatchedPage{
 			{batch: "0", ref: pending(100)},
 			{batch: "1", ref: pending(10)},

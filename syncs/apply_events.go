@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )
@@ -72,7 +73,7 @@ func (s *State) nextEvents(run *Run) EventSeries {
 // only if it names files, because its recipient may clear the copies that the earlier event names.
 func (s *State) followsOpenEvent(run *Run) bool {
 	next := s.nextEvents(run)
-	return s.Spec.awaitsEvents() && slices.ContainsFunc(s.OpenEvents, func(open EventSeries) bool { return open != next })
+	return s.Spec.AwaitsEvents() && slices.ContainsFunc(s.OpenEvents, func(open EventSeries) bool { return open != next })
 }
 
 // openEvents notes that events are open. A series without an id has none.
@@ -143,7 +144,7 @@ func (m *machine) onEventsChecked(r EventsChecked) {
 // mayNeedSeveralEvents reports whether the step may have to stop after some pages for an early event.
 func (m *machine) mayNeedSeveralEvents() bool {
 	run := m.run()
-	return run.Step == StepRemove && m.Spec.awaitsEvents() && run.Counts.Arrived > 1 && run.Table.Len() > 1
+	return run.Step == plan.StepRemove && m.Spec.AwaitsEvents() && run.Counts.Arrived > 1 && run.Table.Len() > 1
 }
 
 func (m *machine) onEventEndFound(last string) {
@@ -163,7 +164,7 @@ func (m *machine) confirmArrivals() bool {
 		Pass:      m.pass(),
 		Table:     m.Work.Done,
 		Unmounted: unmounted,
-		Confirmation: Confirmation{
+		Confirmation: plan.Confirmation{
 			Run:      run.Number,
 			After:    run.Early.After,
 			OneEvent: m.activity.kind == abortActivity,
@@ -174,7 +175,7 @@ func (m *machine) confirmArrivals() bool {
 	return true
 }
 
-func (m *machine) onArrivalsConfirmed(done Table) {
+func (m *machine) onArrivalsConfirmed(done plan.Table) {
 	run := m.run()
 	run.Counts.Subtract(m.Work.Done.Counts())
 	run.Counts.Add(done.Counts())

@@ -3,7 +3,7 @@ package syncs
 import (
 	"slices"
 
-	"godwit/transfer/errcode"
+	"godwit/syncs/plan"
 )
 
 // This file has the parts of a run that only a move has, except for its events.
@@ -17,7 +17,7 @@ func (m *machine) mayHaveMoved() bool {
 // foundNothing reports whether the run of a move or a feed that has just ended has written no page and creates
 // no task. Nothing depends on the record of such an end, so the record is written only once, after the
 // wrap-up. That saves a write in each poll of an empty folder.
-func (m *machine) foundNothing(index Table) bool {
+func (m *machine) foundNothing(index plan.Table) bool {
 	if !m.Spec.DeliversOnce() || m.activity.hadBatches || len(m.Runs) < 2 || m.isReported(false) {
 		return false
 	}
@@ -34,16 +34,16 @@ func (m *machine) removesAfterFailure() bool {
 	if m.Work.Ending != StatusFailed || run.Err == nil || !m.Spec.RemoveSource || run.DryRun {
 		return false
 	}
-	if steps := m.Spec.policy().finalSteps(&m.Spec); slices.Index(steps, run.Step) >= slices.Index(steps, StepRemove) {
+	if steps := m.Spec.FinalSteps(); slices.Index(steps, run.Step) >= slices.Index(steps, plan.StepRemove) {
 		return false
 	}
-	return isFull(run.Err)
+	return plan.IsFull(run.Err)
 }
 
 // removeAfterFailure hands the aborted run to an activity that executes its step StepRemove.
 func (m *machine) removeAfterFailure() {
 	m.commitStep()
-	m.Last().Step = StepRemove
+	m.Last().Step = plan.StepRemove
 	m.Work.Ending = ""
 	m.persist()
 	m.endActivity()
@@ -51,10 +51,5 @@ func (m *machine) removeAfterFailure() {
 
 // RemovesAfterFailure reports whether a run that has failed is still removing sources.
 func (r *Run) RemovesAfterFailure() bool {
-	return r.Step == StepRemove && r.Err != nil && !r.Status.Ended()
-}
-
-// errNoRoom returns the error of a file that such a run has not copied.
-func errNoRoom() *errcode.Error {
-	return errcode.Errorf(errcode.StoreFull, "the file was not copied, because the destination is full")
+	return r.Step == plan.StepRemove && r.Err != nil && !r.Status.Ended()
 }

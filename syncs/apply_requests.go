@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
@@ -165,26 +166,26 @@ func (m *machine) repeatsUntilStable() bool {
 
 // sameSettings reports whether two syncs have the same settings, whichever commands have created
 // them.
-func sameSettings(a, b *Spec) bool {
+func sameSettings(a, b *plan.Spec) bool {
 	x := *a
 	x.Template.Settings = b.Template.Settings
 	x.Template.RetryFor = b.Template.RetryFor // a command may be repeated with or without --detach
 	x.Template.SourceMount = b.Template.SourceMount
 	x.Template.DestinationMount = b.Template.DestinationMount
-	return x.actsLike(*b)
+	return actsLike(&x, *b)
 }
 
-// actsLike is [Spec.Equal], except that [LinksSkip] equals the default where both skip the same links. Responses show
+// actsLike is [plan.Spec.Equal], except that [plan.LinksSkip] equals the default where both skip the same links. Responses show
 // the default as SKIP, and older releases have stored SKIP as the default, so neither may count as a change.
-func (s *Spec) actsLike(o Spec) bool {
-	if !s.RemoveSourceDirs && cmp.Or(s.Links, LinksSkip) == cmp.Or(o.Links, LinksSkip) {
+func actsLike(s *plan.Spec, o plan.Spec) bool {
+	if !s.RemoveSourceDirs && cmp.Or(s.Links, plan.LinksSkip) == cmp.Or(o.Links, plan.LinksSkip) {
 		o.Links = s.Links
 	}
 	return s.Equal(&o)
 }
 
 // sameWork reports whether a plan that was made with one spec is valid for the other.
-func sameWork(a, b *Spec) bool {
+func sameWork(a, b *plan.Spec) bool {
 	x := *a
 	x.Template = b.Template
 	x.Every = b.Every
@@ -194,11 +195,11 @@ func sameWork(a, b *Spec) bool {
 	x.RequireListed = b.RequireListed
 	x.Task = b.Task
 	x.Notifications = b.Notifications
-	return a.SameEnds(b) && a.Template.Site == b.Template.Site && x.actsLike(*b)
+	return a.SameEnds(b) && a.Template.Site == b.Template.Site && actsLike(&x, *b)
 }
 
 // sourceChange returns the change that new settings need, nil if the index fits their source.
-func (m *machine) sourceChange(ev Create) (*SourceChange, *errcode.Error) {
+func (m *machine) sourceChange(ev Create) (*plan.SourceChange, *errcode.Error) {
 	switch {
 	case ev.Takeover == nil && ev.Spec.SameEnds(&m.Spec):
 		return nil, nil
@@ -206,7 +207,7 @@ func (m *machine) sourceChange(ev Create) (*SourceChange, *errcode.Error) {
 		// The caller has repeated the request, and the takeover from the other sync is already recorded.
 		return nil, nil
 	case ev.Takeover == nil:
-		return m.changeTo(ev.Spec, Users{}), nil
+		return m.changeTo(ev.Spec, plan.Users{}), nil
 	case len(m.Index) > 0 || m.Active() != nil:
 		return nil, m.refuse(errcode.State, "another command has started this sync meanwhile; try again")
 	}
@@ -237,7 +238,7 @@ func (m *machine) asksForPreview(ev Create) bool {
 
 // preview starts a dry run, or joins one that has the same settings. A sync has one activity at a time,
 // so runs that are requested meanwhile wait for its end.
-func (m *machine) preview(spec *Spec, sealed []byte, change *SourceChange, scope Scope) *errcode.Error {
+func (m *machine) preview(spec *plan.Spec, sealed []byte, change *plan.SourceChange, scope Scope) *errcode.Error {
 	switch {
 	case m.wanted() == runActivity:
 		return m.refuse(errcode.State,
@@ -372,7 +373,7 @@ func (m *machine) approve(ev Approve) *errcode.Error {
 		return m.refuse(errcode.State, "no deletions wait for approval")
 	default:
 		last.Status = StatusRunning
-		last.Step = StepDelete
+		last.Step = plan.StepDelete
 		last.Finished = time.Time{}
 		last.Reason = ""
 		last.Acknowledged = time.Time{}
@@ -387,7 +388,7 @@ func (m *machine) approve(ev Approve) *errcode.Error {
 	// The user has approved only the reviewed deletions, but the queued run proceeds with them. An
 	// empty binding keeps that run from replacing, deleting or removing files that nobody has reviewed.
 	if m.Queued && m.waits() {
-		m.QueuedBinding = &Binding{}
+		m.QueuedBinding = &plan.Binding{}
 	}
 	m.allowRuns()
 	m.Interrupted = false

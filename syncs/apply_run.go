@@ -2,9 +2,11 @@ package syncs
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -27,7 +29,7 @@ func (m *machine) startQueued() bool {
 		Number:  m.QueuedRun,
 		DryRun:  m.Work.QueuedDryRun,
 		Status:  StatusRunning,
-		Step:    StepCopy,
+		Step:    plan.StepCopy,
 		Scope:   m.QueuedScope,
 		Binding: m.QueuedBinding,
 		Disks:   m.QueuedDisks,
@@ -61,7 +63,7 @@ func (m *machine) startQueued() bool {
 	} else if m.SourceChange != nil {
 		run.Mounts = m.SourceChange.Mounts
 	} else {
-		run.Mounts = m.Spec.mounts()
+		run.Mounts = mountsOf(&m.Spec)
 	}
 	m.Runs = append([]Run{run}, m.Runs[:min(len(m.Runs), MaxRuns-1)]...)
 	m.Queued = false
@@ -72,9 +74,9 @@ func (m *machine) startQueued() bool {
 	return true
 }
 
-// mounts returns the disks that held the folders when the sync was requested. After a crash, the first run may start
+// mountsOf returns the disks that held the folders when the sync was requested. After a crash, the first run may start
 // without them. If it did not pass them on, a repeated command, which replaces the settings, would fill the mount point.
-func (s *Spec) mounts() (points []string) {
+func mountsOf(s *plan.Spec) (points []string) {
 	for _, point := range []string{s.Template.SourceMount, s.Template.DestinationMount} {
 		if point != "" && !slices.Contains(points, point) {
 			points = append(points, point)
@@ -126,7 +128,7 @@ func (m *machine) continueRun() {
 
 // startStep begins or resumes a step. A step waits for open events, pins the source, checks the disks,
 // executes the pages while it plans them, and checks the disks again.
-func (m *machine) startStep(step Step) {
+func (m *machine) startStep(step plan.Step) {
 	if run := m.run(); step != run.Step {
 		m.commitStep()
 		run.Step = step
@@ -198,7 +200,7 @@ func (m *machine) planAndDispatch() {
 }
 
 // isPlanning reports whether the table of the run may grow.
-func (r *Run) isPlanning() bool { return !r.Planned && r.Step != StepRemove }
+func (r *Run) isPlanning() bool { return !r.Planned && r.Step != plan.StepRemove }
 
 // planning is the state of the planner, which works beside the calls of the activity.
 type planning struct {
@@ -224,8 +226,8 @@ func (m *machine) startPlan() {
 	})
 }
 
-func (m *machine) isPlanning(plan int64) bool {
-	return m.activity != nil && m.activity.planning.plan == plan
+func (m *machine) isPlanning(number int64) bool {
+	return m.activity != nil && m.activity.planning.plan == number
 }
 
 func (m *machine) onPagePlanned(ev PagePlanned) {
@@ -251,7 +253,7 @@ func (m *machine) onPagePlanned(ev PagePlanned) {
 	m.Apart = m.Apart || ev.Apart
 	run.AddFolderErrors(ev.FolderErrors)
 	run.IndexLost = run.IndexLost || ev.IndexLost
-	run.DestinationMoved = m.activity.spec.MaxDelete.SourceChange.movesDestination()
+	run.DestinationMoved = m.activity.spec.MaxDelete.SourceChange.MovesDestination()
 	m.hurry()
 }
 
@@ -261,7 +263,7 @@ func (m *machine) onPlanDelayed(ev PlanDelayed) {
 	if m.isPlanning(ev.Plan) {
 		m.limitRun(m.activity.spec.AfterFailure())
 		m.activity.planning.failures++
-		m.activity.planning.reason = RetryReason("the listing", ev.Err)
+		m.activity.planning.reason = plan.RetryReason("the listing", ev.Err)
 		m.hurry()
 	}
 }
@@ -286,7 +288,7 @@ func (m *machine) onPlanEnded(ev PlanEnded) {
 		a.planning = planning{
 			failures: failures,
 			retryAt:  m.Now.Add(max(backoff, ev.Err.RetryAfter)),
-			reason:   RetryReason("the listing", ev.Err),
+			reason:   plan.RetryReason("the listing", ev.Err),
 		}
 	}
 	m.hurry()
@@ -348,9 +350,9 @@ func (m *machine) endStep() {
 		}
 	case pass.Run.RemovesAfterFailure():
 		m.fail(pass.Run.Err)
-	case a.next == StepUnblock && pass.Rules().Folders:
+	case a.next == plan.StepUnblock && pass.Rules().Folders:
 		a.due = m.Now.Add(nameCacheTime)
-	case a.next == StepStable:
+	case a.next == plan.StepStable:
 		m.awaitStable()
 	case a.next != "":
 		m.startStep(a.next)
@@ -358,8 +360,8 @@ func (m *machine) endStep() {
 		m.endPreview(a.status, a.reason, nil)
 	case pass.Run.DryRun:
 		m.endRun(a.status, a.reason, m.Index)
-	case !pass.Run.Partial && a.spec.changesFolders():
-		prune := a.spec.Delete == DeleteAll && a.status == StatusSucceeded && !a.spec.Order.Resumed
+	case !pass.Run.Partial && a.spec.ChangesFolders():
+		prune := a.spec.Delete == plan.DeleteAll && a.status == StatusSucceeded && !a.spec.Order.Resumed
 		m.call(FinishFolders{Pass: pass, Prune: prune, Done: m.Work.Done})
 	default:
 		m.onFoldersFinished(nil)
@@ -369,11 +371,11 @@ func (m *machine) endStep() {
 // onFoldersDelayed shows the reason for a wait until the run ends.
 func (m *machine) onFoldersDelayed(ev FoldersDelayed) {
 	if a := m.activity; a != nil && a.calling && !a.ended {
-		m.run().Reason = RetryReason("the removal of a folder", ev.Err)
+		m.run().Reason = plan.RetryReason("the removal of a folder", ev.Err)
 	}
 }
 
-func (m *machine) onFoldersFinished(folderErrs []FolderError) {
+func (m *machine) onFoldersFinished(folderErrs []plan.FolderError) {
 	run := m.run()
 	run.AddFolderErrors(folderErrs)
 	if m.patience().For > 0 && statusOf(run) == StatusIncomplete {
@@ -432,12 +434,12 @@ func (m *machine) endPreview(status Status, reason string, err *errcode.Error) {
 
 // endRun records the end of the active run together with its index, and leaves the rest to a
 // wrapUpActivity.
-func (m *machine) endRun(status Status, reason string, index Table) {
+func (m *machine) endRun(status Status, reason string, index plan.Table) {
 	run := m.Last()
 	run.Status = status
 	cause := cmp.Or(run.Err, m.activity.cause)
 	m.repeatAfterOutage(run, cause)
-	m.Order.noteEnd(run, cause)
+	m.noteEndInOrder(run, cause)
 	run.Reason = reason
 	m.passOnDisks(run)
 	run.Finished = m.Now.UTC()
@@ -494,7 +496,7 @@ func (m *machine) wrapUp() WrapUp {
 		Idle:            m.idleRun == run.Number,
 		RemoveTransfers: !run.DryRun && !run.Partial && (run.Status == StatusSucceeded || run.Status == StatusCanceled),
 		Through:         run.Number,
-		Keep:            []Table{m.Index, run.Table, run.Earlier.Table},
+		Keep:            []plan.Table{m.Index, run.Table, run.Earlier.Table},
 	}
 	if m.isReported(m.Work.Outdated) {
 		call.Tasks, call.Notices, call.Arrivals = m.tasks(run)
@@ -540,4 +542,16 @@ func (m *machine) runEnd() RunEnd {
 		Archive:     m.Spec.ArchiveDir,
 		Run:         *m.Last(),
 	}
+}
+
+// awaitStable delays the step StepStable. Its time is recorded, so that the next owner does not wait again.
+func (m *machine) awaitStable() {
+	run := m.run()
+	// If the clock of the previous owner was an hour ahead of this one, the recorded time would make the run
+	// wait an hour longer. TestSlowerClockDoesNotLengthenTheWaitForStableFiles shows this.
+	run.StableAt = earliest(run.StableAt, m.Now.UTC().Add(m.activity.spec.StableFor))
+	run.Reason = fmt.Sprintf("waiting until %s for %s to stop changing",
+		run.StableAt.Format(time.RFC3339), plan.CountedFiles(run.Counts.Changing()))
+	m.activity.due = run.StableAt
+	m.persist()
 }

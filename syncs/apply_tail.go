@@ -3,6 +3,8 @@ package syncs
 import (
 	"cmp"
 	"slices"
+
+	"godwit/syncs/plan"
 )
 
 // The tail of a run is its last pages, as many as the window holds. In a cluster they get their batches
@@ -13,7 +15,7 @@ func (m *machine) isTail() bool {
 	run := m.run()
 	parallel := m.Nodes > 1 && !m.activity.spec.HasRunLimit()
 	remaining := run.Table.Len() - m.activity.dispatcher.position
-	return parallel && run.Step == StepCopy && run.Planned && remaining <= int64(m.windowRoom())
+	return parallel && run.Step == plan.StepCopy && run.Planned && remaining <= int64(m.windowRoom())
 }
 
 // assignTail gives batches to the largest deferred pages while there is capacity.
@@ -38,5 +40,5 @@ func (m *machine) assignTail() {
 // work returns the work of the page's plan, in bytes.
 func (p *dispatchedPage) work() int64 {
 	pending := p.ref.Counts.Pending
-	return pending.Bytes + fileWork*pending.Files
+	return pending.Bytes + plan.FileWork*pending.Files
 }

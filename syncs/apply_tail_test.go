@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 func TestLargestPageOfTheTailBeginsEarly(t *testing.T) {
@@ -19,7 +20,7 @@ func TestLargestPageOfTheTailBeginsEarly(t *testing.T) {
 		t.Error("the largest page is the last to get a batch")
 	}
 	w.crash() // while earlier pages have no batch
-	if got := w.wantLast(syncs.StatusSucceeded).Counts.Done[syncs.New].Files; got != small+100 {
+	if got := w.wantLast(syncs.StatusSucceeded).Counts.Done[plan.New].Files; got != small+100 {
 		t.Errorf("%d files are new, want %d", got, small+100)
 	}
 }
@@ -53,7 +54,7 @@ func TestNewRateLimitHoldsForTheRestOfTheTail(t *testing.T) {
 		}
 		most = max(most, working)
 	}
-	if copied := w.wantLast(syncs.StatusSucceeded).Counts.Done[syncs.New].Files; most != 1 || copied != small+100 {
+	if copied := w.wantLast(syncs.StatusSucceeded).Counts.Done[plan.New].Files; most != 1 || copied != small+100 {
 		t.Errorf("got %d new batches at a time and %d files, want 1 and %d", most, copied, small+100)
 	}
 }

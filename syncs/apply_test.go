@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
 
 // start creates the sync and requests a run.
-func (w *simulation) start(spec syncs.Spec) {
+func (w *simulation) start(spec plan.Spec) {
 	if err := w.apply(syncs.Create{Spec: &spec, Replace: true, Run: true}); err != nil {
 		w.t.Fatalf("applying Create: %v, want no error", err)
 	}
@@ -71,7 +72,7 @@ func TestHeldRunHasATaskAndItsApprovalAnother(t *testing.T) {
 	w.list = func() []page { return []page{{}} }
 	w.apply(syncs.Approve{Run: 1})
 	run := w.wantLast(syncs.StatusSucceeded)
-	if run.Number != 2 || run.Total().Done[syncs.Deleted].Files != maxDeletions+1 || len(w.tasks) != 2 {
+	if run.Number != 2 || run.Total().Done[plan.Deleted].Files != maxDeletions+1 || len(w.tasks) != 2 {
 		t.Errorf("%d tasks after %+v", len(w.tasks), run)
 	}
 }
@@ -105,7 +106,7 @@ func TestBatchesAreLimited(t *testing.T) {
 				}
 				most = max(most, working)
 			}
-			if run := w.wantLast(syncs.StatusSucceeded); most != c.want || run.Counts.Done[syncs.New].Files != 60 {
+			if run := w.wantLast(syncs.StatusSucceeded); most != c.want || run.Counts.Done[plan.New].Files != 60 {
 				t.Errorf("%d batches at a time, want %d; the counts are %+v", most, c.want, run.Counts)
 			}
 		})
@@ -116,9 +117,9 @@ func TestListingIsRetriedFromItsCursor(t *testing.T) {
 	w := newSimulation(t, page{}, page{}, page{})
 	w.start(settings())
 	fail := func() {
-		plan := w.planner.Plan
+		number := w.planner.Plan
 		w.planner = nil
-		w.apply(syncs.PlanEnded{Plan: plan, Err: errcode.Errorf(errcode.Overloaded, "busy")})
+		w.apply(syncs.PlanEnded{Plan: number, Err: errcode.Errorf(errcode.Overloaded, "busy")})
 	}
 	for pages := 1; pages <= 2; pages++ { // progress gives the listing its retries back
 		w.until(func() bool { return w.planner != nil && len(w.planner.Run.Table) == pages })
@@ -153,8 +154,8 @@ func TestRunKeepsItsRevisionAfterACrash(t *testing.T) {
 func TestTakeoverRecordsTheIndexBeforeItRemovesThePredecessor(t *testing.T) {
 	w := newSimulation(t, page{})
 	spec := settings()
-	index := syncs.Table{{Name: "old", Last: "z", Pages: 1}}
-	takeover := &syncs.SourceChange{Pending: true, Predecessor: "earlier", Index: index}
+	index := plan.Table{{Name: "old", Last: "z", Pages: 1}}
+	takeover := &plan.SourceChange{Pending: true, Predecessor: "earlier", Index: index}
 	w.apply(syncs.Create{Spec: &spec, Replace: true, Run: true, Takeover: takeover})
 	w.until(func() bool { return w.call == syncs.RemovePredecessor{Name: "earlier"} })
 	if w.record.Index.Last() != "z" || w.record.SourceChange.Pending || len(w.record.Runs) > 0 {
@@ -206,10 +207,10 @@ func TestListingGetsThePauseThatItsServerAsksFor(t *testing.T) {
 	w.start(settings())
 	listing := func() bool { return w.planner != nil }
 	w.until(listing)
-	plan := w.planner.Plan
+	number := w.planner.Plan
 	w.planner = nil
 	refused := w.now
-	w.apply(syncs.PlanEnded{Plan: plan, Err: &errcode.Error{Code: errcode.StoreUnavailable, RetryAfter: pause}})
+	w.apply(syncs.PlanEnded{Plan: number, Err: &errcode.Error{Code: errcode.StoreUnavailable, RetryAfter: pause}})
 	w.until(listing)
 	if waited := w.now.Sub(refused); waited < pause {
 		t.Errorf("the listing resumes after %v", waited)

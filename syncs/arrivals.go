@@ -7,50 +7,10 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/task"
 )
-
-// An event names at most maxEventFiles files, whose paths have about maxEventText bytes at most.
-const (
-	maxEventFiles = 1000
-	maxEventText  = 128 << 10
-)
-
-// eventSize measures the files of an event.
-type eventSize struct{ files, text int }
-
-func (s *eventSize) isFull() bool { return s.files >= maxEventFiles || s.text >= maxEventText }
-
-func (s *eventSize) add(path string) {
-	s.files++
-	s.text += len(path)
-}
-
-// EventEnd returns the last path of the leading pages whose arrivals fit into one event, or "" if all
-// do. The first page with arrivals is always included.
-func EventEnd(run int64, pages iter.Seq2[[]Entry, error]) (string, error) {
-	var size eventSize
-	var last string
-	for entries, err := range pages {
-		if err != nil {
-			return "", err
-		}
-		for _, e := range entries {
-			if !e.ArrivedIn(run) {
-				continue
-			}
-			if size.isFull() && last != "" {
-				return last, nil
-			}
-			size.add(e.Path)
-		}
-		if size.files > 0 && len(entries) > 0 {
-			last = entries[len(entries)-1].Path
-		}
-	}
-	return "", nil
-}
 
 // moves reports whether the events of a run name its arrivals, as those of a move or a feed do. A run that has
 // arrivals counts even if the sync has become a mirror since the run started.
@@ -103,7 +63,7 @@ func (r *Run) trouble() (code errcode.Code, failures int64) {
 	if r.Err != nil {
 		code = r.Err.Code
 	}
-	return code, r.Counts.Done[Failed].Files + r.FolderErrorCount
+	return code, r.Counts.Done[plan.Failed].Files + r.FolderErrorCount
 }
 
 // Announcement makes the events that name the files which have arrived in a run.
@@ -129,7 +89,7 @@ type arrival struct {
 	SourceChanged bool `json:"sourceChanged,omitempty"`
 }
 
-func arrivalOf(e *Entry) arrival {
+func arrivalOf(e *plan.Entry) arrival {
 	synced := e.Synced
 	a := arrival{Path: e.Path, Size: synced.Size(), SourceChanged: synced.Superseded}
 	if !utf8.ValidString(e.Path) {
@@ -150,11 +110,11 @@ func (a *Announcement) After() string { return a.early.After }
 // Events yields the events for the pages after [Announcement.After]: at least one, unless the run continues or
 // an earlier event is open. The same pages give the same events with the same ids. An error of the pages ends
 // the sequence.
-func (a *Announcement) Events(pages iter.Seq2[[]Entry, error]) iter.Seq2[task.State, error] {
+func (a *Announcement) Events(pages iter.Seq2[[]plan.Entry, error]) iter.Seq2[task.State, error] {
 	return func(yield func(task.State, error) bool) {
 		named := []arrival{}
 		part := a.early.Parts + 1
-		var size eventSize
+		var size plan.EventSize
 		for entries, err := range pages {
 			if err != nil {
 				yield(task.State{}, err)
@@ -164,16 +124,16 @@ func (a *Announcement) Events(pages iter.Seq2[[]Entry, error]) iter.Seq2[task.St
 				if !e.ArrivedIn(a.run) {
 					continue
 				}
-				if size.isFull() {
+				if size.IsFull() {
 					if !yield(a.event(part, named), nil) {
 						return
 					}
 					named = named[:0]
 					part++
-					size = eventSize{}
+					size = plan.EventSize{}
 				}
 				named = append(named, arrivalOf(&e))
-				size.add(e.Path)
+				size.Add(e.Path)
 			}
 		}
 		if len(named) > 0 || !a.onlyWithFiles {

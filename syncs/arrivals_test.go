@@ -6,23 +6,25 @@ import (
 	"slices"
 	"testing"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/task"
 )
 
 func inbox(runs ...Run) *State {
-	return &State{Spec: Spec{Name: "s", Options: Options{RemoveSource: true}, Task: &task.Spec{Kind: task.Webhook}}, Runs: runs}
+	return &State{Spec: plan.Spec{Name: "s", Options: plan.Options{RemoveSource: true}, Task: &task.Spec{Kind: task.Webhook}}, Runs: runs}
 }
 
 func TestEventsNameEachArrivalOnce(t *testing.T) {
-	entries := []Entry{{Path: "earlier", Synced: &Synced{Arrived: 1}}, {Path: "failed"}}
+	entries := []plan.Entry{{Path: "earlier", Synced: &plan.Synced{Arrived: 1}}, {Path: "failed"}}
+	const filesInEvent = 1000
 	var want, got []string
-	for i := range 2*maxEventFiles + 1 {
+	for i := range 2*filesInEvent + 1 {
 		want = append(want, fmt.Sprint(i))
-		entries = append(entries, Entry{Path: want[i], Synced: &Synced{Arrived: 2}})
+		entries = append(entries, plan.Entry{Path: want[i], Synced: &plan.Synced{Arrived: 2}})
 	}
 	_, _, arrivals := inbox().tasks(&Run{Number: 2})
 	ids := map[string]bool{}
-	for event := range arrivals.Events(func(yield func([]Entry, error) bool) { yield(entries, nil) }) {
+	for event := range arrivals.Events(func(yield func([]plan.Entry, error) bool) { yield(entries, nil) }) {
 		var data struct{ Files []arrival }
 		if err := json.Unmarshal([]byte(event.Spec.Text), &data); err != nil {
 			t.Fatal(err)
@@ -44,7 +46,7 @@ func TestWhichRunsOfAMoveAreReported(t *testing.T) {
 		want  bool
 	}{
 		"nothing":               {inbox(Run{}, troubled), false},
-		"canceled with a file":  {inbox(Run{Status: StatusCanceled, Counts: Counts{Arrived: 1}}), true},
+		"canceled with a file":  {inbox(Run{Status: StatusCanceled, Counts: plan.Counts{Arrived: 1}}), true},
 		"the same trouble":      {inbox(troubled, Run{Scope: Scope{Partial: true}}, troubled), false},
 		"more trouble":          {inbox(Run{FolderErrorCount: 2}, troubled), true},
 		"trouble after success": {inbox(troubled, Run{}, troubled), true},
@@ -56,9 +58,9 @@ func TestWhichRunsOfAMoveAreReported(t *testing.T) {
 }
 
 func TestEventTellsThatTheSourceHasChanged(t *testing.T) {
-	e := &Entry{Path: "a", Synced: &Synced{Arrived: 1}}
+	e := &plan.Entry{Path: "a", Synced: &plan.Synced{Arrived: 1}}
 	before := arrivalOf(e)
-	e.Supersede(Unstable)
+	e.Supersede(plan.Unstable)
 	if after := arrivalOf(e); before.SourceChanged || !after.SourceChanged {
 		t.Errorf("got %+v, and after a change %+v", before, after)
 	}

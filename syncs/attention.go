@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -109,7 +110,7 @@ func (s *State) concernsOf(run *Run) (c Concerns) {
 	case run.Status == StatusIncomplete && run.Reason == NoListedPath:
 		c.Failure = errcode.Errorf(errcode.SourceMissing, "%s", run.Reason)
 	case run.Status == StatusIncomplete:
-		c.Failure = errcode.Errorf(errcode.SyncIncomplete, "%s", cmp.Or(run.explanation(Failure{}), "the run is incomplete"))
+		c.Failure = errcode.Errorf(errcode.SyncIncomplete, "%s", cmp.Or(run.explanation(plan.Failure{}), "the run is incomplete"))
 	}
 	for _, doubt := range s.doubts(run) {
 		if !slices.Contains(s.Acknowledged.Doubts, kindOfDoubt(doubt)) {

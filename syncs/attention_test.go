@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -130,8 +131,8 @@ func TestFailureOutlastsTheKeptRuns(t *testing.T) {
 func TestAttentionOfUnfinishedAndLateSyncs(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	ago := func(hours time.Duration) time.Time { return now.Add(-hours * time.Hour) }
-	hourly := syncs.Spec{Every: time.Hour}
-	expecting := syncs.Spec{ExpectEvery: time.Hour}
+	hourly := plan.Spec{Every: time.Hour}
+	expecting := plan.Spec{ExpectEvery: time.Hour}
 	completed := syncs.Run{Status: syncs.StatusSucceeded}
 	paused := syncs.Run{Status: syncs.StatusPaused}
 	denied := errcode.Errorf(errcode.Login, "refused")
@@ -200,5 +201,14 @@ func TestTasksTellADoubtUntilItIsSeen(t *testing.T) {
 			}
 		}
 		w.apply(syncs.Acknowledge{})
+	}
+}
+
+func TestMissingPathsOfUnreadListNeedAttention(t *testing.T) {
+	state := syncs.State{Spec: plan.Spec{LongList: plan.ListRef{Name: "unread", Paths: 5000}}}
+	run := syncs.Run{Number: 1, Status: syncs.StatusSucceeded}
+	run.Counts.Done[plan.Vanished].Files = 3
+	if got := state.Attention(&run, time.Time{}); got == nil || got.Code != errcode.ListedMissing {
+		t.Errorf("the attention is %v, want %s", got, errcode.ListedMissing)
 	}
 }

@@ -3,6 +3,7 @@ package syncs
 import (
 	"testing"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/place"
 )
@@ -22,12 +23,12 @@ func TestFirstRunWarnsOfNarrowedModes(t *testing.T) {
 		"server without modes":   {0o644, 0, "sftp://h/d/", 1, 0},
 		"--perms is not allowed": {0o644, 0o600, "ftp://h/d/", 1, 0},
 	} {
-		var spec Spec
+		var spec plan.Spec
 		spec.Template.Source = place.EndAt("file:///s/")
 		spec.Template.Destination = place.EndAt(c.to)
-		synced := &Synced{Source: content.Version{Mode: c.source}, Destination: content.Version{Mode: c.copied}}
+		synced := &plan.Synced{Source: content.Version{Mode: c.source}, Destination: content.Version{Mode: c.copied}}
 		run := &Run{Number: c.run, Status: StatusCanceled, Planned: true}
-		run.Counts.Count(&Entry{Outcome: New, Run: 1, Synced: synced}, c.run)
+		run.Counts.Count(&plan.Entry{Outcome: plan.New, Run: 1, Synced: synced}, c.run)
 		if got := Warnings(&spec, run); len(got) != c.want {
 			t.Errorf("%s: got the warnings %q, want %d", name, got, c.want)
 		}

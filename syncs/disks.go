@@ -3,6 +3,7 @@ package syncs
 import (
 	"slices"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/request"
 )
 
@@ -16,8 +17,8 @@ const maxDiskIndexes = 15
 // DiskIndex is the index that a mirror has for a disk at its destination.
 type DiskIndex struct {
 	// UUID is "" for disks without one, and for an index that a release before 0.8.0 has made.
-	UUID  string `record:"uuid"`
-	Index Table  `record:"index"`
+	UUID  string     `record:"uuid"`
+	Index plan.Table `record:"index"`
 }
 
 // takeDisks gives the run that is about to be queued the disks that its request has found. An unfinished run for
@@ -100,7 +101,7 @@ func (m *machine) onDisksFound(found request.Disks) {
 }
 
 // IndexFor returns the index for a disk at the destination.
-func (s *State) IndexFor(uuid string) Table {
+func (s *State) IndexFor(uuid string) plan.Table {
 	if i := s.otherIndexFor(uuid); i >= 0 {
 		return s.OtherIndexes[i].Index
 	}

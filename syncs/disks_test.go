@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/request"
 )
 
@@ -28,7 +29,7 @@ func (w *simulation) checkMounts(c *syncs.CheckMounts) syncs.Result {
 }
 
 // command gives the command of a patient sync, which finds the present disks.
-func (w *simulation) command(changes ...func(*syncs.Spec)) {
+func (w *simulation) command(changes ...func(*plan.Spec)) {
 	spec := settings()
 	spec.Template.RetryFor = patience
 	for _, change := range changes {
@@ -74,7 +75,7 @@ func TestWaitingRunBelongsToItsDisks(t *testing.T) {
 				} else {
 					w.listingErr = errAway
 				}
-				w.command(func(s *syncs.Spec) { s.Every = c.every })
+				w.command(func(s *plan.Spec) { s.Every = c.every })
 				w.pass(10 * time.Minute)
 
 				w.batchErr = nil
@@ -124,9 +125,9 @@ func TestSuccessorDoubtsTheIndexOfAnotherDisk(t *testing.T) {
 	}{{"a", "b", false, true}, {"a", "b", true, false}, {"a", "a", false, false}, {"", "b", false, false}, {"a", "", false, false}} {
 		earlier := syncs.State{Spec: settings(), IndexDisk: c.indexed}
 		spec := settings()
-		spec.Delete = syncs.DeleteOwn
+		spec.Delete = plan.DeleteOwn
 		if c.all {
-			spec.Delete = syncs.DeleteAll
+			spec.Delete = plan.DeleteAll
 		}
 		spec.Template.SetDisks(usb(c.found))
 		if got := earlier.Handover(&spec).DestinationMoved; got != c.want {
@@ -153,7 +154,7 @@ func TestOnlyAPersonRepeatsAFailedRunOnAnotherDisk(t *testing.T) {
 		w := newSimulation(t, page{copies: 1})
 		w.disks = usb("a")
 		w.listingErr = errAway
-		w.command(func(s *syncs.Spec) { s.Template.RetryFor = 0 })
+		w.command(func(s *plan.Spec) { s.Template.RetryFor = 0 })
 		w.pass(time.Minute)
 		w.listingErr = nil
 		w.disks = usb("b")
@@ -180,7 +181,7 @@ func TestCommandWithoutADiskTakesTheNextOne(t *testing.T) {
 }
 
 func TestEachDiskHasItsIndex(t *testing.T) {
-	feed := func(s *syncs.Spec) {
+	feed := func(s *plan.Spec) {
 		s.Outbox = true
 		s.Delete = ""
 		s.Task = nil
@@ -188,7 +189,7 @@ func TestEachDiskHasItsIndex(t *testing.T) {
 	for name, c := range map[string]struct {
 		// disks has a letter for the disk of each run, or a question mark for one without a UUID.
 		disks  string
-		change func(*syncs.Spec)
+		change func(*plan.Spec)
 		// want is the number of the run whose index the last run uses.
 		want int
 	}{
@@ -206,8 +207,8 @@ func TestEachDiskHasItsIndex(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newSimulation(t)
-			var left []syncs.Table
-			var used syncs.Table
+			var left []plan.Table
+			var used plan.Table
 			for i, letter := range c.disks {
 				w.list = func() []page { return slices.Repeat([]page{{copies: 1}}, i+1) } // each index has its own length
 				w.disks = usb(string(letter))

@@ -1,34 +1,36 @@
 package syncs
 
+import "godwit/syncs/plan"
+
 // EarlierRun is a run that had to end before the run that a caller requested. To that caller both are
 // one piece of work, so the later run includes in its result what the earlier one has done.
 type EarlierRun struct {
-	Number int64  `record:"number"`
-	Counts Counts `record:"counts"`
+	Number int64       `record:"number"`
+	Counts plan.Counts `record:"counts"`
 	// RenamedFolders is that of the [Run].
 	RenamedFolders int64 `record:"renamed_folders"`
 	// Table is kept as long as the table of the later run.
-	Table Table `record:"table"`
+	Table plan.Table `record:"table"`
 }
 
 // Carried lists the outcomes of an earlier run that the later run includes. It finds those files
 // unchanged, or does not find them.
-var Carried = []Outcome{New, Changed, Repaired, Adopted, Deleted}
+var Carried = []plan.Outcome{plan.New, plan.Changed, plan.Repaired, plan.Adopted, plan.Deleted}
 
 // Total returns the counts of the run. Once it has ended, they include its earlier run.
-func (r *Run) Total() Counts {
+func (r *Run) Total() plan.Counts {
 	total := r.Counts
 	if !r.Status.Ended() {
 		return total
 	}
 	total.Removed += r.Earlier.Counts.Removed
-	total.Renamed.add(r.Earlier.Counts.Renamed)
+	total.Renamed.Add(r.Earlier.Counts.Renamed)
 	total.UnremovedBytes += r.Earlier.Counts.UnremovedBytes
-	unchanged := &total.Done[Unchanged]
+	unchanged := &total.Done[plan.Unchanged]
 	for _, outcome := range Carried {
 		done := r.Earlier.Counts.Done[outcome]
-		total.Done[outcome].add(done)
-		if outcome != Deleted {
+		total.Done[outcome].Add(done)
+		if outcome != plan.Deleted {
 			unchanged.Files = max(unchanged.Files-done.Files, 0)
 			unchanged.Bytes = max(unchanged.Bytes-done.Bytes, 0)
 		}

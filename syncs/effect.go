@@ -3,6 +3,7 @@ package syncs
 import (
 	"time"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/task"
 )
@@ -28,7 +29,7 @@ type (
 	StartPlan struct {
 		Pass
 		Plan  int64
-		Index Table
+		Index plan.Table
 		// Apart is [State.Apart]. Emptied means that earlier runs may have moved all files of the source.
 		Apart, Emptied bool
 	}
@@ -62,14 +63,14 @@ type (
 // Pass describes the step of a run that an effect belongs to.
 type Pass struct {
 	// Spec has the source at its pinned revision.
-	Spec *Spec
+	Spec *plan.Spec
 	Run  Run
 	// Began is when this owner began the step.
 	Began time.Time
 }
 
 // Rules returns the rules of the run.
-func (p *Pass) Rules() *Rules {
+func (p *Pass) Rules() *plan.Rules {
 	rules := p.Spec.Rules(p.Run.Number, p.Run.Started)
 	rules.Now = func() time.Time { return p.Began }
 	rules.Partial = p.Run.Partial
@@ -95,13 +96,13 @@ type (
 	// MountsChecked.
 	CheckMounts struct {
 		Pass
-		Index Table
+		Index plan.Table
 	}
 	// ConfirmMounts fails if a disk was unmounted since CheckMounts, or if the destination folder was
 	// replaced by one without the copies in Done. It reads the remotes again. Answered by MountsConfirmed.
 	ConfirmMounts struct {
-		Spec *Spec
-		Done Table
+		Spec *plan.Spec
+		Done plan.Table
 	}
 	// PollBatches sends one request to each batch. Answered by BatchesPolled.
 	PollBatches struct {
@@ -110,21 +111,21 @@ type (
 	}
 	// ReadRefs reads up to Limit references of a table after a path. Answered by RefsRead.
 	ReadRefs struct {
-		Table Table
+		Table plan.Table
 		After string
 		Limit int
 	}
-	// PreparePage applies [Rules.PrepareStep] or a [Release] to a page. Answered by PagePrepared.
+	// PreparePage applies [plan.Rules.PrepareStep] or a [plan.Release] to a page. Answered by PagePrepared.
 	PreparePage struct {
 		Pass
-		Ref   PageRef
-		Index Table
+		Ref   plan.PageRef
+		Index plan.Table
 	}
 	// AppendPages extends a table of a run. Answered by PagesAppended.
 	AppendPages struct {
 		Run   int64
-		Table Table
-		Refs  []PageRef
+		Table plan.Table
+		Refs  []plan.PageRef
 	}
 	// RenameFolders renames the folders in Run.Renaming, and finds the next ones. Answered by FoldersRenamed.
 	RenameFolders struct{ Pass }
@@ -134,7 +135,7 @@ type (
 		Pass
 		Prune bool
 		// Done has the results of the run, which show the folders that a move has emptied.
-		Done Table
+		Done plan.Table
 	}
 	// CheckEvents finds an event that is still open. It first asks for an extra attempt at the event TryAgain, unless
 	// that is "". Answered by EventsChecked.
@@ -147,32 +148,32 @@ type (
 	// FindFailures summarizes what has failed in a run. Answered by FailuresFound.
 	FindFailures struct {
 		Run          int64
-		Table        Table
-		FolderErrors []FolderError
+		Table        plan.Table
+		FolderErrors []plan.FolderError
 	}
-	// FindEventEnd applies [EventEnd] to the pages of a run after a path. Answered by EventEndFound.
+	// FindEventEnd applies [plan.EventEnd] to the pages of a run after a path. Answered by EventEndFound.
 	FindEventEnd struct {
 		Run   int64
-		Table Table
+		Table plan.Table
 		After string
 	}
-	// ConfirmArrivals looks at the copies of the arrivals in a table, and applies [Confirmation.Decide].
+	// ConfirmArrivals looks at the copies of the arrivals in a table, and applies [plan.Confirmation.Decide].
 	// Unmounted means that the run has lost the disk of the destination. Answered by ArrivalsConfirmed.
 	ConfirmArrivals struct {
 		Pass
-		Table        Table
-		Confirmation Confirmation
+		Table        plan.Table
+		Confirmation plan.Confirmation
 		Unmounted    bool
 	}
 	// Announce creates events before the end of a run. Answered by Announced.
 	Announce struct {
 		Arrivals *Announcement
-		Table    Table
+		Table    plan.Table
 	}
 	// CopyPreview stores the entries of a preview that show a loss as pages of a run. Answered by PreviewCopied.
 	CopyPreview struct {
 		Run  int64
-		From Binding
+		From plan.Binding
 	}
 	// CompactReport stores the changes of a past run as pages of a run, as far as they can be read. Answered by
 	// ReportCompacted, and never by CallFailed.
@@ -184,17 +185,17 @@ type (
 	// IndexCompleted.
 	CompleteIndex struct {
 		Run          int64
-		Table, Index Table
+		Table, Index plan.Table
 		After        string
 	}
-	// RewriteIndex applies [Trust.Apply] to the index of the sync with the name Of and the given
+	// RewriteIndex applies [plan.Trust.Apply] to the index of the sync with the name Of and the given
 	// time of creation, and stores the result as pages of a run. Answered by IndexRewritten.
 	RewriteIndex struct {
 		Run     int64
-		Index   Table
+		Index   plan.Table
 		Of      string
 		Created time.Time
-		Trust   Trust
+		Trust   plan.Trust
 		// RemoveTransfers first removes the transfers of the sync.
 		RemoveTransfers bool
 	}
@@ -210,7 +211,7 @@ type (
 	RemovePredecessor struct{ Name string }
 	// WrapUp logs an ended run, creates its tasks, and removes what the run no longer needs.
 	WrapUp struct {
-		Spec            *Spec
+		Spec            *plan.Spec
 		Ended           RunEnd
 		Batches         []string
 		RemoveTransfers bool
@@ -223,7 +224,7 @@ type (
 		Idle bool
 		// The pages of the runs up to Through are removed, except for those in Keep.
 		Through int64
-		Keep    []Table
+		Keep    []plan.Table
 	}
 	// Purge removes the batches, the transfers and the pages of the sync.
 	Purge struct {
@@ -247,7 +248,7 @@ type BatchRequest struct {
 	ID string
 	Op BatchOp
 	// Plan is the page that the batch executes.
-	Plan PageRef
+	Plan plan.PageRef
 }
 
 // BatchOp is the operation of a BatchRequest.
@@ -320,3 +321,10 @@ func (RemovePreviews) call()    {}
 func (RemovePredecessor) call() {}
 func (WrapUp) call()            {}
 func (Purge) call()             {}
+
+// StepSpec returns the settings for the files of the current step. After the deletions, a full destination stops the run.
+func (p *Pass) StepSpec() plan.Spec {
+	spec := *p.Spec
+	spec.IgnoreErrors = spec.IgnoreErrors && p.Run.Step != plan.StepUnblock
+	return spec
+}

@@ -3,6 +3,7 @@ package syncs
 import (
 	"time"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -15,7 +16,7 @@ type (
 	// Create creates the sync. If it exists, it must have the same settings, unless Replace is set.
 	// With Replace and Spec.DryRun, it may start a [Preview] instead.
 	Create struct {
-		Spec *Spec
+		Spec *plan.Spec
 		// Sealed is Spec in encrypted form.
 		Sealed  []byte
 		Replace bool
@@ -24,11 +25,11 @@ type (
 		// Run also requests a run.
 		Run bool
 		// Binding binds that run to a preview; nil for none.
-		Binding *Binding
+		Binding *plan.Binding
 		// Disks are those that the request has found, if it asks for a run.
 		Disks request.Disks
 		// Takeover is set if the sync takes over the index of another sync.
-		Takeover *SourceChange
+		Takeover *plan.SourceChange
 		// By is the name of the caller, or "".
 		By string
 	}
@@ -42,8 +43,8 @@ type (
 		// Retry is that of the [Scope].
 		Retry bool
 		// Binding binds the run to a preview; nil for none.
-		Binding *Binding
-		// KeepOrder means that no person has asked for the run, which repeats the last [Order] for all paths.
+		Binding *plan.Binding
+		// KeepOrder means that no person has asked for the run, which repeats the last [plan.Order] for all paths.
 		KeepOrder bool
 	}
 	// Pause stops the active run and the schedule.
@@ -92,11 +93,11 @@ type (
 		// Plan is the number in StartPlan.
 		Plan int64
 		// Table has all pages of the run so far, and Cursor is the position after them.
-		Table  Table
-		Cursor Cursor
+		Table  plan.Table
+		Cursor plan.Cursor
 		// FolderErrors and Predicted cover this page only. Predicted is set in a dry run.
-		FolderErrors []FolderError
-		Predicted    Counts
+		FolderErrors []plan.FolderError
+		Predicted    plan.Counts
 		IndexLost    bool
 		// Apart is the new value of [State.Apart].
 		Apart bool
@@ -140,19 +141,19 @@ type (
 	MountsChecked struct {
 		Mounts       []string
 		Disks        request.Disks
-		FolderErrors []FolderError
-		Remotes      Remotes
+		FolderErrors []plan.FolderError
+		Remotes      plan.Remotes
 	}
 	// MountsConfirmed reports that no disk was unmounted during the step, and has the remotes.
-	MountsConfirmed struct{ Remotes Remotes }
+	MountsConfirmed struct{ Remotes plan.Remotes }
 	// BatchesPolled has the response of each batch.
 	BatchesPolled struct{ Reports []BatchReport }
 	// RefsRead has the next references of a table.
-	RefsRead struct{ Refs []PageRef }
+	RefsRead struct{ Refs []plan.PageRef }
 	// PagePrepared has the page whose entries have their actions for the step.
-	PagePrepared struct{ Ref PageRef }
+	PagePrepared struct{ Ref plan.PageRef }
 	// PagesAppended has the extended table.
-	PagesAppended struct{ Table Table }
+	PagesAppended struct{ Table plan.Table }
 	// FoldersRenamed has the number of folders that were renamed, and the new value of Run.Renaming.
 	FoldersRenamed struct {
 		Count int64
@@ -160,10 +161,10 @@ type (
 	}
 	// FoldersFinished has an error for each folder whose mode could not be set.
 	FoldersFinished struct {
-		FolderErrors []FolderError
-		// Dropped is [Findings.DroppedFolders].
+		FolderErrors []plan.FolderError
+		// Dropped is [plan.Findings.DroppedFolders].
 		Dropped int64
-		// SourceMayHide is [Findings.SourceMayHide].
+		// SourceMayHide is [plan.Findings.SourceMayHide].
 		SourceMayHide bool
 	}
 	// EventsChecked has the id of an open event, "" if there is none. NextAttempt is zero unless its delivery
@@ -176,22 +177,22 @@ type (
 	// EventsTried has the series that have no open event.
 	EventsTried struct{ Ended []EventSeries }
 	// FailuresFound has the most frequent failure first.
-	FailuresFound struct{ Failures []Failure }
-	// EventEndFound has the result of [EventEnd].
+	FailuresFound struct{ Failures []plan.Failure }
+	// EventEndFound has the result of [plan.EventEnd].
 	EventEndFound struct{ Last string }
 	// ArrivalsConfirmed has the table whose arrivals are decided.
-	ArrivalsConfirmed struct{ Table Table }
+	ArrivalsConfirmed struct{ Table plan.Table }
 	// ReportCompacted has the new pages of a past run.
-	ReportCompacted struct{ Table Table }
+	ReportCompacted struct{ Table plan.Table }
 	// Announced has the number of events that were created.
 	Announced struct{ Events int }
 	// PreviewCopied has the table of the copy.
-	PreviewCopied struct{ Table Table }
+	PreviewCopied struct{ Table plan.Table }
 	// IndexCompleted has the index that an unfinished run leaves.
-	IndexCompleted struct{ Index Table }
+	IndexCompleted struct{ Index plan.Table }
 	// IndexRewritten has an index without the versions of its source, and the number of its files.
 	IndexRewritten struct {
-		Index Table
+		Index plan.Table
 		Files int64
 	}
 )
@@ -208,7 +209,7 @@ type BatchReport struct {
 type BatchStatus struct {
 	// Counts covers the whole page. InFlight is the number of bytes of pending entries that have
 	// been copied.
-	Counts   Counts
+	Counts   plan.Counts
 	InFlight int64
 	// Current is the path of a file that is being copied, or "".
 	Current string
@@ -220,7 +221,7 @@ type BatchStatus struct {
 	// Waited means that the batch was held up, or has been told that the run was.
 	Waited bool
 	// Result is nil until the batch has ended. Err is then the error with which it has given up.
-	Result *PageRef
+	Result *plan.PageRef
 	Err    *errcode.Error
 }
 

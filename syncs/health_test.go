@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // healthOf returns what a new owner reports about a record.
@@ -53,7 +54,7 @@ func TestHealth(t *testing.T) {
 			runs: []syncs.Run{quick},
 			change: func(s *syncs.Sync) {
 				s.Queue()
-				s.SourceChange = &syncs.SourceChange{Pending: true}
+				s.SourceChange = &plan.SourceChange{Pending: true}
 			},
 			status:   syncs.StatusSucceeded,
 			deadline: at(48 + 1),
@@ -82,7 +83,7 @@ func TestHealth(t *testing.T) {
 
 func TestOnlyLastingSyncsAreMonitoredByName(t *testing.T) {
 	for name, change := range map[string]func(*syncs.Sync){
-		"derived name":  func(s *syncs.Sync) { s.Spec.Name = syncs.DeriveName(&s.Spec.Template) },
+		"derived name":  func(s *syncs.Sync) { s.Spec.Name = plan.DeriveName(&s.Spec.Template) },
 		"made by cp -r": func(s *syncs.Sync) { s.Spec.Name = "cp-0123456789abcdef" },
 		"only dry runs": func(s *syncs.Sync) { s.Spec.DryRun = true },
 		"being removed": func(s *syncs.Sync) { s.Work.Removing = true },

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"godwit/transfer/errcode"
+	"godwit/syncs/plan"
 )
 
 // This file keeps the history of a sync: its earlier runs, each with a report of the files that it has changed.
@@ -15,9 +15,8 @@ import (
 
 // Limits of the history.
 const (
-	// DefaultKeepRuns and MaxKeepRuns apply to [Options.KeepRuns].
+	// DefaultKeepRuns applies to [plan.Options.KeepRuns].
 	DefaultKeepRuns = 30
-	MaxKeepRuns     = 1000
 	// MaxRunChanges is the number of entries in the report of a past run, and MaxPastEntries that in all of them.
 	MaxRunChanges  = 250_000
 	MaxPastEntries = 2_000_000
@@ -27,7 +26,7 @@ const (
 	pastItemBytes = 200
 )
 
-// PastRun is a run in the history. Its table has at least the entries for which [Entry.ChangedIn] is true.
+// PastRun is a run in the history. Its table has at least the entries for which [plan.Entry.ChangedIn] is true.
 type PastRun struct {
 	Run `record:"run"`
 	// Compact means that the table needs no rewriting.
@@ -36,46 +35,15 @@ type PastRun struct {
 	Omitted int64 `record:"omitted"`
 }
 
-// ChangedIn reports whether a run has copied, deleted, removed or failed on the file.
-func (e *Entry) ChangedIn(run int64) bool {
-	if !e.hasOutcome() {
-		return false
-	}
-	switch e.OutcomeIn(run) {
-	case New, Changed, Repaired, Deleted, Failed:
-		return true
-	case Ignored:
-		return false
-	}
-	return e.Removed
-}
-
-// Changes returns the number of entries for which [Entry.ChangedIn] is true. It is a lower bound for a move
-// that has removed sources which it has not copied.
-func (c Counts) Changes() int64 {
-	copied := c.Done[New].Files + c.Done[Changed].Files + c.Done[Repaired].Files
-	return max(copied, c.Removed) + c.Done[Deleted].Files + c.Done[Failed].Files
-}
-
-// PageIsFull reports whether entries are enough for a page.
-func PageIsFull(entries, textBytes int) bool { return entries >= pageEntries || textBytes >= pageText }
-
 func (r *Run) changedFiles() bool {
-	return r.Counts.Changes() > r.Counts.Done[Failed].Files || r.RenamedFolders > 0
+	return r.Counts.Changes() > r.Counts.Done[plan.Failed].Files || r.RenamedFolders > 0
 }
 
 func (r *Run) belongsInHistory() bool {
 	return !r.DryRun && (r.changedFiles() || r.Status != StatusSucceeded)
 }
 
-func (s *Spec) keptRuns() int { return cmp.Or(s.KeepRuns, DefaultKeepRuns) }
-
-func checkKeepRuns(s *Spec) *errcode.Error {
-	if s.KeepRuns < 0 || s.KeepRuns > MaxKeepRuns {
-		return errcode.Invalid(errcode.Limit, "keep_runs", "a sync keeps 1 to %d runs", MaxKeepRuns)
-	}
-	return nil
-}
+func (s *State) historyLength() int { return cmp.Or(s.Spec.KeepRuns, DefaultKeepRuns) }
 
 // remember adds an ended run to the history.
 func (s *State) remember(run *Run) {
@@ -95,20 +63,20 @@ func (s *State) remember(run *Run) {
 		Err:              run.Err,
 	}}
 	past.Cursor.Findings.Extra = run.Cursor.Findings.Extra
-	past.Table = slices.DeleteFunc(slices.Clone(run.Table), func(ref PageRef) bool { return ref.Counts.Changes() == 0 })
+	past.Table = slices.DeleteFunc(slices.Clone(run.Table), func(ref plan.PageRef) bool { return ref.Counts.Changes() == 0 })
 	past.Compact = isCompact(past.Table)
 	s.Past = slices.Concat([]PastRun{past}, s.Past)
 }
 
 // isCompact reports whether rewriting the changes in a table would save little.
-func isCompact(table Table) bool {
+func isCompact(table plan.Table) bool {
 	const fewPages = 8
 	counts := table.Counts()
 	changes := counts.Changes()
 	if table.Len() <= fewPages && counts.Entries() <= 2*changes {
 		return true
 	}
-	return changes <= MaxRunChanges && table.Len() <= 1+2*changes/pageEntries
+	return changes <= MaxRunChanges && table.Len() <= 1+2*changes/plan.PageEntries
 }
 
 // trimHistory drops the oldest runs that exceed a limit. Runs that have failed without changing a file are
@@ -118,7 +86,7 @@ func (s *State) trimHistory() {
 	var entries int64
 	bytes := 0
 	for _, changed := range []bool{true, false} {
-		room := s.Spec.keptRuns()
+		room := s.historyLength()
 		if last := s.Last(); last.belongsInHistory() && last.changedFiles() == changed {
 			room--
 		}
@@ -163,7 +131,7 @@ func newestFirst(a, b Run) int { return cmp.Compare(b.Number, a.Number) }
 
 // KeptRuns returns the runs that users see, newest first: the history, the latest runs, and the preview.
 func (s *State) KeptRuns() []Run {
-	all := slices.Clone(s.Runs[:min(len(s.Runs), s.Spec.keptRuns())])
+	all := slices.Clone(s.Runs[:min(len(s.Runs), s.historyLength())])
 	if s.Preview != nil {
 		all = append(all, s.Preview.Run)
 	}
@@ -203,7 +171,7 @@ func (s *State) uncompacted() int {
 }
 
 // onReportCompacted records the new pages before the wrap-up removes the old ones.
-func (m *machine) onReportCompacted(table Table) {
+func (m *machine) onReportCompacted(table plan.Table) {
 	m.Past = slices.Clone(m.Past)
 	past := &m.Past[m.uncompacted()]
 	past.Omitted = max(past.Table.Counts().Changes()-table.Counts().Entries(), 0)

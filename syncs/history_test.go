@@ -4,6 +4,8 @@ import (
 	"iter"
 	"strings"
 	"testing"
+
+	"godwit/syncs/plan"
 )
 
 func TestHistoryIsBounded(t *testing.T) {
@@ -18,9 +20,9 @@ func TestHistoryIsBounded(t *testing.T) {
 	} {
 		s := State{Runs: []Run{{Status: StatusSucceeded}}}
 		s.Spec.KeepRuns = 200
-		var counts Counts
-		counts.Done[New].Files = c.files
-		table := Table{{Last: strings.Repeat("x", c.path), Pages: 1, Counts: counts}}
+		var counts plan.Counts
+		counts.Done[plan.New].Files = c.files
+		table := plan.Table{{Last: strings.Repeat("x", c.path), Pages: 1, Counts: counts}}
 		for number := range int64(210) {
 			s.remember(&Run{Number: number + 1, Status: StatusSucceeded, Counts: counts, Table: table})
 		}
@@ -34,17 +36,19 @@ func TestHistoryIsBounded(t *testing.T) {
 func TestSomeFailuresNeedAWholeRun(t *testing.T) {
 	for want, c := range map[string]struct {
 		run    Run
-		delete DeleteMode
+		delete plan.DeleteMode
 		path   string
 	}{
 		"not reached all": {Run{Status: StatusCanceled}, "", "a"},
 		"whole folders":   {Run{Status: StatusIncomplete, FolderErrorCount: 1}, "", "a"},
-		"a deletion":      {Run{Status: StatusIncomplete}, DeleteAll, "a"},
+		"a deletion":      {Run{Status: StatusIncomplete}, plan.DeleteAll, "a"},
 		"only a listing":  {Run{Status: StatusIncomplete}, "", "\xff"},
 	} {
-		s := State{Spec: Spec{Delete: c.delete}, Runs: []Run{c.run}}
-		_, err := s.FailedPaths(func(*Run) iter.Seq2[[]Entry, error] {
-			return func(yield func([]Entry, error) bool) { yield([]Entry{{Path: c.path, Outcome: Failed}}, nil) }
+		s := State{Spec: plan.Spec{Delete: c.delete}, Runs: []Run{c.run}}
+		_, err := s.FailedPaths(func(*Run) iter.Seq2[[]plan.Entry, error] {
+			return func(yield func([]plan.Entry, error) bool) {
+				yield([]plan.Entry{{Path: c.path, Outcome: plan.Failed}}, nil)
+			}
 		})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("the error is %v, want %q", err, want)

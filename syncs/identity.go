@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
@@ -20,24 +21,24 @@ import (
 // commands.
 const DetachedLabel = "detached"
 
-// identity returns a text that is equal for normalized specs which stand for the same work.
-func (s *Spec) identity() string {
+// identityOf returns a text that is equal for normalized specs which stand for the same work.
+func identityOf(s *plan.Spec) string {
 	f := &s.Filter
 	return fmt.Sprintf("%q", []string{
-		s.family(),
+		familyOf(s),
 		serverOf(s.Template.Source, s.Template.Site),
 		serverOf(s.Template.Destination, s.Template.Site),
 		fmt.Sprintf("%q", f.Exclude),
 		fmt.Sprintf("%d %d %d %d", f.MinSize, f.MaxSize, f.MinAge, f.MaxAge),
-		string(cmp.Or(s.Links, LinksSkip)),
+		string(cmp.Or(s.Links, plan.LinksSkip)),
 		s.DoneFile,
 	})
 }
 
-// family returns the part of the identity that a user does not change in order to correct a command: the
+// familyOf returns the part of the identity that a user does not change in order to correct a command: the
 // folders, what the command names in them, and whether it moves the files.
-func (s *Spec) family() string {
-	folders := []string{folderOf(s.Template.Source), folderOf(s.Template.Destination)}
+func familyOf(s *plan.Spec) string {
+	folders := []string{plan.FolderOf(s.Template.Source), plan.FolderOf(s.Template.Destination)}
 	return fmt.Sprintf("%q %q %q %t", folders, s.Filter.Include, s.Filter.Files, s.RemoveSource)
 }
 
@@ -58,8 +59,8 @@ func CheckCommand(command string) *errcode.Error {
 	return nil
 }
 
-// FamilyPrefix returns the beginning of the names that [Spec.NameFor] derives for a family.
-func (s *Spec) FamilyPrefix(command string) string { return command + "-" + shortHash(s.family()) }
+// FamilyPrefix returns the beginning of the names that [NameFor] derives for a family.
+func FamilyPrefix(s *plan.Spec, command string) string { return command + "-" + shortHash(familyOf(s)) }
 
 func shortHash(text string) string {
 	sum := sha256.Sum256([]byte(text))
@@ -67,29 +68,29 @@ func shortHash(text string) string {
 }
 
 // NameFor returns the plain name of the sync with which a command does the work of a normalized spec. The
-// argument known has the syncs whose names have the [Spec.FamilyPrefix], and the one with the name that
+// argument known has the syncs whose names have the [FamilyPrefix], and the one with the name that
 // release 0.5.0 has given to the work. See [Sync] for onDemand.
-func (s *Spec) NameFor(command string, known []*State, onDemand bool) string {
+func NameFor(s *plan.Spec, command string, known []*State, onDemand bool) string {
 	// An old name may lead to the sync that "godwit sync" has created for these folders. A copy command must
 	// not reuse that sync, because it would replace the settings.
-	known = slices.DeleteFunc(slices.Clone(known), func(other *State) bool { return other.Spec.unnamed() })
-	identity := s.identity()
+	known = slices.DeleteFunc(slices.Clone(known), func(other *State) bool { return other.Spec.Unnamed() })
+	identity := identityOf(s)
 	for _, other := range known {
-		if other.Spec.identity() == identity {
+		if identityOf(&other.Spec) == identity {
 			return namespace.Plain(other.Spec.Name)
 		}
 	}
 	// A user who has interrupted cp -r may repeat it with another --exclude. As a separate sync, that command
 	// would fail on the large files that the interrupted one still holds. See TestNameFor.
 	for _, other := range known {
-		if onDemand && other.isAbandoned() && other.Spec.family() == s.family() && s.SameEnds(&other.Spec) {
+		if onDemand && other.isAbandoned() && familyOf(&other.Spec) == familyOf(s) && s.SameEnds(&other.Spec) {
 			return namespace.Plain(other.Spec.Name)
 		}
 	}
 	// A sync that was resumed with another selection, as above, keeps the name of its first identity. If that
 	// name is taken, another one is derived, so that the command does not replace that sync's settings.
 	for {
-		name := s.FamilyPrefix(command) + shortHash(identity)
+		name := FamilyPrefix(s, command) + shortHash(identity)
 		if !slices.ContainsFunc(known, func(other *State) bool { return strings.HasSuffix(other.Spec.Name, name) }) {
 			return name
 		}
@@ -113,9 +114,9 @@ func (s *State) isAbandoned() bool {
 // checkNotCanceling refuses the settings of a command if they would end the run of another command. That
 // command may be detached, and nobody would learn that its files have not arrived. Syncs that have a name or
 // a schedule are meant to be changed. See TestCommandDoesNotCancelAnother.
-func (m *machine) checkNotCanceling(spec *Spec) *errcode.Error {
+func (m *machine) checkNotCanceling(spec *plan.Spec) *errcode.Error {
 	proceeds := !m.waits() && (m.Queued || (m.Active() != nil && m.Work.Ending == ""))
-	if !proceeds || !m.Spec.OneOff() || (sameWork(spec, &m.Spec) && spec.identity() == m.Spec.identity()) {
+	if !proceeds || !m.Spec.OneOff() || (sameWork(spec, &m.Spec) && identityOf(spec) == identityOf(&m.Spec)) {
 		return nil
 	}
 	return m.refuse(errcode.IDConflict, "another command is running between these folders with other options; "+

@@ -7,26 +7,27 @@ import (
 	"testing"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
 // identityFields has a change for each field that makes different work.
-var identityFields = map[string]func(*syncs.Spec){
-	"Template.Source":      func(s *syncs.Spec) { s.Template.Source = place.EndAt("sftp://a.test/other/") },
-	"Template.Destination": func(s *syncs.Spec) { s.Template.Destination = place.EndAt("s3://bucket/other/") },
-	"Template.Site":        func(s *syncs.Spec) { s.Template.Site = "http://127.0.0.1:2" },
-	"Filter.Include":       func(s *syncs.Spec) { s.Filter.Include = []string{"a"} },
-	"Filter.Exclude":       func(s *syncs.Spec) { s.Filter.Exclude = []string{"a"} },
-	"Filter.Files":         func(s *syncs.Spec) { s.Filter.Files = []string{"a"} },
-	"Filter.MinSize":       func(s *syncs.Spec) { s.Filter.MinSize = 1 },
-	"Filter.MaxSize":       func(s *syncs.Spec) { s.Filter.MaxSize = 1 },
-	"Filter.MinAge":        func(s *syncs.Spec) { s.Filter.MinAge = 1 },
-	"Filter.MaxAge":        func(s *syncs.Spec) { s.Filter.MaxAge = 1 },
-	"Links":                func(s *syncs.Spec) { s.Links = syncs.LinksFollow },
-	"Options.RemoveSource": func(s *syncs.Spec) { s.RemoveSource = true },
-	"Options.DoneFile":     func(s *syncs.Spec) { s.DoneFile = "_SUCCESS" },
+var identityFields = map[string]func(*plan.Spec){
+	"Template.Source":      func(s *plan.Spec) { s.Template.Source = place.EndAt("sftp://a.test/other/") },
+	"Template.Destination": func(s *plan.Spec) { s.Template.Destination = place.EndAt("s3://bucket/other/") },
+	"Template.Site":        func(s *plan.Spec) { s.Template.Site = "http://127.0.0.1:2" },
+	"Filter.Include":       func(s *plan.Spec) { s.Filter.Include = []string{"a"} },
+	"Filter.Exclude":       func(s *plan.Spec) { s.Filter.Exclude = []string{"a"} },
+	"Filter.Files":         func(s *plan.Spec) { s.Filter.Files = []string{"a"} },
+	"Filter.MinSize":       func(s *plan.Spec) { s.Filter.MinSize = 1 },
+	"Filter.MaxSize":       func(s *plan.Spec) { s.Filter.MaxSize = 1 },
+	"Filter.MinAge":        func(s *plan.Spec) { s.Filter.MinAge = 1 },
+	"Filter.MaxAge":        func(s *plan.Spec) { s.Filter.MaxAge = 1 },
+	"Links":                func(s *plan.Spec) { s.Links = plan.LinksFollow },
+	"Options.RemoveSource": func(s *plan.Spec) { s.RemoveSource = true },
+	"Options.DoneFile":     func(s *plan.Spec) { s.DoneFile = "_SUCCESS" },
 }
 
 // optionFields has the other fields, by the struct that contains them.
@@ -41,7 +42,7 @@ var optionFields = map[string]string{
 		SourceMount DestinationMount SourceUUID DestinationUUID NameLater ReplaceOtherURL ListedSize`,
 }
 
-func singleRun(changes ...func(*syncs.Spec)) *syncs.Spec {
+func singleRun(changes ...func(*plan.Spec)) *plan.Spec {
 	spec := between("sftp://a.test/from/", "s3://bucket/to/")
 	spec.Template.Site = "http://127.0.0.1:1"
 	for _, change := range changes {
@@ -50,7 +51,7 @@ func singleRun(changes ...func(*syncs.Spec)) *syncs.Spec {
 	return &spec
 }
 
-func derivedName(s *syncs.Spec) string { return s.NameFor("cp", nil, false) }
+func derivedName(s *plan.Spec) string { return syncs.NameFor(s, "cp", nil, false) }
 
 // setAnything gives a field another value than zero, if it has a simple type.
 func setAnything(v reflect.Value) {
@@ -70,11 +71,11 @@ func setAnything(v reflect.Value) {
 
 func TestEveryFieldIsIdentityOrOption(t *testing.T) {
 	names := map[string]string{derivedName(singleRun()): "no field"}
-	for prefix, part := range map[string]func(*syncs.Spec) any{
-		"":          func(s *syncs.Spec) any { return s },
-		"Options.":  func(s *syncs.Spec) any { return &s.Options },
-		"Filter.":   func(s *syncs.Spec) any { return &s.Filter },
-		"Template.": func(s *syncs.Spec) any { return &s.Template },
+	for prefix, part := range map[string]func(*plan.Spec) any{
+		"":          func(s *plan.Spec) any { return s },
+		"Options.":  func(s *plan.Spec) any { return &s.Options },
+		"Filter.":   func(s *plan.Spec) any { return &s.Filter },
+		"Template.": func(s *plan.Spec) any { return &s.Template },
 	} {
 		for _, field := range reflect.VisibleFields(reflect.TypeOf(part(singleRun())).Elem()) {
 			path := prefix + field.Name
@@ -100,21 +101,21 @@ func TestEveryFieldIsIdentityOrOption(t *testing.T) {
 }
 
 func TestNameDependsOnServerAndUser(t *testing.T) {
-	login := func(base64 string) func(*syncs.Spec) {
-		return func(s *syncs.Spec) {
+	login := func(base64 string) func(*plan.Spec) {
+		return func(s *plan.Spec) {
 			s.Template.Source.Headers = []place.Header{{Name: "Authorization", Value: "Basic " + base64}}
 		}
 	}
 	ann := login("YW5uOjE=")
 	for what, tc := range map[string]struct {
-		change func(*syncs.Spec)
+		change func(*plan.Spec)
 		same   bool
 	}{
 		"password": {login("YW5uOjI="), true},
-		"region":   {func(s *syncs.Spec) { s.Template.Site += "?region=eu" }, true},
+		"region":   {func(s *plan.Spec) { s.Template.Site += "?region=eu" }, true},
 		"user":     {login("Ym9iOjE="), false},
-		"endpoint": {func(s *syncs.Spec) { s.Template.Destination.Account.S3.Endpoint = "http://127.0.0.1:3" }, false},
-		"remote":   {func(s *syncs.Spec) { s.Template.Destination.Account.Remote = "r" }, false},
+		"endpoint": {func(s *plan.Spec) { s.Template.Destination.Account.S3.Endpoint = "http://127.0.0.1:3" }, false},
+		"remote":   {func(s *plan.Spec) { s.Template.Destination.Account.Remote = "r" }, false},
 	} {
 		if same := derivedName(singleRun(ann)) == derivedName(singleRun(ann, tc.change)); same != tc.same {
 			t.Errorf("with another %s the name is the same: %t, want %t", what, same, tc.same)
@@ -125,13 +126,13 @@ func TestNameDependsOnServerAndUser(t *testing.T) {
 func TestNameFor(t *testing.T) {
 	const earlier = "cp-0123456789abcdef"
 	excludes := identityFields["Filter.Exclude"]
-	detached := func(s *syncs.Spec) { s.Template.Labels = map[string]string{syncs.DetachedLabel: "true"} }
-	running := func(changes ...func(*syncs.Spec)) *syncs.State {
+	detached := func(s *plan.Spec) { s.Template.Labels = map[string]string{syncs.DetachedLabel: "true"} }
+	running := func(changes ...func(*plan.Spec)) *syncs.State {
 		state := &syncs.State{Spec: *singleRun(changes...), Runs: []syncs.Run{{Status: syncs.StatusRunning}}}
 		state.Spec.Name = earlier
 		return state
 	}
-	interrupted := func(changes ...func(*syncs.Spec)) *syncs.State {
+	interrupted := func(changes ...func(*plan.Spec)) *syncs.State {
 		state := running(changes...)
 		state.Interrupted = true
 		return state
@@ -152,22 +153,22 @@ func TestNameFor(t *testing.T) {
 		if tc.taken {
 			want = earlier
 		}
-		if got := singleRun().NameFor("cp", []*syncs.State{tc.known}, tc.onDemand); got != want {
+		if got := syncs.NameFor(singleRun(), "cp", []*syncs.State{tc.known}, tc.onDemand); got != want {
 			t.Errorf("beside %s the name is %s, want %s", what, got, want)
 		}
 	}
 
 	successor := running(excludes)
 	successor.Spec.Name = derivedName(singleRun())
-	if got := singleRun().NameFor("cp", []*syncs.State{successor}, true); got == successor.Spec.Name {
+	if got := syncs.NameFor(singleRun(), "cp", []*syncs.State{successor}, true); got == successor.Spec.Name {
 		t.Errorf("the name is %s, which other work has taken over; want another name", got)
 	}
 }
 
 func TestCommandDoesNotCancelAnother(t *testing.T) {
-	for what, change := range map[string]func(*syncs.Spec){
+	for what, change := range map[string]func(*plan.Spec){
 		"selection": identityFields["Filter.MinSize"],
-		"policy":    func(s *syncs.Spec) { s.IfExists = request.IfExistsSkip },
+		"policy":    func(s *plan.Spec) { s.IfExists = request.IfExistsSkip },
 	} {
 		w := newSimulation(t, page{copies: 1})
 		first := settings()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -29,7 +30,7 @@ func TestOrderOfASync(t *testing.T) {
 	}
 	forgotten := func(w *simulation) { // as an earlier version stores it
 		outage(w)
-		w.record.Order = syncs.Order{}
+		w.record.Order = plan.Order{}
 		w.crash()
 	}
 	spec := settings()
@@ -76,16 +77,16 @@ func TestForeignDeletionsAreHeldAfterAStop(t *testing.T) {
 		"after a failed request": {foreign: 1},
 	} {
 		spec := settings()
-		spec.MaxDelete = syncs.MaxDelete{Off: c.unlimited}
+		spec.MaxDelete = plan.MaxDelete{Off: c.unlimited}
 		spec.Order.Waited = true
 		spec.Order.Resumed = c.resumed
-		run := syncs.Run{Step: syncs.StepCopy}
+		run := syncs.Run{Step: plan.StepCopy}
 		run.Counts.Deletable.Files = 2
-		run.Cursor.Listed = syncs.Listed{Source: 10, Destination: 12}
+		run.Cursor.Listed = plan.Listed{Source: 10, Destination: 12}
 		run.Cursor.Findings.ForeignDeletions = c.foreign
 		step, status, reason := syncs.Next(&spec, &run)
 		held := status == syncs.StatusHeld && strings.Contains(reason, "has waited")
-		if held != c.held || (step == syncs.StepDelete) == c.held {
+		if held != c.held || (step == plan.StepDelete) == c.held {
 			t.Errorf("%s: the next step is %q, with the status %q: %s", name, step, status, reason)
 		}
 	}

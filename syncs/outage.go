@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -61,7 +62,7 @@ func (m *machine) awaitReturn(err *errcode.Error) bool {
 func (r *Run) isUntouched() bool { return !r.Planned && len(r.Table) == 0 && r.FolderErrorCount == 0 }
 
 // onFailuresFound notes whether the files and folders of an incomplete run have failed because a place is away.
-func (m *machine) onFailuresFound(failures []Failure) {
+func (m *machine) onFailuresFound(failures []plan.Failure) {
 	for _, f := range failures {
 		// A page in place of one subfolder's index is usually an index.html, and not a portal's.
 		isIndexPage := f.Err.Code == errcode.ListFailed && f.Path != ""
@@ -78,7 +79,7 @@ func (m *machine) isBrokenFile(err *errcode.Error) bool {
 	recurs := m.Outage.Err != nil && m.Outage.Err.MayConcernOneFile() && err.MayConcernOneFile()
 	// The files that a move has delivered are no longer among those of its next run.
 	hasMoved := m.Spec.RemoveSource && !m.run().Partial && m.LastArrival.After(m.Order.Time)
-	return recurs && (m.run().Counts.Done[Unchanged].Files > 0 || hasMoved)
+	return recurs && (m.run().Counts.Done[plan.Unchanged].Files > 0 || hasMoved)
 }
 
 // repeatAfterOutage queues the run that takes the place of the one that is ending, or else ends the outage.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -130,7 +131,7 @@ func TestProgressRenewsPatience(t *testing.T) {
 	w.list = func() []page { return []page{{copies: 1, deletions: 1}} }
 	w.runs = map[int64]*runFacts{}
 	w.apply(syncs.Resume{})
-	w.until(func() bool { return w.sync.Last().Step == syncs.StepDelete })
+	w.until(func() bool { return w.sync.Last().Step == plan.StepDelete })
 	w.batchErr = errAway
 	w.pass(90 * time.Minute)
 	w.wantFirstRun("in the second outage", syncs.StatusRunning, errAway.Code, 0)

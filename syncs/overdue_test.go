@@ -3,6 +3,8 @@ package syncs
 import (
 	"testing"
 	"time"
+
+	"godwit/syncs/plan"
 )
 
 func TestOverdueAfterTwoScheduledRuns(t *testing.T) {
@@ -18,7 +20,7 @@ func TestOverdueAfterTwoScheduledRuns(t *testing.T) {
 		"paused":         {func(s *State) { s.Paused = true }, false},
 		"no schedule":    {func(s *State) { *s = State{Created: created} }, false},
 	} {
-		s := State{Spec: Spec{Every: time.Hour}, Created: created, NextRun: created.Add(3 * time.Hour)}
+		s := State{Spec: plan.Spec{Every: time.Hour}, Created: created, NextRun: created.Add(3 * time.Hour)}
 		c.change(&s)
 		if got := s.Overdue(now); got != c.want {
 			t.Errorf("%s: Overdue is %v", name, got)

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"godwit/syncs/plan"
 )
 
 // DraftLifetime is how long the report of a dry run is kept if its sync does not exist. The record that
@@ -13,17 +15,17 @@ const DraftLifetime = time.Hour
 // Preview is a dry run on request. It is kept beside the runs of its sync, with settings of its own,
 // so that it changes nothing about the sync. It shares only the numbers of runs and reads the index.
 type Preview struct {
-	Spec Spec
+	Spec plan.Spec
 	Run  Run `record:"run"`
 	// SourceChange is set if Spec has another source than the index. It stays pending.
-	SourceChange *SourceChange `record:"source_change"`
+	SourceChange *plan.SourceChange `record:"source_change"`
 	// Superseded means that another run, or a change of the sync, has come after it.
 	Superseded bool `record:"superseded"`
 }
 
 // StartPreview replaces the preview with one that has the given settings. The change may be nil.
-func (s *State) StartPreview(spec *Spec, change *SourceChange, now time.Time) {
-	run := Run{Number: s.newest() + 1, DryRun: true, Status: StatusRunning, Step: StepCopy, Started: now}
+func (s *State) StartPreview(spec *plan.Spec, change *plan.SourceChange, now time.Time) {
+	run := Run{Number: s.newest() + 1, DryRun: true, Status: StatusRunning, Step: plan.StepCopy, Started: now}
 	if s.Queued {
 		run.Number = max(run.Number, s.QueuedRun+1)
 	}
@@ -72,7 +74,7 @@ func (s *State) History() []Run {
 }
 
 // SpecOf returns the settings to show with a run, which may be nil.
-func (s *State) SpecOf(run *Run) *Spec {
+func (s *State) SpecOf(run *Run) *plan.Spec {
 	if run != nil && s.Preview != nil && run.Number == s.Preview.Run.Number {
 		return &s.Preview.Spec
 	}

@@ -10,6 +10,7 @@ import (
 
 	_ "godwit/internal/seedtest"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/place"
 )
 
@@ -77,7 +78,7 @@ func (w *simulation) disturb(kind string) {
 	}
 }
 
-func (w *simulation) otherSettings() *syncs.Spec {
+func (w *simulation) otherSettings() *plan.Spec {
 	spec := settings()
 	switch w.choose(5) {
 	case 0:

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"godwit/syncs"
-	"godwit/transfer/content"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
@@ -45,7 +45,7 @@ func TestSyncFollowsItsRemote(t *testing.T) {
 			w.until(func() bool {
 				_, repeated := last.(syncs.RewriteIndex)
 				last = w.call
-				if call, ok := w.call.(syncs.RewriteIndex); ok && !repeated && call.Trust.Destination == syncs.NoVersions {
+				if call, ok := w.call.(syncs.RewriteIndex); ok && !repeated && call.Trust.Destination == plan.NoVersions {
 					rewrites++
 				}
 				return w.planner != nil
@@ -89,38 +89,6 @@ func TestForeignFilesOnAnotherServerNeedApproval(t *testing.T) {
 	w.wantLast(syncs.StatusSucceeded)
 	w.apply(syncs.RequestRun{})
 	w.wantLast(syncs.StatusSucceeded)
-}
-
-func TestForeignFilesNeedApprovalWithAnEmptyIndex(t *testing.T) {
-	for moved, want := range map[bool]syncs.Verdict{true: syncs.Held, false: syncs.Proceed} {
-		change := syncs.SourceChange{DestinationMoved: moved}
-		limit := syncs.MaxDelete{SourceChange: change.Applied(&syncs.Spec{Delete: syncs.DeleteAll}, 0)}
-		var counts syncs.Counts
-		counts.Deletable.Files = 1
-		if got, _ := syncs.Deletions(limit, counts, syncs.Listed{Source: 1, Destination: 1}, true); got != want {
-			t.Errorf("moved %v: verdict %v, want %v", moved, got, want)
-		}
-	}
-}
-
-func TestOnlyHashesHoldOnAnotherServer(t *testing.T) {
-	for tag, want := range map[string]syncs.Action{
-		`"9e107d9d372bb6826bd81d3542a419d6"`:   syncs.NoAction,
-		`"9e107d9d372bb6826bd81d3542a419d6-3"`: syncs.NoAction,
-		`"00000000000000000000000000000000-1"`: syncs.Verify,
-		`"3e8-3"`:                              syncs.Verify,
-		"":                                     syncs.Verify,
-	} {
-		for _, trust := range []syncs.Trust{{Source: syncs.HashedVersions, Destination: syncs.AllVersions}, {Source: syncs.AllVersions, Destination: syncs.HashedVersions}} {
-			v := content.Version{Size: 3, ModTime: time.Unix(1000, 0), Precision: time.Second, ETag: tag}
-			own := trust.Apply([]syncs.Entry{{Path: "a", Synced: &syncs.Synced{Source: v, Destination: v, HasCRC64: true}}})
-			e, _ := (&syncs.Rules{Run: 2}).Decide("a", &v, &v, &own[0])
-			knowsContent := want == syncs.NoAction || trust.Destination == syncs.AllVersions
-			if e.Action != want || e.Synced.HasCRC64 != knowsContent {
-				t.Errorf("with %+v, the tag %s gets %+v and %+v", trust, tag, e, e.Synced)
-			}
-		}
-	}
 }
 
 // TestRunThatEndsAgainHasAnotherEvent ends the same recorded run at several times, as after a restore.

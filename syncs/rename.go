@@ -2,10 +2,9 @@ package syncs
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
-	"godwit/transfer/content"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -16,37 +15,6 @@ import (
 // file, its new folder gets the owner and mode of the source, on a disk and on SFTP. What cannot be renamed is copied,
 // with a warning. An outbox renames too, so its event may have the earlier size and checksum of a file that was
 // rewritten just before.
-
-// mayRename reports whether the sync renames where its place allows that. An archive needs a second copy.
-func (s *Spec) mayRename() bool {
-	return s.RemoveSource && s.ArchiveDir == "" && s.Template.MayRename()
-}
-
-// renamesFiles reports whether the sync tries to rename each file instead of copying it. An inbox does not.
-// Its recipient may clear the destination, including files that no event has named yet. A copied file can then
-// be copied again from its source, but a renamed file would be lost. TestWhatAMoveRenames shows this in the
-// case "an inbox".
-func (s *Spec) renamesFiles() bool { return s.mayRename() && !s.awaitsEvents() }
-
-// RenamesFolders reports whether the sync renames whole folders that the destination lacks. It does if it
-// moves all that they contain, and has nothing to check or to announce for each file.
-func (s *Spec) RenamesFolders() bool {
-	filter := s.Filter
-	// The pattern ** selects everything in the source, so its subfolders can be renamed as a whole. Only the
-	// source folder itself stays.
-	if slices.Equal(filter.Include, []string{"**"}) {
-		filter.Include = nil
-	}
-	movesAll := s.RemoveSourceDirs && s.EmptyDirs && s.Links != LinksSkip && !filter.Restricts()
-	examinesFiles := s.Task != nil || s.StableFor > 0 || len(s.Checksums) > 0 || s.DoneFile != ""
-	// If one end is inside the other, renaming a whole folder could take the inner end along.
-	return s.mayRename() && movesAll && !examinesFiles && !s.Nested()
-}
-
-// renamesLink reports whether the source of an entry is a symbolic link that moves with its folder.
-func (r *Rules) renamesLink(e *Entry) bool {
-	return r.Renames && r.RemoveSourceDirs && r.Links == "" && e.Source.Kind == content.Link && e.Destination == nil
-}
 
 // HasTakenSources reports whether the run has removed, archived or renamed anything of its source.
 func (r *Run) HasTakenSources() bool { return r.Counts.Removed > 0 || r.RenamedFolders > 0 }
@@ -82,13 +50,13 @@ func (m *machine) onFoldersRenamed(r FoldersRenamed) {
 }
 
 // renameWarnings says what a move within one place has not kept.
-func renameWarnings(spec *Spec, run *Run) (warnings []warning) {
-	if !spec.mayRename() {
+func renameWarnings(spec *plan.Spec, run *Run) (warnings []warning) {
+	if !spec.MayRename() {
 		return nil
 	}
 	counts := run.Total()
-	if n := counts.Done[New].Files + counts.Done[Changed].Files - counts.Renamed.Files; n > 0 && !run.DryRun {
-		warnings = append(warnings, warning{informative, fmt.Sprintf("%s had to be copied instead of renamed; %s", files(n), errcode.LostInCopy)})
+	if n := counts.Done[plan.New].Files + counts.Done[plan.Changed].Files - counts.Renamed.Files; n > 0 && !run.DryRun {
+		warnings = append(warnings, warning{informative, fmt.Sprintf("%s had to be copied instead of renamed; %s", plan.CountedFiles(n), errcode.LostInCopy)})
 	}
 	if keepsLinks(spec, run) {
 		text := fmt.Sprintf("%s (%d)", keptLinks, counts.SkippedLinks)
@@ -107,6 +75,6 @@ const keptLinks = "the source keeps its symbolic links"
 func IsLinkWarning(text string) bool { return strings.HasPrefix(text, keptLinks) }
 
 // keepsLinks reports whether a move within one place has taken files or folders, and has left links behind unasked.
-func keepsLinks(spec *Spec, run *Run) bool {
-	return spec.mayRename() && run.Counts.SkippedLinks > 0 && spec.Links == "" && (run.Total().Removed > 0 || spec.RemoveSourceDirs)
+func keepsLinks(spec *plan.Spec, run *Run) bool {
+	return spec.MayRename() && run.Counts.SkippedLinks > 0 && spec.Links == "" && (run.Total().Removed > 0 || spec.RemoveSourceDirs)
 }

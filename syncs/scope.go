@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -33,13 +34,13 @@ func requestedScope(paths []string) (Scope, *errcode.Error) {
 		if strings.HasSuffix(path, "/") {
 			return Scope{}, errcode.Invalid(errcode.PathInvalid, field, "%.80q is a folder; name its files, or run the whole sync", path)
 		}
-		if e := CheckPath(path); e != nil {
+		if e := plan.CheckPath(path); e != nil {
 			return Scope{}, errcode.Invalid(e.Code, field, "%.80q: %s; paths are relative to the source", path, e.Message)
 		}
 	}
 	scope := Scope{Requested: true, Partial: len(paths) > 0}
 	scope.setFiles(slices.Clone(paths))
-	return scope, List{Files: scope.Files}.checkSize(field)
+	return scope, plan.List{Files: scope.Files}.CheckSize(field)
 }
 
 // setFiles sorts paths, and makes them the files of a scope that has none.
@@ -47,12 +48,12 @@ func (s *Scope) setFiles(paths []string) {
 	slices.Sort(paths)
 	s.Files = slices.Compact(paths)
 	if IsLongScope(s.Files) {
-		s.LongList = List{Files: s.Files}.Name()
+		s.LongList = plan.List{Files: s.Files}.Name()
 	}
 }
 
 // IsLongScope reports whether the paths of a run are stored outside the record.
-func IsLongScope(paths []string) bool { return textSize(paths)+len(paths) > maxScope }
+func IsLongScope(paths []string) bool { return plan.List{Files: paths}.Size()+len(paths) > maxScope }
 
 // dropFiles forgets the paths of a run that has ended.
 func (s *Scope) dropFiles() {
@@ -67,7 +68,7 @@ func (s Scope) canJoin(queued Scope) bool {
 	if s.LongList == "" {
 		return both.LongList == "" || both.LongList == queued.LongList
 	}
-	return List{Files: both.Files}.checkSize("") == nil
+	return plan.List{Files: both.Files}.CheckSize("") == nil
 }
 
 // with returns the scope of one run that serves for two.
@@ -80,7 +81,7 @@ func (s Scope) with(o Scope) Scope {
 }
 
 // restrict turns off the settings that need complete listings, if the run is partial.
-func (s Scope) restrict(spec *Spec) {
+func (s Scope) restrict(spec *plan.Spec) {
 	if s.Partial {
 		spec.Delete = ""
 		spec.DeleteExcluded = false
@@ -131,10 +132,4 @@ func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 		m.resume(m.unpause)
 	}
 	return nil
-}
-
-// Untouched returns the reference with which a partial run keeps a page of the index without reading it.
-func (r PageRef) Untouched() PageRef {
-	r.Counts = Counts{}
-	return r
 }

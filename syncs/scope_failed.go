@@ -4,17 +4,18 @@ import (
 	"iter"
 	"unicode/utf8"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )
 
 // FailedPaths returns the paths for a run that repeats what has failed in the last run. The function failed
 // yields the failed entries of a run. FailedPaths fails if such a run would succeed without repeating all of it.
-func (s *State) FailedPaths(failed func(*Run) iter.Seq2[[]Entry, error]) ([]string, error) {
+func (s *State) FailedPaths(failed func(*Run) iter.Seq2[[]plan.Entry, error]) ([]string, error) {
 	if err := s.checkRetry(); err != nil {
 		return nil, err
 	}
-	var list List
+	var list plan.List
 	for entries, err := range failed(s.Last()) {
 		if err != nil {
 			return nil, err
@@ -23,12 +24,12 @@ func (s *State) FailedPaths(failed func(*Run) iter.Seq2[[]Entry, error]) ([]stri
 			switch {
 			case s.Spec.Delete != "" && e.Source == nil:
 				return nil, s.needsWholeRun("a deletion has failed")
-			case !utf8.ValidString(e.Path) || CheckPath(e.Path) != nil:
+			case !utf8.ValidString(e.Path) || plan.CheckPath(e.Path) != nil:
 				return nil, s.needsWholeRun("a failed file has a name that only a listing can find")
 			}
 			list.Files = append(list.Files, e.Path)
 		}
-		if list.checkSize("") != nil {
+		if list.CheckSize("") != nil {
 			return nil, s.needsWholeRun("too many files have failed")
 		}
 	}

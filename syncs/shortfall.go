@@ -3,6 +3,8 @@ package syncs
 import (
 	"fmt"
 	"slices"
+
+	"godwit/syncs/plan"
 )
 
 // This file decides whether a run lacks what was asked for, although none of its files has failed.
@@ -16,13 +18,13 @@ func SomeListedMissing(n int64) string {
 }
 
 // shortfall returns why a run without failures is incomplete, or "". TestShortfall has its false alarms.
-func (s *State) shortfall(spec *Spec, run *Run) string {
+func (s *State) shortfall(spec *plan.Spec, run *Run) string {
 	counts := &run.Counts
-	vanished := counts.Done[Vanished].Files
+	vanished := counts.Done[plan.Vanished].Files
 	missing := s.missingPaths(spec, run)
 	uncopyable := counts.SkippedLinks + counts.SkippedSpecial
 	// The cursor also counts the files that are beyond a limit of size or age.
-	hasFiles := run.Cursor.Listed.Source > 0 || counts.Entries() > counts.Done[Ignored].Files+vanished+uncopyable
+	hasFiles := run.Cursor.Listed.Source > 0 || counts.Entries() > counts.Done[plan.Ignored].Files+vanished+uncopyable
 	mayHaveFolders := !run.Partial && spec.Filter.ListsFolders() && vanished < spec.ListedPaths()
 	// The source of a move or a feed has no files between deliveries, and patterns may select none today. Such a
 	// source may well keep a link, which is only a doubt.
@@ -32,13 +34,13 @@ func (s *State) shortfall(spec *Spec, run *Run) string {
 		return SomeListedMissing(missing)
 	case missing > 0 && missing == vanished && !hasFiles && uncopyable == 0 && !mayHaveFolders:
 		return NoListedPath
-	case counts.SkippedLinks > 0 && spec.Links == LinksFollowAll:
+	case counts.SkippedLinks > 0 && spec.Links == plan.LinksFollowAll:
 		return fmt.Sprintf("%s could not be followed, because a link must not be broken, form a loop, or lead to the destination "+
 			"or out of its file root; repair or exclude such links", links(counts.SkippedLinks))
-	case counts.SkippedLinks > 0 && spec.Links == LinksFollow:
+	case counts.SkippedLinks > 0 && spec.Links == plan.LinksFollow:
 		return fmt.Sprintf("%s could not be followed, because a link must not be broken, lead out of the source or form a loop; "+
 			"pass --links follow-all for targets outside the source, or exclude such links", links(counts.SkippedLinks))
-	case hasFiles, mayBeIdle, spec.Links == LinksSkip:
+	case hasFiles, mayBeIdle, spec.Links == plan.LinksSkip:
 		return ""
 	case counts.SkippedLinks > 0:
 		return fmt.Sprintf("nothing was copied, because the source has only %s; %s", links(counts.SkippedLinks), adviceOnLinks(spec))
@@ -47,8 +49,8 @@ func (s *State) shortfall(spec *Spec, run *Run) string {
 }
 
 // missingPaths returns the number of listed paths that a run should have found, and has not.
-func (s *State) missingPaths(spec *Spec, run *Run) int64 {
-	vanished := run.Counts.Done[Vanished].Files
+func (s *State) missingPaths(spec *plan.Spec, run *Run) int64 {
+	vanished := run.Counts.Done[plan.Vanished].Files
 	switch {
 	case vanished == 0, run.Retry, !run.Partial && spec.ListedPaths() == 0:
 		return 0
@@ -67,8 +69,8 @@ func (s *State) missingPaths(spec *Spec, run *Run) int64 {
 }
 
 // noteList keeps the files that a move has taken under another list from excusing the missing paths of new settings.
-func (s *State) noteList(next *Spec) {
-	isNew := func(path string) bool { return !s.Spec.Filter.lists(path) }
+func (s *State) noteList(next *plan.Spec) {
+	isNew := func(path string) bool { return !s.Spec.Filter.Lists(path) }
 	if slices.ContainsFunc(next.Filter.Files, isNew) {
 		s.ListedFrom = s.newest() + 1
 	}
@@ -78,10 +80,10 @@ func (s *State) noteList(next *Spec) {
 func (r *Run) isScheduled() bool { return !r.Requested && !r.DryRun }
 
 // adviceOnLinks says what to do about links that a sync skips.
-func adviceOnLinks(spec *Spec) string {
+func adviceOnLinks(spec *plan.Spec) string {
 	source := spec.Template.Source.Scheme()
 	keeps := source.IsLocal() && spec.Template.Destination.Scheme().IsLocal()
-	switch follows := showsLinks(source) && !spec.RemoveSource; {
+	switch follows := plan.ShowsLinks(source) && !spec.RemoveSource; {
 	case keeps && follows:
 		return "pass --links follow or --links keep, or exclude the links"
 	case keeps:

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
@@ -14,16 +15,10 @@ import (
 // This file implements --expect-every. A sync is silent when no file has arrived for that time, and each
 // silence is reported once.
 
-// The bounds of [Spec.ExpectEvery].
-const (
-	minExpectEvery = time.Second
-	maxExpectEvery = 366 * 24 * time.Hour
-)
-
 // statusSilent is the status in the reports of a silence. No run has it.
 const statusSilent = "SILENT"
 
-// Expectation is the wait for the next file. It is the zero value without [Spec.ExpectEvery].
+// Expectation is the wait for the next file. It is the zero value without [plan.Spec.ExpectEvery].
 type Expectation struct {
 	// Since is the last arrival, or else when the sync began to expect files or was resumed.
 	Since time.Time `record:"awaited_since"`
@@ -36,13 +31,6 @@ type Expectation struct {
 // like new arrivals, and would end a silence.
 type tally struct{ run, arrivals int64 }
 
-func checkExpectEvery(s *Spec) *errcode.Error {
-	if s.ExpectEvery != 0 && (s.ExpectEvery < minExpectEvery || s.ExpectEvery > maxExpectEvery) {
-		return errcode.Invalid(errcode.Duration, "expect_every", "the time between files must be 1 second to 366 days, not %s", s.ExpectEvery)
-	}
-	return nil
-}
-
 // SilentFrom returns when the sync is silent unless a file arrives. It returns zero if no file is expected,
 // as during a pause.
 func (s *State) SilentFrom() time.Time {
@@ -52,7 +40,7 @@ func (s *State) SilentFrom() time.Time {
 	return s.Expectation.Since.Add(s.Spec.ExpectEvery)
 }
 
-// Silent reports whether no file has arrived for [Spec.ExpectEvery].
+// Silent reports whether no file has arrived for [plan.Spec.ExpectEvery].
 func (s *State) Silent(now time.Time) bool {
 	from := s.SilentFrom()
 	return !from.IsZero() && !now.Before(from)
@@ -70,7 +58,7 @@ func (s *State) tally() tally {
 	if run == nil || run.DryRun {
 		return tally{}
 	}
-	copied := run.Counts.Done[New].Files + run.Counts.Done[Changed].Files
+	copied := run.Counts.Done[plan.New].Files + run.Counts.Done[plan.Changed].Files
 	return tally{run.Number, max(copied, run.Counts.Arrived) + run.RenamedFolders}
 }
 
@@ -132,7 +120,7 @@ func (s *Sync) silenceDue() time.Time {
 
 // defersSilenceEvent reports whether an inbox may have copies that its counts do not show yet. The recipient of
 // an event could clear them.
-func (s *Sync) defersSilenceEvent() bool { return s.Spec.awaitsEvents() && len(s.Work.Open) > 0 }
+func (s *Sync) defersSilenceEvent() bool { return s.Spec.AwaitsEvents() && len(s.Work.Open) > 0 }
 
 // checkSilence reports a silence that is due. It needs no activity, because a run may be stuck.
 func (m *machine) checkSilence() {
@@ -151,7 +139,7 @@ func (m *machine) checkSilence() {
 	m.deferredSilence = time.Time{}
 	// The recipient of an inbox may clear the destination after any event, even one about a silence. That
 	// event is therefore omitted or delayed while the destination may have files that no event has named.
-	awaited := m.Spec.awaitsEvents()
+	awaited := m.Spec.AwaitsEvents()
 	unannounced := awaited && m.mayHaveUnannouncedFiles() && m.Last().Counts.Arrived > 0
 	switch {
 	case m.Spec.Task == nil, unannounced:

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
 )
@@ -26,7 +28,7 @@ type simulation struct {
 	list    func() []page
 	now     time.Time
 	nodes   int
-	remotes syncs.Remotes
+	remotes plan.Remotes
 	disks   request.Disks
 	// listingErr ends every plan, batchErr every batch, and fileErr fails every file. Each may be nil.
 	listingErr, batchErr, fileErr *errcode.Error
@@ -68,21 +70,21 @@ type runFacts struct {
 
 type runEnd struct {
 	run  int64
-	step syncs.Step
+	step plan.Step
 }
 
 type batch struct {
 	run    int64
-	step   syncs.Step
+	step   plan.Step
 	status syncs.BatchStatus
-	plan   syncs.PageRef
+	plan   plan.PageRef
 }
 
-func settings() syncs.Spec {
+func settings() plan.Spec {
 	spec := between("file:///from/", "file:///to/")
 	spec.Name = "s"
 	spec.Template.Retries = 1
-	spec.Delete = syncs.DeleteAll
+	spec.Delete = plan.DeleteAll
 	limit := int64(maxDeletions)
 	spec.MaxDelete.Files = &limit
 	spec.Task = &task.Spec{Kind: task.Exec, Command: "report"}
@@ -134,7 +136,7 @@ func (w *simulation) ownerOf(id string) string {
 
 func (w *simulation) apply(ev syncs.Event) *errcode.Error {
 	before := recorded(&w.sync)
-	seal := func(*syncs.Spec) ([]byte, *errcode.Error) { return nil, nil }
+	seal := func(*plan.Spec) ([]byte, *errcode.Error) { return nil, nil }
 	next, effects, err := syncs.Apply(w.sync, ev, syncs.Context{Now: w.now, Random: 0.5, OwnerOf: w.ownerOf, Nodes: w.nodes, Seal: seal})
 	w.sync = next
 	w.pending = append(w.pending, effects...)
@@ -277,7 +279,7 @@ func (w *simulation) checkRecord() {
 		deletions += p.deletions
 	}
 	if !facts.complete() || run.Table.Len() != int64(len(facts.pages)) || facts.deleted != deletions ||
-		left.Pending.Files+left.Deletable.Files+left.Done[syncs.Failed].Files > 0 || left != run.Counts {
+		left.Pending.Files+left.Deletable.Files+left.Done[plan.Failed].Files > 0 || left != run.Counts {
 		w.t.Fatalf("the run has succeeded with %+v, counted as %+v, after %+v", left, run.Counts, facts)
 	}
 }
@@ -303,22 +305,22 @@ func (w *simulation) plan() {
 		facts.listed = true
 	default:
 		next := facts.pages[n]
-		ref := syncs.PageRef{Name: "page", Last: fmt.Sprintf("%04d", n), Pages: 1}
-		ref.Counts.Done[syncs.Unchanged].Files = 1
+		ref := plan.PageRef{Name: "page", Last: fmt.Sprintf("%04d", n), Pages: 1}
+		ref.Counts.Done[plan.Unchanged].Files = 1
 		ref.Counts.Pending.Files = next.copies
 		ref.Counts.Deletable.Files = next.deletions
-		ref.Counts.Done[syncs.Unstable].Files = next.unstable
+		ref.Counts.Done[plan.Unstable].Files = next.unstable
 		ref.Counts.SkippedLinks = next.skippedLinks
 		p.Run.Table = append(slices.Clip(p.Run.Table), ref)
 		planned := syncs.PagePlanned{Plan: p.Plan, Table: p.Run.Table}
-		planned.Cursor = syncs.Cursor{After: ref.Last, Listed: syncs.Listed{Source: 1, Destination: 1}}
+		planned.Cursor = plan.Cursor{After: ref.Last, Listed: plan.Listed{Source: 1, Destination: 1}}
 		planned.Cursor.Findings.SourceMayHide = next.hidesDotFiles
 		if next.folderErr {
-			planned.FolderErrors = []syncs.FolderError{{Folder: ref.Last}}
+			planned.FolderErrors = []plan.FolderError{{Folder: ref.Last}}
 		}
 		if p.Run.DryRun {
-			planned.Predicted.Done[syncs.New].Files = next.copies
-			planned.Predicted.Done[syncs.Deleted].Files = next.deletions
+			planned.Predicted.Done[plan.New].Files = next.copies
+			planned.Predicted.Done[plan.Deleted].Files = next.deletions
 		}
 		w.apply(planned)
 		return
@@ -337,18 +339,18 @@ func (w *simulation) work(id string) {
 		b.status.Err = w.batchErr
 	case fault == 15:
 		b.status.Err = errcode.Errorf(errcode.SourceMissing, "no source")
-	case b.step == syncs.StepDelete:
+	case b.step == plan.StepDelete:
 		w.runs[b.run].deleted += c.Deletable.Files
-		c.Done[syncs.Deleted].Files += c.Deletable.Files
+		c.Done[plan.Deleted].Files += c.Deletable.Files
 		c.Deletable.Files = 0
 	case fault >= 12, w.fileErr != nil:
-		c.Done[syncs.Failed].Files += c.Pending.Files
+		c.Done[plan.Failed].Files += c.Pending.Files
 		if fault == 12 {
 			c.Blocked += c.Pending.Files
 		}
 		c.Pending.Files = 0
 	default:
-		c.Done[syncs.New].Files += c.Pending.Files
+		c.Done[plan.New].Files += c.Pending.Files
 		c.Pending.Files = 0
 	}
 	b.status.Result = &result
@@ -376,8 +378,8 @@ func (w *simulation) answer() {
 		result = syncs.RefsRead{Refs: refs[:min(len(refs), c.Limit)]}
 	case syncs.PreparePage:
 		counts := &c.Ref.Counts
-		counts.Pending.Files += counts.Done[syncs.Failed].Files
-		counts.Done[syncs.Failed].Files = 0
+		counts.Pending.Files += counts.Done[plan.Failed].Files
+		counts.Done[plan.Failed].Files = 0
 		counts.Blocked = 0
 		result = syncs.PagePrepared{Ref: c.Ref}
 	case syncs.AppendPages:
@@ -393,7 +395,7 @@ func (w *simulation) answer() {
 	case syncs.FinishFolders:
 		result = syncs.FoldersFinished{}
 	case syncs.FindFailures:
-		result = syncs.FailuresFound{Failures: []syncs.Failure{{Err: w.fileErr, Path: "a"}}}
+		result = syncs.FailuresFound{Failures: []plan.Failure{{Err: w.fileErr, Path: "a"}}}
 	case syncs.RewriteIndex:
 		result = syncs.IndexRewritten{Index: c.Index, Files: 100 * c.Index.Len()}
 	case syncs.PauseBatches:
@@ -408,7 +410,7 @@ func (w *simulation) answer() {
 	case syncs.WrapUp:
 		w.deleteBatches(c.Batches)
 		w.createTasks(c.Tasks)
-		w.createTasks(c.Notices.Tasks(syncs.Failure{}))
+		w.createTasks(c.Notices.Tasks(plan.Failure{}))
 	case syncs.Purge:
 		for _, id := range c.Batches {
 			delete(w.batches, id)
@@ -420,11 +422,11 @@ func (w *simulation) answer() {
 	w.apply(result)
 }
 
-func after(table syncs.Table, path string) []syncs.PageRef {
-	return slices.DeleteFunc(slices.Clone(table), func(ref syncs.PageRef) bool { return ref.Last <= path })
+func after(table plan.Table, path string) []plan.PageRef {
+	return slices.DeleteFunc(slices.Clone(table), func(ref plan.PageRef) bool { return ref.Last <= path })
 }
 
-func (w *simulation) join(table syncs.Table, refs []syncs.PageRef) syncs.Table {
+func (w *simulation) join(table plan.Table, refs []plan.PageRef) plan.Table {
 	if len(refs) > 0 && refs[0].Last <= table.Last() {
 		w.t.Fatalf("page %s is appended after page %s", refs[0].Last, table.Last())
 	}
@@ -468,7 +470,7 @@ func (w *simulation) checkNewBatch(pass *syncs.Pass, r *syncs.BatchRequest) {
 	if pass.Run.DryRun || pass.Spec.DryRun {
 		w.t.Fatalf("a dry run creates a batch")
 	}
-	if pass.Run.Step != syncs.StepDelete {
+	if pass.Run.Step != plan.StepDelete {
 		return
 	}
 	facts := w.runs[pass.Run.Number]
@@ -476,7 +478,7 @@ func (w *simulation) checkNewBatch(pass *syncs.Pass, r *syncs.BatchRequest) {
 	switch {
 	case !facts.complete():
 		w.t.Fatalf("deletions follow an incomplete listing: %+v", facts)
-	case counts.Pending.Files > 0 || counts.Done[syncs.Failed].Files > counts.Blocked:
+	case counts.Pending.Files > 0 || counts.Done[plan.Failed].Files > counts.Blocked:
 		w.t.Fatalf("deletions begin before all files are copied: %+v", counts)
 	case counts.Deletable.Files > maxDeletions && !facts.approved:
 		w.t.Fatalf("%d deletions begin without approval", counts.Deletable.Files)
@@ -511,4 +513,8 @@ func (w *simulation) createTasks(tasks []task.State) {
 		}
 		w.tasks[t.ID] = t.Spec
 	}
+}
+
+func between(source, destination string) plan.Spec {
+	return plan.Spec{Template: request.Spec{Source: place.EndAt(source), Destination: place.EndAt(destination)}}
 }

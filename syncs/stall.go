@@ -1,6 +1,10 @@
 package syncs
 
-import "time"
+import (
+	"time"
+
+	"godwit/syncs/plan"
+)
 
 // A sync is stalled if its unfinished work has made no progress since a failure or an interruption; see [DecideTakeover].
 
@@ -21,11 +25,11 @@ type headway struct {
 func (m *machine) noteHeadway(run *Run) {
 	h := &m.activity.headway
 	done := &run.Counts.Done
-	files := run.Counts.Changes() - done[Failed].Files
-	position := files + done[New].Bytes + done[Changed].Bytes + done[Repaired].Bytes + run.InFlight
+	files := run.Counts.Changes() - done[plan.Failed].Files
+	position := files + done[plan.New].Bytes + done[plan.Changed].Bytes + done[plan.Repaired].Bytes + run.InFlight
 	// Comparing a large tree is healthy work, except in an outage, in which each attempt compares the same files again.
 	if m.Outage.Since.IsZero() {
-		position += done[Unchanged].Files + done[Adopted].Files
+		position += done[plan.Unchanged].Files + done[plan.Adopted].Files
 	}
 	switch {
 	case m.Work.Ending != "": // the caller who has canceled a stalled run is waiting for its end

@@ -3,6 +3,8 @@ package syncs
 import (
 	"testing"
 	"time"
+
+	"godwit/syncs/plan"
 )
 
 func TestHeadway(t *testing.T) {
@@ -48,7 +50,7 @@ func TestHeadway(t *testing.T) {
 			m.Now = m.Now.Add(time.Second)
 			run.InFlight = r.inFlight
 			if c.compares {
-				run.Counts.Done[Unchanged].Files++
+				run.Counts.Done[plan.Unchanged].Files++
 			}
 			m.noteHeadway(run)
 			m.checkStall()

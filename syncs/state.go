@@ -3,6 +3,7 @@ package syncs
 import (
 	"time"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -32,28 +33,6 @@ const (
 // Ended reports whether the run has ended.
 func (s Status) Ended() bool { return s != StatusRunning && s != StatusPaused }
 
-// Step is the part of a run that is being executed.
-type Step string
-
-// The steps, in order.
-const (
-	// StepCopy plans and copies at the same time.
-	StepCopy Step = "COPY"
-	// StepStable looks at the unstable files again, after a wait.
-	StepStable Step = "STABLE"
-	// StepRetry tries the failed entries again.
-	StepRetry  Step = "RETRY"
-	StepDelete Step = "DELETE"
-	// StepUnblock copies the files for which the deletions have made room.
-	StepUnblock Step = "UNBLOCK"
-	// StepRemove removes the sources whose copies the earlier steps have recorded.
-	StepRemove Step = "REMOVE"
-	// StepCopyDone copies the done files whose files have arrived; [policy.finalSteps] has its position.
-	StepCopyDone Step = "COPY_DONE"
-	// StepRemoveDone removes the done files whose files have left the source.
-	StepRemoveDone Step = "REMOVE_DONE"
-)
-
 // Limits of a State.
 const (
 	// MaxFolderErrors is how many folder errors a run keeps.
@@ -67,12 +46,12 @@ type Run struct {
 	// Number counts the runs of a sync, from 1.
 	Number int64 `record:"number"`
 	// DryRun: the run only plans. Its counts and its report show what a run would do.
-	DryRun bool   `record:"dry_run"`
-	Status Status `record:"status"`
-	Step   Step   `record:"step"`
+	DryRun bool      `record:"dry_run"`
+	Status Status    `record:"status"`
+	Step   plan.Step `record:"step"`
 	Scope  `record:"scope"`
 	// Binding is nil unless the run is unfinished and bound to a preview.
-	Binding *Binding `record:"binding"`
+	Binding *plan.Binding `record:"binding"`
 	// StableAt is when the step StepStable begins; zero until the run waits for it.
 	StableAt time.Time `record:"stable_at"`
 	// Finished is zero until the run has ended.
@@ -81,17 +60,17 @@ type Run struct {
 
 	// Cursor is how far planning has progressed. Planned means that planning has ended, so the
 	// totals are known.
-	Cursor  Cursor `record:"cursor"`
-	Planned bool   `record:"planned"`
+	Cursor  plan.Cursor `record:"cursor"`
+	Planned bool        `record:"planned"`
 	// Counts covers all planned entries. InFlight is the number of bytes of pending entries that
 	// have been copied.
-	Counts   Counts `record:"counts"`
-	InFlight int64  `record:"in_flight"`
+	Counts   plan.Counts `record:"counts"`
+	InFlight int64       `record:"in_flight"`
 	// Current is the path of a file that is being copied, or "".
 	Current string `record:"current,text"`
 	// FolderErrors are the first folders that could not be listed; FolderErrorCount counts all of them.
-	FolderErrors     []FolderError `record:"gaps"`
-	FolderErrorCount int64         `record:"gap_count"`
+	FolderErrors     []plan.FolderError `record:"gaps"`
+	FolderErrorCount int64              `record:"gap_count"`
 	// IndexLost: the plan has skipped pages of the index that were missing or damaged.
 	IndexLost bool `record:"index_lost"`
 	// DestinationMoved: the index was made with another server, user or disk at the destination.
@@ -115,7 +94,7 @@ type Run struct {
 	// Table refers to the pages of the run. While the run is in progress, they hold the entries as
 	// they were when the current step began. Once it has ended, they hold its report, until the
 	// next run starts.
-	Table Table `record:"table"`
+	Table plan.Table `record:"table"`
 	// TaskID is the task that reports the end of the run; "" for none.
 	TaskID string `record:"task"`
 	// Early is the zero value unless the run of a move needs several events.
@@ -137,7 +116,7 @@ type Run struct {
 // State is the state of a sync.
 type State struct {
 	// Spec has secrets.
-	Spec    Spec
+	Spec    plan.Spec
 	Created time.Time `record:"created"`
 	Updated time.Time `record:"updated"`
 	// ConfiguredBy is the caller who last changed the settings, "" if that is not known.
@@ -151,7 +130,7 @@ type State struct {
 	// Past is the history before the last run, newest first. It is replaced and never modified.
 	Past []PastRun `record:"past"`
 	// Index has the files that previous runs have left in sync.
-	Index Table `record:"index"`
+	Index plan.Table `record:"index"`
 	// IndexDisk is the UUID of the disk that Index describes, or "". OtherIndexes are for the disks that have been at
 	// the destination before, the last one first. The slice is replaced and never modified.
 	IndexDisk    string      `record:"index_disk"`
@@ -162,7 +141,7 @@ type State struct {
 	LastArrival time.Time   `record:"last_arrival"`
 	Expectation Expectation `record:",inline"`
 	Outage      Outage      `record:",inline"`
-	Order       Order       `record:"order,omitempty"`
+	Order       plan.Order  `record:"order,omitempty"`
 	// Inherited has the concerns of the runs before the last. They count until a whole run has replaced them.
 	Inherited    Concerns     `record:",inline"`
 	Acknowledged Acknowledged `record:",inline"`
@@ -181,7 +160,7 @@ type State struct {
 	// QueuedDisks are the Disks of the queued run.
 	QueuedDisks request.Disks `record:"queued_disks,omitempty"`
 	// QueuedBinding is the Binding of the queued run.
-	QueuedBinding *Binding `record:"queued_binding"`
+	QueuedBinding *plan.Binding `record:"queued_binding"`
 	// Apart means that a run has checked that the source and the destination of a move are not two names for
 	// one folder.
 	Apart bool `record:"apart"`
@@ -192,9 +171,9 @@ type State struct {
 	// Stalled: the unfinished work has made no progress since a failure or an interruption.
 	Stalled bool `record:"stalled"`
 	// SourceChange is nil unless the index was made with another source.
-	SourceChange *SourceChange `record:"source_change"`
+	SourceChange *plan.SourceChange `record:"source_change"`
 	// Users are those with which the index was made.
-	Users Users `record:",inline"`
+	Users plan.Users `record:",inline"`
 	// EventSalt is part of the ids of tasks. It changes before the first event of each run, and with each
 	// import: after a restore or a failover the numbers of runs repeat, and a run may end again with other files.
 	EventSalt string `record:"restore_id"`

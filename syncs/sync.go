@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
@@ -55,7 +56,7 @@ type Work struct {
 	// EndedBatches has the ids of batches that have ended and must be deleted.
 	EndedBatches []string `record:"spent"`
 	// Done has the leading pages of the run that the current step has finished.
-	Done Table `record:"done"`
+	Done plan.Table `record:"done"`
 	// Source is the source at the revision that the run has pinned; "" if it has no revisions.
 	Source string `record:"source"`
 	// Ending is the status with which the run ends when its batches have stopped; "" if it proceeds.
@@ -82,7 +83,7 @@ type OpenBatch struct {
 	// Page is the position of the batch's page in the table of the run.
 	Page int64 `record:"page"`
 	// Result is nil until the batch has ended.
-	Result *PageRef `record:"result"`
+	Result *plan.PageRef `record:"result"`
 }
 
 // batchIDs returns the batches that may exist.

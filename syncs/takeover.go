@@ -3,6 +3,7 @@ package syncs
 import (
 	"slices"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )
@@ -11,25 +12,22 @@ import (
 // value means that it can be created as it is.
 type Takeover struct {
 	// Change is set if the sync takes over the index of another one.
-	Change *SourceChange
+	Change *plan.SourceChange
 	// Busy is the name of a sync that must become idle before the decision is made again, or "".
 	// Cancel means that its run must be canceled for that.
 	Busy   string
 	Cancel bool
 }
 
-// Deletes reports whether the runs of a sync delete files.
-func (s *Spec) Deletes() bool { return s.Delete != "" && !s.DryRun }
-
 // MayHaveRivals reports whether [DecideTakeover] depends on the other syncs.
-func (s *Spec) MayHaveRivals(replace bool) bool { return s.Delete != "" && (replace || !s.DryRun) }
+func MayHaveRivals(s *plan.Spec, replace bool) bool { return s.Delete != "" && (replace || !s.DryRun) }
 
 // DecideTakeover decides about a request to create a sync, given all syncs of its namespace. It
 // refuses a sync that would delete in the same place as another one, unless it can take over from that
 // one. A dry run is never refused, and leaves the other sync as it is. See [Sync] for onDemand.
-func DecideTakeover(spec *Spec, replace bool, all []*State, onDemand bool) (Takeover, *errcode.Error) {
+func DecideTakeover(spec *plan.Spec, replace bool, all []*State, onDemand bool) (Takeover, *errcode.Error) {
 	own, rivals := rivalsOf(spec, all)
-	if !spec.MayHaveRivals(replace) || len(rivals) == 0 {
+	if !MayHaveRivals(spec, replace) || len(rivals) == 0 {
 		return Takeover{}, nil
 	}
 	other := rivals[0]
@@ -74,7 +72,7 @@ func errRival(name, rest string) *errcode.Error {
 
 // rivalsOf returns the sync with the name of spec, or nil, and the other syncs that delete at its
 // destination. A sync from which the former is taking over does not count.
-func rivalsOf(spec *Spec, all []*State) (own *State, rivals []*State) {
+func rivalsOf(spec *plan.Spec, all []*State) (own *State, rivals []*State) {
 	for _, other := range all {
 		switch o := &other.Spec; {
 		case o.Name == spec.Name:

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 func TestDecideTakeover(t *testing.T) {
@@ -24,11 +25,11 @@ func TestDecideTakeover(t *testing.T) {
 		"stalled and named":    {other: syncs.State{Runs: running, Stalled: true}, named: true, want: "refuse"},
 		"stalled and paused":   {other: syncs.State{Runs: running, Stalled: true, Paused: true}, want: "refuse"},
 		"dry run in a stall":   {other: syncs.State{Runs: running, Stalled: true}, dry: true, want: "take over"},
-		"changing its source":  {other: syncs.State{SourceChange: &syncs.SourceChange{Pending: true}}, want: "wait"},
+		"changing its source":  {other: syncs.State{SourceChange: &plan.SourceChange{Pending: true}}, want: "wait"},
 	} {
-		deleting := func(source string) *syncs.Spec {
+		deleting := func(source string) *plan.Spec {
 			spec := between(source, "file:///to/")
-			spec.Delete = syncs.DeleteOwn
+			spec.Delete = plan.DeleteOwn
 			return normalized(t, spec)
 		}
 		c.other.Spec = *deleting("file:///monday/")
@@ -52,4 +53,16 @@ func TestDecideTakeover(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
+}
+
+func normalized(t *testing.T, s plan.Spec) *plan.Spec {
+	t.Helper()
+	normal, e := plan.Normalize(s)
+	if e != nil {
+		t.Fatalf("Normalize: %v, want no error", e)
+	}
+	if again, e := plan.Normalize(normal); e != nil || !again.Equal(&normal) {
+		t.Fatalf("normalized again: %+v, %v; want %+v", again, e, normal)
+	}
+	return &normal
 }

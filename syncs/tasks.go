@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
@@ -54,7 +55,7 @@ type Notices struct {
 }
 
 // Tasks returns the notifications. The cause is the most frequent failure in the report of the run, or the zero value.
-func (n *Notices) Tasks(cause Failure) []task.State {
+func (n *Notices) Tasks(cause plan.Failure) []task.State {
 	if n == nil || n.run.RepeatedBy != 0 {
 		return nil
 	}
@@ -77,14 +78,14 @@ func (s *State) tasks(run *Run) (tasks []task.State, notices *Notices, arrivals 
 		counts["removed"] = total.Removed
 	}
 	if s.moves(run) || s.Spec.StableFor > 0 {
-		counts[Unstable.String()] = total.Done[Unstable].Files
+		counts[plan.Unstable.String()] = total.Done[plan.Unstable].Files
 	}
 	var done int64
-	for o := New; o <= Failed; o++ {
+	for o := plan.New; o <= plan.Failed; o++ {
 		counts[o.String()] = total.Done[o].Files
 		done += total.Done[o].Files
 	}
-	failed := total.Done[Failed].Files
+	failed := total.Done[plan.Failed].Files
 	ns, name := namespace.Split(s.Spec.Name)
 	notice := request.Notice{
 		ID:        name,
@@ -134,13 +135,13 @@ func (s *State) tasks(run *Run) (tasks []task.State, notices *Notices, arrivals 
 }
 
 // explanation says in a sentence why an ended run has not succeeded, or what it has left undone.
-func (r *Run) explanation(cause Failure) string {
+func (r *Run) explanation(cause plan.Failure) string {
 	if r.Err != nil {
 		return r.Err.Text()
 	}
 	var causes []string
-	if failed := r.Counts.Done[Failed].Files; failed > 0 {
-		text := files(failed) + " failed"
+	if failed := r.Counts.Done[plan.Failed].Files; failed > 0 {
+		text := plan.CountedFiles(failed) + " failed"
 		if cause.Err != nil && len(r.FolderErrors) == 0 { // or else the cause may be the folder that is named below
 			text += fmt.Sprintf("; %s: %s", cause.Path, cause.Err.Text())
 		}

@@ -13,8 +13,8 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/storagetest"
-	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -111,7 +111,7 @@ func TestOutageOfTheServiceUsesNoRetries(t *testing.T) {
 	} {
 		inBubble(t, 0, func(f *fixture) {
 			f.settings.Template.Retries = 1
-			f.write(f.from, "f", 1, syncs.LargeFile+1)
+			f.write(f.from, "f", 1, plan.LargeFile+1)
 			var over atomic.Bool
 			f.engine.Before = func(string, string) error {
 				if over.Load() {
@@ -141,7 +141,7 @@ func TestBatchDeletesOnlyWhenAsked(t *testing.T) {
 			f.ask("b1", message.OpCreate, create)
 			counts := pages.RefOf(f.poll("b1", time.Minute).GetResult()).Counts
 			f.ask("b1", message.OpDelete, nil)
-			if deleted := counts.Done[syncs.Deleted].Files; deleted+counts.Deletable.Files != 3 || (deleted == 3) != deletes {
+			if deleted := counts.Done[plan.Deleted].Files; deleted+counts.Deletable.Files != 3 || (deleted == 3) != deletes {
 				t.Errorf("deletes %v: counts %+v", deletes, counts)
 			}
 			f.wantLeft(int(counts.Deletable.Files))
@@ -164,7 +164,7 @@ func TestBatchesShareTheConnectionsToAHost(t *testing.T) {
 		}
 		entitytest.Settle(6 * time.Second)
 		for _, id := range []string{"a", "b"} {
-			if counts := pages.CountsOf(f.ask(id, message.OpGet, nil).GetCounts()); counts.Done[syncs.New].Files < 3 || counts.Pending.Files == 0 {
+			if counts := pages.CountsOf(f.ask(id, message.OpGet, nil).GetCounts()); counts.Done[plan.New].Files < 3 || counts.Pending.Files == 0 {
 				t.Errorf("batch %s has counts %+v, want both to be in progress", id, counts)
 			}
 		}

@@ -12,9 +12,9 @@ import (
 	"godwit/actors/internal/scheduling/admission"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/batch"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/hostlimit"
@@ -58,7 +58,7 @@ type TrafficMeter interface {
 }
 
 // NewSyncer connects the ends of a run.
-func (c *Config) NewSyncer(spec *syncs.Spec, rules *syncs.Rules) (*syncio.Syncer, error) {
+func (c *Config) NewSyncer(spec *plan.Spec, rules *plan.Rules) (*syncio.Syncer, error) {
 	syncer, err := syncio.New(c.Stores.BackendsOf(&spec.Template), spec, rules)
 	if err != nil {
 		return nil, err

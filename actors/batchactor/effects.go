@@ -12,9 +12,9 @@ import (
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/batch"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 )
 
@@ -122,11 +122,11 @@ func (a *batchActor) onRemoved() {
 
 func (a *batchActor) readPlan(ctx actor.Context) {
 	prefix := a.body.GetPages()
-	plan := a.state.Plan
+	ref := a.state.Plan
 	a.interrupt = a.start(ctx, func(c context.Context) batch.Event {
 		var read batch.PlanRead
 		read.Err = a.cfg.UsePages(c, func() (err error) {
-			read.Entries, err = pages.Open(a.cfg.Pages, prefix).Get(c, plan)
+			read.Entries, err = pages.Open(a.cfg.Pages, prefix).Get(c, ref)
 			return err
 		})
 		return read
@@ -168,7 +168,7 @@ func (a *batchActor) syncerOpener() func() (*syncio.Syncer, error) {
 
 // boundOpener is like syncerOpener, for work on some entries. The syncer knows what the preview of a bound run
 // has shown for them.
-func (a *batchActor) boundOpener(entries ...syncs.Entry) func(context.Context) (*syncio.Syncer, error) {
+func (a *batchActor) boundOpener(entries ...plan.Entry) func(context.Context) (*syncio.Syncer, error) {
 	open := a.syncerOpener()
 	binding := a.state.Spec.Binding
 	prefix := a.body.GetPages()
@@ -189,7 +189,7 @@ func (a *batchActor) boundOpener(entries ...syncs.Entry) func(context.Context) (
 }
 
 // discard removes the leftovers of interrupted attempts from the destination.
-func (c *Config) discard(ctx context.Context, open func() (*syncio.Syncer, error), entries []syncs.Entry) {
+func (c *Config) discard(ctx context.Context, open func() (*syncio.Syncer, error), entries []plan.Entry) {
 	if len(entries) == 0 {
 		return
 	}

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/actors/internal/scheduling/admission"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // explain asks admission why the batch waits. The sender gets its response in onExplanation.
@@ -49,7 +49,7 @@ func (a *batchActor) limits(whyNoSlot string) (limits []string) {
 	case gate != "":
 		limits = append(limits, "the speed is limited by "+gate)
 	case s.unshared.Load() && s.unfinished > s.allowed:
-		limits = append(limits, syncs.MailboxLimit)
+		limits = append(limits, plan.MailboxLimit)
 	case s.blocked.Load() > 0 && t.HostKey() != "":
 		limits = append(limits, fmt.Sprintf("small files wait for connections to %s, which all transfers share (--host-connections)", t.HostKey()))
 	}

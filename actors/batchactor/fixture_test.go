@@ -28,8 +28,8 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
 	"godwit/storage/storagetest"
-	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -40,7 +40,7 @@ import (
 type fixture struct {
 	*testing.T
 	from, to string
-	settings syncs.Spec
+	settings plan.Spec
 	backends *backend.Resolver
 	records  *storagetest.Memory
 	store    *pages.Store
@@ -89,7 +89,7 @@ func inBubble(t *testing.T, rate int64, test func(f *fixture)) {
 			RateLimit:   rate,
 			Retries:     10,
 		}
-		spec, invalid := syncs.Normalize(syncs.Spec{Name: "s", Template: template, Delete: syncs.DeleteAll})
+		spec, invalid := plan.Normalize(plan.Spec{Name: "s", Template: template, Delete: plan.DeleteAll})
 		if invalid != nil {
 			t.Fatalf("Normalize of the fixture's sync: %v", invalid)
 		}
@@ -153,9 +153,9 @@ func (f *fixture) plan(id string) *recordpb.Batch {
 	if err != nil {
 		f.Fatal(err)
 	}
-	var entries []syncs.Entry
-	in := syncs.Input{Source: m.Lister().ListSource(f.Context(), ""), Destination: m.Lister().ListDestination(f.Context(), ""), Index: f.store.Index(f.Context(), nil, "", nil)}
-	for page, err := range syncs.Plan(rules, in) {
+	var entries []plan.Entry
+	in := plan.Input{Source: m.Lister().ListSource(f.Context(), ""), Destination: m.Lister().ListDestination(f.Context(), ""), Index: f.store.Index(f.Context(), nil, "", nil)}
+	for page, err := range plan.Pages(rules, in) {
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -210,7 +210,7 @@ func (f *fixture) finish(id string, files int) {
 	for _, e := range entries {
 		want, _ := os.ReadFile(filepath.Join(f.from, e.Path))
 		got, err := os.ReadFile(filepath.Join(f.to, e.Path))
-		if err != nil || !bytes.Equal(got, want) || e.Action != syncs.NoAction || e.Outcome != syncs.New || e.Synced == nil || e.Synced.Destination.Size != int64(len(want)) {
+		if err != nil || !bytes.Equal(got, want) || e.Action != plan.NoAction || e.Outcome != plan.New || e.Synced == nil || e.Synced.Destination.Size != int64(len(want)) {
 			f.Fatalf("entry %+v: %d bytes of %d, %v", e, len(got), len(want), err)
 		}
 	}

@@ -12,9 +12,9 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/batch"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -46,7 +46,7 @@ func (a *batchActor) copyLarge(ctx actor.Context, e batch.CopyLarge) {
 type largeCopy struct {
 	batch.CopyLarge
 	cfg    *Config
-	spec   *syncs.Spec
+	spec   *plan.Spec
 	report func(any)
 	// since is when the batch was created if it may have started the transfer, and otherwise zero.
 	since time.Time
@@ -68,7 +68,7 @@ func (c *largeCopy) run(scope, ctx context.Context, syncer *syncio.Syncer) error
 			c.Entry.Fail(syncio.KeepsChanging())
 			return nil
 		}
-		if err := syncer.Overtaken(ctx, &c.Entry, c.cfg.Guard); err != nil || c.Entry.Action == syncs.NoAction {
+		if err := syncer.Overtaken(ctx, &c.Entry, c.cfg.Guard); err != nil || c.Entry.Action == plan.NoAction {
 			return err
 		}
 	}
@@ -83,7 +83,7 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 		c.Entry.Fail(refusal)
 		return nil
 	}
-	if err := syncer.KeepNewer(ctx, &c.Entry); err != nil || c.Entry.Action == syncs.NoAction {
+	if err := syncer.KeepNewer(ctx, &c.Entry); err != nil || c.Entry.Action == plan.NoAction {
 		return err
 	}
 	spec, invalid := c.spec.File(c.Transfer, &c.Entry)

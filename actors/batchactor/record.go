@@ -6,9 +6,9 @@ import (
 
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/syncs"
 	"godwit/syncs/batch"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/transfer/chars"
 )
 
@@ -55,7 +55,7 @@ func updateRecord(m *recordpb.Batch, r *batch.Record) {
 	m.Error = record.EncodeError(r.Err)
 	m.Finished = nil
 	if len(r.Finished) > 0 {
-		byPath := func(a, b syncs.Entry) int { return strings.Compare(a.Path, b.Path) }
+		byPath := func(a, b plan.Entry) int { return strings.Compare(a.Path, b.Path) }
 		m.Finished = pages.EntriesProto(slices.SortedFunc(slices.Values(r.Finished), byPath))
 	}
 }
@@ -74,7 +74,7 @@ func encodeStatus(s batch.Status) *recordpb.BatchStatus {
 	}
 }
 
-func encodeResult(page *syncs.PageRef) *recordpb.PageRef {
+func encodeResult(page *plan.PageRef) *recordpb.PageRef {
 	if page == nil {
 		return nil
 	}

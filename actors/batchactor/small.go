@@ -10,8 +10,8 @@ import (
 	"godwit/actors/internal/base/owner"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/batch"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
@@ -30,10 +30,10 @@ func (a *batchActor) copySmall(ctx actor.Context, e batch.CopySmall) {
 		Memory:      a.cfg.Memory.Share(a.state.Spec.Name),
 		Transferred: a.pacer(a.slot),
 		Unshared:    a.slot.noteUnshared,
-		Done: func(i int, entry syncs.Entry) {
+		Done: func(i int, entry plan.Entry) {
 			report(batch.SmallDone{Index: e.Indexes[i], Entry: entry})
 		},
-		Large: func(i int, entry syncs.Entry) {
+		Large: func(i int, entry plan.Entry) {
 			report(batch.LargeFound{Index: e.Indexes[i], Entry: entry})
 		},
 		Waiting: func(path string, err *errcode.Error) {

@@ -5,6 +5,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/transfer"
 	"godwit/transfer/chars"
 	"godwit/transfer/completion"
@@ -34,11 +35,11 @@ var (
 	hostLimitsFields = fields[place.HostLimits, recordpb.HostLimits]()
 
 	syncFields         = fields[syncs.State, recordpb.Sync]()
-	syncSpecFields     = fields[syncs.Spec, recordpb.SyncSpec]()
+	syncSpecFields     = fields[plan.Spec, recordpb.SyncSpec]()
 	syncWorkFields     = fields[syncs.Work, recordpb.SyncWork]()
-	sourceChangeFields = fields[syncs.SourceChange, recordpb.SyncSourceChange]()
+	sourceChangeFields = fields[plan.SourceChange, recordpb.SyncSourceChange]()
 	previewFields      = fields[syncs.Preview, recordpb.SyncPreview]()
-	bindingFields      = fields[syncs.Binding, recordpb.SyncBinding]()
+	bindingFields      = fields[plan.Binding, recordpb.SyncBinding]()
 	disksFields        = fields[request.Disks, recordpb.SyncDisks]()
 	seriesFields       = fields[syncs.EventSeries, recordpb.SyncEventSeries]()
 

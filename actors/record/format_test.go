@@ -7,6 +7,8 @@ import (
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/syncs"
+	"godwit/syncs/filter"
+	"godwit/syncs/plan"
 	"godwit/transfer"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
@@ -35,20 +37,20 @@ func TestFormatOfIgnorableOptions(t *testing.T) {
 	owner := &recordpb.Owner{Node: "n1"}
 	digest := place.End{Network: place.Network{DigestOnly: true}}
 	for name, c := range map[string]struct {
-		spec           syncs.Spec
+		spec           plan.Spec
 		transfer, sync uint32
 	}{
-		"none":        {syncs.Spec{}, 1, 4},
-		"update":      {syncs.Spec{Options: syncs.Options{Update: true}}, 1, 5},
-		"feed":        {syncs.Spec{Options: syncs.Options{Outbox: true, KeepRuns: 1}}, 1, 11},
-		"folder":      {syncs.Spec{Filter: syncs.Filter{Files: []string{"a/"}}}, 1, 5},
-		"no metadata": {syncs.Spec{Template: request.Spec{NoMetadata: true}}, 5, 5},
-		"azure":       {syncs.Spec{Options: syncs.Options{Update: true}, Template: request.Spec{Source: place.EndAt("az://c/")}}, 7, 7},
-		"digest":      {syncs.Spec{Template: request.Spec{Source: digest}}, 5, 5},
-		"name later":  {syncs.Spec{Template: request.Spec{NameLater: true}}, 12, 12},
-		"follow all":  {syncs.Spec{Links: syncs.LinksFollowAll, Options: syncs.Options{Outbox: true}}, 1, 13},
-		"follow":      {syncs.Spec{Links: syncs.LinksFollow, Template: request.Spec{Source: place.EndAt("ftp://h/")}}, 1, 13},
-		"perms":       {syncs.Spec{Perms: true, Template: request.Spec{Source: place.EndAt("sftp://h/")}}, 1, 13},
+		"none":        {plan.Spec{}, 1, 4},
+		"update":      {plan.Spec{Options: plan.Options{Update: true}}, 1, 5},
+		"feed":        {plan.Spec{Options: plan.Options{Outbox: true, KeepRuns: 1}}, 1, 11},
+		"folder":      {plan.Spec{Filter: filter.Filter{Files: []string{"a/"}}}, 1, 5},
+		"no metadata": {plan.Spec{Template: request.Spec{NoMetadata: true}}, 5, 5},
+		"azure":       {plan.Spec{Options: plan.Options{Update: true}, Template: request.Spec{Source: place.EndAt("az://c/")}}, 7, 7},
+		"digest":      {plan.Spec{Template: request.Spec{Source: digest}}, 5, 5},
+		"name later":  {plan.Spec{Template: request.Spec{NameLater: true}}, 12, 12},
+		"follow all":  {plan.Spec{Links: plan.LinksFollowAll, Options: plan.Options{Outbox: true}}, 1, 13},
+		"follow":      {plan.Spec{Links: plan.LinksFollow, Template: request.Spec{Source: place.EndAt("ftp://h/")}}, 1, 13},
+		"perms":       {plan.Spec{Perms: true, Template: request.Spec{Source: place.EndAt("sftp://h/")}}, 1, 13},
 	} {
 		_, env, err := NewTransfer("a").Encode(&transfer.State{Spec: c.spec.Template}, owner, 1, testSealer{})
 		if err != nil || env.GetFormat() != c.transfer {

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -24,7 +24,7 @@ func TestHostLimitsAreStoredForNodesThatKnowThem(t *testing.T) {
 		if got := TransferFormat(state); got != formatHostLimits {
 			t.Errorf("a transfer has format %d, want %d", got, formatHostLimits)
 		}
-		if got := SyncFormat(&syncs.Spec{Template: spec}); got != formatHostLimits {
+		if got := SyncFormat(&plan.Spec{Template: spec}); got != formatHostLimits {
 			t.Errorf("a sync has format %d, want %d", got, formatHostLimits)
 		}
 	}

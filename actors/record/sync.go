@@ -8,6 +8,7 @@ import (
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
@@ -15,7 +16,7 @@ import (
 
 // SealSync encrypts the settings of a sync, bound to the key of the record that holds them. A node that
 // would ignore one of them cannot read the result, even in a request.
-func SealSync(s *syncs.Spec, key string, sealer Sealer) ([]byte, error) {
+func SealSync(s *plan.Spec, key string, sealer Sealer) ([]byte, error) {
 	var mark []byte
 	if SyncFormat(s) != 0 {
 		mark = []byte(formatMark)
@@ -28,7 +29,7 @@ func SealSync(s *syncs.Spec, key string, sealer Sealer) ([]byte, error) {
 }
 
 // OpenSync is the inverse of SealSync. The ID of the template is [SyncWorkID].
-func OpenSync(sealed []byte, key string, sealer Sealer) (*syncs.Spec, error) {
+func OpenSync(sealed []byte, key string, sealer Sealer) (*plan.Spec, error) {
 	plain, err := sealer.Open(key, sealed)
 	if err != nil {
 		return nil, fmt.Errorf("open the settings of %s: do all nodes have the same secrets key? %w", key, err)
@@ -51,7 +52,7 @@ func SyncOfWorkID(id string) (name string, ok bool) { return strings.CutPrefix(i
 
 const syncPrefix = "sync:"
 
-func encodeSyncSpec(s *syncs.Spec) *recordpb.SyncSpec {
+func encodeSyncSpec(s *plan.Spec) *recordpb.SyncSpec {
 	b := syncSpecFields.Message(s)
 	b.Template = encodeSpec(nil, &s.Template)
 	b.TemplateSecret = secretOfSpec(&s.Template)
@@ -65,8 +66,8 @@ func encodeSyncSpec(s *syncs.Spec) *recordpb.SyncSpec {
 	return b
 }
 
-func decodeSyncSpec(b *recordpb.SyncSpec) *syncs.Spec {
-	s := &syncs.Spec{}
+func decodeSyncSpec(b *recordpb.SyncSpec) *plan.Spec {
+	s := &plan.Spec{}
 	syncSpecFields.Decode(s, b)
 	decodeSpecInto(&s.Template, b.GetTemplate(), b.GetTemplateSecret())
 	s.Template.ID = SyncWorkID(s.Name)
@@ -143,15 +144,15 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*syncs.State, error) {
 
 // hidesIndex reports whether the sync's own index has the versions of another source. It is then stored
 // where earlier versions do not look.
-func hidesIndex(c *syncs.SourceChange) bool { return c != nil && c.Pending && c.Predecessor == "" }
+func hidesIndex(c *plan.SourceChange) bool { return c != nil && c.Pending && c.Predecessor == "" }
 
 // EncodeSourceChange returns the message for a change, nil for nil.
-func EncodeSourceChange(c *syncs.SourceChange) *recordpb.SyncSourceChange {
+func EncodeSourceChange(c *plan.SourceChange) *recordpb.SyncSourceChange {
 	return sourceChangeFields.Message(c)
 }
 
 // DecodeSourceChange is the inverse of EncodeSourceChange.
-func DecodeSourceChange(b *recordpb.SyncSourceChange) *syncs.SourceChange {
+func DecodeSourceChange(b *recordpb.SyncSourceChange) *plan.SourceChange {
 	if b == nil {
 		return nil
 	}
@@ -180,10 +181,10 @@ func decodeOpenEvents(b *recordpb.SyncOpenEvents, s *syncs.State) {
 }
 
 // EncodeBinding returns the message for a binding, nil for nil.
-func EncodeBinding(b *syncs.Binding) *recordpb.SyncBinding { return bindingFields.Message(b) }
+func EncodeBinding(b *plan.Binding) *recordpb.SyncBinding { return bindingFields.Message(b) }
 
 // DecodeBinding is the inverse of EncodeBinding.
-func DecodeBinding(b *recordpb.SyncBinding) *syncs.Binding {
+func DecodeBinding(b *recordpb.SyncBinding) *plan.Binding {
 	if b == nil {
 		return nil
 	}

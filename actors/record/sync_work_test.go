@@ -5,14 +5,15 @@ import (
 	"testing"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 func TestSyncWorkIsRecordedInFull(t *testing.T) {
-	ref := syncs.PageRef{Name: "p", Last: "z", Pages: 1}
+	ref := plan.PageRef{Name: "p", Last: "z", Pages: 1}
 	work := syncs.Work{
 		Open:         []syncs.OpenBatch{{ID: "a", Page: 1}, {ID: "b", Page: 2, Result: &ref}},
 		EndedBatches: []string{"b"},
-		Done:         syncs.Table{ref},
+		Done:         plan.Table{ref},
 		Source:       "hf://org/model@1/",
 		Ending:       syncs.StatusCanceled,
 	}

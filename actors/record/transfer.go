@@ -17,7 +17,7 @@ import (
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer"
 	"godwit/transfer/chars"
 	"godwit/transfer/completion"
@@ -134,14 +134,14 @@ func specFormat(s *request.Spec) uint32 {
 
 // SyncFormat returns the format that the settings of a sync need, or 0 if readers of format 4 know them
 // all. It applies to the records of the sync and of its batches.
-func SyncFormat(s *syncs.Spec) uint32 {
+func SyncFormat(s *plan.Spec) uint32 {
 	if s.LongList.Name != "" {
 		return FormatLongLists
 	}
 	template := specFormat(&s.Template)
 	fromServer := !s.Template.Source.Scheme().IsLocal()
 	hasServer := fromServer || !s.Template.Destination.Scheme().IsLocal()
-	if s.Links == syncs.LinksFollowAll || (s.Links.Follows() && fromServer) || (s.Perms && hasServer) {
+	if s.Links == plan.LinksFollowAll || (s.Links.Follows() && fromServer) || (s.Perms && hasServer) {
 		return formatLinksAndModes
 	}
 	if s.IsFeed() || s.ExpectEvery != 0 {
@@ -156,7 +156,7 @@ func SyncFormat(s *syncs.Spec) uint32 {
 	if s.RemoveSource || s.StableFor > 0 || s.Nested() {
 		return max(template, formatMoves)
 	}
-	if s.Options != (syncs.Options{}) || s.Filter.ListsFolders() || !chars.Plain(place.Of(s.BackupDir).Path()) {
+	if s.Options != (plan.Options{}) || s.Filter.ListsFolders() || !chars.Plain(place.Of(s.BackupDir).Path()) {
 		return max(template, formatOptions)
 	}
 	return template

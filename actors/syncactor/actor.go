@@ -16,6 +16,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -122,7 +123,7 @@ func (a *syncActor) apply(ev syncs.Event) *errcode.Error {
 	return err
 }
 
-func (a *syncActor) seal(spec *syncs.Spec) ([]byte, *errcode.Error) {
+func (a *syncActor) seal(spec *plan.Spec) ([]byte, *errcode.Error) {
 	sealed, err := record.SealSync(spec.WithoutLongList(), a.At.Key(), a.cfg.Records.Sealer)
 	if err != nil {
 		return nil, backend.AsError(err)

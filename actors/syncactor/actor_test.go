@@ -9,6 +9,7 @@ import (
 	"godwit/actors/internal/base/entity/entitytest"
 	"godwit/internal/speedtest"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -27,7 +28,7 @@ func TestSyncHoldsDeletionsUntilApproved(t *testing.T) {
 		f.write(f.from, "since the run", 1, 10)
 		f.mustSync(f.syncs.Approve(f.Context(), "s", 0))
 		f.awaitRun(syncs.StatusSucceeded)
-		if run := f.state().Numbered(1); run.Counts.Done[syncs.Deleted].Files != 3 {
+		if run := f.state().Numbered(1); run.Counts.Done[plan.Deleted].Files != 3 {
 			f.Errorf("counts %+v", run.Counts)
 		}
 		f.wantEqualFolders()
@@ -100,7 +101,7 @@ func TestSyncDryRunChangesNothing(t *testing.T) {
 			f.Fatal("cannot write", old)
 		}
 		f.start()
-		if c := f.preview(f.settings).Counts; c.Done[syncs.New].Files != 2 || c.Done[syncs.Changed].Files != 1 || c.Done[syncs.Deleted].Files != 1 {
+		if c := f.preview(f.settings).Counts; c.Done[plan.New].Files != 2 || c.Done[plan.Changed].Files != 1 || c.Done[plan.Deleted].Files != 1 {
 			f.Errorf("counts %+v", c)
 		}
 		names, _ := os.ReadDir(f.to)
@@ -127,8 +128,8 @@ func TestSyncPausesAndKeepsWhatACanceledRunCopied(t *testing.T) {
 			f.Fatalf("%d files at the pause, %d later", before, f.published())
 		}
 		f.mustSync(f.syncs.Cancel(f.Context(), "s"))
-		copied := f.awaitRun(syncs.StatusCanceled).Counts.Done[syncs.New].Files
-		if c := f.runSync(syncs.StatusSucceeded).Counts; copied == 0 || c.Done[syncs.Unchanged].Files != copied {
+		copied := f.awaitRun(syncs.StatusCanceled).Counts.Done[plan.New].Files
+		if c := f.runSync(syncs.StatusSucceeded).Counts; copied == 0 || c.Done[plan.Unchanged].Files != copied {
 			f.Errorf("the canceled run copied %d files; the next has %+v", copied, c)
 		}
 		f.wantEqualFolders()

@@ -15,6 +15,7 @@ import (
 	"godwit/syncs"
 	"godwit/syncs/batch"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -53,7 +54,7 @@ func (w *worker) pollBatch(
 		Sealed:  sealed,
 		Pages:   w.prefix,
 		Plan:    pages.RefProto(r.Plan),
-		Deletes: pass.Run.Step == syncs.StepDelete,
+		Deletes: pass.Run.Step == plan.StepDelete,
 	})
 }
 

@@ -22,19 +22,20 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
 	"godwit/storage/storagetest"
-	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/syncid"
 )
 
 // batchFixture acts as the sync that runs batches between two real folders.
 type batchFixture struct {
 	*systemtest.Bubble
 	from, to string
-	settings syncs.Spec
+	settings plan.Spec
 	backends *backend.Resolver
 	store    *pages.Store
 	prefix   string
@@ -50,7 +51,7 @@ func newBatchFixture(b *systemtest.Bubble, rate int64) *batchFixture {
 	f.backends.Register(files.Bind, "file")
 	f.store = pages.Open(b.Records, f.prefix)
 	template := request.Spec{Source: place.EndAt("file://" + f.from + "/"), Destination: place.EndAt("file://" + f.to + "/"), RateLimit: rate, Retries: 10}
-	spec, invalid := syncs.Normalize(syncs.Spec{Name: "s", Template: template, Delete: syncs.DeleteAll})
+	spec, invalid := plan.Normalize(plan.Spec{Name: "s", Template: template, Delete: plan.DeleteAll})
 	if invalid != nil {
 		b.Fatalf("Normalize of the fixture's sync: %v", invalid)
 	}
@@ -78,9 +79,9 @@ func (f *batchFixture) plan(id string) *recordpb.Batch {
 	if err != nil {
 		f.Fatal(err)
 	}
-	var entries []syncs.Entry
-	in := syncs.Input{Source: m.Lister().ListSource(f.Context(), ""), Destination: m.Lister().ListDestination(f.Context(), ""), Index: f.store.Index(f.Context(), nil, "", nil)}
-	for page, err := range syncs.Plan(rules, in) {
+	var entries []plan.Entry
+	in := plan.Input{Source: m.Lister().ListSource(f.Context(), ""), Destination: m.Lister().ListDestination(f.Context(), ""), Index: f.store.Index(f.Context(), nil, "", nil)}
+	for page, err := range plan.Pages(rules, in) {
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -137,7 +138,7 @@ func (f *batchFixture) finish(sys *actors.System, id string, files int) {
 	for _, e := range entries {
 		want, _ := os.ReadFile(filepath.Join(f.from, e.Path))
 		got, err := os.ReadFile(filepath.Join(f.to, e.Path))
-		if err != nil || !bytes.Equal(got, want) || e.Action != syncs.NoAction || e.Outcome != syncs.New || e.Synced == nil || e.Synced.Destination.Size != int64(len(want)) {
+		if err != nil || !bytes.Equal(got, want) || e.Action != plan.NoAction || e.Outcome != plan.New || e.Synced == nil || e.Synced.Destination.Size != int64(len(want)) {
 			f.Fatalf("entry %+v: %d bytes of %d, %v", e, len(got), len(want), err)
 		}
 	}
@@ -202,9 +203,9 @@ func TestBatchTakeoverCopiesOnlyFilesInFlight(t *testing.T) {
 func TestBatchResumesLargeFileAfterRestart(t *testing.T) {
 	t.Parallel()
 	systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
-		const size = syncs.LargeFile + 1
+		const size = plan.LargeFile + 1
 		f := newBatchFixture(b, 1<<20)
-		id := syncs.TransferID("s", "large000")
+		id := syncid.Of("s", "large000")
 		b.Config = func(c *actors.Config) {
 			c.Backends = f.backends
 			c.OnDemand = true
@@ -239,7 +240,7 @@ func TestBatchLeavesNothingWhenCanceledOrOrphaned(t *testing.T) {
 	for _, orphan := range []bool{false, true} {
 		systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 			f := newBatchFixture(b, 10<<10)
-			f.write(f.from, "large", 1, syncs.LargeFile+1)
+			f.write(f.from, "large", 1, plan.LargeFile+1)
 			sys := b.Node()
 			f.ask(sys, "b1", message.OpCreate, f.plan("b1"))
 			f.poll(sys, "b1", 5*time.Second)
@@ -266,7 +267,7 @@ func TestBatchFollowsItsSchedule(t *testing.T) {
 		sys := b.Node()
 		f.ask(sys, "b1", message.OpCreate, f.plan("b1"))
 		counts := pages.CountsOf(f.poll(sys, "b1", 110*time.Second).GetCounts())
-		if got := counts.Done[syncs.New].Files; got < 25 || got > 35 {
+		if got := counts.Done[plan.New].Files; got < 25 || got > 35 {
 			b.Errorf("%d files of 4 KiB were copied in a minute at 2 KiB/s and during a stop", got)
 		}
 		if status := f.poll(sys, "b1", 15*time.Second); status.GetResult() == nil {

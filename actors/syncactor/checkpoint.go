@@ -12,19 +12,20 @@ import (
 	"godwit/storage"
 	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
 // checkpoint is a [rollback.Checkpoint] whose pages have yet to be read.
 type checkpoint struct {
 	rollback.Checkpoint
-	refs syncs.Table
+	refs plan.Table
 }
 
 // lastCheckpoint describes the last checkpoint of an activity. The actor uses it only between calls.
 type lastCheckpoint struct {
 	// The plan of the step had planned pages.
-	step     syncs.Step
+	step     plan.Step
 	planned  int64
 	tooLarge bool
 	pages    pages.Backup

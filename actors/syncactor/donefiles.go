@@ -8,11 +8,12 @@ import (
 	"godwit/storage/backend"
 	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
 // withhold applies the rules of done files to a page that was just planned.
-func (p *planner) withhold(ctx context.Context, page *syncs.Page) error {
+func (p *planner) withhold(ctx context.Context, page *plan.Page) error {
 	found, err := p.lister.FindDoneFiles(ctx, p.rules.NeededDoneFiles(page))
 	if err != nil {
 		return err
@@ -24,13 +25,13 @@ func (p *planner) withhold(ctx context.Context, page *syncs.Page) error {
 	if err != nil && !pages.IsLost(err) {
 		return backend.StoreError(err)
 	}
-	p.rules.Withhold(page, syncs.DoneFiles{Found: found, Indexed: indexed})
+	p.rules.Withhold(page, plan.DoneFiles{Found: found, Indexed: indexed})
 	return nil
 }
 
 // releasePage takes the place of preparePage in the steps for done files.
 func (w *worker) releasePage(ctx context.Context, c *syncs.PreparePage) (syncs.Result, *errcode.Error) {
-	var entries []syncs.Entry
+	var entries []plan.Entry
 	failure := w.cfg.UsePages(ctx, func() (err error) {
 		entries, err = w.pages.Get(ctx, c.Ref)
 		return err
@@ -50,14 +51,14 @@ func (w *worker) releasePage(ctx context.Context, c *syncs.PreparePage) (syncs.R
 }
 
 // releaseDoneFiles gives an action to each done file among the entries that need not wait for its files.
-func (w *worker) releaseDoneFiles(ctx context.Context, pass *syncs.Pass, index syncs.Table, entries []syncs.Entry) error {
+func (w *worker) releaseDoneFiles(ctx context.Context, pass *syncs.Pass, index plan.Table, entries []plan.Entry) error {
 	if pass.Spec.DoneFile == "" {
 		return nil
 	}
 	rules := pass.Rules()
 	step := pass.Run.Step
 	if pass.Run.DryRun {
-		step = syncs.StepCopyDone
+		step = plan.StepCopyDone
 	}
 	syncer, err := w.cfg.NewSyncer(pass.Spec, rules)
 	if err != nil {
@@ -88,8 +89,8 @@ func (w *worker) releaseDoneFiles(ctx context.Context, pass *syncs.Pass, index s
 
 // entriesAfter yields the pages of a table that have paths beyond after. It skips lost pages, so their
 // files count as not copied.
-func (w *worker) entriesAfter(ctx context.Context, table syncs.Table, after string) iter.Seq2[[]syncs.Entry, error] {
-	return func(yield func([]syncs.Entry, error) bool) {
+func (w *worker) entriesAfter(ctx context.Context, table plan.Table, after string) iter.Seq2[[]plan.Entry, error] {
+	return func(yield func([]plan.Entry, error) bool) {
 		for page, err := range w.pages.Pages(ctx, table, pages.Query{After: after}) {
 			switch {
 			case pages.IsLost(err):

@@ -10,6 +10,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -38,7 +39,7 @@ func (w *worker) pinSource(ctx context.Context, pass *syncs.Pass) (syncs.Result,
 }
 
 // findDisks returns the disks that hold the local folders of a sync now.
-func findDisks(stores ends.Stores, spec *syncs.Spec) request.Disks {
+func findDisks(stores ends.Stores, spec *plan.Spec) request.Disks {
 	return stores.FindDisks(&spec.Template, spec.Template.Destination.Path())
 }
 
@@ -53,7 +54,7 @@ func (w *worker) checkMounts(ctx context.Context, c *syncs.CheckMounts) (syncs.R
 		return syncs.MountsChecked{Mounts: c.Run.Mounts, Disks: findDisks(w.cfg.Stores, c.Spec), Remotes: remotes}, nil
 	}
 	syncer.Mounts().AwaitRoots(ctx)
-	sample := func(folder string) []syncs.Entry { return w.sampleIndex(ctx, c.Index, folder) }
+	sample := func(folder string) []plan.Entry { return w.sampleIndex(ctx, c.Index, folder) }
 	known, folderErrs, failure := syncer.Mounts().Check(c.Run.Mounts, sample)
 	mounted := syncer.Mounts().Points()
 	w.confirmMounts = func(ctx context.Context) *errcode.Error {
@@ -78,7 +79,7 @@ func (w *worker) confirmEnds(ctx context.Context, c *syncs.ConfirmMounts) (syncs
 }
 
 // confirmDestination fails if the destination folder has been replaced by one that lacks a copy.
-func (w *worker) confirmDestination(ctx context.Context, done syncs.Table) *errcode.Error {
+func (w *worker) confirmDestination(ctx context.Context, done plan.Table) *errcode.Error {
 	if !w.destination.MayBeReplaced() {
 		return nil
 	}
@@ -97,7 +98,7 @@ func (w *worker) confirmDestination(ctx context.Context, done syncs.Table) *errc
 const sampleSize = 100
 
 // sampleIndex returns the first files below a folder that an index has, as far as it can be read.
-func (w *worker) sampleIndex(ctx context.Context, index syncs.Table, folder string) (sample []syncs.Entry) {
+func (w *worker) sampleIndex(ctx context.Context, index plan.Table, folder string) (sample []plan.Entry) {
 	for page, err := range w.pages.Pages(ctx, index, pages.Query{After: folder}) {
 		if err != nil {
 			break
@@ -118,7 +119,7 @@ func (w *worker) sampleIndex(ctx context.Context, index syncs.Table, folder stri
 func (w *worker) finishFolders(ctx context.Context, c *syncs.FinishFolders, report func(any)) syncs.FoldersFinished {
 	syncer, err := w.cfg.NewSyncer(c.Spec, c.Rules())
 	if err != nil {
-		return syncs.FoldersFinished{FolderErrors: []syncs.FolderError{{AtDestination: true, Err: backend.AsError(err)}}}
+		return syncs.FoldersFinished{FolderErrors: []plan.FolderError{{AtDestination: true, Err: backend.AsError(err)}}}
 	}
 	syncer.Mounts().AwaitRoots(ctx)
 	syncer.Emptied = true
@@ -135,9 +136,9 @@ func (w *worker) finishFolders(ctx context.Context, c *syncs.FinishFolders, repo
 }
 
 // removedPaths yields the paths in a table whose sources were removed, as far as it can be read.
-func (w *worker) removedPaths(ctx context.Context, table syncs.Table) iter.Seq[string] {
+func (w *worker) removedPaths(ctx context.Context, table plan.Table) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		query := pages.Query{Where: func(c syncs.Counts) bool { return c.Removed > 0 }}
+		query := pages.Query{Where: func(c plan.Counts) bool { return c.Removed > 0 }}
 		for page, err := range w.pages.Pages(ctx, table, query) {
 			if err != nil { // its folders stay, which does no harm
 				continue

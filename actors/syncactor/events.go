@@ -13,6 +13,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/task"
@@ -32,7 +33,7 @@ const (
 
 // announce creates the events for the files that have arrived, and returns their number. It never gives up,
 // because their sources may be gone.
-func (w *worker) announce(ctx context.Context, arrivals *syncs.Announcement, table syncs.Table) int {
+func (w *worker) announce(ctx context.Context, arrivals *syncs.Announcement, table plan.Table) int {
 	for {
 		events, err := w.createEvents(ctx, arrivals, table)
 		if err == nil {
@@ -46,7 +47,7 @@ func (w *worker) announce(ctx context.Context, arrivals *syncs.Announcement, tab
 }
 
 // createEvents is one attempt of announce. If a page is lost, the events still count its files.
-func (w *worker) createEvents(ctx context.Context, arrivals *syncs.Announcement, table syncs.Table) (events int, _ error) {
+func (w *worker) createEvents(ctx context.Context, arrivals *syncs.Announcement, table plan.Table) (events int, _ error) {
 	for event, err := range arrivals.Events(w.arrivals(ctx, table, arrivals.After())) {
 		if err == nil {
 			err = w.createTask(ctx, &event)
@@ -73,8 +74,8 @@ func (w *worker) createTask(ctx context.Context, state *task.State) error {
 }
 
 // arrivals yields the pages of a table that may have arrivals after a path.
-func (w *worker) arrivals(ctx context.Context, table syncs.Table, after string) iter.Seq2[[]syncs.Entry, error] {
-	table = slices.DeleteFunc(slices.Clone(table), func(ref syncs.PageRef) bool { return ref.Counts.Arrived == 0 })
+func (w *worker) arrivals(ctx context.Context, table plan.Table, after string) iter.Seq2[[]plan.Entry, error] {
+	table = slices.DeleteFunc(slices.Clone(table), func(ref plan.PageRef) bool { return ref.Counts.Arrived == 0 })
 	lost := func(err error) { w.warn(ctx, "files not announced", backend.StoreError(err)) }
 	return w.pages.Index(ctx, table, after, lost)
 }
@@ -82,7 +83,7 @@ func (w *worker) arrivals(ctx context.Context, table syncs.Table, after string) 
 func (w *worker) findEventEnd(ctx context.Context, c *syncs.FindEventEnd) (syncs.Result, *errcode.Error) {
 	var last string
 	err := w.cfg.UsePages(ctx, func() (err error) {
-		last, err = syncs.EventEnd(c.Run, w.arrivals(ctx, c.Table, c.After))
+		last, err = plan.EventEnd(c.Run, w.arrivals(ctx, c.Table, c.After))
 		return err
 	})
 	return syncs.EventEndFound{Last: last}, err
@@ -144,10 +145,10 @@ func (w *worker) openEvents(ctx context.Context, series syncs.EventSeries) iter.
 }
 
 func (w *worker) confirmArrivals(ctx context.Context, c *syncs.ConfirmArrivals) (syncs.Result, *errcode.Error) {
-	var table syncs.Table
+	var table plan.Table
 	err := w.cfg.UsePages(ctx, func() (err error) {
 		check := copyCheck{worker: w, Confirmation: c.Confirmation, syncer: w.reachDestination(ctx, c)}
-		var refs []syncs.PageRef
+		var refs []plan.PageRef
 		changed := false
 		for ref, err := range w.pages.Refs(ctx, c.Table, pages.Query{}) {
 			if err != nil {
@@ -189,13 +190,13 @@ func (w *worker) reachDestination(ctx context.Context, c *syncs.ConfirmArrivals)
 // copyCheck is one pass over the arrivals of a run.
 type copyCheck struct {
 	*worker
-	syncs.Confirmation
+	plan.Confirmation
 	// syncer is nil if the destination cannot be asked.
 	syncer *syncio.Syncer
 }
 
 // settle returns the page that takes the place of a page.
-func (c *copyCheck) settle(ctx context.Context, ref syncs.PageRef) (syncs.PageRef, error) {
+func (c *copyCheck) settle(ctx context.Context, ref plan.PageRef) (plan.PageRef, error) {
 	if ref.Counts.Arrived == 0 || ref.Last <= c.After {
 		return ref, nil
 	}
@@ -218,9 +219,9 @@ func (c *copyCheck) settle(ctx context.Context, ref syncs.PageRef) (syncs.PageRe
 	return c.pages.Put(ctx, c.Run, entries)
 }
 
-func (c *copyCheck) look(ctx context.Context, entries []syncs.Entry) []syncs.CopyState {
+func (c *copyCheck) look(ctx context.Context, entries []plan.Entry) []plan.CopyState {
 	if c.syncer == nil {
-		return make([]syncs.CopyState, len(entries))
+		return make([]plan.CopyState, len(entries))
 	}
 	limited, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()

@@ -9,6 +9,7 @@ import (
 
 	"godwit/internal/speedtest"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // TestFeedModel plays the cases of [TestMoveModel] for an outbox that keeps its source.
@@ -35,7 +36,7 @@ func playFeed(r *randomCase) *moveCase {
 	c.spec.RemoveSource = false
 	c.spec.ArchiveDir = ""
 	c.spec.Outbox = true
-	spec, invalid := syncs.Normalize(c.spec)
+	spec, invalid := plan.Normalize(c.spec)
 	if invalid != nil {
 		c.Fatalf("Normalize of the feed: %v", invalid)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 func inFeed(t *testing.T, test func(*inbox)) {
@@ -79,7 +80,7 @@ func TestFeedNamesTheCopiesOfAMirror(t *testing.T) {
 			in.from.write(inboxDir+"changed", "new", time.Now())
 		})
 		in.spec.Outbox = true
-		spec, invalid := syncs.Normalize(in.spec)
+		spec, invalid := plan.Normalize(in.spec)
 		if invalid != nil {
 			in.Fatalf("Normalize of the sync with an outbox: %v", invalid)
 		}

@@ -29,6 +29,7 @@ import (
 	"godwit/storage/storagetest"
 	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -38,7 +39,7 @@ import (
 type fixture struct {
 	*testing.T
 	from, to string
-	settings syncs.Spec
+	settings plan.Spec
 	records  *storagetest.Memory
 	backends *backend.Resolver
 
@@ -76,7 +77,7 @@ func inBubble(t *testing.T, test func(f *fixture)) {
 			Destination: place.EndAt("file://" + f.to + "/"),
 			Retries:     10,
 		}
-		spec, invalid := syncs.Normalize(syncs.Spec{Name: "s", Template: template, Delete: syncs.DeleteAll})
+		spec, invalid := plan.Normalize(plan.Spec{Name: "s", Template: template, Delete: plan.DeleteAll})
 		if invalid != nil {
 			t.Fatalf("Normalize of the fixture's sync: %v", invalid)
 		}

@@ -13,10 +13,11 @@ import (
 	"godwit/internal/speedtest"
 	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
-func (f *fixture) wantEntries(entries iter.Seq2[[]syncs.Entry, error], want string) {
+func (f *fixture) wantEntries(entries iter.Seq2[[]plan.Entry, error], want string) {
 	f.Helper()
 	var got []string
 	for page, err := range entries {
@@ -108,9 +109,9 @@ func TestConcurrentUpdatesAreBothKept(t *testing.T) {
 		f.start()
 		next := f.mustSync(f.startSync()).NextRun
 		entitytest.Settle(time.Minute)
-		state := f.mustSync(f.syncs.Update(f.Context(), "s", func(spec *syncs.Spec) (*syncs.Spec, error) {
+		state := f.mustSync(f.syncs.Update(f.Context(), "s", func(spec *plan.Spec) (*plan.Spec, error) {
 			if !spec.Perms {
-				f.mustSync(f.syncs.Update(f.Context(), "s", func(spec *syncs.Spec) (*syncs.Spec, error) {
+				f.mustSync(f.syncs.Update(f.Context(), "s", func(spec *plan.Spec) (*plan.Spec, error) {
 					spec.Perms = true
 					return spec, nil
 				}))

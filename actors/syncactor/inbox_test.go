@@ -19,6 +19,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -29,7 +30,7 @@ import (
 type inbox struct {
 	*systemtest.Bubble
 	sys      *actors.System
-	spec     syncs.Spec
+	spec     plan.Spec
 	onDemand bool
 	// failsOver means that the state store may go back in time.
 	failsOver bool
@@ -66,7 +67,7 @@ func inInbox(t *testing.T, test func(*inbox)) {
 			return moveServer{p, hooks}
 		}
 		in := &inbox{Bubble: b, from: server("from.example"), to: server("to.example"), room: never, status: http.StatusOK, taken: files{}}
-		in.spec = syncs.Spec{Name: "s", Task: systemtest.HookTask()}
+		in.spec = plan.Spec{Name: "s", Task: systemtest.HookTask()}
 		in.spec.RemoveSource = true
 		in.spec.Template = request.Spec{Source: place.EndAt(in.from.url() + inboxDir), Destination: place.EndAt(in.to.url() + arrivalDir), Retries: 1}
 		test(in)
@@ -122,7 +123,7 @@ func (s limitedServer) Send(ctx context.Context, u *upload.Upload, from int64, p
 }
 
 func (in *inbox) start() {
-	spec, invalid := syncs.Normalize(in.spec)
+	spec, invalid := plan.Normalize(in.spec)
 	if invalid != nil {
 		in.Fatalf("Normalize of the inbox: %v", invalid)
 	}

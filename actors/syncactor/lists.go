@@ -15,6 +15,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -32,13 +33,13 @@ type (
 	// storeList and removeList are effects for which later effects wait.
 	storeList struct {
 		name string
-		list syncs.List
+		list plan.List
 	}
 	removeList struct{ name string }
 
 	listsChanged struct{ err *errcode.Error }
 	listsRead    struct {
-		lists map[string]syncs.List
+		lists map[string]plan.List
 		err   *errcode.Error
 		// first is the event that has waited for the lists, or nil.
 		first syncs.Event
@@ -111,7 +112,7 @@ func (a *syncActor) refuseHeld(ctx actor.Context, err *errcode.Error) {
 }
 
 // queueListChanges queues the effects that make the stored lists follow an event.
-func (a *syncActor) queueListChanges(before map[string]syncs.List) {
+func (a *syncActor) queueListChanges(before map[string]plan.List) {
 	after := a.sync.LongLists()
 	for name, list := range after {
 		if _, stored := before[name]; !stored {
@@ -170,12 +171,12 @@ func dropLongScopes(b *recordpb.Sync) {
 }
 
 // batchSpec returns the settings for the batch that works on a page.
-func (w *worker) batchSpec(ctx context.Context, pass *syncs.Pass, page syncs.PageRef) (syncs.Spec, *errcode.Error) {
+func (w *worker) batchSpec(ctx context.Context, pass *syncs.Pass, page plan.PageRef) (plan.Spec, *errcode.Error) {
 	spec := pass.StepSpec()
 	if spec.LongList.Name == "" {
 		return spec, nil
 	}
-	var entries []syncs.Entry
+	var entries []plan.Entry
 	failure := w.cfg.UsePages(ctx, func() (err error) {
 		entries, err = w.pages.Get(ctx, page)
 		return err
@@ -200,7 +201,7 @@ func (s *Requests) readList(ctx context.Context, state *syncs.State) error {
 
 // restoreList stores the long list of a repeated command again if the record of its sync names that list, and reports
 // whether it did. Otherwise a lost list would cost the user the sync with its index. See TestRepeatedCommandRestoresItsList.
-func (s *Requests) restoreList(ctx context.Context, spec *syncs.Spec) bool {
+func (s *Requests) restoreList(ctx context.Context, spec *plan.Spec) bool {
 	state, err := s.read(ctx, spec.Name)
 	if err != nil {
 		return false
@@ -209,5 +210,5 @@ func (s *Requests) restoreList(ctx context.Context, spec *syncs.Spec) bool {
 	if _, named := state.LongLists()[name]; !named {
 		return false
 	}
-	return s.pagesOf(state).PutList(ctx, name, syncs.List{Files: spec.Filter.Files, Checksums: spec.Checksums}) == nil
+	return s.pagesOf(state).PutList(ctx, name, plan.List{Files: spec.Filter.Files, Checksums: spec.Checksums}) == nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"godwit/actors/record"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -79,7 +80,7 @@ func TestLongListsOutlastARestart(t *testing.T) {
 				in.change(func() { in.stalls = "" })
 				run := in.after(5 * time.Minute)
 				in.want(run, syncs.StatusSucceeded, "unlisted", "a large")
-				if missing := run.Counts.Done[syncs.Vanished].Files; missing != 600 {
+				if missing := run.Counts.Done[plan.Vanished].Files; missing != 600 {
 					in.Errorf("the run misses %d paths; want 600", missing)
 				}
 				if pieces := in.listPieces(); (len(pieces) == 0) != ofRun {
@@ -92,8 +93,8 @@ func TestLongListsOutlastARestart(t *testing.T) {
 
 func TestLongListOfAnIdleSync(t *testing.T) {
 	inInbox(t, func(in *inbox) {
-		update := func(change func(*syncs.Spec)) {
-			_, err := in.sys.Syncs().Update(in.Context(), "s", func(old *syncs.Spec) (*syncs.Spec, error) {
+		update := func(change func(*plan.Spec)) {
+			_, err := in.sys.Syncs().Update(in.Context(), "s", func(old *plan.Spec) (*plan.Spec, error) {
 				next := *old
 				change(&next)
 				next, invalid := old.Updated(next, nil)
@@ -113,11 +114,11 @@ func TestLongListOfAnIdleSync(t *testing.T) {
 		first := in.listPieces()
 
 		// A change of another setting keeps the list, and so does a new owner.
-		update(func(s *syncs.Spec) { s.KeepRuns = 5 })
+		update(func(s *plan.Spec) { s.KeepRuns = 5 })
 		in.restart()
 		in.want(in.request(), syncs.StatusSucceeded, "b unlisted", "a")
 
-		update(func(s *syncs.Spec) { s.Filter.Files = longList("b") })
+		update(func(s *plan.Spec) { s.Filter.Files = longList("b") })
 		in.want(in.request(), syncs.StatusSucceeded, "unlisted", "a b")
 		second := in.listPieces()
 		if len(second) != 1 || slices.Equal(first, second) {
@@ -146,7 +147,7 @@ func TestRepeatedCommandRestoresItsList(t *testing.T) {
 				in.failsOver = true
 				in.spec.Filter.Files = longList("a", "b", "large")
 				in.start()
-				spec, invalid := syncs.Normalize(in.spec)
+				spec, invalid := plan.Normalize(in.spec)
 				if invalid != nil {
 					in.Fatal(invalid)
 				}

@@ -21,6 +21,7 @@ import (
 	"godwit/actors/systemtest"
 	"godwit/storage/backend"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/link"
 	"godwit/transfer/namespace"
@@ -47,7 +48,7 @@ func (m *syncMeter) SyncEnded(status syncs.Status) {
 func (f *batchFixture) writeLarge() {
 	f.Helper()
 	f.write(f.from, "large", 1, 1)
-	if err := os.Truncate(filepath.Join(f.from, "large000"), syncs.LargeFile+1); err != nil {
+	if err := os.Truncate(filepath.Join(f.from, "large000"), plan.LargeFile+1); err != nil {
 		f.Fatal(err)
 	}
 }

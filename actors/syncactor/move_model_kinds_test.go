@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"godwit/storage/backend"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -24,7 +24,7 @@ func (c *moveCase) chooseKind() {
 	if dice.IntN(3) == 0 {
 		c.usePlaceOfSource()
 	}
-	spec, invalid := syncs.Normalize(c.spec)
+	spec, invalid := plan.Normalize(c.spec)
 	if invalid != nil {
 		c.Fatalf("Normalize of the drawn move: %v", invalid)
 	}

@@ -18,6 +18,7 @@ import (
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/storagetest"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -126,7 +127,7 @@ var noMoveFaults = moveFaults{partner: never, consumer: never, lostCall: never, 
 // moveCase is one inbox with its history.
 type moveCase struct {
 	*randomCase
-	spec syncs.Spec
+	spec plan.Spec
 	// names are those that the partner uses most.
 	names []string
 	// onDemand means that commands start the node, which otherwise is a service.
@@ -200,7 +201,7 @@ func (c *moveCase) choosePlace(name string, fake *s3test.Fake, hooks placeHooks)
 }
 
 func (c *moveCase) chooseSettings() {
-	spec := syncs.Spec{Name: "s", Task: systemtest.HookTask()}
+	spec := plan.Spec{Name: "s", Task: systemtest.HookTask()}
 	spec.Template = request.Spec{Source: place.EndAt(c.from.url() + inboxDir), Destination: place.EndAt(c.to.url() + arrivalDir), Retries: 2}
 	spec.RemoveSource = true
 	spec.StableFor = pick(c, 0, 0, 5*time.Second, time.Minute)
@@ -213,7 +214,7 @@ func (c *moveCase) chooseSettings() {
 	if !c.onDemand && c.chance(3) {
 		spec.Every = time.Minute
 	}
-	spec, invalid := syncs.Normalize(spec)
+	spec, invalid := plan.Normalize(spec)
 	if invalid != nil {
 		c.Fatalf("Normalize of the drawn move: %v", invalid)
 	}
@@ -410,9 +411,9 @@ func (c *moveCase) tellFailures(run *syncs.Run) {
 	if run.Status != syncs.StatusIncomplete || c.faults != noMoveFaults {
 		return
 	}
-	var failed []syncs.Entry
+	var failed []plan.Entry
 	c.yield(func() {
-		for entries := range c.sys.Syncs().Report(c.Context(), "s", run.Number, []syncs.Outcome{syncs.Failed}) {
+		for entries := range c.sys.Syncs().Report(c.Context(), "s", run.Number, []plan.Outcome{plan.Failed}) {
 			failed = append(failed, entries...)
 		}
 	})

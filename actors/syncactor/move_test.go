@@ -15,6 +15,7 @@ import (
 	"godwit/internal/speedtest"
 	"godwit/storage/storagetest"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -22,15 +23,15 @@ import (
 type tree map[string]string
 
 // startMove starts the node, with the settings of a move that change may adjust.
-func (f *fixture) startMove(change func(*syncs.Spec)) {
+func (f *fixture) startMove(change func(*plan.Spec)) {
 	f.Helper()
-	spec := syncs.Spec{Name: "s"}
+	spec := plan.Spec{Name: "s"}
 	spec.Template.Source = f.settings.Template.Source
 	spec.Template.Destination = f.settings.Template.Destination
 	spec.Template.NoMetadata = true // so that the files are copied, although they are on one disk
 	spec.RemoveSource = true
 	change(&spec)
-	spec, invalid := syncs.Normalize(spec)
+	spec, invalid := plan.Normalize(spec)
 	if invalid != nil {
 		f.Fatalf("Normalize of the move: %v", invalid)
 	}
@@ -90,7 +91,7 @@ func TestMoveNeedsEqualContent(t *testing.T) {
 	inBubble(t, func(f *fixture) {
 		f.put(f.from, tree{"d/new": "1", "equal": "2", "other": "3"})
 		f.put(f.to, tree{"equal": "2", "other": "4"})
-		f.startMove(func(s *syncs.Spec) { s.Compare = syncs.CompareSize })
+		f.startMove(func(s *plan.Spec) { s.Compare = plan.CompareSize })
 		f.wantMoved(f.runSync(syncs.StatusIncomplete), 2, 2)
 		f.want(tree{"other": "3"}, tree{"d/new": "1", "equal": "2", "other": "4"})
 
@@ -108,7 +109,7 @@ func TestMoveDoesNotTrustTheIndexOfACopy(t *testing.T) {
 	inBubble(t, func(f *fixture) {
 		f.put(f.from, tree{"a": "1"})
 		f.put(f.to, tree{"a": "2"})
-		f.startMove(func(*syncs.Spec) {})
+		f.startMove(func(*plan.Spec) {})
 		f.settings.RemoveSource = false
 		f.runSync(syncs.StatusSucceeded) // adopts the file by its size and time
 		f.settings.RemoveSource = true
@@ -119,7 +120,7 @@ func TestMoveDoesNotTrustTheIndexOfACopy(t *testing.T) {
 
 func TestReusedNameKeepsEveryFile(t *testing.T) {
 	inBubble(t, func(f *fixture) {
-		f.startMove(func(s *syncs.Spec) {
+		f.startMove(func(s *plan.Spec) {
 			s.BackupSuffix = ".{time}"
 			s.ArchiveDir = "file://" + f.from + "/done"
 		})
@@ -160,7 +161,7 @@ func TestAfterARefusedRemoval(t *testing.T) {
 				archive := f.TempDir()
 				f.put(archive, tree{"d": "in the way"})
 				f.put(f.from, tree{"d/a": "1"})
-				f.startMove(func(s *syncs.Spec) {
+				f.startMove(func(s *plan.Spec) {
 					s.ArchiveDir = "file://" + archive
 					s.Every = time.Hour
 					s.Outbox = c.outbox
@@ -187,7 +188,7 @@ func TestMoveRemovesFolders(t *testing.T) {
 	inBubble(t, func(f *fixture) {
 		f.put(f.from, tree{"a/b/c.csv": "1", "d/e": "2"})
 		f.must(os.Mkdir(f.from+"/empty", 0o755))
-		f.startMove(func(s *syncs.Spec) {
+		f.startMove(func(s *plan.Spec) {
 			s.RemoveSourceDirs = true
 			s.Filter.Include = []string{"*.csv"}
 		})
@@ -232,7 +233,7 @@ func TestInboxTakesAFileInTheSecondPollAndIdlesCheaply(t *testing.T) {
 			return none
 		}
 		f.put(f.from, tree{"a": "1"})
-		f.startMove(func(s *syncs.Spec) {
+		f.startMove(func(s *plan.Spec) {
 			s.StableFor = time.Minute
 			s.Every = time.Minute
 		})
@@ -255,7 +256,7 @@ func TestInboxTakesAFileInTheSecondPollAndIdlesCheaply(t *testing.T) {
 
 func TestRunOfNamedFiles(t *testing.T) {
 	inBubble(t, func(f *fixture) {
-		f.settings.Delete = syncs.DeleteOwn
+		f.settings.Delete = plan.DeleteOwn
 		f.settings.Filter.Exclude = []string{"*.tmp"}
 		f.put(f.from, tree{"changed": "1", "gone": "1", "named gone": "1"})
 		f.start()
@@ -275,7 +276,7 @@ func TestRunOfNamedFiles(t *testing.T) {
 			f.Errorf("the warnings are %q", warnings)
 		}
 		done := run.Counts.Done
-		if done[syncs.New].Files != 1 || done[syncs.Changed].Files != 1 || done[syncs.Vanished].Files != 1 || done[syncs.Unchanged].Files != 0 {
+		if done[plan.New].Files != 1 || done[plan.Changed].Files != 1 || done[plan.Vanished].Files != 1 || done[plan.Unchanged].Files != 0 {
 			f.Errorf("the counts are %v", done)
 		}
 		f.want(f.read(f.from), tree{"changed": "22", "gone": "1", "named gone": "1", "z/new": "1"})

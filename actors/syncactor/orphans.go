@@ -7,8 +7,10 @@ import (
 	"godwit/storage/backend"
 	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
+	"godwit/transfer/syncid"
 )
 
 // A rollback of the state store can lose the only record that names a partial file, and no node need notice that.
@@ -18,7 +20,7 @@ import (
 const orphanProblem = "partial files of lost transfers not removed"
 
 // removesOrphans reports whether a run looks for orphans.
-func (w *worker) removesOrphans(spec *syncs.Spec, run *syncs.Run) bool {
+func (w *worker) removesOrphans(spec *plan.Spec, run *syncs.Run) bool {
 	return w.cfg.MayRollBack && !run.DryRun && spec.Template.Destination.Scheme().IsLocal()
 }
 
@@ -37,7 +39,7 @@ func (w *worker) orphanRemover(ctx context.Context, syncer *syncio.Syncer) func(
 // isOrphan reports whether a partial file belongs to a transfer of this sync that has no record. A record is
 // created before its partial file, and a later transfer with the same id has another file.
 func (w *worker) isOrphan(ctx context.Context, p syncio.Partial) bool {
-	id, own := syncs.MarkedTransfer(w.cfg.ClusterID, w.name, p.Path, p.Mark)
+	id, own := syncid.Marked(w.cfg.ClusterID, w.name, p.Path, p.Mark)
 	if !own {
 		return false
 	}
@@ -46,7 +48,7 @@ func (w *worker) isOrphan(ctx context.Context, p syncio.Partial) bool {
 }
 
 // removeOrphans searches the folders in which an ended run may have had transfers.
-func (w *worker) removeOrphans(ctx context.Context, spec *syncs.Spec, run *syncs.Run) error {
+func (w *worker) removeOrphans(ctx context.Context, spec *plan.Spec, run *syncs.Run) error {
 	if !w.removesOrphans(spec, run) {
 		return nil
 	}
@@ -73,7 +75,7 @@ func (w *worker) foldersOfTransfers(ctx context.Context, run *syncs.Run) (map[st
 			return nil, err
 		}
 		for i := range page.Entries {
-			var counts syncs.Counts
+			var counts plan.Counts
 			counts.Count(&page.Entries[i], run.Number)
 			if mayHaveTransfers(counts) {
 				folder, _ := path.Split(page.Entries[i].Path)
@@ -85,10 +87,10 @@ func (w *worker) foldersOfTransfers(ctx context.Context, run *syncs.Run) (map[st
 }
 
 // mayHaveTransfers reports whether a large file may be among those that a run has tried to copy.
-func mayHaveTransfers(c syncs.Counts) bool {
+func mayHaveTransfers(c plan.Counts) bool {
 	tried := c.Pending.Bytes
-	for _, outcome := range []syncs.Outcome{syncs.New, syncs.Changed, syncs.Failed, syncs.Unstable, syncs.Vanished} {
+	for _, outcome := range []plan.Outcome{plan.New, plan.Changed, plan.Failed, plan.Unstable, plan.Vanished} {
 		tried += c.Done[outcome].Bytes
 	}
-	return tried > syncs.LargeFile
+	return tried > plan.LargeFile
 }

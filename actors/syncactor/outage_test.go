@@ -14,6 +14,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -22,7 +23,7 @@ import (
 func TestFullDestinationEndsTheRunAfterTheRetries(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
-	for _, size := range []int{10, syncs.LargeFile + 1} {
+	for _, size := range []int{10, plan.LargeFile + 1} {
 		systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 			f := newBatchFixture(b, 0)
 			f.write(f.from, "f", 1, size)
@@ -38,7 +39,7 @@ func TestFullDestinationEndsTheRunAfterTheRetries(t *testing.T) {
 			store := bucket.backend(l)
 			f.backends.Register(func(backend.Location, backend.Guard) (backend.Backend, error) { return store, nil }, "s3")
 			template := request.Spec{Source: f.settings.Template.Source, Destination: place.EndAt(bucket.url()), Retries: 5}
-			spec, invalid := syncs.Normalize(syncs.Spec{Name: "s", Template: template})
+			spec, invalid := plan.Normalize(plan.Spec{Name: "s", Template: template})
 			if invalid != nil {
 				b.Fatalf("Normalize of the sync to the bucket: %v", invalid)
 			}
@@ -46,7 +47,7 @@ func TestFullDestinationEndsTheRunAfterTheRetries(t *testing.T) {
 			sys := b.Node()
 			f.mustSync(f.startSync(sys))
 			systemtest.Settle(time.Second)
-			if run := f.mustSync(sys.Syncs().Get(b.Context(), "s")).Last(); !syncs.IsRetryReason(run.Reason) {
+			if run := f.mustSync(sys.Syncs().Get(b.Context(), "s")).Last(); !plan.IsRetryReason(run.Reason) {
 				b.Errorf("%d bytes: the run is %s: %q", size, run.Status, run.Reason)
 			}
 			if run := f.awaitRun(sys, syncs.StatusFailed); run.Err.Code != errcode.StoreFull {
@@ -67,7 +68,7 @@ func TestDeletionsMakeRoomOnAFullDestination(t *testing.T) {
 		want                  syncs.Status
 	}{
 		"a small file":          {10, true, true, syncs.StatusSucceeded},
-		"a large file":          {syncs.LargeFile + 1, true, true, syncs.StatusSucceeded},
+		"a large file":          {plan.LargeFile + 1, true, true, syncs.StatusSucceeded},
 		"errors stop deletions": {10, false, true, syncs.StatusFailed},
 		"nothing to delete":     {10, true, false, syncs.StatusFailed},
 	} {
@@ -80,10 +81,10 @@ func TestDeletionsMakeRoomOnAFullDestination(t *testing.T) {
 			store := bucket.backend(l)
 			f.backends.Register(func(backend.Location, backend.Guard) (backend.Backend, error) { return store, nil }, "s3")
 			template := request.Spec{Source: f.settings.Template.Source, Destination: place.EndAt(bucket.url()), Retries: 2}
-			spec := syncs.Spec{Name: "s", Template: template, Delete: syncs.DeleteOwn}
+			spec := plan.Spec{Name: "s", Template: template, Delete: plan.DeleteOwn}
 			spec.IgnoreErrors = c.ignoreErrors
 			var invalid *errcode.Error
-			if f.settings, invalid = syncs.Normalize(spec); invalid != nil {
+			if f.settings, invalid = plan.Normalize(spec); invalid != nil {
 				b.Fatalf("Normalize of the sync to the bucket: %v", invalid)
 			}
 			sys := b.Node()

@@ -10,6 +10,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -19,7 +20,7 @@ func (w *worker) tryPages(ctx context.Context, problem string, use func() error)
 }
 
 func (w *worker) readRefs(ctx context.Context, c *syncs.ReadRefs) (syncs.Result, *errcode.Error) {
-	var refs []syncs.PageRef
+	var refs []plan.PageRef
 	err := w.cfg.UsePages(ctx, func() error {
 		refs = nil
 		for ref, err := range w.pages.Refs(ctx, c.Table, pages.Query{After: c.After}) {
@@ -37,7 +38,7 @@ func (w *worker) readRefs(ctx context.Context, c *syncs.ReadRefs) (syncs.Result,
 }
 
 func (w *worker) preparePage(ctx context.Context, c *syncs.PreparePage) (syncs.Result, *errcode.Error) {
-	if c.Run.Step == syncs.StepCopyDone || c.Run.Step == syncs.StepRemoveDone {
+	if c.Run.Step == plan.StepCopyDone || c.Run.Step == plan.StepRemoveDone {
 		return w.releasePage(ctx, c)
 	}
 	ref := c.Ref
@@ -52,7 +53,7 @@ func (w *worker) preparePage(ctx context.Context, c *syncs.PreparePage) (syncs.R
 }
 
 func (w *worker) appendPages(ctx context.Context, c *syncs.AppendPages) (syncs.Result, *errcode.Error) {
-	var table syncs.Table
+	var table plan.Table
 	err := w.cfg.UsePages(ctx, func() (err error) {
 		table, err = w.pages.Append(ctx, c.Run, c.Table, c.Refs...)
 		return err
@@ -62,11 +63,11 @@ func (w *worker) appendPages(ctx context.Context, c *syncs.AppendPages) (syncs.R
 
 // addPages stores pages, and appends them to a table.
 func (w *worker) addPages(
-	ctx context.Context, run int64, table syncs.Table, entries ...[]syncs.Entry,
-) (syncs.Table, error) {
-	refs := make([]syncs.PageRef, len(entries))
+	ctx context.Context, run int64, table plan.Table, entries ...[]plan.Entry,
+) (plan.Table, error) {
+	refs := make([]plan.PageRef, len(entries))
 	errs := make([]error, len(entries))
-	panics.ForEach(ctx, entity.ParallelRequests, entries, func(i int, page []syncs.Entry) {
+	panics.ForEach(ctx, entity.ParallelRequests, entries, func(i int, page []plan.Entry) {
 		refs[i], errs[i] = w.pages.Put(ctx, run, page)
 	})
 	if err := cmp.Or(errs...); err != nil {
@@ -76,7 +77,7 @@ func (w *worker) addPages(
 }
 
 func (w *worker) copyPreview(ctx context.Context, c *syncs.CopyPreview) (syncs.Result, *errcode.Error) {
-	var losses syncs.Table
+	var losses plan.Table
 	from := pages.Open(w.cfg.Pages, pages.Prefix(c.From.Of, c.From.Created))
 	err := w.cfg.UsePages(ctx, func() (err error) {
 		losses, err = w.pages.CopyLosses(ctx, c.Run, from, c.From.Table)
@@ -97,9 +98,9 @@ func (w *worker) compactReport(ctx context.Context, c *syncs.CompactReport) (res
 }
 
 func (w *worker) completeIndex(ctx context.Context, c *syncs.CompleteIndex) (syncs.Result, *errcode.Error) {
-	var index syncs.Table
+	var index plan.Table
 	err := w.cfg.UsePages(ctx, func() (err error) {
-		var rest []syncs.PageRef
+		var rest []plan.PageRef
 		for ref, err := range w.pages.Refs(ctx, c.Index, pages.Query{After: c.After}) {
 			if err == nil && len(rest) == 0 && c.After != "" {
 				ref, err = w.cutPage(ctx, c.Run, ref, c.After)
@@ -116,12 +117,12 @@ func (w *worker) completeIndex(ctx context.Context, c *syncs.CompleteIndex) (syn
 }
 
 // cutPage stores the entries of a page that follow a path, as a page of a run.
-func (w *worker) cutPage(ctx context.Context, run int64, ref syncs.PageRef, after string) (syncs.PageRef, error) {
+func (w *worker) cutPage(ctx context.Context, run int64, ref plan.PageRef, after string) (plan.PageRef, error) {
 	entries, err := w.pages.Get(ctx, ref)
 	if err != nil {
 		return ref, err
 	}
-	entries = slices.DeleteFunc(entries, func(e syncs.Entry) bool { return e.Path <= after })
+	entries = slices.DeleteFunc(entries, func(e plan.Entry) bool { return e.Path <= after })
 	return w.pages.Put(ctx, run, entries)
 }
 

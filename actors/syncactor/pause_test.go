@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 func TestRequestedRunDoesNotEndAPause(t *testing.T) {
@@ -34,7 +35,7 @@ func TestRequestedRunDoesNotEndAPause(t *testing.T) {
 		in.want(in.request(), syncs.StatusSucceeded, "a b", "a b")
 
 		in.put("c")
-		spec, _ := syncs.Normalize(in.spec) // start has checked it
+		spec, _ := plan.Normalize(in.spec) // start has checked it
 		if state, err := api.Create(in.Context(), &spec, true, true); err != nil || !state.Paused {
 			in.Fatalf("after the repeated command, the sync is %+v, %v; want it paused", state, err)
 		}

@@ -11,6 +11,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -34,7 +35,7 @@ func (w *worker) lister(syncer *syncio.Syncer, c *syncs.StartPlan, report func(a
 	return lister
 }
 
-func listingPolicy(spec *syncs.Spec) retry.Policy {
+func listingPolicy(spec *plan.Spec) retry.Policy {
 	return retry.Policy{
 		Retries:   spec.Template.Retries,
 		Retryable: retry.IsTemporary,
@@ -69,11 +70,11 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 		w.warn(ctx, "a page of the index is lost; its files are compared as in a first run", backend.StoreError(err))
 	}
 	pageBegan := time.Now()
-	input := syncs.Input{
+	input := plan.Input{
 		Hidden:    syncer.Lister().HidesSource,
 		HasFolder: syncer.Lister().SourceFolders(ctx),
 		From:      c.Run.Cursor,
-		Due:       func() bool { return syncs.PageIsDue(progress.Table.Len(), time.Since(pageBegan)) },
+		Due:       func() bool { return plan.PageIsDue(progress.Table.Len(), time.Since(pageBegan)) },
 	}
 	p := &planner{pages: w.pages, lister: w.lister(syncer, c, report), rules: rules, index: c.Index, input: input, lost: lost}
 	if w.removesOrphans(c.Spec, &c.Run) {
@@ -87,7 +88,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 		planned = w.withVariants(ctx, planned)
 	}
 	if !c.Run.DryRun && !c.Spec.HasRunLimit() { // otherwise no two batches run at a time
-		planned = syncs.Split(planned, w.cfg.Nodes(), time.Now)
+		planned = plan.Split(planned, w.cfg.Nodes(), time.Now)
 	}
 	for page, err := range planned {
 		if ctx.Err() != nil { // the listings have ended early
@@ -107,7 +108,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 				return err
 			}
 			rules.PredictRemovals(page.Entries)
-			progress.Predicted = syncs.Predict(page.Entries, c.Run.Number)
+			progress.Predicted = plan.Predict(page.Entries, c.Run.Number)
 		} else if !rules.RemoveSource {
 			if err := syncer.Overlap().CheckPage(ctx, w.cfg.Guard, page.Entries); err != nil {
 				return backend.AsError(err)
@@ -144,7 +145,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 }
 
 // checkEnds refuses to begin a run that would verify nothing, or fill the wrong disk.
-func checkEnds(ctx context.Context, syncer *syncio.Syncer, index syncs.Table) *errcode.Error {
+func checkEnds(ctx context.Context, syncer *syncio.Syncer, index plan.Table) *errcode.Error {
 	if index.Counts().HasFiles() {
 		if err := syncer.CheckDestination(ctx); err != nil {
 			return err
@@ -155,7 +156,7 @@ func checkEnds(ctx context.Context, syncer *syncio.Syncer, index syncs.Table) *e
 
 // compare compares the files of a dry run as a real run does, within the same rate limits.
 func (w *worker) compare(
-	ctx context.Context, syncer *syncio.Syncer, t *request.Spec, entries []syncs.Entry,
+	ctx context.Context, syncer *syncio.Syncer, t *request.Spec, entries []plan.Entry,
 ) *errcode.Error {
 	limit := batchactor.NewRunLimit(t, w.cfg.Links.Now)
 	path := w.cfg.Links.Path(t.Server().Host(), t)

@@ -7,31 +7,31 @@ import (
 	"sync/atomic"
 
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 )
 
-// planner feeds [syncs.Plan] with listings and the index.
+// planner feeds [plan.Pages] with listings and the index.
 type planner struct {
 	pages  *pages.Store
 	lister *syncio.Lister
-	rules  *syncs.Rules
-	index  syncs.Table
+	rules  *plan.Rules
+	index  plan.Table
 	// input lacks the streams. Its cursor follows the pages that were yielded.
-	input syncs.Input
+	input plan.Input
 	// lost is told of lost pages of the index.
 	lost func(error)
 }
 
-type yieldPage = func(*syncs.Page, error) bool
+type yieldPage = func(*plan.Page, error) bool
 
 // all yields the pages of a run that lists the source.
-func (p *planner) all(ctx context.Context) iter.Seq2[*syncs.Page, error] {
+func (p *planner) all(ctx context.Context) iter.Seq2[*plan.Page, error] {
 	return func(yield yieldPage) {
 		var hides atomic.Bool
 		watched := backend.WatchDotFiles(ctx, func() { hides.Store(p.rules.Filter.WantsDotFiles()) })
-		p.merge(ctx, p.lister.ListSource(watched, p.input.From.After), p.index, func(page *syncs.Page, err error) bool {
+		p.merge(ctx, p.lister.ListSource(watched, p.input.From.After), p.index, func(page *plan.Page, err error) bool {
 			if err == nil && hides.Load() {
 				page.Next.Findings.SourceMayHide = true
 			}
@@ -42,7 +42,7 @@ func (p *planner) all(ctx context.Context) iter.Seq2[*syncs.Page, error] {
 
 // named yields the pages of a run that covers only the sorted paths. It reads only those pages of the
 // index that it has to change.
-func (p *planner) named(ctx context.Context, paths []string) iter.Seq2[*syncs.Page, error] {
+func (p *planner) named(ctx context.Context, paths []string) iter.Seq2[*plan.Page, error] {
 	return func(yield yieldPage) {
 		if p.rules.DoneFile != "" {
 			var err error
@@ -62,13 +62,13 @@ func (p *planner) named(ctx context.Context, paths []string) iter.Seq2[*syncs.Pa
 			}
 			mayBeBegun := start != "" && start == p.input.From.After
 			if err != nil || len(own) > 0 || ref.Counts.Removed > 0 || mayBeBegun { // merge meets the error again
-				if !p.merge(ctx, p.lister.NamedSource(ctx, own), syncs.Table{ref}, yield) {
+				if !p.merge(ctx, p.lister.NamedSource(ctx, own), plan.Table{ref}, yield) {
 					return
 				}
 				continue
 			}
 			p.input.From.After = ref.Last
-			if !yield(&syncs.Page{Kept: new(ref.Untouched()), Next: p.input.From}, nil) {
+			if !yield(&plan.Page{Kept: new(ref.Untouched()), Next: p.input.From}, nil) {
 				return
 			}
 		}
@@ -86,7 +86,7 @@ func splitAfter(paths []string, last string) (through, after []string) {
 }
 
 // merge yields the pages for files of the source and a part of the index, and reports whether to continue.
-func (p *planner) merge(ctx context.Context, source iter.Seq[syncs.File], index syncs.Table, yield yieldPage) bool {
+func (p *planner) merge(ctx context.Context, source iter.Seq[plan.File], index plan.Table, yield yieldPage) bool {
 	input := p.input
 	input.Index = p.pages.Index(ctx, index, input.From.After, p.lost)
 	if p.rules.LooksUp() {
@@ -97,7 +97,7 @@ func (p *planner) merge(ctx context.Context, source iter.Seq[syncs.File], index 
 		input.Source = source
 		input.Destination = p.lister.ListDestination(ctx, input.From.After)
 	}
-	for page, err := range syncs.Plan(p.rules, input) {
+	for page, err := range plan.Pages(p.rules, input) {
 		if err == nil && p.rules.DoneFile != "" {
 			err = p.withhold(ctx, page)
 		}

@@ -10,10 +10,11 @@ import (
 	"godwit/actors/internal/base/entity/entitytest"
 	"godwit/internal/speedtest"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // preview makes a dry run with the given settings, and returns it when it has completed.
-func (f *fixture) preview(spec syncs.Spec) *syncs.Run {
+func (f *fixture) preview(spec plan.Spec) *syncs.Run {
 	f.Helper()
 	spec.DryRun = true
 	return f.awaitPreview(f.mustSync(f.syncs.Create(f.Context(), &spec, true, true)))
@@ -30,9 +31,9 @@ func (f *fixture) awaitPreview(started *syncs.State) *syncs.Run {
 }
 
 // reported returns the paths with an outcome in the report of a run.
-func (f *fixture) reported(run int64, outcome syncs.Outcome) (paths []string) {
+func (f *fixture) reported(run int64, outcome plan.Outcome) (paths []string) {
 	f.Helper()
-	for page, err := range f.syncs.Report(f.Context(), "s", run, []syncs.Outcome{outcome}) {
+	for page, err := range f.syncs.Report(f.Context(), "s", run, []plan.Outcome{outcome}) {
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -83,11 +84,11 @@ func TestSyncPreviewLeavesTheSyncAsItIs(t *testing.T) {
 				other := f.settings
 				other.Filter.Include = []string{"later*"}
 				other.Every = 0
-				if c := f.preview(other).Counts; c.Done[syncs.New].Files != 1 {
+				if c := f.preview(other).Counts; c.Done[plan.New].Files != 1 {
 					f.Errorf("the dry run with other settings has %+v", c)
 				}
 				f.awaitPreview(f.mustSync(f.syncs.Run(f.Context(), "s", true)))
-				if len(f.reported(0, syncs.New)) == 0 {
+				if len(f.reported(0, plan.New)) == 0 {
 					f.Error("the report of the dry run has no new file")
 				}
 				entitytest.Settle(5 * time.Minute)
@@ -111,8 +112,8 @@ func TestSyncPreviewKeepsDeletionsThatWaitForApproval(t *testing.T) {
 		other.Filter.Include = []string{"extra000"}
 		f.preview(other)
 		dry := f.preview(other).Number
-		waiting := f.reported(0, syncs.Deleted)
-		predicted := f.reported(dry, syncs.Deleted)
+		waiting := f.reported(0, plan.Deleted)
+		predicted := f.reported(dry, plan.Deleted)
 		if len(waiting) != 3 || len(predicted) != 1 {
 			f.Errorf("the report has %q, that of the dry run %q", waiting, predicted)
 		}
@@ -136,9 +137,9 @@ func TestSyncPreviewUsesTheIndex(t *testing.T) {
 			f.Fatal(err)
 		}
 		other := f.settings
-		other.Delete = syncs.DeleteOwn
+		other.Delete = plan.DeleteOwn
 		f.preview(other)
-		if paths := f.reported(0, syncs.Deleted); len(paths) != 1 || paths[0] != "f000" {
+		if paths := f.reported(0, plan.Deleted); len(paths) != 1 || paths[0] != "f000" {
 			f.Errorf("the dry run would delete %q", paths)
 		}
 	})

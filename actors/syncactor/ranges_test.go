@@ -17,6 +17,7 @@ import (
 	"godwit/storage/backend/objstore"
 	"godwit/storage/backend/s3"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -120,7 +121,7 @@ func syncUnchangedKeys(t *testing.T, keys int, within time.Duration) {
 		run := f.runSync(syncs.StatusSucceeded)
 		took := run.Finished.Sub(run.Started)
 		f.Logf("the second run took %v", took)
-		if got := run.Counts.Done[syncs.Unchanged].Files; got != int64(keys) || took > within {
+		if got := run.Counts.Done[plan.Unchanged].Files; got != int64(keys) || took > within {
 			f.Errorf("got %d unchanged keys in %v, want %d in at most %v", got, took, keys, within)
 		}
 	})

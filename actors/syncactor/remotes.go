@@ -8,13 +8,13 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
 )
 
 // readRemotes returns the present settings of the remotes of a sync.
-func readRemotes(ctx context.Context, stores ends.Stores, spec *syncs.Spec) (remotes syncs.Remotes, err error) {
+func readRemotes(ctx context.Context, stores ends.Stores, spec *plan.Spec) (remotes plan.Remotes, err error) {
 	t := spec.Template
 	t.ID = record.SyncWorkID(spec.Name) // it selects the namespace, and a new sync has none yet
 	read := func(name string) (*remote.Remote, error) {
@@ -36,9 +36,9 @@ func readRemotes(ctx context.Context, stores ends.Stores, spec *syncs.Spec) (rem
 
 // awaitRemotes is like readRemotes, but waits for the state store, and until no node logs in as the
 // earlier user of a remote that was just changed.
-func (w *worker) awaitRemotes(ctx context.Context, spec *syncs.Spec) (syncs.Remotes, *errcode.Error) {
+func (w *worker) awaitRemotes(ctx context.Context, spec *plan.Spec) (plan.Remotes, *errcode.Error) {
 	policy := retry.Soon(retry.Forever, backend.IsTransient, w.cfg.Random)
-	remotes, err := retry.Get(ctx, policy, func() (syncs.Remotes, error) { return readRemotes(ctx, w.cfg.Stores, spec) })
+	remotes, err := retry.Get(ctx, policy, func() (plan.Remotes, error) { return readRemotes(ctx, w.cfg.Stores, spec) })
 	if err != nil {
 		return remotes, backend.AsError(err)
 	}

@@ -12,11 +12,12 @@ import (
 	"godwit/storage"
 	"godwit/storage/storagetest"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // startRename is like startMove for a move that renames, as mv -r does.
 func (f *fixture) startRename() {
-	f.startMove(func(s *syncs.Spec) {
+	f.startMove(func(s *plan.Spec) {
 		s.Template.NoMetadata = false
 		s.RemoveSourceDirs = true
 		s.EmptyDirs = true

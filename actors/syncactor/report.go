@@ -5,12 +5,13 @@ import (
 	"log/slog"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/namespace"
 )
 
 // reportEnd logs an ended run, and exports its span. The next owner does so again if this one stops
 // before it has wrapped up the run, because a second line is better than none. It returns the cause that it has logged.
-func (w *worker) reportEnd(ctx context.Context, end *syncs.RunEnd) syncs.Failure {
+func (w *worker) reportEnd(ctx context.Context, end *syncs.RunEnd) plan.Failure {
 	run := &end.Run
 	cause := w.causeOf(ctx, run)
 	level := slog.LevelInfo
@@ -22,7 +23,7 @@ func (w *worker) reportEnd(ctx context.Context, end *syncs.RunEnd) syncs.Failure
 		return cause
 	}
 	w.spans.End(run, cause.Err)
-	if (run.Counts.Done[syncs.Deleted].Files > 0 || run.HasTakenSources()) && w.cfg.Deleted != nil {
+	if (run.Counts.Done[plan.Deleted].Files > 0 || run.HasTakenSources()) && w.cfg.Deleted != nil {
 		w.cfg.Deleted(end)
 	}
 	return cause
@@ -30,7 +31,7 @@ func (w *worker) reportEnd(ctx context.Context, end *syncs.RunEnd) syncs.Failure
 
 // causeOf returns the error of a run or, if it is incomplete, its most frequent failure. The result is
 // the zero value if there is neither.
-func (w *worker) causeOf(ctx context.Context, run *syncs.Run) syncs.Failure {
+func (w *worker) causeOf(ctx context.Context, run *syncs.Run) plan.Failure {
 	if run.Status == syncs.StatusIncomplete {
 		// If the report cannot be read, the counts still say that files have failed.
 		failures, _ := w.pages.Failures(ctx, run.Number, run.Table, run.FolderErrors)
@@ -38,10 +39,10 @@ func (w *worker) causeOf(ctx context.Context, run *syncs.Run) syncs.Failure {
 			return failures[0]
 		}
 	}
-	return syncs.Failure{Err: run.Err}
+	return plan.Failure{Err: run.Err}
 }
 
-func endAttrs(end *syncs.RunEnd, cause syncs.Failure) []slog.Attr {
+func endAttrs(end *syncs.RunEnd, cause plan.Failure) []slog.Attr {
 	run := &end.Run
 	ns, name := namespace.Split(end.Sync)
 	attrs := []slog.Attr{
@@ -55,7 +56,7 @@ func endAttrs(end *syncs.RunEnd, cause syncs.Failure) []slog.Attr {
 	if run.DryRun {
 		attrs = append(attrs, slog.Bool("dry_run", true))
 	}
-	for outcome := syncs.New; outcome <= syncs.Unstable; outcome++ {
+	for outcome := plan.New; outcome <= plan.Unstable; outcome++ {
 		if n := run.Counts.Done[outcome].Files; n > 0 {
 			attrs = append(attrs, slog.Int64(outcome.String(), n))
 		}

@@ -17,6 +17,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )
@@ -51,7 +52,7 @@ type Explainer interface {
 // the same settings, unless replace is set. If run is set, Create also requests a run, as
 // [Requests.Run] does. With replace and spec.DryRun it starts a [syncs.Preview] and stores no settings; see
 // CreateSyncRequest for the exceptions.
-func (s *Requests) Create(ctx context.Context, spec *syncs.Spec, replace, run bool) (*syncs.State, error) {
+func (s *Requests) Create(ctx context.Context, spec *plan.Spec, replace, run bool) (*syncs.State, error) {
 	return s.create(ctx, spec, &recordpb.SyncCall{Replace: replace, Run: run})
 }
 
@@ -60,7 +61,7 @@ const updateAttempts = 5
 
 // Update replaces the settings of a sync with the normalized result of change, which is called again if
 // another request has changed them meanwhile.
-func (s *Requests) Update(ctx context.Context, name string, change func(*syncs.Spec) (*syncs.Spec, error)) (*syncs.State, error) {
+func (s *Requests) Update(ctx context.Context, name string, change func(*plan.Spec) (*plan.Spec, error)) (*syncs.State, error) {
 	for attempt := 1; ; attempt++ {
 		old, err := s.getWhole(ctx, name)
 		if err != nil {
@@ -84,7 +85,7 @@ func (s *Requests) Update(ctx context.Context, name string, change func(*syncs.S
 }
 
 // create adds the settings to a call, and sends it.
-func (s *Requests) create(ctx context.Context, spec *syncs.Spec, call *recordpb.SyncCall) (*syncs.State, error) {
+func (s *Requests) create(ctx context.Context, spec *plan.Spec, call *recordpb.SyncCall) (*syncs.State, error) {
 	own := *spec
 	if err := s.check(ctx, spec); err != nil {
 		return nil, err
@@ -121,9 +122,9 @@ func (s *Requests) create(ctx context.Context, spec *syncs.Spec, call *recordpb.
 }
 
 // check applies the access rules.
-func (s *Requests) check(ctx context.Context, spec *syncs.Spec) error {
+func (s *Requests) check(ctx context.Context, spec *plan.Spec) error {
 	rules := s.Access.Of(spec.Name)
-	file, err := spec.File("x", &syncs.Entry{Path: "x"})
+	file, err := spec.File("x", &plan.Entry{Path: "x"})
 	if err != nil {
 		return err
 	}
@@ -221,7 +222,7 @@ func (s *Requests) read(ctx context.Context, name string) (*syncs.State, error) 
 // Drafts are included. A sync that was set aside has only its name, and a failed run with the reason.
 func (s *Requests) List(ctx context.Context, after string, limit int) ([]*syncs.State, bool, error) {
 	return entity.Page(ctx, s.Lister, record.KindSync, after, limit, errcode.SyncNotFound, s.getOrRead, func(name string, why *errcode.Error) *syncs.State {
-		return &syncs.State{Spec: syncs.Spec{Name: name}, Runs: []syncs.Run{{Status: syncs.StatusFailed, Err: why}}}
+		return &syncs.State{Spec: plan.Spec{Name: name}, Runs: []syncs.Run{{Status: syncs.StatusFailed, Err: why}}}
 	})
 }
 

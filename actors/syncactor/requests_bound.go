@@ -8,11 +8,12 @@ import (
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
 // CreateBound is like [Requests.Create] with a run, which is bound to a preview of any sync with the same folders.
-func (s *Requests) CreateBound(ctx context.Context, spec *syncs.Spec, replace bool, preview syncs.PreviewID) (*syncs.State, error) {
+func (s *Requests) CreateBound(ctx context.Context, spec *plan.Spec, replace bool, preview syncs.PreviewID) (*syncs.State, error) {
 	binding, err := s.bind(ctx, spec, preview)
 	if err != nil {
 		return nil, err
@@ -40,8 +41,8 @@ func (s *Requests) RunFailed(ctx context.Context, name string, dryRun bool, prev
 	if err != nil {
 		return nil, err
 	}
-	files, err := state.FailedPaths(func(run *syncs.Run) iter.Seq2[[]syncs.Entry, error] {
-		return s.Report(ctx, name, run.Number, []syncs.Outcome{syncs.Failed})
+	files, err := state.FailedPaths(func(run *syncs.Run) iter.Seq2[[]plan.Entry, error] {
+		return s.Report(ctx, name, run.Number, []plan.Outcome{plan.Failed})
 	})
 	if err != nil {
 		return nil, err
@@ -61,7 +62,7 @@ func (s *Requests) ApproveOnly(ctx context.Context, name string, run int64) (*sy
 	return s.call(ctx, name, message.OpApprove, &recordpb.SyncCall{ApprovedRun: run, OnlyDeletions: true})
 }
 
-func (s *Requests) bind(ctx context.Context, spec *syncs.Spec, preview syncs.PreviewID) (*recordpb.SyncBinding, error) {
+func (s *Requests) bind(ctx context.Context, spec *plan.Spec, preview syncs.PreviewID) (*recordpb.SyncBinding, error) {
 	previewed, err := s.Get(ctx, preview.Sync)
 	if errcode.Has(err, errcode.SyncNotFound) {
 		return nil, syncs.PreviewGone(preview.Sync)

@@ -7,6 +7,7 @@ import (
 
 	"godwit/internal/caller"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -14,11 +15,11 @@ import (
 const maxFamily = 20
 
 // Name returns the plain name of the sync with which a command does the work of a normalized spec; see
-// [syncs.Spec.NameFor]. The name in spec is the one under which release 0.5.0 has recorded that work.
-func (s *Requests) Name(ctx context.Context, spec *syncs.Spec, command string) (string, error) {
+// [syncs.NameFor]. The name in spec is the one under which release 0.5.0 has recorded that work.
+func (s *Requests) Name(ctx context.Context, spec *plan.Spec, command string) (string, error) {
 	own := *spec
 	own.Template.Site = s.Stores.For(ctx).SiteOf(&own.Template)
-	prefix := caller.Qualify(ctx, own.FamilyPrefix(command))
+	prefix := caller.Qualify(ctx, syncs.FamilyPrefix(&own, command))
 	known, _, err := s.List(ctx, prefix, maxFamily)
 	if err != nil {
 		return "", err
@@ -42,5 +43,5 @@ func (s *Requests) Name(ctx context.Context, spec *syncs.Spec, command string) (
 			}
 		}
 	}
-	return own.NameFor(command, known, s.OnDemand), nil
+	return syncs.NameFor(&own, command, known, s.OnDemand), nil
 }

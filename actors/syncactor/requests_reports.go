@@ -7,6 +7,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
@@ -21,10 +22,10 @@ func checkEnded(name string, run *syncs.Run) error {
 }
 
 // entries calls read with the state of a sync, and yields the resulting entries.
-func (s *Requests) entries(ctx context.Context, name string, read func(*syncs.Sync) (iter.Seq2[[]syncs.Entry, error], error)) iter.Seq2[[]syncs.Entry, error] {
-	return func(yield func([]syncs.Entry, error) bool) {
+func (s *Requests) entries(ctx context.Context, name string, read func(*syncs.Sync) (iter.Seq2[[]plan.Entry, error], error)) iter.Seq2[[]plan.Entry, error] {
+	return func(yield func([]plan.Entry, error) bool) {
 		state, err := s.getWhole(ctx, name)
-		var all iter.Seq2[[]syncs.Entry, error]
+		var all iter.Seq2[[]plan.Entry, error]
 		if err == nil {
 			all, err = read(state)
 		}
@@ -49,8 +50,8 @@ func (s *Requests) entries(ctx context.Context, name string, read func(*syncs.Sy
 
 // Report yields the entries of a run that have one of the outcomes, or all entries. See
 // [syncs.State.Reported] for the number. Any other run has only its changes.
-func (s *Requests) Report(ctx context.Context, name string, number int64, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
-	return s.entries(ctx, name, func(state *syncs.Sync) (iter.Seq2[[]syncs.Entry, error], error) {
+func (s *Requests) Report(ctx context.Context, name string, number int64, only []plan.Outcome) iter.Seq2[[]plan.Entry, error] {
+	return s.entries(ctx, name, func(state *syncs.Sync) (iter.Seq2[[]plan.Entry, error], error) {
 		run := state.Reported(number)
 		if run == nil && number != 0 {
 			return s.changes(ctx, state, number, "", only)
@@ -63,13 +64,13 @@ func (s *Requests) Report(ctx context.Context, name string, number int64, only [
 }
 
 // Changes yields what a run has changed after a path, even while it proceeds; see [pages.Store.Changes].
-func (s *Requests) Changes(ctx context.Context, name string, number int64, after string, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
-	return s.entries(ctx, name, func(state *syncs.Sync) (iter.Seq2[[]syncs.Entry, error], error) {
+func (s *Requests) Changes(ctx context.Context, name string, number int64, after string, only []plan.Outcome) iter.Seq2[[]plan.Entry, error] {
+	return s.entries(ctx, name, func(state *syncs.Sync) (iter.Seq2[[]plan.Entry, error], error) {
 		return s.changes(ctx, state, number, after, only)
 	})
 }
 
-func (s *Requests) changes(ctx context.Context, state *syncs.Sync, number int64, after string, only []syncs.Outcome) (iter.Seq2[[]syncs.Entry, error], error) {
+func (s *Requests) changes(ctx context.Context, state *syncs.Sync, number int64, after string, only []plan.Outcome) (iter.Seq2[[]plan.Entry, error], error) {
 	run := state.Reported(number)
 	switch past := state.PastReport(number); {
 	case past != nil:
@@ -86,8 +87,8 @@ func (s *Requests) changes(ctx context.Context, state *syncs.Sync, number int64,
 
 // Verify compares the destination of a sync with its index. If content is set, Verify also reads
 // the files.
-func (s *Requests) Verify(ctx context.Context, name string, content bool) iter.Seq2[[]syncs.Entry, error] {
-	return s.entries(ctx, name, func(state *syncs.Sync) (iter.Seq2[[]syncs.Entry, error], error) {
+func (s *Requests) Verify(ctx context.Context, name string, content bool) iter.Seq2[[]plan.Entry, error] {
+	return s.entries(ctx, name, func(state *syncs.Sync) (iter.Seq2[[]plan.Entry, error], error) {
 		spec := &state.Spec
 		run := state.Last()
 		if err := checkEnded(name, run); err != nil {
@@ -111,7 +112,7 @@ func (s *Requests) Verify(ctx context.Context, name string, content bool) iter.S
 }
 
 // Failures groups the failures of the last run by code.
-func (s *Requests) Failures(ctx context.Context, state *syncs.State) ([]syncs.Failure, error) {
+func (s *Requests) Failures(ctx context.Context, state *syncs.State) ([]plan.Failure, error) {
 	run := state.Last()
 	return s.pagesOf(state).Failures(ctx, run.Number, run.Table, run.FolderErrors)
 }

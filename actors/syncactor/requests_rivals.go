@@ -6,6 +6,7 @@ import (
 	"godwit/internal/caller"
 	"godwit/storage/backend"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
@@ -41,7 +42,7 @@ func (s *Requests) CheckRemoteChange(ctx context.Context, changed *remote.Remote
 
 // checkOtherNamespaces refuses a sync that would delete in the same place as one of another namespace.
 // Its errors reveal nothing else about that namespace.
-func (s *Requests) checkOtherNamespaces(ctx context.Context, spec *syncs.Spec, changed *remote.Remote) *errcode.Error {
+func (s *Requests) checkOtherNamespaces(ctx context.Context, spec *plan.Spec, changed *remote.Remote) *errcode.Error {
 	if s.Namespaces == nil || !spec.Deletes() || spec.Template.Destination.Scheme().IsLocal() { // no folder has two owners
 		return nil
 	}
@@ -67,7 +68,7 @@ func (s *Requests) checkOtherNamespaces(ctx context.Context, spec *syncs.Spec, c
 
 // findRival returns the name of another sync that deletes where spec does, or "". Different users of a
 // file server may have different folders at one URL, so they are no rivals.
-func (s *Requests) findRival(ctx context.Context, spec *syncs.Spec, changed *remote.Remote, among []*syncs.State) (string, error) {
+func (s *Requests) findRival(ctx context.Context, spec *plan.Spec, changed *remote.Remote, among []*syncs.State) (string, error) {
 	own, user, err := s.locate(ctx, spec, changed)
 	if err != nil {
 		return "", err
@@ -89,7 +90,7 @@ func (s *Requests) findRival(ctx context.Context, spec *syncs.Spec, changed *rem
 
 // locate returns the settings of the next run of a sync, and its user at the destination. A sync that
 // cannot follow its remotes stays where it is.
-func (s *Requests) locate(ctx context.Context, spec *syncs.Spec, changed *remote.Remote) (_ *syncs.Spec, user string, _ error) {
+func (s *Requests) locate(ctx context.Context, spec *plan.Spec, changed *remote.Remote) (_ *plan.Spec, user string, _ error) {
 	remotes, err := readRemotes(ctx, s.Stores, spec)
 	if err != nil && backend.AsError(err).Code.Retryable() {
 		return nil, "", err

@@ -7,6 +7,7 @@ import (
 	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -20,8 +21,8 @@ const (
 
 // takeover makes sure that only one sync deletes in a place; see [syncs.DecideTakeover]. It returns
 // the change with which spec takes over from another sync, or nil.
-func (s *Requests) takeover(ctx context.Context, spec *syncs.Spec, replace bool) (*syncs.SourceChange, error) {
-	if !spec.MayHaveRivals(replace) {
+func (s *Requests) takeover(ctx context.Context, spec *plan.Spec, replace bool) (*plan.SourceChange, error) {
+	if !syncs.MayHaveRivals(spec, replace) {
 		return nil, nil
 	}
 	if err := s.checkOtherNamespaces(ctx, spec, nil); err != nil {

@@ -9,6 +9,7 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/speedtest"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/task"
 )
 
@@ -92,11 +93,11 @@ func TestSyncReportsAnApprovalWithTheRunThatFollows(t *testing.T) {
 		f.runSync(syncs.StatusHeld)
 		f.mustSync(f.syncs.Approve(f.Context(), "s", 0))
 		run := f.awaitRun(syncs.StatusSucceeded)
-		if paths := f.reported(0, syncs.Deleted); len(paths) != 3 || run.Total().Done[syncs.Deleted].Files != 3 {
+		if paths := f.reported(0, plan.Deleted); len(paths) != 3 || run.Total().Done[plan.Deleted].Files != 3 {
 			f.Errorf("the report has %q, and the counts are %+v", paths, run.Total())
 		}
 		f.runSync(syncs.StatusSucceeded)
-		if paths := f.reported(0, syncs.Deleted); len(paths) != 0 {
+		if paths := f.reported(0, plan.Deleted); len(paths) != 0 {
 			f.Errorf("the report of the next run has %q", paths)
 		}
 		f.wantReport(1, "deleted extra000, deleted extra001, deleted extra002")
@@ -125,7 +126,7 @@ func TestSyncAnnouncesAResumedRunWithTheRunThatFollows(t *testing.T) {
 				f.write(f.from, "later", 1, 10)
 				f.settings.Task = &task.Spec{Kind: task.Notification, Channel: "ops"}
 				run := f.runSync(syncs.StatusSucceeded)
-				if paths := f.reported(0, syncs.New); len(paths) != 21 {
+				if paths := f.reported(0, plan.New); len(paths) != 21 {
 					f.Errorf("the report has %q", paths)
 				}
 				tasks, _, err := f.host.Entities(f.Context(), record.KindTask, "", 10)

@@ -11,16 +11,17 @@ import (
 	"godwit/storage"
 	"godwit/storage/storagetest"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/place"
 )
 
 // useSource gives the sync a folder as its source. An unnamed sync gets the name that follows from it.
 func (f *fixture) useSource(folder string, named bool) {
 	f.from = folder
-	f.settings.Delete = syncs.DeleteOwn
+	f.settings.Delete = plan.DeleteOwn
 	f.settings.Template.Source.Place = place.Of("file://" + folder + "/")
 	if !named {
-		f.settings.Name = syncs.DeriveName(&f.settings.Template)
+		f.settings.Name = plan.DeriveName(&f.settings.Template)
 	}
 }
 
@@ -55,7 +56,7 @@ func TestSyncKeepsItsFilesWhenTheSourceChanges(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(f.from, "f000"), []byte("0123456789"), 0o644); err != nil {
 				f.Fatal(err)
 			}
-			if c := f.preview(f.settings).Counts; c.Done[syncs.Deleted].Files != 1 || f.published() != 4 {
+			if c := f.preview(f.settings).Counts; c.Done[plan.Deleted].Files != 1 || f.published() != 4 {
 				f.Errorf("%d files after a dry run with %+v", f.published(), c)
 			}
 			f.runAs(syncs.StatusSucceeded)

@@ -23,6 +23,7 @@ import (
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/storagetest"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -40,7 +41,7 @@ const (
 
 // modelOptions are the options of one command.
 type modelOptions struct {
-	delete         syncs.DeleteMode
+	delete         plan.DeleteMode
 	exclude        string
 	skip, checksum bool
 }
@@ -62,9 +63,9 @@ func model(o modelOptions, source, destination files, owners map[string]authorsh
 	for path, content := range destination {
 		_, inSource := source[path]
 		extra := !inSource && !excluded(path)
-		if !extra || o.delete == "" || (o.delete == syncs.DeleteOwn && owners[path] != own) {
+		if !extra || o.delete == "" || (o.delete == plan.DeleteOwn && owners[path] != own) {
 			want[path] = content
-			optional[path] = extra && o.delete == syncs.DeleteOwn && owners[path] == either
+			optional[path] = extra && o.delete == plan.DeleteOwn && owners[path] == either
 		}
 	}
 	for path, content := range source {
@@ -273,7 +274,7 @@ func (c *modelCase) play() {
 
 func (c *modelCase) chooseOptions() {
 	c.options = modelOptions{
-		delete:   pick(c, "", syncs.DeleteOwn, syncs.DeleteOwn, syncs.DeleteAll),
+		delete:   pick(c, "", plan.DeleteOwn, plan.DeleteOwn, plan.DeleteAll),
 		exclude:  pick(c, "", "", "*.gz", "/logs/**.gz", "[[:digit:]]"),
 		skip:     c.chance(10),
 		checksum: c.chance(10),
@@ -539,8 +540,8 @@ func (c *modelCase) start(l *life) *actors.System {
 	return c.Node()
 }
 
-func (c *modelCase) settings(dry bool) *syncs.Spec {
-	spec := syncs.Spec{Name: "s", Delete: c.options.delete, DryRun: dry}
+func (c *modelCase) settings(dry bool) *plan.Spec {
+	spec := plan.Spec{Name: "s", Delete: c.options.delete, DryRun: dry}
 	spec.Template = request.Spec{Source: place.EndAt(c.from.url()), Destination: place.EndAt(c.to.url()), Retries: 2}
 	if c.options.exclude != "" {
 		spec.Filter.Exclude = []string{c.options.exclude}
@@ -549,9 +550,9 @@ func (c *modelCase) settings(dry bool) *syncs.Spec {
 		spec.IfExists = request.IfExistsSkip
 	}
 	if c.options.checksum {
-		spec.Compare = syncs.CompareChecksum
+		spec.Compare = plan.CompareChecksum
 	}
-	spec, invalid := syncs.Normalize(spec)
+	spec, invalid := plan.Normalize(spec)
 	if invalid != nil {
 		c.Fatalf("Normalize of the drawn sync: %v", invalid)
 	}

@@ -18,6 +18,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -122,7 +123,7 @@ func TestSyncSurvivesCrashAtEveryWrite(t *testing.T) {
 				f.mustSync(f.startSync(sys))
 			}
 			run := f.awaitRun(sys, syncs.StatusSucceeded)
-			if done := run.Counts.Done; run.Number != 1 || done[syncs.New].Files != 2 || done[syncs.Deleted].Files != 1 {
+			if done := run.Counts.Done; run.Number != 1 || done[plan.New].Files != 2 || done[plan.Deleted].Files != 1 {
 				b.Errorf("run %d has the counts %+v", run.Number, run.Counts)
 			}
 			f.wantEqualFolders()
@@ -163,7 +164,7 @@ func TestSyncOfKilledCommandWaitsForTheCommand(t *testing.T) {
 		}
 		f.write(f.from, "since the kill", 1, 10)
 		own := f.runSync(sys, syncs.StatusSucceeded)
-		if first := f.mustSync(sys.Syncs().Get(b.Context(), "s")).Numbered(1); first.Counts.Done[syncs.New].Files != 20 || own.Number != 2 {
+		if first := f.mustSync(sys.Syncs().Get(b.Context(), "s")).Numbered(1); first.Counts.Done[plan.New].Files != 20 || own.Number != 2 {
 			b.Errorf("the first run has %+v, and the last run is %d; want the first to resume, and one to follow", first.Counts, own.Number)
 		}
 		f.wantEqualFolders()
@@ -183,7 +184,7 @@ func TestSyncContinuesOnAnotherNode(t *testing.T) {
 		systemtest.Settle(5 * time.Second)
 		c.Kill(node, true)
 		systemtest.Settle(15 * time.Second)
-		if run := f.awaitRun(c.Any(0), syncs.StatusSucceeded); run.Number != 1 || run.Counts.Done[syncs.New].Files != 20 {
+		if run := f.awaitRun(c.Any(0), syncs.StatusSucceeded); run.Number != 1 || run.Counts.Done[plan.New].Files != 20 {
 			c.Errorf("run %d has the counts %+v", run.Number, run.Counts)
 		}
 		f.wantEqualFolders()

@@ -5,14 +5,15 @@ import (
 	"iter"
 
 	"godwit/actors/record"
-	"godwit/syncs"
+	"godwit/syncs/plan"
+	"godwit/transfer/syncid"
 )
 
 // withVariants chooses the ids for the transfers of a plan. Only a plan with a large file lists the
 // transfers that exist.
-func (w *worker) withVariants(ctx context.Context, plan iter.Seq2[*syncs.Page, error]) iter.Seq2[*syncs.Page, error] {
-	var variants *syncs.Variants
-	choose := func(entries []syncs.Entry) (err error) {
+func (w *worker) withVariants(ctx context.Context, planned iter.Seq2[*plan.Page, error]) iter.Seq2[*plan.Page, error] {
+	var variants *syncid.Variants
+	choose := func(entries []plan.Entry) (err error) {
 		for i := range entries {
 			e := &entries[i]
 			if !e.MayNeedTransfer() {
@@ -27,8 +28,8 @@ func (w *worker) withVariants(ctx context.Context, plan iter.Seq2[*syncs.Page, e
 		}
 		return nil
 	}
-	return func(yield func(*syncs.Page, error) bool) {
-		for page, err := range plan {
+	return func(yield func(*plan.Page, error) bool) {
+		for page, err := range planned {
 			if err == nil {
 				err = choose(page.Entries)
 			}
@@ -39,14 +40,14 @@ func (w *worker) withVariants(ctx context.Context, plan iter.Seq2[*syncs.Page, e
 	}
 }
 
-func (w *worker) newVariants(ctx context.Context) (*syncs.Variants, error) {
+func (w *worker) newVariants(ctx context.Context) (*syncid.Variants, error) {
 	var existing []string
 	err := w.cfg.Transfers.Repeat(ctx, func() (err error) {
-		existing, err = w.cfg.Transfers.Engine.WithPrefix(ctx, syncs.TransferPrefix(w.name))
+		existing, err = w.cfg.Transfers.Engine.WithPrefix(ctx, syncid.Prefix(w.name))
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	return syncs.NewVariants(w.name, w.cfg.Nodes(), existing, record.ShardOf), nil
+	return syncid.NewVariants(w.name, w.cfg.Nodes(), existing, record.ShardOf), nil
 }

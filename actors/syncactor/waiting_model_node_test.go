@@ -13,6 +13,7 @@ import (
 	"godwit/storage/backend/file"
 	"godwit/storage/storagetest"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -219,13 +220,13 @@ func (c *waitingCase) awaitResult() waitingResult {
 		c.tell("  it needs attention: %v", attention)
 		r.attention = attention.Code
 	}
-	for entries, err := range c.sys.Syncs().Report(c.Context(), "s", run.Number, []syncs.Outcome{syncs.Failed, syncs.Unstable}) {
+	for entries, err := range c.sys.Syncs().Report(c.Context(), "s", run.Number, []plan.Outcome{plan.Failed, plan.Unstable}) {
 		if err != nil {
 			c.fail("the report has failed: %v", err)
 		}
 		for _, e := range entries {
 			c.tell("  %s is %v: %v", e.Path, e.Outcome, e.Err)
-			if e.Outcome == syncs.Failed {
+			if e.Outcome == plan.Failed {
 				r.failed[e.Path] = e.Err.Code
 			} else {
 				r.unstable[e.Path] = true

@@ -10,7 +10,7 @@ import (
 	"godwit/storage/backend/account/accounttest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/upload"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/outgoing"
 )
 
@@ -63,7 +63,7 @@ func (sessionClient) FindSession(context.Context, *upload.Upload) (upload.Found,
 // largeMark ends the text that stands for a large file. The file has the padding in its place.
 const largeMark = " (large)"
 
-var padding = sync.OnceValue(func() string { return strings.Repeat(".", syncs.LargeFile) })
+var padding = sync.OnceValue(func() string { return strings.Repeat(".", plan.LargeFile) })
 
 func putText(p modelPlace, path, text string) {
 	if start, large := strings.CutSuffix(text, largeMark); large {
@@ -77,7 +77,7 @@ func textsOf(p modelPlace) files {
 	all := p.files()
 	maps.DeleteFunc(all, func(path, _ string) bool { return strings.HasPrefix(path, ".godwit-probe-") })
 	for path, text := range all {
-		if len(text) > syncs.LargeFile {
+		if len(text) > plan.LargeFile {
 			all[path] = strings.Replace(text, padding(), largeMark, 1)
 		}
 	}

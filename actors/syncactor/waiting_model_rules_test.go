@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -75,7 +76,7 @@ func (c *waitingCase) checkWaitedMirror(r waitingResult) {
 
 // checkWaitedDeletions checks the files that only the destination has, and reports whether deletions need approval.
 func (c *waitingCase) checkWaitedDeletions(r waitingResult) (held bool) {
-	deletesAll := c.spec.Delete == syncs.DeleteAll
+	deletesAll := c.spec.Delete == plan.DeleteAll
 	// A run that had copied everything may have begun its deletions, and may finish those.
 	mayHaveBegun := true
 	for path, text := range c.ordered.source {

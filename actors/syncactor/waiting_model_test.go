@@ -9,7 +9,7 @@ import (
 	"godwit/internal/seedtest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -66,7 +66,7 @@ type waitingCase struct {
 	*randomCase
 	waitingNode
 	from, to modelPlace
-	spec     syncs.Spec
+	spec     plan.Spec
 	cause    waitCause
 	// names are the paths that the source may have. With large, the first is that of a large file.
 	names []string
@@ -111,7 +111,7 @@ func newWaitingCase(r *randomCase, large bool) *waitingCase {
 }
 
 func (c *waitingCase) chooseSettings(moves bool) {
-	spec := syncs.Spec{Name: "s"}
+	spec := plan.Spec{Name: "s"}
 	spec.Template = request.Spec{Source: place.EndAt(c.from.url()), Destination: place.EndAt(c.to.url()), Retries: 2}
 	if c.cause == byOutage || c.chance(2) {
 		spec.Template.RetryFor = 14 * 24 * time.Hour
@@ -120,9 +120,9 @@ func (c *waitingCase) chooseSettings(moves bool) {
 		spec.RemoveSource = true
 		spec.IfExists = request.IfExistsOverwrite
 	} else {
-		spec.Delete = pick(c, "", syncs.DeleteOwn, syncs.DeleteAll, syncs.DeleteAll)
+		spec.Delete = pick(c, "", plan.DeleteOwn, plan.DeleteAll, plan.DeleteAll)
 	}
-	spec, invalid := syncs.Normalize(spec)
+	spec, invalid := plan.Normalize(spec)
 	if invalid != nil {
 		c.Fatalf("Normalize of the drawn sync: %v", invalid)
 	}

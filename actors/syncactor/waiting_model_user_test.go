@@ -8,6 +8,7 @@ import (
 
 	"godwit/actors/systemtest"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // This file has what the user of TestWaitingModel does to the folders, before the order and during the wait.
@@ -33,7 +34,7 @@ func (c *waitingCase) sourceText(path string) string {
 
 // prepare gives the order some work: new files, files to replace and, for a mirror, files to delete.
 func (c *waitingCase) prepare() {
-	if !c.spec.RemoveSource && (c.spec.Delete == syncs.DeleteOwn || c.chance(2)) {
+	if !c.spec.RemoveSource && (c.spec.Delete == plan.DeleteOwn || c.chance(2)) {
 		c.mirrorEarlierFiles()
 	}
 	for _, path := range c.names {

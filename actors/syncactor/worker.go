@@ -17,6 +17,7 @@ import (
 	"godwit/syncs/pages"
 	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
+	"godwit/transfer/syncid"
 )
 
 // worker executes the calls of one activity, one at a time, and its planner beside them. Both run outside
@@ -138,7 +139,7 @@ func (w *worker) wrapUp(ctx context.Context, c *syncs.WrapUp) {
 }
 
 func (w *worker) removeTransfers(ctx context.Context) {
-	w.cfg.Transfers.RemoveAll(ctx, syncs.TransferPrefix(w.name))
+	w.cfg.Transfers.RemoveAll(ctx, syncid.Prefix(w.name))
 }
 
 // removeSync deletes another sync, and retries while it cannot be reached.

@@ -11,11 +11,11 @@ import (
 	"godwit/actors/systemtest"
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/syncid"
 )
 
 // slowBucket needs a minute for the content of a Put, and another one for the response.
@@ -60,7 +60,7 @@ func TestCommandsMeetLargePut(t *testing.T) {
 					actorstest.UseStore(cfg.Backends, "s3", bucket)
 				}
 				sys := b.Node()
-				id := syncs.TransferID("s", "large")
+				id := syncid.Of("s", "large")
 				b.Create(sys, b.Spec(id, func(s *request.Spec) {
 					s.Source = place.EndAt("file:///large")
 					s.Destination = place.EndAt("s3://bucket/large")
@@ -103,7 +103,7 @@ func TestDelayedLargePutKeepsALaterVersion(t *testing.T) {
 			actorstest.UseStore(cfg.Backends, "s3", bucket)
 		}
 		sys := b.Node()
-		id := syncs.TransferID("s", "large")
+		id := syncid.Of("s", "large")
 		b.Create(sys, b.Spec(id, func(s *request.Spec) {
 			s.Source = place.EndAt("file:///large")
 			s.Destination = place.EndAt("s3://bucket/large")

@@ -10,11 +10,11 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
-	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
+	"godwit/transfer/syncid"
 )
 
 // maxSyncPut is the size in bytes up to which a sync sends a local file to a bucket in one request.
@@ -26,7 +26,7 @@ const maxSyncPut = 32 << 20
 // all be sent at once, so that an interruption loses them all. That does not hold under a rate limit.
 func (t *transferActor) maxPut() int64 {
 	spec := &t.state.Spec
-	_, ofSync := syncs.SyncOfTransfer(t.ID)
+	_, ofSync := syncid.SyncOf(t.ID)
 	if !ofSync || !spec.Source.Scheme().IsLocal() || !spec.Destination.Scheme().HasBuckets() || spec.HasRateLimit() {
 		return t.state.Traits.MaxPut
 	}

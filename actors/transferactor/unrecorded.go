@@ -6,9 +6,9 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/parts"
+	"godwit/transfer/syncid"
 )
 
 // If the state store has gone back in time, the destination has more of a download than its record says.
@@ -28,7 +28,7 @@ func (t *transferActor) resultSearch() *resultSearch {
 	if (t.epoch <= 1 && !t.cfg.MayRollBack) || t.uploads() || t.state.Spec.RemoveSource {
 		return nil
 	}
-	if _, ofSync := syncs.SyncOfTransfer(t.ID); ofSync { // an index needs the version that was copied
+	if _, ofSync := syncid.SyncOf(t.ID); ofSync { // an index needs the version that was copied
 		return nil
 	}
 	s := &resultSearch{store: t.store(), at: backend.At(t.state.Spec.Destination.URL()), tokens: t.state.ResultTokens()}

@@ -10,11 +10,12 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/syncid"
 	"godwit/transfer/webpage"
 )
 
@@ -55,8 +56,8 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 			return previous, storeErr
 		},
 	}
-	switch _, ofSync := syncs.SyncOfTransfer(p.spec.ID); {
-	case ofSync && resp.Size > syncs.LargeFile:
+	switch _, ofSync := syncid.SyncOf(p.spec.ID); {
+	case ofSync && resp.Size > plan.LargeFile:
 		// The sync has compared a large file with its listing, and knows that it is the file even if it contains HTML.
 		check.Listing = webpage.ListedAlike
 	case ofSync:

@@ -81,7 +81,7 @@ func under(path, folder string) bool { return path == folder || strings.HasPrefi
 // go command, "x/..." is x and all packages below it; "x/*" leaves x itself out. Every package may
 // import panics.
 var layers = map[string][]string{
-	"cmd":      {"client", "node/...", "internal/...", "syncs", "storage/disk", "transfer/...", "protos/..."},
+	"cmd":      {"client", "node/...", "internal/...", "syncs", "syncs/filter", "syncs/plan", "storage/disk", "transfer/...", "protos/..."},
 	".":        {"client", "internal/abspath", "protos/godwit/v1"},
 	"examples": {".", "client"},
 	"client":   {"protos/..."},
@@ -267,7 +267,7 @@ func TestModulesHaveOwners(t *testing.T) {
 }
 
 // pure matches the packages that only decide.
-var pure = regexp.MustCompile(`^godwit/(transfer(/.*)?|syncs(/batch)?)$`)
+var pure = regexp.MustCompile(`^godwit/(transfer(/.*)?|syncs(/batch|/filter|/plan)?)$`)
 
 // purely are all packages that the pure ones may import besides each other and the standard
 // library; acts are those of the standard library that act on the world.

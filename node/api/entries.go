@@ -16,8 +16,8 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
 	"godwit/storage/filemove"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -130,7 +130,7 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, a
 		if err != nil && info.Path == "" {
 			return err
 		}
-		if errcode.Has(err, errcode.ListName) && info.Size > 0 && syncs.IsMarker(at.Scheme(), info.Path, info.Size) {
+		if errcode.Has(err, errcode.ListName) && info.Size > 0 && plan.IsMarker(at.Scheme(), info.Path, info.Size) {
 			continue // a recursive listing has no folders
 		}
 		if err := send(translate.EntryMessage(info, err)); err != nil {

@@ -12,6 +12,7 @@ import (
 	"godwit/storage/filemove"
 	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/filter"
 	"godwit/transfer/errcode"
 )
 
@@ -37,7 +38,7 @@ func (s *service) CompareNames(ctx context.Context, req *connect.Request[pb.Comp
 	if e := cmp.Or(placeErr, checkFileName(req.Msg.GetName(), "name"), checkFileName(req.Msg.GetOther(), "other")); e != nil {
 		return nil, e
 	}
-	if !syncs.MayFold(at.Scheme()) {
+	if !filter.MayFold(at.Scheme()) {
 		return nil, errcode.Invalid(errcode.URLScheme, "folder.url", "the folder must be local, or on an SFTP, FTP or WebDAV server")
 	}
 	at = filetree.AsFolder(at)

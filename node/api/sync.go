@@ -19,6 +19,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
@@ -34,16 +35,16 @@ const (
 // Syncs keeps syncs. Its errors are those of an [Engine]; an unknown name is sync.not_found.
 type Syncs interface {
 	// Create takes a normalized spec, and applies the access rules; see CreateSyncRequest.
-	Create(ctx context.Context, spec *syncs.Spec, replace, run bool) (*syncs.State, error)
+	Create(ctx context.Context, spec *plan.Spec, replace, run bool) (*syncs.State, error)
 	// Name returns the plain name for the work of a normalized spec; see NameSyncRequest.
-	Name(ctx context.Context, spec *syncs.Spec, command string) (string, error)
+	Name(ctx context.Context, spec *plan.Spec, command string) (string, error)
 	// CreateBound and RunBound request a run that is bound to a preview; see SyncPreview.
-	CreateBound(ctx context.Context, spec *syncs.Spec, replace bool, preview syncs.PreviewID) (*syncs.State, error)
+	CreateBound(ctx context.Context, spec *plan.Spec, replace bool, preview syncs.PreviewID) (*syncs.State, error)
 	RunBound(ctx context.Context, name string, preview syncs.PreviewID) (*syncs.State, error)
 	// RunFailed requests a run of the files that have failed in the last run. The preview may be nil.
 	RunFailed(ctx context.Context, name string, dryRun bool, preview *syncs.PreviewID) (*syncs.State, error)
 	// Update replaces the settings with the result of change, which may be called several times.
-	Update(ctx context.Context, name string, change func(*syncs.Spec) (*syncs.Spec, error)) (*syncs.State, error)
+	Update(ctx context.Context, name string, change func(*plan.Spec) (*plan.Spec, error)) (*syncs.State, error)
 	Get(ctx context.Context, name string) (*syncs.State, error)
 	// NextEnd returns a channel that is closed when the next run of any sync ends on this node.
 	NextEnd() <-chan struct{}
@@ -64,16 +65,16 @@ type Syncs interface {
 	Delete(ctx context.Context, name string) error
 	// Report yields the entries of a run page by page, either all entries or only the entries with
 	// the given outcomes. See [syncs.State.Reported] for the number.
-	Report(ctx context.Context, name string, number int64, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error]
+	Report(ctx context.Context, name string, number int64, only []plan.Outcome) iter.Seq2[[]plan.Entry, error]
 	// Changes is like Report; see ListSyncEntriesRequest.only_changes.
-	Changes(ctx context.Context, name string, number int64, after string, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error]
+	Changes(ctx context.Context, name string, number int64, after string, only []plan.Outcome) iter.Seq2[[]plan.Entry, error]
 	// Verify yields each entry of the index as Unchanged, as Failed with the difference, or as Skipped
 	// if its content cannot be checked.
-	Verify(ctx context.Context, name string, content bool) iter.Seq2[[]syncs.Entry, error]
+	Verify(ctx context.Context, name string, content bool) iter.Seq2[[]plan.Entry, error]
 	// SyncLimits returns the quotas and limits that hold back the files of a sync.
 	SyncLimits(ctx context.Context, name string) []string
 	// Failures groups the failures of the last run by code.
-	Failures(ctx context.Context, s *syncs.State) ([]syncs.Failure, error)
+	Failures(ctx context.Context, s *syncs.State) ([]plan.Failure, error)
 }
 
 // syncService implements SyncService.
@@ -87,13 +88,13 @@ var _ godwitv1connect.SyncServiceHandler = syncService{}
 var (
 	// syncKind responds with the current or last run of a sync. startedSync responds with the run
 	// that the call has requested.
-	syncKind = ownedKind(syncs.CheckName, func(s *syncs.State) string { return s.Spec.Name }, func(s *syncs.State) *pb.Sync {
+	syncKind = ownedKind(plan.CheckName, func(s *syncs.State) string { return s.Spec.Name }, func(s *syncs.State) *pb.Sync {
 		return translate.ToSync(s, s.Current())
 	})
-	startedSync = ownedKind(syncs.CheckName, syncKind.name, func(s *syncs.State) *pb.Sync {
+	startedSync = ownedKind(plan.CheckName, syncKind.name, func(s *syncs.State) *pb.Sync {
 		return translate.ToSync(s, s.Requested())
 	})
-	syncWithNamespace = ownedKind(syncs.CheckName, syncKind.name, func(s *syncs.State) *pb.Sync {
+	syncWithNamespace = ownedKind(plan.CheckName, syncKind.name, func(s *syncs.State) *pb.Sync {
 		m := syncKind.show(s)
 		m.Namespace = new(namespace.Of(s.Spec.Name))
 		return m
@@ -171,7 +172,7 @@ func (s syncService) resolveBeside(ctx context.Context, url string, end *pb.Endp
 }
 
 func (s syncService) get(ctx context.Context, name string) (*syncs.State, error) {
-	if e := syncs.CheckName(name); e != nil {
+	if e := plan.CheckName(name); e != nil {
 		return nil, e
 	}
 	return s.syncs.Get(ctx, caller.Qualify(ctx, name))
@@ -276,7 +277,7 @@ func (s syncService) ApproveSync(ctx context.Context, req *connect.Request[pb.Ap
 			return nil, err
 		}
 		approved := state.Last() // the response may describe the run that follows it
-		files := approved.Counts.Deletable.Files + approved.Counts.Done[syncs.Deleted].Files
+		files := approved.Counts.Deletable.Files + approved.Counts.Done[plan.Deleted].Files
 		audit.From(ctx).AddDetail("approvedRun", fmt.Sprint(approved.Number))
 		audit.From(ctx).AddDetail("approvedDeletions", fmt.Sprint(files))
 		return state, nil
@@ -334,14 +335,14 @@ func (s syncService) ListSyncEntries(ctx context.Context, req *connect.Request[p
 
 // Report implements [rest.Syncs].
 func (s syncService) Report(ctx context.Context, req *pb.ListSyncEntriesRequest, send func(*pb.ListSyncEntriesResponse) error) error {
-	var only []syncs.Outcome
+	var only []plan.Outcome
 	for _, outcome := range req.GetOutcomes() {
 		if !translate.Named(outcome) {
 			return errcode.Invalid(errcode.Filter, "outcomes", "unknown outcome")
 		}
-		only = append(only, syncs.Outcome(outcome)) // the numbers are the same
+		only = append(only, plan.Outcome(outcome)) // the numbers are the same
 	}
-	if e := syncs.CheckName(req.GetName()); e != nil {
+	if e := plan.CheckName(req.GetName()); e != nil {
 		return e
 	}
 	name := caller.Qualify(ctx, req.GetName())
@@ -356,13 +357,13 @@ func (s syncService) Report(ctx context.Context, req *pb.ListSyncEntriesRequest,
 }
 
 func (s syncService) VerifySync(ctx context.Context, req *connect.Request[pb.VerifySyncRequest], stream *connect.ServerStream[pb.ListSyncEntriesResponse]) error {
-	if e := syncs.CheckName(req.Msg.GetName()); e != nil {
+	if e := plan.CheckName(req.Msg.GetName()); e != nil {
 		return e
 	}
 	return sendSyncEntries(ctx, s.syncs.Verify(ctx, caller.Qualify(ctx, req.Msg.GetName()), req.Msg.GetContent()), stream.Send)
 }
 
-func sendSyncEntries(ctx context.Context, pages iter.Seq2[[]syncs.Entry, error], send func(*pb.ListSyncEntriesResponse) error) error {
+func sendSyncEntries(ctx context.Context, pages iter.Seq2[[]plan.Entry, error], send func(*pb.ListSyncEntriesResponse) error) error {
 	for page, err := range pages {
 		if err != nil {
 			return err

@@ -6,12 +6,13 @@ import (
 	"godwit/internal/caller"
 	pb "godwit/protos/godwit/v1"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
 // This file chooses between a run that names its preview and one that does not.
 
-func (s syncService) create(ctx context.Context, spec *syncs.Spec, req *pb.CreateSyncRequest) (*syncs.State, error) {
+func (s syncService) create(ctx context.Context, spec *plan.Spec, req *pb.CreateSyncRequest) (*syncs.State, error) {
 	if req.GetPreview() == nil {
 		return s.syncs.Create(ctx, spec, req.GetReplace(), req.GetRun())
 	}
@@ -47,7 +48,7 @@ func (s syncService) run(ctx context.Context, name string, req *pb.RunSyncReques
 
 // previewOf returns the preview that a request names. The argument whole is set if it asks for a real run without a list of files.
 func previewOf(ctx context.Context, m *pb.SyncPreview, whole bool) (syncs.PreviewID, *errcode.Error) {
-	if e := syncs.CheckName(m.GetName()); e != nil {
+	if e := plan.CheckName(m.GetName()); e != nil {
 		return syncs.PreviewID{}, errcode.Invalid(e.Code, "preview.name", "%s", e.Message)
 	}
 	if !whole {

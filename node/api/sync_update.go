@@ -12,6 +12,7 @@ import (
 	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
 )
@@ -23,7 +24,7 @@ func (s syncService) UpdateSync(ctx context.Context, req *connect.Request[pb.Upd
 	audit.From(ctx).AddDetail("changed", strings.Join(req.Msg.GetUpdateMask().GetPaths(), ","))
 	var secret string
 	res, err := syncKind.call(ctx, req.Msg.GetSync().GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
-		return s.syncs.Update(ctx, name, func(old *syncs.Spec) (*syncs.Spec, error) {
+		return s.syncs.Update(ctx, name, func(old *plan.Spec) (*plan.Spec, error) {
 			spec, err := s.updated(ctx, old, req.Msg)
 			if err == nil && needsSecret(req.Msg) {
 				secret = s.signWebhook(ctx, old, spec)
@@ -44,7 +45,7 @@ func (s syncService) UpdateSync(ctx context.Context, req *connect.Request[pb.Upd
 }
 
 // updated returns the settings after a change, which passes the same checks as a new sync.
-func (s syncService) updated(ctx context.Context, old *syncs.Spec, req *pb.UpdateSyncRequest) (*syncs.Spec, error) {
+func (s syncService) updated(ctx context.Context, old *plan.Spec, req *pb.UpdateSyncRequest) (*plan.Spec, error) {
 	// On a service, a colleague could get the stored logins by naming a proxy.
 	if slices.Equal(req.GetUpdateMask().GetPaths(), []string{"proxy_variables"}) && s.noService {
 		return translate.WithProxyVariables(old, req.GetSync().GetTemplate().GetNetwork())
@@ -70,7 +71,7 @@ func needsSecret(req *pb.UpdateSyncRequest) bool {
 }
 
 // signWebhook gives a new webhook the secret of the old one, or else generates and returns a secret.
-func (s syncService) signWebhook(ctx context.Context, old, spec *syncs.Spec) (generated string) {
+func (s syncService) signWebhook(ctx context.Context, old, spec *plan.Spec) (generated string) {
 	if old.Task != nil && old.Task.Secret != "" {
 		spec.Task.Secret = old.Task.Secret
 		return ""

@@ -11,22 +11,23 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 )
 
 func TestPagesOfSyncs(t *testing.T) {
 	ctx := t.Context()
 	w := newTestStore(t)
 	created := time.Unix(100, 0)
-	write := func(name string, created time.Time) (*pages.Store, syncs.PageRef) {
+	write := func(name string, created time.Time) (*pages.Store, plan.PageRef) {
 		s := pages.Open(w.records, pages.Prefix(name, created))
-		ref, err := s.Put(ctx, 1, []syncs.Entry{{Path: "a"}})
+		ref, err := s.Put(ctx, 1, []plan.Entry{{Path: "a"}})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return s, ref
 	}
 	kept, ref := write("kept", created)
-	index := pages.TableProto(syncs.Table{ref})
+	index := pages.TableProto(plan.Table{ref})
 	w.put(kindSync, "kept", &recordpb.Sync{Id: "kept", Created: record.Timestamp(created), Index: index})
 	w.put(kindBatch, "batch", &recordpb.Batch{Sync: "kept"})
 	cfg := CheckConfig{Records: w.records, Pages: w.records, Repair: true}
@@ -70,14 +71,14 @@ func TestBackupHasThePagesOfAFeed(t *testing.T) {
 	created := time.Unix(100, 0)
 	prefix := pages.Prefix("feed", created)
 	folder := pages.Folder(t.TempDir())
-	ref, err := pages.Open(folder, prefix).Put(ctx, 1, []syncs.Entry{{Path: "a"}})
+	ref, err := pages.Open(folder, prefix).Put(ctx, 1, []plan.Entry{{Path: "a"}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	feed := record.EncodeSync(&syncs.State{
-		Spec:    syncs.Spec{Name: "feed", Options: syncs.Options{Outbox: true}},
+		Spec:    plan.Spec{Name: "feed", Options: plan.Options{Outbox: true}},
 		Created: created,
-		Index:   syncs.Table{ref},
+		Index:   plan.Table{ref},
 	}, syncs.Sealed{})
 	w.put(kindSync, "feed", feed)
 	var exported bytes.Buffer
@@ -100,7 +101,7 @@ func TestExportHasTheLongListOfAMirror(t *testing.T) {
 	w := newTestStore(t)
 	created := time.Unix(100, 0)
 	prefix := pages.Prefix("s", created)
-	list := syncs.List{Files: []string{"a", strings.Repeat("b", 5<<20)}}
+	list := plan.List{Files: []string{"a", strings.Repeat("b", 5<<20)}}
 	name := list.Name()
 	if err := pages.Open(w.records, prefix).PutList(ctx, name, list); err != nil {
 		t.Fatal(err)
@@ -111,7 +112,7 @@ func TestExportHasTheLongListOfAMirror(t *testing.T) {
 	if _, err := ImportRecords(ctx, restored.records, bytes.NewReader(text), ImportConfig{Replace: true}); err != nil {
 		t.Fatal(err)
 	}
-	got, err := pages.Open(restored.records, prefix).Lists(ctx, map[string]syncs.List{name: {}})
+	got, err := pages.Open(restored.records, prefix).Lists(ctx, map[string]plan.List{name: {}})
 	if err != nil || !slices.Equal(got[name].Files, list.Files) {
 		t.Errorf("the restored list has %d paths, want the 2 exported ones; %v", len(got[name].Files), err)
 	}

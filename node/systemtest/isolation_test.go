@@ -30,7 +30,7 @@ import (
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )
@@ -268,7 +268,7 @@ func TestNothingLeaksBetweenNamespaces(t *testing.T) {
 		m.local("tree/of-"+m.name, "small")
 		m.local("tree/second", "")
 	}
-	if err := os.Truncate(teams[1].file("tree/second"), syncs.LargeFile+1); err != nil { // it becomes a transfer
+	if err := os.Truncate(teams[1].file("tree/second"), plan.LargeFile+1); err != nil { // it becomes a transfer
 		t.Fatal(err)
 	}
 	methods := scopedMethods()

@@ -18,8 +18,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/storage/backend/webtest"
-	"godwit/syncs"
 	"godwit/transfer/errcode"
+	"godwit/transfer/syncid"
 )
 
 // overview makes the calls of the web page to one node.
@@ -252,7 +252,7 @@ func (s *simulation) createRestingWork(api string) {
 	queued.Group = "alpha"
 	s.Must(c.Create(s.Context(), queued, true))
 	s.Must(c.Create(s.Context(), download("idle"), false))
-	s.Must(c.Create(s.Context(), download(syncs.TransferID("alpha", "large")), false))
+	s.Must(c.Create(s.Context(), download(syncid.Of("alpha", "large")), false))
 	time.Sleep(5 * time.Minute)
 }
 

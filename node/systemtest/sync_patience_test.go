@@ -36,7 +36,7 @@ import (
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // absentPlace is a folder on a server that goes away once it has exchanged some bytes.
@@ -306,7 +306,7 @@ func (a absence) check(t *testing.T) {
 		files[fmt.Sprint(i, ".zip")] = bytes.Repeat([]byte{byte(i)}, 100_000)
 	}
 	if a.large {
-		files["large.zip"] = make([]byte, syncs.LargeFile+1)
+		files["large.zip"] = make([]byte, plan.LargeFile+1)
 	}
 	for name, content := range files {
 		from.put(name, content)

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -285,22 +285,22 @@ func (m *machine) onPlanRead(ev PlanRead) {
 		return
 	}
 	m.restriction = ev.Restriction
-	m.entries = append([]syncs.Entry{}, ev.Entries...)
-	byPath := func(e syncs.Entry, path string) int { return strings.Compare(e.Path, path) }
+	m.entries = append([]plan.Entry{}, ev.Entries...)
+	byPath := func(e plan.Entry, path string) int { return strings.Compare(e.Path, path) }
 	for _, e := range m.Finished {
 		if i, found := slices.BinarySearchFunc(m.entries, e.Path, byPath); found {
 			m.entries[i] = e
 		}
 	}
-	m.counts = syncs.Counts{}
+	m.counts = plan.Counts{}
 	for i := range m.entries {
 		m.counts.Count(&m.entries[i], m.Run)
 	}
 }
 
 // replace replaces a pending entry with what has become of it.
-func (m *machine) replace(i int, e syncs.Entry) {
-	var before syncs.Counts
+func (m *machine) replace(i int, e plan.Entry) {
+	var before plan.Counts
 	before.Count(&m.entries[i], m.Run)
 	m.counts.Subtract(before)
 	m.counts.Count(&e, m.Run)
@@ -308,9 +308,9 @@ func (m *machine) replace(i int, e syncs.Entry) {
 }
 
 // finish notes the outcome of an entry. Any outcome shows that the problem of the run is over.
-func (m *machine) finish(i int, e syncs.Entry) {
+func (m *machine) finish(i int, e plan.Entry) {
 	m.replace(i, e)
-	if e.Action == syncs.NoAction {
+	if e.Action == plan.NoAction {
 		m.Finished = append(m.Finished, e)
 	}
 	if !m.problem.givenUp {
@@ -387,7 +387,7 @@ func (m *machine) onResultWritten(ev ResultWritten) {
 
 // end records the end of the batch. A batch that is being deleted does not end, because the deletion
 // may have interrupted the last step.
-func (m *machine) end(result syncs.PageRef, err *errcode.Error) {
+func (m *machine) end(result plan.PageRef, err *errcode.Error) {
 	if m.deleting {
 		return
 	}

@@ -5,16 +5,17 @@ import (
 	"testing"
 	"time"
 
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/syncid"
 )
 
 // copyingBatch returns a batch with two retries that has begun to copy files.
 func copyingBatch(t *testing.T, files int) *simulation {
-	spec := syncs.Spec{Template: request.Spec{Retries: 2}}
-	w := newSimulation(t, spec, false, slices.Repeat([]syncs.Action{syncs.Copy}, files)...)
+	spec := plan.Spec{Template: request.Spec{Retries: 2}}
+	w := newSimulation(t, spec, false, slices.Repeat([]plan.Action{plan.Copy}, files)...)
 	w.apply(Create{w.request})
 	w.endWrite()
 	w.endStep(nil)
@@ -25,7 +26,7 @@ func copyingBatch(t *testing.T, files int) *simulation {
 func TestSmallFileCausesNoEffect(t *testing.T) {
 	w := copyingBatch(t, 2)
 	index, e := w.takeSmall(0)
-	done := SmallDone{Index: index, Entry: w.decide(e, syncs.New)}
+	done := SmallDone{Index: index, Entry: w.decide(e, plan.New)}
 	if _, effects, _ := Apply(w.state, done, Context{Now: w.now.Add(time.Hour)}); len(effects) > 0 {
 		t.Errorf("effects %v", effects)
 	}
@@ -33,7 +34,7 @@ func TestSmallFileCausesNoEffect(t *testing.T) {
 
 func TestLeavingBatchRecordsItsProgressFirst(t *testing.T) {
 	w := copyingBatch(t, 2)
-	w.finishSmall(0, syncs.New)
+	w.finishSmall(0, plan.New)
 	state, effects, _ := Apply(w.state, Leaving{}, Context{Now: w.now})
 	if want := []Effect{StopSmall{}}; !slices.Equal(effects, want) {
 		t.Errorf("got %#v while files are copied, want %#v", effects, want)
@@ -55,7 +56,7 @@ func TestBatchStaysIfAnInterruptionCouldCostAFile(t *testing.T) {
 		{"sftp://host.test/", false, false},
 		{"ftp://host.test/", false, false},
 	} {
-		spec := &syncs.Spec{Template: request.Spec{Source: place.EndAt(tc.source)}}
+		spec := &plan.Spec{Template: request.Spec{Source: place.EndAt(tc.source)}}
 		spec.RemoveSource = tc.removes
 		state := State{Record: Record{Spec: spec}}
 		if got := state.movable(); got != tc.want {
@@ -68,7 +69,7 @@ func TestProgressIsRecordedEveryTenSeconds(t *testing.T) {
 	for seconds, want := range map[int]int{9: 3, 10: 4, 29: 5} {
 		w := copyingBatch(t, 40)
 		for range seconds {
-			w.finishSmall(0, syncs.New)
+			w.finishSmall(0, plan.New)
 			w.tick(time.Second, "")
 			if w.writing != nil {
 				w.endWrite()
@@ -85,7 +86,7 @@ func TestProgressIsRecordedEveryTenSeconds(t *testing.T) {
 func TestFeedRepeatsFewFiles(t *testing.T) {
 	w := copyingBatch(t, 2)
 	w.state.Spec.Outbox = true
-	w.finishSmall(0, syncs.New)
+	w.finishSmall(0, plan.New)
 	w.tick(2*time.Second, "")
 	if w.writing == nil || w.state.movable() {
 		t.Errorf("2 s after a file, a feed records it: %t, and may be interrupted: %t; want only the first", w.writing != nil, w.state.movable())
@@ -167,9 +168,9 @@ func TestRecordedTransferOverridesThePlannedVariant(t *testing.T) {
 		w := copyingBatch(t, 1)
 		index, e := w.takeSmall(0)
 		e.Variant = 3
-		want := syncs.TransferVariant(w.state.Spec.Name, e.Path, e.Variant)
+		want := syncid.Variant(w.state.Spec.Name, e.Path, e.Variant)
 		if recorded {
-			want = syncs.TransferID(w.state.Spec.Name, e.Path)
+			want = syncid.Of(w.state.Spec.Name, e.Path)
 			w.state.Transfers = []string{want}
 		}
 		state, _, _ := Apply(w.state, LargeFound{Index: index, Entry: e}, Context{Now: w.now})

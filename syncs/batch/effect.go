@@ -3,7 +3,7 @@ package batch
 import (
 	"time"
 
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // Effect is an output of Apply: an action that the caller must start, in order. Effects after a
@@ -36,15 +36,15 @@ type (
 	// WriteResult removes the temporary files of the entries in Discard, pauses the transfers in
 	// Pause, and stores Entries as a page. Answered by ResultWritten.
 	WriteResult struct {
-		Discard []syncs.Entry
+		Discard []plan.Entry
 		Pause   []string
-		Entries []syncs.Entry
+		Entries []plan.Entry
 	}
 	// CleanUp removes the temporary files of the entries in Discard, and cancels and deletes
 	// Transfers. With KeepPartial, transfers that a later batch can resume stay. Answered by
 	// CleanedUp.
 	CleanUp struct {
-		Discard     []syncs.Entry
+		Discard     []plan.Entry
 		Transfers   []string
 		KeepPartial bool
 	}
@@ -67,7 +67,7 @@ type (
 	// an earlier attempt may have written some of them. Answered by SmallDone or LargeFound for each
 	// entry that it gets to, and then by SmallEnded.
 	CopySmall struct {
-		Entries     []syncs.Entry
+		Entries     []plan.Entry
 		Indexes     []int
 		Interrupted bool
 	}
@@ -93,7 +93,7 @@ type (
 	// that this batch may have started the transfer before. Answered by LargeEnded.
 	CopyLarge struct {
 		Index    int
-		Entry    syncs.Entry
+		Entry    plan.Entry
 		Transfer string
 		Begun    bool
 	}

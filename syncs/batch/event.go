@@ -3,7 +3,7 @@ package batch
 import (
 	"time"
 
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -47,7 +47,7 @@ type (
 	Tick struct{ Restriction string }
 	// PlanRead answers ReadPlan. Restriction is as in Tick.
 	PlanRead struct {
-		Entries     []syncs.Entry
+		Entries     []plan.Entry
 		Restriction string
 		Err         *errcode.Error
 	}
@@ -60,12 +60,12 @@ type (
 	// SmallDone reports the outcome of an entry of CopySmall.
 	SmallDone struct {
 		Index int
-		Entry syncs.Entry
+		Entry plan.Entry
 	}
 	// LargeFound reports that an entry of CopySmall needs a transfer.
 	LargeFound struct {
 		Index int
-		Entry syncs.Entry
+		Entry plan.Entry
 	}
 	// SmallRetrying reports that entries of CopySmall wait for another attempt.
 	SmallRetrying struct{ Reason string }
@@ -90,7 +90,7 @@ type (
 	// store or of a node.
 	LargeEnded struct {
 		Index     int
-		Entry     syncs.Entry
+		Entry     plan.Entry
 		Err       *errcode.Error
 		Exhausted bool
 		Internal  bool
@@ -99,7 +99,7 @@ type (
 	TransfersPaused struct{}
 	// ResultWritten answers WriteResult.
 	ResultWritten struct {
-		Page syncs.PageRef
+		Page plan.PageRef
 		Err  *errcode.Error
 	}
 	// CleanedUp answers CleanUp.

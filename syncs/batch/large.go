@@ -4,7 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"godwit/syncs"
+	"godwit/syncs/plan"
+	"godwit/transfer/syncid"
 )
 
 // largeFile is a pending entry that an ordinary transfer copies.
@@ -25,9 +26,9 @@ type largeFile struct {
 // onLargeFound adds the transfer of an entry to the record. The write precedes every CopyLarge.
 func (m *machine) onLargeFound(ev LargeFound) {
 	m.replace(ev.Index, ev.Entry)
-	id := syncs.TransferVariant(m.Spec.Name, ev.Entry.Path, ev.Entry.Variant)
+	id := syncid.Variant(m.Spec.Name, ev.Entry.Path, ev.Entry.Variant)
 	// A record of an earlier release has the first variant, whatever the plan says.
-	if i := slices.IndexFunc(m.Transfers, func(recorded string) bool { return syncs.SameFile(recorded, id) }); i >= 0 {
+	if i := slices.IndexFunc(m.Transfers, func(recorded string) bool { return syncid.SameFile(recorded, id) }); i >= 0 {
 		m.large[ev.Index] = &largeFile{transfer: m.Transfers[i], begun: true}
 		return
 	}
@@ -85,7 +86,7 @@ func (m *machine) onLargeEnded(ev LargeEnded) {
 	f.running = false
 	f.stopping = false
 	switch {
-	case ev.Entry.Action == syncs.NoAction:
+	case ev.Entry.Action == plan.NoAction:
 		delete(m.large, ev.Index)
 		m.finish(ev.Index, ev.Entry)
 	case ev.Err == nil: // stopped

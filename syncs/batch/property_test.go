@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	_ "godwit/internal/seedtest"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -28,10 +28,10 @@ func randomHistory(t *rapid.T) *simulation {
 		template.RateLimit = 1000
 	}
 	template.Connections = rapid.SampledFrom([]int{0, 0, 0, 2}).Draw(t, "connections")
-	action := rapid.SampledFrom([]syncs.Action{syncs.Copy, syncs.Verify, syncs.Stat, syncs.Delete, syncs.NoAction})
+	action := rapid.SampledFrom([]plan.Action{plan.Copy, plan.Verify, plan.Stat, plan.Delete, plan.NoAction})
 	actions := rapid.SliceOfN(action, 1, 8).Draw(t, "actions")
 	deletes := rapid.IntRange(0, 7).Draw(t, "deletes") == 7
-	w := newSimulation(t, syncs.Spec{Template: template}, deletes, actions...)
+	w := newSimulation(t, plan.Spec{Template: template}, deletes, actions...)
 	w.apply(Create{w.request})
 	for range rapid.IntRange(1, 12).Draw(t, "faults") {
 		for range rapid.IntRange(0, 6).Draw(t, "steps") {
@@ -52,7 +52,7 @@ func choose(t *rapid.T, actions []func()) {
 func (w *simulation) progress(t *rapid.T) (steps []func()) {
 	if w.small != nil && len(w.small.Entries) > 0 {
 		i := rapid.IntRange(0, len(w.small.Entries)-1).Draw(t, "entry")
-		outcome := rapid.SampledFrom([]syncs.Outcome{syncs.New, syncs.Failed, syncs.Vanished}).Draw(t, "outcome")
+		outcome := rapid.SampledFrom([]plan.Outcome{plan.New, plan.Failed, plan.Vanished}).Draw(t, "outcome")
 		if !w.request.Deletes {
 			steps = append(steps, func() { w.findLarge(i) })
 		}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -31,7 +31,7 @@ const (
 type simulation struct {
 	t    tester
 	now  time.Time
-	plan []syncs.Entry
+	plan []plan.Entry
 	// request is the record with which the sync creates the batch.
 	request Record
 
@@ -39,7 +39,7 @@ type simulation struct {
 	stored    *Record
 	writes    int
 	transfers map[string]transferPhase
-	pages     map[string][]syncs.Entry
+	pages     map[string][]plan.Entry
 	// outcomes counts the outcomes, to tell them apart.
 	outcomes int
 
@@ -55,7 +55,7 @@ type process struct {
 	writing Effect
 	written *Record
 	// decided has the entries with an outcome that this process knows, by path.
-	decided map[string]syncs.Entry
+	decided map[string]plan.Entry
 
 	step Effect
 	// slot is "", "requested" or "granted". small has the entries that CopySmall has yet to report.
@@ -68,34 +68,34 @@ type process struct {
 }
 
 // newSimulation returns a simulation whose page has an entry for each action.
-func newSimulation(t tester, spec syncs.Spec, deletes bool, actions ...syncs.Action) *simulation {
+func newSimulation(t tester, spec plan.Spec, deletes bool, actions ...plan.Action) *simulation {
 	spec.Name = "s"
 	w := &simulation{
 		t:         t,
 		now:       time.Unix(1_800_000_000, 0),
 		transfers: map[string]transferPhase{},
-		pages:     map[string][]syncs.Entry{},
+		pages:     map[string][]plan.Entry{},
 	}
 	for i, action := range actions {
 		source := &content.Version{Size: int64(100 + i)}
-		w.plan = append(w.plan, syncs.Entry{Path: fmt.Sprintf("f%03d", i), Action: action, Source: source})
+		w.plan = append(w.plan, plan.Entry{Path: fmt.Sprintf("f%03d", i), Action: action, Source: source})
 	}
 	w.request = Record{ID: "b", Spec: &spec, Run: 1, Deletes: deletes, Plan: w.put(w.plan)}
 	w.restart()
 	return w
 }
 
-func count(entries []syncs.Entry) (counts syncs.Counts) {
+func count(entries []plan.Entry) (counts plan.Counts) {
 	for i := range entries {
 		counts.Count(&entries[i], 1)
 	}
 	return counts
 }
 
-func (w *simulation) put(entries []syncs.Entry) syncs.PageRef {
+func (w *simulation) put(entries []plan.Entry) plan.PageRef {
 	name := fmt.Sprint("page", len(w.pages))
 	w.pages[name] = slices.Clone(entries)
-	return syncs.PageRef{Name: name, Counts: count(entries)}
+	return plan.PageRef{Name: name, Counts: count(entries)}
 }
 
 func cloneRecord(r Record) *Record {
@@ -106,7 +106,7 @@ func cloneRecord(r Record) *Record {
 
 func (w *simulation) restart() {
 	w.process = process{
-		decided:   map[string]syncs.Entry{},
+		decided:   map[string]plan.Entry{},
 		large:     map[int]CopyLarge{},
 		stopLarge: map[int]bool{},
 	}
@@ -222,11 +222,11 @@ func (w *simulation) execute(effect Effect) {
 }
 
 // isDue reports whether the batch has to execute an entry of the plan.
-func (w *simulation) isDue(e syncs.Entry) bool {
-	return e.Action != syncs.NoAction && (e.Action == syncs.Delete) == w.request.Deletes
+func (w *simulation) isDue(e plan.Entry) bool {
+	return e.Action != plan.NoAction && (e.Action == plan.Delete) == w.request.Deletes
 }
 
-func (w *simulation) checkCopy(index int, e syncs.Entry) {
+func (w *simulation) checkCopy(index int, e plan.Entry) {
 	_, decided := w.decided[e.Path]
 	_, copying := w.large[index]
 	switch {
@@ -332,9 +332,9 @@ func (w *simulation) endStep(err *errcode.Error) {
 }
 
 // decide gives an entry an outcome that differs from all earlier ones.
-func (w *simulation) decide(e syncs.Entry, outcome syncs.Outcome) syncs.Entry {
+func (w *simulation) decide(e plan.Entry, outcome plan.Outcome) plan.Entry {
 	w.outcomes++
-	e.Action = syncs.NoAction
+	e.Action = plan.NoAction
 	e.Outcome = outcome
 	e.Source.ETag = fmt.Sprint(w.outcomes)
 	w.decided[e.Path] = e
@@ -342,7 +342,7 @@ func (w *simulation) decide(e syncs.Entry, outcome syncs.Outcome) syncs.Entry {
 }
 
 // takeSmall removes entry number i from the running attempt.
-func (w *simulation) takeSmall(i int) (index int, e syncs.Entry) {
+func (w *simulation) takeSmall(i int) (index int, e plan.Entry) {
 	index = w.small.Indexes[i]
 	e = w.small.Entries[i]
 	w.small.Indexes = slices.Delete(w.small.Indexes, i, i+1)
@@ -350,7 +350,7 @@ func (w *simulation) takeSmall(i int) (index int, e syncs.Entry) {
 	return index, e
 }
 
-func (w *simulation) finishSmall(i int, outcome syncs.Outcome) {
+func (w *simulation) finishSmall(i int, outcome plan.Outcome) {
 	index, e := w.takeSmall(i)
 	w.apply(SmallDone{Index: index, Entry: w.decide(e, outcome)})
 }
@@ -376,7 +376,7 @@ func (w *simulation) endLarge(index int, err *errcode.Error, exhausted bool) {
 	ended := LargeEnded{Index: index, Entry: e.Entry, Err: err, Exhausted: exhausted}
 	if err == nil && !w.stopLarge[index] {
 		w.transfers[e.Transfer] = finished
-		ended.Entry = w.decide(e.Entry, syncs.New)
+		ended.Entry = w.decide(e.Entry, plan.New)
 	}
 	w.apply(ended)
 }
@@ -404,7 +404,7 @@ func (w *simulation) succeed() bool {
 	case w.slot == "requested":
 		w.grant()
 	case w.small != nil && len(w.small.Entries) > 0 && !w.stopSmall:
-		w.finishSmall(0, syncs.New)
+		w.finishSmall(0, plan.New)
 	case w.small != nil:
 		w.endSmall(nil)
 	case len(w.large) > 0:

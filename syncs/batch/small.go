@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -27,10 +27,10 @@ func FileBackoff(failures int, random float64) time.Duration {
 // Concurrency returns how many of the entries to copy at a time, at most limit. With a rate in bytes per
 // second it is as many as the rate allows in two seconds. More would be no faster, and would hold
 // connections that other jobs wait for.
-func Concurrency(entries []syncs.Entry, rate int64, limit int) int {
+func Concurrency(entries []plan.Entry, rate int64, limit int) int {
 	var files, bytes int64
 	for i := range entries {
-		if e := &entries[i]; e.Action == syncs.Copy && e.Size() <= syncs.LargeFile {
+		if e := &entries[i]; e.Action == plan.Copy && e.Size() <= plan.LargeFile {
 			files++
 			bytes += e.Size()
 		}
@@ -126,10 +126,10 @@ func (m *machine) onSlotGranted() {
 }
 
 // pendingSmall returns copies of the pending entries without a transfer, and their indexes.
-func (s *State) pendingSmall() (entries []syncs.Entry, indexes []int) {
+func (s *State) pendingSmall() (entries []plan.Entry, indexes []int) {
 	for i := range s.entries {
 		e := &s.entries[i]
-		if e.Action != syncs.NoAction && (e.Action == syncs.Delete) == s.Deletes && s.large[i] == nil {
+		if e.Action != plan.NoAction && (e.Action == plan.Delete) == s.Deletes && s.large[i] == nil {
 			entries = append(entries, e.Clone())
 			indexes = append(indexes, i)
 		}
@@ -138,7 +138,7 @@ func (s *State) pendingSmall() (entries []syncs.Entry, indexes []int) {
 }
 
 // leftovers returns the entries for which an interrupted attempt may have left a temporary file.
-func (m *machine) leftovers() []syncs.Entry {
+func (m *machine) leftovers() []plan.Entry {
 	if !m.interrupted || m.Deletes {
 		return nil
 	}
@@ -196,7 +196,7 @@ func (m *machine) reportProgress() {
 func (s *State) smallBytes() (bytes int64) {
 	for i := range s.entries {
 		e := &s.entries[i]
-		if e.Action != syncs.NoAction && e.Action != syncs.Delete && e.Size() <= syncs.LargeFile && s.large[i] == nil {
+		if e.Action != plan.NoAction && e.Action != plan.Delete && e.Size() <= plan.LargeFile && s.large[i] == nil {
 			bytes += e.Size()
 		}
 	}

@@ -3,7 +3,7 @@ package batch
 import (
 	"time"
 
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -11,23 +11,23 @@ import (
 type Record struct {
 	ID string
 	// Spec has the settings of the sync, with secrets. Sealed is its stored form.
-	Spec   *syncs.Spec
+	Spec   *plan.Spec
 	Sealed []byte
 	// Run is the number of the sync's run, and Plan is the page to execute.
 	Run  int64
-	Plan syncs.PageRef
+	Plan plan.PageRef
 	// Deletes means that the batch executes the deletions of its page instead of the other actions.
 	Deletes bool
 	Created time.Time
 
 	Paused, Canceled bool
 	// Finished has the entries that the batch has executed, in any order, until the batch ends.
-	Finished []syncs.Entry
+	Finished []plan.Entry
 	// Transfers has the ids of the transfers that the batch may have created.
 	Transfers []string
 	// Result is the page with the outcomes; nil until the batch has ended. Err is why that page has
 	// pending entries, unless the batch was canceled.
-	Result *syncs.PageRef
+	Result *plan.PageRef
 	Err    *errcode.Error
 }
 
@@ -35,8 +35,8 @@ type Record struct {
 type State struct {
 	Record
 	// entries is nil until the plan is read, and after the end. counts covers the whole page.
-	entries []syncs.Entry
-	counts  syncs.Counts
+	entries []plan.Entry
+	counts  plan.Counts
 	// interrupted means that an attempt may have left temporary or unrecorded files.
 	interrupted bool
 	// held means that an earlier process left the batch unfinished, and no command has resumed it.
@@ -128,7 +128,7 @@ func (s *State) Idle(now time.Time) (idle bool, until time.Time) {
 
 // Status is what a batch tells its sync.
 type Status struct {
-	Counts syncs.Counts
+	Counts plan.Counts
 	// InFlight is the number of bytes of pending entries that have been copied.
 	InFlight int64
 	// Current is the path of a file that is being copied, or "".
@@ -142,7 +142,7 @@ type Status struct {
 	Waited bool
 	// Result is nil until the batch has ended. Err is the error that has ended the batch, or after
 	// which the batch waits.
-	Result *syncs.PageRef
+	Result *plan.PageRef
 	Err    *errcode.Error
 }
 
@@ -153,7 +153,7 @@ func (s *State) current() string {
 		if f := s.large[i]; f != nil {
 			running = f.running && f.done > 0
 		}
-		if running && s.entries[i].Action == syncs.Copy {
+		if running && s.entries[i].Action == plan.Copy {
 			return s.entries[i].Path
 		}
 	}
@@ -182,7 +182,7 @@ func (s *State) Status(read int64) Status {
 	status.InFlight = min(inFlight, s.counts.Pending.Bytes)
 	switch {
 	case s.problem.err != nil:
-		status.Reason = syncs.RetryReason("the files", s.problem.err)
+		status.Reason = plan.RetryReason("the files", s.problem.err)
 	case s.restricted():
 		status.Reason = s.restriction
 	case s.small.retrying != "":

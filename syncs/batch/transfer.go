@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -33,7 +33,7 @@ func mayBeWrongFile(end *transfer.State, listed *content.Version) bool {
 	case warning == nil:
 		return false
 	case warning.Code == errcode.WebPage:
-		return listed.Size > syncs.LargeFile && listed.Size != end.Done()
+		return listed.Size > plan.LargeFile && listed.Size != end.Done()
 	default:
 		return warning.Code == errcode.Protocol
 	}
@@ -95,7 +95,7 @@ func MayBeInternal(err *errcode.Error) bool {
 func WaitReason(s *transfer.State) string {
 	switch {
 	case Outage(s) != nil:
-		return syncs.RetryReason("a file", s.Err)
+		return plan.RetryReason("a file", s.Err)
 	case s.Phase != transfer.PhasePaused && s.Phase != transfer.PhaseQueued:
 		return ""
 	case s.WaitReason != "":

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -38,7 +38,7 @@ func TestCopiedVersion(t *testing.T) {
 }
 
 func TestCheckResult(t *testing.T) {
-	const large = syncs.LargeFile + 1
+	const large = plan.LargeFile + 1
 	for _, tc := range []struct {
 		name          string
 		phase         transfer.Phase

@@ -11,9 +11,9 @@ import (
 	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
 	"godwit/syncs/internal/filework"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -24,7 +24,7 @@ const chunkSize = 1000
 
 // Spec has the settings of a comparison.
 type Spec struct {
-	syncs.Spec
+	plan.Spec
 	// OneWay ignores the files and folders that only the destination has.
 	OneWay bool
 }
@@ -32,7 +32,7 @@ type Spec struct {
 // Finding is the result of comparing one path. If Err is set, Result is unknown.
 type Finding struct {
 	Path   string
-	Result syncs.ComparisonResult
+	Result plan.ComparisonResult
 	Err    *errcode.Error
 	// Link means that the source is a symbolic link.
 	Link bool
@@ -76,14 +76,14 @@ func Compare(
 	case spec.Filter.Restricts():
 		return errcode.Invalid(errcode.Filter, "filter", "a filter selects among the files of a folder, but the source is a file")
 	case !exists:
-		return report([]Finding{{Path: source.Path, Result: syncs.OnlyAtSource}})
+		return report([]Finding{{Path: source.Path, Result: plan.OnlyAtSource}})
 	}
 	c, err := newChecker(backends, from, to, spec, busy)
 	if err != nil {
 		return err
 	}
-	pair := syncs.Entry{Source: new(c.source.Version(source)), Destination: new(c.destination.Version(destination))}
-	found, err := c.compareFiles(ctx, []syncs.Entry{pair})
+	pair := plan.Entry{Source: new(c.source.Version(source)), Destination: new(c.destination.Version(destination))}
+	found, err := c.compareFiles(ctx, []plan.Entry{pair})
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func Compare(
 type checker struct {
 	source, destination *filetree.Tree
 	spec                *Spec
-	rules               *syncs.Rules
+	rules               *plan.Rules
 	pool                *filework.Pool
 	busy                retry.Policy
 }
@@ -111,7 +111,7 @@ func newChecker(backends *backend.Resolver, from, to backend.Location, spec Spec
 	}
 	opts := filetree.Options{
 		Follow:        spec.Links.Follows() || !from.IsFolder(),
-		FollowOutside: spec.Links == syncs.LinksFollowAll,
+		FollowOutside: spec.Links == plan.LinksFollowAll,
 		AnyIndex:      spec.AnyIndex,
 		SortFirst:     spec.SortFirst,
 		Connections:   spec.Template.Connections,
@@ -133,7 +133,7 @@ func newChecker(backends *backend.Resolver, from, to backend.Location, spec Spec
 }
 
 func (c *checker) compareFolders(ctx context.Context, report func([]Finding) error) (failure error) {
-	var entries []syncs.Entry
+	var entries []plan.Entry
 	flush := func() {
 		var found []Finding
 		if failure == nil {
@@ -144,16 +144,16 @@ func (c *checker) compareFolders(ctx context.Context, report func([]Finding) err
 		}
 		entries = entries[:0]
 	}
-	add := func(e syncs.Entry) {
+	add := func(e plan.Entry) {
 		entries = append(entries, e)
 		if len(entries) == chunkSize {
 			flush()
 		}
 	}
-	onFolderError := func(folderErr syncs.FolderError) {
+	onFolderError := func(folderErr plan.FolderError) {
 		switch {
 		case folderErr.Folder != "":
-			add(syncs.Entry{Path: folderErr.Folder, Err: atEnd(folderErr.AtDestination, folderErr.Err)})
+			add(plan.Entry{Path: folderErr.Folder, Err: atEnd(folderErr.AtDestination, folderErr.Err)})
 		case failure != nil:
 		case folderErr.AtDestination:
 			failure = atPlace(true, c.destination.Root, folderErr.Err)
@@ -173,7 +173,7 @@ func (c *checker) compareFolders(ctx context.Context, report func([]Finding) err
 }
 
 // compareFiles returns a finding for each entry. It repeats the files that a busy server has refused.
-func (c *checker) compareFiles(ctx context.Context, entries []syncs.Entry) ([]Finding, error) {
+func (c *checker) compareFiles(ctx context.Context, entries []plan.Entry) ([]Finding, error) {
 	found := make([]Finding, len(entries))
 	var pending []int
 	for i, e := range entries {
@@ -199,7 +199,7 @@ func (c *checker) compareFiles(ctx context.Context, entries []syncs.Entry) ([]Fi
 }
 
 // judgeAll completes the findings with the given indexes. A returned error concerns all files.
-func (c *checker) judgeAll(ctx context.Context, entries []syncs.Entry, found []Finding, indexes []int) error {
+func (c *checker) judgeAll(ctx context.Context, entries []plan.Entry, found []Finding, indexes []int) error {
 	paths := make([]string, len(indexes))
 	for n, i := range indexes {
 		paths[n] = entries[i].Path

@@ -7,36 +7,36 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/filecompare"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
 	"godwit/syncs/internal/filework"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/evidence"
 )
 
 // judge compares the two files of an entry.
-func (c *checker) judge(ctx context.Context, it *filework.Item, e *syncs.Entry) (syncs.ComparisonResult, error) {
+func (c *checker) judge(ctx context.Context, it *filework.Item, e *plan.Entry) (plan.ComparisonResult, error) {
 	if e.Path != "" {
-		if err := syncs.CheckListed(c.source.Scheme, e.Path); err != nil {
-			return syncs.Undecided, err
+		if err := plan.CheckListed(c.source.Scheme, e.Path); err != nil {
+			return plan.Undecided, err
 		}
 	}
 	if err := it.Connect(ctx); err != nil {
-		return syncs.Undecided, err
+		return plan.Undecided, err
 	}
 	source, err := refine(ctx, c.source, e.Path, e.Source)
 	if err != nil {
-		return syncs.Undecided, atEnd(false, err)
+		return plan.Undecided, atEnd(false, err)
 	}
 	destination, err := refine(ctx, c.destination, e.Path, e.Destination)
 	if err != nil {
-		return syncs.Undecided, atEnd(true, err)
+		return plan.Undecided, atEnd(true, err)
 	}
 	switch result, err := c.rules.Judge(source, destination); {
 	case err != nil:
 		return result, err
-	case result != syncs.Undecided:
+	case result != plan.Undecided:
 		return result, nil
 	}
 	return c.compareContent(ctx, it, &filetree.Expected{
@@ -51,7 +51,7 @@ func (c *checker) judge(ctx context.Context, it *filework.Item, e *syncs.Entry) 
 }
 
 // compareContent compares two files whose versions do not tell whether they are equal.
-func (c *checker) compareContent(ctx context.Context, it *filework.Item, file *filetree.Expected) (syncs.ComparisonResult, error) {
+func (c *checker) compareContent(ctx context.Context, it *filework.Item, file *filetree.Expected) (plan.ComparisonResult, error) {
 	openSource := func(ctx context.Context) (*filetree.File, error) { return open(ctx, it, file) }
 	openCopy := func(ctx context.Context) (*filetree.File, error) {
 		return c.destination.OpenListed(ctx, file.Path, file.Replaced.Size)
@@ -64,24 +64,24 @@ func (c *checker) compareContent(ctx context.Context, it *filework.Item, file *f
 	if !c.rules.MayHide(file.Path) {
 		comparison.Now = c.rules.Started // so that equal times count
 	}
-	if c.rules.Compare == syncs.CompareChecksum || file.Version.Size < 0 || file.Replaced.Size < 0 {
+	if c.rules.Compare == plan.CompareChecksum || file.Version.Size < 0 || file.Replaced.Size < 0 {
 		comparison.Need = evidence.Digest
 	}
 	switch verdict, err := comparison.Run(ctx); {
 	case err != nil:
-		return syncs.Undecided, atEnd(comparison.Copy.Failed, err)
+		return plan.Undecided, atEnd(comparison.Copy.Failed, err)
 	case verdict == evidence.Equal:
-		return syncs.Equal, nil
+		return plan.Equal, nil
 	case verdict != evidence.EqualByTime:
-		return syncs.Different, nil
+		return plan.Different, nil
 	}
 	// A time says nothing about a file that nobody can read.
 	for _, tree := range []*filetree.Tree{c.source, c.destination} {
 		if err := checkReadable(ctx, tree, file.Path, file.Version.Size); err != nil {
-			return syncs.Undecided, atEnd(tree == c.destination, err)
+			return plan.Undecided, atEnd(tree == c.destination, err)
 		}
 	}
-	return syncs.EqualByTime, nil
+	return plan.EqualByTime, nil
 }
 
 // open opens a file of the source. It keeps the content if the server may deliver the file only once.
@@ -118,7 +118,7 @@ func open(ctx context.Context, it *filework.Item, file *filetree.Expected) (*fil
 // refine returns the exact version of a listed file. If listed is nil, it looks for a file that the
 // listing may have omitted.
 func refine(ctx context.Context, tree *filetree.Tree, path string, listed *content.Version) (*content.Version, error) {
-	rules := syncs.Rules{DestinationScheme: tree.Scheme}
+	rules := plan.Rules{DestinationScheme: tree.Scheme}
 	switch {
 	case listed == nil && rules.MayHide(path) && tree.HiddenPart(path) == "":
 		return tree.Stat(ctx, path)

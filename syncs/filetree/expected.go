@@ -5,7 +5,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -17,7 +17,7 @@ type Expected struct {
 	From, To *Tree
 	Path     string
 	// Spec has the declared checksums and the headers of a copy.
-	Spec *syncs.Spec
+	Spec *plan.Spec
 	// Listed is the version in the listing, and Version the most exact one that is known.
 	Listed, Version *content.Version
 	// Replaced is the version at the destination, or nil.

@@ -9,7 +9,8 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
 	"godwit/storage/disk"
-	"godwit/syncs"
+	"godwit/syncs/filter"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -17,8 +18,8 @@ import (
 // maxLookups bounds the paths that are looked up in one folder to check patterns.
 const maxLookups = 200
 
-// Safeguard is [syncs.Destruction.Check] with a plain error.
-func Safeguard(d syncs.Destruction) error {
+// Safeguard is [plan.Destruction.Check] with a plain error.
+func Safeguard(d plan.Destruction) error {
 	if e := d.Check(); e != nil {
 		return e
 	}
@@ -27,7 +28,7 @@ func Safeguard(d syncs.Destruction) error {
 
 // SafeguardPatterns is like [Safeguard], and looks up the patterns of d in the source, and with deletes also in
 // the destination. The destination is nil if nothing is copied.
-func SafeguardPatterns(ctx context.Context, d syncs.Destruction, source, destination *Tree, deletes bool) error {
+func SafeguardPatterns(ctx context.Context, d plan.Destruction, source, destination *Tree, deletes bool) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	d.Patterns.Source = source.patternFolder(ctx, destination, fail)
@@ -40,7 +41,7 @@ func SafeguardPatterns(ctx context.Context, d syncs.Destruction, source, destina
 
 // patternFolder returns the tree as a folder whose paths can be looked up. An error that leaves the answer
 // open is passed to fail, which must end the context.
-func (t *Tree) patternFolder(ctx context.Context, destination *Tree, fail func(error)) syncs.Folder {
+func (t *Tree) patternFolder(ctx context.Context, destination *Tree, fail func(error)) filter.Folder {
 	known := map[string]bool{}
 	has := func(name string) bool {
 		if found, asked := known[name]; asked {
@@ -57,7 +58,7 @@ func (t *Tree) patternFolder(ctx context.Context, destination *Tree, fail func(e
 		known[name] = err == nil
 		return err == nil
 	}
-	return syncs.Folder{End: t.Root.End, Has: has}
+	return filter.Folder{End: t.Root.End, Has: has}
 }
 
 // IsRoot reports whether the tree is the root folder of this machine.

@@ -9,7 +9,7 @@ import (
 
 	"godwit/internal/panics"
 	"godwit/storage"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // parallelRestores is the number of pages that are restored concurrently.
@@ -22,7 +22,7 @@ var ErrTooLarge = errors.New("the pages are too large to be kept in memory")
 type Backup map[string][]byte
 
 // Backup reads all pages of some tables, up to a limit in bytes. See [IsLost] for its other errors.
-func (s *Store) Backup(ctx context.Context, limit int, tables ...syncs.Table) (Backup, error) {
+func (s *Store) Backup(ctx context.Context, limit int, tables ...plan.Table) (Backup, error) {
 	backup := Backup{}
 	add := func(name string) error {
 		key := s.prefix + name
@@ -38,7 +38,7 @@ func (s *Store) Backup(ctx context.Context, limit int, tables ...syncs.Table) (B
 		return err
 	}
 	var failure error
-	s.walk(ctx, slices.Concat(tables...), Query{}, func(ref syncs.PageRef, err error) bool {
+	s.walk(ctx, slices.Concat(tables...), Query{}, func(ref plan.PageRef, err error) bool {
 		if err == nil {
 			err = add(ref.Name)
 		}

@@ -5,26 +5,27 @@ import (
 	"iter"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // Changes is like [Store.Report] for the entries after a path that a run has changed; see
-// [syncs.Entry.ChangedIn]. Until the run has ended they include the unstable files, which it may yet copy.
-func (s *Store) Changes(ctx context.Context, run *syncs.Run, after string, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
+// [plan.Entry.ChangedIn]. Until the run has ended they include the unstable files, which it may yet copy.
+func (s *Store) Changes(ctx context.Context, run *syncs.Run, after string, only []plan.Outcome) iter.Seq2[[]plan.Entry, error] {
 	active := !run.Status.Ended()
-	hasChanges := func(c syncs.Counts) bool {
-		return c.Changes() > 0 || (active && c.Done[syncs.Unstable].Files > 0)
+	hasChanges := func(c plan.Counts) bool {
+		return c.Changes() > 0 || (active && c.Done[plan.Unstable].Files > 0)
 	}
-	return s.report(ctx, run, only, Query{After: after, Where: hasChanges}, func(e *syncs.Entry) bool {
-		return (after == "" || e.Path > after) && (e.ChangedIn(run.Number) || (active && e.Outcome == syncs.Unstable))
+	return s.report(ctx, run, only, Query{After: after, Where: hasChanges}, func(e *plan.Entry) bool {
+		return (after == "" || e.Path > after) && (e.ChangedIn(run.Number) || (active && e.Outcome == plan.Unstable))
 	})
 }
 
 // CompactChanges stores the changes of a past run as pages of a later run. If there are more than limit, it
 // keeps only the deleted and failed files, up to that limit.
-func (s *Store) CompactChanges(ctx context.Context, run int64, past syncs.Run, limit int64) (syncs.Table, error) {
-	var only []syncs.Outcome
+func (s *Store) CompactChanges(ctx context.Context, run int64, past syncs.Run, limit int64) (plan.Table, error) {
+	var only []plan.Outcome
 	if past.Table.Counts().Changes() > limit {
-		only = []syncs.Outcome{syncs.Deleted, syncs.Failed}
+		only = []plan.Outcome{plan.Deleted, plan.Failed}
 	}
 	past.FolderErrors = nil
 	w := pageWriter{store: s, run: run}
@@ -52,16 +53,16 @@ func (s *Store) CompactChanges(ctx context.Context, run int64, past syncs.Run, l
 type pageWriter struct {
 	store *Store
 	run   int64
-	table syncs.Table
+	table plan.Table
 	// entries are not stored yet, and text is the size of their texts in bytes.
-	entries []syncs.Entry
+	entries []plan.Entry
 	text    int
 }
 
-func (w *pageWriter) add(ctx context.Context, e syncs.Entry) error {
+func (w *pageWriter) add(ctx context.Context, e plan.Entry) error {
 	w.entries = append(w.entries, e)
 	w.text += e.TextSize()
-	if !syncs.PageIsFull(len(w.entries), w.text) {
+	if !plan.PageIsFull(len(w.entries), w.text) {
 		return nil
 	}
 	return w.flush(ctx)

@@ -6,21 +6,22 @@ import (
 	"godwit/storage/storagetest"
 	"godwit/syncs"
 	"godwit/syncs/pages"
+	"godwit/syncs/plan"
 )
 
 func TestLargeReportKeepsItsDeletions(t *testing.T) {
 	store := pages.Open(storagetest.NewMemory(), "pages/s.1/")
-	ref, err := store.Put(t.Context(), 2, []syncs.Entry{
-		{Path: "a", Outcome: syncs.New, Run: 1},
-		{Path: "b", Outcome: syncs.New, Run: 2},
-		{Path: "c", Outcome: syncs.Deleted, Run: 2},
-		{Path: "d", Outcome: syncs.Deleted, Run: 2},
+	ref, err := store.Put(t.Context(), 2, []plan.Entry{
+		{Path: "a", Outcome: plan.New, Run: 1},
+		{Path: "b", Outcome: plan.New, Run: 2},
+		{Path: "c", Outcome: plan.Deleted, Run: 2},
+		{Path: "d", Outcome: plan.Deleted, Run: 2},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for limit, want := range map[int64]string{3: "bcd", 2: "cd", 1: "c"} {
-		past := syncs.Run{Number: 2, Status: syncs.StatusSucceeded, Table: syncs.Table{ref}}
+		past := syncs.Run{Number: 2, Status: syncs.StatusSucceeded, Table: plan.Table{ref}}
 		if past.Table, err = store.CompactChanges(t.Context(), 3, past, limit); err != nil {
 			t.Fatal(err)
 		}

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -40,7 +40,7 @@ func decode(body []byte) (*recordpb.Page, error) {
 }
 
 // EntriesProto returns the stored form of entries, which must be sorted by path.
-func EntriesProto(entries []syncs.Entry) *recordpb.Page {
+func EntriesProto(entries []plan.Entry) *recordpb.Page {
 	page := &recordpb.Page{Entries: make([]*recordpb.PageEntry, len(entries))}
 	previous := ""
 	for i := range entries {
@@ -97,19 +97,19 @@ func EntriesProto(entries []syncs.Entry) *recordpb.Page {
 }
 
 // EntriesOf is the inverse of [EntriesProto].
-func EntriesOf(page *recordpb.Page) ([]syncs.Entry, error) {
-	entries := make([]syncs.Entry, len(page.GetEntries()))
+func EntriesOf(page *recordpb.Page) ([]plan.Entry, error) {
+	entries := make([]plan.Entry, len(page.GetEntries()))
 	previous := ""
 	for i, p := range page.GetEntries() {
-		if int64(p.GetShared()) > int64(len(previous)) || p.GetAction() > uint32(syncs.Restore) || p.GetOutcome() > uint32(syncs.Unstable) ||
+		if int64(p.GetShared()) > int64(len(previous)) || p.GetAction() > uint32(plan.Restore) || p.GetOutcome() > uint32(plan.Unstable) ||
 			(p.GetSyncedSource() == nil) != (p.GetSyncedDestination() == nil) {
 			return nil, fmt.Errorf("entry %d is malformed", i)
 		}
 		e := &entries[i]
-		*e = syncs.Entry{
+		*e = plan.Entry{
 			Path:           previous[:p.GetShared()] + string(p.GetSuffix()),
-			Action:         syncs.Action(p.GetAction()),
-			Outcome:        syncs.Outcome(p.GetOutcome()),
+			Action:         plan.Action(p.GetAction()),
+			Outcome:        plan.Outcome(p.GetOutcome()),
 			Run:            p.GetRun(),
 			Source:         optionalVersionOf(p.GetSource()),
 			Destination:    optionalVersionOf(p.GetDestination()),
@@ -128,10 +128,10 @@ func EntriesOf(page *recordpb.Page) ([]syncs.Entry, error) {
 			Variant:        uint8(p.GetVariant()),
 		}
 		if p.GetSighted() != nil {
-			e.Observation = &syncs.Observation{Version: versionOf(p.GetSighted()), Since: time.Unix(0, p.GetSightedSince()).UTC()}
+			e.Observation = &plan.Observation{Version: versionOf(p.GetSighted()), Since: time.Unix(0, p.GetSightedSince()).UTC()}
 		}
 		if p.GetSyncedSource() != nil {
-			e.Synced = &syncs.Synced{
+			e.Synced = &plan.Synced{
 				Source:            versionOf(p.GetSyncedSource()),
 				Destination:       versionOf(p.GetSyncedDestination()),
 				CRC64:             p.GetCrc64(),
@@ -151,7 +151,7 @@ func EntriesOf(page *recordpb.Page) ([]syncs.Entry, error) {
 	return entries, checkOrder(entries)
 }
 
-func checkOrder(entries []syncs.Entry) error {
+func checkOrder(entries []plan.Entry) error {
 	for i := 1; i < len(entries); i++ {
 		if entries[i].Path <= entries[i-1].Path {
 			return errors.New("the entries are not sorted by path")

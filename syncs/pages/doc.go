@@ -1,6 +1,6 @@
 // Package pages stores the plans, reports and indexes of syncs.
 //
-// A page holds about 1,000 entries of package syncs, and is immutable. Its key is
+// A page holds about 1,000 entries of package plan, and is immutable. Its key is
 // pages/<sync>/<run>-<hash>, where <run> is the run that wrote the page and <hash> is the hash of
 // its encoding. The hash is verified on reading. A later run refers to an unchanged page instead of
 // writing it again.

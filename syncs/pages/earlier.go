@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // mergeChunk is the number of entries that ReportWithEarlier yields at a time.
@@ -13,26 +14,26 @@ const mergeChunk = 1024
 
 // ReportWithEarlier is [Store.Report] for a run together with its [syncs.EarlierRun]. A path that the
 // run has found unchanged, or does not have, is reported with what the earlier run has done to it.
-func (s *Store) ReportWithEarlier(ctx context.Context, run *syncs.Run, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
+func (s *Store) ReportWithEarlier(ctx context.Context, run *syncs.Run, only []plan.Outcome) iter.Seq2[[]plan.Entry, error] {
 	if len(run.Earlier.Table) == 0 {
 		return s.Report(ctx, run.Number, run.Table, run.FolderErrors, only)
 	}
-	wanted := func(o syncs.Outcome) bool { return len(only) == 0 || slices.Contains(only, o) }
-	var needed []syncs.Outcome // an unwanted outcome can still hide that of the earlier run
-	for o := syncs.New; o <= syncs.Unstable; o++ {
-		if o != syncs.Unchanged || wanted(o) {
+	wanted := func(o plan.Outcome) bool { return len(only) == 0 || slices.Contains(only, o) }
+	var needed []plan.Outcome // an unwanted outcome can still hide that of the earlier run
+	for o := plan.New; o <= plan.Unstable; o++ {
+		if o != plan.Unchanged || wanted(o) {
 			needed = append(needed, o)
 		}
 	}
 	earlier := s.Report(ctx, run.Earlier.Number, run.Earlier.Table, nil, syncs.Carried)
 	later := s.Report(ctx, run.Number, run.Table, nil, needed)
-	return func(yield func([]syncs.Entry, error) bool) {
+	return func(yield func([]plan.Entry, error) bool) {
 		for folderErr, err := range s.Report(ctx, run.Number, nil, run.FolderErrors, only) {
 			if !yield(folderErr, err) {
 				return
 			}
 		}
-		var chunk []syncs.Entry
+		var chunk []plan.Entry
 		for e, err := range merge(earlier, later) {
 			if err != nil {
 				yield(nil, err)
@@ -56,13 +57,13 @@ func (s *Store) ReportWithEarlier(ctx context.Context, run *syncs.Run, only []sy
 
 // merge yields one entry for each path of two sorted reports, without the pending entries of the
 // earlier one. An error ends the sequence.
-func merge(earlier, later iter.Seq2[[]syncs.Entry, error]) iter.Seq2[syncs.Entry, error] {
-	return func(yield func(syncs.Entry, error) bool) {
+func merge(earlier, later iter.Seq2[[]plan.Entry, error]) iter.Seq2[plan.Entry, error] {
+	return func(yield func(plan.Entry, error) bool) {
 		nextEarlier, stopEarlier := iter.Pull2(earlier)
 		defer stopEarlier()
 		nextLater, stopLater := iter.Pull2(later)
 		defer stopLater()
-		var a, b []syncs.Entry // the rest of the current pages; empty at the end of a report
+		var a, b []plan.Entry // the rest of the current pages; empty at the end of a report
 		for {
 			var err error
 			if len(a) == 0 {
@@ -71,14 +72,14 @@ func merge(earlier, later iter.Seq2[[]syncs.Entry, error]) iter.Seq2[syncs.Entry
 			if len(b) == 0 && err == nil {
 				b, err, _ = nextLater()
 			}
-			var e syncs.Entry
+			var e plan.Entry
 			switch {
 			case err != nil:
 				yield(e, err)
 				return
 			case len(a) == 0 && len(b) == 0:
 				return
-			case len(a) > 0 && a[0].Action != syncs.NoAction:
+			case len(a) > 0 && a[0].Action != plan.NoAction:
 				a = a[1:]
 				continue
 			case len(b) == 0, len(a) > 0 && a[0].Path < b[0].Path:
@@ -89,7 +90,7 @@ func merge(earlier, later iter.Seq2[[]syncs.Entry, error]) iter.Seq2[syncs.Entry
 				b = b[1:]
 			default:
 				e = b[0]
-				if e.Outcome == syncs.Unchanged && e.Action == syncs.NoAction {
+				if e.Outcome == plan.Unchanged && e.Action == plan.NoAction {
 					e = a[0]
 					e.Removed = e.Removed || b[0].Removed
 				}

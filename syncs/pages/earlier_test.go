@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -12,23 +13,23 @@ import (
 func TestReportWithEarlier(t *testing.T) {
 	ctx := t.Context()
 	s, _ := inMemory()
-	deleted := func(path string) syncs.Entry { return syncs.Entry{Path: path, Outcome: syncs.Deleted, Run: 2} }
-	pending := syncs.Entry{Path: "f", Action: syncs.Copy, Source: &content.Version{}, Outcome: syncs.New, Run: 2}
+	deleted := func(path string) plan.Entry { return plan.Entry{Path: path, Outcome: plan.Deleted, Run: 2} }
+	pending := plan.Entry{Path: "f", Action: plan.Copy, Source: &content.Version{}, Outcome: plan.New, Run: 2}
 	earlier := tableOf(ctx, s, 2, deleted("a"), synced("b", 2), synced("c", 1), deleted("d"), failed("e", 2, errcode.State), pending, deleted("z"))
 	run := &syncs.Run{
 		Number:       3,
 		Table:        tableOf(ctx, s, 3, synced("b", 2), synced("c", 1), synced("d", 3), synced("g", 3)),
-		FolderErrors: []syncs.FolderError{{Folder: "y/", Err: errcode.Errorf(errcode.State, "cause")}},
+		FolderErrors: []plan.FolderError{{Folder: "y/", Err: errcode.Errorf(errcode.State, "cause")}},
 		Earlier:      syncs.EarlierRun{Number: 2, Table: earlier},
 	}
 	for _, c := range []struct {
-		only []syncs.Outcome
+		only []plan.Outcome
 		want []string
 	}{
 		{nil, []string{"y/ failed", "a deleted", "b new", "c unchanged", "d new", "g new", "z deleted"}},
-		{[]syncs.Outcome{syncs.Deleted}, []string{"a deleted", "z deleted"}},
-		{[]syncs.Outcome{syncs.New}, []string{"b new", "d new", "g new"}},
-		{[]syncs.Outcome{syncs.Unchanged}, []string{"c unchanged"}},
+		{[]plan.Outcome{plan.Deleted}, []string{"a deleted", "z deleted"}},
+		{[]plan.Outcome{plan.New}, []string{"b new", "d new", "g new"}},
+		{[]plan.Outcome{plan.Unchanged}, []string{"c unchanged"}},
 	} {
 		var got []string
 		for _, e := range must(collect(s.ReportWithEarlier(ctx, run, c.only))) {

@@ -10,7 +10,7 @@ import (
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 )
 
@@ -24,8 +24,8 @@ const (
 
 func pieceName(list string, number int) string { return fmt.Sprint(listMark, list, "-", number) }
 
-// PutList durably stores a list under its [syncs.List.Name]. It is safe to repeat.
-func (s *Store) PutList(ctx context.Context, name string, list syncs.List) error {
+// PutList durably stores a list under its [plan.List.Name]. It is safe to repeat.
+func (s *Store) PutList(ctx context.Context, name string, list plan.List) error {
 	m := &recordpb.SyncSpec{Files: list.Files, Checksums: make(map[string]string, len(list.Checksums))}
 	for file, sum := range list.Checksums {
 		m.Checksums[file] = sum.String()
@@ -44,8 +44,8 @@ func (s *Store) PutList(ctx context.Context, name string, list syncs.List) error
 }
 
 // Lists returns the stored lists with the names that are the keys of wanted. See [IsLost] for its errors.
-func (s *Store) Lists(ctx context.Context, wanted map[string]syncs.List) (_ map[string]syncs.List, err error) {
-	lists := map[string]syncs.List{}
+func (s *Store) Lists(ctx context.Context, wanted map[string]plan.List) (_ map[string]plan.List, err error) {
+	lists := map[string]plan.List{}
 	for name := range wanted {
 		if lists[name], err = s.readList(ctx, name); err != nil {
 			return nil, err
@@ -54,18 +54,18 @@ func (s *Store) Lists(ctx context.Context, wanted map[string]syncs.List) (_ map[
 	return lists, nil
 }
 
-func (s *Store) readList(ctx context.Context, name string) (syncs.List, error) {
+func (s *Store) readList(ctx context.Context, name string) (plan.List, error) {
 	var body []byte
 	for number := 0; len(body) == number*pieceSize; number++ {
 		piece, err := s.objects.Get(ctx, s.prefix+pieceName(name, number))
 		if err != nil {
-			return syncs.List{}, err
+			return plan.List{}, err
 		}
 		body = append(body, piece.Body...)
 	}
 	m := &recordpb.SyncSpec{}
 	err := proto.Unmarshal(body, m)
-	list := syncs.List{Files: m.GetFiles()}
+	list := plan.List{Files: m.GetFiles()}
 	if len(m.GetChecksums()) > 0 {
 		list.Checksums = make(map[string]content.Checksum, len(m.GetChecksums()))
 	}
@@ -74,7 +74,7 @@ func (s *Store) readList(ctx context.Context, name string) (syncs.List, error) {
 		list.Checksums[file] = content.Checksum{Algorithm: algorithm, Digits: digits}
 	}
 	if err != nil || list.Name() != name {
-		return syncs.List{}, s.fail("read list", name, storage.ErrCorrupt, errors.New("the content does not match the hash in the name"))
+		return plan.List{}, s.fail("read list", name, storage.ErrCorrupt, errors.New("the content does not match the hash in the name"))
 	}
 	return list, nil
 }

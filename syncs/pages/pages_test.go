@@ -15,7 +15,8 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/storagetest"
-	"godwit/syncs"
+	"godwit/syncs/filter"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -35,34 +36,34 @@ func inMemory() (*Store, *storagetest.Faults) {
 	return Open(faults.Records(storagetest.NewMemory()), Prefix("test", epoch)), faults
 }
 
-func synced(path string, run int64) syncs.Entry {
+func synced(path string, run int64) plan.Entry {
 	v := content.Version{Size: 3, ModTime: epoch}
-	return syncs.Entry{Path: path, Synced: &syncs.Synced{Source: v, Destination: v, CRC64: 7, HasCRC64: true}, Outcome: syncs.New, Run: run}
+	return plan.Entry{Path: path, Synced: &plan.Synced{Source: v, Destination: v, CRC64: 7, HasCRC64: true}, Outcome: plan.New, Run: run}
 }
 
-func failed(path string, run int64, code errcode.Code) syncs.Entry {
-	return syncs.Entry{Path: path, Outcome: syncs.Failed, Run: run, Err: errcode.Errorf(code, "cause")}
+func failed(path string, run int64, code errcode.Code) plan.Entry {
+	return plan.Entry{Path: path, Outcome: plan.Failed, Run: run, Err: errcode.Errorf(code, "cause")}
 }
 
 func pathOf(i int) string { return fmt.Sprintf("folder/%05d", i) }
 
 // tableOf stores each entry as a page.
-func tableOf(ctx context.Context, s *Store, run int64, entries ...syncs.Entry) syncs.Table {
-	var refs []syncs.PageRef
+func tableOf(ctx context.Context, s *Store, run int64, entries ...plan.Entry) plan.Table {
+	var refs []plan.PageRef
 	for _, e := range entries {
-		refs = append(refs, must(s.Put(ctx, run, []syncs.Entry{e})))
+		refs = append(refs, must(s.Put(ctx, run, []plan.Entry{e})))
 	}
 	return must(s.Append(ctx, run, nil, refs...))
 }
 
-func many(n int, run int64) (entries []syncs.Entry) {
+func many(n int, run int64) (entries []plan.Entry) {
 	for i := range n {
 		entries = append(entries, synced(pathOf(i), run))
 	}
 	return entries
 }
 
-func collect(pages iter.Seq2[[]syncs.Entry, error]) (all []syncs.Entry, err error) {
+func collect(pages iter.Seq2[[]plan.Entry, error]) (all []plan.Entry, err error) {
 	for entries, err := range pages {
 		if err != nil {
 			return all, err
@@ -123,7 +124,7 @@ func fill(t *testing.T, v reflect.Value, n *int64) {
 
 func TestNoFieldIsLost(t *testing.T) {
 	var n int64
-	entries := []syncs.Entry{
+	entries := []plan.Entry{
 		{Path: "a", Err: &errcode.Error{Code: errcode.PathInvalid, Reason: errcode.Misnamed}},
 		{},
 		{Path: "z", Source: &content.Version{ModTime: time.Unix(0, 0).UTC()}},
@@ -133,7 +134,7 @@ func TestNoFieldIsLost(t *testing.T) {
 	if got := must(s.Get(t.Context(), must(s.Put(t.Context(), 1, entries)))); !reflect.DeepEqual(got, entries) {
 		t.Errorf("read %+v, want %+v", got, entries)
 	}
-	var ref syncs.PageRef
+	var ref plan.PageRef
 	fill(t, reflect.ValueOf(&ref).Elem(), &n)
 	if got := RefOf(RefProto(ref)); got != ref {
 		t.Errorf("read %+v, want %+v", got, ref)
@@ -152,7 +153,7 @@ func FuzzDecode(f *testing.F) {
 		if err != nil {
 			return
 		}
-		var counts syncs.Counts
+		var counts plan.Counts
 		for i := range entries {
 			counts.Count(&entries[i], 1)
 		}
@@ -169,14 +170,14 @@ func TestLargeTable(t *testing.T) {
 	entries := many(fanOut*fanOut+fanOut+2, 1)
 	entries[100] = failed(pathOf(100), 1, errcode.Status)
 	table := tableOf(ctx, s, 1, entries...)
-	if len(table) != 4 || table.Len() != int64(len(entries)) || table.Counts().Done[syncs.New].Files != int64(len(entries)-1) {
+	if len(table) != 4 || table.Len() != int64(len(entries)) || table.Counts().Done[plan.New].Files != int64(len(entries)-1) {
 		t.Fatalf("table %+v", table)
 	}
 	if got := must(collect(s.Index(ctx, table, pathOf(3999), nil))); !reflect.DeepEqual(got, entries[4000:]) {
 		t.Errorf("%d entries follow the cursor, want %d", len(got), len(entries)-4000)
 	}
 	before := len(faults.Calls())
-	got := must(collect(s.Report(ctx, 1, table, nil, []syncs.Outcome{syncs.Failed})))
+	got := must(collect(s.Report(ctx, 1, table, nil, []plan.Outcome{plan.Failed})))
 	if reads := len(faults.Calls()) - before; !reflect.DeepEqual(got, entries[100:101]) || reads != 3 {
 		t.Errorf("%d reads found the failures %+v", reads, got)
 	}
@@ -190,11 +191,11 @@ func TestUnchangedPagesCostNoWrite(t *testing.T) {
 	s, faults := inMemory()
 	index := tableOf(ctx, s, 1, many(20, 1)...)
 	faults.Hook = storagetest.FailOps(storagetest.Refused(), storagetest.OpCreate)
-	var table syncs.Table
+	var table plan.Table
 	for entries, err := range s.Index(ctx, index, "", nil) {
 		table = must(s.Append(ctx, 2, table, must(s.Put(ctx, 2, must(entries, err)))))
 	}
-	if table[19].Name != index[19].Name || table.Counts().Done[syncs.Unchanged].Files != 20 {
+	if table[19].Name != index[19].Name || table.Counts().Done[plan.Unchanged].Files != 20 {
 		t.Errorf("table %+v", table)
 	}
 	if _, err := s.Put(ctx, 3, many(1, 1)); err == nil {
@@ -265,7 +266,7 @@ func TestSweep(t *testing.T) {
 	}
 }
 
-func summary(entries []syncs.Entry) string {
+func summary(entries []plan.Entry) string {
 	var lines []string
 	for _, e := range entries {
 		line := e.Path + " " + e.Outcome.String()
@@ -280,12 +281,12 @@ func summary(entries []syncs.Entry) string {
 func TestReport(t *testing.T) {
 	ctx := t.Context()
 	s, _ := inMemory()
-	table := tableOf(ctx, s, 2, synced("a", 1), synced("b", 2), syncs.Entry{Path: "c"}, failed("d", 2, errcode.Status), failed("e", 2, errcode.Status),
-		syncs.Entry{Path: "f", Action: syncs.Delete, Outcome: syncs.Deleted, Run: 2})
-	folderErrs := []syncs.FolderError{{Folder: "g/", Err: errcode.Errorf(errcode.ListDenied, "cause")}}
-	for want, only := range map[string][]syncs.Outcome{
+	table := tableOf(ctx, s, 2, synced("a", 1), synced("b", 2), plan.Entry{Path: "c"}, failed("d", 2, errcode.Status), failed("e", 2, errcode.Status),
+		plan.Entry{Path: "f", Action: plan.Delete, Outcome: plan.Deleted, Run: 2})
+	folderErrs := []plan.FolderError{{Folder: "g/", Err: errcode.Errorf(errcode.ListDenied, "cause")}}
+	for want, only := range map[string][]plan.Outcome{
 		"g/ failed list.denied, a unchanged, b new, d failed http.status, e failed http.status, f deleted": nil,
-		"b new, f deleted": {syncs.New, syncs.Deleted},
+		"b new, f deleted": {plan.New, plan.Deleted},
 	} {
 		if got := summary(must(collect(s.Report(ctx, 2, table, folderErrs, only)))); got != want {
 			t.Errorf("report of %v: %s", only, got)
@@ -297,9 +298,9 @@ func TestReport(t *testing.T) {
 }
 
 // destination is a listing in which the content of the file "rotten" differs from the index.
-type destination []syncs.File
+type destination []plan.File
 
-func (d destination) ListDestination(context.Context, string) iter.Seq[syncs.File] {
+func (d destination) ListDestination(context.Context, string) iter.Seq[plan.File] {
 	return slices.Values(d)
 }
 
@@ -330,7 +331,7 @@ func TestVerify(t *testing.T) {
 		{Path: "touched", Version: content.Version{Size: 3, ModTime: epoch.Add(time.Hour)}},
 	}
 	const common = "denied/a failed list.denied, gone failed dest.missing, good unchanged, longer failed dest.changed, "
-	rules := &syncs.Rules{Filter: syncs.Filter{Exclude: []string{"excluded"}}.Compile()}
+	rules := &plan.Rules{Filter: filter.Filter{Exclude: []string{"excluded"}}.Compile()}
 	for content, want := range map[bool]string{
 		false: "adopted unchanged, " + common + "rotten unchanged, touched failed dest.changed",
 		true:  "adopted skipped, " + common + "rotten failed dest.changed, touched unchanged",
@@ -349,10 +350,10 @@ func TestPagesOfLongPathsCanBeStored(t *testing.T) {
 	s, _ := inMemory()
 	var source destination
 	for i := range 1200 {
-		source = append(source, syncs.File{Path: pathOf(i) + strings.Repeat("/abc", 1000)})
+		source = append(source, plan.File{Path: pathOf(i) + strings.Repeat("/abc", 1000)})
 	}
-	in := syncs.Input{Source: slices.Values(source), Destination: slices.Values(source[:0]), Index: s.Index(t.Context(), nil, "", nil)}
-	for page, err := range syncs.Plan(&syncs.Rules{Run: 1}, in) {
+	in := plan.Input{Source: slices.Values(source), Destination: slices.Values(source[:0]), Index: s.Index(t.Context(), nil, "", nil)}
+	for page, err := range plan.Pages(&plan.Rules{Run: 1}, in) {
 		for i := range must(page, err).Entries {
 			e := &page.Entries[i]
 			e.Fail(&errcode.Error{Code: errcode.Status, Subject: e.Path, Message: e.Path})

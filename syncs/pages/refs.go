@@ -2,17 +2,17 @@ package pages
 
 import (
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // RefProto returns the stored form of a reference.
-func RefProto(ref syncs.PageRef) *recordpb.PageRef {
+func RefProto(ref plan.PageRef) *recordpb.PageRef {
 	return &recordpb.PageRef{Name: ref.Name, Last: []byte(ref.Last), Pages: ref.Pages, Counts: CountsProto(ref.Counts)}
 }
 
 // RefOf is the inverse of [RefProto]. It returns the zero value for nil.
-func RefOf(p *recordpb.PageRef) syncs.PageRef {
-	return syncs.PageRef{
+func RefOf(p *recordpb.PageRef) plan.PageRef {
+	return plan.PageRef{
 		Name:   p.GetName(),
 		Last:   string(p.GetLast()),
 		Pages:  p.GetPages(),
@@ -21,7 +21,7 @@ func RefOf(p *recordpb.PageRef) syncs.PageRef {
 }
 
 // TableProto returns the stored form of a table.
-func TableProto(table syncs.Table) (refs []*recordpb.PageRef) {
+func TableProto(table plan.Table) (refs []*recordpb.PageRef) {
 	for _, ref := range table {
 		refs = append(refs, RefProto(ref))
 	}
@@ -29,7 +29,7 @@ func TableProto(table syncs.Table) (refs []*recordpb.PageRef) {
 }
 
 // TableOf is the inverse of [TableProto].
-func TableOf(refs []*recordpb.PageRef) (table syncs.Table) {
+func TableOf(refs []*recordpb.PageRef) (table plan.Table) {
 	for _, p := range refs {
 		table = append(table, RefOf(p))
 	}
@@ -37,7 +37,7 @@ func TableOf(refs []*recordpb.PageRef) (table syncs.Table) {
 }
 
 // CountsProto returns the stored form of counts.
-func CountsProto(c syncs.Counts) *recordpb.Counts {
+func CountsProto(c plan.Counts) *recordpb.Counts {
 	p := &recordpb.Counts{
 		PendingFiles:    c.Pending.Files,
 		PendingBytes:    c.Pending.Bytes,
@@ -70,10 +70,10 @@ func CountsProto(c syncs.Counts) *recordpb.Counts {
 }
 
 // CountsOf is the inverse of [CountsProto]. It returns the zero value for nil.
-func CountsOf(p *recordpb.Counts) syncs.Counts {
-	c := syncs.Counts{
-		Pending:          syncs.Amount{Files: p.GetPendingFiles(), Bytes: p.GetPendingBytes()},
-		Deletable:        syncs.Amount{Files: p.GetDeletableFiles(), Bytes: p.GetDeletableBytes()},
+func CountsOf(p *recordpb.Counts) plan.Counts {
+	c := plan.Counts{
+		Pending:          plan.Amount{Files: p.GetPendingFiles(), Bytes: p.GetPendingBytes()},
+		Deletable:        plan.Amount{Files: p.GetDeletableFiles(), Bytes: p.GetDeletableBytes()},
 		SkippedLinks:     p.GetSkippedLinks(),
 		SkippedSpecial:   p.GetSkippedSpecial(),
 		SkippedArchived:  p.GetSkippedArchived(),
@@ -90,10 +90,10 @@ func CountsOf(p *recordpb.Counts) syncs.Counts {
 		Removing:         p.GetRemoving(),
 		Removed:          p.GetRemoved(),
 		UnremovedBytes:   p.GetUnremovedBytes(),
-		Renamed:          syncs.Amount{Files: p.GetRenamedFiles(), Bytes: p.GetRenamedBytes()},
+		Renamed:          plan.Amount{Files: p.GetRenamedFiles(), Bytes: p.GetRenamedBytes()},
 	}
 	for i := range min(len(c.Done), len(p.GetDoneFiles()), len(p.GetDoneBytes())) {
-		c.Done[i] = syncs.Amount{Files: p.GetDoneFiles()[i], Bytes: p.GetDoneBytes()[i]}
+		c.Done[i] = plan.Amount{Files: p.GetDoneFiles()[i], Bytes: p.GetDoneBytes()[i]}
 	}
 	return c
 }

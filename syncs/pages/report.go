@@ -11,6 +11,7 @@ import (
 
 	"godwit/internal/panics"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -24,29 +25,29 @@ const (
 // Report yields the entries of a run whose outcome is listed in only, or all entries if only is
 // empty. Folders that could not be listed come first, as failed entries. An entry with a pending
 // action is reported with its planned outcome. An error ends the sequence.
-func (s *Store) Report(ctx context.Context, run int64, table syncs.Table, folderErrs []syncs.FolderError, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
+func (s *Store) Report(ctx context.Context, run int64, table plan.Table, folderErrs []plan.FolderError, only []plan.Outcome) iter.Seq2[[]plan.Entry, error] {
 	reported := &syncs.Run{Number: run, Table: table, FolderErrors: folderErrs}
-	return s.report(ctx, reported, only, Query{}, func(*syncs.Entry) bool { return true })
+	return s.report(ctx, reported, only, Query{}, func(*plan.Entry) bool { return true })
 }
 
 // report is [Store.Report] for some pages, and for the entries for which selects is true.
-func (s *Store) report(ctx context.Context, run *syncs.Run, only []syncs.Outcome, q Query, selects func(*syncs.Entry) bool) iter.Seq2[[]syncs.Entry, error] {
-	wanted := func(o syncs.Outcome) bool { return o != syncs.Ignored && (len(only) == 0 || slices.Contains(only, o)) }
-	where := func(c syncs.Counts) bool {
+func (s *Store) report(ctx context.Context, run *syncs.Run, only []plan.Outcome, q Query, selects func(*plan.Entry) bool) iter.Seq2[[]plan.Entry, error] {
+	wanted := func(o plan.Outcome) bool { return o != plan.Ignored && (len(only) == 0 || slices.Contains(only, o)) }
+	where := func(c plan.Counts) bool {
 		if q.Where != nil && !q.Where(c) {
 			return false
 		}
 		for outcome, done := range c.Done {
-			if done.Files > 0 && wanted(syncs.Outcome(outcome)) {
+			if done.Files > 0 && wanted(plan.Outcome(outcome)) {
 				return true
 			}
 		}
-		return c.Pending.Files > 0 || (c.Deletable.Files > 0 && wanted(syncs.Deleted))
+		return c.Pending.Files > 0 || (c.Deletable.Files > 0 && wanted(plan.Deleted))
 	}
-	return func(yield func([]syncs.Entry, error) bool) {
+	return func(yield func([]plan.Entry, error) bool) {
 		for _, folderErr := range run.FolderErrors {
-			e := syncs.Entry{Path: folderErr.Folder, Outcome: syncs.Failed, Err: folderErr.Err}
-			if wanted(e.Outcome) && selects(&e) && !yield([]syncs.Entry{e}, nil) {
+			e := plan.Entry{Path: folderErr.Folder, Outcome: plan.Failed, Err: folderErr.Err}
+			if wanted(e.Outcome) && selects(&e) && !yield([]plan.Entry{e}, nil) {
 				return
 			}
 		}
@@ -59,8 +60,8 @@ func (s *Store) report(ctx context.Context, run *syncs.Run, only []syncs.Outcome
 			for i := range page.Entries {
 				e := &page.Entries[i]
 				e.Outcome = e.OutcomeIn(run.Number)
-				if e.Action == syncs.RemoveSource { // its outcome is that of the copy, which has happened
-					e.Action = syncs.NoAction
+				if e.Action == plan.RemoveSource { // its outcome is that of the copy, which has happened
+					e.Action = plan.NoAction
 				}
 				if wanted(e.Outcome) && selects(e) {
 					selected = append(selected, *e)
@@ -76,15 +77,15 @@ func (s *Store) report(ctx context.Context, run *syncs.Run, only []syncs.Outcome
 // Failures groups a run's failed entries and folder errors by error code,
 // the most frequent first. It reads at most 64 pages, so the counts of a run with very many
 // failures are lower bounds.
-func (s *Store) Failures(ctx context.Context, run int64, table syncs.Table, folderErrs []syncs.FolderError) (failures []syncs.Failure, err error) {
+func (s *Store) Failures(ctx context.Context, run int64, table plan.Table, folderErrs []plan.FolderError) (failures []plan.Failure, err error) {
 	read := 0
-	for entries, err := range s.Report(ctx, run, table, folderErrs, []syncs.Outcome{syncs.Failed}) {
+	for entries, err := range s.Report(ctx, run, table, folderErrs, []plan.Outcome{plan.Failed}) {
 		if err != nil {
 			return failures, err
 		}
 		for _, e := range entries {
 			if e.Err != nil {
-				failures = syncs.AddFailure(failures, e.Path, e.Err)
+				failures = plan.AddFailure(failures, e.Path, e.Err)
 			}
 		}
 		read++
@@ -92,32 +93,32 @@ func (s *Store) Failures(ctx context.Context, run int64, table syncs.Table, fold
 			break
 		}
 	}
-	slices.SortStableFunc(failures, func(a, b syncs.Failure) int { return cmp.Compare(b.Count, a.Count) })
+	slices.SortStableFunc(failures, func(a, b plan.Failure) int { return cmp.Compare(b.Count, a.Count) })
 	return failures, nil
 }
 
 // Destination is the side of a sync that [Store.Verify] examines.
 type Destination interface {
 	// ListDestination yields the files after a path, in byte order.
-	ListDestination(ctx context.Context, after string) iter.Seq[syncs.File]
+	ListDestination(ctx context.Context, after string) iter.Seq[plan.File]
 	// VerifyContent reads a file and returns its CRC-64/NVME.
 	VerifyContent(ctx context.Context, path string) (uint64, error)
 	// Concurrency is the number of files that may be read concurrently.
 	Concurrency() int
 }
 
-// Verify compares a destination with an index as [syncs.Audit] does, and reads the files whose
+// Verify compares a destination with an index as [plan.Audit] does, and reads the files whose
 // content has to be checked. An error, such as a lost page of the index, ends the sequence.
-func (s *Store) Verify(ctx context.Context, index syncs.Table, rules *syncs.Rules, d Destination, content bool) iter.Seq2[[]syncs.Entry, error] {
-	pages := func(yield func([]syncs.Entry, error) bool) {
+func (s *Store) Verify(ctx context.Context, index plan.Table, rules *plan.Rules, d Destination, content bool) iter.Seq2[[]plan.Entry, error] {
+	pages := func(yield func([]plan.Entry, error) bool) {
 		for page, err := range s.Pages(ctx, index, Query{}) {
 			if !yield(page.Entries, err) {
 				return
 			}
 		}
 	}
-	return func(yield func([]syncs.Entry, error) bool) {
-		var chunk []syncs.Entry
+	return func(yield func([]plan.Entry, error) bool) {
+		var chunk []plan.Entry
 		flush := func() bool {
 			entries := chunk
 			if err := readContent(ctx, d, entries); err != nil {
@@ -127,7 +128,7 @@ func (s *Store) Verify(ctx context.Context, index syncs.Table, rules *syncs.Rule
 			chunk = nil
 			return len(entries) == 0 || yield(entries, nil)
 		}
-		for e, err := range syncs.Audit(rules, d.ListDestination(ctx, ""), pages, content) {
+		for e, err := range plan.Audit(rules, d.ListDestination(ctx, ""), pages, content) {
 			if err != nil {
 				yield(nil, err)
 				return
@@ -141,12 +142,12 @@ func (s *Store) Verify(ctx context.Context, index syncs.Table, rules *syncs.Rule
 }
 
 // readContent executes the action Verify. A file that cannot be read fails its entry.
-func readContent(ctx context.Context, d Destination, entries []syncs.Entry) error {
+func readContent(ctx context.Context, d Destination, entries []plan.Entry) error {
 	var group errgroup.Group
 	group.SetLimit(d.Concurrency())
 	for i := range entries {
 		e := &entries[i]
-		if e.Action != syncs.Verify {
+		if e.Action != plan.Verify {
 			continue
 		}
 		group.Go(panics.Func(ctx, func() error {

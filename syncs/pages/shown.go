@@ -5,17 +5,17 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // CopyLosses stores the entries of a preview that show a loss as pages of a run. The preview is in the store from.
-func (s *Store) CopyLosses(ctx context.Context, run int64, from *Store, preview syncs.Table) (losses syncs.Table, _ error) {
-	mayLose := func(c syncs.Counts) bool { return c.Pending.Files+c.Deletable.Files+c.Removed > 0 }
+func (s *Store) CopyLosses(ctx context.Context, run int64, from *Store, preview plan.Table) (losses plan.Table, _ error) {
+	mayLose := func(c plan.Counts) bool { return c.Pending.Files+c.Deletable.Files+c.Removed > 0 }
 	for page, err := range from.Pages(ctx, preview, Query{Where: mayLose}) {
 		if err != nil {
 			return nil, err
 		}
-		ref, err := s.Put(ctx, run, slices.DeleteFunc(page.Entries, func(e syncs.Entry) bool { return !e.ShowsLoss() }))
+		ref, err := s.Put(ctx, run, slices.DeleteFunc(page.Entries, func(e plan.Entry) bool { return !e.ShowsLoss() }))
 		if err != nil {
 			return nil, err
 		}
@@ -27,8 +27,8 @@ func (s *Store) CopyLosses(ctx context.Context, run int64, from *Store, preview 
 }
 
 // Shown returns what a table, such as one from [Store.CopyLosses], has for the paths of some entries.
-func (s *Store) Shown(ctx context.Context, losses syncs.Table, entries []syncs.Entry) (syncs.Shown, error) {
-	shown := syncs.Shown{}
+func (s *Store) Shown(ctx context.Context, losses plan.Table, entries []plan.Entry) (plan.Shown, error) {
+	shown := plan.Shown{}
 	var paths []string
 	for i := range entries {
 		paths = append(paths, entries[i].Path)
@@ -61,4 +61,4 @@ func (s *Store) Shown(ctx context.Context, losses syncs.Table, entries []syncs.E
 	return shown, nil
 }
 
-func comparePath(e syncs.Entry, path string) int { return strings.Compare(e.Path, path) }
+func comparePath(e plan.Entry, path string) int { return strings.Compare(e.Path, path) }

@@ -13,7 +13,7 @@ import (
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // Objects holds pages. Its methods are those of [storage.RecordStore], so the client of a state
@@ -67,18 +67,18 @@ func IsLost(err error) bool {
 
 // Put durably stores entries of a run, which must be sorted by path. It sends no request for an
 // empty page, or for a page that [Store.Index] has just read. It is safe to repeat.
-func (s *Store) Put(ctx context.Context, run int64, entries []syncs.Entry) (syncs.PageRef, error) {
+func (s *Store) Put(ctx context.Context, run int64, entries []plan.Entry) (plan.PageRef, error) {
 	if len(entries) == 0 {
-		return syncs.PageRef{}, nil
+		return plan.PageRef{}, nil
 	}
 	if err := checkOrder(entries); err != nil {
-		return syncs.PageRef{}, s.fail("write page", "", storage.ErrInvalid, err)
+		return plan.PageRef{}, s.fail("write page", "", storage.ErrInvalid, err)
 	}
 	name, err := s.write(ctx, run, EntriesProto(entries))
 	if err != nil {
-		return syncs.PageRef{}, err
+		return plan.PageRef{}, err
 	}
-	ref := syncs.PageRef{Name: name, Last: entries[len(entries)-1].Path, Pages: 1}
+	ref := plan.PageRef{Name: name, Last: entries[len(entries)-1].Path, Pages: 1}
 	for i := range entries {
 		ref.Counts.Count(&entries[i], run)
 	}
@@ -86,7 +86,7 @@ func (s *Store) Put(ctx context.Context, run int64, entries []syncs.Entry) (sync
 }
 
 // Get returns the entries of a reference that Put has returned. See [IsLost] for its errors.
-func (s *Store) Get(ctx context.Context, ref syncs.PageRef) ([]syncs.Entry, error) {
+func (s *Store) Get(ctx context.Context, ref plan.PageRef) ([]plan.Entry, error) {
 	if ref.Name == "" {
 		return nil, nil
 	}

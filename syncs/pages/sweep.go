@@ -12,7 +12,7 @@ import (
 
 	"godwit/internal/panics"
 	"godwit/storage"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 const (
@@ -25,11 +25,11 @@ const (
 // Sweep removes the pages of the runs up to and including run number through, except for the pages
 // that a table in keep refers to. Those runs must have ended permanently, and keep must include the
 // index. Later runs may be active.
-func (s *Store) Sweep(ctx context.Context, through int64, keep ...syncs.Table) error {
+func (s *Store) Sweep(ctx context.Context, through int64, keep ...plan.Table) error {
 	named := make(map[string]bool)
 	for _, table := range keep {
 		var failure error
-		s.walk(ctx, table, Query{}, func(ref syncs.PageRef, err error) bool {
+		s.walk(ctx, table, Query{}, func(ref plan.PageRef, err error) bool {
 			named[ref.Name] = true
 			if err != nil && !IsLost(err) { // nobody can find the pages below a lost page
 				failure = err

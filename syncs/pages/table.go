@@ -11,7 +11,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 const (
@@ -24,7 +24,7 @@ const (
 
 // Append returns table extended by refs, which are further pages of a run. Their paths must follow
 // those already in the table. Append ignores zero references and does not modify table.
-func (s *Store) Append(ctx context.Context, run int64, table syncs.Table, refs ...syncs.PageRef) (syncs.Table, error) {
+func (s *Store) Append(ctx context.Context, run int64, table plan.Table, refs ...plan.PageRef) (plan.Table, error) {
 	table = slices.Clone(table)
 	for _, ref := range refs {
 		if ref.Name == "" {
@@ -40,7 +40,7 @@ func (s *Store) Append(ctx context.Context, run int64, table syncs.Table, refs .
 			if err != nil {
 				return nil, err
 			}
-			table = append(table[:start], syncs.PageRef{
+			table = append(table[:start], plan.PageRef{
 				Name:   name,
 				Last:   full.Last(),
 				Pages:  full.Len(),
@@ -57,14 +57,14 @@ type Query struct {
 	After string
 	// Where omits the pages for whose counts it returns false. It is also called with the summed
 	// counts of several pages, and must return true for a sum if it does for any of those pages.
-	Where func(syncs.Counts) bool
+	Where func(plan.Counts) bool
 }
 
 // Refs yields the references to the selected pages of entries, in order. If a page of the table
 // cannot be read, Refs yields its reference with the error, and the caller may continue.
-func (s *Store) Refs(ctx context.Context, table syncs.Table, q Query) iter.Seq2[syncs.PageRef, error] {
-	return func(yield func(syncs.PageRef, error) bool) {
-		s.walk(ctx, table, q, func(ref syncs.PageRef, err error) bool {
+func (s *Store) Refs(ctx context.Context, table plan.Table, q Query) iter.Seq2[plan.PageRef, error] {
+	return func(yield func(plan.PageRef, error) bool) {
+		s.walk(ctx, table, q, func(ref plan.PageRef, err error) bool {
 			return (ref.Pages > 1 && err == nil) || yield(ref, err)
 		})
 	}
@@ -72,7 +72,7 @@ func (s *Store) Refs(ctx context.Context, table syncs.Table, q Query) iter.Seq2[
 
 // SplitPoints returns the last path and the number of entries of each page, for a listing that expects about the same
 // paths. It reads no page of entries, and omits the parts of the table that cannot be read.
-func (s *Store) SplitPoints(table syncs.Table) backend.SplitPoints {
+func (s *Store) SplitPoints(table plan.Table) backend.SplitPoints {
 	return func(ctx context.Context, after string) iter.Seq2[string, int64] {
 		return func(yield func(string, int64) bool) {
 			for ref, err := range s.Refs(ctx, table, Query{After: after}) {
@@ -88,12 +88,12 @@ func (s *Store) SplitPoints(table syncs.Table) backend.SplitPoints {
 }
 
 // walk visits the selected references of all levels until visit returns false.
-func (s *Store) walk(ctx context.Context, table syncs.Table, q Query, visit func(syncs.PageRef, error) bool) bool {
+func (s *Store) walk(ctx context.Context, table plan.Table, q Query, visit func(plan.PageRef, error) bool) bool {
 	for _, ref := range table {
 		if (q.After != "" && ref.Last <= q.After) || (q.Where != nil && !q.Where(ref.Counts)) {
 			continue
 		}
-		var below syncs.Table
+		var below plan.Table
 		var err error
 		if ref.Pages > 1 {
 			below, err = s.readTable(ctx, ref)
@@ -105,7 +105,7 @@ func (s *Store) walk(ctx context.Context, table syncs.Table, q Query, visit func
 	return true
 }
 
-func (s *Store) readTable(ctx context.Context, ref syncs.PageRef) (syncs.Table, error) {
+func (s *Store) readTable(ctx context.Context, ref plan.PageRef) (plan.Table, error) {
 	page, err := s.read(ctx, ref.Name)
 	if err != nil {
 		return nil, err
@@ -119,13 +119,13 @@ func (s *Store) readTable(ctx context.Context, ref syncs.PageRef) (syncs.Table, 
 
 // Page is a page that has been read.
 type Page struct {
-	Ref syncs.PageRef
+	Ref plan.PageRef
 	// Entries are all entries of the page, including those before Query.After.
-	Entries []syncs.Entry
+	Entries []plan.Entry
 }
 
 // Pages is [Store.Refs] with the entries of each page. It reads ahead.
-func (s *Store) Pages(ctx context.Context, table syncs.Table, q Query) iter.Seq2[Page, error] {
+func (s *Store) Pages(ctx context.Context, table plan.Table, q Query) iter.Seq2[Page, error] {
 	type request struct {
 		page Page
 		done <-chan error
@@ -164,11 +164,11 @@ func (s *Store) Pages(ctx context.Context, table syncs.Table, q Query) iter.Seq2
 	}
 }
 
-// Index yields the entries of an index for [syncs.Input], starting with the first page that has a
+// Index yields the entries of an index for [plan.Input], starting with the first page that has a
 // path beyond the argument after. It reports lost pages to onLost and skips them, so that their
 // paths are compared as in a first run. Any other error ends the sequence.
-func (s *Store) Index(ctx context.Context, table syncs.Table, after string, onLost func(error)) iter.Seq2[[]syncs.Entry, error] {
-	return func(yield func([]syncs.Entry, error) bool) {
+func (s *Store) Index(ctx context.Context, table plan.Table, after string, onLost func(error)) iter.Seq2[[]plan.Entry, error] {
+	return func(yield func([]plan.Entry, error) bool) {
 		s.forget()
 		for page, err := range s.Pages(ctx, table, Query{After: after}) {
 			switch {

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/sasurl"
@@ -32,7 +32,7 @@ func checkRemoves(at backend.Location) error {
 }
 
 // newTree applies the access rules to a place. The spec has the options of the listing.
-func newTree(backends *backend.Resolver, at backend.Location, spec *syncs.Spec) (*filetree.Tree, error) {
+func newTree(backends *backend.Resolver, at backend.Location, spec *plan.Spec) (*filetree.Tree, error) {
 	return filetree.New(backends, at, filetree.Options{
 		Follow:      !at.IsFolder(), // a single file may be below a link
 		SortFirst:   spec.SortFirst,

@@ -9,8 +9,9 @@ import (
 
 	"godwit/internal/retry"
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/filter"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -19,7 +20,7 @@ import (
 type planner struct {
 	tree             *filetree.Tree
 	busy             retry.Policy
-	filter, wildcard syncs.Selection
+	filter, wildcard filter.Selection
 	// now is the time from which ages count.
 	now time.Time
 	// folders includes the folders that become empty.
@@ -91,7 +92,7 @@ func (p *planner) matchesFolder(name string) bool {
 // add decides about one entry of the listing.
 func (p *planner) add(ctx context.Context, info backend.Info, failure error) error {
 	tree := p.tree
-	if failure != nil && tree.Scheme.HasBuckets() && syncs.CheckListed(tree.Scheme, info.Path) == nil {
+	if failure != nil && tree.Scheme.HasBuckets() && plan.CheckListed(tree.Scheme, info.Path) == nil {
 		failure = nil // a key such as a//b is unsafe only as the name of a copy
 	}
 	selected := p.filter.SelectsPath(info.Path) && p.wildcard.SelectsPath(info.Path)

@@ -13,9 +13,9 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
 	"godwit/syncs/internal/filework"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -24,7 +24,7 @@ import (
 // Entries removes entries of a [Selection.Plan] of a place: the files that still have their version, and then
 // the folders that are empty. It returns the failure of each entry, which is nil if the entry is gone. If
 // all further entries would fail in the same way, it also returns that error.
-func Entries(ctx context.Context, backends *backend.Resolver, at backend.Location, spec syncs.Spec, planned []backend.Info) ([]*errcode.Error, error) {
+func Entries(ctx context.Context, backends *backend.Resolver, at backend.Location, spec plan.Spec, planned []backend.Info) ([]*errcode.Error, error) {
 	if err := checkRemoves(at); err != nil {
 		return nil, err
 	}
@@ -35,7 +35,7 @@ func Entries(ctx context.Context, backends *backend.Resolver, at backend.Locatio
 	if err != nil {
 		return nil, err
 	}
-	if err := filetree.Safeguard(syncs.Destruction{Root: at.IsFolder() && tree.IsRoot()}); err != nil {
+	if err := filetree.Safeguard(plan.Destruction{Root: at.IsFolder() && tree.IsRoot()}); err != nil {
 		return nil, err
 	}
 	r := &remover{
@@ -123,7 +123,7 @@ func (r *remover) removeEntry(ctx context.Context, it *filework.Item, info backe
 	if err := r.checkPath(info, name); err != nil {
 		return err
 	}
-	ctx = it.Share(ctx, &syncs.Entry{}) // no content travels, so files of any size share a connection
+	ctx = it.Share(ctx, &plan.Entry{}) // no content travels, so files of any size share a connection
 	if err := it.Connect(ctx); err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func (r *remover) removeEntry(ctx context.Context, it *filework.Item, info backe
 // checkPath checks the path of an entry, which comes from a caller. The name of a folder has no final slash.
 func (r *remover) checkPath(info backend.Info, name string) error {
 	if info.Path != "" {
-		if e := syncs.CheckListed(r.tree.Scheme, name); e != nil {
+		if e := plan.CheckListed(r.tree.Scheme, name); e != nil {
 			return e
 		}
 	}

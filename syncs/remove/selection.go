@@ -8,8 +8,9 @@ import (
 	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/filter"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -17,9 +18,9 @@ import (
 type Selection struct {
 	At backend.Location
 	// Spec has the filter and the options of the listing.
-	Spec syncs.Spec
+	Spec plan.Spec
 	// Wildcard is a second filter. If it has any setting, At is a folder.
-	Wildcard syncs.Filter
+	Wildcard filter.Filter
 	// Recursive allows At to be a folder, and includes the folders that become empty.
 	Recursive bool
 	// Busy is the policy for the errors of [backend.IsBusy].
@@ -38,15 +39,15 @@ func (s Selection) Plan(ctx context.Context, backends *backend.Resolver, send fu
 		}
 	}
 	folder := filetree.AsFolder(s.At)
-	filter := s.Spec.Filter.CompileIn(folder.URL())
-	if e := filter.Err(); e != nil {
+	selection := s.Spec.Filter.CompileIn(folder.URL())
+	if e := selection.Err(); e != nil {
 		return e
 	}
 	tree, err := newTree(backends, folder, &s.Spec)
 	if err != nil {
 		return err
 	}
-	p := &planner{tree: tree, busy: s.Busy, filter: filter, now: time.Now(), wildcard: s.Wildcard.Compile(), folders: s.Recursive, send: send}
+	p := &planner{tree: tree, busy: s.Busy, filter: selection, now: time.Now(), wildcard: s.Wildcard.Compile(), folders: s.Recursive, send: send}
 	if e := p.wildcard.Err(); e != nil {
 		return e
 	}
@@ -124,6 +125,6 @@ func (s Selection) lookUp(ctx context.Context, backends *backend.Resolver, tree 
 
 // safeguard refuses to remove files from the root folder, or with patterns that look like a mistake.
 func (s Selection) safeguard(ctx context.Context, tree *filetree.Tree) error {
-	d := syncs.Destruction{Root: tree.IsRoot(), Patterns: syncs.Patterns{Filter: s.Spec.Filter, Removal: true}}
+	d := plan.Destruction{Root: tree.IsRoot(), Patterns: filter.Patterns{Filter: s.Spec.Filter, Removal: true}}
 	return retry.Do(ctx, s.Busy, func() error { return filetree.SafeguardPatterns(ctx, d, tree, nil, false) })
 }

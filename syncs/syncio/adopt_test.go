@@ -18,7 +18,7 @@ import (
 	"godwit/storage/backend/ftp/ftptest"
 	s3backend "godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/place"
 )
@@ -37,7 +37,7 @@ func TestEqualFilesAreAdoptedWithoutAnIndex(t *testing.T) {
 				p.to.put("equal", "one")
 				entries := p.plan()
 				must(t, p.Preview(t.Context(), entries, syncio.Hooks{}))
-				if entries[0].Action != syncs.Copy || entries[1].Outcome != syncs.Adopted {
+				if entries[0].Action != plan.Copy || entries[1].Outcome != plan.Adopted {
 					t.Errorf("the preview has %+v", entries)
 				}
 				p.run("differs=changed", "equal=adopted")

@@ -6,15 +6,15 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
-	"godwit/syncs"
 	"godwit/syncs/internal/filework"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 )
 
 // Apply executes all actions except Delete, and changes the entries in place. A returned
 // error concerns the whole run, and the entries that have not ended are still pending.
-func (s *Syncer) Apply(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
-	pending := func(e *syncs.Entry) bool { return e.Action != syncs.NoAction && e.Action != syncs.Delete }
+func (s *Syncer) Apply(ctx context.Context, entries []plan.Entry, hooks Hooks) error {
+	pending := func(e *plan.Entry) bool { return e.Action != plan.NoAction && e.Action != plan.Delete }
 	if len(entries) > 0 && !s.rules.Outbox { // after a crash, an outbox may deliver the files in flight again
 		s.pool.PrepareUploads(ctx, len(entries), entries[0].Path)
 	}
@@ -23,22 +23,22 @@ func (s *Syncer) Apply(ctx context.Context, entries []syncs.Entry, hooks Hooks) 
 
 // Preview executes the actions Stat and Verify as [Syncer.Apply] does, and changes nothing at the
 // destination. Afterwards the entries that a run would copy have the action Copy.
-func (s *Syncer) Preview(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
-	undecided := func(e *syncs.Entry) bool { return e.Action == syncs.Stat || e.Action == syncs.Verify || s.mayKeep(e) }
+func (s *Syncer) Preview(ctx context.Context, entries []plan.Entry, hooks Hooks) error {
+	undecided := func(e *plan.Entry) bool { return e.Action == plan.Stat || e.Action == plan.Verify || s.mayKeep(e) }
 	return s.applyEach(ctx, entries, hooks, true, undecided, (*applier).apply)
 }
 
 // step is a method of applier, or a function of the same form.
-type step func(*applier, context.Context, *syncs.Entry) error
+type step func(*applier, context.Context, *plan.Entry) error
 
 // applyEach executes a step for each entry that selects accepts.
-func (s *Syncer) applyEach(ctx context.Context, entries []syncs.Entry, hooks Hooks, preview bool, selects func(*syncs.Entry) bool, do step) error {
+func (s *Syncer) applyEach(ctx context.Context, entries []plan.Entry, hooks Hooks, preview bool, selects func(*plan.Entry) bool, do step) error {
 	if hooks.Memory == nil {
-		hooks.Memory = backend.NewBufferPool(syncs.LargeFile)
+		hooks.Memory = backend.NewBufferPool(plan.LargeFile)
 	}
 	p := &page{pair: s.pair, guard: hooks.Guard, grace: hooks.Grace, preview: preview}
 	again := newRelister(s.pair, entries)
-	return s.execute(ctx, entries, hooks, selects, func(_ int, e *syncs.Entry, at *attempt) action {
+	return s.execute(ctx, entries, hooks, selects, func(_ int, e *plan.Entry, at *attempt) action {
 		a := s.newApplier(p, at, &hooks, again)
 		a.copier.alternate = e.Unrecorded
 		return func(ctx context.Context) error { return a.try(ctx, e, do) }
@@ -49,7 +49,7 @@ func (s *Syncer) applyEach(ctx context.Context, entries []syncs.Entry, hooks Hoo
 type applier struct {
 	*page
 	attempt *attempt
-	shown   syncs.Shown
+	shown   plan.Shown
 	learned *learned
 	// archive is the archive folder, or nil.
 	archive *side
@@ -94,8 +94,8 @@ func (s *Syncer) newApplier(p *page, at *attempt, hooks *Hooks, again *relister)
 }
 
 // try makes one attempt at a step.
-func (a *applier) try(ctx context.Context, e *syncs.Entry, do step) error {
-	copies := e.Action == syncs.Copy
+func (a *applier) try(ctx context.Context, e *plan.Entry, do step) error {
+	copies := e.Action == plan.Copy
 	a.attributes.refusal = nil
 	shared := ctx
 	if !a.reader.whole {
@@ -109,7 +109,7 @@ func (a *applier) try(ctx context.Context, e *syncs.Entry, do step) error {
 		e.Fail(blocked)
 	}
 	a.attempt.item.Disconnect()
-	if copies && e.Action == syncs.NoAction && e.Outcome != syncs.Failed {
+	if copies && e.Action == plan.NoAction && e.Outcome != plan.Failed {
 		a.learned.hasCopied.Store(true)
 	}
 	a.copier.confirmKey(ctx, e)
@@ -118,7 +118,7 @@ func (a *applier) try(ctx context.Context, e *syncs.Entry, do step) error {
 }
 
 // apply executes actions until the entry has ended or is left to the caller.
-func (a *applier) apply(ctx context.Context, e *syncs.Entry) error {
+func (a *applier) apply(ctx context.Context, e *plan.Entry) error {
 	if err := a.attempt.item.Connect(ctx); err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func (a *applier) apply(ctx context.Context, e *syncs.Entry) error {
 }
 
 // deliver executes the actions Stat, Verify and Copy. It calls write for the last of them.
-func (a *applier) deliver(ctx context.Context, e *syncs.Entry, write func(context.Context, *syncs.Entry) error) error {
+func (a *applier) deliver(ctx context.Context, e *plan.Entry, write func(context.Context, *plan.Entry) error) error {
 	if a.resumed && !a.source.Scheme.IsStore() {
 		e.Opened = true // perhaps by the interrupted attempt
 	}
@@ -135,7 +135,7 @@ func (a *applier) deliver(ctx context.Context, e *syncs.Entry, write func(contex
 			return err
 		}
 	}
-	if e.Action == syncs.Stat {
+	if e.Action == plan.Stat {
 		if err := a.verifier.statBoth(ctx, e); err != nil {
 			return err
 		}
@@ -146,7 +146,7 @@ func (a *applier) deliver(ctx context.Context, e *syncs.Entry, write func(contex
 	if err := a.stability.confirmStable(ctx, e); err != nil {
 		return err
 	}
-	if e.Action == syncs.Verify {
+	if e.Action == plan.Verify {
 		if err := a.policy.verify(ctx, a, e); err != nil {
 			return err
 		}
@@ -156,7 +156,7 @@ func (a *applier) deliver(ctx context.Context, e *syncs.Entry, write func(contex
 			return err
 		}
 	}
-	if e.Action != syncs.Copy || a.preview {
+	if e.Action != plan.Copy || a.preview {
 		return nil
 	}
 	if err := a.checkShown(ctx, e, a.shown); err != nil {
@@ -178,7 +178,7 @@ func (a *applier) deliver(ctx context.Context, e *syncs.Entry, write func(contex
 }
 
 // proveArrival is [prover.proveArrival]. After a damaged copy, the file of the listing is gone.
-func (a *applier) proveArrival(ctx context.Context, e *syncs.Entry, pending syncs.Entry, verified bool) error {
+func (a *applier) proveArrival(ctx context.Context, e *plan.Entry, pending plan.Entry, verified bool) error {
 	err := a.prover.proveArrival(ctx, e, pending, verified)
 	if errors.Is(err, filemove.ErrDamaged) {
 		a.attempt.listedDestination = nil
@@ -187,8 +187,8 @@ func (a *applier) proveArrival(ctx context.Context, e *syncs.Entry, pending sync
 }
 
 // copy executes the action Copy.
-func (a *applier) copy(ctx context.Context, e *syncs.Entry) error {
-	if e.Source.Kind == content.Link && a.rules.Links != syncs.LinksKeep {
+func (a *applier) copy(ctx context.Context, e *plan.Entry) error {
+	if e.Source.Kind == content.Link && a.rules.Links != plan.LinksKeep {
 		e.Skip()
 		return nil
 	}

@@ -8,8 +8,8 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -24,7 +24,7 @@ type attributeKeeper struct {
 
 // keep gives a file that has the right content the modification time unless that is zero, and
 // the mode that the rules ask for. The file has the version v; the result is its new version.
-func (a *attributeKeeper) keep(ctx context.Context, e *syncs.Entry, v content.Version, modified time.Time) (content.Version, error) {
+func (a *attributeKeeper) keep(ctx context.Context, e *plan.Entry, v content.Version, modified time.Time) (content.Version, error) {
 	x := a.destination
 	switch {
 	case a.preview, v.Kind != content.Regular:
@@ -69,7 +69,7 @@ func (a *attributeKeeper) keep(ctx context.Context, e *syncs.Entry, v content.Ve
 }
 
 // keepModeOnServer gives a file on a server the mode that the rules ask for, as far as limit has its bits.
-func (a *attributeKeeper) keepModeOnServer(ctx context.Context, e *syncs.Entry, v content.Version, limit fs.FileMode) (content.Version, error) {
+func (a *attributeKeeper) keepModeOnServer(ctx context.Context, e *plan.Entry, v content.Version, limit fs.FileMode) (content.Version, error) {
 	x := a.destination
 	setter, ok := x.Backend.(backend.ModeSetter)
 	mode := a.rules.Mode(e.Source.Mode, v.Mode, e.Synced) & uint32(limit)
@@ -93,7 +93,7 @@ func (a *attributeKeeper) keepModeOnServer(ctx context.Context, e *syncs.Entry, 
 
 // reportRefusal fails an entry whose file is in an outbox with another mode. The entry keeps the record of its
 // delivery, because each run would otherwise deliver the file again. TestOutboxReportsARefusedMode shows this.
-func (a *attributeKeeper) reportRefusal(e *syncs.Entry) {
+func (a *attributeKeeper) reportRefusal(e *plan.Entry) {
 	if a.refusal != nil && e.IsInSync() {
 		e.Fail(errcode.Errorf(errcode.Status, "the file was delivered, but %s", backend.AsError(a.refusal).Message))
 	}
@@ -101,7 +101,7 @@ func (a *attributeKeeper) reportRefusal(e *syncs.Entry) {
 
 // keepTimeOnServer is keep for the time of a file on a server. If the server cannot set the time, the
 // file stays as it is. The index gets the new time of the source anyway, so no later run tries again.
-func (a *attributeKeeper) keepTimeOnServer(ctx context.Context, e *syncs.Entry, v content.Version, modified time.Time) (content.Version, error) {
+func (a *attributeKeeper) keepTimeOnServer(ctx context.Context, e *plan.Entry, v content.Version, modified time.Time) (content.Version, error) {
 	x := a.destination
 	setter, ok := x.Backend.(backend.TimeSetter)
 	// In a bucket, a new time costs a copy and may make a new version, so an adopted object keeps its time.
@@ -143,10 +143,10 @@ func (a *attributeKeeper) keepTimeOnServer(ctx context.Context, e *syncs.Entry, 
 
 // copyAgain handles a copy that its server has destroyed. It returns a temporary error, and the next attempt
 // copies the file.
-func (a *attributeKeeper) copyAgain(ctx context.Context, e *syncs.Entry) (err error) {
+func (a *attributeKeeper) copyAgain(ctx context.Context, e *plan.Entry) (err error) {
 	e.Synced = nil
-	e.Action = syncs.Copy
-	e.Outcome = syncs.Changed
+	e.Action = plan.Copy
+	e.Outcome = plan.Changed
 	if e.Destination, err = a.destination.Stat(ctx, e.Path); err != nil {
 		return err
 	}
@@ -154,7 +154,7 @@ func (a *attributeKeeper) copyAgain(ctx context.Context, e *syncs.Entry) (err er
 }
 
 // isNewTime reports whether the index has the source with another modification time.
-func isNewTime(e *syncs.Entry, modified time.Time) bool {
+func isNewTime(e *plan.Entry, modified time.Time) bool {
 	if e.Synced == nil || modified.IsZero() {
 		return false
 	}

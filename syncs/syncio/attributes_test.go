@@ -15,7 +15,7 @@ import (
 
 	"godwit/internal/speedtest"
 	"godwit/storage/backend"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -64,7 +64,7 @@ func TestPermsCoverFoldersAndUnchangedFiles(t *testing.T) {
 	}
 	modes["adopted"] = 0o600
 	p.to.expectModes(modes)
-	if slices.ContainsFunc(p.plan(), func(e syncs.Entry) bool { return e.Action != syncs.NoAction }) {
+	if slices.ContainsFunc(p.plan(), func(e plan.Entry) bool { return e.Action != plan.NoAction }) {
 		t.Error("the next run has work")
 	}
 }
@@ -125,7 +125,7 @@ func TestObjectThatIsStoredAgainPassesOnItsMetadata(t *testing.T) {
 				t.Errorf("the file is %v, %v", info, err)
 			}
 		}
-		if entries := p.plan(); entries[0].Action != syncs.NoAction {
+		if entries := p.plan(); entries[0].Action != plan.NoAction {
 			t.Errorf("to %s: the next run has work", destination)
 		}
 	}
@@ -140,7 +140,7 @@ func TestChecksumsCoverFilesThatAreAlreadyThere(t *testing.T) {
 		p.from.put("good", "good")
 		p.run("bad=new", "good=new")
 		verified := func() int64 {
-			var counts syncs.Counts
+			var counts plan.Counts
 			for i := range p.index {
 				counts.Count(&p.index[i], p.number)
 			}
@@ -209,7 +209,7 @@ func TestPermsKeepFoldersListable(t *testing.T) {
 
 func TestChangedCopyIsNotVerifiedByItsSize(t *testing.T) {
 	p := newPair(t, "file", "file")
-	p.spec.Compare = syncs.CompareSize
+	p.spec.Compare = plan.CompareSize
 	p.spec.Checksums = map[string]content.Checksum{"a": {Algorithm: "sha256", Digits: fmt.Sprintf("%x", sha256.Sum256([]byte("good")))}}
 	p.from.put("a", "good")
 	p.run("a=new")
@@ -226,7 +226,7 @@ func TestLargeFileIsFinishedAfterItsSourceIsGone(t *testing.T) {
 	p.to.put("a", "x")
 	p.from.remove("a")
 	must(t, p.Finish(t.Context(), &e, backend.Info{}))
-	if e.Outcome != syncs.New || e.Synced == nil {
+	if e.Outcome != plan.New || e.Synced == nil {
 		t.Errorf("got %v: %v", e.Outcome, e.Err)
 	}
 }

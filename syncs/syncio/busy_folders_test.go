@@ -8,9 +8,9 @@ import (
 	"testing/synctest"
 
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
 	"godwit/syncs/internal/filework"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -40,7 +40,7 @@ func TestRemovalOfAFolderWaitsForABusyServer(t *testing.T) {
 			var root backend.Location
 			root.Place = place.Of("s3://bucket/top/")
 			x := &side{Tree: &filetree.Tree{Backend: store, Root: root, Scheme: root.Scheme()}}
-			p := &pair{spec: &syncs.Spec{}}
+			p := &pair{spec: &plan.Spec{}}
 			p.spec.Template.Retries = 3
 			err := p.removeEmpty(t.Context(), x, "d/", nil)
 			if store.removed != want || backend.IsBusy(err) == want {
@@ -56,11 +56,11 @@ func TestBusyFolderIsShownAndDoesNotKeepTheOthers(t *testing.T) {
 		var root backend.Location
 		root.Place = place.Of("s3://bucket/top/")
 		x := &side{Tree: &filetree.Tree{Backend: store, Root: root, Scheme: root.Scheme()}}
-		s := &Syncer{pair: &pair{spec: &syncs.Spec{}, source: x, destination: x}, pool: &filework.Pool{}}
+		s := &Syncer{pair: &pair{spec: &plan.Spec{}, source: x, destination: x}, pool: &filework.Pool{}}
 		s.spec.Template.Retries = 1
 		var shown []string
 		hooks := Hooks{Waiting: func(path string, _ *errcode.Error) { shown = append(shown, path) }}
-		deleted := []syncs.Entry{{Path: "a/f", Outcome: syncs.Deleted}, {Path: "b/f", Outcome: syncs.Deleted}}
+		deleted := []plan.Entry{{Path: "a/f", Outcome: plan.Deleted}, {Path: "b/f", Outcome: plan.Deleted}}
 		if err := s.removeEmptied(t.Context(), deleted, hooks); err != nil || !store.removed || !slices.Equal(shown, []string{"b/"}) {
 			t.Errorf("got %v, removed = %v and waits for %q, want a/ removed after a wait for b/", err, store.removed, shown)
 		}

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"godwit/storage/filecompare"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/evidence"
 )
@@ -20,12 +20,12 @@ type comparison struct {
 // unknownVersion is used to compare whichever file has a name now, in any version.
 var unknownVersion = content.Version{Size: content.UnknownSize}
 
-func (v *verifier) newComparison(e *syncs.Entry, need evidence.Strength) *comparison {
+func (v *verifier) newComparison(e *plan.Entry, need evidence.Strength) *comparison {
 	return v.comparisonOf(e, need, *e.Source, *e.Destination)
 }
 
 // comparisonOf is like newComparison, for other versions than those of the entry.
-func (v *verifier) comparisonOf(e *syncs.Entry, need evidence.Strength, source, destination content.Version) *comparison {
+func (v *verifier) comparisonOf(e *plan.Entry, need evidence.Strength, source, destination content.Version) *comparison {
 	openSource, openDestination := v.openers(e)
 	c := &comparison{source: source, destination: destination}
 	c.Need = need
@@ -37,7 +37,7 @@ func (v *verifier) comparisonOf(e *syncs.Entry, need evidence.Strength, source, 
 // An opener opens one of the files of an entry.
 type opener = func(context.Context) (*filetree.File, error)
 
-func (v *verifier) openers(e *syncs.Entry) (source, destination opener) {
+func (v *verifier) openers(e *plan.Entry) (source, destination opener) {
 	source = func(ctx context.Context) (*filetree.File, error) { return v.reader.openSource(ctx, e) }
 	destination = func(ctx context.Context) (*filetree.File, error) { return v.reader.openDestination(ctx, e) }
 	return source, destination
@@ -45,7 +45,7 @@ func (v *verifier) openers(e *syncs.Entry) (source, destination opener) {
 
 // comparisonAfterChange returns the comparison for files that were in sync and probably differ now, or whose declared
 // checksum is not verified. It asks no place for checksums, and uses what the index and the listings have.
-func (v *verifier) comparisonAfterChange(e *syncs.Entry) *comparison {
+func (v *verifier) comparisonAfterChange(e *plan.Entry) *comparison {
 	openSource, openDestination := v.openers(e)
 	c := &comparison{source: *e.Source, destination: *e.Destination}
 	c.Need = evidence.Likely
@@ -97,7 +97,7 @@ func md5Of(v *content.Version) content.Checksum {
 // acceptTimes lets equal modification times count as evidence, but only for a file that the sync has never
 // handled. After an interruption, for example, the destination may be the copy of a source that was rewritten
 // within the same second.
-func (v *verifier) acceptTimes(e *syncs.Entry, c *comparison) {
+func (v *verifier) acceptTimes(e *plan.Entry, c *comparison) {
 	if e.Synced == nil && !v.attempt.maybeWritten && !e.Differed && !v.rules.MayHide(e.Path) {
 		c.Now = v.rules.Started
 	}

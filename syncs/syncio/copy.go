@@ -9,8 +9,8 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -36,11 +36,11 @@ type copier struct {
 
 // copy executes the action Copy. For a large file, which the caller must copy, the action stays
 // pending.
-func (c *copier) copy(ctx context.Context, e *syncs.Entry) error {
+func (c *copier) copy(ctx context.Context, e *plan.Entry) error {
 	switch {
 	case e.Source.Kind == content.Link:
 		return c.preparer.explainObstacle(ctx, e, c.copyLink(ctx, e))
-	case e.Source.Size > syncs.LargeFile:
+	case e.Source.Size > plan.LargeFile:
 		if err := c.reader.refuseLargePage(ctx, e); err != nil {
 			return err
 		}
@@ -62,13 +62,13 @@ func (c *copier) copy(ctx context.Context, e *syncs.Entry) error {
 		return c.stability.leaveOpened(ctx, e, source.Version)
 	}
 	var file *filecopy.File
-	if source.Size <= syncs.LargeFile {
+	if source.Size <= plan.LargeFile {
 		file, err = filecopy.Load(ctx, c.memory, source.Reader())
 		defer file.Release()
 	}
 	source.Close()
 	switch {
-	case source.Size > syncs.LargeFile, errors.Is(err, filecopy.ErrTooLarge):
+	case source.Size > plan.LargeFile, errors.Is(err, filecopy.ErrTooLarge):
 		e.Source = new(filetree.Recorded(e.Source, source.Version))
 		return c.prepareLarge(ctx, e)
 	case err != nil:
@@ -93,7 +93,7 @@ func (c *copier) copy(ctx context.Context, e *syncs.Entry) error {
 	return c.preparer.explainObstacle(ctx, e, err)
 }
 
-func (c *copier) copyLink(ctx context.Context, e *syncs.Entry) error {
+func (c *copier) copyLink(ctx context.Context, e *plan.Entry) error {
 	x := c.destination
 	if x.Local == nil || e.Source.ETag == "" {
 		return errcode.Errorf(errcode.PathInvalid, "links can be kept only between local folders")
@@ -113,7 +113,7 @@ func (c *copier) copyLink(ctx context.Context, e *syncs.Entry) error {
 }
 
 // leadsToDestination reports whether the destination is the target of the local link at the source.
-func (c *copier) leadsToDestination(e *syncs.Entry) bool {
+func (c *copier) leadsToDestination(e *plan.Entry) bool {
 	if e.Destination == nil {
 		return false
 	}
@@ -123,7 +123,7 @@ func (c *copier) leadsToDestination(e *syncs.Entry) bool {
 
 // copyOnServer lets an S3 server copy the file, if both ends are on that server and the content
 // does not have to be read. After a refusal the content is copied as usual.
-func (c *copier) copyOnServer(ctx context.Context, e *syncs.Entry) (copied bool, err error) {
+func (c *copier) copyOnServer(ctx context.Context, e *plan.Entry) (copied bool, err error) {
 	template := &c.spec.Template
 	_, copies := c.destination.Backend.(backend.Copier)
 	possible := copies && template.Source.SharesStore(template.Destination) && e.Source.ETag != ""
@@ -155,7 +155,7 @@ func (c *copier) copyOnServer(ctx context.Context, e *syncs.Entry) (copied bool,
 }
 
 // copyDeclined continues the action Copy after beforeOpen has declined the source.
-func (c *copier) copyDeclined(ctx context.Context, e *syncs.Entry) error {
+func (c *copier) copyDeclined(ctx context.Context, e *plan.Entry) error {
 	if c.isUnplanned(e, *c.reader.described) {
 		return c.stability.leaveUnstable(ctx, e, *c.reader.described)
 	}

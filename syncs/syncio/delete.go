@@ -11,9 +11,9 @@ import (
 	"godwit/internal/retry"
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
 	"godwit/syncs/internal/filework"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -22,7 +22,7 @@ import (
 // deleter executes the action Delete.
 type deleter struct {
 	*page
-	shown   syncs.Shown
+	shown   plan.Shown
 	backups backupMaker
 }
 
@@ -30,10 +30,10 @@ type deleter struct {
 // folders that become empty. A file is kept if it has changed at the destination since the listing.
 // An entry fails if the source turns out to have the file, because the listing was wrong or is out
 // of date.
-func (s *Syncer) Delete(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
-	deletes := func(e *syncs.Entry) bool { return e.Action == syncs.Delete }
+func (s *Syncer) Delete(ctx context.Context, entries []plan.Entry, hooks Hooks) error {
+	deletes := func(e *plan.Entry) bool { return e.Action == plan.Delete }
 	d := &deleter{page: &page{pair: s.pair, guard: hooks.Guard}, shown: s.Shown, backups: backupMaker{pair: s.pair, backup: s.backup}}
-	err := s.execute(ctx, entries, hooks, deletes, func(_ int, e *syncs.Entry, at *attempt) action {
+	err := s.execute(ctx, entries, hooks, deletes, func(_ int, e *plan.Entry, at *attempt) action {
 		return func(ctx context.Context) error { return d.delete(ctx, e, at.item) }
 	})
 	if err != nil {
@@ -44,10 +44,10 @@ func (s *Syncer) Delete(ctx context.Context, entries []syncs.Entry, hooks Hooks)
 
 // removeEmptied removes the folders that deletions have left empty. A folder for which the server stays busy is
 // kept, and is an error only if the server refuses other requests too.
-func (s *Syncer) removeEmptied(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
+func (s *Syncer) removeEmptied(ctx context.Context, entries []plan.Entry, hooks Hooks) error {
 	folders := map[string]bool{}
 	for _, e := range entries {
-		for folder := path.Dir(e.Path); e.Outcome == syncs.Deleted && folder != "." && folder != "/"; folder = path.Dir(folder) {
+		for folder := path.Dir(e.Path); e.Outcome == plan.Deleted && folder != "." && folder != "/"; folder = path.Dir(folder) {
 			folders[folder] = true
 		}
 	}
@@ -123,11 +123,11 @@ func (x *side) removeEmptyOnce(ctx context.Context, folder string) error {
 	return nil
 }
 
-func (d *deleter) delete(ctx context.Context, e *syncs.Entry, item *filework.Item) error {
+func (d *deleter) delete(ctx context.Context, e *plan.Entry, item *filework.Item) error {
 	ctx = item.Share(ctx, e)
 	// A version with narrower patterns may have planned the deletion.
 	if !d.rules.DeleteExcluded && !d.rules.Filter.SelectsPath(e.Path) {
-		e.Succeed(syncs.Skipped, e.Synced)
+		e.Succeed(plan.Skipped, e.Synced)
 		return nil
 	}
 	if err := d.checkShown(ctx, e, d.shown); err != nil {
@@ -148,10 +148,10 @@ func (d *deleter) delete(ctx context.Context, e *syncs.Entry, item *filework.Ite
 	case err != nil:
 		return err
 	case now == nil && x.MayBeGarbled(e.Path):
-		e.Succeed(syncs.Skipped, nil)
+		e.Succeed(plan.Skipped, nil)
 		return nil
 	case now == nil && e.Destination.Kind == content.Regular:
-		e.Succeed(syncs.Deleted, nil)
+		e.Succeed(plan.Deleted, nil)
 		return nil
 	case now == nil, e.Destination.Kind == content.Link && x.Local == nil: // a server describes the target of a link
 		now = e.Destination
@@ -176,7 +176,7 @@ func (d *deleter) delete(ctx context.Context, e *syncs.Entry, item *filework.Ite
 	case err != nil:
 		return err
 	case wanted:
-		e.Succeed(syncs.Skipped, nil)
+		e.Succeed(plan.Skipped, nil)
 		return nil
 	}
 	if err := d.guard.check(ctx); err != nil {
@@ -212,7 +212,7 @@ func (d *deleter) delete(ctx context.Context, e *syncs.Entry, item *filework.Ite
 	case err != nil:
 		return err
 	default:
-		e.Succeed(syncs.Deleted, nil)
+		e.Succeed(plan.Deleted, nil)
 	}
 	return nil
 }
@@ -253,9 +253,9 @@ func (d *deleter) isExcluded(ctx context.Context, path string) bool {
 // A snapshot of hard links, chmod -R and the backup of an earlier attempt change only the status time. So does a
 // writer that restores the modification time, and only the content tells the two apart; see TestDeleteAfterStatusChange.
 // A copy that was adopted without being read has no checksum, and is judged by its size and modification time.
-func (d *deleter) unchanged(ctx context.Context, e *syncs.Entry, now *content.Version) (bool, error) {
+func (d *deleter) unchanged(ctx context.Context, e *plan.Entry, now *content.Version) (bool, error) {
 	listed := *e.Destination
-	own := d.rules.Delete == syncs.DeleteOwn && e.Synced != nil
+	own := d.rules.Delete == plan.DeleteOwn && e.Synced != nil
 	if !filetree.Exact(&listed) && own {
 		listed = e.Synced.Destination
 	}

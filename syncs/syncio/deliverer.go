@@ -6,8 +6,8 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -22,11 +22,11 @@ func (deliverer) isEmptied(_ *Lister, err *errcode.Error) bool {
 
 // relist lists the paths again. A mirror takes an empty source for a sign of an unmounted disk. A move or a
 // feed does not, because its source is often empty between deliveries.
-func (deliverer) relist(ctx context.Context, source *side, paths []string) (*syncs.Relisting, error) {
+func (deliverer) relist(ctx context.Context, source *side, paths []string) (*plan.Relisting, error) {
 	listing, err := source.relist(ctx, paths)
 	switch {
 	case errors.Is(err, backend.ErrNoKeys):
-		return &syncs.Relisting{}, nil
+		return &plan.Relisting{}, nil
 	case err != nil:
 		return nil, err
 	}
@@ -36,7 +36,7 @@ func (deliverer) relist(ctx context.Context, source *side, paths []string) (*syn
 
 // hasLostCopies always reports true. A move forgets the files that it has moved, and the copies of a feed are
 // collected, so there are no earlier copies whose presence could show that the disk is still there.
-func (deliverer) hasLostCopies(*side, string, func(string) []syncs.Entry) bool { return true }
+func (deliverer) hasLostCopies(*side, string, func(string) []plan.Entry) bool { return true }
 
 // watch watches nothing, because a move looks at each copy before it removes the source, and the copies of a feed
 // may be gone at any time.
@@ -46,14 +46,14 @@ func (deliverer) suggestDelete(string) string { return "" }
 
 // findPublished compares the content. A mirror trusts the token of the run, but the token does not tell which
 // version of the source was copied, and a move must know that before it removes the source.
-func (deliverer) findPublished(ctx context.Context, r *recovery, e *syncs.Entry) error {
+func (deliverer) findPublished(ctx context.Context, r *recovery, e *plan.Entry) error {
 	return r.findOwnCopy(ctx, e)
 }
 
 // postpone first looks for a copy of the planned version, which an interrupted attempt may have made. If the
 // entry were simply postponed, that copy would stay at the destination without any event that announces it.
-func (deliverer) postpone(ctx context.Context, r *recovery, e *syncs.Entry, now content.Version) error {
-	if err := r.findOwnCopy(ctx, e); err != nil || e.Action == syncs.NoAction {
+func (deliverer) postpone(ctx context.Context, r *recovery, e *plan.Entry, now content.Version) error {
+	if err := r.findOwnCopy(ctx, e); err != nil || e.Action == plan.NoAction {
 		return err
 	}
 	r.rules.Postpone(e, now)
@@ -70,7 +70,7 @@ func (deliverer) awaitsWriter(ctx context.Context, source filemove.File) bool {
 // published, it would also occupy the name, and the move of the new version would fail with dest.exists. So
 // the copy is dropped, and a later run moves the file. TestMovePublishesNoFileThatChangesWhileItIsRead shows
 // this.
-func (deliverer) changedSince(ctx context.Context, p *pair, e *syncs.Entry, opened content.Version) *content.Version {
+func (deliverer) changedSince(ctx context.Context, p *pair, e *plan.Entry, opened content.Version) *content.Version {
 	scheme := p.source.Scheme
 	justChecked := scheme.ReadsUnchecked() && opened.Size <= backend.SmallFile
 	// A bucket sends one whole version. For a small file on an SFTP or FTP server, the backend has just made
@@ -87,16 +87,16 @@ func (deliverer) changedSince(ctx context.Context, p *pair, e *syncs.Entry, open
 	return now
 }
 
-func (deliverer) verify(ctx context.Context, a *applier, e *syncs.Entry) error {
+func (deliverer) verify(ctx context.Context, a *applier, e *plan.Entry) error {
 	return a.arrivals.verify(ctx, e)
 }
 
 // correctMode leaves the mode of the copy alone, because the recipient may have taken over the file by now.
-func (deliverer) correctMode(_ context.Context, _ *attributeKeeper, _ *syncs.Entry, synced *syncs.Synced) (*syncs.Synced, error) {
+func (deliverer) correctMode(_ context.Context, _ *attributeKeeper, _ *plan.Entry, synced *plan.Synced) (*plan.Synced, error) {
 	return synced, nil
 }
 
-func (deliverer) endDoubtful(ctx context.Context, v *verifier, e *syncs.Entry, read filetree.Digest, _ backend.Info) error {
+func (deliverer) endDoubtful(ctx context.Context, v *verifier, e *plan.Entry, read filetree.Digest, _ backend.Info) error {
 	return v.existing(ctx, e, read)
 }
 

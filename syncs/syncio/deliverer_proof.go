@@ -6,8 +6,8 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -24,7 +24,7 @@ const proofAttempts = 3
 // file. If the copy is damaged, or after a temporary error, proveArrival resets the entry to pending and
 // returns the error, so that it is attempted again. A copy that is missing or cannot be read causes no error
 // here; the removal of the source checks it again.
-func (p *prover) proveArrival(ctx context.Context, e *syncs.Entry, pending syncs.Entry, verified bool) (err error) {
+func (p *prover) proveArrival(ctx context.Context, e *plan.Entry, pending plan.Entry, verified bool) (err error) {
 	if e.Synced == pending.Synced || !e.Synced.AllowsRemoval() || e.Synced.Proven {
 		return nil
 	}
@@ -53,7 +53,7 @@ func (p *prover) proveArrival(ctx context.Context, e *syncs.Entry, pending syncs
 
 // prove proves the copy that e.Synced describes, and marks it as proven; see [filemove.Prove]. The argument
 // verified means that the store has confirmed a checksum during the write.
-func (p *prover) prove(ctx context.Context, e *syncs.Entry, path string, verified bool) error {
+func (p *prover) prove(ctx context.Context, e *plan.Entry, path string, verified bool) error {
 	was := *e.Synced
 	source := filemove.Copied{File: p.source.movable(path), Version: was.Source, CRC64: was.CRC64, HasCRC64: was.HasCRC64}
 	source.Copy = p.destination.movable(path)
@@ -71,8 +71,8 @@ func (p *prover) prove(ctx context.Context, e *syncs.Entry, path string, verifie
 }
 
 // checkCopy reports whether the source may be removed as far as its copy is concerned: the copy is there and
-// proven, or the recipient was allowed to take it (see [syncs.Rules.CopyMayBeGone]).
-func (p *prover) checkCopy(ctx context.Context, e *syncs.Entry, path string) (intact bool, err error) {
+// proven, or the recipient was allowed to take it (see [plan.Rules.CopyMayBeGone]).
+func (p *prover) checkCopy(ctx context.Context, e *plan.Entry, path string) (intact bool, err error) {
 	if !p.rules.MustLookAtCopy(e) {
 		return true, nil
 	}
@@ -81,7 +81,7 @@ func (p *prover) checkCopy(ctx context.Context, e *syncs.Entry, path string) (in
 	if err != nil || now == nil {
 		return mayBeGone, err
 	}
-	if e.Outcome == syncs.Adopted && now.Kind == content.Regular {
+	if e.Outcome == plan.Adopted && now.Kind == content.Regular {
 		if err := p.flushCopy(ctx, e.Path); err != nil {
 			return false, err
 		}

@@ -6,8 +6,8 @@ import (
 
 	"godwit/storage/filecopy"
 	"godwit/storage/filemove"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/evidence"
 )
@@ -22,7 +22,7 @@ type arrivalVerifier struct {
 }
 
 // verify executes the action Verify.
-func (v *arrivalVerifier) verify(ctx context.Context, e *syncs.Entry) error {
+func (v *arrivalVerifier) verify(ctx context.Context, e *plan.Entry) error {
 	// The recipient may have taken the file since the listing, so the destination is looked up again.
 	if e.Destination != nil && e.Destination.Kind == content.Regular {
 		now, err := v.destination.Stat(ctx, e.Path)
@@ -32,22 +32,22 @@ func (v *arrivalVerifier) verify(ctx context.Context, e *syncs.Entry) error {
 		e.Destination = now
 	}
 	if v.rules.Delivered(e) && e.Synced.HasCRC64 {
-		if err := v.compareWithDelivered(ctx, e); err != nil || e.Action != syncs.Verify {
+		if err := v.compareWithDelivered(ctx, e); err != nil || e.Action != plan.Verify {
 			return err
 		}
 	}
-	e.Outcome = syncs.Adopted
+	e.Outcome = plan.Adopted
 	switch {
 	// The plan has listed a file at the destination, and the recipient has taken it since. The new copy could
 	// get the same size and time as that file. If the run were interrupted after the write, the next run
 	// would take the copy for the listed file, and no event would announce it. So the source waits for the
 	// next run, whose plan records that the name is free.
 	case e.Destination == nil && v.copyMayLookListed(e):
-		e.Action = syncs.NoAction
-		e.Outcome = syncs.Unstable
+		e.Action = plan.NoAction
+		e.Outcome = plan.Unstable
 	case e.Destination == nil:
-		e.Action = syncs.Copy
-		e.Outcome = syncs.New
+		e.Action = plan.Copy
+		e.Outcome = plan.New
 	case e.Destination.Kind != content.Regular:
 		v.rules.Differs(e)
 	default:
@@ -57,14 +57,14 @@ func (v *arrivalVerifier) verify(ctx context.Context, e *syncs.Entry) error {
 }
 
 // adopt ends the entry if the file at its destination is a copy, and otherwise chooses its next action.
-func (v *arrivalVerifier) adopt(ctx context.Context, e *syncs.Entry) error {
+func (v *arrivalVerifier) adopt(ctx context.Context, e *plan.Entry) error {
 	switch err := filemove.CheckAdoptable(v.source.movable(e.Path), v.destination.movable(e.Path)); {
 	case err != nil && v.rules.MayReplace():
 		v.rules.Differs(e)
 		return nil
 	case err != nil:
 		return err
-	case v.rules.Compare == syncs.CompareChecksum, v.spec.Checksums[e.Path].Algorithm != "":
+	case v.rules.Compare == plan.CompareChecksum, v.spec.Checksums[e.Path].Algorithm != "":
 		return v.verifier.compare(ctx, e, v.verifier.newComparison(e, evidence.Bytes))
 	}
 	return v.verifier.compare(ctx, e, v.verifier.newComparison(e, evidence.Proof))
@@ -72,7 +72,7 @@ func (v *arrivalVerifier) adopt(ctx context.Context, e *syncs.Entry) error {
 
 // copyMayLookListed reports whether a new copy could get the size and the time of the file that the plan has
 // listed at the destination.
-func (v *arrivalVerifier) copyMayLookListed(e *syncs.Entry) bool {
+func (v *arrivalVerifier) copyMayLookListed(e *plan.Entry) bool {
 	listed := v.attempt.listedDestination
 	if listed == nil || listed.Size != e.Source.Size || v.destination.Scheme.HasBuckets() {
 		return false
@@ -82,7 +82,7 @@ func (v *arrivalVerifier) copyMayLookListed(e *syncs.Entry) bool {
 
 // compareWithDelivered ends the entry if the source has the content that has arrived before, and chooses
 // the action Copy if the source was only appended to and may replace its copy.
-func (v *arrivalVerifier) compareWithDelivered(ctx context.Context, e *syncs.Entry) error {
+func (v *arrivalVerifier) compareWithDelivered(ctx context.Context, e *plan.Entry) error {
 	was := *e.Synced
 	f, err := v.reader.openSource(ctx, e)
 	if err != nil {
@@ -110,10 +110,10 @@ func (v *arrivalVerifier) compareWithDelivered(ctx context.Context, e *syncs.Ent
 		was.Source = confirmed.Source
 		was.Recent = confirmed.Recent
 		was.Superseded = false
-		e.Succeed(syncs.Unchanged, &was)
+		e.Succeed(plan.Unchanged, &was)
 	case v.policy.mayExtend(e):
-		e.Action = syncs.Copy
-		e.Outcome = syncs.Changed
+		e.Action = plan.Copy
+		e.Outcome = plan.Changed
 	}
 	return nil
 }

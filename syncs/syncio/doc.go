@@ -1,6 +1,6 @@
-// Package syncio does the input and output of a sync or a move, for every pair of backends. Package syncs
+// Package syncio does the input and output of a sync or a move, for every pair of backends. Package plan
 // makes the decisions, package filecopy copies each small file, and package filework runs many at once.
-// The comment of package syncs has the algorithm.
+// The comments of the packages plan and syncs have the algorithm.
 //
 // A [Syncer] connects the two folders for one run. Before the run, [Mounts] and [OverlapCheck] check them, and a
 // [Lister] feeds the plan. [Syncer.Apply] and [Syncer.Delete] execute the entries of one page, and leave a large

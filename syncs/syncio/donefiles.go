@@ -7,7 +7,8 @@ import (
 	"maps"
 	"slices"
 
-	"godwit/syncs"
+	"godwit/syncs/filter"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -15,10 +16,10 @@ import (
 const maxCoveredFiles = 100_000
 
 // FindDoneFiles looks up done files at the source, including those that the filter excludes.
-func (l *Lister) FindDoneFiles(ctx context.Context, paths []string) (map[string]syncs.File, error) {
+func (l *Lister) FindDoneFiles(ctx context.Context, paths []string) (map[string]plan.File, error) {
 	unfiltered := *l
-	unfiltered.rules = &syncs.Rules{}
-	found := make(map[string]syncs.File, len(paths))
+	unfiltered.rules = &plan.Rules{}
+	found := make(map[string]plan.File, len(paths))
 	for _, f := range unfiltered.statAll(ctx, l.source, paths) {
 		if f.Err != nil && (f.Path == "" || f.Err.Code.Retryable()) {
 			return nil, f.Err
@@ -29,8 +30,8 @@ func (l *Lister) FindDoneFiles(ctx context.Context, paths []string) (map[string]
 }
 
 // ListSpan is like [Lister.ListSource] for a range of paths.
-func (l *Lister) ListSpan(ctx context.Context, span syncs.Span) iter.Seq[syncs.File] {
-	return func(yield func(syncs.File) bool) {
+func (l *Lister) ListSpan(ctx context.Context, span filter.Span) iter.Seq[plan.File] {
+	return func(yield func(plan.File) bool) {
 		for f := range l.ListSource(ctx, span.After) {
 			if span.EndsBefore(f.Path) || !yield(f) {
 				return
@@ -51,7 +52,7 @@ func (l *Lister) WithDeliveries(ctx context.Context, paths []string) ([]string, 
 	}
 	slices.Sort(candidates)
 	found, err := l.FindDoneFiles(ctx, slices.Compact(candidates))
-	maps.DeleteFunc(found, func(_ string, f syncs.File) bool { return !f.IsDoneFile() })
+	maps.DeleteFunc(found, func(_ string, f plan.File) bool { return !f.IsDoneFile() })
 	if len(found) == 0 {
 		return paths, err
 	}

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -18,11 +18,11 @@ import (
 // FailBlockedDoneFiles gives an error to each found done file that a move could not copy, because its name is
 // taken at the destination. Such a done file would stay at the source, and would mark the next data file of
 // the same name as complete while that is still being written.
-func (l *Lister) FailBlockedDoneFiles(ctx context.Context, found map[string]syncs.File) error {
+func (l *Lister) FailBlockedDoneFiles(ctx context.Context, found map[string]plan.File) error {
 	return l.policy.checkDoneFiles(ctx, l, found)
 }
 
-func (deliverer) checkDoneFiles(ctx context.Context, l *Lister, found map[string]syncs.File) error {
+func (deliverer) checkDoneFiles(ctx context.Context, l *Lister, found map[string]plan.File) error {
 	if l.rules.MayReplace() {
 		return nil
 	}
@@ -42,7 +42,7 @@ func (deliverer) checkDoneFiles(ctx context.Context, l *Lister, found map[string
 }
 
 // checkRoom returns an error unless the destination lacks a done file or has an equal one.
-func (l *Lister) checkRoom(ctx context.Context, f, existing *syncs.File) *errcode.Error {
+func (l *Lister) checkRoom(ctx context.Context, f, existing *plan.File) *errcode.Error {
 	if existing.Err != nil || existing.Absent {
 		return existing.Err
 	}

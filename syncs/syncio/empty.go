@@ -10,13 +10,14 @@ import (
 	"godwit/storage/backend"
 	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
 // Copy creates the folders of the source that the destination lacks, if the sync copies empty
 // folders. With prune it first removes the empty folders that only the destination has. It is called
 // when no more files are written, and returns the folders that have failed.
-func (f *Folders) Copy(ctx context.Context, prune bool) []syncs.FolderError {
+func (f *Folders) Copy(ctx context.Context, prune bool) []plan.FolderError {
 	if !f.rules.EmptyDirs && !f.movesMarkers() {
 		return nil
 	}
@@ -34,7 +35,7 @@ func (f *Folders) Copy(ctx context.Context, prune bool) []syncs.FolderError {
 		for _, folder := range slices.Backward(slices.Sorted(maps.Keys(have.folders))) {
 			if !want.folders[folder] && folder != "" && f.guard.check(ctx) == nil {
 				if err := f.removeIfEmpty(ctx, strings.TrimSuffix(folder, "/"), f.Waiting); backend.IsBusy(err) {
-					return []syncs.FolderError{{Folder: folder, AtDestination: true, Err: backend.AsError(err)}}
+					return []plan.FolderError{{Folder: folder, AtDestination: true, Err: backend.AsError(err)}}
 				}
 			}
 		}
@@ -45,7 +46,7 @@ func (f *Folders) Copy(ctx context.Context, prune bool) []syncs.FolderError {
 		}
 		if err := f.createFolder(ctx, folder, have.links); err != nil {
 			e := backend.AsError(err)
-			folderErrs = append(folderErrs, syncs.FolderError{Folder: folder, AtDestination: true, Err: e})
+			folderErrs = append(folderErrs, plan.FolderError{Folder: folder, AtDestination: true, Err: e})
 			if filetree.StopsRun(e) || ctx.Err() != nil || len(folderErrs) >= syncs.MaxFolderErrors {
 				break
 			}

@@ -6,9 +6,9 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
 	"godwit/syncs/internal/filework"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -56,7 +56,7 @@ type attempt struct {
 }
 
 // target returns the place of an entry's copy.
-func (p *pair) target(e *syncs.Entry, maybeWritten bool) filecopy.Target {
+func (p *pair) target(e *plan.Entry, maybeWritten bool) filecopy.Target {
 	to := p.targetIn(p.destination, e.Path)
 	to.Header = p.header
 	to.ExactMode = p.spec.Perms
@@ -69,7 +69,7 @@ func (p *pair) target(e *syncs.Entry, maybeWritten bool) filecopy.Target {
 }
 
 // succeed ends an entry successfully after its source was read to the end.
-func (p *pair) succeed(e *syncs.Entry, source filetree.Digest, destination content.Version) {
+func (p *pair) succeed(e *plan.Entry, source filetree.Digest, destination content.Version) {
 	synced := p.rules.InSync(filetree.Recorded(e.Source, source.Version), destination)
 	synced.CRC64 = source.CRC64
 	synced.HasCRC64 = true
@@ -79,7 +79,7 @@ func (p *pair) succeed(e *syncs.Entry, source filetree.Digest, destination conte
 // succeedUnread ends an entry successfully without having read the source. The object that info
 // describes holds this version of the source, or a later one. An earlier attempt may have copied any
 // version since the listing.
-func (p *pair) succeedUnread(e *syncs.Entry, source *content.Version, info backend.Info) {
+func (p *pair) succeedUnread(e *plan.Entry, source *content.Version, info backend.Info) {
 	synced := p.rules.InSync(*source, p.destination.Version(info))
 	synced.CRC64 = info.CRC64
 	synced.HasCRC64 = info.HasCRC64
@@ -87,12 +87,12 @@ func (p *pair) succeedUnread(e *syncs.Entry, source *content.Version, info backe
 }
 
 // result returns an entry as it is recorded, after its last attempt has ended with failure or nil.
-func (p *pair) result(e syncs.Entry, listed *content.Version, failure *errcode.Error) syncs.Entry {
+func (p *pair) result(e plan.Entry, listed *content.Version, failure *errcode.Error) plan.Entry {
 	if failure != nil {
 		e.Fail(failure)
 	}
 	p.rules.MarkVerified(&e)
-	if e.Outcome == syncs.Failed && e.Source != nil && listed != nil {
+	if e.Outcome == plan.Failed && e.Source != nil && listed != nil {
 		// The run retries a failed entry. The retry must start from the listed version, and not from that of
 		// a response that was rejected.
 		e.Source = listed

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"godwit/storage/backend/s3/s3test"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -30,9 +30,9 @@ func TestUnreadableObjectFailsAlone(t *testing.T) {
 
 		p.spec.SkipArchived = true
 		p.run("archived=skipped", "encrypted=store.key_unusable")
-		large := syncs.Entry{Path: "large", Action: syncs.Copy, Source: p.index[0].Source}
+		large := plan.Entry{Path: "large", Action: plan.Copy, Source: p.index[0].Source}
 		must(t, p.FinishFailed(t.Context(), &large, errcode.Errorf(errcode.StoreArchived, "archived")))
-		var counts syncs.Counts
+		var counts plan.Counts
 		counts.Count(&p.index[0], p.number)
 		counts.Count(&large, p.number)
 		if counts.SkippedArchived != 2 {

@@ -17,7 +17,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/s3/s3test"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -75,7 +75,7 @@ func TestListedObjectThatIsNotSentHasNotVanished(t *testing.T) {
 
 func TestBrokenLinkKeepsItsCopies(t *testing.T) {
 	p := newPair(t, "file", "file")
-	p.spec.Links = syncs.LinksFollow
+	p.spec.Links = plan.LinksFollow
 	p.spec.Filter.Exclude = []string{"/v1/"}
 	p.from.put("keep", "x")
 	p.from.put("v1/f", "x")
@@ -135,7 +135,7 @@ func TestUnmountedDisks(t *testing.T) {
 	source, _ := filepath.EvalSymlinks(p.from.folder)
 	destination, _ := filepath.EvalSymlinks(p.to.folder)
 	inner := source + "/inner"
-	sample := func(string) []syncs.Entry { return p.index }
+	sample := func(string) []plan.Entry { return p.index }
 	p.SetMounts("/", "/elsewhere", source, inner, destination)
 	known, folderErrs, failure := p.Mounts().Check(nil, sample)
 	if len(known) != 3 || len(folderErrs) > 0 || failure != nil {
@@ -151,7 +151,7 @@ func TestUnmountedDisks(t *testing.T) {
 		t.Errorf("a destination that is unmounted during the run: %v", failure)
 	}
 
-	noFiles := func(string) []syncs.Entry { return nil }
+	noFiles := func(string) []plan.Entry { return nil }
 	if _, _, failure := p.Mounts().Check([]string{destination}, noFiles); failure == nil || failure.Code != errcode.DestUnmounted {
 		t.Errorf("a first run that resumes without its disk: %v", failure)
 	}
@@ -231,7 +231,7 @@ func TestHiddenFileSurvivesARenameOfCase(t *testing.T) {
 		r.URL.Path = strings.ToLower(r.URL.Path)
 		server.ServeHTTP(w, r)
 	})) + "/")
-	p.spec.Compare = syncs.CompareChecksum
+	p.spec.Compare = plan.CompareChecksum
 	p.from.put(".name", "x")
 	p.run(".name=new")
 	must(t, os.Rename(filepath.Join(p.from.folder, ".name"), filepath.Join(p.from.folder, ".Name")))
@@ -249,7 +249,7 @@ func TestFileWrittenBeforeACrashIsDeleted(t *testing.T) {
 			p.from.put("b", "ours")
 			p.from.put("stays", "x")
 			entries := p.plan()
-			must(t, p.Apply(t.Context(), []syncs.Entry{entries[0]}, syncio.Hooks{}))
+			must(t, p.Apply(t.Context(), []plan.Entry{entries[0]}, syncio.Hooks{}))
 			p.to.put("b", "somebody else's")
 			p.from.remove("a")
 			p.from.remove("b")
@@ -270,7 +270,7 @@ func TestUnrecordedReplacementCountsAsChanged(t *testing.T) {
 	p.run("f=new")
 	p.from.put("f", "new")
 	entries := p.plan()
-	must(t, p.Apply(t.Context(), []syncs.Entry{entries[0]}, syncio.Hooks{}))
+	must(t, p.Apply(t.Context(), []plan.Entry{entries[0]}, syncio.Hooks{}))
 	p.finish(entries, syncio.Hooks{Resumed: true}, "f=changed")
 	p.to.expect(map[string]string{"f": "new"})
 }
@@ -290,7 +290,7 @@ func TestUnrecordedReplacementIsDeletedWithItsSource(t *testing.T) {
 	p.run("f=new")
 	write("new")
 	entries := p.plan()
-	must(t, p.Apply(t.Context(), []syncs.Entry{entries[0]}, syncio.Hooks{}))
+	must(t, p.Apply(t.Context(), []plan.Entry{entries[0]}, syncio.Hooks{}))
 	must(t, os.Remove(source))
 	p.finish(entries, syncio.Hooks{Resumed: true}, "f=changed")
 	p.run("f=deleted")
@@ -328,7 +328,7 @@ func TestEmptyFoldersMakeRoomForAFile(t *testing.T) {
 			p.spec.Delete = ""
 			p.spec.IfExists = request.IfExistsFail
 			p.run("empty=path.invalid", "used=path.invalid")
-			p.spec.Delete = syncs.DeleteOwn
+			p.spec.Delete = plan.DeleteOwn
 			p.run("empty=new", "used=path.invalid")
 			p.to.expect(map[string]string{"empty": "x", "used/a/f": "x"})
 		})
@@ -341,11 +341,11 @@ func TestForeignFileIsNotRecoveredAfterAFailure(t *testing.T) {
 	modified := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	stated := content.Version{Size: 1, ModTime: modified, Precision: time.Second}
 	listed := content.Version{Size: 1, ModTime: modified.Truncate(time.Minute), Precision: time.Minute}
-	index := []syncs.Entry{{Path: "a", Source: &content.Version{Size: 1}, Destination: &stated, Outcome: syncs.Vanished}}
-	for page, err := range syncs.Plan(p.spec.Rules(2, modified), syncs.Input{
-		Source:      slices.Values([]syncs.File{}),
-		Destination: slices.Values([]syncs.File{{Path: "a", Version: listed}}),
-		Index:       func(yield func([]syncs.Entry, error) bool) { yield(index, nil) },
+	index := []plan.Entry{{Path: "a", Source: &content.Version{Size: 1}, Destination: &stated, Outcome: plan.Vanished}}
+	for page, err := range plan.Pages(p.spec.Rules(2, modified), plan.Input{
+		Source:      slices.Values([]plan.File{}),
+		Destination: slices.Values([]plan.File{{Path: "a", Version: listed}}),
+		Index:       func(yield func([]plan.Entry, error) bool) { yield(index, nil) },
 	}) {
 		must(t, err)
 		if len(page.Entries) > 0 {
@@ -366,7 +366,7 @@ func TestFolderWithATimeIsNotAFile(t *testing.T) {
 	p.spec.Template.Destination.Place = place.Of("ftp://" + server.Addr + "/to/")
 	p.to.put("folder/other", "x")
 	p.from.put("folder/large", "")
-	must(t, os.Truncate(filepath.Join(p.from.folder, "folder/large"), syncs.LargeFile+1))
+	must(t, os.Truncate(filepath.Join(p.from.folder, "folder/large"), plan.LargeFile+1))
 	p.run("folder/large=pending")
 }
 

@@ -5,8 +5,8 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
-	"godwit/syncs"
 	"godwit/syncs/internal/filework"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -36,7 +36,7 @@ type Hooks struct {
 	Unshared func()
 	// Done is called when entry number i has ended and its result is durable. Large is called instead
 	// for an entry that the caller must copy; see [Syncer.Finish]. These calls never overlap.
-	Done, Large func(i int, e syncs.Entry)
+	Done, Large func(i int, e plan.Entry)
 }
 
 // A WaitFunc receives the path of a file or folder that will be retried, and the cause.
@@ -48,11 +48,11 @@ type action func(ctx context.Context) error
 // execute works on the entries that selects accepts, and changes them in place. It calls begin once for each
 // of them, with its index and the copy of it on which the attempts work.
 func (s *Syncer) execute(
-	ctx context.Context, entries []syncs.Entry, hooks Hooks, selects func(*syncs.Entry) bool, begin func(int, *syncs.Entry, *attempt) action,
+	ctx context.Context, entries []plan.Entry, hooks Hooks, selects func(*plan.Entry) bool, begin func(int, *plan.Entry, *attempt) action,
 ) error {
 	type selected struct {
 		index   int
-		entry   syncs.Entry
+		entry   plan.Entry
 		attempt attempt
 		action  action
 	}
@@ -97,9 +97,9 @@ func (s *Syncer) execute(
 	return s.pool.Run(hooks.Guard.fence(ctx), paths, work)
 }
 
-func (h *Hooks) report(index int, e syncs.Entry) {
+func (h *Hooks) report(index int, e plan.Entry) {
 	hook := h.Done
-	if e.Action != syncs.NoAction {
+	if e.Action != plan.NoAction {
 		hook = h.Large
 	}
 	if hook != nil {

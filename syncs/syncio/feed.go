@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 )
 
 // feed is the [policy] of an outbox that keeps its source.
@@ -16,12 +16,12 @@ func (feed) listOptions(x *filetree.Tree) backend.ListOptions { return x.ListOpt
 
 // markSources marks nothing. A marked file, which another move has set aside, would be renamed back, and a
 // feed must not change its source.
-func (feed) markSources(_ *filetree.Tree, yield func(syncs.File) bool) func(syncs.File) bool {
+func (feed) markSources(_ *filetree.Tree, yield func(plan.File) bool) func(plan.File) bool {
 	return yield
 }
 
-func (feed) apply(ctx context.Context, a *applier, e *syncs.Entry) error {
-	if e.Action != syncs.RecoverCopy {
+func (feed) apply(ctx context.Context, a *applier, e *plan.Entry) error {
+	if e.Action != plan.RecoverCopy {
 		return a.deliver(ctx, e, a.copy)
 	}
 	delivered := e.Synced
@@ -32,14 +32,14 @@ func (feed) apply(ctx context.Context, a *applier, e *syncs.Entry) error {
 	return err
 }
 
-func (f feed) verify(ctx context.Context, a *applier, e *syncs.Entry) error {
+func (f feed) verify(ctx context.Context, a *applier, e *plan.Entry) error {
 	err := f.deliverer.verify(ctx, a, e)
-	if e.Outcome == syncs.New && e.Synced != nil {
-		e.Outcome = syncs.Changed
+	if e.Outcome == plan.New && e.Synced != nil {
+		e.Outcome = plan.Changed
 	}
 	return err
 }
 
 // mayExtend reports false, so a source that has grown does not replace its copy. The recipient may have read
 // the shorter copy and be about to remove it by name, which would remove the longer version unread.
-func (feed) mayExtend(*syncs.Entry) bool { return false }
+func (feed) mayExtend(*plan.Entry) bool { return false }

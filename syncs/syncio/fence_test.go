@@ -10,7 +10,7 @@ import (
 
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 )
 
@@ -181,7 +181,7 @@ func TestEarlierCopyIsNotTakenForALostWrite(t *testing.T) {
 	p.run("f=new")
 	p.from.put("f", "two")
 	entries := p.plan()
-	must(t, p.Apply(t.Context(), []syncs.Entry{entries[0]}, syncio.Hooks{}))
+	must(t, p.Apply(t.Context(), []plan.Entry{entries[0]}, syncio.Hooks{}))
 	p.from.put("f", "six")
 	var lost atomic.Bool
 	p.fake.SetFaults(func(c s3test.Call) s3test.Fault {
@@ -197,7 +197,7 @@ func TestForgottenCopyIsNotTakenForANewVersion(t *testing.T) {
 	p := newPair(t, "s3", "s3")
 	p.from.put("f", "one")
 	entries := p.plan()
-	must(t, p.Apply(t.Context(), []syncs.Entry{entries[0]}, syncio.Hooks{}))
+	must(t, p.Apply(t.Context(), []plan.Entry{entries[0]}, syncio.Hooks{}))
 	p.from.put("f", "two")
 	p.spec.Template.RateLimit = 1 << 30 // rules out a copy on the server
 	p.finish(entries, syncio.Hooks{}, "f=new")

@@ -13,6 +13,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -148,20 +149,20 @@ func (x *side) chmodFolder(ctx context.Context, folder string, mode fs.FileMode)
 
 // Finish gives the folders of the destination the modes of their sources, if the sync copies
 // permissions. It is called when no more files are written, and returns the folders that have failed.
-func (f *Folders) Finish(ctx context.Context) (folderErrs []syncs.FolderError) {
+func (f *Folders) Finish(ctx context.Context) (folderErrs []plan.FolderError) {
 	if !f.rules.Perms {
 		return nil
 	}
 	wanted, err := f.folderModes(ctx, f.source, func(string) bool { return true })
 	if err != nil {
-		return []syncs.FolderError{{Err: backend.AsError(err)}}
+		return []plan.FolderError{{Err: backend.AsError(err)}}
 	}
 	present, err := f.folderModes(ctx, f.destination, func(folder string) bool {
 		_, inSource := wanted[folder]
 		return inSource
 	})
 	if err != nil {
-		return []syncs.FolderError{{AtDestination: true, Err: backend.AsError(err)}}
+		return []plan.FolderError{{AtDestination: true, Err: backend.AsError(err)}}
 	}
 	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(present))) {
 		mode, inSource := wanted[folder]
@@ -174,7 +175,7 @@ func (f *Folders) Finish(ctx context.Context) (folderErrs []syncs.FolderError) {
 			err = f.destination.chmodFolder(ctx, folder, mode)
 		}
 		if err != nil {
-			folderErrs = append(folderErrs, syncs.FolderError{Folder: folder, AtDestination: true, Err: backend.AsError(err)})
+			folderErrs = append(folderErrs, plan.FolderError{Folder: folder, AtDestination: true, Err: backend.AsError(err)})
 		}
 	}
 	return folderErrs

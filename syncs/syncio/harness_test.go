@@ -30,7 +30,7 @@ import (
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/backend/web"
 	davbackend "godwit/storage/backend/webdav"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -205,10 +205,10 @@ type pair struct {
 	*world
 	*syncio.Syncer
 	from, to   *side
-	spec       syncs.Spec
+	spec       plan.Spec
 	number     int64
-	index      []syncs.Entry
-	folderErrs []syncs.FolderError
+	index      []plan.Entry
+	folderErrs []plan.FolderError
 }
 
 func newPair(t *testing.T, source, destination string) *pair {
@@ -220,12 +220,12 @@ func newPair(t *testing.T, source, destination string) *pair {
 		Direction:   request.DirectionTo(p.to.Place),
 	}
 	template.Retries = request.DefaultRetries
-	p.spec = syncs.Spec{Name: "test", Template: template, Delete: syncs.DeleteOwn}
+	p.spec = plan.Spec{Name: "test", Template: template, Delete: plan.DeleteOwn}
 	return p
 }
 
 // plan starts a run and returns its entries.
-func (p *pair) plan() (entries []syncs.Entry) {
+func (p *pair) plan() (entries []plan.Entry) {
 	p.Helper()
 	p.number++
 	rules := p.spec.Rules(p.number, time.Now())
@@ -233,9 +233,9 @@ func (p *pair) plan() (entries []syncs.Entry) {
 	p.Syncer, err = syncio.New(p.backends, &p.spec, rules)
 	must(p.T, err)
 	p.folderErrs = nil
-	for page, err := range syncs.Plan(rules, syncs.Input{
+	for page, err := range plan.Pages(rules, plan.Input{
 		Source: p.Lister().ListSource(p.Context(), ""), Destination: p.Lister().ListDestination(p.Context(), ""),
-		Index: func(yield func([]syncs.Entry, error) bool) { yield(p.index, nil) },
+		Index: func(yield func([]plan.Entry, error) bool) { yield(p.index, nil) },
 	}) {
 		must(p.T, err)
 		entries = append(entries, page.Entries...)
@@ -246,19 +246,19 @@ func (p *pair) plan() (entries []syncs.Entry) {
 
 // finish executes entries and compares the results with want, which lists "path=outcome" for every
 // entry whose outcome is not "unchanged".
-func (p *pair) finish(entries []syncs.Entry, hooks syncio.Hooks, want ...string) {
+func (p *pair) finish(entries []plan.Entry, hooks syncio.Hooks, want ...string) {
 	p.Helper()
 	must(p.T, p.Apply(p.Context(), entries, hooks))
 	must(p.T, p.Delete(p.Context(), entries, hooks))
 	var got []string
 	for _, e := range entries {
 		switch outcome := e.OutcomeIn(p.number); {
-		case e.Action != syncs.NoAction:
+		case e.Action != plan.NoAction:
 			got = append(got, e.Path+"=pending")
-		case outcome == syncs.Failed:
+		case outcome == plan.Failed:
 			p.Log(e.Path, e.Err)
 			got = append(got, e.Path+"="+string(e.Err.Code))
-		case outcome != syncs.Unchanged && outcome != syncs.Ignored:
+		case outcome != plan.Unchanged && outcome != plan.Ignored:
 			got = append(got, e.Path+"="+outcome.String())
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"godwit/storage/backend"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -18,9 +18,9 @@ func errGarbled() *errcode.Error {
 
 // confirmKey fails an entry that has succeeded with a path such as "a//b", if the destination has stored it
 // as "a/b". Servers that keep their objects in folders do that.
-func (c *copier) confirmKey(ctx context.Context, e *syncs.Entry) {
+func (c *copier) confirmKey(ctx context.Context, e *plan.Entry) {
 	hasEmptyName := strings.HasPrefix(e.Path, "/") || strings.Contains(e.Path, "//")
-	written := e.Action == syncs.NoAction && e.Outcome >= syncs.New && e.Outcome <= syncs.Repaired
+	written := e.Action == plan.NoAction && e.Outcome >= plan.New && e.Outcome <= plan.Repaired
 	if !hasEmptyName || !written || c.learned.keepsSlashes.Load() {
 		return
 	}

@@ -10,8 +10,8 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -20,7 +20,7 @@ import (
 // prepareLarge prepares a large file to be copied by a transfer. It performs the steps that the
 // transfer would not: it gets an exact version of the source, refuses a path through a local link,
 // and creates the backup.
-func (c *copier) prepareLarge(ctx context.Context, e *syncs.Entry) error {
+func (c *copier) prepareLarge(ctx context.Context, e *plan.Entry) error {
 	if !filetree.Exact(e.Source) {
 		switch info, err := c.source.Describe(ctx, e.Path); {
 		case err == nil && !info.Dir:
@@ -50,17 +50,17 @@ func (c *copier) prepareLarge(ctx context.Context, e *syncs.Entry) error {
 // KeepNewer fails the entry of a large file if the run has waited, and its transfer would replace a newer file. It is
 // called just before that transfer starts or resumes, which may be days after [Syncer.Apply]. From then on, the
 // transfer itself keeps what is written.
-func (s *Syncer) KeepNewer(ctx context.Context, e *syncs.Entry) error {
+func (s *Syncer) KeepNewer(ctx context.Context, e *plan.Entry) error {
 	if !s.rules.Order.Waited || e.Destination == nil {
 		return nil
 	}
-	return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *syncs.Entry) error { return a.newer.keepDestination(ctx, e) })
+	return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *plan.Entry) error { return a.newer.keepDestination(ctx, e) })
 }
 
 // Overtaken handles the transfer of a large file that has not found the version that it was to replace. As for a
 // small file, the entry ends, or is left to the caller to replace what the destination has now.
-func (s *Syncer) Overtaken(ctx context.Context, e *syncs.Entry, guard Guard) error {
-	return s.one(ctx, e, guard, func(a *applier, ctx context.Context, e *syncs.Entry) error {
+func (s *Syncer) Overtaken(ctx context.Context, e *plan.Entry, guard Guard) error {
+	return s.one(ctx, e, guard, func(a *applier, ctx context.Context, e *plan.Entry) error {
 		switch err := a.copier.lookAgain(ctx, e); {
 		case errcode.Has(err, errcode.DestExists):
 			return a.finishExisting(ctx, e)
@@ -68,7 +68,7 @@ func (s *Syncer) Overtaken(ctx context.Context, e *syncs.Entry, guard Guard) err
 			return err
 		}
 		if a.mayKeep(e) {
-			if err := a.reader.keepIfNewer(ctx, e); err != nil || e.Action != syncs.Copy {
+			if err := a.reader.keepIfNewer(ctx, e); err != nil || e.Action != plan.Copy {
 				return err
 			}
 		}
@@ -78,8 +78,8 @@ func (s *Syncer) Overtaken(ctx context.Context, e *syncs.Entry, guard Guard) err
 
 // Finish ends an entry whose large file the caller has copied. stored has the size, the ETag and the CRC-64 of
 // the copy, if the caller knows them. A returned error concerns the whole run, and leaves the entry pending.
-func (s *Syncer) Finish(ctx context.Context, e *syncs.Entry, stored backend.Info) error {
-	return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *syncs.Entry) error {
+func (s *Syncer) Finish(ctx context.Context, e *plan.Entry, stored backend.Info) error {
+	return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *plan.Entry) error {
 		written, err := a.copier.copied(ctx, e, stored)
 		if err == nil {
 			written, err = a.attributes.keep(ctx, e, written, time.Time{})
@@ -110,7 +110,7 @@ func (s *Syncer) Finish(ctx context.Context, e *syncs.Entry, stored backend.Info
 
 // copied returns the version of a large file's copy. In a bucket, the ETag that the server has
 // confirmed is the whole version, as it is for a small file.
-func (c *copier) copied(ctx context.Context, e *syncs.Entry, stored backend.Info) (content.Version, error) {
+func (c *copier) copied(ctx context.Context, e *plan.Entry, stored backend.Info) (content.Version, error) {
 	if stored.ETag != "" && c.rules.DestinationScheme.HasBuckets() {
 		return c.destination.Version(stored), nil
 	}
@@ -119,11 +119,11 @@ func (c *copier) copied(ctx context.Context, e *syncs.Entry, stored backend.Info
 
 // FinishExisting is like [Syncer.Finish], for a new file whose name already existed. The entry
 // succeeds if both files have the same content.
-func (s *Syncer) FinishExisting(ctx context.Context, e *syncs.Entry) error {
+func (s *Syncer) FinishExisting(ctx context.Context, e *plan.Entry) error {
 	return s.one(ctx, e, nil, (*applier).finishExisting)
 }
 
-func (a *applier) finishExisting(ctx context.Context, e *syncs.Entry) error {
+func (a *applier) finishExisting(ctx context.Context, e *plan.Entry) error {
 	r, err := a.reader.readSource(ctx, e)
 	if err != nil {
 		return a.reader.sourceFailed(ctx, e, err)
@@ -136,22 +136,22 @@ var changeCodes = []errcode.Code{errcode.SizeExceeded, errcode.SizeShort, errcod
 
 // FinishFailed is like [Syncer.Finish], for a transfer that has failed with an error that concerns only
 // its file. The entry gets the outcome that a small file would have.
-func (s *Syncer) FinishFailed(ctx context.Context, e *syncs.Entry, cause *errcode.Error) error {
+func (s *Syncer) FinishFailed(ctx context.Context, e *plan.Entry, cause *errcode.Error) error {
 	// The status 404 may also come from the server that an upload writes to.
 	aboutSource := s.spec.Template.Direction == request.Download || cause.Reason == errcode.AtSource
 	switch {
 	case cause.Code == errcode.DestExists:
 		return s.FinishExisting(ctx, e)
 	case s.rules.CopiesListedVersion() && slices.Contains(changeCodes, cause.Code):
-		return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *syncs.Entry) error {
+		return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *plan.Entry) error {
 			err := a.stability.postponeIfChanged(ctx, e)
-			if err == nil && e.Action != syncs.NoAction {
+			if err == nil && e.Action != plan.NoAction {
 				e.Fail(cause)
 			}
 			return err
 		})
 	case cause.Code == errcode.SourceMissing, cause.Code == errcode.StoreArchived, aboutSource && errcode.IsMissing(cause):
-		return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *syncs.Entry) error {
+		return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *plan.Entry) error {
 			return a.reader.sourceFailed(ctx, e, cause)
 		})
 	}
@@ -160,9 +160,9 @@ func (s *Syncer) FinishFailed(ctx context.Context, e *syncs.Entry, cause *errcod
 }
 
 // one executes a step for a single entry.
-func (s *Syncer) one(ctx context.Context, e *syncs.Entry, guard Guard, do step) error {
-	entries := []syncs.Entry{*e}
-	err := s.applyEach(ctx, entries, Hooks{Guard: guard}, false, func(*syncs.Entry) bool { return true }, do)
+func (s *Syncer) one(ctx context.Context, e *plan.Entry, guard Guard, do step) error {
+	entries := []plan.Entry{*e}
+	err := s.applyEach(ctx, entries, Hooks{Guard: guard}, false, func(*plan.Entry) bool { return true }, do)
 	*e = entries[0]
 	return err
 }

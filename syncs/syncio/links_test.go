@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"godwit/internal/speedtest"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 func (p *side) link(name, target string) {
@@ -20,7 +20,7 @@ func TestFollowAll(t *testing.T) {
 }
 
 func (p *pair) followAll() {
-	p.spec.Links = syncs.LinksFollowAll
+	p.spec.Links = plan.LinksFollowAll
 	p.from.put("own", "1")
 	blobs := p.from.beside("blobs")
 	blobs.put("a", "22")
@@ -47,7 +47,7 @@ func TestLinksOnRealServers(t *testing.T) {
 	newPair(t, "vsftpd", "ftp").avoidLoopsAndTheDestination()
 
 	p := newPair(t, "vsftpd", "file")
-	p.spec.Links = syncs.LinksFollow
+	p.spec.Links = plan.LinksFollow
 	p.from.put("d/f", "x")
 	p.from.beside("other").put("f", "y")
 	p.from.link("d/loop", "..")
@@ -64,7 +64,7 @@ func TestFollowAllAvoidsLoopsAndTheDestination(t *testing.T) {
 func (p *pair) avoidLoopsAndTheDestination() {
 	p.to = p.from.beside("to")
 	p.spec.Template.Destination = p.to.End
-	p.spec.Links = syncs.LinksFollowAll
+	p.spec.Links = plan.LinksFollowAll
 	p.from.put("f", "x")
 	other := p.from.beside("other")
 	other.put("g", "y")
@@ -80,7 +80,7 @@ func TestFeedFollowsLinks(t *testing.T) {
 	p := newPair(t, "file", "file")
 	p.spec.Delete = ""
 	p.spec.Outbox = true
-	p.spec.Links = syncs.LinksFollow
+	p.spec.Links = plan.LinksFollow
 	p.from.put("a", "x")
 	p.from.link("b", "a")
 	p.run("a=new", "b=new")
@@ -91,7 +91,7 @@ func TestFilterDoesNotHideASkippedLinkToAFolder(t *testing.T) {
 	newPair(t, "sftp", "file").skipLinkToFolder()
 	p := newPair(t, "file", "file")
 	p.skipLinkToFolder()
-	p.spec.Links = syncs.LinksFollow
+	p.spec.Links = plan.LinksFollow
 	p.run("folder=skipped")
 	p.spec.Filter.Exclude = []string{"folder"}
 	p.run()

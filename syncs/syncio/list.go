@@ -8,8 +8,9 @@ import (
 	"godwit/internal/panics"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/filter"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -22,7 +23,7 @@ type Lister struct {
 	// FoundPartial, unless it is nil, gets the partial files that a listing of the destination passes.
 	FoundPartial func(Partial)
 
-	rules               *syncs.Rules
+	rules               *plan.Rules
 	policy              folderPolicy
 	source, destination *filetree.Tree
 	// backup is the backup folder, or nil.
@@ -34,7 +35,7 @@ type Lister struct {
 }
 
 // NewLister returns a Lister for two folders outside a run.
-func NewLister(source, destination *filetree.Tree, rules *syncs.Rules) *Lister {
+func NewLister(source, destination *filetree.Tree, rules *plan.Rules) *Lister {
 	return &Lister{rules: rules, policy: policyOf(rules), source: source, destination: destination, lookups: 1}
 }
 
@@ -54,12 +55,12 @@ const readAheadFiles = 2048
 
 // ListSource yields the source's files whose paths sort after the argument after. An error that
 // ends the listing, such as a missing source, is yielded as a File with an empty Path.
-func (l *Lister) ListSource(ctx context.Context, after string) iter.Seq[syncs.File] {
-	return readAhead(ctx, func(ctx context.Context, yield func(syncs.File) bool) {
+func (l *Lister) ListSource(ctx context.Context, after string) iter.Seq[plan.File] {
+	return readAhead(ctx, func(ctx context.Context, yield func(plan.File) bool) {
 		guarded := l.guardWrites(l.policy.markSources(l.source, yield))
-		ls := l.newListing(l.source, after, func(f syncs.File) bool {
+		ls := l.newListing(l.source, after, func(f plan.File) bool {
 			if l.rules.MayHideFolder(f.Path, &f.Version) && l.source.LeadsToFolder(ctx, f.Path) {
-				f.Version.ETag = syncs.LinkToFolder
+				f.Version.ETag = plan.LinkToFolder
 			}
 			return guarded(f)
 		})
@@ -73,34 +74,34 @@ func (l *Lister) ListSource(ctx context.Context, after string) iter.Seq[syncs.Fi
 			err = errcode.Errorf(errcode.NotFolder, "the URL names an object, not a folder")
 		}
 		if ls.begun || !l.policy.isEmptied(l, err) {
-			yield(syncs.File{Err: err})
+			yield(plan.File{Err: err})
 		}
 	})
 }
 
 // ListDestination is like [Lister.ListSource], but lists the destination. A missing destination is
 // treated as empty.
-func (l *Lister) ListDestination(ctx context.Context, after string) iter.Seq[syncs.File] {
-	return readAhead(ctx, func(ctx context.Context, yield func(syncs.File) bool) {
+func (l *Lister) ListDestination(ctx context.Context, after string) iter.Seq[plan.File] {
+	return readAhead(ctx, func(ctx context.Context, yield func(plan.File) bool) {
 		ls := l.newListing(l.destination, after, yield)
 		if l.FoundPartial != nil {
 			ls.opts.Temporary = visitPartials("", l.FoundPartial)
 		}
 		if err := ls.list(ctx); err != nil && (ls.begun || err.Code != errcode.SourceMissing) {
-			yield(syncs.File{Err: err})
+			yield(plan.File{Err: err})
 		}
 	})
 }
 
 // readAhead runs a listing in a goroutine. A listing that is interrupted ends with an error.
-func readAhead(ctx context.Context, list func(context.Context, func(syncs.File) bool)) iter.Seq[syncs.File] {
-	return func(yield func(syncs.File) bool) {
+func readAhead(ctx context.Context, list func(context.Context, func(plan.File) bool)) iter.Seq[plan.File] {
+	return func(yield func(plan.File) bool) {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		files := make(chan syncs.File, readAheadFiles)
+		files := make(chan plan.File, readAheadFiles)
 		done := panics.Start(ctx, func() error {
 			defer close(files)
-			list(ctx, func(f syncs.File) bool {
+			list(ctx, func(f plan.File) bool {
 				select {
 				case files <- f:
 					return ctx.Err() == nil
@@ -116,7 +117,7 @@ func readAhead(ctx context.Context, list func(context.Context, func(syncs.File) 
 			}
 		}
 		if err := <-done; err != nil {
-			yield(syncs.File{Err: &errcode.Error{
+			yield(plan.File{Err: &errcode.Error{
 				Code:    errcode.ListFailed,
 				Message: "the listing was interrupted",
 				Err:     err,
@@ -129,9 +130,9 @@ func readAhead(ctx context.Context, list func(context.Context, func(syncs.File) 
 type listing struct {
 	*filetree.Tree
 	opts   backend.ListOptions
-	filter *syncs.Selection
+	filter *filter.Selection
 	after  string
-	yield  func(syncs.File) bool
+	yield  func(plan.File) bool
 	begun  bool
 	// folders also yields the folders, as paths that end in a slash.
 	folders bool
@@ -140,12 +141,12 @@ type listing struct {
 }
 
 // newListing returns the listing of a side. The destination is listed whole if excluded files are deleted.
-func (l *Lister) newListing(x *filetree.Tree, after string, yield func(syncs.File) bool) *listing {
+func (l *Lister) newListing(x *filetree.Tree, after string, yield func(plan.File) bool) *listing {
 	ls := &listing{Tree: x, opts: l.policy.listOptions(x), filter: &l.rules.Filter, after: after, yield: yield}
 	ls.opts.SplitPoints = l.SplitPoints
 	ls.opts.Retry = l.Retry
 	if x == l.destination && l.rules.DeleteExcluded {
-		ls.filter = &syncs.Selection{}
+		ls.filter = &filter.Selection{}
 	}
 	return ls
 }
@@ -162,19 +163,19 @@ func (ls *listing) list(ctx context.Context) *errcode.Error {
 		}
 	}
 	for info, err := range ls.Lister.List(ctx, ls.Root, opts) {
-		f := syncs.File{Path: info.Path, Version: ls.Version(info)}
+		f := plan.File{Path: info.Path, Version: ls.Version(info)}
 		if err != nil {
 			switch e := backend.AsError(err); {
 			case info.Path == "", filetree.StopsRun(e):
 				return e
 			case e.Code == errcode.ListName && ls.Scheme.HasBuckets() && info.Size >= 0:
 				// Another bucket can have such a key, so the rules decide.
-			case e.Code == errcode.ListName && syncs.CheckPath(info.Path) != nil && !ls.Scheme.HasBuckets():
+			case e.Code == errcode.ListName && plan.CheckPath(info.Path) != nil && !ls.Scheme.HasBuckets():
 				f.Version = content.Version{Size: max(info.Size, 0)} // the rules fail this entry
 			case strings.HasSuffix(f.Path, "/"):
-				f = syncs.File{Path: f.Path, Err: e}
+				f = plan.File{Path: f.Path, Err: e}
 			default: // a name with a slash, which would pass for a path
-				f = syncs.File{Path: f.Path + "/", Err: e}
+				f = plan.File{Path: f.Path + "/", Err: e}
 			}
 		}
 		ls.begun = true
@@ -195,9 +196,9 @@ func (l *Lister) HidesSource(path string) bool { return l.source.HiddenPart(path
 
 // guardWrites wraps yield to withhold the source files whose copies would be written among the
 // node's own files. In their place it yields a folder error: an entry with an error for the protected path.
-func (l *Lister) guardWrites(yield func(syncs.File) bool) func(syncs.File) bool {
+func (l *Lister) guardWrites(yield func(plan.File) bool) func(plan.File) bool {
 	reported := ""
-	return func(f syncs.File) bool {
+	return func(f plan.File) bool {
 		own := l.destination.HiddenPart(f.Path)
 		if own == "" && l.backup != nil {
 			own = l.backup.HiddenPart(f.Path)
@@ -209,7 +210,7 @@ func (l *Lister) guardWrites(yield func(syncs.File) bool) func(syncs.File) bool 
 			return true
 		}
 		reported = own
-		return yield(syncs.File{Path: own, Err: errReserved()})
+		return yield(plan.File{Path: own, Err: errReserved()})
 	}
 }
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"sync"
 
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 )
 
@@ -17,7 +17,7 @@ type folderSet struct {
 	occupied map[string]bool
 	// links has the symbolic links, with final slashes too.
 	links      map[string]bool
-	folderErrs []syncs.FolderError
+	folderErrs []plan.FolderError
 }
 
 // SourceFolders returns a function that reports whether the source has a selected folder. Its first call
@@ -35,10 +35,10 @@ func (l *Lister) listTree(ctx context.Context, x *filetree.Tree) folderSet {
 // listFolders is like listTree, but does not read the folders that skips selects. It may be nil.
 func (l *Lister) listFolders(ctx context.Context, x *filetree.Tree, skips func(folder string) bool) folderSet {
 	t := folderSet{folders: map[string]bool{}, occupied: map[string]bool{}, links: map[string]bool{}}
-	add := func(f syncs.File) bool {
+	add := func(f plan.File) bool {
 		switch {
 		case f.Err != nil:
-			t.folderErrs = append(t.folderErrs, syncs.FolderError{Folder: f.Path, Err: f.Err})
+			t.folderErrs = append(t.folderErrs, plan.FolderError{Folder: f.Path, Err: f.Err})
 		case f.Version.Kind == content.Link:
 			t.links[f.Path+"/"] = true
 		default:
@@ -58,7 +58,7 @@ func (l *Lister) listFolders(ctx context.Context, x *filetree.Tree, skips func(f
 	case err == nil:
 		t.folders[""] = true
 	case !l.policy.isEmptied(l, err):
-		add(syncs.File{Err: err})
+		add(plan.File{Err: err})
 	}
 	return t
 }

@@ -11,8 +11,8 @@ import (
 	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -24,8 +24,8 @@ const (
 )
 
 // NamedSource yields the files of the source with the given sorted paths, without a listing.
-func (l *Lister) NamedSource(ctx context.Context, paths []string) iter.Seq[syncs.File] {
-	return func(yield func(syncs.File) bool) {
+func (l *Lister) NamedSource(ctx context.Context, paths []string) iter.Seq[plan.File] {
+	return func(yield func(plan.File) bool) {
 		yield = l.guardWrites(l.policy.markSources(l.source, yield))
 		for _, f := range l.statAll(ctx, l.source, paths) {
 			if !yield(f) {
@@ -37,14 +37,14 @@ func (l *Lister) NamedSource(ctx context.Context, paths []string) iter.Seq[syncs
 
 // statAll returns an item for each path, or only the error that concerns all of them. Paths that a listing
 // would omit are absent.
-func (l *Lister) statAll(ctx context.Context, x *filetree.Tree, paths []string) []syncs.File {
-	files := make([]syncs.File, len(paths))
-	isPending := func(f *syncs.File) bool { return f.Path == "" || (f.Err != nil && filetree.StopsRun(f.Err)) }
+func (l *Lister) statAll(ctx context.Context, x *filetree.Tree, paths []string) []plan.File {
+	files := make([]plan.File, len(paths))
+	isPending := func(f *plan.File) bool { return f.Path == "" || (f.Err != nil && filetree.StopsRun(f.Err)) }
 	var asked, refused atomic.Bool
 	stat := func(ctx context.Context, i int) {
 		name := paths[i]
 		if !l.rules.Filter.SelectsPath(name) || x.HiddenPart(name) != "" || walk.Temporary(path.Base(name)) {
-			files[i] = syncs.File{Path: name, Absent: true}
+			files[i] = plan.File{Path: name, Absent: true}
 			return
 		}
 		files[i] = lookUpPath(ctx, x, name)
@@ -73,46 +73,46 @@ func (l *Lister) statAll(ctx context.Context, x *filetree.Tree, paths []string) 
 		}
 		stat(ctx, i)
 		if files[i].Err != nil && isPending(&files[i]) {
-			return []syncs.File{{Err: files[i].Err}}
+			return []plan.File{{Err: files[i].Err}}
 		}
 	}
 	if err := context.Cause(ctx); err != nil {
-		return []syncs.File{{Err: backend.AsError(err)}}
+		return []plan.File{{Err: backend.AsError(err)}}
 	}
 	return files
 }
 
 // lookUpPath returns what a listing would show for a path.
-func lookUpPath(ctx context.Context, x *filetree.Tree, name string) syncs.File {
+func lookUpPath(ctx context.Context, x *filetree.Tree, name string) plan.File {
 	if x.Follow { // only a listing refuses the links that lead out of the folder
 		for info, err := range x.ListOnly(ctx, []string{name}) {
 			if err != nil {
-				return syncs.File{Path: name, Err: backend.AsError(err)}
+				return plan.File{Path: name, Err: backend.AsError(err)}
 			}
 			if info.Path == name {
-				return syncs.File{Path: name, Version: x.Version(info)}
+				return plan.File{Path: name, Version: x.Version(info)}
 			}
 		}
-		return syncs.File{Path: name, Absent: true}
+		return plan.File{Path: name, Absent: true}
 	}
 	switch v, err := x.Stat(ctx, name); {
 	case err != nil:
-		return syncs.File{Path: name, Err: backend.AsError(err)}
+		return plan.File{Path: name, Err: backend.AsError(err)}
 	case v == nil:
-		return syncs.File{Path: name, Absent: true}
+		return plan.File{Path: name, Absent: true}
 	default:
-		return syncs.File{Path: name, Version: *v}
+		return plan.File{Path: name, Version: *v}
 	}
 }
 
 // LookUp returns the two listings of a plan that asks the destination only for the paths of the source.
 // One goroutine must read both, and then call stop.
-func (l *Lister) LookUp(ctx context.Context, files iter.Seq[syncs.File]) (source, destination iter.Seq[syncs.File], stop func()) {
+func (l *Lister) LookUp(ctx context.Context, files iter.Seq[plan.File]) (source, destination iter.Seq[plan.File], stop func()) {
 	next, stop := iter.Pull(files)
-	var sources, destinations []syncs.File
+	var sources, destinations []plan.File
 	size := firstChunk
 	fill := func() bool {
-		var chunk []syncs.File
+		var chunk []plan.File
 		for f, ok := next(); ok; f, ok = next() {
 			if chunk = append(chunk, f); len(chunk) == size {
 				break
@@ -123,8 +123,8 @@ func (l *Lister) LookUp(ctx context.Context, files iter.Seq[syncs.File]) (source
 		destinations = append(destinations, l.counterparts(ctx, chunk)...)
 		return len(chunk) > 0
 	}
-	drain := func(queue *[]syncs.File) iter.Seq[syncs.File] {
-		return func(yield func(syncs.File) bool) {
+	drain := func(queue *[]plan.File) iter.Seq[plan.File] {
+		return func(yield func(plan.File) bool) {
 			for len(*queue) > 0 || fill() {
 				ready := *queue
 				*queue = nil
@@ -140,7 +140,7 @@ func (l *Lister) LookUp(ctx context.Context, files iter.Seq[syncs.File]) (source
 }
 
 // counterparts returns what the destination has at the paths of some files of the source.
-func (l *Lister) counterparts(ctx context.Context, chunk []syncs.File) []syncs.File {
+func (l *Lister) counterparts(ctx context.Context, chunk []plan.File) []plan.File {
 	var paths []string
 	var last string
 	for _, f := range chunk {
@@ -159,16 +159,16 @@ func (l *Lister) counterparts(ctx context.Context, chunk []syncs.File) []syncs.F
 	// The plan reads both listings in step. Without an item here it would keep asking for the next one of the
 	// destination, and the listing of the source would run far ahead and pile up in memory.
 	if len(paths) == 0 && last != "" {
-		found = append(found, syncs.File{Path: last, Absent: true})
+		found = append(found, plan.File{Path: last, Absent: true})
 	}
 	return found
 }
 
 // confirmByListing corrects the items of the destination about which a server may mislead: it follows links,
 // may ignore case, and may describe a folder like a file. Only the folders of such items are read.
-func (l *Lister) confirmByListing(ctx context.Context, files []syncs.File) []syncs.File {
+func (l *Lister) confirmByListing(ctx context.Context, files []plan.File) []plan.File {
 	x := l.destination
-	mayMislead := func(f *syncs.File) bool {
+	mayMislead := func(f *plan.File) bool {
 		return f.Path != "" && !l.rules.MayHide(f.Path) && (!f.Absent || (x.Local == nil && strings.Contains(f.Path, "/")))
 	}
 	var paths []string
@@ -188,7 +188,7 @@ func (l *Lister) confirmByListing(ctx context.Context, files []syncs.File) []syn
 			listed[info.Path] = info
 		case info.Path == "" && backend.IsMissing(err):
 		case info.Path == "", filetree.StopsRun(backend.AsError(err)):
-			return []syncs.File{{Err: backend.AsError(err)}}
+			return []plan.File{{Err: backend.AsError(err)}}
 		default:
 			closed[info.Path] = backend.AsError(err)
 		}
@@ -200,13 +200,13 @@ func (l *Lister) confirmByListing(ctx context.Context, files []syncs.File) []syn
 		switch info, found := listed[f.Path]; {
 		case !mayMislead(&f):
 		case !found:
-			files[i] = syncs.File{Path: f.Path, Absent: true}
+			files[i] = plan.File{Path: f.Path, Absent: true}
 		case f.Absent, f.Err != nil, info.Link, info.Special:
-			files[i] = syncs.File{Path: f.Path, Version: x.Version(info)}
+			files[i] = plan.File{Path: f.Path, Version: x.Version(info)}
 		}
 		for folder := range foldersOf(f.Path) {
 			if err := closed[folder]; err != nil {
-				files[i] = syncs.File{Path: f.Path, Err: err}
+				files[i] = plan.File{Path: f.Path, Err: err}
 			}
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"godwit/storage/backend/ftp/ftptest"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/place"
 )
@@ -31,7 +31,7 @@ func TestLookupsNeedOneLogin(t *testing.T) {
 		syncer, err := syncio.New(p.backends, &p.spec, p.spec.Rules(1, p.from.clock))
 		must(t, err)
 		found := slices.Collect(syncer.Lister().NamedSource(t.Context(), paths))
-		if !slices.EqualFunc(found, paths, func(f syncs.File, path string) bool { return f.Path == path && f.Err == nil && !f.Absent }) {
+		if !slices.EqualFunc(found, paths, func(f plan.File, path string) bool { return f.Path == path && f.Err == nil && !f.Absent }) {
 			t.Errorf("if further logins get %q: found %+v, want all %d files", refusal, found, len(paths))
 		}
 	}

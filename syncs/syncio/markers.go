@@ -7,8 +7,8 @@ import (
 
 	"godwit/internal/retry"
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 )
 
@@ -17,7 +17,7 @@ import (
 // because its copy would take the place of the folder.
 
 // hasMarkers reports whether the source may have markers that must not be copied.
-func hasMarkers(source *filetree.Tree, rules *syncs.Rules) bool {
+func hasMarkers(source *filetree.Tree, rules *plan.Rules) bool {
 	return source.Scheme.HasBuckets() && rules.Folders
 }
 
@@ -28,8 +28,8 @@ func (l *Lister) omitMarkers(ctx context.Context, ls *listing) (flush func()) {
 		return func() {}
 	}
 	yield := ls.yield
-	var held *syncs.File
-	ls.yield = func(next syncs.File) bool {
+	var held *plan.File
+	ls.yield = func(next plan.File) bool {
 		if held != nil {
 			empty := *held
 			held = nil
@@ -38,7 +38,7 @@ func (l *Lister) omitMarkers(ctx context.Context, ls *listing) (flush func()) {
 			if next.Path < folder { // "table.csv" is listed between "table" and "table/part-0"
 				var err error
 				if marker, err = l.source.HasKeysBelow(ctx, folder); err != nil {
-					yield(syncs.File{Err: backend.AsError(err)})
+					yield(plan.File{Err: backend.AsError(err)})
 					return false
 				}
 			}
@@ -81,7 +81,7 @@ func (f *Folders) markersAbove(ctx context.Context, removed iter.Seq[string]) (m
 	if len(folders) == 0 {
 		return markers, nil
 	}
-	ls := f.lister.newListing(f.source.Tree, "", func(file syncs.File) bool {
+	ls := f.lister.newListing(f.source.Tree, "", func(file plan.File) bool {
 		if file.Err == nil && file.Version.Size == 0 && folders[file.Path+"/"] && f.rules.Filter.SelectsPath(file.Path) {
 			markers[file.Path+"/"] = &file.Version
 		}

@@ -6,8 +6,8 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -17,19 +17,19 @@ type mirror struct{}
 
 func (mirror) listOptions(x *filetree.Tree) backend.ListOptions { return x.ListOptions() }
 
-func (mirror) markSources(_ *filetree.Tree, yield func(syncs.File) bool) func(syncs.File) bool {
+func (mirror) markSources(_ *filetree.Tree, yield func(plan.File) bool) func(plan.File) bool {
 	return yield
 }
 
 func (mirror) isEmptied(*Lister, *errcode.Error) bool { return false }
 
-func (mirror) relist(ctx context.Context, source *side, paths []string) (*syncs.Relisting, error) {
+func (mirror) relist(ctx context.Context, source *side, paths []string) (*plan.Relisting, error) {
 	return source.relist(ctx, paths)
 }
 
-func (mirror) checkDoneFiles(context.Context, *Lister, map[string]syncs.File) error { return nil }
+func (mirror) checkDoneFiles(context.Context, *Lister, map[string]plan.File) error { return nil }
 
-func (mirror) hasLostCopies(destination *side, folder string, sample func(string) []syncs.Entry) bool {
+func (mirror) hasLostCopies(destination *side, folder string, sample func(string) []plan.Entry) bool {
 	return destination.hasLost(folder, sample)
 }
 
@@ -41,26 +41,26 @@ func (mirror) watch(destination *side) FolderWatch {
 
 func (mirror) suggestDelete(advice string) string { return advice }
 
-func (mirror) apply(ctx context.Context, a *applier, e *syncs.Entry) error {
+func (mirror) apply(ctx context.Context, a *applier, e *plan.Entry) error {
 	return a.deliver(ctx, e, a.copy)
 }
 
-func (mirror) findPublished(ctx context.Context, r *recovery, e *syncs.Entry) error {
+func (mirror) findPublished(ctx context.Context, r *recovery, e *plan.Entry) error {
 	return r.findByToken(ctx, e)
 }
 
-func (mirror) postpone(_ context.Context, r *recovery, e *syncs.Entry, now content.Version) error {
+func (mirror) postpone(_ context.Context, r *recovery, e *plan.Entry, now content.Version) error {
 	r.rules.Postpone(e, now)
 	return nil
 }
 
 func (mirror) awaitsWriter(context.Context, filemove.File) bool { return false }
 
-func (mirror) changedSince(context.Context, *pair, *syncs.Entry, content.Version) *content.Version {
+func (mirror) changedSince(context.Context, *pair, *plan.Entry, content.Version) *content.Version {
 	return nil
 }
 
-func (mirror) verify(ctx context.Context, a *applier, e *syncs.Entry) error {
+func (mirror) verify(ctx context.Context, a *applier, e *plan.Entry) error {
 	switch {
 	case a.rules.StoredAgain(e):
 		return a.verifier.refresh(ctx, e)
@@ -70,9 +70,9 @@ func (mirror) verify(ctx context.Context, a *applier, e *syncs.Entry) error {
 	return a.verifier.verify(ctx, e)
 }
 
-func (mirror) mayExtend(*syncs.Entry) bool { return false }
+func (mirror) mayExtend(*plan.Entry) bool { return false }
 
-func (mirror) correctMode(ctx context.Context, a *attributeKeeper, e *syncs.Entry, synced *syncs.Synced) (*syncs.Synced, error) {
+func (mirror) correctMode(ctx context.Context, a *attributeKeeper, e *plan.Entry, synced *plan.Synced) (*plan.Synced, error) {
 	now, err := a.keep(ctx, e, *e.Destination, time.Time{})
 	if err != nil {
 		return nil, err
@@ -88,7 +88,7 @@ func (mirror) correctMode(ctx context.Context, a *attributeKeeper, e *syncs.Entr
 func (mirror) explainUnreadable(err error) error { return err }
 
 // endDoubtful records the listed version, so that the next run copies the file again if it has changed since.
-func (mirror) endDoubtful(_ context.Context, v *verifier, e *syncs.Entry, _ filetree.Digest, info backend.Info) error {
+func (mirror) endDoubtful(_ context.Context, v *verifier, e *plan.Entry, _ filetree.Digest, info backend.Info) error {
 	v.succeedUnread(e, v.attempt.listed, info)
 	return nil
 }

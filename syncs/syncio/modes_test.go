@@ -9,7 +9,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/sftp/sftptest"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -212,11 +212,11 @@ func TestLargeSecretDoesNotInheritAWiderMode(t *testing.T) {
 	p := newPair(t, "file", "sftp")
 	p.spec.Perms = true
 	p.from.put("large", "")
-	must(t, os.Truncate(filepath.Join(p.from.folder, "large"), syncs.LargeFile+1))
+	must(t, os.Truncate(filepath.Join(p.from.folder, "large"), plan.LargeFile+1))
 	p.from.chmodAll(map[string]fs.FileMode{"large": 0o700})
 	p.to.put("large", "old")
 	p.to.chmodAll(map[string]fs.FileMode{"large": 0o644})
-	p.finish(p.plan(), syncio.Hooks{Large: func(int, syncs.Entry) {}}, "large=pending")
+	p.finish(p.plan(), syncio.Hooks{Large: func(int, plan.Entry) {}}, "large=pending")
 	info, err := os.Stat(filepath.Join(p.to.folder, "large"))
 	must(t, err)
 	if info.Mode() != 0o600 {
@@ -230,7 +230,7 @@ func TestNarrowedCopyIsCounted(t *testing.T) {
 	p.from.chmodAll(map[string]fs.FileMode{"script": 0o755})
 	p.to.answerChmod(sftptest.Denied)
 	p.run("script=new")
-	var counts syncs.Counts
+	var counts plan.Counts
 	counts.Count(&p.index[0], p.number)
 	if counts.Narrowed != 1 {
 		t.Errorf("%d copies count as narrowed, want 1", counts.Narrowed)
@@ -239,12 +239,12 @@ func TestNarrowedCopyIsCounted(t *testing.T) {
 
 // otherModes returns the number of files of whose modes the next run would warn.
 func (p *pair) otherModes() (n int64) {
-	in := syncs.Input{
+	in := plan.Input{
 		Source:      p.Lister().ListSource(p.Context(), ""),
 		Destination: p.Lister().ListDestination(p.Context(), ""),
-		Index:       func(yield func([]syncs.Entry, error) bool) { yield(p.index, nil) },
+		Index:       func(yield func([]plan.Entry, error) bool) { yield(p.index, nil) },
 	}
-	for page, err := range syncs.Plan(p.spec.Rules(p.number+1, time.Now()), in) {
+	for page, err := range plan.Pages(p.spec.Rules(p.number+1, time.Now()), in) {
 		must(p.T, err)
 		n = page.Next.Findings.OtherModes
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/moby/sys/mountinfo"
 
 	"godwit/storage/backend"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -55,7 +55,7 @@ func systemMounts() (points []string) {
 // A known mount point that is not mounted counts as missing unless its files are still there. If it is
 // inside the source, it is a folder error. Otherwise it is an error, because a run would fill the wrong disk or
 // delete what is on the missing one.
-func (m *Mounts) Check(known []string, sample func(folder string) []syncs.Entry) (mounts []string, folderErrs []syncs.FolderError, err *errcode.Error) {
+func (m *Mounts) Check(known []string, sample func(folder string) []plan.Entry) (mounts []string, folderErrs []plan.FolderError, err *errcode.Error) {
 	if missing := m.CheckStillMounted(nil); missing != nil {
 		return known, nil, missing
 	}
@@ -84,7 +84,7 @@ func (m *Mounts) Check(known []string, sample func(folder string) []syncs.Entry)
 		default:
 			e := errcode.Errorf(errcode.ListFailed, "the disk that was mounted at %s is not mounted; "+
 				"mount it, or remove or exclude that folder if the disk is gone for good", point)
-			folderErrs = append(folderErrs, syncs.FolderError{Folder: folder, Err: e})
+			folderErrs = append(folderErrs, plan.FolderError{Folder: folder, Err: e})
 			mounts = append(mounts, point)
 		}
 	}
@@ -105,7 +105,7 @@ func (x *side) holdsRoot(point string) bool {
 // hasLost reports whether a local folder lacks at least half of a sample of the files that it had. Finding
 // only a few of them does not show that the disk is there, because programs also write into a mount point
 // while nothing is mounted on it. A subfolder that does not exist at all counts as removed on purpose.
-func (x *side) hasLost(folder string, sample func(folder string) []syncs.Entry) bool {
+func (x *side) hasLost(folder string, sample func(folder string) []plan.Entry) bool {
 	if _, exists := x.localFolderMode(folder); !exists && folder != "" {
 		return false
 	}

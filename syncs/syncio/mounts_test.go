@@ -6,7 +6,7 @@ import (
 
 	"godwit/internal/speedtest"
 	"godwit/storage/disk"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/place"
 )
 
@@ -20,7 +20,7 @@ func TestDiskThatTheSystemDoesNotListIsMounted(t *testing.T) {
 	p.spec.Template.Destination.Place = place.Of("file://" + folder + "/")
 	p.plan()
 	p.SetMounts("/")
-	noFiles := func(string) []syncs.Entry { return nil }
+	noFiles := func(string) []plan.Entry { return nil }
 	if _, _, failure := p.Mounts().Check([]string{point}, noFiles); failure != nil {
 		t.Error(failure)
 	}

@@ -5,8 +5,8 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 )
 
 // move is the [policy] of a sync that removes its source files. It adds to a [deliverer] the steps that take a
@@ -24,11 +24,11 @@ func (move) listOptions(x *filetree.Tree) backend.ListOptions {
 }
 
 // markSources marks the files that an interrupted removal has renamed.
-func (move) markSources(source *filetree.Tree, yield func(syncs.File) bool) func(syncs.File) bool {
+func (move) markSources(source *filetree.Tree, yield func(plan.File) bool) func(plan.File) bool {
 	if _, renames := source.Backend.(backend.Renamer); !renames {
 		return yield
 	}
-	return func(f syncs.File) bool {
+	return func(f plan.File) bool {
 		if !f.Absent {
 			f.Original, _ = filemove.Original(f.Path)
 		}
@@ -36,7 +36,7 @@ func (move) markSources(source *filetree.Tree, yield func(syncs.File) bool) func
 	}
 }
 
-func (move) apply(ctx context.Context, a *applier, e *syncs.Entry) error {
+func (move) apply(ctx context.Context, a *applier, e *plan.Entry) error {
 	remover := sourceRemover{prover: &a.prover, archive: a.archive}
 	switch {
 	case e.IsRemoving():
@@ -44,16 +44,16 @@ func (move) apply(ctx context.Context, a *applier, e *syncs.Entry) error {
 			return err
 		}
 		return remover.removeSource(ctx, e)
-	case e.Action == syncs.Restore:
+	case e.Action == plan.Restore:
 		return remover.restore(ctx, e)
 	}
 	if _, err := remover.finishRemoval(ctx, e, e.Path); err != nil {
 		return err
 	}
-	if e.Action == syncs.RecoverCopy {
+	if e.Action == plan.RecoverCopy {
 		return a.recovery.recoverCopy(ctx, e)
 	}
 	return a.deliver(ctx, e, renamer{a}.renameOrCopy)
 }
 
-func (move) mayExtend(e *syncs.Entry) bool { return e.MayHaveGrown() }
+func (move) mayExtend(e *plan.Entry) bool { return e.MayHaveGrown() }

@@ -12,6 +12,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -59,7 +60,7 @@ func (m move) isEmptied(l *Lister, err *errcode.Error) bool {
 // removes only the folders of the removed files, and not the source folder itself. A folder that stays does
 // no harm, so the only error is that of a server that stays busy. The result mayHide reports that the
 // server's listings may omit files that the move selects.
-func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (mayHide bool, _ []syncs.FolderError) {
+func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (mayHide bool, _ []plan.FolderError) {
 	x := f.source
 	if !f.rules.RemoveSourceDirs {
 		return false, nil
@@ -67,13 +68,13 @@ func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (m
 	ctx = f.guard.fence(ctx)
 	markers, err := f.markersAbove(ctx, removed)
 	if backend.IsBusy(err) {
-		return false, []syncs.FolderError{{Err: backend.AsError(err)}}
+		return false, []plan.FolderError{{Err: backend.AsError(err)}}
 	}
 	var folders map[string]bool
 	if f.rules.Filter.Restricts() {
 		folders = foldersAbove(removed)
 	} else if folders, err = f.listSource(ctx); err != nil {
-		return false, []syncs.FolderError{{Err: backend.AsError(err)}}
+		return false, []plan.FolderError{{Err: backend.AsError(err)}}
 	}
 	for folder := range markers {
 		folders[folder] = true
@@ -88,7 +89,7 @@ func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (m
 		}
 		switch {
 		case backend.IsBusy(err):
-			return false, []syncs.FolderError{{Folder: folder, Err: backend.AsError(err)}}
+			return false, []plan.FolderError{{Folder: folder, Err: backend.AsError(err)}}
 		case errcode.Has(err, errcode.ListHidden) && f.rules.Filter.SelectsDotFiles(folder):
 			// A server that hides files in this folder does so in all others, so there is no need to try
 			// them.
@@ -134,7 +135,7 @@ func (f *Folders) movesMarkers() bool { return f.emptiesIntoBucket() && f.source
 
 // unmovedFolders returns the innermost empty folders of the source that the destination lacks, including the source
 // itself with withRoot. The folder errors are those of the source.
-func (f *Folders) unmovedFolders(ctx context.Context, withRoot bool) (folders []string, folderErrs []syncs.FolderError) {
+func (f *Folders) unmovedFolders(ctx context.Context, withRoot bool) (folders []string, folderErrs []plan.FolderError) {
 	want := f.lister.listTree(ctx, f.source.Tree)
 	maps.DeleteFunc(want.folders, func(folder string, _ bool) bool { return want.occupied[folder] || (folder == "" && !withRoot) })
 	if len(want.folders) == 0 {
@@ -164,7 +165,7 @@ func (f *Folders) Dropped(ctx context.Context) int64 {
 }
 
 // copyMarkers makes the empty folders of the source exist at the destination, and returns those that have failed.
-func (f *Folders) copyMarkers(ctx context.Context) []syncs.FolderError {
+func (f *Folders) copyMarkers(ctx context.Context) []plan.FolderError {
 	x := f.destination
 	store, ok := x.Backend.(backend.FolderMarker)
 	if !ok {
@@ -180,7 +181,7 @@ func (f *Folders) copyMarkers(ctx context.Context) []syncs.FolderError {
 			continue
 		}
 		e := backend.AsError(err)
-		folderErrs = append(folderErrs, syncs.FolderError{Folder: folder, AtDestination: true, Err: e})
+		folderErrs = append(folderErrs, plan.FolderError{Folder: folder, AtDestination: true, Err: e})
 		if filetree.StopsRun(e) || ctx.Err() != nil || len(folderErrs) >= syncs.MaxFolderErrors {
 			break
 		}

@@ -5,8 +5,8 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 )
 
 // This file preserves the attributes of objects, such as metadata and tags, when they are moved.
@@ -17,7 +17,7 @@ func (p *pair) movesAttributes() bool {
 }
 
 // inherit adds the attributes of a moved object to its target.
-func (c *copier) inherit(ctx context.Context, e *syncs.Entry, to *filecopy.Target) error {
+func (c *copier) inherit(ctx context.Context, e *plan.Entry, to *filecopy.Target) error {
 	if !c.movesAttributes() {
 		return nil
 	}
@@ -40,7 +40,7 @@ func (c *copier) noteAttributes(source *backend.Info) {
 // keepingAttributes executes an action. If the action finds or makes the copy of a moved object, the entry
 // succeeds only if the copy has the attributes of the object, such as its metadata and tags, or is in a place
 // that cannot store them.
-func (c *copier) keepingAttributes(ctx context.Context, e *syncs.Entry, action func() error) error {
+func (c *copier) keepingAttributes(ctx context.Context, e *plan.Entry, action func() error) error {
 	if !c.movesAttributes() {
 		return action()
 	}
@@ -49,8 +49,8 @@ func (c *copier) keepingAttributes(ctx context.Context, e *syncs.Entry, action f
 	if err := action(); err != nil {
 		return err
 	}
-	delivers := before.Action == syncs.Copy || before.Action == syncs.Verify || before.Action == syncs.Stat || before.Action == syncs.RecoverCopy
-	if !delivers || c.keptAll || e.Action != syncs.NoAction || e.Outcome == syncs.Failed || !e.Synced.AllowsRemoval() {
+	delivers := before.Action == plan.Copy || before.Action == plan.Verify || before.Action == plan.Stat || before.Action == plan.RecoverCopy
+	if !delivers || c.keptAll || e.Action != plan.NoAction || e.Outcome == plan.Failed || !e.Synced.AllowsRemoval() {
 		return nil
 	}
 	warning, err := filecopy.CheckAttributes(ctx, c.source.file(e.Path, &e.Synced.Source), c.target(e, c.attempt.maybeWritten), e.Synced.Destination.ETag)

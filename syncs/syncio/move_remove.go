@@ -6,7 +6,7 @@ import (
 	"path"
 
 	"godwit/storage/filemove"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -18,7 +18,7 @@ type sourceRemover struct {
 }
 
 // removeSource executes the pending removal of a source.
-func (r *sourceRemover) removeSource(ctx context.Context, e *syncs.Entry) error {
+func (r *sourceRemover) removeSource(ctx context.Context, e *plan.Entry) error {
 	intact, err := r.checkCopy(ctx, e, e.Path)
 	if err != nil {
 		return err
@@ -30,7 +30,7 @@ func (r *sourceRemover) removeSource(ctx context.Context, e *syncs.Entry) error 
 	case errors.Is(err, filemove.ErrCopyLost):
 		e.LoseCopy()
 	case errcode.Has(err, errcode.SourceChanged):
-		e.Supersede(syncs.Unstable)
+		e.Supersede(plan.Unstable)
 	// The destination has turned out to be the source itself. The record of the copy is dropped, so that no
 	// later run removes the source because of it.
 	case errcode.Has(err, errcode.DestInvalid):
@@ -46,14 +46,14 @@ func (r *sourceRemover) removeSource(ctx context.Context, e *syncs.Entry) error 
 
 // keepSource ends an entry whose copy is lost. If an earlier run has removed the source without recording
 // that, nothing is left to do.
-func (r *sourceRemover) keepSource(ctx context.Context, e *syncs.Entry) error {
+func (r *sourceRemover) keepSource(ctx context.Context, e *plan.Entry) error {
 	if !e.ArrivedIn(r.rules.Run) {
 		source, err := r.source.Stat(ctx, e.Path)
 		if err != nil {
 			return err
 		}
 		if source == nil {
-			*e = syncs.Entry{Path: e.Path}
+			*e = plan.Entry{Path: e.Path}
 			return nil
 		}
 	}
@@ -62,7 +62,7 @@ func (r *sourceRemover) keepSource(ctx context.Context, e *syncs.Entry) error {
 }
 
 // take removes or archives the source at a path, if it has the content in the field Synced.
-func (r *sourceRemover) take(ctx context.Context, e *syncs.Entry, path string) error {
+func (r *sourceRemover) take(ctx context.Context, e *plan.Entry, path string) error {
 	if err := r.source.CheckDispensable(path); err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (r *sourceRemover) take(ctx context.Context, e *syncs.Entry, path string) e
 		return err
 	}
 	if r.archive == nil && !source.CopyMayBeGone {
-		return filemove.RemoveDuplicate(ctx, source, e.Outcome != syncs.New)
+		return filemove.RemoveDuplicate(ctx, source, e.Outcome != plan.New)
 	}
 	if r.archive == nil {
 		return filemove.Remove(ctx, source)
@@ -99,7 +99,7 @@ func (r *sourceRemover) take(ctx context.Context, e *syncs.Entry, path string) e
 // NAME.godwit-TAG.moving. It must run before anything replaces e.Synced, which is the only record of that
 // copy. Without the record, the file would be restored and delivered a second time. If the file has other
 // content than was copied, it is restored.
-func (r *sourceRemover) finishRemoval(ctx context.Context, e *syncs.Entry, path string) (restored bool, err error) {
+func (r *sourceRemover) finishRemoval(ctx context.Context, e *plan.Entry, path string) (restored bool, err error) {
 	if !e.Synced.AllowsRemoval() || r.preview {
 		return false, nil
 	}
@@ -115,7 +115,7 @@ func (r *sourceRemover) finishRemoval(ctx context.Context, e *syncs.Entry, path 
 
 // restore executes the action Restore. A file that gets its name back is left to the next run, unless the
 // entry of that name removes it.
-func (r *sourceRemover) restore(ctx context.Context, e *syncs.Entry) error {
+func (r *sourceRemover) restore(ctx context.Context, e *plan.Entry) error {
 	original, _ := filemove.Original(e.Path)
 	switch restored, err := r.finishRemoval(ctx, e, original); {
 	case errcode.Has(err, errcode.NotRemoved):
@@ -139,7 +139,7 @@ func (r *sourceRemover) restore(ctx context.Context, e *syncs.Entry) error {
 		return err
 	}
 	if name == "" || (e.Synced != nil && name == path.Base(original)) {
-		e.Outcome = syncs.Ignored
+		e.Outcome = plan.Ignored
 	}
 	e.Succeed(e.Outcome, nil)
 	return nil

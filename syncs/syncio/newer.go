@@ -6,8 +6,8 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/filecompare"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/evidence"
@@ -31,9 +31,9 @@ func (n *newerCheck) order() evidence.Order {
 }
 
 // leaveSource fails the entry of a move if its source is newer than the order.
-func (n *newerCheck) leaveSource(ctx context.Context, e *syncs.Entry) error {
+func (n *newerCheck) leaveSource(ctx context.Context, e *plan.Entry) error {
 	order := n.order()
-	if !order.Waited || !n.rules.RemoveSource || (e.Action != syncs.Copy && e.Action != syncs.Verify) {
+	if !order.Waited || !n.rules.RemoveSource || (e.Action != plan.Copy && e.Action != plan.Verify) {
 		return nil
 	}
 	var newer bool
@@ -62,7 +62,7 @@ func (p *pair) isRewrittenAfterOrder(planned, now content.Version) bool {
 
 // keepDestination fails if the copy of an entry would replace a file that somebody else has written after the order.
 // It is called before the source is opened, which some servers allow only once, and again just before the write.
-func (n *newerCheck) keepDestination(ctx context.Context, e *syncs.Entry) error {
+func (n *newerCheck) keepDestination(ctx context.Context, e *plan.Entry) error {
 	order := n.order()
 	if !order.Waited || e.Destination == nil {
 		return nil
@@ -89,7 +89,7 @@ func (n *newerCheck) keepDestination(ctx context.Context, e *syncs.Entry) error 
 	return err
 }
 
-func (n *newerCheck) replacement(e *syncs.Entry) *filecompare.Replacement {
+func (n *newerCheck) replacement(e *plan.Entry) *filecompare.Replacement {
 	x := n.destination
 	r := &filecompare.Replacement{Backend: x.Backend, At: x.At(e.Path), Size: e.Source.Size, InPlace: x.inPlace}
 	r.CRC64 = func(ctx context.Context, size int64) (uint64, error) {
@@ -104,7 +104,7 @@ func (n *newerCheck) replacement(e *syncs.Entry) *filecompare.Replacement {
 
 // isOwnCopy reports whether the destination is the file that the index records. A snapshot of hard links or chmod changes
 // only the status time of a file. So does a writer that restores the modification time, and the content tells them apart.
-func (p *pair) isOwnCopy(ctx context.Context, e *syncs.Entry, now content.Version) (bool, error) {
+func (p *pair) isOwnCopy(ctx context.Context, e *plan.Entry, now content.Version) (bool, error) {
 	own := e.OwnCopy()
 	if own == nil {
 		return false, nil
@@ -119,7 +119,7 @@ func (p *pair) isOwnCopy(ctx context.Context, e *syncs.Entry, now content.Versio
 }
 
 // isNewerThanOrder reports whether a file that is about to be deleted was written by somebody else after the order.
-func (d *deleter) isNewerThanOrder(ctx context.Context, e *syncs.Entry) (bool, error) {
+func (d *deleter) isNewerThanOrder(ctx context.Context, e *plan.Entry) (bool, error) {
 	order := d.rules.Order.Order
 	if !order.Waited {
 		return false, nil

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/request"
 )
@@ -46,7 +46,7 @@ func TestRunThatHasWaitedKeepsNewerFiles(t *testing.T) {
 			p.run("edited=dest.changed", "own=changed", "same size=dest.changed", "unknown=dest.changed")
 			p.to.expect(map[string]string{"edited": "a day's work", "own": "ordered", "same size": "ORDERED", "unknown": "a day's work"})
 
-			p.spec.Order = syncs.Order{}
+			p.spec.Order = plan.Order{}
 			p.run("edited=changed", "same size=changed", "unknown=changed")
 			p.to.expect(p.from.files())
 		})
@@ -57,7 +57,7 @@ func TestRunThatHasWaitedReplacesOlderFiles(t *testing.T) {
 	for _, scheme := range destinationKinds {
 		t.Run(scheme, func(t *testing.T) {
 			p := newPair(t, "file", scheme)
-			p.spec.Delete = syncs.DeleteAll
+			p.spec.Delete = plan.DeleteAll
 			p.from.put("a", "ordered")
 			p.to.put("a", "old")
 			p.to.put("stale", "old")
@@ -128,7 +128,7 @@ func TestRunThatHasWaitedDeletesNoNewerFile(t *testing.T) {
 	for _, scheme := range destinationKinds {
 		t.Run(scheme, func(t *testing.T) {
 			p := newPair(t, "file", scheme)
-			p.spec.Delete = syncs.DeleteAll
+			p.spec.Delete = plan.DeleteAll
 			p.from.put("own", "first")
 			p.run("own=new")
 			p.from.remove("own")

@@ -6,15 +6,15 @@ import (
 	"slices"
 
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
 	"godwit/syncs/internal/filework"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
 // explainObstacle returns the cause of a failed write if another name of the destination is in its
 // way, and err otherwise. Each kind of server reports that case differently.
-func (p *preparer) explainObstacle(ctx context.Context, e *syncs.Entry, err error) error {
+func (p *preparer) explainObstacle(ctx context.Context, e *plan.Entry, err error) error {
 	if err == nil || filework.IsStop(err) || filetree.ConcernsAll(backend.AsError(err)) {
 		return err
 	}
@@ -37,12 +37,12 @@ func (p *pair) explainFailure(err *errcode.Error) *errcode.Error {
 }
 
 // inTheWay returns the error for a file whose place is taken by what.
-func inTheWay(rules *syncs.Rules, what string) *errcode.Error {
+func inTheWay(rules *plan.Rules, what string) *errcode.Error {
 	remedy := "; remove it"
 	if rules.Delete == "" {
 		remedy += policyOf(rules).suggestDelete(", or let 'godwit sync --delete' do that if this sync wrote it")
 	}
-	return syncs.InTheWay(errcode.PathInvalid, "the destination has "+what+remedy)
+	return plan.InTheWay(errcode.PathInvalid, "the destination has "+what+remedy)
 }
 
 // folderInTheWay is like inTheWay where the obstacle may be a folder. Backups that stay beside their
@@ -51,14 +51,14 @@ func (p *pair) folderInTheWay(what string) *errcode.Error {
 	if !p.rules.BackupsInPlace {
 		return inTheWay(p.rules, what)
 	}
-	return syncs.InTheWay(errcode.PathInvalid, "the destination has "+what+
+	return plan.InTheWay(errcode.PathInvalid, "the destination has "+what+
 		"; the folder holds the backups of files deleted from it, which may be the only copies; "+
 		"move it elsewhere, and use --backup-dir to avoid this")
 }
 
 // obstacle returns an error if the destination has a folder in place of the file, or something else in
 // place of one of the file's folders.
-func (p *preparer) obstacle(ctx context.Context, e *syncs.Entry) error {
+func (p *preparer) obstacle(ctx context.Context, e *plan.Entry) error {
 	x := p.destination
 	if x.Scheme.HasBuckets() || e.Destination != nil {
 		return nil
@@ -74,9 +74,9 @@ func (p *preparer) obstacle(ctx context.Context, e *syncs.Entry) error {
 
 // clearsFolder reports whether a copy has failed because of a folder without files, and removes that folder if the
 // sync may replace or delete files. A killed run can leave such a folder, and no deletion of a file would remove it.
-func (p *preparer) clearsFolder(ctx context.Context, e *syncs.Entry, err error) bool {
+func (p *preparer) clearsFolder(ctx context.Context, e *plan.Entry, err error) bool {
 	mayRemove := p.rules.Delete != "" || p.rules.MayReplace()
-	if !mayRemove || !syncs.IsInTheWay(err) || !p.destination.IsFolder(ctx, e.Path) {
+	if !mayRemove || !plan.IsInTheWay(err) || !p.destination.IsFolder(ctx, e.Path) {
 		return false
 	}
 	p.removeEmptyFolders(ctx, e.Path)

@@ -12,7 +12,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/request"
 )
@@ -32,13 +32,13 @@ func TestBucketOnAFileSystemReportsWhatIsInTheWay(t *testing.T) {
 		})
 		entries := p.plan()
 		must(t, p.Apply(t.Context(), entries, syncio.Hooks{}))
-		if e := entries[0]; e.Outcome != syncs.Failed || e.Blocked() != blocked {
+		if e := entries[0]; e.Outcome != plan.Failed || e.Blocked() != blocked {
 			t.Errorf("%s: a small file ends with %v", code, e.Err)
 		}
 
 		stored := backend.StoreError(&storage.Error{Op: "complete", Kind: storage.ErrInvalid, Err: &s3.ResponseError{Code: code}})
 		stored.Err = nil // the record of a transfer has no cause
-		var large syncs.Entry
+		var large plan.Entry
 		must(t, p.FinishFailed(t.Context(), &large, stored))
 		if large.Blocked() != blocked {
 			t.Errorf("%s: a large file ends with %v", code, large.Err)
@@ -49,9 +49,9 @@ func TestBucketOnAFileSystemReportsWhatIsInTheWay(t *testing.T) {
 func TestDeleteIsAdvisedOnlyWhereItHelps(t *testing.T) {
 	for _, c := range []struct {
 		destination string
-		delete      syncs.DeleteMode
+		delete      plan.DeleteMode
 		advised     bool
-	}{{"file", "", true}, {"file", syncs.DeleteOwn, false}, {"webdav", "", true}, {"webdav", syncs.DeleteAll, false}} {
+	}{{"file", "", true}, {"file", plan.DeleteOwn, false}, {"webdav", "", true}, {"webdav", plan.DeleteAll, false}} {
 		p := newPair(t, "file", c.destination)
 		p.spec.Delete = c.delete
 		p.from.put("d", "x")
@@ -96,7 +96,7 @@ func TestEarlierBackupIsNoObstacle(t *testing.T) {
 		p := newPair(t, "file", destination)
 		backup := p.to.beside("backup")
 		p.spec.BackupDir = backup.URL()
-		p.spec.Delete = syncs.DeleteAll
+		p.spec.Delete = plan.DeleteAll
 		p.from.put("a/changed", "new content")
 		p.to.put("a/changed", "1")
 		p.to.put("a/deleted", "2")
@@ -112,19 +112,19 @@ func TestLeftoversOfAKilledRunAreNoObstacle(t *testing.T) {
 	const partial = "d/sub/.f.abc.godwit-part"
 	for _, destination := range []string{"file", "sftp", "ftp", "webdav"} {
 		for name, c := range map[string]struct {
-			delete   syncs.DeleteMode
+			delete   plan.DeleteMode
 			ifExists request.IfExists
 			folder   string
 			file     string
 			blocked  bool
 		}{
 			"empty folders":           {},
-			"a partial file":          {delete: syncs.DeleteOwn, file: partial},
-			"a probe":                 {delete: syncs.DeleteOwn, folder: "d/sub/.godwit-probe-listed"},
+			"a partial file":          {delete: plan.DeleteOwn, file: partial},
+			"a probe":                 {delete: plan.DeleteOwn, folder: "d/sub/.godwit-probe-listed"},
 			"nothing may be replaced": {ifExists: request.IfExistsFail, blocked: true},
 			"nothing may be deleted":  {file: partial, blocked: true},
-			"a file that was aside":   {delete: syncs.DeleteOwn, file: "d/sub/.f.abc.godwit-old", blocked: true},
-			"a file of somebody else": {delete: syncs.DeleteOwn, file: "d/sub/.f", blocked: true},
+			"a file that was aside":   {delete: plan.DeleteOwn, file: "d/sub/.f.abc.godwit-old", blocked: true},
+			"a file of somebody else": {delete: plan.DeleteOwn, file: "d/sub/.f", blocked: true},
 		} {
 			t.Run(destination+"/"+name, func(t *testing.T) {
 				p := newPair(t, "file", destination)

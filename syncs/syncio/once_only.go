@@ -2,7 +2,7 @@ package syncio
 
 import (
 	"godwit/storage/backend"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -10,7 +10,7 @@ import (
 // content, and keeps the content for its further steps and attempts.
 
 // beforeOpen returns the [backend.Request.BeforeOpen] for the source. It keeps the description in the field described.
-func (r *reader) beforeOpen(e *syncs.Entry, checked *bool) func(backend.Info) *errcode.Error {
+func (r *reader) beforeOpen(e *plan.Entry, checked *bool) func(backend.Info) *errcode.Error {
 	return func(info backend.Info) *errcode.Error {
 		r.described = new(r.source.Version(info))
 		switch declines := r.declines(e); {
@@ -24,11 +24,11 @@ func (r *reader) beforeOpen(e *syncs.Entry, checked *bool) func(backend.Info) *e
 }
 
 // declines reports whether the source that the field described describes must stay unopened.
-func (r *reader) declines(e *syncs.Entry) bool {
+func (r *reader) declines(e *plan.Entry) bool {
 	if !r.copying {
 		// An earlier run has read this version and the server still has it, so reading does not consume it.
 		wasRead := e.Synced != nil && e.Synced.Source.Same(e.Source)
-		askedToRead := r.rules.Compare == syncs.CompareChecksum && r.rules.CompareMode != syncs.CompareOrOverwrite
+		askedToRead := r.rules.Compare == plan.CompareChecksum && r.rules.CompareMode != plan.CompareOrOverwrite
 		mayBeUndelivered := r.source.Scheme.SSH && !wasRead && !askedToRead
 		return mayBeUndelivered && (r.preview || r.comparisonMayLose(e))
 	}
@@ -36,7 +36,7 @@ func (r *reader) declines(e *syncs.Entry) bool {
 	if size < 0 && e.Source.Size <= backend.SmallFile { // the backend finds the size of such a file
 		size = e.Source.Size
 	}
-	limit := int64(syncs.LargeFile)
+	limit := int64(plan.LargeFile)
 	if r.whole || r.source.Growing { // a longer response has no size
 		limit = backend.SmallFile
 	}
@@ -46,19 +46,19 @@ func (r *reader) declines(e *syncs.Entry) bool {
 
 // comparisonMayLose reports whether the source is to be compared with a file that is too old to be its copy, and
 // could not be stored if they differ.
-func (r *reader) comparisonMayLose(e *syncs.Entry) bool {
-	if e.Action != syncs.Verify || e.Destination == nil || r.policy.mayExtend(e) || !r.described.NewerThan(e.Destination) {
+func (r *reader) comparisonMayLose(e *plan.Entry) bool {
+	if e.Action != plan.Verify || e.Destination == nil || r.policy.mayExtend(e) || !r.described.NewerThan(e.Destination) {
 		return false
 	}
-	return !r.rules.MayReplace() || e.Source.Size > syncs.LargeFile
+	return !r.rules.MayReplace() || e.Source.Size > plan.LargeFile
 }
 
 // compareDeclined continues a comparison after beforeOpen has declined the source.
-func (r *reader) compareDeclined(e *syncs.Entry) {
+func (r *reader) compareDeclined(e *plan.Entry) {
 	if !r.preview {
 		r.rules.Differs(e)
 		return
 	}
-	e.Action = syncs.Copy
-	e.Outcome = syncs.Changed
+	e.Action = plan.Copy
+	e.Outcome = plan.Changed
 }

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"path"
 
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 )
 
 // This file decides whether an entry is ready to take a file from a server that may deliver it only once.
@@ -16,7 +16,7 @@ var errUnchecked = errors.New("the destination was not checked")
 
 // openWhenReady opens the source. The checks run between two requests, because they may need the connection
 // of the source.
-func (r *reader) openWhenReady(ctx context.Context, e *syncs.Entry) (*filetree.File, error) {
+func (r *reader) openWhenReady(ctx context.Context, e *plan.Entry) (*filetree.File, error) {
 	req := r.source.Request(e.Path, r.whole)
 	req.KeptEncoding = r.spec.Template.DeclaredEncoding()
 	req.KnownSize = r.expected(e).KnownSize()
@@ -49,7 +49,7 @@ type unopenedError struct{ error }
 func (e *unopenedError) Unwrap() error { return e.error }
 
 // isReady reports whether [reader.checkBeforeOpen] has nothing to do.
-func (r *reader) isReady(e *syncs.Entry) bool {
+func (r *reader) isReady(e *plan.Entry) bool {
 	if r.attempt.item.OtherIsStranded() || r.mayKeepUnread(e) {
 		return false
 	}
@@ -57,7 +57,7 @@ func (r *reader) isReady(e *syncs.Entry) bool {
 }
 
 // checkBeforeOpen returns an error if the content of the source could not be stored.
-func (r *reader) checkBeforeOpen(ctx context.Context, e *syncs.Entry) error {
+func (r *reader) checkBeforeOpen(ctx context.Context, e *plan.Entry) error {
 	if err := r.attempt.item.CheckStranded(); err != nil {
 		return err
 	}
@@ -85,12 +85,12 @@ func (r *reader) checkBeforeOpen(ctx context.Context, e *syncs.Entry) error {
 }
 
 // looksForObstacle reports whether each new name is examined. That would slow down ordinary FTP servers.
-func (r *reader) looksForObstacle(e *syncs.Entry) bool {
+func (r *reader) looksForObstacle(e *plan.Entry) bool {
 	return r.source.Scheme.SSH && e.Destination == nil && !r.destination.Scheme.HasBuckets()
 }
 
 // checkedFolder returns the folder whose check stands for the entry.
-func (r *reader) checkedFolder(e *syncs.Entry) string {
+func (r *reader) checkedFolder(e *plan.Entry) string {
 	if r.destination.Scheme.HasBuckets() {
 		return ""
 	}

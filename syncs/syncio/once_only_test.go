@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"godwit/storage/backend/sftp/sftptest"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -46,8 +46,8 @@ func TestOpenedFileHasNotVanished(t *testing.T) {
 			entries := p.plan()
 			p.from.remove("gone")
 			p.finish(entries, syncio.Hooks{}, "gone=vanished", "once="+lost, "stays=new")
-			p.spec.Rules(p.number, p.from.clock).PrepareStep(entries, syncs.StepRetry)
-			if entries[1].Action == syncs.NoAction {
+			p.spec.Rules(p.number, p.from.clock).PrepareStep(entries, plan.StepRetry)
+			if entries[1].Action == plan.NoAction {
 				t.Fatal("the run does not retry the file")
 			}
 			p.finish(entries, syncio.Hooks{}, "gone=vanished", "once="+lost, "stays=new")
@@ -79,7 +79,7 @@ func TestMailboxFileIsComparedAndCopiedFromOneRead(t *testing.T) {
 	p, mailbox := newMailboxPair(t, "file")
 	p.to.put("other", "x")
 	p.to.put("f", "old")
-	p.spec.Compare = syncs.CompareChecksum
+	p.spec.Compare = plan.CompareChecksum
 	p.spec.IfExists = "OVERWRITE"
 	p.run("f=changed")
 	p.to.expect(map[string]string{"f": "new", "other": "x"})
@@ -110,18 +110,18 @@ func TestPreviewTakesNothingFromAMailbox(t *testing.T) {
 	entries := p.plan()
 	must(t, p.Preview(t.Context(), entries, syncio.Hooks{}))
 	p.from.expect(map[string]string{"f": "new"})
-	if entries[0].Action != syncs.Copy {
+	if entries[0].Action != plan.Copy {
 		t.Errorf("got %+v", entries[0])
 	}
 }
 
 func TestOverwritingCopyLeavesALargeFileToItsTransfer(t *testing.T) {
 	p, _ := newMailboxPair(t, "file")
-	large := strings.Repeat("n", syncs.LargeFile+1)
+	large := strings.Repeat("n", plan.LargeFile+1)
 	p.from.put("f", large)
 	p.to.put("f", strings.Repeat("o", len(large)))
 	p.spec.Name = "cp-0123456789abcdef"
-	p.spec.Compare = syncs.CompareChecksum
+	p.spec.Compare = plan.CompareChecksum
 	p.spec.IfExists = "OVERWRITE"
 	must(t, p.Apply(t.Context(), p.plan(), syncio.Hooks{}))
 	p.from.expect(map[string]string{"f": large})
@@ -131,7 +131,7 @@ func TestPreviewOfAnOverwritingCopyTakesNothingFromAMailbox(t *testing.T) {
 	p, _ := newMailboxPair(t, "file")
 	p.to.put("f", "old")
 	p.spec.Name = "cp-0123456789abcdef"
-	p.spec.Compare = syncs.CompareChecksum
+	p.spec.Compare = plan.CompareChecksum
 	p.spec.IfExists = "OVERWRITE"
 	must(t, p.Preview(t.Context(), p.plan(), syncio.Hooks{}))
 	p.from.expect(map[string]string{"f": "new"})

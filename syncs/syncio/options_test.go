@@ -7,7 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"godwit/syncs"
+	"godwit/syncs/filter"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
 )
@@ -30,7 +31,7 @@ func (p *side) date(name string, at time.Time) {
 func TestUpdateKeepsNewerFiles(t *testing.T) {
 	forEachDestination(t, func(p *pair) {
 		p.spec.Update = true
-		large := strings.Repeat("x", syncs.LargeFile+1)
+		large := strings.Repeat("x", plan.LargeFile+1)
 		p.to.put("large", "edited")
 		p.to.put("newer", "edited")
 		p.to.put("older", "stale")
@@ -42,7 +43,7 @@ func TestUpdateKeepsNewerFiles(t *testing.T) {
 		p.from.date("older", time.Now().Add(time.Hour))
 		preview := p.plan()
 		must(p.T, p.Preview(p.Context(), preview, syncio.Hooks{}))
-		if counts := syncs.Predict(preview, p.number); counts.Done[syncs.Skipped].Files != 2 {
+		if counts := plan.Predict(preview, p.number); counts.Done[plan.Skipped].Files != 2 {
 			p.Errorf("a dry run counts %+v", counts)
 		}
 		p.run("large=skipped", "newer=skipped", "older=changed")
@@ -74,7 +75,7 @@ func TestUpdateIgnoresTheTimeOfAnUpload(t *testing.T) {
 
 func TestBackupsWithSuffixStayBesideTheirFiles(t *testing.T) {
 	forEachDestination(t, func(p *pair) {
-		p.spec.Delete = syncs.DeleteAll
+		p.spec.Delete = plan.DeleteAll
 		p.spec.BackupSuffix = ".bak"
 		p.from.put("a", "first")
 		p.from.put("sub/b", "gone")
@@ -116,7 +117,7 @@ func TestBackupWithTooLongName(t *testing.T) {
 func TestBackupSuffixInBackupFolder(t *testing.T) {
 	forEachDestination(t, func(p *pair) {
 		backup := p.to.beside("backup")
-		p.spec.Delete = syncs.DeleteAll
+		p.spec.Delete = plan.DeleteAll
 		p.spec.BackupDir = backup.URL()
 		p.spec.BackupSuffix = "~"
 		p.from.put("a", "new")
@@ -135,11 +136,11 @@ func TestDeleteExcluded(t *testing.T) {
 		p.from.put("big", "too large")
 		p.run("a=new", "big=new", "c.tmp=new", "cache/b=new")
 		p.to.put("foreign.tmp", "x")
-		p.spec.Filter = syncs.Filter{Exclude: []string{"*.tmp", "cache/"}, MaxSize: 5}
+		p.spec.Filter = filter.Filter{Exclude: []string{"*.tmp", "cache/"}, MaxSize: 5}
 		p.run()
 		p.spec.DeleteExcluded = true
 		p.run("big=deleted", "c.tmp=deleted", "cache/b=deleted")
-		p.spec.Delete = syncs.DeleteAll
+		p.spec.Delete = plan.DeleteAll
 		p.run("foreign.tmp=deleted")
 		p.to.expect(map[string]string{"a": "x"})
 	})
@@ -156,7 +157,7 @@ func TestEmptyFolders(t *testing.T) {
 			for _, folder := range []string{"a/b c", "cache"} {
 				must(t, os.MkdirAll(filepath.Join(p.from.folder, folder), 0o700))
 			}
-			copyFolders := func(prune bool, want map[string]bool) []syncs.FolderError {
+			copyFolders := func(prune bool, want map[string]bool) []plan.FolderError {
 				t.Helper()
 				p.run()
 				folderErrs := p.Folders(nil).Copy(t.Context(), prune)

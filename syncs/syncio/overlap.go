@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"godwit/storage/filemove"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -63,12 +63,12 @@ func (o *OverlapCheck) CheckApart(ctx context.Context, guard Guard) error {
 
 // CheckPage is called with each page of a sync that keeps its source, before the page is executed. It fails
 // if the folders are on one file server and overlap under other names. It may write and remove a small file.
-func (o *OverlapCheck) CheckPage(ctx context.Context, guard Guard, entries []syncs.Entry) error {
-	acts := func(e syncs.Entry) bool { return e.Action != syncs.NoAction }
+func (o *OverlapCheck) CheckPage(ctx context.Context, guard Guard, entries []plan.Entry) error {
+	acts := func(e plan.Entry) bool { return e.Action != plan.NoAction }
 	if o.probed || !o.source.sharesServer(o.destination) || !slices.ContainsFunc(entries, acts) {
 		return nil
 	}
-	mayDestroy := func(e syncs.Entry) bool { return acts(e) && e.Destination != nil }
+	mayDestroy := func(e plan.Entry) bool { return acts(e) && e.Destination != nil }
 	if !slices.ContainsFunc(entries, mayDestroy) {
 		return o.checkServerLinks(guard.fence(ctx))
 	}
@@ -142,7 +142,7 @@ func (s *Syncer) separateFolders() error {
 	}
 	for _, folder := range []string{s.spec.NestedSource(), s.spec.NestedBackups()} {
 		if folder != "" {
-			s.destination.hide(func(path string) bool { return syncs.MayEnter(path, folder) })
+			s.destination.hide(func(path string) bool { return plan.MayEnter(path, folder) })
 		}
 	}
 	if s.destination.hasSubfolder(s.backup, s.spec.NestedBackups()) {

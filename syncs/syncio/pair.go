@@ -10,15 +10,15 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
 	"godwit/storage/filemove"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 )
 
 // pair is the two folders of a run, with its settings.
 type pair struct {
-	spec                *syncs.Spec
-	rules               *syncs.Rules
+	spec                *plan.Spec
+	rules               *plan.Rules
 	policy              policy
 	source, destination *side
 	// header has the headers that the user gives to new objects.

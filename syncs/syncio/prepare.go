@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"godwit/storage/filecopy"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -19,7 +19,7 @@ type preparer struct {
 // makeRoom prepares the destination for a write. It calls the Guard hook, creates local folders, and
 // backs up the existing file, if backups are enabled. If a file is about to replace a local symbolic
 // link, it removes the link. With maybeWritten, an earlier attempt may have replaced the file.
-func (p *preparer) makeRoom(ctx context.Context, e *syncs.Entry, maybeWritten bool) error {
+func (p *preparer) makeRoom(ctx context.Context, e *plan.Entry, maybeWritten bool) error {
 	if err := p.prepareFolder(ctx, e); err != nil || e.Destination == nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func (p *preparer) makeRoom(ctx context.Context, e *syncs.Entry, maybeWritten bo
 }
 
 // prepareFolder is the part of makeRoom that leaves an existing file alone.
-func (p *preparer) prepareFolder(ctx context.Context, e *syncs.Entry) error {
+func (p *preparer) prepareFolder(ctx context.Context, e *plan.Entry) error {
 	if err := p.guard.check(ctx); err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func (p *preparer) prepareFolder(ctx context.Context, e *syncs.Entry) error {
 	return p.destination.prepareFolders(ctx, e.Path, p.source, e.Path, p.rules.Perms)
 }
 
-func (p *preparer) checkWritable(ctx context.Context, e *syncs.Entry, maybeWritten bool) error {
+func (p *preparer) checkWritable(ctx context.Context, e *plan.Entry, maybeWritten bool) error {
 	if err := p.prepareFolder(ctx, e); err != nil {
 		return err
 	}

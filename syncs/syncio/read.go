@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 
-	"godwit/syncs"
 	"godwit/syncs/filetree"
 	"godwit/syncs/internal/filework"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 )
 
@@ -29,7 +29,7 @@ type reader struct {
 }
 
 // openSource opens the source of the entry, with the hooks and the declared checksum.
-func (r *reader) openSource(ctx context.Context, e *syncs.Entry) (*filetree.File, error) {
+func (r *reader) openSource(ctx context.Context, e *plan.Entry) (*filetree.File, error) {
 	if held := r.attempt.item.Held(); held != nil {
 		return held, nil
 	}
@@ -52,7 +52,7 @@ func (r *reader) openSource(ctx context.Context, e *syncs.Entry) (*filetree.File
 }
 
 // readSource reads the source to its end.
-func (r *reader) readSource(ctx context.Context, e *syncs.Entry) (filetree.Digest, error) {
+func (r *reader) readSource(ctx context.Context, e *plan.Entry) (filetree.Digest, error) {
 	f, err := r.openSource(ctx, e)
 	if err != nil {
 		return filetree.Digest{}, err
@@ -70,7 +70,7 @@ func (r *reader) readDestination(ctx context.Context, path string, size int64) (
 }
 
 // openDestination opens the destination. Reading it from a server counts towards the rate limit.
-func (r *reader) openDestination(ctx context.Context, e *syncs.Entry) (*filetree.File, error) {
+func (r *reader) openDestination(ctx context.Context, e *plan.Entry) (*filetree.File, error) {
 	f, err := r.destination.OpenListed(ctx, e.Path, cmp.Or(e.Destination, e.Source).Size)
 	if err == nil && r.destination.Local == nil && r.transferred != nil {
 		f.Transferred = func(n int) error { return filework.Stop(r.transferred(ctx, n)) }

@@ -4,22 +4,22 @@ import (
 	"context"
 
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 )
 
 // needsRecheck reports whether the destination has its recorded version, but may have been
 // rewritten so soon after it was recorded that the version does not show it.
-func (v *verifier) needsRecheck(e *syncs.Entry) bool {
+func (v *verifier) needsRecheck(e *plan.Entry) bool {
 	was := e.Synced
-	if was == nil || !was.RecentDestination || v.rules.Compare == syncs.CompareChecksum {
+	if was == nil || !was.RecentDestination || v.rules.Compare == plan.CompareChecksum {
 		return false
 	}
 	return was.Destination.Same(e.Destination)
 }
 
 // recheck executes the action Verify for such a destination, by reading it.
-func (v *verifier) recheck(ctx context.Context, e *syncs.Entry) error {
+func (v *verifier) recheck(ctx context.Context, e *plan.Entry) error {
 	was := *e.Synced
 	there, err := v.reader.readDestination(ctx, e.Path, e.Synced.Destination.Size)
 	switch {
@@ -30,8 +30,8 @@ func (v *verifier) recheck(ctx context.Context, e *syncs.Entry) error {
 		return v.differs(e, err)
 	case was.HasCRC64 && was.CRC64 != there.CRC64:
 		v.rules.Differs(e)
-		if e.Action == syncs.Copy && was.Source.Same(e.Source) {
-			e.Outcome = syncs.Repaired
+		if e.Action == plan.Copy && was.Source.Same(e.Source) {
+			e.Outcome = plan.Repaired
 		}
 		return nil
 	default:

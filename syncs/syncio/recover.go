@@ -7,8 +7,8 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
 	"godwit/storage/filemove"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/evidence"
@@ -23,7 +23,7 @@ type recovery struct {
 
 // recover removes the leftovers of an earlier attempt, and ends the entry if that attempt has
 // published the file.
-func (r *recovery) recover(ctx context.Context, e *syncs.Entry) error {
+func (r *recovery) recover(ctx context.Context, e *plan.Entry) error {
 	if err := r.guard.check(ctx); err != nil {
 		return err
 	}
@@ -35,9 +35,9 @@ func (r *recovery) recover(ctx context.Context, e *syncs.Entry) error {
 
 // findByToken ends the entry if its destination has the token of this run. File servers keep no token, so their
 // files are written again.
-func (r *recovery) findByToken(ctx context.Context, e *syncs.Entry) error {
+func (r *recovery) findByToken(ctx context.Context, e *plan.Entry) error {
 	x := r.destination
-	if !x.Scheme.IsStore() || (e.Action != syncs.Copy && e.Action != syncs.Verify) || e.Source.Kind != content.Regular {
+	if !x.Scheme.IsStore() || (e.Action != plan.Copy && e.Action != plan.Verify) || e.Source.Kind != content.Regular {
 		return nil
 	}
 	info, err := x.Backend.Stat(ctx, x.At(e.Path))
@@ -47,7 +47,7 @@ func (r *recovery) findByToken(ctx context.Context, e *syncs.Entry) error {
 	// The attempt has compared the files and replaced the copy. Another comparison finds that out, unless the source
 	// is gone. If the copy stayed unrecorded then, --delete would keep it as the file of another writer.
 	// TestUnrecordedReplacementIsDeletedWithItsSource shows this.
-	if e.Action == syncs.Verify {
+	if e.Action == plan.Verify {
 		if _, err := r.source.Describe(ctx, e.Path); !backend.IsMissing(err) {
 			return nil
 		}
@@ -66,8 +66,8 @@ func (r *recovery) findByToken(ctx context.Context, e *syncs.Entry) error {
 		}
 		info.HasCRC64 = true
 	}
-	if e.Action == syncs.Verify {
-		e.Outcome = syncs.Changed
+	if e.Action == plan.Verify {
+		e.Outcome = plan.Changed
 	}
 	r.succeedUnread(e, r.attempt.listed, info)
 	return nil
@@ -76,7 +76,7 @@ func (r *recovery) findByToken(ctx context.Context, e *syncs.Entry) error {
 // findOwnCopy ends the entry of a move if an earlier attempt has published its file. That file counts as
 // arrived and is announced, even if the source has since changed or disappeared. The source is removed only
 // if it has the same content.
-func (r *recovery) findOwnCopy(ctx context.Context, e *syncs.Entry) error {
+func (r *recovery) findOwnCopy(ctx context.Context, e *plan.Entry) error {
 	if err := r.findRenamed(ctx, e); err != nil || e.Renamed {
 		return err
 	}
@@ -84,7 +84,7 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *syncs.Entry) error {
 		return nil
 	}
 	found, err := r.destination.Stat(ctx, e.Path)
-	planned := syncs.Entry{Source: e.Source, Destination: r.attempt.listedDestination}
+	planned := plan.Entry{Source: e.Source, Destination: r.attempt.listedDestination}
 	if err != nil && !filetree.IsRefused(err) {
 		return err
 	}
@@ -115,14 +115,14 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *syncs.Entry) error {
 	// The earlier attempt may have ended before the copy had its mode, or because the server has refused that. A move
 	// would go on to remove the only file that has the mode. TestRepeatedMoveNeedsTheMode shows this.
 	if verdict == evidence.Equal && r.rules.Perms {
-		current := syncs.Entry{Path: e.Path, Source: &c.source}
+		current := plan.Entry{Path: e.Path, Source: &c.source}
 		if *found, err = r.verifier.attributes.keep(ctx, &current, *found, time.Time{}); err != nil {
 			return err
 		}
 	}
-	e.Outcome = syncs.New
+	e.Outcome = plan.New
 	if planned.Destination != nil {
-		e.Outcome = syncs.Changed
+		e.Outcome = plan.Changed
 	}
 	if verdict == evidence.Equal {
 		rewritten := r.isRewrittenAfterOrder(*e.Source, c.source)
@@ -131,7 +131,7 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *syncs.Entry) error {
 		// The transfer of a large file has outlived its run, and has copied what a user wrote during the outage. The order
 		// does not cover the removal of that source. TestWaitingModelWithRewrittenLargeSource shows this.
 		if rewritten {
-			e.Supersede(syncs.Unstable)
+			e.Supersede(plan.Unstable)
 		}
 		return nil
 	}
@@ -139,7 +139,7 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *syncs.Entry) error {
 	// The recorded checksum was just computed from the copy, so the copy needs no further proof.
 	e.Synced.MarkProven()
 	if !gone {
-		e.Outcome = syncs.Unstable
+		e.Outcome = plan.Unstable
 	}
 	// The source differs from the copy or is gone, so it must not be removed. A source that is set aside is
 	// the exception: it has not been compared yet, and its removal does that.
@@ -150,8 +150,8 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *syncs.Entry) error {
 }
 
 // recoverCopy executes the action RecoverCopy.
-func (r *recovery) recoverCopy(ctx context.Context, e *syncs.Entry) error {
-	if err := r.findOwnCopy(ctx, e); err != nil || e.Action == syncs.NoAction {
+func (r *recovery) recoverCopy(ctx context.Context, e *plan.Entry) error {
+	if err := r.findOwnCopy(ctx, e); err != nil || e.Action == plan.NoAction {
 		return err
 	}
 	now, err := r.source.Stat(ctx, e.Path)
@@ -161,14 +161,14 @@ func (r *recovery) recoverCopy(ctx context.Context, e *syncs.Entry) error {
 	case now != nil:
 		r.rules.Postpone(e, *now)
 	default:
-		*e = syncs.Entry{Path: e.Path, DoneFileID: e.DoneFileID, FailedEarlier: e.FailedEarlier}
+		*e = plan.Entry{Path: e.Path, DoneFileID: e.DoneFileID, FailedEarlier: e.FailedEarlier}
 	}
 	return nil
 }
 
 // findRenamed ends the entry if an earlier attempt has renamed its source, unless another file has taken
 // the former name.
-func (r *recovery) findRenamed(ctx context.Context, e *syncs.Entry) error {
+func (r *recovery) findRenamed(ctx context.Context, e *plan.Entry) error {
 	replaced := r.attempt.listedDestination
 	wasThere := replaced != nil && !r.rules.MayReplace() && e.Source.SurvivesAs(replaced)
 	if !r.rules.Renames || wasThere {
@@ -181,9 +181,9 @@ func (r *recovery) findRenamed(ctx context.Context, e *syncs.Entry) error {
 	if err != nil || !renamed {
 		return err
 	}
-	e.Outcome = syncs.New
+	e.Outcome = plan.New
 	if replaced != nil {
-		e.Outcome = syncs.Changed
+		e.Outcome = plan.Changed
 	}
 	r.rules.EndRenamed(e, *e.Source)
 	return nil
@@ -210,9 +210,9 @@ func (p *pair) discardOne(ctx context.Context, to filecopy.Target) error {
 
 // Discard removes the temporary files of the pending entries, for a run that is canceled after a
 // crash.
-func (s *Syncer) Discard(ctx context.Context, entries []syncs.Entry) error {
+func (s *Syncer) Discard(ctx context.Context, entries []plan.Entry) error {
 	for i := range entries {
-		if entries[i].Action == syncs.NoAction {
+		if entries[i].Action == plan.NoAction {
 			continue
 		}
 		if err := s.discard(ctx, entries[i].Path); err != nil {

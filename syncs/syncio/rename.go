@@ -5,8 +5,8 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -47,7 +47,7 @@ func (x *side) fromAbove(path string) filemove.File {
 type renamer struct{ *applier }
 
 // renameOrCopy executes the action Copy for a move.
-func (r renamer) renameOrCopy(ctx context.Context, e *syncs.Entry) error {
+func (r renamer) renameOrCopy(ctx context.Context, e *plan.Entry) error {
 	if r.rules.Renames {
 		if err := r.rename(ctx, e); !errcode.Has(err, errcode.NotRenamed) {
 			return r.preparer.explainObstacle(ctx, e, err)
@@ -57,9 +57,9 @@ func (r renamer) renameOrCopy(ctx context.Context, e *syncs.Entry) error {
 }
 
 // rename ends the entry, or fails with source.not_renamed if the file is left to a copy.
-func (r renamer) rename(ctx context.Context, e *syncs.Entry) error {
+func (r renamer) rename(ctx context.Context, e *plan.Entry) error {
 	verified, err := r.examineSource(ctx, e)
-	if err != nil || e.Action != syncs.Copy {
+	if err != nil || e.Action != plan.Copy {
 		return err
 	}
 	if err := r.source.CheckDispensable(e.Path); err != nil {
@@ -86,7 +86,7 @@ func (r renamer) rename(ctx context.Context, e *syncs.Entry) error {
 }
 
 // renameFailed returns the error of a rename, unless that has succeeded in spite of a refusal.
-func (r renamer) renameFailed(ctx context.Context, e *syncs.Entry, cause error) error {
+func (r renamer) renameFailed(ctx context.Context, e *plan.Entry, cause error) error {
 	if !errcode.Has(cause, errcode.NotRenamed) {
 		return cause
 	}
@@ -101,7 +101,7 @@ func (r renamer) renameFailed(ctx context.Context, e *syncs.Entry, cause error) 
 
 // examineSource ends the entry unless its source has the planned version. It reads the source, and returns its
 // digest, if a checksum is declared, or for the event that names a small local file.
-func (r renamer) examineSource(ctx context.Context, e *syncs.Entry) (*filetree.Digest, error) {
+func (r renamer) examineSource(ctx context.Context, e *plan.Entry) (*filetree.Digest, error) {
 	if e.Source.Kind != content.Regular {
 		return nil, nil
 	}
@@ -114,7 +114,7 @@ func (r renamer) examineSource(ctx context.Context, e *syncs.Entry) (*filetree.D
 	case !e.Source.SurvivesAs(now):
 		return nil, r.stability.leaveUnstable(ctx, e, *now)
 	}
-	announced := r.spec.Task != nil && r.source.Local != nil && e.Source.Size <= syncs.LargeFile
+	announced := r.spec.Task != nil && r.source.Local != nil && e.Source.Size <= plan.LargeFile
 	if !announced && r.spec.Checksums[e.Path].Algorithm == "" {
 		return nil, nil
 	}

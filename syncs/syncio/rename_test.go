@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/content"
 	"godwit/transfer/request"
@@ -27,8 +27,8 @@ func newMove(t *testing.T, scheme string) *pair {
 	p := &pair{world: w, from: w.side(scheme, "from")}
 	p.to = p.from.beside("to")
 	template := request.Spec{Source: p.from.End, Destination: p.to.End, Direction: request.DirectionTo(p.to.Place)}
-	options := syncs.Options{RemoveSource: true, RemoveSourceDirs: true, EmptyDirs: true}
-	p.spec = syncs.Spec{Name: "test", Template: template, Options: options, IfExists: request.IfExistsFail}
+	options := plan.Options{RemoveSource: true, RemoveSourceDirs: true, EmptyDirs: true}
+	p.spec = plan.Spec{Name: "test", Template: template, Options: options, IfExists: request.IfExistsFail}
 	return p
 }
 
@@ -80,12 +80,12 @@ func TestFilesAreRenamed(t *testing.T) {
 		other := p.from.lstat("other")
 		planned := p.plan()
 		for _, resumed := range []bool{false, true} { // the first result is not recorded
-			entries := make([]syncs.Entry, len(planned))
+			entries := make([]plan.Entry, len(planned))
 			for i := range planned {
 				entries[i] = planned[i].Clone()
 			}
 			p.finish(entries, syncio.Hooks{Resumed: resumed}, "d/e/new=new", "other=changed")
-			if c := syncs.Predict(entries, 1); c.Renamed.Files != 2 || c.Removed != 2 || !entries[0].ArrivedIn(1) {
+			if c := plan.Predict(entries, 1); c.Renamed.Files != 2 || c.Removed != 2 || !entries[0].ArrivedIn(1) {
 				p.Errorf("resumed %v: the counts are %+v", resumed, c)
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"godwit/storage/disk"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -54,7 +54,7 @@ func (w *FolderWatch) MayBeReplaced() bool {
 }
 
 // CheckCopies fails if the copy of a finished entry is missing. It is called if MayBeReplaced is true.
-func (w *FolderWatch) CheckCopies(entries []syncs.Entry) *errcode.Error {
+func (w *FolderWatch) CheckCopies(entries []plan.Entry) *errcode.Error {
 	for _, e := range entries {
 		if !e.IsInSync() {
 			continue

@@ -5,16 +5,17 @@ import (
 	"path"
 
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/filter"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
-// This file observes what [syncs.Destruction] needs to know.
+// This file observes what [plan.Destruction] needs to know.
 
 // CheckNewSync applies the safeguard to a normalized spec before it is stored. The argument source is the
 // URL as the caller has written it. A server is asked only about a pattern that repeats the name of a folder.
-func CheckNewSync(ctx context.Context, backends *backend.Resolver, spec *syncs.Spec, source string) error {
+func CheckNewSync(ctx context.Context, backends *backend.Resolver, spec *plan.Spec, source string) error {
 	if !spec.Destroys() {
 		return nil
 	}
@@ -22,11 +23,11 @@ func CheckNewSync(ctx context.Context, backends *backend.Resolver, spec *syncs.S
 	to := backend.LocationOf(&spec.Template, spec.Template.Destination)
 	from.Admitted = false
 	to.Admitted = false
-	opts := filetree.Options{Follow: spec.Links.Follows(), FollowOutside: spec.Links == syncs.LinksFollowAll, AnyIndex: spec.AnyIndex, SortFirst: spec.SortFirst}
+	opts := filetree.Options{Follow: spec.Links.Follows(), FollowOutside: spec.Links == plan.LinksFollowAll, AnyIndex: spec.AnyIndex, SortFirst: spec.SortFirst}
 	sourceSide, sourceErr := newSide(backends, from, opts)
 	destinationSide, destinationErr := newSide(backends, to, opts)
 	selection := spec.Selection()
-	d := syncs.Destruction{Patterns: syncs.Patterns{Filter: spec.Filter}}
+	d := plan.Destruction{Patterns: filter.Patterns{Filter: spec.Filter}}
 	if sourceErr != nil || destinationErr != nil || selection.Err() != nil { // the access rules or the first run report it, with more detail
 		return filetree.Safeguard(d)
 	}
@@ -48,12 +49,12 @@ func (s *Syncer) CheckSourceLink(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return filetree.Safeguard(syncs.Destruction{Link: link})
+	return filetree.Safeguard(plan.Destruction{Link: link})
 }
 
 // checkDestruction refuses a run that would remove files in the root folder, or in another folder than it lists.
 func (p *pair) checkDestruction() error {
-	if err := filetree.Safeguard(syncs.Destruction{Root: destroysInRoot(p.spec, p.source, p.destination)}); err != nil {
+	if err := filetree.Safeguard(plan.Destruction{Root: destroysInRoot(p.spec, p.source, p.destination)}); err != nil {
 		return err
 	}
 	if (p.spec.RemoveSource && p.source.hasTwoMeanings()) || (p.spec.Delete != "" && p.destination.hasTwoMeanings()) {
@@ -63,7 +64,7 @@ func (p *pair) checkDestruction() error {
 }
 
 // destroysInRoot reports whether the folder in which the sync removes files is the local root folder.
-func destroysInRoot(spec *syncs.Spec, source, destination *side) bool {
+func destroysInRoot(spec *plan.Spec, source, destination *side) bool {
 	return (spec.RemoveSource && source.IsRoot()) || (spec.Delete != "" && destination.IsRoot())
 }
 

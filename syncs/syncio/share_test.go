@@ -18,7 +18,7 @@ import (
 	"godwit/storage/backend/file"
 	"godwit/storage/backend/sftp"
 	"godwit/storage/backend/sftp/sftptest"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -49,7 +49,7 @@ func newDistantPair(t *testing.T, upload bool) (*pair, *sftptest.Server) {
 		p.from, p.to = p.to, p.from
 	}
 	template := request.Spec{Source: p.from.End, Destination: p.to.End, Direction: request.DirectionTo(p.to.Place)}
-	p.spec = syncs.Spec{Name: "test", Template: template}
+	p.spec = plan.Spec{Name: "test", Template: template}
 	return p, server
 }
 
@@ -167,7 +167,7 @@ func TestSmallFilesShareConnections(t *testing.T) {
 				for i := range files {
 					name := fmt.Sprintf("f%02d", i)
 					p.from.put(name, strings.Repeat("x", i))
-					want = append(want, name+"="+syncs.New.String())
+					want = append(want, name+"="+plan.New.String())
 				}
 				entries := p.plan()
 
@@ -206,7 +206,7 @@ func TestConnectionsOnlyLowerTheConcurrency(t *testing.T) {
 	t.Cleanup(w.backends.Close)
 	template := request.Spec{Source: w.side("file", "from").End, Destination: w.side("file", "to").End}
 	for limit, want := range map[int]int{0: 32, 1: 1, 3: 3, 64: 32} {
-		spec := syncs.Spec{Name: "test", Template: template}
+		spec := plan.Spec{Name: "test", Template: template}
 		spec.Template.Connections = limit
 		syncer, err := syncio.New(w.backends, &spec, spec.Rules(1, time.Now()))
 		must(t, err)

@@ -3,13 +3,13 @@ package syncio
 import (
 	"context"
 
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 )
 
 // checkShown refuses the pending action of a bound run if it causes a loss that the preview has not shown.
-func (p *pair) checkShown(ctx context.Context, e *syncs.Entry, shown syncs.Shown) error {
+func (p *pair) checkShown(ctx context.Context, e *plan.Entry, shown plan.Shown) error {
 	if shown == nil {
 		return nil
 	}
@@ -22,13 +22,13 @@ func (p *pair) checkShown(ctx context.Context, e *syncs.Entry, shown syncs.Shown
 		return refusal
 	case refusal != nil:
 		return refusal
-	case e.Action != syncs.Copy || e.Destination == nil || e.Destination.Kind != content.Regular:
+	case e.Action != plan.Copy || e.Destination == nil || e.Destination.Kind != content.Regular:
 		return nil
 	}
 	// The listing may be hours old, and most places cannot make a write depend on a version.
 	now, err := p.destination.Stat(ctx, e.Path)
 	if err == nil && now != nil && !filetree.Matches(e.Destination, now) {
-		return syncs.NotPreviewed("replaced")
+		return plan.NotPreviewed("replaced")
 	}
 	return err
 }

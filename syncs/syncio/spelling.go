@@ -10,7 +10,8 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"godwit/storage/backend"
-	"godwit/syncs"
+	"godwit/syncs/filter"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -48,13 +49,13 @@ func (d *deleter) isWantedAsAlias(ctx context.Context, path string) (bool, error
 
 // spellings reports whether a listing has a file with exactly this path, and with another spelling.
 func (x *side) spellings(ctx context.Context, file string) (exact, other bool, err error) {
-	folded := syncs.Fold(file)
+	folded := filter.Fold(file)
 	opts := x.ListOptions()
 	opts.Skip = func(path string) bool {
 		if strings.HasSuffix(path, "/") {
-			return !strings.HasPrefix(folded, syncs.Fold(path))
+			return !strings.HasPrefix(folded, filter.Fold(path))
 		}
-		return syncs.Fold(path) != folded
+		return filter.Fold(path) != folded
 	}
 	for info, err := range x.Lister.List(ctx, x.Root, opts) {
 		if err != nil {
@@ -72,7 +73,7 @@ func (x *side) lockSpellings(path string) (unlock func()) {
 	if !x.Scheme.ServesFiles() {
 		return func() {}
 	}
-	folded := syncs.Fold(path)
+	folded := filter.Fold(path)
 	done := make(chan struct{})
 	for {
 		other, taken := x.writing.LoadOrStore(folded, done)
@@ -88,12 +89,12 @@ func (x *side) lockSpellings(path string) (unlock func()) {
 }
 
 func errOtherSpelling(what string) error {
-	return syncs.InTheWay(errcode.NameCollision, "the destination has a "+what+" that differs only in case or Unicode normalization, and cannot have both")
+	return plan.InTheWay(errcode.NameCollision, "the destination has a "+what+" that differs only in case or Unicode normalization, and cannot have both")
 }
 
 // checkFolderSpelling fails if the destination would put a new file into a folder with another spelling.
 // The next listing would then show the file under a path that the source does not have.
-func (p *preparer) checkFolderSpelling(ctx context.Context, e *syncs.Entry) error {
+func (p *preparer) checkFolderSpelling(ctx context.Context, e *plan.Entry) error {
 	x := p.destination
 	if x.Scheme.HasBuckets() || e.Destination != nil {
 		return nil
@@ -118,8 +119,8 @@ func (x *side) checkFolder(ctx context.Context, folder string) error {
 	if !ignored || !x.HasFolder(ctx, parent+name) {
 		return nil
 	}
-	folded := syncs.Fold(name + "/")
-	opts := backend.ListOptions{Skip: func(entry string) bool { return syncs.Fold(entry) != folded }}
+	folded := filter.Fold(name + "/")
+	opts := backend.ListOptions{Skip: func(entry string) bool { return filter.Fold(entry) != folded }}
 	var collision error
 	for info, err := range x.Lister.List(ctx, x.At(parent), opts) {
 		switch {
@@ -141,7 +142,7 @@ func (x *side) createFirstSpelling(ctx context.Context, folder string) error {
 		return nil
 	}
 	parent, name := path.Split(strings.TrimSuffix(folder, "/"))
-	first, _ := x.firstSpellings.LoadOrStore(parent+syncs.Fold(name), folder)
+	first, _ := x.firstSpellings.LoadOrStore(parent+filter.Fold(name), folder)
 	if first == folder {
 		return nil
 	}

@@ -5,7 +5,7 @@ import (
 
 	"godwit/internal/retry"
 	"godwit/storage/backend"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 )
 
@@ -20,8 +20,8 @@ type stability struct {
 // confirmStable waits until the source has had its version for the time of --stable-for, and then checks that
 // it still has that version. The plan admits a file a little early, and may also be old by now. A move also
 // postpones a file that is open for writing.
-func (s *stability) confirmStable(ctx context.Context, e *syncs.Entry) error {
-	if e.Action == syncs.NoAction || e.Source.Kind != content.Regular {
+func (s *stability) confirmStable(ctx context.Context, e *plan.Entry) error {
+	if e.Action == plan.NoAction || e.Source.Kind != content.Regular {
 		return nil
 	}
 	if s.policy.awaitsWriter(ctx, s.source.movable(e.Path)) {
@@ -43,7 +43,7 @@ func (s *stability) confirmStable(ctx context.Context, e *syncs.Entry) error {
 }
 
 // postponeIfChanged ends the entry unless its source still has the planned version.
-func (s *stability) postponeIfChanged(ctx context.Context, e *syncs.Entry) error {
+func (s *stability) postponeIfChanged(ctx context.Context, e *plan.Entry) error {
 	info, err := s.source.Backend.Stat(ctx, s.source.At(e.Path))
 	if err != nil {
 		return s.reader.sourceFailed(ctx, e, err)
@@ -55,17 +55,17 @@ func (s *stability) postponeIfChanged(ctx context.Context, e *syncs.Entry) error
 }
 
 // isUnplanned reports whether the source has a version that this attempt must not copy.
-func (p *pair) isUnplanned(e *syncs.Entry, now content.Version) bool {
+func (p *pair) isUnplanned(e *plan.Entry, now content.Version) bool {
 	return p.rules.CopiesListedVersion() && p.rules.SourceChanged(*e.Source, now)
 }
 
 // leaveUnstable ends the entry of a source that has changed.
-func (s *stability) leaveUnstable(ctx context.Context, e *syncs.Entry, now content.Version) error {
+func (s *stability) leaveUnstable(ctx context.Context, e *plan.Entry, now content.Version) error {
 	return s.policy.postpone(ctx, s.recovery, e, now)
 }
 
 // leaveOpened is like leaveUnstable, for a source that was opened and may be gone for that reason.
-func (s *stability) leaveOpened(ctx context.Context, e *syncs.Entry, now content.Version) error {
+func (s *stability) leaveOpened(ctx context.Context, e *plan.Entry, now content.Version) error {
 	if _, err := s.source.Describe(ctx, e.Path); backend.IsMissing(err) {
 		return s.reader.sourceFailed(ctx, e, err)
 	}

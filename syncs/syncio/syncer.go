@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
 	"godwit/syncs/internal/filework"
+	"godwit/syncs/plan"
 	"godwit/transfer/hostlimit"
 	"godwit/transfer/place"
 )
@@ -25,7 +25,7 @@ type Syncer struct {
 	// the Syncer is used.
 	Emptied bool
 	// Shown limits what a run that is bound to a preview may destroy. It must be set before the Syncer is used.
-	Shown syncs.Shown
+	Shown plan.Shown
 
 	*pair
 	pool *filework.Pool
@@ -45,7 +45,7 @@ type learned struct {
 	noServerCopy atomic.Bool
 	// hasCopied is set once a file has been copied, which shows that both ends have accepted their logins.
 	hasCopied atomic.Bool
-	// hasWaited is set once a file of a patient run has to be retried; see [syncs.Spec.AfterFailure].
+	// hasWaited is set once a file of a patient run has to be retried; see [plan.Spec.AfterFailure].
 	hasWaited atomic.Bool
 	// keepsSlashes is set once the destination has listed a key with an empty name.
 	keepsSlashes atomic.Bool
@@ -54,7 +54,7 @@ type learned struct {
 // New returns the Syncer for a run of a normalized spec, whose URLs have passed the access rules. New
 // sends no request, and refuses local folders that overlap, and a root folder that would lose files. It gives
 // the rules the real clock.
-func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syncer, error) {
+func New(backends *backend.Resolver, spec *plan.Spec, rules *plan.Rules) (*Syncer, error) {
 	if e := rules.Filter.Err(); e != nil {
 		return nil, e
 	}
@@ -72,7 +72,7 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 	opts := filetree.Options{SortFirst: rules.SortFirst, Connections: t.Connections}
 	sourceOpts := opts
 	sourceOpts.Follow = rules.Links.Follows()
-	sourceOpts.FollowOutside = rules.Links == syncs.LinksFollowAll
+	sourceOpts.FollowOutside = rules.Links == plan.LinksFollowAll
 	sourceOpts.AnyIndex = rules.AnyIndex
 	sourceOpts.Growing = t.MayGrow(t.Source.Place)
 	var err error
@@ -115,7 +115,7 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 func (s *Syncer) Concurrency() int { return s.pool.Concurrency() }
 
 // ListDestination is [Lister.ListDestination], for an audit of the copies.
-func (s *Syncer) ListDestination(ctx context.Context, after string) iter.Seq[syncs.File] {
+func (s *Syncer) ListDestination(ctx context.Context, after string) iter.Seq[plan.File] {
 	return s.Lister().ListDestination(ctx, after)
 }
 

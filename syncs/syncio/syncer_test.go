@@ -21,8 +21,8 @@ import (
 	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3/s3test"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -136,7 +136,7 @@ func TestMissingSource(t *testing.T) {
 	p.from.put("a", "x")
 	entries := p.plan()
 	must(t, os.RemoveAll(p.from.folder))
-	if err := p.Apply(t.Context(), entries, syncio.Hooks{}); err == nil || entries[0].Action != syncs.Copy {
+	if err := p.Apply(t.Context(), entries, syncio.Hooks{}); err == nil || entries[0].Action != plan.Copy {
 		t.Errorf("a source that is gone: %v, %+v", err, entries[0])
 	}
 }
@@ -181,14 +181,14 @@ func TestNothingIsWrittenThroughLinks(t *testing.T) {
 
 func TestLinkThatBecameAFolderIsBlocked(t *testing.T) {
 	p := newPair(t, "file", "file")
-	p.spec.Links = syncs.LinksKeep
+	p.spec.Links = plan.LinksKeep
 	p.from.put("other/f", "x")
 	must(t, os.Symlink("other", filepath.Join(p.from.folder, "d")))
 	p.run("d=new", "other/f=new")
 	p.from.remove("d")
 	p.from.put("d/f", "own")
 	p.run("d=deleted", "d/f=name.collision")
-	if !p.spec.Rules(p.number, time.Now()).PrepareStep(p.index, syncs.StepUnblock) {
+	if !p.spec.Rules(p.number, time.Now()).PrepareStep(p.index, plan.StepUnblock) {
 		t.Fatalf("nothing is tried again: %+v", p.index)
 	}
 	p.finish(p.index, syncio.Hooks{}, "d=deleted", "d/f=new")
@@ -196,10 +196,10 @@ func TestLinkThatBecameAFolderIsBlocked(t *testing.T) {
 }
 
 func TestLinkModes(t *testing.T) {
-	for mode, want := range map[syncs.LinkMode][]string{
-		"":                {"d/f=new", "d/loop=skipped", "file=skipped", "folder=skipped", "out=skipped"},
-		syncs.LinksKeep:   {"d/f=new", "d/loop=new", "file=new", "folder=new", "out=new"},
-		syncs.LinksFollow: {"d/f=new", "d/loop=skipped", "file=new", "folder/f=new", "folder/loop=skipped", "out=skipped"},
+	for mode, want := range map[plan.LinkMode][]string{
+		"":               {"d/f=new", "d/loop=skipped", "file=skipped", "folder=skipped", "out=skipped"},
+		plan.LinksKeep:   {"d/f=new", "d/loop=new", "file=new", "folder=new", "out=new"},
+		plan.LinksFollow: {"d/f=new", "d/loop=skipped", "file=new", "folder/f=new", "folder/loop=skipped", "out=skipped"},
 	} {
 		p := newPair(t, "file", "file")
 		p.spec.Links = mode
@@ -210,7 +210,7 @@ func TestLinkModes(t *testing.T) {
 		}
 		p.run(want...)
 		p.finish(p.plan(), noReads, slices.DeleteFunc(want, func(s string) bool { return strings.HasSuffix(s, "new") })...)
-		if target, _ := os.Readlink(filepath.Join(p.to.folder, "out")); (target == "../secret/f") != (mode == syncs.LinksKeep) {
+		if target, _ := os.Readlink(filepath.Join(p.to.folder, "out")); (target == "../secret/f") != (mode == plan.LinksKeep) {
 			t.Errorf("mode %q: the link is %q", mode, target)
 		}
 	}
@@ -282,15 +282,15 @@ func TestOneRequestForEachFile(t *testing.T) {
 func TestLargeFile(t *testing.T) {
 	p := newPair(t, "file", "file")
 	p.from.put("large", "")
-	must(t, os.Truncate(filepath.Join(p.from.folder, "large"), syncs.LargeFile+1))
+	must(t, os.Truncate(filepath.Join(p.from.folder, "large"), plan.LargeFile+1))
 	must(t, os.Chtimes(filepath.Join(p.from.folder, "large"), p.from.clock, p.from.clock))
 	entries := p.plan()
 	calls := 0
-	p.finish(entries, syncio.Hooks{Large: func(int, syncs.Entry) { calls++ }}, "large=pending")
+	p.finish(entries, syncio.Hooks{Large: func(int, plan.Entry) { calls++ }}, "large=pending")
 	p.to.put("large", "")
-	must(t, os.Truncate(filepath.Join(p.to.folder, "large"), syncs.LargeFile+1))
+	must(t, os.Truncate(filepath.Join(p.to.folder, "large"), plan.LargeFile+1))
 	must(t, p.Finish(t.Context(), &entries[0], backend.Info{}))
-	if calls != 1 || entries[0].Action != syncs.NoAction {
+	if calls != 1 || entries[0].Action != plan.NoAction {
 		t.Fatalf("%d calls, %+v", calls, entries[0])
 	}
 	p.finish(p.plan(), noReads)
@@ -323,7 +323,7 @@ func TestErrorsOfFilesAndOfTheRun(t *testing.T) {
 				return
 			}
 			err := p.Apply(t.Context(), entries, syncio.Hooks{})
-			if err == nil || !filetree.StopsRun(backend.AsError(err)) || entries[0].Action != syncs.Copy || entries[1].Action != syncs.Copy {
+			if err == nil || !filetree.StopsRun(backend.AsError(err)) || entries[0].Action != plan.Copy || entries[1].Action != plan.Copy {
 				t.Errorf("Apply = %v and leaves the entries %+v, want an error that stops the run and both entries still to be copied",
 					err, entries)
 			}
@@ -379,7 +379,7 @@ func TestSeededFaults(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			done := 0
-			err := p.Apply(ctx, slices.Clone(entries), syncio.Hooks{Concurrency: 3, Done: func(int, syncs.Entry) {
+			err := p.Apply(ctx, slices.Clone(entries), syncio.Hooks{Concurrency: 3, Done: func(int, plan.Entry) {
 				done++
 				if done == 4 {
 					cancel()
@@ -397,7 +397,7 @@ func TestSeededFaults(t *testing.T) {
 
 func TestStateOfTheNodeIsLeftAlone(t *testing.T) {
 	p := newPair(t, "file", "file")
-	p.spec.Delete = syncs.DeleteAll
+	p.spec.Delete = plan.DeleteAll
 	for _, name := range []string{"key", "keys", "state/records"} {
 		p.from.put(name, "source")
 	}
@@ -483,7 +483,7 @@ func TestRefusalsOfABucket(t *testing.T) {
 		p.from.put("a", "x")
 		entries := p.plan()
 		p.fake.SetFaults(func(s3test.Call) s3test.Fault { return s3test.Fault{Status: http.StatusForbidden, Code: code} })
-		if err := p.Apply(t.Context(), entries, syncio.Hooks{}); (err != nil) != stops || (entries[0].Outcome == syncs.Failed) == stops {
+		if err := p.Apply(t.Context(), entries, syncio.Hooks{}); (err != nil) != stops || (entries[0].Outcome == plan.Failed) == stops {
 			t.Errorf("Apply with the S3 error %s = %v and leaves the entry %+v; want an error: %t, and the entry failed: %t",
 				code, err, entries[0], stops, !stops)
 		}
@@ -498,7 +498,7 @@ func TestCompareChecksumFindsSilentDamage(t *testing.T) {
 	p.to.clock = p.from.clock.Add(time.Minute)
 	p.to.put("b", "evil")
 	p.run()
-	p.spec.Compare = syncs.CompareChecksum
+	p.spec.Compare = plan.CompareChecksum
 	p.run("b=changed")
 	p.to.expect(p.from.files())
 }

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"godwit/storage/backend/s3/s3test"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
@@ -44,7 +44,7 @@ func touchedPair(t *testing.T, destination string) *pair {
 
 func (p *pair) expectNoWork() {
 	p.Helper()
-	if e := p.plan()[0]; e.Action != syncs.NoAction {
+	if e := p.plan()[0]; e.Action != plan.NoAction {
 		p.Errorf("to %s: the next run has the action %v", p.to.URL(), e.Action)
 	}
 }
@@ -126,7 +126,7 @@ func TestTimeOfAdoptedOrProtectedObjectStays(t *testing.T) {
 	p.spec.IfExists = ""
 	p.index = nil
 	p.run("f=adopted")
-	p.spec.Compare = syncs.CompareChecksum
+	p.spec.Compare = plan.CompareChecksum
 	p.run()
 	if n := p.fake.Calls("CopyObject"); n != 0 {
 		t.Errorf("the object was copied %d times", n)

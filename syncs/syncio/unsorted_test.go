@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"godwit/storage/backend/s3/s3test"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -22,7 +22,7 @@ func TestSortFirstAppliesToBothEnds(t *testing.T) {
 		fmt.Fprintf(&page, "<Contents><Key>from/log/%04d</Key></Contents>", i)
 	}
 	page.WriteString("<Contents><Key>from/z/1</Key></Contents><Contents><Key>from/z.csv</Key></Contents>")
-	lastOf := func(files iter.Seq[syncs.File]) (last syncs.File) {
+	lastOf := func(files iter.Seq[plan.File]) (last plan.File) {
 		for last = range files {
 		}
 		return last
@@ -34,7 +34,7 @@ func TestSortFirstAppliesToBothEnds(t *testing.T) {
 		p.fake.SetFaults(func(s3test.Call) s3test.Fault {
 			return s3test.Fault{Status: http.StatusOK, Raw: "<ListBucketResult>" + page.String() + "</ListBucketResult>"}
 		})
-		for _, last := range []syncs.File{lastOf(p.Lister().ListSource(t.Context(), "")), lastOf(p.Lister().ListDestination(t.Context(), ""))} {
+		for _, last := range []plan.File{lastOf(p.Lister().ListSource(t.Context(), "")), lastOf(p.Lister().ListDestination(t.Context(), ""))} {
 			if unsorted := last.Err != nil && last.Err.Code == errcode.ListUnsorted; unsorted == sortFirst || (sortFirst && last.Path != "z/1") {
 				t.Errorf("sorted first: %v; the listing ends with %+v", sortFirst, last)
 			}

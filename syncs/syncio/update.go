@@ -5,22 +5,22 @@ import (
 	"errors"
 
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
 
 // mayKeep reports whether an entry is about to replace a file that the sync keeps if it is newer.
-func (p *pair) mayKeep(e *syncs.Entry) bool {
-	if !p.rules.Update || e.Action != syncs.Copy || e.Destination == nil {
+func (p *pair) mayKeep(e *plan.Entry) bool {
+	if !p.rules.Update || e.Action != plan.Copy || e.Destination == nil {
 		return false
 	}
 	return e.Source.Kind == content.Regular && e.Destination.Kind == content.Regular
 }
 
 // keepIfNewer skips the entry if its destination was modified later than its source.
-func (r *reader) keepIfNewer(ctx context.Context, e *syncs.Entry) error {
+func (r *reader) keepIfNewer(ctx context.Context, e *plan.Entry) error {
 	// Many servers date a file by its upload. The sync's own copy has the time that its source had.
 	if was := e.Synced; was != nil && was.Destination.Same(e.Destination) {
 		if was.Source.NewerThan(e.Source) {
@@ -67,19 +67,19 @@ func (x *side) dated(ctx context.Context, path string, listed *content.Version) 
 var errNewer = errors.New("the destination is newer")
 
 // mayKeepUnread reports whether a comparison could take a file from a mailbox that the sync would then skip.
-func (r *reader) mayKeepUnread(e *syncs.Entry) bool {
+func (r *reader) mayKeepUnread(e *plan.Entry) bool {
 	// An earlier run has read this version and the server still has it, so reading does not consume it.
 	wasRead := e.Synced != nil && e.Synced.Source.Same(e.Source)
-	return r.rules.Update && e.Action == syncs.Verify && !wasRead && e.Destination != nil && e.Destination.Kind == content.Regular
+	return r.rules.Update && e.Action == plan.Verify && !wasRead && e.Destination != nil && e.Destination.Kind == content.Regular
 }
 
 // checkNotNewer returns errNewer if the entry would be skipped after its files were found to differ.
-func (r *reader) checkNotNewer(ctx context.Context, e *syncs.Entry) error {
+func (r *reader) checkNotNewer(ctx context.Context, e *plan.Entry) error {
 	trial := *e
 	switch err := new(*r).keepIfNewer(ctx, &trial); {
 	case err != nil && !filetree.IsRefused(err):
 		return err
-	case trial.Action == syncs.NoAction && trial.Outcome == syncs.Skipped:
+	case trial.Action == plan.NoAction && trial.Outcome == plan.Skipped:
 		return errNewer
 	}
 	return nil

@@ -6,14 +6,14 @@ import (
 	"strings"
 
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/internal/filework"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
 // sourceFailed ends the entry as vanished if its source is gone, or as skipped if the source is archived
 // and the sync skips such objects. It returns any other error.
-func (r *reader) sourceFailed(ctx context.Context, e *syncs.Entry, err error) error {
+func (r *reader) sourceFailed(ctx context.Context, e *plan.Entry, err error) error {
 	if unopened, ok := errors.AsType[*unopenedError](err); ok {
 		if errors.Is(err, errNewer) {
 			e.Skip()
@@ -49,9 +49,9 @@ func (r *reader) sourceFailed(ctx context.Context, e *syncs.Entry, err error) er
 		return listErr
 	}
 	switch verdict, cause := listing.Judge(e.Path, backend.AsError(err)); verdict {
-	case syncs.SourceGone:
+	case plan.SourceGone:
 		return filework.Stop(cause)
-	case syncs.FileUnavailable:
+	case plan.FileUnavailable:
 		return cause
 	}
 	r.restoreDestination(e)
@@ -61,14 +61,14 @@ func (r *reader) sourceFailed(ctx context.Context, e *syncs.Entry, err error) er
 
 // restoreDestination gives an entry whose source is gone the destination of the listing. The steps may have seen
 // the copy of an interrupted attempt, which the next run recognizes by the difference.
-func (r *reader) restoreDestination(e *syncs.Entry) {
+func (r *reader) restoreDestination(e *plan.Entry) {
 	if e.Unrecorded {
 		e.Destination = r.attempt.listedDestination
 	}
 }
 
 // noteOpened records a request for the content of the source, which has ended with err or nil.
-func (r *reader) noteOpened(e *syncs.Entry, err error) {
+func (r *reader) noteOpened(e *plan.Entry, err error) {
 	if err == nil {
 		e.Opened = true
 	} else if !errors.Is(err, backend.ErrDeclined) {
@@ -81,11 +81,11 @@ type relister struct {
 	*pair
 	paths []string
 	// relisted is nil until relisting has succeeded.
-	relisted  *syncs.Relisting
+	relisted  *plan.Relisting
 	relisting perFolder
 }
 
-func newRelister(p *pair, entries []syncs.Entry) *relister {
+func newRelister(p *pair, entries []plan.Entry) *relister {
 	paths := make([]string, len(entries))
 	for i := range entries {
 		paths[i] = entries[i].Path
@@ -94,7 +94,7 @@ func newRelister(p *pair, entries []syncs.Entry) *relister {
 }
 
 // list returns the second listing.
-func (r *relister) list(ctx context.Context) (*syncs.Relisting, error) {
+func (r *relister) list(ctx context.Context) (*plan.Relisting, error) {
 	err := r.relisting.do(ctx, "", func() (err error) {
 		r.relisted, err = r.policy.relist(ctx, r.source, r.paths)
 		return err
@@ -106,8 +106,8 @@ func (r *relister) list(ctx context.Context) (*syncs.Relisting, error) {
 }
 
 // relist lists the sorted paths.
-func (x *side) relist(ctx context.Context, paths []string) (*syncs.Relisting, error) {
-	listing := &syncs.Relisting{Has: map[string]bool{}, FolderErrors: map[string]*errcode.Error{}}
+func (x *side) relist(ctx context.Context, paths []string) (*plan.Relisting, error) {
+	listing := &plan.Relisting{Has: map[string]bool{}, FolderErrors: map[string]*errcode.Error{}}
 	for info, err := range x.ListOnly(ctx, paths) {
 		folder := strings.TrimSuffix(info.Path, "/") + "/"
 		switch {

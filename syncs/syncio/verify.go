@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
 	"godwit/syncs/internal/filework"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/evidence"
@@ -24,7 +24,7 @@ type verifier struct {
 
 // statBoth executes the action Stat. It asks for the exact version of each file whose listing was imprecise,
 // and then chooses the next action.
-func (v *verifier) statBoth(ctx context.Context, e *syncs.Entry) error {
+func (v *verifier) statBoth(ctx context.Context, e *plan.Entry) error {
 	source := e.Source
 	destination := e.Destination
 	if !filetree.Exact(source) || source.ModTime.IsZero() {
@@ -58,18 +58,18 @@ func (v *verifier) statBoth(ctx context.Context, e *syncs.Entry) error {
 }
 
 // decideExactly chooses the next action after Stat, and corrects the mode of a file that is in sync.
-func (v *verifier) decideExactly(ctx context.Context, e *syncs.Entry) error {
+func (v *verifier) decideExactly(ctx context.Context, e *plan.Entry) error {
 	decided := *e
 	v.rules.DecideExactly(&decided)
-	inSync := decided.Action == syncs.NoAction && (decided.Outcome == syncs.Unchanged || decided.Outcome == syncs.Adopted)
+	inSync := decided.Action == plan.NoAction && (decided.Outcome == plan.Unchanged || decided.Outcome == plan.Adopted)
 	unrecorded := e.Synced == nil && (v.attempt.maybeWritten || v.rules.MayHide(e.Path))
 	// The two files have the same size and time, and the index has no record of the copy. An interrupted
 	// attempt or a canceled run may have written it, and the source may have been rewritten within the same
 	// second. Accepting the copy by its time would leave the old content there forever, so the content is
 	// compared. TestResumedRunDoesNotAdoptAFileByItsTime shows this.
 	if inSync && unrecorded && e.Source.Kind == content.Regular {
-		e.Action = syncs.Verify
-		e.Outcome = syncs.Adopted
+		e.Action = plan.Verify
+		e.Outcome = plan.Adopted
 		return nil
 	}
 	if inSync && v.rules.SetsModes() {
@@ -84,10 +84,10 @@ func (v *verifier) decideExactly(ctx context.Context, e *syncs.Entry) error {
 
 // verify executes the action Verify for a mirror. If the index shows that a file has changed, and comparing
 // the two files would cost as much as a copy, they are treated as different.
-func (v *verifier) verify(ctx context.Context, e *syncs.Entry) error {
+func (v *verifier) verify(ctx context.Context, e *plan.Entry) error {
 	was := e.Synced
 	declared := v.spec.Checksums[e.Path]
-	thorough := v.rules.Compare == syncs.CompareChecksum
+	thorough := v.rules.Compare == plan.CompareChecksum
 	mustReadSource := v.rules.Unverified(e)
 	hashed := declared.Algorithm == "" && v.source.Scheme.Hashes
 	showsNoChange := was == nil || e.Source.Coarse() || !filetree.Exact(e.Destination)
@@ -98,7 +98,7 @@ func (v *verifier) verify(ctx context.Context, e *syncs.Entry) error {
 	// server, which may deliver it only once, and is too large to keep in memory. A comparison would consume
 	// the file, and if the two differ, the copy would find nothing left to download. So the file is copied
 	// without a comparison. TestOverwritingCopyLeavesALargeFileToItsTransfer shows this.
-	if v.rules.CompareMode == syncs.CompareOrOverwrite && v.source.Scheme.ReadsUnchecked() && e.Source.Size > syncs.LargeFile {
+	if v.rules.CompareMode == plan.CompareOrOverwrite && v.source.Scheme.ReadsUnchecked() && e.Source.Size > plan.LargeFile {
 		v.rules.Differs(e)
 		return nil
 	}
@@ -110,26 +110,26 @@ func (v *verifier) verify(ctx context.Context, e *syncs.Entry) error {
 
 // adopt executes the action Verify for files about which the index tells nothing. Files of one size are
 // most likely equal then, so they are compared even if that costs as much as a copy.
-func (v *verifier) adopt(ctx context.Context, e *syncs.Entry) error {
+func (v *verifier) adopt(ctx context.Context, e *plan.Entry) error {
 	c := v.newComparison(e, evidence.Likely)
 	v.acceptTimes(e, c)
 	// A large source on a server is not read for the comparison. Downloading it again costs the same, and a
 	// download can resume after an interruption.
-	if e.Source.Size > syncs.LargeFile && c.Copy.Local && !v.rules.MustCompare() {
+	if e.Source.Size > plan.LargeFile && c.Copy.Local && !v.rules.MustCompare() {
 		c.Budget = evidence.ReadLocal
 	}
 	return v.compare(ctx, e, c)
 }
 
 // compare runs a comparison. It ends the entry if the files are equal, and otherwise chooses its next action.
-func (v *verifier) compare(ctx context.Context, e *syncs.Entry, c *comparison) error {
+func (v *verifier) compare(ctx context.Context, e *plan.Entry, c *comparison) error {
 	verdict, err := c.Run(ctx)
 	switch {
 	case filework.IsStop(err), err != nil && ctx.Err() != nil:
 		return err
-	case c.Copy.Failed && v.rules.MustCompare() && v.rules.CompareMode != syncs.CompareOrOverwrite:
+	case c.Copy.Failed && v.rules.MustCompare() && v.rules.CompareMode != plan.CompareOrOverwrite:
 		return v.differs(e, v.policy.explainUnreadable(err))
-	case c.Source.Failed && (v.rules.MustCompare() || e.Source.Size <= syncs.LargeFile || v.rules.Unverified(e)):
+	case c.Source.Failed && (v.rules.MustCompare() || e.Source.Size <= plan.LargeFile || v.rules.Unverified(e)):
 		return v.reader.sourceFailed(ctx, e, err)
 	case verdict == evidence.Equal, verdict == evidence.EqualByTime:
 		return v.confirm(ctx, e, c)
@@ -145,7 +145,7 @@ func (v *verifier) compare(ctx context.Context, e *syncs.Entry, c *comparison) e
 // differs handles an error from a comparison. If err means that a file is missing or has a
 // different checksum, differs treats the files as different, chooses the entry's next action and
 // returns nil. It returns any other error.
-func (v *verifier) differs(e *syncs.Entry, err error) error {
+func (v *verifier) differs(e *plan.Entry, err error) error {
 	hasNoContent := backend.IsMissing(err) || errors.Is(err, backend.ErrUnfinished)
 	if cause, ok := err.(*errcode.Error); hasNoContent || (ok && cause.Code == errcode.Mismatch) { //nolint:errorlint // a reader returns it
 		v.rules.Differs(e)
@@ -155,7 +155,7 @@ func (v *verifier) differs(e *syncs.Entry, err error) error {
 }
 
 // confirm ends the entry successfully, once a comparison has found its files equal.
-func (v *verifier) confirm(ctx context.Context, e *syncs.Entry, c *comparison) error {
+func (v *verifier) confirm(ctx context.Context, e *plan.Entry, c *comparison) error {
 	destination, err := v.attributes.keep(ctx, e, c.destination, v.source.timeOf(&c.source))
 	if err != nil {
 		return err
@@ -167,7 +167,7 @@ func (v *verifier) confirm(ctx context.Context, e *syncs.Entry, c *comparison) e
 	// that. The next node finds the two files equal. Without this branch, the run would report the file as
 	// unchanged although it has replaced it. TestUnrecordedReplacementCountsAsChanged shows this.
 	if synced.HasCRC64 && v.wasReplaced(e, synced.CRC64) {
-		e.Outcome = syncs.Changed
+		e.Outcome = plan.Changed
 	}
 	e.Succeed(e.Outcome, synced)
 	return nil
@@ -175,14 +175,14 @@ func (v *verifier) confirm(ctx context.Context, e *syncs.Entry, c *comparison) e
 
 // wasReplaced reports whether an interrupted attempt of this run has copied the file: the destination
 // was listed as the index has it, and now has another checksum.
-func (v *verifier) wasReplaced(e *syncs.Entry, crc uint64) bool {
+func (v *verifier) wasReplaced(e *plan.Entry, crc uint64) bool {
 	was := e.Synced
 	return v.attempt.maybeWritten && was != nil && was.HasCRC64 && was.CRC64 != crc && was.Destination.Same(e.Destination)
 }
 
 // existing handles a destination file that was expected to be new but already exists. It ends the
 // entry if that file has the content of the source, and returns an error otherwise.
-func (v *verifier) existing(ctx context.Context, e *syncs.Entry, source filetree.Digest) error {
+func (v *verifier) existing(ctx context.Context, e *plan.Entry, source filetree.Digest) error {
 	if err := v.checkSpelling(ctx, e.Path); err != nil {
 		return err
 	}
@@ -211,12 +211,12 @@ func (v *verifier) existing(ctx context.Context, e *syncs.Entry, source filetree
 
 // refresh executes the action Verify for an object that was stored again with the same content. A local
 // copy gets the object's modification time. Any other copy is replaced, to give it the new metadata.
-func (v *verifier) refresh(ctx context.Context, e *syncs.Entry) error {
+func (v *verifier) refresh(ctx context.Context, e *plan.Entry) error {
 	if v.destination.Local == nil {
 		v.rules.Differs(e)
 		return nil
 	}
-	if !e.Synced.Destination.Same(e.Destination) || v.rules.Compare == syncs.CompareChecksum || v.rules.Unverified(e) {
+	if !e.Synced.Destination.Same(e.Destination) || v.rules.Compare == plan.CompareChecksum || v.rules.Unverified(e) {
 		return v.verify(ctx, e)
 	}
 	object, err := v.source.Backend.Stat(ctx, v.source.At(e.Path))

@@ -3,14 +3,14 @@ package syncio
 import (
 	"context"
 
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/webpage"
 )
 
 // refuseLargePage is [filetree.Expected.RefusePage] for a file that a transfer will copy. A transfer does not
 // know the listing, and would save a page under a name without an extension.
-func (r *reader) refuseLargePage(ctx context.Context, e *syncs.Entry) error {
+func (r *reader) refuseLargePage(ctx context.Context, e *plan.Entry) error {
 	if !r.source.Scheme.OverHTTP() {
 		return nil
 	}
@@ -26,7 +26,7 @@ func (r *reader) refuseLargePage(ctx context.Context, e *syncs.Entry) error {
 	return r.expected(e).RefusePage(ctx, resp)
 }
 
-func (r *reader) expected(e *syncs.Entry) *filetree.Expected {
+func (r *reader) expected(e *plan.Entry) *filetree.Expected {
 	return &filetree.Expected{
 		From:     r.source.Tree,
 		To:       r.destination.Tree,

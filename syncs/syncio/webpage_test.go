@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"godwit/internal/speedtest"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/place"
 )
@@ -72,12 +72,12 @@ func TestWebPageNeverTakesThePlaceOfAFile(t *testing.T) {
 			name, destination string
 			size              int
 			copied            bool
-			compare           syncs.Comparison
+			compare           plan.Comparison
 		}{
 			{name: "data.zip", destination: "file", size: 4, copied: true},
-			{name: "data.zip", destination: "file", size: 4, copied: true, compare: syncs.CompareChecksum},
+			{name: "data.zip", destination: "file", size: 4, copied: true, compare: plan.CompareChecksum},
 			{name: "data.zip", destination: "file"},
-			{name: "data.zip", destination: "file", size: syncs.LargeFile + 1},
+			{name: "data.zip", destination: "file", size: plan.LargeFile + 1},
 			{name: "data", destination: "file", size: 4},
 			{name: "data", destination: "file", copied: true},
 			{name: "data", destination: "s3", copied: true},

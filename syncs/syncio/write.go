@@ -9,8 +9,8 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/storage/filecopy"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -25,7 +25,7 @@ func leftTruncated() error {
 }
 
 // write publishes a small file at the destination, and ends the entry.
-func (c *copier) write(ctx context.Context, e *syncs.Entry, file *filecopy.File, read filetree.Digest, metadata content.Metadata) error {
+func (c *copier) write(ctx context.Context, e *plan.Entry, file *filecopy.File, read filetree.Digest, metadata content.Metadata) error {
 	if err := c.newer.keepDestination(ctx, e); err != nil {
 		return err
 	}
@@ -79,14 +79,14 @@ func (c *copier) write(ctx context.Context, e *syncs.Entry, file *filecopy.File,
 }
 
 // noteWrite records a write of the copy, which has ended with err or nil. A refused write has published nothing.
-func noteWrite(e *syncs.Entry, err error) {
+func noteWrite(e *plan.Entry, err error) {
 	refused := err != nil && (storage.KindOf(err) == storage.ErrMismatch || filetree.IsRefused(err))
 	e.Unrecorded = e.Unrecorded || !refused
 }
 
 // published ends the entry after a write that the backend has confirmed with info.
 // resent is the size of the file if an earlier attempt may have sent it too, and otherwise 0.
-func (c *copier) published(ctx context.Context, e *syncs.Entry, read filetree.Digest, info backend.Info, resent int64) error {
+func (c *copier) published(ctx context.Context, e *plan.Entry, read filetree.Digest, info backend.Info, resent int64) error {
 	x := c.destination
 	// An attempt that a rollback of the state store has forgotten may have written the listed version.
 	changed := c.attempt.listed != nil && c.rules.SourceChanged(*c.attempt.listed, read.Version)
@@ -118,7 +118,7 @@ func (c *copier) published(ctx context.Context, e *syncs.Entry, read filetree.Di
 // overtaken handles a write that was refused because another writer has changed the destination. It returns a
 // temporary error, and the next attempt replaces what the destination has now. If that writer is a node that
 // has taken over the run, the Guard hook stops this node before its next attempt.
-func (c *copier) overtaken(ctx context.Context, e *syncs.Entry) error {
+func (c *copier) overtaken(ctx context.Context, e *plan.Entry) error {
 	if err := c.lookAgain(ctx, e); err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func KeepsChanging() *errcode.Error {
 }
 
 // lookAgain gives the entry the version that another writer has left at the destination.
-func (c *copier) lookAgain(ctx context.Context, e *syncs.Entry) error {
+func (c *copier) lookAgain(ctx context.Context, e *plan.Entry) error {
 	now, err := c.destination.Stat(ctx, e.Path)
 	if err != nil {
 		return err

@@ -17,7 +17,7 @@ import (
 
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/sftp/sftptest"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // mailboxTest has a server whose folder "box" delivers each file once.
@@ -90,7 +90,7 @@ func TestMailboxIsReadOnce(t *testing.T) {
 		for _, noSizes := range []bool{false, true} {
 			t.Run(fmt.Sprint(route, " without sizes ", noSizes), func(t *testing.T) {
 				mailbox := &sftptest.Mailbox{LosesOpenFile: true, OneHandle: true, NoSizes: noSizes}
-				m := newMailboxTest(t, mailbox, 0, 1000, 300_000, 2*syncs.LargeFile+1)
+				m := newMailboxTest(t, mailbox, 0, 1000, 300_000, 2*plan.LargeFile+1)
 				fetch(m)
 				for name, want := range m.files {
 					got, err := os.ReadFile(m.got + name)
@@ -105,7 +105,7 @@ func TestMailboxIsReadOnce(t *testing.T) {
 
 func TestCutMailboxFileFails(t *testing.T) {
 	speedtest.Long(t)
-	for _, size := range []int{100_000, 300_000, syncs.LargeFile + 1} {
+	for _, size := range []int{100_000, 300_000, plan.LargeFile + 1} {
 		for _, command := range []string{"get", "sync"} {
 			t.Run(fmt.Sprint(command, " ", size), func(t *testing.T) {
 				t.Parallel()
@@ -174,7 +174,7 @@ func TestMoveToAMailboxKeepsOneCopy(t *testing.T) {
 // A sync looks at the first bytes of a large file on a web server, which may count as its delivery.
 func TestLargeFileThatAWebServerSendsOnceFails(t *testing.T) {
 	root := speedtest.MemoryDir(t)
-	writeDated(t, filepath.Join(root, "once"), strings.Repeat("x", syncs.LargeFile+1), time.Now().Add(-time.Hour))
+	writeDated(t, filepath.Join(root, "once"), strings.Repeat("x", plan.LargeFile+1), time.Now().Add(-time.Hour))
 	writeDated(t, filepath.Join(root, "stays"), "x", time.Now().Add(-time.Hour))
 	dav := davHandler(root)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -18,11 +18,11 @@ import (
 
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/file"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // fileSizes has a size for each way in which a file is written.
-var fileSizes = map[string]int{"empty": 0, "small": 100, "large": syncs.LargeFile + 1}
+var fileSizes = map[string]int{"empty": 0, "small": 100, "large": plan.LargeFile + 1}
 
 // objectHeaders are the headers that a copy of an object keeps.
 var objectHeaders = http.Header{
@@ -247,7 +247,7 @@ func TestCopiesAreNotMoreOpenThanTheirSources(t *testing.T) {
 	w := newCopyWorld(t)
 	server := w.destination(t, "sftp")
 	modes := map[string]fs.FileMode{"large": 0o400}
-	writeSource(t, filepath.Join(server.Folder, "large"), syncs.LargeFile+1, 0o400, time.Unix(1e9, 0))
+	writeSource(t, filepath.Join(server.Folder, "large"), plan.LargeFile+1, 0o400, time.Unix(1e9, 0))
 	for _, mode := range []fs.FileMode{0o600, 0o444, 0o750, 0o777} {
 		name := fmt.Sprintf("%o", mode)
 		modes[name] = mode

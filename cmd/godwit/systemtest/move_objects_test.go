@@ -17,7 +17,7 @@ import (
 	"godwit/storage/backend/azure/azuretest"
 	"godwit/storage/backend/gcs/gcstest"
 	"godwit/storage/backend/s3/s3test"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // objectMove is one way to move from/file to to/file.
@@ -47,11 +47,11 @@ func inEachObjectMove(t *testing.T, test func(*testing.T, *copyWorld, objectMove
 		"large streamed file":     {large, []string{"mv", "--limit-rate=1G"}},
 		"folder":                  {100, []string{"mv", "-r"}},
 		"streamed folder":         {100, []string{"sync", "--remove-source", "--limit-rate=1G"}},
-		"folder with large file":  {syncs.LargeFile + 1, []string{"mv", "-r", "--part-size=5M"}},
-		"streamed large in inbox": {syncs.LargeFile + 1, []string{"sync", "--remove-source", "--limit-rate=1G"}},
+		"folder with large file":  {plan.LargeFile + 1, []string{"mv", "-r", "--part-size=5M"}},
+		"streamed large in inbox": {plan.LargeFile + 1, []string{"sync", "--remove-source", "--limit-rate=1G"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if move.size > syncs.LargeFile {
+			if move.size > plan.LargeFile {
 				speedtest.Full(t)
 			}
 			test(t, newCopyWorld(t), move)

@@ -27,7 +27,7 @@ import (
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 const (
@@ -181,7 +181,7 @@ func TestDamagedCopyIsMadeAgain(t *testing.T) {
 
 func TestLargeDamagedCopyIsMadeAgain(t *testing.T) {
 	speedtest.Long(t)
-	testDamagedCopyIsMadeAgain(t, soundText+strings.Repeat("x", syncs.LargeFile))
+	testDamagedCopyIsMadeAgain(t, soundText+strings.Repeat("x", plan.LargeFile))
 }
 
 func testDamagedCopyIsMadeAgain(t *testing.T, text string) {

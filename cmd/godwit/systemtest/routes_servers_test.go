@@ -30,7 +30,7 @@ import (
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/place"
 	"godwit/transfer/webpage"
 )
@@ -84,8 +84,8 @@ func newRouteWorld(t *testing.T) *routeWorld {
 	}
 	newCopyWorld(t)
 	w := &routeWorld{s3: s3test.NewServer(), hub: hftest.New(t), home: os.Getenv("HOME")}
-	w.oldVersion = noise(1, syncs.LargeFile+1)
-	w.newVersion = noise(2, syncs.LargeFile+1)
+	w.oldVersion = noise(1, plan.LargeFile+1)
+	w.newVersion = noise(2, plan.LargeFile+1)
 	t.Setenv("AWS_ENDPOINT_URL", "http://"+w.serve(t, w.s3))
 	w.stores = map[string]*servedStore{}
 	for _, scheme := range accounttest.Schemes {

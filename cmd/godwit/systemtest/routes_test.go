@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/internal/speedtest"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -24,7 +24,7 @@ import (
 
 var (
 	routeCommands = []string{"get", "cp", "sync", "warm"}
-	routeSizes    = []int{100 << 10, syncs.LargeFile + 1}
+	routeSizes    = []int{100 << 10, plan.LargeFile + 1}
 
 	// The backend "index" is a web server whose listing has neither sizes nor times.
 	webBackends    = []string{"http", "index", "webdav", "hub"}
@@ -156,7 +156,7 @@ type route struct {
 func (r route) String() string {
 	size := "small"
 	naming := "url"
-	if r.size > syncs.LargeFile {
+	if r.size > plan.LargeFile {
 		size = "large"
 	}
 	if r.byRemote {

@@ -19,7 +19,7 @@ import (
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // exits runs a command and returns its output. It fails the test unless the exit code is code.
@@ -44,7 +44,7 @@ func TestSyncOfLargeFileWithoutConditionalWrites(t *testing.T) {
 		return s3test.Fault{}
 	})
 	from := t.TempDir()
-	content := make([]byte, syncs.LargeFile+1)
+	content := make([]byte, plan.LargeFile+1)
 	if err := os.WriteFile(filepath.Join(from, "large"), content, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +60,7 @@ func TestStoredChecksumVerifiesDownload(t *testing.T) {
 	if speedtest.Fork(t) {
 		return
 	}
-	for _, size := range []int{5, syncs.LargeFile + 1} {
+	for _, size := range []int{5, plan.LargeFile + 1} {
 		w := newCopyWorld(t)
 		content := make([]byte, size)
 		placetest.PutObject(t, w.s3, "bucket/f", content)

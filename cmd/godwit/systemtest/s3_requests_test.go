@@ -13,14 +13,14 @@ import (
 
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // largeFolder returns a folder with the file "large", and the content of that file.
 func largeFolder(t *testing.T) (folder string, content []byte) {
 	t.Helper()
 	folder = t.TempDir()
-	content = noise(1, syncs.LargeFile+1)
+	content = noise(1, plan.LargeFile+1)
 	if err := os.WriteFile(filepath.Join(folder, "large"), content, 0o600); err != nil {
 		t.Fatal(err)
 	}

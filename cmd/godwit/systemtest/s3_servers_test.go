@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"godwit/storage/backend/s3/s3test"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // useNewS3 gives the environment an empty S3 server that replaces each MD5 in its responses.
@@ -78,7 +78,7 @@ func TestObjectInPartsIsNotAdoptedByItsUploadTime(t *testing.T) {
 
 func TestLargeFileGoesToTheS3ServerOfItsSync(t *testing.T) {
 	w := newCopyWorld(t)
-	local := filepath.Dir(fileWith(t, strings.Repeat("x", syncs.LargeFile+1)))
+	local := filepath.Dir(fileWith(t, strings.Repeat("x", plan.LargeFile+1)))
 	w.exits(t, 0, "sync", "create", "named", local, "s3://bucket/to/")
 	other := s3test.NewFake(t)
 	t.Setenv("AWS_ENDPOINT_URL", other.Endpoint)

@@ -19,7 +19,7 @@ import (
 	"golang.org/x/net/webdav"
 
 	"godwit/internal/speedtest"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // tileServer has one file, /t/1.pbf, and sends it with a Content-Encoding.
@@ -123,7 +123,7 @@ func TestMirrorOfCompressedResponsesSettles(t *testing.T) {
 	plain := strings.Repeat("coast ", 2000) // too long for net/http to add a length
 	packed := gzipWithoutShrinking(plain)
 	const nginxTag = `"3b9aca00-%x"`
-	largePlain := strings.Repeat("x", syncs.LargeFile+1)
+	largePlain := strings.Repeat("x", plan.LargeFile+1)
 	largePacked := gzipWithoutShrinking(largePlain)
 	for name, c := range map[string]struct {
 		server tileServer
@@ -163,7 +163,7 @@ func TestMirrorOfCompressedResponsesSettles(t *testing.T) {
 			w := newCopyWorld(t)
 			url := c.server.start(t)
 			commands := []string{"sync", "get -r", "cp -r"}
-			if len(c.want) > syncs.LargeFile { // they differ in nothing that depends on the size
+			if len(c.want) > plan.LargeFile { // they differ in nothing that depends on the size
 				commands = commands[:1]
 			}
 			for _, command := range commands {
@@ -220,7 +220,7 @@ func TestDeclaredSizeChoosesTheEncoding(t *testing.T) {
 
 func TestStoredGzipInOtherSyncs(t *testing.T) {
 	w := newCopyWorld(t)
-	for _, size := range []int{100, syncs.LargeFile} {
+	for _, size := range []int{100, plan.LargeFile} {
 		packed := gzipWithoutShrinking(strings.Repeat("x", size))
 		index := tileServer{stored: packed, sent: packed, listing: "exact"}.start(t)
 		dav := tileServer{stored: packed, sent: packed, listing: "webdav"}.start(t)

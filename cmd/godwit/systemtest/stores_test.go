@@ -20,7 +20,7 @@ import (
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/account/accounttest"
 	"godwit/storage/backend/azure/azuretest"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -89,7 +89,7 @@ func TestTreeThroughAllStores(t *testing.T) {
 	speedtest.Long(t)
 	w := newCopyWorld(t)
 	stores := []*servedStore{serveStore(t, "az").use(t), serveStore(t, "gs").use(t)}
-	files := map[string][]byte{"empty": {}, "sub/ä b%41+?#.txt": noise(1, 1000), "large": noise(2, syncs.LargeFile+1)}
+	files := map[string][]byte{"empty": {}, "sub/ä b%41+?#.txt": noise(1, 1000), "large": noise(2, plan.LargeFile+1)}
 	header := http.Header{
 		"Content-Type":     {"application/x-example"},
 		"Cache-Control":    {"max-age=60"},

@@ -18,7 +18,7 @@ import (
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/chars"
 	"godwit/transfer/place"
 )
@@ -89,7 +89,7 @@ func TestOddNamesThereAndBack(t *testing.T) {
 	}
 	w := newCopyWorld(t)
 	w.s3.EscapesKeys = true
-	large := strings.Repeat("x", syncs.LargeFile+1)
+	large := strings.Repeat("x", plan.LargeFile+1)
 	for _, to := range placetest.Destinations(t, t.TempDir(), w.s3) {
 		if to.Kind == "http" {
 			continue

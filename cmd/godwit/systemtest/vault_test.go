@@ -19,7 +19,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/account"
 	"godwit/storage/backend/backendtest"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // withVault is the environment variable that adds the store vault to the test binary. The other tests run
@@ -56,7 +56,7 @@ func TestNewObjectStore(t *testing.T) {
 	files := map[string][]byte{
 		"empty":           {},
 		"sub/a b%41?.txt": noise(1, 1000),
-		"large":           noise(2, syncs.LargeFile+1),
+		"large":           noise(2, plan.LargeFile+1),
 	}
 	for name, data := range files {
 		backendtest.Folder(w.local).Put(t, "in/"+name, data, time.Unix(1e9, 0))

@@ -8,6 +8,7 @@ import (
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/namespace"
 )
 
@@ -70,7 +71,7 @@ func (l *Log) SyncDeleted(end *syncs.RunEnd) {
 	line.addPlace("destination", end.Destination)
 	line.addDetail("run", fmt.Sprint(run.Number))
 	line.addDetail("status", string(run.Status))
-	addNonzero(&line, "deleted", run.Counts.Done[syncs.Deleted].Files)
+	addNonzero(&line, "deleted", run.Counts.Done[plan.Deleted].Files)
 	if run.HasTakenSources() {
 		line.Action = "SyncRemovedSources"
 		line.addPlace("source", end.Source)

@@ -2,13 +2,13 @@ package translate
 
 import (
 	pb "godwit/protos/godwit/v1"
-	"godwit/syncs"
 	"godwit/syncs/check"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
 // ToSelection returns a spec that has only a filter and a limit of connections.
-func ToSelection(filter *pb.SyncFilter, connections int32) (spec syncs.Spec, e *errcode.Error) {
+func ToSelection(filter *pb.SyncFilter, connections int32) (spec plan.Spec, e *errcode.Error) {
 	if connections < 0 {
 		return spec, errcode.Invalid(errcode.Field, "connections", "the number of connections must not be negative")
 	}
@@ -23,20 +23,20 @@ func ToSelection(filter *pb.SyncFilter, connections int32) (spec syncs.Spec, e *
 }
 
 // ToComparison returns the settings of a comparison, without its places.
-func ToComparison(m *pb.ComparePlacesRequest) (syncs.Spec, *errcode.Error) {
+func ToComparison(m *pb.ComparePlacesRequest) (plan.Spec, *errcode.Error) {
 	spec, e := ToSelection(m.GetFilter(), m.GetConnections())
 	spec.SortFirst = m.GetSortFirst()
 	spec.AnyIndex = m.GetAnyIndex()
 	if m.GetContent() {
-		spec.Compare = syncs.CompareChecksum
+		spec.Compare = plan.CompareChecksum
 	}
 	switch m.GetLinks() {
 	case pb.Sync_KEEP:
-		spec.Links = syncs.LinksKeep
+		spec.Links = plan.LinksKeep
 	case pb.Sync_FOLLOW:
-		spec.Links = syncs.LinksFollow
+		spec.Links = plan.LinksFollow
 	case pb.Sync_FOLLOW_ALL:
-		spec.Links = syncs.LinksFollowAll
+		spec.Links = plan.LinksFollowAll
 	}
 	return spec, e
 }
@@ -50,21 +50,21 @@ func Differences(findings []check.Finding, counts *pb.ComparisonCounts) (differe
 			counts.Failed++
 			m.Kind = pb.Difference_FAILED
 			m.Error = ErrorMessage(f.Err)
-		case f.Result == syncs.OnlyAtSource:
+		case f.Result == plan.OnlyAtSource:
 			counts.Missing++
 			m.Kind = pb.Difference_MISSING
-		case f.Result == syncs.OnlyAtDestination:
+		case f.Result == plan.OnlyAtDestination:
 			counts.Extra++
 			m.Kind = pb.Difference_EXTRA
-		case f.Result == syncs.Different:
+		case f.Result == plan.Different:
 			counts.Differing++
 			m.Kind = pb.Difference_DIFFERS
-		case f.Result == syncs.EqualByTime:
+		case f.Result == plan.EqualByTime:
 			counts.Equal++
 			counts.EqualByTime++
-		case f.Result == syncs.Equal:
+		case f.Result == plan.Equal:
 			counts.Equal++
-		case f.Result == syncs.NotCompared:
+		case f.Result == plan.NotCompared:
 			counts.Skipped++
 			counts.SkippedLinks = new(counts.GetSkippedLinks())
 			if f.Link {

@@ -11,7 +11,7 @@ import (
 	"godwit/internal/protofield"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 	"godwit/transfer/group"
@@ -30,7 +30,7 @@ var (
 	notificationFields = protofield.New[request.Notification, pb.Notification](protofield.API)
 	s3Fields           = protofield.New[place.S3, pb.S3Settings](protofield.API)
 	remoteFields       = protofield.New[remote.Remote, pb.Remote](protofield.API)
-	syncFields         = protofield.New[syncs.Spec, pb.Sync](protofield.API)
+	syncFields         = protofield.New[plan.Spec, pb.Sync](protofield.API)
 	groupFields        = protofield.New[group.Spec, pb.Group](protofield.API)
 	warmFields         = protofield.New[warm.Spec, pb.WarmSet](protofield.API)
 

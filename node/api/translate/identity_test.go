@@ -14,7 +14,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -122,7 +122,7 @@ func syncIdentity(t *testing.T, template *pb.Transfer) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	file, e := loaded.File("x", &syncs.Entry{Path: "sub/c %41#.bin"})
+	file, e := loaded.File("x", &plan.Entry{Path: "sub/c %41#.bin"})
 	if e != nil {
 		t.Fatalf("File of the reopened sync: %v", e)
 	}

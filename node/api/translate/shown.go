@@ -2,10 +2,10 @@ package translate
 
 import (
 	pb "godwit/protos/godwit/v1"
-	"godwit/syncs"
 	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/syncid"
 )
 
 // fillShown sets the fields that follow from other fields. Commands call the functions below instead
@@ -15,7 +15,7 @@ func fillShown(m *pb.Transfer) {
 	if file := DestinationFile(m); file != m.GetDestination().GetUrl() {
 		m.DestinationFile = new(file)
 	}
-	if name, ok := syncs.SyncOfTransfer(m.GetId()); ok {
+	if name, ok := syncid.SyncOf(m.GetId()); ok {
 		m.Sync = new(name)
 	}
 }

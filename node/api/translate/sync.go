@@ -10,7 +10,7 @@ import (
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -20,12 +20,12 @@ import (
 // ToSyncSpec reads and normalizes the settings of a sync. If the webhook has no secret, it gets one
 // from secretOf, which is called with the name of the sync. The result made is that secret, or "".
 // The backends are those of the caller; their accounts are part of a derived name.
-func (n Names) ToSyncSpec(m *pb.Sync, backends *backend.Resolver, secretOf func(name string) string) (spec syncs.Spec, made string, e *errcode.Error) {
+func (n Names) ToSyncSpec(m *pb.Sync, backends *backend.Resolver, secretOf func(name string) string) (spec plan.Spec, made string, e *errcode.Error) {
 	if spec, e = n.readSync(m); e != nil {
 		return spec, "", e
 	}
 	spec.Template.Site = backends.SiteLines(&spec.Template)
-	if spec, e = syncs.Normalize(spec); e != nil {
+	if spec, e = plan.Normalize(spec); e != nil {
 		return spec, "", SyncField(e)
 	}
 	if m.GetWebhook() != nil && m.GetWebhook().GetSecret() == "" {
@@ -36,7 +36,7 @@ func (n Names) ToSyncSpec(m *pb.Sync, backends *backend.Resolver, secretOf func(
 }
 
 // readSync returns settings that are not normalized.
-func (n Names) readSync(m *pb.Sync) (spec syncs.Spec, e *errcode.Error) {
+func (n Names) readSync(m *pb.Sync) (spec plan.Spec, e *errcode.Error) {
 	if m == nil {
 		return spec, Missing("sync")
 	}
@@ -53,7 +53,7 @@ func (n Names) readSync(m *pb.Sync) (spec syncs.Spec, e *errcode.Error) {
 	spec.Name = m.GetName()
 	spec.DryRun = m.GetDryRun()
 	spec.Filter.Files = m.GetFilter().GetFiles()
-	for _, read := range []func(*pb.Sync, *syncs.Spec) *errcode.Error{readSyncTemplate, readMaxDelete, readSyncChecksums, n.readSyncEnd} {
+	for _, read := range []func(*pb.Sync, *plan.Spec) *errcode.Error{readSyncTemplate, readMaxDelete, readSyncChecksums, n.readSyncEnd} {
 		if e := read(m, &spec); e != nil {
 			return spec, e
 		}
@@ -61,7 +61,7 @@ func (n Names) readSync(m *pb.Sync) (spec syncs.Spec, e *errcode.Error) {
 	return spec, nil
 }
 
-func readSyncTemplate(m *pb.Sync, spec *syncs.Spec) (e *errcode.Error) {
+func readSyncTemplate(m *pb.Sync, spec *plan.Spec) (e *errcode.Error) {
 	t := m.GetTemplate()
 	switch {
 	case t == nil:
@@ -78,7 +78,7 @@ func readSyncTemplate(m *pb.Sync, spec *syncs.Spec) (e *errcode.Error) {
 	return nil
 }
 
-func readMaxDelete(m *pb.Sync, spec *syncs.Spec) *errcode.Error {
+func readMaxDelete(m *pb.Sync, spec *plan.Spec) *errcode.Error {
 	var err error
 	switch number, percent := strings.CutSuffix(m.GetMaxDelete(), "%"); {
 	case m.GetMaxDelete() == "":
@@ -97,7 +97,7 @@ func readMaxDelete(m *pb.Sync, spec *syncs.Spec) *errcode.Error {
 	return nil
 }
 
-func readSyncChecksums(m *pb.Sync, spec *syncs.Spec) *errcode.Error {
+func readSyncChecksums(m *pb.Sync, spec *plan.Spec) *errcode.Error {
 	spec.Checksums = make(map[string]content.Checksum, len(m.GetChecksums()))
 	for path, text := range m.GetChecksums() {
 		sum, e := content.ReadChecksum(text)
@@ -110,7 +110,7 @@ func readSyncChecksums(m *pb.Sync, spec *syncs.Spec) *errcode.Error {
 }
 
 // readSyncEnd reads the task and the notifications that follow the end of a run.
-func (n Names) readSyncEnd(m *pb.Sync, spec *syncs.Spec) (e *errcode.Error) {
+func (n Names) readSyncEnd(m *pb.Sync, spec *plan.Spec) (e *errcode.Error) {
 	if spec.Notifications, e = n.ToNotifications(m.GetNotifications(), "sync.notifications"); e != nil {
 		return e
 	}
@@ -147,7 +147,7 @@ func SyncField(e *errcode.Error) *errcode.Error {
 }
 
 // ToSyncRules returns the rules by which a run of a requested sync selects its files, if it starts now.
-func ToSyncRules(m *pb.Sync) (*syncs.Rules, *errcode.Error) {
+func ToSyncRules(m *pb.Sync) (*plan.Rules, *errcode.Error) {
 	m = proto.CloneOf(m)
 	m.Notifications = nil // only the node knows its channels
 	spec, e := Names{}.readSync(m)

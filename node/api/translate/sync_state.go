@@ -12,6 +12,7 @@ import (
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 )
@@ -137,7 +138,7 @@ func ToSyncRuns(ns string, s *syncs.State) []*pb.SyncRun {
 }
 
 func syncCounts(run *syncs.Run) *pb.SyncCounts {
-	files := func(o syncs.Outcome) int32 { return int32(run.Counts.Done[o].Files) }
+	files := func(o plan.Outcome) int32 { return int32(run.Counts.Done[o].Files) }
 	ifAny := func(n int64) *int32 {
 		if n == 0 {
 			return nil
@@ -145,16 +146,16 @@ func syncCounts(run *syncs.Run) *pb.SyncCounts {
 		return new(int32(n))
 	}
 	return &pb.SyncCounts{
-		New:       files(syncs.New),
-		Changed:   files(syncs.Changed),
-		Repaired:  files(syncs.Repaired),
-		Adopted:   files(syncs.Adopted),
-		Unchanged: files(syncs.Unchanged),
-		Deleted:   files(syncs.Deleted),
-		Skipped:   files(syncs.Skipped),
-		Vanished:  files(syncs.Vanished),
-		Failed:    files(syncs.Failed),
-		Unstable:  files(syncs.Unstable),
+		New:       files(plan.New),
+		Changed:   files(plan.Changed),
+		Repaired:  files(plan.Repaired),
+		Adopted:   files(plan.Adopted),
+		Unchanged: files(plan.Unchanged),
+		Deleted:   files(plan.Deleted),
+		Skipped:   files(plan.Skipped),
+		Vanished:  files(plan.Vanished),
+		Failed:    files(plan.Failed),
+		Unstable:  files(plan.Unstable),
 		Removed:   int32(run.Counts.Removed),
 		Extra:     int32(run.Cursor.Findings.Extra),
 		Verified:  int32(run.Counts.Verified),
@@ -168,7 +169,7 @@ func syncCounts(run *syncs.Run) *pb.SyncCounts {
 }
 
 // ToSyncFailures returns the messages for the failures of a run.
-func ToSyncFailures(ns string, failures []syncs.Failure) (all []*pb.SyncFailure) {
+func ToSyncFailures(ns string, failures []plan.Failure) (all []*pb.SyncFailure) {
 	for _, f := range failures {
 		all = append(all, &pb.SyncFailure{
 			Error:   ErrorIn(ns, f.Err),
@@ -185,11 +186,11 @@ func entryPath(path string) string { return validText(cmp.Or(path, "./")) }
 
 func syncProgress(run *syncs.Run) *pb.SyncProgress {
 	p := &pb.SyncProgress{Listing: !run.Planned && !run.Status.Ended(), BytesCopied: run.Counts.UnremovedBytes}
-	for _, outcome := range []syncs.Outcome{syncs.New, syncs.Changed, syncs.Repaired} {
+	for _, outcome := range []plan.Outcome{plan.New, plan.Changed, plan.Repaired} {
 		p.FilesDone += int32(run.Counts.Done[outcome].Files)
 		p.BytesCopied += run.Counts.Done[outcome].Bytes
 	}
-	p.FilesDone += int32(run.Counts.Done[syncs.Failed].Files)
+	p.FilesDone += int32(run.Counts.Done[plan.Failed].Files)
 	p.FilesTotal = p.GetFilesDone() + int32(run.Counts.Pending.Files)
 	p.BytesTotal = p.GetBytesCopied() + run.Counts.Pending.Bytes
 	p.BytesDone = p.GetBytesCopied() + run.InFlight
@@ -201,7 +202,7 @@ func syncProgress(run *syncs.Run) *pb.SyncProgress {
 	return p
 }
 
-func syncSettings(spec *syncs.Spec) *pb.Sync {
+func syncSettings(spec *plan.Spec) *pb.Sync {
 	m := syncFields.Message(spec)
 	m.Name = namespace.Plain(spec.Name)
 	m.DryRun = spec.DryRun
@@ -228,7 +229,7 @@ func syncSettings(spec *syncs.Spec) *pb.Sync {
 }
 
 // HiddenSettings returns the sorted names of the fields that are set, and that no response shows.
-func HiddenSettings(spec *syncs.Spec) (fields []string) {
+func HiddenSettings(spec *plan.Spec) (fields []string) {
 	t := &spec.Template
 	for field, set := range map[string]bool{
 		"checksums":                    len(spec.Checksums) > 0 || spec.LongList.Checksums > 0,
@@ -248,12 +249,12 @@ func HiddenSettings(spec *syncs.Spec) (fields []string) {
 
 // ToSyncEntry returns the message for an entry of a report, with the entry's outcome in the
 // reported run.
-func ToSyncEntry(ns string, e *syncs.Entry) *pb.SyncEntry {
+func ToSyncEntry(ns string, e *plan.Entry) *pb.SyncEntry {
 	m := &pb.SyncEntry{
 		Path:    entryPath(e.Path),
 		RawPath: rawPath(e.Path),
 		Size:    e.Size(),
-		Pending: e.Action != syncs.NoAction,
+		Pending: e.Action != plan.NoAction,
 		Outcome: pb.SyncEntry_Outcome(pb.SyncEntry_Outcome_value[strings.ToUpper(e.Outcome.String())]),
 
 		SourceRemoved: e.Removed,
@@ -338,44 +339,44 @@ func failedBefore(s *syncs.State, run *syncs.Run) *syncs.Run {
 // counted returns a number with its noun: "1 file", "2 files".
 func counted(n int64, noun string) string { return english.Plural(int(n), noun, "") }
 
-func runActivity(spec *syncs.Spec, run *syncs.Run) string {
+func runActivity(spec *plan.Spec, run *syncs.Run) string {
 	pending := counted(run.Counts.Pending.Files, "file")
 	counts := &run.Counts
 	switch {
 	case run.Status == syncs.StatusSucceeded && run.DryRun:
 		return "was a dry run, and has changed nothing"
-	case run.Status == syncs.StatusSucceeded && counts.Done[syncs.Unstable].Files > 0:
-		return fmt.Sprintf("has completed, and has left %s that may still be changing to a later run", counted(counts.Done[syncs.Unstable].Files, "file"))
+	case run.Status == syncs.StatusSucceeded && counts.Done[plan.Unstable].Files > 0:
+		return fmt.Sprintf("has completed, and has left %s that may still be changing to a later run", counted(counts.Done[plan.Unstable].Files, "file"))
 	case run.Status == syncs.StatusSucceeded && run.Partial:
 		return "has completed; it covered only the paths that were named"
 	case run.Status == syncs.StatusSucceeded:
 		return "has completed: the destination has everything that was selected"
 	case run.Status == syncs.StatusHeld:
 		return "has copied everything, and waits for approval to delete " + counted(counts.Deletable.Files, "file")
-	case run.Status == syncs.StatusIncomplete && counts.Done[syncs.Failed].Files+run.FolderErrorCount == 0:
+	case run.Status == syncs.StatusIncomplete && counts.Done[plan.Failed].Files+run.FolderErrorCount == 0:
 		return "is incomplete"
 	case run.Status == syncs.StatusIncomplete:
 		return fmt.Sprintf("is incomplete: %s failed, and %s could not be listed, created or updated",
-			counted(counts.Done[syncs.Failed].Files, "file"), counted(run.FolderErrorCount, "folder"))
+			counted(counts.Done[plan.Failed].Files, "file"), counted(run.FolderErrorCount, "folder"))
 	case run.Status == syncs.StatusFailed:
 		return "has failed"
 	case run.Status == syncs.StatusCanceled:
 		return "was canceled"
 	case run.Status == syncs.StatusPaused:
-		left := counts.Pending.Files + counts.Done[syncs.Unstable].Files
+		left := counts.Pending.Files + counts.Done[plan.Unstable].Files
 		if spec.RemoveSource {
 			left += counts.Removable
 		}
 		return fmt.Sprintf("is paused with %s left", counted(left, "file"))
-	case run.Step == syncs.StepCopyDone:
+	case run.Step == plan.StepCopyDone:
 		return "is copying the markers (--done-file)"
-	case run.Step == syncs.StepRemove, run.Step == syncs.StepRemoveDone:
+	case run.Step == plan.StepRemove, run.Step == plan.StepRemoveDone:
 		return fmt.Sprintf("is removing %s from the source", counted(counts.Removable, "copied file"))
-	case run.Step == syncs.StepCopy && !run.StableAt.IsZero():
+	case run.Step == plan.StepCopy && !run.StableAt.IsZero():
 		return "waits for files to become stable (--stable-for)"
-	case run.Step == syncs.StepDelete:
+	case run.Step == plan.StepDelete:
 		return "is deleting " + counted(counts.Deletable.Files, "file")
-	case run.Step == syncs.StepRetry, run.Step == syncs.StepUnblock:
+	case run.Step == plan.StepRetry, run.Step == plan.StepUnblock:
 		return "is retrying the files that have failed"
 	case !run.Planned:
 		return fmt.Sprintf("has listed %s so far, and has %s left", counted(run.Cursor.Paths, "path"), pending)

@@ -11,6 +11,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )
@@ -60,9 +61,9 @@ func TestSyncIsShownWithoutSecrets(t *testing.T) {
 }
 
 func TestSyncEntriesKeepTheirOutcome(t *testing.T) {
-	for outcome := syncs.New; outcome <= syncs.Failed; outcome++ {
-		m := ToSyncEntry(namespace.Default, &syncs.Entry{Path: "a\xff", Outcome: outcome, Err: errcode.Errorf(errcode.PathInvalid, "a\xff")})
-		if _, err := proto.Marshal(m); err != nil || syncs.Outcome(m.GetOutcome()) != outcome {
+	for outcome := plan.New; outcome <= plan.Failed; outcome++ {
+		m := ToSyncEntry(namespace.Default, &plan.Entry{Path: "a\xff", Outcome: outcome, Err: errcode.Errorf(errcode.PathInvalid, "a\xff")})
+		if _, err := proto.Marshal(m); err != nil || plan.Outcome(m.GetOutcome()) != outcome {
 			t.Errorf("ToSyncEntry with the outcome %v has %v, and Marshal returns %v; want the same outcome, nil",
 				outcome, m.GetOutcome(), err)
 		}
@@ -90,7 +91,7 @@ func FuzzMaxDelete(f *testing.F) {
 
 func TestPausedSyncHasNoNextRun(t *testing.T) {
 	for _, paused := range []bool{false, true} {
-		s := &syncs.State{Spec: syncs.Spec{Every: time.Hour}, NextRun: time.Now(), Paused: paused}
+		s := &syncs.State{Spec: plan.Spec{Every: time.Hour}, NextRun: time.Now(), Paused: paused}
 		shown := ToSync(s, nil).GetNextRunTime() != nil
 		explained := strings.Contains(strings.Join(SyncReasons(s, nil, nil), " "), "next scheduled run")
 		if shown == paused || explained == paused {

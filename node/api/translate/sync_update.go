@@ -9,14 +9,14 @@ import (
 
 	"godwit/internal/protofield"
 	pb "godwit/protos/godwit/v1"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/task"
 )
 
 // WithFoldersOf returns a copy of the new values for a sync, with the folders of that sync.
-func WithFoldersOf(spec *syncs.Spec, values *pb.Sync) *pb.Sync {
+func WithFoldersOf(spec *plan.Spec, values *pb.Sync) *pb.Sync {
 	at := func(end place.End, given *pb.Endpoint) *pb.Endpoint {
 		return &pb.Endpoint{Url: end.URL(), Remote: end.Account.Remote, Headers: given.GetHeaders(), HostLimits: given.GetHostLimits()}
 	}
@@ -28,25 +28,25 @@ func WithFoldersOf(spec *syncs.Spec, values *pb.Sync) *pb.Sync {
 }
 
 // UpdateSyncSpec returns the normalized settings in which some fields have the values from [WithFoldersOf].
-func (n Names) UpdateSyncSpec(old *syncs.Spec, values *pb.Sync, fields []string) (syncs.Spec, *errcode.Error) {
+func (n Names) UpdateSyncSpec(old *plan.Spec, values *pb.Sync, fields []string) (plan.Spec, *errcode.Error) {
 	if len(fields) == 0 {
-		return syncs.Spec{}, Missing("updateMask")
+		return plan.Spec{}, Missing("updateMask")
 	}
 	given, e := n.readSync(values)
 	if e != nil {
-		return syncs.Spec{}, e
+		return plan.Spec{}, e
 	}
 	next := *old
 	for _, field := range fields {
 		if !copySyncField(&next, &given, field) {
-			return syncs.Spec{}, errcode.Invalid(errcode.Field, "updateMask", "%.80q is not a setting that can be changed alone; create the sync again with replace", field)
+			return plan.Spec{}, errcode.Invalid(errcode.Field, "updateMask", "%.80q is not a setting that can be changed alone; create the sync again with replace", field)
 		}
 	}
 	return old.Updated(next, fields)
 }
 
 // WithProxyVariables returns the settings of a sync with other proxy variables.
-func WithProxyVariables(old *syncs.Spec, m *pb.Network) (*syncs.Spec, error) {
+func WithProxyVariables(old *plan.Spec, m *pb.Network) (*plan.Spec, error) {
 	variables, e := toNetwork(m)
 	if e != nil {
 		return nil, e
@@ -58,7 +58,7 @@ func WithProxyVariables(old *syncs.Spec, m *pb.Network) (*syncs.Spec, error) {
 }
 
 // copySyncField copies the setting with a path of an update mask, and reports whether that setting can be changed.
-func copySyncField(to, from *syncs.Spec, path string) bool {
+func copySyncField(to, from *plan.Spec, path string) bool {
 	if set := syncSetters[path]; set != nil {
 		set(to, from)
 		return true
@@ -71,33 +71,33 @@ func copySyncField(to, from *syncs.Spec, path string) bool {
 
 // syncSetters copy the settings that are not one tagged field. The folders and their network settings are missing,
 // because a change would send the stored logins to another server.
-var syncSetters = map[string]func(to, from *syncs.Spec){
-	"filter":        func(to, from *syncs.Spec) { to.Filter = from.Filter },
-	"filter.files":  func(to, from *syncs.Spec) { to.Filter.Files = from.Filter.Files },
-	"max_delete":    func(to, from *syncs.Spec) { to.MaxDelete = from.MaxDelete },
-	"checksums":     func(to, from *syncs.Spec) { to.Checksums = from.Checksums },
-	"notifications": func(to, from *syncs.Spec) { to.Notifications = from.Notifications },
+var syncSetters = map[string]func(to, from *plan.Spec){
+	"filter":        func(to, from *plan.Spec) { to.Filter = from.Filter },
+	"filter.files":  func(to, from *plan.Spec) { to.Filter.Files = from.Filter.Files },
+	"max_delete":    func(to, from *plan.Spec) { to.MaxDelete = from.MaxDelete },
+	"checksums":     func(to, from *plan.Spec) { to.Checksums = from.Checksums },
+	"notifications": func(to, from *plan.Spec) { to.Notifications = from.Notifications },
 
-	"template.upload.inplace": func(to, from *syncs.Spec) { to.Template.Outgoing.InPlace = from.Template.Outgoing.InPlace },
+	"template.upload.inplace": func(to, from *plan.Spec) { to.Template.Outgoing.InPlace = from.Template.Outgoing.InPlace },
 
-	"template.source.host_limits.connections": func(to, from *syncs.Spec) {
+	"template.source.host_limits.connections": func(to, from *plan.Spec) {
 		to.Template.Source.HostLimits.Connections = from.Template.Source.HostLimits.Connections
 	},
-	"template.source.host_limits.request_rate": func(to, from *syncs.Spec) {
+	"template.source.host_limits.request_rate": func(to, from *plan.Spec) {
 		to.Template.Source.HostLimits.RequestRate = from.Template.Source.HostLimits.RequestRate
 	},
-	"template.destination.host_limits.connections": func(to, from *syncs.Spec) {
+	"template.destination.host_limits.connections": func(to, from *plan.Spec) {
 		to.Template.Destination.HostLimits.Connections = from.Template.Destination.HostLimits.Connections
 	},
-	"template.destination.host_limits.request_rate": func(to, from *syncs.Spec) {
+	"template.destination.host_limits.request_rate": func(to, from *plan.Spec) {
 		to.Template.Destination.HostLimits.RequestRate = from.Template.Destination.HostLimits.RequestRate
 	},
 
-	"webhook":                 func(to, from *syncs.Spec) { setTask(to, from, task.Webhook) },
-	"exec":                    func(to, from *syncs.Spec) { setTask(to, from, task.Exec) },
-	"template.object_headers": func(to, from *syncs.Spec) { setHeaders(&to.Template.ObjectHeaders, from.Template.ObjectHeaders) },
-	"template.source.headers": func(to, from *syncs.Spec) { setHeaders(&to.Template.Source.Headers, from.Template.Source.Headers) },
-	"template.destination.headers": func(to, from *syncs.Spec) {
+	"webhook":                 func(to, from *plan.Spec) { setTask(to, from, task.Webhook) },
+	"exec":                    func(to, from *plan.Spec) { setTask(to, from, task.Exec) },
+	"template.object_headers": func(to, from *plan.Spec) { setHeaders(&to.Template.ObjectHeaders, from.Template.ObjectHeaders) },
+	"template.source.headers": func(to, from *plan.Spec) { setHeaders(&to.Template.Source.Headers, from.Template.Source.Headers) },
+	"template.destination.headers": func(to, from *plan.Spec) {
 		setHeaders(&to.Template.Destination.Headers, from.Template.Destination.Headers)
 	},
 	"template.limit_rate":          setRate,
@@ -106,7 +106,7 @@ var syncSetters = map[string]func(to, from *syncs.Spec){
 }
 
 // setTask replaces the task, or removes it if it is of the given kind.
-func setTask(to, from *syncs.Spec, kind task.Kind) {
+func setTask(to, from *plan.Spec, kind task.Kind) {
 	switch {
 	case from.Task != nil && from.Task.Kind == kind:
 		to.Task = from.Task
@@ -123,12 +123,12 @@ func setHeaders(headers *[]place.Header, given []place.Header) {
 	*headers = slices.Concat(slices.DeleteFunc(slices.Clone(*headers), replaced), given)
 }
 
-func setRate(to, from *syncs.Spec) {
+func setRate(to, from *plan.Spec) {
 	to.Template.RateLimit = from.Template.RateLimit
 	to.Template.RateSchedule = from.Template.RateSchedule
 }
 
-func setTotalRate(to, from *syncs.Spec) {
+func setTotalRate(to, from *plan.Spec) {
 	to.Template.TotalRate = from.Template.TotalRate
 	to.Template.TotalRateKey = from.Template.TotalRateKey
 }

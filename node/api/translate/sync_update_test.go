@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	pb "godwit/protos/godwit/v1"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // An update must give the settings that a new sync with the same values has, including all secrets.
@@ -22,10 +22,10 @@ func TestUpdateEqualsCreation(t *testing.T) {
 		}
 		return m
 	}
-	created := func(fields string) *syncs.Spec {
+	created := func(fields string) *plan.Spec {
 		spec, e := Names{}.readSync(parse(fields + "," + rest))
 		if e == nil {
-			spec, e = syncs.Normalize(spec)
+			spec, e = plan.Normalize(spec)
 		}
 		if e != nil {
 			t.Fatalf("readSync and Normalize with %s: %v", fields, e)

@@ -9,6 +9,7 @@ import (
 	"godwit/internal/panics"
 	"godwit/syncs"
 	"godwit/transfer"
+	"godwit/transfer/syncid"
 )
 
 // A keeper is a command that follows background work; see package background.
@@ -69,7 +70,7 @@ func Interrupt(ctx context.Context, w Work, ids []string) {
 			_, _ = w.InterruptSync(ctx, name)
 			return
 		}
-		if _, ofSync := syncs.SyncOfTransfer(id); ofSync {
+		if _, ofSync := syncid.SyncOf(id); ofSync {
 			return
 		}
 		if there, err := w.Get(ctx, id); err == nil && !there.State.Phase.Terminal() {

@@ -10,9 +10,9 @@ import (
 	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/syncid"
 )
 
 // Opener creates the backends for the settings of a command.
@@ -174,7 +174,7 @@ func (r *Registry) OfTransfer(spec *request.Spec) (backends *backend.Resolver, f
 
 // SlotsOf returns the command that works on a transfer, and its limit. The group of a batch names the sync of that batch.
 func (r *Registry) SlotsOf(id, group string) (command string, slots int) {
-	if name, ok := syncs.SyncOfTransfer(id); ok {
+	if name, ok := syncid.SyncOf(id); ok {
 		id = record.SyncWorkID(name)
 	}
 	r.mu.Lock()

@@ -6,6 +6,7 @@ import (
 	"godwit/actors/record"
 	"godwit/node/api"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -43,7 +44,7 @@ func (s callerSyncs) then(ctx context.Context, name string, request func(context
 }
 
 // Create implements [api.Syncs].
-func (s callerSyncs) Create(ctx context.Context, spec *syncs.Spec, replace, run bool) (*syncs.State, error) {
+func (s callerSyncs) Create(ctx context.Context, spec *plan.Spec, replace, run bool) (*syncs.State, error) {
 	if err := s.assign(ctx, spec.Name, replace && !spec.DryRun, spec.Template.Places()...); err != nil {
 		return nil, err
 	}
@@ -85,7 +86,7 @@ func (s callerSyncs) Approve(ctx context.Context, name string, run int64) (*sync
 }
 
 // CreateBound implements [api.Syncs].
-func (s callerSyncs) CreateBound(ctx context.Context, spec *syncs.Spec, replace bool, preview syncs.PreviewID) (*syncs.State, error) {
+func (s callerSyncs) CreateBound(ctx context.Context, spec *plan.Spec, replace bool, preview syncs.PreviewID) (*syncs.State, error) {
 	if err := s.assign(ctx, spec.Name, replace); err != nil {
 		return nil, err
 	}
@@ -114,7 +115,7 @@ func (s callerSyncs) RunFailed(ctx context.Context, name string, dryRun bool, pr
 }
 
 // Update implements [api.Syncs].
-func (s callerSyncs) Update(ctx context.Context, name string, change func(*syncs.Spec) (*syncs.Spec, error)) (*syncs.State, error) {
+func (s callerSyncs) Update(ctx context.Context, name string, change func(*plan.Spec) (*plan.Spec, error)) (*syncs.State, error) {
 	return s.then(ctx, name, func(ctx context.Context, name string) (*syncs.State, error) {
 		return s.Syncs.Update(ctx, name, change)
 	})

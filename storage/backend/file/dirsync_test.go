@@ -20,7 +20,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/disk"
 	"godwit/storage/storagetest"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -105,7 +105,7 @@ func (d *slowDisk) expectDurable(path string) {
 }
 
 // planSync fills a source with five files in each of some folders, and plans its sync to a new folder.
-func planSync(t *testing.T, o *Backend, to string, folders int) (*syncio.Syncer, []syncs.Entry) {
+func planSync(t *testing.T, o *Backend, to string, folders int) (*syncio.Syncer, []plan.Entry) {
 	from := t.TempDir()
 	for i := range folders {
 		folder := filepath.Join(from, "a", "b", "c", fmt.Sprint(i))
@@ -116,20 +116,20 @@ func planSync(t *testing.T, o *Backend, to string, folders int) (*syncio.Syncer,
 	}
 	backends := &backend.Resolver{}
 	backends.Register(o.Bind, "file")
-	spec := &syncs.Spec{Name: "test"}
+	spec := &plan.Spec{Name: "test"}
 	spec.Template.Source.Place = place.Of(place.FileURL(from + "/"))
 	spec.Template.Destination.Place = place.Of(place.FileURL(to + "/"))
 	spec.Template.Direction = request.DirectionTo(spec.Template.Destination.Place)
 	rules := spec.Rules(1, time.Now())
 	syncer, err := syncio.New(backends, spec, rules)
 	must(t, err)
-	input := syncs.Input{
+	input := plan.Input{
 		Source:      syncer.Lister().ListSource(t.Context(), ""),
 		Destination: syncer.Lister().ListDestination(t.Context(), ""),
-		Index:       func(func([]syncs.Entry, error) bool) {},
+		Index:       func(func([]plan.Entry, error) bool) {},
 	}
-	var entries []syncs.Entry
-	for page, err := range syncs.Plan(rules, input) {
+	var entries []plan.Entry
+	for page, err := range plan.Pages(rules, input) {
 		must(t, err)
 		entries = append(entries, page.Entries...)
 	}
@@ -137,9 +137,9 @@ func planSync(t *testing.T, o *Backend, to string, folders int) (*syncio.Syncer,
 }
 
 // copyAll executes the entries, and calls done with the path of each.
-func copyAll(t *testing.T, syncer *syncio.Syncer, entries []syncs.Entry, done func(path string)) {
+func copyAll(t *testing.T, syncer *syncio.Syncer, entries []plan.Entry, done func(path string)) {
 	copied := 0
-	must(t, syncer.Apply(t.Context(), entries, syncio.Hooks{Done: func(_ int, e syncs.Entry) {
+	must(t, syncer.Apply(t.Context(), entries, syncio.Hooks{Done: func(_ int, e plan.Entry) {
 		if e.Err == nil {
 			copied++
 			done(e.Path)

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/syncs/filetree"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -27,7 +27,7 @@ func (it *Item) Took(mailbox *filetree.Tree) { it.mailbox = mailbox }
 
 // Hold reads and closes a file, and returns one with the same content. It returns a large file unread.
 func (it *Item) Hold(f *filetree.File) (*filetree.File, error) {
-	if f.Size < 0 || f.Size > syncs.LargeFile {
+	if f.Size < 0 || f.Size > plan.LargeFile {
 		return f, nil
 	}
 	buffer := bytes.NewBuffer(make([]byte, 0, f.Size+bytes.MinRead))

@@ -7,7 +7,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/disk"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/content"
 )
 
@@ -77,7 +77,7 @@ func (r *run) weight(size int64) int64 {
 
 // Share returns the context for an attempt that reads or writes the files of an entry. It marks small files,
 // which share a connection.
-func (it *Item) Share(ctx context.Context, e *syncs.Entry) context.Context {
+func (it *Item) Share(ctx context.Context, e *plan.Entry) context.Context {
 	large := func(v *content.Version) bool { return v != nil && (v.Size < 0 || v.Size > backend.SmallFile) }
 	if it.run.pool.sharing() == 1 || large(e.Source) || large(e.Destination) {
 		return ctx

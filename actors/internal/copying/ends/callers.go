@@ -7,10 +7,10 @@ import (
 
 	"godwit/actors/record"
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/syncid"
 )
 
 // Callers has the backends of the commands that share a node, each with the settings of its command.
@@ -35,7 +35,7 @@ func OnBehalfOf(ctx context.Context, spec *request.Spec) context.Context {
 // workOf returns the spec that determines which command works on a transfer. A large file of a sync
 // belongs to the command that runs the sync.
 func workOf(spec *request.Spec) *request.Spec {
-	name, ok := syncs.SyncOfTransfer(spec.ID)
+	name, ok := syncid.SyncOf(spec.ID)
 	if !ok {
 		return spec
 	}

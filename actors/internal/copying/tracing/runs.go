@@ -12,6 +12,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )
@@ -56,7 +57,7 @@ func (r *Runs) End(run *syncs.Run, cause *errcode.Error) {
 		attribute.Int64("godwit.sync.run", run.Number),
 		attribute.String("godwit.sync.status", string(run.Status)),
 	)
-	for outcome := syncs.New; outcome <= syncs.Failed; outcome++ {
+	for outcome := plan.New; outcome <= plan.Failed; outcome++ {
 		span.SetAttributes(attribute.Int64("godwit.sync.files."+outcome.String(), run.Counts.Done[outcome].Files))
 	}
 	message := run.Reason

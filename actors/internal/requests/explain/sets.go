@@ -13,9 +13,9 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/namespace"
+	"godwit/transfer/syncid"
 	"godwit/transfer/warm"
 )
 
@@ -67,7 +67,7 @@ func (e *Explainer) openBatches(ctx context.Context, name string) (ids []string)
 
 // largeFiles returns some transfers of a sync that wait, and some that run.
 func (e *Explainer) largeFiles(ctx context.Context, name string) (ids []string) {
-	prefix := syncs.TransferPrefix(name)
+	prefix := syncid.Prefix(name)
 	for _, phase := range []transfer.Phase{transfer.PhaseQueued, transfer.PhasePaused, transfer.PhaseRunning} {
 		page, _ := e.Lister.List(ctx, index.Query{ // the page is empty after an error
 			Namespace: namespace.Of(prefix),

@@ -13,10 +13,10 @@ import (
 	"godwit/cluster/placement"
 	"godwit/internal/retry"
 	clusterpb "godwit/protos/godwit/cluster/v1"
-	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/namespace"
 	"godwit/transfer/outgoing"
+	"godwit/transfer/syncid"
 	"godwit/transfer/warm"
 )
 
@@ -83,7 +83,7 @@ func (in *Intake) displace(ctx context.Context, id string, later *transfer.State
 		return false
 	}
 	earlier := &snap.State
-	_, ofSync := syncs.SyncOfTransfer(id)
+	_, ofSync := syncid.SyncOf(id)
 	standalone := requested && !ofSync && !warm.IsRunID(earlier.Spec.CompletionGroup)
 	cancel := transfer.Cancel{By: later.Spec.CreatedBy}
 	// Without the ETag, the command would also cancel a transfer that has just been resumed or got its content.

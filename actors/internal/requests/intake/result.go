@@ -15,7 +15,6 @@ import (
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
 	"godwit/storage/backend"
-	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/current"
@@ -23,6 +22,7 @@ import (
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/syncid"
 )
 
 // A result outlives the record of its transfer. The token stored with the result contains a hash of
@@ -43,11 +43,11 @@ func (in *Intake) newNonce(spec *request.Spec) string {
 
 // markOf returns the end of a nonce by which a sync recognizes the partial file of a lost transfer, or "".
 func (in *Intake) markOf(spec *request.Spec) string {
-	_, ofSync := syncs.SyncOfTransfer(spec.ID)
+	_, ofSync := syncid.SyncOf(spec.ID)
 	if !ofSync || in.ClusterID == "" || !spec.Destination.Scheme().IsLocal() {
 		return ""
 	}
-	return "." + syncs.TransferMark(in.ClusterID, spec.ID)
+	return "." + syncid.Mark(in.ClusterID, spec.ID)
 }
 
 func hashRequest(key []byte, spec *request.Spec) string {

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
-	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/request"
+	"godwit/transfer/syncid"
 )
 
 // countingMeter has the last number of transfers that was reported for a namespace.
@@ -27,7 +27,7 @@ func TestTopLevelListsSkipNestedTransfers(t *testing.T) {
 	put("moved", "group", transfer.Attempt{Node: "n1", EndReason: transfer.NodeDied}, transfer.Attempt{Node: "n2"})
 	for i := range many {
 		put(fmt.Sprint("member-", i), "group")
-		put(syncs.TransferID("sync", fmt.Sprint(i)), "")
+		put(syncid.Of("sync", fmt.Sprint(i)), "")
 	}
 	var visited []string
 	x.Each(&Query{TopLevel: true}, func(e *Entry) bool {

@@ -6,11 +6,11 @@ import (
 	"unicode/utf8"
 
 	"godwit/actors/record"
-	"godwit/syncs"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
+	"godwit/transfer/syncid"
 )
 
 // Compare compares two positions in the order of the query.
@@ -33,7 +33,7 @@ type Kind struct {
 
 // kindOf returns the kind of a transfer.
 func kindOf(id, status string, direction request.Direction, completionGroup string) Kind {
-	_, ofSync := syncs.SyncOfTransfer(id)
+	_, ofSync := syncid.SyncOf(id)
 	return Kind{Status: status, Direction: direction, Namespace: namespace.Of(id), Nested: ofSync || completionGroup != ""}
 }
 

@@ -6,7 +6,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"godwit/syncs"
+	"godwit/syncs/filter"
 	"godwit/transfer/place"
 )
 
@@ -21,7 +21,7 @@ type Wildcard struct {
 	// HasStar reports whether * is among the wildcards.
 	HasStar bool
 
-	// pattern is the rest of the path in the syntax of [syncs.Filter].
+	// pattern is the rest of the path in the syntax of [filter.Filter].
 	pattern string
 }
 
@@ -96,12 +96,12 @@ func cutWildcard(arg, path string) *Wildcard {
 
 // Filter returns a filter for the matching files and, if recursive is set, for the files in
 // matching folders. Only ** matches a slash.
-func (w *Wildcard) Filter(recursive bool) *syncs.Filter {
+func (w *Wildcard) Filter(recursive bool) *filter.Filter {
 	pattern := w.pattern
 	if last, size := utf8.DecodeLastRuneInString(pattern); unicode.IsSpace(last) { // or it would pass for a mistake
 		pattern = pattern[:len(pattern)-size] + "[" + string(last) + "]"
 	}
-	f := &syncs.Filter{Include: []string{"/" + pattern}}
+	f := &filter.Filter{Include: []string{"/" + pattern}}
 	if !recursive && !strings.Contains(w.pattern, "**") {
 		f.Exclude = []string{"/" + strings.Repeat("*/", strings.Count(w.pattern, "/")+1)}
 	}

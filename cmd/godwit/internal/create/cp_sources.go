@@ -15,7 +15,7 @@ import (
 	"godwit/cmd/godwit/internal/session"
 	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
-	"godwit/syncs"
+	"godwit/syncs/filter"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -206,9 +206,9 @@ func (sf *sourceFinder) pathInside(folder, to operand) string {
 }
 
 // matchingFolder returns the highest folder of a path that a filter selects as a whole, or "".
-func matchingFolder(filter *syncs.Selection, path string) string {
+func matchingFolder(selection *filter.Selection, path string) string {
 	for i := range len(path) {
-		if path[i] == '/' && filter.SelectsPath(path[:i+1]) {
+		if path[i] == '/' && selection.SelectsPath(path[:i+1]) {
 			return path[:i+1]
 		}
 	}

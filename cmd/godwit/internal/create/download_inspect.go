@@ -12,7 +12,7 @@ import (
 	"godwit/cmd/godwit/internal/submit"
 	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
-	"godwit/syncs"
+	"godwit/syncs/filter"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -192,7 +192,7 @@ func (l *lateNames) apply(files []*file, answers []submit.Answer) {
 	l.useAnswers(files, answers)
 	l.count(files)
 	for _, f := range files {
-		if !f.nameless && l.writers[syncs.Fold(f.destinationKey())] > 1 {
+		if !f.nameless && l.writers[filter.Fold(f.destinationKey())] > 1 {
 			f.note().Err = l.addHash(f)
 		}
 		if l.FailedFile != "" {
@@ -204,7 +204,7 @@ func (l *lateNames) apply(files []*file, answers []submit.Answer) {
 func (l *lateNames) count(files []*file) {
 	for _, f := range files {
 		if !f.nameless {
-			l.writers[syncs.Fold(f.destinationKey())]++
+			l.writers[filter.Fold(f.destinationKey())]++
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/login"
 	pb "godwit/protos/godwit/v1"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/place"
 )
 
@@ -207,7 +207,7 @@ func optionalDuration(d cli.Duration) *durationpb.Duration {
 
 // warnAboutSuffix explains why a move or an outbox will not use its backup suffix.
 func (b *syncBuilder) warnAboutSuffix() {
-	rules := syncs.Rules{}
+	rules := plan.Rules{}
 	rules.RemoveSource = b.removesSource()
 	rules.Outbox = b.sync.GetOutbox()
 	rules.BackupSuffix = b.sync.GetBackupSuffix()

@@ -8,18 +8,19 @@ import (
 	"godwit/cmd/godwit/internal/address"
 	"godwit/cmd/godwit/internal/cli"
 	pb "godwit/protos/godwit/v1"
-	"godwit/syncs"
+	"godwit/syncs/filter"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
 // warnOfDotFiles says that a server hides files, unless one of the filters does not ask for them.
 func (inv *invocation) warnOfDotFiles(filters ...*pb.SyncFilter) {
 	for _, m := range filters {
-		if selection := (syncs.Filter{Include: m.GetInclude(), Exclude: m.GetExclude()}).Compile(); !selection.WantsDotFiles() {
+		if selection := (filter.Filter{Include: m.GetInclude(), Exclude: m.GetExclude()}).Compile(); !selection.WantsDotFiles() {
 			return
 		}
 	}
-	inv.warn("%s", syncs.HiddenDotFiles)
+	inv.warn("%s", plan.HiddenDotFiles)
 }
 
 // watchDotFiles returns a context whose listings call warnOfDotFiles. The wildcard may be nil.
@@ -43,7 +44,7 @@ func (r *removal) excusesFolder(t *removalTarget, entry *pb.Entry) bool {
 		return t.excused != "" && strings.HasPrefix(t.excused, folder)
 	}
 	m := t.request.GetFilter()
-	selection := syncs.Filter{Include: m.GetInclude(), Exclude: m.GetExclude(), Files: m.GetFiles()}.Compile()
+	selection := filter.Filter{Include: m.GetInclude(), Exclude: m.GetExclude(), Files: m.GetFiles()}.Compile()
 	hasLimits := m.GetMinSize() > 0 || m.GetMaxSize() > 0 || m.GetMinAge() != nil || m.GetMaxAge() != nil
 	if e.GetCode() != string(errcode.ListHidden) || (!hasLimits && selection.SelectsDotFiles(folder)) {
 		return false

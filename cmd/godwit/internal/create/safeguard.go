@@ -14,12 +14,12 @@ import (
 	"godwit/cmd/godwit/internal/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/disk"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/place"
 )
 
 // safeguard has the checks before a removal that the node cannot make, because they concern how a place
-// was typed. See [syncs.Destruction] for the rest.
+// was typed. See [plan.Destruction] for the rest.
 type safeguard struct {
 	*invocation
 	locator  *locator
@@ -30,7 +30,7 @@ type safeguard struct {
 func (g *safeguard) checkNotRoot(folder *pb.Endpoint) error {
 	at, _ := place.ParseFolder(folder.GetUrl(), "") // the listing reports an invalid URL
 	isRoot := at.Scheme().IsLocal() && (at.Path() == "/" || (g.local() && disk.IsRoot(at.Path())))
-	if e := (syncs.Destruction{Root: isRoot}).Check(); e != nil {
+	if e := (plan.Destruction{Root: isRoot}).Check(); e != nil {
 		return e
 	}
 	return nil
@@ -52,10 +52,10 @@ func (g *safeguard) checkNotEmpty(destroys bool) error {
 	return nil
 }
 
-// checkNoTime applies [syncs.CheckNoTime] to destinations as they were typed. The name of a source may have {time}.
+// checkNoTime applies [plan.CheckNoTime] to destinations as they were typed. The name of a source may have {time}.
 func checkNoTime(destinations ...string) error {
 	for _, text := range destinations {
-		if e := syncs.CheckNoTime(text); e != nil {
+		if e := plan.CheckNoTime(text); e != nil {
 			return cli.Usagef("%s", e.Message)
 		}
 	}

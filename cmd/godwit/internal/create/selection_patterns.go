@@ -9,7 +9,8 @@ import (
 
 	"godwit/cmd/godwit/internal/cli"
 	pb "godwit/protos/godwit/v1"
-	"godwit/syncs"
+	"godwit/syncs/filter"
+	"godwit/syncs/plan"
 	"godwit/transfer/place"
 )
 
@@ -39,14 +40,14 @@ func (sel *selector) checkPatterns(m *pb.SyncFilter, source *pb.Endpoint) error 
 			return cli.Usagef("%s is not UTF-8; save its list as UTF-8, or select such a name with a pattern that has ? for each other byte", cli.ShownPath(text))
 		}
 	}
-	patterns := syncs.Patterns{Filter: syncs.Filter{Include: m.GetInclude(), Exclude: m.GetExclude()}}
+	patterns := filter.Patterns{Filter: filter.Filter{Include: m.GetInclude(), Exclude: m.GetExclude()}}
 	selection := patterns.Filter.Compile()
 	if e := selection.Err(); e != nil {
 		return e
 	}
 	warnings := selection.Warnings()
 	if sel.destroys() { // the node also compares the patterns with the folders
-		if e := (syncs.Destruction{Patterns: patterns}).Check(); e != nil {
+		if e := (plan.Destruction{Patterns: patterns}).Check(); e != nil {
 			return e
 		}
 	} else {
@@ -63,12 +64,12 @@ func (sel *selector) checkPatterns(m *pb.SyncFilter, source *pb.Endpoint) error 
 }
 
 // localView describes a folder without asking a server, because a warning is not worth a request.
-func localView(at *pb.Endpoint) syncs.Folder {
+func localView(at *pb.Endpoint) filter.Folder {
 	folder := place.EndAt(at.GetUrl())
 	folder.Account.Remote = at.GetRemote()
 	has := func(name string) bool {
 		_, err := os.Lstat(path.Join(folder.Path(), name))
 		return err == nil && folder.Scheme().IsLocal()
 	}
-	return syncs.Folder{End: folder, Has: has}
+	return filter.Folder{End: folder, Has: has}
 }

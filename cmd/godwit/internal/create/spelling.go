@@ -11,7 +11,7 @@ import (
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
 	pb "godwit/protos/godwit/v1"
-	"godwit/syncs"
+	"godwit/syncs/filter"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -60,12 +60,12 @@ func (f *file) spelling() string { return spellingOf(f.writtenURL()) }
 // spellingOf returns a text that is equal for URLs which may be one file.
 func spellingOf(url string) string {
 	to := place.Of(url)
-	return to.Host() + syncs.Fold(to.Path())
+	return to.Host() + filter.Fold(to.Path())
 }
 
 // add adds the URL of a destination. The transfer t has its login.
 func (c *spellingCheck) add(ctx context.Context, url string, t *pb.Transfer) error {
-	if !syncs.MayFold(place.SchemeOf(url)) || c.sync.GetDryRun() { // a dry run writes no probe
+	if !filter.MayFold(place.SchemeOf(url)) || c.sync.GetDryRun() { // a dry run writes no probe
 		return nil
 	}
 	key := spellingOf(url)

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/internal/cli"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // checkSyncArguments wants two folders. A single word is taken for a mistyped subcommand only if no folder has
@@ -29,7 +29,7 @@ func checkSyncArguments(cmd *cobra.Command, args []string) error {
 // refuseGuessedCommand fails if the two arguments of sync are meant as a subcommand and the name of a sync. The
 // first is then no local folder, and either a usual word for a subcommand or followed by a sync that exists.
 func (c *syncCommand) refuseGuessedCommand(ctx context.Context, word, name string) error {
-	if syncs.CheckName(word) != nil || syncs.CheckName(name) != nil {
+	if plan.CheckName(word) != nil || plan.CheckName(name) != nil {
 		return nil
 	}
 	if _, err := os.Lstat(word); !errors.Is(err, fs.ErrNotExist) {

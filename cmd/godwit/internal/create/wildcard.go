@@ -12,7 +12,7 @@ import (
 	"godwit/cmd/godwit/internal/session"
 	"godwit/internal/retry"
 	pb "godwit/protos/godwit/v1"
-	"godwit/syncs"
+	"godwit/syncs/filter"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -86,7 +86,7 @@ func ifUndecided(w *address.Wildcard, err error) error {
 func (m *matcher) hasMatch(ctx context.Context, s *session.Session, listing *pb.ListEntriesRequest, w *address.Wildcard) (bool, error) {
 	literal := strings.TrimSuffix(w.Name, "/")
 	scheme := place.SchemeOf(listing.GetPlace().GetUrl())
-	filter := w.Filter(m.recursive).Compile()
+	selection := w.Filter(m.recursive).Compile()
 	matched := false
 	// On a file server, a non-recursive listing is read to its end, so that every matching symbolic
 	// link gets a warning.
@@ -99,7 +99,7 @@ func (m *matcher) hasMatch(ctx context.Context, s *session.Session, listing *pb.
 			return false, err
 		}
 		switch {
-		case entry.GetDir() || !filter.SelectsPath(name):
+		case entry.GetDir() || !selection.SelectsPath(name):
 		case entry.GetLink() && (m.links == "" || m.links == "skip"):
 			m.warnOfLink(name)
 		default:
@@ -110,7 +110,7 @@ func (m *matcher) hasMatch(ctx context.Context, s *session.Session, listing *pb.
 		}
 	}
 	if !matched && hides { // otherwise the copy of the matches warns
-		m.warnOfDotFiles(&pb.SyncFilter{Include: filter.Include})
+		m.warnOfDotFiles(&pb.SyncFilter{Include: selection.Include})
 	}
 	if !matched && w.HasStar && !m.glob {
 		m.warn("no file matches %s", cli.Printable(w.Name))
@@ -155,7 +155,7 @@ func (m *matcher) interruptedMove(scheme place.Scheme, path string) (string, boo
 }
 
 // selects reports whether an entry is a selected file, or a folder that could not be read and may have one.
-func selects(selection *syncs.Selection, entry *pb.Entry) bool {
+func selects(selection *filter.Selection, entry *pb.Entry) bool {
 	name := client.EntryPath(entry)
 	if strings.HasSuffix(name, "/") {
 		return entry.GetError() != nil && !selection.SkipsFolder(name)

@@ -8,6 +8,7 @@ import (
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/node/api/translate"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -32,7 +33,7 @@ func TestStatusOfPatientWorkThatWaits(t *testing.T) {
 		t.Errorf("the transfer is %q, want %q", got, want)
 	}
 
-	state := &syncs.State{Spec: syncs.Spec{Name: "s", Template: spec}, Outage: syncs.Outage{Since: since, Err: cause}}
+	state := &syncs.State{Spec: plan.Spec{Name: "s", Template: spec}, Outage: syncs.Outage{Since: since, Err: cause}}
 	run := &syncs.Run{Number: 1, Status: syncs.StatusRunning}
 	state.ShowPause(run)
 	want = "waiting, 0/0 files, 0 B/0 B, the run is retried until 2026-05-05T11:00:00Z: " + cause.Text()

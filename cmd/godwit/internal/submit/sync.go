@@ -19,6 +19,7 @@ import (
 	"godwit/node/background"
 	pb "godwit/protos/godwit/v1"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
 )
 
@@ -416,14 +417,14 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 			}
 			f.waiting(f.JudgeRun(m))
 		}
-		if !warned && syncs.IsRetryReason(m.GetReason()) {
+		if !warned && plan.IsRetryReason(m.GetReason()) {
 			warned = true
 			display.Close()
 			f.App.Warn(m.GetReason())
 		}
 		if !f.Quiet.Quiet && mailbox.applies(ctx, f.session, m) {
 			display.Close()
-			f.App.Warn(syncs.MailboxLimit)
+			f.App.Warn(plan.MailboxLimit)
 		}
 		display.Show(m, time.Now())
 	}

@@ -7,14 +7,14 @@ import (
 	"time"
 
 	pb "godwit/protos/godwit/v1"
-	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/place"
 )
 
-// mailboxHintDelay is how long a run may take before its user is told of [syncs.MailboxLimit].
+// mailboxHintDelay is how long a run may take before its user is told of [plan.MailboxLimit].
 const mailboxHintDelay = 5 * time.Second
 
-// mailboxHint decides when a command prints [syncs.MailboxLimit].
+// mailboxHint decides when a command prints [plan.MailboxLimit].
 type mailboxHint struct {
 	// due is the earliest time at which the node is asked, or asked again.
 	due   time.Time
@@ -34,6 +34,6 @@ func (h *mailboxHint) applies(ctx context.Context, node syncExplainer, m *pb.Syn
 	}
 	why, _ := node.ExplainSync(ctx, m.GetName()) // the run does not depend on the hint
 	h.due = time.Now().Add(2 * mailboxHintDelay)
-	h.given = slices.ContainsFunc(why.GetReasons(), func(reason string) bool { return strings.Contains(reason, syncs.MailboxLimit) })
+	h.given = slices.ContainsFunc(why.GetReasons(), func(reason string) bool { return strings.Contains(reason, plan.MailboxLimit) })
 	return h.given
 }

@@ -9,6 +9,7 @@ import (
 	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 )
 
 // limitedBy explains a run that has one limit.
@@ -24,8 +25,8 @@ func TestMailboxHintIsGivenOnceToALongRun(t *testing.T) {
 		limit         limitedBy
 		seconds, want int
 	}{
-		{syncs.MailboxLimit, 60, 1},
-		{syncs.MailboxLimit, 3, 0},
+		{plan.MailboxLimit, 60, 1},
+		{plan.MailboxLimit, 3, 0},
 		{"the speed is limited by --limit-rate", 60, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {

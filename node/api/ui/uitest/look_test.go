@@ -18,7 +18,7 @@ import (
 	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
-	"godwit/syncs"
+	"godwit/transfer/syncid"
 )
 
 const previewScreen = "files/sync?from=lab:results/&to=archive:2026/"
@@ -51,7 +51,7 @@ func newFullServer(t *testing.T) *server {
 	s.download(t, "paused", origin.URL("/weights.safetensors"), "weights.safetensors")
 	s.download(t, "failed", origin.URL("/missing"), "missing.tar.gz")
 	s.idle(t, "idle", "later.bin")
-	_, err = s.Create(t.Context(), s.transfer(syncs.TransferID("archive", "film.mp4"), origin.URL("/film.mp4"), "2026/may/film.mp4"), false)
+	_, err = s.Create(t.Context(), s.transfer(syncid.Of("archive", "film.mp4"), origin.URL("/film.mp4"), "2026/may/film.mp4"), false)
 	check(t, err)
 	_, err = s.Pause(t.Context(), "paused")
 	check(t, err)

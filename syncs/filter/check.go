@@ -1,0 +1,96 @@
+package filter
+
+import (
+	"slices"
+	"strings"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// maxComparisons bounds the search for include patterns and listed paths that are all excluded.
+const maxComparisons = 1 << 20
+
+// checkLimits refuses sizes and ages that no file can have.
+func (f *Filter) checkLimits() *errcode.Error {
+	switch {
+	case f.MinSize < 0 || f.MaxSize < 0 || f.MinAge < 0 || f.MaxAge < 0:
+		return errcode.Invalid(errcode.Filter, "filter", "sizes and ages must not be negative")
+	case f.MaxSize > 0 && f.MinSize > f.MaxSize:
+		return errcode.Invalid(errcode.Filter, "filter.minSize", "the minimum size is greater than the maximum size")
+	case f.MaxAge > 0 && f.MinAge > f.MaxAge:
+		return errcode.Invalid(errcode.Filter, "filter.minAge", "the minimum age is greater than the maximum age")
+	}
+	return nil
+}
+
+// checkSelectsSomething refuses patterns and listed paths that together can select no file.
+func (s *Selection) checkSelectsSomething() *errcode.Error {
+	everything := pattern{tokens: []token{{kind: anyText}}}
+	switch {
+	case s.excludesAll(everything):
+		return errcode.Invalid(errcode.Filter, "filter", "nothing can be selected: an exclude pattern matches every path, and an exclusion always wins; "+
+			"to copy only some files, use --include alone, such as --include '*.csv'")
+	case !s.comparable():
+		return nil
+	case len(s.include.all) > 0 && !slices.ContainsFunc(s.include.all, s.canSelect):
+		return errcode.Invalid(errcode.Filter, "filter", "nothing can be selected: whatever matches %.80q is excluded or is no valid path; "+
+			"an exclusion always wins, so --include makes no exception to it", s.Include[0])
+	case len(s.Files) > 0 && !slices.ContainsFunc(s.Files, s.Leaves):
+		return errcode.Invalid(errcode.Filter, "filter", "nothing can be selected: the patterns leave none of the listed paths; change the patterns or the list")
+	}
+	return nil
+}
+
+// Leaves reports whether the patterns can select a listed file, or something in a listed folder.
+func (s *Selection) Leaves(path string) bool {
+	if strings.HasSuffix(path, "/") {
+		return !s.SkipsFolder(path)
+	}
+	return s.SelectsPath(path)
+}
+
+// comparable reports whether the lists are short enough to be compared with each other.
+func (s *Selection) comparable() bool {
+	return len(s.include.all)*len(s.exclude.all)+len(s.Files)*(len(s.include.all)+len(s.exclude.all)) <= maxComparisons
+}
+
+// canSelect reports whether an include pattern matches a valid path that is not excluded.
+func (s *Selection) canSelect(include pattern) bool {
+	return !hasInvalidName(include.example(0)) && !s.excludesAll(include)
+}
+
+// hasInvalidName reports whether a path has an empty name, . or .. in it.
+func hasInvalidName(path string) bool {
+	return slices.ContainsFunc(strings.Split(path, "/"), func(name string) bool { return name == "" || name == "." || name == ".." })
+}
+
+// excludesAll reports whether one exclude pattern matches all that p matches.
+func (s *Selection) excludesAll(p pattern) bool {
+	examples := []string{p.example(0), p.example(1), p.example(2), p.example(16)}
+	return slices.ContainsFunc(s.exclude.all, func(exclude pattern) bool {
+		return !slices.ContainsFunc(examples, func(path string) bool { return !exclude.matches(path) })
+	})
+}
+
+// CheckRelativeTo refuses a pattern that begins with the URL or the absolute path of a folder. Patterns are
+// relative to the folder, so the pattern would match only if that path were repeated inside the folder.
+func (f *Filter) CheckRelativeTo(url, what string) *errcode.Error {
+	folder, e := place.ParseFolder(url, "")
+	if e != nil {
+		return nil // the template has its own check
+	}
+	path := "/" + strings.TrimPrefix(folder.Path(), "/")
+	for i, text := range slices.Concat(f.Include, f.Exclude) {
+		text = withoutSign(text, i >= len(f.Include))
+		if rest, found := strings.CutPrefix(text, url); found {
+			return errcode.Invalid(errcode.Filter, "filter", "a pattern begins with the URL of the %s, but patterns are relative to it; write %.80q", what, "/"+rest)
+		}
+		rest, found := strings.CutPrefix(text, path)
+		if found && path != "/" && rest != "" {
+			return errcode.Invalid(errcode.Filter, "filter", "the pattern %.200q begins with the path of the %s, but patterns are relative to it; "+
+				"write %.80q, or begin with ./ if that path is repeated below the %s", text, what, "/"+rest, what)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,170 @@
+package filter
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// Filter has the settings that select the files of a sync. A path is selected if it matches an
+// include pattern and no exclude pattern. Without include patterns, every path is included. The
+// order of patterns does not matter.
+//
+// Patterns have the wildcards of rsync and rclone: *, **, ?, [] and {}. A pattern matches at any
+// depth unless it begins with a slash, but an include pattern with an inner slash always starts at
+// the root. A pattern that matches a folder matches everything in it, and a trailing slash restricts
+// a pattern to folders.
+type Filter struct {
+	Include []string `option:"include"`
+	Exclude []string `option:"exclude"`
+	// Files are the only paths to select, sorted; empty for all paths. A path that ends in a
+	// slash selects all that is in that folder.
+	Files []string `record:"files"`
+	// MinSize and MaxSize are in bytes; MaxSize 0 is no limit.
+	MinSize int64 `option:"min_size"`
+	MaxSize int64 `option:"max_size"`
+	// MinAge and MaxAge count from the start of the run; 0 is no limit.
+	MinAge time.Duration `option:"min_age"`
+	MaxAge time.Duration `option:"max_age"`
+}
+
+// Selection is a compiled [Filter]. The zero value selects everything. A Selection is safe for
+// concurrent use.
+type Selection struct {
+	Filter
+	// Done matches the done files, to which only the exclusions apply.
+	Done             DonePattern
+	include, exclude patternSet
+	err              *errcode.Error
+}
+
+// Compile returns the selection of a filter. Check it with [Selection.Err].
+func (f Filter) Compile() Selection {
+	s := Selection{Filter: f}
+	var includeErr, excludeErr *errcode.Error
+	s.include, includeErr = compilePatterns(f.Include, false)
+	s.exclude, excludeErr = compilePatterns(f.Exclude, true)
+	s.err = cmp.Or(includeErr, excludeErr, f.checkLimits())
+	if s.err == nil {
+		s.err = s.checkSelectsSomething()
+	}
+	return s
+}
+
+func compilePatterns(texts []string, exclude bool) (patternSet, *errcode.Error) {
+	parser := patternParser{exclude: exclude}
+	var all []pattern
+	for _, text := range texts {
+		alternatives, err := parser.parse(text)
+		if err != nil {
+			return patternSet{}, errcode.Invalid(errcode.Filter, "filter", "the pattern %.80q %v", text, err)
+		}
+		all = append(all, alternatives...)
+	}
+	return newPatternSet(all), nil
+}
+
+// CompileIn compiles the filter for work in a single folder, and checks its patterns against that folder.
+func (f *Filter) CompileIn(url string) Selection {
+	selection := f.Compile()
+	selection.Refuse(f.CheckRelativeTo(url, "source"))
+	return selection
+}
+
+// Refuse makes the selection select nothing, for a reason that replaces any earlier one. With nil it does nothing.
+func (s *Selection) Refuse(reason *errcode.Error) { s.err = cmp.Or(reason, s.err) }
+
+// Err returns why the filter is refused, or nil. A refused filter selects nothing, so nothing is
+// copied or deleted with it. A stored filter can be refused although an earlier version accepted it.
+func (s *Selection) Err() *errcode.Error { return s.err }
+
+// SelectsPath reports whether the patterns and Files select the path of a file.
+func (s *Selection) SelectsPath(path string) bool {
+	if s.err == nil && s.Done.Matches(path) {
+		folder := path[:strings.LastIndexByte(path, '/')+1]
+		return !s.exclude.matches(path) && (folder == "" || !s.SkipsFolder(folder))
+	}
+	if s.err != nil || (len(s.Files) > 0 && !s.Lists(path) && !s.ListsFolderOf(path, "/")) {
+		return false
+	}
+	return s.Matches(path)
+}
+
+// SelectsDotFiles reports whether the patterns select arbitrary names that begin with a dot in a folder. Some
+// servers do not list such files. The folder ends in a slash, or is "" for the root.
+func (s *Selection) SelectsDotFiles(folder string) bool { return s.SelectsPath(folder + ".-") }
+
+// WantsDotFiles reports whether the user may expect files whose names begin with a dot. That is not the case if
+// they are excluded, or if each include pattern asks for an extension, as *.csv does.
+func (s *Selection) WantsDotFiles() bool {
+	mayMeanThem := func(text string) bool { return strings.Contains("/"+text, "/.") || path.Ext(text) == "" }
+	return !s.exclude.matches(".-") && (len(s.Include) == 0 || slices.ContainsFunc(s.Include, mayMeanThem))
+}
+
+// Lists reports whether Files has exactly this path.
+func (f *Filter) Lists(path string) bool {
+	_, found := slices.BinarySearch(f.Files, path)
+	return found
+}
+
+// ListsFolderOf reports whether Files has a folder above a path, written with the ending "/" or "".
+func (f *Filter) ListsFolderOf(path, ending string) bool {
+	for i := range len(path) {
+		if path[i] == '/' && f.Lists(path[:i+len(ending)]) {
+			return true
+		}
+	}
+	return false
+}
+
+// ListsFolders reports whether Files selects a whole folder.
+func (f *Filter) ListsFolders() bool {
+	return slices.ContainsFunc(f.Files, func(path string) bool { return strings.HasSuffix(path, "/") })
+}
+
+// Restricts reports whether the filter has any setting.
+func (f *Filter) Restricts() bool {
+	return len(f.Include)+len(f.Exclude)+len(f.Files) > 0 || f.MinSize > 0 || f.MaxSize > 0 || f.MinAge > 0 || f.MaxAge > 0
+}
+
+// Matches reports whether the patterns select the path of a file.
+func (s *Selection) Matches(path string) bool {
+	return (len(s.include.all) == 0 || s.include.matches(path)) && !s.exclude.matches(path)
+}
+
+// SkipsFolder reports whether nothing in a folder is selected, so that the folder need not be
+// listed. The path ends in a slash.
+func (s *Selection) SkipsFolder(path string) bool {
+	if len(s.Files) > 0 && !hasPathBelow(s.Files, path) && !s.ListsFolderOf(path, "/") {
+		return true
+	}
+	if len(s.include.all) > 0 && !s.include.mayMatchBelow(path) {
+		return true
+	}
+	return s.exclude.matches(path)
+}
+
+// NeedsVersion reports whether the limits need a size or time that v lacks.
+func (f *Filter) NeedsVersion(v *content.Version) bool {
+	return (v.Size < 0 && (f.MinSize > 0 || f.MaxSize > 0)) || ((v.ModTime.IsZero() || v.Precision > time.Second) && (f.MinAge > 0 || f.MaxAge > 0))
+}
+
+// SelectsVersion applies the limits. An unknown size or time passes.
+func (f *Filter) SelectsVersion(v *content.Version, now time.Time) bool {
+	if v.Size >= 0 && (v.Size < f.MinSize || (f.MaxSize > 0 && v.Size > f.MaxSize)) {
+		return false
+	}
+	age := now.Sub(v.ModTime)
+	return v.ModTime.IsZero() || ((f.MinAge == 0 || age >= f.MinAge) && (f.MaxAge == 0 || age <= f.MaxAge))
+}
+
+// WithinLimits reports whether a version is within the limits of size and age, and whether the version is
+// precise enough to tell.
+func (f *Filter) WithinLimits(now time.Time, v *content.Version) (within, known bool) {
+	return f.SelectsVersion(v, now), !f.NeedsVersion(v)
+}

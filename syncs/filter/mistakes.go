@@ -1,0 +1,172 @@
+package filter
+
+import (
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"godwit/transfer/place"
+)
+
+// Patterns has a valid filter, and the folders to which it applies.
+type Patterns struct {
+	Filter Filter
+	// Source and Destination may be zero. The destination matters only to a sync that deletes.
+	Source, Destination Folder
+	// Removal means that the source is a place of rm, which the shell may have added although it is excluded.
+	Removal bool
+}
+
+// Folder is a folder to which patterns apply.
+type Folder struct {
+	place.End
+	// Has reports whether there is a file, a link or a folder at a path without a final slash.
+	Has func(path string) bool
+}
+
+// Mistakes describes the patterns that cannot match what they are meant to, each with its correction.
+func (p Patterns) Mistakes() (mistakes []string) {
+	selection := p.Filter.Compile()
+	for i, text := range slices.Concat(p.Filter.Include, p.Filter.Exclude) {
+		exclude := i >= len(p.Filter.Include)
+		mistake := selection.mistake(text, exclude)
+		if mistake == "" {
+			mistake = p.repeatedFolder(withoutSign(text, exclude), exclude)
+		}
+		if mistake != "" {
+			mistakes = append(mistakes, fmt.Sprintf("the pattern %.80q %s", text, mistake))
+		}
+	}
+	return mistakes
+}
+
+var (
+	// needlessEscape matches the backslash in \.git and *\.tmp, which separates no folders.
+	needlessEscape = regexp.MustCompile(`(^|[/*])\\\.`)
+	// regexpSigns matches what shows that a pattern is meant as a regular expression.
+	regexpSigns = regexp.MustCompile(`[$^+|(]|\.\*`)
+)
+
+// mistake returns the end of a sentence about a pattern that is mistaken in any folder, or "".
+func (s *Selection) mistake(text string, exclude bool) string {
+	parser := patternParser{exclude: exclude}
+	alternatives, err := parser.parse(text)
+	if err != nil {
+		return ""
+	}
+	text = withoutSign(text, exclude)
+	escapes := strings.ReplaceAll(text, `\\`, "")
+	if !regexpSigns.MatchString(text) {
+		escapes = needlessEscape.ReplaceAllString(escapes, "")
+	}
+	switch {
+	case hasInvalidName(alternatives[0].example(0)):
+		return "has an empty name, . or .. in it, so it matches no file that can be copied; write a path that is relative to SRC"
+	case !exclude && s.comparable() && !slices.ContainsFunc(alternatives, s.canSelect):
+		return "selects nothing: whatever it matches is excluded, and an exclusion always wins; omit it, or exclude less"
+	case strings.HasPrefix(text, "~/"):
+		return "matches only a folder named ~; patterns are relative to SRC, and [~] stands for that name"
+	case strings.Contains(escapes, `\*`) || strings.Contains(escapes, `\.`):
+		return "has a backslash, which makes the next character literal; separate folders with /, write a dot without a backslash, and [*] for a star in a name"
+	case text != strings.TrimSpace(text) && !strings.HasSuffix(text, `\ `):
+		return "matches only names that begin or end with the same white space; remove it, or put it between [ and ]"
+	case looksLikeList(text):
+		return fmt.Sprintf("looks like a list, but is one pattern; write %.80q or repeat the flag, "+
+			"or put the separator between [ and ] if the names have it", "{"+strings.Join(listItems(text), ",")+"}")
+	}
+	return ""
+}
+
+// repeatedFolder returns the end of a sentence about a pattern that begins with the path or the name of a
+// folder, as it does for tar, and for rsync without a slash after the source. Otherwise it returns "".
+func (p Patterns) repeatedFolder(text string, exclude bool) string {
+	alternatives, _ := new(patternParser).expand(nil, text) // the filter is valid
+	for _, alternative := range alternatives {
+		relative := strings.TrimPrefix(rooted(alternative), "/")
+		anyDepth := "**/" + relative
+		prefix, rest := p.Source.cutOwnName(relative)
+		switch {
+		case prefix == "":
+		case rest == "" && exclude && p.Removal && !p.has(prefix):
+			return fmt.Sprintf("names the folder that is to be removed, but patterns apply only within it; "+
+				"omit that folder, or write %.80q for a subfolder of that name", anyDepth)
+		case rest == "":
+		case p.meansOwnContent(p.Source, prefix, rest), !p.has(prefix) && alternative == rooted(alternative):
+			return repetition("SRC", rest, anyDepth, exclude)
+		}
+		if prefix, rest := p.Destination.cutOwnName(relative); rest != "" && p.meansOwnContent(p.Destination, prefix, rest) {
+			return repetition("DST", rest, anyDepth, exclude)
+		}
+	}
+	return ""
+}
+
+func repetition(folder, rest, anyDepth string, exclude bool) string {
+	if exclude && strings.Trim(rest, "*") == "" { // without the folder, the pattern would exclude everything
+		return fmt.Sprintf("begins with %[1]s, but patterns are relative to %[1]s; omit it, or write %.80[2]q for a subfolder of that name", folder, anyDepth)
+	}
+	return fmt.Sprintf("begins with %[1]s, but patterns are relative to %[1]s; write %.80[2]q, or %.80[3]q for a subfolder of that name",
+		folder, "/"+rest, anyDepth)
+}
+
+// meansOwnContent reports whether a pattern finds nothing as it is written, but may without its prefix.
+func (p Patterns) meansOwnContent(folder Folder, prefix, rest string) bool {
+	start := literalStart(rest)
+	asWritten := p.has(prefix) && p.has(path.Join(prefix, start))
+	return !asWritten && (start == "" || folder.Has(start))
+}
+
+// has reports whether either folder has a path.
+func (p Patterns) has(path string) bool {
+	return slices.ContainsFunc([]Folder{p.Source, p.Destination}, func(f Folder) bool { return !f.IsZero() && f.Has(path) })
+}
+
+// literalStart returns the names of a pattern before the first name that has a wildcard.
+func literalStart(text string) string {
+	if i := strings.IndexAny(text, `*?[\`); i >= 0 {
+		text, _ = path.Split(text[:i])
+	}
+	return strings.TrimSuffix(text, "/")
+}
+
+// cutOwnName splits a pattern after the longest end of the folder's own path with which it begins. That
+// prefix may have a remote or a host before a colon. Both results are "" if there is no such prefix.
+func (f Folder) cutOwnName(text string) (prefix, rest string) {
+	start := 0
+	if label, after, found := strings.Cut(text, ":"); found && f.isNamed(label) {
+		start = len(text) - len(strings.TrimPrefix(after, "/"))
+	}
+	own := strings.Trim(path.Join(f.Host(), f.Path()), "/")
+	for own != "" {
+		if strings.HasPrefix(text[start:]+"/", own+"/") {
+			end := start + len(own)
+			return text[:end], strings.TrimPrefix(text[end:], "/")
+		}
+		_, own, _ = strings.Cut(own, "/")
+	}
+	if start == 0 {
+		return "", ""
+	}
+	return strings.TrimSuffix(text[:start], "/"), text[start:]
+}
+
+// isNamed reports whether the folder can be written as LABEL:PATH.
+func (f Folder) isNamed(label string) bool {
+	host := label[strings.LastIndexByte(label, '@')+1:]
+	return label != "" && (label == f.Account.Remote || (f.Scheme().SSH && host == f.Host()))
+}
+
+// Warnings describes the patterns that match less than they do in other programs.
+func (s *Selection) Warnings() (warnings []string) {
+	for _, text := range s.Include {
+		bare := withoutSign(text, false)
+		startsAnywhere := !strings.HasPrefix(rooted(bare), "/") && !strings.HasPrefix(bare, "**")
+		if startsAnywhere && hasInnerSlash(bare) && s.mistake(text, false) == "" {
+			warnings = append(warnings, fmt.Sprintf("the pattern %.80q selects only at the top of SRC, unlike in rsync and rclone; "+
+				"write %.80q for that, or %.80q for any depth", text, "/"+bare, "**/"+bare))
+		}
+	}
+	return warnings
+}

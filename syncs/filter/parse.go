@@ -1,0 +1,358 @@
+package filter
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/unicode/norm"
+)
+
+const (
+	// maxPattern is the longest pattern, in bytes.
+	maxPattern = 4096
+	// maxExpanded limits the bytes that the alternatives of the include or exclude patterns produce.
+	maxExpanded = 4 << 20
+)
+
+// namedClasses has the ranges of the classes such as [:digit:], in the form of [token.text].
+var namedClasses = map[string]string{
+	"alnum":  "09AZaz",
+	"alpha":  "AZaz",
+	"ascii":  "\x00\x7f",
+	"blank":  "\t\t  ",
+	"cntrl":  "\x00\x1f\x7f\x7f",
+	"digit":  "09",
+	"graph":  "!~",
+	"lower":  "az",
+	"print":  " ~",
+	"punct":  "!/:@[`{~",
+	"space":  "\t\r  ",
+	"upper":  "AZ",
+	"word":   "09AZ__az",
+	"xdigit": "09AFaf",
+}
+
+// ruleWords begin the lines of rsync's filter files. Modifiers may follow after a comma.
+var ruleWords = []string{"include", "exclude", "merge", "dir-merge", "hide", "show", "protect", "risk", "H", "S", "P", "R"}
+
+// patternParser compiles the include patterns or the exclude patterns of a filter. Where a pattern
+// has two readings, an exclude pattern takes the wider one and an include pattern the narrower.
+type patternParser struct {
+	exclude bool
+	// expanded counts the bytes that alternatives have produced.
+	expanded int
+}
+
+// parse returns a pattern for each alternative of a text.
+func (p *patternParser) parse(text string) ([]pattern, error) {
+	text = withoutSign(text, p.exclude)
+	if err := checkPatternText(text); err != nil {
+		return nil, err
+	}
+	if p.exclude && endsWithComment(text) {
+		return nil, errors.New(`ends with a comment; give the comment a line of its own, or write \# for a name`)
+	}
+	alternatives, err := p.expand(nil, text)
+	if err != nil {
+		return nil, err
+	}
+	anchored := !p.exclude && hasInnerSlash(text)
+	var all []pattern
+	for _, alternative := range alternatives {
+		if strings.Trim(rooted(alternative), "/") == "" {
+			continue
+		}
+		one, err := parseAlternative(alternative, anchored)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, one)
+		all = append(all, one.otherSpellings()...)
+	}
+	if len(all) == 0 {
+		return nil, errors.New("names no file or folder")
+	}
+	return all, nil
+}
+
+// withoutSign removes the "- " that rsync allows before an exclude pattern, or the "+ " before an
+// include pattern.
+func withoutSign(text string, exclude bool) string {
+	if exclude {
+		return strings.TrimPrefix(text, "- ")
+	}
+	return strings.TrimPrefix(text, "+ ")
+}
+
+// rooted turns ./name into /name.
+func rooted(text string) string {
+	if strings.HasPrefix(text, "./") {
+		return text[1:]
+	}
+	return text
+}
+
+func hasInnerSlash(text string) bool { return strings.Contains(strings.TrimSuffix(text, "/"), "/") }
+
+// checkPatternText refuses a text that is meant as something other than a pattern.
+func checkPatternText(text string) error {
+	switch {
+	case len(text) > maxPattern:
+		return fmt.Errorf("has more than %d bytes", maxPattern)
+	case !utf8.ValidString(text) || strings.Contains(text, filler):
+		return errors.New("is not UTF-8 text")
+	case strings.HasPrefix(text, "!"):
+		return errors.New(`is an exception or clears the list, but patterns have no order and an exclusion always wins; ` +
+			`exclude less, or write \! at the start of a name`)
+	case isFilterRule(text):
+		return fmt.Errorf("is a filter rule, but patterns have no order and an exclusion always wins; "+
+			"give the bare patterns to --include and --exclude, or write [%s]%.40s for a name", text[:1], text[1:])
+	case len(text) > 1 && strings.ContainsAny(text[:1], `"'`) && strings.HasSuffix(text, text[:1]):
+		return errors.New("is in quotes; remove them, or put a backslash before the first if the name has them")
+	case strings.HasPrefix(text, "../"):
+		return errors.New("leads out of the source; patterns are relative to the source")
+	}
+	return nil
+}
+
+// isFilterRule reports whether a text has the form of a line in a filter file of rsync or rclone.
+func isFilterRule(text string) bool {
+	end := strings.IndexAny(text, " \t")
+	if end <= 0 {
+		return text == ":C" || text == "-C"
+	}
+	word := text[:end]
+	if strings.ContainsAny(word[:1], "-+.:") {
+		return strings.Trim(word[1:], ",/!+-Cenprswx") == ""
+	}
+	word, _, _ = strings.Cut(word, ",")
+	return slices.Contains(ruleWords, word)
+}
+
+// endsWithComment reports whether a later word of a text begins with #, and is no number such as #1.
+func endsWithComment(text string) bool {
+	for i, word := range strings.Fields(text) {
+		rest, found := strings.CutPrefix(word, "#")
+		if i > 0 && found && strings.IndexFunc(rest, unicode.IsDigit) != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// expand appends the texts that result from choosing one alternative of each {a,b}.
+func (p *patternParser) expand(all []string, text string) ([]string, error) {
+	marks, err := firstBraces(text)
+	if err != nil || marks == nil {
+		return append(all, text), err
+	}
+	var choices []string
+	for i := 1; i < len(marks); i++ {
+		choices = append(choices, text[marks[i-1]+1:marks[i]])
+	}
+	if p.exclude && len(choices) == 1 {
+		choices = append(choices, `\{`+choices[0]+`\}`) // in rsync, braces are part of the name
+	}
+	for _, choice := range choices {
+		chosen := text[:marks[0]] + choice + text[marks[len(marks)-1]+1:]
+		p.expanded += len(chosen) + 1
+		if p.expanded > maxExpanded {
+			return nil, errors.New("has too many alternatives; use wildcards for some of them")
+		}
+		all, err = p.expand(all, chosen)
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// firstBraces returns the offsets of the braces and commas of the first {a,b}, or nil.
+func firstBraces(text string) (marks []int, err error) {
+	depth := 0
+	for i := 0; i < len(text); i++ {
+		switch text[i] {
+		case '\\':
+			i++
+		case '[':
+			_, rest, err := cutClass(text[i+1:])
+			if err != nil {
+				return nil, err
+			}
+			i = len(text) - len(rest) - 1
+		case '{':
+			if strings.HasPrefix(text[i:], "{{") && strings.Contains(text[i:], "}}") {
+				return nil, errors.New(`has a regular expression, which is not supported; use wildcards and {a,b}, or write \{ and \} for braces in a name`)
+			}
+			depth++
+			if depth == 1 {
+				marks = append(marks, i)
+			}
+		case ',':
+			if depth == 1 {
+				marks = append(marks, i)
+			}
+		case '}':
+			depth--
+			if depth == 0 {
+				return append(marks, i), nil
+			}
+			if depth < 0 {
+				return nil, errors.New(`has } without {; write \} for a brace in a name`)
+			}
+		}
+	}
+	if depth > 0 {
+		return nil, errors.New(`has { without }; write \{ for a brace in a name`)
+	}
+	return nil, nil
+}
+
+// parseAlternative compiles a text without {a,b}. Unless the text is anchored or begins with a
+// slash, it matches at any depth.
+func parseAlternative(text string, anchored bool) (pattern, error) {
+	var p pattern
+	text, p.foldersOnly = strings.CutSuffix(rooted(text), "/")
+	text, fromRoot := strings.CutPrefix(text, "/")
+	if !anchored && !fromRoot {
+		p.add(token{kind: anyFolders})
+	}
+	for startsName := true; text != ""; {
+		t, rest, err := cutToken(text, startsName)
+		if err != nil {
+			return pattern{}, err
+		}
+		p.add(t)
+		startsName = text[len(text)-len(rest)-1] == '/'
+		text = rest
+	}
+	return p, nil
+}
+
+// add appends a token, or merges it into the last one.
+func (p *pattern) add(t token) {
+	if n := len(p.tokens); n > 0 {
+		switch last := p.tokens[n-1]; {
+		case last.kind == literalText && t.kind == literalText:
+			t.text = last.text + t.text
+			p.tokens = p.tokens[:n-1]
+		case last.kind == anyFolders && (t.kind == anyName || t.kind == anyText):
+			t.kind = anyText
+			p.tokens = p.tokens[:n-1]
+		}
+	}
+	p.tokens = append(p.tokens, t)
+	if t.kind == literalText && len(t.text) > len(p.required) {
+		p.required = t.text
+	}
+}
+
+// otherSpellings returns p with composed and with decomposed accents, where that makes a difference.
+// A name looks the same in both forms, and macOS uses the second.
+func (p *pattern) otherSpellings() (others []pattern) {
+	for _, form := range []norm.Form{norm.NFC, norm.NFD} {
+		differs := func(t token) bool { return t.kind == literalText && !form.IsNormalString(t.text) }
+		if !slices.ContainsFunc(p.tokens, differs) {
+			continue
+		}
+		other := pattern{foldersOnly: p.foldersOnly}
+		for _, t := range p.tokens {
+			if differs(t) {
+				t.text = form.String(t.text)
+			}
+			other.add(t)
+		}
+		others = append(others, other)
+	}
+	return others
+}
+
+// cutToken splits a text after its first token.
+func cutToken(text string, startsName bool) (t token, rest string, err error) {
+	switch text[0] {
+	case '*':
+		rest = strings.TrimLeft(text, "*")
+		switch {
+		case len(text)-len(rest) == 1:
+			return token{kind: anyName}, rest, nil
+		case startsName && strings.HasPrefix(rest, "/"):
+			return token{kind: anyFolders}, rest[1:], nil
+		}
+		return token{kind: anyText}, rest, nil
+	case '?':
+		return token{kind: oneChar, negated: true}, text[1:], nil
+	case '[':
+		return cutClass(text[1:])
+	case '\\':
+		c, rest, err := cutChar(text)
+		return token{text: string(c)}, rest, err
+	}
+	end := strings.IndexAny(text, `*?[\`)
+	if end < 0 {
+		end = len(text)
+	}
+	return token{text: text[:end]}, text[end:], nil
+}
+
+// cutChar splits a text after its first character, which may be escaped.
+func cutChar(text string) (c rune, rest string, err error) {
+	text, escaped := strings.CutPrefix(text, `\`)
+	c, width := utf8.DecodeRuneInString(text)
+	if escaped && (text == "" || unicode.IsLetter(c) || unicode.IsDigit(c) || c == '_') {
+		return 0, "", errors.New(`has a backslash that escapes nothing; separate folders with /, write [0-9] for \d, and \\ for a backslash in a name`)
+	}
+	return c, text[width:], nil
+}
+
+// cutClass splits the text that follows a [ after the matching ].
+func cutClass(text string) (t token, rest string, err error) {
+	t.kind = oneChar
+	if strings.HasPrefix(text, "!") || strings.HasPrefix(text, "^") {
+		t.negated = true
+		text = text[1:]
+	}
+	var ranges strings.Builder
+	for text != "" {
+		if text[0] == ']' && ranges.Len() > 0 { // as the first character, ] is a member
+			t.text = ranges.String()
+			return t, text[1:], nil
+		}
+		if text[0] == '/' && !t.negated {
+			return token{}, "", errors.New(`has a slash between [ and ], which match one character of a name; write \[ for a bracket in a name`)
+		}
+		var member string
+		member, text, err = cutClassMember(text)
+		if err != nil {
+			return token{}, "", err
+		}
+		ranges.WriteString(member)
+	}
+	return token{}, "", errors.New(`has [ without ]; write \[ for a bracket in a name`)
+}
+
+// cutClassMember splits a text after a character, a range or a named class, and returns its ranges.
+func cutClassMember(text string) (ranges, rest string, err error) {
+	if inner, found := strings.CutPrefix(text, "[:"); found {
+		name, rest, closed := strings.Cut(inner, "]")
+		name, named := strings.CutSuffix(name, ":")
+		if closed && named {
+			if namedClasses[name] == "" {
+				return "", "", fmt.Errorf("has the unknown class %.20q; classes are written like [[:digit:]] and [[:alpha:]]", name)
+			}
+			return namedClasses[name], rest, nil
+		}
+	}
+	first, rest, err := cutChar(text)
+	last := first
+	if len(rest) > 1 && rest[0] == '-' && rest[1] != ']' {
+		last, rest, err = cutChar(rest[1:])
+	}
+	if err == nil && last < first {
+		err = fmt.Errorf(`has a range from %q down to %q; put a hyphen last, or write \[ for a bracket in a name`, first, last)
+	}
+	return string(first) + string(last), rest, err
+}

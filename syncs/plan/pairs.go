@@ -1,0 +1,119 @@
+package plan
+
+import (
+	"iter"
+	"slices"
+	"strings"
+
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// Pairs merges two listings, and yields an entry with the two versions for each selected path. A path of
+// the filter's list that neither listing has gets no version. A folder that cannot be listed is passed to
+// onFolderError, and the paths that it may have are omitted. hasFolder is as in [Input].
+func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string) bool, onFolderError func(FolderError)) iter.Seq[Entry] {
+	return func(yield func(Entry) bool) {
+		broken := false
+		var unread []FolderError // folders of the destination that matter only if the source has files in them
+		errorAt := func(destination bool) func(string, *errcode.Error) {
+			return func(folder string, err *errcode.Error) {
+				broken = broken || folder == ""
+				folderErr := FolderError{Folder: folder, AtDestination: destination, Err: err}
+				if r.OneWay && destination && folder != "" {
+					unread = append(unread, folderErr)
+				} else {
+					onFolderError(folderErr)
+				}
+			}
+		}
+		p := &planner{rules: r, hasFolder: hasFolder, index: &index{}}
+		p.source = newListing(source, "", errorAt(false))
+		defer p.source.stop()
+		p.destination = newListing(destination, "", errorAt(true))
+		defer p.destination.stop()
+		for !broken {
+			path, more := p.nextPath()
+			if !more {
+				return
+			}
+			p.at.After = path
+			s, sourceKnown := p.source.take(path)
+			d, destinationKnown := p.destination.take(path)
+			belowLink := p.hiddenByLink(path, s, false) // as for a sync, the source may have the path
+			switch {
+			case !sourceKnown, belowLink && s == nil && d != nil, !r.Filter.SelectsPath(path) && !r.hidesFolder(path, s):
+			case !destinationKnown && s != nil:
+				for _, folderErr := range unread {
+					if strings.HasPrefix(path, folderErr.Folder) {
+						onFolderError(folderErr)
+					}
+				}
+				unread = slices.DeleteFunc(unread, func(e FolderError) bool { return e.Folder <= path })
+			case !destinationKnown, r.OneWay && s == nil && d != nil:
+			case s == nil && d == nil && p.findsListedFolder(path):
+			case s != nil && IsMarker(r.SourceScheme, path, s.Size):
+			case !yield(Entry{Path: path, Source: s, Destination: d}):
+				return
+			}
+		}
+	}
+}
+
+// ComparisonResult is the result of comparing one path of two places.
+type ComparisonResult int
+
+// The results.
+const (
+	// Undecided means that only the content or its checksums can tell.
+	Undecided ComparisonResult = iota
+	Equal
+	// EqualByTime means that only size and modification time were compared.
+	EqualByTime
+	Different
+	OnlyAtSource
+	OnlyAtDestination
+	// NotCompared is for a link or a special file that a sync would skip.
+	NotCompared
+	// NotSelected is for a file outside the limits of size and age.
+	NotSelected
+)
+
+// Judge compares two versions as far as that is possible without their content. Either may be nil.
+func (r *Rules) Judge(s, d *content.Version) (ComparisonResult, *errcode.Error) {
+	switch {
+	case s == nil && d == nil:
+		return Undecided, errcode.Errorf(errcode.SourceMissing, "neither place has this file")
+	case s == nil && !r.Filter.SelectsVersion(d, r.Started):
+		return NotSelected, nil
+	case s == nil:
+		return OnlyAtDestination, nil
+	case r.isBrokenLink(s):
+		return Undecided, errcode.Errorf(errcode.ListFailed, "the link is broken, leads out of the source or forms a loop")
+	case r.skips(s):
+		return NotCompared, nil
+	case !r.Filter.SelectsVersion(s, r.Started):
+		return NotSelected, nil
+	case d == nil:
+		return OnlyAtSource, nil
+	case s.Kind == content.Link && d.Kind == content.Link && (s.ETag == "" || d.ETag == ""):
+		return Undecided, errcode.Errorf(errcode.ListFailed, "the server does not report the target of the link")
+	case !mayBeEqual(s, d):
+		return Different, nil
+	case s.Kind == content.Link:
+		return Equal, nil
+	}
+	return Undecided, nil
+}
+
+// CheckListed returns why a request for a relative path may reach another file than the listed one, or nil.
+func CheckListed(scheme place.Scheme, path string) *errcode.Error {
+	if strings.Contains(path, "\x00") {
+		return errcode.Errorf(errcode.PathInvalid, "the path contains a zero byte")
+	}
+	return checkAt(scheme, path)
+}
+
+// NormalizeFilter checks and sorts the filter of a spec that is never stored.
+func (s *Spec) NormalizeFilter() *errcode.Error { return normalizeLists(s) }

@@ -1,0 +1,134 @@
+package plan
+
+import (
+	"iter"
+	"strings"
+
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// File is an item of a listing.
+type File struct {
+	Path    string
+	Version content.Version
+	// Absent means that the path was looked up and has no file.
+	Absent bool
+	// Original is the former path of a source that an interrupted removal has renamed, or "".
+	Original string
+	// Err means that the rest of the folder Path could not be listed. Path then ends in a slash, or
+	// is "" for the root. The listing may continue after that folder.
+	Err *errcode.Error
+}
+
+// FolderError describes a folder that could not be listed completely, created or given its mode.
+type FolderError struct {
+	// Folder ends in a slash, or is "" for the root.
+	Folder        string         `record:"folder"`
+	AtDestination bool           `record:"at_destination"`
+	Err           *errcode.Error `record:"error"`
+}
+
+// listing reads a stream of files with one file of lookahead, and turns errors and out-of-order
+// paths into folder errors.
+type listing struct {
+	next func() (File, bool)
+	stop func()
+	// head is the next file; nil at the end.
+	head *File
+	// last is the path of the last file that was read, or the cursor.
+	last string
+	// unlisted has the folders that could not be listed and that the merge has not yet moved past.
+	unlisted      []string
+	onFolderError func(folder string, err *errcode.Error)
+}
+
+func newListing(files iter.Seq[File], after string, onFolderError func(string, *errcode.Error)) *listing {
+	l := &listing{last: after, onFolderError: onFolderError}
+	l.next, l.stop = iter.Pull(files)
+	l.advance()
+	return l
+}
+
+func (l *listing) advance() {
+	for l.head = nil; ; {
+		f, ok := l.next()
+		if !ok {
+			return
+		}
+		if f.Err == nil && f.Path <= l.last {
+			f = File{Err: errcode.Errorf(errcode.ListUnsorted, "the listing is not sorted or repeats itself: %.200q follows %.200q", f.Path, l.last)}
+		}
+		if f.Err == nil {
+			l.head = &f
+			l.last = f.Path
+			return
+		}
+		l.unlisted = append(l.unlisted, f.Path)
+		l.onFolderError(f.Path, f.Err)
+		if f.Path == "" {
+			l.stop()
+		}
+	}
+}
+
+// take returns the version at a path, or nil if there is none. The result known is false if the
+// path is in a part of the listing that failed. Successive calls must pass ascending paths.
+func (l *listing) take(path string) (v *content.Version, known bool) {
+	if l.head != nil && l.head.Path == path {
+		if !l.head.Absent {
+			v = &l.head.Version
+		}
+		l.advance()
+		return v, true
+	}
+	for len(l.unlisted) > 0 && l.unlisted[0] < path && !strings.HasPrefix(path, l.unlisted[0]) {
+		l.unlisted = l.unlisted[1:]
+	}
+	for _, folder := range l.unlisted {
+		if strings.HasPrefix(path, folder) {
+			return nil, false
+		}
+	}
+	return nil, true
+}
+
+// index reads the pages of the last run entry by entry.
+type index struct {
+	next func() ([]Entry, error, bool)
+	stop func()
+	// rest are the unread entries of the current page; empty at the end, and after an error.
+	rest  []Entry
+	after string
+	err   error
+}
+
+func newIndex(pages iter.Seq2[[]Entry, error], after string) *index {
+	x := &index{after: after}
+	x.next, x.stop = iter.Pull2(pages)
+	x.fill()
+	return x
+}
+
+func (x *index) fill() {
+	for ok := true; ok && x.err == nil && len(x.rest) == 0; {
+		if x.rest, x.err, ok = x.next(); x.err != nil {
+			x.rest = nil
+		}
+		for len(x.rest) > 0 && x.rest[0].Path <= x.after {
+			x.rest = x.rest[1:]
+		}
+	}
+}
+
+// take returns the entry at a path, nil if there is none, and whether the entry ends its page.
+func (x *index) take(path string) (e *Entry, endsPage bool) {
+	if len(x.rest) == 0 || x.rest[0].Path != path {
+		return nil, false
+	}
+	e = &x.rest[0]
+	x.rest = x.rest[1:]
+	endsPage = len(x.rest) == 0
+	x.fill()
+	return e, endsPage
+}

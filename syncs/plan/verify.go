@@ -1,0 +1,73 @@
+package plan
+
+import (
+	"iter"
+
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// Audit compares the listing of a destination with the index. It yields an entry for each selected
+// file that was in sync. The outcome is Unchanged if the file matches, Failed if it does not, and
+// Skipped if neither can be proven. The collected copies of a feed are left out.
+//
+// If an entry has the action Verify, the caller must read the file and call [Entry.VerifyCRC64]. If
+// read is true, an unchanged version is not accepted as proof that the file matches.
+func Audit(rules *Rules, destination iter.Seq[File], index iter.Seq2[[]Entry, error], read bool) iter.Seq2[Entry, error] {
+	return func(yield func(Entry, error) bool) {
+		var folderErr *errcode.Error
+		listed := newListing(destination, "", func(_ string, err *errcode.Error) { folderErr = err })
+		defer listed.stop()
+		for entries, err := range index {
+			if err != nil {
+				yield(Entry{}, err)
+				return
+			}
+			for _, last := range entries {
+				if last.Synced == nil || !rules.Filter.SelectsPath(last.Path) {
+					continue
+				}
+				for listed.head != nil && listed.head.Path < last.Path {
+					listed.advance()
+				}
+				e := Entry{Path: last.Path, Synced: last.Synced, Outcome: Unchanged}
+				switch found, known := listed.take(e.Path); {
+				case !known:
+					e.Fail(folderErr)
+				case found == nil && rules.IsFeed():
+					continue
+				default:
+					e.audit(found, read)
+				}
+				if !yield(e, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (e *Entry) audit(found *content.Version, read bool) {
+	was := &e.Synced.Destination
+	switch {
+	case found == nil:
+		e.Fail(errcode.Errorf(errcode.DestMissing, "the file is missing"))
+	case !mayBeEqual(was, found):
+		e.Fail(errcode.Errorf(errcode.DestChanged, "the size, the type or the link target has changed"))
+	case was.Same(found) && (!read || found.Kind != content.Regular):
+	case e.Synced.HasCRC64 && (read || !was.Conclusive() || !found.Conclusive() || sameExceptStatus(was, found)):
+		e.Action = Verify
+	case !was.Same(found) && was.Conclusive() && found.Conclusive():
+		e.Fail(errcode.Errorf(errcode.DestChanged, "the time or the ETag has changed"))
+	default:
+		e.Outcome = Skipped
+	}
+}
+
+// VerifyCRC64 ends the action Verify of an entry from [Audit] with the checksum of the destination.
+func (e *Entry) VerifyCRC64(crc uint64) {
+	e.Action = NoAction
+	if crc != e.Synced.CRC64 {
+		e.Fail(errcode.Errorf(errcode.DestChanged, "the content has changed: its CRC-64/NVME is %016x, not %016x", crc, e.Synced.CRC64))
+	}
+}

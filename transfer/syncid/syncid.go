@@ -1,0 +1,48 @@
+// Package syncid derives the ids of the transfers that copy the large files of a sync. An id names its sync and
+// has a hash of the path, so that a later run finds the transfer, and a transfer can tell whose it is.
+package syncid
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"strings"
+
+	"godwit/transfer/namespace"
+)
+
+const (
+	transferPrefix = "sync."
+	// pathHashSize is the length in bytes of the hash in the id of a transfer.
+	pathHashSize = 12
+)
+
+// Of returns the usual id of the transfer that copies a large file of a sync. The id is the same in
+// every run, so that a later run resumes the transfer.
+func Of(sync, path string) string { return Variant(sync, path, 0) }
+
+// Variant returns one of the ids that the transfer of a file can have; see [Variants]. They differ in
+// the last byte of the hash.
+func Variant(sync, path string, variant uint8) string {
+	sum := sha256.Sum256([]byte(path))
+	sum[pathHashSize-1] ^= variant
+	return Prefix(sync) + hex.EncodeToString(sum[:pathHashSize])
+}
+
+// SameFile reports whether two ids of transfers are equal, or variants of each other.
+func SameFile(a, b string) bool { return stem(a) == stem(b) }
+
+// stem returns what the variants of an id have in common.
+func stem(id string) string { return id[:max(0, len(id)-hex.EncodedLen(1))] }
+
+// Prefix returns the beginning of the ids of a sync's transfers.
+func Prefix(sync string) string {
+	return namespace.Derive(sync, func(name string) string { return transferPrefix + name + "." })
+}
+
+// SyncOf returns the name of the sync in an id from [Variant], and false for other ids.
+func SyncOf(id string) (name string, ok bool) {
+	ns, id := namespace.Split(id)
+	rest, ok := strings.CutPrefix(id, transferPrefix)
+	name, hash, _ := strings.Cut(rest, ".")
+	return namespace.Qualify(ns, name), ok && len(hash) == hex.EncodedLen(pathHashSize)
+}
