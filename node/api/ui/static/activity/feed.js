@@ -2,7 +2,7 @@
 // or is due, and when the user has acted or come back. Syncs and groups change without the summary, and nodes list
 // them from memory, so they are also polled. Warm sets are not, because their list is read from the state store.
 
-import { finishedMembers } from '../groups/describe.js';
+import { finishedMembers, isDelivering, withTask } from '../groups/describe.js';
 import { Failure, call, connectionLost, read, watch } from '../lib/api.js';
 import { loadModule } from '../lib/page.js';
 import { observe } from '../lib/rate.js';
@@ -131,10 +131,19 @@ async function loadWork(page, _, signal) {
   const responses = await Promise.all(Object.keys(workLists).map((field) => listWork(field, page.query.search, signal)));
   const { tasks } = may(listTasks) ? await call(listTasks, { pageSize: maxWork, needsAttention: true }, signal) : { tasks: [] };
   const work = Object.assign({ tasks }, ...responses);
+  work.completionGroups = await withFailingTasks(work.completionGroups, signal);
   await measureGroups(work.completionGroups, signal);
   page.work = { ...page.work, ...work };
   page.workIsCut = responses.some((response) => response.nextPageToken);
   for (const sync of page.work.syncs.filter(isRunning)) observe(sync);
+}
+
+// withFailingTasks lets groups tell why their tasks fail. A task needs no attention after its first failure, so that list lacks it.
+async function withFailingTasks(groups, signal) {
+  if (!may(listTasks) || !groups.some(({ task }) => isDelivering(task) && task.attempts > 0)) return groups;
+  const { tasks } = await call(listTasks, { pageSize: maxWork, statuses: ['PENDING', 'RUNNING'] }, signal);
+  const byID = new Map(tasks.map((task) => [task.id, task]));
+  return groups.map((g) => withTask(g, byID.get(g.task?.id)));
 }
 
 // measureGroups lists the members of the newest running groups. No other list has the sizes of their finished members.
@@ -158,7 +167,7 @@ function groupDue(g) {
   const { status, members, task, listed } = g;
   if (listed?.some(isRunning)) return 0;
   const finished = finishedMembers(g) === members.total;
-  const delivering = status === 'TRIGGERED' || (status === 'ENABLED' && finished) || ['PENDING', 'RUNNING'].includes(task?.status);
+  const delivering = status === 'TRIGGERED' || (status === 'ENABLED' && finished) || isDelivering(task);
   return delivering ? Date.now() + 1000 * (task?.attempts ?? 0) ** 2 : Infinity;
 }
 

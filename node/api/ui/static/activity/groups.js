@@ -1,6 +1,8 @@
 // Completion groups and transfer groups as rows of Activity. A group shows some of its running members, and unfolds into all.
 
-import { completionStatus, finishedMembers, groupButton, groupEnded, groupPercent, limitOf, pauseButton, queueStatus, retryButton } from '../groups/describe.js';
+import {
+  completionStatus, finishedMembers, groupButton, groupEnded, groupPercent, limitOf, nextAttempt, outcome, pauseButton, queueStatus, retryButton,
+} from '../groups/describe.js';
 import { explain } from '../lib/advice.js';
 import { h } from '../lib/dom.js';
 import { count, tally } from '../lib/format.js';
@@ -33,7 +35,7 @@ function withMembers(page, row, filter, total) {
     page.draw();
   };
   const more = listed ? listed.length > maxUnfolded : brief.length > 0 && running.length > maxRunning;
-  const toggle = h('button', { key: 'Members', 'aria-label': `Members of ${name}`, 'aria-expanded': String(unfolded), onclick });
+  const toggle = h('button', { class: 'quiet sm', title: 'Members', 'aria-label': `Members of ${name}`, 'aria-expanded': String(unfolded), onclick }, icon('down'));
   return {
     ...row,
     name,
@@ -44,7 +46,8 @@ function withMembers(page, row, filter, total) {
     node: nodes.length > 1 ? count(nodes.length, 'node') : nodes[0],
     members: (listed ? listed.slice(0, maxUnfolded) : brief).map((t) => transferRow(page, t)),
     moreMembers: more && h('a', { class: 'link', href: address('activity', null, filter) }, `Show all transfers of ${name}`),
-    actions: [...row.actions, total > 0 && toggle],
+    toggle: total > 0 && toggle,
+    wraps: true,
   };
 }
 
@@ -69,14 +72,15 @@ function reachedPercent(page, g) {
 }
 
 function completionState(page, g, status) {
-  const { total, completed, failed, canceled } = g.members;
+  const { total, failed, canceled } = g.members;
   const finished = finishedMembers(g);
   const losses = tally({ failed, canceled });
   const whole = [count(total, 'transfer'), losses].filter(Boolean).join(', ');
   if (g.status === 'OPEN') return remark(status, whole);
   if (status === 'Running') return meter(g.id, reachedPercent(page, g), share(finished, whole));
-  if (g.task && g.attention) return remark(status, explain(g.attention));
-  return remark(status, `${completed} of ${count(total, 'transfer')} succeeded`, losses, g.error && explain(g.error));
+  const problem = g.task && g.task.status !== 'SUCCEEDED' && (g.attention ?? g.task.error ?? g.error);
+  if (problem) return remark(status, explain(problem), nextAttempt(g.task), losses && outcome(g));
+  return remark(status, outcome(g));
 }
 
 const deletion = { text: 'This deletes the record of the group. Its transfers and their files are kept.' };

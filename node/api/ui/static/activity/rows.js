@@ -3,7 +3,8 @@
 // A row has a key, a section, a name with its href and note, a kind, a tone and a status for its icon, the contents
 // route and state, a rate, the time left, a node and its formerNode, actions, and for sorting the time of its creation,
 // the time that its section shows, and a size. The row of a transfer has that transfer. Other rows have the kinds that
-// select them, and further texts for the search. A group has members, which are rows too.
+// select them, and further texts for the search. A group has members, which are rows too, and a toggle that shows them.
+// The state of a row that wraps is never cut.
 
 import { completionRow, queueRow } from './groups.js';
 import { pageSize, sections } from './query.js';

@@ -26,7 +26,7 @@ const layouts = {
 };
 
 // Only a remedy is a button with text. The other buttons have these icons, by their key.
-const shapes = { Pause: 'pause', Resume: 'play', Run: 'play', Download: 'save', Acknowledge: 'x', Delete: 'trash', Members: 'down' };
+const shapes = { Pause: 'pause', Resume: 'play', Run: 'play', Download: 'save', Acknowledge: 'x', Cancel: 'x', Delete: 'trash' };
 
 export function sectionTable(page, part, { first, cluster }) {
   const { name, title, rows, more } = part;
@@ -63,10 +63,10 @@ function rowView(page, row, layout, group) {
   const wide = running && row.rate === undefined;
   return h('tr', { key, 'data-row': key, class: group && 'child' },
     h('td', { class: 'pick' }, statusIcon(row.tone, row.status), row.transfer && page.selection.rowBox(row)),
-    h('th', { scope: 'row', class: 'name', title: row.name }, link(row.href, row.name), !group && h('small', {}, row.note)),
+    h('th', { scope: 'row', class: 'name', title: row.name }, link(row.href, row.name), row.toggle, !group && h('small', {}, row.note)),
     h('td', { class: 'kind soft' }, row.kind),
     h('td', { class: 'route soft' }, row.route),
-    h('td', { class: 'state', colspan: wide ? 2 : stateSpan(layout) }, row.state),
+    h('td', { class: row.wraps ? 'state wraps' : 'state', colspan: wide ? 2 : stateSpan(layout) }, row.state),
     running && !wide && h('td', { key: 'speed', class: 'speed num' }, withUnit(speed(row.rate))),
     h('td', { key: 'left', class: running ? 'left num' : 'left num soft' }, running ? withoutSeconds(row.left || '') : timeCell(row)),
     running && cluster && h('td', { key: 'node', class: 'node soft' }, row.section === 'running' && nodeCell(row)),
@@ -83,18 +83,18 @@ function nodeCell({ node, formerNode }) {
     h('bdi', {}, formerNode), icon('to', 's', 'taken over by'), h('bdi', {}, node));
 }
 
-// The first action of a row that needs attention is its remedy. It is drawn last, so that all remedies line up.
+// The first action of a row is drawn last, so that these line up in all rows. In a row that needs attention, it is the remedy.
 function actionsCell({ actions, section }) {
   const [first, ...others] = actions.filter(Boolean);
   if (!first) return null;
   const icons = others.map((action) => compact(action, false));
-  return section === 'attention' ? [icons, compact(first, true)] : [compact(first, false), icons];
+  return [icons, compact(first, section === 'attention')];
 }
 
 // compact makes a button of any screen fit into a row.
 function compact(button, isRemedy) {
   const { key, class: classes } = button.props;
-  const shape = (!isRemedy || key === 'Members') && shapes[key];
+  const shape = !isRemedy && shapes[key];
   const props = { ...button.props, 'data-action': key };
   if (shape) return h(button.tag, { ...props, class: 'quiet sm', title: key }, icon(shape));
   return h(button.tag, { ...props, class: `${classes || ''} sm` }, button.children);

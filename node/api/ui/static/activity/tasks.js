@@ -1,6 +1,6 @@
 // Tasks that need attention as rows of Activity.
 
-import { undelivered } from '../groups/describe.js';
+import { nextAttempt, undelivered } from '../groups/describe.js';
 import { explain } from '../lib/advice.js';
 import { actionButton, address } from '../lib/widgets.js';
 import { isCopyName } from '../syncs/title.js';
@@ -32,7 +32,8 @@ export function taskRow(page, task) {
     tone: 'failed',
     status,
     route: task.target,
-    state: remark(status, explain(task.attention)),
+    state: remark(status, explain(task.attention), nextAttempt(task)),
+    wraps: true,
     created: task.createTime,
     time: task.finishTime ?? task.createTime,
     actions: taskActions(page, task, `the task of ${name}`),

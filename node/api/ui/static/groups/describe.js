@@ -1,8 +1,9 @@
 // The status of a completion group or a transfer group, and its actions, as Activity and its own screen show them.
 
+import { explain } from '../lib/advice.js';
 import { call } from '../lib/api.js';
 import { ask } from '../lib/dialog.js';
-import { count } from '../lib/format.js';
+import { count, relative, secondsBetween } from '../lib/format.js';
 import { may } from '../lib/session.js';
 import { actionButton, attemptButton } from '../lib/widgets.js';
 import { done, ended, lossesView, percent, total } from '../transfers/describe.js';
@@ -25,8 +26,31 @@ export function groupPercent(g, listed) {
   return (100 * finishedMembers(g) + sum(unfinished, percent)) / Math.max(1, g.members.total);
 }
 
-// undelivered is the status of a task that needs attention.
-export const undelivered = ({ status, attempts }) => `Not ${status === 'DEAD_LETTER' ? '' : 'yet '}delivered after ${count(attempts, 'attempt')}`;
+export const isDelivering = (task) => task?.status === 'PENDING' || task?.status === 'RUNNING';
+
+// withTask adds the error and the next attempt of its task to a group, which has only a summary of that task.
+export const withTask = (g, task) => ({ ...g, task: g.task && { ...task, ...g.task } });
+
+// undelivered is the status of a task that has failed.
+export const undelivered = (task) => (isDelivering(task) ? 'The task is failing' : `Not delivered after ${count(task.attempts, 'attempt')}`);
+
+// nextAttempt says when a task that has failed is tried again, unless it was abandoned.
+export function nextAttempt(task) {
+  if (!isDelivering(task)) return '';
+  const waits = task.status === 'PENDING' && secondsBetween(Date.now(), task.nextAttemptTime) >= 1;
+  return waits ? `it will be tried again ${relative(task.nextAttemptTime)}` : 'it is being tried again';
+}
+
+// endedTone is the tone of a group that has met its policy, which it can do without some of its members.
+export const endedTone = ({ members }) => (members.failed + members.canceled > 0 ? 'attention' : 'completed');
+
+// outcome says once how the members of a group have ended. The error of a missed policy has their numbers too.
+export function outcome({ members: { total, completed, failed, canceled }, error, task }) {
+  const all = count(total, 'transfer');
+  if (error && !task) return explain(error);
+  if (failed > 0) return `${failed} of ${all} failed${canceled > 0 ? `, ${canceled} canceled` : ''}`;
+  return canceled > 0 ? `${canceled} of ${all} canceled` : `${completed} of ${all} succeeded`;
+}
 
 // completionStatus returns the section, the tone and the status of a completion group.
 export function completionStatus(g) {
@@ -34,9 +58,10 @@ export function completionStatus(g) {
   if (g.status === 'OPEN') return g.autoEnableAfter ? ['scheduled', 'scheduled', 'Open'] : [section('scheduled'), 'idle', 'Not enabled'];
   if (g.status === 'ENABLED') return ['running', 'running', 'Running'];
   if (g.task && (g.attention || g.task.status === 'DEAD_LETTER')) return [section('ended'), 'failed', undelivered(g.task)];
-  if (g.status === 'TRIGGERED' || ['PENDING', 'RUNNING'].includes(g.task?.status)) return ['running', 'running', 'Running its task'];
+  if (isDelivering(g.task) && g.task.error) return ['running', 'attention', undelivered(g.task)];
+  if (g.status === 'TRIGGERED' || isDelivering(g.task)) return ['running', 'running', 'Running its task'];
   if (g.status === 'FAILED' && g.task?.status !== 'SUCCEEDED') return [section('ended'), 'failed', 'Failed'];
-  return ['ended', 'completed', 'Done'];
+  return ['ended', endedTone(g), 'Done'];
 }
 
 export const groupButton = (page, { id }, text, confirm) => actionButton(page, {

@@ -5,7 +5,7 @@ import { card, dateText, figures, head, labelsText, panel, split, steps } from '
 import { h } from '../lib/dom.js';
 import { count, duration, moment, secondsBetween } from '../lib/format.js';
 import { address, badge, bar, facts, link, table } from '../lib/widgets.js';
-import { completionStatus, finishedMembers, groupButton, groupEnded, groupPercent, retryButton } from './describe.js';
+import { completionStatus, finishedMembers, groupButton, groupEnded, groupPercent, retryButton, withTask } from './describe.js';
 import { members } from './members.js';
 import { attemptText, groupSteps, loadTask, redeliverButton, taskEnded } from './steps.js';
 
@@ -27,7 +27,7 @@ export async function run(page) {
 
 export function view(page) {
   const { group: g, task } = page;
-  const [, tone, text] = completionStatus(g);
+  const [, tone, text] = completionStatus(withTask(g, task));
   const buttons = [g.status === 'OPEN' && groupButton(page, g, 'Enable'), retryButton(page, g), redeliverButton(page, g.id)];
   return [
     head({ name: g.id, tags: badge(tone, text), route: ['Completion group'], buttons }),

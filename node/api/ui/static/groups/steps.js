@@ -7,7 +7,7 @@ import { h } from '../lib/dom.js';
 import { count, relative, tally } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
 import { actionButton, address, link, statusIcon } from '../lib/widgets.js';
-import { finishedMembers } from './describe.js';
+import { endedTone, finishedMembers } from './describe.js';
 
 export const taskEnded = (task) => task.status === 'SUCCEEDED' || task.status === 'DEAD_LETTER';
 
@@ -78,16 +78,16 @@ export function groupSteps(g, task, id) {
   const { total, completed, failed, canceled, waitingOn } = g.members;
   const subject = id ? ['The group ', link(address('sets', g.id), g.id)] : 'The group';
   const waiting = g.status === 'OPEN' || g.status === 'ENABLED';
-  const tone = waiting ? 'idle' : g.status === 'FAILED' && !g.task ? 'failed' : 'completed';
+  const missed = g.error && !g.task; // the error of a missed policy has the numbers of the members
+  const tone = waiting ? 'idle' : missed ? 'failed' : endedTone(g);
   const losses = tally({ failed, canceled });
   const others = total - finishedMembers(g) - 1;
   return [
     step(statusIcon(tone), [subject, waiting ? ' ends' : ' has ended'],
       id && meter('Finished transfers', finishedMembers(g), total),
-      `${completed} of ${total} succeeded${losses && `, ${losses}`}.`,
+      missed ? explain(g.error) : `${completed} of ${total} succeeded${losses && `, ${losses}`}.`,
       waiting && waitingOn.includes(id) && `It waits for this file${others > 0 ? ` and ${others} more` : ''}.`,
-      g.status === 'OPEN' && 'It accepts more transfers, and does not end until it is enabled.',
-      !g.task && g.error && explain(g.error)),
+      g.status === 'OPEN' && 'It accepts more transfers, and does not end until it is enabled.'),
     taskStep(g, conditionOf(g)),
     deliveryStep(task),
     notificationSteps(g.notifications),
