@@ -125,7 +125,7 @@ func TestParityPageNamesTheAPI(t *testing.T) {
 func commandSource(t *testing.T) string {
 	t.Helper()
 	var all strings.Builder
-	for _, folder := range []string{"cmd/godwit", "cmd/godwit/*", "node"} {
+	for _, folder := range []string{"cmd/godwit", "cmd/godwit/internal/*", "node"} {
 		files, err := filepath.Glob(filepath.Join(root, folder, "*.go"))
 		if err != nil {
 			t.Fatal(err)
