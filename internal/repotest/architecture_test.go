@@ -87,7 +87,7 @@ var layers = map[string][]string{
 	"client":   {"protos/..."},
 	"embedded": {"client", "node", "node/background/handover", "node/config", "protos/godwit/v1"},
 	"node":     {"actors", "actors/record", "cluster/...", "syncs/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
-	"actors":   {"cluster/placement", "syncs/...", "storage", "storage/backend", "storage/backend/upload", "storage/filecompare", "storage/filecopy", "storage/filemove", "internal/caller", "internal/hostgate", "internal/invariants", "internal/manifest", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
+	"actors":   {"cluster/placement", "syncs", "syncs/batch", "syncs/filetree", "syncs/filter", "syncs/pages", "syncs/plan", "syncs/syncio", "storage", "storage/backend", "storage/backend/upload", "storage/filecompare", "storage/filecopy", "storage/filemove", "internal/caller", "internal/hostgate", "internal/invariants", "internal/manifest", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
 	"cluster":  {"internal/retry", "protos/..."},
 	"syncs":    {"storage", "storage/backend", "storage/backend/upload", "storage/backend/walk", "storage/disk", "storage/filecompare", "storage/filecopy", "storage/filemove", "internal/hostgate", "internal/network", "internal/retry", "transfer/...", "protos/godwit/record/v1"},
 	"storage":  {"internal/hostgate", "internal/network/...", "internal/openssh", "internal/retry", "transfer/*"},
@@ -160,6 +160,7 @@ func TestMayImport(t *testing.T) {
 		{"actors", "cluster", false},
 		{"actors", "cluster/placement", true},
 		{"actors", "node/internal/peers", false},
+		{"actors/syncactor", "syncs/remove", false},
 		{"node", "storage/backend/s3", true},
 		{"node", "storage/storagetest", false},
 		{"node/background/handover", "client", true},
@@ -266,8 +267,8 @@ func TestModulesHaveOwners(t *testing.T) {
 	}
 }
 
-// pure matches the packages that only decide.
-var pure = regexp.MustCompile(`^godwit/(transfer(/.*)?|syncs(/batch|/filter|/plan)?)$`)
+// pure matches the folders of the packages that only decide.
+var pure = regexp.MustCompile(`^(transfer(/.*)?|syncs(/batch|/filter|/plan)?)$`)
 
 // purely are all packages that the pure ones may import besides each other and the standard
 // library; acts are those of the standard library that act on the world.
@@ -279,13 +280,14 @@ var (
 // TestTransferIsPure covers the decisions of syncs too.
 func TestTransferIsPure(t *testing.T) {
 	for _, p := range packages(t) {
-		if !pure.MatchString(p.ImportPath) {
+		if !pure.MatchString(p.path()) {
 			continue
 		}
 		for _, imported := range p.Imports {
 			first, _, _ := strings.Cut(imported, "/")
+			folder, ours := strings.CutPrefix(imported, "godwit/")
 			standard := first != "godwit" && !strings.Contains(first, ".")
-			allowed := standard || pure.MatchString(imported) || slices.Contains(purely, imported)
+			allowed := standard || (ours && pure.MatchString(folder)) || slices.Contains(purely, imported)
 			if !allowed || slices.Contains(acts, imported) {
 				t.Errorf("%s imports %s", p.path(), imported)
 			}
