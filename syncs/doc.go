@@ -1,10 +1,13 @@
 // Package syncs is the state machine of a sync, which copies a folder of up to 100 million files, once or on a schedule.
-// It decides when a run starts, which step follows, and how the run ends. Package plan decides what happens to each path,
-// and package filter which paths are selected. None of them does I/O: package syncactor executes the effects, and package
-// syncio copies the files. The reasons for the design are in docs/adr/syncs.md and docs/adr/moves.md.
+// It decides when a run starts, which step follows, and how the run ends. It does no I/O: package syncactor executes its
+// effects. The reasons for the design are in docs/adr/syncs.md and docs/adr/moves.md.
 //
-// A sync is a mirror, a move or a feed. The comment of package plan explains these kinds, and the entries, the pages and
-// the index with which a run works.
+// Three packages below this one also only decide: filter selects the paths, plan says what happens to each, and batch
+// leads the work on one page of paths. The others do I/O: syncio copies the files, pages stores the plans, check and
+// remove serve the commands check and rm, and filetree reads a folder of any backend.
+//
+// Read the comment of package plan first. It explains the three kinds of sync, which are mirror, move and feed, and the
+// entries, the pages and the index with which a run works.
 //
 // # A run
 //

@@ -1,7 +1,7 @@
 // Package api is the HTTP surface of a node. One handler serves the Connect, gRPC and gRPC-Web
 // services, health, metrics and the API description.
 //
-// Package gate checks requests before they are trusted, and package translate converts messages.
+// Package apigate checks requests before they are trusted, and package translate converts messages.
 // Package api decides nothing about transfers, groups, tasks or nodes: every call ends in the
 // [Engine], the [Sets] or the [Cluster].
 //

@@ -9,5 +9,6 @@
 // says which spellings of a path a file system may take for one.
 //
 // Read filter.go first. parse.go turns a pattern into tokens, match.go matches those against a path, and set.go tries
-// only few of many patterns. check.go refuses filters, and mistakes.go and list.go explain the mistaken ones.
+// only the patterns that may match. check.go refuses a filter that can select nothing. mistakes.go explains a pattern that
+// is probably wrong, and list.go recognizes several patterns in one argument.
 package filter

@@ -1,6 +1,7 @@
-// Package plan decides what a sync does to each path. It has the settings of a sync, merges the listings of both ends
-// into pages of entries, and says how each entry proceeds. It does no I/O: package syncio executes the entries, and
-// package syncs leads a run through its steps. The reasons for the design are in docs/adr/syncs.md and docs/adr/moves.md.
+// Package plan decides what a sync does to each path. A sync copies files between two folders, its ends, and each time
+// that it does so is a run. This package has the settings of a sync, makes the plan of a run from the listings of both
+// ends, and says how each path proceeds. It does no I/O: package syncio executes the plan, and package syncs leads a run
+// through its steps. The reasons for the design are in docs/adr/syncs.md and docs/adr/moves.md.
 //
 // A sync is one of three kinds. A mirror keeps the destination equal to the source. A move removes each source file
 // after it has been copied. A feed only reads its source, and delivers each version of a file once.
@@ -13,11 +14,12 @@
 //
 // [Pages] merges the sorted listings of both ends with the index, and [Rules.Decide] chooses the action for each path.
 // Whoever executes an action replaces it with its outcome. A run passes over its pages once for each [Step] that has
-// work, and [Rules.PrepareStep] chooses the actions of the later steps.
+// work, and [Rules.PrepareStep] chooses the actions of the later steps. With --done-file, a file waits until the source
+// has its done file, the marker with which a writer declares it complete.
 //
-// A sync that has waited, for an outage, a pause or after a crash, acts on an old [Order]. It replaces and moves no file
-// that was written after that order, makes no copy again that was taken away, and deletes unasked only its own unchanged
-// files. A schedule of a service has no such order.
+// The request on which a sync acts is its [Order]. After an outage, a pause or a crash, that order is old. The sync then
+// replaces and moves no file that was written after the order, makes no copy again that was taken away, and deletes
+// unasked only its own unchanged files. A schedule of a service has no such order.
 //
 // Absence needs evidence. A listed file that is then missing has vanished, which is no failure, only if a second listing
 // lacks it too, the source is not empty, and the run has not opened it on a server that may deliver a file only once.

@@ -10,7 +10,7 @@ import (
 
 // Partial is the partial file of a transfer at a local destination.
 type Partial struct {
-	// Path is the path of the result. Mark is a [godwit/syncid.Mark] if a sync has made the transfer.
+	// Path is the path of the result. Mark is a [godwit/transfer/syncid.Mark] if a sync has made the transfer.
 	Path, Mark string
 	name       string
 }

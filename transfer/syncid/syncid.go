@@ -1,5 +1,8 @@
 // Package syncid derives the ids of the transfers that copy the large files of a sync. An id names its sync and
-// has a hash of the path, so that a later run finds the transfer, and a transfer can tell whose it is.
+// has a hash of the path, so that a later run finds the transfer, and a transfer can tell to which sync it belongs.
+//
+// [Variants] chooses among the ids of a file, to spread the transfers over a cluster. A [Mark] leads from the name of a
+// partial file back to its transfer.
 package syncid
 
 import (

@@ -1,3 +1,3 @@
-// Package groups has the commands for sets of transfers and for what follows them: group, completion, task
-// and warm. A file is named after its command.
+// Package groups has the commands for sets of transfers: group, completion (for completion groups) and warm (for warm
+// sets). It also has the command task, for the webhooks and commands that follow work. A file is named after its command.
 package groups

@@ -85,8 +85,8 @@ func (x *Page) GetRefs() []*PageRef {
 	return nil
 }
 
-// PageEntry is the state of one path. Numbers of actions, outcomes and kinds are those of package
-// tree.
+// PageEntry is the state of one path. Numbers of actions, outcomes and kinds are those of the
+// packages plan and content.
 type PageEntry struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The path is the first `shared` bytes of the previous path, followed by `suffix`.
