@@ -17,7 +17,7 @@ import (
 // what the URL is.
 var notPlaces = map[string]string{
 	"client/config.go baseURL":                                      "the address of a godwit server",
-	"cmd/godwit/internal/remotes/remote_rclone.go section":           "the type of a section in rclone.conf",
+	"cmd/godwit/internal/remotes/remote_rclone.go section":          "the type of a section in rclone.conf",
 	"internal/network/proxy.go proxyPort":                           "a proxy",
 	"internal/network/proxy.go parseProxy":                          "a proxy",
 	"internal/network/egress.go CheckWebhook":                       "a webhook",
