@@ -21,9 +21,9 @@ import (
 // failGroup creates the group g, which fails because of its members bad and alsobad. They work afterwards.
 func failGroup(c *systemtest.Cluster) {
 	c.Helper()
-	var mended atomic.Bool
+	var repaired atomic.Bool
 	c.Source.Script = func(_ int, req backend.Request) (a actorstest.Answer) {
-		if !mended.Load() && strings.HasSuffix(req.URL, "bad") {
+		if !repaired.Load() && strings.HasSuffix(req.URL, "bad") {
 			a.Err = &errcode.Error{Code: errcode.Status, Status: 404}
 		}
 		return a
@@ -34,7 +34,7 @@ func failGroup(c *systemtest.Cluster) {
 	}
 	c.Enable("g")
 	c.WantCompletion("g", completion.PhaseFailed)
-	mended.Store(true)
+	repaired.Store(true)
 }
 
 // wantTroubled checks the sum of the counts of the running nodes.

@@ -193,7 +193,7 @@ class Client:
         return _completed(f"sync {name}", sync)
 
     def acknowledge_sync(self, name: ID) -> Object:
-        """Clear the attention of a sync. A doubt that recurs in every run does not come back."""
+        """Clear the attention of a sync. A warning that recurs in every run does not come back."""
         return self.call("SyncService/AcknowledgeSync", {"name": name}, idempotent=True)
 
     def sync_report(self, name: ID, run: int = 0, **filters: Any) -> Iterator[Object]:

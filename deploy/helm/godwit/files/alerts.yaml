@@ -204,7 +204,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Work of the kind {{ $labels.kind }} needs attention"
-          description: "It has failed, has a doubt or cannot go on. 'godwit status' lists it with the next step."
+          description: "It has failed, has a warning or cannot continue. 'godwit status' lists it with the next step."
           runbook: docs/monitoring.md#godwitneedsattention
 
       # The series of a sync move with it to another node. The ranges bridge that gap.

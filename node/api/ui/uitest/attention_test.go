@@ -52,9 +52,9 @@ func TestDoubtsNeedAttention(t *testing.T) {
 // The tasks of a group and of a transfer need attention until they are delivered or deleted.
 func TestAbandonedTasksNeedAttention(t *testing.T) {
 	t.Parallel()
-	var mended atomic.Bool
+	var repaired atomic.Bool
 	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method == http.MethodPost && !mended.Load() {
+		if r.Method == http.MethodPost && !repaired.Load() {
 			w.WriteHeader(http.StatusGone)
 		}
 	}))
@@ -75,7 +75,7 @@ func TestAbandonedTasksNeedAttention(t *testing.T) {
 	p := visit(t, s, "")
 	p.sectionLists("Needs attention", "single", "release")
 	p.rowShows("single", "Not delivered after 1 attempt")
-	mended.Store(true)
+	repaired.Store(true)
 	p.press("Redeliver the task of single")
 	p.sectionLists("Needs attention", "release")
 	p.press("Delete release")

@@ -63,7 +63,7 @@ export function listsOf(query) {
   if (paged) {
     const own = { ...sections[section]?.filter, topLevel: topLevel && section !== 'attention', ...filter, pageSize, pageToken };
     const page = request(own);
-    // The filter of this section lacks completed transfers, so those with a doubt join its first page.
+    // The filter of this section lacks completed transfers, so those with a warning join its first page.
     const doubts = section === 'attention' && !pageToken && !filter.status && request({ ...filter, needsAttention: true, status: 'COMPLETED', pageSize });
     if (doubts) return { page, doubts, held };
     return section === 'running' && topLevel ? { active, page, held } : { page, held };

@@ -124,11 +124,11 @@ async function clearQueues({ createTime }) {
 
 async function outcomeOf(ids) {
   let completed = 0;
-  let doubt = '';
+  let warning = '';
   for (const id of ids) {
     const { status, attention } = await poll('TransferService/GetTransfer', { id }, ended);
     if (status === 'COMPLETED') completed++;
-    if (status === 'COMPLETED' && attention) doubt ||= ` One needs attention: ${attention.message}`;
+    if (status === 'COMPLETED' && attention) warning ||= ` One needs attention: ${attention.message}`;
   }
-  return `${completed} of ${count(ids.length, 'file')} arrived.${doubt}`;
+  return `${completed} of ${count(ids.length, 'file')} arrived.${warning}`;
 }

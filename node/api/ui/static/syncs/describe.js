@@ -33,7 +33,7 @@ export const changedFiles = ({ counts }) => counts.changed + counts.repaired;
 export const copiedFiles = (run) => run.counts.new + changedFiles(run);
 export const result = (run) => tally(run.counts) || (run.status === 'COMPLETED' ? 'no files' : '');
 
-// hiddenProblem reports a cause of attention that neither the status nor why tells: a doubt, or the failure of an earlier run.
+// hiddenProblem reports a cause of attention that neither the status nor why tells: a warning, or the failure of an earlier run.
 export const hiddenProblem = (sync) => hasProblem(sync) && !['sync.overdue', 'sync.silent'].includes(sync.attention.code)
   && ['RUNNING', 'COMPLETED', 'CANCELED'].includes(sync.status);
 
