@@ -110,7 +110,7 @@ func TestFlagsOfOtherPrograms(t *testing.T) {
 		"sync -psesame A B":              "unknown flag: -p; use --perms if both folders are local or on SFTP, or else omit it\n",
 		"sync -a A URL":                  "--links keep only if both folders are local",
 		"sync -l A URL":                  "if both folders are local",
-		"sync --bwlimit 5000 A B":        "5000K",
+		"sync --bwlimit 700 A B":         "--limit-rate 700K,",
 		"sync --transfers 4 A B":         "use --host-connections",
 		"cp --tpslimit 10 A B":           "use --request-rate",
 		"ls --tpslimit 10 A":             "use --request-rate",

@@ -1,9 +1,9 @@
 package cli
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// FlagError returns the error for flags that cannot be parsed, with one piece of advice.
+// FlagError returns the error for flags that cannot be parsed.
 func (a *App) FlagError(cmd *cobra.Command, err error) error {
 	a.Command = cmd
 	isGroup := !cmd.HasParent() || (cmd.HasSubCommands() && cmd.Use == cmd.Name())
@@ -26,9 +26,8 @@ func (a *App) FlagError(cmd *cobra.Command, err error) error {
 	if misread := a.lookalikeError(func(flag string, certain bool) bool { return certain || flag == failed }); misread != nil {
 		return misread
 	}
-	more := ""
 	message := err.Error()
-	advice := fmt.Sprintf("see '%s --help-all'", cmd.CommandPath())
+	advice := a.seeHelp()
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		name := invalid.GetFlag().Name
 		message = fmt.Sprintf("--%s: %s", name, valueErrorText(invalid.Unwrap()))
@@ -41,12 +40,15 @@ func (a *App) FlagError(cmd *cobra.Command, err error) error {
 		advice = "a file name goes after the URL, or after -O"
 	}
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
-		name := unknown.GetSpecifiedName()
+		typed := "--" + unknown.GetSpecifiedName()
 		if unknown.GetSpecifiedShortnames() != "" {
-			message = "unknown flag: -" + name // the rest of the argument may be a secret
-			more = a.groupAdvice(unknown.GetSpecifiedShortnames())
+			typed = typed[1:]
+			message = "unknown flag: " + typed // the rest of the argument may be a secret
 		}
-		advice = cmp.Or(a.foreignFlagAdvice(name), advice)
+		all := a.foreignFlags()
+		if i := slices.IndexFunc(all, func(f foreignFlag) bool { return f.typed == typed }); i >= 0 {
+			advice = all[i].advice
+		}
 	}
-	return &Error{Code: CodeUsage, Message: message + "; " + advice, Advice: more}
+	return a.foreignError(message, advice)
 }

@@ -100,7 +100,7 @@ func (a *App) setSwitches(s swallowed) error {
 	for letter := range strings.SplitSeq(strings.TrimPrefix(s.value, "-"), "") {
 		flag := flags.ShorthandLookup(letter)
 		if flag == nil || flag.NoOptDefVal == "" || flags.Set(flag.Name, flag.NoOptDefVal) != nil {
-			advice := cmp.Or(a.foreignFlagAdvice(letter), "omit it")
+			advice := cmp.Or(a.foreignFlagAdvice(letter, ""), "omit it")
 			return Usagef("get has no switch -%s, which follows -O; %s; if the letters are a file name, write --out=NAME", letter, advice)
 		}
 	}
@@ -140,7 +140,7 @@ func (a *App) swallowedError(s swallowed, isOwn bool) error {
 	if lookalike := a.lookalikeError(func(flag string, _ bool) bool { return flag == s.flag.Name }); lookalike != nil {
 		advice = lookalike.Error() + ", or " + advice
 	}
-	return Usagef("%s; %s", s.cause(isOwn), advice)
+	return a.foreignError(s.cause(isOwn), advice)
 }
 
 // cause names the value only if it is known to be a flag, because it may be a secret.

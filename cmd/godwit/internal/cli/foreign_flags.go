@@ -36,15 +36,15 @@ func (a *App) isOneOf(names string) bool {
 	return hasWord(names, strings.TrimSuffix(path, " create"))
 }
 
-// foreignFlagAdvice returns the advice for a flag of another program, or "" for an unknown name.
-func (a *App) foreignFlagAdvice(name string) string {
+// foreignFlagAdvice returns the advice for a flag of another program, or "" for an unknown name. The value may be "".
+func (a *App) foreignFlagAdvice(name, value string) string {
 	none := ""
 	for _, h := range flagHints {
 		if !hasWord(h.names, name) {
 			continue
 		}
 		if advice := a.adapt(h.in, h.advice); advice != "" {
-			return advice
+			return a.withValue(advice, value)
 		}
 		if a.isOneOf(anyPlaces) {
 			none = fmt.Sprintf("'%s' has no equivalent", a.Command.CommandPath())
@@ -71,23 +71,6 @@ func (a *App) adapt(in, advice string) string {
 		return "with -r, " + advice
 	}
 	return ""
-}
-
-// groupAdvice returns a line for each further letter that needs advice in a group such as rsync's -avz.
-// It returns "" unless all letters are flags, because the rest of an argument may be a secret.
-func (a *App) groupAdvice(letters string) string {
-	if !a.isOneOf("sync") || strings.Trim(letters, "arvzltpgcPLDhn") != "" || !strings.ContainsAny(letters[:1], "arv") {
-		return ""
-	}
-	var lines []string
-	for letter := range strings.SplitSeq(letters[1:], "") {
-		if letter == "v" { // sync has it too
-			continue
-		}
-		name := strings.NewReplacer("n", "dryrun", "h", "human-readable").Replace(letter)
-		lines = append(lines, "-"+letter+": "+a.foreignFlagAdvice(name))
-	}
-	return strings.Join(lines, "\n  ")
 }
 
 // CheckLookalikes returns an error if an argument is a flag of another program that godwit would
@@ -141,25 +124,29 @@ func (a *App) lookalikeError(suspected func(flag string, certain bool) bool) err
 		if !suspected(l.flag, l.certain != nil) {
 			continue
 		}
-		advice := a.adapt(l.in, l.advice)
-		if advice == "" {
-			continue
-		}
-		typed := regexp.MustCompile("^" + l.typed)
 		for i, arg := range args[:len(args)-1] {
+			advice := a.lookalikeAdvice(l, arg, args[i+1])
 			switch flag := a.Command.Flag(l.flag); {
-			case !typed.MatchString(arg + " " + args[i+1]):
+			case advice == "":
 			case !suspected(l.flag, l.certain != nil && l.certain(a, args[i+1])):
 			case flag == nil:
-				return Usagef("unknown flag: %.2s; %s", arg, advice)
+				return a.foreignError(fmt.Sprintf("unknown flag: %.2s", arg), advice)
 			case l.flag == "namespace" && !a.Given("server"):
-				return Usagef("-n is short for --namespace, which needs --server; %s", advice)
+				return a.foreignError("-n is short for --namespace, which needs --server", advice)
 			case flag.Shorthand == "":
-				return Usagef("--%s takes a value; %s", flag.Name, advice)
+				return a.foreignError("--"+flag.Name+" takes a value", advice)
 			default:
-				return Usagef("-%s is short for --%s; %s", flag.Shorthand, flag.Name, advice)
+				return a.foreignError("-"+flag.Shorthand+" is short for --"+flag.Name, advice)
 			}
 		}
 	}
 	return nil
+}
+
+// lookalikeAdvice returns the advice of a lookalike for an argument and the next one, or "" if they are something else.
+func (a *App) lookalikeAdvice(l lookalike, arg, next string) string {
+	if !regexp.MustCompile("^" + l.typed).MatchString(arg + " " + next) {
+		return ""
+	}
+	return a.withValue(a.adapt(l.in, l.advice), cmp.Or(arg[2:], next))
 }

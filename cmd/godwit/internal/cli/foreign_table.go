@@ -5,7 +5,7 @@ type flagHint struct {
 	// names are the flags, without dashes.
 	names string
 	// in names the commands for which the advice is right; "" is all. An advice that begins with
-	// "use --FLAG" applies only where that flag does.
+	// "use --FLAG" applies only where that flag does. A sample in braces stands for the user's value; see [App.withValue].
 	in     string
 	advice string
 }
@@ -34,7 +34,9 @@ var flagHints = []flagHint{
 	{"c checksum", "sync", "use --compare checksum"},
 	{"c checksum download", "check", "use --content"},
 	{"size-only", "", "use --compare size"},
-	{"b backup suffix", "sync cp mv", "use --backup-suffix TEXT"},
+	{"b backup", "sync cp mv", "use --backup-suffix TEXT"},
+	{"suffix", "sync cp mv", "use --backup-suffix {TEXT}"},
+	{"update", "", "use --update"},
 	{"dryrun", "", "use --dry-run"},
 
 	// Removing.
@@ -61,11 +63,11 @@ var flagHints = []flagHint{
 	{"create-empty-src-dirs", "", "use --empty-dirs unless DST is a bucket"},
 	{"no-parent no-host-directories", "get", "omit it: only what is below the URL is downloaded, directly into DEST"},
 	{"create-dirs mkpath", copying, "omit it: missing folders are created"},
-	{"A", "get", "for a user agent, use --header 'User-Agent: NAME'; to select files, use 'godwit get -r --include PATTERN'"},
+	{"A", "get", "for a user agent, use --header {User-Agent: NAME}; to select files, use 'godwit get -r --include PATTERN'"},
 	{"R", "get", "for the server's time, use 'godwit get --remote-time'; to skip files, use 'godwit get -r --exclude PATTERN'"},
-	{"m", "get", "for a time limit, use --max-time 10m; for a mirror, use 'godwit sync URL FOLDER'"},
-	{"accept", "", "use --include PATTERN"},
-	{"reject", "", "use --exclude PATTERN"},
+	{"m", "get", "for a time limit, use --max-time {10m}; for a mirror, use 'godwit sync URL FOLDER'"},
+	{"accept", "", "use --include {PATTERN}"},
+	{"reject", "", "use --exclude {PATTERN}"},
 	{"filter", "", "use --include PATTERN and --exclude PATTERN"},
 	{"filter-from", "", "use --include-from FILE and --exclude-from FILE"},
 	{"include exclude", "put", "to select files, use 'godwit cp -r --include PATTERN --exclude PATTERN'"},
@@ -74,63 +76,69 @@ var flagHints = []flagHint{
 
 	// Requests and logins.
 	{"insecure no-check-certificate no-verify-ssl", "", "use --insecure-tls"},
-	{"ca-certificate ca-bundle ca-cert", "", "use --cacert FILE"},
+	{"ca-certificate ca-bundle ca-cert", "", "use --cacert {FILE}"},
 	{"d", "get", "for a request body, use 'godwit get --data-raw TEXT' or 'godwit get --body FILE'; for a folder, use --directory-prefix FOLDER"},
 	{"data post-data", "get", "use --data-raw TEXT, or --body FILE"},
-	{"data data-raw data-binary post-file post-data", "", "use --body FILE"},
+	{"data data-raw data-binary post-data", "", "use --body FILE"},
+	{"post-file", "", "use --body {FILE}"},
 	{"I head", "get", "omit it: godwit downloads files, and does not print headers"},
-	{"T", "get", "to upload a file, use 'godwit put FILE URL'; for a slow server, use --first-byte-timeout 1h"},
+	{"T", "get", "to upload a file, use 'godwit put FILE URL'; for a slow server, use --first-byte-timeout {1h}"},
 	{"F form", "get", "to send a form, use 'godwit put --form NAME=VALUE URL'"},
 	{"T upload-file", likeCurl, "to upload a file, use 'godwit put FILE URL'"},
-	{"A U", likeCurl, "use --header 'User-Agent: NAME'"},
-	{"user-agent", "", "use --header 'User-Agent: NAME'"},
-	{"e referer", likeCurl, "use --header 'Referer: URL'"},
+	{"A U", likeCurl, "use --header {User-Agent: NAME}"},
+	{"user-agent", "", "use --header {User-Agent: NAME}"},
+	{"e referer", likeCurl, "use --header {Referer: URL}"},
 	{"b cookie", likeCurl, "use --load-cookies FILE, or --header 'Cookie: NAME=VALUE'"},
-	{"cookie-jar", "", "use --save-cookies FILE"},
-	{"request", "", "use --method METHOD"},
+	{"cookie-jar", "", "use --save-cookies {FILE}"},
+	{"request", "", "use --method {METHOD}"},
 	{"password", "", "use --secret-file FILE, with the password in that file"},
 	{"password http-password http-passwd ftp-password ftp-passwd", anyPlaces, "put it after the name, with --user USER:PASSWORD"},
-	{"password http-user http-password http-passwd ftp-user ftp-password ftp-passwd", "", "use --user USER:PASSWORD"},
+	{"password http-password http-passwd ftp-password ftp-passwd", "", "use --user USER:PASSWORD"},
+	{"http-user ftp-user", "", "use --user {USER}:PASSWORD"},
 	{"netrc", anyPlaces, "omit it: ~/.netrc is read by default"},
-	{"all-proxy", "", "use --proxy URL"},
+	{"all-proxy", "", "use --proxy {URL}"},
 	{"e rsh", "sync", "SFTP is built in: write sftp://USER@HOST:PORT/PATH, and pass settings with --ssh-option NAME=VALUE"},
 	{"port", anyPlaces, portAdvice},
 	{"i", likeCp, "use --key FILE for an SSH key; godwit never asks before it replaces a file"},
-	{"F", likeCp, "use --ssh-config FILE"},
-	{"J", likeCp, "use --ssh-option ProxyJump=HOST"},
+	{"F", likeCp, "use --ssh-config {FILE}"},
+	{"J", likeCp, "use --ssh-option ProxyJump={HOST}"},
 
 	// Speed and time.
-	{"max-time", "", "use --timeout 10m"},
-	{"m", "put", "use --timeout 10m"},
-	{"t", "get", "use --retries 5"},
+	{"max-time", "", "use --timeout {10m}"},
+	{"m", "put", "use --timeout {10m}"},
+	{"t", "get", triesAdvice},
 	{"failed", "sync", "omit it: every run retries the failed files; for only those, a named sync has 'godwit sync run NAME --failed'"},
-	{"listen", "serve", "use --api-addr"},
-	{"retry tries max-tries low-level-retries", "", "use --retries 5"},
-	{"bwlimit", "", "use --limit-rate 5000K for the 5000 of rsync and rclone: a plain number means bytes per second"},
-	{"max-download-limit", "", "use --limit-rate 10M, in bytes per second"},
+	{"listen", "serve", "use --api-addr {HOST:PORT}"},
+	{"retry low-level-retries", "", "use --retries {5}"},
+	{"tries max-tries", "", triesAdvice},
+	{"bwlimit", "", "use --limit-rate {5000K}, because a plain number means bytes per second"},
+	{"max-download-limit", "", "use --limit-rate {10M}, in bytes per second"},
 	{"l", likeCp, "use --limit-rate, in bytes per second: 8000 in scp is 1000K"},
-	{"max-overall-download-limit", "", "use --total-rate 10M"},
-	{"tpslimit", "", "use --request-rate 10, in requests per second to each server or bucket"},
+	{"max-overall-download-limit", "", "use --total-rate {10M}"},
+	{"tpslimit", "", "use --request-rate {10}, in requests per second to each server or bucket"},
 	{"tpslimit-burst", anyPlaces, "omit it: under a limit, requests are evenly spaced"},
-	{"transfers checkers max-connections", "", "use --host-connections 4 for a limit; the default is automatic"},
-	{"j max-concurrent-downloads parallel-max", "get put cp", "use --slots 8 for a limit; the default is automatic"},
+	{"transfers checkers max-connections", "", "use --host-connections {4} for a limit; the default is automatic"},
+	{"j max-concurrent-downloads parallel-max", "get put cp", "use --slots {8} for a limit; the default is automatic"},
 	{"j max-concurrent-downloads parallel-max Z parallel", copying, "omit it: several files are copied at a time"},
 	{"split max-connection-per-server multi-thread-streams", "get put cp mv", connectionsAdvice},
 
 	// S3.
-	{"endpoint-url s3-endpoint", anyPlaces, "set AWS_ENDPOINT_URL, or name the server with 'godwit remote create --endpoint URL'"},
-	{"profile s3-profile", anyPlaces, "set AWS_PROFILE"},
-	{"region s3-region", anyPlaces, "set AWS_REGION"},
-	{"s3-storage-class", "", "use --storage-class CLASS"},
-	{"acl s3-acl", "", "use --s3-header 'x-amz-acl: VALUE'"},
-	{"sse", "", "use --s3-header 'x-amz-server-side-encryption: VALUE'"},
-	{"content-type cache-control content-encoding header-upload", "", "use --s3-header 'Name: value' for objects in S3"},
+	{"endpoint-url s3-endpoint", anyPlaces, "set AWS_ENDPOINT_URL={URL}, or name the server with 'godwit remote create --endpoint URL'"},
+	{"profile s3-profile", anyPlaces, "set AWS_PROFILE={NAME}"},
+	{"region s3-region", anyPlaces, "set AWS_REGION={REGION}"},
+	{"s3-storage-class", "", "use --storage-class {CLASS}"},
+	{"acl s3-acl", "", "use --s3-header {x-amz-acl: VALUE}"},
+	{"sse", "", "use --s3-header {x-amz-server-side-encryption: AES256}"},
+	{"content-type", "", "use --s3-header {Content-Type: VALUE} for objects in S3"},
+	{"cache-control", "", "use --s3-header {Cache-Control: VALUE} for objects in S3"},
+	{"content-encoding", "", "use --s3-header {Content-Encoding: VALUE} for objects in S3"},
+	{"header-upload", "", "use --s3-header 'Name: value' for objects in S3"},
 	{"metadata", "", "use --s3-header 'x-amz-meta-NAME: VALUE' to add metadata; that of the source is kept"},
 	{"config", anyPlaces, "to use the remotes of rclone, run 'godwit remote import FILE'"},
 
 	// Output.
-	{"output-dir dir", "", "use --directory-prefix FOLDER"},
-	{"output-document", "", "use --out FILE"},
+	{"output-dir dir", "", "use --directory-prefix {FOLDER}"},
+	{"output-document", "", "use --out {FILE}"},
 	{"i itemize-changes", "sync", "use --verbose"},
 	{"v verbose debug", "", "use --log-level debug"},
 	{"P progress progress-bar show-progress info stats", copying, "omit it: progress is shown by default"},
@@ -149,12 +157,12 @@ var flagHints = []flagHint{
 
 const (
 	portAdvice        = "a port goes into the URL: sftp://USER@HOST:PORT/PATH"
-	connectionsAdvice = "use --connections 16 for a limit on connections; the default is automatic"
+	triesAdvice       = "use --retries {5}, or --retry-for 14d in place of unlimited tries"
+	connectionsAdvice = "use --connections {16} for a limit on connections; the default is automatic"
 )
 
-// lookalikes are flags of other programs that godwit reads differently. The first row that applies
-// is used.
-var lookalikes = []struct {
+// lookalike is a flag of another program that godwit reads differently.
+type lookalike struct {
 	// typed is a regular expression for the start of an argument, a space and the next argument.
 	typed string
 	// flag is the flag of godwit that is spelled the same, if there is one.
@@ -163,7 +171,10 @@ var lookalikes = []struct {
 	// or if it is nil, the row only explains a command that is invalid anyway.
 	certain    func(a *App, next string) bool
 	in, advice string
-}{
+}
+
+// lookalikes has all of them. The first row that applies is used.
+var lookalikes = []lookalike{
 	{`-nc `, "namespace", nil, "get", "use --if-exists skip to keep existing files"},
 	{`-n[pH] `, "namespace", nil, "get", "omit it: only what is below the URL is downloaded, directly into DEST"},
 	{`-nv `, "namespace", nil, "get", "use --no-progress for less output"},
