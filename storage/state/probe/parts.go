@@ -100,8 +100,8 @@ func (p *objectProbe) publish(ctx context.Context) finding {
 		return failed("the stored object differs from the data that was sent")
 	case info.Token != b.opts.Token:
 		return failed("the store does not keep the token that identifies the writer of an object")
-	case !info.HasCRC64:
-		return warned("the store keeps no checksum")
+	case !info.HasCRC64 && p.at.Scheme().HasBuckets(): // no folder keeps one
+		return warned("the store keeps no checksum; to verify copies, use 'godwit check --content'")
 	}
 	return passed("the object appeared only when complete")
 }
