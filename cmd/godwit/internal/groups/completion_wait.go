@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/progress"
 	"godwit/cmd/godwit/internal/session"
@@ -118,6 +119,9 @@ func (c *completionWaitCommand) progress(ctx context.Context, s *session.Session
 	return func(g *pb.CompletionGroup) {
 		if lastLine == "" {
 			adviseEnabling(c.a, g)
+		}
+		if client.CompletionEnded(g.GetStatus()) && cli.IsTerminal(c.a.Stdout) && cli.IsTerminal(c.a.Stderr) {
+			return // the result follows
 		}
 		if line := cli.JoinParts(progress.CompletionStatusLine(g), deliveryFailure(ctx, s, g.GetTask())); line != lastLine {
 			lastLine = line
