@@ -136,9 +136,9 @@ func certificateError(err error, peer string) *errcode.Error {
 	message := ""
 	switch {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		message = peer + "'s certificate has expired, or is not valid yet"
+		message = peer + "'s certificate has expired, or is not valid yet; check the clock, or ask its operator to renew the certificate"
 	case errors.As(err, &host):
-		message = peer + "'s certificate is for another host"
+		message = peer + "'s certificate is for another host; use a host name that the certificate has, or ask its operator to correct it"
 	case errors.As(err, &authority):
 		message = peer + "'s certificate is signed by an unknown CA"
 	case errors.As(err, &roots):

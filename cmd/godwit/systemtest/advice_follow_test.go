@@ -3,11 +3,13 @@
 package systemtest
 
 import (
+	"encoding/pem"
 	"io"
+	"log"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -88,28 +90,100 @@ func privateFile(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, "content")
 }
 
-func TestStatusAdvisesALoginBeforeARetry(t *testing.T) {
-	for _, source := range []string{"$SITE/private", "web:private"} {
-		t.Run(source, func(t *testing.T) {
+// guardedFolder serves a folder with the file f to ann, and to a fresh link. Below /403/ it refuses with that status.
+func guardedFolder(w http.ResponseWriter, r *http.Request) {
+	user, password, _ := r.BasicAuth()
+	switch allowed := user+":"+password == "ann:sesame" || r.URL.RawQuery == "fresh" || r.TLS != nil; {
+	case !allowed && strings.HasPrefix(r.URL.Path, "/403/"):
+		w.WriteHeader(http.StatusForbidden)
+	case !allowed:
+		w.WriteHeader(http.StatusUnauthorized)
+	case strings.HasSuffix(r.URL.Path, "/"):
+		_, _ = io.WriteString(w, `<html><title>Index of `+r.URL.Path+`</title><a href="f">f</a></html>`)
+	default:
+		_, _ = io.WriteString(w, "content")
+	}
+}
+
+// A plain retry fails again, and names the same repair as the status. After the repair, the retry succeeds.
+func TestRefusedWorkIsRepairedBeforeItsRetry(t *testing.T) {
+	for command, repair := range map[string]string{
+		"get $SITE/401/f saved/f --id a":     "transfer set a --url http://USER:PASSWORD@",
+		"get $SITE/403/f saved/f --id a":     "transfer set a --url http://USER:PASSWORD@",
+		"get $SITE/403/f?old saved/f --id a": "transfer set a --url NEW_URL",
+		"get web:401/f saved/f --id a":       "remote set web --secret-file FILE",
+		"get private:f saved/f --id a":       "remote set private --cacert FILE",
+		"sync create a $SITE/401/ saved":     "sync set a --user USER:PASSWORD",
+		"sync create a $SITE/403/ saved":     "sync set a --user USER:PASSWORD",
+		"sync create a web:401/ saved":       "remote set web --secret-file FILE",
+		"sync create a private: saved":       "remote set private --cacert FILE",
+	} {
+		t.Run(command, func(t *testing.T) {
 			w := newCopyWorld(t)
-			web := site(t, privateFile)
+			web := site(t, guardedFolder)
+			private := privateSite(t)
 			w.addState(t, []string{"login=ann:sesame"})
-			expand := strings.NewReplacer("$SITE", web, "FILE", "login", "USER:PASSWORD", "ann:sesame").Replace
+			expand := strings.NewReplacer("$SITE", web, "-file FILE", "-file login", "FILE", "ca.pem",
+				"USER:PASSWORD", "ann:sesame", "NEW_URL", web+"/403/f?fresh").Replace
+			godwit := func(line string) (int, string) {
+				var out lockedBuffer
+				return run(t.Context(), append(strings.Fields(expand(line)), "--data-dir", w.data), http.NoBody, &out, &out), out.String()
+			}
 			w.godwit(t, 0, "remote", "create", "web", web+"/")
-			failure := w.godwit(t, 1, "get", expand(source), "saved", "--id", "a")
-			if strings.Contains(failure, "remote set web --secret-file FILE") != (source == "web:private") {
-				t.Errorf("only a remote needs a new secret, but the command says:\n%s", failure)
+			w.godwit(t, 0, "remote", "create", "private", private+"/")
+			_, first := godwit(command)
+			if strings.Contains(first, "remote set web --secret-file FILE") != strings.HasPrefix(command, "get web:") {
+				t.Errorf("only a remote needs a new secret, but the command says:\n%s", first)
+			}
+			retry := "transfer retry a"
+			if strings.HasPrefix(command, "sync") {
+				retry = "sync run a"
+			}
+			if code, out := godwit(retry); code == 0 || !strings.Contains(out, "godwit "+repair) {
+				t.Errorf("a plain retry exits with %d, and should advise %q:\n%s", code, repair, out)
 			}
 			status := w.godwit(t, 0, "status")
-			for _, words := range commandsIn(status) {
-				if !slices.Contains(words, "ack") {
-					w.godwit(t, 0, strings.Fields(expand(strings.Join(words, " ")))...)
+			_, next, _ := strings.Cut(status, "next: godwit ")
+			next, _, _ = strings.Cut(next, "\n")
+			if !strings.HasPrefix(next, repair) || !strings.Contains(status, "godwit "+retry) {
+				t.Fatalf("want %q, and then %q:\n%s", repair, retry, status)
+			}
+			for _, step := range []string{next, retry} {
+				if code, out := godwit(step); code != 0 || strings.Contains(out, "responded with") || strings.Contains(out, "unknown CA") {
+					t.Fatalf("%s: exit code %d, or the old error:\n%s", step, code, out)
 				}
 			}
-			if content, err := os.ReadFile("saved"); string(content) != "content" {
-				t.Errorf("the file has %q (%v) after the steps of:\n%s", content, err, status)
+			if content, err := os.ReadFile("saved/f"); string(content) != "content" {
+				t.Errorf("the file has %q (%v)", content, err)
 			}
 		})
+	}
+}
+
+// privateSite serves guardedFolder with a certificate of the CA in ca.pem, and returns its URL.
+func privateSite(t *testing.T) string {
+	t.Helper()
+	server := httptest.NewUnstartedServer(http.HandlerFunc(guardedFolder))
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	server.StartTLS()
+	t.Cleanup(server.Close)
+	writeFiles(t, ".", map[string]string{"ca.pem": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))})
+	return server.URL
+}
+
+func TestOnlyAnUnknownCAAsksForCACert(t *testing.T) {
+	w := newCopyWorld(t)
+	t.Chdir(t.TempDir())
+	url := privateSite(t) + "/f"
+	if out := w.godwit(t, 1, "get", strings.Replace(url, "127.0.0.1", "localhost", 1)); strings.Contains(out, "cacert") || !strings.Contains(out, "use a host name") {
+		t.Errorf("the advice for the certificate of another host is:\n%s", out)
+	}
+	w.godwit(t, 1, "get", url)
+	if out := w.godwit(t, 0, "status"); !strings.Contains(out, "repeat its command with --cacert FILE") || strings.Contains(out, "transfer retry") {
+		t.Errorf("the advice for an unknown CA is:\n%s", out)
+	}
+	if out := w.godwit(t, 0, "get", url, "--cacert", "ca.pem"); strings.Contains(out, "unknown CA") {
+		t.Errorf("the old error is repeated:\n%s", out)
 	}
 }
 

@@ -62,7 +62,7 @@ func (t *exchange) fail(op, name string, n requestKind, err error) error {
 
 // withBundleAdvice adds to the error for a certificate how the tools of AWS are told about a CA.
 func withBundleAdvice(err error) error {
-	if e, ok := errors.AsType[*errcode.Error](err); ok && e.Code == errcode.TLSVerify {
+	if e, ok := errors.AsType[*errcode.Error](err); ok && e.Code == errcode.TLSVerify && !errcode.HasAdvice(e.Message) {
 		return errcode.Errorf(e.Code, "%s; for a private CA, set AWS_CA_BUNDLE to its certificate file", e.Message)
 	}
 	return err

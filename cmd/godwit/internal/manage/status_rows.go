@@ -12,6 +12,7 @@ import (
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/progress"
 	"godwit/cmd/godwit/internal/session"
+	"godwit/cmd/godwit/internal/submit"
 	"godwit/internal/retry"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -127,11 +128,10 @@ func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) *pb.StatusRow {
 	}
 	switch {
 	case t.GetAttention() != nil:
-		transferSteps(t).advise(a, row)
-		if mayHaveExpired(t) {
+		repair := submit.RepairOf(t)
+		transferSteps(t).adviseRepair(a, row, repair)
+		if repair.Hint == "" && mayHaveExpired(t) {
 			row.Description += "; if the link has expired, give a fresh one before you retry: " + a.CommandLine(kindTransfer, "set", t.GetId(), "--url", "NEW_URL")
-		} else if step := loginStep(t); step != nil {
-			row.Description += "; give a valid login before you retry: " + a.CommandLine(step...)
 		}
 	case client.Terminal(t.GetStatus()):
 		row.Section = pb.StatusRow_ENDED
@@ -209,7 +209,7 @@ func syncStatus(a *cli.App, m *pb.Sync, now time.Time) *pb.StatusRow {
 	}
 	switch {
 	case m.GetAttention() != nil:
-		syncSteps(m).advise(a, row)
+		syncSteps(m).adviseRepair(a, row, submit.RepairOfSync(m))
 		if m.GetAttention().GetCode() == string(errcode.ProxyAuth) {
 			row.Description += "; to change a proxy that --proxy has set, repeat the command of the sync or use 'godwit sync create --replace'"
 		}

@@ -8,6 +8,7 @@ import (
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/progress"
 	"godwit/cmd/godwit/internal/session"
+	"godwit/cmd/godwit/internal/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -23,6 +24,21 @@ func (s steps) advise(a *cli.App, row *pb.StatusRow) {
 	row.Section = pb.StatusRow_NEEDS_ATTENTION
 	row.NextStep = a.CommandLine(row.GetKind(), s.next, row.GetId())
 	row.DismissStep = a.CommandLine(row.GetKind(), s.dismiss, row.GetId())
+}
+
+// adviseRepair is like advise, but puts a repair before a step that would fail again.
+func (s steps) adviseRepair(a *cli.App, row *pb.StatusRow, repair submit.Repair) {
+	if repair.Hint != "" {
+		row.Description += "; " + repair.Hint
+		if repair.Step == nil && s.next != "resume" { // work that waits may only be behind a portal
+			s.next = "show"
+		}
+	}
+	s.advise(a, row)
+	if repair.Step != nil {
+		row.Description += "; after the next step, run: " + row.GetNextStep()
+		row.NextStep = a.CommandLine(repair.Step...)
+	}
 }
 
 // dismissLabel returns the words before a step that dismisses a row. Only ack is harmless.
@@ -74,27 +90,6 @@ func mayHaveExpired(t *pb.Transfer) bool {
 	e := t.GetError()
 	refused := e.GetCode() == string(errcode.WebPage) || (e.GetCode() == string(errcode.Status) && slices.Contains(refusals, e.GetWebErrorStatus()))
 	return refused && t.GetDirection() == pb.Transfer_DOWNLOAD && (t.GetSource().GetQueryHidden() || t.GetProgress().GetBytesDone() > 0)
-}
-
-// loginStep returns the command that changes the login which a web server has refused, or nil. A retry alone would
-// be refused again. A message with advice of its own concerns another login, such as that for the target of a redirect.
-func loginStep(t *pb.Transfer) []string {
-	e := t.GetError()
-	refuser := t.GetSource()
-	if t.GetDirection() == pb.Transfer_UPLOAD {
-		if errcode.IsAboutSource(e.GetMessage()) { // transfer set changes only the destination of an upload
-			return nil
-		}
-		refuser = t.GetDestination()
-	}
-	switch url := refuser.GetUrl(); {
-	case e.GetWebErrorStatus() != "UNAUTHORIZED", errcode.HasAdvice(e.GetMessage()), !place.SchemeOf(url).TakesHTTPOptions():
-	case refuser.GetRemote() != "":
-		return []string{"remote", "set", refuser.GetRemote(), "--secret-file", "FILE"}
-	case !refuser.GetQueryHidden():
-		return []string{kindTransfer, "set", t.GetId(), "--url", strings.Replace(url, "://", "://USER:PASSWORD@", 1)}
-	}
-	return nil
 }
 
 // syncSteps returns the steps for a sync that needs attention.

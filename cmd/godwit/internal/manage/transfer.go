@@ -218,11 +218,20 @@ func eachTransfer(a *cli.App, ids []string, do func(id string) (*pb.Transfer, er
 	return first
 }
 
+// stateAfterCommand describes a transfer. After a change, the old error would read as a failure of that change.
+func stateAfterCommand(a *cli.App, t *pb.Transfer) string {
+	next := map[pb.Transfer_Status]string{pb.Transfer_FAILED: "retry", pb.Transfer_PAUSED: "resume"}[t.GetStatus()]
+	if a.Command.Name() == "set" && t.GetError() != nil && next != "" {
+		return cli.Printable("changed; to continue: " + a.CommandLine(kindTransfer, next, t.GetId()))
+	}
+	return progress.FirstStatusLine(t, time.Now())
+}
+
 // printTransfers prints a single transfer on its own, and several transfers as a list.
 func printTransfers(a *cli.App, list *pb.ListTransfersResponse, asked int) error {
 	brief := func(w io.Writer) {
 		for _, t := range list.GetTransfers() {
-			fmt.Fprintf(w, "%s %s\n", cli.Printable(t.GetId()), progress.StatusLine(t, time.Now()))
+			fmt.Fprintf(w, "%s %s\n", cli.Printable(t.GetId()), stateAfterCommand(a, t))
 		}
 	}
 	switch {

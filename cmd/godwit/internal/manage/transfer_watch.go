@@ -85,7 +85,7 @@ func (w *watchCommand) run(ctx context.Context, s *session.Session, ids []string
 			w.a.Warn(v.String())
 		}
 		if v.Err != nil {
-			failures = append(failures, v.Err)
+			failures = append(failures, submit.RepairOf(t).Explain(w.a, v.Err))
 		}
 	}
 	submit.MarkSeen(ctx, w.a, s, ended...)

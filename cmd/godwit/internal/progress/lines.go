@@ -81,7 +81,9 @@ func (l *Lines) Show(t *pb.Transfer) {
 func (l *Lines) showOne(t *pb.Transfer) {
 	now := l.now()
 	s := l.seen[t.GetId()]
+	describe := StatusLine
 	if s == nil {
+		describe = FirstStatusLine
 		s = &line{at: now}
 		l.seen[t.GetId()] = s
 	}
@@ -98,7 +100,7 @@ func (l *Lines) showOne(t *pb.Transfer) {
 		return // the command itself prints the result of its transfer
 	}
 	if t.GetStatus() != pb.Transfer_RUNNING || t.GetWaitReason() != "" {
-		fmt.Fprintf(l.w, "%s: %s\n", Name(t), StatusLine(t, now))
+		fmt.Fprintf(l.w, "%s: %s\n", Name(t), describe(t, now))
 		return
 	}
 	l.progress(t, &s.meter)

@@ -206,6 +206,15 @@ func StatusLine(t *pb.Transfer, now time.Time) string {
 	return cli.JoinParts(StatusText(t), Reason(t), retryText(t, now))
 }
 
+// FirstStatusLine is [StatusLine] for the state in which a command finds or leaves a transfer. One that has just been
+// retried still has its old error, which would read as a new failure.
+func FirstStatusLine(t *pb.Transfer, now time.Time) string {
+	if t.GetStatus() == pb.Transfer_QUEUED && t.GetRetryTime() == nil {
+		return cli.JoinParts(StatusText(t), t.GetWaitReason())
+	}
+	return StatusLine(t, now)
+}
+
 // ErrorText is an error in a few words, "" for none.
 func ErrorText(e *pb.Error) string {
 	if e.GetCode() == "" {

@@ -495,6 +495,9 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 	case pb.Sync_CANCELED:
 		return &cli.Error{Code: client.CodeCanceled, Message: "the run was canceled"}
 	}
+	if m.GetError() != nil && !f.App.Offers("user") && !f.App.Given("user") {
+		return RepairOfSync(m).Explain(f.App, syncError(m))
+	}
 	if m.GetError() != nil {
 		return syncError(m)
 	}
