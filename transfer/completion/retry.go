@@ -1,13 +1,20 @@
 package completion
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 )
+
+// NoRetry says why a group that has missed its policy cannot be retried, and what to do.
+func NoRetry(id string) string {
+	return fmt.Sprintf("none of its members can be retried; to start over, use 'godwit completion create %s --again' with its other flags", namespace.Plain(id))
+}
 
 // IsRetryOf reports whether the group retries parent, and not an earlier group with the same id.
 func (s *State) IsRetryOf(parent *State) bool {
@@ -55,7 +62,7 @@ func RetrySpec(parent State, adopt []string, now time.Time) (Spec, *errcode.Erro
 	case !parent.Phase.Ended() && parent.Phase != PhaseTriggered: // a task may retry its own group
 		return Spec{}, m.refuse(errcode.State, "retry", "it has not ended yet")
 	case len(adopt) == 0 && parent.TaskID == "":
-		return Spec{}, m.refuse(errcode.State, "retry", "none of its members can be retried; to start over, use 'godwit completion create --again'")
+		return Spec{}, m.refuse(errcode.State, "retry", NoRetry(parent.Spec.ID))
 	case len(adopt) == 0:
 		return Spec{}, m.refuse(errcode.State, "retry", "none of its members has failed; to repeat its task, use 'godwit task redeliver'")
 	}

@@ -2,6 +2,7 @@ package groups
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"godwit/actors/internal/base/entity"
@@ -47,7 +48,19 @@ func (s *Requests) createCompletion(ctx context.Context, op string, state comple
 func (s *Requests) Completion(ctx context.Context, id string) (Completion, error) {
 	c, err := s.askCompletion(ctx, id, message.OpGet)
 	s.noteRetry(ctx, &c.State)
+	if c.State.AwaitsRetry() && c.State.Err != nil && s.hasNothingToRetry(ctx, id) {
+		c.State.Err = errcode.Errorf(c.State.Err.Code, "%s, and %s", c.State.Err.Message, completion.NoRetry(id))
+	}
 	return c, err
+}
+
+// hasNothingToRetry reports whether all unsuccessful members of a group are known to be removed or canceled.
+func (s *Requests) hasNothingToRetry(ctx context.Context, id string) bool {
+	g, err := s.retrySource(ctx, id)
+	return err == nil && !slices.ContainsFunc(g.Unsuccessful, func(member string) bool {
+		adopts, err := s.passesOn(ctx, &g, member)
+		return adopts || err != nil
+	})
 }
 
 // noteRetry tells a failed group if its retry exists, which ends its attention. Each read does so, because the
@@ -91,13 +104,9 @@ func (s *Requests) DeleteCompletion(ctx context.Context, id string) error {
 // RetryCompletion creates a group from the failed members of an ended group, and retries them unless
 // that has happened. A second call returns the same group.
 func (s *Requests) RetryCompletion(ctx context.Context, id string) (Completion, error) {
-	var res clusterpb.CompletionState
-	if err := entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindCompletion, ID: id}, message.OpRetrySource, &clusterpb.Empty{}, &res); err != nil {
-		return Completion{}, err
-	}
-	parent, err := record.DecodeCompletion(res.GetGroup(), s.sealer)
+	parent, err := s.retrySource(ctx, id)
 	if err != nil {
-		return Completion{}, errcode.Errorf(errcode.Internal, "%v", err)
+		return Completion{}, err
 	}
 	c, err := s.retryOf(ctx, &parent)
 	if err != nil {
@@ -107,16 +116,37 @@ func (s *Requests) RetryCompletion(ctx context.Context, id string) (Completion, 
 	return s.adopted(ctx, c)
 }
 
+// retrySource returns a group with its members and its secrets.
+func (s *Requests) retrySource(ctx context.Context, id string) (completion.State, error) {
+	var res clusterpb.CompletionState
+	if err := entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindCompletion, ID: id}, message.OpRetrySource, &clusterpb.Empty{}, &res); err != nil {
+		return completion.State{}, err
+	}
+	g, err := record.DecodeCompletion(res.GetGroup(), s.sealer)
+	if err != nil {
+		return g, errcode.Errorf(errcode.Internal, "%v", err)
+	}
+	return g, nil
+}
+
+// passesOn reports whether a retry of a group would adopt a member, which may have been removed.
+func (s *Requests) passesOn(ctx context.Context, g *completion.State, member string) (bool, error) {
+	snap, err := s.cluster.Get(ctx, member)
+	if err != nil && backend.AsError(err).Code == errcode.NotFound {
+		return false, nil
+	}
+	return err == nil && g.PassesOn(&snap.State), err
+}
+
 // retryOf finds or creates the group that retries a parent.
 func (s *Requests) retryOf(ctx context.Context, parent *completion.State) (Completion, error) {
 	var adopt []string
 	for _, member := range parent.RetryCandidates() {
-		snap, err := s.cluster.Get(ctx, member)
-		switch {
-		case err != nil && backend.AsError(err).Code == errcode.NotFound:
-		case err != nil:
+		adopts, err := s.passesOn(ctx, parent, member)
+		if err != nil {
 			return Completion{}, err
-		case parent.PassesOn(&snap.State):
+		}
+		if adopts {
 			adopt = append(adopt, member)
 		}
 	}

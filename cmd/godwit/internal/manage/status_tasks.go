@@ -65,11 +65,8 @@ func completionRow(a *cli.App, g *pb.CompletionGroup) *pb.StatusRow {
 	case g.GetStatus() == pb.CompletionGroup_OPEN:
 		steps{"enable", "rm"}.advise(a, row)
 		row.DismissStep = "" // an open group with members cannot be removed
-	case g.GetMembers().GetFailed() > 0:
+	case g.GetMembers().GetFailed() > 0 && !errcode.HasAdvice(g.GetError().GetMessage()): // or else no retry is possible
 		steps{"retry", "rm"}.advise(a, row)
-	case g.GetMembers().GetCanceled() > 0:
-		row.Description += "; canceled members cannot be retried, so start over with 'godwit completion create --again'"
-		fallthrough
 	default:
 		steps{"show", "rm"}.advise(a, row)
 	}
