@@ -22,8 +22,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// publishInterval is how often the progress of a running transfer is published.
-const publishInterval = 200 * time.Millisecond
+const (
+	// publishInterval is how often the progress of a running transfer is published.
+	publishInterval = 200 * time.Millisecond
+	// quietInterval takes its place until the first response, for which hundreds of transfers may be waiting.
+	quietInterval = time.Second
+)
 
 // Start has the arguments for the actor of a transfer.
 type Start struct {
@@ -125,9 +129,9 @@ type transferActor struct {
 	lastReported outline
 	// shown is the progress of the last snapshot.
 	shown shownPosition
-	// nextTick is the timer for the next publication of progress, or nil. ticks counts those times.
-	nextTick *time.Timer
-	ticks    int
+	// nextTick is the timer for the next publication of progress, or nil. published is the time of the last one.
+	nextTick  *time.Timer
+	published time.Time
 	// suspended means that the lease of a service was late at the last tick, so the transfer is shown as
 	// waiting for the state store.
 	suspended bool
@@ -313,6 +317,9 @@ func (t *transferActor) onEvent(ctx actor.Context, msg *eventReported) {
 	t.reportBusyHost(ctx, msg.event)
 	t.reportFailedRequest(ctx, msg.event)
 	_ = t.apply(ctx, msg.event)
+	if _, opened := msg.event.(transfer.Opened); opened && t.nextTick != nil && t.nextTick.Stop() {
+		t.nextTick.Reset(publishInterval)
+	}
 	if runs(msg.event) {
 		t.reportProgress(ctx, true)
 	}

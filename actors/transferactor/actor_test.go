@@ -31,10 +31,19 @@ import (
 
 const partSize = 64 << 10
 
-// meter records how long hosts asked for no requests.
+// meter records how long hosts asked for no requests, and the times of the ticks.
 type meter struct {
 	mu     sync.Mutex
 	paused time.Duration
+	ticks  []time.Time
+}
+
+// tick is a Config.LeaseIsLate, which each tick calls.
+func (m *meter) tick() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.ticks = append(m.ticks, time.Now())
+	return false
 }
 
 func (m *meter) HostFailed(_ string, wait time.Duration) {
@@ -96,6 +105,7 @@ func run(t *testing.T, source *actorstest.Source, m *meter, spec request.Spec) [
 		Cordoned: func() bool { return false },
 		Links:    admission.NewLinks(),
 	}}
+	parent.cfg.LeaseIsLate = m.tick
 	pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return parent }))
 	<-time.After(time.Minute)
 	synctest.Wait()
@@ -153,4 +163,34 @@ func TestMeterHearsOfHostsThatThrottle(t *testing.T) {
 			t.Errorf("paused for %s: %q", m.paused, log)
 		}
 	})
+}
+
+func TestDownloadTicksSeldomUntilItsResponse(t *testing.T) {
+	const ms = time.Millisecond
+	for name, tc := range map[string]struct {
+		answer  actorstest.Answer
+		maxTime time.Duration
+		first   []time.Duration
+	}{
+		"small file":   {actorstest.Answer{Delay: 500 * ms}, 0, []time.Duration{700 * ms}},
+		"slow server":  {actorstest.Answer{Delay: 2500 * ms}, 0, []time.Duration{1000 * ms, 2000 * ms, 2700 * ms}},
+		"maximum time": {actorstest.Answer{Delay: 2500 * ms}, time.Hour, []time.Duration{200 * ms, 400 * ms, 600 * ms}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				source := actorstest.NewSource(partSize)
+				source.Script = func(int, backend.Request) actorstest.Answer { return tc.answer }
+				m := &meter{}
+				began := time.Now()
+				run(t, source, m, request.Spec{ID: "t", Source: place.EndAt("http://origin.example/f"), MaxTime: tc.maxTime})
+				var first []time.Duration
+				for _, at := range m.ticks[:min(len(m.ticks), 3)] {
+					first = append(first, at.Sub(began))
+				}
+				if !slices.Equal(first, tc.first) {
+					t.Errorf("the first ticks come after %v, want %v", first, tc.first)
+				}
+			})
+		})
+	}
 }

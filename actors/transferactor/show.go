@@ -62,9 +62,27 @@ func (t *transferActor) publish(ctx actor.Context) {
 		ctx.Send(t.Reports, &Changed{State: &snap.State})
 	}
 	t.cfg.Publish(t.ID, snap)
-	if t.nextTick == nil && t.hasProgress() {
-		t.nextTick = t.Later(ctx, publishInterval, &tick{})
+	t.published = time.Now()
+	t.scheduleTick(ctx)
+}
+
+// scheduleTick starts the timer for the next tick, unless it runs or there is no progress. A download that waits for its
+// response ticks less often, so most small files end before their first tick. Only a tick notices an upload's first bytes
+// or the end of the maximum time.
+func (t *transferActor) scheduleTick(ctx actor.Context) {
+	if t.nextTick != nil || !t.hasProgress() {
+		return
 	}
+	interval := publishInterval
+	if t.awaitsResponse() && !t.uploads() && t.state.Spec.MaxTime == 0 {
+		interval = quietInterval
+	}
+	t.nextTick = t.Later(ctx, interval, &tick{})
+}
+
+// awaitsResponse reports whether the server of a running transfer has neither responded nor accepted bytes.
+func (t *transferActor) awaitsResponse() bool {
+	return t.state.Phase == transfer.PhaseRunning && t.firstResponse.run != t.run
 }
 
 // keepsTurn reports whether a member of a transfer group has stopped, but is still recorded as
@@ -105,17 +123,12 @@ func (t *transferActor) onTick(ctx actor.Context) {
 	}
 }
 
-// publishProgress publishes the state at a tick. Hundreds of transfers may be waiting for their first response, and
-// those publish only once in quietTicks.
+// publishProgress publishes the state at a tick.
 func (t *transferActor) publishProgress(ctx actor.Context) {
-	const quietTicks = 5
-	t.ticks++
-	waits := t.state.Phase == transfer.PhaseRunning && t.firstResponse.run != t.run
-	if !waits || t.ticks%quietTicks == 0 || t.changed() {
+	if !t.awaitsResponse() || time.Since(t.published) >= quietInterval || t.changed() {
 		t.publish(ctx)
-	} else if t.nextTick == nil {
-		t.nextTick = t.Later(ctx, publishInterval, &tick{})
 	}
+	t.scheduleTick(ctx)
 }
 
 // hasProgress reports whether there may be progress to publish.
