@@ -138,7 +138,7 @@ func (p *demoRun) follow(ctx context.Context, enough func() bool) error {
 			return err
 		}
 		if d := p.downloads[slices.Index(ids, t.GetId())]; d.update(t) {
-			p.notef("%s: %s resumes the download in epoch %d.", d.name, t.GetOwner().GetNode(), d.epoch)
+			p.notef("%s: %s resumes the download.", d.name, t.GetOwner().GetNode())
 		}
 		p.display.Show(t)
 		if enough() {

@@ -122,7 +122,7 @@ func (p *demoRun) write(w io.Writer, r outcome, colored bool) {
 		return text
 	}
 	t := &cli.TextTable{}
-	t.Add("FILE", "STATUS", "SIZE", "SHA-256", "NODES", "EPOCHS", "FETCHED TWICE")
+	t.Add("FILE", "STATUS", "SIZE", "SHA-256", "NODES", "FETCHED TWICE")
 	orphans := 0
 	refetched := int64(0)
 	all := p.totalSize()
@@ -131,7 +131,7 @@ func (p *demoRun) write(w io.Writer, r outcome, colored bool) {
 		if d.SHA256Match {
 			sum = "equal"
 		}
-		t.Add(d.name, strings.ToLower(d.Status), cli.HumanBytes(p.size), sum, strings.Join(d.owners, ", then "), fmt.Sprint(d.Epochs), cli.HumanBytes(d.RefetchedBytes))
+		t.Add(d.name, strings.ToLower(d.Status), cli.HumanBytes(p.size), sum, strings.Join(d.owners, ", then "), cli.HumanBytes(d.RefetchedBytes))
 		refetched += d.RefetchedBytes
 		if d.orphaned {
 			orphans++

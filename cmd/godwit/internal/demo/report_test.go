@@ -92,9 +92,9 @@ func TestDemoReport(t *testing.T) {
 	}
 	p.write(&text, r, false)
 	want = `
-FILE        STATUS     SIZE      SHA-256  NODES        EPOCHS  FETCHED TWICE
-file-1.bin  completed  64.0 MiB  equal    n1, then n3  2       2.0 MiB
-file-2.bin  completed  64.0 MiB  equal    n2           1       0 B
+FILE        STATUS     SIZE      SHA-256  NODES        FETCHED TWICE
+file-1.bin  completed  64.0 MiB  equal    n1, then n3  2.0 MiB
+file-2.bin  completed  64.0 MiB  equal    n2           0 B
 
 n1 was killed with kill -9 when 43% of all bytes had arrived.
 Its 1 download resumed 1.2 s later, from the data already stored:
