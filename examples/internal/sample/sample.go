@@ -105,7 +105,7 @@ func Result(t *godwit.Transfer) string {
 	case t.Err != nil:
 		return fmt.Sprintf("%s: %v", text, t.Err)
 	case t.Attention != nil:
-		return fmt.Sprintf("%s, but with a doubt: %v", text, t.Attention)
+		return fmt.Sprintf("%s, but with a warning: %v", text, t.Attention)
 	}
 	return text
 }

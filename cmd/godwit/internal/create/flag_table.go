@@ -948,7 +948,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: cli.DurationValue(&inv.retryFor),
 				field: "template.retry_for",
 				in:    fileCmds | syncCmds,
-				usage: "keep retrying for at least this long without progress while a server, the network or a disk is away " +
+				usage: "keep retrying for at least this long without progress while a server, the network or a disk is unreachable " +
 					"(default 14d with --detach, unless --server or --retries is given)",
 			},
 			{name: "timeout", in: fileCmds | syncCmd},

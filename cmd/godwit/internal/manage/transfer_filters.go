@@ -24,7 +24,7 @@ func (f *listFilters) add(cmd *cobra.Command) {
 	fs.StringVar(&f.group, "group", "", "select the members of the transfer group with this `name`")
 	fs.StringVar(&f.completionGroup, "completion-group", "", "select the members of the completion group with this `ID`")
 	fs.BoolVar(&f.unacknowledged, "unacknowledged", false, "skip transfers that were marked as seen with 'transfer ack'")
-	fs.BoolVar(&f.attention, "needs-attention", false, "select transfers with a failure or a doubt that nobody has acknowledged")
+	fs.BoolVar(&f.attention, "needs-attention", false, "select transfers with a failure or a warning that nobody has acknowledged")
 	fs.StringVar(&f.search, "search", "", "select transfers with this `text` in their ID or URLs")
 }
 

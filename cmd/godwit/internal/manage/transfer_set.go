@@ -75,7 +75,7 @@ has no completion group or that group has ended.`,
 	cli.AddWord(cmd, &f.cost, "cost-policy", "", "which network links the transfer may use", "default", "unrestricted-only", "always")
 	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second, such as 10M or the schedule \"08:00,1M 19:00,off\"; 0 for no limit")
 	f.start.Add(fs)
-	fs.Var(cli.DurationValue(&f.retryFor), "retry-for", "keep retrying for this long without progress while a server, the network or a disk is away")
+	fs.Var(cli.DurationValue(&f.retryFor), "retry-for", "keep retrying for this long without progress while a server, the network or a disk is unreachable")
 	fs.BoolVar(&f.whileAttached, "while-attached", false, "run only while a client watches the transfer; =false turns this off")
 	fs.StringVar(&f.group, "group", "", "move to the transfer group with this `name`; empty for none")
 	fs.StringVar(&f.completionGroup, "completion-group", "", "join the completion group with this `ID`")
