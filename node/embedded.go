@@ -42,9 +42,9 @@ const (
 	silentAttach     = 3 * time.Second
 )
 
-// embeddedName is the node name of all processes that share a data dir, so that each process
+// EmbeddedName is the node name of all processes that share a data dir, so that each process
 // resumes the work of its predecessor.
-const embeddedName = record.LocalNode
+const EmbeddedName = record.LocalNode
 
 // EmbedConfig specifies the data dir to share, and the settings to use if this process runs its
 // node. Login, Netrc, SSH and this process's environment apply to the transfers of this attachment,
@@ -112,7 +112,7 @@ func Attach(ctx context.Context, cfg EmbedConfig) (*Attachment, error) {
 
 func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, secrets attach.Secrets) (*Attachment, error) {
 	full, err := config.Config{
-		Name:         embeddedName,
+		Name:         EmbeddedName,
 		DataDir:      cfg.DataDir,
 		Version:      cfg.Version,
 		Logger:       cfg.Logger,

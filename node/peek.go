@@ -17,7 +17,7 @@ type Names struct {
 // PeekNames reads the names in a data folder, which another process may be using. Unlike [Attach]
 // it starts no node, so it resumes no work and writes nothing. The result is only a hint.
 func PeekNames(ctx context.Context, dataDir string) (Names, error) {
-	cfg, err := config.Config{Name: embeddedName, DataDir: dataDir}.Validate()
+	cfg, err := config.Config{Name: EmbeddedName, DataDir: dataDir}.Validate()
 	if err != nil {
 		return Names{}, err
 	}

@@ -137,6 +137,7 @@ var outputMasks = []struct {
 	{regexp.MustCompile(`\b(\d+(\.\d+)?(ms|s|m|h|d))+\b`), "DURATION"},
 	{regexp.MustCompile(`\b\d+(\.\d)? ([KMGT]i)?B\b`), "SIZE"},
 	{regexp.MustCompile(`\b([0-9a-f]{16}|[0-9a-z]{26,27})\b`), "ID"},
+	{regexp.MustCompile(`(?m)  t[a-z2-7]{7}$`), " ID"}, // as the status shortens it
 	{regexp.MustCompile(`\b\d\d?%`), "PART"},
 	{regexp.MustCompile(`\bn[1-3]\b`), "NODE"},
 	{regexp.MustCompile(` +`), " "}, // the width of a column follows from its values

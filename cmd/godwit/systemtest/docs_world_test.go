@@ -22,6 +22,7 @@ import (
 	"golang.org/x/net/webdav"
 
 	"godwit/internal/cloudtest"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/hf/hftest"
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
@@ -184,6 +185,9 @@ func (w *exampleWorld) run(command string) string {
 	if strings.HasPrefix(command, "godwit serve ") {
 		return w.serve(command)
 	}
+	if command == "godwit status" {
+		return w.runOnTerminal(command)
+	}
 	cmd := w.shell(fmt.Sprintf("(exit %d)\n%s", w.exitCode, command))
 	output, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {
@@ -194,6 +198,14 @@ func (w *exampleWorld) run(command string) string {
 		w.prelude += command + "\n"
 	}
 	return w.toShown(string(output))
+}
+
+// runOnTerminal is like [exampleWorld.run] for a command whose output on a terminal differs from that in a pipe.
+func (w *exampleWorld) runOnTerminal(command string) string {
+	speedtest.Linux(w.T, "the options of script")
+	script := speedtest.Program(w.T, "script")
+	output := w.run(fmt.Sprintf("NO_COLOR=1 COLUMNS=80 %s -qec '%s' /dev/null", script, command))
+	return strings.ReplaceAll(output, "\r\n", "\n")
 }
 
 func (w *exampleWorld) shell(script string) *exec.Cmd {

@@ -4,7 +4,6 @@ import (
 	"regexp"
 	"strings"
 	"sync"
-	"unicode/utf8"
 )
 
 // maxNameWidth is the widest name that shares a line with its description. The description of a
@@ -50,7 +49,7 @@ func tables(sections []helpSection, width int) (blocks []string) {
 	nameWidth := 0
 	for _, s := range sections {
 		for _, r := range s.rows {
-			if n := utf8.RuneCountInString(r.name); n <= min(maxNameWidth, width/3) {
+			if n := Width(r.name); n <= min(maxNameWidth, width/3) {
 				nameWidth = max(nameWidth, n)
 			}
 		}
@@ -60,7 +59,7 @@ func tables(sections []helpSection, width int) (blocks []string) {
 		block := s.title + ":"
 		for _, r := range s.rows {
 			gap := indent
-			if n := utf8.RuneCountInString(r.name); n <= nameWidth {
+			if n := Width(r.name); n <= nameWidth {
 				gap = strings.Repeat(" ", nameWidth-n+2)
 			}
 			block += "\n  " + r.name + gap + strings.Join(wrap(wordsOf(r.description), width-nameWidth-4), indent)
@@ -74,7 +73,7 @@ func tables(sections []helpSection, width int) (blocks []string) {
 // A flag stays with its value, and quoted text stays whole.
 func wrapCommand(command string, width int) string {
 	words := argument().FindAllString(command, -1)
-	if line := strings.Join(words, " "); utf8.RuneCountInString(line) <= width {
+	if line := strings.Join(words, " "); Width(line) <= width {
 		return line
 	}
 	return strings.Join(wrap(words, width-4), " \\\n    ")
@@ -96,7 +95,7 @@ var word = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`'go
 // wrap fills lines with words. A word that is longer than the width gets a line of its own.
 func wrap(words []string, width int) (lines []string) {
 	for _, word := range words {
-		if last := len(lines) - 1; last >= 0 && utf8.RuneCountInString(lines[last]+word) < width {
+		if last := len(lines) - 1; last >= 0 && Width(lines[last]+word) < width {
 			lines[last] += " " + word
 		} else {
 			lines = append(lines, word)

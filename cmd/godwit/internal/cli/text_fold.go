@@ -1,8 +1,9 @@
 package cli
 
 import (
+	"regexp"
 	"strings"
-	"unicode/utf8"
+	"sync"
 )
 
 // foldIndent begins the lines that continue a row of a table.
@@ -15,13 +16,13 @@ func fold(titles, cells []string, width int) (lines []string) {
 			continue
 		}
 		label := foldIndent + strings.ToLower(titles[i]) + ":"
-		if len(lines) == 0 || utf8.RuneCountInString(lines[len(lines)-1]+label+" "+cell) > width {
+		if len(lines) == 0 || Width(lines[len(lines)-1]+label+" "+cell) > width {
 			lines = append(lines, "")
 		}
 		lines[len(lines)-1] += label
 		for word := range strings.SplitSeq(cell, " ") {
 			word = " " + Shorten(word, width-len(label)-1)
-			if utf8.RuneCountInString(lines[len(lines)-1]+word) > width {
+			if Width(lines[len(lines)-1]+word) > width {
 				lines = append(lines, strings.Repeat(" ", len(label)))
 			}
 			lines[len(lines)-1] += word
@@ -30,14 +31,19 @@ func fold(titles, cells []string, width int) (lines []string) {
 	return lines
 }
 
-// Shorten cuts a text to a width in characters, but at least 1. It keeps the end, which in a file
-// name is more informative than the middle.
-func Shorten(s string, width int) string {
-	width = max(width, 1)
-	r := []rune(s)
-	if len(r) <= width {
-		return s
+// WrapMessage breaks a message into lines of a width, and shortens longer words. A command that the message advises
+// in quotes or after a colon stays whole even if it is wider, so that it can be pasted.
+func WrapMessage(text string, width int) []string {
+	words := messageWord().FindAllString(text, -1)
+	for i, word := range words {
+		if !strings.Contains(word, " ") {
+			words[i] = Shorten(word, width)
+		}
 	}
-	tail := width / 3
-	return string(r[:width-tail-1]) + "…" + string(r[len(r)-tail:])
+	return wrap(words, width)
 }
+
+var messageWord = sync.OnceValue(func() *regexp.Regexp {
+	const command = `godwit (?:transfer|sync|remote|completion|task|node|background) (?:\\'|'[^']*'|[^;)])*`
+	return regexp.MustCompile(`(?:\(?'[^']*'|` + command + `)\S*|\S+`)
+})

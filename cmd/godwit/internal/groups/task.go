@@ -161,7 +161,7 @@ func taskDetails(w io.Writer, t *pb.Task, now time.Time) {
 }
 
 func attemptText(a *pb.TaskAttempt) string {
-	parts := []string{cli.Stamp(a.GetStartTime()), "on " + a.GetNode()}
+	parts := []string{cli.Stamp(a.GetStartTime()), progress.OnNode(a.GetNode())}
 	if a.GetEndTime() != nil {
 		parts = append(parts, "took "+a.GetEndTime().AsTime().Sub(a.GetStartTime().AsTime()).Round(time.Millisecond).String())
 	}
@@ -177,5 +177,5 @@ func attemptText(a *pb.TaskAttempt) string {
 	case a.GetEndTime() != nil:
 		parts = append(parts, "succeeded")
 	}
-	return strings.Join(parts, ", ")
+	return cli.JoinParts(parts...)
 }

@@ -52,40 +52,45 @@ resumes nothing.`,
 		if err != nil {
 			return err
 		}
-		report := shortReport(append(warnings, rows...))
+		report, shown := shortReport(append(warnings, rows...))
 		panics.ForEach(ctx, session.MaxCalls, report.GetRows(), func(_ int, row *pb.StatusRow) { addPace(ctx, s, row) })
 		if report.Summary, err = s.Summary(ctx); err != nil {
 			return err
 		}
-		return a.Print(report, func(w io.Writer) { printStatus(a, w, report) })
+		printRow := printPlainRow
+		if cli.IsTerminal(a.Stdout) {
+			printRow = newStatusTable(a, a.Stdout, s.Embedded(), shown).printRow
+		}
+		return a.Print(report, func(w io.Writer) { printStatus(a, w, report, shown, printRow) })
 	})
 }
 
 // shortReport orders rows, and keeps the first of each section. The kinds of work are counted
 // separately, so that a long list of files cannot hide a sync.
-func shortReport(rows []*pb.StatusRow) *pb.StatusReport {
+func shortReport(rows []statusRow) (report *pb.StatusReport, shown []statusRow) {
 	type category struct {
 		section pb.StatusRow_Section
 		kind    string
 	}
-	report := &pb.StatusReport{}
+	report = &pb.StatusReport{}
 	counts := map[category]int{}
 	slices.SortStableFunc(rows, compareRows)
 	for _, row := range rows {
 		c := category{row.GetSection(), row.GetKind()}
 		counts[c]++
 		if counts[c] <= statusSections[c.section].rows {
-			report.Rows = append(report.Rows, row)
+			report.Rows = append(report.Rows, row.StatusRow)
+			shown = append(shown, row)
 		} else if !slices.Contains(report.GetTruncatedSections(), c.section) {
 			report.TruncatedSections = append(report.TruncatedSections, c.section)
 		}
 	}
-	return report
+	return report, shown
 }
 
 // compareRows puts the next of the scheduled work first, and the latest of the ended work. The other
 // sections keep the order of [statusRows].
-func compareRows(x, y *pb.StatusRow) int {
+func compareRows(x, y statusRow) int {
 	byTime := x.GetTime().AsTime().Compare(y.GetTime().AsTime())
 	switch {
 	case x.GetSection() != y.GetSection():
@@ -98,8 +103,7 @@ func compareRows(x, y *pb.StatusRow) int {
 	return 0
 }
 
-func printStatus(a *cli.App, w io.Writer, report *pb.StatusReport) {
-	rows := report.GetRows()
+func printStatus(a *cli.App, w io.Writer, report *pb.StatusReport, rows []statusRow, printRow func(io.Writer, statusRow)) {
 	if len(rows) == 0 {
 		fmt.Fprintln(w, "Nothing needs attention, runs, is scheduled or has recently ended.")
 	}
@@ -108,13 +112,7 @@ func printStatus(a *cli.App, w io.Writer, report *pb.StatusReport) {
 		if i == 0 || rows[i-1].GetSection() != section {
 			fmt.Fprintf(w, "%s:\n", statusSections[section].title)
 		}
-		fmt.Fprintf(w, "  %s  %s  %s\n", cli.Printable(row.GetId()), row.GetDestination(), cli.Printable(row.GetDescription()))
-		if step := row.GetNextStep(); step != "" {
-			fmt.Fprintf(w, "    next: %s\n", cli.Printable(step))
-		}
-		if step := row.GetDismissStep(); step != "" {
-			fmt.Fprintf(w, "    %s: %s\n", dismissLabel(step), cli.Printable(step))
-		}
+		printRow(w, row)
 		lastOfSection := i == len(rows)-1 || rows[i+1].GetSection() != section
 		if lastOfSection && slices.Contains(report.GetTruncatedSections(), section) {
 			printListCommands(a, w, rows, section)
@@ -124,12 +122,24 @@ func printStatus(a *cli.App, w io.Writer, report *pb.StatusReport) {
 		fmt.Fprintf(w, "All transfers: %s\n", totals)
 	}
 	if report.GetSummary().GetIncomplete() {
-		fmt.Fprintln(w, incompleteSummary)
+		lines := cli.WrapMessage(incompleteSummary, cmp.Or(cli.TerminalWidth(w), len(incompleteSummary)))
+		fmt.Fprintln(w, strings.Join(lines, "\n"))
+	}
+}
+
+// printPlainRow prints a row for a pipe or a file. Scripts depend on this format.
+func printPlainRow(w io.Writer, row statusRow) {
+	fmt.Fprintf(w, "  %s  %s  %s\n", cli.Printable(row.GetId()), row.GetDestination(), cli.Printable(row.GetDescription()))
+	if step := row.GetNextStep(); step != "" {
+		fmt.Fprintf(w, "    next: %s\n", cli.Printable(step))
+	}
+	if step := row.GetDismissStep(); step != "" {
+		fmt.Fprintf(w, "    %s: %s\n", dismissLabel(step), cli.Printable(step))
 	}
 }
 
 // printListCommands names the commands that list what a truncated section omits.
-func printListCommands(a *cli.App, w io.Writer, rows []*pb.StatusRow, section pb.StatusRow_Section) {
+func printListCommands(a *cli.App, w io.Writer, rows []statusRow, section pb.StatusRow_Section) {
 	shown := map[string]int{}
 	for _, row := range rows {
 		if row.GetSection() == section {

@@ -18,7 +18,7 @@ type backgroundStatus struct {
 	// stalls has the unfinished work that no process follows.
 	stalls map[work]stall
 	// commands has a row for each command of --then that runs or has failed.
-	commands []*pb.StatusRow
+	commands []statusRow
 }
 
 // work identifies a transfer or a sync.
@@ -52,7 +52,7 @@ func readBackgroundStatus(ctx context.Context, a *cli.App, s *session.Session) *
 			row.NextStep = cli.QuoteAll([]string{"tail", folder.LogPath()})
 			row.DismissStep = a.CommandLine(row.GetKind(), "ack", row.GetId())
 			row.Time = timestamppb.New(t.Since)
-			b.commands = append(b.commands, row)
+			b.commands = append(b.commands, statusRow{row, "failed"})
 		default:
 			why := stallOf(ctx, t)
 			why.denied = t.Denied
@@ -64,7 +64,8 @@ func readBackgroundStatus(ctx context.Context, a *cli.App, s *session.Session) *
 	followed, _ := folder.Followed() // no keeper follows a ticket that cannot be read
 	for _, t := range followed {
 		if folder.BeganThen(t) {
-			b.commands = append(b.commands, thenRow(t, pb.StatusRow_RUNNING, t.ThenName()+" runs"))
+			row := thenRow(t, pb.StatusRow_RUNNING, t.ThenName()+" runs")
+			b.commands = append(b.commands, statusRow{row, "running"})
 		}
 	}
 	return b
@@ -106,7 +107,7 @@ func stallOf(ctx context.Context, t *background.Ticket) stall {
 
 // describe completes the row of a transfer or a sync. The argument interrupted reports that the work is paused although
 // no user has asked for that.
-func (b *backgroundStatus) describe(row *pb.StatusRow, interrupted bool) *pb.StatusRow {
+func (b *backgroundStatus) describe(row statusRow, interrupted bool) statusRow {
 	followed := b.followed.Transfers[row.GetId()]
 	if row.GetKind() == kindSync {
 		followed = b.followed.Syncs[row.GetId()]
@@ -115,6 +116,7 @@ func (b *backgroundStatus) describe(row *pb.StatusRow, interrupted bool) *pb.Sta
 	switch {
 	case followed && interrupted:
 		row.Section = pb.StatusRow_RUNNING
+		row.result = "resuming"
 		row.Description = "resuming in the background"
 		row.NextStep = ""
 		row.DismissStep = ""

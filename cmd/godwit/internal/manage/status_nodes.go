@@ -17,7 +17,7 @@ const nodesTimeout = 5 * time.Second
 
 // nodeRows returns a row of the status for each warning of a node, if the caller may see the nodes. It fails
 // only if a drain has left the work without a node, because the lists of work would then wait in vain.
-func nodeRows(ctx context.Context, a *cli.App, s *session.Session) (rows []*pb.StatusRow, _ error) {
+func nodeRows(ctx context.Context, a *cli.App, s *session.Session) (rows []statusRow, _ error) {
 	if s.Embedded() {
 		return nil, nil
 	}
@@ -38,13 +38,14 @@ func nodeRows(ctx context.Context, a *cli.App, s *session.Session) (rows []*pb.S
 			}
 		}
 		for _, text := range progress.NodeWarnings(a, n) {
-			rows = append(rows, &pb.StatusRow{
+			row := &pb.StatusRow{
 				Section:     pb.StatusRow_NEEDS_ATTENTION,
-				Kind:        "node",
+				Kind:        kindNode,
 				Id:          n.GetName(),
 				Destination: n.GetApiAddr(),
 				Description: text,
-			})
+			}
+			rows = append(rows, statusRow{row, resultWarning})
 		}
 	}
 	return rows, nil

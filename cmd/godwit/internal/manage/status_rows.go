@@ -24,7 +24,17 @@ const (
 	kindSync       = "sync"
 	kindCompletion = "completion"
 	kindTask       = "task"
+	kindNode       = "node"
 )
+
+// statusRow is a row of the status with its state in one word, which a terminal shows first.
+type statusRow struct {
+	*pb.StatusRow
+	result string
+}
+
+// resultWarning is the result of completed work that needs attention, and of a node with a warning.
+const resultWarning = "warning"
 
 // maxExamined is how many transfers the status reads of one list, including those that belong to syncs.
 const maxExamined = 1000
@@ -43,7 +53,7 @@ func statusLists() []*pb.ListTransfersRequest {
 }
 
 // statusRows returns a row for each sync, and for more of the other work of each section than is shown.
-func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]*pb.StatusRow, error) {
+func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]statusRow, error) {
 	inBackground := readBackgroundStatus(ctx, a, s)
 	rows := inBackground.commands
 	now := time.Now()
@@ -60,7 +70,7 @@ func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]*pb.Stat
 		for _, t := range transfers {
 			if !seen[t.GetId()] {
 				seen[t.GetId()] = true
-				row := inBackground.describe(transferStatus(a, t, now), session.Unattended(t))
+				row := inBackground.describe(statusRow{transferStatus(a, t, now), transferResult(t)}, session.Unattended(t))
 				if !s.Embedded() { // without a service, the retry of a group would leave its members paused
 					adviseGroupRetry(a, row, t.GetCompletionGroup(), troubled)
 				}
@@ -70,7 +80,7 @@ func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]*pb.Stat
 	}
 	all, err := syncsWithFailures(ctx, s)
 	for _, m := range all {
-		rows = append(rows, inBackground.describe(syncStatus(a, m, now), isInterrupted(m)))
+		rows = append(rows, inBackground.describe(statusRow{syncStatus(a, m, now), syncResult(m)}, isInterrupted(m)))
 	}
 	return append(rows, troubled...), err
 }
@@ -142,6 +152,16 @@ func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) *pb.StatusRow {
 		row.Section = pb.StatusRow_RUNNING
 	}
 	return row
+}
+
+func transferResult(t *pb.Transfer) string {
+	switch {
+	case doubtText(t) != "":
+		return resultWarning
+	case t.GetWaitReason() != "" && slices.Equal(t.GetPauseReasons(), []pb.Transfer_PauseReason{pb.Transfer_SYSTEM_POLICY}):
+		return "waiting"
+	}
+	return cli.Lowered(t.GetStatus())
 }
 
 // addPace adds the speed and the time left to the row of work that runs. Work that cannot be read gets neither.
@@ -223,6 +243,20 @@ func syncStatus(a *cli.App, m *pb.Sync, now time.Time) *pb.StatusRow {
 		row.Section = pb.StatusRow_ENDED
 	}
 	return row
+}
+
+func syncResult(m *pb.Sync) string {
+	switch {
+	case m.GetSilent():
+		return "silent"
+	case m.GetOverdue():
+		return "overdue"
+	case progress.AwaitsReturn(m):
+		return "waiting"
+	case m.GetStatus() == pb.Sync_COMPLETED && m.GetAttention() != nil:
+		return resultWarning
+	}
+	return cli.Lowered(m.GetStatus())
 }
 
 // syncActivity describes the current or last run of a sync.

@@ -20,17 +20,18 @@ import (
 const maxTroubled = 100
 
 // groupAndTaskRows returns rows for the completion groups and tasks that need attention.
-func groupAndTaskRows(ctx context.Context, a *cli.App, s *session.Session, now time.Time) (rows []*pb.StatusRow, _ error) {
+func groupAndTaskRows(ctx context.Context, a *cli.App, s *session.Session, now time.Time) (rows []statusRow, _ error) {
 	groups, err := firstTroubled(s.ListCompletionGroups(ctx, &pb.ListCompletionGroupsRequest{PageSize: maxTroubled, NeedsAttention: true}))
 	if err != nil {
 		return nil, err
 	}
 	for _, g := range groups {
-		rows = append(rows, completionRow(a, g))
+		rows = append(rows, statusRow{completionRow(a, g), cli.Lowered(g.GetStatus())})
 	}
 	tasks, err := firstTroubled(s.ListTasks(ctx, &pb.ListTasksRequest{PageSize: maxTroubled, NeedsAttention: true}))
 	for _, t := range tasks {
-		rows = append(rows, taskRow(a, t, hasLostGroup(ctx, s, t), now))
+		row := taskRow(a, t, hasLostGroup(ctx, s, t), now)
+		rows = append(rows, statusRow{row, taskResult(t)})
 	}
 	return rows, err
 }
@@ -96,6 +97,14 @@ func taskRow(a *cli.App, t *pb.Task, lostGroup bool, now time.Time) *pb.StatusRo
 	return row
 }
 
+// taskResult returns the result of a task that needs attention.
+func taskResult(t *pb.Task) string {
+	if t.GetStatus() == pb.Task_PENDING {
+		return "failing"
+	}
+	return cli.Lowered(t.GetStatus())
+}
+
 // hasLostGroup reports whether the group whose members a task reports has been removed or replaced. No attempt of
 // such a task can succeed.
 func hasLostGroup(ctx context.Context, s *session.Session, t *pb.Task) bool {
@@ -108,7 +117,7 @@ func hasLostGroup(ctx context.Context, s *session.Session, t *pb.Task) bool {
 
 // adviseGroupRetry advises the retry of a failed group in place of the retry of its member, which would not lead to
 // the task.
-func adviseGroupRetry(a *cli.App, member *pb.StatusRow, group string, groups []*pb.StatusRow) {
+func adviseGroupRetry(a *cli.App, member statusRow, group string, groups []statusRow) {
 	retryGroup := a.CommandLine(kindCompletion, "retry", group)
 	for _, row := range groups {
 		if row.GetNextStep() == retryGroup && member.GetNextStep() == a.CommandLine(kindTransfer, "retry", member.GetId()) {

@@ -58,7 +58,7 @@ func (v *view) right(l layout) string {
 		amount = fmt.Sprintf(" %-*s", l.amount-1, Amount(v.t))
 	}
 	if l.node > 0 {
-		node = cli.Printable(v.t.GetOwner().GetNode())
+		node = nodeName(v.t.GetOwner().GetNode())
 	}
 	var text string
 	switch v.t.GetStatus() {
@@ -79,5 +79,5 @@ func (v *view) right(l layout) string {
 	return strings.TrimRight(fit(strings.TrimRight(text, " "), room), " ")
 }
 
-// fit pads or shortens a text to a width in characters.
-func fit(s string, width int) string { return fmt.Sprintf("%-*s", width, cli.Shorten(s, width)) }
+// fit pads or shortens a text to a width in columns.
+func fit(s string, width int) string { return cli.Pad(cli.Shorten(s, width), width) }

@@ -116,13 +116,10 @@ func (l *Lines) isRoutine(t *pb.Transfer, now time.Time) bool {
 
 func (l *Lines) progress(t *pb.Transfer, m *meter) {
 	pace := answerDue(t)
-	node := t.GetOwner().GetNode()
 	if pace == "" && m.known {
 		pace = cli.JoinParts(rateText(m), etaText(m, Total(t)))
 	}
-	if node != "" {
-		node = "on " + cli.Printable(node)
-	}
+	node := OnNode(t.GetOwner().GetNode())
 	fmt.Fprintf(l.w, "%s: running, %s\n", Name(t), cli.JoinParts(strings.TrimSpace(Percent(t)), Amount(t), pace, node))
 }
 

@@ -1,10 +1,45 @@
 package progress
 
 import (
+	"path"
+	"strings"
 	"unicode"
 
 	"godwit/cmd/godwit/internal/cli"
 )
+
+// ShortPath shortens a path or a URL to a width. It omits the folders in the middle first, then all folders, and
+// then a part of the name. The argument others has the paths that are shown beside it.
+func ShortPath(whole string, others []string, width int) string {
+	if cli.Width(whole) <= width {
+		return whole
+	}
+	parts := strings.SplitAfter(whole, "/")
+	if strings.HasSuffix(whole, "/") {
+		parts = parts[:len(parts)-1]
+	}
+	kept := 1
+	if strings.Contains(whole, "://") {
+		kept = 3 // the scheme and the host
+	}
+	for next := kept + 1; next < len(parts); next++ {
+		short := strings.Join(parts[:kept], "") + "…/" + strings.Join(parts[next:], "")
+		if cli.Width(short) <= width {
+			return short
+		}
+	}
+	name := parts[len(parts)-1]
+	if cli.Width("…/"+name) <= width {
+		return "…/" + name
+	}
+	var names []string
+	for _, other := range others {
+		if path.Base(other) != path.Base(name) {
+			names = append(names, path.Base(other))
+		}
+	}
+	return shortName(name, names, width)
+}
 
 // shortName shortens a name to a width. If another name would then look the same, it omits their common
 // beginning, so that the part in which they differ is shown.
@@ -24,7 +59,9 @@ func shortName(name string, others []string, width int) string {
 	for start > differs-width/4 && start > 1 && isAlphanumeric(runes[start-1]) { // back to the start of the word
 		start--
 	}
-	start = min(start, len(runes)-width+1)
+	for start > 1 && cli.Width(string(runes[start-1:])) < width { // fill the width
+		start--
+	}
 	return cli.Shorten("…"+string(runes[start:]), width)
 }
 

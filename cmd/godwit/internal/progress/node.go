@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"godwit/cmd/godwit/internal/cli"
+	"godwit/node"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -22,4 +23,20 @@ func NodeWarnings(a *cli.App, n *pb.Node) (texts []string) {
 		texts = append(texts, a.WithTarget(cmp.Or(details[name], "the node's log explains the warning "+name)))
 	}
 	return texts
+}
+
+// nodeName returns the name of a node for display, or "" for the node inside a command, which users do not know of.
+func nodeName(name string) string {
+	if name == node.EmbeddedName {
+		return ""
+	}
+	return cli.Printable(name)
+}
+
+// OnNode returns a text like "on n1", or "" if no node of a service is named.
+func OnNode(name string) string {
+	if nodeName(name) == "" {
+		return ""
+	}
+	return "on " + nodeName(name)
 }

@@ -1,0 +1,150 @@
+package manage
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	pb "godwit/protos/godwit/v1"
+)
+
+// Widths in the status on a terminal, in columns.
+const (
+	defaultWidth = 80
+	gap          = "  "
+	// measureWidth has room for "23h59m ago".
+	measureWidth = 10
+	// minNameWidth is what the names keep beside long IDs.
+	minNameWidth = 22
+	shortIDWidth = 8
+)
+
+var (
+	// opening matches a status, a remark in parentheses, and an age or a percentage. Each may be missing.
+	opening = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^([a-z-]*)(?: \(([^)]*)\))?[,:]? ?(\w+ ago|\d+%)?[,;]? ?`)
+	})
+	// generatedID matches the random ID of a transfer.
+	generatedID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^t[a-z2-7]{26}$`) })
+)
+
+// statusTable prints the rows of the status on a terminal. A row has a line with the result, the name, the age or
+// the percentage, and the ID. The rest of its description and its steps follow below the name.
+type statusTable struct {
+	width   int
+	colored bool
+	// local reports that no service is used, so that paths are those of this machine and commands accept short IDs.
+	local bool
+	// folder is the working folder.
+	folder, home string
+
+	names                  []string
+	resultWidth, nameWidth int
+}
+
+func newStatusTable(a *cli.App, w io.Writer, local bool, rows []statusRow) *statusTable {
+	t := &statusTable{width: cmp.Or(a.Columns(w), defaultWidth), colored: a.Colored(w), local: local}
+	t.folder, _ = os.Getwd() // without it, paths stay absolute
+	t.home, _ = a.Lookup("HOME")
+	idWidth := 0
+	for _, row := range rows {
+		t.names = append(t.names, t.name(row))
+		t.resultWidth = max(t.resultWidth, len(row.result))
+		t.nameWidth = max(t.nameWidth, cli.Width(t.name(row)))
+		idWidth = max(idWidth, cli.Width(t.id(row)))
+	}
+	room := t.width - t.resultWidth - measureWidth - 3*len(gap)
+	t.nameWidth = min(t.nameWidth, room, max(room-len(gap)-idWidth, minNameWidth))
+	return t
+}
+
+func (t *statusTable) printRow(w io.Writer, row statusRow) {
+	measure, details := splitDescription(row)
+	name := cli.Pad(progress.ShortPath(t.name(row), t.names, t.nameWidth), t.nameWidth)
+	indent := strings.Repeat(" ", t.resultWidth+2*len(gap))
+	room := t.width - len(indent)
+	lines := []string{name + gap + cli.Pad(measure, measureWidth)}
+	if withID := lines[0] + gap + t.id(row); cli.Width(withID) <= room {
+		lines[0] = withID
+	} else {
+		lines = append(lines, "ID: "+t.id(row))
+	}
+	lines = append(lines, cli.WrapMessage(details, room)...)
+	if step := row.GetNextStep(); step != "" {
+		lines = append(lines, "next:    "+cli.Printable(step))
+	}
+	if step := row.GetDismissStep(); dismissLabel(step) == "dismiss" {
+		lines = append(lines, "dismiss: "+cli.Printable(step))
+	} else if step != "" {
+		lines = append(lines, "give up: "+cli.Printable(step))
+	}
+	margin := gap + t.paint(row, cli.Pad(row.result, t.resultWidth)) + gap
+	for _, line := range lines {
+		fmt.Fprintln(w, margin+strings.TrimRight(line, " "))
+		margin = indent
+	}
+}
+
+// paint colours the result of a row. No result that needs attention is green.
+func (t *statusTable) paint(row statusRow, text string) string {
+	switch {
+	case !t.colored:
+		return text
+	case slices.Contains([]string{"failed", "incomplete", "dead-letter"}, row.result):
+		return cli.Red(text)
+	case row.GetSection() == pb.StatusRow_NEEDS_ATTENTION:
+		return cli.Yellow(text)
+	}
+	return transferColors.Paint(text)
+}
+
+// name returns what a row is about. A local path is relative to the working folder or the home folder, if possible.
+func (t *statusTable) name(row statusRow) string {
+	name := row.GetDestination()
+	switch kind := row.GetKind(); {
+	case kind == kindCompletion, kind == kindNode:
+		return kind + " " + cli.Printable(row.GetId())
+	case kind == kindTask:
+		_, receiver, _ := strings.Cut(name, "://")
+		return kind + " " + cmp.Or(receiver, name)
+	case !t.local:
+		return name
+	}
+	if below, ok := strings.CutPrefix(name, t.folder+"/"); ok && t.folder != "" {
+		return cmp.Or(below, "./")
+	}
+	if below, ok := strings.CutPrefix(name, t.home+"/"); ok && t.home != "" {
+		return "~/" + below
+	}
+	return name
+}
+
+// id returns the ID of a row, or as much of it as commands need.
+func (t *statusTable) id(row statusRow) string {
+	if t.local && row.GetKind() == kindTransfer && generatedID().MatchString(row.GetId()) {
+		return row.GetId()[:shortIDWidth]
+	}
+	return cli.Printable(row.GetId())
+}
+
+// splitDescription returns the age or the percentage at the beginning of the description of a row, and the rest
+// without the result. A description that does not begin with the result stays whole.
+func splitDescription(row statusRow) (measure, details string) {
+	details = cli.Printable(row.GetDescription())
+	parts := opening().FindStringSubmatch(details)
+	rest := details[len(parts[0]):]
+	switch row.result {
+	case parts[1]:
+		return parts[3], cli.JoinParts(parts[2], rest)
+	case parts[2]:
+		return parts[3], rest
+	}
+	return "", details
+}
