@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -71,18 +72,10 @@ type Config struct {
 }
 
 func (c Config) withDefaults() Config {
-	if c.CallTimeout == 0 {
-		c.CallTimeout = DefaultCallTimeout
-	}
-	if c.ReconnectFor == 0 {
-		c.ReconnectFor = DefaultReconnectFor
-	}
-	if c.MinBackoff == 0 {
-		c.MinBackoff = DefaultMinBackoff
-	}
-	if c.MaxBackoff == 0 {
-		c.MaxBackoff = max(DefaultMaxBackoff, c.MinBackoff)
-	}
+	c.CallTimeout = cmp.Or(c.CallTimeout, DefaultCallTimeout)
+	c.ReconnectFor = cmp.Or(c.ReconnectFor, DefaultReconnectFor)
+	c.MinBackoff = cmp.Or(c.MinBackoff, DefaultMinBackoff)
+	c.MaxBackoff = cmp.Or(c.MaxBackoff, max(DefaultMaxBackoff, c.MinBackoff))
 	if c.HTTPClient == nil {
 		c.HTTPClient = newHTTPClient(c.TLS, c.connectTimeout())
 	}

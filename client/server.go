@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -133,12 +134,7 @@ type failures []*Error
 // because it is starting. That server, or another server that takes over its work, will soon accept
 // the request.
 func (f failures) starting() bool {
-	for _, e := range f {
-		if e != nil && e.notExecuted() {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(f, func(e *Error) bool { return e != nil && e.notExecuted() })
 }
 
 // join returns one error that names all servers tried, with the code from the first server that

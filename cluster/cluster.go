@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -129,9 +130,7 @@ func (c *Cluster) listen() error {
 		if conf.BindPort == 0 {
 			conf.BindPort = own.port()
 		}
-		if conf.AdvertisePort == 0 {
-			conf.AdvertisePort = conf.BindPort
-		}
+		conf.AdvertisePort = cmp.Or(conf.AdvertisePort, conf.BindPort)
 	}
 	if c.list, err = memberlist.Create(conf); err != nil {
 		return errors.Join(fmt.Errorf("start gossip: %w", err), conf.Transport.Shutdown())

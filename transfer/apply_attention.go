@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -42,10 +43,7 @@ func (m *machine) offline(err *errcode.Error) {
 func (m *machine) askForAttention(err *errcode.Error) {
 	m.Err = err
 	if m.AttentionDeadline.IsZero() {
-		ttl := m.Spec.AttentionTTL
-		if ttl == 0 {
-			ttl = request.DefaultAttentionTTL
-		}
+		ttl := cmp.Or(m.Spec.AttentionTTL, request.DefaultAttentionTTL)
 		m.AttentionDeadline = m.c.Now.Add(ttl)
 	}
 	m.addPause(PauseRecoverableError)

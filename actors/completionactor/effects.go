@@ -194,7 +194,7 @@ func (a *aggregator) shown() *clusterpb.CompletionState {
 	body := &recordpb.CompletionGroup{}
 	// Secrets are omitted.
 	record.EncodePublicCompletion(body, &a.state)
-	out := &clusterpb.CompletionState{
+	return &clusterpb.CompletionState{
 		Group:     body,
 		Etag:      a.ETag(),
 		Total:     int32(len(a.state.Members)),
@@ -203,7 +203,6 @@ func (a *aggregator) shown() *clusterpb.CompletionState {
 		Canceled:  int32(a.state.Canceled),
 		WaitingOn: a.state.WaitingOn(maxWaitingShown),
 	}
-	return out
 }
 
 // command sends a command to a transfer, and retries until it is executed or refused.

@@ -131,8 +131,7 @@ func decodeTaskSpec(b *recordpb.TaskSpec) *task.Spec {
 	out := &task.Spec{}
 	taskSpecFields.Decode(out, b)
 	if b.GetTemplate() != nil {
-		spec := decodeSpec(b.GetTemplate(), b.GetTemplateSecret())
-		out.Template = &spec
+		out.Template = new(decodeSpec(b.GetTemplate(), b.GetTemplateSecret()))
 	}
 	return out
 }

@@ -187,15 +187,13 @@ func updateEvent(id string, u *clusterpb.Update, sealer Sealer) (transfer.Event,
 		ev.RetryFor = new(time.Duration(u.GetRetryForMs()) * time.Millisecond)
 	}
 	if u.GetStartTime() != nil {
-		start := u.GetStartTime().AsTime()
-		ev.Start = &start
+		ev.Start = new(u.GetStartTime().AsTime())
 	}
 	if u.GetHasSource() {
 		ev.Source = &secret.Source
 	}
 	if u.GetHasNetwork() {
-		network := networkFields.Value(secret.GetNetwork())
-		ev.Network = &network
+		ev.Network = new(networkFields.Value(secret.GetNetwork()))
 	}
 	if u.GetHasProxyVariables() {
 		variables, err := openSecret(u.GetSealedProxyVariables(), id, sealer)

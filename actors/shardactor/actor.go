@@ -118,8 +118,7 @@ func (t *transferRow) needsRead() bool {
 
 // edit returns a copy of the entry that may be changed until the index gets it.
 func (t *transferRow) edit() *index.Entry {
-	e := *t.entry
-	t.entry = &e
+	t.entry = new(*t.entry)
 	return t.entry
 }
 
@@ -358,8 +357,7 @@ func (s *shard) onChanged(ctx actor.Context, msg *transferactor.Changed) {
 		return
 	}
 	before := t.entry
-	now := index.EntryOf(msg.State)
-	t.entry = &now
+	t.entry = new(index.EntryOf(msg.State))
 	t.retried = t.retried && t.entry.Terminal()
 	switch {
 	case before.CompletionGroup() == t.entry.CompletionGroup():

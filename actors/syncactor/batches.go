@@ -84,8 +84,7 @@ func (c *Config) askBatch(
 		Err:      record.DecodeError(res.GetError()),
 	}
 	if res.GetResult() != nil {
-		result := pages.RefOf(res.GetResult())
-		status.Result = &result
+		status.Result = new(pages.RefOf(res.GetResult()))
 	}
 	return status, nil
 }

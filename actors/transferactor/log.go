@@ -34,8 +34,7 @@ func (t *transferActor) logChange(before *transfer.State) {
 	case transfer.PhasePaused:
 		message = "transfer paused"
 	case transfer.PhaseCompleted, transfer.PhaseCanceled, transfer.PhaseFailed:
-		end := OutcomeOf(s, before.Done())
-		t.unrecordedEnd = &end
+		t.unrecordedEnd = new(OutcomeOf(s, before.Done()))
 		return
 	default:
 		return

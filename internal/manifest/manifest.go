@@ -190,8 +190,7 @@ func (b *builder) reject(line int, text string, err error) error {
 
 // locate prefixes an error with the line or entry that it concerns.
 func locate(err error, unit string, n int) error {
-	var coded *errcode.Error
-	if errors.As(err, &coded) {
+	if coded, ok := errors.AsType[*errcode.Error](err); ok {
 		return errcode.Errorf(coded.Code, "%s %d: %s", unit, n, coded.Message)
 	}
 	return fmt.Errorf("%s %d: %w", unit, n, err)

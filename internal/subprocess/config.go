@@ -90,10 +90,7 @@ func (r *Runner) Has(name string) bool {
 func (r *Runner) Names() []string { return slices.Sorted(maps.Keys(r.commands)) }
 
 func prepare(c Config) (prepared, *ConfigError) {
-	p := prepared{argv: slices.Clone(c.Argv), timeout: c.Timeout}
-	if p.timeout == 0 {
-		p.timeout = DefaultTimeout
-	}
+	p := prepared{argv: slices.Clone(c.Argv), timeout: cmp.Or(c.Timeout, DefaultTimeout)}
 	if p.timeout < 0 || p.timeout > maxTimeout {
 		return prepared{}, &ConfigError{Key: "timeout", Message: "use at most " + maxTimeout.String()}
 	}

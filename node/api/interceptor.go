@@ -76,8 +76,7 @@ func (s *service) failure(ctx context.Context, method string, err error) *connec
 	event.Fail(err)
 	var known *errcode.Error
 	if !errors.As(err, &known) {
-		var broken *connect.Error
-		if errors.As(err, &broken) {
+		if broken, ok := errors.AsType[*connect.Error](err); ok {
 			return broken // the client is gone
 		}
 		if ctx.Err() == nil {

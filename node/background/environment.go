@@ -2,6 +2,7 @@ package background
 
 import (
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -116,9 +117,7 @@ func (e Environment) restore(now Variables) Variables {
 	restored := now.only(func(name string) bool {
 		return !isSetting(name) || e.Secrets[name] == secretHash(name, now[name])
 	})
-	for name, value := range e.Variables {
-		restored[name] = value
-	}
+	maps.Copy(restored, e.Variables)
 	return restored
 }
 

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -136,9 +137,7 @@ func (b *Budget) read(key string) (link.Budget, error) {
 	if *b == (Budget{}) {
 		return link.Budget{}, nil
 	}
-	if out.Period == "" {
-		out.Period = link.Month
-	}
+	out.Period = cmp.Or(out.Period, link.Month)
 	percent, err := strconv.Atoi(strings.TrimSuffix(b.Reserve, "%"))
 	switch {
 	case b.Bytes <= 0:

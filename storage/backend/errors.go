@@ -165,8 +165,7 @@ func IsBusy(err error) bool {
 
 // AsError returns err as an error with a code.
 func AsError(err error) *errcode.Error {
-	var te *errcode.Error
-	if errors.As(err, &te) {
+	if te, ok := errors.AsType[*errcode.Error](err); ok {
 		return te
 	}
 	return StoreError(err)

@@ -12,8 +12,7 @@ import (
 // Error converts err to a *[storage.Error] of the kind that [KindOf] returns. An error that has
 // this operation and name already is returned unchanged.
 func Error(op, name string, fallback storage.Kind, err error) error {
-	var e *storage.Error
-	if errors.As(err, &e) && e.Op == op && e.Name == name {
+	if e, ok := errors.AsType[*storage.Error](err); ok && e.Op == op && e.Name == name {
 		return e
 	}
 	return &storage.Error{Op: op, Name: name, Kind: KindOf(err, fallback), Err: err}

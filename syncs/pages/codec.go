@@ -192,8 +192,7 @@ func optionalVersionOf(p *recordpb.FileVersion) *content.Version {
 	if p == nil {
 		return nil
 	}
-	v := versionOf(p)
-	return &v
+	return new(versionOf(p))
 }
 
 func timeProto(t time.Time) (seconds *int64, nanos uint32) {

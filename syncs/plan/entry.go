@@ -203,8 +203,7 @@ func clone[T any](p *T) *T {
 	if p == nil {
 		return nil
 	}
-	c := *p
-	return &c
+	return new(*p)
 }
 
 // Size returns the number of bytes that the entry contributes to the counts.

@@ -88,10 +88,7 @@ func (f *Folders) markersAbove(ctx context.Context, removed iter.Seq[string]) (m
 		return true
 	})
 	return markers, retry.Do(ctx, f.whileBusy("", f.Waiting), func() error {
-		if err := ls.list(ctx); err != nil {
-			return err
-		}
-		return nil
+		return ls.list(ctx)
 	})
 }
 

@@ -1,6 +1,7 @@
 package completion
 
 import (
+	"cmp"
 	"maps"
 	"strings"
 	"time"
@@ -24,9 +25,7 @@ func Normalize(s Spec, now time.Time) (Spec, *errcode.Error) {
 	if err := checkID(s.ID); err != nil {
 		return Spec{}, err
 	}
-	if s.Policy == "" {
-		s.Policy = AllFinished
-	}
+	s.Policy = cmp.Or(s.Policy, AllFinished)
 	if err := checkPolicy(s); err != nil {
 		return Spec{}, err
 	}

@@ -69,12 +69,10 @@ func statusName(status int) string {
 }
 
 func certificateName(cause error, otherwise string) string {
-	var host x509.HostnameError
-	if errors.As(cause, &host) {
+	if errors.As(cause, new(x509.HostnameError)) {
 		return "CERTIFICATE_COMMON_NAME_IS_INCORRECT"
 	}
-	var invalid x509.CertificateInvalidError
-	if errors.As(cause, &invalid) {
+	if invalid, ok := errors.AsType[x509.CertificateInvalidError](cause); ok {
 		if invalid.Reason == x509.Expired {
 			return "CERTIFICATE_EXPIRED"
 		}

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"cmp"
 	"maps"
 	"time"
 
@@ -36,9 +37,7 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 }
 
 func normalizeLimit(s *Spec) *errcode.Error {
-	if s.Behavior == "" {
-		s.Behavior = Parallel
-	}
+	s.Behavior = cmp.Or(s.Behavior, Parallel)
 	switch {
 	case s.Behavior != Parallel && s.Behavior != Serialized:
 		return invalid(errcode.Enum, "behavior", "the behavior must be PARALLEL or SERIALIZED")

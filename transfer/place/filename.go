@@ -1,6 +1,7 @@
 package place
 
 import (
+	"cmp"
 	"net/url"
 	"slices"
 	"strings"
@@ -65,10 +66,7 @@ func SafeName(name string) string {
 	}, name)
 	name = shorten(strings.TrimLeft(name, ". "))
 	name = strings.TrimRight(name, ". ")
-	if name == "" {
-		return fallbackName
-	}
-	return name
+	return cmp.Or(name, fallbackName)
 }
 
 // SafePath sanitizes a path that comes from a document, so that the path stays below its folder. A

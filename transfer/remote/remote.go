@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"encoding/base64"
 	"slices"
 	"strings"
@@ -275,15 +276,11 @@ func (r *Remote) HasLogin() bool { return r.User != "" || r.Secret != Secret{} }
 // Apply merges the headers and network settings of a request with those of the remote, which take
 // precedence.
 func (r *Remote) Apply(headers []place.Header, n place.Network) ([]place.Header, place.Network) {
-	if r.HostKey != "" {
-		n.HostKey = r.HostKey
-	}
+	n.HostKey = cmp.Or(r.HostKey, n.HostKey)
 	if r.SFTPMode != place.SFTPAuto && n.SFTPMode != place.SFTPMailbox { // one folder of the remote may be a mailbox
 		n.SFTPMode = r.SFTPMode
 	}
-	if r.Authorities != "" {
-		n.Authorities = r.Authorities
-	}
+	n.Authorities = cmp.Or(r.Authorities, n.Authorities)
 	if r.Secret.PrivateKey != "" {
 		n.Certificate = ""
 		n.Key = r.Secret.PrivateKey

@@ -1,6 +1,7 @@
 package request
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -122,9 +123,7 @@ func normalizeAccounts(s *Spec) (e *errcode.Error) {
 
 // normalizeRequest checks the fields that make up the HTTP request.
 func normalizeRequest(s *Spec) *errcode.Error {
-	if s.Method == "" {
-		s.Method = "GET"
-	}
+	s.Method = cmp.Or(s.Method, "GET")
 	if len(s.Method) > maxMethod || !httpguts.ValidHeaderFieldName(s.Method) {
 		return errcode.Invalid(errcode.Method, "method", "a method is a token of at most %d bytes", maxMethod)
 	}

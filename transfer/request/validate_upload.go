@@ -1,6 +1,7 @@
 package request
 
 import (
+	"cmp"
 	"net/http"
 	"reflect"
 	"slices"
@@ -247,10 +248,7 @@ func CheckPresigned(s *Spec) *errcode.Error {
 	}
 	size := s.ContentSize()
 	part := s.PresignedPartSize()
-	urls := int64(len(s.Outgoing.Presigned.PartURLs))
-	if urls == 0 {
-		urls = MaxPresigned
-	}
+	urls := cmp.Or(int64(len(s.Outgoing.Presigned.PartURLs)), MaxPresigned)
 	switch {
 	case part > mostPartSize:
 		return errcode.Invalid(errcode.Presigned, "upload.presigned", "%d bytes in %d parts are more than %d in one", size, urls, int64(mostPartSize))

@@ -1,6 +1,7 @@
 package warm
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -82,9 +83,7 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 	case s.Download.Source.URL() == "" && len(s.List) == 0, s.Download.Source.URL() != "" && len(s.List) > 0:
 		return s, invalid(errcode.Field, "manifest", "give the URL of a list, or the list itself")
 	}
-	if s.MaxItems == 0 {
-		s.MaxItems = defaultItems
-	}
+	s.MaxItems = cmp.Or(s.MaxItems, defaultItems)
 	s.Keep = max(1, s.Keep)
 	if s.Keep > 1 && s.Keep*s.MaxItems > maxVersions {
 		return s, invalid(errcode.Limit, "keep", "a set has at most 10000 versions, which is keep times max_items")

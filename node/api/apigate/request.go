@@ -108,12 +108,7 @@ func mediaType(r *http.Request) (framing, *errcode.Error) {
 }
 
 func isIdentity(encodings []string) bool {
-	for _, e := range encodings {
-		if e != "" && !strings.EqualFold(e, "identity") {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(encodings, func(e string) bool { return e != "" && !strings.EqualFold(e, "identity") })
 }
 
 // checkStream accepts only a stream of plain messages, and refuses everything else that the

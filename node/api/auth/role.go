@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"time"
 
 	"godwit/actors/record"
@@ -76,8 +77,5 @@ func (s Scope) includes(ns string) bool {
 
 // home returns the namespace in which a token's name is unique.
 func home(ns string) string {
-	if ns == "" {
-		return namespace.Default
-	}
-	return ns
+	return cmp.Or(ns, namespace.Default)
 }

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -22,10 +23,7 @@ func (r Rules) Restrict(s namespace.Settings) Rules {
 
 // Namespace returns the namespace to which the rules apply.
 func (r Rules) Namespace() string {
-	if r.restricted == "" {
-		return namespace.Default
-	}
-	return r.restricted
+	return cmp.Or(r.restricted, namespace.Default)
 }
 
 // Recheck is Check for a transfer that was accepted earlier. It does not use the file system.

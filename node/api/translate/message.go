@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/binary"
 	"time"
@@ -72,8 +73,7 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	m.Upload = fromUpload(st)
 	fillAfter(m, st)
 	m.AcknowledgeTime = moment(st.Acknowledged)
-	retries := int32(spec.Retries)
-	m.Retries = &retries
+	m.Retries = new(int32(spec.Retries))
 	if spec.Size >= 0 {
 		m.ExpectedSize = new(spec.Size)
 	}
@@ -158,10 +158,7 @@ func response(st *transfer.State) *pb.Response {
 // checksums returns the checksums of the content once they are known, and the declared checksum
 // until then. It returns nil if there is none.
 func checksums(st *transfer.State) *pb.Checksums {
-	out := &pb.Checksums{Sha256: st.SHA256}
-	if out.Sha256 == "" {
-		out.Sha256 = st.Spec.SHA256
-	}
+	out := &pb.Checksums{Sha256: cmp.Or(st.SHA256, st.Spec.SHA256)}
 	switch st.Spec.Declared.Algorithm {
 	case "sha512":
 		out.Sha512 = new(st.Spec.Declared.Digits)

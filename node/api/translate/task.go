@@ -52,8 +52,7 @@ func toAttempt(ns string, a task.Attempt) *pb.TaskAttempt {
 		Output:     a.Output,
 	}
 	if a.HasExit {
-		code := int32(a.Exit)
-		m.ExitCode = &code
+		m.ExitCode = new(int32(a.Exit))
 	}
 	if a.Err != nil {
 		m.Error = ErrorIn(ns, a.Err)

@@ -28,16 +28,13 @@ func ToUpdate(m *pb.UpdateTransferRequest) (transfer.Update, *errcode.Error) {
 		}
 	}
 	if p := m.GetPriority(); p != pb.PriorityClass_PRIORITY_UNSPECIFIED {
-		priority := request.Priority(p.String())
-		ev.Priority = &priority
+		ev.Priority = new(request.Priority(p.String()))
 	}
 	if c := m.GetCostPolicy(); c != pb.CostClass_COST_POLICY_UNSPECIFIED {
-		cost := request.CostPolicy(c.String())
-		ev.Cost = &cost
+		ev.Cost = new(request.CostPolicy(c.String()))
 	}
 	if m.GetStartTime() != nil {
-		start := m.GetStartTime().AsTime()
-		ev.Start = &start
+		ev.Start = new(m.GetStartTime().AsTime())
 	}
 	if m.GetRetryFor() != nil {
 		ev.RetryFor = new(m.GetRetryFor().AsDuration())

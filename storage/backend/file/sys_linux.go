@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -97,12 +98,8 @@ func renameBetween(from, to *objectFolder, replace bool) error {
 // isUnsupported reports whether err may mean that the file system does not support the rename or
 // link. Some use unusual errors for that: exFAT returns EPERM, and rclone mounts return EIO.
 func isUnsupported(err error) bool {
-	for _, reason := range []error{errors.ErrUnsupported, unix.EINVAL, unix.EPERM, unix.EIO} {
-		if errors.Is(err, reason) {
-			return true
-		}
-	}
-	return false
+	reasons := []error{errors.ErrUnsupported, unix.EINVAL, unix.EPERM, unix.EIO}
+	return slices.ContainsFunc(reasons, func(reason error) bool { return errors.Is(err, reason) })
 }
 
 func setAttr(f *os.File, name, value string) error {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -210,10 +211,5 @@ func (r *reply) offers(feature string) bool {
 // mentions reports whether the reply contains one of the phrases, which are in lower case.
 func (r *reply) mentions(phrases ...string) bool {
 	text := strings.ToLower(r.text())
-	for _, phrase := range phrases {
-		if strings.Contains(text, phrase) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(phrases, func(phrase string) bool { return strings.Contains(text, phrase) })
 }

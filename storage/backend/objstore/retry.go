@@ -3,6 +3,7 @@ package objstore
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"godwit/internal/retry"
@@ -42,12 +43,6 @@ func Repeatable(err error) bool {
 	if errors.As(err, new(*WithheldError)) || errors.As(err, new(*backend.PauseError)) || errcode.Has(err, errcode.TLSVerify) {
 		return false
 	}
-	for _, kind := range []storage.Kind{
-		storage.ErrUnavailable, storage.ErrUnknown, storage.ErrConflict, storage.ErrCorrupt,
-	} {
-		if errors.Is(err, kind) {
-			return true
-		}
-	}
-	return false
+	kinds := []storage.Kind{storage.ErrUnavailable, storage.ErrUnknown, storage.ErrConflict, storage.ErrCorrupt}
+	return slices.ContainsFunc(kinds, func(kind storage.Kind) bool { return errors.Is(err, kind) })
 }

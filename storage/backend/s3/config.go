@@ -142,12 +142,8 @@ func (c Config) WithSettings(settings aws.Settings, find aws.Finder) (Config, er
 
 // withDefaults returns a copy with the defaults filled in.
 func (c Config) withDefaults() Config {
-	if c.Endpoint == "" {
-		c.Endpoint = DefaultEndpoint
-	}
-	if c.Region == "" {
-		c.Region = DefaultRegion
-	}
+	c.Endpoint = cmp.Or(c.Endpoint, DefaultEndpoint)
+	c.Region = cmp.Or(c.Region, DefaultRegion)
 	if c.find == nil {
 		c.find = aws.Find
 	}

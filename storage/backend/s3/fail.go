@@ -76,8 +76,7 @@ func (t *exchange) cause(err error) error {
 	if ctxErr := context.Cause(t.ctx); ctxErr != nil {
 		return ctxErr
 	}
-	var u *url.Error
-	if errors.As(err, &u) {
+	if u, ok := errors.AsType[*url.Error](err); ok {
 		return u.Err
 	}
 	return err

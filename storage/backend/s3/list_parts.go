@@ -54,8 +54,7 @@ func (s *Backend) ListParts(ctx context.Context, up backend.Upload) (_ []backend
 
 // uploadGone turns a plain 404 about an upload into ErrNoUpload.
 func uploadGone(err error) error {
-	var e *storage.Error
-	if errors.As(err, &e) && e.Kind == storage.ErrNotFound {
+	if e, ok := errors.AsType[*storage.Error](err); ok && e.Kind == storage.ErrNotFound {
 		e.Kind = backend.ErrNoUpload
 	}
 	return err

@@ -49,8 +49,7 @@ func (s *Backend) openRange(ctx context.Context, name string, offset, length int
 			return err
 		})
 	})
-	var answer *ResponseError
-	if errors.As(err, &answer) && answer.Status == http.StatusRequestedRangeNotSatisfiable {
+	if answer, ok := errors.AsType[*ResponseError](err); ok && answer.Status == http.StatusRequestedRangeNotSatisfiable {
 		return objstore.OpenEnd(ctx, name, offset, s.stat)
 	}
 	return body, info, err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptrace"
@@ -169,9 +170,7 @@ func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error)
 	if t == nil {
 		return rt.next.Send(req, "", rt.requesterPays)
 	}
-	for k, v := range t.header {
-		req.Header[k] = v
-	}
+	maps.Copy(req.Header, t.header)
 	if t.query != "" {
 		req.URL.RawQuery = t.query
 	}

@@ -161,8 +161,7 @@ type Failure struct {
 
 // ContentError returns err if it has a code, and otherwise the error for content that cannot be read.
 func ContentError(err error) *errcode.Error {
-	var e *errcode.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*errcode.Error](err); ok {
 		return e
 	}
 	return &errcode.Error{

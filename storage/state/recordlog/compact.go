@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 
 	"godwit/storage/disk"
@@ -211,9 +212,7 @@ func (c *compaction) copyLive(end int64) error {
 // view.
 func (c *compaction) copyDamage() error {
 	hashes := make(map[uint64]uint64, len(c.old.damage.hashes))
-	for hash, seq := range c.old.damage.hashes {
-		hashes[hash] = seq
-	}
+	maps.Copy(hashes, c.old.damage.hashes)
 	c.old.keys.ascend("", func(s location) bool {
 		hash := hashKey(s.key)
 		if seq := hashes[hash]; s.damaged || seq > s.seq {

@@ -37,8 +37,7 @@ func (h *hasher) add(offset int64, data []byte) (state []byte, done int64) {
 // asError converts an error of a source to an error with a code.
 func asError(err error) *errcode.Error {
 	panics.Raise(err) // a panic is not a lost connection
-	var te *errcode.Error
-	if errors.As(err, &te) {
+	if te, ok := errors.AsType[*errcode.Error](err); ok {
 		return te
 	}
 	return &errcode.Error{Code: errcode.Reset, Message: "the connection was lost", Err: err}

@@ -8,8 +8,7 @@ import (
 
 // asError converts a read error to an error with a code.
 func asError(err error) *errcode.Error {
-	var e *errcode.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*errcode.Error](err); ok {
 		return e
 	}
 	return &errcode.Error{

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"time"
 
 	"godwit/actors/internal/scheduling/admission"
@@ -20,10 +21,7 @@ func reasons(s *transfer.State, waiting string, now progress) []string {
 	case transfer.PhaseIdle:
 		out = append(out, idleText(s))
 	case transfer.PhaseQueued:
-		if waiting == "" {
-			waiting = admission.AboutToRun
-		}
-		out = append(out, waiting)
+		out = append(out, cmp.Or(waiting, admission.AboutToRun))
 	case transfer.PhasePaused:
 		for _, p := range s.Pauses {
 			out = append(out, pauseText(s, p))

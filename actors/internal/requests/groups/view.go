@@ -108,8 +108,7 @@ func DecodeChange(c *clusterpb.GroupChange) group.Change {
 		Paused:      c.Paused,
 	}
 	if c.Limit != nil {
-		limit := int(*c.Limit)
-		out.Limit = &limit
+		out.Limit = new(int(*c.Limit))
 	}
 	if m := c.GetMove(); m != nil {
 		out.Move = &group.Move{ID: m.GetId(), Where: group.Where(m.GetWhere()), Other: m.GetOther()}

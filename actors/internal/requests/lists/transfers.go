@@ -72,8 +72,7 @@ func pageOf(all part, q *index.Query) index.Page {
 		all.more = true
 	}
 	if n := len(page.Transfers); n > 0 && all.more {
-		last := index.CursorOf(&page.Transfers[n-1].State, q.Order)
-		page.Next = &last
+		page.Next = new(index.CursorOf(&page.Transfers[n-1].State, q.Order))
 	}
 	return page
 }

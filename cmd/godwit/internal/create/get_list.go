@@ -247,9 +247,7 @@ func isPipe(name string) bool {
 // destinationOf joins the folder and the name of an entry. The entry's own folder takes precedence
 // over the command's folder.
 func destinationOf(e manifest.Entry, folder string) string {
-	if e.Dir != "" {
-		folder = e.Dir
-	}
+	folder = cmp.Or(e.Dir, folder)
 	if folder == "" || strings.Contains(e.Dest, "://") || strings.HasPrefix(e.Dest, "/") {
 		return e.Dest
 	}

@@ -101,8 +101,7 @@ func (c *completionCommand) request(args []string, now time.Time) (*pb.Completio
 		g.Id = args[0]
 	}
 	if c.noStart {
-		no := false
-		g.StartOnEnable = &no
+		g.StartOnEnable = new(false)
 	}
 	var err error
 	if g.Labels, err = cli.ParseLabels(c.labels); err != nil {

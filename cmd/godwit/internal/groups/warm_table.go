@@ -56,10 +56,7 @@ func warmStatusLine(s *pb.WarmSet) string {
 
 // warmDetails describes a set and the state of each URL.
 func warmDetails(a *cli.App, w io.Writer, s *pb.WarmSet) {
-	source := s.GetDownload().GetSource().GetUrl()
-	if source == "" {
-		source = "given with the set"
-	}
+	source := cmp.Or(s.GetDownload().GetSource().GetUrl(), "given with the set")
 	when := s.GetCron()
 	if s.GetEvery() != nil {
 		when = "every " + cli.ShortDuration(s.GetEvery().AsDuration())

@@ -3,6 +3,7 @@ package httpupload
 import (
 	"context"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"time"
@@ -267,9 +268,7 @@ func (m *Message) setHeaders(r *http.Request, d *upload.Upload, trusted bool, ag
 	if _, given := r.Header["User-Agent"]; !given {
 		r.Header.Set("User-Agent", agent)
 	}
-	for name, values := range m.Header {
-		r.Header[name] = values
-	}
+	maps.Copy(r.Header, m.Header)
 	_, given := r.Header["Content-Type"]
 	if m.Body == nil {
 		r.Header.Del("Content-Type")

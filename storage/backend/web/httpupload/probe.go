@@ -1,6 +1,7 @@
 package httpupload
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -78,9 +79,7 @@ func answeredOtherwise(code errcode.Code) bool {
 
 // oneRequest chooses to send everything in one request.
 func oneRequest(method, why string) upload.Choice {
-	if method == "" {
-		method = http.MethodPut
-	}
+	method = cmp.Or(method, http.MethodPut)
 	protocol := outgoing.ProtocolPost
 	if outgoing.Idempotent(method) {
 		protocol = outgoing.ProtocolPut
