@@ -1,4 +1,4 @@
-// Package abspath decides which file a relative path names, for the command and for package godwit.
+// Package abspath decides which file a path names, if the path is relative or has symbolic links.
 package abspath
 
 import (
@@ -33,6 +33,18 @@ func Join(folder, path string) string {
 		folder = filepath.Join(folder, name)
 	}
 	return folder
+}
+
+// Resolve resolves the symbolic links in the part of an absolute path that exists.
+func Resolve(path string) string {
+	path = filepath.Clean(path)
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		return resolved
+	}
+	if parent := filepath.Dir(path); parent != path {
+		return filepath.Join(Resolve(parent), filepath.Base(path))
+	}
+	return path
 }
 
 // followLink returns the target of a symbolic link, and any other path as it is.

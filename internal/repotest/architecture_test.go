@@ -89,7 +89,7 @@ var layers = map[string][]string{
 	"node":     {"actors", "actors/record", "cluster/...", "syncs/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
 	"actors":   {"cluster/placement", "syncs", "syncs/batch", "syncs/filetree", "syncs/filter", "syncs/pages", "syncs/plan", "syncs/syncio", "storage", "storage/backend", "storage/backend/upload", "storage/filecompare", "storage/filecopy", "storage/filemove", "internal/caller", "internal/hostgate", "internal/invariants", "internal/manifest", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
 	"cluster":  {"internal/retry", "protos/..."},
-	"syncs":    {"storage", "storage/backend", "storage/backend/upload", "storage/backend/walk", "storage/disk", "storage/filecompare", "storage/filecopy", "storage/filemove", "internal/hostgate", "internal/network", "internal/retry", "transfer/...", "protos/godwit/record/v1"},
+	"syncs":    {"storage", "storage/backend", "storage/backend/upload", "storage/backend/walk", "storage/disk", "storage/filecompare", "storage/filecopy", "storage/filemove", "internal/abspath", "internal/hostgate", "internal/network", "internal/retry", "transfer/...", "protos/godwit/record/v1"},
 	"storage":  {"internal/hostgate", "internal/network/...", "internal/openssh", "internal/retry", "transfer/*"},
 	"internal": {"transfer/..."},
 	"docs":     {"transfer/*"},

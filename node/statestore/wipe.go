@@ -10,6 +10,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/record"
+	"godwit/internal/retry"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 )
@@ -65,10 +66,8 @@ func checkIdle(ctx context.Context, records storage.RecordStore, expiry time.Dur
 	if err != nil || len(before) == 0 {
 		return err
 	}
-	select {
-	case <-time.After(expiry):
-	case <-ctx.Done():
-		return context.Cause(ctx)
+	if err := retry.Sleep(ctx, expiry); err != nil {
+		return err
 	}
 	after, err := heldLeases(ctx, records)
 	if err != nil {

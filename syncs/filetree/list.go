@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"godwit/storage/backend"
+	"godwit/syncs/filter"
 	"godwit/transfer/place"
 )
 
@@ -49,7 +50,7 @@ func (t *Tree) ListOnly(ctx context.Context, paths []string) iter.Seq2[backend.I
 	} else {
 		opts.Skip = func(path string) bool {
 			_, wanted := slices.BinarySearch(paths, path)
-			return !wanted && !HasPrefix(paths, strings.TrimSuffix(path, "/")+"/")
+			return !wanted && !filter.HasPathBelow(paths, strings.TrimSuffix(path, "/")+"/")
 		}
 	}
 	return func(yield func(backend.Info, error) bool) {
@@ -59,12 +60,6 @@ func (t *Tree) ListOnly(ctx context.Context, paths []string) iter.Seq2[backend.I
 			}
 		}
 	}
-}
-
-// HasPrefix reports whether one of the sorted paths begins with a prefix.
-func HasPrefix(paths []string, prefix string) bool {
-	i, _ := slices.BinarySearch(paths, prefix)
-	return i < len(paths) && strings.HasPrefix(paths[i], prefix)
 }
 
 // HasKeysBelow reports whether a bucket has an object in a folder.

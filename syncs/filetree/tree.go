@@ -5,9 +5,9 @@ package filetree
 import (
 	"context"
 	"iter"
-	"path/filepath"
 	"strings"
 
+	"godwit/internal/abspath"
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -66,7 +66,7 @@ func New(backends *backend.Resolver, root backend.Location, opts Options) (*Tree
 	t.Hidden = HiddenIn(backends, root.URL(), opts.Follow)
 	t.Unfollowed = RefusedIn(backends, root.URL())
 	if files, ok := b.(backend.FileSystem); ok {
-		t.RealPath = strings.TrimSuffix(realPath(t.Name("")), "/")
+		t.RealPath = strings.TrimSuffix(abspath.Resolve(t.Name("")), "/")
 		t.WholeLocal = files
 		t.Local = files
 		if !opts.Follow {
@@ -90,7 +90,7 @@ func (t *Tree) Avoid(other *Tree) {
 	}
 	refused := t.Unfollowed
 	t.Unfollowed = func(path string) bool {
-		target := realPath(t.Name(path)) + "/"
+		target := abspath.Resolve(t.Name(path)) + "/"
 		return refused(path) || strings.HasPrefix(target, other.RealPath+"/") || strings.HasPrefix(other.RealPath+"/", target)
 	}
 }
@@ -111,18 +111,6 @@ func (l avoidingLister) List(ctx context.Context, dir backend.Location, opts bac
 		return func(yield func(backend.Info, error) bool) { yield(backend.Info{}, err) }
 	}
 	return l.lister.List(ctx, dir, opts)
-}
-
-// realPath resolves the links in the part of an absolute path that exists.
-func realPath(path string) string {
-	path = filepath.Clean(path)
-	if resolved, err := filepath.EvalSymlinks(path); err == nil {
-		return resolved
-	}
-	if parent := filepath.Dir(path); parent != path {
-		return filepath.Join(realPath(parent), filepath.Base(path))
-	}
-	return path
 }
 
 // At returns the location of a path.

@@ -140,7 +140,7 @@ func (s *Selection) Matches(path string) bool {
 // SkipsFolder reports whether nothing in a folder is selected, so that the folder need not be
 // listed. The path ends in a slash.
 func (s *Selection) SkipsFolder(path string) bool {
-	if len(s.Files) > 0 && !hasPathBelow(s.Files, path) && !s.ListsFolderOf(path, "/") {
+	if len(s.Files) > 0 && !HasPathBelow(s.Files, path) && !s.ListsFolderOf(path, "/") {
 		return true
 	}
 	if len(s.include.all) > 0 && !s.include.mayMatchBelow(path) {

@@ -88,14 +88,14 @@ func (s *patternSet) matches(path string) bool {
 
 // mayMatchBelow reports whether one of the patterns can match a path in a folder.
 func (s *patternSet) mayMatchBelow(folder string) bool {
-	if hasPathBelow(s.paths, folder) || s.matches(folder) {
+	if HasPathBelow(s.paths, folder) || s.matches(folder) {
 		return true
 	}
 	return slices.ContainsFunc(s.wild, func(p *pattern) bool { return p.mayMatchBelow(folder) })
 }
 
-// hasPathBelow reports whether one of the sorted paths begins with the path of a folder.
-func hasPathBelow(paths []string, folder string) bool {
+// HasPathBelow reports whether one of the sorted paths begins with the path of a folder.
+func HasPathBelow(paths []string, folder string) bool {
 	i, _ := slices.BinarySearch(paths, folder)
 	return i < len(paths) && strings.HasPrefix(paths[i], folder)
 }

@@ -7,6 +7,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/syncs/filetree"
+	"godwit/syncs/filter"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -51,7 +52,7 @@ func (s *Syncer) CheckChecksums(ctx context.Context) *errcode.Error {
 			if info.Path == "" {
 				return backend.AsError(err)
 			}
-			if _, declared := slices.BinarySearch(selected, info.Path); declared || (err != nil && filetree.HasPrefix(selected, info.Path)) {
+			if _, declared := slices.BinarySearch(selected, info.Path); declared || (err != nil && filter.HasPathBelow(selected, info.Path)) {
 				return nil
 			}
 		}

@@ -37,6 +37,15 @@ var Protocols = []Protocol{
 	ProtocolAuto, ProtocolPut, ProtocolPost, ProtocolTus, ProtocolIETF, ProtocolS3, ProtocolGCS, ProtocolRange,
 }
 
+// ProtocolNames returns [Protocols] as strings.
+func ProtocolNames() []string {
+	names := make([]string, len(Protocols))
+	for i, p := range Protocols {
+		names[i] = string(p)
+	}
+	return names
+}
+
 // Resumes reports whether an interrupted upload can resume.
 func (p Protocol) Resumes() bool {
 	return p.HasSession() || p == ProtocolS3 || p == ProtocolRange

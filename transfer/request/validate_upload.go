@@ -99,7 +99,7 @@ func refuseDownloadFields(s *Spec) *errcode.Error {
 func normalizeProtocol(s *Spec) *errcode.Error {
 	o := &s.Outgoing
 	if !oneOf(&o.Protocol, outgoing.Protocols...) {
-		return errcode.Invalid(errcode.Enum, "upload.protocol", "the protocol must be one of %s", strings.Join(protocolNames(), ", "))
+		return errcode.Invalid(errcode.Enum, "upload.protocol", "the protocol must be one of %s", strings.Join(outgoing.ProtocolNames(), ", "))
 	}
 	form := len(o.Form.Parts) > 0
 	if s.Method == "" {
@@ -131,14 +131,6 @@ func checkInPlace(s *Spec) *errcode.Error {
 			place.Prefixes(func(s place.Scheme) bool { return s.InPlace }))
 	}
 	return nil
-}
-
-func protocolNames() []string {
-	names := make([]string, len(outgoing.Protocols))
-	for i, p := range outgoing.Protocols {
-		names[i] = string(p)
-	}
-	return names
 }
 
 // checkUploadPartSize checks the part size against the protocol's requirements, in addition to

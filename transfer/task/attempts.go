@@ -5,6 +5,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"godwit/transfer/chars"
 )
 
 // append adds an attempt to the history.
@@ -54,9 +56,5 @@ func cutOutput(s string, end bool) string {
 		}
 		return s
 	}
-	cut := maxOutput
-	for !utf8.RuneStart(s[cut]) {
-		cut--
-	}
-	return s[:cut]
+	return chars.Cut(s, maxOutput)
 }

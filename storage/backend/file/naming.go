@@ -8,13 +8,13 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
-	"unicode/utf8"
 
 	"github.com/cespare/xxhash/v2"
 
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/disk"
+	"godwit/transfer/chars"
 )
 
 // Names of the files beside a destination while its upload is under way.
@@ -33,20 +33,9 @@ func partialName(base, token string) string {
 	if len(base)+len(token) > room {
 		hash := xxhash.Sum64String(base + "\x00" + token)
 		token = fmt.Sprintf("%016x", hash)
-		base = cutString(base, room-len(token))
+		base = chars.Cut(base, room-len(token))
 	}
 	return "." + base + "." + token + partSuffix
-}
-
-// cutString cuts s to at most n bytes, not within a character.
-func cutString(s string, n int) string {
-	if len(s) <= n {
-		return s
-	}
-	for n > 0 && !utf8.RuneStart(s[n]) {
-		n--
-	}
-	return s[:n]
 }
 
 // journalName is the name of the journal that belongs to a partial file.

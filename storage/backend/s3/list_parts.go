@@ -28,12 +28,21 @@ func (s *Backend) ListParts(ctx context.Context, up backend.Upload) (_ []backend
 	if err != nil {
 		return nil, err
 	}
+	parts, err := s.storedParts(ctx, op, up)
+	if err != nil {
+		return nil, err
+	}
+	return assignOffsets(convertParts(parts), s.layouts.get(up.ID)), nil
+}
+
+// storedParts reads all pages of the list of an upload's parts.
+func (s *Backend) storedParts(ctx context.Context, op string, up backend.Upload) ([]minio.ObjectPart, error) {
 	bucket, key, err := s.split(op, up.Name)
 	if err != nil {
 		return nil, err
 	}
 	id, _ := uploadID(up)
-	var parts []backend.Part
+	var parts []minio.ObjectPart
 	for marker := 0; ; {
 		var page minio.ListObjectPartsResult
 		err := s.retryRead(ctx, op, up.Name, func(ctx context.Context, _ *exchange) (err error) {
@@ -43,13 +52,12 @@ func (s *Backend) ListParts(ctx context.Context, up backend.Upload) (_ []backend
 		if err != nil {
 			return nil, uploadGone(err)
 		}
-		parts = append(parts, convertParts(page.ObjectParts)...)
+		parts = append(parts, page.ObjectParts...)
 		if !page.IsTruncated || page.NextPartNumberMarker <= marker {
-			break
+			return parts, nil
 		}
 		marker = page.NextPartNumberMarker
 	}
-	return assignOffsets(parts, s.layouts.get(up.ID)), nil
 }
 
 // uploadGone turns a plain 404 about an upload into ErrNoUpload.
@@ -60,10 +68,10 @@ func uploadGone(err error) error {
 	return err
 }
 
-// convertParts converts one page of parts.
-func convertParts(page []minio.ObjectPart) []backend.Part {
+// convertParts converts the parts that the server has listed.
+func convertParts(listed []minio.ObjectPart) []backend.Part {
 	var parts []backend.Part
-	for _, p := range page {
+	for _, p := range listed {
 		crc, _ := decodeCRC(p.ChecksumCRC64NVME)
 		parts = append(parts, backend.Part{
 			Number: p.PartNumber,

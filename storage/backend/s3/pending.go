@@ -79,32 +79,14 @@ func (s *Backend) ListPending(ctx context.Context, place string, visit func(back
 // LastModified implements [backend.PendingLister]. It returns when the newest part was stored, or
 // the zero time for an upload without parts.
 func (s *Backend) LastModified(ctx context.Context, up backend.Upload) (time.Time, error) {
-	const op = "look at upload"
-	bucket, key, err := s.split(op, up.Name)
-	if err != nil {
-		return time.Time{}, err
-	}
-	id, _ := uploadID(up)
+	parts, err := s.storedParts(ctx, "look at upload", up)
 	var newest time.Time
-	for marker := 0; ; {
-		var page minio.ListObjectPartsResult
-		err := s.retryRead(ctx, op, up.Name, func(ctx context.Context, _ *exchange) (err error) {
-			page, err = s.core.ListObjectParts(ctx, bucket, key, id, marker, maxPage)
-			return err
-		})
-		if err != nil {
-			return time.Time{}, uploadGone(err)
+	for _, part := range parts {
+		if part.LastModified.After(newest) {
+			newest = part.LastModified
 		}
-		for _, part := range page.ObjectParts {
-			if part.LastModified.After(newest) {
-				newest = part.LastModified
-			}
-		}
-		if !page.IsTruncated || page.NextPartNumberMarker <= marker {
-			return newest, nil
-		}
-		marker = page.NextPartNumberMarker
 	}
+	return newest, err
 }
 
 // ListPublished implements [backend.PendingLister].

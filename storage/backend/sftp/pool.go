@@ -204,12 +204,8 @@ func (g *group) notify() {
 
 // acquire returns a lease, which the caller must release. Opening a session may take up to timeout.
 // Waiting for a lease has no limit of its own, because the users that have one wait only for the server.
-func (c *Client) acquire(ctx context.Context, to account, u use, timeout time.Duration) (*sessionLease, error) {
-	return c.acquireFor(ctx, to, u, timeout, nil)
-}
-
-// acquireFor is like acquire. With a suspected limit, it returns a lease for the sole user of the account.
-func (c *Client) acquireFor(ctx context.Context, to account, u use, timeout time.Duration, suspected *suspectedLimit) (*sessionLease, error) {
+// With a suspected limit, it returns a lease for the sole user of the account.
+func (c *Client) acquire(ctx context.Context, to account, u use, timeout time.Duration, suspected *suspectedLimit) (*sessionLease, error) {
 	pass, err := hostgate.Enter(ctx, hostgate.Request{Multiplexed: u != useAlone})
 	if err != nil {
 		return nil, err
@@ -493,7 +489,7 @@ func (c *Client) withLease(ctx context.Context, to account, u use, requests func
 	refusedAmong := 0
 	var suspected *suspectedLimit
 	for {
-		s, err := c.acquireFor(ctx, to, u, to.timeout(), suspected)
+		s, err := c.acquire(ctx, to, u, to.timeout(), suspected)
 		if err != nil {
 			return nil, err
 		}

@@ -96,7 +96,7 @@ func (w *writer) count(n int) {
 // further stream. A server that appends the byte ends up with a file of the wrong size, which is
 // never published.
 func (w *writer) openStream(ctx, writing context.Context) (*stream, error) {
-	s, err := w.client.acquire(ctx, w.account, useAlone, openTimeout)
+	s, err := w.client.acquire(ctx, w.account, useAlone, openTimeout, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -87,7 +87,7 @@ func (c *uploadConn) use() use {
 
 // connectFor gets a lease for a use.
 func (c *uploadConn) connectFor(u use, suspected *suspectedLimit) error {
-	s, err := c.client.acquireFor(c.ctx, c.account, u, openTimeout, suspected)
+	s, err := c.client.acquire(c.ctx, c.account, u, openTimeout, suspected)
 	if err != nil {
 		return err
 	}

@@ -1,9 +1,9 @@
 package create
 
 import (
-	"path/filepath"
 	"strings"
 
+	"godwit/internal/abspath"
 	"godwit/transfer/place"
 )
 
@@ -20,7 +20,7 @@ func (dl *downloader) checkLinkedFolders(all []*file) error {
 			continue
 		}
 		if path, isLocal := place.FilePath(folder); isLocal {
-			resolved[folder] = resolveExisting(path)
+			resolved[folder] = abspath.Resolve(path)
 			names[resolved[folder]]++
 		}
 	}
@@ -40,16 +40,4 @@ func (dl *downloader) checkLinkedFolders(all []*file) error {
 		writers[key] = f
 	}
 	return nil
-}
-
-// resolveExisting resolves the symbolic links in the part of an absolute path that exists.
-func resolveExisting(path string) string {
-	path = filepath.Clean(path)
-	if resolved, err := filepath.EvalSymlinks(path); err == nil {
-		return resolved
-	}
-	if parent := filepath.Dir(path); parent != path {
-		return filepath.Join(resolveExisting(parent), filepath.Base(path))
-	}
-	return path
 }

@@ -667,7 +667,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:   "protocol",
 				value:  &inv.upload.Protocol,
-				words:  protocolWords(),
+				words:  outgoing.ProtocolNames(),
 				in:     putCmd | cpCmd,
 				common: putCmd,
 				on:     uploads,
@@ -1360,12 +1360,3 @@ func (s *side) flags() []flag {
 
 // existsWords are the values of --if-exists.
 var existsWords = []string{"fail", "overwrite", "skip"}
-
-// protocolWords returns the values of --protocol.
-func protocolWords() []string {
-	words := make([]string, len(outgoing.Protocols))
-	for i, p := range outgoing.Protocols {
-		words[i] = string(p)
-	}
-	return words
-}
