@@ -166,7 +166,7 @@ func (r *registry) begin(ctx actor.Context, shards []int) {
 			continue
 		}
 		r.loaded = false
-		r.shards[n] = &shardRow{state: shardListing, listing: r.listings + 1, gained: time.Now()}
+		r.shards[n] = &shardRow{state: shardListing, listing: r.listings + 1}
 		free = append(free, n)
 	}
 	r.listKeys(ctx, free)

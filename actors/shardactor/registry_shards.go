@@ -52,8 +52,6 @@ type shardRow struct {
 	unverified bool
 	// expiring sends summariesExpire.
 	expiring alarm
-	// gained is when this node acquired the shard.
-	gained time.Time
 	// finish is the Number of the ownership.Orders that asked to release the shard, or 0 if there
 	// were none. restart means that the node has acquired the shard again, and will start it once
 	// its old actor has ended.

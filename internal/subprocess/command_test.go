@@ -373,8 +373,8 @@ func TestNewRefuses(t *testing.T) {
 		t.Errorf("a bad name: %v", err)
 	}
 	r, err := New(map[string]Config{"b": {Argv: []string{good}}, "a": {Argv: []string{good}}})
-	if err != nil || !r.Has("a") || r.Has("c") || strings.Join(r.Names(), " ") != "a b" {
-		t.Errorf("New with two commands has the names %v, %v; want exactly a and b, nil", r.Names(), err)
+	if err != nil || !r.Has("a") || !r.Has("b") || r.Has("c") {
+		t.Errorf("New with two commands = %+v, %v; want the commands a and b, nil", r, err)
 	}
 }
 

@@ -86,9 +86,6 @@ func (r *Runner) Has(name string) bool {
 	return known
 }
 
-// Names returns the names of all commands, sorted.
-func (r *Runner) Names() []string { return slices.Sorted(maps.Keys(r.commands)) }
-
 func prepare(c Config) (prepared, *ConfigError) {
 	p := prepared{argv: slices.Clone(c.Argv), timeout: cmp.Or(c.Timeout, DefaultTimeout)}
 	if p.timeout < 0 || p.timeout > maxTimeout {

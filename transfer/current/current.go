@@ -136,11 +136,6 @@ const (
 	NeedsSourceChecksum
 )
 
-// String returns the name of the status.
-func (v Status) String() string {
-	return [...]string{"unproven", "different", "unchanged", "needs source", "needs checksums", "needs source checksum"}[v]
-}
-
 // Compare reports whether the destination holds the current content of the source. Source is nil if
 // the source has not been queried, and remembered is nil if no earlier transfer is known. Compare
 // asks for the source and for digests only when the status depends on them.

@@ -239,3 +239,8 @@ func TestCompare(t *testing.T) {
 		}
 	}
 }
+
+// String returns the name of the status, for the messages of tests.
+func (v Status) String() string {
+	return [...]string{"unproven", "different", "unchanged", "needs source", "needs checksums", "needs source checksum"}[v]
+}

@@ -167,9 +167,6 @@ func (l *Ledger) Intervals() [][2]int {
 	return out
 }
 
-// Reset empties the ledger.
-func (l *Ledger) Reset() { *l = Ledger{} }
-
 // Clone returns a ledger that shares nothing with this one.
 func (l *Ledger) Clone() Ledger {
 	return Ledger{parts: slices.Clone(l.parts), begun: l.begun, bytes: l.bytes}

@@ -59,11 +59,6 @@ func TestLedgerAgainstModel(t *testing.T) {
 				delete(model, n)
 				delete(begun, n)
 			},
-			"reset": func(*rapid.T) {
-				ledger.Reset()
-				clear(model)
-				clear(begun)
-			},
 			"clone": func(*rapid.T) { // The original must not follow the clone.
 				clone := ledger.Clone()
 				clone.Drop(1)

@@ -48,9 +48,8 @@ type Format = request.EventFormat
 
 // The formats.
 const (
-	CloudEvents = request.CloudEvents
-	JSON        = request.JSON
-	Binary      = request.Binary
+	JSON   = request.JSON
+	Binary = request.Binary
 )
 
 // Calling returns the spec of a task that calls a receiver.

@@ -97,7 +97,7 @@ func (r *rig) again() {
 	if err != nil {
 		panic(err)
 	}
-	r.cfg.Gen.Ledger.Reset()
+	r.cfg.Gen.Ledger = parts.Ledger{}
 	for _, part := range found {
 		if _, size := r.cfg.Gen.Plan.Part(part.Number); part.Size < size {
 			r.cfg.Gen.Ledger.AddBeginning(parts.Part(part))

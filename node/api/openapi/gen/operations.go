@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"godwit/node/api/rest"
+	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
 var (
@@ -35,17 +36,39 @@ func postOperation(method protoreflect.MethodDescriptor) object {
 	}, comment(method))
 }
 
+// watchDescriptions says what each route that can be watched sends with the parameter watch.
+var watchDescriptions = map[string]string{
+	godwitv1connect.TransferServiceGetSummaryProcedure: `{"summary":…} whenever the numbers change`,
+	godwitv1connect.TransferServiceListTransfersProcedure: `{"summary":…} as /v1/summary does, {"page":…} when the page has other transfers ` +
+		`than before, and {"transfer":…} when a transfer on the page has changed`,
+	godwitv1connect.TransferServiceGetTransferProcedure: `{"transfer":…} whenever the transfer changes, until the transfer has ended`,
+	godwitv1connect.SyncServiceGetSyncProcedure:         "Sync whenever the run that was requested last changes, until that run has ended",
+
+	godwitv1connect.CompletionServiceGetCompletionGroupProcedure: "CompletionGroup whenever the group changes, until it is DONE or FAILED",
+}
+
+// lineSchemas names the schema of each line of a route's stream.
+var lineSchemas = map[string]string{
+	godwitv1connect.TransferServiceGetSummaryProcedure:           "OverviewLine",
+	godwitv1connect.TransferServiceListTransfersProcedure:        "OverviewLine",
+	godwitv1connect.TransferServiceGetTransferProcedure:          "WatchTransfersResponse",
+	godwitv1connect.CompletionServiceGetCompletionGroupProcedure: "CompletionGroup",
+	godwitv1connect.SyncServiceGetSyncProcedure:                  "Sync",
+	godwitv1connect.SyncServiceListSyncEntriesProcedure:          "SyncEntry",
+	godwitv1connect.PlaceServiceListEntriesProcedure:             "Entry",
+}
+
 // getOperation describes a GET route that calls a method.
 func getOperation(route rest.Route, method protoreflect.MethodDescriptor) object {
 	description := "Calls " + string(method.Name()) + "."
 	content := object{"application/json": object{"schema": reference(method.Output())}}
-	lines := object{"schema": object{"description": "One line.", "anyOf": []object{schemaRef(route.Line), schemaRef("ErrorLine")}}}
+	lines := object{"schema": object{"description": "One line.", "anyOf": []object{schemaRef(lineSchemas[route.Procedure]), schemaRef("ErrorLine")}}}
 	if method.IsStreamingServer() {
 		content = object{"application/x-ndjson": lines}
 	}
 	parameters := parametersOf(route.Path, method.Input().Fields())
-	if route.Watch != "" {
-		description += " With watch, the route sends " + route.Watch + "."
+	if watch := watchDescriptions[route.Procedure]; watch != "" {
+		description += " With watch, the route sends " + watch + "."
 		content["application/x-ndjson"] = lines
 		content["text/event-stream"] = text
 		parameters = append(parameters, object{"$ref": "#/components/parameters/watch"})

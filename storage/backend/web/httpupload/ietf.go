@@ -51,7 +51,6 @@ type resumption struct {
 	mu        sync.Mutex
 	locations []string
 	limit     uploadLimit
-	limited   bool
 }
 
 func (s *resumption) informed(status int, h http.Header) {
@@ -65,7 +64,6 @@ func (s *resumption) informed(status int, h http.Header) {
 	}
 	if limit, ok := limitOf(h); ok {
 		s.limit = limit
-		s.limited = true
 	}
 }
 
