@@ -92,7 +92,7 @@ func (t *statusTable) printRow(w io.Writer, row statusRow) {
 	}
 }
 
-// paint colours the result of a row. No result that needs attention is green.
+// paint colors the result of a row. No result that needs attention is green.
 func (t *statusTable) paint(row statusRow, text string) string {
 	switch {
 	case !t.colored:

@@ -76,6 +76,13 @@ func SettleDoubts(ctx context.Context, s *session.Session, isWritten func(destin
 	_ = acknowledge(ctx, s, settled)
 }
 
+// settleDoubtsAfter is [SettleDoubts] for the destination of one transfer that has just ended.
+func settleDoubtsAfter(ctx context.Context, s *session.Session, ended *pb.Transfer) {
+	// On a busy node, a watch reports the end before the lists have it. Get responds only when they do.
+	_, _ = s.Get(ctx, ended.GetId()) // after an error, the lists most likely have it too
+	SettleDoubts(ctx, s, func(destination string) bool { return destination == ended.GetDestination().GetUrl() })
+}
+
 // isSettled reports whether a later download has replaced a doubtful file, or whether a user had acknowledged the same
 // doubt in the download before. A server that causes it in every download would otherwise ask again each night.
 func isSettled(ctx context.Context, s *session.Session, doubtful *pb.Transfer) bool {

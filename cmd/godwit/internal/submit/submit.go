@@ -136,7 +136,7 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		return err
 	}
 	r.acknowledgeMoves(ctx, s, last)
-	SettleDoubts(ctx, s, func(destination string) bool { return destination == last.GetDestination().GetUrl() })
+	settleDoubtsAfter(ctx, s, last)
 	MarkSeen(ctx, r.App, s, last)
 	return r.finish(found.transfer, last, time.Since(started))
 }
