@@ -88,7 +88,10 @@ func (f *Folders) markersAbove(ctx context.Context, removed iter.Seq[string]) (m
 		return true
 	})
 	return markers, retry.Do(ctx, f.whileBusy("", f.Waiting), func() error {
-		return ls.list(ctx)
+		if err := ls.list(ctx); err != nil {
+			return err
+		}
+		return nil // a nil *errcode.Error would not be a nil error
 	})
 }
 
