@@ -15,7 +15,7 @@ const (
 	longList = 1000
 	hugeList = 250_000
 	// listHeap and listHeapHuge are the sizes in bytes to which the heap may grow, within the following bounds for GOGC.
-	listHeap         = 256 << 20
+	listHeap         = 128 << 20
 	listHeapHuge     = 200 << 20
 	minGCPercent     = 80
 	minGCPercentHuge = 25
