@@ -19,7 +19,7 @@ func exampleRows() []statusRow {
 		return statusRow{&pb.StatusRow{Kind: kind, Id: id, Destination: destination, Description: description}, result}
 	}
 	rows := []statusRow{
-		row("failed", kindTransfer, exampleID, "/home/you/work/a.iso", "failed 3s ago, status 401 [http.status]; give a login: "+exampleCommand),
+		row("failed", kindTransfer, exampleID, "/home/you/data/a.iso", "failed 3s ago, status 401 [http.status]; give a login: "+exampleCommand),
 		row("paused", kindTransfer, "mine", "/home/you/夏の写真と動画をまとめた大きなアーカイブのファイル二〇二六.tar", "paused (by user), 45% 9 B/20 B"),
 		row("silent", kindSync, "orders", "s3://lake/a/very/long/way/down/to/the/folder/of/the/orders/", "silent: no file for 48s; completed 21s ago"),
 		row("failed", kindCompletion, "night", "-", "completion group failed, 2 members"),
@@ -47,7 +47,7 @@ func printedTable(t *testing.T, columns string, local, colored bool) string {
 }
 
 func TestStatusOnATerminal(t *testing.T) {
-	want := `  failed     ~/work/a.iso                                   3s ago      tzmdq326
+	want := `  failed     ~/data/a.iso                                   3s ago      tzmdq326
              status 401 [http.status]; give a login:
              godwit transfer set tzmdq326es7vkkmjkxv6i4hwebi --url 'https://example.com/it'\''s  (1); new.iso'
              next:    godwit transfer retry tzmdq326es7vkkmjkxv6i4hwebi
@@ -92,7 +92,7 @@ func TestStatusFitsTheTerminal(t *testing.T) {
 
 // A service accepts no prefix of an ID, and its paths are not those of this machine.
 func TestStatusOfAServiceHasWholeIDsAndPaths(t *testing.T) {
-	want := []string{"failed", "/home/you/work/a.iso", "3s", "ago", exampleID}
+	want := []string{"failed", "/home/you/data/a.iso", "3s", "ago", exampleID}
 	first, _, _ := strings.Cut(printedTable(t, "", false, false), "\n")
 	if !slices.Equal(strings.Fields(first), want) {
 		t.Errorf("got %q, want %q", first, want)
