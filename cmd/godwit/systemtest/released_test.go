@@ -77,6 +77,9 @@ func TestReleasedState(t *testing.T) {
 		if r.has("format13") {
 			r.finishFormat13()
 		}
+		if r.has("format14") {
+			r.finishFormat14()
+		}
 		r.server.mu.Lock()
 		defer r.server.mu.Unlock()
 		if form := string(r.server.uploads["form"]); !strings.Contains(form, releasedText) {
@@ -204,6 +207,7 @@ func TestWriteReleasedState(t *testing.T) {
 	r.writeFormat10()
 	r.writeFormat11()
 	r.writeFormat13()
+	r.writeFormat14()
 	address, stop := r.startNode("--data-dir", "inbox")
 	r.createInbox(address)
 	r.fillInbox(address)
