@@ -48,7 +48,7 @@ func TestCluster(t *testing.T) {
 	r.checkValidation()
 
 	// Without its CA, the state store cannot be used.
-	r.startNode().awaitOutput("certificate signed by unknown authority")
+	r.startNode().awaitOutput("certificate is signed by an unknown CA")
 
 	r.write("known_hosts", r.known.KnownHost()+"\n")
 	r.write("scan.sh", `echo "first scan"`)
