@@ -178,6 +178,7 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 		}
 	}
 	first := max(last, 1)
+	var replaced *pb.Transfer
 	for n := first; n < first+maxSeries; n++ {
 		if n > 1 {
 			want.Id = fmt.Sprintf("%s-%d", base, n)
@@ -199,9 +200,14 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 		waits := got.GetStatus() == pb.Transfer_QUEUED || got.GetStatus() == pb.Transfer_IDLE
 		found, err := q.reuse(ctx, got, want, same, n > last && waits)
 		found.leftRunning = same && startsOver(got) && q.mayReadOldVersion(got, want)
-		if err != nil || found.transfer != nil {
+		if err != nil {
 			return found, err
 		}
+		if found.transfer != nil {
+			q.dismissReplaced(ctx, replaced)
+			return found, nil
+		}
+		replaced = got
 		if !q.derivedID {
 			return acquired{}, &cli.Error{
 				Code: string(errcode.IDConflict),
@@ -211,6 +217,15 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 		}
 	}
 	return acquired{}, tooManyTransfers()
+}
+
+// dismissReplaced ends the attention for a failed upload once the next of its series exists, or else the status would
+// go on asking for the command. It keeps the news that a request may have been executed, or that a move has left its source.
+func (q *acquirer) dismissReplaced(ctx context.Context, t *pb.Transfer) {
+	code := errcode.Code(t.GetError().GetCode())
+	if t.GetStatus() == pb.Transfer_FAILED && code != errcode.MaybeDuplicate && code != errcode.NotRemoved {
+		_, _ = q.session.Acknowledge(ctx, t.GetId()) // after an error, the user can still dismiss it
+	}
 }
 
 // reuse does what remains to be done for t, the transfer with the id of want. The argument same reports that
