@@ -90,10 +90,13 @@ func privateFile(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, "content")
 }
 
-// guardedFolder serves a folder with the file f to ann, and to a fresh link. Below /403/ it refuses with that status.
+const guardToken = "open-sesame"
+
+// guardedFolder serves a folder with the file f to ann, to guardToken, and to a fresh link. Below /403/ it refuses with that status.
 func guardedFolder(w http.ResponseWriter, r *http.Request) {
 	user, password, _ := r.BasicAuth()
-	switch allowed := user+":"+password == "ann:sesame" || r.URL.RawQuery == "fresh" || r.TLS != nil; {
+	known := user+":"+password == "ann:sesame" || r.Header.Get("Authorization") == guardToken
+	switch allowed := known || r.URL.RawQuery == "fresh" || r.TLS != nil; {
 	case !allowed && strings.HasPrefix(r.URL.Path, "/403/"):
 		w.WriteHeader(http.StatusForbidden)
 	case !allowed:
@@ -108,8 +111,8 @@ func guardedFolder(w http.ResponseWriter, r *http.Request) {
 // A plain retry fails again, and names the same repair as the status. After the repair, the retry succeeds.
 func TestRefusedWorkIsRepairedBeforeItsRetry(t *testing.T) {
 	for command, repair := range map[string]string{
-		"get $SITE/401/f saved/f --id a":     "transfer set a --url http://USER:PASSWORD@",
-		"get $SITE/403/f saved/f --id a":     "transfer set a --url http://USER:PASSWORD@",
+		"get $SITE/401/f saved/f --id a":     "transfer set a --user USER:PASSWORD",
+		"get $SITE/403/f saved/f --id a":     "transfer set a --user USER:PASSWORD",
 		"get $SITE/403/f?old saved/f --id a": "transfer set a --url NEW_URL",
 		"get web:401/f saved/f --id a":       "remote set web --secret-file FILE",
 		"get private:f saved/f --id a":       "remote set private --cacert FILE",
@@ -152,6 +155,49 @@ func TestRefusedWorkIsRepairedBeforeItsRetry(t *testing.T) {
 				if code, out := godwit(step); code != 0 || strings.Contains(out, "responded with") || strings.Contains(out, "unknown CA") {
 					t.Fatalf("%s: exit code %d, or the old error:\n%s", step, code, out)
 				}
+			}
+			if content, err := os.ReadFile("saved/f"); string(content) != "content" {
+				t.Errorf("the file has %q (%v)", content, err)
+			}
+		})
+	}
+}
+
+// The user has come back to work that a plain retry cannot finish. Its row says so, and the advice succeeds.
+func TestStatusAdvisesEachKindOfLogin(t *testing.T) {
+	for _, c := range []struct{ command, says, remedy string }{
+		{"get $SITE/401/f saved/f --id a", "for a token, use -H", "transfer set a -H Authorization:$TOKEN\ntransfer retry a"},
+		{"get $SITE/401/f?id=7 saved/f --id a", "for a login or a token", "transfer set a -u ann:sesame\ntransfer retry a"},
+		{"get sftp://bob:old@$SFTP/~/d/f saved/f --id a --host-key $KEY", "set a --user USER:PASSWORD", "transfer set a --user bob:sesame\ntransfer retry a"},
+		{"sync create a sftp://bob:old@$SFTP/~/d saved --host-key $KEY\nsync run a", "with --key FILE", "sync set a --user bob:sesame\nsync run a"},
+		{
+			"cp $SITE/401/f sftp://bob:sesame@$SFTP/~/saved/f --dest-host-key $KEY", "the source needs a valid login, so repeat",
+			"cp $SITE/401/f sftp://bob:sesame@$SFTP/~/saved/f --dest-host-key $KEY --source-user ann:sesame",
+		},
+		{
+			"sync create a $SITE/401/ sftp://bob:sesame@$SFTP/~/saved --dest-host-key $KEY\nsync run a", "sync set a --source-user USER:PASSWORD --dest-user",
+			"sync set a --source-user ann:sesame\nsync run a",
+		},
+	} {
+		t.Run(c.command, func(t *testing.T) {
+			w := newCopyWorld(t)
+			web := site(t, guardedFolder)
+			root := t.TempDir()
+			t.Chdir(root)
+			writeFiles(t, root, map[string]string{"d/f": "content"})
+			files := sftptest.New(t, root, nil)
+			expand := strings.NewReplacer("$SITE", web, "$SFTP", files.Addr, "$KEY", ssh.FingerprintSHA256(files.HostKey), "$TOKEN", guardToken).Replace
+			for step := range strings.Lines(c.command) {
+				run(t.Context(), append(strings.Fields(expand(step)), "--data-dir", w.data), http.NoBody, io.Discard, io.Discard)
+			}
+			if status := w.godwit(t, 0, "status"); !strings.Contains(status, c.says) {
+				t.Errorf("the status lacks %q:\n%s", c.says, status)
+			}
+			for step := range strings.Lines(c.remedy) {
+				w.godwit(t, 0, strings.Fields(expand(step))...)
+			}
+			if status := w.godwit(t, 0, "status"); strings.Contains(status, "Needs attention") {
+				t.Errorf("the finished work still needs attention:\n%s", status)
 			}
 			if content, err := os.ReadFile("saved/f"); string(content) != "content" {
 				t.Errorf("the file has %q (%v)", content, err)

@@ -30,6 +30,7 @@ var withoutVariable = map[string]string{
 	"transfer start":  "detach then",
 	"transfer resume": "detach then",
 	"transfer retry":  "detach then",
+	"transfer set":    "user",
 }
 
 // LookupFor returns a function like [App.Lookup] for the variables that apply to a command.

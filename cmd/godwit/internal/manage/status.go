@@ -53,7 +53,10 @@ resumes nothing.`,
 			return err
 		}
 		report, shown := shortReport(append(warnings, rows...))
-		panics.ForEach(ctx, session.MaxCalls, report.GetRows(), func(_ int, row *pb.StatusRow) { addPace(ctx, s, row) })
+		panics.ForEach(ctx, session.MaxCalls, shown, func(_ int, row statusRow) { addPace(ctx, s, row.StatusRow) })
+		for _, row := range shown {
+			report.Rows = append(report.Rows, row.message())
+		}
 		if report.Summary, err = s.Summary(ctx); err != nil {
 			return err
 		}
@@ -66,7 +69,7 @@ resumes nothing.`,
 }
 
 // shortReport orders rows, and keeps the first of each section. The kinds of work are counted
-// separately, so that a long list of files cannot hide a sync.
+// separately, so that a long list of files cannot hide a sync. The report only names the truncated sections.
 func shortReport(rows []statusRow) (report *pb.StatusReport, shown []statusRow) {
 	type category struct {
 		section pb.StatusRow_Section
@@ -79,7 +82,6 @@ func shortReport(rows []statusRow) (report *pb.StatusReport, shown []statusRow) 
 		c := category{row.GetSection(), row.GetKind()}
 		counts[c]++
 		if counts[c] <= statusSections[c.section].rows {
-			report.Rows = append(report.Rows, row.StatusRow)
 			shown = append(shown, row)
 		} else if !slices.Contains(report.GetTruncatedSections(), c.section) {
 			report.TruncatedSections = append(report.TruncatedSections, c.section)
@@ -128,7 +130,8 @@ func printStatus(a *cli.App, w io.Writer, report *pb.StatusReport, rows []status
 }
 
 // printPlainRow prints a row for a pipe or a file. Scripts depend on this format.
-func printPlainRow(w io.Writer, row statusRow) {
+func printPlainRow(w io.Writer, whole statusRow) {
+	row := whole.message()
 	fmt.Fprintf(w, "  %s  %s  %s\n", cli.Printable(row.GetId()), row.GetDestination(), cli.Printable(row.GetDescription()))
 	if step := row.GetNextStep(); step != "" {
 		fmt.Fprintf(w, "    next: %s\n", cli.Printable(step))

@@ -52,7 +52,7 @@ func readBackgroundStatus(ctx context.Context, a *cli.App, s *session.Session) *
 			row.NextStep = cli.QuoteAll([]string{"tail", folder.LogPath()})
 			row.DismissStep = a.CommandLine(row.GetKind(), "ack", row.GetId())
 			row.Time = timestamppb.New(t.Since)
-			b.commands = append(b.commands, statusRow{row, "failed"})
+			b.commands = append(b.commands, statusRow{StatusRow: row, result: "failed"})
 		default:
 			why := stallOf(ctx, t)
 			why.denied = t.Denied
@@ -65,7 +65,7 @@ func readBackgroundStatus(ctx context.Context, a *cli.App, s *session.Session) *
 	for _, t := range followed {
 		if folder.BeganThen(t) {
 			row := thenRow(t, pb.StatusRow_RUNNING, t.ThenName()+" runs")
-			b.commands = append(b.commands, statusRow{row, "running"})
+			b.commands = append(b.commands, statusRow{StatusRow: row, result: "running"})
 		}
 	}
 	return b
@@ -118,6 +118,7 @@ func (b *backgroundStatus) describe(row statusRow, interrupted bool) statusRow {
 		row.Section = pb.StatusRow_RUNNING
 		row.result = "resuming"
 		row.Description = "resuming in the background"
+		row.repair = ""
 		row.NextStep = ""
 		row.DismissStep = ""
 	case followed && row.GetSection() == pb.StatusRow_RUNNING:

@@ -45,7 +45,7 @@ func nodeRows(ctx context.Context, a *cli.App, s *session.Session) (rows []statu
 				Destination: n.GetApiAddr(),
 				Description: text,
 			}
-			rows = append(rows, statusRow{row, resultWarning})
+			rows = append(rows, statusRow{StatusRow: row, result: resultWarning})
 		}
 	}
 	return rows, nil

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/progress"
@@ -27,10 +29,24 @@ const (
 	kindNode       = "node"
 )
 
-// statusRow is a row of the status with its state in one word, which a terminal shows first.
+// statusRow is a row of the status with the parts that a terminal shows separately.
 type statusRow struct {
 	*pb.StatusRow
+	// result is the state in one word.
 	result string
+	// repair is a command that must run before the next step, or "".
+	repair string
+}
+
+// message returns the row for scripts, which has room for only one step.
+func (row statusRow) message() *pb.StatusRow {
+	if row.repair == "" {
+		return row.StatusRow
+	}
+	m := proto.CloneOf(row.StatusRow)
+	m.Description += "; after the next step, run: " + row.GetNextStep()
+	m.NextStep = row.repair
+	return m
 }
 
 // resultWarning is the result of completed work that needs attention, and of a node with a warning.
@@ -70,7 +86,7 @@ func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]statusRo
 		for _, t := range transfers {
 			if !seen[t.GetId()] {
 				seen[t.GetId()] = true
-				row := inBackground.describe(statusRow{transferStatus(a, t, now), transferResult(t)}, session.Unattended(t))
+				row := inBackground.describe(transferStatus(a, t, now), session.Unattended(t))
 				if !s.Embedded() { // without a service, the retry of a group would leave its members paused
 					adviseGroupRetry(a, row, t.GetCompletionGroup(), troubled)
 				}
@@ -80,7 +96,7 @@ func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]statusRo
 	}
 	all, err := syncsWithFailures(ctx, s)
 	for _, m := range all {
-		rows = append(rows, inBackground.describe(statusRow{syncStatus(a, m, now), syncResult(m)}, isInterrupted(m)))
+		rows = append(rows, inBackground.describe(syncStatus(a, m, now), isInterrupted(m)))
 	}
 	return append(rows, troubled...), err
 }
@@ -120,8 +136,9 @@ func syncsWithFailures(ctx context.Context, s *session.Session) ([]*pb.Sync, err
 }
 
 // transferStatus returns the row of a transfer.
-func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) *pb.StatusRow {
-	row := &pb.StatusRow{
+func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) statusRow {
+	row := statusRow{result: transferResult(t)}
+	row.StatusRow = &pb.StatusRow{
 		Kind:        kindTransfer,
 		Id:          t.GetId(),
 		Destination: progress.Destination(t),
@@ -132,14 +149,14 @@ func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) *pb.StatusRow {
 		row.Description += ", retried until " + cli.Stamp(t.GetAttentionDeadline())
 	}
 	if client.Terminal(t.GetStatus()) {
-		row.Description = cli.JoinParts(endedText(progress.StatusText(t), row, now), progress.Reason(t), doubtText(t))
+		row.Description = cli.JoinParts(endedText(progress.StatusText(t), row.StatusRow, now), progress.Reason(t), doubtText(t))
 	} else if progress.Position(t) > 0 {
 		row.Description = cli.JoinParts(row.GetDescription(), strings.TrimSpace(progress.Percent(t)+" "+progress.Amount(t)))
 	}
 	switch {
 	case t.GetAttention() != nil:
 		repair := submit.RepairOf(t)
-		transferSteps(t).adviseRepair(a, row, repair)
+		transferSteps(t).adviseRepair(a, &row, repair)
 		if repair.Hint == "" && mayHaveExpired(t) {
 			row.Description += "; if the link has expired, give a fresh one before you retry: " + a.CommandLine(kindTransfer, "set", t.GetId(), "--url", "NEW_URL")
 		}
@@ -209,15 +226,16 @@ func doubtText(t *pb.Transfer) string {
 }
 
 // syncStatus returns the row of a sync.
-func syncStatus(a *cli.App, m *pb.Sync, now time.Time) *pb.StatusRow {
+func syncStatus(a *cli.App, m *pb.Sync, now time.Time) statusRow {
 	_, destination := progress.SyncEnds(m)
-	row := &pb.StatusRow{
+	row := statusRow{result: syncResult(m)}
+	row.StatusRow = &pb.StatusRow{
 		Kind:        kindSync,
 		Id:          m.GetName(),
 		Destination: destination,
 		Time:        cmp.Or(m.GetFinishTime(), m.GetRunTime(), m.GetCreateTime()),
 	}
-	row.Description = cli.JoinParts(syncActivity(a, m, row, now), m.GetReason(), progress.ErrorText(m.GetError()))
+	row.Description = cli.JoinParts(syncActivity(a, m, row.StatusRow, now), m.GetReason(), progress.ErrorText(m.GetError()))
 	if m.GetOverdue() {
 		row.Description = "overdue, " + row.GetDescription()
 	}
@@ -229,7 +247,7 @@ func syncStatus(a *cli.App, m *pb.Sync, now time.Time) *pb.StatusRow {
 	}
 	switch {
 	case m.GetAttention() != nil:
-		syncSteps(m).adviseRepair(a, row, submit.RepairOfSync(m))
+		syncSteps(m).adviseRepair(a, &row, submit.RepairOfSync(m))
 		if m.GetAttention().GetCode() == string(errcode.ProxyAuth) {
 			row.Description += "; to change a proxy that --proxy has set, repeat the command of the sync or use 'godwit sync create --replace'"
 		}

@@ -11,7 +11,6 @@ import (
 	"godwit/cmd/godwit/internal/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 )
 
 // This file has the advice for work that needs attention. Only the node decides whether it does.
@@ -27,17 +26,16 @@ func (s steps) advise(a *cli.App, row *pb.StatusRow) {
 }
 
 // adviseRepair is like advise, but puts a repair before a step that would fail again.
-func (s steps) adviseRepair(a *cli.App, row *pb.StatusRow, repair submit.Repair) {
+func (s steps) adviseRepair(a *cli.App, row *statusRow, repair submit.Repair) {
 	if repair.Hint != "" {
 		row.Description += "; " + repair.Hint
 		if repair.Step == nil && s.next != "resume" { // work that waits may only be behind a portal
 			s.next = "show"
 		}
 	}
-	s.advise(a, row)
+	s.advise(a, row.StatusRow)
 	if repair.Step != nil {
-		row.Description += "; after the next step, run: " + row.GetNextStep()
-		row.NextStep = a.CommandLine(repair.Step...)
+		row.repair = a.CommandLine(repair.Step...)
 	}
 }
 
@@ -72,16 +70,10 @@ func transferSteps(t *pb.Transfer) steps {
 		return steps{"show", "ack"}
 	case t.GetDestination() == nil: // the record cannot be read, and so cannot be acknowledged
 		return steps{"explain", "rm"}
-	case notForRetry[errcode.Code(t.GetAttention().GetCode())], sendsOldVersion(t):
+	case notForRetry[errcode.Code(t.GetAttention().GetCode())]:
 		return steps{"explain", "ack"}
 	}
 	return steps{"retry", "ack"}
-}
-
-// sendsOldVersion reports whether an upload is bound to a version of its local source that is gone.
-func sendsOldVersion(t *pb.Transfer) bool {
-	local := place.SchemeOf(t.GetSource().GetUrl()).IsLocal()
-	return local && t.GetDirection() == pb.Transfer_UPLOAD && t.GetAttention().GetCode() == string(errcode.SourceChanged)
 }
 
 // mayHaveExpired reports whether a web server refuses a source that may be a signed link, or that has worked before.

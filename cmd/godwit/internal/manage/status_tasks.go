@@ -26,12 +26,12 @@ func groupAndTaskRows(ctx context.Context, a *cli.App, s *session.Session, now t
 		return nil, err
 	}
 	for _, g := range groups {
-		rows = append(rows, statusRow{completionRow(a, g), cli.Lowered(g.GetStatus())})
+		rows = append(rows, statusRow{StatusRow: completionRow(a, g), result: cli.Lowered(g.GetStatus())})
 	}
 	tasks, err := firstTroubled(s.ListTasks(ctx, &pb.ListTasksRequest{PageSize: maxTroubled, NeedsAttention: true}))
 	for _, t := range tasks {
 		row := taskRow(a, t, hasLostGroup(ctx, s, t), now)
-		rows = append(rows, statusRow{row, taskResult(t)})
+		rows = append(rows, statusRow{StatusRow: row, result: taskResult(t)})
 	}
 	return rows, err
 }

@@ -77,7 +77,9 @@ func (t *statusTable) printRow(w io.Writer, row statusRow) {
 		lines = append(lines, "ID: "+t.id(row))
 	}
 	lines = append(lines, cli.WrapMessage(details, room)...)
-	if step := row.GetNextStep(); step != "" {
+	if row.repair != "" {
+		lines = append(lines, "next:    "+cli.Printable(row.repair), "then:    "+cli.Printable(row.GetNextStep()))
+	} else if step := row.GetNextStep(); step != "" {
 		lines = append(lines, "next:    "+cli.Printable(step))
 	}
 	if step := row.GetDismissStep(); dismissLabel(step) == "dismiss" {

@@ -16,7 +16,7 @@ const (
 
 func exampleRows() []statusRow {
 	row := func(result, kind, id, destination, description string) statusRow {
-		return statusRow{&pb.StatusRow{Kind: kind, Id: id, Destination: destination, Description: description}, result}
+		return statusRow{StatusRow: &pb.StatusRow{Kind: kind, Id: id, Destination: destination, Description: description}, result: result}
 	}
 	rows := []statusRow{
 		row("failed", kindTransfer, exampleID, "/home/you/data/a.iso", "failed 3s ago, status 401 [http.status]; give a login: "+exampleCommand),
@@ -30,6 +30,7 @@ func exampleRows() []statusRow {
 	}
 	steps{"retry", "ack"}.advise(&cli.App{}, rows[0].StatusRow)
 	steps{"resume", "cancel"}.advise(&cli.App{}, rows[1].StatusRow)
+	rows[1].repair = "godwit transfer set mine --url NEW_URL"
 	return rows
 }
 
@@ -54,7 +55,8 @@ func TestStatusOnATerminal(t *testing.T) {
              dismiss: godwit transfer ack tzmdq326es7vkkmjkxv6i4hwebi
   paused     夏の写真と動画をまとめた大きな…ル二〇二六.tar  45%         mine
              by user, 9 B/20 B
-             next:    godwit transfer resume mine
+             next:    godwit transfer set mine --url NEW_URL
+             then:    godwit transfer resume mine
              give up: godwit transfer cancel mine
   silent     s3://lake/…/down/to/the/folder/of/the/orders/              orders
              no file for 48s; completed 21s ago

@@ -1,6 +1,8 @@
 package manage
 
 import (
+	"cmp"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,7 +20,7 @@ import (
 
 // transferSetFlags are the settings that can be changed.
 type transferSetFlags struct {
-	url            string
+	url, user      string
 	headers        []string
 	append, remove []string
 	replace        bool
@@ -37,8 +39,8 @@ func newTransferSet(a *cli.App) *cobra.Command {
 	var f transferSetFlags
 	cmd := &cobra.Command{
 		Use:   "set ID...",
-		Short: "Change the URL, headers, rate or scheduling of transfers",
-		Long: `Change unfinished transfers. To change the URL or headers, pause the transfer first.
+		Short: "Change the URL, login, headers, rate or scheduling of transfers",
+		Long: `Change unfinished transfers. To change the URL, login or headers, pause the transfer first.
 
 A header replaces existing headers of the same name. A URL on another server drops the login and other
 credentials, so pass them again. With a new URL, a download resumes if the file is the same and starts
@@ -67,6 +69,7 @@ has no completion group or that group has ended.`,
 	}
 	fs := cmd.Flags()
 	fs.StringVar(&f.url, "url", "", "use this `URL` as the source of a download or the destination of an upload")
+	fs.StringVarP(&f.user, "user", "u", "", "log in as `USER:PASSWORD`")
 	fs.StringArrayVarP(&f.headers, "header", "H", nil, "set the request header `'Name: value'` (repeatable)")
 	fs.StringArrayVar(&f.append, "append-header", nil, "add the request header `'Name: value'` and keep others of that name (repeatable)")
 	fs.StringArrayVar(&f.remove, "remove-header", nil, "remove the request headers with this `name` (repeatable)")
@@ -91,6 +94,9 @@ func (f *transferSetFlags) request(given *pflag.FlagSet) (*pb.UpdateTransferRequ
 		StartTime:  f.start.Message(),
 		Priority:   cli.Enum[pb.PriorityClass_Priority](pb.PriorityClass_Priority_value, f.priority),
 		CostPolicy: cli.Enum[pb.CostClass_CostPolicy](pb.CostClass_CostPolicy_value, f.cost),
+	}
+	if given.Changed("user") && !strings.Contains(f.user, ":") {
+		return nil, cli.Usagef("--user lacks the password; write USER:PASSWORD")
 	}
 	userinfo := ""
 	if given.Changed("url") {
@@ -117,14 +123,14 @@ func (f *transferSetFlags) request(given *pflag.FlagSet) (*pb.UpdateTransferRequ
 	if r.Headers, err = cli.ParseHeaders(f.headers); err != nil {
 		return nil, err
 	}
-	r.Headers = login.Add(r.Headers, userinfo)
+	r.Headers = login.Add(r.Headers, cmp.Or(f.user, userinfo))
 	if r.AppendHeaders, err = cli.ParseHeaders(f.append); err != nil {
 		return nil, err
 	}
 	r.RemoveHeaders = f.remove
 	r.ReplaceHeaders = f.replace
 	if proto.Equal(r, &pb.UpdateTransferRequest{Etag: f.etag}) {
-		return nil, cli.Usagef("nothing to change; pass --url, -H, --priority, --cost-policy, --limit-rate, --start-at, --retry-for, --while-attached, --group or --completion-group")
+		return nil, cli.Usagef("nothing to change; pass --url, --user, -H, --priority, --cost-policy, --limit-rate, --start-at, --retry-for, --while-attached, --group or --completion-group")
 	}
 	return r, nil
 }

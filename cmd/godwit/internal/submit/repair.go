@@ -2,7 +2,6 @@ package submit
 
 import (
 	"slices"
-	"strings"
 
 	"godwit/cmd/godwit/internal/cli"
 	pb "godwit/protos/godwit/v1"
@@ -10,7 +9,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// Repair is what must change in existing work, because a server would refuse a plain retry again. Its zero value
+// Repair is what must change in existing work, because a plain retry would fail again. Its zero value
 // means that no change is known.
 type Repair struct {
 	// Hint says what the work lacks.
@@ -27,38 +26,82 @@ const (
 // RepairOf returns the repair of a transfer.
 func RepairOf(t *pb.Transfer) Repair {
 	e := t.GetError()
+	if sendsOldVersion(t) {
+		return Repair{Hint: "to send the new version, repeat its command"}
+	}
+	upload := t.GetDirection() == pb.Transfer_UPLOAD
 	end := t.GetSource()
-	if t.GetDirection() == pb.Transfer_UPLOAD {
-		if errcode.IsAboutSource(e.GetMessage()) { // transfer set changes only the destination of an upload
-			return Repair{}
-		}
+	if upload && !errcode.IsAboutSource(e.GetMessage()) {
 		end = t.GetDestination()
 	}
-	setURL := []string{"transfer", "set", t.GetId(), "--url"}
+	set := []string{"transfer", "set", t.GetId()}
 	switch repair := repairAt(end, e); {
 	case repair.Hint != needsLogin, repair.Step != nil:
 		return repair
+	case upload && end == t.GetSource(): // transfer set changes only the destination of an upload
+		return Repair{Hint: "the source needs a valid login, so repeat its command with one"}
 	case end.GetQueryHidden():
-		return Repair{"its link may have expired", append(setURL, "NEW_URL")}
+		return Repair{"its link may have expired; for a login or a token, use --user or -H in place of --url", append(set, "--url", "NEW_URL")}
 	}
-	return Repair{needsLogin, append(setURL, strings.Replace(end.GetUrl(), "://", "://USER:PASSWORD@", 1))}
+	return Repair{loginHint(end), append(set, "--user", "USER:PASSWORD")}
 }
 
-// RepairOfSync returns the repair of a sync. If both ends are servers, its error does not tell which one has refused.
+// sendsOldVersion reports whether an upload is bound to a version of its local source that is gone.
+func sendsOldVersion(t *pb.Transfer) bool {
+	local := place.SchemeOf(t.GetSource().GetUrl()).IsLocal()
+	return local && t.GetDirection() == pb.Transfer_UPLOAD && t.GetError().GetCode() == string(errcode.SourceChanged)
+}
+
+// RepairOfSync returns the repair of a sync.
 func RepairOfSync(m *pb.Sync) Repair {
-	servers := slices.DeleteFunc([]*pb.Endpoint{m.GetTemplate().GetSource(), m.GetTemplate().GetDestination()},
-		func(end *pb.Endpoint) bool { return !place.SchemeOf(end.GetUrl()).HasHost() })
-	if len(servers) != 1 {
+	servers := serversOf(m)
+	e := m.GetError()
+	if e == nil && m.GetAttention().GetCode() == string(errcode.TLSVerify) { // a run that waits has no error
+		e = m.GetAttention()
+	}
+	if len(servers) == 0 {
 		return Repair{}
 	}
-	repair := repairAt(servers[0], m.GetError())
+	set := []string{"sync", "set", m.GetName()}
+	repair := repairAt(servers[0], e)
 	switch {
+	case len(servers) == 2:
+		return repairBetween(servers[0], servers[1], e, set)
 	case repair.Hint == needsCA:
 		repair.Hint += ", and a 'sync create' also with --replace"
 	case repair.Hint == needsLogin && repair.Step == nil:
-		repair.Step = []string{"sync", "set", m.GetName(), "--user", "USER:PASSWORD"}
+		return Repair{loginHint(servers[0]), append(set, "--user", "USER:PASSWORD")}
 	}
 	return repair
+}
+
+// serversOf returns the ends of a sync that are on servers.
+func serversOf(m *pb.Sync) []*pb.Endpoint {
+	ends := []*pb.Endpoint{m.GetTemplate().GetSource(), m.GetTemplate().GetDestination()}
+	return slices.DeleteFunc(ends, func(end *pb.Endpoint) bool { return !place.SchemeOf(end.GetUrl()).HasHost() })
+}
+
+// repairBetween returns the repair of a sync between two servers, whose error does not tell which one has refused.
+func repairBetween(from, to *pb.Endpoint, e *pb.Error, set []string) Repair {
+	const hint = "one of its two servers needs a valid login"
+	switch {
+	case repairAt(from, e).Hint != needsLogin && repairAt(to, e).Hint != needsLogin:
+		return Repair{}
+	case from.GetRemote() != "" || to.GetRemote() != "":
+		return Repair{Hint: hint + "; change that of a remote with 'remote set', and any other with 'sync set'"}
+	}
+	return Repair{hint + "; omit the flag for the other", append(set, "--source-user", "USER:PASSWORD", "--dest-user", "USER:PASSWORD")}
+}
+
+// loginHint is the hint beside a step with --user. It names the other kind of login that the server may want.
+func loginHint(end *pb.Endpoint) string {
+	switch scheme := place.SchemeOf(end.GetUrl()); {
+	case scheme.OverHTTP():
+		return needsLogin + "; for a token, use -H in place of --user"
+	case scheme.SSH:
+		return needsLogin + "; for another key, repeat its command with --key FILE"
+	}
+	return needsLogin
 }
 
 // repairAt returns the repair after an error of one end, with a step only if that end is a remote.
@@ -67,8 +110,10 @@ func repairAt(end *pb.Endpoint, e *pb.Error) Repair {
 	scheme := place.SchemeOf(end.GetUrl())
 	refused := code == errcode.Login || (scheme.OverHTTP() && slices.Contains([]string{"UNAUTHORIZED", "FORBIDDEN"}, e.GetWebErrorStatus()))
 	setRemote := []string{"remote", "set", end.GetRemote()}
+	// Advice in a message may concern another login, as after a redirect. SSH only lists there what it has tried.
+	advised := errcode.HasAdvice(e.GetMessage()) && (!scheme.SSH || code != errcode.Login)
 	switch {
-	case !scheme.HasHost(), errcode.HasAdvice(e.GetMessage()): // it may concern another login, as after a redirect
+	case !scheme.HasHost(), advised:
 	case code == errcode.TLSVerify && end.GetRemote() != "":
 		return Repair{"a private CA must be given to its remote", append(setRemote, "--cacert", "FILE")}
 	case code == errcode.TLSVerify:

@@ -515,6 +515,10 @@ func syncError(m *pb.Sync) error {
 	switch errcode.Code(e.Code) {
 	case errcode.SourceMissing, errcode.SourceUnmounted:
 		e.Message = source + ": " + e.Message
+	case errcode.Login:
+		if len(serversOf(m)) == 2 {
+			e.Advice = "Check the credentials of both servers: pass --source-user or --dest-user USER:PASSWORD, or for SFTP --source-key or --dest-key."
+		}
 	case errcode.NotFolder:
 		e.Advice = "Source and destination must be folders. To copy one file, use 'godwit cp'."
 	}

@@ -1,0 +1,34 @@
+package submit
+
+import (
+	"strings"
+	"testing"
+
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+)
+
+func TestOnlyTheUploadOfAnEditedFileMustBeRepeated(t *testing.T) {
+	for source, want := range map[string]bool{"file:///edited": true, "https://example.com/edited": false} {
+		repair := RepairOf(&pb.Transfer{
+			Direction:   pb.Transfer_UPLOAD,
+			Source:      &pb.Endpoint{Url: source},
+			Destination: &pb.Endpoint{Url: "webdav://example.org/edited"},
+			Error:       &pb.Error{Code: string(errcode.SourceChanged), Message: "the source has changed"},
+		})
+		if got := strings.Contains(repair.Hint, "repeat its command"); got != want {
+			t.Errorf("%s: the repair is %+v", source, repair)
+		}
+	}
+}
+
+func TestSyncThatWaitsForAnUnknownCA(t *testing.T) {
+	repair := RepairOfSync(&pb.Sync{
+		Status:    pb.Sync_RUNNING,
+		Template:  &pb.Transfer{Source: &pb.Endpoint{Url: "https://example.com/"}, Destination: &pb.Endpoint{Url: "file:///copy/"}},
+		Attention: &pb.Error{Code: string(errcode.TLSVerify), Message: "the certificate is signed by an unknown CA"},
+	})
+	if !strings.Contains(repair.Hint, "--cacert FILE") {
+		t.Errorf("the repair is %+v", repair)
+	}
+}
