@@ -204,7 +204,7 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 			return found, err
 		}
 		if found.transfer != nil {
-			q.dismissReplaced(ctx, replaced)
+			q.acknowledgeReplaced(ctx, replaced)
 			return found, nil
 		}
 		replaced = got
@@ -217,15 +217,6 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 		}
 	}
 	return acquired{}, tooManyTransfers()
-}
-
-// dismissReplaced ends the attention for a failed upload once the next of its series exists, or else the status would
-// go on asking for the command. It keeps the news that a request may have been executed, or that a move has left its source.
-func (q *acquirer) dismissReplaced(ctx context.Context, t *pb.Transfer) {
-	code := errcode.Code(t.GetError().GetCode())
-	if t.GetStatus() == pb.Transfer_FAILED && code != errcode.MaybeDuplicate && code != errcode.NotRemoved {
-		_, _ = q.session.Acknowledge(ctx, t.GetId()) // after an error, the user can still dismiss it
-	}
 }
 
 // reuse does what remains to be done for t, the transfer with the id of want. The argument same reports that

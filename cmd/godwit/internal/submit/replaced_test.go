@@ -1,0 +1,38 @@
+package submit
+
+import (
+	"net/http"
+	"testing"
+
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+func TestObsoleteFailures(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*pb.Transfer)
+		want   bool
+	}{
+		"a PUT":          {func(*pb.Transfer) {}, true},
+		"a POST":         {func(u *pb.Transfer) { u.Method = http.MethodPost }, false},
+		"tus":            {func(u *pb.Transfer) { u.Upload.ChosenProtocol = "tus" }, false},
+		"canceled":       {func(u *pb.Transfer) { u.Status = pb.Transfer_CANCELED }, false},
+		"a member":       {func(u *pb.Transfer) { u.CompletionGroup = "night" }, false},
+		"kept":           {func(u *pb.Transfer) { u.Labels = map[string]string{request.KeepLabel: "true"} }, false},
+		"maybe executed": {func(u *pb.Transfer) { u.Error.Code = string(errcode.MaybeDuplicate) }, false},
+		"half a move":    {func(u *pb.Transfer) { u.Error.Code = string(errcode.NotRemoved) }, false},
+	} {
+		upload := &pb.Transfer{
+			Status:      pb.Transfer_FAILED,
+			Method:      http.MethodPut,
+			Destination: &pb.Endpoint{Url: "https://example.com/f"},
+			Upload:      &pb.Upload{ChosenProtocol: "put"},
+			Error:       &pb.Error{Code: string(errcode.SourceChanged)},
+		}
+		c.change(upload)
+		if got := isObsoleteFailure(upload); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+	}
+}
