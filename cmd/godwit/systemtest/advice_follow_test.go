@@ -166,12 +166,12 @@ func TestRefusedWorkIsRepairedBeforeItsRetry(t *testing.T) {
 // The user has come back to work that a plain retry cannot finish. Its row says so, and the advice succeeds.
 func TestStatusAdvisesEachKindOfLogin(t *testing.T) {
 	for _, c := range []struct{ command, says, remedy string }{
-		{"get $SITE/401/f saved/f --id a", "for a token, use -H", "transfer set a -H Authorization:$TOKEN\ntransfer retry a"},
-		{"get $SITE/401/f?id=7 saved/f --id a", "for a login or a token", "transfer set a -u ann:sesame\ntransfer retry a"},
+		{"get $SITE/401/f saved/f --id a", "for a token, set -H", "transfer set a -H Authorization:$TOKEN\ntransfer retry a"},
+		{"get $SITE/401/f?id=7 saved/f --id a", "set --user or -H", "transfer set a -u ann:sesame\ntransfer retry a"},
 		{"get sftp://bob:old@$SFTP/~/d/f saved/f --id a --host-key $KEY", "set a --user USER:PASSWORD", "transfer set a --user bob:sesame\ntransfer retry a"},
-		{"sync create a sftp://bob:old@$SFTP/~/d saved --host-key $KEY\nsync run a", "with --key FILE", "sync set a --user bob:sesame\nsync run a"},
+		{"sync create a sftp://bob:old@$SFTP/~/d saved --host-key $KEY\nsync run a", "sync set a --user USER:PASSWORD", "sync set a --user bob:sesame\nsync run a"},
 		{
-			"cp $SITE/401/f sftp://bob:sesame@$SFTP/~/saved/f --dest-host-key $KEY", "the source needs a valid login, so repeat",
+			"cp $SITE/401/f sftp://bob:sesame@$SFTP/~/saved/f --dest-host-key $KEY", "the source needs a valid login",
 			"cp $SITE/401/f sftp://bob:sesame@$SFTP/~/saved/f --dest-host-key $KEY --source-user ann:sesame",
 		},
 		{
@@ -187,8 +187,12 @@ func TestStatusAdvisesEachKindOfLogin(t *testing.T) {
 			writeFiles(t, root, map[string]string{"d/f": "content"})
 			files := sftptest.New(t, root, nil)
 			expand := strings.NewReplacer("$SITE", web, "$SFTP", files.Addr, "$KEY", ssh.FingerprintSHA256(files.HostKey), "$TOKEN", guardToken).Replace
+			var out lockedBuffer
 			for step := range strings.Lines(c.command) {
-				run(t.Context(), append(strings.Fields(expand(step)), "--data-dir", w.data), http.NoBody, io.Discard, io.Discard)
+				run(t.Context(), append(strings.Fields(expand(step)), "--data-dir", w.data), http.NoBody, &out, &out)
+			}
+			if strings.HasSuffix(c.command, "sync run a") && !strings.Contains(out.String(), c.says) {
+				t.Errorf("sync run does not advise %q:\n%s", c.says, out.String())
 			}
 			if status := w.godwit(t, 0, "status"); !strings.Contains(status, c.says) {
 				t.Errorf("the status lacks %q:\n%s", c.says, status)

@@ -69,7 +69,7 @@ resumes nothing.`,
 }
 
 // shortReport orders rows, and keeps the first of each section. The kinds of work are counted
-// separately, so that a long list of files cannot hide a sync. The report only names the truncated sections.
+// separately, so that a long list of files cannot hide a sync. The caller adds the rows to the report.
 func shortReport(rows []statusRow) (report *pb.StatusReport, shown []statusRow) {
 	type category struct {
 		section pb.StatusRow_Section

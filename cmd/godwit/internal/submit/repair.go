@@ -1,7 +1,9 @@
 package submit
 
 import (
+	"regexp"
 	"slices"
+	"sync"
 
 	"godwit/cmd/godwit/internal/cli"
 	pb "godwit/protos/godwit/v1"
@@ -23,6 +25,9 @@ const (
 	needsCA    = "for a private CA, repeat its command with --cacert FILE"
 )
 
+// refusedPassword matches the error of an SSH login whose password was wrong. A jump host never gets the password.
+var refusedPassword = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`; it has refused [^;]*the password`) })
+
 // RepairOf returns the repair of a transfer.
 func RepairOf(t *pb.Transfer) Repair {
 	e := t.GetError()
@@ -39,9 +44,9 @@ func RepairOf(t *pb.Transfer) Repair {
 	case repair.Hint != needsLogin, repair.Step != nil:
 		return repair
 	case upload && end == t.GetSource(): // transfer set changes only the destination of an upload
-		return Repair{Hint: "the source needs a valid login, so repeat its command with one"}
+		return Repair{Hint: "the source needs a valid login or a fresh link, so repeat its command with one"}
 	case end.GetQueryHidden():
-		return Repair{"its link may have expired; for a login or a token, use --user or -H in place of --url", append(set, "--url", "NEW_URL")}
+		return Repair{"its link may have expired; if it needs a login or a token instead, set --user or -H", append(set, "--url", "NEW_URL")}
 	}
 	return Repair{loginHint(end), append(set, "--user", "USER:PASSWORD")}
 }
@@ -88,18 +93,15 @@ func repairBetween(from, to *pb.Endpoint, e *pb.Error, set []string) Repair {
 	case repairAt(from, e).Hint != needsLogin && repairAt(to, e).Hint != needsLogin:
 		return Repair{}
 	case from.GetRemote() != "" || to.GetRemote() != "":
-		return Repair{Hint: hint + "; change that of a remote with 'remote set', and any other with 'sync set'"}
+		return Repair{Hint: hint + "; use 'remote set' for a remote, or else 'sync set'"}
 	}
-	return Repair{hint + "; omit the flag for the other", append(set, "--source-user", "USER:PASSWORD", "--dest-user", "USER:PASSWORD")}
+	return Repair{hint + "; set only that one", append(set, "--source-user", "USER:PASSWORD", "--dest-user", "USER:PASSWORD")}
 }
 
-// loginHint is the hint beside a step with --user. It names the other kind of login that the server may want.
+// loginHint is the hint beside a step with --user. A web server may want a token instead.
 func loginHint(end *pb.Endpoint) string {
-	switch scheme := place.SchemeOf(end.GetUrl()); {
-	case scheme.OverHTTP():
-		return needsLogin + "; for a token, use -H in place of --user"
-	case scheme.SSH:
-		return needsLogin + "; for another key, repeat its command with --key FILE"
+	if place.SchemeOf(end.GetUrl()).OverHTTP() {
+		return needsLogin + "; for a token, set -H instead"
 	}
 	return needsLogin
 }
@@ -110,8 +112,8 @@ func repairAt(end *pb.Endpoint, e *pb.Error) Repair {
 	scheme := place.SchemeOf(end.GetUrl())
 	refused := code == errcode.Login || (scheme.OverHTTP() && slices.Contains([]string{"UNAUTHORIZED", "FORBIDDEN"}, e.GetWebErrorStatus()))
 	setRemote := []string{"remote", "set", end.GetRemote()}
-	// Advice in a message may concern another login, as after a redirect. SSH only lists there what it has tried.
-	advised := errcode.HasAdvice(e.GetMessage()) && (!scheme.SSH || code != errcode.Login)
+	// Advice in a message may concern another login, as after a redirect or at a jump host.
+	advised := errcode.HasAdvice(e.GetMessage()) && !refusedPassword().MatchString(e.GetMessage())
 	switch {
 	case !scheme.HasHost(), advised:
 	case code == errcode.TLSVerify && end.GetRemote() != "":

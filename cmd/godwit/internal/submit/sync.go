@@ -498,6 +498,10 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 	if m.GetError() != nil && !f.App.Offers("user") && !f.App.Given("user") {
 		return RepairOfSync(m).Explain(f.App, syncError(m))
 	}
+	if m.GetError().GetCode() == string(errcode.Login) && len(serversOf(m)) == 2 { // the usual advice names --user
+		return cli.WithAdvice(syncError(m), "Check the credentials of both servers: pass --source-user or --dest-user USER:PASSWORD, "+
+			"or for SFTP --source-key or --dest-key. For a remote, use 'godwit remote set'.")
+	}
 	if m.GetError() != nil {
 		return syncError(m)
 	}
@@ -515,10 +519,6 @@ func syncError(m *pb.Sync) error {
 	switch errcode.Code(e.Code) {
 	case errcode.SourceMissing, errcode.SourceUnmounted:
 		e.Message = source + ": " + e.Message
-	case errcode.Login:
-		if len(serversOf(m)) == 2 {
-			e.Advice = "Check the credentials of both servers: pass --source-user or --dest-user USER:PASSWORD, or for SFTP --source-key or --dest-key."
-		}
 	case errcode.NotFolder:
 		e.Advice = "Source and destination must be folders. To copy one file, use 'godwit cp'."
 	}
