@@ -105,7 +105,7 @@ func (k *knownHosts) refusal(key ssh.PublicKey, certified bool, invalid error) e
 	if len(k.files) > 0 {
 		where = k.files[0]
 	}
-	e := errcode.Errorf(errcode.HostKey, "%s. If its operator confirms the fingerprint %s, give --host-key %[2]s, or add this line to %s: %s",
+	e := errcode.Errorf(errcode.HostKey, "%s. If its operator confirms the fingerprint %s, repeat the command with --host-key %[2]s, or add this line to %s: %s",
 		problem, fingerprint, where, knownhosts.Line(k.addresses[:1], key))
 	if !k.hasAuthority {
 		e.Err = &backend.UnknownHostError{Fingerprint: fingerprint}

@@ -31,12 +31,15 @@ func fold(titles, cells []string, width int) (lines []string) {
 	return lines
 }
 
+// hostKeyPrefix begins each public key in a line of known_hosts.
+const hostKeyPrefix = "AAAA"
+
 // WrapMessage breaks a message into lines of a width, and shortens longer words. A command that the message advises
-// in quotes or after a colon stays whole even if it is wider, so that it can be pasted.
+// in quotes or after a colon stays whole even if it is wider, so that it can be pasted. So does a host key.
 func WrapMessage(text string, width int) []string {
 	words := messageWord().FindAllString(text, -1)
 	for i, word := range words {
-		if !strings.Contains(word, " ") {
+		if !strings.Contains(word, " ") && !strings.HasPrefix(word, hostKeyPrefix) {
 			words[i] = Shorten(word, width)
 		}
 	}

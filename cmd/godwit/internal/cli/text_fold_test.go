@@ -39,3 +39,10 @@ second  failed
 		}
 	}
 }
+
+func TestWrappedMessageKeepsAHostKeyWhole(t *testing.T) {
+	key := "AAAAE2VjZHNh" + strings.Repeat("x/", 60) + "="
+	if lines := WrapMessage("add this line: example.com ecdsa-sha2-nistp256 "+key, 60); lines[len(lines)-1] != key {
+		t.Errorf("the lines are %q", lines)
+	}
+}
