@@ -1,6 +1,7 @@
 package submit
 
 import (
+	"cmp"
 	"context"
 
 	pb "godwit/protos/godwit/v1"
@@ -21,7 +22,9 @@ func (q *acquirer) acknowledgeReplaced(ctx context.Context, t *pb.Transfer) {
 // isObsoleteFailure reports whether an upload has failed, and nobody needs to know that once its file is written again.
 // A later POST does not deliver the content of an earlier one, and a failed move may have renamed its source.
 func isObsoleteFailure(t *pb.Transfer) bool {
-	puts := outgoing.Protocol(t.GetUpload().GetChosenProtocol()).AppendsName() && outgoing.Idempotent(t.GetMethod())
+	protocol := outgoing.Protocol(cmp.Or(t.GetUpload().GetChosenProtocol(), t.GetUpload().GetProtocol()))
+	undecided := protocol == outgoing.ProtocolAuto // it has failed before it could choose, as at an unknown CA
+	puts := (undecided || protocol.AppendsName()) && outgoing.Idempotent(t.GetMethod())
 	writesFile := puts || !place.SchemeOf(t.GetDestination().GetUrl()).TakesHTTPOptions()
 	awaited := t.GetCompletionGroup() != "" || t.GetLabels()[request.KeepLabel] != ""
 	code := errcode.Code(t.GetError().GetCode())

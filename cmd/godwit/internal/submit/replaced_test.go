@@ -17,6 +17,8 @@ func TestObsoleteFailures(t *testing.T) {
 		"a PUT":          {func(*pb.Transfer) {}, true},
 		"a POST":         {func(u *pb.Transfer) { u.Method = http.MethodPost }, false},
 		"tus":            {func(u *pb.Transfer) { u.Upload.ChosenProtocol = "tus" }, false},
+		"undecided":      {func(u *pb.Transfer) { u.Upload = &pb.Upload{Protocol: "auto"} }, true},
+		"tus, not begun": {func(u *pb.Transfer) { u.Upload = &pb.Upload{Protocol: "tus"} }, false},
 		"canceled":       {func(u *pb.Transfer) { u.Status = pb.Transfer_CANCELED }, false},
 		"a member":       {func(u *pb.Transfer) { u.CompletionGroup = "night" }, false},
 		"kept":           {func(u *pb.Transfer) { u.Labels = map[string]string{request.KeepLabel: "true"} }, false},
