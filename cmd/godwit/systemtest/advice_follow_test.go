@@ -33,6 +33,9 @@ func TestAdviceLeadsToSuccess(t *testing.T) {
 		{"remote create partner sftp://bob:sesame@$SFTP/~/ --server $SERVER", "sync partner:folder $ROOT/copy --server $SERVER", ""},
 		{"remote create partner sftp://bob:sesame@$SFTP/~/ --server $SERVER", "cp $ROOT/folder/f partner:copy --server $SERVER", ""},
 		{"remote create partner sftp://bob:sesame@$SFTP/~/", "ls partner:", ""},
+		{"remote create partner sftp://bob:old@$SFTP/~/ --host-key $KEY", "ls partner:", ""},
+		{"remote create partner sftp://bob:old@$SFTP/~/ --host-key $KEY", "sync partner:folder copy", ""},
+		{"remote create partner sftp://bob:old@$SFTP/~/ --host-key $KEY", "get partner:folder/f copy", ""},
 		{"", "mv s3://one/folder moved", ""},
 		{"", "cp s3://one/folder copied", ""},
 		{"", "mv sftp://bob:sesame@$SFTP/~/folder moved --host-key $KEY", ""},
@@ -234,6 +237,58 @@ func TestOnlyAnUnknownCAAsksForCACert(t *testing.T) {
 	}
 	if out := w.godwit(t, 0, "get", url, "--cacert", "ca.pem"); strings.Contains(out, "unknown CA") {
 		t.Errorf("the old error is repeated:\n%s", out)
+	}
+}
+
+// The login of a remote takes precedence, so no other value of --user can help.
+func TestRefusedRemoteIsRepairedInTheRemote(t *testing.T) {
+	for command, code := range map[string]int{
+		"ls web:401/":                             3,
+		"sync web:401/ saved":                     3,
+		"sync web:403/ saved":                     3,
+		"get web:401/f saved/f --user ann:sesame": 1,
+	} {
+		t.Run(command, func(t *testing.T) {
+			w := newCopyWorld(t)
+			web := site(t, guardedFolder)
+			w.addState(t, []string{"old=ann:old", "new=ann:sesame"})
+			w.godwit(t, 0, "remote", "create", "web", web+"/", "--secret-file", "old")
+			if out := w.godwit(t, code, strings.Fields(command)...); !strings.Contains(out, "godwit remote set web --secret-file FILE") {
+				t.Errorf("the advice is:\n%s", out)
+			}
+			w.godwit(t, 0, "remote", "set", "web", "--secret-file", "new")
+			w.godwit(t, 0, strings.Fields(command)...)
+		})
+	}
+}
+
+func TestUploadRepeatedWithItsCANeedsNoAttention(t *testing.T) {
+	w := newCopyWorld(t)
+	t.Chdir(t.TempDir())
+	w.addState(t, []string{"f=content"})
+	url := privateSite(t) + "/f"
+	w.godwit(t, 1, "put", "f", url)
+	w.godwit(t, 0, "put", "f", url, "--cacert", "ca.pem")
+	if status := w.godwit(t, 0, "status"); strings.Contains(status, "Needs attention") {
+		t.Errorf("the replaced upload still needs attention:\n%s", status)
+	}
+}
+
+// A user who reads that a transfer continues walks away.
+func TestTransferThatNoNodeAcceptedIsNotSaidToContinue(t *testing.T) {
+	root := t.TempDir()
+	server := serveHere(t, root, "--name", "only")
+	godwit := func(args ...string) (int, string) {
+		var out lockedBuffer
+		code := run(t.Context(), append(args, "--server", server), http.NoBody, &out, &out)
+		return code, out.String()
+	}
+	if code, out := godwit("node", "drain", "only"); code != 0 {
+		t.Fatalf("drain: exit code %d\n%s", code, out)
+	}
+	code, out := godwit("get", site(t, guardedFolder)+"/f?fresh", root+"/f", "--timeout", "500ms")
+	if code != 10 || strings.Contains(out, "continues") || !strings.Contains(out, "run the same command again") {
+		t.Errorf("get: exit code %d\n%s", code, out)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"godwit/cmd/godwit/internal/address"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
+	"godwit/cmd/godwit/internal/submit"
 	"godwit/internal/abspath"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -115,6 +116,7 @@ func (c *lsCommand) run(ctx context.Context, args []string) error {
 			entries = c.listWildcard(ctx, s, listing, w)
 		}
 		err := c.App.PrintEntries(entries, c.listStyle)
+		err = submit.RepairOfRemote(at, err).Explain(c.App, err)
 		switch errcode.Code(client.CodeOf(err)) {
 		case errcode.SourceMissing, errcode.NotFolder, errcode.ListDenied, errcode.ListFailed, errcode.Status:
 			return cli.WithLocation(err, cli.ShownPlace(place.ShownLocation(folder.URL())))

@@ -1,10 +1,12 @@
 package submit
 
 import (
+	"errors"
 	"regexp"
 	"slices"
 	"sync"
 
+	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -27,6 +29,12 @@ const (
 
 // refusedPassword matches the error of an SSH login whose password was wrong. A jump host never gets the password.
 var refusedPassword = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`; it has refused [^;]*the password`) })
+
+// hasOwnAdvice reports whether the advice in an error message must stand alone. It may concern another login, as after a
+// redirect or at a jump host. The advice after a refused password is only for the case that the password was right.
+func hasOwnAdvice(message string) bool {
+	return errcode.HasAdvice(message) && !refusedPassword().MatchString(message)
+}
 
 // RepairOf returns the repair of a transfer.
 func RepairOf(t *pb.Transfer) Repair {
@@ -80,6 +88,15 @@ func RepairOfSync(m *pb.Sync) Repair {
 	return repair
 }
 
+// RepairOfRemote returns the repair after a request has failed at a place, if that is in a remote.
+func RepairOfRemote(at *pb.Endpoint, err error) Repair {
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok || at.GetRemote() == "" {
+		return Repair{}
+	}
+	return repairAt(at, &pb.Error{Code: e.Code, Message: e.Message, WebErrorStatus: e.WebErrorStatus})
+}
+
 // serversOf returns the ends of a sync that are on servers.
 func serversOf(m *pb.Sync) []*pb.Endpoint {
 	ends := []*pb.Endpoint{m.GetTemplate().GetSource(), m.GetTemplate().GetDestination()}
@@ -112,10 +129,8 @@ func repairAt(end *pb.Endpoint, e *pb.Error) Repair {
 	scheme := place.SchemeOf(end.GetUrl())
 	refused := code == errcode.Login || (scheme.OverHTTP() && slices.Contains([]string{"UNAUTHORIZED", "FORBIDDEN"}, e.GetWebErrorStatus()))
 	setRemote := []string{"remote", "set", end.GetRemote()}
-	// Advice in a message may concern another login, as after a redirect or at a jump host.
-	advised := errcode.HasAdvice(e.GetMessage()) && !refusedPassword().MatchString(e.GetMessage())
 	switch {
-	case !scheme.HasHost(), advised:
+	case !scheme.HasHost(), hasOwnAdvice(e.GetMessage()):
 	case code == errcode.TLSVerify && end.GetRemote() != "":
 		return Repair{"a private CA must be given to its remote", append(setRemote, "--cacert", "FILE")}
 	case code == errcode.TLSVerify:
@@ -137,6 +152,10 @@ func (r Repair) Explain(a *cli.App, err error) error {
 	advice := "A retry alone does not help: " + r.Hint + "."
 	if r.Step != nil {
 		advice += " First run: " + a.CommandLine(r.Step...)
+	}
+	if own, ok := errors.AsType[*cli.Error](err); ok && own.Advice != "" { // it would hide any other advice
+		own.Advice = advice + "\n  " + own.Advice
+		return err
 	}
 	return cli.WithAdvice(err, advice)
 }

@@ -1,9 +1,11 @@
 package submit
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
+	"godwit/cmd/godwit/internal/cli"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )
@@ -30,5 +32,13 @@ func TestSyncThatWaitsForAnUnknownCA(t *testing.T) {
 	})
 	if !strings.Contains(repair.Hint, "--cacert FILE") {
 		t.Errorf("the repair is %+v", repair)
+	}
+}
+
+func TestRepairIsAddedToTheAdviceForWaitingWork(t *testing.T) {
+	waiting := stillWaiting(&pb.Error{Code: string(errcode.TLSVerify)}, "godwit transfer cancel a")
+	own, _ := errors.AsType[*cli.Error](Repair{Hint: needsCA}.Explain(nil, waiting))
+	if !strings.Contains(own.Advice, "--cacert FILE") || !strings.Contains(own.Advice, "transfer cancel a") {
+		t.Errorf("the advice is %q", own.Advice)
 	}
 }

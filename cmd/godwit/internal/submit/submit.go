@@ -277,6 +277,8 @@ func (r *Runner) printNextSteps(s *session.Session, t *pb.Transfer, err error, l
 		fmt.Fprintf(r.App.Stderr, "The transfer continues in the background. To stop it: %s\n", cli.QuoteAll(r.command("pause", t.GetId())))
 	case s.Embedded() && interruptsUnrepeatable(t):
 		fmt.Fprintln(r.App.Stderr, "The request was cut off, and the server may have processed it: check on the server. This command does not repeat it.")
+	case !s.Embedded() && t != nil && t.GetStatus() == pb.Transfer_STATUS_UNSPECIFIED: // t is still the request
+		fmt.Fprintf(r.App.Stderr, "The server may not have received the transfer. To continue: %s\n", cli.SameCommand(r.App.Args))
 	case !s.Embedded():
 		fmt.Fprintf(r.App.Stderr, "The transfer continues. To watch it: %s\n", cli.QuoteAll(r.command("watch", t.GetId())))
 	case r.FromStdin && t.GetId() == "":

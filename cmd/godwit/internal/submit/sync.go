@@ -495,12 +495,14 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 	case pb.Sync_CANCELED:
 		return &cli.Error{Code: client.CodeCanceled, Message: "the run was canceled"}
 	}
-	if m.GetError() != nil && !f.App.Offers("user") && !f.App.Given("user") {
+	takesLogin := f.App.Offers("user") || f.App.Given("user")
+	usesRemote := slices.ContainsFunc(serversOf(m), func(end *pb.Endpoint) bool { return end.GetRemote() != "" })
+	if m.GetError() != nil && (!takesLogin || usesRemote) { // the login of a remote takes precedence over --user
 		return RepairOfSync(m).Explain(f.App, syncError(m))
 	}
 	if m.GetError().GetCode() == string(errcode.Login) && len(serversOf(m)) == 2 { // the usual advice names --user
 		return cli.WithAdvice(syncError(m), "Check the credentials of both servers: pass --source-user or --dest-user USER:PASSWORD, "+
-			"or for SFTP --source-key or --dest-key. For a remote, use 'godwit remote set'.")
+			"or for SFTP --source-key or --dest-key.")
 	}
 	if m.GetError() != nil {
 		return syncError(m)
