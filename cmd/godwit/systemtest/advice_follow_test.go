@@ -243,10 +243,10 @@ func TestOnlyAnUnknownCAAsksForCACert(t *testing.T) {
 // The login of a remote takes precedence, so no other value of --user can help.
 func TestRefusedRemoteIsRepairedInTheRemote(t *testing.T) {
 	for command, code := range map[string]int{
-		"ls web:401/":                             3,
-		"sync web:401/ saved":                     3,
-		"sync web:403/ saved":                     3,
-		"get web:401/f saved/f --user ann:sesame": 1,
+		"ls web:401/":           3,
+		"sync web:401/ saved":   3,
+		"sync web:403/ saved":   3,
+		"get web:401/f saved/f": 1,
 	} {
 		t.Run(command, func(t *testing.T) {
 			w := newCopyWorld(t)

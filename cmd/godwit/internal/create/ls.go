@@ -116,7 +116,7 @@ func (c *lsCommand) run(ctx context.Context, args []string) error {
 			entries = c.listWildcard(ctx, s, listing, w)
 		}
 		err := c.App.PrintEntries(entries, c.listStyle)
-		err = submit.RepairOfRemote(at, err).Explain(c.App, err)
+		err = submit.ExplainListing(c.App, at, err)
 		switch errcode.Code(client.CodeOf(err)) {
 		case errcode.SourceMissing, errcode.NotFolder, errcode.ListDenied, errcode.ListFailed, errcode.Status:
 			return cli.WithLocation(err, cli.ShownPlace(place.ShownLocation(folder.URL())))

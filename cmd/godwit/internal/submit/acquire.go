@@ -204,7 +204,7 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 			return found, err
 		}
 		if found.transfer != nil {
-			q.acknowledgeReplaced(ctx, replaced)
+			q.acknowledgeReplaced(ctx, replaced, found.transfer)
 			return found, nil
 		}
 		replaced = got

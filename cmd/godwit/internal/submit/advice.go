@@ -111,10 +111,10 @@ func (r *Runner) adviceFor(t *pb.Transfer, e *client.Error) string {
 		return vanishedAdvice
 	case hasOwnAdvice(e.Message):
 		return ""
-	case refused && remoteOf(t, e.Message) != "": // the login of a remote takes precedence over --user
-		return "The remote needs a valid login: " + r.App.CommandLine("remote", "set", remoteOf(t, e.Message), "--secret-file", "FILE") + "."
 	case refused && len(login) > 0:
 		return "The server has refused the login: check the value of " + strings.Join(login, " and ") + "."
+	case refused && remoteOf(t, e.Message) != "": // the login of a remote takes precedence over --user
+		return "The remote needs a valid login: " + r.App.CommandLine("remote", "set", remoteOf(t, e.Message), "--secret-file", "FILE") + "."
 	case code == errcode.Login && flagPrefix(t, e.Message) != "--":
 		return fmt.Sprintf("Check the credentials: pass %suser USER:PASSWORD, or for SFTP a private key with %[1]skey.", flagPrefix(t, e.Message))
 	case code == errcode.DestExists:

@@ -88,13 +88,23 @@ func RepairOfSync(m *pb.Sync) Repair {
 	return repair
 }
 
-// RepairOfRemote returns the repair after a request has failed at a place, if that is in a remote.
-func RepairOfRemote(at *pb.Endpoint, err error) Repair {
+// ExplainListing adds advice to the error of a listing if the login of a remote was refused.
+func ExplainListing(a *cli.App, at *pb.Endpoint, err error) error {
 	e, ok := errors.AsType[*client.Error](err)
-	if !ok || at.GetRemote() == "" {
+	if !ok {
+		return err
+	}
+	return repairOfRemoteLogin(a, at, &pb.Error{Code: e.Code, Message: e.Message, WebErrorStatus: e.WebErrorStatus}).Explain(a, err)
+}
+
+// repairOfRemoteLogin returns a repair only if the login of a remote was refused, and the command has none of its own.
+// The usual advice names --user, which has no effect on a remote that has a login.
+func repairOfRemoteLogin(a *cli.App, end *pb.Endpoint, e *pb.Error) Repair {
+	repair := repairAt(end, e)
+	if repair.Hint != needsLogin || end.GetRemote() == "" || a.Given("user") || a.Given("key") {
 		return Repair{}
 	}
-	return repairAt(at, &pb.Error{Code: e.Code, Message: e.Message, WebErrorStatus: e.WebErrorStatus})
+	return repair
 }
 
 // serversOf returns the ends of a sync that are on servers.

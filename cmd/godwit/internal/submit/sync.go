@@ -495,14 +495,15 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 	case pb.Sync_CANCELED:
 		return &cli.Error{Code: client.CodeCanceled, Message: "the run was canceled"}
 	}
-	takesLogin := f.App.Offers("user") || f.App.Given("user")
-	usesRemote := slices.ContainsFunc(serversOf(m), func(end *pb.Endpoint) bool { return end.GetRemote() != "" })
-	if m.GetError() != nil && (!takesLogin || usesRemote) { // the login of a remote takes precedence over --user
+	if m.GetError() != nil && !f.App.Offers("user") && !f.App.Given("user") {
 		return RepairOfSync(m).Explain(f.App, syncError(m))
+	}
+	if servers := serversOf(m); m.GetError() != nil && len(servers) == 1 {
+		return repairOfRemoteLogin(f.App, servers[0], m.GetError()).Explain(f.App, syncError(m))
 	}
 	if m.GetError().GetCode() == string(errcode.Login) && len(serversOf(m)) == 2 { // the usual advice names --user
 		return cli.WithAdvice(syncError(m), "Check the credentials of both servers: pass --source-user or --dest-user USER:PASSWORD, "+
-			"or for SFTP --source-key or --dest-key.")
+			"or for SFTP --source-key or --dest-key. For a remote, use 'godwit remote set'.")
 	}
 	if m.GetError() != nil {
 		return syncError(m)
