@@ -85,6 +85,8 @@ func (t *transferActor) command(ctx actor.Context, msg *message.Command, sender 
 		err = record.StaleETag(t.ID)
 	case !purge.EndedBefore.IsZero() && t.state.HasLeftovers() && t.cfg.Stores.LacksCredentials(&t.state.Spec):
 		err = errcode.Errorf(errcode.State, "an expired transfer stays until a command with its settings can remove what it has stored")
+	case t.refusesDisplacement(msg.Event):
+		err = errcode.Errorf(errcode.State, "the upload waits for a response")
 	default:
 		t.withdrawFor(ctx, msg.Event)
 		err = t.apply(ctx, msg.Event)

@@ -1,8 +1,11 @@
 package transferactor
 
 import (
+	"time"
+
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/copying/fetch"
 	"godwit/transfer"
 )
@@ -24,4 +27,17 @@ func (t *transferActor) checkAdvance(ctx actor.Context) {
 	if last.run == t.run && t.position.bytes > last.bytes && t.position.bytes != t.state.Size() {
 		_ = t.apply(ctx, transfer.Advanced{})
 	}
+}
+
+// lastBytes is how much of an upload can reach its server between the decision to cancel it and the end of its request.
+const lastBytes = 4 << 20
+
+// refusesDisplacement reports whether an event would displace an upload whose server may get all of its content. That
+// server would store the file despite the cancel, perhaps after the file of the later upload.
+func (t *transferActor) refusesDisplacement(ev transfer.Event) bool {
+	s := &t.state
+	cancel, _ := ev.(transfer.Cancel)
+	sends := s.Phase == transfer.PhaseRunning && t.uploads() && !s.Spec.Destination.Scheme().ServesFiles()
+	nearEnd := s.Size()-s.Done()-t.run.InFlight() <= lastBytes
+	return cancel.IfStalled && sends && nearEnd && time.Since(t.granted) < message.DisplaceGrace
 }

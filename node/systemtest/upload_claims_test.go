@@ -26,6 +26,8 @@ type uploadSite struct {
 	stored string
 	// away makes every request fail, as those below /busy do.
 	away atomic.Bool
+	// slowness is how long the site takes to store the content "slow", even if the client has gone.
+	slowness time.Duration
 }
 
 func startUploadSite(t *testing.T) *uploadSite {
@@ -45,6 +47,9 @@ func (s *uploadSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case string(body) == "refused":
 		w.WriteHeader(http.StatusBadRequest)
 	case r.Method == http.MethodPut:
+		if string(body) == "slow" {
+			time.Sleep(s.slowness)
+		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.stored = string(body)
@@ -166,5 +171,42 @@ func TestLaterUploadDisplacesAStalledOne(t *testing.T) {
 		if s.stored != "two" {
 			t.Errorf("the server has %q, want the last file", s.stored)
 		}
+	})
+}
+
+// startSlowAttempt returns a site that has just received all of the stalled upload "slow" to /latest.
+func startSlowAttempt(t *testing.T, slowness time.Duration) *uploadSite {
+	s := startUploadSite(t)
+	s.slowness = slowness
+	s.away.Store(true)
+	s.want("", createTransfer, s.upload("slow", "/latest", `, "retryFor": "86400s", "upload": {"protocol": "put"}`))
+	time.Sleep(5 * time.Second)
+	s.away.Store(false)
+	s.want("", "TransferService/ResumeTransfer", `{"id": "slow"}`)
+	time.Sleep(100 * time.Millisecond)
+	return s
+}
+
+func TestLaterUploadWaitsForTheResponseToAStalledOne(t *testing.T) {
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		s := startSlowAttempt(t, 5*time.Second)
+		s.want("", createTransfer, s.upload("later", "/latest", ""))
+		s.awaitTransfer("later")
+		time.Sleep(s.slowness)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.stored != "later" {
+			t.Errorf("the server has %q, want the later file", s.stored)
+		}
+	})
+}
+
+func TestUploadWithoutAResponseIsDisplaced(t *testing.T) {
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		s := startSlowAttempt(t, 20*time.Second)
+		if got := s.want("", createTransfer, s.upload("later", "/latest", "")); got.field("displaced") != "slow" {
+			t.Errorf("the response does not name the stalled upload: %s", got.body)
+		}
+		time.Sleep(s.slowness) // for the end of the handler
 	})
 }

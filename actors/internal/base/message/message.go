@@ -64,6 +64,9 @@ type Command struct {
 	ETag  string
 }
 
+// DisplaceGrace is how long an attempt of a stalled upload may refuse a cancel for a later upload, to await its response.
+const DisplaceGrace = 10 * time.Second
+
 // Get requests a snapshot, with the reasons why the transfer does not run. Attached means that a
 // client follows the transfer.
 type Get struct {

@@ -8,12 +8,14 @@ import (
 
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/internal/sharding/router"
 	"godwit/cluster/placement"
 	"godwit/internal/retry"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer"
+	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/outgoing"
 	"godwit/transfer/syncid"
@@ -25,6 +27,9 @@ import (
 
 // displaceDelay lets the client of a new stream begin its request, and lets a request that was just cut off end.
 const displaceDelay = time.Second
+
+// displacePoll is the time between two attempts to cancel a stalled upload.
+const displacePoll = 100 * time.Millisecond
 
 // maxDisplaced bounds the transfers that one request cancels. Each node of a cluster may have one for a destination.
 const maxDisplaced = 8
@@ -76,11 +81,23 @@ func sameDestination(t *transfer.State) index.Query {
 	return index.Query{Namespace: namespace.Of(t.Spec.ID), Direction: t.Spec.Direction, Destination: index.DestinationKey(t)}
 }
 
-// displace cancels the transfer with an id if a later one displaces it, and reports whether it has.
+// displace cancels the transfer with an id if a later one displaces it, and reports whether it has. It waits while a
+// stalled upload refuses, because its response is due.
 func (in *Intake) displace(ctx context.Context, id string, later *transfer.State, requested bool) bool {
+	deadline := time.Now().Add(message.DisplaceGrace + displaceDelay)
+	for {
+		displaced, err := in.tryDisplace(ctx, id, later, requested)
+		if !errcode.Has(err, errcode.State) || time.Now().After(deadline) || retry.Sleep(ctx, displacePoll) != nil {
+			return displaced // after any failure the destination stays busy, which the caller reports
+		}
+	}
+}
+
+// tryDisplace is one attempt of [Intake.displace].
+func (in *Intake) tryDisplace(ctx context.Context, id string, later *transfer.State, requested bool) (bool, error) {
 	snap, err := in.Router.Get(ctx, id)
 	if err != nil {
-		return false
+		return false, err
 	}
 	earlier := &snap.State
 	_, ofSync := syncid.SyncOf(id)
@@ -99,12 +116,11 @@ func (in *Intake) displace(ctx context.Context, id string, later *transfer.State
 		cancel.IfStalled = true
 		etag = ""
 	default:
-		return false
+		return false, nil
 	}
 	cancel.Reason += " when transfer " + namespace.Plain(later.Spec.ID) + " needed its destination"
-	// After any failure the destination stays busy, which the caller reports.
 	snap, err = in.Router.Command(ctx, id, cancel, etag)
-	return err == nil && snap.State.Phase.Terminal()
+	return err == nil && snap.State.Phase.Terminal(), err
 }
 
 // mayBeReceiving asks all nodes, because a client may send content to any of them. A node that does not respond
