@@ -107,12 +107,15 @@ func TestEveryScreen(t *testing.T) {
 			p.picture(fmt.Sprintf("%s-%d", name, look.width))
 		}
 	}
-	for address, text := range screens {
-		// Another screen comes first, so that the text cannot be that of the previous address.
+	// Another screen comes first, so that no text or dialog of the previous address remains.
+	open := func(address string) {
 		p.goTo("#/transfers/no-such-transfer")
 		p.shows("h1", "cannot be shown")
 		p.goTo("#/" + address)
-		p.shows("body", text)
+		p.shows("body", screens[address])
+	}
+	for address := range screens {
+		open(address)
 		if address == previewScreen {
 			p.fill("deletes", "ALL")
 			p.press("Dry run")
@@ -120,7 +123,7 @@ func TestEveryScreen(t *testing.T) {
 		}
 		inspect(strings.NewReplacer("/", "-", "?", "-", "=", "-", "&", "-", ":", "").Replace(address))
 	}
-	p.goTo("#/activity")
+	open("activity")
 	p.press("Members of nightly")
 	p.press("Select later.bin")
 	p.toggleAccount()
