@@ -33,11 +33,12 @@ func (t *transferActor) checkAdvance(ctx actor.Context) {
 const lastBytes = 4 << 20
 
 // refusesDisplacement reports whether an event would displace an upload whose server may get all of its content. That
-// server would store the file despite the cancel, perhaps after the file of the later upload.
+// server would store the file despite the cancel, perhaps after the file of the later upload. Removing the temporary
+// file does not make a late rename harmless: a WebDAV server may remove the destination before it looks for the source.
 func (t *transferActor) refusesDisplacement(ev transfer.Event) bool {
 	s := &t.state
 	cancel, _ := ev.(transfer.Cancel)
-	sends := s.Phase == transfer.PhaseRunning && t.uploads() && !s.Spec.Destination.Scheme().ServesFiles()
+	sends := s.Phase == transfer.PhaseRunning && t.uploads()
 	nearEnd := s.Size()-s.Done()-t.run.InFlight() <= lastBytes
 	return cancel.IfStalled && sends && nearEnd && time.Since(t.granted) < message.DisplaceGrace
 }

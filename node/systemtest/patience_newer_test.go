@@ -132,3 +132,34 @@ func TestUploadThatHasWaitedKeepsAnEditThatIsMadeWhileItRuns(t *testing.T) {
 		})
 	}
 }
+
+// This WebDAV server removes the destination of a MOVE before it looks for the source.
+func TestLaterUploadWaitsForTheRenameOfAStalledOne(t *testing.T) {
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		u := startWaitingUpload(t, "webdav", "ordered")
+		u.remote.moveDelay.Store(int64(5 * time.Second))
+		u.remote.comeBack()
+		if _, err := u.Resume(t.Context(), "a"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		if u.remote.moveDelay.Load() != 0 {
+			t.Fatal("the stalled upload has not sent its MOVE")
+		}
+		source := filepath.Join(u.root, "later")
+		if err := os.WriteFile(source, []byte("later"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		u.start(&pb.Transfer{
+			Id:          "later",
+			Source:      &pb.Endpoint{Url: "file://" + source},
+			Destination: &pb.Endpoint{Url: u.remote.end.GetUrl() + "a"},
+			IfExists:    pb.ExistsPolicy_OVERWRITE,
+		})
+		time.Sleep(time.Minute)
+		u.expect("later", pb.Transfer_COMPLETED, false)
+		if got := u.remote.get("a"); string(got) != "later" {
+			t.Errorf("the server has %q, want the later file", got)
+		}
+	})
+}

@@ -60,6 +60,8 @@ type absentPlace struct {
 	budget atomic.Int64
 	// leavesAt makes an HTTP server go away at the first request with this method.
 	leavesAt atomic.Value
+	// moveDelay is the time.Duration for which an HTTP server holds the next MOVE, even if the client has gone.
+	moveDelay atomic.Int64
 }
 
 func (p *absentPlace) away() bool { return p.budget.Load() <= 0 }
@@ -134,6 +136,9 @@ func (p *absentPlace) serveAt(address string, handler http.Handler) string {
 	server := &httptest.Server{Listener: l, Config: &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == p.leavesAt.Load() {
 			p.budget.Store(0)
+		}
+		if r.Method == "MOVE" {
+			time.Sleep(time.Duration(p.moveDelay.Swap(0)))
 		}
 		switch {
 		case !p.away():
