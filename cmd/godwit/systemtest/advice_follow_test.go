@@ -172,6 +172,7 @@ func TestStatusAdvisesEachKindOfLogin(t *testing.T) {
 		{"get $SITE/401/f saved/f --id a", "for a token, set -H", "transfer set a -H Authorization:$TOKEN\ntransfer retry a"},
 		{"get $SITE/401/f?id=7 saved/f --id a", "set --user or -H", "transfer set a -u ann:sesame\ntransfer retry a"},
 		{"get sftp://bob:old@$SFTP/~/d/f saved/f --id a --host-key $KEY", "set a --user USER:PASSWORD", "transfer set a --user bob:sesame\ntransfer retry a"},
+		{"get sftp://bob@$SFTP/~/d/f saved/f --id a --host-key $KEY", "set a --user USER:PASSWORD", "transfer set a --user bob:sesame\ntransfer retry a"},
 		{"sync create a sftp://bob:old@$SFTP/~/d saved --host-key $KEY\nsync run a", "sync set a --user USER:PASSWORD", "sync set a --user bob:sesame\nsync run a"},
 		{
 			"cp $SITE/401/f sftp://bob:sesame@$SFTP/~/saved/f --dest-host-key $KEY", "the source needs a valid login",

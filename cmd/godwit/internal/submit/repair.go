@@ -4,6 +4,7 @@ import (
 	"errors"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 
 	"godwit/client"
@@ -27,13 +28,16 @@ const (
 	needsCA    = "for a private CA, repeat its command with --cacert FILE"
 )
 
-// refusedPassword matches the error of an SSH login whose password was wrong. A jump host never gets the password.
-var refusedPassword = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`; it has refused [^;]*the password`) })
+// wantsPassword matches the error of an SSH login whose password was wrong or missing.
+var wantsPassword = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`; it has refused [^;]*the password|no password (and no key to try|was given)$`)
+})
 
 // hasOwnAdvice reports whether the advice in an error message must stand alone. It may concern another login, as after a
 // redirect or at a jump host. The advice after a refused password is only for the case that the password was right.
 func hasOwnAdvice(message string) bool {
-	return errcode.HasAdvice(message) && !refusedPassword().MatchString(message)
+	atJumpHost := strings.Contains(message, "jump host ") // it never gets the password
+	return errcode.HasAdvice(message) && (atJumpHost || !wantsPassword().MatchString(message))
 }
 
 // RepairOf returns the repair of a transfer.
@@ -142,7 +146,8 @@ func repairAt(end *pb.Endpoint, e *pb.Error) Repair {
 	switch {
 	case !scheme.HasHost(), hasOwnAdvice(e.GetMessage()):
 	case code == errcode.TLSVerify && end.GetRemote() != "":
-		return Repair{"a private CA must be given to its remote", append(setRemote, "--cacert", "FILE")}
+		const hint = "a private CA must be given to its remote; if that has a secret, add --secret-file FILE"
+		return Repair{hint, append(setRemote, "--cacert", "FILE")}
 	case code == errcode.TLSVerify:
 		return Repair{Hint: needsCA}
 	case !refused, code == errcode.Egress:

@@ -2,6 +2,7 @@ package submit
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,5 +41,23 @@ func TestRepairIsAddedToTheAdviceForWaitingWork(t *testing.T) {
 	own, _ := errors.AsType[*cli.Error](Repair{Hint: needsCA}.Explain(nil, waiting))
 	if !strings.Contains(own.Advice, "--cacert FILE") || !strings.Contains(own.Advice, "transfer cancel a") {
 		t.Errorf("the advice is %q", own.Advice)
+	}
+}
+
+func TestMissingPasswordIsAskedForUnlessItIsThatOfAJumpHost(t *testing.T) {
+	const refusal = "the server does not let bob in; "
+	for message, want := range map[string]bool{
+		refusal + "there is no password and no key to try":                            true,
+		refusal + "it accepts no keys, and no password was given":                     true,
+		refusal + "there is no password and no key to try; id_rsa needs a passphrase": false,
+		"jump host gate:22: " + refusal + "there is no password and no key to try":    false,
+	} {
+		repair := RepairOf(&pb.Transfer{
+			Source: &pb.Endpoint{Url: "sftp://bob@example.com/a"},
+			Error:  &pb.Error{Code: string(errcode.Login), Message: message},
+		})
+		if got := slices.Contains(repair.Step, "--user"); got != want {
+			t.Errorf("%s: the repair is %+v", message, repair)
+		}
 	}
 }
