@@ -218,7 +218,8 @@ func (mirror) keepsEntry(last, e *Entry) bool {
 }
 
 func (mirror) errDiffers() *errcode.Error {
-	return errcode.Errorf(errcode.DestExists, "the destination exists and differs from the source")
+	return errcode.Errorf(errcode.DestExists, "the destination exists and differs from the source; "+
+		"move that file away, or replace it with --if-exists overwrite")
 }
 
 func (mirror) mayHaveConsumed(e *Entry, _ place.Scheme) bool { return e.Opened }

@@ -147,5 +147,6 @@ func (v *verifier) explain(err error) (again bool, _ error) {
 	for _, key := range v.refused {
 		shown = append(shown, key.Type()+" "+ssh.FingerprintSHA256(key))
 	}
-	return false, errcode.Errorf(errcode.HostKey, "each host key of the server has another fingerprint than the one given: %s", strings.Join(shown, ", "))
+	return false, errcode.Errorf(errcode.HostKey, "each host key of the server has another fingerprint than the one given: %s; "+
+		"if its operator confirms one, pass it with --host-key, for a remote to 'godwit remote set'", strings.Join(shown, ", "))
 }
