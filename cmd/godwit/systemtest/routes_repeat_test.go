@@ -162,6 +162,9 @@ func (w *routeWorld) repeat(t *testing.T, c *change, r repetition) {
 	if r.command == "mv" && !c.unfinished {
 		p.put(p.old(), p.modified) // a new file with the same name
 	}
+	if c.fresh && c.copied != c.source && r.overwrite {
+		p.backdateCopyBeforeCrash()
+	}
 	p.later.Store(true)
 	c.happen(p)
 	got, output := p.send(r)

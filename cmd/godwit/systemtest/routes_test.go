@@ -302,6 +302,15 @@ func TestRoutes(t *testing.T) {
 	_ = trips.Wait() // trips report to t
 }
 
+// backdateCopyBeforeCrash is for an old copy that has the time of its source, which is ahead. A file server has no
+// other time, so after a crash the copy would count as written while the work waited.
+func (p *trip) backdateCopyBeforeCrash() {
+	if p.way == crashed && slices.Contains(fileBackends, p.destination) {
+		past := time.Now().Add(-time.Hour)
+		p.must(os.Chtimes(filepath.Join(p.to, routeFile), past, past))
+	}
+}
+
 // check copies the old version, then the new version with the fault.
 func (p *trip) check() {
 	modified := time.Now().Add(-time.Hour)
@@ -312,13 +321,10 @@ func (p *trip) check() {
 	if !p.fault.firstCopy {
 		p.copyOld()
 	}
-	if !p.fault.sameSecond {
+	if p.fault.sameSecond {
+		p.backdateCopyBeforeCrash()
+	} else {
 		modified = modified.Add(time.Minute)
-	} else if p.way == crashed && slices.Contains(fileBackends, p.destination) {
-		// The old copy has the time of its source, which is ahead. A file server has no other time, so after the
-		// crash the copy would count as written while the work waited.
-		past := time.Now().Add(-time.Hour)
-		p.must(os.Chtimes(filepath.Join(p.to, routeFile), past, past))
 	}
 	p.put(p.newVersion[:p.size], modified)
 	p.later.Store(true)
