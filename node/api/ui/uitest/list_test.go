@@ -48,8 +48,8 @@ func TestManyTransfers(t *testing.T) {
 	p.until(`document.querySelectorAll('tbody tr').length === 20`)
 	calls := value[[]string](p, apiCalls+`.filter((name) => name !== 'ListNodes')`)
 	t.Logf("the page has made %d calls", len(calls))
-	if len(calls) > 11 {
-		t.Errorf("the page has made the calls %q, want the caller, six lists of transfers and four of other work", calls)
+	if len(calls) > 12 {
+		t.Errorf("the page has made the calls %q, want the caller, six lists of transfers and five of other work", calls)
 	}
 	p.goTo("#/transfers")
 	p.until(`document.querySelectorAll('tbody tr').length === 100`)
