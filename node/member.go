@@ -129,6 +129,10 @@ func (m *member) handle(ctx context.Context, from, kind string, body []byte) ([]
 	if kind == reach.KindEcho {
 		return m.paths.ServeEcho(from), nil
 	}
+	if kind == reach.KindAlert {
+		m.paths.ServeAlert(m.running, from, body)
+		return nil, nil
+	}
 	if kind == kindConnect {
 		return nil, m.onConnect(ctx, body)
 	}

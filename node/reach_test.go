@@ -146,6 +146,27 @@ func TestNodeThatLosesLargePacketsIsCutOff(t *testing.T) {
 	}, f.install)
 }
 
+// In a larger cluster, a node tests each path only rarely. The takeover must not wait for the turn of every path.
+func TestNodeThatLosesLargePacketsIsCutOffAsSoonAmongEight(t *testing.T) {
+	speedtest.Full(t)
+	for _, idle := range []time.Duration{0, 24 * time.Second} {
+		t.Run(fmt.Sprint("idle for ", idle), func(t *testing.T) {
+			simulate(t, func(s *simulation) {
+				var f faults
+				s.StartNodes(8, f.install)
+				time.Sleep(idle)
+				f.smallPackets.Store(true)
+				time.Sleep(30 * time.Second)
+				for _, got := range nodetest.Must(s.Nodes[nodetest.IP1].engine.Nodes(s.Context()))(s) {
+					if healthy := got.Name != nodetest.IP3; healthy != (got.Shards > 0) {
+						s.Errorf("30 s after the fault of %s, %s has %d shards", nodetest.IP3, got.Name, got.Shards)
+					}
+				}
+			})
+		})
+	}
+}
+
 // The node can still call the others, so it must learn of its fault from them.
 func TestNodeWithAnotherCertificateIsCutOff(t *testing.T) {
 	speedtest.Full(t)

@@ -20,16 +20,22 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// KindEcho is the kind of the request that [Members.ServeEcho] handles.
-const KindEcho = "echo"
+// The kinds of the requests that [Members.ServeEcho] and [Members.ServeAlert] handle.
+const (
+	KindEcho  = "echo"
+	KindAlert = "alert"
+)
 
 const (
-	// echoInterval is the mean time between two echoes of a node while all its calls succeed.
+	// echoInterval is the time between two routine echoes of a node.
 	echoInterval = 5 * time.Second
 	// echoSize, in bytes, is more than a jumbo frame holds.
 	echoSize = 10_000
 	// A path is broken after maxFailures failed echoes in a row.
 	maxFailures = 2
+	// alertInterval is the least time between two alerts about a member. Each alert causes echoes, so a member that
+	// fails some of them would otherwise keep the whole cluster testing.
+	alertInterval = 30 * time.Second
 )
 
 // Members sends calls to other members, and knows to which of them calls fail although their port is open.
@@ -44,14 +50,18 @@ type Members struct {
 
 	mu    sync.Mutex
 	paths map[string]*path
+	// nextRoutine is when the path with the oldest echo is tested again.
+	nextRoutine time.Time
 }
 
 // path is the state of the direct calls between this node and a member.
 type path struct {
 	to placement.Member
-	// due is the time of the next echo, and testing is set during one.
-	due      time.Time
-	testing  bool
+	// tested is when the last echo began. due means that another one is needed, and testing is set during one.
+	tested       time.Time
+	due, testing bool
+	// alerted is when this node last sent or received an alert about the member.
+	alerted  time.Time
 	failures int
 	// outbound is why calls to the member fail, and inbound why its calls to this node fail.
 	outbound, inbound string
@@ -77,7 +87,7 @@ func (ms *Members) Mark(t placement.Topology) placement.Topology {
 		}
 		p := ms.paths[m.Name]
 		if p == nil || p.to.Incarnation != m.Incarnation {
-			p = &path{to: m}
+			p = &path{to: m, due: true}
 		}
 		paths[m.Name] = p
 		if failure := p.failure(); failure != "" {
@@ -114,7 +124,7 @@ func (ms *Members) Call(ctx context.Context, to placement.Member, kind string, b
 	answer, err := ms.Client.Call(ctx, to.RemoteAddr, to.Incarnation, kind, body)
 	if p != nil && peers.Unanswered(err) != nil && !errors.Is(err, context.Canceled) {
 		ms.mu.Lock()
-		p.due = time.Time{}
+		p.due = true
 		ms.mu.Unlock()
 	}
 	return answer, err
@@ -127,15 +137,28 @@ func (ms *Members) startEchoes(ctx context.Context) {
 	anyBroken := ms.Failure() != ""
 	ms.mu.Lock()
 	defer ms.mu.Unlock()
+	if len(ms.paths) > 0 && !time.Now().Before(ms.nextRoutine) {
+		ms.nextRoutine = time.Now().Add(echoInterval)
+		oldest := slices.MinFunc(slices.Collect(maps.Values(ms.paths)), func(a, b *path) int { return a.tested.Compare(b.tested) })
+		ms.startEcho(ctx, oldest)
+	}
 	for _, p := range ms.paths {
 		// A broken path may be the fault of this node, which only the other paths show.
-		soon := anyBroken || p.failures > 0
-		if !p.testing && (soon || !time.Now().Before(p.due)) {
-			p.testing = true
-			p.due = time.Now().Add(echoInterval * time.Duration(len(ms.paths)))
-			panics.Go(ctx, func() { ms.echo(ctx, p) })
+		if p.due || p.failures > 0 || anyBroken {
+			ms.startEcho(ctx, p)
 		}
 	}
+}
+
+// startEcho begins to test a path, unless an echo is in progress. The caller holds mu.
+func (ms *Members) startEcho(ctx context.Context, p *path) {
+	if p.testing {
+		return
+	}
+	p.testing = true
+	p.due = false
+	p.tested = time.Now()
+	panics.Go(ctx, func() { ms.echo(ctx, p) })
 }
 
 // echo tests a path. Any response of the member counts, even an error, but not one of another process at its address.
@@ -145,13 +168,13 @@ func (ms *Members) echo(ctx context.Context, p *path) {
 	answer, err := ms.Client.Call(soon, p.to.RemoteAddr, p.to.Incarnation, KindEcho, encodeEcho(""))
 	var res clusterpb.Echo
 	_ = proto.Unmarshal(answer, &res)
-	if ctx.Err() == nil && ms.record(p, peers.Unanswered(err), res.GetFailure()) {
+	if ctx.Err() == nil && ms.record(ctx, p, peers.Unanswered(err), res.GetFailure()) {
 		ms.Changed()
 	}
 }
 
 // record notes the result of an echo, and reports whether the failure of the path has changed.
-func (ms *Members) record(p *path, err error, inbound string) (changed bool) {
+func (ms *Members) record(ctx context.Context, p *path, err error, inbound string) (changed bool) {
 	ms.mu.Lock()
 	defer ms.mu.Unlock()
 	before := p.failure()
@@ -163,6 +186,10 @@ func (ms *Members) record(p *path, err error, inbound string) (changed bool) {
 		return p.failure() != before
 	}
 	p.failures++
+	if p.failures == 1 && time.Since(p.alerted) >= alertInterval {
+		p.alerted = time.Now()
+		ms.alertOthers(ctx, p)
+	}
 	if p.failures == maxFailures {
 		why := err.Error()
 		if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
@@ -171,6 +198,36 @@ func (ms *Members) record(p *path, err error, inbound string) (changed bool) {
 		p.outbound = fmt.Sprintf("calls from %s to %s fail: %s", ms.Self, p.to.Name, why)
 	}
 	return p.failure() != before
+}
+
+// alertOthers tells the other members that an echo on a path has failed. A node is cut off only when none of
+// them relays calls to it. With routine echoes alone, that would take longer the more members there are.
+// The caller holds mu.
+func (ms *Members) alertOthers(ctx context.Context, failed *path) {
+	for _, p := range ms.paths {
+		if p == failed || p.failures > 0 {
+			continue
+		}
+		panics.Go(ctx, func() {
+			ctx, cancel := context.WithTimeout(ctx, testTimeout)
+			defer cancel()
+			_, _ = ms.Call(ctx, p.to, KindAlert, []byte(failed.to.Name)) // version 0.7.0 responds with an error
+		})
+	}
+}
+
+// ServeAlert tests the paths to both ends of an echo that has failed, because either may have the fault. It does
+// not wait for the tests, so ctx must outlast the request.
+func (ms *Members) ServeAlert(ctx context.Context, from string, body []byte) {
+	ms.mu.Lock()
+	defer ms.mu.Unlock()
+	if sender := ms.paths[from]; sender != nil {
+		ms.startEcho(ctx, sender)
+	}
+	if named := ms.paths[string(body)]; named != nil {
+		named.alerted = time.Now()
+		ms.startEcho(ctx, named)
+	}
 }
 
 // ServeEcho responds to the echo of a member. A node whose certificate names another address can still call
