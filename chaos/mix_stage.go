@@ -44,7 +44,7 @@ func (m *mix) prepare(ctx context.Context) error {
 		Drained:    mixConnections * min(mixDrain, m.opts.Rate),
 		Memory:     mixMemory,
 		Serialized: oneByOne,
-		OwnRoutes:  m.simulation != nil,
+		Simulated:  m.simulation != nil,
 
 		OriginConnections: m.opts.OriginConnections,
 		OriginRate:        m.opts.OriginRate,

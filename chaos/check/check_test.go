@@ -92,7 +92,7 @@ type promiseCase struct {
 func (tc promiseCase) check(t *testing.T) {
 	t.Helper()
 	h := history.New(slices.Clone(tc.events))
-	h.Run = history.Run{Memory: 2, Waste: 1, Serialized: "one", OwnRoutes: true, OriginConnections: 1, OriginRate: 2}
+	h.Run = history.Run{Memory: 2, Waste: 1, Serialized: "one", Simulated: true, OriginConnections: 1, OriginRate: 2}
 	verdicts := Judge(h)
 	v := verdicts[slices.IndexFunc(verdicts, func(v Verdict) bool { return v.ID == tc.id })]
 	if v.State() != tc.want {

@@ -38,7 +38,7 @@ func withinStatedLimits(v *view) Result {
 // Its node has sent it earlier, and the simulated network delivers all such requests together.
 func (v *view) heldByRoute(request *history.Event) bool {
 	return slices.ContainsFunc(v.Faults, func(e *history.Event) bool {
-		return e.Fault.Is("broken.route") && e.End == request.At
+		return e.Fault.Is(history.FaultNoRoute) && e.End == request.At
 	})
 }
 

@@ -67,7 +67,7 @@ func (v *view) needsLease(s *history.Store) bool {
 	if s.Record {
 		return changes && strings.HasPrefix(s.Key, "shards/")
 	}
-	return changes && v.Run.OwnRoutes
+	return changes && v.Run.Simulated
 }
 
 // writesFenced checks promise S17: a node changes records and destinations only while it renews its

@@ -3,6 +3,7 @@ package check
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"godwit/chaos/history"
 )
@@ -15,8 +16,8 @@ const spilled = 1.6
 // fetched describes the load that a transfer put on its origin.
 type fetched struct {
 	*accepted
-	// bytes is the number of bytes served; generations has the content generations that they came
-	// from.
+	// bytes is the number of served bytes that had a route; generations has the content generations
+	// that they came from.
 	bytes       int64
 	generations map[int]bool
 	// broken counts the responses that the origin aborted on purpose and the parts that the store
@@ -56,7 +57,7 @@ func (v *view) fetchedTransfers() map[string]*fetched {
 		if f == nil {
 			continue
 		}
-		f.bytes += e.Serve.Bytes
+		f.bytes += e.Serve.Bytes - v.unrouted(e)
 		if e.Serve.Fault != "" {
 			f.broken++
 		}
@@ -88,6 +89,48 @@ func (v *view) fetchedTransfers() map[string]*fetched {
 	}
 	maps.DeleteFunc(all, func(_ string, f *fetched) bool { return f.bytes == 0 })
 	return all
+}
+
+// unrouted returns how many bytes of a response were lost because the receiving node had no route. A real origin
+// stops for lack of acknowledgments, but the simulated network takes the whole rest of the response.
+func (v *view) unrouted(response *history.Event) int64 {
+	if !v.Run.Simulated {
+		return 0
+	}
+	for _, f := range v.Faults {
+		interrupts := f.Fault.Is(history.FaultNoRoute) && response.At <= f.At && f.At < response.End
+		if interrupts && slices.Contains(f.Fault.Nodes, v.ownerAt(response.Serve.ID, response.At)) {
+			// A connection that outlasts the fault still delivers these bytes, and nobody asks for them again.
+			return v.servedAgain(response, offsetAt(response, f.At), offsetAt(response, f.End))
+		}
+	}
+	return 0
+}
+
+// offsetAt returns how far a response has come at a time, if its rate is constant.
+func offsetAt(response *history.Event, at time.Duration) int64 {
+	share := min(float64(at-response.At)/float64(response.End-response.At), 1)
+	return response.Serve.Offset + int64(share*float64(response.Serve.Bytes))
+}
+
+// servedAgain returns how many bytes between two offsets are also in responses that began after the given one.
+func (v *view) servedAgain(response *history.Event, from, to int64) (n int64) {
+	for _, e := range v.Serves {
+		if s := e.Serve; s.ID == response.Serve.ID && e.At > response.At {
+			n += max(min(to, s.Offset+s.Bytes)-max(from, s.Offset), 0)
+		}
+	}
+	return min(n, to-from)
+}
+
+// ownerAt returns the node that last wrote the record of a transfer before a time, or "".
+func (v *view) ownerAt(id string, at time.Duration) (owner string) {
+	for _, e := range v.executedPuts("shards/") {
+		if idOf(e.Store.Key) == id && e.At <= at {
+			owner = e.Store.Owner
+		}
+	}
+	return owner
 }
 
 // boundedWaste checks promise S4: only faults make a transfer download bytes twice.

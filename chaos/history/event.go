@@ -59,9 +59,9 @@ type Run struct {
 	// OriginConnections and OriginRate, per second, are the stated limits of the origin. Both or neither are 0.
 	OriginConnections int `json:"originConnections,omitempty"`
 	OriginRate        int `json:"originRate,omitempty"`
-	// OwnRoutes is set if each request for a result is known to come from the node of its event. Otherwise
+	// Simulated is set in virtual time. Each request for a result then comes from the node of its event. Otherwise
 	// that is the node that has created the transfer or sync, whose endpoint all later owners use.
-	OwnRoutes bool `json:"ownRoutes,omitempty"`
+	Simulated bool `json:"simulated,omitempty"`
 }
 
 // Fault is a fault that a nemesis injected. It lasts from the At to the End of its event. The event
@@ -101,6 +101,8 @@ const (
 	FaultRestore  = "rollback.stopped"
 	// FaultNoShare makes a node find an empty folder at its file root.
 	FaultNoShare = "broken.share"
+	// FaultNoRoute drops the traffic between a node and the servers of its work.
+	FaultNoRoute = "broken.route"
 	// FaultSlow makes the link of a node to the origin slow.
 	FaultSlow = "link.slow"
 	// FaultStraggler is FaultSlow in a phase without other faults, in which all work can move.
