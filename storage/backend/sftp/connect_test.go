@@ -126,7 +126,8 @@ func TestPinnedKeyOfAnyType(t *testing.T) {
 	pin := ssh.FingerprintSHA256(second.PublicKey())
 	connection{config: personal, network: place.Network{HostKey: pin}}.try(t, "the second key", s.Addr)
 	connection{
-		config: personal, network: place.Network{HostKey: "SHA256:other"}, code: errcode.HostKey, says: []string{pin, ssh.FingerprintSHA256(s.HostKey)},
+		config: personal, network: place.Network{HostKey: "SHA256:other"}, code: errcode.HostKey,
+		says: []string{pin, ssh.FingerprintSHA256(s.HostKey), "--dest-host-key"},
 	}.try(t, "none of the keys", s.Addr)
 	connection{
 		config: personal, network: place.Network{HostKey: "ssh-ed25519 AAAA"}, code: errcode.HostKey, says: []string{"ssh-keygen"},

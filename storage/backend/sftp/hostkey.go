@@ -148,5 +148,6 @@ func (v *verifier) explain(err error) (again bool, _ error) {
 		shown = append(shown, key.Type()+" "+ssh.FingerprintSHA256(key))
 	}
 	return false, errcode.Errorf(errcode.HostKey, "each host key of the server has another fingerprint than the one given: %s; "+
-		"if its operator confirms one, pass it with --host-key, for a remote to 'godwit remote set'", strings.Join(shown, ", "))
+		"if its operator confirms one, pass it with --host-key, for a remote to 'godwit remote set'. "+
+		"Between two servers, use --source-host-key and --dest-host-key", strings.Join(shown, ", "))
 }
