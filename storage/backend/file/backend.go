@@ -303,13 +303,7 @@ func (o *Backend) Remove(ctx context.Context, at backend.Location) (err error) {
 	case !info.Mode().IsRegular():
 		return notFile(op, name)
 	}
-	if err := storage.CheckPrecondition(ctx); err != nil {
-		return o.fail(op, name, err)
-	}
-	if err := p.remove(p.base); err != nil {
-		return o.fail(op, name, err)
-	}
-	if err := o.syncs.Sync(filepath.Dir(name)); err != nil {
+	if err := o.removeObject(ctx, p); err != nil {
 		return o.fail(op, name, err)
 	}
 	return nil

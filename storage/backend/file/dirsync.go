@@ -43,6 +43,7 @@ type dirSync struct {
 	syncFile   func(*os.File) error
 	volumeOf   func(fs.FileInfo) volume
 	syncVolume func(v volume, dir string, unwritten int64) error
+	isFAT      func(*os.File) bool
 }
 
 // volume identifies a file system on a local disk. It is 0 for all other file systems.
@@ -81,11 +82,13 @@ type dirQueue struct {
 	last *syncRound
 }
 
-// syncRound is one sync that several callers wait for. Its files and dirs are guarded by dirSync.mu
+// syncRound is one sync that several callers wait for. Its files, changes and dirs are guarded by dirSync.mu
 // until it begins. Its results are set before done is closed.
 type syncRound struct {
 	queueKey
 	files []newFile
+	// changes has the renames and removals of [dirSync.Change].
+	changes []func()
 	// dirs has the directories, each with the error of its sync.
 	dirs     map[string]error
 	panicked error
@@ -110,6 +113,7 @@ func newDirSync() *dirSync {
 		syncFile:   (*os.File).Sync,
 		volumeOf:   volumeOf,
 		syncVolume: syncVolume,
+		isFAT:      disk.IsFAT,
 	}
 }
 
@@ -144,6 +148,23 @@ func (s *dirSync) Sync(dir string) error {
 	return s.Commit(v, dir)
 }
 
+// Change calls change, which renames or removes an entry of p. The caller must sync the folder afterwards.
+//
+// On FAT, the call is part of a round. FAT has no journal, so the sync of another file could otherwise write half of the
+// change, such as a renamed file with the size 0, and a power cut would make that permanent.
+// TestChangesOnFATDoNotOverlapSyncs shows this.
+func (s *dirSync) Change(p *objectFolder, change func() error) error {
+	if !s.isFAT(p.handle) {
+		return change()
+	}
+	var err error
+	syncErr := s.runRound(s.volumeOf(p.info), p.path, nil, func() { err = change() })
+	if err == nil && syncErr != nil {
+		return &storage.Error{Op: "sync", Name: p.path, Kind: storage.ErrUnknown, Err: syncErr}
+	}
+	return err
+}
+
 // Commit syncs and renames files, and then syncs their directory, which is on the volume v. It
 // returns the error of the directory sync.
 func (s *dirSync) Commit(v volume, dir string, files ...newFile) error {
@@ -151,7 +172,12 @@ func (s *dirSync) Commit(v volume, dir string, files ...newFile) error {
 		renameAll(files)
 		return nil
 	}
-	round, before, joined := s.join(v, dir, files)
+	return s.runRound(v, dir, files)
+}
+
+// runRound adds files and changes to the next round, and returns the error of the directory sync.
+func (s *dirSync) runRound(v volume, dir string, files []newFile, changes ...func()) error {
+	round, before, joined := s.join(v, dir, files, changes)
 	if joined {
 		return round.wait(dir)
 	}
@@ -164,6 +190,9 @@ func (s *dirSync) Commit(v volume, dir string, files ...newFile) error {
 	round.panicked = panics.Call(ctx, func() error {
 		s.syncFiles(ctx, round, dir)
 		renameAll(round.files)
+		for _, change := range round.changes {
+			change()
+		}
 		s.syncDirs(ctx, round, dir)
 		return nil
 	})
@@ -294,7 +323,7 @@ func together[T any](ctx context.Context, values []T, do func(int, T)) {
 
 // join returns the round to wait for. If no round can be joined, it returns a new round, which the
 // caller must run after the previous round.
-func (s *dirSync) join(v volume, dir string, files []newFile) (round, before *syncRound, joined bool) {
+func (s *dirSync) join(v volume, dir string, files []newFile, changes []func()) (round, before *syncRound, joined bool) {
 	key := queueKey{volume: v}
 	if v == 0 {
 		key.dir = dir
@@ -314,6 +343,7 @@ func (s *dirSync) join(v volume, dir string, files []newFile) (round, before *sy
 	}
 	round = queue.open
 	round.files = append(round.files, files...)
+	round.changes = append(round.changes, changes...)
 	round.dirs[dir] = nil
 	return round, before, joined
 }

@@ -198,15 +198,23 @@ func (o *Backend) Unlink(ctx context.Context, at backend.Location) error {
 		if info.IsDir() {
 			return notFile(op, at.Name())
 		}
+		return o.removeObject(ctx, p)
+	})
+	return ignoreMissing(err)
+}
+
+// removeObject durably removes p.base, if the precondition of ctx holds.
+func (o *Backend) removeObject(ctx context.Context, p *objectFolder) error {
+	err := o.syncs.Change(p, func() error {
 		if err := storage.CheckPrecondition(ctx); err != nil {
 			return err
 		}
-		if err := p.remove(p.base); err != nil {
-			return err
-		}
-		return o.syncs.Sync(p.path)
+		return p.remove(p.base)
 	})
-	return ignoreMissing(err)
+	if err != nil {
+		return err
+	}
+	return o.syncs.Sync(p.path)
 }
 
 // RemoveFolder implements [backend.FolderRemover].

@@ -19,7 +19,7 @@ import (
 // them. First the partial file is checked, labeled with the token, synced and closed. Then it is renamed to
 // the object's name. If the system has no rename that refuses to replace a file, the partial file
 // is hard-linked to that name and then unlinked; while both names exist, they refer to the same
-// file. Finally the folder is synced and the journal is removed.
+// file. Finally the journal is removed and the folder is synced.
 //
 // Afterwards an object is considered ours if its token, size and CRC-64 match opts. A file system
 // without extended attributes stores no token, but a matching object is still exactly what Complete
@@ -50,7 +50,7 @@ func (o *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 		err = noUpload(op, up, err)
 	default:
 		if err = c.prepare(ctx, parts); err == nil {
-			err = c.publish(ctx)
+			err = o.syncs.Change(p, func() error { return c.publish(ctx) })
 		}
 	}
 	if err != nil {
@@ -284,15 +284,15 @@ func (c *publisher) replace() error {
 	return nil
 }
 
-// finish syncs the folder and only then removes the journal. Before the sync, a power loss may
-// bring back the partial file, which is useless without the journal.
+// finish removes the journal before it syncs the folder, because nothing would remove a journal that a power loss
+// brings back later. If a file system keeps the removal but loses the earlier rename, the parts are written again.
 func (c *publisher) finish() (backend.Info, error) {
-	if err := c.syncFolder(); err != nil {
-		return backend.Info{}, err
-	}
 	var err error
 	if !c.noJournal {
 		err = c.remove(journalName(c.up.ID))
+	}
+	if err := c.syncFolder(); err != nil {
+		return backend.Info{}, err
 	}
 	if err = errors.Join(err, c.seal()); err != nil {
 		return backend.Info{}, disk.Error(c.op, c.up.Name, storage.ErrUnknown, err)

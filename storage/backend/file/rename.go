@@ -37,10 +37,12 @@ func (o *Backend) moveWith(ctx context.Context, at backend.Location, other backe
 	return o.inFolder(ctx, step{op: op, use: backend.Stage}, at, func(ctx context.Context, from *objectFolder) error {
 		s := step{op: op, use: backend.Change, create: true}
 		return target.inFolder(ctx, s, to, func(ctx context.Context, p *objectFolder) error {
-			if err := storage.CheckPrecondition(ctx); err != nil {
-				return err
-			}
-			err := rename(from, p)
+			err := o.syncs.Change(p, func() error {
+				if err := storage.CheckPrecondition(ctx); err != nil {
+					return err
+				}
+				return rename(from, p)
+			})
 			switch {
 			case errors.Is(err, syscall.EXDEV), errors.Is(err, syscall.EBUSY), errors.Is(err, syscall.EINVAL), errors.Is(err, errors.ErrUnsupported):
 				return impossible

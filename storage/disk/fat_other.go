@@ -1,0 +1,10 @@
+//go:build !linux
+
+package disk
+
+import "os"
+
+// IsFAT returns false, because only the FAT driver of Linux is known to need special handling.
+func IsFAT(*os.File) bool { return false }
+
+func syncEntries(*os.File) error { return nil }
