@@ -85,9 +85,9 @@ func rollBack(t *testing.T, old string) {
 	if err := n1.Revive(ctx, false); err == nil || !strings.Contains(err.Error(), "upgrade all nodes to") {
 		t.Fatalf("this version joined the release with %v, want it to exit and say why", err)
 	}
-	r := godwit(t, env, "get", fake.Endpoint+"/state/file", filepath.Join(c.Files(), "file"), "--retry-for", "1h", "--server", n2.URL())
+	r := godwit(t, env, "status", "--server", n2.URL())
 	if r.code == 0 || !strings.Contains(r.stderr, "node.outdated") {
-		t.Errorf("a command with an option that the release lacks ended with %+v, want node.outdated", r)
+		t.Errorf("a command that needs a filter that the release lacks ended with %+v, want node.outdated", r)
 	}
 
 	// After a stop of all nodes, the upgrade may skip releases.
@@ -98,7 +98,7 @@ func rollBack(t *testing.T, old string) {
 	succeed("sync", "create", "nightly", source, filepath.Join(c.Files(), "copy"), "--cron", "0 3 1 1 *")
 }
 
-// TestUpgradeLeavesNoWarning replaces the last release, which announces fewer settings, on one node after another.
+// TestUpgradeLeavesNoWarning replaces the last release on one node after another.
 func TestUpgradeLeavesNoWarning(t *testing.T) {
 	long(t)
 	must := func(err error) {

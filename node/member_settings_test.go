@@ -142,7 +142,7 @@ func TestChangeOfTheSecretsKeyCausesNoWarning(t *testing.T) {
 	})
 }
 
-func TestMembersOfTheLastReleaseAreNotCompared(t *testing.T) {
+func TestMembersWithoutHashesAreNotCompared(t *testing.T) {
 	self := &actors.Member{HostLimits: 1, Settings: placement.Settings{1, 2, 3, 4}}
 	for _, setting := range sharedSettings() {
 		if different, _ := setting.compare(self, []actors.Member{{Name: "old", HostLimits: 1}}); different != nil {

@@ -69,13 +69,13 @@ const (
 	// format 13 would select every file.
 	FormatLongLists = 14
 	// LastReleaseFormat is the newest format that LastRelease knows. Nodes that know fewer are refused.
-	LastReleaseFormat = formatLinksAndModes
+	LastReleaseFormat = FormatLongLists
 	// NewestFormat is the newest format that this version knows.
 	NewestFormat = FormatLongLists
 )
 
 // LastRelease is the oldest release whose nodes can form a cluster with this version.
-const LastRelease = "0.7.0"
+const LastRelease = "0.8.0"
 
 // formatOf returns the format in which a body is written.
 func formatOf(body proto.Message) uint32 {

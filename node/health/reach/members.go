@@ -211,7 +211,7 @@ func (ms *Members) alertOthers(ctx context.Context, failed *path) {
 		panics.Go(ctx, func() {
 			ctx, cancel := context.WithTimeout(ctx, testTimeout)
 			defer cancel()
-			_, _ = ms.Call(ctx, p.to, KindAlert, []byte(failed.to.Name)) // version 0.7.0 responds with an error
+			_, _ = ms.Call(ctx, p.to, KindAlert, []byte(failed.to.Name)) // routine echoes make up for a lost alert
 		})
 	}
 }

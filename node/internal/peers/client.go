@@ -145,7 +145,7 @@ func (c *Client) Call(ctx context.Context, addr, incarnation, kind string, body 
 		return nil, unansweredError{err}
 	}
 	if res.StatusCode == http.StatusMisdirectedRequest {
-		// A node ends the connection itself, but the last release and some proxies do not.
+		// A node ends the connection itself, but some proxies do not.
 		defer c.transport.CloseIdleConnections()
 	}
 	return answer(res)

@@ -13,12 +13,8 @@ import (
 	"godwit/transfer/place"
 )
 
-const (
-	// maxDocument bounds a list, a Metalink or a file of checksums on a server, in bytes.
-	maxDocument = 32 << 20
-	// shortDocument is the most that a node of 0.7.0 agrees to read.
-	shortDocument = 4 << 20
-)
+// maxDocument bounds a list, a Metalink or a file of checksums on a server, in bytes.
+const maxDocument = 32 << 20
 
 // documentReader reads lists, Metalinks and files of checksums, here or on a server.
 type documentReader struct {
@@ -56,11 +52,9 @@ func (d *documentReader) read(ctx context.Context, s *session.Session, flag, at 
 			d.App.Warn(line)
 		}
 	}
-	for _, limit := range []int{shortDocument, maxDocument} {
-		found, err := submit.InspectWhileBusy(ctx, s, template, &pb.InspectSourceRequest{ReadBytes: int64(limit)}, warn)
-		if len(found.GetContent()) < limit {
-			return found.GetContent(), err
-		}
+	found, err := submit.InspectWhileBusy(ctx, s, template, &pb.InspectSourceRequest{ReadBytes: maxDocument}, warn)
+	if len(found.GetContent()) < maxDocument {
+		return found.GetContent(), err
 	}
 	return nil, cli.Usagef("%s has %s or more; download it first, and name the file", cli.Printable(place.FileName(at)), cli.HumanBytes(maxDocument))
 }

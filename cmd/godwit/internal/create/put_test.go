@@ -28,7 +28,6 @@ func partOf(name, file, text, source, kind string) *pb.FormPart {
 }
 
 func TestParsePart(t *testing.T) {
-	const binary = "application/octet-stream"
 	text := filepath.Join(t.TempDir(), "text")
 	if err := os.WriteFile(text, []byte("from a file;type=no"), 0o600); err != nil {
 		t.Fatal(err)
@@ -40,8 +39,8 @@ func TestParsePart(t *testing.T) {
 		"=b":                                    partOf("", "", "b", "", ""),
 		`a={"x":1};type=application/json`:       partOf("a", "", `{"x":1}`, "", "application/json"),
 		`a="b"`:                                 partOf("a", "", `"b"`, "", ""),
-		"a=@/d/x.bin":                           partOf("a", "x.bin", "", "file:///d/x.bin", binary),
-		"a=@s3://bucket/k/y":                    partOf("a", "y", "", "s3://bucket/k/y", binary),
+		"a=@/d/x.bin":                           partOf("a", "x.bin", "", "file:///d/x.bin", ""),
+		"a=@s3://bucket/k/y":                    partOf("a", "y", "", "s3://bucket/k/y", ""),
 		"a=@/d/x;type=image/png":                partOf("a", "x", "", "file:///d/x", "image/png"),
 		"a=@/d/x;type=image/png;filename=p.png": partOf("a", "p.png", "", "file:///d/x", "image/png"),
 		`a=@/d/x;filename="p;q.png";type=image/p`: partOf("a", "p;q.png", "", "file:///d/x", "image/p"),

@@ -10,7 +10,6 @@ import (
 	"godwit/cmd/godwit/internal/cli"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
-	"godwit/transfer/request"
 )
 
 // maxTextFile bounds a file whose text becomes part of a request, in bytes.
@@ -58,9 +57,6 @@ func parsePart(text string, stdin io.Reader, local bool) (*pb.FormPart, error) {
 	}
 	if name, ok := options["filename"]; ok {
 		part.FileName = name
-	}
-	if kind == '@' && options["type"] == "" {
-		options["type"] = request.BinaryType // the node's default, which a server of version 0.7.0 lacks
 	}
 	if t := options["type"]; t != "" {
 		part.Headers = []*pb.Header{{Name: "Content-Type", Value: t}}

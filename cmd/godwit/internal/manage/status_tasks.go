@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/progress"
 	"godwit/cmd/godwit/internal/session"
@@ -36,13 +35,9 @@ func groupAndTaskRows(ctx context.Context, a *cli.App, s *session.Session, now t
 	return rows, err
 }
 
-// firstTroubled returns the beginning of a list of work that needs attention. A server of the previous release
-// refuses such a list, which must not hide its transfers and syncs.
+// firstTroubled returns the first maxTroubled items of a list.
 func firstTroubled[T any](list iter.Seq2[T, error]) (first []T, _ error) {
 	for item, err := range list {
-		if client.CodeOf(err) == string(errcode.NodeOutdated) {
-			break
-		}
 		if err != nil {
 			return nil, err
 		}

@@ -13,8 +13,8 @@ import (
 // AllDrained is the warning of a node whose cluster takes no work.
 const AllDrained = "all-drained"
 
-// NodeWarnings returns the descriptions of a node's warnings, which include the remedies. A node of
-// an earlier version reports only their names.
+// NodeWarnings returns the descriptions of a node's warnings, which include the remedies. For a node that
+// does not respond, only their names are known.
 func NodeWarnings(a *cli.App, n *pb.Node) (texts []string) {
 	details := n.GetWarningDetails()
 	names := slices.AppendSeq(slices.Clone(n.GetWarnings()), maps.Keys(details))

@@ -129,7 +129,5 @@ func PrintSync(a *cli.App, m *pb.Sync) error {
 
 // AwaitsReturn reports whether a patient run waits for a place that is away.
 func AwaitsReturn(m *pb.Sync) bool {
-	// A node of release 0.7.0 sends no deadline, but repeats the cause as the reason of the run.
-	repeatsCause := m.GetReason() != "" && m.GetReason() == m.GetAttention().GetMessage()
-	return m.GetAttentionDeadline() != nil || (m.GetStatus() == pb.Sync_RUNNING && repeatsCause)
+	return m.GetAttentionDeadline() != nil
 }
