@@ -316,8 +316,8 @@ func TestUpgradeDuringATransfer(t *testing.T) {
 	}
 }
 
-func TestBackgroundBesideTheLastRelease(t *testing.T) {
-	long(t)
+func TestBackgroundBesideTheLastRelease_Long(t *testing.T) {
+	speedtest.Long(t)
 	l := newLaptop(t)
 	old, err := nodes.BuildCommit(t.Context(), t.TempDir(), nodes.LastRelease)
 	if errors.Is(err, nodes.ErrNoHistory) {
@@ -338,8 +338,8 @@ func TestBackgroundBesideTheLastRelease(t *testing.T) {
 	l.has("old", "new")
 }
 
-func TestUpgradeAfterACrash(t *testing.T) {
-	long(t)
+func TestUpgradeAfterACrash_Long(t *testing.T) {
+	speedtest.Long(t)
 	l := newLaptop(t)
 	old, err := nodes.BuildCommit(t.Context(), t.TempDir(), nodes.LastRelease)
 	if errors.Is(err, nodes.ErrNoHistory) {

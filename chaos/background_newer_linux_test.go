@@ -15,6 +15,7 @@ import (
 
 	library "godwit"
 	"godwit/chaos/nodes"
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -57,8 +58,8 @@ func TestWaitingWorkKeepsALaterEdit(t *testing.T) {
 	}
 }
 
-func TestWorkOfTheLastReleaseKeepsALaterEdit(t *testing.T) {
-	long(t)
+func TestWorkOfTheLastReleaseKeepsALaterEdit_Long(t *testing.T) {
+	speedtest.Long(t)
 	old, err := nodes.BuildCommit(t.Context(), t.TempDir(), nodes.LastRelease)
 	if errors.Is(err, nodes.ErrNoHistory) {
 		t.Skip(err)

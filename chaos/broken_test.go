@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"godwit/chaos/nodes"
+	"godwit/internal/speedtest"
 )
 
 // wantHeld reports all violations, and each of the given promises that was not judged.
@@ -23,9 +24,9 @@ func wantHeld(t *testing.T, r MixReport, promises ...string) {
 	}
 }
 
-// TestBrokenNode breaks one of three processes under transfers, syncs and an inbox.
-func TestBrokenNode(t *testing.T) {
-	long(t)
+// TestBrokenNode_Long breaks one of three processes under transfers, syncs and an inbox.
+func TestBrokenNode_Long(t *testing.T) {
+	speedtest.Long(t)
 	for _, n := range brokenNemeses {
 		if n.Needs&needClocks != 0 {
 			continue
@@ -67,9 +68,9 @@ func breakableNetwork(t *testing.T, size int) *nodes.Network {
 	return network
 }
 
-// TestAllNodesBroken gives all simulated nodes the same fault for ten minutes.
-func TestAllNodesBroken(t *testing.T) {
-	long(t)
+// TestAllNodesBroken_Long gives all simulated nodes the same fault for ten minutes.
+func TestAllNodesBroken_Long(t *testing.T) {
+	speedtest.Long(t)
 	for _, n := range brokenNemeses {
 		if n.Needs&needClocks != 0 {
 			continue // the clocks of the nodes would agree

@@ -14,10 +14,10 @@ import (
 	"godwit/storage/backend/sftp/sftptest"
 )
 
-// TestStoppedFeedRepeatsNothing stops a feed through OpenSSH again and again, while a recipient takes each copy as soon
+// TestStoppedFeedRepeatsNothing_Long stops a feed through OpenSSH again and again, while a recipient takes each copy as soon
 // as it appears. The backup of the state that is restored halfway must know the deliveries too.
-func TestStoppedFeedRepeatsNothing(t *testing.T) {
-	long(t)
+func TestStoppedFeedRepeatsNothing_Long(t *testing.T) {
+	speedtest.Long(t)
 	speedtest.Program(t, "sshd")
 	for _, direction := range []string{"download", "upload"} {
 		t.Run(direction, func(t *testing.T) { stopFeed(newLaptop(t), direction == "upload") })

@@ -21,6 +21,7 @@ import (
 
 	"godwit/chaos/nodes"
 	"godwit/client"
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/sftp/sftptest"
 )
@@ -145,10 +146,10 @@ func (w *feedWorld) run(ctx context.Context, c *nodes.Cluster, perKill int) {
 	}
 }
 
-// TestFeedDeliversEachVersion reads a partner's folder through OpenSSH, while a consumer takes each copy and nodes
+// TestFeedDeliversEachVersion_Long reads a partner's folder through OpenSSH, while a consumer takes each copy and nodes
 // are killed. Some files then get a second version, and a third.
-func TestFeedDeliversEachVersion(t *testing.T) {
-	long(t)
+func TestFeedDeliversEachVersion_Long(t *testing.T) {
+	speedtest.Long(t)
 	const rewritten, neverKill = 600, 1 << 30
 	server, err := sftptest.StartOpenSSH(t.TempDir())
 	if errors.Is(err, sftptest.ErrNoOpenSSH) {

@@ -18,6 +18,7 @@ import (
 
 	"godwit/chaos/nodes"
 	"godwit/client"
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/sftp/sftptest"
 )
@@ -73,10 +74,10 @@ func (s *sweeper) count() int {
 
 func contentOf(name string) string { return strings.Repeat(name, 50) }
 
-// TestInboxWithSweepingConsumer moves files through OpenSSH to a consumer that clears the destination after
+// TestInboxWithSweepingConsumer_Long moves files through OpenSSH to a consumer that clears the destination after
 // each event, while nodes are killed. The first run has more files than one event can name.
-func TestInboxWithSweepingConsumer(t *testing.T) {
-	long(t)
+func TestInboxWithSweepingConsumer_Long(t *testing.T) {
+	speedtest.Long(t)
 	const firstBurst, burst = 1400, 100
 	server, err := sftptest.StartOpenSSH(t.TempDir())
 	if errors.Is(err, sftptest.ErrNoOpenSSH) {

@@ -11,14 +11,15 @@ import (
 	"sync"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
 )
 
-// TestKillPutToS3 kills a command that sends a file to a bucket after some of the parts have
+// TestKillPutToS3_Long kills a command that sends a file to a bucket after some of the parts have
 // arrived, and runs the command again. Only the parts in flight may be sent twice.
-func TestKillPutToS3(t *testing.T) {
-	long(t)
+func TestKillPutToS3_Long(t *testing.T) {
+	speedtest.Long(t)
 	const parts, partSize, inFlight = 20, 5 * mib, 64 / 5
 	content := webtest.Content{Seed: 3, Generation: 1, Size: parts * partSize}
 	for i, percent := range []int{95, 50, 5} {

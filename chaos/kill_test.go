@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"godwit/chaos/nodes"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
 )
@@ -136,8 +137,8 @@ func TestKillGetToFile(t *testing.T) {
 	}
 }
 
-func TestKillGetToS3(t *testing.T) {
-	long(t)
+func TestKillGetToS3_Long(t *testing.T) {
+	speedtest.Long(t)
 	t.Parallel()
 	fake := s3test.NewFake(t)
 	k := newKilled(t, size*3/2, "s3://results/big", "AWS_ACCESS_KEY_ID=k", "AWS_SECRET_ACCESS_KEY=s", "AWS_ENDPOINT_URL="+fake.Endpoint)
@@ -151,9 +152,9 @@ func TestKillGetToS3(t *testing.T) {
 	}
 }
 
-// TestKillGetToVersity kills a download to versitygw, a third-party S3 server.
-func TestKillGetToVersity(t *testing.T) {
-	long(t)
+// TestKillGetToVersity_Long kills a download to versitygw, a third-party S3 server.
+func TestKillGetToVersity_Long(t *testing.T) {
+	speedtest.Long(t)
 	t.Parallel()
 	server := s3test.StartVersity(t)
 	bucket := server.Bucket(t, "results")
@@ -186,10 +187,10 @@ func (k *killed) toS3() {
 	k.judgeWaste(1, 64*mib)
 }
 
-// TestKillAndChange changes the content at the moment of the kill: same length,
+// TestKillAndChange_Long changes the content at the moment of the kill: same length,
 // new ETag. The result must be the new content, whole.
-func TestKillAndChange(t *testing.T) {
-	long(t)
+func TestKillAndChange_Long(t *testing.T) {
+	speedtest.Long(t)
 	t.Parallel()
 	dest := filepath.Join(t.TempDir(), "big")
 	k := newKilled(t, size, dest)

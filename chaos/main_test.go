@@ -68,12 +68,4 @@ func build() {
 }
 
 // everything reports whether the tests that take minutes are enabled.
-var everything = os.Getenv("GODWIT_TEST_LONG") == "1"
-
-// long skips a test that takes minutes, unless it is asked for.
-func long(t testing.TB) {
-	t.Helper()
-	if !everything {
-		t.Skip("long: set GODWIT_TEST_LONG=1")
-	}
-}
+var everything = speedtest.Current() == speedtest.TierLong

@@ -11,12 +11,13 @@ import (
 
 	"godwit/chaos/nodes"
 	"godwit/chaos/proxy"
+	"godwit/internal/speedtest"
 )
 
-// TestMix injects every fault into a cluster under every kind of load. It runs on any machine, and
+// TestMix_Long injects every fault into a cluster under every kind of load. It runs on any machine, and
 // skips the nemeses that need partitions or versitygw if those are unavailable.
-func TestMix(t *testing.T) {
-	long(t)
+func TestMix_Long(t *testing.T) {
+	speedtest.Long(t)
 	r, err := RunMix(t.Context(), MixOptions{
 		Binary: binary(t), Folder: t.TempDir(), Seed: 1, Duration: time.Minute, Pause: 600 * time.Millisecond, Transfers: 10, Size: 8 * mib, Logf: t.Logf,
 	})
@@ -32,9 +33,9 @@ func TestMix(t *testing.T) {
 	}
 }
 
-// TestRollingUpgrade replaces the last release with this version, one node after another, under load.
-func TestRollingUpgrade(t *testing.T) {
-	long(t)
+// TestRollingUpgrade_Long replaces the last release with this version, one node after another, under load.
+func TestRollingUpgrade_Long(t *testing.T) {
+	speedtest.Long(t)
 	old, err := nodes.BuildCommit(t.Context(), t.TempDir(), nodes.LastRelease)
 	if errors.Is(err, nodes.ErrNoHistory) {
 		t.Skip(err)
@@ -81,9 +82,9 @@ func TestNemeses(t *testing.T) {
 	}
 }
 
-// TestMaintenanceDay lets one maintenance day pass over real processes.
-func TestMaintenanceDay(t *testing.T) {
-	long(t)
+// TestMaintenanceDay_Long lets one maintenance day pass over real processes.
+func TestMaintenanceDay_Long(t *testing.T) {
+	speedtest.Long(t)
 	scenario, err := FindScenario(faultMaintenance)
 	if err != nil {
 		t.Fatal(err)

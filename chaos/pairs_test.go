@@ -36,12 +36,10 @@ type pair struct {
 // resumes is false for WebDAV, which cannot append to a file.
 func (p pair) resumes() bool { return p.to.Kind != "webdav" }
 
-// TestEveryPairSurvivesAKill runs a copy for each pair of source and destination, and kills the
+// TestEveryPairSurvivesAKill_Long runs a copy for each pair of source and destination, and kills the
 // node when half of the content has been copied. Another node must resume the copy.
-func TestEveryPairSurvivesAKill(t *testing.T) {
-	if speedtest.Current() < speedtest.TierLong {
-		t.Skip("long: set GODWIT_TEST_LONG=1")
-	}
+func TestEveryPairSurvivesAKill_Long(t *testing.T) {
+	speedtest.Long(t)
 	const size = 12 * mib
 	ctx := afterBuild(t, 2*waitTimeout)
 	t.Setenv("GODWIT_SLOTS", "64")

@@ -9,16 +9,17 @@ import (
 	"syscall"
 	"testing"
 
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
 	"godwit/storage/state/postgres/postgrestest"
 )
 
-// TestStateMovesThroughPostgres moves a cluster from S3 to PostgreSQL behind a pooler, and back. Each store
+// TestStateMovesThroughPostgres_Long moves a cluster from S3 to PostgreSQL behind a pooler, and back. Each store
 // completes a transfer that the one before has accepted, and no output has the password.
-func TestStateMovesThroughPostgres(t *testing.T) {
-	long(t)
+func TestStateMovesThroughPostgres_Long(t *testing.T) {
+	speedtest.Long(t)
 	t.Parallel()
 	fake := s3test.NewFake(t)
 	origin := webtest.New(t, webtest.Options{Size: mib, Seed: 1})

@@ -14,6 +14,7 @@ import (
 	"godwit/chaos/history"
 	"godwit/chaos/nodes"
 	"godwit/client"
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 	"godwit/storage/state/postgres/postgrestest"
@@ -33,10 +34,10 @@ func TestSimulatedRollbacks(t *testing.T) {
 	}
 }
 
-// TestFailoverToALaggingStandby promotes a standby of PostgreSQL that lacks five seconds, with a revocation,
+// TestFailoverToALaggingStandby_Long promotes a standby of PostgreSQL that lacks five seconds, with a revocation,
 // while three nodes run downloads.
-func TestFailoverToALaggingStandby(t *testing.T) {
-	long(t)
+func TestFailoverToALaggingStandby_Long(t *testing.T) {
+	speedtest.Long(t)
 	const downloads, lag = 12, 5 * time.Second
 	ctx := afterBuild(t, 5*time.Minute)
 	check := func(err error) {

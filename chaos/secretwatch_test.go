@@ -8,14 +8,15 @@ import (
 	"testing"
 
 	"godwit/chaos/nodes"
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 )
 
-// TestSecretsOfWatches watches transfers with secrets from before their start to their end, through
+// TestSecretsOfWatches_Long watches transfers with secrets from before their start to their end, through
 // a failure, a redirect and a pause. The transfers are slow enough to produce progress lines.
-func TestSecretsOfWatches(t *testing.T) {
-	long(t)
+func TestSecretsOfWatches_Long(t *testing.T) {
+	speedtest.Long(t)
 	t.Parallel()
 	h := newHaystack(t)
 	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 19, Behavior: webtest.Behavior{

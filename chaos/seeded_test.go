@@ -15,6 +15,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"godwit/internal/speedtest"
 )
 
 // The patches in testdata/bugs add bugs on purpose, to prove that the checks detect them. One build has
@@ -200,10 +202,10 @@ func buildSeeded(t *testing.T, pkg string, command ...string) string {
 	return program
 }
 
-// TestSimulatedBugsAreSeen simulates the seeds of CI with each bug, until one breaks a promise that the
+// TestSimulatedBugsAreSeen_Long simulates the seeds of CI with each bug, until one breaks a promise that the
 // bug endangers.
-func TestSimulatedBugsAreSeen(t *testing.T) {
-	long(t)
+func TestSimulatedBugsAreSeen_Long(t *testing.T) {
+	speedtest.Long(t)
 	program := buildSeeded(t, "./cmd/chaos", "build")
 	for _, name := range slices.Sorted(maps.Keys(simulatedBugs)) {
 		t.Run(name, func(t *testing.T) {
@@ -240,8 +242,8 @@ func TestSimulatedBugsAreSeen(t *testing.T) {
 	}
 }
 
-func TestProtocolBugsAreSeen(t *testing.T) {
-	long(t)
+func TestProtocolBugsAreSeen_Long(t *testing.T) {
+	speedtest.Long(t)
 	program := buildSeeded(t, "./protocols", "test", "-c", "-tags=integration", "-vet=off")
 	for name, subject := range protocolBugs {
 		t.Run(name, func(t *testing.T) {
@@ -256,8 +258,8 @@ func TestProtocolBugsAreSeen(t *testing.T) {
 	}
 }
 
-func TestMoveBugsAreSeen(t *testing.T) {
-	long(t)
+func TestMoveBugsAreSeen_Long(t *testing.T) {
+	speedtest.Long(t)
 	program := buildSeeded(t, "../actors/syncactor", "test", "-c", "-tags=integration", "-vet=off")
 	violation := regexp.MustCompile(`GODWIT_TEST_SEED=\d+: (.* is lost|an event names .*)`)
 	for _, name := range moveBugs {

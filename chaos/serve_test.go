@@ -15,14 +15,15 @@ import (
 
 	"godwit/chaos/nodes"
 	"godwit/client"
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 )
 
-// TestStopAndGoOn stops a server in the middle of a transfer. The server exits cleanly, and its
+// TestStopAndGoOn_Long stops a server in the middle of a transfer. The server exits cleanly, and its
 // successor resumes from the safely stored data.
-func TestStopAndGoOn(t *testing.T) {
-	long(t)
+func TestStopAndGoOn_Long(t *testing.T) {
+	speedtest.Long(t)
 	t.Parallel()
 	o := webtest.New(t, webtest.Options{Size: size, Seed: 8, Behavior: webtest.Behavior{Rate: rate}})
 	s := serve(t, nil)
@@ -49,10 +50,10 @@ func TestStopAndGoOn(t *testing.T) {
 	s.healthy()
 }
 
-// TestKillUnderLoad kills a server under fifty transfers, twice. All complete,
+// TestKillUnderLoad_Long kills a server under fifty transfers, twice. All complete,
 // each with its own content.
-func TestKillUnderLoad(t *testing.T) {
-	long(t)
+func TestKillUnderLoad_Long(t *testing.T) {
+	speedtest.Long(t)
 	t.Parallel()
 	const transfers, each = 50, 4 << 20
 	o := webtest.New(t, webtest.Options{Size: each, Seed: 9, Behavior: webtest.Behavior{Rate: 16 << 20}})
@@ -132,9 +133,9 @@ func TestServeRefuses(t *testing.T) {
 	running.healthy()
 }
 
-// TestDeadStore submits to an S3 endpoint without a listener.
-func TestDeadStore(t *testing.T) {
-	long(t)
+// TestDeadStore_Long submits to an S3 endpoint without a listener.
+func TestDeadStore_Long(t *testing.T) {
+	speedtest.Long(t)
 	t.Parallel()
 	gone, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -12,12 +12,13 @@ import (
 	"time"
 
 	"godwit/chaos/nodes"
+	"godwit/internal/speedtest"
 )
 
-// TestSyncCommandOutlivesItsServers kills two of three nodes while a command follows its run. The mix
+// TestSyncCommandOutlivesItsServers_Long kills two of three nodes while a command follows its run. The mix
 // judges syncs themselves, but only through the API.
-func TestSyncCommandOutlivesItsServers(t *testing.T) {
-	long(t)
+func TestSyncCommandOutlivesItsServers_Long(t *testing.T) {
+	speedtest.Long(t)
 	t.Parallel()
 	ctx := afterBuild(t, 3*waitTimeout)
 	c, _ := threeNodes(ctx, t)

@@ -18,6 +18,7 @@ import (
 	"godwit/actors/record"
 	"godwit/chaos/nodes"
 	"godwit/client"
+	"godwit/internal/speedtest"
 	"godwit/node/secret"
 	recordpb "godwit/protos/godwit/record/v1"
 	pb "godwit/protos/godwit/v1"
@@ -95,10 +96,10 @@ func TestKillNodeMidTransfer(t *testing.T) {
 	}
 }
 
-// TestKillNodeMidTransferWithFiles is like TestKillNodeMidTransfer, for transfers from and to file
+// TestKillNodeMidTransferWithFiles_Long is like TestKillNodeMidTransfer, for transfers from and to file
 // servers. All of them run on the node that is killed halfway.
-func TestKillNodeMidTransferWithFiles(t *testing.T) {
-	long(t)
+func TestKillNodeMidTransferWithFiles_Long(t *testing.T) {
+	speedtest.Long(t)
 	t.Parallel()
 	const size, crawl = 72 * mib, mib / 4
 	ctx := afterBuild(t, waitTimeout)

@@ -13,15 +13,16 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 )
 
-// TestThousand submits a thousand transfers together to a node with a small memory budget. All
+// TestThousand_Long submits a thousand transfers together to a node with a small memory budget. All
 // complete, and a paged list returns each once. Memory stays below the budget plus 64 MiB plus 2 KB
 // per queued transfer.
-func TestThousand(t *testing.T) {
-	long(t)
+func TestThousand_Long(t *testing.T) {
+	speedtest.Long(t)
 	const transfers = 1000
 	const budget = 256 << 20
 	s := serve(t, nil, "--memory-budget", "256M", "--log-level", "info")

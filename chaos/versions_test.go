@@ -12,12 +12,13 @@ import (
 	"time"
 
 	"godwit/chaos/nodes"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
 )
 
-// TestOldReleasesAreRefused rolls one of two nodes back by more than one release.
-func TestOldReleasesAreRefused(t *testing.T) {
-	long(t)
+// TestOldReleasesAreRefused_Long rolls one of two nodes back by more than one release.
+func TestOldReleasesAreRefused_Long(t *testing.T) {
+	speedtest.Long(t)
 	for _, commit := range nodes.RefusedReleases {
 		t.Run(commit, func(t *testing.T) {
 			t.Parallel()
@@ -98,9 +99,9 @@ func rollBack(t *testing.T, old string) {
 	succeed("sync", "create", "nightly", source, filepath.Join(c.Files(), "copy"), "--cron", "0 3 1 1 *")
 }
 
-// TestUpgradeLeavesNoWarning replaces the last release on one node after another.
-func TestUpgradeLeavesNoWarning(t *testing.T) {
-	long(t)
+// TestUpgradeLeavesNoWarning_Long replaces the last release on one node after another.
+func TestUpgradeLeavesNoWarning_Long(t *testing.T) {
+	speedtest.Long(t)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {

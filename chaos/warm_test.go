@@ -10,15 +10,16 @@ import (
 	"godwit/actors/record"
 	"godwit/chaos/nodes"
 	"godwit/cluster/placement"
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
 )
 
-// TestWarmSetOutlivesItsNode kills the node that runs a warm set while the set is
+// TestWarmSetOutlivesItsNode_Long kills the node that runs a warm set while the set is
 // downloading: another one ends the run.
-func TestWarmSetOutlivesItsNode(t *testing.T) {
-	long(t)
+func TestWarmSetOutlivesItsNode_Long(t *testing.T) {
+	speedtest.Long(t)
 	t.Parallel()
 	const size = 20 * mib
 	ctx := afterBuild(t, waitTimeout)

@@ -157,9 +157,9 @@ func TestPartitionHeals(t *testing.T) {
 	}
 }
 
-// TestShortSilenceIsForgiven checks that a node that responds again in time is never published as
+// TestShortSilenceIsForgiven_Long checks that a node that responds again in time is never published as
 // dead, even if other nodes have suspected it.
-func TestShortSilenceIsForgiven(t *testing.T) {
+func TestShortSilenceIsForgiven_Long(t *testing.T) {
 	speedtest.Long(t)
 	inBubble(t, 18, func(t *testing.T, w *world) {
 		nodes := together(w, 20)

@@ -52,7 +52,7 @@ func (l local) call(t *testing.T, command string) string {
 	return string(out)
 }
 
-func TestLocal(t *testing.T) {
+func TestLocal_Long(t *testing.T) {
 	speedtest.Long(t)
 	for _, tool := range []string{"bash", "ps", "seq", "nohup"} {
 		if _, err := exec.LookPath(tool); err != nil {

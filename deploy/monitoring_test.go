@@ -242,7 +242,7 @@ func TestAlertsAreExplained(t *testing.T) {
 	}
 }
 
-func TestRulesFireWhenTheyShall(t *testing.T) {
+func TestRulesFireWhenTheyShall_Long(t *testing.T) {
 	speedtest.Long(t)
 	promtool := speedtest.Program(t, "promtool")
 	for _, args := range [][]string{

@@ -25,10 +25,10 @@ import (
 
 const listProcedure = "/godwit.v1.TransferService/ListTransfers"
 
-// TestHTTP2Floods runs floods that have brought down other servers, each on one connection that
+// TestHTTP2Floods_Long runs floods that have brought down other servers, each on one connection that
 // never reads. The node must close the connection if its state would grow without bound. In every
 // case goroutines and memory stay bounded, and other clients get responses.
-func TestHTTP2Floods(t *testing.T) {
+func TestHTTP2Floods_Long(t *testing.T) {
 	speedtest.Long(t)
 	n := startNode(t, config.Config{})
 	for _, flood := range []struct {

@@ -188,7 +188,7 @@ func TestEachNodeHasItsOwnConnectionsToABucket(t *testing.T) {
 	}
 }
 
-func TestFourNodesWithFewConnectionsAreThreeTimesAsFast(t *testing.T) {
+func TestFourNodesWithFewConnectionsAreThreeTimesAsFast_Long(t *testing.T) {
 	speedtest.Long(t)
 	leastMemory := func(cfg *config.Config) { cfg.MemoryBudget = config.MinMemoryBudget }
 	one := timeOnNodes(t, 1, 4000, leastMemory)

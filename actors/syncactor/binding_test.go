@@ -149,7 +149,7 @@ func (f *fixture) wantOwn(name string) {
 	}
 }
 
-func TestBindingOutlastsItsPreviewAndItsNode(t *testing.T) {
+func TestBindingOutlastsItsPreviewAndItsNode_Long(t *testing.T) {
 	speedtest.Long(t)
 	inBubble(t, func(f *fixture) {
 		f.slowRun(func() { f.startBound(f.previewAs("draft")) })
@@ -163,7 +163,7 @@ func TestBindingOutlastsItsPreviewAndItsNode(t *testing.T) {
 	})
 }
 
-func TestBindingCoversTheRunThatItResumes(t *testing.T) {
+func TestBindingCoversTheRunThatItResumes_Long(t *testing.T) {
 	speedtest.Long(t)
 	inBubble(t, func(f *fixture) {
 		f.slowRun(func() { f.mustSync(f.startSync()) })

@@ -107,7 +107,7 @@ func TestUnchangedBucketsAreListedInRanges(t *testing.T) {
 	syncUnchangedKeys(t, 50_000, 3*time.Second)
 }
 
-func TestMillionUnchangedKeys(t *testing.T) {
+func TestMillionUnchangedKeys_Long(t *testing.T) {
 	speedtest.Long(t)
 	syncUnchangedKeys(t, 1_000_000, 15*time.Second)
 }

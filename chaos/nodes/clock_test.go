@@ -9,7 +9,7 @@ import (
 	"godwit/internal/speedtest"
 )
 
-func TestGoroutinesInheritTheirClock(t *testing.T) {
+func TestGoroutinesInheritTheirClock_Long(t *testing.T) {
 	speedtest.Long(t)
 	program, err := BuildWithClocks(t.Context(), t.TempDir(), "./testdata/clocks")
 	if err != nil {

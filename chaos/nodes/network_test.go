@@ -60,12 +60,10 @@ func help(order string) int {
 	}
 }
 
-// TestNetworkCuts tests the network without nodes. A cut blocks traffic in one or both directions
+// TestNetworkCuts_Long tests the network without nodes. A cut blocks traffic in one or both directions
 // until it is healed.
-func TestNetworkCuts(t *testing.T) {
-	if speedtest.Current() < speedtest.TierLong {
-		t.Skip("long: set GODWIT_TEST_LONG=1")
-	}
+func TestNetworkCuts_Long(t *testing.T) {
+	speedtest.Long(t)
 	n, err := NewNetwork(t.Context(), 2)
 	if errors.Is(err, ErrNoNetwork) {
 		t.Skip(err)

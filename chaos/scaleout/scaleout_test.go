@@ -74,7 +74,7 @@ func TestEightNodes(t *testing.T) {
 	}
 }
 
-func TestSixtyFourNodes(t *testing.T) {
+func TestSixtyFourNodes_Long(t *testing.T) {
 	speedtest.Long(t)
 	few := EqualNodes(8)
 	many := EqualNodes(64)

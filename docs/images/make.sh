@@ -3,4 +3,4 @@
 # about a minute. The pictures look best with the font Inter (Debian: fonts-inter).
 set -eu
 cd "$(dirname "$0")/../.."
-WRITE_PICTURES=1 GODWIT_TEST_LONG=1 go test -tags integration -count 1 -run '^TestDemoTellsItsStory$' ./node/api/ui/uitest
+WRITE_PICTURES=1 GODWIT_TEST_LONG=1 go test -tags integration -count 1 -run '^TestDemoTellsItsStory_Long$' ./node/api/ui/uitest

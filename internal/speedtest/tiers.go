@@ -60,10 +60,13 @@ func Full(tb testing.TB) {
 	}
 }
 
-// Long skips a slow test unless GODWIT_TEST_LONG is 1. The test function itself must call it, because
-// that is how .ci/run finds the test.
+// Long skips a slow test unless GODWIT_TEST_LONG is 1. The test's name must end in _Long, because
+// .ci/run selects long tests by name.
 func Long(tb testing.TB) {
 	tb.Helper()
+	if !strings.HasSuffix(topLevelName(tb), "_Long") {
+		tb.Fatal("the name of a long test must end in _Long")
+	}
 	if Current() < TierLong {
 		tb.Skip("long: set GODWIT_TEST_LONG=1")
 	}
@@ -108,4 +111,9 @@ func Missing(tb testing.TB, why any) {
 		tb.Fatal(why)
 	}
 	tb.Skip(why)
+}
+
+func topLevelName(tb testing.TB) string {
+	name, _, _ := strings.Cut(tb.Name(), "/")
+	return name
 }

@@ -45,7 +45,7 @@ func methods(t *testing.T) []string {
 }
 
 // All calls are equally strict.
-func TestStrictCalls(t *testing.T) {
+func TestStrictCalls_Long(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	b := startBad(t, nil)
@@ -191,7 +191,7 @@ func TestStaleEtags(t *testing.T) {
 }
 
 // Everything that can grow has a limit, and reports when the limit is reached.
-func TestQuotas(t *testing.T) {
+func TestQuotas_Long(t *testing.T) {
 	speedtest.Long(t)
 	nodetest.InVirtualTime(t, func(t *testing.T) {
 		b := startBad(t, nil)

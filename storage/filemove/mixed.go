@@ -14,7 +14,7 @@ import (
 // A file server identifies a version only by its size and time. If the source is rewritten with the same size
 // and time while the copy is interrupted, the copy resumes with the new version. Without DiscardMixed that
 // mixture would stay under the final name. The error after the removal has the cause [ErrDamaged], so that
-// the file is copied again. TestResumedMoveOfRewrittenSource in cmd/godwit/systemtest shows this.
+// the file is copied again. TestResumedMoveOfRewrittenSource_Long in cmd/godwit/systemtest shows this.
 //
 // DiscardMixed returns nil if the copy may be a whole earlier version, or another writer's file.
 func DiscardMixed(ctx context.Context, src Copied) error {

@@ -291,7 +291,7 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 	// an older file of the same name and size. Comparing the two would consume the source. If they then
 	// differ, the move may not replace the destination, and the source's content is lost. A file that is
 	// older than the source is unlikely to be its copy, so the move fails without opening the mailbox's file,
-	// unless there are checksums to verify. TestMailboxKeepsAFileWhoseNameIsTaken in cmd/godwit/systemtest shows this,
+	// unless there are checksums to verify. TestMailboxKeepsAFileWhoseNameIsTaken_Long in cmd/godwit/systemtest shows this,
 	// in the case "mv FILE DST".
 	src.keepUnopened = len(sums) == 0 && from.NewerThan(to)
 	c, err := checkEqual(ctx, src, from, dst, to, sums...)

@@ -40,7 +40,7 @@ func (p *pair) followAll() {
 	p.to.expect(copies)
 }
 
-func TestLinksOnRealServers(t *testing.T) {
+func TestLinksOnRealServers_Long(t *testing.T) {
 	speedtest.Long(t)
 	newPair(t, "vsftpd", "file").followAll()
 	newPair(t, "vsftpd", "file").skipLinkToFolder()

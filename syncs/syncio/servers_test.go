@@ -16,7 +16,7 @@ import (
 	"godwit/transfer/place"
 )
 
-func TestRealServers(t *testing.T) {
+func TestRealServers_Long(t *testing.T) {
 	speedtest.Long(t)
 	for _, server := range []string{"nginx", "vsftpd", "Pure-FTPd", "rclone sftp", "rclone webdav"} {
 		if server != "Pure-FTPd" { // its user may not read the files of the test

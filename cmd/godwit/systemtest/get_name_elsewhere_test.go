@@ -21,7 +21,7 @@ import (
 )
 
 // The service refuses lookups, as a node does when only another node reaches the server. The client repeats them for 30 s.
-func TestGetKeepsTheNameThatTheNodeCannotLookUp(t *testing.T) {
+func TestGetKeepsTheNameThatTheNodeCannotLookUp_Long(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -14,7 +14,7 @@ import (
 	"godwit/storage/backend/sftp/sftptest"
 )
 
-func TestMailboxKeepsFilesThatTheDestinationCannotTake(t *testing.T) {
+func TestMailboxKeepsFilesThatTheDestinationCannotTake_Long(t *testing.T) {
 	speedtest.Long(t)
 	for _, command := range []string{"sync BOX", "sync --remove-source BOX", "mv BOX*", "cp BOXf10"} {
 		for _, destination := range []string{"FILE", "SERVER"} {

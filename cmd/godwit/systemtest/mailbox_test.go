@@ -72,7 +72,7 @@ func eachFile(command string) func(*mailboxTest) {
 	}
 }
 
-func TestMailboxIsReadOnce(t *testing.T) {
+func TestMailboxIsReadOnce_Long(t *testing.T) {
 	speedtest.Long(t)
 	for route, fetch := range map[string]func(*mailboxTest){
 		"get":   eachFile("get"),
@@ -103,7 +103,7 @@ func TestMailboxIsReadOnce(t *testing.T) {
 	}
 }
 
-func TestCutMailboxFileFails(t *testing.T) {
+func TestCutMailboxFileFails_Long(t *testing.T) {
 	speedtest.Long(t)
 	for _, size := range []int{100_000, 300_000, plan.LargeFile + 1} {
 		for _, command := range []string{"get", "sync"} {
@@ -121,7 +121,7 @@ func TestCutMailboxFileFails(t *testing.T) {
 	}
 }
 
-func TestMailboxKeepsAFileWhoseNameIsTaken(t *testing.T) {
+func TestMailboxKeepsAFileWhoseNameIsTaken_Long(t *testing.T) {
 	speedtest.Long(t)
 	for _, command := range []string{
 		"get FILE DST", "cp FILE DST", "mv FILE DST", "cp -r BOX DST", "mv -r BOX DST", "sync --remove-source BOX DST",
@@ -153,7 +153,7 @@ func TestOutboxLeavesItsCopyInAMailbox(t *testing.T) {
 	}
 }
 
-func TestMoveToAMailboxKeepsOneCopy(t *testing.T) {
+func TestMoveToAMailboxKeepsOneCopy_Long(t *testing.T) {
 	speedtest.Long(t)
 	for _, command := range []string{"mv FILE BOX", "mv -r SRC BOX", "sync --remove-source SRC BOX"} {
 		for _, empties := range []bool{false, true} {

@@ -179,7 +179,7 @@ func TestDamagedCopyIsMadeAgain(t *testing.T) {
 	testDamagedCopyIsMadeAgain(t, soundText)
 }
 
-func TestLargeDamagedCopyIsMadeAgain(t *testing.T) {
+func TestLargeDamagedCopyIsMadeAgain_Long(t *testing.T) {
 	speedtest.Long(t)
 	testDamagedCopyIsMadeAgain(t, soundText+strings.Repeat("x", plan.LargeFile))
 }
@@ -201,7 +201,7 @@ func testDamagedCopyIsMadeAgain(t *testing.T, text string) {
 	}
 }
 
-func TestLastingDamageKeepsTheSource(t *testing.T) {
+func TestLastingDamageKeepsTheSource_Long(t *testing.T) {
 	speedtest.Long(t)
 	for name, code := range map[string]int{"mv": 9, "webhook": 7} {
 		w := newCopyWorld(t)

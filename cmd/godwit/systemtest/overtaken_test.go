@@ -53,7 +53,7 @@ func contest(t *testing.T, w *copyWorld, scheme string) *contestedStore {
 	return s
 }
 
-func TestLargeFileDoesNotReplaceNewerObject(t *testing.T) {
+func TestLargeFileDoesNotReplaceNewerObject_Long(t *testing.T) {
 	speedtest.Long(t)
 	inParts := noise(1, 33<<20) // a sync sends a smaller local file with one request
 	for _, c := range []struct {

@@ -20,8 +20,8 @@ const (
 	earlierDump  = "earlier.sql"
 )
 
-// TestReleasedStateInPostgres restores the databases of killed services, and finishes their work.
-func TestReleasedStateInPostgres(t *testing.T) {
+// TestReleasedStateInPostgres_Long restores the databases of killed services, and finishes their work.
+func TestReleasedStateInPostgres_Long(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	forEachRelease(t, "../testdata/released/postgres", func(r *released) {
@@ -36,9 +36,9 @@ func TestReleasedStateInPostgres(t *testing.T) {
 	})
 }
 
-// TestReleasedCheckpoint restores a database that does not know the last run of an inbox. Only the checkpoint in
+// TestReleasedCheckpoint_Long restores a database that does not know the last run of an inbox. Only the checkpoint in
 // the data folder names the files whose sources that run has removed.
-func TestReleasedCheckpoint(t *testing.T) {
+func TestReleasedCheckpoint_Long(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	forEachRelease(t, "../testdata/released/postgres", func(r *released) {

@@ -51,7 +51,7 @@ func (w *cutWriter) Write(p []byte) (int, error) {
 	return w.Writer.Write(p)
 }
 
-func TestResumedMoveOfRewrittenSource(t *testing.T) {
+func TestResumedMoveOfRewrittenSource_Long(t *testing.T) {
 	speedtest.Long(t)
 	const size = 1 << 20
 	w := newCopyWorld(t)

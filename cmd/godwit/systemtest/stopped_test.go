@@ -28,7 +28,7 @@ func newStalledWorld(t *testing.T) *released {
 	return r
 }
 
-func TestStoppedWorkStaysPaused(t *testing.T) {
+func TestStoppedWorkStaysPaused_Long(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	for _, sig := range []syscall.Signal{syscall.SIGINT, syscall.SIGKILL} {
@@ -41,7 +41,7 @@ func TestStoppedWorkStaysPaused(t *testing.T) {
 	}
 }
 
-func TestHangupPausesTheMoveInAnotherCommand(t *testing.T) {
+func TestHangupPausesTheMoveInAnotherCommand_Long(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	// Under nohup, commands would inherit that SIGHUP is ignored. They do not inherit a handler.

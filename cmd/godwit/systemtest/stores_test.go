@@ -85,7 +85,7 @@ func inEachStore(t *testing.T, test func(t *testing.T, w *copyWorld, scheme, buc
 	}
 }
 
-func TestTreeThroughAllStores(t *testing.T) {
+func TestTreeThroughAllStores_Long(t *testing.T) {
 	speedtest.Long(t)
 	w := newCopyWorld(t)
 	stores := []*servedStore{serveStore(t, "az").use(t), serveStore(t, "gs").use(t)}

@@ -41,7 +41,7 @@ func newThrottledWorld(t *testing.T) *copyWorld {
 	return w
 }
 
-func TestCommandsOutlastThrottling(t *testing.T) {
+func TestCommandsOutlastThrottling_Long(t *testing.T) {
 	speedtest.Long(t)
 	for _, c := range []struct {
 		command, op string

@@ -34,19 +34,19 @@ func init() {
 	}
 }
 
-// TestNewObjectStore uses an object store that no file of the product knows as the source, the destination
+// TestNewObjectStore_Long uses an object store that no file of the product knows as the source, the destination
 // and the remote of cp and sync.
-func TestNewObjectStore(t *testing.T) {
+func TestNewObjectStore_Long(t *testing.T) {
 	if speedtest.Fork(t) {
 		return
 	}
 	speedtest.Long(t)
 	if os.Getenv(withVault) == "" {
 		t.Parallel()
-		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestNewObjectStore$", "-test.v")
+		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestNewObjectStore_Long$", "-test.v")
 		child.Env = cloudtest.Environ(os.Environ(), withVault+"=1")
 		out, err := child.CombinedOutput()
-		if err != nil || !bytes.Contains(out, []byte("--- PASS: TestNewObjectStore/sync")) {
+		if err != nil || !bytes.Contains(out, []byte("--- PASS: TestNewObjectStore_Long/sync")) {
 			t.Fatalf("the test in a child process: %v, want no error and a PASS of its subtest sync\n%s", err, out)
 		}
 		return

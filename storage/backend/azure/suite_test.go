@@ -105,14 +105,14 @@ func TestSuite(t *testing.T) {
 	}
 }
 
-func TestAzurite(t *testing.T) {
+func TestAzurite_Long(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	runAll(t, azuretest.ConnectionString(azuretest.StartAzurite(t, "box")), "box")
 }
 
 // An independent client checks the fake, and the format of times.
-func TestRcloneSharesBlobs(t *testing.T) {
+func TestRcloneSharesBlobs_Long(t *testing.T) {
 	speedtest.Long(t)
 	speedtest.Program(t, "rclone")
 	fake, s := newScene(t)

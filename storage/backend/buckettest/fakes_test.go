@@ -85,7 +85,7 @@ func TestFakeProviders(t *testing.T) {
 	}
 }
 
-func TestFakeWithRealFolders(t *testing.T) {
+func TestFakeWithRealFolders_Long(t *testing.T) {
 	speedtest.Long(t)
 	fake := azuretest.Start(t, "box")
 	fake.Hierarchical = true

@@ -28,8 +28,8 @@ func TestSuite(t *testing.T) {
 	runSuite(t, settings, plainFiles{http.DefaultClient, fake.URL, "bucket/root/"}, relay)
 }
 
-// TestOtherServers uses fake-gcs-server, which has the XML API only at its public host.
-func TestOtherServers(t *testing.T) {
+// TestOtherServers_Long uses fake-gcs-server, which has the XML API only at its public host.
+func TestOtherServers_Long(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	for api, host := range map[string]string{"XML": "127.0.0.1", "JSON": "localhost"} {
@@ -98,8 +98,8 @@ func (f plainFiles) Get(t *testing.T, name string) ([]byte, bool) {
 	return data, resp.StatusCode == http.StatusOK
 }
 
-// TestRcloneAgrees checks the fake with an independent client, and that both clients read each other's times.
-func TestRcloneAgrees(t *testing.T) {
+// TestRcloneAgrees_Long checks the fake with an independent client, and that both clients read each other's times.
+func TestRcloneAgrees_Long(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	speedtest.Program(t, "rclone")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/minio/crc64nvme"
 
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
@@ -84,17 +85,17 @@ func TestListedNameIsProtectedOnEveryServer(t *testing.T) {
 	}
 }
 
-func TestOtherServersProtectListedName(t *testing.T) {
-	t.Run("versitygw", func(t *testing.T) {
-		t.Parallel()
-		v := s3test.StartVersity(t)
-		v.Bucket(t, "bucket")
-		checkKeepsOtherWriters(t, openObjects(t, s3.Config{Endpoint: v.Endpoint}))
-	})
-	t.Run("MinIO", func(t *testing.T) {
-		t.Parallel()
-		checkKeepsOtherWriters(t, openObjects(t, s3.Config{Endpoint: s3test.StartMinIO(t)}))
-	})
+func TestVersityProtectsListedName(t *testing.T) {
+	t.Parallel()
+	v := s3test.StartVersity(t)
+	v.Bucket(t, "bucket")
+	checkKeepsOtherWriters(t, openObjects(t, s3.Config{Endpoint: v.Endpoint}))
+}
+
+func TestMinIOProtectsListedName_Long(t *testing.T) {
+	speedtest.Long(t)
+	t.Parallel()
+	checkKeepsOtherWriters(t, openObjects(t, s3.Config{Endpoint: s3test.StartMinIO(t)}))
 }
 
 func TestServerThatObeysSavesTheLookups(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"path"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend/backendtest"
 	"godwit/storage/backend/s3"
@@ -12,8 +13,9 @@ import (
 	"godwit/storage/storagetest"
 )
 
-// TestOtherServers runs the suites of the backend and of the state store.
-func TestOtherServers(t *testing.T) {
+// TestOtherServers_Long runs the suites of the backend and of the state store.
+func TestOtherServers_Long(t *testing.T) {
+	speedtest.Long(t)
 	for _, server := range []struct {
 		name  string
 		start func(testing.TB) string

@@ -18,8 +18,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// TestOtherServers runs the backend suite against further real servers.
-func TestOtherServers(t *testing.T) {
+// TestOtherServers_Long runs the backend suite against further real servers.
+func TestOtherServers_Long(t *testing.T) {
 	speedtest.Long(t)
 	for name, start := range map[string]func(s serverFiles, folder string) (addr, root string){
 		"Dropbear": serverFiles.startDropbear,

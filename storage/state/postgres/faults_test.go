@@ -80,7 +80,7 @@ func TestDroppedConnections(t *testing.T) {
 	wantRecovery(t, s, "first")
 }
 
-func TestHalfOpenConnections(t *testing.T) {
+func TestHalfOpenConnections_Long(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	s, proxy := behindProxy(t)
@@ -88,7 +88,7 @@ func TestHalfOpenConnections(t *testing.T) {
 	wantRecovery(t, s, "first")
 }
 
-func TestCommitSurvivesCrash(t *testing.T) {
+func TestCommitSurvivesCrash_Long(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	server := postgrestest.New(t)
@@ -101,7 +101,7 @@ func TestCommitSurvivesCrash(t *testing.T) {
 	wantRecovery(t, s, "k")
 }
 
-func TestFailover(t *testing.T) {
+func TestFailover_Long(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	primary := postgrestest.New(t)
@@ -122,7 +122,7 @@ func TestFailover(t *testing.T) {
 	check(t, create(t.Context(), s, "next"))
 }
 
-func TestUnreplicatedCommitStaysInvisible(t *testing.T) {
+func TestUnreplicatedCommitStaysInvisible_Long(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	server := postgrestest.New(t)

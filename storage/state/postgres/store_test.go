@@ -99,7 +99,7 @@ func runSuite(t *testing.T, url string) {
 	})
 }
 
-func TestBehindPooler(t *testing.T) {
+func TestBehindPooler_Long(t *testing.T) {
 	speedtest.Long(t)
 	addr := shared(t).Pooler(t)
 	runSuite(t, postgrestest.URL(addr))
@@ -107,7 +107,7 @@ func TestBehindPooler(t *testing.T) {
 	checkRefusals(t, fresh(addr))
 }
 
-func TestNodesRaceToMigrate(t *testing.T) {
+func TestNodesRaceToMigrate_Long(t *testing.T) {
 	speedtest.Long(t)
 	raceMigrations(t, fresh(shared(t).Addr))
 }

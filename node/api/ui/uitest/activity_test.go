@@ -146,7 +146,7 @@ func TestGroupInActivity(t *testing.T) {
 
 // A page that nobody touches notices other clients' work, but does not repeat the list of warm sets, which is
 // read from the state store.
-func TestUntouchedActivityStaysCurrent(t *testing.T) {
+func TestUntouchedActivityStaysCurrent_Long(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	s := newServer(t, "n1")

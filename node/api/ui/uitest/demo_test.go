@@ -63,7 +63,7 @@ func (p *tab) illustrate(name string) {
 }
 
 // The demo's page shows a group, the death of a node, the takeover and the group's task.
-func TestDemoTellsItsStory(t *testing.T) {
+func TestDemoTellsItsStory_Long(t *testing.T) {
 	speedtest.Long(t)
 	browser.start(t)
 	p := visit(t, startDemo(t), "", theme("light"))

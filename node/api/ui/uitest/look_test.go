@@ -81,7 +81,7 @@ func (s *server) createRemotes(t *testing.T) {
 }
 
 // Each screen fits on a phone, is readable in both themes, has a name for each control, and passes axe-core.
-func TestEveryScreen(t *testing.T) {
+func TestEveryScreen_Long(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	p := visit(t, newFullServer(t), "")
