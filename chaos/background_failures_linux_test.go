@@ -269,7 +269,7 @@ func TestSleepAndAnotherNetwork(t *testing.T) {
 	l := newLaptop(t)
 	l.startBig()
 	l.signalKeepers(syscall.SIGSTOP)
-	<-time.After(time.Duration(speedtest.Cases(1, 1, 120)) * time.Second) // the long form outlasts all leases and timeouts
+	<-time.After(time.Duration(speedtest.Cases(t, 1, 1, 120)) * time.Second) // the long form outlasts all leases and timeouts
 	l.CloseClientConnections()
 	l.release()
 	l.signalKeepers(syscall.SIGCONT)
@@ -397,7 +397,7 @@ func TestResumeStaysBesideAnotherCommand(t *testing.T) {
 // TestKillKeepers kills the background process again and again, while commands give it work.
 func TestKillKeepers(t *testing.T) {
 	l := newLaptop(t)
-	kills := speedtest.Cases(5, 5, 20)
+	kills := speedtest.Cases(t, 5, 5, 20)
 	names := numbered("free", 10*kills)
 	tree := numbered("tree/f", 10*kills)
 	l.write(tree...)

@@ -53,7 +53,7 @@ func TestDetachOverSSH(t *testing.T) {
 
 func TestParallelSubmissionsShareOneKeeper(t *testing.T) {
 	l := newLaptop(t)
-	names := numbered("f", speedtest.Cases(40, 40, 200))
+	names := numbered("f", speedtest.Cases(t, 40, 40, 200))
 	l.run("for name in " + strings.Join(names, " ") + `; do godwit get -q --detach $URL/$name & all="$all $!"; done
 		for pid in $all; do wait $pid; done`)
 	l.wantKeepers(1)

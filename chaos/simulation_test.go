@@ -16,7 +16,7 @@ import (
 func TestSimulation(t *testing.T) {
 	t.Parallel()
 	const seeds = 2
-	faults := speedtest.Cases(20, 100, 100)
+	faults := speedtest.Cases(t, 20, 100, 100)
 	r, err := Simulate(t.Context(), SimulationOptions{Folder: t.ArtifactDir(), Seed: 1, Seeds: seeds, Mix: MixOptions{Faults: faults / seeds}})
 	if err != nil {
 		t.Fatal(err)

@@ -30,7 +30,8 @@ var tagged = sync.OnceValue(func() bool {
 	})
 })
 
-// Current returns the tier of this run.
+// Current returns the tier of this run. A test that does more in the integration tier must call [Full] or [Cases]
+// instead, or else the gate runs only its default form.
 func Current() Tier { return tierOf(tagged(), os.Getenv("GODWIT_TEST_LONG")) }
 
 func tierOf(integration bool, long string) Tier {
@@ -56,6 +57,7 @@ func Slow(tb testing.TB) {
 func Full(tb testing.TB) {
 	tb.Helper()
 	if Current() < TierIntegration {
+		repeatWithTag(tb)
 		tb.Skip("run with -tags integration")
 	}
 }
@@ -73,12 +75,16 @@ func Long(tb testing.TB) {
 }
 
 // Cases returns the number of cases of a random test: few by default, and more in the higher tiers.
-func Cases(few, integration, long int) int {
+func Cases(tb testing.TB, few, integration, long int) int {
+	tb.Helper()
 	switch Current() {
 	case TierIntegration:
 		return Size(integration, few)
 	case TierLong:
 		return long
+	}
+	if few != integration {
+		repeatWithTag(tb)
 	}
 	return few
 }
@@ -110,6 +116,7 @@ func Missing(tb testing.TB, why any) {
 	if tagged() {
 		tb.Fatal(why)
 	}
+	repeatWithTag(tb)
 	tb.Skip(why)
 }
 

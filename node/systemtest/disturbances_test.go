@@ -12,6 +12,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"testing"
 	"time"
 
 	"godwit/internal/speedtest"
@@ -19,7 +20,7 @@ import (
 
 // disturbances returns a case for each kind of place over HTTP, each kind of outage, and each direction. Below the long
 // tier, the outages that all places handle alike take turns.
-func disturbances() map[string]absence {
+func disturbances(t *testing.T) map[string]absence {
 	outages := []struct {
 		name string
 		absence
@@ -51,7 +52,7 @@ func disturbances() map[string]absence {
 		{scheme: "az", upload: true},
 		{scheme: "gs", upload: true},
 	}
-	stride := speedtest.Cases(len(outages), len(outages), 1)
+	stride := speedtest.Cases(t, len(outages), len(outages), 1)
 	for i, c := range ways {
 		for j, outage := range outages {
 			c.portal = outage.portal

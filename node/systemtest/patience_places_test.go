@@ -72,7 +72,7 @@ func TestTransferOutlastsEachKindOfPlace(t *testing.T) {
 	speedtest.Full(t)
 	const size = 2 << 20
 	// Each virtual day takes several seconds, and nothing changes after the first hour.
-	long := time.Duration(speedtest.Cases(2, 2, 24)) * time.Hour
+	long := time.Duration(speedtest.Cases(t, 2, 2, 24)) * time.Hour
 	cases := map[string]absence{
 		"http download": {scheme: "http", budget: size / 2, lasts: long},
 		"removal":       {scheme: "webdav", move: true, budget: 1 << 60, leavesAt: http.MethodDelete, lasts: long},
@@ -89,7 +89,7 @@ func TestTransferOutlastsEachKindOfPlace(t *testing.T) {
 			cases[scheme+" move, "+name] = absence{scheme: scheme, upload: true, move: true, portal: portal, lasts: 20 * time.Minute}
 		}
 	}
-	for name, c := range disturbances() {
+	for name, c := range disturbances(t) {
 		c.budget = size / 2
 		cases[name] = c
 	}

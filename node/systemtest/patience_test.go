@@ -116,7 +116,7 @@ func portalRedirect(w http.ResponseWriter, r *http.Request) {
 func TestWaitingTransfersShareOneProbe(t *testing.T) {
 	speedtest.Full(t)
 	const mostRequests = 300
-	transfers := speedtest.Cases(60, 60, 1000)
+	transfers := speedtest.Cases(t, 60, 60, 1000)
 	for name, c := range map[string]struct {
 		instead      http.HandlerFunc
 		away, within time.Duration

@@ -391,13 +391,13 @@ func stateOfFirstRun(t *testing.T, c *client.Client) (m *pb.Sync) {
 func TestSyncOutlastsEachKindOfPlace(t *testing.T) {
 	speedtest.Full(t)
 	// Each virtual day takes several seconds. Attempts are rare from the second hour on.
-	lasts := time.Duration(speedtest.Cases(2, 2, 24)) * time.Hour
+	lasts := time.Duration(speedtest.Cases(t, 2, 2, 24)) * time.Hour
 	cases := map[string]absence{"http, sync": {scheme: "http", budget: 250_000, lasts: lasts}}
 	for _, scheme := range []string{"s3", "webdav", "sftp", "ftp"} {
 		cases[scheme+", sync"] = absence{scheme: scheme, budget: 250_000, lasts: lasts}
 		cases[scheme+", move"] = absence{scheme: scheme, upload: true, move: true, budget: 250_000, lasts: lasts}
 	}
-	for name, c := range disturbances() {
+	for name, c := range disturbances(t) {
 		// A sync cannot list a server for PUT.
 		if c.scheme != "put" && !c.relay {
 			c.budget = 250_000

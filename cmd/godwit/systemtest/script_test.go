@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -30,19 +31,35 @@ import (
 // journeys are the scripts that run without the tag integration: one for each main command, and two for operators.
 var journeys = []string{"get", "put", "sync", "mv", "teams", "transfers"}
 
-// TestScript runs the command as a process. $API is a server with a few nodes and a few transfers
+// TestScript runs the journeys, with the command as a process. $API is a server with a few nodes and a few transfers
 // in all states. $DEAD is an address without a server. $ORIGIN is a web server that has the same
 // content (12 MiB, three parts) under every path, and $SHA256 is the digest of that content.
 func TestScript(t *testing.T) {
 	t.Parallel()
-	scripts := testscript.Params{Dir: "testdata/script"}
-	if speedtest.Current() < speedtest.TierIntegration {
-		for _, name := range journeys {
-			scripts.Files = append(scripts.Files, filepath.Join(scripts.Dir, name+".txtar"))
-		}
-		scripts.Dir = ""
+	runScripts(t, testscript.Params{Files: scriptFiles(t, true)}, 12<<20, nil)
+}
+
+// TestScriptSuite is like TestScript, for all other scripts.
+func TestScriptSuite(t *testing.T) {
+	speedtest.Full(t)
+	t.Parallel()
+	runScripts(t, testscript.Params{Files: scriptFiles(t, false)}, 12<<20, nil)
+}
+
+// scriptFiles returns the paths of the journeys, or of all other scripts.
+func scriptFiles(t *testing.T, wantJourneys bool) (paths []string) {
+	const dir = "testdata/script"
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		t.Fatal(err)
 	}
-	runScripts(t, scripts, 12<<20, nil)
+	for _, entry := range entries {
+		name, isScript := strings.CutSuffix(entry.Name(), ".txtar")
+		if isScript && slices.Contains(journeys, name) == wantJourneys {
+			paths = append(paths, filepath.Join(dir, entry.Name()))
+		}
+	}
+	return paths
 }
 
 // TestScriptS3 adds two real S3 stores. The buckets of the first are folders in $BUCKETS. The

@@ -36,7 +36,7 @@ func TestRangesModel(t *testing.T) {
 	layouts := [][]string{namesOf(50_000, flat), namesOf(50_000, foldersOf(500))}
 	busy := errcode.Errorf(errcode.StoreUnavailable, "busy")
 	var ranged int
-	for seed := range seedtest.Seeds(speedtest.Cases(6, 60, 200)) {
+	for seed := range seedtest.Seeds(speedtest.Cases(t, 6, 60, 200)) {
 		inVirtualTime(t, fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			indexed := layouts[random.IntN(len(layouts))]
