@@ -31,7 +31,7 @@ replace '"' '/?"' internal/repotest/architecture_test.go
 mapfile -t files < <(git grep -lP "^(import |\t)\"\Q$OLD\E\"$" -- '*.go' '*.md')
 ((${#files[@]} == 0)) || replace '^import "|^\t"' '"$' "${files[@]}"
 replace '\^init ' / cmd/godwit/systemtest/start_test.go
-replace '-require |-replace |\^' '[@=]|/\(' .ci/run
+replace '-require |-replace |\^' '[@=]|/\(' .ci/*.sh
 perl -0pi -e 's/The module path has no host.*?needs the line too\./Add the module with \x60go get $ENV{NEW}\x60./s' docs/porting.md
 
 # The descriptors in generated code have the path with its length, so an edit would damage them.

@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: 17 1 * * * # nightly, with all checks
   workflow_dispatch:
     inputs:
       all:
@@ -20,7 +22,7 @@ jobs:
     container:
       image: golang:1.26-bookworm
       options: --privileged --init --shm-size 4g
-    timeout-minutes: 150
+    timeout-minutes: 360
     steps:
       - uses: actions/checkout@v5
         with:
@@ -29,7 +31,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      # The versions of those programs are in .ci/run.
+      # The versions of those programs are in .ci/install.sh.
       - uses: actions/cache@v5
         with:
           path: |
@@ -38,9 +40,9 @@ jobs:
             ~/.cache/go-build
             ~/.cache/godwit
             ~/.cache/golangci-lint
-          key: check-${{ runner.arch }}-${{ hashFiles('**/go.sum', '.ci/run') }}
+          key: check-${{ runner.arch }}-${{ hashFiles('**/go.sum', '.ci/install.sh') }}
           restore-keys: check-${{ runner.arch }}-
-      - run: .ci/run ${{ inputs.all && 'all' || '' }}
+      - run: .ci/run ${{ (inputs.all || github.event_name == 'schedule') && 'all' || '' }}
 
   macos:
     runs-on: macos-latest

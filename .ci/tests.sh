@@ -1,0 +1,180 @@
+# shellcheck shell=bash
+# The steps of .ci/run that run tests. docs/dev/tests.md describes the tiers.
+
+# The gate
+
+# tests runs the README's command, and lists the tests that the step integration must repeat.
+tests() {
+	touch "$work/repeat"
+	GODWIT_TEST_REPEAT=$work/repeat go test ./... | tee "$work/tests.log"
+	sed -nE 's/^ok\s+(\S+)\s+([0-9.]+)s$/tests \2 s \1/p' "$work/tests.log" >>"$work/durations"
+}
+
+# integration adds the suites of the whole program, the slower tests, real servers and the browser.
+# If the step tests ran before it, it omits the tests that passed there.
+integration() {
+	local selection=(./...)
+	if [[ -e $work/repeat ]]; then
+		mapfile -t selection < <({ cut -f 1 "$work/repeat" && packages_with_tagged_tests; } | sort -u)
+		selection=(-exec "'$PWD/.ci/skip-passed'" "${selection[@]}")
+	fi
+	GODWIT_TEST_REPEAT=$work/repeat go_test -tags integration -timeout 30m "${selection[@]}"
+}
+
+# packages_with_tagged_tests prints the folders in which the tag integration adds test files.
+packages_with_tagged_tests() {
+	local template=$'{{.Dir}}\t{{.TestGoFiles}}{{.XTestGoFiles}}'
+	comm -13 <(go list -f "$template" ./... | sort) <(go list -tags integration -f "$template" ./... | sort) | cut -f 1
+}
+
+# servers runs the long tests, which mostly wait for real servers. Those of chaos and gcs belong to the step long.
+servers() {
+	local packages
+	mapfile -t packages < <(git grep --untracked -l '^func Test.*_Long(' -- '*.go' ':!chaos' ':!storage/backend/gcs' | sed 's|^|./|; s|/[^/]*$||' | sort -u)
+	long_tier go_test -tags integration -p 4 -count 1 -run '_Long$|^TestSuite$/rclone' "${packages[@]}" ./storage/backend/{ftp,web,webdav}
+}
+
+python() { test_python_client "$PWD/clients/python" Direct BehindNginx; }
+
+# test_python_client tests the client in a folder. The other arguments select test classes, which run in parallel.
+test_python_client() {
+	go build -o "$work/bin/godwit" ./cmd/godwit
+	printf '%s\n' "${@:2}" | PATH=$python_tools:$PATH PYTHONPATH=$1 GODWIT=$work/bin/godwit \
+		xargs -P 2 -n 1 python3 -B -m unittest discover --start-directory clients/python/tests -k
+}
+
+# demo runs the README's other command, and its variant that restarts a single node.
+demo() {
+	go run ./cmd/godwit demo
+	go run ./cmd/godwit demo --nodes 1 --transfers 2 --size 16M -o json
+}
+
+# chaos runs three nodes under each of five fault scenarios.
+chaos() {
+	local scenario
+	for scenario in kill torture partition; do
+		go run ./chaos/cmd/chaos -scenario "$scenario" -duration 30s
+	done
+	go run ./chaos/cmd/chaos -scenario inbox -duration 25s
+	go run ./chaos/cmd/chaos -scenario postgres -duration 12s -pause 700ms -transfers 10 -size 4194304
+}
+
+mapfile -t race_packages < <(sed '/^#/d; /^$/d' .ci/race-packages.txt)
+
+# race_build compiles for the step race, using the CPU time that the steps before it leave.
+race_build() { CGO_ENABLED=1 GOGC=400 go list -race -test -export "${race_packages[@]}" >/dev/null; }
+
+# race omits the tag integration, and with it the tests that call speedtest.Full. Each package uses one processor,
+# so three packages at a time keep two cores busy.
+race() { go_test_race -p 3 "${race_packages[@]}"; }
+
+# Before a release
+
+# race_full runs the race detector on all packages, except those that only start processes or have no goroutines.
+race_full() {
+	local packages
+	local processes='/(bench|chaos|deploy|docs|examples|uitest)' no_goroutines='^godwit/(internal/repotest|transfer|syncs(/batch|/filter|/plan)?$)'
+	mapfile -t packages < <(go list -tags integration ./... | grep -vE -e "$processes" -e "$no_goroutines")
+	go_test_race -tags integration "${packages[@]}"
+	# These long tests make concurrent calls.
+	long_tier go_test_race -tags integration -run '^Test(Quotas|HTTP2Floods|StrictCalls|ShortSilenceIsForgiven)_Long$' ./node ./node/systemtest ./cluster
+}
+
+# random_tests repeats the packages that have random tests with another seed. The seed is derived from the source, so
+# each change gets new cases, and a repeated run gets the same ones.
+random_tests() {
+	local packages template='{{range .TestImports}}{{$.Dir}} {{println .}}{{end}}{{range .XTestImports}}{{$.Dir}} {{println .}}{{end}}'
+	local -x GODWIT_TEST_SEED=${GODWIT_TEST_SEED:-$(git ls-files --stage '*.go' | cksum | cut -d ' ' -f 1)}
+	echo "GODWIT_TEST_SEED=$GODWIT_TEST_SEED"
+	mapfile -t packages < <(go list -tags integration -f "$template" ./... | sed -n '\|/chaos[/ ]|d; s| [^ ]*/internal/seedtest$||p' | sort -u)
+	go_test -tags integration -count 1 -timeout 30m "${packages[@]}" # the test cache ignores the seed
+}
+
+# long runs the remaining long tests, and the long forms of other tests.
+# The property tests run separately, because they use all cores and the nodes of other tests would lose their leases.
+long() {
+	local packages no_long_form='Simulation|KillNodeMidTransfer|KillGetToFile|BadRequests|BadFraming|TwoLengths|Secrets|ServeRefuses|Mirrors|Redirects'
+	mapfile -t packages < <(go list -tags integration ./chaos/... | grep -v /protocols)
+	long_tier go test -tags integration -timeout 40m -skip "BugsAreSeen|^Test($no_long_form)\$" "${packages[@]}"
+	long_tier go test -tags integration -run '_Long$' ./storage/backend/gcs
+	long_tier go test -tags integration -run '^TestSuite//Move' ./storage/backend/...
+	many_cases -v ./chaos/protocols
+	many_cases -run 'TestRoutes|TestMoveRemovesOnly|TestMovesOfOtherTools' ./cmd/godwit/systemtest
+	many_cases -run 'OutlastsEachKindOfPlace|WaitingTransfersShareOneProbe' ./node/systemtest
+	many_cases -p 1 -run '^Test(ManyHistories|ManyTransfers|WarmSetUnchanged)$' ./actors/internal/sharding/ownership ./node/systemtest ./node/api/ui/uitest
+}
+
+# model runs 20,000 cases each against the models of a sync, a move and a feed, in virtual time.
+model() { many_cases -parallel 4 -v -run '^Test((Sync|Move|Feed)Model$|WaitingModel)' ./actors/syncactor; }
+
+# simulation injects 3,000 faults in virtual time.
+simulation() { go run -exec "$(in_memory)" ./chaos/cmd/chaos -simulate -clocks -seeds 30; }
+
+# seeded plants bugs, which the simulation or the property tests must find.
+seeded() { many_cases -v -run BugsAreSeen ./chaos; }
+
+# airflow runs the example operator under a real scheduler and triggerer.
+airflow() {
+	install_from_conda "${airflow_packages[@]}"
+	[[ -x $airflow_tools/airflow ]] || return 0
+	go build -o "$work/bin/godwit" ./cmd/godwit
+	GODWIT=$work/bin/godwit PYTHONPATH=$PWD/clients/python "$airflow_tools/python3" -B clients/python/tests/airflow_check.py
+}
+
+# fuzz runs each fuzz target for FUZZ_TIME. Its findings are unrelated to the current change, so it is in no tier.
+fuzz() {
+	local package target
+	for package in $(go list -tags integration ./...); do
+		for target in $(go test -tags integration -list '^Fuzz' "$package" | grep '^Fuzz' || true); do
+			fuzz_target "$package" "$target" || { fuzzer_timed_out && fuzz_target "$package" "$target"; } || {
+				tail -n 50 "$work/fuzz.log"
+				return 1
+			}
+			printf '%s %s: %s\n' "$package" "$target" "$(grep -oE 'execs: [0-9]+' "$work/fuzz.log" | tail -n 1)"
+		done
+	done
+}
+
+fuzz_target() {
+	go test -tags integration -run '^$' -fuzz "^$2\$" -fuzztime "${FUZZ_TIME:-30s}" -fuzzminimizetime 2s "$1" >"$work/fuzz.log" 2>&1
+}
+
+# fuzzer_timed_out reports whether the fuzzer missed its own deadline without a finding, as happens on a busy machine.
+fuzzer_timed_out() { grep -q 'context deadline exceeded' "$work/fuzz.log" && ! grep -q 'Failing input' "$work/fuzz.log"; }
+
+# Helpers
+
+# go_test runs go test, and records the duration of each test for the summary. It omits vet, which the step lint runs.
+go_test() {
+	local status=0
+	go test -json -vet=off "$@" | tee "$work/events" | jq --unbuffered -nrj -f .ci/events.jq || status=$?
+	jq -r --arg step "$current_step" 'select(.Test and .Elapsed >= 1) | "\($step) \(.Elapsed) s \(.Package) \(.Test)"' \
+		"$work/events" >>"$work/durations"
+	return "$status"
+}
+
+# go_test_race runs tests under the race detector. It uses one processor, because the detector of Go 1.26 crashes if two
+# goroutines of a synctest bubble receive from tickers at the same time. The skipped tests only start processes.
+go_test_race() {
+	# By default, each test binary sleeps for a second before it exits.
+	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 go_test -race -cpu 1 -timeout 30m -skip '^(TestScript|TestReleasedState)' "$@"
+}
+
+# long_tier runs a command with the long tests enabled. The seed is fixed, because one of thousands of new cases might
+# fail for a reason that is unrelated to the change.
+long_tier() {
+	PATH=$azurite_dir/bin:$nodejs_tools:$PATH:$s3_tools GODWIT_TEST_LONG=1 GODWIT_TEST_SEED=${GODWIT_TEST_SEED:-1} "$@"
+}
+
+# many_cases runs the long form of tests with thousands of small cases.
+many_cases() { long_tier go test -tags integration -exec "$(in_memory)" -timeout 1h "$@"; }
+
+# in_memory prints a command prefix that saves a quarter of the CPU time at the cost of memory. Garbage is collected
+# less often, and temporary files are in /dev/shm if that has 2 GiB free.
+in_memory() {
+	if df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 && $4 > 2 * 1024 * 1024 { enough = 1 } END { exit !enough }'; then
+		echo env GOGC=400 TMPDIR=/dev/shm
+	else
+		echo env GOGC=400
+	fi
+}
