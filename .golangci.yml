@@ -1,6 +1,4 @@
-# Fourteen linters, each for one reason, and two formatters. A finding is
-# repaired; where the code is right and the linter is not, the line says why
-# (//nolint:name // reason).
+# Fix each finding. Suppress a false positive with "//nolint:NAME // REASON".
 version: "2"
 
 run:
@@ -10,27 +8,26 @@ run:
 linters:
   default: none
   enable:
-    - errcheck # an error that nobody looks at is a file that nobody has
-    - govet # what the Go authors found to be mistakes
-    - staticcheck # the same, deeper: dead branches, misused APIs, deprecated calls
-    - ineffassign # a value that is never read was meant for something
-    - unused # code that nobody calls is read by everybody
-    - revive # every export and every package says what it is for
-    - errorlint # errors are wrapped, so they are compared with errors.Is and errors.As
-    - sloglint # logs are searched: static messages, typed attributes
-    - depguard # actors make no requests; internal/repotest has the layers
-    - importas # one name for one package: pb
-    - forbidigo # actors neither wait nor lock; only commands print
-    - usetesting # temporary folders and contexts of tests end with the test
-    - misspell # names and messages are interfaces
-    - unparam # a parameter that is always the same is a constant
+    - depguard
+    - errcheck
+    - errorlint
+    - forbidigo
+    - govet
+    - importas
+    - ineffassign
+    - misspell
+    - revive
+    - sloglint
+    - staticcheck
+    - unparam
+    - unused
+    - usetesting
 
   settings:
     errcheck:
       check-type-assertions: false
       exclude-functions:
-        # Nothing is left to be done when these fail: the answer is a message
-        # to a person or a connection that has been read.
+        # Callers cannot act on these errors.
         - fmt.Fprint
         - fmt.Fprintf
         - fmt.Fprintln
@@ -39,7 +36,7 @@ linters:
         - (net.Conn).Close
         - (net.Listener).Close
     staticcheck:
-      checks: [all, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -QF1001, -QF1008] # names and comments are revive's, taste is ours
+      checks: [all, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -QF1001, -QF1008] # revive checks comments; the others are matters of style
     revive:
       rules:
         - name: exported
@@ -58,48 +55,48 @@ linters:
       analyze-types: true
       forbid:
         - pattern: ^time\.Sleep$
-          msg: actors never wait, a timer is a message to self
+          msg: actors must not block; schedule a message instead
         - pattern: ^sync\.
-          msg: state of actors belongs to one mailbox, so it needs no lock
+          msg: an actor handles one message at a time, so its state needs no lock
         - pattern: ^fmt\.Print(f|ln)?$
-          msg: only commands print, all others return or log
+          msg: only commands print; return or log the text instead
     depguard:
       rules:
         actors:
           list-mode: lax
           files: ["**/actors/**/*.go", "!$test"]
           deny:
-            - { pkg: net/http, desc: servers are reached through package backend }
+            - { pkg: net/http, desc: actors must reach servers through package backend }
 
   exclusions:
     generated: strict
     rules:
       - path: _test\.go$
-        linters: [errcheck, revive, unparam] # a test fails where it looks
+        linters: [errcheck, revive, unparam] # tests assert results, and export nothing
       - path: ^actors/systemtest/
-        linters: [errcheck, unparam] # the helpers of tests
+        linters: [errcheck, unparam] # this package has only test helpers
       - source: '^\s*defer .*\.Close\(\)'
-        linters: [errcheck] # what was written is synced, and closed where it is looked at
+        linters: [errcheck] # writers also call Sync or Close explicitly, and check that error
       - path: ^actors/(system|transferactor/held|taskactor/delivery\w*|syncactor/endings|internal/\w+/(ownership/(lease_guard|nodes|directory|keeper|give|view)|admission/(bandwidth\w*|memory)|owner/scope\w*|entity/(ask|list)))\.go$
-        linters: [forbidigo] # no actors: they are called from any goroutine
+        linters: [forbidigo] # these types are not actors, and are called from any goroutine
         text: actors
       - path-except: ^actors/(record/|\w+actor/|internal/\w+/(admission|message|owner|ownership|entity)/)?[^/]+\.go$
         linters: [forbidigo]
-        text: actors # the other packages own synchronisation
+        text: actors # the rules for actors apply only to their packages
       - path: _test\.go$
         linters: [forbidigo]
-        text: actors # in a synctest bubble sleeping is how time passes
+        text: actors # tests sleep to advance the virtual clock of synctest
       - path: ^(cmd|chaos|bench|docs|examples|embedded/example)/|_test\.go$
         linters: [forbidigo]
         text: only commands print
 
 formatters:
   enable:
-    - gofumpt # one form, stricter than gofmt
-    - gci # the order of imports: standard library, others, ours
+    - gci
+    - gofumpt
   settings:
     gofumpt:
-      module-path: godwit # without a dot it looks like the standard library
+      module-path: godwit # a path without a dot would be sorted with the standard library
     gci:
       sections: [standard, default, localmodule]
   exclusions:

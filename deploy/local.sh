@@ -1,22 +1,21 @@
 #!/usr/bin/env bash
-# Runs nodes of one service on this machine, without Docker: for trials. It takes
-# the program (GODWIT=path, or ./godwit of this repository, or one on the PATH, or Go
-# to build it).
+# Runs a trial cluster on this machine, without Docker. It uses the program in $GODWIT,
+# ./godwit in this repository or the one on the PATH, and otherwise builds it.
 #
-#   deploy/local.sh up [--tls] [--nodes N]   start what is not running, and say how to call it
-#   deploy/local.sh status                   who is there
-#   deploy/local.sh kill NODE                kill -9, to see the others go on
-#   deploy/local.sh stop [NODE]              stop in good order
-#   deploy/local.sh clean                    stop, and remove everything
+#   deploy/local.sh up [--tls] [--nodes N]   start the nodes that are not running
+#   deploy/local.sh status                   list nodes
+#   deploy/local.sh kill NODE                kill a node with SIGKILL, to watch the others take over
+#   deploy/local.sh stop [NODE]              shut down gracefully
+#   deploy/local.sh clean                    shut down, and remove all files
 #
-# Everything lies in godwit-local in the current folder (GODWIT_LOCAL=folder).
-# PORT=7500 is the first of the ports: APIs on 7501…, messages on 7521…, gossip on 7541….
+# All files are in ./godwit-local, or in $GODWIT_LOCAL. Ports are counted from $PORT, by default 7500:
+# the APIs start at 7501, messages between nodes at 7521, and gossip at 7541.
 set -Eeuo pipefail
 
 home=${GODWIT_LOCAL:-$PWD/godwit-local}
-given=${GODWIT:-}
+chosen_program=${GODWIT:-}
 port=${PORT:-7500}
-# What is set for clients would be flags of the nodes too.
+# The nodes would read the client's variables as their own settings.
 unset "${!GODWIT_@}"
 
 die() {
@@ -25,37 +24,36 @@ die() {
 }
 
 usage() {
-	sed -n '2,14s/^# \{0,1\}//p' "$0" >&2
+	sed -n '2,12s/^# \{0,1\}//p' "$0" >&2
 	exit 2
 }
 
-# program finds godwit, or builds it.
-program() {
-	local ours
-	ours=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)/godwit
-	if [[ -n $given ]]; then
-		godwit=$(realpath "$given")
-	elif [[ -x $ours ]]; then
-		godwit=$ours
+# find_program finds godwit, or builds it.
+find_program() {
+	local in_repository
+	in_repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)/godwit
+	if [[ -n $chosen_program ]]; then
+		godwit=$(realpath "$chosen_program")
+	elif [[ -x $in_repository ]]; then
+		godwit=$in_repository
 	elif command -v godwit >/dev/null; then
 		godwit=$(command -v godwit)
 	else
-		command -v go >/dev/null || die 'there is neither godwit nor Go: give the program with GODWIT=path'
+		command -v go >/dev/null || die 'cannot find godwit or Go: set GODWIT to the path of the program'
 		echo 'building godwit …' >&2
 		(cd "$(dirname "${BASH_SOURCE[0]}")/.." && CGO_ENABLED=0 go build -o "$home/godwit" ./cmd/godwit)
 		godwit=$home/godwit
 	fi
 }
 
-# settings are of the first start: whether with TLS, and how many nodes.
-settings() {
-	[[ -r $home/settings ]] || die "nothing was started in $home"
+# load_settings reads the options of the first start.
+load_settings() {
+	[[ -r $home/settings ]] || die "no cluster in $home; run 'deploy/local.sh up' first"
 	# shellcheck source=/dev/null
 	. "$home/settings"
 }
 
-# pid prints the process of a node, if it runs. Its number may be another
-# program's by now.
+# pid prints the process ID of a running node. It checks the command line, because IDs are reused.
 pid() {
 	local number
 	number=$(cat "$home/$1/pid" 2>/dev/null) || return 1
@@ -63,8 +61,7 @@ pid() {
 	printf '%s\n' "$number"
 }
 
-# start starts one node.
-start() {
+start_node() {
 	local i=$1 name=n$1 keys=$home/certs seeds=() options=() other
 	for other in $(seq "$nodes"); do
 		((other == i)) || seeds+=(--join "127.0.0.1:$((port + 40 + other))")
@@ -82,8 +79,8 @@ start() {
 	echo $! >"$home/$name/pid"
 }
 
-# environment is what commands of a client need.
-environment() {
+# client_environment prints the variables that point the godwit command at the cluster.
+client_environment() {
 	local scheme=http i servers=()
 	((tls)) && scheme=https
 	for i in $(seq "$nodes"); do
@@ -94,27 +91,27 @@ environment() {
 	printf 'export GODWIT_KEYS_DIR=%q\n' "$home/certs/me"
 }
 
-# call is a command of a client.
-call() (
+# client runs a godwit command against the cluster.
+client() (
 	# shellcheck source=/dev/null
 	. "$home/env"
 	"$godwit" "$@"
 )
 
-# await returns when all nodes that run see each other.
-await() {
+# wait_for_cluster returns when all nodes are alive.
+wait_for_cluster() {
 	local i deadline=$((SECONDS + 60))
 	while ((SECONDS < deadline)); do
 		for i in $(seq "$nodes"); do
 			pid "n$i" >/dev/null || {
 				tail -n 3 "$home/n$i/log" >&2
-				die "n$i has ended; all it said is in $home/n$i/log"
+				die "n$i exited; see $home/n$i/log"
 			}
 		done
-		[[ $(call node ls 2>/dev/null | grep -cw ALIVE) == "$nodes" ]] && return
+		[[ $(client node ls 2>/dev/null | grep -cw ALIVE) == "$nodes" ]] && return
 		sleep 0.2
 	done
-	die "the nodes do not find each other; what they say is in $home/n*/log"
+	die "the nodes did not form a cluster within 60 s; see $home/n*/log"
 }
 
 up() {
@@ -123,7 +120,7 @@ up() {
 		case $1 in
 		--tls) tls=1 ;;
 		--nodes)
-			[[ ${2:-} =~ ^([1-9]|1[0-9])$ ]] || die '--nodes: a number from 1 to 19'
+			[[ ${2:-} =~ ^([1-9]|1[0-9])$ ]] || die '--nodes must be between 1 and 19'
 			nodes=$2
 			shift
 			;;
@@ -134,9 +131,9 @@ up() {
 	mkdir -p "$home"
 	home=$(cd "$home" && pwd)
 	if [[ -r $home/settings ]]; then
-		settings
+		load_settings
 	else
-		program
+		find_program
 		mkdir -p "$home/state" "$home/files"
 		"$godwit" certs init "$home/certs" >/dev/null
 		if ((tls)); then
@@ -146,17 +143,17 @@ up() {
 			"$godwit" certs client "$home/certs" me >/dev/null
 		fi
 		printf 'tls=%d nodes=%d port=%d godwit=%q\n' "$tls" "$nodes" "$port" "$godwit" >"$home/settings"
-		environment >"$home/env"
+		client_environment >"$home/env"
 	fi
 	for i in $(seq "$nodes"); do
-		pid "n$i" >/dev/null || start "$i"
+		pid "n$i" >/dev/null || start_node "$i"
 	done
-	await
-	call node ls
+	wait_for_cluster
+	client node ls
 	cat <<TEXT
 
 files: file://$home/files/…    state: $home/state    logs: $home/n*/log
-Call them with:
+To use the cluster:
 
   . $home/env
   $godwit node ls
@@ -164,20 +161,20 @@ TEXT
 }
 
 status() {
-	settings
+	load_settings
 	local i number
 	for i in $(seq "$nodes"); do
 		if number=$(pid "n$i"); then
-			printf 'n%d runs, process %s\n' "$i" "$number"
+			printf 'n%d is running, process %s\n' "$i" "$number"
 		else
-			printf 'n%d does not run\n' "$i"
+			printf 'n%d is not running\n' "$i"
 		fi
 	done
-	call node ls
+	client node ls
 }
 
-# halt ends nodes with a signal and waits until they are gone.
-halt() {
+# signal_nodes sends a signal to nodes, and waits until they exit.
+signal_nodes() {
 	local signal=$1 node number
 	shift
 	local -A running=()
@@ -190,7 +187,7 @@ halt() {
 		while pid "$node" >/dev/null; do
 			sleep 0.1
 		done
-		printf '%s has ended\n' "$node"
+		printf '%s exited\n' "$node"
 	done
 }
 
@@ -205,22 +202,22 @@ main() {
 	status | kill | stop | clean) ;;
 	*) usage ;;
 	esac
-	settings
+	load_settings
 	for i in $(seq "$nodes"); do
 		all+=("n$i")
 	done
 	case $command in
 	status) status ;;
 	kill)
-		[[ " ${all[*]} " == *" ${1:-none} "* ]] || die "name one of ${all[*]}"
-		halt KILL "$1"
+		[[ " ${all[*]} " == *" ${1:-none} "* ]] || die "NODE must be one of ${all[*]}"
+		signal_nodes KILL "$1"
 		;;
 	stop)
-		[[ $# == 0 || " ${all[*]} " == *" $1 "* ]] || die "name one of ${all[*]}"
-		if (($# > 0)); then halt TERM "$1"; else halt TERM "${all[@]}"; fi
+		[[ $# == 0 || " ${all[*]} " == *" $1 "* ]] || die "NODE must be one of ${all[*]}"
+		if (($# > 0)); then signal_nodes TERM "$1"; else signal_nodes TERM "${all[@]}"; fi
 		;;
 	clean)
-		halt TERM "${all[@]}"
+		signal_nodes TERM "${all[@]}"
 		rm -rf "$home"
 		;;
 	esac
