@@ -6,6 +6,7 @@ package deploy_test
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -28,10 +29,25 @@ type local struct {
 	port          int
 }
 
+// newLocal returns a cluster that is not started yet, and that is removed when the test ends.
+func newLocal(t *testing.T, program string) local {
+	l := local{program: program, home: filepath.Join(t.TempDir(), "godwit-local"), port: webtest.FreePorts(50)}
+	t.Cleanup(func() {
+		clean := exec.CommandContext(context.WithoutCancel(t.Context()), "bash", "local.sh", "clean")
+		clean.Env = l.environ()
+		_ = clean.Run() // it fails if the test already removed the cluster
+	})
+	return l
+}
+
+func (l local) environ() []string {
+	return cloudtest.Environ(os.Environ(), "GODWIT="+l.program, "GODWIT_LOCAL="+l.home, fmt.Sprintf("PORT=%d", l.port))
+}
+
 func (l local) run(t *testing.T, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "bash", append([]string{"local.sh"}, args...)...)
-	cmd.Env = cloudtest.Environ(os.Environ(), "GODWIT="+l.program, "GODWIT_LOCAL="+l.home, fmt.Sprintf("PORT=%d", l.port))
+	cmd.Env = l.environ()
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("local.sh %s: %v\n%s", strings.Join(args, " "), err, out)
@@ -52,33 +68,68 @@ func (l local) call(t *testing.T, command string) string {
 	return string(out)
 }
 
-func TestLocal_Long(t *testing.T) {
-	speedtest.Long(t)
+// buildForLocal builds godwit, after checking for the programs that local.sh needs.
+func buildForLocal(t *testing.T) (program string) {
 	for _, tool := range []string{"bash", "ps", "seq", "nohup"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skipf("%s is not installed: apt-get install bash procps coreutils", tool)
 		}
 	}
-	program := filepath.Join(t.TempDir(), "godwit")
+	program = filepath.Join(t.TempDir(), "godwit")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-w", "-o", program, "../cmd/godwit").CombinedOutput(); err != nil {
 		t.Fatalf("building godwit: %v\n%s", err, out)
 	}
-	content := make([]byte, 1<<20)
+	return program
+}
+
+// startOrigin serves the same random content under every path.
+func startOrigin(t *testing.T, size int) (url string, content []byte) {
+	content = make([]byte, size)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(content)
 	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		http.ServeContent(w, r, "", time.Unix(1e9, 0), bytes.NewReader(content))
 	}))
-	defer origin.Close()
+	t.Cleanup(origin.Close)
+	return origin.URL, content
+}
+
+// TestReadmeCluster_Long runs the commands of the README's section about a cluster.
+func TestReadmeCluster_Long(t *testing.T) {
+	speedtest.Long(t)
+	readme, err := os.ReadFile("../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	script, err := filepath.Abs("local.sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	origin, content := startOrigin(t, 4<<20)
+	_, commands, _ := strings.Cut(string(readme), "## Run a cluster\n\n```sh\n")
+	commands, _, _ = strings.Cut(commands, "```")
+	commands = strings.NewReplacer("https://go.dev", origin, "deploy/local.sh", "'"+script+"'").Replace(commands)
+	if strings.Count(commands, "://") != strings.Count(commands, origin) {
+		t.Fatalf("the commands would leave this machine:\n%s", commands)
+	}
+
+	l := newLocal(t, buildForLocal(t))
+	cmd := exec.CommandContext(t.Context(), "bash", "-e", "-c", commands)
+	cmd.Dir = filepath.Dir(l.home)
+	cmd.Env = append(l.environ(), "PATH="+filepath.Dir(l.program)+":"+os.Getenv("PATH"))
+	out, err := cmd.CombinedOutput()
+	want := fmt.Sprintf("sha256:%x  completed", sha256.Sum256(content))
+	if err != nil || !bytes.Contains(out, []byte(want)) {
+		t.Errorf("the commands exited with %v, want nil and the output %q:\n%s", err, want, out)
+	}
+}
+
+func TestLocal_Long(t *testing.T) {
+	speedtest.Long(t)
+	program := buildForLocal(t)
+	origin, content := startOrigin(t, 1<<20)
 	for _, flags := range [][]string{nil, {"--tls"}} {
 		t.Run(strings.Join(append([]string{"up"}, flags...), " "), func(t *testing.T) {
-			l := local{program: program, home: filepath.Join(t.TempDir(), "local"), port: webtest.FreePorts(50)}
-			defer func() {
-				// The nodes outlive the test when it fails.
-				cleaning := exec.CommandContext(context.WithoutCancel(t.Context()), "bash", "local.sh", "clean")
-				cleaning.Env = append(os.Environ(), "GODWIT_LOCAL="+l.home)
-				_ = cleaning.Run()
-			}()
-			try(t, l, flags, origin.URL, content)
+			try(t, newLocal(t, program), flags, origin, content)
 		})
 	}
 }
@@ -94,7 +145,7 @@ func try(t *testing.T, l local, flags []string, origin string, content []byte) {
 		t.Errorf("the file env reads %q, %v; want three %s addresses, nil", env, err, scheme)
 	}
 	l.run(t, "kill", "n2")
-	if out := l.run(t, "status"); !strings.Contains(out, "n2 does not run") || !strings.Contains(out, "n3 runs") {
+	if out := l.run(t, "status"); !strings.Contains(out, "n2 is not running") || !strings.Contains(out, "n3 is running") {
 		t.Errorf("after the kill:\n%s", out)
 	}
 	l.call(t, fmt.Sprintf("get %s/a file://%s/files/a -q", origin, l.home))

@@ -172,11 +172,11 @@ func TestMaskOutput(t *testing.T) {
 	}
 }
 
-// TestPagesOpenWithAnExample checks that the README, the recipes of the index and the pages of its groups
+// TestPagesOpenWithAnExample checks that the recipes of the index and the pages of its groups
 // Start and Commands show output of godwit before their second section.
 func TestPagesOpenWithAnExample(t *testing.T) {
 	index := readPage(t, filepath.Join(repositoryRoot, indexPage))
-	pages := []string{"README.md"}
+	var pages []string
 	for _, part := range []string{`(?s)\*\*Start\*\*.*\*\*Places\*\*`, `(?s)Complete recipes:.*?\n\n`} {
 		linked := linkedPage.FindAllStringSubmatch(regexp.MustCompile(part).FindString(index), -1)
 		if len(linked) == 0 {

@@ -3,6 +3,8 @@ package demo
 import (
 	"bytes"
 	"encoding/json"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -105,6 +107,36 @@ All files are identical to their sources.
 `
 	if text.String() != want {
 		t.Errorf("got %s", text.String())
+	}
+}
+
+// TestReadmeShowsTheReport compares the README's sample with a report, apart from names and numbers.
+func TestReadmeShowsTheReport(t *testing.T) {
+	readme, err := os.ReadFile("../../../../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, sample, _ := strings.Cut(string(readme), "```text\n")
+	sample, _, _ = strings.Cut(sample, "```")
+
+	p := finishedDemo(t)
+	r := p.report()
+	r.OK = true
+	for i := range r.Transfers {
+		r.Transfers[i].SHA256Match = true
+	}
+	var report bytes.Buffer
+	p.write(&report, r, false)
+
+	variable := regexp.MustCompile(`[\d.]+( [KM]?i?B| downloads?)?| +`)
+	lines := strings.Split(variable.ReplaceAllString(report.String(), "#"), "\n")
+	for line := range strings.SplitSeq(sample, "\n") {
+		if !slices.Contains(lines, variable.ReplaceAllString(line, "#")) {
+			t.Errorf("the README has the line %q, but the demo prints:%s", line, &report)
+		}
+	}
+	if !strings.HasPrefix(sample, "FILE") {
+		t.Errorf("the README's first sample is not the demo's table:\n%s", sample)
 	}
 }
 
