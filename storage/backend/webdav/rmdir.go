@@ -41,12 +41,28 @@ func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 	if err == nil && !listed {
 		err = errcode.Errorf(errcode.ListHidden, "the server does not list names that begin with a dot, so the folder may still have such files, and stays")
 	}
+	if err == nil {
+		err = c.deleteWithProbe(ctx, at)
+	}
 	if err != nil {
 		c.removeProbe(ctx, probe)
-		return err
 	}
-	if e := c.delete(ctx, at); e != nil {
-		c.removeProbe(ctx, probe)
+	return err
+}
+
+// deleteWithProbe deletes a folder whose only entry is the probe.
+//
+// If the folder's path on the server's disk is longer than about 175 bytes, Apache deletes only the probe, and
+// responds with 207. It accepts a second DELETE. TestRemoveFolderWithLongPath shows this.
+func (c *Client) deleteWithProbe(ctx context.Context, folder backend.Location) error {
+	e := c.delete(ctx, folder)
+	if e != nil && e.Status == http.StatusMultiStatus {
+		if _, err := c.listsProbe(ctx, folder); err != nil { // a file may have arrived since the last listing
+			return err
+		}
+		e = c.delete(ctx, folder)
+	}
+	if e != nil {
 		return e
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -78,5 +79,54 @@ func TestFolderThatCannotBeRemovedStaysEmpty(t *testing.T) {
 	err := newClient(t).RemoveFolder(t.Context(), at)
 	if left, _ := os.ReadDir(filepath.Join(top, "d")); err == nil || len(left) > 0 {
 		t.Errorf("got %v, and the folder has %v", err, left)
+	}
+}
+
+// keepsParent deletes only the content of a folder that has any, as Apache does if the path is long. It then calls after.
+func keepsParent(top string, after func()) fault {
+	return func(w http.ResponseWriter, r *http.Request, server http.Handler) {
+		folder := filepath.Join(top, strings.TrimPrefix(r.URL.Path, "/dav"))
+		entries, _ := os.ReadDir(folder)
+		if r.Method != http.MethodDelete || len(entries) == 0 {
+			server.ServeHTTP(w, r)
+			return
+		}
+		for _, entry := range entries {
+			_ = os.RemoveAll(filepath.Join(folder, entry.Name()))
+		}
+		after()
+		w.WriteHeader(http.StatusMultiStatus)
+	}
+}
+
+func TestRemoveFolderWithLongPath(t *testing.T) {
+	for server, start := range map[string]func(t *testing.T, top string) string{
+		"in process": func(t *testing.T, top string) string { return serve(t, top, keepsParent(top, func() {})) },
+		"Apache":     serveApache,
+	} {
+		t.Run(server, func(t *testing.T) {
+			top := t.TempDir()
+			at := root(start(t, top))
+			at.Place = place.Of(at.URL() + strings.Repeat("n", 200) + "/")
+			client := newClient(t)
+			must(t, client.CreateFolders(t.Context(), at))
+			must(t, client.RemoveFolder(t.Context(), at))
+			if left, err := os.ReadDir(top); err != nil || len(left) > 0 {
+				t.Errorf("got %v and %v, want no entries", left, err)
+			}
+		})
+	}
+}
+
+func TestSecondDeleteOfAFolderKeepsANewFile(t *testing.T) {
+	top := t.TempDir()
+	must(t, os.Mkdir(filepath.Join(top, "d"), 0o700))
+	file := filepath.Join(top, "d", ".new")
+	arrive := sync.OnceFunc(func() { _ = os.WriteFile(file, nil, 0o600) })
+	at := root(serve(t, top, keepsParent(top, arrive)))
+	at.Place = place.Of(at.URL() + "d")
+	err := newClient(t).RemoveFolder(t.Context(), at)
+	if _, statErr := os.Stat(file); err == nil || statErr != nil {
+		t.Errorf("got %v and for the file %v, want an error and the file", err, statErr)
 	}
 }
