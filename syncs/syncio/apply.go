@@ -171,10 +171,10 @@ func (a *applier) deliver(ctx context.Context, e *plan.Entry, write func(context
 	if err == nil {
 		return a.proveArrival(ctx, e, pending, a.copier.verified)
 	}
-	if a.preparer.clearsFolder(ctx, e, err) {
-		return a.apply(ctx, e)
+	if err := a.preparer.clearFolder(ctx, e, err); err != nil {
+		return err
 	}
-	return err
+	return a.apply(ctx, e)
 }
 
 // proveArrival is [prover.proveArrival]. After a damaged copy, the file of the listing is gone.

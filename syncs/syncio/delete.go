@@ -64,8 +64,8 @@ func (s *Syncer) removeEmptied(ctx context.Context, entries []plan.Entry, hooks 
 	return nil
 }
 
-// removeIfEmpty removes an empty folder that the source does not have. A folder that stays does no
-// harm, so only the error of a server that stays busy matters.
+// removeIfEmpty removes an empty folder that the source does not have. Unless a file needs its name, a
+// folder that stays does no harm, so only the error of a server that stays busy matters.
 func (p *pair) removeIfEmpty(ctx context.Context, folder string, waiting WaitFunc) error {
 	if p.source.Local != nil && !p.rules.Filter.SkipsFolder(folder+"/") {
 		if info, err := p.source.Describe(ctx, folder); err == nil && info.Dir {

@@ -72,44 +72,59 @@ func (p *preparer) obstacle(ctx context.Context, e *plan.Entry) error {
 	return nil
 }
 
-// clearsFolder reports whether a copy has failed because of a folder without files, and removes that folder if the
-// sync may replace or delete files. A killed run can leave such a folder, and no deletion of a file would remove it.
-func (p *preparer) clearsFolder(ctx context.Context, e *plan.Entry, err error) bool {
+// clearFolder handles a copy that failed with cause. If a folder without files is in the way, and the sync may replace
+// or delete files, clearFolder removes the folder and returns nil. Otherwise it returns the error of the attempt.
+// A killed run can leave such a folder, and no deletion of a file would remove it.
+func (p *preparer) clearFolder(ctx context.Context, e *plan.Entry, cause error) error {
 	mayRemove := p.rules.Delete != "" || p.rules.MayReplace()
-	if !mayRemove || !plan.IsInTheWay(err) || !p.destination.IsFolder(ctx, e.Path) {
-		return false
+	if !mayRemove || !plan.IsInTheWay(cause) || !p.destination.IsFolder(ctx, e.Path) {
+		return cause
 	}
-	p.removeEmptyFolders(ctx, e.Path)
-	return !p.destination.HasFolder(ctx, e.Path)
+	// The cause is permanent, so returning it after a lost connection would fail the file without a retry.
+	// TestRemovalOfEmptyFoldersIsRetried shows this.
+	if err := p.removeEmptyFolders(ctx, e.Path); filework.IsStop(err) || backend.IsTemporary(err) {
+		return err
+	}
+	if p.destination.HasFolder(ctx, e.Path) {
+		return cause
+	}
+	return nil
 }
 
 // removeEmptyFolders removes a folder of the destination, unless a file is in it or below it. A sync that deletes
-// also removes the partial files there, which no listing shows. The copy reports a folder that stays.
-func (p *preparer) removeEmptyFolders(ctx context.Context, folder string) {
+// also removes the partial files there, which no listing shows. The folder may stay although the result is nil.
+func (p *preparer) removeEmptyFolders(ctx context.Context, folder string) error {
 	x := p.destination
+	remover, removes := x.Backend.(backend.Remover)
 	var partials []string
 	opts := backend.ListOptions{Recursive: true, Folders: true, Probes: true}
 	opts.Temporary = func(name string) {
-		if p.rules.Delete != "" && path.Ext(name) != ".godwit-old" { // that is a file whose replacement was interrupted
+		if removes && p.rules.Delete != "" && path.Ext(name) != ".godwit-old" { // that is a file whose replacement was interrupted
 			partials = append(partials, path.Join(folder, name))
 		}
 	}
 	folders := []string{folder}
 	for info, err := range x.Lister.List(ctx, x.At(folder+"/"), opts) {
 		if err != nil || !info.Dir {
-			return
+			return err
 		}
 		folders = append(folders, path.Join(folder, info.Path))
 	}
-	remover, removes := x.Backend.(backend.Remover)
 	for _, partial := range partials {
-		if removes && p.guard.check(ctx) == nil {
-			_ = remover.Remove(ctx, x.At(partial))
+		if err := p.guard.check(ctx); err != nil {
+			return err
+		}
+		if err := remover.Remove(ctx, x.At(partial)); backend.IsTemporary(err) {
+			return err
 		}
 	}
 	for _, empty := range slices.Backward(folders) {
-		if p.guard.check(ctx) == nil {
-			_ = p.removeIfEmpty(ctx, empty, nil)
+		if err := p.guard.check(ctx); err != nil {
+			return err
+		}
+		if err := p.removeIfEmpty(ctx, empty, nil); backend.IsTemporary(err) {
+			return err
 		}
 	}
+	return nil
 }

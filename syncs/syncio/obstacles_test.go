@@ -6,14 +6,20 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
+
+	"golang.org/x/net/webdav"
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
+	"godwit/storage/backend/sftp/sftptest"
 	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -125,11 +131,15 @@ func TestLeftoversOfAKilledRunAreNoObstacle(t *testing.T) {
 			"nothing may be deleted":  {file: partial, blocked: true},
 			"a file that was aside":   {delete: plan.DeleteOwn, file: "d/sub/.f.abc.godwit-old", blocked: true},
 			"a file of somebody else": {delete: plan.DeleteOwn, file: "d/sub/.f", blocked: true},
+			"an excluded file":        {delete: plan.DeleteAll, file: "d/sub/f.bak", blocked: true},
+			"an excluded folder":      {delete: plan.DeleteAll, file: "d/cache/f", blocked: true},
+			"a file in a probe":       {delete: plan.DeleteOwn, file: "d/.godwit-probe-listed/f", blocked: true},
 		} {
 			t.Run(destination+"/"+name, func(t *testing.T) {
 				p := newPair(t, "file", destination)
 				p.spec.Delete = c.delete
 				p.spec.IfExists = c.ifExists
+				p.spec.Filter.Exclude = []string{"*.bak", "cache/"}
 				p.from.put("d", "x")
 				must(t, os.MkdirAll(filepath.Join(p.to.folder, cmp.Or(c.folder, "d/sub/deep")), 0o700))
 				if c.file != "" {
@@ -143,6 +153,71 @@ func TestLeftoversOfAKilledRunAreNoObstacle(t *testing.T) {
 				}
 				p.run("d=new")
 				p.to.expect(map[string]string{"d": "x"})
+			})
+		}
+	}
+}
+
+// failRemovals makes the destination fail the removal of a folder, temporarily or permanently, if fails returns true.
+func (p *pair) failRemovals(temporary bool, fails func() bool) {
+	top := filepath.Dir(p.to.folder)
+	switch {
+	case p.to.sftp != nil:
+		p.to.sftp.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+			if r.Type != "rmdir" || !fails() {
+				serve()
+				return sftptest.OK
+			}
+			if temporary {
+				p.to.sftp.Cut()
+			}
+			return sftptest.Denied
+		})
+	case p.to.Scheme().OverHTTP():
+		server := &webdav.Handler{FileSystem: webdav.Dir(top), LockSystem: webdav.NewMemLS()}
+		addr := p.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			switch {
+			case r.Method != http.MethodDelete || !strings.HasSuffix(r.URL.Path, "/sub/") || !fails():
+				server.ServeHTTP(w, r)
+			case temporary:
+				w.WriteHeader(http.StatusBadGateway)
+			default:
+				w.WriteHeader(http.StatusMultiStatus)
+			}
+		}))
+		p.to.Place = place.Of("webdav://" + addr + "/to/")
+	default:
+		server := ftptest.New(p.T, top)
+		server.Refuse = func(command, _ string) string {
+			if command != "RMD" || !fails() {
+				return ""
+			}
+			if temporary {
+				return "421 closing the connection"
+			}
+			return "450 cannot remove"
+		}
+		p.to.Place = place.Of("ftp://" + server.Addr + "/to/")
+	}
+	p.spec.Template.Destination = p.to.End
+}
+
+func TestRemovalOfEmptyFoldersIsRetried(t *testing.T) {
+	for _, destination := range []string{"sftp", "ftp", "webdav"} {
+		for name, c := range map[string]struct {
+			temporary bool
+			want      string
+		}{
+			"temporary error": {true, "d=new"},
+			"refusal":         {false, "d=path.invalid"},
+		} {
+			t.Run(destination+"/"+name, func(t *testing.T) {
+				p := newPair(t, "file", destination)
+				var requests atomic.Int32
+				p.failRemovals(c.temporary, func() bool { return requests.Add(1) <= 2 })
+				p.from.put("d", "x")
+				must(t, os.MkdirAll(filepath.Join(p.to.folder, "d/sub"), 0o700))
+				p.run(c.want)
 			})
 		}
 	}

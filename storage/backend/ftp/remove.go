@@ -54,6 +54,8 @@ func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 		return nil
 	case codeOf(err) == 0:
 		return network.Describe(ctx, err, u.Host)
+	case codeOf(err) == codeClosing: // other temporary codes may also mean that the folder is not empty
+		return errcode.Errorf(errcode.StatusRetry, "the server cannot remove the folder now: %v", err)
 	}
 	return errcode.Errorf(errcode.Status, "the server refuses to remove the folder: %v", err)
 }
