@@ -57,7 +57,7 @@ linters:
         - pattern: ^time\.Sleep$
           msg: actors must not block; schedule a message instead
         - pattern: ^sync\.
-          msg: an actor handles one message at a time, so its state needs no lock
+          msg: actors handle one message at a time, so their state needs no lock
         - pattern: ^fmt\.Print(f|ln)?$
           msg: only commands print; return or log the text instead
     depguard:
