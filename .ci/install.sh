@@ -42,7 +42,8 @@ export GODWIT_TEST_AXE=$axe_dir/lib/node_modules/axe-core/axe.min.js
 export CI=true DEBIAN_FRONTEND=noninteractive
 # Without cgo and with -trimpath, tests, linters, release builds and other checkouts all share the build cache.
 export CGO_ENABLED=0
-GOFLAGS="$(go env GOFLAGS) -trimpath"
+# Omitting debug information saves a tenth of the compile time.
+GOFLAGS="$(go env GOFLAGS) -trimpath -gcflags=all=-dwarf=false"
 export GOFLAGS
 # Keep cloud clients on loopback, even in a test that forgets to configure them.
 export AWS_ACCESS_KEY_ID=ci AWS_SECRET_ACCESS_KEY=ci-secret
@@ -53,76 +54,76 @@ set +a
 # The repository may belong to another user.
 export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=safe.directory GIT_CONFIG_VALUE_0=$PWD
 
-has() { command -v "$1" >/dev/null; }
+has() { type -P "$1" >/dev/null; }
 
-# install installs the prebuilt programs that the gate needs.
+# install installs all programs that the gate needs.
 install() {
-	install_from_debian
+	install_linters
+	install_servers
+	install_versitygw
+}
+
+# install_linters installs the programs for the steps in lint.sh.
+install_linters() {
+	install_from_debian git:git diff:diffutils shellcheck:shellcheck protoc:protobuf-compiler \
+		/usr/include/google/protobuf/timestamp.proto:libprotobuf-dev
+	install_from_conda "${go_packages[@]}"
+	[[ -x $go_tools/golangci-lint ]] || install_from_source github.com/golangci/golangci-lint/v2/cmd/golangci-lint "v$golangci_version"
+	install_from_conda "${python_packages[@]}"
+	go version
+	protoc --version
+	git log -1 --format='commit %h of %cs' || true
+}
+
+# install_servers installs the servers and other programs that the tests start.
+install_servers() {
+	local needs=(
+		gcc:gcc /usr/include/stdlib.h:libc6-dev # for the race detector
+		jq:jq python3:python3 curl:curl wget2:wget2 aria2c:aria2 rclone:rclone rsync:rsync lftp:lftp sftp:openssh-client
+		nginx:nginx-light apache2:apache2-bin lighttpd:lighttpd /usr/lib/lighttpd/mod_webdav.so:lighttpd-mod-webdav
+		sshd:openssh-server dropbear:dropbear-bin /usr/lib/python3/dist-packages/asyncssh:python3-asyncssh
+		proftpd:proftpd-core /usr/lib/proftpd/mod_tls.so:proftpd-mod-crypto '/usr/lib/*/libnss_wrapper.so:libnss-wrapper'
+		'/usr/lib/*/libsodium.so.23:libsodium23' # for Pure-FTPd
+		'/usr/lib/postgresql/*/bin/initdb:postgresql' pgbouncer:pgbouncer promtool:prometheus chromium:chromium docker:docker.io
+		ip:iproute2 nft:nftables strace:strace ffprobe:ffmpeg busybox:busybox-static script:bsdutils
+		gpg:gpg gpg-agent:gpg-agent mandoc:mandoc
+		busctl:systemd dbus-daemon:dbus-daemon /usr/lib/python3/dist-packages/dbusmock:python3-dbusmock
+		fusermount3:fuse3 bindfs:bindfs ntfs-3g:ntfs-3g mount.exfat-fuse:exfat-fuse mkfs.exfat:exfatprogs
+	)
+	docker compose version >/dev/null 2>&1 || needs+=(docker-compose:docker-compose)
+	install_from_debian "${needs[@]}"
 	has vsftpd || extract_from_debian vsftpd usr/sbin/vsftpd
 	has pure-ftpd || extract_from_debian pure-ftpd usr/sbin/pure-ftpd
 	has pure-pw || extract_from_debian pure-ftpd usr/bin/pure-pw
 	install_from_conda "${go_packages[@]}"
-	if [[ ! -x $go_tools/golangci-lint ]]; then
-		install_from_source github.com/golangci/golangci-lint/v2/cmd/golangci-lint "v$golangci_version"
-		install_from_source helm.sh/helm/v3/cmd/helm "v$helm_version"
-	fi
-	install_from_conda "${python_packages[@]}"
+	[[ -x $go_tools/helm ]] || install_from_source helm.sh/helm/v3/cmd/helm "v$helm_version"
 	install_from_conda "${s3_packages[@]}"
 	[[ -x $azurite_dir/bin/azurite-blob ]] || install_from_npm "$azurite_dir" "azurite@$azurite_version"
 	[[ -f $GODWIT_TEST_AXE ]] || install_from_npm "$axe_dir" "axe-core@$axe_version"
-	go version
-	protoc --version
-	golangci-lint --version
-	git log -1 --format='commit %h of %cs' || true
 }
 
-# versitygw builds the S3 server of the integration tests. Neither Debian nor conda-forge has it. This takes minutes,
-# so it is a separate step that does not delay lint and the quick tests.
-versitygw() { install_from_source github.com/versity/versitygw/cmd/versitygw "$versitygw_version"; }
+# install_versitygw builds the S3 server of the integration tests, which neither Debian nor conda-forge has.
+install_versitygw() { install_from_source github.com/versity/versitygw/cmd/versitygw "$versitygw_version"; }
 
 # install_release installs the programs that only .ci/run all needs.
 install_release() {
 	install_from_source github.com/fsouza/fake-gcs-server "$fake_gcs_version"
 }
 
+# install_from_debian installs the packages that are missing. Each argument is PROGRAM:PACKAGE or FILE:PACKAGE.
 install_from_debian() {
-	local -A by_program=(
-		[gcc]=gcc [git]=git [jq]=jq [diff]=diffutils [protoc]=protobuf-compiler [shellcheck]=shellcheck [python3]=python3
-		[curl]=curl [wget2]=wget2 [aria2c]=aria2 [rclone]=rclone [rsync]=rsync [lftp]=lftp [sftp]=openssh-client
-		[nginx]=nginx-light [apache2]=apache2-bin [lighttpd]=lighttpd [sshd]=openssh-server [dropbear]=dropbear-bin
-		[proftpd]=proftpd-core [pgbouncer]=pgbouncer [promtool]=prometheus [docker]=docker.io [chromium]=chromium
-		[ip]=iproute2 [nft]=nftables [strace]=strace [ffprobe]=ffmpeg [busybox]=busybox-static [script]=bsdutils
-		[gpg]=gpg [gpg-agent]=gpg-agent [mandoc]=mandoc [busctl]=systemd [dbus-daemon]=dbus-daemon
-		[fusermount3]=fuse3 [bindfs]=bindfs [ntfs-3g]=ntfs-3g [mount.exfat-fuse]=exfat-fuse [mkfs.exfat]=exfatprogs
-	)
-	local -A by_file=(
-		[/usr/include/stdlib.h]=libc6-dev # for the race detector
-		[/usr/include/google/protobuf/timestamp.proto]=libprotobuf-dev
-		['/usr/lib/postgresql/*/bin/initdb']=postgresql
-		['/usr/lib/*/libnss_wrapper.so']=libnss-wrapper
-		['/usr/lib/*/libsodium.so.23']=libsodium23 # for Pure-FTPd
-		[/usr/lib/lighttpd/mod_webdav.so]=lighttpd-mod-webdav
-		[/usr/lib/proftpd/mod_tls.so]=proftpd-mod-crypto
-		[/usr/lib/python3/dist-packages/asyncssh]=python3-asyncssh
-		[/usr/lib/python3/dist-packages/dbusmock]=python3-dbusmock
-	)
-	local missing=() name
-	for name in "${!by_program[@]}"; do
-		has "$name" || missing+=("${by_program[$name]}")
+	local need missing=() sudo=()
+	for need in "$@"; do
+		case $need in
+		/*) compgen -G "${need%:*}" >/dev/null ;;
+		*) has "${need%:*}" ;;
+		esac || missing+=("${need#*:}")
 	done
-	for name in "${!by_file[@]}"; do
-		compgen -G "$name" >/dev/null || missing+=("${by_file[$name]}")
-	done
-	docker compose version >/dev/null 2>&1 || has docker-compose || missing+=(docker-compose)
-	((${#missing[@]} == 0)) || apt_install "${missing[@]}"
-}
-
-apt_install() {
-	local sudo=()
+	((${#missing[@]} > 0)) || return 0
 	((EUID == 0)) || sudo=(sudo)
 	"${sudo[@]}" apt-get update -q
 	# RUNLEVEL=1 keeps the packages from starting their services.
-	"${sudo[@]}" env RUNLEVEL=1 apt-get install -q -y --no-install-recommends "$@"
+	"${sudo[@]}" env RUNLEVEL=1 apt-get install -q -y --no-install-recommends "${missing[@]}"
 }
 
 # extract_from_debian copies one program out of a package. Debian's FTP servers conflict with each other.

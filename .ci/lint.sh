@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The steps of .ci/run that check the source without running it.
 
-# compile fills the build cache with all packages and tests, while the step install waits for downloads.
+# compile fills the build cache with all packages and tests, while the linters are being installed.
 compile() { GOGC=400 go list -tags integration -test -export ./... >/dev/null; }
 
 # format runs the checks that need no compiled code.

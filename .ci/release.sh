@@ -38,7 +38,7 @@ external_module() {
 	(
 		export GIT_CONFIG_COUNT=2 GIT_CONFIG_KEY_1="url.file://$work/.insteadOf" GIT_CONFIG_VALUE_1=https://git.example.org/
 		# GOFLAGS may contain -buildvcs=false, and smoke_test needs the commit.
-		export GOPRIVATE=git.example.org GOFLAGS='-buildvcs=true -trimpath' GOBIN=$work/bin
+		export GOPRIVATE=git.example.org GOFLAGS="$GOFLAGS -buildvcs=true" GOBIN=$work/bin
 		cd "$work"
 		git clone --quiet https://git.example.org/godwit.git
 		(cd godwit && go install ./cmd/godwit && mkdir ../program && cp client/example/main.go ../program)
