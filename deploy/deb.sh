@@ -17,8 +17,6 @@ export SOURCE_DATE_EPOCH LC_ALL=C
 # arch is Debian's word for an architecture of Go.
 arch() {
 	case $1 in
-	386) echo i386 ;;
-	arm) echo armhf ;;
 	ppc64le) echo ppc64el ;;
 	*) echo "$1" ;;
 	esac
