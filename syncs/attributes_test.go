@@ -1,10 +1,12 @@
 package syncs
 
 import (
+	"strings"
 	"testing"
 
 	"godwit/syncs/plan"
 	"godwit/transfer/content"
+	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
 
@@ -32,5 +34,17 @@ func TestFirstRunWarnsOfNarrowedModes(t *testing.T) {
 		if got := Warnings(&spec, run); len(got) != c.want {
 			t.Errorf("%s: got the warnings %q, want %d", name, got, c.want)
 		}
+	}
+}
+
+func TestLostTimesNeedAttention(t *testing.T) {
+	var spec plan.Spec
+	spec.Template.Source = place.EndAt("file:///s/")
+	spec.Template.Destination = place.EndAt("file:///d/")
+	run := &Run{Number: 1, Status: StatusSucceeded, Planned: true}
+	run.Counts.Stripped = 2
+	got := warningsOf(&spec, run)
+	if len(got) != 1 || got[0].doubt != errcode.AttributesLost || !strings.Contains(got[0].text, "modification time of 2 files") {
+		t.Errorf("got the warnings %q", got)
 	}
 }

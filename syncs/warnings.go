@@ -71,8 +71,13 @@ func warningsOf(spec *plan.Spec, run *Run) (warnings []warning) {
 		add(informative, "--done-file leaves %s for a later run: a file needs its marker %s, written after it, and a marker needs a file; "+
 			"'godwit check SRC DST --one-way' lists what has not arrived", plan.CountedFiles(run.Counts.Unpaired), filter.ParseDonePattern(spec.DoneFile).WithExample())
 	}
-	if run.Counts.Stripped > 0 {
-		add(errcode.AttributesLost, "the move has left behind attributes of %s, such as tags, metadata, the storage class or the encryption key, "+
+	switch {
+	case run.Counts.Stripped == 0:
+	case !spec.Template.Source.Scheme().HasBuckets():
+		add(errcode.AttributesLost, "the move did not keep the modification time of %s, because the destination did not accept it",
+			plan.CountedFiles(run.Counts.Stripped))
+	default:
+		add(errcode.AttributesLost, "the move has left behind attributes of %s, such as tags, metadata, the time, the storage class or the encryption key, "+
 			"because the destination cannot have them or the credentials may not read them", plan.CountedFiles(run.Counts.Stripped))
 	}
 	if found.DroppedFolders > 0 {

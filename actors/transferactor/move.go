@@ -83,6 +83,7 @@ func (t *transferActor) removeSource(ctx actor.Context, e transfer.RemoveSource)
 	}
 	mayBeMixed := copied.Fresh && t.state.MayMixVersions()
 	checkAttributes := t.attributeCheck()
+	setsTime := t.state.Spec.RemoteTime && !e.Found
 	probe := t.moveProbe
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if err == nil && copied.Fresh {
@@ -91,6 +92,9 @@ func (t *transferActor) removeSource(ctx actor.Context, e transfer.RemoveSource)
 		var warning *errcode.Error
 		if err == nil {
 			warning, err = checkAttributes(c, src, dst)
+		}
+		if err == nil && warning == nil && setsTime {
+			warning = copied.TimeWarning(c)
 		}
 		if err == nil && e.Check {
 			err = filemove.Resume(c, copied)

@@ -124,7 +124,7 @@ type Entry struct {
 	Renamed bool
 	// Copied means that the run has copied the file, although the removal may give it another outcome.
 	Copied bool
-	// Stripped means that the source is an object with attributes that the destination cannot have.
+	// Stripped means that the source has attributes or a modification time that the destination cannot have.
 	Stripped bool
 	// Opened means that the run may have opened the source, and has not copied it. Some servers delete a file
 	// once it has been read, so such a file fails if it is missing later; see [Rules.MayBeLost].

@@ -39,9 +39,15 @@ func (r *sourceRemover) removeSource(ctx context.Context, e *plan.Entry) error {
 	case err != nil:
 		return err
 	default:
+		e.Stripped = e.Stripped || r.losesTime(e)
 		e.EndRemoved()
 	}
 	return nil
+}
+
+// losesTime reports whether the modification time of a file is gone with its source. An archived source keeps its time.
+func (r *sourceRemover) losesTime(e *plan.Entry) bool {
+	return e.Copied && r.archive == nil && r.destination.Local != nil && filemove.LostTime(&e.Synced.Source, &e.Synced.Destination)
 }
 
 // keepSource ends an entry whose copy is lost. If an earlier run has removed the source without recording

@@ -1,6 +1,7 @@
 package syncio_test
 
 import (
+	"context"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -11,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"godwit/storage/backend"
+	"godwit/storage/backend/file"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
@@ -184,5 +187,40 @@ func TestServerThatStoresEmptyCopies(t *testing.T) {
 		p.fake.Ignore("X-Amz-Copy-Source")
 		p.run(want)
 		p.to.expect(map[string]string{"f": "one"})
+	}
+}
+
+// timelessDisk is like a share on which only the owner of the mount may set times.
+type timelessDisk struct{ *file.Backend }
+
+func (d timelessDisk) Put(ctx context.Context, at backend.Location, data []byte, opts backend.CompleteOptions) (backend.Info, error) {
+	opts.Metadata.ModTime = time.Time{}
+	return d.Backend.Put(ctx, at, data, opts)
+}
+
+func (d timelessDisk) Below(backend.Location) backend.FileSystem { return d }
+
+func TestMoveReportsALostTime(t *testing.T) {
+	for _, source := range []string{"sftp", "ftp", "webdav"} {
+		for _, refused := range []bool{true, false} {
+			p := newPair(t, source, "file")
+			p.spec.Delete = ""
+			p.spec.RemoveSource = true
+			if refused {
+				files, err := file.New(file.Config{})
+				must(t, err)
+				p.backends.Register(func(backend.Location, backend.Guard) (backend.Backend, error) { return timelessDisk{files}, nil }, "file")
+			}
+			p.from.put("f", "one")
+			entries := p.plan()
+			p.finish(entries, syncio.Hooks{}, "f=new")
+			rules := p.spec.Rules(p.number, time.Now())
+			rules.PrepareStep(entries, plan.StepRemove)
+			p.finish(entries, syncio.Hooks{}, "f=new")
+			p.from.expect(map[string]string{})
+			if entries[0].Stripped != refused {
+				t.Errorf("from %s, time refused: %t: got the versions %+v", source, refused, entries[0].Synced)
+			}
+		}
 	}
 }
