@@ -1,0 +1,190 @@
+//go:build linux
+
+package main
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+)
+
+// content is the content of a file. It is Text, or else Size random bytes.
+type content struct {
+	Text string
+	Seed uint64
+	Size int
+}
+
+func (c content) bytes() []byte {
+	if c.Text != "" {
+		return []byte(c.Text)
+	}
+	random := rand.NewPCG(c.Seed, uint64(c.Size))
+	data := make([]byte, 0, c.Size+8)
+	for len(data) < c.Size {
+		data = binary.LittleEndian.AppendUint64(data, random.Uint64())
+	}
+	return data[:c.Size]
+}
+
+// tree has files by their paths.
+type tree map[string]content
+
+// under returns the tree in a folder.
+func (t tree) under(folder string) tree {
+	moved := tree{}
+	for path, c := range t {
+		moved[folder+"/"+path] = c
+	}
+	return moved
+}
+
+func merge(trees ...tree) tree {
+	all := tree{}
+	for _, t := range trees {
+		maps.Copy(all, t)
+	}
+	return all
+}
+
+// photos returns 16 small files, and one that is written in parts. Each seed gives the same names other sizes,
+// because a first sync does not read files whose size and time are equal.
+func photos(seed uint64) tree {
+	random := rand.New(rand.NewPCG(seed, 0))
+	t := tree{"video.mp4": {Seed: seed, Size: 1<<20 + random.IntN(200_000)}}
+	for i := range 16 {
+		t[fmt.Sprintf("photo-%02d.jpg", i)] = content{Seed: random.Uint64(), Size: 100 + random.IntN(20_000)}
+	}
+	return t
+}
+
+// job is a command and its effect. /card is the file system under test, and /home is another disk with ext4.
+type job struct {
+	name string
+	// control marks the job that must lose data.
+	control bool
+	// These are shell scripts. No cut comes during setup. repeat continues after a cut; the default is command.
+	setup, command, repeat string
+	// origin has the files of the web server at $ORIGIN.
+	origin tree
+	// before and after have all files on both disks, except the state of godwit.
+	before, after tree
+}
+
+func (j *job) repeatCommand() string { return cmp.Or(j.repeat, j.command) }
+
+func control() *job {
+	source := photos(1).under("/home/src")
+	return &job{
+		name:    "cp",
+		control: true,
+		command: "cp -r /home/src /card/out",
+		before:  source,
+		after:   merge(source, photos(1).under("/card/out")),
+	}
+}
+
+// startService starts a service whose record log is on the file system under test.
+const startService = `mkdir -p /card/out
+godwit serve --state-store dir:///card/` + stateFolder + ` --file-root /card/out --egress-allow 127.0.0.1/32 >/tmp/service.log 2>&1 &
+until grep -qs ^http /tmp/service.log; do kill -0 $! || { cat /tmp/service.log; exit 1; }; sleep 0.2; done
+`
+
+func jobs() []*job {
+	flat := photos(1)
+	nested := merge(flat.under("a"), tree{"b/c/notes.txt": {Text: "notes"}, "readme.txt": {Text: "readme"}})
+	old := photos(2).under("a")
+	obsolete := tree{"obsolete.txt": {Text: "obsolete"}}
+	other := tree{"a/other.txt": {Text: "other"}}
+	large := tree{"large.bin": {Size: 5 << 20}}
+	var urls strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(flat)) {
+		fmt.Fprintf(&urls, "http://%s/%s\n", originAddress, name)
+	}
+	list := tree{"/home/list": {Text: urls.String()}}
+	listed := merge(list, flat.under("/card/out"))
+	const service = " --server http://127.0.0.1:7480"
+
+	return []*job{
+		{
+			name:    "get",
+			command: "godwit get $ORIGIN/large.bin /card/out/",
+			origin:  large,
+			after:   large.under("/card/out"),
+		},
+		{
+			name:    "list",
+			command: "godwit get -i /home/list /card/out/",
+			origin:  flat,
+			before:  list,
+			after:   listed,
+		},
+		{
+			name:    "sync",
+			command: "godwit sync /home/src/ /card/out/",
+			before:  nested.under("/home/src"),
+			after:   merge(nested.under("/home/src"), nested.under("/card/out")),
+		},
+		{
+			name:    "backup",
+			command: "godwit sync /home/src/ /card/out/ --delete=all --backup-dir /card/old",
+			before:  merge(nested.under("/home/src"), merge(old, obsolete).under("/card/out")),
+			after:   merge(nested.under("/home/src"), nested.under("/card/out"), merge(old, obsolete).under("/card/old")),
+		},
+		{
+			name:    "move-to",
+			command: "godwit mv -r /home/src/. /card/out/",
+			before:  nested.under("/home/src"),
+			after:   nested.under("/card/out"),
+		},
+		{
+			name:    "move-from",
+			command: "godwit mv -r /card/src/. /home/out/",
+			before:  nested.under("/card/src"),
+			after:   nested.under("/home/out"),
+		},
+		{
+			// The folder a exists, so its files are renamed one by one. The folder b is renamed as a whole.
+			name:    "rename",
+			command: "godwit mv -r /card/src/. /card/out/",
+			before:  merge(nested.under("/card/src"), other.under("/card/out")),
+			after:   merge(nested, other).under("/card/out"),
+		},
+		{
+			name:    "inbox",
+			command: "godwit sync /home/src/ /card/out/ --remove-source --stable-for 1s",
+			before:  nested.under("/home/src"),
+			after:   nested.under("/card/out"),
+		},
+		{
+			name:    "detach",
+			setup:   "godwit get -i /home/list /card/out/ --detach",
+			command: "godwit background",
+			origin:  flat,
+			before:  list,
+			after:   listed,
+		},
+		{
+			name: "serve",
+			setup: startService + "godwit completion create group" + service +
+				"\ngodwit get -i /home/list /card/out/ --completion-group group --detach" + service +
+				"\ngodwit completion enable group" + service,
+			command: "godwit completion wait group" + service,
+			repeat:  startService + "godwit completion wait group" + service,
+			origin:  flat,
+			before:  list,
+			after:   listed,
+		},
+	}
+}
+
+func jobNames() (names []string) {
+	for _, j := range jobs() {
+		names = append(names, j.name)
+	}
+	return names
+}

@@ -1,0 +1,130 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+)
+
+// target is a job on a file system.
+type target struct {
+	*job
+	system string
+	// writes is the number of disk writes of an uninterrupted run.
+	writes int
+}
+
+// cut is a run of a job that a power cut has ended.
+type cut struct {
+	*target
+	disks []disk
+	// repeated means that the run continued after an earlier cut.
+	repeated bool
+	report   report
+}
+
+// series runs trials one after another.
+type series struct {
+	machine *machine
+	// last is the cut whose disks the next boot lists, or nil.
+	last *cut
+	// These count the cuts, except those of the control.
+	cuts, during, early, failed int
+}
+
+// run goes through the targets at least once, and until there have been enough cuts.
+func (s *series) run(ctx context.Context, targets []*target, cuts int, seed uint64) error {
+	random := rand.New(rand.NewPCG(seed, 0))
+	for i := 0; i < len(targets) || s.cuts < cuts; i++ {
+		t := targets[i%len(targets)]
+		if i < len(targets) {
+			if err := s.trial(ctx, t, 0); err != nil {
+				return err
+			}
+			t.writes = s.last.report.Writes
+		}
+		if t.control {
+			continue
+		}
+		if err := s.trial(ctx, t, 1+random.IntN(max(t.writes, 1))); err != nil {
+			return err
+		}
+	}
+	return s.boot(ctx, nil, order{})
+}
+
+// trial runs a job on new disks, and cuts the power after a number of writes, or with 0 after the job's end. An
+// interrupted job is then repeated.
+func (s *series) trial(ctx context.Context, t *target, writes int) error {
+	disks, err := s.machine.newDisks(ctx, t.system)
+	if err != nil {
+		return err
+	}
+	first := order{Files: t.before, Origin: t.origin, Setup: t.setup, Command: t.command, CutAfter: writes}
+	if err := s.boot(ctx, &cut{target: t, disks: disks}, first); err != nil || s.last.report.Ended {
+		return err
+	}
+	return s.boot(ctx, &cut{target: t, disks: disks, repeated: true}, order{Origin: t.origin, Command: t.repeatCommand()})
+}
+
+// boot judges the last cut, and runs the order for the next cut, which may be nil.
+func (s *series) boot(ctx context.Context, next *cut, o order) error {
+	last := s.last
+	if last != nil {
+		o.List = last.disks
+	}
+	if next != nil {
+		o.Disks = next.disks
+	}
+	r, err := s.machine.boot(ctx, o)
+	if err != nil {
+		return err
+	}
+	s.last = next
+	if next != nil {
+		next.report = r
+		if !next.control {
+			s.cuts++
+		}
+	}
+	if last == nil {
+		return nil
+	}
+	if next == nil || !next.repeated {
+		removeDisks(last.disks)
+	}
+	return s.judge(last, r.Listing)
+}
+
+// judge prints the result of a cut. It fails if the control has lost nothing.
+func (s *series) judge(c *cut, found listing) error {
+	problems := c.problems(found)
+	result := strings.Join(problems, "; ")
+	switch {
+	case c.control && (len(problems) == 0 || c.report.Failure != ""):
+		return fmt.Errorf("cp must succeed and then lose data on %s, or this test cannot detect a loss: %q", c.system, c.report.Failure)
+	case c.control:
+		result = "as expected: " + result
+	case len(problems) > 0:
+		s.failed++
+	default:
+		result = "ok"
+	}
+	done, all := c.results(found)
+	moment := "after the end"
+	switch {
+	case c.repeated:
+		moment = "after the repeat"
+	case !c.report.Ended:
+		moment = fmt.Sprintf("at write %d of %d", c.report.Writes, c.writes)
+		s.during++
+		if done == 0 {
+			s.early++
+		}
+	}
+	fmt.Printf("%-5s %-10s %-20s %2d of %2d results  %s\n", c.system, c.name, moment, done, all, result)
+	return nil
+}
