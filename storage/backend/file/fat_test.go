@@ -123,8 +123,9 @@ func TestChangeOnFATReportsAFailedSync(t *testing.T) {
 		next := broken
 		o.syncs.volumeOf = func(fs.FileInfo) volume { return 1 }
 		o.syncs.isFAT = func(*os.File) bool { return true }
-		o.syncs.sync = func(string) (err error) {
-			err, next = next, nil
+		o.syncs.sync = func(string) error {
+			err := next
+			next = nil
 			return err
 		}
 		if err := change(); !errors.Is(err, broken) || storage.KindOf(err) != storage.ErrUnknown {
