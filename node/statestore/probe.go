@@ -18,7 +18,7 @@ import (
 )
 
 // ProbePrefix is the folder of records that probes write and remove.
-const ProbePrefix = "probe"
+const ProbePrefix = probe.Prefix
 
 // CheckReadable refuses a state store that has lost records whose names are unknown
 // (store.corrupt).

@@ -13,6 +13,9 @@ import (
 	"godwit/storage"
 )
 
+// Prefix is the folder of a state store for temporary records, which are no part of the state.
+const Prefix = "probe"
+
 // ClockSkewer is a store that knows its server's clock.
 type ClockSkewer interface {
 	// ClockSkew returns the server's clock minus ours.
@@ -130,8 +133,12 @@ func warned(format string, args ...any) finding {
 	return finding{outcome: Warn, detail: fmt.Sprintf(format, args...)}
 }
 
-// unknown returns the finding for a check whose request failed.
+// unknown returns the finding for a check whose request failed. errFalseRejection fails the check, because
+// waiting would not help.
 func unknown(err error) finding {
+	if errors.Is(err, errFalseRejection) {
+		return failed("%v", errFalseRejection)
+	}
 	detail := err.Error()
 	if cause, ok := errors.AsType[*storage.Error](err); ok {
 		detail = cause.Error()

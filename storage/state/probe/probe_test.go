@@ -6,7 +6,9 @@ import (
 	"errors"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"godwit/storage"
@@ -122,6 +124,21 @@ func TestProbeCatchesLiars(t *testing.T) {
 				return version, err
 			}}
 		}, []string{"stale swap", "swap of a missing key"}},
+		"rejects every swap": {func(m *storagetest.Memory) storage.RecordStore {
+			return weakStore{RecordStore: m, swap: func(context.Context, string, []byte, storage.Version) (storage.Version, error) {
+				return "", &storage.Error{Kind: storage.ErrMismatch}
+			}}
+		}, []string{"swap race", "stale swap", "read after write"}},
+		"rejects every create": {func(m *storagetest.Memory) storage.RecordStore {
+			return weakStore{RecordStore: m, create: func(context.Context, string, []byte) (storage.Version, error) {
+				return "", &storage.Error{Kind: storage.ErrExists}
+			}}
+		}, []string{"create twice", "create race"}},
+		"rejects every delete": {func(m *storagetest.Memory) storage.RecordStore {
+			return weakStore{RecordStore: m, remove: func(context.Context, string, storage.Version) error {
+				return &storage.Error{Kind: storage.ErrMismatch}
+			}}
+		}, []string{"conditional delete"}},
 		"shows old bodies": {func(m *storagetest.Memory) storage.RecordStore {
 			return weakStore{RecordStore: m, get: stale(m)}
 		}, []string{"read after write"}},
@@ -132,7 +149,10 @@ func TestProbeCatchesLiars(t *testing.T) {
 		}, []string{"create twice", "read after write"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			report := probe.RecordsQuick(t.Context(), test.lie(storagetest.NewMemory()), "state")
+			var report probe.Report
+			synctest.Test(t, func(t *testing.T) {
+				report = probe.RecordsQuick(t.Context(), test.lie(storagetest.NewMemory()), "state")
+			})
 			if report.Safe {
 				t.Errorf("called safe: %+v", report.Checks)
 			}
@@ -199,6 +219,40 @@ func TestProbeOfUnavailableStore(t *testing.T) {
 		if c.Outcome != probe.Unknown && c.Name != "clock" {
 			t.Errorf("the probe of an unavailable store reports %+v, want the outcome %v", c, probe.Unknown)
 		}
+	}
+}
+
+func TestProbeToleratesTemporaryRejections(t *testing.T) {
+	for name, test := range map[string]struct {
+		kind  storage.Kind
+		times int32
+		safe  bool
+	}{
+		"three mismatches": {storage.ErrMismatch, 3, true},
+		"conflicts":        {storage.ErrConflict, 1000, false},
+		"throttling":       {storage.ErrUnavailable, 1000, false},
+		"lost requests":    {storage.ErrUnknown, 1000, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			m := storagetest.NewMemory()
+			var calls sync.Map
+			swap := func(ctx context.Context, key string, body []byte, old storage.Version) (storage.Version, error) {
+				n, _ := calls.LoadOrStore(key, new(atomic.Int32))
+				if _, err := m.Get(ctx, key); err == nil && n.(*atomic.Int32).Add(1) <= test.times {
+					return "", &storage.Error{Kind: test.kind}
+				}
+				return m.CompareAndSwap(ctx, key, body, old)
+			}
+			report := probe.RecordsQuick(t.Context(), weakStore{RecordStore: m, swap: swap}, "state")
+			if report.Safe != test.safe {
+				t.Errorf("%s: Safe = %v, want %v", name, report.Safe, test.safe)
+			}
+			for _, c := range report.Checks {
+				if c.Outcome == probe.Fail {
+					t.Errorf("%s: check failed: %+v", name, c)
+				}
+			}
+		})
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"godwit/internal/retry"
 	"godwit/storage"
 )
 
@@ -60,9 +61,33 @@ func (p *recordProbe) cleanup(ctx context.Context) {
 	}
 }
 
+// errFalseRejection is the error for a rejected write whose record is still as the condition requires.
+var errFalseRejection = errors.New("the store rejects conditional writes even if their condition holds")
+
+// maxFalseRejections is the number of consecutive false rejections that prove an incompatibility. A single one may
+// come from a replica that lags.
+const maxFalseRejections = 4
+
+// repeatRejected calls request until it returns something other than errFalseRejection, or has done so too often.
+func repeatRejected(ctx context.Context, request func() error) error {
+	return retry.Do(ctx, retry.Policy{
+		Retries:   maxFalseRejections - 1,
+		Retryable: func(err error) bool { return errors.Is(err, errFalseRejection) },
+		Backoff:   retry.Jitter(100*time.Millisecond, time.Second),
+	}, request)
+}
+
 // write performs a conditional write and determines its outcome with Settle. If old is empty, it
 // creates the record.
-func (p *recordProbe) write(ctx context.Context, key string, body []byte, old storage.Version) (storage.Version, error) {
+func (p *recordProbe) write(ctx context.Context, key string, body []byte, old storage.Version) (version storage.Version, err error) {
+	err = repeatRejected(ctx, func() (err error) {
+		version, err = p.writeOnce(ctx, key, body, old)
+		return err
+	})
+	return version, err
+}
+
+func (p *recordProbe) writeOnce(ctx context.Context, key string, body []byte, old storage.Version) (storage.Version, error) {
 	var version storage.Version
 	var err error
 	if old == "" {
@@ -70,10 +95,15 @@ func (p *recordProbe) write(ctx context.Context, key string, body []byte, old st
 	} else {
 		version, err = p.store.CompareAndSwap(ctx, key, body, old)
 	}
-	if err != nil {
-		return storage.Settle(ctx, p.store, key, body, old, err)
+	if err == nil {
+		return version, nil
 	}
-	return version, nil
+	rejected := storage.IsLost(err)
+	version, err = storage.Settle(ctx, p.store, key, body, old, err)
+	if rejected && storage.KindOf(err) == storage.ErrConflict { // the record is unchanged
+		return "", errFalseRejection
+	}
+	return version, err
 }
 
 // holds checks that a key has a body and a version.
@@ -191,19 +221,30 @@ func (p *recordProbe) staleDelete(ctx context.Context) finding {
 	if err != nil {
 		return unknown(err)
 	}
-	if _, err = p.write(ctx, key, p.body(), v1); err != nil {
+	v2, err := p.write(ctx, key, p.body(), v1)
+	if err != nil {
 		return unknown(err)
 	}
 	err = p.store.Delete(ctx, key, v1)
 	switch {
 	case err == nil:
 		return warned("the store ignores conditions on deletes")
-	case errors.Is(err, storage.ErrMismatch):
-		return passed("a stale version was refused")
 	case errors.Is(err, storage.ErrUnsupported):
 		return warned("the store has no conditional deletes")
+	case !errors.Is(err, storage.ErrMismatch):
+		return unknown(err)
 	}
-	return unknown(err)
+	err = repeatRejected(ctx, func() error {
+		err := p.store.Delete(ctx, key, v2)
+		if errors.Is(err, storage.ErrMismatch) {
+			return errFalseRejection
+		}
+		return err
+	})
+	if err != nil {
+		return unknown(err)
+	}
+	return passed("a stale version was refused")
 }
 
 func (p *recordProbe) createRace(ctx context.Context) finding { return p.race(ctx, p.key(), "") }
@@ -246,7 +287,9 @@ func (p *recordProbe) race(ctx context.Context, key string, old storage.Version)
 	case winners > 1:
 		return failed("%d of %d concurrent writers won", winners, racers)
 	case winners == 0:
-		return unknown(fmt.Errorf("no writer won: %w", errs[0]))
+		// The check fails only if all were rejected, because a write with another error may have blocked them.
+		i := max(0, slices.IndexFunc(errs[:], func(err error) bool { return !errors.Is(err, errFalseRejection) }))
+		return unknown(fmt.Errorf("no writer won: %w", errs[i]))
 	}
 	if f, ok := p.holds(ctx, key, bodies[last], versions[last]); !ok {
 		return f
