@@ -23,7 +23,8 @@ const discardAddrVariable = "BENCH_DISCARD_ADDR"
 
 // discard is an S3 server that keeps the sizes and metadata of objects and drops their bytes. It
 // does as little work as possible, so that benchmarks measure the client. It checks neither
-// signatures nor checksums, and honors If-None-Match.
+// signatures nor checksums, and honors If-None-Match. It echoes a CRC-64 as AWS does, so that
+// clients behave as with a server that verifies it.
 type discard struct {
 	mu sync.Mutex // guards all below
 	// objects is keyed by "/bucket/key", and uploads by upload id.
@@ -74,6 +75,7 @@ func (d *discard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if declared, err := strconv.ParseInt(r.Header.Get("X-Amz-Decoded-Content-Length"), 10, 64); err == nil {
 		size = declared // the body came in signed chunks
 	}
+	w.Header()["X-Amz-Checksum-Crc64nvme"] = r.Header["X-Amz-Checksum-Crc64nvme"]
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	query := r.URL.Query()

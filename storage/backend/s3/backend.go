@@ -58,8 +58,11 @@ type server struct {
 	pool *backend.BufferPool
 	// noChecksums is set when the server has refused CRC-64/NVME.
 	noChecksums atomic.Bool
-	// echoesChecksums is set when the server has responded to content with its CRC-64/NVME. Others ignore it.
-	echoesChecksums atomic.Bool
+	// putEchoesCRC and partEchoesCRC report whether the last response to PutObject and to UploadPart had the
+	// CRC-64/NVME of the content. A server that omits it may have ignored the header.
+	putEchoesCRC, partEchoesCRC atomic.Bool
+	// singleChecksum is set when the server accepted CRC-64/NVME only without Content-MD5.
+	singleChecksum atomic.Bool
 	// noChecksumMode is set when the server has refused to return checksums.
 	noChecksumMode atomic.Bool
 	// badCopies is set when the server has reported success for a copy that it has not made.

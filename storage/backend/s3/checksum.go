@@ -1,11 +1,17 @@
 package s3
 
 import (
+	"context"
+	"crypto/md5"
 	"encoding/base64"
 	"encoding/binary"
+	"errors"
 	"net/http"
 	"strings"
+	"sync/atomic"
 
+	"godwit/storage"
+	"godwit/storage/backend/objstore"
 	"godwit/transfer/content"
 )
 
@@ -34,17 +40,49 @@ func decodeCRC(s string) (uint64, bool) {
 	return binary.BigEndian.Uint64(raw), true
 }
 
-// contradicts reports whether the response to content has another CRC than was sent.
-func (s *Backend) contradicts(echoed string, sent uint64) bool {
-	got, ok := decodeCRC(echoed)
-	if ok {
-		s.echoesChecksums.Store(true)
+// encodeMD5 returns the value of Content-MD5 for data.
+func encodeMD5(data []byte) string {
+	sum := md5.Sum(data)
+	return base64.StdEncoding.EncodeToString(sum[:])
+}
+
+// sendContent calls send, which sends data in one request with the given Content-MD5, or without one if that is "".
+// hasCRC reports whether the request has a CRC-64/NVME.
+//
+// Some servers, such as Ceph 16, accept that CRC without verifying it. MD5 is slow, so it is sent only until
+// echoesCRC shows that the server verifies the CRC.
+func (s *Backend) sendContent(ctx context.Context, data []byte, hasCRC bool, echoesCRC *atomic.Bool, send func(md5Sum string) error) error {
+	sendWith := func(md5Sum string) error {
+		return objstore.RetryIf(ctx, isDamagedRequest, func() error { return send(md5Sum) })
 	}
-	return ok && got != sent
+	if hasCRC && (echoesCRC.Load() || s.singleChecksum.Load()) {
+		return sendWith("")
+	}
+	err := sendWith(encodeMD5(data))
+	if response, ok := errors.AsType[*ResponseError](err); ok && hasCRC && response.tooManyChecksums {
+		// Cloudflare R2 rejects the two checksums together, which shows that it reads both.
+		if err = sendWith(""); err == nil {
+			s.singleChecksum.Store(true)
+		}
+	}
+	return err
+}
+
+// checkEcho returns ErrCorrupt if the CRC in a response differs from the CRC of the content. It stores in
+// echoesCRC whether the response has a CRC.
+func checkEcho(op, name, echoed string, want uint64, echoesCRC *atomic.Bool) error {
+	got, ok := decodeCRC(echoed)
+	echoesCRC.Store(ok)
+	if ok && got != want {
+		return &storage.Error{Op: op, Name: name, Kind: storage.ErrCorrupt, Err: errors.New("the server's checksum differs from ours")}
+	}
+	return nil
 }
 
 // verifiesChecksums reports whether the server is known to check the CRC that is sent with all content.
-func (s *Backend) verifiesChecksums() bool { return s.echoesChecksums.Load() && !s.noChecksums.Load() }
+func (s *Backend) verifiesChecksums() bool {
+	return (s.putEchoesCRC.Load() || s.partEchoesCRC.Load()) && !s.noChecksums.Load()
+}
 
 // crcHeader returns the headers with the CRC of a part.
 func crcHeader(crc uint64) http.Header {

@@ -1,8 +1,10 @@
 package s3
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 
 	"github.com/minio/minio-go/v7"
@@ -48,7 +50,7 @@ func classify(n requestKind, r failedReply) storage.Kind {
 	if pathTakenCodes[r.Code] {
 		return storage.ErrInvalid
 	}
-	if strings.HasPrefix(r.Code, keyServicePrefix) {
+	if strings.HasPrefix(r.Code, keyServicePrefix) || lockedCodes[r.Code] {
 		return storage.ErrDenied
 	}
 	switch r.Status {
@@ -89,6 +91,44 @@ var transientCodes = map[string]bool{
 	"RequestError":   true,
 	"InternalError":  true,
 	"SlowDownWrite":  true,
+}
+
+// lockedCodes mean that a retention rule protects the object. Cloudflare R2 and Alibaba OSS send them with
+// status 409, which otherwise means a temporary conflict.
+var lockedCodes = map[string]bool{
+	"ObjectLockedByBucketPolicy": true,
+	"FileImmutable":              true,
+}
+
+// isLocked reports whether a request failed because of a retention rule.
+func isLocked(err error) bool {
+	response, ok := errors.AsType[*ResponseError](err)
+	return ok && lockedCodes[response.Code]
+}
+
+// InvalidRequest has many causes, which only the message tells apart.
+var (
+	truncatedMessage        = regexp.MustCompile(`(?i)^$|\bbody\b`)
+	tooManyChecksumsMessage = regexp.MustCompile(`(?i)\b(one|single|multiple)\b.*checksum`)
+)
+
+// reportsDamage reports whether a response may mean that the request was truncated or changed in transit.
+func reportsDamage(resp minio.ErrorResponse) bool {
+	switch resp.Code {
+	case "IncompleteBody", "ClientDisconnect", "InvalidDigest":
+		return true
+	case "InvalidRequest": // Backblaze B2
+		return truncatedMessage.MatchString(resp.Message)
+	}
+	// minio-go uses the status line as the code if the body is no S3 error, as in the response of a proxy.
+	return strings.HasPrefix(resp.Code, "400")
+}
+
+// isDamagedRequest reports whether the server rejected a request that may succeed if it is sent again. Such an
+// error stays ErrInvalid, so that a server that always responds in this way is not mistaken for an outage.
+func isDamagedRequest(err error) bool {
+	response, ok := errors.AsType[*ResponseError](err)
+	return ok && response.damaged
 }
 
 // pathTakenCodes are the codes of versitygw and MinIO for [backend.ErrPathTaken].
@@ -161,6 +201,11 @@ type ResponseError struct {
 	RequestID string
 	// Unsigned is the reason why a request had no signature, "" if it had one.
 	Unsigned string
+
+	// damaged is the result of [reportsDamage].
+	damaged bool
+	// tooManyChecksums reports whether the server accepts only one checksum in a request.
+	tooManyChecksums bool
 }
 
 // Is reports whether the error corresponds to target, one of the causes that package storage
@@ -168,7 +213,7 @@ type ResponseError struct {
 func (e *ResponseError) Is(target error) bool {
 	switch target { //nolint:errorlint // Is compares the target itself
 	case backend.ErrNotPermitted:
-		return e.Code == codeAccessDenied
+		return e.Code == codeAccessDenied || lockedCodes[e.Code]
 	case backend.ErrLapsed:
 		return strings.HasPrefix(e.Code, aws.CodeExpired) || e.Code == codeClockSkew
 	case backend.ErrArchived:
@@ -195,6 +240,12 @@ func (e *ResponseError) Error() string {
 	}
 	if e.Code == codeClockSkew {
 		text += "; the clock of this machine and the store's differ too much"
+	}
+	if lockedCodes[e.Code] {
+		text += "; the object is locked, so use another name or change the bucket's retention rule"
+	}
+	if e.Code == "IncompleteBody" || e.Code == "ClientDisconnect" {
+		text += "; the server received only part of the request, so check the network and any proxy"
 	}
 	return text
 }

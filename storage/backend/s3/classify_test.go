@@ -22,6 +22,7 @@ func TestClassify(t *testing.T) {
 		{kindRead, failedReply{404, "NoSuchKey", true}, storage.ErrNotFound},
 		{kindCreate, failedReply{409, "ConditionalRequestConflict", true}, storage.ErrConflict},
 		{kindSwap, failedReply{409, "Conflict", true}, storage.ErrConflict},
+		{kindWrite, failedReply{409, "ObjectLockedByBucketPolicy", true}, storage.ErrDenied},
 		{kindWrite, failedReply{409, "ObjectParentIsFile", true}, storage.ErrInvalid},
 		{kindCreate, failedReply{503, "SlowDown", true}, storage.ErrUnavailable},
 		{kindCreate, failedReply{429, "429 Too Many Requests", true}, storage.ErrUnavailable},

@@ -52,6 +52,9 @@ func (t *exchange) fail(op, name string, n requestKind, err error) error {
 			Code:      objstore.Printable(resp.Code),
 			RequestID: objstore.Printable(resp.RequestID),
 			Unsigned:  t.unsigned,
+
+			damaged:          reportsDamage(resp),
+			tooManyChecksums: kind == storage.ErrInvalid && tooManyChecksumsMessage.MatchString(resp.Message),
 		},
 	}
 	if kind == storage.ErrUnavailable || kind == storage.ErrUnknown {

@@ -77,7 +77,7 @@ func (s *Backend) replaceVersion(ctx context.Context, op, name string, opts back
 	refused := errors.Is(err, storage.ErrUnsupported) || errors.Is(err, storage.ErrInvalid) || errors.Is(err, backend.ErrNotPermitted)
 	// Some servers fail the condition for the right version too.
 	failed := errors.Is(err, storage.ErrMismatch) || errors.Is(err, storage.ErrNotFound)
-	if !refused && !failed {
+	if (!refused && !failed) || isLocked(err) {
 		return etag, err
 	}
 	otherVersion := &storage.Error{Op: op, Name: name, Kind: storage.ErrMismatch, Err: errOtherVersion}

@@ -3,8 +3,6 @@ package s3
 import (
 	"bytes"
 	"context"
-	"crypto/md5"
-	"encoding/base64"
 	"errors"
 	"fmt"
 
@@ -43,9 +41,12 @@ func (s *Backend) ContinuePart(_ context.Context, up backend.Upload, _ backend.P
 
 // storePart sends a part, with retries.
 func (s *Backend) storePart(ctx context.Context, up backend.Upload, part backend.Part, data []byte) (etag string, err error) {
-	err = objstore.Retry(ctx, func() (err error) {
-		etag, err = s.putPart(ctx, up, part.Number, data, part.CRC64)
-		return err
+	_, checked := uploadID(up)
+	err = objstore.Retry(ctx, func() error {
+		return s.sendContent(ctx, data, checked, &s.partEchoesCRC, func(md5Sum string) (err error) {
+			etag, err = s.putPart(ctx, up, part.Number, data, part.CRC64, md5Sum)
+			return err
+		})
 	})
 	if storage.KindOf(err) == storage.ErrUnknown {
 		// A server that refuses a part may close the connection before its response can be read.
@@ -57,20 +58,16 @@ func (s *Backend) storePart(ctx context.Context, up backend.Upload, part backend
 }
 
 // putPart sends a part once. After it has returned, the transport no longer reads body.
-func (s *Backend) putPart(ctx context.Context, up backend.Upload, number int, body []byte, crc uint64) (string, error) {
+func (s *Backend) putPart(ctx context.Context, up backend.Upload, number int, body []byte, crc uint64, md5Sum string) (string, error) {
 	const op = "put part"
 	bucket, key, err := s.split(op, up.Name)
 	if err != nil {
 		return "", err
 	}
 	id, checked := uploadID(up)
-	opts := minio.PutObjectPartOptions{DisableContentSha256: true}
+	opts := minio.PutObjectPartOptions{DisableContentSha256: true, Md5Base64: md5Sum}
 	if checked {
 		opts.CustomHeader = crcHeader(crc)
-	} else {
-		// A bucket with Object Lock accepts no content without a checksum.
-		sum := md5.Sum(body)
-		opts.Md5Base64 = base64.StdEncoding.EncodeToString(sum[:])
 	}
 	ctx, t, end := newUpload(ctx, bucket, body, nil)
 	defer end()
@@ -78,13 +75,8 @@ func (s *Backend) putPart(ctx context.Context, up backend.Upload, number int, bo
 	if err != nil {
 		return "", s.withPartLimit(t.fail(op, up.Name, kindWrite, err), number)
 	}
-	if s.contradicts(stored.ChecksumCRC64NVME, crc) {
-		return "", &storage.Error{
-			Op:   op,
-			Name: up.Name,
-			Kind: storage.ErrCorrupt,
-			Err:  errors.New("the server's checksum differs from ours"),
-		}
+	if err := checkEcho(op, up.Name, stored.ChecksumCRC64NVME, crc, &s.partEchoesCRC); err != nil {
+		return "", err
 	}
 	if stored.ETag == "" {
 		return "", &storage.Error{

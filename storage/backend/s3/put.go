@@ -7,7 +7,6 @@ import (
 	"crypto/md5"
 	"encoding/base64"
 	"errors"
-	"maps"
 	"net/http"
 	"time"
 
@@ -65,11 +64,9 @@ const (
 // just been created. The request has a wrong MD5, so that a server that ignores the condition stores no second
 // version. The result is the new ETag if the server ignores the MD5 too, and otherwise "".
 func (s *Backend) testPutCondition(ctx context.Context, bucket, key string, content []byte, opts backend.CompleteOptions) string {
-	header := http.Header{"Content-Md5": {base64.StdEncoding.EncodeToString(make([]byte, md5.Size))}}
-	maps.Copy(header, opts.Header)
-	opts.Header = header
+	wrongMD5 := base64.StdEncoding.EncodeToString(make([]byte, md5.Size))
 	etag, err := withMetadata(key, opts.Metadata, opts.Token, func(put minio.PutObjectOptions) (string, error) {
-		return s.sendObject(ctx, bucket, key, content, put, opts, false)
+		return s.sendObject(ctx, bucket, key, content, put, opts, false, wrongMD5)
 	})
 	s.obeysPut.Store(errors.Is(err, storage.ErrExists))
 	return etag
@@ -116,8 +113,12 @@ func (s *Backend) put(ctx context.Context, bucket, key string, content []byte, o
 // putObject sends an object in one request, with a checksum that the server knows.
 func (s *Backend) putObject(ctx context.Context, bucket, key string, content []byte, opts backend.CompleteOptions) (etag string, err error) {
 	send := func(checked bool) (string, error) {
-		return withMetadata(key, opts.Metadata, opts.Token, func(put minio.PutObjectOptions) (string, error) {
-			return s.sendObject(ctx, bucket, key, content, put, opts, checked)
+		return withMetadata(key, opts.Metadata, opts.Token, func(put minio.PutObjectOptions) (etag string, err error) {
+			err = s.sendContent(ctx, content, checked, &s.putEchoesCRC, func(md5Sum string) (err error) {
+				etag, err = s.sendObject(ctx, bucket, key, content, put, opts, checked, md5Sum)
+				return err
+			})
+			return etag, err
 		})
 	}
 	checked := !s.noChecksums.Load()
@@ -131,19 +132,13 @@ func (s *Backend) putObject(ctx context.Context, bucket, key string, content []b
 }
 
 // sendObject sends an object once. After it has returned, the transport no longer reads content.
-// Content-MD5 lets a bucket with Object Lock accept the object even if the server does not support
-// the other checksum.
-func (s *Backend) sendObject(ctx context.Context, bucket, key string, content []byte, put minio.PutObjectOptions, opts backend.CompleteOptions, checked bool) (etag string, err error) {
+func (s *Backend) sendObject(ctx context.Context, bucket, key string, content []byte, put minio.PutObjectOptions, opts backend.CompleteOptions, checked bool, md5Sum string) (etag string, err error) {
 	name := bucket + "/" + key
 	put.DisableContentSha256 = true
 	kind := setCondition(&put, opts)
-	var md5Sum string
 	if checked {
 		put.UserMetadata[headerCRC] = encodeCRC(opts.CRC64)
 		put.UserMetadata[headerAlgorithm] = algorithmCRC
-	} else {
-		sum := md5.Sum(content)
-		md5Sum = base64.StdEncoding.EncodeToString(sum[:])
 	}
 	ctx, t, end := newUpload(ctx, bucket, content, opts.BeforeEnd)
 	defer end()
@@ -152,13 +147,8 @@ func (s *Backend) sendObject(ctx context.Context, bucket, key string, content []
 	if err != nil {
 		return "", t.fail("put", name, kind, err)
 	}
-	if s.contradicts(stored.ChecksumCRC64NVME, opts.CRC64) {
-		return "", &storage.Error{
-			Op:   "put",
-			Name: name,
-			Kind: storage.ErrCorrupt,
-			Err:  errors.New("the server's checksum differs from ours"),
-		}
+	if err := checkEcho("put", name, stored.ChecksumCRC64NVME, opts.CRC64, &s.putEchoesCRC); err != nil {
+		return "", err
 	}
 	return stored.ETag, nil
 }

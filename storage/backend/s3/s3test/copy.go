@@ -50,6 +50,9 @@ func (f *Fake) readCopySource(req *request) *failure {
 	if req.op == "CopyObject" && req.Header.Get(headerTags+"-Directive") != "REPLACE" {
 		req.Header.Set(headerTags, o.meta.Get(headerTags))
 	}
+	if f.DropsTags {
+		req.Header.Del(headerTags)
+	}
 	req.body = o.body
 	if wanted := req.Header.Get("X-Amz-Copy-Source-Range"); wanted != "" {
 		var first, last int

@@ -19,6 +19,8 @@ type Fake struct {
 	// EscapesKeys makes listings escape their keys on request, as AWS does. Otherwise they have U+FFFD for
 	// most control characters, as those of versitygw do. Set it before the first request.
 	EscapesKeys bool
+	// DropsTags makes copies and multipart uploads store no tags, as Ceph 16 does. Set it before the first request.
+	DropsTags bool
 
 	mu sync.Mutex // guards the fields below
 	// objects is keyed by "bucket/key", and uploads by id.
@@ -75,6 +77,8 @@ type Fault struct {
 	Raw string
 	// Drop closes the connection without a response.
 	Drop bool
+	// Damage changes the first byte of the request's body.
+	Damage bool
 	// Apply executes the request before the fault takes effect.
 	Apply bool
 	// Wait holds the call until the channel is closed or the client is gone.

@@ -26,6 +26,9 @@ func (f *Fake) createUpload(req *request) (answer, *failure) {
 		XMLName               struct{} `xml:"InitiateMultipartUploadResult"`
 		Bucket, Key, UploadId string   //nolint:revive // as S3 spells it
 	}
+	if f.DropsTags {
+		req.Header.Del(headerTags)
+	}
 	id := f.nextID("upload")
 	f.uploads[id] = &upload{
 		name:      req.name(),
@@ -61,7 +64,7 @@ func (f *Fake) uploadPart(req *request) (answer, *failure) {
 	}
 	u.parts[number] = o
 	header := http.Header{"Etag": {quote(o.etag)}}
-	if u.checked && !f.discard {
+	if u.checked && !f.discard && !slices.Contains(f.ignores, headerCRC) {
 		header.Set(headerCRC, encodeCRC(o.crc))
 	}
 	return answer{header: header}, nil

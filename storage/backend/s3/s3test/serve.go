@@ -49,6 +49,7 @@ var operations = map[string]func(*Fake, *request) (answer, *failure){
 	"GetObject":               (*Fake).getObject,
 	"HeadObject":              (*Fake).getObject,
 	"GetObjectTagging":        (*Fake).getTags,
+	"PutObjectTagging":        (*Fake).putTags,
 	"DeleteObject":            (*Fake).deleteObject,
 	"ListObjectsV2":           (*Fake).listObjects,
 	"HeadBucket":              (*Fake).headBucket,
@@ -86,6 +87,8 @@ func operation(r *http.Request, key string) string {
 		return "AbortMultipartUpload"
 	case q.Has("tagging") && r.Method == http.MethodGet:
 		return "GetObjectTagging"
+	case q.Has("tagging") && r.Method == http.MethodPut:
+		return "PutObjectTagging"
 	case q.Has("uploadId"):
 		return "ListParts"
 	}
@@ -103,7 +106,7 @@ func (f *Fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	req.bucket, req.key, _ = strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
 	req.op = operation(r, req.key)
 	fault := f.fault(req)
-	if err := req.receive(f.discarding(req.op)); err != nil {
+	if err := req.receive(f.discarding(req.op), fault.Damage); err != nil {
 		return // the client went away; nothing happened
 	}
 	if fault.Wait != nil {
@@ -165,7 +168,7 @@ func (f *Fake) discarding(op string) bool {
 }
 
 // receive reads the whole body first, so that a truncated body changes nothing, as in S3.
-func (req *request) receive(discard bool) (err error) {
+func (req *request) receive(discard, damage bool) (err error) {
 	if discard {
 		req.size, err = io.Copy(io.Discard, req.Body)
 		return err
@@ -173,6 +176,9 @@ func (req *request) receive(discard bool) (err error) {
 	body := bytes.NewBuffer(make([]byte, 0, max(req.ContentLength, 0)+bytes.MinRead))
 	_, err = body.ReadFrom(req.Body)
 	req.body = body.Bytes()
+	if damage && len(req.body) > 0 {
+		req.body[0] ^= 1
+	}
 	req.size = int64(len(req.body))
 	req.crc = crc64nvme.Checksum(req.body)
 	sum := md5.Sum(req.body)

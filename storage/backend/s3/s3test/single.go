@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/hex"
+	"encoding/xml"
 	"fmt"
 	"maps"
 	"net/http"
@@ -44,7 +45,7 @@ func (f *Fake) store(req *request) (*object, *failure) {
 	o.body = req.body
 	o.crc = req.crc
 	o.etag = req.etag
-	if want := req.Header.Get(headerCRC); want != "" && want != encodeCRC(o.crc) {
+	if want := f.condition(req, headerCRC); want != "" && want != encodeCRC(o.crc) {
 		return nil, &failure{http.StatusBadRequest, "BadDigest"}
 	}
 	if want, _ := base64.StdEncoding.DecodeString(req.Header.Get("Content-Md5")); len(want) > 0 && hex.EncodeToString(want) != o.etag {
@@ -120,6 +121,25 @@ func (f *Fake) getTags(req *request) (answer, *failure) {
 		set.Tags = append(set.Tags, tag{key, tags.Get(key)})
 	}
 	return reply(set), nil
+}
+
+func (f *Fake) putTags(req *request) (answer, *failure) {
+	var set struct {
+		Tags []struct{ Key, Value string } `xml:"TagSet>Tag"`
+	}
+	if err := xml.Unmarshal(req.body, &set); err != nil {
+		return answer{}, &failure{http.StatusBadRequest, "MalformedXML"}
+	}
+	o := f.objects[req.name()]
+	if o == nil {
+		return answer{}, &failure{http.StatusNotFound, "NoSuchKey"}
+	}
+	tags := url.Values{}
+	for _, tag := range set.Tags {
+		tags.Set(tag.Key, tag.Value)
+	}
+	o.meta.Set(headerTags, tags.Encode())
+	return answer{}, nil
 }
 
 func (f *Fake) deleteObject(req *request) (answer, *failure) {
