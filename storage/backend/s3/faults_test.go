@@ -66,7 +66,10 @@ func TestRecordWriteFaults(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := s3test.NewFake(t)
 			rs := openRecords(t, s3.Config{Endpoint: f.Endpoint, Bucket: "bucket"})
-			version, err := rs.Create(t.Context(), "there", []byte("1"))
+			version, err := rs.Create(t.Context(), "there", []byte("0"))
+			if err == nil { // until a swap succeeds, a 412 starts a test of the server
+				version, err = rs.CompareAndSwap(t.Context(), "there", []byte("1"), version)
+			}
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -80,8 +83,8 @@ func TestRecordWriteFaults(t *testing.T) {
 			wantKind(t, err, test.create)
 			_, err = rs.CompareAndSwap(t.Context(), "there", []byte("3"), version)
 			wantKind(t, err, test.swap_)
-			if n := f.Calls("PutObject"); n != 3 {
-				t.Errorf("3 writes became %d requests", n)
+			if n := f.Calls("PutObject"); n != 4 {
+				t.Errorf("4 writes became %d requests", n)
 			}
 		})
 	}

@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -29,11 +30,16 @@ const (
 // maxPage is the maximum number of keys or parts that S3 lists in one response.
 const maxPage = 1000
 
-// Records is a [storage.RecordStore] in one bucket. It does not retry.
+// Records is a [storage.RecordStore] in one bucket. It repeats only requests that the server has rejected
+// because of their form or because they were damaged in transit.
 type Records struct {
 	core   *minio.Core
 	bucket string
 	prefix string
+	// etagForm holds the [etagForm] for If-Match.
+	etagForm atomic.Int32
+	// detecting is the lock of detectETagForm.
+	detecting chan struct{}
 }
 
 var (
@@ -60,41 +66,56 @@ func OpenRecords(cfg Config) (*Records, error) {
 	if cfg.Prefix != "" {
 		prefix = cfg.Prefix + "/"
 	}
-	return &Records{core: core, bucket: cfg.Bucket, prefix: prefix}, nil
+	return &Records{core: core, bucket: cfg.Bucket, prefix: prefix, detecting: make(chan struct{}, 1)}, nil
 }
 
 // Create implements [storage.RecordStore].
 func (s *Records) Create(ctx context.Context, key string, body []byte) (storage.Version, error) {
-	var opts minio.PutObjectOptions
-	opts.SetMatchETagExcept("*")
-	return s.put(ctx, "create", key, body, kindCreate, opts)
+	return s.put(ctx, "create", key, body, kindCreate, http.Header{"If-None-Match": {"*"}})
 }
 
 // CompareAndSwap implements [storage.RecordStore].
-func (s *Records) CompareAndSwap(ctx context.Context, key string, body []byte, old storage.Version) (storage.Version, error) {
+func (s *Records) CompareAndSwap(ctx context.Context, key string, body []byte, old storage.Version) (version storage.Version, err error) {
 	if !isVersion(old) {
 		return "", objstore.Invalid("swap", objstore.Printable(key), "version is not one of this store")
 	}
-	var opts minio.PutObjectOptions
-	opts.SetMatchETag(string(old))
-	return s.put(ctx, "swap", key, body, kindSwap, opts)
+	err = s.withIfMatch(ctx, key, old, func(condition http.Header) (err error) {
+		version, err = s.put(ctx, "swap", key, body, kindSwap, condition)
+		return err
+	})
+	if err == nil {
+		s.etagForm.CompareAndSwap(int32(etagUntested), int32(etagQuoted))
+	}
+	return version, err
 }
 
-// put sends one conditional PUT.
-func (s *Records) put(ctx context.Context, op, key string, body []byte, n requestKind, opts minio.PutObjectOptions) (storage.Version, error) {
+// put writes a record under a condition.
+func (s *Records) put(ctx context.Context, op, key string, body []byte, n requestKind, condition http.Header) (version storage.Version, err error) {
 	if err := checkRecord(op, key, body); err != nil {
 		return "", err
 	}
+	damaged := func(err error) bool { return isDamagedRequest(err) || errors.Is(err, storage.ErrCorrupt) }
+	err = objstore.RetryIf(ctx, damaged, func() (err error) {
+		version, err = s.putOnce(ctx, op, key, body, n, condition)
+		return err
+	})
+	return version, err
+}
+
+// putOnce sends one conditional PUT. It has Content-MD5 too, because not all servers verify the signed hash.
+func (s *Records) putOnce(ctx context.Context, op, key string, body []byte, n requestKind, condition http.Header) (storage.Version, error) {
+	var opts minio.PutObjectOptions
 	opts.DisableContentSha256 = true // the hash below is signed instead of a stream
 	opts.ContentType = "application/octet-stream"
 	sum := sha256.Sum256(body)
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	ctx, t := newExchange(ctx, s.bucket)
+	t.header = condition
 	t.body = &objstore.Payload{Data: body}
 	defer t.body.Wait()
 	info, err := s.core.PutObject(ctx, s.bucket, s.prefix+key, bytes.NewReader(body), int64(len(body)),
-		"", hex.EncodeToString(sum[:]), opts)
+		encodeMD5(body), hex.EncodeToString(sum[:]), opts)
 	switch {
 	case err != nil:
 		return "", s.fail(t, op, key, n, err)
@@ -181,17 +202,23 @@ func (s *Records) Delete(ctx context.Context, key string, old storage.Version) e
 	if !storage.ValidKey(key) || !isVersion(old) {
 		return objstore.Invalid(op, objstore.Printable(key), "key or version is not one of this store")
 	}
+	if old == storage.Unversioned {
+		return s.remove(ctx, key, nil)
+	}
+	return s.withIfMatch(ctx, key, old, func(condition http.Header) error { return s.remove(ctx, key, condition) })
+}
+
+// remove sends one DELETE. The condition may be nil.
+func (s *Records) remove(ctx context.Context, key string, condition http.Header) error {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	ctx, t := newExchange(ctx, s.bucket)
-	if old != storage.Unversioned {
-		t.header = http.Header{"If-Match": {`"` + string(old) + `"`}}
-	}
+	t.header = condition
 	err := s.core.RemoveObject(ctx, s.bucket, s.prefix+key, minio.RemoveObjectOptions{})
 	if err == nil || minio.ToErrorResponse(err).Code == minio.NoSuchKey {
 		return nil
 	}
-	return s.fail(t, op, key, kindSwap, err)
+	return s.fail(t, "delete", key, kindSwap, err)
 }
 
 // ClockSkew returns the store's clock minus this machine's, to about half a
