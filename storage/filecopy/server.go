@@ -70,7 +70,11 @@ func Duplicate(ctx context.Context, from Source, to Target) error {
 			return err
 		}
 		version := backend.CopySource{URL: from.At.URL(), ETag: from.Version.ETag}
-		return server.Duplicate(ctx, version, to.At, to.CompleteOptions)
+		err := server.Duplicate(ctx, version, to.At, to.CompleteOptions)
+		if err == nil && len(to.Inherited.Tags) > 0 { // some servers accept tags and drop them
+			_, err = CheckAttributes(ctx, from, to, "")
+		}
+		return err
 	}
 	to.Size = from.Version.Size
 	if store, ok := to.Backend.(backend.PartWriter); ok {

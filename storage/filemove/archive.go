@@ -77,11 +77,17 @@ func archiveAs(ctx context.Context, f File, now *content.Version, to filecopy.Ta
 	return remove(ctx, f, now)
 }
 
-// checkArchived fails with dest.exists unless the target has the content of f.
+// checkArchived fails with dest.exists unless the target has the content of f, and its tags and metadata.
 func checkArchived(ctx context.Context, f File, now *content.Version, to filecopy.Target, there *content.Version) error {
 	if now.Kind == content.Link && now.Same(there) {
 		return nil
 	}
-	_, err := checkEqual(ctx, f, now, fileOf(to), there)
+	if _, err := checkEqual(ctx, f, now, fileOf(to), there); err != nil {
+		return err
+	}
+	_, err := filecopy.CheckAttributes(ctx, filecopy.Source{Backend: f.Backend, At: f.At, Version: *now}, to, there.ETag)
+	if errcode.Has(err, errcode.NotRemoved) {
+		return errcode.Errorf(errcode.DestExists, "%s exists and has other tags or metadata", fileOf(to).shown())
+	}
 	return err
 }

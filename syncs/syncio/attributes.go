@@ -127,7 +127,7 @@ func (a *attributeKeeper) keepTimeOnServer(ctx context.Context, e *plan.Entry, v
 	switch {
 	case errors.Is(err, storage.ErrCorrupt):
 		return v, a.copyAgain(ctx, e)
-	case err != nil && filetree.StopsRun(backend.AsError(err)):
+	case errcode.Has(err, errcode.AttributesLost), err != nil && filetree.StopsRun(backend.AsError(err)):
 		return v, err
 	case err != nil:
 		return v, nil //nolint:nilerr // as in an upload, the time is optional

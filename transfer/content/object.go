@@ -79,9 +79,10 @@ func (o *Object) Inherited(d Distance) Attributes {
 }
 
 // KeepsAll reports whether a new object with the inherited attributes certainly has all that the object has.
+// That is never certain for tags, which some servers accept and drop.
 func (o *Object) KeepsAll(d Distance) bool {
 	encrypted := o.Key != "" || o.Encryption != ""
-	return o.Hidden == 0 && (d == WithinBucket || (d == WithinServer && !encrypted))
+	return o.Hidden == 0 && len(o.Tags) == 0 && (d == WithinBucket || (d == WithinServer && !encrypted))
 }
 
 // Unwritable names what the object has and godwit cannot give to a new object in the same kind of store.

@@ -102,6 +102,40 @@ func TestMoveWithinS3KeepsAttributes(t *testing.T) {
 	})
 }
 
+func TestMoveOnServerThatDropsTags(t *testing.T) {
+	if speedtest.Fork(t) {
+		return
+	}
+	tags := http.Header{"X-Amz-Tagging": {"retain=forever"}}
+	for name, denied := range map[string]bool{"restored": false, "tagging denied": true} {
+		t.Run(name, func(t *testing.T) {
+			inEachObjectMove(t, func(t *testing.T, w *copyWorld, move objectMove) {
+				w.s3.DropsTags = true
+				w.putObject("bucket/from/file", noise(1, move.size), tags)
+				w.s3.SetFaults(func(c s3test.Call) s3test.Fault {
+					if denied && c.Op == "PutObjectTagging" {
+						return s3test.Fault{Status: http.StatusForbidden, Code: "AccessDenied"}
+					}
+					return s3test.Fault{}
+				})
+				// A single PUT keeps its tags.
+				sentWhole := move.size == 0 || (slices.Contains(move.args, "--limit-rate=1G") && move.size < 5<<20)
+				if !denied || sentWhole {
+					wantNoWarning(t, move.run(t, w, 0, "s3://bucket/"))
+					w.wantStoredWith(t, "bucket/to/file", tags)
+					return
+				}
+				code := 1
+				if move.args[0] == "sync" || slices.Contains(move.args, "-r") {
+					code = 7
+				}
+				move.run(t, w, code, "s3://bucket/")
+				w.wantStoredWith(t, "bucket/from/file", tags)
+			})
+		})
+	}
+}
+
 func TestMoveWithinAzureKeepsAttributes(t *testing.T) {
 	if speedtest.Fork(t) {
 		return

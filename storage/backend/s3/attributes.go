@@ -1,15 +1,11 @@
 package s3
 
 import (
-	"bytes"
 	"context"
-	"encoding/xml"
 	"errors"
 	"net/http"
 	"net/url"
 	"strings"
-
-	"github.com/minio/minio-go/v7"
 
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -52,43 +48,6 @@ func (s *Backend) Describe(ctx context.Context, at backend.Location) (content.Ob
 		o.Hidden = content.UnknownTags
 	}
 	return o, nil
-}
-
-func hasTags(header http.Header) bool {
-	count := header.Get(headerTags + "-Count")
-	return count != "" && count != "0"
-}
-
-// tags returns the tags of an object. It parses the response itself, because minio-go accepts fewer characters
-// than S3 does. A server without tags may respond with the object instead.
-func (s *Backend) tags(ctx context.Context, name string) (tags map[string]string, err error) {
-	bucket, key, _ := strings.Cut(name, "/")
-	var set struct {
-		XMLName xml.Name                      `xml:"Tagging"`
-		Tags    []struct{ Key, Value string } `xml:"TagSet>Tag"`
-	}
-	isObject := false
-	err = s.retryRead(ctx, "read tags", name, func(ctx context.Context, t *exchange) error {
-		t.query = "tagging="
-		t.answer = new(bytes.Buffer)
-		_, err := s.core.GetObjectTagging(ctx, bucket, key, minio.GetObjectTaggingOptions{})
-		if xml.Unmarshal(t.answer.Bytes(), &set) == nil {
-			return nil
-		}
-		isObject = t.received.Get("Last-Modified") != "" && t.received.Get("ETag") != ""
-		if isObject {
-			return nil
-		}
-		return err
-	})
-	if isObject {
-		return nil, &storage.Error{Op: "read tags", Name: name, Kind: storage.ErrUnsupported}
-	}
-	tags = map[string]string{}
-	for _, tag := range set.Tags {
-		tags[tag.Key] = tag.Value
-	}
-	return tags, err
 }
 
 // sendInherited calls send, which creates an object or its upload, with the headers of [Backend.withInherited]. If

@@ -47,7 +47,7 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	}
 	var info backend.Info
 	onFolder := false
-	again := func(err error) bool { return onFolder || errors.Is(err, storage.ErrConflict) }
+	again := func(err error) bool { return onFolder || errors.Is(err, storage.ErrConflict) || isDamagedRequest(err) }
 	err = objstore.RetryIf(ctx, again, func() (err error) {
 		switch err = s.checkReplaceable(ctx, op, up.Name, opts); {
 		case errors.Is(err, storage.ErrExists) && len(parts) > 0:
@@ -82,6 +82,7 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 		return backend.Info{}, err
 	}
 	s.layouts.forget(up.ID)
+	s.restoreRequestedTags(ctx, up.Name, opts.Header)
 	return info, nil
 }
 

@@ -30,13 +30,21 @@ var errNoETag = errors.New("the response has no ETag")
 // CopyFile implements [backend.Copier]. The copy has the metadata and the headers of opts, and the
 // tags of its source. With opts.TrustServer a response with the ETag of the source needs no other check.
 func (s *Backend) CopyFile(ctx context.Context, from backend.CopySource, to backend.Location, opts backend.CompleteOptions) (_ backend.Info, err error) {
-	const op = "copy"
 	defer backend.Convert(&err)
 	ctx, s, err = s.permitCopy(ctx, from, to.URL())
 	if err != nil {
 		return backend.Info{}, err
 	}
 	opts.Header = s.withInherited(opts.Header, opts.Inherited)
+	info, err := s.copyFile(ctx, from, to, opts)
+	if err == nil {
+		s.restoreRequestedTags(ctx, to.Name(), opts.Header)
+	}
+	return info, err
+}
+
+func (s *Backend) copyFile(ctx context.Context, from backend.CopySource, to backend.Location, opts backend.CompleteOptions) (_ backend.Info, err error) {
+	const op = "copy"
 	name := to.Name()
 	if !objstore.IsToken(opts.Token) {
 		return backend.Info{}, objstore.Invalid(op, name, "token may hold only [A-Za-z0-9._-]")

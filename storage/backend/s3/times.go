@@ -24,7 +24,7 @@ const headerStorageClass = "X-Amz-Storage-Class"
 var errNoCopy = errors.New("the object is archived or too large for a copy")
 
 // SetModTime implements [backend.TimeSetter] with a copy of the object onto itself. It returns
-// ErrCorrupt if the server has lost the content in doing so.
+// ErrCorrupt if the server has lost the content in doing so, and source.attributes_lost if it may have lost the tags.
 func (s *Backend) SetModTime(ctx context.Context, at backend.Location, change backend.TimeChange) (etag string, err error) {
 	defer backend.Convert(&err)
 	ctx, s, err = s.permit(ctx, backend.Change, at.URL())
@@ -56,6 +56,10 @@ func (s *Backend) copyWithTime(ctx context.Context, version backend.CopySource, 
 	case info.Size > maxCopy, isArchived(stored):
 		return "", &storage.Error{Op: op, Name: name, Kind: storage.ErrUnsupported, Err: errNoCopy}
 	}
+	tags, err := s.tagsToRestore(ctx, name, info.Tagged)
+	if err != nil {
+		return "", err
+	}
 	info.Metadata.ModTime = modified
 	delete(info.Metadata.User, modTimeKey)
 	opts := backend.CompleteOptions{Size: info.Size, Replace: true, ReplaceETag: version.ETag, Header: http.Header{}}
@@ -65,6 +69,13 @@ func (s *Backend) copyWithTime(ctx context.Context, version backend.CopySource, 
 		put := minio.PutObjectOptions{UserMetadata: metadataHeaders(info.Metadata, info.Token)}
 		return s.copyObject(ctx, version, name, put, opts)
 	})
+	if err == nil || errors.Is(err, storage.ErrUnknown) {
+		// Only this call knows the tags now, so it restores them even if it is canceled.
+		if err := s.restoreTags(context.WithoutCancel(ctx), name, tags); err != nil {
+			return "", errcode.Errorf(errcode.AttributesLost, "cannot restore the object's tags after setting its time (%s); check its tags",
+				errcode.WithoutAdvice(backend.AsError(err).Message))
+		}
+	}
 	if err != nil {
 		return "", err
 	}

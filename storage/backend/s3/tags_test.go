@@ -1,0 +1,135 @@
+package s3_test
+
+import (
+	"maps"
+	"net/http"
+	"testing"
+	"time"
+
+	"godwit/storage/backend"
+	"godwit/storage/backend/s3"
+	"godwit/storage/backend/s3/s3test"
+	"godwit/storage/filecopy"
+	"godwit/storage/filemove"
+	"godwit/storage/storagetest"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+var testTags = map[string]string{"keep": "for ever", "größe": "a+b&c"}
+
+// taggedObject returns a server that drops the tags of copies, and a tagged object in it.
+func taggedObject(t *testing.T) (*s3test.Fake, *s3.Backend, filecopy.Source) {
+	t.Helper()
+	f := s3test.NewFake(t)
+	f.DropsTags = true
+	store := openObjects(t, s3.Config{Endpoint: f.Endpoint})
+	if err := putObject(t, store, "bucket/in", backend.CompleteOptions{Inherited: content.Attributes{Tags: testTags}}); err != nil {
+		t.Fatal(err)
+	}
+	at := storagetest.At("bucket/in")
+	info, err := store.Stat(t.Context(), at)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return f, store, filecopy.Source{Backend: store, At: at, Version: content.Version{Size: info.Size, ETag: info.ETag}}
+}
+
+func wantTags(t *testing.T, store *s3.Backend, at backend.Location) {
+	t.Helper()
+	if o, err := store.Describe(t.Context(), at); err != nil || !maps.Equal(o.Tags, testTags) {
+		t.Errorf("%s has the tags %v, error %v; want %v", at.Name(), o.Tags, err, testTags)
+	}
+}
+
+// denyTagging denies PutObjectTagging from its nth call on.
+func denyTagging(n int) func(s3test.Call) s3test.Fault {
+	return func(c s3test.Call) s3test.Fault {
+		if c.Op == "PutObjectTagging" && c.N >= n {
+			return s3test.Fault{Status: http.StatusForbidden, Code: "AccessDenied"}
+		}
+		return s3test.Fault{}
+	}
+}
+
+func copyTarget(store *s3.Backend) filecopy.Target {
+	to := filecopy.Target{Backend: store, At: storagetest.At("bucket/out")}
+	to.Token = "copy"
+	return to
+}
+
+func TestCopyRestoresDroppedTags(t *testing.T) {
+	f, store, from := taggedObject(t)
+	// Ceph 16 stores the tags of a copy in a form that it cannot read.
+	f.SetFaults(func(c s3test.Call) s3test.Fault {
+		if c.Op == "GetObjectTagging" && c.Name == "bucket/out" && f.Calls("PutObjectTagging") == 0 {
+			return s3test.Fault{Status: http.StatusOK, Raw: " "}
+		}
+		return s3test.Fault{}
+	})
+	to := copyTarget(store)
+	if err := filecopy.Duplicate(t.Context(), from, to); err != nil {
+		t.Fatal(err)
+	}
+	wantTags(t, store, to.At)
+}
+
+func TestMultipartUploadRestoresDroppedTags(t *testing.T) {
+	_, store, _ := taggedObject(t)
+	up, parts, opts := putParts(t, store, "bucket/out", "t", payload)
+	opts.Inherited.Tags = testTags
+	if _, err := store.Complete(t.Context(), up, parts, opts); err != nil {
+		t.Fatal(err)
+	}
+	wantTags(t, store, storagetest.At("bucket/out"))
+}
+
+func TestMoveChecksTags(t *testing.T) {
+	f, store, from := taggedObject(t)
+	f.SetFaults(denyTagging(1))
+	to := copyTarget(store)
+	if err := filecopy.Inherit(t.Context(), from, &to); err != nil || to.HasAll {
+		t.Errorf("Inherit: HasAll = %v, error %v; want false", to.HasAll, err)
+	}
+	if err := filecopy.Duplicate(t.Context(), from, to); !errcode.Has(err, errcode.NotRemoved) {
+		t.Errorf("Duplicate = %v, want %s", err, errcode.NotRemoved)
+	}
+	// The copy without tags exists now, and must not count as the archived object.
+	source := filemove.Copied{File: filemove.File{Backend: store, At: from.At}, Version: from.Version}
+	if err := filemove.Archive(t.Context(), source, to); !errcode.Has(err, errcode.NotRemoved) {
+		t.Errorf("Archive = %v, want %s", err, errcode.NotRemoved)
+	}
+	wantTags(t, store, from.At)
+}
+
+func TestSetModTimeKeepsTags(t *testing.T) {
+	for name, test := range map[string]struct {
+		faults  func(s3test.Call) s3test.Fault
+		wantErr errcode.Code
+	}{
+		"restored":       {},
+		"tagging denied": {denyTagging(1), errcode.StoreDenied},
+		"response lost": {func(c s3test.Call) s3test.Fault {
+			return s3test.Fault{Drop: c.Op == "CopyObject", Apply: true}
+		}, errcode.StoreUnavailable},
+		"tagging ignored": {func(c s3test.Call) s3test.Fault {
+			if c.Op == "PutObjectTagging" {
+				return s3test.Fault{Status: http.StatusOK, Raw: " "}
+			}
+			return s3test.Fault{}
+		}, errcode.AttributesLost},
+		"tagging denied after the copy": {denyTagging(2), errcode.AttributesLost},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f, store, object := taggedObject(t)
+			f.SetFaults(test.faults)
+			_, err := store.SetModTime(t.Context(), object.At, backend.TimeChange{ModTime: time.Unix(1e9, 0), ETag: object.Version.ETag})
+			if (err != nil || test.wantErr != "") && !errcode.Has(err, test.wantErr) {
+				t.Errorf("SetModTime = %v, want %q", err, test.wantErr)
+			}
+			if test.wantErr != errcode.AttributesLost {
+				wantTags(t, store, object.At)
+			}
+		})
+	}
+}
