@@ -55,7 +55,8 @@ var (
 
 func fields[S, M any]() protofield.Mapping[S, M] {
 	return protofield.New[S, M](protofield.Record,
-		// A string of a record must be UTF-8. A name keeps its other bytes, and a text for users only shows them.
+		// A string of a record must be UTF-8. A text for users only shows its other bytes; all other strings keep them.
+		protofield.Convert("", encodeString, decodeString),
 		protofield.Convert("name", encodeName, DecodeName),
 		protofield.Convert("text", chars.EscapeInvalid, func(text string) string { return text }),
 		protofield.Convert("size", sizeOf, fromSize),

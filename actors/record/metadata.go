@@ -32,7 +32,7 @@ func encodeMetadata(m *content.Metadata) *recordpb.Metadata {
 		out.User = make(map[string][]byte, len(m.User))
 	}
 	for name, value := range m.User {
-		out.User[name] = []byte(value)
+		out.User[encodeString(name)] = []byte(value)
 	}
 	return out
 }
@@ -56,7 +56,7 @@ func decodeMetadata(b *recordpb.Metadata) content.Metadata {
 		m.User = make(map[string]string, len(b.GetUser()))
 	}
 	for name, value := range b.GetUser() {
-		m.User[name] = string(value)
+		m.User[decodeString(name)] = string(value)
 	}
 	return m
 }

@@ -104,7 +104,7 @@ func encodeGeneration(b *recordpb.Generation, g *transfer.Generation) *recordpb.
 func encodeParts(stored []parts.Part) []*recordpb.Part {
 	out := make([]*recordpb.Part, len(stored))
 	for i, p := range stored {
-		out[i] = &recordpb.Part{Number: int32(p.Number), Size: p.Size, Etag: p.ETag, Crc64: p.CRC64}
+		out[i] = &recordpb.Part{Number: int32(p.Number), Size: p.Size, Etag: encodeString(p.ETag), Crc64: p.CRC64}
 	}
 	return out
 }
@@ -129,6 +129,9 @@ func updateHeaders(old []*recordpb.Header, hs []place.Header) []*recordpb.Header
 	return encodeHeaders(hs)
 }
 
+// maxMessage bounds a stored message in bytes. A message may quote a server, and a record holds many of them.
+const maxMessage = 16 << 10
+
 // EncodeError is the stored form of an error, nil for none.
 func EncodeError(e *errcode.Error) *recordpb.Error {
 	if e == nil {
@@ -139,7 +142,7 @@ func EncodeError(e *errcode.Error) *recordpb.Error {
 		Op:           e.Operation(),
 		Subject:      chars.EscapeInvalid(e.Subject),
 		Field:        e.Field,
-		Message:      chars.EscapeInvalid(e.Message),
+		Message:      chars.Cut(chars.EscapeInvalid(e.Message), maxMessage),
 		Status:       int32(e.Status),
 		RetryAfterMs: e.RetryAfter.Milliseconds(),
 	}
@@ -226,7 +229,7 @@ func decodeChecksum(s string) content.Checksum {
 
 func decodePart(plan parts.Plan, p *recordpb.Part) parts.Part {
 	offset, _ := plan.Part(int(p.Number))
-	return parts.Part{Number: int(p.Number), Offset: offset, Size: p.Size, ETag: p.Etag, CRC64: p.Crc64}
+	return parts.Part{Number: int(p.Number), Offset: offset, Size: p.Size, ETag: decodeString(p.Etag), CRC64: p.Crc64}
 }
 
 func decodeHeaders(hs []*recordpb.Header) []place.Header {

@@ -3,6 +3,7 @@ package record
 import (
 	"encoding/hex"
 	"strings"
+	"unicode/utf8"
 
 	"godwit/transfer/chars"
 	"godwit/transfer/place"
@@ -29,6 +30,28 @@ func DecodeName(stored string) string {
 		name = append(name, marked[len(digits):]...)
 	}
 	return string(name)
+}
+
+// hexMark precedes the hexadecimal form of a string that is not UTF-8. Unlike a name, such a string may have zero bytes.
+const hexMark = "\x00hex:"
+
+// encodeString returns the stored form of any string. No byte is lost, because a server may send any bytes in an ETag or
+// an upload id, and expects the same bytes in later requests.
+func encodeString(s string) string {
+	if utf8.ValidString(s) && !strings.HasPrefix(s, hexMark) {
+		return s
+	}
+	return hexMark + hex.EncodeToString([]byte(s))
+}
+
+// decodeString is the inverse of encodeString.
+func decodeString(stored string) string {
+	digits, found := strings.CutPrefix(stored, hexMark)
+	if !found {
+		return stored
+	}
+	s, _ := hex.DecodeString(digits) // encodeString has written them
+	return string(s)
 }
 
 // encodeURL returns the stored form of a URL; see [place.Literal].

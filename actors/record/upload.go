@@ -18,7 +18,7 @@ func secretOf(s *transfer.State) *recordpb.Secret {
 	out := secretOfSpec(&s.Spec)
 	out.Metadata = encodeMetadata(&s.Gen.Metadata)
 	if s.Spec.Destination.Scheme().SecretUploads {
-		out.Session = &recordpb.Session{Url: s.Gen.Upload.ID}
+		out.Session = &recordpb.Session{Url: encodeString(s.Gen.Upload.ID)}
 		out.Garbage = encodeUploads(s.Garbage)
 	}
 	if s.Spec.Direction != request.Upload {
@@ -102,7 +102,7 @@ func decodeUploads(list []*recordpb.Upload) (out []transfer.UploadRef) {
 // decodeSending decodes the fields of uploads.
 func decodeSending(s *transfer.State, b *recordpb.Transfer, secret *recordpb.Secret) {
 	if s.Spec.Destination.Scheme().SecretUploads && secret.GetSession() != nil { // a snapshot has no session
-		s.Gen.Upload.ID = secret.GetSession().GetUrl()
+		s.Gen.Upload.ID = decodeString(secret.GetSession().GetUrl())
 		s.Garbage = decodeUploads(secret.GetGarbage())
 	}
 	if s.Spec.Direction != request.Upload {

@@ -10,6 +10,7 @@ import (
 	"godwit/internal/caller"
 	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/chars"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -58,8 +59,8 @@ func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.Ins
 	out := &pb.InspectSourceResponse{
 		Response:     &pb.Response{ActualUrl: found.Response.ActualURL, StatusCode: int32(found.Response.StatusCode)},
 		FileName:     found.Name,
-		Etag:         found.Validator.ETag,
-		LastModified: found.Validator.LastModified,
+		Etag:         chars.EscapeInvalid(found.Validator.ETag),
+		LastModified: chars.EscapeInvalid(found.Validator.LastModified),
 		Unchanged:    found.Unchanged,
 		Content:      found.Content,
 	}

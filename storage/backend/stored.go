@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"godwit/storage"
+	"godwit/transfer/chars"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -74,7 +75,7 @@ func responseFor(req Request, info Info) *Response {
 	info.Validator = v
 	headers := []place.Header{{Name: "Last-Modified", Value: v.LastModified}}
 	if v.ETag != "" {
-		headers = slices.Insert(headers, 0, place.Header{Name: "Etag", Value: v.ETag})
+		headers = slices.Insert(headers, 0, place.Header{Name: "Etag", Value: chars.EscapeInvalid(v.ETag)})
 	}
 	r := &Response{
 		File: info,

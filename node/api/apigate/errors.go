@@ -11,6 +11,7 @@ import (
 
 	"godwit/node/api/audit"
 	"godwit/node/api/translate"
+	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )
@@ -30,7 +31,7 @@ func Failure(err error) (*connect.Error, int) {
 		known = errcode.Errorf(errcode.Internal, "internal error; see the node's log")
 	}
 	// Clients that do not decode the details read the code from the start of the message.
-	out := connect.NewError(connectCode(known.Code), errors.New(string(known.Code)+": "+withSubject(known)))
+	out := connect.NewError(connectCode(known.Code), errors.New(string(known.Code)+": "+chars.EscapeInvalid(withSubject(known))))
 	if detail, detailErr := connect.NewErrorDetail(translate.ErrorMessage(known)); detailErr == nil {
 		out.AddDetail(detail)
 	}

@@ -7,10 +7,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
+	"godwit/transfer/chars"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -52,9 +52,7 @@ func EntryMessage(info backend.Info, failure error) *pb.Entry {
 	if info.Size >= 0 {
 		m.Size = proto.Int64(info.Size)
 	}
-	if modified := timestamppb.New(info.ModTime); !info.ModTime.IsZero() && modified.IsValid() {
-		m.ModTime = modified
-	}
+	m.ModTime = moment(info.ModTime)
 	if info.Link {
 		m.Link = proto.Bool(true)
 	}
@@ -65,7 +63,7 @@ func EntryMessage(info backend.Info, failure error) *pb.Entry {
 		m.Target = proto.String(validText(info.Target))
 	}
 	if info.ETag != "" {
-		m.Etag = proto.String(validText(info.ETag))
+		m.Etag = proto.String(chars.EscapeInvalid(info.ETag))
 	}
 	return m
 }

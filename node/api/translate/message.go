@@ -178,9 +178,10 @@ func checksums(st *transfer.State) *pb.Checksums {
 	return out
 }
 
-// moment converts a time to a timestamp, or to nil for the zero time.
+// moment converts a time to a timestamp, or to nil for the zero time. It also returns nil for a year that JSON cannot
+// express, which a server may report.
 func moment(t time.Time) *timestamppb.Timestamp {
-	if t.IsZero() {
+	if year := t.UTC().Year(); t.IsZero() || year < 1 || year > 9999 {
 		return nil
 	}
 	return timestamppb.New(t)

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/dustin/go-humanize/english"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/syncs"
 	"godwit/syncs/plan"
+	"godwit/transfer/chars"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 )
@@ -267,10 +267,8 @@ func ToSyncEntry(ns string, e *plan.Entry) *pb.SyncEntry {
 		}
 	}
 	if source != nil {
-		m.Etag = validText(source.ETag)
-		if modified := timestamppb.New(source.ModTime); !source.ModTime.IsZero() && modified.IsValid() {
-			m.ModTime = modified
-		}
+		m.Etag = chars.EscapeInvalid(source.ETag)
+		m.ModTime = moment(source.ModTime)
 	}
 	if e.Err != nil {
 		m.Error = ErrorIn(ns, e.Err)

@@ -73,11 +73,11 @@ func fromUpload(st *transfer.State) *pb.Upload {
 	m.Form = fromForm(&o.Form)
 	m.Name = chars.EscapeInvalid(o.Name)
 	m.ChosenProtocol = string(st.Session.Protocol)
-	m.ChosenReason = st.Session.Reason
+	m.ChosenReason = chars.EscapeInvalid(st.Session.Reason)
 	m.MaybeDuplicate = st.MaybeDuplicate
 	m.ExpireTime = moment(st.Session.Expires)
 	m.SourceTime = moment(o.SourcePin.Modified)
-	m.SourceEtag = sourceETag(st)
+	m.SourceEtag = chars.EscapeInvalid(sourceETag(st))
 	return m
 }
 

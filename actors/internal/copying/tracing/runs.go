@@ -13,6 +13,7 @@ import (
 
 	"godwit/syncs"
 	"godwit/syncs/plan"
+	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )
@@ -66,7 +67,7 @@ func (r *Runs) End(run *syncs.Run, cause *errcode.Error) {
 		message = cmp.Or(cause.Message, message)
 	}
 	if run.Status == syncs.StatusFailed || run.Status == syncs.StatusIncomplete {
-		span.SetStatus(codes.Error, message)
+		span.SetStatus(codes.Error, chars.EscapeInvalid(message))
 	}
 	span.End(trace.WithTimestamp(run.Finished))
 }

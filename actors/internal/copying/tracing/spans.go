@@ -21,6 +21,7 @@ import (
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
+	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -147,7 +148,7 @@ func (s *Spans) end(recorded *recordpb.Span, state *transfer.State, done int64, 
 		span.SetAttributes(errorType(state.Err))
 	}
 	if state.Phase == transfer.PhaseFailed && state.Err != nil {
-		span.SetStatus(codes.Error, state.Err.Message)
+		span.SetStatus(codes.Error, chars.EscapeInvalid(state.Err.Message))
 	}
 	span.End(trace.WithTimestamp(at))
 }

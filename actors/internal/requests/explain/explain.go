@@ -16,6 +16,7 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage/backend"
 	"godwit/transfer"
+	"godwit/transfer/chars"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
@@ -95,7 +96,11 @@ func (e *Explainer) here(ctx context.Context, id string) *message.Result {
 		InFlight:         res.Snapshot.InFlight,
 		Gate:             e.GateLimit(&res.Snapshot.State.Spec),
 	}
-	return &message.Result{Snapshot: res.Snapshot, Reasons: reasons(&res.Snapshot.State, waiting, now)}
+	sentences := reasons(&res.Snapshot.State, waiting, now)
+	for i, sentence := range sentences { // they may quote a server
+		sentences[i] = chars.EscapeInvalid(sentence)
+	}
+	return &message.Result{Snapshot: res.Snapshot, Reasons: sentences}
 }
 
 // whyNoTurn returns why a queued transfer does not request a slot.
