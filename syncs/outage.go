@@ -29,6 +29,7 @@ type Outage struct {
 func (m *machine) patience() errcode.Patience {
 	rule := m.Spec.Template.Patience()
 	rule.Retries = 0
+	rule.Underway = m.Order.Waited || m.Last().changedFiles()
 	if m.Last().DryRun || m.Work.Removing {
 		rule.For = 0
 	}

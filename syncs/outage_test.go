@@ -202,3 +202,22 @@ func TestFirstRunKnowsTheDiskOfTheRequest(t *testing.T) {
 		t.Errorf("the first run starts with the mount points %q, want that of the request", got)
 	}
 }
+
+func TestOnlyRunUnderwayWaitsForRejectedLogin(t *testing.T) {
+	rejected := &errcode.Error{Code: errcode.StoreDenied, Reason: errcode.MaybeLapsed}
+	w := startPatientRun(t)
+	w.listingErr = rejected
+	w.pass(time.Second)
+	w.wantFirstRun("at the first attempt", syncs.StatusFailed, rejected.Code, 1)
+
+	w = startPatientRun(t)
+	w.listingErr = errAway
+	w.pass(time.Minute)
+	w.crash()
+	w.listingErr = rejected
+	w.pass(time.Hour)
+	w.wantFirstRun("after a restart", syncs.StatusRunning, rejected.Code, 0)
+	w.listingErr = nil
+	w.pass(10 * time.Minute)
+	w.wantFirstRun("after a new login", syncs.StatusSucceeded, "", 1)
+}

@@ -14,7 +14,17 @@ import (
 
 // Outlasts reports whether the transfer is patient, and waits for the end of an error.
 func (s *State) Outlasts(err *errcode.Error) bool {
-	return s.Spec.RetryFor > 0 && s.Spec.Patience().Outlasts(err) && (!err.IsResponse() || !s.actsAgain())
+	return s.Spec.RetryFor > 0 && s.patience().Outlasts(err) && (!err.IsResponse() || !s.actsAgain())
+}
+
+// patience returns the retry rule of the transfer. Content in memory does not show that the destination accepts the
+// credentials, and bytes from before a retry may have been stored with other credentials.
+func (s *State) patience() errcode.Patience {
+	rule := s.Spec.Patience()
+	inMemory := s.Spec.Direction != request.Upload && s.Gen.Upload == (UploadRef{}) && !s.Delivered
+	hasCopied := s.Done() > 0 && !inMemory && s.OrderedAt.IsZero()
+	rule.Underway = s.Order().Waited || !s.Spec.Start.IsZero() || hasCopied
+	return rule
 }
 
 // actsAgain reports whether a server may act on each repetition of the request, as it does for a POST.
@@ -55,7 +65,7 @@ func (m *machine) countOutage(err *errcode.Error) (delay time.Duration, patient 
 		m.FailingSince = m.c.Now
 	}
 	streak := errcode.Streak{Failures: m.Outages, Since: m.FailingSince, Err: err}
-	step, delay := m.Spec.Patience().Next(streak, m.c.Now, m.c.Random)
+	step, delay := m.patience().Next(streak, m.c.Now, m.c.Random)
 	m.Overdue = m.Overdue || step != errcode.TryAgain
 	return delay, step != errcode.GiveUp
 }

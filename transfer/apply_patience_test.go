@@ -210,3 +210,50 @@ func TestRetryTriesAtOnce(t *testing.T) {
 		t.Errorf("the transfer waits until %s", r.NotBefore)
 	}
 }
+
+func TestOnlyTransferUnderwayWaitsForRejectedLogin(t *testing.T) {
+	readPart := func(r *patientRun) { r.Gen.Ledger.Add(parts.Part{Number: 1, Size: 10}) }
+	storePart := func(r *patientRun) {
+		r.Gen.Upload = UploadRef{Name: "x", ID: "1"}
+		readPart(r)
+	}
+	afterOutage := func(r *patientRun) {
+		r.failFor(0, cannotConnect)
+		r.apply(Woken{})
+		r.apply(Granted{})
+	}
+	for name, c := range map[string]struct {
+		before func(*patientRun)
+		reason errcode.Reason
+		waits  bool
+	}{
+		"after an outage":  {afterOutage, errcode.MaybeLapsed, true},
+		"with stored part": {storePart, errcode.MaybeLapsed, true},
+		"file of a sync":   {func(r *patientRun) { r.Spec.ParentWaited = true }, errcode.MaybeLapsed, true},
+		"planned":          {func(r *patientRun) { r.Spec.Start = r.now }, errcode.MaybeLapsed, true},
+		"known to expire":  {func(*patientRun) {}, errcode.Lapsed, true},
+		"first attempt":    {func(*patientRun) {}, errcode.MaybeLapsed, false},
+		"part in memory":   {readPart, errcode.MaybeLapsed, false},
+		"no permission":    {afterOutage, "", false},
+		"no patience": {func(r *patientRun) {
+			afterOutage(r)
+			r.Spec.RetryFor = 0
+		}, errcode.MaybeLapsed, false},
+		"retried by a user": {func(r *patientRun) {
+			storePart(r)
+			r.Phase = PhaseFailed
+			r.apply(Retry{})
+			r.apply(Granted{})
+		}, errcode.MaybeLapsed, false},
+	} {
+		denied := &errcode.Error{Code: errcode.StoreDenied, Reason: c.reason}
+		for _, failure := range []Event{OpenFailed{Err: denied}, StoreFailed{Err: denied}} {
+			r := newPatientRun(t, request.BackgroundRetryFor)
+			c.before(r)
+			took := r.failFor(time.Hour, failure)
+			if waits := !r.Phase.Terminal(); waits != c.waits || (!waits && took > 0) {
+				t.Errorf("%s, %T: %s after %s, want waiting: %t", name, failure, r.Phase, took, c.waits)
+			}
+		}
+	}
+}

@@ -89,6 +89,12 @@ func TestTransferOutlastsEachKindOfPlace(t *testing.T) {
 			cases[scheme+" move, "+name] = absence{scheme: scheme, upload: true, move: true, portal: portal, lasts: 20 * time.Minute}
 		}
 	}
+	firewall := func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("X-Ms-Error-Code", "AuthorizationFailure")
+		w.WriteHeader(http.StatusForbidden)
+	}
+	cases["az download, firewall"] = absence{scheme: "az", portal: firewall, budget: size / 2, lasts: 20 * time.Minute}
+	cases["az removal, firewall"] = absence{scheme: "az", portal: firewall, move: true, budget: 1 << 60, leavesAt: http.MethodDelete, lasts: 20 * time.Minute}
 	for name, c := range disturbances(t) {
 		c.budget = size / 2
 		cases[name] = c

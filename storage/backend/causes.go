@@ -43,6 +43,10 @@ var ErrNotPermitted = errors.New("these credentials may not do that")
 // clock is wrong.
 var ErrLapsed = errors.New("the login has lapsed")
 
+// ErrMaybeLapsed is a cause of storage.ErrDenied. It takes the place of [ErrLapsed] if the same error may mean wrong
+// credentials, and this process has not seen them work.
+var ErrMaybeLapsed = errors.New("the login is wrong or has lapsed")
+
 // Causes of storage.ErrDenied that concern one object, whatever the credentials.
 var (
 	// ErrArchived means that the object must be restored before it can be read.

@@ -42,6 +42,9 @@ func StoreError(err error) *errcode.Error {
 	switch se.Kind {
 	case storage.ErrDenied:
 		e.Code = errcode.StoreDenied
+		if errors.Is(err, ErrMaybeLapsed) {
+			e.Reason = errcode.MaybeLapsed
+		}
 		if errors.Is(err, ErrLapsed) {
 			e.Reason = errcode.Lapsed
 			if !errcode.HasAdvice(e.Message) { // the advice of the code is about permissions

@@ -54,7 +54,7 @@ func (e *Error) Text() string {
 // except for those without which patient work would not wait.
 func (e *Error) Attribute(op string) {
 	e.Op = op
-	if e.Reason != Lapsed && e.Reason != Unproved {
+	if !e.Reason.ConcernsLogin() && e.Reason != Unproved {
 		e.Reason = ""
 	}
 }

@@ -14,6 +14,9 @@ type Patience struct {
 	For time.Duration
 	// Interceptable means that no certificate proves who responds, so a page or a redirect may be a portal's.
 	Interceptable bool
+	// Underway means that the job is past its first attempt: it waited, or it copied something. Only such a job waits
+	// after [MaybeLapsed]. Any other job fails at once, so that its user sees a mistake in the credentials.
+	Underway bool
 }
 
 // Streak describes the failures of some work since its last progress.
@@ -87,12 +90,15 @@ func usualTime(retries int) (total time.Duration) {
 
 // Outlasts reports whether patient work waits for the end of an error.
 func (p Patience) Outlasts(err *Error) bool {
+	if err.Reason == MaybeLapsed && !p.Underway {
+		return false
+	}
 	return p.For != 0 && (err.IsOutage() || (p.Interceptable && err.MayBePortal()))
 }
 
 // Accepts reports whether new patient work is accepted despite an error. After a lapsed login it is not, because the
 // user is still there to log in again.
-func (p Patience) Accepts(err *Error) bool { return p.Outlasts(err) && err.Reason != Lapsed }
+func (p Patience) Accepts(err *Error) bool { return p.Outlasts(err) && !err.Reason.ConcernsLogin() }
 
 // IsOutage reports whether a network, a portal, a server that is away, a missing disk or a lapsed login can cause an
 // error. A refused login is not among these: repeating it can lock an account. An unknown name is, because the names
@@ -104,7 +110,7 @@ func (e *Error) IsOutage() bool {
 		StoreUnavailable, StoreFull, DestUnmounted, SourceUnmounted:
 		return true
 	}
-	return (e.Status == loginRequired && !e.MayBePortal()) || e.Reason == Lapsed || e.Reason == Unproved
+	return (e.Status == loginRequired && !e.MayBePortal()) || e.Reason.ConcernsLogin() || e.Reason == Unproved
 }
 
 // MayBePortal reports whether an error is about a page or a redirect in place of the expected response.

@@ -45,6 +45,9 @@ func TestNewWorkNeedsALogin(t *testing.T) {
 	if patient.Accepts(&Error{Code: StoreDenied, Reason: Lapsed}) {
 		t.Error("new work is accepted with expired keys")
 	}
+	if patient.Accepts(&Error{Code: StoreDenied, Reason: MaybeLapsed}) {
+		t.Error("new work is accepted with a rejected login")
+	}
 	if !patient.Accepts(&Error{Code: TLSVerify}) {
 		t.Error("new work is refused behind a portal")
 	}

@@ -16,6 +16,9 @@ const (
 	Misnamed Reason = "name"
 	// Lapsed means that a store refuses requests until the credentials are renewed, or the clock is corrected.
 	Lapsed Reason = "renew login"
+	// MaybeLapsed is like Lapsed, but the credentials may also have been wrong from the start. The backend cannot tell
+	// after a restart, so the job decides; see [Patience.Underway].
+	MaybeLapsed Reason = "check login"
 	// Unproved means that a response is not what its server would send, and that no certificate proves who has sent it.
 	Unproved Reason = "pass portal"
 )
@@ -27,6 +30,9 @@ const (
 	// RecordUnreadable covers all other causes, such as damage or a missing key.
 	RecordUnreadable Reason = "record unreadable"
 )
+
+// ConcernsLogin reports whether the reason is [Lapsed] or [MaybeLapsed].
+func (r Reason) ConcernsLogin() bool { return r == Lapsed || r == MaybeLapsed }
 
 // ConcernsRecord reports whether a record was set aside for this reason.
 func (r Reason) ConcernsRecord() bool { return r == RecordUnserved || r == RecordUnreadable }

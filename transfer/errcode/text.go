@@ -33,7 +33,7 @@ func (e *Error) Operation() string {
 func FromStored(stored Error) *Error {
 	e := stored
 	switch reason := Reason(stored.Op); reason {
-	case AtSource, PathTaken, InTheWay, Misnamed, Lapsed, Unproved:
+	case AtSource, PathTaken, InTheWay, Misnamed, Lapsed, MaybeLapsed, Unproved:
 		e.Op = ""
 		e.Reason = reason
 	}

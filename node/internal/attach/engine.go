@@ -124,4 +124,4 @@ func isActive(snap *record.Snapshot) bool {
 
 // hasLapsed reports whether work waits for a new login. A later command then takes it over, because the keys in the
 // variables of the earlier one can never be renewed.
-func hasLapsed(err *errcode.Error) bool { return err != nil && err.Reason == errcode.Lapsed }
+func hasLapsed(err *errcode.Error) bool { return err != nil && err.Reason.ConcernsLogin() }

@@ -175,8 +175,8 @@ func TestRefusedTokensAreRenewed(t *testing.T) {
 	})
 }
 
-func TestOnlyALoginThatHasWorkedLapses(t *testing.T) {
-	for _, hasWorked := range []bool{true, false} {
+func TestOnlyLoginThatWorkedIsKnownToLapse(t *testing.T) {
+	for hasWorked, want := range map[bool]errcode.Reason{true: errcode.Lapsed, false: errcode.MaybeLapsed} {
 		synctest.Test(t, func(t *testing.T) {
 			valid := hasWorked
 			tokens := NewTokens(func(context.Context) (Token, error) {
@@ -189,8 +189,8 @@ func TestOnlyALoginThatHasWorkedLapses(t *testing.T) {
 			valid = false
 			time.Sleep(2 * time.Hour)
 			_, err := tokens.Get(t.Context())
-			if e := backend.StoreError(err); e.Code != errcode.StoreDenied || e.IsOutage() != hasWorked {
-				t.Errorf("got %v, want store.denied and an outage: %t", e, hasWorked)
+			if e := backend.StoreError(err); e.Code != errcode.StoreDenied || e.Reason != want {
+				t.Errorf("got %v with reason %q, want store.denied with %q", e, e.Reason, want)
 			}
 		})
 	}

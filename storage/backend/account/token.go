@@ -27,15 +27,15 @@ type TokenError struct {
 	// Missing means that no source of tokens was found. That is temporary if an earlier search has found one,
 	// because the token service of a machine is not found while it restarts.
 	Missing bool
-	// lapsed means that the source has worked before.
-	lapsed bool
+	// cause is backend.ErrLapsed, backend.ErrMaybeLapsed or nil.
+	cause error
 }
 
 func (e *TokenError) Error() string { return e.Message }
 
 // Is makes commands wait for a busy token service as they do for a busy store, and patient work for a new login.
 func (e *TokenError) Is(target error) bool {
-	return (e.Busy && target == backend.ErrBusy) || (e.lapsed && target == backend.ErrLapsed)
+	return (e.Busy && target == backend.ErrBusy) || errors.Is(e.cause, target)
 }
 
 const (
@@ -133,7 +133,9 @@ func (c *Tokens) failure() error {
 	case ok && (e.Temporary || (e.Missing && hasWorked)):
 		return noToken(storage.ErrUnavailable, c.err)
 	case ok && hasWorked:
-		return noToken(storage.ErrDenied, &TokenError{Message: e.Message, lapsed: true})
+		return noToken(storage.ErrDenied, &TokenError{Message: e.Message, cause: backend.ErrLapsed})
+	case ok: // the login may have worked before a reboot
+		return noToken(storage.ErrDenied, &TokenError{Message: e.Message, cause: backend.ErrMaybeLapsed})
 	}
 	return noToken(storage.ErrDenied, c.err)
 }

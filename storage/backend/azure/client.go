@@ -3,6 +3,7 @@ package azure
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -17,6 +18,7 @@ import (
 	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/backend/account"
 	"godwit/storage/backend/objstore"
 	"godwit/transfer/place"
@@ -41,6 +43,8 @@ type client struct {
 	namespace atomic.Value
 	// ignoresCRC is set when the server has accepted a block without confirming its CRC, as Azurite does.
 	ignoresCRC atomic.Bool
+	// hasWorked is set after the first successful response.
+	hasWorked atomic.Bool
 	// relays is objstore.Duplicator.Relays.
 	relays chan struct{}
 }
@@ -190,6 +194,7 @@ func (c *client) send(req *http.Request) (*http.Response, error) {
 		defer resp.Body.Close()
 		return nil, c.correct(x, req, newResponseError(req, resp))
 	}
+	c.hasWorked.Store(true)
 	if req.Method != http.MethodGet || req.URL.Query().Has("comp") {
 		resp.Body = http.MaxBytesReader(nil, resp.Body, maxDocument)
 	}
@@ -205,6 +210,8 @@ func (c *client) send(req *http.Request) (*http.Response, error) {
 // correct prepares the repetition of a request whose token or version was refused. It returns the error of the request.
 func (c *client) correct(x *exchange, req *http.Request, refusal *responseError) error {
 	switch {
+	case errors.Is(refusal, backend.ErrMaybeLapsed) && c.hasWorked.Load():
+		refusal.cause = backend.ErrLapsed
 	case refusal.mayConcernVersion():
 		x.repeat = c.version.fallBack(x)
 	case refusal.concernsLogin() && c.tokens != nil && !x.newToken:

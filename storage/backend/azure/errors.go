@@ -21,6 +21,9 @@ import (
 // maxErrorBody is how many bytes of an error response are read.
 const maxErrorBody = 16 << 10
 
+// maxSkew is a little less than the 15 minutes by which Azure lets the date of a request differ from its own clock.
+const maxSkew = 14 * time.Minute
+
 // meaning is what an error code of Azure means.
 type meaning struct {
 	kind storage.Kind
@@ -60,17 +63,21 @@ func expiryOf(u *url.URL) (end time.Time, expired bool) {
 
 // meaningOf returns the zero value for a code whose status says enough. Each denial has its own advice, because the
 // general advice is about buckets.
-func meaningOf(code string, req *http.Request) meaning {
+func meaningOf(code string, req *http.Request, header http.Header) meaning {
 	if end, expired := expiryOf(req.URL); expired && (code == "AuthenticationFailed" || code == "AuthorizationFailure") {
 		return meaning{storage.ErrDenied, backend.ErrLapsed, "the SAS expired on " + end.Format(time.DateTime) + " UTC; create a new SAS"}
+	}
+	if code == "AuthenticationFailed" && objstore.ClockDiffers(header, maxSkew) {
+		return meaning{storage.ErrDenied, backend.ErrLapsed, "the clock of this machine differs too much from Azure's; correct the clock"}
 	}
 	switch code {
 	case "ContainerNotFound", "ContainerBeingDeleted":
 		return meaning{storage.ErrNotFound, backend.ErrNoBucket, "the container does not exist in this storage account"}
 	case "AuthenticationFailed", "InvalidAuthenticationInfo":
 		return meaning{storage.ErrDenied, nil, "the account key, SAS or token is wrong or has expired; check the credentials and the clock of this machine"}
-	case "AuthorizationFailure":
-		return meaning{storage.ErrDenied, nil, "the key or SAS is wrong or not valid here, or this machine is refused; check the credentials and the firewall of the account"}
+	case "AuthorizationFailure", "AuthorizationSourceIPMismatch": // also the responses to a machine that lost its VPN
+		return meaning{storage.ErrDenied, backend.ErrMaybeLapsed, "the key or SAS is wrong or not valid here, or this machine is refused; " +
+			"check the credentials and the firewall of the account"}
 	case "AuthorizationResourceTypeMismatch":
 		return notPermitted("the SAS does not cover this type of resource; create a SAS for the service, containers and objects (srt=sco)")
 	case "AuthorizationPermissionMismatch", "UnauthorizedBlobOverwrite":
@@ -128,7 +135,7 @@ func newResponseError(req *http.Request, resp *http.Response) *responseError {
 		code:      objstore.Printable(cmp.Or(resp.Header.Get("X-Ms-Error-Code"), body.Code)),
 		requestID: objstore.Printable(resp.Header.Get("X-Ms-Request-Id")),
 	}
-	e.meaning = meaningOf(e.code, req)
+	e.meaning = meaningOf(e.code, req, resp.Header)
 	switch {
 	case e.kind != "", isTransient(e.status):
 	case e.header == versionHeader:

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"godwit/internal/speedtest"
 	"godwit/storage/backend"
@@ -173,5 +174,47 @@ func TestResumedListingHasEachFolderOnce(t *testing.T) {
 	got := backendtest.Paths(s.b.List(t.Context(), s.at(""), backend.ListOptions{Recursive: true, Folders: true, After: "a-b.c"}))
 	if !slices.Equal(got, []string{"a-b/", "a/"}) {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestDenialsThatMayPass(t *testing.T) {
+	for _, c := range []struct {
+		code string
+		skew time.Duration
+		// first is the reason before any request has succeeded, and later the reason afterward.
+		first, later errcode.Reason
+	}{
+		{"AuthorizationFailure", 0, errcode.MaybeLapsed, errcode.Lapsed},
+		{"AuthorizationSourceIPMismatch", 0, errcode.MaybeLapsed, errcode.Lapsed},
+		{"AuthenticationFailed", 16 * time.Minute, errcode.Lapsed, errcode.Lapsed},
+		{"AuthenticationFailed", -16 * time.Minute, errcode.Lapsed, errcode.Lapsed},
+		{"AuthenticationFailed", 0, "", ""},
+		{"AuthenticationFailed", 5 * time.Minute, "", ""},
+		{"AuthorizationPermissionMismatch", 0, "", ""},
+		{"AuthorizationPermissionMismatch", time.Hour, "", ""},
+		{"AuthorizationResourceTypeMismatch", 0, "", ""},
+		{"KeyBasedAuthenticationNotPermitted", 0, "", ""},
+		{"AccountIsDisabled", 0, "", ""},
+	} {
+		fake := &azuretest.Fake{}
+		fake.CreateContainers("box")
+		fake.Put("box/allowed", azuretest.Blob{})
+		s := behind(t, func(w http.ResponseWriter, r *http.Request) {
+			if strings.HasSuffix(r.URL.Path, "/allowed") {
+				fake.ServeHTTP(w, r)
+				return
+			}
+			w.Header().Set("Date", time.Now().Add(c.skew).UTC().Format(http.TimeFormat))
+			w.Header().Set("X-Ms-Error-Code", c.code)
+			w.WriteHeader(http.StatusForbidden)
+		})
+		for _, want := range []errcode.Reason{c.first, c.later} {
+			if e := backend.AsError(errorOf(s.b.Stat(t.Context(), s.at("f")))); e.Code != errcode.StoreDenied || e.Reason != want {
+				t.Errorf("%s with a skew of %s: got %v with reason %q, want %q", c.code, c.skew, e, e.Reason, want)
+			}
+			if _, err := s.b.Stat(t.Context(), s.at("allowed")); err != nil {
+				t.Fatal(err)
+			}
+		}
 	}
 }

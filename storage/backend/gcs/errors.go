@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"time"
 
 	"godwit/internal/network"
 	"godwit/storage"
@@ -22,6 +23,8 @@ const (
 	maxMessage   = 300
 	// statusCanceled is the status for an upload that was deleted.
 	statusCanceled = 499
+	// maxSkew is the error of the clock above which Google may reject a token that this machine has signed.
+	maxSkew = 5 * time.Minute
 )
 
 // responseError is a response with an error status.
@@ -107,6 +110,8 @@ func (r *request) refused(e *responseError, header http.Header) error {
 		return r.fail(storage.ErrUnavailable, objstore.WithPause(because(backend.ErrBusy), e.status, header))
 	case network.IsTemporaryStatus(e.status), e.status == http.StatusConflict, e.status == http.StatusGone:
 		return r.interrupted(objstore.WithPause(because(backend.ErrBusy), e.status, header))
+	case e.status == http.StatusUnauthorized && r.sentToken != "" && objstore.ClockDiffers(header, maxSkew):
+		return r.fail(storage.ErrDenied, fmt.Errorf("%w; correct the clock of this machine", because(backend.ErrLapsed)))
 	case e.status == http.StatusUnauthorized:
 		return r.fail(storage.ErrDenied, fmt.Errorf("the credentials are missing, wrong or expired: %w", e))
 	case e.mentions("requester pays"):

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 	"unicode"
 
 	"godwit/storage"
@@ -133,4 +134,25 @@ func FuzzResponse(f *testing.F) {
 			t.Errorf("got %v", sum)
 		}
 	})
+}
+
+func TestOnlyWrongClockMakesRejectedTokenLapse(t *testing.T) {
+	for _, c := range []struct {
+		status int
+		token  string
+		skew   time.Duration
+		want   bool
+	}{
+		{http.StatusUnauthorized, "token", time.Hour, true},
+		{http.StatusUnauthorized, "token", -time.Hour, true},
+		{http.StatusUnauthorized, "token", time.Minute, false},
+		{http.StatusUnauthorized, "", time.Hour, false},
+		{http.StatusForbidden, "token", time.Hour, false},
+	} {
+		header := http.Header{"Date": {time.Now().Add(c.skew).UTC().Format(http.TimeFormat)}}
+		r := request{sentToken: c.token}
+		if e := backend.AsError(r.refused(parseError(c.status, nil), header)); e.IsOutage() != c.want {
+			t.Errorf("%+v: got %v", c, e)
+		}
+	}
 }
