@@ -105,10 +105,8 @@ install_servers() {
 # install_versitygw builds the S3 server of the integration tests, which neither Debian nor conda-forge has.
 install_versitygw() { install_from_source github.com/versity/versitygw/cmd/versitygw "$versitygw_version"; }
 
-# install_release installs the programs that only .ci/run all needs.
-install_release() {
-	install_from_source github.com/fsouza/fake-gcs-server "$fake_gcs_version"
-}
+# install_fake_gcs builds the emulator of Google Cloud Storage, which only .ci/run all needs.
+install_fake_gcs() { install_from_source github.com/fsouza/fake-gcs-server "$fake_gcs_version"; }
 
 # install_from_debian installs the packages that are missing. Each argument is PROGRAM:PACKAGE or FILE:PACKAGE.
 install_from_debian() {

@@ -7,7 +7,7 @@ compile() { GOGC=400 go list -tags integration -test -export ./... >/dev/null; }
 # format runs the checks that need no compiled code.
 format() {
 	golangci-lint fmt --diff
-	shellcheck --external-sources .ci/run .ci/skip-passed deploy/*.sh docs/examples/*.sh
+	shellcheck --external-sources --check-sourced .ci/run .ci/skip-passed deploy/*.sh docs/examples/*.sh
 	if has actionlint; then
 		actionlint
 	else

@@ -81,7 +81,7 @@ charts() { (cd deploy/helm/check && go test -timeout 1h ./...); }
 # cluster installs the Helm chart on a Kubernetes API server, and runs a node as its pod describes it.
 cluster() {
 	install_from_conda "${kubernetes_packages[@]}"
-	PATH=$kubernetes_tools:$PATH GODWIT_TEST_LONG=1 go test -tags integration -count 1 -v -run '^TestCluster$' ./deploy/helm
+	PATH=$kubernetes_tools:$PATH GODWIT_TEST_LONG=1 go test -tags integration -count 1 -v -run '^TestCluster_Long$' ./deploy/helm
 }
 
 # image builds the root file system of the image, and runs its program there as its user. It needs no Docker engine.
@@ -110,6 +110,7 @@ deploy() {
 # bench runs every benchmark with tiny files, and then compares those for small files with the last release.
 # It fails if godwit fails or leaves a wrong result, never because of speed.
 bench() {
+	install_fake_gcs
 	run_bench -scale 0.002 -rounds 1
 	if git cat-file -e "$last_release^{commit}" 2>/dev/null; then
 		run_bench -against "$last_release" -scale 0.05 \

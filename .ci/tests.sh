@@ -15,7 +15,8 @@ tests() {
 integration() {
 	local selection=(./...)
 	if [[ -e $work/repeat ]]; then
-		mapfile -t selection < <({ cut -f 1 "$work/repeat" && packages_with_tagged_tests; } | sort -u)
+		packages_with_tagged_tests >"$work/tagged"
+		mapfile -t selection < <(cut -f 1 "$work/repeat" "$work/tagged" | sort -u)
 		selection=(-exec "'$PWD/.ci/skip-passed'" "${selection[@]}")
 	fi
 	GODWIT_TEST_REPEAT=$work/repeat go_test -tags integration -timeout 30m "${selection[@]}"
@@ -24,14 +25,17 @@ integration() {
 # packages_with_tagged_tests prints the folders in which the tag integration adds test files.
 packages_with_tagged_tests() {
 	local template=$'{{.Dir}}\t{{.TestGoFiles}}{{.XTestGoFiles}}'
-	comm -13 <(go list -f "$template" ./... | sort) <(go list -tags integration -f "$template" ./... | sort) | cut -f 1
+	go list -f "$template" ./... | sort >"$work/untagged"
+	go list -tags integration -f "$template" ./... | sort | comm -13 "$work/untagged" - | cut -f 1
 }
 
-# servers runs the long tests, which mostly wait for real servers. Those of chaos and gcs belong to the step long.
+# servers runs the long tests that mostly wait for real servers. The others are left to .ci/run all.
 servers() {
-	local packages
-	mapfile -t packages < <(git grep --untracked -l '^func Test.*_Long(' -- '*.go' ':!chaos' ':!storage/backend/gcs' | sed 's|^|./|; s|/[^/]*$||' | sort -u)
-	long_tier go_test -tags integration -p 4 -count 1 -run '_Long$|^TestSuite$/rclone' "${packages[@]}" ./storage/backend/{ftp,web,webdav}
+	local list packages
+	list=$(git grep --untracked -l '^func Test.*_Long(' -- '*.go' ':!chaos' ':!storage/backend/gcs' | sed 's|^|./|; s|/[^/]*$||' | sort -u)
+	mapfile -t packages <<<"$list"
+	long_tier go_test -tags integration -p 4 -count 1 -run '_Long$|^TestSuite$/rclone' -skip '^Test(ManyHistories|ManyTransfers|Cluster)_Long$' \
+		"${packages[@]}" ./storage/backend/{ftp,web,webdav}
 }
 
 python() { test_python_client "$PWD/clients/python" Direct BehindNginx; }
@@ -72,9 +76,10 @@ race() { go_test_race -p 3 "${race_packages[@]}"; }
 
 # race_full runs the race detector on all packages, except those that only start processes or have no goroutines.
 race_full() {
-	local packages
+	local list packages
 	local processes='/(bench|chaos|deploy|docs|examples|uitest)' no_goroutines='^godwit/(internal/repotest|transfer|syncs(/batch|/filter|/plan)?$)'
-	mapfile -t packages < <(go list -tags integration ./... | grep -vE -e "$processes" -e "$no_goroutines")
+	list=$(go list -tags integration ./... | grep -vE -e "$processes" -e "$no_goroutines")
+	mapfile -t packages <<<"$list"
 	go_test_race -tags integration "${packages[@]}"
 	# These long tests make concurrent calls.
 	long_tier go_test_race -tags integration -run '^Test(Quotas|HTTP2Floods|StrictCalls|ShortSilenceIsForgiven)_Long$' ./node ./node/systemtest ./cluster
@@ -83,25 +88,28 @@ race_full() {
 # random_tests repeats the packages that have random tests with another seed. The seed is derived from the source, so
 # each change gets new cases, and a repeated run gets the same ones.
 random_tests() {
-	local packages template='{{range .TestImports}}{{$.Dir}} {{println .}}{{end}}{{range .XTestImports}}{{$.Dir}} {{println .}}{{end}}'
+	local list packages template='{{range .TestImports}}{{$.Dir}} {{println .}}{{end}}{{range .XTestImports}}{{$.Dir}} {{println .}}{{end}}'
 	local -x GODWIT_TEST_SEED=${GODWIT_TEST_SEED:-$(git ls-files --stage '*.go' | cksum | cut -d ' ' -f 1)}
 	echo "GODWIT_TEST_SEED=$GODWIT_TEST_SEED"
-	mapfile -t packages < <(go list -tags integration -f "$template" ./... | sed -n '\|/chaos[/ ]|d; s| [^ ]*/internal/seedtest$||p' | sort -u)
+	list=$(go list -tags integration -f "$template" ./... | sed -n '\|/chaos[/ ]|d; s| [^ ]*/internal/seedtest$||p' | sort -u)
+	mapfile -t packages <<<"$list"
 	go_test -tags integration -count 1 -timeout 30m "${packages[@]}" # the test cache ignores the seed
 }
 
 # long runs the remaining long tests, and the long forms of other tests.
 # The property tests run separately, because they use all cores and the nodes of other tests would lose their leases.
 long() {
-	local packages no_long_form='Simulation|KillNodeMidTransfer|KillGetToFile|BadRequests|BadFraming|TwoLengths|Secrets|ServeRefuses|Mirrors|Redirects'
-	mapfile -t packages < <(go list -tags integration ./chaos/... | grep -v /protocols)
+	local list packages no_long_form='Simulation|KillNodeMidTransfer|KillGetToFile|BadRequests|BadFraming|TwoLengths|Secrets|ServeRefuses|Mirrors|Redirects'
+	list=$(go list -tags integration ./chaos/... | grep -v /protocols)
+	mapfile -t packages <<<"$list"
 	long_tier go test -tags integration -timeout 40m -skip "BugsAreSeen|^Test($no_long_form)\$" "${packages[@]}"
+	install_fake_gcs
 	long_tier go test -tags integration -run '_Long$' ./storage/backend/gcs
 	long_tier go test -tags integration -run '^TestSuite//Move' ./storage/backend/...
 	many_cases -v ./chaos/protocols
 	many_cases -run 'TestRoutes|TestMoveRemovesOnly|TestMovesOfOtherTools' ./cmd/godwit/systemtest
 	many_cases -run 'OutlastsEachKindOfPlace|WaitingTransfersShareOneProbe' ./node/systemtest
-	many_cases -p 1 -run '^Test(ManyHistories|ManyTransfers|WarmSetUnchanged)$' ./actors/internal/sharding/ownership ./node/systemtest ./node/api/ui/uitest
+	many_cases -p 1 -run '^Test(ManyHistories_Long|ManyTransfers_Long|WarmSetUnchanged)$' ./actors/internal/sharding/ownership ./node/systemtest ./node/api/ui/uitest
 }
 
 # model runs 20,000 cases each against the models of a sync, a move and a feed, in virtual time.

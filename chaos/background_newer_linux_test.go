@@ -58,9 +58,10 @@ func TestWaitingWorkKeepsALaterEdit(t *testing.T) {
 	}
 }
 
-func TestWorkOfTheLastReleaseKeepsALaterEdit_Long(t *testing.T) {
+// The records of release 0.7.0 lack the time at which a job was submitted.
+func TestWorkOfAnOldReleaseKeepsALaterEdit_Long(t *testing.T) {
 	speedtest.Long(t)
-	old, err := nodes.BuildCommit(t.Context(), t.TempDir(), nodes.LastRelease)
+	old, err := nodes.BuildCommit(t.Context(), t.TempDir(), "b4a1031")
 	if errors.Is(err, nodes.ErrNoHistory) {
 		t.Skip(err)
 	}

@@ -1,7 +1,7 @@
 //go:build integration
 
 // Package helm_test renders the chart with helm and checks the important parts of the output.
-// TestCluster installs it on a Kubernetes API server.
+// TestCluster_Long installs it on a Kubernetes API server.
 package helm_test
 
 import (

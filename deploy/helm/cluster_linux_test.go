@@ -37,8 +37,8 @@ const (
 	isolatedVariable = "GODWIT_TEST_ISOLATED"
 )
 
-// TestCluster follows the README on a Kubernetes API server, and runs the pods that result.
-func TestCluster(t *testing.T) {
+// TestCluster_Long follows the README on a Kubernetes API server, and runs the pods that result.
+func TestCluster_Long(t *testing.T) {
 	if os.Getenv(isolatedVariable) == "" {
 		rerunIsolated(t)
 		return
@@ -65,9 +65,7 @@ func TestCluster(t *testing.T) {
 // rerunIsolated runs the test in a process with its own mounts and its own network, which has only
 // loopback. Servers can then have their usual ports, and nothing leaves the machine.
 func rerunIsolated(t *testing.T) {
-	if speedtest.Current() < speedtest.TierLong {
-		t.Skip("long: set GODWIT_TEST_LONG=1")
-	}
+	speedtest.Long(t)
 	for _, program := range []string{"kube-apiserver", "etcd", "kubectl"} {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skipf("%s is not on the PATH", program)

@@ -328,10 +328,8 @@ func TestBrokenRulesAreFound(t *testing.T) {
 	}
 }
 
-func TestManyHistories(t *testing.T) {
-	if speedtest.Current() < speedtest.TierLong {
-		t.Skip("long: set GODWIT_TEST_LONG=1")
-	}
+func TestManyHistories_Long(t *testing.T) {
+	speedtest.Long(t)
 	for seed := range seedtest.Seeds(10_000) {
 		if wrong := simulateSeed(seed, scenario(seed%uint64(scenarios)), noBrokenRule); wrong != "" {
 			t.Fatalf("history %d: %s", seed, wrong)

@@ -34,10 +34,8 @@ const apiCalls = `performance.getEntriesByType('resource').filter((e) => e.initi
 
 // The page draws the same number of rows and makes the same calls however much work there is. The row "page"
 // of the benchmark measures its CPU time.
-func TestManyTransfers(t *testing.T) {
-	if speedtest.Current() < speedtest.TierLong {
-		t.Skip("creates 100,000 transfers; set GODWIT_TEST_LONG=1")
-	}
+func TestManyTransfers_Long(t *testing.T) {
+	speedtest.Long(t)
 	const many = 100_000
 	s := newServer(t, "n1")
 	s.idleMany(t, "t", many)
