@@ -71,7 +71,7 @@ func Duplicate(ctx context.Context, from Source, to Target) error {
 		}
 		version := backend.CopySource{URL: from.At.URL(), ETag: from.Version.ETag}
 		err := server.Duplicate(ctx, version, to.At, to.CompleteOptions)
-		if err == nil && len(to.Inherited.Tags) > 0 { // some servers accept tags and drop them
+		if err == nil && len(to.Inherited.Tags) > 0 && !to.HasAll && !to.NoMetadata { // some servers accept tags and drop them
 			_, err = CheckAttributes(ctx, from, to, "")
 		}
 		return err

@@ -26,7 +26,10 @@ func Archive(ctx context.Context, src Copied, to filecopy.Target) error {
 		for n := range maxNames {
 			to.At = first.sibling(candidate(first.name(), tag, n)).At
 			err = archiveAs(ctx, f, now, to)
-			if !errcode.Has(err, errcode.DestExists) {
+			// The plain name may hold an older object with the same content and other tags. The later names are
+			// derived from this version, so missing tags there mean that the server drops them.
+			hasOtherTags := n == 0 && errcode.Has(err, errcode.NotRemoved)
+			if !errcode.Has(err, errcode.DestExists) && !hasOtherTags {
 				break
 			}
 		}
@@ -77,17 +80,15 @@ func archiveAs(ctx context.Context, f File, now *content.Version, to filecopy.Ta
 	return remove(ctx, f, now)
 }
 
-// checkArchived fails with dest.exists unless the target has the content of f, and its tags and metadata.
+// checkArchived fails with dest.exists unless the target has the content of f, and with source.not_removed if it lacks
+// the tags or metadata.
 func checkArchived(ctx context.Context, f File, now *content.Version, to filecopy.Target, there *content.Version) error {
 	if now.Kind == content.Link && now.Same(there) {
 		return nil
 	}
-	if _, err := checkEqual(ctx, f, now, fileOf(to), there); err != nil {
+	if _, err := checkEqual(ctx, f, now, fileOf(to), there); err != nil || to.NoMetadata {
 		return err
 	}
 	_, err := filecopy.CheckAttributes(ctx, filecopy.Source{Backend: f.Backend, At: f.At, Version: *now}, to, there.ETag)
-	if errcode.Has(err, errcode.NotRemoved) {
-		return errcode.Errorf(errcode.DestExists, "%s exists and has other tags or metadata", fileOf(to).shown())
-	}
 	return err
 }

@@ -18,6 +18,8 @@ type Object struct {
 	Hidden   Hidden
 	// NoTags means that the server of the object is known to keep no tags.
 	NoTags bool
+	// MayDropTags means that the server may accept the tags of a copy without storing them.
+	MayDropTags bool
 }
 
 // Attributes are what a move gives an object besides its [Metadata]. A copy does not get them.
@@ -79,10 +81,10 @@ func (o *Object) Inherited(d Distance) Attributes {
 }
 
 // KeepsAll reports whether a new object with the inherited attributes certainly has all that the object has.
-// That is never certain for tags, which some servers accept and drop.
 func (o *Object) KeepsAll(d Distance) bool {
 	encrypted := o.Key != "" || o.Encryption != ""
-	return o.Hidden == 0 && len(o.Tags) == 0 && (d == WithinBucket || (d == WithinServer && !encrypted))
+	keepsTags := o.Hidden == 0 && (len(o.Tags) == 0 || !o.MayDropTags)
+	return keepsTags && (d == WithinBucket || (d == WithinServer && !encrypted))
 }
 
 // Unwritable names what the object has and godwit cannot give to a new object in the same kind of store.

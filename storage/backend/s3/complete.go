@@ -82,7 +82,7 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 		return backend.Info{}, err
 	}
 	s.layouts.forget(up.ID)
-	s.restoreRequestedTags(ctx, up.Name, opts.Header)
+	s.restoreRequestedTags(ctx, up.Name, info.ETag, opts)
 	return info, nil
 }
 

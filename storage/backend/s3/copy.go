@@ -38,7 +38,7 @@ func (s *Backend) CopyFile(ctx context.Context, from backend.CopySource, to back
 	opts.Header = s.withInherited(opts.Header, opts.Inherited)
 	info, err := s.copyFile(ctx, from, to, opts)
 	if err == nil {
-		s.restoreRequestedTags(ctx, to.Name(), opts.Header)
+		s.restoreRequestedTags(ctx, to.Name(), info.ETag, opts)
 	}
 	return info, err
 }

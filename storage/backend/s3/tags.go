@@ -15,6 +15,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
 	"godwit/storage/backend/s3/aws"
 )
@@ -51,7 +52,7 @@ func (s *Backend) tags(ctx context.Context, name string) (tags map[string]string
 			return nil
 		}
 		isObject = t.received.Get("Last-Modified") != "" && t.received.Get("ETag") != ""
-		isEmpty = errors.Is(err, io.EOF) && t.received != nil
+		isEmpty = errors.Is(err, io.EOF) && t.received != nil && len(bytes.TrimSpace(t.answer.Bytes())) == 0
 		if isObject || isEmpty {
 			return nil
 		}
@@ -98,14 +99,22 @@ func (s *Backend) putTags(ctx context.Context, name string, tags map[string]stri
 // metadata. Ceph 16 loses both.
 func (s *Backend) mayDropTags() bool { return !aws.IsAWS(s.cfg.Endpoint) }
 
-// restoreTags writes the tags of an object that was just written, unless it has them.
-func (s *Backend) restoreTags(ctx context.Context, name string, want map[string]string) error {
+// restoreTags writes the tags of an object that was just written, unless it has them. PutObjectTagging has no
+// condition, so isOurs must first confirm that no other writer replaced the object.
+func (s *Backend) restoreTags(ctx context.Context, name string, want map[string]string, isOurs func(backend.Info) bool) error {
 	if len(want) == 0 || !s.mayDropTags() {
 		return nil
 	}
 	err := s.checkTags(ctx, name, want)
 	if !errors.Is(err, errTagsMissing) && !errors.Is(err, errUnreadableTags) {
 		return err
+	}
+	current, _, err := s.head(ctx, name)
+	if err != nil {
+		return err
+	}
+	if !isOurs(current) {
+		return &storage.Error{Op: "write tags", Name: name, Kind: storage.ErrMismatch, Err: errOtherVersion}
 	}
 	if err := s.putTags(ctx, name, want); err != nil {
 		return err
@@ -145,11 +154,13 @@ func (s *Backend) tagsToRestore(ctx context.Context, name string, tagged bool) (
 
 // restoreRequestedTags is restoreTags for the tags in the header with which an object was written. It ignores errors,
 // because the object is published and the credentials may be write-only. A move checks the tags itself.
-func (s *Backend) restoreRequestedTags(ctx context.Context, name string, header http.Header) {
-	values, _ := url.ParseQuery(header.Get(headerTags)) // the server rejects a malformed header
+func (s *Backend) restoreRequestedTags(ctx context.Context, name, etag string, opts backend.CompleteOptions) {
+	values, _ := url.ParseQuery(opts.Header.Get(headerTags)) // the server rejects a malformed header
 	tags := map[string]string{}
 	for key := range values {
 		tags[key] = values.Get(key)
 	}
-	_ = s.restoreTags(ctx, name, tags)
+	_ = s.restoreTags(ctx, name, tags, func(current backend.Info) bool {
+		return current.ETag == etag || current.Token == opts.Token
+	})
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/minio/crc64nvme"
+
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
@@ -96,10 +98,49 @@ func TestMoveChecksTags(t *testing.T) {
 	}
 	// The copy without tags exists now, and must not count as the archived object.
 	source := filemove.Copied{File: filemove.File{Backend: store, At: from.At}, Version: from.Version}
-	if err := filemove.Archive(t.Context(), source, to); !errcode.Has(err, errcode.NotRemoved) {
-		t.Errorf("Archive = %v, want %s", err, errcode.NotRemoved)
+	for range 3 {
+		if err := filemove.Archive(t.Context(), source, to); !errcode.Has(err, errcode.NotRemoved) {
+			t.Errorf("Archive = %v, want %s", err, errcode.NotRemoved)
+		}
+	}
+	if n := f.Calls("CopyObject"); n != 2 {
+		t.Errorf("the failed attempts made %d copies, want 2", n)
 	}
 	wantTags(t, store, from.At)
+
+	to.NoMetadata = true
+	if err := filemove.Archive(t.Context(), source, to); err != nil {
+		t.Errorf("Archive with NoMetadata = %v, want nil", err)
+	}
+}
+
+func TestTagsAreNotWrittenToAnotherObject(t *testing.T) {
+	for name, respond := range map[string]func(*testing.T, *s3.Backend) s3test.Fault{
+		"another writer replaced the copy": func(t *testing.T, store *s3.Backend) s3test.Fault {
+			other := backend.CompleteOptions{Token: "other", Replace: true, Size: 5, CRC64: crc64nvme.Checksum([]byte("other"))}
+			if _, err := store.Put(t.Context(), storagetest.At("bucket/out"), []byte("other"), other); err != nil {
+				t.Error(err)
+			}
+			return s3test.Fault{}
+		},
+		"the server responds with the object": func(*testing.T, *s3.Backend) s3test.Fault {
+			return s3test.Fault{Status: http.StatusOK, Raw: "plain text"}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f, store, from := taggedObject(t)
+			f.SetFaults(func(c s3test.Call) s3test.Fault {
+				if c.Op == "GetObjectTagging" && c.Name == "bucket/out" {
+					return respond(t, store)
+				}
+				return s3test.Fault{}
+			})
+			_ = filecopy.Duplicate(t.Context(), from, copyTarget(store))
+			if copies, writes := f.Calls("CopyObject"), f.Calls("PutObjectTagging"); copies != 1 || writes != 0 {
+				t.Errorf("got %d copies and %d writes of tags, want 1 and 0", copies, writes)
+			}
+		})
+	}
 }
 
 func TestSetModTimeKeepsTags(t *testing.T) {

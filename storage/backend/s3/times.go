@@ -70,8 +70,11 @@ func (s *Backend) copyWithTime(ctx context.Context, version backend.CopySource, 
 		return s.copyObject(ctx, version, name, put, opts)
 	})
 	if err == nil || errors.Is(err, storage.ErrUnknown) {
+		isOurs := func(current backend.Info) bool {
+			return current.ETag == etag || (current.Token == info.Token && current.Metadata.ModTime.Unix() == modified.Unix())
+		}
 		// Only this call knows the tags now, so it restores them even if it is canceled.
-		if err := s.restoreTags(context.WithoutCancel(ctx), name, tags); err != nil {
+		if err := s.restoreTags(context.WithoutCancel(ctx), name, tags, isOurs); err != nil {
 			return "", errcode.Errorf(errcode.AttributesLost, "cannot restore the object's tags after setting its time (%s); check its tags",
 				errcode.WithoutAdvice(backend.AsError(err).Message))
 		}
