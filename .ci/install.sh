@@ -36,6 +36,7 @@ kubernetes_tools=$(conda_dir "${kubernetes_packages[@]}")/bin
 airflow_tools=$(conda_dir "${airflow_packages[@]}")/bin
 readonly azurite_dir=$cache/azurite-$azurite_version
 readonly axe_dir=$cache/axe-core-$axe_version
+readonly kernel_dir=$cache/kernel
 
 export PATH=$go_tools:$gobin:$PATH:/usr/sbin
 export GODWIT_TEST_AXE=$axe_dir/lib/node_modules/axe-core/axe.min.js
@@ -107,6 +108,17 @@ install_versitygw() { install_from_source github.com/versity/versitygw/cmd/versi
 
 # install_fake_gcs builds the emulator of Google Cloud Storage, which only .ci/run all needs.
 install_fake_gcs() { install_from_source github.com/fsouza/fake-gcs-server "$fake_gcs_version"; }
+
+# install_power_cuts installs QEMU, and unpacks Debian's kernel for the guest without installing it.
+install_power_cuts() (
+	install_from_debian qemu-system-x86_64:qemu-system-x86 busybox:busybox-static mkfs.ext4:e2fsprogs mkfs.vfat:dosfstools xz:xz-utils
+	[[ ! -d $kernel_dir ]] || return 0
+	cd "$work"
+	apt-get download -q "$(apt-cache depends linux-image-amd64 | sed -n 's/.*Depends: \(linux-image-.*\)/\1/p')"
+	dpkg-deb --extract linux-image-*.deb kernel
+	mkdir -p "$cache"
+	mv kernel "$kernel_dir"
+)
 
 # install_from_debian installs the packages that are missing. Each argument is PROGRAM:PACKAGE or FILE:PACKAGE.
 install_from_debian() {

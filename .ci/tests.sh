@@ -121,6 +121,16 @@ simulation() { go run -exec "$(in_memory)" ./chaos/cmd/chaos -simulate -clocks -
 # seeded plants bugs, which the simulation or the property tests must find.
 seeded() { many_cases -v -run BugsAreSeen ./chaos; }
 
+# power_cuts kills a QEMU guest during and after each kind of job, on ext4 and FAT32.
+power_cuts() {
+	if [[ $(go env GOARCH) != amd64 ]]; then
+		skipped 'power cuts, which need an amd64 machine'
+		return
+	fi
+	install_power_cuts
+	go run ./chaos/cmd/powercut -kernel "$kernel_dir"
+}
+
 # airflow runs the example operator under a real scheduler and triggerer.
 airflow() {
 	install_from_conda "${airflow_packages[@]}"
