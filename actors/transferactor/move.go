@@ -83,7 +83,7 @@ func (t *transferActor) removeSource(ctx actor.Context, e transfer.RemoveSource)
 	}
 	mayBeMixed := copied.Fresh && t.state.MayMixVersions()
 	checkAttributes := t.attributeCheck()
-	setsTime := t.state.Spec.RemoteTime && !e.Found
+	setsTime := (t.state.Spec.RemoteTime || t.state.Spec.Destination.Scheme().ServesFiles()) && !e.Found
 	probe := t.moveProbe
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if err == nil && copied.Fresh {

@@ -47,7 +47,7 @@ func (r *sourceRemover) removeSource(ctx context.Context, e *plan.Entry) error {
 
 // losesTime reports whether the modification time of a file is gone with its source. An archived source keeps its time.
 func (r *sourceRemover) losesTime(e *plan.Entry) bool {
-	return e.Copied && r.archive == nil && r.destination.Local != nil && filemove.LostTime(&e.Synced.Source, &e.Synced.Destination)
+	return e.Copied && r.archive == nil && filemove.LostTime(&e.Synced.Source, &e.Synced.Destination, r.destination.Scheme)
 }
 
 // keepSource ends an entry whose copy is lost. If an earlier run has removed the source without recording
