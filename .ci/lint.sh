@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # The steps of .ci/run that check the source without running it.
 
-# compile fills the build cache with all packages and tests, while the linters are being installed.
-compile() { GOGC=400 go list -tags integration -test -export ./... >/dev/null; }
+# compile fills the build cache while the linters are being installed.
+compile() { GOGC=400 go list -export ./cmd/godwit >/dev/null; }
 
 # format runs the checks that need no compiled code.
 format() {
@@ -22,8 +22,24 @@ format() {
 	fi
 }
 
-# lint runs the linters of .golangci.yml, which include go vet.
-lint() { GOGC=200 golangci-lint run --timeout 1h ./...; }
+# lint runs the linters of .golangci.yml, which include go vet. With empty caches, they must first compile all tests.
+# The packages of the current change therefore go first, and their results are cached for the second run.
+lint() {
+	local -x GOGC=300
+	local changed
+	mapfile -t changed < <(comm -12 <(changed_folders) <(go list -tags integration -f '{{.Dir}}' ./... | sort))
+	((${#changed[@]} == 0)) || golangci-lint run --timeout 1h "${changed[@]}"
+	golangci-lint run --timeout 1h ./...
+}
+
+# changed_folders prints the folders with Go files that are uncommitted, in the last commit, or not yet in origin/main.
+changed_folders() {
+	local base file
+	base=$(git merge-base HEAD~ origin/main 2>/dev/null) || base=HEAD
+	{ git diff --name-only "$base" -- '*.go' && git ls-files --others --exclude-standard '*.go'; } | while read -r file; do
+		dirname "$PWD/$file"
+	done | sort -u
+}
 
 # generated checks that the generated code matches the .proto files, apart from the version of protoc.
 generated() {
