@@ -136,7 +136,9 @@ func TestTagsAreNotWrittenToAnotherObject(t *testing.T) {
 				return s3test.Fault{}
 			})
 			_ = filecopy.Duplicate(t.Context(), from, copyTarget(store))
-			if copies, writes := f.Calls("CopyObject"), f.Calls("PutObjectTagging"); copies != 1 || writes != 0 {
+			copies := f.Calls("CopyObject")
+			writes := f.Calls("PutObjectTagging")
+			if copies != 1 || writes != 0 {
 				t.Errorf("got %d copies and %d writes of tags, want 1 and 0", copies, writes)
 			}
 		})
