@@ -35,7 +35,8 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
-func TestSimulatedMaintenanceDay(t *testing.T) {
+func TestSimulatedMaintenanceDay_Long(t *testing.T) {
+	speedtest.Long(t)
 	t.Parallel()
 	scenario, err := FindScenario(faultMaintenance)
 	if err != nil {
