@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/minio/minio-go/v7"
 
@@ -108,8 +109,8 @@ func isLocked(err error) bool {
 
 // InvalidRequest has many causes, which only the message tells apart.
 var (
-	truncatedMessage        = regexp.MustCompile(`(?i)^$|\bbody\b`)
-	tooManyChecksumsMessage = regexp.MustCompile(`(?i)\b(one|single|multiple)\b.*checksum`)
+	truncatedMessage        = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)^$|\bbody\b`) })
+	tooManyChecksumsMessage = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)\b(one|single|multiple)\b.*checksum`) })
 )
 
 // reportsDamage reports whether a response may mean that the request was truncated or changed in transit.
@@ -118,7 +119,7 @@ func reportsDamage(resp minio.ErrorResponse) bool {
 	case "IncompleteBody", "ClientDisconnect", "InvalidDigest":
 		return true
 	case "InvalidRequest": // Backblaze B2
-		return truncatedMessage.MatchString(resp.Message)
+		return truncatedMessage().MatchString(resp.Message)
 	}
 	// minio-go uses the status line as the code if the body is no S3 error, as in the response of a proxy.
 	return strings.HasPrefix(resp.Code, "400")

@@ -54,7 +54,7 @@ func (t *exchange) fail(op, name string, n requestKind, err error) error {
 			Unsigned:  t.unsigned,
 
 			damaged:          reportsDamage(resp),
-			tooManyChecksums: kind == storage.ErrInvalid && tooManyChecksumsMessage.MatchString(resp.Message),
+			tooManyChecksums: kind == storage.ErrInvalid && tooManyChecksumsMessage().MatchString(resp.Message),
 		},
 	}
 	if kind == storage.ErrUnavailable || kind == storage.ErrUnknown {
