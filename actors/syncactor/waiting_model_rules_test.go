@@ -35,7 +35,9 @@ func (c *waitingCase) checkOldOrder(r waitingResult) {
 	if r.status != syncs.StatusSucceeded && r.attention == "" {
 		c.fail("the run is %s, but needs no attention", r.status)
 	}
-	if r.status == syncs.StatusSucceeded && r.attention != "" && !c.isDisturbed() {
+	// The WebDAV server cannot set modification times, which a move reports.
+	lostTimes := r.attention == errcode.AttributesLost && c.spec.RemoveSource && c.spec.Template.Destination.Scheme().Name == "webdav"
+	if r.status == syncs.StatusSucceeded && r.attention != "" && !lostTimes && !c.isDisturbed() {
 		c.fail("nothing has happened meanwhile, but the run needs attention")
 	}
 }

@@ -298,14 +298,15 @@ func TestUnreadableCopyKeepsTheSource(t *testing.T) {
 
 func TestMoveToWriteOnlyBucket(t *testing.T) {
 	for _, c := range []struct {
-		name             string
-		ignores, damages bool
-		size, code       int
+		name                         string
+		ignores, ignoresMD5, damages bool
+		size, code                   int
 	}{
 		{name: "verified checksum"},
 		{name: "verified parts", size: 6 << 20},
 		{name: "MD5 in the ETag", ignores: true},
-		{name: "other MD5 in the ETag", ignores: true, damages: true, code: 1},
+		{name: "rejected MD5", ignores: true, damages: true},
+		{name: "other MD5 in the ETag", ignores: true, ignoresMD5: true, damages: true, code: 1},
 		{name: "unverified parts", ignores: true, size: 6 << 20, code: 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -318,7 +319,13 @@ func TestMoveToWriteOnlyBucket(t *testing.T) {
 			if c.ignores {
 				server = w.withoutChecksums()
 			}
-			t.Setenv("AWS_ENDPOINT_URL", "http://"+listenLocally(t, d.ofRequests(server)))
+			front := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if c.ignoresMD5 {
+					r.Header.Del("Content-Md5")
+				}
+				server.ServeHTTP(w, r)
+			})
+			t.Setenv("AWS_ENDPOINT_URL", "http://"+listenLocally(t, d.ofRequests(front)))
 			w.s3.SetFaults(func(call s3test.Call) s3test.Fault {
 				if call.Op == "HeadObject" || call.Op == "GetObject" {
 					return s3test.Fault{Status: http.StatusForbidden, Code: "AccessDenied"}
@@ -330,6 +337,9 @@ func TestMoveToWriteOnlyBucket(t *testing.T) {
 			out := w.exits(t, c.code, "mv", from+"/a.csv", "s3://one/", "--part-size=5MiB", "--retries=0")
 			if kept := len(filesIn(t, from)) > 0; kept != (c.code != 0) || kept != strings.Contains(out, "its copy cannot be read") {
 				t.Errorf("the source was kept: %t\n%s", kept, out)
+			}
+			if c.code == 0 && !bytes.HasPrefix(w.s3.Objects()["one/a.csv"], []byte(soundText)) {
+				t.Error("the object is missing or damaged")
 			}
 		})
 	}
