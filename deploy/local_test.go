@@ -107,7 +107,12 @@ func TestReadmeCluster_Long(t *testing.T) {
 	origin, content := startOrigin(t, 4<<20)
 	_, commands, _ := strings.Cut(string(readme), "## Run a cluster\n\n```sh\n")
 	commands, _, _ = strings.Cut(commands, "```")
-	commands = strings.NewReplacer("https://go.dev", origin, "deploy/local.sh", "'"+script+"'").Replace(commands)
+	checksum := fmt.Sprintf("sha256:%x", sha256.Sum256(content))
+	commands = strings.NewReplacer(
+		"https://go.dev", origin,
+		"deploy/local.sh", "'"+script+"'",
+		"--detach", "--detach --checksum "+checksum,
+	).Replace(commands)
 	if strings.Count(commands, "://") != strings.Count(commands, origin) {
 		t.Fatalf("the commands would leave this machine:\n%s", commands)
 	}
@@ -117,7 +122,7 @@ func TestReadmeCluster_Long(t *testing.T) {
 	cmd.Dir = filepath.Dir(l.home)
 	cmd.Env = append(l.environ(), "PATH="+filepath.Dir(l.program)+":"+os.Getenv("PATH"))
 	out, err := cmd.CombinedOutput()
-	want := fmt.Sprintf("sha256:%x  completed", sha256.Sum256(content))
+	want := checksum + "  completed"
 	if err != nil || !bytes.Contains(out, []byte(want)) {
 		t.Errorf("the commands exited with %v, want nil and the output %q:\n%s", err, want, out)
 	}
