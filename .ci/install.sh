@@ -40,6 +40,9 @@ readonly kernel_dir=$cache/kernel
 
 export PATH=$go_tools:$gobin:$PATH:/usr/sbin
 export GODWIT_TEST_AXE=$axe_dir/lib/node_modules/axe-core/axe.min.js
+# Cached findings contain absolute paths. Those of another checkout would not match the exclusions in .golangci.yml.
+GOLANGCI_LINT_CACHE=$cache/lint/$(cksum <<<"$PWD" | cut -d ' ' -f 1)
+export GOLANGCI_LINT_CACHE
 export CI=true DEBIAN_FRONTEND=noninteractive
 # Without cgo and with -trimpath, tests, linters, release builds and other checkouts all share the build cache.
 export CGO_ENABLED=0
