@@ -101,13 +101,17 @@ install_servers() {
 	has pure-pw || extract_from_debian pure-ftpd usr/bin/pure-pw
 	install_from_conda "${go_packages[@]}"
 	[[ -x $go_tools/helm ]] || install_from_source helm.sh/helm/v3/cmd/helm "v$helm_version"
-	install_from_conda "${s3_packages[@]}"
-	[[ -x $azurite_dir/bin/azurite-blob ]] || install_from_npm "$azurite_dir" "azurite@$azurite_version"
 	[[ -f $GODWIT_TEST_AXE ]] || install_from_npm "$axe_dir" "axe-core@$axe_version"
 }
 
 # install_versitygw builds the S3 server of the integration tests, which neither Debian nor conda-forge has.
 install_versitygw() { install_from_source github.com/versity/versitygw/cmd/versitygw "$versitygw_version"; }
+
+# install_object_stores installs MinIO, SeaweedFS and the emulator of Azure Blob Storage, which only .ci/run all needs.
+install_object_stores() {
+	install_from_conda "${s3_packages[@]}"
+	[[ -x $azurite_dir/bin/azurite-blob ]] || install_from_npm "$azurite_dir" "azurite@$azurite_version"
+}
 
 # install_fake_gcs builds the emulator of Google Cloud Storage, which only .ci/run all needs.
 install_fake_gcs() { install_from_source github.com/fsouza/fake-gcs-server "$fake_gcs_version"; }

@@ -110,6 +110,7 @@ deploy() {
 # bench runs every benchmark with tiny files, and then compares those for small files with the last release.
 # It fails if godwit fails or leaves a wrong result, never because of speed.
 bench() {
+	install_object_stores
 	install_fake_gcs
 	run_bench -scale 0.002 -rounds 1
 	if git cat-file -e "$last_release^{commit}" 2>/dev/null; then

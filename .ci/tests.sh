@@ -29,15 +29,6 @@ packages_with_tagged_tests() {
 	go list -tags integration -f "$template" ./... | sort | comm -13 "$work/untagged" - | cut -f 1
 }
 
-# servers runs the long tests that mostly wait for real servers. The others are left to .ci/run all.
-servers() {
-	local list packages
-	list=$(git grep --untracked -l '^func Test.*_Long(' -- '*.go' ':!chaos' ':!storage/backend/gcs' | sed 's|^|./|; s|/[^/]*$||' | sort -u)
-	mapfile -t packages <<<"$list"
-	long_tier go_test -tags integration -p 4 -count 1 -run '_Long$|^TestSuite$/rclone' -skip '^Test(ManyHistories|ManyTransfers|Cluster)_Long$' \
-		"${packages[@]}" ./storage/backend/{ftp,web,webdav}
-}
-
 python() { test_python_client "$PWD/clients/python" Direct BehindNginx; }
 
 # test_python_client tests the client in a folder. The other arguments select test classes, which run in parallel.
@@ -53,14 +44,10 @@ demo() {
 	go run ./cmd/godwit demo --nodes 1 --transfers 2 --size 16M -o json
 }
 
-# chaos runs three nodes under each of five fault scenarios.
+# chaos runs three nodes under kills, and then under mixed faults.
 chaos() {
-	local scenario
-	for scenario in kill torture partition; do
-		go run ./chaos/cmd/chaos -scenario "$scenario" -duration 30s
-	done
-	go run ./chaos/cmd/chaos -scenario inbox -duration 25s
-	go run ./chaos/cmd/chaos -scenario postgres -duration 12s -pause 700ms -transfers 10 -size 4194304
+	go run ./chaos/cmd/chaos -scenario kill -duration 30s
+	go run ./chaos/cmd/chaos -scenario torture -duration 30s
 }
 
 mapfile -t race_packages < <(sed '/^#/d; /^$/d' .ci/race-packages.txt)
@@ -73,6 +60,23 @@ race_build() { CGO_ENABLED=1 GOGC=400 go list -race -test -export "${race_packag
 race() { go_test_race -p 3 "${race_packages[@]}"; }
 
 # Before a release
+
+# servers runs the long tests that mostly wait for real servers. The step long runs the others.
+servers() {
+	local list packages
+	install_object_stores
+	list=$(git grep --untracked -l '^func Test.*_Long(' -- '*.go' ':!chaos' ':!storage/backend/gcs' | sed 's|^|./|; s|/[^/]*$||' | sort -u)
+	mapfile -t packages <<<"$list"
+	long_tier go_test -tags integration -p 4 -count 1 -run '_Long$|^TestSuite$/rclone' -skip '^Test(ManyHistories|ManyTransfers|Cluster)_Long$' \
+		"${packages[@]}" ./storage/backend/{ftp,web,webdav}
+}
+
+# chaos_more runs the fault scenarios that the gate omits.
+chaos_more() {
+	go run ./chaos/cmd/chaos -scenario partition -duration 30s
+	go run ./chaos/cmd/chaos -scenario inbox -duration 25s
+	go run ./chaos/cmd/chaos -scenario postgres -duration 12s -pause 700ms -transfers 10 -size 4194304
+}
 
 # race_full runs the race detector on all packages, except those that only start processes or have no goroutines.
 race_full() {
@@ -100,6 +104,7 @@ random_tests() {
 # The property tests run separately, because they use all cores and the nodes of other tests would lose their leases.
 long() {
 	local list packages no_long_form='Simulation|KillNodeMidTransfer|KillGetToFile|BadRequests|BadFraming|TwoLengths|Secrets|ServeRefuses|Mirrors|Redirects'
+	install_object_stores
 	list=$(go list -tags integration ./chaos/... | grep -v /protocols)
 	mapfile -t packages <<<"$list"
 	long_tier go test -tags integration -timeout 40m -skip "BugsAreSeen|^Test($no_long_form)\$" "${packages[@]}"
