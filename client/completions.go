@@ -79,14 +79,15 @@ func (c *Client) EnableCompletionGroup(ctx context.Context, id string) (*pb.Comp
 }
 
 // RetryCompletionGroup creates and returns a new group with the failed members of an ended group, including
-// those that have been retried since. The request is sent to another server only if the first server was not reached.
+// those that have been retried since. If the task has not run, the new group has all members.
+// The request is sent to another server only if the first server was not reached.
 func (c *Client) RetryCompletionGroup(ctx context.Context, id string) (*pb.CompletionGroup, error) {
 	return call[*pb.CompletionGroup](ctx, c, operation{name: "retry completion group", id: id, nonIdempotent: true},
 		&pb.RetryCompletionGroupRequest{Id: id})
 }
 
-// DeleteCompletionGroup removes a completion group. It fails with "state.conflict" if the group has
-// members and has not ended. The request is repeated after a lost response, and may then fail with
+// DeleteCompletionGroup removes a completion group. It fails with "state.conflict" if the group is
+// enabled and has not ended. The request is repeated after a lost response, and may then fail with
 // "completion.not_found".
 func (c *Client) DeleteCompletionGroup(ctx context.Context, id string) error {
 	_, err := call[*pb.DeleteCompletionGroupResponse](ctx, c, operation{name: "delete completion group", id: id},
@@ -101,7 +102,8 @@ func CompletionEnded(s pb.CompletionGroup_Status) bool {
 
 // WaitCompletionGroup waits until a completion group has ended, and returns the last state seen. If
 // progress is not nil, it is called periodically with the state of the group. A failure of the
-// group or its members is not returned as an error. Like [Client.Watch], the wait survives
+// group or its members is not returned as an error: see the fields Error and MemberError, and
+// Attention for a member's warning. Like [Client.Watch], the wait survives
 // unresponsive servers. Canceling ctx does not affect the group.
 func (c *Client) WaitCompletionGroup(ctx context.Context, id string, progress func(*pb.CompletionGroup)) (*pb.CompletionGroup, error) {
 	return waitFor(ctx, c, operation{name: "wait for completion group", id: id},

@@ -257,7 +257,7 @@ paths:
         - CompletionService
   /godwit.v1.CompletionService/DeleteCompletionGroup:
     post:
-      description: Fails with state.conflict if the group has members and has not ended.
+      description: Fails with state.conflict if the group is enabled and has not ended. The members are not affected.
       operationId: DeleteCompletionGroup
       requestBody:
         content:
@@ -339,7 +339,7 @@ paths:
         - CompletionService
   /godwit.v1.CompletionService/RetryCompletionGroup:
     post:
-      description: Creates a new group from an ended group, with that group's task and failed members. It then retries those members, enables the new group and returns it. The new group also takes the members that have been retried since the end and, if the task has not run, the completed members.
+      description: Creates a new group from an ended group, with that group's task and failed members. It then retries those members, enables the new group and returns it. The new group also takes the members that have been retried since the end and, if the task has not run, all other members. Fails with state.conflict if too many members were canceled or removed to meet the policy. A large group is still OPEN when the call returns.
       operationId: RetryCompletionGroup
       requestBody:
         content:
@@ -3297,6 +3297,10 @@ components:
           items:
             type: string
           type: array
+        kept:
+          description: The number of transfers that DELETE skipped, because their completion group may still need them for its task.
+          format: int32
+          type: integer
         matched:
           description: matched is the number of transfers to which the action applies. ids lists the first 1000 of them.
           format: int32
@@ -3526,7 +3530,7 @@ components:
       properties:
         attention:
           $ref: '#/components/schemas/Error'
-          description: 'Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its task needs attention, or its members have ended and nothing will enable it.'
+          description: 'Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its task needs attention, or its members have ended and nothing will enable it. Otherwise, GetCompletionGroup returns the first warning of a completed member here once the group has ended, with field set to "members".'
           readOnly: true
         autoEnableAfter:
           description: Enables the group automatically this long after its creation, unless it is already enabled. Seconds followed by s, such as 3600s.
@@ -3573,6 +3577,10 @@ components:
           additionalProperties:
             type: string
           type: object
+        memberError:
+          $ref: '#/components/schemas/Error'
+          description: 'Output only, from GetCompletionGroup for an ended group: the file name and the error of the first failed member, or else of the first canceled one.'
+          readOnly: true
         members:
           $ref: '#/components/schemas/CompletionMembers'
           description: Output only.
@@ -3680,7 +3688,7 @@ components:
               url: https://example.com/hook
       properties:
         again:
-          description: Replaces an ended group of this id with a new group. Fails with state.conflict if the existing group is enabled and has not ended. A webhook with the same URL keeps its secret unless a new secret is given.
+          description: Replaces an ended group of this id with a new group. Fails with state.conflict if the existing group is enabled and has not ended. A webhook with the same URL keeps its secret unless a new secret is given. An open group keeps its members, and takes the new deadline.
           type: boolean
         completionGroup:
           $ref: '#/components/schemas/CompletionGroup'
@@ -4561,7 +4569,7 @@ components:
       properties:
         attention:
           $ref: '#/components/schemas/Error'
-          description: 'Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its task needs attention, or its members have ended and nothing will enable it.'
+          description: 'Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its task needs attention, or its members have ended and nothing will enable it. Otherwise, GetCompletionGroup returns the first warning of a completed member here once the group has ended, with field set to "members".'
           readOnly: true
         autoEnableAfter:
           description: Enables the group automatically this long after its creation, unless it is already enabled. Seconds followed by s, such as 3600s.
@@ -4608,6 +4616,10 @@ components:
           additionalProperties:
             type: string
           type: object
+        memberError:
+          $ref: '#/components/schemas/Error'
+          description: 'Output only, from GetCompletionGroup for an ended group: the file name and the error of the first failed member, or else of the first canceled one.'
+          readOnly: true
         members:
           $ref: '#/components/schemas/CompletionMembers'
           description: Output only.
@@ -7255,6 +7267,9 @@ components:
           description: 'Output only: the name of the caller who created the transfer, as in Caller. Empty on a server without authentication, and for transfers that a sync, a task or a warm set has created.'
           readOnly: true
           type: string
+        deferJoin:
+          description: 'In a create call: if the transfer already exists, do not add it to completion_group. The response has this field if the transfer is not a member. Call AddTransfers once you decide to use it.'
+          type: boolean
         destination:
           $ref: '#/components/schemas/Endpoint'
           description: A URL that ends in a slash is a folder, unless it is that of a web server. The file is then named after the source or by its server, and the response has the whole URL.

@@ -191,8 +191,12 @@ type CompletionGroup struct {
 	// Sends the event godwit.completion_group.failed to the webhook if the policy cannot be met.
 	WebhookOnFailure *bool `protobuf:"varint,140,opt,name=webhook_on_failure,json=webhookOnFailure,proto3,oneof" json:"webhook_on_failure,omitempty"`
 	// Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its
-	// task needs attention, or its members have ended and nothing will enable it.
-	Attention     *Error `protobuf:"bytes,160,opt,name=attention,proto3" json:"attention,omitempty"`
+	// task needs attention, or its members have ended and nothing will enable it. Otherwise, GetCompletionGroup returns
+	// the first warning of a completed member here once the group has ended, with field set to "members".
+	Attention *Error `protobuf:"bytes,160,opt,name=attention,proto3" json:"attention,omitempty"`
+	// Output only, from GetCompletionGroup for an ended group: the file name and the error of the first failed member, or
+	// else of the first canceled one.
+	MemberError   *Error `protobuf:"bytes,161,opt,name=member_error,json=memberError,proto3,oneof" json:"member_error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -384,6 +388,13 @@ func (x *CompletionGroup) GetWebhookOnFailure() bool {
 func (x *CompletionGroup) GetAttention() *Error {
 	if x != nil {
 		return x.Attention
+	}
+	return nil
+}
+
+func (x *CompletionGroup) GetMemberError() *Error {
+	if x != nil {
+		return x.MemberError
 	}
 	return nil
 }
@@ -581,7 +592,7 @@ type CreateCompletionGroupRequest struct {
 	CompletionGroup *CompletionGroup `protobuf:"bytes,1,opt,name=completion_group,json=completionGroup,proto3" json:"completion_group,omitempty"`
 	// Replaces an ended group of this id with a new group. Fails with state.conflict if the existing
 	// group is enabled and has not ended. A webhook with the same URL keeps its secret unless a new
-	// secret is given.
+	// secret is given. An open group keeps its members, and takes the new deadline.
 	Again         bool `protobuf:"varint,2,opt,name=again,proto3" json:"again,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1047,8 +1058,7 @@ var File_godwit_v1_completion_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_completion_proto_rawDesc = "" +
 	"\n" +
-	"\x1agodwit/v1/completion.proto\x12\tgodwit.v1\x1a\x14godwit/v1/task.proto\x1a\x18godwit/v1/transfer.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd4\n" +
-	"\n" +
+	"\x1agodwit/v1/completion.proto\x12\tgodwit.v1\x1a\x14godwit/v1/task.proto\x1a\x18godwit/v1/transfer.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa0\v\n" +
 	"\x0fCompletionGroup\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aenabled\x18\x02 \x01(\bR\aenabled\x129\n" +
@@ -1076,7 +1086,8 @@ const file_godwit_v1_completion_proto_rawDesc = "" +
 	"\x05error\x18\x14 \x01(\v2\x10.godwit.v1.ErrorR\x05error\x12=\n" +
 	"\rnotifications\x18\x15 \x03(\v2\x17.godwit.v1.NotificationR\rnotifications\x122\n" +
 	"\x12webhook_on_failure\x18\x8c\x01 \x01(\bH\x01R\x10webhookOnFailure\x88\x01\x01\x12/\n" +
-	"\tattention\x18\xa0\x01 \x01(\v2\x10.godwit.v1.ErrorR\tattention\x1a9\n" +
+	"\tattention\x18\xa0\x01 \x01(\v2\x10.godwit.v1.ErrorR\tattention\x129\n" +
+	"\fmember_error\x18\xa1\x01 \x01(\v2\x10.godwit.v1.ErrorH\x02R\vmemberError\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\\\n" +
@@ -1095,7 +1106,8 @@ const file_godwit_v1_completion_proto_rawDesc = "" +
 	"\n" +
 	"\x06QUORUM\x10\x03B\x12\n" +
 	"\x10_start_on_enableB\x15\n" +
-	"\x13_webhook_on_failure\"\x9a\x01\n" +
+	"\x13_webhook_on_failureB\x0f\n" +
+	"\r_member_error\"\x9a\x01\n" +
 	"\x11CompletionMembers\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\x05R\x05total\x12\x1c\n" +
 	"\tcompleted\x18\x02 \x01(\x05R\tcompleted\x12\x16\n" +
@@ -1199,30 +1211,31 @@ var file_godwit_v1_completion_proto_depIdxs = []int32{
 	19, // 12: godwit.v1.CompletionGroup.error:type_name -> godwit.v1.Error
 	20, // 13: godwit.v1.CompletionGroup.notifications:type_name -> godwit.v1.Notification
 	19, // 14: godwit.v1.CompletionGroup.attention:type_name -> godwit.v1.Error
-	21, // 15: godwit.v1.TaskSummary.status:type_name -> godwit.v1.Task.Status
-	22, // 16: godwit.v1.SubmitTemplate.transfer:type_name -> godwit.v1.Transfer
-	2,  // 17: godwit.v1.CreateCompletionGroupRequest.completion_group:type_name -> godwit.v1.CompletionGroup
-	0,  // 18: godwit.v1.ListCompletionGroupsRequest.statuses:type_name -> godwit.v1.CompletionGroup.Status
-	2,  // 19: godwit.v1.ListCompletionGroupsResponse.completion_groups:type_name -> godwit.v1.CompletionGroup
-	6,  // 20: godwit.v1.CompletionService.CreateCompletionGroup:input_type -> godwit.v1.CreateCompletionGroupRequest
-	7,  // 21: godwit.v1.CompletionService.GetCompletionGroup:input_type -> godwit.v1.GetCompletionGroupRequest
-	8,  // 22: godwit.v1.CompletionService.ListCompletionGroups:input_type -> godwit.v1.ListCompletionGroupsRequest
-	10, // 23: godwit.v1.CompletionService.AddTransfers:input_type -> godwit.v1.AddTransfersRequest
-	11, // 24: godwit.v1.CompletionService.EnableCompletionGroup:input_type -> godwit.v1.EnableCompletionGroupRequest
-	12, // 25: godwit.v1.CompletionService.RetryCompletionGroup:input_type -> godwit.v1.RetryCompletionGroupRequest
-	13, // 26: godwit.v1.CompletionService.DeleteCompletionGroup:input_type -> godwit.v1.DeleteCompletionGroupRequest
-	2,  // 27: godwit.v1.CompletionService.CreateCompletionGroup:output_type -> godwit.v1.CompletionGroup
-	2,  // 28: godwit.v1.CompletionService.GetCompletionGroup:output_type -> godwit.v1.CompletionGroup
-	9,  // 29: godwit.v1.CompletionService.ListCompletionGroups:output_type -> godwit.v1.ListCompletionGroupsResponse
-	2,  // 30: godwit.v1.CompletionService.AddTransfers:output_type -> godwit.v1.CompletionGroup
-	2,  // 31: godwit.v1.CompletionService.EnableCompletionGroup:output_type -> godwit.v1.CompletionGroup
-	2,  // 32: godwit.v1.CompletionService.RetryCompletionGroup:output_type -> godwit.v1.CompletionGroup
-	14, // 33: godwit.v1.CompletionService.DeleteCompletionGroup:output_type -> godwit.v1.DeleteCompletionGroupResponse
-	27, // [27:34] is the sub-list for method output_type
-	20, // [20:27] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	19, // 15: godwit.v1.CompletionGroup.member_error:type_name -> godwit.v1.Error
+	21, // 16: godwit.v1.TaskSummary.status:type_name -> godwit.v1.Task.Status
+	22, // 17: godwit.v1.SubmitTemplate.transfer:type_name -> godwit.v1.Transfer
+	2,  // 18: godwit.v1.CreateCompletionGroupRequest.completion_group:type_name -> godwit.v1.CompletionGroup
+	0,  // 19: godwit.v1.ListCompletionGroupsRequest.statuses:type_name -> godwit.v1.CompletionGroup.Status
+	2,  // 20: godwit.v1.ListCompletionGroupsResponse.completion_groups:type_name -> godwit.v1.CompletionGroup
+	6,  // 21: godwit.v1.CompletionService.CreateCompletionGroup:input_type -> godwit.v1.CreateCompletionGroupRequest
+	7,  // 22: godwit.v1.CompletionService.GetCompletionGroup:input_type -> godwit.v1.GetCompletionGroupRequest
+	8,  // 23: godwit.v1.CompletionService.ListCompletionGroups:input_type -> godwit.v1.ListCompletionGroupsRequest
+	10, // 24: godwit.v1.CompletionService.AddTransfers:input_type -> godwit.v1.AddTransfersRequest
+	11, // 25: godwit.v1.CompletionService.EnableCompletionGroup:input_type -> godwit.v1.EnableCompletionGroupRequest
+	12, // 26: godwit.v1.CompletionService.RetryCompletionGroup:input_type -> godwit.v1.RetryCompletionGroupRequest
+	13, // 27: godwit.v1.CompletionService.DeleteCompletionGroup:input_type -> godwit.v1.DeleteCompletionGroupRequest
+	2,  // 28: godwit.v1.CompletionService.CreateCompletionGroup:output_type -> godwit.v1.CompletionGroup
+	2,  // 29: godwit.v1.CompletionService.GetCompletionGroup:output_type -> godwit.v1.CompletionGroup
+	9,  // 30: godwit.v1.CompletionService.ListCompletionGroups:output_type -> godwit.v1.ListCompletionGroupsResponse
+	2,  // 31: godwit.v1.CompletionService.AddTransfers:output_type -> godwit.v1.CompletionGroup
+	2,  // 32: godwit.v1.CompletionService.EnableCompletionGroup:output_type -> godwit.v1.CompletionGroup
+	2,  // 33: godwit.v1.CompletionService.RetryCompletionGroup:output_type -> godwit.v1.CompletionGroup
+	14, // 34: godwit.v1.CompletionService.DeleteCompletionGroup:output_type -> godwit.v1.DeleteCompletionGroupResponse
+	28, // [28:35] is the sub-list for method output_type
+	21, // [21:28] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_completion_proto_init() }

@@ -681,8 +681,11 @@ type Transfer struct {
 	// With auto_name and OVERWRITE: the download replaces the file of another URL, and completes with
 	// the warning name.collision. Set it after a call has failed with that code.
 	ReplaceOtherUrl *bool `protobuf:"varint,280,opt,name=replace_other_url,json=replaceOtherUrl,proto3,oneof" json:"replace_other_url,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// In a create call: if the transfer already exists, do not add it to completion_group. The response has this field
+	// if the transfer is not a member. Call AddTransfers once you decide to use it.
+	DeferJoin     *bool `protobuf:"varint,290,opt,name=defer_join,json=deferJoin,proto3,oneof" json:"defer_join,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Transfer) Reset() {
@@ -1271,6 +1274,13 @@ func (x *Transfer) GetDisplaced() string {
 func (x *Transfer) GetReplaceOtherUrl() bool {
 	if x != nil && x.ReplaceOtherUrl != nil {
 		return *x.ReplaceOtherUrl
+	}
+	return false
+}
+
+func (x *Transfer) GetDeferJoin() bool {
+	if x != nil && x.DeferJoin != nil {
+		return *x.DeferJoin
 	}
 	return false
 }
@@ -4531,7 +4541,9 @@ type BulkTransfersResponse struct {
 	// The number of transfers that were changed.
 	Changed int32 `protobuf:"varint,3,opt,name=changed,proto3" json:"changed,omitempty"`
 	// The errors of the first 100 transfers for which the action was refused, by id.
-	Refused       map[string]*Error `protobuf:"bytes,4,rep,name=refused,proto3" json:"refused,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Refused map[string]*Error `protobuf:"bytes,4,rep,name=refused,proto3" json:"refused,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The number of transfers that DELETE skipped, because their completion group may still need them for its task.
+	Kept          *int32 `protobuf:"varint,5,opt,name=kept,proto3,oneof" json:"kept,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4592,6 +4604,13 @@ func (x *BulkTransfersResponse) GetRefused() map[string]*Error {
 		return x.Refused
 	}
 	return nil
+}
+
+func (x *BulkTransfersResponse) GetKept() int32 {
+	if x != nil && x.Kept != nil {
+		return *x.Kept
+	}
+	return 0
 }
 
 type WatchTransfersRequest struct {
@@ -5416,7 +5435,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8a \n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xbe \n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x12\x17\n" +
@@ -5516,7 +5535,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"name_later\x18\xe6\x01 \x01(\bH\fR\tnameLater\x88\x01\x01\x12\x1e\n" +
 	"\astalled\x18\xfa\x01 \x01(\bH\rR\astalled\x88\x01\x01\x12\"\n" +
 	"\tdisplaced\x18\xfb\x01 \x01(\tH\x0eR\tdisplaced\x88\x01\x01\x120\n" +
-	"\x11replace_other_url\x18\x98\x02 \x01(\bH\x0fR\x0freplaceOtherUrl\x88\x01\x01\x1a9\n" +
+	"\x11replace_other_url\x18\x98\x02 \x01(\bH\x0fR\x0freplaceOtherUrl\x88\x01\x01\x12#\n" +
+	"\n" +
+	"defer_join\x18\xa2\x02 \x01(\bH\x10R\tdeferJoin\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -5566,7 +5587,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\b_stalledB\f\n" +
 	"\n" +
 	"_displacedB\x14\n" +
-	"\x12_replace_other_url\"\xb8\x04\n" +
+	"\x12_replace_other_urlB\r\n" +
+	"\v_defer_join\"\xb8\x04\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +
@@ -5913,15 +5935,17 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x05RETRY\x10\x05\x12\x0f\n" +
 	"\vACKNOWLEDGE\x10\x06\x12\n" +
 	"\n" +
-	"\x06DELETE\x10\a\"\xf4\x01\n" +
+	"\x06DELETE\x10\a\"\x96\x02\n" +
 	"\x15BulkTransfersResponse\x12\x18\n" +
 	"\amatched\x18\x01 \x01(\x05R\amatched\x12\x10\n" +
 	"\x03ids\x18\x02 \x03(\tR\x03ids\x12\x18\n" +
 	"\achanged\x18\x03 \x01(\x05R\achanged\x12G\n" +
-	"\arefused\x18\x04 \x03(\v2-.godwit.v1.BulkTransfersResponse.RefusedEntryR\arefused\x1aL\n" +
+	"\arefused\x18\x04 \x03(\v2-.godwit.v1.BulkTransfersResponse.RefusedEntryR\arefused\x12\x17\n" +
+	"\x04kept\x18\x05 \x01(\x05H\x00R\x04kept\x88\x01\x01\x1aL\n" +
 	"\fRefusedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12&\n" +
-	"\x05value\x18\x02 \x01(\v2\x10.godwit.v1.ErrorR\x05value:\x028\x01\"`\n" +
+	"\x05value\x18\x02 \x01(\v2\x10.godwit.v1.ErrorR\x05value:\x028\x01B\a\n" +
+	"\x05_kept\"`\n" +
 	"\x15WatchTransfersRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x1f\n" +
 	"\vskip_queued\x18\x02 \x01(\bR\n" +
@@ -6254,6 +6278,7 @@ func file_godwit_v1_transfer_proto_init() {
 	file_godwit_v1_transfer_proto_msgTypes[23].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[28].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[32].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[42].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[52].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[54].OneofWrappers = []any{}
 	type x struct{}

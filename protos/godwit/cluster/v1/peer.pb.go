@@ -3640,6 +3640,52 @@ func (x *MemberCall) GetStatus() string {
 	return ""
 }
 
+// DeleteCompletionCall removes a completion group.
+type DeleteCompletionCall struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Also removes an open group that has members.
+	Force         bool `protobuf:"varint,1,opt,name=force,proto3" json:"force,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteCompletionCall) Reset() {
+	*x = DeleteCompletionCall{}
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteCompletionCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteCompletionCall) ProtoMessage() {}
+
+func (x *DeleteCompletionCall) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteCompletionCall.ProtoReflect.Descriptor instead.
+func (*DeleteCompletionCall) Descriptor() ([]byte, []int) {
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *DeleteCompletionCall) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
 // GroupChange changes the fields that are set.
 type GroupChange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3656,7 +3702,7 @@ type GroupChange struct {
 
 func (x *GroupChange) Reset() {
 	*x = GroupChange{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[50]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3668,7 +3714,7 @@ func (x *GroupChange) String() string {
 func (*GroupChange) ProtoMessage() {}
 
 func (x *GroupChange) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[50]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3681,7 +3727,7 @@ func (x *GroupChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupChange.ProtoReflect.Descriptor instead.
 func (*GroupChange) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{50}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *GroupChange) GetEtag() string {
@@ -3744,7 +3790,7 @@ type Move struct {
 
 func (x *Move) Reset() {
 	*x = Move{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[51]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3756,7 +3802,7 @@ func (x *Move) String() string {
 func (*Move) ProtoMessage() {}
 
 func (x *Move) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[51]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3769,7 +3815,7 @@ func (x *Move) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Move.ProtoReflect.Descriptor instead.
 func (*Move) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{51}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Move) GetId() string {
@@ -3802,7 +3848,7 @@ type Empty struct {
 
 func (x *Empty) Reset() {
 	*x = Empty{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[52]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3814,7 +3860,7 @@ func (x *Empty) String() string {
 func (*Empty) ProtoMessage() {}
 
 func (x *Empty) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[52]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3827,7 +3873,7 @@ func (x *Empty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Empty.ProtoReflect.Descriptor instead.
 func (*Empty) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{52}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{53}
 }
 
 // ShareCall requests bandwidth from the node that distributes the rate of a network link. The node
@@ -3844,7 +3890,7 @@ type ShareCall struct {
 
 func (x *ShareCall) Reset() {
 	*x = ShareCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3856,7 +3902,7 @@ func (x *ShareCall) String() string {
 func (*ShareCall) ProtoMessage() {}
 
 func (x *ShareCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3869,7 +3915,7 @@ func (x *ShareCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareCall.ProtoReflect.Descriptor instead.
 func (*ShareCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{53}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ShareCall) GetLink() string {
@@ -3901,7 +3947,7 @@ type ShareResult struct {
 
 func (x *ShareResult) Reset() {
 	*x = ShareResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[54]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3913,7 +3959,7 @@ func (x *ShareResult) String() string {
 func (*ShareResult) ProtoMessage() {}
 
 func (x *ShareResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[54]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3926,7 +3972,7 @@ func (x *ShareResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareResult.ProtoReflect.Descriptor instead.
 func (*ShareResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{54}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{55}
 }
 
 // LeadCall asks which transfer is the leader for the content that key identifies, that is, which
@@ -3943,7 +3989,7 @@ type LeadCall struct {
 
 func (x *LeadCall) Reset() {
 	*x = LeadCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[55]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3955,7 +4001,7 @@ func (x *LeadCall) String() string {
 func (*LeadCall) ProtoMessage() {}
 
 func (x *LeadCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[55]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3968,7 +4014,7 @@ func (x *LeadCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeadCall.ProtoReflect.Descriptor instead.
 func (*LeadCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{55}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *LeadCall) GetKey() []byte {
@@ -4001,7 +4047,7 @@ type LeadResult struct {
 
 func (x *LeadResult) Reset() {
 	*x = LeadResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[56]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4013,7 +4059,7 @@ func (x *LeadResult) String() string {
 func (*LeadResult) ProtoMessage() {}
 
 func (x *LeadResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[56]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4026,7 +4072,7 @@ func (x *LeadResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeadResult.ProtoReflect.Descriptor instead.
 func (*LeadResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{56}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *LeadResult) GetId() string {
@@ -4049,7 +4095,7 @@ type HostDemand_Claim struct {
 
 func (x *HostDemand_Claim) Reset() {
 	*x = HostDemand_Claim{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[63]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4061,7 +4107,7 @@ func (x *HostDemand_Claim) String() string {
 func (*HostDemand_Claim) ProtoMessage() {}
 
 func (x *HostDemand_Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[63]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4116,7 +4162,7 @@ type HostsResult_Waiting struct {
 
 func (x *HostsResult_Waiting) Reset() {
 	*x = HostsResult_Waiting{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[66]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4128,7 +4174,7 @@ func (x *HostsResult_Waiting) String() string {
 func (*HostsResult_Waiting) ProtoMessage() {}
 
 func (x *HostsResult_Waiting) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[66]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4181,7 +4227,7 @@ type HostsResult_Host struct {
 
 func (x *HostsResult_Host) Reset() {
 	*x = HostsResult_Host{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[67]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4193,7 +4239,7 @@ func (x *HostsResult_Host) String() string {
 func (*HostsResult_Host) ProtoMessage() {}
 
 func (x *HostsResult_Host) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[67]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4615,7 +4661,9 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"MemberCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
-	"\x06status\x18\x02 \x01(\tR\x06status\"\xb3\x02\n" +
+	"\x06status\x18\x02 \x01(\tR\x06status\",\n" +
+	"\x14DeleteCompletionCall\x12\x14\n" +
+	"\x05force\x18\x01 \x01(\bR\x05force\"\xb3\x02\n" +
 	"\vGroupChange\x12\x12\n" +
 	"\x04etag\x18\x01 \x01(\tR\x04etag\x12\x1f\n" +
 	"\bbehavior\x18\x02 \x01(\tH\x00R\bbehavior\x88\x01\x01\x12\x19\n" +
@@ -4660,7 +4708,7 @@ func file_godwit_cluster_v1_peer_proto_rawDescGZIP() []byte {
 	return file_godwit_cluster_v1_peer_proto_rawDescData
 }
 
-var file_godwit_cluster_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
+var file_godwit_cluster_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
 var file_godwit_cluster_v1_peer_proto_goTypes = []any{
 	(*CreateCall)(nil),            // 0: godwit.cluster.v1.CreateCall
 	(*CommandCall)(nil),           // 1: godwit.cluster.v1.CommandCall
@@ -4712,34 +4760,35 @@ var file_godwit_cluster_v1_peer_proto_goTypes = []any{
 	(*TaskState)(nil),             // 47: godwit.cluster.v1.TaskState
 	(*GroupState)(nil),            // 48: godwit.cluster.v1.GroupState
 	(*MemberCall)(nil),            // 49: godwit.cluster.v1.MemberCall
-	(*GroupChange)(nil),           // 50: godwit.cluster.v1.GroupChange
-	(*Move)(nil),                  // 51: godwit.cluster.v1.Move
-	(*Empty)(nil),                 // 52: godwit.cluster.v1.Empty
-	(*ShareCall)(nil),             // 53: godwit.cluster.v1.ShareCall
-	(*ShareResult)(nil),           // 54: godwit.cluster.v1.ShareResult
-	(*LeadCall)(nil),              // 55: godwit.cluster.v1.LeadCall
-	(*LeadResult)(nil),            // 56: godwit.cluster.v1.LeadResult
-	nil,                           // 57: godwit.cluster.v1.ListCall.LabelsEntry
-	nil,                           // 58: godwit.cluster.v1.StatusResult.TransfersEntry
-	nil,                           // 59: godwit.cluster.v1.StatusResult.AttentionEntry
-	nil,                           // 60: godwit.cluster.v1.StatusResult.RatesEntry
-	nil,                           // 61: godwit.cluster.v1.StatusResult.WarningsEntry
-	nil,                           // 62: godwit.cluster.v1.RateReport.RatesEntry
-	(*HostDemand_Claim)(nil),      // 63: godwit.cluster.v1.HostDemand.Claim
-	nil,                           // 64: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
-	nil,                           // 65: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
-	(*HostsResult_Waiting)(nil),   // 66: godwit.cluster.v1.HostsResult.Waiting
-	(*HostsResult_Host)(nil),      // 67: godwit.cluster.v1.HostsResult.Host
-	(*v1.Transfer)(nil),           // 68: godwit.record.v1.Transfer
-	(*v1.Pin)(nil),                // 69: godwit.record.v1.Pin
-	(*timestamppb.Timestamp)(nil), // 70: google.protobuf.Timestamp
-	(*v1.Error)(nil),              // 71: godwit.record.v1.Error
-	(*v1.CompletionGroup)(nil),    // 72: godwit.record.v1.CompletionGroup
-	(*v1.Task)(nil),               // 73: godwit.record.v1.Task
-	(*v1.Group)(nil),              // 74: godwit.record.v1.Group
+	(*DeleteCompletionCall)(nil),  // 50: godwit.cluster.v1.DeleteCompletionCall
+	(*GroupChange)(nil),           // 51: godwit.cluster.v1.GroupChange
+	(*Move)(nil),                  // 52: godwit.cluster.v1.Move
+	(*Empty)(nil),                 // 53: godwit.cluster.v1.Empty
+	(*ShareCall)(nil),             // 54: godwit.cluster.v1.ShareCall
+	(*ShareResult)(nil),           // 55: godwit.cluster.v1.ShareResult
+	(*LeadCall)(nil),              // 56: godwit.cluster.v1.LeadCall
+	(*LeadResult)(nil),            // 57: godwit.cluster.v1.LeadResult
+	nil,                           // 58: godwit.cluster.v1.ListCall.LabelsEntry
+	nil,                           // 59: godwit.cluster.v1.StatusResult.TransfersEntry
+	nil,                           // 60: godwit.cluster.v1.StatusResult.AttentionEntry
+	nil,                           // 61: godwit.cluster.v1.StatusResult.RatesEntry
+	nil,                           // 62: godwit.cluster.v1.StatusResult.WarningsEntry
+	nil,                           // 63: godwit.cluster.v1.RateReport.RatesEntry
+	(*HostDemand_Claim)(nil),      // 64: godwit.cluster.v1.HostDemand.Claim
+	nil,                           // 65: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
+	nil,                           // 66: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
+	(*HostsResult_Waiting)(nil),   // 67: godwit.cluster.v1.HostsResult.Waiting
+	(*HostsResult_Host)(nil),      // 68: godwit.cluster.v1.HostsResult.Host
+	(*v1.Transfer)(nil),           // 69: godwit.record.v1.Transfer
+	(*v1.Pin)(nil),                // 70: godwit.record.v1.Pin
+	(*timestamppb.Timestamp)(nil), // 71: google.protobuf.Timestamp
+	(*v1.Error)(nil),              // 72: godwit.record.v1.Error
+	(*v1.CompletionGroup)(nil),    // 73: godwit.record.v1.CompletionGroup
+	(*v1.Task)(nil),               // 74: godwit.record.v1.Task
+	(*v1.Group)(nil),              // 75: godwit.record.v1.Group
 }
 var file_godwit_cluster_v1_peer_proto_depIdxs = []int32{
-	68, // 0: godwit.cluster.v1.CreateCall.transfer:type_name -> godwit.record.v1.Transfer
+	69, // 0: godwit.cluster.v1.CreateCall.transfer:type_name -> godwit.record.v1.Transfer
 	2,  // 1: godwit.cluster.v1.CommandCall.start:type_name -> godwit.cluster.v1.Start
 	3,  // 2: godwit.cluster.v1.CommandCall.pause:type_name -> godwit.cluster.v1.Pause
 	4,  // 3: godwit.cluster.v1.CommandCall.resume:type_name -> godwit.cluster.v1.Resume
@@ -4749,49 +4798,49 @@ var file_godwit_cluster_v1_peer_proto_depIdxs = []int32{
 	6,  // 7: godwit.cluster.v1.CommandCall.acknowledge:type_name -> godwit.cluster.v1.Acknowledge
 	7,  // 8: godwit.cluster.v1.CommandCall.delete:type_name -> godwit.cluster.v1.Delete
 	8,  // 9: godwit.cluster.v1.CommandCall.supply:type_name -> godwit.cluster.v1.Supply
-	69, // 10: godwit.cluster.v1.Supply.pin:type_name -> godwit.record.v1.Pin
-	70, // 11: godwit.cluster.v1.Update.start_time:type_name -> google.protobuf.Timestamp
+	70, // 10: godwit.cluster.v1.Supply.pin:type_name -> godwit.record.v1.Pin
+	71, // 11: godwit.cluster.v1.Update.start_time:type_name -> google.protobuf.Timestamp
 	16, // 12: godwit.cluster.v1.Result.snapshot:type_name -> godwit.cluster.v1.Snapshot
-	71, // 13: godwit.cluster.v1.Result.error:type_name -> godwit.record.v1.Error
-	68, // 14: godwit.cluster.v1.Snapshot.transfer:type_name -> godwit.record.v1.Transfer
+	72, // 13: godwit.cluster.v1.Result.error:type_name -> godwit.record.v1.Error
+	69, // 14: godwit.cluster.v1.Snapshot.transfer:type_name -> godwit.record.v1.Transfer
 	17, // 15: godwit.cluster.v1.Snapshot.ranges:type_name -> godwit.cluster.v1.Range
-	57, // 16: godwit.cluster.v1.ListCall.labels:type_name -> godwit.cluster.v1.ListCall.LabelsEntry
+	58, // 16: godwit.cluster.v1.ListCall.labels:type_name -> godwit.cluster.v1.ListCall.LabelsEntry
 	16, // 17: godwit.cluster.v1.ListResult.transfers:type_name -> godwit.cluster.v1.Snapshot
-	71, // 18: godwit.cluster.v1.ListResult.error:type_name -> godwit.record.v1.Error
+	72, // 18: godwit.cluster.v1.ListResult.error:type_name -> godwit.record.v1.Error
 	16, // 19: godwit.cluster.v1.FollowResult.transfers:type_name -> godwit.cluster.v1.Snapshot
-	58, // 20: godwit.cluster.v1.StatusResult.transfers:type_name -> godwit.cluster.v1.StatusResult.TransfersEntry
-	59, // 21: godwit.cluster.v1.StatusResult.attention:type_name -> godwit.cluster.v1.StatusResult.AttentionEntry
-	60, // 22: godwit.cluster.v1.StatusResult.rates:type_name -> godwit.cluster.v1.StatusResult.RatesEntry
-	61, // 23: godwit.cluster.v1.StatusResult.warnings:type_name -> godwit.cluster.v1.StatusResult.WarningsEntry
+	59, // 20: godwit.cluster.v1.StatusResult.transfers:type_name -> godwit.cluster.v1.StatusResult.TransfersEntry
+	60, // 21: godwit.cluster.v1.StatusResult.attention:type_name -> godwit.cluster.v1.StatusResult.AttentionEntry
+	61, // 22: godwit.cluster.v1.StatusResult.rates:type_name -> godwit.cluster.v1.StatusResult.RatesEntry
+	62, // 23: godwit.cluster.v1.StatusResult.warnings:type_name -> godwit.cluster.v1.StatusResult.WarningsEntry
 	27, // 24: godwit.cluster.v1.RatesCall.reports:type_name -> godwit.cluster.v1.RateReport
-	70, // 25: godwit.cluster.v1.RateReport.end_time:type_name -> google.protobuf.Timestamp
-	62, // 26: godwit.cluster.v1.RateReport.rates:type_name -> godwit.cluster.v1.RateReport.RatesEntry
+	71, // 25: godwit.cluster.v1.RateReport.end_time:type_name -> google.protobuf.Timestamp
+	63, // 26: godwit.cluster.v1.RateReport.rates:type_name -> godwit.cluster.v1.RateReport.RatesEntry
 	31, // 27: godwit.cluster.v1.HostLimitCall.demands:type_name -> godwit.cluster.v1.HostDemand
-	70, // 28: godwit.cluster.v1.HostDemand.busy_until:type_name -> google.protobuf.Timestamp
-	63, // 29: godwit.cluster.v1.HostDemand.claims:type_name -> godwit.cluster.v1.HostDemand.Claim
-	64, // 30: godwit.cluster.v1.HostDemand.logins_busy_until:type_name -> godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
+	71, // 28: godwit.cluster.v1.HostDemand.busy_until:type_name -> google.protobuf.Timestamp
+	64, // 29: godwit.cluster.v1.HostDemand.claims:type_name -> godwit.cluster.v1.HostDemand.Claim
+	65, // 30: godwit.cluster.v1.HostDemand.logins_busy_until:type_name -> godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
 	32, // 31: godwit.cluster.v1.HostDemand.stated:type_name -> godwit.cluster.v1.HostLimits
 	33, // 32: godwit.cluster.v1.HostDemand.warnings:type_name -> godwit.cluster.v1.HostWarning
 	32, // 33: godwit.cluster.v1.HostWarning.learned:type_name -> godwit.cluster.v1.HostLimits
 	35, // 34: godwit.cluster.v1.HostLimitResult.leases:type_name -> godwit.cluster.v1.HostLease
-	70, // 35: godwit.cluster.v1.HostLease.busy_until:type_name -> google.protobuf.Timestamp
-	65, // 36: godwit.cluster.v1.HostLease.logins_busy_until:type_name -> godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
+	71, // 35: godwit.cluster.v1.HostLease.busy_until:type_name -> google.protobuf.Timestamp
+	66, // 36: godwit.cluster.v1.HostLease.logins_busy_until:type_name -> godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
 	32, // 37: godwit.cluster.v1.HostLease.stated:type_name -> godwit.cluster.v1.HostLimits
 	33, // 38: godwit.cluster.v1.HostLease.warnings:type_name -> godwit.cluster.v1.HostWarning
-	67, // 39: godwit.cluster.v1.HostsResult.hosts:type_name -> godwit.cluster.v1.HostsResult.Host
-	71, // 40: godwit.cluster.v1.EntityResult.error:type_name -> godwit.record.v1.Error
+	68, // 39: godwit.cluster.v1.HostsResult.hosts:type_name -> godwit.cluster.v1.HostsResult.Host
+	72, // 40: godwit.cluster.v1.EntityResult.error:type_name -> godwit.record.v1.Error
 	44, // 41: godwit.cluster.v1.CensusResult.members:type_name -> godwit.cluster.v1.Member
-	70, // 42: godwit.cluster.v1.Member.created:type_name -> google.protobuf.Timestamp
-	70, // 43: godwit.cluster.v1.Member.not_before:type_name -> google.protobuf.Timestamp
-	72, // 44: godwit.cluster.v1.CompletionState.group:type_name -> godwit.record.v1.CompletionGroup
-	73, // 45: godwit.cluster.v1.TaskState.task:type_name -> godwit.record.v1.Task
-	74, // 46: godwit.cluster.v1.GroupState.group:type_name -> godwit.record.v1.Group
-	51, // 47: godwit.cluster.v1.GroupChange.move:type_name -> godwit.cluster.v1.Move
-	70, // 48: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
-	70, // 49: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
+	71, // 42: godwit.cluster.v1.Member.created:type_name -> google.protobuf.Timestamp
+	71, // 43: godwit.cluster.v1.Member.not_before:type_name -> google.protobuf.Timestamp
+	73, // 44: godwit.cluster.v1.CompletionState.group:type_name -> godwit.record.v1.CompletionGroup
+	74, // 45: godwit.cluster.v1.TaskState.task:type_name -> godwit.record.v1.Task
+	75, // 46: godwit.cluster.v1.GroupState.group:type_name -> godwit.record.v1.Group
+	52, // 47: godwit.cluster.v1.GroupChange.move:type_name -> godwit.cluster.v1.Move
+	71, // 48: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
+	71, // 49: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
 	32, // 50: godwit.cluster.v1.HostsResult.Host.stated:type_name -> godwit.cluster.v1.HostLimits
 	32, // 51: godwit.cluster.v1.HostsResult.Host.allowed:type_name -> godwit.cluster.v1.HostLimits
-	66, // 52: godwit.cluster.v1.HostsResult.Host.waiting:type_name -> godwit.cluster.v1.HostsResult.Waiting
+	67, // 52: godwit.cluster.v1.HostsResult.Host.waiting:type_name -> godwit.cluster.v1.HostsResult.Waiting
 	53, // [53:53] is the sub-list for method output_type
 	53, // [53:53] is the sub-list for method input_type
 	53, // [53:53] is the sub-list for extension type_name
@@ -4816,14 +4865,14 @@ func file_godwit_cluster_v1_peer_proto_init() {
 		(*CommandCall_Supply)(nil),
 	}
 	file_godwit_cluster_v1_peer_proto_msgTypes[10].OneofWrappers = []any{}
-	file_godwit_cluster_v1_peer_proto_msgTypes[50].OneofWrappers = []any{}
+	file_godwit_cluster_v1_peer_proto_msgTypes[51].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_cluster_v1_peer_proto_rawDesc), len(file_godwit_cluster_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   68,
+			NumMessages:   69,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -69,9 +69,10 @@ type CompletionServiceClient interface {
 	EnableCompletionGroup(context.Context, *connect.Request[v1.EnableCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
 	// Creates a new group from an ended group, with that group's task and failed members. It then
 	// retries those members, enables the new group and returns it. The new group also takes the members that
-	// have been retried since the end and, if the task has not run, the completed members.
+	// have been retried since the end and, if the task has not run, all other members. Fails with state.conflict if too
+	// many members were canceled or removed to meet the policy. A large group is still OPEN when the call returns.
 	RetryCompletionGroup(context.Context, *connect.Request[v1.RetryCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
-	// Fails with state.conflict if the group has members and has not ended.
+	// Fails with state.conflict if the group is enabled and has not ended. The members are not affected.
 	DeleteCompletionGroup(context.Context, *connect.Request[v1.DeleteCompletionGroupRequest]) (*connect.Response[v1.DeleteCompletionGroupResponse], error)
 }
 
@@ -192,9 +193,10 @@ type CompletionServiceHandler interface {
 	EnableCompletionGroup(context.Context, *connect.Request[v1.EnableCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
 	// Creates a new group from an ended group, with that group's task and failed members. It then
 	// retries those members, enables the new group and returns it. The new group also takes the members that
-	// have been retried since the end and, if the task has not run, the completed members.
+	// have been retried since the end and, if the task has not run, all other members. Fails with state.conflict if too
+	// many members were canceled or removed to meet the policy. A large group is still OPEN when the call returns.
 	RetryCompletionGroup(context.Context, *connect.Request[v1.RetryCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
-	// Fails with state.conflict if the group has members and has not ended.
+	// Fails with state.conflict if the group is enabled and has not ended. The members are not affected.
 	DeleteCompletionGroup(context.Context, *connect.Request[v1.DeleteCompletionGroupRequest]) (*connect.Response[v1.DeleteCompletionGroupResponse], error)
 }
 
