@@ -256,7 +256,10 @@ func (m *Manager) withGroup(ctx context.Context, state *pb.Transfer, known map[s
 	}
 	if _, read := known[t.Group]; !read {
 		g, _ := m.client.CompletionGroup(ctx, t.Group) // its record may have expired
-		known[t.Group] = errorOf("completion group", t.Group, g.GetAttention())
+		known[t.Group] = nil
+		if cause := g.GetAttention(); cause.GetField() != "members" { // a member's warning concerns only that member
+			known[t.Group] = errorOf("completion group", t.Group, cause)
+		}
 	}
 	t.Attention = known[t.Group]
 	return t

@@ -10,7 +10,7 @@ import (
 // These methods remove a record that a user has named, even if it is unreadable. The methods of
 // [groups.Requests] that they hide never do that.
 
-// DeleteCompletion removes a completion group that has ended, has no members or is unreadable.
+// DeleteCompletion removes a completion group that has ended, is open or is unreadable.
 func (s *System) DeleteCompletion(ctx context.Context, id string) error {
 	return s.remove(ctx, record.Address{Kind: record.KindCompletion, ID: id}, s.Requests.DeleteCompletion)
 }

@@ -41,8 +41,8 @@ type aggregator struct {
 	exists bool
 	// timer is for the next Tick, checkTimer for the next check of members.
 	timer, checkTimer *time.Timer
-	// checking means that the members are being checked.
-	checking bool
+	// checking and adopting mean that the members are being checked or adopted.
+	checking, adopting bool
 	// recorded is the last phase that was written, or is being written.
 	recorded completion.Phase
 	// joined tracks the members that have joined. It is kept while the group is open.
@@ -71,6 +71,7 @@ type (
 	}
 	completionEvent struct{ event completion.Event }
 	checkAgain      struct{}
+	adoptionEnded   struct{}
 	// phaseRecorded is queued after the first write of a phase.
 	phaseRecorded struct{ phase completion.Phase }
 )
@@ -80,6 +81,7 @@ func (a *aggregator) Restore(ctx actor.Context, body []byte) error {
 	// A check of the members may have been running when the actor restarted or reloaded its record. The
 	// result of that check is discarded, so it would never reset the flag, and no further check would begin.
 	a.checking = false
+	a.adopting = false
 	a.body = &recordpb.CompletionGroup{}
 	a.exists = body != nil
 	if !a.exists {
@@ -117,6 +119,9 @@ func (a *aggregator) Encode() (proto.Message, error) {
 		a.body.SealedMembers = !a.joined.inMarkers
 	} else {
 		record.EncodeMembers(a.body, &a.state)
+	}
+	if a.state.Phase.Undecided() {
+		a.body.MemberPhases = nil // an earlier version would decide without updating them
 	}
 	return a.body, record.EncodeCompletion(a.body, &a.state, a.cfg.Records.Sealer)
 }
@@ -204,7 +209,11 @@ func (a *aggregator) HandleRequest(_ actor.Context, r *message.EntityRequest, to
 	case message.OpEnable:
 		return a.answerAfter(to, completion.Enable{})
 	case message.OpDelete:
-		return a.answerAfter(to, completion.Delete{})
+		var c clusterpb.DeleteCompletionCall
+		if err := entity.Decode(r, &c); err != nil {
+			return err
+		}
+		return a.answerAfter(to, completion.Delete{Force: c.GetForce()})
 	case message.OpRetryCreated:
 		return a.answerAfter(to, completion.RetryCreated{})
 	case message.OpTaskEnded:
@@ -232,9 +241,17 @@ func (a *aggregator) answerPhase(r *message.EntityRequest, to *actor.PID) *errco
 	if err := entity.Decode(r, &c); err != nil {
 		return err
 	}
+	if c.GetId() != "" && a.state.MembersUnread {
+		return errcode.Errorf(errcode.Overloaded, "completion group %s is loading its members; try again", a.At.ID)
+	}
 	a.Answer(to, func() proto.Message {
-		out := &recordpb.CompletionGroup{Id: a.At.ID, Phase: string(a.state.Phase)}
-		if _, member := a.state.Members[c.GetId()]; member {
+		out := &recordpb.CompletionGroup{
+			Id:       a.At.ID,
+			Phase:    string(a.state.Phase),
+			Created:  a.body.GetCreated(),
+			TaskKind: a.body.GetTaskKind(),
+		}
+		if a.state.HasMember(c.GetId()) {
 			out.Members = []string{c.GetId()}
 		}
 		return &clusterpb.CompletionState{Group: out}
@@ -260,13 +277,10 @@ func (a *aggregator) create(r *message.EntityRequest, to *actor.PID) *errcode.Er
 	case (!a.exists || replaces) && asked.Spec.Task.LacksSecret():
 		return completionNotFound(a.At.ID)
 	case replaces:
-	case again && a.state.Phase != completion.PhaseOpen:
+	case again && (a.state.Phase != completion.PhaseOpen || len(a.state.Adopting) > 0):
 		return notEnded(&a.state)
-	case a.exists && !record.SameCompletion(&asked.Spec, &a.state.Spec):
-		return entity.Conflict("completion group", a.At.ID)
 	case a.exists:
-		a.Answer(to, a.show)
-		return nil
+		return a.repeatCreate(asked.Spec, again, to)
 	}
 	state, effects := completion.New(asked.Spec, time.Now().UTC(), asked.Adopting...)
 	state.Run = record.NewNonce()
@@ -284,6 +298,24 @@ func (a *aggregator) create(r *message.EntityRequest, to *actor.PID) *errcode.Er
 		return out
 	})
 	return nil
+}
+
+// repeatCreate returns the existing group if it has the same spec. With again, the group is open and
+// takes the new deadline, because "24h" is a different time every night. An open group is never
+// replaced: the script that fills it may still be running.
+func (a *aggregator) repeatCreate(spec completion.Spec, again bool, to *actor.PID) *errcode.Error {
+	existing := a.state.Spec
+	if again {
+		existing.Deadline = spec.Deadline
+	}
+	if record.SameCompletion(&spec, &existing) {
+		return a.answerAfter(to, completion.SetDeadline{Time: existing.Deadline})
+	}
+	err := entity.Conflict("completion group", a.At.ID)
+	if again {
+		err.Message += "; it is still open, so remove it first: godwit completion rm " + a.At.ID
+	}
+	return err
 }
 
 // onMemberReport handles a report about a member.
@@ -345,11 +377,13 @@ func (a *aggregator) HandleResult(ctx actor.Context, msg any) {
 		}
 		if msg.incomplete {
 			a.checkLater(ctx, recheckDelay)
-			return
+		} else if a.state.Phase == completion.PhaseEnabled {
+			a.checkLater(ctx, MemberCheckInterval)
 		}
-		a.checkLater(ctx, MemberCheckInterval)
+	case *adoptionEnded:
+		a.adopting = false
 	case *checkAgain:
-		a.checkMembers(ctx, a.state.Spec.StartOnEnable)
+		a.checkMembers(ctx, a.state.Spec.StartOnEnable && a.state.Phase == completion.PhaseEnabled)
 	case *completionEvent:
 		a.report(msg.event)
 	}

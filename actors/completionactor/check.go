@@ -9,6 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/transfer"
@@ -22,7 +23,7 @@ import (
 // retried. A node's response is not proof that a member has ended; only the record is
 // authoritative. With startIdle, members that are still idle are started.
 func (a *aggregator) checkMembers(ctx actor.Context, startIdle bool) {
-	if a.checking || (a.state.Phase != completion.PhaseEnabled && a.state.Phase != completion.PhaseOpen) {
+	if a.checking || !a.exists || !a.state.Phase.Undecided() {
 		return
 	}
 	a.checking = true
@@ -34,6 +35,7 @@ func (a *aggregator) checkMembers(ctx actor.Context, startIdle bool) {
 			open[id] = true
 		}
 	}
+	group := a.state
 	a.Go(ctx, func(c context.Context) any {
 		out := &membersFound{ended: map[string]transfer.Phase{}}
 		found, err := a.cfg.Cluster.Members(c, a.At)
@@ -54,13 +56,14 @@ func (a *aggregator) checkMembers(ctx actor.Context, startIdle bool) {
 			}
 		}
 		a.readEnds(c, open, out)
+		a.inheritEnds(c, &group, out)
 		return out
 	})
 }
 
 // checkLater schedules the next check, since reports may be lost.
 func (a *aggregator) checkLater(ctx actor.Context, after time.Duration) {
-	if a.state.Phase == completion.PhaseEnabled {
+	if a.state.Phase.Undecided() {
 		a.checkTimer = a.Reschedule(ctx, a.checkTimer, after, &checkAgain{})
 	}
 }
@@ -100,6 +103,23 @@ func (a *aggregator) readEnds(ctx context.Context, ids map[string]bool, out *mem
 			out.ended[e.id] = e.phase
 		case e.unknown:
 			out.incomplete = true
+		}
+	}
+}
+
+// inheritEnds counts a member whose record is gone as completed if it completed in the group that g retries.
+func (a *aggregator) inheritEnds(ctx context.Context, g *completion.State, out *membersFound) {
+	if g.Spec.Parent == "" || len(out.gone) == 0 {
+		return
+	}
+	parent, err := groups.ReadCompletion(ctx, a.cfg.Cluster, g.Spec.Parent)
+	if err != nil && err.Code.Class() == errcode.Transient {
+		out.gone = nil
+		out.incomplete = true
+	}
+	for _, id := range out.gone {
+		if g.IsRetryOf(&parent.State) && parent.State.Members[id] == transfer.PhaseCompleted {
+			out.ended[id] = transfer.PhaseCompleted
 		}
 	}
 }

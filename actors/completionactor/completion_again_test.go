@@ -45,8 +45,12 @@ func TestCompletionEveryNight(t *testing.T) {
 				c.Completion("nightly")
 			}
 			c.Create(c.Any(night), c.Spec(fmt.Sprint("t", night), systemtest.InGroup("nightly")), true)
-			if _, created, err := c.Any(night).Create(c.Context(), c.Spec("t0", systemtest.InGroup("nightly")), true); err != nil || created {
-				t.Fatalf("night %d: the first one once more: created %v, %v", night, created, err)
+			first, created, err := c.Any(night).Create(c.Context(), c.Spec("t0", systemtest.InGroup("nightly")), true)
+			if err != nil || created || first.NotJoined != (night > 0) {
+				t.Fatalf("night %d: the first one once more: %+v, created %v, %v", night, first, created, err)
+			}
+			if err := c.Any(night).AddMember(c.Context(), "nightly", "t0"); err != nil {
+				t.Fatal(err)
 			}
 			c.Completed(c.Any(night), fmt.Sprint("t", night))
 			c.Enable("nightly")

@@ -47,7 +47,7 @@ func (a *aggregator) Perform(ctx actor.Context, effect any) {
 	case completion.Notify:
 		a.submitTask(ctx, e.ID, e.Spec, completion.Notified{Index: e.Index})
 	case completion.Adopt:
-		a.adopt(ctx, e.IDs)
+		a.adopt(ctx, e)
 	case phaseRecorded:
 		a.onPhaseRecorded(e.phase)
 	case completion.WakeAt:
@@ -155,38 +155,6 @@ func (a *aggregator) askTask(ctx actor.Context, id string) {
 	})
 }
 
-// adopt moves failed members to this group from its parent, the group that it retries, and retries
-// those members.
-func (a *aggregator) adopt(ctx actor.Context, ids []string) {
-	report := a.Reporter(ctx)
-	id := a.At.ID
-	a.Go(ctx, func(c context.Context) any {
-		panics.ForEach(c, entity.ParallelRequests, ids, func(_ int, member string) {
-			var ev completion.Event = completion.Adopted{ID: member}
-			err := a.cfg.adopt(c, id, member)
-			if c.Err() != nil {
-				return
-			}
-			if err != nil {
-				a.cfg.Logger.WarnContext(c, "member not adopted", slog.String("completion_group", id), slog.String("transfer", member), slog.Any("error", err))
-				ev = completion.AdoptFailed{ID: member}
-			}
-			report(&completionEvent{ev})
-		})
-		return nil
-	})
-}
-
-// adopt adds a failed transfer to a different group and retries it. If a user or an earlier owner of the
-// group has already retried the transfer, the retry may fail, and the error is ignored.
-func (c *Config) adopt(ctx context.Context, completionID, id string) *errcode.Error {
-	if err := c.command(ctx, id, transfer.Update{CompletionGroup: &completionID}); err != nil {
-		return err
-	}
-	_ = c.command(ctx, id, transfer.Retry{})
-	return nil
-}
-
 // show returns the group for users.
 func (a *aggregator) show() proto.Message { return a.shown() }
 
@@ -206,14 +174,19 @@ func (a *aggregator) shown() *clusterpb.CompletionState {
 }
 
 // command sends a command to a transfer, and retries until it is executed or refused.
-func (c *Config) command(ctx context.Context, id string, ev transfer.Event) *errcode.Error {
-	for {
+func (c *Config) command(ctx context.Context, id string, ev transfer.Event) error {
+	return retryTransient(ctx, func() error {
 		_, err := c.Cluster.Request(ctx, &message.Command{ID: id, Event: ev})
-		if err == nil {
-			return nil
-		}
-		if e := backend.AsError(record.AsOutage(err)); e.Code.Class() != errcode.Transient || retry.Sleep(ctx, entity.RetryInterval) != nil {
-			return e
+		return err
+	})
+}
+
+// retryTransient calls request until it succeeds or fails permanently, or ctx ends.
+func retryTransient(ctx context.Context, request func() error) error {
+	for {
+		err := request()
+		if err == nil || backend.AsError(record.AsOutage(err)).Code.Class() != errcode.Transient || retry.Sleep(ctx, entity.RetryInterval) != nil {
+			return err
 		}
 	}
 }

@@ -41,20 +41,45 @@ func EncodePublicCompletion(b *recordpb.CompletionGroup, s *completion.State) {
 	}
 }
 
-// EncodeMembers writes the members of a closed group, sorted.
+// memberPhases has the phase for each value in the field member_phases.
+var memberPhases = []transfer.Phase{"", transfer.PhaseCompleted, transfer.PhaseFailed, transfer.PhaseCanceled}
+
+// EncodeMembers writes the members of a closed group, sorted, with their phases.
 func EncodeMembers(b *recordpb.CompletionGroup, s *completion.State) {
 	b.Members = slices.Sorted(maps.Keys(s.Members))
 	b.MemberPages = nil
+	b.MemberPhases = nil
 	b.Unsuccessful = nil
 	b.SealedMembers = true
-	for _, id := range s.Unsuccessful {
-		if i, found := slices.BinarySearch(b.Members, id); found {
+	for i, id := range b.Members {
+		b.MemberPhases = append(b.MemberPhases, byte(slices.Index(memberPhases, s.Members[id])))
+		if _, found := slices.BinarySearch(s.Unsuccessful, id); found {
 			b.Unsuccessful = append(b.Unsuccessful, uint32(i))
 		}
 	}
 }
 
-// DecodeCompletion is the inverse of EncodeCompletion. The phases of members are not recorded.
+// memberPhase returns the phase of the i-th member. For a group that an earlier version decided, it is
+// derived from the counts, which cannot tell a canceled member from a failed one if there are both.
+func memberPhase(b *recordpb.CompletionGroup, i int) transfer.Phase {
+	phases := b.GetMemberPhases()
+	_, unsuccessful := slices.BinarySearch(b.GetUnsuccessful(), uint32(i))
+	switch {
+	case i < len(phases) && int(phases[i]) < len(memberPhases):
+		return memberPhases[phases[i]]
+	case completion.Phase(b.GetPhase()).Undecided():
+		return ""
+	case !unsuccessful:
+		return transfer.PhaseCompleted
+	case int(b.GetFailed()+b.GetCanceled()) < len(b.GetUnsuccessful()): // the quorum was reached early
+		return ""
+	case b.GetFailed() == 0:
+		return transfer.PhaseCanceled
+	}
+	return transfer.PhaseFailed
+}
+
+// DecodeCompletion is the inverse of EncodeCompletion.
 func DecodeCompletion(b *recordpb.CompletionGroup, sealer Sealer) (completion.State, error) {
 	s := DecodePublicCompletion(b)
 	if len(b.GetSealed()) > 0 {
@@ -72,8 +97,8 @@ func DecodePublicCompletion(b *recordpb.CompletionGroup) completion.State {
 	s := completionFields.Value(b)
 	s.Members = make(map[string]transfer.Phase, len(b.GetMembers()))
 	s.MembersUnread = !b.GetSealedMembers() || len(b.GetMemberPages()) > 0
-	for _, id := range b.GetMembers() {
-		s.Members[id] = ""
+	for i, id := range b.GetMembers() {
+		s.Members[id] = memberPhase(b, i)
 	}
 	for _, i := range b.GetUnsuccessful() {
 		if members := b.GetMembers(); int(i) < len(members) {

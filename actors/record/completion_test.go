@@ -3,6 +3,7 @@ package record
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -75,5 +76,35 @@ func TestPathOfAWebhookIsSealed(t *testing.T) {
 	if groupErr != nil || taskErr != nil || g.Spec.Task.URL != spec.URL || d.Spec.URL != spec.URL {
 		t.Errorf("decoded the group's task as %+v, %v and the task as %+v, %v; want the URL %s in both and no error",
 			g.Spec.Task, groupErr, d.Spec, taskErr, spec.URL)
+	}
+}
+
+func TestMemberPhases(t *testing.T) {
+	const completed, failed, canceled = transfer.PhaseCompleted, transfer.PhaseFailed, transfer.PhaseCanceled
+	for _, tc := range []struct {
+		state completion.State
+		// b and c are the phases of two unsuccessful members, and old is what both have in a record of 0.8.0.
+		b, c, old transfer.Phase
+	}{
+		{completion.State{Failed: 2}, failed, failed, failed},
+		{completion.State{Canceled: 2}, canceled, canceled, canceled},
+		{completion.State{Failed: 1, Canceled: 1}, failed, canceled, failed},
+		{completion.State{Failed: 1}, failed, "", ""},
+	} {
+		s := tc.state
+		s.Phase = completion.PhaseDone
+		s.Members = map[string]transfer.Phase{"a": completed, "b": tc.b, "c": tc.c}
+		s.Unsuccessful = []string{"b", "c"}
+		body := &recordpb.CompletionGroup{}
+		EncodePublicCompletion(body, &s)
+		EncodeMembers(body, &s)
+		if got := DecodePublicCompletion(body).Members; !maps.Equal(got, s.Members) {
+			t.Errorf("got %v, want %v", got, s.Members)
+		}
+		body.MemberPhases = nil
+		want := map[string]transfer.Phase{"a": completed, "b": tc.old, "c": tc.old}
+		if got := DecodePublicCompletion(body).Members; !maps.Equal(got, want) {
+			t.Errorf("%v in a record of 0.8.0: got %v, want %v", s.Members, got, want)
+		}
 	}
 }

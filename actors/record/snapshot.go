@@ -27,6 +27,9 @@ type Snapshot struct {
 	InFlight, OnWire int64
 	// Displaced is the transfer that was canceled for this one. Only the snapshot that its creator gets has it.
 	Displaced string
+	// NotJoined means that the transfer already existed, and is not a member of the completion group in its spec. Only
+	// the result of a create call has it.
+	NotJoined bool
 }
 
 // Moment orders snapshots of one transfer: by owner, by writes of the record, and by received

@@ -46,7 +46,8 @@ type shard struct {
 	began time.Time
 	// sweeping deletes expired transfers. deleting means that the last sweep has not ended.
 	sweeping alarm
-	deleting atomic.Bool
+	deleting bool
+	held     heldMembers
 	waking   waking
 	// spawned counts started actors, so that their names are unique.
 	spawned int

@@ -14,7 +14,6 @@ import (
 	"godwit/actors/record"
 	"godwit/actors/transferactor"
 	"godwit/internal/panics"
-	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -87,6 +86,9 @@ func (s *shard) onJoined(ctx actor.Context, msg *joined) {
 		s.joinIfNeeded(ctx, t)
 	case msg.err == nil:
 		t.edit().Joined = true
+		if t.entry.Terminal() { // such as a download whose file already existed
+			s.reportToCompletion(msg.completion, msg.id, t.entry.Phase())
+		}
 		s.accept(ctx, t)
 		s.proceed(ctx, t)
 	case msg.err.Code.Class() == errcode.Refused:
@@ -214,9 +216,8 @@ func (s *shard) reportToCompletion(completion, id string, phase transfer.Phase) 
 	panics.Go(s.scope, func() {
 		c, cancel := context.WithTimeout(s.scope, entity.AskTimeout)
 		defer cancel()
-		call := &clusterpb.MemberCall{Id: id, Status: string(phase)}
 		// A group that no longer exists refuses the report.
-		if err := entity.Ask(c, s.cfg.Completions.Cluster, record.Address{Kind: record.KindCompletion, ID: completion}, message.OpMember, call, nil); err == nil {
+		if groups.ReportMember(c, s.cfg.Completions.Cluster, completion, id, phase) == nil {
 			s.cfg.Completions.Reached(groups.PointMemberReported)
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"godwit/actors/internal/base/local"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
 	"godwit/actors/transferactor"
@@ -16,7 +17,8 @@ import (
 )
 
 // Ended transfers are kept for Config.Retention, so that users can see their result. They are then
-// deleted by sweeps, and by short-lived nodes when they stop. Both spare those with the label request.KeepLabel.
+// deleted by sweeps, and by short-lived nodes when they stop. Both spare those with the label request.KeepLabel,
+// and the members of completion groups whose task may still run.
 
 // These constants limit the transfers per sweep and the time between sweeps, so that a node that
 // was down for a long time does not overload its store with deletions.
@@ -28,7 +30,18 @@ const (
 	// parallelSweeps is how many shards delete transfers at a time, and sweepTimeout is how long one may hold up the others.
 	parallelSweeps = 32
 	sweepTimeout   = 5 * time.Second
+	// maxHoldCheckDelay is the longest time before a completion group is asked again about an expired member.
+	maxHoldCheckDelay = time.Hour
 )
+
+// heldMembers are expired transfers that their completion groups still need. Sweeps skip them until a time.
+type heldMembers struct {
+	ids   map[string]bool
+	until time.Time
+}
+
+// sweepEnded reports the end of a sweep's deletions, and the transfers that it kept for their groups.
+type sweepEnded struct{ held []string }
 
 // receiveUpkeep handles messages about transfers that do not run: they are woken, repaired or
 // deleted.
@@ -38,6 +51,8 @@ func (s *shard) receiveUpkeep(ctx actor.Context) bool {
 		s.onPurged(ctx, msg)
 	case *sweep:
 		s.onSweep(ctx, msg)
+	case *sweepEnded:
+		s.onSweepEnded(msg)
 	case *wakeDue:
 		s.onWakeDue(ctx)
 	case *wakeTimedOut:
@@ -86,7 +101,7 @@ func (s *shard) onSweep(ctx actor.Context, msg *sweep) {
 	if s.leaving {
 		return
 	}
-	if s.deleting.Load() {
+	if s.deleting {
 		s.sweepAt(ctx, time.Now())
 		return
 	}
@@ -97,12 +112,8 @@ func (s *shard) onSweep(ctx actor.Context, msg *sweep) {
 		next = time.Now()
 	}
 	if len(expired) > 0 {
-		s.deleting.Store(true)
-		s.scope.Go(ctx, func(c context.Context) any {
-			defer s.deleting.Store(false)
-			s.deleteInTurn(c, expired)
-			return nil
-		})
+		s.deleting = true
+		s.scope.Go(ctx, func(c context.Context) any { return &sweepEnded{held: s.deleteInTurn(c, expired)} })
 	}
 	if again := time.Now().Add(sweepRetryDelay); len(expired) > 0 && (next.IsZero() || next.After(again)) {
 		next = again
@@ -112,24 +123,39 @@ func (s *shard) onSweep(ctx actor.Context, msg *sweep) {
 	}
 }
 
+func (s *shard) onSweepEnded(msg *sweepEnded) {
+	s.deleting = false
+	if now := time.Now(); !now.Before(s.held.until) {
+		s.held = heldMembers{ids: map[string]bool{}, until: now.Add(min(s.cfg.Entities.Retention.Period, maxHoldCheckDelay))}
+	}
+	for _, id := range msg.held {
+		s.held.ids[id] = true
+	}
+}
+
 // deleteInTurn waits for the turn of the shard, and has transfers deleted. After a long stop, or with a shorter retention,
 // all shards would otherwise start their actors at once, which takes 500 MiB. See TestFewShardsDeleteAtATime.
-func (s *shard) deleteInTurn(ctx context.Context, expired []*index.Entry) {
+func (s *shard) deleteInTurn(ctx context.Context, expired []*index.Entry) (held []string) {
 	select {
 	case s.cfg.Sweeping <- struct{}{}:
 		defer func() { <-s.cfg.Sweeping }()
 	case <-ctx.Done():
-		return
+		return nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, sweepTimeout)
+	defer cancel()
 	var deletions []any
 	for _, e := range expired {
+		if groups.IsHeld(ctx, s.cfg.Completions.Cluster, e.CompletionGroup(), e.ID) {
+			held = append(held, e.ID)
+			continue
+		}
 		// Do not delete a transfer that was retried and has ended again meanwhile.
 		purge := transfer.Purge{EndedBefore: e.Finished().Add(time.Nanosecond)}
 		deletions = append(deletions, &message.Command{ID: e.ID, Event: purge})
 	}
-	ctx, cancel := context.WithTimeout(ctx, sweepTimeout)
-	defer cancel()
 	local.AwaitAll(ctx, s.root.ActorSystem(), s.self, deletions) // a later sweep retries those that fail
+	return held
 }
 
 // expired returns the expired transfers, and sets next to when the next one expires.
@@ -146,6 +172,10 @@ func (s *shard) expired(now time.Time, crowded bool, next *time.Time) (found []*
 		if overdue && e.IsKept() {
 			overdue = false
 			due = now.Add(s.cfg.Entities.Retention.Period) // it is checked again then
+		}
+		if overdue && s.held.ids[e.ID] && now.Before(s.held.until) {
+			overdue = false
+			due = s.held.until
 		}
 		if overdue {
 			found = append(found, e)

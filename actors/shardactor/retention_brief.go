@@ -9,6 +9,7 @@ import (
 
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/copying/ends"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/internal/sharding/router"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
@@ -53,7 +54,8 @@ func DeleteExpired(ctx context.Context, registry message.Asker, rt *router.Route
 	var all errgroup.Group
 	for _, id := range ids {
 		all.Go(panics.Func(ctx, func() error {
-			if snap, err := rt.Get(ctx, id); err == nil && isCompared(ctx, stores, &snap.State) {
+			snap, err := rt.Get(ctx, id)
+			if err != nil || isCompared(ctx, stores, &snap.State) || groups.IsHeld(ctx, rt, snap.State.Spec.CompletionGroup, id) {
 				return nil
 			}
 			// Errors are not reported, because the next command retries.

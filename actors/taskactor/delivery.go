@@ -18,6 +18,7 @@ import (
 	"godwit/internal/webhook"
 	"godwit/storage/backend"
 	"godwit/transfer"
+	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
@@ -213,7 +214,7 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *delivery
 		run(ctx, bytes.NewReader(body))
 		return
 	}
-	if err := d.streamMembers(ctx, r.ids, func(ctx context.Context, members io.Reader) {
+	if err := d.streamMembers(ctx, r.group, func(ctx context.Context, members io.Reader) {
 		run(ctx, io.MultiReader(bytes.NewReader(head), members, bytes.NewReader(tail)))
 	}); err != nil {
 		out.Attempt.Err = err
@@ -234,16 +235,22 @@ func attentionIn(data []byte) errcode.Code {
 // submitAll creates a transfer for each completed member. Their ids are derived from task and
 // member, so that repeated attempts create no duplicates. A refused transfer does not stop the others.
 func (d *Deliverer) submitAll(ctx context.Context, t *task.State, out *deliveryOutcome) {
-	c, ids, err := d.groupOf(ctx, t)
+	c, err := d.groupOf(ctx, t)
 	if err != nil {
 		out.Attempt.Err = err
 		return
 	}
 	var refused task.Refusals
-	stopped := d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
+	stopped := d.eachMember(ctx, c, func(member *record.Snapshot) *errcode.Error {
 		m := &member.State
 		if m.Phase != transfer.PhaseCompleted {
 			return d.checkEnded(ctx, c, m)
+		}
+		if m.Created.IsZero() { // see withoutRecord
+			if c.State.Phase != completion.PhaseDone { // otherwise an earlier delivery created its transfer
+				refused.Add(m.Spec.ID, errcode.Errorf(errcode.NotFound, "its record is missing"))
+			}
+			return nil
 		}
 		id, err := d.submit(ctx, t, m)
 		switch {

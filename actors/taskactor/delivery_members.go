@@ -1,21 +1,21 @@
 package taskactor
 
 import (
+	"cmp"
 	"context"
 	"io"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
-	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/copying/tracing"
 	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	"godwit/internal/panics"
-	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/completion"
@@ -36,7 +36,6 @@ const (
 // report is the data that a task delivers about its group.
 type report struct {
 	group *groups.Completion
-	ids   []string
 	// members has the rendered members. It is empty if their size in bytes exceeds the limit.
 	members [][]byte
 	size    int
@@ -87,14 +86,13 @@ func (r *report) count(member *transfer.State) {
 
 // report reads the group of a task, and renders its members unless they take more than limit bytes.
 func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*report, *errcode.Error) {
-	c, ids, err := d.groupOf(ctx, t)
+	c, err := d.groupOf(ctx, t)
 	if err != nil {
 		return nil, err
 	}
 	canceled := c.Canceled
 	r := newReport(c, t.ID)
-	r.ids = ids
-	err = d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
+	err = d.eachMember(ctx, c, func(member *record.Snapshot) *errcode.Error {
 		if err := d.checkEnded(ctx, c, &member.State); err != nil {
 			return err
 		}
@@ -148,7 +146,7 @@ func (d *Deliverer) checkEnded(ctx context.Context, c *groups.Completion, member
 
 // streamMembers calls use with a reader of the rendered members, separated by commas. Members are
 // read on demand. If a member cannot be read, the context of use ends, and the reason is returned.
-func (d *Deliverer) streamMembers(ctx context.Context, ids []string, use func(context.Context, io.Reader)) *errcode.Error {
+func (d *Deliverer) streamMembers(ctx context.Context, c *groups.Completion, use func(context.Context, io.Reader)) *errcode.Error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	r, w := io.Pipe()
@@ -157,7 +155,7 @@ func (d *Deliverer) streamMembers(ctx context.Context, ids []string, use func(co
 	panics.Go(ctx, func() {
 		defer w.CloseWithError(io.ErrUnexpectedEOF) // after a panic; the first close takes precedence
 		var separator []byte
-		if err := d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
+		if err := d.eachMember(ctx, c, func(member *record.Snapshot) *errcode.Error {
 			rendered, err := d.Actions.Member(member)
 			if err == nil {
 				_, err = w.Write(append(separator, rendered...)) // fails only after use has returned
@@ -178,32 +176,26 @@ func (d *Deliverer) streamMembers(ctx context.Context, ids []string, use func(co
 	return failure.Load()
 }
 
-// groupOf returns the group of a task and the ids of its members.
-func (d *Deliverer) groupOf(ctx context.Context, t *task.State) (*groups.Completion, []string, *errcode.Error) {
-	res, err := d.askGroup(ctx, t.CompletionGroup)
-	if err != nil {
-		return nil, nil, backend.AsError(err)
+// groupOf returns the group of a task, with its members.
+func (d *Deliverer) groupOf(ctx context.Context, t *task.State) (*groups.Completion, *errcode.Error) {
+	c, err := d.askGroup(ctx, t.CompletionGroup)
+	if err == nil && completion.TaskID(c.State.Spec.ID, c.State.Run) != t.ID {
+		err = replaced(t)
 	}
-	c := groups.DecodeCompletion(res)
-	if completion.TaskID(c.State.Spec.ID, c.State.Run) != t.ID {
-		return nil, nil, replaced(t)
-	}
-	return &c, res.GetGroup().GetMembers(), nil
+	return &c, err
 }
 
-func (d *Deliverer) askGroup(ctx context.Context, id string) (*clusterpb.CompletionState, error) {
+func (d *Deliverer) askGroup(ctx context.Context, id string) (groups.Completion, *errcode.Error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	var res clusterpb.CompletionState
-	err := entity.Ask(ctx, d.Cluster, record.Address{Kind: record.KindCompletion, ID: id}, message.OpMembers, &clusterpb.Empty{}, &res)
-	return &res, err
+	return groups.ReadCompletion(ctx, d.Cluster, id)
 }
 
 // doubtOfMembers describes the first member of a group that has completed with a doubt, or returns "". Errors are
 // ignored, because a notification is still sent after its group has been removed.
 func (d *Deliverer) doubtOfMembers(ctx context.Context, group string) (text string) {
-	res, _ := d.askGroup(ctx, group)
-	_ = d.eachMember(ctx, res.GetGroup().GetMembers(), func(member *record.Snapshot) *errcode.Error {
+	c, _ := d.askGroup(ctx, group)
+	_ = d.eachMember(ctx, &c, func(member *record.Snapshot) *errcode.Error {
 		doubt := member.State.Doubt()
 		if doubt != nil {
 			ns, id := namespace.Split(member.State.Spec.ID)
@@ -225,9 +217,9 @@ func replaced(t *task.State) *errcode.Error {
 }
 
 // eachMember visits the members in order, up to the first error.
-func (d *Deliverer) eachMember(ctx context.Context, ids []string, visit func(*record.Snapshot) *errcode.Error) *errcode.Error {
-	for page := range slices.Chunk(ids, pageSize) {
-		members, err := d.readMembers(ctx, page)
+func (d *Deliverer) eachMember(ctx context.Context, c *groups.Completion, visit func(*record.Snapshot) *errcode.Error) *errcode.Error {
+	for page := range slices.Chunk(slices.Sorted(maps.Keys(c.State.Members)), pageSize) {
+		members, err := d.readMembers(ctx, c, page)
 		if err != nil {
 			return backend.AsError(err)
 		}
@@ -240,7 +232,7 @@ func (d *Deliverer) eachMember(ctx context.Context, ids []string, visit func(*re
 	return nil
 }
 
-func (d *Deliverer) readMembers(ctx context.Context, ids []string) ([]*record.Snapshot, error) {
+func (d *Deliverer) readMembers(ctx context.Context, c *groups.Completion, ids []string) ([]*record.Snapshot, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	members := make([]*record.Snapshot, len(ids))
@@ -255,7 +247,7 @@ func (d *Deliverer) readMembers(ctx context.Context, ids []string) ([]*record.Sn
 			case record.IsIntact(err):
 				return err // a later attempt reports how the member has really ended
 			case err.Code == errcode.NotFound || err.Code == errcode.Quarantined:
-				members[i] = record.Unusable(id, err)
+				members[i] = withoutRecord(id, c.State.Members[id], err)
 			default:
 				return err
 			}
@@ -263,4 +255,14 @@ func (d *Deliverer) readMembers(ctx context.Context, ids []string) ([]*record.Sn
 		}))
 	}
 	return members, group.Wait()
+}
+
+// withoutRecord returns a member that has only its id, and the phase in which its group last saw it.
+func withoutRecord(id string, phase transfer.Phase, why *errcode.Error) *record.Snapshot {
+	snap := record.Unusable(id, why)
+	if phase != transfer.PhaseFailed {
+		snap.State.Phase = cmp.Or(phase, transfer.PhaseRunning)
+		snap.State.Err = nil
+	}
+	return snap
 }

@@ -51,6 +51,9 @@ func (s *service) BulkTransfers(ctx context.Context, req *connect.Request[pb.Bul
 		Changed: int32(done.Changed),
 		Refused: map[string]*pb.Error{},
 	}
+	if done.Kept > 0 {
+		out.Kept = new(int32(done.Kept))
+	}
 	for id, e := range done.Refused {
 		out.Refused[namespace.Plain(id)] = translate.ErrorIn(caller.Namespace(ctx), e)
 	}
@@ -93,6 +96,9 @@ func (s *service) job(ctx context.Context, req *pb.BulkTransfersRequest) (job bu
 	job.Query, err = s.query(ctx, filter)
 	if req.GetAction() == pb.BulkTransfersRequest_ACKNOWLEDGE {
 		job.Query.Unacknowledged = true
+	}
+	if req.GetAction() == pb.BulkTransfersRequest_DELETE {
+		job.Event = transfer.Purge{Cleanup: filter.GetCompletionGroup() == ""}
 	}
 	return job, err
 }

@@ -51,6 +51,8 @@ type bulkOutcome struct {
 	Matched int
 	IDs     []string
 	Changed int
+	// Kept counts the transfers that a cleanup left to their completion groups, which is not an error.
+	Kept int
 	// Refused holds the first errors, keyed by transfer id.
 	Refused map[string]*errcode.Error
 }
@@ -169,7 +171,9 @@ func (r *bulkRun) refused(id string, err error) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.out.Refused) < maxRefused {
+	if known.Reason == errcode.HeldByGroup {
+		r.out.Kept++
+	} else if len(r.out.Refused) < maxRefused {
 		r.out.Refused[id] = known
 	}
 	return nil

@@ -79,7 +79,7 @@ func (s *service) createCompletion(ctx context.Context, spec completion.Spec, ma
 }
 
 func (s *service) GetCompletionGroup(ctx context.Context, req *connect.Request[pb.GetCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	return completions.call(ctx, req.Msg.GetId(), s.sets.Completion)
+	return completions.call(ctx, req.Msg.GetId(), s.sets.CompletionResult)
 }
 
 func (s *service) ListCompletionGroups(ctx context.Context, req *connect.Request[pb.ListCompletionGroupsRequest]) (*connect.Response[pb.ListCompletionGroupsResponse], error) {

@@ -41,8 +41,21 @@ func (s *service) CreateTransfer(ctx context.Context, req *connect.Request[pb.Cr
 	return connect.NewResponse(w.show(snap)), nil
 }
 
-// create creates a transfer, or returns the one with its id unless the result of that one is gone.
-func (s *service) create(ctx context.Context, w *wanted, start, replace bool) (snap *record.Snapshot, err error) {
+// create is like createOrFind, and also adds an existing transfer to its completion group.
+func (s *service) create(ctx context.Context, w *wanted, start, replace bool) (*record.Snapshot, error) {
+	snap, err := s.createOrFind(ctx, w, start, replace)
+	if err != nil || !snap.NotJoined || w.deferJoin {
+		return snap, err
+	}
+	// A command of 0.8.0 cannot defer the join, and cancels an unfinished transfer if its source has changed.
+	if w.HasDerivedID() && !snap.State.Phase.Terminal() {
+		return snap, nil
+	}
+	return snap, s.sets.AddMember(ctx, w.CompletionGroup, w.ID)
+}
+
+// createOrFind creates a transfer, or returns the one with its id unless the result of that one is gone.
+func (s *service) createOrFind(ctx context.Context, w *wanted, start, replace bool) (snap *record.Snapshot, err error) {
 	if w.autoName && !w.ReplaceOtherURL {
 		unlock := s.engine.LockName(w.Destination.Qualified())
 		defer unlock()
@@ -102,6 +115,8 @@ type wanted struct {
 	generated TransferSecrets
 	// brief allows a brief message unless the transfer has ended.
 	brief bool
+	// deferJoin means that the client adds an existing transfer to its completion group.
+	deferJoin bool
 	// firstSent is when the client first sent the request.
 	firstSent time.Time
 	// autoName means that the name of the file comes from its source. folder is zero unless the node chooses that name.
@@ -136,7 +151,7 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 		}
 		spec.Source.Place = place.Of(url)
 	}
-	w := &wanted{firstSent: firstSent(header), autoName: t.GetAutoName()}
+	w := &wanted{firstSent: firstSent(header), autoName: t.GetAutoName(), deferJoin: t.GetDeferJoin()}
 	w.nameAfterSource(&spec)
 	id := caller.Qualify(ctx, spec.ID)
 	if spec.Resolver.URL != "" && spec.Resolver.Secret == "" {
@@ -187,6 +202,9 @@ func (w *wanted) show(snap *record.Snapshot) *pb.Transfer {
 		toMessage = translate.ToBriefMessage
 	}
 	t := toMessage(snap)
+	if w.deferJoin && snap.NotJoined {
+		t.DeferJoin = new(true)
+	}
 	if t.Resolver != nil {
 		t.Resolver.Secret = w.generated.Resolver
 	}

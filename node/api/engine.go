@@ -62,10 +62,11 @@ type Sets interface {
 	CreateCompletion(ctx context.Context, spec completion.Spec) (actors.Completion, bool, error)
 	// RecreateCompletion is like CreateCompletion, but replaces a group that has ended.
 	RecreateCompletion(ctx context.Context, spec completion.Spec) (actors.Completion, bool, error)
-	Completion(ctx context.Context, id string) (actors.Completion, error)
+	CompletionResult(ctx context.Context, id string) (actors.Completion, error)
 	Completions(ctx context.Context, after string, limit int) (page []actors.Completion, more bool, err error)
 	EnableCompletion(ctx context.Context, id string) (actors.Completion, error)
 	AddToCompletion(ctx context.Context, id string, transfers []string) (actors.Completion, error)
+	AddMember(ctx context.Context, id, transfer string) error
 	RetryCompletion(ctx context.Context, id string) (actors.Completion, error)
 	DeleteCompletion(ctx context.Context, id string) error
 

@@ -87,7 +87,7 @@ func (f *fakeSets) changeCompletion(id string, with func(*actors.Completion) *er
 	return c, nil
 }
 
-func (f *fakeSets) Completion(_ context.Context, id string) (actors.Completion, error) {
+func (f *fakeSets) CompletionResult(_ context.Context, id string) (actors.Completion, error) {
 	return f.changeCompletion(id, func(*actors.Completion) *errcode.Error { return nil })
 }
 
@@ -120,6 +120,11 @@ func (f *fakeSets) AddToCompletion(_ context.Context, id string, transfers []str
 	})
 }
 
+func (f *fakeSets) AddMember(ctx context.Context, id, member string) error {
+	_, err := f.AddToCompletion(ctx, id, []string{member})
+	return err
+}
+
 func (f *fakeSets) RetryCompletion(_ context.Context, id string) (actors.Completion, error) {
 	return f.changeCompletion(id, func(c *actors.Completion) *errcode.Error {
 		if !c.State.Phase.Ended() {
@@ -131,7 +136,7 @@ func (f *fakeSets) RetryCompletion(_ context.Context, id string) (actors.Complet
 }
 
 func (f *fakeSets) DeleteCompletion(ctx context.Context, id string) error {
-	_, err := f.Completion(ctx, id)
+	_, err := f.CompletionResult(ctx, id)
 	delete(f.completions, id)
 	return err
 }

@@ -80,7 +80,9 @@ func (m *machine) handle(ev Event) *errcode.Error {
 	case Enable:
 		m.onEnable()
 	case Delete:
-		return m.onDelete()
+		return m.onDelete(ev.Force)
+	case SetDeadline:
+		m.onSetDeadline(ev.Time)
 	case Recovered:
 		m.onRecovered()
 	case Left:
@@ -92,9 +94,7 @@ func (m *machine) handle(ev Event) *errcode.Error {
 	case MembersRead:
 		m.onMembersRead(ev.IDs)
 	case Adopted:
-		m.onAdopted(ev.ID, true)
-	case AdoptFailed:
-		m.onAdopted(ev.ID, false)
+		m.onAdopted(ev.ID)
 	case TaskCreated:
 		m.markCreated(func(e Effect) bool { _, ok := e.(CreateTask); return ok })
 	case Notified:
@@ -140,11 +140,20 @@ func (m *machine) awaitMembers() {
 	m.decide()
 }
 
-func (m *machine) onDelete() *errcode.Error {
+func (m *machine) onSetDeadline(deadline time.Time) {
+	if m.Phase == PhaseOpen && !deadline.Equal(m.Spec.Deadline) {
+		m.Spec.Deadline = deadline
+		m.do(Persist{})
+	}
+}
+
+func (m *machine) onDelete(force bool) *errcode.Error {
 	switch {
-	case m.Phase == PhaseOpen && m.MembersUnread:
+	case len(m.Adopting) > 0:
+		return m.refuse(errcode.State, "delete", "it is a retry that has not ended yet")
+	case m.Phase == PhaseOpen && m.MembersUnread && !force:
 		return m.refuse(errcode.Overloaded, "delete", "its members are not known yet; try again")
-	case m.Phase == PhaseOpen && (len(m.Members) > 0 || len(m.Adopting) > 0):
+	case m.Phase == PhaseOpen && len(m.Members) > 0 && !force:
 		return m.refuse(errcode.State, "delete", "it has members; enable it and wait for its end")
 	case m.Phase == PhaseOpen, m.Phase.Ended():
 		m.do(Remove{})
@@ -168,7 +177,7 @@ func (m *machine) refuse(code errcode.Code, command, why string) *errcode.Error 
 // because a failed member may have been retried.
 func (m *machine) onRecovered() {
 	m.memory = memory{cancelAt: m.now.Add(cancelDelay)}
-	if m.Phase == PhaseOpen || m.Phase == PhaseEnabled {
+	if m.Phase.Undecided() {
 		m.Completed = 0
 		m.Failed = 0
 		m.Canceled = 0

@@ -66,12 +66,14 @@ const (
 // Ended reports whether p is final.
 func (p Phase) Ended() bool { return p == PhaseDone || p == PhaseFailed }
 
+// Undecided reports whether a group in this phase still waits for its members.
+func (p Phase) Undecided() bool { return p == PhaseOpen || p == PhaseEnabled }
+
 // MaxMembers is the maximum number of members of a group.
 const MaxMembers = 100_000
 
-// State is the state of a group. All of it is recorded except the phases of the members, which can
-// be read again until the group decides its outcome. Members, Completed, Failed and Canceled do not
-// change after that decision.
+// State is the state of a group. The phases of the members are recorded only once the group decides
+// its outcome. Members, Completed, Failed and Canceled do not change after that decision.
 type State struct {
 	Spec  Spec  `record:",inline"`
 	Phase Phase `record:"phase"`
@@ -133,9 +135,17 @@ type memory struct {
 // decision is the outcome of a group: err is nil if its policy is met.
 type decision struct{ err *errcode.Error }
 
+// HoldsMembers reports whether the members' records must be kept for the task. A failed group may
+// still be retried, or have its task redelivered. Open groups never expire, so one that was abandoned
+// releases its members.
+func (s *State) HoldsMembers(now time.Time) bool {
+	abandoned := s.Phase == PhaseOpen && now.Sub(s.Created) > maxAutoEnable
+	return s.Phase != PhaseDone && !abandoned
+}
+
 // WaitingOn returns, in order, up to limit members that the decision is waiting for.
 func (s *State) WaitingOn(limit int) []string {
-	if s.Phase != PhaseOpen && s.Phase != PhaseEnabled {
+	if !s.Phase.Undecided() {
 		return nil
 	}
 	var out []string

@@ -12,7 +12,10 @@
 //
 // The group's record has the ids of all members. A transfer that joins gets its response after the
 // record is written. Transfers that join during a write share the next write. The phases of members
-// are kept in memory only; a new owner reads them again.
+// are recorded only with the decision; until then, a new owner reads them again.
+//
+// Until the task has run, no member leaves the group and the policy does not change. A retry takes
+// over both, and the group keeps its members' records from expiring; see [State.HoldsMembers].
 //
 // The group creates its task before it records the phase TRIGGERED. The task's id is derived from
 // the group's id, so that two owners create only one task.

@@ -26,8 +26,8 @@ type (
 	CheckMembers struct{}
 	// CancelMembers cancels the named members that have not ended.
 	CancelMembers struct{ IDs []string }
-	// Adopt moves failed members of the group From to this group and retries them. Answered by
-	// Adopted or AdoptFailed for each.
+	// Adopt moves members of the group From to this group, and retries the failed ones. Answered by
+	// Adopted for each.
 	Adopt struct {
 		IDs  []string
 		From string

@@ -17,8 +17,10 @@ type (
 	Join struct{ ID string }
 	// Enable closes the group for new members and lets it fire.
 	Enable struct{}
-	// Delete removes the group.
-	Delete struct{}
+	// Delete removes the group. An open group with members requires Force.
+	Delete struct{ Force bool }
+	// SetDeadline replaces the deadline of an open group.
+	SetDeadline struct{ Time time.Time }
 )
 
 // Reports.
@@ -36,11 +38,8 @@ type (
 	Retried struct{ ID string }
 	// MembersRead answers ReadMembers.
 	MembersRead struct{ IDs []string }
-	// Adopted is the response to Adopt for a member that was moved to this group and retried.
+	// Adopted answers Adopt for one member, even if that member is gone or could not be retried.
 	Adopted struct{ ID string }
-	// AdoptFailed answers Adopt for one member that is gone or belongs to another group. Temporary
-	// errors are retried by the caller.
-	AdoptFailed struct{ ID string }
 	// TaskCreated answers CreateTask, also if the task existed before.
 	TaskCreated struct{}
 	// Notified answers Notify.
@@ -60,13 +59,13 @@ type (
 func (Join) event()         {}
 func (Enable) event()       {}
 func (Delete) event()       {}
+func (SetDeadline) event()  {}
 func (Recovered) event()    {}
 func (Left) event()         {}
 func (Ended) event()        {}
 func (Retried) event()      {}
 func (MembersRead) event()  {}
 func (Adopted) event()      {}
-func (AdoptFailed) event()  {}
 func (TaskCreated) event()  {}
 func (Notified) event()     {}
 func (TaskEnded) event()    {}

@@ -150,7 +150,9 @@ func (h *history) parse(name string, args []string) Event {
 	case "enable":
 		return Enable{}
 	case "delete":
-		return Delete{}
+		return Delete{Force: len(args) > 0}
+	case "no-deadline":
+		return SetDeadline{}
 	case "read":
 		return MembersRead{IDs: args}
 	case "task-created":
@@ -174,8 +176,6 @@ func (h *history) parse(name string, args []string) Event {
 		return Retried{ID: id}
 	case "adopted":
 		return Adopted{ID: id}
-	case "adopt-failed":
-		return AdoptFailed{ID: id}
 	}
 	h.t.Fatalf("no event is called %q", name)
 	return nil

@@ -23,7 +23,10 @@ func (m *machine) ended() int { return m.Completed + m.Failed + m.Canceled }
 // onJoin adds a member. It refuses new members while the member list is still being read, because
 // the transfer may have joined before.
 func (m *machine) onJoin(id string) *errcode.Error {
-	if _, member := m.Members[id]; member {
+	if phase, member := m.Members[id]; member {
+		if m.Phase == PhaseOpen && phase == transfer.PhaseCanceled {
+			m.setPhase(id, "") // its record may have been lost and created again
+		}
 		return nil
 	}
 	switch {
@@ -51,9 +54,15 @@ func (m *machine) add(id string) {
 	}
 }
 
+// HasMember reports whether a transfer is a member, or is being adopted.
+func (s *State) HasMember(id string) bool {
+	_, member := s.Members[id]
+	return member || s.adopts(id)
+}
+
 // adopts reports whether a transfer is in Adopting.
-func (m *machine) adopts(id string) bool {
-	_, found := slices.BinarySearch(m.Adopting, id)
+func (s *State) adopts(id string) bool {
+	_, found := slices.BinarySearch(s.Adopting, id)
 	return found
 }
 
@@ -105,22 +114,11 @@ func (m *machine) onRetried(id string) {
 	}
 }
 
-// onLeft removes a member whose record is gone. In an enabled group the member counts as canceled
-// instead.
+// onLeft counts a member whose record is gone as canceled. Dropping it would meet the policy without its file.
 func (m *machine) onLeft(id string) {
-	phase, member := m.Members[id]
-	switch {
-	case m.memory.adopting[id]:
-		m.onAdopted(id, false)
-	case !member || !m.membersMatter():
-	case m.Phase == PhaseOpen:
-		m.setPhase(id, "")
-		delete(m.Members, id)
-		m.memory.bytes -= len(id) + memberOverhead
-		m.do(Persist{})
-	case !phase.Terminal():
-		m.setPhase(id, transfer.PhaseCanceled)
-		m.decide()
+	m.onAdopted(id)
+	if !m.Members[id].Terminal() {
+		m.onEnded(Ended{ID: id, Phase: transfer.PhaseCanceled})
 	}
 }
 
@@ -177,14 +175,12 @@ func (m *machine) toAdopt() []string {
 
 // onAdopted removes one member from the members to adopt. The record is not written for each
 // member, because adopting a member twice is harmless.
-func (m *machine) onAdopted(id string, member bool) {
+func (m *machine) onAdopted(id string) {
 	if m.Phase != PhaseOpen || !m.memory.adopting[id] {
 		return
 	}
 	delete(m.memory.adopting, id)
-	if member {
-		m.add(id)
-	}
+	m.add(id)
 	m.enableAdopted()
 }
 

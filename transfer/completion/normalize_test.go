@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
@@ -90,71 +89,6 @@ func TestNormalizeMakesEqualOnesEqual(t *testing.T) {
 	got.Labels["a"] = "c"
 	if !maps.Equal(spec.Labels, map[string]string{"a": "b"}) {
 		t.Fatal("the argument was changed")
-	}
-}
-
-func TestRetrySpec(t *testing.T) {
-	ended := func(change func(*State)) State {
-		s := State{
-			Spec: Spec{ID: "g", Policy: AllFinished, AutoEnableAfter: time.Hour}, Phase: PhaseDone,
-			Members: map[string]transfer.Phase{"a": "", "b": "", "c": ""}, Completed: 1, Failed: 2,
-		}
-		change(&s)
-		return s
-	}
-	for name, tc := range map[string]struct {
-		parent State
-		failed []string
-		code   errcode.Code
-		id     string
-		quorum int
-	}{
-		"plain": {ended(func(*State) {}), []string{"a", "b"}, "", "g-r1", 0},
-		"a retry": {ended(func(s *State) {
-			s.Spec.ID = "g-r9"
-			s.Spec.Parent = "g-r8"
-		}), []string{"a"}, "", "g-r10", 0},
-		"looks like one": {ended(func(s *State) { s.Spec.ID = "job-r7" }), []string{"a"}, "", "job-r7-r1", 0},
-		"marked otherwise": {ended(func(s *State) {
-			s.Spec.ID = "g-rx"
-			s.Spec.Parent = "g"
-		}), []string{"a"}, "", "g-rx-r1", 0},
-		"failed": {ended(func(s *State) { s.Phase = PhaseFailed }), []string{"a"}, "", "g-r1", 0},
-		"quorum missed": {ended(func(s *State) {
-			s.Spec.Policy = Quorum
-			s.Spec.Quorum = 2
-		}), []string{"a", "b"}, "", "g-r1", 1},
-		"quorum far away": {ended(func(s *State) {
-			s.Spec.Policy = Quorum
-			s.Spec.Quorum = 9
-		}), []string{"a", "b"}, "", "g-r1", 2},
-		"quorum met": {ended(func(s *State) {
-			s.Spec.Policy = Quorum
-			s.Spec.Quorum = 1
-		}), []string{"a"}, "", "g-r1", 1},
-		"by its task":       {ended(func(s *State) { s.Phase = PhaseTriggered }), []string{"a"}, "", "g-r1", 0},
-		"not ended":         {ended(func(s *State) { s.Phase = PhaseEnabled }), []string{"a"}, errcode.State, "", 0},
-		"nothing failed":    {ended(func(*State) {}), nil, errcode.State, "", 0},
-		"not of its number": {ended(func(*State) {}), []string{"x"}, errcode.Members, "", 0},
-	} {
-		t.Run(name, func(t *testing.T) {
-			spec, err := RetrySpec(tc.parent, tc.failed, now)
-			if tc.code != "" {
-				if err == nil || err.Code != tc.code {
-					t.Fatalf("RetrySpec: %v, want %s", err, tc.code)
-				}
-				return
-			}
-			if err != nil || spec.ID != tc.id || spec.Quorum != tc.quorum || spec.Parent != tc.parent.Spec.ID || spec.AutoEnableAfter != 0 {
-				t.Fatalf("RetrySpec = %+v, %v; want the id %s, quorum %d, parent %s and no AutoEnableAfter, nil",
-					spec, err, tc.id, tc.quorum, tc.parent.Spec.ID)
-			}
-		})
-	}
-	passed, _ := RetrySpec(ended(func(s *State) { s.Spec.Deadline = now }), []string{"a"}, now)
-	coming, _ := RetrySpec(ended(func(s *State) { s.Spec.Deadline = now.Add(1) }), []string{"a"}, now)
-	if !passed.Deadline.IsZero() || coming.Deadline.IsZero() {
-		t.Fatalf("deadlines %v and %v", passed.Deadline, coming.Deadline)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"godwit/transfer"
@@ -11,78 +12,93 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// NoRetry says why a group that has missed its policy cannot be retried, and what to do.
-func NoRetry(id string) string {
-	return fmt.Sprintf("none of its members can be retried; to start over, use 'godwit completion create %s --again' with its other flags", namespace.Plain(id))
-}
+// maxLostShown is how many canceled or removed members a message names.
+const maxLostShown = 5
+
+// Current maps the ids in [State.Unsuccessful] to the current states of those transfers, or to nil if
+// they were removed.
+type Current map[string]*transfer.State
 
 // IsRetryOf reports whether the group retries parent, and not an earlier group with the same id.
 func (s *State) IsRetryOf(parent *State) bool {
 	return s.Spec.Parent == parent.Spec.ID && !s.Created.Before(parent.Created)
 }
 
-// RetryCandidates returns the members that a retry of the group may adopt, in order.
-func (s *State) RetryCandidates() []string {
-	if s.passesOnAll() {
-		return slices.Sorted(maps.Keys(s.Members))
-	}
-	return s.Unsuccessful
-}
-
-// passesOnAll reports whether a retry also adopts the members that have completed. A task knows only the members
-// of its own group, so one that has not run yet would never hear of them.
-func (s *State) passesOnAll() bool { return s.missedPolicy() && s.Failed > 0 && s.Spec.Task != nil }
-
-// PassesOn reports whether a retry of the group adopts a candidate, given the present state of that transfer.
+// RetrySpec returns the spec and the members of a group that retries parent; pass both to New. The new
+// id is derived from the parent's, so that a repeated retry finds the same group. A past deadline is removed.
 //
-// A member that has been retried by itself is adopted too, or else nothing would lead to the task any more. It has
-// no group if its command was repeated without one. After an early quorum, a member may just have been running.
-func (s *State) PassesOn(member *transfer.State) bool {
-	if member.Phase == transfer.PhaseFailed {
-		return true
+// If the parent missed its policy, the retry has the same members and policy. If it met its policy, the
+// retry has only the failed members. RetrySpec fails with state.conflict if a retry is not possible.
+func RetrySpec(parent State, current Current, now time.Time) (spec Spec, members []string, _ *errcode.Error) {
+	if why := parent.WhyNoRetry(current); why != "" {
+		return Spec{}, nil, (&machine{State: parent}).refuse(errcode.State, "retry", why)
 	}
-	allHadEnded := len(s.Unsuccessful) == s.Failed+s.Canceled
-	inOtherGroup := member.Spec.CompletionGroup != "" && member.Spec.CompletionGroup != s.Spec.ID
-	return !inOtherGroup && member.Phase != transfer.PhaseCanceled && s.Failed > 0 && allHadEnded
-}
-
-// RetrySpec returns the spec of a group that retries the group parent. Pass the spec to New, with the members
-// to adopt; see [State.PassesOn]. The new group's id is derived from the parent's, so that a repeated retry
-// finds the same group.
-//
-// A deadline that has passed is removed. A quorum is reduced by the number of completed members that stay
-// behind, but stays between one and the number of members. The retry is refused with state.conflict if the
-// parent still waits for its members, or there is no member to adopt.
-func RetrySpec(parent State, adopt []string, now time.Time) (Spec, *errcode.Error) {
-	m := &machine{State: parent}
-	if parent.passesOnAll() && !slices.ContainsFunc(parent.Unsuccessful, func(id string) bool { return slices.Contains(adopt, id) }) {
-		adopt = nil // the completed members alone would run the task although nothing has been made up for
-	}
-	switch {
-	case !parent.Phase.Ended() && parent.Phase != PhaseTriggered: // a task may retry its own group
-		return Spec{}, m.refuse(errcode.State, "retry", "it has not ended yet")
-	case len(adopt) == 0 && parent.TaskID == "":
-		return Spec{}, m.refuse(errcode.State, "retry", NoRetry(parent.Spec.ID))
-	case len(adopt) == 0:
-		return Spec{}, m.refuse(errcode.State, "retry", "none of its members has failed; to repeat its task, use 'godwit task redeliver'")
-	}
-	for _, id := range adopt {
-		if _, member := parent.Members[id]; !member {
-			return Spec{}, m.refuse(errcode.Members, "retry", "it has no member "+id)
-		}
-	}
-	spec := parent.Spec
+	spec = parent.Spec
 	spec.ID = RetryID(parent.Spec)
 	spec.Parent = parent.Spec.ID
 	spec.AutoEnableAfter = 0
 	if !spec.Deadline.After(now) {
 		spec.Deadline = time.Time{}
 	}
-	if spec.Policy == Quorum {
-		if !parent.passesOnAll() {
-			spec.Quorum -= parent.Completed
-		}
-		spec.Quorum = max(1, min(spec.Quorum, len(adopt)))
+	if parent.missedPolicy() {
+		return spec, slices.Sorted(maps.Keys(parent.Members)), nil
 	}
-	return spec, nil
+	spec.Quorum = min(spec.Quorum, 1) // the parent already reached it
+	return spec, parent.failedMembers(current), nil
+}
+
+// WhyNoRetry returns why the group cannot be retried and what to do, or "" if it can.
+func (s *State) WhyNoRetry(current Current) string {
+	startOver := fmt.Sprintf("; to start over, use 'godwit completion create %s --again' with its other flags", namespace.Plain(s.Spec.ID))
+	lost := s.lostMembers(current)
+	required := len(s.Members)
+	if s.Spec.Policy == Quorum {
+		required = s.Spec.Quorum
+	}
+	switch {
+	case s.Phase.Undecided(): // unlike TRIGGERED, because a task may retry its own group
+		return "it has not ended yet"
+	case s.missedPolicy() && len(s.Members) < required:
+		return "it has too few members for its quorum" + startOver
+	case s.missedPolicy() && len(s.Members)-len(lost) < required:
+		if len(lost) > maxLostShown {
+			lost = append(lost[:maxLostShown], fmt.Sprintf("and %d more cannot complete", len(lost)-maxLostShown))
+		}
+		return strings.Join(lost, ", ") + startOver
+	case s.AwaitsRetry(), len(s.failedMembers(current)) > 0:
+		return ""
+	case s.TaskID != "":
+		return "none of its members has failed; to repeat its task, use 'godwit task redeliver'"
+	}
+	return "none of its members can be retried" + startOver
+}
+
+// lostMembers describes the members that can never complete.
+func (s *State) lostMembers(current Current) (lost []string) {
+	for _, id := range s.Unsuccessful {
+		switch t := current[id]; {
+		case t == nil:
+			lost = append(lost, fmt.Sprintf("member %s was removed", namespace.Plain(id)))
+		case t.Phase == transfer.PhaseCanceled:
+			lost = append(lost, fmt.Sprintf("member %s (%s) was canceled", namespace.Plain(id), t.Spec.ShortName()))
+		}
+	}
+	return lost
+}
+
+// failedMembers returns the members that are failed now, or that a user retried after the decision. The
+// task would otherwise never learn that those completed. Such a member has no group if its command was
+// repeated without one.
+func (s *State) failedMembers(current Current) (failed []string) {
+	for _, id := range s.Unsuccessful {
+		t := current[id]
+		if t == nil || t.Phase == transfer.PhaseCanceled {
+			continue
+		}
+		moved := t.Spec.CompletionGroup != "" && t.Spec.CompletionGroup != s.Spec.ID
+		if t.Phase == transfer.PhaseFailed || (s.Members[id] == transfer.PhaseFailed && !moved) {
+			failed = append(failed, id)
+		}
+	}
+	return failed
 }

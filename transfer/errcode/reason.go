@@ -21,6 +21,8 @@ const (
 	MaybeLapsed Reason = "check login"
 	// Unproved means that a response is not what its server would send, and that no certificate proves who has sent it.
 	Unproved Reason = "pass portal"
+	// HeldByGroup means that a cleanup skipped a transfer, because its completion group needs the record.
+	HeldByGroup Reason = "keep member"
 )
 
 // The reasons for which a record was set aside. [Error.Noun] says what the record describes.

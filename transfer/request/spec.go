@@ -1,6 +1,7 @@
 package request
 
 import (
+	"path"
 	"time"
 
 	"godwit/transfer/content"
@@ -336,4 +337,13 @@ type Fingerprint struct {
 	// neither.
 	Local    string `record:"local_settings"`
 	Identity string `record:"identity_settings"`
+}
+
+// ShortName returns the file name that identifies the transfer in messages.
+func (s *Spec) ShortName() string {
+	end := s.Destination
+	if s.Direction == Upload && s.Source.URL() != "" && !s.Outgoing.Spooled {
+		end = s.Source
+	}
+	return path.Base(end.Path())
 }

@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"cmp"
 	"crypto/rand"
 	"strings"
 	"time"
@@ -23,7 +24,7 @@ func (n Names) ToCompletionSpec(m *pb.CompletionGroup) (spec completion.Spec, ma
 		return spec, "", Missing("completionGroup")
 	}
 	if e := refuseOutputOnly(m, "completionGroup", "enabled", "status", "members", "task", "parent",
-		"create_time", "enable_time", "finish_time", "etag", "error", "attention"); e != nil {
+		"create_time", "enable_time", "finish_time", "etag", "error", "attention", "member_error"); e != nil {
 		return spec, "", e
 	}
 	if e := knownWord(m.GetPolicy(), "completionGroup.policy"); e != nil {
@@ -175,7 +176,10 @@ func ToCompletion(c actors.Completion) *pb.CompletionGroup {
 	if st.Err != nil {
 		m.Error = ErrorIn(namespace.Of(spec.ID), st.Err)
 	}
-	if cause := c.Attention(); cause != nil {
+	if c.MemberError != nil {
+		m.MemberError = ErrorIn(namespace.Of(spec.ID), c.MemberError)
+	}
+	if cause := cmp.Or(c.Attention(), c.MemberWarning); cause != nil {
 		m.Attention = ErrorIn(namespace.Of(spec.ID), cause)
 	}
 	if c.Task != nil {

@@ -21,6 +21,7 @@ import (
 	"godwit/actors/internal/base/entity/entitytest"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/requests/groups"
+	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
 	"godwit/actors/taskactor"
 	"godwit/internal/webhook"
@@ -133,6 +134,8 @@ type cluster struct{ *entitytest.Host }
 func (cluster) Members(context.Context, record.Address) ([]message.Member, *errcode.Error) {
 	return nil, nil
 }
+
+func (cluster) List(context.Context, index.Query) (index.Page, error) { return index.Page{}, nil }
 
 func (cluster) Get(_ context.Context, id string) (*record.Snapshot, error) {
 	return nil, record.NotFound(id)

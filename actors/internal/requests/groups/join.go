@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/record"
@@ -11,6 +13,7 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
+	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/task"
 )
@@ -20,10 +23,13 @@ const overloadedDelay = 400 * time.Millisecond
 
 // Join adds a transfer to a completion group.
 func Join(ctx context.Context, through entity.Requester, completion, id string) *errcode.Error {
-	to := record.Address{Kind: record.KindCompletion, ID: completion}
-	call := &clusterpb.MemberCall{Id: id}
+	return askLoaded(ctx, through, completion, message.OpJoin, id, nil)
+}
+
+// askLoaded sends a request about a transfer to a completion group, and repeats it while the group loads its members.
+func askLoaded(ctx context.Context, through entity.Requester, completion, op, id string, res proto.Message) *errcode.Error {
 	for {
-		err := entity.Ask(ctx, through, to, message.OpJoin, call, nil)
+		err := entity.Ask(ctx, through, completionAt(completion), op, &clusterpb.MemberCall{Id: id}, res)
 		if err == nil {
 			return nil
 		}
@@ -31,6 +37,11 @@ func Join(ctx context.Context, through entity.Requester, completion, id string) 
 			return backend.AsError(err)
 		}
 	}
+}
+
+// ReportMember tells a completion group the phase of a member.
+func ReportMember(ctx context.Context, through entity.Requester, completion, id string, phase transfer.Phase) error {
+	return entity.Ask(ctx, through, completionAt(completion), message.OpMember, &clusterpb.MemberCall{Id: id, Status: string(phase)}, nil)
 }
 
 // CreateTask creates a task, if there is none with its id. It fails only when ctx ends or the task

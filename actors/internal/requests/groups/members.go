@@ -25,35 +25,54 @@ func (s *Requests) AddToCompletion(ctx context.Context, id string, transfers []s
 		return Completion{}, err
 	}
 	for _, member := range transfers {
-		if err := s.addMember(ctx, id, member); err != nil {
+		if err := s.AddMember(ctx, id, member); err != nil {
 			return Completion{}, err
 		}
 	}
 	return s.Completion(ctx, id)
 }
 
-// addMember sets the group in the transfer's record, and adds the transfer to the group. If the
-// group refuses, the transfer leaves the group again.
-func (s *Requests) addMember(ctx context.Context, id, member string) error {
-	snap, err := s.cluster.Get(ctx, member)
+// AddMember sets the group in the record of an existing transfer, and adds the transfer to the group. If
+// the group refuses, the record is changed back.
+func (s *Requests) AddMember(ctx context.Context, id, member string) error {
+	before, err := SetGroup(ctx, s.cluster, id, member)
 	if err != nil {
 		return err
 	}
-	if err := s.mayJoin(ctx, &snap.State, id); err != nil {
-		return err
+	if refused := Join(ctx, s.cluster, id, member); refused != nil {
+		if refused.Code.Class() == errcode.Refused {
+			_, _ = s.cluster.Command(ctx, member, transfer.Update{CompletionGroup: &before.Spec.CompletionGroup}, "")
+		}
+		return refused
 	}
-	if _, err := s.cluster.Command(ctx, member, transfer.Update{CompletionGroup: &id}, ""); err != nil {
-		return err
+	// The group ignored any report that came before the join.
+	snap, err := s.cluster.Get(ctx, member)
+	if err == nil && snap.State.Phase.Terminal() {
+		_ = ReportMember(ctx, s.cluster, id, member, snap.State.Phase) // enabling the group checks all members
 	}
-	refused := Join(ctx, s.cluster, id, member)
-	if refused == nil {
-		return nil
+	return err
+}
+
+// SetGroup sets the completion group in a transfer's record, unless another group still waits for that
+// transfer. It returns the state before the change, even with an error, or nil if that is unknown.
+func SetGroup(ctx context.Context, through entity.Requester, id, member string) (*transfer.State, error) {
+	res, err := through.Request(ctx, &message.Get{ID: member})
+	if err != nil {
+		return nil, err
 	}
-	if refused.Code.Class() == errcode.Refused {
-		none := ""
-		_, _ = s.cluster.Command(ctx, member, transfer.Update{CompletionGroup: &none}, "")
+	t := &res.Snapshot.State
+	if t.Spec.CompletionGroup == id {
+		return t, nil
 	}
-	return refused
+	g, err := lookUp(ctx, through, t.Spec.CompletionGroup, member)
+	if g.HasMember(member) && g.Phase.Undecided() {
+		err = stillAwaited("add to completion group", t)
+	}
+	if err != nil {
+		return t, withFieldName(err, "completionGroup")
+	}
+	_, err = through.Request(ctx, &message.Command{ID: member, Event: transfer.Update{CompletionGroup: &id}})
+	return t, err
 }
 
 // CheckNew refuses a new transfer whose groups would refuse it, before anything is written.
@@ -67,7 +86,7 @@ func CheckNew(ctx context.Context, s *Requests, spec *request.Spec) error {
 		return nil
 	}
 	var res clusterpb.CompletionState
-	err := entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindCompletion, ID: spec.CompletionGroup}, message.OpExists, &clusterpb.Empty{}, &res)
+	err := entity.Ask(ctx, s.cluster, completionAt(spec.CompletionGroup), message.OpExists, &clusterpb.Empty{}, &res)
 	if err == nil && completion.Phase(res.GetGroup().GetPhase()) != completion.PhaseOpen {
 		err = closed("create transfer", spec.ID, spec.CompletionGroup, completion.Phase(res.GetGroup().GetPhase()))
 	}
@@ -81,61 +100,41 @@ func CheckNew(ctx context.Context, s *Requests, spec *request.Spec) error {
 	return withFieldName(err, "completionGroup")
 }
 
-// Rejoin adds an ended transfer to its completion group again, if the group was replaced since.
-func Rejoin(ctx context.Context, s *Requests, t *transfer.State) error {
-	if t.Spec.CompletionGroup == "" || !t.Phase.Terminal() {
-		return nil
+// MustJoin reports whether an existing transfer names a completion group that does not have it as a member,
+// usually because the group was replaced. It fails if that group is closed.
+func MustJoin(ctx context.Context, s *Requests, spec *request.Spec) (bool, error) {
+	switch g, err := lookUp(ctx, s.cluster, spec.CompletionGroup, spec.ID); {
+	case g.Phase == "", g.HasMember(spec.ID):
+		return false, err
+	case g.Phase != completion.PhaseOpen:
+		return false, withFieldName(closed("create transfer", spec.ID, spec.CompletionGroup, g.Phase), "completionGroup")
 	}
-	err := Join(ctx, s.cluster, t.Spec.CompletionGroup, t.Spec.ID)
-	if err == nil || err.Code == errcode.CompletionNotFound {
-		return nil
-	}
-	return withFieldName(err, "completionGroup")
+	return true, nil
 }
 
-// mayJoin returns an error if the transfer is a member of a completion group that has not decided
-// its outcome yet.
-func (s *Requests) mayJoin(ctx context.Context, t *transfer.State, id string) error {
-	if t.Spec.CompletionGroup == id {
-		return nil
-	}
-	err := s.decided(ctx, t, "add to completion group")
-	if err == nil {
-		return nil
-	}
-	return withFieldName(err, "completionGroup")
-}
-
-// CheckPurge refuses to delete a transfer that its group still needs.
-func CheckPurge(ctx context.Context, s *Requests, id string) error {
-	snap, err := s.cluster.Get(ctx, id)
-	if err != nil {
-		return err
-	}
-	return s.decided(ctx, &snap.State, "delete")
-}
-
-// decided returns an error while the transfer's completion group has not decided.
-func (s *Requests) decided(ctx context.Context, t *transfer.State, op string) error {
-	id := t.Spec.CompletionGroup
+// lookUp returns the phase, the creation time and the task kind of a completion group, and whether it has a
+// member. The state is zero if there is no such group.
+func lookUp(ctx context.Context, through entity.Requester, id, member string) (completion.State, error) {
 	if id == "" {
-		return nil
+		return completion.State{}, nil
 	}
 	var res clusterpb.CompletionState
-	err := entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindCompletion, ID: id}, message.OpExists, &clusterpb.MemberCall{Id: t.Spec.ID}, &res)
-	switch phase := completion.Phase(res.GetGroup().GetPhase()); {
-	case err != nil && backend.AsError(err).Code == errcode.CompletionNotFound:
-		return nil
-	case err != nil:
-		return err
-	case phase.Ended() || phase == completion.PhaseTriggered, len(res.GetGroup().GetMembers()) == 0:
-		return nil
+	switch err := askLoaded(ctx, through, id, message.OpExists, member, &res); {
+	case err == nil:
+		return record.DecodePublicCompletion(res.GetGroup()), nil
+	case err.Code != errcode.CompletionNotFound:
+		return completion.State{}, err
 	}
+	return completion.State{}, nil
+}
+
+// stillAwaited returns the error for taking a member away from an undecided group.
+func stillAwaited(op string, t *transfer.State) error {
 	return &errcode.Error{
 		Code:    errcode.State,
 		Op:      op,
 		Subject: t.Spec.ID,
-		Message: "completion group " + id + " includes the transfer and has not triggered its task yet",
+		Message: "completion group " + t.Spec.CompletionGroup + " includes the transfer and has not triggered its task yet",
 	}
 }
 

@@ -6,9 +6,11 @@ import (
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/task"
 )
 
@@ -34,6 +36,7 @@ func NewRequests(cluster Router, sealer record.Sealer, checkTask func(ns string,
 type Router interface {
 	entity.Requester
 	entity.Lister
+	List(ctx context.Context, q index.Query) (index.Page, error)
 	Get(ctx context.Context, id string) (*record.Snapshot, error)
 	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error)
 }
@@ -43,4 +46,23 @@ type Cluster interface {
 	entity.Requester
 	// Members returns all transfers of a group, including ended ones.
 	Members(ctx context.Context, of record.Address) ([]message.Member, *errcode.Error)
+}
+
+// listPage is the page size of listBrief.
+const listPage = 1000
+
+// listBrief returns the transfers that match a query for a completion group, without reading their records.
+// They may include members of earlier groups with the same id.
+func (s *Requests) listBrief(ctx context.Context, q index.Query) (found []*record.Snapshot, _ error) {
+	q.Namespace = namespace.Of(q.CompletionGroup)
+	q.Brief = true
+	q.Limit = listPage
+	for {
+		page, err := s.cluster.List(ctx, q)
+		found = append(found, page.Transfers...)
+		if err != nil || page.Next == nil {
+			return found, err
+		}
+		q.After = *page.Next
+	}
 }

@@ -40,7 +40,24 @@ func TryTaskAgain(ctx context.Context, through entity.Requester, id string) erro
 
 // RedeliverTask delivers a task again under the same id.
 func (s *Requests) RedeliverTask(ctx context.Context, id string) (Task, error) {
+	if _, err := s.deliverableTask(ctx, id); err != nil {
+		return Task{}, err
+	}
 	return s.askTask(ctx, id, message.OpRedeliver)
+}
+
+// deliverableTask returns a task, or an error if it reports the members of a group that no longer exists.
+func (s *Requests) deliverableTask(ctx context.Context, id string) (Task, error) {
+	found, err := s.Task(ctx, id)
+	t := &found.State
+	if err != nil || t.CompletionGroup == "" || !strings.HasPrefix(namespace.Plain(t.ID), completion.TaskID("", "")) {
+		return found, err
+	}
+	g, err := s.askCompletion(ctx, t.CompletionGroup, message.OpGet)
+	if errcode.Has(err, errcode.CompletionNotFound) || (err == nil && completion.TaskID(t.CompletionGroup, g.State.Run) != t.ID) {
+		err = errcode.Errorf(errcode.State, "cannot deliver the task: completion group %s was removed or replaced; to dismiss it: godwit task rm %s", t.CompletionGroup, t.ID)
+	}
+	return found, err
 }
 
 // CancelTask cancels a task.
@@ -55,7 +72,7 @@ func (s *Requests) UpdateTask(ctx context.Context, id string, spec task.Spec) (T
 			return Task{}, e
 		}
 	}
-	found, err := s.Task(ctx, id)
+	found, err := s.deliverableTask(ctx, id)
 	if err != nil {
 		return Task{}, err
 	}
@@ -106,7 +123,7 @@ func (s *Requests) askTask(ctx context.Context, id, op string) (Task, error) {
 	ns, plain := namespace.Split(id)
 	if name, ok := strings.CutPrefix(plain, completion.TaskID("", "")); ok && errors.Is(err, &errcode.Error{Code: errcode.TaskNotFound}) {
 		var group clusterpb.CompletionState
-		if entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindCompletion, ID: namespace.Qualify(ns, name)}, message.OpGet, &clusterpb.Empty{}, &group) == nil && group.GetGroup().GetTask() != "" {
+		if entity.Ask(ctx, s.cluster, completionAt(namespace.Qualify(ns, name)), message.OpGet, &clusterpb.Empty{}, &group) == nil && group.GetGroup().GetTask() != "" {
 			err = entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindTask, ID: group.GetGroup().GetTask()}, op, &clusterpb.Empty{}, &res)
 		}
 	}

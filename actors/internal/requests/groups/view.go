@@ -20,6 +20,8 @@ type Completion struct {
 	WaitingOn                          []string
 	// Task is nil before the group has fired, and if the group has no task.
 	Task *Task
+	// MemberError and MemberWarning describe the first member with each; see [Requests.CompletionResult].
+	MemberError, MemberWarning *errcode.Error
 }
 
 // Attention returns why a person should look at the group or its task, or nil.

@@ -50,7 +50,7 @@ type Intake struct {
 
 // Create records a new transfer and, if start is set, starts it. The spec must come from
 // request.Normalize. If a transfer with the same id and spec exists, Create returns that transfer
-// and created is false.
+// and created is false. A caller that uses it must add it to its completion group if it is NotJoined.
 func (in *Intake) Create(ctx context.Context, spec request.Spec, start bool) (snap *record.Snapshot, created bool, err error) {
 	return in.createWithinQuota(ctx, spec, start, false)
 }
@@ -75,7 +75,11 @@ func (in *Intake) createWithinQuota(ctx context.Context, spec request.Spec, star
 // and warm sets. They count toward the quota of waiting transfers but are never rejected by it,
 // because the work was already accepted and no client would repeat the call.
 func (in *Intake) CreateAccepted(ctx context.Context, spec request.Spec, start, replace bool) (snap *record.Snapshot, created bool, err error) {
-	return in.create(ctx, spec, start, replace, false)
+	snap, created, err = in.create(ctx, spec, start, replace, false)
+	if err == nil && snap.NotJoined {
+		err = in.Groups.AddMember(ctx, spec.CompletionGroup, spec.ID)
+	}
+	return snap, created, err
 }
 
 // create checks and records a transfer. See [Intake.freeDestination] for requested.
@@ -111,13 +115,15 @@ func (in *Intake) create(ctx context.Context, spec request.Spec, start, replace,
 	if err != nil {
 		return nil, false, err
 	}
+	notJoined := false
 	if !res.Created {
-		err = groups.Rejoin(ctx, in.Groups, &res.Snapshot.State)
+		notJoined, err = groups.MustJoin(ctx, in.Groups, &res.Snapshot.State.Spec)
 	}
 	snap := res.Snapshot
-	if displaced != "" {
+	if displaced != "" || notJoined {
 		snap = new(*snap) // watchers share the original
 		snap.Displaced = displaced
+		snap.NotJoined = notJoined
 	}
 	return snap, res.Created, err
 }

@@ -1,0 +1,63 @@
+package completionactor
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/requests/groups"
+	"godwit/internal/panics"
+	"godwit/transfer"
+	"godwit/transfer/completion"
+)
+
+// parallelAdoptions is how many members are moved at a time. Each takes a read and a write of its record.
+const parallelAdoptions = 64
+
+// adopt moves members to this group from the group that it retries. Completed members move last, so
+// that their number does not delay the retry of the others.
+func (a *aggregator) adopt(ctx actor.Context, e completion.Adopt) {
+	if a.adopting {
+		return
+	}
+	a.adopting = true
+	report := a.Reporter(ctx)
+	a.Go(ctx, func(c context.Context) any {
+		parent, _ := groups.ReadCompletion(c, a.cfg.Cluster, e.From) // an error affects only the order
+		for _, completed := range []bool{false, true} {
+			panics.ForEach(c, parallelAdoptions, e.IDs, func(_ int, id string) {
+				if (parent.State.Members[id] == transfer.PhaseCompleted) == completed {
+					a.adoptMember(c, id, report)
+				}
+			})
+		}
+		return &adoptionEnded{}
+	})
+}
+
+// adoptMember moves one member, and reports that to the actor. A transfer that cannot be moved still
+// becomes a member, and the next check finds its state.
+func (a *aggregator) adoptMember(ctx context.Context, id string, report func(any)) {
+	var phase transfer.Phase
+	err := retryTransient(ctx, func() error {
+		t, err := groups.SetGroup(ctx, a.cfg.Cluster, a.At.ID, id)
+		if t != nil {
+			phase = t.Phase
+		}
+		return err
+	})
+	if phase == transfer.PhaseFailed {
+		_ = a.cfg.command(ctx, id, transfer.Retry{}) // a user may have retried it meanwhile
+	}
+	if ctx.Err() != nil {
+		return
+	}
+	if err != nil {
+		a.cfg.Logger.WarnContext(ctx, "member not adopted", slog.String("completion_group", a.At.ID), slog.String("transfer", id), slog.Any("error", err))
+	}
+	report(&completionEvent{completion.Adopted{ID: id}})
+	if phase == transfer.PhaseCompleted {
+		report(&completionEvent{completion.Ended{ID: id, Phase: phase}})
+	}
+}

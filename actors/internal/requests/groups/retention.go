@@ -1,0 +1,44 @@
+package groups
+
+import (
+	"context"
+	"time"
+
+	"godwit/actors/internal/base/entity"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/task"
+)
+
+// IsHeld reports whether an expired transfer must be kept for its completion group. It also returns true
+// if the group does not respond.
+func IsHeld(ctx context.Context, through entity.Requester, group, id string) bool {
+	g, err := lookUp(ctx, through, group, id)
+	return err != nil || (g.HasMember(id) && g.HoldsMembers(time.Now()))
+}
+
+// CheckPurge refuses to delete a transfer that its completion group still needs. Once the group has recorded
+// how its members ended, users may delete those that they name, unless the task needs their destinations.
+func CheckPurge(ctx context.Context, s *Requests, id string, ev transfer.Purge) error {
+	snap, err := s.cluster.Get(ctx, id)
+	if err != nil {
+		return err
+	}
+	t := &snap.State
+	g, err := lookUp(ctx, s.cluster, t.Spec.CompletionGroup, id)
+	needed := errcode.Errorf(errcode.State, "completion group %s needs the transfer for its task; remove the group first", g.Spec.ID)
+	switch {
+	case !g.HasMember(id):
+		return err
+	case g.Phase.Undecided():
+		return stillAwaited("delete", t)
+	case !g.HoldsMembers(time.Now()):
+		return nil
+	case ev.Cleanup:
+		needed.Reason = errcode.HeldByGroup
+		return needed
+	case t.Phase == transfer.PhaseCompleted && g.Spec.Task != nil && g.Spec.Task.Kind == task.Submit:
+		return needed
+	}
+	return nil
+}

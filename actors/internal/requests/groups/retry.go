@@ -1,0 +1,148 @@
+package groups
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/sharding/index"
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	"godwit/internal/retry"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer/completion"
+	"godwit/transfer/errcode"
+)
+
+const (
+	// maxMemberReads is how many members are read at a time.
+	maxMemberReads = 64
+	// adoptedPoll is the interval for checking a group that takes over members.
+	adoptedPoll = 25 * time.Millisecond
+	// completedWait is how long a retry waits for the completed members to move.
+	completedWait = 2 * time.Second
+)
+
+// RetryCompletion creates the group that retries an ended group; see [completion.RetrySpec]. A second call
+// returns the same group.
+func (s *Requests) RetryCompletion(ctx context.Context, id string) (Completion, error) {
+	// The members are read first, because a retry that another call creates meanwhile takes them away.
+	parent, current, err := s.retrySource(ctx, id)
+	if err != nil {
+		return Completion{}, err
+	}
+	c, err := s.retryOf(ctx, &parent, current)
+	if err != nil {
+		return c, err
+	}
+	s.noteRetry(ctx, &parent)
+	return s.adopted(ctx, c, len(parent.Unsuccessful))
+}
+
+// retrySource returns a group with its members and its secrets, and the states of its unsuccessful members.
+func (s *Requests) retrySource(ctx context.Context, id string) (g completion.State, current completion.Current, err error) {
+	var res clusterpb.CompletionState
+	if err := entity.Ask(ctx, s.cluster, completionAt(id), message.OpRetrySource, &clusterpb.Empty{}, &res); err != nil {
+		return g, nil, err
+	}
+	if g, err = record.DecodeCompletion(res.GetGroup(), s.sealer); err != nil {
+		return g, nil, errcode.Errorf(errcode.Internal, "%v", err)
+	}
+	current, err = s.currentStates(ctx, &g)
+	return g, current, err
+}
+
+// currentStates returns the states of a group's unsuccessful members. An outage or a deadline can end
+// thousands of them, so large numbers are taken from the index.
+func (s *Requests) currentStates(ctx context.Context, g *completion.State) (completion.Current, error) {
+	current := completion.Current{}
+	if len(g.Unsuccessful) > maxMemberReads {
+		listed, err := s.listBrief(ctx, index.Query{CompletionGroup: g.Spec.ID})
+		if err != nil {
+			return nil, err
+		}
+		for _, snap := range listed {
+			current[snap.State.Spec.ID] = &snap.State
+		}
+	}
+	unread := slices.DeleteFunc(slices.Clone(g.Unsuccessful), func(id string) bool { return current[id] != nil })
+	snaps := make([]*record.Snapshot, len(unread))
+	errs := make([]error, len(unread))
+	panics.ForEach(ctx, maxMemberReads, unread, func(i int, id string) {
+		snaps[i], errs[i] = s.cluster.Get(ctx, id)
+	})
+	for i, err := range errs {
+		if err == nil {
+			current[unread[i]] = &snaps[i].State
+		} else if !errcode.Has(err, errcode.NotFound) {
+			return nil, err
+		}
+	}
+	return current, nil
+}
+
+// retryOf finds or creates the group that retries a parent.
+func (s *Requests) retryOf(ctx context.Context, parent *completion.State, current completion.Current) (Completion, error) {
+	last, err := s.Completion(ctx, completion.RetryID(parent.Spec))
+	op := message.OpCreate
+	switch {
+	case errcode.Has(err, errcode.CompletionNotFound):
+	case err != nil:
+		return Completion{}, err
+	case last.State.IsRetryOf(parent):
+		return last, nil
+	case last.State.Created.Before(parent.Created): // left over from an earlier group with the id of the parent
+		op = message.OpCreateAgain
+	}
+	spec, adopt, refused := completion.RetrySpec(*parent, current, time.Now().UTC())
+	if refused != nil {
+		return Completion{}, refused
+	}
+	c, _, err := s.createCompletion(ctx, op, completion.State{Spec: spec, Adopting: adopt})
+	return c, err
+}
+
+// adopted waits until a group has taken over its members and enabled itself, or until the timeout. The
+// unsuccessful members move first. A large number of completed ones is left to move in the background.
+func (s *Requests) adopted(ctx context.Context, c Completion, unsuccessful int) (Completion, error) {
+	began := time.Now()
+	retryCtx, cancel := context.WithTimeout(ctx, s.timeout)
+	defer cancel()
+	for c.State.Phase == completion.PhaseOpen && retry.Sleep(retryCtx, adoptedPoll) == nil {
+		next, err := s.Completion(ctx, c.State.Spec.ID)
+		if err != nil {
+			return c, err
+		}
+		c = next
+		if c.Total >= unsuccessful && time.Since(began) > completedWait {
+			break
+		}
+	}
+	return c, nil
+}
+
+// noteRetry tells a failed group if its retry exists, which ends its attention. Each read does so, because the
+// creator of the retry may have died first, or may be of an earlier release. The next read makes up for an error.
+func (s *Requests) noteRetry(ctx context.Context, g *completion.State) {
+	if !g.AwaitsRetry() {
+		return
+	}
+	next, err := s.askCompletion(ctx, completion.RetryID(g.Spec), message.OpGet)
+	if err == nil && next.State.IsRetryOf(g) {
+		g.HasRetry = true
+		_, _ = s.askCompletion(ctx, g.Spec.ID, message.OpRetryCreated)
+	}
+}
+
+// noteNoRetry adds to the error of a failed group why it cannot be retried. Errors are left to the retry.
+func (s *Requests) noteNoRetry(ctx context.Context, g *completion.State) {
+	if !g.AwaitsRetry() || g.Err == nil {
+		return
+	}
+	whole, current, err := s.retrySource(ctx, g.Spec.ID)
+	if why := whole.WhyNoRetry(current); err == nil && why != "" {
+		g.Err = errcode.Errorf(g.Err.Code, "%s, and %s", g.Err.Message, why)
+	}
+}
