@@ -45,7 +45,7 @@ func NewCompletion(a *cli.App) *cobra.Command {
 			Do:      retryCompletion,
 			Print:   printCompletion,
 		}),
-		session.NewVerb(a, session.Removal("rm ID", "Remove a completion group that has ended or has no members", "  godwit completion rm release",
+		session.NewVerb(a, session.Removal("rm ID...", "Remove open or ended completion groups; their transfers stay", "  godwit completion rm release",
 			&pb.DeleteCompletionGroupResponse{},
 			func(s *session.Session, ctx context.Context, id string) error {
 				return s.DeleteCompletionGroup(ctx, id)

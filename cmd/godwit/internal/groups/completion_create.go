@@ -50,7 +50,8 @@ completed member. Its source, destination, group and label values may contain {i
 {destination}, {group} and {task}.
 
 Repeating the command with the same settings returns the existing group. For a nightly job, use
---again to replace a group that has ended.
+--again to replace a group that has ended. A group that is still open keeps its members, and gets the
+new deadline.
 
 The value of --notify is a channel, a colon, the text for success, a bar and the text for failure.
 Either text may be empty. It needs a service, which always has the channel log.`,

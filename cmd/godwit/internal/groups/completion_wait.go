@@ -79,6 +79,9 @@ func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id 
 	if err := printCompletion(c.a, last); err != nil {
 		return err
 	}
+	if warning := last.GetAttention(); warning.GetField() == "members" && !c.a.Structured() {
+		c.a.Warn(progress.ErrorText(warning))
+	}
 	failure := groupError(last)
 	if failure == nil || c.a.Structured() {
 		return failure
@@ -132,7 +135,7 @@ func (c *completionWaitCommand) progress(ctx context.Context, s *session.Session
 
 // adviseEnabling says what an open group waits for, unless it is enabled automatically.
 func adviseEnabling(a *cli.App, g *pb.CompletionGroup) {
-	if g.GetStatus() == pb.CompletionGroup_OPEN && autoEnableText(g) == "" && !a.Structured() {
+	if g.GetStatus() == pb.CompletionGroup_OPEN && g.GetParent() == "" && autoEnableText(g) == "" && !a.Structured() {
 		fmt.Fprintln(a.Stderr, a.WithTarget("The group accepts members until it is enabled: godwit completion enable "+cli.Quote(g.GetId())))
 	}
 }
@@ -150,10 +153,11 @@ func deliveryFailure(ctx context.Context, s *session.Session, summary *pb.TaskSu
 func groupError(g *pb.CompletionGroup) error {
 	m := g.GetMembers()
 	if bad := m.GetFailed() + m.GetCanceled(); bad > 0 {
-		return &cli.Error{
-			Code:    cli.CodeSomeFailed,
-			Message: fmt.Sprintf("%d of %s failed or were canceled", bad, cli.Counted(int(m.GetTotal()), "member", "members")),
+		message := fmt.Sprintf("%d of %s failed or were canceled", bad, cli.Counted(int(m.GetTotal()), "member", "members"))
+		if first := g.GetMemberError(); first != nil {
+			message += ": " + first.GetMessage()
 		}
+		return &cli.Error{Code: cli.CodeSomeFailed, Message: message}
 	}
 	if g.GetStatus() != pb.CompletionGroup_FAILED {
 		return nil

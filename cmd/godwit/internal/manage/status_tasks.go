@@ -60,7 +60,6 @@ func completionRow(a *cli.App, g *pb.CompletionGroup) *pb.StatusRow {
 	switch {
 	case g.GetStatus() == pb.CompletionGroup_OPEN:
 		steps{"enable", "rm"}.advise(a, row)
-		row.DismissStep = "" // an open group with members cannot be removed
 	case g.GetMembers().GetFailed() > 0 && !errcode.HasAdvice(g.GetError().GetMessage()): // or else no retry is possible
 		steps{"retry", "rm"}.advise(a, row)
 	default:

@@ -70,6 +70,9 @@ func bulkText(w io.Writer, done *pb.BulkTransfersResponse, dryRun bool) {
 	for _, id := range slices.Sorted(maps.Keys(done.GetRefused())) {
 		fmt.Fprintf(w, "%s: %s\n", cli.Printable(id), cli.Printable(done.GetRefused()[id].GetMessage()))
 	}
+	if kept := int(done.GetKept()); kept > 0 {
+		fmt.Fprintf(w, "%s kept for completion groups that are not done; see 'godwit completion ls'\n", cli.Counted(kept, "transfer", "transfers"))
+	}
 	if !dryRun {
 		fmt.Fprintf(w, "%s changed\n", cli.Counted(int(done.GetChanged()), "transfer", "transfers"))
 		return

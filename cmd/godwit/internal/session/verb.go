@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
@@ -12,7 +13,7 @@ import (
 )
 
 // Verb is a command that does one thing to one object, such as a group or a task, and prints its
-// new state.
+// new state. If Use ends in "...", it takes several objects, and continues after an error.
 type Verb[T any] struct {
 	Use, Short, Example string
 	Do                  func(*Session, context.Context, string) (T, error)
@@ -33,7 +34,11 @@ func NewClusterVerb[T any](a *cli.App, v Verb[T]) *cobra.Command {
 }
 
 func (v Verb[T]) command() *cobra.Command {
-	return &cobra.Command{Use: v.Use, Short: v.Short, Example: v.Example, Args: cli.Arguments(1, 1)}
+	args := cli.Arguments(1, 1)
+	if strings.HasSuffix(v.Use, "...") {
+		args = cli.Arguments(1, -1)
+	}
+	return &cobra.Command{Use: v.Use, Short: v.Short, Example: v.Example, Args: args}
 }
 
 func (v Verb[T]) run(a *cli.App) func(context.Context, *Session, []string) error {
@@ -43,11 +48,18 @@ func (v Verb[T]) run(a *cli.App) func(context.Context, *Session, []string) error
 				return err
 			}
 		}
-		found, err := v.Do(s, ctx, args[0])
-		if err != nil {
-			return err
+		var last error
+		for _, arg := range args {
+			found, err := v.Do(s, ctx, arg)
+			if err == nil {
+				err = v.Print(a, found)
+			}
+			if err != nil {
+				a.ReportError(last)
+				last = err
+			}
 		}
-		return v.Print(a, found)
+		return last
 	}
 }
 

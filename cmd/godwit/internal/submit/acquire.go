@@ -139,6 +139,8 @@ type acquirer struct {
 	// lastUploads holds the number of the newest upload of each series, or is nil if the server
 	// must be queried for each series.
 	lastUploads map[string]int
+	// mustJoin means that an existing transfer was found, and may not be a member of the completion group.
+	mustJoin bool
 }
 
 // acquire creates the transfer, or finds the transfer that the same command created before, and
@@ -150,15 +152,35 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 	// transfer, which the command would then fail to pause.
 	ctx, cancel := withGrace(ctx, time.Second)
 	defer cancel()
+	deferJoin(want)
+	found, err := q.choose(ctx, want)
+	if group := want.GetCompletionGroup(); err == nil && q.mustJoin && group != "" {
+		found.transfer.DeferJoin = nil
+		if _, err := q.session.AddTransfers(ctx, group, found.transfer.GetId()); err != nil {
+			return acquired{}, err
+		}
+	}
+	return found, err
+}
+
+// deferJoin keeps an existing transfer out of the completion group until the command chooses it. Otherwise
+// last night's canceled transfer would fail tonight's group, merely because the command tried its id.
+func deferJoin(want *pb.Transfer) {
+	if want.GetCompletionGroup() != "" {
+		want.DeferJoin = new(true)
+	}
+}
+
+// choose is acquire, except that it does not add an existing transfer to the completion group.
+func (q *acquirer) choose(ctx context.Context, want *pb.Transfer) (acquired, error) {
 	if q.onlyNewer {
 		want = throughAbsoluteLink(q.session, want)
 	}
 	if q.derivedID && want.GetDirection() != pb.Transfer_UPLOAD {
 		found, err := q.acquireDownload(ctx, want)
 		for i := 0; i < busyRetries && err != nil && cli.Describe(err).GetCode() == string(errcode.DestBusy); i++ {
-			uncached := *q // a download has begun since they were listed, or has just stopped running
-			uncached.last = nil
-			found, err = uncached.acquireDownload(ctx, want)
+			q.last = nil // a download has begun since they were listed, or has just stopped running
+			found, err = q.acquireDownload(ctx, want)
 		}
 		if err == nil && found.done {
 			err = verifySize(q.session, found.transfer, want)

@@ -43,9 +43,7 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 	}
 	found, err := q.useExisting(ctx, last, want)
 	found.leftRunning = q.mayReadOldVersion(last, want)
-	if group := want.GetCompletionGroup(); err == nil && found.done && group != "" {
-		_, err = q.session.AddTransfers(ctx, group, found.transfer.GetId())
-	}
+	q.mustJoin = q.mustJoin || found.done
 	if err != nil || found.transfer != nil {
 		return found, err
 	}

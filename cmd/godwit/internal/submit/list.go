@@ -295,6 +295,7 @@ func (l *listRun) createNew(ctx context.Context, chunk []*outcome) map[*outcome]
 		if o.want.Options.GetDirection() != pb.Transfer_UPLOAD {
 			want := o.want.Message()
 			want.AutoName = nil // a new destination needs no check of its name
+			deferJoin(want)
 			req.Transfers = append(req.Transfers, want)
 			asked = append(asked, o)
 		}
@@ -306,7 +307,7 @@ func (l *listRun) createNew(ctx context.Context, chunk []*outcome) map[*outcome]
 		switch t := result.GetTransfer(); {
 		case t.GetStatus() == pb.Transfer_COMPLETED:
 			completed[asked[i]] = t
-		case t == nil, client.Terminal(t.GetStatus()), readsLocalFile(t):
+		case t == nil, client.Terminal(t.GetStatus()), readsLocalFile(t), t.GetDeferJoin():
 		case session.Unattended(t), liveStep(t, l.acquirer.start) == stepFollow:
 			l.begin(asked[i], t)
 		}

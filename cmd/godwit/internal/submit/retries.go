@@ -73,6 +73,7 @@ func isBusy(e *client.Error) bool { return e.Busy }
 func (q *acquirer) whileBusy(ctx context.Context, want *pb.Transfer, call func() (*pb.Transfer, error)) (t *pb.Transfer, err error) {
 	err = q.withRetries(ctx, want, isBusy, func() (err error) {
 		t, err = call()
+		q.mustJoin = q.mustJoin || t.GetDeferJoin()
 		return err
 	})
 	return t, err
