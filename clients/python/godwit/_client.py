@@ -145,7 +145,8 @@ class Client:
     def wait_group(self, id: ID, *, timeout: float | None = None) -> Object:
         """Return a group when its task has succeeded and all members, or its quorum, have completed.
 
-        A group that has ended keeps its outcome, even if a failed member is retried later.
+        A group that has ended keeps its outcome, even if a failed member is retried later. If a member's result
+        may be wrong or incomplete, the group has "attention", which is also logged as a warning.
         """
         method = "CompletionService/GetCompletionGroup"
         group = self._service.poll(lambda node: node.post(method, {"id": id}), ("DONE", "FAILED"), timeout)
@@ -153,7 +154,7 @@ class Client:
         complete = group["policy"] == "QUORUM" or members.get("completed", 0) == members.get("total", 0)
         if group["status"] != "DONE" or not complete:
             raise failure(f"completion group {id}", group)
-        return group
+        return _log_attention(f"completion group {id}", group)
 
     def sync(self, source: Place, destination: Place, *, name: ID, replace: bool = False, **fields: Any) -> Object:
         """Create a sync of two folders unless it exists, and request a run. The result has its number as "run".
@@ -229,6 +230,11 @@ def _completed(subject: str, work: Object) -> Object:
     """Return a transfer or a sync that has completed, and raise Failed for any other end."""
     if work["status"] != "COMPLETED":
         raise failure(subject, work)
+    return _log_attention(subject, work)
+
+
+def _log_attention(subject: str, work: Object) -> Object:
+    """Log a warning if a result needs attention, and return the result."""
     if attention := work.get("attention"):
         _log.warning("godwit: %s needs attention: %s [%s]", subject, attention.get("message", ""), attention["code"])
     return work

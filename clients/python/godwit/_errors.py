@@ -41,7 +41,9 @@ def failure(subject: str, result: Object) -> Failed:
         return Failed("sync.needs_approval", f"{subject} waits for the approval of its deletions", result)
     if status == "IDLE":
         return Failed("state.conflict", f"{subject} has no such run", result)
+    member = result.get("memberError")
     if error := result.get("error"):
-        return Failed(error["code"], f"{subject}: {error.get('message', '')}", result)
-    cause = (result.get("attention") or {}).get("message", "some files have failed")
+        detail = f" ({member['message']})" if member else ""
+        return Failed(error["code"], f"{subject}: {error.get('message', '')}{detail}", result)
+    cause = (member or result.get("attention") or {}).get("message", "some files have failed")
     return Failed("transfer.some_failed", f"{subject}: {cause}", result)
