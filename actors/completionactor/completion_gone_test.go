@@ -70,3 +70,32 @@ func TestCompletionStaysDeleted(t *testing.T) {
 		})
 	}
 }
+
+// After a restart, a transfer that never ran confirms its membership. It must neither join the next
+// group with that id, nor be canceled by it.
+func TestMemberOfARemovedGroupStaysOutOfTheNext(t *testing.T) {
+	t.Parallel()
+	systemtest.InNodes(t, 1, 1, func(c *systemtest.Cluster, _ *systemtest.Receiver) {
+		ids := []string{"open", "enabled"}
+		for _, id := range ids {
+			c.Completion(id)
+			c.Create(c.Any(0), c.Spec(id, systemtest.InGroup(id)), false)
+			systemtest.Settle(time.Second)
+			if err := c.Any(0).DeleteCompletion(c.Context(), id); err != nil {
+				t.Fatal(err)
+			}
+			c.Completion(id)
+		}
+		c.Enable("enabled")
+		c.Kill("n1", true)
+		c.Start("n1")
+		systemtest.Settle(time.Minute)
+		for _, id := range ids {
+			c.Command(c.Any(0), id, transfer.Start{})
+			c.Completed(c.Any(0), id)
+			if got := c.GetCompletion(id).Total; got != 0 {
+				t.Errorf("the %s group has %d members", id, got)
+			}
+		}
+	})
+}

@@ -61,6 +61,8 @@ func (s *shard) join(ctx actor.Context, t *transferRow) {
 	t.joining = true
 	id := t.entry.ID
 	completion := t.entry.CompletionGroup()
+	created := t.entry.Created()
+	requested := t.creator != nil || t.adding
 	self := ctx.Self()
 	root := ctx.ActorSystem().Root
 	panics.Go(s.scope, func() {
@@ -68,7 +70,11 @@ func (s *shard) join(ctx actor.Context, t *transferRow) {
 		defer cancel()
 		msg := &joined{id: id, completion: completion, err: record.OutcomeUnknown(id)}
 		defer root.Send(self, msg) // after a panic too, so that the join is retried
-		msg.err = groups.Join(c, s.cfg.Completions.Cluster, completion, id)
+		if requested {
+			msg.err = groups.Join(c, s.cfg.Completions.Cluster, completion, id)
+		} else {
+			msg.err = groups.ResumeJoin(c, s.cfg.Completions.Cluster, completion, id, created)
+		}
 	})
 }
 

@@ -146,7 +146,7 @@ func (s *shard) deleteInTurn(ctx context.Context, expired []*index.Entry) (held 
 	defer cancel()
 	var deletions []any
 	for _, e := range expired {
-		if groups.IsHeld(ctx, s.cfg.Completions.Cluster, e.CompletionGroup(), e.ID) {
+		if groups.IsHeld(ctx, s.cfg.Completions.Cluster, e.CompletionGroup(), e.ID, e.Finished()) {
 			held = append(held, e.ID)
 			continue
 		}

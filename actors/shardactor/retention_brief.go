@@ -55,7 +55,8 @@ func DeleteExpired(ctx context.Context, registry message.Asker, rt *router.Route
 	for _, id := range ids {
 		all.Go(panics.Func(ctx, func() error {
 			snap, err := rt.Get(ctx, id)
-			if err != nil || isCompared(ctx, stores, &snap.State) || groups.IsHeld(ctx, rt, snap.State.Spec.CompletionGroup, id) {
+			if err != nil || isCompared(ctx, stores, &snap.State) ||
+				groups.IsHeld(ctx, rt, snap.State.Spec.CompletionGroup, id, snap.State.Finished) {
 				return nil
 			}
 			// Errors are not reported, because the next command retries.

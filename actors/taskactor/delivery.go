@@ -246,7 +246,7 @@ func (d *Deliverer) submitAll(ctx context.Context, t *task.State, out *deliveryO
 		if m.Phase != transfer.PhaseCompleted {
 			return d.checkEnded(ctx, c, m)
 		}
-		if m.Created.IsZero() { // see withoutRecord
+		if m.Created.IsZero() { // see placeholderMember
 			if c.State.Phase != completion.PhaseDone { // otherwise an earlier delivery created its transfer
 				refused.Add(m.Spec.ID, errcode.Errorf(errcode.NotFound, "its record is missing"))
 			}

@@ -1,7 +1,6 @@
 package taskactor
 
 import (
-	"cmp"
 	"context"
 	"io"
 	"maps"
@@ -247,7 +246,7 @@ func (d *Deliverer) readMembers(ctx context.Context, c *groups.Completion, ids [
 			case record.IsIntact(err):
 				return err // a later attempt reports how the member has really ended
 			case err.Code == errcode.NotFound || err.Code == errcode.Quarantined:
-				members[i] = withoutRecord(id, c.State.Members[id], err)
+				members[i] = placeholderMember(id, c.State.Members[id], err)
 			default:
 				return err
 			}
@@ -257,11 +256,12 @@ func (d *Deliverer) readMembers(ctx context.Context, c *groups.Completion, ids [
 	return members, group.Wait()
 }
 
-// withoutRecord returns a member that has only its id, and the phase in which its group last saw it.
-func withoutRecord(id string, phase transfer.Phase, why *errcode.Error) *record.Snapshot {
+// placeholderMember returns a member that has only its id, and the phase in which its group last saw it.
+// That phase is unknown if the group reached its quorum without the member.
+func placeholderMember(id string, phase transfer.Phase, why *errcode.Error) *record.Snapshot {
 	snap := record.Unusable(id, why)
 	if phase != transfer.PhaseFailed {
-		snap.State.Phase = cmp.Or(phase, transfer.PhaseRunning)
+		snap.State.Phase = phase
 		snap.State.Err = nil
 	}
 	return snap

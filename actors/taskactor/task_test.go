@@ -202,7 +202,7 @@ func TestCompletionDeleted(t *testing.T) {
 		c.Slow()
 		c.Completion("g")
 		c.Create(c.Any(0), c.Spec("t", systemtest.InGroup("g")), true)
-		if err := c.Any(1).DeleteCompletion(c.Context(), "g"); systemtest.CodeOf(err) != errcode.State {
+		if err := c.Any(1).DeleteEmptyCompletion(c.Context(), "g"); systemtest.CodeOf(err) != errcode.State {
 			c.Errorf("deleted with a member: %v", err)
 		}
 		c.Enable("g")

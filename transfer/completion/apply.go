@@ -150,7 +150,7 @@ func (m *machine) onSetDeadline(deadline time.Time) {
 func (m *machine) onDelete(force bool) *errcode.Error {
 	switch {
 	case len(m.Adopting) > 0:
-		return m.refuse(errcode.State, "delete", "it is a retry that has not ended yet")
+		return m.refuse(errcode.State, "delete", "the retry is still moving its members; wait for its end")
 	case m.Phase == PhaseOpen && m.MembersUnread && !force:
 		return m.refuse(errcode.Overloaded, "delete", "its members are not known yet; try again")
 	case m.Phase == PhaseOpen && len(m.Members) > 0 && !force:

@@ -29,3 +29,18 @@ func TestAttention(t *testing.T) {
 		}
 	}
 }
+
+func TestHoldsMember(t *testing.T) {
+	for phase, want := range map[Phase][2]bool{
+		PhaseOpen:      {true, false},
+		PhaseEnabled:   {true, true},
+		PhaseTriggered: {true, true},
+		PhaseFailed:    {true, true},
+		PhaseDone:      {false, false},
+	} {
+		s := State{Phase: phase, Created: now.AddDate(-1, 0, 0)}
+		if got := [2]bool{s.HoldsMember(now, now.AddDate(0, 0, 29)), s.HoldsMember(now, now.AddDate(0, 0, 31))}; got != want {
+			t.Errorf("%s after 29 and 31 days: got %v, want %v", phase, got, want)
+		}
+	}
+}

@@ -135,11 +135,11 @@ type memory struct {
 // decision is the outcome of a group: err is nil if its policy is met.
 type decision struct{ err *errcode.Error }
 
-// HoldsMembers reports whether the members' records must be kept for the task. A failed group may
-// still be retried, or have its task redelivered. Open groups never expire, so one that was abandoned
-// releases its members.
-func (s *State) HoldsMembers(now time.Time) bool {
-	abandoned := s.Phase == PhaseOpen && now.Sub(s.Created) > maxAutoEnable
+// HoldsMember reports whether the record of a member that finished at some time must be kept for the
+// task. A failed group may still be retried, or have its task redelivered. Open groups never expire, so
+// one that was abandoned eventually releases its members.
+func (s *State) HoldsMember(finished, now time.Time) bool {
+	abandoned := s.Phase == PhaseOpen && now.Sub(latest(s.Created, finished)) > maxAutoEnable
 	return s.Phase != PhaseDone && !abandoned
 }
 

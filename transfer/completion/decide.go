@@ -19,7 +19,7 @@ func (m *machine) decide() {
 		switch {
 		case m.Completed >= m.Spec.Quorum:
 			m.conclude(nil)
-		case all || total < m.Spec.Quorum:
+		case all: // even with too few members, or else completed ones could be reported as unsuccessful
 			m.conclude(errcode.Errorf(errcode.Unsatisfied,
 				"%d of %d members completed, but %d are required", m.Completed, total, m.Spec.Quorum))
 		}

@@ -15,7 +15,7 @@
 // are recorded only with the decision; until then, a new owner reads them again.
 //
 // Until the task has run, no member leaves the group and the policy does not change. A retry takes
-// over both, and the group keeps its members' records from expiring; see [State.HoldsMembers].
+// over both, and the group keeps its members' records from expiring; see [State.HoldsMember].
 //
 // The group creates its task before it records the phase TRIGGERED. The task's id is derived from
 // the group's id, so that two owners create only one task.

@@ -23,9 +23,9 @@ func (m *machine) ended() int { return m.Completed + m.Failed + m.Canceled }
 // onJoin adds a member. It refuses new members while the member list is still being read, because
 // the transfer may have joined before.
 func (m *machine) onJoin(id string) *errcode.Error {
-	if phase, member := m.Members[id]; member {
-		if m.Phase == PhaseOpen && phase == transfer.PhaseCanceled {
-			m.setPhase(id, "") // its record may have been lost and created again
+	if _, member := m.Members[id]; member {
+		if m.Phase == PhaseOpen {
+			m.setPhase(id, "") // its record may have expired and been created again
 		}
 		return nil
 	}

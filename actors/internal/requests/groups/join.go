@@ -26,6 +26,18 @@ func Join(ctx context.Context, through entity.Requester, completion, id string) 
 	return askLoaded(ctx, through, completion, message.OpJoin, id, nil)
 }
 
+// ResumeJoin is Join for a transfer whose creation may have been interrupted. A transfer that is older than
+// the group was meant for an earlier group with the same id, and runs without joining.
+func ResumeJoin(ctx context.Context, through entity.Requester, completion, id string, created time.Time) *errcode.Error {
+	switch g, err := lookUp(ctx, through, completion, id); {
+	case err != nil:
+		return backend.AsError(err)
+	case g.HasMember(id), created.Before(g.Created):
+		return nil
+	}
+	return Join(ctx, through, completion, id)
+}
+
 // askLoaded sends a request about a transfer to a completion group, and repeats it while the group loads its members.
 func askLoaded(ctx context.Context, through entity.Requester, completion, op, id string, res proto.Message) *errcode.Error {
 	for {

@@ -66,7 +66,7 @@ func SetGroup(ctx context.Context, through entity.Requester, id, member string) 
 	}
 	g, err := lookUp(ctx, through, t.Spec.CompletionGroup, member)
 	if g.HasMember(member) && g.Phase.Undecided() {
-		err = stillAwaited("add to completion group", t)
+		err = undecidedError("add to completion group", t)
 	}
 	if err != nil {
 		return t, withFieldName(err, "completionGroup")
@@ -128,8 +128,8 @@ func lookUp(ctx context.Context, through entity.Requester, id, member string) (c
 	return completion.State{}, nil
 }
 
-// stillAwaited returns the error for taking a member away from an undecided group.
-func stillAwaited(op string, t *transfer.State) error {
+// undecidedError returns the error for taking a member away from an undecided group.
+func undecidedError(op string, t *transfer.State) error {
 	return &errcode.Error{
 		Code:    errcode.State,
 		Op:      op,

@@ -24,12 +24,12 @@ func (s *Requests) CompletionResult(ctx context.Context, id string) (Completion,
 	if err != nil || len(warned)+c.Failed+c.Canceled == 0 {
 		return c, err
 	}
-	whole, readErr := ReadCompletion(ctx, s.cluster, id)
+	withMembers, readErr := ReadCompletion(ctx, s.cluster, id)
 	if readErr != nil {
 		return c, readErr
 	}
-	c.MemberError = s.firstError(ctx, &whole.State)
-	c.MemberWarning, err = s.firstWarning(ctx, &whole.State, warned)
+	c.MemberError = s.firstError(ctx, &withMembers.State)
+	c.MemberWarning, err = s.firstWarning(ctx, &withMembers.State, warned)
 	return c, err
 }
 
@@ -46,12 +46,12 @@ func (s *Requests) firstError(ctx context.Context, g *completion.State) *errcode
 	cause := errcode.Errorf(errcode.Unsatisfied, "%s", strings.ToLower(phase.Status()))
 	snap, err := s.cluster.Get(ctx, g.Unsuccessful[i])
 	if err != nil {
-		return aboutMember(g.Unsuccessful[i], cause)
+		return memberError(g.Unsuccessful[i], cause)
 	}
 	if snap.State.Phase == transfer.PhaseFailed {
 		cause = cmp.Or(snap.State.Err, cause)
 	}
-	return aboutMember(snap.State.Spec.ShortName(), cause)
+	return memberError(snap.State.Spec.ShortName(), cause)
 }
 
 // firstWarning returns the warning of the first candidate that is a member of the group, or nil.
@@ -62,13 +62,13 @@ func (s *Requests) firstWarning(ctx context.Context, g *completion.State, candid
 	}
 	switch snap, err := s.cluster.Get(ctx, candidates[i].State.Spec.ID); {
 	case err == nil && snap.State.Doubt() != nil:
-		return aboutMember(snap.State.Spec.ShortName(), snap.State.Doubt()), nil
+		return memberError(snap.State.Spec.ShortName(), snap.State.Doubt()), nil
 	case err != nil && backend.AsError(err).Code.Class() == errcode.Transient:
 		return nil, err
 	}
 	return nil, nil
 }
 
-func aboutMember(name string, cause *errcode.Error) *errcode.Error {
+func memberError(name string, cause *errcode.Error) *errcode.Error {
 	return &errcode.Error{Code: cause.Code, Field: "members", Message: name + ": " + cause.Message}
 }

@@ -12,9 +12,9 @@ import (
 
 // IsHeld reports whether an expired transfer must be kept for its completion group. It also returns true
 // if the group does not respond.
-func IsHeld(ctx context.Context, through entity.Requester, group, id string) bool {
+func IsHeld(ctx context.Context, through entity.Requester, group, id string, finished time.Time) bool {
 	g, err := lookUp(ctx, through, group, id)
-	return err != nil || (g.HasMember(id) && g.HoldsMembers(time.Now()))
+	return err != nil || (g.HasMember(id) && g.HoldsMember(finished, time.Now()))
 }
 
 // CheckPurge refuses to delete a transfer that its completion group still needs. Once the group has recorded
@@ -26,19 +26,19 @@ func CheckPurge(ctx context.Context, s *Requests, id string, ev transfer.Purge) 
 	}
 	t := &snap.State
 	g, err := lookUp(ctx, s.cluster, t.Spec.CompletionGroup, id)
-	needed := errcode.Errorf(errcode.State, "completion group %s needs the transfer for its task; remove the group first", g.Spec.ID)
+	heldErr := errcode.Errorf(errcode.State, "completion group %s needs the transfer for its task; wait for the group, or remove it", g.Spec.ID)
 	switch {
 	case !g.HasMember(id):
 		return err
 	case g.Phase.Undecided():
-		return stillAwaited("delete", t)
-	case !g.HoldsMembers(time.Now()):
+		return undecidedError("delete", t)
+	case !g.HoldsMember(t.Finished, time.Now()):
 		return nil
 	case ev.Cleanup:
-		needed.Reason = errcode.HeldByGroup
-		return needed
+		heldErr.Reason = errcode.HeldByGroup
+		return heldErr
 	case t.Phase == transfer.PhaseCompleted && g.Spec.Task != nil && g.Spec.Task.Kind == task.Submit:
-		return needed
+		return heldErr
 	}
 	return nil
 }

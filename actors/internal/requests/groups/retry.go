@@ -59,7 +59,9 @@ func (s *Requests) retrySource(ctx context.Context, id string) (g completion.Sta
 func (s *Requests) currentStates(ctx context.Context, g *completion.State) (completion.Current, error) {
 	current := completion.Current{}
 	if len(g.Unsuccessful) > maxMemberReads {
-		listed, err := s.listBrief(ctx, index.Query{CompletionGroup: g.Spec.ID})
+		// The first ones are still read, because a message may name their files.
+		after := index.Cursor{ID: g.Unsuccessful[maxMemberReads-1]}
+		listed, err := s.listBrief(ctx, index.Query{CompletionGroup: g.Spec.ID, Order: index.ByID, After: after})
 		if err != nil {
 			return nil, err
 		}
@@ -141,8 +143,8 @@ func (s *Requests) noteNoRetry(ctx context.Context, g *completion.State) {
 	if !g.AwaitsRetry() || g.Err == nil {
 		return
 	}
-	whole, current, err := s.retrySource(ctx, g.Spec.ID)
-	if why := whole.WhyNoRetry(current); err == nil && why != "" {
+	parent, current, err := s.retrySource(ctx, g.Spec.ID)
+	if why := parent.WhyNoRetry(current); err == nil && why != "" {
 		g.Err = errcode.Errorf(g.Err.Code, "%s, and %s", g.Err.Message, why)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"godwit/actors/internal/base/entity/entitytest"
+	"godwit/actors/internal/base/message"
+	"godwit/actors/record"
 	"godwit/internal/webhook"
 	"godwit/storage/storagetest"
 	"godwit/transfer/completion"
@@ -143,7 +145,11 @@ func TestTaskRedeliveredWhileCreated(t *testing.T) {
 		f.fired("g", 0)
 		entitytest.Settle(100 * time.Millisecond)
 		id := f.taskOf("g")
-		go func() { _, _ = f.requests.RedeliverTask(f.Context(), id) }()
+		// RedeliverTask would first read the task, and so wait for the write.
+		redeliver := &message.EntityRequest{At: record.Address{Kind: record.KindTask, ID: id}, Op: message.OpRedeliver}
+		if _, err := f.host.Request(f.Context(), redeliver); err != nil {
+			t.Fatal(err)
+		}
 		entitytest.Settle(5 * time.Minute)
 		if got := f.getTask(id); got.Phase != task.PhaseSucceeded || got.Attempts != 1 || len(f.ids()) != 1 {
 			t.Errorf("%s after %d attempts, delivered %v: %+v", got.Phase, got.Attempts, f.ids(), got.History)
