@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"strconv"
 	"sync"
@@ -54,6 +55,8 @@ type App struct {
 	Version string
 	// Format is the value of -o: Table, JSON or YAML. Commands bind the flag to this field.
 	Format string
+	// HTTPClient sends the requests to --server. It is nil except in a simulation.
+	HTTPClient *http.Client
 
 	// files has a function for each path that ReadOnce was called with.
 	files sync.Map

@@ -74,6 +74,9 @@ func (t *Target) open(ctx context.Context, a *cli.App) (*Session, error) {
 		return nil, err
 	}
 	cfg := client.Config{Servers: t.Servers, Namespace: t.namespace}
+	if a.HTTPClient != nil {
+		cfg.HTTPClient = a.HTTPClient
+	}
 	var err error
 	if cfg.TokenFunc, err = tokenSource(t.tokenFile); err != nil {
 		return nil, err
