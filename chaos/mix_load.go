@@ -48,6 +48,8 @@ const (
 	// transfers.
 	mixGrouped    purpose = "grouped"
 	mixCompletion purpose = "completion"
+	// mixRetried is a completion group that fails and is retried.
+	mixRetried purpose = "retried"
 	// mixMoves is the inbox, without any transfers besides.
 	mixMoves purpose = "moves"
 )
@@ -70,6 +72,10 @@ type mixJob struct {
 	group, completion string
 	// idle is set if the transfer waits to be started.
 	idle bool
+	// retried is the completion group of the transfer, if the load retries that group.
+	retried *retriedGroup
+	// expires is set if the load leaves the record to expire instead of deleting it.
+	expires bool
 
 	mu sync.Mutex // guards what follows
 	// known is set once a node has accepted the transfer.
@@ -81,6 +87,18 @@ type mixJob struct {
 	final, gone bool
 	// there is set once the result has been seen.
 	there bool
+}
+
+func (j *mixJob) status() pb.Transfer_Status {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.last
+}
+
+func (j *mixJob) isFinal() bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.final
 }
 
 // mixLoad keeps a cluster busy.
@@ -95,6 +113,8 @@ type mixLoad struct {
 	inbox *mixInbox
 	// serial counts the transfers. Only the goroutine that creates them uses it.
 	serial int
+	// retrying has a goroutine for each retriedGroup. They keep running after stop.
+	retrying sync.WaitGroup
 
 	mu       sync.Mutex // guards what follows
 	jobs     map[string]*mixJob
@@ -114,6 +134,8 @@ type mixLoad struct {
 type mixSet struct {
 	id      string
 	members []string
+	// retried is set if a retriedGroup enables and polls the group.
+	retried bool
 	// enabled and ended track the progress of the group.
 	enabled, ended bool
 	shown          history.Group
@@ -171,6 +193,7 @@ func (l *mixLoad) open() []string {
 func (l *mixLoad) run(ctx context.Context) {
 	var syncs sync.WaitGroup
 	defer syncs.Wait()
+	defer l.retrying.Wait()
 	for _, s := range l.syncs {
 		syncs.Go(func() { s.run(ctx) })
 	}
@@ -181,10 +204,7 @@ func (l *mixLoad) run(ctx context.Context) {
 		return
 	}
 	for n := 0; nodes.Idle(ctx, 5*nodes.Glance) == nil; n++ {
-		l.mu.Lock()
-		stopped := l.stopped
-		l.mu.Unlock()
-		if stopped {
+		if l.isStopped() {
 			return
 		}
 		if len(l.open()) < l.m.opts.Transfers {
@@ -210,12 +230,16 @@ func (l *mixLoad) another(ctx context.Context) {
 		what = mixUpload
 	case at < 40:
 		what = mixCondemned
+	case at < 45 && l.m.opts.OldBinary == "": // up to 0.8.0, a retry drops canceled members
+		what = mixRetried
 	default:
 		what = mixDownload
 	}
 	switch what {
 	case mixCompletion:
 		l.completion(ctx)
+	case mixRetried:
+		l.startRetriedGroup(ctx)
 	case mixGrouped:
 		j := l.job(l.teams[0], mixDownload)
 		j.group = fmt.Sprintf("queue-%d", l.dice.IntN(3))
@@ -285,15 +309,26 @@ func (l *mixLoad) submit(ctx context.Context, j *mixJob) {
 		size = -1
 	}
 	t := l.request(j)
-	_, err := say(ctx, l, history.Call{
-		Op:       "create",
-		ID:       j.id,
-		Group:    j.group,
-		Size:     size,
-		PartSize: t.GetPartSize(),
-		Expect:   j.expect,
-		Whole:    j.whole,
-		ToFile:   j.file && j.purpose != mixUpload,
+	var retention time.Duration
+	if j.expires {
+		retention = l.m.retention()
+	} else {
+		t.Labels = l.m.keepLabels()
+	}
+	send := say[*pb.Transfer]
+	if j.retried != nil {
+		send = insist // S25 must know exactly which transfers are members
+	}
+	_, err := send(ctx, l, history.Call{
+		Op:        "create",
+		ID:        j.id,
+		Group:     j.group,
+		Size:      size,
+		PartSize:  t.GetPartSize(),
+		Expect:    j.expect,
+		Whole:     j.whole,
+		ToFile:    j.file && j.purpose != mixUpload,
+		Retention: retention,
 	}, func(ctx context.Context, n *nodes.Node) (*pb.Transfer, error) {
 		return j.team.on(n).Create(ctx, t, !j.idle)
 	})
@@ -420,14 +455,19 @@ func (l *mixLoad) meddle(ctx context.Context) {
 	l.working.Go(func() {
 		switch {
 		case at < 8:
-			_, _ = l.command(ctx, "cancel", j, func(c *client.Client, ctx context.Context, id string) (*pb.Transfer, error) {
-				return c.Cancel(ctx, id, "the mix does")
-			})
+			l.cancel(ctx, j)
 		case at < 25:
 			_, _ = l.command(ctx, "pause", j, (*client.Client).Pause)
 			_ = nodes.Idle(ctx, wait)
 			_, _ = l.command(ctx, "resume", j, (*client.Client).Resume)
 		}
+	})
+}
+
+// cancel tries to cancel a transfer. The history has the outcome.
+func (l *mixLoad) cancel(ctx context.Context, j *mixJob) {
+	_, _ = l.command(ctx, "cancel", j, func(c *client.Client, ctx context.Context, id string) (*pb.Transfer, error) {
+		return c.Cancel(ctx, id, "the mix does")
 	})
 }
 

@@ -103,16 +103,19 @@ func (r *mixReplica) hasEnd(id string, status pb.Transfer_Status) bool {
 }
 
 // hasEndOfGroup reports whether no rollback can undo the end of a completion group, and its task is not being repeated.
-func (r *mixReplica) hasEndOfGroup(id string, task pb.Task_Status) bool {
+func (r *mixReplica) hasEndOfGroup(g *pb.CompletionGroup) bool {
 	if r == nil {
 		return true
 	}
 	stored := &recordpb.CompletionGroup{}
-	envelope, err := record.OpenEnvelope(r.replicated(record.Address{Kind: record.KindCompletion, ID: id}.Key()))
+	envelope, err := record.OpenEnvelope(r.replicated(record.Address{Kind: record.KindCompletion, ID: g.GetId()}.Key()))
 	if err != nil || proto.Unmarshal(envelope.GetBody(), stored) != nil {
 		return false
 	}
-	return stored.GetFinished() != nil && task != pb.Task_PENDING && task != pb.Task_RUNNING
+	// The response may predate a rollback, after which the group ended differently.
+	sameEnd := stored.GetFinished() != nil && proto.Equal(stored.GetFinished(), g.GetFinishTime())
+	task := g.GetTask().GetStatus()
+	return sameEnd && task != pb.Task_PENDING && task != pb.Task_RUNNING
 }
 
 // lastRun returns the last run in the record of a sync, or nil, and whether it has ended and its tasks exist.

@@ -84,7 +84,7 @@ func (l *mixLoad) saw(ctx context.Context, j *mixJob, t *pb.Transfer) {
 	if final {
 		return
 	}
-	ended := client.Terminal(t.GetStatus())
+	ended := client.Terminal(t.GetStatus()) && (j.retried == nil || !j.retried.willRetry(shown))
 	if changed && !ended {
 		l.m.rec.Add(history.Event{Transfer: &shown})
 	}
@@ -134,7 +134,7 @@ func (l *mixLoad) finish(ctx context.Context, j *mixJob, shown history.Transfer)
 		l.verified++
 		l.bytes += look.Size
 	}
-	if !l.stopped {
+	if !l.stopped && !j.expires {
 		l.working.Go(func() { l.forget(ctx, j) })
 	}
 }
@@ -155,6 +155,9 @@ func (l *mixLoad) forget(ctx context.Context, j *mixJob) {
 			return
 		}
 	}
+	if j.retried != nil && l.isStopped() {
+		return // the group may still need the record
+	}
 	_, err := say(ctx, l, history.Call{Op: "delete", ID: j.id}, func(ctx context.Context, n *nodes.Node) (struct{}, error) {
 		return struct{}{}, j.team.on(n).Delete(ctx, j.plain())
 	})
@@ -165,6 +168,12 @@ func (l *mixLoad) forget(ctx context.Context, j *mixJob) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.jobs, j.id)
+}
+
+func (l *mixLoad) isStopped() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.stopped
 }
 
 func (l *mixLoad) belongs(j *mixJob) bool {
@@ -252,7 +261,7 @@ func (l *mixLoad) lookAtSets(ctx context.Context) {
 	l.mu.Lock()
 	var open []*mixSet
 	for _, s := range l.sets {
-		if !s.ended {
+		if !s.ended && !s.retried {
 			open = append(open, s)
 		}
 	}
@@ -260,36 +269,47 @@ func (l *mixLoad) lookAtSets(ctx context.Context) {
 	slices.SortFunc(open, func(a, b *mixSet) int { return slices.Compare([]byte(a.id), []byte(b.id)) })
 	for _, s := range open {
 		asking, cancel := context.WithTimeout(ctx, lookTimeout)
-		g, err := nodes.AskAny(asking, l.m.c, func(ctx context.Context, n *nodes.Node) (*pb.CompletionGroup, error) {
-			return n.CompletionGroup(ctx, s.id)
-		})
-		if err == nil {
-			l.sawSet(asking, s, g)
+		if shown, err := l.readSet(asking, s.id); err == nil {
+			l.recordSet(asking, s, shown)
 		}
 		cancel()
 	}
 }
 
-func (l *mixLoad) sawSet(ctx context.Context, s *mixSet, g *pb.CompletionGroup) {
-	shown := history.Group{
-		ID:         s.id,
+// readSet returns the state of a completion group.
+func (l *mixLoad) readSet(ctx context.Context, id string) (history.Group, error) {
+	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	defer cancel()
+	g, err := nodes.AskAny(ctx, l.m.c, func(ctx context.Context, n *nodes.Node) (*pb.CompletionGroup, error) {
+		return n.CompletionGroup(ctx, id)
+	})
+	if err != nil {
+		return history.Group{}, err
+	}
+	return history.Group{
 		Status:     g.GetStatus().String(),
+		Code:       g.GetError().GetCode(),
 		Task:       g.GetTask().GetId(),
 		TaskStatus: g.GetTask().GetStatus().String(),
 		Attempts:   int(g.GetTask().GetAttempts()),
-	}
-	ended := client.CompletionEnded(g.GetStatus()) && l.m.replica.hasEndOfGroup(s.id, g.GetTask().GetStatus())
+		Final:      client.CompletionEnded(g.GetStatus()) && l.m.replica.hasEndOfGroup(g),
+	}, nil
+}
+
+// recordSet records the state of a completion group if it changed, and nudges its task.
+func (l *mixLoad) recordSet(ctx context.Context, s *mixSet, shown history.Group) {
+	shown.ID = s.id
+	shown.Members = s.members
+	shown.AllSucceeded = s.retried
 	l.mu.Lock()
 	was := s.shown
 	s.shown = shown
-	s.ended = ended
+	s.ended = shown.Final
 	l.mu.Unlock()
-	if ended || shown.Status != was.Status || shown.Task != was.Task || shown.TaskStatus != was.TaskStatus || shown.Attempts != was.Attempts {
-		shown.Members = s.members
-		shown.Final = ended
+	if shown.Final || shown.Status != was.Status || shown.Task != was.Task || shown.TaskStatus != was.TaskStatus || shown.Attempts != was.Attempts {
 		l.m.rec.Add(history.Event{Group: &shown})
 	}
-	if shown.Task != "" && !ended {
+	if shown.Task != "" && !shown.Final {
 		l.nudge(ctx, l.teams[0], shown.Task)
 	}
 }
@@ -318,7 +338,7 @@ func (l *mixLoad) await(ctx context.Context) {
 		var late []*mixSet
 		open := 0
 		for _, s := range l.sets {
-			if !s.enabled {
+			if !s.enabled && !s.retried {
 				late = append(late, s)
 			}
 			if !s.ended {

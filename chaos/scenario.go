@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"godwit/chaos/history"
 )
@@ -19,6 +20,17 @@ type Scenario struct {
 	Nodes int
 	// Store is the default of [MixOptions.Store].
 	Store string
+	// Retention is how long simulated nodes keep ended records; 0 selects the default.
+	Retention time.Duration
+}
+
+// expiryScenario has the shortest retention that a node accepts. Only its load tolerates expired records.
+var expiryScenario = Scenario{
+	Name:      "expiry",
+	About:     "retry completion groups under faults; with -simulate, records expire after a minute",
+	Kinds:     []string{"kill", "drain", "restart", "cut", "store", "receiver"},
+	Load:      mixRetried,
+	Retention: time.Minute,
 }
 
 // Scenarios lists all scenarios. The first is the mix of everything.
@@ -96,6 +108,7 @@ var Scenarios = []Scenario{
 		Kinds: []string{"kill", "receiver"},
 		Load:  mixCompletion,
 	},
+	expiryScenario,
 	{
 		Name:  "inbox",
 		About: "kill nodes that move 2,000 files from OpenSSH to S3 while a partner writes them",

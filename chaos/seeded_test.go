@@ -62,6 +62,11 @@ func inboxOnly(faults int, kinds ...string) MixOptions {
 	return MixOptions{Faults: faults, Scenario: Scenario{Kinds: kinds, Load: mixMoves}}
 }
 
+// expiryMix returns the settings of a seed that lasts for several retention periods.
+func expiryMix(faults int) MixOptions {
+	return MixOptions{Faults: faults, Transfers: 10, Size: 64 << 10, Pause: 4 * time.Second, Scenario: expiryScenario}
+}
+
 var simulatedBugs = map[string]simulatedBug{
 	"blind_write":            {"S3", only(10)},
 	"lease_checked_once":     {"S17", only(4, "store.lease")},
@@ -84,6 +89,8 @@ var simulatedBugs = map[string]simulatedBug{
 	"uncounted_replacement":  {"S14", only(50, "kill.call")},
 	"deletion_after_failure": {"S12", only(30)},
 	"webhook_id":             {"S5|S15", only(20)},
+	"dropped_member":         {"S25", expiryMix(10)},
+	"expired_member":         {"S26", expiryMix(25)},
 	"unchecked_source":       {"S19", inboxOnly(10, "kill.call")},
 	"second_announcement":    {"S21", inboxOnly(40, "kill.call")},
 	"unshared_limit":         {"S22", MixOptions{Faults: 10, Transfers: 10, OriginConnections: 4, OriginRate: 3}},

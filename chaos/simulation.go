@@ -205,6 +205,7 @@ func mixOf(seed uint64, o MixOptions) simulatedMix {
 		ProbeInterval: oneOf(dice, 500*ms, time.Second, time.Second, 2*time.Second),
 		ProbeTimeout:  oneOf(dice, 100*ms, 250*ms, 500*ms),
 		Suspicion:     oneOf(dice, 1, 1, 2, 4),
+		Retention:     o.Scenario.Retention,
 	}
 	if o.Everywhere != "" { // with few slots, shards also move to balance the work that still runs
 		tuning.Slots = 32

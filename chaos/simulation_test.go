@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"godwit/chaos/check"
 	"godwit/internal/speedtest"
 )
 
@@ -32,6 +33,27 @@ func TestSimulation(t *testing.T) {
 	}
 	if _, total := r.Faults(); total < faults {
 		t.Errorf("only %d faults were judged", total)
+	}
+}
+
+// TestSimulatedExpiry_Long retries completion groups under faults while the retention of their members runs out.
+func TestSimulatedExpiry_Long(t *testing.T) {
+	speedtest.Long(t)
+	t.Parallel()
+	r, err := Simulate(t.Context(), SimulationOptions{Folder: t.ArtifactDir(), Seed: 1, Seeds: 4, Mix: expiryMix(40)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Log(r.String())
+	for _, run := range r.Runs {
+		for _, v := range run.Violations() {
+			t.Errorf("seed %d: %s", run.Seed, v)
+		}
+	}
+	for _, goal := range []string{check.GoalRetried, check.GoalRejected, check.GoalOverdue, check.GoalExpired} {
+		if r.Coverage()[goal] == 0 {
+			t.Errorf("no run reached this state: %s", goal)
+		}
 	}
 }
 

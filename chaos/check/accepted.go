@@ -30,6 +30,12 @@ type accepted struct {
 // doomed reports whether a transfer is expected to fail.
 func (a *accepted) doomed() bool { return a.Size < 0 || a.Expect != "" }
 
+// mayHaveExpired reports whether the retention can explain a missing record at the given time. S26 checks that
+// the transfer's group no longer needed it.
+func (a *accepted) mayHaveExpired(at time.Duration) bool {
+	return a.Retention > 0 && at >= a.requested+a.Retention
+}
+
 // acceptedTransfers returns all acknowledged transfers by id, with the observations about them.
 func (v *view) acceptedTransfers() map[string]*accepted {
 	all := map[string]*accepted{}
@@ -49,6 +55,7 @@ func (v *view) acceptedTransfers() map[string]*accepted {
 			}
 		case c.Op == "cancel" && c.Outcome != history.Refused:
 			a.canceled = true
+		case a.mayHaveExpired(e.Until()):
 		case c.Code == "transfer.not_found" && e.At >= a.at && !a.deleted && !v.rolledBack(a.requested, a.at):
 			a.missing = min(e.Until(), cmp.Or(a.missing, e.Until()))
 		}

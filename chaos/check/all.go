@@ -26,6 +26,8 @@ var All = []Check{
 	{"S22", "A stated limit of a host is never exceeded.", withinStatedLimits},
 	{"S23", "A node without the share completes no download to a file.", onlyInTheShare},
 	{"S24", "No partial file or journal stays beside the results.", nothingLeft},
+	{"S25", "The task of an all-succeeded group reports every member as completed, even after a retry.", allMembersReported},
+	{"S26", "The records of a group's members are kept until its task has run.", memberRecordsKept},
 	{"L1", "A transfer that can complete does so after the faults.", allComplete},
 	{"L2", "A transfer that cannot succeed fails.", doomedFail},
 	{"L3", "Each task is delivered, or visibly given up.", delivered},

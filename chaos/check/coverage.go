@@ -13,10 +13,19 @@ import (
 // little.
 type Goal struct {
 	Name string
-	// Within is a number of faults of all kinds that reaches the state many times.
+	// Within is a number of faults of all kinds that reaches the state many times, or 0 if only a
+	// particular scenario reaches it.
 	Within int
 	count  func(*view) int
 }
+
+// The names of the goals for retries and expiry.
+const (
+	GoalRetried  = "a retried group runs its task"
+	GoalRejected = "the retry of a group is rejected"
+	GoalOverdue  = "a group keeps a member beyond its retention"
+	GoalExpired  = "the record of a member expires"
+)
 
 // Goals are the states that a batch of runs must reach.
 var Goals = []Goal{
@@ -32,6 +41,10 @@ var Goals = []Goal{
 	{"a failed file holds back deletions", 1000, heldDeletions},
 	{"an inbox is taken over between copy and removal", 1000, takeoversIn(history.SyncRemoving)},
 	{"a file arrives under a name that was used before", 1000, reusedNames},
+	{GoalRetried, 1000, successfulRetries},
+	{GoalRejected, 1000, rejectedRetries},
+	{GoalOverdue, 0, overdueMembers},
+	{GoalExpired, 0, expiredMembers},
 }
 
 // Coverage counts how often runs have reached each goal, by name, and have judged each promise, by id.
@@ -76,7 +89,7 @@ const judgedWithin = 1000
 func (c Coverage) Missing(faults int, exempt ...string) []string {
 	var missing []string
 	for _, g := range Goals {
-		if faults >= g.Within && c[g.Name] == 0 {
+		if g.Within > 0 && faults >= g.Within && c[g.Name] == 0 {
 			missing = append(missing, fmt.Sprintf("%d faults have never reached this state: %s", faults, g.Name))
 		}
 	}

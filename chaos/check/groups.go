@@ -78,15 +78,19 @@ func delivered(v *view) Result {
 	for _, e := range v.Deliveries {
 		taken[e.Delivery.Group] = taken[e.Delivery.Group] || e.Delivery.Reply != "refused"
 	}
-	last := map[string]*history.Event{}
-	for _, e := range v.Groups {
-		last[e.Group.ID] = e
-	}
+	last := v.lastGroups()
 	var r Result
 	for id, e := range last {
 		switch g := e.Group; {
 		case !g.Final:
 			r.violate(e.At, id, "it is %s at the end", g.Status)
+		case (g.RetryRejected || g.Expired) && v.hasCanceledMember(g): // the policy cannot be met, so no task is due
+		case g.RetryRejected:
+			r.violate(e.At, id, "its retry was rejected although no member was canceled")
+		case g.Expired:
+			if !taken[id] {
+				r.violate(e.At, id, "it expired before its task was delivered")
+			}
 		case g.TaskStatus != "SUCCEEDED" && g.TaskStatus != "DEAD_LETTER":
 			r.violate(e.At, id, "its task is %q at the end, after %d attempts", g.TaskStatus, g.Attempts)
 		case g.TaskStatus == "SUCCEEDED" && !taken[id]:

@@ -141,7 +141,7 @@ type Process struct {
 // Call is a call of the API, or a command.
 type Call struct {
 	// Op is "create", "get", "list", "cancel", "pause", "resume", "retry", "delete",
-	// "completion.create", "completion.enable", "sync.run", "drain".
+	// "completion.create", "completion.enable", "completion.retry", "sync.run", "drain".
 	Op string `json:"op"`
 	ID string `json:"id,omitempty"`
 	// Outcome is OK, Refused if the response shows that the call had no effect, or Unknown.
@@ -163,6 +163,8 @@ type Call struct {
 	Whole bool `json:"whole,omitempty"`
 	// ToFile is set if the destination is in the file root.
 	ToFile bool `json:"toFile,omitempty"`
+	// Retention is set if the record of a created transfer may expire during the run.
+	Retention time.Duration `json:"retention,omitempty"`
 }
 
 // Outcome is the known result of a call.
@@ -262,6 +264,8 @@ type Delivery struct {
 	Wrong string `json:"wrong,omitempty"`
 	// Members are the member states that the webhook reports.
 	Members map[string]string `json:"members,omitempty"`
+	// Missing lists the members that the webhook reports without a record.
+	Missing []string `json:"missing,omitempty"`
 	// Files are the arrivals that an event of the inbox names. Part counts the events of its run.
 	Files []File `json:"files,omitempty"`
 	Part  int    `json:"part,omitempty"`
@@ -316,6 +320,14 @@ type Group struct {
 	TaskStatus string `json:"taskStatus,omitempty"`
 	Attempts   int    `json:"attempts,omitempty"`
 	Final      bool   `json:"final,omitempty"`
+	// Code is the error code of a failed group.
+	Code string `json:"code,omitempty"`
+	// AllSucceeded is set for a group with that policy. The load retries such a group, and records the
+	// retries under the same ID.
+	AllSucceeded  bool `json:"allSucceeded,omitempty"`
+	RetryRejected bool `json:"retryRejected,omitempty"`
+	// Expired is set if the group or its task expired before the load saw the outcome.
+	Expired bool `json:"expired,omitempty"`
 }
 
 // Finding is an observation of the harness that fits no other kind of event, such as a log line.

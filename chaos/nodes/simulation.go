@@ -38,6 +38,7 @@ type Tuning struct {
 	Slots                       int
 	ProbeInterval, ProbeTimeout time.Duration
 	Suspicion                   int
+	Retention                   time.Duration
 }
 
 // Simulation runs real nodes inside this process, on a network in memory. It must be made and used
@@ -165,6 +166,7 @@ func (s *Simulation) Launch(number int, log *os.File, setup Setup) (Running, err
 	cfg.StoreProbed = s.lives.Add(1)%probeEvery != 1 || setup.Ahead != 0
 	cfg.MinFreeDisk = spareDisk
 	cfg.Slots = s.tuning.Slots
+	cfg.Retention = s.tuning.Retention
 	cfg.GossipProbeInterval = s.tuning.ProbeInterval
 	cfg.GossipProbeTimeout = s.tuning.ProbeTimeout
 	cfg.GossipSuspicion = s.tuning.Suspicion

@@ -10,6 +10,7 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -42,7 +43,7 @@ type event struct {
 		ID, Name   string
 		Run, Part  int
 		FinishTime string
-		Transfers  []struct{ ID, Status string }
+		Transfers  []struct{ ID, Status, CreateTime string }
 		Files      []struct {
 			Path, CRC64NVME string
 			Size            int64
@@ -50,9 +51,13 @@ type event struct {
 	}
 }
 
-// isAbout reports whether the event names the completion group or the sync with a qualified id.
+// retrySuffix matches what a retry appends to the id of a completion group.
+var retrySuffix = regexp.MustCompile(`-r\d+$`)
+
+// isAbout reports whether the event names the completion group or the sync with a qualified id, or a retry of that group.
 func (e *event) isAbout(id string) bool {
-	return namespace.Qualify(e.Namespace, e.Subject) == id && cmp.Or(e.Data.ID, e.Data.Name) == e.Subject
+	original := retrySuffix.ReplaceAllString(e.Subject, "")
+	return namespace.Qualify(e.Namespace, original) == id && cmp.Or(e.Data.ID, e.Data.Name) == e.Subject
 }
 
 // Receiver is the web server that receives the webhooks of a mix's completion groups and syncs.
@@ -194,6 +199,9 @@ func (r *Receiver) take(req *http.Request, body []byte) *history.Delivery {
 	}
 	for _, t := range e.Data.Transfers {
 		d.Members[t.ID] = t.Status
+		if t.CreateTime == "" {
+			d.Missing = append(d.Missing, t.ID)
+		}
 	}
 	return d
 }
