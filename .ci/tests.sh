@@ -113,6 +113,7 @@ long() {
 	long_tier go test -tags integration -run '^TestSuite//Move' ./storage/backend/...
 	many_cases -v ./chaos/protocols
 	many_cases -run 'TestRoutes|TestMoveRemovesOnly|TestMovesOfOtherTools' ./cmd/godwit/systemtest
+	many_cases -run TestCompletionModel ./cmd/godwit/internal/groups
 	many_cases -run 'OutlastsEachKindOfPlace|WaitingTransfersShareOneProbe' ./node/systemtest
 	many_cases -p 1 -run '^Test(ManyHistories_Long|ManyTransfers_Long|WarmSetUnchanged)$' ./actors/internal/sharding/ownership ./node/systemtest ./node/api/ui/uitest
 }

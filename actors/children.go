@@ -29,6 +29,11 @@ func (l childEngine) WithPrefix(ctx context.Context, prefix string) ([]string, e
 // warmNode implements warmactor.Node.
 type warmNode struct{ *System }
 
+// DeleteCompletion leaves an unreadable group alone, because no user has named it.
+func (w warmNode) DeleteCompletion(ctx context.Context, id string) error {
+	return w.Requests.DeleteCompletion(ctx, id, false)
+}
+
 func (w warmNode) ReadSource(ctx context.Context, spec request.Spec, limit int64) ([]byte, int64, error) {
 	found, err := w.Inspect(ctx, spec, content.Validator{}, limit)
 	return found.Content, found.Size, err

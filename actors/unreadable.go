@@ -10,9 +10,11 @@ import (
 // These methods remove a record that a user has named, even if it is unreadable. The methods of
 // [groups.Requests] that they hide never do that.
 
-// DeleteCompletion removes a completion group that has ended, is open or is unreadable.
-func (s *System) DeleteCompletion(ctx context.Context, id string) error {
-	return s.remove(ctx, record.Address{Kind: record.KindCompletion, ID: id}, s.Requests.DeleteCompletion)
+// DeleteCompletion is like [groups.Requests.DeleteCompletion], and also removes an unreadable group.
+func (s *System) DeleteCompletion(ctx context.Context, id string, force bool) error {
+	return s.remove(ctx, record.Address{Kind: record.KindCompletion, ID: id}, func(ctx context.Context, id string) error {
+		return s.Requests.DeleteCompletion(ctx, id, force)
+	})
 }
 
 // DeleteGroup removes a transfer group that has no live members or is unreadable.

@@ -86,12 +86,20 @@ func (c *Client) RetryCompletionGroup(ctx context.Context, id string) (*pb.Compl
 		&pb.RetryCompletionGroupRequest{Id: id})
 }
 
-// DeleteCompletionGroup removes a completion group. It fails with "state.conflict" if the group is
-// enabled and has not ended. The request is repeated after a lost response, and may then fail with
+// DeleteCompletionGroup removes a completion group. It fails with "state.conflict" if the group has
+// members and has not ended. The request is repeated after a lost response, and may then fail with
 // "completion.not_found".
 func (c *Client) DeleteCompletionGroup(ctx context.Context, id string) error {
 	_, err := call[*pb.DeleteCompletionGroupResponse](ctx, c, operation{name: "delete completion group", id: id},
 		&pb.DeleteCompletionGroupRequest{Id: id})
+	return err
+}
+
+// ForceDeleteCompletionGroup is like [Client.DeleteCompletionGroup], but also removes an open group that
+// has members. Their transfers continue.
+func (c *Client) ForceDeleteCompletionGroup(ctx context.Context, id string) error {
+	_, err := call[*pb.DeleteCompletionGroupResponse](ctx, c, operation{name: "delete completion group", id: id},
+		&pb.DeleteCompletionGroupRequest{Id: id, Force: true})
 	return err
 }
 

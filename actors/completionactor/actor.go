@@ -284,6 +284,7 @@ func (a *aggregator) create(r *message.EntityRequest, to *actor.PID) *errcode.Er
 	}
 	state, effects := completion.New(asked.Spec, time.Now().UTC(), asked.Adopting...)
 	state.Run = record.NewNonce()
+	state.Inherited = asked.Inherited
 	entity.StopTimers(a.timer, a.checkTimer)
 	a.checking = false
 	a.state = state

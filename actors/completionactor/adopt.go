@@ -17,17 +17,17 @@ const parallelAdoptions = 64
 
 // adopt moves members to this group from the group that it retries. Completed members move last, so
 // that their number does not delay the retry of the others.
-func (a *aggregator) adopt(ctx actor.Context, e completion.Adopt) {
+func (a *aggregator) adopt(ctx actor.Context, ids []string) {
 	if a.adopting {
 		return
 	}
 	a.adopting = true
+	inherited := a.state.Inherited
 	report := a.Reporter(ctx)
 	a.Go(ctx, func(c context.Context) any {
-		parent, _ := groups.ReadCompletion(c, a.cfg.Cluster, e.From) // an error affects only the order
 		for _, completed := range []bool{false, true} {
-			panics.ForEach(c, parallelAdoptions, e.IDs, func(_ int, id string) {
-				if (parent.State.Members[id] == transfer.PhaseCompleted) == completed {
+			panics.ForEach(c, parallelAdoptions, ids, func(_ int, id string) {
+				if inherited[id] == completed {
 					a.adoptMember(c, id, report)
 				}
 			})

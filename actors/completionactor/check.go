@@ -9,11 +9,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/base/entity"
-	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/transfer"
-	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
 )
 
@@ -35,7 +33,6 @@ func (a *aggregator) checkMembers(ctx actor.Context, startIdle bool) {
 			open[id] = true
 		}
 	}
-	group := a.state
 	a.Go(ctx, func(c context.Context) any {
 		out := &membersFound{ended: map[string]transfer.Phase{}}
 		found, err := a.cfg.Cluster.Members(c, a.At)
@@ -56,7 +53,6 @@ func (a *aggregator) checkMembers(ctx actor.Context, startIdle bool) {
 			}
 		}
 		a.readEnds(c, open, out)
-		a.inheritEnds(c, &group, out)
 		return out
 	})
 }
@@ -103,23 +99,6 @@ func (a *aggregator) readEnds(ctx context.Context, ids map[string]bool, out *mem
 			out.ended[e.id] = e.phase
 		case e.unknown:
 			out.incomplete = true
-		}
-	}
-}
-
-// inheritEnds counts a member whose record is gone as completed if it completed in the group that g retries.
-func (a *aggregator) inheritEnds(ctx context.Context, g *completion.State, out *membersFound) {
-	if g.Spec.Parent == "" || len(out.gone) == 0 {
-		return
-	}
-	parent, err := groups.ReadCompletion(ctx, a.cfg.Cluster, g.Spec.Parent)
-	if err != nil && err.Code.Class() == errcode.Transient {
-		out.gone = nil
-		out.incomplete = true
-	}
-	for _, id := range out.gone {
-		if g.IsRetryOf(&parent.State) && parent.State.Members[id] == transfer.PhaseCompleted {
-			out.ended[id] = transfer.PhaseCompleted
 		}
 	}
 }

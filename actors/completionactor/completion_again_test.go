@@ -39,7 +39,7 @@ func TestCompletionEveryNight(t *testing.T) {
 			case night%2 == 0:
 				replace(c, "nightly")
 			default:
-				if err := c.Any(night).DeleteCompletion(c.Context(), "nightly"); err != nil {
+				if err := c.Any(night).DeleteCompletion(c.Context(), "nightly", false); err != nil {
 					t.Fatal(err)
 				}
 				c.Completion("nightly")
@@ -135,7 +135,7 @@ func TestCompletionForgetsMembers(t *testing.T) {
 			}
 			away.Store(true)
 			deleted := make(chan error, 1)
-			go func() { deleted <- c.Any(0).DeleteCompletion(c.Context(), "nightly") }()
+			go func() { deleted <- c.Any(0).DeleteCompletion(c.Context(), "nightly", false) }()
 			systemtest.Settle(5 * time.Second)
 			away.Store(false)
 			if err := <-deleted; err != nil {

@@ -33,7 +33,7 @@ func TestCompletionStaysDeleted(t *testing.T) {
 				stall.Store(true)
 				deleted := make(chan error, 1)
 				asked := make(chan error, 1)
-				go func() { deleted <- c.Any(0).DeleteCompletion(c.Context(), "g") }()
+				go func() { deleted <- c.Any(0).DeleteCompletion(c.Context(), "g", false) }()
 				systemtest.Settle(100 * time.Millisecond)
 				go func() {
 					var err error
@@ -41,7 +41,7 @@ func TestCompletionStaysDeleted(t *testing.T) {
 					case "enable":
 						_, err = c.Any(0).EnableCompletion(c.Context(), "g")
 					case "delete":
-						err = c.Any(0).DeleteCompletion(c.Context(), "g")
+						err = c.Any(0).DeleteCompletion(c.Context(), "g", false)
 					case "join":
 						g := "g"
 						_, err = c.Any(0).Command(c.Context(), "t", transfer.Update{CompletionGroup: &g}, "")
@@ -81,7 +81,7 @@ func TestMemberOfARemovedGroupStaysOutOfTheNext(t *testing.T) {
 			c.Completion(id)
 			c.Create(c.Any(0), c.Spec(id, systemtest.InGroup(id)), false)
 			systemtest.Settle(time.Second)
-			if err := c.Any(0).DeleteCompletion(c.Context(), id); err != nil {
+			if err := c.Any(0).DeleteCompletion(c.Context(), id, true); err != nil {
 				t.Fatal(err)
 			}
 			c.Completion(id)

@@ -58,7 +58,7 @@ func TestMembersExpireAfterTheirGroup(t *testing.T) {
 		systemtest.Settle(5 * time.Minute)
 		c.GetAll(ids)
 		c.Enable("done")
-		if err := c.Any(0).DeleteCompletion(c.Context(), "removed"); err != nil {
+		if err := c.Any(0).DeleteCompletion(c.Context(), "removed", true); err != nil {
 			t.Fatal(err)
 		}
 		systemtest.Settle(2 * time.Minute)

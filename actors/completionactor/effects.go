@@ -47,7 +47,7 @@ func (a *aggregator) Perform(ctx actor.Context, effect any) {
 	case completion.Notify:
 		a.submitTask(ctx, e.ID, e.Spec, completion.Notified{Index: e.Index})
 	case completion.Adopt:
-		a.adopt(ctx, e)
+		a.adopt(ctx, e.IDs)
 	case phaseRecorded:
 		a.onPhaseRecorded(e.phase)
 	case completion.WakeAt:

@@ -19,6 +19,12 @@ import (
 func EncodeCompletion(b *recordpb.CompletionGroup, s *completion.State, sealer Sealer) error {
 	EncodePublicCompletion(b, s)
 	b.MinFormat = CompletionFormat(&s.Spec)
+	b.Inherited = nil
+	if len(s.Inherited) > 0 {
+		for _, id := range retriedIDs(b) {
+			b.Inherited = append(b.Inherited, s.Inherited[id])
+		}
+	}
 	if s.Spec.Task == nil {
 		b.Sealed = nil
 		return nil
@@ -30,6 +36,14 @@ func EncodeCompletion(b *recordpb.CompletionGroup, s *completion.State, sealer S
 	var err error
 	b.Sealed, err = SealTask(s.Spec.Task, Address{KindCompletion, s.Spec.ID}.Key(), sealer)
 	return err
+}
+
+// retriedIDs returns the ids that the field inherited refers to.
+func retriedIDs(b *recordpb.CompletionGroup) []string {
+	if len(b.GetAdopting()) > 0 {
+		return b.GetAdopting()
+	}
+	return b.GetMembers()
 }
 
 // EncodePublicCompletion is EncodeCompletion without secrets.
@@ -82,6 +96,12 @@ func memberPhase(b *recordpb.CompletionGroup, i int) transfer.Phase {
 // DecodeCompletion is the inverse of EncodeCompletion.
 func DecodeCompletion(b *recordpb.CompletionGroup, sealer Sealer) (completion.State, error) {
 	s := DecodePublicCompletion(b)
+	if ids := retriedIDs(b); len(ids) > 0 && len(ids) == len(b.GetInherited()) { // an earlier version may drop members
+		s.Inherited = map[string]bool{}
+		for i, id := range ids {
+			s.Inherited[id] = b.GetInherited()[i]
+		}
+	}
 	if len(b.GetSealed()) > 0 {
 		spec, err := OpenTask(b.GetSealed(), Address{KindCompletion, b.GetId()}.Key(), sealer)
 		if err != nil {

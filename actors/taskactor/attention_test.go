@@ -138,7 +138,7 @@ func TestAttentionOutlastsNodes(t *testing.T) {
 		if _, err := c.Any(0).RedeliverTask(c.Context(), tasks[0].State.ID); err != nil {
 			c.Fatal(err)
 		}
-		if err := c.Any(1).DeleteCompletion(c.Context(), "g"); err != nil {
+		if err := c.Any(1).DeleteCompletion(c.Context(), "g", false); err != nil {
 			c.Fatal(err)
 		}
 		wantTroubled(c, 2, map[record.Kind]int{record.KindTransfer: 2})

@@ -243,6 +243,9 @@ func (d *Deliverer) readMembers(ctx context.Context, c *groups.Completion, ids [
 			switch {
 			case err == nil:
 				members[i] = rec.Snapshot()
+				if reusesID(c, &members[i].State) {
+					members[i] = placeholderMember(id, transfer.PhaseCompleted, nil)
+				}
 			case record.IsIntact(err):
 				return err // a later attempt reports how the member has really ended
 			case err.Code == errcode.NotFound || err.Code == errcode.Quarantined:
@@ -254,6 +257,11 @@ func (d *Deliverer) readMembers(ctx context.Context, c *groups.Completion, ids [
 		}))
 	}
 	return members, group.Wait()
+}
+
+// reusesID reports whether t is a later transfer with the id of a member that completed and was removed.
+func reusesID(c *groups.Completion, t *transfer.State) bool {
+	return c.State.Members[t.Spec.ID] == transfer.PhaseCompleted && t.Phase != transfer.PhaseCompleted && t.Created.After(c.State.Enabled)
 }
 
 // placeholderMember returns a member that has only its id, and the phase in which its group last saw it.

@@ -202,11 +202,11 @@ func TestCompletionDeleted(t *testing.T) {
 		c.Slow()
 		c.Completion("g")
 		c.Create(c.Any(0), c.Spec("t", systemtest.InGroup("g")), true)
-		if err := c.Any(1).DeleteEmptyCompletion(c.Context(), "g"); systemtest.CodeOf(err) != errcode.State {
+		if err := c.Any(1).DeleteCompletion(c.Context(), "g", false); systemtest.CodeOf(err) != errcode.State {
 			c.Errorf("deleted with a member: %v", err)
 		}
 		c.Enable("g")
-		if err := c.Any(1).DeleteCompletion(c.Context(), "g"); systemtest.CodeOf(err) != errcode.State {
+		if err := c.Any(1).DeleteCompletion(c.Context(), "g", false); systemtest.CodeOf(err) != errcode.State {
 			c.Errorf("deleted before its end: %v", err)
 		}
 		c.WantCompletion("g", completion.PhaseDone)
@@ -214,7 +214,7 @@ func TestCompletionDeleted(t *testing.T) {
 		if err != nil || more || len(page) != 1 {
 			c.Errorf("%d listed, %v, %v", len(page), more, err)
 		}
-		if err := c.Any(1).DeleteCompletion(c.Context(), "g"); err != nil {
+		if err := c.Any(1).DeleteCompletion(c.Context(), "g", false); err != nil {
 			c.Fatal(err)
 		}
 		systemtest.Settle(time.Minute)

@@ -95,7 +95,7 @@ func (f *fixture) EnableCompletion(ctx context.Context, id string) (groups.Compl
 	return groups.Completion{}, err
 }
 
-func (f *fixture) DeleteEmptyCompletion(_ context.Context, id string) error {
+func (f *fixture) DeleteCompletion(_ context.Context, id string) error {
 	f.setGroup(id, false)
 	return nil
 }

@@ -24,7 +24,7 @@ type Config struct {
 type Node interface {
 	RecreateCompletion(ctx context.Context, spec completion.Spec) (groups.Completion, bool, error)
 	EnableCompletion(ctx context.Context, id string) (groups.Completion, error)
-	DeleteEmptyCompletion(ctx context.Context, id string) error
+	DeleteCompletion(ctx context.Context, id string) error
 	// ReadSource returns up to limit bytes of a download's source, and its size.
 	ReadSource(ctx context.Context, spec request.Spec, limit int64) (content []byte, size int64, err error)
 	// IsCurrent reports whether the destination of a download has the content of its source. The

@@ -213,7 +213,7 @@ func (w *work) closeGroup(ctx context.Context, group warm.Group) (err error) {
 		return nil
 	}
 	if !group.HasMembers {
-		err = w.Node.DeleteEmptyCompletion(ctx, group.ID)
+		err = w.Node.DeleteCompletion(ctx, group.ID)
 	}
 	if group.HasMembers || errcode.Has(err, errcode.State) {
 		_, err = w.Node.EnableCompletion(ctx, group.ID)

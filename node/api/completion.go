@@ -136,8 +136,10 @@ func (s *service) RetryCompletionGroup(ctx context.Context, req *connect.Request
 }
 
 func (s *service) DeleteCompletionGroup(ctx context.Context, req *connect.Request[pb.DeleteCompletionGroupRequest]) (*connect.Response[pb.DeleteCompletionGroupResponse], error) {
-	return connect.NewResponse(&pb.DeleteCompletionGroupResponse{}),
-		completions.remove(ctx, req.Msg.GetId(), s.sets.DeleteCompletion)
+	err := completions.remove(ctx, req.Msg.GetId(), func(ctx context.Context, id string) error {
+		return s.sets.DeleteCompletion(ctx, id, req.Msg.GetForce())
+	})
+	return connect.NewResponse(&pb.DeleteCompletionGroupResponse{}), err
 }
 
 // checkCompletionID checks an id against the rules for new groups, which every existing group

@@ -68,7 +68,7 @@ type Sets interface {
 	AddToCompletion(ctx context.Context, id string, transfers []string) (actors.Completion, error)
 	AddMember(ctx context.Context, id, transfer string) error
 	RetryCompletion(ctx context.Context, id string) (actors.Completion, error)
-	DeleteCompletion(ctx context.Context, id string) error
+	DeleteCompletion(ctx context.Context, id string, force bool) error
 
 	CreateGroup(ctx context.Context, spec group.Spec) (actors.Group, bool, error)
 	Group(ctx context.Context, name string) (actors.Group, error)

@@ -135,7 +135,7 @@ func (f *fakeSets) RetryCompletion(_ context.Context, id string) (actors.Complet
 	})
 }
 
-func (f *fakeSets) DeleteCompletion(ctx context.Context, id string) error {
+func (f *fakeSets) DeleteCompletion(ctx context.Context, id string, _ bool) error {
 	_, err := f.CompletionResult(ctx, id)
 	delete(f.completions, id)
 	return err

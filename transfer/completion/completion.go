@@ -84,6 +84,8 @@ type State struct {
 	// retry. It is nil once all of them are adopted. Until then, the record does not list them in
 	// Members.
 	Adopting []string `record:"adopting"`
+	// Inherited has the members that completed in Spec.Parent. It never changes.
+	Inherited map[string]bool
 	// Members maps the id of each member to the phase in which it ended, or to "" if it is not
 	// known to have ended.
 	Members map[string]transfer.Phase

@@ -114,10 +114,13 @@ func (m *machine) onRetried(id string) {
 	}
 }
 
-// onLeft counts a member whose record is gone as canceled. Dropping it would meet the policy without its file.
+// onLeft counts a member whose record is gone as canceled, unless its outcome is known. Dropping it would
+// meet the policy without its file.
 func (m *machine) onLeft(id string) {
 	m.onAdopted(id)
-	if !m.Members[id].Terminal() {
+	if m.Inherited[id] {
+		m.onEnded(Ended{ID: id, Phase: transfer.PhaseCompleted})
+	} else if !m.Members[id].Terminal() {
 		m.onEnded(Ended{ID: id, Phase: transfer.PhaseCanceled})
 	}
 }

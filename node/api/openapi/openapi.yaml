@@ -257,7 +257,7 @@ paths:
         - CompletionService
   /godwit.v1.CompletionService/DeleteCompletionGroup:
     post:
-      description: Fails with state.conflict if the group is enabled and has not ended. The members are not affected.
+      description: Fails with state.conflict if the group has members and has not ended.
       operationId: DeleteCompletionGroup
       requestBody:
         content:
@@ -3901,6 +3901,9 @@ components:
       examples:
         - id: quarter
       properties:
+        force:
+          description: Also removes an open group that has members. Their transfers continue.
+          type: boolean
         id:
           description: Required.
           type: string

@@ -976,7 +976,9 @@ func (x *RetryCompletionGroupRequest) GetId() string {
 type DeleteCompletionGroupRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required.
-	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Also removes an open group that has members. Their transfers continue.
+	Force         bool `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1016,6 +1018,13 @@ func (x *DeleteCompletionGroupRequest) GetId() string {
 		return x.Id
 	}
 	return ""
+}
+
+func (x *DeleteCompletionGroupRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
 }
 
 type DeleteCompletionGroupResponse struct {
@@ -1143,9 +1152,10 @@ const file_godwit_v1_completion_proto_rawDesc = "" +
 	"\x1cEnableCompletionGroupRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"-\n" +
 	"\x1bRetryCompletionGroupRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\".\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"D\n" +
 	"\x1cDeleteCompletionGroupRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\x1f\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
+	"\x05force\x18\x02 \x01(\bR\x05force\"\x1f\n" +
 	"\x1dDeleteCompletionGroupResponse2\xb8\x05\n" +
 	"\x11CompletionService\x12^\n" +
 	"\x15CreateCompletionGroup\x12'.godwit.v1.CreateCompletionGroupRequest\x1a\x1a.godwit.v1.CompletionGroup\"\x00\x12[\n" +

@@ -82,14 +82,9 @@ func (s *Requests) Completions(ctx context.Context, after string, limit int) ([]
 	})
 }
 
-// DeleteCompletion removes a group that has ended, or is open.
-func (s *Requests) DeleteCompletion(ctx context.Context, id string) error {
-	return entity.Ask(ctx, s.cluster, completionAt(id), message.OpDelete, &clusterpb.DeleteCompletionCall{Force: true}, nil)
-}
-
-// DeleteEmptyCompletion is like DeleteCompletion, but fails for an open group with members.
-func (s *Requests) DeleteEmptyCompletion(ctx context.Context, id string) error {
-	return entity.Ask(ctx, s.cluster, completionAt(id), message.OpDelete, &clusterpb.DeleteCompletionCall{}, nil)
+// DeleteCompletion removes a group that has ended, or has no members. With force, it removes any open group.
+func (s *Requests) DeleteCompletion(ctx context.Context, id string, force bool) error {
+	return entity.Ask(ctx, s.cluster, completionAt(id), message.OpDelete, &clusterpb.DeleteCompletionCall{Force: force}, nil)
 }
 
 // withTask adds the group's task, if there is one that can be read.

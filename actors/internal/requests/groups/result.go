@@ -50,6 +50,8 @@ func (s *Requests) firstError(ctx context.Context, g *completion.State) *errcode
 	}
 	if snap.State.Phase == transfer.PhaseFailed {
 		cause = cmp.Or(snap.State.Err, cause)
+	} else if reason := snap.State.CancelReason; reason != "" {
+		cause.Message = "canceled: " + reason
 	}
 	return memberError(snap.State.Spec.ShortName(), cause)
 }

@@ -12,6 +12,7 @@ import (
 	"godwit/internal/panics"
 	"godwit/internal/retry"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
 )
@@ -102,7 +103,11 @@ func (s *Requests) retryOf(ctx context.Context, parent *completion.State, curren
 	if refused != nil {
 		return Completion{}, refused
 	}
-	c, _, err := s.createCompletion(ctx, op, completion.State{Spec: spec, Adopting: adopt})
+	inherited := map[string]bool{}
+	for _, id := range adopt {
+		inherited[id] = parent.Members[id] == transfer.PhaseCompleted
+	}
+	c, _, err := s.createCompletion(ctx, op, completion.State{Spec: spec, Adopting: adopt, Inherited: inherited})
 	return c, err
 }
 

@@ -46,10 +46,7 @@ func NewCompletion(a *cli.App) *cobra.Command {
 			Print:   printCompletion,
 		}),
 		session.NewVerb(a, session.Removal("rm ID...", "Remove open or ended completion groups; their transfers stay", "  godwit completion rm release",
-			&pb.DeleteCompletionGroupResponse{},
-			func(s *session.Session, ctx context.Context, id string) error {
-				return s.DeleteCompletionGroup(ctx, id)
-			})),
+			&pb.DeleteCompletionGroupResponse{}, (*session.Session).ForceDeleteCompletionGroup)),
 	)
 }
 

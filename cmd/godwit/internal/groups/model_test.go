@@ -38,6 +38,8 @@ func TestCompletionScenarios(t *testing.T) {
 		"redelivery needs its own group": "all-finished: add a ok; enable; night; redeliver",
 		"restart before a missed quorum": "quorum on-failure: add a ok; enable & restart",
 		"quorum with a removed member":   "quorum: add a ok; add b ok; add c 404; enable; rm c; redeliver",
+		"reused id is not the member":    "all-succeeded overwrite: receiver 503; add a ok; add b 404; enable; fix b; group-retry; rm a; night; add a 404; redeliver",
+		"retry outlives its parent":      "all-succeeded: add a ok; add b 404; enable; rm a; add b slow; group-retry; night; restart",
 	} {
 		t.Run(name, func(t *testing.T) { play(t, scenario) })
 	}

@@ -1,6 +1,7 @@
 package progress
 
 import (
+	"fmt"
 	"time"
 
 	"godwit/cmd/godwit/internal/cli"
@@ -35,6 +36,9 @@ func CompletionStatusLine(g *pb.CompletionGroup) string {
 	task := TaskState(g)
 	if task != "" {
 		task = "task " + task
+	}
+	if g.GetStatus() == pb.CompletionGroup_OPEN && g.GetParent() != "" {
+		return fmt.Sprintf("open, moving the members of %s, %d so far", cli.Printable(g.GetParent()), m.GetTotal())
 	}
 	return cli.JoinParts(cli.Lowered(g.GetStatus()), cli.Counted(int(m.GetTotal()), "member", "members"),
 		cli.CountedIf(int(m.GetCompleted()), "completed"), cli.CountedIf(int(m.GetFailed()), "failed"),

@@ -4311,7 +4311,9 @@ type CompletionGroup struct {
 	HasRetry bool `protobuf:"varint,160,opt,name=has_retry,json=hasRetry,proto3" json:"has_retry,omitempty"`
 	// One byte for each entry of members, with its phase when the group decided: 0 unfinished, 1 completed, 2 failed or
 	// 3 canceled. Versions before 0.9.0 do not write it.
-	MemberPhases  []byte `protobuf:"bytes,161,opt,name=member_phases,json=memberPhases,proto3" json:"member_phases,omitempty"`
+	MemberPhases []byte `protobuf:"bytes,161,opt,name=member_phases,json=memberPhases,proto3" json:"member_phases,omitempty"`
+	// For each entry of adopting, or else of members: whether it completed in parent.
+	Inherited     []bool `protobuf:"varint,162,rep,packed,name=inherited,proto3" json:"inherited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4566,6 +4568,13 @@ func (x *CompletionGroup) GetHasRetry() bool {
 func (x *CompletionGroup) GetMemberPhases() []byte {
 	if x != nil {
 		return x.MemberPhases
+	}
+	return nil
+}
+
+func (x *CompletionGroup) GetInherited() []bool {
+	if x != nil {
+		return x.Inherited
 	}
 	return nil
 }
@@ -6378,7 +6387,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05field\x18\x04 \x01(\tR\x05field\x12\x18\n" +
 	"\amessage\x18\x05 \x01(\tR\amessage\x12\x16\n" +
 	"\x06status\x18\x06 \x01(\x05R\x06status\x12$\n" +
-	"\x0eretry_after_ms\x18\a \x01(\x03R\fretryAfterMs\"\xec\t\n" +
+	"\x0eretry_after_ms\x18\a \x01(\x03R\fretryAfterMs\"\x8b\n" +
+	"\n" +
 	"\x0fCompletionGroup\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05phase\x18\x02 \x01(\tR\x05phase\x12\x16\n" +
@@ -6415,7 +6425,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"min_format\x18\x1d \x01(\rR\tminFormat\x12-\n" +
 	"\x12webhook_on_failure\x18\x8c\x01 \x01(\bR\x10webhookOnFailure\x12\x1c\n" +
 	"\thas_retry\x18\xa0\x01 \x01(\bR\bhasRetry\x12$\n" +
-	"\rmember_phases\x18\xa1\x01 \x01(\fR\fmemberPhases\x1a9\n" +
+	"\rmember_phases\x18\xa1\x01 \x01(\fR\fmemberPhases\x12\x1d\n" +
+	"\tinherited\x18\xa2\x01 \x03(\bR\tinherited\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x96\x04\n" +

@@ -72,7 +72,7 @@ type CompletionServiceClient interface {
 	// have been retried since the end and, if the task has not run, all other members. Fails with state.conflict if too
 	// many members were canceled or removed to meet the policy. A large group is still OPEN when the call returns.
 	RetryCompletionGroup(context.Context, *connect.Request[v1.RetryCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
-	// Fails with state.conflict if the group is enabled and has not ended. The members are not affected.
+	// Fails with state.conflict if the group has members and has not ended.
 	DeleteCompletionGroup(context.Context, *connect.Request[v1.DeleteCompletionGroupRequest]) (*connect.Response[v1.DeleteCompletionGroupResponse], error)
 }
 
@@ -196,7 +196,7 @@ type CompletionServiceHandler interface {
 	// have been retried since the end and, if the task has not run, all other members. Fails with state.conflict if too
 	// many members were canceled or removed to meet the policy. A large group is still OPEN when the call returns.
 	RetryCompletionGroup(context.Context, *connect.Request[v1.RetryCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
-	// Fails with state.conflict if the group is enabled and has not ended. The members are not affected.
+	// Fails with state.conflict if the group has members and has not ended.
 	DeleteCompletionGroup(context.Context, *connect.Request[v1.DeleteCompletionGroupRequest]) (*connect.Response[v1.DeleteCompletionGroupResponse], error)
 }
 
