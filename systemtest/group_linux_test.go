@@ -3,6 +3,8 @@
 package systemtest
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
@@ -261,4 +263,27 @@ func TestRefusedGroupStartsNothing(t *testing.T) {
 	}
 	m.Close()
 	w.wantEnds("album COMPLETED\n", "2 ready\n")
+}
+
+func TestWarningOfAMemberConcernsOnlyThatMember(t *testing.T) {
+	w := newWorld(t)
+	mux := http.NewServeMux() // it redirects /pub to /pub/
+	mux.HandleFunc("/pub/", func(rw http.ResponseWriter, _ *http.Request) {
+		rw.Write([]byte("<html><head><title>Index of /pub/</title></head><body><a href=a.csv>a.csv</a></body></html>"))
+	})
+	index := httptest.NewServer(mux)
+	defer index.Close()
+	m := must(godwit.Open(w.ctx, w.dir+"/state", nil))
+	defer m.Close()
+	page := w.get("/file", "pub")
+	page.URL = index.URL + "/pub"
+	members := must(m.StartGroup(w.ctx, godwit.Group{ID: "g"}, page, w.get("/file", "b")))
+	if got := must(m.Client().WaitCompletionGroup(w.ctx, "g", nil)).GetAttention(); got.GetCode() != "source.maybe_page" {
+		t.Errorf("the group has the attention %v", got)
+	}
+	for i, want := range []string{"source.maybe_page", ""} {
+		if got := must(members[i].Wait(w.ctx)).Attention; client.CodeOf(got) != want {
+			t.Errorf("member %d has the attention %v, want %q", i, got, want)
+		}
+	}
 }

@@ -189,6 +189,9 @@ class WebHandler(Handler):
         self.server.downloads[self.path].append(self.headers)
         if self.path.startswith("/held/"):
             self.server.release.wait()
+        if self.path == "/pub/":
+            self.respond(200, b"<html><head><title>Index of /pub/</title></head></html>", "text/html")
+            return
         length = 1000 if self.path == "/cut" else None
         self.respond(self.server.statuses.get(self.path, 200), self.path.encode(), length=length)
 

@@ -316,8 +316,29 @@ class Cases:
             self.client.create_group(policy, policy=policy, webhook=self.web.webhook, webhook_on_failure=True)
             self.client.download(self.web.url + "/missing", f"{self.url}/{policy}", completion_group=policy)
             self.client.enable_group(policy)
-            self.raises(code, self.client.wait_group, policy, timeout=TIMEOUT)
+            error = self.raises(code, self.client.wait_group, policy, timeout=TIMEOUT)
+            self.assertRegex(str(error), rf"{policy}: .*{policy}: .*404")
             self.assertEqual([e["type"] for e in until(self.web.events)], [event])
+
+    def test_group_logs_the_warning_of_a_member(self):
+        self.client.create_group("pages")
+        self.client.download(self.web.url + "/pub/", self.url + "/", completion_group="pages")
+        self.client.enable_group("pages")
+        with self.assertLogs("godwit", "WARNING") as logged:
+            group = self.client.wait_group("pages", timeout=TIMEOUT)
+        self.assertEqual(group["attention"]["code"], "source.maybe_page")
+        self.assertIn(": the result is a web page", logged.output[0])
+
+    def test_transfer_joins_a_replaced_group_in_any_phase(self):
+        for _ in range(2):
+            self.client.create_group("again")
+            for name in "done", "held/running":
+                id = "again-" + pathlib.Path(name).name
+                self.client.download(f"{self.web.url}/{name}", f"{self.url}/{id}", id=id, completion_group="again")
+            self.client.wait("again-done", timeout=TIMEOUT)
+            self.assertEqual(self.client.create_group("again")["members"]["total"], 2)
+            self.client.call("CompletionService/DeleteCompletionGroup", {"id": "again", "force": True})
+        self.client.cancel("again-running")
 
     def test_sync(self):
         (self.folder / "in").mkdir()

@@ -232,6 +232,28 @@ func (s *pageSite) needingAttention() string {
 	return out.String()
 }
 
+func TestCompletionWaitShowsTheWarningOfAMember(t *testing.T) {
+	s := newPageSite(t, pageCase{path: "/pub", target: "/pub/", body: folderPage})
+	godwit := func(args ...string) string {
+		var out strings.Builder
+		if code := run(t.Context(), append(args, "--data-dir", filepath.Join(s.dir, "data")), http.NoBody, &out, &out); code != 0 {
+			t.Fatalf("%v exited with %d: %s", args, code, &out)
+		}
+		return out.String()
+	}
+	// On the second night, the transfer still names the group, but is not a member.
+	for _, isMember := range []bool{true, false} {
+		godwit("completion", "create", "g", "--again")
+		if isMember {
+			godwit("get", s.url, filepath.Join(s.dir, "pub"), "--completion-group", "g")
+		}
+		godwit("completion", "enable", "g")
+		if out := godwit("completion", "wait", "g", "-q"); strings.Contains(out, "warning: pub: the result is a web page") != isMember {
+			t.Errorf("with a member: %t, the output is %q", isMember, out)
+		}
+	}
+}
+
 func TestGuessWithoutAName(t *testing.T) {
 	eachPageCase(t, []pageCase{
 		{path: "/pub/", body: folderPage},
