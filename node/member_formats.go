@@ -55,8 +55,8 @@ func (m *member) clusterFormat() uint32 {
 // refuseOutdated returns the response to a hello that makes a starting node exit if it is older than the last
 // release, and otherwise nil.
 //
-// The only text of a member that those versions print is a file root which they lack: "node NAME has
-// ROOT and this one does not: give all nodes the same folders". The reason therefore poses as one.
+// Those versions exit and print a member's text only for a secrets key that they lack, or, if they have no key
+// IDs, for a file root. The reason is therefore sent as a key ID or as a root.
 func (m *member) refuseOutdated(ctx context.Context, from string, body []byte) *clusterpb.HelloResult {
 	var hello clusterpb.Hello
 	if proto.Unmarshal(body, &hello) != nil || hello.GetFormat() >= record.LastReleaseFormat {
@@ -64,9 +64,11 @@ func (m *member) refuseOutdated(ctx context.Context, from string, body []byte) *
 	}
 	cfg := &m.node.cfg
 	cfg.Logger.WarnContext(ctx, "refused a node whose version is too old", slog.String("node", from))
-	reason := fmt.Sprintf("a version of godwit that works only with %s or later: upgrade this node, and ignore the advice about folders. "+
+	reason := fmt.Sprintf("a version of godwit that works only with %s or later: upgrade this node, and ignore the advice about keys or folders. "+
 		"Node %s runs version %s", record.LastRelease, cfg.Name, cfg.Version)
-	// Version 0.6.0 does not name its roots. Without those of this node, it would report them as missing here instead.
-	roots := slices.Concat(hello.GetRoots(), []string{reason}, cfg.FileRoots)
+	if len(hello.GetKeys()) > 0 {
+		return &clusterpb.HelloResult{Keys: []string{reason}}
+	}
+	roots := slices.Concat(hello.GetRoots(), []string{reason})
 	return &clusterpb.HelloResult{SameKey: true, Roots: roots, Shared: hello.GetRoots()}
 }
