@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -84,8 +85,9 @@ func (l *laptop) stall(s *unsteadyServers, command string, crash bool) {
 
 func (l *laptop) awaitFailure() {
 	l.t.Helper()
+	unavailable := regexp.MustCompile(`"message": .*\b503\b`) // times and ports may contain these digits too
 	l.until("an attempt has failed", func() bool {
-		return strings.Contains(l.run("godwit transfer ls --status queued,running -o json; godwit sync ls -o json"), "503")
+		return unavailable.MatchString(l.run("godwit transfer ls --status queued,running -o json; godwit sync ls -o json"))
 	})
 }
 
