@@ -203,7 +203,19 @@ func (t *Transfer) Acknowledge(ctx context.Context) error {
 }
 
 // Pause stops the transfer until Resume, also across restarts. It keeps its bytes.
-func (t *Transfer) Pause(ctx context.Context) error { return errorOnly(t.m.client.Pause(ctx, t.ID)) }
+func (t *Transfer) Pause(ctx context.Context) error {
+	err := errorOnly(t.m.client.Pause(ctx, t.ID))
+	if client.CodeOf(err) != "state.conflict" || t.Group == "" || t.Status != Queued {
+		return err
+	}
+	// A group starts its members after StartGroup returns, and an idle transfer cannot be paused.
+	for state, err := range t.m.client.Watch(ctx, t.ID) {
+		if err != nil || state.GetStatus() != pb.Transfer_IDLE {
+			break
+		}
+	}
+	return errorOnly(t.m.client.Pause(ctx, t.ID))
+}
 
 // Resume continues a paused transfer.
 func (t *Transfer) Resume(ctx context.Context) error { return errorOnly(t.m.client.Resume(ctx, t.ID)) }

@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -69,6 +70,22 @@ func TestCancelEndsAPausedGroup(t *testing.T) {
 	})
 	m.Close()
 	w.wantEnds("", "album lacks 0+1\n")
+}
+
+func TestMemberIsPausedRightAfterStartGroup(t *testing.T) {
+	w := newWorld(t)
+	m := w.open()
+	defer m.Close()
+	var requests []godwit.Request
+	for i := range 99 {
+		requests = append(requests, w.get("/held", strconv.Itoa(i)))
+	}
+	last := must(m.StartGroup(w.ctx, w.group(""), requests...))[98]
+	check(t, last.Pause(w.ctx))
+	if got := must(m.Get(w.ctx, last.ID)).Status; got != godwit.Paused {
+		t.Errorf("the member is %v", got)
+	}
+	w.release()
 }
 
 // TestStartedProgramDoesNotStartItself kills the keeper while the command runs, and then acts as that command.
