@@ -1501,7 +1501,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/CreateTransfer:
     post:
-      description: 'Creates a transfer. Idempotent by transfer.id: the same spec returns the existing transfer, and a different spec fails with id.conflict. If that transfer had completed before the call and its result is gone, the call also fails with id.conflict. After the retention period, it returns a completed transfer if the result still exists.'
+      description: 'Creates a transfer. Idempotent by transfer.id: the same spec returns the existing transfer, and a different spec fails with id.conflict. If that transfer had completed before the call and its result is gone or has changed, the call also fails with id.conflict. After the retention period, it returns a completed transfer if the result still exists.'
       operationId: CreateTransfer
       requestBody:
         content:
@@ -4159,6 +4159,9 @@ components:
           type: string
         message:
           type: string
+        reason:
+          description: A stable word that refines the code; see docs/client.md. Most errors have none. Decide by code and reason, never by the message.
+          type: string
         retryAfter:
           description: 'Present if a place has responded that it is busy, as with status 429 or 503: the delay that it has asked for, or zero. Seconds followed by s, such as 3600s.'
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
@@ -4287,6 +4290,9 @@ components:
       properties:
         adopt:
           description: Also accepts a destination for which no download is recorded, if it has the size of the source and is not older. It is recorded as a skipped transfer with the given id.
+          type: boolean
+        destinationOnly:
+          description: Does not ask the source. Only checks that the destination still has the result of the completed download with the given id, and the declared checksums.
           type: boolean
         transfer:
           $ref: '#/components/schemas/Transfer'
@@ -7480,6 +7486,10 @@ components:
           type: boolean
         source:
           $ref: '#/components/schemas/Endpoint'
+        sourceNotAsked:
+          description: 'Output only, and only in the response of a create call: the result is that of an earlier request, and the source may have changed since. Absent if a declared checksum identifies the content.'
+          readOnly: true
+          type: boolean
         sourceUserKey:
           description: 'Output only: an opaque value that differs for each user name with which the source is read. Absent without a user name, for a remote, and if another node of a cluster owns the transfer.'
           readOnly: true

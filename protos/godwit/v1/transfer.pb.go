@@ -683,9 +683,12 @@ type Transfer struct {
 	ReplaceOtherUrl *bool `protobuf:"varint,280,opt,name=replace_other_url,json=replaceOtherUrl,proto3,oneof" json:"replace_other_url,omitempty"`
 	// In a create call: if the transfer already exists, do not add it to completion_group. The response has this field
 	// if the transfer is not a member. Call AddTransfers once you decide to use it.
-	DeferJoin     *bool `protobuf:"varint,290,opt,name=defer_join,json=deferJoin,proto3,oneof" json:"defer_join,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	DeferJoin *bool `protobuf:"varint,290,opt,name=defer_join,json=deferJoin,proto3,oneof" json:"defer_join,omitempty"`
+	// Output only, and only in the response of a create call: the result is that of an earlier request,
+	// and the source may have changed since. Absent if a declared checksum identifies the content.
+	SourceNotAsked *bool `protobuf:"varint,300,opt,name=source_not_asked,json=sourceNotAsked,proto3,oneof" json:"source_not_asked,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Transfer) Reset() {
@@ -1281,6 +1284,13 @@ func (x *Transfer) GetReplaceOtherUrl() bool {
 func (x *Transfer) GetDeferJoin() bool {
 	if x != nil && x.DeferJoin != nil {
 		return *x.DeferJoin
+	}
+	return false
+}
+
+func (x *Transfer) GetSourceNotAsked() bool {
+	if x != nil && x.SourceNotAsked != nil {
+		return *x.SourceNotAsked
 	}
 	return false
 }
@@ -2939,7 +2949,10 @@ type Error struct {
 	RetryAfter *durationpb.Duration `protobuf:"bytes,6,opt,name=retry_after,json=retryAfter,proto3,oneof" json:"retry_after,omitempty"`
 	// With ssh.host_key from a call that has contacted an SFTP server: the fingerprint of its key, if no
 	// key of that server is known. Have a person confirm it before using it as host_key.
-	HostKey       *string `protobuf:"bytes,150,opt,name=host_key,json=hostKey,proto3,oneof" json:"host_key,omitempty"`
+	HostKey *string `protobuf:"bytes,150,opt,name=host_key,json=hostKey,proto3,oneof" json:"host_key,omitempty"`
+	// A stable word that refines the code; see docs/client.md. Most errors have none. Decide by code and
+	// reason, never by the message.
+	Reason        *string `protobuf:"bytes,160,opt,name=reason,proto3,oneof" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3019,6 +3032,13 @@ func (x *Error) GetRetryAfter() *durationpb.Duration {
 func (x *Error) GetHostKey() string {
 	if x != nil && x.HostKey != nil {
 		return *x.HostKey
+	}
+	return ""
+}
+
+func (x *Error) GetReason() string {
+	if x != nil && x.Reason != nil {
+		return *x.Reason
 	}
 	return ""
 }
@@ -5227,9 +5247,12 @@ type FindResultRequest struct {
 	Transfer *Transfer `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
 	// Also accepts a destination for which no download is recorded, if it has the size of
 	// the source and is not older. It is recorded as a skipped transfer with the given id.
-	Adopt         bool `protobuf:"varint,2,opt,name=adopt,proto3" json:"adopt,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Adopt bool `protobuf:"varint,2,opt,name=adopt,proto3" json:"adopt,omitempty"`
+	// Does not ask the source. Only checks that the destination still has the result of the completed
+	// download with the given id, and the declared checksums.
+	DestinationOnly *bool `protobuf:"varint,3,opt,name=destination_only,json=destinationOnly,proto3,oneof" json:"destination_only,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *FindResultRequest) Reset() {
@@ -5272,6 +5295,13 @@ func (x *FindResultRequest) GetTransfer() *Transfer {
 func (x *FindResultRequest) GetAdopt() bool {
 	if x != nil {
 		return x.Adopt
+	}
+	return false
+}
+
+func (x *FindResultRequest) GetDestinationOnly() bool {
+	if x != nil && x.DestinationOnly != nil {
+		return *x.DestinationOnly
 	}
 	return false
 }
@@ -5435,7 +5465,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xbe \n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x83!\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x12\x17\n" +
@@ -5537,7 +5567,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\tdisplaced\x18\xfb\x01 \x01(\tH\x0eR\tdisplaced\x88\x01\x01\x120\n" +
 	"\x11replace_other_url\x18\x98\x02 \x01(\bH\x0fR\x0freplaceOtherUrl\x88\x01\x01\x12#\n" +
 	"\n" +
-	"defer_join\x18\xa2\x02 \x01(\bH\x10R\tdeferJoin\x88\x01\x01\x1a9\n" +
+	"defer_join\x18\xa2\x02 \x01(\bH\x10R\tdeferJoin\x88\x01\x01\x12.\n" +
+	"\x10source_not_asked\x18\xac\x02 \x01(\bH\x11R\x0esourceNotAsked\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -5588,7 +5619,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
 	"_displacedB\x14\n" +
 	"\x12_replace_other_urlB\r\n" +
-	"\v_defer_join\"\xb8\x04\n" +
+	"\v_defer_joinB\x13\n" +
+	"\x11_source_not_asked\"\xb8\x04\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +
@@ -5770,7 +5802,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\tresumable\x18\x04 \x01(\bR\tresumable\x12\x1d\n" +
 	"\n" +
 	"body_bytes\x18\x05 \x01(\x03R\tbodyBytes\x12%\n" +
-	"\x0ebody_truncated\x18\x06 \x01(\bR\rbodyTruncated\"\x92\x02\n" +
+	"\x0ebody_truncated\x18\x06 \x01(\bR\rbodyTruncated\"\xbb\x02\n" +
 	"\x05Error\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x14\n" +
 	"\x05field\x18\x02 \x01(\tR\x05field\x12\x18\n" +
@@ -5779,9 +5811,11 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x10web_error_status\x18\x05 \x01(\tR\x0ewebErrorStatus\x12?\n" +
 	"\vretry_after\x18\x06 \x01(\v2\x19.google.protobuf.DurationH\x00R\n" +
 	"retryAfter\x88\x01\x01\x12\x1f\n" +
-	"\bhost_key\x18\x96\x01 \x01(\tH\x01R\ahostKey\x88\x01\x01B\x0e\n" +
+	"\bhost_key\x18\x96\x01 \x01(\tH\x01R\ahostKey\x88\x01\x01\x12\x1c\n" +
+	"\x06reason\x18\xa0\x01 \x01(\tH\x02R\x06reason\x88\x01\x01B\x0e\n" +
 	"\f_retry_afterB\v\n" +
-	"\t_host_key\"\xd2\x01\n" +
+	"\t_host_keyB\t\n" +
+	"\a_reason\"\xd2\x01\n" +
 	"\tChecksums\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x1c\n" +
 	"\tcrc64nvme\x18\x02 \x01(\tR\tcrc64nvme\x12\x1b\n" +
@@ -5987,10 +6021,12 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\rlast_modified\x18\x05 \x01(\tR\flastModified\x12\x1c\n" +
 	"\tunchanged\x18\x06 \x01(\bR\tunchanged\x12\x18\n" +
 	"\acontent\x18\a \x01(\fR\acontentB\a\n" +
-	"\x05_size\"Z\n" +
+	"\x05_size\"\x9f\x01\n" +
 	"\x11FindResultRequest\x12/\n" +
 	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x12\x14\n" +
-	"\x05adopt\x18\x02 \x01(\bR\x05adopt\"\x84\x01\n" +
+	"\x05adopt\x18\x02 \x01(\bR\x05adopt\x12.\n" +
+	"\x10destination_only\x18\x03 \x01(\bH\x00R\x0fdestinationOnly\x88\x01\x01B\x13\n" +
+	"\x11_destination_only\"\x84\x01\n" +
 	"\x12FindResultResponse\x12/\n" +
 	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x12*\n" +
 	"\x0esource_changed\x18\x02 \x01(\bH\x00R\rsourceChanged\x88\x01\x01B\x11\n" +
@@ -6280,6 +6316,7 @@ func file_godwit_v1_transfer_proto_init() {
 	file_godwit_v1_transfer_proto_msgTypes[32].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[42].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[52].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[53].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[54].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -104,8 +104,8 @@ const (
 type TransferServiceClient interface {
 	// Creates a transfer. Idempotent by transfer.id: the same spec returns the existing transfer, and
 	// a different spec fails with id.conflict. If that transfer had completed before the call and its
-	// result is gone, the call also fails with id.conflict. After the retention period, it returns a
-	// completed transfer if the result still exists.
+	// result is gone or has changed, the call also fails with id.conflict. After the retention period, it
+	// returns a completed transfer if the result still exists.
 	CreateTransfer(context.Context, *connect.Request[v1.CreateTransferRequest]) (*connect.Response[v1.Transfer], error)
 	// Creates many transfers, each independently of the others. It is much faster than calling
 	// CreateTransfer for each.
@@ -430,8 +430,8 @@ func (c *transferServiceClient) ExplainTransfer(ctx context.Context, req *connec
 type TransferServiceHandler interface {
 	// Creates a transfer. Idempotent by transfer.id: the same spec returns the existing transfer, and
 	// a different spec fails with id.conflict. If that transfer had completed before the call and its
-	// result is gone, the call also fails with id.conflict. After the retention period, it returns a
-	// completed transfer if the result still exists.
+	// result is gone or has changed, the call also fails with id.conflict. After the retention period, it
+	// returns a completed transfer if the result still exists.
 	CreateTransfer(context.Context, *connect.Request[v1.CreateTransferRequest]) (*connect.Response[v1.Transfer], error)
 	// Creates many transfers, each independently of the others. It is much faster than calling
 	// CreateTransfer for each.
