@@ -15,7 +15,7 @@ var (
 	ErrCanceled = errors.New("the transfer was canceled")                // matches the error of a canceled transfer
 	ErrUnknown  = errors.New("no transfer or group has this ID")         // never matches fs.ErrNotExist
 	ErrOutdated = errors.New("the godwit program or service is too old") // an upgrade helps
-	ErrConflict = errors.New("the ID or the destination is in use")      // a request with a new token counts as another request
+	ErrConflict = errors.New("the ID or the destination is in use")      // a renewed token or signature is no conflict
 	ErrChecksum = errors.New("the content has another checksum")         // see Request.SHA256
 	ErrClosed   = errors.New("the manager is closed")                    // the transfers continue
 )
@@ -84,6 +84,7 @@ func errorOf(op, id string, m *pb.Error) error {
 		Op:             op,
 		ID:             id,
 		Code:           m.GetCode(),
+		Reason:         m.GetReason(),
 		Field:          m.GetField(),
 		Message:        m.GetMessage(),
 		Retryable:      m.GetRetryable(),

@@ -61,6 +61,8 @@ type Error struct {
 	Op, ID string
 	// Code is stable; see the table of codes in the documentation.
 	Code string
+	// Reason is a stable word that refines Code, such as "password_refused". Most errors have none.
+	Reason string
 	// Field is the request field that was refused, if any.
 	Field string
 	// Message describes the error for users.
@@ -138,6 +140,7 @@ func fromMessage(op, id string, m *pb.Error) *Error {
 		Op:         op,
 		ID:         id,
 		Code:       m.GetCode(),
+		Reason:     m.GetReason(),
 		Field:      m.GetField(),
 		Message:    m.GetMessage(),
 		Retryable:  m.GetRetryable(),

@@ -212,7 +212,10 @@ func unknownField(ctx context.Context, err error) (field string, refused bool) {
 		return "", false
 	}
 	e := translate(ctx, "", "", err)
-	return e.Field, e.Code == codeJSON && strings.Contains(e.Message, "unknown field")
+	if e.Reason != "" {
+		return e.Field, e.Reason == "unknown_field"
+	}
+	return e.Field, e.Code == codeJSON && strings.Contains(e.Message, "unknown field") // servers of 0.8.0 send no reason
 }
 
 // maxRequest is the size in bytes of the largest request that a server accepts.

@@ -25,6 +25,25 @@ const (
 	HeldByGroup Reason = "keep member"
 )
 
+// The reasons that the API shows. Clients decide by them, so they never change either.
+const (
+	// PasswordRefused means that an SFTP server needs a password, or rejected the one it got.
+	PasswordRefused Reason = "password_refused"
+	// AtJumpHost means that the error occurred at an SSH jump host, which never gets the password.
+	AtJumpHost Reason = "jump_host"
+	// NoRetry means that a failed completion group cannot be retried.
+	NoRetry Reason = "no_retry"
+	// UnknownField means that a JSON request has a field that this version lacks.
+	UnknownField Reason = "unknown_field"
+	// ContentChanged means that the result of a completed transfer has its size, but other content.
+	ContentChanged Reason = "content_changed"
+)
+
+// Public reports whether the API shows the reason.
+func (r Reason) Public() bool {
+	return r == PasswordRefused || r == AtJumpHost || r == NoRetry || r == UnknownField || r == ContentChanged
+}
+
 // The reasons for which a record was set aside. [Error.Noun] says what the record describes.
 const (
 	// RecordUnserved means that the state store serves other records, but not this one.

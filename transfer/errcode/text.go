@@ -2,10 +2,11 @@ package errcode
 
 import (
 	"cmp"
+	"regexp"
 	"strings"
 )
 
-// Records and the API have no fields for the reason and the advice of an error, and released versions read both
+// Records have no fields for the reason and the advice of an error, and released versions read both
 // from its text. This file writes that text, and is the only one that takes it apart.
 
 const (
@@ -33,7 +34,7 @@ func (e *Error) Operation() string {
 func FromStored(stored Error) *Error {
 	e := stored
 	switch reason := Reason(stored.Op); reason {
-	case AtSource, PathTaken, InTheWay, Misnamed, Lapsed, MaybeLapsed, Unproved:
+	case AtSource, PathTaken, InTheWay, Misnamed, Lapsed, MaybeLapsed, Unproved, PasswordRefused, AtJumpHost:
 		e.Op = ""
 		e.Reason = reason
 	}
@@ -49,12 +50,30 @@ func FromStored(stored Error) *Error {
 }
 
 // HasAdvice reports whether a message says what to do: "what happened; what to do".
-func HasAdvice(message string) bool { return strings.Contains(message, adviceMark) }
+func HasAdvice(message string) bool { return WithoutAdvice(message) != message }
 
 // WithoutAdvice returns the part of a message that says what has happened.
 func WithoutAdvice(message string) string {
-	cause, _, _ := strings.Cut(message, adviceMark)
-	return cause
+	for _, at := range semicolon.FindAllStringIndex(message, -1) {
+		if message[at[0]:at[1]] == adviceMark {
+			return message[:at[0]]
+		}
+	}
+	return message
+}
+
+// semicolon matches adviceMark, together with the next word if that continues a name such as "Smith; Jones.txt"
+// or "a; b.txt". No advice begins with a capitalized word or a file name.
+var semicolon = regexp.MustCompile(adviceMark + `(\p{Lu}\p{Ll}{2}|[\pL\d_-]+[./]\w)?`)
+
+// WithoutNames removes the elements of paths from a message if [HasAdvice] could mistake them for advice.
+func WithoutNames(message string, paths ...string) string {
+	for name := range strings.SplitSeq(strings.Join(paths, "/"), "/") {
+		if strings.Contains(name, adviceMark) {
+			message = strings.ReplaceAll(message, name, "")
+		}
+	}
+	return message
 }
 
 // AboutSource returns a message that says that it concerns the source.

@@ -12,6 +12,8 @@ func TestReasonsAreStoredAsReleasedVersionsReadThem(t *testing.T) {
 		{Error{Reason: PathTaken}, "take path"},
 		{Error{Reason: InTheWay}, "make room"},
 		{Error{Reason: Misnamed}, "name"},
+		{Error{Reason: PasswordRefused}, "password_refused"},
+		{Error{Reason: AtJumpHost}, "jump_host"},
 		{Error{Reason: Lapsed}, "renew login"},
 		{Error{Reason: RecordUnreadable, Noun: "warm set", Message: "it is damaged"}, "read the record of warm set"},
 		{
@@ -36,4 +38,22 @@ func FuzzStoredOperationIsWrittenBack(f *testing.F) {
 			t.Errorf("the stored operation %q was written back as %q", op, got)
 		}
 	})
+}
+
+func TestSemicolonInNameIsNoAdvice(t *testing.T) {
+	for message, want := range map[string]string{
+		"/in/Smith; Jones.txt exists":            "/in/Smith; Jones.txt exists",
+		"/in/a; b.txt exists":                    "/in/a; b.txt exists",
+		"/in/Smith; Jones.txt exists; remove it": "/in/Smith; Jones.txt exists",
+		"bad key; PuTTYgen converts it":          "bad key",
+		"denied; --user sets the login":          "denied",
+		"denied; see docs/ftp.md":                "denied",
+	} {
+		if got := WithoutAdvice(message); got != want || HasAdvice(message) != (want != message) {
+			t.Errorf("WithoutAdvice(%q) = %q, want %q", message, got, want)
+		}
+	}
+	if got := WithoutNames("/in/this; or that exists", "file:///in/this; or that"); HasAdvice(got) {
+		t.Errorf("%q counts as advice", got)
+	}
 }

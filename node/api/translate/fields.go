@@ -131,6 +131,9 @@ func ErrorMessage(e *errcode.Error) *pb.Error {
 		Retryable:      e.Code.Retryable(),
 		WebErrorStatus: e.WebErrorStatus(),
 	}
+	if e.Reason.Public() {
+		m.Reason = new(string(e.Reason))
+	}
 	if backend.IsBusy(e) {
 		m.RetryAfter = durationpb.New(e.RetryAfter)
 	}

@@ -101,7 +101,9 @@ func (c *jsonChecker) message(md protoreflect.MessageDescriptor, path string, de
 		}
 		field := fieldNamed(md, key)
 		if field == nil {
-			return refusedJSON(join(path, shown(key)), "unknown field %s%s", shown(key), placeAdvice(md, path, key))
+			e = refusedJSON(join(path, shown(key)), "unknown field %s%s", shown(key), placeAdvice(md, path, key))
+			e.Reason = errcode.UnknownField
+			return e
 		}
 		name := join(path, field.JSONName())
 		if seen[field.Number()] {

@@ -140,6 +140,9 @@ func writeError(w http.ResponseWriter, r *http.Request, err error) {
 	failure := connect.NewError(connect.CodeUnavailable, err)
 	if e, ok := errors.AsType[*client.Error](err); ok {
 		m := &pb.Error{Code: e.Code, Field: e.Field, Message: e.Message, Retryable: e.Retryable, WebErrorStatus: e.WebErrorStatus}
+		if e.Reason != "" {
+			m.Reason = &e.Reason
+		}
 		if detail, err := connect.NewErrorDetail(m); err == nil {
 			failure.AddDetail(detail)
 		}

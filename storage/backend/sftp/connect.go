@@ -127,6 +127,7 @@ func (h *hop) describe(ctx context.Context, err error) error {
 	e := network.Describe(ctx, err, h.Address())
 	if h.jump {
 		e.Message = "jump host " + h.Address() + ": " + e.Message
+		e.Reason = errcode.AtJumpHost
 	}
 	return e
 }

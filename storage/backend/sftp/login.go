@@ -165,6 +165,7 @@ func (l *login) explain(err error) error {
 		return e
 	}
 	details := l.outcomes()
+	wantsPassword := !l.accepted && slices.Contains(l.tried, thePassword)
 	disconnect, temporary := disconnects()
 	text := err.Error()
 	isBusy := temporary.MatchString(text) && !lockout().MatchString(text)
@@ -178,10 +179,12 @@ func (l *login) explain(err error) error {
 	case said != nil && len(l.keys.signers) > 1:
 		details = []string{fmt.Sprintf("it has closed the connection with %.200s, perhaps before all %d keys were offered; "+
 			"name the key with --key KEY or --key KEY.pub, or with IdentityFile in ~/.ssh/config", said[1], len(l.keys.signers))}
+		wantsPassword = false
 	case said != nil:
 		details = append(details, fmt.Sprintf("it has closed the connection with %.200s", said[1]))
 	case strings.Contains(text, "agent: "):
 		details = []string{"the agent does not sign with the key that the server accepts"}
+		wantsPassword = false
 	case !strings.Contains(text, "unable to authenticate") && !strings.Contains(text, refusedUnasked) && !errors.Is(err, errAskedAgain):
 		return err
 	case l.unanswered != "":
@@ -193,8 +196,14 @@ func (l *login) explain(err error) error {
 		details = append(details, "it accepts no password, and there is no key that it could accept")
 	case len(l.keys.signers) > 0:
 		details = append(details, "it accepts no keys, and no password was given")
+		wantsPassword = len(l.keys.notes) == 0
 	default:
 		details = append(details, "there is no password and no key to try")
+		wantsPassword = len(l.keys.notes) == 0
 	}
-	return errcode.Errorf(errcode.Login, "the server does not let %s in; %s", l.user, strings.Join(append(details, l.keys.notes...), "; "))
+	e := errcode.Errorf(errcode.Login, "the server does not let %s in; %s", l.user, strings.Join(append(details, l.keys.notes...), "; "))
+	if wantsPassword {
+		e.Reason = errcode.PasswordRefused
+	}
+	return e
 }

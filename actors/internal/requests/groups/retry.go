@@ -151,5 +151,6 @@ func (s *Requests) noteNoRetry(ctx context.Context, g *completion.State) {
 	parent, current, err := s.retrySource(ctx, g.Spec.ID)
 	if why := parent.WhyNoRetry(current); err == nil && why != "" {
 		g.Err = errcode.Errorf(g.Err.Code, "%s, and %s", g.Err.Message, why)
+		g.Err.Reason = errcode.NoRetry
 	}
 }

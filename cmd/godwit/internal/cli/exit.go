@@ -91,8 +91,8 @@ func WithLocation(err error, where string) error {
 	return &Error{Code: m.GetCode(), Message: where + ": " + m.GetMessage(), Advice: adviceOf(err, m), Err: err}
 }
 
-// adviceOf returns the advice of the error itself or, if it has none, that of its code.
-func adviceOf(err error, m *pb.Error) string {
+// adviceOf returns the advice of the error itself or, if it has none, that of its code. The message may name paths.
+func adviceOf(err error, m *pb.Error, paths ...string) string {
 	if own := (*Error)(nil); errors.As(err, &own) && own.Advice != "" {
 		return own.Advice
 	}
@@ -106,7 +106,7 @@ func adviceOf(err error, m *pb.Error) string {
 			}
 		}
 	}
-	return outcomeOf(m.GetCode(), m.GetMessage()).advice
+	return outcomeOf(m.GetCode(), errcode.WithoutNames(m.GetMessage(), paths...)).advice
 }
 
 // certificateAdvice has the advice for a failed handshake with the service; the first match applies. The signs
@@ -138,7 +138,11 @@ func Describe(err error) *pb.Error {
 	case errors.As(err, &own):
 		return &pb.Error{Code: own.Code, Message: own.Message}
 	case errors.As(err, &remote):
-		return &pb.Error{Code: remote.Code, Field: remote.Field, Message: withID(remote), Retryable: remote.Retryable}
+		m := &pb.Error{Code: remote.Code, Field: remote.Field, Message: withID(remote), Retryable: remote.Retryable}
+		if remote.Reason != "" {
+			m.Reason = &remote.Reason
+		}
+		return m
 	case errors.As(err, &local):
 		return &pb.Error{
 			Code:      string(local.Code),
@@ -172,7 +176,7 @@ func (a *App) ReportError(err error) int {
 	if a.Format == JSON || asksForJSON(a.Args, a.Lookup) {
 		fmt.Fprintln(a.Stderr, CompactJSON(m))
 	} else {
-		a.printError(m, a.fitAdvice(errcode.Code(m.GetCode()), adviceOf(err, m)), !errors.As(err, new(codelessError)))
+		a.printError(m, a.fitAdvice(errcode.Code(m.GetCode()), adviceOf(err, m, a.Args...)), !errors.As(err, new(codelessError)))
 	}
 	if replaced, ok := errors.AsType[*exitError](err); ok {
 		return replaced.exit

@@ -109,7 +109,7 @@ func (r *Runner) adviceFor(t *pb.Transfer, e *client.Error) string {
 		return "Check on the server whether the upload arrived. If it did not: " + r.retryCommand(t.GetId()) + "."
 	case code == errcode.NotFound && t.GetStatus() != pb.Transfer_STATUS_UNSPECIFIED:
 		return vanishedAdvice
-	case hasOwnAdvice(e.Message):
+	case hasOwnAdvice(e.Reason, e.Message, t.GetSource().GetUrl(), t.GetDestination().GetUrl()):
 		return ""
 	case refused && len(login) > 0:
 		return "The server has refused the login: check the value of " + strings.Join(login, " and ") + "."

@@ -28,16 +28,21 @@ const (
 	needsCA    = "for a private CA, repeat its command with --cacert FILE"
 )
 
-// wantsPassword matches the error of an SSH login whose password was wrong or missing.
+// wantsPassword matches the error of an SSH login whose password was wrong or missing. It is for errors without a reason,
+// such as those of servers of 0.8.0.
 var wantsPassword = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`; it has refused [^;]*the password|no password (and no key to try|was given)$`)
 })
 
 // hasOwnAdvice reports whether the advice in an error message must stand alone. It may concern another login, as after a
 // redirect or at a jump host. The advice after a refused password is only for the case that the password was right.
-func hasOwnAdvice(message string) bool {
-	atJumpHost := strings.Contains(message, "jump host ") // it never gets the password
-	return errcode.HasAdvice(message) && (atJumpHost || !wantsPassword().MatchString(message))
+// The message may name the given URLs.
+func hasOwnAdvice(reason, message string, urls ...string) bool {
+	aboutPassword := reason == string(errcode.PasswordRefused)
+	if reason == "" {
+		aboutPassword = wantsPassword().MatchString(message) && !strings.Contains(message, "jump host ")
+	}
+	return !aboutPassword && errcode.HasAdvice(errcode.WithoutNames(message, urls...))
 }
 
 // RepairOf returns the repair of a transfer.
@@ -98,7 +103,7 @@ func ExplainListing(a *cli.App, at *pb.Endpoint, err error) error {
 	if !ok {
 		return err
 	}
-	return repairOfRemoteLogin(a, at, &pb.Error{Code: e.Code, Message: e.Message, WebErrorStatus: e.WebErrorStatus}).Explain(a, err)
+	return repairOfRemoteLogin(a, at, &pb.Error{Code: e.Code, Reason: &e.Reason, Message: e.Message, WebErrorStatus: e.WebErrorStatus}).Explain(a, err)
 }
 
 // repairOfRemoteLogin returns a repair only if the login of a remote was refused, and the command has none of its own.
@@ -144,7 +149,7 @@ func repairAt(end *pb.Endpoint, e *pb.Error) Repair {
 	refused := code == errcode.Login || (scheme.OverHTTP() && slices.Contains([]string{"UNAUTHORIZED", "FORBIDDEN"}, e.GetWebErrorStatus()))
 	setRemote := []string{"remote", "set", end.GetRemote()}
 	switch {
-	case !scheme.HasHost(), hasOwnAdvice(e.GetMessage()):
+	case !scheme.HasHost(), hasOwnAdvice(e.GetReason(), e.GetMessage(), end.GetUrl()):
 	case code == errcode.TLSVerify && end.GetRemote() != "":
 		const hint = "a private CA must be given to its remote; if that has a secret, add --secret-file FILE"
 		return Repair{hint, append(setRemote, "--cacert", "FILE")}

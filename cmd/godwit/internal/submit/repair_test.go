@@ -61,3 +61,23 @@ func TestMissingPasswordIsAskedForUnlessItIsThatOfAJumpHost(t *testing.T) {
 		}
 	}
 }
+
+func TestRepairFollowsReasonNotText(t *testing.T) {
+	for _, tt := range []struct {
+		reason  errcode.Reason
+		message string
+		want    bool
+	}{
+		{errcode.PasswordRefused, "jump host list.txt: login failed; in other words", true},
+		{errcode.AtJumpHost, "gate:22: login failed; there is no password and no key to try", false},
+		{"", "/this; or that: login failed", true},
+	} {
+		repair := RepairOf(&pb.Transfer{
+			Source: &pb.Endpoint{Url: "sftp://bob@example.com/this; or that"},
+			Error:  &pb.Error{Code: string(errcode.Login), Reason: new(string(tt.reason)), Message: tt.message},
+		})
+		if got := slices.Contains(repair.Step, "--user"); got != tt.want {
+			t.Errorf("%s: the repair is %+v", tt.message, repair)
+		}
+	}
+}

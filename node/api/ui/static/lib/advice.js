@@ -33,8 +33,8 @@ const advice = {
 
 export const needsLogin = (error) => error?.code === 'login.refused' || (error?.code === 'http.status' && error.webErrorStatus === 'UNAUTHORIZED');
 
-// A message states the cause first. Clauses with advice may follow.
-const clausesOf = (message) => message.split(/(?=[;.] )/);
+// A message states the cause first. Clauses with advice may follow. A name such as "Smith; Jones.txt" begins none.
+const clausesOf = (message) => message.split(/(?=\. |; (?![A-Z][a-z]{2}|[\w-]+[./]\w))/);
 const namesCommand = (clause) => /\s--?[a-z]|godwit (sync|remote|transfer|whoami)\b/.test(clause);
 
 // explain returns the cause of an error with the advice for its code. The server's advice stays if it needs no
