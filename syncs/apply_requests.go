@@ -186,6 +186,9 @@ func actsLike(s *plan.Spec, o plan.Spec) bool {
 
 // sameWork reports whether a plan that was made with one spec is valid for the other.
 func sameWork(a, b *plan.Spec) bool {
+	if (a.Rewrites() || b.Rewrites()) && !slices.Equal(a.Template.ObjectHeaders, b.Template.ObjectHeaders) {
+		return false // the files that are already copied have the old headers
+	}
 	x := *a
 	x.Template = b.Template
 	x.Every = b.Every

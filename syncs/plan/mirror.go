@@ -39,6 +39,8 @@ func (mirror) decidePresent(r *Rules, e *Entry, exact bool) {
 	case d == nil:
 		e.Action = Copy
 		e.Outcome = Changed
+	case r.Rewrites:
+		r.replace(e, Changed)
 	case e.Synced == nil:
 		r.decideUnknown(e)
 	default:

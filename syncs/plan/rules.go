@@ -82,6 +82,8 @@ type Rules struct {
 	Filter      filter.Selection
 	Compare     Comparison
 	CompareMode CompareMode
+	// Rewrites is [Spec.Rewrites].
+	Rewrites bool
 	// IfExists applies to a destination that differs from its source. The zero value overwrites.
 	IfExists request.IfExists
 	Delete   DeleteMode

@@ -158,6 +158,15 @@ func (s *Spec) compareMode() CompareMode {
 	return CompareIfCheaper
 }
 
+// RewriteLabel marks a single run that copies equal files too, in order to give them its object headers. No listing
+// shows headers, and some cannot be read back at all.
+const RewriteLabel = "godwit/rewrite"
+
+// Rewrites reports whether [RewriteLabel] applies.
+func (s *Spec) Rewrites() bool {
+	return s.Template.Labels[RewriteLabel] != "" && s.compareMode() == CompareOrOverwrite
+}
+
 // ends identifies the two folders of a template.
 func ends(t *request.Spec) string {
 	return FolderOf(t.LocatedSource()) + "\x00" + FolderOf(t.LocatedDestination())
@@ -205,6 +214,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 		Filter:            s.Selection(),
 		Compare:           s.Compare,
 		CompareMode:       s.compareMode(),
+		Rewrites:          s.Rewrites(),
 		IfExists:          s.IfExists,
 		Delete:            s.Delete,
 		Backups:           s.BackupSuffix != "" || s.BackupDir != "",

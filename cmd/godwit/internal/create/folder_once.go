@@ -15,6 +15,7 @@ import (
 	"godwit/cmd/godwit/internal/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/syncs"
+	"godwit/syncs/plan"
 	"godwit/transfer/place"
 )
 
@@ -56,6 +57,9 @@ func (b *syncBuilder) singleRun(ctx context.Context, source, destination string,
 		}
 	}
 	want.Name = earlierName(b.flagSet.Name(), source, want)
+	if b.ifExists == "overwrite" && !b.OnlyNewer && !want.GetUpdate() && len(want.GetTemplate().GetObjectHeaders()) > 0 {
+		proto.Merge(want.GetTemplate(), &pb.Transfer{Labels: map[string]string{plan.RewriteLabel: "true"}})
+	}
 	return want, nil
 }
 
