@@ -10,8 +10,9 @@
 //		err = t.Acknowledge(ctx) // only after the end
 //	}
 //
-// An ID finds its transfer until you acknowledge it, even if the source has changed. If its file is gone, Start fetches it
-// again, and StartGroup fails with ErrConflict. After Acknowledge, Start is new work, but accepts the earlier download
+// An ID finds its transfer until you acknowledge it, even if the source has changed. If its file is gone or has changed,
+// Start is new work, and StartGroup fails with ErrConflict.
+// After Acknowledge, Start is new work, but accepts the earlier download
 // by its size and SHA256, unless you set Overwrite. An acknowledged member keeps its status, whatever happens to its file,
 // until all are acknowledged. The IDs of the group are then free, except in the program that it has started.
 //

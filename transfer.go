@@ -48,6 +48,10 @@ type Transfer struct {
 	Err             error      // why it waits, has failed or was canceled
 	Attention       error      // why a person should look: a failure, a standstill, a doubt, or the failure of its Group.Run
 
+	// SourceNotAsked means that Start returned the result of an earlier request, whose source may have changed since.
+	// Later states do not have it.
+	SourceNotAsked bool
+
 	m     *Manager
 	queue string
 	// attempts tells a second refusal from the first, if the states between them were skipped.
@@ -71,6 +75,7 @@ func (m *Manager) snapshot(state *pb.Transfer) *Transfer {
 		queue:      state.GetGroup(),
 		attempts:   state.GetAttempts(),
 	}
+	t.SourceNotAsked = state.GetSourceNotAsked()
 	delete(t.Labels, keepLabel)
 	if progress != nil && progress.BytesTotal != nil {
 		t.Total = progress.GetBytesTotal()

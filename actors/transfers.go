@@ -48,11 +48,16 @@ func (s *System) FindResult(ctx context.Context, spec request.Spec, adopt bool) 
 	return s.intake.FindResult(ctx, spec, adopt)
 }
 
-// CheckResult fails with id.conflict if the result of a completed transfer is gone. See
+// FindIntact is like FindResult, but does not ask the source. See [intake.Intake.FindIntact].
+func (s *System) FindIntact(ctx context.Context, spec request.Spec) (FoundResult, error) {
+	return s.intake.FindIntact(ctx, spec)
+}
+
+// CheckResult fails with id.conflict if the result of a completed transfer is gone or has changed. See
 // [inspect.Inspector.CheckResult].
-func (s *System) CheckResult(ctx context.Context, spec request.Spec, done *record.Snapshot) error {
+func (s *System) CheckResult(ctx context.Context, spec request.Spec, done *record.Snapshot, readUntil time.Time) error {
 	spec.Site = done.State.Spec.Site
-	return s.inspector.CheckResult(ctx, &spec, &done.State)
+	return s.inspector.CheckResult(ctx, &spec, &done.State, readUntil)
 }
 
 // Spool stores content for an upload, and returns its URL and its length in bytes. If a transfer

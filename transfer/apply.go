@@ -169,6 +169,8 @@ func (m *machine) handlePaused(ev Event) {
 		m.onHostAway(ev)
 	case Flowing:
 		m.Overdue = false
+	case Renew:
+		m.onRenew(ev)
 	case Repeated:
 		m.onRepeated()
 	case Yielded:

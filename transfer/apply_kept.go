@@ -14,14 +14,17 @@ func (s *State) ExaminesKept() bool {
 	return s.Spec.IfExists == request.IfExistsSkip && declared && readable && !s.Spec.Stream && !s.Session.Exposed
 }
 
-// KeepsEqual reports whether the download of an application first looks whether its file already has the declared checksum.
-// Commands, syncs and warm sets do not, because they need a record of the source's version.
+// KeepsEqual reports whether a download first checks if its file already has the declared checksum. An application's
+// download does. Commands, syncs and warm sets need a record of the source's version, so they do it only after
+// [State.ExpectResult].
 func (s *State) KeepsEqual() bool {
 	spec := &s.Spec
 	toFile := spec.Direction != request.Upload && spec.Destination.Scheme().IsLocal() && !spec.NameLater
 	onlyContent := spec.Method == "GET" && !spec.RemoveSource && !spec.RemoteTime && !spec.Stream
 	isFirst := s.Attempts == 0 // otherwise each attempt during an outage would read the old file again
-	return spec.OfApplication() && spec.IfExists != request.IfExistsSkip && spec.HasChecksum() && toFile && onlyContent && isFirst
+	expectsResult := s.Gen.Stored != "" && !spec.RemoveSource
+	mayKeep := expectsResult || (spec.OfApplication() && toFile && onlyContent)
+	return mayKeep && spec.IfExists != request.IfExistsSkip && spec.HasChecksum() && isFirst
 }
 
 func (m *machine) onKeptExamined(ev KeptExamined) {
@@ -41,6 +44,9 @@ func (m *machine) onKeptExamined(ev KeptExamined) {
 	}
 	if !m.uploads() {
 		m.Gen.Plan = parts.Plan{Size: ev.Size, PartSize: max(ev.Size, 1)}
+	}
+	if !m.uploads() && m.Gen.Validator.Empty() { // with both, the file would count as a copy of that version
+		m.Gen.Stored = ev.ETag
 	}
 	m.Skipped = true
 	m.end(PhaseCompleted, nil)

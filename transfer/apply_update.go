@@ -78,6 +78,19 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 	return nil
 }
 
+// onRenew takes new credentials, unless the transfer is running with its own or needs none anymore.
+func (m *machine) onRenew(ev Renew) {
+	if m.active() || (m.Phase.Terminal() && m.Phase != PhaseFailed) || m.Purging {
+		return
+	}
+	m.Spec.Source = ev.Source
+	m.Spec.Destination = ev.Destination
+	m.persist()
+	if m.Phase == PhaseQueued {
+		m.tryAtOnce()
+	}
+}
+
 // TakesPatienceOf reports whether a repeated request changes how long the transfer keeps trying. A request without
 // patience changes only a failed transfer, because a command that joins background work must not make it fail sooner.
 func (s *State) TakesPatienceOf(repeated *request.Spec) bool {

@@ -85,6 +85,8 @@ type (
 		// Group is the new transfer group, CompletionGroup the new completion group; "" for none.
 		Group, CompletionGroup *string
 	}
+	// Renew has the ends of the transfer with the credentials of a repeated request; see [request.Spec.RenewedBy].
+	Renew struct{ Source, Destination place.End }
 )
 
 // Reports.
@@ -154,6 +156,8 @@ type (
 	KeptExamined struct {
 		Size    int64
 		Digests Digested
+		// ETag is the version that has the digests.
+		ETag string
 	}
 	// ResultFound reports that the destination has one of [State.ResultTokens].
 	ResultFound struct {
@@ -384,6 +388,7 @@ func (MustWait) event()          {}
 func (MayRun) event()            {}
 func (HostAway) event()          {}
 func (Flowing) event()           {}
+func (Renew) event()             {}
 func (Repeated) event()          {}
 func (Yielded) event()           {}
 func (Resolved) event()          {}

@@ -5,7 +5,6 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/current"
-	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
 	"godwit/transfer/request"
 )
@@ -28,18 +27,25 @@ func (s *State) FindResult(there current.Destination, response content.Response,
 	}
 }
 
-// Remembered describes the result of a completed transfer. It returns nil if a download has
-// kept an existing destination without asking the source.
+// ExpectResult makes a new download verify the file at its destination before it fetches anything; see [State.KeepsEqual].
+func (s *State) ExpectResult(there current.Destination) { s.Gen.Stored = there.ETag }
+
+// Remembered is like [State.Result], but returns nil unless the transfer has completed and can be compared with its
+// source. A download cannot if it kept an existing destination without asking the source.
 func (s *State) Remembered() *current.Remembered {
+	unasked := s.Spec.Direction != request.Upload && s.Skipped && (s.Gen.Stored == "" || s.Gen.Validator.Empty())
+	if s.Phase != PhaseCompleted || unasked {
+		return nil
+	}
+	return s.Result()
+}
+
+// Result describes the result of a completed transfer.
+func (s *State) Result() *current.Remembered {
 	var r *current.Remembered
-	switch {
-	case s.Phase != PhaseCompleted:
-		return nil
-	case s.Spec.Direction == request.Upload:
+	if s.Spec.Direction == request.Upload {
 		r = s.rememberedUpload()
-	case s.Skipped && (s.Gen.Stored == "" || s.Gen.Validator.Empty()):
-		return nil
-	default:
+	} else {
 		r = &current.Remembered{
 			Source:   current.Source{Validator: s.Gen.Validator, URL: s.Response.ActualURL, Size: s.Done()},
 			Stored:   s.Gen.Stored,
@@ -52,6 +58,9 @@ func (s *State) Remembered() *current.Remembered {
 		r.Checksums = append(r.Checksums, content.CRC64Checksum(s.CRC64))
 	}
 	r.Checksums = append(r.Checksums, s.Spec.Checksums()...)
+	if s.SHA256 != "" && s.Spec.SHA256 == "" && !s.Skipped {
+		r.Checksums = append(r.Checksums, content.Checksum{Algorithm: "sha256", Digits: s.SHA256})
+	}
 	return r
 }
 
@@ -59,22 +68,4 @@ func (s *State) Remembered() *current.Remembered {
 func (s *State) Doubtful() bool {
 	warning := s.Warning()
 	return warning != nil && warning.Code.DoubtsContent()
-}
-
-// CheckResult fails with id.conflict unless the destination of a completed transfer still has its result, as far as the
-// size shows. A destination that is hidden contradicts nothing.
-func (s *State) CheckResult(there current.Destination) error {
-	keptOtherFile := s.Skipped && s.Spec.IfExists == request.IfExistsSkip
-	// A web server that only accepts uploads may describe a page of its own. See TestStreamToAWebServer in node/systemtest.
-	anySize := there.Hidden || there.Size < 0 || keptOtherFile || s.Spec.Destination.Scheme().TakesHTTPOptions()
-	if !there.Missing && (anySize || there.Size == s.Done()) {
-		return nil
-	}
-	return &errcode.Error{
-		Code:    errcode.IDConflict,
-		Op:      "create transfer",
-		Subject: s.Spec.ID,
-		Field:   "id",
-		Message: "transfer " + s.Spec.ID + " has completed, but its result is gone or has another size; use another id, or delete that transfer",
-	}
 }

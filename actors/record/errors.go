@@ -88,6 +88,13 @@ func IDConflict(id string) *errcode.Error {
 	}
 }
 
+// OtherSetting is like [IDConflict], and names the setting that differs.
+func OtherSetting(id, setting string) *errcode.Error {
+	e := IDConflict(id)
+	e.Message += " (" + setting + ")"
+	return e
+}
+
 // OtherDisk is the error for a request to repeat or resume a transfer on another disk than its own.
 func OtherDisk(id string) *errcode.Error {
 	e := IDConflict(id)

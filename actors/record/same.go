@@ -2,8 +2,10 @@ package record
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/pem"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -15,7 +17,10 @@ import (
 // represented. It ignores the S3 server, because the node chooses it. It ignores the start time and
 // the trace, because they may differ when a command is repeated. It also ignores NoShare, which
 // does not affect the result.
-func SameSpec(a, b *request.Spec) bool {
+func SameSpec(a, b *request.Spec) bool { return Difference(a, b) == "" }
+
+// Difference returns the name of a setting that keeps two specs from being [SameSpec], or "".
+func Difference(a, b *request.Spec) string {
 	there := *b
 	there.Site = a.Site
 	there.SetDisks(a.Disks()) // a repeated command must not make the work forget a missing disk
@@ -51,7 +56,33 @@ func SameSpec(a, b *request.Spec) bool {
 	if a.BetweenServers() {
 		there.Outgoing.SourcePin = a.Outgoing.SourcePin // it is set when the source is opened
 	}
-	return proto.Equal(encodeSpec(nil, a), encodeSpec(nil, &there)) && proto.Equal(secretOfSpec(a), secretOfSpec(&there))
+	field := cmp.Or(differingField(encodeSpec(nil, a), encodeSpec(nil, &there)), differingField(secretOfSpec(a), secretOfSpec(&there)))
+	return cmp.Or(settingNames[field], strings.TrimSuffix(strings.TrimPrefix(field, "shown_"), "_ms"))
+}
+
+// settingNames has the API's names for the record fields that users would not recognize.
+var settingNames = map[string]string{
+	"sha256":            "checksums",
+	"declared_checksum": "checksums",
+	"want_sha256":       "digest",
+	"size":              "expected_size",
+	"rate_limit":        "limit_rate",
+	"body_pin":          "body_source",
+	"outgoing":          "upload",
+}
+
+// differingField returns the name of the first field in which two messages of one type differ, or "".
+func differingField(a, b proto.Message) string {
+	x, y := a.ProtoReflect(), b.ProtoReflect()
+	fields := x.Descriptor().Fields()
+	for i := range fields.Len() {
+		f := fields.Get(i)
+		isDerived := f.Name() == "min_format"
+		if !isDerived && (x.Has(f) != y.Has(f) || !x.Get(f).Equal(y.Get(f))) {
+			return string(f.Name())
+		}
+	}
+	return ""
 }
 
 // usesFileServer reports whether a transfer names an SFTP or FTP server.

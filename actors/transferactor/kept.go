@@ -104,6 +104,7 @@ func (k *keptCheck) examine(ctx context.Context) (examined transfer.KeptExamined
 	if err != io.EOF { //nolint:errorlint // a wrapped EOF is a lost connection
 		return examined, cmp.Or(err, ctx.Err())
 	}
+	examined.ETag = resp.File.ETag
 	examined.Digests.SHA256, examined.Digests.Other = digester.Sums()
 	return examined, nil
 }

@@ -109,7 +109,7 @@ func (t *transferActor) command(ctx actor.Context, msg *message.Command, sender 
 }
 
 // recreate handles a second creation with the same id: it is a conflict unless the specs are the
-// same.
+// same, apart from renewed credentials.
 func (t *transferActor) recreate(ctx actor.Context, msg *message.Create, sender *actor.PID) {
 	if t.state.NeedsOtherDisk(msg.State.Spec.Disks()) { // the caller would wait for the disk that it has just replaced
 		ctx.Send(sender, &message.Result{Err: record.OtherDisk(t.ID)})
@@ -118,7 +118,11 @@ func (t *transferActor) recreate(ctx actor.Context, msg *message.Create, sender 
 	begun := t.state.Spec.Site
 	wanted := msg.State.Spec.Site
 	other := place.IsOtherSite(begun, wanted) || place.IsOtherSite(wanted, begun) // either may be AWS
-	same := !other && record.SameSpec(&msg.State.Spec, &t.state.Spec)
+	difference := "object store"
+	if !other {
+		difference = t.renew(ctx, &msg.State.Spec)
+	}
+	same := difference == ""
 	if same {
 		_ = t.apply(ctx, transfer.Repeated{})
 	}
@@ -126,7 +130,7 @@ func (t *transferActor) recreate(ctx actor.Context, msg *message.Create, sender 
 	case !same && msg.Replace && !other && t.mayTake(&msg.State.Spec):
 		t.command(ctx, &message.Command{ID: t.ID, Event: transfer.Replace{Spec: msg.State.Spec, Nonce: msg.State.Nonce}}, sender)
 	case !same:
-		ctx.Send(sender, &message.Result{Err: record.IDConflict(t.ID)})
+		ctx.Send(sender, &message.Result{Err: record.OtherSetting(t.ID, difference)})
 	case t.state.TakesPatienceOf(&msg.State.Spec):
 		t.command(ctx, &message.Command{ID: t.ID, Event: transfer.Update{RetryFor: &msg.State.Spec.RetryFor}}, sender)
 	case t.visibleState() != &t.state:
@@ -136,6 +140,20 @@ func (t *transferActor) recreate(ctx actor.Context, msg *message.Create, sender 
 	default:
 		ctx.Send(sender, &message.Result{Snapshot: t.snapshot()})
 	}
+}
+
+// renew gives the transfer the credentials of a repeated request if nothing else differs. Otherwise it returns the
+// setting that differs. A command that derives its id decides itself how to continue with other credentials.
+func (t *transferActor) renew(ctx actor.Context, repeated *request.Spec) (difference string) {
+	difference = record.Difference(repeated, &t.state.Spec)
+	if difference == "" || repeated.HasDerivedID() {
+		return difference
+	}
+	renewed := t.state.Spec.RenewedBy(repeated)
+	if difference = record.Difference(repeated, &renewed); difference == "" {
+		_ = t.apply(ctx, transfer.Renew{Source: renewed.Source, Destination: renewed.Destination})
+	}
+	return difference
 }
 
 // onTurnRevoked releases the slot. Publishing that is in progress continues.

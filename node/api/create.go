@@ -54,7 +54,7 @@ func (s *service) create(ctx context.Context, w *wanted, start, replace bool) (*
 	return snap, s.sets.AddMember(ctx, w.CompletionGroup, w.ID)
 }
 
-// createOrFind creates a transfer, or returns the one with its id unless the result of that one is gone.
+// createOrFind creates a transfer, or returns the one with its id unless the result of that one is gone or has changed.
 func (s *service) createOrFind(ctx context.Context, w *wanted, start, replace bool) (snap *record.Snapshot, err error) {
 	if w.autoName && !w.ReplaceOtherURL {
 		unlock := s.engine.LockName(w.Destination.Qualified())
@@ -80,7 +80,7 @@ func (s *service) createOrFind(ctx context.Context, w *wanted, start, replace bo
 	if w.CompletionGroup != "" && w.OfApplication() && !snap.State.Acknowledged.IsZero() {
 		return snap, nil
 	}
-	err = s.engine.CheckResult(ctx, w.Spec, snap)
+	err = s.engine.CheckResult(ctx, w.Spec, snap, w.readUntil)
 	// A download ends while its application is closed, and the user takes the file. A refusal would stop that application
 	// at each start, before it could acknowledge the transfer. A member stays, because its group has counted it.
 	isSingleDownload := w.Direction != request.Upload && w.CompletionGroup == ""
@@ -91,6 +91,9 @@ func (s *service) createOrFind(ctx context.Context, w *wanted, start, replace bo
 	}
 	return snap, err
 }
+
+// maxResultRead is how long a create call reads earlier results. It is half of the Go client's default timeout.
+const maxResultRead = 15 * time.Second
 
 // retryAgeHeader has the milliseconds since a client began the first attempt of a call. retryAgeMargin is added
 // for the time that the last attempt has spent on its way.
@@ -119,6 +122,8 @@ type wanted struct {
 	deferJoin bool
 	// firstSent is when the client first sent the request.
 	firstSent time.Time
+	// readUntil is when the call stops reading an earlier result.
+	readUntil time.Time
 	// autoName means that the name of the file comes from its source. folder is zero unless the node chooses that name.
 	autoName bool
 	folder   place.Place
@@ -152,6 +157,7 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 		spec.Source.Place = place.Of(url)
 	}
 	w := &wanted{firstSent: firstSent(header), autoName: t.GetAutoName(), deferJoin: t.GetDeferJoin()}
+	w.readUntil = time.Now().Add(maxResultRead)
 	w.nameAfterSource(&spec)
 	id := caller.Qualify(ctx, spec.ID)
 	if spec.Resolver.URL != "" && spec.Resolver.Secret == "" {
@@ -205,6 +211,9 @@ func (w *wanted) show(snap *record.Snapshot) *pb.Transfer {
 	if w.deferJoin && snap.NotJoined {
 		t.DeferJoin = new(true)
 	}
+	if w.mayBeStale(&snap.State) {
+		t.SourceNotAsked = new(true)
+	}
 	if t.Resolver != nil {
 		t.Resolver.Secret = w.generated.Resolver
 	}
@@ -212,4 +221,12 @@ func (w *wanted) show(snap *record.Snapshot) *pb.Transfer {
 		t.Webhook.Secret = w.generated.Webhook
 	}
 	return t
+}
+
+// mayBeStale reports whether t has the result of an earlier request, whose source may have changed since.
+func (w *wanted) mayBeStale(t *transfer.State) bool {
+	if t.Phase != transfer.PhaseCompleted || w.HasChecksum() || w.RemoveSource {
+		return false
+	}
+	return !t.Finished.After(w.firstSent) || t.Remembered() == nil
 }

@@ -40,8 +40,11 @@ type Engine interface {
 	CheckName(ctx context.Context, spec request.Spec) error
 	// FindResult finds the completed transfer whose result is current.
 	FindResult(ctx context.Context, spec request.Spec, adopt bool) (actors.FoundResult, error)
-	// CheckResult fails with id.conflict if the result of a completed transfer, which spec repeats, is gone.
-	CheckResult(ctx context.Context, spec request.Spec, done *record.Snapshot) error
+	// FindIntact finds the completed download with the id of spec if its result is intact, without asking the source.
+	FindIntact(ctx context.Context, spec request.Spec) (actors.FoundResult, error)
+	// CheckResult fails with id.conflict if the result of a completed transfer, which spec repeats, is gone or has changed.
+	// It stops reading the result at readUntil, unless that is zero.
+	CheckResult(ctx context.Context, spec request.Spec, done *record.Snapshot, readUntil time.Time) error
 	// Explain returns a transfer, together with sentences that explain why it is not running.
 	Explain(ctx context.Context, id string) (*record.Snapshot, []string, error)
 	// Describe describes the content of a download. It waits for the source's response.

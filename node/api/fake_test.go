@@ -84,7 +84,13 @@ func (f *fakeEngine) FindResult(context.Context, request.Spec, bool) (actors.Fou
 	return actors.FoundResult{}, f.err
 }
 
-func (f *fakeEngine) CheckResult(context.Context, request.Spec, *record.Snapshot) error { return nil }
+func (f *fakeEngine) FindIntact(context.Context, request.Spec) (actors.FoundResult, error) {
+	return actors.FoundResult{}, f.err
+}
+
+func (f *fakeEngine) CheckResult(context.Context, request.Spec, *record.Snapshot, time.Time) error {
+	return nil
+}
 
 func (f *fakeEngine) Replace(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, error) {
 	f.mu.Lock()

@@ -7,6 +7,7 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
+	"godwit/actors"
 	"godwit/internal/caller"
 	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
@@ -81,7 +82,13 @@ func (s *service) FindResult(ctx context.Context, req *connect.Request[pb.FindRe
 	if e := s.chooseName(ctx, w); e != nil {
 		return nil, translate.WithField(e, "transfer.")
 	}
-	found, err := s.engine.FindResult(ctx, w.Spec, req.Msg.GetAdopt())
+	var found actors.FoundResult
+	var err error
+	if req.Msg.GetDestinationOnly() {
+		found, err = s.engine.FindIntact(ctx, w.Spec)
+	} else {
+		found, err = s.engine.FindResult(ctx, w.Spec, req.Msg.GetAdopt())
+	}
 	// The files of two URLs may have the same name, size and date.
 	lacksTag := found.Current != nil && found.Current.State.Gen.Validator.ETag == ""
 	if lacksTag && w.autoName && s.engine.CheckName(ctx, w.Spec) != nil {

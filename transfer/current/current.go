@@ -42,7 +42,7 @@ type Destination struct {
 	// Missing means that the destination does not exist. Hidden means that its server refuses to describe it,
 	// as a server does that only accepts uploads. In both cases the other fields are empty.
 	Missing, Hidden bool
-	// Unreadable means that the server describes the destination, but does not send its content.
+	// Unreadable means that the destination can be described, but its content cannot be read, or not in time.
 	Unreadable bool
 	// Size is in bytes, or content.UnknownSize.
 	Size int64
@@ -332,6 +332,12 @@ func compareTouched(destination Destination, remembered *Remembered, policy Poli
 	switch {
 	case crc != nil && !destination.Unreadable:
 		return compareChecksums(crc, destination.Checksums)
+	case len(policy.Checksums) > 0 && !destination.Unreadable:
+		return compareChecksums(policy.Checksums, destination.Checksums)
+	case differ(destination.Token, remembered.Token): // another transfer wrote it
+		return Different
+	case remembered.Upload == nil && destination.Unreadable && destination.Modified.After(remembered.Finished):
+		return Different
 	case remembered.Upload == nil, policy.Strictness == ByVersion, destination.Size < 0, destination.Modified.IsZero():
 		return Unproven
 	case remembered.Upload.HasSet(destination.Modified, remembered.Finished):

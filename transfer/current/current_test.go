@@ -244,3 +244,27 @@ func TestCompare(t *testing.T) {
 func (v Status) String() string {
 	return [...]string{"unproven", "different", "unchanged", "needs source", "needs checksums", "needs source checksum"}[v]
 }
+
+func TestCompareTouchedResultWithoutCRC(t *testing.T) {
+	declared := []content.Checksum{{Algorithm: "md5", Digits: "1"}}
+	for name, tt := range map[string]struct {
+		there    Destination
+		declared []content.Checksum
+		want     Status
+	}{
+		"not read yet":          {Destination{}, declared, NeedsChecksums},
+		"declared checksum":     {Destination{Token: "other", Checksums: declared}, declared, Unchanged},
+		"other checksum":        {Destination{Checksums: []content.Checksum{{Algorithm: "md5", Digits: "2"}}}, declared, Different},
+		"no token":              {Destination{}, nil, Unchanged},
+		"other token":           {Destination{Token: "other"}, nil, Different},
+		"unreadable, same time": {Destination{Unreadable: true, Modified: fetchTime}, declared, Unchanged},
+		"unreadable, written":   {Destination{Unreadable: true, Modified: fetchTime.Add(time.Hour)}, declared, Different},
+	} {
+		remembered := unchangedFacts().remembered
+		remembered.Checksums = tt.declared
+		tt.there.Size = remembered.Size
+		if got := Compare(&Source{Missing: true}, tt.there, remembered, Policy{Strictness: Lenient, Checksums: tt.declared}); got != tt.want {
+			t.Errorf("%s: got status %d, want %d", name, got, tt.want)
+		}
+	}
+}

@@ -15,6 +15,7 @@ import (
 	"godwit/actors/transferactor"
 	"godwit/internal/hostgate"
 	"godwit/storage/backend"
+	"godwit/storage/filemove"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/current"
@@ -67,7 +68,7 @@ func (in *Inspector) CompareWith(ctx context.Context, spec *request.Spec, there 
 		},
 		readSource: func() ([]content.Checksum, error) { return in.readSource(ctx, spec) },
 		readDestination: func(there *current.Destination) error {
-			there.Checksums = in.readChecksums(ctx, spec, there.ETag, policy.Checksums)
+			there.Checksums, _ = readChecksums(ctx, in.downloadedFile(ctx, spec), there.ETag, policy.Checksums) // unreadable is outdated
 			return nil
 		},
 	}
@@ -101,27 +102,31 @@ func AsDestination(info backend.Info) current.Destination {
 	return there
 }
 
-// readChecksums returns the CRC-64 of the destination and its digests in the algorithms of the
-// declared checksums. It returns nil if the destination cannot be read, or no longer has the ETag.
-func (in *Inspector) readChecksums(ctx context.Context, spec *request.Spec, etag string, declared []content.Checksum) []content.Checksum {
-	resp, err := in.Stores.For(ctx).DestinationStore(spec).Open(ctx, backend.At(spec.Destination.URL()).Request())
+// readChecksums returns the CRC-64 of a file, followed by its digests in the algorithms of the declared checksums.
+// It fails with [backend.ErrDeclined] if the server may deliver the file only once.
+func readChecksums(ctx context.Context, f filemove.File, etag string, declared []content.Checksum) ([]content.Checksum, error) {
+	req := f.At.Request()
+	req.Whole = f.At.Scheme().OverHTTP()
+	req.BeforeOpen = backend.Decline
+	resp, err := f.Backend.Open(ctx, req)
 	if err != nil {
-		return nil
+		return nil, err
 	}
-	body := resp.Body
-	info := resp.File
-	defer func() { _ = body.Close() }()
+	defer func() { _ = resp.Body.Close() }()
+	if f.At.Scheme().IsStore() && resp.File.ETag != etag {
+		return nil, errcode.Errorf(errcode.StoreUnavailable, "the destination changed while it was checked; try again")
+	}
 	var algorithms []string
 	for _, c := range declared {
 		algorithms = append(algorithms, c.Algorithm)
 	}
 	crc := crc64nvme.New()
 	digester := content.NewDigester(algorithms...)
-	for both := io.MultiWriter(crc, digester); err == nil && info.ETag == etag && ctx.Err() == nil; {
-		_, err = io.CopyN(both, body, backend.StreamBuffer)
+	for both := io.MultiWriter(crc, digester); err == nil && ctx.Err() == nil; {
+		_, err = io.CopyN(both, resp.Body, backend.StreamBuffer)
 	}
-	if !errors.Is(err, io.EOF) {
-		return nil
+	if err != io.EOF { //nolint:errorlint // a wrapped EOF is a lost connection
+		return nil, cmp.Or(err, ctx.Err())
 	}
 	sums := []content.Checksum{content.CRC64Checksum(crc.Sum64())}
 	sha256, other := digester.Sums()
@@ -132,7 +137,7 @@ func (in *Inspector) readChecksums(ctx context.Context, spec *request.Spec, etag
 			sums = append(sums, content.Checksum{Algorithm: algorithm, Digits: other})
 		}
 	}
-	return sums
+	return sums, nil
 }
 
 // askSources queries the source and its mirrors, and describes the first of them that responds. If

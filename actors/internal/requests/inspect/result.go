@@ -2,41 +2,145 @@ package inspect
 
 import (
 	"context"
+	"errors"
+	"slices"
+	"time"
 
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
 	"godwit/transfer"
+	"godwit/transfer/current"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
 
-// CheckResult returns the error of [transfer.State.CheckResult] for the completed transfer done, or the error
-// of a destination that cannot be reached. spec repeats the request of done, and has the login. The source is not
-// asked, and no access rules are applied.
-func (in *Inspector) CheckResult(ctx context.Context, spec *request.Spec, done *transfer.State) error {
-	if spec.Direction == request.Upload && !done.WritesFile() {
+// CheckResult fails with id.conflict unless the completed transfer done can stand in for spec, which repeats its
+// request and has the login. It also fails if a server is unreachable. It asks only the source of a move, and
+// applies no access rules.
+//
+// A file that may have changed is read. If that lasts beyond readUntil, its metadata decides. Zero means no limit.
+func (in *Inspector) CheckResult(ctx context.Context, spec *request.Spec, done *transfer.State, readUntil time.Time) error {
+	err := in.checkMoved(ctx, spec, done)
+	if err == nil && (spec.Direction != request.Upload || done.WritesFile()) {
+		err = in.checkFile(ctx, spec, done, readUntil)
+	}
+	if err != nil {
+		return backend.AsError(err)
+	}
+	return nil
+}
+
+// checkMoved rejects a completed move if there is a new file at its source.
+func (in *Inspector) checkMoved(ctx context.Context, spec *request.Spec, done *transfer.State) error {
+	if !spec.RemoveSource || done.Skipped {
 		return nil
 	}
-	result, err := in.resultFile(ctx, spec, done)
+	file, _, err := in.Stores.For(ctx).Files(spec)
 	if err != nil {
-		return backend.AsError(err)
-	}
-	there, err := describeResult(ctx, result)
-	if err != nil {
-		return backend.AsError(err)
-	}
-	if err := done.CheckResult(there); err != nil || !in.Disproves(ctx, spec, done) {
 		return err
 	}
-	return errcode.Invalid(errcode.IDConflict, "id",
-		"transfer %s has completed, but its result is a web page or is still compressed; use another id, and overwrite the file", done.Spec.ID)
+	source, err := describeResult(ctx, filemove.File{Backend: file.Backend, At: file.At})
+	if err != nil || source.Missing || source.Hidden {
+		return err
+	}
+	return conflict(done, "its source exists again; use another id to move the new file")
+}
+
+func (in *Inspector) checkFile(ctx context.Context, spec *request.Spec, done *transfer.State, readUntil time.Time) error {
+	file, err := in.resultFile(ctx, spec, done)
+	if err != nil {
+		return err
+	}
+	there, err := describeResult(ctx, file)
+	if err != nil {
+		return err
+	}
+	otherSize := !there.Hidden && there.Size >= 0 && there.Size != done.Done()
+	skips := spec.IfExists == request.IfExistsSkip
+	switch {
+	case there.Missing:
+		return conflict(done, "its result is gone; use another id")
+	case skips && done.Skipped && (spec.Direction == request.Upload || !done.ExaminesKept()):
+		return nil
+	// A web server that only accepts uploads may describe a page of its own. See TestStreamToAWebServer in node/systemtest.
+	case file.At.Scheme().TakesHTTPOptions() && there.Size != done.Done() && !servesFile(ctx, file):
+		return nil
+	case otherSize:
+		return conflict(done, "its result has another size"+copyAgain)
+	case in.Disproves(ctx, spec, done):
+		return conflict(done, "its result is a web page or is still compressed"+copyAgain)
+	case skips && (!spec.HasChecksum() || spec.Stream): // a new transfer would keep any content
+		return nil
+	}
+	e := evidence{
+		there: there,
+		askSource: func(func(*current.Source) bool) (Comparison, error) {
+			return Comparison{Source: &current.Source{Missing: true}}, nil // Lenient then judges only the destination
+		},
+		readDestination: func(there *current.Destination) error { return readResult(ctx, spec, file, there, readUntil) },
+	}
+	c, err := e.compare(done.Result(), current.Policy{Strictness: current.Lenient, Adopt: true, Checksums: spec.Checksums()})
+	if err != nil || c.Unchanged {
+		return err
+	}
+	changed := conflict(done, "its result was changed or replaced"+copyAgain)
+	changed.Reason = errcode.ContentChanged
+	return changed
+}
+
+const copyAgain = "; use another id, and overwrite the file"
+
+func conflict(done *transfer.State, why string) *errcode.Error {
+	return errcode.Invalid(errcode.IDConflict, "id", "transfer %s has completed, but %s", done.Spec.ID, why)
+}
+
+// servesFile reports whether a web server responds with a stored file, rather than with a page or a status.
+func servesFile(ctx context.Context, f filemove.File) bool {
+	resp, err := f.Backend.Open(ctx, f.At.Request())
+	if err != nil {
+		return false
+	}
+	_ = resp.Body.Close()
+	return resp.Validator.LastModified != "" && !resp.Shown.Page()
+}
+
+// readResult adds the checksums of a file to its description, or marks it as unreadable.
+func readResult(ctx context.Context, spec *request.Spec, f filemove.File, there *current.Destination, until time.Time) (err error) {
+	reading := ctx
+	if !until.IsZero() {
+		var cancel context.CancelFunc
+		reading, cancel = context.WithDeadline(ctx, until)
+		defer cancel()
+	}
+	there.Checksums, err = readChecksums(reading, f, there.ETag, spec.Checksums())
+	if err == nil || ctx.Err() != nil {
+		return err
+	}
+	if reading.Err() == nil && !errors.Is(err, backend.ErrDeclined) && !isRefusal(err, f.At.Scheme()) {
+		return err
+	}
+	there.Unreadable = true
+	if !spec.HasChecksum() {
+		there.Modified = time.Time{} // touch changes it too, so it is evidence only against a declared checksum
+	}
+	return nil
+}
+
+// HasChecksums reads the destination of a download, and reports whether it has the declared checksums.
+func (in *Inspector) HasChecksums(ctx context.Context, spec *request.Spec, etag string) bool {
+	sums, err := readChecksums(ctx, in.downloadedFile(ctx, spec), etag, spec.Checksums())
+	return err == nil && slices.Equal(sums[1:], spec.Checksums())
 }
 
 func (in *Inspector) resultFile(ctx context.Context, spec *request.Spec, done *transfer.State) (filemove.File, error) {
 	if spec.Direction == request.Upload {
 		return in.uploadedFile(ctx, spec, done)
 	}
-	return filemove.File{Backend: in.Stores.For(ctx).DestinationStore(spec), At: backend.At(spec.Destination.URL())}, nil
+	return in.downloadedFile(ctx, spec), nil
+}
+
+func (in *Inspector) downloadedFile(ctx context.Context, spec *request.Spec) filemove.File {
+	return filemove.File{Backend: in.Stores.For(ctx).DestinationStore(spec), At: backend.At(spec.Destination.URL())}
 }
 
 // ResultMissing reports whether the file of the completed transfer done is known to be gone. spec has the same

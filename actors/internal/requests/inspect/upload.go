@@ -96,7 +96,7 @@ func describeResult(ctx context.Context, f filemove.File) (current.Destination, 
 	info, err := f.Backend.Stat(ctx, f.At)
 	switch {
 	case err == nil:
-		return current.Destination{Size: info.Size, Modified: info.ModTime}, nil
+		return AsDestination(info), nil
 	case isMissing(err), errors.Is(err, backend.ErrFolder):
 		return current.Destination{Missing: true}, nil
 	case errors.Is(err, backend.ErrNotPermitted), isRefusal(err, f.At.Scheme()):

@@ -88,6 +88,9 @@ func (in *Intake) isUploaded(ctx context.Context, spec *request.Spec, last *reco
 // isRepetition reports whether an upload sends its content as an earlier one did.
 func isRepetition(spec, earlier *request.Spec) bool {
 	same := earlier.WithOptionsOf(spec)
+	if !spec.HasDerivedID() {
+		same = same.RenewedBy(spec)
+	}
 	return !place.IsOtherSite(earlier.Site, spec.Site) && record.SameSpec(spec, &same)
 }
 

@@ -9,6 +9,7 @@ import (
 	"net/http" //nolint:depguard // only for constants; no request is made here
 	"slices"
 	"strings"
+	"time"
 
 	"godwit/actors/internal/requests/groups"
 	"godwit/actors/internal/requests/inspect"
@@ -63,7 +64,7 @@ func requestHash(token string) string {
 }
 
 // findResult marks the new transfer t as completed if the object at its destination is the result
-// of an earlier transfer with the same request. It leaves t unchanged if t will verify that object itself.
+// of an earlier transfer with the same request. It leaves t unfinished if t will verify that object itself.
 func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backend.Info) bool {
 	matches := func(key []byte) bool { return hashRequest(key, &t.Spec) == requestHash(there.Token) }
 	if !slices.ContainsFunc(in.ResultKeys(), matches) || !t.Spec.BodySource.IsZero() {
@@ -88,10 +89,18 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 	if recorded && onlyReads(&t.Spec) { // its record knows more than the token
 		remembered = rememberedOf(last)
 	}
+	byToken := remembered == nil && !t.Spec.Source.Scheme().IsStore()
+	if byToken && t.Spec.HasChecksum() {
+		if !t.Spec.NameLater {
+			t.ExpectResult(inspect.AsDestination(there))
+		} else if !in.Inspector.HasChecksums(ctx, &t.Spec, there.ETag) { // t is already running
+			return false
+		}
+	}
 	if remembered == nil && t.KeepsEqual() {
 		return true // the token proves only the size, and reading a large file would outlast this call
 	}
-	if remembered == nil && !t.Spec.Source.Scheme().IsStore() {
+	if byToken {
 		// No server is queried here; callers that need that check use FindResult.
 		t.FindResult(inspect.AsDestination(there), content.Response{}, content.Validator{})
 		t.Gen.Warning = doubt
@@ -150,6 +159,30 @@ func (in *Intake) FindResult(ctx context.Context, spec request.Spec, adopt bool)
 	return Result{Current: found}, err
 }
 
+// FindIntact finds the completed download with the id and the destination of spec, if that destination still has
+// its result and the checksums of spec.
+func (in *Intake) FindIntact(ctx context.Context, spec request.Spec) (Result, error) {
+	if e := in.Access.Of(spec.ID).Check(ctx, &spec); e != nil {
+		return Result{}, e
+	}
+	last, err := in.Router.Get(ctx, spec.ID)
+	if err != nil {
+		return Result{}, err
+	}
+	done := &last.State
+	if done.Phase != transfer.PhaseCompleted || spec.Direction == request.Upload || done.Spec.Destination.Qualified() != spec.Destination.Qualified() {
+		return Result{}, nil
+	}
+	spec.Site = done.Spec.Site
+	spec.IfExists = request.IfExistsFail // skip would accept any content
+	if err := in.Inspector.CheckResult(ctx, &spec, done, time.Time{}); errcode.Has(err, errcode.IDConflict) {
+		return Result{}, nil
+	} else if err != nil {
+		return Result{}, err
+	}
+	return Result{Current: last}, nil
+}
+
 // findDownload returns the completed download that wrote the destination of spec, if its result is current.
 func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt bool) (*record.Snapshot, error) {
 	msg := in.NewRequest(spec, false)
@@ -176,6 +209,9 @@ func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt boo
 	if policy.Overwrite && lacksTag && !place.IsRenewal(last.State.Spec.Source.URL(), spec.Source.URL()) {
 		return nil, nil
 	}
+	if policy.Overwrite && last != nil && in.changesHeaders(ctx, &spec, last) {
+		return nil, nil
+	}
 	if last != nil && in.Inspector.Doubts(ctx, &t.Spec, &last.State) {
 		return nil, nil
 	}
@@ -197,6 +233,19 @@ func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt boo
 		return nil, err
 	}
 	return res.Snapshot, nil
+}
+
+// changesHeaders reports whether spec may store its object with other headers than the download last did.
+func (in *Intake) changesHeaders(ctx context.Context, spec *request.Spec, last *record.Snapshot) bool {
+	if last.State.Skipped || !spec.Destination.Scheme().HasBuckets() {
+		return len(spec.ObjectHeaders) > 0
+	}
+	rec, err := in.Records.Read(ctx, last.State.Spec.ID) // snapshots from other nodes have no headers
+	if err != nil {
+		return true
+	}
+	written := &rec.State().Spec
+	return written.NoMetadata != spec.NoMetadata || !slices.Equal(written.ObjectHeaders, spec.ObjectHeaders)
 }
 
 // rememberedOf describes the result of a download that lastDownload has returned.

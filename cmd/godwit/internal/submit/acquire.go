@@ -315,8 +315,27 @@ func (q *acquirer) createOrGet(ctx context.Context, want *pb.Transfer) (got *pb.
 	if client.CodeOf(err) != string(errcode.IDConflict) || isForOtherDisk(err) {
 		return got, true, err
 	}
+	conflict := cli.Describe(err)
 	got, err = q.session.Get(ctx, want.GetId())
+	if err == nil && !q.derivedID {
+		err = explainConflict(conflict, got, want)
+	}
 	return got, false, err
+}
+
+// explainConflict returns the error for an id of the user that belongs to the transfer t.
+func explainConflict(conflict *pb.Error, t, want *pb.Transfer) error {
+	verifies := want.GetDirection() != pb.Transfer_UPLOAD && !want.GetRemoveSource() && proto.Size(want.GetChecksums()) > 0
+	if verifies && conflict.GetReason() == string(errcode.ContentChanged) {
+		return wrongChecksum(want)
+	}
+	e := &cli.Error{Code: conflict.GetCode(), Message: errcode.WithoutAdvice(conflict.GetMessage())}
+	if client.Terminal(t.GetStatus()) {
+		e.Message += "; choose another --id"
+	} else {
+		e.Advice = conflictAdvice(t.GetId())
+	}
+	return e
 }
 
 // changeOptions gives an unfinished upload the options of want, and reports whether that was possible.

@@ -21,7 +21,7 @@ const (
 // skipsServer reports whether the source of an earlier download may have changed unnoticed.
 func (r *Runner) skipsServer(want *pb.Transfer) bool {
 	fromServer := want.GetDirection() != pb.Transfer_UPLOAD && place.SchemeOf(want.GetSource().GetUrl()).HasHost()
-	asks := r.AsksServers || r.OnlyNewer || overwrites(want)
+	asks := r.AsksServers || r.OnlyNewer || (overwrites(want) && !r.CustomID)
 	return fromServer && !asks && proto.Size(want.GetChecksums()) == 0
 }
 
@@ -29,6 +29,9 @@ func (r *Runner) skipsServer(want *pb.Transfer) bool {
 func (r *Runner) notAsked(want *pb.Transfer) string {
 	if !r.skipsServer(want) {
 		return ""
+	}
+	if r.CustomID {
+		return "; " + notAskedText + " (use another --id)"
 	}
 	return "; " + notAskedText + useIfNewer
 }
@@ -44,6 +47,7 @@ func (r *Runner) noteNotAsked(what, why string) {
 // because it concerns one command and not the transfer.
 func WithNotAsked(t *pb.Transfer) *pb.Transfer {
 	t = proto.CloneOf(t)
+	t.SourceNotAsked = new(true)
 	t.Warnings = append(t.Warnings, &pb.Error{Code: cli.CodeNotAsked, Message: notAskedText})
 	return t
 }

@@ -76,5 +76,8 @@ func (q *acquirer) whileBusy(ctx context.Context, want *pb.Transfer, call func()
 		q.mustJoin = q.mustJoin || t.GetDeferJoin()
 		return err
 	})
+	if t.GetSourceNotAsked() {
+		t.SourceNotAsked = nil // the command may still ask; see [WithNotAsked]
+	}
 	return t, err
 }

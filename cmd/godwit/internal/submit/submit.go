@@ -173,7 +173,7 @@ func (r *Runner) alreadyDone(s *session.Session, found acquired, want *pb.Transf
 	}
 	if r.Detached() || r.NoStart {
 		if notAsked {
-			r.noteNotAsked(progress.Name(t), alreadyComplete)
+			r.noteNotAsked(progress.Name(t), why)
 		}
 		return r.printID(printed)
 	}

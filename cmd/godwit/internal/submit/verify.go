@@ -5,10 +5,14 @@ import (
 	"fmt"
 	"os"
 
+	"google.golang.org/protobuf/proto"
+
+	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/request"
 )
 
 // verifyKept checks a destination that version 0.6.0 has kept unexamined because of --if-exists skip. A later
@@ -50,33 +54,65 @@ func verifySize(s *session.Session, t, want *pb.Transfer) error {
 }
 
 // verifyChecksums returns an error unless the result of a completed download has all declared
-// checksums. A local file is always read. Any other result is read only if the transfer has not
-// verified it.
+// checksums. A local file is always read. Any other result is read only if the node cannot vouch for it.
 func verifyChecksums(ctx context.Context, s *session.Session, t, want *pb.Transfer) (err error) {
-	if t.GetDirection() == pb.Transfer_UPLOAD {
+	if t.GetDirection() == pb.Transfer_UPLOAD || proto.Size(want.GetChecksums()) == 0 {
 		return nil
 	}
 	path := localFile(s, want)
-	checked := digestsOf(t.GetChecksums())
+	var checked map[string]string
+	if path == "" && !keptWhatExisted(t) {
+		if checked, err = provenDigests(ctx, s, t, want); err != nil {
+			return err
+		}
+	}
 	for algorithm, declared := range digestsOf(want.GetChecksums()) {
 		if declared == "" {
 			continue
 		}
 		found := checked[algorithm]
-		if found == "" || path != "" || keptWhatExisted(t) {
+		if found == "" {
 			if found, err = digestOf(ctx, s, t, path, algorithm); err != nil {
 				return err
 			}
 		}
 		if found != declared {
-			return &cli.Error{
-				Code:    string(errcode.Mismatch),
-				Advice:  "To download the file again, add --if-exists overwrite.",
-				Message: cli.ShownPlace(want.GetDestination().GetUrl()) + " exists, but does not have the expected checksum",
-			}
+			return wrongChecksum(want)
 		}
 	}
 	return nil
+}
+
+// provenDigests returns the digests that the result of t is known to have now.
+func provenDigests(ctx context.Context, s *session.Session, t, want *pb.Transfer) (map[string]string, error) {
+	same := proto.CloneOf(want)
+	same.Id = t.GetId()
+	found, err := s.CompareResult(ctx, &pb.FindResultRequest{Transfer: same, DestinationOnly: new(true)})
+	switch {
+	case client.CodeOf(err) == string(errcode.NodeOutdated), client.CodeOf(err) == string(errcode.JSON):
+		return digestsOf(t.GetChecksums()), nil // a server of 0.8.0 has only its record
+	case found.GetTransfer() == nil:
+		return nil, err // another program may have stored the wanted content
+	}
+	return digestsOf(want.GetChecksums()), nil
+}
+
+// wrongChecksum returns the error for an earlier result that lacks the checksum of want.
+func wrongChecksum(want *pb.Transfer) error {
+	e := &cli.Error{
+		Code:    string(errcode.Mismatch),
+		Message: cli.ShownPlace(want.GetDestination().GetUrl()) + " exists, but does not have the expected checksum",
+	}
+	switch {
+	case request.IsDerivedID(want.GetId()):
+		e.Advice = "To download the file again, add --if-exists overwrite."
+	case overwrites(want): // only the id prevents the download
+		e.Code = string(errcode.IDConflict)
+		e.Advice = "To download the file again, choose another --id."
+	default:
+		e.Advice = "To download the file again, choose another --id and add --if-exists overwrite."
+	}
+	return e
 }
 
 // digestsOf returns the hexadecimal digests by algorithm; a missing digest is "".
