@@ -325,7 +325,7 @@ func (q *acquirer) createOrGet(ctx context.Context, want *pb.Transfer) (got *pb.
 
 // explainConflict returns the error for an id of the user that belongs to the transfer t.
 func explainConflict(conflict *pb.Error, t, want *pb.Transfer) error {
-	verifies := want.GetDirection() != pb.Transfer_UPLOAD && !want.GetRemoveSource() && proto.Size(want.GetChecksums()) > 0
+	verifies := want.GetDirection() != pb.Transfer_UPLOAD && !want.GetRemoveSource() && declaresChecksum(want)
 	if verifies && conflict.GetReason() == string(errcode.ContentChanged) {
 		return wrongChecksum(want)
 	}

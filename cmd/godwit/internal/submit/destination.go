@@ -56,8 +56,10 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 	if !found.done {
 		return found, nil
 	}
-	if err := verifyChecksums(ctx, q.session, found.transfer, want); err != nil {
-		return acquired{}, err
+	if declaresChecksum(want) {
+		if _, err := verifyResult(ctx, q.session, found.transfer, want); err != nil {
+			return acquired{}, err
+		}
 	}
 	return found, q.checkRecognized(ctx, found.transfer, want)
 }

@@ -22,7 +22,7 @@ const (
 func (r *Runner) skipsServer(want *pb.Transfer) bool {
 	fromServer := want.GetDirection() != pb.Transfer_UPLOAD && place.SchemeOf(want.GetSource().GetUrl()).HasHost()
 	asks := r.AsksServers || r.OnlyNewer || (overwrites(want) && !r.CustomID)
-	return fromServer && !asks && proto.Size(want.GetChecksums()) == 0
+	return fromServer && !asks && !declaresChecksum(want)
 }
 
 // notAsked returns the end of the line about a file that an earlier command has downloaded, or "".

@@ -35,11 +35,7 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (acq
 	if overwrites(want) {
 		return q.findResult(ctx, last, want)
 	}
-	inPlace, err := resultInPlace(ctx, q.session, last)
-	if err != nil || !inPlace {
-		return acquired{}, err
-	}
-	if err := verifyChecksums(ctx, q.session, last, want); err != nil {
+	if inPlace, err := verifyResult(ctx, q.session, last, want); err != nil || !inPlace {
 		return acquired{}, err
 	}
 	// Ids are derived from the source and the destination, so a matching id means the same URL.
@@ -55,15 +51,11 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (acq
 
 // revalidateNamed is like revalidate for a download with an id of the user, which cannot be repeated.
 func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer) (acquired, error) {
-	// The node has refused the id if the result is gone, unless the id looks derived.
-	inPlace, err := resultInPlace(ctx, q.session, done)
-	switch {
-	case err != nil || !inPlace:
-		return acquired{}, err
-	case q.onlyNewer:
+	if q.onlyNewer {
 		return q.findResult(ctx, done, want)
 	}
-	if err := verifyChecksums(ctx, q.session, done, want); err != nil {
+	// The node has refused the id if the result is gone, unless the id looks derived.
+	if inPlace, err := verifyResult(ctx, q.session, done, want); err != nil || !inPlace {
 		return acquired{}, err
 	}
 	// The record of a skipped download from a server has no version to compare with.

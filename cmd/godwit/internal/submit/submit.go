@@ -138,6 +138,9 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 	r.acknowledgeMoves(ctx, s, last)
 	settleDoubtsAfter(ctx, s, last)
 	MarkSeen(ctx, r.App, s, last)
+	if last.GetSkipped() && !keptWhatExisted(last) && declaresChecksum(want) { // it verified the file of an expired download
+		return r.alreadyDone(s, acquired{transfer: last}, want)
+	}
 	return r.finish(found.transfer, last, time.Since(started))
 }
 

@@ -21,7 +21,7 @@ func verifyKept(ctx context.Context, s *session.Session, t, want *pb.Transfer) e
 	if !keptWhatExisted(t) || t.GetDirection() == pb.Transfer_UPLOAD || t.GetProgress().GetBytesDone() > 0 {
 		return nil
 	}
-	if err := verifyChecksums(ctx, s, t, want); err != nil {
+	if err := verifyChecksums(ctx, s, t, want, nil); err != nil {
 		return err
 	}
 	return verifySize(s, t, want)
@@ -53,19 +53,34 @@ func verifySize(s *session.Session, t, want *pb.Transfer) error {
 	}
 }
 
-// verifyChecksums returns an error unless the result of a completed download has all declared
-// checksums. A local file is always read. Any other result is read only if the node cannot vouch for it.
-func verifyChecksums(ctx context.Context, s *session.Session, t, want *pb.Transfer) (err error) {
-	if t.GetDirection() == pb.Transfer_UPLOAD || proto.Size(want.GetChecksums()) == 0 {
-		return nil
-	}
-	path := localFile(s, want)
-	var checked map[string]string
-	if path == "" && !keptWhatExisted(t) {
-		if checked, err = provenDigests(ctx, s, t, want); err != nil {
-			return err
+func declaresChecksum(t *pb.Transfer) bool { return proto.Size(t.GetChecksums()) > 0 }
+
+// verifyResult is like [resultInPlace], but fails if the result lacks a declared checksum. A local file is always
+// read. Any other result is read only if the node cannot show that it is intact.
+func verifyResult(ctx context.Context, s *session.Session, t, want *pb.Transfer) (inPlace bool, err error) {
+	var trusted *pb.Checksums
+	if declaresChecksum(want) && localFile(s, want) == "" && !keptWhatExisted(t) {
+		same := proto.CloneOf(want)
+		same.Id = t.GetId()
+		found, err := s.CompareResult(ctx, &pb.FindResultRequest{Transfer: same, DestinationOnly: new(true)})
+		if found.GetTransfer() != nil {
+			return true, nil
+		}
+		if code := errcode.Code(client.CodeOf(err)); code == errcode.NodeOutdated || code == errcode.JSON {
+			trusted = t.GetChecksums() // a server of 0.8.0 has only its record
 		}
 	}
+	if inPlace, err = resultInPlace(ctx, s, t); err != nil || !inPlace {
+		return false, err
+	}
+	return true, verifyChecksums(ctx, s, t, want, trusted)
+}
+
+// verifyChecksums returns an error unless the result of a completed download has all declared checksums. It reads
+// the result for those that trusted lacks.
+func verifyChecksums(ctx context.Context, s *session.Session, t, want *pb.Transfer, trusted *pb.Checksums) (err error) {
+	path := localFile(s, want)
+	checked := digestsOf(trusted)
 	for algorithm, declared := range digestsOf(want.GetChecksums()) {
 		if declared == "" {
 			continue
@@ -81,20 +96,6 @@ func verifyChecksums(ctx context.Context, s *session.Session, t, want *pb.Transf
 		}
 	}
 	return nil
-}
-
-// provenDigests returns the digests that the result of t is known to have now.
-func provenDigests(ctx context.Context, s *session.Session, t, want *pb.Transfer) (map[string]string, error) {
-	same := proto.CloneOf(want)
-	same.Id = t.GetId()
-	found, err := s.CompareResult(ctx, &pb.FindResultRequest{Transfer: same, DestinationOnly: new(true)})
-	switch {
-	case client.CodeOf(err) == string(errcode.NodeOutdated), client.CodeOf(err) == string(errcode.JSON):
-		return digestsOf(t.GetChecksums()), nil // a server of 0.8.0 has only its record
-	case found.GetTransfer() == nil:
-		return nil, err // another program may have stored the wanted content
-	}
-	return digestsOf(want.GetChecksums()), nil
 }
 
 // wrongChecksum returns the error for an earlier result that lacks the checksum of want.
