@@ -1,5 +1,6 @@
 """Reads the content of an upload: once for its checksum, and again for each attempt to send it."""
 
+import collections
 import contextlib
 import gzip
 import hashlib
@@ -7,6 +8,7 @@ import http.client
 import io
 import os
 import tempfile
+import weakref
 from collections.abc import Iterator
 from typing import IO, Any, Protocol
 
@@ -48,6 +50,32 @@ class Content:
             raise Error("file.unreadable", str(error)) from error
 
 
+class _StreamSet:
+    """A weak set. Of the objects that do not support that, it keeps the latest."""
+
+    def __init__(self) -> None:
+        self._weak: weakref.WeakSet[object] = weakref.WeakSet()
+        self._strong: collections.deque[object] = collections.deque(maxlen=64)
+
+    def add(self, stream: object) -> None:
+        try:
+            self._weak.add(stream)
+        except TypeError:
+            self._strong.append(stream)
+
+    def __contains__(self, stream: object) -> bool:
+        with contextlib.suppress(TypeError):
+            if stream in self._weak:
+                return True
+        return stream in self._strong.copy()
+
+
+# A repeated upload of these streams would replace the destination with nothing, or with the unread rest.
+_fully_read = _StreamSet()
+_partly_read = _StreamSet()
+_CONSUMED = "cannot upload a stream that was already read; open it again, or pass bytes or a pathlib.Path"
+
+
 @contextlib.contextmanager
 def open_content(source: bytes | os.PathLike[str] | Readable) -> Iterator[Content]:
     """Open the argument of an upload. A file that cannot be read twice is copied to a temporary file."""
@@ -63,7 +91,11 @@ def open_content(source: bytes | os.PathLike[str] | Readable) -> Iterator[Conten
         stack.enter_context(_rewound_on_error(file, start))
         if not _can_rewind(file):
             copy = stack.enter_context(tempfile.TemporaryFile())
-            _copy_whole(file, copy)
+            _copy_once(file, start, copy)
+            if copy.tell() > 0:
+                _fully_read.add(source)
+            elif start == 0 and source in _fully_read:
+                raise ValueError(_CONSUMED)
             copy.seek(0)
             file = copy
         content = Content(file)
@@ -78,9 +110,16 @@ def _rewound_on_error(file: IO[bytes], start: int) -> Iterator[None]:
     try:
         yield
     except BaseException:
-        with contextlib.suppress(Exception):  # each kind of file that cannot seek has its own error
-            file.seek(start)
+        _rewind(file, start)
         raise
+
+
+def _rewind(file: IO[bytes], start: int) -> bool:
+    try:
+        file.seek(start)
+    except Exception:  # each kind of file that cannot seek has its own error
+        return False
+    return True
 
 
 def _position(file: IO[bytes]) -> int:
@@ -97,6 +136,22 @@ def _can_rewind(file: IO[bytes]) -> bool:
         return file.seekable()
     except AttributeError:
         return False
+
+
+def _copy_once(file: IO[bytes], start: int, copy: IO[bytes]) -> None:
+    """Copy a stream, unless its beginning is known to be lost."""
+    if file in _partly_read or _is_consumed_response(file):
+        raise ValueError(_CONSUMED)
+    try:
+        _copy_whole(file, copy)
+    except BaseException:
+        if not _rewind(file, start):
+            _partly_read.add(file)
+        raise
+
+
+def _is_consumed_response(file: object) -> bool:
+    return isinstance(file, http.client.HTTPResponse) and file.isclosed() and file.getheader("Content-Length") != "0"
 
 
 def _copy_whole(file: Readable, copy: IO[bytes]) -> None:
