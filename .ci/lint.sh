@@ -16,7 +16,7 @@ format() {
 	if [[ -x $python_tools/ruff ]]; then
 		"$python_tools/ruff" check --no-cache .
 		"$python_tools/ruff" format --no-cache --check clients docs/examples
-		"$python_tools/mypy" --strict --python-version 3.10 --cache-dir "$cache/mypy" clients/python/godwit
+		"$python_tools/mypy" --strict --python-version 3.10 --cache-dir "$cache/mypy" clients/python/godwit clients/python/tests/typing_check.py
 	else
 		skipped 'ruff and mypy are not installed'
 	fi

@@ -72,7 +72,7 @@ wheel() {
 	"$python_tools/python3" -m pip wheel --quiet --no-build-isolation --wheel-dir "$work/python" "$work/python"
 	"$python_tools/python3" -m pip install --quiet --target "$work/site-packages" "$work"/python/godwit-*.whl
 	test -e "$work/site-packages/godwit/py.typed"
-	test_python_client "$work/site-packages" Direct BehindNginx
+	test_python_client "$work/site-packages" Direct BehindNginx WithTLS
 }
 
 # charts decodes every object of the Helm chart.

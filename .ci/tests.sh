@@ -29,7 +29,7 @@ packages_with_tagged_tests() {
 	go list -tags integration -f "$template" ./... | sort | comm -13 "$work/untagged" - | cut -f 1
 }
 
-python() { test_python_client "$PWD/clients/python" Direct BehindNginx; }
+python() { test_python_client "$PWD/clients/python" Direct BehindNginx WithTLS; }
 
 # test_python_client tests the client in a folder. The other arguments select test classes, which run in parallel.
 test_python_client() {

@@ -1,6 +1,7 @@
 """Client for a godwit service.
 
     client = godwit.Client("http://127.0.0.1:7480")
+    path = client.fetch("https://example.com/a.csv", "files/a.csv")
     client.download("https://example.com/a.csv", "s3://lake/a.csv", id="a")
     client.wait("a")
 
@@ -9,8 +10,9 @@ existing work. Results are the API's JSON objects. Further keyword arguments are
 if_exists="OVERWRITE"; the service describes them at /openapi.yaml.
 """
 
-from ._client import Client, Place
+from ._client import Client
 from ._errors import Error, Failed, Object, Timeout
+from ._options import FetchOptions, Options, Place
 from ._webhook import verify_webhook
 
-__all__ = ["Client", "Error", "Failed", "Object", "Place", "Timeout", "verify_webhook"]
+__all__ = ["Client", "Error", "Failed", "FetchOptions", "Object", "Options", "Place", "Timeout", "verify_webhook"]

@@ -2,21 +2,28 @@
 
 import logging
 import os
+import pathlib
 import ssl
+import sys
 import uuid
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
+from . import _environment
 from ._content import Content, Readable, open_content
-from ._errors import Error, Object, failure
+from ._errors import Error, Object, describe, failure, from_api
+from ._fetch import Fetch, fetch_request
 from ._node import Node, parse
-from ._service import Service, Token
+from ._options import ID, FetchOptions, Headers, Options, Place, to_endpoint, to_fields
+from ._progress import FINISHED, Progress, Reporter
+from ._service import MAX_DELAY, Service, Token
 
-Place = str | Object
-"""A URL, REMOTE:PATH, or an Endpoint object of the API."""
+if sys.version_info >= (3, 11):
+    from typing import Unpack
+elif TYPE_CHECKING:
+    from typing_extensions import Unpack  # type checkers include this module
 
-ID = str | uuid.UUID
-
+_PROGRESS_INTERVAL = 0.5  # seconds
 _log = logging.getLogger("godwit")
 
 
@@ -28,11 +35,14 @@ class Client:
     client certificate, if the service needs them.
 
     A token that expires can be given as a pathlib.Path or as a function. It is then read for each request.
+
+    Without servers, the environment provides the missing arguments: GODWIT_SERVER, GODWIT_NAMESPACE, GODWIT_KEYS_DIR,
+    GODWIT_API_TOKEN_FILE or GODWIT_TOKEN, GODWIT_TLS_CA, GODWIT_TLS_CERT and GODWIT_TLS_KEY.
     """
 
     def __init__(
         self,
-        servers: str | Sequence[str],
+        servers: str | Sequence[str] | None = None,
         *,
         token: Token | None = None,
         namespace: str | None = None,
@@ -40,7 +50,39 @@ class Client:
         retry_for: float = 120,
         socket_timeout: float = 60,
     ) -> None:
+        if servers is None:  # the credentials in the environment are not meant for any other server
+            servers = _environment.servers()
+            token = _environment.token() if token is None else token
+            namespace = os.environ.get("GODWIT_NAMESPACE") if namespace is None else namespace
+            ssl_context = ssl_context or _environment.ssl_context()
         self._service = Service(servers, token, namespace, ssl_context, retry_for, socket_timeout)
+
+    def fetch(
+        self,
+        url: str,
+        path: str | os.PathLike[str],
+        checksum: str | None = None,
+        *,
+        progress: Progress | None = None,
+        timeout: float | None = None,
+        **options: "Unpack[FetchOptions]",
+    ) -> pathlib.Path:
+        """Download url to path unless that file is up to date, and return its absolute path.
+
+        Any other file at path is replaced. If path is a folder or ends in a slash, the service names the file.
+        With a checksum such as "sha256:HEX", a matching file is kept without contacting the source.
+        The service must see the folder under the same path as this program. For progress and timeout, see wait.
+        """
+        return Fetch(self, fetch_request(url, path, checksum, dict(options)), progress, timeout).run()
+
+    def ls(self, url: Place, *, recursive: bool = False, headers: Headers | None = None) -> list[Object]:
+        """Return the entries of a folder, or the entry of a file. Raise Error if the listing is incomplete."""
+        place = to_endpoint(url) | to_fields({"headers": headers} if headers else {})
+        entries = list(self._entries("PlaceService/ListEntries", {"place": place, "recursive": recursive}))
+        for entry in entries:
+            if error := entry.get("error"):
+                raise from_api({**error, "message": f"cannot list {entry['path']}: {error.get('message', '')}"})
+        return entries
 
     def download(
         self,
@@ -51,17 +93,21 @@ class Client:
         retry_failed: bool = False,
         start: bool = True,
         replace: bool = False,
-        **fields: Any,
+        **options: "Unpack[Options]",
     ) -> Object:
         """Start a transfer between any two places that the service can reach. Only wait() tells its outcome.
 
         In a destination that ends in a slash, the service names the file.
-        If the transfer with this id has failed, retry_failed runs it again.
+        If the transfer with this id has failed, retry_failed runs it again. If it has completed, the source is not
+        checked for changes: the result then has "sourceNotAsked", which is also logged as a warning.
         """
-        transfer = {"source": _endpoint(source), "destination": _endpoint(destination), **fields}
+        transfer = {"source": to_endpoint(source), "destination": to_endpoint(destination), **to_fields(options)}
         # With an id, a request whose response was lost cannot create a second transfer.
         transfer["id"] = id or uuid.uuid4()
-        return self._create({"transfer": transfer, "start": start, "replace": replace}, retry_failed)
+        created = self._create({"transfer": transfer, "start": start, "replace": replace}, retry_failed)
+        if created.get("sourceNotAsked"):
+            _log.warning("godwit: %s is already complete; the source was not asked for changes", describe(created))
+        return created
 
     def upload(
         self,
@@ -70,17 +116,19 @@ class Client:
         *,
         id: ID | None = None,
         retry_failed: bool = False,
-        **fields: Any,
+        **options: "Unpack[Options]",
     ) -> Object:
         """Send bytes, a path or the rest of a binary file. Return the transfer once the service has the content.
 
         The SHA-256 of the content is part of the request, so other content under the same id is an id.conflict.
         Raise Failed if the transfer was canceled, or if it has failed and retry_failed is not set.
         An interrupted upload is canceled, unless it has an id with which the call can be repeated.
+        A stream that cannot seek, such as a pipe, can be passed only once; a second call raises ValueError.
         """
+        fields = to_fields(options)
         with open_content(content) as opened:
             fields["id"] = id or uuid.uuid4()
-            fields["destination"] = _endpoint(destination)
+            fields["destination"] = to_endpoint(destination)
             fields["checksums"] = {"sha256": opened.sha256.hexdigest(), **fields.get("checksums", {})}
             fields["upload"] = {**fields.get("upload", {}), "stream": True}
             if "expectedSize" not in fields:
@@ -94,7 +142,7 @@ class Client:
                     self._service.try_briefly(lambda node: node.post("TransferService/CancelTransfer", request))
                 raise
         if transfer["status"] in ("FAILED", "CANCELED"):
-            raise failure(f"transfer {transfer['id']}", transfer)
+            raise failure(describe(transfer), transfer)
         return _with_secret(transfer, created)
 
     def get(self, id: ID) -> Object:
@@ -110,17 +158,23 @@ class Client:
                 return
             filters["page_token"] = page["nextPageToken"]
 
-    def wait(self, id: ID, *, timeout: float | None = None) -> Object:
+    def wait(self, id: ID, *, timeout: float | None = None, progress: Progress | None = None) -> Object:
         """Return a transfer when it has completed. Raise Failed if it fails or is canceled.
 
         If the result may be wrong or incomplete, it has "attention", which is also logged as a warning.
+        So is the cause of a delay. progress receives the transfer about twice a second, and at its end.
 
         All waits outlast an outage of the service, and raise Timeout after timeout seconds. With 0 they look once,
         at the first node that responds. Each silent node can add five seconds.
         """
-        ends = ("COMPLETED", "FAILED", "CANCELED")
-        transfer = self._service.poll(lambda node: node.post("TransferService/GetTransfer", {"id": id}), ends, timeout)
-        return _completed(f"transfer {id}", transfer)
+        transfer = self._service.poll(
+            lambda node: node.post("TransferService/GetTransfer", {"id": id}),
+            FINISHED,
+            timeout,
+            Reporter(progress, quiet=timeout == 0).report,
+            _PROGRESS_INTERVAL if progress else MAX_DELAY,
+        )
+        return _completed(describe(transfer), transfer)
 
     def acknowledge(self, id: ID) -> Object:
         """Clear the attention of a transfer that has ended."""
@@ -161,7 +215,11 @@ class Client:
 
         replace changes the settings of an existing sync. With dry_run=True they apply only to that dry run.
         """
-        template = {**fields.pop("template", {}), "source": _endpoint(source), "destination": _endpoint(destination)}
+        template = {
+            **fields.pop("template", {}),
+            "source": to_endpoint(source),
+            "destination": to_endpoint(destination),
+        }
         dry_run = bool(fields.get("dry_run") or fields.get("dryRun"))
         request = {"sync": {"name": name, "template": template, **fields}, "run": True, "replace": replace or dry_run}
         try:
@@ -199,10 +257,7 @@ class Client:
 
     def sync_report(self, name: ID, run: int = 0, **filters: Any) -> Iterator[Object]:
         """List the files of a run, by default of the last run or dry run. A filter is outcomes=["NEW", "FAILED"]."""
-        request = {"name": name, "run": run, **filters}
-        # The whole report is received first, so that another node can take over without repeating entries.
-        pages = self._service.retry(lambda node: list(node.stream("SyncService/ListSyncEntries", request)))
-        return (entry for page in pages for entry in parse(page).get("entries", []))
+        return self._entries("SyncService/ListSyncEntries", {"name": name, "run": run, **filters})
 
     def cancel_sync(self, name: ID) -> Object:
         """End the current run of a sync. Copied files stay."""
@@ -215,8 +270,18 @@ class Client:
         """
         return self._service.retry(lambda node: node.post(method, request), idempotent)
 
+    def _entries(self, method: str, request: Object) -> Iterator[Object]:
+        # The whole stream is received first, so that another node can take over without repeating entries.
+        pages = self._service.retry(lambda node: list(node.stream(method, request)))
+        return (entry for page in pages for entry in parse(page).get("entries", []))
+
     def _create(self, request: Object, retry_failed: bool) -> Object:
-        created = self.call("TransferService/CreateTransfer", request, idempotent=True)
+        try:
+            created = self.call("TransferService/CreateTransfer", request, idempotent=True)
+        except Error as error:
+            if not error.code.startswith("url."):  # an invalid URL cannot be redacted reliably
+                error.message = f"{describe(request['transfer'])}: {error.message}"
+            raise
         if retry_failed and created["status"] == "FAILED":
             retried = self._service.retry(lambda node: _retry_failed(node, created["id"]))
             return _with_secret(retried, created)
@@ -238,12 +303,6 @@ def _log_attention(subject: str, work: Object) -> Object:
     if attention := work.get("attention"):
         _log.warning("godwit: %s needs attention: %s [%s]", subject, attention.get("message", ""), attention["code"])
     return work
-
-
-def _endpoint(place: Place) -> Object:
-    if isinstance(place, os.PathLike):
-        raise TypeError("a place is a URL; for a path on the service's machine, pass path.as_uri()")
-    return {"url": place} if isinstance(place, str) else place
 
 
 def _with_secret(transfer: Object, created: Object) -> Object:

@@ -14,7 +14,7 @@ from collections.abc import Generator, Iterator, Mapping
 from typing import Any
 
 from ._content import Content
-from ._errors import Error, Object
+from ._errors import Error, Object, from_api
 
 _FRAME_HEADER = struct.Struct(">BI")
 _END_OF_STREAM = 2
@@ -147,8 +147,7 @@ def _check_status(response: http.client.HTTPResponse) -> None:
 def _refusal(status: int, body: Any) -> Error:
     """Convert an error response, which may come from a proxy."""
     with contextlib.suppress(LookupError, TypeError):
-        detail = body["details"][0]["debug"]
-        return Error(detail["code"], detail.get("message", ""), detail.get("field", ""), detail.get("retryable", False))
+        return from_api(body["details"][0]["debug"])
     if status == 413:
         return Error("request.too_large", "a proxy has refused the body with status 413; raise its size limit")
     if status in _RETRY_STATUSES:
@@ -156,6 +155,6 @@ def _refusal(status: int, body: Any) -> Error:
     if status in (401, 403, 407):
         return Error("server.incompatible", f"a proxy has refused the request with status {status}; check its login")
     if status == 415:
-        return Error("server.incompatible", "call() cannot read a stream; for the report of a sync, use sync_report()")
+        return Error("server.incompatible", "call() cannot read a stream; use ls() or sync_report()")
     advice = "check the method's name, the URL of the server and the routes of a proxy"
     return Error("server.incompatible", f"the response with status {status} is not one of godwit's; {advice}")

@@ -17,6 +17,8 @@ from ._node import Node
 Token = str | os.PathLike[str] | Callable[[], str]
 """A token, the path of a file that contains it, or a function that returns it."""
 
+MAX_DELAY = 2  # seconds between two attempts or polls
+
 _T = TypeVar("_T")
 _MIN_NODE_TIMEOUT = 5  # seconds that a node gets to respond, however short the wait
 _log = logging.getLogger("godwit")
@@ -75,19 +77,26 @@ class Service:
         with contextlib.suppress(Error):
             self._ask_any(attempt, 0)
 
-    def poll(self, look: Callable[[Node], Object], ends: Sequence[str], timeout: float | None) -> Object:
-        """Return the first state whose status is in ends. Raise Timeout after timeout seconds."""
+    def poll(
+        self,
+        look: Callable[[Node], Object],
+        ends: Sequence[str],
+        timeout: float | None,
+        report: Callable[[Object], str] = lambda state: f"the status is still {state['status']}",
+        max_delay: float = MAX_DELAY,
+    ) -> Object:
+        """Return the first state whose status is in ends. Raise Timeout after timeout seconds.
+
+        report receives each state, and returns the message for Timeout.
+        """
         started = time.monotonic()
         deadline = math.inf if timeout is None else started + timeout
-        delays = _delays()
+        delays = _delays(max_delay)
         warned = False
         while True:
             outage = None
             try:
                 state = self._ask_any(look, deadline - time.monotonic())
-                if state["status"] in ends:
-                    return state
-                reason = f"the status is still {state['status']}"
             except Error as error:
                 # Without this limit, a wait with the URL of another server would never end.
                 never_godwit = not (self._has_responded or error.retryable) and timeout is None
@@ -95,6 +104,10 @@ class Service:
                     raise
                 outage = error
                 reason = str(error)
+            else:
+                reason = report(state)
+                if state["status"] in ends:
+                    return state
             remaining = deadline - time.monotonic()
             if remaining <= 0:
                 raise Timeout("wait.timeout", reason) from outage
@@ -177,8 +190,8 @@ def _parse_server(url: str) -> urllib.parse.SplitResult:
     raise Error("client.invalid", "a server is written http://HOST:PORT or https://HOST:PORT")
 
 
-def _delays() -> Iterator[float]:
+def _delays(limit: float = MAX_DELAY) -> Iterator[float]:
     delay = 0.02
     while True:
         yield delay
-        delay = min(delay * 1.5, 2)
+        delay = min(delay * 1.5, limit)

@@ -3,10 +3,12 @@
 import collections
 import contextlib
 import getpass
+import hashlib
 import http.client
 import itertools
 import os
 import socket
+import ssl
 import subprocess
 import threading
 import time
@@ -43,24 +45,38 @@ def free_addresses(count):
 
 
 class Cluster:
-    def __init__(self, folder, size=3):
+    def __init__(self, folder, size=3, tls=False):
         self.folder = folder
         self.files = folder / "files"
         self.files.mkdir()
         (folder / "state").mkdir()
         self.program = os.environ["GODWIT"]
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith("GODWIT_")}
-        subprocess.check_output([self.program, "certs", "init", folder / "keys"], env=self.environment)
+        self.certs("init")
         self.token = (folder / "keys/token").read_text()
         addresses = free_addresses(3 * size)
         self.nodes = {f"n{i}": addresses[i::size] for i in range(size)}
         self.processes = {}
+        self.context = None
+        if tls:
+            self.certs("node", *(f"{name}=127.0.0.1" for name in self.nodes))
+            self.certs("client", "me")
+            self.context = ssl.create_default_context(cafile=folder / "keys/ca.pem")
+            self.context.load_cert_chain(folder / "keys/me/client.pem", folder / "keys/me/client.key")
+
+    def certs(self, command, *names):
+        subprocess.check_output([self.program, "certs", command, self.folder / "keys", *names], env=self.environment)
 
     def url(self, name):
-        return f"http://{self.nodes[name][0]}"
+        return f"{'https' if self.context else 'http'}://{self.nodes[name][0]}"
 
     def client(self, *names):
-        return godwit.Client([self.url(name) for name in names or self.nodes], token=self.token)
+        urls = [self.url(name) for name in names or self.nodes]
+        return godwit.Client(urls, token=self.token, ssl_context=self.context)
+
+    def variables(self):
+        """Return the environment for a client of a cluster with TLS."""
+        return {"GODWIT_SERVER": ",".join(map(self.url, self.nodes)), "GODWIT_KEYS_DIR": f"{self.folder}/keys/me"}
 
     def start(self):
         """Start the nodes that do not run, and wait until they have joined."""
@@ -89,6 +105,7 @@ class Cluster:
             "--advertise=127.0.0.1",
             "--egress-allow=127.0.0.0/8",
             "--log-level=error",
+            *([f"--keys-dir={self.folder}/keys/{name}"] if self.context else []),
             *(f"--join={addresses[2]}" for other, addresses in self.nodes.items() if other != name),
         ]
 
@@ -168,6 +185,24 @@ class Web(Server):
         super().close()
 
 
+class Site(Server):
+    """Serves content at every path, with an ETag and ranges. Bodies wait for release, and break off at cut_at."""
+
+    def __init__(self, content):
+        super().__init__(SiteHandler)
+        self.content = content
+        self.token = None
+        self.cut_at = None
+        self.offsets = []
+        self.held = threading.Event()
+        self.release = threading.Event()
+        self.release.set()
+
+    def close(self):
+        self.release.set()
+        super().close()
+
+
 class Handler(BaseHTTPRequestHandler):
     def body(self):
         return self.rfile.read(int(self.headers["Content-Length"]))
@@ -202,6 +237,28 @@ class WebHandler(Handler):
     def do_POST(self):
         self.server.deliveries.append((self.headers, self.body()))
         self.respond(200)
+
+
+class SiteHandler(Handler):
+    def do_GET(self):
+        site, content = self.server, self.server.content
+        if site.token not in (None, self.headers["Authorization"]):
+            self.respond(401)
+            return
+        first, last = self.headers.get("Range", "bytes=0-").removeprefix("bytes=").split("-")
+        start, end = int(first), min(int(last or len(content)) + 1, len(content))
+        site.offsets.append(start)
+        with contextlib.suppress(ConnectionError):
+            self.send_response(206 if "Range" in self.headers else 200)
+            if "Range" in self.headers:
+                self.send_header("Content-Range", f"bytes {start}-{end - 1}/{len(content)}")
+            self.send_header("Accept-Ranges", "bytes")
+            self.send_header("Content-Length", str(end - start))
+            self.send_header("ETag", f'"{hashlib.sha256(content).hexdigest()}"')
+            self.end_headers()
+            site.held.set()
+            site.release.wait()
+            self.wfile.write(content[: site.cut_at][start:end])
 
 
 class RelayHandler(Handler):

@@ -152,6 +152,122 @@ class Cases:
             self.wait(self.client.upload(response, self.url + "/a"))
         self.assertEqual((self.folder / "a").read_text(), "/whole")
 
+    def test_consumed_stream_is_rejected(self):
+        (self.folder / "a").write_text("earlier")
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with (
+            subprocess.Popen(["echo", "content"], stdout=subprocess.PIPE) as echo,
+            subprocess.Popen(["echo", "content"], stdout=subprocess.PIPE) as named,
+            opener.open(self.web.url + "/whole") as whole,
+            opener.open(self.web.url + "/cut") as cut,
+            opener.open(self.web.url + "/read") as read_by_caller,
+        ):
+            streams = [
+                echo.stdout,
+                pathlib.Path(f"/dev/fd/{named.stdout.fileno()}"),
+                whole,
+                cut,
+                only_read(b"content"),
+                gzip.GzipFile(fileobj=only_read(gzip.compress(bytes(1 << 18)))),
+                types.SimpleNamespace(read=mock.Mock(side_effect=[b"start", TimeoutError, b"rest", b""])),
+            ]
+            for stream in streams:
+                self.assertRaises((godwit.Error, TimeoutError), self.client.upload, stream, self.url + "/a")
+            read_by_caller.read()
+            for stream in *streams, read_by_caller:
+                with self.subTest(stream), self.assertRaises(ValueError):
+                    self.client.upload(stream, self.url + "/a", if_exists="OVERWRITE")
+        self.assertEqual((self.folder / "a").read_text(), "earlier")
+
+    def test_repeatable_content_is_accepted_again(self):
+        path = self.folder / "source"
+        path.write_bytes(b"content")
+        with (
+            path.open("rb") as file,
+            mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as mapped,
+            subprocess.Popen(["true"], stdout=subprocess.PIPE) as silent,
+        ):
+            refilled = types.SimpleNamespace(read=mock.Mock(side_effect=[b"content", b""] * 2))
+            unzipped = gzip.GzipFile(fileobj=io.BytesIO(gzip.compress(b"content")))
+            full = [b"content", path, file, mapped, io.BytesIO(b"content"), refilled, unzipped]
+            empty = [b"", silent.stdout, only_read(b"")]
+            for content in full + empty:
+                self.raises("dest.exists", self.client.upload, content, path.as_uri())
+                self.wait(self.client.upload(content, self.web.url + "/a"))
+        self.assertEqual(self.web.uploads["/a"], [b"content"] * len(full) + [b""] * len(empty))
+
+    def test_paths_and_header_dictionaries(self):
+        self.wait(self.client.download(self.web.url + "/a", self.folder / "in/a", headers={"X-Team": "data"}))
+        self.assertEqual(self.web.downloads["/a"][0]["X-Team"], "data")
+        self.wait(self.client.download(self.folder / "in/a", self.folder))
+        self.wait(self.client.upload(b"/a", self.folder / "b"))
+        self.client.sync(self.folder / "in", self.folder / "out", name="paths")
+        self.client.wait_sync("paths", timeout=TIMEOUT)
+        self.assertEqual([(self.folder / name).read_text() for name in ("a", "b", "out/a")], ["/a"] * 3)
+
+    def test_form_without_a_source(self):
+        form = {"parts": [{"name": "note", "text": "content"}]}
+        self.wait(self.client.download(None, self.web.url + "/form", upload={"form": form}))
+        self.assertIn(b"content", self.web.deliveries[0][1])
+
+    def test_options_cover_the_api(self):
+        proto = (MANUAL.parents[1] / "protos/godwit/v1/transfer.proto").read_text()
+        message = re.search(r"^message Transfer {.*?^}", proto, re.S | re.M)[0]
+        fields = re.findall(r"((?:^  //.*\n)*)^  \w.* (\w+) = \d+;", message, re.M)
+        inputs = {name for comment, name in fields if not re.match(r"  // (Output only|Only in the output)", comment)}
+        self.assertEqual(inputs - {"id", "source", "destination"}, set(godwit.Options.__annotations__))
+
+    def test_ls(self):
+        self.fill("a", "bc")
+        self.assertEqual([entry["path"] for entry in self.client.ls(self.url)], ["in/"])
+        entries = self.client.ls(self.folder, recursive=True)
+        self.assertEqual([(entry["path"], entry["size"]) for entry in entries], [("in/a", "1"), ("in/bc", "2")])
+        self.assertEqual(self.client.ls(self.web.url + "/pub/", headers={"X-Team": "data"}), [])
+        self.assertEqual(self.web.downloads["/pub/"][0]["X-Team"], "data")
+        self.raises("source.not_found", self.client.ls, self.url + "/missing/")
+        page = b'{"entries": [{"path": "private/", "error": {"code": "list.denied"}}]}'
+        relay = self.relay(lambda body: b"\0" + len(page).to_bytes(4, "big") + page + body)
+        self.assertIn("private/", self.raises("list.denied", self.connect(relay.url).ls, self.url).message)
+
+    def test_wait_reports_the_cause_of_a_delay(self):
+        self.web.statuses["/a"] = 503
+        id = self.client.download(self.web.url + "/a", self.url + "/a")["id"]
+        until(lambda: "503" in self.raises("wait.timeout", self.client.wait, id, timeout=0).message)
+        states = []
+
+        def recover(transfer):
+            states.append(transfer)
+            if sum(bool(state.get("error")) for state in states) == 3:
+                self.web.statuses.clear()
+
+        with self.assertLogs("godwit", "WARNING") as logs:
+            result = self.client.wait(id, timeout=TIMEOUT, progress=recover)
+        [line] = logs.output
+        self.assertRegex(line, f"{self.web.url}/a to {self.url}/a.*503")
+        self.assertEqual(states[-1], result)
+
+    def test_errors_name_url_and_file_without_secrets(self):
+        self.web.statuses["/a?key=secret"] = 404
+        source = self.web.url + "/a?key=secret"
+        failed = self.raises("http.status", self.wait, self.client.download(source, self.url + "/a"))
+        (self.folder / "a").touch()
+        rejected = self.raises("dest.exists", self.client.download, source, self.url + "/a")
+        down = self.connect(self.relay(503).url, retry_for=0)
+        unsent = self.raises("server.unreachable", down.download, source.replace("//", "//me:secret@"), self.url + "/a")
+        for error in failed, rejected, unsent:
+            self.assertIn(f"{self.web.url}/a to {self.url}/a", str(error))
+            self.assertNotIn("secret", str(error))
+
+    def test_reason_of_an_error(self):
+        def add_reason(body):
+            return body.replace(b'"code":', b'"reason":"example","code":')
+
+        id = self.client.download(self.web.url + "/missing", self.url + "/a")["id"]
+        self.assertEqual(self.raises("http.status", self.client.wait, id, timeout=TIMEOUT).reason, "")
+        client = self.connect(self.relay(add_reason, add_reason).url)
+        for error in self.raises("http.status", client.wait, id), self.raises("transfer.not_found", client.get, "x"):
+            self.assertEqual(pickle.loads(pickle.dumps(error)).reason, "example")
+
     def test_interrupted_upload(self):
         limited = self.connect(self.relay(None, None, 413).url)
         self.raises("request.too_large", limited.upload, b"a", self.url + "/refused")
@@ -181,10 +297,9 @@ class Cases:
         self.assertEqual(self.web.uploads, {"/a": [b"a", b"a"]})
 
     def test_program_of_the_manual_after_a_failure(self):
-        program = re.search(r"```python\n(.*?)```", MANUAL.read_text(), re.DOTALL)[1]
-        program = program.replace('["http://n1:7480", "http://n2:7480"]', repr(self.servers()))
+        [program] = [p for p in re.findall(r"```python\n(.*?)```", MANUAL.read_text(), re.S) if "create_group" in p]
         program = re.sub(r"https://(ci\.)?example\.com", self.web.url, program).replace("s3://lake", self.url)
-        variables = {"token": self.cluster.token, "secret": SECRET}
+        variables = {"client": self.client, "secret": SECRET}
         self.web.statuses["/may.csv"] = 404
         self.raises("http.status", exec, program, variables)
         self.raises("transfer.some_failed", self.client.wait_group, "may", timeout=TIMEOUT)
@@ -209,6 +324,16 @@ class Cases:
             self.wait(self.client.upload(b"one", self.web.url + "/a", id="repeated"))
         self.raises("id.conflict", self.client.upload, b"two", self.web.url + "/a", id="repeated")
         self.assertEqual(self.web.uploads, {"/a": [b"one"]})
+
+    def test_repeated_download_says_that_the_source_was_not_asked(self):
+        arguments = self.web.url + "/a", self.url + "/a"
+        with self.assertNoLogs("godwit"):
+            self.wait(self.client.download(*arguments, id="stale"))
+        with self.assertLogs("godwit", "WARNING") as logs:
+            self.assertTrue(self.client.download(*arguments, id="stale")["sourceNotAsked"])
+        self.assertIn("not asked", logs.output[0])
+        (self.folder / "a").write_text("/b")
+        self.raises("id.conflict", self.client.download, *arguments, id="stale")
 
     def test_repeated_call_whose_result_is_gone(self):
         def consume_and_lose_response(body):
@@ -289,7 +414,6 @@ class Cases:
         self.assertEqual(self.client.create_group("nightly", again=True)["status"], "OPEN")
 
     def test_errors(self):
-        self.assertRaisesRegex(TypeError, "as_uri", self.client.download, self.web.url, self.folder / "a")
         error = self.raises("path.denied", self.client.upload, b"", self.cluster.folder.as_uri() + "/a")
         self.assertEqual(error.field, "transfer.destination.url")
         self.raises("transfer.not_found", self.client.wait, "unknown")
