@@ -2,14 +2,15 @@
 
     GodwitOperator(task_id="fetch", source="https://example.com/{{ ds }}.csv", destination="s3://lake/{{ ds }}.csv")
 
-Workers and the triggerer need the variable GODWIT_SERVER. If the service requires a token, they also need
-GODWIT_API_TOKEN_FILE or GODWIT_TOKEN. GODWIT_NAMESPACE is optional.
+Workers and the triggerer need the variables that godwit.Client() reads: GODWIT_SERVER and, for a cluster with TLS,
+GODWIT_KEYS_DIR.
 """
 
 import asyncio
+import contextlib
 import hashlib
 import os
-import pathlib
+import urllib.parse
 from collections.abc import AsyncIterator
 from typing import Any
 
@@ -21,24 +22,19 @@ import godwit
 POLL_SECONDS = 5
 
 
-def connect() -> godwit.Client:
-    token_file = os.environ.get("GODWIT_API_TOKEN_FILE")
-    token = pathlib.Path(token_file) if token_file else os.environ.get("GODWIT_TOKEN")
-    return godwit.Client(os.environ["GODWIT_SERVER"], token=token, namespace=os.environ.get("GODWIT_NAMESPACE"))
-
-
 class GodwitTrigger(BaseTrigger):
     """Fires when a transfer has ended, and cancels the transfer if its task is stopped."""
 
     def __init__(self, transfer_id: str) -> None:
         super().__init__()
         self.transfer_id = transfer_id
+        self.last_message = ""
 
     def serialize(self) -> tuple[str, dict[str, Any]]:
         return "godwit_airflow.GodwitTrigger", {"transfer_id": self.transfer_id}
 
     async def run(self) -> AsyncIterator[TriggerEvent]:
-        client = connect()
+        client = godwit.Client()
         try:
             # If a trigger fires before the scheduler has seen its worker exit, Airflow 3.1 takes the task for
             # killed and fails it. Without this pause, that would happen to small files.
@@ -46,36 +42,48 @@ class GodwitTrigger(BaseTrigger):
             while not await asyncio.to_thread(self.has_ended, client):
                 await asyncio.sleep(POLL_SECONDS)
         except asyncio.CancelledError:
-            # Airflow also cancels a trigger when the triggerer stops. Another triggerer then takes over.
-            if not await self.task_is_deferred():
-                request = {"id": self.transfer_id, "reason": "the Airflow task was stopped"}
-                await asyncio.to_thread(client.call, "TransferService/CancelTransfer", request, idempotent=True)
+            # The triggerer repeats the cancellation every second. Interrupting a request to Airflow would leave its
+            # response unread on a channel that all triggers share.
+            cleanup = asyncio.create_task(self.cancel_if_stopped(client))
+            while not cleanup.done():
+                with contextlib.suppress(asyncio.CancelledError):
+                    await asyncio.shield(cleanup)
             raise
         yield TriggerEvent(self.transfer_id)
 
     def has_ended(self, client: godwit.Client) -> bool:
         try:
             client.wait(self.transfer_id, timeout=0)
-        except godwit.Timeout:
+        except godwit.Timeout as pending:
+            if pending.message != self.last_message:
+                self.log.info("%s", pending.message)
+                self.last_message = pending.message
             return False
         except godwit.Failed:
             pass  # the operator raises the error
         return True
 
+    async def cancel_if_stopped(self, client: godwit.Client) -> None:
+        # Airflow also cancels a trigger when the triggerer stops. Another triggerer then takes over.
+        # Under "airflow dags test", there is no task instance, and the cause is Ctrl-C.
+        if self.task_instance is None or not await self.task_is_deferred():
+            request = {"id": self.transfer_id, "reason": "the Airflow task was stopped"}
+            await asyncio.to_thread(client.call, "TransferService/CancelTransfer", request, idempotent=True)
+
     async def task_is_deferred(self) -> bool:
-        # Only the triggerer needs these modules, and they would slow down the parsing of each DAG.
-        from airflow.sdk.execution_time.task_runner import RuntimeTaskInstance
-        from asgiref.sync import sync_to_async
+        # SUPERVISOR_COMMS does not exist yet when this file is imported.
+        from airflow.sdk.execution_time.comms import GetTaskStates
+        from airflow.sdk.execution_time.task_runner import SUPERVISOR_COMMS
 
         ti = self.task_instance
-        states = await sync_to_async(RuntimeTaskInstance.get_task_states)(
-            dag_id=ti.dag_id, task_ids=[ti.task_id], run_ids=[ti.run_id], map_index=ti.map_index
-        )
-        return "deferred" in states.get(ti.run_id, {}).values()
+        request = GetTaskStates(dag_id=ti.dag_id, task_ids=[ti.task_id], run_ids=[ti.run_id], map_index=ti.map_index)
+        # The channel is not thread-safe: calling get_task_states in a thread can crash the triggerer.
+        response = await SUPERVISOR_COMMS.asend(request)
+        return "deferred" in response.task_states.get(ti.run_id, {}).values()
 
 
 class GodwitOperator(BaseOperator):
-    """Copies one file, without occupying a worker, and returns the destination.
+    """Copies one file, without occupying a worker, and returns its destination, including the file name.
 
     A retry of the task joins or resumes the transfer of the previous attempt. Clear fetches the file again, so by
     default an existing file is replaced; if_exists may also be "FAIL" or "SKIP". headers are for the source or the
@@ -116,8 +124,15 @@ class GodwitOperator(BaseOperator):
         self.defer(trigger=GodwitTrigger(transfer["id"]), method_name="finish", timeout=self.execution_timeout)
 
     def finish(self, context: Context, event: str) -> godwit.Place:
-        connect().wait(event)
-        return self.destination
+        transfer = godwit.Client().wait(event)
+        url: str = transfer.get("destinationFile") or transfer["destination"]["url"]
+        if isinstance(self.destination, os.PathLike):  # XCom cannot store a Path
+            return urllib.parse.unquote(url.removeprefix("file://"))
+        given = self.destination if isinstance(self.destination, str) else self.destination["url"]
+        folder, separator, query = given.partition("?")
+        if folder.endswith(("/", ":")):  # the service chose the name; keep the remote or signature of the folder
+            given = folder + url.rpartition("/")[2] + separator + query
+        return given if isinstance(self.destination, str) else {**self.destination, "url": given}
 
     def resume_execution(self, next_method: str, next_kwargs: dict[str, Any] | None, context: Context) -> Any:
         try:
@@ -134,7 +149,7 @@ class GodwitOperator(BaseOperator):
         """Join or resume the transfer of the previous attempt, if there is one since the last Clear."""
         if context["ti"].try_number == 1:  # a deleted DAG run may have had the same run_id
             return None
-        previous = next(connect().transfers(labels=self.labels_since_clear(context), newest_first=True), None)
+        previous = next(godwit.Client().transfers(labels=self.labels_since_clear(context), newest_first=True), None)
         if not previous or previous["status"] == "CANCELED":
             return None
         try:
@@ -148,16 +163,23 @@ class GodwitOperator(BaseOperator):
     def submit(self, context: Context, **arguments: Any) -> godwit.Object:
         fields = {
             "if_exists": self.if_exists,
-            "headers": [{"name": name, "value": value} for name, value in self.headers.items()],
+            "headers": self.headers,
             "checksums": self.checksums,
             **self.options,
             "labels": {**self.options.get("labels", {}), **self.labels_since_clear(context)},
         }
-        return connect().download(self.source, self.destination, **fields, **arguments)
+        client = godwit.Client()
+        try:
+            return client.download(self.source, self.destination, **fields, **arguments)
+        except godwit.Error as error:
+            if error.code != "name.collision" or fields["if_exists"] != "OVERWRITE":
+                raise
+        # The folder has a file of this name from another URL, such as yesterday's report.
+        return client.download(self.source, self.destination, **fields, **arguments, replace_other_url=True)
 
     def cancel_transfers(self, context: Context, reason: str) -> None:
         request = {"action": "CANCEL", "filter": {"labels": self.task_label(context)}, "reason": reason}
-        connect().call("TransferService/BulkTransfers", request, idempotent=True)
+        godwit.Client().call("TransferService/BulkTransfers", request, idempotent=True)
 
     def task_label(self, context: Context) -> dict[str, str]:
         key = repr((self.dag_id, self.task_id, context["run_id"], context["ti"].map_index))

@@ -1,6 +1,6 @@
 """Runs the example operator under Airflow's API server, scheduler and triggerer, with the Python that has Airflow.
 
-Airflow takes long to start, so all cases are tasks of one DAG run, and of one test.
+Airflow takes long to start, so all cases share one test.
 """
 
 import contextlib
@@ -82,6 +82,7 @@ class Airflow:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(process.pid, signal.SIGKILL)
             process.wait()
+        self.processes.clear()
 
     def login(self):
         with contextlib.suppress(OSError):
@@ -93,8 +94,8 @@ class Airflow:
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
             return json.load(response)
 
-    def call(self, method, path, body=None):
-        return self.request(method, "/api/v2/dags/cases" + path, body)
+    def call(self, method, path, body=None, dag="cases"):
+        return self.request(method, f"/api/v2/dags/{dag}{path}", body)
 
     def print_logs(self):
         for path in sorted(self.home.rglob("*.log")):
@@ -105,7 +106,7 @@ class OperatorTest(unittest.TestCase):
     def setUp(self):
         self.enterContext(mock.patch.multiple("servers", TIMEOUT=600, PAUSE=1))
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        cluster = Cluster(folder, size=1)
+        cluster = Cluster(folder, size=1, tls=True)
         self.addCleanup(cluster.kill)
         cluster.start()
         self.client = cluster.client()
@@ -113,8 +114,7 @@ class OperatorTest(unittest.TestCase):
         self.web = Web()
         self.addCleanup(self.web.close)
         variables = {
-            "GODWIT_SERVER": cluster.url("n0"),
-            "GODWIT_API_TOKEN_FILE": str(folder / "keys/token"),
+            **cluster.variables(),
             "TEST_SOURCE": self.web.url,
             "TEST_DESTINATION": self.files.as_uri(),
         }
@@ -128,9 +128,9 @@ class OperatorTest(unittest.TestCase):
     def statuses(self, task):
         return [transfer["status"] for transfer in self.transfers(task)]
 
-    def reach(self, task, state, attempt=1):
+    def reach(self, task, state, attempt=1, dag="cases"):
         def has_settled():
-            instance = self.airflow.call("GET", f"/dagRuns/run/taskInstances/{task}")
+            instance = self.airflow.call("GET", f"/dagRuns/run/taskInstances/{task}", dag=dag)
             got = instance["state"], instance["try_number"]
             return got if got == (state, attempt) or got[0] in ("success", "failed") else None
 
@@ -140,10 +140,10 @@ class OperatorTest(unittest.TestCase):
         request = {"dag_run_id": "run", "task_ids": [task], "dry_run": False, "only_failed": False}
         self.airflow.call("POST", "/clearTaskInstances", request)
 
-    def await_trigger(self, task):
+    def await_trigger(self, task, dag="cases"):
         """Wait until the triggerer runs the trigger of a task, which it then notes in a log of that task."""
-        self.reach(task, "deferred")
-        logs = self.airflow.home / "logs/dag_id=cases/run_id=run" / f"task_id={task}"
+        self.reach(task, "deferred", dag=dag)
+        logs = self.airflow.home / f"logs/dag_id={dag}/run_id=run/task_id={task}"
         until(lambda: any("starting" in path.read_text() for path in logs.glob("*.trigger.*")))
 
     def test_operator(self):
@@ -153,8 +153,11 @@ class OperatorTest(unittest.TestCase):
             self.airflow.call("POST", "/dagRuns", {"dag_run_id": "run", "logical_date": None})
             self.stop_tasks()
             self.check_stopped_tasks()
+            self.check_folder_as_destination()
+            self.check_run_marked_as_failed()
             self.check_restart_of_the_triggerer()
             self.check_second_attempts()
+            self.check_ctrl_c()
         except BaseException:
             self.airflow.print_logs()
             raise
@@ -174,6 +177,35 @@ class OperatorTest(unittest.TestCase):
         until(lambda: self.statuses("marked") == ["CANCELED"])
         self.reach("limited", "failed")
         self.assertEqual(self.statuses("limited"), ["CANCELED"])
+
+    def check_folder_as_destination(self):
+        path = self.files / "report.csv"
+        for task, want in {"monday": path.as_uri(), "tuesday": str(path)}.items():
+            self.reach(task, "success")
+            result = self.airflow.call("GET", f"/dagRuns/run/taskInstances/{task}/xcomEntries/return_value")
+            self.assertEqual(result["value"], want)
+        self.assertEqual(path.read_text(), "/tuesday/report.csv")
+
+    def check_run_marked_as_failed(self):
+        tasks = [f"many{number}" for number in range(8)]
+        self.airflow.call("POST", "/dagRuns", {"dag_run_id": "run", "logical_date": None}, dag="many")
+        for task in tasks:
+            self.await_trigger(task, dag="many")
+        self.airflow.call("PATCH", "/dagRuns/run", {"state": "failed"}, dag="many")
+        triggerer = self.airflow.processes["triggerer"]
+        until(lambda: triggerer.poll() is not None or all(self.statuses(task) == ["CANCELED"] for task in tasks))
+        self.assertIsNone(triggerer.poll())
+
+    def check_ctrl_c(self):
+        self.airflow.close()  # the scheduler would also run the task
+        self.web.release.clear()
+        # A shell starts background jobs with SIGINT ignored, which Airflow would inherit.
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        process = self.airflow.spawn("dags", "test", "interrupted")
+        until(lambda: process.poll() is not None or "is still" in (self.airflow.home / "dags.log").read_text())
+        process.send_signal(signal.SIGINT)
+        until(lambda: process.poll() is not None)
+        self.assertEqual(self.statuses("interrupted"), ["CANCELED"])
 
     def check_restart_of_the_triggerer(self):
         for task in "crashed", "canceled", "cleared_early":

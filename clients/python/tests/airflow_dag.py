@@ -1,8 +1,9 @@
-"""The DAG of airflow_check.py. Each task is one case, and fetches the path of its name."""
+"""The DAGs of airflow_check.py. Each task is one case, and fetches the path of its name."""
 
 import datetime
 import hashlib
 import os
+import pathlib
 import signal
 
 from airflow.sdk import DAG
@@ -36,3 +37,14 @@ with DAG("cases", default_args={"retry_delay": datetime.timedelta(seconds=1)}):
     task("marked")
     task("cleared_early")
     task("restarted")
+    source, folder = os.environ["TEST_SOURCE"], os.environ["TEST_DESTINATION"] + "/"
+    monday = GodwitOperator(task_id="monday", source=f"{source}/monday/report.csv", destination=folder)
+    path = pathlib.Path(folder.removeprefix("file://"))
+    monday >> GodwitOperator(task_id="tuesday", source=f"{source}/tuesday/report.csv", destination=path)
+
+with DAG("many"):
+    for number in range(8):
+        task(f"many{number}")
+
+with DAG("interrupted"):
+    task("interrupted")
