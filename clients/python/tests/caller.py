@@ -2,6 +2,7 @@
 
 import io
 import signal
+import logging
 import sys
 
 from servers import SECRET, TIMEOUT
@@ -39,4 +40,5 @@ def main(mode, servers, token, web, folder):
 
 
 if __name__ == "__main__":
+    logging.getLogger("godwit").setLevel(logging.ERROR)  # a second run warns about each completed download
     main(*sys.argv[1:])
