@@ -1,8 +1,8 @@
 """Submits 50 downloads and an upload as one group, and waits. With the mode "stall" it stops during the upload."""
 
 import io
-import signal
 import logging
+import signal
 import sys
 
 from servers import SECRET, TIMEOUT
