@@ -10,11 +10,10 @@
 //		err = t.Acknowledge(ctx) // only after the end
 //	}
 //
-// An ID finds its transfer until you acknowledge it, even if the source has changed. If its file is gone or has changed,
-// Start is new work, and StartGroup fails with ErrConflict.
-// After Acknowledge, Start is new work, but accepts the earlier download
-// by its size and SHA256, unless you set Overwrite. An acknowledged member keeps its status, whatever happens to its file,
-// until all are acknowledged. The IDs of the group are then free, except in the program that it has started.
+// An ID finds its transfer until you acknowledge it, even if the source has changed. If its file is gone or differs, Start is
+// new work, and StartGroup fails with ErrConflict. After Acknowledge, Start is new work, but accepts the earlier download
+// by its size and SHA256, unless you set Overwrite. An acknowledged member keeps its status, even without its file,
+// until all are acknowledged. The group's IDs are then free, except in the program it started.
 //
 // If Start, StartGroup or RetryGroup is interrupted, by its context or by a crash, the same call finishes its work. Without
 // an ID, a call after one that has returned is new work, unless it asks for the same unfinished downloads. With New,

@@ -47,10 +47,7 @@ type Transfer struct {
 	HTTPStatus      int        // of the last response, or 0; a download may end with 206
 	Err             error      // why it waits, has failed or was canceled
 	Attention       error      // why a person should look: a failure, a standstill, a doubt, or the failure of its Group.Run
-
-	// SourceNotAsked means that Start returned the result of an earlier request, whose source may have changed since.
-	// Later states do not have it.
-	SourceNotAsked bool
+	SourceNotAsked  bool       // only from Start: the result is that of an earlier request, and the source may have changed
 
 	m     *Manager
 	queue string
