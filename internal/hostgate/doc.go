@@ -58,8 +58,8 @@
 //     from 0.5 s to 90 s. The first probe that is served ends the ban. Once a ban has outlasted the [Call.Patience] of
 //     a request, that request fails with a transient error instead of waiting, and is not sent.
 //
-// An [AfterCheck] request also fails if either kind of pause would hold it for more than 10 s, because its check would
-// be stale by then.
+// An [AfterCheck] request, or a write under [WithCheckedWrites], also fails if either kind of pause would hold it for more
+// than 10 s, because its check would be stale by then.
 //
 // # Overdrafts
 //

@@ -43,6 +43,8 @@ type Pass struct {
 	class Class
 	// continues is set if the request takes over the connection of a parked one.
 	continues bool
+	// checked is set if the request depends on an earlier check of its file.
+	checked bool
 	// beforeGET is set if the context comes from [BeforeGET].
 	beforeGET bool
 	// rank is the position in the queue. Lower ranks are admitted first.
@@ -90,6 +92,7 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 	parked := r.Continues
 	r.Continues = nil // otherwise each pass would keep all earlier ones in memory
 	p := &Pass{request: r, call: c, gate: g, class: classOf(ctx), continues: parked != nil}
+	p.checked = p.class == AfterCheck || (c.Writes && ctx.Value(checkedWritesKey{}) != nil)
 	p.beforeGET = ctx.Value(beforeGETKey{}) != nil
 	p.unreadSince.Store(awaitsServer)
 	for _, w := range c.works {
