@@ -307,6 +307,13 @@ type TimeSetter interface {
 	SetModTime(ctx context.Context, at Location, change TimeChange) (etag string, err error)
 }
 
+// ClockReader is a Backend on a server whose responses do not tell the time.
+type ClockReader interface {
+	// ClockOffset returns how far the dates that the server gives to new files are ahead of the local clock. It may
+	// write a temporary file beside at. The offset is unknown if the server does not allow that.
+	ClockOffset(ctx context.Context, at Location) (offset time.Duration, known bool, err error)
+}
+
 // ModeSetter is a Backend on a server whose files and folders have permissions. Its methods follow symbolic links.
 type ModeSetter interface {
 	// Describe is like Stat, but also describes a folder.

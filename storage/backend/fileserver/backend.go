@@ -23,11 +23,12 @@ type Operations struct {
 type Backend struct {
 	Publisher
 	unguarded Operations
+	clocks    *clockCache
 }
 
 // NewBackend returns the Backend that the client of a protocol embeds.
 func NewBackend(publisher Publisher, operations Operations) Backend {
-	return Backend{Publisher: publisher, unguarded: operations}
+	return Backend{Publisher: publisher, unguarded: operations, clocks: &clockCache{readings: map[string]clockReading{}}}
 }
 
 // Stat implements [backend.Backend].

@@ -1,0 +1,110 @@
+package fileserver
+
+import (
+	"context"
+	"crypto/rand"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+
+	"godwit/internal/hostgate"
+	"godwit/storage/backend"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+const (
+	// clockLifetime is how long the reading of a clock is reused. maxClocks bounds the number of readings.
+	clockLifetime = 10 * time.Minute
+	maxClocks     = 1024
+	// removalTimeout limits the removal of the file that was written to read a clock.
+	removalTimeout = 10 * time.Second
+)
+
+// clockReading is the result of [Backend.ClockOffset] at a certain time.
+type clockReading struct {
+	at     time.Time
+	offset time.Duration
+	known  bool
+}
+
+// clockCache holds the last reading for each server and login. It is safe for concurrent use.
+type clockCache struct {
+	mu       sync.Mutex
+	readings map[string]clockReading
+}
+
+func (c *clockCache) get(key string) (clockReading, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	r, ok := c.readings[key]
+	return r, ok && time.Since(r.at) < clockLifetime
+}
+
+func (c *clockCache) put(key string, r clockReading) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.readings) >= maxClocks {
+		clear(c.readings)
+	}
+	c.readings[key] = r
+}
+
+// ClockOffset implements [backend.ClockReader]. It reads the date of a new, empty file, which reflects both the clock
+// of the server and the time zone of its dates.
+func (b *Backend) ClockOffset(ctx context.Context, at backend.Location) (offset time.Duration, known bool, err error) {
+	key := place.OriginOf(at.URL()) + " " + at.UserKey()
+	if r, ok := b.clocks.get(key); ok {
+		return r.offset, r.known, nil
+	}
+	r, err := b.readClock(ctx, at)
+	switch {
+	case !backend.IsTemporary(err) && ctx.Err() == nil:
+		b.clocks.put(key, r)
+	case backend.IsBusy(err) || !errcode.Has(err, errcode.StatusRetry): // a full disk must not block a deletion
+		return 0, false, err
+	}
+	return r.offset, r.known, nil
+}
+
+// readClock writes, describes and removes a temporary file beside a location.
+func (b *Backend) readClock(ctx context.Context, beside backend.Location) (clockReading, error) {
+	r := clockReading{at: time.Now()}
+	neighbor, err := url.Parse(beside.URL())
+	if err != nil {
+		return r, errcode.Errorf(errcode.URLInvalid, "the URL cannot be parsed")
+	}
+	file := beside
+	file.Place = place.Of(upload.PartialURL(neighbor, strings.ToLower(rand.Text()[:12])))
+	defer func() {
+		cleanup, cancel := hostgate.ForCleanup(ctx, removalTimeout)
+		defer cancel()
+		_ = b.Remove(cleanup, file) // a leftover is empty, and listings hide it
+	}()
+	empty := &upload.Upload{
+		URL:         file.URL(),
+		Headers:     file.Headers,
+		Network:     file.Network,
+		Replace:     true,
+		Connections: 1,
+		Outgoing:    request.Outgoing{InPlace: true},
+		Open:        func(context.Context, int64, int64) (io.ReadCloser, error) { return http.NoBody, nil },
+	}
+	ignored := upload.Progress{Confirmed: func(int64, time.Time) {}, PartSent: func(outgoing.SessionPart) {}}
+	if _, f := b.Send(ctx, empty, 0, ignored); f != nil {
+		return r, f.Err
+	}
+	r.at = time.Now()
+	info, err := b.Stat(ctx, file)
+	if err == nil && !info.ModTime.IsZero() {
+		r.offset = info.ModTime.Sub(r.at)
+		r.known = true
+	}
+	return r, err
+}
