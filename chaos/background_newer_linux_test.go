@@ -58,6 +58,24 @@ func TestWaitingWorkKeepsALaterEdit(t *testing.T) {
 	}
 }
 
+func TestStatusChangeDoesNotFailDelayedDownload(t *testing.T) {
+	for name, meanwhile := range map[string]string{
+		"chmod of the destination":     "chmod 700 mirror/a",
+		"hard link to the destination": "ln mirror/a snapshot",
+		"destination renamed and back": "mv mirror/a b; mv b mirror/a",
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLaptop(t)
+			login := l.behindPortal()
+			l.writeText("mirror/a", "old")
+			l.waits("godwit get $SITE/a mirror/a --if-exists overwrite")
+			l.run(meanwhile)
+			l.reboots(login)
+			l.has("mirror/a")
+		})
+	}
+}
+
 // The records of release 0.7.0 lack the time at which a job was submitted.
 func TestWorkOfAnOldReleaseKeepsALaterEdit_Long(t *testing.T) {
 	speedtest.Long(t)

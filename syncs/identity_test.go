@@ -36,7 +36,7 @@ var optionFields = map[string]string{
 	"Options.": `KeepRuns Update EmptyDirs BackupSuffix DeleteExcluded IgnoreErrors SkipArchived SortFirst AnyIndex ArchiveDir
 		RemoveSourceDirs Outbox RequireListed`,
 	"Template.": `ID Direction Mirrors Method Body ContinueFrom Previous Settings SHA256 Declared WantSHA256 RemoteTime RandomAccess
-		NoShare IgnoreSize NoMetadata RemoveSource ReplaceETag OfMove ParentWaited Stream ObjectHeaders Size IfExists Priority Cost PartSize
+		NoShare IgnoreSize NoMetadata RemoveSource ReplaceETag OfMove ParentWaited ParentScheduled Stream ObjectHeaders Size IfExists Priority Cost PartSize
 		Connections RateLimit RateSchedule TotalRate TotalRateKey Start WhileAttached Retries RetryFor Recoverable Labels Group
 		CompletionGroup Resolver MaxSize MaxTime Listed ListID AttentionTTL BodySource BodyPin Notifications Webhook Outgoing Traceparent CreatedBy
 		SourceMount DestinationMount SourceUUID DestinationUUID NameLater ReplaceOtherURL ListedSize`,

@@ -7,7 +7,7 @@ import (
 	"godwit/transfer/evidence"
 )
 
-// This file keeps the [evidence.Order] of a transfer. The actor of a transfer that has waited looks at a file before it
+// This file keeps the [evidence.Order] of a transfer. The actor of a delayed transfer checks a file before it
 // replaces or moves it, and reports [Yielded] if the file is newer than the order.
 
 // Order returns the order on which the transfer acts. A planned transfer means the files as they are at its start.
@@ -17,6 +17,12 @@ func (s *State) Order() evidence.Order {
 		order.Time = s.Spec.Start
 	}
 	return order
+}
+
+// MayBeDelayed reports whether the transfer must check a file before replacing it, now or once it is old enough.
+func (s *State) MayBeDelayed() bool {
+	order := s.Order()
+	return order.Waited || (!s.Spec.ParentScheduled && order.MayBeDelayed(s.Spec.RetryFor))
 }
 
 // onRepeated gives an unfinished transfer the time of its repeated command. It may still be waiting, so Waited stays.

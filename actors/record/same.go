@@ -28,6 +28,7 @@ func Difference(a, b *request.Spec) string {
 	there.Traceparent = a.Traceparent
 	there.NoShare = a.NoShare
 	there.ParentWaited = a.ParentWaited
+	there.ParentScheduled = a.ParentScheduled
 	there.ListedSize = a.ListedSize
 	there.ReplaceOtherURL = a.ReplaceOtherURL
 	there.RetryFor = a.RetryFor   // a command without --detach may join background work

@@ -44,17 +44,11 @@ func (c *waitingCase) checkOldOrder(r waitingResult) {
 
 func (c *waitingCase) checkWaitedMirror(r waitingResult) {
 	failures := map[string]errcode.Code{}
-	var missing bool
 	for path, text := range c.ordered.source {
 		edit, edited := c.written.destination[path]
-		takenAway := c.stopped.destination[path] == text && c.changed.destination[path] == ""
 		switch {
 		case edited && edit != text:
 			failures[path] = errcode.DestChanged
-		case takenAway && r.destination[path] == "":
-			missing = true
-		case takenAway && c.recorded[path]:
-			c.fail("the copy %q was taken away, and was made again", path)
 		case r.destination[path] != text:
 			c.fail("%q was not copied", path)
 		}
@@ -70,9 +64,6 @@ func (c *waitingCase) checkWaitedMirror(r waitingResult) {
 	}
 	if !maps.Equal(r.failed, failures) {
 		c.fail("the failures should be %v", failures)
-	}
-	if missing && r.status == syncs.StatusSucceeded && r.attention != errcode.DestChanged {
-		c.fail("a copy is missing, but the run needs no attention for that")
 	}
 }
 

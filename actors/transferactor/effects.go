@@ -363,6 +363,7 @@ func (t *transferActor) complete(ctx actor.Context, e transfer.Complete) {
 		if ev := newer.beforePublishing(c, &to); ev != nil {
 			return ev
 		}
+		c = newer.forWrite(c)
 		if err := inherit(c, &to); err != nil {
 			return storeFailed(err)
 		}

@@ -54,7 +54,7 @@ func (t *transferActor) carryOutSending(ctx actor.Context, e any) bool {
 			if err := newer.destination(c, s.Size(), s.CRC64); err != nil {
 				return newer.yielded(err, s.Failed(c, err))
 			}
-			return s.Send(c, e.From)
+			return s.Send(newer.forWrite(c), e.From)
 		})
 	case transfer.Digest:
 		digests := t.state.Digests()
@@ -139,7 +139,7 @@ func (t *transferActor) upload() upload.Upload {
 		Network:         spec.Destination.Network,
 		ContentType:     spec.ContentType(),
 		Replace:         spec.Replaces(),
-		OnlyUnchanged:   t.state.Order().Waited,
+		OnlyUnchanged:   t.state.MayBeDelayed(),
 		SHA256:          t.state.SHA256,
 		Outgoing:        spec.Outgoing,
 		PartSize:        spec.PartSize,

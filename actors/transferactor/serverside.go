@@ -89,6 +89,7 @@ func (t *transferActor) copyFile(ctx actor.Context, to filecopy.Target) {
 		if ev := newer.beforePublishing(c, &to); ev != nil {
 			return ev
 		}
+		c = newer.forWrite(c)
 		if err := inherit(c, &to); err != nil {
 			return storeFailed(err)
 		}

@@ -60,6 +60,8 @@ type absentPlace struct {
 	budget atomic.Int64
 	// leavesAt makes an HTTP server go away at the first request with this method.
 	leavesAt atomic.Value
+	// ftp is the server of an FTP place.
+	ftp *ftptest.Server
 	// moveDelay is the time.Duration for which an HTTP server holds the next MOVE, even if the client has gone.
 	moveDelay atomic.Int64
 }
@@ -193,7 +195,8 @@ func (a absence) newPlace(t *testing.T) *absentPlace {
 	case "put":
 		p.end.Url = p.serve(p.acceptPut(folder)) + "/"
 	case "ftp":
-		p.end.Url = "ftp://" + ftptest.NewOn(t, folder, p.listen).Addr + "/"
+		p.ftp = ftptest.NewOn(t, folder, p.listen)
+		p.end.Url = "ftp://" + p.ftp.Addr + "/"
 		p.end.Headers = []*pb.Header{basicLogin(ftptest.User, ftptest.Password)}
 	case "sftp":
 		server := sftptest.NewOn(t, folder, p.listen)

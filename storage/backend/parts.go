@@ -105,6 +105,12 @@ func SameFile(etag, other string) bool {
 	return found && strings.HasPrefix(other, inode+"-")
 }
 
+// WithoutChangeTime returns the ETag of a local file without its last part, the status change time. The rest has the
+// inode, the size and the modification time, and is not affected by chmod or a new hard link.
+func WithoutChangeTime(etag string) string {
+	return etag[:max(strings.LastIndex(etag, "-"), 0)]
+}
+
 // CopySource is the version of an object that a server copies.
 type CopySource struct{ URL, ETag string }
 

@@ -18,7 +18,7 @@
 // has its done file, the marker with which a writer declares it complete.
 //
 // The request on which a sync acts is its [Order]. After an outage, a pause or a crash, that order is old. The sync then
-// replaces and moves no file that was written after the order, makes no copy again that was taken away, and deletes
+// replaces and moves no file that was written after the order, restores a missing copy only once, and deletes
 // unasked only its own unchanged files. A schedule of a service has no such order.
 //
 // Absence needs evidence. A listed file that is then missing has vanished, which is no failure, only if a second listing

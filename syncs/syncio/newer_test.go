@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/storage/disk"
 	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/request"
@@ -139,31 +140,97 @@ func TestRunThatHasWaitedDeletesNoNewerFile(t *testing.T) {
 	}
 }
 
-func TestRepeatedRunLeavesDeliveredFilesToTheirUsers(t *testing.T) {
+// resume makes the next runs repeat the order of the first.
+func (p *pair) resume() {
+	p.hasWaited()
+	p.spec.Order.Resumed = true
+	p.spec.Order.FirstRun = 1
+}
+
+func TestResumedRunKeepsReplacedCopy(t *testing.T) {
+	p := newPair(t, "file", "sftp")
+	p.from.put("a", "first")
+	p.run("a=new")
+	p.resume()
+	p.to.put("a", "a copy with an old time")
+	p.run("a=dest.changed")
+	p.run("a=dest.changed")
+}
+
+func TestResumedRunRestoresMissingCopyOnce(t *testing.T) {
 	for _, source := range []string{"file", "http"} {
 		t.Run(source, func(t *testing.T) {
 			p := newPair(t, source, "sftp")
-			p.from.put("replaced", "first")
-			p.from.put("taken", "first")
-			p.run("replaced=new", "taken=new")
-			p.hasWaited()
-			p.spec.Order.Resumed = true
-			p.spec.Order.FirstRun = 1
-			p.to.remove("taken")
-			want := []string{"taken=skipped"}
-			if source == "file" { // a coarse listing leaves the decision to the times
-				p.to.put("replaced", "a copy with an old time")
-				want = []string{"replaced=dest.changed", "taken=skipped"}
-			}
-			p.run(want...)
-			p.run(want...)
+			p.from.put("a", "first")
+			p.run("a=new")
+			p.resume()
+			p.to.remove("a")
+			p.run("a=repaired")
+			p.to.remove("a")
+			p.run("a=sync.dest_emptied")
+			p.run("a=sync.dest_emptied")
 
 			p.spec.Order.FirstRun = p.number + 1 // the command is repeated, and has to wait again
-			p.from.remove("replaced")
-			p.spec.Delete = ""
-			p.run("taken=repaired")
+			p.run("a=repaired")
 		})
 	}
+}
+
+// isSlow gives the next runs a retry period and an order that is a minute old, but no recorded wait.
+func (p *pair) isSlow() {
+	p.spec.Template.RetryFor = time.Hour
+	p.spec.Order.Time = time.Now().Add(-time.Minute)
+}
+
+func TestSlowRunKeepsNewerFiles(t *testing.T) {
+	for _, scheme := range destinationKinds {
+		t.Run(scheme, func(t *testing.T) {
+			p := newPair(t, "file", scheme)
+			p.spec.Delete = plan.DeleteAll
+			p.from.put("edited", "ordered")
+			p.isSlow()
+			p.to.edit("edited", "a day's work")
+			p.run("edited=dest.changed")
+			p.to.remove("edited")
+			p.to.edit("notes", "a day's work")
+			p.run("edited=new", "notes=skipped")
+		})
+	}
+}
+
+// [side.put] gives a file an old modification time and, on a disk, a new status time, as chmod does.
+func TestSlowRunReplacesOlderFiles(t *testing.T) {
+	for _, scheme := range []string{"file", "webdav", "sftp", "ftp"} {
+		t.Run(scheme, func(t *testing.T) {
+			p := newPair(t, "file", scheme)
+			p.spec.Delete = plan.DeleteAll
+			p.isSlow()
+			for _, name := range []string{"a", "dated ahead"} {
+				p.from.put(name, "ordered")
+				p.to.put(name, "old")
+			}
+			if scheme == "file" {
+				p.run("a=changed", "dated ahead=changed")
+				return
+			}
+			p.to.put("stale", "old")
+			ahead := time.Now().Add(2 * time.Hour)
+			must(t, os.Chtimes(filepath.Join(p.to.folder, "dated ahead"), ahead, ahead))
+			p.run("a=changed", "dated ahead=changed", "stale=deleted")
+		})
+	}
+}
+
+func TestSlowRunDoesNotDeleteNewFileWithOldDate(t *testing.T) {
+	p := newPair(t, "file", "file")
+	p.spec.Delete = plan.DeleteAll
+	p.isSlow()
+	p.from.put("a", "ordered")
+	p.to.put("unpacked", "a day's work")
+	if disk.BirthTime(filepath.Join(p.to.folder, "unpacked")).IsZero() {
+		t.Skip("the file system has no creation times")
+	}
+	p.run("a=new", "unpacked=skipped")
 }
 
 func TestMoveThatHasWaitedLeavesLaterSources(t *testing.T) {

@@ -50,7 +50,7 @@ func (c *copier) write(ctx context.Context, e *plan.Entry, file *filecopy.File, 
 	if e.Unrecorded {
 		resent = int64(len(file.Bytes()))
 	}
-	ctx, done := c.publishing(ctx)
+	ctx, done := c.publishing(c.forWrite(ctx, e))
 	defer done()
 	// A truncated copy is written again at once or not at all.
 	repairing := false

@@ -9,7 +9,7 @@
 // checksums that were computed from the content. And a verdict never rests on evidence that is weaker than
 // the required strength; the table in table.go gives the strength of each kind of evidence.
 //
-// [Order.Yields] decides whether work that has waited must leave a file alone. Its design is in docs/adr/waiting.md.
+// [Order.Yields] decides whether a delayed job must leave a file alone. Its design is in docs/adr/waiting.md.
 //
 // A "place" is the disk, bucket or server that holds a file.
 package evidence

@@ -44,3 +44,89 @@ func TestOrderYields(t *testing.T) {
 		}
 	}
 }
+
+func TestOrderForDestination(t *testing.T) {
+	submitted := time.Unix(1_800_000_000, 0)
+	now := submitted.Add(10 * time.Minute)
+	order := evidence.Order{Time: submitted}
+	local := func(modified, changed time.Duration) content.Version {
+		return content.Version{ModTime: submitted.Add(modified), Changed: submitted.Add(changed), Precision: time.Nanosecond}
+	}
+	onServer := func(modified time.Duration) content.Version {
+		return content.Version{ModTime: submitted.Add(modified), Precision: time.Second, Seen: now}
+	}
+	for name, c := range map[string]struct {
+		file content.Version
+		want bool
+	}{
+		"edit":                          {local(time.Minute, time.Minute), true},
+		"upload":                        {onServer(time.Minute), true},
+		"upload just now":               {onServer(10 * time.Minute), true},
+		"chmod":                         {local(-time.Hour, time.Minute), false},
+		"old file dated ahead":          {local(2*time.Hour, -time.Hour), false},
+		"old upload":                    {onServer(-time.Minute), false},
+		"file on a server, dated ahead": {onServer(2 * time.Hour), false},
+	} {
+		if got := order.ForDestination(time.Hour, now).Yields(&c.file, now); got != c.want {
+			t.Errorf("%s: Yields = %t, want %t", name, got, c.want)
+		}
+	}
+	for name, o := range map[string]evidence.Order{
+		"new job":         order.ForDestination(time.Hour, submitted.Add(time.Second)),
+		"no retry period": order.ForDestination(0, now),
+		"scheduled run":   evidence.Order{}.ForDestination(time.Hour, now),
+	} {
+		if o.Waited {
+			t.Errorf("%s: presumed to be delayed", name)
+		}
+	}
+}
+
+func TestOrderYieldsByClock(t *testing.T) {
+	submitted := time.Unix(1_800_000_000, 0)
+	now := submitted.Add(3 * time.Hour)
+	order := evidence.Order{Time: submitted, Waited: true}
+	const day = 24 * time.Hour
+	for _, offset := range []time.Duration{0, -5 * time.Hour, time.Hour, 90 * time.Second, -90 * time.Second, 400 * day, -9000 * day} {
+		for written, want := range map[time.Duration]bool{
+			5 * time.Second: true,
+			3 * time.Hour:   true,
+			time.Second:     false,
+			-time.Minute:    false,
+			-time.Hour:      false,
+		} {
+			if got := order.YieldsByClock(submitted.Add(written+offset), offset, now); got != want {
+				t.Errorf("offset %v, written %v after submission: got %t, want %t", offset, written, got, want)
+			}
+		}
+	}
+	// On a server that is behind, the dates that clients set lie in the future.
+	for date, want := range map[time.Duration]bool{-time.Minute: false, time.Minute: true, 5 * time.Hour: false} {
+		if got := order.YieldsByClock(submitted.Add(date), -5*time.Hour, now); got != want {
+			t.Errorf("client's date %v after submission: got %t, want %t", date, got, want)
+		}
+	}
+}
+
+func TestOrderYieldsToWrite(t *testing.T) {
+	submitted := time.Unix(1_800_000_000, 0)
+	order := evidence.Order{Time: submitted, Waited: true}
+	const before, after = -time.Hour, time.Minute
+	for name, c := range map[string]struct {
+		created, modified, changed time.Duration
+		want                       bool
+	}{
+		"new file":              {after, after, after, true},
+		"edit":                  {before, after, after, true},
+		"copy with an old date": {after, before, after, true},
+		"untouched":             {before, before, before, false},
+		"chmod or hard link":    {before, before, after, false},
+		"dated ahead":           {before, after, before, false},
+	} {
+		file := content.Version{ModTime: submitted.Add(c.modified), Changed: submitted.Add(c.changed), Precision: time.Nanosecond}
+		created := func() time.Time { return submitted.Add(c.created) }
+		if got := order.YieldsToWrite(&file, created, submitted.Add(time.Hour)); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+	}
+}

@@ -120,6 +120,8 @@ type Spec struct {
 	OfMove bool `record:"of_move"`
 	// ParentWaited means that the transfer copies a file for a sync that has waited, and so has waited itself.
 	ParentWaited bool `record:"parent_waited"`
+	// ParentScheduled means that the transfer copies a file for a scheduled run, which replaces files of any age.
+	ParentScheduled bool `record:"parent_scheduled"`
 	// Stream means that a client sends the content after it has created the transfer. Source is then
 	// spooled, and until the content has arrived it is only the beginning of the content's URL.
 	Stream bool `record:"stream"`
