@@ -26,7 +26,7 @@ import (
 func (w *copyWorld) exits(t *testing.T, code int, args ...string) string {
 	t.Helper()
 	var out lockedBuffer
-	if got := run(t.Context(), slices.Insert(args, 1, "--data-dir", w.data), strings.NewReader(""), &out, &out); got != code {
+	if got := run(t.Context(), slices.Concat(args[:1], []string{"--data-dir", w.data}, args[1:]), strings.NewReader(""), &out, &out); got != code {
 		t.Errorf("%s: exit code %d, want %d\n%s", args, got, code, out.String())
 	}
 	return out.String()

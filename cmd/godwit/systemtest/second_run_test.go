@@ -57,7 +57,7 @@ func TestRepeatedGetVerifiesChecksum(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join(root, name)
-			get := slices.Clip(append([]string{"get", origin.URL + "/a", file, fmt.Sprintf("--checksum=sha256:%x", sha256.Sum256(content))}, tt.flags...)) // exits inserts arguments
+			get := append([]string{"get", origin.URL + "/a", file, fmt.Sprintf("--checksum=sha256:%x", sha256.Sum256(content))}, tt.flags...)
 			after := func(change error, exit int) {
 				t.Helper()
 				if change != nil {
