@@ -50,6 +50,7 @@ func (s *State) Result() *current.Remembered {
 			Source:   current.Source{Validator: s.Gen.Validator, URL: s.Response.ActualURL, Size: s.Done()},
 			Stored:   s.Gen.Stored,
 			Token:    s.Gen.Token,
+			Created:  s.Created,
 			Finished: s.Finished,
 			Adopted:  s.Skipped,
 		}

@@ -60,9 +60,9 @@ type Remembered struct {
 	// Source is what was copied. Its Size is the number of bytes stored.
 	Source
 	// Stored is the ETag of the destination after the download. If a record has no Stored, only
-	// Token and Finished identify the result. Finished is the time at which the download ended.
-	Stored, Token string
-	Finished      time.Time
+	// Token and Finished identify the result. Created and Finished are the times of the download.
+	Stored, Token     string
+	Created, Finished time.Time
 	// Checksums are the known digests of the content.
 	Checksums []content.Checksum
 	// Adopted means that the destination was not downloaded, but accepted under [Policy.Adopt].
@@ -336,7 +336,7 @@ func compareTouched(destination Destination, remembered *Remembered, policy Poli
 		return compareChecksums(policy.Checksums, destination.Checksums)
 	case differ(destination.Token, remembered.Token): // another transfer wrote it
 		return Different
-	case remembered.Upload == nil && destination.Unreadable && destination.Modified.After(remembered.Finished):
+	case remembered.Upload == nil && destination.Unreadable && remembered.contradicts(destination.Modified):
 		return Different
 	case remembered.Upload == nil, policy.Strictness == ByVersion, destination.Size < 0, destination.Modified.IsZero():
 		return Unproven
@@ -344,6 +344,15 @@ func compareTouched(destination Destination, remembered *Remembered, policy Poli
 		return Unchanged
 	}
 	return Different
+}
+
+// contradicts reports whether a download cannot have given its file this modification time. It sets a time during
+// the download, or that of the source. A zero time contradicts nothing.
+func (r *Remembered) contradicts(modified time.Time) bool {
+	if modified.IsZero() || modified.Unix() == r.Validator.Modified().Unix() {
+		return false
+	}
+	return modified.Before(r.Created.Add(-clockTolerance)) || modified.After(r.Finished)
 }
 
 // clockTolerance is how far the clock of a server may be from that of the node.

@@ -259,8 +259,12 @@ func TestCompareTouchedResultWithoutCRC(t *testing.T) {
 		"other token":           {Destination{Token: "other"}, nil, Different},
 		"unreadable, same time": {Destination{Unreadable: true, Modified: fetchTime}, declared, Unchanged},
 		"unreadable, written":   {Destination{Unreadable: true, Modified: fetchTime.Add(time.Hour)}, declared, Different},
+		"unreadable, older":     {Destination{Unreadable: true, Modified: fetchTime.Add(-24 * time.Hour)}, declared, Different},
+		"unreadable, dated":     {Destination{Unreadable: true, Modified: unchangedFacts().source.Validator.Modified()}, declared, Unchanged},
+		"unreadable, no time":   {Destination{Unreadable: true}, nil, Unchanged},
 	} {
 		remembered := unchangedFacts().remembered
+		remembered.Created = fetchTime.Add(-time.Minute)
 		remembered.Checksums = tt.declared
 		tt.there.Size = remembered.Size
 		if got := Compare(&Source{Missing: true}, tt.there, remembered, Policy{Strictness: Lenient, Checksums: tt.declared}); got != tt.want {
