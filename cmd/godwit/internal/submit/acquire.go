@@ -317,18 +317,19 @@ func (q *acquirer) createOrGet(ctx context.Context, want *pb.Transfer) (got *pb.
 	}
 	conflict := cli.Describe(err)
 	got, err = q.session.Get(ctx, want.GetId())
-	if err == nil && !q.derivedID {
-		err = explainConflict(conflict, got, want)
+	if err != nil || q.derivedID {
+		return got, false, err
 	}
-	return got, false, err
+	// The node reads a touched file only for a limited time, so revalidateNamed verifies the checksum.
+	verifies := want.GetDirection() != pb.Transfer_UPLOAD && !want.GetRemoveSource() && declaresChecksum(want)
+	if verifies && conflict.GetReason() == string(errcode.ContentChanged) {
+		return got, true, nil
+	}
+	return got, false, explainConflict(conflict, got)
 }
 
 // explainConflict returns the error for an id of the user that belongs to the transfer t.
-func explainConflict(conflict *pb.Error, t, want *pb.Transfer) error {
-	verifies := want.GetDirection() != pb.Transfer_UPLOAD && !want.GetRemoveSource() && declaresChecksum(want)
-	if verifies && conflict.GetReason() == string(errcode.ContentChanged) {
-		return wrongChecksum(want)
-	}
+func explainConflict(conflict *pb.Error, t *pb.Transfer) error {
 	e := &cli.Error{Code: conflict.GetCode(), Message: errcode.WithoutAdvice(conflict.GetMessage())}
 	if client.Terminal(t.GetStatus()) {
 		e.Message += "; choose another --id"
