@@ -1,5 +1,6 @@
 """The methods for transfers, completion groups and syncs."""
 
+import contextlib
 import logging
 import os
 import pathlib
@@ -11,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from . import _environment
 from ._content import Content, Readable, open_content
-from ._errors import Error, Object, describe, failure, from_api
+from ._errors import Error, Object, describe, failure, from_api, redact
 from ._fetch import Fetch, fetch_request
 from ._node import Node, parse
 from ._options import ID, FetchOptions, Headers, Options, Place, to_endpoint, to_fields
@@ -78,7 +79,8 @@ class Client:
     def ls(self, url: Place, *, recursive: bool = False, headers: Headers | None = None) -> list[Object]:
         """Return the entries of a folder, or the entry of a file. Raise Error if the listing is incomplete."""
         place = to_endpoint(url) | to_fields({"headers": headers} if headers else {})
-        entries = list(self._entries("PlaceService/ListEntries", {"place": place, "recursive": recursive}))
+        with _prefixed_errors(f"cannot list {redact(place.get('url', ''))}"):
+            entries = list(self._entries("PlaceService/ListEntries", {"place": place, "recursive": recursive}))
         for entry in entries:
             if error := entry.get("error"):
                 raise from_api({**error, "message": f"cannot list {entry['path']}: {error.get('message', '')}"})
@@ -276,12 +278,8 @@ class Client:
         return (entry for page in pages for entry in parse(page).get("entries", []))
 
     def _create(self, request: Object, retry_failed: bool) -> Object:
-        try:
+        with _prefixed_errors(describe(request["transfer"])):
             created = self.call("TransferService/CreateTransfer", request, idempotent=True)
-        except Error as error:
-            if not error.code.startswith("url."):  # an invalid URL cannot be redacted reliably
-                error.message = f"{describe(request['transfer'])}: {error.message}"
-            raise
         if retry_failed and created["status"] == "FAILED":
             retried = self._service.retry(lambda node: _retry_failed(node, created["id"]))
             return _with_secret(retried, created)
@@ -289,6 +287,17 @@ class Client:
 
     def _only_makes_dry_runs(self, name: ID) -> bool:
         return bool(self.call("SyncService/GetSync", {"name": name}, idempotent=True).get("onlyDryRuns"))
+
+
+@contextlib.contextmanager
+def _prefixed_errors(subject: str) -> Iterator[None]:
+    """Prefix the message of an error with its subject."""
+    try:
+        yield
+    except Error as error:
+        if not error.code.startswith("url."):  # an invalid URL cannot be redacted reliably
+            error.message = f"{subject}: {error.message}"
+        raise
 
 
 def _completed(subject: str, work: Object) -> Object:

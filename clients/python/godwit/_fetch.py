@@ -89,7 +89,7 @@ class Fetch:
         filters = {"destination": result["destination"]["url"], "statuses": ["COMPLETED"]}
         completed = self._client.transfers(**filters, order_by="finish_time desc", page_size=_HISTORY_SIZE)
         writer = next((t for t in completed if t["id"] == result["id"] or not t.get("skipped")), result)
-        return any(_label(writer, name) != _label(self._request, name) for name in (_SOURCE_LABEL, _CONTENT_LABEL))
+        return not _has_same_request(writer, self._request)
 
     def _history(self) -> list[Object]:
         """Return the latest transfers to the destination, unfinished ones first."""
@@ -108,7 +108,7 @@ class Fetch:
                 self._client.cancel(last["id"])
             elif not last.get("stalled"):
                 raise Error("dest.busy", f"{describe(last)} is writing to this destination; wait for it or cancel it")
-        elif current := self._find_current():
+        elif current := self._find_current(last):
             return current
         elif same_source and last["status"] == "FAILED":
             if int(last.get("progress", {}).get("bytesDone", 0)):
@@ -117,11 +117,16 @@ class Fetch:
         seen = sorted((t["id"], t["createTime"]) for t in history)
         return self._submit("fetch-" + _hash(self._filter, seen))
 
-    def _find_current(self) -> Object | None:
-        """Return the completed transfer whose source and file are both unchanged, if there is one."""
-        if not self._request.get("checksums"):  # with a checksum, the source need not be asked
-            with contextlib.suppress(Error):  # a new transfer reports the error, or outlasts it
-                return self._client.call("TransferService/FindResult", {"transfer": self._request}).get("transfer")
+    def _find_current(self, last: Object) -> Object | None:
+        """Return the completed transfer whose file is up to date, if there is one."""
+        request: Object = {"transfer": self._request}
+        if self._request.get("checksums"):  # the source need not be asked, and an untouched file need not be read
+            if last.get("status") != "COMPLETED" or not _has_same_request(last, self._request):
+                return None
+            known = {"id": last["id"], "destination": {"url": last["destination"]["url"]}}
+            request = {"transfer": self._request | known, "destination_only": True}
+        with contextlib.suppress(Error):  # a new transfer reports the error, or outlasts it
+            return self._client.call("TransferService/FindResult", request).get("transfer")
         return None
 
     def _join(self, transfer: Object, first_round: bool) -> Object | None:
@@ -199,6 +204,10 @@ def _parse_checksum(checksum: str) -> dict[str, str]:
 
 def _is_stopped(transfer: Object) -> bool:
     return transfer["status"] == "PAUSED" or bool(transfer.get("stalled"))
+
+
+def _has_same_request(transfer: Object, request: Object) -> bool:
+    return all(_label(transfer, name) == _label(request, name) for name in (_SOURCE_LABEL, _CONTENT_LABEL))
 
 
 def _label(transfer: Object, name: str) -> str:

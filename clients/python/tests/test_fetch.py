@@ -104,6 +104,23 @@ class WithTLS(unittest.TestCase):
         self.assertEqual(self.fetch(checksum=sha256(NEW)).read_bytes(), NEW)
         self.assertEqual(list(self.client.transfers(search=self.folder.name, unacknowledged=True)), [])
 
+    def test_intact_file_needs_no_new_transfer(self):
+        self.path.write_bytes(OLD)
+        for count, path in enumerate([self.path, self.folder / "b.csv", "sub/"], 1):
+            with self.subTest(path):
+                file = self.fetch(path=path, checksum=sha256(OLD))
+                self.fetch(path=path, checksum=sha256(OLD))
+                file.touch()
+                self.fetch(path=path, checksum=sha256(OLD))
+                self.assertEqual(len(self.transfers()), count)
+        file.write_bytes(NEW)
+        self.assertEqual(self.fetch(path=path, checksum=sha256(OLD)).read_bytes(), OLD)
+
+    def test_error_of_ls_names_the_folder(self):
+        with self.raises("source.not_found") as caught:
+            self.client.ls(self.path)
+        self.assertIn(self.path.as_uri(), str(caught.exception))
+
     def test_invalid_arguments(self):
         for checksum in "", "sha256:", "crc:00", "abc", "md5:abc":
             with self.subTest(checksum), self.raises("checksum.invalid"):
