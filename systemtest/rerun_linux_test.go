@@ -5,6 +5,7 @@ package systemtest
 import (
 	"bytes"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -16,6 +17,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"godwit"
 )
@@ -150,6 +152,34 @@ func TestStartAfterAcknowledgeVerifiesTheEarlierDownload(t *testing.T) {
 	wantKind(t, "a damaged file", err, godwit.ErrChecksum)
 	if w.held.Load() != 1 || readFile(r.Path) != damaged {
 		t.Errorf("after %d requests, the file has %q", w.held.Load(), readFile(r.Path))
+	}
+}
+
+func TestStartWithIDChecksTheFile(t *testing.T) {
+	w := newWorld(t)
+	w.release()
+	m := w.open()
+	r := w.get("/held", "film")
+	r.ID = "film"
+	r.Overwrite = true
+	r.Header = http.Header{"Authorization": {"Bearer first"}}
+	must(w.run(m, r))
+	r.Header = http.Header{"Authorization": {"Bearer renewed"}}
+	for name, change := range map[string]func() error{
+		"no change": func() error { return nil },
+		"chmod":     func() error { return os.Chmod(r.Path, 0o640) },
+		"touch":     func() error { return os.Chtimes(r.Path, time.Time{}, time.Unix(2e9, 0)) },
+		"restore":   func() error { return errors.Join(os.Remove(r.Path), os.WriteFile(r.Path, []byte(content), 0o600)) },
+	} {
+		check(t, change())
+		if got := must(m.Start(w.ctx, r)); !got.SourceNotAsked || w.held.Load() != 1 {
+			t.Errorf("%s: after %d requests, the state is %+v", name, w.held.Load(), got)
+		}
+	}
+	check(t, os.WriteFile(r.Path, []byte(strings.ToUpper(content)), 0o600))
+	must(w.run(m, r))
+	if got := readFile(r.Path); got != content {
+		t.Errorf("after an edit, the file has %q", got)
 	}
 }
 
