@@ -74,7 +74,8 @@ var settingNames = map[string]string{
 
 // differingField returns the name of the first field in which two messages of one type differ, or "".
 func differingField(a, b proto.Message) string {
-	x, y := a.ProtoReflect(), b.ProtoReflect()
+	x := a.ProtoReflect()
+	y := b.ProtoReflect()
 	fields := x.Descriptor().Fields()
 	for i := range fields.Len() {
 		f := fields.Get(i)

@@ -50,7 +50,8 @@ func TestRenewedBy(t *testing.T) {
 func FuzzTokenSubject(f *testing.F) {
 	f.Add(jwt(`{"sub":"ann"}`))
 	f.Fuzz(func(t *testing.T, token string) {
-		if got, resigned := tokenSubject(token), tokenSubject(token+"x"); got != resigned {
+		got := tokenSubject(token)
+		if resigned := tokenSubject(token + "x"); got != resigned {
 			t.Errorf("another signature changes the subject from %q to %q", got, resigned)
 		}
 	})

@@ -60,17 +60,12 @@ func completionRow(a *cli.App, g *pb.CompletionGroup) *pb.StatusRow {
 	switch {
 	case g.GetStatus() == pb.CompletionGroup_OPEN:
 		steps{"enable", "rm"}.advise(a, row)
-	case g.GetMembers().GetFailed() > 0 && mayRetry(g.GetError()):
+	case g.GetMembers().GetFailed() > 0 && errcode.AllowsRetry(g.GetError().GetReason(), g.GetError().GetMessage()):
 		steps{"retry", "rm"}.advise(a, row)
 	default:
 		steps{"show", "rm"}.advise(a, row)
 	}
 	return row
-}
-
-// mayRetry reports whether the error of a completion group allows a retry. Servers of 0.8.0 send no reason.
-func mayRetry(e *pb.Error) bool {
-	return e.GetReason() != string(errcode.NoRetry) && !strings.Contains(e.GetMessage(), "; to start over, use 'godwit")
 }
 
 func taskRow(a *cli.App, t *pb.Task, lostGroup bool, now time.Time) *pb.StatusRow {
