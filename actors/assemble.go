@@ -267,7 +267,7 @@ func (s *System) admissionConfig() admission.Config {
 		Slots:           s.cfg.Slots,
 		Elastic:         s.cfg.elastic(),
 		SlotsOf:         s.cfg.SlotsOf,
-		GivesUpHosts:    s.cfg.OnDemand,
+		AbandonsHosts:   s.cfg.OnDemand,
 		HostRules:       s.cfg.HostRules,
 		Gates:           s.cfg.Gates,
 		NodeConnections: admission.NodeConnections(s.cfg.Buffers.Budget(), s.cfg.OpenFiles),

@@ -174,7 +174,7 @@ func (s *shard) Receive(ctx actor.Context) {
 		s.toRunning(ctx, msg.ID, msg)
 	case *admission.Preempt:
 		s.toRunning(ctx, msg.ID, msg)
-	case *admission.HostDead:
+	case *admission.HostAbandoned:
 		s.toRunning(ctx, msg.ID, msg)
 	case *admission.Broken:
 		s.onBroken(ctx, msg)

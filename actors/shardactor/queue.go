@@ -27,7 +27,7 @@ func (s *shard) proceed(ctx actor.Context, t *transferRow) {
 			Rank:      request.Rank(e.Priority(), e.Created()),
 			Started:   e.Started,
 			NotBefore: e.NotBefore(),
-			Patient:   e.Patient(),
+			LongRetry: e.Patient(),
 		})
 	case e.NeedsCleanup:
 		s.activate(ctx, t, nil)

@@ -112,9 +112,9 @@ type transferActor struct {
 	connections int
 	// path counts and limits the bytes on the node's network links. It is nil before the first request.
 	path *admission.Path
-	// deadHostErr is nil unless the host was known to be dead when the transfer got its slot. The transfer
+	// abandonErr is nil unless the host was abandoned when the transfer got its slot. The transfer
 	// may then fail with this error instead of sending a request.
-	deadHostErr *errcode.Error
+	abandonErr *errcode.Error
 	// firstResponse is when the run got its first response. The speed that is reported to admission is
 	// measured from then on.
 	firstResponse firstResponse
@@ -315,7 +315,6 @@ func (t *transferActor) onEvent(ctx actor.Context, msg *eventReported) {
 	}
 	raisePanic(msg.event)
 	t.reportBusyHost(ctx, msg.event)
-	t.reportFailedRequest(ctx, msg.event)
 	_ = t.apply(ctx, msg.event)
 	if _, opened := msg.event.(transfer.Opened); opened && t.nextTick != nil && t.nextTick.Stop() {
 		t.nextTick.Reset(publishInterval)

@@ -30,7 +30,7 @@ func (t *transferActor) Execute(ctx actor.Context, e any) {
 	case transfer.Persist:
 		t.persist(ctx, false)
 	case transfer.Open:
-		if !t.failWithHost(ctx, t.deadHostErr) && !t.describeSource(ctx, e) {
+		if !t.failWithHost(ctx, t.abandonErr) && !t.describeSource(ctx, e) {
 			t.open(ctx, e)
 		}
 	case transfer.CheckSource:
@@ -92,7 +92,7 @@ func (t *transferActor) queue(ctx actor.Context, e transfer.Queue) {
 		Rank:      request.Rank(t.state.Spec.Priority, t.state.Created),
 		Started:   hasRun(&t.state),
 		NotBefore: e.NotBefore,
-		Patient:   t.state.SharesProbes(),
+		LongRetry: t.state.SharesProbes(),
 	})
 }
 

@@ -17,99 +17,123 @@ import (
 	"godwit/transfer/request"
 )
 
-// Admission finds out which hosts are dead from the failed requests of all transfers.
-
-// reportFailedRequest tells admission whether the host has responded to a request that has failed.
-func (t *transferActor) reportFailedRequest(ctx actor.Context, ev transfer.Event) {
-	failed, ok := ev.(transfer.OpenFailed)
-	if !ok {
+// reportAttempt tells admission the outcome of an attempt, if an event has one. before is the state before the event.
+func (t *transferActor) reportAttempt(ctx actor.Context, ev transfer.Event, before *transfer.State) {
+	if t.state.Spec.HostKey() == "" {
 		return
 	}
-	responded := t.hostResponded(failed.Err)
-	if responded || t.state.FailsWithHost() {
-		ctx.Send(t.cfg.Admission, &admission.RequestFailed{ID: t.ID, Err: failed.Err, Responded: responded, Listed: t.state.Spec.Listed})
+	var report *admission.Attempt
+	switch ev := ev.(type) {
+	case transfer.HostAway: // it takes the place of an attempt
+	case transfer.Resume, transfer.Retry: // the user may know that the host is back
+		report = t.newReport(false)
+	case transfer.OpenFailed:
+		report = t.openFailureReport(ev, before)
+	default:
+		report = t.longRetryReport(ev, before)
+	}
+	if report != nil {
+		ctx.Send(t.cfg.Admission, report)
 	}
 }
 
+// openFailureReport returns the report of an attempt whose first request failed, or nil.
+func (t *transferActor) openFailureReport(ev transfer.OpenFailed, before *transfer.State) *admission.Attempt {
+	if ev.Final { // admission caused it
+		return nil
+	}
+	responded := hostResponded(before, ev.Err)
+	abandonable := !responded && before.FailsWithHost()
+	report := t.longRetryReport(ev, before)
+	if report == nil {
+		if !responded && !abandonable {
+			return nil
+		}
+		report = t.newReport(false)
+	}
+	report.Responded = responded
+	if abandonable {
+		report.Abandonable = true
+		report.Err = ev.Err
+	}
+	return report
+}
+
+// longRetryReport returns the report for an event that shows a long-retry transfer that its host is down or back, or nil.
+func (t *transferActor) longRetryReport(ev transfer.Event, before *transfer.State) *admission.Attempt {
+	s := &t.state
+	if !s.SharesProbes() {
+		return nil
+	}
+	_, flowing := ev.(transfer.Flowing)
+	outage := s.Err != nil && s.Outlasts(s.Err) && s.Phase != transfer.PhaseCompleted
+	ended := s.Phase.Terminal() && s.Phase != before.Phase && s.Phase != transfer.PhaseCanceled && !s.Skipped
+	switch {
+	case flowing:
+		return t.newReport(true)
+	case outage && s.Outages > before.Outages && !isLocal(s.Err.Code):
+		return t.outageReport(ev)
+	case !outage && (ended || s.Failures > before.Failures):
+		return t.newReport(s.Phase == transfer.PhaseCompleted)
+	}
+	return nil
+}
+
 // hostResponded reports whether an error is not a failure to reach the transfer's own host.
-func (t *transferActor) hostResponded(err *errcode.Error) bool {
+func hostResponded(s *transfer.State, err *errcode.Error) bool {
 	switch err.Code {
 	case errcode.Connect, errcode.Reset, errcode.Timeout, errcode.TLSHandshake, errcode.DNS, errcode.DNSTemporary, errcode.Offline:
-		return t.isFromOtherHost(err)
+		return isFromOtherHost(s, err)
 	}
 	return true
 }
 
-// isFromOtherHost reports whether a request has failed at the target of a redirect, or at a proxy.
-func (t *transferActor) isFromOtherHost(err *errcode.Error) bool {
-	server := t.state.Server()
+// isFromOtherHost reports whether a request failed at the target of a redirect, or at a proxy.
+func isFromOtherHost(s *transfer.State, err *errcode.Error) bool {
+	server := s.Server()
 	namesHost := err.Subject != "" && !strings.Contains(err.Subject, "/")
 	return server.Scheme().OverHTTP() && namesHost && !strings.EqualFold(err.Subject, server.Host())
 }
 
-// onHostDead ends the wait for a first response.
-func (t *transferActor) onHostDead(ctx actor.Context, msg *admission.HostDead) {
+// onHostAbandoned ends the wait for a first response.
+func (t *transferActor) onHostAbandoned(ctx actor.Context, msg *admission.HostAbandoned) {
 	if t.firstResponse.run != t.run {
 		t.failWithHost(ctx, msg.Err)
 	}
 }
 
-// failWithHost reports whether it has failed a running transfer. The verdict is nil unless the host is dead.
-func (t *transferActor) failWithHost(ctx actor.Context, verdict *errcode.Error) bool {
-	if verdict == nil || !t.state.FailsWithHost() {
+// failWithHost reports whether it failed a running transfer. The error is nil unless the host is abandoned.
+func (t *transferActor) failWithHost(ctx actor.Context, err *errcode.Error) bool {
+	if err == nil || !t.state.FailsWithHost() {
 		return false
 	}
-	_ = t.apply(ctx, transfer.OpenFailed{Err: verdict, Final: true})
+	_ = t.apply(ctx, transfer.OpenFailed{Err: err, Final: true})
 	return true
 }
 
-// reportAttempt tells admission whether an event of a patient transfer shows that its host is away or back.
-func (t *transferActor) reportAttempt(ctx actor.Context, ev transfer.Event, before *transfer.State) {
-	s := &t.state
-	if !s.SharesProbes() || s.Spec.HostKey() == "" {
-		return
-	}
-	away := s.Err != nil && s.Outlasts(s.Err) && s.Phase != transfer.PhaseCompleted
-	ended := s.Phase.Terminal() && s.Phase != before.Phase && s.Phase != transfer.PhaseCanceled && !s.Skipped
-	switch ev.(type) {
-	case transfer.HostAway:
-		return
-	case transfer.Flowing:
-		ctx.Send(t.cfg.Admission, t.attempt(true))
-		return
-	case transfer.Resume, transfer.Retry: // the user may know that the host is back
-		ctx.Send(t.cfg.Admission, t.attempt(false))
-		return
-	}
-	switch {
-	case away && s.Outages > before.Outages && !isLocal(s.Err.Code):
-		ctx.Send(t.cfg.Admission, t.failedAttempt(ev))
-	case !away && (ended || s.Failures > before.Failures):
-		ctx.Send(t.cfg.Admission, t.attempt(s.Phase == transfer.PhaseCompleted))
-	}
-}
-
-// attempt returns the report of the current attempt.
-func (t *transferActor) attempt(delivered bool) *admission.Attempted {
+// newReport returns a report of the current attempt without an error.
+func (t *transferActor) newReport(delivered bool) *admission.Attempt {
 	spec := &t.state.Spec
-	report := &admission.Attempted{
+	report := &admission.Attempt{
 		ID:        t.ID,
 		Host:      string(spec.HostKey()),
 		ReplyTo:   t.Reports,
-		Listed:    spec.Listed || spec.CompletionGroup != "",
-		List:      cmp.Or(spec.ListID, spec.CompletionGroup),
+		LongRetry: t.state.SharesProbes(),
 		Began:     t.granted,
+		Listed:    spec.Listed,
 		Delivered: delivered,
-		HasBytes:  t.state.HighWater > 0,
 	}
-	if delivered && report.Listed {
-		report.Recheck = t.cfg.recheck(&t.state)
+	if spec.Listed || spec.CompletionGroup != "" {
+		report.List = cmp.Or(spec.ListID, spec.CompletionGroup)
+		if delivered {
+			report.Canary = t.cfg.canary(&t.state)
+		}
 	}
 	return report
 }
 
-// recheck returns the value for [admission.Attempted.Recheck] after a delivery. The function outlives the actor.
-func (c *Config) recheck(s *transfer.State) func(context.Context) bool {
+// canary returns the value for [admission.Attempt.Canary] after a delivery. The function outlives the actor.
+func (c *Config) canary(s *transfer.State) func(context.Context) bool {
 	// A POST must not be sent again, and a file server may deliver a file only once.
 	isGet := s.Spec.Source.Scheme().OverHTTP() && cmp.Or(s.Spec.Method, "GET") == "GET"
 	if !isGet || s.Spec.Direction != request.Download {
@@ -128,34 +152,49 @@ func (c *Config) recheck(s *transfer.State) func(context.Context) bool {
 	}
 }
 
-// failedAttempt returns the report of an attempt that has failed with an event.
-func (t *transferActor) failedAttempt(ev transfer.Event) *admission.Attempted {
-	report := t.attempt(false)
+// outageReport returns the report of a long-retry attempt that failed with an event.
+func (t *transferActor) outageReport(ev transfer.Event) *admission.Attempt {
+	report := t.newReport(false)
 	report.Err = t.state.Err
 	cfg := t.cfg
 	spec := t.state.Spec
 	isForwarded := spec.Source.Scheme().Proxy == place.HTTPProxy && cmp.Or(spec.Source.Network.Proxy, spec.Source.Network.HTTPProxy) != ""
 	const serviceUnavailable = 503
 	report.MayBeFromProxy = isForwarded && report.Err.Status == serviceUnavailable && report.Err.RetryAfter == 0
-	report.Recheck = func(ctx context.Context) bool {
+	report.Canary = func(ctx context.Context) bool {
 		kept := cfg.KeptFile(ctx, &spec)
 		if kept == nil {
 			return false
 		}
 		kept.Spec.Source.TakeProxyVariables(&spec.Source.Network) // or else a wrong proxy would look like a dead link
-		recheck := cfg.recheck(kept)
-		return recheck != nil && recheck(ctx)
+		canary := cfg.canary(kept)
+		return canary != nil && canary(ctx)
 	}
+	redirected := false
 	switch ev.(type) {
 	case transfer.StoreFailed, transfer.SendFailed:
 		report.FailedHost = string(hostlimit.KeyOf(t.state.Spec.Destination.Place))
 	case transfer.OpenFailed, transfer.FetchFailed:
-		if t.isFromOtherHost(report.Err) {
+		if isFromOtherHost(&t.state, report.Err) {
 			report.FailedHost = strings.ToLower(report.Err.Subject)
-			report.Redirected = true
+			redirected = true
 		}
 	}
+	if report.FailedHost != "" && !redirected {
+		report.Canary = nil // it says nothing about the destination
+	}
+	report.MayBeBroken = t.state.HighWater == 0 && mayBeBrokenLink(report.Err, redirected)
 	return report
+}
+
+// mayBeBrokenLink reports whether an error may be that of a broken link. A host that is busy or does not respond is left
+// to its circuit breaker.
+func mayBeBrokenLink(err *errcode.Error, redirected bool) bool {
+	const badGateway, gatewayTimeout = 502, 504
+	if err.IsResponse() {
+		return err.MayConcernOneFile() || err.Status == badGateway || err.Status == gatewayTimeout
+	}
+	return err.Code == errcode.DNS || err.Code == errcode.TLSVerify || redirected
 }
 
 // onBroken ends the patience of a transfer that still fails. Its usual retries remain.

@@ -44,8 +44,8 @@ func (t *transferActor) OnRequest(ctx actor.Context, request any, sender *actor.
 		t.onShare(ctx, msg)
 	case *admission.Preempt:
 		t.onPreempt(ctx, msg)
-	case *admission.HostDead:
-		t.onHostDead(ctx, msg)
+	case *admission.HostAbandoned:
+		t.onHostAbandoned(ctx, msg)
 	case *admission.Broken:
 		t.onBroken(ctx)
 	case *TurnRevoked:
@@ -58,13 +58,13 @@ func (t *transferActor) onGranted(ctx actor.Context, msg *admission.Granted) {
 		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
 		return
 	}
-	if msg.Away != nil && t.state.TakesHostError(msg.Away) {
-		_ = t.apply(ctx, transfer.HostAway{Err: msg.Away})
+	if msg.HostErr != nil && t.state.TakesHostError(msg.HostErr) {
+		_ = t.apply(ctx, transfer.HostAway{Err: msg.HostErr})
 		return
 	}
 	t.granted = time.Now()
 	t.connections = msg.Connections
-	t.deadHostErr = msg.Verdict
+	t.abandonErr = msg.AbandonErr
 	t.run.Share(msg.Connections, nil)
 	if !t.awaitTrial(ctx) {
 		t.useSlot(ctx)

@@ -10,75 +10,103 @@ import (
 	"godwit/transfer/errcode"
 )
 
-func TestFileIsBrokenOnlyIfOthersArrive(t *testing.T) {
-	page := errcode.Errorf(errcode.WebPage, "a page")
-	unknown := errcode.Errorf(errcode.DNS, "unknown")
-	status := func(n int) *errcode.Error { return &errcode.Error{Code: errcode.StatusRetry, Status: n} }
+func TestFileIsBrokenOnlyWhileItsHostDelivers(t *testing.T) {
 	// Each word is an attempt at a file, which fails unless it has a plus sign. The file z is on a host of its own.
-	// A dot is a minute.
+	// A dot is ten seconds. Canary requests pass after "up", which is the default, and fail after "down".
+	rounds := func(n int, round string) string { return strings.Repeat(" . "+round+" ", n) }
 	for name, c := range map[string]struct {
-		err              *errcode.Error
+		status           int
+		noCanary         bool
 		attempts, broken string
 	}{
-		"a dead link":                 {page, "+a x +b x x", "x"},
-		"a dead section":              {status(500), "x y +a x y x y", "x y"},
-		"the last link":               {page, "+a +b x x x", "x"},
-		"a dead domain":               {unknown, "z +a z z . z", "z"},
-		"one URL with 502":            {status(502), "x +a x x", "x"},
-		"not yet recurring":           {page, "x +a x", ""},
-		"alone":                       {status(500), "x x x . x", ""},
-		"a portal in the middle":      {page, "+a +b +c x y x y x y . x y", ""},
-		"a portal after a pause":      {page, "+a +b . x x x x", ""},
-		"a portal that returns":       {page, "x y w x y w x y w +x +a y w y w y w", ""},
-		"a VPN that connects late":    {unknown, "z +a z z z z", ""},
-		"a VPN that drops at the end": {unknown, "+a +b x x x . x", ""},
-		"a server that fails at last": {status(502), "+a +b x x x . x", ""},
-		"only another host delivers":  {status(500), "+a . x +z x x . x", ""},
-		"a busy server":               {status(503), "x +a x +b x x", ""},
-		"a broken connection":         {errcode.Errorf(errcode.Reset, "reset"), "x +a x +b x x", ""},
+		"a broken link":              {500, true, "+a x" + rounds(7, "+a x"), "x"},
+		"the last link":              {502, false, "+a +b" + rounds(7, "x"), "x"},
+		"a broken section":           {500, false, "x y +a" + rounds(7, "x y"), "x y"},
+		"a dead domain":              {502, false, "z +a" + rounds(7, "z"), "z"},
+		"a repeated list":            {500, false, rounds(7, "x"), "x"},
+		"one hiccup of another file": {500, false, "+a" + rounds(7, "x b +b"), "x"},
+		"after an outage":            {502, false, "+a down" + rounds(9, "x y") + "up +y" + rounds(7, "x"), "x"},
+		"the last upload":            {500, true, "+a +b x" + rounds(7, "x"), "x"},
+		"two of ten uploads":         {500, true, "+a +b x y +c +d +e +f +g +h" + rounds(7, "x y"), "x y"},
+
+		"within the grace period":         {500, false, "+a x +a x +a x +a x +a x +a x", ""},
+		"too few strikes":                 {500, false, "+a x . . . . . . . +a x +a x +a x", ""},
+		"nothing delivered":               {500, false, "down" + rounds(20, "x"), ""},
+		"a sudden outage":                 {500, false, "+a +b down" + rounds(20, "x y"), ""},
+		"a gradual outage":                {502, false, "+a x +b y +c x +d y x +e down" + rounds(20, "x y"), ""},
+		"files recover":                   {502, false, "+a" + rounds(20, "x y . x y . x +y"), ""},
+		"a flapping host":                 {502, false, "+a" + rounds(20, "up x . x . down x . x . x"), ""},
+		"a gradual recovery":              {502, false, "+a down" + rounds(9, "v w x y") + "up +v w x y . w x y . +w x y . x y . +x y . y", ""},
+		"only another host delivers":      {500, false, "+a down" + rounds(20, "+z x"), ""},
+		"uploads fail after a pause":      {500, true, "+a +b" + rounds(20, "x"), ""},
+		"uploads fail gradually":          {500, true, "+a +b +c +d +e +f x +g +h y" + rounds(20, "x y"), ""},
+		"half of the uploads fail":        {500, true, "+a x +b y +c" + rounds(20, "x y"), ""},
+		"a gateway fails at the last one": {502, true, "+a +b x" + rounds(20, "x"), ""},
 	} {
-		all := newLists()
+		ls := newLists()
 		now := at(0)
+		up := true
 		var broken []string
 		for word := range strings.FieldsSeq(c.attempts) {
-			if word == "." {
-				now = now.Add(time.Minute)
+			switch word {
+			case ".":
+				now = now.Add(10 * time.Second)
+				continue
+			case "up", "down":
+				up = word == "up"
 				continue
 			}
 			id, delivered := strings.CutPrefix(word, "+")
-			msg := &Attempted{ID: id, Host: "h", Listed: true, Began: now.Add(time.Millisecond), Delivered: delivered}
+			a := &Attempt{ID: id, Host: "h", LongRetry: true, Listed: true, Began: now.Add(time.Millisecond), Delivered: delivered}
 			if id == "z" {
-				msg.Host = "other"
+				a.Host = "other"
+			}
+			if !c.noCanary {
+				a.Canary = func(context.Context) bool { return up }
 			}
 			if !delivered {
-				msg.Err = c.err
+				a.Err = &errcode.Error{Code: errcode.StatusRetry, Status: c.status}
+				a.MayBeBroken = true
 			}
 			now = now.Add(10 * time.Millisecond)
-			if isBroken, _ := all.attempted(msg, now); isBroken {
+			isBroken, canary := ls.record(a, now)
+			if isBroken {
 				broken = append(broken, id)
 			}
+			if canary != nil {
+				canary.run(t.Context())
+				canary.record(now)
+			}
 		}
+		slices.Sort(broken)
 		if !slices.Equal(broken, strings.Fields(c.broken)) {
 			t.Errorf("%s: the files %q are broken, want %q", name, broken, c.broken)
 		}
 	}
 }
 
-func TestWitnessIsRarelyRepeated(t *testing.T) {
-	for failedHost, want := range map[string][2]int{"": {10, 25}, "destination": {0, 0}} {
-		all := newLists()
-		refuse := func(context.Context) bool { return false }
-		all.attempted(&Attempted{ID: "a", Host: "h", Listed: true, Delivered: true, Recheck: refuse}, at(0))
-		repeats := 0
-		for away := time.Minute; away < 14*24*time.Hour; away += time.Minute {
-			now := at(0).Add(away)
-			failure := &Attempted{ID: "x", Host: "h", FailedHost: failedHost, Listed: true, Began: now, Err: errcode.Errorf(errcode.WebPage, "a page")}
-			if _, witness := all.attempted(failure, now); witness != nil {
-				repeats++
+func TestCanaryRequestsAreRareInAnOutage(t *testing.T) {
+	fail := func(context.Context) bool { return false }
+	for name, c := range map[string]struct {
+		canary      func(context.Context) bool
+		least, most int
+	}{
+		"source":      {fail, 10, 25},
+		"destination": {nil, 0, 0},
+	} {
+		ls := newLists()
+		ls.record(&Attempt{ID: "a", Host: "h", LongRetry: true, Listed: true, Delivered: true, Canary: fail}, at(0))
+		sent := 0
+		for age := time.Minute; age < 14*24*time.Hour; age += time.Minute {
+			now := at(0).Add(age)
+			a := &Attempt{ID: "x", Host: "h", LongRetry: true, Listed: true, Began: now, MayBeBroken: true, Canary: c.canary}
+			a.Err = errcode.Errorf(errcode.WebPage, "a page")
+			if _, canary := ls.record(a, now); canary != nil {
+				sent++
 			}
 		}
-		if repeats < want[0] || repeats > want[1] {
-			t.Errorf("after failures at %q, the witness was repeated %d times, want %d to %d", failedHost, repeats, want[0], want[1])
+		if sent < c.least || sent > c.most {
+			t.Errorf("failures at the %s caused %d canary requests, want %d to %d", name, sent, c.least, c.most)
 		}
 	}
 }

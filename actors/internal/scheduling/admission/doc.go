@@ -83,15 +83,22 @@
 //   - A new coordinator does not know the earlier leases. Every coordinator, new or not, therefore gives no node more
 //     than an equal part for 4 s after the first demand for a host. Of a stated limit a new one gives no node more than
 //     that node has, until all nodes have reported or 5 s have passed.
-//   - With [Config.GivesUpHosts], a host is down after 12 failures in a row without a response, and its jobs then try
-//     one at a time. It is dead after 10 minutes, or after 210 s if it has never responded while other hosts have. Its
-//     downloads then fail without a request, except those that have stored bytes, have mirrors, or have their own
-//     number of retries or timeout for the first byte. Failures that a lost network may have caused do not count.
-//   - Patient transfers give up only a host that has never responded, and each has an attempt of its own first. On
-//     every node, those that have found a host away share one probe after 12 such attempts in a row. A job that has been
-//     held for nine minutes is granted the host's last error in place of an attempt. The first attempt that moves bytes
-//     or gets a response about its file ends the hold; see absences.go.
-//   - A file of a patient list is [Broken] if its error recurs while other files of that list arrive; see broken.go.
+//
+// # Circuit breakers
+//
+// Jobs report each [Attempt], and a circuit breaker decides from these reports whether a host is down:
+//
+//	         12 failures in a row          no response for minutes
+//	closed ------------------------> open -------------------------> abandoned
+//	   ^                              |                                  |
+//	   +---------- success -----------+----------------------------------+
+//
+// An open breaker lets single jobs run as probes, at growing intervals. A response about one file, such as status 404
+// or 500, is a success. Only a node with [Config.AbandonsHosts] abandons hosts. It may abandon a host that never
+// responded even before its breaker opens. Each download of an abandoned host fails once it has had one attempt.
+//
+// Long-retry jobs use their own instance of the breaker, so that a command does not inherit an outage that is days old.
+// Whether one file of a long-retry list is [Broken] is a separate decision; see broken.go.
 //
 // # Invariants
 //
@@ -107,10 +114,11 @@
 // Read slots.go for the messages, then scheduler.go and host.go, and queue.go and queue_groups.go for the order of
 // jobs. scheduler_shares.go divides connections, scheduler_running.go and scheduler_light.go have the jobs without a
 // slot, and scheduler_preempt.go has preemption. For leases, read renew.go, scheduler_leases.go and policy.go on the
-// side of the node, and then coordinator.go and hostlimit.go. Three parts stand alone. balance.go reports the node's
-// load, and gives shards to nodes with more capacity. [Memory] shares buffers among jobs. [Links], in the files
-// bandwidth_*.go, counts and delays the bytes on the node's network links; package transfer/link decides whether a
-// transfer may use a link.
+// side of the node, and then coordinator.go and hostlimit.go. For circuit breakers, read breaker.go,
+// scheduler_breakers.go and the scenarios in testdata. Three parts stand alone. balance.go reports the node's load, and
+// gives shards to nodes with more capacity. [Memory] shares buffers among jobs. [Links], in the files bandwidth_*.go,
+// counts and delays the bytes on the node's network links; package transfer/link decides whether a transfer may use a
+// link.
 //
-// docs/adr/host-leases.md and docs/adr/placement.md have the reasons for this design.
+// docs/adr/host-leases.md, docs/adr/placement.md and docs/adr/breakers.md have the reasons for this design.
 package admission

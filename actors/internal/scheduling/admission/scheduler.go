@@ -3,7 +3,6 @@ package admission
 import (
 	"cmp"
 	"container/heap"
-	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -57,8 +56,7 @@ type scheduler struct {
 	queuedSizes map[*waiter]int
 	// loginKey is the key of the pseudonyms in pauses.
 	loginKey func() []byte
-	outages  outages
-	absences absences
+	breakers *breakers
 	lists    lists
 	// inClass counts the running jobs, and lightLimit is the current limit for the light ones.
 	inClass    [classes]int
@@ -126,7 +124,7 @@ func newScheduler(slots, hostConnections int) *scheduler {
 		parked:      map[command]*queue{},
 		delayed:     &waiters{before: byTime},
 		held:        map[int]*waiters{},
-		absences:    absences{of: map[absenceKey]*absence{}, foundBy: map[string]absenceKey{}},
+		breakers:    newBreakers(),
 		lists:       newLists(),
 	}
 }
@@ -138,11 +136,11 @@ func (s *scheduler) add(w Request) {
 		return
 	}
 	s.remove(w.ID)
-	w.untried = w.Patient && w.NotBefore.IsZero()
 	e := &waiter{request: w, tenant: s.join(w.ID), host: s.host(w.Host), shard: record.ShardOf(w.ID)}
 	e.login = pseudonym(s.loginKey, w.Login)
 	e.retryAt = w.NotBefore
 	e.arrived = time.Now()
+	s.applyCountdown(e, e.arrived)
 	e.host.jobs++
 	s.update(e.host)
 	s.byID[w.ID] = e
@@ -177,6 +175,9 @@ func (s *scheduler) remove(id string) bool {
 	s.countSlot(w, -1)
 	s.leaveHost(w)
 	s.noteEnd(w, time.Now())
+	if b := s.breakers.byKey[w.breakerKey()]; b != nil {
+		b.keepUntil = latest(b.keepUntil, time.Now().Add(forgetAfter))
+	}
 	s.forgetJob(w.host)
 	s.unblockAll(time.Now())
 	s.leave(w.tenant)
@@ -295,6 +296,7 @@ func (s *scheduler) limit(h *hostState, now time.Time) int {
 
 // admit removes the jobs that may run now from the queue and returns them, best first.
 func (s *scheduler) admit(now time.Time) []Request {
+	s.applyWakeups(now)
 	for s.delayed.Len() > 0 && !s.delayed.all[0].request.NotBefore.After(now) {
 		e := heap.Pop(s.delayed).(*waiter)
 		e.since = now
@@ -351,7 +353,7 @@ func (s *scheduler) admit(now time.Time) []Request {
 
 // notBefore returns the time until which a job must leave its host alone.
 func (s *scheduler) notBefore(e *waiter) time.Time {
-	return slices.MaxFunc([]time.Time{e.pausedUntil(), s.outages.heldUntil(e), s.awayUntil(e)}, time.Time.Compare)
+	return latest(e.pausedUntil(), s.breakerDelay(e))
 }
 
 // start runs a job that has left the queue.
@@ -359,7 +361,7 @@ func (s *scheduler) start(e *waiter, now time.Time) {
 	delete(s.byID, e.request.ID)
 	s.expirePauses(e.host, now)
 	s.countQueued(e, -1)
-	s.takeTurn(e, now)
+	s.startProbe(e, now)
 	g := &grant{
 		Request:   e.request,
 		tenant:    e.tenant,
@@ -376,7 +378,6 @@ func (s *scheduler) start(e *waiter, now time.Time) {
 	if !g.narrow {
 		s.sharing[g.ID] = g
 	}
-	s.outages.started(g.Host, now)
 	s.running[g.ID] = g
 	s.countHost(g, 1)
 	g.host.pending++
@@ -405,7 +406,7 @@ func (s *scheduler) explain(id string, now time.Time) string {
 			why += " from this login or remote"
 		}
 		return why
-	case s.outages.heldUntil(e).After(now), s.awayUntil(e).After(now):
+	case s.breakerDelay(e).After(now):
 		return "the host " + e.request.Host + " does not respond, so its transfers try one at a time"
 	case e.request.NotBefore.After(now):
 		return Delayed(e.request.NotBefore)

@@ -109,7 +109,7 @@ func (s *scheduler) setProgress(p *Progress) bool {
 	if first {
 		g.responded = now
 		g.host.pending--
-		s.outages.responded(g.Host, now)
+		s.breakers.recordResponse(g.ID, g.Host, now)
 	}
 	if g.class == silent {
 		s.setClass(g, slotted)

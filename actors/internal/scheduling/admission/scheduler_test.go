@@ -355,13 +355,6 @@ func checkAdmit(t *rapid.T, a *scheduler, m *model, now time.Time, slots, hostCo
 	checkShares(t, a, m, now, slots, hostConnections)
 }
 
-func latest(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
-}
-
 // checkShares checks that every job may open a connection, and that all together keep the limit of
 // the host. Connections may be left free for jobs that run after the host was busy.
 func checkShares(t *rapid.T, a *scheduler, m *model, now time.Time, slots, hostConnections int) {

@@ -27,8 +27,8 @@ type Config struct {
 	Elastic bool
 	// SlotsOf, if not nil, returns the command that works on a job, and the limit of that command.
 	SlotsOf func(id, group string) (command string, slots int)
-	// GivesUpHosts makes the downloads from a dead host fail together; see outages.go.
-	GivesUpHosts bool
+	// AbandonsHosts gives ordinary jobs a circuit breaker, and lets breakers abandon hosts.
+	AbandonsHosts bool
 	// HostRules returns the current limits of hosts. It may be nil.
 	HostRules func() *hostlimit.Rules
 	// Gates enforce the limits of hosts for each request. It may be nil.
@@ -92,12 +92,10 @@ type (
 		Size int64
 		// MaxConnections is how many connections a batch can use. It is 0 for a transfer.
 		MaxConnections int
-		// Patient means that the job waits for a host that is away, and reports its attempts with Attempted.
-		Patient bool
-		// untried means that a patient job has had no failure since a user last asked for it. It is set on arrival.
-		untried bool
-		// away is the value for Granted.Away.
-		away *errcode.Error
+		// LongRetry means that the job waits out outages, and may do so for days. Other jobs are called ordinary.
+		LongRetry bool
+		// hostErr is the value for Granted.HostErr.
+		hostErr *errcode.Error
 		// command is set on arrival, from [Config.SlotsOf].
 		command command
 	}
@@ -113,48 +111,42 @@ type (
 	Granted struct {
 		ID          string
 		Connections int
-		// Verdict is nil unless the host is dead.
-		Verdict *errcode.Error
-		// Away is nil unless the host is away and it is not this job's turn to try. The job then sends no request.
-		Away *errcode.Error
+		// AbandonErr is nil unless the host is abandoned. A download then fails with it.
+		AbandonErr *errcode.Error
+		// HostErr is nil unless the breaker is open and no probe is due. It takes the place of an attempt.
+		HostErr *errcode.Error
 	}
-	// Attempted reports the outcome of an attempt of a patient job. The response, if any, is Broken.
-	Attempted struct {
-		ID, Host string
-		ReplyTo  *actor.PID
-		// Err is an error whose end the job waits for, or nil if the host may be back. FailedHost has caused it.
-		Err        *errcode.Error
+	// Attempt reports the outcome of an attempt. The response, if any, is Broken.
+	Attempt struct {
+		ID, Host  string
+		ReplyTo   *actor.PID
+		LongRetry bool
+		Began     time.Time
+		// Responded means that Host responded to a request that failed. Progress reports all other responses.
+		Responded bool
+		// Err is an error that an outage may have caused, or nil if the host may be back.
+		Err *errcode.Error
+		// FailedHost caused Err. It is "" for Host, and otherwise the destination or a redirect target.
 		FailedHost string
-		// Redirected means that the job has got to FailedHost by way of Host.
-		Redirected bool
-		// Listed means that the job is a line of a list, or a member of a completion group. List names either one, or is "".
+		// Abandonable means that Host did not respond, and that the job fails if Host is abandoned.
+		Abandonable bool
+		// Listed means that the job is a line of a list. List names that list or the job's completion group, or is "".
 		Listed bool
 		List   string
-		// Began is when the attempt began. Delivered means that it has moved content, and HasBytes that any attempt has.
-		Began               time.Time
-		Delivered, HasBytes bool
-		// MayBeFromProxy means that Err looks like that of a busy host, but may be a proxy's report of a dead link.
-		MayBeFromProxy bool
-		// Recheck asks for the delivered file again, and reports whether its server still has it. It may be nil. With Err,
-		// it is not nil, and asks for a file that the list has kept.
-		Recheck func(context.Context) bool
-		// onBehalfOf is set only in the report of a kept file.
-		onBehalfOf *arrivals
+		// Delivered means that the attempt moved content.
+		Delivered bool
+		// MayBeBroken means that a broken link may have caused Err. With MayBeFromProxy, it may if Host is not busy.
+		MayBeBroken, MayBeFromProxy bool
+		// Canary reports whether a server still delivers a finished file: that of this attempt, or with Err one that the
+		// list kept from an earlier run. It is nil if it cannot be sent, or would say nothing about Err.
+		Canary func(context.Context) bool
 	}
-	// Broken tells a patient job that its error concerns only its file, so that waiting is of no use.
+	// Broken tells a long-retry job that its error concerns only its file, so that waiting is of no use.
 	Broken struct{ ID string }
-	// HostDead tells a job that waits for its first response that the host is dead.
-	HostDead struct {
+	// HostAbandoned tells a job to stop waiting for its first response.
+	HostAbandoned struct {
 		ID  string
 		Err *errcode.Error
-	}
-	// RequestFailed reports that the first request of a running job has failed, with or without a response.
-	RequestFailed struct {
-		ID        string
-		Err       *errcode.Error
-		Responded bool
-		// Listed means that the job is a line of a list.
-		Listed bool
 	}
 	// ConnectionsChanged tells a running job how many connections it may open from now on. The
 	// response is ConnectionsClosed.
@@ -255,9 +247,7 @@ func (s *slots) reset() {
 	s.scheduler = newScheduler(s.cfg.Slots, hostlimit.ServerConnections)
 	s.refreshPolicy()
 	s.scheduler.elastic = s.cfg.Elastic
-	if s.cfg.GivesUpHosts {
-		s.scheduler.outages = newOutages()
-	}
+	s.scheduler.breakers.abandonsHosts = s.cfg.AbandonsHosts
 	s.scheduler.loginKey = s.cfg.LoginKey
 	s.scheduler.namespaces = s.cfg.Namespaces
 	s.scheduler.gates = s.cfg.Gates
@@ -299,10 +289,10 @@ func (s *slots) Receive(ctx actor.Context) {
 		s.announceShares(ctx)
 	case *HostBusy:
 		s.scheduler.hostBusy(msg, time.Now())
-	case *RequestFailed:
-		s.scheduler.requestFailed(msg, time.Now())
-	case *Attempted:
-		s.onAttempted(ctx, msg)
+	case *Attempt:
+		s.onAttempt(ctx, msg)
+	case *canaryRequest:
+		msg.record(time.Now())
 	case *slotDue:
 		s.admit(ctx)
 	case *Progress:
@@ -377,8 +367,8 @@ func (s *slots) onTick(ctx actor.Context) {
 	s.scheduler.lendSlots(now)
 	s.scheduler.trimLightLimit()
 	s.scheduler.reconsider(now)
-	for _, g := range s.scheduler.reviewOutages(now) {
-		ctx.Send(g.ReplyTo, &HostDead{ID: g.ID, Err: s.scheduler.outages.verdict(g.Host)})
+	for _, msg := range s.scheduler.abandonedJobs(now) {
+		ctx.Send(s.scheduler.running[msg.ID].ReplyTo, msg)
 	}
 	for _, g := range s.scheduler.preempt(now) {
 		ctx.Send(g.ReplyTo, &Preempt{ID: g.ID})
@@ -397,7 +387,7 @@ func (s *slots) onTick(ctx actor.Context) {
 
 // scheduleTick sets the timer for onTick. An idle node without peers needs none.
 func (s *slots) scheduleTick(ctx actor.Context) {
-	switch busy := len(s.scheduler.running)+len(s.scheduler.queuedIn)+len(s.scheduler.outages.of) > 0; {
+	switch busy := len(s.scheduler.running)+len(s.scheduler.queuedIn) > 0; {
 	case s.tickSoon:
 	case busy || s.balancer.active(time.Now()):
 		stop(&s.tick)
@@ -414,7 +404,7 @@ func (s *slots) admit(ctx actor.Context) {
 		now := time.Now()
 		for _, w := range s.scheduler.admit(now) {
 			share := s.scheduler.connectionsChanged(w.ID, now)
-			ctx.Send(w.ReplyTo, &Granted{ID: w.ID, Connections: share.Connections, Verdict: s.scheduler.verdictFor(&w), Away: w.away})
+			ctx.Send(w.ReplyTo, &Granted{ID: w.ID, Connections: share.Connections, AbandonErr: s.scheduler.abandonErr(&w, false), HostErr: w.hostErr})
 		}
 		again = s.demand(ctx, s.scheduler.takeUrgent(now))
 	}
@@ -450,14 +440,13 @@ func stop(t **time.Timer) {
 	}
 }
 
-func (s *slots) onAttempted(ctx actor.Context, msg *Attempted) {
-	switch broken, witness := s.scheduler.lists.attempted(msg, time.Now()); {
+// onAttempt applies a report. The Release, the Request or the tick that follows it starts the jobs that it woke.
+func (s *slots) onAttempt(ctx actor.Context, msg *Attempt) {
+	switch broken, canary := s.scheduler.lists.record(msg, time.Now()); {
 	case broken:
 		ctx.Send(msg.ReplyTo, &Broken{ID: msg.ID})
-	case witness != nil:
-		s.scope.Go(ctx, witness.repeat)
+	case canary != nil:
+		s.scope.Go(ctx, canary.run)
 	}
-	if s.scheduler.attempted(msg, time.Now()) {
-		s.admit(ctx)
-	}
+	s.scheduler.breakers.record(msg, s.scheduler.lists.awaitsFirstDelivery(msg.ID), time.Now())
 }

@@ -1,0 +1,270 @@
+package admission
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"godwit/internal/hostgate"
+	"godwit/transfer/errcode"
+	"godwit/transfer/hostlimit"
+)
+
+var rewrite = flag.Bool("rewrite", false, "rewrite the scenarios in testdata")
+
+// TestBreakerScenarios runs the scheduler against simulated hosts. A scenario is a text file with these commands:
+//
+//	> node command|service           only the node of a command abandons hosts
+//	> host NAME ok|silent|CODE|STATUS  sets the outcome of all further requests
+//	> submit N HOST [long-retry]     adds downloads of a list, which retry without a limit
+//	> cancel                         removes all downloads
+//	> wait DURATION
+//
+// Each wait is followed by the transitions of the breakers, indented, and by a summary of each host. Lines that begin
+// with "#" are comments. To accept changed output, pass -rewrite.
+func TestBreakerScenarios(t *testing.T) {
+	files, err := filepath.Glob("testdata/*.txt")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("found %d scenarios: %v", len(files), err)
+	}
+	for _, file := range files {
+		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
+			want, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var got string
+			synctest.Test(t, func(t *testing.T) { got = runScenario(t, string(want)) })
+			if *rewrite {
+				if err := os.WriteFile(file, []byte(got), 0o600); err != nil {
+					t.Fatal(err)
+				}
+			} else if got != string(want) {
+				t.Errorf("the output differs from %s:\n%s", file, got)
+			}
+		})
+	}
+}
+
+type scenario struct {
+	t      *testing.T
+	s      *scheduler
+	out    strings.Builder
+	start  time.Time
+	hosts  map[string]*scenarioHost
+	jobs   map[string]*scenarioJob
+	lastID int
+	// states has the last printed state of each breaker.
+	states map[string]breakerState
+}
+
+type scenarioHost struct {
+	outcome                     string
+	requests, completed, failed int
+}
+
+type scenarioJob struct {
+	Request
+	failures     int
+	failingSince time.Time
+	// outcome and pass belong to the running attempt.
+	outcome string
+	pass    *hostgate.Pass
+}
+
+func runScenario(t *testing.T, script string) string {
+	sc := &scenario{
+		t:     t,
+		s:     newScheduler(32, 32),
+		start: time.Now(),
+		hosts: map[string]*scenarioHost{},
+		jobs:  map[string]*scenarioJob{},
+	}
+	for line := range strings.Lines(script) {
+		if strings.HasPrefix(line, "#") {
+			sc.out.WriteString(line)
+		} else if command, ok := strings.CutPrefix(line, "> "); ok {
+			sc.out.WriteString(line)
+			sc.execute(strings.Fields(command))
+		}
+	}
+	sc.execute([]string{"cancel"})
+	return strings.TrimSuffix(sc.out.String(), "\n")
+}
+
+func (sc *scenario) execute(words []string) {
+	switch words[0] {
+	case "node":
+		sc.s.breakers.abandonsHosts = words[1] == "command"
+	case "host":
+		if sc.hosts[words[1]] == nil {
+			sc.hosts[words[1]] = &scenarioHost{}
+		}
+		sc.hosts[words[1]].outcome = words[2]
+	case "submit":
+		n, err := strconv.Atoi(words[1])
+		if err != nil {
+			sc.t.Fatal(err)
+		}
+		for range n {
+			sc.lastID++
+			r := Request{ID: fmt.Sprint(sc.lastID), ReplyTo: shardPID(1), Host: words[2], LongRetry: slices.Contains(words, "long-retry")}
+			sc.jobs[r.ID] = &scenarioJob{Request: r}
+			sc.s.add(r)
+		}
+	case "cancel":
+		for _, j := range sc.jobs {
+			sc.remove(j)
+		}
+	case "wait":
+		d, err := time.ParseDuration(words[1])
+		if err != nil {
+			sc.t.Fatal(err)
+		}
+		sc.wait(time.Now().Add(d))
+		sc.printHosts()
+	default:
+		sc.t.Fatalf("unknown command %q", words[0])
+	}
+}
+
+// wait acts as the slots actor and the transfers do until the given time.
+func (sc *scenario) wait(end time.Time) {
+	for time.Now().Before(end) {
+		for _, id := range slices.Sorted(maps.Keys(sc.s.running)) {
+			sc.continueAttempt(sc.jobs[id])
+			sc.printTransitions()
+		}
+		abandoned := sc.s.abandonedJobs(time.Now())
+		for _, msg := range abandoned {
+			sc.fail(sc.jobs[msg.ID])
+		}
+		sc.s.reconsider(time.Now())
+		for _, r := range sc.s.admit(time.Now()) {
+			sc.startAttempt(&r)
+		}
+		sc.printTransitions()
+		sc.s.checker.Step(sc.s.recount)
+		pause := time.Until(end)
+		if len(sc.s.running)+len(sc.s.queuedIn) > 0 {
+			pause = min(pause, tickInterval)
+		}
+		if next := sc.s.next(); !next.IsZero() {
+			pause = min(pause, time.Until(next))
+		}
+		time.Sleep(pause)
+	}
+}
+
+func (sc *scenario) startAttempt(r *Request) {
+	j := sc.jobs[r.ID]
+	switch {
+	case r.hostErr != nil:
+		sc.retry(j)
+	case sc.s.abandonErr(r, false) != nil:
+		sc.fail(j)
+	default:
+		sc.hosts[j.Host].requests++
+		j.outcome = sc.hosts[j.Host].outcome
+		if j.outcome == "silent" {
+			j.pass, _ = hostgate.Enter(sc.s.gates.Context(sc.t.Context(), hostgate.Call{Host: hostlimit.Key(j.Host)}), hostgate.Request{})
+		}
+	}
+}
+
+// continueAttempt ends an attempt whose time is over. A timeout takes 30 s, and a success one second.
+func (sc *scenario) continueAttempt(j *scenarioJob) {
+	began := sc.s.running[j.ID].since
+	durations := map[string]time.Duration{"ok": time.Second, string(errcode.Timeout): 30 * time.Second}
+	if j.outcome == "silent" || time.Since(began) < durations[j.outcome] {
+		return
+	}
+	a := &Attempt{ID: j.ID, Host: j.Host, LongRetry: j.LongRetry, Began: began, Listed: true}
+	switch status, _ := strconv.Atoi(j.outcome); {
+	case j.outcome == "ok":
+		sc.s.setProgress(&Progress{ID: j.ID})
+		a.Delivered = true
+	case status != 0:
+		a.Responded = true
+		if j.LongRetry {
+			a.Err = &errcode.Error{Code: errcode.StatusRetry, Status: status}
+		}
+	default:
+		a.Err = &errcode.Error{Code: errcode.Code(j.outcome)}
+		a.Abandonable = true
+	}
+	sc.s.lists.record(a, time.Now())
+	sc.s.breakers.record(a, sc.s.lists.awaitsFirstDelivery(a.ID), time.Now())
+	if a.Delivered {
+		sc.hosts[j.Host].completed++
+		sc.remove(j)
+	} else {
+		sc.retry(j)
+	}
+}
+
+func (sc *scenario) retry(j *scenarioJob) {
+	j.failures++
+	if j.failures == 1 {
+		j.failingSince = time.Now()
+	}
+	delay := errcode.Backoff(j.failures, 1)
+	if j.LongRetry {
+		delay = min(delay, errcode.LongestPause(time.Since(j.failingSince)))
+	}
+	j.NotBefore = time.Now().Add(delay)
+	sc.s.remove(j.ID)
+	sc.s.add(j.Request)
+}
+
+func (sc *scenario) fail(j *scenarioJob) {
+	if j.outcome == "" {
+		sc.t.Errorf("job %s failed without an attempt", j.ID)
+	}
+	sc.hosts[j.Host].failed++
+	sc.remove(j)
+}
+
+func (sc *scenario) remove(j *scenarioJob) {
+	if j.pass != nil {
+		j.pass.Leave()
+	}
+	sc.s.remove(j.ID)
+	delete(sc.jobs, j.ID)
+}
+
+func (sc *scenario) printTransitions() {
+	states := map[string]breakerState{}
+	for key, b := range sc.s.breakers.byKey {
+		name := key.host
+		if key.longRetry {
+			name += " (long-retry)"
+		}
+		states[name] = b.state
+	}
+	all := maps.Clone(states)
+	maps.Copy(all, sc.states)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if states[name] != sc.states[name] {
+			state := []string{"closed", "open", "abandoned"}[states[name]]
+			fmt.Fprintf(&sc.out, "    %v %s %s\n", time.Since(sc.start).Round(time.Second), name, state)
+		}
+	}
+	sc.states = states
+}
+
+func (sc *scenario) printHosts() {
+	for _, name := range slices.Sorted(maps.Keys(sc.hosts)) {
+		h := sc.hosts[name]
+		fmt.Fprintf(&sc.out, "%s: requests %d, completed %d, failed %d, unfinished %d\n", name, h.requests, h.completed, h.failed, sc.s.host(name).jobs)
+	}
+	sc.out.WriteString("\n")
+}
