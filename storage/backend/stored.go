@@ -110,7 +110,16 @@ func contentType(req Request, info Info) string {
 	if info.Metadata.ContentType != "" {
 		return info.Metadata.ContentType
 	}
-	return mime.TypeByExtension(path.Ext(place.NameInStore(req.URL)))
+	return MediaType(place.NameInStore(req.URL))
+}
+
+// MediaType returns the media type for the extension of a file name, or "".
+func MediaType(name string) string {
+	extension := path.Ext(name)
+	if strings.EqualFold(extension, ".webmanifest") { // missing in the tables of Go and of many systems
+		return "application/manifest+json"
+	}
+	return mime.TypeByExtension(extension)
 }
 
 // storedBody reads a range of an object, and fails if the object changes meanwhile.

@@ -1,11 +1,10 @@
 package objstore
 
 import (
-	"mime"
-	"path"
 	"strings"
 	"time"
 
+	"godwit/storage/backend"
 	"godwit/transfer/content"
 )
 
@@ -44,7 +43,7 @@ func ContentTypeFor(name, reported string) string {
 	if reported != "" && isContentType(reported) {
 		return reported
 	}
-	return mime.TypeByExtension(path.Ext(name))
+	return backend.MediaType(name)
 }
 
 // isContentType reports whether s can be sent as a header. Other values are ignored, because
