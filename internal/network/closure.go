@@ -41,6 +41,13 @@ type openEnded struct {
 // Confirmed implements [OpenEnded].
 func (b openEnded) Confirmed() bool { return !b.conn.ended.Load() }
 
+// Delimited reports whether reading the body fails if the response is cut off, because its end is marked by a
+// length, a last chunk or a frame of HTTP/2.
+func (x *Exchange) Delimited() bool {
+	r := x.Response
+	return r.ContentLength >= 0 || len(r.TransferEncoding) > 0 || r.ProtoMajor >= 2
+}
+
 // markOpenEnded returns the body as an [OpenEnded] if it is one, and otherwise unchanged.
 func (x *Exchange) markOpenEnded(body io.ReadCloser) io.ReadCloser {
 	conn := x.underTLS.Load()

@@ -129,6 +129,9 @@ type Response struct {
 	// Body delivers exactly Length bytes or fails with an *errcode.Error. A read fails if the
 	// transfer stalls or its rate falls below the minimum.
 	Body io.ReadCloser
+	// Delimited means that a web server marks the end of Body other than by closing the connection, so that a
+	// read fails if the response is cut off.
+	Delimited bool
 	// Warning is set when Body ends, if the content may be incomplete. See Request.AcceptUnconfirmed.
 	Warning *errcode.Error
 }

@@ -64,6 +64,9 @@ func nameKind(name string) kind {
 	return kindUnknown
 }
 
+// HasFileExtension reports whether a name ends in the extension of a known file format.
+func HasFileExtension(name string) bool { return nameKind(name) != kindUnknown }
+
 // holdsAnyOutput reports whether users give such a name to whatever a command delivers.
 func holdsAnyOutput(name string) bool { return hasExtension(name, " txt text log out bak ") }
 

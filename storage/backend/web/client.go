@@ -356,6 +356,7 @@ func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resou
 		config.RateWindow *= tolerance
 	}
 	r.Body = x.Body(r.Length, config)
+	r.Delimited = x.Delimited()
 	if !req.HasChecksum {
 		checkTrailer(r, x.Response)
 	}

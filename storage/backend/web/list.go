@@ -61,19 +61,30 @@ func ListError(err error) *errcode.Error {
 }
 
 func (c *Client) readIndex(ctx context.Context, req backend.Request, dir string, anyTitle bool, add func(backend.Info) error) error {
+	ambiguous := &ambiguousEntries{add: add}
 	err := c.ReadPages(ctx, req, func(page ListResponse) (string, error) {
 		// Accept a redirect only if its path ends in the same folders, as the path on a mirror does.
 		// Any other redirect does not lead to this folder's index.
 		if !strings.HasSuffix(page.Folder.Path, "/"+dir) {
 			return "", errcode.Errorf(errcode.ListFailed, "the server redirects to %s, which is not the index of this folder", page.Shown.ActualURL)
 		}
-		at := autoindex.Source{URL: page.URL, Folder: page.Folder, Number: page.Number, AnyTitle: anyTitle}
+		at := autoindex.Source{
+			URL:       page.URL,
+			Folder:    page.Folder,
+			Number:    page.Number,
+			AnyTitle:  anyTitle,
+			Delimited: page.Delimited,
+			Ambiguous: ambiguous.hold,
+		}
 		next, err := autoindex.Parse(page.Body, at, add)
 		if err == nil && page.FromNginx() {
 			backend.ReportDotFiles(ctx)
 		}
 		return next, err
 	})
+	if err == nil {
+		err = ambiguous.resolve(func(name string) (bool, error) { return c.redirectsToFolder(ctx, req, name) })
+	}
 	if err != nil {
 		return ListError(err)
 	}

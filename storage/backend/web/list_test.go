@@ -1,6 +1,9 @@
 package web_test
 
 import (
+	"bytes"
+	"compress/gzip"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -110,5 +113,63 @@ func TestFilesInTheIndexOfNexus(t *testing.T) {
 		if string(got) != want || (want == "" && backend.AsError(err).Status != http.StatusNotFound) {
 			t.Errorf("%s: got %q, %v", path, got, err)
 		}
+	}
+}
+
+func TestIndexWithoutClosingTags(t *testing.T) {
+	const (
+		head    = "<html><title>Index of /</title><body>"
+		open    = head + `<pre><a href="a.deb">a.deb</a>` + "\n"
+		footer  = open + "</pre><p>Run by the computing center."
+		chunked = "Transfer-Encoding: chunked\r\n\r\n"
+	)
+	sized := func(page string, missing int) string {
+		return fmt.Sprintf("Content-Length: %d\r\n\r\n%s", len(page)+missing, page)
+	}
+	chunk := func(page string) string { return fmt.Sprintf("%x\r\n%s\r\n", len(page), page) }
+	var compressed bytes.Buffer
+	z := gzip.NewWriter(&compressed)
+	_, _ = io.WriteString(z, footer)
+	_ = z.Close()
+	gzipped := "Content-Encoding: gzip\r\n" + chunked + chunk(compressed.String())
+	for name, c := range map[string]struct {
+		// response follows the status line. The server then closes the connection.
+		response         string
+		strict, anyIndex bool
+	}{
+		"closed, without a length": {"\r\n" + footer + "</html>", true, true},
+		"closed, with a length":    {sized(footer+"</html>", 0), true, true},
+		"footer":                   {sized(footer, 0), false, true},
+		"open list":                {sized(open, 0), false, true},
+		"open README":              {sized(footer+"<pre>Read me</body></html>", 0), false, true},
+		"last chunk":               {chunked + chunk(footer) + chunk(""), false, true},
+		"compressed":               {gzipped + chunk(""), false, true},
+
+		"no length":           {response: "\r\n" + footer},
+		"no length, in list":  {response: "\r\n" + open},
+		"less than announced": {response: sized(footer, 1)},
+		"no last chunk":       {response: chunked + chunk(footer)},
+		"within a chunk":      {response: chunked + "ffff\r\n" + footer},
+		"cut and compressed":  {response: gzipped[:len(gzipped)-20]},
+		"ends within a tag":   {response: sized(open+`<a href="b.d`, 0)},
+		"only the header":     {response: sized(head+"<pre>", 0)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				conn, _, _ := http.NewResponseController(w).Hijack()
+				defer conn.Close()
+				_, _ = io.WriteString(conn, "HTTP/1.1 200 OK\r\nConnection: close\r\n"+c.response)
+			}))
+			defer server.Close()
+			lister := placeAt(t, server.Listener.Addr().String(), "").Backend.(backend.Lister)
+			for anyIndex, accepted := range map[bool]bool{false: c.strict, true: c.anyIndex} {
+				listing := lister.List(t.Context(), backend.At(server.URL+"/"), backend.ListOptions{AnyIndex: anyIndex})
+				got := strings.Join(backendtest.Paths(listing), " ")
+				if (accepted && got != "a.deb") || (!accepted && !strings.HasPrefix(got, "!")) {
+					t.Errorf("AnyIndex %t: got %q, want the page accepted: %t", anyIndex, got, accepted)
+				}
+			}
+		})
 	}
 }

@@ -28,7 +28,12 @@ type Source struct {
 	// Number is 1 for the first page.
 	Number int
 	// AnyTitle accepts an HTML page of an unknown server, if its links show the names of their targets.
+	// If Delimited is set too, the page needs no closing tags.
 	AnyTitle bool
+	// Delimited means that reading the page fails if it is cut off in transit.
+	Delimited bool
+	// Ambiguous, if not nil, is called instead of add for a file that may be a folder whose link lacks the final slash.
+	Ambiguous func(backend.Info) error
 }
 
 // Parse calls add for each entry of a page, and returns the link to the next page, or "". The Path of

@@ -5,6 +5,7 @@ import (
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/webpage"
 )
 
 const (
@@ -113,6 +114,19 @@ func (p *htmlPage) standsForEntry(link *anchor) bool {
 		return true
 	}
 	return !link.inSentence && patterns().clock.MatchString(link.details)
+}
+
+// mayBeFolder reports whether an entry with neither a final slash nor an exact size may be a folder.
+func (p *htmlPage) mayBeFolder(link *anchor) bool {
+	_, _, _, isNexus := splitNexus(p.Folder)
+	if p.isApache || p.isCaddy || p.isIIS || p.isPython || isNexus { // they link to every folder with a slash
+		return false
+	}
+	details := strings.ReplaceAll(link.details, "\u00a0", " ")
+	if patterns().folderMark.MatchString(details) {
+		return true
+	}
+	return !webpage.HasFileExtension(link.entry.Path) && !patterns().size.MatchString(details)
 }
 
 // isBehindProxy reports whether a link leads into the listed folder as a server behind a reverse proxy

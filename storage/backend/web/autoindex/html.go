@@ -46,7 +46,7 @@ type htmlPage struct {
 	next, nextByQuery string
 	// isIndex is set if the page has the title, the sort links or the template of an index. The other
 	// fields are set if the page has the markup of that server.
-	isIndex, isCaddy, isApache, isIIS bool
+	isIndex, isCaddy, isApache, isIIS, isPython bool
 	// plainTokens is how many tokens of plainApacheStart have just been read.
 	plainTokens int
 	// hasHTMLTag is set if the page opens an html element, hasText if it has text outside of headings,
@@ -94,7 +94,7 @@ func (p *htmlPage) parse(r io.Reader) error {
 		p.watchForApache(token, raw)
 		switch kind {
 		case html.ErrorToken:
-			return p.end(in.Err())
+			return p.end(in.Err(), raw != "")
 		case html.StartTagToken, html.SelfClosingTagToken:
 			err = p.startTag(token)
 		case html.EndTagToken:
@@ -110,7 +110,8 @@ func (p *htmlPage) parse(r io.Reader) error {
 	return unknownPage()
 }
 
-func (p *htmlPage) end(err error) error {
+// end checks the page after the tokenizer stopped with err, in the middle of a tag if inTag is set.
+func (p *htmlPage) end(err error, inTag bool) error {
 	switch {
 	case !errors.Is(err, io.EOF) && !errors.Is(err, html.ErrBufferExceeded):
 		return err
@@ -129,13 +130,17 @@ func (p *htmlPage) end(err error) error {
 	if p.AnyTitle && !p.hasHTMLTag {
 		whole = len(p.lists) == 0
 	}
+	// A server that fails after the header of a page may still end the response properly.
+	mayLackTags := p.Delimited && !inTag && (p.count > 0 || p.navigable)
 	isEmpty := p.count == 0 && (p.navigable || !p.hasText)
 	_, _, _, isNexus := splitNexus(p.Folder)
 	switch {
 	case !p.isIndex && !p.showsNames && !isEmpty:
 		return notIndex()
-	case !whole:
+	case !whole && !mayLackTags:
 		return cutShort()
+	case !whole && !p.AnyTitle:
+		return errcode.Errorf(errcode.ListFailed, "the index page has no closing tags and may be cut short; if it does link to all files, use --any-index")
 	case isNexus:
 		return checkSilentLimit(p.count, "Nexus", "nexus.browse.component.tree.maxHtmlNodes")
 	case p.isCaddy:
@@ -255,9 +260,10 @@ func (p *htmlPage) endRow() error {
 func (p *htmlPage) text(text string) {
 	trimmed := strings.TrimSpace(text)
 	if p.inHeading {
-		for _, title := range []string{"Index of /", "Directory listing of /", "Directory listing for /"} {
+		for _, title := range []string{"Index of /", "Directory listing of /", pythonTitle} {
 			if path, found := strings.CutPrefix(trimmed, title); found {
 				p.isIndex = true
+				p.isPython = title == pythonTitle
 				p.titlePath = cmp.Or(p.titlePath, strings.TrimSuffix("/"+path, "/")+"/")
 			}
 		}
@@ -391,6 +397,9 @@ func (p *htmlPage) emit(link *anchor) error {
 	p.showsNames = p.showsNames || link.showsName() || (path.Ext(entry.Path) != "" && strings.Contains(link.text(), entry.Path))
 	if entry.Dir {
 		entry.Size = content.UnknownSize
+	}
+	if p.Ambiguous != nil && !entry.Dir && entry.Size < 0 && p.mayBeFolder(link) {
+		return p.Ambiguous(entry)
 	}
 	return p.add(entry, link.target)
 }

@@ -57,7 +57,7 @@ const (
 )
 
 // patterns recognizes the texts and queries of links.
-var patterns = sync.OnceValue(func() (p struct{ fileName, parent, next, arrow, sort, word, clock *regexp.Regexp }) {
+var patterns = sync.OnceValue(func() (p struct{ fileName, parent, next, arrow, sort, word, clock, size, folderMark *regexp.Regexp }) {
 	p.fileName = regexp.MustCompile(`^[^/@]*[^/@.\s](\.\w*[A-Za-z]\w*|/)$`)
 	p.parent = regexp.MustCompile(`(?i)^\W*(parent( directory| folder)?|(go )?up)\W*$|^\.\./?$`)
 	p.next = regexp.MustCompile(`(?i)^\W*next( page| \d+)?\W*$`)
@@ -65,6 +65,8 @@ var patterns = sync.OnceValue(func() (p struct{ fileName, parent, next, arrow, s
 	p.sort = regexp.MustCompile(`(?i)(^|[&;])(C|sort\w*|order\w*)=`)
 	p.word = regexp.MustCompile(`\pL[:,]?\s*[("]?$`)
 	p.clock = regexp.MustCompile(`\d\d:\d\d`)
+	p.size = regexp.MustCompile(`(?i)\d ?([kmgt]i?b?|b|bytes)\b|^\s*\d+\s*$`)
+	p.folderMark = regexp.MustCompile(`(?i)^/|\s-\s*$|\b(dir|directory|folder)\b`)
 	return p
 })
 

@@ -12,6 +12,9 @@ import (
 	"godwit/internal/network"
 )
 
+// pythonTitle begins the title of Python's http.server.
+const pythonTitle = "Directory listing for /"
+
 // templates matches the markup of servers whose titles alone would not tell an index from other pages.
 var templates = sync.OnceValue(func() (t struct{ iis, iisSize, artifactory *regexp.Regexp }) {
 	t.iis = regexp.MustCompile(`(?i)<title>\S+ - (/[^<]*)</title>\s*</head>\s*<body>\s*<h1>\S+ - /[^<]*</h1>\s*<hr>\s*<pre>`)
