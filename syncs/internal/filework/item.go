@@ -76,6 +76,7 @@ func (it *Item) AwaitDisk(ctx context.Context) {
 func (it *Item) waitIn(waiters *semaphore.Weighted) {
 	it.Disconnect()
 	it.waitsIn = waiters
+	it.run.addWorker()
 }
 
 // reserve waits for one of the connections.

@@ -58,6 +58,8 @@ type run struct {
 	packs atomic.Bool
 	// waiters bounds the files that wait for a disk, apart from spareWaiters.
 	waiters *semaphore.Weighted
+	// addWorker is called by a worker that begins to wait for a disk. Each round sets it.
+	addWorker func()
 	// streak counts the files in a row that have failed with a temporary error.
 	streak atomic.Int32
 	// stranded keeps further files on a mailbox unopened.
@@ -103,6 +105,23 @@ func (r *run) round(ctx context.Context, items []*Item) error {
 		err := r.try(ctx, items[i])
 		return err == nil, err
 	}
+	// After an error in one item the other items still finish, so that they leave nothing behind.
+	var group errgroup.Group
+	work := func() (err error) {
+		defer next.Store(int64(len(items)))
+		for more := true; more; {
+			more, err = step()
+		}
+		return err
+	}
+	// Spare workers use the connections of those that wait for a disk. They start on demand, because each grows a
+	// large stack, and a round that only compares files needs none.
+	var spare atomic.Int64
+	r.addWorker = func() {
+		if int(next.Load()) < len(items) && spare.Add(-1) >= 0 {
+			group.Go(panics.Func(ctx, work))
+		}
+	}
 	trees := r.pool.Trees
 	hasHost := func(tree *filetree.Tree) bool { return tree.Scheme.HasHost() }
 	// The first item runs alone, because a wrong password that is sent many times may lock the account.
@@ -117,18 +136,10 @@ func (r *run) round(ctx context.Context, items []*Item) error {
 		workers *= packing
 	}
 	if trees[len(trees)-1].Local != nil {
-		workers = max(workers, 2*r.ownWaiters()) + extraWorkers
+		spare.Store(int64(max(2*r.ownWaiters()-workers, 0) + extraWorkers))
 	}
-	// After an error in one item the other items still finish, so that they leave nothing behind.
-	var group errgroup.Group
 	for range min(workers, len(items)) {
-		group.Go(panics.Func(ctx, func() (err error) {
-			defer next.Store(int64(len(items)))
-			for more := true; more; {
-				more, err = step()
-			}
-			return err
-		}))
+		group.Go(panics.Func(ctx, work))
 	}
 	return group.Wait()
 }
