@@ -60,6 +60,7 @@ func (c *syncCommand) syncFolders(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
+	tuneCollector(longList) // a sync leaves as much garbage as a list, and keeps little
 	return c.Target.With(ctx, c.App, func(s *session.Session) error {
 		c.locator.warnOfMissingColon(ctx, s, args[1])
 		if cli.IsTerminal(c.App.Stdin) {

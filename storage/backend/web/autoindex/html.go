@@ -386,6 +386,7 @@ func (p *htmlPage) emit(link *anchor) error {
 			if modified, err := time.Parse(layout, m[1]); err == nil {
 				entry.ModTime = modified
 				entry.Precision = time.Minute
+				break
 			}
 		}
 		if size, err := strconv.ParseInt(m[2], 10, 64); err == nil && m[3] == "" {
