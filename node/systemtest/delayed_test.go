@@ -89,7 +89,8 @@ func TestJobDelayedByBusyHostKeepsEdits(t *testing.T) {
 				}))
 				n.startReplacing(c.job, &pb.Endpoint{Url: strings.Replace(url, "http", c.scheme, 1) + "/"}, names...)
 				time.Sleep(time.Minute)
-				edited, untouched := names[1:], names[0]
+				untouched := names[0]
+				edited := names[1:]
 				for _, name := range edited {
 					writeDated(t, filepath.Join(remote.folder, name), "edit")
 				}
