@@ -43,6 +43,38 @@ func (v *verifier) openers(e *plan.Entry) (source, destination opener) {
 	return source, destination
 }
 
+// downloaded returns the size of the files that the comparison has read from servers.
+func (c *comparison) downloaded() (bytes int64) {
+	for _, f := range []*filecompare.File{c.Source, c.Copy} {
+		if f.Read && !f.Local {
+			bytes += f.Size
+		}
+	}
+	return bytes
+}
+
+// onlyLocalCopyChanged reports whether the source is on a server and still has its recorded content, and the copy is
+// local. A snapshot of hard links or chmod changes the version of every such copy.
+func (v *verifier) onlyLocalCopyChanged(e *plan.Entry) bool {
+	was := e.Synced
+	if was == nil || was.Recent || was.Superseded || v.source.Local != nil || v.destination.Local == nil {
+		return false
+	}
+	return was.Source.Same(e.Source) || was.Source.SameListing(e.Source)
+}
+
+// comparisonWithRecord returns a comparison of such a copy with the recorded checksum. A file that was adopted by its
+// time has none, and is compared as it was then.
+func (v *verifier) comparisonWithRecord(e *plan.Entry) *comparison {
+	c := v.newComparison(e, evidence.Likely)
+	if e.Synced.HasCRC64 {
+		c.Source.SetCRC64(e.Synced.CRC64)
+	} else {
+		c.Now = v.rules.Started
+	}
+	return c
+}
+
 // comparisonAfterChange returns the comparison for files that were in sync and probably differ now, or whose declared
 // checksum is not verified. It asks no place for checksums, and uses what the index and the listings have.
 func (v *verifier) comparisonAfterChange(e *plan.Entry) *comparison {
@@ -96,9 +128,10 @@ func md5Of(v *content.Version) content.Checksum {
 
 // acceptTimes lets equal modification times count as evidence, but only for a file that the sync has never
 // handled. After an interruption, for example, the destination may be the copy of a source that was rewritten
-// within the same second.
+// within the same second. A file that --compare size has adopted from a listing was not compared either.
 func (v *verifier) acceptTimes(e *plan.Entry, c *comparison) {
-	if e.Synced == nil && !v.attempt.maybeWritten && !e.Differed && !v.rules.MayHide(e.Path) {
+	uncompared := e.Synced == nil || (e.Synced.Source.Coarse() && !e.Synced.HasCRC64)
+	if uncompared && !v.attempt.maybeWritten && !e.Differed && !v.rules.MayHide(e.Path) {
 		c.Now = v.rules.Started
 	}
 }

@@ -33,6 +33,10 @@ func (v *verifier) statBoth(ctx context.Context, e *plan.Entry) error {
 			return v.reader.sourceFailed(ctx, e, err)
 		}
 		source = new(v.source.Refined(source, info))
+		if was := e.Synced; was != nil && !v.rules.DeliversOnce() && v.source.MayBeOtherMirror(&was.Source, info) &&
+			was.Source.Size == source.Size && evidence.TimeShowsCopy(&was.Source, source, v.rules.Started) {
+			source.ETag = was.Source.ETag
+		}
 		// Neither the listing nor a compressed response has a size. Without the recorded one, every run would copy the file.
 		if info.Decoded && source.Size < 0 && e.Synced != nil && e.Synced.Source.Compare(source) == content.Equal {
 			source.Size = e.Synced.Source.Size
@@ -90,7 +94,10 @@ func (v *verifier) verify(ctx context.Context, e *plan.Entry) error {
 	thorough := v.rules.Compare == plan.CompareChecksum
 	mustReadSource := v.rules.Unverified(e)
 	hashed := declared.Algorithm == "" && v.source.Scheme.Hashes
-	showsNoChange := was == nil || e.Source.Coarse() || !filetree.Exact(e.Destination)
+	if !mustReadSource && !thorough && !hashed && v.onlyLocalCopyChanged(e) {
+		return v.compare(ctx, e, v.comparisonWithRecord(e))
+	}
+	showsNoChange := was == nil || was.Source.Coarse() || e.Source.Coarse() || !filetree.Exact(e.Destination)
 	if !mustReadSource && (hashed || (showsNoChange && !thorough)) {
 		return v.adopt(ctx, e)
 	}

@@ -154,17 +154,31 @@ func (v *Version) Stable(scheme place.Scheme) bool {
 // microseconds (Apache) or nanoseconds (rclone), with a fraction of a second. Such a tag is as
 // precise as the time of a local file.
 func (v *Version) HasFineTag() bool {
-	for _, perSecond := range []uint64{1e6, 1e9} {
+	_, fraction := v.timeInTag()
+	return fraction > 0
+}
+
+// TagTimeUnit returns the unit in which the entity tag contains the modification time, or 0 if it does not. The unit
+// depends on the server's software.
+func (v *Version) TagTimeUnit() time.Duration {
+	unit, _ := v.timeInTag()
+	return unit
+}
+
+// timeInTag looks for the modification time in the entity tag, and returns its unit and the units beyond a whole second.
+func (v *Version) timeInTag() (unit time.Duration, fraction uint64) {
+	for _, unit := range []time.Duration{time.Microsecond, time.Nanosecond, time.Second} {
+		perSecond := uint64(time.Second / unit)
 		second := uint64(v.ModTime.Unix()) * perSecond
 		width := len(strconv.FormatUint(second, 16))
 		for i := 0; i+width <= len(v.ETag); i++ {
 			n, err := strconv.ParseUint(v.ETag[i:i+width], 16, 64)
-			if err == nil && n > second && n < second+perSecond {
-				return true
+			if err == nil && n >= second && n < second+perSecond {
+				return unit, n - second
 			}
 		}
 	}
-	return false
+	return 0, 0
 }
 
 // MD5 returns the ETag in lower case if it has the form of an MD5, and "" otherwise. Equal content
