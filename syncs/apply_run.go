@@ -439,6 +439,9 @@ func (m *machine) endRun(status Status, reason string, index plan.Table) {
 	run.Status = status
 	cause := cmp.Or(run.Err, m.activity.cause)
 	m.repeatAfterOutage(run, cause)
+	if reason == reasonRelist {
+		m.relist(run)
+	}
 	m.noteEndInOrder(run, cause)
 	run.Reason = reason
 	m.passOnDisks(run)

@@ -87,8 +87,9 @@ func (s *State) concernsBefore(run *Run) (c Concerns) {
 	if outlasts {
 		c.Failure = s.Inherited.Failure
 	}
-	// Without the second condition, the next poll of an inbox would end a doubt within seconds.
-	if doubt := s.Inherited.Doubt; (outlasts || s.isIdle(run)) && doubt != nil && !slices.Contains(s.Acknowledged.Doubts, kindOfDoubt(doubt)) {
+	// Without the second condition, the next poll of an inbox would end a doubt within seconds. Without the third,
+	// nobody would see a doubt that only the first of two runs can have, such as a destination that was empty.
+	if doubt := s.Inherited.Doubt; (outlasts || s.isIdle(run) || run.isRelisting()) && doubt != nil && !slices.Contains(s.Acknowledged.Doubts, kindOfDoubt(doubt)) {
 		c.Doubt = doubt
 	}
 	return c

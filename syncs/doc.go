@@ -29,6 +29,8 @@
 //     a writer declares other files complete. It is copied after those files, and is removed after them.
 //  5. DELETE, and then UNBLOCK, which copies the files for which the deletions have made room.
 //
+// If a listed file vanishes or contradicts its listed size, a mirror leaves step 5 to a second run; see relist.go.
+//
 // A run completes only if nothing is pending, failed or unlisted. After an error of one file or subfolder, it continues
 // and ends as incomplete. It fails after an error that concerns all files, such as a full or unmounted destination. At
 // its end, it creates an event for the sync's webhook or command. The program that handles the event is the recipient.

@@ -26,6 +26,7 @@ func (r *Run) Total() plan.Counts {
 	total.Removed += r.Earlier.Counts.Removed
 	total.Renamed.Add(r.Earlier.Counts.Renamed)
 	total.UnremovedBytes += r.Earlier.Counts.UnremovedBytes
+	total.ComparedBytes += r.Earlier.Counts.ComparedBytes
 	unchanged := &total.Done[plan.Unchanged]
 	for _, outcome := range Carried {
 		done := r.Earlier.Counts.Done[outcome]

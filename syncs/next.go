@@ -39,6 +39,8 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 	}
 	deleted := run.Step == plan.StepDelete || run.Step == plan.StepUnblock
 	final := nextFinalStep(spec, run)
+	troubled := counts.Done[plan.Failed].Files+run.FolderErrorCount > counts.Blocked
+	deletes := counts.Deletable.Files > 0 && verdict == plan.Proceed
 	switch {
 	case run.DryRun && verdict == plan.Refused:
 		return "", statusOf(run), "a run would delete nothing, because " + reason
@@ -52,6 +54,8 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 		return plan.StepUnblock, "", ""
 	case final != "" && !deleted:
 		return final, "", ""
+	case !deleted && run.needsRelisting(spec) && (deletes || !troubled): // a second run could hide a lost file
+		return "", statusOf(run), reasonRelist
 	case spec.IgnoreErrors && !deleted && counts.Blocked > 0 && counts.Deletable.Files == 0:
 		// No deletion will make room. In this step, a full destination stops the run, which may then wait for space.
 		return plan.StepUnblock, "", ""
@@ -59,7 +63,7 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 		return "", statusOf(run), unstableReason(spec, run)
 	case verdict == plan.Proceed:
 		return plan.StepDelete, "", ""
-	case verdict == plan.Held && counts.Done[plan.Failed].Files+run.FolderErrorCount > counts.Blocked:
+	case verdict == plan.Held && troubled:
 		reason += "; " + advice + ", because a run with errors does not wait for approval"
 	case verdict == plan.Held && counts.Blocked == 0:
 		return "", StatusHeld, reason

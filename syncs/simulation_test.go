@@ -57,6 +57,8 @@ type page struct {
 	// skippedLinks and hidesDotFiles are reasons for doubts.
 	skippedLinks  int64
 	hidesDotFiles bool
+	// outdated counts the files that vanish.
+	outdated int64
 }
 
 // runFacts is what has really happened to a run.
@@ -311,6 +313,7 @@ func (w *simulation) plan() {
 		ref.Counts.Deletable.Files = next.deletions
 		ref.Counts.Done[plan.Unstable].Files = next.unstable
 		ref.Counts.SkippedLinks = next.skippedLinks
+		ref.Counts.Outdated = next.outdated
 		p.Run.Table = append(slices.Clip(p.Run.Table), ref)
 		planned := syncs.PagePlanned{Plan: p.Plan, Table: p.Run.Table}
 		planned.Cursor = plan.Cursor{After: ref.Last, Listed: plan.Listed{Source: 1, Destination: 1}}

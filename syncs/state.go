@@ -101,7 +101,8 @@ type Run struct {
 	Early EarlyEvents `record:",inline"`
 	// Earlier is the zero value unless the run was requested while another was unfinished.
 	Earlier EarlierRun `record:"earlier,omitempty"`
-	// RepeatedBy is the number of the run that has taken the place of this one after an [Outage], or 0.
+	// RepeatedBy is the number of the run that has taken the place of this one after an [Outage] or an outdated
+	// listing, or 0.
 	RepeatedBy int64 `record:"repeated_by"`
 
 	// ConfiguredBy is [State.ConfiguredBy] at the start of the run.

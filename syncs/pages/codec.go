@@ -70,6 +70,12 @@ func EntriesProto(entries []plan.Entry) *recordpb.Page {
 			Opened:      e.Opened,
 			Unrecorded:  e.Unrecorded,
 			Variant:     uint32(e.Variant),
+
+			ComparedBytes: e.ComparedBytes,
+		}
+		if c := e.SizeCheck; c != nil {
+			p.ListedSize = &c.Listed
+			p.SizeContradicted = c.Contradicted
 		}
 		if s := e.Observation; s != nil {
 			p.Sighted = versionProto(&s.Version)
@@ -126,6 +132,10 @@ func EntriesOf(page *recordpb.Page) ([]plan.Entry, error) {
 			Opened:         p.GetOpened(),
 			Unrecorded:     p.GetUnrecorded(),
 			Variant:        uint8(p.GetVariant()),
+			ComparedBytes:  p.GetComparedBytes(),
+		}
+		if p.ListedSize != nil {
+			e.SizeCheck = &plan.SizeCheck{Listed: p.GetListedSize(), Contradicted: p.GetSizeContradicted()}
 		}
 		if p.GetSighted() != nil {
 			e.Observation = &plan.Observation{Version: versionOf(p.GetSighted()), Since: time.Unix(0, p.GetSightedSince()).UTC()}

@@ -116,7 +116,12 @@ type Entry struct {
 	Outcome Outcome
 	Run     int64
 	// Err is the cause of the outcome Failed, and of Skipped for an archived object or a file that is not deleted.
+	// For a file that is in sync, it is the warning of [Rules.CheckSize].
 	Err *errcode.Error
+	// SizeCheck is nil unless the listed size is unconfirmed.
+	SizeCheck *SizeCheck
+	// ComparedBytes is how much the run has downloaded to compare the files.
+	ComparedBytes int64
 
 	// Removed means that the source was removed or archived.
 	Removed bool
@@ -315,6 +320,11 @@ type Counts struct {
 	Withheld, Unpaired int64
 	// Narrowed counts the new copies that others cannot read, or somebody cannot execute, unlike their sources.
 	Narrowed int64
+	// Outdated counts the files that suggest an outdated listing of the source. SizeMismatches counts those that
+	// have a warning from [Rules.CheckSize] instead.
+	Outdated, SizeMismatches int64
+	// ComparedBytes sums up [Entry.ComparedBytes].
+	ComparedBytes int64
 }
 
 // Changing returns the number of files whose sources may still be changing.
@@ -346,6 +356,10 @@ func (c *Counts) Count(e *Entry, run int64) {
 		}
 	}
 	c.countMove(e, run)
+	if e.Run == run {
+		c.countOutdated(e)
+		c.ComparedBytes += e.ComparedBytes
+	}
 	if e.awaitsFiles() {
 		c.Withheld++
 	} else if e.Withheld {
@@ -400,6 +414,9 @@ func (c *Counts) Add(o Counts) {
 	c.UnremovedBytes += o.UnremovedBytes
 	c.Misnamed += o.Misnamed
 	c.Narrowed += o.Narrowed
+	c.Outdated += o.Outdated
+	c.SizeMismatches += o.SizeMismatches
+	c.ComparedBytes += o.ComparedBytes
 }
 
 // Subtract removes counts that were added.
@@ -427,6 +444,9 @@ func (c *Counts) Subtract(o Counts) {
 	c.UnremovedBytes -= o.UnremovedBytes
 	c.Misnamed -= o.Misnamed
 	c.Narrowed -= o.Narrowed
+	c.Outdated -= o.Outdated
+	c.SizeMismatches -= o.SizeMismatches
+	c.ComparedBytes -= o.ComparedBytes
 }
 
 // ChangedIn reports whether a run has copied, deleted, removed or failed on the file.

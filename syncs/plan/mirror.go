@@ -216,7 +216,7 @@ func (e *Entry) original() *content.Version {
 }
 
 func (mirror) keepsEntry(last, e *Entry) bool {
-	return e.Action == NoAction && e.Outcome == Unchanged && last.Synced == e.Synced && last.IsInSync()
+	return e.Action == NoAction && e.Outcome == Unchanged && last.Synced == e.Synced && last.IsInSync() && last.SizeCheck == nil
 }
 
 func (mirror) errDiffers() *errcode.Error {

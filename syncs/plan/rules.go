@@ -84,6 +84,8 @@ type Rules struct {
 	CompareMode CompareMode
 	// Rewrites is [Spec.Rewrites].
 	Rewrites bool
+	// MayListAgain is [Spec.MayListAgain].
+	MayListAgain bool
 	// IfExists applies to a destination that differs from its source. The zero value overwrites.
 	IfExists request.IfExists
 	Delete   DeleteMode
@@ -160,6 +162,7 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 		}
 	default:
 		r.decide(&e, false)
+		r.planSizeCheck(&e, last)
 		r.keepLaterChange(&e, last)
 	}
 	// The file was in sync and has not changed. A new entry would differ from the old one by the number of the
@@ -329,9 +332,8 @@ func (r *Rules) decide(e *Entry, exact bool) {
 		e.Fail(err)
 		return
 	}
-	coarse := r.Filter.NeedsVersion(s) || ((d != nil || e.Synced != nil || r.CopiesListedVersion()) && !s.Conclusive()) || (d != nil && !d.Conclusive())
 	switch {
-	case coarse && !exact:
+	case !exact && r.needsStat(e):
 		// Some listings, such as the index pages of web servers, have only the minute of a change, or no size.
 		// Such a version cannot be compared with the exact one in the index, so every run would read the
 		// content of unchanged files. The action Stat asks the server for the exact version, and the run then
@@ -348,6 +350,21 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	default:
 		r.policy().decidePresent(r, e, exact)
 	}
+}
+
+// needsStat reports whether the listed versions of an entry are too coarse for a decision.
+func (r *Rules) needsStat(e *Entry) bool {
+	s := e.Source
+	d := e.Destination
+	switch {
+	case r.Filter.NeedsVersion(s):
+		return true
+	case d == nil:
+		return (e.Synced != nil || r.CopiesListedVersion()) && !s.Conclusive()
+	case r.Compare == CompareSize && s.Size >= 0 && s.Size == d.Size && !r.CopiesListedVersion() && r.fingerprint(e.Path) == 0:
+		return e.Synced == nil && !d.Conclusive() // --delete needs the exact version of an adopted file
+	}
+	return !s.Conclusive() || !d.Conclusive()
 }
 
 // skips reports whether a source is of a kind that the sync does not copy.

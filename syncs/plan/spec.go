@@ -215,6 +215,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 		Compare:           s.Compare,
 		CompareMode:       s.compareMode(),
 		Rewrites:          s.Rewrites(),
+		MayListAgain:      s.MayListAgain(),
 		IfExists:          s.IfExists,
 		Delete:            s.Delete,
 		Backups:           s.BackupSuffix != "" || s.BackupDir != "",

@@ -91,7 +91,9 @@ func (s *Syncer) execute(
 	}
 	work.Done = func(it *filework.Item, failure *errcode.Error) {
 		one := all[it.Index]
-		entries[one.index] = s.result(one.entry, one.attempt.listed, failure)
+		result := s.result(one.entry, one.attempt.listed, failure)
+		s.rules.CheckSize(&result, entries[one.index].Synced)
+		entries[one.index] = result
 		hooks.report(one.index, entries[one.index])
 	}
 	return s.pool.Run(hooks.Guard.fence(ctx), paths, work)

@@ -37,6 +37,7 @@ func (r *reader) openSource(ctx context.Context, e *plan.Entry) (*filetree.File,
 	if err != nil {
 		return nil, err
 	}
+	noteEncoding(e, f.Info())
 	f.Declared = r.spec.Checksums[e.Path]
 	if r.transferred != nil {
 		f.Transferred = func(n int) error { return filework.Stop(r.transferred(ctx, n)) }

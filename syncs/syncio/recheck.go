@@ -22,6 +22,7 @@ func (v *verifier) needsRecheck(e *plan.Entry) bool {
 func (v *verifier) recheck(ctx context.Context, e *plan.Entry) error {
 	was := *e.Synced
 	there, err := v.reader.readDestination(ctx, e.Path, e.Synced.Destination.Size)
+	e.ComparedBytes += there.Version.Size
 	switch {
 	case err != nil && !backend.IsMissing(err) && filetree.IsRefused(err):
 		// The server accepts files but does not send them, so its version is all that is known.

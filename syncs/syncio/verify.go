@@ -32,6 +32,7 @@ func (v *verifier) statBoth(ctx context.Context, e *plan.Entry) error {
 		if err != nil {
 			return v.reader.sourceFailed(ctx, e, err)
 		}
+		noteEncoding(e, info)
 		source = new(v.source.Refined(source, info))
 		if was := e.Synced; was != nil && !v.rules.DeliversOnce() && v.source.MayBeOtherMirror(&was.Source, info) &&
 			was.Source.Size == source.Size && evidence.TimeShowsCopy(&was.Source, source, v.rules.Started) {
@@ -131,6 +132,7 @@ func (v *verifier) adopt(ctx context.Context, e *plan.Entry) error {
 // compare runs a comparison. It ends the entry if the files are equal, and otherwise chooses its next action.
 func (v *verifier) compare(ctx context.Context, e *plan.Entry, c *comparison) error {
 	verdict, err := c.Run(ctx)
+	e.ComparedBytes += c.downloaded()
 	switch {
 	case filework.IsStop(err), err != nil && ctx.Err() != nil:
 		return err

@@ -3,6 +3,7 @@ package syncio
 import (
 	"context"
 
+	"godwit/storage/backend"
 	"godwit/syncs/filetree"
 	"godwit/syncs/plan"
 	"godwit/transfer/webpage"
@@ -23,7 +24,15 @@ func (r *reader) refuseLargePage(ctx context.Context, e *plan.Entry) error {
 		return nil //nolint:nilerr // the transfer handles it, and the server may refuse only ranges
 	}
 	defer func() { _ = resp.Body.Close() }()
+	noteEncoding(e, resp.Info())
 	return r.expected(e).RefusePage(ctx, resp)
+}
+
+// noteEncoding drops the size check of a compressed response, whose listing may have either size.
+func noteEncoding(e *plan.Entry, info backend.Info) {
+	if info.Decoded || info.Validator.Encoding != "" {
+		e.SizeCheck = nil
+	}
 }
 
 func (r *reader) expected(e *plan.Entry) *filetree.Expected {

@@ -226,6 +226,7 @@ const (
 	ListedMissing  Code = "sync.listed_missing"
 	ModesDiffer    Code = "sync.modes_differ"
 	NotDeleted     Code = "sync.not_deleted"
+	SizeMismatch   Code = "sync.size_mismatch"
 	SourceEmptied  Code = "sync.source_emptied"
 
 	Attention       Code = "attention.expired"

@@ -217,6 +217,7 @@ var codeTable = [...]Info{
 	{ListedMissing, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. List the missing paths with 'godwit sync report NAME --only vanished'."},
 	{ModesDiffer, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Let the sync copy permissions, as its message says."},
 	{NotDeleted, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. List the kept files with 'godwit sync report NAME --only skipped'."},
+	{SizeMismatch, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. A cache or a mirror may be stale, so run the sync again later."},
 	{SourceEmptied, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Check that the source is the right folder, and that its disk is mounted."},
 
 	{Attention, Permanent, "TIMEOUT", exitFailed, 502, "Retry the transfer with a working URL or working credentials."},

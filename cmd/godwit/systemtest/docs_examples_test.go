@@ -136,6 +136,7 @@ var outputMasks = []struct {
 	{regexp.MustCompile(`\d{4}-\d\d-\d\d[T ]\d\d:?\d\d:?\d\d(\.\d+)?Z?`), "TIME"},
 	{regexp.MustCompile(`\b(\d+(\.\d+)?(ms|s|m|h|d))+\b`), "DURATION"},
 	{regexp.MustCompile(`\b\d+(\.\d)? ([KMGT]i)?B\b`), "SIZE"},
+	{regexp.MustCompile(`; SIZE downloaded for comparison`), ""}, // depends on the age of the files
 	{regexp.MustCompile(`\b([0-9a-f]{16}|[0-9a-z]{26,27})\b`), "ID"},
 	{regexp.MustCompile(`(?m)  t[a-z2-7]{7}$`), " ID"}, // as the status shortens it
 	{regexp.MustCompile(`\b\d\d?%`), "PART"},

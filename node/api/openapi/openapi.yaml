@@ -6944,6 +6944,10 @@ components:
     SyncProgress:
       description: SyncProgress measures the files that a run has to copy or compare.
       properties:
+        bytesCompared:
+          description: How much was downloaded only to compare files.
+          format: int64
+          type: string
         bytesCopied:
           description: The size of the new, changed and repaired files.
           format: int64

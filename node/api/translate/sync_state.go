@@ -196,6 +196,9 @@ func syncProgress(run *syncs.Run) *pb.SyncProgress {
 	p.BytesDone = p.GetBytesCopied() + run.InFlight
 	p.BytesTotal = max(p.GetBytesTotal(), p.GetBytesDone()) // some listings have no sizes
 	p.BytesCopied = max(p.GetBytesCopied()-run.Counts.Renamed.Bytes, 0)
+	if n := run.Counts.ComparedBytes; n > 0 {
+		p.BytesCompared = &n
+	}
 	if run.Status == syncs.StatusRunning && run.Current != "" {
 		p.CurrentFile = new(run.Current)
 	}

@@ -1491,7 +1491,9 @@ type SyncProgress struct {
 	// The size of the new, changed and repaired files.
 	BytesCopied int64 `protobuf:"varint,6,opt,name=bytes_copied,json=bytesCopied,proto3" json:"bytes_copied,omitempty"`
 	// The path of one of the files that are being copied, for display.
-	CurrentFile   *string `protobuf:"bytes,7,opt,name=current_file,json=currentFile,proto3,oneof" json:"current_file,omitempty"`
+	CurrentFile *string `protobuf:"bytes,7,opt,name=current_file,json=currentFile,proto3,oneof" json:"current_file,omitempty"`
+	// How much was downloaded only to compare files.
+	BytesCompared *int64 `protobuf:"varint,8,opt,name=bytes_compared,json=bytesCompared,proto3,oneof" json:"bytes_compared,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1573,6 +1575,13 @@ func (x *SyncProgress) GetCurrentFile() string {
 		return *x.CurrentFile
 	}
 	return ""
+}
+
+func (x *SyncProgress) GetBytesCompared() int64 {
+	if x != nil && x.BytesCompared != nil {
+		return *x.BytesCompared
+	}
+	return 0
 }
 
 // SyncFailure summarizes the failures that have the same error code.
@@ -3221,7 +3230,7 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x0frenamed_folders\x18\x15 \x01(\x05H\x01R\x0erenamedFolders\x88\x01\x01B\n" +
 	"\n" +
 	"\b_renamedB\x12\n" +
-	"\x10_renamed_folders\"\x84\x02\n" +
+	"\x10_renamed_folders\"\xc3\x02\n" +
 	"\fSyncProgress\x12\x1d\n" +
 	"\n" +
 	"files_done\x18\x01 \x01(\x05R\tfilesDone\x12\x1f\n" +
@@ -3233,8 +3242,10 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"bytesTotal\x12\x18\n" +
 	"\alisting\x18\x05 \x01(\bR\alisting\x12!\n" +
 	"\fbytes_copied\x18\x06 \x01(\x03R\vbytesCopied\x12&\n" +
-	"\fcurrent_file\x18\a \x01(\tH\x00R\vcurrentFile\x88\x01\x01B\x0f\n" +
-	"\r_current_file\"\x8c\x01\n" +
+	"\fcurrent_file\x18\a \x01(\tH\x00R\vcurrentFile\x88\x01\x01\x12*\n" +
+	"\x0ebytes_compared\x18\b \x01(\x03H\x01R\rbytesCompared\x88\x01\x01B\x0f\n" +
+	"\r_current_fileB\x11\n" +
+	"\x0f_bytes_compared\"\x8c\x01\n" +
 	"\vSyncFailure\x12&\n" +
 	"\x05error\x18\x01 \x01(\v2\x10.godwit.v1.ErrorR\x05error\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x05R\x05count\x12\x12\n" +

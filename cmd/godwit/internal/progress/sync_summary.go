@@ -53,12 +53,17 @@ func OtherSyncCounts(m *pb.Sync) string {
 	if n := int(c.GetRenamedFolders()); n > 0 {
 		folders = cli.Counted(n, "folder renamed with all its files", "folders renamed with all their files")
 	}
+	var compared string
+	if n := m.GetProgress().GetBytesCompared(); n > 0 {
+		compared = cli.HumanBytes(n) + " downloaded for comparison"
+	}
 	list := cli.JoinParts(
 		cli.CountedIf(int(c.GetExtra()), "extra"),
 		cli.CountedIf(int(c.GetVerified()), "verified"),
 		cli.CountedIf(int(c.GetRemoved()), removed),
 		cli.CountedIf(int(c.GetRenamed()), renamed),
 		folders,
+		compared,
 	)
 	if list != "" {
 		return "; " + list

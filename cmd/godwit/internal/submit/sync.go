@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
@@ -394,8 +395,9 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 	display := progress.NewSync(out, time.Now())
 	defer display.Close()
 	warned := false
+	var started *timestamppb.Timestamp
 	mailbox := mailboxHint{due: time.Now().Add(mailboxHintDelay)}
-	files := f.newChangeLister(f.session, display)
+	files := f.newChangeLister(f.session, display, run)
 	for m, err := range f.session.WatchSync(ctx, name, run) {
 		if last != nil && client.CodeOf(err) == string(errcode.SyncNotFound) {
 			err = cli.WithAdvice(err, vanishedAdvice)
@@ -403,6 +405,8 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 		if err != nil {
 			return nil, cmp.Or(context.Cause(ctx), err)
 		}
+		started = cmp.Or(started, m.GetRunTime())
+		m.RunTime = started // another run may take the place of this one, and its counts include both
 		last = m
 		files.update(ctx, m)
 		if m.GetStatus() == pb.Sync_PAUSED && f.endsAtPause(ctx, m) {

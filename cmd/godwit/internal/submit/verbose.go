@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/progress"
@@ -57,6 +59,8 @@ type changeLister struct {
 	session *session.Session
 	display *progress.Sync
 	polled  time.Time
+	// run is the number of the run, or 0 until it is known.
+	run int32
 
 	// The copies up to the path lastCopy are printed, except for those in later, which had failed or were unstable then.
 	lastCopy string
@@ -68,11 +72,18 @@ type changeLister struct {
 	removed  map[string]bool
 }
 
-func (r *Runner) newChangeLister(s *session.Session, display *progress.Sync) *changeLister {
-	return &changeLister{Runner: r, session: s, display: display, later: map[string]bool{}, removed: map[string]bool{}}
+func (r *Runner) newChangeLister(s *session.Session, display *progress.Sync, run int32) *changeLister {
+	return &changeLister{Runner: r, session: s, display: display, run: run, later: map[string]bool{}, removed: map[string]bool{}}
 }
 
 func (l *changeLister) update(ctx context.Context, m *pb.Sync) {
+	if l.Verbose && l.run != 0 && l.run != m.GetRun() { // another run has taken its place
+		ended := proto.CloneOf(m)
+		ended.Run = l.run
+		l.printAfter(ctx, ended, "")
+		*l = *l.newChangeLister(l.session, l.display, 0)
+	}
+	l.run = m.GetRun()
 	gone := m.GetCounts().GetDeleted() + min(m.GetCounts().GetRemoved(), maxEarlyRemovals)
 	switch {
 	case !l.Verbose || m.GetDryRun() || m.GetRunTime() == nil:

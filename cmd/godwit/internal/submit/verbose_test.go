@@ -80,7 +80,7 @@ func TestVerbosePrintsEachChangeOnceDuringTheRun(t *testing.T) {
 	} {
 		var out strings.Builder
 		r := &Runner{App: &cli.App{Stdout: &out, Stderr: &out}, Verbose: true}
-		l := r.newChangeLister(&session.Session{Client: c}, progress.NewSync(io.Discard, time.Now()))
+		l := r.newChangeLister(&session.Session{Client: c}, progress.NewSync(io.Discard, time.Now()), 0)
 		for i, step := range steps {
 			m := changes.set(step.changes)
 			if i == len(steps)-1 {

@@ -143,7 +143,12 @@ type PageEntry struct {
 	// Identifies the version of the done file that covers this file.
 	Voucher uint64 `protobuf:"fixed64,92,opt,name=voucher,proto3" json:"voucher,omitempty"`
 	// An earlier attempt has failed with the same voucher.
-	Missed        bool `protobuf:"varint,93,opt,name=missed,proto3" json:"missed,omitempty"`
+	Missed bool `protobuf:"varint,93,opt,name=missed,proto3" json:"missed,omitempty"`
+	// The size that a web server listed, until it sends that size, and whether it has sent another.
+	ListedSize       *int64 `protobuf:"varint,110,opt,name=listed_size,json=listedSize,proto3,oneof" json:"listed_size,omitempty"`
+	SizeContradicted bool   `protobuf:"varint,111,opt,name=size_contradicted,json=sizeContradicted,proto3" json:"size_contradicted,omitempty"`
+	// How much the run has downloaded to compare the files.
+	ComparedBytes int64 `protobuf:"varint,112,opt,name=compared_bytes,json=comparedBytes,proto3" json:"compared_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -407,6 +412,27 @@ func (x *PageEntry) GetMissed() bool {
 		return x.Missed
 	}
 	return false
+}
+
+func (x *PageEntry) GetListedSize() int64 {
+	if x != nil && x.ListedSize != nil {
+		return *x.ListedSize
+	}
+	return 0
+}
+
+func (x *PageEntry) GetSizeContradicted() bool {
+	if x != nil {
+		return x.SizeContradicted
+	}
+	return false
+}
+
+func (x *PageEntry) GetComparedBytes() int64 {
+	if x != nil {
+		return x.ComparedBytes
+	}
+	return 0
 }
 
 // FileVersion identifies the content of a file. Times are Unix times.
@@ -716,9 +742,13 @@ type Counts struct {
 	// The files without a done file, and the done files without a file.
 	Unpaired int64 `protobuf:"varint,91,opt,name=unpaired,proto3" json:"unpaired,omitempty"`
 	// The new copies that others cannot read, or somebody cannot execute, unlike their sources.
-	Narrowed      int64 `protobuf:"varint,92,opt,name=narrowed,proto3" json:"narrowed,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Narrowed int64 `protobuf:"varint,92,opt,name=narrowed,proto3" json:"narrowed,omitempty"`
+	// The files that suggest an outdated listing, and those that keep contradicting their listed size.
+	Outdated       int64 `protobuf:"varint,110,opt,name=outdated,proto3" json:"outdated,omitempty"`
+	SizeMismatches int64 `protobuf:"varint,111,opt,name=size_mismatches,json=sizeMismatches,proto3" json:"size_mismatches,omitempty"`
+	ComparedBytes  int64 `protobuf:"varint,112,opt,name=compared_bytes,json=comparedBytes,proto3" json:"compared_bytes,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Counts) Reset() {
@@ -919,6 +949,27 @@ func (x *Counts) GetNarrowed() int64 {
 	return 0
 }
 
+func (x *Counts) GetOutdated() int64 {
+	if x != nil {
+		return x.Outdated
+	}
+	return 0
+}
+
+func (x *Counts) GetSizeMismatches() int64 {
+	if x != nil {
+		return x.SizeMismatches
+	}
+	return 0
+}
+
+func (x *Counts) GetComparedBytes() int64 {
+	if x != nil {
+		return x.ComparedBytes
+	}
+	return 0
+}
+
 var File_godwit_record_v1_page_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_page_proto_rawDesc = "" +
@@ -927,7 +978,7 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x04Page\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x125\n" +
 	"\aentries\x18\x02 \x03(\v2\x1b.godwit.record.v1.PageEntryR\aentries\x12-\n" +
-	"\x04refs\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04refs\"\xef\b\n" +
+	"\x04refs\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04refs\"\xf9\t\n" +
 	"\tPageEntry\x12\x16\n" +
 	"\x06shared\x18\x01 \x01(\rR\x06shared\x12\x16\n" +
 	"\x06suffix\x18\x02 \x01(\fR\x06suffix\x12\x16\n" +
@@ -966,8 +1017,13 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\bwithheld\x18Z \x01(\bR\bwithheld\x12\x12\n" +
 	"\x04owed\x18[ \x01(\bR\x04owed\x12\x18\n" +
 	"\avoucher\x18\\ \x01(\x06R\avoucher\x12\x16\n" +
-	"\x06missed\x18] \x01(\bR\x06missedB\b\n" +
-	"\x06_crc64\"\xd9\x02\n" +
+	"\x06missed\x18] \x01(\bR\x06missed\x12$\n" +
+	"\vlisted_size\x18n \x01(\x03H\x01R\n" +
+	"listedSize\x88\x01\x01\x12+\n" +
+	"\x11size_contradicted\x18o \x01(\bR\x10sizeContradicted\x12%\n" +
+	"\x0ecompared_bytes\x18p \x01(\x03R\rcomparedBytesB\b\n" +
+	"\x06_crc64B\x0e\n" +
+	"\f_listed_size\"\xd9\x02\n" +
 	"\vFileVersion\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x12R\x04size\x12.\n" +
@@ -992,7 +1048,7 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\fR\x04last\x12\x14\n" +
 	"\x05pages\x18\x03 \x01(\x03R\x05pages\x120\n" +
-	"\x06counts\x18\x04 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\"\xb7\x06\n" +
+	"\x06counts\x18\x04 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\"\xa3\a\n" +
 	"\x06Counts\x12\x1d\n" +
 	"\n" +
 	"done_files\x18\x01 \x03(\x03R\tdoneFiles\x12\x1d\n" +
@@ -1020,7 +1076,10 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\rrenamed_bytes\x18\x1f \x01(\x03R\frenamedBytes\x12\x1a\n" +
 	"\bwithheld\x18Z \x01(\x03R\bwithheld\x12\x1a\n" +
 	"\bunpaired\x18[ \x01(\x03R\bunpaired\x12\x1a\n" +
-	"\bnarrowed\x18\\ \x01(\x03R\bnarrowedB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
+	"\bnarrowed\x18\\ \x01(\x03R\bnarrowed\x12\x1a\n" +
+	"\boutdated\x18n \x01(\x03R\boutdated\x12'\n" +
+	"\x0fsize_mismatches\x18o \x01(\x03R\x0esizeMismatches\x12%\n" +
+	"\x0ecompared_bytes\x18p \x01(\x03R\rcomparedBytesB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (
 	file_godwit_record_v1_page_proto_rawDescOnce sync.Once

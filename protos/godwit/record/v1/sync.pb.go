@@ -1438,7 +1438,7 @@ type SyncRun struct {
 	Binding        *SyncBinding `protobuf:"bytes,60,opt,name=binding,proto3" json:"binding,omitempty"`
 	// When a user acknowledged the end of the run.
 	Acknowledged *timestamppb.Timestamp `protobuf:"bytes,100,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`
-	// The run that has taken the place of this one after an outage.
+	// The run that has taken the place of this one after an outage or an outdated listing.
 	RepeatedBy    int64 `protobuf:"varint,110,opt,name=repeated_by,json=repeatedBy,proto3" json:"repeated_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
