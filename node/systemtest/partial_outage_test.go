@@ -4,7 +4,6 @@ package systemtest
 
 import (
 	"fmt"
-	"hash/crc32"
 	"io"
 	"net/http"
 	"os"
@@ -24,13 +23,13 @@ func TestListOutlastsAPartialOutage(t *testing.T) {
 		files  = 40
 		length = 50 * time.Minute
 	)
-	// percent returns a repeatable number below 100 that looks random.
-	percent := func(v any) int { return int(crc32.ChecksumIEEE(fmt.Append(nil, v)) % 100) }
+	// percent spreads the requests over the numbers below 100. A random sequence could serve only the canary requests.
+	percent := func(n int) int { return (10*n + n/10) % 100 }
 	// Each function reports whether the n-th request is served.
 	for name, served := range map[string]func(n int, path string, age time.Duration) bool{
 		"half of the first requests": func(n int, _ string, _ time.Duration) bool { return n <= 30 && n%2 == 1 },
 		"fewer and fewer requests":   func(n int, _ string, age time.Duration) bool { return percent(n) < 20-int(age/(10*time.Second)) },
-		"half of the files at first": func(_ int, path string, age time.Duration) bool { return age < 45*time.Second && percent(path) < 50 },
+		"half of the files at first": func(_ int, path string, age time.Duration) bool { return age < 45*time.Second && path < "/3" },
 		"more and more requests":     func(n int, _ string, age time.Duration) bool { return n <= 5 || percent(n) < int(age/time.Minute)-10 },
 		"one request in ten":         func(n int, _ string, _ time.Duration) bool { return percent(n) < 10 },
 		"flapping":                   func(n int, _ string, age time.Duration) bool { return n <= 5 || age%(3*time.Minute) > 170*time.Second },
@@ -83,7 +82,7 @@ func TestUploadListEndsDespiteARejectedFile(t *testing.T) {
 		}
 		for _, id := range []string{"a", "bad", "b"} {
 			path := filepath.Join(n.root, id)
-			if err := os.WriteFile(path, nil, 0o600); err != nil {
+			if err := os.WriteFile(path, []byte("content"), 0o600); err != nil {
 				t.Fatal(err)
 			}
 			to := &pb.Endpoint{Url: server.url + "/" + id}
