@@ -217,11 +217,14 @@ func (m *machine) onBodyLost(ev BodyLost) {
 		return
 	}
 	m.recordAttempt(0, ev.Err)
-	if m.Spec.BetweenServers() || m.Outlasts(ev.Err) {
+	switch {
+	case m.Spec.BetweenServers(), m.Outlasts(ev.Err):
 		m.onSourceLost(ev.Err)
-		return
+	case ev.Repinned != nil:
+		m.repin(ev)
+	default:
+		m.end(PhaseFailed, ev.Err)
 	}
-	m.end(PhaseFailed, ev.Err)
 }
 
 func (m *machine) do(e Effect) { m.effects = append(m.effects, e) }

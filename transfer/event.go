@@ -148,7 +148,12 @@ type (
 	SourceChecked struct{ Err *errcode.Error }
 	// BodyLost reports that the stored body of the request has changed, so that no more requests
 	// can be made.
-	BodyLost struct{ Err *errcode.Error }
+	BodyLost struct {
+		Err *errcode.Error
+		// Repinned has the current versions of an upload's sources if only their status changed, and the
+		// server cannot have completed the upload. Otherwise it is nil.
+		Repinned *request.Outgoing
+	}
 	// DestinationExists is the response to CheckDestination if the destination exists.
 	DestinationExists struct{}
 	// KeptExamined replaces any report that the destination exists, if [State.ExaminesKept] or [State.KeepsEqual]. It has the

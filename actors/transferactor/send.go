@@ -12,8 +12,10 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/copying/ends"
 	"godwit/actors/internal/copying/fetch"
 	"godwit/actors/internal/copying/send"
+	"godwit/actors/internal/copying/spool"
 	"godwit/internal/hostgate"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
@@ -102,14 +104,28 @@ func (t *transferActor) withSender(ctx actor.Context, server backend.StreamWrite
 	done := run.Begin()
 	workContext := t.workContext()
 	kept := t.keptCheck()
+	pinned := t.state.Spec
 	t.Go(ctx, func(context.Context) any {
 		defer done()
 		ev := kept.review(workContext, work(sender, workContext))
+		if lost, ok := ev.(transfer.BodyLost); ok && lost.Err.Code == errcode.SourceChanged && !sender.MayHaveDelivered() {
+			lost.Repinned = repinned(workContext, t.cfg.Spool, &pinned)
+			ev = lost
+		}
 		if ev != nil && run.Context().Err() == nil {
 			report(ev)
 		}
 		return nil
 	})
+}
+
+// repinned returns the options of an upload with the current versions of its sources, or nil if a source was modified.
+func repinned(ctx context.Context, sources *spool.Spool, pinned *request.Spec) *request.Outgoing {
+	now := *pinned
+	if sources.RenewPins(ends.OnBehalfOf(ctx, pinned), &now) != nil || !spool.OnlyStatusDiffers(pinned, &now) {
+		return nil
+	}
+	return &now.Outgoing
 }
 
 func (t *transferActor) content(run *fetch.Run) *send.Content {

@@ -11,8 +11,8 @@ import (
 // Outgoing has the options of an upload.
 type Outgoing struct {
 	Protocol outgoing.Protocol `option:"protocol"`
-	// SourcePin is the version that a stored source had when the transfer was created. For a source
-	// on a server, it has the size and time of the version being sent.
+	// SourcePin is the version that a stored source had when the transfer was created, or after a change
+	// of its status. For a source on a server, it has the size and time of the version being sent.
 	SourcePin Pin `record:"source_pin,omitempty"`
 	// Spooled: the source was written only for this transfer, and is removed with it.
 	Spooled bool `option:"spooled"`

@@ -70,6 +70,10 @@ type pinnedRange struct {
 }
 
 func (r pinnedRange) Read(p []byte) (int, error) {
+	// A read for a checksum found another version. Stop before the server has a file that cannot be confirmed.
+	if lost := r.source.Lost(); lost != nil {
+		return 0, lost
+	}
 	n, err := r.ReadCloser.Read(p)
 	if err == nil || err == io.EOF { //nolint:errorlint // a wrapped EOF is a broken connection
 		return n, err

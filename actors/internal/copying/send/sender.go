@@ -36,6 +36,8 @@ type Sender struct {
 	// CRC.
 	expected content.Checksum
 	mismatch atomic.Pointer[errcode.Error]
+	// completed means that the server has accepted the whole content.
+	completed bool
 
 	mu sync.Mutex
 	// session is the state of the upload on the server, including this run's part; refs is the
@@ -114,6 +116,12 @@ func (s *Sender) Send(ctx context.Context, from int64) transfer.Event {
 		return s.failed(ctx, f)
 	}
 	return s.answered(ctx, answer)
+}
+
+// MayHaveDelivered reports whether the last effect may have written the destination itself, as opposed to a session
+// or a temporary file.
+func (s *Sender) MayHaveDelivered() bool {
+	return s.completed || (s.upload.Outgoing.InPlace && s.content.latest.Load() != nil)
 }
 
 // Size returns the size of the content in bytes.
@@ -265,6 +273,7 @@ func withPart(parts []outgoing.SessionPart, p outgoing.SessionPart) []outgoing.S
 
 // answered returns the event for a complete upload.
 func (s *Sender) answered(ctx context.Context, a *upload.Answer) transfer.Event {
+	s.completed = true
 	crc, err := s.checksum(ctx)
 	if err != nil {
 		return s.unreadable(ctx, err)

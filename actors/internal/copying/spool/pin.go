@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -89,6 +90,15 @@ func (s *Spool) RenewPins(ctx context.Context, spec *request.Spec) *errcode.Erro
 		return nil
 	}
 	return s.pinSources(ctx, spec)
+}
+
+// OnlyStatusDiffers reports whether the sources of an upload have the same versions in before and now, except for
+// the status change times of local files.
+func OnlyStatusDiffers(before, now *request.Spec) bool {
+	return slices.EqualFunc(before.Content(), now.Content(), func(a, b request.Segment) bool {
+		sameFile := a.Pin.ETag == b.Pin.ETag || (a.Source.Scheme().IsLocal() && backend.SameFile(a.Pin.ETag, b.Pin.ETag))
+		return sameFile && a.Pin.Size == b.Pin.Size && a.Pin.Modified.Equal(b.Pin.Modified)
+	})
 }
 
 func (s *Spool) pinSources(ctx context.Context, spec *request.Spec) (err *errcode.Error) {

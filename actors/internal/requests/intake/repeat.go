@@ -58,7 +58,12 @@ func (in *Intake) sourceChanged(ctx context.Context, spec *request.Spec, last *r
 	if spec.Direction != request.Upload || !spool.TakePins(spec, &last.State.Spec) {
 		return false
 	}
-	return in.Spool.RenewPins(ctx, spec) == nil && last.State.SendsOtherVersion(spec)
+	if in.Spool.RenewPins(ctx, spec) != nil {
+		return false
+	}
+	// After a chmod, a command with a derived id starts over with a new transfer. A chosen id cannot be replaced.
+	repins := !spec.HasDerivedID() && last.State.CanRepin() && spool.OnlyStatusDiffers(&last.State.Spec, spec)
+	return !repins && last.State.SendsOtherVersion(spec)
 }
 
 // isUploaded reports whether a completed upload has sent what spec would send, and its result is intact.
