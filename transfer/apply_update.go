@@ -203,6 +203,7 @@ func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 		spec.RetryFor = m.Spec.RetryFor
 	}
 	m.OrderedAt = m.c.Now
+	otherHost := spec.Source.Host() != m.Spec.Source.Host()
 	if m.uploads() {
 		m.Spec = m.Spec.WithOptionsOf(&spec)
 	} else {
@@ -211,6 +212,9 @@ func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 	m.persist()
 	if m.Phase == PhaseQueued {
 		m.do(Queue{NotBefore: m.NotBefore})
+	}
+	if m.Phase == PhaseQueued && otherHost { // a mirror need not wait out the backoff of the old host
+		m.tryAtOnce()
 	}
 	return nil
 }

@@ -1,11 +1,13 @@
 package transfer
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 	"time"
 
 	"godwit/transfer/errcode"
+	"godwit/transfer/parts"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -89,6 +91,70 @@ func TestDisplacementBy(t *testing.T) {
 		}
 		if got := r.DisplacementBy(later, !c.ofSync); got != c.want {
 			t.Errorf("%s: got %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestDisplacementByMirror(t *testing.T) {
+	const dead, mirror = "http://dead/pub/v1/a.iso", "https://mirror/v1/a.iso"
+	stored := func(s *State) { s.Gen.Ledger.Add(parts.Part{Number: 1, Size: 10}) }
+	moves := func(s *State) { s.Spec.RemoveSource = true }
+	for name, c := range map[string]struct {
+		from, to       string
+		earlier, later func(*State)
+		ofSync, want   bool
+	}{
+		"other host":             {want: true},
+		"other port":             {to: "http://dead:8080/pub/v1/a.iso", want: true},
+		"other protocol":         {to: "sftp://mirror/v1/a.iso", want: true},
+		"signed URL":             {to: mirror + "?token=1", want: true},
+		"other folder, no bytes": {to: "http://mirror/files/a.iso", want: true},
+		"same folder, bytes":     {earlier: stored, want: true},
+		"generic name":           {from: "http://dead/latest", to: "http://mirror/latest", want: true},
+
+		"same host":           {to: "http://dead/pub/v2/a.iso"},
+		"other name":          {to: "http://mirror/v1/b.iso"},
+		"other folder, bytes": {to: "http://mirror/v2/a.iso", earlier: stored},
+		"home pages":          {from: "http://dead/", to: "http://mirror/"},
+		"named by the query":  {from: "http://dead/get.php?id=1", to: "http://mirror/get.php?id=2"},
+		"local source":        {to: "file:///v1/a.iso"},
+		"not stalled":         {earlier: func(s *State) { s.Stalled = false }},
+		"file of a sync":      {ofSync: true},
+		"against a move":      {earlier: moves},
+		"by a move":           {later: moves},
+		"line of a list":      {later: func(s *State) { s.Spec.Listed = true }},
+		"chosen id":           {later: func(s *State) { s.Spec.ID = "mine" }},
+		"skipping":            {later: func(s *State) { s.Spec.IfExists = request.IfExistsSkip }},
+		"planned":             {later: func(s *State) { s.Spec.Start = s.Created.Add(time.Hour) }},
+		"not started":         {later: func(s *State) { s.Phase = PhaseIdle }},
+	} {
+		r := newPatientRun(t, time.Hour)
+		r.Spec.Source = place.EndAt(cmp.Or(c.from, dead))
+		r.apply(cannotConnect)
+		if c.earlier != nil {
+			c.earlier(&r.State)
+		}
+		later := &State{Phase: PhaseQueued, Created: r.now}
+		later.Spec = request.Spec{ID: request.DeriveID("a", "b"), Direction: request.Download, IfExists: request.IfExistsFail}
+		later.Spec.Source = place.EndAt(cmp.Or(c.to, mirror))
+		if c.later != nil {
+			c.later(later)
+		}
+		if got := r.DisplacementBy(later, !c.ofSync) != KeepsDestination; got != c.want {
+			t.Errorf("%s: displaced = %t, want %t", name, got, c.want)
+		}
+	}
+}
+
+func TestReplacedHostIsTriedAtOnce(t *testing.T) {
+	for source, want := range map[string]bool{"http://mirror/x": true, "http://origin/x?token=2": false} {
+		r := newPatientRun(t, time.Hour)
+		r.apply(cannotConnect)
+		spec := r.Spec
+		spec.Source = place.EndAt(source)
+		r.apply(Replace{Spec: spec})
+		if got := r.NotBefore.IsZero(); got != want {
+			t.Errorf("%s: tried at once = %t, want %t", source, got, want)
 		}
 	}
 }

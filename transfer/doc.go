@@ -77,8 +77,9 @@
 // # A later transfer
 //
 // A transfer is stalled from a failure, or from the end of the command that ran it, until bytes flow in the middle of
-// its content. A later transfer that overwrites the same destination cancels a stalled one, even in COMPLETING. Beside
-// one that runs or waits for its turn or its time, it is refused. [State.DisplacementBy] has the whole rule.
+// its content. A later transfer that overwrites the same destination cancels a stalled one, even in COMPLETING, and so
+// does a command that downloads the same file from another host. Beside one that runs or waits for its turn or its
+// time, it is refused. [State.DisplacementBy] has the whole rule.
 //
 // # Crashes
 //

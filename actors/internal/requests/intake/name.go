@@ -53,6 +53,9 @@ func (in *Intake) CheckName(ctx context.Context, spec request.Spec) error {
 	if sameSource(other.Spec, &spec) || (other.Phase == transfer.PhaseCompleted && in.Inspector.ResultMissing(ctx, &spec, other)) {
 		return nil
 	}
+	if other.YieldsToMirror(&transfer.State{Spec: spec, Phase: transfer.PhaseQueued, Created: time.Now()}) {
+		return nil
+	}
 	return errcode.Invalid(errcode.NameCollision, "destination.url",
 		"%s is the file of another URL, from transfer %s; give this one a name of its own, choose another folder, "+
 			"or replace the file with --if-exists overwrite (without --if-newer)",

@@ -86,7 +86,7 @@ func (q *acquirer) explainRefusal(ctx context.Context, last *pb.Transfer, err er
 	return &cli.Error{
 		Code:    string(errcode.DestBusy),
 		Advice:  "Choose another destination, or cancel that transfer: godwit transfer cancel " + cli.Quote(last.GetId()),
-		Message: fmt.Sprintf("transfer %s has yet to write another source to %s", last.GetId(), cli.ShownPlace(last.GetDestination().GetUrl())),
+		Message: fmt.Sprintf("%s is already the destination of unfinished transfer %s, which has another source", cli.ShownPlace(last.GetDestination().GetUrl()), last.GetId()),
 	}
 }
 
