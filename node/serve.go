@@ -54,6 +54,7 @@ func (n *Node) openAPI() error {
 		Called:        n.metrics.Called,
 		Traces:        n.traces != nil,
 		RetryFor:      n.cfg.RetryFor,
+		Slots:         n.cfg.Slots,
 		LocalState:    n.state.Dir != "",
 		Attach:        n.role.foreground,
 		NoService:     n.role.foreground,

@@ -55,11 +55,7 @@ func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.C
 	ctx = auth.WithSharedLookups(ctx)
 	var group errgroup.Group
 	var next atomic.Int64
-	workers := parallelCreates
-	if s.localState {
-		workers = parallelLocalCreates
-	}
-	for range min(workers, len(all)) {
+	for range min(s.createWorkers(ctx, all, results), len(all)) {
 		group.Go(panics.Func(ctx, func() (err error) {
 			for i := next.Add(1) - 1; i < int64(len(all)) && err == nil; i = next.Add(1) - 1 {
 				if results[i] == nil {
@@ -73,6 +69,28 @@ func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.C
 		return nil, err
 	}
 	return connect.NewResponse(&pb.CreateTransfersResponse{Results: results}), nil
+}
+
+// createWorkers returns how many of the transfers without a result are created at a time. Transfers that wait for
+// each other start in the order of their creation, which must then be that of the call.
+func (s *service) createWorkers(ctx context.Context, all []*wanted, results []*pb.CreateTransferResult) int {
+	seen := map[string]bool{}
+	for i, w := range all {
+		if results[i] != nil || w.Group == "" || seen[w.Group] {
+			continue
+		}
+		seen[w.Group] = true
+		if g, err := s.sets.Group(ctx, w.Group); err == nil && (g.State.Spec.Limit > 0 || g.State.Spec.StrictOrder) {
+			return 1
+		}
+	}
+	switch {
+	case s.slots == 1:
+		return 1
+	case s.localState:
+		return parallelLocalCreates
+	}
+	return parallelCreates
 }
 
 // createOne creates one transfer. It returns an error if another node must handle the whole call.

@@ -87,6 +87,8 @@ type Config struct {
 	Traces bool
 	// RetryFor is the patience of transfers and syncs that specify neither their own nor their retries.
 	RetryFor time.Duration
+	// Slots is how many transfers this node runs at a time.
+	Slots int
 	// LocalState means that the state store is on a disk of this node.
 	LocalState bool
 	// Attach enables [AttachPath].
@@ -126,6 +128,7 @@ func New(cfg Config) http.Handler {
 		localState:  cfg.LocalState,
 		noService:   cfg.NoService,
 		retryFor:    cfg.RetryFor,
+		slots:       cfg.Slots,
 	}
 	guard := apigate.Guard{Tokens: cfg.Tokens, Teams: cfg.Teams, Issuers: cfg.Issuers}
 	closed, services := routes(cfg, svc, guard)

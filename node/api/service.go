@@ -39,6 +39,7 @@ type service struct {
 
 	serviceRuns func() bool
 	retryFor    time.Duration
+	slots       int
 }
 
 var _ godwitv1connect.TransferServiceHandler = (*service)(nil)

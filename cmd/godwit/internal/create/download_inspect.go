@@ -69,7 +69,8 @@ func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*fi
 	if len(byHost) == 0 {
 		return nil
 	}
-	needsAll := dl.input == "" || dl.sums != "" || dl.InOrder || dl.Detached() || dl.sync.GetDryRun() || dl.transfer.GetGroup() != ""
+	mayQueue := dl.transfer.GetGroup() != "" || dl.Target.Slots == 1 // a late name would change the order
+	needsAll := dl.input == "" || dl.sums != "" || dl.InOrder || dl.Detached() || dl.sync.GetDryRun() || mayQueue
 	asker := dl.NewNameAsker(s, !needsAll, dl.retryPrinter())
 	namings := map[string]*submit.Naming{}
 	for host, files := range byHost {

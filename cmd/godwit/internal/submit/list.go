@@ -41,6 +41,7 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 	if err != nil {
 		return err
 	}
+	ordered := r.entersQueue(ctx, s, all)
 	results := newResults(all)
 	clear(all)
 	started := time.Now()
@@ -66,6 +67,7 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 		},
 		wait:      !r.Detached() && !r.NoStart,
 		paced:     paced,
+		ordered:   ordered,
 		maxListed: len(all),
 		reported:  r.isReported,
 		backlog:   newBacklog(),
@@ -152,6 +154,8 @@ type listRun struct {
 	acquirer acquirer
 	wait     bool
 	paced    bool
+	// ordered means that the transfers are created one at a time, in the order of the list.
+	ordered bool
 	// mayRevise means that a refused transfer may run again, and printsIDs that the report has all ids.
 	mayRevise, printsIDs bool
 	// brief means that uneventful transfers are only counted.
@@ -235,9 +239,14 @@ func (l *listRun) submit(ctx context.Context, chunk []*outcome) {
 }
 
 func (l *listRun) acquireAll(ctx context.Context, chunk []*outcome) {
-	completed := l.createNew(ctx, chunk)
+	var completed map[*outcome]*pb.Transfer
 	var g errgroup.Group
-	g.SetLimit(session.MaxCalls)
+	if l.ordered { // createNew would put new destinations before known ones
+		g.SetLimit(1)
+	} else {
+		g.SetLimit(session.MaxCalls)
+		completed = l.createNew(ctx, chunk)
+	}
 	for _, o := range chunk {
 		// After an interruption, acquire would keep asking sources and starting downloads.
 		stopped := ctx.Err() != nil && l.session.Embedded() && l.acquirer.start

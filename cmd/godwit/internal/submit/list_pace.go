@@ -63,6 +63,8 @@ func (r *Request) mayWait() bool {
 type backlog struct {
 	// hasRoom receives when enough transfers have ended to fill a chunk.
 	hasRoom chan struct{}
+	// ordered counts all lines for one host, so that none passes another.
+	ordered bool
 
 	mu sync.Mutex // guards what follows
 	// hostOf has the transfers, and perHost counts them.
@@ -118,7 +120,10 @@ func (b *backlog) take() (chunk []*outcome, more bool) {
 	}
 	for len(b.unread) > 0 && isOpen() {
 		o := shift(&b.unread)
-		host := place.Of(o.want.Source).Host()
+		var host string
+		if !b.ordered {
+			host = place.Of(o.want.Source).Host()
+		}
 		if b.add(o, host) {
 			chunk = append(chunk, o)
 		} else {
@@ -195,6 +200,7 @@ func (l *listRun) chunks(ctx context.Context, all []*outcome) iter.Seq[[]*outcom
 	case !l.wait:
 		return slices.Chunk(all, chunkSize)
 	case l.paced && slices.ContainsFunc(all, func(o *outcome) bool { return o.want.mayWait() }):
+		l.backlog.ordered = l.ordered
 		return l.backlog.chunks(ctx, all)
 	}
 	return slices.Chunk(all, watchedChunkSize)

@@ -23,6 +23,23 @@ func linesOf(name string, hosts, each int) (all []*outcome) {
 	return all
 }
 
+func TestOrderedBacklogKeepsTheOrderAcrossHosts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBacklog()
+		b.ordered = true
+		var queued []*outcome
+		for chunk := range b.chunks(t.Context(), linesOf("host", 2, 1500)) {
+			for _, o := range chunk {
+				if o.index != len(queued) {
+					t.Fatalf("got line %d, want line %d", o.index, len(queued))
+				}
+				queued = append(queued, o)
+				time.AfterFunc(time.Second, func() { b.remove(o) })
+			}
+		}
+	})
+}
+
 func TestStuckHostsHaveABoundedBacklogAndHoldUpNoOther(t *testing.T) {
 	for name, tc := range map[string]struct{ hosts, each, maxStuck, sound int }{
 		"one host":          {1, 20_000, 1000, 3000},
