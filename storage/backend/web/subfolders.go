@@ -16,6 +16,8 @@ const (
 	// maxAmbiguous bounds the ambiguous entries of a folder in bytes, each with entryOverhead. Further entries count as files.
 	maxAmbiguous  = 8 << 20
 	entryOverhead = 256
+	// maxFilesProbed is how many entries may turn out to be files before a folder is assumed to have no subfolders.
+	maxFilesProbed = 100
 )
 
 // ambiguousEntries holds the entries of an index that may be folders although their links lack the final slash.
@@ -38,13 +40,17 @@ func (a *ambiguousEntries) hold(entry backend.Info) error {
 // resolve adds the entries. To save requests, it assumes that the names with the extension of a file are files too.
 func (a *ambiguousEntries) resolve(isFolder func(name string) (bool, error)) error {
 	fileExtensions := map[string]bool{}
+	hasFolders := false
+	probed := 0
 	for _, entry := range a.entries {
 		extension := path.Ext(entry.Path)
-		if !fileExtensions[extension] {
+		if !fileExtensions[extension] && (hasFolders || probed < maxFilesProbed) {
 			var err error
 			if entry.Dir, err = isFolder(entry.Path); err != nil {
 				return err
 			}
+			probed++
+			hasFolders = hasFolders || entry.Dir
 			hasLetter := strings.ContainsFunc(extension, unicode.IsLetter) // unlike "" and the ".2" of "v1.2"
 			fileExtensions[extension] = !entry.Dir && hasLetter
 		}

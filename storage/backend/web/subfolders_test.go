@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"godwit/storage/backend"
@@ -86,5 +87,31 @@ func TestFolderLinkedWithoutSlash(t *testing.T) {
 				t.Errorf("probed %q, want %q", got, c.probed)
 			}
 		})
+	}
+}
+
+func TestProbesEndInAFolderOfManyFiles(t *testing.T) {
+	for first, want := range map[string]int32{"file": 100, "pool": 152} {
+		var probes atomic.Int32
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/" {
+				fmt.Fprintf(w, `<html><title>Index of /</title><pre><a href="%s">%[1]s</a>`, first)
+				for i := range 150 {
+					fmt.Fprintf(w, `<br><a href="f%d">f%[1]d</a>`, i)
+				}
+				fmt.Fprint(w, "</pre></html>")
+				return
+			}
+			probes.Add(1)
+			if r.URL.Path == "/pool" {
+				http.Redirect(w, r, "/pool/", http.StatusMovedPermanently)
+			}
+		}))
+		t.Cleanup(server.Close)
+		p := placeAt(t, server.Listener.Addr().String(), "")
+		paths := backendtest.Paths(p.Backend.(backend.Lister).List(t.Context(), p.Root, backend.ListOptions{}))
+		if len(paths) != 151 || probes.Load() != want {
+			t.Errorf("%s first: %d entries and %d probes, want 151 and %d", first, len(paths), probes.Load(), want)
+		}
 	}
 }
