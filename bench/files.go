@@ -77,6 +77,19 @@ func manyFolders(count int) fileSet {
 	}
 }
 
+// repository is count files of 1 KiB, with 10 files in each folder and 50 of those folders in each parent.
+func repository(count int) fileSet {
+	return func(_ context.Context, folder string, scale float64) error {
+		for i := range scaledCount(count, scale) {
+			path := fmt.Sprintf("%02d/package-%04d/file-%05d.deb", i/500, i/10, i)
+			if err := makeFile(filepath.Join(folder, path), generated(i, kib)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
 // goSource is a copy of a folder of the Go installation, such as "src".
 func goSource(name string) fileSet {
 	return func(ctx context.Context, folder string, scale float64) error {

@@ -305,6 +305,15 @@ func treeRows() []row {
 			tools: []tool{godwitSync, synced(rcloneSync)},
 			gauge: &connections,
 		},
+		{
+			name:      "index-unchanged",
+			title:     "A package repository from index pages, unchanged",
+			files:     repository(20_000),
+			from:      web,
+			to:        local,
+			tools:     []tool{godwitSync, rcloneSync},
+			unchanged: true,
+		},
 	}
 }
 
