@@ -254,7 +254,7 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 		f.ReplaceETag = e.Destination.ETag
 	}
 	f.ParentWaited = s.Order.Waited
-	f.ParentScheduled = s.Order.Time.IsZero()
+	f.ParentScheduled = f.RetryFor > 0 && s.Order.Time.IsZero()
 	if e.Source != nil && f.Source.Scheme().OverHTTP() {
 		f.ListedSize = max(e.Source.Size, 0)
 	}

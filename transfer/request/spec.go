@@ -121,6 +121,7 @@ type Spec struct {
 	// ParentWaited means that the transfer copies a file for a sync that has waited, and so has waited itself.
 	ParentWaited bool `record:"parent_waited"`
 	// ParentScheduled means that the transfer copies a file for a scheduled run, which replaces files of any age.
+	// It is set only with RetryFor, because other transfers are never presumed to be delayed.
 	ParentScheduled bool `record:"parent_scheduled"`
 	// Stream means that a client sends the content after it has created the transfer. Source is then
 	// spooled, and until the content has arrived it is only the beginning of the content's URL.
