@@ -80,7 +80,7 @@ func (s *service) createWorkers(ctx context.Context, all []*wanted, results []*p
 			continue
 		}
 		seen[w.Group] = true
-		if g, err := s.sets.Group(ctx, w.Group); err == nil && (g.State.Spec.Limit > 0 || g.State.Spec.StrictOrder) {
+		if g, err := s.sets.Group(ctx, w.Group); err == nil && (g.State.Spec.Limit == 1 || g.State.Spec.StrictOrder) {
 			return 1
 		}
 	}

@@ -26,6 +26,7 @@ func TestCreateManyKeepsOrderOfQueue(t *testing.T) {
 		"serialized group":  {3, 0, &pb.Group{Name: "q", Behavior: pb.Group_SERIALIZED}, true},
 		"one slot":          {1, 1, nil, true},
 		"no group":          {1, 0, nil, false},
+		"group of eight":    {1, 0, &pb.Group{Name: "q", Limit: 8}, false},
 		"group of no limit": {1, 0, &pb.Group{Name: "q"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -19,8 +19,7 @@ func (r *Runner) entersQueue(ctx context.Context, s *session.Session, all []*Req
 	}
 	if name := all[0].Options.GetGroup(); name != "" {
 		g, _ := s.Group(ctx, name)
-		// With --if-newer, most of the work is done before a transfer is created, and would ignore a higher limit.
-		if g.GetStrictOrder() || g.GetLimit() == 1 || (g.GetLimit() > 1 && !r.OnlyNewer) {
+		if g.GetStrictOrder() || g.GetLimit() == 1 {
 			return true
 		}
 	}
