@@ -74,6 +74,14 @@ func TestDeleteFromWebServer(t *testing.T) {
 		m.onMissing(http.NotFound)
 		m.run(".hidden=deleted")
 	})
+	t.Run("dot file that was copied", func(t *testing.T) {
+		m := newWebMirror(t)
+		m.from.put(".hidden", "old")
+		m.run(".hidden=new")
+		m.from.remove(".hidden")
+		m.onMissing(sendFile)
+		m.run(".hidden=list.failed")
+	})
 	t.Run("listed by another source", func(t *testing.T) {
 		m := newWebMirror(t)
 		m.index = plan.Trust{Destination: plan.AllVersions}.Apply(m.index)
