@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"path"
 	"strings"
 	"sync"
 	"time"
@@ -34,7 +35,7 @@ type clockReading struct {
 	known  bool
 }
 
-// clockCache holds the last reading for each server and login. It is safe for concurrent use.
+// clockCache holds the last reading for each server, and the last refusal for each folder. It is safe for concurrent use.
 type clockCache struct {
 	mu       sync.Mutex
 	readings map[string]clockReading
@@ -59,14 +60,19 @@ func (c *clockCache) put(key string, r clockReading) {
 // ClockOffset implements [backend.ClockReader]. It reads the date of a new, empty file, which reflects both the clock
 // of the server and the time zone of its dates.
 func (b *Backend) ClockOffset(ctx context.Context, at backend.Location) (offset time.Duration, known bool, err error) {
-	key := place.OriginOf(at.URL()) + " " + at.UserKey()
-	if r, ok := b.clocks.get(key); ok {
-		return r.offset, r.known, nil
+	server := at.Account.Remote + " " + at.UserKey() + " " + place.OriginOf(at.URL())
+	folder := server + " " + path.Dir(at.Path())
+	for _, key := range []string{server, folder} {
+		if r, ok := b.clocks.get(key); ok {
+			return r.offset, r.known, nil
+		}
 	}
 	r, err := b.readClock(ctx, at)
 	switch {
+	case r.known:
+		b.clocks.put(server, r)
 	case !backend.IsTemporary(err) && ctx.Err() == nil:
-		b.clocks.put(key, r)
+		b.clocks.put(folder, r)
 	case backend.IsBusy(err) || !errcode.Has(err, errcode.StatusRetry): // a full disk must not block a deletion
 		return 0, false, err
 	}
