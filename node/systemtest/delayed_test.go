@@ -135,6 +135,25 @@ func TestSlowUploadKeepsEditMadeWhileItRuns(t *testing.T) {
 	}
 }
 
+func TestQueuedUploadDoesNotDependOnReadingItsDestination(t *testing.T) {
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		remote := newAbsentPlace(t, "put")
+		remote.refusesReads.Store(http.StatusBadGateway)
+		n := startPatientNode(t)
+		if _, err := n.CreateGroup(t.Context(), &pb.Group{Name: "q", Limit: 1}); err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range []string{"slow", "queued"} {
+			source := filepath.Join(n.root, name)
+			writeDated(t, source, strings.Repeat("x", 10*waitingRate))
+			to := &pb.Endpoint{Url: remote.end.GetUrl() + name}
+			n.start(&pb.Transfer{Id: name, Source: &pb.Endpoint{Url: "file://" + source}, Destination: to, Group: "q", LimitRate: waitingRate})
+		}
+		time.Sleep(time.Minute)
+		n.expect("queued", pb.Transfer_COMPLETED, false)
+	})
+}
+
 // setZone makes an FTP server report dates in a time zone.
 func (p *absentPlace) setZone(offset time.Duration) {
 	const layout = "213 20060102150405"
