@@ -47,4 +47,8 @@ func TestLostTimesNeedAttention(t *testing.T) {
 	if len(got) != 1 || got[0].doubt != errcode.AttributesLost || !strings.Contains(got[0].text, "modification time of 2 files") {
 		t.Errorf("got the warnings %q", got)
 	}
+	spec.Template.Destination = place.EndAt("webdav://a.test/d/")
+	if got := warningsOf(&spec, run); len(got) != 1 || got[0].doubt != informative {
+		t.Errorf("WebDAV: got the warnings %q, want one that only informs", got)
+	}
 }

@@ -35,9 +35,7 @@ func (c *waitingCase) checkOldOrder(r waitingResult) {
 	if r.status != syncs.StatusSucceeded && r.attention == "" {
 		c.fail("the run is %s, but needs no attention", r.status)
 	}
-	// The WebDAV server cannot set modification times, which a move reports.
-	lostTimes := r.attention == errcode.AttributesLost && c.spec.RemoveSource && c.spec.Template.Destination.Scheme().Name == "webdav"
-	if r.status == syncs.StatusSucceeded && r.attention != "" && !lostTimes && !c.isDisturbed() {
+	if r.status == syncs.StatusSucceeded && r.attention != "" && !c.isDisturbed() {
 		c.fail("nothing has happened meanwhile, but the run needs attention")
 	}
 }

@@ -33,6 +33,10 @@ func (c *Copied) TimeWarning(ctx context.Context) *errcode.Error {
 	if now == nil || !LostTime(&c.Version, now, c.Copy.At.Scheme()) {
 		return nil
 	}
-	return errcode.Errorf(errcode.AttributesLost, "the file was moved without its modification time (%s), which the destination did not accept",
+	code := errcode.AttributesLost
+	if c.Copy.At.Scheme().UsuallyLacksTimes() {
+		code = errcode.TimeNotKept // every move would need attention otherwise
+	}
+	return errcode.Errorf(code, "the file was moved without its modification time (%s), which the destination did not accept",
 		c.Version.ModTime.UTC().Format(time.RFC3339))
 }

@@ -160,6 +160,7 @@ const (
 	SourceChanged  Code = "source.changed"
 	NotRemoved     Code = "source.not_removed"
 	AttributesLost Code = "source.attributes_lost"
+	TimeNotKept    Code = "source.time_not_kept"
 	NotRenamed     Code = "source.not_renamed"
 	ProbeLeft      Code = "source.probe_left"
 	OtherCopy      Code = "source.other_copy"

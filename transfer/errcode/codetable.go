@@ -153,6 +153,7 @@ var codeTable = [...]Info{
 	{SourceChanged, Restart, "PRECONDITION_FAILED", exitFailed, 502, "Retry when the source no longer changes, or pass --ignore-size for a file that is only appended to."},
 	{NotRemoved, Permanent, "FORBIDDEN", exitFailed, 502, "Check that this user may delete the source, then repeat the command. An intact copy is not made again."},
 	{AttributesLost, Permanent, "UNKNOWN", exitFailed, 502, "This is a warning. To keep the attributes of other objects, copy them instead, or move them within their store."},
+	{TimeNotKept, Permanent, "UNKNOWN", exitFailed, 502, "This is a warning. Most WebDAV servers cannot set modification times."},
 	{NotRenamed, Permanent, "UNKNOWN", exitFailed, 502, "This is a warning: the move has copied the file. Check the owner and the permissions of the copy."},
 	{ProbeLeft, Permanent, "UNKNOWN", exitFailed, 502, "This is a warning: a small file that has tested the ends of a move remains. Remove it as a user who may delete there."},
 	{OtherCopy, Transient, "PRECONDITION_FAILED", exitFailed, 502, "Pass --checksum, which lets godwit resume even if the servers behind the URL report different ETags."},

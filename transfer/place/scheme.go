@@ -341,6 +341,9 @@ func (s Scheme) TakesHTTPOptions() bool { return s.Kind == Web }
 // file name, and godwit, not the server, decides whether an existing file is replaced.
 func (s Scheme) ServesFiles() bool { return s.Kind == FileServer }
 
+// UsuallyLacksTimes reports whether the protocol has no standard way to set a modification time, as with WebDAV.
+func (s Scheme) UsuallyLacksTimes() bool { return s.ServesFiles() && s.OverHTTP() }
+
 // OverHTTP reports whether servers are reached with HTTP requests.
 func (s Scheme) OverHTTP() bool { return s.Over != "" }
 
