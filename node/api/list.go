@@ -64,6 +64,7 @@ func (s *service) query(ctx context.Context, req *pb.ListTransfersRequest) (acto
 		Unacknowledged:  req.GetUnacknowledged(),
 		TopLevel:        req.GetTopLevel(),
 		TakenFrom:       req.GetTakenFrom(),
+		Node:            req.GetNode(),
 	}
 	if req.GetAllNamespaces() {
 		if err := apigate.AccessOf(ctx).CheckAllNamespaces(); err != nil {

@@ -2692,6 +2692,11 @@ paths:
           name: takenFrom
           schema:
             type: string
+        - description: Only transfers whose owner is the node of this name. With this filter, a page may be short or empty although more pages follow.
+          in: query
+          name: node
+          schema:
+            type: string
         - $ref: '#/components/parameters/watch'
       responses:
         "200":
@@ -5336,6 +5341,9 @@ components:
         newestFirst:
           description: Lists the newest transfer first instead of the oldest.
           type: boolean
+        node:
+          description: Only transfers whose owner is the node of this name. With this filter, a page may be short or empty although more pages follow.
+          type: string
         orderBy:
           description: create_time (the default), finish_time, size or id. Append " desc" to reverse the order. A missing finish time or an unknown size sorts as the smallest value.
           type: string

@@ -3453,7 +3453,10 @@ type ListTransfersRequest struct {
 	// include the downloads of warm sets, and the files of syncs. Members of transfer groups stay.
 	TopLevel bool `protobuf:"varint,141,opt,name=top_level,json=topLevel,proto3" json:"top_level,omitempty"`
 	// Only transfers whose last attempt with an end_reason was made by the node of this name.
-	TakenFrom     string `protobuf:"bytes,142,opt,name=taken_from,json=takenFrom,proto3" json:"taken_from,omitempty"`
+	TakenFrom string `protobuf:"bytes,142,opt,name=taken_from,json=takenFrom,proto3" json:"taken_from,omitempty"`
+	// Only transfers whose owner is the node of this name. With this filter, a page may be short or
+	// empty although more pages follow.
+	Node          string `protobuf:"bytes,143,opt,name=node,proto3" json:"node,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3617,6 +3620,13 @@ func (x *ListTransfersRequest) GetTopLevel() bool {
 func (x *ListTransfersRequest) GetTakenFrom() string {
 	if x != nil {
 		return x.TakenFrom
+	}
+	return ""
+}
+
+func (x *ListTransfersRequest) GetNode() string {
+	if x != nil {
+		return x.Node
 	}
 	return ""
 }
@@ -5844,7 +5854,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x12&\n" +
 	"\x05error\x18\x02 \x01(\v2\x10.godwit.v1.ErrorR\x05error\"$\n" +
 	"\x12GetTransferRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xb2\x06\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xc7\x06\n" +
 	"\x14ListTransfersRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -5867,7 +5877,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x05kinds\x18\x8c\x01 \x03(\tR\x05kinds\x12\x1c\n" +
 	"\ttop_level\x18\x8d\x01 \x01(\bR\btopLevel\x12\x1e\n" +
 	"\n" +
-	"taken_from\x18\x8e\x01 \x01(\tR\ttakenFrom\x1a9\n" +
+	"taken_from\x18\x8e\x01 \x01(\tR\ttakenFrom\x12\x13\n" +
+	"\x04node\x18\x8f\x01 \x01(\tR\x04node\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xb1\x01\n" +

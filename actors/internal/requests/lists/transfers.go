@@ -27,8 +27,10 @@ type part struct {
 	shards    index.ShardSet
 }
 
-// List returns a page of transfers from all nodes. Limit must be at least 1.
+// List returns a page of transfers from all nodes. Limit must be at least 1. If the query selects a
+// node, a page may be short or empty although more follow.
 func (l *Lister) List(ctx context.Context, q index.Query) (page index.Page, err error) {
+	q.Brief = q.Brief && q.Node == "" // brief snapshots have no owner
 	if l.cfg.OnDemand { // decoding the summaries for the page may take longer than the timeout, which is for other nodes
 		if _, err := l.cfg.Registry.Ask(ctx, &shardactor.List{Query: q}); err != nil {
 			return index.Page{}, err
@@ -73,6 +75,9 @@ func pageOf(all part, q *index.Query) index.Page {
 	}
 	if n := len(page.Transfers); n > 0 && all.more {
 		page.Next = new(index.CursorOf(&page.Transfers[n-1].State, q.Order))
+	}
+	if q.Node != "" { // only records name the owner; filtering the finished page bounds the reads of one request
+		page.Transfers = slices.DeleteFunc(page.Transfers, func(s *record.Snapshot) bool { return s.Node != q.Node })
 	}
 	return page
 }

@@ -27,6 +27,8 @@ type Query struct {
 	TopLevel bool
 	// TakenFrom is a result of [transfer.State.TakenFrom], "" for any.
 	TakenFrom string
+	// Node is the name of the owner, "" for any. Entries have no owner, so [Entry.Matches] ignores it.
+	Node string
 	// Destination is a [DestinationKey], "" for any. That of an upload needs Direction.
 	Destination string
 	// Destinations are canonical, and select transfers that have any of them. An empty list selects
