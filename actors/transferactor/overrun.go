@@ -31,7 +31,7 @@ func (t *transferActor) checkOverrun(ctx actor.Context) {
 	var err *errcode.Error
 	switch {
 	case t.overdueRun.Load() == t.run:
-		err = errcode.Errorf(errcode.Timeout, "the download took longer than the maximum time of %s", spec.MaxTime)
+		err = errcode.Errorf(errcode.Timeout, "the download took longer than the maximum time of %s; repeat 'godwit get' with a larger --max-time", spec.MaxTime)
 	case t.state.Gen.Plan.Size < 0: // a known size was checked with the response
 		err = spec.CheckMaxSize(t.state.Done() + t.run.InFlight())
 	}

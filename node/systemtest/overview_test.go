@@ -216,12 +216,33 @@ func TestAttemptSaysWhyItsNodeStopped(t *testing.T) {
 						s.Errorf("after the %s at %v, %s has the attempts %v, want the reason %q", event, began, t.GetId(), history, reason)
 					}
 				}
+				s.checkListsByNode(api)
 				got := joined(page.transfers(&pb.ListTransfersRequest{TakenFrom: from}), (*pb.Transfer).GetId)
 				if want := joined(moved, (*pb.Transfer).GetId); got != want || want == "" {
 					s.Errorf("the transfers taken from %s are %q, want %q and at least one", from, got, want)
 				}
 			})
 		})
+	}
+}
+
+// checkListsByNode compares the list of each node, read in small pages, with the owners in the whole list.
+func (s *simulation) checkListsByNode(api string) {
+	list := func(node string) (transfers []*pb.Transfer) {
+		for t, err := range s.Client(api).List(s.Context(), &pb.ListTransfersRequest{Node: node, PageSize: 2}) {
+			if err != nil {
+				s.Fatal(err)
+			}
+			transfers = append(transfers, t)
+		}
+		return transfers
+	}
+	for _, node := range []string{nodetest.IP1, nodetest.IP2, "unknown"} {
+		owned := slices.DeleteFunc(list(""), func(t *pb.Transfer) bool { return t.GetOwner().GetNode() != node })
+		got := joined(list(node), (*pb.Transfer).GetId)
+		if want := joined(owned, (*pb.Transfer).GetId); got != want {
+			s.Errorf("the transfers of %s are %q, want %q", node, got, want)
+		}
 	}
 }
 

@@ -24,9 +24,12 @@ var withoutVariable = map[string]string{
 	"sync":        "connections digest s3-header sort-first total-rate",
 	"sync create": "connections digest s3-header sort-first total-rate",
 	"sync ls":     "status",
+	"sync pause":  "all",
+	"sync resume": "all",
 	"sync run":    "files-from",
 
 	"background":      "detach",
+	"transfer ls":     "node",
 	"transfer start":  "detach then",
 	"transfer resume": "detach then",
 	"transfer retry":  "detach then",

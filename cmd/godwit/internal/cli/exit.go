@@ -171,6 +171,9 @@ func (a *App) ReportError(err error) int {
 	if err == nil {
 		return 0
 	}
+	if errors.Is(err, ErrClosedPipe) {
+		return exitClosedPipe
+	}
 	m := Describe(err)
 	m.Message = maskArguments(m.GetMessage(), a.Args)
 	if a.Format == JSON || asksForJSON(a.Args, a.Lookup) {
@@ -183,6 +186,12 @@ func (a *App) ReportError(err error) int {
 	}
 	return ExitOf(m.GetCode())
 }
+
+// ErrClosedPipe ends a command without a message, because the reader of its output exited.
+var ErrClosedPipe = errors.New("output closed")
+
+// exitClosedPipe is what a shell reports for a process that SIGPIPE ended.
+const exitClosedPipe = 141
 
 // printError writes an error as text: message, code, and advice.
 func (a *App) printError(m *pb.Error, advice string, withCode bool) {

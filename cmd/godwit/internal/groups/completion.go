@@ -18,6 +18,7 @@ func NewCompletion(a *cli.App) *cobra.Command {
 		`  godwit completion create release --webhook https://ci.example.com/hooks/godwit
   godwit get --completion-group release --detach https://example.com/big.iso s3://bucket/big.iso
   godwit completion enable release
+  godwit completion show release   # which members it waits for
   godwit completion wait release`,
 		newCompletionCreate(a), newCompletionAdd(a),
 		session.NewVerb(a, session.Verb[*pb.CompletionGroup]{
@@ -28,15 +29,7 @@ func NewCompletion(a *cli.App) *cobra.Command {
 			Print:   printCompletion,
 		}),
 		newCompletionLs(a),
-		session.NewVerb(a, session.Verb[*pb.CompletionGroup]{
-			Use:     "show ID",
-			Short:   "Show the details of a completion group",
-			Example: "  godwit completion show release",
-			Do:      (*session.Session).CompletionGroup,
-			Print: func(a *cli.App, g *pb.CompletionGroup) error {
-				return a.Print(g, func(w io.Writer) { completionDetails(w, g) })
-			},
-		}),
+		newCompletionShow(a),
 		newCompletionWait(a),
 		session.NewVerb(a, session.Verb[*pb.CompletionGroup]{
 			Use:     "retry ID",

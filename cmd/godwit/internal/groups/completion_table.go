@@ -22,8 +22,12 @@ func completionTable(a *cli.App, w io.Writer, groups []*pb.CompletionGroup, now 
 	tb.Print(w)
 }
 
-// completionDetails describes a completion group in full.
-func completionDetails(w io.Writer, g *pb.CompletionGroup) {
+// completionDetails describes a completion group in full. With withIDs, it includes the IDs of unfinished members.
+func completionDetails(w io.Writer, g *pb.CompletionGroup, withIDs bool) {
+	waitingOn := ""
+	if withIDs {
+		waitingOn = strings.Join(g.GetMembers().GetWaitingOn(), " ")
+	}
 	task := ""
 	if t := g.GetTask(); t.GetId() != "" {
 		task = fmt.Sprintf("%s %s, %s", t.GetId(), cli.Lowered(t.GetStatus()), cli.Counted(int(t.GetAttempts()), "attempt", "attempts"))
@@ -31,7 +35,7 @@ func completionDetails(w io.Writer, g *pb.CompletionGroup) {
 	rows := [][2]string{
 		{"id", g.GetId()},
 		{"status", progress.CompletionStatusLine(g)},
-		{"waiting on", strings.Join(g.GetMembers().GetWaitingOn(), " ")},
+		{"waiting on", waitingOn},
 		{"policy", policyText(g)},
 		{"triggers", progress.TaskText(g)},
 		{"task", task},

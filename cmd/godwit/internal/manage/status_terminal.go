@@ -104,7 +104,7 @@ func (t *statusTable) paint(row statusRow, text string) string {
 	case row.GetSection() == pb.StatusRow_NEEDS_ATTENTION:
 		return cli.Yellow(text)
 	}
-	return transferColors.Paint(text)
+	return progress.StatusColors.Paint(text)
 }
 
 // name returns what a row is about. A local path is relative to the working folder or the home folder, if possible.

@@ -29,13 +29,7 @@ func SyncCommands(a *cli.App) []*cobra.Command {
 			Do:      (*session.Session).Sync,
 			Print:   func(a *cli.App, m *pb.Sync) error { return a.Print(m, func(w io.Writer) { syncDetails(w, m) }) },
 		}),
-		newSyncVerb(a, session.Verb[*pb.Sync]{
-			Use:     "pause NAME",
-			Short:   "Pause the run and the schedule of a sync",
-			Example: "  godwit sync pause nightly",
-			Do:      (*session.Session).PauseSync,
-			Print:   progress.PrintSync,
-		}),
+		newSyncPause(a),
 		newSyncVerb(a, session.Verb[*pb.Sync]{
 			Use:     "cancel NAME",
 			Short:   "Cancel the current run; copied files stay",
@@ -61,7 +55,7 @@ func SyncCommands(a *cli.App) []*cobra.Command {
 		submit.SyncCommand(&submit.Runner{App: a}, &cobra.Command{
 			Use:     "resume NAME",
 			Short:   "Resume a paused sync, and follow its run",
-			Example: "  godwit sync resume nightly",
+			Example: "  godwit sync resume nightly\n  godwit sync resume --all",
 		}, true, (*session.Session).ResumeSync),
 		submit.SyncCommand(&submit.Runner{App: a}, &cobra.Command{
 			Use:     "approve NAME",

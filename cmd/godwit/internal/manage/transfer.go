@@ -19,13 +19,15 @@ import (
 // NewTransfer makes the commands.
 func NewTransfer(a *cli.App) *cobra.Command {
 	return cli.Group("transfer", "List, watch, pause, resume and cancel transfers",
-		`  godwit transfer ls --server http://127.0.0.1:7480
+		`  godwit transfer ls --server http://127.0.0.1:7480   # what runs on which node
+  godwit transfer show ID                             # what happened to it
   godwit transfer pause ID
   godwit transfer explain ID`,
 		newTransferLs(a), newTransferSummary(a), newTransferWatch(a), newTransferSet(a), newTransferCat(a), newTransferOpen(a),
 		session.NewVerb(a, session.Verb[*pb.Transfer]{
 			Use:     "show ID",
-			Short:   "Show the details of a transfer",
+			Short:   "Show what happened to a transfer: details, nodes and takeovers",
+			Example: "  godwit transfer show t2jr36mp\n  godwit transfer show big.iso",
 			Resolve: (*session.Session).ResolveTransfers,
 			Do:      (*session.Session).Get,
 			Print: func(a *cli.App, t *pb.Transfer) error {
@@ -124,6 +126,9 @@ func newTransferCommand(a *cli.App, v transferVerb) *cobra.Command {
 			return w.target.With(cmd.Context(), a, func(s *session.Session) error {
 				if err := s.ResolveTransfersFor(cmd.Context(), v.action, ids); err != nil {
 					return err
+				}
+				if v.action == pb.BulkTransfersRequest_PAUSE && selection.all && !selection.dryRun {
+					defer noteActiveSyncs(cmd.Context(), a, s)
 				}
 				switch here := v.runs != "" && s.Embedded(); {
 				case bulkRequest != nil && !(here && !selection.dryRun):
@@ -224,7 +229,7 @@ func stateAfterCommand(a *cli.App, t *pb.Transfer) string {
 	if a.Command.Name() == "set" && t.GetError() != nil && next != "" {
 		return cli.Printable("changed; to continue: " + a.CommandLine(kindTransfer, next, t.GetId()))
 	}
-	return progress.FirstStatusLine(t, time.Now())
+	return progress.StatusLine(t, time.Now())
 }
 
 // printTransfers prints a single transfer on its own, and several transfers as a list.

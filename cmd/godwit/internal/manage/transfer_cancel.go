@@ -26,7 +26,7 @@ that was already sent.`,
 				return err
 			}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
-				if err := s.ResolveTransfersFor(cmd.Context(), pb.BulkTransfersRequest_CANCEL, ids); err != nil {
+				if err := s.ResolveTransfersToDiscard(cmd.Context(), a, pb.BulkTransfersRequest_CANCEL, ids); err != nil {
 					return err
 				}
 				if bulkRequest != nil {

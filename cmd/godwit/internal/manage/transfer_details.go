@@ -64,6 +64,9 @@ func transferDetails(w io.Writer, t *pb.Transfer, now time.Time) {
 		{"etag", t.GetEtag()},
 	})
 	attemptTable(w, t.GetAttemptHistory())
+	if cli.IsTerminal(w) || hasMoved(t) {
+		printTimeline(w, t)
+	}
 }
 
 func deadlineLabel(t *pb.Transfer) string {

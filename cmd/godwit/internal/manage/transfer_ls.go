@@ -3,7 +3,6 @@ package manage
 import (
 	"io"
 	"iter"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,10 +19,12 @@ func newTransferLs(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "ls",
 		Aliases: []string{"list"},
-		Short:   "List transfers, oldest first",
+		Short:   "List transfers with their status, progress and node",
 		Long: `List transfers, oldest first. On a terminal, the table has the unfinished transfers and the latest
-hundred of the others, unless you pass --limit, --sort or --reverse.`,
+hundred of the others, unless you pass --limit, --sort or --reverse. A pipe gets whole IDs,
+sources and destinations.`,
 		Example: `  godwit transfer ls --status running,queued
+  godwit transfer ls --node n2
   godwit transfer ls --newest-first --limit 20
   godwit transfer ls --search images.example.com/2026
   godwit transfer ls --label project=apollo -o json
@@ -49,6 +50,7 @@ hundred of the others, unless you pass --limit, --sort or --reverse.`,
 	f.all.add(cmd)
 	fs := cmd.Flags()
 	cli.AddWord(cmd, &f.kind, "kind", "", "select by the direction that the list shows", "download", "upload", "copy", "move")
+	fs.StringVar(&f.node, "node", "", "select the transfers that the node with this `name` owns")
 	fs.BoolVar(&f.newestFirst, "newest-first", false, "list the newest transfers first")
 	cli.AddWord(cmd, &f.sort, "sort", "", "sort by this field", "created", "ended", "size", "id")
 	fs.BoolVar(&f.reverse, "reverse", false, "reverse the order")
@@ -87,7 +89,7 @@ func firstTransfers(limit int, list iter.Seq2[*pb.Transfer, error]) iter.Seq2[*p
 type transferLsFlags struct {
 	filters              listFilters
 	all                  allNamespaces
-	sort, kind           string
+	sort, kind, node     string
 	newestFirst, reverse bool
 	limit                int
 }
@@ -115,7 +117,8 @@ func (f *transferLsFlags) filter() (*pb.ListTransfersRequest, error) {
 	filter.PageSize = session.PageSize
 	filter.AllNamespaces = bool(f.all)
 	filter.NewestFirst = f.newestFirst
-	if f.limit > 0 && f.kind == "" {
+	filter.Node = f.node
+	if f.limit > 0 && f.kind == "" && f.node == "" {
 		filter.PageSize = int32(min(f.limit, session.PageSize))
 	}
 	if f.sort != "" {
@@ -128,7 +131,7 @@ func (f *transferLsFlags) filter() (*pb.ListTransfersRequest, error) {
 }
 
 func newTransferTable(a *cli.App, w io.Writer, all allNamespaces) *cli.TextTable {
-	tb := all.newTable(a, w, transferColors)
+	tb := all.newTable(a, w, progress.StatusColors)
 	tb.AddTitles(all.row("NAMESPACE", "ID", "STATUS", "PROGRESS", "SIZE", "NODE", "AGE", "DIRECTION", "SOURCE", "DESTINATION")...)
 	return tb
 }
@@ -139,19 +142,11 @@ func addTransferRows(tb *cli.TextTable, transfers []*pb.Transfer, all allNamespa
 		if n := progress.Total(t); n >= 0 {
 			size = cli.HumanBytes(n)
 		}
-		done := strings.TrimSpace(progress.Percent(t))
-		if done == "" {
-			done = cli.HumanBytes(progress.Position(t))
-		}
 		status := progress.StatusText(t)
 		if doubtText(t) != "" {
 			status += " (needs attention)"
 		}
-		tb.Add(all.row(t.GetNamespace(), t.GetId(), status, done, size, cli.OrDash(t.GetOwner().GetNode()),
+		tb.Add(all.row(t.GetNamespace(), t.GetId(), status, progress.Done(t), size, cli.OrDash(t.GetOwner().GetNode()),
 			cli.Age(t.GetCreateTime(), now), progress.Direction(t), progress.Source(t), progress.Destination(t))...)
 	}
 }
-
-// transferColors shows failed transfers in red, paused ones in yellow, and running and completed ones
-// in green.
-var transferColors = cli.Palette{"failed": cli.Red, "paused": cli.Yellow, "running": cli.Green, "completed": cli.Green}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -20,6 +21,12 @@ const (
 func printTransferList(a *cli.App, list iter.Seq2[*pb.Transfer, error], all allNamespaces) error {
 	if a.Format != cli.Table {
 		return printEncodedList(a, list)
+	}
+	if cli.IsTerminal(a.Stdout) {
+		return eachPage(list, tableRows, func(page []*pb.Transfer) error {
+			progress.PrintTransfers(a, a.Stdout, page, bool(all))
+			return nil
+		})
 	}
 	table := newTransferTable(a, a.Stdout, all)
 	now := time.Now()

@@ -26,7 +26,7 @@ Downloaded and uploaded files stay. An unfinished transfer is canceled first.`,
 				return err
 			}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
-				if err := s.ResolveTransfersFor(cmd.Context(), pb.BulkTransfersRequest_DELETE, ids); err != nil {
+				if err := s.ResolveTransfersToDiscard(cmd.Context(), a, pb.BulkTransfersRequest_DELETE, ids); err != nil {
 					return err
 				}
 				if bulkRequest != nil {

@@ -81,9 +81,9 @@ func (l *Lines) Show(t *pb.Transfer) {
 func (l *Lines) showOne(t *pb.Transfer) {
 	now := l.now()
 	s := l.seen[t.GetId()]
-	describe := StatusLine
+	describe := statusWithError
 	if s == nil {
-		describe = FirstStatusLine
+		describe = StatusLine
 		s = &line{at: now}
 		l.seen[t.GetId()] = s
 	}

@@ -203,16 +203,22 @@ func retryText(t *pb.Transfer, now time.Time) string {
 
 // StatusLine is the state of a transfer in one line, for notes and plain logs.
 func StatusLine(t *pb.Transfer, now time.Time) string {
+	if hasStaleError(t) {
+		return cli.JoinParts(StatusText(t), t.GetWaitReason())
+	}
+	return statusWithError(t, now)
+}
+
+// statusWithError is [StatusLine] for an error that is known to be new.
+func statusWithError(t *pb.Transfer, now time.Time) string {
 	return cli.JoinParts(StatusText(t), Reason(t), retryText(t, now))
 }
 
-// FirstStatusLine is [StatusLine] for the state in which a command finds or leaves a transfer. One that has just been
-// retried still has its old error, which would read as a new failure.
-func FirstStatusLine(t *pb.Transfer, now time.Time) string {
-	if t.GetStatus() == pb.Transfer_QUEUED && t.GetRetryTime() == nil {
-		return cli.JoinParts(StatusText(t), t.GetWaitReason())
-	}
-	return StatusLine(t, now)
+// hasStaleError reports whether the error of a transfer is from before its current attempt or a user's retry.
+// Such an error would read as a new failure.
+func hasStaleError(t *pb.Transfer) bool {
+	retried := t.GetStatus() == pb.Transfer_QUEUED && t.GetRetryTime() == nil
+	return (retried || t.GetStatus() == pb.Transfer_RUNNING) && t.GetAttention() == nil
 }
 
 // ErrorText is an error in a few words, "" for none.

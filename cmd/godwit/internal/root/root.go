@@ -29,7 +29,9 @@ run it again to resume. With --detach, the work continues in the background.`,
   godwit cp big.iso s3://bucket/images/ --detach
   godwit sync s3://bucket/2026/ /srv/data/
   godwit serve --file-root /srv/files
-  godwit transfer ls --server http://127.0.0.1:7480`,
+  godwit transfer ls --server http://127.0.0.1:7480   # what runs on which node
+  godwit transfer show ID                             # what happened to it
+  godwit completion show ID                           # what a group waits for`,
 		SilenceErrors:     true,
 		SilenceUsage:      true,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},

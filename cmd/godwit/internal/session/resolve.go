@@ -18,8 +18,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// This file decides which transfer or sync an argument means. A server gets arguments unchanged, because
-// other people's work may begin to match at any time.
+// This file decides which transfer or sync an argument means.
 
 // maxCandidates is how many candidates the error for an ambiguous argument lists.
 const maxCandidates = 10
@@ -40,21 +39,57 @@ func (s *Session) ResolveTransfers(ctx context.Context, args []string) error {
 // destination, with the id. An argument that matches nothing stays, so that the command reports it. An
 // ambiguous one is a usage error.
 func (s *Session) ResolveTransfersFor(ctx context.Context, action pb.BulkTransfersRequest_Action, args []string) error {
-	return s.resolve(args, "transfers", func(arg string) ([]candidate, error) {
-		if request.CheckID(arg) == nil {
-			if _, err := s.Get(ctx, arg); client.CodeOf(err) != string(errcode.NotFound) {
-				return nil, nil // the id exists, or the command meets the same error
-			}
+	return resolve(args, "transfers", func(arg string) ([]candidate, error) { return s.matchTransfers(ctx, action, arg) })
+}
+
+// ResolveTransfersToDiscard is [Session.ResolveTransfersFor] for cancel and rm. A script may pass a server the id of
+// a transfer that is gone, and that id may match somebody else's transfer by prefix or by name. So an argument that
+// may be a chosen id is replaced only if the user confirms it on a terminal.
+func (s *Session) ResolveTransfersToDiscard(ctx context.Context, a *cli.App, action pb.BulkTransfersRequest_Action, args []string) error {
+	return resolve(args, "transfers", func(arg string) ([]candidate, error) {
+		found, err := s.matchTransfers(ctx, action, arg)
+		if err != nil || len(found) == 0 || s.Embedded() || request.CheckID(arg) != nil || found[0].abbreviates(arg) {
+			return found, err
 		}
-		preferred := preferredStatuses(action)
-		if preferred != nil {
-			found, err := s.transferCandidates(ctx, arg, preferred, true)
-			if err != nil || slices.ContainsFunc(found, func(c candidate) bool { return c.byName }) {
-				return found, err
+		if !cli.IsTerminal(a.Stdin) || !cli.IsTerminal(a.Stderr) {
+			if len(found) == 1 && !a.Structured() {
+				a.Warn(fmt.Sprintf("%q is not an ID; for the transfer to %s, pass %s", arg, found[0].destination, cli.ShortID(found[0].id)))
 			}
+			return nil, nil
 		}
-		return s.transferCandidates(ctx, arg, nil, preferred != nil)
+		if len(found) > 1 {
+			return found, nil
+		}
+		question := fmt.Sprintf("No transfer has the ID %q. Use %s (%s, %s)?", arg, cli.ShortID(found[0].id), found[0].status, found[0].destination)
+		return found, a.Confirm(ctx, cli.Printable(question), "nothing was changed")
 	})
+}
+
+// abbreviates reports whether an argument is a short form of a generated id, and too long to be one by chance.
+func (c candidate) abbreviates(arg string) bool {
+	const minPrefix = 6
+	isFirst := !strings.Contains(c.id, "-") // the id of a repeated transfer begins with that of the first
+	return request.IsDerivedID(c.id) && (cli.ShortID(c.id) == arg || (isFirst && len(arg) >= minPrefix && strings.HasPrefix(c.id, arg)))
+}
+
+// matchTransfers returns the transfers that an argument may mean, or none if it is an exact id.
+func (s *Session) matchTransfers(ctx context.Context, action pb.BulkTransfersRequest_Action, arg string) ([]candidate, error) {
+	if request.CheckID(arg) == nil {
+		if request.IsDerivedID(arg) {
+			return nil, nil // a whole id
+		}
+		if _, err := s.Get(ctx, arg); client.CodeOf(err) != string(errcode.NotFound) {
+			return nil, nil // the id exists, or the command meets the same error
+		}
+	}
+	preferred := preferredStatuses(action)
+	if preferred != nil {
+		found, err := s.transferCandidates(ctx, arg, preferred, true)
+		if err != nil || slices.ContainsFunc(found, func(c candidate) bool { return c.byName }) {
+			return found, err
+		}
+	}
+	return s.transferCandidates(ctx, arg, nil, preferred != nil)
 }
 
 // preferredStatuses returns the statuses of the transfers that a file name means first. Someone who pauses
@@ -76,7 +111,12 @@ func (s *Session) transferCandidates(ctx context.Context, arg string, statuses [
 	if strings.HasPrefix(arg, "./") {
 		name, _ = filepath.Abs(arg) // without a working folder it is empty, and matches no file
 	}
-	filter := &pb.ListTransfersRequest{Search: searchText(arg), Statuses: statuses, NewestFirst: true, PageSize: PageSize}
+	search := searchText(arg)
+	if head, _, _ := strings.Cut(arg, "-"); len(head) == cli.ShortIDLength {
+		search = searchText(head) // the short id of a repeated transfer is no prefix of its id
+	}
+	var short []candidate
+	filter := &pb.ListTransfersRequest{Search: search, Statuses: statuses, NewestFirst: true, PageSize: PageSize}
 	for t, err := range s.List(ctx, filter) {
 		if err != nil {
 			return nil, err
@@ -86,12 +126,18 @@ func (s *Session) transferCandidates(ctx context.Context, arg string, statuses [
 		replaced := latest && client.Terminal(t.GetStatus()) &&
 			slices.ContainsFunc(found, func(newer candidate) bool { return newer.destination == c.destination })
 		c.byName = !replaced && name != "" && strings.HasSuffix("/"+place.Of(url).Path(), "/"+name)
-		if c.byName || strings.HasPrefix(c.id, arg) {
+		if cli.ShortID(c.id) == arg {
+			short = append(short, c)
+		}
+		if len(found) <= maxCandidates && (c.byName || strings.HasPrefix(c.id, arg)) {
 			found = append(found, c)
 		}
-		if len(found) > maxCandidates {
+		if len(found) > maxCandidates && len(arg) != cli.ShortIDLength { // a short id may follow its repetitions
 			break
 		}
+	}
+	if len(short) > 0 {
+		return short, nil
 	}
 	// A script that removes job1 means that id, also if only job10 is left. So does one that names an upload of a series.
 	if len(found) == 1 && !found[0].byName && strings.Trim(strings.TrimPrefix(found[0].id, arg), "-0123456789") == "" {
@@ -107,9 +153,13 @@ func searchText(arg string) string {
 }
 
 // ResolveSyncs is like [Session.ResolveTransfersFor], for prefixes of the names that godwit has generated.
-// A chosen name is never abbreviated, so that removing "photos" twice does not remove "photos-2025".
+// A chosen name is never abbreviated, so that removing "photos" twice does not remove "photos-2025". A server
+// gets the names unchanged.
 func (s *Session) ResolveSyncs(ctx context.Context, args []string) error {
-	return s.resolve(args, "syncs", func(arg string) (found []candidate, _ error) {
+	if !s.Embedded() {
+		return nil
+	}
+	return resolve(args, "syncs", func(arg string) (found []candidate, _ error) {
 		if _, err := s.Sync(ctx, arg); client.CodeOf(err) != string(errcode.SyncNotFound) {
 			return nil, nil // the name exists, or the command meets the same error
 		}
@@ -127,9 +177,9 @@ func (s *Session) ResolveSyncs(ctx context.Context, args []string) error {
 }
 
 // resolve replaces each argument that has one candidate.
-func (s *Session) resolve(args []string, plural string, candidates func(arg string) ([]candidate, error)) error {
+func resolve(args []string, plural string, candidates func(arg string) ([]candidate, error)) error {
 	for i, arg := range args {
-		if !s.Embedded() || arg == "" {
+		if arg == "" {
 			continue
 		}
 		switch found, err := candidates(arg); {

@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"slices"
 	"sync"
+	"syscall"
 
 	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
@@ -93,6 +95,18 @@ func repairAdvice(t *pb.Transfer) string {
 		progress.Name(t), progress.Reason(t), id, id)
 }
 
+// pipeWriter records whether the reader closed the pipe.
+type pipeWriter struct {
+	w      io.Writer
+	closed bool
+}
+
+func (p *pipeWriter) Write(data []byte) (int, error) {
+	n, err := p.w.Write(data)
+	p.closed = errors.Is(err, syscall.EPIPE)
+	return n, err
+}
+
 // ToStdout writes the content to standard output while it arrives, and removes the transfer and
 // its file at the end.
 func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Transfer) error {
@@ -111,11 +125,23 @@ func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Tran
 	follower.Go(func() {
 		last, followErr = followOne(followCtx, s, found, &progress.Silent{Notes: io.Discard, Errors: r.App.Stderr}, true)
 	})
-	if err := s.Cat(ctx, r.App.Stdout, found.transfer.GetId(), 0); err != nil {
+	// Without a handler, a reader such as head would end this process before it removes the transfer.
+	broken := make(chan os.Signal, 1)
+	signal.Notify(broken, syscall.SIGPIPE)
+	defer signal.Stop(broken)
+	out := &pipeWriter{w: r.App.Stdout}
+	if err := s.Cat(ctx, out, found.transfer.GetId(), 0); err != nil {
 		stop()
 		follower.Wait()
 		last, _ = s.Get(ctx, found.transfer.GetId())
 		switch {
+		case out.closed:
+			_, _ = s.Cancel(ctx, found.transfer.GetId(), "") // it may have ended
+			if err := s.Delete(ctx, found.transfer.GetId()); err != nil {
+				return err
+			}
+			_ = os.Remove(place.NameInStore(want.GetDestination().GetUrl())) // it exists only if the download completed
+			return cli.ErrClosedPipe
 		case cli.StoppedWaiting(err) || ctx.Err() != nil:
 			s.PauseAll(found.transfer.GetId())
 			r.printNextSteps(s, found.transfer, context.Cause(ctx))

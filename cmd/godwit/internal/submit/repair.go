@@ -51,6 +51,9 @@ func RepairOf(t *pb.Transfer) Repair {
 	if sendsOldVersion(t) {
 		return Repair{Hint: "to send the new version, repeat its command"}
 	}
+	if e.GetCode() == string(errcode.Timeout) && t.GetMaxTime() != nil && errcode.HasAdvice(e.GetMessage()) {
+		return Repair{Hint: "the limit is stored with the transfer"}
+	}
 	upload := t.GetDirection() == pb.Transfer_UPLOAD
 	end := t.GetSource()
 	if upload && !errcode.IsAboutSource(e.GetMessage()) {

@@ -149,24 +149,34 @@ func SyncCommand(r *Runner, cmd *cobra.Command, works bool, start func(*session.
 	a := r.App
 	r.AddFlags(cmd)
 	cmd.Flags().BoolVarP(&r.Verbose, "verbose", "v", false, VerboseUsage)
-	cmd.Args = cli.Arguments(1, 1)
+	var all bool
+	if cmd.Name() == "resume" {
+		cmd.Flags().BoolVar(&all, "all", false, "resume all paused syncs; with --server, do not follow their runs")
+	}
+	cmd.Args = NameOrAll(&all)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := r.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
 			dryRun, _ := cmd.Flags().GetBool("dry-run") // only sync run has this flag
 			r.StayIf(dryRun || (!works && r.Detached()))
 			return r.Target.With(ctx, a, func(s *session.Session) error {
+				begin := func(ctx context.Context, name string) (*pb.Sync, error) {
+					if works && cmd.Flags().Changed("server") && len(r.Target.Servers) == 0 {
+						if m, _ := s.Sync(ctx, name); m.GetRemoveSource() || m.GetDelete() != 0 { // start reports a missing sync
+							return nil, ErrEmptyServer
+						}
+					}
+					if works && s.Embedded() && !dryRun {
+						s.RenewSyncProxy(ctx, a, name, cmd.Name() == "resume")
+					}
+					return start(s, ctx, name)
+				}
+				if all {
+					return r.resumeAll(ctx, s, begin)
+				}
 				if err := s.ResolveSyncs(ctx, args); err != nil {
 					return err
 				}
-				if works && cmd.Flags().Changed("server") && len(r.Target.Servers) == 0 {
-					if m, _ := s.Sync(ctx, args[0]); m.GetRemoveSource() || m.GetDelete() != 0 { // start reports a missing sync
-						return ErrEmptyServer
-					}
-				}
-				if works && s.Embedded() && !dryRun {
-					s.RenewSyncProxy(ctx, a, args[0], cmd.Name() == "resume")
-				}
-				m, err := start(s, ctx, args[0])
+				m, err := begin(ctx, args[0])
 				switch {
 				case errors.Is(err, ErrNoPaths), errors.Is(err, ErrNoFailures):
 					r.note("godwit: " + err.Error())

@@ -1,0 +1,107 @@
+package progress
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+
+	"godwit/cmd/godwit/internal/cli"
+	pb "godwit/protos/godwit/v1"
+)
+
+const (
+	// defaultColumns is the width of a terminal that reports none.
+	defaultColumns = 80
+	columnGap      = "  "
+)
+
+// StatusColors are the colors of the statuses of transfers.
+var StatusColors = cli.Palette{"failed": cli.Red, "failed:": cli.Red, "paused": cli.Yellow, "running": cli.Green, "completed": cli.Green}
+
+// PrintTransfers prints a table with one line for each transfer. On a terminal, it shortens IDs and cells to fit.
+func PrintTransfers(a *cli.App, w io.Writer, transfers []*pb.Transfer, withNamespace bool) {
+	terminal := cli.IsTerminal(w)
+	rows := [][]string{{"NAMESPACE", "ID", "NAME", "STATUS", "PROGRESS", "NODE"}}
+	for _, t := range transfers {
+		id := t.GetId()
+		if terminal {
+			id = cli.ShortID(id)
+		}
+		rows = append(rows, []string{t.GetNamespace(), id, Name(t), briefStatus(t), Done(t), cli.OrDash(t.GetOwner().GetNode())})
+	}
+	if !withNamespace {
+		for i := range rows {
+			rows[i] = rows[i][1:]
+		}
+	}
+	width := 0
+	if terminal {
+		width = cmp.Or(a.Columns(w), defaultColumns)
+	}
+	status := slices.Index(rows[0], "STATUS")
+	for _, cells := range alignRows(rows, width) {
+		if a.Colored(w) {
+			cells[status] = StatusColors.Paint(cells[status])
+		}
+		fmt.Fprintln(w, strings.TrimRight(strings.Join(cells, columnGap), " "))
+	}
+}
+
+// alignRows pads the cells of a table. It shortens the widest columns until a row fits into width, unless that is 0.
+func alignRows(rows [][]string, width int) [][]string {
+	widths := make([]int, len(rows[0]))
+	columns := make([][]string, len(widths))
+	for _, row := range rows {
+		for i, cell := range row {
+			row[i] = cli.Printable(cell)
+			widths[i] = max(widths[i], cli.Width(row[i]))
+			columns[i] = append(columns[i], row[i])
+		}
+	}
+	total := len(columnGap) * (len(widths) - 1)
+	for _, w := range widths {
+		total += w
+	}
+	for ; width > 0 && total > width && slices.Max(widths) > cli.ShortIDLength; total-- {
+		widths[slices.Index(widths, slices.Max(widths))]--
+	}
+	for r, row := range rows {
+		for i, cell := range row {
+			if cli.Width(cell) > widths[i] {
+				neighbors := columns[i][max(r-1, 0):min(r+2, len(rows))]
+				cell = shortName(cell, neighbors, widths[i])
+			}
+			row[i] = cli.Pad(cell, widths[i])
+		}
+	}
+	return rows
+}
+
+// Done returns the progress of a transfer in percent, or in bytes if its size is unknown.
+func Done(t *pb.Transfer) string {
+	return cmp.Or(strings.TrimSpace(Percent(t)), cli.HumanBytes(Position(t)))
+}
+
+// briefStatus returns the status of a transfer with its cause in a few words.
+func briefStatus(t *pb.Transfer) string {
+	status := StatusText(t)
+	code := t.GetError().GetCode()
+	response := int(t.GetResponse().GetStatusCode())
+	if history := t.GetAttemptHistory(); len(history) > 0 { // a download keeps only an accepted response
+		response = int(history[len(history)-1].GetStatusCode())
+	}
+	switch {
+	case t.GetStatus() == pb.Transfer_COMPLETED && t.GetAttention() != nil:
+		return status + " (needs attention)"
+	case code == "", hasStaleError(t), t.GetStatus() != pb.Transfer_FAILED && t.GetStatus() != pb.Transfer_QUEUED:
+		return status
+	case CodeMisleads(t):
+		return status + ": " + t.GetError().GetMessage()
+	case strings.HasPrefix(code, "http.status") && response >= http.StatusBadRequest:
+		return fmt.Sprintf("%s: %d %s", status, response, http.StatusText(response))
+	}
+	return status + ": " + code
+}
