@@ -196,6 +196,47 @@ func TestFlappingNodeIsHeldLonger(t *testing.T) {
 	})
 }
 
+// The outage begins at different times after the last request, also just before the leases become idle.
+func TestIdleNodesReportAnOutageOfTheStore(t *testing.T) {
+	speedtest.Full(t)
+	for idle := time.Second; idle < 10*time.Second; idle += 2 * time.Second {
+		t.Run(idle.String(), func(t *testing.T) {
+			inTrio(t, func(c *trio) {
+				ips := []string{nodetest.IP1, nodetest.IP2, nodetest.IP3}
+				c.work(ips...)
+				time.Sleep(idle)
+				for _, ip := range ips {
+					c.deny(ip, everything)
+				}
+				time.Sleep(12 * time.Second)
+				for _, ip := range ips {
+					ready := c.isReady(ip)
+					if got := c.nodes()[ip]; ready || got.GetImpairment() != "no-store" {
+						c.Errorf("the node is %v and ready: %v", got, ready)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestListOfNodesChecksTheStore(t *testing.T) {
+	speedtest.Full(t)
+	inTrio(t, func(c *trio) {
+		c.Network.Cut(nodetest.IP1, storeOf(nodetest.IP1))
+		began := time.Now()
+		got := c.nodes()[nodetest.IP1]
+		if ready := c.isReady(nodetest.IP1); got.GetImpairment() != "no-store" || ready || time.Since(began) > 5*time.Second {
+			c.Errorf("after %v, the node is %v and ready: %v", time.Since(began), got, ready)
+		}
+		c.Network.Uncut(nodetest.IP1, storeOf(nodetest.IP1))
+		time.Sleep(30 * time.Second)
+		if !c.isReady(nodetest.IP1) {
+			c.Error("the node is not ready, although the store is back")
+		}
+	})
+}
+
 // The nodes get the store back one after the other, which must not give the first one an advantage.
 func TestOutageOfTheStoreMovesNothing(t *testing.T) {
 	speedtest.Full(t)
@@ -205,8 +246,8 @@ func TestOutageOfTheStoreMovesNothing(t *testing.T) {
 			c.deny(ip, everything)
 		}
 		time.Sleep(20 * time.Second)
-		if !c.isReady(nodetest.IP1) {
-			c.Error("a node is not ready, although no other node is better off")
+		if c.isReady(nodetest.IP1) {
+			c.Error("a node is ready without the store")
 		}
 		for _, ip := range []string{nodetest.IP1, nodetest.IP2, nodetest.IP3} {
 			c.allow(ip)

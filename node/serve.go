@@ -25,9 +25,10 @@ const (
 
 // openAPI makes the server of the API.
 func (n *Node) openAPI() error {
+	health := &storeCheck{engine: n.engine, node: n}
 	cfg := api.Config{
 		Engine:        n.engine,
-		Cluster:       n.engine,
+		Cluster:       health,
 		Sets:          n.engine,
 		Syncs:         &n.engine.syncs,
 		Places:        n.backendsOf,
@@ -48,7 +49,7 @@ func (n *Node) openAPI() error {
 		WebhookKeys:   n.sealer.WebhookKeys,
 		SecretsOf:     n.secretsOf,
 		Started:       n.readiness.started,
-		Ready:         n.readiness.check,
+		Ready:         health.ready,
 		Closing:       n.closing,
 		Metrics:       n.metrics.Handler(),
 		Called:        n.metrics.Called,

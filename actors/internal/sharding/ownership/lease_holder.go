@@ -445,6 +445,11 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 		h.cfg.Logger.Error("there is no space left for the lease of this node: free up space in the data folder, and transfers resume", slog.Any("error", msg.err))
 	default:
 		h.cfg.Logger.Warn("lease not renewed", slog.Any("error", msg.err))
+		if msg.lease.GetIdle() {
+			// The store failed just as the node became idle. An idle lease is never late, so the node would
+			// not report the outage. TestIdleNodesReportAnOutageOfTheStore in package node shows this.
+			h.cfg.Guard.Wake()
+		}
 	}
 }
 

@@ -1,0 +1,81 @@
+package node
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/singleflight"
+
+	"godwit/actors"
+	"godwit/actors/record"
+	"godwit/cluster/placement"
+	"godwit/storage"
+	"godwit/transfer/errcode"
+)
+
+// storeCheckTimeout is how long the state store may take to respond to a check.
+const storeCheckTimeout = 2 * time.Second
+
+var errNoStore = errcode.Errorf(errcode.StoreUnavailable, "the node cannot use the state store")
+
+// storeCheck reads the state store when a caller asks about the node's health, because the lease of an idle
+// node takes up to 10 s to show an outage. Unlike the lease, a failed check moves no shards.
+type storeCheck struct {
+	*engine
+	node   *Node
+	reads  singleflight.Group
+	failed atomic.Bool
+}
+
+// Nodes returns all members. It marks this node as impaired if it cannot read the store.
+func (c *storeCheck) Nodes(ctx context.Context) ([]actors.NodeStatus, error) {
+	readable := c.start()
+	members, err := c.engine.Nodes(ctx)
+	if readable() {
+		return members, err
+	}
+	for i := range members {
+		if m := &members[i]; m.Name == c.node.cfg.Name && m.Impairment != placement.NoStore {
+			m.Impairment = placement.NoStore
+			m.Cause = ""
+			m.Since = time.Now()
+		}
+	}
+	return members, err
+}
+
+// ready returns why the node is not ready. It reads the store only after a failed check, so that the probes of
+// a load balancer cost no requests.
+func (c *storeCheck) ready() error {
+	if err := c.node.readiness.check(); err != nil {
+		return err
+	}
+	if c.failed.Load() && !c.start()() {
+		return errNoStore
+	}
+	return nil
+}
+
+// start begins a check, and returns a function that waits for its result. Concurrent checks share one read.
+func (c *storeCheck) start() (readable func() bool) {
+	// A read from a hung mount ignores its context.
+	timeout := time.After(storeCheckTimeout)
+	read := c.reads.DoChan("", func() (any, error) {
+		ctx, cancel := context.WithTimeout(storage.WithPriority(c.node.living, storage.PriorityLease), storeCheckTimeout)
+		defer cancel()
+		return c.node.records.Get(ctx, record.ClusterKey)
+	})
+	return func() (ok bool) {
+		if len(read) > 0 { // the caller may have waited for something else until after the timeout
+			timeout = nil
+		}
+		select {
+		case result := <-read:
+			ok = result.Err == nil
+		case <-timeout:
+		}
+		c.failed.Store(!ok)
+		return ok
+	}
+}
