@@ -13,6 +13,15 @@ groups:
           description: "Prometheus has not reached {{ $labels.instance }} for a minute. Other nodes resume its transfers, with fewer slots in total."
           runbook: docs/monitoring.md#godwitnodedown
 
+      - alert: GodwitNoNodeScraped
+        expr: absent(up{job="godwit"} == 1)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus scrapes no godwit node"
+          description: "All nodes are down, or Prometheus has no targets for them. Alerts on their metrics cannot fire."
+          runbook: docs/monitoring.md#godwitnonodescraped
+
       - alert: GodwitMemberLost
         expr: max by (job, state) (godwit_cluster_members{state=~"SUSPECT|DEAD"}) > 0
         for: 5m

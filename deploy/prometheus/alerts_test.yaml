@@ -8,7 +8,7 @@ tests:
   - name: a healthy cluster through a drain and a restart is quiet
     interval: 1m
     input_series:
-      - {series: 'up{job="godwit",instance="n1"}', values: "1x180"}
+      - &scraped {series: 'up{job="godwit",instance="n0"}', values: "1x180"}
       - {series: 'godwit_cluster_members{job="godwit",instance="n1",state="ALIVE"}', values: "3x60 2 2x2 3x120"}
       - {series: 'godwit_cluster_members{job="godwit",instance="n2",state="ALIVE"}', values: "3x60 2 2x2 3x120"}
       - {series: 'godwit_cluster_members{job="godwit",instance="n1",state="SUSPECT"}', values: "0x60 1 1x2 0x120"}
@@ -50,9 +50,28 @@ tests:
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 75m}
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 170m}
 
+  - name: all targets vanish, come back, and then fail
+    interval: 1m
+    input_series:
+      - {series: 'up{job="godwit",instance="n1"}', values: "1x10 stale _x18 1x9 0x10"}
+      - {series: 'up{job="other",instance="n1"}', values: "1x60"}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="GodwitNoNodeScraped"}', value: 1}
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 35m}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 48m
+        exp_samples:
+          - {labels: '{alertname="GodwitNoNodeScraped"}', value: 1}
+          - {labels: '{alertname="GodwitNodeDown"}', value: 1}
+
   - name: a node loses the store for good, and another is short of memory for a moment
     interval: 1m
     input_series:
+      - *scraped
       - {series: 'godwit_cluster_members_impaired{job="godwit",instance="n1",impairment="no-store"}', values: "0 1x10"}
       - {series: 'godwit_cluster_members_impaired{job="godwit",instance="n2",impairment="no-store"}', values: "0 1x10"}
       - {series: 'godwit_cluster_members_impaired{job="godwit",instance="n1",impairment="shortage"}', values: "0x9 1"}
@@ -65,6 +84,7 @@ tests:
   - name: a node dies
     interval: 1m
     input_series:
+      - *scraped
       - {series: 'up{job="godwit",instance="n3"}', values: "1x10 0x20"}
       - {series: 'up{job="other",instance="x"}', values: "0x30"}
       - {series: 'godwit_cluster_members{job="godwit",instance="n1",state="DEAD"}', values: "0x10 1x20"}
@@ -87,6 +107,7 @@ tests:
   - name: the network or the store is in trouble
     interval: 1m
     input_series:
+      - *scraped
       - {series: 'godwit_cluster_members{job="godwit",instance="n1",state="ALIVE"}', values: "3x10 1x20"}
       - {series: 'godwit_cluster_members{job="godwit",instance="n2",state="ALIVE"}', values: "3x10 2x20"}
       - {series: 'godwit_state_writes_total{job="godwit",instance="n1",op="update",result="ok"}', values: "0+60x30"}
@@ -110,6 +131,7 @@ tests:
   - name: hosts are in trouble
     interval: 1m
     input_series:
+      - *scraped
       - {series: 'godwit_build_info{job="godwit",instance="n1",version="v1"}', values: "1x60"}
       - {series: 'godwit_transfers_ended_total{job="godwit",instance="n1",state="FAILED",direction="DOWNLOAD"}', values: "0x40 10x20"}
       - {series: 'godwit_host_errors_total{job="godwit",instance="n1",host="known.example"}', values: "7x40 40x20"}
@@ -130,6 +152,7 @@ tests:
   - name: one bad run names its sync, also while the sync moves to another node
     interval: 1m
     input_series:
+      - *scraped
       - {series: 'godwit_sync_last_run_status{job="godwit",instance="n1",namespace="ml",name="failed",status="FAILED"}', values: "0x9 1x30 stale"}
       - {series: 'godwit_sync_last_run_status{job="godwit",instance="n2",namespace="ml",name="failed",status="FAILED"}', values: "_x43 1x17 0x30"}
       - {series: 'godwit_sync_paused{job="godwit",instance="n1",namespace="ml",name="failed"}', values: "0x40 stale"}
@@ -165,6 +188,7 @@ tests:
   - name: a sync is silent, also while it moves to another node, until a file arrives
     interval: 1m
     input_series:
+      - *scraped
       - {series: 'godwit_sync_silent{job="godwit",instance="n1",namespace="ml",name="feed"}', values: "0x9 1x10 stale"}
       - {series: 'godwit_sync_silent{job="godwit",instance="n2",namespace="ml",name="feed"}', values: "_x23 1x7 0x20"}
       - {series: 'godwit_sync_silent{job="godwit",instance="n1",namespace="ml",name="busy"}', values: "0x50"}
@@ -180,6 +204,7 @@ tests:
   - name: work needs attention for long, also while it moves, and other work only briefly
     interval: 1m
     input_series:
+      - *scraped
       - {series: 'godwit_needs_attention{job="godwit",instance="n1",kind="task"}', values: "1x20 stale"}
       - {series: 'godwit_needs_attention{job="godwit",instance="n2",kind="task"}', values: "0x22 1x27 0x20"}
       - {series: 'godwit_needs_attention{job="godwit",instance="n2",kind="transfer"}', values: "0x20 6x15 0x35"}
@@ -196,6 +221,7 @@ tests:
   - name: transfers, groups and tasks are in trouble
     interval: 1m
     input_series:
+      - *scraped
       - {series: 'godwit_transfers_ended_total{job="godwit",instance="n1",state="FAILED",direction="DOWNLOAD"}', values: "0x170 3x10"}
       - {series: 'godwit_transfers{job="godwit",instance="n1",state="QUEUED",direction="UPLOAD"}', values: "1+2x180"}
       - {series: 'godwit_transfers{job="godwit",instance="n1",state="RUNNING",direction="DOWNLOAD"}', values: "8x180"}
@@ -230,6 +256,7 @@ tests:
   - name: only the first node has faults of its configuration
     interval: 1m
     input_series:
+      - *scraped
       - {series: 'godwit_certificate_expiry_timestamp_seconds{job="godwit",instance="n1"}', values: 2500000x20}
       - {series: 'godwit_certificate_expiry_timestamp_seconds{job="godwit",instance="n2"}', values: 86400x20}
       - {series: 'godwit_certificate_expiry_timestamp_seconds{job="godwit",instance="n3"}', values: 0x20}
@@ -258,6 +285,7 @@ tests:
   - name: an unreadable record is named once, until it is removed
     interval: 1m
     input_series:
+      - *scraped
       - {series: 'godwit_records_unreadable{job="godwit",instance="n1",namespace="ml",kind="remote",name="lake",reason="damaged"}', values: 1x10 stale}
       - {series: 'godwit_records_unreadable{job="godwit",instance="n2",namespace="ml",kind="remote",name="lake",reason="damaged"}', values: 1x10 stale}
       - {series: 'godwit_records_unreadable{job="godwit",instance="n3"}', values: 0x20}
