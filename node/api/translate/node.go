@@ -42,6 +42,12 @@ func ToNode(n actors.NodeStatus) *pb.Node {
 	if trouble := n.Trouble(); trouble != "" {
 		m.Cause = &trouble
 	}
+	switch {
+	case n.Gone && n.Draining:
+		m.Cause = new("its process exited after a drain or a shutdown")
+	case n.Gone:
+		m.Cause = new("its process exited, and its port refuses connections; read its log, and restart it")
+	}
 	if n.Serves() {
 		m.Warnings = strings.Fields(n.Warnings)
 		m.WarningDetails = n.WarningDetails

@@ -44,8 +44,9 @@ func (rt *Router) SetTopology(t placement.Topology, alone bool) (uncordoned bool
 	return before != nil && before.cordoned && !next.cordoned
 }
 
-// enteredAt returns when a member of the next topology has entered its state. A suspect member that is
-// declared dead keeps its time, because that is when it stopped responding. r may be nil.
+// enteredAt returns when a member of the next topology entered its state, including its cordon and its
+// impairment. A suspect member that is declared dead keeps its time, because that is when it stopped responding.
+// r may be nil.
 func (r *routes) enteredAt(m *placement.Member) time.Time {
 	if r == nil {
 		return time.Now()
@@ -54,7 +55,8 @@ func (r *routes) enteredAt(m *placement.Member) time.Time {
 	if before == nil || before.Incarnation != m.Incarnation {
 		return time.Now()
 	}
-	if before.State == m.State || (!before.Reachable() && !m.Reachable()) {
+	unchanged := before.State == m.State && before.Cordoned == m.Cordoned && before.Impairment == m.Impairment
+	if unchanged || (!before.Reachable() && !m.Reachable()) {
 		return r.since[m.Name]
 	}
 	return time.Now()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -14,13 +15,14 @@ import (
 
 // NewNode makes the commands for the nodes of a cluster.
 func NewNode(a *cli.App) *cobra.Command {
-	return cli.Group("node", "List, drain and cordon the nodes of a cluster",
+	return cli.Group("node", "List, inspect, drain and cordon the nodes of a cluster",
 		`  godwit node ls --server http://127.0.0.1:7480
+  godwit node show n1
   godwit node drain n1 --server http://10.0.0.1:7480,http://10.0.0.2:7480
   godwit node uncordon n1`,
 		newNodeLs(a), newNodeHosts(a), newNodeDrain(a),
-		newNodeCommand(a, nodeVerb{"show", "Show the details of a node", (*session.Session).Node, func(a *cli.App, n *pb.Node) error {
-			return a.Print(n, func(w io.Writer) { nodeDetails(w, n) })
+		newNodeCommand(a, nodeVerb{"show", "Show the state of a node, since when, and why", (*session.Session).Node, func(a *cli.App, n *pb.Node) error {
+			return a.Print(n, func(w io.Writer) { nodeDetails(w, n, time.Now()) })
 		}}),
 		newNodeCommand(a, nodeVerb{"cordon", "Move all work off a node and assign it no more, without waiting", (*session.Session).Cordon, printNode}),
 		newNodeCommand(a, nodeVerb{"uncordon", "Let a cordoned or drained node take work again", (*session.Session).Uncordon, printNode}),

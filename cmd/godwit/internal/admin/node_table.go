@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/progress"
@@ -20,7 +21,7 @@ func nodeTable(a *cli.App, w io.Writer, nodes []*pb.Node) {
 	tb.AddTitles(titles...)
 	for _, n := range nodes {
 		row := []string{
-			n.GetName(), nodeStateText(n),
+			n.GetName(), shownState(w, n),
 			fmt.Sprint(n.GetShards()), fmt.Sprint(n.GetTransfers().GetRunning()), fmt.Sprint(n.GetTransfers().GetQueued()),
 			cli.OrDash(n.GetApiAddr()), cli.OrDash(n.GetVersion()), fmt.Sprint(n.GetEpoch()), cli.OrDash(freeSlots(n)),
 			cli.OrDash(strings.Join(n.GetWarnings(), ",")),
@@ -29,7 +30,7 @@ func nodeTable(a *cli.App, w io.Writer, nodes []*pb.Node) {
 	}
 	tb.Print(w)
 	for _, n := range nodes {
-		if n.GetCause() != "" {
+		if n.GetCause() != "" && n.GetState() != pb.Node_DEAD {
 			fmt.Fprintf(w, "%s: %s\n", cli.Printable(n.GetName()), cli.Printable(n.GetCause()))
 		}
 		for _, text := range progress.NodeWarnings(a, n) {
@@ -58,15 +59,29 @@ func nodeStateText(n *pb.Node) string {
 	return text
 }
 
+// shownState is like nodeStateText, but shows a finished drain as DRAINED on a terminal. Scripts get the state
+// of the API.
+func shownState(w io.Writer, n *pb.Node) string {
+	if progress.Drained(n) && cli.IsTerminal(w) {
+		return strings.Replace(nodeStateText(n), pb.Node_DRAINING.String(), "DRAINED", 1)
+	}
+	return nodeStateText(n)
+}
+
 // nodeColors shows dead nodes in red, serving nodes in green, and all others in yellow.
 var nodeColors = cli.Palette{"DEAD": cli.Red, "DEAD,cordoned": cli.Red, "ALIVE": cli.Green, "": cli.Yellow}
 
 // nodeDetails describes a node in full, one property per line.
-func nodeDetails(w io.Writer, n *pb.Node) {
+func nodeDetails(w io.Writer, n *pb.Node, now time.Time) {
+	since := cli.Stamp(n.GetStateTime())
+	if since != "" {
+		since += " (" + cli.Age(n.GetStateTime(), now) + " ago)"
+	}
 	cli.PrintProperties(w, [][2]string{
 		{"name", n.GetName()},
-		{"state", nodeStateText(n)},
-		{"cause", n.GetCause()},
+		{"state", shownState(w, n)},
+		{"since", since},
+		{"cause", progress.NodeReason(n)},
 		{"warnings", strings.Join(n.GetWarnings(), ", ")},
 		{"epoch", fmt.Sprint(n.GetEpoch())},
 		{"shards", fmt.Sprint(n.GetShards())},
@@ -85,7 +100,7 @@ func printNode(a *cli.App, n *pb.Node) error {
 		a.Warn(text)
 	}
 	return a.Print(n, func(w io.Writer) {
-		fmt.Fprintf(w, "%s %s, %s\n", cli.Printable(n.GetName()), nodeStateText(n), nodeLoad(n))
+		fmt.Fprintf(w, "%s %s, %s\n", cli.Printable(n.GetName()), shownState(w, n), nodeLoad(n))
 	})
 }
 

@@ -21,6 +21,7 @@ var withoutVariable = map[string]string{
 	"rm":          "recursive glob retries",
 	"check":       "retries",
 	"ls":          "digest retries",
+	"status":      "all-namespaces",
 	"sync":        "connections digest s3-header sort-first total-rate",
 	"sync create": "connections digest s3-header sort-first total-rate",
 	"sync ls":     "status",

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -32,40 +33,73 @@ var statusSections = map[pb.StatusRow_Section]statusSection{
 	pb.StatusRow_ENDED:           {"Recently ended", 5, []string{"--status completed,canceled,failed"}},
 }
 
+// statusCommand is one invocation of status.
+type statusCommand struct {
+	a      *cli.App
+	target session.Target
+	all    allNamespaces
+}
+
 // NewStatus returns the command status.
 func NewStatus(a *cli.App) *cobra.Command {
-	return new(session.Target).Command(a, &cobra.Command{
+	c := &statusCommand{a: a}
+	cmd := c.target.Command(a, &cobra.Command{
 		Use:   "status",
-		Short: "Show what needs attention, runs, is scheduled or has ended",
+		Short: "Show the health of the cluster, what needs attention, and what runs",
 		Long: `Show transfers and syncs in one short list, with the completion groups and tasks that need attention.
 Whatever needs attention has its next step, and a command that dismisses it. The command starts and
-resumes nothing.`,
+resumes nothing.
+
+With a service, the status begins with the health of the nodes and of the state store. To see what
+changed on a node, run 'godwit node show NAME'.`,
 		Example: `  godwit status
-  godwit status --server http://127.0.0.1:7480 -o json`,
+  godwit status --server http://127.0.0.1:7480 --all-namespaces`,
 		Args: cli.Arguments(0, 0),
-	}, func(ctx context.Context, s *session.Session, _ []string) error {
-		warnings, err := nodeRows(ctx, a, s)
-		if err != nil {
-			return err
-		}
-		rows, err := statusRows(ctx, a, s)
-		if err != nil {
-			return err
-		}
-		report, shown := shortReport(append(warnings, rows...))
-		panics.ForEach(ctx, session.MaxCalls, shown, func(_ int, row statusRow) { addPace(ctx, s, row.StatusRow) })
-		for _, row := range shown {
-			report.Rows = append(report.Rows, row.message())
-		}
-		if report.Summary, err = s.Summary(ctx); err != nil {
-			return err
-		}
-		printRow := printPlainRow
-		if cli.IsTerminal(a.Stdout) {
-			printRow = newStatusTable(a, a.Stdout, s.Embedded(), shown).printRow
-		}
-		return a.Print(report, func(w io.Writer) { printStatus(a, w, report, shown, printRow) })
-	})
+	}, c.run)
+	c.all.add(cmd)
+	cmd.Flag("all-namespaces").Usage = "show all namespaces that you may see, with IDs as NAMESPACE/ID"
+	return cmd
+}
+
+func (c *statusCommand) run(ctx context.Context, s *session.Session, _ []string) error {
+	cluster := readCluster(ctx, s)
+	if c.a.Format == cli.Table {
+		cluster.print(c.a.Stdout) // before the lists, which may be slow or fail
+	}
+	if err := cluster.checkDrained(); err != nil {
+		return err
+	}
+	listing := ctx
+	if cluster.inOutage() {
+		var cancel context.CancelFunc
+		listing, cancel = context.WithTimeout(ctx, outageTimeout)
+		defer cancel()
+	}
+	jobs, err := c.readJobs(listing, s)
+	if err != nil && cluster.inOutage() && ctx.Err() == nil {
+		return cluster.outageError()
+	}
+	if err != nil {
+		return err
+	}
+	report, shown := shortReport(append(cluster.rows(c.a, time.Now()), jobs.rows...))
+	report.Summary = jobs.summary
+	panics.ForEach(listing, session.MaxCalls, shown, func(_ int, row statusRow) { addPace(listing, row.session, row.StatusRow) })
+	for _, row := range shown {
+		report.Rows = append(report.Rows, row.message())
+	}
+	printRows := printPlainRows
+	if cli.IsTerminal(c.a.Stdout) {
+		printRows = newStatusTable(c.a, c.a.Stdout, s.Embedded(), shown).printRows
+	}
+	return c.a.Print(report, func(w io.Writer) { printStatus(c.a, w, report, shown, printRows) })
+}
+
+func (c *statusCommand) readJobs(ctx context.Context, s *session.Session) (jobStatus, error) {
+	if bool(c.all) && !s.Embedded() {
+		return readAllJobs(ctx, c.a, s, &c.target)
+	}
+	return readJobs(ctx, c.a, s)
 }
 
 // shortReport orders rows, and keeps the first of each section. The kinds of work are counted
@@ -105,19 +139,16 @@ func compareRows(x, y statusRow) int {
 	return 0
 }
 
-func printStatus(a *cli.App, w io.Writer, report *pb.StatusReport, rows []statusRow, printRow func(io.Writer, statusRow)) {
+func printStatus(a *cli.App, w io.Writer, report *pb.StatusReport, rows []statusRow, printRows func(io.Writer, []statusRow)) {
 	if len(rows) == 0 {
 		fmt.Fprintln(w, "Nothing needs attention, runs, is scheduled or has recently ended.")
 	}
-	for i, row := range rows {
-		section := row.GetSection()
-		if i == 0 || rows[i-1].GetSection() != section {
-			fmt.Fprintf(w, "%s:\n", statusSections[section].title)
-		}
-		printRow(w, row)
-		lastOfSection := i == len(rows)-1 || rows[i+1].GetSection() != section
-		if lastOfSection && slices.Contains(report.GetTruncatedSections(), section) {
-			printListCommands(a, w, rows, section)
+	for _, group := range groupRows(rows, func(row statusRow) string { return row.GetSection().String() }) {
+		section := group[0].GetSection()
+		fmt.Fprintf(w, "%s:\n", statusSections[section].title)
+		printRows(w, group)
+		if slices.Contains(report.GetTruncatedSections(), section) {
+			printListCommands(a, w, group)
 		}
 	}
 	if totals := transferTotals(report.GetSummary()); totals != "" && len(report.GetTruncatedSections()) > 0 {
@@ -129,35 +160,55 @@ func printStatus(a *cli.App, w io.Writer, report *pb.StatusReport, rows []status
 	}
 }
 
-// printPlainRow prints a row for a pipe or a file. Scripts depend on this format.
-func printPlainRow(w io.Writer, whole statusRow) {
-	row := whole.message()
-	fmt.Fprintf(w, "  %s  %s  %s\n", cli.Printable(row.GetId()), row.GetDestination(), cli.Printable(row.GetDescription()))
-	if step := row.GetNextStep(); step != "" {
-		fmt.Fprintf(w, "    next: %s\n", cli.Printable(step))
+// groupRows groups the rows that have the same key, in the order of their first appearance.
+func groupRows(rows []statusRow, key func(statusRow) string) (groups [][]statusRow) {
+	for _, row := range rows {
+		i := slices.IndexFunc(groups, func(group []statusRow) bool { return key(group[0]) == key(row) })
+		if i < 0 {
+			groups = append(groups, []statusRow{row})
+		} else {
+			groups[i] = append(groups[i], row)
+		}
 	}
-	if step := row.GetDismissStep(); step != "" {
-		fmt.Fprintf(w, "    %s: %s\n", dismissLabel(step), cli.Printable(step))
+	return groups
+}
+
+// printPlainRows prints rows for a pipe or a file. Scripts depend on this format.
+func printPlainRows(w io.Writer, rows []statusRow) {
+	for _, whole := range rows {
+		row := whole.message()
+		fmt.Fprintf(w, "  %s  %s  %s\n", cli.Printable(row.GetId()), row.GetDestination(), cli.Printable(row.GetDescription()))
+		if step := row.GetNextStep(); step != "" {
+			fmt.Fprintf(w, "    next: %s\n", cli.Printable(step))
+		}
+		if step := row.GetDismissStep(); step != "" {
+			fmt.Fprintf(w, "    %s: %s\n", dismissLabel(step), cli.Printable(step))
+		}
 	}
 }
 
 // printListCommands names the commands that list what a truncated section omits.
-func printListCommands(a *cli.App, w io.Writer, rows []statusRow, section pb.StatusRow_Section) {
+func printListCommands(a *cli.App, w io.Writer, section []statusRow) {
 	shown := map[string]int{}
-	for _, row := range rows {
-		if row.GetSection() == section {
-			shown[row.GetKind()]++
+	scope := map[string]string{}
+	for _, row := range section {
+		shown[row.GetKind()]++
+		if row.namespace != "" {
+			scope = map[string]string{kindTransfer: " -A", kindSync: " -A", kindCompletion: " -n NAMESPACE", kindTask: " -n NAMESPACE"}
 		}
 	}
-	layout := statusSections[section]
+	list := func(kind, filter string) {
+		fmt.Fprintf(w, "  more %ss: %s\n", kind, a.CommandLine(strings.Fields(kind+" ls "+filter+scope[kind])...))
+	}
+	layout := statusSections[section[0].GetSection()]
 	if shown[kindTransfer] == layout.rows {
 		for _, filter := range layout.filters {
-			fmt.Fprintf(w, "  more transfers: %s\n", a.CommandLine(strings.Fields("transfer ls "+filter)...))
+			list(kindTransfer, filter)
 		}
 	}
 	for _, kind := range []string{kindSync, kindCompletion, kindTask} {
 		if shown[kind] == layout.rows {
-			fmt.Fprintf(w, "  more %ss: %s\n", kind, a.CommandLine(kind, "ls"))
+			list(kind, "")
 		}
 	}
 }

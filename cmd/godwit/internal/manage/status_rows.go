@@ -36,16 +36,36 @@ type statusRow struct {
 	result string
 	// repair is a command that must run before the next step, or "".
 	repair string
+	// hint is the advice in the description, or "".
+	hint string
+	// namespace is set in a status of all namespaces.
+	namespace string
+	// session reaches the job; it is nil for a node.
+	session *session.Session
+}
+
+// qualifiedID returns the ID of a row, after its namespace if the status has several.
+func (row statusRow) qualifiedID() string {
+	if row.namespace == "" {
+		return row.GetId()
+	}
+	return row.namespace + "/" + row.GetId()
+}
+
+// addHint appends advice to the description.
+func (row *statusRow) addHint(hint string) {
+	row.hint = hint
+	row.Description += "; " + hint
 }
 
 // message returns the row for scripts, which has room for only one step.
 func (row statusRow) message() *pb.StatusRow {
-	if row.repair == "" {
-		return row.StatusRow
-	}
 	m := proto.CloneOf(row.StatusRow)
-	m.Description += "; after the next step, run: " + row.GetNextStep()
-	m.NextStep = row.repair
+	m.Id = row.qualifiedID()
+	if row.repair != "" {
+		m.Description += "; after the next step, run: " + row.GetNextStep()
+		m.NextStep = row.repair
+	}
 	return m
 }
 
@@ -158,7 +178,7 @@ func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) statusRow {
 		repair := submit.RepairOf(t)
 		transferSteps(t).adviseRepair(a, &row, repair)
 		if repair.Hint == "" && mayHaveExpired(t) {
-			row.Description += "; if the link has expired, give a fresh one before you retry: " + a.CommandLine(kindTransfer, "set", t.GetId(), "--url", "NEW_URL")
+			row.addHint("if the link has expired, give a fresh one before you retry: " + a.CommandLine(kindTransfer, "set", t.GetId(), "--url", "NEW_URL"))
 		}
 	case client.Terminal(t.GetStatus()):
 		row.Section = pb.StatusRow_ENDED

@@ -28,7 +28,7 @@ func (s steps) advise(a *cli.App, row *pb.StatusRow) {
 // adviseRepair is like advise, but puts a repair before a step that would fail again.
 func (s steps) adviseRepair(a *cli.App, row *statusRow, repair submit.Repair) {
 	if repair.Hint != "" {
-		row.Description += "; " + repair.Hint
+		row.addHint(repair.Hint)
 		if repair.Step == nil && s.next != "resume" { // work that waits may only be behind a portal
 			s.next = "show"
 		}

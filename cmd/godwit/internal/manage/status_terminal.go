@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 
+	"google.golang.org/protobuf/proto"
+
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/progress"
 	pb "godwit/protos/godwit/v1"
@@ -65,18 +67,55 @@ func newStatusTable(a *cli.App, w io.Writer, local bool, rows []statusRow) *stat
 	return t
 }
 
-func (t *statusTable) printRow(w io.Writer, row statusRow) {
-	measure, details := splitDescription(row)
-	name := cli.Pad(progress.ShortPath(t.name(row), t.names, t.nameWidth), t.nameWidth)
+// printRows prints the rows of a section. Rows with the same advice are printed together, and the advice once.
+func (t *statusTable) printRows(w io.Writer, rows []statusRow) {
 	indent := strings.Repeat(" ", t.resultWidth+2*len(gap))
 	room := t.width - len(indent)
-	lines := []string{name + gap + cli.Pad(measure, measureWidth)}
-	if withID := lines[0] + gap + t.id(row); cli.Width(withID) <= room {
-		lines[0] = withID
-	} else {
-		lines = append(lines, "ID: "+t.id(row))
+	for _, group := range groupRows(rows, adviceKey) {
+		var advice []string
+		if len(group) == 1 {
+			t.printRow(w, group[0], indent)
+			advice = stepLines(group[0])
+		} else {
+			for _, row := range group {
+				t.printRow(w, withoutHint(row), indent)
+			}
+			fmt.Fprintf(w, "%sFor each of these %d:\n", gap, len(group))
+			advice = cli.WrapMessage(withPlaceholder(group[0], cli.Printable(group[0].hint)), room)
+			for _, line := range stepLines(group[0]) {
+				advice = append(advice, withPlaceholder(group[0], line))
+			}
+		}
+		for _, line := range advice {
+			fmt.Fprintln(w, indent+line)
+		}
 	}
-	lines = append(lines, cli.WrapMessage(details, room)...)
+}
+
+// adviceKey is equal for rows whose advice differs only in the ID, and unique for a row without advice.
+func adviceKey(row statusRow) string {
+	advice := strings.Join(append(stepLines(row), row.hint), "\n")
+	if advice == "" {
+		return fmt.Sprintf("%p", row.StatusRow)
+	}
+	return withPlaceholder(row, advice)
+}
+
+// withPlaceholder replaces the ID of a row in the commands of a text.
+func withPlaceholder(row statusRow, text string) string {
+	command := regexp.MustCompile(`(?m)(godwit ` + row.GetKind() + ` \w+) ` + regexp.QuoteMeta(row.GetId()) + `([ ']|$)`)
+	return command.ReplaceAllString(text, "$1 ID$2")
+}
+
+func withoutHint(row statusRow) statusRow {
+	if before, after, found := strings.Cut(row.GetDescription(), row.hint); found && row.hint != "" {
+		row.StatusRow = proto.CloneOf(row.StatusRow)
+		row.Description = strings.TrimSuffix(before, "; ") + after
+	}
+	return row
+}
+
+func stepLines(row statusRow) (lines []string) {
 	if row.repair != "" {
 		lines = append(lines, "next:    "+cli.Printable(row.repair), "then:    "+cli.Printable(row.GetNextStep()))
 	} else if step := row.GetNextStep(); step != "" {
@@ -87,6 +126,21 @@ func (t *statusTable) printRow(w io.Writer, row statusRow) {
 	} else if step != "" {
 		lines = append(lines, "give up: "+cli.Printable(step))
 	}
+	return lines
+}
+
+// printRow prints a row without its steps.
+func (t *statusTable) printRow(w io.Writer, row statusRow, indent string) {
+	measure, details := splitDescription(row)
+	name := cli.Pad(progress.ShortPath(t.name(row), t.names, t.nameWidth), t.nameWidth)
+	room := t.width - len(indent)
+	lines := []string{name + gap + cli.Pad(measure, measureWidth)}
+	if withID := lines[0] + gap + t.id(row); cli.Width(withID) <= room {
+		lines[0] = withID
+	} else {
+		lines = append(lines, "ID: "+t.id(row))
+	}
+	lines = append(lines, cli.WrapMessage(details, room)...)
 	margin := gap + t.paint(row, cli.Pad(row.result, t.resultWidth)) + gap
 	for _, line := range lines {
 		fmt.Fprintln(w, margin+strings.TrimRight(line, " "))
@@ -99,7 +153,7 @@ func (t *statusTable) paint(row statusRow, text string) string {
 	switch {
 	case !t.colored:
 		return text
-	case slices.Contains([]string{"failed", "incomplete", "dead-letter"}, row.result):
+	case slices.Contains([]string{"failed", "incomplete", "dead-letter", "dead"}, row.result):
 		return cli.Red(text)
 	case row.GetSection() == pb.StatusRow_NEEDS_ATTENTION:
 		return cli.Yellow(text)
@@ -133,7 +187,7 @@ func (t *statusTable) id(row statusRow) string {
 	if t.local && row.GetKind() == kindTransfer && generatedID().MatchString(row.GetId()) {
 		return row.GetId()[:shortIDWidth]
 	}
-	return cli.Printable(row.GetId())
+	return cli.Printable(row.qualifiedID())
 }
 
 // splitDescription returns the age or the percentage at the beginning of the description of a row, and the rest

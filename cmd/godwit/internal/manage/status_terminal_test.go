@@ -41,9 +41,7 @@ func printedTable(t *testing.T, columns string, local, colored bool) string {
 	var out strings.Builder
 	table := newStatusTable(a, &out, local, exampleRows())
 	table.colored = colored
-	for _, row := range exampleRows() {
-		table.printRow(&out, row)
-	}
+	table.printRows(&out, exampleRows())
 	return out.String()
 }
 
@@ -107,5 +105,39 @@ func TestStatusColorsTheResults(t *testing.T) {
 		if !strings.Contains(out, want) {
 			t.Errorf("the status lacks %q:\n%s", want, out)
 		}
+	}
+}
+
+func TestStatusPrintsRepeatedAdviceOnce(t *testing.T) {
+	a := &cli.App{Lookup: func(string) (string, bool) { return "", false }}
+	failed := func(id, next, hint string) statusRow {
+		row := statusRow{result: "failed"}
+		row.StatusRow = &pb.StatusRow{Kind: kindTransfer, Id: id, Destination: "/" + id, Description: "failed 3s ago, status 401"}
+		row.addHint(hint)
+		steps{next, "ack"}.advise(a, row.StatusRow)
+		return row
+	}
+	rows := []statusRow{
+		failed("a", "retry", "give a login: godwit transfer set a -u USER"),
+		failed("b", "explain", "check the URL"),
+		failed("c", "retry", "give a login: godwit transfer set c -u USER"),
+	}
+	want := `  failed  /a  3s ago      a
+          status 401
+  failed  /c  3s ago      c
+          status 401
+  For each of these 2:
+          give a login: godwit transfer set ID -u USER
+          next:    godwit transfer retry ID
+          dismiss: godwit transfer ack ID
+  failed  /b  3s ago      b
+          status 401; check the URL
+          next:    godwit transfer explain b
+          dismiss: godwit transfer ack b
+`
+	var out strings.Builder
+	newStatusTable(a, &out, false, rows).printRows(&out, rows)
+	if out.String() != want {
+		t.Errorf("got\n%swant\n%s", out.String(), want)
 	}
 }

@@ -212,6 +212,13 @@ func (t *Target) Session(ctx context.Context, a *cli.App) (s *Session, err error
 	return t.opened, err
 }
 
+// InNamespace opens another session with the servers, for the given namespace. It need not be ended.
+func (t *Target) InNamespace(ctx context.Context, a *cli.App, name string) (*Session, error) {
+	other := *t
+	other.namespace = name
+	return other.open(ctx, a)
+}
+
 // Leave ends the session of a command that has failed before it called With.
 func (t *Target) Leave() {
 	if t.opened != nil {
