@@ -15,6 +15,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
+
+	pb "godwit/protos/godwit/v1"
 )
 
 // server is the client's state for one base URL.
@@ -115,6 +117,11 @@ func newUnaryRequest(ctx context.Context, req proto.Message) *connect.Request[me
 	request := connect.NewRequest(&message{req})
 	if began, repeated := ctx.Value(firstAttemptKey{}).(time.Time); repeated {
 		request.Header().Set("Godwit-Retry-Age", strconv.FormatInt(time.Since(began).Milliseconds(), 10))
+	}
+	switch req.(type) {
+	case *pb.ListNodesRequest, *pb.GetNodeRequest:
+		// Unlike a field, a header is ignored by earlier versions.
+		request.Header().Set("Godwit-Check-Store", "true")
 	}
 	return request
 }

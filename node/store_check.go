@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"connectrpc.com/connect"
 	"golang.org/x/sync/singleflight"
 
 	"godwit/actors"
@@ -28,8 +29,12 @@ type storeCheck struct {
 	failed atomic.Bool
 }
 
-// Nodes returns all members. It marks this node as impaired if it cannot read the store.
+// Nodes returns all members. For a request with the header Godwit-Check-Store, it marks this node as impaired if
+// it cannot read the store. The web page polls without that header, because stores bill each request.
 func (c *storeCheck) Nodes(ctx context.Context) ([]actors.NodeStatus, error) {
+	if call, ok := connect.CallInfoForHandlerContext(ctx); !ok || call.RequestHeader().Get("Godwit-Check-Store") == "" {
+		return c.engine.Nodes(ctx)
+	}
 	readable := c.start()
 	members, err := c.engine.Nodes(ctx)
 	if readable() {
