@@ -71,6 +71,12 @@ func TestDeleteFromWebServer(t *testing.T) {
 		m.to.put(".hidden", "old")
 		m.onMissing(sendFile)
 		m.run(".hidden=list.failed")
+		m.onMissing(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) })
+		entries := m.plan()
+		m.finish(entries, syncio.Hooks{}, ".hidden=http.status")
+		if got := entries[0].Err; got == nil || !strings.HasPrefix(got.Message, "not deleted") {
+			t.Errorf("got error %v, want one that names the deletion", got)
+		}
 		m.onMissing(http.NotFound)
 		m.run(".hidden=deleted")
 	})
