@@ -129,4 +129,10 @@ func TestOrderYieldsToWrite(t *testing.T) {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}
+	for date, want := range map[time.Duration]bool{before: false, after: true, 2 * time.Hour: false} {
+		onServer := content.Version{ModTime: submitted.Add(date), Precision: time.Second}
+		if got := order.YieldsToWrite(&onServer, nil, submitted.Add(time.Hour)); got != want {
+			t.Errorf("on a server, dated %v after submission: got %t, want %t", date, got, want)
+		}
+	}
 }
