@@ -210,9 +210,8 @@ func TestIdleNodesReportAnOutageOfTheStore(t *testing.T) {
 				}
 				time.Sleep(12 * time.Second)
 				for _, ip := range ips {
-					ready := c.isReady(ip)
-					if got := c.nodes()[ip]; ready || got.GetImpairment() != "no-store" {
-						c.Errorf("the node is %v and ready: %v", got, ready)
+					if got := c.nodes()[ip]; got.GetImpairment() != "no-store" {
+						c.Errorf("the node is %v, want no-store", got)
 					}
 				}
 			})
@@ -226,13 +225,13 @@ func TestListOfNodesChecksTheStore(t *testing.T) {
 		c.Network.Cut(nodetest.IP1, storeOf(nodetest.IP1))
 		began := time.Now()
 		got := c.nodes()[nodetest.IP1]
-		if ready := c.isReady(nodetest.IP1); got.GetImpairment() != "no-store" || ready || time.Since(began) > 5*time.Second {
-			c.Errorf("after %v, the node is %v and ready: %v", time.Since(began), got, ready)
+		if got.GetImpairment() != "no-store" || time.Since(began) > 5*time.Second {
+			c.Errorf("after %v, the node is %v, want no-store", time.Since(began), got)
 		}
 		c.Network.Uncut(nodetest.IP1, storeOf(nodetest.IP1))
 		time.Sleep(30 * time.Second)
-		if !c.isReady(nodetest.IP1) {
-			c.Error("the node is not ready, although the store is back")
+		if got := c.nodes()[nodetest.IP1]; got.GetImpairment() != "" {
+			c.Errorf("the node is %v, although the store is back", got)
 		}
 	})
 }
@@ -246,8 +245,8 @@ func TestOutageOfTheStoreMovesNothing(t *testing.T) {
 			c.deny(ip, everything)
 		}
 		time.Sleep(20 * time.Second)
-		if c.isReady(nodetest.IP1) {
-			c.Error("a node is ready without the store")
+		if !c.isReady(nodetest.IP1) {
+			c.Error("a node is not ready, although no other node is better off")
 		}
 		for _, ip := range []string{nodetest.IP1, nodetest.IP2, nodetest.IP3} {
 			c.allow(ip)

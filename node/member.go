@@ -194,7 +194,6 @@ func (m *member) became(self actors.Self) {
 	m.mu.Unlock()
 	m.server.SetIncarnation(self.Incarnation)
 	m.node.readiness.drain(self.Role.Draining)
-	m.node.readiness.noStore.Store(self.Impairment == placement.NoStore && !m.node.role.ofCommand())
 	m.node.tell()
 }
 

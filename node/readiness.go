@@ -21,8 +21,6 @@ type readiness struct {
 	draining atomic.Bool
 	// apart is set from the start until the node has met another one, or knows that it is the first.
 	apart atomic.Bool
-	// noStore is set while a node of a service cannot renew its lease, even if no other node can either.
-	noStore atomic.Bool
 	// impaired is why callers should use another node, or nil.
 	impaired atomic.Pointer[errcode.Error]
 	// became is closed when the node becomes ready.
@@ -71,9 +69,6 @@ func (r *readiness) check() error {
 	}
 	if r.draining.Load() {
 		return errDraining
-	}
-	if r.noStore.Load() {
-		return errNoStore
 	}
 	if r.apart.Load() {
 		return errApart

@@ -25,10 +25,9 @@ const (
 
 // openAPI makes the server of the API.
 func (n *Node) openAPI() error {
-	health := &storeCheck{engine: n.engine, node: n}
 	cfg := api.Config{
 		Engine:        n.engine,
-		Cluster:       health,
+		Cluster:       &storeCheck{engine: n.engine, node: n},
 		Sets:          n.engine,
 		Syncs:         &n.engine.syncs,
 		Places:        n.backendsOf,
@@ -49,7 +48,7 @@ func (n *Node) openAPI() error {
 		WebhookKeys:   n.sealer.WebhookKeys,
 		SecretsOf:     n.secretsOf,
 		Started:       n.readiness.started,
-		Ready:         health.ready,
+		Ready:         n.readiness.check,
 		Closing:       n.closing,
 		Metrics:       n.metrics.Handler(),
 		Called:        n.metrics.Called,

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect"
@@ -12,21 +11,17 @@ import (
 	"godwit/actors/record"
 	"godwit/cluster/placement"
 	"godwit/storage"
-	"godwit/transfer/errcode"
 )
 
 // storeCheckTimeout is how long the state store may take to respond to a check.
 const storeCheckTimeout = 2 * time.Second
 
-var errNoStore = errcode.Errorf(errcode.StoreUnavailable, "the node cannot use the state store")
-
 // storeCheck reads the state store when a caller asks about the node's health, because the lease of an idle
 // node takes up to 10 s to show an outage. Unlike the lease, a failed check moves no shards.
 type storeCheck struct {
 	*engine
-	node   *Node
-	reads  singleflight.Group
-	failed atomic.Bool
+	node  *Node
+	reads singleflight.Group
 }
 
 // Nodes returns all members. For a request with the header Godwit-Check-Store, it marks this node as impaired if
@@ -50,18 +45,6 @@ func (c *storeCheck) Nodes(ctx context.Context) ([]actors.NodeStatus, error) {
 	return members, err
 }
 
-// ready returns why the node is not ready. It reads the store only after a failed check, so that the probes of
-// a load balancer cost no requests.
-func (c *storeCheck) ready() error {
-	if err := c.node.readiness.check(); err != nil {
-		return err
-	}
-	if c.failed.Load() && !c.start()() {
-		return errNoStore
-	}
-	return nil
-}
-
 // start begins a check, and returns a function that waits for its result. Concurrent checks share one read.
 func (c *storeCheck) start() (readable func() bool) {
 	// A read from a hung mount ignores its context.
@@ -71,16 +54,15 @@ func (c *storeCheck) start() (readable func() bool) {
 		defer cancel()
 		return c.node.records.Get(ctx, record.ClusterKey)
 	})
-	return func() (ok bool) {
+	return func() bool {
 		if len(read) > 0 { // the caller may have waited for something else until after the timeout
 			timeout = nil
 		}
 		select {
 		case result := <-read:
-			ok = result.Err == nil
+			return result.Err == nil
 		case <-timeout:
+			return false
 		}
-		c.failed.Store(!ok)
-		return ok
 	}
 }

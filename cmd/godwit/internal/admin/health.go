@@ -29,9 +29,9 @@ func NewHealth(a *cli.App) *cobra.Command {
 		Use:   "health",
 		Short: "Check whether servers are ready",
 		Long: `Check whether each server is ready; the default server is ` + defaultServer + `. The exit code
-is 0 if all are ready, 6 if a server does not respond, and 1 if a server is starting, draining, stopping
-or cannot use the state store. Use this command as the health check of a container. For the health
-of the whole cluster, run 'godwit status'.`,
+is 0 if all are ready, 6 if a server does not respond, and 1 if a server is starting, draining or
+stopping. Use this command as the health check of a container. For the health of the whole cluster
+and its state store, run 'godwit status'.`,
 		Example: `  godwit health
   godwit health --server https://10.0.0.1:7480,https://10.0.0.2:7480 --tls-ca ca.pem`,
 		Args: cli.Arguments(0, 0),
