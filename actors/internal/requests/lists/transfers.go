@@ -30,7 +30,8 @@ type part struct {
 // List returns a page of transfers from all nodes. Limit must be at least 1. If the query selects a
 // node, a page may be short or empty although more follow.
 func (l *Lister) List(ctx context.Context, q index.Query) (page index.Page, err error) {
-	q.Brief = q.Brief && q.Node == "" // brief snapshots have no owner
+	// Brief snapshots have no owner.
+	q.Brief = q.Brief && q.Node == ""
 	if l.cfg.OnDemand { // decoding the summaries for the page may take longer than the timeout, which is for other nodes
 		if _, err := l.cfg.Registry.Ask(ctx, &shardactor.List{Query: q}); err != nil {
 			return index.Page{}, err
