@@ -3,6 +3,7 @@ package actors
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"godwit/actors/internal/base/local"
@@ -46,6 +47,8 @@ type System struct {
 	owners *ownership.Directory
 	// recovery is for a state store that goes back in time.
 	recovery *recovery
+	// flushed means that flushSummaries was called.
+	flushed atomic.Bool
 
 	router     *router.Router
 	intake     *intake.Intake
@@ -167,6 +170,13 @@ func (s *System) fail(err error) {
 // has failed.
 func (s *System) Failed() <-chan error { return s.failed }
 
+// Finish prepares Stop. It hands over the jobs that can resume, starts no new ones, and returns when the others have
+// finished or ctx ends.
+func (s *System) Finish(ctx context.Context) {
+	s.flushSummaries(ctx)
+	_, _ = s.actors.Registry.Ask(ctx, &shardactor.Leave{}) // Stop interrupts what is left
+}
+
 // Stop stops all transfers gracefully. Running transfers are halted and recorded, so that the next
 // owner can resume them immediately. The lease is released last.
 func (s *System) Stop(ctx context.Context) error {
@@ -194,8 +204,11 @@ func (s *System) Abandon() {
 const flushTimeout = time.Second
 
 // flushSummaries writes summaries if many records have just ended, so that the next owners need not
-// read those records.
+// read those records. Only the first call does so, because shards are released after it.
 func (s *System) flushSummaries(ctx context.Context) {
+	if s.flushed.Swap(true) {
+		return
+	}
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
 	if summaries, err := message.Ask[*index.Summaries](ctx, s.actors.Registry, &shardactor.FindSummaries{}); err == nil {

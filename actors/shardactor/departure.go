@@ -33,8 +33,9 @@ const (
 )
 
 type (
-	// depart orders a planned move. The shard responds with pinned.
-	depart struct{}
+	// depart orders a planned move. The shard responds with pinned. closed skips the first step, because a node that
+	// is about to stop would have to interrupt the work that begins in it.
+	depart struct{ closed bool }
 	// stay calls off a move, as after an uncordon, and opens the shard again. A shard that has departed ignores it.
 	stay struct{}
 	// pinned tells the registry which records a move waits for. If there are none, the shard may be released.
@@ -53,6 +54,9 @@ func (s *shard) receiveDeparture(ctx actor.Context) bool {
 	switch msg := ctx.Message().(type) {
 	case *depart:
 		s.departure = departingOpen
+		if msg.closed {
+			s.departure = departingClosed
+		}
 		s.askActors(ctx)
 		owner.SendLater(ctx, pinInterval, &pinsDue{})
 	case *stay:

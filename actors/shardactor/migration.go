@@ -35,7 +35,7 @@ func (r *registry) onTopology(ctx actor.Context, topology *placement.Topology) {
 		return
 	}
 	for n, run := range r.shards {
-		if run.finish > 0 {
+		if run.finish > 0 || r.leaving {
 			r.releaseShard(ctx, n)
 		}
 	}
@@ -52,7 +52,7 @@ func (r *registry) mayWait() bool {
 // moveShard releases a shard, on a healthy node only after the work that pins it; see departure.go.
 func (r *registry) moveShard(ctx actor.Context, n int) {
 	if run := r.shards[n]; run.pid != nil && r.mayWait() {
-		ctx.Send(run.pid, &depart{})
+		ctx.Send(run.pid, &depart{closed: r.leaving})
 		return
 	}
 	r.releaseShard(ctx, n)
@@ -154,6 +154,9 @@ func (r *registry) applyOrders(ctx actor.Context, o *ownership.Orders) {
 
 // begin loads new shards of this node. A shard that still has an actor stays, or else is loaded after that has ended.
 func (r *registry) begin(ctx actor.Context, shards []int) {
+	if r.leaving {
+		return
+	}
 	var free []int
 	for _, n := range shards {
 		if run := r.shards[n]; run != nil {

@@ -55,6 +55,9 @@ type registry struct {
 	summaries *index.Summaries
 	// stopWaiters get a response when all shards have stopped.
 	stopWaiters []*actor.PID
+	// leaving means that the node is about to stop, and starts no shard. leaveWaiter awaits the response to Leave.
+	leaving     bool
+	leaveWaiter *actor.PID
 	fenced      bool
 	stopping    bool
 }
@@ -161,11 +164,14 @@ func (r *registry) Receive(ctx actor.Context) {
 		r.onLeaseRegained(ctx, msg)
 	case *message.LinksChanged, *message.KeysChanged:
 		r.tellShards(ctx, msg)
+	case *Leave:
+		r.onLeave(ctx)
 	case *message.StopAll:
 		r.onStopAll(ctx)
 	default:
 		r.receiveSets(ctx)
 	}
+	r.answerLeave(ctx)
 }
 
 func (r *registry) onAwaitLoaded(ctx actor.Context) {

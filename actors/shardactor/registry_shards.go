@@ -124,7 +124,7 @@ func (run *shardRow) isRunBy(pid *actor.PID) bool { return run.pid != nil && run
 // if the node continues to run.
 func (r *registry) stopRequest() *message.StopAll {
 	self := r.topology.Member(r.self.Node)
-	if r.stopping || self == nil || self.Draining || self.State == placement.Draining {
+	if r.stopping || r.leaving || self == nil || self.Draining || self.State == placement.Draining {
 		return &message.StopAll{Grace: r.cfg.HandoverGrace}
 	}
 	return &message.StopAll{Grace: r.cfg.RebalanceGrace, NodeStays: true, Balancing: !self.Cordoned && self.Impairment == ""}

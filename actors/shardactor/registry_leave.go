@@ -1,0 +1,35 @@
+package shardactor
+
+import "github.com/asynkron/protoactor-go/actor"
+
+// A node that is about to stop releases each shard as soon as no job pins it; see departure.go. The keeper still
+// runs meanwhile, so that other nodes take the released shards at once.
+
+type (
+	// Leave starts no more jobs and releases all shards. It gets a response when no job that cannot resume is running.
+	Leave struct{}
+	// unpinned is the response to Leave.
+	unpinned struct{}
+)
+
+func (r *registry) onLeave(ctx actor.Context) {
+	r.leaving = true
+	r.leaveWaiter = ctx.Sender()
+	for n := range r.shards {
+		r.moveShard(ctx, n)
+	}
+}
+
+// answerLeave responds to Leave once all shards are being released.
+func (r *registry) answerLeave(ctx actor.Context) {
+	if r.leaveWaiter == nil {
+		return
+	}
+	for _, run := range r.shards {
+		if run.state < shardLeaving {
+			return
+		}
+	}
+	ctx.Send(r.leaveWaiter, &unpinned{})
+	r.leaveWaiter = nil
+}
