@@ -124,6 +124,8 @@ const (
 	LeasePrefix = ownership.LeasePrefix
 	// OwnersKey is the key of the record that assigns shards to nodes.
 	OwnersKey = ownership.Key
+	// KindRevoked is the kind of request that asks a node whether a lease in its state store is revoked.
+	KindRevoked = router.KindRevoked
 )
 
 // NewLinks returns Links without any link.

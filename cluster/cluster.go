@@ -113,7 +113,22 @@ func (c *Cluster) enter() error {
 	if err := c.nameTaken(); err != nil {
 		return err
 	}
+	if err := c.checkFound(); err != nil {
+		return err
+	}
 	return c.announce(c.cfg.Meta)
+}
+
+// checkFound calls Config.Check.
+func (c *Cluster) checkFound() error {
+	if c.cfg.Check == nil {
+		return nil
+	}
+	var found []Member
+	for _, other := range c.instances.others(c.id) {
+		found = append(found, Member{Name: other.name, Incarnation: other.meta.Incarnation, RemoteAddr: other.meta.RemoteAddr})
+	}
+	return c.cfg.Check(found)
 }
 
 func (c *Cluster) listen() error {

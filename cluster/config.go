@@ -43,6 +43,9 @@ type Config struct {
 	Seeds []string
 	// Contact, if not "", is one more seed for Start. It is forgotten when its node leaves.
 	Contact string
+	// Check, if set, is called by Start before the nodes that it has found see this one as a member. They have only
+	// Name, Incarnation and RemoteAddr. Start fails with the error of Check.
+	Check func(found []Member) error
 	// Key encrypts gossip: 32 bytes, or none.
 	Key []byte
 	// Label marks gossip of this kind of cluster, DefaultLabel when empty.

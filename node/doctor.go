@@ -13,6 +13,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 
 	"godwit/actors/record"
@@ -210,8 +211,8 @@ func (d *doctor) addresses(cfg config.Config) {
 		if err == nil {
 			err = listener.Close()
 		}
-		if err != nil && addr.key != "api-addr" && cfg.Standalone() {
-			d.add(area, addr.key, SeverityWarning, "other nodes cannot join this one: "+err.Error())
+		if errors.Is(err, syscall.EADDRINUSE) && addr.key != "api-addr" && cfg.Standalone() {
+			d.add(area, addr.key, SeverityOK, addr.value+" is in use, so the node takes a free port")
 			continue
 		}
 		d.note(area, addr.key, err, addr.value+" is free")

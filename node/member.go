@@ -38,6 +38,8 @@ const (
 	// wireVersion distinguishes incompatible versions of godwit. It increases with the record
 	// format, and also by one when requests are added that the previous version cannot serve.
 	wireVersion = record.Format + 1
+	// freePort replaces a default address that is in use. Other nodes find the port in the lease.
+	freePort = "127.0.0.1:0"
 )
 
 // member represents this node in its cluster. It supplies the node's identity for gossip and for
@@ -81,20 +83,17 @@ type member struct {
 
 var _ actors.Peers = (*member)(nil)
 
-// openMember starts listening for other nodes. It returns nil for a node without peers: the node of
-// a command, or a node without cluster settings whose default ports are in use.
+// openMember starts listening for other nodes. It returns nil for the node of a command, which has no peers.
 func (n *Node) openMember(incarnation string) (*member, error) {
 	if n.role.foreground {
 		return nil, nil
 	}
 	config := n.cert.ForNodes()
 	listener, err := n.cfg.Listen(n.cfg.RemoteAddr)
-	switch {
-	case err == nil:
-	case n.cfg.Standalone() && errors.Is(err, syscall.EADDRINUSE):
-		n.cfg.Logger.Warn("other nodes cannot join this one: its port is taken", slog.String("remote_addr", n.cfg.RemoteAddr))
-		return nil, nil
-	default:
+	if n.needsFreePort(err) {
+		listener, err = n.cfg.Listen(freePort)
+	}
+	if err != nil {
 		return nil, listenError("remote-addr", err)
 	}
 	m := &member{
@@ -106,6 +105,12 @@ func (n *Node) openMember(incarnation string) (*member, error) {
 	m.paths = &reach.Members{Self: n.cfg.Name, Client: m.client, Changed: m.publishTopology}
 	m.server = peers.Serve(listener, config, incarnation, m.handle, n.cfg.Logger)
 	return m, nil
+}
+
+// needsFreePort reports whether err means that a node without cluster settings found a default port in use. The
+// process at that port may be a node on the same state store, so this node must not run without a port.
+func (n *Node) needsFreePort(err error) bool {
+	return n.cfg.Standalone() && errors.Is(err, syscall.EADDRINUSE)
 }
 
 // withPort returns a configured address with the listener's actual port, because port 0 lets the
@@ -247,19 +252,45 @@ func (m *member) join(ctx context.Context, clusterID string, self actors.Self) e
 	m.self = self
 	cfg := &m.node.cfg
 	m.node.readiness.apart.Store(true)
+	m.server.SetAlias(clusterID)
+	contact := m.findContact(ctx)
+	err := m.startGossip(ctx, cfg.GossipAddr, contact)
+	if m.node.needsFreePort(err) {
+		err = m.startGossip(ctx, freePort, contact)
+	}
+	var listenErr *cluster.ListenError
+	switch {
+	case err == nil:
+		m.loops.Go(m.keepAnnouncing)
+		if err := m.checkCertificate(); err != nil {
+			return err
+		}
+		return m.checkMembers(ctx)
+	case cfg.Standalone() && errors.As(err, &listenErr):
+		cfg.Logger.WarnContext(ctx, "other nodes cannot join this one", slog.Any("error", err))
+		return nil
+	}
+	return joinError(err)
+}
+
+// startGossip listens for gossip at addr, and joins the seeds and the contact.
+func (m *member) startGossip(ctx context.Context, addr, contact string) (err error) {
+	cfg := &m.node.cfg
 	var transport cluster.Transport
-	var err error
 	if cfg.Host != nil {
-		if transport, err = cfg.Host.Gossip(cfg.GossipAddr); err != nil {
-			return listenError("gossip-addr", err)
+		if transport, err = cfg.Host.Gossip(addr); err != nil {
+			return &cluster.ListenError{Err: err}
 		}
 	}
 	m.gossip, err = cluster.Start(cluster.Config{
 		Name:          cfg.Name,
-		BindAddr:      cfg.GossipAddr,
-		AdvertiseAddr: cfg.AdvertisedAddr(cfg.GossipAddr),
+		BindAddr:      addr,
+		AdvertiseAddr: cfg.AdvertisedAddr(addr),
 		Seeds:         cfg.Join,
-		Contact:       m.findContact(ctx),
+		Contact:       contact,
+		Check: func(found []cluster.Member) error {
+			return m.node.awaitStore(ctx, func() error { return m.node.checkSameStore(ctx, found) })
+		},
 		Key:           m.node.gossipKey,
 		Meta:          m.meta(),
 		Logger:        cfg.Logger.With(slog.String("component", "cluster")),
@@ -270,19 +301,7 @@ func (m *member) join(ctx context.Context, clusterID string, self actors.Self) e
 		Transport:     transport,
 		Dial:          cfg.Dialer(),
 	})
-	var listenErr *cluster.ListenError
-	switch {
-	case err == nil:
-		m.loops.Go(m.keepAnnouncing)
-		if err := m.checkCertificate(); err != nil {
-			return err
-		}
-		return m.checkMembers(ctx)
-	case cfg.Standalone() && errors.As(err, &listenErr):
-		cfg.Logger.WarnContext(ctx, "other nodes cannot join this one: its port is taken", slog.String("gossip_addr", cfg.GossipAddr))
-		return nil
-	}
-	return joinError(err)
+	return err
 }
 
 // checkCertificate returns an error if there are other members and they cannot call this node. A node that
@@ -318,7 +337,10 @@ func joinError(err error) error {
 	var foreign *cluster.ForeignError
 	var keyMismatch *cluster.KeyMismatchError
 	var listenErr *cluster.ListenError
+	var configErr *config.Error
 	switch {
+	case errors.As(err, &configErr):
+		return err
 	case errors.As(err, &listenErr):
 		return listenError("gossip-addr", err)
 	case errors.As(err, &taken):
@@ -499,6 +521,15 @@ func (n *Node) apiURL() string {
 		scheme = "https://"
 	}
 	return scheme + n.cfg.AdvertisedAddr(n.Addr())
+}
+
+// finishJobs lets the running jobs of a service that cannot resume finish, for at most finishTimeout. Other nodes
+// take the rest meanwhile.
+func (n *Node) finishJobs(system *actors.System) {
+	ctx, cancel := context.WithTimeout(n.living, finishTimeout)
+	defer cancel()
+	n.member.leave()
+	system.Finish(ctx)
 }
 
 // stopSystem hands over the node's work and leaves the cluster, even if ctx has ended.

@@ -4,7 +4,6 @@ package node
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -99,22 +98,4 @@ func TestAddressOfADeadNodeLeadsToNoOtherCluster(t *testing.T) {
 		s.wantMembers(nodetest.IP1)
 		s.wantMembers(nodetest.IP2)
 	})
-}
-
-func TestNodeOnACopyOfTheStoreStaysAlone(t *testing.T) {
-	simulate(t, func(s *simulation) {
-		original := s.TempDir()
-		copied := s.TempDir()
-		s.Start(nodetest.IP1, joining(), inFolder(original))
-		time.Sleep(time.Minute)
-		s.Check(os.CopyFS(copied, os.DirFS(original)))
-		s.Start(nodetest.IP2, joining(), inFolder(copied))
-		time.Sleep(time.Minute)
-		s.wantMembers(nodetest.IP1)
-		s.wantMembers(nodetest.IP2)
-	})
-}
-
-func inFolder(state string) func(*config.Config) {
-	return func(c *config.Config) { c.StateStore = "dir://" + state }
 }

@@ -24,7 +24,7 @@ func (n *Node) checkName(ctx context.Context, lease *recordpb.Lease) error {
 	if addr == "" || lease.GetReleased() || n.holderIsGone(ctx, lease) {
 		return nil
 	}
-	// A response is no proof, because this node may run on a copy of the other node's state store.
+	// A response is no proof that the process still renews the lease.
 	n.cfg.Logger.InfoContext(ctx, "checking whether the last process with this name still runs", slog.String("addr", addr))
 	held, err := actors.LeaseIsHeld(ctx, n.records, lease)
 	if held {
@@ -41,24 +41,33 @@ func (n *Node) holderIsGone(ctx context.Context, lease *recordpb.Lease) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || (err != nil && ownAddr)
 }
 
-// askHolder sends a hello to the holder of a lease. This node need not be a member.
+// askHolder sends a hello to the holder of a lease.
 func (n *Node) askHolder(ctx context.Context, lease *recordpb.Lease) (*clusterpb.HelloResult, error) {
+	return n.sayHello(ctx, actors.Member{Incarnation: lease.GetIncarnation(), RemoteAddr: lease.GetRemoteAddr()})
+}
+
+func (n *Node) sayHello(ctx context.Context, to actors.Member) (*clusterpb.HelloResult, error) {
 	hello, err := keyHello(n.sealer)
 	if err != nil {
 		return nil, err
 	}
-	body, err := proto.Marshal(hello)
+	res := &clusterpb.HelloResult{}
+	return res, n.call(ctx, to, kindHello, hello, res)
+}
+
+// call sends one request to another node, and decodes the response into res. This node need not be a member.
+func (n *Node) call(ctx context.Context, to actors.Member, kind string, req, res proto.Message) error {
+	body, err := proto.Marshal(req)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	client := peers.NewClient(n.cfg.Name, n.cert.ForNodes(), n.cfg.Dialer())
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
 	defer cancel()
-	answer, err := client.Call(ctx, lease.GetRemoteAddr(), lease.GetIncarnation(), kindHello, body)
+	answer, err := client.Call(ctx, to.RemoteAddr, to.Incarnation, kind, body)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	res := &clusterpb.HelloResult{}
-	return res, proto.Unmarshal(answer, res)
+	return proto.Unmarshal(answer, res)
 }

@@ -24,6 +24,7 @@ import (
 	"godwit/cluster"
 	"godwit/internal/hostgate"
 	"godwit/internal/network"
+	"godwit/internal/panics"
 	"godwit/internal/webhook"
 	"godwit/node/api/audit"
 	"godwit/node/api/auth"
@@ -50,8 +51,12 @@ import (
 	"godwit/transfer/request"
 )
 
-// Stopping takes at most the sum of these timeouts.
+// Timeouts of stopping.
 const (
+	// stopTimeout bounds all steps of a service together.
+	stopTimeout = 25 * time.Second
+	// finishTimeout is how long the jobs of a service that cannot resume may take to finish.
+	finishTimeout = 20 * time.Second
 	// haltTimeout bounds the time to finish or drop parts in flight, and to write and release
 	// records.
 	haltTimeout = 20 * time.Second
@@ -107,6 +112,8 @@ type Node struct {
 	gossipKey []byte
 	// member is the node's membership in a cluster, or nil.
 	member *member
+	// sharesStore means that another node has confirmed that it uses the same state store.
+	sharesStore atomic.Bool
 	// records is opened with the actors system; nil until then.
 	records storage.RecordStore
 	// formats has the record format of the cluster, and is opened with records.
@@ -336,7 +343,8 @@ func (n *Node) Ready() <-chan struct{} { return n.readiness.became }
 func (n *Node) Kill() { n.kill() }
 
 // Run serves until ctx ends or the node cannot continue, and then shuts down cleanly: it stops
-// being ready, halts transfers, releases records and closes the API. Run may be called only once.
+// being ready, lets a service's jobs that cannot resume finish, halts transfers, releases records and
+// closes the API. Run may be called only once.
 func (n *Node) Run(ctx context.Context) error {
 	aux, cancelAux := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancelAux()
@@ -418,6 +426,10 @@ func (n *Node) runSystem(ctx context.Context) error {
 	}
 	n.readiness.stopping()
 	n.notify(daemon.SdNotifyStopping)
+	if !n.role.foreground && failure == nil && n.living.Err() == nil {
+		time.AfterFunc(stopTimeout, panics.Guard(ctx, n.kill))
+		n.finishJobs(system)
+	}
 	return errors.Join(failure, n.stopSystem(ctx, system))
 }
 
@@ -493,6 +505,9 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		cfg.Scopes = n.scopes
 		cfg.OnRenewed = n.lastSeen.setLease
 		cfg.CheckpointFiles = checkpointFolder(filepath.Join(n.cfg.DataDir, checkpointsName))
+		if err := n.checkLeaseHolders(ctx, clusterID); err != nil {
+			return nil, err
+		}
 		if err := n.continueLease(ctx, &cfg); err != nil {
 			return nil, err
 		}

@@ -2,6 +2,7 @@ package statestore
 
 import (
 	"context"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -11,8 +12,14 @@ import (
 )
 
 // MemberLeases returns the leases that are not released and have an address for other nodes.
-func MemberLeases(ctx context.Context, records storage.RecordStore) (leases []*recordpb.Lease, err error) {
-	err = eachHeldLease(ctx, records, func(_ stored, lease *recordpb.Lease) {
+func MemberLeases(ctx context.Context, records storage.RecordStore) ([]*recordpb.Lease, error) {
+	leases, err := AllMemberLeases(ctx, records)
+	return slices.DeleteFunc(leases, (*recordpb.Lease).GetReleased), err
+}
+
+// AllMemberLeases is like MemberLeases, but includes released leases.
+func AllMemberLeases(ctx context.Context, records storage.RecordStore) (leases []*recordpb.Lease, err error) {
+	err = eachLease(ctx, records, func(_ stored, lease *recordpb.Lease) {
 		if lease.GetRemoteAddr() != "" {
 			leases = append(leases, lease)
 		}
@@ -22,10 +29,19 @@ func MemberLeases(ctx context.Context, records storage.RecordStore) (leases []*r
 
 // eachHeldLease calls visit for each readable lease that is not released.
 func eachHeldLease(ctx context.Context, records storage.RecordStore, visit func(stored, *recordpb.Lease)) error {
+	return eachLease(ctx, records, func(one stored, lease *recordpb.Lease) {
+		if !lease.GetReleased() {
+			visit(one, lease)
+		}
+	})
+}
+
+// eachLease calls visit for each readable lease.
+func eachLease(ctx context.Context, records storage.RecordStore, visit func(stored, *recordpb.Lease)) error {
 	all := func(string) bool { return true }
 	return eachRecord(ctx, records, actors.LeasePrefix, all, func(one stored) error {
 		lease := &recordpb.Lease{}
-		if one.readErr == nil && proto.Unmarshal(one.Body, lease) == nil && !lease.GetReleased() {
+		if one.readErr == nil && proto.Unmarshal(one.Body, lease) == nil {
 			visit(one, lease)
 		}
 		return nil

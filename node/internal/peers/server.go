@@ -32,6 +32,7 @@ type Server struct {
 	handler     Handler
 	log         *slog.Logger
 	incarnation atomic.Pointer[string]
+	alias       atomic.Pointer[string]
 	// slots has an entry for each request in progress.
 	slots  chan struct{}
 	server *http.Server
@@ -75,6 +76,15 @@ func Serve(listener net.Listener, config *tls.Config, incarnation string, handle
 // progress continue.
 func (s *Server) SetIncarnation(incarnation string) { s.incarnation.Store(&incarnation) }
 
+// SetAlias makes the server also accept requests that have alias in place of the incarnation.
+func (s *Server) SetAlias(alias string) { s.alias.Store(&alias) }
+
+// accepts reports whether a request for an incarnation is meant for this server.
+func (s *Server) accepts(incarnation string) bool {
+	alias := s.alias.Load()
+	return incarnation == *s.incarnation.Load() || (alias != nil && incarnation == *alias)
+}
+
 func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	select {
 	case s.slots <- struct{}{}:
@@ -83,7 +93,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the node has too many requests", http.StatusTooManyRequests)
 		return
 	}
-	if r.Header.Get(incarnationHeader) != *s.incarnation.Load() {
+	if !s.accepts(r.Header.Get(incarnationHeader)) {
 		// The caller may have dialed a name while that still had the former address of its node. It would keep
 		// the connection for ever, and never look up the name again.
 		w.Header().Set("Connection", "close")

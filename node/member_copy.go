@@ -1,0 +1,90 @@
+package node
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"godwit/actors"
+	"godwit/internal/panics"
+	"godwit/node/config"
+	"godwit/node/statestore"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/storage/backend"
+)
+
+// A copy of a state store has the cluster ID and the jobs of the original. A node on the copy would repeat those
+// jobs, or join the original cluster and stall it. A starting node therefore writes a probe record, and asks the
+// running nodes of its cluster to read it. A node that reads its store and finds no probe uses another store.
+//
+// A node that does not respond, or cannot read its store, proves nothing. That is why a real restore and a failover
+// of the database start.
+
+// reachTimeout is the longest that the address of a former node delays a start.
+const reachTimeout = 2 * time.Second
+
+// checkLeaseHolders returns an error if the nodes that the leases name run on another state store.
+func (n *Node) checkLeaseHolders(ctx context.Context, clusterID string) error {
+	return n.awaitStore(ctx, func() error {
+		leases, err := statestore.AllMemberLeases(ctx, n.records)
+		if err != nil {
+			return backend.StoreError(err)
+		}
+		var holders []actors.Member
+		for _, lease := range leases {
+			// The cluster ID reaches a node that was restarted after the copy. Version 0.8.0 accepts only its incarnation.
+			for _, id := range []string{lease.GetIncarnation(), clusterID} {
+				holders = append(holders, actors.Member{Name: lease.GetNode(), Incarnation: id, RemoteAddr: lease.GetRemoteAddr()})
+			}
+		}
+		return n.checkSameStore(ctx, holders)
+	})
+}
+
+// checkSameStore returns an error if one of the nodes uses another state store, and none uses that of this node.
+func (n *Node) checkSameStore(ctx context.Context, nodes []actors.Member) error {
+	if n.sharesStore.Load() || len(nodes) == 0 {
+		return nil
+	}
+	probe := statestore.NewProbeLease(n.records)
+	defer probe.Remove(ctx)
+	asking, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var failure atomic.Pointer[error]
+	panics.ForEach(asking, len(nodes), nodes, func(_ int, other actors.Member) {
+		if !n.responds(asking, other) {
+			return
+		}
+		if err := probe.Write(ctx); err != nil {
+			failure.Store(new(error(backend.StoreError(err))))
+			return
+		}
+		var res clusterpb.RevokedResult
+		switch err := n.call(asking, other, actors.KindRevoked, probe.Request(), &res); {
+		case err != nil:
+		case res.GetRevoked():
+			n.sharesStore.Store(true)
+			cancel()
+		case probe.Exists(asking): // a failover may have lost it
+			failure.Store(new(copyError(other)))
+		}
+	})
+	if err := failure.Load(); err != nil && !n.sharesStore.Load() {
+		return *err
+	}
+	return ctx.Err()
+}
+
+// responds reports whether a node is running and reachable.
+func (n *Node) responds(ctx context.Context, other actors.Member) bool {
+	ctx, cancel := context.WithTimeout(ctx, reachTimeout)
+	defer cancel()
+	_, err := n.sayHello(ctx, other)
+	return err == nil
+}
+
+func copyError(other actors.Member) error {
+	return config.Errorf("state-store", "it is a copy: node %s of the same cluster is running at %s on another state store, and jobs would run twice. "+
+		"To join that node, use its --state-store. To restore this copy, first stop all nodes on the other store. "+
+		"To verify a backup, start no node: pass this --state-store to the command state fsck", other.Name, other.RemoteAddr)
+}
