@@ -130,7 +130,8 @@ func (c *call) noteLease(body []byte) {
 	}
 	c.seen.Incarnation = lease.GetIncarnation()
 	c.seen.Released = lease.GetReleased()
-	c.seen.Revoked = lease.GetRevokedBy() != ""
+	// A statestore.ProbeLease, whose incarnation is its name, is created as revoked and belongs to no node.
+	c.seen.Revoked = lease.GetRevokedBy() != "" && lease.GetIncarnation() != lease.GetNode()
 	c.seen.PortRefused = lease.GetPortRefused()
 }
 
