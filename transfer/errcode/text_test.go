@@ -43,6 +43,7 @@ func FuzzStoredOperationIsWrittenBack(f *testing.F) {
 func TestSemicolonInNameIsNoAdvice(t *testing.T) {
 	for message, want := range map[string]string{
 		"/in/Smith; Jones.txt exists":            "/in/Smith; Jones.txt exists",
+		"/in/a; Müller exists":                   "/in/a; Müller exists",
 		"/in/a; b.txt exists":                    "/in/a; b.txt exists",
 		"/in/Smith; Jones.txt exists; remove it": "/in/Smith; Jones.txt exists",
 		"bad key; PuTTYgen converts it":          "bad key",
