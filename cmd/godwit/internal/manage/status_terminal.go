@@ -25,7 +25,6 @@ const (
 	measureWidth = 10
 	// minNameWidth is what the names keep beside long IDs.
 	minNameWidth = 22
-	shortIDWidth = 8
 )
 
 var (
@@ -185,7 +184,7 @@ func (t *statusTable) name(row statusRow) string {
 // id returns the ID of a row, or as much of it as commands need.
 func (t *statusTable) id(row statusRow) string {
 	if t.local && row.GetKind() == kindTransfer && generatedID().MatchString(row.GetId()) {
-		return row.GetId()[:shortIDWidth]
+		return row.GetId()[:cli.ShortIDLength]
 	}
 	return cli.Printable(row.qualifiedID())
 }

@@ -51,6 +51,7 @@ func PrintTransfers(a *cli.App, w io.Writer, transfers []*pb.Transfer, withNames
 }
 
 // alignRows pads the cells of a table. It shortens the widest columns until a row fits into width, unless that is 0.
+// IDs stay whole, so that they can be pasted into commands.
 func alignRows(rows [][]string, width int) [][]string {
 	widths := make([]int, len(rows[0]))
 	columns := make([][]string, len(widths))
@@ -65,8 +66,9 @@ func alignRows(rows [][]string, width int) [][]string {
 	for _, w := range widths {
 		total += w
 	}
-	for ; width > 0 && total > width && slices.Max(widths) > cli.ShortIDLength; total-- {
-		widths[slices.Index(widths, slices.Max(widths))]--
+	others := widths[slices.Index(rows[0], "ID")+1:]
+	for ; width > 0 && total > width && slices.Max(others) > cli.ShortIDLength; total-- {
+		others[slices.Index(others, slices.Max(others))]--
 	}
 	for r, row := range rows {
 		for i, cell := range row {

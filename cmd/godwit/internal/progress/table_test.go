@@ -23,3 +23,11 @@ func TestRowsFitTheTerminal(t *testing.T) {
 		}
 	}
 }
+
+func TestLongIDStaysWhole(t *testing.T) {
+	const id = "nightly-export-of-orders-2027-01-04"
+	rows := alignRows([][]string{{"ID", "NAME", "STATUS"}, {id, strings.Repeat("a", 30), strings.Repeat("b", 30)}}, 80)
+	if line := strings.Join(rows[1], columnGap); rows[1][0] != id || cli.Width(line) > 80 {
+		t.Errorf("got %q", line)
+	}
+}

@@ -43,12 +43,12 @@ func (s *Session) ResolveTransfersFor(ctx context.Context, action pb.BulkTransfe
 }
 
 // ResolveTransfersToDiscard is [Session.ResolveTransfersFor] for cancel and rm. A script may pass a server the id of
-// a transfer that is gone, and that id may match somebody else's transfer by prefix or by name. So an argument that
-// may be a chosen id is replaced only if the user confirms it on a terminal.
+// a transfer that is gone, and that id may be a prefix of somebody else's. So a prefix that may be a chosen id is
+// replaced only if the user confirms it on a terminal.
 func (s *Session) ResolveTransfersToDiscard(ctx context.Context, a *cli.App, action pb.BulkTransfersRequest_Action, args []string) error {
 	return resolve(args, "transfers", func(arg string) ([]candidate, error) {
 		found, err := s.matchTransfers(ctx, action, arg)
-		if err != nil || len(found) == 0 || s.Embedded() || request.CheckID(arg) != nil || found[0].abbreviates(arg) {
+		if err != nil || len(found) == 0 || s.Embedded() || found[0].byName || found[0].abbreviates(arg) {
 			return found, err
 		}
 		if !cli.IsTerminal(a.Stdin) || !cli.IsTerminal(a.Stderr) {
@@ -69,7 +69,15 @@ func (s *Session) ResolveTransfersToDiscard(ctx context.Context, a *cli.App, act
 func (c candidate) abbreviates(arg string) bool {
 	const minPrefix = 6
 	isFirst := !strings.Contains(c.id, "-") // the id of a repeated transfer begins with that of the first
-	return request.IsDerivedID(c.id) && (cli.ShortID(c.id) == arg || (isFirst && len(arg) >= minPrefix && strings.HasPrefix(c.id, arg)))
+	return cli.ShortID(c.id) == arg || (request.IsDerivedID(c.id) && isFirst && len(arg) >= minPrefix && strings.HasPrefix(c.id, arg))
+}
+
+// matchesPrefix reports whether an argument may abbreviate an id. On a service, an argument that ends with a word of a
+// chosen id is more likely the id of a transfer that is gone, as with "export" and "export-eu", or "job1" and "job10".
+func (s *Session) matchesPrefix(id, arg string) bool {
+	rest, found := strings.CutPrefix(id, arg)
+	generated := cli.ShortID(id) != id
+	return found && (s.Embedded() || generated || strings.TrimLeft(rest, "-_.0123456789") == rest)
 }
 
 // matchTransfers returns the transfers that an argument may mean, or none if it is an exact id.
@@ -129,7 +137,7 @@ func (s *Session) transferCandidates(ctx context.Context, arg string, statuses [
 		if cli.ShortID(c.id) == arg {
 			short = append(short, c)
 		}
-		if len(found) <= maxCandidates && (c.byName || strings.HasPrefix(c.id, arg)) {
+		if len(found) <= maxCandidates && (c.byName || s.matchesPrefix(c.id, arg)) {
 			found = append(found, c)
 		}
 		if len(found) > maxCandidates && len(arg) != cli.ShortIDLength { // a short id may follow its repetitions
