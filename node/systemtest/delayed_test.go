@@ -156,16 +156,16 @@ func TestQueuedUploadDoesNotDependOnReadingItsDestination(t *testing.T) {
 
 // setZone makes an FTP server report dates in a time zone.
 func (p *absentPlace) setZone(offset time.Duration) {
-	const layout = "213 20060102150405"
+	const layout = "20060102150405"
 	p.ftp.Rewrite(func(reply string) string {
-		date, err := time.Parse(layout, reply)
+		date, err := time.Parse(layout, strings.TrimPrefix(reply, "213 "))
 		if err != nil {
 			return reply
 		}
 		if date.Year() > time.Now().Year() {
 			date = time.Now().UTC() // the file system dates new files by the real clock
 		}
-		return date.Add(offset).Format(layout)
+		return "213 " + date.Add(offset).Format(layout)
 	})
 }
 
