@@ -113,7 +113,8 @@ const (
 	n1JSON = `{"name":"n1","state":"ALIVE","apiAddr":"10.0.0.1:7480","remoteAddr":"10.0.0.1:7481","gossipAddr":"10.0.0.1:7482",` +
 		`"epoch":"1152921504606846976","shards":341,"transfers":{"running":2,"queued":9},"version":"1.2.3","warnings":[],"warningDetails":{},"finishing":[]}`
 	n2JSON = `{"name":"n2","state":"SUSPECT","apiAddr":"","remoteAddr":"","gossipAddr":"","epoch":"3","shards":0,` +
-		`"transfers":{"running":0,"queued":0},"version":"","cordoned":true,"warnings":[],"warningDetails":{},"finishing":[]}`
+		`"transfers":{"running":0,"queued":0},"version":"","cordoned":true,` +
+		`"cause":"its process exited, and its port refuses connections; read its log, and restart it","warnings":[],"warningDetails":{},"finishing":[]}`
 )
 
 func TestNodesAsJSON(t *testing.T) {
