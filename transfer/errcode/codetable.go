@@ -210,7 +210,7 @@ var codeTable = [...]Info{
 	{SyncSilent, Permanent, "TIMEOUT", exitFailed, 409, "Check that the source still receives files."},
 
 	{ChecksumUnused, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Check whether the source should have the files that the checksum file lists."},
-	{DestEmptied, Permanent, "UNKNOWN", exitFailed, 409, "Find out what removed the earlier copies. If a program collects them, use sync --outbox."},
+	{DestEmptied, Permanent, "UNKNOWN", exitFailed, 409, "Find out what removed the earlier copies."},
 	{ExtraKept, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Check whether the files that only the destination has should stay."},
 	{HiddenFiles, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Copy files whose names begin with a dot by their URLs, or exclude them."},
 	{LinksSkipped, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Let the sync follow or keep symbolic links, or exclude them."},
