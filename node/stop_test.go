@@ -128,3 +128,25 @@ func TestStopWaitsOnlyForJobsThatCannotResume(t *testing.T) {
 		})
 	}
 }
+
+func TestStopDoesNotWaitForSync(t *testing.T) {
+	nodetest.Simulate(t, newStoppable, func(s *nodetest.Simulation[*stoppable]) {
+		from := filepath.Join(s.Shared.Root, "from")
+		s.Check(os.Mkdir(from, 0o700))
+		s.Check(os.WriteFile(filepath.Join(from, "a"), make([]byte, 2<<20), 0o600))
+		c := s.Client(s.Start(nodetest.IP1))
+		time.Sleep(15 * time.Second)
+		template := nodetest.Between("", "file://"+from+"/", "file://"+s.Shared.Root+"/to/")
+		template.LimitRate = 20 << 10
+		s.Must(c.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: &pb.Sync{Name: "s", Template: template}, Run: true}))
+		time.Sleep(5 * time.Second)
+
+		n := s.Nodes[nodetest.IP1]
+		began := time.Now()
+		n.cancel()
+		s.Check(<-n.ended)
+		if took := time.Since(began); took > 2*time.Second {
+			s.Errorf("the stop took %v, want at most 2s", took)
+		}
+	})
+}

@@ -56,6 +56,8 @@ type shard struct {
 	departure     departure
 	divertedUntil time.Time
 	balancedUntil time.Time
+	// nodeStops means that the move is the shutdown of the node.
+	nodeStops bool
 	// deniedSlots has the transfers that were granted a slot while the shard was closed.
 	deniedSlots []string
 	// leaving means that the shard is being released or stopped, and starts nothing new.

@@ -33,9 +33,9 @@ const (
 )
 
 type (
-	// depart orders a planned move. The shard responds with pinned. closed skips the first step, because a node that
-	// is about to stop would have to interrupt the work that begins in it.
-	depart struct{ closed bool }
+	// depart orders a planned move. The shard responds with pinned. nodeStops skips the first step, because the node
+	// would have to interrupt the jobs that begin in it.
+	depart struct{ nodeStops bool }
 	// stay calls off a move, as after an uncordon, and opens the shard again. A shard that has departed ignores it.
 	stay struct{}
 	// pinned tells the registry which records a move waits for. If there are none, the shard may be released.
@@ -54,7 +54,8 @@ func (s *shard) receiveDeparture(ctx actor.Context) bool {
 	switch msg := ctx.Message().(type) {
 	case *depart:
 		s.departure = departingOpen
-		if msg.closed {
+		s.nodeStops = msg.nodeStops
+		if msg.nodeStops {
 			s.departure = departingClosed
 		}
 		s.askActors(ctx)
@@ -142,14 +143,15 @@ func (s *shard) askActor(ctx actor.Context, of anyRow) {
 // only after the move, and mayMove has judged the rest.
 //
 // A move for load does not wait for the small files of a batch, because its purpose is that a faster node copies them.
-// One slow node would otherwise double the time of a sync (TestUnevenNodesAndFiles in chaos/scaleout).
+// One slow node would otherwise double the time of a sync (TestUnevenNodesAndFiles in chaos/scaleout). Neither does
+// a node that stops, because those files can be copied again.
 func (s *shard) pinnedBy() (by []record.Address) {
 	now := time.Now()
 	if now.Before(s.divertedUntil) {
 		return nil
 	}
 	for _, of := range s.actors {
-		if of.address().Kind == record.KindBatch && now.Before(s.balancedUntil) {
+		if of.address().Kind == record.KindBatch && (s.nodeStops || now.Before(s.balancedUntil)) {
 			continue
 		}
 		if r := of.common(); r.pins && r.isActive() {

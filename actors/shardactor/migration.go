@@ -52,7 +52,7 @@ func (r *registry) mayWait() bool {
 // moveShard releases a shard, on a healthy node only after the work that pins it; see departure.go.
 func (r *registry) moveShard(ctx actor.Context, n int) {
 	if run := r.shards[n]; run.pid != nil && r.mayWait() {
-		ctx.Send(run.pid, &depart{closed: r.leaving})
+		ctx.Send(run.pid, &depart{nodeStops: r.leaving})
 		return
 	}
 	r.releaseShard(ctx, n)
