@@ -16,8 +16,6 @@ import (
 )
 
 const (
-	// nodesTimeout is how long the status waits for the list of nodes.
-	nodesTimeout = 5 * time.Second
 	// outageTimeout is how long the status waits for the lists of jobs during an outage of the state store.
 	outageTimeout = 2 * time.Second
 	// noStore is the impairment of a node that cannot use the state store.
@@ -31,8 +29,6 @@ func readCluster(ctx context.Context, s *session.Session) clusterStatus {
 	if s.Embedded() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, nodesTimeout)
-	defer cancel()
 	// A refused call would add a line to the audit log.
 	if caller, _ := s.Caller(ctx); !slices.Contains(caller.GetMethods(), "ClusterService/ListNodes") {
 		return nil
