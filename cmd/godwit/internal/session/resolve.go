@@ -76,8 +76,10 @@ func (c candidate) abbreviates(arg string) bool {
 // chosen id is more likely the id of a transfer that is gone, as with "export" and "export-eu", or "job1" and "job10".
 func (s *Session) matchesPrefix(id, arg string) bool {
 	rest, found := strings.CutPrefix(id, arg)
-	generated := cli.ShortID(id) != id
-	return found && (s.Embedded() || generated || strings.TrimLeft(rest, "-_.0123456789") == rest)
+	if short := cli.ShortID(id); short != id { // a generated id
+		return found || strings.HasPrefix(short, arg)
+	}
+	return found && (s.Embedded() || strings.TrimLeft(rest, "-_.0123456789") == rest)
 }
 
 // matchTransfers returns the transfers that an argument may mean, or none if it is an exact id.
