@@ -9,6 +9,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"sync"
 
 	"godwit/storage/backend/account"
 	"godwit/transfer/place"
@@ -60,14 +61,18 @@ func differ(a, b string) bool { return a != "" && b != "" && a != b }
 
 var (
 	// routeSuffix follows the account in the host names for its second region and for its routing preferences.
-	routeSuffix = regexp.MustCompile(`(-secondary|-microsoftrouting|-internetrouting)+$`)
+	routeSuffix = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(-secondary|-microsoftrouting|-internetrouting)+$`)
+	})
 	// dataLakeHost matches the host names of the Data Lake API, also those of a private link or a DNS zone.
-	dataLakeHost = regexp.MustCompile(`^(\w+://[^./]+(?:\.privatelink|\.z\d+)?)\.dfs\.(core|storage)\.`)
+	dataLakeHost = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(\w+://[^./]+(?:\.privatelink|\.z\d+)?)\.dfs\.(core|storage)\.`)
+	})
 )
 
 // blobEndpoint converts an endpoint of the Data Lake API to the one that serves the same account as blobs.
 func blobEndpoint(endpoint string) string {
-	return dataLakeHost.ReplaceAllString(endpoint, "${1}.blob.${2}.")
+	return dataLakeHost().ReplaceAllString(endpoint, "${1}.blob.${2}.")
 }
 
 // accountAt returns the name of the account that an endpoint shows, or "".
@@ -78,7 +83,7 @@ func accountAt(endpoint string) string {
 	}
 	if strings.Contains(u.Host, ".blob.") {
 		name, _, _ := strings.Cut(u.Host, ".")
-		return routeSuffix.ReplaceAllString(name, "")
+		return routeSuffix().ReplaceAllString(name, "")
 	}
 	return strings.Trim(u.Path, "/") // as in emulators
 }
