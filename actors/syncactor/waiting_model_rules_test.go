@@ -35,7 +35,11 @@ func (c *waitingCase) checkOldOrder(r waitingResult) {
 	if r.status != syncs.StatusSucceeded && r.attention == "" {
 		c.fail("the run is %s, but needs no attention", r.status)
 	}
-	if r.status == syncs.StatusSucceeded && r.attention != "" && !c.isDisturbed() {
+	// The WebDAV server cannot set modification times, which count among the attributes of an object.
+	template := &c.spec.Template
+	losesAttributes := c.spec.RemoveSource && template.Source.Scheme().HasBuckets() && template.Destination.Scheme().UsuallyLacksTimes()
+	expected := r.attention == "" || (losesAttributes && r.attention == errcode.AttributesLost)
+	if r.status == syncs.StatusSucceeded && !expected && !c.isDisturbed() {
 		c.fail("nothing has happened meanwhile, but the run needs attention")
 	}
 }
