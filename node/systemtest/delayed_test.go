@@ -157,13 +157,17 @@ func TestQueuedUploadDoesNotDependOnReadingItsDestination(t *testing.T) {
 // setZone makes an FTP server report dates in a time zone.
 func (p *absentPlace) setZone(offset time.Duration) {
 	const layout = "20060102150405"
+	p.ftp.Refuse = func(command, name string) string {
+		if command == "MDTM" && strings.HasSuffix(name, ".godwit-part") {
+			// The file system dated this new file by the real clock.
+			_ = os.Chtimes(filepath.Join(p.folder, name), time.Now(), time.Now())
+		}
+		return ""
+	}
 	p.ftp.Rewrite(func(reply string) string {
 		date, err := time.Parse(layout, strings.TrimPrefix(reply, "213 "))
 		if err != nil {
 			return reply
-		}
-		if date.Year() > time.Now().Year() {
-			date = time.Now().UTC() // the file system dates new files by the real clock
 		}
 		return "213 " + date.Add(offset).Format(layout)
 	})
