@@ -99,6 +99,14 @@ func TestDisplacementByMirror(t *testing.T) {
 	const dead, mirror = "http://dead/pub/v1/a.iso", "https://mirror/v1/a.iso"
 	stored := func(s *State) { s.Gen.Ledger.Add(parts.Part{Number: 1, Size: 10}) }
 	moves := func(s *State) { s.Spec.RemoveSource = true }
+	paused := func(id string) func(*State) {
+		return func(s *State) {
+			s.Spec.ID = id
+			s.Stalled = false
+			s.Phase = PhasePaused
+			s.Pauses = append(s.Pauses, PauseApplication)
+		}
+	}
 	for name, c := range map[string]struct {
 		from, to       string
 		earlier, later func(*State)
@@ -110,6 +118,7 @@ func TestDisplacementByMirror(t *testing.T) {
 		"signed URL":             {to: mirror + "?token=1", want: true},
 		"other folder, no bytes": {to: "http://mirror/files/a.iso", want: true},
 		"same folder, bytes":     {earlier: stored, want: true},
+		"paused command":         {earlier: paused(request.DeriveID("a", "c")), want: true},
 		"generic name":           {from: "http://dead/latest", to: "http://mirror/latest", want: true},
 
 		"same host":           {to: "http://dead/pub/v2/a.iso"},
@@ -119,6 +128,7 @@ func TestDisplacementByMirror(t *testing.T) {
 		"named by the query":  {from: "http://dead/get.php?id=1", to: "http://mirror/get.php?id=2"},
 		"local source":        {to: "file:///v1/a.iso"},
 		"not stalled":         {earlier: func(s *State) { s.Stalled = false }},
+		"paused by a program": {earlier: paused("mine")},
 		"file of a sync":      {ofSync: true},
 		"against a move":      {earlier: moves},
 		"by a move":           {later: moves},
