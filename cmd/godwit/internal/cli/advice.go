@@ -82,23 +82,23 @@ func (a *App) movesFolder() bool {
 // adviceWithout has the codes whose advice names a flag, with the advice for a command that does not
 // offer that flag.
 var adviceWithout = map[errcode.Code]struct{ flag, advice string }{
-	errcode.DestExists:     {"if-exists", "Choose another destination, or move the existing file away."},
-	errcode.DestChanged:    {"compare", "To replace the changed file with the source's version, use 'godwit sync --compare checksum'."},
-	errcode.TLSVerify:      {"cacert", "Check that the server's certificate is valid, and that a trusted CA has signed it."},
-	errcode.ProxyAuth:      {"proxy", "Check the credentials in the proxy's URL: http://USER:PASSWORD@HOST:PORT."},
-	errcode.SSHAlgorithm:   {"ssh-option", "Enable a current algorithm on the server."},
-	errcode.Login:          {"user", "Check the user name, and the password or the private key."},
+	errcode.DestExists:     {"if-exists", "Choose a different destination, or move the existing file."},
+	errcode.DestChanged:    {"compare", "To overwrite the modified file, use 'godwit sync --compare checksum'."},
+	errcode.TLSVerify:      {"cacert", "Check that the server certificate is valid and signed by a trusted CA."},
+	errcode.ProxyAuth:      {"proxy", "Check the credentials in the proxy URL: http://USER:PASSWORD@HOST:PORT."},
+	errcode.SSHAlgorithm:   {"ssh-option", "Enable a supported algorithm on the server."},
+	errcode.Login:          {"user", "Check the username and password or private key."},
 	errcode.RangeIgnored:   {"connections", "Retry with one connection, or use a mirror."},
-	errcode.RedirectBody:   {"allow-upload-host", "Use the target of the redirect as the URL."},
-	errcode.SourceChanged:  {"ignore-size", "Retry when the source no longer changes."},
+	errcode.RedirectBody:   {"allow-upload-host", "Use the redirect target as the URL."},
+	errcode.SourceChanged:  {"ignore-size", "Retry once the source has stopped changing."},
 	errcode.OtherCopy:      {"checksum", "Retry later: the servers behind the URL report different ETags."},
 	errcode.WrongSize:      {"checksum", "Retry later."},
-	errcode.ListUnsorted:   {"sort-first", "Such a folder can be copied with 'godwit sync --sort-first'."},
+	errcode.ListUnsorted:   {"sort-first", "To copy this folder, use 'godwit sync --sort-first'."},
 	errcode.StoreArchived:  {"skip-archived", "Restore the object, for example with 'aws s3api restore-object' or 'az storage blob set-tier', and retry."},
 	errcode.UploadOffset:   {"protocol", "Retry later."},
 	errcode.StatusRetry:    {"request-rate", "Retry later."},
 	errcode.UploadProtocol: {"protocol", "Check which upload protocols the server supports."},
-	errcode.UploadRename:   {"inplace", "Ask the server's operator to allow renames."},
+	errcode.UploadRename:   {"inplace", "Ask the server administrator to allow renames."},
 }
 
 // fitAdvice replaces the general advice of a code if it names a flag that the command does not offer.

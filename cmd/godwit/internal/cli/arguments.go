@@ -111,7 +111,7 @@ func Group(use, short string, example string, subs ...*cobra.Command) *cobra.Com
 			if len(args) > 0 {
 				return UnknownCommand(cmd, args[0], args[1:]...)
 			}
-			return Usagef("a command is missing; see '%s --help'", cmd.CommandPath())
+			return Usagef("missing command; see '%s --help'", cmd.CommandPath())
 		},
 	}
 	cmd.AddCommand(subs...)
@@ -123,7 +123,7 @@ func Arguments(least, most int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
 		case len(args) < least:
-			return Usagef("an argument is missing: %s", cmd.UseLine())
+			return Usagef("missing argument: %s", cmd.UseLine())
 		case most >= 0 && len(args) > most:
 			return Usagef("unexpected argument %q; usage: %s", args[most], cmd.UseLine())
 		}

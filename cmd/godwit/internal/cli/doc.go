@@ -1,8 +1,8 @@
-// Package cli has what all commands share.
+// Package cli provides functionality shared by all godwit commands.
 //
-//   - app.go has the streams and the environment, and output.go the formats of results.
-//   - error.go has the errors that commands make themselves, and exit.go their messages and exit codes.
-//   - value_*.go parse the values of flags, and file*.go read the files that flags name.
+//   - app.go holds the I/O streams and environment, and output.go implements the output formats.
+//   - error.go defines command errors, and exit.go maps errors to messages and exit codes.
+//   - value_*.go parse flag values, and file*.go read files specified by flags.
 //   - text_*.go format sizes, tables, command lines and untrusted names for terminals.
-//   - help*.go print a short page for --help, and everything for --help-all.
+//   - help*.go print the short help for --help and the full help for --help-all.
 package cli

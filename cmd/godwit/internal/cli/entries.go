@@ -62,7 +62,7 @@ func (a *App) PrintEntries(entries iter.Seq2[*pb.Entry, error], style ListStyle)
 		if failed > 0 {
 			return &Error{
 				Code:    CodeSomeFailed,
-				Message: fmt.Sprintf("the listing is incomplete: %d of its entries could not be listed", failed),
+				Message: fmt.Sprintf("incomplete listing: failed to list %d of the entries", failed),
 			}
 		}
 		return nil
@@ -87,7 +87,7 @@ func (a *App) stream(produce func(*lineBuffer) error) error {
 	case errors.Is(err, syscall.EPIPE):
 		return nil
 	case err != nil:
-		return &Error{Code: CodeUnwritable, Message: "the listing cannot be written: " + err.Error(), Err: err}
+		return &Error{Code: CodeUnwritable, Message: "failed to write listing: " + err.Error(), Err: err}
 	}
 	return ended
 }
@@ -122,7 +122,7 @@ func (a *App) writeTotals(out *lineBuffer, totals *pb.EntryTotals, style ListSty
 	case style.Buckets:
 		text = Counted(int(totals.GetFolders()), "bucket", "buckets")
 	case totals.GetFolders() > 0: // a recursive listing has none
-		text += ", whose content is counted only with -r"
+		text += " (use -r to include subfolders)"
 	}
 	return out.write("total: " + text + "\n")
 }

@@ -28,7 +28,7 @@ func FromEnvironment(flags *pflag.FlagSet, lookup func(string) (string, bool)) e
 		if _, repeats := f.Value.(pflag.SliceValue); repeats {
 			var err error
 			if values, err = splitList(value); err != nil {
-				failed = Usagef("%s: not a comma-separated list (an item with a comma needs double quotes)", EnvVariable(f.Name))
+				failed = Usagef("%s: invalid comma-separated list (use double quotes around items that contain commas)", EnvVariable(f.Name))
 				return
 			}
 		}
@@ -69,7 +69,7 @@ func valueErrorText(err error) string {
 	case errors.Is(err, strconv.ErrRange):
 		return fmt.Sprintf("%q is out of range", number.Num)
 	case number.Func == "ParseBool":
-		return fmt.Sprintf("%q is neither true nor false", number.Num)
+		return fmt.Sprintf("%q must be true or false", number.Num)
 	}
-	return fmt.Sprintf("%q is not a whole number", number.Num)
+	return fmt.Sprintf("%q is not an integer", number.Num)
 }

@@ -52,13 +52,13 @@ func Usagef(format string, args ...any) error {
 
 // Unreadable returns the error for an unreadable file, with the flag that named the file.
 func Unreadable(flag string, err error) error {
-	name := "the file"
+	name := "file"
 	if path := (*fs.PathError)(nil); errors.As(err, &path) {
 		name = Printable(path.Path)
 	}
 	return &Error{
 		Code:    CodeUnreadable,
-		Message: fmt.Sprintf("%s: %s cannot be read: %s", flag, name, Reason(err)),
+		Message: fmt.Sprintf("%s: cannot read %s: %s", flag, name, Reason(err)),
 		Err:     err,
 	}
 }

@@ -39,10 +39,10 @@ var outcomes = map[string]outcome{
 	client.CodeInvalid:      {exit: 2},
 	client.CodeInterrupted:  {exit: 130},
 	client.CodeCanceled:     {exit: 1},
-	client.CodeUnreachable:  {6, "Check that the godwit service is running, and the scheme, host and port of --server."},
-	client.CodeNotReady:     {1, "Wait if the node is starting. A drained node becomes ready after 'godwit node uncordon NAME'."},
+	client.CodeUnreachable:  {6, "Check that the godwit service is running and that --server has the correct scheme, host and port."},
+	client.CodeNotReady:     {1, "Wait for the node to start. If it was drained, run 'godwit node uncordon NAME'."},
 	client.CodeAuth:         {3, "Pass a token with --api-token-file, and a certificate with --tls-cert and --tls-key if the service requires one."},
-	client.CodeIncompatible: {6, "Check --server: the server there is not godwit, or is too old and needs an upgrade."},
+	client.CodeIncompatible: {6, "Check --server: it is not a godwit server, or it needs to be upgraded."},
 }
 
 func outcomeOf(code, message string) outcome {
@@ -114,9 +114,9 @@ func adviceOf(err error, m *pb.Error, paths ...string) string {
 var certificateAdvice = []struct{ sign, advice string }{
 	{"certificate required", "The service requires a client certificate: pass it with --keys-dir, or with --tls-cert and --tls-key."},
 	{"expired certificate", "Your client certificate has expired or is not valid yet: create a new one with 'godwit certs client'."},
-	{"certificate has expired", "Renew the certificate of the service, or correct the clock of this machine."},
-	{"certificate is valid for", "Use a host in --server that the certificate names, or give the service a certificate for this host."},
-	{"certificate", "Pass the CA that signed the service's certificate with --keys-dir or --tls-ca."},
+	{"certificate has expired", "Renew the server certificate, or check the system clock."},
+	{"certificate is valid for", "Set --server to a hostname listed in the certificate, or issue a certificate for this host."},
+	{"certificate", "Pass the CA that signed the server certificate with --keys-dir or --tls-ca."},
 }
 
 // Describe converts any error of a command to an error of the API.

@@ -63,7 +63,7 @@ func (f File) ZeroSeparated() ([]string, error) {
 // Bytes returns the content unchanged. It is for content that is sent, or that has its own format.
 func (f File) Bytes() ([]byte, error) {
 	limit := cmp.Or(f.MaxSize, maxFile)
-	tooLarge := Usagef("%s: the file has more than %s", f.Flag, HumanBytes(limit))
+	tooLarge := Usagef("%s: file is larger than %s", f.Flag, HumanBytes(limit))
 	if info, err := os.Stat(f.Name); !f.isStdin() && err == nil && info.Mode().IsRegular() && info.Size() > limit {
 		return nil, tooLarge
 	}

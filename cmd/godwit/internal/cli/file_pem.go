@@ -18,7 +18,7 @@ func ReadAuthorities(flag, file string) (string, error) {
 		return "", err
 	}
 	if !x509.NewCertPool().AppendCertsFromPEM(text) {
-		return "", Usagef("%s: the file contains no PEM certificate", flag)
+		return "", Usagef("%s: no PEM certificate found", flag)
 	}
 	return string(text), nil
 }

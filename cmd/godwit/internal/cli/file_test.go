@@ -24,13 +24,13 @@ func TestFile(t *testing.T) {
 	}{
 		{File{Name: "wide"}, "a\n"},
 		{File{Name: "wide", MaxSize: 8, Stdin: strings.NewReader("input")}, "a\n"},
-		{File{Name: "wide", MaxSize: 7}, "--list: the file has more than 7 B"},
-		{File{Name: "huge"}, "--list: the file has more than 16.0 MiB"},
-		{File{Name: "-", MaxSize: 7, Stdin: rand.Reader}, "--list: the file has more than 7 B"},
+		{File{Name: "wide", MaxSize: 7}, "--list: file is larger than 7 B"},
+		{File{Name: "huge"}, "--list: file is larger than 16.0 MiB"},
+		{File{Name: "-", MaxSize: 7, Stdin: rand.Reader}, "--list: file is larger than 7 B"},
 		{File{Name: "-"}, "dash"},
 		{File{Name: "-", Stdin: strings.NewReader("\ufeffinput")}, "input"},
-		{File{Name: "latin"}, "--list: the file cannot be read: line 2 is not UTF-8: save the file as UTF-8"},
-		{File{Name: "missing"}, "--list: missing cannot be read: no such file or directory"},
+		{File{Name: "latin"}, "--list: cannot read file: line 2 is not UTF-8: save the file as UTF-8"},
+		{File{Name: "missing"}, "--list: cannot read missing: no such file or directory"},
 	} {
 		c.file.Flag = "--list"
 		got, err := c.file.Text()

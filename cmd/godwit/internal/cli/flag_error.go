@@ -37,7 +37,7 @@ func (a *App) FlagError(cmd *cobra.Command, err error) error {
 		if name != "output" || cmd.Flag("out") == nil {
 			return Usagef("%s", message)
 		}
-		advice = "a file name goes after the URL, or after -O"
+		advice = "specify the file name after the URL or with -O"
 	}
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
 		typed := "--" + unknown.GetSpecifiedName()

@@ -101,7 +101,7 @@ func (a *App) setSwitches(s swallowed) error {
 		flag := flags.ShorthandLookup(letter)
 		if flag == nil || flag.NoOptDefVal == "" || flags.Set(flag.Name, flag.NoOptDefVal) != nil {
 			advice := cmp.Or(a.foreignFlagAdvice(letter, ""), "omit it")
-			return Usagef("get has no switch -%s, which follows -O; %s; if the letters are a file name, write --out=NAME", letter, advice)
+			return Usagef("unknown flag -%s after -O; %s; to specify a file name, use --out=NAME", letter, advice)
 		}
 	}
 	if s.flag.Value.String() != s.value { // a later -O has named the file
@@ -121,7 +121,7 @@ func (a *App) checkDashes() error {
 			flag = "-" + name
 		}
 		if strings.IndexFunc(arg, isDash) == 0 && arg[0] != '-' && a.isOwnFlag(flag) {
-			return Usagef("an argument begins with a typographic dash; write %s for the flag, or ./ before the name of a file", flag)
+			return Usagef("argument starts with a Unicode dash; use %s for the flag, or prefix a file name with ./", flag)
 		}
 	}
 	return nil
@@ -147,16 +147,16 @@ func (a *App) swallowedError(s swallowed, isOwn bool) error {
 func (s swallowed) cause(isFlag bool) string {
 	switch {
 	case s.attached:
-		return "-" + s.flag.Shorthand + " takes a value, but the letters after it look like flags"
+		return "-" + s.flag.Shorthand + " requires a value, but the letters after it look like flags"
 	case isFlag:
-		return "--" + s.flag.Name + " takes a value, but is followed by the flag " + s.value
+		return "--" + s.flag.Name + " requires a value, but is followed by the flag " + s.value
 	}
-	return "--" + s.flag.Name + " takes a value, but the next argument looks like a flag"
+	return "--" + s.flag.Name + " requires a value, but the next argument looks like a flag"
 }
 
 func (s swallowed) remedy() string {
 	if s.afterO {
-		return "omit curl's -O, because get names the file after the URL by default; if that is the value, write --out=VALUE"
+		return "omit curl's -O: get uses the remote file name by default; to pass it as a value, use --out=VALUE"
 	}
-	return "if that is the value, write --" + s.flag.Name + "=VALUE"
+	return "to pass it as a value, use --" + s.flag.Name + "=VALUE"
 }

@@ -66,7 +66,7 @@ func (a *App) adapt(in, advice string) string {
 	case !namesFlag, a.Offers(flag):
 		return advice
 	case a.Given(flag):
-		return "omit it: --" + flag + " is already given"
+		return "omit it: --" + flag + " is already set"
 	case a.scopeOf(flag) == ForFolders:
 		return "with -r, " + advice
 	}
@@ -132,9 +132,9 @@ func (a *App) lookalikeError(suspected func(flag string, certain bool) bool) err
 			case flag == nil:
 				return a.foreignError(fmt.Sprintf("unknown flag: %.2s", arg), advice)
 			case l.flag == "namespace" && !a.Given("server"):
-				return a.foreignError("-n is short for --namespace, which needs --server", advice)
+				return a.foreignError("-n is short for --namespace, which requires --server", advice)
 			case flag.Shorthand == "":
-				return a.foreignError("--"+flag.Name+" takes a value", advice)
+				return a.foreignError("--"+flag.Name+" requires a value", advice)
 			default:
 				return a.foreignError("-"+flag.Shorthand+" is short for --"+flag.Name, advice)
 			}

@@ -25,11 +25,11 @@ var flagHints = []flagHint{
 	// Resuming, and files that exist.
 	{"C", likeCurl, "omit it: godwit resumes when you run the command again"},
 	{"continue continue-at partial partial-dir", copying, "omit it: godwit resumes when you run the command again"},
-	{"N timestamping z time-cond conditional-get", "get", "use --if-newer, which replaces a file that has changed on the server"},
+	{"N timestamping z time-cond conditional-get", "get", "use --if-newer, which downloads the file again if it changed on the server"},
 	{"no-clobber ignore-existing no-overwrite", "", "use --if-exists skip"},
 	{"immutable", "", "use --if-exists fail"},
-	{"allow-overwrite clobber", "", "use --if-exists overwrite, which replaces the file at the destination"},
-	{"f force", likeCp, "use --if-exists overwrite, which replaces the file at the destination"},
+	{"allow-overwrite clobber", "", "use --if-exists overwrite, which replaces the destination file"},
+	{"f force", likeCp, "use --if-exists overwrite, which replaces the destination file"},
 	{"f force", "rm", "use --yes to remove the files without confirmation"},
 	{"c checksum", "sync", "use --compare checksum"},
 	{"c checksum download", "check", "use --content"},
@@ -41,38 +41,38 @@ var flagHints = []flagHint{
 
 	// Removing.
 	{"remove-source-files", "sync", "use --remove-source"},
-	{"remove-source-files remove-source", "get put cp", "to remove each source after its copy, use 'godwit mv'"},
+	{"remove-source-files remove-source", "get put cp", "to remove source files after copying, use 'godwit mv'"},
 	{"remove-source-files remove-source delete-empty-src-dirs", "mv", "omit it: that is the default"},
-	{"delete-before", "sync", "use --delete=all, which deletes after copying; on a full disk, --ignore-errors lets it make room"},
-	{"del delete-during delete-delay delete-after", "sync", "use --delete=all, which deletes every file of DST that SRC lacks"},
-	{"delete", "get put cp", "to delete every file of DST that SRC lacks, use 'godwit sync --delete=all'"},
+	{"delete-before", "sync", "use --delete=all, which deletes after copying; on a full disk, add --ignore-errors to free up space"},
+	{"del delete-during delete-delay delete-after", "sync", "use --delete=all, which deletes all files in DST that are not in SRC"},
+	{"delete", "get put cp", "to delete all files in DST that are not in SRC, use 'godwit sync --delete=all'"},
 
 	// Folders.
-	{"a archive", "sync", "omit it: subfolders and times are always copied, owners never. Add --empty-dirs unless DST is a bucket, " +
+	{"a archive", "sync", "omit it: subfolders and modification times are always copied, and ownership is not. Add --empty-dirs unless DST is a bucket, " +
 		"--perms locally or with SFTP, and --links keep only if both folders are local"},
 	{"r recursive", "sync check", "omit it: subfolders are always included"},
 	{"r recursive", "put", "omit it: folders are uploaded with their subfolders if URL ends in a slash"},
 	{"R", "cp mv ls rm", "use --recursive"},
-	{"a archive", likeCp, "use --recursive; for links and permissions between local folders, see 'godwit sync --help-all'"},
-	{"t times", "sync", "omit it: modification times are kept where the destination allows that"},
-	{"p preserve", likeCp, "for permissions on disks and SFTP servers, use 'godwit sync --perms'"},
-	{"p", "sync", "use --perms if both folders are local or on SFTP, or else omit it"},
-	{"l", "sync", "use --links keep if both folders are local, or else omit it"},
-	{"L copy-links follow-symlinks", "sync cp mv", "use --links follow-all if SRC is local or on SFTP or FTP, or else omit it"},
+	{"a archive", likeCp, "use --recursive; for symlinks and permissions between local folders, see 'godwit sync --help-all'"},
+	{"t times", "sync", "omit it: modification times are preserved if the destination supports it"},
+	{"p preserve", likeCp, "to preserve permissions locally or over SFTP, use 'godwit sync --perms'"},
+	{"p", "sync", "use --perms if both folders are local or on SFTP, otherwise omit it"},
+	{"l", "sync", "use --links keep if both folders are local, otherwise omit it"},
+	{"L copy-links follow-symlinks", "sync cp mv", "use --links follow-all if SRC is local or on SFTP or FTP, otherwise omit it"},
 	{"no-follow-symlinks skip-links", "sync", "omit it: that is the default"},
 	{"create-empty-src-dirs", "", "use --empty-dirs unless DST is a bucket"},
-	{"no-parent no-host-directories", "get", "omit it: only what is below the URL is downloaded, directly into DEST"},
+	{"no-parent no-host-directories", "get", "omit it: only files under the URL are downloaded, directly into DEST"},
 	{"create-dirs mkpath", copying, "omit it: missing folders are created"},
 	{"A", "get", "for a user agent, use --header {User-Agent: NAME}; to select files, use 'godwit get -r --include PATTERN'"},
-	{"R", "get", "for the server's time, use 'godwit get --remote-time'; to skip files, use 'godwit get -r --exclude PATTERN'"},
+	{"R", "get", "to keep the server's timestamp, use 'godwit get --remote-time'; to skip files, use 'godwit get -r --exclude PATTERN'"},
 	{"m", "get", "for a time limit, use --max-time {10m}; for a mirror, use 'godwit sync URL FOLDER'"},
 	{"accept", "", "use --include {PATTERN}"},
 	{"reject", "", "use --exclude {PATTERN}"},
 	{"filter", "", "use --include PATTERN and --exclude PATTERN"},
 	{"filter-from", "", "use --include-from FILE and --exclude-from FILE"},
 	{"include exclude", "put", "to select files, use 'godwit cp -r --include PATTERN --exclude PATTERN'"},
-	{"include accept filter", "ls", "to select files, put a wildcard in quotes: 'DIR/*.csv', or with subfolders 'DIR/**.csv'"},
-	{"fast-list", anyPlaces, "omit it: godwit chooses how to list"},
+	{"include accept filter", "ls", "to select files, use a quoted wildcard: 'DIR/*.csv', or 'DIR/**.csv' to include subfolders"},
+	{"fast-list", anyPlaces, "omit it: the listing method is chosen automatically"},
 
 	// Requests and logins.
 	{"insecure no-check-certificate no-verify-ssl", "", "use --insecure-tls"},
@@ -81,7 +81,7 @@ var flagHints = []flagHint{
 	{"data post-data", "get", "use --data-raw TEXT, or --body FILE"},
 	{"data data-raw data-binary post-data", "", "use --body FILE"},
 	{"post-file", "", "use --body {FILE}"},
-	{"I head", "get", "omit it: godwit downloads files, and does not print headers"},
+	{"I head", "get", "omit it: printing headers is not supported"},
 	{"T", "get", "to upload a file, use 'godwit put FILE URL'; for a slow server, use --first-byte-timeout {1h}"},
 	{"F form", "get", "to send a form, use 'godwit put --form NAME=VALUE URL'"},
 	{"T upload-file", likeCurl, "to upload a file, use 'godwit put FILE URL'"},
@@ -92,14 +92,14 @@ var flagHints = []flagHint{
 	{"cookie-jar", "", "use --save-cookies {FILE}"},
 	{"request", "", "use --method {METHOD}"},
 	{"password", "", "use --secret-file FILE, with the password in that file"},
-	{"password http-password http-passwd ftp-password ftp-passwd", anyPlaces, "put it after the name, with --user USER:PASSWORD"},
+	{"password http-password http-passwd ftp-password ftp-passwd", anyPlaces, "pass it with the username: --user USER:PASSWORD"},
 	{"password http-password http-passwd ftp-password ftp-passwd", "", "use --user USER:PASSWORD"},
 	{"http-user ftp-user", "", "use --user {USER}:PASSWORD"},
 	{"netrc", anyPlaces, "omit it: ~/.netrc is read by default"},
 	{"all-proxy", "", "use --proxy {URL}"},
-	{"e rsh", "sync", "SFTP is built in: write sftp://USER@HOST:PORT/PATH, and pass settings with --ssh-option NAME=VALUE"},
+	{"e rsh", "sync", "SFTP is built in: use sftp://USER@HOST:PORT/PATH, and pass settings with --ssh-option NAME=VALUE"},
 	{"port", anyPlaces, portAdvice},
-	{"i", likeCp, "use --key FILE for an SSH key; godwit never asks before it replaces a file"},
+	{"i", likeCp, "use --key FILE for an SSH key; godwit never prompts before overwriting"},
 	{"F", likeCp, "use --ssh-config {FILE}"},
 	{"J", likeCp, "use --ssh-option ProxyJump={HOST}"},
 
@@ -107,23 +107,23 @@ var flagHints = []flagHint{
 	{"max-time", "", "use --timeout {10m}"},
 	{"m", "put", "use --timeout {10m}"},
 	{"t", "get", triesAdvice},
-	{"failed", "sync", "omit it: every run retries the failed files; for only those, a named sync has 'godwit sync run NAME --failed'"},
+	{"failed", "sync", "omit it: every run retries failed files; to retry only those in a named sync, use 'godwit sync run NAME --failed'"},
 	{"listen", "serve", "use --api-addr {HOST:PORT}"},
 	{"retry low-level-retries", "", "use --retries {5}"},
 	{"tries max-tries", "", triesAdvice},
-	{"bwlimit", "", "use --limit-rate {5000K}, because a plain number means bytes per second"},
+	{"bwlimit", "", "use --limit-rate {5000K} (a number without a unit is in bytes per second)"},
 	{"max-download-limit", "", "use --limit-rate {10M}, in bytes per second"},
 	{"l", likeCp, "use --limit-rate, in bytes per second: 8000 in scp is 1000K"},
 	{"max-overall-download-limit", "", "use --total-rate {10M}"},
 	{"tpslimit", "", "use --request-rate {10}, in requests per second to each server or bucket"},
-	{"tpslimit-burst", anyPlaces, "omit it: under a limit, requests are evenly spaced"},
-	{"transfers checkers max-connections", "", "use --host-connections {4} for a limit; the default is automatic"},
-	{"j max-concurrent-downloads parallel-max", "get put cp", "use --slots {8} for a limit; the default is automatic"},
-	{"j max-concurrent-downloads parallel-max Z parallel", copying, "omit it: several files are copied at a time"},
+	{"tpslimit-burst", anyPlaces, "omit it: rate-limited requests are evenly spaced"},
+	{"transfers checkers max-connections", "", "use --host-connections {4} to set a limit; the default is automatic"},
+	{"j max-concurrent-downloads parallel-max", "get put cp", "use --slots {8} to set a limit; the default is automatic"},
+	{"j max-concurrent-downloads parallel-max Z parallel", copying, "omit it: files are copied in parallel"},
 	{"split max-connection-per-server multi-thread-streams", "get put cp mv", connectionsAdvice},
 
 	// S3.
-	{"endpoint-url s3-endpoint", anyPlaces, "set AWS_ENDPOINT_URL={URL}, or name the server with 'godwit remote create --endpoint URL'"},
+	{"endpoint-url s3-endpoint", anyPlaces, "set AWS_ENDPOINT_URL={URL}, or configure the server with 'godwit remote create --endpoint URL'"},
 	{"profile s3-profile", anyPlaces, "set AWS_PROFILE={NAME}"},
 	{"region s3-region", anyPlaces, "set AWS_REGION={REGION}"},
 	{"s3-storage-class", "", "use --storage-class {CLASS}"},
@@ -133,8 +133,8 @@ var flagHints = []flagHint{
 	{"cache-control", "", "use --s3-header {Cache-Control: VALUE} for objects in S3"},
 	{"content-encoding", "", "use --s3-header {Content-Encoding: VALUE} for objects in S3"},
 	{"header-upload", "", "use --s3-header 'Name: value' for objects in S3"},
-	{"metadata", "", "use --s3-header 'x-amz-meta-NAME: VALUE' to add metadata; that of the source is kept"},
-	{"config", anyPlaces, "to use the remotes of rclone, run 'godwit remote import FILE'"},
+	{"metadata", "", "use --s3-header 'x-amz-meta-NAME: VALUE' to add metadata; source metadata is preserved"},
+	{"config", anyPlaces, "to import rclone remotes, run 'godwit remote import FILE'"},
 
 	// Output.
 	{"output-dir dir", "", "use --directory-prefix {FOLDER}"},
@@ -156,9 +156,9 @@ var flagHints = []flagHint{
 }
 
 const (
-	portAdvice        = "a port goes into the URL: sftp://USER@HOST:PORT/PATH"
-	triesAdvice       = "use --retries {5}, or --retry-for 14d in place of unlimited tries"
-	connectionsAdvice = "use --connections {16} for a limit on connections; the default is automatic"
+	portAdvice        = "specify the port in the URL: sftp://USER@HOST:PORT/PATH"
+	triesAdvice       = "use --retries {5}, or --retry-for 14d instead of unlimited retries"
+	connectionsAdvice = "use --connections {16} to limit connections; the default is automatic"
 )
 
 // lookalike is a flag of another program that godwit reads differently.
@@ -176,28 +176,28 @@ type lookalike struct {
 // lookalikes has all of them. The first row that applies is used.
 var lookalikes = []lookalike{
 	{`-nc `, "namespace", nil, "get", "use --if-exists skip to keep existing files"},
-	{`-n[pH] `, "namespace", nil, "get", "omit it: only what is below the URL is downloaded, directly into DEST"},
+	{`-n[pH] `, "namespace", nil, "get", "omit it: only files under the URL are downloaded, directly into DEST"},
 	{`-nv `, "namespace", nil, "get", "use --no-progress for less output"},
-	{`-nd `, "namespace", nil, "get", "there is no equivalent of wget's flag"},
+	{`-nd `, "namespace", nil, "get", "this wget flag is not supported"},
 	{`-n `, "namespace", nil, likeCurl, "omit it if you mean ~/.netrc, which is read by default"},
 	{`-r?nr? `, "namespace", nil, likeCp, "use --dry-run for a dry run, or --if-exists skip to keep existing files"},
 	{`-r?n[arvz]* `, "namespace", nil, "sync rm", "use --dry-run for a dry run"},
 	{`-r?u[arvznqP]* `, "user", nil, "sync cp mv", "use --update to keep newer files"},
-	{`--checksum [^:=]*(:/|$)`, "checksum", nil, likeCp, "to compare files by their content, use 'godwit sync --compare checksum'"},
-	{`-H `, "header", nil, "sync", "there is no equivalent for hard links"},
-	{`-x `, "proxy", nil, "sync", "there is no equivalent for staying on one file system"},
+	{`--checksum [^:=]*(:/|$)`, "checksum", nil, likeCp, "to compare files by content, use 'godwit sync --compare checksum'"},
+	{`-H `, "header", nil, "sync", "preserving hard links is not supported"},
+	{`-x `, "proxy", nil, "sync", "restricting to one file system is not supported"},
 	{`-s ?\d\d?( |$)`, "silent", isNoDestination, "get", connectionsAdvice},
-	{`-k ?\d+[KM]( |$)`, "insecure-tls", isNoDestination, "get", "omit it: the size of parts is automatic"},
+	{`-k ?\d+[KM]( |$)`, "insecure-tls", isNoDestination, "get", "omit it: the part size is chosen automatically"},
 	{`-P ?\d+( |$)`, "", nil, "put cp mv", portAdvice},
 	{`-i .*(\bid_(rsa|ecdsa|ed25519)|\.pem)$`, "input-file", isNoList, likeCurl, "use --key FILE for an SSH key"},
-	{`-o ?[A-Z]\w+=`, "output", nil, anyPlaces, "use --ssh-option NAME=VALUE for a setting of SSH"},
+	{`-o ?[A-Z]\w+=`, "output", nil, anyPlaces, "use --ssh-option NAME=VALUE to set an SSH option"},
 }
 
 // foreignCommands has commands of rclone, aws and the shell.
 var foreignCommands = []struct{ names, advice string }{
 	{"download fetch pull copyurl wget curl", "use 'godwit get'"},
 	{"upload push send", "use 'godwit put'"},
-	{"copy", "for the new and changed files of a folder, use 'godwit sync SRC DST'; for single files, 'godwit cp'"},
+	{"copy", "to copy new and changed files in a folder, use 'godwit sync SRC DST'; for single files, 'godwit cp'"},
 	{"copyto", "use 'godwit cp SRC DST --if-exists overwrite', which replaces DST"},
 	{"scp", "use 'godwit cp', or for a folder 'godwit cp -r'"},
 	{"move moveto rename", "use 'godwit mv', or for a folder 'godwit mv -r'"},
@@ -211,7 +211,7 @@ var foreignCommands = []struct{ names, advice string }{
 	{"diff cmp compare", "use 'godwit check'"},
 	{"cat", "use 'godwit cp SRC -'"},
 	{"rcat", "use 'godwit cp - DST'"},
-	{"config configure listremotes", "for places and their credentials, use 'godwit remote'"},
+	{"config configure listremotes", "to manage remotes and credentials, use 'godwit remote'"},
 	{"s3", "omit it, as in 'godwit ls s3://BUCKET/'"},
 	{"mkdir", "there is no equivalent: folders are created when files are copied into them"},
 	{"mb rb", "there is no equivalent: godwit does not create or remove buckets"},

@@ -18,7 +18,7 @@ const (
 	shortExamples = 3
 )
 
-const environmentHelp = "Most flags have an environment variable: --data-dir is GODWIT_DATA_DIR."
+const environmentHelp = "Most flags can be set as environment variables, such as GODWIT_DATA_DIR."
 
 // InstallHelp adds the help and the flags --help and --help-all to all commands below root.
 //
@@ -27,7 +27,7 @@ const environmentHelp = "Most flags have an environment variable: --data-dir is 
 func (a *App) InstallHelp(root *cobra.Command) {
 	flags := root.PersistentFlags()
 	all := false
-	wanted := flags.BoolP("help", "h", false, "show the common flags")
+	wanted := flags.BoolP("help", "h", false, "show common flags")
 	flags.BoolFunc("help-all", "show all flags and examples", func(string) error {
 		*wanted = true
 		all = true
@@ -69,7 +69,7 @@ func pageOf(cmd *cobra.Command, l HelpLayout, all bool) helpPage {
 		flags:      l.sections(cmd, func(*pflag.Flag) bool { return true }),
 	}
 	if cmd.HasAvailableSubCommands() {
-		p.footer = fmt.Sprintf("Run '%s COMMAND --help' for the help of a command.", cmd.CommandPath())
+		p.footer = fmt.Sprintf("Run '%s COMMAND --help' for more information about a command.", cmd.CommandPath())
 	}
 	if all {
 		if len(p.flags) > 0 && cmd.HasParent() {
@@ -126,7 +126,7 @@ func commandSections(cmd *cobra.Command) []helpSection {
 // names its commands.
 func withServiceCommandsNamed(sections []helpSection) []helpSection {
 	shortened := slices.Clone(sections)
-	named := helpSection{title: "Commands for services and teams"}
+	named := helpSection{title: "Service and namespace commands"}
 	for _, group := range serviceCommands {
 		shortened = slices.DeleteFunc(shortened, func(s helpSection) bool { return s.title == group.Title })
 		named.rows = append(named.rows, helpRow{group.Title + ":", strings.ReplaceAll(group.Names, " ", ", ")})

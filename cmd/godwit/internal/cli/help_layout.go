@@ -11,7 +11,7 @@ import (
 // everydayCommands are the groups of the top-level commands that one person needs.
 var everydayCommands = helpGroups{
 	{"Move files", "get put cp mv sync check ls rm"},
-	{"Manage transfers and logins", "status transfer background remote"},
+	{"Manage transfers and remotes", "status transfer background remote"},
 	{"Run a service", "serve"},
 	{"Other commands", ""},
 }
@@ -19,7 +19,7 @@ var everydayCommands = helpGroups{
 // serviceCommands are the groups of the remaining top-level commands. The short page only names them.
 var serviceCommands = helpGroups{
 	{"Operate a service", "health doctor node link state certs"},
-	{"Organize its work", "group completion task warm"},
+	{"Organize jobs", "group completion task warm"},
 	{"Control access", "namespace token binding whoami"},
 }
 

@@ -48,7 +48,7 @@ func (a *App) manPage(cmd *cobra.Command) string {
 		r.text(".SH ENVIRONMENT", environmentHelp)
 	}
 	r.text(".SH SEE ALSO", relatedPages(cmd))
-	r.text(".PP", "The manual is in share/doc/godwit/docs: guide/README.md is the guide, and errors.md lists the exit codes.")
+	r.text(".PP", "Full documentation is in share/doc/godwit/docs. See guide/README.md for a tutorial and errors.md for exit codes.")
 	return r.String()
 }
 

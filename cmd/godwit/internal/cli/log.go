@@ -51,6 +51,6 @@ type libraryLog struct{ log *slog.Logger }
 // Write logs a line up to its first quote: quoted text may come from a remote host.
 func (l libraryLog) Write(p []byte) (int, error) {
 	text, _, _ := strings.Cut(string(p), `"`)
-	l.log.Debug("a library has something to say", slog.String("text", Printable(strings.TrimSpace(text))))
+	l.log.Debug("third-party log message", slog.String("text", Printable(strings.TrimSpace(text))))
 	return len(p), nil
 }

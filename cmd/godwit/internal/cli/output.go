@@ -20,7 +20,7 @@ const (
 // AddOutput adds the flag that chooses the format.
 func (a *App) AddOutput(cmd *cobra.Command) {
 	a.Format = Table
-	AddWord(cmd, &a.Format, "output", "o", "format of the results", Table, JSON, YAML)
+	AddWord(cmd, &a.Format, "output", "o", "output format", Table, JSON, YAML)
 }
 
 // Print writes v, a protobuf message or any other value, as JSON or YAML. For the table format it

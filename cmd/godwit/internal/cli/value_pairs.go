@@ -17,7 +17,7 @@ func ParseHeaders(lines []string) ([]*pb.Header, error) {
 			name, found = strings.CutSuffix(line, ";") // curl's form for an empty value
 		}
 		if !found {
-			return nil, Usagef("a header is written 'Name: value', but one header has no colon")
+			return nil, Usagef("invalid header: expected 'Name: value'")
 		}
 		name = strings.TrimSpace(name)
 		if slices.Contains(connectionHeaders, strings.ToLower(name)) {
@@ -41,7 +41,7 @@ func ParseLabels(pairs []string) (map[string]string, error) {
 	for _, pair := range pairs {
 		key, value, found := strings.Cut(pair, "=")
 		if !found {
-			return nil, Usagef("a label is written key=value, not %q", pair)
+			return nil, Usagef("invalid label %q: expected key=value", pair)
 		}
 		labels[key] = value
 	}
@@ -60,7 +60,7 @@ func ParseNotifications(lines []string) ([]*pb.Notification, error) {
 		success = strings.TrimSpace(success)
 		failed = strings.TrimSpace(failed)
 		if !found || channel == "" || (success == "" && failed == "") {
-			return nil, Usagef("a notification is written 'CHANNEL:SUCCESS|FAILURE' with at least one text, not %q", line)
+			return nil, Usagef("invalid notification %q: expected 'CHANNEL:SUCCESS|FAILURE' with at least one message", line)
 		}
 		out = append(out, &pb.Notification{Channel: strings.TrimSpace(channel), Success: success, Failure: failed})
 	}

@@ -61,5 +61,5 @@ func parseStart(text string, now time.Time) (time.Time, error) {
 	if wait, err := ParseDuration(text); err == nil {
 		return now.Add(wait), nil
 	}
-	return time.Time{}, fmt.Errorf("%q is not a time; write 22:00, '2026-12-24 22:00', or 2h for two hours from now", text)
+	return time.Time{}, fmt.Errorf("invalid time %q; use 22:00, '2026-12-24 22:00', or 2h for two hours from now", text)
 }

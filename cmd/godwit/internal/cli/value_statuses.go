@@ -18,7 +18,7 @@ func ParseStatuses[E interface {
 			for i := 1; i < len(values); i++ {
 				known = append(known, Lowered(status.Descriptor().Values().Get(i).Name()))
 			}
-			return nil, Usagef("there is no status %q; there are %s", word, strings.Join(known, ", "))
+			return nil, Usagef("unknown status %q; use one of %s", word, strings.Join(known, ", "))
 		}
 		all = append(all, status)
 	}
