@@ -19,15 +19,15 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxSeries limits how many ids of a series (ID, ID-2, ID-3…) a command tries before it gives up. A
-// command that is repeated this often is stuck in a loop.
+// maxSeries is the maximum number of IDs in a series (ID, ID-2, ID-3…) that a command tries. Reaching it
+// indicates that the command is being run in a loop.
 const maxSeries = 1000
 
-// busyRetries is how often a command looks again at a download that writes to its destination. One that was left
-// unfinished may publish twice: see settle.
+// busyRetries is the number of retries when another download is writing to the destination. An unfinished
+// download may publish its file twice; see settle.
 const busyRetries = 2
 
-// step is the action that a command takes when a transfer with its id already exists.
+// step is the action to take when a transfer with the requested ID already exists.
 type step int
 
 const (
@@ -37,21 +37,20 @@ const (
 	stepStart
 	stepResume
 	stepRetry
-	// stepCheckResult checks the result of a completed transfer, and creates a new transfer if the
-	// result is gone.
+	// stepCheckResult verifies that the output of a completed transfer still exists, and creates a new transfer if
+	// it does not.
 	stepCheckResult
-	// stepCreateNext replaces an ended transfer with a new one, under the next id of its series
-	// (ID, ID-2, ID-3…).
+	// stepCreateNext replaces a finished transfer with a new one, using the next ID in the series (ID, ID-2,
+	// ID-3…).
 	stepCreateNext
-	// stepCancelAndCreateNext is like stepCreateNext, but first removes the bytes of the old
-	// transfer.
+	// stepCancelAndCreateNext is like stepCreateNext, but first deletes the old transfer's partial data.
 	stepCancelAndCreateNext
 	// stepRefuse fails the command, because the transfer is in progress with different options.
 	stepRefuse
 )
 
-// nextStep returns the step for an existing transfer. The argument same reports that the transfer
-// has the options of this command, and start that the transfer should run.
+// nextStep returns the action to take for an existing transfer. same indicates that its options match the
+// command's, and start that it should be started.
 func nextStep(t *pb.Transfer, same, start bool) step {
 	switch t.GetStatus() {
 	case pb.Transfer_COMPLETED:
@@ -66,7 +65,7 @@ func nextStep(t *pb.Transfer, same, start bool) step {
 		case !same:
 			return stepCancelAndCreateNext
 		case start && t.GetError().GetCode() != string(errcode.MaybeDuplicate):
-			// A failed transfer is retried, unless its request may have been executed.
+			// Retry a failed transfer unless the server may already have processed the request.
 			return stepRetry
 		}
 		return stepFollow
@@ -89,21 +88,21 @@ func liveStep(t *pb.Transfer, start bool) step {
 	return stepFollow
 }
 
-// acquired is the transfer of a command. The steps that examine an earlier transfer return the zero value if
-// that transfer is of no use, so that a new one is needed.
+// acquired is the transfer that a command found or created. Functions that inspect an existing transfer return
+// the zero value if it cannot be reused.
 type acquired struct {
 	transfer *pb.Transfer
-	// done reports that the transfer had already completed and its result still exists.
+	// done is true if the transfer had already completed and its output still exists.
 	done bool
-	// unchanged reports that, according to the server, the source has not changed.
+	// unchanged is true if the server confirmed that the source has not changed.
 	unchanged bool
-	// leftRunning reports that the source was not asked despite --if-newer; see [acquirer.interrupt].
+	// leftRunning is true if the source was not checked despite --if-newer; see [acquirer.interrupt].
 	leftRunning bool
-	// restarts is how often the transfer had restarted before this command.
+	// restarts is the transfer's restart count when the command started.
 	restarts int32
 }
 
-// doneIf returns a completed transfer if its result is still the right one, and otherwise the zero value.
+// doneIf returns t marked as done if current is true, and the zero value otherwise.
 func doneIf(current bool, t *pb.Transfer) acquired {
 	if !current {
 		return acquired{}
@@ -111,45 +110,42 @@ func doneIf(current bool, t *pb.Transfer) acquired {
 	return acquired{transfer: t, done: true}
 }
 
-// acquirer finds the transfer of a command, or creates it.
+// acquirer finds or creates the transfer for a command.
 type acquirer struct {
 	session *session.Session
-	// note prints a line that says what the command waits for.
+	// note prints a status message.
 	note  func(line string)
 	start bool
-	// detached reports that the command does not wait for the transfer.
+	// detached is true if the command does not wait for the transfer.
 	detached bool
-	// hurry is nil unless the command is detached.
+	// hurry limits retries. It is nil unless the command is detached.
 	hurry *hurry
-	// derivedID reports that the id was derived from source and destination, so a different id may
-	// be used. Otherwise the user chose the id.
+	// derivedID is true if the ID was derived from the source and destination rather than set by the user, in
+	// which case another ID may be used.
 	derivedID bool
-	// onlyNewer means that an existing file is kept if it is current, even without a record of its
-	// download.
+	// onlyNewer keeps an existing file if it is up to date, even if there is no record of downloading it.
 	onlyNewer bool
-	// asksServers means that a completed download is compared with its source, even if that is on a server.
+	// asksServers enables comparing a completed download with its source even if the source is remote.
 	asksServers bool
 	// continueFile makes the download resume from an existing file at the destination.
 	continueFile bool
 	// laterID is [Runner.LaterID].
 	laterID string
-	// last holds the earlier downloads, or is nil if the server must be queried for each
-	// destination.
+	// last caches previous downloads. If it is nil, the server is queried for each destination.
 	last lastDownloads
-	// lastUploads holds the number of the newest upload of each series, or is nil if the server
-	// must be queried for each series.
+	// lastUploads caches the highest sequence number for each upload ID. If it is nil, the server is queried for
+	// each ID.
 	lastUploads map[string]int
-	// mustJoin means that an existing transfer was found, and may not be a member of the completion group.
+	// mustJoin is true if an existing transfer was found that may still need to be added to the completion group.
 	mustJoin bool
 }
 
-// acquire creates the transfer, or finds the transfer that the same command created before, and
-// starts it. A download without an explicit id is found by its destination. For other transfers
-// that have ended without a result, acquire creates a new transfer with the next id of the series
-// ID, ID-2, ID-3…, because ids are never reused.
+// acquire creates a transfer, or finds the one created by a previous run of the same command, and starts it.
+// Downloads without an explicit ID are looked up by destination. IDs are never reused, so any other transfer
+// that finished without a result is recreated with the next ID in the series ID, ID-2, ID-3…
 func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, error) {
-	// Give calls a second to finish after cancellation. A call that is cut off may have started a
-	// transfer, which the command would then fail to pause.
+	// Give in-flight calls one second to finish after cancellation. An aborted call might start a transfer that
+	// the command then fails to pause.
 	ctx, cancel := withGrace(ctx, time.Second)
 	defer cancel()
 	deferJoin(want)
@@ -163,15 +159,15 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 	return found, err
 }
 
-// deferJoin keeps an existing transfer out of the completion group until the command chooses it. Otherwise
-// last night's canceled transfer would fail tonight's group, merely because the command tried its id.
+// deferJoin prevents an existing transfer from joining the completion group until the command selects it.
+// Otherwise, merely trying the ID of a previously canceled transfer would fail the new group.
 func deferJoin(want *pb.Transfer) {
 	if want.GetCompletionGroup() != "" {
 		want.DeferJoin = new(true)
 	}
 }
 
-// choose is acquire, except that it does not add an existing transfer to the completion group.
+// choose is like acquire, but does not add an existing transfer to the completion group.
 func (q *acquirer) choose(ctx context.Context, want *pb.Transfer) (acquired, error) {
 	if q.onlyNewer {
 		want = throughAbsoluteLink(q.session, want)
@@ -179,7 +175,7 @@ func (q *acquirer) choose(ctx context.Context, want *pb.Transfer) (acquired, err
 	if q.derivedID && want.GetDirection() != pb.Transfer_UPLOAD {
 		found, err := q.acquireDownload(ctx, want)
 		for i := 0; i < busyRetries && err != nil && cli.Describe(err).GetCode() == string(errcode.DestBusy); i++ {
-			q.last = nil // a download has begun since they were listed, or has just stopped running
+			q.last = nil // the cache is stale: a download has started or stopped since
 			found, err = q.acquireDownload(ctx, want)
 		}
 		if err == nil && found.done {
@@ -218,7 +214,7 @@ func (q *acquirer) choose(ctx context.Context, want *pb.Transfer) (acquired, err
 		if err != nil {
 			return acquired{}, err
 		}
-		// A transfer that waits for its start fails if its source has changed, so it may be taken for a new one.
+		// A queued or idle transfer fails if its source has changed, so it is safe to treat it as new.
 		waits := got.GetStatus() == pb.Transfer_QUEUED || got.GetStatus() == pb.Transfer_IDLE
 		found, err := q.reuse(ctx, got, want, same, n > last && waits)
 		found.leftRunning = same && startsOver(got) && q.mayReadOldVersion(got, want)
@@ -234,15 +230,15 @@ func (q *acquirer) choose(ctx context.Context, want *pb.Transfer) (acquired, err
 			return acquired{}, &cli.Error{
 				Code: string(errcode.IDConflict),
 				Message: fmt.Sprintf(
-					"transfer %s has ended (%s); choose another --id", got.GetId(), got.GetStatus()),
+					"transfer %s already finished (%s); choose another --id", got.GetId(), got.GetStatus()),
 			}
 		}
 	}
 	return acquired{}, tooManyTransfers()
 }
 
-// reuse does what remains to be done for t, the transfer with the id of want. The argument same reports that
-// t has the options of want, and isNew that t was just created.
+// reuse continues the existing transfer t, which has the same ID as want. same indicates that their options
+// match, and isNew that t was just created.
 func (q *acquirer) reuse(ctx context.Context, t, want *pb.Transfer, same, isNew bool) (acquired, error) {
 	if !isNew {
 		switch outdated, err := q.isOutdated(ctx, t, want); {
@@ -268,8 +264,8 @@ func (q *acquirer) reuse(ctx context.Context, t, want *pb.Transfer, same, isNew 
 	return q.revalidateNamed(ctx, t, want)
 }
 
-// lastInSeries returns the number of the newest upload of a series, or 0. Older ones may have been
-// deleted.
+// lastInSeries returns the highest sequence number among the uploads with the given base ID, or 0 if there are
+// none. Older uploads may have been deleted.
 func (q *acquirer) lastInSeries(ctx context.Context, base string) (int, error) {
 	if q.lastUploads != nil {
 		return q.lastUploads[base], nil
@@ -280,9 +276,8 @@ func (q *acquirer) lastInSeries(ctx context.Context, base string) (int, error) {
 	return 0, nil
 }
 
-// listUploads returns the number of the newest upload of each series, which saves a call for each
-// file. It returns nil if there are more uploads than the argument most allows, because separate
-// calls are then cheaper.
+// listUploads returns the highest sequence number for each upload ID, avoiding one call per file. It returns
+// nil if the number of uploads exceeds most, since individual calls are then cheaper.
 func listUploads(ctx context.Context, s *session.Session, most int) (map[string]int, error) {
 	newest := map[string]int{}
 	n := 0
@@ -294,7 +289,7 @@ func listUploads(ctx context.Context, s *session.Session, most int) (map[string]
 		if n > most {
 			return nil, nil
 		}
-		base, _, _ := strings.Cut(t.GetId(), "-") // derived ids have no other hyphen
+		base, _, _ := strings.Cut(t.GetId(), "-") // derived IDs contain no other hyphen
 		newest[base] = numberInSeries(t.GetId(), base)
 	}
 	return newest, nil
@@ -304,7 +299,7 @@ func tooManyTransfers() error {
 	return &cli.Error{
 		Code: string(errcode.IDConflict),
 		Message: fmt.Sprintf(
-			"there are %d transfers of this command already; choose an --id", maxSeries),
+			"too many transfers (%d) for this source and destination; specify an ID with --id", maxSeries),
 	}
 }
 
@@ -320,7 +315,7 @@ func (q *acquirer) createOrGet(ctx context.Context, want *pb.Transfer) (got *pb.
 	if err != nil || q.derivedID {
 		return got, false, err
 	}
-	// The node reads a touched file only for a limited time, so revalidateNamed verifies the checksum.
+	// The node limits the time it spends reading a modified file, so revalidateNamed verifies the checksum instead.
 	verifies := want.GetDirection() != pb.Transfer_UPLOAD && !want.GetRemoveSource() && declaresChecksum(want)
 	if verifies && conflict.GetReason() == string(errcode.ContentChanged) {
 		return got, true, nil
@@ -328,7 +323,7 @@ func (q *acquirer) createOrGet(ctx context.Context, want *pb.Transfer) (got *pb.
 	return got, false, explainConflict(conflict, got)
 }
 
-// explainConflict returns the error for an id of the user that belongs to the transfer t.
+// explainConflict returns the error for a user-specified ID that is already used by t.
 func explainConflict(conflict *pb.Error, t *pb.Transfer) error {
 	e := &cli.Error{Code: conflict.GetCode(), Message: errcode.WithoutAdvice(conflict.GetMessage())}
 	if client.Terminal(t.GetStatus()) {
@@ -339,16 +334,16 @@ func explainConflict(conflict *pb.Error, t *pb.Transfer) error {
 	return e
 }
 
-// changeOptions gives an unfinished upload the options of want, and reports whether that was possible.
+// changeOptions applies the options in want to an unfinished upload and reports whether it succeeded.
 func (q *acquirer) changeOptions(ctx context.Context, t, want *pb.Transfer) (_ *pb.Transfer, same bool, _ error) {
 	changed, err := q.whileBusy(ctx, want, func() (*pb.Transfer, error) { return q.session.Replace(ctx, want, q.start) })
 	if code := errcode.Code(client.CodeOf(err)); code == errcode.IDConflict || code == errcode.State {
-		return t, false, nil // it sends something else, or has started meanwhile
+		return t, false, nil // the upload has different content or has already started
 	}
 	return changed, true, err
 }
 
-// mayResumeUpload reports whether a transfer is an upload that is worth resuming with other options.
+// mayResumeUpload reports whether t is an upload that can be resumed with different options.
 func mayResumeUpload(t *pb.Transfer) bool {
 	if t.GetDirection() != pb.Transfer_UPLOAD {
 		return false
@@ -359,7 +354,7 @@ func mayResumeUpload(t *pb.Transfer) bool {
 	return !client.Terminal(t.GetStatus()) && t.GetStatus() != pb.Transfer_RUNNING
 }
 
-// runStep executes the next step.
+// runStep performs the action that nextStep selects for t.
 func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (acquired, error) {
 	var err error
 	switch nextStep(t, same, q.start) {
@@ -371,7 +366,7 @@ func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (acqu
 		isUpload := t.GetDirection() == pb.Transfer_UPLOAD
 		t, err = q.session.Retry(ctx, t.GetId())
 		if isUpload && q.derivedID && client.CodeOf(err) == string(errcode.State) {
-			return acquired{}, nil // another upload has written the file meanwhile, and this command is newer still
+			return acquired{}, nil // another upload overwrote the file, so create a new transfer
 		}
 	case stepCheckResult:
 		inPlace, err := resultInPlace(ctx, q.session, t)
@@ -379,29 +374,28 @@ func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (acqu
 	case stepCreateNext:
 		return acquired{}, nil
 	case stepCancelAndCreateNext:
-		_, err = q.session.Cancel(ctx, t.GetId(), "replaced by the same command with other options")
+		_, err = q.session.Cancel(ctx, t.GetId(), "replaced by the same command with different options")
 		return acquired{}, err
 	case stepRefuse:
 		return acquired{}, &cli.Error{
 			Code: string(errcode.IDConflict),
 			Message: fmt.Sprintf(
-				"transfer %s is unfinished and has other options", t.GetId()),
+				"unfinished transfer %s has different options", t.GetId()),
 			Advice: conflictAdvice(t.GetId()),
 		}
 	}
 	return acquired{transfer: t}, err
 }
 
-// conflictAdvice says what can be done when the transfer has other options than the command.
+// conflictAdvice returns the hint shown when an existing transfer has different options.
 func conflictAdvice(id string) string {
 	id = cli.Quote(id)
-	return fmt.Sprintf("Repeat the original options, or change the transfer with 'godwit transfer set %s',\n"+
+	return fmt.Sprintf("Use the original options, or change the transfer with 'godwit transfer set %s',\n"+
 		"  or delete its partial data with 'godwit transfer cancel %s'.", id, id)
 }
 
-// resultInPlace reports whether the result of a download exists and has the right size, which is all that
-// get requires of its own download from a server. With an embedded node, a file is checked directly. Any
-// other result is checked by reading its last byte.
+// resultInPlace reports whether a downloaded file exists and has the expected size, which is all that get
+// checks for its own downloads. With an embedded node it stats the file; otherwise it reads the last byte.
 func resultInPlace(ctx context.Context, s *session.Session, t *pb.Transfer) (bool, error) {
 	size := t.GetProgress().GetBytesDone()
 	if path, isFile := place.FilePath(t.GetDestination().GetUrl()); isFile && s.Embedded() {
@@ -426,7 +420,7 @@ func sameSize(info fs.FileInfo, t *pb.Transfer, size int64) bool {
 	return info.Mode().IsRegular() && (info.Size() == size || keptWhatExisted(t))
 }
 
-// withGrace returns a context that ends a grace period after its parent.
+// withGrace returns a context that is canceled a grace period after its parent is.
 func withGrace(parent context.Context, grace time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(context.WithoutCancel(parent))
 	stop := context.AfterFunc(parent, func() {

@@ -118,7 +118,7 @@ func TestAcquire(t *testing.T) {
 	}
 }
 
-func TestQueuedDownloadKeepsItsSource(t *testing.T) {
+func TestQueuedDownloadSourceIsNotReplaced(t *testing.T) {
 	const other = "https://a.test/2/f"
 	unreachable := &pb.Error{Code: "net.connect"}
 	byUser := []pb.Transfer_PauseReason{pb.Transfer_APPLICATION}
@@ -153,7 +153,7 @@ func TestQueuedDownloadKeepsItsSource(t *testing.T) {
 	}
 }
 
-// comparingServer compares a source with that of its only download, as a node does.
+// comparingServer is a fake node with one download, which it compares with the requested source.
 type comparingServer struct {
 	apitest.Transfers
 	source string
@@ -165,7 +165,7 @@ func (s *comparingServer) FindResult(_ context.Context, r *connect.Request[pb.Fi
 	return connect.NewResponse(&pb.FindResultResponse{SourceChanged: &changed}), s.err
 }
 
-func TestRetryingDownloadKeepsItsSource(t *testing.T) {
+func TestRetryingDownloadSourceIsNotReplaced(t *testing.T) {
 	const source = "https://a.test/get?id=7&signature=1"
 	ann := []*pb.Header{{Name: "Authorization", Value: "Basic YW5uOng="}}
 	for name, c := range map[string]struct {

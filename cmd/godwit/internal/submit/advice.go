@@ -19,8 +19,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// explain annotates the error of a failed or refused transfer with the affected URL or path, and
-// with specific advice. Errors that the command itself created are returned unchanged.
+// explain adds the affected URL or path and a hint to the error of a failed or rejected transfer. Errors
+// created by the command itself are returned unchanged.
 func (r *Runner) explain(t *pb.Transfer, err error) error {
 	refusal, ok := errors.AsType[*client.Error](err)
 	if !ok || cli.StoppedWaiting(err) || errors.As(err, new(*cli.Error)) {
@@ -38,8 +38,8 @@ func (r *Runner) explain(t *pb.Transfer, err error) error {
 	return err
 }
 
-// subjectOf returns the source or the destination of a transfer, whichever an error concerns, or ""
-// if the error concerns neither or may concern both.
+// subjectOf returns the source or destination that an error refers to, or "" if it refers to neither or is
+// ambiguous.
 func subjectOf(t *pb.Transfer, e *pb.Error) string {
 	source := shownSource(t)
 	destination := shownPlace(t.GetDestination())
@@ -53,7 +53,7 @@ func subjectOf(t *pb.Transfer, e *pb.Error) string {
 	case area == "store" && beginsWithObject(e.GetMessage(), destination):
 		return destination
 	case t.GetStatus() != pb.Transfer_FAILED, slices.Contains([]string{"store", "path", "internal"}, area):
-		return "" // errors of stores name their path
+		return "" // storage errors already include the path
 	case upload && area != "checksum":
 		return destination
 	case len(t.GetMirrors()) > 0:
@@ -62,7 +62,7 @@ func subjectOf(t *pb.Transfer, e *pb.Error) string {
 	return source
 }
 
-// shownSource is [shownPlace] for the source of a transfer. The user has never seen the name of a spooled file.
+// displaySource is like [displayLocation] for a transfer's source, but hides the name of the temporary file for stdin.
 func shownSource(t *pb.Transfer) string {
 	if t.GetUpload().GetSpooled() {
 		return "standard input"
@@ -70,7 +70,7 @@ func shownSource(t *pb.Transfer) string {
 	return shownPlace(t.GetSource())
 }
 
-// shownPlace returns a URL without its secrets, and a local file as a path.
+// displayLocation formats an endpoint for display, as a redacted URL or a local path.
 func shownPlace(e *pb.Endpoint) string {
 	if e.GetUrl() == "" {
 		return ""
@@ -78,7 +78,7 @@ func shownPlace(e *pb.Endpoint) string {
 	return cli.ShownPlace(place.ShownLocation(e.GetUrl()))
 }
 
-// withSubject puts a URL or path before a message that does not contain it yet.
+// withSubject prefixes message with a URL or path, unless it already contains it.
 func withSubject(subject, message string) string {
 	if strings.Contains(message, subject) {
 		return message
@@ -89,22 +89,22 @@ func withSubject(subject, message string) string {
 	return subject + ": " + message
 }
 
-// beginsWithObject reports whether a message begins with the URL of an object, but without its scheme.
+// beginsWithObject reports whether message starts with an object URL whose scheme is omitted.
 func beginsWithObject(message, url string) bool {
 	p := place.Of(url)
 	return p.Scheme().HasBuckets() && strings.HasPrefix(message, p.Name()+":")
 }
 
-// vanishedAdvice is for a transfer or a sync that has disappeared while a command waited for it.
-const vanishedAdvice = "It was deleted, or a failover or restore of the state store has undone its creation. Create it again."
+// vanishedAdvice is the hint shown when a transfer or sync disappears while the command is waiting for it.
+const vanishedAdvice = "The job was deleted, or was lost in a state store failover or restore. Create it again."
 
-// adviceFor returns what to do about the error of a transfer, or "" if the advice of its code fits.
+// adviceFor returns a hint for a transfer error, or "" to use the default hint for the error code.
 func (r *Runner) adviceFor(t *pb.Transfer, e *client.Error) string {
 	login := r.loginFlags(flagPrefix(t, e.Message))
 	refused := errcode.Code(e.Code) == errcode.Login || t.GetError().GetWebErrorStatus() == "UNAUTHORIZED"
 	switch code := errcode.Code(e.Code); {
 	case code == errcode.MaybeDuplicate && outgoing.Protocol(t.GetUpload().GetChosenProtocol()).WritesFiles():
-		return "Ask the receiver what has arrived. To send the file again: " + r.retryCommand(t.GetId()) + "."
+		return "Check with the recipient whether the file arrived. To send the file again: " + r.retryCommand(t.GetId()) + "."
 	case code == errcode.MaybeDuplicate:
 		return "Check on the server whether the upload arrived. If it did not: " + r.retryCommand(t.GetId()) + "."
 	case code == errcode.NotFound && t.GetStatus() != pb.Transfer_STATUS_UNSPECIFIED:
@@ -112,31 +112,31 @@ func (r *Runner) adviceFor(t *pb.Transfer, e *client.Error) string {
 	case hasOwnAdvice(e.Reason, e.Message, t.GetSource().GetUrl(), t.GetDestination().GetUrl()):
 		return ""
 	case refused && len(login) > 0:
-		return "The server has refused the login: check the value of " + strings.Join(login, " and ") + "."
-	case refused && remoteOf(t, e.Message) != "": // the login of a remote takes precedence over --user
-		return "The remote needs a valid login: " + r.App.CommandLine("remote", "set", remoteOf(t, e.Message), "--secret-file", "FILE") + "."
+		return "Authentication failed: check the value of " + strings.Join(login, " and ") + "."
+	case refused && remoteOf(t, e.Message) != "": // a remote's credentials take precedence over --user
+		return "Update the remote's credentials: " + r.App.CommandLine("remote", "set", remoteOf(t, e.Message), "--secret-file", "FILE") + "."
 	case code == errcode.Login && flagPrefix(t, e.Message) != "--":
 		return fmt.Sprintf("Check the credentials: pass %suser USER:PASSWORD, or for SFTP a private key with %[1]skey.", flagPrefix(t, e.Message))
 	case code == errcode.DestExists:
 		return r.adviceForExisting(t)
 	case t.GetError().GetWebErrorStatus() == "NOT_FOUND" && r.typedRange(t) != nil:
 		found := r.typedRange(t)
-		return fmt.Sprintf("godwit does not expand ranges such as %s, but the shell does: write {%s..%s} outside the quotes.", found[0], found[1], found[2])
+		return fmt.Sprintf("Ranges such as %s are not supported. Use shell brace expansion instead: {%s..%s}, outside the quotes.", found[0], found[1], found[2])
 	case code == errcode.Status && !progress.CodeMisleads(t):
 		return adviceForStatus(t)
 	case code == errcode.StatusRetry && isWithinFileServer(t):
-		return "A copy within one server needs two connections. If the server allows only one, copy through a local folder; otherwise retry later."
+		return "Copying within a server requires two connections. If the server allows only one, copy through a local folder; otherwise retry later."
 	case code.Retryable() && hasRetried(t):
 		return fmt.Sprintf("Gave up after %d attempts since the transfer was created. %s", t.GetAttempts(), code.AdviceFor(e.Message))
 	}
 	return ""
 }
 
-// curlRange matches a range in curl's notation, and its two ends.
+// curlRange matches a curl-style URL range such as [1-9] and captures its bounds.
 var curlRange = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\[(\d+|[a-zA-Z])-(\d+|[a-zA-Z])\]`) })
 
-// typedRange returns the match of [curlRange] in the URL of a download from a web server, or nil. With --globoff
-// the user has said that brackets are part of the name.
+// typedRange returns the [curlRange] match in the URL of an HTTP download, or nil if there is none. With
+// --globoff, brackets are treated literally.
 func (r *Runner) typedRange(t *pb.Transfer) []string {
 	url := t.GetSource().GetUrl()
 	if t.GetDirection() == pb.Transfer_UPLOAD || !place.SchemeOf(url).TakesHTTPOptions() || r.App.Given("globoff") {
@@ -145,20 +145,20 @@ func (r *Runner) typedRange(t *pb.Transfer) []string {
 	return curlRange().FindStringSubmatch(place.DecodeEscapes(url))
 }
 
-// hasRetried reports whether a transfer may retry and has had several attempts. Those of earlier commands count too.
+// hasRetried reports whether t allows retries and was attempted more than once, including by previous commands.
 func hasRetried(t *pb.Transfer) bool {
 	mayRetry := t != nil && (t.Retries == nil || t.GetRetries() > 0)
 	return mayRetry && t.GetAttempts() > 1
 }
 
-// isWithinFileServer reports whether both ends of a transfer are on one FTP or SFTP server.
+// isWithinFileServer reports whether the source and destination are on the same FTP or SFTP server.
 func isWithinFileServer(t *pb.Transfer) bool {
 	from := place.Of(t.GetSource().GetUrl())
 	to := place.Of(t.GetDestination().GetUrl())
 	return from.Scheme().HasHost() && !from.Scheme().OverHTTP() && from.Host() == to.Host()
 }
 
-// loginFlags returns the flags for a login that begin with prefix and were given.
+// loginFlags returns the credential flags with the given prefix that were set on the command line.
 func (r *Runner) loginFlags(prefix string) (given []string) {
 	for _, flag := range []string{prefix + "user", prefix + "key"} {
 		if r.App.Given(strings.TrimPrefix(flag, "--")) {
@@ -168,7 +168,7 @@ func (r *Runner) loginFlags(prefix string) (given []string) {
 	return given
 }
 
-// adviceForExisting returns what to do about a destination that exists, or "".
+// adviceForExisting returns the hint shown when the destination already exists, or "".
 func (r *Runner) adviceForExisting(t *pb.Transfer) string {
 	if !r.App.Offers("if-exists") {
 		return ""
@@ -185,7 +185,7 @@ func (r *Runner) adviceForExisting(t *pb.Transfer) string {
 	return advice + "."
 }
 
-// flagPrefix returns how the flags begin for the server that an error message concerns.
+// flagPrefix returns the flag prefix ("--", "--source-" or "--dest-") for the server that an error message refers to.
 func flagPrefix(t *pb.Transfer, message string) string {
 	switch {
 	case !place.SchemeOf(t.GetSource().GetUrl()).HasHost(), !place.SchemeOf(t.GetDestination().GetUrl()).HasHost():
@@ -196,7 +196,7 @@ func flagPrefix(t *pb.Transfer, message string) string {
 	return "--dest-"
 }
 
-// remoteOf returns the remote of the server that an error message concerns, or "".
+// remoteOf returns the name of the remote that an error message refers to, or "".
 func remoteOf(t *pb.Transfer, message string) string {
 	if t.GetDirection() == pb.Transfer_DOWNLOAD || errcode.IsAboutSource(message) {
 		return t.GetSource().GetRemote()
@@ -204,29 +204,29 @@ func remoteOf(t *pb.Transfer, message string) string {
 	return t.GetDestination().GetRemote()
 }
 
-// adviceForStatus returns what to do about the HTTP status with which a transfer has failed, or "".
+// adviceForStatus returns a hint for the HTTP status of a failed transfer, or "".
 func adviceForStatus(t *pb.Transfer) string {
 	status := t.GetError().GetWebErrorStatus()
 	sends := place.SchemeOf(t.GetDestination().GetUrl()).TakesHTTPOptions() && !errcode.IsAboutSource(t.GetError().GetMessage())
 	switch {
 	case status == "UNAUTHORIZED":
-		return fmt.Sprintf("The server requires a valid login: pass %suser USER:PASSWORD, or a token with %[1]sheader.", flagPrefix(t, t.GetError().GetMessage()))
+		return fmt.Sprintf("Authentication required: pass %suser USER:PASSWORD, or a token with %[1]sheader.", flagPrefix(t, t.GetError().GetMessage()))
 	case status == "FORBIDDEN":
-		return "Check that the login has permission, and that a signed URL or the cookies have not expired. " +
-			"Quote a signed URL, because a shell may change it at & or %."
+		return "Check your permissions, and that the signed URL or cookies have not expired. " +
+			"Quote signed URLs so that the shell does not interpret & or %."
 	case sends && (status == "METHOD_NOT_ALLOWED" || status == "NOT_IMPLEMENTED"):
 		return "The server does not accept " + t.GetMethod() + " at this URL: check the URL, or choose another --method or --protocol."
 	case sends && (status == "NOT_FOUND" || status == "CONFLICT"):
 		return "If the folder does not exist on the server, create it first; a webdav:// or webdavs:// URL does that automatically."
 	case status == "NOT_FOUND" && strings.ContainsAny(place.FileName(t.GetSource().GetUrl()), ",;"):
-		return "Check the URL. A comma or semicolon separates the columns of a list only below a first line such as url,name."
+		return "Check the URL. To separate columns with commas or semicolons, start the list with a header such as url,name."
 	case status == "NOT_FOUND" || status == "GONE":
 		return "Check the URL."
 	}
 	return ""
 }
 
-// startsOver reports whether an interrupted transfer is known to begin again with its first byte.
+// startsOver reports whether t is known to restart from the beginning if it is interrupted.
 func startsOver(t *pb.Transfer) bool {
 	if protocol := outgoing.Protocol(t.GetUpload().GetChosenProtocol()); protocol != "" {
 		return !protocol.Resumes()
@@ -234,8 +234,7 @@ func startsOver(t *pb.Transfer) bool {
 	return t.GetResponse().GetStatusCode() == http.StatusOK && !t.GetResponse().GetResumable()
 }
 
-// interruptsUnrepeatable reports whether an interruption now would cut off a request that is not
-// safe to repeat.
+// interruptsUnrepeatable reports whether interrupting t now would abort a request that is not safe to retry.
 func interruptsUnrepeatable(t *pb.Transfer) bool {
 	u := t.GetUpload()
 	once := u.GetChosenProtocol() == string(outgoing.ProtocolPut) || u.GetChosenProtocol() == string(outgoing.ProtocolPost)
@@ -243,9 +242,9 @@ func interruptsUnrepeatable(t *pb.Transfer) bool {
 	return t.GetStatus() == pb.Transfer_RUNNING && once && !idempotent && u.GetIdempotencyKey() == "" && !u.GetRepeatUnsafe()
 }
 
-// retryCommand returns the command with which the user can repeat a request that godwit does not
-// retry automatically. Without a server, a retried transfer would stop as soon as the retry command
-// exits, so the transfer must be removed and created again instead.
+// retryCommand returns the command line for manually retrying a request that godwit does not retry
+// automatically. Without a server, a retried transfer would stop as soon as the retry command exits, so it must
+// be removed and recreated instead.
 func (r *Runner) retryCommand(id string) string {
 	if len(r.Target.Servers) > 0 {
 		return cli.QuoteAll(r.command("retry", id))

@@ -21,12 +21,12 @@ import (
 	"godwit/transfer/place"
 )
 
-// settleTimeout is how long a command waits for an earlier download to publish its file.
+// settleTimeout is how long to wait for a previous download to finish moving its file into place.
 const settleTimeout = 10 * time.Second
 
-// acquireDownload resumes the last download to the same destination even if its options differ, for
-// example because a signed URL was renewed, a token replaced or a host corrected; see [acquirer.mayContinue].
-// If there is nothing to resume, it creates a new download.
+// acquireDownload resumes the last download to the same destination, even if its options differ (for example, a
+// renewed signed URL, a new token or a corrected host); see [acquirer.mayContinue]. If there is nothing to
+// resume, it creates a new download.
 func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acquired, error) {
 	last, err := q.lastDownloadTo(ctx, want.GetDestination())
 	if err != nil {
@@ -36,7 +36,7 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 		return acquired{}, err
 	}
 	if last.GetUpload().GetStream() && last.GetStatus() == pb.Transfer_IDLE {
-		last = nil // it cannot be resumed, and the node decides whether it gives up the destination
+		last = nil // not resumable; the node decides whether to release the destination
 	}
 	if q.holdsDoubtfulResult(ctx, last, want) {
 		want.IfExists = pb.ExistsPolicy_OVERWRITE
@@ -64,17 +64,17 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 	return found, q.checkRecognized(ctx, found.transfer, want)
 }
 
-// interrupt applies --if-newer to a running download, which may be reading an old version. It pauses the download,
-// which asks its source again when it resumes. If that is too late or would lose all bytes, interrupt waits for the
-// end instead. A detached command leaves a download running if that cannot resume, because it would never finish
-// if the command is repeated often. interrupt returns the new state. See TestIfNewerAsksAgainForUnfinishedWork.
+// interrupt applies --if-newer to a running download, which may be reading an outdated version, and returns the new state. It
+// pauses the download so that the source is checked again on resume. If it is too late to pause, or pausing would discard all
+// progress, it waits for the download to finish instead. A detached command leaves a non-resumable download running, since
+// frequent invocations would keep it from ever finishing. See TestIfNewerAsksAgainForUnfinishedWork.
 func (q *acquirer) interrupt(ctx context.Context, t, want *pb.Transfer) (*pb.Transfer, error) {
 	if !q.mayReadOldVersion(t, want) || (q.detached && startsOver(t)) {
 		return t, nil
 	}
 	pause := q.session.PauseUnattended
 	if commit := commitIn(want.GetHeaders()); commit != "" && commit != commitIn(t.GetResponse().GetHeaders()) {
-		// The earlier command must not resume the download before it has the commit of this list.
+		// Keep the previous command from resuming the download before it is pinned to the new commit.
 		pause = q.session.Pause
 	}
 	if !startsOver(t) {
@@ -82,17 +82,17 @@ func (q *acquirer) interrupt(ctx context.Context, t, want *pb.Transfer) (*pb.Tra
 			return paused, err
 		}
 	}
-	if q.detached && isFailing(t) { // publishing lasts as long as the store is away
+	if q.detached && isFailing(t) { // finalizing blocks while the storage is unreachable
 		return t, nil
 	}
-	q.note(progress.Name(t) + " waits: an earlier command is still downloading it")
+	q.note(progress.Name(t) + ": waiting for a previous download to finish")
 	if q.detached {
 		return q.awaitEndOrFailure(ctx, t)
 	}
 	return followOne(ctx, q.session, acquired{transfer: t}, &progress.Silent{Notes: io.Discard, Errors: io.Discard}, false)
 }
 
-// awaitEndOrFailure returns the state in which a transfer has ended, or an attempt has failed.
+// awaitEndOrFailure waits until t finishes or an attempt fails, and returns its state.
 func (q *acquirer) awaitEndOrFailure(ctx context.Context, t *pb.Transfer) (last *pb.Transfer, err error) {
 	for last, err = range q.session.WatchAndResume(ctx, t.GetId()) {
 		if err != nil || isFailing(last) {
@@ -102,17 +102,17 @@ func (q *acquirer) awaitEndOrFailure(ctx context.Context, t *pb.Transfer) (last 
 	return last, err
 }
 
-// mayReadOldVersion reports whether t is a running download of an earlier command, for which --if-newer asks again.
+// mayReadOldVersion reports whether t is a running download, started by a previous command, that --if-newer must recheck.
 func (q *acquirer) mayReadOldVersion(t, want *pb.Transfer) bool {
 	return q.onlyNewer && q.start && overwrites(t) && t.GetStatus() == pb.Transfer_RUNNING && numberInSeries(t.GetId(), want.GetId()) != 0
 }
 
-// lastDownloadTo returns the download that is writing to a destination, or else the last download
-// that wrote to it, or nil.
+// lastDownloadTo returns the active download to a destination, or else the most recent one, or nil if there is
+// none.
 func (q *acquirer) lastDownloadTo(ctx context.Context, to *pb.Endpoint) (*pb.Transfer, error) {
 	destination := destinationKey(to)
 	if t := q.last[destination]; t.GetStatus() == pb.Transfer_COMPLETED && place.SchemeOf(destination).IsLocal() {
-		return t, nil // the usual case when a list is fetched again
+		return t, nil // common case when a list is downloaded again
 	}
 	found := lastDownloads{}
 	for t, err := range q.session.List(ctx, &pb.ListTransfersRequest{Destination: to.GetUrl(), DestinationS3: to.GetS3(), Direction: pb.Transfer_DOWNLOAD, PageSize: session.PageSize}) {
@@ -124,14 +124,13 @@ func (q *acquirer) lastDownloadTo(ctx context.Context, to *pb.Endpoint) (*pb.Tra
 	return found[destination], nil
 }
 
-// destinationKey returns a key that distinguishes objects with the same URL on different S3
-// servers.
+// destinationKey returns a map key that distinguishes objects with the same URL on different S3 servers.
 func destinationKey(to *pb.Endpoint) string { return translate.ToAccount(to).Qualify(to.GetUrl()) }
 
-// lastDownloads maps a destination to the download that lastDownloadTo returns for it.
+// lastDownloads caches the results of lastDownloadTo, keyed by destination.
 type lastDownloads map[string]*pb.Transfer
 
-// add adds a transfer. Transfers must be added in the order of their creation.
+// add records t. Transfers must be added in creation order.
 func (d lastDownloads) add(t *pb.Transfer) {
 	to := destinationKey(t.GetDestination())
 	if last := d[to]; last == nil || client.Terminal(last.GetStatus()) {
@@ -139,8 +138,8 @@ func (d lastDownloads) add(t *pb.Transfer) {
 	}
 }
 
-// listDownloads lists all downloads, which saves a call for each destination. It returns nil if the
-// number of downloads exceeds the limit most, because separate calls are then cheaper.
+// listDownloads fetches all downloads at once, avoiding one call per destination. It returns nil if the number
+// of downloads exceeds most, since individual calls are then cheaper.
 func listDownloads(ctx context.Context, s *session.Session, most int) (lastDownloads, error) {
 	found := lastDownloads{}
 	n := 0
@@ -157,8 +156,8 @@ func listDownloads(ctx context.Context, s *session.Session, most int) (lastDownl
 	return found, nil
 }
 
-// useExisting tries to reuse last, the latest download to the destination, and does any work that
-// remains. last may be nil.
+// useExisting tries to reuse last, the most recent download to the destination, resuming it if necessary. last
+// may be nil.
 func (q *acquirer) useExisting(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
 	switch status := last.GetStatus(); {
 	case status == pb.Transfer_COMPLETED:
@@ -168,7 +167,7 @@ func (q *acquirer) useExisting(ctx context.Context, last, want *pb.Transfer) (ac
 	case last == nil, status == pb.Transfer_CANCELED:
 		return acquired{}, nil
 	case status == pb.Transfer_FAILED && overwrites(want) && last.GetProgress().GetBytesDone() == 0:
-		// The result of an earlier download may still be current.
+		// A previously downloaded file may still be up to date.
 		if found, err := q.findResult(ctx, last, want); err != nil || found.done {
 			return found, err
 		}
@@ -203,8 +202,8 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (a
 		return acquired{}, &cli.Error{
 			Code:    string(errcode.DestBusy),
 			Err:     err,
-			Advice:  fmt.Sprintf("To follow it: godwit transfer watch %s; to resume with these options: godwit transfer pause %[1]s, then this command again.", cli.Quote(last.GetId())),
-			Message: fmt.Sprintf("transfer %s writes to %s now, with other options", last.GetId(), cli.ShownPlace(last.GetDestination().GetUrl())),
+			Advice:  fmt.Sprintf("To watch it: godwit transfer watch %s; to resume with these options: godwit transfer pause %[1]s, then run this command again.", cli.Quote(last.GetId())),
+			Message: fmt.Sprintf("transfer %s is already writing to %s with different options", last.GetId(), cli.ShownPlace(last.GetDestination().GetUrl())),
 		}
 	}
 	if err != nil {
@@ -215,17 +214,17 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (a
 	return found, err
 }
 
-// settle lets a running download come to rest if it is about to end, or if no command has asked it to run. A download
-// whose command was stopped while it published its file does that as soon as any request reaches it, and starts
-// over if its content was only in memory.
+// settle waits for a running download that is about to finish, and pauses it if no command is attached to it. A
+// download that was interrupted while moving its file into place continues as soon as it receives any request,
+// and restarts if its data was only buffered in memory.
 func (q *acquirer) settle(ctx context.Context, last *pb.Transfer) {
 	q.awaitPublishing(ctx, last)
 	if session.Unattended(last) {
-		_, _ = q.session.Pause(ctx, last.GetId()) // the caller's next attempt meets the cause of a failure
+		_, _ = q.session.Pause(ctx, last.GetId()) // any error will recur on the caller's next attempt
 	}
 }
 
-// awaitPublishing waits briefly while a download publishes its file, unless that has already failed.
+// awaitPublishing waits briefly for a download to move its file into place, unless that step has already failed.
 func (q *acquirer) awaitPublishing(ctx context.Context, last *pb.Transfer) {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
@@ -241,13 +240,12 @@ func hasAllBytes(t *pb.Transfer) bool {
 	return p != nil && p.BytesTotal != nil && p.GetBytesDone() == p.GetBytesTotal()
 }
 
-// isFailing reports whether a transfer has made no progress since an error.
+// isFailing reports whether t has made no progress since its last error.
 func isFailing(t *pb.Transfer) bool { return t.GetStalled() && t.GetError() != nil }
 
-// create creates a transfer with the next free id of its series. last is the latest transfer with
-// the same destination, or nil. An id whose transfer has ended is skipped, unless that transfer is
-// newer than last. In that case the node has just created it, after finding the result of a
-// transfer whose record had expired.
+// create creates a transfer with the next unused ID in its series. last is the most recent transfer to the same
+// destination, or nil. IDs of finished transfers are skipped, unless the transfer is newer than last: the node
+// has then just created it for an existing file whose original record had expired.
 func (q *acquirer) create(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
 	want = proto.CloneOf(want)
 	base := want.GetId()
@@ -267,7 +265,7 @@ func (q *acquirer) create(ctx context.Context, last, want *pb.Transfer) (acquire
 	return acquired{}, tooManyTransfers()
 }
 
-// numberInSeries returns the number of an id in the series BASE, BASE-2, BASE-3…, or 0.
+// numberInSeries returns the position of id in the series BASE, BASE-2, BASE-3…, or 0 if it is not in the series.
 func numberInSeries(id, base string) int {
 	if id == base {
 		return 1
@@ -279,8 +277,8 @@ func numberInSeries(id, base string) int {
 	return 0
 }
 
-// checkDestinationFree returns an error if the destination exists and must not be overwritten, so
-// that nothing is fetched in vain.
+// checkDestinationFree returns an error if the destination exists and must not be overwritten. This avoids an
+// unnecessary download.
 func checkDestinationFree(s *session.Session, want *pb.Transfer) error {
 	path, isFile := place.FilePath(want.GetDestination().GetUrl())
 	policy := want.GetIfExists()
@@ -294,8 +292,8 @@ func checkDestinationFree(s *session.Session, want *pb.Transfer) error {
 	return &cli.Error{Code: string(errcode.DestExists), Message: cli.ShownPlace(path) + " exists"}
 }
 
-// continueExistingFile lets a new download resume from the file that another program has left at
-// the destination, if --continue is set or a checksum will verify the result.
+// continueExistingFile makes a new download resume from a partial file left by another program, if --continue
+// is set or a checksum is available to verify the result.
 func (q *acquirer) continueExistingFile(ctx context.Context, want *pb.Transfer) {
 	path := localFile(q.session, want)
 	if path == "" || want.GetRemoveSource() || want.GetContinueFrom() != nil || want.GetMethod() != "" || want.GetIfExists() == pb.ExistsPolicy_SKIP {
@@ -317,7 +315,7 @@ func (q *acquirer) continueExistingFile(ctx context.Context, want *pb.Transfer) 
 		}
 		source, err := q.session.InspectSource(ctx, want, &pb.InspectSourceRequest{})
 		if err != nil || info.Size() >= source.GetSize() {
-			return // the file is no part of the source: the transfer will report that it exists
+			return // not a partial download; the transfer will report that the file exists
 		}
 	}
 	want.ContinueFrom = proto.CloneOf(want.GetDestination())

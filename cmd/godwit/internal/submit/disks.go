@@ -10,41 +10,41 @@ import (
 	"godwit/transfer/request"
 )
 
-// A command that finds another disk at a mount point takes that disk. The work of an earlier command ends as canceled,
-// so that its --then does not report the files of one camera card as those of another.
+// If a different disk is now mounted at the same path, the new command uses it and the previous job is canceled. This
+// keeps that job's --then command from processing files from the wrong disk, such as another camera card.
 
-const needsOtherDisk = "it needs another disk at the same mount point; if it was writing to that disk, its partial data stays there"
+const needsOtherDisk = "a different disk is now mounted; any partial data remains on the original disk"
 
-// isForOtherDisk reports whether a node has refused to resume a transfer because that needs another disk.
+// isForOtherDisk reports whether err indicates that a transfer cannot resume because a different disk is mounted.
 func isForOtherDisk(err error) bool {
 	return err != nil && cli.Describe(err).GetField() == "transfer."+request.OtherDiskField
 }
 
-// cancelForOtherDisk cancels such a transfer, so that a new one can take its place.
+// cancelForOtherDisk cancels a transfer that requires a different disk, so that a new transfer can replace it.
 func (q *acquirer) cancelForOtherDisk(ctx context.Context, t *pb.Transfer) error {
 	if _, err := q.session.Cancel(ctx, t.GetId(), request.ReasonOtherDisk); err != nil {
 		return err
 	}
-	q.note("transfer " + t.GetId() + " is canceled, because " + needsOtherDisk + ".")
+	q.note("transfer " + t.GetId() + " was canceled: " + needsOtherDisk + ".")
 	return nil
 }
 
-// warnOfOtherDisk warns if the request for the run of m has canceled an earlier run.
+// warnOfOtherDisk prints a warning if starting the sync run m canceled an earlier run.
 func (f syncFollower) warnOfOtherDisk(ctx context.Context, m *pb.Sync) {
 	if m.GetEarlierRun() == 0 {
 		return
 	}
-	earlier, _ := CurrentRun(ctx, f.session, m.GetName(), m.GetEarlierRun()) // the next call meets the error again
+	earlier, _ := CurrentRun(ctx, f.session, m.GetName(), m.GetEarlierRun()) // any error will recur on the next call
 	switch earlier.GetReason() {
 	case request.ReasonOtherDisk:
-		f.App.Warn("the earlier run is canceled and stays unfinished, because " + needsOtherDisk)
-	case syncs.ReasonDropped: // the request came between two attempts, and nothing records why the second was dropped
-		f.App.Warn("the earlier run is canceled and stays unfinished, because it needs another disk or has other settings")
+		f.App.Warn("canceled unfinished previous run: " + needsOtherDisk)
+	case syncs.ReasonDropped: // the request arrived between attempts, so the cause was not recorded
+		f.App.Warn("canceled unfinished previous run: the disk or settings changed")
 	}
 }
 
-// canceledForOtherDisk returns the first of some runs that was canceled for a command with another disk, or nil. It
-// ignores the runs before the number first.
+// canceledForOtherDisk returns the first run that was canceled because a different disk was mounted, or nil. It
+// ignores runs numbered below first.
 func canceledForOtherDisk(runs []*pb.Sync, first int32) *pb.Sync {
 	i := slices.IndexFunc(runs, func(m *pb.Sync) bool { return m.GetRun() >= first && m.GetReason() == request.ReasonOtherDisk })
 	if i < 0 {

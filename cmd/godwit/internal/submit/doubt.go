@@ -16,27 +16,27 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// A doubtful result is never the proof for a repeated command, which fetches the file again.
+// A download with a content warning never counts as up to date: running the command again downloads the file again.
 
-// holdsDoubtfulResult reports whether the destination still has a doubtful result of the same command. The
-// argument last is the last download to the destination, or nil.
+// holdsSuspiciousResult reports whether the destination still contains a file that the same command downloaded
+// with a content warning. last is the most recent download to the destination, or nil.
 func (q *acquirer) holdsDoubtfulResult(ctx context.Context, last, want *pb.Transfer) bool {
 	n := numberInSeries(last.GetId(), want.GetId())
 	if n == 0 || want.GetRemoveSource() {
 		return false
 	}
-	if n > 1 && last.GetStatus() != pb.Transfer_COMPLETED { // an attempt to replace the result may have failed
+	if n > 1 && last.GetStatus() != pb.Transfer_COMPLETED { // an attempt to replace the file may have failed
 		last, _ = q.session.Get(ctx, strings.TrimSuffix(fmt.Sprintf("%s-%d", want.GetId(), n-1), "-1"))
 	}
 	if last.GetRemoveSource() || !q.doubts(ctx, last, want) {
 		return false
 	}
-	inPlace, _ := resultInPlace(ctx, q.session, last) // after an error the file is kept
+	inPlace, _ := resultInPlace(ctx, q.session, last) // on error, keep the file
 	return inPlace
 }
 
-// doubts reports whether a download has completed with a warning about its bytes, or with a web page that
-// version 0.6.0 has saved without a warning.
+// isSuspicious reports whether a download completed with a content warning, or is an HTML page that version
+// 0.6.0 saved without a warning.
 func (q *acquirer) doubts(ctx context.Context, last, want *pb.Transfer) bool {
 	if last.GetStatus() != pb.Transfer_COMPLETED {
 		return false
@@ -54,7 +54,7 @@ func (q *acquirer) doubts(ctx context.Context, last, want *pb.Transfer) bool {
 	}
 	result := q.session.Read(ctx, last.GetId(), 0)
 	defer result.Close()
-	head, _ := io.ReadAll(io.LimitReader(result, webpage.HeadSize)) // a result that is gone is no page
+	head, _ := io.ReadAll(io.LimitReader(result, webpage.HeadSize)) // a missing file is not treated as HTML
 	return webpage.JudgeSaved(spec, response, head) != webpage.Accept
 }
 
@@ -66,11 +66,11 @@ func responseOf(r *pb.Response) content.Response {
 	return response
 }
 
-// failureOf is like [client.ErrorOf], but also fails for a record in which version 0.6.0 has warned of a saved web page.
+// failureOf is like [client.ErrorOf], but also treats the HTML page warning recorded by version 0.6.0 as an error.
 func failureOf(t *pb.Transfer) error {
 	warnsOfPage := func(warning *pb.Error) bool { return warning.GetCode() == string(errcode.WebPage) }
 	if t.GetStatus() == pb.Transfer_COMPLETED && slices.ContainsFunc(t.GetWarnings(), warnsOfPage) {
-		return errcode.Errorf(errcode.WebPage, "the server sent an HTML page in place of the file; the same command replaces it")
+		return errcode.Errorf(errcode.WebPage, "server sent an HTML page instead of the file; run the same command again to replace it")
 	}
 	return client.ErrorOf(t)
 }

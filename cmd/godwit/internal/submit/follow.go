@@ -19,23 +19,23 @@ import (
 	"godwit/transfer/place"
 )
 
-// restartCause returns the possible reasons why a transfer has started over.
+// restartCause describes the possible reasons why t restarted from the beginning.
 func restartCause(t *pb.Transfer) string {
 	from := place.Of(t.GetSource().GetUrl()).Scheme()
 	to := place.Of(t.GetDestination().GetUrl()).Scheme()
 	switch {
 	case len(t.GetMirrors()) > 0:
-		return "a mirror has the wrong content or does not support range requests"
+		return "a mirror returned wrong content or does not support range requests"
 	case from.HasBuckets() && from.Name == to.Name:
-		return "the file has changed or the server cannot copy it"
+		return "the file changed or the server cannot copy it"
 	case t.GetDirection() == pb.Transfer_UPLOAD:
-		return "the file has changed or the server cannot resume the upload"
+		return "the file changed or the server cannot resume the upload"
 	}
-	return "the file has changed or the server does not support range requests"
+	return "the file changed or the server does not support range requests"
 }
 
-// followOne shows a transfer until it has ended, and returns its last state. Unless the command is patient, it also
-// returns when the transfer would have failed. The error comes from the watch, not from the transfer.
+// followOne displays progress until the transfer finishes and returns its final state. Unless longRetry is set,
+// it also returns when normal retries are exhausted. The error is from the watch, not the transfer.
 func followOne(ctx context.Context, s *session.Session, found acquired, d progress.Display, patient bool) (*pb.Transfer, error) {
 	t := found.transfer
 	restarts := found.restarts
@@ -50,7 +50,7 @@ func followOne(ctx context.Context, s *session.Session, found acquired, d progre
 			d.Note(waits)
 		}
 		if n := next.GetProgress().GetRestarts(); n > restarts {
-			d.Note(progress.Name(next) + ": starting over, because " + restartCause(next))
+			d.Note(progress.Name(next) + ": restarting because " + restartCause(next))
 			restarts = n
 		}
 		t = next
@@ -62,7 +62,7 @@ func followOne(ctx context.Context, s *session.Session, found acquired, d progre
 	return t, nil
 }
 
-// lastReason returns why a transfer is waiting or last waited, or "" if it has made progress since.
+// lastReason returns the most recent reason that t was waiting, or "" if it has made progress since.
 func lastReason(before string, old, t *pb.Transfer) string {
 	if why := progress.Reason(t); why != "" || progress.Position(t) > progress.Position(old) {
 		return why
@@ -70,7 +70,7 @@ func lastReason(before string, old, t *pb.Transfer) string {
 	return before
 }
 
-// withReason adds the reason why a transfer is waiting to the error of a command that timed out.
+// withReason annotates a timeout error with the reason that the transfer is waiting.
 func withReason(err error, t *pb.Transfer, why string) error {
 	if why == "" || !errors.Is(err, cli.ErrTimedOut) {
 		return err
@@ -82,16 +82,16 @@ func withReason(err error, t *pb.Transfer, why string) error {
 	}
 }
 
-// repairAdvice returns how to resume a transfer that waits for its user, or "".
+// repairAdvice returns instructions for resuming a transfer that requires user action, or "".
 func repairAdvice(t *pb.Transfer) string {
 	id := cli.Quote(t.GetId())
 	switch {
 	case slices.Contains(t.GetPauseReasons(), pb.Transfer_APPLICATION):
-		return fmt.Sprintf("%s waits: it was paused\n  To resume: godwit transfer resume %s", progress.Name(t), id)
+		return fmt.Sprintf("%s is paused\n  To resume: godwit transfer resume %s", progress.Name(t), id)
 	case !slices.Contains(t.GetPauseReasons(), pb.Transfer_RECOVERABLE_ERROR):
 		return ""
 	}
-	return fmt.Sprintf("%s waits: %s\n  To resume: godwit transfer set %s --url … (or -H …), then godwit transfer resume %s",
+	return fmt.Sprintf("%s is waiting: %s\n  To resume: godwit transfer set %s --url … (or -H …), then godwit transfer resume %s",
 		progress.Name(t), progress.Reason(t), id, id)
 }
 
@@ -107,16 +107,14 @@ func (p *pipeWriter) Write(data []byte) (int, error) {
 	return n, err
 }
 
-// ToStdout writes the content to standard output while it arrives, and removes the transfer and
-// its file at the end.
+// ToStdout streams a download to standard output, then deletes the transfer and its file.
 func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Transfer) error {
 	q := acquirer{session: s, note: r.note, start: true, derivedID: !r.CustomID}
 	found, err := q.acquire(ctx, want)
 	if err != nil {
 		return r.explain(want, err)
 	}
-	// Follow the transfer while reading it, because reading alone does not resume a transfer whose
-	// node has ended.
+	// Watch the transfer while reading it, since reading alone does not resume it if its node exits.
 	var last *pb.Transfer
 	var followErr error
 	var follower sync.WaitGroup
@@ -125,7 +123,7 @@ func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Tran
 	follower.Go(func() {
 		last, followErr = followOne(followCtx, s, found, &progress.Silent{Notes: io.Discard, Errors: r.App.Stderr}, true)
 	})
-	// Without a handler, a reader such as head would end this process before it removes the transfer.
+	// Catch SIGPIPE so that a reader such as head cannot kill the process before the transfer is deleted.
 	broken := make(chan os.Signal, 1)
 	signal.Notify(broken, syscall.SIGPIPE)
 	defer signal.Stop(broken)
@@ -136,11 +134,11 @@ func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Tran
 		last, _ = s.Get(ctx, found.transfer.GetId())
 		switch {
 		case out.closed:
-			_, _ = s.Cancel(ctx, found.transfer.GetId(), "") // it may have ended
+			_, _ = s.Cancel(ctx, found.transfer.GetId(), "") // it may have finished already
 			if err := s.Delete(ctx, found.transfer.GetId()); err != nil {
 				return err
 			}
-			_ = os.Remove(place.NameInStore(want.GetDestination().GetUrl())) // it exists only if the download completed
+			_ = os.Remove(place.NameInStore(want.GetDestination().GetUrl())) // the file exists only if the download completed
 			return cli.ErrClosedPipe
 		case cli.StoppedWaiting(err) || ctx.Err() != nil:
 			s.PauseAll(found.transfer.GetId())

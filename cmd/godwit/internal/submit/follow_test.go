@@ -9,7 +9,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// A command explains how to resume a transfer that does not resume automatically.
+// Transfers that do not resume automatically should come with instructions for resuming them.
 func TestRepairAdvice(t *testing.T) {
 	for reason, want := range map[pb.Transfer_PauseReason]string{
 		pb.Transfer_APPLICATION:       "To resume: godwit transfer resume a",
@@ -23,7 +23,7 @@ func TestRepairAdvice(t *testing.T) {
 	}
 }
 
-func TestEarlierCommandsAreNoRetries(t *testing.T) {
+func TestPreviousAttemptsDoNotCountAsRetries(t *testing.T) {
 	for retries, want := range map[*int32]bool{nil: true, new(int32(2)): true, new(int32(0)): false} {
 		if transfer := (&pb.Transfer{Attempts: 3, Retries: retries}); hasRetried(transfer) != want {
 			t.Errorf("%v: want %t", transfer, want)
@@ -31,7 +31,7 @@ func TestEarlierCommandsAreNoRetries(t *testing.T) {
 	}
 }
 
-func TestAdviceForAVanishedTransfer(t *testing.T) {
+func TestHintForDeletedTransfer(t *testing.T) {
 	r := &Runner{App: &cli.App{}}
 	missing := &client.Error{Code: "transfer.not_found"}
 	for status, want := range map[pb.Transfer_Status]string{pb.Transfer_RUNNING: vanishedAdvice, pb.Transfer_STATUS_UNSPECIFIED: ""} {

@@ -15,25 +15,25 @@ import (
 	"godwit/transfer/place"
 )
 
-// A repeated command asks its server whether anything is left to do. With --if-newer and --detach, it may give up on a
-// server that is away, and download the file again in the background.
+// When a command is run again, it queries the server for changes. With --if-newer and --detach, it may skip
+// that check if the server is unreachable, and download the file again in the background.
 
 const (
-	// hurriedWait is how long after its start a detached command repeats a question to a server that has answered none.
+	// hurriedWait is how long a detached command keeps retrying a server that has never responded.
 	hurriedWait = 3 * time.Second
-	// hurriedResponse is how long it waits for the response of a web server.
+	// hurriedResponse is the HTTP response timeout for a detached command.
 	hurriedResponse = 10 * time.Second
 )
 
 // hurry limits the retries of a detached command. It is safe for concurrent use.
 type hurry struct {
 	deadline time.Time
-	// answered has the hosts that have answered a question. They are only busy if they refuse another, and giving up
-	// on them would fetch the rest of a long list again.
+	// answered is the set of hosts that have responded at least once. Later rejections only mean that they are
+	// busy, and giving up on them would download the rest of a long list again.
 	answered sync.Map
 }
 
-// newHurry returns nil for a command that waits.
+// newHurry returns the retry limiter for a detached command, or nil if the command is not detached.
 func (r *Runner) newHurry() *hurry {
 	if !r.Detached() {
 		return nil
@@ -41,13 +41,13 @@ func (r *Runner) newHurry() *hurry {
 	return &hurry{deadline: time.Now().Add(hurriedWait)}
 }
 
-// mayHurry reports whether the command may do without the answer of its server. The download then overwrites the file
-// unasked, so that file must be godwit's own: with an answer, the command might have kept anybody else's.
+// mayHurry reports whether the check for changes may be skipped. The download then overwrites the file
+// unconditionally, so the file must have been written by godwit: the check might have preserved any other file.
 func (q *acquirer) mayHurry(last, want *pb.Transfer) bool {
 	return q.hurry != nil && q.onlyNewer && q.derivedID && isUntouchedResult(localFile(q.session, want), last)
 }
 
-// isUntouchedResult reports whether the file at path, which may be "", is as the download last has written it.
+// isUntouchedResult reports whether the file at path is unmodified since last downloaded it. path may be empty.
 func isUntouchedResult(path string, last *pb.Transfer) bool {
 	if last.GetStatus() != pb.Transfer_COMPLETED || last.GetSkipped() {
 		return false
@@ -56,7 +56,7 @@ func isUntouchedResult(path string, last *pb.Transfer) bool {
 	return err == nil && info.Size() == last.GetProgress().GetBytesDone() && !disk.ChangeTime(info).After(last.GetFinishTime().AsTime())
 }
 
-// findInHurry is [acquirer.findResult] for a command that [acquirer.mayHurry]. It finds nothing if the server is away.
+// findInHurry is like [acquirer.findResult], but returns nil if the server is unreachable; see [acquirer.mayHurry].
 func (q *acquirer) findInHurry(ctx context.Context, want *pb.Transfer) (found *pb.Transfer, err error) {
 	h := q.hurry
 	limitResponseTime(want)
@@ -78,7 +78,7 @@ func (q *acquirer) findInHurry(ctx context.Context, want *pb.Transfer) (found *p
 	return found, err
 }
 
-// limitResponseTime shortens the wait for the response to a question, unless the user has said how long to wait.
+// limitResponseTime sets a short response timeout on the request, unless the user specified one.
 func limitResponseTime(question *pb.Transfer) {
 	source := question.GetSource()
 	chosen := question.GetNetwork().GetFirstByteTimeout() != nil || source.GetNetwork().GetFirstByteTimeout() != nil
@@ -86,7 +86,7 @@ func limitResponseTime(question *pb.Transfer) {
 		return
 	}
 	limit := &pb.Network{FirstByteTimeout: durationpb.New(hurriedResponse)}
-	if question.GetNetwork() != nil || len(question.GetHeaders()) > 0 { // the node refuses settings in both places
+	if question.GetNetwork() != nil || len(question.GetHeaders()) > 0 { // the node rejects requests that set both
 		proto.Merge(question, &pb.Transfer{Network: limit})
 	} else {
 		proto.Merge(source, &pb.Endpoint{Network: limit})

@@ -9,12 +9,12 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxLinks is the length of the longest chain of symbolic links that Linux follows.
+// maxLinks is the maximum number of symlinks that Linux follows when resolving a path.
 const maxLinks = 40
 
-// linksFirst divides transfers into rounds, so that a local symbolic link is moved before the link or the
-// file to which it points. Without such links there is one round. With --detach and a server, nothing waits
-// between the rounds.
+// linksFirst splits transfers into rounds so that each local symlink is moved before its target. If there are
+// no symlinks, it returns a single round. With --detach and a server, a round does not wait for the previous
+// one.
 func linksFirst(all []*outcome) [][]*outcome {
 	if !slices.ContainsFunc(all, func(o *outcome) bool { return o.want.Options.GetRemoveSource() }) {
 		return [][]*outcome{all}
@@ -34,7 +34,7 @@ func linksFirst(all []*outcome) [][]*outcome {
 	return rounds
 }
 
-// chainLength returns the number of symbolic links that lead from a path to its file.
+// chainLength returns the number of symlinks that must be followed to resolve path.
 func chainLength(path string) int {
 	for n := range maxLinks {
 		target, err := os.Readlink(path)
@@ -43,7 +43,7 @@ func chainLength(path string) int {
 		}
 		if !filepath.IsAbs(target) {
 			folder, _ := filepath.Split(path)
-			target = folder + target // cleaning would misread .. after a link to a folder
+			target = folder + target // filepath.Join would mishandle ".." after a symlinked folder
 		}
 		path = target
 	}

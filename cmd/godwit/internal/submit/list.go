@@ -16,21 +16,21 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// chunkSize is how many transfers are created with one call; it is the API's maximum.
-// watchedChunkSize is used instead if each chunk is then followed through a single watch stream,
-// which has to read the record of each transfer that starts before the watch does.
+// chunkSize is the number of transfers created per call, which is the API maximum. The smaller watchedChunkSize
+// is used when each chunk is followed on its own watch stream, since the stream must read the record of every
+// transfer that starts before it opens.
 const (
 	chunkSize        = 1000
 	watchedChunkSize = 256
 )
 
-// maxListedDownloads bounds the earlier downloads that are kept in memory, at about 3 KiB each.
+// maxListedDownloads limits the number of previous downloads cached in memory, at about 3 KiB each.
 const maxListedDownloads = 20_000
 
-// maxHints bounds the states that are kept for their hints. Only one hint is printed, and every file may have one.
+// maxHints limits the number of transfers retained for their hints. Every file may have one, but only one is printed.
 const maxHints = 1000
 
-// RunAll runs a list of transfers, many at a time. It clears the list, so that finished requests can be freed.
+// RunAll runs a list of transfers concurrently. It clears the slice so that finished requests can be garbage collected.
 func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request) error {
 	paced, err := r.isPaced(all, s.Embedded(), config.OwnMemory())
 	if err != nil {
@@ -108,8 +108,8 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 	return cmp.Or(logErr, err)
 }
 
-// runRounds runs the transfers of a list. After an interruption it returns those that were not submitted, unless
-// they depend on the command for their order or their names.
+// runRounds runs the transfers in a list. If interrupted, it returns the unsubmitted ones, unless they rely on
+// the command for ordering or file names.
 func (r *Runner) runRounds(ctx context.Context, l *listRun) (rest []*outcome) {
 	if ctx.Err() != nil {
 		return nil
@@ -135,16 +135,16 @@ func (r *Runner) runRounds(ctx context.Context, l *listRun) (rest []*outcome) {
 	return l.results.unsubmitted()
 }
 
-// isReported reports whether the command needs the whole state of a transfer after the list has ended.
+// isReported reports whether the full state of t is needed for the final report.
 func (r *Runner) isReported(t *pb.Transfer) bool {
 	return r.App.Structured() || !isRoutine(t) || (r.Hint != nil && r.Hint(t) != "" && r.hints.Add(1) <= maxHints)
 }
 
 // listRun submits and follows many transfers.
 type listRun struct {
-	// completed is called once for each transfer that the command has followed to its completion.
+	// completed is called once for each watched transfer that completes.
 	completed func(*pb.Transfer)
-	// reported selects the states that outcomes keep.
+	// reported reports whether a transfer's full state must be retained.
 	reported func(*pb.Transfer) bool
 	results  *results
 	log      *resultLog
@@ -154,13 +154,13 @@ type listRun struct {
 	acquirer acquirer
 	wait     bool
 	paced    bool
-	// ordered means that the transfers are created one at a time, in the order of the list.
+	// ordered is true if transfers must be created one at a time, in list order.
 	ordered bool
-	// mayRevise means that a refused transfer may run again, and printsIDs that the report has all ids.
+	// mayRevise allows rejected transfers to be retried. printsIDs is true if the report lists all IDs.
 	mayRevise, printsIDs bool
-	// brief means that uneventful transfers are only counted.
+	// brief omits details for transfers with nothing to report; they are only counted.
 	brief bool
-	// maxListed bounds how many earlier transfers are listed. listed reports that the listing was
+	// maxListed limits the number of previous transfers to fetch. listed is true once fetching them has been
 	// attempted.
 	maxListed int
 	listed    bool
@@ -172,18 +172,18 @@ func (l *listRun) runInOrder(ctx context.Context, all []*outcome) {
 	}
 }
 
-// runBeforeLeaving waits for a round although the command has --detach, because links must have moved before their targets do.
+// runBeforeLeaving runs a round and waits for it despite --detach, since symlinks must be moved before their targets.
 func (l *listRun) runBeforeLeaving(ctx context.Context, round []*outcome) {
 	l.wait = true
 	l.run(ctx, round)
 	l.wait = false
 }
 
-// revise calls change for each refused transfer. If change modifies the request, revise runs the
-// transfer again. Transfers are rerun one at a time.
+// revise calls change for each rejected transfer and reruns the transfer if change modified the request.
+// Transfers are rerun one at a time.
 func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Transfer) bool) {
 	l.mayRevise = false
-	// the list is out of date
+	// Invalidate the cache of previous downloads.
 	l.listed = true
 	l.acquirer.last = nil
 	for _, o := range all {
@@ -195,13 +195,13 @@ func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Tr
 			revised.Line = o.want.Line
 			revised.Notes = o.want.Notes
 			*o = outcome{want: revised, index: o.index, state: notBegun}
-			l.run(ctx, []*outcome{o}) // run clears its argument, and the caller still needs all
+			l.run(ctx, []*outcome{o}) // pass a copy, since run clears its argument
 		}
 	}
 }
 
-// run submits the transfers in chunks, and follows each chunk as soon as it is submitted.
-// It returns early if ctx ends. It clears the slice, so that released outcomes can be freed.
+// run submits transfers in chunks and starts watching each chunk immediately. It returns early if ctx is
+// canceled. It clears the slice so that released outcomes can be garbage collected.
 func (l *listRun) run(ctx context.Context, all []*outcome) {
 	var watchers sync.WaitGroup
 	defer watchers.Wait()
@@ -228,7 +228,7 @@ func (l *listRun) run(ctx context.Context, all []*outcome) {
 	}
 }
 
-// submit finds or creates the transfers of a chunk, and logs those that need not be followed.
+// submit finds or creates the transfers in a chunk, and logs those that are already done or have failed.
 func (l *listRun) submit(ctx context.Context, chunk []*outcome) {
 	l.acquireAll(ctx, chunk)
 	for _, o := range chunk {
@@ -241,14 +241,14 @@ func (l *listRun) submit(ctx context.Context, chunk []*outcome) {
 func (l *listRun) acquireAll(ctx context.Context, chunk []*outcome) {
 	var completed map[*outcome]*pb.Transfer
 	var g errgroup.Group
-	if l.ordered { // createNew would put new destinations before known ones
+	if l.ordered { // createNew would reorder new destinations ahead of existing ones
 		g.SetLimit(1)
 	} else {
 		g.SetLimit(session.MaxCalls)
 		completed = l.createNew(ctx, chunk)
 	}
 	for _, o := range chunk {
-		// After an interruption, acquire would keep asking sources and starting downloads.
+		// Skip acquire after an interrupt, since it would keep querying sources and starting downloads.
 		stopped := ctx.Err() != nil && l.session.Embedded() && l.acquirer.start
 		if o.id != "" || stopped {
 			continue
@@ -270,10 +270,10 @@ func (l *listRun) acquireAll(ctx context.Context, chunk []*outcome) {
 	_ = g.Wait() // the functions return no errors
 }
 
-// acquirerFor returns an acquirer that knows the earlier transfers for a request. The argument only, if
-// not nil, is the only download to the destination.
+// acquirerFor returns an acquirer preloaded with the previous transfers relevant to want. If only is non-nil,
+// it is the sole download to the destination.
 func (l *listRun) acquirerFor(ctx context.Context, want *Request, only *pb.Transfer) acquirer {
-	// Errors of listings are ignored, because they recur with the first transfer.
+	// Ignore listing errors; they will recur for the first transfer.
 	switch {
 	case only != nil:
 		q := l.acquirer
@@ -290,8 +290,8 @@ func (l *listRun) acquirerFor(ctx context.Context, want *Request, only *pb.Trans
 	return l.acquirer
 }
 
-// createNew creates the downloads with new destinations in one call. acquire handles the other
-// transfers one by one. Of these, createNew returns the ones that the same request has completed before.
+// createNew creates all downloads to new destinations in a single call, leaving other transfers to acquire. It
+// returns the transfers that an identical request has already completed.
 func (l *listRun) createNew(ctx context.Context, chunk []*outcome) map[*outcome]*pb.Transfer {
 	if l.acquirer.onlyNewer || l.acquirer.continueFile {
 		return nil
@@ -303,7 +303,7 @@ func (l *listRun) createNew(ctx context.Context, chunk []*outcome) map[*outcome]
 	for _, o := range chunk {
 		if o.want.Options.GetDirection() != pb.Transfer_UPLOAD {
 			want := o.want.Message()
-			want.AutoName = nil // a new destination needs no check of its name
+			want.AutoName = nil // new destinations need no name check
 			deferJoin(want)
 			req.Transfers = append(req.Transfers, want)
 			asked = append(asked, o)
@@ -324,26 +324,26 @@ func (l *listRun) createNew(ctx context.Context, chunk []*outcome) map[*outcome]
 	return completed
 }
 
-// begin records the state in which the command has found or created a transfer.
+// begin records the initial state of a transfer that was found or created.
 func (l *listRun) begin(o *outcome, t *pb.Transfer) {
 	o.activate()
 	o.update(t)
 	o.id = t.GetId()
 	o.resumed = t.GetProgress().GetBytesDone()
-	if o.done || o.status != pb.Transfer_COMPLETED { // otherwise follow shows it
+	if o.done || o.status != pb.Transfer_COMPLETED { // otherwise follow displays it
 		l.display.Show(t)
 	}
 	l.trim(o)
 }
 
-// trim releases the last state of a transfer unless the report needs it.
+// trim discards a transfer's last state unless it is needed for the report.
 func (l *listRun) trim(o *outcome) {
 	if o.err == nil && !l.reported(o.last) {
 		o.last = nil
 	}
 }
 
-// follow records the states of transfers until all have ended, and removes them from the backlog.
+// follow watches transfers until all have finished, recording their states and removing them from the backlog.
 func (l *listRun) follow(ctx context.Context, all []*outcome) {
 	incomplete := make(map[string]*outcome, len(all))
 	for _, o := range all {
@@ -366,13 +366,13 @@ func (l *listRun) follow(ctx context.Context, all []*outcome) {
 			}
 			l.display.Show(t)
 		}
-		if len(incomplete) == 0 { // the watch would go on for those that wait
+		if len(incomplete) == 0 { // the watch would otherwise block on transfers that keep retrying
 			return
 		}
 	}
 }
 
-// end handles the last state of a transfer that the command has followed.
+// end handles the final state of a watched transfer.
 func (l *listRun) end(ctx context.Context, o *outcome, t *pb.Transfer) {
 	if keptWhatExisted(t) {
 		o.err = verifyKept(ctx, l.session, t, o.want.Message())
@@ -384,7 +384,7 @@ func (l *listRun) end(ctx context.Context, o *outcome, t *pb.Transfer) {
 	l.settle(o)
 }
 
-// settle logs an outcome once if its result is final, and frees what the report does not need.
+// settle logs a final outcome exactly once and frees any data not needed for the report.
 func (l *listRun) settle(o *outcome) {
 	if o.logged || !o.ended() {
 		return
@@ -424,7 +424,7 @@ func (l *listRun) watch(ctx context.Context, all []*outcome) iter.Seq2[*pb.Trans
 	return l.session.Resuming(ctx, l.session.WatchWith(ctx, req))
 }
 
-// observe records a state that a watch has delivered.
+// observe records a state update received from a watch.
 func (l *listRun) observe(o *outcome, t *pb.Transfer) {
 	o.why = lastReason(o.why, o.last, t)
 	o.update(t)

@@ -15,13 +15,13 @@ import (
 	"godwit/transfer/place"
 )
 
-// pinCommits gives all downloads from one revision of a repository the same commit, because a push would otherwise
-// leave the shards of two models. See TestListTakesOneCommit.
+// pinCommits pins all downloads from the same repository revision to a single commit. Otherwise a concurrent
+// push could mix files from two versions of a model. See TestListTakesOneCommit.
 func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Request) {
 	revisions := map[place.RepoPath][]*Request{}
 	for _, want := range all {
 		if place.SchemeOf(want.Source).Repositories && want.isDownload() && commitIn(want.Options.GetHeaders()) == "" {
-			p, _ := place.ParseRepoPath(want.Source, "") // the request was checked
+			p, _ := place.ParseRepoPath(want.Source, "") // already validated
 			revision := place.RepoPath{Type: p.Type, ID: p.ID, Revision: cmp.Or(p.Revision, place.DefaultRevision)}
 			revisions[revision] = append(revisions[revision], want)
 		}
@@ -37,11 +37,11 @@ func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Requ
 		}
 		commit, err := r.chooseCommit(ctx, s, revision.ID, files, retries)
 		if handsOver && ctx.Err() == nil && isAway(err) {
-			r.App.Warn("the hub does not respond, so each file of " + revision.ID + " takes the commit that is current when it starts; " +
-				"to get one commit, write @COMMIT in the URLs")
+			r.App.Warn("hub is unreachable: files in " + revision.ID + " may be downloaded from different commits; " +
+				"to pin a commit, add @COMMIT to the URLs")
 			continue
 		}
-		if err != nil && !handsOver { // the other lines of the list must not wait for the hub once for each repository
+		if err != nil && !handsOver { // do not stall the rest of the list once per repository
 			retries = isBusy
 		}
 		var packer Packer
@@ -53,7 +53,7 @@ func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Requ
 				t := want.Message()
 				t.Headers = append(t.Headers, &pb.Header{Name: place.CommitHeader, Value: commit})
 				want.Options = packer.Pack(t).Options
-				if r.FailedFile != "" { // the saved list lacks the finished files, whose commit a retry must take
+				if r.FailedFile != "" { // the saved list omits finished files, so record their commit for the retry
 					want.Notes = new(want.notes())
 					want.Notes.Text = want.savedText() + "  header=" + place.CommitHeader + ": " + commit + "\n"
 				}
@@ -62,18 +62,18 @@ func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Requ
 	}
 }
 
-// handsOver reports whether the work outlasts an outage, so that its command must neither wait for the hub nor fail.
+// handsOver reports whether the transfers outlive the command, in which case a hub outage must not block or fail it.
 func (r *Runner) handsOver() bool { return r.Detached() || r.NoStart }
 
-// chooseCommit returns the commit for the files of a revision, or "" if all files are kept, and for a refusal that
-// the transfers will report. A command that keeps earlier downloads stays at their commit.
+// chooseCommit returns the commit to download files from. It returns "" if all files already exist, or on an
+// error that the transfers will report themselves. If previous downloads are kept, their commit is used.
 func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repository string, files []*Request, retries func(*client.Error) bool) (string, error) {
 	if !r.AsksServers && !overwrites(files[0].Options) {
 		isMissing := func(file *Request) bool {
 			_, err := os.Lstat(localFile(s, file.Message()))
 			return err != nil
 		}
-		// Files that are all in place need no hub, even if their records have expired or name no commit.
+		// If all files exist, skip querying the hub, even if their records have expired or have no commit.
 		commit, err := begunCommit(ctx, s, repository, files)
 		if commit != "" || err != nil || (!r.ContinueFile && !slices.ContainsFunc(files, isMissing)) {
 			return commit, err
@@ -95,7 +95,7 @@ func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repositor
 	return "", nil
 }
 
-// begunCommit returns the commit of the latest earlier download of these files that is unfinished or in place, or "".
+// begunCommit returns the commit used by the latest download of these files that is unfinished or still on disk, or "".
 func begunCommit(ctx context.Context, s *session.Session, repository string, files []*Request) (commit string, _ error) {
 	listed := map[string]bool{}
 	for _, want := range files {
@@ -103,7 +103,7 @@ func begunCommit(ctx context.Context, s *session.Session, repository string, fil
 	}
 	var latest time.Time
 	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Search: repository, NewestFirst: true, PageSize: session.PageSize}) {
-		id, _, _ := strings.Cut(t.GetId(), "-") // derived ids have no other hyphen
+		id, _, _ := strings.Cut(t.GetId(), "-") // derived IDs contain no other hyphen
 		switch read := commitIn(t.GetResponse().GetHeaders()); {
 		case err != nil:
 			return "", err

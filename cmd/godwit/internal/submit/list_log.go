@@ -15,21 +15,21 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// resultLog prints the failures of a list as they happen, and writes the files of --report and --save-failed.
-// Its methods printFailure and add are safe for concurrent use.
+// resultLog prints failures as they occur and writes the --report and --save-failed files. The printFailure and
+// add methods are safe for concurrent use.
 type resultLog struct {
 	printLine func(string)
 	// report and failed may be nil.
 	report, failed *os.File
-	// failedPath is the name that failed gets when it is whole.
+	// failedPath is the path that failed is renamed to once it is complete.
 	failedPath string
 
 	mu sync.Mutex // guards err and the output
-	// err is the first error of a write.
+	// err is the first write error.
 	err error
 }
 
-// reportLine is a line of --report.
+// reportLine is one line of the --report file.
 type reportLine struct {
 	Line   int    `json:"line"`
 	Status string `json:"status"`
@@ -38,7 +38,7 @@ type reportLine struct {
 	Code   string `json:"code"`
 }
 
-// openLog opens the files before any download, so that a wrong path does not cost the results.
+// openLog opens the output files up front, so that an invalid path is detected before any download starts.
 func (r *Runner) openLog() (_ *resultLog, err error) {
 	g := &resultLog{printLine: func(line string) { fmt.Fprintln(r.App.Stderr, line) }}
 	if r.FailedFile != "" {
@@ -55,8 +55,8 @@ func (r *Runner) openLog() (_ *resultLog, err error) {
 	return g, nil
 }
 
-// openFailed opens a private file beside path, because the entries may have secrets. If path itself were written, a
-// crash would lose an input file, or leave an empty list as if nothing had failed. A link or a pipe is written in place.
+// openFailed opens a temporary file next to path, with mode 0600 since entries may contain secrets. Writing to path directly
+// could destroy the input file in a crash, or leave a misleading empty list. Symlinks and pipes are written directly.
 func (g *resultLog) openFailed(path string) (err error) {
 	g.failedPath = path
 	if info, err := os.Lstat(path); err != nil || info.Mode().IsRegular() {
@@ -69,8 +69,8 @@ func (g *resultLog) openFailed(path string) (err error) {
 func unwritable(err error) error {
 	return &cli.Error{
 		Code:    cli.CodeUnreadable,
-		Message: "the results cannot be written: " + cli.Printable(err.Error()),
-		Advice:  "Check the paths of --report and --save-failed.",
+		Message: "failed to write results: " + cli.Printable(err.Error()),
+		Advice:  "Check the paths given for --report and --save-failed.",
 	}
 }
 
@@ -80,7 +80,7 @@ func (g *resultLog) printFailure(o *outcome) {
 	g.printLine(failureLine(o))
 }
 
-// add reports an outcome that has ended.
+// add writes a finished outcome to the report.
 func (g *resultLog) add(o *outcome) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -103,14 +103,14 @@ func (g *resultLog) writeReport(w io.Writer, o *outcome, status pb.Transfer_Stat
 	}
 }
 
-// close completes the files. The outcomes that have not ended are reported with a status and a cause.
+// close flushes and closes the files. Unfinished outcomes are reported with the given status and cause.
 func (g *resultLog) close(all []*outcome, status pb.Transfer_Status, cause error) error {
 	if g.report != nil {
 		w := bufio.NewWriter(g.report)
 		for _, o := range all {
 			switch {
 			case o.logged:
-			case o.id == "" && status == pb.Transfer_QUEUED: // the server does not have it
+			case o.id == "" && status == pb.Transfer_QUEUED: // never submitted to the server
 				g.writeReport(w, o, pb.Transfer_IDLE, cause)
 			default:
 				g.writeReport(w, o, status, cause)
@@ -138,12 +138,12 @@ func (g *resultLog) close(all []*outcome, status pb.Transfer_Status, cause error
 	return nil
 }
 
-// savedText returns the entry for --save-failed.
+// savedText returns the request's entry for the --save-failed file.
 func (r *Request) savedText() string {
 	return cmp.Or(r.notes().Text, manifest.Format(manifest.Entry{URL: r.Source}))
 }
 
-// failureLine describes a failed outcome.
+// failureLine formats the error message for a failed transfer.
 func failureLine(o *outcome) string {
 	m := cli.Describe(o.failure())
 	text := cli.Printable(m.GetMessage())

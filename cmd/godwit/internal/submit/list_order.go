@@ -8,11 +8,11 @@ import (
 	"godwit/cmd/godwit/internal/session"
 )
 
-// nodesTimeout is how long a list waits to learn the slots of a service.
+// nodesTimeout is the timeout for querying the server's concurrency limit.
 const nodesTimeout = 2 * time.Second
 
-// entersQueue reports whether the transfers of a list wait for each other. They start in the order of their
-// creation, and must then be created one at a time. If a lookup fails, the list is created in parallel.
+// entersQueue reports whether the transfers will run sequentially. Queued transfers start in creation order, so
+// they must then be created one at a time. It returns false if a lookup fails.
 func (r *Runner) entersQueue(ctx context.Context, s *session.Session, all []*Request) bool {
 	if len(all) < 2 {
 		return false
@@ -26,11 +26,11 @@ func (r *Runner) entersQueue(ctx context.Context, s *session.Session, all []*Req
 	return r.Target.Slots == 1 || (!s.Embedded() && hasOneSlot(ctx, s))
 }
 
-// hasOneSlot reports whether a service is known to run one transfer at a time.
+// hasOneSlot reports whether the server is known to run only one transfer at a time.
 func hasOneSlot(ctx context.Context, s *session.Session) bool {
 	ctx, cancel := context.WithTimeout(ctx, nodesTimeout)
 	defer cancel()
-	// A rejected call would add a line to the audit log.
+	// Check permissions first, since a denied call would be recorded in the audit log.
 	if caller, _ := s.Caller(ctx); !slices.Contains(caller.GetMethods(), "ClusterService/ListNodes") {
 		return false
 	}

@@ -14,51 +14,51 @@ import (
 	"godwit/transfer/place"
 )
 
-// outcome is the result of one transfer of a list.
+// outcome is the result of one transfer in a list.
 type outcome struct {
 	want *Request
-	// index is the request's place in the list.
+	// index is the request's position in the list.
 	index int
-	// state is notBegun until [outcome.activate] is called, so that a line that waits takes little memory.
+	// state points to the shared notBegun value until [outcome.activate] is called, to save memory.
 	*state
 }
 
-// notBegun is shared, and must not be changed.
+// notBegun is the initial state shared by all outcomes. It must not be modified.
 var notBegun = new(state)
 
-// activate lets the state be changed.
+// activate gives o its own state so that it can be modified.
 func (o *outcome) activate() {
 	if o.state == notBegun {
 		o.state = new(state)
 	}
 }
 
-// state is what the command knows about a transfer of a list.
+// state tracks the progress of one transfer in a list.
 type state struct {
-	// id is "" until the transfer is found or created. status and position are those of its last state.
+	// id is empty until the transfer is found or created. status and position come from the latest update.
 	id       string
 	position int64
 	status   pb.Transfer_Status
-	// done reports that the transfer had already completed and its result still exists. skipped
-	// reports that the transfer has kept its destination.
+	// done is true if the transfer had already completed and its output still exists. skipped is true if the
+	// existing destination was left unchanged.
 	done, skipped bool
-	// unchanged reports that, according to the server, the source has not changed.
+	// unchanged is true if the server confirmed that the source has not changed.
 	unchanged bool
-	// leftRunning is [acquired.leftRunning].
+	// leftRunning is copied from [acquired.leftRunning].
 	leftRunning bool
-	// logged reports that the result is final, and was passed to the [resultLog].
-	// printed reports that the failure was printed.
+	// logged is true once the final result has been passed to the [resultLog]. printed is true once the failure
+	// has been printed.
 	logged, printed bool
-	// resumed is the number of bytes that earlier commands have transferred.
+	// resumed is the number of bytes transferred by previous commands.
 	resumed int64
-	// last is the last state. It is nil if the other fields have all that the command needs.
+	// last is the most recent state, or nil if the other fields are sufficient.
 	last *pb.Transfer
 	err  error
-	// why describes what the transfer waits for; see [lastReason].
+	// why is the reason that the transfer is waiting; see [lastReason].
 	why string
 }
 
-// update records a state of the transfer.
+// update records the latest state of the transfer.
 func (o *outcome) update(t *pb.Transfer) {
 	if t.GetProgress().GetRestarts() > o.last.GetProgress().GetRestarts() {
 		o.resumed = 0
@@ -69,7 +69,7 @@ func (o *outcome) update(t *pb.Transfer) {
 	o.last = t
 }
 
-// isRoutine reports whether a transfer has not begun, or has completed with nothing to report or to do.
+// isRoutine reports whether t has not started yet, or completed with no warnings or follow-up actions.
 func isRoutine(t *pb.Transfer) bool {
 	switch t.GetStatus() {
 	case pb.Transfer_IDLE, pb.Transfer_QUEUED:
@@ -89,7 +89,7 @@ func (o *outcome) failure() error {
 	return JudgeTransfer(o.last).Err
 }
 
-// ended reports whether the request has completed or failed. An interruption is no failure.
+// ended reports whether the request completed or failed. An interrupt does not count as a failure.
 func (o *outcome) ended() bool {
 	if o.err != nil {
 		return !cli.StoppedWaiting(o.err)
@@ -97,13 +97,13 @@ func (o *outcome) ended() bool {
 	return client.Terminal(o.status)
 }
 
-// refused reports whether the transfer has failed with a status that a missing cookie may cause.
+// refused reports whether the transfer failed with an HTTP status that could be caused by a missing cookie.
 func (o *outcome) refused() bool {
 	statuses := []string{"BAD_REQUEST", "UNAUTHORIZED", "FORBIDDEN"}
 	return o.err == nil && slices.Contains(statuses, o.last.GetError().GetWebErrorStatus())
 }
 
-// path returns the destination, or "" if the request was not submitted for lack of a name.
+// path returns the destination, or "" if the request was not submitted because its file name is unknown.
 func (o *outcome) path() string {
 	if o.want.notes().Err != nil {
 		return ""
@@ -114,7 +114,7 @@ func (o *outcome) path() string {
 	return place.ShownLocation(o.want.Destination()) + o.want.Options.GetUpload().GetName()
 }
 
-// message returns the transfer for -o json, or nil. A line of an input file that has failed always has one.
+// message returns the transfer to print for -o json, or nil. It is never nil for a failed line of an input file.
 func (o *outcome) message() *pb.Transfer {
 	t := o.last
 	if o.done && o.err == nil {

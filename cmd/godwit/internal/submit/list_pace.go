@@ -13,26 +13,26 @@ import (
 	"godwit/transfer/place"
 )
 
-// A queued transfer takes ten times the memory of its line, so the transfers of a paced list are created as others end.
+// A queued transfer uses ten times as much memory as its list entry, so long lists are paced: new transfers are created as others finish.
 
 const (
-	// A host may have an eighth of what all hosts leave of sharedBacklog, so that stuck hosts leave room for the
-	// others. It may have minHostBacklog in any case, until all hosts together have maxBacklog.
+	// Each host may use an eighth of the free part of sharedBacklog, so that stalled hosts cannot starve the
+	// others. A host always gets at least minHostBacklog, until the total reaches maxBacklog.
 	sharedBacklog  = 8192
 	minHostBacklog = 16
 	maxBacklog     = 12288
-	// Each chunk needs a watch of its own. A chunk that is not full therefore waits for paceDelay, and for
-	// delayPerWatch for each earlier chunk that is still watched.
+	// Each chunk needs its own watch stream, so a partial chunk is delayed by paceDelay plus delayPerWatch for
+	// each stream that is still open.
 	paceDelay     = 100 * time.Millisecond
 	delayPerWatch = 10 * time.Millisecond
 )
 
-// serverMemory is assumed for a server, which does not tell its memory.
+// serverMemory is the amount of memory assumed for a server, since servers do not report it.
 const serverMemory = 8 << 30
 
-// isPaced reports whether the creation of transfers is postponed. A server continues a list without the command, so
-// it gets the whole list at once. A piped list would be lost if the command were killed, so it is paced only if it must
-// be. A list that is not paced is refused if its node would be killed, at each start, for lack of memory.
+// isPaced reports whether transfers are created incrementally. A server receives the whole list at once, since
+// it continues without the command. A piped list would be lost if the command were killed, so it is paced only
+// when necessary. An unpaced list is rejected if it would make the node run out of memory on every start.
 func (r *Runner) isPaced(all []*Request, embedded bool, own config.Memory) (bool, error) {
 	memory := cmp.Or(own.Limit, own.Machine)
 	if !embedded {
@@ -44,35 +44,35 @@ func (r *Runner) isPaced(all []*Request, embedded bool, own config.Memory) (bool
 	if paced || fits {
 		return paced, nil
 	}
-	if !embedded { // the server may have more memory than is assumed
+	if !embedded { // the server may have more memory than assumed
 		r.App.Warn("the server needs about " + cli.HumanBytes(int64(len(all))*int64(config.MemoryPerQueued)) +
 			" of memory for this list; if it has less, split the list")
 		return false, nil
 	}
-	return false, cli.WithAdvice(cli.Usagef("%d transfers would be queued at once, but %s of memory hold only %d", len(all), cli.HumanBytes(int64(memory)), most),
-		"Split the list, and run one part after another. Downloads have no such limit without --detach, --no-start and groups.")
+	return false, cli.WithAdvice(cli.Usagef("cannot queue %d transfers: %s of memory is enough for only %d", len(all), cli.HumanBytes(int64(memory)), most),
+		"Split the list into smaller parts. For downloads, this limit applies only with --detach, --no-start or groups.")
 }
 
-// mayWait reports whether a request can be paced. The members of a group decide when its tasks run. Copies of local
-// files and moves would keep changing files while an interrupted command records the rest.
+// mayWait reports whether creating the transfer can be deferred. Group members cannot, since they determine when the group's
+// tasks run. Local copies and moves cannot, since they would keep modifying files after an interrupt while the rest is saved.
 func (r *Request) mayWait() bool {
 	return r.isDownload() && r.Options.GetGroup() == "" && r.Options.GetCompletionGroup() == ""
 }
 
-// backlog has the unfinished transfers of a paced list. It is safe for concurrent use.
+// backlog tracks unfinished transfers to limit how many exist at once. It is safe for concurrent use.
 type backlog struct {
-	// hasRoom receives when enough transfers have ended to fill a chunk.
+	// hasSpace is signaled when enough transfers have finished to fill another chunk.
 	hasRoom chan struct{}
-	// ordered counts all lines for one host, so that none passes another.
+	// ordered treats all entries as having the same host, which preserves their order.
 	ordered bool
 
-	mu sync.Mutex // guards what follows
-	// hostOf has the transfers, and perHost counts them.
+	mu sync.Mutex // guards the fields below
+	// hostOf maps each unfinished transfer to its host. perHost counts the transfers per host.
 	hostOf  map[*outcome]string
 	perHost map[string]int
-	// ended counts the transfers that have ended since the last chunk, and watches the unfinished chunks.
+	// ended counts the transfers finished since the last chunk. watches counts the unfinished chunks.
 	ended, watches int
-	// unread is the rest of the list. postponed has the lines before it whose hosts had no room.
+	// unread is the rest of the list. postponed holds earlier entries whose hosts were at their limit.
 	unread    []*outcome
 	postponed map[string][]*outcome
 }
@@ -86,8 +86,8 @@ func newBacklog() *backlog {
 	}
 }
 
-// chunks yields the lines of a list as their hosts get room, until ctx ends. The lines of one host keep their order.
-// The caller must pass each chunk to [backlog.finish]. chunks clears the list.
+// chunks yields list entries as capacity becomes available, until ctx is canceled. Order is preserved per host.
+// The caller must pass each chunk to [backlog.finish]. chunks clears the slice.
 func (b *backlog) chunks(ctx context.Context, all []*outcome) iter.Seq[[]*outcome] {
 	return func(yield func([]*outcome) bool) {
 		b.unread = all
@@ -103,7 +103,7 @@ func (b *backlog) chunks(ctx context.Context, all []*outcome) iter.Seq[[]*outcom
 	}
 }
 
-// take returns the next chunk, which may be empty, and whether lines are left.
+// take returns the next chunk, which may be empty, and reports whether more entries remain.
 func (b *backlog) take() (chunk []*outcome, more bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -136,14 +136,14 @@ func (b *backlog) take() (chunk []*outcome, more bool) {
 	return chunk, len(b.unread)+len(b.postponed) > 0
 }
 
-// shift removes the first of some lines, so that it can be freed later, and returns it.
+// shift removes and returns the first element, clearing its slot so that it can be garbage collected.
 func shift(lines *[]*outcome) *outcome {
 	first := take(&(*lines)[0])
 	*lines = (*lines)[1:]
 	return first
 }
 
-// add reports whether a host has room for a line, and adds the line if so.
+// add adds o unless host is at its limit, and reports whether it was added.
 func (b *backlog) add(o *outcome, host string) bool {
 	if b.perHost[host] >= max(minHostBacklog, (sharedBacklog-len(b.hostOf))/8) {
 		return false
@@ -153,7 +153,7 @@ func (b *backlog) add(o *outcome, host string) bool {
 	return true
 }
 
-// remove makes room for another line, unless the transfer is not in the backlog.
+// remove removes o from the backlog. It does nothing if o is not present.
 func (b *backlog) remove(o *outcome) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -172,7 +172,7 @@ func (b *backlog) remove(o *outcome) {
 	}
 }
 
-// finish removes what is left of a chunk that is no longer watched.
+// finish removes the remaining entries of a chunk once its watch is closed.
 func (b *backlog) finish(chunk []*outcome) {
 	for _, o := range chunk {
 		b.remove(o)
@@ -182,7 +182,7 @@ func (b *backlog) finish(chunk []*outcome) {
 	b.watches = max(0, b.watches-1)
 }
 
-// awaitRoom waits until the next chunk is due, or ctx has ended.
+// awaitSpace blocks until the next chunk is due or ctx is canceled.
 func (b *backlog) awaitRoom(ctx context.Context) {
 	b.mu.Lock()
 	delay := paceDelay + time.Duration(b.watches)*delayPerWatch
@@ -194,7 +194,7 @@ func (b *backlog) awaitRoom(ctx context.Context) {
 	}
 }
 
-// chunks divides a list into the parts that are submitted together.
+// chunks splits a list into batches for submission.
 func (l *listRun) chunks(ctx context.Context, all []*outcome) iter.Seq[[]*outcome] {
 	switch {
 	case !l.wait:

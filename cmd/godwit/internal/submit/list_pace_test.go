@@ -15,7 +15,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// linesOf returns a list with a run of lines for each of some hosts.
+// linesOf returns a list with consecutive entries for each of the given hosts.
 func linesOf(name string, hosts, each int) (all []*outcome) {
 	for i := range hosts * each {
 		all = append(all, &outcome{index: i, want: &Request{Source: fmt.Sprintf("http://%s%d.example/%d", name, i/each, i)}})
@@ -23,7 +23,7 @@ func linesOf(name string, hosts, each int) (all []*outcome) {
 	return all
 }
 
-func TestOrderedBacklogKeepsTheOrderAcrossHosts(t *testing.T) {
+func TestBacklogPreservesOrderAcrossHosts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBacklog()
 		b.ordered = true
@@ -40,7 +40,7 @@ func TestOrderedBacklogKeepsTheOrderAcrossHosts(t *testing.T) {
 	})
 }
 
-func TestStuckHostsHaveABoundedBacklogAndHoldUpNoOther(t *testing.T) {
+func TestStalledHostDoesNotBlockOtherHosts(t *testing.T) {
 	for name, tc := range map[string]struct{ hosts, each, maxStuck, sound int }{
 		"one host":          {1, 20_000, 1000, 3000},
 		"a hundred hosts":   {100, 500, 10_000, 3000},
@@ -75,7 +75,7 @@ func TestStuckHostsHaveABoundedBacklogAndHoldUpNoOther(t *testing.T) {
 	}
 }
 
-func TestListIsPacedOrMustFit(t *testing.T) {
+func TestListMemoryLimit(t *testing.T) {
 	const most = 100
 	download := &Request{Source: "http://h/a"}
 	member := &Request{Source: "http://h/a", Options: &pb.Transfer{Group: "g"}}

@@ -14,7 +14,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// report prints the results of all transfers and returns the command's error. all are those that results has kept.
+// report prints the results of all transfers and returns the command's error. all holds the outcomes still retained.
 func (r *Runner) report(ctx context.Context, s *session.Session, results *results, all []*outcome, elapsed time.Duration) error {
 	total := len(results.outcomes)
 	list := &pb.ListTransfersResponse{}
@@ -34,7 +34,7 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 	}
 	r.reportNotAsked(s, all, list)
 	if ctx.Err() == nil && !r.Detached() {
-		// The list has released its uneventful transfers, so any destination may be one of theirs.
+		// Routine outcomes were already discarded, so treat every destination as possibly written.
 		SettleDoubts(ctx, s, func(string) bool { return true })
 		r.markListSeen(ctx, s, all)
 	}
@@ -62,7 +62,7 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 	return cmp.Or(err, someFailed(sum.Failed+sum.Unfinished, total))
 }
 
-// someFailed returns the error of a list, or nil if nothing has failed.
+// someFailed returns an error with the number of failed transfers, or nil if none failed.
 func someFailed(failed, total int) error {
 	if failed == 0 {
 		return nil
@@ -70,7 +70,7 @@ func someFailed(failed, total int) error {
 	return &cli.Error{Code: cli.CodeSomeFailed, Message: fmt.Sprintf("%d of %d transfers failed", failed, total)}
 }
 
-// stopError adds to the cause of an interruption what an unfinished transfer was waiting for.
+// stopError annotates the cause of an interrupt with the reason that an unfinished transfer was waiting.
 func stopError(cause error, all []*outcome) error {
 	for _, o := range all {
 		switch {
@@ -86,16 +86,16 @@ func stopError(cause error, all []*outcome) error {
 	return cause
 }
 
-// printHowToContinue prints the next step after an interruption.
+// printHowToContinue prints instructions for resuming after an interrupt.
 func (r *Runner) printHowToContinue(s *session.Session, all []*outcome, cause error) {
 	ids := unfinishedIDs(all)
 	if !s.Embedded() && slices.ContainsFunc(all, func(o *outcome) bool { return o.id == "" && !o.ended() }) {
-		r.note("The server has not received the whole list. To continue: " + cli.SameCommand(r.App.Args))
+		r.note("The server did not receive the whole list. To continue: " + cli.SameCommand(r.App.Args))
 		return
 	}
 	kept := s.InBackground().Transfers
 	if len(ids) > 0 && !slices.ContainsFunc(ids, func(id string) bool { return !kept[id] }) {
-		r.note("The transfers continue in the background. To see them: " + cli.QuoteAll(append([]string{"godwit", "status"}, r.Target.Flags()...)))
+		r.note("The transfers continue in the background. To check progress: " + cli.QuoteAll(append([]string{"godwit", "status"}, r.Target.Flags()...)))
 		return
 	}
 	var known []*pb.Transfer

@@ -7,13 +7,13 @@ import (
 	"godwit/cmd/godwit/internal/progress"
 )
 
-// results has the outcomes of a list. Those with nothing to report are only counted, to save memory.
+// results holds the outcomes of a list. To save memory, outcomes with nothing to report are only counted.
 type results struct {
 	mu sync.Mutex
-	// outcomes has nil in place of each one that is in counted.
+	// outcomes contains nil for each entry that was added to counted.
 	outcomes []*outcome
 	counted  progress.ListSummary
-	// first is the first request, or nil. All requests have the options of one command.
+	// first is the first request, or nil. All requests share the same command-line options.
 	first *Request
 }
 
@@ -31,10 +31,10 @@ func newResults(all []*Request) *results {
 	return r
 }
 
-// isSingle reports whether the list is one valid request, whose error is then that of the command.
+// isSingle reports whether the list consists of one valid request. If so, the command returns its error directly.
 func (r *results) isSingle() bool { return len(r.outcomes) == 1 && r.first != nil }
 
-// release counts and drops the outcome of a completed transfer, unless the report needs it.
+// release counts and discards the outcome of a completed transfer, unless it is needed for the report.
 func (r *results) release(o *outcome) {
 	if o.last != nil || o.err != nil {
 		return
@@ -45,19 +45,19 @@ func (r *results) release(o *outcome) {
 	r.outcomes[o.index] = nil
 }
 
-// kept returns a new slice with the outcomes that were not released, in the order of the list.
+// kept returns a new slice of the outcomes that have not been released, in list order.
 func (r *results) kept() []*outcome {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(r.outcomes), func(o *outcome) bool { return o == nil })
 }
 
-// unsubmitted is like kept, but returns only the outcomes that still need a transfer.
+// unsubmitted is like kept, but returns only the outcomes for which no transfer has been created.
 func (r *results) unsubmitted() []*outcome {
 	return slices.DeleteFunc(r.kept(), func(o *outcome) bool { return o.id != "" || o.ended() || o.want.notes().Err != nil })
 }
 
-// summary adds the kept outcomes to the released ones. No transfer may be followed meanwhile.
+// summary returns the totals for kept and released outcomes. It must not be called while transfers are being watched.
 func (r *results) summary(kept []*outcome) progress.ListSummary {
 	sum := r.counted
 	if sum.Kept+sum.Moved == 0 && r.first != nil {

@@ -7,7 +7,7 @@ import (
 	"godwit/internal/costtest"
 )
 
-func TestWaitingLinesShareTheirState(t *testing.T) {
+func TestPendingEntriesShareInitialState(t *testing.T) {
 	const lines = 10_000
 	all := slices.Repeat([]*Request{{Source: "http://h/a"}}, lines)
 	before := costtest.Allocated()

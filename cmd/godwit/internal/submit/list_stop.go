@@ -15,27 +15,27 @@ import (
 	"godwit/cmd/godwit/internal/session"
 )
 
-// maxSavedRest is the largest rest of a paced list that is recorded after an interruption. More would take too long.
+// maxSavedRest is the maximum number of remaining list entries to save after an interrupt. More would take too long.
 const maxSavedRest = 5000
 
-// stop ends the work of an interrupted command. The outcomes in rest have no transfers yet.
+// stop cleans up after an interrupt. rest holds the entries that have not been submitted yet.
 func (l *listRun) stop(ctx context.Context, all, rest []*outcome) {
 	if l.session.Embedded() {
 		l.session.Halt(unfinishedIDs(all)...)
 		return
 	}
 	if len(rest) > watchedChunkSize {
-		l.display.Note(fmt.Sprintf("Sending the other %d files to the server, which continues the list. Interrupt again to leave them out.", len(rest)))
+		l.display.Note(fmt.Sprintf("Submitting the remaining %d files to the server. Interrupt again to skip them.", len(rest)))
 	}
-	for chunk := range slices.Chunk(rest, watchedChunkSize) { // a server continues the whole list
+	for chunk := range slices.Chunk(rest, watchedChunkSize) { // the server completes the list on its own
 		l.submit(ctx, chunk)
 	}
 }
 
-// refreshTimeout is how long an interrupted command looks for transfers that have ended unseen.
+// refreshTimeout limits the time spent refreshing transfer states after an interrupt.
 const refreshTimeout = 3 * time.Second
 
-// refresh reads the states of unfinished transfers once more, because the watches lag behind.
+// refresh fetches the current state of unfinished transfers, since watch updates may lag behind.
 func (l *listRun) refresh(ctx context.Context, all []*outcome) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), refreshTimeout)
 	defer cancel()
@@ -60,23 +60,23 @@ func (l *listRun) refresh(ctx context.Context, all []*outcome) {
 	_ = g.Wait() // the functions return no errors
 }
 
-// saveRest records requests as paused transfers without starting them, so that resuming all transfers completes the list.
+// saveRest saves the remaining requests as paused transfers, so that resuming all transfers completes the list.
 func (l *listRun) saveRest(ctx context.Context, rest []*outcome, note func(string)) {
 	if len(rest) == 0 || !l.session.Embedded() {
 		return
 	}
 	asksSources := l.acquirer.onlyNewer || l.acquirer.continueFile
 	if asksSources || (len(rest) > maxSavedRest && l.paced && rest[0].want.mayWait()) {
-		note(fmt.Sprintf("The list has %d more files, which only the same command resumes.", len(rest)))
+		note(fmt.Sprintf("%d files in the list were not started. To transfer them, run the same command again.", len(rest)))
 		return
 	}
-	note("Saving the rest of the list. If you interrupt that too, only the same command resumes it.")
+	note("Saving the rest of the list. If you interrupt again, you will need to rerun the same command.")
 	l.display = &progress.Silent{Notes: io.Discard, Errors: io.Discard}
 	pauses := l.acquirer.start
 	l.acquirer.start = false
 	for chunk := range slices.Chunk(rest, watchedChunkSize) {
 		if chunk[0].want.isDownload() {
-			l.createNew(context.WithoutCancel(ctx), chunk) // a look at earlier downloads might send requests
+			l.createNew(context.WithoutCancel(ctx), chunk) // checking previous downloads might send network requests
 		} else {
 			l.acquireAll(ctx, chunk)
 		}

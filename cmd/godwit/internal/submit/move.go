@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// mayReportMove reports whether a completed transfer may be the move that a command asks for. A move that a
-// command has reported does not count again, unless the user names it by its id: its source is then simply
+// mayReportMove reports whether the completed transfer done can satisfy the requested move. A move that was
+// already reported is not reused unless the user specifies its ID; the command then fails because the source is
 // missing.
 func (q *acquirer) mayReportMove(done, want *pb.Transfer) bool {
 	if !done.GetRemoveSource() || numberInSeries(done.GetId(), want.GetId()) == 0 {
@@ -20,7 +20,7 @@ func (q *acquirer) mayReportMove(done, want *pb.Transfer) bool {
 	return !q.derivedID || (!q.detached && done.GetAcknowledgeTime() == nil)
 }
 
-// printAllWarnings prints the warnings of transfers, with one line for all moves that could not rename.
+// printAllWarnings prints the transfers' warnings. Moves that fell back to copying are summarized in one line.
 func (r *Runner) printAllWarnings(all []*pb.Transfer) {
 	copied := 0
 	for _, t := range all {
@@ -35,8 +35,8 @@ func (r *Runner) printAllWarnings(all []*pb.Transfer) {
 	}
 }
 
-// acknowledgeMoves records that the command has seen the completed moves among its transfers. That would also dismiss
-// a doubt, which only a person may do.
+// acknowledgeMoves marks completed moves as reported. It skips moves with warnings, which only the user may
+// dismiss.
 func (r *Runner) acknowledgeMoves(ctx context.Context, s *session.Session, all ...*pb.Transfer) {
 	var ids []string
 	for _, t := range all {
@@ -45,6 +45,6 @@ func (r *Runner) acknowledgeMoves(ctx context.Context, s *session.Session, all .
 		}
 	}
 	if err := acknowledge(ctx, s, ids); err != nil {
-		r.App.Warn("the same command may report this move once more: " + cli.Describe(err).GetMessage())
+		r.App.Warn("failed to acknowledge move (the same command may report it again): " + cli.Describe(err).GetMessage())
 	}
 }

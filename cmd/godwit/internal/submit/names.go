@@ -22,14 +22,14 @@ import (
 )
 
 const (
-	// maxNameRequests is how many names are requested at a time, and maxHostNameRequests how many from one host.
+	// maxNameRequests and maxHostNameRequests limit concurrent file name lookups, in total and per host.
 	maxNameRequests     = 128
 	maxHostNameRequests = 16
-	// hurriedRetries applies to a server that fails without being busy, if a whole list waits for the name.
+	// hurriedRetries is the retry limit for errors other than throttling when the whole list is blocked on a lookup.
 	hurriedRetries = 2
 )
 
-// NameAsker asks servers for the names of files.
+// NameAsker looks up file names by querying servers.
 type NameAsker struct {
 	session *session.Session
 	patient bool
@@ -38,7 +38,7 @@ type NameAsker struct {
 	turns   chan struct{}
 }
 
-// NewNameAsker returns an asker that calls waiting before each retry. If patient is set, it retries like a transfer.
+// NewNameAsker returns a NameAsker that calls waiting before each retry. If longRetry is set, it retries as a transfer would.
 func (r *Runner) NewNameAsker(s *session.Session, patient bool, waiting func(error, time.Duration)) *NameAsker {
 	a := &NameAsker{session: s, patient: patient, perHost: maxHostNameRequests, waiting: waiting, turns: make(chan struct{}, maxNameRequests)}
 	if r.InOrder {
@@ -47,38 +47,38 @@ func (r *Runner) NewNameAsker(s *session.Session, patient bool, waiting func(err
 	return a
 }
 
-// Answer is the result of a request for a name.
+// Answer is the result of a file name lookup.
 type Answer struct {
-	// Name is "" if the server offers none.
+	// Name is empty if the server does not suggest one.
 	Name string
-	// Page reports that the response is labeled as a web page, and has no Content-Disposition.
+	// Page is true if the response is an HTML page without a Content-Disposition header.
 	Page bool
-	// Diverted reports that a redirect has led to an unexpected web page, whose name is not that of the file.
+	// Diverted is true if the request was redirected to an unexpected HTML page, whose name should not be used.
 	Diverted bool
 	Err      error
 }
 
-// Naming is the requests for names to one host.
+// Naming tracks the file name lookups for one host.
 type Naming struct {
 	// Answers is valid once Await has returned true.
 	Answers []Answer
-	// Apply gives the requests their names or errors. A list calls it for a [Notes.Naming].
+	// Apply stores the names or errors in the requests. It is called for each [Notes.Naming] in a list.
 	Apply func()
 
 	done chan struct{}
-	// failure is the error of a request that has used up its retries since the last success, or nil.
+	// failure is the last error that exhausted its retries, or nil. It is cleared on success.
 	failure atomic.Pointer[client.Error]
-	// served reports that a request has succeeded.
+	// served is true once any lookup has succeeded.
 	served atomic.Bool
 }
 
-// Await waits for the answers until ctx ends, and reports whether they have arrived.
+// Await blocks until all lookups finish or ctx is canceled, and reports whether they finished.
 func (n *Naming) Await(ctx context.Context) bool {
 	select {
 	case <-n.done:
 	case <-ctx.Done():
 	}
-	select { // if both have happened, the answers count
+	select { // if both are ready, prefer the results
 	case <-n.done:
 		return true
 	default:
@@ -86,7 +86,7 @@ func (n *Naming) Await(ctx context.Context) bool {
 	}
 }
 
-// Start asks one host for names until ctx ends.
+// Start begins looking up file names on one host. The lookups stop when ctx is canceled.
 func (a *NameAsker) Start(ctx context.Context, all []*Request) *Naming {
 	n := &Naming{Answers: make([]Answer, len(all)), done: make(chan struct{})}
 	go func() {
@@ -109,7 +109,7 @@ func (a *NameAsker) ask(ctx context.Context, n *Naming, want *pb.Transfer) Answe
 		return Answer{Err: context.Cause(ctx)}
 	}
 	if e := n.failure.Load(); e != nil && isSilent(e) && !n.served.Load() && a.perHost > 1 {
-		return Answer{Err: e} // otherwise each URL of the host would wait for its own timeout
+		return Answer{Err: e} // fail fast instead of timing out once per URL
 	}
 	attempts := 0
 	policy := retryPolicy(want, func(e *client.Error) bool {
@@ -152,13 +152,13 @@ func (a *NameAsker) ask(ctx context.Context, n *Naming, want *pb.Transfer) Answe
 
 func isSilent(e *client.Error) bool { return e.Code == string(errcode.Timeout) }
 
-// IsBusy reports whether a server has asked for fewer requests.
+// IsBusy reports whether err indicates that the server is throttling requests.
 func IsBusy(err error) bool {
 	refusal, ok := errors.AsType[*client.Error](err)
 	return ok && refusal.Busy
 }
 
-// runWhenNamed runs the outcomes that still wait for names in the background, host by host, and returns the others.
+// runWhenNamed starts one goroutine per host to run the entries that are waiting for file names, and returns the others.
 func (l *listRun) runWhenNamed(ctx context.Context, hosts *sync.WaitGroup, all []*outcome) []*outcome {
 	unnamed := map[*Naming][]*outcome{}
 	all = slices.DeleteFunc(all, func(o *outcome) bool {
@@ -177,7 +177,7 @@ func (l *listRun) runWhenNamed(ctx context.Context, hosts *sync.WaitGroup, all [
 			n.Apply()
 			for _, o := range lines {
 				o.want.Notes.Naming = nil
-				// After an interruption, a collision with a name that has not arrived would be missed.
+				// After an interrupt, some names are unknown, so collisions cannot be detected.
 				o.want.Notes.Err = cmp.Or(o.want.Notes.Err, context.Cause(ctx))
 				o.activate()
 				o.err = o.want.Notes.Err

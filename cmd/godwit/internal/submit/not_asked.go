@@ -9,23 +9,23 @@ import (
 	"godwit/transfer/place"
 )
 
-// A repeated get keeps its earlier download without a request. The file may be stale, so each form of output says so.
+// Running get again keeps the existing download without contacting the server. All output formats note that it may be stale.
 
 const (
 	notAskedText    = "the server was not asked for changes"
 	useIfNewer      = " (use --if-newer)"
 	alreadyComplete = "already complete; " + notAskedText + useIfNewer
-	stillRunning    = "still downloading; " + notAskedText + ", because the download would start over"
+	stillRunning    = "still downloading; " + notAskedText + " to avoid restarting the download"
 )
 
-// skipsServer reports whether the source of an earlier download may have changed unnoticed.
+// skipsServer reports whether an existing download is kept without checking the server for changes.
 func (r *Runner) skipsServer(want *pb.Transfer) bool {
 	fromServer := want.GetDirection() != pb.Transfer_UPLOAD && place.SchemeOf(want.GetSource().GetUrl()).HasHost()
 	asks := r.AsksServers || r.OnlyNewer || (overwrites(want) && !r.CustomID)
 	return fromServer && !asks && !declaresChecksum(want)
 }
 
-// notAsked returns the end of the line about a file that an earlier command has downloaded, or "".
+// notAsked returns the suffix that tells the user that the server was not checked for changes, or "".
 func (r *Runner) notAsked(want *pb.Transfer) string {
 	if !r.skipsServer(want) {
 		return ""
@@ -36,15 +36,15 @@ func (r *Runner) notAsked(want *pb.Transfer) string {
 	return "; " + notAskedText + useIfNewer
 }
 
-// noteNotAsked is for a command whose standard output has only ids.
+// noteNotAsked prints the notice to standard error, for commands that print only IDs to standard output.
 func (r *Runner) noteNotAsked(what, why string) {
 	if !r.App.Structured() {
 		r.note(what + ": " + why)
 	}
 }
 
-// WithNotAsked returns a copy of t with the warning [cli.CodeNotAsked]. The node does not store that warning,
-// because it concerns one command and not the transfer.
+// WithNotAsked returns a copy of t with the [cli.CodeNotAsked] warning added. The node does not store this
+// warning, since it applies to one invocation rather than to the transfer.
 func WithNotAsked(t *pb.Transfer) *pb.Transfer {
 	t = proto.CloneOf(t)
 	t.SourceNotAsked = new(true)
@@ -52,7 +52,7 @@ func WithNotAsked(t *pb.Transfer) *pb.Transfer {
 	return t
 }
 
-// reportNotAsked marks the downloads of a list that were kept without a request, in printed and in the ticket.
+// reportNotAsked flags downloads that were kept without checking the server, both in printed and in the background ticket.
 func (r *Runner) reportNotAsked(s *session.Session, all []*outcome, printed *pb.ListTransfersResponse) {
 	ids := map[string]bool{}
 	running := 0

@@ -17,11 +17,11 @@ import (
 	"godwit/transfer/place"
 )
 
-// A command may find a download of another source at its destination. If that download took the new source, whoever
-// waits for it would be told of success for a file that has never arrived. The command therefore creates its own
-// transfer, and the node either cancels the earlier one or refuses; see transfer.State.DisplacementBy.
+// The destination may already be in use by a download from a different source. Changing that download's source
+// would report success to its callers for a file they never received. The command therefore creates a new
+// transfer, and the node either cancels the old one or rejects the new one; see transfer.State.DisplacementBy.
 
-// mayContinue reports whether last, an unfinished or failed download to the same destination, may get the settings of want.
+// mayContinue reports whether last, an unfinished or failed download to the same destination, can be updated to match want.
 func (q *acquirer) mayContinue(ctx context.Context, last, want *pb.Transfer) (bool, error) {
 	otherUser := place.OtherUser(last.GetSourceUserKey(), sourceUserKey(want))
 	if !otherUser && numberInSeries(last.GetId(), want.GetId()) > 0 {
@@ -34,20 +34,20 @@ func (q *acquirer) mayContinue(ctx context.Context, last, want *pb.Transfer) (bo
 	case otherUser:
 		return false, nil
 	case !q.detached && !wasDetached && last.GetError() != nil:
-		// On a server, the download of an interrupted command keeps trying its mistyped host.
+		// On a server, a download with a mistyped host keeps retrying after its command is interrupted.
 		want = withHostOf(last, want)
 	}
 	return q.hasSameSource(ctx, last, want)
 }
 
-// isStopped reports whether a transfer stays as it is until somebody asks for it.
+// isStopped reports whether t will make no progress until it is explicitly started or resumed.
 func isStopped(t *pb.Transfer) bool {
 	reasons := t.GetPauseReasons()
 	paused := slices.Contains(reasons, pb.Transfer_APPLICATION) || slices.Contains(reasons, pb.Transfer_RECOVERABLE_ERROR)
 	return paused || session.Unattended(t) || t.GetStatus() == pb.Transfer_FAILED || t.GetStatus() == pb.Transfer_IDLE
 }
 
-// withHostOf returns want with its source on the server of last.
+// withHostOf returns want with the scheme and host of its source URL replaced by those of last.
 func withHostOf(last, want *pb.Transfer) *pb.Transfer {
 	earlier, earlierErr := url.Parse(last.GetSource().GetUrl())
 	source, err := url.Parse(want.GetSource().GetUrl())
@@ -61,7 +61,7 @@ func withHostOf(last, want *pb.Transfer) *pb.Transfer {
 	return moved
 }
 
-// hasSameSource reports whether want asks for the file of last, perhaps with a renewed signature.
+// hasSameSource reports whether want and last refer to the same file, ignoring renewed URL signatures.
 func (q *acquirer) hasSameSource(ctx context.Context, last, want *pb.Transfer) (bool, error) {
 	if place.RedactURL(last.GetSource().GetUrl()) != place.RedactURL(want.GetSource().GetUrl()) {
 		return false, nil
@@ -69,14 +69,14 @@ func (q *acquirer) hasSameSource(ctx context.Context, last, want *pb.Transfer) (
 	if last.GetStatus() == pb.Transfer_FAILED {
 		return true, nil
 	}
-	found, err := q.compareRepeated(ctx, last, want) // only the node knows the query
+	found, err := q.compareRepeated(ctx, last, want) // only the node has the unredacted query string
 	if err != nil {
 		return false, err
 	}
 	return !found.GetSourceChanged(), nil
 }
 
-// explainRefusal returns the error of a command whose download was refused beside last, which may be nil.
+// explainRefusal returns a more specific error if the download was rejected due to a conflict with last, which may be nil.
 func (q *acquirer) explainRefusal(ctx context.Context, last *pb.Transfer, err error) error {
 	conflicts := []errcode.Code{errcode.DestBusy, errcode.DestExists, errcode.NameCollision}
 	if last == nil || client.Terminal(last.GetStatus()) || !slices.Contains(conflicts, errcode.Code(client.CodeOf(err))) {
@@ -86,13 +86,13 @@ func (q *acquirer) explainRefusal(ctx context.Context, last *pb.Transfer, err er
 	return &cli.Error{
 		Code:    string(errcode.DestBusy),
 		Advice:  "Choose another destination, or cancel that transfer: godwit transfer cancel " + cli.Quote(last.GetId()),
-		Message: fmt.Sprintf("%s is already the destination of unfinished transfer %s, which has another source", cli.ShownPlace(last.GetDestination().GetUrl()), last.GetId()),
+		Message: fmt.Sprintf("%s is already being downloaded from a different source by transfer %s", cli.ShownPlace(last.GetDestination().GetUrl()), last.GetId()),
 	}
 }
 
-// takeName is whileBusy for a call that submits want. If another URL has the name that the server has chosen, --if-newer
-// replaces that file, because the URL of a nightly script may have a new time stamp or session. A list does not, or
-// repeating its failed lines would destroy the files of the others.
+// takeName is like whileBusy, but handles name collisions. If a different URL already uses the server-provided
+// file name, --if-newer overwrites the file, since the URL may differ only in a timestamp or session ID. Lists
+// never overwrite, since retrying failed entries would destroy the files of other entries.
 func (q *acquirer) takeName(ctx context.Context, want *pb.Transfer, call func() (*pb.Transfer, error)) (*pb.Transfer, error) {
 	t, err := q.whileBusy(ctx, want, call)
 	isListed := want.GetRefusePage()
@@ -103,11 +103,11 @@ func (q *acquirer) takeName(ctx context.Context, want *pb.Transfer, call func() 
 	return q.whileBusy(ctx, want, call)
 }
 
-// createTransfer creates a transfer, and says so if the node has canceled another one for it.
+// createTransfer creates a transfer and prints a message if the node canceled a conflicting one.
 func (q *acquirer) createTransfer(ctx context.Context, want *pb.Transfer) (*pb.Transfer, error) {
 	t, err := q.takeName(ctx, want, func() (*pb.Transfer, error) { return q.session.Create(ctx, want, q.start) })
 	if earlier := t.GetDisplaced(); earlier != "" {
-		q.note(fmt.Sprintf("%s: canceled the unfinished transfer %s, which had the same destination", progress.Name(t), cli.Printable(earlier)))
+		q.note(fmt.Sprintf("%s: canceled unfinished transfer %s to the same destination", progress.Name(t), cli.Printable(earlier)))
 	}
 	return t, err
 }

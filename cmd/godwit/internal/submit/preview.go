@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// Preview prints the two ends of each transfer, and creates none.
+// Preview prints the source and destination of each request without creating any transfers.
 func (r *Runner) Preview(ctx context.Context, all []*Request) error {
 	list := &pb.ListTransfersResponse{}
 	failed := 0
@@ -47,7 +47,7 @@ func (r *Runner) Preview(ctx context.Context, all []*Request) error {
 	return cmp.Or(err, someFailed(failed, len(all)))
 }
 
-// uploadedURL returns the URL of the file that an upload writes.
+// uploadedURL returns the full URL of the uploaded file.
 func uploadedURL(t *pb.Transfer) string {
 	if name := t.GetUpload().GetName(); name != "" {
 		return place.BelowURL(t.GetDestination().GetUrl(), name)

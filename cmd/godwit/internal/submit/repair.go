@@ -14,29 +14,29 @@ import (
 	"godwit/transfer/place"
 )
 
-// Repair is what must change in existing work, because a plain retry would fail again. Its zero value
-// means that no change is known.
+// Repair describes a change that a transfer or sync needs before a retry can succeed. The zero value means that
+// no fix is known.
 type Repair struct {
-	// Hint says what the work lacks.
+	// Hint describes the problem.
 	Hint string
-	// Step is the subcommand that makes the change. Without one, Hint says what to do.
+	// Step is the subcommand that applies the fix. If it is nil, Hint explains what to do.
 	Step []string
 }
 
 const (
-	needsLogin = "it needs a valid login"
-	needsCA    = "for a private CA, repeat its command with --cacert FILE"
+	needsLogin = "valid credentials are required"
+	needsCA    = "for a private CA, run the original command with --cacert FILE"
 )
 
-// wantsPassword matches the error of an SSH login whose password was wrong or missing. It is for errors without a reason,
-// such as those of servers of 0.8.0.
+// wantsPassword matches SSH errors caused by a wrong or missing password. It is a fallback for errors without a
+// reason field, such as those from version 0.8.0 servers.
 var wantsPassword = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`; it has refused [^;]*the password|no password (and no key to try|was given)$`)
 })
 
-// hasOwnAdvice reports whether the advice in an error message must stand alone. It may concern another login, as after a
-// redirect or at a jump host. The advice after a refused password is only for the case that the password was right.
-// The message may name the given URLs.
+// hasOwnAdvice reports whether an error message includes a hint that must not be combined with others, since it may
+// refer to different credentials (after a redirect or on a jump host). The hint for a rejected password does not count,
+// since it assumes the password was correct. urls lists the URLs that may appear in the message.
 func hasOwnAdvice(reason, message string, urls ...string) bool {
 	aboutPassword := reason == string(errcode.PasswordRefused)
 	if reason == "" {
@@ -45,14 +45,14 @@ func hasOwnAdvice(reason, message string, urls ...string) bool {
 	return !aboutPassword && errcode.HasAdvice(errcode.WithoutNames(message, urls...))
 }
 
-// RepairOf returns the repair of a transfer.
+// RepairOf returns the suggested fix for a failed transfer.
 func RepairOf(t *pb.Transfer) Repair {
 	e := t.GetError()
 	if sendsOldVersion(t) {
-		return Repair{Hint: "to send the new version, repeat its command"}
+		return Repair{Hint: "to upload the new version, run the original command again"}
 	}
 	if e.GetCode() == string(errcode.Timeout) && t.GetMaxTime() != nil && errcode.HasAdvice(e.GetMessage()) {
-		return Repair{Hint: "the limit is stored with the transfer"}
+		return Repair{Hint: "the time limit is saved with the transfer"}
 	}
 	upload := t.GetDirection() == pb.Transfer_UPLOAD
 	end := t.GetSource()
@@ -63,25 +63,25 @@ func RepairOf(t *pb.Transfer) Repair {
 	switch repair := repairAt(end, e); {
 	case repair.Hint != needsLogin, repair.Step != nil:
 		return repair
-	case upload && end == t.GetSource(): // transfer set changes only the destination of an upload
-		return Repair{Hint: "the source needs a valid login or a fresh link, so repeat its command with one"}
+	case upload && end == t.GetSource(): // transfer set can only change an upload's destination
+		return Repair{Hint: "run the original command with valid source credentials or a new URL"}
 	case end.GetQueryHidden():
-		return Repair{"its link may have expired; if it needs a login or a token instead, set --user or -H", append(set, "--url", "NEW_URL")}
+		return Repair{"the URL may have expired; if credentials or a token are required instead, set --user or -H", append(set, "--url", "NEW_URL")}
 	}
 	return Repair{loginHint(end), append(set, "--user", "USER:PASSWORD")}
 }
 
-// sendsOldVersion reports whether an upload is bound to a version of its local source that is gone.
+// sendsOldVersion reports whether an upload failed because its local source file changed.
 func sendsOldVersion(t *pb.Transfer) bool {
 	local := place.SchemeOf(t.GetSource().GetUrl()).IsLocal()
 	return local && t.GetDirection() == pb.Transfer_UPLOAD && t.GetError().GetCode() == string(errcode.SourceChanged)
 }
 
-// RepairOfSync returns the repair of a sync.
+// RepairOfSync returns the suggested fix for a failed sync.
 func RepairOfSync(m *pb.Sync) Repair {
 	servers := serversOf(m)
 	e := m.GetError()
-	if e == nil && m.GetAttention().GetCode() == string(errcode.TLSVerify) { // a run that waits has no error
+	if e == nil && m.GetAttention().GetCode() == string(errcode.TLSVerify) { // the error field is unset while the run is retrying
 		e = m.GetAttention()
 	}
 	if len(servers) == 0 {
@@ -93,14 +93,14 @@ func RepairOfSync(m *pb.Sync) Repair {
 	case len(servers) == 2:
 		return repairBetween(servers[0], servers[1], e, set)
 	case repair.Hint == needsCA:
-		repair.Hint += ", and a 'sync create' also with --replace"
+		repair.Hint += " (for 'sync create', also add --replace)"
 	case repair.Hint == needsLogin && repair.Step == nil:
 		return Repair{loginHint(servers[0]), append(set, "--user", "USER:PASSWORD")}
 	}
 	return repair
 }
 
-// ExplainListing adds advice to the error of a listing if the login of a remote was refused.
+// ExplainListing adds a hint to a listing error if the remote's credentials were rejected.
 func ExplainListing(a *cli.App, at *pb.Endpoint, err error) error {
 	e, ok := errors.AsType[*client.Error](err)
 	if !ok {
@@ -109,8 +109,8 @@ func ExplainListing(a *cli.App, at *pb.Endpoint, err error) error {
 	return repairOfRemoteLogin(a, at, &pb.Error{Code: e.Code, Reason: &e.Reason, Message: e.Message, WebErrorStatus: e.WebErrorStatus}).Explain(a, err)
 }
 
-// repairOfRemoteLogin returns a repair only if the login of a remote was refused, and the command has none of its own.
-// The usual advice names --user, which has no effect on a remote that has a login.
+// repairOfRemoteLogin returns a fix only if a remote's credentials were rejected and none were passed as flags.
+// The default hint suggests --user, which has no effect on a remote with stored credentials.
 func repairOfRemoteLogin(a *cli.App, end *pb.Endpoint, e *pb.Error) Repair {
 	repair := repairAt(end, e)
 	if repair.Hint != needsLogin || end.GetRemote() == "" || a.Given("user") || a.Given("key") {
@@ -119,25 +119,25 @@ func repairOfRemoteLogin(a *cli.App, end *pb.Endpoint, e *pb.Error) Repair {
 	return repair
 }
 
-// serversOf returns the ends of a sync that are on servers.
+// serversOf returns the sync's endpoints that are on network servers.
 func serversOf(m *pb.Sync) []*pb.Endpoint {
 	ends := []*pb.Endpoint{m.GetTemplate().GetSource(), m.GetTemplate().GetDestination()}
 	return slices.DeleteFunc(ends, func(end *pb.Endpoint) bool { return !place.SchemeOf(end.GetUrl()).HasHost() })
 }
 
-// repairBetween returns the repair of a sync between two servers, whose error does not tell which one has refused.
+// repairBetween returns the fix for a server-to-server sync, where the error does not say which server denied access.
 func repairBetween(from, to *pb.Endpoint, e *pb.Error, set []string) Repair {
-	const hint = "one of its two servers needs a valid login"
+	const hint = "the source or destination requires valid credentials"
 	switch {
 	case repairAt(from, e).Hint != needsLogin && repairAt(to, e).Hint != needsLogin:
 		return Repair{}
 	case from.GetRemote() != "" || to.GetRemote() != "":
-		return Repair{Hint: hint + "; use 'remote set' for a remote, or else 'sync set'"}
+		return Repair{Hint: hint + "; use 'remote set' for a remote, otherwise 'sync set'"}
 	}
-	return Repair{hint + "; set only that one", append(set, "--source-user", "USER:PASSWORD", "--dest-user", "USER:PASSWORD")}
+	return Repair{hint + "; set only the ones that were rejected", append(set, "--source-user", "USER:PASSWORD", "--dest-user", "USER:PASSWORD")}
 }
 
-// loginHint is the hint beside a step with --user. A web server may want a token instead.
+// loginHint returns the hint to show with a suggested --user flag. HTTP servers may require a token instead.
 func loginHint(end *pb.Endpoint) string {
 	if place.SchemeOf(end.GetUrl()).OverHTTP() {
 		return needsLogin + "; for a token, set -H instead"
@@ -145,7 +145,7 @@ func loginHint(end *pb.Endpoint) string {
 	return needsLogin
 }
 
-// repairAt returns the repair after an error of one end, with a step only if that end is a remote.
+// repairAt returns the fix for an error at one endpoint. Step is set only if the endpoint is a configured remote.
 func repairAt(end *pb.Endpoint, e *pb.Error) Repair {
 	code := errcode.Code(e.GetCode())
 	scheme := place.SchemeOf(end.GetUrl())
@@ -154,7 +154,7 @@ func repairAt(end *pb.Endpoint, e *pb.Error) Repair {
 	switch {
 	case !scheme.HasHost(), hasOwnAdvice(e.GetReason(), e.GetMessage(), end.GetUrl()):
 	case code == errcode.TLSVerify && end.GetRemote() != "":
-		const hint = "a private CA must be given to its remote; if that has a secret, add --secret-file FILE"
+		const hint = "a private CA must be configured on the remote; if the remote has a secret, add --secret-file FILE"
 		return Repair{hint, append(setRemote, "--cacert", "FILE")}
 	case code == errcode.TLSVerify:
 		return Repair{Hint: needsCA}
@@ -167,16 +167,16 @@ func repairAt(end *pb.Endpoint, e *pb.Error) Repair {
 	return Repair{}
 }
 
-// Explain adds the repair to the error of a command that has no flags for it.
+// Explain adds the suggested fix to err. It is used by commands whose own flags cannot fix the problem.
 func (r Repair) Explain(a *cli.App, err error) error {
 	if r.Hint == "" || err == nil {
 		return err
 	}
-	advice := "A retry alone does not help: " + r.Hint + "."
+	advice := "Retrying alone will not help: " + r.Hint + "."
 	if r.Step != nil {
 		advice += " First run: " + a.CommandLine(r.Step...)
 	}
-	if own, ok := errors.AsType[*cli.Error](err); ok && own.Advice != "" { // it would hide any other advice
+	if own, ok := errors.AsType[*cli.Error](err); ok && own.Advice != "" { // an existing hint would take precedence
 		own.Advice = advice + "\n  " + own.Advice
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-func TestOnlyTheUploadOfAnEditedFileMustBeRepeated(t *testing.T) {
+func TestRepairHintForModifiedUploadSource(t *testing.T) {
 	for source, want := range map[string]bool{"file:///edited": true, "https://example.com/edited": false} {
 		repair := RepairOf(&pb.Transfer{
 			Direction:   pb.Transfer_UPLOAD,
@@ -19,13 +19,13 @@ func TestOnlyTheUploadOfAnEditedFileMustBeRepeated(t *testing.T) {
 			Destination: &pb.Endpoint{Url: "webdav://example.org/edited"},
 			Error:       &pb.Error{Code: string(errcode.SourceChanged), Message: "the source has changed"},
 		})
-		if got := strings.Contains(repair.Hint, "repeat its command"); got != want {
+		if got := strings.Contains(repair.Hint, "run the original command again"); got != want {
 			t.Errorf("%s: the repair is %+v", source, repair)
 		}
 	}
 }
 
-func TestSyncThatWaitsForAnUnknownCA(t *testing.T) {
+func TestRepairHintForUntrustedCA(t *testing.T) {
 	repair := RepairOfSync(&pb.Sync{
 		Status:    pb.Sync_RUNNING,
 		Template:  &pb.Transfer{Source: &pb.Endpoint{Url: "https://example.com/"}, Destination: &pb.Endpoint{Url: "file:///copy/"}},
@@ -36,7 +36,7 @@ func TestSyncThatWaitsForAnUnknownCA(t *testing.T) {
 	}
 }
 
-func TestRepairIsAddedToTheAdviceForWaitingWork(t *testing.T) {
+func TestRepairIsPrependedToExistingHint(t *testing.T) {
 	waiting := stillWaiting(&pb.Error{Code: string(errcode.TLSVerify)}, "godwit transfer cancel a")
 	own, _ := errors.AsType[*cli.Error](Repair{Hint: needsCA}.Explain(nil, waiting))
 	if !strings.Contains(own.Advice, "--cacert FILE") || !strings.Contains(own.Advice, "transfer cancel a") {
@@ -44,7 +44,7 @@ func TestRepairIsAddedToTheAdviceForWaitingWork(t *testing.T) {
 	}
 }
 
-func TestMissingPasswordIsAskedForUnlessItIsThatOfAJumpHost(t *testing.T) {
+func TestMissingPasswordHintExcludesJumpHost(t *testing.T) {
 	const refusal = "the server does not let bob in; "
 	for message, want := range map[string]bool{
 		refusal + "there is no password and no key to try":                            true,
@@ -62,7 +62,7 @@ func TestMissingPasswordIsAskedForUnlessItIsThatOfAJumpHost(t *testing.T) {
 	}
 }
 
-func TestRepairFollowsReasonNotText(t *testing.T) {
+func TestRepairPrefersReasonOverMessage(t *testing.T) {
 	for _, tt := range []struct {
 		reason  errcode.Reason
 		message string

@@ -17,25 +17,25 @@ import (
 	"godwit/transfer/place"
 )
 
-// The node decides whether an existing upload or move is what a repeated command asks for.
+// When a command is run again, the node decides whether an existing upload or move already satisfies it.
 
-// slowComparison is the size in bytes from which the command says that a file is being compared.
+// slowComparison is the file size in bytes at which a status message is printed before comparing.
 const slowComparison = 64 << 20
 
-// compareRepeated asks the node about the transfer t, which has the ends of want.
+// compareRepeated asks the node to compare want with t, which has the same source and destination.
 func (q *acquirer) compareRepeated(ctx context.Context, t, want *pb.Transfer) (*pb.FindResultResponse, error) {
 	same := proto.CloneOf(want)
 	same.Id = t.GetId()
 	return q.session.CompareResult(ctx, &pb.FindResultRequest{Transfer: same})
 }
 
-// isCurrent reports whether a completed upload or move has left nothing to do.
+// isCurrent reports whether a completed upload or move is still up to date.
 func (q *acquirer) isCurrent(ctx context.Context, done, want *pb.Transfer) (bool, error) {
 	if want.GetRemoveSource() && !q.mayReportMove(done, want) {
 		return false, nil
 	}
 	if done.GetProgress().GetBytesDone() >= slowComparison && !want.GetRemoveSource() {
-		q.note(progress.Name(done) + ": checking the earlier upload")
+		q.note(progress.Name(done) + ": verifying previous upload")
 	}
 	var found *pb.FindResultResponse
 	err := q.withRetries(ctx, want, isTemporary, func() (err error) {
@@ -45,44 +45,44 @@ func (q *acquirer) isCurrent(ctx context.Context, done, want *pb.Transfer) (bool
 	return found.GetTransfer() != nil, err
 }
 
-// isOutdated reports whether t is an unfinished upload that was created for another version of its source.
+// isOutdated reports whether t is an unfinished upload whose source has changed since it was created.
 func (q *acquirer) isOutdated(ctx context.Context, t, want *pb.Transfer) (bool, error) {
 	switch status := t.GetStatus(); {
 	case t.GetDirection() != pb.Transfer_UPLOAD, status == pb.Transfer_COMPLETED, status == pb.Transfer_CANCELED:
 		return false, nil
-	case place.SchemeOf(t.GetSource().GetUrl()).HasHost(): // such an upload starts over when it meets the change
+	case place.SchemeOf(t.GetSource().GetUrl()).HasHost(): // these uploads detect changes and restart themselves
 		return false, nil
 	}
 	found, err := q.compareRepeated(ctx, t, want)
 	return found.GetSourceChanged(), err
 }
 
-// readsLocalFile reports whether a copy has its local source open, or has read all of it. A copy that was interrupted
-// while it published its file does not look at its source again.
+// readsLocalFile reports whether a copy has opened or fully read its local source. A copy that was interrupted
+// while moving its file into place does not read the source again.
 func readsLocalFile(t *pb.Transfer) bool {
 	reads := t.GetStatus() == pb.Transfer_RUNNING || (session.Unattended(t) && hasAllBytes(t))
 	return reads && t.GetResponse() != nil && place.SchemeOf(t.GetSource().GetUrl()).IsLocal()
 }
 
-// readsReplacedFile reports whether the running copy t of the same command has opened another version of its source.
-// A file that was replaced stays readable, so a command that joined that copy would succeed with the old content.
+// readsReplacedFile reports whether the running copy t is reading an outdated version of its source. An open
+// file stays readable after it is replaced, so reusing t would silently produce the old content.
 func (q *acquirer) readsReplacedFile(ctx context.Context, t, want *pb.Transfer) bool {
 	if !readsLocalFile(t) || numberInSeries(t.GetId(), want.GetId()) == 0 {
 		return false
 	}
-	now, _ := q.session.InspectSource(ctx, want, &pb.InspectSourceRequest{}) // a source that is gone has no new version
+	now, _ := q.session.InspectSource(ctx, want, &pb.InspectSourceRequest{}) // a missing source counts as unchanged
 	return now.GetEtag() != "" && slices.ContainsFunc(t.GetResponse().GetHeaders(), func(h *pb.Header) bool {
 		return strings.EqualFold(h.GetName(), "ETag") && h.GetValue() != now.GetEtag()
 	})
 }
 
-// cancelOutdated cancels a transfer of another version of the source, so that a new one can take its place.
-// It refuses to interrupt an upload that may still have a result that its user wants.
+// cancelOutdated cancels a transfer whose source has changed, so that a new one can replace it. It returns an
+// error instead if the upload may still produce a useful result.
 func (q *acquirer) cancelOutdated(ctx context.Context, t *pb.Transfer) error {
 	mayFinish := t.GetStatus() == pb.Transfer_RUNNING && !t.GetStalled() && (t.GetRemoveSource() || t.GetIgnoreSize())
 	refusal := &cli.Error{
 		Code:    string(errcode.IDConflict),
-		Message: fmt.Sprintf("transfer %s is unfinished, and its source has changed since it was created", t.GetId()),
+		Message: fmt.Sprintf("source changed after unfinished transfer %s was created", t.GetId()),
 	}
 	switch {
 	case !q.derivedID:
@@ -92,11 +92,11 @@ func (q *acquirer) cancelOutdated(ctx context.Context, t *pb.Transfer) error {
 		refusal.Advice = fmt.Sprintf("Wait for it with 'godwit transfer watch %s', then run this command again.", cli.Quote(t.GetId()))
 		return refusal
 	}
-	canceled, err := q.session.Cancel(ctx, t.GetId(), "replaced by the same command, because the source has changed")
-	if canceled.GetStatus() == pb.Transfer_RUNNING { // it keeps its destination until publishing has succeeded or failed
+	canceled, err := q.session.Cancel(ctx, t.GetId(), "replaced by the same command after the source changed")
+	if canceled.GetStatus() == pb.Transfer_RUNNING { // it holds the destination until finalizing succeeds or fails
 		q.awaitPublishing(ctx, t)
 	}
-	if client.CodeOf(err) == string(errcode.State) { // it has ended meanwhile
+	if client.CodeOf(err) == string(errcode.State) { // it finished in the meantime
 		return nil
 	}
 	return err

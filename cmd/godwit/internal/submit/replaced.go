@@ -12,16 +12,16 @@ import (
 	"godwit/transfer/request"
 )
 
-// acknowledgeReplaced acknowledges a failed upload after the next one of its series has been created. Otherwise the status
-// would still advise a command that has already run. The argument t may be nil.
+// acknowledgeReplaced dismisses a failed upload once its replacement has been created, so that status does not
+// suggest a command that was already run. t may be nil.
 func (q *acquirer) acknowledgeReplaced(ctx context.Context, t, next *pb.Transfer) {
 	if isObsoleteFailure(t, next) {
-		_, _ = q.session.Acknowledge(ctx, t.GetId()) // after an error, the user can still dismiss it
+		_, _ = q.session.Acknowledge(ctx, t.GetId()) // on error, the user can still dismiss it manually
 	}
 }
 
-// isObsoleteFailure reports whether an upload has failed, and nobody needs to know that once its file is written again.
-// A later POST does not deliver the content of an earlier one, and a failed move may have renamed its source.
+// isObsoleteFailure reports whether t is a failed upload that can be ignored because next rewrites the same file. This
+// excludes POST requests, which may carry different content, and failed moves, which may have renamed the source.
 func isObsoleteFailure(t, next *pb.Transfer) bool {
 	puts := outgoing.Protocol(t.GetUpload().GetChosenProtocol()).AppendsName() && outgoing.Idempotent(t.GetMethod())
 	writesFile := puts || !place.SchemeOf(t.GetDestination().GetUrl()).TakesHTTPOptions()
@@ -31,8 +31,8 @@ func isObsoleteFailure(t, next *pb.Transfer) bool {
 	return t.GetStatus() == pb.Transfer_FAILED && replaced && !awaited && code != errcode.MaybeDuplicate && code != errcode.NotRemoved
 }
 
-// sendsSameVersion reports whether next sends the content of an upload that has failed before it could choose its
-// protocol, as at an unknown CA.
+// sendsSameVersion reports whether next uploads the same content as t, and t failed before negotiating a
+// protocol (for example, due to an untrusted CA).
 func sendsSameVersion(t, next *pb.Transfer) bool {
 	modified := t.GetUpload().GetSourceTime()
 	return t.GetUpload().GetChosenProtocol() == "" && modified != nil && proto.Equal(modified, next.GetUpload().GetSourceTime())

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/request"
 )
 
-func TestObsoleteFailures(t *testing.T) {
+func TestIsObsoleteFailure(t *testing.T) {
 	today := &timestamppb.Timestamp{Seconds: 2}
 	next := &pb.Transfer{Upload: &pb.Upload{SourceTime: today}}
 	for name, c := range map[string]struct {

@@ -10,50 +10,50 @@ import (
 	"godwit/transfer/place"
 )
 
-// Request is a requested transfer in a small part of the memory of its message, because the requests of a
-// list share their options. Each byte of this struct costs a megabyte in a long list; see TestMemoryOfALongList.
+// Request is a compact representation of a transfer request; requests in a list share their options. Keep this
+// struct small: each byte adds a megabyte for a long list. See TestMemoryOfALongList.
 type Request struct {
-	// Source is a URL.
+	// Source is the source URL.
 	Source string
-	// name is the URL of the destination without [details.folder].
+	// name is the destination URL without the [details.folder] prefix.
 	name string
-	// Options has the fields that neither this struct nor details has. It must not be changed.
+	// Options holds all fields not stored in this struct or in details. It must not be modified.
 	Options *pb.Transfer
 	details *details
 	// Notes may be nil.
 	Notes *Notes
-	// Line is the line in the input file of get, or 0.
+	// Line is the line number in the input file, or 0.
 	Line int32
-	// AutoName means that the name in the destination was left to the server.
+	// AutoName is true if the server chooses the destination file name.
 	AutoName bool
 }
 
-// maxFolders bounds [details.folders], which lasts until the end of a list.
+// maxFolders limits the size of [details.folders], which is retained until the whole list finishes.
 const maxFolders = 100_000
 
-// details are never changed, because [Request.WithURLs] shares them.
+// details is immutable, since [Request.WithURLs] shares it between requests.
 type details struct {
-	// folder is the beginning of the destination.
+	// folder is the prefix of the destination URL.
 	folder string
-	// folders has the details of the same series by their folders, or is nil.
+	// folders caches the details of related requests, keyed by folder. It may be nil.
 	folders map[string]*details
 	id      string
-	// setID, if not nil, gives a message its id.
+	// setID, if non-nil, sets the ID of a transfer message.
 	setID        func(*pb.Transfer)
 	expectedSize *int64
 	checksums    *pb.Checksums
 	body         []byte
 }
 
-// Notes has what only some requests of a list need.
+// Notes holds optional fields that most requests do not need.
 type Notes struct {
-	// Err is why the request cannot be submitted. If the request has no source, Err names the line.
+	// Err is the reason the request cannot be submitted. If the request has no source, Err includes the line number.
 	Err error
-	// Text is the entry for [Runner.FailedFile], or "" if that is only the source.
+	// Text is the entry to write to [Runner.FailedFile]. If it is empty, the source URL is written.
 	Text string
-	// Repeats are further lines with the same download.
+	// Repeats lists the line numbers of duplicate entries.
 	Repeats []int
-	// Naming is set while the destination lacks its final name.
+	// Naming is non-nil while the destination file name is being looked up.
 	Naming *Naming
 }
 
@@ -72,20 +72,20 @@ func (r *Request) more() details {
 	return *r.details
 }
 
-// ID returns the id of the transfer. It costs as much as [Request.Message].
+// ID returns the transfer ID. It is as expensive as [Request.Message].
 func (r *Request) ID() string { return r.Message().GetId() }
 
-// Destination returns the URL of the destination.
+// Destination returns the destination URL.
 func (r *Request) Destination() string { return r.more().folder + r.name }
 
-// Rename replaces the URL of the destination, and the id.
+// Rename sets the destination URL and the ID.
 func (r *Request) Rename(destination, id string) {
 	d := r.more()
 	r.name = destination
 	r.details = &details{id: id, expectedSize: d.expectedSize, checksums: d.checksums, body: d.body}
 }
 
-// ExpectedSize returns the size in bytes that the file must have, or 0.
+// ExpectedSize returns the expected file size in bytes, or 0 if it is not set.
 func (r *Request) ExpectedSize() int64 {
 	if size := r.more().expectedSize; size != nil {
 		return *size
@@ -93,15 +93,15 @@ func (r *Request) ExpectedSize() int64 {
 	return 0
 }
 
-// SetExpectedSize sets the size in bytes that the file must have.
+// SetExpectedSize sets the expected file size in bytes.
 func (r *Request) SetExpectedSize(size int64) {
 	r.details = new(r.more())
 	r.details.expectedSize = &size
 }
 
-// WithURLs returns a request with the options and the body of r. The function setID derives its id whenever that is needed.
-// Such requests for one folder share all but their sources and names, and a name is usually a part of its source.
-// WithURLs is not safe for concurrent use.
+// WithURLs returns a new request with the same options and body as r. setID is called to compute its ID on
+// demand. To save memory, requests for the same folder share everything but the source and name, and the name
+// is usually a substring of the source. WithURLs is not safe for concurrent use.
 func (r *Request) WithURLs(source, destination string, setID func(*pb.Transfer)) *Request {
 	folders := r.details.folders
 	if folders == nil {
@@ -123,15 +123,15 @@ func (r *Request) WithURLs(source, destination string, setID func(*pb.Transfer))
 	return &Request{Source: source, name: name, Options: r.Options, details: d}
 }
 
-// SharesDetails reports whether two requests are for one folder in a series of [Request.WithURLs].
+// SharesDetails reports whether r and other were created by [Request.WithURLs] for the same folder.
 func (r *Request) SharesDetails(other *Request) bool { return r.details == other.details }
 
-// isDownload reports whether the request fetches a file from a server, and leaves it there.
+// isDownload reports whether the request downloads a file from a server without removing the source.
 func (r *Request) isDownload() bool {
 	return place.SchemeOf(r.Source).OverNetwork() && r.Options.GetDirection() != pb.Transfer_UPLOAD && !r.Options.GetRemoveSource()
 }
 
-// Message returns a new message for the request. Only the bytes of its body are shared.
+// Message returns the request as a new protobuf message. Only the body is shared with r.
 func (r *Request) Message() *pb.Transfer {
 	t := proto.CloneOf(r.Options)
 	d := r.more()
@@ -156,11 +156,11 @@ func (r *Request) Message() *pb.Transfer {
 	return t
 }
 
-// Packer converts messages to requests. Consecutive requests with equal options share them. The zero
-// value is ready to use, and is not safe for concurrent use.
+// Packer converts protobuf messages to requests, sharing identical options between consecutive requests. The
+// zero value is ready to use. A Packer is not safe for concurrent use.
 type Packer struct{ options *pb.Transfer }
 
-// Pack returns the request for a message, which the caller must not use afterwards.
+// Pack converts t to a Request. The caller must not use t afterwards.
 func (p *Packer) Pack(t *pb.Transfer) *Request {
 	r := &Request{details: &details{
 		id:           take(&t.Id),
@@ -181,7 +181,7 @@ func (p *Packer) Pack(t *pb.Transfer) *Request {
 	return r
 }
 
-// take clears a field and returns its value.
+// take resets a field to its zero value and returns the previous value.
 func take[T any](field *T) T {
 	var zero T
 	value := *field

@@ -8,7 +8,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-func TestPackedRequestsKeepTheirMessages(t *testing.T) {
+func TestPackRoundTrip(t *testing.T) {
 	download := func(name, token string) *pb.Transfer {
 		return &pb.Transfer{
 			Id:           name,

@@ -17,7 +17,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// retryPolicy repeats a request about a place after the errors that retries selects, as often as the transfer would.
+// retryPolicy returns a policy that retries the errors selected by retries, up to the transfer's retry limit.
 func retryPolicy(want *pb.Transfer, retries func(*client.Error) bool) retry.Policy {
 	policy := retry.Policy{Retries: request.DefaultRetries}
 	if want.Retries != nil {
@@ -29,14 +29,14 @@ func retryPolicy(want *pb.Transfer, retries func(*client.Error) bool) retry.Poli
 	return policy
 }
 
-// withRetries repeats a request according to [retryPolicy], and prints the waits.
+// withRetries calls ask, retrying according to [retryPolicy] and printing a message before each retry.
 func (q *acquirer) withRetries(ctx context.Context, want *pb.Transfer, retries func(*client.Error) bool, ask func() error) error {
 	why := ""
 	policy := retryPolicy(want, retries)
 	policy.Waiting = func(cause error, delay time.Duration) {
 		refusal := cli.Describe(cause)
 		why = cli.Printable(refusal.GetMessage()) + " [" + refusal.GetCode() + "]"
-		q.note(fmt.Sprintf("%s waits: %s, next try in %s", progress.Name(want), why, cli.ShortDuration(delay)))
+		q.note(fmt.Sprintf("%s: %s, retrying in %s", progress.Name(want), why, cli.ShortDuration(delay)))
 	}
 	err := retry.Do(ctx, policy, ask)
 	if policy.Retryable(err) && ctx.Err() != nil {
@@ -45,12 +45,12 @@ func (q *acquirer) withRetries(ctx context.Context, want *pb.Transfer, retries f
 	return withReason(err, want, why)
 }
 
-// InspectWhileBusy inspects the source of a transfer, and repeats that while its server is busy. note prints the waits.
+// InspectWhileBusy inspects a transfer's source, retrying while the server is busy. It calls note before each retry.
 func InspectWhileBusy(
 	ctx context.Context, s *session.Session, want *pb.Transfer, req *pb.InspectSourceRequest, note func(line string),
 ) (found *pb.InspectSourceResponse, err error) {
 	q := acquirer{session: s, note: note}
-	name := place.FileName(want.GetSource().GetUrl()) // for messages, which must not show the query
+	name := place.FileName(want.GetSource().GetUrl()) // omit the query string from messages
 	named := &pb.Transfer{Destination: &pb.Endpoint{Url: name}, Retries: want.Retries}
 	err = q.withRetries(ctx, named, isBusy, func() (err error) {
 		found, err = s.InspectSource(ctx, want, req)
@@ -61,7 +61,7 @@ func InspectWhileBusy(
 
 func isTemporary(e *client.Error) bool { return errcode.Code(e.Code).Retryable() }
 
-// isAway reports whether work that is handed over may wait for the end of an error, which may be nil.
+// isUnreachable reports whether err is a temporary or DNS error that a background job can wait out. err may be nil.
 func isAway(err error) bool {
 	code := errcode.Code(client.CodeOf(err))
 	return code.Retryable() || code == errcode.DNS
@@ -69,7 +69,7 @@ func isAway(err error) bool {
 
 func isBusy(e *client.Error) bool { return e.Busy }
 
-// whileBusy repeats a call for which the node looks at the places of a transfer, while one of them is busy.
+// whileBusy invokes call, retrying while the source or destination server is busy.
 func (q *acquirer) whileBusy(ctx context.Context, want *pb.Transfer, call func() (*pb.Transfer, error)) (t *pb.Transfer, err error) {
 	err = q.withRetries(ctx, want, isBusy, func() (err error) {
 		t, err = call()
@@ -77,7 +77,7 @@ func (q *acquirer) whileBusy(ctx context.Context, want *pb.Transfer, call func()
 		return err
 	})
 	if t.GetSourceNotAsked() {
-		t.SourceNotAsked = nil // the command may still ask; see [WithNotAsked]
+		t.SourceNotAsked = nil // the command may still check the source; see [WithNotAsked]
 	}
 	return t, err
 }

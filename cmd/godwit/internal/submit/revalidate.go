@@ -20,13 +20,13 @@ import (
 	"godwit/transfer/place"
 )
 
-// revalidate determines the work that remains after a completed download to the same destination.
+// revalidate checks whether a completed download to the same destination is still up to date.
 func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
 	if want.GetRemoveSource() {
 		done, err := q.isCurrent(ctx, last, want)
 		return doneIf(done, last), err
 	}
-	if last.GetRemoveSource() { // whatever has the name of its source now is another file
+	if last.GetRemoveSource() { // the source was moved, so any file now at that path is a different one
 		return acquired{}, nil
 	}
 	if q.doubts(ctx, last, want) {
@@ -38,7 +38,7 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (acq
 	if inPlace, err := verifyResult(ctx, q.session, last, want); err != nil || !inPlace {
 		return acquired{}, err
 	}
-	// Ids are derived from the source and the destination, so a matching id means the same URL.
+	// IDs are derived from the source and destination, so a matching ID implies the same URL.
 	sameURL := strings.HasPrefix(last.GetId(), want.GetId()) || numberInSeries(last.GetId(), q.laterID) > 0
 	otherUser := place.OtherUser(last.GetSourceUserKey(), sourceUserKey(want))
 	if sameURL && !otherUser && !q.asksSource(last, want) {
@@ -49,16 +49,16 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (acq
 	return found, err
 }
 
-// revalidateNamed is like revalidate for a download with an id of the user, which cannot be repeated.
+// revalidateNamed is like revalidate, but for a download with a user-specified ID, which cannot be run again.
 func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer) (acquired, error) {
 	if q.onlyNewer {
 		return q.findResult(ctx, done, want)
 	}
-	// The node has refused the id if the result is gone, unless the id looks derived.
+	// If the file is missing, the node has already rejected the ID, unless it looks like a derived ID.
 	if inPlace, err := verifyResult(ctx, q.session, done, want); err != nil || !inPlace {
 		return acquired{}, err
 	}
-	// The record of a skipped download from a server has no version to compare with.
+	// A skipped download from a server has no recorded version to compare against.
 	unrecorded := done.GetSkipped() && (keptWhatExisted(done) || !hasStoredSource(want))
 	if unrecorded || !q.asksSource(done, want) {
 		return acquired{transfer: done, done: true}, nil
@@ -68,8 +68,8 @@ func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer)
 	return found, err
 }
 
-// asksSource reports whether the source of a download is examined although no file may be replaced. A
-// request with a method or a body is not repeated for that.
+// asksSource reports whether to check the source for changes even though overwriting is not allowed. Requests
+// with a custom method or a body are never resent for this purpose.
 func (q *acquirer) asksSource(last, want *pb.Transfer) bool {
 	onlyReads := want.GetMethod() == "" && len(want.GetBody()) == 0 && want.GetBodySource() == nil
 	had := commitIn(last.GetResponse().GetHeaders())
@@ -80,8 +80,8 @@ func (q *acquirer) asksSource(last, want *pb.Transfer) bool {
 
 func hasStoredSource(t *pb.Transfer) bool { return place.SchemeOf(t.GetSource().GetUrl()).IsStore() }
 
-// checkRecognized returns an error unless the source on a server is no newer than a file that the node has
-// just recognized as the result of an expired download, without asking that server.
+// checkRecognized returns an error if the remote source is newer than the existing file. It is used when the
+// node matched the file to an expired download without contacting the server.
 func (q *acquirer) checkRecognized(ctx context.Context, recognized, want *pb.Transfer) error {
 	if !recognized.GetSkipped() || hasStoredSource(want) || !q.asksSource(recognized, want) {
 		return nil
@@ -94,13 +94,13 @@ func (q *acquirer) checkRecognized(ctx context.Context, recognized, want *pb.Tra
 	return &cli.Error{Code: string(errcode.DestExists), Message: cli.ShownPlace(want.GetDestination().GetUrl()) + " already exists"}
 }
 
-// sourceUserKey returns the [place.End.UserKey] for the source of a requested download.
+// sourceUserKey returns the [place.End.UserKey] of the download's source.
 func sourceUserKey(want *pb.Transfer) string {
 	source := sourceOf(want)
 	return source.UserKey()
 }
 
-// sourceOf returns the source of a requested download, with its account and headers.
+// sourceOf returns the download's source, including its account and headers.
 func sourceOf(want *pb.Transfer) place.End {
 	source := place.EndAt(want.GetSource().GetUrl())
 	source.Account = translate.ToAccount(want.GetSource())
@@ -112,13 +112,13 @@ func sourceOf(want *pb.Transfer) place.End {
 
 func overwrites(t *pb.Transfer) bool { return t.GetIfExists() == pb.ExistsPolicy_OVERWRITE }
 
-// findResult asks the node whether the destination holds the current content of the source. The
-// argument last is the last transfer to the destination, or nil.
+// findResult asks the node whether the destination is up to date with the source. last is the most recent
+// transfer to the destination, or nil.
 func (q *acquirer) findResult(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
-	if want.GetRemoveSource() { // only a transfer proves a copy and removes its source
+	if want.GetRemoveSource() { // a move needs a real transfer to verify the copy and remove the source
 		return acquired{}, nil
 	}
-	next := proto.CloneOf(want) // an adopted file is recorded under the next id of the series
+	next := proto.CloneOf(want) // an existing file is recorded under the next ID in the series
 	if n := numberInSeries(last.GetId(), want.GetId()); n > 0 && q.derivedID {
 		next.Id = fmt.Sprintf("%s-%d", want.GetId(), n+1)
 	}
@@ -129,7 +129,7 @@ func (q *acquirer) findResult(ctx context.Context, last, want *pb.Transfer) (acq
 	case q.mayHurry(last, want):
 		t, err = q.findInHurry(ctx, next)
 	case (q.onlyNewer && q.session.Embedded()) || refusedIfUnproven:
-		// A brief outage of the source must not cause a new download, nor its refusal.
+		// Retry so that a brief source outage does not cause a new download or an error.
 		err = q.withRetries(ctx, next, isTemporary, func() (err error) {
 			t, err = q.session.FindResult(ctx, next, q.onlyNewer)
 			return err
@@ -140,12 +140,12 @@ func (q *acquirer) findResult(ctx context.Context, last, want *pb.Transfer) (acq
 		}
 	}
 	if err != nil {
-		return acquired{}, fmt.Errorf("ask whether the source has changed: %w", err)
+		return acquired{}, fmt.Errorf("check source for changes: %w", err)
 	}
 	return acquired{transfer: t, done: t != nil, unchanged: t != nil}, nil
 }
 
-// localFile returns the path of the destination if the embedded node writes it, or "".
+// localFile returns the destination path if it is a local file written by the embedded node, or "" otherwise.
 func localFile(s *session.Session, t *pb.Transfer) string {
 	path, isFile := place.FilePath(t.GetDestination().GetUrl())
 	if !isFile || !s.Embedded() {
@@ -154,8 +154,8 @@ func localFile(s *session.Session, t *pb.Transfer) string {
 	return path
 }
 
-// throughAbsoluteLink redirects a download to the target of its destination if the destination is
-// an absolute symbolic link, because the node does not follow such links.
+// throughAbsoluteLink resolves the destination if it is an absolute symlink, since the node does not follow
+// those.
 func throughAbsoluteLink(s *session.Session, t *pb.Transfer) *pb.Transfer {
 	link := localFile(s, t)
 	if target, err := os.Readlink(link); err != nil || !filepath.IsAbs(target) {
@@ -163,15 +163,14 @@ func throughAbsoluteLink(s *session.Session, t *pb.Transfer) *pb.Transfer {
 	}
 	file, err := filepath.EvalSymlinks(link)
 	if err != nil {
-		return t // the transfer will report the broken link
+		return t // the transfer will report the broken symlink
 	}
 	t = proto.CloneOf(t)
 	t.Destination.Url = place.FileURL(file)
 	return t
 }
 
-// addDigest computes the requested digest of an existing result, if the result's transfer did not
-// compute it.
+// addDigest computes the requested digest of an existing file if the original transfer did not.
 func addDigest(ctx context.Context, s *session.Session, found, want *pb.Transfer) error {
 	if want.GetDigest() == "" || found.GetChecksums().GetSha256() != "" {
 		return nil
@@ -187,8 +186,8 @@ func addDigest(ctx context.Context, s *session.Session, found, want *pb.Transfer
 	return nil
 }
 
-// digestOf computes the digest of a transfer's result. It reads the file at path or, if path is "",
-// the result on the server.
+// digestOf computes the digest of a downloaded file. It reads the file at path, or from the server if path is
+// empty.
 func digestOf(ctx context.Context, s *session.Session, t *pb.Transfer, path, algorithm string) (digits string, err error) {
 	d := content.NewDigester(algorithm)
 	if path == "" {
@@ -212,7 +211,7 @@ func readFile(path string, into io.Writer) error {
 	return err
 }
 
-// keptWhatExisted reports whether a transfer has ended because of --if-exists skip.
+// keptWhatExisted reports whether t was skipped because of --if-exists skip.
 func keptWhatExisted(t *pb.Transfer) bool {
 	return t.GetSkipped() && t.GetIfExists() == pb.ExistsPolicy_SKIP
 }

@@ -10,10 +10,10 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Attention is scarce. This file acknowledges the ended transfers that need no second look.
+// This file acknowledges failures and warnings that were already shown to the user or are obsolete.
 
-// MarkSeen acknowledges the failures and doubts of ended transfers if a terminal has shown them. In a pipe or under
-// cron nobody has, and they keep their attention.
+// MarkSeen acknowledges the failures and warnings of finished transfers if standard error is a terminal.
+// Otherwise, as in a pipe or cron job, the user may not have seen them, so they stay flagged.
 func MarkSeen(ctx context.Context, a *cli.App, s *session.Session, ended ...*pb.Transfer) {
 	if !cli.IsTerminal(a.Stderr) {
 		return
@@ -21,16 +21,16 @@ func MarkSeen(ctx context.Context, a *cli.App, s *session.Session, ended ...*pb.
 	followed := s.InBackground().Transfers
 	var ids []string
 	for _, t := range ended {
-		// The task of a group and the command of --then read the doubt later, and would take the file for a good one.
+		// Keep the warning for completion tasks and --then commands, which would otherwise assume the file is valid.
 		isAwaited := t.GetStatus() == pb.Transfer_COMPLETED && (t.GetCompletionGroup() != "" || followed[t.GetId()])
 		if t.GetAttention() != nil && client.Terminal(t.GetStatus()) && !isAwaited {
 			ids = append(ids, t.GetId())
 		}
 	}
-	_ = acknowledge(ctx, s, ids) // after a refusal, as of a viewer's token, they still need attention
+	_ = acknowledge(ctx, s, ids) // on error (such as a read-only token), they stay flagged
 }
 
-// markListSeen is [MarkSeen] for a list. A long list keeps only the ids of its failures.
+// markListSeen is like [MarkSeen] for a list. For long lists, only the IDs of failed transfers are available.
 func (r *Runner) markListSeen(ctx context.Context, s *session.Session, all []*outcome) {
 	var ended []*pb.Transfer
 	for _, o := range all {
@@ -43,18 +43,18 @@ func (r *Runner) markListSeen(ctx context.Context, s *session.Session, all []*ou
 	MarkSeen(ctx, r.App, s, ended...)
 }
 
-// supersede ends the attention of a failed download when a new one to its destination takes its place.
+// supersede acknowledges a failed download that was replaced by a new download to the same destination.
 func (q *acquirer) supersede(ctx context.Context, last *pb.Transfer) {
 	if last.GetStatus() == pb.Transfer_FAILED && last.GetAttention() != nil {
-		_ = acknowledge(ctx, q.session, []string{last.GetId()}) // if this fails, both may need attention
+		_ = acknowledge(ctx, q.session, []string{last.GetId()}) // on error, both may stay flagged
 	}
 }
 
-// maxDoubts bounds the doubts that SettleDoubts looks at.
+// maxWarnings limits the number of transfers that DismissWarnings examines.
 const maxDoubts = 1000
 
-// SettleDoubts acknowledges the settled doubts about the destinations, which are URLs, that a command has
-// written. After an error the doubts still need attention. See TestAttentionOfDownloads.
+// DismissWarnings acknowledges obsolete warnings for the destination URLs that a command wrote to. On error,
+// the warnings are left in place. See TestAttentionOfDownloads.
 func SettleDoubts(ctx context.Context, s *session.Session, isWritten func(destination string) bool) {
 	doubts := &pb.ListTransfersRequest{
 		NeedsAttention: true,
@@ -76,15 +76,15 @@ func SettleDoubts(ctx context.Context, s *session.Session, isWritten func(destin
 	_ = acknowledge(ctx, s, settled)
 }
 
-// settleDoubtsAfter is [SettleDoubts] for the destination of one transfer that has just ended.
+// dismissWarningsAfter calls [DismissWarnings] for the destination of a transfer that just finished.
 func settleDoubtsAfter(ctx context.Context, s *session.Session, ended *pb.Transfer) {
-	// On a busy node, a watch reports the end before the lists have it. Get responds only when they do.
-	_, _ = s.Get(ctx, ended.GetId()) // after an error, the lists most likely have it too
+	// On a busy node, a watch may report completion before listings reflect it. Get blocks until they do.
+	_, _ = s.Get(ctx, ended.GetId()) // on error, listings are most likely up to date anyway
 	SettleDoubts(ctx, s, func(destination string) bool { return destination == ended.GetDestination().GetUrl() })
 }
 
-// isSettled reports whether a later download has replaced a doubtful file, or whether a user had acknowledged the same
-// doubt in the download before. A server that causes it in every download would otherwise ask again each night.
+// isWarningObsolete reports whether a later download replaced the file, or the user acknowledged the same warning for
+// the previous download. Otherwise a server that always triggers the warning would require attention after every run.
 func isSettled(ctx context.Context, s *session.Session, doubtful *pb.Transfer) bool {
 	to := doubtful.GetDestination()
 	completed := &pb.ListTransfersRequest{
@@ -101,7 +101,7 @@ func isSettled(ctx context.Context, s *session.Session, doubtful *pb.Transfer) b
 		case other.GetCreateTime().AsTime().After(doubtful.GetCreateTime().AsTime()):
 			return true
 		default:
-			// An acknowledgment after the start of this download may be that of a command, which has replaced the file.
+			// Ignore acknowledgments made after this download started, which may have been automatic.
 			seen := other.GetAcknowledgeTime()
 			seenBefore := seen != nil && seen.AsTime().Before(doubtful.GetCreateTime().AsTime())
 			isSame := func(warning *pb.Error) bool { return warning.GetCode() == doubtful.GetAttention().GetCode() }

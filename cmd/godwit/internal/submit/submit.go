@@ -1,5 +1,5 @@
-// Package submit creates transfers and waits for them. A repeated command resumes the transfer that
-// it created before, or finds that nothing is left to do.
+// Package submit creates transfers and waits for them to finish. Commands are idempotent: running one again
+// resumes its unfinished transfer, or does nothing if the transfer is complete.
 package submit
 
 import (
@@ -20,49 +20,47 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Runner has the flags and the logic of all commands that create transfers and wait for them.
+// Runner holds the flags and logic shared by all commands that create transfers and wait for them.
 type Runner struct {
 	App    *cli.App
 	Target session.Target
 	Quiet  progress.Verbosity
-	// Verbose lists each file, even with Quiet.
+	// Verbose prints each file, even if Quiet is set.
 	Verbose bool
-	// CustomID reports that the user chose the id. FromStdin reports that the source is standard
-	// input, so a repeated command cannot resume the transfer.
+	// CustomID is true if the user specified the ID. FromStdin is true if the source is standard input, in which
+	// case running the command again cannot resume the transfer.
 	CustomID, FromStdin bool
-	// PipedList reports that the list of transfers came from standard input or another pipe.
+	// PipedList is true if the list of transfers was read from standard input or another pipe.
 	PipedList bool
-	// OnlyNewer means that an existing file is kept if it is current, even without a record of its
-	// download.
+	// OnlyNewer keeps an existing file if it is up to date, even if there is no record of downloading it.
 	OnlyNewer bool
-	// AsksServers means that a completed download is compared with its source, even if that is on a server.
+	// AsksServers enables comparing a completed download with its source even if the source is remote.
 	AsksServers bool
-	// ContinueFile makes a download resume from a file that another program has left at the
-	// destination.
+	// ContinueFile resumes a download from a partial file left by another program.
 	ContinueFile bool
-	// NoStart means that transfers are created and not started.
+	// NoStart creates transfers without starting them.
 	NoStart bool
-	// InOrder means that each transfer of a list starts only when the previous one has ended.
+	// InOrder runs the transfers in a list sequentially.
 	InOrder bool
-	// ReportFile and FailedFile are the paths of --report and --save-failed, or "".
+	// ReportFile and FailedFile are the paths given by --report and --save-failed, if any.
 	ReportFile, FailedFile string
-	// LaterID is the id that a single download has if it was created before its name was known, or "".
+	// LaterID is the ID that the download would have if it had been created before its file name was known. It may be empty.
 	LaterID string
-	// Revise, if not nil, is called for each transfer of a list that got status 400, 401 or 403, after all
-	// transfers have ended. If Revise changes the request and returns true, the transfer runs once more.
+	// Revise, if non-nil, is called after all transfers in a list have finished, for each one that failed with
+	// status 400, 401 or 403. If it modifies the request and returns true, the transfer is retried once.
 	Revise func(want *pb.Transfer) bool
-	// Hint, if not nil, returns a hint about a completed transfer, or "". Only the first is printed.
-	// It must be safe for concurrent use.
+	// Hint, if non-nil, returns a hint for a completed transfer, or "". Only the first hint is printed. It must be
+	// safe for concurrent use.
 	Hint func(*pb.Transfer) string
 
 	timeout time.Duration
 	hints   atomic.Int64
 }
 
-// Detached reports whether the command does not wait.
+// Detached reports whether the command exits without waiting for its transfers.
 func (r *Runner) Detached() bool { return r.Target.Detach.On }
 
-// AddFlags adds the flags that say where the work runs, and how the command waits for it.
+// AddFlags registers the flags that control where transfers run and how the command waits for them.
 func (r *Runner) AddFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	r.Target.Role = session.Works
@@ -73,7 +71,7 @@ func (r *Runner) AddFlags(cmd *cobra.Command) {
 	r.App.AddOutput(cmd)
 }
 
-// RunWithTimeout runs work for as long as the flags allow.
+// RunWithTimeout calls work with a context that expires after --timeout.
 func (r *Runner) RunWithTimeout(ctx context.Context, work func(context.Context) error) error {
 	if err := r.Target.CheckDetach(); err != nil {
 		return err
@@ -84,7 +82,7 @@ func (r *Runner) RunWithTimeout(ctx context.Context, work func(context.Context) 
 	return work(ctx)
 }
 
-// RunOne runs a single transfer to its end.
+// RunOne runs a single transfer to completion.
 func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transfer) error {
 	q := acquirer{
 		session:      s,
@@ -105,7 +103,7 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		return r.explain(want, err)
 	}
 	if secret := found.transfer.GetResolver().GetSecret(); secret != "" {
-		fmt.Fprintf(r.App.Stderr, "The resolver's secret, shown here only: %s\n", secret)
+		fmt.Fprintf(r.App.Stderr, "Resolver secret (shown only once): %s\n", secret)
 	}
 	r.describeWebhook(want, found)
 	s.Keep(found.transfer.GetId(), found.transfer.GetStatus(), want)
@@ -138,13 +136,13 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 	r.acknowledgeMoves(ctx, s, last)
 	settleDoubtsAfter(ctx, s, last)
 	MarkSeen(ctx, r.App, s, last)
-	if last.GetSkipped() && !keptWhatExisted(last) && declaresChecksum(want) { // it verified the file of an expired download
+	if last.GetSkipped() && !keptWhatExisted(last) && declaresChecksum(want) { // the node verified a file from an expired download
 		return r.alreadyDone(s, acquired{transfer: last}, want)
 	}
 	return r.finish(found.transfer, last, time.Since(started))
 }
 
-// StayIf makes a command without a server ignore --detach if it starts no work that could continue, as in a dry run.
+// StayIf disables --detach if there is no server and the command starts no transfers, as in a dry run.
 func (r *Runner) StayIf(startsNothing bool) {
 	if startsNothing && len(r.Target.Servers) == 0 {
 		if r.Target.Detach.HasThen() {
@@ -155,7 +153,7 @@ func (r *Runner) StayIf(startsNothing bool) {
 	}
 }
 
-// note prints a line about a transfer that is not shown yet.
+// note prints a status message to standard error unless --quiet is set.
 func (r *Runner) note(line string) {
 	if !r.Quiet.Quiet {
 		fmt.Fprintln(r.App.Stderr, line)
@@ -189,9 +187,8 @@ func (r *Runner) alreadyDone(s *session.Session, found acquired, want *pb.Transf
 	})
 }
 
-// asSkipped returns a transfer that was complete before this command, as the command prints it. Without the field
-// skipped, a script could not tell it from one that has just written its file. A move is left as it is, because
-// there the field says that the source was not moved.
+// asSkipped returns a copy of t marked as skipped, so that scripts can distinguish an already complete transfer
+// from a new one. Moves are returned unchanged, since for them the field means that the source was not moved.
 func asSkipped(t *pb.Transfer) *pb.Transfer {
 	if t.GetRemoveSource() {
 		return t
@@ -214,7 +211,7 @@ func (r *Runner) printHint(t *pb.Transfer) {
 // printWarnings prints the warnings of a completed transfer, even with --quiet.
 func (r *Runner) printWarnings(name string, t *pb.Transfer) {
 	r.printHint(t)
-	// A URL with a time stamp has this warning every night, and cron would mail it. The transfer keeps its attention.
+	// URLs with timestamps trigger this warning on every run, so suppress it to avoid cron mail. The transfer stays flagged.
 	recurs := slices.ContainsFunc(t.GetWarnings(), func(w *pb.Error) bool { return w.GetCode() == string(errcode.NameCollision) })
 	if recurs && r.Quiet.Quiet && !cli.IsTerminal(r.App.Stderr) {
 		return
@@ -224,20 +221,20 @@ func (r *Runner) printWarnings(name string, t *pb.Transfer) {
 	}
 }
 
-// printAnswerHint prints how to read the response to an upload.
+// printAnswerHint prints the command for viewing the server's response to an upload.
 func (r *Runner) printAnswerHint(w io.Writer, t *pb.Transfer) {
 	if n := t.GetResponse().GetBodyBytes(); n > 0 && t.GetDirection() == pb.Transfer_UPLOAD {
-		fmt.Fprintf(w, "The response has %s: %s\n", cli.HumanBytes(n), cli.QuoteAll(r.command("cat", t.GetId())))
+		fmt.Fprintf(w, "To view the response (%s): %s\n", cli.HumanBytes(n), cli.QuoteAll(r.command("cat", t.GetId())))
 	}
 }
 
-// command returns a godwit transfer command with the server or data folder of this command.
+// command returns the arguments of a "godwit transfer" command that targets the current server or data folder.
 func (r *Runner) command(verb, id string) []string {
 	words := append([]string{"godwit", "transfer", verb, id}, r.Target.Flags()...)
 	return slices.DeleteFunc(words, func(word string) bool { return word == "" })
 }
 
-// printID prints the id of a transfer that the command does not wait for.
+// printID prints the ID of a transfer that the command does not wait for.
 func (r *Runner) printID(t *pb.Transfer) error {
 	return r.App.Print(t, func(w io.Writer) { fmt.Fprintln(w, cli.Printable(t.GetId())) })
 }
@@ -253,7 +250,7 @@ func (r *Runner) finish(first, t *pb.Transfer, elapsed time.Duration) error {
 	return r.App.Print(t, func(w io.Writer) {
 		if !r.Quiet.Quiet || r.Verbose {
 			line := progress.Summary(first, t, elapsed)
-			if t.GetSkipped() && !keptWhatExisted(t) { // the node has recognized the file of an expired download
+			if t.GetSkipped() && !keptWhatExisted(t) { // the node found a file from an expired download
 				line += r.notAsked(t)
 			}
 			fmt.Fprintln(w, line)
@@ -262,15 +259,14 @@ func (r *Runner) finish(first, t *pb.Transfer, elapsed time.Duration) error {
 	})
 }
 
-// printNextSteps prints how to continue after the command was interrupted. The transfer is nil for
-// a list.
+// printNextSteps prints instructions for resuming after an interrupt. t is nil for a list of transfers.
 func (r *Runner) printNextSteps(s *session.Session, t *pb.Transfer, err error, list ...*pb.Transfer) {
 	if !cli.StoppedWaiting(err) || r.Quiet.Quiet || r.App.Format == cli.JSON {
 		return
 	}
 	next := "The transfer is paused. To resume"
 	if startsOver(t) {
-		next = "The transfer is paused, and cannot resume with this server. To start over"
+		next = "The transfer is paused, but the server does not support resuming. To start over"
 	} else if slices.ContainsFunc(list, startsOver) {
 		next = "The transfers are paused; those that cannot resume will start over. To continue"
 	}
@@ -279,11 +275,11 @@ func (r *Runner) printNextSteps(s *session.Session, t *pb.Transfer, err error, l
 	case kept[t.GetId()]:
 		fmt.Fprintf(r.App.Stderr, "The transfer continues in the background. To stop it: %s\n", cli.QuoteAll(r.command("pause", t.GetId())))
 	case s.Embedded() && interruptsUnrepeatable(t):
-		fmt.Fprintln(r.App.Stderr, "The request was cut off, and the server may have processed it: check on the server. This command does not repeat it.")
+		fmt.Fprintln(r.App.Stderr, "The request was interrupted and will not be retried. Check whether the server processed it.")
 	case !s.Embedded() && t != nil && t.GetStatus() == pb.Transfer_STATUS_UNSPECIFIED: // t is still the request
 		fmt.Fprintf(r.App.Stderr, "The server may not have received the transfer. To continue: %s\n", cli.SameCommand(r.App.Args))
 	case !s.Embedded():
-		fmt.Fprintf(r.App.Stderr, "The transfer continues. To watch it: %s\n", cli.QuoteAll(r.command("watch", t.GetId())))
+		fmt.Fprintf(r.App.Stderr, "The transfer is still running. To watch it: %s\n", cli.QuoteAll(r.command("watch", t.GetId())))
 	case r.FromStdin && t.GetId() == "":
 	case r.FromStdin:
 		fmt.Fprintf(r.App.Stderr, "%s: %s\n", next, cli.QuoteAll(r.command("resume", t.GetId())))

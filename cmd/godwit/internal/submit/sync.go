@@ -24,14 +24,14 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A command without a server reads the task of its run every taskPoll, for at most taskTimeout.
+// Without a server, the command polls the webhook task every taskPoll, for up to taskTimeout.
 const (
 	taskPoll    = 20 * time.Millisecond
 	taskTimeout = 40 * time.Second
 )
 
-// RunSync creates a sync or replaces its settings, requests a run, follows that run unless the
-// command is detached, and prints the result. The error gives the exit code of the run.
+// RunSync creates or updates a sync, starts a run, waits for it unless the command is detached, and prints the
+// result. The returned error determines the exit code.
 func RunSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync) error {
 	if err := r.checkSourceBeforeLeaving(ctx, s, want); err != nil {
 		return err
@@ -47,7 +47,7 @@ func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, 
 	f := syncFollower{Runner: r, session: s, works: true, once: once, strict: want.GetRequireListed(), again: cli.SameCommand(r.App.Args)}
 	f.removed = removed
 	if want.GetTemplate().GetRetryFor().AsDuration() > 0 {
-		f.waiting = func(Verdict) {} // the display shows the reason
+		f.waiting = func(Verdict) {} // the progress display already shows the reason
 	}
 	m, err := s.CreateSync(ctx, &pb.CreateSyncRequest{Sync: want, Replace: true, Run: true})
 	if err != nil {
@@ -57,19 +57,19 @@ func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, 
 		return err
 	}
 	if secret := m.GetWebhook().GetSecret(); secret != "" && !want.GetDryRun() && !slices.Contains(hadWebhook, m.GetName()) {
-		fmt.Fprintf(r.App.Stderr, "The secret that signs the webhook's deliveries: %s\n", secret)
+		fmt.Fprintf(r.App.Stderr, "Webhook signing secret: %s\n", secret)
 	}
 	if other := m.GetPredecessor(); other != "" && !r.Quiet.Quiet && r.App.Format == cli.Table {
-		fmt.Fprintf(r.App.Stderr, "This sync replaces %s, which had another source, and takes over its files at the destination.\n", cli.Printable(other))
+		fmt.Fprintf(r.App.Stderr, "Replacing sync %s, which had a different source, and taking over its destination files.\n", cli.Printable(other))
 		if m.GetPredecessorCanceled() {
-			fmt.Fprintln(r.App.Stderr, "The unfinished run of that sync was canceled.")
+			fmt.Fprintln(r.App.Stderr, "Canceled the replaced sync's unfinished run.")
 		}
 	}
 	return f.finish(ctx, m)
 }
 
-// syncsWithWebhook returns the names of the syncs that have a webhook, as far as they can be listed. Their
-// secrets are not printed again, because the output of a repeated command ends up in logs.
+// syncsWithWebhook returns the names of syncs that have a webhook, ignoring errors. Their secrets are not
+// printed again, since the output of recurring commands often ends up in logs.
 func syncsWithWebhook(ctx context.Context, s *session.Session) (names []string) {
 	for m, err := range s.Syncs(ctx) {
 		if err == nil && m.GetWebhook() != nil {
@@ -79,9 +79,9 @@ func syncsWithWebhook(ctx context.Context, s *session.Session) (names []string) 
 	return names
 }
 
-// RunSyncOnce is like [RunSync], but then removes the sync unless there is something to resume or to report.
-// The sync of a detached command has its result, so it stays until the command is repeated. So does a sync with
-// a doubt that nobody has seen.
+// RunSyncOnce is like [RunSync], but deletes the sync afterwards unless there is something to resume or report.
+// The sync is kept until the next invocation if the command is detached (it holds the result) or if it has a
+// warning that the user has not seen.
 func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync) error {
 	if err := r.checkSourceBeforeLeaving(ctx, s, want); err != nil {
 		return err
@@ -90,8 +90,8 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 	if want.GetDryRun() {
 		return runSync(ctx, r, s, want, true, nil)
 	}
-	// An earlier command may have left its sync for the sake of the result. As a finished move, that sync would excuse
-	// a missing source, and as a copy it would take a removed destination for a missing disk. See sync_attention.txtar.
+	// Remove any sync that a previous command kept for its result. A finished move would hide a missing source,
+	// and a finished copy would mistake a deleted destination for an unmounted disk. See sync_attention.txtar.
 	var earlier *pb.Sync
 	r.removeFinishedSync(ctx, s, want.GetName(), func(m *pb.Sync) bool {
 		earlier = m
@@ -99,8 +99,8 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 	})
 	if !r.Detached() {
 		defer r.removeFinishedSync(ctx, s, want.GetName(), func(m *pb.Sync) bool {
-			if repeatsSeenDoubt(m, earlier) { // the sync stays, so that the next command learns this too
-				_, _ = s.AcknowledgeSync(ctx, m.GetName(), m.GetRun()) // if it is refused, the doubt asks again
+			if repeatsSeenDoubt(m, earlier) { // keep the sync so that the next command sees the acknowledgment
+				_, _ = s.AcknowledgeSync(ctx, m.GetName(), m.GetRun()) // on error, the warning is shown again
 			}
 			return m.GetStatus() == pb.Sync_FAILED || (m.GetStatus() == pb.Sync_COMPLETED && m.GetAttention() == nil)
 		})
@@ -108,8 +108,8 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 	return runSync(ctx, r, s, want, true, earlier)
 }
 
-// repeatsSeenDoubt reports whether a single run has only the doubt that a user has acknowledged in the sync of an
-// earlier command, which may be nil. The node cannot know, because that sync was removed.
+// repeatsSeenWarning reports whether the run's only warning is one that the user already acknowledged for
+// earlier, which may be nil. The node cannot check this itself, since the earlier sync was deleted.
 func repeatsSeenDoubt(m, earlier *pb.Sync) bool {
 	bothCompleted := m.GetStatus() == pb.Sync_COMPLETED && earlier.GetStatus() == pb.Sync_COMPLETED
 	sameLinks := m.GetCounts().GetSkippedLinks() == earlier.GetCounts().GetSkippedLinks()
@@ -117,12 +117,12 @@ func repeatsSeenDoubt(m, earlier *pb.Sync) bool {
 	return bothCompleted && same && m.GetAttention() != nil && earlier.GetAcknowledgeTime() != nil
 }
 
-// removeFinishedSync removes the sync of a single run if it has nothing to resume, and if unwanted accepts it.
+// removeFinishedSync deletes a one-off sync if it has nothing to resume and unwanted returns true.
 func (r *Runner) removeFinishedSync(ctx context.Context, s *session.Session, name string, unwanted func(*pb.Sync) bool) {
-	if ctx.Err() != nil || s.InBackground().Syncs[name] { // a keeper would take a sync that is gone for a canceled one
+	if ctx.Err() != nil || s.InBackground().Syncs[name] { // a background worker would treat a deleted sync as canceled
 		return
 	}
-	m, err := s.Sync(ctx, name) // the same command in another process may have requested a run
+	m, err := s.Sync(ctx, name) // another process may have started a new run
 	neverBegan := m.GetStatus() == pb.Sync_FAILED && m.GetRun() == 1 && m.GetProgress().GetFilesTotal() == 0
 	onlyLacks := m.GetStatus() == pb.Sync_INCOMPLETE && syncProblems(m) == ""
 	finished := m.GetStatus() == pb.Sync_COMPLETED || neverBegan || onlyLacks
@@ -130,38 +130,38 @@ func (r *Runner) removeFinishedSync(ctx context.Context, s *session.Session, nam
 		return
 	}
 	if err := s.DeleteSync(ctx, name); err != nil {
-		r.App.Warn("the sync " + name + " was not removed: " + cli.Describe(err).GetMessage())
+		r.App.Warn("failed to remove sync " + name + ": " + cli.Describe(err).GetMessage())
 	}
 }
 
-// These errors end a [SyncCommand] successfully without a run.
+// These errors cause a [SyncCommand] to exit successfully without starting a run.
 var (
-	ErrNoPaths    = errors.New("the list has no paths, so no run was started")
-	ErrNoFailures = errors.New("no file failed in the last run, so no run was started")
+	ErrNoPaths    = errors.New("nothing to do: the file list is empty")
+	ErrNoFailures = errors.New("nothing to retry: no files failed in the last run")
 )
 
-// ErrEmptyServer refuses --server with an empty value, as from an unset variable, for work that removes files.
-var ErrEmptyServer = cli.Usagef("--server is empty, so files would be removed by this machine; give the URL of the service, or omit --server")
+// ErrEmptyServer is returned if a command that removes files is given an empty --server, such as an unset variable.
+var ErrEmptyServer = cli.Usagef("--server must not be empty when removing files; specify the service URL, or omit --server to run locally")
 
-// SyncCommand sets up cmd to call start and then follow the run of the sync. works reports whether
-// start makes the run proceed, so that the command must keep it going if there is no server.
+// SyncCommand configures cmd to call start and then watch the sync run. works indicates that start starts or
+// resumes the run, in which case the command must drive it if there is no server.
 func SyncCommand(r *Runner, cmd *cobra.Command, works bool, start func(*session.Session, context.Context, string) (*pb.Sync, error)) *cobra.Command {
 	a := r.App
 	r.AddFlags(cmd)
 	cmd.Flags().BoolVarP(&r.Verbose, "verbose", "v", false, VerboseUsage)
 	var all bool
 	if cmd.Name() == "resume" {
-		cmd.Flags().BoolVar(&all, "all", false, "resume all paused syncs; with --server, do not follow their runs")
+		cmd.Flags().BoolVar(&all, "all", false, "resume all paused syncs; with --server, do not wait for them")
 	}
 	cmd.Args = NameOrAll(&all)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := r.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
-			dryRun, _ := cmd.Flags().GetBool("dry-run") // only sync run has this flag
+			dryRun, _ := cmd.Flags().GetBool("dry-run") // only "sync run" has this flag
 			r.StayIf(dryRun || (!works && r.Detached()))
 			return r.Target.With(ctx, a, func(s *session.Session) error {
 				begin := func(ctx context.Context, name string) (*pb.Sync, error) {
 					if works && cmd.Flags().Changed("server") && len(r.Target.Servers) == 0 {
-						if m, _ := s.Sync(ctx, name); m.GetRemoveSource() || m.GetDelete() != 0 { // start reports a missing sync
+						if m, _ := s.Sync(ctx, name); m.GetRemoveSource() || m.GetDelete() != 0 { // start reports the error if the sync does not exist
 							return nil, ErrEmptyServer
 						}
 					}
@@ -192,7 +192,7 @@ func SyncCommand(r *Runner, cmd *cobra.Command, works bool, start func(*session.
 				return syncFollower{Runner: r, session: s, works: works, listsFiles: given("files-from"), onlyFailed: given("failed")}.finish(ctx, m)
 			})
 		})
-		if cmd.Name() == "approve" { // an approval that has nothing to approve is an ordinary conflict
+		if cmd.Name() == "approve" { // having nothing to approve is a normal conflict
 			return err
 		}
 		return SyncResult(err)
@@ -200,8 +200,8 @@ func SyncCommand(r *Runner, cmd *cobra.Command, works bool, start func(*session.
 	return cmd
 }
 
-// SyncResult returns the error of a command that runs or follows a sync. The exit code 5 of such a command
-// promises that everything was copied, so other conflicts get the exit code of a failure.
+// SyncResult adjusts the exit code of a command that runs or watches a sync. For these commands, exit code 5
+// guarantees that all files were copied, so other conflicts are mapped to the general failure code.
 func SyncResult(err error) error {
 	if err == nil {
 		return nil
@@ -213,32 +213,32 @@ func SyncResult(err error) error {
 	return err
 }
 
-// syncFollower follows one run.
+// syncFollower watches one run of a sync and reports its result.
 type syncFollower struct {
 	*Runner
 	session *session.Session
-	// works reports that, without a server, this command keeps the run going.
+	// works is true if this command drives the run when there is no server.
 	works bool
-	// again is the command line that resumes the run. If it is "", that command is sync resume.
+	// again is the command line that resumes the run. If it is empty, "sync resume" is suggested.
 	again string
-	// listsFiles reports that the command has selected the files of its run by a list.
+	// listsFiles is true if the files were selected with --files-from.
 	listsFiles bool
-	// strict reports that the source must have every listed path.
+	// strict requires every listed path to exist in the source.
 	strict bool
-	// once reports that the sync and its report are removed when the run has completed.
+	// once is true if the sync and its report are deleted after the run completes.
 	once bool
-	// removed is the sync that the same command had left before this run, or nil.
+	// removed is the sync left by the previous invocation of the same command, or nil.
 	removed *pb.Sync
-	// onlyFailed reports that the run repeats the files that have failed.
+	// onlyFailed is true if the run retries only the files that failed.
 	onlyFailed bool
-	// leavesPaused reports that the command does not wait for a user who has paused the run.
+	// leavesPaused stops waiting when the user pauses the run.
 	leavesPaused bool
-	// waiting is called with each state in which the run would have failed without patience. If it is nil, the
-	// command returns instead.
+	// waiting is called on each update while the run keeps retrying through an outage. If it is nil, the command
+	// returns instead.
 	waiting func(Verdict)
 }
 
-// finish waits for the end of the run of m, and prints the result.
+// finish waits for the sync run to finish and prints the result.
 func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	f.warnOfOtherDisk(ctx, m)
 	if f.Detached() {
@@ -247,7 +247,7 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	}
 	last, earlier, err := f.follow(ctx, m)
 	if err != nil {
-		if cli.StoppedWaiting(err) && m.GetPreviewRun() == 0 { // nobody resumes a dry run
+		if cli.StoppedWaiting(err) && m.GetPreviewRun() == 0 { // dry runs are never resumed
 			f.leave(ctx, m.GetName())
 		}
 		return err
@@ -256,15 +256,15 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	if f.session.Embedded() && f.works && (m.GetSilent() || last.GetSilent() || m.GetOutbox()) {
 		f.awaitOpenTasks(ctx, m, last.GetTask())
 	}
-	if n := len(earlier); n > 0 && !earlier[n-1].GetDryRun() { // the counts include that run
+	if n := len(earlier); n > 0 && !earlier[n-1].GetDryRun() { // the counts include the earlier run
 		last.RunTime = earlier[n-1].GetRunTime()
 	}
 	f.printRunWarnings(ctx, last)
 	if last.GetSilent() {
-		f.App.Warn("the sync is silent: no file has arrived within " + cli.ShortDuration(last.GetExpectEvery().AsDuration()))
+		f.App.Warn("no new files received in the last " + cli.ShortDuration(last.GetExpectEvery().AsDuration()))
 	}
 	if last.GetDryRun() && last.GetStatus() == pb.Sync_COMPLETED && last.GetReason() != "" {
-		f.App.Warn("a run would wait for approval of its deletions: " + last.GetReason())
+		f.App.Warn("deletions would require approval: " + last.GetReason())
 	}
 	missing := f.reportMissing(ctx, last)
 	if f.App.Format == cli.Table {
@@ -276,7 +276,7 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 		}
 		progress.PrintSyncFailures(f.App.Stderr, last)
 		if f.once && last.GetCounts() != nil {
-			last.Counts.Extra = 0 // a copy adds to a folder, which may have the files of its other sources
+			last.Counts.Extra = 0 // extra files are expected, since a copy only adds to the folder
 		}
 	}
 	if err := f.App.Print(last, func(w io.Writer) {
@@ -290,21 +290,21 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	return cmp.Or(missing, f.outcome(last))
 }
 
-// acknowledge tells the node that a person has watched a run end with a failure or a doubt.
+// acknowledge tells the node that the user has seen the run's failure or warning.
 func (f syncFollower) acknowledge(ctx context.Context, m *pb.Sync) {
-	// These causes still need a person who has seen them, or have kept a doubt from being printed.
+	// These conditions still require user action after being seen, or may have hidden another warning.
 	lasting := []errcode.Code{errcode.NeedsApproval, errcode.WorkPaused, errcode.SyncOverdue, errcode.SyncSilent}
 	code := errcode.Code(m.GetAttention().GetCode())
 	if m.GetStatus() == pb.Sync_COMPLETED && f.session.InBackground().Syncs[m.GetName()] {
-		return // the command of --then has yet to read the doubt
+		return // the --then command still needs to read the warning
 	}
 	if code != "" && !slices.Contains(lasting, code) && !client.SyncActive(m) && cli.IsTerminal(f.App.Stderr) {
-		_, _ = f.session.AcknowledgeSync(ctx, m.GetName(), m.GetRun()) // if it is refused, the sync still needs attention
+		_, _ = f.session.AcknowledgeSync(ctx, m.GetName(), m.GetRun()) // on error, the sync stays flagged
 	}
 }
 
-// label returns the name of a sync. If the sync is removed with this command, no other command would know
-// that name, so it returns the name of the command.
+// label returns the name to display for a sync. For a temporary sync, whose name is of no use afterwards, it
+// returns the command name.
 func (f syncFollower) label(m *pb.Sync) string {
 	if f.once && m.GetStatus() == pb.Sync_COMPLETED && !m.GetDryRun() {
 		return f.App.Command.Name()
@@ -312,7 +312,7 @@ func (f syncFollower) label(m *pb.Sync) string {
 	return m.GetName()
 }
 
-// awaitAllEvents keeps an embedded node running until it has tried to report the end of some runs.
+// awaitAllEvents keeps the embedded node running until it has tried to deliver the webhook events for runs.
 func (f syncFollower) awaitAllEvents(ctx context.Context, runs []*pb.Sync) {
 	for _, run := range runs {
 		if f.session.Embedded() && run.GetTask() != "" {
@@ -321,9 +321,9 @@ func (f syncFollower) awaitAllEvents(ctx context.Context, runs []*pb.Sync) {
 	}
 }
 
-// awaitOpenTasks calls awaitTask for the tasks of a sync that are yet to be tried, and for the earlier events that the
-// run of an outbox has tried again. They would be sent once more if the node stopped during their delivery. The
-// task own has been awaited already.
+// awaitOpenTasks waits for the sync's tasks that have not been attempted yet, and for earlier events that an
+// outbox run is retrying. Stopping the node during delivery would send them twice. It skips own, which the
+// caller already waited for.
 func (f syncFollower) awaitOpenTasks(ctx context.Context, m *pb.Sync, own string) {
 	for t, err := range f.session.Tasks(ctx, pb.Task_PENDING, pb.Task_RUNNING) {
 		if err == nil && t.GetSync() == m.GetName() && t.GetId() != own && (t.GetError() == nil || m.GetOutbox()) {
@@ -332,7 +332,7 @@ func (f syncFollower) awaitOpenTasks(ctx context.Context, m *pb.Sync, own string
 	}
 }
 
-// awaitEvents calls awaitTask for each event of a run. A move of many files has several.
+// awaitEvents waits for each webhook event of a run. Moving many files produces several events.
 func (f syncFollower) awaitEvents(ctx context.Context, first string) {
 	for part := 1; ; part++ {
 		f.awaitTask(ctx, f.session, syncs.EventID(first, part))
@@ -342,7 +342,7 @@ func (f syncFollower) awaitEvents(ctx context.Context, first string) {
 	}
 }
 
-// syncChanges returns the outcomes with which a sync changes a file at either end.
+// syncChanges returns the outcomes that indicate a change to the source or destination.
 func syncChanges(m *pb.Sync) []pb.SyncEntry_Outcome {
 	changes := []pb.SyncEntry_Outcome{pb.SyncEntry_NEW, pb.SyncEntry_CHANGED, pb.SyncEntry_REPAIRED, pb.SyncEntry_DELETED}
 	if m.GetRemoveSource() {
@@ -351,21 +351,21 @@ func syncChanges(m *pb.Sync) []pb.SyncEntry_Outcome {
 	return changes
 }
 
-// follow shows progress until the run of m has ended, or cannot proceed without the user. It also
-// returns the runs that had to end first.
+// follow displays progress until the run finishes or requires user action. It also returns any earlier runs
+// that had to finish first.
 func (f syncFollower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, earlier []*pb.Sync, err error) {
 	run := cmp.Or(m.GetEarlierRun(), m.GetRun())
 	for {
 		if run != m.GetRun() && !f.Quiet.Quiet && f.App.Format == cli.Table {
-			fmt.Fprintf(f.App.Stderr, "Run %d began earlier and ends first. Then run %d copies what has changed since.\n", run, m.GetRun())
+			fmt.Fprintf(f.App.Stderr, "Finishing run %d first, then checking for changes in run %d.\n", run, m.GetRun())
 		}
 		last, err = f.watch(ctx, m.GetName(), run)
 		switch {
 		case err != nil:
 			return nil, nil, err
 		case f.orphaned(last):
-			// The node moves whenever the command that runs it ends. If that counted as a wait, a mirror would need an approval
-			// just because another command ran beside it; see TestSyncThatOutlivesAnotherCommandHasNotWaited.
+			// The node moves to another process when its host command exits. This must not count as a delay, or a mirror would require
+			// approval just because another command ran concurrently; see TestSyncThatOutlivesAnotherCommandHasNotWaited.
 			if m, err = f.session.ContinueSync(ctx, m.GetName()); err != nil {
 				return nil, nil, err
 			}
@@ -379,13 +379,12 @@ func (f syncFollower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, ea
 	}
 }
 
-// orphaned reports whether this command must resume a run, because the process that ran the node has
-// ended.
+// orphaned reports whether this command must resume the run because the process hosting the node exited.
 func (f syncFollower) orphaned(m *pb.Sync) bool {
 	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil && f.session.Embedded() && f.works
 }
 
-// endsAtPause reports whether it is pointless to wait for a paused run.
+// endsAtPause reports whether the command should stop waiting for a paused run.
 func (f syncFollower) endsAtPause(ctx context.Context, m *pb.Sync) bool {
 	switch {
 	case m.GetError() != nil, f.orphaned(m), f.leavesPaused:
@@ -396,7 +395,7 @@ func (f syncFollower) endsAtPause(ctx context.Context, m *pb.Sync) bool {
 	return m.GetPaused() || !f.session.Revive(ctx).Syncs[m.GetName()]
 }
 
-// watch shows the progress of one run until it has ended, or waits for a command.
+// watch displays the progress of one run until it finishes or requires user action.
 func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *pb.Sync, _ error) {
 	out := f.App.Stderr
 	if f.Quiet.Quiet || f.Quiet.NoProgress {
@@ -416,7 +415,7 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 			return nil, cmp.Or(context.Cause(ctx), err)
 		}
 		started = cmp.Or(started, m.GetRunTime())
-		m.RunTime = started // another run may take the place of this one, and its counts include both
+		m.RunTime = started // a replacement run's counts include this run
 		last = m
 		files.update(ctx, m)
 		if m.GetStatus() == pb.Sync_PAUSED && f.endsAtPause(ctx, m) {
@@ -445,9 +444,9 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 	return last, nil
 }
 
-// leave ends the work of an interrupted command, and says how to resume.
+// leave pauses the sync after an interrupt, if necessary, and prints how to continue.
 func (f syncFollower) leave(ctx context.Context, name string) {
-	hint := "The sync continues. To watch it: " + f.command("watch", name)
+	hint := "The sync is still running. To watch it: " + f.command("watch", name)
 	if f.session.InBackground().Syncs[name] {
 		hint = "The sync continues in the background. To stop it: " + f.command("pause", name)
 	} else if f.session.Embedded() && f.works {
@@ -468,12 +467,12 @@ func (f syncFollower) resumeCommand(name string) string {
 
 func (f syncFollower) command(words ...string) string { return SyncCommandLine(&f.Target, words...) }
 
-// SyncCommandLine returns a godwit sync command line for the records of a target.
+// SyncCommandLine returns a "godwit sync" command line that targets the same server or data folder as t.
 func SyncCommandLine(t *session.Target, words ...string) string {
 	return cli.QuoteAll(slices.Concat([]string{"godwit", "sync"}, words, t.Flags()))
 }
 
-// outcome returns the error for a run that has not completed.
+// outcome returns the error for a run, or nil if it completed.
 func (f syncFollower) outcome(m *pb.Sync) error {
 	name := m.GetName()
 	switch m.GetStatus() {
@@ -487,27 +486,27 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 	case pb.Sync_IDLE:
 		return &cli.Error{
 			Code:    string(errcode.State),
-			Message: "the sync has not run yet",
+			Message: "sync has not run yet",
 			Advice:  "To start a run: " + f.command("run", name),
 		}
 	case pb.Sync_NEEDS_APPROVAL:
 		return &cli.Error{
 			Code:    string(errcode.NeedsApproval),
-			Message: "deletions wait for approval: " + m.GetReason(),
+			Message: "deletions require approval: " + m.GetReason(),
 			Advice:  "To list them: " + f.command("report", name, "--only", "deleted") + "\n  To delete the files: " + f.command("approve", name),
 		}
 	case pb.Sync_INCOMPLETE:
 		causes := slices.DeleteFunc([]string{syncProblems(m), m.GetReason()}, func(cause string) bool { return cause == "" })
-		e := &cli.Error{Code: cli.CodeSomeFailed, Message: "the sync is incomplete: " + strings.Join(causes, "; ")}
+		e := &cli.Error{Code: cli.CodeSomeFailed, Message: "sync is incomplete: " + strings.Join(causes, "; ")}
 		switch n := m.GetCounts(); {
 		case n.GetFailed() > 0:
 			e.Advice = "To list the files: " + f.command("report", name, "--only", "failed")
 		case n.GetSkippedLinks() > 0 && n.GetVanished() == 0 && syncProblems(m) == "":
-			e.Advice = "To list the links: " + f.command("report", name, "--only", "skipped")
+			e.Advice = "To list the symlinks: " + f.command("report", name, "--only", "skipped")
 		}
 		return e
 	case pb.Sync_CANCELED:
-		return &cli.Error{Code: client.CodeCanceled, Message: "the run was canceled"}
+		return &cli.Error{Code: client.CodeCanceled, Message: "sync run was canceled"}
 	}
 	if m.GetError() != nil && !f.App.Offers("user") && !f.App.Given("user") {
 		return RepairOfSync(m).Explain(f.App, syncError(m))
@@ -515,7 +514,7 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 	if servers := serversOf(m); m.GetError() != nil && len(servers) == 1 {
 		return repairOfRemoteLogin(f.App, servers[0], m.GetError()).Explain(f.App, syncError(m))
 	}
-	if m.GetError().GetCode() == string(errcode.Login) && len(serversOf(m)) == 2 { // the usual advice names --user
+	if m.GetError().GetCode() == string(errcode.Login) && len(serversOf(m)) == 2 { // the default hint suggests --user
 		return cli.WithAdvice(syncError(m), "Check the credentials of both servers: pass --source-user or --dest-user USER:PASSWORD, "+
 			"or for SFTP --source-key or --dest-key. For a remote, use 'godwit remote set'.")
 	}
@@ -524,12 +523,12 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 	}
 	return &cli.Error{
 		Code:    string(errcode.State),
-		Message: "the run is paused",
+		Message: "sync run is paused",
 		Advice:  "To resume: " + f.resumeCommand(name),
 	}
 }
 
-// syncError returns the error that has stopped a run as a whole.
+// syncError returns the error that aborted the run.
 func syncError(m *pb.Sync) error {
 	e := &cli.Error{Code: m.GetError().GetCode(), Message: m.GetError().GetMessage()}
 	source, _ := progress.SyncEnds(m)
@@ -542,13 +541,13 @@ func syncError(m *pb.Sync) error {
 	return e
 }
 
-// syncProblems describes why a run is not complete.
+// syncProblems describes why a run is incomplete.
 func syncProblems(m *pb.Sync) string {
 	var failed, unstable, unlisted, kept string
 	if n := int(m.GetCounts().GetUnstable()); n > 0 {
 		unstable = cli.Counted(n, "file is", "files are") + " still changing"
 		if m.GetDoneFile() != "" {
-			unstable += " or held back"
+			unstable += " or waiting for a marker file"
 		}
 	}
 	if n := int(m.GetCounts().GetFailed()); n > 0 {

@@ -16,21 +16,21 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// NameOrAll accepts the name of one sync, or no argument if the flag --all is set.
+// NameOrAll requires exactly one sync name, or no arguments if --all is set.
 func NameOrAll(all *bool) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
 		case !*all:
 			return cli.Arguments(1, 1)(cmd, args)
 		case len(args) > 0:
-			return cli.Usagef("name a sync or pass --all, not both")
+			return cli.Usagef("specify either a sync name or --all, not both")
 		}
 		return nil
 	}
 }
 
-// ChangeSyncs calls change for each selected sync, even after a failure. It returns the changed syncs and the
-// first error, and prints the other errors.
+// ChangeSyncs calls change for each selected sync, continuing after errors. It returns the changed syncs and
+// the first error, and prints any other errors.
 func ChangeSyncs(ctx context.Context, a *cli.App, s *session.Session, selected func(*pb.Sync) bool,
 	change func(context.Context, string) (*pb.Sync, error),
 ) (changed []*pb.Sync, first error) {
@@ -64,7 +64,7 @@ func PrintSyncs(a *cli.App, changed []*pb.Sync) error {
 	})
 }
 
-// resumeAll resumes the paused syncs. Without a server, it then follows their runs, which would end with the command.
+// resumeAll resumes all paused syncs. Without a server, it also waits for them, since they stop when the command exits.
 func (r *Runner) resumeAll(ctx context.Context, s *session.Session, resume func(context.Context, string) (*pb.Sync, error)) error {
 	isPaused := func(m *pb.Sync) bool { return m.GetPaused() || (m.GetStatus() == pb.Sync_PAUSED && !m.GetDryRun()) }
 	resumed, first := ChangeSyncs(ctx, r.App, s, isPaused, resume)

@@ -15,8 +15,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// checkSourceBeforeLeaving refuses a detached sync whose local source does not exist, because its user would learn of
-// the mistake only hours later. An unfinished move may have renamed its source, and is resumed.
+// checkSourceBeforeLeaving rejects a detached sync whose local source does not exist, so that the user notices
+// right away. Unfinished moves are exempt, since they may have renamed the source.
 func (r *Runner) checkSourceBeforeLeaving(ctx context.Context, s *session.Session, want *pb.Sync) error {
 	path, isFile := place.FilePath(want.GetTemplate().GetSource().GetUrl())
 	if !r.Detached() || !s.Embedded() || !isFile {
@@ -31,10 +31,10 @@ func (r *Runner) checkSourceBeforeLeaving(ctx context.Context, s *session.Sessio
 	return &cli.Error{Code: string(errcode.SourceMissing), Message: cli.ShownPath(path) + " does not exist"}
 }
 
-// KeepSyncGoing follows a run of a sync for a keeper, and then the runs that were requested meanwhile, until the last
-// has ended, has been stopped by an error, or has been paused by a user. It returns the given run, or a later one
-// that has done its work again. It calls waiting while a run would have failed without patience. With inherited,
-// nobody has followed the run for an unknown time, as after a crash.
+// KeepSyncGoing drives a sync run, and any runs requested in the meantime, on behalf of a background worker
+// until the last one finishes, fails or is paused by the user. It returns the given run, or a later run that
+// superseded it. It calls waiting while a run keeps retrying through an outage. inherited indicates that the
+// run was unattended for an unknown time, such as after a crash.
 func KeepSyncGoing(
 	ctx context.Context, r *Runner, s *session.Session, run background.SyncRun, inherited bool, waiting func(Verdict),
 ) (*pb.Sync, error) {
@@ -56,15 +56,14 @@ func KeepSyncGoing(
 		if canceled := canceledForOtherDisk(append(earlier, last), run.Run); canceled != nil {
 			return canceled, nil
 		}
-		// Somebody else may have requested a run for other files, which says nothing about those that have failed.
-		// TestKeeperReportsItsOwnRun shows this.
-		// Nor does the run that has replaced a dropped one, because it has another disk or other settings.
+		// Ignore later partial runs, which may not cover the failed files (see TestWorkerReportsItsOwnRun). Also
+		// ignore a run that replaced a dropped one, since it uses a different disk or different settings.
 		dropped := result.GetReason() == syncs.ReasonDropped
 		if result == nil || (!last.GetPartial() && !isUpToDate(result) && !dropped) {
 			f.requireListed(last)
 			result = last
 		}
-		// A run that was resumed is followed by another, which lists the source again. The ticket has only the first.
+		// A resumed run is followed by a second run that lists the source again. The ticket records only the first.
 		m, err = s.Sync(ctx, run.Name)
 		if err == nil && (client.SyncActive(last) || m.GetRun() <= last.GetRun()) {
 			return result, nil
@@ -73,12 +72,12 @@ func KeepSyncGoing(
 	return nil, err
 }
 
-// isUpToDate reports whether a run has completed, and counts as a success. One that was resumed does not.
+// isUpToDate reports whether a run completed and counts as a successful sync. Resumed runs do not count.
 func isUpToDate(m *pb.Sync) bool {
 	return m.GetStatus() == pb.Sync_COMPLETED && (m.GetPartial() || !m.GetSuccessTime().AsTime().Before(m.GetFinishTime().AsTime()))
 }
 
-// CurrentRun returns a sync with the present state of one of its runs. Run 0 is the one that was requested last.
+// CurrentRun returns the sync with the current state of the given run. Run 0 selects the most recently requested run.
 func CurrentRun(ctx context.Context, s *session.Session, name string, run int32) (m *pb.Sync, err error) {
 	for m, err = range s.WatchSync(ctx, name, run) {
 		break

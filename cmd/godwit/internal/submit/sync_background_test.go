@@ -19,7 +19,7 @@ import (
 	"godwit/syncs"
 )
 
-// runsServer has a sync whose runs have ended.
+// runsServer is a fake server with one sync whose runs have all finished.
 type runsServer struct {
 	godwitv1connect.UnimplementedSyncServiceHandler
 	runs []*pb.Sync
@@ -33,7 +33,7 @@ func (s *runsServer) WatchSync(_ context.Context, req *connect.Request[pb.WatchS
 	return out.Send(s.runs[req.Msg.GetRun()-1])
 }
 
-func TestKeeperReportsItsOwnRun(t *testing.T) {
+func TestWorkerReportsItsOwnRun(t *testing.T) {
 	end := timestamppb.New(time.Unix(1e9, 0))
 	for name, c := range map[string]struct {
 		own, later *pb.Sync

@@ -11,12 +11,12 @@ import (
 	"godwit/transfer/place"
 )
 
-// mailboxHintDelay is how long a run may take before its user is told of [plan.MailboxLimit].
+// deleteOnReadHintDelay is how long a sync must run before the hint about delete-on-read servers is shown.
 const mailboxHintDelay = 5 * time.Second
 
-// mailboxHint decides when a command prints [plan.MailboxLimit].
+// deleteOnReadHint decides when to print the hint about delete-on-read servers.
 type mailboxHint struct {
-	// due is the earliest time at which the node is asked, or asked again.
+	// due is the earliest time for the next query to the node.
 	due   time.Time
 	given bool
 }
@@ -25,14 +25,14 @@ type syncExplainer interface {
 	ExplainSync(ctx context.Context, name string) (*pb.ExplainSyncResponse, error)
 }
 
-// applies reports whether the limit holds back a run. It returns true only once.
+// applies reports whether the limit for delete-on-read servers is slowing down the run. It returns true at most once.
 func (h *mailboxHint) applies(ctx context.Context, node syncExplainer, m *pb.Sync) bool {
 	overSSH := func(at *pb.Endpoint) bool { return place.SchemeOf(at.GetUrl()).SSH }
 	usesSFTP := overSSH(m.GetTemplate().GetSource()) || overSSH(m.GetTemplate().GetDestination())
 	if h.given || !usesSFTP || time.Now().Before(h.due) {
 		return false
 	}
-	why, _ := node.ExplainSync(ctx, m.GetName()) // the run does not depend on the hint
+	why, _ := node.ExplainSync(ctx, m.GetName()) // best effort
 	h.due = time.Now().Add(2 * mailboxHintDelay)
 	h.given = slices.ContainsFunc(why.GetReasons(), func(reason string) bool { return strings.Contains(reason, plan.MailboxLimit) })
 	return h.given

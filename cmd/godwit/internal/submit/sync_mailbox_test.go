@@ -12,7 +12,7 @@ import (
 	"godwit/syncs/plan"
 )
 
-// limitedBy explains a run that has one limit.
+// limitedBy is a fake syncExplainer that reports a single limit.
 type limitedBy string
 
 func (limit limitedBy) ExplainSync(context.Context, string) (*pb.ExplainSyncResponse, error) {
@@ -20,7 +20,7 @@ func (limit limitedBy) ExplainSync(context.Context, string) (*pb.ExplainSyncResp
 	return &pb.ExplainSyncResponse{Reasons: translate.SyncReasons(&syncs.State{}, run, []string{string(limit)})}, nil
 }
 
-func TestMailboxHintIsGivenOnceToALongRun(t *testing.T) {
+func TestDeleteOnReadHintShownOnce(t *testing.T) {
 	for _, c := range []struct {
 		limit         limitedBy
 		seconds, want int

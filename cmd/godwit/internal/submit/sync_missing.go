@@ -12,10 +12,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxExamined bounds the missing paths that are examined for a hint.
+// maxExamined limits the number of missing paths that are inspected to build a hint.
 const maxExamined = 20
 
-// lackedPaths returns the number of listed paths that a run has not found.
+// lackedPaths returns the number of listed paths that were not found in the source.
 func (f syncFollower) lackedPaths(m *pb.Sync) int32 {
 	if f.listsFiles || m.GetFilter().GetFileCount() > 0 || m.GetAttention().GetCode() == string(errcode.ListedMissing) {
 		return m.GetCounts().GetVanished()
@@ -23,8 +23,8 @@ func (f syncFollower) lackedPaths(m *pb.Sync) int32 {
 	return 0
 }
 
-// reportMissing warns of listed paths that the source does not have. If the run is incomplete for want of them,
-// it returns the error of the command.
+// reportMissing warns about listed paths that are missing from the source. It returns an error if they make the
+// run incomplete.
 func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
 	n := f.lackedPaths(m)
 	if n == 0 && m.GetReason() != syncs.NoListedPath {
@@ -44,13 +44,13 @@ func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
 	}
 	text := syncs.SomeListedMissing(int64(m.GetCounts().GetVanished()))
 	if i := slices.IndexFunc(missing, textfile.IsUntidyPath); i >= 0 {
-		text += fmt.Sprintf("; %q has a backslash or white space around it", missing[i])
+		text += fmt.Sprintf("; %q contains a backslash or surrounding whitespace", missing[i])
 	}
 	if f.strict && m.GetStatus() == pb.Sync_INCOMPLETE && syncProblems(m) == "" {
 		return &cli.Error{Code: cli.CodeSomeFailed, Message: text}
 	}
 	if !f.once {
-		text += "; for a list: " + f.command("report", m.GetName(), "--only", "vanished")
+		text += "; to list them: " + f.command("report", m.GetName(), "--only", "vanished")
 	}
 	f.App.Warn(text)
 	if m.GetReason() != syncs.NoListedPath {
@@ -59,7 +59,7 @@ func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
 	e := &cli.Error{
 		Code:    string(errcode.SourceMissing),
 		Message: m.GetReason(),
-		Advice:  "Paths are relative to SRC, have / between folders, and have no white space around them.",
+		Advice:  "Paths must be relative to SRC, use / as the separator, and have no surrounding whitespace.",
 	}
 	if len(missing) > 0 {
 		e.Message += fmt.Sprintf(", such as %q", missing[0])
@@ -67,8 +67,8 @@ func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
 	return e
 }
 
-// requireListed makes a strict run incomplete if the source has lacked a listed path. The node has already done that,
-// unless release 0.6.0 has created the sync: then only the ticket says that the run is strict.
+// requireListed marks a strict run as incomplete if a listed path was missing. The node normally does this, but
+// for syncs created by version 0.6.0 the strict flag is stored only in the background ticket.
 func (f syncFollower) requireListed(m *pb.Sync) {
 	mayBeIdle := (m.GetRemoveSource() || m.GetOutbox()) && m.GetRun() > 1
 	lacked := f.lackedPaths(m)

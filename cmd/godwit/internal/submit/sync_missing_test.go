@@ -8,7 +8,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-func TestTicketMakesARunOfAnEarlierReleaseStrict(t *testing.T) {
+func TestRequireListedForLegacySync(t *testing.T) {
 	for name, c := range map[string]struct {
 		follower   syncFollower
 		run        string

@@ -10,11 +10,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// printRunWarnings prints the warnings of a run, and its doubt about skipped links. With --quiet, links that an earlier
-// run has skipped too are not mentioned, because cron would mail that every night. The sync keeps its attention.
+// printRunWarnings prints a run's warnings, including those about skipped symlinks. With --quiet, symlinks that
+// a previous run also skipped are omitted to avoid repeated cron mail. The sync stays flagged.
 func (f syncFollower) printRunWarnings(ctx context.Context, m *pb.Sync) {
 	links := m.GetCounts().GetSkippedLinks()
-	unattended := f.Quiet.Quiet && !cli.IsTerminal(f.App.Stderr) // in a terminal, the doubt counts as seen
+	unattended := f.Quiet.Quiet && !cli.IsTerminal(f.App.Stderr) // on a terminal, the warning gets marked as seen
 	areKnown := unattended && links > 0 && links <= f.knownLinks(ctx, m)
 	for _, warning := range m.GetWarnings() {
 		if !areKnown || !syncs.IsLinkWarning(warning) {
@@ -27,9 +27,9 @@ func (f syncFollower) printRunWarnings(ctx context.Context, m *pb.Sync) {
 	}
 }
 
-// knownLinks returns the number of links that were skipped in the run before, or 0 if that is unknown. A script
-// that copies into a folder for each day has a new sync every night, so other syncs of the source count too. Dry runs
-// do not count, because they have not warned.
+// knownLinks returns the number of symlinks skipped by the previous run, or 0 if unknown. Other syncs with the
+// same source also count, since a script that copies to a dated folder creates a new sync each day. Dry runs
+// are ignored, since they print no warning.
 func (f syncFollower) knownLinks(ctx context.Context, m *pb.Sync) int32 {
 	if f.removed != nil && !f.removed.GetDryRun() && m.GetRun() == 1 {
 		return f.removed.GetCounts().GetSkippedLinks()
@@ -39,7 +39,7 @@ func (f syncFollower) knownLinks(ctx context.Context, m *pb.Sync) int32 {
 			if err != nil {
 				return 0
 			}
-			// A dry run that a later one has replaced is shown as canceled.
+			// A dry run that was replaced by a later one appears as canceled.
 			if before.GetDryRun() || before.GetStatus() == pb.Sync_CANCELED {
 				break
 			}

@@ -46,14 +46,14 @@ func TestPrintAnswerHint(t *testing.T) {
 	var b strings.Builder
 	r := &Runner{Target: session.Target{DataDir: "/my data"}}
 	r.printAnswerHint(&b, &pb.Transfer{Id: "x", Direction: pb.Transfer_UPLOAD, Response: &pb.Response{BodyBytes: 70 << 10}})
-	if b.String() != "The response has 70.0 KiB: godwit transfer cat x --data-dir '/my data'\n" {
+	if b.String() != "To view the response (70.0 KiB): godwit transfer cat x --data-dir '/my data'\n" {
 		t.Errorf("printAnswerHint printed %q, want %q",
-			b.String(), "The response has 70.0 KiB: godwit transfer cat x --data-dir '/my data'\n")
+			b.String(), "To view the response (70.0 KiB): godwit transfer cat x --data-dir '/my data'\n")
 	}
 }
 
-// TestAcquireUploads checks that the series continues after the newest upload of the same file,
-// however many uploads there were.
+// TestAcquireUploads checks that a new upload gets the ID after the latest upload of the same file, regardless
+// of how many uploads exist.
 func TestAcquireUploads(t *testing.T) {
 	over := func(id string) *pb.Transfer { return &pb.Transfer{Id: id, Status: pb.Transfer_CANCELED} }
 	for name, c := range map[string]struct {

@@ -17,17 +17,17 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// VerboseUsage is the help of --verbose.
+// VerboseUsage is the help text for --verbose.
 const VerboseUsage = "print a line for each file that is copied, deleted or removed"
 
-// changesPoll is the shortest time between two requests for the files of an unfinished run.
+// changesPoll is the minimum interval between polls for changed files while a sync is running.
 const changesPoll = 250 * time.Millisecond
 
-// maxEarlyRemovals is how many removed sources are printed before the end of their run. Removed markers
-// may also be printed only at the end.
+// maxEarlyRemovals limits the number of removed source files printed before the run finishes. Removed marker
+// files may also be deferred until the end.
 const maxEarlyRemovals = 100_000
 
-// fileOutput returns where --verbose writes. Standard output may be needed for one JSON or YAML document.
+// fileOutput returns the writer for --verbose. Standard output is reserved if the format is JSON or YAML.
 func (r *Runner) fileOutput() io.Writer {
 	if r.App.Structured() {
 		return r.App.Stderr
@@ -35,7 +35,7 @@ func (r *Runner) fileOutput() io.Writer {
 	return r.App.Stdout
 }
 
-// fileLister returns the function that prints a completed transfer of a list. It is safe for concurrent use.
+// fileLister returns a function that prints a completed transfer. The function is safe for concurrent use.
 func (r *Runner) fileLister(display progress.Display) func(*pb.Transfer) {
 	var mu sync.Mutex
 	return func(t *pb.Transfer) {
@@ -44,7 +44,7 @@ func (r *Runner) fileLister(display progress.Display) func(*pb.Transfer) {
 		}
 		line := progress.Verb(t) + " " + progress.Source(t) + " to " + progress.Destination(t)
 		if !r.Quiet.Quiet && cli.IsTerminal(r.fileOutput()) && cli.IsTerminal(r.App.Stderr) {
-			display.Note(line) // above the bars
+			display.Note(line) // print above the progress bars
 			return
 		}
 		mu.Lock()
@@ -53,20 +53,20 @@ func (r *Runner) fileLister(display progress.Display) func(*pb.Transfer) {
 	}
 }
 
-// changeLister prints each copy, deletion and removal of one run of a sync once, as the batches end.
+// changeLister prints each file that a sync run copies, deletes or removes exactly once, as batches finish.
 type changeLister struct {
 	*Runner
 	session *session.Session
 	display *progress.Sync
 	polled  time.Time
-	// run is the number of the run, or 0 until it is known.
+	// run is the run number, or 0 if not yet known.
 	run int32
 
-	// The copies up to the path lastCopy are printed, except for those in later, which had failed or were unstable then.
+	// All copies up to the path lastCopy have been printed, except those in later, which had failed or were still changing.
 	lastCopy string
 	later    map[string]bool
-	// gone counts the printed deletions or removals, and lastGone is the greatest of their paths. A run deletes in
-	// the order of the paths, but may remove sources in several passes, so removed has each printed removal.
+	// gone counts the printed deletions and removals, and lastGone is their greatest path. Deletions happen in
+	// path order, but sources may be removed in several passes, so removed tracks each printed removal.
 	gone     int32
 	lastGone string
 	removed  map[string]bool
@@ -77,7 +77,7 @@ func (r *Runner) newChangeLister(s *session.Session, display *progress.Sync, run
 }
 
 func (l *changeLister) update(ctx context.Context, m *pb.Sync) {
-	if l.Verbose && l.run != 0 && l.run != m.GetRun() { // another run has taken its place
+	if l.Verbose && l.run != 0 && l.run != m.GetRun() { // the run was replaced by another
 		ended := proto.CloneOf(m)
 		ended.Run = l.run
 		l.printAfter(ctx, ended, "")
@@ -98,14 +98,14 @@ func (l *changeLister) update(ctx context.Context, m *pb.Sync) {
 	}
 }
 
-// printAfter prints what is new among the changes after a path.
+// printAfter prints any new changes whose paths sort after the given path.
 func (l *changeLister) printAfter(ctx context.Context, m *pb.Sync, after string) {
 	defer func() { l.polled = time.Now() }()
 	active := client.SyncActive(m)
 	for e, err := range l.session.SyncChanges(ctx, m.GetName(), m.GetRun(), after) {
 		if err != nil {
-			if !active { // no later call makes up for it
-				l.App.Warn("the list of files is incomplete: " + cli.Describe(err).GetMessage())
+			if !active { // this was the last poll
+				l.App.Warn("failed to list all changed files: " + cli.Describe(err).GetMessage())
 			}
 			return
 		}
@@ -118,7 +118,7 @@ func (l *changeLister) printAfter(ctx context.Context, m *pb.Sync, after string)
 	}
 }
 
-// takeCopy reports whether an entry is a copy that has to be printed, and notes it as printed.
+// takeCopy reports whether e is a copied file that has not been printed yet, and marks it as printed.
 func (l *changeLister) takeCopy(e *pb.SyncEntry) bool {
 	path := exactPath(e)
 	switch {
@@ -133,7 +133,7 @@ func (l *changeLister) takeCopy(e *pb.SyncEntry) bool {
 	return false
 }
 
-// takeDeletion is like takeCopy for a file of the destination that was deleted.
+// takeDeletion is like takeCopy for files deleted from the destination.
 func (l *changeLister) takeDeletion(e *pb.SyncEntry) bool {
 	path := exactPath(e)
 	if e.GetOutcome() != pb.SyncEntry_DELETED || e.GetPending() || path <= l.lastGone {
@@ -143,7 +143,7 @@ func (l *changeLister) takeDeletion(e *pb.SyncEntry) bool {
 	return true
 }
 
-// takeRemoval is like takeCopy for a source that was removed.
+// takeRemoval is like takeCopy for files removed from the source.
 func (l *changeLister) takeRemoval(e *pb.SyncEntry, active bool) bool {
 	path := exactPath(e)
 	if !e.GetSourceRemoved() || l.removed[path] {

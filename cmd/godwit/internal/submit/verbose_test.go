@@ -20,7 +20,7 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
-// changesServer lists the changes of a run.
+// changesServer is a fake server that lists the files changed by a sync run.
 type changesServer struct {
 	godwitv1connect.UnimplementedSyncServiceHandler
 	entries atomic.Pointer[[]*pb.SyncEntry]
@@ -36,7 +36,7 @@ func (s *changesServer) ListSyncEntries(_ context.Context, req *connect.Request[
 	return out.Send(res)
 }
 
-// set takes changes of the form PATH=OUTCOME, with a minus sign at the end if the source is removed.
+// set replaces the changes. Each has the form PATH=OUTCOME, followed by "-" if the source was removed.
 func (s *changesServer) set(changes string) *pb.Sync {
 	m := &pb.Sync{Status: pb.Sync_RUNNING, RunTime: timestamppb.Now(), Counts: &pb.SyncCounts{}, Progress: &pb.SyncProgress{FilesDone: 1}}
 	var entries []*pb.SyncEntry
@@ -55,7 +55,7 @@ func (s *changesServer) set(changes string) *pb.Sync {
 	return m
 }
 
-func TestVerbosePrintsEachChangeOnceDuringTheRun(t *testing.T) {
+func TestVerbosePrintsEachChangeOnce(t *testing.T) {
 	changes := &changesServer{}
 	_, handler := godwitv1connect.NewSyncServiceHandler(changes)
 	server := httptest.NewServer(handler)

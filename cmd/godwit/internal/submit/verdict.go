@@ -10,18 +10,18 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Verdict is how a transfer or a run has ended. A waiting command and a keeper both report it, so --detach
-// cannot change an outcome.
+// Result is the final result of a transfer or sync run. Foreground commands and background workers both use it,
+// so --detach does not affect the reported outcome.
 type Verdict struct {
-	// Name identifies the work for a person. Status is its value of GODWIT_STATUS.
+	// Name is the job's display name. Status is the value for GODWIT_STATUS.
 	Name, Status string
-	// Err is the error with which a waiting command exits. It is nil if the work has completed.
+	// Err is the error that a foreground command exits with, or nil if the job completed.
 	Err error
-	// Attention is the field of the work. Without Err, it is a doubt.
+	// Attention is the job's attention field. If Err is nil, it is a warning.
 	Attention *pb.Error
 }
 
-// JudgeTransfer returns the verdict on a transfer that has ended, or would have failed without patience.
+// TransferResult returns the result of a transfer that has finished or exhausted its normal retries.
 func JudgeTransfer(t *pb.Transfer) Verdict {
 	v := Verdict{Name: t.GetId(), Status: t.GetStatus().String(), Err: failureOf(t), Attention: t.GetAttention()}
 	if t.GetDestination() != nil {
@@ -33,19 +33,19 @@ func JudgeTransfer(t *pb.Transfer) Verdict {
 	return v
 }
 
-// stillWaiting returns the error of a command that does not wait for patient work, because released scripts expect
-// a failure at this point. The argument stop is the command that ends the work.
+// stillWaiting returns the error for a job that keeps retrying after the command stops waiting. Existing
+// scripts expect a failure at this point. stop is the command line that cancels the job.
 func stillWaiting(cause *pb.Error, stop string) error {
 	e := &cli.Error{
 		Code:    cause.GetCode(),
-		Message: cause.GetMessage() + "; the work continues automatically",
+		Message: cause.GetMessage() + "; retrying automatically",
 		Advice:  "To stop it: " + stop,
 	}
 	return cli.WithExit(e, cli.ExitOf(client.CodeCanceled))
 }
 
-// LeftWaiting replaces the error of stillWaiting if the work is not in the background. Such work stops with its command,
-// so a user who walked away would find it unfinished. The argument resume is the command that hands it over.
+// LeftWaiting is like stillWaiting, but for a foreground job, which stops when the command exits. resume is the
+// command line that continues the job in the background.
 func LeftWaiting(cause *pb.Error, resume string) error {
 	e := &cli.Error{
 		Code:    cause.GetCode(),
@@ -55,7 +55,7 @@ func LeftWaiting(cause *pb.Error, resume string) error {
 	return cli.WithExit(e, cli.ExitOf(client.CodeCanceled))
 }
 
-// JudgeRun returns the verdict on a run that has ended or has stopped.
+// RunResult returns the result of a sync run that has finished or stopped.
 func (r *Runner) JudgeRun(m *pb.Sync) Verdict {
 	_, destination := progress.SyncEnds(m)
 	v := Verdict{
@@ -64,19 +64,19 @@ func (r *Runner) JudgeRun(m *pb.Sync) Verdict {
 		Err:       syncFollower{Runner: r}.outcome(m),
 		Attention: m.GetAttention(),
 	}
-	if m.GetStatus() == pb.Sync_PAUSED { // an error has stopped the run, and nothing resumes it unasked
+	if m.GetStatus() == pb.Sync_PAUSED { // stopped by an error; it will not resume automatically
 		v.Status = pb.Sync_FAILED.String()
 	}
 	return v
 }
 
-// String describes the verdict in one sentence.
+// String returns a one-line summary of the result.
 func (v Verdict) String() string {
 	text := v.Name + ": " + cli.Lowered(v.Status)
 	switch {
 	case v.Status == pb.Transfer_CANCELED.String():
 	case v.Status == pb.Transfer_QUEUED.String(), v.Status == pb.Sync_RUNNING.String():
-		text = v.Name + ": waiting, and continues automatically: " + v.Attention.GetMessage()
+		text = v.Name + ": will retry automatically: " + v.Attention.GetMessage()
 	case v.Err != nil:
 		text += ": " + cli.Describe(v.Err).GetMessage()
 	case v.Attention != nil:

@@ -15,8 +15,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// verifyKept checks a destination that version 0.6.0 has kept unexamined because of --if-exists skip. A later
-// node examines the file itself, and reports its size.
+// verifyKept verifies a file that a version 0.6.0 node skipped without checking because of --if-exists skip.
+// Newer nodes check the file themselves and report its size.
 func verifyKept(ctx context.Context, s *session.Session, t, want *pb.Transfer) error {
 	if !keptWhatExisted(t) || t.GetDirection() == pb.Transfer_UPLOAD || t.GetProgress().GetBytesDone() > 0 {
 		return nil
@@ -27,8 +27,8 @@ func verifyKept(ctx context.Context, s *session.Session, t, want *pb.Transfer) e
 	return verifySize(s, t, want)
 }
 
-// verifySize returns an error unless the result of a completed download has the declared size, if
-// there is one. The size of a kept destination is known only on this machine.
+// verifySize returns an error if a completed download does not have the expected size, when one is set. The
+// size of a skipped file can be checked only if it is local.
 func verifySize(s *session.Session, t, want *pb.Transfer) error {
 	if want.ExpectedSize == nil {
 		return nil
@@ -49,14 +49,14 @@ func verifySize(s *session.Session, t, want *pb.Transfer) error {
 	return &cli.Error{
 		Code:    string(code),
 		Advice:  "Correct the size in the list, or remove the file.",
-		Message: fmt.Sprintf("%s exists and has %d bytes, but %d were expected", cli.ShownPlace(want.GetDestination().GetUrl()), size, want.GetExpectedSize()),
+		Message: fmt.Sprintf("%s already exists with the wrong size: got %d bytes, expected %d", cli.ShownPlace(want.GetDestination().GetUrl()), size, want.GetExpectedSize()),
 	}
 }
 
 func declaresChecksum(t *pb.Transfer) bool { return proto.Size(t.GetChecksums()) > 0 }
 
-// verifyResult is like [resultInPlace], but fails if the result lacks a declared checksum. A local file is always
-// read. Any other result is read only if the node cannot show that it is intact.
+// verifyResult is like [resultInPlace], but also verifies the expected checksums. Local files are always read;
+// other files are read only if the node cannot confirm that they are intact.
 func verifyResult(ctx context.Context, s *session.Session, t, want *pb.Transfer) (inPlace bool, err error) {
 	var trusted *pb.Checksums
 	if declaresChecksum(want) && localFile(s, want) == "" && !keptWhatExisted(t) {
@@ -67,7 +67,7 @@ func verifyResult(ctx context.Context, s *session.Session, t, want *pb.Transfer)
 			return true, nil
 		}
 		if code := errcode.Code(client.CodeOf(err)); code == errcode.NodeOutdated || code == errcode.JSON {
-			trusted = t.GetChecksums() // a server of 0.8.0 has only its record
+			trusted = t.GetChecksums() // a 0.8.0 server can only provide the recorded checksums
 		}
 	}
 	if inPlace, err = resultInPlace(ctx, s, t); err != nil || !inPlace {
@@ -76,8 +76,8 @@ func verifyResult(ctx context.Context, s *session.Session, t, want *pb.Transfer)
 	return true, verifyChecksums(ctx, s, t, want, trusted)
 }
 
-// verifyChecksums returns an error unless the result of a completed download has all declared checksums. It reads
-// the result for those that trusted lacks.
+// verifyChecksums returns an error if a completed download does not match all expected checksums. It reads the
+// file to compute any that are not in trusted.
 func verifyChecksums(ctx context.Context, s *session.Session, t, want *pb.Transfer, trusted *pb.Checksums) (err error) {
 	path := localFile(s, want)
 	checked := digestsOf(trusted)
@@ -98,16 +98,16 @@ func verifyChecksums(ctx context.Context, s *session.Session, t, want *pb.Transf
 	return nil
 }
 
-// wrongChecksum returns the error for an earlier result that lacks the checksum of want.
+// wrongChecksum returns the error for an existing file that does not match the expected checksum.
 func wrongChecksum(want *pb.Transfer) error {
 	e := &cli.Error{
 		Code:    string(errcode.Mismatch),
-		Message: cli.ShownPlace(want.GetDestination().GetUrl()) + " exists, but does not have the expected checksum",
+		Message: cli.ShownPlace(want.GetDestination().GetUrl()) + " already exists but does not match the expected checksum",
 	}
 	switch {
 	case request.IsDerivedID(want.GetId()):
 		e.Advice = "To download the file again, add --if-exists overwrite."
-	case overwrites(want): // only the id prevents the download
+	case overwrites(want): // only the ID conflict prevents downloading again
 		e.Code = string(errcode.IDConflict)
 		e.Advice = "To download the file again, choose another --id."
 	default:
@@ -116,7 +116,7 @@ func wrongChecksum(want *pb.Transfer) error {
 	return e
 }
 
-// digestsOf returns the hexadecimal digests by algorithm; a missing digest is "".
+// digestsOf returns the hex digests keyed by algorithm. Missing digests are empty strings.
 func digestsOf(c *pb.Checksums) map[string]string {
 	return map[string]string{
 		"sha512": c.GetSha512(),

@@ -11,28 +11,28 @@ import (
 	"godwit/transfer"
 )
 
-// describeWebhook prints the generated secret of a new transfer, or warns that there will be no event.
+// describeWebhook prints the generated webhook secret for a new transfer, or warns that no event will be sent.
 func (r *Runner) describeWebhook(want *pb.Transfer, found acquired) {
 	hook := found.transfer.GetWebhook()
 	switch {
 	case want.GetWebhook() == nil:
 	case found.done:
-		r.App.Warn("the file is already complete, so --webhook sends no new event")
+		r.App.Warn("ignoring --webhook: transfer is already complete")
 	case hook == nil:
-		r.App.Warn("the transfer was already running without a webhook, so --webhook sends no event")
+		r.App.Warn("ignoring --webhook: transfer was already started without a webhook")
 	case hook.GetSecret() != "":
-		fmt.Fprintf(r.App.Stderr, "The secret that signs the webhook's deliveries: %s\n", hook.GetSecret())
+		fmt.Fprintf(r.App.Stderr, "Webhook signing secret: %s\n", hook.GetSecret())
 	}
 }
 
-// AwaitWebhook keeps an embedded node running until it has tried to report the end of a transfer, which may be nil.
+// AwaitWebhook keeps the embedded node running until it has tried to deliver the webhook for t, which may be nil.
 func (r *Runner) AwaitWebhook(ctx context.Context, s *session.Session, t *pb.Transfer) {
 	if t.GetWebhook() != nil && t.GetFinishTime() != nil && s.Embedded() {
 		r.awaitTask(ctx, s, transfer.WebhookTaskID(t.GetId(), t.GetFinishTime().AsTime()))
 	}
 }
 
-// awaitTask keeps the embedded node running until a task has had an attempt, and none is in progress.
+// awaitTask keeps the embedded node running until the task has been attempted at least once and is not running.
 func (r *Runner) awaitTask(ctx context.Context, s *session.Session, id string) {
 	ctx, cancel := context.WithTimeout(ctx, taskTimeout)
 	defer cancel()
@@ -51,5 +51,5 @@ func (r *Runner) awaitTask(ctx context.Context, s *session.Session, id string) {
 		case <-ctx.Done():
 		}
 	}
-	r.App.Warn("the webhook was not delivered: " + why + "; see 'godwit task show " + id + "'")
+	r.App.Warn("failed to deliver webhook: " + why + "; see 'godwit task show " + id + "'")
 }
