@@ -32,11 +32,11 @@ func newCertsInit(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init DIR",
 		Short: "Create a CA, the shared cluster keys and an API token",
-		Long: `Create a CA that is valid for 10 years, the keys that all nodes share, and an API token in the folder
+		Long: `Create a CA (valid for 10 years), the shared cluster keys and an API token in the folder
 DIR. Existing files are never overwritten.
 
-Anyone with this folder can join the cluster and read its secrets. Keep the folder on a machine that
-runs no node, and back it up.`,
+Anyone with this folder can join the cluster and read its secrets. Store it on a machine that
+does not run a node, and back it up.`,
 		Example: `  godwit certs init certs`,
 		Args:    cli.Arguments(1, 1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -46,7 +46,7 @@ runs no node, and back it up.`,
 					return &cli.Error{
 						Code:    cli.CodeUnreadable,
 						Message: err.Error(),
-						Advice:  "The folder is incomplete: restore the missing files, or move the folder away.",
+						Advice:  "The folder is incomplete: restore the missing files, or rename the folder.",
 						Err:     err,
 					}
 				}
@@ -72,9 +72,9 @@ func newCertsNode(a *cli.App) *cobra.Command {
 years and signed by the CA from 'godwit certs init DIR'. Each HOST is a DNS name or an address at
 which nodes and clients reach the node; the default is NAME. Loopback addresses are always included.
 
-The token and the keys are copies of those in DIR, so when you change one on the nodes, change it in DIR too.
+The token and keys are copied from DIR. If you change them on the nodes, update DIR too.
 
-To renew a certificate, move the node's folder away, run this command again, copy node.pem and node.key
+To renew a certificate, rename the node's folder, run this command again, copy node.pem and node.key
 to the node and send the node SIGHUP.`,
 		Example: `  godwit certs node certs n1=10.0.0.1,n1.example.com n2=10.0.0.2 n3=10.0.0.3
   godwit certs node certs n1 n2 n3`,
@@ -82,7 +82,7 @@ to the node and send the node SIGHUP.`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			for _, path := range secret.ChangedCopies(args[0]) {
 				original := filepath.Join(args[0], filepath.Base(path))
-				a.Warn(fmt.Sprintf("%s was changed after %s, of which new nodes get a copy; if that is retired, replace it and the new copies", path, original))
+				a.Warn(fmt.Sprintf("%s is newer than %s, which is copied to new nodes; if the original is obsolete, replace it and the new copies", path, original))
 			}
 			var all []secret.Bundle
 			for _, arg := range args[1:] {
@@ -110,7 +110,7 @@ func hostList(arg, list string) ([]string, error) {
 	case list != "":
 		return strings.Split(list, ","), nil
 	case strings.Contains(arg, "="):
-		return nil, cli.Usagef("%q: a host is missing after the =", arg)
+		return nil, cli.Usagef("%q: missing host after '='", arg)
 	}
 	return nil, nil
 }
@@ -120,7 +120,7 @@ func newCertsClient(a *cli.App) *cobra.Command {
 		Use:   "client DIR NAME",
 		Short: "Create a folder with a client certificate and the API token",
 		Long: `Create a folder DIR/NAME with the API token and a client certificate that is valid for 2 years and
-signed by the CA from 'godwit certs init DIR'. Nodes with --tls-ca refuse clients without such a
+signed by the CA from 'godwit certs init DIR'. Nodes with --tls-ca reject clients without such a
 certificate.`,
 		Example: `  godwit certs client certs alice`,
 		Args:    cli.Arguments(2, 2),
@@ -174,7 +174,7 @@ func certsError(err error) error {
 		return &cli.Error{
 			Code:    cli.CodeFileExists,
 			Message: err.Error(),
-			Advice:  "Move the existing file away, or choose another name.",
+			Advice:  "Move the existing file, or choose a different name.",
 			Err:     err,
 		}
 	case errors.Is(err, secret.ErrAuthority) && errors.Is(err, fs.ErrNotExist):

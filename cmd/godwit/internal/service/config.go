@@ -27,35 +27,35 @@ func (n *nodeFlags) add(cmd *cobra.Command) {
 	// The defaults of these two depend on other settings, and are filled in later.
 	c.RemoteAddr = ""
 	c.GossipAddr = ""
-	fs.StringVar(&c.Advertise, "advertise", "", "`host` at which other nodes reach this node (default: the listen address)")
-	fs.StringSliceVar(&c.Join, "join", nil, "join the nodes at these gossip addresses, `host:port,…` (default: those that the state store names)")
-	fs.StringVar(&c.GossipKeyFile, "gossip-key-file", "", "`file` with the 32-byte key that encrypts gossip, the same on all nodes")
+	fs.StringVar(&c.Advertise, "advertise", "", "`host` to advertise to other nodes (default: the listen address)")
+	fs.StringSliceVar(&c.Join, "join", nil, "join the nodes at these gossip addresses, `host:port,…` (default: the nodes listed in the state store)")
+	fs.StringVar(&c.GossipKeyFile, "gossip-key-file", "", "`file` with the 32-byte gossip encryption key, shared by all nodes")
 	c.GossipProbeInterval = config.DefaultGossipProbeInterval
-	fs.Var(cli.DurationValue(&c.GossipProbeInterval), "gossip-probe-interval", "how often gossip probes another node")
+	fs.Var(cli.DurationValue(&c.GossipProbeInterval), "gossip-probe-interval", "interval between gossip probes")
 	c.GossipProbeTimeout = config.DefaultGossipProbeTimeout
-	fs.Var(cli.DurationValue(&c.GossipProbeTimeout), "gossip-probe-timeout", "how long a node may take to respond to a probe before it is suspected")
-	fs.IntVar(&c.GossipSuspicion, "gossip-suspicion", config.DefaultGossipSuspicion, "number of probe intervals after which a suspected node counts as dead")
+	fs.Var(cli.DurationValue(&c.GossipProbeTimeout), "gossip-probe-timeout", "probe timeout after which a node is marked as suspect")
+	fs.IntVar(&c.GossipSuspicion, "gossip-suspicion", config.DefaultGossipSuspicion, "number of probe intervals before a suspect node is declared dead")
 	fs.IntVar(&c.Slots, "slots", config.DefaultSlots, "maximum number of concurrent transfers")
 	fs.StringVar(&c.LimitRate, "limit-rate", "", "maximum total `rate` in bytes per second, such as 10M, 1M:10M (up:down) or the schedule \"08:00,1M 19:00,off\"")
-	fs.Var((*cli.HostConnections)(&c.HostConnections), "host-connections", "maximum number of connections of all nodes to each server or bucket (default automatic)")
-	fs.Var((*cli.RequestRate)(&c.RequestRate), "request-rate", "maximum number of requests per second of all nodes to each server or bucket")
-	fs.Var((*cli.Bytes)(&c.MinFreeDisk), "min-free-disk", "pause downloads to a disk that has less free space than this, such as 10G")
-	fs.Var((*cli.Bytes)(&c.MinFreeMemory), "min-free-memory", "pause all transfers while the machine has less free memory than this, such as 512M")
+	fs.Var((*cli.HostConnections)(&c.HostConnections), "host-connections", "cluster-wide connection limit per server or bucket (default automatic)")
+	fs.Var((*cli.RequestRate)(&c.RequestRate), "request-rate", "cluster-wide limit on requests per second per server or bucket")
+	fs.Var((*cli.Bytes)(&c.MinFreeDisk), "min-free-disk", "pause downloads when free disk space falls below this size, such as 10G")
+	fs.Var((*cli.Bytes)(&c.MinFreeMemory), "min-free-memory", "pause all transfers when free memory falls below this size, such as 512M")
 	c.Retention = config.DefaultRetention
-	fs.Var(cli.DurationValue(&c.Retention), "retention", "how long to keep the record of a finished transfer")
-	fs.Var(cli.DurationValue(&c.RetryFor), "retry-for", "how long transfers and syncs keep retrying without progress, unless they have --retries or --retry-for")
+	fs.Var(cli.DurationValue(&c.Retention), "retention", "how long to keep records of finished transfers")
+	fs.Var(cli.DurationValue(&c.RetryFor), "retry-for", "how long transfers and syncs keep retrying without progress, unless --retries or --retry-for is set")
 	fs.Var((*cli.Bytes)(&c.MemoryBudget), "memory-budget", "memory for transfer buffers")
 	fs.StringArrayVar(&c.EgressAllow, "egress-allow", nil, "allow connections to this non-public network, in `CIDR` notation (repeatable)")
 	fs.StringVar(&c.Proxy, "proxy", "", "use the proxy at this `URL` for downloads, uploads and webhooks: http://, https:// or socks5://, with an optional USER:PASSWORD@")
 	fs.StringSliceVar(&c.NoProxy, "no-proxy", nil, "comma-separated `hosts`, domains and networks to reach without the proxy")
-	fs.StringVar(&c.KnownHosts, "known-hosts", config.SystemKnownHosts, "`file` with the host keys of SFTP servers, in the format of known_hosts")
+	fs.StringVar(&c.KnownHosts, "known-hosts", config.SystemKnownHosts, "`file` with SFTP host keys in known_hosts format")
 	fs.StringVar(&c.KeysDir, "keys-dir", "", "`folder` from 'godwit certs node' with the token, certificates and keys; with --advertise, listen for other nodes on all interfaces")
 	fs.StringVar(&c.APITokenFile, "api-token-file", "", "`file` with the API bearer tokens, one per line")
-	fs.StringVar(&c.AuditLog, "audit-log", "", "append a JSON line for each change, read of content and refusal to this `file`; - is standard output")
-	fs.StringVar(&c.TLSCert, "tls-cert", "", "PEM `file` with the TLS certificate of the API")
+	fs.StringVar(&c.AuditLog, "audit-log", "", "append a JSON audit log of changes, content reads and denied requests to this `file` (- for standard output)")
+	fs.StringVar(&c.TLSCert, "tls-cert", "", "PEM `file` with the API's TLS certificate")
 	fs.StringVar(&c.TLSKey, "tls-key", "", "PEM `file` with the private key for --tls-cert")
 	fs.StringVar(&c.TLSCA, "tls-ca", "", "require client certificates signed by the CA in this PEM `file`")
-	fs.BoolVar(&c.NoUI, "no-ui", false, "disable the web page")
+	fs.BoolVar(&c.NoUI, "no-ui", false, "disable the web UI")
 	fs.BoolVar(&c.Insecure, "insecure", false, "allow the API to listen on a non-loopback address without a token and TLS")
 }
 
@@ -67,8 +67,8 @@ func (n *nodeFlags) addStores(cmd *cobra.Command) {
 	fs.StringVar(&c.DataDir, "data-dir", "", "`folder` for this node's data (default "+config.ShownDataDir+")")
 	fs.StringVar(&c.StateStore, "state-store", "", "`URL` of the state store, dir:///path, s3://bucket/prefix?endpoint=… or postgres://user@host/database (default: in the data folder)")
 	fs.StringArrayVar(&c.FileRoots, "file-root", nil, "allow transfers to read and write files below this `folder` (repeatable)")
-	fs.StringVar(&c.SecretsKeyFile, "secrets-key-file", "", "`file` with the 32-byte keys of stored secrets, one per line; the first encrypts (default: generated in the data folder)")
-	cli.AddLogLevel(cmd, &c.LogLevel, "info", "minimum level of log messages on standard error")
+	fs.StringVar(&c.SecretsKeyFile, "secrets-key-file", "", "`file` with 32-byte encryption keys for stored secrets, one per line; the first is used to encrypt (default: generated in the data folder)")
+	cli.AddLogLevel(cmd, &c.LogLevel, "info", "minimum log level")
 }
 
 // config returns the configuration. The order of precedence is flags, environment, file, defaults.
@@ -105,7 +105,7 @@ func absoluteRoots(roots []string) ([]string, error) {
 	absolute := make([]string, len(roots))
 	for i, root := range roots {
 		if root == "" { // an unset variable in a script must not open the current folder
-			return nil, config.Errorf("file-root", "is empty; the current folder is written as a dot")
+			return nil, config.Errorf("file-root", "must not be empty; use '.' for the current folder")
 		}
 		var err error
 		if absolute[i], err = abspath.Of(root); err != nil {

@@ -17,8 +17,8 @@ func NewDoctor(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check a node's configuration and stores for problems",
-		Long: `Check the setup that a node with the same flags would use: file permissions, the certificate, the
-guarantees of the state store, and the destinations. Running nodes are asked for their warnings.
+		Long: `Check the setup that a node with the same flags would use: file permissions, certificate, state
+store consistency and destinations. Warnings from running nodes are also shown.
 The check writes small test records and objects and removes them.`,
 		Example: `  godwit doctor --file-root /srv/files
   godwit doctor --state-store 's3://state/godwit?endpoint=http://127.0.0.1:7070' --bucket results`,
@@ -34,7 +34,7 @@ The check writes small test records and objects and removes them.`,
 				return err
 			}
 			if !report.Safe() {
-				return &cli.Error{Code: cli.CodeDoctor, Message: "a node with this configuration would not be safe"}
+				return &cli.Error{Code: cli.CodeDoctor, Message: "configuration is not safe to use"}
 			}
 			return nil
 		},

@@ -1,4 +1,4 @@
-// Package service has the commands that run a node and manage its configuration, state store and
+// Package service implements the commands that run a node and manage its configuration, state store and
 // certificates.
 package service
 
@@ -24,10 +24,10 @@ func NewServe(a *cli.App) *cobra.Command {
 	var flags nodeFlags
 	cmd := &cobra.Command{
 		Use:   "serve",
-		Short: "Run a node of the service, with its API and web page",
-		Long: `Run a node, which serves the API and the web page and runs transfers.
+		Short: "Run a service node with the API and web UI",
+		Long: `Run a node, which serves the API and web UI and runs transfers.
 
-Flags take precedence over GODWIT_… variables, and those over the --config file. The keys of that file
+Flags override GODWIT_… variables, which override the --config file. The keys in that file
 are the flag names; it also defines commands and notification channels.
 
 Nodes with the same --state-store form one service: any node accepts any request, and if a node dies
@@ -61,7 +61,7 @@ folders as --file-root.`,
 			url := scheme + "://" + n.Addr()
 			fmt.Fprintln(a.Stdout, url)
 			if !cfg.NoUI { // scripts expect nothing but the address on standard output
-				cfg.Logger.InfoContext(cmd.Context(), "serving the web page", slog.String("url", url+ui.Path))
+				cfg.Logger.InfoContext(cmd.Context(), "serving web UI", slog.String("url", url+ui.Path))
 			}
 			err = n.Run(cmd.Context())
 			if cmd.Context().Err() != nil && cli.StoppedWaiting(err) {
@@ -85,7 +85,7 @@ func warnOfProxyVariables(ctx context.Context, a *cli.App, cfg *config.Config) {
 	for _, lower := range []string{"all_proxy", "http_proxy", "https_proxy", "ftp_proxy", "sftp_proxy"} {
 		for _, name := range []string{lower, strings.ToUpper(lower)} {
 			if value, _ := a.Lookup(name); value != "" {
-				cfg.Logger.WarnContext(ctx, "transfers connect directly: a node takes its proxy from --proxy, not from the environment",
+				cfg.Logger.WarnContext(ctx, "ignoring proxy environment variables: use --proxy to configure a proxy",
 					slog.String("variable", name))
 				return
 			}

@@ -78,8 +78,8 @@ func newStateImport(a *cli.App) *cobra.Command {
 first, including those that use the old store. Transfers resume from the restored records and the
 data at their destinations.
 
-The output names the tokens and bindings that are valid again. Revoke those that were revoked after
-the backup. With --replace, those that the replaced store has revoked stay revoked.`,
+The output lists the restored tokens and bindings. Revoke any that had been revoked after
+the backup was made. With --replace, revocations in the replaced store are preserved.`,
 		Example: `  godwit state import backup.tar --data-dir /var/lib/godwit
   zstd -d < backup.tar.zst | godwit state import - --state-store 's3://state/new?endpoint=http://127.0.0.1:7070'`,
 		Args: cli.Arguments(1, 1),
@@ -98,12 +98,12 @@ the backup. With --replace, those that the replaced store has revoked stay revok
 				return stateError(err)
 			}
 			if summary.WrongKeys {
-				a.Warn("the secrets keys decrypt nothing in this backup; add its key to the secrets key file before a node starts")
+				a.Warn("no configured secrets key matches this backup; add its key to the secrets key file before starting a node")
 			}
 			return printSummary(a, summary, args[0], "restored")
 		},
 	}
-	cmd.Flags().BoolVar(&replace, "replace", false, "delete the existing records first; refused while a node uses the store")
+	cmd.Flags().BoolVar(&replace, "replace", false, "delete existing records first; fails if the store is in use")
 	flags.addStores(cmd)
 	a.AddOutput(cmd)
 	return cmd
@@ -120,8 +120,8 @@ func createFile(a *cli.App, path string) (io.Writer, func(error) error, error) {
 	case errors.Is(err, fs.ErrExist):
 		return nil, nil, &cli.Error{
 			Code:    cli.CodeFileExists,
-			Message: fmt.Sprintf("%s: the file exists", path),
-			Advice:  "Move the existing file away, or choose another name.",
+			Message: fmt.Sprintf("%s: file already exists", path),
+			Advice:  "Move the existing file, or choose a different name.",
 			Err:     err,
 		}
 	case err != nil:
@@ -157,7 +157,7 @@ func (o output) Write(p []byte) (int, error) {
 func unwritable(path string, err error) error {
 	return &cli.Error{
 		Code:    cli.CodeUnwritable,
-		Message: fmt.Sprintf("%s: the file cannot be written: %s", path, cli.Reason(err)),
+		Message: fmt.Sprintf("%s: cannot write file: %s", path, cli.Reason(err)),
 		Err:     err,
 	}
 }
@@ -175,7 +175,7 @@ func openSeekable(a *cli.App, path string) (io.ReadSeeker, func(), error) {
 	if err != nil {
 		return nil, nil, &cli.Error{
 			Code:    cli.CodeUnwritable,
-			Message: fmt.Sprintf("standard input cannot be saved to a temporary file: %s", cli.Reason(err)),
+			Message: fmt.Sprintf("failed to save standard input to a temporary file: %s", cli.Reason(err)),
 			Err:     err,
 		}
 	}
@@ -196,7 +196,7 @@ func openSeekable(a *cli.App, path string) (io.ReadSeeker, func(), error) {
 // stateError gives an error its stable code.
 func stateError(err error) error {
 	if errors.Is(err, statestore.ErrOtherKey) {
-		const advice = "Give every node the key file with the new key first, send SIGHUP, and repeat the command."
+		const advice = "Put the new key first in the key file on every node, send SIGHUP, and run the command again."
 		return &cli.Error{Code: cli.CodeStateInUse, Message: err.Error(), Advice: advice, Err: err}
 	}
 	if errors.Is(err, statestore.ErrNoTeams) {
@@ -251,18 +251,18 @@ func printSummary(a *cli.App, s statestore.Summary, path, what string) error {
 // printAccess prints who may use the cluster after an import.
 func printAccess(w io.Writer, access *statestore.Access) {
 	if access.TeamsKept {
-		fmt.Fprintln(w, "The backup lacks the namespaces and tokens, so those of the store were kept.")
+		fmt.Fprintln(w, "The backup contains no namespaces or tokens. The existing ones were kept.")
 	}
 	for _, name := range access.RemovedNamespaces {
-		fmt.Fprintf(w, "The backup has no namespace %s, so its folders now belong to default.\n", cli.Printable(name))
+		fmt.Fprintf(w, "Namespace %s is not in the backup. Its folders now belong to the default namespace.\n", cli.Printable(name))
 	}
 	for _, c := range access.StillRevoked {
-		fmt.Fprintf(w, "%s (role %s in %s) stays revoked.\n", cli.Printable(c.Name), cli.Printable(c.Role), cli.Printable(cmp.Or(c.Namespace, "the cluster")))
+		fmt.Fprintf(w, "%s (role %s in %s) remains revoked.\n", cli.Printable(c.Name), cli.Printable(c.Role), cli.Printable(cmp.Or(c.Namespace, "the cluster")))
 	}
 	if len(access.Tokens)+len(access.Bindings) == 0 {
 		return
 	}
-	fmt.Fprintln(w, "These tokens and bindings are valid. Start a node, and revoke those that were revoked after the backup:")
+	fmt.Fprintln(w, "These tokens and bindings are valid. Start a node and revoke any that had been revoked after the backup was made:")
 	table := &cli.TextTable{}
 	table.AddTitles("NAME", "NAMESPACE", "ROLE", "TO REVOKE")
 	for _, c := range slices.Concat(access.Tokens, access.Bindings) {

@@ -19,16 +19,16 @@ func newStateFsck(a *cli.App) *cobra.Command {
 	var repair, unclaimed bool
 	cmd := &cobra.Command{
 		Use:   "fsck",
-		Short: "Check all records, and find leftovers of transfers",
+		Short: "Check all records and find leftover transfer data",
 		Long: `Check all records of a state store, and report those that are damaged or refer to a missing record.
-Nodes may keep running. The records that block a downgrade are listed by their format.
+Nodes may keep running. Records that prevent a downgrade are listed by format version.
 
 The command also reports leftovers that are older than 24 hours: partial files, multipart uploads and
-temporary upload data that no record refers to. It searches the file roots and the buckets that records
-name. It reads the index of each sync, and reports index pages of syncs that no longer exist.
+temporary upload data that no record refers to. It searches the file roots and the buckets used by
+records. It also reads each sync's index and reports index pages of deleted syncs.
 
-Nothing is changed without --repair, which deletes the leftovers, damaged records of links, and the
-unreadable batches of syncs if they are damaged or their sync is gone. It never deletes another record,
+Nothing is changed without --repair, which deletes leftovers, damaged network link records, and
+unreadable sync batches that are damaged or orphaned. It never deletes any other record,
 a finished file, or anything that a record refers to. Partial files and uploads with an unknown
 destination may belong to another installation, and are deleted only with --unclaimed.
 
@@ -38,7 +38,7 @@ The exit code is 1 if a record is damaged or refers to a missing record.`,
 		Args: cli.Arguments(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if unclaimed && !repair {
-				return cli.Usagef("--unclaimed needs --repair")
+				return cli.Usagef("--unclaimed requires --repair")
 			}
 			cfg, err := flags.storeConfig(a, cmd)
 			if err != nil {
@@ -61,7 +61,7 @@ The exit code is 1 if a record is damaged or refers to a missing record.`,
 		},
 	}
 	cmd.Flags().StringArrayVar(&buckets, "bucket", nil, "also search this `bucket` or bucket/folder (repeatable)")
-	cmd.Flags().BoolVar(&repair, "repair", false, "delete the leftovers")
+	cmd.Flags().BoolVar(&repair, "repair", false, "delete leftover data")
 	cmd.Flags().BoolVar(&unclaimed, "unclaimed", false, "with --repair, also delete leftovers of unknown origin; use only if no other installation writes there")
 	flags.addStores(cmd)
 	a.AddOutput(cmd)
@@ -90,12 +90,12 @@ const maxNamedByFormat = 20
 func writeFormats(w io.Writer, formats map[uint32][]string) {
 	for _, format := range slices.Backward(slices.Sorted(maps.Keys(formats))) {
 		keys := formats[format]
-		fmt.Fprintf(w, "A downgrade to a version without format %d is blocked by %s:\n", format, cli.Counted(len(keys), "record", "records"))
+		fmt.Fprintf(w, "Downgrading to a version that does not support format %d is blocked by %s:\n", format, cli.Counted(len(keys), "record", "records"))
 		for _, key := range keys[:min(len(keys), maxNamedByFormat)] {
 			fmt.Fprintf(w, "  %s\n", cli.Printable(statestore.DescribeKey(key)))
 		}
 		if more := len(keys) - maxNamedByFormat; more > 0 {
-			fmt.Fprintf(w, "  and %d more, which -o json lists\n", more)
+			fmt.Fprintf(w, "  and %d more (use -o json to list all)\n", more)
 		}
 	}
 }

@@ -40,13 +40,13 @@ func (n *nodeFlags) storeConfig(a *cli.App, cmd *cobra.Command) (config.Config, 
 	if err != nil {
 		return cfg, nil //nolint:nilerr // the command reports that, and fsck must run on a damaged store
 	}
-	const advice = "name the store with --state-store, --data-dir or --config"
+	const advice = "specify the store with --state-store, --data-dir or --config"
 	switch served := clusterOfServer(cmd.Context(), a); {
 	case served == cluster:
 	case served != "" && n.cfg.DataDir == "":
 		return cfg, cli.Usagef("the service in GODWIT_SERVER does not use the default state store, %s; %s", store, advice)
 	default: // the service may be stopped for a backup, and GODWIT_DATA_DIR may be meant for this command
-		a.Warn(fmt.Sprintf("%s may not be the state store of the service in GODWIT_SERVER; %s", store, advice))
+		a.Warn(fmt.Sprintf("%s might not be the state store used by the service in GODWIT_SERVER; %s", store, advice))
 	}
 	return cfg, nil
 }

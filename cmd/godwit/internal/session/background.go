@@ -75,10 +75,10 @@ func (b *backgroundWork) openHandover(ctx context.Context, d *Detach, cfg node.E
 	b.work.NotAsked = map[string]bool{}
 	if d.then != "" {
 		if b.work.Dir, err = os.Getwd(); err != nil {
-			return cli.Usagef("--then needs the current folder: %v", err)
+			return cli.Usagef("--then: cannot determine current folder: %v", err)
 		}
 		if !utf8.ValidString(b.work.Dir + d.then) {
-			return cli.Usagef("--then needs a command and a current folder whose names are in UTF-8")
+			return cli.Usagef("--then requires the command and current folder to be valid UTF-8")
 		}
 	}
 	// If the output goes to a program such as head, SIGPIPE would end this process before it has written the ticket.
@@ -90,7 +90,7 @@ func (b *backgroundWork) openHandover(ctx context.Context, d *Detach, cfg node.E
 		RunsShell: d.then != "",
 	})
 	if errors.Is(err, background.ErrInit) {
-		return cli.WithAdvice(cli.Usagef("--detach cannot work here: %v", err), "Omit --detach, or run 'godwit serve' in this container.")
+		return cli.WithAdvice(cli.Usagef("--detach is not available: %v", err), "Omit --detach, or run 'godwit serve' in this container.")
 	}
 	return b.folderError(err)
 }
@@ -102,13 +102,13 @@ func (b *backgroundWork) folderError(err error) error {
 	}
 	e := &cli.Error{
 		Code:    cli.CodeUnwritable,
-		Message: fmt.Sprintf("the work was not sent to the background: the data folder %s cannot be used: %s", b.folder.DataDir, cli.Reason(err)),
-		Advice:  "Correct that, or choose another folder with --data-dir.",
+		Message: fmt.Sprintf("failed to start background job: cannot use data folder %s: %s", b.folder.DataDir, cli.Reason(err)),
+		Advice:  "Fix the problem, or choose another folder with --data-dir.",
 		Err:     err,
 	}
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		e.Code = string(errcode.StoreFull)
-		e.Advice = "Free up space there, or choose another folder with --data-dir."
+		e.Advice = "Free up disk space, or choose another folder with --data-dir."
 	}
 	return e
 }
@@ -135,10 +135,10 @@ func (b *backgroundWork) revive(ctx context.Context) background.Revival {
 	}
 	revival, err := b.folder.Revive(ctx, b.launcher, func(t *background.Ticket) bool { return t.Resumable(ctx, b.role == Resumes) })
 	if err != nil && ctx.Err() == nil {
-		b.app.Warn("some background work was not resumed: " + err.Error())
+		b.app.Warn("failed to resume some background jobs: " + err.Error())
 	}
 	if len(revival.Tickets) > 0 {
-		b.note("Resuming interrupted work in the background. To see it: " + b.statusCommand())
+		b.note("Resuming interrupted jobs in the background. To check progress: " + b.statusCommand())
 	}
 	return revival
 }
@@ -209,13 +209,13 @@ func (s *Session) commit(ctx context.Context, failed error) error {
 	if !b.unfinished {
 		return nil
 	}
-	b.note("The work continues in the background. To see it: " + b.statusCommand())
+	b.note("Continuing in the background. To check progress: " + b.statusCommand())
 	b.folder.WarnOfLogout(ctx, b.app.Warn)
 	if names := b.work.Needs.Variables; len(names) > 0 {
-		b.note("godwit does not store " + strings.Join(names, ", ") + ": after a reboot, the work waits for a command that has them.")
+		b.note("godwit does not store " + strings.Join(names, ", ") + ". To resume after a reboot, run godwit with the same environment.")
 	}
 	if _, overSSH := b.app.Lookup("SSH_CONNECTION"); overSSH && len(b.work.Needs.AgentKeys) > 0 {
-		b.note("A forwarded ssh agent ends with this login. If the work needs its keys after that, it waits for your next login.")
+		b.note("A forwarded ssh agent is unavailable after you log out. Jobs that need it will wait until your next login.")
 	}
 	return nil
 }
@@ -285,7 +285,7 @@ func (s *Session) keepPaused(transfers []string, syncName string) {
 		return
 	}
 	if err := s.background.folder.Pause(transfers, syncName); err != nil {
-		s.background.app.Warn("the work may resume in the background: " + err.Error())
+		s.background.app.Warn("failed to pause background job, so it may resume: " + err.Error())
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 // ThenDoesNotRun is the warning of a command with --then that has nothing to send to the background.
-const ThenDoesNotRun = "no work was started, so the command of --then does not run"
+const ThenDoesNotRun = "skipping --then command: no job was started"
 
 // Detach has the flags that send the work of a command to the background.
 type Detach struct {
@@ -22,8 +22,8 @@ type Detach struct {
 // Add adds the flags.
 func (d *Detach) Add(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.BoolVar(&d.On, "detach", false, "exit at once, and let the work continue in the background")
-	fs.StringVar(&d.then, "then", "", "with --detach, run this shell `command` when the work has ended; $GODWIT_STATUS has the outcome")
+	fs.BoolVar(&d.On, "detach", false, "exit immediately and continue in the background")
+	fs.StringVar(&d.then, "then", "", "with --detach, run this shell `command` when the job finishes; the result is in $GODWIT_STATUS")
 }
 
 // HasThen reports whether the command has --then.
@@ -34,10 +34,10 @@ func (t *Target) CheckDetach() error {
 	switch {
 	case !t.Detach.HasThen():
 	case len(t.Servers) > 0:
-		return cli.WithAdvice(cli.Usagef("--then does not work with --server, because a service runs no shell commands"),
+		return cli.WithAdvice(cli.Usagef("--then cannot be used with --server"),
 			"Use --webhook, or a completion group with --exec.")
 	case !t.Detach.On:
-		return cli.Usagef("--then needs --detach; to run a command after one that waits, use the shell: godwit … && COMMAND")
+		return cli.Usagef("--then requires --detach; in the foreground, use the shell instead: godwit … && COMMAND")
 	}
 	return nil
 }

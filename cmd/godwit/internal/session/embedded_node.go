@@ -59,7 +59,7 @@ func (m *embeddedNode) current(ctx context.Context) (attachment, error) {
 					Code:    reason.GetCode(),
 					Message: reason.GetMessage(),
 					Err:     http.ErrServerClosed,
-					Advice:  "Run the command again. Files beside the results whose names end in .godwit-part and .godwit-journal can be deleted.",
+					Advice:  "Run the command again. Leftover .godwit-part and .godwit-journal files at the destination can be deleted.",
 				}
 				return nil, m.failure
 			}

@@ -38,7 +38,7 @@ func (s *Session) RenewProxy(ctx context.Context, a *cli.App, id string) {
 	variables := &pb.Network{}
 	login.ReadProxyVariables(variables, a.Lookup)
 	if _, err := s.Update(ctx, &pb.UpdateTransferRequest{Id: id, ProxyVariables: variables}); err != nil {
-		a.Warn("the transfer keeps its old proxy variables; to change them, repeat its command")
+		a.Warn("transfer still uses its original proxy settings; to change them, run the original command again")
 	}
 }
 
@@ -52,6 +52,6 @@ func (s *Session) RenewSyncProxy(ctx context.Context, a *cli.App, name string, r
 		return
 	}
 	if _, err := s.UpdateSync(ctx, &pb.Sync{Name: name, Template: &pb.Transfer{Network: variables}}, "proxy_variables"); err != nil {
-		a.Warn("the sync keeps its old proxy variables; to change them, repeat its command")
+		a.Warn("sync still uses its original proxy settings; to change them, run the original command again")
 	}
 }

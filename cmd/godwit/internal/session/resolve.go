@@ -206,7 +206,7 @@ func resolve(args []string, plural string, candidates func(arg string) ([]candid
 
 func ambiguous(arg, plural string, found []candidate) error {
 	var ids []string // in the message, because JSON has no advice
-	lines := []string{"Nothing was changed. Name one of them:"}
+	lines := []string{"Nothing was changed. Specify one of:"}
 	for _, c := range found[:min(len(found), maxCandidates)] {
 		ids = append(ids, c.id)
 		lines = append(lines, fmt.Sprintf("  %s  %s  %s", c.id, c.status, c.destination))
@@ -216,7 +216,7 @@ func ambiguous(arg, plural string, found []candidate) error {
 	}
 	return &cli.Error{
 		Code:    cli.CodeUsage,
-		Message: fmt.Sprintf("%q matches several %s: %s", arg, plural, strings.Join(ids, ", ")),
+		Message: fmt.Sprintf("%q matches multiple %s: %s", arg, plural, strings.Join(ids, ", ")),
 		Advice:  strings.Join(lines, "\n  "),
 	}
 }

@@ -1,6 +1,6 @@
-// Package session connects a command to the servers that its flags name, or to the node of a data
-// folder. That node runs in this process unless another process already runs it. The package also
-// creates the commands that need only a session.
+// Package session connects a command to the servers given by --server, or to the local node for a data
+// folder. The local node runs in this process unless another process is already running it. The package
+// also provides a constructor for commands that only need a session.
 package session
 
 import (

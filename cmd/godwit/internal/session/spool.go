@@ -67,5 +67,5 @@ func bufferError(ctx context.Context, err error) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		code = errcode.StoreFull
 	}
-	return errcode.Errorf(code, "standard input cannot be copied into the data folder: %v", err)
+	return errcode.Errorf(code, "failed to copy standard input to the data folder: %v", err)
 }

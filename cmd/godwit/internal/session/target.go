@@ -57,8 +57,8 @@ func (t *Target) Add(cmd *cobra.Command) {
 
 // AddDataDir adds the flags of commands that work without a server only.
 func (t *Target) AddDataDir(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&t.DataDir, "data-dir", "", "`folder` for the state of transfers without --server (default "+config.ShownDataDir+")")
-	cli.AddLogLevel(cmd, &t.logLevel, "error", "minimum level of log messages on standard error without --server")
+	cmd.Flags().StringVar(&t.DataDir, "data-dir", "", "`folder` for transfer state when not using --server (default "+config.ShownDataDir+")")
+	cli.AddLogLevel(cmd, &t.logLevel, "error", "minimum log level when not using --server")
 }
 
 // AddServers adds the flags of commands that work with servers only.
@@ -67,7 +67,7 @@ func (t *Target) AddServers(cmd *cobra.Command) {
 	fs.StringSliceVar(&t.Servers, "server", nil, "use the godwit service at this `URL`; repeat for failover")
 	fs.StringVar(&t.keysDir, "keys-dir", "", "`folder` from 'godwit certs client' with the token and certificates for the godwit service")
 	fs.StringVar(&t.tokenFile, "api-token-file", "", "`file` with the API token for the godwit service")
-	fs.StringVarP(&t.namespace, "namespace", "n", "", "`name` of the namespace on the server (default: that of the token, or default)")
+	fs.StringVarP(&t.namespace, "namespace", "n", "", "`name` of the namespace on the server (default: the token's namespace, or default)")
 	fs.StringVar(&t.CAFile, "tls-ca", "", "PEM `file` with the CA certificates of the godwit service")
 	fs.StringVar(&t.CertFile, "tls-cert", "", "PEM `file` with a client certificate for the godwit service")
 	fs.StringVar(&t.keyFile, "tls-key", "", "PEM `file` with the private key for --tls-cert")
@@ -84,7 +84,7 @@ func (t *Target) checkNamespace(a *cli.App) error {
 			return cli.Usagef("--namespace (-n): %s", e.Message)
 		}
 	case t.namespace != variable:
-		return cli.Usagef("-n is short for --namespace, and only servers have namespaces; add --server, or omit -n")
+		return cli.Usagef("-n is short for --namespace, which requires --server; add --server, or omit -n")
 	}
 	return nil
 }
@@ -127,7 +127,7 @@ func (t *Target) fillKeys() error {
 	t.CertFile = cmp.Or(t.CertFile, find(secret.ClientCert), find(secret.NodeCert))
 	t.keyFile = cmp.Or(t.keyFile, find(secret.ClientKey), find(secret.NodeKey))
 	if t.CertFile == "" || t.keyFile == "" {
-		return cli.Usagef("--keys-dir: %s lacks %s or %s; name a folder that 'godwit certs client' has created", t.keysDir, secret.ClientCert, secret.ClientKey)
+		return cli.Usagef("--keys-dir: %s is missing %s or %s; use a folder created by 'godwit certs client'", t.keysDir, secret.ClientCert, secret.ClientKey)
 	}
 	return nil
 }
@@ -157,7 +157,7 @@ func (t *Target) tlsConfig() (*tls.Config, error) {
 		}
 		// With TLS 1.3, the server's refusal comes after the handshake, and often shows only as a broken pipe.
 		if end := pair.Leaf.NotAfter; time.Now().After(end) {
-			return nil, fmt.Errorf("%s is an expired certificate: it was valid until %s", t.CertFile, end.UTC().Format(time.RFC3339))
+			return nil, fmt.Errorf("certificate %s expired on %s", t.CertFile, end.UTC().Format(time.RFC3339))
 		}
 		return &pair, nil
 	}
@@ -192,7 +192,7 @@ func (t *Target) With(ctx context.Context, a *cli.App, do func(*Session) error) 
 	}
 	err = do(s)
 	if s.Embedded() && client.CodeOf(err) == string(errcode.NodeOutdated) {
-		err = cli.WithAdvice(err, "An earlier version of godwit is using the data folder. Omit the option, or wait until its work has ended.")
+		err = cli.WithAdvice(err, "An older version of godwit is using the data folder. Omit the option, or wait for its jobs to finish.")
 	}
 	t.opened = nil
 	err = cmp.Or(s.commit(ctx, err), err)
@@ -230,7 +230,7 @@ func (t *Target) Leave() {
 // WithCluster is like With, but requires servers, because an embedded node has no peers.
 func (t *Target) WithCluster(ctx context.Context, a *cli.App, do func(*Session) error) error {
 	if len(t.Servers) == 0 {
-		return cli.Usagef("--server is missing: name a server of the cluster, such as --server http://127.0.0.1:7480")
+		return cli.Usagef("--server is required, for example --server http://127.0.0.1:7480")
 	}
 	return t.With(ctx, a, do)
 }
