@@ -1,95 +1,94 @@
-// Package background lets work continue after the command that asked for it has exited, without a service.
+// Package background runs transfers and syncs after the command that started them has exited, without a service.
 //
-// Without a server, work runs in the node of a data folder, which is part of some command's process. A keeper is an
-// ordinary command without a terminal. It attaches to that node or runs it, follows work as a waiting command does,
-// and exits when that work has ended. A ticket is a private file that names the transfers and syncs of one command,
-// and the shell command of its --then. Only work with a ticket continues unasked. This package has the files, the
-// locks and the start of processes. The loop of a keeper is in cmd/godwit/internal/keeper. The packages handover and
-// relay do for Go programs what --detach does for a command.
+// Without a server, jobs run in a data folder's node, which is hosted by one of the commands using that folder. A
+// background worker is a godwit process with no terminal. It attaches to or hosts that node, watches jobs like a
+// foreground command, and exits when they finish. A ticket is a private file that lists one command's transfers and
+// syncs and its --then command. Only jobs with a ticket continue automatically. This package manages the files, locks
+// and processes; the worker's main loop is in cmd/godwit/internal/worker. Packages handover and relay provide the
+// equivalent of --detach for Go programs.
 //
-// docs/adr/background.md has the reasons for this design.
+// See docs/adr/background.md for the design rationale.
 //
-// # The folder
+// # Files
 //
-// Locks in the [Folder] tell which processes live, because a process id may belong to a zombie or another program.
+// Liveness is tracked with file locks in the [Folder], since a PID may belong to a zombie or may have been reused.
 //
-//	start.lock        held while a keeper is started or retires, and while tickets are revived
-//	groups.lock       held while the ticket of a completion group is written, and while a keeper looks for its end
-//	KEY.lock          held by the keeper with that key, and has its cgroup
-//	KEY.users         shared by the commands that are about to give this keeper a ticket
-//	tickets/ID.OWNER  OWNER is the key of a keeper, or the reason why the ticket is parked
-//	ID.then           held while the shell command of a ticket runs, and then holds its exit code
-//	log, log.1        what the keepers and the shell commands print
+//	start.lock        held while a worker starts or exits, and while tickets are resumed
+//	groups.lock       held while writing a completion group's ticket or checking whether the group finished
+//	KEY.lock          held by the worker with that key; contains its cgroup
+//	KEY.users         shared lock held by commands that are about to give this worker a ticket
+//	tickets/ID.OWNER  OWNER is a worker's key, or the reason the ticket is parked
+//	ID.then           held while a ticket's shell command runs; then contains its exit code
+//	log, log.1        output of workers and shell commands
 //
-// A keeper reads its settings once. Its key is therefore a hash of the program, the settings, and the variables that
-// select credentials; with --then, of nearly all variables. Commands with the same key share a keeper. Another
-// profile or a new version of godwit gets another keeper, which joins the same node. None is killed for being old. A
-// keeper that is started for revived tickets has a random key instead, because it may lack secrets that a new command
-// would count on.
+// A worker reads its settings only at startup, so its key is a hash of the executable, the settings, and the environment
+// variables that select credentials (with --then, almost all variables). Commands with the same key share a worker. A
+// different profile or godwit version gets its own worker, which joins the same node; old workers are never killed. A
+// worker started for resumed tickets gets a random key instead, since it may be missing secrets that a new command needs.
 //
-// # Handing over
+// # Handoff
 //
-//  1. A command with --detach opens a [Handover]. That fails before anything is recorded if the folder has no room,
-//     or if the command is process 1 of a container. The command now shares KEY.users, so its keeper cannot exit.
-//  2. The command starts the keeper unless it runs. The keeper gets a new session, the folder /, and no open
-//     descriptor of the command, so that neither a closed terminal ends it nor a pipe waits for it.
-//  3. The command creates its work in the node, which never runs in the command's own process. Its requests count as
-//     those of the keeper.
-//  4. The command writes the ticket durably, and exits. If it cannot write the ticket, it pauses the work and fails. If
-//     it is killed before, the keeper's node pauses the work. A repeated command replaces its earlier ticket.
+//  1. A command with --detach opens a [Handover]. This fails before anything is saved if the disk is full or the
+//     command is PID 1 in a container. The command takes a shared lock on KEY.users to keep its worker from exiting.
+//  2. The command starts the worker if it is not running. The worker runs in a new session, in /, and inherits none of
+//     the command's open files, so it survives a closed terminal and does not keep pipes open.
+//  3. The command creates its jobs in the node, which never runs in the command's own process. Its requests are
+//     attributed to the worker.
+//  4. The command writes the ticket durably and exits. If the write fails, it pauses the jobs and returns an error. If
+//     it is killed first, the worker's node pauses the jobs. Running a command again replaces its previous ticket.
 //
-// # Following
+// # Running jobs
 //
-// The keeper looks for its tickets five times per second. It resumes their transfers and runs, but not those that a
-// user has paused, and starts work again that has failed for want of a route. When each part of a ticket's work has
-// ended or is paused, one of these follows:
+// The worker polls for tickets five times per second. It resumes their transfers and sync runs, except those paused by
+// the user, and restarts jobs that failed because the network was unreachable. Once all jobs in a ticket are finished
+// or paused, one of the following happens:
 //
-//   - If a user has paused a part, the shell command does not run. The ticket is removed, or parked as [Paused] if it
-//     has a shell command. When that work ends later, even in the foreground, a new keeper runs the shell command.
-//   - If a part was denied access and its credentials are gone, the ticket is parked as [Waiting]. That part is
-//     repeated when a command with the credentials revives the ticket.
-//   - Otherwise the keeper runs the shell command, whether the work has succeeded or not, with the outcome in its
-//     environment. It logs the result, shows it on the desktop if asked, and removes the ticket. A shell command that
-//     fails is not repeated; its ticket is parked as [Failed] for a day, so that the user can see the failure.
+//   - If the user paused a job, the shell command does not run. The ticket is removed, or parked as [Paused] if it
+//     has a shell command. When the job later finishes, even in the foreground, a new worker runs the shell command.
+//   - If a job was denied access and its credentials are unavailable, the ticket is parked as [Waiting]. The job is
+//     retried when a command that has the credentials resumes the ticket.
+//   - Otherwise the worker runs the shell command, on success or failure, passing the result in its environment. It
+//     logs the result, shows a desktop notification if requested, and removes the ticket. A failed shell command is
+//     not retried; its ticket is parked as [Failed] for a day so that the user can see the failure.
 //
-// A keeper exits a second after its last ticket, unless other commands use its node or are about to give it a ticket.
-// It also stays while a task has not finished its first attempt.
+// A worker exits one second after finishing its last ticket, unless other commands are using its node or are about to
+// give it a ticket. It also waits for each task to finish its first attempt.
 //
-// A program's completion group has one ticket with all its members; see node/background/handover. The keeper enables the group,
-// waits until the node has seen its end, and shows its notification before it runs the shell command. If that command has
-// moved, the next program that joins the folder replaces it through [Folder.Reissue].
+// A Go program's completion group has a single ticket for all members; see node/background/handover. The worker enables
+// the group, waits for it to finish, shows its notification, and runs the shell command. If that command's path has
+// changed, the next program that opens the folder updates it with [Folder.Reissue].
 //
 // # Crashes and signals
 //
-// Nothing restarts a keeper by itself. After a crash or a reboot its tickets are idle, because nobody holds their
-// owner's lock. The next command that does work calls [Folder.Revive], which gives them to a new keeper. So does
-// "godwit background", which also waits and replaces keepers that are killed. A command that only looks, such as
-// status, revives nothing. A ticket that was written on another machine is not revived.
+// Workers are not restarted automatically. After a crash or reboot, their tickets are idle because the owner's lock is
+// not held. The next command that runs a job calls [Folder.Resume], which assigns them to a new worker. So does
+// "godwit background", which also waits and replaces killed workers. Read-only commands such as status do not resume
+// anything. Tickets written on another machine are never resumed.
 //
-// A keeper that gets a signal to end parks its tickets as stopped. Ordinary commands leave those alone until the next
-// boot, but "godwit background" resumes them at once. A logout is no such stop: it leaves them idle, as a crash does.
+// On a termination signal, a worker parks its tickets as stopped. Other commands ignore them until the next boot, but
+// "godwit background" resumes them immediately. Logging out leaves tickets idle instead, as a crash does.
 //
-// The new keeper gets the settings that the ticket has stored, not those of the reviving command. Of each secret in
-// the environment, a ticket has only a short hash, and the reviving command passes on only a secret with the same
-// hash: keys of another account could deliver files to that account. If the work [Needs] a secret or an ssh agent's
-// key that the command lacks, the ticket is not revived, and waits for a command that has it. No later command would
-// have the cookies, so the ticket stores them encrypted.
+// A new worker uses the settings stored in the ticket, not those of the resuming command. For each secret in the
+// environment, the ticket stores only a short hash, and the resuming command passes on only secrets that match it, since
+// another account's keys could send files to that account. If a job [Needs] a secret or ssh agent key that the command
+// does not have, the ticket waits for a command that does. Cookies would not be available to a later command, so the
+// ticket stores them encrypted.
 //
-// The shell command runs in a wrapper that outlives the keeper, holds ID.then, and writes the exit code there. The
-// next keeper waits for that lock and takes the exit code. It runs the command again only if the wrapper was cut off
-// too, as by a reboot.
+// The shell command runs in a wrapper that outlives the worker, locks ID.then, and writes the exit code to it. The
+// next worker waits for that lock and reads the exit code. It reruns the command only if the wrapper was also killed,
+// for example by a reboot.
 //
 // # Invariants
 //
-//   - At most one keeper runs with a key. It inherits its lock, so that no second one starts while it starts.
-//   - A keeper retires only under the start lock, and only if it has neither a ticket nor a user.
-//   - A ticket has one owner, which changes by a rename.
-//   - A ticket is removed only after its shell command has ended, or when a repeated command replaces it.
-//   - A ticket holds no readable credentials. The text of --then is stored as it is, however, with any secret in it.
+//   - At most one worker runs per key. It inherits its lock from its parent, which prevents a race at startup.
+//   - A worker decides to exit only while holding the start lock, and only if it has no tickets and no users.
+//   - A ticket has exactly one owner, which is changed by renaming the file.
+//   - A ticket is removed only after its shell command exits, or when running the command again replaces it.
+//   - A ticket contains no plaintext credentials. However, the --then command is stored verbatim, including any secrets.
 //
-// # Order of reading
+// # Source layout
 //
-// Read ticket.go and folder.go for the files, and then handover.go, process.go and keeper.go for the usual case. Go on
-// with keep.go and follow.go in cmd/godwit/internal/keeper. revive.go has the recovery, with environment.go and needs.go for
-// what a ticket keeps of its command; settings.go decides that for each setting. then.go runs the shell command.
+// Start with ticket.go and folder.go for the file formats, then handover.go, process.go and worker.go for the common case,
+// followed by keep.go and follow.go in cmd/godwit/internal/worker. resume.go implements recovery. environment.go and
+// needs.go define what a ticket stores, and settings.go classifies each setting. then.go runs the shell command.
 package background

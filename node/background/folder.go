@@ -175,7 +175,7 @@ func (f Folder) LockGroups(ctx context.Context) (unlock func(), err error) {
 }
 
 func (f Folder) lock(ctx context.Context, name string) (*os.File, error) {
-	stuck := fmt.Errorf("another godwit process holds %s and does not respond", f.path(name))
+	stuck := fmt.Errorf("%s is locked by another godwit process that is not responding", f.path(name))
 	ctx, cancel := context.WithTimeoutCause(ctx, lockTimeout, stuck)
 	defer cancel()
 	return awaitLock(ctx, f.path(name))

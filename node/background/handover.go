@@ -14,7 +14,7 @@ import (
 )
 
 // ErrInit reports that this process is the first of its container, whose end ends all other processes.
-var ErrInit = errors.New("this is process 1, so no process can outlast it")
+var ErrInit = errors.New("cannot start a background process when running as PID 1")
 
 // spareRoom is how many bytes the data folder must have room for.
 const spareRoom = 64 << 10

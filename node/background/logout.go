@@ -50,7 +50,7 @@ func (f Folder) WarnOfLogout(ctx context.Context, warn func(string)) {
 	for _, file := range files {
 		key, isLock := strings.CutSuffix(file.Name(), keeperSuffix)
 		if isLock && f.keeperRuns(key) && readLogin(f.path(file.Name())).endsAtLogout(ctx) {
-			warn("background work stops when you log out, until your next login; to keep it running, run 'loginctl enable-linger'")
+			warn("background jobs stop when you log out and resume at your next login; to keep them running, run 'loginctl enable-linger'")
 			return
 		}
 	}

@@ -152,16 +152,16 @@ func (t *Ticket) Lacks(ctx context.Context) string {
 
 func (t *Ticket) lacks(ctx context.Context, now Variables) string {
 	if t.SealedCookies != nil && t.cookies == nil {
-		return "its cookies cannot be read with the key of the data folder, so run its command again"
+		return "cannot decrypt saved cookies (run the original command again)"
 	}
 	restored := t.Environment.restore(now)
 	missing := slices.DeleteFunc(slices.Clone(t.Needs.Variables), func(name string) bool { return restored[name] != "" })
 	if len(missing) > 0 {
-		return "its command had secrets in " + strings.Join(missing, ", ") + ", which are not stored"
+		return "secrets from the environment are not stored: " + strings.Join(missing, ", ")
 	}
 	needed := func(key string) bool { return slices.Contains(t.Needs.AgentKeys, key) }
 	if len(t.Needs.AgentKeys) > 0 && !slices.ContainsFunc(agentKeys(ctx, now), needed) {
-		return "the ssh agent has none of the keys that it had for its command"
+		return "ssh agent has none of the keys used by the original command"
 	}
 	return ""
 }

@@ -104,7 +104,7 @@ func (f Folder) start(ctx context.Context, l Launcher, s setup, v Variables) (*P
 	}
 	printed := f.logSince(output)
 	if err := cmd.Start(); err != nil {
-		return nil, fmt.Errorf("start the background process: %w", err)
+		return nil, fmt.Errorf("start background process: %w", err)
 	}
 	_ = errors.Join(json.NewEncoder(input).Encode(s), input.Close()) // a keeper that has not read this has exited
 	p := &Process{cmd: cmd, exited: make(chan struct{})}
@@ -112,7 +112,7 @@ func (f Folder) start(ctx context.Context, l Launcher, s setup, v Variables) (*P
 		defer close(p.exited)
 		err := cmd.Wait()
 		if cmd.ProcessState.ExitCode() > 0 {
-			p.failure = fmt.Errorf("the background process has failed (%w)%s", err, printed())
+			p.failure = fmt.Errorf("background process failed (%w)%s", err, printed())
 		}
 	})
 	return p, nil
@@ -134,7 +134,7 @@ func (f Folder) logSince(log *os.File) func() string {
 
 func readSetup(r io.Reader) (s setup, err error) {
 	if err := json.NewDecoder(r).Decode(&s); err != nil || s.Key == "" {
-		return s, errors.New("only godwit itself may use --" + KeeperFlag)
+		return s, errors.New("--" + KeeperFlag + " is for internal use only")
 	}
 	return s, nil
 }

@@ -23,19 +23,19 @@ const thenWrapper = `/bin/sh -c "$1" 3>&-; echo $? >&3`
 const shutdownGrace = time.Second
 
 // ErrReplaced reports that a repeated command has written another ticket in place of this one.
-var ErrReplaced = errors.New("the ticket was replaced")
+var ErrReplaced = errors.New("job was replaced by a newer command")
 
 // ThenError reports that a shell command has failed, or could not start. It is not run again.
 type ThenError struct{ Reason string }
 
-func (e *ThenError) Error() string { return "the shell command " + e.Reason }
+func (e *ThenError) Error() string { return "shell command " + e.Reason }
 
 // ThenName returns what users call the shell command of a ticket.
 func (t *Ticket) ThenName() string {
 	if t.Group != nil {
-		return "the command of group " + t.Group.ID
+		return "command for group " + t.Group.ID
 	}
-	return "the command of --then"
+	return "--then command"
 }
 
 // BeganThen reports whether the shell command of a ticket has been started.
@@ -87,7 +87,7 @@ func (k *Keeper) RunThen(ctx context.Context, t *Ticket, outcome Outcome) error 
 	if err != nil || code == "0" {
 		return err
 	}
-	return &ThenError{"has exited with code " + code}
+	return &ThenError{"exited with code " + code}
 }
 
 func exitCode(result *os.File) (string, error) {
@@ -112,12 +112,12 @@ func (k *Keeper) runShell(ctx context.Context, t *Ticket, outcome Outcome, resul
 	if _, err := os.Stat(t.Dir); err != nil && t.Group != nil {
 		cmd.Dir = "/" // a program may have been started in a temporary folder, and need only absolute paths
 	} else if err != nil {
-		return &ThenError{fmt.Sprintf("cannot start in its folder: %v", err)}
+		return &ThenError{fmt.Sprintf("failed to start in its working folder: %v", err)}
 	}
 	if err := cmd.Start(); errors.Is(err, syscall.EAGAIN) {
 		return err
 	} else if err != nil {
-		return &ThenError{fmt.Sprintf("cannot start: %v", err)}
+		return &ThenError{fmt.Sprintf("failed to start: %v", err)}
 	}
 	select {
 	case err := <-panics.Start(ctx, cmd.Wait):
@@ -126,7 +126,7 @@ func (k *Keeper) runShell(ctx context.Context, t *Ticket, outcome Outcome, resul
 		if err == nil || retry.Sleep(ctx, shutdownGrace) != nil {
 			return context.Cause(ctx)
 		}
-		return &ThenError{"has ended without an exit code: " + err.Error()}
+		return &ThenError{"terminated without an exit code: " + err.Error()}
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}

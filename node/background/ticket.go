@@ -136,7 +136,7 @@ const maxTicket = 512 << 20
 // Read returns a ticket. The error wraps [os.ErrNotExist] if the ticket has ended or has another owner now.
 func (f Folder) Read(name Name) (*Ticket, error) {
 	if info, err := os.Stat(f.ticketPath(name)); err == nil && info.Size() > maxTicket {
-		return nil, fmt.Errorf("%s %w (it is too large); remove it, and run its command again", f.ticketPath(name), ErrDamaged)
+		return nil, fmt.Errorf("%s %w (file too large); remove it and run the original command again", f.ticketPath(name), ErrDamaged)
 	}
 	text, err := os.ReadFile(f.ticketPath(name))
 	if err != nil {
@@ -144,7 +144,7 @@ func (f Folder) Read(name Name) (*Ticket, error) {
 	}
 	t, err := parseTicket(text)
 	if err != nil {
-		return nil, fmt.Errorf("%s %w (%w); remove it, and run its command again", f.ticketPath(name), ErrDamaged, err)
+		return nil, fmt.Errorf("%s %w (%w); remove it and run the original command again", f.ticketPath(name), ErrDamaged, err)
 	}
 	t.Name = name
 	f.openCookies(t)
@@ -157,7 +157,7 @@ func parseTicket(text []byte) (*Ticket, error) {
 		return nil, err
 	}
 	if len(t.Transfers)+len(t.Syncs) == 0 {
-		return nil, errors.New("it names no work")
+		return nil, errors.New("no transfers or syncs listed")
 	}
 	return t, nil
 }

@@ -20,7 +20,7 @@ type call = func() (proto.Message, error)
 // Intercept makes a call, and gives the keeper a ticket for the work that it starts. See [client.Config.Intercept].
 func (n *Node) Intercept(ctx context.Context, request proto.Message, call call) (proto.Message, error) {
 	if lasting := needsLastingProcess(request); lasting != "" {
-		message := lasting + " needs a service, or an engine without Options.Background"
+		message := lasting + " requires a service or an engine without Options.Background"
 		return nil, &client.Error{Op: op, Code: client.CodeInvalid, Message: message}
 	}
 	switch r := request.(type) {
@@ -78,7 +78,7 @@ func needsLastingProcess(request proto.Message) string {
 			return "a schedule"
 		}
 		if r.GetSync().GetExpectEvery().AsDuration() != 0 {
-			return "an alarm for a silent sync"
+			return "an alert for missing files"
 		}
 	case *pb.CreateCompletionGroupRequest:
 		if r.GetCompletionGroup().GetSubmit() != nil {

@@ -22,14 +22,14 @@ func shellCommands(commands map[string][]string) (map[string]string, error) {
 	all := map[string]string{}
 	for name, words := range commands {
 		if len(words) == 0 {
-			return nil, fmt.Errorf("the command %q names no program", name)
+			return nil, fmt.Errorf("command %q has no executable", name)
 		}
 		program, err := exec.LookPath(words[0])
 		if err == nil {
 			program, err = filepath.Abs(program)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("the command %q: %w", name, err)
+			return nil, fmt.Errorf("command %q: %w", name, err)
 		}
 		for _, word := range append([]string{program}, words[1:]...) {
 			all[name] += " '" + strings.ReplaceAll(word, "'", `'\''`) + "'"

@@ -42,9 +42,9 @@ func (n *Node) createGroup(ctx context.Context, req *pb.CreateCompletionGroupReq
 	case g.GetExec() == "" && at < 0:
 		return call()
 	case g.GetPolicy() > pb.CompletionGroup_ALL_FINISHED, g.GetAutoEnableAfter() != nil:
-		return nil, refuseGroup(g, errcode.Field, "a command or a desktop notification with a policy or auto_enable_after needs a service")
+		return nil, refuseGroup(g, errcode.Field, "using a policy or auto_enable_after with a command or desktop notification requires a service")
 	case slices.ContainsFunc(g.GetNotifications()[at+1:], isForDesktop):
-		return nil, refuseGroup(g, errcode.Template, "a group has one desktop notification")
+		return nil, refuseGroup(g, errcode.Template, "only one desktop notification is allowed per group")
 	}
 	texts := map[string]string{runLabel: g.GetExec()}
 	if at >= 0 {
@@ -71,7 +71,7 @@ func (n *Node) createGroup(ctx context.Context, req *pb.CreateCompletionGroupReq
 
 func (n *Node) checkCommand(g *pb.CompletionGroup) error {
 	if name := g.GetLabels()[runLabel]; name != "" && n.commands[name] == "" {
-		return refuseGroup(g, errcode.Command, fmt.Sprintf("Options.Commands has no command %q", name))
+		return refuseGroup(g, errcode.Command, fmt.Sprintf("command %q not found in Options.Commands", name))
 	}
 	return nil
 }

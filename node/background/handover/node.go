@@ -1,5 +1,5 @@
-// Package handover connects a program to the background process of a data folder, and gives that process a ticket for
-// the work of each call. An engine of package embedded uses it directly, and package godwit through package relay.
+// Package handover connects a Go program to a data folder's background worker and hands off the jobs that each API
+// call starts. Package embedded uses it directly; package godwit uses it through package relay.
 package handover
 
 import (
@@ -47,7 +47,7 @@ type Node struct {
 // are programs with their arguments, by the names that completion groups use.
 func Join(ctx context.Context, program string, cfg node.EmbedConfig, commands map[string][]string) (_ *Node, err error) {
 	if program, err = exec.LookPath(program); err != nil {
-		return nil, fmt.Errorf("the option Background must name a godwit program: %w", err)
+		return nil, fmt.Errorf("Options.Background must be a godwit executable: %w", err)
 	}
 	workingDir, _ := os.Getwd() // the folder may have been removed
 	n := &Node{config: cfg, workingDir: cmp.Or(workingDir, "/")}
@@ -103,7 +103,7 @@ func (n *Node) revive(ctx context.Context, selects func(*background.Ticket) bool
 // warn logs an error of resuming work, unless it is nil.
 func (n *Node) warn(ctx context.Context, err error) {
 	if err != nil && n.config.Logger != nil {
-		n.config.Logger.WarnContext(ctx, "some background work was not resumed", slog.Any("error", err))
+		n.config.Logger.WarnContext(ctx, "failed to resume some background jobs", slog.Any("error", err))
 	}
 }
 

@@ -51,7 +51,7 @@ func newProxy(n *handover.Node) http.Handler {
 }
 
 // errRefused means that the node has responded with an error.
-var errRefused = errors.New("the node has refused the call")
+var errRefused = errors.New("node rejected the request")
 
 // RoundTrip implements [http.RoundTripper].
 func (p proxy) RoundTrip(r *http.Request) (*http.Response, error) {

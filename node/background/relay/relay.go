@@ -1,5 +1,5 @@
-// Package relay is the process that package godwit starts. It serves the API of a data folder to its parent on a private
-// socket, and passes each call through package handover. docs/adr/go-package.md has the reasons for this design.
+// Package relay implements the helper process started by package godwit. It serves a data folder's API to its parent
+// over a private socket and routes each call through package handover. See docs/adr/go-package.md for the rationale.
 package relay
 
 import (
@@ -30,7 +30,7 @@ const (
 )
 
 // ErrProtocol means that the input of a relay does not begin with options of its protocol.
-var ErrProtocol = fmt.Errorf("only package godwit may use --relay, with the protocol %d", protocol)
+var ErrProtocol = fmt.Errorf("--relay is for internal use by package godwit and requires protocol version %d", protocol)
 
 // options is the line that a relay reads from its standard input.
 type options struct {

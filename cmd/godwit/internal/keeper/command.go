@@ -1,11 +1,11 @@
-// Package keeper has the command "godwit background": the process that follows background work, and the one that
-// starts such processes at a login. The comment of package godwit/node/background tells the whole algorithm.
+// Package worker implements "godwit background", which runs a background worker or starts workers for interrupted
+// jobs, typically at login. See package godwit/node/background for an overview.
 //
-// Read keep.go first, which has the loop of a keeper. follow.go keeps the work of one ticket going, repeat.go repeats
-// it after an outage, and result.go describes how it has ended. group.go adds what a completion group needs.
-// This file has the command for a login, which also starts a keeper or a relay.
+// keep.go contains the worker's main loop. follow.go drives the jobs in one ticket, repeat.go retries them after
+// an outage, and result.go reports their results. group.go handles completion groups.
+// This file defines the command, which can also run as a worker or a relay.
 //
-// docs/adr/background.md has the reasons for this design.
+// See docs/adr/background.md for the design rationale.
 package keeper
 
 import (
@@ -30,11 +30,11 @@ func New(a *cli.App) *cobra.Command {
 	var isKeeper, isRelay, detach bool
 	cmd := &cobra.Command{
 		Use:   "background",
-		Short: "Resume all background work",
-		Long: `Resume the work that was started with --detach and then interrupted by a reboot, a crash or a signal.
-What you have paused stays paused, and 'godwit status' shows the results.
+		Short: "Resume all background jobs",
+		Long: `Resume jobs that were started with --detach and interrupted by a reboot, crash or signal.
+Jobs that you paused are not resumed. Use 'godwit status' to see the results.
 
-Without --detach, the command waits until no such work is left, as a login unit or a container needs.`,
+Without --detach, the command waits for all jobs to finish, which is useful in a systemd unit or container.`,
 		Example: "  godwit background --detach",
 		Args:    cli.Arguments(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -57,10 +57,10 @@ Without --detach, the command waits until no such work is left, as a login unit 
 		},
 	}
 	target.AddDataDir(cmd)
-	cmd.Flags().BoolVar(&detach, "detach", false, "exit at once, and let the work continue in the background")
-	cmd.Flags().BoolVar(&isKeeper, background.KeeperFlag, false, "follow the work that standard input describes")
+	cmd.Flags().BoolVar(&detach, "detach", false, "exit immediately and continue in the background")
+	cmd.Flags().BoolVar(&isKeeper, background.KeeperFlag, false, "run as a background worker, reading settings from standard input")
 	cmd.Flag(background.KeeperFlag).Hidden = true
-	cmd.Flags().BoolVar(&isRelay, "relay", false, "serve the API to the program that writes to standard input")
+	cmd.Flags().BoolVar(&isRelay, "relay", false, "serve the API to the parent process")
 	cmd.Flag("relay").Hidden = true
 	return cmd
 }
@@ -93,7 +93,7 @@ func supervise(ctx context.Context, a *cli.App, folder background.Folder) error 
 		})
 		keepers = append(keepers, revival.Keepers...)
 		if err != nil && first {
-			a.Warn("some background work was not resumed: " + err.Error())
+			a.Warn("failed to resume some background jobs: " + err.Error())
 		}
 		followed, _ := folder.Followed() // a ticket that cannot be read was reported
 		for _, k := range keepers {
@@ -121,11 +121,11 @@ func reportRest(ctx context.Context, a *cli.App, folder background.Folder) (err 
 		switch lacks := t.Lacks(ctx); {
 		case t.Owner == background.Paused, t.Owner == background.Failed, t.Stopped():
 		case t.Elsewhere():
-			reasons = append(reasons, "some work stays interrupted, because it was started on another machine")
+			reasons = append(reasons, "cannot resume jobs started on another machine")
 		case lacks != "":
-			reasons = append(reasons, "some work waits for credentials: "+lacks)
+			reasons = append(reasons, "some jobs are waiting for credentials: "+lacks)
 		default:
-			err = fmt.Errorf("some background work was not resumed; see %s", folder.LogPath())
+			err = fmt.Errorf("failed to resume some background jobs; see %s", folder.LogPath())
 		}
 	}
 	slices.Sort(reasons)

@@ -191,7 +191,7 @@ func (k *keeper) attend(ctx context.Context, name background.Name) {
 		err = k.finish(ctx, t)
 	}
 	if err != nil && ctx.Err() == nil {
-		k.log("trying again in %s: %v", retryDelay, err)
+		k.log("retrying in %s: %v", retryDelay, err)
 		_ = retry.Sleep(ctx, retryDelay)
 	}
 }

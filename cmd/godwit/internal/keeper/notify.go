@@ -45,7 +45,7 @@ func (k *keeper) show(ctx context.Context, text string) {
 	defer cancel()
 	words := notification(runtime.GOOS, cli.Printable(text))
 	if err := exec.CommandContext(ctx, words[0], words[1:]...).Run(); err != nil && !errors.Is(err, exec.ErrNotFound) {
-		k.log("%s has shown no notification: %v", words[0], err)
+		k.log("%s failed to show notification: %v", words[0], err)
 	}
 }
 

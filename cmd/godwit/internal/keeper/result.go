@@ -92,7 +92,7 @@ func (r *result) String() string {
 		text = summary(all)
 	}
 	if r.incomplete {
-		text += "; a part of the command had failed at its start"
+		text += "; part of the command failed to start"
 	}
 	return text
 }
