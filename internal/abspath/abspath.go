@@ -1,4 +1,4 @@
-// Package abspath decides which file a path names, if the path is relative or has symbolic links.
+// Package abspath resolves relative paths and symlinks to absolute paths.
 package abspath
 
 import (

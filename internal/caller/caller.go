@@ -1,4 +1,4 @@
-// Package caller stores the name and the namespace of a request's caller in a context.
+// Package caller stores the caller's name and namespace in a request context.
 package caller
 
 import (

@@ -1,5 +1,5 @@
-// Package cloudtest keeps the processes that tests start away from cloud services and from the
-// metadata service of the machine.
+// Package cloudtest prevents test subprocesses from contacting cloud services or the instance
+// metadata service.
 package cloudtest
 
 import (

@@ -1,5 +1,5 @@
-// Package costtest bounds the allocations of work that runs in many goroutines. They are counted for the
-// whole process, so a test that uses this package must not be parallel.
+// Package costtest checks allocation limits for code that runs in multiple goroutines. Allocations are
+// counted process-wide, so tests that use this package must not run in parallel.
 package costtest
 
 import (

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-var errEnded = errors.New("the request has ended without this connection")
+var errEnded = errors.New("request finished without using this connection")
 
 // Conn counts a connection against the limits of the last request that used it, from the dial until it is
 // closed. The connection is idle when all its requests have left the gate, and the gate may then close it. A

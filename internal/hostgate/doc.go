@@ -1,105 +1,102 @@
-// Package hostgate makes the requests of a node wait until their host can take them.
+// Package hostgate implements the host limiter, which enforces per-host connection and rate limits on a node.
 //
-// Transfers, listings and checks reach the same server at the same time. A limit on connections or on the request rate
-// holds only if all of them obey it together, and a server that asks for fewer requests must get fewer from all of
-// them. A node therefore has one [Gates], with one gate for each host, where a host is a server or a bucket. The gate
-// delays requests. Apart from [RepeatForbidden] it does not repeat them; package retry does that.
+// Transfers, listings and checks access the same server concurrently, so they must share its connection and rate
+// limits, and must all slow down when the server is overloaded. Each node therefore has one [Gates] value, with one
+// gate per host (a server or a bucket). A gate only delays requests. Retries belong to package retry, with the
+// exception of [RepeatForbidden].
 //
 // # Limiters
 //
-// A limiter has a limit on connections and perhaps a request rate. The requests that it has admitted, and that have not
-// left yet, are its holders. A request must satisfy all of these limiters:
+// A limiter enforces a connection limit and an optional request rate. Its holders are the admitted requests that are
+// still in progress. A request must satisfy all of these limiters:
 //
-//   - The node's [Share] of the host, which package admission sets. With a share of 0 connections all requests wait.
-//   - The limits that the request's [Login] has learned from the responses of the host. A login is a namespace with its
-//     credentials, so what one login learns does not slow another.
-//   - The limits that the user has set for the request's work, such as one sync ([WithLimits]), if there are any.
+//   - The node's [Share] of the host, set by package admission. A share of 0 connections blocks all requests.
+//   - The adaptive limits of the request's [Login], learned from the host's responses. A login is a namespace plus its
+//     credentials, so throttling one login does not slow down another.
+//   - Any limits the user set for the request's job, such as a sync ([WithLimits]).
 //
-// A limit on connections is "stated" if it comes from a setting, and is otherwise a default or learned. A request that
-// shares its connection with others ([Request.Multiplexed]) is a holder only under a stated limit. A rate spaces
-// requests evenly, 3 % below the rate and without a burst.
+// A connection limit is "stated" if it is explicitly configured, as opposed to a default or learned limit. Multiplexed
+// requests ([Request.Multiplexed]) count only against stated limits. Rate limits space requests evenly, 3% below the
+// configured rate, and allow no bursts.
 //
-// # The life of a request
+// # Request lifecycle
 //
-//  1. Each call of a backend gets a context from [Gates.Context], and the code that sends a request calls [Enter] with
-//     it. A request whose context has no gate, such as that of a webhook, never waits.
-//  2. The request joins the queue of its host. Namespaces take turns there in proportion to their weights, and the
-//     requests of one namespace keep the order of their arrival. A request within a call that already holds a
-//     connection, such as an upload that opens its source, goes ahead of the queue, but still waits for limits and
-//     pauses.
-//  3. After each change, the gate goes through the queue from the front. It admits every request whose login is not
-//     paused, and whose limiters all have a free connection and a turn in their rate. A request that must wait does not
-//     hold up those behind it. The timeouts of [WithTimeout] and [AfterFunc] stop while their request waits.
-//  4. If the request has waited, Enter calls [Call.Recheck]. It then returns a [Pass], and the caller sends the
+//  1. Each backend call gets a context from [Gates.Context] and passes it to [Enter] before sending a request.
+//     Requests whose context has no gate, such as webhooks, never wait.
+//  2. The request joins its host's queue. Namespaces are scheduled by weighted fair queuing, and requests within a
+//     namespace are FIFO. A nested request whose call already holds a connection, such as an upload opening its
+//     source, skips the queue but is still subject to limits and pauses.
+//  3. After each state change, the gate scans the queue from the front. It admits every request whose login is not
+//     paused and whose limiters all have a free connection and rate budget. A blocked request does not block those
+//     behind it. Timeouts from [WithTimeout] and [AfterFunc] are suspended while the request waits.
+//  4. If the request had to wait, Enter calls [Call.Recheck]. It then returns a [Pass], and the caller sends the
 //     request.
-//  5. The caller reports the response, from which the login learns.
-//  6. The request leaves the gate with [Pass.Leave], which frees its connection. An HTTP request leaves when its body
-//     ends or is closed.
+//  5. The caller reports the response, which updates the login's adaptive limits.
+//  6. The caller releases the connection with [Pass.Leave]. For HTTP, this happens when the response body reaches
+//     EOF or is closed.
 //
-// The [Class] of a request changes steps 2 and 3. [Urgent] and [AfterCheck] requests go to the front of the queue. An
-// [Extra] request fails at once if its login is paused, or if a stated limit or a limit that refusals have lowered has
-// no free connection. It does wait for a default limit, and for its turn in a rate. An [Ahead] request is optional, and
-// waits while another one runs and the login has as many connections as the server is assumed to accept. Other requests
-// then wait up to 2 s for one of those connections.
+// The request's [Class] modifies steps 2 and 3. [Urgent] and [AfterCheck] requests go to the front of the queue. An
+// [Extra] request fails immediately if its login is paused, or if a stated limit or a limit lowered by throttling has no
+// free connection; it still waits for default limits and rate limits. An [Ahead] request is optional: it waits while
+// another one is running and the login is at the server's estimated connection limit. Other requests then wait up to
+// 2s for one of those connections.
 //
-// # Refusals and pauses
+// # Throttling and pauses
 //
-// A login starts with 8 connections, or 256 at a bucket, and without a rate. It gains a connection with each request
-// that is served, and doubles its connections every 0.1 s while long requests hold all of them and others wait. The
-// limits fall when requests for three different files get the status 429 or 503, and refusals are over a tenth of the
-// recent responses. One broken file therefore slows nothing. The limits then recover gradually; [hostlimit.Learn] has
-// the rules.
+// A login starts with 8 connections (256 for a bucket) and no rate limit. It gains one connection per successful
+// request, and doubles its connections every 100ms while all are held by long requests and others are waiting. The
+// limits are lowered when requests for three different files get status 429 or 503 and more than 10% of recent
+// responses are rejections, so a single broken file does not cause throttling. The limits then recover gradually; see
+// [hostlimit.Learn].
 //
-// A pause delays all requests of a login, whatever their class. There are two kinds:
+// A pause delays all of a login's requests, regardless of class. There are two kinds:
 //
-//   - A response with Retry-After pauses the login until that time. Requests wait for it however long it is.
-//   - A ban begins when requests for three different files get 429 or 503, and none is served in between. The 503 of a
-//     bucket counts only with Retry-After. The gate then sends single requests, called probes, at intervals that double
-//     from 0.5 s to 90 s. The first probe that is served ends the ban. Once a ban has outlasted the [Call.Patience] of
-//     a request, that request fails with a transient error instead of waiting, and is not sent.
+//   - A Retry-After header pauses the login until the given time. Requests wait for as long as it takes.
+//   - A ban starts when requests for three different files get 429 or 503 with no success in between. For buckets, a
+//     503 counts only with Retry-After. The gate then sends single probe requests with exponential backoff from 500ms
+//     to 90s. The first successful probe ends the ban. Once a ban has lasted longer than a request's
+//     [Call.MaxBanWait], the request fails with a transient error without being sent.
 //
-// An [AfterCheck] request, or a write under [WithCheckedWrites], also fails if either kind of pause would hold it for more
-// than 10 s, because its check would be stale by then.
+// An [AfterCheck] request, or a write under [WithCheckedWrites], also fails if a pause would delay it by more than 10s,
+// because its check would be stale by then.
 //
 // # Overdrafts
 //
-// A download may hold a connection while its bytes wait for an upload that needs one too, so a strict limit could
-// deadlock. The gate therefore admits a request beyond a limit on connections, which is called an overdraft, in two
-// cases:
+// A download can hold a connection while waiting for an upload that also needs one, so a strict limit could deadlock.
+// To prevent this, the gate lets a request exceed a connection limit (an overdraft) in two cases:
 //
-//   - Every holder has been waiting for this process and not for the server: nobody reads its body, or a request within
-//     its call is queued. A write then begins after 2 s, a read after 5 s, and the other side of a copy within the host
-//     at once. This applies to stated limits too.
-//   - The same requests have held all connections for 2 s. One connection is then lent, but only beyond a share that is
-//     a default, or to an [AfterCheck] request. Under a stated limit, a listing therefore waits behind busy downloads.
+//   - Every holder is blocked on this process rather than on the server: its body is not being read, or it has a nested
+//     request in the queue. A write is then admitted after 2s, a read after 5s, and the other side of a same-host copy
+//     immediately. This also applies to stated limits.
+//   - The same requests have held all connections for 2s. One extra connection is then granted, but only if the share is
+//     a default or the request is [AfterCheck]. Under a stated limit, a listing therefore waits behind busy downloads.
 //
-// To make such deadlocks rare, the sources and the destinations of copies within one host each get at most half of the
-// connections, but at least one.
+// To make such deadlocks rare, the source and destination sides of same-host copies are each limited to half of the
+// connections, with a minimum of one.
 //
 // # Idle connections
 //
-// Servers also count idle connections, so the connection pools report each connection as a [Conn]. At a limit, a new
-// connection replaces the one that has been idle longest. Idle connections beyond a stated limit are closed at once.
+// Servers count idle connections too, so connection pools register each connection as a [Conn]. At the limit, a new
+// connection evicts the one that has been idle longest. Idle connections over a stated limit are closed immediately.
 //
 // # Failures
 //
-// A request whose context ends leaves the queue, and Enter returns the cause. A lower share interrupts no request; the
-// gate admits no more until enough have left. Nothing is stored, so a process that restarts knows no learned limit and
-// no pause. A gate also forgets a login that has been unused for a minute, once its last pause is that long over.
+// If a request's context is done, the request is dequeued and Enter returns the cause. Lowering a share does not
+// interrupt requests; the gate stops admitting new ones until enough finish. Learned limits and pauses are not
+// persisted across restarts. A login's state is dropped after one minute without requests or pauses.
 //
 // # Invariants
 //
-//   - One mutex guards all gates of a node, and nobody waits while holding it.
-//   - A request is first queued, then perhaps admitted, and has finally left. It never goes back.
-//   - A request rate and a pause have no exceptions. A limiter without holders grants no overdraft.
-//   - The counters of each limiter match the requests that are queued and admitted. Tests check that with recount.go.
+//   - One mutex guards all of a node's gates, and is never held while blocking.
+//   - A request's state only moves forward: queued, optionally admitted, then released.
+//   - Rate limits and pauses are never bypassed. A limiter with no holders grants no overdraft.
+//   - Each limiter's counters match its queued and admitted requests. Tests verify this with recount.go.
 //
 // # Reading order
 //
-// Read call.go and pass.go for the life of a request, gate.go for the queue, and limiter.go for the limits. The
-// exceptions are in class.go, overdraft.go and pause.go. After those come response.go and forbidden.go for HTTP,
-// conn.go for idle connections, timer.go for timeouts, and gates.go and usage.go for what package admission sets and
-// reads.
+// Start with call.go and pass.go for the request lifecycle, gate.go for the queue, and limiter.go for the limits.
+// Special cases are in class.go, overdraft.go and pause.go. See response.go and forbidden.go for HTTP, conn.go for
+// idle connections, timer.go for timeouts, and gates.go and usage.go for the API used by package admission.
 //
-// docs/adr/gate.md has the reasons for this design.
+// See docs/adr/gate.md for the design rationale.
 package hostgate

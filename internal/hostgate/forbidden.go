@@ -14,7 +14,7 @@ import (
 // second, so that the second repetition comes after a limit per second has been reset.
 const forbiddenPause = 500 * time.Millisecond
 
-var errMayBeThrottling = errors.New("the status 403 may be due to the load")
+var errMayBeThrottling = errors.New("status 403 may be caused by rate limiting")
 
 // Access says whether a request reads or writes. A login may be allowed to do only one of them.
 type Access int

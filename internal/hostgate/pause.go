@@ -63,7 +63,7 @@ func (p *Pass) pauseError(now time.Time) error {
 		Code:       errcode.StatusRetry,
 		Status:     status,
 		RetryAfter: named,
-		Message:    fmt.Sprintf("the request was not sent, because the server refuses all requests (%d %s)", status, http.StatusText(status)),
+		Message:    fmt.Sprintf("request not sent: server is rejecting all requests (%d %s)", status, http.StatusText(status)),
 	}
 }
 

@@ -18,7 +18,7 @@ func (gs *Gates) recount() (items int, err error) {
 	for _, g := range gs.gates {
 		items += 1 + len(g.logins) + len(g.queue) + len(g.shared.holders) + len(g.shared.conns)
 		for _, p := range g.queue {
-			err = errors.Join(err, invariants.Equal("state of a queued request", p.state, queued))
+			err = errors.Join(err, invariants.Equal("queued request state", p.state, queued))
 			for _, l := range p.limiters {
 				waiting[l]++
 			}
@@ -51,7 +51,7 @@ func (l *limiter) recount(waiting, exclusive map[*limiter]int) error {
 	holders := 0
 	for _, p := range l.holders {
 		if p.state != admitted {
-			return errors.New("a holder is not admitted")
+			return errors.New("request holds a connection without being admitted")
 		}
 		bySide[p.call.Side]++
 		if !p.request.Multiplexed {
@@ -59,11 +59,11 @@ func (l *limiter) recount(waiting, exclusive map[*limiter]int) error {
 		}
 	}
 	if slices.ContainsFunc(l.conns, func(c *Conn) bool { return !slices.Contains(c.limiters, l) }) {
-		return errors.New("a connection counts against a limiter that it has left")
+		return errors.New("connection is still counted by a limiter after release")
 	}
 	return errors.Join(
 		invariants.Equal("waiting requests", l.waiting, waiting[l]),
 		invariants.Equal("holders", holders, exclusive[l]),
-		invariants.Equal("holders by side", l.bySide, bySide),
+		invariants.Equal("active requests by copy side", l.bySide, bySide),
 	)
 }

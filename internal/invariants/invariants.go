@@ -1,7 +1,7 @@
-// Package invariants lets a data structure recount what it keeps in counters and indexes, after each step of a test.
+// Package invariants lets tests verify a data structure's cached counters and indexes by recomputing them.
 //
-// The structure has a [Checker], and calls [Checker.Step] whenever it has finished a change. In the program that
-// call returns at once. Package invariantstest turns the recounts on.
+// The structure holds a [Checker] and calls [Checker.Step] after each mutation. In production the call is a
+// no-op. Importing package invariantstest enables the checks.
 package invariants
 
 import (
@@ -48,14 +48,14 @@ func Equal[V comparable](what string, kept, recounted V) error {
 	if kept == recounted {
 		return nil
 	}
-	return fmt.Errorf("%s: kept %+v, recounted %+v", what, kept, recounted)
+	return fmt.Errorf("%s: cached %+v, recomputed %+v", what, kept, recounted)
 }
 
 // EqualMaps is [Equal] for maps.
 func EqualMaps[K, V comparable](what string, kept, recounted map[K]V) error {
 	for key, value := range recounted {
 		if has, ok := kept[key]; !ok || has != value {
-			return fmt.Errorf("%s, for %+v: kept %+v, recounted %+v", what, key, has, value)
+			return fmt.Errorf("%s, for %+v: cached %+v, recomputed %+v", what, key, has, value)
 		}
 	}
 	return Equal(what, len(kept), len(recounted))

@@ -103,7 +103,7 @@ func (f ChecksumFile) closest(wanted string) []checksumLine {
 func (f ChecksumFile) addPowerShellRow(cells []string) error {
 	for _, cell := range cells {
 		if strings.HasSuffix(cell, "...") || strings.HasSuffix(cell, "…") {
-			return fmt.Errorf("the table of Get-FileHash is cut off at %.100q; save it with Get-FileHash FILES | Export-Csv sums.csv", cell)
+			return fmt.Errorf("Get-FileHash table is truncated at %.100q; save it with Get-FileHash FILES | Export-Csv sums.csv", cell)
 		}
 	}
 	if sum, err := readDigest(strings.ToLower(cells[0]), cells[1]); err == nil {
@@ -220,7 +220,7 @@ func bestMatch(lines []checksumLine, wanted string) (content.Checksums, *errcode
 	}
 	sums, conflict := content.Checksums{}.Add(best...)
 	if conflict != nil {
-		return nil, errcode.Errorf(errcode.Checksum, "the checksum file has conflicting entries for %q; pass the right checksum with --checksum", path.Base(wanted))
+		return nil, errcode.Errorf(errcode.Checksum, "checksum file has conflicting entries for %q; pass the correct checksum with --checksum", path.Base(wanted))
 	}
 	return sums, nil
 }

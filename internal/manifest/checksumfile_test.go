@@ -68,8 +68,8 @@ func TestCommonNameIsNotComparedWithEachLine(t *testing.T) {
 
 func TestTruncatedTableOfPowerShell(t *testing.T) {
 	for _, row := range []string{`SHA256 SHA256HEX C:\Users\a...`, `SHA512 SHA256HEX… C:\x.iso`} {
-		if _, err := ParseChecksumFile([]byte(expand(row))); err == nil || !strings.Contains(err.Error(), "cut off") {
-			t.Errorf(`ParseChecksumFile(%q): error %v, want one that says "cut off"`, row, err)
+		if _, err := ParseChecksumFile([]byte(expand(row))); err == nil || !strings.Contains(err.Error(), "truncated") {
+			t.Errorf(`ParseChecksumFile(%q): error %v, want one that says "truncated"`, row, err)
 		}
 	}
 }

@@ -50,7 +50,7 @@ func (b *builder) narrow(fields []field, chosen field) []field {
 		}
 		ofMain := main.isPlainURL() || (f.role == roleDigest && !f.member && f.column == main.column+1)
 		if ofMain && f.role == roleDigest && !hasOwnDigest && !isMissing(f.value) {
-			b.warn("%s is not checked, because it belongs to %s", f, main)
+			b.warn("%s is not checked: it applies to %s", f, main)
 		}
 		return ofMain
 	})

@@ -111,7 +111,7 @@ func isBlobName(value string) bool {
 }
 
 // errUnsupported says that a value names an algorithm that cannot be computed.
-var errUnsupported = errors.New("the algorithm must be sha256, sha512, sha384, sha1 or md5")
+var errUnsupported = errors.New("algorithm must be sha256, sha512, sha384, sha1 or md5")
 
 // readDigest reads one digest. algorithm comes from the name of the field, or is "".
 func readDigest(algorithm, value string) (content.Checksum, error) {
@@ -183,7 +183,7 @@ func (b *builder) addDigest(e *Entry, f field) error {
 // warnIfDigest warns about an unused field that looks like a digest by its name or its value.
 func (b *builder) warnIfDigest(f field) {
 	if (f.role == roleDigest && !isMissing(f.value)) || LooksLikeDigest(f.value) {
-		b.warn("%s looks like a checksum, but is not checked; the checksum of a file belongs in that file's field \"checksum\"", f)
+		b.warn("%s looks like a checksum, but is not checked; put each file's checksum in its \"checksum\" field", f)
 	}
 }
 
@@ -195,7 +195,7 @@ func FragmentChecksums(url string) (content.Checksums, *errcode.Error) {
 		if algorithm, digits, found := strings.Cut(parameter, "="); found && isWeb(url) && isSupported(algorithm) {
 			sum, e := content.DecodeChecksum(algorithm, digits)
 			if e != nil {
-				return nil, errcode.Errorf(e.Code, "the fragment of the URL is not a valid checksum: %s", e.Message)
+				return nil, errcode.Errorf(e.Code, "URL fragment is not a valid checksum: %s", e.Message)
 			}
 			return content.Checksums{sum}, nil
 		}

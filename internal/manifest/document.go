@@ -35,7 +35,7 @@ func looksLikePrefetchList(text []byte) bool {
 func (b *builder) parsePrefetchList(text []byte) error {
 	var list prefetchList
 	if err := unmarshalXML(text, &list); err != nil {
-		return fmt.Errorf("the XML cannot be read: %w", err)
+		return fmt.Errorf("cannot parse XML: %w", err)
 	}
 	for i, uri := range list.URIs {
 		uri = strings.TrimSpace(uri)
@@ -89,7 +89,7 @@ func (b *builder) parseJSON(whole []byte) error {
 		above, _, _ := bytes.Cut(whole, text)
 		list = slices.AppendSeq(make([][]byte, bytes.Count(above, []byte("\n"))), bytes.Lines(text))
 	case err != nil:
-		return fmt.Errorf("the JSON cannot be read: %w", err)
+		return fmt.Errorf("cannot parse JSON: %w", err)
 	case len(list) == 1:
 		if list, algorithm, err = b.findList(list[0]); err != nil {
 			return err
@@ -102,7 +102,7 @@ func (b *builder) parseJSON(whole []byte) error {
 		case bytes.Contains(entry, []byte(overlongValue)):
 			invalid = errOverlong("an entry")
 		case damaged && !json.Valid(entry):
-			invalid = errors.New("this is not valid JSON")
+			invalid = errors.New("invalid JSON")
 		default:
 			invalid = b.add(i+1, append(b.flatten(entryMembers(bytes.TrimSpace(entry))), algorithm...))
 		}
@@ -234,9 +234,9 @@ func (b *builder) checkOnlyEntry(fields []field, indented bool) error {
 	hasOwnURL := len(sources) > 0 && fields[sources[0]].item == ""
 	switch {
 	case nested != "" && (hasOwnURL || indented):
-		return fmt.Errorf(`the JSON has no list "files"; choose the field with the URLs, as in --url-column %.60q`, nested)
+		return fmt.Errorf(`JSON has no "files" list; select the URL field, for example with --url-column %.60q`, nested)
 	case len(sources) == 0 && indented:
-		return errors.New(`the JSON has no list "files"`)
+		return errors.New(`JSON has no "files" list`)
 	}
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 
 func TestUnusedURLsInJSON(t *testing.T) {
 	for text, warning := range map[string]string{
-		`[{"url": "http://h/a", "download_url": "http://h/b"}]`:           `"download_url" has URLs that are not used; choose the URLs to download with --url-column`,
+		`[{"url": "http://h/a", "download_url": "http://h/b"}]`:           `ignoring URLs in field "download_url"; select the URLs to download with --url-column`,
 		`[{"url": "http://h/a", "assets": [{"url": "http://h/b"}]}]`:      `"assets.url"`,
 		`[{"url": "http://h/a", "file": "http://h/b"}]`:                   `"file"`,
 		`[{"url": "http://h/a", "s3_uri": "s3://b/c"}]`:                   `"s3_uri"`,

@@ -32,11 +32,11 @@ type field struct {
 func (f field) String() string {
 	switch {
 	case f.member:
-		return fmt.Sprintf("the field %.60q", f.label)
+		return fmt.Sprintf("field %.60q", f.label)
 	case f.label == "":
 		return fmt.Sprintf("column %d", f.column)
 	}
-	return fmt.Sprintf("the column %.60q", f.label)
+	return fmt.Sprintf("column %.60q", f.label)
 }
 
 // isPlainURL reports whether the field's name marks it as the URL of the entry.
@@ -66,7 +66,7 @@ func (b *builder) add(n int, fields []field) error {
 		fields = b.narrow(fields, fields[chosen])
 	} else if b.options.URLColumn != "" || hasNoFiles(fields) {
 		if !b.hasSkipped {
-			b.warn("rows without a URL in %.60s are skipped; the first is line %d", cmp.Or(b.options.URLColumn, "any column"), n)
+			b.warn("skipping rows without a URL in %.60s; the first is line %d", cmp.Or(b.options.URLColumn, "any column"), n)
 		}
 		b.hasSkipped = true
 		return nil
@@ -133,11 +133,11 @@ func (b *builder) findFiles(n int, fields []field) ([]file, error) {
 		x := file{source: i, subject: f.subject}
 		for _, source := range splitSources(f, fields) {
 			if hasURLAfterQuery(source) {
-				b.warn("a URL after a query and a semicolon is taken as part of that query; if it is another file, give it a row of its own")
+				b.warn("treating a URL after a semicolon as part of the query string; if it is a separate file, put it on its own row")
 			}
 			e := Entry{Line: n, URL: b.resolve(source)}
 			if f.member && !isSource(e.URL) {
-				return nil, errors.New("there is no URL")
+				return nil, errors.New("missing URL")
 			}
 			var invalid *errcode.Error
 			if e.Checksums, invalid = FragmentChecksums(e.URL); invalid != nil {
@@ -150,7 +150,7 @@ func (b *builder) findFiles(n int, fields []field) ([]file, error) {
 		}
 	}
 	if len(files) == 0 {
-		return nil, errors.New("there is no URL")
+		return nil, errors.New("missing URL")
 	}
 	return files, nil
 }
@@ -272,7 +272,7 @@ func (b *builder) resolve(source string) string {
 	}
 	if b.baseHasName && !strings.HasPrefix(source, "/") {
 		b.baseHasName = false // one warning is enough
-		b.warn("the base does not end in a slash, so relative URLs replace its last part; if that part is a folder, add a slash")
+		b.warn("base URL does not end in a slash, so relative URLs replace its last segment; if that segment is a folder, add a slash")
 	}
 	reference, err := url.Parse(source)
 	if err != nil || reference.Scheme != "" {
@@ -309,7 +309,7 @@ func (b *builder) use(files []file, fields []field, f field) error {
 			b.warn("%s is used only as a mirror; to download its URLs, pass --url-column %.60q", f, f.label)
 		}
 		if first := fields[files[0].source]; f.label == "" && first.label != "" && place.FileName(f.value) != place.FileName(e.URL) {
-			b.warn("%s has no heading, so its URLs are used only as mirrors; if they are other files, give each a row of its own", f)
+			b.warn("%s has no header, so its URLs are used only as mirrors; if they are separate files, put each on its own row", f)
 		}
 	case (f.role == roleDigest || f.role == roleSize) && entries != nil:
 		return b.describe(entries, f)
@@ -318,7 +318,7 @@ func (b *builder) use(files []file, fields []field, f field) error {
 	case f.role == roleDest && len(entries) == 1:
 		return b.name(&entries[0], fields, f)
 	case f.role == roleDest, f.role == roleOption, f.role == roleMirror && f.subject == "" && !isMissing(f.value):
-		b.warn("%s is not used", f)
+		b.warn("%s is ignored", f)
 	default:
 		b.warnIfDigest(f)
 	}
@@ -337,7 +337,7 @@ func (f field) isUnusedURL() bool {
 }
 
 func (b *builder) warnOfURLs(f field) {
-	b.warn("%s has URLs that are not used; choose the URLs to download with --url-column, or call it \"mirror\"", f)
+	b.warn("ignoring URLs in %s; select the URLs to download with --url-column, or rename it to \"mirror\"", f)
 }
 
 // entriesOf returns the entries that a field describes, or nil if that is not clear.
@@ -391,7 +391,7 @@ func (b *builder) addSize(e *Entry, f field) {
 	case isMissing(f.value):
 	case err != nil:
 		b.unreadableSize = true
-		b.warn("%s is not a whole number of bytes in every entry, so sizes are not checked", f)
+		b.warn("sizes are not checked: %s must be a whole number of bytes in every entry", f)
 	default:
 		b.hasSizes = true
 		e.Size = cmp.Or(max(0, size), e.Size)
@@ -404,13 +404,13 @@ func (b *builder) name(e *Entry, fields []field, f field) error {
 	isName := func(f field) bool { return strings.EqualFold(f.label, "name") && f.value != "" }
 	switch {
 	case !f.member && e.Dest != "":
-		return errors.New("there are two destinations")
+		return errors.New("entry has two destinations")
 	case !f.member:
 		e.Dest = f.value
 	case isName(f):
 		e.Dest = place.SafeName(f.value)
 	case !slices.ContainsFunc(fields, isName) && f.value != place.FileName(e.URL):
-		b.warn("%s is not used; the name of a file belongs in \"name\"", f)
+		b.warn("%s is ignored; put the file name in \"name\"", f)
 	}
 	return nil
 }

@@ -137,7 +137,7 @@ func TestUnusedFieldsAreNamedOnce(t *testing.T) {
 	checkList(t, "http://h/a\tsha256-SHA256HEX", "http://h/a >sha256-SHA256HEX", "column 2")
 	const metalink = `<metalink><file name="a">%s<url>http://h/a</url></file></metalink>`
 	checkList(t, fmt.Sprintf(metalink, `<hash type="sha-224">00</hash>`), "http://h/a >a", `"sha-224"`)
-	checkList(t, fmt.Sprintf(metalink, `<pieces type="md5"><hash>MD5HEX</hash></pieces>`), "http://h/a >a", "pieces")
+	checkList(t, fmt.Sprintf(metalink, `<pieces type="md5"><hash>MD5HEX</hash></pieces>`), "http://h/a >a", "piece hashes")
 	checkList(t, fmt.Sprintf(metalink, `<hash type="sha-224">00</hash><hash type="md5">MD5HEX</hash>`), "http://h/a >a md5:MD5HEX")
 }
 

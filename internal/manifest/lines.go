@@ -45,7 +45,7 @@ func (b *builder) parseLines(text []byte) error {
 	i := p.findHeading(lines)
 	if name := b.options.URLColumn; name != "" && !slices.ContainsFunc(p.columns, b.isURLColumn) {
 		if !p.isSavedList(lines) {
-			return fmt.Errorf("the list has no column %.60q", name)
+			return fmt.Errorf("list has no column %.60q", name)
 		}
 		b.options.URLColumn = ""
 	}
@@ -62,7 +62,7 @@ func (b *builder) parseLines(text []byte) error {
 		i += n
 	}
 	if p.hiddenRow > 0 && (len(p.columns) > 0 || p.hasLabels) {
-		p.warn("rows that begin with # are skipped as comments; the first is line %d; to download one, put its first cell in quotes", p.hiddenRow)
+		p.warn("skipping rows that start with # as comments; the first is line %d; to download such a row, quote its first cell", p.hiddenRow)
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func (p *lineParser) rowLength(n int, lines []string) int {
 		if p.separator == '\t' { // most programs write such tables without quoting, so the quotes belong to the text
 			return 1
 		}
-		p.warn("a quoted cell that begins in line %d contains lines that look like rows; they are not downloaded", n)
+		p.warn("quoted cell starting on line %d contains lines that look like rows; they are not downloaded", n)
 	}
 	return length
 }
@@ -234,11 +234,11 @@ func (p *lineParser) addRow(n int, text string) error {
 	}
 	cells, guessed := p.cells(text)
 	if len(cells) > maxCells {
-		return fmt.Errorf("a row has at most %d cells", maxCells)
+		return fmt.Errorf("row must have at most %d cells", maxCells)
 	}
 	if len(p.columns) == 0 && (len(cells) == 1 || guessed) && strings.ContainsAny(text, ",;") && joinedCells().MatchString(text) {
-		p.warn("a comma or semicolon is taken as part of the URL, because the list has no heading; " +
-			"if it separates columns, add a first line such as url,name")
+		p.warn("list has no header, so commas and semicolons are treated as part of the URL; " +
+			"if they separate columns, add a header such as url,name")
 	}
 	p.hasLabels = p.hasLabels || (len(p.columns) == 0 && len(cells) > 1 && beginsWithLabel(text))
 	if guessed && !slices.ContainsFunc(cells, LooksLikeDigest) {
@@ -277,11 +277,11 @@ func (p *lineParser) checkGuessedName(source, name string) error {
 	}
 	if below, isAbsolute := strings.CutPrefix(name, "/"); isAbsolute {
 		if top, _, _ := strings.Cut(below, "/"); p.options.IsFolder == nil || !p.options.IsFolder("/"+top) {
-			return errors.New("the word after the URL would be a name outside the destination folder; " +
-				"write a space within a URL as %20, or put a tab before the name")
+			return errors.New("file name after the URL is outside the destination folder; " +
+				"encode spaces in URLs as %20, or put a tab before the name")
 		}
 	}
-	p.warn("the word after a URL and a space is used as the file name; write a space within a URL as %%20")
+	p.warn("using the word after the URL as the file name; encode spaces in URLs as %%20")
 	return nil
 }
 
@@ -449,7 +449,7 @@ func (p *lineParser) fields(cells []string) []field {
 			f.role = roleMirror
 		case isBlobName(cell):
 			f.role = roleDest
-			p.warn("%s is used as a file name; write a checksum as ALGORITHM:HEX", f)
+			p.warn("using %s as a file name; write checksums as ALGORITHM:HEX", f)
 		case LooksLikeDigest(cell):
 			f.role = roleDigest
 		case i == 0 && (place.SchemeOf(cell).IsStore() || p.base != nil || !slices.ContainsFunc(cells, onServer)):
@@ -470,7 +470,7 @@ func isOption(text string) bool {
 // option applies an option in the syntax of aria2 to the last entry.
 func (p *lineParser) option(text string) error {
 	if p.row == 0 {
-		return errors.New("an option comes before the first URL")
+		return errors.New("option appears before the first URL")
 	}
 	if !p.rowIsValid() {
 		if last := len(p.Invalid) - 1; last >= 0 && p.Invalid[last].Line == p.row {
@@ -481,7 +481,7 @@ func (p *lineParser) option(text string) error {
 	e := &p.Entries[len(p.Entries)-1]
 	key, value, found := strings.Cut(text, "=")
 	if !found {
-		return errors.New("an option is written name=value")
+		return errors.New("invalid option: expected name=value")
 	}
 	switch key {
 	case "out":
@@ -502,9 +502,9 @@ func (p *lineParser) option(text string) error {
 		p.session = true
 	default:
 		if !p.session {
-			return fmt.Errorf("there is no option %.40q here; known are out, dir, checksum, size, header, referer and user-agent", key)
+			return fmt.Errorf("unknown option %.40q; use out, dir, checksum, size, header, referer or user-agent", key)
 		}
-		p.warn("the option %.40q of aria2 is not used", key) // aria2 saves each option that it was given
+		p.warn("ignoring aria2 option %.40q", key) // aria2 saves each option that it was given
 	}
 	return nil
 }

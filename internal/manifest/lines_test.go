@@ -15,7 +15,7 @@ func TestOverlongRowIsNotExamined(t *testing.T) {
 		before := costtest.Allocated()
 		list, err := Parse(text, Options{SkipInvalid: true})
 		costtest.Allocated().Since(before).Check(t, 1, costtest.Allocations{Count: 10_000, Bytes: 4 * maxEntry})
-		if err != nil || len(list.Invalid) != 1 || !strings.Contains(list.Invalid[0].Err.Error(), "line 2: a line has at most") {
+		if err != nil || len(list.Invalid) != 1 || !strings.Contains(list.Invalid[0].Err.Error(), "line 2: a line must be at most") {
 			t.Fatalf("heading %q: got %v and %d invalid lines, want the refusal of line 2", heading, err, len(list.Invalid))
 		}
 		if len(list.Entries) != 1 || list.Entries[0].URL != "http://h/b" || list.Entries[0].Dest != "" {
@@ -68,14 +68,14 @@ func TestHashWithoutAHeading(t *testing.T) {
 }
 
 func TestFurtherURLsOfARow(t *testing.T) {
-	checkList(t, "url\ttitle\nhttp://h/a\tx\thttp://h/b", "http://h/a|http://h/b", "column 3 has no heading")
-	checkList(t, "url,\nhttp://h/a,http://h/b", "http://h/a|http://h/b", "column 2 has no heading")
+	checkList(t, "url\ttitle\nhttp://h/a\tx\thttp://h/b", "http://h/a|http://h/b", "column 3 has no header")
+	checkList(t, "url,\nhttp://h/a,http://h/b", "http://h/a|http://h/b", "column 2 has no header")
 	checkList(t, "url\ttitle\nhttp://h/a\tx\thttp://m/a", "http://h/a|http://m/a")
 	checkList(t, "url,mirror\nhttp://h/a,http://m/b", "http://h/a|http://m/b")
 	checkList(t, "http://h/a\thttp://m/b", "http://h/a|http://m/b")
 
 	const joined = "http://h/a?x=1;http://h/b?x=2"
-	checkList(t, "id,url\n1,"+joined, joined, "part of that query")
+	checkList(t, "id,url\n1,"+joined, joined, "part of the query string")
 	checkOptions(t, Options{URLColumn: "url"}, "id,url\n1,"+joined, "http://h/a?x=1, http://h/b?x=2")
 	for _, url := range []string{"http://h/a?x=1;y=2", "http://h/a?x=1;from=http://h/b", "http://h/a?http://h/b", "http://h/a;v=1?x=2;"} {
 		checkList(t, "id,url\n1,"+url, url)
@@ -97,16 +97,16 @@ func TestStrayQuotes(t *testing.T) {
 	} {
 		checkList(t, text, "http://h/a md5:MD5HEX, http://h/b md5:MD5HEX")
 	}
-	checkList(t, "url,note\nhttp://h/a,\"Best of\nhttp://h/b,12\"", "http://h/a", "begins in line 2")
+	checkList(t, "url,note\nhttp://h/a,\"Best of\nhttp://h/b,12\"", "http://h/a", "starting on line 2")
 }
 
 func TestCommasWithoutAHeading(t *testing.T) {
 	for _, line := range []string{
 		"http://h/a.bin,b.bin", "http://h/a.bin;b", "http://h/a.tar.gz,dir/b.tgz,17", "http://h/get?id=1,b.pdf", "http://h/a,http://h/b", "b,http://h/a",
 	} {
-		checkList(t, line, line, "add a first line such as url,name")
+		checkList(t, line, line, "add a header such as url,name")
 	}
-	checkList(t, "http://h/a.bin, b.bin", "http://h/a.bin, >b.bin", "add a first line such as url,name")
+	checkList(t, "http://h/a.bin, b.bin", "http://h/a.bin, >b.bin", "add a header such as url,name")
 	for _, line := range []string{
 		"http://h/a?x=1,2;3", "http://h/w_100,h_200/a.jpg", "http://h/Smith,John.pdf", "http://h/1.5,2.5.png", "http://h/a.jpg,w=100",
 		"http://h/a.do;jsessionid=1F", "http://h/map?box=1.5,2.5", "http://h/a?f=x,y&name=b.pdf", "http://h.org/a,b", "http://h/iiif/0,0,9,9/full/a.jpg",

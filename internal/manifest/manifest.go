@@ -1,5 +1,5 @@
-// Package manifest reads lists of downloads: one URL a line, tables of spreadsheets and archives,
-// Metalink documents, JSON, and the XML of the Windows ContentPrefetcher.
+// Package manifest parses download lists: plain URL lists, tables exported from spreadsheets and data archives,
+// Metalink documents, JSON, and Windows ContentPrefetcher XML.
 package manifest
 
 import (
@@ -88,7 +88,7 @@ func Parse(saved []byte, o Options) (List, error) {
 	b := &builder{options: o, names: map[string]fieldName{}}
 	if o.Base != "" {
 		if b.base, err = url.Parse(o.Base); err != nil || !isSource(o.Base) {
-			return List{}, errors.New("the base is not a URL")
+			return List{}, errors.New("invalid base URL")
 		}
 		b.baseHasName = b.base.Path != "" && !strings.HasSuffix(b.base.Path, "/")
 	}
@@ -100,7 +100,7 @@ func Parse(saved []byte, o Options) (List, error) {
 	case looksLikeJSON(withoutComments(text)):
 		err = b.parseJSON(text)
 	case looksLikeHTML(text):
-		err = errors.New("the list is a web page; to download the files of an index page, use get -r")
+		err = errors.New("list is a web page; to download the files on an index page, use get -r")
 	default:
 		err = b.parseLines(text)
 	}
@@ -108,7 +108,7 @@ func Parse(saved []byte, o Options) (List, error) {
 		return List{}, err
 	}
 	if b.hasSkipped && !b.hasChosen && o.URLColumn != "" { // it is probably the wrong column
-		return List{}, fmt.Errorf("no entry of the list has a URL in %.60q", o.URLColumn)
+		return List{}, fmt.Errorf("no list entry has a URL in %.60q", o.URLColumn)
 	}
 	if b.unreadableSize {
 		for i := range b.Entries {
@@ -170,7 +170,7 @@ func (b *builder) warn(format string, args ...any) {
 	switch {
 	case slices.Contains(b.Warnings, text):
 	case len(b.Warnings) == maxWarnings:
-		b.Warnings = append(b.Warnings, "further fields are not used")
+		b.Warnings = append(b.Warnings, "additional fields are ignored")
 	default:
 		b.Warnings = append(b.Warnings, text)
 	}

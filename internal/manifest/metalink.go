@@ -57,13 +57,13 @@ func LooksLikeMetalink(saved []byte) bool {
 func (b *builder) parseMetalink(text []byte) error {
 	var doc metalink
 	if err := unmarshalXML(text, &doc); err != nil {
-		return fmt.Errorf("the Metalink cannot be read: %w", err)
+		return fmt.Errorf("cannot parse Metalink: %w", err)
 	}
 	b.Metalink = true
 	for i, f := range slices.Concat(doc.Files, doc.Files3) {
 		urls := f.bestURLs()
 		if len(urls) == 0 {
-			return fmt.Errorf("the Metalink has no HTTP or FTP URL for %q", f.Name)
+			return fmt.Errorf("Metalink has no HTTP or FTP URL for %q", f.Name)
 		}
 		e := Entry{
 			Line:    i + 1,
@@ -78,7 +78,7 @@ func (b *builder) parseMetalink(text []byte) error {
 		b.Entries = append(b.Entries, e)
 	}
 	if len(b.Entries) == 0 {
-		return errors.New("the Metalink names no file")
+		return errors.New("Metalink lists no files")
 	}
 	return nil
 }
@@ -112,7 +112,7 @@ func (b *builder) addHashes(e *Entry, f *metalinkFile) error {
 	for _, h := range slices.Concat(f.Hashes, f.Hashes3) {
 		algorithm, _ := cutAlgorithm(splitWords(h.Type))
 		if !isSupported(algorithm) {
-			unused = append(unused, fmt.Sprintf("the hash of type %.40q", h.Type))
+			unused = append(unused, fmt.Sprintf("hash of type %.40q", h.Type))
 			continue
 		}
 		digest := field{
@@ -132,7 +132,7 @@ func (b *builder) addHashes(e *Entry, f *metalinkFile) error {
 		b.warn("%s is not checked: %v", name, errUnsupported)
 	}
 	if len(f.Pieces)+len(f.Pieces3) > 0 {
-		b.warn("the hashes of pieces are not checked, only a hash of the whole file")
+		b.warn("piece hashes are ignored: only whole-file hashes are checked")
 	}
 	return nil
 }

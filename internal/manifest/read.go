@@ -32,7 +32,7 @@ const (
 
 // errOverlong is the error for a line or an entry above maxEntry.
 func errOverlong(what string) error {
-	return errcode.Errorf(errcode.URLTooLong, "%s has at most %d bytes", what, maxEntry)
+	return errcode.Errorf(errcode.URLTooLong, "%s must be at most %d bytes", what, maxEntry)
 }
 
 // Read returns the text of a saved list for [Parse]. It keeps only enough of an overlong entry for that entry to be
@@ -45,7 +45,7 @@ func Read(saved io.Reader, size int64, o Options, check func() error) ([]byte, e
 	if compressed {
 		var err error
 		if limited.R, err = gzip.NewReader(buffered); err != nil {
-			return nil, fmt.Errorf("the file cannot be decompressed: %w", err)
+			return nil, fmt.Errorf("cannot decompress file: %w", err)
 		}
 	}
 	r := reader{in: bufio.NewReaderSize(textfile.NewReader(limited), headSize), text: make([]byte, 0, size), check: check}
@@ -62,9 +62,9 @@ func Read(saved io.Reader, size int64, o Options, check func() error) ([]byte, e
 	}
 	switch {
 	case limited.N == 0:
-		return nil, fmt.Errorf("the text has more than %d bytes", o.MaxBytes)
+		return nil, fmt.Errorf("text exceeds %d bytes", o.MaxBytes)
 	case compressed && r.failed != nil:
-		return nil, fmt.Errorf("the file cannot be decompressed: %w", r.failed)
+		return nil, fmt.Errorf("cannot decompress file: %w", r.failed)
 	}
 	return r.text, cmp.Or(r.failed, r.refused)
 }

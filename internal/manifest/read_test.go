@@ -41,7 +41,7 @@ func TestOverlongEntryIsNotKept(t *testing.T) {
 		if got := summary(list.Entries); err != nil || got != "http://h/a, http://h/b" || len(list.Invalid) != 1 {
 			t.Fatalf("%q: got %.100s, %d invalid entries and %v", text, got, len(list.Invalid), err)
 		}
-		if got := list.Invalid[0]; got.Line != 2 || !strings.Contains(got.Err.Error(), "has at most") || len(got.Text) > 1000 {
+		if got := list.Invalid[0]; got.Line != 2 || !strings.Contains(got.Err.Error(), "must be at most") || len(got.Text) > 1000 {
 			t.Errorf("%q: the invalid entry is %.200v", text, got)
 		}
 	}

@@ -11,9 +11,9 @@ import (
 
 // The causes with which a watchdog cancels an exchange.
 var (
-	ErrStall    = errors.New("no byte came in time")
-	ErrNoAnswer = errors.New("no response arrived in time")
-	errClosed   = errors.New("the body was closed")
+	ErrStall    = errors.New("timed out waiting for data")
+	ErrNoAnswer = errors.New("timed out waiting for a response")
+	errClosed   = errors.New("body was closed")
 )
 
 // body delivers the bytes of a response and monitors their rate. Only time spent waiting inside
@@ -104,7 +104,7 @@ func (b *body) tooSlow() error {
 	if !slow {
 		return nil
 	}
-	return &errcode.Error{Code: errcode.Slow, Message: "the server sends too slowly"}
+	return &errcode.Error{Code: errcode.Slow, Message: "server is sending too slowly"}
 }
 
 // end checks that nothing follows the last byte. With a Content-Length, the transport has already
@@ -114,7 +114,7 @@ func (b *body) end() error {
 	n, err := b.watch(one[:])
 	switch {
 	case n > 0:
-		return b.explain(errcode.Errorf(errcode.Protocol, "the server sends more than it announced"))
+		return b.explain(errcode.Errorf(errcode.Protocol, "server sent more data than declared"))
 	case err == nil:
 		return nil // a read of nothing: ask again
 	}
@@ -129,7 +129,7 @@ func (b *body) explain(err error) error {
 	case errors.Is(err, io.EOF) && b.left <= 0:
 		return io.EOF
 	case b.left > 0 && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)):
-		e := errcode.Errorf(errcode.Reset, "the response ended %d bytes early", b.left)
+		e := errcode.Errorf(errcode.Reset, "response ended %d bytes early", b.left)
 		e.Op = "read"
 		e.Subject = b.host
 		return e
@@ -162,7 +162,7 @@ func (b *body) Close() error {
 			Code:    errcode.Internal,
 			Op:      "read",
 			Subject: b.host,
-			Message: "the body is closed",
+			Message: "body is closed",
 			Err:     errClosed,
 		}
 	}

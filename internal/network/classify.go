@@ -65,15 +65,15 @@ func (f failure) classify() *errcode.Error {
 	case isTimeout(f.err):
 		return fail(errcode.Timeout, peer+" timed out")
 	case f.handshake:
-		return fail(errcode.TLSHandshake, "the TLS handshake with "+peer+" failed")
+		return fail(errcode.TLSHandshake, "TLS handshake with "+peer+" failed")
 	case isOffline(f.err):
-		return fail(errcode.Offline, "there is no route to "+peer)
+		return fail(errcode.Offline, "no route to "+peer)
 	case isConnect(f.err):
 		return fail(errcode.Connect, peer+" cannot be reached")
 	case violation(f.err) != "":
-		return fail(errcode.Protocol, "the response of "+peer+" is invalid: "+violation(f.err))
+		return fail(errcode.Protocol, "response from "+peer+" is invalid: "+violation(f.err))
 	}
-	return fail(errcode.Reset, "the connection to "+peer+" was lost")
+	return fail(errcode.Reset, "connection to "+peer+" was lost")
 }
 
 // peer returns the host that the failure concerns. Until the connection to a proxy is open, that is
@@ -90,7 +90,7 @@ func (f failure) peer() string {
 func canceled(cause error, peer string) *errcode.Error {
 	switch {
 	case errors.Is(cause, ErrStall):
-		return &errcode.Error{Code: errcode.Stall, Message: peer + " has stopped sending data", Err: cause}
+		return &errcode.Error{Code: errcode.Stall, Message: peer + " stopped sending data", Err: cause}
 	case errors.Is(cause, ErrNoAnswer):
 		return &errcode.Error{
 			Code:    errcode.Timeout,
@@ -98,9 +98,9 @@ func canceled(cause error, peer string) *errcode.Error {
 			Err:     cause,
 		}
 	case errors.Is(cause, context.DeadlineExceeded):
-		return &errcode.Error{Code: errcode.Timeout, Message: "the request timed out", Err: cause}
+		return &errcode.Error{Code: errcode.Timeout, Message: "request timed out", Err: cause}
 	}
-	return &errcode.Error{Code: errcode.Reset, Message: "it was canceled", Err: cause}
+	return &errcode.Error{Code: errcode.Reset, Message: "request canceled", Err: cause}
 }
 
 func (f failure) nameError(err *net.DNSError) *errcode.Error {
@@ -109,19 +109,19 @@ func (f failure) nameError(err *net.DNSError) *errcode.Error {
 		name += " (the proxy)"
 	}
 	if err.IsNotFound {
-		return &errcode.Error{Code: errcode.DNS, Message: "there is no host named " + name, Err: err}
+		return &errcode.Error{Code: errcode.DNS, Message: "no such host: " + name, Err: err}
 	}
 	if unreachableText(err.Err) {
-		return &errcode.Error{Code: errcode.Offline, Message: "there is no route to the DNS resolver", Err: err}
+		return &errcode.Error{Code: errcode.Offline, Message: "no route to the DNS resolver", Err: err}
 	}
-	return &errcode.Error{Code: errcode.DNSTemporary, Message: "the DNS lookup of " + name + " failed", Err: err}
+	return &errcode.Error{Code: errcode.DNSTemporary, Message: "DNS lookup of " + name + " failed", Err: err}
 }
 
 // TLSError returns the error for a peer that has not proved its identity, or nil for any other error. The peer has
 // received no request. A portal causes these errors too, so they prove nothing about the settings.
 func TLSError(err error, peer string) *errcode.Error {
 	if isPlainHTTP(err) {
-		return errcode.Errorf(errcode.TLSHandshake, "%s responds with plain HTTP, not TLS; use http://", peer)
+		return errcode.Errorf(errcode.TLSHandshake, "%s responded with plain HTTP instead of TLS; use http://", peer)
 	}
 	return certificateError(err, "the server")
 }
@@ -136,15 +136,15 @@ func certificateError(err error, peer string) *errcode.Error {
 	message := ""
 	switch {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		message = peer + "'s certificate has expired, or is not valid yet; check the clock, or ask its operator to renew the certificate"
+		message = peer + "'s certificate has expired or is not yet valid; check the system clock, or ask the operator to renew the certificate"
 	case errors.As(err, &host):
-		message = peer + "'s certificate is for another host; use a host name that the certificate has, or ask its operator to correct it"
+		message = peer + "'s certificate is for another host; use a host name listed in the certificate, or ask the operator to correct it"
 	case errors.As(err, &authority):
 		message = peer + "'s certificate is signed by an unknown CA"
 	case errors.As(err, &roots):
-		message = "this machine has no CA certificates"
+		message = "no CA certificates found on this machine"
 	case errors.As(err, &invalid), errors.As(err, new(*tls.CertificateVerificationError)):
-		message = peer + "'s certificate is not acceptable"
+		message = peer + "'s certificate is invalid"
 	default:
 		return nil
 	}
@@ -191,14 +191,14 @@ func violation(err error) string {
 		return invalid.Reason
 	}
 	for _, known := range []struct{ text, reason string }{
-		{"server response headers exceeded", "its header is too large"},
-		{"header list larger", "its header is too large"},
-		{"too many 1xx", "it has too many informational responses"},
-		{"malformed", "its header is malformed"},
-		{"invalid header", "its header is malformed"},
-		{"PROTOCOL_ERROR", "it violates HTTP/2"},
-		{"COMPRESSION_ERROR", "it violates HTTP/2"},
-		{"FRAME_SIZE_ERROR", "it violates HTTP/2"},
+		{"server response headers exceeded", "header is too large"},
+		{"header list larger", "header is too large"},
+		{"too many 1xx", "too many informational responses"},
+		{"malformed", "malformed header"},
+		{"invalid header", "malformed header"},
+		{"PROTOCOL_ERROR", "HTTP/2 protocol error"},
+		{"COMPRESSION_ERROR", "HTTP/2 protocol error"},
+		{"FRAME_SIZE_ERROR", "HTTP/2 protocol error"},
 	} {
 		if strings.Contains(err.Error(), known.text) {
 			return known.reason

@@ -71,7 +71,7 @@ func (c *endConn) write(p []byte) (n int, err error) {
 		case c.deadline.Load():
 			return n, err
 		case once == 0:
-			return n, &errcode.Error{Code: errcode.Stall, Message: "the server has stopped accepting data"}
+			return n, &errcode.Error{Code: errcode.Stall, Message: "server stopped accepting data"}
 		}
 	}
 }

@@ -19,11 +19,11 @@ type dialer struct{ config Config }
 func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
-		return nil, errcode.Errorf(errcode.URLHost, "the host and port cannot be told apart")
+		return nil, errcode.Errorf(errcode.URLHost, "cannot split host and port")
 	}
 	n, err := strconv.ParseUint(port, 10, 16)
 	if err != nil {
-		return nil, errcode.Errorf(errcode.URLHost, "the URL has an invalid port")
+		return nil, errcode.Errorf(errcode.URLHost, "URL has an invalid port")
 	}
 	addrs, err := d.resolve(ctx, host)
 	if err != nil {
@@ -102,7 +102,7 @@ func (d *dialer) open(ctx context.Context, network, address string) (net.Conn, e
 	nd := net.Dialer{ControlContext: func(_ context.Context, _, address string, _ syscall.RawConn) error {
 		a, err := netip.ParseAddrPort(address)
 		if err != nil {
-			return errcode.Errorf(errcode.Egress, "the address cannot be judged")
+			return errcode.Errorf(errcode.Egress, "cannot check the address against the egress policy")
 		}
 		return d.config.Policy.CheckAddr(a)
 	}}

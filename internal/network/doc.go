@@ -1,19 +1,19 @@
-// Package network connects to servers and explains why a connection or a request has failed.
+// Package network connects to servers and classifies connection and request failures.
 //
-// [Routes] are for HTTP: each [Route] reaches a server directly or through a proxy, with its own
-// certificates. An [Exchange] is one request on a route. A [Transport] is for other protocols. All
-// connections are opened under a [Policy]. The files url*.go parse URLs and redirects, and
-// response*.go interpret the status and the headers of a response.
+// HTTP uses [Routes]: each [Route] reaches a server directly or through a proxy, with its own
+// certificates. An [Exchange] is a single request on a route. Other protocols use a [Transport]. All
+// connections are subject to a [Policy]. The url*.go files parse URLs and redirects, and the
+// response*.go files interpret response statuses and headers.
 //
 // # Egress
 //
-// A service fetches URLs that its users supply. Its [Policy] denies non-public addresses unless the
-// operator has allowed them. The policy is checked twice: for the URL, which permits an early
-// rejection, and for every address that a connection is opened to.
+// A service fetches user-supplied URLs, so its [Policy] denies non-public addresses unless the
+// operator allows them. The policy is checked twice: on the URL, to reject it early, and on every
+// address that is dialed.
 //
-// # Time
+// # Timeouts
 //
-// Connecting, the TLS handshake and the response header have separate timeouts. A body must not
-// stall while it is read (body.go). The time between the caller's reads is not measured, and a
-// download has no overall time limit.
+// Dialing, the TLS handshake and the response header have separate timeouts. Reading a body fails
+// if it stalls (body.go). Time between the caller's reads does not count, and a download has no
+// overall timeout.
 package network

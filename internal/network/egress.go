@@ -174,7 +174,7 @@ func (p Policy) CheckWebhook(raw string) error {
 			Code:    errcode.URLScheme,
 			Op:      "check",
 			Subject: u.Host,
-			Message: "the webhook at " + u.Host + " needs https, unless the operator allows its address with --egress-allow",
+			Message: "webhook at " + u.Host + " requires https unless the operator allows its address with --egress-allow",
 		}
 	}
 	return p.OnlyNamed().Check(u, false)
@@ -189,7 +189,7 @@ func (p Policy) Check(u *url.URL, proxied bool) error {
 	}
 	port, err := strconv.ParseUint(portOf(u), 10, 16)
 	if err != nil {
-		return errcode.Errorf(errcode.URLHost, "the URL has an invalid port")
+		return errcode.Errorf(errcode.URLHost, "URL has an invalid port")
 	}
 	at := func(a netip.Addr) error { return p.CheckAddr(netip.AddrPortFrom(a, uint16(port))) }
 	host := u.Hostname()
@@ -222,7 +222,7 @@ func egressError(address, message string) *errcode.Error {
 // notAllowed completes the message of a refusal with the networks that are allowed.
 func (p Policy) notAllowed() string {
 	if len(p.allow) == 0 {
-		return ", and no additional network is allowed"
+		return ", and no additional networks are allowed"
 	}
 	networks := make([]string, len(p.allow))
 	for i, network := range p.allow {
@@ -232,9 +232,9 @@ func (p Policy) notAllowed() string {
 }
 
 func (p Policy) needsHTTPS(address string) *errcode.Error {
-	return egressError(address, address+" is not reached over https"+p.notAllowed())
+	return egressError(address, address+" does not use https"+p.notAllowed())
 }
 
 func (p Policy) portDenied(address string) *errcode.Error {
-	return egressError(address, address+" is on a port that is reserved for another protocol"+p.notAllowed())
+	return egressError(address, address+" uses a port reserved for another protocol"+p.notAllowed())
 }

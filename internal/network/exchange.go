@@ -199,4 +199,4 @@ func (x *Exchange) drain(left int64) {
 	_, _ = io.CopyN(io.Discard, x.Response.Body, maxDrain+1)
 }
 
-var errDrain = errors.New("the rest of the body did not come")
+var errDrain = errors.New("timed out waiting for the rest of the body")

@@ -120,7 +120,7 @@ func (l *Logins) Request(ctx context.Context, method string, u *url.URL, headers
 // refusedPath is the cause of a remembered refusal: the path of the request that got it.
 type refusedPath string
 
-func (refusedPath) Error() string { return "the password was refused before" }
+func (refusedPath) Error() string { return "password was already rejected" }
 
 // LoginAttempt is one use of some credentials. The methods of a nil attempt do nothing.
 type LoginAttempt struct {

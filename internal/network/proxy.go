@@ -74,7 +74,7 @@ func proxyOf(n place.Network, u *url.URL) (*url.URL, *errcode.Error) {
 	}
 	proxy, e := parseProxy(raw)
 	if e != nil && n.Proxy == "" {
-		e.Message = "check the variables " + proxyVariables[scheme.Proxy] + " and all_proxy: " + e.Message
+		e.Message = "check the environment variables " + proxyVariables[scheme.Proxy] + " and all_proxy: " + e.Message
 	}
 	return proxy, e
 }
@@ -112,14 +112,14 @@ func parseProxy(raw string) (*url.URL, *errcode.Error) {
 	raw, login := cutProxyLogin(raw)
 	u, err := url.Parse(raw)
 	if err != nil || u.Hostname() == "" {
-		return nil, badNetwork("the proxy is not written [http://][NAME:PASSWORD@]HOST:PORT; percent-encode special characters")
+		return nil, badNetwork("invalid proxy: expected [http://][NAME:PASSWORD@]HOST:PORT; percent-encode special characters")
 	}
 	switch u.Scheme {
 	case "http", "https":
 	case "socks5", "socks5h", "socks":
 		u.Scheme = "socks5" // names are always resolved by the proxy
 	default:
-		return nil, badNetwork("a proxy is an http, https or socks5 URL")
+		return nil, badNetwork("proxy must be an http, https or socks5 URL")
 	}
 	return &url.URL{Scheme: u.Scheme, User: login, Host: u.Host}, nil
 }

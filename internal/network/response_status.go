@@ -38,7 +38,7 @@ const maxRetryAfter = time.Hour
 func StatusError(status int, h http.Header, now time.Time) *errcode.Error {
 	e := &errcode.Error{Code: errcode.Status, Status: status, Message: StatusText(status)}
 	if status == http.StatusAccepted {
-		e.Message = "the server responded with 202 Accepted: it is still preparing the content"
+		e.Message = "server responded with 202 Accepted: content is not ready yet"
 	}
 	if what := unsupportedDigest(h.Values("Www-Authenticate")); status == http.StatusUnauthorized && what != "" {
 		e.Message += ": it requires authentication with " + what + ", which godwit does not support"
@@ -53,7 +53,7 @@ func StatusError(status int, h http.Header, now time.Time) *errcode.Error {
 
 // StatusText describes the status of a response.
 func StatusText(status int) string {
-	return strings.TrimSpace(fmt.Sprintf("the server responded with %d %s", status, http.StatusText(status)))
+	return strings.TrimSpace(fmt.Sprintf("server responded with %d %s", status, http.StatusText(status)))
 }
 
 // ParseNumber parses a non-negative decimal number without a sign. It rejects the maximum int64, so that

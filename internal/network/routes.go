@@ -128,14 +128,14 @@ func tlsConfig(roots *x509.CertPool, r routeKey) (*tls.Config, *errcode.Error) {
 			pool = roots.Clone()
 		}
 		if !pool.AppendCertsFromPEM([]byte(r.authorities)) {
-			return nil, badNetwork("the CA file contains no PEM certificate")
+			return nil, badNetwork("CA file contains no PEM certificate")
 		}
 		config.RootCAs = pool
 	}
 	if r.certificate+r.key != "" {
 		pair, err := tls.X509KeyPair([]byte(r.certificate), []byte(r.key))
 		if err != nil {
-			return nil, badNetwork("the client certificate and its key do not match, or are not in PEM format")
+			return nil, badNetwork("client certificate and key do not match or are not in PEM format")
 		}
 		config.Certificates = []tls.Certificate{pair}
 	}

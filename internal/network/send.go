@@ -49,7 +49,7 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 	}
 	if !place.SchemeNamed(r.URL.Scheme).OverHTTP() {
 		if !t.forwards {
-			return nil, errcode.Errorf(errcode.Internal, "only an HTTP proxy takes a request for a %s:// URL", r.URL.Scheme)
+			return nil, errcode.Errorf(errcode.Internal, "%s:// URLs require an HTTP proxy for this request", r.URL.Scheme)
 		}
 		// Package net/http sends only http:// URLs to a proxy, but it sends the opaque part of a
 		// URL unchanged, so put the real URL there.

@@ -57,7 +57,7 @@ func (t *Transport) Admit(address string, relayed bool) (string, error) {
 	}
 	u, err := url.Parse(canonical)
 	if err != nil || u.Path != "/f" {
-		return "", errcode.Errorf(errcode.URLHost, "%.100q is not a host and a port", address)
+		return "", errcode.Errorf(errcode.URLHost, "invalid address %.100q: expected host:port", address)
 	}
 	if relayed {
 		err = t.config.Policy.Check(u, true)

@@ -82,11 +82,11 @@ func (p *proxyDialer) open(ctx context.Context, network, _ string) (net.Conn, er
 	if ctx.Err() != nil {
 		return nil, &net.OpError{Op: "proxyconnect", Net: network, Err: ctx.Err()}
 	}
-	return nil, errcode.Errorf(errcode.TLSHandshake, "the TLS handshake with the proxy %s failed", p.url.Host)
+	return nil, errcode.Errorf(errcode.TLSHandshake, "TLS handshake with proxy %s failed", p.url.Host)
 }
 
 // ErrNoTunnel is the cause of an error if an HTTP proxy does not support or allow CONNECT.
-var ErrNoTunnel = errors.New("the proxy opens no tunnel")
+var ErrNoTunnel = errors.New("proxy did not open a tunnel")
 
 func noTunnel(e *errcode.Error) error {
 	e.Err = ErrNoTunnel
@@ -94,7 +94,7 @@ func noTunnel(e *errcode.Error) error {
 }
 
 // errChallenged means that CONNECT must be repeated with the response to a challenge.
-var errChallenged = errors.New("the proxy has sent a challenge")
+var errChallenged = errors.New("proxy sent an authentication challenge")
 
 // tunnel connects to host:port through the proxy.
 func (p *proxyDialer) tunnel(ctx context.Context, network, address string) (conn net.Conn, err error) {
@@ -143,14 +143,14 @@ func (p *proxyDialer) requestSocks(ctx context.Context, conn net.Conn, address s
 		DialWithConn(ctx context.Context, c net.Conn, network, address string) (net.Addr, error)
 	})
 	if err != nil || !ok {
-		return errcode.Errorf(errcode.Internal, "the SOCKS client is not available")
+		return errcode.Errorf(errcode.Internal, "SOCKS client is not available")
 	}
 	_, err = socks.DialWithConn(ctx, conn, "tcp", address)
 	if IsSocksRefusal(err) {
 		return errProxyAuth(p.url.Host, nil)
 	}
 	if err != nil && strings.Contains(err.Error(), "not allowed by ruleset") { // the client has no types for replies
-		return errcode.Errorf(errcode.Network, "the proxy %s does not allow a connection to %s; use another proxy, or exclude the host with --no-proxy", p.url.Host, address)
+		return errcode.Errorf(errcode.Network, "proxy %s does not allow connections to %s; use another proxy, or exclude the host with --no-proxy", p.url.Host, address)
 	}
 	return err
 }
@@ -175,7 +175,7 @@ func (p *proxyDialer) requestTunnel(ctx context.Context, conn net.Conn, address 
 	case !stop():
 		return &net.OpError{Op: "proxyconnect", Net: "tcp", Err: ctx.Err()}
 	case err != nil:
-		return noTunnel(errcode.Errorf(errcode.Connect, "the proxy %s sent no valid response to CONNECT", p.url.Host))
+		return noTunnel(errcode.Errorf(errcode.Connect, "proxy %s sent an invalid response to CONNECT", p.url.Host))
 	case status/100 == 2:
 		return nil
 	case status == http.StatusProxyAuthRequired && login.Refused(header.Values("Proxy-Authenticate")):
@@ -183,10 +183,10 @@ func (p *proxyDialer) requestTunnel(ctx context.Context, conn net.Conn, address 
 	case status == http.StatusProxyAuthRequired:
 		return errProxyAuth(p.url.Host, header)
 	case status == http.StatusForbidden, status == http.StatusMethodNotAllowed, status == http.StatusNotImplemented:
-		return noTunnel(errcode.Errorf(errcode.Network, "the proxy %s refuses CONNECT to %s (%d %s); use a proxy that allows this port, or exclude the host with --no-proxy",
+		return noTunnel(errcode.Errorf(errcode.Network, "proxy %s rejected CONNECT to %s (%d %s); use a proxy that allows this port, or exclude the host with --no-proxy",
 			p.url.Host, address, status, http.StatusText(status)))
 	}
-	return errcode.Errorf(errcode.Connect, "the proxy %s cannot connect to %s (%d %s)", p.url.Host, address, status, http.StatusText(status))
+	return errcode.Errorf(errcode.Connect, "proxy %s cannot connect to %s (%d %s)", p.url.Host, address, status, http.StatusText(status))
 }
 
 // readTunnelResponse reads the header of the response to CONNECT. It reads byte by byte and nothing

@@ -146,7 +146,7 @@ func TestNoTunnelNoConnection(t *testing.T) {
 	down.Close()
 	transport := NewTransport(Config{Policy: ForegroundPolicy()}, "ftp")
 	for _, tc := range []struct{ proxy, host, want string }{
-		{webtest.NewProxy(t, false).URL, "forbidden.invalid", "refuses CONNECT to forbidden.invalid:"},
+		{webtest.NewProxy(t, false).URL, "forbidden.invalid", "rejected CONNECT to forbidden.invalid:"},
 		{down.URL(""), "127.0.0.1", "the proxy " + down.Addr() + " cannot be reached"},
 		{"socks5://" + down.Addr(), "127.0.0.1", "the proxy " + down.Addr() + " cannot be reached"},
 		{"socks4://" + down.Addr(), "127.0.0.1", "http, https or socks5"},
@@ -160,7 +160,7 @@ func TestNoTunnelNoConnection(t *testing.T) {
 
 func TestUnknownNameOfAProxy(t *testing.T) {
 	unknown := &net.DNSError{Name: "p.invalid", IsNotFound: true}
-	for proxy, want := range map[string]string{"": "there is no host named p.invalid", "p.invalid:1": "there is no host named p.invalid (the proxy)"} {
+	for proxy, want := range map[string]string{"": "no such host: p.invalid", "p.invalid:1": "no such host: p.invalid (the proxy)"} {
 		if got := (failure{err: unknown, proxy: proxy}).classify().Message; got != want {
 			t.Errorf("the message is %q, want %q", got, want)
 		}

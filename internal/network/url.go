@@ -24,7 +24,7 @@ func parseCanonical(raw string, normalize func(raw, field string) (string, *errc
 	}
 	u, err := parseURL(canonical)
 	if err != nil {
-		return nil, errcode.Errorf(errcode.URLInvalid, "the URL cannot be parsed")
+		return nil, errcode.Errorf(errcode.URLInvalid, "cannot parse URL")
 	}
 	return u, nil
 }
@@ -53,7 +53,7 @@ func FollowLocation(base *url.URL, location string) (u *url.URL, login string, e
 		}
 	}
 	if strings.ContainsFunc(login, chars.Unprintable) {
-		return nil, "", errcode.Errorf(errcode.RedirectBad, "the login in the redirect's target contains a control character")
+		return nil, "", errcode.Errorf(errcode.RedirectBad, "credentials in redirect URL contain a control character")
 	}
 	u, e = resolveLocation(base, location, place.Scheme.IsRedirectTarget)
 	return u, login, e
@@ -61,25 +61,25 @@ func FollowLocation(base *url.URL, location string) (u *url.URL, login string, e
 
 func resolveLocation(base *url.URL, location string, allowed func(place.Scheme) bool) (*url.URL, *errcode.Error) {
 	if len(location) > maxTarget {
-		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect's target is too long")
+		return nil, errcode.Errorf(errcode.RedirectBad, "redirect URL is too long")
 	}
 	if i := strings.IndexByte(location, '\\'); i >= 0 && i < max(pathStart(location), len("//")) {
 		// Some parsers treat a backslash as a slash, and would read the rest as a host.
-		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect's target is not acceptable")
+		return nil, errcode.Errorf(errcode.RedirectBad, "invalid redirect URL")
 	}
 	raw := escapeTarget(location)
 	ref, err := parseURL(raw)
 	if err != nil || ref.User != nil || (ref.Opaque != "" && allowed(place.SchemeNamed(ref.Scheme))) {
-		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect's target is not a URL")
+		return nil, errcode.Errorf(errcode.RedirectBad, "cannot parse redirect URL")
 	}
 	if ref.Scheme == "" {
 		raw = base.ResolveReference(ref).String()
 	} else if !allowed(place.SchemeNamed(ref.Scheme)) {
-		return nil, errcode.Errorf(errcode.RedirectScheme, "the server redirects to a URL that does not start with %s", place.Prefixes(allowed))
+		return nil, errcode.Errorf(errcode.RedirectScheme, "redirect URL must start with %s", place.Prefixes(allowed))
 	}
 	u, e := ParseRemoteURL(raw)
 	if e != nil {
-		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect's target is not acceptable: %s", e.Message)
+		return nil, errcode.Errorf(errcode.RedirectBad, "invalid redirect URL: %s", e.Message)
 	}
 	return u, nil
 }

@@ -30,7 +30,7 @@ func (s *search) canonicalName() (string, error) {
 	}
 	maxDots, err := strconv.Atoi(cmp.Or(s.value("canonicalizemaxdots"), "1"))
 	if err != nil {
-		return "", errors.New("the value of CanonicalizeMaxDots is not a number")
+		return "", errors.New("CanonicalizeMaxDots must be a number")
 	}
 	if strings.Count(name, ".") > maxDots {
 		return name, nil
@@ -40,14 +40,14 @@ func (s *search) canonicalName() (string, error) {
 			break
 		}
 		if s.config.env == nil {
-			return "", errors.New("the directive CanonicalDomains is not allowed here; use HostName")
+			return "", errors.New("CanonicalDomains is not allowed here; use HostName")
 		}
 		if full := name + "." + strings.ToLower(strings.TrimSuffix(domain, ".")); s.config.env.Resolves(full + ".") {
 			return full, nil
 		}
 	}
 	if s.value("canonicalizefallbacklocal") != "" && !s.isOn("canonicalizefallbacklocal") {
-		return "", fmt.Errorf("none of CanonicalDomains has the name %s, and CanonicalizeFallbackLocal is off", name)
+		return "", fmt.Errorf("host %s not found in CanonicalDomains, and CanonicalizeFallbackLocal is off", name)
 	}
 	return name, nil
 }

@@ -62,10 +62,10 @@ func LoadConfig(env Environment, file string, options []string) (*Config, error)
 	}
 	for _, l := range c.options {
 		if _, known := keywords[l.keyword]; !known {
-			return nil, fmt.Errorf("the option %s is not supported", l.keyword)
+			return nil, fmt.Errorf("option %s is not supported", l.keyword)
 		}
 		if l.value == "" {
-			return nil, fmt.Errorf("the option %s needs a value", l.keyword)
+			return nil, fmt.Errorf("option %s requires a value", l.keyword)
 		}
 	}
 	if file != "" {
@@ -88,7 +88,7 @@ func LoadConfig(env Environment, file string, options []string) (*Config, error)
 func (c *Config) read(file string, system bool) ([]line, error) {
 	c.files++
 	if c.files > maxFiles {
-		return nil, fmt.Errorf("more than %d files are included; %s may include itself", maxFiles, file)
+		return nil, fmt.Errorf("more than %d included files; %s may include itself", maxFiles, file)
 	}
 	text, err := os.ReadFile(file)
 	if err != nil && system {
@@ -155,7 +155,7 @@ func withoutComment(text string) string {
 // include reads the files that an Include line names. As for ssh, a missing file is no error.
 func (c *Config) include(patterns string, system bool) (files [][]line, err error) {
 	if c.env == nil {
-		return nil, errors.New("the directive Include is not allowed here")
+		return nil, errors.New("Include is not allowed here")
 	}
 	folder := filepath.Join(c.env.Home, ".ssh")
 	if system {

@@ -122,9 +122,9 @@ func TestSystemFileSelectsOnlyTheServer(t *testing.T) {
 func TestRefusals(t *testing.T) {
 	for config, want := range map[string]string{
 		"Include config": "may include itself",
-		"CanonicalizeHostname yes\nCanonicalizeFallbackLocal no": "none of CanonicalDomains",
-		"Port http":                     "not a port",
-		"ProxyCommand nc %h %p":         "does not run",
+		"CanonicalizeHostname yes\nCanonicalizeFallbackLocal no": "not found in CanonicalDomains",
+		"Port http":                     "invalid port",
+		"ProxyCommand nc %h %p":         "ProxyCommand is not supported",
 		"ProxyJump u:secret@a":          "[USER@]HOST",
 		"ProxyJump a,b,c,d,e,f,g,h,i,j": "more than 8",
 	} {

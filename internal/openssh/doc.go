@@ -1,7 +1,7 @@
-// Package openssh reads what a user has set up for OpenSSH's client: the configuration, with the
-// settings for a host and its jump hosts, and keys and certificates in files or in an agent.
+// Package openssh reads a user's OpenSSH client setup: host and jump host configuration, and keys
+// and certificates from files or an agent.
 //
-// A command loads its user's files with [LoadConfig], and stores the output of [FormatConfig] in a
-// transfer. That text has no includes, patterns or variables, so that [ParseConfig] gives every node
-// the same settings.
+// The CLI loads the user's files with [LoadConfig] and stores the output of [FormatConfig] in the
+// transfer. That output contains no includes, patterns or variables, so [ParseConfig] yields the
+// same settings on every node.
 package openssh

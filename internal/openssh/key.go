@@ -68,7 +68,7 @@ func KeysBeside(name string) (public, certificate []byte) {
 }
 
 // ErrPassphrase means that a passphrase does not unlock a key.
-var ErrPassphrase = errors.New("the passphrase is wrong")
+var ErrPassphrase = errors.New("incorrect passphrase")
 
 // Unlock returns a private key in PEM form without its passphrase. The result is the same each time.
 func Unlock(text []byte, passphrase string) ([]byte, error) {

@@ -54,7 +54,7 @@ type Route struct {
 }
 
 // ErrProxyCommand means that a host is reached through a program.
-var ErrProxyCommand = errors.New("godwit does not run a ProxyCommand")
+var ErrProxyCommand = errors.New("ProxyCommand is not supported")
 
 // Route returns the route to a host. asked holds only a name and, optionally, a port and a user.
 // That port and user take precedence over the configuration.
@@ -85,7 +85,7 @@ func (c *Config) extend(r *Route, asked Host, options []line, following []string
 		for i, text := range strings.Split(s.expand(jumps, &host), ",") {
 			jump, err := parseJump(text)
 			if err == nil && len(r.Hosts)+len(following) >= maxJumps {
-				err = fmt.Errorf("there are more than %d jump hosts", maxJumps)
+				err = fmt.Errorf("more than %d jump hosts", maxJumps)
 			}
 			if err != nil {
 				return fmt.Errorf("host %s: %w", asked.Name, err)
@@ -129,7 +129,7 @@ func parseJump(text string) (Host, error) {
 	at := strings.LastIndexByte(text, '@')
 	u, err := url.Parse("//" + text[at+1:])
 	if err != nil || u.Hostname() == "" || strings.Trim(u.Path, "/") != "" || strings.Contains(text[:at+1], ":") {
-		return Host{}, errors.New("a jump host is written [USER@]HOST[:PORT]")
+		return Host{}, errors.New("invalid jump host: expected [USER@]HOST[:PORT]")
 	}
 	return Host{Name: u.Hostname(), Port: u.Port(), User: text[:max(at, 0)]}, nil
 }
@@ -148,7 +148,7 @@ func (s *search) host() (Host, error) {
 		PrefersInteractive: prefersInteractive(s.value("preferredauthentications")),
 	}
 	if port, err := strconv.ParseUint(h.Port, 10, 16); h.Port != "" && (err != nil || port == 0) {
-		return h, fmt.Errorf("%q is not a port", h.Port)
+		return h, fmt.Errorf("invalid port %q", h.Port)
 	}
 	h.IdentityFiles = s.paths("identityfile", &h)
 	h.CertificateFiles = s.paths("certificatefile", &h)

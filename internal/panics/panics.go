@@ -1,10 +1,10 @@
-// Package panics keeps a panic in one goroutine from ending the process.
+// Package panics prevents a panic in one goroutine from crashing the process.
 //
-// A recovered panic becomes an [*Error] with the stack of the first panic. It takes two paths: to
-// the supervisor of the context (see [WithSupervisor]), and then, as an error, to the code that
-// waits for the goroutine. The supervisor of a transfer's context is the transfer's actor, which
-// cancels the context and counts a crash. Code that works for a transfer therefore passes the
-// transfer's context and returns the error like any other.
+// A recovered panic is converted to an [*Error] with the original stack trace. It is reported to the
+// context's supervisor (see [WithSupervisor]) and then returned to the code waiting for the
+// goroutine. For a transfer, the supervisor is the transfer actor, which cancels the context and
+// records a crash. Code running on behalf of a transfer should therefore pass the transfer's
+// context and return the error like any other.
 //
 // If other code waits for the result, use [Start] or [Func]:
 //

@@ -1,27 +1,27 @@
-// Package protofield copies tagged fields between a struct and protobuf messages. A field is declared once
-// on each side, and needs no mapping code.
+// Package protofield copies tagged fields between structs and protobuf messages, so that no hand-written
+// mapping code is needed.
 //
-// A tag has the name of the field in the .proto file. The key "record" is for stored messages, "api" for
-// those of the API, and "option" for both:
+// The tag value is the field name in the .proto file. Use the key "record" for stored messages, "api" for
+// API messages, and "option" for both:
 //
 //	MaxTime   time.Duration `option:"max_time"`
 //	RateLimit int64         `api:"limit_rate" record:"rate_limit"`
 //
-// The two types decide how a value is converted:
+// The conversion depends on the Go and protobuf types:
 //
-//   - Booleans, strings and numbers are copied. A string can also be bytes, or the name of an enum value.
-//   - A time is a Timestamp. A duration is a Duration, or a number in a field whose name ends in _ms or _ns;
-//     the tag omits that suffix.
-//   - A zero value leaves a Timestamp, a Duration, an enum or an optional field unset.
-//   - A struct is a message, to which its own tags apply. Slices are converted item by item.
+//   - Booleans, strings and numbers are copied. A string can also map to bytes or to an enum value name.
+//   - A time maps to a Timestamp. A duration maps to a Duration, or to a numeric field whose name ends in _ms or
+//     _ns; the tag omits that suffix.
+//   - A zero value leaves a Timestamp, Duration, enum or optional field unset.
+//   - A struct maps to a message according to its own tags. Slices are converted element by element.
 //
-// After a comma, a tag may have one modifier. With "inline", the fields of a struct belong to the enclosing
-// message. With "omitempty", a zero struct leaves its message unset. Any other modifier selects a [Conversion].
+// A tag may have one modifier after a comma. "inline" flattens a struct's fields into the enclosing message.
+// "omitempty" leaves the message unset if the struct is zero. Any other modifier selects a [Conversion].
 //
-// Only bytes and pointers to numbers are shared between a struct and its message.
+// Only byte slices and pointers to numbers are shared between a struct and its message.
 //
-// Fields are copied by their offsets, with package unsafe. The copies take 2.6 % of the CPU time of a list of small
-// files, and would take 4.7 % with package reflect. A restart reads summaries, and gains nothing.
+// Fields are copied by offset using package unsafe. When transferring many small files, copying takes 2.6% of CPU
+// time, compared with 4.7% using package reflect. Restarts read only summaries and do not benefit.
 package protofield
 
 import (

@@ -82,7 +82,7 @@ func under(path, folder string) bool { return path == folder || strings.HasPrefi
 // import panics.
 var layers = map[string][]string{
 	"cmd":      {"client", "node/...", "internal/...", "syncs", "syncs/filter", "syncs/plan", "storage/disk", "transfer/...", "protos/..."},
-	".":        {"client", "internal/abspath", "protos/godwit/v1"},
+	".":        {"client", "internal/abspath", "internal/journal", "protos/godwit/v1"},
 	"examples": {".", "client"},
 	"client":   {"protos/..."},
 	"embedded": {"client", "node", "node/background/handover", "node/config", "protos/godwit/v1"},

@@ -1,5 +1,5 @@
-// Package retry repeats requests that have failed. [Do] is the one loop, and a [Policy] says which errors
-// it retries, how often, and after which delays.
+// Package retry retries failed requests. [Do] runs the retry loop, and a [Policy] specifies which errors
+// are retried, how many times, and with what backoff.
 package retry
 
 import (

@@ -1,8 +1,8 @@
-// Package seedtest chooses the seed of all random tests. Importing the package also seeds
+// Package seedtest provides the seed for all randomized tests. Importing it also seeds
 // pgregory.net/rapid.
 //
-// The seed is 1, so that the result of a test depends on the code alone. With GODWIT_TEST_LONG=1 each
-// test binary draws a new seed and prints it. GODWIT_TEST_SEED=N takes precedence over both.
+// The default seed is 1, which makes tests deterministic. With GODWIT_TEST_LONG=1, each test binary
+// picks a random seed and prints it. GODWIT_TEST_SEED=N overrides both.
 package seedtest
 
 import (

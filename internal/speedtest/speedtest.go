@@ -1,4 +1,4 @@
-// Package speedtest assigns tests to tiers, and shortens the time that they take.
+// Package speedtest assigns tests to tiers and provides helpers that make them run faster.
 package speedtest
 
 import (

@@ -266,7 +266,7 @@ func TestDeployedProgram(t *testing.T) {
 		"renamed":        {func(path, next string) error { return os.Rename(next, path) }, ""},
 		"written to":     {func(path, _ string) error { return os.WriteFile(path, []byte("#!/bin/sh\necho new"), 0o700) }, ""},
 		"a link":         {link, ""},
-		"gone":           {func(path, _ string) error { return os.Remove(path) }, "cannot be found"},
+		"gone":           {func(path, _ string) error { return os.Remove(path) }, "program not found"},
 		"not executable": {func(path, _ string) error { return os.Chmod(path, 0o600) }, "not executable"},
 		"open to others": {func(path, _ string) error { return os.Chmod(path, 0o707) }, "chmod o-w"},
 		"a link to an open program": {func(path, next string) error {

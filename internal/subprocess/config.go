@@ -66,10 +66,10 @@ func New(configs map[string]Config) (*Runner, error) {
 	for _, name := range slices.Sorted(maps.Keys(configs)) {
 		p, err := prepare(configs[name])
 		if err == nil && request.CheckID(name) != nil {
-			err = &ConfigError{Message: "a name is at most 128 letters, digits, dots, hyphens and underscores, the first a letter or a digit"}
+			err = &ConfigError{Message: "name must be at most 128 letters, digits, dots, hyphens or underscores, and start with a letter or digit"}
 		}
 		if err == nil && !supported {
-			err = &ConfigError{Message: "commands run on Linux only"}
+			err = &ConfigError{Message: "commands are supported only on Linux"}
 		}
 		if err != nil {
 			err.Name = name
@@ -89,7 +89,7 @@ func (r *Runner) Has(name string) bool {
 func prepare(c Config) (prepared, *ConfigError) {
 	p := prepared{argv: slices.Clone(c.Argv), timeout: cmp.Or(c.Timeout, DefaultTimeout)}
 	if p.timeout < 0 || p.timeout > maxTimeout {
-		return prepared{}, &ConfigError{Key: "timeout", Message: "use at most " + maxTimeout.String()}
+		return prepared{}, &ConfigError{Key: "timeout", Message: "must be at most " + maxTimeout.String()}
 	}
 	if err := checkArgv(c.Argv); err != nil {
 		return prepared{}, err
@@ -107,10 +107,10 @@ func prepare(c Config) (prepared, *ConfigError) {
 
 func checkArgv(argv []string) *ConfigError {
 	if len(argv) == 0 || !filepath.IsAbs(argv[0]) {
-		return &ConfigError{Key: "argv", Message: "begin with the absolute path of a program"}
+		return &ConfigError{Key: "argv", Message: "must start with the absolute path of a program"}
 	}
 	if slices.ContainsFunc(argv, func(arg string) bool { return strings.ContainsRune(arg, 0) }) {
-		return &ConfigError{Key: "argv", Message: "an argument contains a NUL"}
+		return &ConfigError{Key: "argv", Message: "argument contains a NUL byte"}
 	}
 	return nil
 }
@@ -121,23 +121,23 @@ func checkArgv(argv []string) *ConfigError {
 func (p prepared) findProgram() (string, *ConfigError) {
 	path, err := filepath.EvalSymlinks(p.argv[0])
 	if err != nil {
-		return "", &ConfigError{Key: "argv", Message: "the program cannot be found", Err: err}
+		return "", &ConfigError{Key: "argv", Message: "program not found", Err: err}
 	}
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
-		return "", &ConfigError{Key: "argv", Message: "the program cannot be accessed", Err: err}
+		return "", &ConfigError{Key: "argv", Message: "cannot access program", Err: err}
 	case !info.Mode().IsRegular():
-		return "", &ConfigError{Key: "argv", Message: "the program is not a regular file"}
+		return "", &ConfigError{Key: "argv", Message: "program is not a regular file"}
 	case info.Mode()&0o111 == 0:
-		return "", &ConfigError{Key: "argv", Message: "the program is not executable"}
+		return "", &ConfigError{Key: "argv", Message: "program is not executable"}
 	case info.Mode()&0o002 != 0:
-		return "", &ConfigError{Key: "argv", Message: "others may write the program; use chmod o-w"}
+		return "", &ConfigError{Key: "argv", Message: "program is writable by other users; use chmod o-w"}
 	}
 	// In a folder that is open to all, any user may have replaced the program or a link to it.
 	same := os.SameFile(info, p.first) && info.ModTime().Equal(p.first.ModTime())
 	if folder := cmp.Or(openFolder(p.argv[0]), openFolder(path)); !same && folder != "" {
-		return "", &ConfigError{Key: "argv", Message: "the program has been replaced, and others may write " + folder + "; use chmod o-w"}
+		return "", &ConfigError{Key: "argv", Message: "program was replaced, and other users can write to " + folder + "; use chmod o-w"}
 	}
 	return path, nil
 }
@@ -158,12 +158,12 @@ func checkEnv(env map[string]string) *ConfigError {
 	for _, name := range slices.Sorted(maps.Keys(env)) {
 		switch {
 		case !isVariableName(name):
-			return &ConfigError{Key: "env", Message: "a name is letters, digits and underscores, the first no digit"}
+			return &ConfigError{Key: "env", Message: "name must contain only letters, digits and underscores, and not start with a digit"}
 		case name == "PATH" || name == "IFS" || name == "ENV" || name == "BASH_ENV" ||
 			strings.HasPrefix(name, "LD_") || strings.HasPrefix(name, "DYLD_") || strings.HasPrefix(name, "GODWIT_"):
-			return &ConfigError{Key: "env", Message: name + " may not be set"}
+			return &ConfigError{Key: "env", Message: name + " must not be set"}
 		case strings.ContainsRune(env[name], 0):
-			return &ConfigError{Key: "env", Message: "the value of " + name + " contains a NUL"}
+			return &ConfigError{Key: "env", Message: "value of " + name + " contains a NUL byte"}
 		}
 	}
 	return nil

@@ -56,7 +56,7 @@ func (r *Runner) Run(ctx context.Context, req Request) Result {
 	p, known := r.commands[req.Name]
 	switch {
 	case !known:
-		return Result{Err: failure(errcode.Command, req.Name, "no command of this name is configured here")}
+		return Result{Err: failure(errcode.Command, req.Name, "command is not configured on this node")}
 	case ctx.Err() != nil:
 		return Result{Err: canceled(req.Name, ctx.Err())}
 	}
@@ -73,7 +73,7 @@ func (r *Runner) Run(ctx context.Context, req Request) Result {
 	cmd := p.command(path, req, &out)
 	cmd.WaitDelay = r.grace // for processes outside of the group that hold its output
 	if err := cmd.Start(); err != nil {
-		e := failure(errcode.ExecFailed, req.Name, "the command could not be started")
+		e := failure(errcode.ExecFailed, req.Name, "failed to start command")
 		e.Err = err
 		return Result{Err: e}
 	}
@@ -89,7 +89,7 @@ func (r *Runner) Run(ctx context.Context, req Request) Result {
 	case ctx.Err() != nil:
 		res.Err = canceled(req.Name, ctx.Err())
 	default:
-		res.Err = failure(errcode.ExecTimeout, req.Name, "the command was killed after "+p.timeout.String())
+		res.Err = failure(errcode.ExecTimeout, req.Name, "command was killed after "+p.timeout.String())
 	}
 	return res
 }
@@ -148,17 +148,17 @@ func (r *Result) setExit(name string, state any) {
 		r.Exit = status.ExitStatus()
 		r.HasExit = true
 		if r.Exit != 0 {
-			r.Err = failure(errcode.ExecFailed, name, fmt.Sprintf("the command exited with code %d", r.Exit))
+			r.Err = failure(errcode.ExecFailed, name, fmt.Sprintf("command exited with code %d", r.Exit))
 		}
 	case ok && status.Signaled():
-		r.Err = failure(errcode.ExecFailed, name, fmt.Sprintf("the command was killed by signal %d", status.Signal()))
+		r.Err = failure(errcode.ExecFailed, name, fmt.Sprintf("command was killed by signal %d", status.Signal()))
 	default:
-		r.Err = failure(errcode.ExecFailed, name, "the outcome of the command is unknown")
+		r.Err = failure(errcode.ExecFailed, name, "command exit status is unknown")
 	}
 }
 
 func canceled(name string, cause error) *errcode.Error {
-	e := failure(errcode.ExecFailed, name, "the command was killed because its node is stopping")
+	e := failure(errcode.ExecFailed, name, "command was killed because the node is shutting down")
 	e.Err = cause
 	return e
 }

@@ -1,5 +1,5 @@
-// Package textfile reads text files as people save them: configuration, lists
-// and secrets come from editors, shells and spreadsheets of every system.
+// Package textfile reads configuration files, lists and secrets, accepting the encodings and line
+// endings produced by common editors, shells and spreadsheets.
 package textfile
 
 import (

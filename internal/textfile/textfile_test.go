@@ -62,7 +62,7 @@ func TestLinesLeaveCommentsOut(t *testing.T) {
 
 func TestYAMLNamesTheLineAndNothingOfIt(t *testing.T) {
 	for text, want := range map[string]string{
-		"a: 1\nb: [sesame\n": "line ", "a:\n\tb: sesame\n": "not with tabs", "```yaml\na: sesame\n```": "line 1: found character", "a: *sesame": "not valid YAML", "a: 1\n---\nb: sesame": "more than one document",
+		"a: 1\nb: [sesame\n": "line ", "a:\n\tb: sesame\n": "not tabs", "```yaml\na: sesame\n```": "line 1: found character", "a: *sesame": "not valid YAML", "a: 1\n---\nb: sesame": "more than one YAML document",
 	} {
 		if _, err := textfile.YAML([]byte(text)); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "sesame") {
 			t.Errorf("%q: %v, want %s", text, err, want)

@@ -28,17 +28,17 @@ func YAML(content []byte) (*yaml.Node, error) {
 	case errors.Is(err, io.EOF):
 		return nil, nil
 	case err != nil:
-		message := "the file is not valid YAML"
+		message := "file is not valid YAML"
 		if where := parserComplaint().FindString(strings.Replace(err.Error(), "yaml: found", "line 1: found", 1)); where != "" {
 			message += ": " + strings.TrimSpace(where)
 		}
 		if bytes.Contains(text, []byte("\n\t")) {
-			message += "; lines are indented with spaces, not with tabs"
+			message += "; indent with spaces, not tabs"
 		}
 		return nil, errors.New(message)
 	}
 	if err := dec.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
-		return nil, errors.New("the file contains more than one document")
+		return nil, errors.New("file contains more than one YAML document")
 	}
 	return doc.Content[0], nil
 }

@@ -1,5 +1,5 @@
-// Package webhook calls webhooks as Standard Webhooks describes, and checks their signatures.
+// Package webhook sends webhooks and verifies their signatures according to the Standard Webhooks specification.
 //
-// Requests are subject to a [network.Policy]. They follow no redirect to a different
-// host, and need https except at addresses that the operator has allowed.
+// Requests are subject to a [network.Policy]. They do not follow redirects to other hosts, and
+// require https except for addresses the operator has allowed.
 package webhook

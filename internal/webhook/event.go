@@ -111,7 +111,7 @@ func (e Event) Marshal() ([]byte, error) {
 		e.Time.UTC().Format(time.RFC3339Nano), JSONContentType, e.Data,
 	})
 	if err != nil {
-		return nil, errcode.Errorf(errcode.Internal, "the data of an event is not valid JSON")
+		return nil, errcode.Errorf(errcode.Internal, "event data is not valid JSON")
 	}
 	return bytes.TrimSuffix(out.Bytes(), []byte("\n")), nil
 }

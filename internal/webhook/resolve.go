@@ -50,7 +50,7 @@ func (w *Client) Resolve(ctx context.Context, question Delivery) (Resolution, er
 	case errors.As(a.cut, &lost):
 		return Resolution{}, undelivered(lost, u)
 	case a.cut != nil:
-		return Resolution{}, badResolution(u, a.Status, "it is too long")
+		return Resolution{}, badResolution(u, a.Status, "response is too long")
 	}
 	found, e := parseResolution(a.Body)
 	if e != nil {
@@ -65,7 +65,7 @@ func badResolution(u *url.URL, status int, why string) *errcode.Error {
 		Op:      "resolve",
 		Subject: u.Host,
 		Status:  status,
-		Message: "the resolver's response is invalid: " + why,
+		Message: "invalid resolver response: " + why,
 	}
 }
 
@@ -82,10 +82,10 @@ func parseResolution(body []byte) (Resolution, *errcode.Error) {
 	dec := json.NewDecoder(bytes.NewReader(body))
 	dec.DisallowUnknownFields()
 	if dec.Decode(&in) != nil {
-		return Resolution{}, errcode.Errorf(errcode.JSON, "it is not a JSON object with url and headers")
+		return Resolution{}, errcode.Errorf(errcode.JSON, "expected a JSON object with url and headers")
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
-		return Resolution{}, errcode.Errorf(errcode.JSON, "something follows its JSON object")
+		return Resolution{}, errcode.Errorf(errcode.JSON, "unexpected data after the JSON object")
 	}
 	var r Resolution
 	if in.URL != nil {

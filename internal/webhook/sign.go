@@ -22,9 +22,9 @@ const Tolerance = 5 * time.Minute
 // The errors of Verify.
 var (
 	// ErrSignature means that the headers and the body were not signed with this secret.
-	ErrSignature = errors.New("the signature is missing or wrong")
+	ErrSignature = errors.New("signature is missing or invalid")
 	// ErrTimestamp means that the signature is too old or from the future, and may be a replay.
-	ErrTimestamp = errors.New("the time of the signature is out of tolerance")
+	ErrTimestamp = errors.New("signature timestamp is outside the tolerance")
 )
 
 // sign sets the headers of Standard Webhooks. Without a secret there is no
@@ -42,7 +42,7 @@ func sign(h http.Header, secret, id string, body []byte, now time.Time) error {
 	}
 	signature, err := w.Sign(id, now, body)
 	if err != nil {
-		return errcode.Errorf(errcode.Internal, "the request cannot be signed")
+		return errcode.Errorf(errcode.Internal, "cannot sign request")
 	}
 	h.Set(webhooks.HeaderWebhookSignature, signature)
 	return nil

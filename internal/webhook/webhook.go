@@ -136,7 +136,7 @@ func (w *Client) post(ctx context.Context, d Delivery) (reply, *errcode.Error) {
 	e = refused(r.Answer, u)
 	target := resp.Header.Get("Location")
 	if to, err := network.ResolveLocation(u, target); network.IsRedirect(r.Status) && target != "" && err == nil {
-		e.Message += " and names another address, " + place.RedactWebhook(to.String())
+		e.Message += " and a redirect to " + place.RedactWebhook(to.String())
 		if sameReceiver(r.Status, u, to) {
 			r.moved = to.String()
 		}
@@ -158,7 +158,7 @@ func sameReceiver(status int, from, to *url.URL) bool {
 	return false
 }
 
-var errLongAnswer = errors.New("the response is longer than the read limit")
+var errLongAnswer = errors.New("response exceeds the read limit")
 
 func (w *Client) send(ctx context.Context, u *url.URL, d Delivery, auth *network.Auth) (*http.Response, *network.Exchange, error) {
 	c := w.secure
@@ -173,7 +173,7 @@ func (w *Client) send(ctx context.Context, u *url.URL, d Delivery, auth *network
 	r, err := http.NewRequestWithContext(x.Context, http.MethodPost, u.String(), bytes.NewReader(d.Body))
 	if err != nil {
 		x.Cancel(nil)
-		return nil, nil, errcode.Errorf(errcode.URLInvalid, "the request cannot be made")
+		return nil, nil, errcode.Errorf(errcode.URLInvalid, "cannot create request")
 	}
 	r.Header.Set("User-Agent", c.Config().UserAgent)
 	for _, h := range d.Headers {
@@ -207,7 +207,7 @@ func refused(a Answer, u *url.URL) *errcode.Error {
 		Subject:    u.Host,
 		Status:     a.Status,
 		RetryAfter: a.RetryAfter,
-		Message:    strings.TrimSpace(fmt.Sprintf("the receiver responded with %d %s", a.Status, http.StatusText(a.Status))),
+		Message:    strings.TrimSpace(fmt.Sprintf("webhook receiver responded with %d %s", a.Status, http.StatusText(a.Status))),
 	}
 	switch {
 	case a.Status == http.StatusGone:

@@ -187,7 +187,7 @@ func TestWebhooksNeedHTTPS(t *testing.T) {
 		"foreground":           {network.ForegroundPolicy(), plain.URL("/hook"), ""},
 		"named address":        {network.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil), plain.URL("/hook"), ""},
 		"name of it":           {network.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil), "http" + named(plain), ""},
-		"another address":      {network.ServerPolicy(webtest.Prefixes("10.0.0.0/8"), nil), "http" + named(plain), errcode.Egress},
+		"a redirect to":        {network.ServerPolicy(webtest.Prefixes("10.0.0.0/8"), nil), "http" + named(plain), errcode.Egress},
 		"internal":             {network.ServerPolicy(nil, nil), plain.URL("/hook"), errcode.Egress},
 		"name of internal":     {network.ServerPolicy(nil, nil), "http" + named(plain), errcode.Egress},
 		"internal https":       {network.ServerPolicy(nil, nil), secure.URL("/hook"), errcode.Egress},

@@ -1,5 +1,5 @@
-// Package invariantstest turns on the recounts of package invariants in each test binary that imports it. Package
-// speedtest imports it, so they are on in all simulations and system tests.
+// Package invariantstest enables the checks of package invariants in any test binary that imports it. Package
+// speedtest imports it, so the checks run in all simulations and system tests.
 package invariantstest
 
 import (

@@ -1,7 +1,7 @@
-// Package cookies stores HTTP cookies (RFC 6265), and reads and writes the cookie files of curl and
-// wget.
+// Package cookies implements an HTTP cookie jar (RFC 6265) that reads and writes curl and wget
+// cookie files.
 //
-// The jar of net/http cannot list its cookies, and drops names and values that curl and browsers accept.
+// The net/http jar is not used because it cannot list its cookies and drops some that curl and browsers accept.
 package cookies
 
 import (

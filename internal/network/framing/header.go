@@ -27,7 +27,7 @@ type field struct{ name, value string }
 // parseHeader parses lines that end with a bare line feed.
 func parseHeader(lines []byte) (responseHeader, error) {
 	if bytes.IndexByte(lines, 0) >= 0 {
-		return responseHeader{}, invalid("its header contains a zero byte")
+		return responseHeader{}, invalid("header contains a NUL byte")
 	}
 	statusLine, rest, _ := strings.Cut(string(lines), "\n")
 	h := responseHeader{length: -1}
@@ -70,14 +70,14 @@ func (h *responseHeader) parseStatus(line string) error {
 	}
 	code := rest[:len(rest)-len(strings.TrimLeft(rest, "0123456789"))]
 	if len(code) != 3 || code[0] == '0' {
-		return invalid("its status line has no status code of three digits")
+		return invalid("status line has no three-digit status code")
 	}
 	h.status, _ = strconv.Atoi(code) // three digits
 	// Accept any version number, or none: gateways pass on the HTTP version of the server behind
 	// them, and early servers sent no number.
 	number, versioned := strings.CutPrefix(version, "HTTP/")
 	if version != "HTTP" && (!versioned || len(number) > len("1.1") || strings.Trim(number, ".0123456789") != "") {
-		return invalid("its status line has an unknown HTTP version")
+		return invalid("status line has an unknown HTTP version")
 	}
 	h.http10 = number == "1.0" || number == "0.9" || !versioned
 	return nil
@@ -98,9 +98,9 @@ func parseFields(lines string) ([]field, error) {
 		case !found && name == "":
 			continue
 		case !found:
-			return nil, invalid("a line of its header has no colon")
+			return nil, invalid("header line has no colon")
 		case strings.ContainsFunc(name, isControl):
-			return nil, invalid("the name of a header field contains a control character")
+			return nil, invalid("header field name contains a control character")
 		case strings.ContainsFunc(value, isControl):
 			value = withoutControls(value)
 		}
@@ -135,9 +135,9 @@ func (h *responseHeader) parseCodings(value string) error {
 			h.chunked = true
 		case coding == "", coding == "identity":
 		case slices.Contains([]string{"gzip", "x-gzip", "deflate", "compress", "br", "zstd"}, coding):
-			return invalid("it has the Transfer-Encoding %s, which was not requested", coding)
+			return invalid("unexpected Transfer-Encoding %s", coding)
 		default:
-			return invalid("it has an unknown Transfer-Encoding")
+			return invalid("unknown Transfer-Encoding")
 		}
 	}
 	return nil
@@ -149,9 +149,9 @@ func (h *responseHeader) parseLengths(values []string) error {
 		n, err := strconv.ParseUint(strings.Trim(value, " \t"), 10, 63)
 		switch {
 		case err != nil:
-			return invalid("its Content-Length is not a decimal number below 2^63")
+			return invalid("Content-Length is not a decimal number below 2^63")
 		case h.length >= 0 && h.length != int64(n):
-			return invalid("it has two different values for Content-Length, %d and %d", h.length, n)
+			return invalid("conflicting Content-Length values %d and %d", h.length, n)
 		}
 		h.length = int64(n)
 	}

@@ -1,10 +1,9 @@
 // Package framing rewrites HTTP/1 responses into the strict form that net/http accepts.
 //
-// Gateways repeat Transfer-Encoding and Content-Length, and small servers end lines without a
-// carriage return. Package net/http refuses such responses, because it shares its parser with a
-// server, which has to fear request smuggling. A [Reader] accepts a response if it has only one
-// possible meaning, and otherwise fails with an error that says what is wrong. Errors never quote the
-// response.
+// Some gateways duplicate Transfer-Encoding and Content-Length, and some small servers omit the
+// carriage return from line endings. Package net/http rejects such responses because its parser is
+// shared with the server, which must guard against request smuggling. A [Reader] accepts any
+// unambiguous response, and otherwise returns a descriptive error. Errors never quote the response.
 package framing
 
 import (
@@ -139,7 +138,7 @@ func (r *Reader) checkStart() error {
 		case err != nil:
 			return unexpected(err)
 		case !bytes.EqualFold(got, []byte(start[:n])):
-			return invalid("it does not start with a status line; the port may belong to another protocol, or to HTTP/0.9")
+			return invalid("missing status line; the port may use another protocol or HTTP/0.9")
 		}
 	}
 	return nil
@@ -153,7 +152,7 @@ func (r *Reader) readLines(what string) ([]byte, error) {
 		line, size, err := r.readLine(r.maxHeader - total)
 		switch {
 		case errors.Is(err, bufio.ErrTooLong):
-			return nil, invalid("its %s is larger than the limit of %s", what, humanize.IBytes(uint64(r.maxHeader)))
+			return nil, invalid("%s exceeds the limit of %s", what, humanize.IBytes(uint64(r.maxHeader)))
 		case err != nil:
 			return nil, err
 		case len(line) == 0:
@@ -192,7 +191,7 @@ func (r *Reader) readChunkStart() error {
 	if r.next == nextChunk {
 		line, _, err := r.readLine(len("\r\n"))
 		if len(line) > 0 || errors.Is(err, bufio.ErrTooLong) {
-			return invalid("a chunk is longer than its declared size")
+			return invalid("chunk is longer than its declared size")
 		} else if err != nil {
 			return err
 		}
@@ -200,14 +199,14 @@ func (r *Reader) readChunkStart() error {
 	}
 	line, _, err := r.readLine(maxChunkLine)
 	if errors.Is(err, bufio.ErrTooLong) {
-		return invalid("the line that starts a chunk is longer than the limit of %s", humanize.IBytes(maxChunkLine))
+		return invalid("chunk size line exceeds the limit of %s", humanize.IBytes(maxChunkLine))
 	} else if err != nil {
 		return err
 	}
 	digits, _, _ := bytes.Cut(line, []byte(";"))
 	size, err := strconv.ParseUint(string(bytes.Trim(digits, " \t")), 16, 63)
 	if err != nil {
-		return invalid("the size of a chunk is not a hexadecimal number below 2^63")
+		return invalid("chunk size is not a hexadecimal number below 2^63")
 	}
 	out = append(strconv.AppendUint(out, size, 16), "\r\n"...)
 	r.left = int64(size)

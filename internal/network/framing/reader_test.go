@@ -100,18 +100,18 @@ func TestResponsesWithoutBody(t *testing.T) {
 
 func TestErrorsSayWhatIsWrong(t *testing.T) {
 	for text, want := range map[string]string{
-		"SSH-2.0-x":                                      "does not start with a status line",
-		"HTTP/1.1 20 OK\r\n\r\n":                         "three digits",
+		"SSH-2.0-x":                                      "missing status line",
+		"HTTP/1.1 20 OK\r\n\r\n":                         "three-digit",
 		"HTTPS/1.1 200 OK\r\n\r\n":                       "HTTP version",
-		ok + "A: \x00\r\n\r\n":                           "zero byte",
+		ok + "A: \x00\r\n\r\n":                           "NUL byte",
 		ok + "Content-Length 5\r\n\r\n":                  "no colon",
 		ok + "Content-Length\v: 5\r\n\r\n":               "control character",
 		ok + "Content-Length: 5, 6\r\n\r\n":              "Content-Length, 5 and 6",
 		ok + "Content-Length: -5\r\n\r\n":                "not a decimal number",
 		ok + "Transfer-Encoding: gzip, chunked\r\n\r\n":  "Transfer-Encoding gzip",
 		ok + "Transfer-Encoding: chunky\r\n\r\n":         "unknown Transfer-Encoding",
-		ok + strings.Repeat("A: b\r\n", 200):             "header is larger than the limit of 1.0 KiB",
-		chunked + "0\r\n" + strings.Repeat("a", 2000):    "trailer is larger than the limit of 1.0 KiB",
+		ok + strings.Repeat("A: b\r\n", 200):             "header exceeds the limit of 1.0 KiB",
+		chunked + "0\r\n" + strings.Repeat("a", 2000):    "trailer exceeds the limit of 1.0 KiB",
 		chunked + "1;" + strings.Repeat("a", 5000):       "limit of 4.0 KiB",
 		chunked + "hello\r\n":                            "hexadecimal",
 		chunked + "\r\n\r\n":                             "hexadecimal",

@@ -35,7 +35,7 @@ func appendDigests(out, lines []byte) ([]byte, error) {
 		}
 	}
 	if len(out)-start > maxTrailer {
-		return nil, invalid("the digests in its trailer are longer than %d bytes", maxTrailer)
+		return nil, invalid("trailer digests exceed %d bytes", maxTrailer)
 	}
 	return out, nil
 }
