@@ -103,7 +103,7 @@ func (p *BufferPool) Get(ctx context.Context, n int) ([]byte, error) {
 			Op:   "get buffer",
 			Name: fmt.Sprint(n),
 			Kind: storage.ErrInvalid,
-			Err:  fmt.Errorf("the budget is %d bytes", p.largest),
+			Err:  fmt.Errorf("memory budget is %d bytes", p.largest),
 		}
 	}
 	if n == 0 {

@@ -18,48 +18,48 @@ const (
 // Causes of storage.ErrInvalid in a file system.
 var (
 	// ErrOutside means that the name is not in an allowed folder.
-	ErrOutside = errors.New("outside of every allowed folder")
+	ErrOutside = errors.New("path is outside the allowed folders")
 	// ErrLinkOutside means that the name is in an allowed folder, but a link in its path leads out of it.
-	ErrLinkOutside = errors.New("a symbolic link leads out of the allowed folder")
+	ErrLinkOutside = errors.New("symlink points outside the allowed folder")
 	// ErrNotFile means that the name belongs to a folder, a pipe or a device.
 	ErrNotFile = errors.New("not a regular file")
 )
 
 // ErrPathTaken is a cause of storage.ErrInvalid on an S3 server that stores objects as files: the name is
 // that of a folder, or one of its folders is an object.
-var ErrPathTaken = errors.New("a folder or a file is in the way")
+var ErrPathTaken = errors.New("path conflicts with an existing file or folder")
 
 // ErrBeyondEnd is a cause of storage.ErrInvalid: a read begins after the end of the file.
-var ErrBeyondEnd = errors.New("the offset is beyond the end")
+var ErrBeyondEnd = errors.New("offset is past the end of the file")
 
 // ErrUnfinished is a cause of storage.ErrInvalid: the file stands for a copy that another program has not finished.
-var ErrUnfinished = errors.New("the blob is the target of an unfinished copy")
+var ErrUnfinished = errors.New("blob is the target of an unfinished copy")
 
 // ErrNotPermitted is a cause of storage.ErrDenied: the credentials are valid but lack a permission. S3
 // also reports it for missing objects to callers that may not list their bucket.
-var ErrNotPermitted = errors.New("these credentials may not do that")
+var ErrNotPermitted = errors.New("operation not permitted with these credentials")
 
 // ErrLapsed is a cause of storage.ErrDenied: the credentials have expired, their source has stopped working, or the
 // clock is wrong.
-var ErrLapsed = errors.New("the login has lapsed")
+var ErrLapsed = errors.New("credentials expired")
 
 // ErrMaybeLapsed is a cause of storage.ErrDenied. It takes the place of [ErrLapsed] if the same error may mean wrong
 // credentials, and this process has not seen them work.
-var ErrMaybeLapsed = errors.New("the login is wrong or has lapsed")
+var ErrMaybeLapsed = errors.New("credentials are invalid or expired")
 
 // Causes of storage.ErrDenied that concern one object, whatever the credentials.
 var (
 	// ErrArchived means that the object must be restored before it can be read.
-	ErrArchived = errors.New("the object is archived")
+	ErrArchived = errors.New("object is archived")
 	// ErrKeyUnusable means that the encryption key of the object is disabled or deleted.
-	ErrKeyUnusable = errors.New("the encryption key cannot be used")
+	ErrKeyUnusable = errors.New("encryption key is not usable")
 )
 
 // ErrBusy is a cause of temporary errors: the server has responded, but cannot serve the request now.
-var ErrBusy = errors.New("the server is busy")
+var ErrBusy = errors.New("server is busy")
 
 // ErrNoBucket is a cause of storage.ErrNotFound: the server reports that the whole bucket is missing.
-var ErrNoBucket = errors.New("the bucket does not exist")
+var ErrNoBucket = errors.New("bucket does not exist")
 
 // PartLimitError is a cause of storage.ErrInvalid: the server accepts fewer parts than the [Limits] said.
 type PartLimitError struct {

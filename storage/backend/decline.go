@@ -7,7 +7,7 @@ import (
 )
 
 // ErrDeclined is the cause of the error for a file that was described, but not opened.
-var ErrDeclined = errors.New("the file was not opened")
+var ErrDeclined = errors.New("file was not opened")
 
 // Decline is a [Request.BeforeOpen] that keeps every file unopened.
 func Decline(Info) *errcode.Error {

@@ -27,11 +27,11 @@ func (d Disk) Check() *errcode.Error {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return nil
 	case !mounted:
-		return errcode.Errorf(d.Code, "the disk that was mounted at %s is not mounted; mount it or, if it is gone for good, "+
-			"run 'godwit transfer rm ID' or 'godwit sync rm NAME' and then repeat the command", d.MountPoint)
+		return errcode.Errorf(d.Code, "disk at %s is not mounted; mount it or, if it is permanently gone, run 'godwit "+
+			"transfer rm ID' or 'godwit sync rm NAME' and then run the command again", d.MountPoint)
 	case d.UUID != "" && d.Differs(request.Disk{MountPoint: d.MountPoint, UUID: mount.UUID(d.MountPoint)}):
-		return errcode.Errorf(d.Code, "the disk that was mounted at %s is not mounted, and another disk is in its place; "+
-			"mount the first disk, or repeat the command to use this one", d.MountPoint)
+		return errcode.Errorf(d.Code, "a different disk is now mounted at %s; "+
+			"mount the original disk, or run the command again to use the new one", d.MountPoint)
 	}
 	return nil
 }

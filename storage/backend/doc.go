@@ -1,13 +1,13 @@
-// Package backend is the contract for every place that holds files: folders, S3, and HTTP, SFTP and
-// FTP servers. The packages below it implement the contract, and package backendtest checks them.
+// Package backend defines the interfaces for file storage: local folders, object stores, and HTTP, SFTP and
+// FTP servers. Its subpackages implement them, and package backendtest provides a conformance suite.
 //
-// Every [Backend] describes and reads files. It writes them in one of two ways, as a [PartWriter] or
-// as a [StreamWriter]. Further capabilities are the optional interfaces [Lister], [Remover],
+// Every [Backend] can stat and read files. A writable backend implements either [PartWriter] or
+// [StreamWriter]. Other capabilities are exposed through the optional interfaces [Lister], [Remover],
 // [FolderRemover], [TimeSetter], [Pinner], [Copier] and [FileSystem].
 //
-// A [Resolver] is the only way to get a Backend. It returns the backend itself, never a wrapper, so
-// a type assertion finds every capability. The backend is bound to a [Guard], which checks the lease
-// of the node and the permissions of a remote, and supplies the remote's current login.
+// Backends are obtained only from a [Resolver]. It never wraps them, so type assertions can detect
+// every capability. Each backend is bound to a [Guard], which checks the node's lease and the
+// remote's permissions, and supplies the remote's current credentials.
 //
-// docs/adr/backends.md has the reasons for this design.
+// See docs/adr/backends.md for the design rationale.
 package backend

@@ -19,13 +19,13 @@ func IsMissing(err error) bool {
 
 // StoreError converts an error of a store.
 func StoreError(err error) *errcode.Error {
-	e := &errcode.Error{Code: errcode.StoreUnavailable, Err: err, Message: "the store does not respond"}
+	e := &errcode.Error{Code: errcode.StoreUnavailable, Err: err, Message: "store is not responding"}
 	var se *storage.Error
 	if !errors.As(err, &se) {
 		if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 			return e
 		}
-		return &errcode.Error{Code: errcode.Internal, Err: err, Message: "an unexpected failure: " + err.Error()}
+		return &errcode.Error{Code: errcode.Internal, Err: err, Message: "unexpected error: " + err.Error()}
 	}
 	if cause, ok := errors.AsType[*errcode.Error](se.Err); ok && keepsCode(se.Kind, cause) {
 		*e = *cause
@@ -59,7 +59,7 @@ func StoreError(err error) *errcode.Error {
 		e.Code = errcode.StoreFull
 		e.Message = "no space left for " + se.Name
 	case storage.ErrGone:
-		e.Message = "the data folder, which holds all records, was removed while it was in use"
+		e.Message = "data folder was removed while in use"
 	case storage.ErrNotFolder:
 		e.Code = errcode.PathInvalid
 		e.Message = "a component of " + se.Name + " is not a folder"
@@ -74,12 +74,12 @@ func StoreError(err error) *errcode.Error {
 			e.Message = se.Name + " is outside the allowed folders"
 		case errors.Is(err, ErrLinkOutside):
 			e.Code = errcode.PathDenied
-			e.Message = "a symbolic link in " + se.Name + " leads outside the allowed folders; use the real path"
+			e.Message = "symlink in " + se.Name + " points outside the allowed folders; use the real path"
 		case errors.Is(err, ErrPathTaken):
 			e.Reason = errcode.PathTaken
 		case errors.Is(err, ErrNotFile):
 			e.Code = errcode.PathInvalid
-			e.Message = se.Name + " is not a regular file, but a folder, a symbolic link, a pipe or a device"
+			e.Message = se.Name + " is not a regular file (it is a folder, symlink, pipe or device)"
 		}
 	case storage.ErrExists:
 		e.Code = errcode.DestExists
@@ -131,13 +131,13 @@ func storeMessage(e *storage.Error) string {
 // MissingSource returns the error for a source that its store did not find.
 func MissingSource(err error) *errcode.Error {
 	if errors.Is(err, ErrNoBucket) {
-		return errcode.Errorf(errcode.SourceMissing, "the bucket does not exist")
+		return errcode.Errorf(errcode.SourceMissing, "bucket does not exist")
 	}
-	return errcode.Errorf(errcode.SourceMissing, "the source does not exist")
+	return errcode.Errorf(errcode.SourceMissing, "source does not exist")
 }
 
 // ErrNoKeys is the cause of the error for listing a prefix that no key of an existing bucket has.
-var ErrNoKeys = errors.New("the listing is empty")
+var ErrNoKeys = errors.New("listing is empty")
 
 // ErrFolder is the cause of the errors that [IsFolder] returns.
 var ErrFolder = errors.New("is a folder")
@@ -146,7 +146,7 @@ var ErrFolder = errors.New("is a folder")
 func IsFolder() *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.Status,
-		Message: "the URL names a folder; name a file in it, or repeat the command with -r for all its files",
+		Message: "URL refers to a folder; specify a file, or use -r to include all files in it",
 		Err:     ErrFolder,
 	}
 }

@@ -9,45 +9,44 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Guard decides whether a backend may make a call, and with which login. It checks the lease of the
-// node, and it looks up the location's remote for each call, so that a change of the remote reaches
-// running transfers. The requests of a permitted call pass the gates of their hosts. The zero value permits
-// everything.
+// Guard authorizes backend calls and supplies their credentials. It checks the node's lease and looks up
+// the location's remote on every call, so that changes to a remote apply to running transfers.
+// Requests made by an authorized call go through the host limiter. The zero value permits everything.
 //
-// Each method of a [PartWriter] begins with [Guard.Permit]. The backend of a server passes each call
-// to the Guard's method of the same name. Package backendtest checks that no method forgets this.
+// Every [PartWriter] method starts by calling [Guard.Permit]. Server backends route each call through
+// the Guard method of the same name. Package backendtest verifies that no method skips the guard.
 type Guard struct {
 	// lease may be nil.
 	lease   Lease
 	remotes Remotes
 	account place.Account
-	// personal is Resolver.Personal.
+	// personal is copied from Resolver.Personal.
 	personal bool
 	gateAccess
 }
 
-// A Lease returns a temporary *storage.Error while other nodes may have taken over the work of this
-// node. It may wait for a renewal. The arguments op and name appear in the error.
+// A Lease returns a temporary *storage.Error while other nodes may have taken over this node's jobs.
+// It may block until the lease is renewed. op and name are included in the error.
 type Lease func(ctx context.Context, op, name string) error
 
-// Use says what a call does, and so what it needs.
+// Use classifies a backend call by its effects, which determine the checks it must pass.
 type Use int
 
 const (
-	// Read changes nothing.
+	// Read is a call without side effects.
 	Read Use = 0
-	// Stage writes what nobody else sees yet. The remote must be writable.
+	// Stage writes data that is not yet visible to others. It requires a writable remote.
 	Stage Use = 1
-	// CleanUp removes what Stage has left. It needs the lease, but is allowed in a remote that has
-	// become read-only.
+	// CleanUp removes staged data. It requires the lease, but is allowed even if the remote has become
+	// read-only.
 	CleanUp Use = 2
-	// Change publishes, replaces or removes a file. It needs the lease and a writable remote.
+	// Change publishes, replaces or removes a file. It requires the lease and a writable remote.
 	Change = Stage | CleanUp
 )
 
-// Permit returns an error unless a use of a URL is allowed now. If the use needs the lease, the lease
-// is part of the precondition of the returned context, which the backend checks before each attempt
-// to write; see [storage.CheckPrecondition].
+// Permit returns an error if the given use of url is not currently allowed. If the use requires the lease,
+// the returned context carries it as a precondition, which the backend checks before each write attempt;
+// see [storage.CheckPrecondition].
 func (g Guard) Permit(ctx context.Context, use Use, url string) (context.Context, error) {
 	ctx, _, e := g.permit(ctx, use, url)
 	if e != nil {
@@ -73,7 +72,7 @@ func (g Guard) permit(ctx context.Context, use Use, url string) (context.Context
 			return ctx, nil, StoreError(err)
 		}
 		outer := ctx
-		lease := g.lease // the function would move all of g to the heap
+		lease := g.lease // capturing g in the closure would move it to the heap
 		ctx = storage.WithPrecondition(ctx, func() error {
 			if err := lease(outer, "write", name); err != nil {
 				return err
@@ -99,7 +98,7 @@ func (g Guard) permit(ctx context.Context, use Use, url string) (context.Context
 	return ctx, nil, &refusal
 }
 
-// shownName returns the name of a URL for errors. It has no secret.
+// redactedName returns url in a form suitable for error messages, with secrets removed.
 func shownName(url string) string {
 	if place.SchemeOf(url).IsStore() {
 		return place.NameInStore(url)
@@ -107,7 +106,7 @@ func shownName(url string) string {
 	return place.ShownLocation(url)
 }
 
-// Remotes finds remotes by name. Errors are of type *errcode.Error.
+// Remotes looks up remotes by name. Errors are of type *errcode.Error.
 type Remotes interface {
 	// Cached returns a copy of a remote that is at most a few seconds old. Current returns its
 	// current state.
@@ -115,8 +114,8 @@ type Remotes interface {
 	Current(ctx context.Context, name string) (*remote.Remote, error)
 }
 
-// Allowed returns the named remote if it passes check. A cached remote that fails the check is read
-// again before it is refused.
+// Allowed returns the named remote if it passes check. If the cached copy fails the check, Allowed
+// reloads the remote and checks it again.
 func Allowed(ctx context.Context, remotes Remotes, name string, check func(*remote.Remote) *errcode.Error) (*remote.Remote, *errcode.Error) {
 	r, err := remotes.Cached(ctx, name)
 	if err == nil && check(r) == nil {

@@ -43,7 +43,7 @@ func (g Guard) adviseOfHostKey(r *remote.Remote, err error) *errcode.Error {
 		command += " --secret-file FILE"
 	}
 	e := *AsError(err)
-	e.Message = "the server's host key is not known. If its operator confirms the fingerprint " + unknown.Fingerprint + ", run '" + command + "'"
+	e.Message = "unknown host key. If the server's operator confirms the fingerprint " + unknown.Fingerprint + ", run '" + command + "'"
 	return &e
 }
 
@@ -148,7 +148,7 @@ func (g Guard) Rename(ctx context.Context, from, to Location, rename func(ctx co
 		return err
 	}
 	if place.OriginOf(from.URL()) != place.OriginOf(to.URL()) {
-		return errcode.Errorf(errcode.PathInvalid, "a file cannot be renamed to another server")
+		return errcode.Errorf(errcode.PathInvalid, "cannot rename a file across servers")
 	}
 	_, err := call(ctx, g, Change, from, func(ctx context.Context, from Location) (struct{}, error) {
 		target := from
@@ -197,7 +197,7 @@ func step[T any](ctx context.Context, g Guard, use Use, u *upload.Upload, do fun
 		f.Err = e
 	}
 	if g.renewed(ctx, r, f.Err) {
-		e := errcode.Errorf(errcode.RemoteRenewed, "remote %s has new credentials", r.Name)
+		e := errcode.Errorf(errcode.RemoteRenewed, "credentials of remote %s changed", r.Name)
 		f = &upload.Failure{Err: e, Unknown: f.Unknown, Sent: f.Sent}
 	}
 	return result, f

@@ -88,7 +88,7 @@ func (m Multipart) storeParts(up Upload, plan parts.Plan, store StorePartFunc) (
 			return stored, nil
 		}
 		if number > m.Store.Limits().MaxParts {
-			return nil, errcode.Errorf(errcode.TooManyParts, "the store accepts at most %d bytes", offset)
+			return nil, errcode.Errorf(errcode.TooManyParts, "file exceeds the store's limit of %d bytes", offset)
 		}
 		part, err := store(up, Part{Number: number, Offset: offset, Size: size})
 		if err != nil {

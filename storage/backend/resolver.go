@@ -92,7 +92,7 @@ func (r *Resolver) Resolve(at Location) (Backend, error) {
 	scheme, _, _ := strings.Cut(at.URL(), "://")
 	driver := r.drivers[scheme]
 	if driver == nil {
-		return nil, errcode.Errorf(errcode.URLScheme, "this node has no store for %s:// URLs", scheme)
+		return nil, errcode.Errorf(errcode.URLScheme, "no store is configured for %s:// URLs on this node", scheme)
 	}
 	if at.Account.Remote != "" && r.Remotes == nil {
 		return nil, remote.NotFound(at.Account.Remote)

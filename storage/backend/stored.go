@@ -57,7 +57,7 @@ func BeyondEnd(name string) error {
 }
 
 func errChanged() *errcode.Error {
-	return errcode.Errorf(errcode.SourceChanged, "the source has changed since its first bytes were read")
+	return errcode.Errorf(errcode.SourceChanged, "source changed after reading started")
 }
 
 // ValidatorOf returns the validator of a stored file.

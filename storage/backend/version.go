@@ -20,14 +20,14 @@ func CheckVersion(want, got content.Validator) *errcode.Error {
 		return nil
 	case errcode.OtherCopy:
 		if want.OtherResource(got) {
-			return &errcode.Error{Code: errcode.OtherCopy, Message: "the server redirects to another URL than before"}
+			return &errcode.Error{Code: errcode.OtherCopy, Message: "redirect target changed"}
 		}
 		return &errcode.Error{
 			Code:    errcode.OtherCopy,
-			Message: "the response has a different ETag or encoding than the first response",
+			Message: "ETag or encoding differs from the first response",
 		}
 	}
-	return Changed("its ETag or modification time differs")
+	return Changed("ETag or modification time differs")
 }
 
 // LacksVersion reports whether a response lacks the validator that an earlier response had, so that
@@ -43,7 +43,7 @@ func LacksVersion(want, got content.Validator) bool {
 func Changed(how string) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.SourceChanged,
-		Message: "the file has changed since the transfer started: " + how,
+		Message: "file changed since the transfer started: " + how,
 	}
 }
 

@@ -51,8 +51,8 @@ func TestWhoseCredentialsAreUsed(t *testing.T) {
 		{team, wish{Settings: Settings{Anonymous: true}}, "anonymous at home, free"},
 		{team, at("home", ""), "anonymous at home, restricted"},
 		{team, at("", "own"), "own at home, restricted"},
-		{nobody, wish{}, "no running command"},
-		{nobody, at("far", ""), "no running command"},
+		{nobody, wish{}, "not available from any running command"},
+		{nobody, at("far", ""), "not available from any running command"},
 		{nobody, at("far", "own"), "own at far, free"},
 		{Config{Environment: &Environment{Problem: "set ACCOUNT"}}, wish{}, "set ACCOUNT"},
 	} {

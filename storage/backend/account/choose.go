@@ -24,7 +24,7 @@ type choice struct {
 }
 
 // errNoCommand is the only temporary error of choose.
-var errNoCommand = errors.New("no running command has the settings of this transfer; run its command again")
+var errNoCommand = errors.New("transfer settings are not available from any running command; run the original command again")
 
 // choose decides which server and credentials serve a wish. The secret of the environment goes only to the
 // environment's own endpoint, and so does the token of a service.
@@ -41,8 +41,8 @@ func (c *Config) choose(w wish) (choice, error) {
 	case env.Problem != "":
 		return choice{}, errors.New(env.Problem)
 	case w.site != "" && w.site != env.Site():
-		return choice{}, fmt.Errorf("the transfer or sync was created for %s, but the settings now name %s; "+
-			"restore the settings, or remove it and create it again", w.site, env.Site())
+		return choice{}, fmt.Errorf("job was created for %s, but the current settings point to %s; "+
+			"restore the settings, or remove the job and create it again", w.site, env.Site())
 	default:
 		w.Endpoint = env.Settings.Endpoint
 	}

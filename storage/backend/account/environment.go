@@ -38,7 +38,7 @@ func (p Provider) Environment() *Environment {
 	// The endpoint is compared with those of remotes, so it needs their canonical form.
 	endpoint, e := place.NormalizeEndpoint(s.Endpoint, "")
 	if e != nil {
-		env.Problem = "the endpoint in the environment is invalid: " + e.Message
+		env.Problem = "invalid endpoint in the environment: " + e.Message
 		return env
 	}
 	env.Settings = s

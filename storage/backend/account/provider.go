@@ -1,8 +1,8 @@
-// Package account chooses the server and the credentials for object stores other than S3.
+// Package account resolves endpoints and credentials for object stores other than S3.
 //
-// The backend of such a store describes it with a [Provider], and gets a [Login] for each account that is
-// used. The backend does not know whether the login comes from the environment of a command, from that of a
-// service or from a remote, or which of them a namespace may use.
+// A backend describes its store with a [Provider] and receives a [Login] for each account in use. This package
+// hides whether the credentials come from the CLI's environment, the service's environment or a remote, and
+// decides which of them a namespace may use.
 package account
 
 import (

@@ -1,7 +1,7 @@
-// Package azure is the backend for az://, Azure Blob Storage. It reads blobs of all types, and writes block blobs.
+// Package azure implements the Azure Blob Storage backend (az://). It reads all blob types and writes block blobs.
 //
-// Inside this package a blob has the name "container/key", and errors are of type *storage.Error until a method
-// of [Backend] returns them.
+// Internally, blobs are named "container/key" and errors are of type *storage.Error. The methods of [Backend]
+// convert errors before returning them.
 package azure
 
 import (

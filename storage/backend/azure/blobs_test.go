@@ -170,7 +170,7 @@ func (s scene) testShortIDs(t *testing.T) {
 		opts := optionsFor("abcd")
 		opts.Replace = true
 		must(t, errorOf(s.b.Complete(t.Context(), up, parts, opts)))
-		expectAdvice("move the existing blob")
+		expectAdvice("rename the existing blob")
 		up, parts = s.stage(t, name, "other", "ab", "cd")
 		expectError(t, errorOf(s.b.Complete(t.Context(), up, parts, opts)), storage.ErrInvalid)
 		s.expect(t, name, "abcd")

@@ -76,19 +76,19 @@ func (o object) newIDs(ctx context.Context, token, scope string) (blockIDs, erro
 // blockedError returns the error for a name whose uncommitted blocks have ids that are too short. The user has to
 // discard them, because that removes the blob or shows an empty one.
 func (o object) blockedError(ctx context.Context) error {
-	advice := "use another name, or first move the existing blob to another name"
+	advice := "use another name, or rename the existing blob first"
 	switch _, err := o.head(ctx); {
 	case isAbsent(err):
-		advice = "no blob has the name, so upload an empty file there, and then repeat this upload with --if-exists overwrite"
+		advice = "the blob does not exist, so upload an empty file to its name, then retry with --if-exists overwrite"
 	case err != nil:
 		return err
 	}
-	return objstore.Invalid("begin", o.name, "another program has left an unfinished upload under this name; "+advice)
+	return objstore.Invalid("begin", o.name, "blob has an unfinished upload from another program; "+advice)
 }
 
 // discardAdvice says how to remove the uncommitted blocks of a name.
-const discardAdvice = "use another name, or discard the blocks: upload an empty file there, which replaces any blob, " +
-	"and then repeat this upload, both with --if-exists overwrite"
+const discardAdvice = "use another name, or discard the blocks: upload an empty file (this replaces any " +
+	"existing blob) and then retry, both with --if-exists overwrite"
 
 // explainOtherBlocks makes the refusal of a block's id final if the login may not list the other blocks, because
 // a new attempt could not adapt its ids.
@@ -100,13 +100,13 @@ func (o object) explainOtherBlocks(ctx context.Context, err error) error {
 		return err
 	}
 	return objstore.Invalid("put part", o.name,
-		"another program has left uncommitted blocks under this name; add the permission to read (r), "+discardAdvice)
+		"blob has uncommitted blocks from another program; grant read permission (r), "+discardAdvice)
 }
 
 // explainArchived rewords the error for writing blocks to the name of an archived blob.
 func explainArchived(err error) error {
 	if e, ok := errors.AsType[*responseError](err); ok && errors.Is(e, backend.ErrArchived) {
-		e.meaning = notPermitted("an archived blob has this name; remove it, or move it to another tier")
+		e.meaning = notPermitted("cannot overwrite an archived blob; remove it or move it to another tier")
 	}
 	return err
 }
@@ -140,7 +140,7 @@ func (b *Backend) OpenPart(ctx context.Context, up backend.Upload, number int, o
 		return nil, err
 	}
 	if number < 1 || number > maxParts || size < 0 || size > maxBlock || offset < 0 {
-		return nil, objstore.Invalid("open part", up.Name, fmt.Sprintf("part %d of %d bytes is outside the limits", number, size))
+		return nil, objstore.Invalid("open part", up.Name, fmt.Sprintf("part %d has invalid size %d", number, size))
 	}
 	store := func(ctx context.Context, part backend.Part, data []byte) (string, error) {
 		return b.storePart(ctx, up, part, data)

@@ -232,7 +232,7 @@ func (c *client) authorize(req *http.Request) error {
 		return nil
 	}
 	if !place.SchemeNamed(req.URL.Scheme).TLS && !net.ParseIP(req.URL.Hostname()).IsLoopback() {
-		return objstore.Invalid("log in", req.URL.Host, "a token of Microsoft Entra ID is sent only over TLS; start the endpoint with https://")
+		return objstore.Invalid("log in", req.URL.Host, "Microsoft Entra ID tokens require TLS; use an https:// endpoint")
 	}
 	token, err := c.tokens.Get(req.Context())
 	if err != nil {

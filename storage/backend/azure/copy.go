@@ -54,7 +54,7 @@ func (b *Backend) CopyFile(ctx context.Context, from backend.CopySource, to back
 	err = o.copyBlock(ctx, source, from.ETag, ids, part, sum)
 	if errors.Is(err, backend.ErrNoUpload) || errors.Is(err, storage.ErrCorrupt) {
 		// The caller copies in another way, which adapts to the blocks of another tool or reports the wrong MD5.
-		err = objstore.Invalid(op, o.name, "the server refuses to copy the blob as one block")
+		err = objstore.Invalid(op, o.name, "server rejected copying the blob as a single block")
 	}
 	if err != nil {
 		return backend.Info{}, err

@@ -42,7 +42,7 @@ func permissionFor(req *http.Request) string {
 	case req.Method == http.MethodDelete:
 		return "delete (d)"
 	case req.Method == http.MethodPut && len(req.Header["x-ms-tags"]) > 0: //nolint:staticcheck // as the library spells it
-		return "write (w) or to set tags (t)"
+		return "write (w) or set tags (t)"
 	case req.Method == http.MethodPut:
 		return "write (w)"
 	case req.URL.Query().Get("comp") == "list":
@@ -65,44 +65,44 @@ func expiryOf(u *url.URL) (end time.Time, expired bool) {
 // general advice is about buckets.
 func meaningOf(code string, req *http.Request, header http.Header) meaning {
 	if end, expired := expiryOf(req.URL); expired && (code == "AuthenticationFailed" || code == "AuthorizationFailure") {
-		return meaning{storage.ErrDenied, backend.ErrLapsed, "the SAS expired on " + end.Format(time.DateTime) + " UTC; create a new SAS"}
+		return meaning{storage.ErrDenied, backend.ErrLapsed, "SAS expired on " + end.Format(time.DateTime) + " UTC; create a new SAS"}
 	}
 	if code == "AuthenticationFailed" && objstore.ClockDiffers(header, maxSkew) {
-		return meaning{storage.ErrDenied, backend.ErrLapsed, "the clock of this machine differs too much from Azure's; correct the clock"}
+		return meaning{storage.ErrDenied, backend.ErrLapsed, "clock skew between this machine and Azure is too large; correct the system clock"}
 	}
 	switch code {
 	case "ContainerNotFound", "ContainerBeingDeleted":
-		return meaning{storage.ErrNotFound, backend.ErrNoBucket, "the container does not exist in this storage account"}
+		return meaning{storage.ErrNotFound, backend.ErrNoBucket, "container does not exist in this storage account"}
 	case "AuthenticationFailed", "InvalidAuthenticationInfo":
-		return meaning{storage.ErrDenied, nil, "the account key, SAS or token is wrong or has expired; check the credentials and the clock of this machine"}
+		return meaning{storage.ErrDenied, nil, "account key, SAS or token is invalid or expired; check the credentials and the system clock"}
 	case "AuthorizationFailure", "AuthorizationSourceIPMismatch": // also the responses to a machine that lost its VPN
-		return meaning{storage.ErrDenied, backend.ErrMaybeLapsed, "the key or SAS is wrong or not valid here, or this machine is refused; " +
-			"check the credentials and the firewall of the account"}
+		return meaning{storage.ErrDenied, backend.ErrMaybeLapsed, "invalid key or SAS, or access from this machine is blocked; " +
+			"check the credentials and the storage account's firewall"}
 	case "AuthorizationResourceTypeMismatch":
-		return notPermitted("the SAS does not cover this type of resource; create a SAS for the service, containers and objects (srt=sco)")
+		return notPermitted("SAS does not cover this resource type; create a SAS for the service, containers and objects (srt=sco)")
 	case "AuthorizationPermissionMismatch", "UnauthorizedBlobOverwrite":
-		return notPermitted("the permission to " + permissionFor(req) + " is missing; " +
-			"add it to the SAS, or assign the role Storage Blob Data Contributor, which Owner does not include")
+		return notPermitted("missing permission to " + permissionFor(req) + "; add it to the SAS, or assign the Storage Blob Data " +
+			"Contributor role (not included in Owner)")
 	case "KeyBasedAuthenticationNotPermitted":
-		return meaning{storage.ErrDenied, nil, "the storage account allows no keys; log in with Microsoft Entra ID"}
+		return meaning{storage.ErrDenied, nil, "storage account does not allow key authentication; log in with Microsoft Entra ID"}
 	case "NoAuthenticationInformation", "PublicAccessNotPermitted":
-		return meaning{storage.ErrDenied, nil, "the container is not public; use a key, a SAS or a login"}
+		return meaning{storage.ErrDenied, nil, "container is not public; use an account key, a SAS or an Azure login"}
 	case "BlobArchived", "BlobBeingRehydrated":
-		return meaning{storage.ErrDenied, backend.ErrArchived, "the blob is archived"}
+		return meaning{storage.ErrDenied, backend.ErrArchived, "blob is archived"}
 	case "LeaseIdMissing":
-		return notPermitted("another program has a lease on the blob; wait for that program, or break the lease")
+		return notPermitted("blob is leased by another program; wait for the lease to be released, or break it")
 	case "SnapshotsPresent":
-		return notPermitted("the blob has snapshots; delete them first")
+		return notPermitted("blob has snapshots; delete them first")
 	case "BlobImmutableDueToPolicy", "BlobImmutableDueToLegalHold":
-		return notPermitted("a retention policy or a legal hold protects the blob; keep the blob until the protection ends")
+		return notPermitted("blob is protected by a retention policy or legal hold; wait until the protection ends")
 	case "InvalidBlobType":
-		return meaning{storage.ErrInvalid, nil, "an append blob or a page blob has this name; remove it first"}
+		return meaning{storage.ErrInvalid, nil, "an append blob or page blob with this name exists; remove it first"}
 	case "PathConflict", "PathIsDirectory", "DirectoryIsNotEmpty", "OperationNotSupportedOnDirectory":
 		return meaning{storage.ErrInvalid, backend.ErrPathTaken, backend.ErrPathTaken.Error()}
 	case "InvalidBlockList", "InvalidBlobOrBlock":
-		return meaning{backend.ErrNoUpload, nil, "another writer has used the name, or the uploaded blocks have expired"}
+		return meaning{backend.ErrNoUpload, nil, "blob was modified by another writer, or the uploaded blocks expired"}
 	case "BlockCountExceedsLimit":
-		return meaning{storage.ErrInvalid, nil, "unfinished uploads have left too many blocks under this name; " + discardAdvice}
+		return meaning{storage.ErrInvalid, nil, "blob has too many uncommitted blocks from unfinished uploads; " + discardAdvice}
 	case "BlobAlreadyExists":
 		return meaning{kind: storage.ErrExists}
 	case "Md5Mismatch", "Crc64Mismatch":
@@ -140,14 +140,14 @@ func newResponseError(req *http.Request, resp *http.Response) *responseError {
 	case e.kind != "", isTransient(e.status):
 	case e.header == versionHeader:
 		e.kind = storage.ErrInvalid
-		e.text = "the server refuses the version of the API; use a server that supports " + apiVersions[len(apiVersions)-1] + " or later"
+		e.text = "unsupported API version; use a server that supports " + apiVersions[len(apiVersions)-1] + " or later"
 	case e.status == http.StatusPreconditionFailed:
 		e.kind = storage.ErrMismatch
 	case e.status == http.StatusNotFound:
 		e.kind = storage.ErrNotFound
 	case e.status == http.StatusUnauthorized, e.status == http.StatusForbidden:
 		e.kind = storage.ErrDenied
-		e.text = "the server refuses the request; check the credentials and the settings of the storage account"
+		e.text = "server rejected the request; check the credentials and the storage account settings"
 		if e.code == "CannotVerifyCopySource" { // firewalls keep accounts from reading their own blobs
 			e.kind = storage.ErrUnsupported
 		}
@@ -198,7 +198,7 @@ func (x *exchange) classify(err error) (storage.Kind, error) {
 		return e.Kind, e.Err
 	}
 	if e, ok := errors.AsType[*net.DNSError](err); ok && e.IsNotFound {
-		return failed, fmt.Errorf("%w; check the name of the storage account", e)
+		return failed, fmt.Errorf("%w; check the storage account name", e)
 	}
 	if errors.As(err, new(*azcore.ResponseError)) { // its text has the body
 		return storage.ErrInvalid, errNotAzure
@@ -206,7 +206,7 @@ func (x *exchange) classify(err error) (storage.Kind, error) {
 	return failed, err
 }
 
-var errNotAzure = objstore.IfForeign(errors.New("the response is not one of Azure Blob Storage; check the endpoint"), http.StatusOK)
+var errNotAzure = objstore.IfForeign(errors.New("not an Azure Blob Storage response; check the endpoint"), http.StatusOK)
 
 // isAbsent reports whether an error says that an existing container has no such blob.
 func isAbsent(err error) bool {
@@ -217,7 +217,7 @@ func isAbsent(err error) bool {
 func readError(err error) error {
 	e := backend.ReadError(err)
 	if errors.Is(err, backend.ErrNoBucket) {
-		e.Message = "the container does not exist in this storage account"
+		e.Message = "container does not exist in this storage account"
 	}
 	return e
 }

@@ -29,9 +29,9 @@ func behind(t *testing.T, handler http.HandlerFunc) scene {
 func TestRefusalsNameTheirCause(t *testing.T) {
 	fake, _ := newScene(t)
 	for _, c := range []struct{ secret, name, want string }{
-		{azuretest.Key, "other/f", "the container does not exist"},
-		{"d3Jvbmc=", "box/f", "key, SAS or token is wrong"},
-		{"sp=d&sig=hidden", "box/f", "is missing; add it to the SAS"},
+		{azuretest.Key, "other/f", "container does not exist"},
+		{"d3Jvbmc=", "box/f", "key, SAS or token is invalid"},
+		{"sp=d&sig=hidden", "box/f", "; add it to the SAS"},
 		{"", "box/f", "not public"},
 		{azuretest.Key, "name.blob.core.windows.net/box/f", "without the account"},
 		{azuretest.Key, `box/a\b`, "backslash"},
@@ -49,12 +49,12 @@ func TestRefusalsNameTheirCause(t *testing.T) {
 
 func TestDenialsOfASignature(t *testing.T) {
 	for _, c := range []struct{ code, expiry, want string }{
-		{"AuthorizationPermissionMismatch", "2999-01-02", "the permission to ACTION"},
+		{"AuthorizationPermissionMismatch", "2999-01-02", "missing permission to ACTION"},
 		{"AuthenticationFailed", "2020-01-02T03:04:05Z", "expired on 2020-01-02 03:04:05 UTC"},
 		{"AuthenticationFailed", "2020-01-02T03:04Z", "expired on 2020-01-02 03:04:00 UTC"},
 		{"AuthorizationFailure", "2020-01-02", "expired on 2020-01-02"},
 		{"AuthorizationFailure", "2999-01-02", "firewall"},
-		{"AccountIsDisabled", "", "settings of the storage account"},
+		{"AccountIsDisabled", "", "storage account settings"},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("X-Ms-Error-Code", c.code)

@@ -122,7 +122,7 @@ func (b *Backend) RemoveFolder(ctx context.Context, at backend.Location) (err er
 			return err
 		}
 		if e.Name != q.Prefix || e.Size > 0 {
-			return errcode.Errorf(errcode.DestExists, "the folder is not empty")
+			return errcode.Errorf(errcode.DestExists, "folder is not empty")
 		}
 		markers[folder.name+"/"] = e.ETag
 	}

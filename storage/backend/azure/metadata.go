@@ -220,7 +220,7 @@ func (b *Backend) SetModTime(ctx context.Context, at backend.Location, change ba
 		return errorOf(o.api.SetMetadata(ctx, stored, opts))
 	})
 	if errors.Is(err, storage.ErrMismatch) {
-		return "", errcode.Errorf(errcode.DestExists, "another writer has replaced the object")
+		return "", errcode.Errorf(errcode.DestExists, "object was replaced by another writer")
 	}
 	return etagOf(header), err
 }

@@ -30,11 +30,11 @@ func (c *client) object(name string) (object, error) {
 	case err != nil:
 		return object{}, err
 	case key == "":
-		problem = "the name of a blob is missing after the container"
+		problem = "missing blob name after the container"
 	case !utf8.ValidString(key):
-		problem = "Azure accepts only names in UTF-8; rename or exclude the file"
+		problem = "Azure blob names must be valid UTF-8; rename or exclude the file"
 	case utf8.RuneCountInString(key) > maxKey:
-		problem = "Azure accepts no name of more than 1024 characters; rename or exclude the file"
+		problem = "Azure blob names must be at most 1024 characters; rename or exclude the file"
 	case sasurl.NameProblem(key) != "":
 		problem = sasurl.NameProblem(key)
 	default:
@@ -47,7 +47,7 @@ func (c *client) container(name string) (*container.Client, error) {
 	plain := strings.TrimPrefix(name, "$") // as in $web and $logs
 	if len(plain) < 3 || len(plain) > 63 || strings.Trim(plain, lettersAndDigits+"-") != "" {
 		return nil, objstore.Invalid("validate", name,
-			"the name of a container has 3 to 63 lowercase letters, digits and hyphens; write az://CONTAINER/PATH, without the account")
+			"container name must be 3 to 63 lowercase letters, digits or hyphens; use az://CONTAINER/PATH, without the account name")
 	}
 	return c.service.NewContainerClient(name), nil
 }

@@ -148,7 +148,7 @@ func quoted(etag string) *azcore.ETag { return new(azcore.ETag(`"` + etag + `"`)
 func (o object) publish(ctx context.Context, opts backend.CompleteOptions, md5Sum []byte, write func() (http.Header, error)) (info backend.Info, err error) {
 	const op = "publish"
 	if !objstore.IsToken(opts.Token) {
-		return info, objstore.Invalid(op, o.name, "token may hold only [A-Za-z0-9._-]")
+		return info, objstore.Invalid(op, o.name, "token must contain only [A-Za-z0-9._-]")
 	}
 	unknown := false // whether an attempt may have succeeded
 	err = objstore.Retry(ctx, func() error {

@@ -41,17 +41,17 @@ func complete(s account.Settings) (account.Settings, error) {
 	case err != nil:
 		return s, err
 	case s.RequesterPays:
-		return s, errors.New("a container cannot charge its readers; omit --request-payer")
+		return s, errors.New("Azure does not support requester pays; omit --request-payer")
 	case differ(s.User, given.user), differ(s.Endpoint, given.endpoint):
-		return s, errors.New("the secret names another storage account or endpoint than the other settings")
+		return s, errors.New("storage account or endpoint in the secret does not match the other settings")
 	}
 	s.Endpoint = cmp.Or(s.Endpoint, given.endpoint)
 	s.User = cmp.Or(s.User, given.user, accountAt(s.Endpoint))
 	switch {
 	case s.User == "" && (s.Endpoint == "" || given.key != ""):
-		return s, errors.New("the name of the storage account is missing; give it with --user, or use a connection string")
+		return s, errors.New("storage account name is required; pass it with --user, or use a connection string")
 	case strings.Trim(s.User, lettersAndDigits) != "":
-		return s, errors.New("the name of a storage account has only lowercase letters and digits")
+		return s, errors.New("storage account name must contain only lowercase letters and digits")
 	}
 	s.Endpoint = cmp.Or(s.Endpoint, "https://"+s.User+".blob.core.windows.net")
 	return s, nil
@@ -100,8 +100,8 @@ type secret struct {
 // principal is a service principal, as "az ad sp create-for-rbac" prints it.
 type principal struct{ AppID, Password, Tenant string }
 
-var errSecret = errors.New("the secret is not an account key, a SAS token, a SAS URL, a connection string, " +
-	"or the JSON of a service principal with appId, password and tenant")
+var errSecret = errors.New("invalid secret: expected an account key, SAS token, SAS URL, connection " +
+	"string, or service principal JSON with appId, password and tenant")
 
 func parseSecret(text string) (s secret, err error) {
 	switch {
@@ -136,7 +136,7 @@ func parseSecret(text string) (s secret, err error) {
 	}
 	canonical, e := place.NormalizeEndpoint(s.endpoint, "")
 	if e != nil {
-		return s, errors.New("the endpoint in the secret is not an HTTP URL without a query")
+		return s, errors.New("endpoint in the secret must be an HTTP URL without a query")
 	}
 	s.endpoint = blobEndpoint(canonical)
 	return s, nil

@@ -84,18 +84,18 @@ func tokenError(err error) *account.TokenError {
 	code := regexp.MustCompile(`AADSTS\d+`).FindString(err.Error())
 	switch {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		return &account.TokenError{Message: "the login to Microsoft Entra ID takes too long", Temporary: true}
+		return &account.TokenError{Message: "Microsoft Entra ID login timed out", Temporary: true}
 	case tried && failure.RawResponse != nil && isTokenOutage(failure.RawResponse.StatusCode):
 		return &account.TokenError{Message: "Microsoft Entra ID is unavailable", Temporary: true, Busy: true}
 	case code != "", tried && failure.RawResponse != nil:
 		return &account.TokenError{
-			Message: "Microsoft Entra ID refuses the login (" + cmp.Or(code, "no code") + "); check the tenant, the client and its secret, or run az login",
+			Message: "Microsoft Entra ID rejected the login (" + cmp.Or(code, "no code") + "); check the tenant, client ID and client secret, or run az login",
 		}
 	case tried:
-		return &account.TokenError{Message: "the login to Microsoft Entra ID fails: " + strings.Join(strings.Fields(err.Error()), " "), Temporary: true}
+		return &account.TokenError{Message: "Microsoft Entra ID login failed: " + strings.Join(strings.Fields(err.Error()), " "), Temporary: true}
 	}
 	return &account.TokenError{
-		Message: "no Azure credentials were found; set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN, or run az login; " +
+		Message: "no Azure credentials found; set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN, or run az login; " +
 			"for a public container, pass --no-sign-request",
 		Missing: true,
 	}

@@ -48,9 +48,9 @@ func checkReadable(name string, header http.Header, size int64) error {
 	if !s.unfinished() {
 		return nil
 	}
-	cause := fmt.Errorf("%w, which has failed or was aborted; repeat that copy, or remove the blob", backend.ErrUnfinished)
+	cause := fmt.Errorf("%w (failed or aborted); retry that copy, or remove the blob", backend.ErrUnfinished)
 	if s.status == blob.CopyStatusTypePending {
-		cause = fmt.Errorf("%w; repeat the command when that copy has ended", backend.ErrUnfinished)
+		cause = fmt.Errorf("%w; try again after that copy finishes", backend.ErrUnfinished)
 	}
 	return &storage.Error{Op: "open", Name: name, Kind: storage.ErrInvalid, Err: cause}
 }

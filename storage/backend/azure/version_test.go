@@ -39,7 +39,7 @@ func TestRefusedVersionsAreNotKept(t *testing.T) {
 	for range 2 {
 		version.Store("")
 		err := s.put(t, "f", "x", optionsFor("x"))
-		if storage.KindOf(err) != storage.ErrInvalid || !strings.Contains(err.Error(), "version of the API") {
+		if storage.KindOf(err) != storage.ErrInvalid || !strings.Contains(err.Error(), "unsupported API version") {
 			t.Errorf("got %v", err)
 		}
 		if first := version.Load().(string); first <= apiVersions[1] {

@@ -1,10 +1,10 @@
-// Package backendtest checks that a backend keeps the contract of package backend, and starts real
-// servers to check it against.
+// Package backendtest provides a conformance suite for backends, and starts real servers to run it
+// against.
 //
-// [Run] injects the faults that work with any server: connections that are cut at any byte, and
-// content that changes between two ranges. Faults that need a dishonest server, such as wrong or
-// missing sizes and refused optional requests, are injected by the property test in chaos/protocols,
-// which runs whole transfers.
+// [Run] injects faults that work with any server: connections dropped at an arbitrary byte, and
+// content that changes between two range requests. Faults that require a misbehaving server, such as
+// wrong or missing sizes and rejected optional requests, are covered by the end-to-end property test
+// in chaos/protocols.
 package backendtest
 
 import (

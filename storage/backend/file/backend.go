@@ -61,7 +61,7 @@ func New(cfg Config) (*Backend, error) {
 	cfg = cfg.withDefaults()
 	for _, root := range cfg.Roots {
 		if !filepath.IsAbs(root) || filepath.Clean(root) != root {
-			return nil, disk.Invalid("open objects", root, "a root must be an absolute path in its shortest form")
+			return nil, disk.Invalid("open objects", root, "file root must be a clean absolute path")
 		}
 		r, err := os.OpenRoot(root)
 		if err != nil {
@@ -373,11 +373,11 @@ func isEscape(err error) bool {
 func checkPart(number int, offset, size int64) string {
 	switch {
 	case number < 1 || number > maxParts:
-		return "the part number is out of range"
+		return "part number out of range"
 	case size < 0 || size > maxPart:
-		return "the part size is out of range"
+		return "part size out of range"
 	case offset < 0 || offset > math.MaxInt64-size:
-		return "the part offset is out of range"
+		return "part offset out of range"
 	}
 	return ""
 }

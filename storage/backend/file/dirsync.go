@@ -310,7 +310,7 @@ func (s *dirSync) share(v volume, dir string, n int, unwritten int64) (shared bo
 }
 
 // errSyncSeparately is the error of syncVolume if it has done nothing.
-var errSyncSeparately = errors.New("the volume cannot be synced as a whole")
+var errSyncSeparately = errors.New("cannot sync the entire volume")
 
 // together calls do for all values concurrently.
 func together[T any](ctx context.Context, values []T, do func(int, T)) {

@@ -1,14 +1,14 @@
-// Package file is the backend for the folders of a node. It enforces the file roots.
+// Package file implements the backend for a node's local file system. It restricts access to the file roots.
 //
-// A file is written to a
-// partial file beside its destination, with a journal of the completed parts, and is renamed when
-// it is complete, synced and closed. A small object is written in one step and needs no journal.
+// Data is written to a partial file next to the destination, along with a journal of completed parts.
+// The partial file is renamed once it is complete, synced and closed. Small files are written in one
+// step, without a journal.
 //
-// An unmounted disk looks like an empty folder. New work therefore records the [Backend.DiskOf] each local
-// end, and the backend of that end refuses every call while that disk is missing. It looks before the call, again
-// before a rename or a removal, and before it reports a file as missing.
+// An unmounted disk looks like an empty folder, so each new job records [Backend.DiskOf] for its local paths,
+// and the backend rejects all calls while that disk is missing. It checks at the start of each call, again
+// before a rename or removal, and before reporting a file as missing.
 //
-// There are no guarantees on network file systems, whose renames are unreliable.
+// These guarantees do not hold on network file systems, where renames are unreliable.
 //
-// docs/adr/flushes.md and docs/adr/publishing.md have the reasons for this design.
+// See docs/adr/flushes.md and docs/adr/publishing.md for the design rationale.
 package file

@@ -159,7 +159,7 @@ func (p *objectFolder) replaceWith(token string, create func(partial string) err
 // LinkTo implements [backend.FileSystem].
 func (o *Backend) LinkTo(ctx context.Context, at backend.Location, other backend.FileSystem, to backend.Location, token string) error {
 	const op = "back up"
-	impossible := disk.Invalid(op, to.Name(), "the backup folder must be on the file system of the destination")
+	impossible := disk.Invalid(op, to.Name(), "backup folder must be on the same file system as the destination")
 	target, ok := other.(*Backend)
 	if !ok {
 		return backend.StoreError(impossible)

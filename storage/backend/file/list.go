@@ -48,11 +48,11 @@ func (o *Backend) list(ctx context.Context, at backend.Location, opts backend.Li
 			case err == nil:
 				return nil
 			case kind == storage.ErrNotFound:
-				return errcode.Errorf(errcode.SourceMissing, "there is no such file or folder")
+				return errcode.Errorf(errcode.SourceMissing, "no such file or folder")
 			case kind == storage.ErrNotFolder:
-				return errcode.Errorf(errcode.NotFolder, "the path is not a folder")
+				return errcode.Errorf(errcode.NotFolder, "path is not a folder")
 			case kind == storage.ErrDenied:
-				return errcode.Errorf(errcode.ListDenied, "the folder cannot be read: permission denied")
+				return errcode.Errorf(errcode.ListDenied, "cannot read folder: permission denied")
 			}
 			return backend.AsError(err)
 		},
@@ -66,14 +66,14 @@ func (o *Backend) linksBelow(top string) *walk.Links {
 			target, inside := o.resolveLinks(filepath.Join(top, path))
 			info, err := os.Stat(target)
 			if !inside || err != nil {
-				return backend.Info{}, errcode.Errorf(errcode.SourceMissing, "the link is broken")
+				return backend.Info{}, errcode.Errorf(errcode.SourceMissing, "broken symlink")
 			}
 			return describeEntry(info, ""), nil
 		},
 		RealPath: func(_ context.Context, path string) (string, error) {
 			resolved, err := realPath(filepath.Join(top, path))
 			if err != nil {
-				return "", errcode.Errorf(errcode.ListFailed, "the links of a path cannot be resolved: %v", err)
+				return "", errcode.Errorf(errcode.ListFailed, "cannot resolve symlinks: %v", err)
 			}
 			return resolved, nil
 		},

@@ -48,13 +48,13 @@ func journalName(id string) string {
 func checkName(op, name string) error {
 	switch {
 	case !filepath.IsAbs(name) || filepath.Clean(name) != name:
-		return disk.Invalid(op, name, "not an absolute path in its shortest form")
+		return disk.Invalid(op, name, "not a clean absolute path")
 	case strings.ContainsRune(name, 0):
-		return disk.Invalid(op, name, "a path holds no zero byte")
+		return disk.Invalid(op, name, "path must not contain a NUL byte")
 	case filepath.Dir(name) == name:
-		return disk.Invalid(op, name, "the root folder is not a file")
+		return disk.Invalid(op, name, "root folder is not a file")
 	case len(filepath.Base(name)) > maxName:
-		return disk.Invalid(op, name, "the file name is too long")
+		return disk.Invalid(op, name, "file name is too long")
 	}
 	return nil
 }
@@ -65,7 +65,7 @@ func checkUpload(op string, up backend.Upload) error {
 		return err
 	}
 	if filepath.Base(up.ID) != up.ID || !strings.HasPrefix(up.ID, ".") || !strings.HasSuffix(up.ID, partSuffix) {
-		return disk.Invalid(op, up.Name, "not the handle of an upload")
+		return disk.Invalid(op, up.Name, "invalid upload handle")
 	}
 	return nil
 }
@@ -73,7 +73,7 @@ func checkUpload(op string, up backend.Upload) error {
 // checkToken returns an error for tokens that are not safe in a file name.
 func checkToken(op, name, token string) error {
 	if strings.Contains(token, "/") || !storage.ValidKey(token) || len(token) > maxToken {
-		return disk.Invalid(op, name, "not a valid token")
+		return disk.Invalid(op, name, "invalid token")
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func notFile(op, name string) error {
 // diskError is like [disk.Error] for a call that may have been given a name that the disk refuses.
 func diskError(op, name string, err error) error {
 	if refusesName(err) {
-		return disk.Invalid(op, name, "the disk does not accept this name; rename or exclude the file")
+		return disk.Invalid(op, name, "file name is not valid on this file system; rename or exclude the file")
 	}
 	return disk.Error(op, name, storage.ErrUnavailable, err)
 }

@@ -60,7 +60,7 @@ func TestRefusalNamesALinkOnlyIfThereIsOne(t *testing.T) {
 	objects := openObjects(t, root)
 	for name, want := range map[string]string{
 		outside + "/a":   outside + "/a is outside the allowed folders",
-		root + "/link/a": "a symbolic link in " + root + "/link/a leads outside the allowed folders; use the real path",
+		root + "/link/a": "symlink in " + root + "/link/a points outside the allowed folders; use the real path",
 	} {
 		err := put(t, objects, name, "content", backend.CompleteOptions{})
 		if got := backend.AsError(err); got.Code != errcode.PathDenied || got.Message != want {

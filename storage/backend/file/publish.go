@@ -195,7 +195,7 @@ func (c *publisher) check(ctx context.Context, parts []backend.Part) error {
 	if len(intact) == len(parts) {
 		return nil
 	}
-	err = errors.New("bytes of the partial file have changed since they were written")
+	err = errors.New("partial file was modified after it was written")
 	for _, part := range parts {
 		if !slices.Contains(intact, part) {
 			// Mark the part as damaged in the journal. Otherwise a later sync would mark it as
@@ -214,7 +214,7 @@ func (c *publisher) trim(size int64) error {
 			Op:   c.op,
 			Name: c.up.Name,
 			Kind: backend.ErrPartLost,
-			Err:  errors.New("the partial file is too short"),
+			Err:  errors.New("partial file is too short"),
 		}
 	}
 	if size > c.opts.Size {

@@ -186,7 +186,7 @@ func (o *Backend) ReadBack(ctx context.Context, up backend.Upload, size int64) (
 			Op:   op,
 			Name: up.Name,
 			Kind: backend.ErrPartLost,
-			Err:  errors.New("the partial file is too short"),
+			Err:  errors.New("partial file is too short"),
 		}
 	}
 	if err != nil {

@@ -29,7 +29,7 @@ func (o *Backend) Replace(ctx context.Context, from backend.Location, other back
 // moveWith calls rename in the folders of two entries, and makes the result durable.
 func (o *Backend) moveWith(ctx context.Context, at backend.Location, other backend.Backend, to backend.Location, rename func(from, to *objectFolder) error) error {
 	const op = "rename"
-	impossible := disk.Invalid(op, to.Name(), "the file system cannot move the file there")
+	impossible := disk.Invalid(op, to.Name(), "file system cannot move the file to that location")
 	target, ok := other.(*Backend)
 	if !ok {
 		return backend.StoreError(impossible)

@@ -173,7 +173,7 @@ func checkParts(op, name string, parts, journal []backend.Part, opts backend.Com
 			Op:   op,
 			Name: name,
 			Kind: storage.ErrCorrupt,
-			Err:  errors.New("size or checksum of the parts is not that of the object"),
+			Err:  errors.New("parts do not match the object's size or checksum"),
 		}
 	}
 	return unverified, nil

@@ -72,7 +72,7 @@ func (o *Backend) ContinuePart(ctx context.Context, up backend.Upload, beginning
 		return nil, disk.Invalid(op, up.Name, reason)
 	}
 	if beginning.Size < 0 || beginning.Size > size {
-		return nil, disk.Invalid(op, up.Name, "the beginning is longer than the part")
+		return nil, disk.Invalid(op, up.Name, "committed prefix is longer than the part")
 	}
 	p, err := o.openUpload(ctx, op, up)
 	if err != nil {
@@ -139,7 +139,7 @@ func (w *partWriter) flush(op string) (err error) {
 		_, err = w.file.WriteAt(w.buf[done:min(done+maxWrite, w.buffered)], at+int64(done))
 	}
 	if errors.Is(err, syscall.EPERM) {
-		return disk.Invalid(op, w.up.Name, "the file system supports only sequential writes; for an rclone mount, use --vfs-cache-mode writes")
+		return disk.Invalid(op, w.up.Name, "file system supports only sequential writes; for an rclone mount, use --vfs-cache-mode writes")
 	}
 	if err != nil {
 		return disk.Error(op, w.up.Name, storage.ErrUnavailable, err)

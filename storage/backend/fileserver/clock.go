@@ -84,7 +84,7 @@ func (b *Backend) readClock(ctx context.Context, beside backend.Location) (clock
 	r := clockReading{at: time.Now()}
 	neighbor, err := url.Parse(beside.URL())
 	if err != nil {
-		return r, errcode.Errorf(errcode.URLInvalid, "the URL cannot be parsed")
+		return r, errcode.Errorf(errcode.URLInvalid, "cannot parse URL")
 	}
 	file := beside
 	file.Place = place.Of(upload.PartialURL(neighbor, strings.ToLower(rand.Text()[:12])))

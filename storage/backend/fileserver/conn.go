@@ -134,7 +134,7 @@ type Written struct {
 }
 
 // ErrNotStored means that the server has reported a failure when a file was closed.
-var ErrNotStored = errors.New("the server failed to store the file when it was closed")
+var ErrNotStored = errors.New("server failed to store the file on close")
 
 // Overwrite says what [Conn.Rename] does with a file that has the new name.
 type Overwrite int

@@ -1,10 +1,10 @@
-// Package fileserver contains the code that the backends of SFTP, FTP and WebDAV servers share.
+// Package fileserver contains code shared by the SFTP, FTP and WebDAV backends.
 //
-// The client of each protocol embeds a [Backend], which asks the guard before each of its [Operations].
+// Each protocol client embeds a [Backend], which checks the guard before running any of its [Operations].
 //
-// The [Publisher] uploads files for all three: it chooses the temporary name, resumes, checks the
-// file and renames it. A protocol supplies the operations of a [Conn], and its [Traits].
+// [Publisher] implements uploads for all three protocols: it picks a temporary name, resumes, verifies
+// the file and renames it. Each protocol provides a [Conn] implementation and its [Traits].
 //
-// [File] describes a file that is read with SFTP or FTP. In both protocols only size and modification
-// time identify the version of a file, and the size that a server reports may be wrong.
+// [File] describes a file read over SFTP or FTP. Both protocols identify a file's version only by size
+// and modification time, and the reported size may be wrong.
 package fileserver

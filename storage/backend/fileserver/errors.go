@@ -9,22 +9,22 @@ func StartOver(format string, args ...any) error {
 
 // Exists returns the error for a file at the destination that the upload must not replace.
 func Exists() error {
-	return errcode.Errorf(errcode.DestExists, "the server has a file of that name")
+	return errcode.Errorf(errcode.DestExists, "file already exists on the server")
 }
 
 func errFolder() error {
-	return errcode.Errorf(errcode.Status, "there is a folder of that name; give the file another name, or let the URL end in FOLDER/ to put the file into that folder")
+	return errcode.Errorf(errcode.Status, "a folder with that name exists; choose another file name, or end the URL with FOLDER/ to upload into that folder")
 }
 
-func errNotReopened() error { return StartOver("the server does not open the partial file again") }
+func errNotReopened() error { return StartOver("cannot reopen the partial file on the server") }
 
 // UseInPlace is the advice to write without a temporary file, which a move refuses to do.
-const UseInPlace = "use --inplace (for a move: cp --inplace, then check and rm)"
+const UseInPlace = "use --inplace (to move a file: cp --inplace, then check, then rm)"
 
 // errTaken returns the error for a temporary file that disappeared from the server after it was
 // closed. The error's code prevents the content from being sent again.
 func errTaken(traits Traits) error {
-	e := errcode.Errorf(errcode.MaybeDuplicate, "the server took the temporary file away as soon as it was closed")
+	e := errcode.Errorf(errcode.MaybeDuplicate, "server removed the temporary file as soon as it was closed")
 	if traits.Resume == ResumeNever { // there are no in-place uploads to such a server
 		e.Message += "; it may have processed the file"
 	} else {
@@ -37,7 +37,7 @@ func errTaken(traits Traits) error {
 // unreadable, so that the server may have processed it already.
 func errInterrupted() error {
 	return errcode.Errorf(errcode.MaybeDuplicate,
-		"the upload was interrupted and its file is gone or unreadable; the server may have processed the file or a part of it")
+		"upload was interrupted and the file is missing or unreadable; the server may have processed all or part of it")
 }
 
 // errIncomplete returns the error for an in-place upload that may have left an incomplete or wrong

@@ -46,10 +46,10 @@ func (f File) Answer(req backend.Request) (*backend.Response, *errcode.Error) {
 		return nil, e
 	}
 	if backend.LacksVersion(req.Validator, r.Validator) || (req.Size >= 0 && f.Size < 0) {
-		return nil, errcode.Errorf(errcode.Range, "the server does not report the size and the modification time that it reported before")
+		return nil, errcode.Errorf(errcode.Range, "server no longer reports the file's size and modification time")
 	}
 	if f.Size >= 0 && ((req.Size >= 0 && req.Size != f.Size) || req.Offset > f.Size) {
-		return nil, backend.Changed("its size differs")
+		return nil, backend.Changed("size differs")
 	}
 	if f.Size < 0 || (req.Whole && !req.DescribesOnly()) {
 		r.Size = content.UnknownSize

@@ -116,7 +116,7 @@ func (b *fileBody) Read(p []byte) (int, error) {
 	case isEnd(err):
 		err = b.wrongSize("less")
 	case errcode.IsMissing(err): // callers take that code for a file that was not opened
-		err = errcode.Errorf(errcode.Reset, "the server has removed the file while it was read")
+		err = errcode.Errorf(errcode.Reset, "file was removed from the server while being read")
 	case err != nil:
 	case b.at == b.end && b.end == b.file.Size:
 		err = b.checkEnd()
@@ -161,7 +161,7 @@ func (b *fileBody) checkUnchanged() error {
 		return nil
 	}
 	if (b.file.Size >= 0 && now.Size != b.file.Size) || (!b.file.Modified.IsZero() && !now.Modified.Equal(b.file.Modified)) {
-		return errcode.Errorf(errcode.SourceChanged, "the file changed while it was read")
+		return errcode.Errorf(errcode.SourceChanged, "file changed while being read")
 	}
 	return nil
 }
@@ -171,7 +171,7 @@ func (b *fileBody) wrongSize(sent string) error {
 	if err := b.checkUnchanged(); err != nil {
 		return err
 	}
-	return errcode.Errorf(errcode.WrongSize, "the server reports a size of %d bytes, but sends %s", b.file.Size, sent)
+	return errcode.Errorf(errcode.WrongSize, "server reported a size of %d bytes, but sent %s", b.file.Size, sent)
 }
 
 // ConnectionLost wraps the error of a broken connection so that no reader mistakes it for the end
@@ -180,5 +180,5 @@ func ConnectionLost(err error) error {
 	if !errors.Is(err, io.EOF) {
 		return err
 	}
-	return fmt.Errorf("the server closed the connection: %w", io.ErrUnexpectedEOF)
+	return fmt.Errorf("server closed the connection: %w", io.ErrUnexpectedEOF)
 }

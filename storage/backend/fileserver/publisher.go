@@ -40,7 +40,7 @@ func (p Publisher) Probe(ctx context.Context, u *upload.Upload) (upload.Choice, 
 }
 
 func (p Publisher) probe(context.Context, *upload.Upload) (upload.Choice, *upload.Failure) {
-	return upload.Choice{Protocol: p.Protocol, Reason: "the URL says so"}, nil
+	return upload.Choice{Protocol: p.Protocol, Reason: "selected by the URL scheme"}, nil
 }
 
 // OpenSession checks the destination and chooses the name of the temporary file. It creates
@@ -52,7 +52,7 @@ func (p Publisher) OpenSession(ctx context.Context, u *upload.Upload) (upload.Op
 func (p Publisher) openSession(ctx context.Context, u *upload.Upload) (upload.Opened, *upload.Failure) {
 	destination, err := url.Parse(u.URL)
 	if err != nil {
-		return upload.Opened{}, &upload.Failure{Err: errcode.Errorf(errcode.URLInvalid, "the URL cannot be parsed")}
+		return upload.Opened{}, &upload.Failure{Err: errcode.Errorf(errcode.URLInvalid, "cannot parse URL")}
 	}
 	f := p.try(ctx, u, "", func(a *attempt) error {
 		_, err := a.checkDestination()
@@ -176,7 +176,7 @@ func (p Publisher) try(ctx context.Context, u *upload.Upload, session string, do
 	f.Unknown = true
 	if f.Err.Code != errcode.UploadIncomplete && f.Err.Code != errcode.SourceChanged {
 		warned := *f.Err
-		warned.Message += "; the server may have a part of the file under its name"
+		warned.Message += "; the server may have an incomplete file under the final name"
 		f.Err = &warned
 	}
 	return f
@@ -236,10 +236,10 @@ func (a *attempt) mayWrite(there Entry) error {
 	case inPlace && traits.CreatesExclusively, !inPlace && traits.Conforms:
 		return nil // the server will refuse to replace a file
 	case traits.CreatesExclusively:
-		return errcode.Errorf(errcode.Status, "the server does not tell whether the file exists, and a rename could replace it; "+
+		return errcode.Errorf(errcode.Status, "cannot determine whether the file exists, and a rename could overwrite it; "+
 			"check the path, use --if-exists overwrite, or "+UseInPlace)
 	}
-	return errcode.Errorf(errcode.Status, "the server does not tell whether the file exists, and the upload could replace it; "+
+	return errcode.Errorf(errcode.Status, "cannot determine whether the file exists, and the upload could overwrite it; "+
 		"check the path, or use --if-exists overwrite")
 }
 

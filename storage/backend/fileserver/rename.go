@@ -43,7 +43,7 @@ func (a *attempt) publish(closed Entry, resumed bool) error {
 	if _, err := a.checkDestination(); err != nil {
 		return err
 	}
-	e := errcode.Errorf(errcode.UploadRename, "the server refuses to give the temporary file its final name")
+	e := errcode.Errorf(errcode.UploadRename, "failed to rename the temporary file to its final name")
 	if refusal.Reason != "" {
 		e.Message += ": " + refusal.Reason
 	}
@@ -100,7 +100,7 @@ func (a *attempt) replaceInSteps() error {
 	}
 	err := a.conn.Rename(backup, a.destination, OverwriteNever)
 	if isRefusal(err) {
-		return errcode.Errorf(errcode.UploadRename, "the server refuses to rename files; the previous file is now %s", backup)
+		return errcode.Errorf(errcode.UploadRename, "server does not allow renaming files; the previous file is now %s", backup)
 	}
 	return cmp.Or(err, refusal)
 }

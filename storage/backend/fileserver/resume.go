@@ -51,9 +51,9 @@ func (a *attempt) resumeVerified(there Entry) (upload.Found, error) {
 	case read.isPrefix(), read.equal > 0 && a.conn.Traits().Syncs:
 		return upload.Found{Offset: read.equal}, nil
 	case read.verdict == differs:
-		return upload.Found{}, StartOver("the partial file on the server differs from the source at byte %d", read.equal)
+		return upload.Found{}, StartOver("partial file on the server differs from the source at byte %d", read.equal)
 	}
-	return upload.Found{}, StartOver("the server has not synced the partial file and does not allow reading it back")
+	return upload.Found{}, StartOver("cannot verify the partial file: server did not sync it and does not allow reading it")
 }
 
 func (a *attempt) resumeAtSize(there Entry) (upload.Found, error) {
@@ -61,14 +61,14 @@ func (a *attempt) resumeAtSize(there Entry) (upload.Found, error) {
 	case there.Size <= 0:
 		return upload.Found{}, nil
 	case there.Size > a.upload.Size:
-		return upload.Found{}, StartOver("the partial file on the server is longer than the source")
+		return upload.Found{}, StartOver("partial file on the server is longer than the source")
 	}
 	read, err := a.readBack(a.partial, max(there.Size-tailSize, 0), there.Size)
 	switch {
 	case err != nil:
 		return upload.Found{}, err
 	case read.contradicts():
-		return upload.Found{}, StartOver("the partial file on the server differs from the source at byte %d", read.equal)
+		return upload.Found{}, StartOver("partial file on the server differs from the source at byte %d", read.equal)
 	}
 	return upload.Found{Offset: there.Size}, nil
 }
@@ -152,7 +152,7 @@ func (a *attempt) findInPlace() (upload.Found, error) {
 	case read.isPrefix():
 		return upload.Found{Offset: read.equal}, nil
 	case !u.Replace && (there.Exists || read.verdict == differs):
-		return upload.Found{}, errIncomplete("the upload was interrupted, and the file on the server cannot be confirmed to be its beginning")
+		return upload.Found{}, errIncomplete("upload was interrupted, and the partial file on the server cannot be verified")
 	case !remains && !u.Outgoing.RepeatUnsafe:
 		return upload.Found{}, errInterrupted()
 	}

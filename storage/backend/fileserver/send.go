@@ -136,7 +136,7 @@ func (a *attempt) writeInPlace(from int64, compared bool, progress upload.Progre
 		case from > 0:
 			return written, errNotReopened()
 		case compared:
-			return written, errIncomplete("the upload was interrupted, and the server does not open its file again")
+			return written, errIncomplete("upload was interrupted, and the file on the server cannot be reopened")
 		case !opts.Exclusive:
 			return written, refusal
 		}
@@ -145,7 +145,7 @@ func (a *attempt) writeInPlace(from int64, compared bool, progress upload.Progre
 			return written, err
 		}
 		if there.unknown() {
-			return written, errcode.Errorf(errcode.Status, "the server refuses to create the file and does not tell whether it exists; "+
+			return written, errcode.Errorf(errcode.Status, "cannot create the file or determine whether it exists; "+
 				"check the path, or use --if-exists overwrite")
 		}
 		opts.Exclusive = false // this server does not support it
@@ -165,7 +165,7 @@ func (a *attempt) check(from int64, written Written, closed Entry) error {
 		described = written.Open
 	}
 	if a.hasWrongSize(described) {
-		return a.damaged(fmt.Sprintf("the server has %d bytes, %d were sent", described.Size, u.Size))
+		return a.damaged(fmt.Sprintf("server has %d bytes, but %d were sent", described.Size, u.Size))
 	}
 
 	// If the file is suspect, everything from the offset trusted on must be read back.
@@ -227,9 +227,9 @@ func (a *attempt) verify(from, to int64, required bool) error {
 	case err != nil:
 		return err
 	case read.contradicts():
-		return a.damaged(fmt.Sprintf("the file on the server differs from the source at byte %d", read.equal))
+		return a.damaged(fmt.Sprintf("file on the server differs from the source at byte %d", read.equal))
 	case read.verdict != matches && required:
-		return a.damaged("the server does not confirm that it has stored the file, and does not allow reading it back")
+		return a.damaged("cannot verify the upload: server did not confirm the write and does not allow reading the file")
 	}
 	return nil
 }

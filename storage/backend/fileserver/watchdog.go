@@ -21,7 +21,7 @@ type Watchdog struct {
 func NewWatchdog(parent context.Context, timeout time.Duration) *Watchdog {
 	ctx, cancel := context.WithCancelCause(parent)
 	ctx, timer := hostgate.AfterFunc(ctx, timeout, func() {
-		cancel(errcode.Errorf(errcode.Stall, "the server has stopped responding"))
+		cancel(errcode.Errorf(errcode.Stall, "server stopped responding"))
 	})
 	return &Watchdog{Context: ctx, cancel: cancel, timer: timer}
 }

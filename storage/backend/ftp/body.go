@@ -124,7 +124,7 @@ func (b *body) Read(p []byte) (int, error) {
 		return 0, aborted(err, b.at > b.from)
 	}
 	if b.at < b.expected && !b.endsAt(b.at) {
-		return 0, errcode.Errorf(errcode.Reset, "the transfer ended %d bytes before the size that the server reports", b.expected-b.at)
+		return 0, errcode.Errorf(errcode.Reset, "transfer ended %d bytes short of the reported size", b.expected-b.at)
 	}
 	return 0, io.EOF
 }

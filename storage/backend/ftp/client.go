@@ -1,13 +1,12 @@
 // Package ftp reads and writes files on FTP servers, with or without TLS.
 //
-// [Client.Open] is the FTP counterpart of web.Client.Open. Only size and modification time
-// distinguish the versions of a file; both are compared when a file is opened and again after its
-// last byte.
+// [Client.Open] is the FTP counterpart of web.Client.Open. File versions are identified only by size
+// and modification time, which are checked when the file is opened and again after the last byte.
 //
-// Servers never open connections: transfers are passive, and data connections go to the address of
-// the control connection, whatever address the server names.
+// All transfers use passive mode. Data connections always go to the address of the control
+// connection, ignoring any address the server returns.
 //
-// docs/adr/protocol-clients.md has the reasons for this design.
+// See docs/adr/protocol-clients.md for the design rationale.
 package ftp
 
 import (
@@ -131,7 +130,7 @@ func (c *Client) openBody(ctx context.Context, req backend.Request) (*body, *bac
 	if err != nil {
 		e := network.Describe(soon, refused(err), u.Host)
 		if e.Code == errcode.Login && req.Home != "" && place.OriginOf(req.Home) != place.OriginOf(req.URL) {
-			e.Message += "; the mirror " + u.Host + " was not sent the login of the main URL, so add or correct its entry in ~/.netrc"
+			e.Message += "; mirror " + u.Host + " does not receive the main URL's credentials, so add or correct its entry in ~/.netrc"
 		}
 		return nil, nil, e
 	}
@@ -155,7 +154,7 @@ func (c *Client) find(ctx context.Context, req backend.Request, u *url.URL, rest
 func (c *Client) parse(raw string) (*url.URL, error) {
 	u, err := url.Parse(raw)
 	if err != nil || c.transports[u.Scheme] == nil {
-		return nil, errcode.Errorf(errcode.URLInvalid, "this is not an ftp:// or ftps:// URL")
+		return nil, errcode.Errorf(errcode.URLInvalid, "not an ftp:// or ftps:// URL")
 	}
 	return u, nil
 }
@@ -174,14 +173,14 @@ func refused(err error) error {
 	case code == codeFileUnavailable:
 		return errMissing(err)
 	case code == codeNotLoggedIn:
-		return errcode.Errorf(errcode.Login, "the server requires another login for this file: %v", err)
+		return errcode.Errorf(errcode.Login, "server requires different credentials for this file: %v", err)
 	case code/100 == transientFailure:
-		return errcode.Errorf(errcode.StatusRetry, "the server cannot send the file now: %v", err)
+		return errcode.Errorf(errcode.StatusRetry, "file is temporarily unavailable: %v", err)
 	}
-	return errcode.Errorf(errcode.Status, "the server refuses to send the file: %v", err)
+	return errcode.Errorf(errcode.Status, "server rejected the download: %v", err)
 }
 
 func errMissing(refusal error) error {
 	return errcode.Errorf(errcode.SourceMissing,
-		"there is no such file on the server, or this user may not read it (%v); a path from the root is written ftp://HOST//PATH", refusal)
+		"file not found or not readable (%v); for an absolute path, use ftp://HOST//PATH", refusal)
 }

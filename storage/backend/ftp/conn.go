@@ -88,7 +88,7 @@ func (c *conn) withinTime(ctx context.Context, timeout time.Duration) (done func
 // send sends a command, whose argument may be "".
 func (c *conn) send(command, argument string) error {
 	if strings.ContainsAny(argument, "\r\n\x00") {
-		return errcode.Errorf(errcode.URLInvalid, "FTP cannot send a name or a password that has a line break or a null character")
+		return errcode.Errorf(errcode.URLInvalid, "FTP names and passwords must not contain line breaks or NUL characters")
 	}
 	if argument != "" {
 		command += " " + argument
@@ -124,7 +124,7 @@ func (c *conn) final() (*reply, error) {
 		}
 	}
 	c.lost = true
-	return nil, errcode.Errorf(errcode.Status, "the FTP server sends preliminary replies without end")
+	return nil, errcode.Errorf(errcode.Status, "FTP server sent too many preliminary replies")
 }
 
 // ask sends a command and returns its final reply. A negative reply is an error.
@@ -154,7 +154,7 @@ func (c *conn) optional(command, argument string) (*reply, error) {
 	if c.quirks.breaksOn(command) {
 		return nil, &reply{
 			code:  codeNotImplemented,
-			lines: []string{command + " was not sent, because it ends the connection"},
+			lines: []string{command + " was skipped because it makes the server close the connection"},
 		}
 	}
 	if err := c.send(command, argument); err != nil {

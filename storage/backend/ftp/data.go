@@ -116,14 +116,14 @@ func passiveFailed(err error) error {
 	case 0:
 		return err
 	case transientFailure:
-		return errcode.Errorf(errcode.StatusRetry, "the server cannot open a data connection now: %v", err)
+		return errcode.Errorf(errcode.StatusRetry, "data connection is temporarily unavailable: %v", err)
 	case permanentFailure:
 		if codeOf(err) == codeNotLoggedIn {
-			return errcode.Errorf(errcode.Login, "the server requires another login: %v", err)
+			return errcode.Errorf(errcode.Login, "server requires different credentials: %v", err)
 		}
-		return errcode.Errorf(errcode.Status, "the server refuses passive mode (%v), and godwit does not support active mode", err)
+		return errcode.Errorf(errcode.Status, "server rejected passive mode (%v), and active mode is not supported", err)
 	}
-	return errcode.Errorf(errcode.Status, "the server names no valid port for the data connection: %v", err)
+	return errcode.Errorf(errcode.Status, "server returned no valid port for the data connection: %v", err)
 }
 
 // finish closes a data connection, and returns an error unless the server confirms the transfer.
@@ -151,9 +151,9 @@ func aborted(err error, begun bool) error {
 	case !ok:
 		return err
 	case r.class() == permanentFailure && !begun:
-		return errcode.Errorf(errcode.Status, "the server refuses the transfer: %v", r)
+		return errcode.Errorf(errcode.Status, "server rejected the transfer: %v", r)
 	}
-	return errcode.Errorf(errcode.Reset, "the server aborted the transfer: %v", r)
+	return errcode.Errorf(errcode.Reset, "server aborted the transfer: %v", r)
 }
 
 // interruptWith ends the reads and writes of a data connection when a context ends.

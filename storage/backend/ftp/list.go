@@ -67,7 +67,7 @@ func (l *lister) readDir(ctx context.Context, dir string, add func(backend.Info)
 		folder = fileserver.Join(l.top, dir)
 	}
 	if strings.ContainsAny(folder, "\r\n") {
-		return errcode.Errorf(errcode.ListFailed, "FTP cannot name a folder with a line break")
+		return errcode.Errorf(errcode.ListFailed, "FTP folder names must not contain line breaks")
 	}
 	on, err := l.client.command(ctx, l.account, func(on *conn) error {
 		if folder == "" {
@@ -75,7 +75,7 @@ func (l *lister) readDir(ctx context.Context, dir string, add func(backend.Info)
 		}
 		err := on.enter(folder)
 		if codeOf(err) == codeFileUnavailable {
-			return errcode.Errorf(errcode.SourceMissing, "there is no such folder on the server, or this user may not enter it (%v)", err)
+			return errcode.Errorf(errcode.SourceMissing, "folder not found or not accessible (%v)", err)
 		}
 		return err
 	})
@@ -108,7 +108,7 @@ func (l *lister) sendMLSD(ctx context.Context, on *conn, add func(backend.Info) 
 	if l.allLinks {
 		err := l.sendLIST(ctx, on, parseLink, func(link backend.Info) error {
 			if len(omitted) == maxLinks {
-				return errcode.Errorf(errcode.ListFailed, "the folder has more than %d links", maxLinks)
+				return errcode.Errorf(errcode.ListFailed, "folder contains more than %d symlinks", maxLinks)
 			}
 			omitted[link.Path] = link
 			return nil
@@ -166,13 +166,13 @@ func (l *lister) transfer(ctx context.Context, on *conn, command, argument strin
 	confirmed, err := on.finish(data)
 	// vsftpd reports success with an empty listing for a folder that it cannot read, and Pure-FTPd
 	// reports success for a truncated listing.
-	const incomplete = "the server has not listed the whole folder (%v); %s"
+	const incomplete = "incomplete folder listing (%v); %s"
 	switch {
 	case err != nil:
 	case confirmed.mentions("failed to open directory"):
 		err = errcode.Errorf(errcode.ListFailed, incomplete, confirmed, "check the folder's permissions")
 	case confirmed.mentions("output truncated"):
-		err = errcode.Errorf(errcode.ListFailed, incomplete, confirmed, "raise the server's limit, which Pure-FTPd calls LimitRecursion")
+		err = errcode.Errorf(errcode.ListFailed, incomplete, confirmed, "raise the server's limit (LimitRecursion in Pure-FTPd)")
 	}
 	return lines, err
 }
@@ -221,9 +221,9 @@ func readLines(r io.Reader, parse lineParser, add func(backend.Info) error) (lin
 		case errors.Is(err, io.EOF) && len(raw) == 0:
 			return lines, nil
 		case errors.Is(err, io.EOF):
-			return lines, errcode.Errorf(errcode.Reset, "the listing ends in the middle of a line")
+			return lines, errcode.Errorf(errcode.Reset, "listing was truncated in the middle of a line")
 		case errors.Is(err, bufio.ErrBufferFull):
-			return lines, errcode.Errorf(errcode.ListFailed, "a line of the listing is longer than %d bytes", maxLine)
+			return lines, errcode.Errorf(errcode.ListFailed, "listing contains a line longer than %d bytes", maxLine)
 		case err != nil:
 			return lines, err
 		}
@@ -234,7 +234,7 @@ func readLines(r io.Reader, parse lineParser, add func(backend.Info) error) (lin
 		lines++
 		entry, ok := parse(line, now)
 		if !ok {
-			return lines, errcode.Errorf(errcode.ListFailed, "a line of the server's listing has an unknown format: %.200q", line)
+			return lines, errcode.Errorf(errcode.ListFailed, "unknown format in listing line: %.200q", line)
 		}
 		if entry.Path != "." && entry.Path != ".." {
 			if err := add(entry); err != nil {
@@ -250,9 +250,9 @@ func listRefused(err error) error {
 	case !ok:
 		return err
 	case r.code == codeNotLoggedIn, r.code == codeFileUnavailable, r.code == codeFileBusy && r.mentions(denials...):
-		return errcode.Errorf(errcode.ListDenied, "the server refuses to list the folder: %v", err)
+		return errcode.Errorf(errcode.ListDenied, "failed to list folder: %v", err)
 	case isPermanent(err):
-		return errcode.Errorf(errcode.ListFailed, "the server refuses to list the folder: %v", err)
+		return errcode.Errorf(errcode.ListFailed, "failed to list folder: %v", err)
 	}
-	return errcode.Errorf(errcode.StatusRetry, "the server has not listed the whole folder: %v", err)
+	return errcode.Errorf(errcode.StatusRetry, "incomplete folder listing: %v", err)
 }

@@ -119,7 +119,7 @@ func (c *conn) logIn(explicit bool) error {
 	}
 	greeting, err := c.final()
 	if err != nil {
-		return c.setupFailed(err, "the server refuses the connection")
+		return c.setupFailed(err, "server refused the connection")
 	}
 	if secure && explicit {
 		if err := c.negotiateTLS(); err != nil {
@@ -144,7 +144,7 @@ func (c *conn) negotiateTLS() error {
 		}
 	}
 	if err != nil {
-		return c.setupFailed(err, "the server offers no TLS on this port")
+		return c.setupFailed(err, "server does not support TLS on this port")
 	}
 	return c.startTLS()
 }
@@ -171,15 +171,15 @@ func (c *conn) configure() error {
 	case err == nil:
 		c.features = *features
 	case !isRefusal(err):
-		return c.setupFailed(err, "the server ends the connection")
+		return c.setupFailed(err, "server closed the connection")
 	}
 	if c.features.offers("UTF8") {
 		if _, err := c.optional("OPTS", "UTF8 ON"); err != nil && !isRefusal(err) {
-			return c.setupFailed(err, "the server ends the connection")
+			return c.setupFailed(err, "server closed the connection")
 		}
 	}
 	if err := c.run("TYPE", "I"); err != nil {
-		return c.setupFailed(err, "the server refuses binary transfers")
+		return c.setupFailed(err, "server rejected binary mode")
 	}
 	if c.dataTLS == nil {
 		return nil
@@ -188,7 +188,7 @@ func (c *conn) configure() error {
 	if err == nil || isRefusal(err) {
 		err = c.run("PROT", "P")
 	}
-	return c.setupFailed(err, "the server refuses to encrypt data connections")
+	return c.setupFailed(err, "server does not support encrypted data connections")
 }
 
 // setupFailed converts a negative reply that was received while setting up a connection. If the
@@ -201,7 +201,7 @@ func (c *conn) setupFailed(err error, permanent string) error {
 	}
 	c.crowded = isBusy(r)
 	if r.class() == transientFailure || c.crowded {
-		e := errcode.Errorf(errcode.StatusRetry, "the server is not available now: %v", c.withoutPassword(r))
+		e := errcode.Errorf(errcode.StatusRetry, "server is temporarily unavailable: %v", c.withoutPassword(r))
 		e.Err = backend.ErrBusy
 		return e
 	}
@@ -224,11 +224,11 @@ func (c *conn) loginFailed(err error) error {
 	hint := ""
 	switch {
 	case r.code == codeNeedAccount:
-		hint = "; godwit cannot send an account (ACCT)"
+		hint = "; FTP accounts (ACCT) are not supported"
 	case c.dataTLS == nil && r.mentions("tls", "ssl", "encrypt", "secure"):
 		hint = "; use ftpes:// or ftps://"
 	}
-	return errcode.Errorf(errcode.Login, "the server refuses the login of %s: %v%s", c.account.user, c.withoutPassword(r), hint)
+	return errcode.Errorf(errcode.Login, "login failed for %s: %v%s", c.account.user, c.withoutPassword(r), hint)
 }
 
 // withoutPassword hides the password in a reply, because some servers repeat the command.

@@ -14,7 +14,7 @@ func TestMirrorIsNotSentTheLogin(t *testing.T) {
 	req := at.Request()
 	req.Home = "ftp://main.test/f"
 	_, err := client.Open(t.Context(), req)
-	if err == nil || !strings.Contains(err.Error(), "anonymous") || !strings.Contains(err.Error(), server.Addr+" was not sent the login") {
+	if err == nil || !strings.Contains(err.Error(), "anonymous") || !strings.Contains(err.Error(), server.Addr+" does not receive the main URL's credentials") {
 		t.Errorf("got %v, want the refusal of an anonymous login that names the mirror", err)
 	}
 }

@@ -45,7 +45,7 @@ func (r *readBack) Read(p []byte) (int, error) {
 	case c.dog.Context.Err() != nil:
 		return n, context.Cause(c.dog.Context)
 	}
-	return n, errcode.Errorf(errcode.Reset, "the connection broke while the file was read back")
+	return n, errcode.Errorf(errcode.Reset, "connection lost while reading the file back")
 }
 
 // Close gives up the transfer. Some servers then end the control connection, so it goes back to the

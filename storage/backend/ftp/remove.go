@@ -19,7 +19,7 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 		return err
 	}
 	if at.IsFolder() {
-		return errcode.Errorf(errcode.PathInvalid, "the URL names a folder")
+		return errcode.Errorf(errcode.PathInvalid, "URL refers to a folder")
 	}
 	on, err := c.command(ctx, c.accountFor(at.Request(), u), func(on *conn) error {
 		if err := upload.MayChange(ctx); err != nil {
@@ -36,9 +36,9 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 	case (code == codeFileUnavailable || code == codeFileBusy) && c.lacks(ctx, at, path.Base(u.Path)):
 		return nil
 	case isPermanent(err):
-		return errcode.Errorf(errcode.Status, "the server refuses to remove the file: %v", err)
+		return errcode.Errorf(errcode.Status, "failed to remove file: %v", err)
 	}
-	return errcode.Errorf(errcode.StatusRetry, "the server cannot remove the file now: %v", err)
+	return errcode.Errorf(errcode.StatusRetry, "temporarily unable to remove file: %v", err)
 }
 
 // removeFolder is RemoveFolder without the guard.
@@ -55,9 +55,9 @@ func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 	case codeOf(err) == 0:
 		return network.Describe(ctx, err, u.Host)
 	case codeOf(err) == codeClosing: // other temporary codes may also mean that the folder is not empty
-		return errcode.Errorf(errcode.StatusRetry, "the server cannot remove the folder now: %v", err)
+		return errcode.Errorf(errcode.StatusRetry, "temporarily unable to remove folder: %v", err)
 	}
-	return errcode.Errorf(errcode.Status, "the server refuses to remove the folder: %v", err)
+	return errcode.Errorf(errcode.Status, "failed to remove folder: %v", err)
 }
 
 // lacks reports whether a listing shows that a file does not exist. FTP uses the same reply for

@@ -86,7 +86,7 @@ func (c *Client) replaceFile(ctx context.Context, from, to backend.Location) err
 		c.give(on)
 		return nil
 	case isRefusal(err):
-		return errcode.Errorf(errcode.Status, "the server refuses to rename the file: %v", err)
+		return errcode.Errorf(errcode.Status, "failed to rename file: %v", err)
 	}
 	return network.Describe(ctx, err, u.Host)
 }

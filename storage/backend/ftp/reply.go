@@ -89,7 +89,7 @@ func readReply(in *bufio.Reader) (*reply, error) {
 		fragment, err := in.ReadSlice('\n')
 		size += len(fragment)
 		if size > maxReply {
-			return nil, errcode.Errorf(errcode.Status, "a reply of the FTP server is longer than %d bytes", maxReply)
+			return nil, errcode.Errorf(errcode.Status, "FTP reply exceeds %d bytes", maxReply)
 		}
 		line = append(line, fragment...)
 		if errors.Is(err, bufio.ErrBufferFull) {
@@ -101,7 +101,7 @@ func readReply(in *bufio.Reader) (*reply, error) {
 		line = line[:0]
 		switch {
 		case r.code == 0 && code == 0 && (strings.HasPrefix(text, "SSH-") || strings.HasPrefix(text, "HTTP/")):
-			return nil, errcode.Errorf(errcode.Status, "the server does not speak FTP on this port; it sends %.40q", text)
+			return nil, errcode.Errorf(errcode.Status, "not an FTP server; check the port, which responded with %.40q", text)
 		case r.code == 0 && code == 0:
 			continue
 		case r.code == 0:

@@ -22,8 +22,8 @@ func TestReadReply(t *testing.T) {
 		"220-a\r\n230 b\r\n":                    "220 a b",
 		"550 \x1b[2Jgone\r\n":                   "550 ",
 		"220-unfinished\r\n":                    "EOF",
-		"SSH-2.0-OpenSSH\r\n":                   "does not speak FTP",
-		strings.Repeat("220-more\r\n", 100_000): "longer than",
+		"SSH-2.0-OpenSSH\r\n":                   "not an FTP server",
+		strings.Repeat("220-more\r\n", 100_000): "reply exceeds",
 	} {
 		r, err := parseReply(text)
 		if err == nil {

@@ -34,13 +34,13 @@ func (c *Client) setModTime(ctx context.Context, at backend.Location, change bac
 	})
 	switch {
 	case isRefusal(err):
-		return "", errcode.Errorf(errcode.Status, "the server refuses to set the time of the file: %v", err)
+		return "", errcode.Errorf(errcode.Status, "failed to set modification time: %v", err)
 	case err != nil:
 		return "", network.Describe(ctx, err, u.Host)
 	}
 	c.give(on)
 	if !offered {
-		return "", errcode.Errorf(errcode.Status, "the server cannot set the time of a file")
+		return "", errcode.Errorf(errcode.Status, "server does not support setting modification times")
 	}
 	return "", nil
 }

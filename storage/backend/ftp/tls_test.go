@@ -21,7 +21,7 @@ func TestNoLoginWithoutTrustedTLS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for reply, want := range map[string]string{"234 proceed": "certificate", "502 unknown": "no TLS"} {
+	for reply, want := range map[string]string{"234 proceed": "certificate", "502 unknown": "does not support TLS"} {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)

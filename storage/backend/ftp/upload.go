@@ -39,7 +39,7 @@ func (c *Client) newUploadConn(ctx context.Context, u *upload.Upload, partialURL
 	destination, err := url.Parse(u.URL)
 	partial, err2 := url.Parse(partialURL)
 	if err != nil || err2 != nil || c.transports[partial.Scheme] == nil {
-		return nil, errcode.Errorf(errcode.URLInvalid, "this is not an ftp:// or ftps:// URL")
+		return nil, errcode.Errorf(errcode.URLInvalid, "not an ftp:// or ftps:// URL")
 	}
 	req := backend.Request{URL: partial.String(), Home: u.URL, Headers: u.Headers, Network: u.Network}
 	return &uploadConn{
@@ -225,13 +225,13 @@ func (c *uploadConn) Explain(err error) *upload.Failure {
 	switch code := codeOf(err); {
 	case own, code == 0:
 	case code == codeStorageAllocation: // a server may say so only after the last byte, so each attempt would send the file
-		err = errcode.Errorf(errcode.UploadTooLarge, "the file exceeds the quota or a limit of the server (%v); free up space there, and retry", err)
+		err = errcode.Errorf(errcode.UploadTooLarge, "file exceeds the server's quota or size limit (%v); free up space on the server and retry", err)
 	case code == codeNoSpace:
-		err = errcode.Errorf(errcode.StatusRetry, "the server cannot write the file now; its disk may be full: %v", err)
+		err = errcode.Errorf(errcode.StatusRetry, "temporarily unable to write file; the server's disk may be full: %v", err)
 	case !isPermanent(err):
-		err = errcode.Errorf(errcode.StatusRetry, "the server cannot write the file now: %v", err)
+		err = errcode.Errorf(errcode.StatusRetry, "temporarily unable to write file: %v", err)
 	default:
-		text := "the server does not let this user write there (" + err.Error() + "); a path from the root is written ftp://HOST//PATH"
+		text := "server denied write access (" + err.Error() + "); for an absolute path, use ftp://HOST//PATH"
 		if c.partial != c.destination {
 			text += "; if the server accepts only certain file names, " + fileserver.UseInPlace
 		}

@@ -86,7 +86,7 @@ func (w *writer) write(content io.Reader) error {
 	return err
 }
 
-func errNoResume() error { return fileserver.StartOver("the server does not resume a partial file") }
+func errNoResume() error { return fileserver.StartOver("server does not support resuming uploads") }
 
 // afterLateRefusal handles a refusal that arrives after STOR was accepted. Some servers, such as
 // "rclone serve ftp", accept every STOR and open the file only afterwards. If nothing was written,
@@ -144,7 +144,7 @@ func (w *writer) store(content io.Reader) (refused bool, err error) {
 		_, err = w.conn.finish(data)
 		if broken != nil {
 			w.conn.lost = true // replies and commands may be out of step
-			return cmp.Or[error](err, errcode.Errorf(errcode.Reset, "the data connection broke"))
+			return cmp.Or[error](err, errcode.Errorf(errcode.Reset, "data connection lost"))
 		}
 		return err
 	})

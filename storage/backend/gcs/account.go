@@ -62,14 +62,14 @@ func complete(s account.Settings) (account.Settings, error) {
 	s.Endpoint = strings.TrimRight(cmp.Or(s.Endpoint, defaultEndpoint), "/")
 	s.Endpoint = strings.TrimSuffix(s.Endpoint, apiPath) // rclone's endpoints include it
 	if u, e := network.ParseURL(s.Endpoint); e != nil || u.User != nil || strings.ContainsAny(s.Endpoint, "?#") {
-		return s, errors.New("the endpoint of Google Cloud Storage must be a URL such as " + defaultEndpoint)
+		return s, errors.New("Google Cloud Storage endpoint must be a URL such as " + defaultEndpoint)
 	}
 	if s.Secret == "" {
 		return s, nil
 	}
 	var file credentialFile
 	if json.Unmarshal([]byte(s.Secret), &file) != nil || file.Type != google.ServiceAccount {
-		return s, errors.New(`the secret must be the JSON key of a service account, with "type": "service_account"`)
+		return s, errors.New(`secret must be a service account JSON key with "type": "service_account"`)
 	}
 	s.User = cmp.Or(s.User, file.Project)
 	return s, nil

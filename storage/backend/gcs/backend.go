@@ -124,7 +124,7 @@ func (b *Backend) SetModTime(ctx context.Context, at backend.Location, change ba
 		_, err = c.call(ctx, r, requestTimeout, nil)
 	}
 	if o.Generation != change.ETag || errors.Is(err, storage.ErrMismatch) {
-		return "", errcode.Errorf(errcode.DestExists, "another writer has replaced the object")
+		return "", errcode.Errorf(errcode.DestExists, "object was replaced by another writer")
 	}
 	return o.Generation, err
 }

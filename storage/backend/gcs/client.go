@@ -81,11 +81,11 @@ func checkName(name string) error {
 	_, key, _ := strings.Cut(name, "/")
 	switch {
 	case key == "", key == ".", key == "..":
-		return objstore.Invalid("validate", name, "the URL names no object")
+		return objstore.Invalid("validate", name, "URL has no object name")
 	case len(key) > maxKey:
-		return objstore.Invalid("validate", name, "the name is longer than 1024 bytes")
+		return objstore.Invalid("validate", name, "object name exceeds 1024 bytes")
 	case !utf8.ValidString(key), strings.ContainsAny(key, "\r\n"):
-		return objstore.Invalid("validate", name, "the name must be valid UTF-8 without line breaks")
+		return objstore.Invalid("validate", name, "object name must be valid UTF-8 without line breaks")
 	}
 	return nil
 }
@@ -120,7 +120,7 @@ func (c *client) identity(ctx context.Context) (token, project string, err error
 	return t.Value, cmp.Or(c.User, t.QuotaProject), err
 }
 
-var errNoProject = errors.New("a project is needed; set GOOGLE_CLOUD_PROJECT, or --user of the remote")
+var errNoProject = errors.New("project is required; set GOOGLE_CLOUD_PROJECT or the remote's --user")
 
 // send sends a request, and repeats it once with a new token if the server refuses the old one. Of the responses
 // it returns only successes and the status 308 of an upload.
@@ -159,8 +159,8 @@ func (c *client) sendOnce(ctx context.Context, r *request) (_ *http.Response, er
 	req.Header.Set("User-Agent", "godwit")
 	if token != "" {
 		if !place.SchemeNamed(req.URL.Scheme).TLS && !net.ParseIP(req.URL.Hostname()).IsLoopback() {
-			return nil, objstore.Invalid("log in", req.URL.Host, "a Google access token is sent only over TLS; "+
-				"start the endpoint with https://, or use no credentials")
+			return nil, objstore.Invalid("log in", req.URL.Host, "Google access tokens require TLS; "+
+				"use an https:// endpoint or anonymous access")
 		}
 		req.Header.Set("Authorization", "Bearer "+token)
 		r.sentToken = token
@@ -193,7 +193,7 @@ type result interface {
 	valid() bool
 }
 
-var errNotAPI = objstore.IfForeign(errors.New("the response is not one of Google Cloud Storage"), http.StatusOK)
+var errNotAPI = objstore.IfForeign(errors.New("not a Google Cloud Storage response"), http.StatusOK)
 
 // exchange is like send, but reads and closes the body. It decodes that of a success into out, which may be nil.
 func (c *client) exchange(ctx context.Context, r *request, out result) (*http.Response, error) {

@@ -38,7 +38,7 @@ func (c *client) verify(ctx context.Context, w write, o *object) (backend.Info, 
 	if w.hasContent(o) {
 		return w.result(o), nil
 	}
-	cause := errors.New("the server has stored other content than was sent")
+	cause := errors.New("stored content does not match the uploaded data")
 	cause = errors.Join(cause, c.remove(ctx, w.name, o.Generation))
 	return backend.Info{}, &storage.Error{Op: "verify", Name: w.name, Kind: storage.ErrCorrupt, Err: cause}
 }

@@ -55,7 +55,7 @@ func (b *Backend) Duplicate(ctx context.Context, from backend.CopySource, to bac
 		return backend.ReadError(err)
 	}
 	if from.ETag != "" && from.ETag != o.Generation {
-		return backend.Changed("its generation differs")
+		return backend.Changed("generation differs")
 	}
 	from.ETag = o.Generation
 	opts.Size = o.Size

@@ -1,10 +1,10 @@
 // Package gcs is the backend for Google Cloud Storage.
 //
-// It uses the JSON API. Only content is read with the XML API, whose response also has the metadata. The ETag
-// of an object is its generation, on which writes and removals are conditional.
+// It uses the JSON API, except for downloads, which use the XML API because its responses include the metadata. An
+// object's generation serves as its ETag and as the precondition for writes and deletes.
 //
-// A small object is written with one request. The parts of a large one are appended to a resumable upload, so that
-// the bucket never holds temporary objects. The server checks the CRC-32C of either before it publishes the object.
+// Small objects are written in a single request. Large ones use a resumable upload, so the bucket never contains
+// temporary objects. In both cases the server verifies the CRC-32C before publishing the object.
 //
-// Inside this package an object has the name "bucket/key".
+// Internally, objects are named "bucket/key".
 package gcs

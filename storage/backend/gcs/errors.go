@@ -111,9 +111,9 @@ func (r *request) refused(e *responseError, header http.Header) error {
 	case network.IsTemporaryStatus(e.status), e.status == http.StatusConflict, e.status == http.StatusGone:
 		return r.interrupted(objstore.WithPause(because(backend.ErrBusy), e.status, header))
 	case e.status == http.StatusUnauthorized && r.sentToken != "" && objstore.ClockDiffers(header, maxSkew):
-		return r.fail(storage.ErrDenied, fmt.Errorf("%w; correct the clock of this machine", because(backend.ErrLapsed)))
+		return r.fail(storage.ErrDenied, fmt.Errorf("%w; correct the system clock", because(backend.ErrLapsed)))
 	case e.status == http.StatusUnauthorized:
-		return r.fail(storage.ErrDenied, fmt.Errorf("the credentials are missing, wrong or expired: %w", e))
+		return r.fail(storage.ErrDenied, fmt.Errorf("credentials are missing, invalid or expired: %w", e))
 	case e.mentions("requester pays"):
 		return r.fail(storage.ErrDenied, fmt.Errorf("%w; pass --request-payer requester to accept the charges", e))
 	case strings.HasPrefix(e.reason, "cloudKms"), e.reason == "resourceIsEncryptedWithCustomerEncryptionKey":

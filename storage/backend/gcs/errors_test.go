@@ -33,9 +33,9 @@ func TestErrorsNameTheCause(t *testing.T) {
 		cause          error
 		text           string
 	}{
-		{"missing", "", storage.ErrNotFound, "the bucket does not exist"},
+		{"missing", "", storage.ErrNotFound, "bucket does not exist"},
 		{"private", "", storage.ErrDenied, "Anonymous caller"},
-		{"private", fake.WrongSecret(), storage.ErrDenied, "credentials are missing, wrong or expired"},
+		{"private", fake.WrongSecret(), storage.ErrDenied, "credentials are missing, invalid or expired"},
 		{"private", `{"type": "service_account"}`, storage.ErrInvalid, "private key"},
 		{"denied", fake.Secret(), backend.ErrNotPermitted, gcstest.Email + " does not have storage.objects."},
 		{"paid", fake.Secret(), storage.ErrDenied, "--request-payer requester"},
@@ -61,7 +61,7 @@ func TestMissingBucketOfAnEmulator(t *testing.T) {
 		fake.ServeHTTP(w, r)
 	})
 	b := open(t, settings)
-	for name, want := range map[string]string{"bucket/a": "the source does not", "other/a": "the bucket does not"} {
+	for name, want := range map[string]string{"bucket/a": "source does not", "other/a": "bucket does not"} {
 		_, err := b.Stat(t.Context(), at(name))
 		wantError(t, err, storage.ErrNotFound, want)
 		_, err = b.Open(t.Context(), at(name).Request())
@@ -92,7 +92,7 @@ func TestPlaceholderWithContentIsExplained(t *testing.T) {
 	for _, err := range open(t, settings).List(t.Context(), at("bucket/"), backend.ListOptions{Recursive: true}) {
 		last = err
 	}
-	if last == nil || !strings.Contains(last.Error(), "has content; rename or remove") {
+	if last == nil || !strings.Contains(last.Error(), "is not empty; rename or remove") {
 		t.Errorf("got %v", last)
 	}
 }

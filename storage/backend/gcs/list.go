@@ -41,7 +41,7 @@ func (c *client) pages(ctx context.Context, r *request, q objstore.KeyQuery) ite
 				return err
 			})
 			if err == nil && p.NextPageToken != "" && p.NextPageToken == r.query.Get("pageToken") {
-				err = errcode.Errorf(errcode.ListFailed, "the server repeats a page of the listing")
+				err = errcode.Errorf(errcode.ListFailed, "server returned the same listing page twice")
 			}
 			if !yield(&p, err) || err != nil || p.NextPageToken == "" {
 				return
@@ -88,7 +88,7 @@ func (c *client) keys(ctx context.Context, q objstore.KeyQuery) iter.Seq2[objsto
 			}
 			for _, key := range p.keys() {
 				if !strings.HasPrefix(key.Name, q.Prefix) {
-					yield(key, errcode.Errorf(errcode.ListFailed, "the server lists a key outside the folder"))
+					yield(key, errcode.Errorf(errcode.ListFailed, "server listed a key outside the folder"))
 					return
 				}
 				if !yield(key, nil) {
@@ -158,7 +158,7 @@ func (b *Backend) RemoveFolder(ctx context.Context, at backend.Location) (err er
 			return err
 		}
 		if key.Name != marker || key.Size > 0 {
-			return errcode.Errorf(errcode.DestExists, "the folder is not empty")
+			return errcode.Errorf(errcode.DestExists, "folder is not empty")
 		}
 		generation = key.ETag
 	}

@@ -140,7 +140,7 @@ func (c *client) openJSON(ctx context.Context, name string, offset, length int64
 		body, _, err = c.get(ctx, r, o, offset, length)
 	}
 	if errors.Is(err, storage.ErrNotFound) {
-		err = r.fail(storage.ErrUnavailable, errors.New("the object was replaced or removed while it was opened"))
+		err = r.fail(storage.ErrUnavailable, errors.New("object was replaced or removed while being opened"))
 	}
 	return body, o, err
 }
@@ -179,7 +179,7 @@ func (c *client) get(ctx context.Context, r *request, known *object, offset, len
 	case !o.valid():
 		err = r.fail(storage.ErrUnsupported, errNotAPI)
 	case (o.ContentEncoding == "gzip") != (header.Get("Content-Encoding") == "gzip"):
-		err = r.fail(storage.ErrUnsupported, errors.New("the server or a proxy has changed the encoding of the content"))
+		err = r.fail(storage.ErrUnsupported, errors.New("content encoding was changed by the server or a proxy"))
 	default:
 		_, err = stream.Position(backend.Info{Size: o.Size}, header.Get("Content-Range"), offset, length, nil)
 	}

@@ -48,7 +48,7 @@ func TestOtherServers_Long(t *testing.T) {
 			up, _ := beginWithParts(t, open(t, settings), "bucket/twice", large)
 			next := open(t, settings)
 			_, err := next.Complete(t.Context(), up, commit(t, next, up, large), optionsFor(large))
-			wantError(t, err, backend.ErrNoUpload, "other content")
+			wantError(t, err, backend.ErrNoUpload, "does not match the uploaded data")
 			if _, err := next.Stat(t.Context(), at("bucket/twice")); err == nil {
 				t.Error("the wrong object remains")
 			}

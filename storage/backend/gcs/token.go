@@ -41,7 +41,7 @@ func signWith(key string) (*account.Tokens, error) {
 	}
 	tokens := account.NewTokens(sign)
 	if _, err := tokens.Get(context.Background()); err != nil {
-		return nil, errors.New("the private key of the service account is invalid")
+		return nil, errors.New("invalid service account private key")
 	}
 	return tokens, nil
 }
@@ -96,18 +96,18 @@ func homeFolder() string {
 func exchangeCredentials(ctx context.Context, credentials []byte) (account.Token, error) {
 	var file credentialFile
 	if json.Unmarshal(credentials, &file) == nil && file.Type == "" {
-		return account.Token{}, &account.TokenError{Message: "the Google credential file describes an OAuth client; use the key of a service account"}
+		return account.Token{}, &account.TokenError{Message: "Google credential file is for an OAuth client; use a service account key"}
 	}
 	server := &tokenServer{}
 	ctx = context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: server, Timeout: tokenTimeout})
 	found, err := google.CredentialsFromJSONWithType(ctx, credentials, file.Type, scope)
 	if err != nil {
-		return account.Token{}, noCredentials("the credential file is invalid: " + err.Error())
+		return account.Token{}, noCredentials("invalid credential file: " + err.Error())
 	}
 	t, err := found.TokenSource.Token()
 	if err != nil {
 		return account.Token{}, &account.TokenError{
-			Message:   "the Google credentials yield no access token: " + oneLine(err.Error()) + grantAdvice(err, file.Type),
+			Message:   "failed to get a Google access token: " + oneLine(err.Error()) + grantAdvice(err, file.Type),
 			Temporary: server.unreachable || server.busy,
 			Busy:      server.busy,
 		}
@@ -120,7 +120,7 @@ func grantAdvice(err error, kind google.CredentialsType) string {
 	switch {
 	case !strings.Contains(err.Error(), "invalid_grant"): // the library parses the code only for some kinds
 	case kind == google.ServiceAccount:
-		return "; check the clock of this machine, and that the service account and its key still exist"
+		return "; check the system clock, and that the service account and its key still exist"
 	case kind == google.AuthorizedUser:
 		return "; run 'gcloud auth application-default login' again"
 	}
@@ -142,7 +142,7 @@ func machineToken(ctx context.Context, server *metadata.Client) (account.Token, 
 	ctx, cancel := context.WithTimeout(ctx, tokenTimeout)
 	defer cancel()
 	if !server.OnGCEWithContext(ctx) {
-		e := noCredentials("there is no credential file, and no metadata server responds")
+		e := noCredentials("no credential file found and no response from the metadata server")
 		e.Missing = true
 		return account.Token{}, e
 	}
@@ -152,7 +152,7 @@ func machineToken(ctx context.Context, server *metadata.Client) (account.Token, 
 	}
 	var t oauth2.Token
 	if json.Unmarshal([]byte(body), &t) != nil || t.AccessToken == "" {
-		return account.Token{}, noCredentials("the response of the metadata server has no token")
+		return account.Token{}, noCredentials("metadata server response has no token")
 	}
 	expires := time.Now().Add(time.Duration(t.ExpiresIn) * time.Second)
 	project, _ := server.GetWithContext(ctx, "project/project-id") // few requests need a project
@@ -161,12 +161,12 @@ func machineToken(ctx context.Context, server *metadata.Client) (account.Token, 
 
 func machineError(err error) *account.TokenError {
 	if errors.As(err, new(metadata.NotDefinedError)) {
-		return noCredentials("the machine has no service account")
+		return noCredentials("this machine has no service account")
 	}
 	response, responded := errors.AsType[*metadata.Error](err)
 	busy := responded && network.IsTemporaryStatus(response.Code)
 	return &account.TokenError{
-		Message:   "Google's metadata server yields no access token: " + oneLine(err.Error()),
+		Message:   "failed to get an access token from the Google metadata server: " + oneLine(err.Error()),
 		Temporary: busy || !responded,
 		Busy:      busy,
 	}

@@ -47,8 +47,8 @@ func TestRefusedGrantHasAdvice(t *testing.T) {
 	defer server.Close()
 	fake := gcstest.Start(t, "bucket")
 	for want, credentials := range map[string]string{
-		"the clock":   strings.ReplaceAll(fake.Secret(), fake.URL, server.URL),
-		"gcloud auth": `{"type": "authorized_user", "refresh_token": "old", "token_uri": "` + server.URL + `"}`,
+		"the system clock": strings.ReplaceAll(fake.Secret(), fake.URL, server.URL),
+		"gcloud auth":      `{"type": "authorized_user", "refresh_token": "old", "token_uri": "` + server.URL + `"}`,
 	} {
 		if _, err := exchangeCredentials(t.Context(), []byte(credentials)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

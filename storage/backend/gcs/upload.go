@@ -82,7 +82,7 @@ func (b *Backend) OpenPart(ctx context.Context, up backend.Upload, number int, o
 		return nil, err
 	}
 	if offset%chunkUnit != 0 {
-		return nil, objstore.Invalid("open part", up.Name, "the part size is not a multiple of 256 KiB")
+		return nil, objstore.Invalid("open part", up.Name, "part size must be a multiple of 256 KiB")
 	}
 	store := func(ctx context.Context, _ backend.Part, data []byte) (string, error) {
 		whole := len(data) - len(data)%chunkUnit
@@ -120,14 +120,14 @@ func (c *client) appendAt(ctx context.Context, up backend.Upload, stored, offset
 		case has < offset:
 			return 0, r.fail(backend.ErrNoUpload, errBytesLost)
 		case has <= stored:
-			return 0, r.fail(storage.ErrUnavailable, errors.New("the server has stored nothing of the part"))
+			return 0, r.fail(storage.ErrUnavailable, errors.New("server stored no bytes of the part"))
 		}
 		stored = has
 	}
 	return stored, nil
 }
 
-var errBytesLost = errors.New("the server lacks bytes that it has confirmed")
+var errBytesLost = errors.New("server lost data that it had acknowledged")
 
 // sendChunk sends a request of an upload, with retries.
 func (c *client) sendChunk(ctx context.Context, r *request, data []byte, out result) (resp *http.Response, err error) {
@@ -178,7 +178,7 @@ func (c *client) finish(ctx context.Context, up backend.Upload, w write, tail []
 	span := "*"
 	switch {
 	case !strings.HasPrefix(up.ID, modeOf(w.opts)):
-		return backend.Info{}, r.fail(backend.ErrNoUpload, errors.New("the upload has begun with another --if-exists, or for another version of the object"))
+		return backend.Info{}, r.fail(backend.ErrNoUpload, errors.New("upload was started with a different --if-exists or for a different object version"))
 	case int64(len(tail)) != size%chunkUnit:
 		return backend.Info{}, r.fail(backend.ErrPartLost, nil)
 	case len(tail) > 0:

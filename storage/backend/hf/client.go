@@ -1,9 +1,9 @@
 // Package hf is the read-only backend for the Hugging Face Hub and its mirrors, for hf:// URLs.
 //
-// Files come from /ID/resolve/REVISION/PATH, which may redirect to a CDN. The version of a file is
-// its hash in the repository, regardless of the version that the CDN reports: the SHA-256 for a
-// file in LFS, and the Git blob hash for any other file. A validator also names its commit, so that
-// later ranges do not depend on a branch that moves.
+// Files are fetched from /ID/resolve/REVISION/PATH, which may redirect to a CDN. A file's version is
+// its hash in the repository, regardless of what the CDN reports: the SHA-256 for LFS files and the
+// Git blob hash otherwise. The validator also records the commit, so later range requests are not
+// affected if the branch moves.
 package hf
 
 import (
@@ -75,7 +75,7 @@ func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Re
 	}
 	if want := req.Validator.ETag; (want != "" && want != r.Validator.ETag) || (req.Size >= 0 && req.Size != r.Size) {
 		_ = r.Body.Close() // the content is not wanted
-		return nil, backend.Changed("the hub has another hash for it")
+		return nil, backend.Changed("hash on the hub differs")
 	}
 	return r, nil
 }
@@ -129,7 +129,7 @@ func (c *Client) open(ctx context.Context, req backend.Request, file place.RepoP
 func (c *Client) identify(ctx context.Context, at backend.Location, file place.RepoPath, r *backend.Response, header http.Header) *errcode.Error {
 	commit := header.Get(place.CommitHeader)
 	if !place.IsCommit(commit) {
-		return c.notHub("the response names no commit")
+		return c.notHub("response has no commit ID")
 	}
 	size, ok := network.ParseNumber(header.Get("X-Linked-Size"))
 	if !ok {
@@ -145,11 +145,11 @@ func (c *Client) identify(ctx context.Context, at backend.Location, file place.R
 		size = listed.Size
 		sum = content.RepositoryChecksum(listed.ETag, listed.Size)
 		if sum.Digits == "" {
-			return c.notHub("the file has no hash")
+			return c.notHub("file has no hash")
 		}
 	}
 	if r.Size >= 0 && r.Size != size {
-		return errcode.Errorf(errcode.Mismatch, "the server sends %d bytes for a file of %d bytes", r.Size, size)
+		return errcode.Errorf(errcode.Mismatch, "server sent %d bytes, expected %d", r.Size, size)
 	}
 	if r.Size < 0 {
 		r.Length = content.UnknownSize
@@ -213,7 +213,7 @@ func (c *Client) send(ctx context.Context, req backend.Request, about place.Repo
 	})
 	if err == nil && first.RawQuery != "" && hub.RawQuery == "" { // a listing would silently lack its subfolders
 		_ = r.Body.Close()
-		return nil, nil, c.notHub("a redirect of the API has lost the query")
+		return nil, nil, c.notHub("API redirect dropped the query string")
 	} else if err == nil {
 		return r, all, nil
 	}
@@ -225,14 +225,14 @@ func (c *Client) send(ctx context.Context, req backend.Request, about place.Repo
 	switch e = explain(e, all, about, hasToken); {
 	case e.Status != http.StatusUnauthorized:
 	case !network.SameOrigin(first, hub):
-		e.Message += "; the mirror redirects to " + place.OriginOf(hub.String()) + ", which gets a token only if HF_ENDPOINT names it"
+		e.Message += "; the mirror redirects to " + place.OriginOf(hub.String()) + ", which receives the token only if set as HF_ENDPOINT"
 	case c.config.SavedIn == "" || c.config.Token == "": // a token that the user has given is never dropped
 	case slices.Contains(req.Headers, c.config.login()): // a saved login expires, and a public repository needs none
 		req.Headers = slices.DeleteFunc(slices.Clone(req.Headers), place.Header.IsAuthorization)
 		return c.send(ctx, req, about)
 	case !hasToken:
 		e.Code = errcode.HubDenied
-		e.Message = "the hub refuses the saved login in " + c.config.SavedIn + ", which may have expired, and " +
+		e.Message = "hub rejected the token saved in " + c.config.SavedIn + " (it may have expired), and " +
 			about.ID + " is not public; run 'hf auth login', or set HF_TOKEN"
 	}
 	return nil, nil, e

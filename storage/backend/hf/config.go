@@ -77,12 +77,12 @@ func (c Config) login() place.Header {
 // endpoint checks the settings, and returns the URL of the hub without a final slash.
 func (c Config) endpoint() (string, *errcode.Error) {
 	if c.Endpoint == "" {
-		return "", errcode.Errorf(errcode.StoreUnavailable, "no running command has the settings of this transfer; run its command again")
+		return "", errcode.Errorf(errcode.StoreUnavailable, "transfer settings are not available from any running command; run the original command again")
 	}
 	url, e := place.NormalizeURL(c.Endpoint, "")
 	switch {
 	case e != nil:
-		return "", errcode.Errorf(errcode.URLInvalid, "HF_ENDPOINT is invalid: %s", e.Message)
+		return "", errcode.Errorf(errcode.URLInvalid, "invalid HF_ENDPOINT: %s", e.Message)
 	case strings.Contains(url, "?"):
 		return "", errcode.Errorf(errcode.URLInvalid, "HF_ENDPOINT must not have a query")
 	case strings.ContainsFunc(c.Token, chars.Unprintable):

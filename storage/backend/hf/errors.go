@@ -22,36 +22,36 @@ func explain(refusal *errcode.Error, header http.Header, p place.RepoPath, hasTo
 	message := header.Get("X-Error-Message")
 	switch {
 	case e.Status == http.StatusTooManyRequests && hasToken:
-		e.Message = "the rate limit of the hub is reached"
+		e.Message = "hub rate limit exceeded"
 	case e.Status == http.StatusTooManyRequests:
-		e.Message = "the rate limit of the hub is reached; requests with HF_TOKEN have a higher limit"
+		e.Message = "hub rate limit exceeded; set HF_TOKEN for a higher limit"
 	case code == "EntryNotFound":
-		set(errcode.SourceMissing, "%s has no file or folder %q in the revision %s", p.ID, p.Path, cmp.Or(p.Revision, place.DefaultRevision))
+		set(errcode.SourceMissing, "%s has no file or folder %q at revision %s", p.ID, p.Path, cmp.Or(p.Revision, place.DefaultRevision))
 	case code == "RevisionNotFound":
 		set(errcode.HubNotFound, "%s has no branch, tag or commit %q", p.ID, cmp.Or(p.Revision, place.DefaultRevision))
 	case code == "GatedRepo" && hasToken:
-		set(errcode.HubDenied, "%s is gated, and the token has no access: accept the conditions on the repository's page, and allow the token to read gated repositories", p.ID)
+		set(errcode.HubDenied, "%s is gated and the token has no access: accept the conditions on the repository's page, and allow the token to read gated repositories", p.ID)
 	case code == "GatedRepo":
 		set(errcode.HubDenied, "%s is gated: accept the conditions on the repository's page, and set HF_TOKEN", p.ID)
 	case message == "Access to this resource is disabled.":
-		set(errcode.HubDenied, "the hub has disabled %s", p.ID)
+		set(errcode.HubDenied, "%s is disabled on the hub", p.ID)
 	case e.Status == http.StatusUnauthorized && hasToken && code != "RepoNotFound":
-		set(errcode.HubDenied, "the hub refuses the token; it may be mistyped, expired or revoked")
+		set(errcode.HubDenied, "hub rejected the token; it may be mistyped, expired or revoked")
 	case code == "RepoNotFound", e.Status == http.StatusUnauthorized, e.Status == http.StatusNotFound:
-		private := "it is private and needs HF_TOKEN"
+		private := "it is private and requires HF_TOKEN"
 		if hasToken {
-			private = "the token may not read it"
+			private = "the token has no access to it"
 		}
-		set(errcode.HubNotFound, "%s is not among the %s of the hub, or %s", p.ID, p.Type, private)
+		set(errcode.HubNotFound, "%s not found in the hub's %s, or %s", p.ID, p.Type, private)
 	case e.Status == http.StatusForbidden && e.RetryAfter == 0:
-		set(errcode.HubDenied, "the hub denies access to %s; check the permissions of the token", p.ID)
+		set(errcode.HubDenied, "access to %s denied; check the token's permissions", p.ID)
 	}
 	return &e
 }
 
 // notHub returns the error for a response that lacks something that a hub always sends.
 func (c *Client) notHub(what string) *errcode.Error {
-	e := errcode.Errorf(errcode.Status, "%s; check that HF_ENDPOINT names a Hugging Face hub", what)
+	e := errcode.Errorf(errcode.Status, "%s; check that HF_ENDPOINT points to a Hugging Face hub", what)
 	e.Status = http.StatusOK
 	return c.suspectPortal(e)
 }

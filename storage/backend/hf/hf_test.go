@@ -190,10 +190,10 @@ func TestRefusals(t *testing.T) {
 		text       string
 	}{
 		{model + "/empty", "", hftest.Faults{Gated: true}, errcode.HubDenied, "is gated"},
-		{model + "/empty", "", hftest.Faults{Private: true}, errcode.HubNotFound, "needs HF_TOKEN"},
-		{model + "/empty", "hf_wrong", hftest.Faults{}, errcode.HubDenied, "refuses the token"},
+		{model + "/empty", "", hftest.Faults{Private: true}, errcode.HubNotFound, "requires HF_TOKEN"},
+		{model + "/empty", "hf_wrong", hftest.Faults{}, errcode.HubDenied, "rejected the token"},
 		{model + "/empty", "hf_a\nb", hftest.Faults{}, errcode.HubDenied, "control character"},
-		{model + "s/empty", hftest.Token, hftest.Faults{}, errcode.HubNotFound, "not among the models"},
+		{model + "s/empty", hftest.Token, hftest.Faults{}, errcode.HubNotFound, "not found in the hub's models"},
 		{model + "@v2/empty", "", hftest.Faults{}, errcode.HubNotFound, `"v2"`},
 		{model + "/missing", "", hftest.Faults{}, errcode.SourceMissing, `"missing"`},
 		{model + "/sub", "", hftest.Faults{}, errcode.Status, "with -r"},
@@ -246,7 +246,7 @@ func TestExpiredSavedLogin(t *testing.T) {
 	}
 	own := at(model + "/weights")
 	own.Headers = []place.Header{{Name: "Authorization", Value: "Bearer own"}}
-	if _, err := c.Stat(t.Context(), own); err == nil || !strings.Contains(err.Error(), "refuses the token") {
+	if _, err := c.Stat(t.Context(), own); err == nil || !strings.Contains(err.Error(), "rejected the token") {
 		t.Errorf("with a token of the user: %v", err)
 	}
 	for _, faults := range []hftest.Faults{{Private: true}, {Gated: true}} {

@@ -55,7 +55,7 @@ func (c *Client) pin(ctx context.Context, at backend.Location, p place.RepoPath)
 		return p, e
 	}
 	if !place.IsCommit(info.SHA) {
-		return p, c.notHub("the response names no commit")
+		return p, c.notHub("response has no commit ID")
 	}
 	p.Revision = info.SHA
 	return p, nil
@@ -105,13 +105,13 @@ func (t *treeEntry) info(prefix string) (backend.Info, *errcode.Error) {
 	name, below := strings.CutPrefix(t.Path, prefix)
 	switch {
 	case t.Path+"/" == prefix && t.Type == typeFile:
-		return backend.Info{}, errcode.Errorf(errcode.NotFolder, "the URL names a file, not a folder")
+		return backend.Info{}, errcode.Errorf(errcode.NotFolder, "URL refers to a file, not a folder")
 	case !below || name == "":
-		return backend.Info{}, errcode.Errorf(errcode.ListFailed, "the hub lists an entry of another folder")
+		return backend.Info{}, errcode.Errorf(errcode.ListFailed, "hub listed an entry from a different folder")
 	case t.Type == typeFolder:
 		return backend.Info{Path: name + "/", Dir: true, Size: content.UnknownSize}, nil
 	case t.Type != typeFile || t.Size == nil || *t.Size < 0:
-		return backend.Info{}, errcode.Errorf(errcode.ListFailed, "the hub lists %q without a known type and size", name)
+		return backend.Info{}, errcode.Errorf(errcode.ListFailed, "hub listed %q without a valid type and size", name)
 	}
 	info := backend.Info{Path: name, Size: *t.Size}
 	hash := t.OID
@@ -139,7 +139,7 @@ func (c *Client) readTree(ctx context.Context, at backend.Location, dir place.Re
 	}
 	for seen := map[string]bool{}; query != ""; {
 		if seen[query] {
-			return errcode.Errorf(errcode.ListFailed, "the hub repeats a page of the listing")
+			return errcode.Errorf(errcode.ListFailed, "hub returned the same listing page twice")
 		}
 		seen[query] = true
 		var page []treeEntry
@@ -148,7 +148,7 @@ func (c *Client) readTree(ctx context.Context, at backend.Location, dir place.Re
 			return web.PageError(len(seen), e)
 		}
 		if page == nil {
-			return c.notHub("the response is not a listing")
+			return c.notHub("response is not a valid listing")
 		}
 		for i := range page {
 			if info, e := page[i].info(prefix); e != nil || !each(info) {
@@ -168,7 +168,7 @@ func nextQuery(header http.Header) (string, *errcode.Error) {
 	link := network.NextLink(header)
 	_, query, _ := strings.Cut(link, "?")
 	if link != "" && query == "" {
-		return "", errcode.Errorf(errcode.ListFailed, "the link to the next page of the listing has no cursor")
+		return "", errcode.Errorf(errcode.ListFailed, "next page link has no cursor")
 	}
 	return query, nil
 }
@@ -228,7 +228,7 @@ func (c *Client) callOnce(ctx context.Context, req backend.Request, p place.Repo
 		return nil, backend.AsError(err)
 	}
 	if json.Unmarshal(body, result) != nil {
-		return nil, c.notHub("the response is not the expected JSON")
+		return nil, c.notHub("unexpected JSON response")
 	}
 	return header, nil
 }

@@ -1,5 +1,5 @@
-// Package objstore has what the backends of object stores share: the HTTP transport with its timeouts and its
-// check of the lease, retries, parts in memory, listings by prefix, and metadata.
+// Package objstore contains code shared by the object store backends: an HTTP transport with timeouts and lease
+// checks, retries, in-memory parts, prefix listings, and metadata handling.
 //
-// An object has the name "bucket/key". Errors are of type *storage.Error unless a comment says otherwise.
+// Objects are named "bucket/key". Errors are of type *storage.Error unless documented otherwise.
 package objstore

@@ -87,7 +87,7 @@ func (d Duplicator) Duplicate(ctx context.Context, from backend.CopySource, to b
 		part.CRC64 = crc64nvme.Checksum(data)
 		crc = backend.CombineCRC64(crc, part.CRC64, part.Size)
 		if part.Offset+part.Size == opts.Size && original.File.HasCRC64 && crc != original.File.CRC64 {
-			return part, errcode.Errorf(errcode.Mismatch, "the content differs from the checksum that is stored with the object")
+			return part, errcode.Errorf(errcode.Mismatch, "content does not match the object's stored checksum")
 		}
 		part.ETag, err = d.StorePart(ctx, up, part, data)
 		return part, err

@@ -15,7 +15,7 @@ const (
 	overlapKeys = 2
 )
 
-var errOutOfOrder = errcode.Errorf(errcode.ListUnsorted, "the server ignores the start of the range, or does not sort")
+var errOutOfOrder = errcode.Errorf(errcode.ListUnsorted, "server ignored the range start or returned unsorted keys")
 
 // keyRange is a chain of pages that begins after a key, and can be followed to the end of the listing.
 type keyRange struct {

@@ -109,7 +109,7 @@ func (keys Keys) list(ctx context.Context, all KeyQuery, after string, yield fun
 			return err
 		}
 	}
-	return &errcode.Error{Code: errcode.SourceMissing, Message: "there is no such object, and no key has this prefix", Err: backend.ErrNoKeys}
+	return &errcode.Error{Code: errcode.SourceMissing, Message: "no such object or prefix", Err: backend.ErrNoKeys}
 }
 
 func entry(key Key, q KeyQuery) backend.Info {

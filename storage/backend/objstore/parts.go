@@ -58,7 +58,7 @@ func (w *partWriter) ReadFrom(r io.Reader) (int64, error) {
 	for w.n < len(w.buf) {
 		n, err := r.Read(w.buf[w.n:])
 		if n < 0 || n > len(w.buf)-w.n {
-			return int64(w.n - start), errors.New("source returned an impossible count")
+			return int64(w.n - start), errors.New("source returned an invalid byte count")
 		}
 		w.crc.Write(w.buf[w.n : w.n+n]) //nolint:errcheck // a hash never fails
 		w.n += n
@@ -135,18 +135,18 @@ func CheckParts(name string, parts []backend.Part, opts backend.CompleteOptions,
 		case i > 0 && p.Number <= parts[i-1].Number:
 			return wrong("part %d follows part %d", p.Number, parts[i-1].Number)
 		case p.Offset != size:
-			return wrong("part %d starts at byte %d, not at %d", p.Number, p.Offset, size)
+			return wrong("part %d starts at byte %d, expected %d", p.Number, p.Offset, size)
 		case p.Size < minPart && i < len(parts)-1:
-			return Invalid(op, name, fmt.Sprintf("part %d of %d bytes is too small", p.Number, p.Size))
+			return Invalid(op, name, fmt.Sprintf("part %d is too small (%d bytes)", p.Number, p.Size))
 		}
 		size += p.Size
 		crc = backend.CombineCRC64(crc, p.CRC64, p.Size)
 	}
 	switch {
 	case size != opts.Size:
-		return wrong("the parts hold %d bytes, not %d", size, opts.Size)
+		return wrong("parts total %d bytes, expected %d", size, opts.Size)
 	case crc != opts.CRC64:
-		return wrong("the parts' checksum is %016x, not %016x", crc, opts.CRC64)
+		return wrong("checksum of parts is %016x, expected %016x", crc, opts.CRC64)
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ import (
 // readStall is how long a stream may return nothing.
 const readStall = time.Minute
 
-var errStalled = errors.New("no bytes for a minute")
+var errStalled = errors.New("no data received for one minute")
 
 // Get sends a GET request for the named object with send, and returns the body. Waiting for the response counts
 // as a stall. The caller calls [Stream.Position] before it reads.
@@ -72,7 +72,7 @@ func (s *Stream) Position(info backend.Info, contentRange string, offset, length
 			return 0, err
 		}
 		if size = now.Size; size < 0 || now.ETag != info.ETag || !now.ModTime.Equal(info.ModTime) {
-			return 0, unusable(errors.New("the server does not report the size of the object"))
+			return 0, unusable(errors.New("server did not report the object size"))
 		}
 	}
 	if size < offset {
@@ -94,7 +94,7 @@ func rangeTotal(header string, offset int64) (int64, error) {
 	_, total, ok2 := strings.Cut(rest, "/")
 	size, err := strconv.ParseInt(total, 10, 64)
 	if !ok || !ok2 || err != nil || from != strconv.FormatInt(offset, 10) || size <= offset {
-		return 0, fmt.Errorf("the response is not the range from byte %d", offset)
+		return 0, fmt.Errorf("response range does not start at byte %d", offset)
 	}
 	return size, nil
 }
@@ -138,7 +138,7 @@ func (s *Stream) checkEnd() error {
 	for {
 		switch n, err := s.read(make([]byte, 1)); {
 		case n > 0:
-			return s.failure(errors.New("the response is longer than the object"))
+			return s.failure(errors.New("response is longer than the object"))
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:

@@ -1,5 +1,5 @@
-// Package placetest runs a place of every kind in the process of a test, for tests that copy between
-// all of them.
+// Package placetest starts every kind of storage location in-process, for tests that copy files
+// between them.
 package placetest
 
 import (

@@ -80,7 +80,7 @@ func (c *Config) useProfile(name string) error {
 		c.Keys = Keys{}
 		c.find = func(context.Context, aws.Server) (aws.Credentials, error) {
 			return aws.Credentials{}, &aws.CredentialsError{
-				Message:   "no running command has the profile of this transfer; run its command again",
+				Message:   "transfer's AWS profile is not available from any running command; run the original command again",
 				Temporary: true,
 			}
 		}
@@ -88,7 +88,7 @@ func (c *Config) useProfile(name string) error {
 	}
 	p, found := c.profiles[name]
 	if !found {
-		return fmt.Errorf("there is no profile %q in the AWS files", name)
+		return fmt.Errorf("profile %q not found in the AWS config files", name)
 	}
 	c.Endpoint = p.Endpoint
 	c.Region = p.Region
@@ -97,7 +97,7 @@ func (c *Config) useProfile(name string) error {
 		bundle, err := os.ReadFile(p.CABundle)
 		c.RootCAs = x509.NewCertPool()
 		if err != nil || !c.RootCAs.AppendCertsFromPEM(bundle) {
-			return fmt.Errorf("the ca_bundle of profile %q has no readable certificate", name)
+			return fmt.Errorf("ca_bundle of profile %q contains no readable certificate", name)
 		}
 	}
 	find := c.find

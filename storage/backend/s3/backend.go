@@ -103,7 +103,7 @@ var (
 // ErrInvalid if cfg is invalid.
 func New(cfg Config) (*Backend, error) {
 	if cfg.Pool == nil {
-		return nil, objstore.Invalid("open", "s3 objects", "has no memory for parts")
+		return nil, objstore.Invalid("open", "s3 objects", "no buffer pool configured for parts")
 	}
 	cfg = cfg.withDefaults()
 	core, err := newCore(cfg)
@@ -257,7 +257,7 @@ func (s *Backend) split(op, name string) (bucket, key string, err error) {
 			Op:   op,
 			Name: name,
 			Kind: storage.ErrDenied,
-			Err:  fmt.Errorf("the name is reserved for the state store"),
+			Err:  fmt.Errorf("name is reserved for the state store"),
 		}
 	}
 	return bucket, key, nil

@@ -53,7 +53,7 @@ func (s *Backend) Begin(ctx context.Context, at backend.Location, opts backend.B
 	case err != nil:
 		return backend.Upload{}, err
 	case !objstore.IsToken(opts.Token):
-		return backend.Upload{}, objstore.Invalid(op, name, "token may hold only [A-Za-z0-9._-]")
+		return backend.Upload{}, objstore.Invalid(op, name, "token must contain only [A-Za-z0-9._-]")
 	}
 	if opts.Retry {
 		if err := s.abortLeftovers(ctx, name, bucket, key, opts.Since); err != nil {
@@ -134,7 +134,7 @@ func (s *Backend) checkConditions(ctx context.Context, name, bucket, key string)
 func withHeaderHint(err error, header http.Header) error {
 	var e *storage.Error
 	if len(header) > 0 && refusesChecksum(err) && errors.As(err, &e) {
-		e.Err = fmt.Errorf("the server may not know one of the headers of the object (%s): %w",
+		e.Err = fmt.Errorf("server may not support one of the object headers (%s): %w",
 			strings.Join(slices.Sorted(maps.Keys(header)), ", "), e.Err)
 	}
 	return err
@@ -173,7 +173,7 @@ func (s *Backend) createUpload(ctx context.Context, name, bucket, key string, pu
 			Op:   op,
 			Name: name,
 			Kind: storage.ErrUnknown,
-			Err:  errors.New("the response has no upload ID"),
+			Err:  errors.New("response has no upload ID"),
 		}
 	}
 	return id, nil

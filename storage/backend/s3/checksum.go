@@ -74,7 +74,7 @@ func checkEcho(op, name, echoed string, want uint64, echoesCRC *atomic.Bool) err
 	got, ok := decodeCRC(echoed)
 	echoesCRC.Store(ok)
 	if ok && got != want {
-		return &storage.Error{Op: op, Name: name, Kind: storage.ErrCorrupt, Err: errors.New("the server's checksum differs from ours")}
+		return &storage.Error{Op: op, Name: name, Kind: storage.ErrCorrupt, Err: errors.New("server checksum does not match the local checksum")}
 	}
 	return nil
 }

@@ -240,13 +240,13 @@ func (e *ResponseError) Error() string {
 		text += "; " + e.Unsigned
 	}
 	if e.Code == codeClockSkew {
-		text += "; the clock of this machine and the store's differ too much"
+		text += "; clock skew between this machine and the store is too large"
 	}
 	if lockedCodes[e.Code] {
-		text += "; the object is locked, so use another name or change the bucket's retention rule"
+		text += "; the object is locked: use another name or change the bucket's retention rule"
 	}
 	if e.Code == "IncompleteBody" || e.Code == "ClientDisconnect" {
-		text += "; the server received only part of the request, so check the network and any proxy"
+		text += "; the request was truncated: check the network and any proxy"
 	}
 	return text
 }

@@ -87,7 +87,7 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 }
 
 // errOnFolder is the cause for a Complete that has failed in every attempt; see mayBeOnFolder.
-var errOnFolder = fmt.Errorf("%w: the server keeps failing, and has a folder of this name", backend.ErrPathTaken)
+var errOnFolder = fmt.Errorf("%w: server keeps failing, and a folder with this name exists", backend.ErrPathTaken)
 
 // mayBeOnFolder reports whether a Complete may have failed with err because its key is a folder.
 // versitygw responds with InternalError in that case, which would be retried without end.
@@ -180,11 +180,11 @@ func completeOutcome(opts backend.CompleteOptions, err error, info backend.Info,
 		return storage.KindOf(err), err
 	case statErr == nil && isOwn(info, opts, err == nil):
 		if info.Size != opts.Size || (info.HasCRC64 && !opts.NoCRC64 && info.CRC64 != opts.CRC64) {
-			return storage.ErrCorrupt, errors.New("the published object is not what was sent")
+			return storage.ErrCorrupt, errors.New("stored object does not match the uploaded data")
 		}
 		return "", nil
 	case statErr == nil && err == nil:
-		return backend.ErrNoUpload, errors.New("another object is there")
+		return backend.ErrNoUpload, errors.New("a different object exists with this name")
 	case statErr != nil && (err == nil || !absent):
 		return storage.ErrUnknown, statErr
 	case absent && errors.Is(err, storage.ErrExists):

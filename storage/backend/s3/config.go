@@ -134,7 +134,7 @@ func (c Config) WithSettings(settings aws.Settings, find aws.Finder) (Config, er
 	if c.RootCAs == nil && settings.CABundle != nil {
 		c.RootCAs = x509.NewCertPool()
 		if !c.RootCAs.AppendCertsFromPEM(settings.CABundle) {
-			return c, objstore.Invalid("open", "AWS_CA_BUNDLE", "holds no certificate")
+			return c, objstore.Invalid("open", "AWS_CA_BUNDLE", "contains no certificate")
 		}
 	}
 	return c, nil
@@ -163,9 +163,9 @@ func (c Config) endpoint() (*url.URL, error) {
 	case u.User != nil:
 		return nil, objstore.Invalid("open", "endpoint", "must not contain credentials")
 	case u.Hostname() == "":
-		return nil, objstore.Invalid("open", "endpoint", "names no host")
+		return nil, objstore.Invalid("open", "endpoint", "must include a host")
 	case u.RawQuery != "" || u.Fragment != "":
-		return nil, objstore.Invalid("open", "endpoint", "must be scheme, host, port and path only")
+		return nil, objstore.Invalid("open", "endpoint", "must contain only a scheme, host, port and path")
 	}
 	if _, known := lookups[c.Addressing]; !known {
 		return nil, objstore.Invalid("open", "addressing style", "must be auto, path or virtual")

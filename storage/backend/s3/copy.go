@@ -25,7 +25,7 @@ func copyHeaders(from backend.CopySource) map[string]string {
 }
 
 // errNoETag is the cause for a copy whose response has status 200 and an error in its body.
-var errNoETag = errors.New("the response has no ETag")
+var errNoETag = errors.New("response has no ETag")
 
 // CopyFile implements [backend.Copier]. The copy has the metadata and the headers of opts, and the
 // tags of its source. With opts.TrustServer a response with the ETag of the source needs no other check.
@@ -47,7 +47,7 @@ func (s *Backend) copyFile(ctx context.Context, from backend.CopySource, to back
 	const op = "copy"
 	name := to.Name()
 	if !objstore.IsToken(opts.Token) {
-		return backend.Info{}, objstore.Invalid(op, name, "token may hold only [A-Za-z0-9._-]")
+		return backend.Info{}, objstore.Invalid(op, name, "token must contain only [A-Za-z0-9._-]")
 	}
 	var etag string
 	err = s.checkReplaceable(ctx, op, name, opts)

@@ -16,7 +16,7 @@ import (
 // emptyETag is the MD5 of no bytes.
 const emptyETag = "d41d8cd98f00b204e9800998ecf8427e"
 
-var errBadCopy = errors.New("the server reports success for a copy, but does not store its content")
+var errBadCopy = errors.New("server reported a successful copy, but did not store the content")
 
 // badCopyError returns an error that makes the caller send the content itself.
 func badCopyError(name string) error {
@@ -54,7 +54,7 @@ func (s *Backend) checkCopy(ctx context.Context, from backend.CopySource, to bac
 	}
 	s.badCopies.Store(true)
 	if err := s.RemoveVersion(ctx, to, there.ETag); err != nil {
-		cause := fmt.Errorf("%w, and the object cannot be removed: %s", errBadCopy, backend.AsError(err).Message)
+		cause := fmt.Errorf("%w, and removing the object failed: %s", errBadCopy, backend.AsError(err).Message)
 		return &storage.Error{Op: "copy", Name: name, Kind: storage.ErrCorrupt, Err: cause}
 	}
 	return badCopyError(name)

@@ -1,15 +1,15 @@
-// Package s3 is the backend for S3 and compatible stores, and the state store that is kept in one.
+// Package s3 implements the backend and the state store for S3 and compatible services.
 //
 // [Records] is the compare-and-swap store. It sends single PUT requests with If-None-Match or
-// If-Match. The client library never retries them, because a retried conditional write conflicts
-// with its own first attempt and reports a success as a failure. [Backend] sends small objects in
-// one request, and builds large ones by multipart upload. A repeated part is harmless, so this
-// package retries parts and reads; each attempt reads from the buffer, never from the source.
+// If-Match. The client library never retries them, because a retried conditional write can conflict
+// with its own first attempt and turn a success into a failure. [Backend] writes small objects in
+// one request and large ones by multipart upload. Part uploads are idempotent, so this package
+// retries them, as well as reads. Each attempt reads from the buffer, never from the source.
 //
-// One pure function, [classify], turns every failure into a [storage.Error], based on the
-// status, the S3 code and whether the request was sent. Errors omit server messages, because some
+// The pure function [classify] maps every failure to a [storage.Error], based on the status, the
+// S3 error code and whether the request was sent. Errors omit server messages, because some
 // servers echo request content in them.
 //
-// Package aws finds the endpoints, regions and credentials that the user has set up for AWS. Only
-// packages in this folder import minio-go.
+// Package aws loads the user's AWS endpoints, regions and credentials. Only packages in this
+// folder import minio-go.
 package s3

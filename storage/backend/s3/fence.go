@@ -13,11 +13,11 @@ import (
 )
 
 // errOtherVersion is the cause for a write that has found another version than the one to replace.
-var errOtherVersion = errors.New("the object was replaced or deleted by another writer")
+var errOtherVersion = errors.New("object was replaced or deleted by another writer")
 
 // errUnprotected is the cause for a write that neither a condition nor a lookup can keep from replacing an object.
-var errUnprotected = errors.New("the server does not support conditional writes, and these credentials may not look up the name, " +
-	"so an existing object could be replaced; allow that with --if-exists overwrite (ifExists OVERWRITE)")
+var errUnprotected = errors.New("cannot protect an existing object: server does not support conditional writes, and the credentials " +
+	"cannot check whether it exists; to allow replacing it, use --if-exists overwrite (ifExists OVERWRITE)")
 
 // setCondition makes a write conditional on what it may replace, and returns the kind of the write.
 func setCondition(put *minio.PutObjectOptions, opts backend.CompleteOptions) requestKind {

@@ -60,7 +60,7 @@ func (s *Backend) RemoveFolder(ctx context.Context, at backend.Location) (err er
 			return err
 		}
 		if k.Name != marker || k.Size > 0 {
-			return errcode.Errorf(errcode.DestExists, "the folder is not empty")
+			return errcode.Errorf(errcode.DestExists, "folder is not empty")
 		}
 		marked = true
 	}

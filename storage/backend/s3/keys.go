@@ -36,7 +36,7 @@ const (
 
 // errBadListing is a cause of storage.ErrInvalid: the responses of a server do not add up to a complete
 // listing.
-var errBadListing = errors.New("the server's listing cannot be used")
+var errBadListing = errors.New("invalid listing from server")
 
 // keyQuery is a query with the methods that make the requests of S3.
 type keyQuery objstore.KeyQuery
@@ -99,12 +99,12 @@ func (s *Backend) pageThrough(ctx context.Context, q keyQuery, yield func(objsto
 		}
 		position := xxhash.Sum64String(page.token + "\x00" + page.marker + "\x00" + last)
 		if seen[position] || cmp.Or(page.token, page.marker, last) == "" {
-			return q.bad(errors.New("it does not advance from one page to the next"))
+			return q.bad(errors.New("pagination does not advance"))
 		}
 		seen[position] = true
 		page.advance(query, last)
 	}
-	return q.bad(fmt.Errorf("%d pages in a row are empty", maxEmptyPages))
+	return q.bad(fmt.Errorf("%d consecutive pages are empty", maxEmptyPages))
 }
 
 // keyPage requests a page of a listing. Its keys are not decoded yet.
@@ -237,7 +237,7 @@ func parseKeyPage(body string) (keyPage, error) {
 		CommonPrefixes []struct{ Prefix string }
 	}
 	if err := xml.NewDecoder(strings.NewReader(body)).Decode(&doc); err != nil || (doc.IsTruncated == nil && doc.XMLName.Local != "ListBucketResult") {
-		return keyPage{}, errors.New("the response is not a list of objects")
+		return keyPage{}, errors.New("response is not a valid object listing")
 	}
 	page := keyPage{
 		token:     doc.NextContinuationToken,

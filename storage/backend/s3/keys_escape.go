@@ -46,7 +46,7 @@ type keyDecoder struct {
 	refuted [unescaped + 1]bool
 }
 
-var errBadKey = errors.New("a key is malformed or lacks the requested prefix")
+var errBadKey = errors.New("key is malformed or outside the requested prefix")
 
 // decode returns the key that a text stands for. declared is set if its page has the EncodingType url.
 // The error is errBadKey or one of firstKey.

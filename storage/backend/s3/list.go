@@ -33,7 +33,7 @@ func listError(err error) error {
 	case ok && errors.Is(e.Err, errBadListing):
 		return errcode.Errorf(errcode.ListFailed, "%v", e.Err)
 	case storage.KindOf(err) == storage.ErrNotFound:
-		return errcode.Errorf(errcode.SourceMissing, "the bucket does not exist")
+		return errcode.Errorf(errcode.SourceMissing, "bucket does not exist")
 	}
 	return backend.StoreError(err)
 }

@@ -28,17 +28,17 @@ func ValidateBucket(bucket string) error {
 			continue
 		}
 		if c != '-' && c != '.' && c != '_' {
-			return objstore.Invalid("validate", "bucket", "may hold only letters, digits, dots, hyphens and underscores")
+			return objstore.Invalid("validate", "bucket", "must contain only letters, digits, dots, hyphens and underscores")
 		}
 		if i == 0 || i == len(bucket)-1 {
 			return objstore.Invalid("validate", "bucket", "must begin and end with a letter or digit")
 		}
 	}
 	if strings.Contains(bucket, "..") {
-		return objstore.Invalid("validate", "bucket", "has two dots in a row")
+		return objstore.Invalid("validate", "bucket", "must not contain consecutive dots")
 	}
 	if a, err := netip.ParseAddr(bucket); err == nil && a.Is4() {
-		return objstore.Invalid("validate", "bucket", "looks like an IP address")
+		return objstore.Invalid("validate", "bucket", "must not be formatted as an IP address")
 	}
 	return nil
 }
@@ -55,7 +55,7 @@ func validateKey(key string) error {
 	case !utf8.ValidString(key):
 		return objstore.Invalid("validate", "key", "is not valid UTF-8")
 	case strings.Contains(key, "\x00"):
-		return objstore.Invalid("validate", "key", "contains a zero byte")
+		return objstore.Invalid("validate", "key", "contains a NUL byte")
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func validatePrefix(prefix string) error {
 		return nil
 	}
 	if !storage.ValidKey(prefix) || len(prefix) > maxPrefix {
-		return objstore.Invalid("validate", "prefix", "must be segments of [A-Za-z0-9._-], 120 bytes in all")
+		return objstore.Invalid("validate", "prefix", "must be segments of [A-Za-z0-9._-], at most 120 bytes in total")
 	}
 	return nil
 }

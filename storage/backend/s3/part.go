@@ -25,7 +25,7 @@ func (s *Backend) OpenPart(ctx context.Context, up backend.Upload, number int, o
 		return nil, err
 	}
 	if number < 1 || number > maxParts || size < 0 || size > maxPart || offset < 0 {
-		return nil, objstore.Invalid(op, up.Name, fmt.Sprintf("part %d of %d bytes is outside the limits", number, size))
+		return nil, objstore.Invalid(op, up.Name, fmt.Sprintf("part %d has invalid size %d", number, size))
 	}
 	s.layouts.add(up.ID, number, offset, size)
 	store := func(ctx context.Context, part backend.Part, data []byte) (string, error) {
@@ -83,7 +83,7 @@ func (s *Backend) putPart(ctx context.Context, up backend.Upload, number int, bo
 			Op:   op,
 			Name: up.Name,
 			Kind: storage.ErrUnknown,
-			Err:  errors.New("the response has no ETag"),
+			Err:  errors.New("response has no ETag"),
 		}
 	}
 	return stored.ETag, nil
@@ -97,7 +97,7 @@ func (s *Backend) withPartLimit(err error, number int) error {
 	if !ok || answer.Code != "InvalidArgument" || number == 1 {
 		return err
 	}
-	e.Err = fmt.Errorf("the server refuses part %d; if it limits the number of parts, choose a larger --part-size: %w",
+	e.Err = fmt.Errorf("server rejected part %d; if it limits the number of parts, use a larger --part-size: %w",
 		number, e.Err)
 	if number > fewParts {
 		s.hasFewParts.Store(true)

@@ -33,7 +33,7 @@ func (s *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 	case err != nil:
 		return backend.Info{}, err
 	case !objstore.IsToken(opts.Token):
-		return backend.Info{}, objstore.Invalid(op, name, "token may hold only [A-Za-z0-9._-]")
+		return backend.Info{}, objstore.Invalid(op, name, "token must contain only [A-Za-z0-9._-]")
 	case content == nil:
 		return s.confirm(ctx, name, opts, &storage.Error{Op: op, Name: name, Kind: backend.ErrNoUpload})
 	case int64(len(content)) != opts.Size || crc64nvme.Checksum(content) != opts.CRC64:

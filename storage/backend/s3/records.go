@@ -77,7 +77,7 @@ func (s *Records) Create(ctx context.Context, key string, body []byte) (storage.
 // CompareAndSwap implements [storage.RecordStore].
 func (s *Records) CompareAndSwap(ctx context.Context, key string, body []byte, old storage.Version) (version storage.Version, err error) {
 	if !isVersion(old) {
-		return "", objstore.Invalid("swap", objstore.Printable(key), "version is not one of this store")
+		return "", objstore.Invalid("swap", objstore.Printable(key), "invalid version for this store")
 	}
 	err = s.withIfMatch(ctx, key, old, func(condition http.Header) (err error) {
 		version, err = s.put(ctx, "swap", key, body, kindSwap, condition)
@@ -131,7 +131,7 @@ func (s *Records) putOnce(ctx context.Context, op, key string, body []byte, n re
 func (s *Records) Get(ctx context.Context, key string) (storage.Record, error) {
 	const op = "get"
 	if !storage.ValidKey(key) {
-		return storage.Record{}, objstore.Invalid(op, objstore.Printable(key), "is not a record key")
+		return storage.Record{}, objstore.Invalid(op, objstore.Printable(key), "invalid record key")
 	}
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
@@ -165,7 +165,7 @@ func (s *Records) List(ctx context.Context, prefix, startAfter string, limit int
 func (s *Records) ListVersions(ctx context.Context, prefix, startAfter string, limit int) ([]storage.Listed, error) {
 	const op = "list"
 	if !storage.ValidPrefix(prefix) || limit < 1 {
-		return nil, objstore.Invalid(op, objstore.Printable(prefix), "is not a prefix of record keys, or the limit is not positive")
+		return nil, objstore.Invalid(op, objstore.Printable(prefix), "invalid key prefix or limit")
 	}
 	ctx, cancel := context.WithTimeout(ctx, readTimeout*time.Duration(1+limit/maxPage))
 	defer cancel()
@@ -200,7 +200,7 @@ func (s *Records) ListVersions(ctx context.Context, prefix, startAfter string, l
 func (s *Records) Delete(ctx context.Context, key string, old storage.Version) error {
 	const op = "delete"
 	if !storage.ValidKey(key) || !isVersion(old) {
-		return objstore.Invalid(op, objstore.Printable(key), "key or version is not one of this store")
+		return objstore.Invalid(op, objstore.Printable(key), "invalid key or version for this store")
 	}
 	if old == storage.Unversioned {
 		return s.remove(ctx, key, nil)
@@ -252,7 +252,7 @@ func (s *Records) fail(t *exchange, op, key string, n requestKind, err error) er
 
 func checkRecord(op, key string, body []byte) error {
 	if !storage.ValidKey(key) {
-		return objstore.Invalid(op, objstore.Printable(key), "is not a record key")
+		return objstore.Invalid(op, objstore.Printable(key), "invalid record key")
 	}
 	if len(body) > storage.MaxRecordSize {
 		return objstore.Invalid(op, key, "record is too long")

@@ -137,7 +137,7 @@ func TestCredentialsAreReadAgain(t *testing.T) {
 		return s3test.Fault{Status: http.StatusForbidden, Code: "AccessDenied"}
 	})
 	for content, want := range map[string]string{
-		"":                                    "no credentials were found in the AWS settings",
+		"":                                    "no credentials found in the AWS settings",
 		"[default]\naws_access_key_id = half": "partial credentials",
 	} {
 		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {

@@ -62,7 +62,7 @@ func (s *Backend) At(site string) *Backend {
 
 // Unusable returns a store whose requests all fail because of err, an error in the settings.
 func Unusable(pool *backend.BufferPool, err error) *Backend {
-	return failing(Config{Pool: pool}, fmt.Errorf("AWS_ENDPOINT_URL or another setting of AWS is wrong: %w", err))
+	return failing(Config{Pool: pool}, fmt.Errorf("invalid AWS_ENDPOINT_URL or other AWS setting: %w", err))
 }
 
 // failingWith returns a store whose requests all fail with err. The store reports the same site as s,

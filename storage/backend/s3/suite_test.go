@@ -128,7 +128,7 @@ func TestReadsNameTheEndOfTheirRange(t *testing.T) {
 func TestMissingBucketDiffersFromMissingKey(t *testing.T) {
 	server := s3test.NewFake(t)
 	p := placeAt(t, server.Endpoint)
-	for code, want := range map[string]string{"NoSuchBucket": "the bucket does not exist", "NoSuchKey": "the source does not exist"} {
+	for code, want := range map[string]string{"NoSuchBucket": "bucket does not exist", "NoSuchKey": "source does not exist"} {
 		server.SetFaults(func(s3test.Call) s3test.Fault { return s3test.Fault{Status: http.StatusNotFound, Code: code} })
 		_, err := p.Backend.Open(t.Context(), backend.At(p.Root.URL()+"f").Request())
 		if e := backend.AsError(err); e.Code != errcode.SourceMissing || e.Message != want {

@@ -30,9 +30,9 @@ type tagging struct {
 type tag struct{ Key, Value string }
 
 // errUnreadableTags is the cause for an empty response, which Ceph 16 sends for tags that it cannot decode.
-var errUnreadableTags = errors.New("the server cannot read the object's tags")
+var errUnreadableTags = errors.New("failed to read object tags")
 
-var errTagsMissing = errors.New("the server did not store the tags")
+var errTagsMissing = errors.New("server did not store the tags")
 
 func hasTags(header http.Header) bool {
 	count := header.Get(headerTags + "-Count")

@@ -21,7 +21,7 @@ const maxCopy = 5 << 30
 const headerStorageClass = "X-Amz-Storage-Class"
 
 // errNoCopy is the cause for an object that cannot be copied in one request.
-var errNoCopy = errors.New("the object is archived or too large for a copy")
+var errNoCopy = errors.New("object is archived or too large to copy")
 
 // SetModTime implements [backend.TimeSetter] with a copy of the object onto itself. It returns
 // ErrCorrupt if the server has lost the content in doing so, and source.attributes_lost if it may have lost the tags.
@@ -33,7 +33,7 @@ func (s *Backend) SetModTime(ctx context.Context, at backend.Location, change ba
 	}
 	etag, err = s.copyWithTime(ctx, backend.CopySource{URL: at.URL(), ETag: change.ETag}, change.ModTime, change.Header)
 	if storage.KindOf(err) == storage.ErrMismatch {
-		return "", errcode.Errorf(errcode.DestExists, "another writer has replaced the object")
+		return "", errcode.Errorf(errcode.DestExists, "object was replaced by another writer")
 	}
 	return etag, err
 }
@@ -75,7 +75,7 @@ func (s *Backend) copyWithTime(ctx context.Context, version backend.CopySource, 
 		}
 		// Only this call knows the tags now, so it restores them even if it is canceled.
 		if err := s.restoreTags(context.WithoutCancel(ctx), name, tags, isOurs); err != nil {
-			return "", errcode.Errorf(errcode.AttributesLost, "cannot restore the object's tags after setting its time (%s); check its tags",
+			return "", errcode.Errorf(errcode.AttributesLost, "failed to restore object tags after setting the modification time (%s); check the object's tags",
 				errcode.WithoutAdvice(backend.AsError(err).Message))
 		}
 	}

@@ -55,7 +55,7 @@ func withProxyAdvice(dial objstore.Dialer) objstore.Dialer {
 	return func(ctx context.Context, address string) (net.Conn, error) {
 		conn, err := dial(ctx, address)
 		if err != nil {
-			return nil, fmt.Errorf("%w; the proxy variables apply only to AWS, so pass --proxy if this server needs a proxy", err)
+			return nil, fmt.Errorf("%w; proxy environment variables apply only to AWS, so pass --proxy if this server needs a proxy", err)
 		}
 		return conn, nil
 	}
@@ -188,9 +188,9 @@ func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error)
 	t.unsigned = ""
 	switch {
 	case rt.unsigned:
-		t.unsigned = "the request was not signed; a remote with an access key signs its requests"
+		t.unsigned = "request was not signed; to sign requests, use a remote with an access key"
 	case req.Header.Get("Authorization") == "":
-		t.unsigned = "no credentials were found in the AWS settings"
+		t.unsigned = "no credentials found in the AWS settings"
 	}
 	t.awaitRenewal = rt.awaitRenewal
 	start := time.Now()

@@ -26,7 +26,7 @@ func ParseURL(raw string) (Config, error) {
 	case u.User != nil:
 		return Config{}, objstore.Invalid("parse", "store url", "must not contain credentials")
 	case u.Port() != "" || strings.HasSuffix(u.Host, ":"):
-		return Config{}, objstore.Invalid("parse", "store url", "holds a port; name the server with ?endpoint=")
+		return Config{}, objstore.Invalid("parse", "store url", "must not contain a port; specify the server with ?endpoint=")
 	case u.Fragment != "" || u.Opaque != "":
 		return Config{}, objstore.Invalid("parse", "store url", "must be s3://bucket/prefix")
 	}
@@ -48,7 +48,7 @@ func (c *Config) query(raw string) error {
 	}
 	for key, values := range q {
 		if len(values) != 1 || values[0] == "" {
-			return objstore.Invalid("parse", "store url", "repeats or leaves empty a query key")
+			return objstore.Invalid("parse", "store url", "has a duplicate or empty query parameter")
 		}
 		switch key {
 		case "endpoint":
@@ -58,7 +58,7 @@ func (c *Config) query(raw string) error {
 		case "addressing":
 			c.Addressing = Addressing(values[0])
 		default:
-			return objstore.Invalid("parse", "store url", "has a query key other than endpoint, region and addressing")
+			return objstore.Invalid("parse", "store url", "has an unknown query parameter (expected endpoint, region or addressing)")
 		}
 	}
 	if !aws.IsRegion(c.Region) {

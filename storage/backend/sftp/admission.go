@@ -93,7 +93,7 @@ func (c *Client) unresolved(to account, suspected *suspectedLimit) error {
 	if !c.limitsFiles(to) {
 		return suspected.refusal
 	}
-	const text = "the server does not let this user open it, perhaps because other files are open"
+	const text = "permission denied, possibly because too many files are open"
 	return errcode.Errorf(errcode.StatusRetry, "%s%s", text, serverText(suspected.refusal))
 }
 

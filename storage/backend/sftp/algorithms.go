@@ -60,7 +60,7 @@ func (h *hop) algorithms() (*ssh.ClientConfig, error) {
 	} {
 		*list.offer = list.kind.offer(list.setting)
 		if len(*list.offer) == 0 {
-			return nil, errcode.Errorf(errcode.SSHAlgorithm, "%s=%.200s leaves no algorithm that godwit implements; it has %s",
+			return nil, errcode.Errorf(errcode.SSHAlgorithm, "%s=%.200s leaves no supported algorithm; supported algorithms: %s",
 				list.kind.keyword, list.setting, strings.Join(union(list.kind.defaults, list.kind.old), ", "))
 		}
 	}
@@ -96,7 +96,7 @@ func explainAlgorithms(err error) error {
 		return err
 	}
 	name := failed.What
-	advice := "godwit implements none of the server's algorithms"
+	advice := "none of the server's algorithms are supported"
 	for _, k := range []algorithmKind{hostKeyKind, keyExchangeKind, cipherKind, macKind} {
 		if !strings.HasSuffix(failed.What, k.name) {
 			continue
@@ -104,10 +104,10 @@ func explainAlgorithms(err error) error {
 		name = k.name
 		implemented := union(k.defaults, k.old)
 		if i := slices.IndexFunc(implemented, func(a string) bool { return slices.Contains(failed.RequestedAlgorithms, a) }); i >= 0 {
-			advice = fmt.Sprintf("--ssh-option %s=+%s allows one", k.keyword, implemented[i])
+			advice = fmt.Sprintf("enable one with --ssh-option %s=+%s", k.keyword, implemented[i])
 		}
 	}
-	return errcode.Errorf(errcode.SSHAlgorithm, "the server and godwit have no %s algorithm in common; %s. The server offers %.1000s; godwit offers %s",
+	return errcode.Errorf(errcode.SSHAlgorithm, "no common %s algorithm; %s. The server offers %.1000s; godwit offers %s",
 		name, advice, listAlgorithms(failed.RequestedAlgorithms), listAlgorithms(failed.SupportedAlgorithms))
 }
 

@@ -76,7 +76,7 @@ func (b *body) explain(err error) error {
 	r.noteFailure(cause, r.from, r.at)
 	mayNotSeek := !r.ordered && r.from > 0 && r.at == r.from
 	if mayNotSeek && errcode.Has(refused(err, ""), errcode.StatusRetry) {
-		return errcode.Errorf(errcode.Range, "the server does not read the file from byte %d%s", r.from, serverText(err))
+		return errcode.Errorf(errcode.Range, "failed to read file from byte %d%s", r.from, serverText(err))
 	}
 	return err
 }
@@ -102,7 +102,7 @@ func (b *body) confirmEarlyEnd() error {
 
 // endedEarly returns the error for a false end of the file at an offset.
 func (b *body) endedEarly(end int64) error {
-	return errcode.Errorf(errcode.Reset, "the server reported the end of the file %d bytes early", b.info.Size-end)
+	return errcode.Errorf(errcode.Reset, "server reported end of file %d bytes early", b.info.Size-end)
 }
 
 // Stat implements fileserver.FileStream.

@@ -14,7 +14,7 @@ import (
 
 // errCrowded is the cause of a refusal that may be due to the other users of a session. The number of
 // users has been lowered, so another attempt shows whether the server means it.
-var errCrowded = errors.New("the session has too many users")
+var errCrowded = errors.New("too many concurrent operations in SFTP session")
 
 // caller sends the requests of one user of a session. The requests that have not been sent when its
 // context ends are dropped.
@@ -108,7 +108,7 @@ func (r caller) fallBack(c *call, err error) error {
 
 // tooManyUsers returns the error to report for errCrowded.
 func tooManyUsers() error {
-	return &errcode.Error{Code: errcode.StatusRetry, Message: "the server refuses so many requests at a time", Err: errCrowded}
+	return &errcode.Error{Code: errcode.StatusRetry, Message: "server rejected concurrent requests", Err: errCrowded}
 }
 
 // status waits for a response that is only a status.

@@ -99,7 +99,7 @@ func (b *body) confirmWithNewHandle() error {
 	case isEnd(err) && b.reader.at == end:
 		return io.EOF
 	case isEnd(err), isRefusal(err):
-		return errcode.Errorf(errcode.SizeShort, "the server reports %d bytes, has sent %d, and does not send the file again; "+
+		return errcode.Errorf(errcode.SizeShort, "server reported %d bytes but sent %d, and the file cannot be downloaded again; "+
 			"if the server reports wrong sizes, pass --ignore-size", b.info.Size, end)
 	}
 	return err

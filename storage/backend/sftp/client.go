@@ -1,18 +1,18 @@
 // Package sftp reads and writes files on SFTP servers.
 //
-// Only size and modification time distinguish the versions of a file; both are compared when a file
-// is opened and again after its last byte. A file ends where the server reports its end, regardless
-// of the reported size. Uploads are the work of [fileserver.Publisher].
+// File versions are identified only by size and modification time, which are checked when the file is
+// opened and again after the last byte. Reads continue until the server reports EOF, regardless of the
+// reported size. Uploads are handled by [fileserver.Publisher].
 //
-// A large file has a session of its own. On recognized servers, listings, single requests and the small files
-// of [backend.WithSmallFile] share sessions, with fewer users each if the server does not cope. Unless a
-// server is known to keep its files, a file is opened once, and is described while it is open only as a
-// last resort.
+// Each large file gets its own session. On recognized servers, listings, single requests and small files
+// ([backend.WithSmallFile]) share sessions, with less concurrency if the server cannot keep up. Unless the
+// server is known not to delete files on read, each file is opened only once, and stat on an open file is
+// a last resort.
 //
 // A server's host key must be pinned by the request or be in a known_hosts file. There is no option
 // to accept arbitrary keys.
 //
-// docs/adr/protocol-clients.md has the reasons for this design.
+// See docs/adr/protocol-clients.md for the design rationale.
 package sftp
 
 import (
@@ -111,7 +111,7 @@ func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Inf
 func (c *Client) openRange(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	u, err := url.Parse(req.URL)
 	if err != nil || !place.SchemeNamed(u.Scheme).SSH {
-		return nil, errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+		return nil, errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
 	}
 	file := download{c.accountFor(req, u), pathOf(u), ctx.Done()}
 	var r *backend.Response
@@ -238,7 +238,7 @@ func (c *Client) openBody(ctx context.Context, req backend.Request, file downloa
 }
 
 // stalled returns the error for a server that makes no progress with the content of a file.
-func stalled() error { return errcode.Errorf(errcode.Stall, "the server has stopped responding") }
+func stalled() error { return errcode.Errorf(errcode.Stall, "server stopped responding") }
 
 // refused returns the error for a file that the server refuses to read.
 func refused(err error, path string) error {
@@ -246,13 +246,13 @@ func refused(err error, path string) error {
 	case !isRefusal(err):
 		return err
 	case errors.Is(err, fs.ErrNotExist):
-		text := "there is no such file on the server"
+		text := "no such file on the server"
 		if strings.HasPrefix(path, "/") {
-			text += "; a path in the home folder is written sftp://HOST/~/PATH"
+			text += "; for a path in the home folder, use sftp://HOST/~/PATH"
 		}
 		return &errcode.Error{Code: errcode.SourceMissing, Message: text}
 	case errors.Is(err, fs.ErrPermission):
-		return &errcode.Error{Code: errcode.Status, Message: "the server does not let this user read the file" + serverText(err)}
+		return &errcode.Error{Code: errcode.Status, Message: "cannot read file: permission denied" + serverText(err)}
 	}
-	return &errcode.Error{Code: errcode.StatusRetry, Message: "the server cannot read the file now" + serverText(err)}
+	return &errcode.Error{Code: errcode.StatusRetry, Message: "file is temporarily unreadable" + serverText(err)}
 }

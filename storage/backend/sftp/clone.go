@@ -24,7 +24,7 @@ func (c *Client) CloneFolder(ctx context.Context, model, at backend.Location) er
 		u, err := url.Parse(at.URL())
 		original, modelErr := url.Parse(model.URL())
 		if err != nil || modelErr != nil {
-			return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+			return errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
 		}
 		clone := func(r caller) error {
 			if err := upload.MayChange(ctx); err != nil {

@@ -103,16 +103,16 @@ func (c *Client) route(to account) (hops []hop, err error) {
 		route, err = config.Route(openssh.Host{Name: to.host, Port: to.port, User: to.user})
 	}
 	if err != nil {
-		return nil, errcode.Errorf(errcode.Network, "the SSH configuration cannot be used: %v", err)
+		return nil, errcode.Errorf(errcode.Network, "invalid SSH configuration: %v", err)
 	}
 	last := len(route.Hosts) - 1
 	for i, host := range route.Hosts {
 		if host.NamesFiles() && !c.config.Personal {
-			return nil, errcode.Errorf(errcode.Network, "on a service the SSH configuration must not name files; use --key and --host-key")
+			return nil, errcode.Errorf(errcode.Network, "SSH configuration for a service must not refer to files; use --key and --host-key")
 		}
 		host.User = cmp.Or(host.User, c.config.User, route.Hosts[last].User)
 		if host.User == "" {
-			return nil, errcode.Errorf(errcode.Login, "SFTP needs a user name: sftp://NAME@HOST/PATH")
+			return nil, errcode.Errorf(errcode.Login, "SFTP requires a user name: sftp://NAME@HOST/PATH")
 		}
 		hops = append(hops, hop{Host: host, account: to, jump: i < last})
 	}
@@ -173,8 +173,8 @@ func noteBusy(ctx context.Context, l *login, err error) error {
 		reportRefusal(ctx)
 	case code == errcode.Reset && l.allowed == nil:
 		reportRefusal(ctx)
-		lost := errcode.Errorf(code, "the connection to the server %s was lost before the login; "+
-			"the server may limit its connections, so retry later", l.address)
+		lost := errcode.Errorf(code, "connection to %s was lost before login; "+
+			"the server may limit connections, so retry later", l.address)
 		lost.Err = backend.ErrBusy
 		return lost
 	}
@@ -222,7 +222,7 @@ func (c *Client) dial(ctx context.Context, h hop, via *connection) (net.Conn, er
 		if refusal.Reason == ssh.Prohibited || refusal.Reason == ssh.UnknownChannelType {
 			code = errcode.Status
 		}
-		return nil, errcode.Errorf(code, "the jump host does not connect to %s: %s, %.200q", address, refusal.Reason, refusal.Message)
+		return nil, errcode.Errorf(code, "jump host failed to connect to %s: %s, %.200q", address, refusal.Reason, refusal.Message)
 	}
 	return wire, err
 }

@@ -22,7 +22,7 @@ func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 func (c *Client) createWith(ctx context.Context, at backend.Location, create func(r caller, name string) error) error {
 	u, err := url.Parse(at.URL())
 	if err != nil {
-		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+		return errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
 	}
 	requests := func(r caller) error { return create(r, fileserver.Clean(pathOf(u))) }
 	if err := c.inSession(ctx, c.accountFor(at.Request(), u), requests); optional(err) != nil {
@@ -72,7 +72,7 @@ func (c *Client) RealPath(ctx context.Context, at backend.Location) (string, err
 func (c *Client) realPath(ctx context.Context, at backend.Location) (resolved string, _ error) {
 	u, err := url.Parse(at.URL())
 	if err != nil {
-		return "", errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+		return "", errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
 	}
 	err = c.inSession(ctx, c.accountFor(at.Request(), u), func(r caller) error {
 		in, err := r.wait(r.start(newPacket(packetRealpath, cmp.Or(pathOf(u), "."))), packetName)

@@ -95,7 +95,7 @@ func describe(a attributes) (fileserver.File, error) {
 	case modeDir:
 		return fileserver.File{}, backend.IsFolder()
 	default:
-		return fileserver.File{}, errcode.Errorf(errcode.Status, "the path is not a regular file")
+		return fileserver.File{}, errcode.Errorf(errcode.Status, "not a regular file")
 	}
 	found := fileserver.File{Size: max(a.size, 0), Mode: a.reportedMode()}
 	if a.modified > 0 {

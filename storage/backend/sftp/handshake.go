@@ -27,7 +27,7 @@ func handshake(requests *bufio.Writer, responses *bufio.Reader) (map[string]bool
 	case kind != packetVersion:
 		return nil, errMalformed
 	case offered > protocolVersion:
-		const text = "the server requires SFTP version %d; ask its operator to allow version %d"
+		const text = "server requires SFTP version %d; ask its operator to allow version %d"
 		return nil, errcode.Errorf(errcode.Protocol, text, offered, protocolVersion)
 	}
 	in := make(cryptobyte.String, size)
@@ -46,16 +46,16 @@ func handshake(requests *bufio.Writer, responses *bufio.Reader) (map[string]bool
 func rejectGreeting(responses *bufio.Reader) error {
 	first, err := responses.Peek(1)
 	if err != nil {
-		return errcode.Errorf(errcode.Reset, "the connection was lost when SFTP started; if that repeats, ask the server's "+
-			"operator whether this user may use SFTP version %d", protocolVersion)
+		return errcode.Errorf(errcode.Reset, "connection lost while starting SFTP; if this persists, ask the "+
+			"server's operator whether this user may use SFTP version %d", protocolVersion)
 	}
 	if first[0] == 0 {
 		return nil
 	}
 	received, _ := responses.Peek(responses.Buffered()) // it cannot fail
 	greeting, _, _ := bytes.Cut(received, []byte{0})
-	return errcode.Errorf(errcode.Protocol, "the user's shell on the server prints %.100q, which is not SFTP; "+
-		"remove that output from start-up files such as ~/.bashrc, or ask the server's operator", bytes.TrimSpace(greeting))
+	return errcode.Errorf(errcode.Protocol, "remote shell printed %.100q instead of starting SFTP; "+
+		"remove that output from startup files such as ~/.bashrc, or ask the server's operator", bytes.TrimSpace(greeting))
 }
 
 // askLimits requests the limits of a server that announces some. An ordered server responds before it opens the

@@ -21,8 +21,8 @@ func TestHandshakeNamesTheCause(t *testing.T) {
 		{"Welcome\r\n" + string(framed(packetVersion, 3, nil)), `prints "Welcome",`, errcode.Protocol},
 		{"no\n", `prints "no",`, errcode.Protocol},
 		{string(framed(packetVersion, 4, nil)), "version 4", errcode.Protocol},
-		{string(framed(packetData, 3, nil)), "not valid SFTP", errcode.Protocol},
-		{"", "was lost", errcode.Reset},
+		{string(framed(packetData, 3, nil)), "invalid SFTP response", errcode.Protocol},
+		{"", "connection lost", errcode.Reset},
 	} {
 		_, err := handshake(bufio.NewWriter(io.Discard), bufio.NewReader(strings.NewReader(tc.sent)))
 		if e := network.Describe(t.Context(), err, "host"); e.Code != tc.code || !strings.Contains(e.Message, tc.says) {

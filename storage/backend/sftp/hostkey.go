@@ -31,7 +31,7 @@ type verifier struct {
 }
 
 // errNotPinned ends a handshake in which the server has shown a key without a pinned fingerprint.
-var errNotPinned = errors.New("the host key is not pinned")
+var errNotPinned = errors.New("host key is not pinned")
 
 func (c *Client) newVerifier(h hop, algorithms []string) (v *verifier, err error) {
 	v = &verifier{client: c, hop: h}
@@ -147,7 +147,7 @@ func (v *verifier) explain(err error) (again bool, _ error) {
 	for _, key := range v.refused {
 		shown = append(shown, key.Type()+" "+ssh.FingerprintSHA256(key))
 	}
-	return false, errcode.Errorf(errcode.HostKey, "each host key of the server has another fingerprint than the one given: %s; "+
-		"if its operator confirms one, pass it with --host-key, for a remote to 'godwit remote set'. "+
-		"Between two servers, use --source-host-key and --dest-host-key", strings.Join(shown, ", "))
+	return false, errcode.Errorf(errcode.HostKey, "no host key matches the given fingerprint, server offered %s; "+
+		"if its operator confirms one, pass it with --host-key (for a remote, use 'godwit remote "+
+		"set'). For a copy between two servers, use --source-host-key and --dest-host-key", strings.Join(shown, ", "))
 }

@@ -34,10 +34,10 @@ func (c *Client) findKeys(ctx context.Context, h hop) (*keyring, error) {
 	var named, defaults []namedKey
 	if text := h.account.network.Key; text != "" {
 		for _, key := range openssh.ParseKeys([]byte(text)) {
-			named = append(named, namedKey{key, "the key of --key"})
+			named = append(named, namedKey{key, "the key from --key"})
 		}
 		if len(named) == 0 {
-			return nil, errcode.Errorf(errcode.Network, "the private key is in no form that SSH knows; PuTTYgen exports a .ppk key for OpenSSH")
+			return nil, errcode.Errorf(errcode.Network, "unsupported private key format; convert a .ppk key to OpenSSH format with PuTTYgen")
 		}
 	}
 	// If the request has its own key, no other key is offered, unless the SSH configuration also
@@ -90,7 +90,7 @@ func (r *keyring) read(files, optional []string) (keys []namedKey) {
 			keys = append(keys, namedKey{key, name})
 		}
 		if len(found) == 0 && (err == nil || !slices.Contains(optional, name)) {
-			r.note(name + " is missing or has no key")
+			r.note(name + " is missing or contains no key")
 		}
 	}
 	return keys
@@ -129,16 +129,16 @@ func (r *keyring) addKey(key namedKey, all []namedKey, agent []ssh.Signer) {
 	case len(certified) > 0:
 		r.add(certified...)
 	case locked:
-		r.note(key.name + " has a passphrase: use --pass-file or ssh-add")
+		r.note(key.name + " requires a passphrase: use --pass-file or ssh-add")
 	default:
-		r.note("the agent has no private key for " + key.name)
+		r.note("SSH agent has no private key for " + key.name)
 	}
 }
 
 func (r *keyring) addCertificates(certificates []*ssh.Certificate, signer ssh.Signer) {
 	for _, certificate := range certificates {
 		if end := int64(certificate.ValidBefore); end >= 0 && end < time.Now().Unix() {
-			r.note(fmt.Sprintf("the certificate %.100q expired at %s", certificate.KeyId, time.Unix(end, 0).UTC().Format(time.RFC3339)))
+			r.note(fmt.Sprintf("certificate %.100q expired at %s", certificate.KeyId, time.Unix(end, 0).UTC().Format(time.RFC3339)))
 		}
 		if certified, err := ssh.NewCertSigner(certificate, signer); err == nil {
 			r.add(certified)

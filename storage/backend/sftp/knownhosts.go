@@ -29,7 +29,7 @@ type knownHosts struct {
 func readKnownHosts(files []string, h hop) (*knownHosts, error) {
 	check, sources, err := parseHostFiles(files)
 	if err != nil {
-		return nil, errcode.Errorf(errcode.HostKey, "the file of known hosts cannot be used: %v", err)
+		return nil, errcode.Errorf(errcode.HostKey, "cannot load known_hosts file: %v", err)
 	}
 	k := &knownHosts{files: files, check: check}
 	addresses := union([]string{h.Address(), net.JoinHostPort(h.Name, "22")})
@@ -69,7 +69,7 @@ func (k *knownHosts) verify(key ssh.PublicKey) error {
 	for _, address := range k.addresses {
 		err := k.check(address, nowhere, plain)
 		if _, revoked := errors.AsType[*knownhosts.RevokedError](err); revoked {
-			return errcode.Errorf(errcode.HostKey, "the server's host key is marked as revoked")
+			return errcode.Errorf(errcode.HostKey, "host key is marked as revoked")
 		}
 		if err != nil && certified {
 			if err = k.check(address, nowhere, key); err != nil && !strings.Contains(err.Error(), "no authorities") {
@@ -88,24 +88,24 @@ func (k *knownHosts) verify(key ssh.PublicKey) error {
 // invalid is nil.
 func (k *knownHosts) refusal(key ssh.PublicKey, certified bool, invalid error) error {
 	fingerprint := ssh.FingerprintSHA256(key)
-	problem := "the server's host key is not known"
+	problem := "unknown host key"
 	switch {
 	case invalid != nil:
-		return errcode.Errorf(errcode.HostKey, "the server's host certificate is not valid: %.300s", strings.TrimPrefix(invalid.Error(), "ssh: "))
+		return errcode.Errorf(errcode.HostKey, "invalid host certificate: %.300s", strings.TrimPrefix(invalid.Error(), "ssh: "))
 	case len(k.keys) > 0:
 		return errcode.Errorf(errcode.HostKey,
-			"the server's host key %s is not the one in %s, line %d: the key was replaced, or another machine is impersonating the server. If the server's operator confirms the new key, remove that line",
+			"host key %s does not match %s, line %d: the key was replaced, or another machine is impersonating the server. If the server's operator confirms the new key, remove that line",
 			fingerprint, k.keys[0].Filename, k.keys[0].Line)
 	case certified:
-		problem += ", and its certificate is from another CA than the @cert-authority"
+		problem += ", and the host certificate is not signed by the @cert-authority"
 	case k.hasAuthority:
-		problem += ", and the server shows no certificate from the @cert-authority"
+		problem += ", and the server presented no certificate from the @cert-authority"
 	}
-	where := "a file of known hosts"
+	where := "a known_hosts file"
 	if len(k.files) > 0 {
 		where = k.files[0]
 	}
-	e := errcode.Errorf(errcode.HostKey, "%s. If its operator confirms the fingerprint %s, repeat the command with --host-key %[2]s, or add this line to %s: %s",
+	e := errcode.Errorf(errcode.HostKey, "%s. If the server's operator confirms the fingerprint %s, rerun with --host-key %[2]s, or add this line to %s: %s",
 		problem, fingerprint, where, knownhosts.Line(k.addresses[:1], key))
 	if !k.hasAuthority {
 		e.Err = &backend.UnknownHostError{Fingerprint: fingerprint}

@@ -32,7 +32,7 @@ const (
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	u, err := url.Parse(at.URL())
 	if err != nil {
-		return walk.Fail(errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL"))
+		return walk.Fail(errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL"))
 	}
 	to := c.accountFor(at.Request(), u)
 	readDir := func(ctx context.Context, dir string, add func(backend.Info) error) error {
@@ -77,11 +77,11 @@ func refusedListing(err error) error {
 	case !isRefusal(err):
 		return err
 	case errors.Is(err, fs.ErrNotExist):
-		return errcode.Errorf(errcode.SourceMissing, "there is no such folder on the server")
+		return errcode.Errorf(errcode.SourceMissing, "no such folder on the server")
 	case errors.Is(err, fs.ErrPermission):
-		return errcode.Errorf(errcode.ListDenied, "the server does not let this user read the folder%s", serverText(err))
+		return errcode.Errorf(errcode.ListDenied, "no permission to read folder%s", serverText(err))
 	}
-	return errcode.Errorf(errcode.ListFailed, "the server cannot read the folder: %.200q", status.text)
+	return errcode.Errorf(errcode.ListFailed, "cannot read folder: %.200q", status.text)
 }
 
 // readDir opens a folder, calls add for each entry, and closes the folder.
@@ -156,7 +156,7 @@ func (r caller) readEntries(dir, handle string, add func(dirEntry) error) error 
 			empty = 0
 		}
 	}
-	return errcode.Errorf(errcode.ListFailed, "the server does not end its listing of the folder")
+	return errcode.Errorf(errcode.ListFailed, "server sent an endless folder listing")
 }
 
 // confirmEmpty returns an error if a folder has shown no entries, not even "." and "..", because the user may
@@ -190,7 +190,7 @@ func (r caller) complete(dir string, entry *dirEntry) error {
 		return err
 	}
 	if found.kind() == 0 {
-		return errcode.Errorf(errcode.ListFailed, "the server does not say whether %.200q is a file or a folder", entry.name)
+		return errcode.Errorf(errcode.ListFailed, "cannot determine whether %.200q is a file or a folder", entry.name)
 	}
 	entry.attributes = found
 	return nil

@@ -48,7 +48,7 @@ type login struct {
 }
 
 // errAskedAgain ends a keyboard-interactive login whose server is not content with the password.
-var errAskedAgain = errors.New("the server asks for the password again")
+var errAskedAgain = errors.New("server asked for the password again")
 
 func (c *Client) newLogin(ctx context.Context, h hop) (l *login, err error) {
 	l = &login{address: h.Address(), user: h.User, preferred: []string{methodPassword, methodInteractive}}
@@ -150,7 +150,7 @@ var lockout = sync.OnceValue(func() *regexp.Regexp {
 func (l *login) outcomes() (details []string) {
 	refused := slices.Clone(l.tried)
 	if l.accepted {
-		details = append(details, fmt.Sprintf("it accepts the password, but also requires %.100q", strings.Join(l.allowed, " or ")))
+		details = append(details, fmt.Sprintf("it accepted the password, but also requires %.100q", strings.Join(l.allowed, " or ")))
 		refused = slices.DeleteFunc(refused, func(tried string) bool { return tried == thePassword })
 	}
 	if len(refused) > 0 {
@@ -171,37 +171,37 @@ func (l *login) explain(err error) error {
 	isBusy := temporary.MatchString(text) && !lockout().MatchString(text)
 	switch said := disconnect.FindStringSubmatch(text); {
 	case said != nil && (len(l.tried) == 0 || isBusy):
-		closed := errcode.Errorf(errcode.StatusRetry, "the server has closed the connection: %.200s", said[1])
+		closed := errcode.Errorf(errcode.StatusRetry, "server closed the connection: %.200s", said[1])
 		if isBusy {
 			closed.Err = backend.ErrBusy
 		}
 		return closed
 	case said != nil && len(l.keys.signers) > 1:
-		details = []string{fmt.Sprintf("it has closed the connection with %.200s, perhaps before all %d keys were offered; "+
-			"name the key with --key KEY or --key KEY.pub, or with IdentityFile in ~/.ssh/config", said[1], len(l.keys.signers))}
+		details = []string{fmt.Sprintf("it closed the connection with %.200s, possibly before all %d keys were offered; "+
+			"select a key with --key KEY, --key KEY.pub, or IdentityFile in ~/.ssh/config", said[1], len(l.keys.signers))}
 		wantsPassword = false
 	case said != nil:
-		details = append(details, fmt.Sprintf("it has closed the connection with %.200s", said[1]))
+		details = append(details, fmt.Sprintf("it closed the connection with %.200s", said[1]))
 	case strings.Contains(text, "agent: "):
-		details = []string{"the agent does not sign with the key that the server accepts"}
+		details = []string{"SSH agent failed to sign with the accepted key"}
 		wantsPassword = false
 	case !strings.Contains(text, "unable to authenticate") && !strings.Contains(text, refusedUnasked) && !errors.Is(err, errAskedAgain):
 		return err
 	case l.unanswered != "":
-		details = append(details, fmt.Sprintf("after the password it asks %.100q", l.unanswered))
+		details = append(details, fmt.Sprintf("it prompted for %.100q after the password", l.unanswered))
 	case l.refused && l.sentBy == methodPassword && l.preferred[0] == methodPassword && slices.Contains(l.allowed, methodInteractive):
-		details = append(details, "if the password is right, try --ssh-option PreferredAuthentications="+methodInteractive)
+		details = append(details, "if the password is correct, try --ssh-option PreferredAuthentications="+methodInteractive)
 	case len(l.tried) > 0:
 	case l.password != "":
-		details = append(details, "it accepts no password, and there is no key that it could accept")
+		details = append(details, "password authentication is disabled, and no usable key was found")
 	case len(l.keys.signers) > 0:
-		details = append(details, "it accepts no keys, and no password was given")
+		details = append(details, "key authentication is disabled, and no password was given")
 		wantsPassword = len(l.keys.notes) == 0
 	default:
 		details = append(details, "there is no password and no key to try")
 		wantsPassword = len(l.keys.notes) == 0
 	}
-	e := errcode.Errorf(errcode.Login, "the server does not let %s in; %s", l.user, strings.Join(append(details, l.keys.notes...), "; "))
+	e := errcode.Errorf(errcode.Login, "server denied login for %s; %s", l.user, strings.Join(append(details, l.keys.notes...), "; "))
 	if wantsPassword {
 		e.Reason = errcode.PasswordRefused
 	}

@@ -51,7 +51,7 @@ func TestRefusedPasswordIsSentOnce(t *testing.T) {
 		"interactive first":     {plain: true, questions: []string{"Password:"}, config: preferInteractive, sent: 1},
 		"no question":           {plain: true, sent: 1},
 		"no question first":     {plain: true, config: preferInteractive, sent: 1},
-		"no question, no other": {says: "accepts no password"},
+		"no question, no other": {says: "password authentication is disabled"},
 		"another question":      {questions: []string{"Password:", "Try again:"}, says: "Try again:", sent: 1},
 	} {
 		var sent atomic.Int32
@@ -117,7 +117,7 @@ func TestPasswordAndThenKey(t *testing.T) {
 	if sent.Load() != 1 {
 		t.Errorf("the password was sent %d times", sent.Load())
 	}
-	says := []string{"accepts the password", "publickey"}
+	says := []string{"accepted the password", "publickey"}
 	connection{config: personal, network: pinOf(s, ""), code: errcode.Login, says: says}.try(t, "without the key", s.Addr)
 }
 
@@ -141,7 +141,7 @@ func TestEncodingsOfKnownHosts(t *testing.T) {
 		"concatenated":    {text: "\ufeff# first\r\n\ufeff" + s.KnownHost()},
 		"UTF-16":          {text: checked(wide.String(s.KnownHost()))},
 		"revoked":         {"\ufeff@revoked " + s.KnownHost() + s.KnownHost(), "revoked"},
-		"authority":       {"\ufeff@cert-authority * " + newIdentity(nil).shown, "shows no certificate"},
+		"authority":       {"\ufeff@cert-authority * " + newIdentity(nil).shown, "presented no certificate"},
 		"another key":     {"\ufeff" + strings.Fields(s.KnownHost())[0] + " " + newIdentity(nil).shown, file + ", line 1"},
 		"invalid":         {"\ufeffinvalid", file},
 	} {

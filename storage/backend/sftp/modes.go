@@ -104,7 +104,7 @@ func (r caller) setMode(name string, found attributes, mode fs.FileMode) error {
 	case errors.Is(err, fs.ErrNotExist), optional(err) != nil:
 		return err
 	case err != nil, found.perm() != 0 && found.perm() != mode.Perm():
-		return errcode.Errorf(errcode.Status, "the server does not set the permissions %03o%s; omit --perms", mode.Perm(), serverText(err))
+		return errcode.Errorf(errcode.Status, "failed to set permissions %03o%s; omit --perms", mode.Perm(), serverText(err))
 	}
 	return nil
 }
@@ -113,7 +113,7 @@ func (r caller) setMode(name string, found attributes, mode fs.FileMode) error {
 func (c *Client) withAttributes(ctx context.Context, at backend.Location, use func(caller, string, attributes) error) error {
 	u, err := url.Parse(at.URL())
 	if err != nil {
-		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+		return errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
 	}
 	name := fileserver.Clean(pathOf(u))
 	var refusal error
@@ -132,7 +132,7 @@ func (c *Client) withAttributes(ctx context.Context, at backend.Location, use fu
 	case err == nil:
 		return refusal
 	case isRefusal(err) && !errors.Is(err, fs.ErrNotExist):
-		return errcode.Errorf(errcode.Status, "the server refuses to describe the path%s", serverText(err))
+		return errcode.Errorf(errcode.Status, "failed to stat path%s", serverText(err))
 	}
 	return network.Describe(ctx, refused(err, name), u.Host)
 }

@@ -25,9 +25,9 @@ const (
 
 var (
 	// errLost does not wrap io.EOF, so that no reader mistakes it for the end of a file.
-	errLost = fmt.Errorf("the server closed the connection: %w", io.ErrUnexpectedEOF)
+	errLost = fmt.Errorf("server closed the connection: %w", io.ErrUnexpectedEOF)
 	// errStalled means that the server has not responded in time.
-	errStalled = fmt.Errorf("the server has stopped responding: %w", os.ErrDeadlineExceeded)
+	errStalled = fmt.Errorf("server stopped responding: %w", os.ErrDeadlineExceeded)
 )
 
 // mux carries the requests of many goroutines over one channel. Requests reach the server in the order

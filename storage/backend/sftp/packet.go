@@ -81,7 +81,7 @@ var errMalformed error = malformedError{}
 
 type malformedError struct{}
 
-func (malformedError) Error() string { return "the server's response is not valid SFTP" }
+func (malformedError) Error() string { return "invalid SFTP response" }
 
 // As supports [errors.As]. Each caller gets its own *errcode.Error, which it may change.
 func (e malformedError) As(target any) bool {

@@ -71,7 +71,7 @@ func (r *reader) advance() error {
 	r.pooled = nil
 	r.fill()
 	if len(r.pending) == 0 {
-		return errcode.Errorf(errcode.Internal, "more was read than the requested range")
+		return errcode.Errorf(errcode.Internal, "read past the requested range")
 	}
 	first := r.receive(0)
 	if first.failure != nil {

@@ -17,7 +17,7 @@ import (
 func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 	u, err := url.Parse(at.URL())
 	if err != nil {
-		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+		return errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
 	}
 	var isDir bool
 	err = c.inSession(ctx, c.accountFor(at.Request(), u), func(r caller) error {
@@ -43,12 +43,12 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	case isRefusal(err):
-		return errcode.Errorf(errcode.Status, "the server refuses to remove the file%s", causeText(err))
+		return errcode.Errorf(errcode.Status, "failed to remove file%s", causeText(err))
 	case err != nil:
 		return network.Describe(ctx, err, u.Host)
 	}
 	if isDir {
-		return errcode.Errorf(errcode.PathInvalid, "the path is a folder")
+		return errcode.Errorf(errcode.PathInvalid, "path is a folder")
 	}
 	return nil
 }
@@ -57,12 +57,12 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 	u, err := url.Parse(at.URL())
 	if err != nil {
-		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+		return errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
 	}
 	err = c.inSession(ctx, c.accountFor(at.Request(), u), func(r caller) error { return r.do(newPacket(packetRmdir, pathOf(u))) })
 	switch {
 	case isRefusal(err):
-		return errcode.Errorf(errcode.Status, "the server refuses to remove the folder%s", causeText(err))
+		return errcode.Errorf(errcode.Status, "failed to remove folder%s", causeText(err))
 	case err != nil:
 		return network.Describe(ctx, err, u.Host)
 	}
@@ -75,7 +75,7 @@ func causeText(err error) string {
 		return ": permission denied" + serverText(err)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return ": it does not exist"
+		return ": no such file or folder"
 	}
-	return cmp.Or(serverText(err), ", and gives no reason")
+	return cmp.Or(serverText(err), ": server gave no reason")
 }

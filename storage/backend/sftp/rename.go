@@ -18,7 +18,7 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 	u, err := url.Parse(from.URL())
 	target, targetErr := url.Parse(to.URL())
 	if err != nil || targetErr != nil {
-		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+		return errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
 	}
 	oldName := fileserver.Clean(pathOf(u))
 	newName := fileserver.Clean(pathOf(target))
@@ -63,7 +63,7 @@ func (c *Client) replaceFile(ctx context.Context, from, to backend.Location) err
 	u, err := url.Parse(from.URL())
 	target, targetErr := url.Parse(to.URL())
 	if err != nil || targetErr != nil {
-		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+		return errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
 	}
 	err = c.inSession(ctx, c.accountFor(from.Request(), u), func(r caller) error {
 		if err := upload.MayChange(ctx); err != nil {
@@ -85,7 +85,7 @@ func (c *Client) Lstat(ctx context.Context, at backend.Location) (backend.Info, 
 func (c *Client) lstat(ctx context.Context, at backend.Location) (backend.Info, error) {
 	u, err := url.Parse(at.URL())
 	if err != nil {
-		return backend.Info{}, errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+		return backend.Info{}, errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
 	}
 	name := fileserver.Clean(pathOf(u))
 	var found attributes
@@ -106,7 +106,7 @@ func (c *Client) lstat(ctx context.Context, at backend.Location) (backend.Info, 
 func renameError(ctx context.Context, err error, host string) error {
 	switch {
 	case isRefusal(err):
-		return errcode.Errorf(errcode.Status, "the server refuses to rename the file%s", serverText(err))
+		return errcode.Errorf(errcode.Status, "failed to rename file%s", serverText(err))
 	case err != nil:
 		return network.Describe(ctx, err, host)
 	}

@@ -34,7 +34,7 @@ const (
 )
 
 // errNoChannel means that a session needs another connection.
-var errNoChannel = errors.New("the server allows no further channel in the connection")
+var errNoChannel = errors.New("server allows no more channels on this connection")
 
 // sharedConn is a connection to a server that sessions share.
 type sharedConn struct {
@@ -266,8 +266,8 @@ func (c *Client) openChannel(ctx context.Context, s *session) error {
 	}
 	if refused {
 		reportRefusal(ctx)
-		return errcode.Errorf(errcode.StatusRetry, "the server lets the user in, but refuses a session (%.200q); "+
-			"if that repeats, ask the server's operator how many sessions this user may have", refusal.Message)
+		return errcode.Errorf(errcode.StatusRetry, "authenticated, but the server rejected the session (%.200q); "+
+			"if this persists, ask the server's operator about this user's session limit", refusal.Message)
 	}
 	return err
 }
@@ -302,7 +302,7 @@ func (s *session) open(ctx context.Context) (err error) {
 		return err
 	}
 	if err := s.channel.RequestSubsystem("sftp"); err != nil {
-		return &errcode.Error{Code: errcode.StatusRetry, Message: "the server lets the user in, but offers no SFTP"}
+		return &errcode.Error{Code: errcode.StatusRetry, Message: "authenticated, but SFTP is unavailable"}
 	}
 	responses := bufio.NewReader(output)
 	if s.extensions, err = handshake(requests, responses); err != nil {

@@ -7,9 +7,9 @@ import (
 
 func TestMessageKeepsTextOfServer(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                   "read the file",
-		"Permission denied.": "read the file",
-		"Too many\nfiles":    `read the file ("Too many\nfiles")`,
+		"":                   "read file: permission denied",
+		"Permission denied.": "read file: permission denied",
+		"Too many\nfiles":    `read file: permission denied ("Too many\nfiles")`,
 	} {
 		if err := refused(&statusError{code: statusDenied, text: text}, "f"); !strings.HasSuffix(err.Error(), want) {
 			t.Errorf("for %q: %v", text, err)

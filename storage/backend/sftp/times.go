@@ -19,7 +19,7 @@ func (c *Client) SetModTime(ctx context.Context, at backend.Location, change bac
 func (c *Client) setModTime(ctx context.Context, at backend.Location, change backend.TimeChange) (etag string, err error) {
 	u, err := url.Parse(at.URL())
 	if err != nil {
-		return "", errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+		return "", errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
 	}
 	err = c.inSession(ctx, c.accountFor(at.Request(), u), func(r caller) error {
 		if err := upload.MayChange(ctx); err != nil {
@@ -29,7 +29,7 @@ func (c *Client) setModTime(ctx context.Context, at backend.Location, change bac
 	})
 	switch {
 	case isRefusal(err):
-		return "", errcode.Errorf(errcode.Status, "the server refuses to set the time of the file")
+		return "", errcode.Errorf(errcode.Status, "failed to set modification time")
 	case err != nil:
 		return "", network.Describe(ctx, err, u.Host)
 	}

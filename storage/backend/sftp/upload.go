@@ -50,7 +50,7 @@ func (c *Client) newUploadConn(ctx context.Context, u *upload.Upload, partialURL
 	destination, err := url.Parse(u.URL)
 	partial, err2 := url.Parse(partialURL)
 	if err != nil || err2 != nil {
-		return nil, errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+		return nil, errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
 	}
 	req := backend.Request{URL: partialURL, Home: u.URL, Headers: u.Headers, Network: u.Network}
 	return &uploadConn{
@@ -339,19 +339,19 @@ func (c *uploadConn) Explain(err error) *upload.Failure {
 	switch {
 	case !isRefusal(err):
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, fs.ErrNotExist):
-		text := "the server does not let this user write there" + serverText(err)
+		text := "server denied write access" + serverText(err)
 		if errors.Is(err, fs.ErrNotExist) { // the protocol has one status for both causes
-			text = "a part of the path is a file, not a folder, or " + text
+			text = "a path component is not a folder, or " + text
 		}
 		if strings.HasPrefix(c.destination, "/") {
-			text += "; a path in the home folder is written sftp://HOST/~/PATH"
+			text += "; for a path in the home folder, use sftp://HOST/~/PATH"
 		}
 		if c.partial != c.destination {
 			text += "; if the server accepts only certain file names, " + fileserver.UseInPlace
 		}
 		err = errcode.Errorf(errcode.Status, "%s", text)
 	default:
-		err = errcode.Errorf(errcode.StatusRetry, "the server cannot write the file now; its disk may be full%s", serverText(err))
+		err = errcode.Errorf(errcode.StatusRetry, "temporarily unable to write file; the server's disk may be full%s", serverText(err))
 	}
 	return &upload.Failure{Err: upload.SendError(network.Describe(c.ctx, err, c.host), nil)}
 }

@@ -392,7 +392,7 @@ func TestUploadToServerThatTakesFiles(t *testing.T) {
 		b.Replace = replace
 		taken := b.takeOnClose()
 		f := b.once(t)
-		if f == nil || f.Err.Code != errcode.MaybeDuplicate || !strings.Contains(f.Err.Message, "--inplace (for a move: cp") {
+		if f == nil || f.Err.Code != errcode.MaybeDuplicate || !strings.Contains(f.Err.Message, "--inplace (to move a file: cp") {
 			t.Errorf("with a temporary file: %+v", f)
 		}
 		b.Session = upload.Upload{}.Session

@@ -203,7 +203,7 @@ func (w *writer) open() error {
 	}
 	w.created = entryOf(found)
 	if w.created.Size < w.Offset {
-		return fileserver.StartOver("the server has emptied the partial file")
+		return fileserver.StartOver("server truncated the partial file")
 	}
 	if w.Offset == 0 && w.created.Mode != 0 && !w.KeepMode {
 		// Restrict the permissions of the partial file to those of the source, but keep it
@@ -293,7 +293,7 @@ func (w *writer) explainWrite(refusal error) error {
 	}
 	err := w.rewrite(w.user, w.file, w.Offset-1)
 	if isRefusal(err) {
-		return fileserver.StartOver("the server does not resume a partial file")
+		return fileserver.StartOver("server does not support resuming uploads")
 	}
 	return cmp.Or(err, refusal)
 }

@@ -1,5 +1,5 @@
-// Package upload has the arguments and results of the methods of backend.StreamWriter: an [Upload],
-// its [Progress], and the [Answer] or [Failure] with which a call ends.
+// Package upload defines the argument and result types for backend.StreamWriter methods: [Upload],
+// [Progress], [Answer] and [Failure].
 //
 // Package web/httpupload implements these methods for HTTP servers, and package fileserver for SFTP,
 // FTP and WebDAV servers.

@@ -39,5 +39,5 @@ func BackupName(partial string) string { return strings.TrimSuffix(partial, part
 // temporary or its final name.
 func Vanished() error {
 	return errcode.Errorf(errcode.MaybeDuplicate,
-		"the complete file was sent and is not on the server any more; the server may have processed it")
+		"file was fully uploaded but is no longer on the server; the server may have processed it")
 }

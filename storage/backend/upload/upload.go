@@ -167,14 +167,14 @@ func ContentError(err error) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.StoreUnavailable,
 		Reason:  errcode.AtSource,
-		Message: "the content cannot be read",
+		Message: "cannot read upload content",
 		Err:     err,
 	}
 }
 
 // Stopping returns the failure for an upload that must not begin another request.
 func Stopping() *Failure {
-	return &Failure{Err: errcode.Errorf(errcode.ShuttingDown, "this node sends nothing more")}
+	return &Failure{Err: errcode.Errorf(errcode.ShuttingDown, "upload stopped on this node")}
 }
 
 // Crashed is the failure of an upload that has panicked; err is from package panics.
@@ -182,7 +182,7 @@ func Crashed(err error) *Failure {
 	return &Failure{Err: &errcode.Error{
 		Code:    errcode.Internal,
 		Op:      "send",
-		Message: "the upload has crashed",
+		Message: "upload panicked",
 		Err:     err,
 	}}
 }

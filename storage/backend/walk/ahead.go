@@ -34,7 +34,7 @@ const (
 )
 
 // errTooLarge ends the read of a folder that has to wait for its turn.
-var errTooLarge = errors.New("the folder is too large to be read ahead")
+var errTooLarge = errors.New("folder is too large to prefetch")
 
 // ahead reads the folders of a listing before their turn, the nearest first.
 //

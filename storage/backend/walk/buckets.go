@@ -19,9 +19,9 @@ func buckets(ctx context.Context, backends *backend.Resolver, at backend.Locatio
 	lister, lists := b.(backend.BucketLister)
 	switch {
 	case !lists:
-		return Fail(errcode.Errorf(errcode.URLInvalid, "the buckets of %s cannot be listed; name one", at.URL()))
+		return Fail(errcode.Errorf(errcode.URLInvalid, "cannot list buckets of %s; specify a bucket", at.URL()))
 	case opts.Recursive:
-		return Fail(errcode.Errorf(errcode.URLInvalid, "a recursive listing needs a bucket; name one"))
+		return Fail(errcode.Errorf(errcode.URLInvalid, "recursive listing requires a bucket; specify one"))
 	}
 	all, err := lister.ListBuckets(ctx, at)
 	if err != nil {

@@ -52,7 +52,7 @@ func (w *walker) confirmGone(ctx context.Context, dir string, missing error) err
 	}
 	cause, _ := errors.AsType[*errcode.Error](missing)
 	e := errcode.Errorf(errcode.ListFailed,
-		"the folder was listed but cannot be read: %s; check its permissions and that its disk is mounted (a sync can exclude it)", cause.Message)
+		"cannot read listed folder: %s; check its permissions and that its disk is mounted, or exclude it from the sync", cause.Message)
 	e.Status = cause.Status
 	return e
 }

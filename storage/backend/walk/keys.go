@@ -20,7 +20,7 @@ const lookahead = 2000
 type Keys func(ctx context.Context, after string) iter.Seq2[backend.Info, error]
 
 // errUnsorted means that keys were found out of order before any key was yielded.
-var errUnsorted = errors.New("the keys are not sorted")
+var errUnsorted = errors.New("keys are not sorted")
 
 // List implements [backend.Lister] for keys. If the first keys are out of order, all keys are
 // sorted before any is yielded. A later key that is out of order causes the error list.unsorted.
@@ -89,7 +89,7 @@ func (k Keys) stream(ctx context.Context, after string, emit func(backend.Info) 
 		case entry.Path < last && count < lookahead:
 			return errUnsorted
 		case entry.Path < last:
-			return errcode.Errorf(errcode.ListUnsorted, "the server lists %q after %q", entry.Path, last)
+			return errcode.Errorf(errcode.ListUnsorted, "server listed %q after %q", entry.Path, last)
 		}
 		last = entry.Path
 		count++

@@ -46,7 +46,7 @@ func TestLoopOfUnresolvedLinksEnds(t *testing.T) {
 	for _, err := range (Tree{ReadDir: readDir, Links: links}).List(ctx, backend.ListOptions{Recursive: true, FollowLinks: true}) {
 		last = err
 	}
-	if !strings.Contains(fmt.Sprint(last), "seems to have no end") {
+	if !strings.Contains(fmt.Sprint(last), "appears to be infinite") {
 		t.Errorf("after %d folders the listing ends with %v", reads, last)
 	}
 }

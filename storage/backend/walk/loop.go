@@ -24,7 +24,7 @@ func (w *walker) checkLoop(ctx context.Context, f *folder) error {
 	case err != nil && (ctx.Err() != nil || !concernsFolder(err)):
 		return err
 	case err == nil && f.hasSameEntries(deep):
-		return errcode.Errorf(errcode.ListFailed, "the folder contains itself: it is probably a link to a folder above")
+		return errcode.Errorf(errcode.ListFailed, "folder loop detected: probably a symlink to a parent folder")
 	}
 	return nil
 }

@@ -27,12 +27,12 @@ func safePath(path string) bool {
 }
 
 func unsafeName() error {
-	return errcode.Errorf(errcode.ListName, `the name is not listed because it has a misplaced slash, a zero byte, or "." or ".." as an element`)
+	return errcode.Errorf(errcode.ListName, `skipped unsafe name: contains a misplaced slash, a NUL byte, or a "." or ".." element`)
 }
 
 func folderWithContent() error {
-	return errcode.Errorf(errcode.ListName, "the name ends in a slash like a folder, but the object has content; "+
-		"rename or remove it with the console or the tools of the store")
+	return errcode.Errorf(errcode.ListName, "object name ends in a slash, but the object is not empty; "+
+		"rename or remove it with the store's console or tools")
 }
 
 // probePrefix begins the names of the files with which godwit tests a folder.

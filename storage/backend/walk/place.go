@@ -54,7 +54,7 @@ func listPlace(ctx context.Context, backends *backend.Resolver, at backend.Locat
 	}
 	lister, ok := b.(backend.Lister)
 	if !ok {
-		return Fail(errcode.Errorf(errcode.URLScheme, "%s:// URLs cannot be listed", where.Scheme().Name))
+		return Fail(errcode.Errorf(errcode.URLScheme, "cannot list %s:// URLs", where.Scheme().Name))
 	}
 	return func(yield func(backend.Info, error) bool) {
 		var failure error
@@ -105,7 +105,7 @@ func statFile(ctx context.Context, backends *backend.Resolver, at backend.Locati
 	}
 	switch {
 	case errors.Is(err, storage.ErrNotFolder):
-		return file, errcode.Errorf(errcode.SourceMissing, "there is no such file or folder")
+		return file, errcode.Errorf(errcode.SourceMissing, "no such file or folder")
 	case err != nil && (code == errcode.NotFolder || !concernsFolder(err)):
 		return file, err
 	case errcode.IsMissing(failure) && isDenied(err): // the listing has shown only that there is no such folder

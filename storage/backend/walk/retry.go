@@ -79,7 +79,7 @@ func (w *walker) readInTurn(ctx context.Context, dir string, keep func(item) boo
 		Code:       errcode.StatusRetry,
 		Status:     http.StatusForbidden,
 		RetryAfter: quietTime,
-		Message:    "the server now responds with 403 Forbidden to a request that it has served before; it may limit the rate of requests",
+		Message:    "server returned 403 Forbidden for a request that succeeded earlier; it may be rate limiting requests",
 	}
 }
 
@@ -104,7 +104,7 @@ func (w *walker) readNew(ctx context.Context, dir string, keep func(item) bool) 
 	return f, nil
 }
 
-var errReadable = errors.New("the folder can be read")
+var errReadable = errors.New("folder is readable")
 
 // isLockedOut reports whether the server forbids the listed folder, which was readable at first.
 func (w *walker) isLockedOut(ctx context.Context) bool {

@@ -71,7 +71,7 @@ func (s *sorter) add(entry item) error {
 // spill writes the items in memory as a run.
 func (s *sorter) spill() error {
 	if s.end > maxSpill {
-		return errcode.Errorf(errcode.ListFailed, "the folder has too many entries: sorting them needs more than %d GiB", maxSpill>>30)
+		return errcode.Errorf(errcode.ListFailed, "folder has too many entries: sorting requires more than %d GiB", maxSpill>>30)
 	}
 	if s.file == nil {
 		file, err := os.CreateTemp("", "godwit-sort-")
@@ -104,7 +104,7 @@ func (s *sorter) spill() error {
 }
 
 func spillError(err error) error {
-	e := errcode.Errorf(errcode.ListFailed, "a large folder cannot be sorted in a temporary file (%v); set TMPDIR to a folder with free space", err)
+	e := errcode.Errorf(errcode.ListFailed, "failed to sort a large folder in a temporary file (%v); set TMPDIR to a folder with free space", err)
 	e.Err = err
 	return e
 }

@@ -1,7 +1,7 @@
-// Package walk turns server responses into the listings that [backend.Lister] promises: in byte
-// order, in bounded memory, and without unsafe names.
+// Package walk turns server responses into listings that satisfy the [backend.Lister] contract: sorted
+// bytewise, produced in bounded memory, and free of unsafe names.
 //
-// [Tree] is for places that have folders, and [Keys] is for places that have a flat list of keys.
+// Use [Tree] for hierarchical storage and [Keys] for flat key spaces.
 package walk
 
 import (
@@ -28,7 +28,7 @@ const (
 )
 
 // ErrChanged is the cause of an error that may be due to a change of the folder while it was read.
-var ErrChanged = errors.New("the folder has changed")
+var ErrChanged = errors.New("folder changed during listing")
 
 // Tree is a place whose folders are read one by one.
 type Tree struct {
@@ -162,8 +162,8 @@ func (w *walker) countFailure() error {
 		return nil
 	}
 	return errcode.Errorf(errcode.ListFailed,
-		"the tree seems to have no end: more than %d folders that are over %d levels deep cannot be read; "+
-			"exclude the links that form a loop, or the folders that the server generates, below %q",
+		"folder tree appears to be infinite: more than %d folders are over %d levels deep; "+
+			"exclude symlink loops or server-generated folders below %q",
 		maxDeepFailures, deepLevel, w.open[1].path)
 }
 
@@ -177,7 +177,7 @@ func concernsFolder(err error) bool {
 // enter reads a folder, unless it is too deep or part of a loop.
 func (w *walker) enter(ctx context.Context, dir string) (*folder, error) {
 	if len(w.open) > maxDepth {
-		return nil, errcode.Errorf(errcode.ListFailed, "the folder is more than %d levels deep", maxDepth)
+		return nil, errcode.Errorf(errcode.ListFailed, "folder is more than %d levels deep", maxDepth)
 	}
 	f, failed := w.ahead.take(dir, w.room())
 	if f == nil {
@@ -234,7 +234,7 @@ func (w *walker) readOnce(ctx context.Context, f *folder, keep func(item) bool, 
 			return err
 		}
 		if info.Path == "" {
-			return errcode.Errorf(errcode.ListFailed, "the server reports an entry without a name")
+			return errcode.Errorf(errcode.ListFailed, "server listed an entry without a name")
 		}
 		if !w.ReportsLinks {
 			text = fmt.Appendf(text[:0], "%s/%t/%d/%d", info.Path, info.Dir, info.Size, info.ModTime.Unix())
@@ -275,7 +275,7 @@ func proceed() error { return nil }
 
 // interrupted returns the error for a listing whose context has ended.
 func interrupted(ctx context.Context) error {
-	return &errcode.Error{Code: errcode.ListFailed, Message: "the listing was interrupted", Err: ctx.Err()}
+	return &errcode.Error{Code: errcode.ListFailed, Message: "listing was interrupted", Err: ctx.Err()}
 }
 
 // Fail returns a listing that consists of an error.

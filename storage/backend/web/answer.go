@@ -35,21 +35,21 @@ func judge(req *backend.Request, a *answer) (*backend.Response, *errcode.Error) 
 	part := a.status == http.StatusPartialContent
 	if mediaType, _, _ := strings.Cut(a.header.Get("Content-Type"), ";"); (part || a.ranged) && strings.EqualFold(
 		strings.TrimSpace(mediaType), "multipart/byteranges") {
-		return nil, badRange("the server sent several ranges, but one was requested")
+		return nil, badRange("server sent multiple ranges, expected one")
 	}
 	cr, e := rangeOf(a)
 	switch {
 	case e != nil && a.ranged:
 		return nil, e
 	case e != nil && part && len(a.header["Content-Range"]) > 0:
-		return nil, badRange("the server sent a range, but the whole file was requested")
+		return nil, badRange("server sent a range, expected the whole file")
 	case e != nil, cr == nil:
 		return judgeWhole(req, a)
 	case cr.whole() && (!a.ranged || !part || req.Offset > 0):
 		a.length = cr.length() // the body may have none of its own
 		return judgeWhole(req, a)
 	case !a.ranged:
-		return nil, badRange("the server sent a range, but the whole file was requested")
+		return nil, badRange("server sent a range, expected the whole file")
 	}
 	return judgePart(req, a, *cr)
 }
@@ -62,18 +62,18 @@ func rangeOf(a *answer) (*contentRange, *errcode.Error) {
 		return nil, nil
 	}
 	if len(values) != 1 {
-		return nil, badRange(fmt.Sprintf("the response has %d Content-Range headers", len(values)))
+		return nil, badRange(fmt.Sprintf("response has %d Content-Range headers", len(values)))
 	}
 	cr, ok := parseContentRange(values[0])
 	switch {
 	case !ok || cr.First < 0:
-		return nil, badRange("the response has an invalid Content-Range")
+		return nil, badRange("response has an invalid Content-Range")
 	case a.length >= 0 && a.length != cr.length():
-		return nil, badRange("Content-Length and Content-Range contradict each other")
+		return nil, badRange("Content-Length does not match Content-Range")
 	case a.length < 0 && (a.status != http.StatusPartialContent || encodingOf(a.header) != ""):
 		// The body may be the whole content, or may have been encoded in transit so that the range
 		// refers to different bytes.
-		return nil, badRange("the response has no length")
+		return nil, badRange("response has no length")
 	}
 	return &cr, nil
 }
@@ -97,7 +97,7 @@ func judgeWhole(req *backend.Request, a *answer) (*backend.Response, *errcode.Er
 		return nil, e
 	}
 	if req.Size >= 0 && r.Size >= 0 && req.Size != r.Size {
-		return nil, backend.Changed(fmt.Sprintf("it has %d bytes, not %d", r.Size, req.Size))
+		return nil, backend.Changed(fmt.Sprintf("size is %d bytes, expected %d", r.Size, req.Size))
 	}
 	return r, nil
 }
@@ -112,7 +112,7 @@ func judgePart(req *backend.Request, a *answer, cr contentRange) (*backend.Respo
 		return nil, e
 	}
 	if backend.LacksVersion(req.Validator, r.Validator) && !a.conditional {
-		e := badRange("the response has no ETag or Last-Modified to identify the version of the file")
+		e := badRange("response has no ETag or Last-Modified to identify the file version")
 		e.Err = errUnlabeled
 		return nil, e
 	}
@@ -121,12 +121,12 @@ func judgePart(req *backend.Request, a *answer, cr contentRange) (*backend.Respo
 	}
 	switch {
 	case cr.First != req.Offset:
-		return nil, badRange(fmt.Sprintf("the response starts at byte %d, not %d", cr.First, req.Offset))
+		return nil, badRange(fmt.Sprintf("response starts at byte %d, expected %d", cr.First, req.Offset))
 	case req.Length >= 0 && cr.length() > req.Length:
-		return nil, badRange(fmt.Sprintf("the response has %d bytes, but %d were requested", cr.length(), req.Length))
+		return nil, badRange(fmt.Sprintf("response has %d bytes, expected %d", cr.length(), req.Length))
 	case cr.Total < 0 && req.Size < 0:
 		// Without the total size, it is unknown whether more bytes follow this range.
-		return nil, badRange("the response does not state the size of the file")
+		return nil, badRange("response does not include the file size")
 	}
 	r.Offset = cr.First
 	r.Length = cr.length()
@@ -146,9 +146,9 @@ func checkTotal(req *backend.Request, cr contentRange) *errcode.Error {
 	if req.Size < 0 || total == req.Size || (cr.Total < 0 && total < req.Size) {
 		return nil
 	}
-	text := fmt.Sprintf("it has %d bytes, not %d", total, req.Size)
+	text := fmt.Sprintf("size is %d bytes, expected %d", total, req.Size)
 	if req.Validator.ETag != "" && req.Validator.Strong() {
-		return badRange("the response contradicts an earlier one: " + text)
+		return badRange("response is inconsistent with an earlier one: " + text)
 	}
 	return backend.Changed(text)
 }

@@ -89,7 +89,7 @@ func (s *rangeSeries) next() error {
 	_ = s.body.Close() // it was read to its end
 	s.body = r.Body
 	if r.Offset != s.offset {
-		return errcode.Errorf(errcode.RangeIgnored, "the server ignores the range request and sends the whole file")
+		return errcode.Errorf(errcode.RangeIgnored, "server ignored the range request and sent the whole file")
 	}
 	return nil
 }

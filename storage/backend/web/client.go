@@ -120,7 +120,7 @@ func begin(req *backend.Request) (hop, *errcode.Error) {
 			Code:    errcode.Internal,
 			Op:      "open",
 			Subject: u.Host,
-			Message: "an impossible range was asked for",
+			Message: "invalid range requested",
 		}
 	}
 	req.Whole = req.Whole || req.Method != http.MethodGet
@@ -163,14 +163,14 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 			r, e := c.accept(req, &h, x, resourceOf(h.requested, h.url))
 			if e != nil && errcode.IsMissing(e) && x.Resent() && h.method == http.MethodGet {
 				// The first request may have taken a file that the server delivers only once.
-				e = network.OpenError(errcode.Errorf(errcode.Reset, "the connection was lost, and the repeated request has found no file"), h.url)
+				e = network.OpenError(errcode.Errorf(errcode.Reset, "connection lost, and the file was not found on retry"), h.url)
 			}
 			return c.orEarlierMirror(ctx, req, h, r, e)
 		}
 		x.Discard()
 		if h.redirects >= c.config.MaxRedirects {
 			return nil, network.OpenError(errcode.Errorf(errcode.RedirectMany,
-				"the server redirected more than %d times", max(c.config.MaxRedirects, 0)), h.url)
+				"stopped after %d redirects", max(c.config.MaxRedirects, 0)), h.url)
 		}
 		h.linked = cmp.Or(linkedChecksum(x.Response.Header), h.linked)
 		next, e := h.next(status, x.Response.Header["Location"])
@@ -241,7 +241,7 @@ func (c *Client) sendOnce(ctx context.Context, req *backend.Request, h *hop, aut
 	r, err := http.NewRequestWithContext(x.Context, h.method, h.url.String()+h.typeCode, http.NoBody)
 	if err != nil {
 		x.Cancel(nil)
-		return nil, errcode.Errorf(errcode.URLInvalid, "the request cannot be made")
+		return nil, errcode.Errorf(errcode.URLInvalid, "cannot create request")
 	}
 	if err := x.Enter(h.url); err != nil {
 		x.Cancel(nil)

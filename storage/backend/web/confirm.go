@@ -57,12 +57,12 @@ func (c *Client) confirmEnd(ctx context.Context, req backend.Request, first hop,
 		case endIsWhole:
 			return io.EOF
 		case endIsCut:
-			return errcode.Errorf(errcode.Reset, "the connection was lost after %d bytes of a response without a length", b.content.size)
+			return errcode.Errorf(errcode.Reset, "connection lost after %d bytes of a response of unknown length", b.content.size)
 		default:
 		}
 		unconfirmed := errcode.Errorf(errcode.Protocol,
-			"the file may be incomplete, because the server sends no length and closes the connection without TLS close_notify; "+
-				"download it with 'godwit get --checksum', or ask the operator to have the server send a length")
+			"file may be incomplete: server sent no length and closed the connection without TLS close_notify; "+
+				"download it with 'godwit get --checksum', or ask the server's operator to send Content-Length")
 		if !req.AcceptUnconfirmed {
 			return unconfirmed
 		}

@@ -61,7 +61,7 @@ func (c *Client) decode(ctx context.Context, req backend.Request, first hop, r *
 			Code:    errcode.Encoded,
 			Op:      "open",
 			Subject: first.url.Host,
-			Message: "the server sends the file only with Content-Encoding " + extra + ", which godwit cannot decode",
+			Message: "server sends the file only with Content-Encoding " + extra + ", which is not supported",
 		}
 	case r.Length != r.Size && !req.Whole:
 		_ = r.Body.Close() // a part cannot be decoded
@@ -173,7 +173,7 @@ func (b *gzipBody) Read(p []byte) (n int, err error) {
 	if _, coded := errors.AsType[*errcode.Error](err); coded || err == nil || errors.Is(err, io.EOF) {
 		return n, err
 	}
-	return n, errcode.Errorf(errcode.Reset, "the compressed response is damaged or cut off")
+	return n, errcode.Errorf(errcode.Reset, "compressed response is corrupt or truncated")
 }
 
 // gunzip returns the decompressed body, or the body itself if it does not begin like gzip.

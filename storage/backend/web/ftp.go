@@ -21,9 +21,9 @@ func (c *Client) openFTP(ctx context.Context, req backend.Request, h hop, resour
 	var e *errcode.Error
 	switch {
 	case c.FTP == nil:
-		e = errcode.Errorf(errcode.RedirectScheme, "the server redirects to FTP, which only http:// and https:// URLs may do")
+		e = errcode.Errorf(errcode.RedirectScheme, "redirects to FTP are allowed only from http:// and https:// URLs")
 	case h.method != http.MethodGet && h.method != http.MethodHead:
-		e = errcode.Errorf(errcode.RedirectScheme, "the server redirects a %s request to FTP", h.method)
+		e = errcode.Errorf(errcode.RedirectScheme, "cannot redirect a %s request to FTP", h.method)
 	default:
 		e = backend.CheckVersion(content.Validator{Resource: req.Validator.Resource}, content.Validator{Resource: resource})
 	}

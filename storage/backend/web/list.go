@@ -25,7 +25,7 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 		return walk.Fail(e)
 	}
 	if signed, ok := sasurl.Parse(at.URL()); ok && !signed.OneBlob { // Azure would report a missing blob
-		return walk.Fail(errcode.Errorf(errcode.ListFailed, "listing a SAS URL needs a remote; %s", signed.Advice()))
+		return walk.Fail(errcode.Errorf(errcode.ListFailed, "listing a SAS URL requires a remote; %s", signed.Advice()))
 	}
 	if !slices.ContainsFunc(at.Headers, func(h place.Header) bool { return strings.EqualFold(h.Name, acceptIndex.Name) }) {
 		at.Headers = append(slices.Clip(at.Headers), acceptIndex)
@@ -66,7 +66,7 @@ func (c *Client) readIndex(ctx context.Context, req backend.Request, dir string,
 		// Accept a redirect only if its path ends in the same folders, as the path on a mirror does.
 		// Any other redirect does not lead to this folder's index.
 		if !strings.HasSuffix(page.Folder.Path, "/"+dir) {
-			return "", errcode.Errorf(errcode.ListFailed, "the server redirects to %s, which is not the index of this folder", page.Shown.ActualURL)
+			return "", errcode.Errorf(errcode.ListFailed, "server redirected to %s, which is not this folder's index", page.Shown.ActualURL)
 		}
 		at := autoindex.Source{
 			URL:       page.URL,

@@ -67,27 +67,27 @@ func (c *Client) explainLogin(h *hop, e *errcode.Error) {
 	}
 	server := h.origin()
 	if h.redirects > 0 {
-		server += ", the target of a redirect,"
+		server += " (redirect target)"
 	}
 	var cause, advice string
 	switch {
 	case !sent:
-		cause = "was sent no login, because a password or token goes only to the server that it was given for"
+		cause = "was sent no credentials: a password or token is sent only to the server it was given for"
 		advice = fmt.Sprintf("add \"machine %s login NAME password PASSWORD\" to ~/.netrc", h.url.Hostname())
 		if c.config.Login == nil {
-			advice += " and run the command without --server, because a service ignores its caller's ~/.netrc"
+			advice += " and run the command without --server (a service ignores your ~/.netrc)"
 		}
 		if h.redirects == 0 { // the user does not choose the URL of a redirect
-			advice += ", or pass a login together with a URL of that server"
+			advice += ", or pass credentials with a URL on that server"
 		}
 	case h.login != "" && strings.HasSuffix(h.login, ":"+password):
-		cause = "has refused the login that the redirect contains"
-		advice = "ask for a new link"
+		cause = "rejected the credentials in the redirect URL"
+		advice = "request a new URL"
 	case forbidden: // this may concern only one file, so the password is still sent for the others
-		cause = "was sent its login from ~/.netrc"
-		advice = "check the entry for " + h.url.Hostname() + ", and that the account may read this file"
+		cause = "was sent credentials from ~/.netrc"
+		advice = "check the entry for " + h.url.Hostname() + ", and that the account can read this file"
 	default:
-		cause = "has refused its login from ~/.netrc"
+		cause = "rejected the credentials from ~/.netrc"
 		advice = "correct the entry for " + h.url.Hostname()
 	}
 	e.Message = fmt.Sprintf("%s: %s %s; %s", errcode.WithoutAdvice(e.Message), server, cause, advice)

@@ -39,13 +39,13 @@ func TestLoginAtAnotherServer(t *testing.T) {
 		logins         int32
 		want           string
 	}{
-		"stored":            {stored: "sesame", logins: 1, want: ", the target of a redirect, has refused its login from ~/.netrc"},
-		"stored and given":  {stored: "sesame", given: place.LoginHeader("eve:other"), logins: 1, want: ", the target of a redirect, has refused its login"},
-		"in the redirect":   {linked: "bob:sesame@", logins: 1, want: ", the target of a redirect, has refused the login that the redirect contains"},
-		"password withheld": {given: place.LoginHeader("bob:sesame"), want: ", the target of a redirect, was sent no login"},
-		"token withheld":    {given: token, want: ", the target of a redirect, was sent no login"},
-		"mirror":            {stored: "sesame", mirror: true, logins: 1, want: " has refused its login from ~/.netrc"},
-		"mirror with token": {given: token, mirror: true, want: " was sent no login"},
+		"stored":            {stored: "sesame", logins: 1, want: " (redirect target) rejected the credentials from ~/.netrc"},
+		"stored and given":  {stored: "sesame", given: place.LoginHeader("eve:other"), logins: 1, want: " (redirect target) rejected the credentials from"},
+		"in the redirect":   {linked: "bob:sesame@", logins: 1, want: " (redirect target) rejected the credentials in the redirect URL"},
+		"password withheld": {given: place.LoginHeader("bob:sesame"), want: " (redirect target) was sent no credentials"},
+		"token withheld":    {given: token, want: " (redirect target) was sent no credentials"},
+		"mirror":            {stored: "sesame", mirror: true, logins: 1, want: " rejected the credentials from ~/.netrc"},
+		"mirror with token": {given: token, mirror: true, want: " was sent no credentials"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var logins atomic.Int32
@@ -97,7 +97,7 @@ func TestForbiddenLoginIsNamed(t *testing.T) {
 	for password, want := range map[string]bool{"sesame": true, "": false} {
 		_, _, err := fetch(t, newClient(t, nil, storedLogin(password)), first(archive+"/f"))
 		message := backend.AsError(err).Message
-		if strings.Contains(message, login+", the target of a redirect, was sent") != want {
+		if strings.Contains(message, login+" (redirect target) was sent") != want {
 			t.Errorf("with the password %q: got %q", password, message)
 		}
 	}
@@ -106,7 +106,7 @@ func TestForbiddenLoginIsNamed(t *testing.T) {
 func TestServiceSaysThatItIgnoresNetrc(t *testing.T) {
 	archive, _ := redirectToLogin(t, http.StatusUnauthorized)
 	_, _, err := fetch(t, newClient(t, nil), first(archive+"/f"))
-	if message := backend.AsError(err).Message; !strings.HasSuffix(message, "a service ignores its caller's ~/.netrc") {
+	if message := backend.AsError(err).Message; !strings.HasSuffix(message, "(a service ignores your ~/.netrc)") {
 		t.Errorf("got %q", message)
 	}
 }

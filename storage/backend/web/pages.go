@@ -54,21 +54,21 @@ func (c *Client) ReadPages(ctx context.Context, req backend.Request, read func(L
 		target, e := network.ResolveLocation(page.URL, next)
 		if e != nil || !network.SameOrigin(target, page.Folder) {
 			return errcode.Errorf(errcode.ListFailed,
-				"the link to the next page of the listing does not lead to the same server; use the server's own name in the URL, or let its proxy rewrite the link")
+				"next page link points to a different server; use the server's own host name in the URL, or configure its proxy to rewrite the link")
 		}
 		req.URL = target.String()
 		if seen[req.URL] {
-			return errcode.Errorf(errcode.ListFailed, "the server repeats a page of the listing")
+			return errcode.Errorf(errcode.ListFailed, "server returned the same listing page twice")
 		}
 	}
-	return errcode.Errorf(errcode.ListFailed, "the listing of the folder has more than %d pages", maxPages)
+	return errcode.Errorf(errcode.ListFailed, "folder listing has more than %d pages", maxPages)
 }
 
 // consume passes the page to read, closes it, and returns the link to the next page.
 func (r *ListResponse) consume(read func(ListResponse) (string, error)) (next string, err error) {
 	defer r.Body.Close()
 	if r.URL, err = url.Parse(r.Shown.ActualURL); err != nil {
-		return "", errcode.Errorf(errcode.ListFailed, "the server redirects to a URL that cannot be parsed")
+		return "", errcode.Errorf(errcode.ListFailed, "server redirected to an invalid URL")
 	}
 	r.URL.RawQuery = ""
 	r.Folder = cmp.Or(r.Folder, r.URL)
@@ -82,5 +82,5 @@ func PageError(number int, e *errcode.Error) *errcode.Error {
 	if number == 1 || e.Code.Retryable() {
 		return e
 	}
-	return errcode.Errorf(errcode.ListFailed, "page %d of the listing cannot be read: %s", number, e.Message)
+	return errcode.Errorf(errcode.ListFailed, "cannot read listing page %d: %s", number, e.Message)
 }

@@ -66,14 +66,14 @@ func leadsOn(status int, h http.Header) bool {
 // next is the hop that a redirect asks for.
 func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 	if len(locations) == 0 || locations[0] == "" {
-		return hop{}, errcode.Errorf(errcode.RedirectBad, "the redirect has no Location header")
+		return hop{}, errcode.Errorf(errcode.RedirectBad, "redirect has no Location header")
 	}
 	target, login, e := network.FollowLocation(h.url, locations[0])
 	if e != nil {
 		return hop{}, e
 	}
 	if network.LosesTLS(h.url, target) && !h.unprotected {
-		return hop{}, errcode.Errorf(errcode.Downgrade, "the server redirects from https to %s, where anybody on the way can change the content",
+		return hop{}, errcode.Errorf(errcode.Downgrade, "insecure redirect from https to %s: content could be modified in transit",
 			place.RedactURL(target.String()))
 	}
 	n := h
@@ -90,7 +90,7 @@ func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 		n.size = 0
 	}
 	if n.body != nil && !n.trusted {
-		return hop{}, errcode.Errorf(errcode.RedirectBody, "the request's body would go to another origin")
+		return hop{}, errcode.Errorf(errcode.RedirectBody, "cannot redirect a request body to a different origin")
 	}
 	return n, nil
 }

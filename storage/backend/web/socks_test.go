@@ -283,7 +283,7 @@ func TestSocksRefusals(t *testing.T) {
 			client := newClient(t, nil, nobody(t), func(config *network.Config) { config.Network.Proxy = s.url(c.userinfo).String() })
 			_, _, err := fetch(t, client, first("http://name.example/f?CANARY"))
 			if final, ok := map[byte]errcode.Code{0: errcode.ProxyAuth, 2: errcode.Network}[s.reply]; ok && (s.user != "" || s.reply != 0) {
-				if code(err) != final || !strings.Contains(err.Error(), "the proxy "+s.addr) {
+				if code(err) != final || !strings.Contains(err.Error(), "proxy "+s.addr) {
 					t.Errorf("error %v, want the code %s and the name of the proxy", err, final)
 				}
 			} else if !code(err).Retryable() || code(err) == errcode.Internal {

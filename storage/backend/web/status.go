@@ -23,16 +23,16 @@ func hasContent(status int) bool {
 }
 
 // errEmpty is the cause of the error when a range is refused because the content is empty.
-var errEmpty = errors.New("the content is empty")
+var errEmpty = errors.New("content is empty")
 
 // refused returns the error for a response that delivers no content for a request.
 func refused(req *backend.Request, a *answer) *errcode.Error {
 	e := network.StatusError(a.status, a.header, a.now)
 	if a.status == http.StatusRequestedRangeNotSatisfiable {
 		e.Code = errcode.Range
-		e.Message = fmt.Sprintf("the server has nothing at byte %d", req.Offset)
+		e.Message = fmt.Sprintf("server has no data at byte %d", req.Offset)
 		if r, ok := parseContentRange(a.header.Get("Content-Range")); ok && r.Total >= 0 {
-			e.Message += fmt.Sprintf(": it has %d bytes", r.Total)
+			e.Message += fmt.Sprintf(": file size is %d bytes", r.Total)
 			if r.Total == 0 {
 				e.Err = errEmpty
 			}
@@ -47,6 +47,6 @@ func refused(req *backend.Request, a *answer) *errcode.Error {
 // explainSAS adds the remedy to the error for a SAS URL that names a container or has a wildcard.
 func explainSAS(url string, e *errcode.Error) {
 	if signed, ok := sasurl.Parse(url); ok && (signed.Path == "" || strings.Contains(signed.Path, "*")) {
-		e.Message += "; for several blobs, " + signed.Advice()
+		e.Message += "; for multiple blobs, " + signed.Advice()
 	}
 }

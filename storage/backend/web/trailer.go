@@ -88,8 +88,8 @@ func (b *trailedBody) compare() *errcode.Error {
 		}
 		want := hex.EncodeToString(sums[algorithm])
 		if found := cmp.Or(d.Sums()); len(want) == len(found) && want != found {
-			return errcode.Errorf(errcode.Mismatch, "%s mismatch: the server reports %s after the content, but the data has %s; "+
-				"retry, or if the server is wrong, pass the right checksum, which takes precedence", algorithm, want, found)
+			return errcode.Errorf(errcode.Mismatch, "%s mismatch: server reported %s in the trailer, but the data has %s; "+
+				"retry, or pass the correct checksum to override the server's", algorithm, want, found)
 		}
 	}
 	return nil

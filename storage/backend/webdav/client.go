@@ -1,7 +1,7 @@
-// Package webdav is the backend of WebDAV servers (RFC 4918), for webdav:// and webdavs:// URLs.
+// Package webdav implements the WebDAV backend (RFC 4918) for webdav:// and webdavs:// URLs.
 //
-// Content is read as from any web server. It is written to a temporary file, which is then renamed
-// with MOVE, except where that would lose the shares of a file. No locks are used.
+// Downloads use plain HTTP. Uploads go to a temporary file that is then renamed with MOVE, unless
+// that would drop the file's sharing settings. WebDAV locks are not used.
 package webdav
 
 import (

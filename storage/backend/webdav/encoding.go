@@ -35,7 +35,7 @@ func newDecoder(r io.Reader) (*xml.Decoder, error) {
 		case "windows-1252":
 			return charmap.Windows1252.NewDecoder().Reader(rest), nil
 		}
-		return nil, errors.New("the encoding is not supported; have the server send UTF-8")
+		return nil, errors.New("unsupported encoding; configure the server to send UTF-8")
 	}
 	return decoder, nil
 }

@@ -66,11 +66,11 @@ func parseMultistatus(body io.Reader, each visitor) error {
 		case xml.StartElement:
 			switch {
 			case !open && (closed || token.Name != xml.Name{Space: "DAV:", Local: "multistatus"}):
-				err = errors.New("the root element is not multistatus")
+				err = errors.New("root element is not multistatus")
 			case !open:
 				open = true
 			case token.Name.Local == "error":
-				err = errors.New("it has an error in place of an entry")
+				err = errors.New("found an error instead of an entry")
 			case token.Name.Local != "response":
 				err = decoder.Skip()
 			default:
@@ -91,13 +91,13 @@ func parseMultistatus(body io.Reader, each visitor) error {
 			closed = true
 		case xml.CharData:
 			if len(bytes.Trim(token, " \t\r\n\ufeff")) > 0 {
-				err = errors.New("there is text outside of its elements, perhaps an error message")
+				err = errors.New("unexpected text outside XML elements, possibly an error message")
 			}
 		}
 		switch {
 		case err == nil:
 		case limited.N == 0:
-			return unreadable(fmt.Errorf("it continues for more than %d MiB without a complete entry", maxElement>>20))
+			return unreadable(fmt.Errorf("more than %d MiB without a complete entry", maxElement>>20))
 		case errors.Is(err, io.EOF) && closed:
 			return nil
 		default:
@@ -113,9 +113,9 @@ func unreadable(err error) *errcode.Error {
 		return e
 	}
 	if errors.Is(err, io.EOF) {
-		err = errors.New("it describes nothing")
+		err = errors.New("response has no entries")
 	}
-	return errcode.Errorf(errcode.ListFailed, "the response to PROPFIND cannot be read: %v", err)
+	return errcode.Errorf(errcode.ListFailed, "invalid PROPFIND response: %v", err)
 }
 
 // href returns the first name of the resource, or "" if it has none.

@@ -74,7 +74,7 @@ func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth 
 }
 
 func notWebDAV(status int) *errcode.Error {
-	e := errcode.Errorf(errcode.Status, "the server responds to PROPFIND with status %d, so there is no WebDAV at this path", status)
+	e := errcode.Errorf(errcode.Status, "WebDAV is not available at this path: PROPFIND returned status %d", status)
 	e.Status = status
 	return e
 }
@@ -121,7 +121,7 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 		err := c.propfind(ctx, folder, folder.URL(), "1", func(requested string, r *resource) (isEntry bool, err error) {
 			resources++
 			if !strings.HasSuffix(path.Clean(requested)+"/", "/"+dir) && dir != "" {
-				return false, errcode.Errorf(errcode.ListFailed, "the server redirects to another folder")
+				return false, errcode.Errorf(errcode.ListFailed, "server redirected to a different folder")
 			}
 			err = addMember(requested, r, func(entry backend.Info) error {
 				isEntry = true
@@ -133,7 +133,7 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 		if dir != "" && resources <= 1 && errcode.Has(err, errcode.Reset) && c.isFolder(ctx, folder, folder.URL()) {
 			return &errcode.Error{
 				Code:    errcode.ListFailed,
-				Message: "the server breaks off the listing of this folder; check that the server may read it (a sync can exclude it)",
+				Message: "server aborted the folder listing; check that the server can read the folder, or exclude it from the sync",
 				Err:     walk.ErrChanged, // a connection may also break by chance, so the folder is read again
 			}
 		}
@@ -151,20 +151,20 @@ func addMember(folder string, r *resource, add func(backend.Info) error) error {
 	// Some servers ignore case, and report names as they are stored.
 	switch folder = path.Clean(folder); {
 	case len(r.Hrefs) != 1:
-		return errcode.Errorf(errcode.ListFailed, "the server lists an entry with %d names", len(r.Hrefs))
+		return errcode.Errorf(errcode.ListFailed, "server listed an entry with %d names", len(r.Hrefs))
 	case strings.EqualFold(path.Join(parent, name), folder) && !strings.EqualFold(parent, folder), name == "":
 		if e != nil { // 507 says that the listing is truncated
-			return errcode.Errorf(errcode.ListFailed, "the listing is incomplete: %s", e.Message)
+			return errcode.Errorf(errcode.ListFailed, "incomplete listing: %s", e.Message)
 		}
 		if !info.Dir {
-			return errcode.Errorf(errcode.NotFolder, "the URL names a file, not a folder")
+			return errcode.Errorf(errcode.NotFolder, "URL refers to a file, not a folder")
 		}
 		return nil
 	case !strings.EqualFold(parent, folder):
-		return errcode.Errorf(errcode.ListFailed, "the server lists entries of another folder; a proxy in front of it must not change paths")
+		return errcode.Errorf(errcode.ListFailed, "server listed entries from a different folder; check that no proxy rewrites paths")
 	case e != nil:
 		failure := errcode.Errorf(errcode.ListFailed,
-			"the server lists the entry %q but does not describe it: %s; check the entry on the server", name, e.Message)
+			"server listed %q without properties: %s; check the entry on the server", name, e.Message)
 		if isMissing(e) { // if it was just removed, the next listing lacks it
 			failure.Err = walk.ErrChanged
 		}

@@ -51,7 +51,7 @@ func (c *uploadConn) move(from, to backend.Location, overwrite fileserver.Overwr
 	e := c.Explain(err).Err
 	// Apache responds with 500 if a folder is missing or protected.
 	if e.Status == http.StatusInternalServerError || (e.Status != 0 && e.Code.Class() != errcode.Transient) {
-		return errcode.Errorf(errcode.Status, "the server refuses to rename the file (status %d)", e.Status)
+		return errcode.Errorf(errcode.Status, "failed to rename file (status %d)", e.Status)
 	}
 	return e
 }

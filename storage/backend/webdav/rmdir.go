@@ -39,7 +39,7 @@ func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 	}
 	listed, err := c.listsProbe(ctx, at)
 	if err == nil && !listed {
-		err = errcode.Errorf(errcode.ListHidden, "the server does not list names that begin with a dot, so the folder may still have such files, and stays")
+		err = errcode.Errorf(errcode.ListHidden, "folder not removed: it may contain dot files, which the server does not list")
 	}
 	if err == nil {
 		err = c.deleteWithProbe(ctx, at)
@@ -83,7 +83,7 @@ func (c *Client) listsProbe(ctx context.Context, folder backend.Location) (liste
 	err := c.propfind(ctx, folder, folder.URL(), "1", func(requested string, r *resource) (isEntry bool, err error) {
 		err = addMember(requested, r, func(info backend.Info) error {
 			if info.Path != probeName {
-				return errcode.Errorf(errcode.DestExists, "the folder is not empty")
+				return errcode.Errorf(errcode.DestExists, "folder is not empty")
 			}
 			listed = true
 			isEntry = true

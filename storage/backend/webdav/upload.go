@@ -249,7 +249,7 @@ func (c *uploadConn) makeFolder(url string) error {
 	case err != nil, there.Dir:
 		return err
 	case there.Exists:
-		return errcode.Errorf(errcode.Status, "a part of the path is a file, not a folder")
+		return errcode.Errorf(errcode.Status, "a path component is a file, not a folder")
 	}
 	if err := c.makeParent(url); err != nil {
 		return err
@@ -322,7 +322,7 @@ func (c *uploadConn) renameOnce(from, to string, overwrite fileserver.Overwrite)
 	case r.Status == http.StatusPreconditionFailed && overwrite == fileserver.OverwriteNever:
 		return fileserver.Exists()
 	}
-	return requestError{refused(r, "give the temporary file its final name")}
+	return requestError{refused(r, "rename the temporary file")}
 }
 
 func (c *uploadConn) Remove(url string) error {

@@ -1,11 +1,11 @@
-// Package webtest provides servers that misbehave on demand: an [Origin] to download from, and a
+// Package webtest provides HTTP servers with fault injection: an [Origin] to download from and a
 // [Sink] to upload to.
 //
-// The origin serves content that is computed, never stored. Every byte is a function of (seed,
-// generation, offset), so any downloaded file can be verified, and a mix of two generations or a
-// shifted range is identified exactly. The origin listens on a real loopback socket, keeps a ledger
-// of what it served to whom, and lets a test change its [Behavior] while transfers run. The sink
-// records the content uploaded to each path, and injects a [SinkFault] into requests.
+// The origin generates its content on the fly. Every byte is a function of (seed, generation,
+// offset), so tests can verify any download and pinpoint mixed generations or shifted ranges. The
+// origin listens on a real loopback socket, records what it served to each client in a ledger, and
+// lets tests change its [Behavior] while transfers run. The sink records the content uploaded to
+// each path and can inject a [SinkFault] into requests.
 //
-// Neither server decides whether a client behaved correctly; tests check the ledger.
+// Neither server validates client behavior; tests do that by inspecting the ledger.
 package webtest

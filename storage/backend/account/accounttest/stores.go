@@ -1,4 +1,4 @@
-// Package accounttest gives the fakes of all stores with a provider one interface, for tests that are the same for each.
+// Package accounttest wraps the fake object stores in a common interface, so that one test can cover every account provider.
 package accounttest
 
 import (

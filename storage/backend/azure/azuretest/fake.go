@@ -1,4 +1,4 @@
-// Package azuretest has servers for tests of Azure Blob Storage: a strict fake, and Microsoft's emulator Azurite.
+// Package azuretest provides Azure Blob Storage servers for tests: a strict fake and Microsoft's Azurite emulator.
 package azuretest
 
 import (

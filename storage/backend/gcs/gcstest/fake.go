@@ -1,6 +1,6 @@
-// Package gcstest has a strict fake of Google Cloud Storage. Unlike fake-gcs-server, it obeys every condition,
-// checks checksums, resumes uploads as the service documents, and verifies credentials. It starts no goroutine and
-// holds no lock during I/O, so it also works in virtual time.
+// Package gcstest provides a strict fake of Google Cloud Storage. Unlike fake-gcs-server, it enforces all preconditions,
+// verifies checksums and credentials, and implements resumable uploads as documented. It starts no goroutines and
+// holds no locks during I/O, so it also works in virtual time.
 package gcstest
 
 import (

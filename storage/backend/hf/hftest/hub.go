@@ -1,5 +1,5 @@
-// Package hftest is a Hugging Face hub with a CDN, for tests. It follows the requests, headers and
-// error codes that the hub's Python client and its documentation describe.
+// Package hftest provides a fake Hugging Face Hub and CDN for tests. Its requests, headers and error
+// codes follow the hub's documentation and Python client.
 package hftest
 
 import (

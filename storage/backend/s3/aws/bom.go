@@ -56,7 +56,7 @@ func (p profile) keys() sdk.Credentials {
 // keysDespiteBOM returns the keys of the profile. Any other kind of credentials needs the SDK.
 func (p profile) keysDespiteBOM(path string) (sdk.CredentialsProvider, error) {
 	if p.hasProvider() {
-		return nil, fmt.Errorf("%s begins with a byte order mark; save it as UTF-8 without one", path)
+		return nil, fmt.Errorf("%s starts with a byte order mark; save it as UTF-8 without a BOM", path)
 	}
 	return staticProvider(p.keys()), nil
 }

@@ -212,10 +212,10 @@ func describe(err error) error {
 	message := strings.ReplaceAll(strings.Join(strings.Fields(err.Error()), " "), "failed to refresh cached credentials, ", "")
 	// The SDK quotes the output, which may contain keys.
 	if strings.Contains(message, "parse failed of process output") {
-		return &CredentialsError{Message: "the output of credential_process is not valid JSON"}
+		return &CredentialsError{Message: "credential_process output is not valid JSON"}
 	}
 	if errcode.Has(err, errcode.ProxyAuth) || network.IsSocksRefusal(err) || statusOf(err) == http.StatusProxyAuthRequired {
-		return &CredentialsError{Message: "a proxy refuses its login: " + message, ProxyRefused: true}
+		return &CredentialsError{Message: "proxy authentication failed: " + message, ProxyRefused: true}
 	}
 	if strings.Contains(message, "SSO") {
 		message += "; run aws sso login"

@@ -1,5 +1,5 @@
-// Package aws finds endpoints, regions and credentials where the AWS command line has them, and
-// signs requests with them.
+// Package aws loads endpoints, regions and credentials from the same sources as the AWS CLI, and
+// signs requests.
 package aws
 
 import (
@@ -121,9 +121,9 @@ func loadProfile(name string) (p profile, err error) {
 	switch p = p.named(cmp.Or(name, chosen, "default")); {
 	case len(p.sections) > 0:
 	case name != "":
-		return profile{}, fmt.Errorf("there is no profile %q in the AWS files", name)
+		return profile{}, fmt.Errorf("profile %q not found in the AWS config files", name)
 	case chosen != "" && os.Getenv("AWS_ACCESS_KEY_ID") == "":
-		return profile{}, fmt.Errorf("AWS_PROFILE names %q, and there is no such profile in the AWS files", chosen)
+		return profile{}, fmt.Errorf("profile %q (from AWS_PROFILE) not found in the AWS config files", chosen)
 	}
 	return p, nil
 }

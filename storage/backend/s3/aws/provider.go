@@ -47,7 +47,7 @@ func (p *provider) Retrieve() (credentials.Value, error) {
 	early := p.IsExpired()
 	found, err := p.search()
 	if err == nil && found.ID == "" && p.last.ID != "" {
-		err = &CredentialsError{Message: "the credentials that were in use are no longer available", Temporary: true}
+		err = &CredentialsError{Message: "previously used credentials are no longer available", Temporary: true}
 	}
 	// A credential_process fails while the network is away, and an SSO login works again once the user has renewed it.
 	if failure, ok := errors.AsType[*CredentialsError](err); ok && p.last.ID != "" && !failure.ProxyRefused {

@@ -1,7 +1,7 @@
 // Package s3test provides S3 servers for tests.
 //
 // [StartVersity] runs a real server, versitygw, as a separate process on a temporary folder.
-// [NewFake] starts a small in-process server whose requests can be made to fail, before or after
-// they are executed, with a status, a lost response or silence. The fake stores the content that it
-// receives or, for benchmarks, only counts it ([Fake.Discard]).
+// [NewFake] starts a small in-process server that can fail requests, before or after executing them,
+// with an error status, a dropped response or a hang. The fake stores the content it receives or,
+// for benchmarks, only counts the bytes ([Fake.Discard]).
 package s3test

@@ -145,6 +145,6 @@ func elsewhere(link *anchor) error {
 		target = place.RedactURL(link.target.String())
 	}
 	return errcode.Errorf(errcode.ListFailed,
-		"the index links the entry %.200q to %.300s, which is not that name in this folder; "+
-			"use the URL of the folder that has the files, or download their URLs with 'godwit get -i'", link.text(), target)
+		"index entry %.200q links to a different path, %.300s; "+
+			"use the URL of the folder that contains the files, or download their URLs with 'godwit get -i'", link.text(), target)
 }

@@ -87,7 +87,7 @@ func (p *htmlPage) parse(r io.Reader) error {
 		read += len(raw)
 		p.gap += len(raw)
 		if p.gap > maxGap {
-			return errcode.Errorf(errcode.ListFailed, "the index page continues for more than %d MiB without an entry", maxGap>>20)
+			return errcode.Errorf(errcode.ListFailed, "index page has more than %d MiB without an entry", maxGap>>20)
 		}
 		var err error
 		token := in.Token()
@@ -140,14 +140,14 @@ func (p *htmlPage) end(err error, inTag bool) error {
 	case !whole && !mayLackTags:
 		return cutShort()
 	case !whole && !p.AnyTitle:
-		return errcode.Errorf(errcode.ListFailed, "the index page has no closing tags and may be cut short; if it does link to all files, use --any-index")
+		return errcode.Errorf(errcode.ListFailed, "index page has no closing tags and may be truncated; if it links to all files, use --any-index")
 	case isNexus:
 		return checkSilentLimit(p.count, "Nexus", "nexus.browse.component.tree.maxHtmlNodes")
 	case p.isCaddy:
 		return checkCaddyLimit(p.count)
 	case p.count == 0 && p.hasScript && !p.navigable && p.Number == 1:
 		return errcode.Errorf(errcode.ListFailed,
-			"the index has no entries, but a script that may load them; use the URL from which the script reads, such as that of a bucket")
+			"index page has no entries, but may load them with a script; use the URL that the script reads, such as a bucket URL")
 	}
 	return nil
 }
@@ -315,7 +315,7 @@ func (p *htmlPage) startLink(href string) error {
 	}
 	p.resolve(link)
 	if link.target == nil && link.list != nil && (p.isIndex || p.AnyTitle) {
-		return errcode.Errorf(errcode.ListFailed, "the index has a malformed link: %.200q", href)
+		return errcode.Errorf(errcode.ListFailed, "malformed link in index page: %.200q", href)
 	}
 	if p.link != nil && p.link.href == href && p.link.list == link.list {
 		return nil

@@ -27,7 +27,7 @@ func prepareBlob(d *upload.Upload, header http.Header) *upload.Failure {
 		return &upload.Failure{Err: errcode.Errorf(errcode.PathInvalid, "%s", problem)}
 	}
 	if d.Size > maxBlob {
-		return &upload.Failure{Err: errcode.Errorf(errcode.UploadTooLarge, "Azure accepts at most 5000 MiB in one request; %s", signed.Advice())}
+		return &upload.Failure{Err: errcode.Errorf(errcode.UploadTooLarge, "Azure accepts at most 5000 MiB per request; %s", signed.Advice())}
 	}
 	if !slices.ContainsFunc(d.Headers, func(h place.Header) bool { return strings.EqualFold(h.Name, blobTypeHeader) }) {
 		header.Set(blobTypeHeader, "BlockBlob")
@@ -46,9 +46,9 @@ func explainBlob(d *upload.Upload, reply *Reply, e *errcode.Error) {
 	}
 	switch {
 	case signed.Path == "":
-		e.Message += "; the URL names no blob, so end its path with CONTAINER/ or CONTAINER/NAME, before the question mark"
+		e.Message += "; the URL has no blob name: end its path with CONTAINER/ or CONTAINER/NAME, before the query string"
 	case reply.Status == http.StatusForbidden:
-		e.Message += "; check that the SAS was pasted unchanged, has not expired, covers this name, and has the permission to write (w)"
+		e.Message += "; check that the SAS is unmodified, has not expired, covers this name, and has write permission (w)"
 	case reply.Status == http.StatusBadRequest, reply.Status == http.StatusRequestEntityTooLarge:
 		e.Message += "; " + signed.Advice()
 	}

@@ -79,9 +79,9 @@ func (s *chunker) check(at, n int64, got chunkResult) *upload.Failure {
 	var e *errcode.Error
 	switch {
 	case got.Offset > at+n:
-		e = errcode.Errorf(errcode.UploadProtocol, "the server has %d bytes, only %d were sent", got.Offset, at+n)
+		e = errcode.Errorf(errcode.UploadProtocol, "server has %d bytes, but only %d were sent", got.Offset, at+n)
 	case !got.Complete && got.Offset <= at:
-		e = errcode.Errorf(errcode.UploadOffset, "the server has %d bytes after it was sent those from byte %d on", got.Offset, at)
+		e = errcode.Errorf(errcode.UploadOffset, "server reported %d bytes after a chunk was sent at offset %d", got.Offset, at)
 	default:
 		return nil
 	}

@@ -45,7 +45,7 @@ func protocolOf(p outgoing.Protocol) (protocol, *upload.Failure) {
 	if impl, ok := protocols[p]; ok {
 		return impl, nil
 	}
-	return nil, &upload.Failure{Err: errcode.Errorf(errcode.Internal, "there is no protocol %q", p)}
+	return nil, &upload.Failure{Err: errcode.Errorf(errcode.Internal, "unknown protocol %q", p)}
 }
 
 // OpenSession creates the resource for an upload on the server.

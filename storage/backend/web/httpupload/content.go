@@ -46,7 +46,7 @@ func (s *sending) Read(p []byte) (int, error) {
 	case err == nil || (errors.Is(err, io.EOF) && s.left == 0):
 		return n, nil
 	case errors.Is(err, io.EOF):
-		err = errcode.Errorf(errcode.SourceChanged, "the content ended %d bytes early", s.left)
+		err = errcode.Errorf(errcode.SourceChanged, "content ended %d bytes early", s.left)
 	}
 	s.err = upload.ContentError(err)
 	return n, s.err

@@ -1,13 +1,13 @@
-// Package httpupload sends uploads over HTTP with the protocol that the server supports: a single
+// Package httpupload uploads files over HTTP using whichever protocol the server supports: a single
 // request, ranges, Google Cloud Storage, presigned S3 parts, tus, or IETF resumable uploads. Each
-// protocol has its own file, and client.go chooses among them.
+// protocol has its own file, and client.go selects one.
 //
-// A [Sender] sends each request once. An [upload.Failure] reports whether the server may have
-// executed the request, and whether the server has forgotten the upload. Content and headers go only
-// to the origin of the upload and to URLs that the user named.
+// A [Sender] never retries. An [upload.Failure] reports whether the server may have executed the
+// request, and whether it has lost the upload. Content and headers are sent only to the upload's
+// origin and to URLs the user specified.
 //
-// A response is valid even if the connection breaks after it (see package network). However, a
-// success response that arrives before all content was sent is not valid.
+// A response remains valid if the connection breaks after it arrives (see package network). However,
+// a success response that arrives before all content was sent is invalid.
 //
-// docs/adr/uploads.md has the reasons for this design.
+// See docs/adr/uploads.md for the design rationale.
 package httpupload

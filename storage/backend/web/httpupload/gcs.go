@@ -117,7 +117,7 @@ func (p gcs) send(ctx context.Context, c *Client, d *upload.Upload, from int64, 
 		}
 		has, _ := Received(r.Header)
 		if has > at+size {
-			return nil, r.Failed(errcode.UploadProtocol, "the server has %d bytes, only %d were sent", has, at+size)
+			return nil, r.Failed(errcode.UploadProtocol, "server has %d bytes, but only %d were sent", has, at+size)
 		}
 		if f = misplaced(r, at, has, d.Size); f != nil {
 			return nil, f
@@ -130,7 +130,7 @@ func (p gcs) send(ctx context.Context, c *Client, d *upload.Upload, from int64, 
 // finish interprets the response to the last chunk.
 func (gcs) finish(r *Reply, end, size int64) (*upload.Answer, *upload.Failure) {
 	if end < size {
-		return nil, r.Failed(errcode.UploadProtocol, "the server considered the upload complete after %d bytes of %d", end, size)
+		return nil, r.Failed(errcode.UploadProtocol, "server completed the upload after only %d of %d bytes", end, size)
 	}
 	return r.Answer(), nil
 }

@@ -136,7 +136,7 @@ func (s *resumption) opened(d *upload.Upload, r *Reply, f *upload.Failure, offse
 	case f == nil && declaresComplete(r.Header):
 		return completedEarly(r)
 	case f == nil && r.OK() && !s.understood(r) && outgoing.Idempotent(d.Method):
-		choice := oneRequest(d.Method, "the server took the request that begins a resumable upload for an ordinary one")
+		choice := oneRequest(d.Method, "server treated the resumable upload request as a regular upload")
 		return upload.Opened{Session: outgoing.Session{Protocol: choice.Protocol, Reason: choice.Reason}}, nil
 	case f == nil && r.Status < http.StatusInternalServerError && !r.OK(), f == nil && !r.OK() && len(s.locations) == 0:
 		return upload.Opened{}, ietfRefused(r)
@@ -148,7 +148,7 @@ func (s *resumption) opened(d *upload.Upload, r *Reply, f *upload.Failure, offse
 			s.limit = limit
 		}
 		if len(s.locations) == 1 && s.locations[0] != locations[0] {
-			return upload.Opened{}, r.Failed(errcode.UploadProtocol, "the server names two places for one upload")
+			return upload.Opened{}, r.Failed(errcode.UploadProtocol, "server returned two different URLs for one upload")
 		}
 	}
 	base, e := network.ParseURL(from)
@@ -190,11 +190,11 @@ func completedEarly(r *Reply) (upload.Opened, *upload.Failure) {
 func ietfRefused(r *Reply) *upload.Failure {
 	switch problem := problemOf(r); {
 	case r.Status == http.StatusBadRequest && problem == "inconsistent-upload-length":
-		return r.Failed(errcode.UploadProtocol, "the upload on the server has a different length than the file")
+		return r.Failed(errcode.UploadProtocol, "upload length on the server does not match the file size")
 	case r.Status == http.StatusBadRequest && problem == "digest-mismatching-values":
-		return r.Failed(errcode.UploadChecksum, "the data that arrived does not match the digest that was sent")
+		return r.Failed(errcode.UploadChecksum, "uploaded data does not match its digest")
 	case r.Status == http.StatusLocked:
-		return r.Failed(errcode.UploadLocked, "the server still serves an earlier request for this upload")
+		return r.Failed(errcode.UploadLocked, "server is still processing an earlier request for this upload")
 	}
 	return r.Refused()
 }
@@ -211,16 +211,16 @@ func (ietf) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Found
 	}
 	offset, ok := fieldInteger(r.Header, "Upload-Offset")
 	if !ok || offset > d.Size {
-		return upload.Found{}, r.Failed(errcode.UploadProtocol, "the server does not report the upload offset")
+		return upload.Found{}, r.Failed(errcode.UploadProtocol, "server did not report the upload offset")
 	}
 	if size, ok := fieldInteger(r.Header, "Upload-Length"); ok && size != d.Size {
-		return upload.Found{}, r.Failed(errcode.UploadProtocol, "the upload on the server has a different length than the file")
+		return upload.Found{}, r.Failed(errcode.UploadProtocol, "upload length on the server does not match the file size")
 	}
 	limit, _ := limitOf(r.Header)
 	found := upload.Found{Offset: offset, Expires: limit.expires(time.Now())}
 	if declaresComplete(r.Header) {
 		if offset != d.Size {
-			return upload.Found{}, r.Failed(errcode.UploadIncomplete, "the server considered the upload complete after %d of %d bytes", offset, d.Size)
+			return upload.Found{}, r.Failed(errcode.UploadIncomplete, "server completed the upload after only %d of %d bytes", offset, d.Size)
 		}
 		found.Answer = r.Answer()
 	}
@@ -293,11 +293,11 @@ func appended(r *Reply, at, n int64, last bool) (chunkResult, *upload.Failure) {
 	case r.Status == http.StatusNotFound || r.Status == http.StatusGone:
 		return chunkResult{}, r.Forgotten()
 	case r.Status == http.StatusConflict && (told || problemOf(r) == "mismatching-upload-offset"):
-		return chunkResult{}, r.Failed(errcode.UploadOffset, "the server does not have %d bytes of the upload", at)
+		return chunkResult{}, r.Failed(errcode.UploadOffset, "server did not acknowledge %d bytes of the upload", at)
 	case !r.OK():
 		return chunkResult{}, ietfRefused(r)
 	case last && (!told || offset == at+n):
-		return chunkResult{}, r.Failed(errcode.UploadOffset, "the server does not say that the upload is complete")
+		return chunkResult{}, r.Failed(errcode.UploadOffset, "server did not confirm that the upload is complete")
 	}
 	got := chunkResult{Offset: at + n, Answer: r.Answer()}
 	if told {

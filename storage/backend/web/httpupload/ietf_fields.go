@@ -83,9 +83,9 @@ func (l *uploadLimit) expires(now time.Time) time.Time {
 func (l *uploadLimit) refuses(size int64) *errcode.Error {
 	switch {
 	case l.maxSize >= 0 && size > l.maxSize:
-		return errcode.Errorf(errcode.UploadTooLarge, "the server accepts at most %d bytes, but the upload has %d", l.maxSize, size)
+		return errcode.Errorf(errcode.UploadTooLarge, "server accepts at most %d bytes, but the upload has %d", l.maxSize, size)
 	case l.maxAppend == 0 && size > 0, l.maxAppend > 0 && l.minAppend > l.maxAppend:
-		return errcode.Errorf(errcode.UploadProtocol, "no request is within the limits that the server sets")
+		return errcode.Errorf(errcode.UploadProtocol, "server's upload limits cannot be satisfied")
 	}
 	return nil
 }

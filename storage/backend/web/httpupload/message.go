@@ -107,7 +107,7 @@ func (c *Sender) follow(ctx context.Context, d *upload.Upload, m Message, home, 
 			return r.whole()
 		}
 		if redirects >= c.config.MaxRedirects {
-			e = errcode.Errorf(errcode.RedirectMany, "the server redirected more than %d times", max(c.config.MaxRedirects, 0))
+			e = errcode.Errorf(errcode.RedirectMany, "stopped after %d redirects", max(c.config.MaxRedirects, 0))
 		} else {
 			target, e = redirectTarget(d, first, target, r.Header)
 		}
@@ -237,7 +237,7 @@ func (m *Message) request(ctx context.Context, d *upload.Upload, home, target *u
 	s := &sending{}
 	r, err := http.NewRequestWithContext(ctx, m.Method, target.String(), http.NoBody)
 	if err != nil {
-		return nil, nil, upload.SendError(errcode.Errorf(errcode.URLInvalid, "the request cannot be made"), target)
+		return nil, nil, upload.SendError(errcode.Errorf(errcode.URLInvalid, "cannot create request"), target)
 	}
 	m.setHeaders(r, d, trusts(d, home, target), agent)
 	if m.Body == nil || m.Size == 0 {

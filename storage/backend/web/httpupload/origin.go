@@ -24,7 +24,7 @@ func trusts(d *upload.Upload, home, target *url.URL) bool {
 
 func elsewhere(u *url.URL) *errcode.Error {
 	return upload.SendError(errcode.Errorf(errcode.RedirectBody,
-		"the content would go to %s, which is not the server of the URL; --allow-upload-host %s allows it", originOf(u), originOf(u)), u)
+		"cannot upload to %s: not the host in the URL; to allow it, pass --allow-upload-host %s", originOf(u), originOf(u)), u)
 }
 
 // resourceURL returns the URL of an upload that the server has created, given the values of the
@@ -36,7 +36,7 @@ func elsewhere(u *url.URL) *errcode.Error {
 // how many bytes the upload at a URL has. offset may be nil if that query is not safe.
 func resourceURL(d *upload.Upload, from *url.URL, locations []string, offset func(url string) (int64, *upload.Failure)) (string, *errcode.Error) {
 	if len(locations) != 1 || locations[0] == "" {
-		return "", errcode.Errorf(errcode.UploadProtocol, "the server does not say where the upload is")
+		return "", errcode.Errorf(errcode.UploadProtocol, "server did not return an upload URL")
 	}
 	home, e := network.ParseURL(d.URL)
 	if e != nil {
@@ -45,7 +45,7 @@ func resourceURL(d *upload.Upload, from *url.URL, locations []string, offset fun
 	to, e := network.ResolveLocation(from, locations[0])
 	switch {
 	case e != nil && e.Code == errcode.RedirectBad:
-		return "", errcode.Errorf(errcode.UploadProtocol, "the server names no usable URL for the upload")
+		return "", errcode.Errorf(errcode.UploadProtocol, "server returned an invalid upload URL")
 	case e != nil:
 		return "", e
 	case trusts(d, home, to):
@@ -59,7 +59,7 @@ func resourceURL(d *upload.Upload, from *url.URL, locations []string, offset fun
 		}
 	}
 	e = elsewhere(to)
-	e.Message += ". If it is the same server behind a proxy, the proxy must tell it its address (X-Forwarded-Host and X-Forwarded-Proto; tusd needs -behind-proxy)"
+	e.Message += ". If this is the same server behind a proxy, the proxy must send X-Forwarded-Host and X-Forwarded-Proto (tusd needs -behind-proxy)"
 	return "", e
 }
 
@@ -80,7 +80,7 @@ func withinOrigin(home, to *url.URL) []string {
 func redirectTarget(d *upload.Upload, first, from *url.URL, header http.Header) (*url.URL, *errcode.Error) {
 	locations := header["Location"]
 	if len(locations) != 1 || locations[0] == "" {
-		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect has no Location header")
+		return nil, errcode.Errorf(errcode.RedirectBad, "redirect has no Location header")
 	}
 	to, e := network.ResolveLocation(from, locations[0])
 	switch {
@@ -89,7 +89,7 @@ func redirectTarget(d *upload.Upload, first, from *url.URL, header http.Header) 
 	case trusts(d, first, to):
 		return to, nil
 	case network.LosesTLS(from, to):
-		return nil, errcode.Errorf(errcode.Downgrade, "the server redirects from https to http")
+		return nil, errcode.Errorf(errcode.Downgrade, "insecure redirect from https to http")
 	}
 	return nil, elsewhere(to)
 }

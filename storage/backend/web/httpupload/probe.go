@@ -22,10 +22,10 @@ import (
 func (c *Client) Probe(ctx context.Context, d *upload.Upload) (upload.Choice, *upload.Failure) {
 	switch d.Method {
 	case http.MethodPost:
-		return upload.Choice{Protocol: outgoing.ProtocolPost, Reason: "the method is POST"}, nil
+		return upload.Choice{Protocol: outgoing.ProtocolPost, Reason: "request method is POST"}, nil
 	case http.MethodPut, "":
 	default:
-		return upload.Choice{Protocol: outgoing.ProtocolPut, Reason: "the method is " + d.Method}, nil
+		return upload.Choice{Protocol: outgoing.ProtocolPut, Reason: "request method is " + d.Method}, nil
 	}
 	server, f := c.options(ctx, d)
 	if f != nil {
@@ -34,7 +34,7 @@ func (c *Client) Probe(ctx context.Context, d *upload.Upload) (upload.Choice, *u
 	if tus := tusServerOf(server.header); slices.Contains(tus.versions, tusVersion) && tus.has("creation") {
 		return upload.Choice{
 			Protocol: outgoing.ProtocolTus,
-			Reason:   "the server offers tus " + tusVersion + " with creation",
+			Reason:   "server supports tus " + tusVersion + " with the creation extension",
 		}, nil
 	}
 	return server.resumes(d), nil
@@ -52,7 +52,7 @@ func (c *Client) options(ctx context.Context, d *upload.Upload) (options, *uploa
 	r, f := c.sender.Deliver(ctx, d, Message{Method: http.MethodOptions, URL: d.URL, Header: ietfHeader()})
 	switch {
 	case f != nil && answeredOtherwise(f.Err.Code):
-		return options{refused: "the response to OPTIONS was invalid"}, nil
+		return options{refused: "invalid response to OPTIONS"}, nil
 	case f != nil:
 		return options{}, f
 	case r.OK():
@@ -62,7 +62,7 @@ func (c *Client) options(ctx context.Context, d *upload.Upload) (options, *uploa
 		// resumable protocol once it is available again.
 		return options{}, r.Refused()
 	}
-	return options{refused: fmt.Sprintf("the server responded to OPTIONS with %d", r.Status)}, nil
+	return options{refused: fmt.Sprintf("server responded to OPTIONS with %d", r.Status)}, nil
 }
 
 // answeredOtherwise reports whether code means that the server responded, but with an unusable
@@ -86,7 +86,7 @@ func oneRequest(method, why string) upload.Choice {
 	}
 	return upload.Choice{
 		Protocol: protocol,
-		Reason:   fmt.Sprintf("%s: the content is sent in one %s request", why, method),
+		Reason:   fmt.Sprintf("%s: uploading in a single %s request", why, method),
 	}
 }
 
@@ -97,12 +97,12 @@ func (o *options) resumes(d *upload.Upload) upload.Choice {
 	case o.refused != "":
 		return oneRequest(d.Method, o.refused)
 	case !ok:
-		return oneRequest(d.Method, "OPTIONS offers no protocol that resumes")
+		return oneRequest(d.Method, "OPTIONS response lists no resumable protocol")
 	case d.Size < limit.minSize:
-		return oneRequest(d.Method, fmt.Sprintf("the server resumes uploads of at least %d bytes", limit.minSize))
+		return oneRequest(d.Method, fmt.Sprintf("server resumes only uploads of at least %d bytes", limit.minSize))
 	}
 	return upload.Choice{
 		Protocol: outgoing.ProtocolIETF,
-		Reason:   "the server offers resumable uploads with an Upload-Limit",
+		Reason:   "server advertises resumable uploads with Upload-Limit",
 	}
 }

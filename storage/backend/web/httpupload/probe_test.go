@@ -13,7 +13,7 @@ import (
 
 func TestProbe(t *testing.T) {
 	tus := http.Header{"Tus-Version": {"1.0.0,0.2.2"}, "Tus-Resumable": {"1.0.0"}, "Tus-Extension": {"expiration, creation"}}
-	const one = ": the content is sent in one PUT request"
+	const one = ": uploading in a single PUT request"
 	for name, tc := range map[string]struct {
 		method string
 		status int
@@ -22,34 +22,34 @@ func TestProbe(t *testing.T) {
 		reason string
 		asked  int
 	}{
-		"POST":           {"POST", 200, tus, outgoing.ProtocolPost, "the method is POST", 0},
-		"PATCH":          {"PATCH", 200, tus, outgoing.ProtocolPut, "the method is PATCH", 0},
-		"tus":            {"PUT", 204, tus, outgoing.ProtocolTus, "the server offers tus 1.0.0 with creation", 1},
-		"tus, no method": {"", 200, tus, outgoing.ProtocolTus, "the server offers tus 1.0.0 with creation", 1},
+		"POST":           {"POST", 200, tus, outgoing.ProtocolPost, "request method is POST", 0},
+		"PATCH":          {"PATCH", 200, tus, outgoing.ProtocolPut, "request method is PATCH", 0},
+		"tus":            {"PUT", 204, tus, outgoing.ProtocolTus, "server supports tus 1.0.0 with the creation extension", 1},
+		"tus, no method": {"", 200, tus, outgoing.ProtocolTus, "server supports tus 1.0.0 with the creation extension", 1},
 		"tus, resumable only": {
 			"PUT", 204,
 			http.Header{"Tus-Resumable": {"1.0.0"}, "Tus-Extension": {"creation"}},
-			outgoing.ProtocolTus, "the server offers tus 1.0.0 with creation", 1,
+			outgoing.ProtocolTus, "server supports tus 1.0.0 with the creation extension", 1,
 		},
-		"tus without creation": {"PUT", 204, http.Header{"Tus-Version": {"1.0.0"}}, outgoing.ProtocolPut, "OPTIONS offers no protocol that resumes" + one, 1},
+		"tus without creation": {"PUT", 204, http.Header{"Tus-Version": {"1.0.0"}}, outgoing.ProtocolPut, "OPTIONS response lists no resumable protocol" + one, 1},
 		"tus of another version": {
 			"PUT", 204,
 			http.Header{"Tus-Version": {"0.2.2"}, "Tus-Extension": {"creation"}},
-			outgoing.ProtocolPut, "OPTIONS offers no protocol that resumes" + one, 1,
+			outgoing.ProtocolPut, "OPTIONS response lists no resumable protocol" + one, 1,
 		},
 		"ietf": {
 			"PUT", 200,
 			http.Header{"Upload-Limit": {"min-size=0"}},
-			outgoing.ProtocolIETF, "the server offers resumable uploads with an Upload-Limit", 1,
+			outgoing.ProtocolIETF, "server advertises resumable uploads with Upload-Limit", 1,
 		},
-		"ietf, malformed": {"PUT", 200, http.Header{"Upload-Limit": {"min-size"}}, outgoing.ProtocolPut, "OPTIONS offers no protocol that resumes" + one, 1},
-		"nothing":         {"PUT", 200, nil, outgoing.ProtocolPut, "OPTIONS offers no protocol that resumes" + one, 1},
-		"405":             {"PUT", 405, tus, outgoing.ProtocolPut, "the server responded to OPTIONS with 405" + one, 1},
-		"500":             {"PUT", 500, nil, outgoing.ProtocolPut, "the server responded to OPTIONS with 500" + one, 1},
+		"ietf, malformed": {"PUT", 200, http.Header{"Upload-Limit": {"min-size"}}, outgoing.ProtocolPut, "OPTIONS response lists no resumable protocol" + one, 1},
+		"nothing":         {"PUT", 200, nil, outgoing.ProtocolPut, "OPTIONS response lists no resumable protocol" + one, 1},
+		"405":             {"PUT", 405, tus, outgoing.ProtocolPut, "server responded to OPTIONS with 405" + one, 1},
+		"500":             {"PUT", 500, nil, outgoing.ProtocolPut, "server responded to OPTIONS with 500" + one, 1},
 		"another origin": {
 			"PUT", 307,
 			http.Header{"Location": {"http://example.org/"}},
-			outgoing.ProtocolPut, "the response to OPTIONS was invalid" + one, 1,
+			outgoing.ProtocolPut, "invalid response to OPTIONS" + one, 1,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

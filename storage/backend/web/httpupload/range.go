@@ -104,9 +104,9 @@ func (ranged) refused(r *Reply) *upload.Failure {
 		if _, told := Received(r.Header); told || r.Left == 0 {
 			return nil
 		}
-		return r.Failed(errcode.UploadProtocol, "the server responded with 308 before it had the chunk, and did not report how much it has")
+		return r.Failed(errcode.UploadProtocol, "server responded with 308 before the chunk was sent, without reporting an offset")
 	case http.StatusBadRequest, http.StatusNotImplemented, http.StatusRequestedRangeNotSatisfiable:
-		return r.Failed(errcode.UploadProtocol, "the server does not accept a PUT with Content-Range: %s", network.StatusText(r.Status))
+		return r.Failed(errcode.UploadProtocol, "server rejected PUT with Content-Range: %s", network.StatusText(r.Status))
 	}
 	if r.OK() {
 		return nil
@@ -126,7 +126,7 @@ func (p ranged) check(ctx context.Context, c *Client, d *upload.Upload, last *Re
 		return last.Answer(), nil //nolint:nilerr // the server has taken it
 	}
 	if n, ok := lengthOf(r); ok && n != d.Size {
-		e := errcode.Errorf(errcode.UploadIncomplete, "the server has %d bytes, %d were sent", n, d.Size)
+		e := errcode.Errorf(errcode.UploadIncomplete, "server has %d bytes, but %d were sent", n, d.Size)
 		return nil, &upload.Failure{Err: upload.SendError(e, r.URL), Sent: true, Answer: last.Answer()}
 	}
 	if from > 0 {
@@ -153,7 +153,7 @@ func (ranged) checkBeginning(ctx context.Context, c *Client, d *upload.Upload, n
 	}
 	same, f := contentStartsWith(ctx, d, r.Body[:n])
 	if f == nil && !same {
-		f = r.Failed(errcode.SessionLost, "the server has lost the beginning of the upload")
+		f = r.Failed(errcode.SessionLost, "server lost the start of the upload")
 	}
 	return f
 }
@@ -193,5 +193,5 @@ func misplaced(r *Reply, before, has, size int64) *upload.Failure {
 	if has > before && has < size {
 		return nil
 	}
-	return r.Failed(errcode.UploadOffset, "the server says that it has %d bytes of %d, it had %d before", has, size, before)
+	return r.Failed(errcode.UploadOffset, "server reported %d of %d bytes, previously %d", has, size, before)
 }

@@ -55,9 +55,9 @@ func (r *Reply) whole() (*Reply, *upload.Failure) {
 		return r, nil
 	}
 	if r.Status == http.StatusOK && content.IsPage(r.Header.Get("Content-Type")) {
-		return nil, r.Failed(errcode.Status, "a web page has ended the upload early; the server or a network's portal may need a login")
+		return nil, r.Failed(errcode.Status, "upload was interrupted by an HTML response; the server or a captive portal may require a login")
 	}
-	return nil, r.Failed(errcode.UploadIncomplete, "the server responded with %d when %d bytes were still to be sent", r.Status, r.Left)
+	return nil, r.Failed(errcode.UploadIncomplete, "server responded with %d while %d bytes were still unsent", r.Status, r.Left)
 }
 
 // Answer returns the part of a reply that users see.
@@ -88,7 +88,7 @@ func (r *Reply) Failed(code errcode.Code, format string, args ...any) *upload.Fa
 
 // Forgotten returns the failure for a response that reports that the upload does not exist.
 func (r *Reply) Forgotten() *upload.Failure {
-	f := r.Failed(errcode.SessionLost, "the server no longer knows the upload: it responded with %d", r.Status)
+	f := r.Failed(errcode.SessionLost, "upload no longer exists on the server (status %d)", r.Status)
 	f.Lost = true
 	return f
 }

@@ -53,11 +53,11 @@ func (p presigned) send(ctx context.Context, c *Client, d *upload.Upload, _ int6
 func checkS3Parts(d *upload.Upload) *errcode.Error {
 	size := d.Session.PartSize
 	if size <= 0 {
-		return errcode.Errorf(errcode.Internal, "the upload has no part size")
+		return errcode.Errorf(errcode.Internal, "upload has no part size")
 	}
 	count := max(1, (d.Size+size-1)/size)
 	if urls := len(d.Outgoing.Presigned.PartURLs); (urls > 0 && int64(urls) < count) || count > request.MaxPresigned {
-		return errcode.Errorf(errcode.Presigned, "the content has %d parts of %d bytes, there are URLs for %d", count, size, urls)
+		return errcode.Errorf(errcode.Presigned, "upload needs %d parts of %d bytes, but has %d part URLs", count, size, urls)
 	}
 	return nil
 }
@@ -81,7 +81,7 @@ func (presigned) sendPart(ctx context.Context, c *Client, d *upload.Upload, part
 	}
 	part.Ref = r.Header.Get("Etag")
 	if part.Ref == "" {
-		return r.Failed(errcode.UploadProtocol, "the response to a part has no ETag")
+		return r.Failed(errcode.UploadProtocol, "part upload response has no ETag")
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func (p presigned) complete(ctx context.Context, c *Client, d *upload.Upload, pa
 	}
 	body, err := xml.Marshal(list)
 	if err != nil {
-		return nil, &upload.Failure{Err: errcode.Errorf(errcode.Internal, "the list of parts cannot be written")}
+		return nil, &upload.Failure{Err: errcode.Errorf(errcode.Internal, "failed to encode the part list")}
 	}
 	r, f := c.sender.Deliver(ctx, d, Message{
 		Method:           http.MethodPost,
@@ -60,11 +60,11 @@ func (p presigned) complete(ctx context.Context, c *Client, d *upload.Upload, pa
 		return nil, failedLate(r, code)
 	case r.Broken:
 		// The service responds with 200 before it knows the result.
-		e := errcode.Errorf(errcode.Reset, "the server's response was cut off")
+		e := errcode.Errorf(errcode.Reset, "server response was truncated")
 		return nil, &upload.Failure{Err: upload.SendError(e, r.URL), Unknown: true, Sent: true, Answer: r.Answer()}
 	case root == "" && d.Outgoing.Presigned.ObjectURL != "":
 		// This response does not come from the S3 service.
-		f = r.Failed(errcode.UploadProtocol, "the response to the completion of the upload is not an S3 response")
+		f = r.Failed(errcode.UploadProtocol, "invalid S3 response to the complete upload request")
 		if _, f = p.object(ctx, c, d, parts, f); f != nil {
 			return nil, f
 		}
@@ -97,7 +97,7 @@ func failedLate(r *Reply, code string) *upload.Failure {
 		Err: upload.SendError(&errcode.Error{
 			Code:    errcode.Status,
 			Status:  r.Status,
-			Message: "the server could not complete the upload: " + code,
+			Message: "server failed to complete the upload: " + code,
 		}, r.URL),
 	}
 	switch code {
@@ -115,7 +115,7 @@ func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, p
 	e := &errcode.Error{
 		Code:    errcode.Status,
 		Status:  http.StatusNotFound,
-		Message: "the server does not know the multipart upload",
+		Message: "multipart upload not found on the server",
 	}
 	gone := &upload.Failure{Err: upload.SendError(e, r.URL), Sent: true, Answer: r.Answer()}
 	switch {
@@ -124,7 +124,7 @@ func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, p
 	case !sent:
 		e.Code = errcode.MaybeDuplicate
 		gone.Unknown = true
-		e.Message = "the server does not know the multipart upload any more, so it may or may not have been completed"
+		e.Message = "multipart upload no longer exists on the server and may or may not have completed"
 	}
 	return nil, gone
 }

@@ -92,9 +92,9 @@ func askTus(ctx context.Context, c *Client, d *upload.Upload) tusServer {
 func (s *tusServer) refuses(d *upload.Upload) *errcode.Error {
 	switch {
 	case len(s.versions) > 0 && !slices.Contains(s.versions, tusVersion):
-		return errcode.Errorf(errcode.UploadProtocol, "the server does not support tus %s", tusVersion)
+		return errcode.Errorf(errcode.UploadProtocol, "server does not support tus %s", tusVersion)
 	case s.maxSize >= 0 && d.Size > s.maxSize:
-		return errcode.Errorf(errcode.UploadTooLarge, "the server accepts at most %d bytes, but the upload has %d", s.maxSize, d.Size)
+		return errcode.Errorf(errcode.UploadTooLarge, "server accepts at most %d bytes, but the upload has %d", s.maxSize, d.Size)
 	}
 	return nil
 }
@@ -179,11 +179,11 @@ func tusExpires(h http.Header) time.Time {
 func tusRefused(r *Reply) *upload.Failure {
 	switch r.Status {
 	case http.StatusPreconditionFailed:
-		return r.Failed(errcode.UploadProtocol, "the server does not support tus %s", tusVersion)
+		return r.Failed(errcode.UploadProtocol, "server does not support tus %s", tusVersion)
 	case http.StatusLocked:
-		return r.Failed(errcode.UploadLocked, "the server still serves an earlier request for this upload")
+		return r.Failed(errcode.UploadLocked, "server is still processing an earlier request for this upload")
 	case statusChecksum:
-		return r.Failed(errcode.UploadChecksum, "the data that arrived does not match the checksum that was sent")
+		return r.Failed(errcode.UploadChecksum, "uploaded data does not match its checksum")
 	}
 	return r.Refused()
 }
@@ -214,10 +214,10 @@ func (u *tusUpload) found(ctx context.Context, c *Client, d *upload.Upload) (int
 	}
 	offset, ok := network.ParseNumber(r.Header.Get("Upload-Offset"))
 	if !ok || offset > u.size {
-		return 0, nil, r.Failed(errcode.UploadProtocol, "the server does not report the upload offset")
+		return 0, nil, r.Failed(errcode.UploadProtocol, "server did not report the upload offset")
 	}
 	if size := r.Header.Get("Upload-Length"); size != "" && size != strconv.FormatInt(u.size, 10) {
-		return 0, nil, r.Failed(errcode.UploadProtocol, "the upload on the server has a different length than the file")
+		return 0, nil, r.Failed(errcode.UploadProtocol, "upload length on the server does not match the file size")
 	}
 	return offset, r, nil
 }
@@ -250,7 +250,7 @@ func (u *tusUpload) send(ctx context.Context, c *Client, d *upload.Upload, from 
 	if from == u.size {
 		offset, r, f := u.found(ctx, c, d)
 		if f == nil && offset != u.size {
-			f = r.Failed(errcode.UploadOffset, "the server has %d bytes of %d", offset, u.size)
+			f = r.Failed(errcode.UploadOffset, "server has %d of %d bytes", offset, u.size)
 		}
 		if f != nil {
 			return nil, f
@@ -283,13 +283,13 @@ func (u *tusUpload) patch(ctx context.Context, c *Client, d *upload.Upload, at, 
 	case r.Status == http.StatusNotFound || r.Status == http.StatusGone:
 		return chunkResult{}, r.Forgotten()
 	case r.Status == http.StatusConflict:
-		return chunkResult{}, r.Failed(errcode.UploadOffset, "the server does not have %d bytes of the upload", at)
+		return chunkResult{}, r.Failed(errcode.UploadOffset, "server did not acknowledge %d bytes of the upload", at)
 	case !r.OK():
 		return chunkResult{}, tusRefused(r)
 	}
 	offset, ok := network.ParseNumber(r.Header.Get("Upload-Offset"))
 	if !ok {
-		return chunkResult{}, r.Failed(errcode.UploadProtocol, "the server does not report the upload offset")
+		return chunkResult{}, r.Failed(errcode.UploadProtocol, "server did not report the upload offset")
 	}
 	return chunkResult{
 		Offset:   offset,

@@ -168,7 +168,7 @@ func (j *joining) joined(ctx context.Context, r *Reply) (*upload.Answer, *upload
 			}
 			seen = true
 		case f == nil && !network.IsTemporaryStatus(head.Status) && seen:
-			return nil, head.Failed(errcode.UploadIncomplete, "the server did not concatenate the parts: it responded with %d", head.Status)
+			return nil, head.Failed(errcode.UploadIncomplete, "server failed to concatenate the parts (status %d)", head.Status)
 		case f == nil && !network.IsTemporaryStatus(head.Status):
 			return answer, nil // it was made, and is not shown, or lies elsewhere by now
 		}
@@ -194,7 +194,7 @@ func (j *joining) look(ctx context.Context, url string) (*Reply, *upload.Failure
 func (j *joining) whole(head *Reply) (bool, *upload.Failure) {
 	size := strconv.FormatInt(j.d.Size, 10)
 	if length := head.Header.Get("Upload-Length"); length != "" && length != size {
-		return false, head.Failed(errcode.UploadIncomplete, "the server made an upload of another length of the parts")
+		return false, head.Failed(errcode.UploadIncomplete, "concatenated upload has the wrong length")
 	}
 	return head.Header.Get("Upload-Offset") == size, nil
 }
@@ -211,7 +211,7 @@ func (j *joining) pause(ctx context.Context, pause time.Duration, until time.Tim
 	if ctx.Err() == nil && time.Now().Before(until) {
 		return nil
 	}
-	e := errcode.Errorf(errcode.Timeout, "the server did not concatenate the parts in time; raise --first-byte-timeout")
+	e := errcode.Errorf(errcode.Timeout, "timed out waiting for the server to concatenate the parts; raise --first-byte-timeout")
 	e.Op = "send"
 	return &upload.Failure{Err: e, Unknown: true}
 }

@@ -50,14 +50,14 @@ func (whole) send(ctx context.Context, c *Client, d *upload.Upload, _ int64, _ u
 	case reply.Accepted():
 		return reply.Located(), nil
 	case network.IsRedirect(reply.Status):
-		f = reply.Failed(errcode.RedirectBad, "the server redirects a request that is not safe to repeat, and may have processed it")
+		f = reply.Failed(errcode.RedirectBad, "server redirected a non-idempotent request and may have processed it")
 		f.Unknown = true
 		return nil, f
 	}
 	f = refusedByS3(reply)
 	explainBlob(d, reply, f.Err)
 	if _, code := s3Result(reply.Body); code == "SignatureDoesNotMatch" && mediaType(d) != "" {
-		f.Err.Message += ": " + code + "; if the URL was signed without a Content-Type, send none: -H 'Content-Type:'"
+		f.Err.Message += ": " + code + "; if the URL was signed without a Content-Type, omit the header with -H 'Content-Type:'"
 	}
 	return nil, f
 }

@@ -1,4 +1,4 @@
-// Package resumabletest provides tus and IETF resumable upload servers that misbehave on demand.
+// Package resumabletest provides tus and IETF resumable upload servers with fault injection.
 package resumabletest
 
 import (
