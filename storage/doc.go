@@ -1,10 +1,10 @@
-// Package storage has the contract for the state of godwit, and the kinds of [Error] that backends use too.
+// Package storage defines the state store interface, and the [Error] kinds shared with backends.
 //
-// The state is a set of small records. A [RecordStore] replaces a record only if the caller names its current
-// version, which decides which node owns a transfer. [Settle] determines the outcome of a write whose response
-// was lost. The packages below state and package backend/s3 implement the contract, and the tests in package
-// storagetest check that they behave alike.
+// State consists of small records. A [RecordStore] updates them by compare-and-swap, which determines which node
+// owns a transfer. [Settle] resolves the outcome of a write whose response was lost. The interface is implemented
+// by the packages under state and by package backend/s3. Package storagetest provides a conformance suite
+// for them.
 //
-// Package backend is the contract for the places that hold the files of users. Packages filecopy, filecompare
-// and filemove work on one file of any backend.
+// Package backend defines the interfaces for locations that hold user files. Packages filecopy, filecompare
+// and filemove operate on a single file in any backend.
 package storage

@@ -8,7 +8,7 @@ import (
 	"os"
 )
 
-var errNoLocks = fmt.Errorf("this system has no file locks that end with their process: %w", errors.ErrUnsupported)
+var errNoLocks = fmt.Errorf("process-scoped file locks are not available on this system: %w", errors.ErrUnsupported)
 
 // Lock is not available here.
 func Lock(*os.File) error { return errNoLocks }

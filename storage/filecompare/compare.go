@@ -1,7 +1,7 @@
-// Package filecompare finds out whether two files have the same content. It gathers the evidence that
-// package evidence asks for, and decides nothing.
+// Package filecompare checks whether two files have the same content. It only collects the data that
+// package evidence requests; that package makes the decision.
 //
-// docs/adr/copying.md has the reasons for this design.
+// See docs/adr/copying.md for the design rationale.
 package filecompare
 
 import (

@@ -57,8 +57,8 @@ func Inherit(ctx context.Context, from Source, to *Target) error {
 		return err
 	}
 	if lost := original.Unwritable(); len(lost) > 0 && !to.NoMetadata {
-		return errcode.Errorf(errcode.NotRemoved, "the object was kept, because a move would lose %s; "+
-			"move it with a tool of its store, or pass --no-metadata to keep only its content", strings.Join(lost, " and "))
+		return errcode.Errorf(errcode.NotRemoved, "object not moved: it would lose %s; move it with the store's own "+
+			"tools, or pass --no-metadata to keep only the content", strings.Join(lost, " and "))
 	}
 	to.Metadata = original.Metadata
 	to.Inherited = original.Inherited(distance)
@@ -75,8 +75,8 @@ func (to *Target) Explain(err error) error {
 		return err
 	}
 	explained := *e
-	explained.Message += "; a move keeps the tags, and within a bucket the encryption key, " +
-		"unless you set others with --s3-header or pass --no-metadata"
+	explained.Message += "; a move preserves tags (and the encryption key within a bucket) unless " +
+		"you override them with --s3-header or pass --no-metadata"
 	return &explained
 }
 
@@ -103,11 +103,11 @@ func CheckAttributes(ctx context.Context, from Source, to Target, etag string) (
 	} else if etag != "" && copied.ETag != etag {
 		return nil, nil
 	} else if lost := original.MissingIn(copied, user); len(lost) > 0 {
-		return nil, errcode.Errorf(errcode.NotRemoved, "the object was kept, because the copy at the destination lacks %s; "+
-			"remove that copy and repeat the command, or pass --no-metadata to keep only the content", strings.Join(lost, " and "))
+		return nil, errcode.Errorf(errcode.NotRemoved, "source not removed: the existing copy is missing %s; "+
+			"remove that copy and run the command again, or pass --no-metadata to keep only the content", strings.Join(lost, " and "))
 	}
 	if lost := original.LeftBehind(distance, copied, user); len(lost) > 0 {
-		return errcode.Errorf(errcode.AttributesLost, "the object was moved without %s", strings.Join(lost, " and ")), nil
+		return errcode.Errorf(errcode.AttributesLost, "object was moved without %s", strings.Join(lost, " and ")), nil
 	}
 	return nil, nil
 }

@@ -1,8 +1,8 @@
-// Package filecopy copies one file in one step, for transfers and for syncs.
+// Package filecopy copies a single file in one step. It is used by both transfers and syncs.
 //
-// A small file is opened, tested with a [PageCheck], checked by a [Reader], kept in memory by [Load],
-// and written by [Publish]. [OnServer] lets a server copy a file, and [Duplicate] copies a file
-// within one place. Nothing here retries or keeps a record; that is up to the caller.
+// A small file is opened, screened by a [PageCheck], verified by a [Reader], loaded into memory by [Load],
+// and written by [Publish]. [OnServer] performs a server-side copy, and [Duplicate] copies a file within
+// one location. The caller is responsible for retries and for persisting state.
 //
-// docs/adr/copying.md has the reasons for this design.
+// See docs/adr/copying.md for the design rationale.
 package filecopy

@@ -17,7 +17,7 @@ type Memory interface {
 }
 
 // ErrTooLarge is the error of [Load] for a file that cannot be kept in memory.
-var ErrTooLarge = errors.New("the file does not fit into the memory budget")
+var ErrTooLarge = errors.New("file exceeds the memory budget")
 
 // File is the whole and checked content of a small file.
 type File struct {

@@ -55,7 +55,7 @@ func Publish(ctx context.Context, f *File, to Target) (backend.Info, error) {
 		return store.Put(ctx, to.At, data, to.CompleteOptions)
 	}
 	if f == nil {
-		return backend.Info{}, errcode.Errorf(errcode.UploadLost, "a file server cannot confirm an earlier write")
+		return backend.Info{}, errcode.Errorf(errcode.UploadLost, "cannot confirm an earlier write on a file server")
 	}
 	return backend.Info{}, stream(ctx, to, func(_ context.Context, offset, length int64) (io.ReadCloser, error) {
 		return io.NopCloser(bytes.NewReader(data[offset : offset+length])), nil
@@ -69,7 +69,7 @@ type openRange func(ctx context.Context, offset, length int64) (io.ReadCloser, e
 func stream(ctx context.Context, to Target, open openRange) error {
 	server, ok := to.Backend.(backend.StreamWriter)
 	if !ok {
-		return errcode.Errorf(errcode.StoreInvalid, "files cannot be copied to this kind of place")
+		return errcode.Errorf(errcode.StoreInvalid, "unsupported destination type for copying")
 	}
 	u, err := to.upload()
 	if err != nil {
@@ -108,7 +108,7 @@ func Discard(ctx context.Context, to Target) error {
 func (to *Target) upload() (*upload.Upload, error) {
 	destination, err := url.Parse(to.At.URL())
 	if err != nil {
-		return nil, errcode.Errorf(errcode.PathInvalid, "the path does not form a valid URL")
+		return nil, errcode.Errorf(errcode.PathInvalid, "path does not form a valid URL")
 	}
 	u := &upload.Upload{
 		URL:         to.At.URL(),

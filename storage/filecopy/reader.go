@@ -82,10 +82,10 @@ func (r *Reader) checkEnd() error {
 		switch {
 		case got == c.want.Digits:
 		case c.stored:
-			return errcode.Errorf(errcode.Mismatch, "the server has stored the checksum %s with the file, but the content has %s; "+
-				"if the server is wrong, upload the file again, or copy it with the right checksum, which takes precedence", c.want, got)
+			return errcode.Errorf(errcode.Mismatch, "checksum mismatch: server reported %s, but the content has %s; "+
+				"if the server is wrong, upload the file again, or pass the correct checksum to override it", c.want, got)
 		default:
-			return errcode.Errorf(errcode.Mismatch, "the content has the checksum %s, not %s", got, c.want)
+			return errcode.Errorf(errcode.Mismatch, "checksum mismatch: got %s, expected %s", got, c.want)
 		}
 	}
 	return io.EOF
@@ -103,5 +103,5 @@ func isEnd(err error) bool {
 }
 
 func errChanged() error {
-	return errcode.Errorf(errcode.SourceChanged, "the file changed while it was read")
+	return errcode.Errorf(errcode.SourceChanged, "file changed while being read")
 }

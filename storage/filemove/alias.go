@@ -183,8 +183,8 @@ func CheckAdoptable(src, found File) error {
 	if src.At.Scheme().IsLocal() && onOneDevice(src, found) {
 		return nil
 	}
-	return errcode.Errorf(errcode.DestExists, "%s was already on a FUSE mount, whose cache may show the source itself, "+
-		"so the source was kept; if the mount shows another place, pass --if-exists overwrite to copy it again, which also replaces files that differ", found.shown())
+	return errcode.Errorf(errcode.DestExists, "source not removed: %s already existed on a FUSE mount, which may be a cached view of the source; "+
+		"if the mount is a different location, pass --if-exists overwrite to copy it again (this also replaces files that differ)", found.shown())
 }
 
 func errSameFile() error {

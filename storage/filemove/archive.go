@@ -35,7 +35,7 @@ func Archive(ctx context.Context, src Copied, to filecopy.Target) error {
 		}
 		return withArchiveAdvice(err)
 	}
-	return refusal("the file was copied, but the source cannot be archived in "+first.parent().shown(), src.take(ctx, unlessOpen(archive)))
+	return refusal("copied the file, but failed to archive the source in "+first.parent().shown(), src.take(ctx, unlessOpen(archive)))
 }
 
 // withArchiveAdvice replaces the advice in a refusal, which a backend gives for uploads. The error may be nil.
@@ -45,10 +45,10 @@ func withArchiveAdvice(err error) error {
 	}
 	e := *backend.AsError(err)
 	if e.Code == errcode.UploadRename {
-		e.Message = "the server refuses to rename files, which archiving needs; allow renames, or move without --archive-dir"
+		e.Message = "cannot archive: server does not allow renaming files; allow renames, or move without --archive-dir"
 		return &e
 	}
-	e.Message = errcode.WithoutAdvice(e.Message) + "; check that this user may write to both folders, or change --archive-dir"
+	e.Message = errcode.WithoutAdvice(e.Message) + "; check that this user can write to both folders, or change --archive-dir"
 	return &e
 }
 

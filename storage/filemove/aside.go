@@ -128,7 +128,7 @@ func restore(ctx context.Context, aside File, names int) (name string, err error
 	original, tag, ok := place.ParseAside(aside.name())
 	renamer, renames := aside.Backend.(backend.Renamer)
 	if !ok || !renames {
-		return "", errcode.Errorf(errcode.NotRemoved, "%q cannot be given its former name; rename it", aside.name())
+		return "", errcode.Errorf(errcode.NotRemoved, "failed to restore the original name of %q; rename it manually", aside.name())
 	}
 	for n := range names {
 		name = candidate(original, tag, n)
@@ -146,5 +146,5 @@ func restore(ctx context.Context, aside File, names int) (name string, err error
 	if now, err := aside.entry(ctx); err == nil && now == nil {
 		return "", nil
 	}
-	return "", refusal(fmt.Sprintf("the source is now named %q, and cannot be renamed back", aside.name()), err)
+	return "", refusal(fmt.Sprintf("failed to restore the source, which is now named %q", aside.name()), err)
 }

@@ -90,7 +90,7 @@ func (f File) entry(ctx context.Context) (*content.Version, error) {
 func (f File) find(ctx context.Context, names map[string]bool) (string, *content.Version, error) {
 	lister, ok := f.Backend.(backend.Lister)
 	if !ok {
-		return "", nil, errcode.Errorf(errcode.NotRemoved, "%s cannot be listed", f.shown())
+		return "", nil, errcode.Errorf(errcode.NotRemoved, "cannot list %s", f.shown())
 	}
 	isOther := func(path string) bool { return !names[strings.TrimSuffix(path, "/")] }
 	for info, err := range lister.List(ctx, f.At, backend.ListOptions{Skip: isOther}) {

@@ -17,11 +17,11 @@ import (
 // that purpose, and an object in a bucket gets a marker.
 
 // ErrCopyLost is the cause of the error for a source that was kept because its copy is gone or changed.
-var ErrCopyLost = errors.New("the copy is lost")
+var ErrCopyLost = errors.New("copy was removed or changed")
 
 func errCopyLost() *errcode.Error {
-	e := errcode.Errorf(errcode.NotRemoved, "the source was kept, because its copy has since been removed or changed; "+
-		"repeat the command, with --if-exists overwrite to replace a changed copy")
+	e := errcode.Errorf(errcode.NotRemoved, "source not removed: its copy was removed or changed; "+
+		"run the command again, with --if-exists overwrite to replace a changed copy")
 	e.Err = ErrCopyLost
 	return e
 }
@@ -57,7 +57,7 @@ func RemoveDuplicate(ctx context.Context, src Copied, existed bool) error {
 		}
 		return unlessOpen(remove)(ctx, f, now)
 	})
-	return refusal("the file was copied, but the source cannot be removed", err)
+	return refusal("copied the file, but failed to remove the source", err)
 }
 
 // leavingMarker returns the marker, .godwit-probe-leaving-HASH, that exists while a move removes an object.
@@ -76,7 +76,7 @@ func (c *Copied) checkStays(ctx context.Context, source *content.Version) error 
 		}
 		if found != nil {
 			return errcode.Errorf(errcode.NotRemoved,
-				"the source was kept, because another move is removing its copy; if that move was abandoned, remove %s", marker.shown())
+				"source not removed: another move is removing its copy; if that move was abandoned, remove %s", marker.shown())
 		}
 	}
 	now, err := c.statCopy(ctx)

@@ -37,6 +37,6 @@ func (c *Copied) TimeWarning(ctx context.Context) *errcode.Error {
 	if c.Copy.At.Scheme().UsuallyLacksTimes() {
 		code = errcode.TimeNotKept // every move would need attention otherwise
 	}
-	return errcode.Errorf(code, "the file was moved without its modification time (%s), which the destination did not accept",
+	return errcode.Errorf(code, "moved the file, but the destination did not accept its modification time (%s)",
 		c.Version.ModTime.UTC().Format(time.RFC3339))
 }

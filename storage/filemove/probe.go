@@ -80,7 +80,7 @@ func (p *Probe) run(ctx context.Context, src File, dst filecopy.Target, plan mar
 		from = atSource()
 	}
 	if !from.written {
-		return false, refusal("cannot write the file that shows whether "+fileOf(dst).shown()+" is the source itself", to.err)
+		return false, refusal("cannot write a probe file to check whether "+fileOf(dst).shown()+" is the source itself", to.err)
 	}
 	return from.found, from.err
 }

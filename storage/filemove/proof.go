@@ -18,7 +18,7 @@ import (
 // ErrDamaged is the cause of the error for a new copy that turns out to have other content. The code is
 // checksum.mismatch if that copy has been removed, so that the file can be copied again, and otherwise
 // dest.exists.
-var ErrDamaged = errors.New("the copy is damaged")
+var ErrDamaged = errors.New("copy is corrupt")
 
 // Prove returns nil if src.Copy has the content that was copied. It reads the copy unless its store has
 // computed a checksum. Prove also returns nil if there is nothing to compare with, because that version of
@@ -55,13 +55,13 @@ func Prove(ctx context.Context, src Copied) error {
 	case c.Source.Failed && isMissing(err), errors.Is(err, backend.ErrDeclined):
 		return nil
 	case c.Source.Failed:
-		return refusal("the source was kept, because it cannot be compared with its copy", err)
+		return refusal("source not removed: cannot compare it with its copy", err)
 	case err != nil:
 		return src.Copy.explainUnread(ctx, err)
 	case verdict == evidence.Equal:
 		return nil
 	case verdict == evidence.Unknown:
-		return Unreadable(errcode.Errorf(errcode.NotRemoved, "access is denied, and the store has confirmed no checksum"))
+		return Unreadable(errcode.Errorf(errcode.NotRemoved, "access denied, and no verified checksum is available"))
 	case src.Written == nil, src.Written.Compare(now) == content.Unequal, dst.Size != src.Version.Size:
 		return errCopyLost()
 	// The move has written its copy, and now finds other content of the same size. The copy may be damaged,
@@ -69,8 +69,8 @@ func Prove(ctx context.Context, src Copied) error {
 	// destroy that program's data. So both files stay, unless the file is known to be the move's own.
 	// TestFileThatReplacesANewCopyIsKept in cmd/godwit/systemtest shows this.
 	case !src.hasWritten(dst, now):
-		return errDamaged(errcode.DestExists, "%s has other content than was sent, so the source was kept; "+
-			"it was damaged on the way, or another program has replaced it; check it, and remove it or repeat the command with --if-exists overwrite",
+		return errDamaged(errcode.DestExists, "source not removed: %s does not match the data sent; "+
+			"it was corrupted in transit or replaced by another program; check it, then remove it or run the command again with --if-exists overwrite",
 			src.Copy.shown())
 	}
 	return src.discardDamaged(ctx, now)
@@ -150,7 +150,7 @@ func (c *Copied) examineObject(ctx context.Context) (*filecompare.File, error) {
 	case c.HasCRC64:
 		return c.recorded(), nil
 	}
-	return nil, refusal("the source was kept, because it cannot be compared with its copy", err)
+	return nil, refusal("source not removed: cannot compare it with its copy", err)
 }
 
 // recorded returns a stand-in for the content that was copied. It has the recorded CRC-64, and is never read.
@@ -171,8 +171,8 @@ func Unreadable(err error) error {
 	if isTemporary(err) || errcode.Has(err, errcode.Login) {
 		return err
 	}
-	return errcode.Errorf(errcode.NotRemoved, "the source was kept, because its copy cannot be read: %s; "+
-		"allow this user to read the destination and repeat the command, or copy the file and remove the source yourself", causeOf(err))
+	return errcode.Errorf(errcode.NotRemoved, "source not removed: cannot read its copy: %s; grant read access to the destination and "+
+		"run the command again, or copy the file and remove the source manually", causeOf(err))
 }
 
 // explainUnread returns the error for a copy that was described, and then could not be read.
@@ -190,7 +190,7 @@ func (f File) explainUnread(ctx context.Context, err error) error {
 	case now == nil:
 		return errCopyLost()
 	}
-	return Unreadable(errcode.Errorf(errcode.NotRemoved, "the server has the file, but does not send it"))
+	return Unreadable(errcode.Errorf(errcode.NotRemoved, "file exists on the server, but cannot be downloaded"))
 }
 
 // causeOf returns the message of an error without its advice.
@@ -199,16 +199,16 @@ func causeOf(err error) string { return errcode.WithoutAdvice(backend.AsError(er
 // discardDamaged removes the version of the copy that was written with the wrong content, unless that is all
 // that is left of the file.
 func (c *Copied) discardDamaged(ctx context.Context, now *content.Version) error {
-	const damage = "the copy has arrived with other content than was sent"
+	const damage = "copy was corrupted in transit"
 	remains, err := c.remains(ctx)
 	if err != nil {
-		return refusal(damage+", and the source cannot be examined", err)
+		return refusal(damage+", and the source cannot be checked", err)
 	}
 	// The copy has arrived damaged, and the source has since been removed or replaced. The file cannot be
 	// copied again, so removing the damaged copy would destroy all that is left of it. The copy stays, and
 	// the user is told to check it. TestDamagedCopyStaysIfItsSourceIsGone shows this.
 	if !remains {
-		return errDamaged(errcode.DestExists, "%s, and the source has since changed or disappeared; check %s", damage, c.Copy.shown())
+		return errDamaged(errcode.DestExists, "%s, and the source was changed or removed; check %s", damage, c.Copy.shown())
 	}
 	err = c.Copy.checkUnchanged(ctx, now)
 	if err == nil {
@@ -216,13 +216,13 @@ func (c *Copied) discardDamaged(ctx context.Context, now *content.Version) error
 	}
 	switch {
 	case err == nil:
-		return errDamaged(errcode.Mismatch, "%s, so it was removed and the source was kept; check the proxies and disks on the way, then repeat the command", damage)
+		return errDamaged(errcode.Mismatch, "%s: removed the copy and kept the source; check proxies and disks for faults, then run the command again", damage)
 	case isTemporary(err):
 		return err
 	case errcode.Has(err, errcode.SourceChanged), errors.Is(err, errTaken):
 		return errCopyLost()
 	}
-	return errDamaged(errcode.DestExists, "%s and cannot be removed (%s), so the source was kept; remove %s, or repeat the command with --if-exists overwrite",
+	return errDamaged(errcode.DestExists, "%s and cannot be removed (%s), so the source was kept; remove %s, or run the command again with --if-exists overwrite",
 		damage, causeOf(err), c.Copy.shown())
 }
 
@@ -281,7 +281,7 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 	// A link is not accepted as a copy. It may lead to the source, and would then break when the source is
 	// removed.
 	if entry != nil && entry.Kind == content.Link {
-		return nil, errcode.Errorf(errcode.DestExists, "%s exists and is a symbolic link", dst.shown())
+		return nil, errcode.Errorf(errcode.DestExists, "%s exists and is a symlink", dst.shown())
 	}
 	if err := CheckAdoptable(src, dst); err != nil && from.Size == to.Size {
 		return nil, err
@@ -309,7 +309,7 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 // checkEqual fails with dest.exists unless two files with these versions have the same content. It makes an
 // equal destination durable.
 func checkEqual(ctx context.Context, src File, from *content.Version, dst File, to *content.Version, sums ...content.Checksum) (filecompare.Comparison, error) {
-	differ := errcode.Errorf(errcode.DestExists, "%s exists and has other content", dst.shown())
+	differ := errcode.Errorf(errcode.DestExists, "%s exists with different content", dst.shown())
 	c := filecompare.Comparison{Need: evidence.Proof, Source: src.comparable(*from, sums...), Copy: dst.comparable(*to)}
 	if from.Kind != content.Regular || to.Kind != content.Regular {
 		return c, differ

@@ -52,7 +52,7 @@ type Copied struct {
 func CanRemove(ctx context.Context, f File) error {
 	remover, ok := f.Backend.(backend.Remover)
 	if !ok {
-		return errcode.Errorf(errcode.NotRemoved, "files cannot be removed from %s:// URLs; copy them instead", f.At.Scheme().Name)
+		return errcode.Errorf(errcode.NotRemoved, "cannot remove files from %s:// URLs; copy them instead", f.At.Scheme().Name)
 	}
 	if IsOpen(ctx, f) {
 		return errOpen()
@@ -63,7 +63,7 @@ func CanRemove(ctx context.Context, f File) error {
 		}
 	}
 	if f.At.Scheme().IsLocal() && !f.At.IsFolder() && disk.IsReadOnly(f.parent().At.Path()) {
-		return errcode.Errorf(errcode.NotRemoved, "%s cannot be moved, because its folder is read-only", f.shown())
+		return errcode.Errorf(errcode.NotRemoved, "cannot move %s: its folder is read-only", f.shown())
 	}
 	return nil
 }
@@ -76,7 +76,7 @@ func CanRemove(ctx context.Context, f File) error {
 // Of a symbolic link, only the link is removed. A bucket with versioning keeps the object behind a delete
 // marker.
 func Remove(ctx context.Context, src Copied) error {
-	return refusal("the file was copied, but the source cannot be removed", src.take(ctx, unlessOpen(remove)))
+	return refusal("copied the file, but failed to remove the source", src.take(ctx, unlessOpen(remove)))
 }
 
 // alwaysRead is the size in bytes up to which a local source is compared with its copy even if its version
@@ -112,10 +112,10 @@ func (c *Copied) take(ctx context.Context, dispose disposal) error {
 const maxRaces = 5
 
 // errTaken is the cause of the error for a file that another move has removed, set aside or restored.
-var errTaken = errors.New("the file was taken")
+var errTaken = errors.New("file was claimed by another move")
 
 func errVanished() error {
-	e := errcode.Errorf(errcode.NotRemoved, "another program keeps renaming the source; repeat the command when it has ended")
+	e := errcode.Errorf(errcode.NotRemoved, "another program keeps renaming the source; try again after it finishes")
 	e.Err = errTaken
 	return e
 }
@@ -373,7 +373,7 @@ func (c *Copied) checkNoAlias(ctx context.Context, source *content.Version) erro
 		return nil
 	case err == nil && now.ETag == source.ETag && now.SameTime(source):
 		return errcode.Errorf(errcode.NotRemoved,
-			"the source was kept, because it cannot be renamed, and %s may be a link to it; check that, and remove one of the two", c.Copy.shown())
+			"source not removed: cannot rename it, and %s may be a link to it; check both paths and remove one", c.Copy.shown())
 	}
 	return err
 }
@@ -423,7 +423,7 @@ func (c *Copied) compare(ctx context.Context, f File, now *content.Version) erro
 	case c.HasCRC64:
 		both.Copy = c.recorded()
 	case c.Copy.Backend == nil:
-		return errcode.Errorf(errcode.NotRemoved, "the source was kept: it may have changed, and there is no copy to compare it with")
+		return errcode.Errorf(errcode.NotRemoved, "source not removed: it may have changed, and there is no copy to compare it with")
 	default:
 		both.Copy = c.Copy.comparable(content.Version{Size: content.UnknownSize})
 	}
@@ -477,8 +477,8 @@ func remove(ctx context.Context, f File, now *content.Version) error {
 }
 
 func errChanged() error {
-	return errcode.Errorf(errcode.SourceChanged, "the source has changed since it was copied, and was not removed; "+
-		"to replace the earlier copy, repeat the move with --if-exists overwrite")
+	return errcode.Errorf(errcode.SourceChanged, "source not removed: it changed after it was copied; "+
+		"to replace the earlier copy, run the move again with --if-exists overwrite")
 }
 
 // refusal gives a permanent error of a backend the code source.not_removed. The error may be nil.

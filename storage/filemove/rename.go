@@ -122,7 +122,7 @@ func renameOver(ctx context.Context, from, to File) error {
 	}
 	mover, moves := from.Backend.(backend.Mover)
 	if !moves || source == nil || there == nil || source.Kind != content.Regular || there.Kind != content.Regular {
-		return errcode.Errorf(errcode.DestExists, "%s exists, and only a file can replace a file", to.shown())
+		return errcode.Errorf(errcode.DestExists, "cannot replace %s: source and destination must both be files", to.shown())
 	}
 	if from.mayBeOneFile(source, there) {
 		if from.At.Scheme().IsLocal() {
@@ -191,7 +191,7 @@ func rename(ctx context.Context, from, to File) error {
 	}
 	renamer, ok := from.Backend.(backend.Renamer)
 	if !ok {
-		return errcode.Errorf(errcode.StoreInvalid, "files cannot be renamed in this kind of place")
+		return errcode.Errorf(errcode.StoreInvalid, "renaming files is not supported for this location")
 	}
 	err := renamer.Rename(ctx, from.At, to.At)
 	creator, ok := to.Backend.(backend.FolderCreator)

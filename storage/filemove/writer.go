@@ -56,5 +56,5 @@ func unlessOpen(dispose disposal) disposal {
 }
 
 func errOpen() error {
-	return errcode.Errorf(errcode.SourceChanged, "a program has the source open for writing; move it when that program has closed it")
+	return errcode.Errorf(errcode.SourceChanged, "source is open for writing in another program; move it after that program closes it")
 }

@@ -132,7 +132,7 @@ func checkWrite(ctx context.Context, op, key string, body []byte) error {
 			Op:   op,
 			Name: key,
 			Kind: storage.ErrInvalid,
-			Err:  errors.New("the body is too large"),
+			Err:  errors.New("record body is too large"),
 		}
 	}
 	return checkKey(ctx, op, key)

@@ -80,13 +80,13 @@ func (s *Store) Capacity(ctx context.Context) (description string, enough bool, 
 	limits, err := readLimits(ctx, conn.Value())
 	if err != nil {
 		conn.Destroy()
-		return "", false, fmt.Errorf("read the connection limits: %w", err)
+		return "", false, fmt.Errorf("read connection limits: %w", err)
 	}
 	conn.Release()
 	tightest := limits[0]
 	tightest.used-- // by this request
 	busy := cap(s.pool.others.turns) + leaseConnections
-	description = fmt.Sprintf("%s allows %d connections, with %d in use; a node needs %d, and uses up to %d when busy",
+	description = fmt.Sprintf("%s allows %d connections (%d in use); a node needs %d, and up to %d under load",
 		tightest.name, tightest.allowed, tightest.used, idleConnections, busy)
 	tightest.used += busy
 	if tightest.crowded() {

@@ -1,8 +1,8 @@
-// Package postgres is a [storage.RecordStore] in one schema of a PostgreSQL database.
+// Package postgres implements [storage.RecordStore] in a PostgreSQL schema.
 //
-// Each request is one transaction that is sent as a whole, in one round trip. No lock is therefore held while the
-// server waits for a node's decision, and nothing depends on the session, which a pooler may exchange between
-// transactions. Only the primary is used, because a standby may return outdated records.
+// Each request is a single transaction sent in one round trip. As a result, no lock is held while the server waits
+// for a node, and nothing depends on session state, which a pooler may swap between transactions. Only the primary
+// is used, because a standby may return stale records.
 //
-// The package uses pgconn, the lower layer of pgx. The upper layer would only make the program larger.
+// The package uses pgconn, the low-level driver of pgx, to keep the binary small.
 package postgres

@@ -30,9 +30,9 @@ const (
 	codeQueryCanceled      = "57014"
 )
 
-var errReadOnly = errors.New("the database is read-only or a standby; the URL must name the primary, or all hosts separated by commas")
+var errReadOnly = errors.New("database is read-only or a standby; specify the primary in the URL, or all hosts separated by commas")
 
-var errIncomplete = errors.New("the server's response is incomplete")
+var errIncomplete = errors.New("incomplete response from server")
 
 // isFull reports whether a server or PgBouncer has refused a connection because it has too many.
 func isFull(err error) bool {
@@ -66,7 +66,7 @@ func connectFailure(err error) *failure {
 			return &failure{storage.ErrDenied, fmt.Errorf("%w; check the user, and the password in the URL, PGPASSWORD or ~/.pgpass", refusal)}
 		case isFull(refusal):
 			return &failure{storage.ErrUnavailable, fmt.Errorf(
-				"%w; each node needs %d connections, so raise max_connections, or the limit of the user, database or pooler", refusal, idleConnections)}
+				"%w; each node needs %d connections: raise max_connections, or the user, database or pooler limit", refusal, idleConnections)}
 		case refusal.Code == codeNoPrivilege:
 			return &failure{storage.ErrDenied, fmt.Errorf("%w; grant CONNECT on the database", refusal)}
 		case refusal.Code == codeNoDatabase, poolerSays("no such database"):
@@ -79,7 +79,7 @@ func connectFailure(err error) *failure {
 		return &failure{storage.ErrDenied, fmt.Errorf("%w; check the host name and sslrootcert", untrusted)}
 	}
 	if _, ok := errors.AsType[*pgconn.ConnectError](err); !ok {
-		return &failure{storage.ErrUnavailable, fmt.Errorf("no connection to the database: %w", err)}
+		return &failure{storage.ErrUnavailable, fmt.Errorf("cannot connect to the database: %w", err)}
 	}
 	// There is a line for each attempt, with and without TLS.
 	attempts := slices.Compact(strings.Split(errors.Unwrap(err).Error(), "\n"))
@@ -87,7 +87,7 @@ func connectFailure(err error) *failure {
 	if errors.Is(err, pgconn.ErrReadOnlyConnection) {
 		return &failure{storage.ErrUnavailable, fmt.Errorf("%w (%s)", errReadOnly, text)}
 	}
-	return &failure{storage.ErrUnavailable, errors.New("no connection to the database: " + text)}
+	return &failure{storage.ErrUnavailable, errors.New("cannot connect to the database: " + text)}
 }
 
 // requestFailure classifies the error of a transaction that was sent. Only known errors prove that it was rolled back:
@@ -98,22 +98,22 @@ func requestFailure(err error) *failure {
 	case errors.Is(err, pgconn.ErrReadOnlyConnection):
 		return &failure{storage.ErrUnavailable, errReadOnly}
 	case errors.Is(err, context.DeadlineExceeded):
-		return &failure{storage.ErrUnknown, fmt.Errorf("the database does not respond: %w", err)}
+		return &failure{storage.ErrUnknown, fmt.Errorf("database is not responding: %w", err)}
 	case !ok || refusal.SeverityUnlocalized != "ERROR":
 		return &failure{storage.ErrUnknown, err}
 	}
 	switch refusal.Code {
 	case codeNoPrivilege:
 		return &failure{storage.ErrDenied, fmt.Errorf(
-			"%w; give the user a schema with 'CREATE SCHEMA name AUTHORIZATION user', and add schema=name to the URL", err)}
+			"%w; create a schema with 'CREATE SCHEMA name AUTHORIZATION user', and add schema=name to the URL", err)}
 	case codeTableExists:
 		return &failure{storage.ErrInvalid, fmt.Errorf("%w; choose another schema", err)}
 	case codeDiskFull:
 		return &failure{storage.ErrFull, err}
 	case codeNoTable, codeNoSchema:
-		return &failure{storage.ErrUnavailable, fmt.Errorf("the state was removed from the database, and must be restored: %w", err)}
+		return &failure{storage.ErrUnavailable, fmt.Errorf("state was deleted from the database and must be restored: %w", err)}
 	case codeNoUniqueKey:
-		return &failure{storage.ErrUnavailable, fmt.Errorf("godwit_records has no primary key; let pg_restore finish, or restore again: %w", err)}
+		return &failure{storage.ErrUnavailable, fmt.Errorf("godwit_records has no primary key; wait for pg_restore to finish, or restore again: %w", err)}
 	case codeLockTimeout, codeQueryCanceled:
 		return &failure{storage.ErrUnavailable, err}
 	}

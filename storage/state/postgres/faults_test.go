@@ -106,7 +106,7 @@ func TestFailover_Long(t *testing.T) {
 	t.Parallel()
 	primary := postgrestest.New(t)
 	standby := primary.Standby(t)
-	wantError(t, get(t.Context(), open(t, fresh(standby.Addr)), "k"), storage.ErrUnavailable, "must name the primary")
+	wantError(t, get(t.Context(), open(t, fresh(standby.Addr)), "k"), storage.ErrUnavailable, "specify the primary")
 	s := open(t, fresh(primary.Addr+","+standby.Addr))
 	check(t, create(t.Context(), s, "before"))
 	await(t, standby, s.query("SELECT key FROM {schema}.godwit_records").sql)

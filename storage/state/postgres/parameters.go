@@ -20,16 +20,16 @@ var foreignParameters = []string{
 }
 
 const (
-	ownTimeouts  = "godwit has its own keepalives and timeouts"
+	ownTimeouts  = "godwit sets its own keepalives and timeouts"
 	noGSSAPI     = "godwit does not use GSSAPI"
-	noRevocation = "a revoked server certificate is accepted"
-	tlsVersions  = "godwit uses TLS 1.3, or 1.2 if the server lacks it"
+	noRevocation = "revoked server certificates are accepted"
+	tlsVersions  = "godwit uses TLS 1.3, falling back to 1.2"
 )
 
 // ignoredParameters are the parameters of libpq that have no effect, each with what happens instead.
 var ignoredParameters = map[string]string{
 	"client_encoding":           "records are stored as bytes",
-	"fallback_application_name": "the default of application_name is godwit",
+	"fallback_application_name": "application_name defaults to godwit",
 	"gssdelegation":             noGSSAPI,
 	"gssencmode":                noGSSAPI,
 	"gsslib":                    noGSSAPI,

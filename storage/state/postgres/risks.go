@@ -4,12 +4,12 @@ import "context"
 
 // risks are conditions on the server's settings that a transaction cannot correct.
 var risks = []struct{ condition, text string }{
-	{`current_setting('fsync') = 'off'`, "fsync is off, so a power failure can destroy the state"},
-	{`current_setting('autovacuum') = 'off'`, "autovacuum is off, so the table grows with every write"},
+	{`current_setting('fsync') = 'off'`, "fsync is off: a power failure can corrupt the state"},
+	{`current_setting('autovacuum') = 'off'`, "autovacuum is off: the table will grow with every write"},
 	{
 		`EXISTS (SELECT FROM pg_stat_replication)
 			AND (current_setting('synchronous_standby_names') = '' OR current_setting('synchronous_commit') = 'local')`,
-		"replication is asynchronous, so a failover can lose accepted transfers; set synchronous_standby_names, and synchronous_commit to on",
+		"replication is asynchronous: a failover can lose accepted transfers; set synchronous_standby_names, and set synchronous_commit to on",
 	},
 }
 

@@ -50,7 +50,7 @@ func (s *Store) prepare(ctx context.Context, create bool) (bool, *failure) {
 	}
 	if version > len(s.migrations) {
 		return false, &failure{storage.ErrUnsupported, fmt.Errorf(
-			"the schema %s has version %d, and this godwit knows only version %d; upgrade godwit", s.schema, version, len(s.migrations))}
+			"schema %s has version %d, but the latest supported version is %d; upgrade godwit", s.schema, version, len(s.migrations))}
 	}
 	s.prepared.Store(true)
 	return true, nil

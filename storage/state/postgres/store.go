@@ -122,7 +122,7 @@ func (s *Store) List(ctx context.Context, prefix, startAfter string, limit int) 
 func (s *Store) ListVersions(ctx context.Context, prefix, startAfter string, limit int) ([]storage.Listed, error) {
 	const op = "list"
 	if !storage.ValidPrefix(prefix) || limit < 1 {
-		return nil, invalid(op, prefix, errors.New("the prefix or the limit is malformed"))
+		return nil, invalid(op, prefix, errors.New("invalid prefix or limit"))
 	}
 	rows, f := s.read(ctx, s.query(listRecords, prefix, startAfter, strconv.Itoa(limit)))
 	if f != nil {
@@ -175,9 +175,9 @@ func versionOf(body []byte) string {
 func checkRecord(op, key string, body []byte) error {
 	switch {
 	case !storage.ValidKey(key):
-		return invalid(op, key, errors.New("the key is malformed"))
+		return invalid(op, key, errors.New("invalid key"))
 	case len(body) > storage.MaxRecordSize:
-		return invalid(op, key, fmt.Errorf("the record has more than %d bytes", storage.MaxRecordSize))
+		return invalid(op, key, fmt.Errorf("record exceeds %d bytes", storage.MaxRecordSize))
 	}
 	return nil
 }

@@ -147,8 +147,8 @@ func TestSchemas(t *testing.T) {
 	check(t, create(t.Context(), other, "k"))
 
 	execute(t, server, "DROP SCHEMA "+one.schema+" CASCADE")
-	wantError(t, get(t.Context(), one, "k"), storage.ErrUnavailable, "was removed")
-	wantError(t, create(t.Context(), one, "k"), storage.ErrUnavailable, "was removed")
+	wantError(t, get(t.Context(), one, "k"), storage.ErrUnavailable, "was deleted")
+	wantError(t, create(t.Context(), one, "k"), storage.ErrUnavailable, "was deleted")
 }
 
 func TestTableWithoutPrimaryKeyGetsNoDuplicates(t *testing.T) {
@@ -226,7 +226,7 @@ func TestConnectionLimits(t *testing.T) {
 	url := fresh(server.Addr) + "&user=" + user
 	for others := range 4 {
 		s := open(t, url)
-		expect(s, fmt.Sprintf("the user allows 4 connections, with %d in use", others), false)
+		expect(s, fmt.Sprintf("the user allows 4 connections (%d in use)", others), false)
 		conn, err := s.pool.acquire(t.Context())
 		check(t, err)
 		if got, err := crowded(t.Context(), conn.Value()); err != nil || got != (others == 3) {

@@ -21,8 +21,8 @@ const (
 	maxConnections     = 256
 )
 
-var errEncoding = errors.New("write postgres://user@host:port/database?name=value, and percent-encode special characters, " +
-	"such as %40 for @, %2F for / and %25 for %; or put the password into PGPASSWORD")
+var errEncoding = errors.New("expected postgres://user@host:port/database?name=value with special characters " +
+	"percent-encoded (%40 for @, %2F for /, %25 for %); or set the password in PGPASSWORD")
 
 // Config is a parsed URL of a store.
 type Config struct {
@@ -82,9 +82,9 @@ func (c *Config) set(name, value string) (err error) {
 	case name == "spool":
 		c.Spool = value
 	case name == "search_path", name == "options" && strings.Contains(value, "search_path"):
-		return errors.New("search_path does not select where the state is; use schema=NAME")
+		return errors.New("search_path cannot select the state schema; use schema=NAME")
 	case name == "target_session_attrs" && !slices.Contains([]string{"any", "read-write", "primary"}, value):
-		return errors.New("the state is always on the primary; remove target_session_attrs")
+		return errors.New("only the primary is supported; remove target_session_attrs")
 	case name == "gssencmode" && value == "require":
 		return errors.New(noGSSAPI + "; replace gssencmode=require with sslmode=verify-full")
 	case ignoredParameters[name] != "":
@@ -92,9 +92,9 @@ func (c *Config) set(name, value string) (err error) {
 	case slices.Contains(libpqParameters, name):
 		c.parameters.Set(name, value)
 	case slices.Contains(foreignParameters, name):
-		return errors.New(name + " is a parameter of another client; remove it from the URL")
+		return errors.New(name + " is a parameter for a different client; remove it from the URL")
 	default:
-		return errors.New("the URL has a parameter other than schema, spool, pool_max_conns, " + strings.Join(libpqParameters, ", "))
+		return errors.New("unknown URL parameter: expected one of schema, spool, pool_max_conns, " + strings.Join(libpqParameters, ", "))
 	}
 	return nil
 }

@@ -30,7 +30,7 @@ func TestBadURLs(t *testing.T) {
 		"u:%sesame@127.0.0.1/db":                 "percent-encode",
 		"127.0.0.1/db&password=sesame":           "percent-encode",
 		"127.0.0.1?password=a@sesame":            "percent-encode",
-		"127.0.0.1?password=a&sesame=b":          "a parameter other than",
+		"127.0.0.1?password=a&sesame=b":          "unknown URL parameter",
 		"127.0.0.1?pgbouncer=sesame":             "pgbouncer is a parameter",
 		"127.0.0.1?schema=a%22b":                 "schema must",
 		"127.0.0.1?schema=":                      "schema must",

@@ -86,7 +86,7 @@ func (p *objectProbe) publish(ctx context.Context) finding {
 		return unknown(err)
 	}
 	if _, err := p.store.Stat(ctx, p.at); !errors.Is(err, storage.ErrNotFound) {
-		return failed("an object is visible before it is complete")
+		return failed("object was visible before the upload completed")
 	}
 	if _, err := p.store.Complete(ctx, b.up, b.parts, b.opts); err != nil {
 		return unknown(err)
@@ -97,21 +97,21 @@ func (p *objectProbe) publish(ctx context.Context) finding {
 	case err != nil:
 		return unknown(err)
 	case info.Size != b.opts.Size || (info.HasCRC64 && info.CRC64 != b.opts.CRC64):
-		return failed("the stored object differs from the data that was sent")
+		return failed("stored object does not match the uploaded data")
 	case info.Token != b.opts.Token:
-		return failed("the store does not keep the token that identifies the writer of an object")
+		return failed("store does not preserve the object's writer token")
 	case !info.HasCRC64 && p.at.Scheme().HasBuckets(): // no folder keeps one
-		return warned("the store keeps no checksum; to verify copies, use 'godwit check --content'")
+		return warned("store does not keep checksums; to verify copies, use 'godwit check --content'")
 	}
-	return passed("the object appeared only when complete")
+	return passed("object became visible only after the upload completed")
 }
 
 func (p *objectProbe) publishAgain(ctx context.Context) finding {
 	b := p.published
 	if _, err := p.store.Complete(ctx, b.up, b.parts, b.opts); err != nil {
-		return failed("completing a second time: %v", err)
+		return failed("failed to complete the upload a second time: %v", err)
 	}
-	return passed("completing a second time changes nothing")
+	return passed("completing an upload is idempotent")
 }
 
 func (p *objectProbe) keepExisting(ctx context.Context) finding {
@@ -122,12 +122,12 @@ func (p *objectProbe) keepExisting(ctx context.Context) finding {
 	b.opts.OnlyCondition = true
 	_, err = p.store.Complete(ctx, b.up, b.parts, b.opts)
 	if errors.Is(err, storage.ErrUnsupported) {
-		return failed("the store does not support conditional writes")
+		return failed("store does not support conditional writes")
 	}
 	if f, ok := expectRefused(err, storage.ErrExists); !ok {
 		return f
 	}
-	return passed("an object that exists was not replaced")
+	return passed("existing object was not replaced")
 }
 
 func (p *objectProbe) damaged(ctx context.Context) finding {
@@ -141,7 +141,7 @@ func (p *objectProbe) damaged(ctx context.Context) finding {
 	if f, ok := expectRefused(err, backend.ErrPartLost, storage.ErrInvalid); !ok {
 		return f
 	}
-	return passed("a part that is not the recorded one was refused")
+	return passed("mismatched part was rejected")
 }
 
 func (p *objectProbe) abort(ctx context.Context) finding {
@@ -154,9 +154,9 @@ func (p *objectProbe) abort(ctx context.Context) finding {
 	}
 	last := p.uploads[len(p.uploads)-1]
 	if _, err := p.store.ListParts(ctx, last); !errors.Is(err, backend.ErrNoUpload) {
-		return failed("an aborted upload still has parts")
+		return failed("aborted upload still has parts")
 	}
-	return passed("aborted uploads are gone")
+	return passed("aborted upload was removed")
 }
 
 func (p *objectProbe) cleanup(ctx context.Context) {

@@ -1,4 +1,4 @@
-// Package probe tests whether a state store or a backend keeps the promises that godwit depends on.
+// Package probe checks whether a state store or backend provides the guarantees that godwit relies on.
 package probe
 
 import (

@@ -62,7 +62,7 @@ func (p *recordProbe) cleanup(ctx context.Context) {
 }
 
 // errFalseRejection is the error for a rejected write whose record is still as the condition requires.
-var errFalseRejection = errors.New("the store rejects conditional writes even if their condition holds")
+var errFalseRejection = errors.New("store rejects valid conditional writes")
 
 // maxFalseRejections is the number of consecutive false rejections that prove an incompatibility. A single one may
 // come from a replica that lags.
@@ -111,11 +111,11 @@ func (p *recordProbe) holds(ctx context.Context, key string, body []byte, versio
 	rec, err := p.store.Get(ctx, key)
 	switch {
 	case errors.Is(err, storage.ErrNotFound):
-		return failed("an acknowledged write cannot be read"), false
+		return failed("cannot read back an acknowledged write"), false
 	case err != nil:
 		return unknown(err), false
 	case !bytes.Equal(rec.Body, body) || rec.Version != version:
-		return failed("the body or version that was read differs from what was written"), false
+		return failed("read returned a different body or version than was written"), false
 	}
 	return finding{}, true
 }
@@ -123,7 +123,7 @@ func (p *recordProbe) holds(ctx context.Context, key string, body []byte, versio
 // expectRefused checks that a write failed with one of the given kinds.
 func expectRefused(err error, kinds ...storage.Kind) (finding, bool) {
 	if err == nil {
-		return failed("the store accepted a write whose condition did not hold"), false
+		return failed("store accepted a write despite a failed precondition"), false
 	}
 	for _, kind := range kinds {
 		if errors.Is(err, kind) {
@@ -134,7 +134,7 @@ func expectRefused(err error, kinds ...storage.Kind) (finding, bool) {
 	case storage.ErrUnavailable, storage.ErrUnknown, storage.ErrConflict, storage.ErrDenied, storage.ErrFull, "":
 		return unknown(err), false
 	}
-	return failed("the store refused for the wrong reason: %v", err), false
+	return failed("store rejected the write with an unexpected error: %v", err), false
 }
 
 func (p *recordProbe) createTwice(ctx context.Context) finding {
@@ -151,7 +151,7 @@ func (p *recordProbe) createTwice(ctx context.Context) finding {
 	if f, ok := p.holds(ctx, key, first, version); !ok {
 		return f
 	}
-	return passed("the second create was refused")
+	return passed("second create was rejected")
 }
 
 func (p *recordProbe) staleSwap(ctx context.Context) finding {
@@ -172,7 +172,7 @@ func (p *recordProbe) staleSwap(ctx context.Context) finding {
 	if f, ok := p.holds(ctx, key, second, v2); !ok {
 		return f
 	}
-	return passed("a stale version was refused")
+	return passed("stale version was rejected")
 }
 
 func (p *recordProbe) missingSwap(ctx context.Context) finding {
@@ -188,7 +188,7 @@ func (p *recordProbe) missingSwap(ctx context.Context) finding {
 	_, err = p.store.Get(ctx, key)
 	switch {
 	case err == nil:
-		return failed("a refused write created the key")
+		return failed("rejected write created the key")
 	case !errors.Is(err, storage.ErrNotFound):
 		return unknown(err)
 	}
@@ -228,9 +228,9 @@ func (p *recordProbe) staleDelete(ctx context.Context) finding {
 	err = p.store.Delete(ctx, key, v1)
 	switch {
 	case err == nil:
-		return warned("the store ignores conditions on deletes")
+		return warned("store ignores conditions on deletes")
 	case errors.Is(err, storage.ErrUnsupported):
-		return warned("the store has no conditional deletes")
+		return warned("store does not support conditional deletes")
 	case !errors.Is(err, storage.ErrMismatch):
 		return unknown(err)
 	}
@@ -244,7 +244,7 @@ func (p *recordProbe) staleDelete(ctx context.Context) finding {
 	if err != nil {
 		return unknown(err)
 	}
-	return passed("a stale version was refused")
+	return passed("stale version was rejected")
 }
 
 func (p *recordProbe) createRace(ctx context.Context) finding { return p.race(ctx, p.key(), "") }
@@ -285,27 +285,27 @@ func (p *recordProbe) race(ctx context.Context, key string, old storage.Version)
 	}
 	switch {
 	case winners > 1:
-		return failed("%d of %d concurrent writers won", winners, racers)
+		return failed("%d of %d concurrent writers succeeded", winners, racers)
 	case winners == 0:
 		// The check fails only if all were rejected, because a write with another error may have blocked them.
 		i := max(0, slices.IndexFunc(errs[:], func(err error) bool { return !errors.Is(err, errFalseRejection) }))
-		return unknown(fmt.Errorf("no writer won: %w", errs[i]))
+		return unknown(fmt.Errorf("no writer succeeded: %w", errs[i]))
 	}
 	if f, ok := p.holds(ctx, key, bodies[last], versions[last]); !ok {
 		return f
 	}
-	return passed("1 of %d concurrent writers won", racers)
+	return passed("1 of %d concurrent writers succeeded", racers)
 }
 
 func (p *recordProbe) clock(ctx context.Context) finding {
 	s, ok := p.store.(ClockSkewer)
 	if !ok {
-		return passed("the store has no clock of its own")
+		return passed("store uses the local clock")
 	}
 	skew, err := s.ClockSkew(ctx)
 	switch {
 	case errors.Is(err, storage.ErrUnsupported):
-		return warned("the store does not report its time")
+		return warned("store does not report its time")
 	case err != nil:
 		return unknown(err)
 	}
@@ -316,9 +316,9 @@ func checkSkew(skew time.Duration) finding {
 	shown := skew.Round(time.Second)
 	switch {
 	case skew.Abs() > skewFail:
-		return failed("the store's clock differs from ours by %v", shown)
+		return failed("store clock differs from the local clock by %v", shown)
 	case skew.Abs() > skewWarn:
-		return warned("the store's clock differs from ours by %v", shown)
+		return warned("store clock differs from the local clock by %v", shown)
 	}
-	return passed("the store's clock differs from ours by %v", shown)
+	return passed("store clock differs from the local clock by %v", shown)
 }

@@ -13,9 +13,9 @@ import (
 )
 
 var (
-	errCompacting = errors.New("a compaction is under way")
-	errReplaced   = errors.New("the log of records was replaced meanwhile")
-	errGap        = errors.New("the log of records holds damage that a compaction would hide")
+	errCompacting = errors.New("compaction already in progress")
+	errReplaced   = errors.New("record log was replaced during compaction")
+	errGap        = errors.New("cannot compact a corrupt record log")
 )
 
 // compaction copies the newest entry of each key to a new file, which then replaces the log. Most

@@ -246,8 +246,8 @@ func TestOlderLog(t *testing.T) {
 	records = openRecords(t, root)
 	for _, key := range []string{"a", "later"} {
 		checkCorrupt(t, records, key)
-		if _, err := records.Get(t.Context(), key); !strings.Contains(fmt.Sprint(err), "the file lock of that copy") {
-			t.Errorf(`Get(%q) from an older log: error %v, want one that says "the file lock of that copy"`, key, err)
+		if _, err := records.Get(t.Context(), key); !strings.Contains(fmt.Sprint(err), "also restore lock from that backup") {
+			t.Errorf(`Get(%q) from an older log: error %v, want one that says "also restore lock from that backup"`, key, err)
 		}
 	}
 }

@@ -53,9 +53,9 @@ const (
 
 var (
 	errBadHeader = &storage.Error{Op: "read header", Name: logName, Kind: storage.ErrCorrupt}
-	errBadEntry  = errors.New("the log of records is damaged where this record is, or was")
-	errShortLog  = errors.New("the log of records ends before what was written to it; if it comes from a copy, put the file " +
-		lockName + " of that copy beside it, or none to go back to what the copy has")
+	errBadEntry  = errors.New("record log is corrupt at this record")
+	errShortLog  = errors.New("record log is truncated; if it was restored from a backup, also restore " +
+		lockName + " from that backup, or delete that file to roll back to the backup")
 )
 
 // logHeader is the beginning of a log file.

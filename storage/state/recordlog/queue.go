@@ -56,7 +56,7 @@ type queue struct {
 	closed bool
 }
 
-var errClosed = errors.New("the store is closed")
+var errClosed = errors.New("store is closed")
 
 // submit queues o, waits until it was executed and returns its outcome. One goroutine executes all
 // waiting operations together, with one sync. If ctx ends before o is executed, nothing has

@@ -90,7 +90,7 @@ func OpenOwn(root string) (*Log, error) { return openFolder(root, true) }
 
 func openFolder(root string, own bool) (*Log, error) {
 	if !filepath.IsAbs(root) {
-		return nil, disk.Invalid("open records", root, "the root must be an absolute path")
+		return nil, disk.Invalid("open records", root, "root must be an absolute path")
 	}
 	l := &Log{root: root, path: filepath.Join(root, logName), sys: realSystem(), minGarbage: minGarbage}
 	if err := l.open(own); err != nil {
@@ -111,7 +111,7 @@ func (l *Log) open(own bool) error {
 			Op:   "lock",
 			Name: l.root,
 			Kind: storage.ErrUnsupported,
-			Err: errors.New("records cannot be kept on " + system.Name + ", whose locks and renames cannot be relied upon; " +
+			Err: errors.New("cannot store records on " + system.Name + ": locks and renames are unreliable; " +
 				"choose a folder on a local disk, for example with --data-dir"),
 		}
 	}
@@ -151,7 +151,7 @@ func (l *Log) create() error {
 			Op:   "open log",
 			Name: l.root,
 			Kind: storage.ErrCorrupt,
-			Err:  errors.New("the log of records is gone, although records have been written here"),
+			Err:  errors.New("record log is missing from a folder that previously held records"),
 		}
 	}
 	next := l.path + nextSuffix
@@ -192,7 +192,7 @@ func (l *Log) write(ctx context.Context, o *op) (storage.Version, error) {
 		return "", err
 	}
 	if len(o.body) > storage.MaxRecordSize {
-		return "", disk.Invalid(o.name, o.key, "the body is too large")
+		return "", disk.Invalid(o.name, o.key, "record body is too large")
 	}
 	if err := l.submit(ctx, o); err != nil {
 		return "", err
@@ -270,7 +270,7 @@ func (l *Log) ListVersions(ctx context.Context, prefix, startAfter string, limit
 // prepareList checks the arguments of a listing and reads what other processes have written.
 func (l *Log) prepareList(ctx context.Context, prefix string, limit int) error {
 	if !storage.ValidPrefix(prefix) || limit < 1 {
-		return disk.Invalid("list", prefix, "not a valid prefix or limit")
+		return disk.Invalid("list", prefix, "invalid prefix or limit")
 	}
 	err := ctx.Err()
 	if err == nil {
@@ -302,7 +302,7 @@ func check(ctx context.Context, op, key string) error {
 		return &storage.Error{Op: op, Name: key, Kind: storage.ErrUnavailable, Err: err}
 	}
 	if !storage.ValidKey(key) {
-		return disk.Invalid(op, key, "not a valid key")
+		return disk.Invalid(op, key, "invalid key")
 	}
 	return nil
 }

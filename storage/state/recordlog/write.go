@@ -13,7 +13,7 @@ import (
 	"godwit/storage/disk"
 )
 
-var errSyncFailed = errors.New("a sync of the log of records has failed")
+var errSyncFailed = errors.New("failed to sync the record log")
 
 // drain executes operations until none waits.
 func (l *Log) drain() {
