@@ -30,7 +30,7 @@ func (f Folder) ResolveAs(dest, name string) (string, error) {
 	prefix, rest, isURL := strings.Cut(dest, "://")
 	switch scheme := place.SchemeNamed(prefix); {
 	case dest == "-":
-		return "", cli.Usagef("a download goes to a file or an object; for standard output use 'godwit transfer cat ID'")
+		return "", cli.Usagef("destination must be a file or an object; use 'godwit transfer cat ID' to write to standard output")
 	case !isURL:
 		return place.FileURL(f.file(dest, name)), nil
 	case scheme.IsLocal():
@@ -41,9 +41,9 @@ func (f Folder) ResolveAs(dest, name string) (string, error) {
 	case scheme.HasBuckets():
 		return scheme.Prefix() + object(rest, name), nil
 	case scheme.TakesHTTPOptions():
-		return "", cli.Usagef("DEST must not be a web address; to download several files list them with -i, one per line")
+		return "", cli.Usagef("DEST must not be an HTTP URL; to download multiple files, list them one per line and use -i")
 	default:
-		return "", cli.Usagef("DEST is a path, file:///path or an object such as s3://bucket/key, not %s://", cli.Printable(prefix))
+		return "", cli.Usagef("DEST must be a path, file:///path or an object such as s3://bucket/key, not %s://", cli.Printable(prefix))
 	}
 }
 
@@ -93,7 +93,7 @@ func object(key, name string) string {
 func CurrentFolder() (Folder, error) {
 	current, err := os.Getwd()
 	if err != nil {
-		return Folder{}, &cli.Error{Code: cli.CodeUnreadable, Message: "the current folder cannot be found", Err: err}
+		return Folder{}, &cli.Error{Code: cli.CodeUnreadable, Message: "cannot determine the current folder", Err: err}
 	}
 	return Folder{current: current, isFolder: new(folderCheck).isFolder}, nil
 }

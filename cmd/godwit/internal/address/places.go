@@ -89,9 +89,9 @@ func (p *Places) Check(place string) error {
 	}
 	local := "./" + cli.Printable(place)
 	if strings.Contains(place, "@") { // the text may be USER:PASSWORD@HOST
-		local = "./ before the name"
+		local = "a ./ prefix"
 	}
-	return cli.WithAdvice(remote.NotFound(name), "See 'godwit remote ls'. Write "+local+" for a local file or folder, and USER@HOST:PATH for SFTP.")
+	return cli.WithAdvice(remote.NotFound(name), "See 'godwit remote ls'. Use "+local+" for a local file or folder, or USER@HOST:PATH for SFTP.")
 }
 
 // Resolve returns the URL and the remote of NAME:PATH. Any other place becomes the URL of the endpoint
@@ -126,7 +126,7 @@ func (p *Places) Names(place string) bool {
 // Advise adds advice to the error about a place that looks like NAME:PATH, but names no remote.
 func (p *Places) Advise(err error, place string) error {
 	if name, _, ok := remote.Cut(place); ok && err != nil && !p.Names(place) {
-		return cli.WithAdvice(err, "There is no remote named "+name+"; see 'godwit remote ls'. Write a URL with its scheme.")
+		return cli.WithAdvice(err, "There is no remote named "+name+"; see 'godwit remote ls'. For a URL, include the scheme.")
 	}
 	return err
 }

@@ -25,16 +25,16 @@ type checkCommand struct {
 func NewCheck(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check SRC DST",
-		Short: "Compare two files or folders, and change nothing",
-		Long: `Compare SRC and DST, which are paths, URLs or REMOTE:PATH. Each line names a file
-that is missing at DST, is extra at DST, or differs.
+		Short: "Compare two files or folders without changing them",
+		Long: `Compare SRC and DST, which can be paths, URLs or REMOTE:PATH. Prints one line for each file
+that differs, is missing from DST, or exists only in DST.
 
-Files of equal size are compared by checksum where a place has one. Otherwise an equal
-modification time counts, and files with different times are read. The summary says how
-many files were compared only by size and time; --content reads them all.
+Files of the same size are compared by checksum if one is available. Otherwise they are considered
+equal if their modification times match, and are read if not. The summary shows how many files
+were compared only by size and time. Use --content to read every file.
 
-The exit code is 0 if all files are equal, 7 if some are not or cannot be read, and 4 if
-SRC is missing or a filter selects no file. Instead of wildcards, use --include.`,
+The exit code is 0 if all files are equal, 7 if any differ or cannot be read, and 4 if
+SRC is missing or the filters match no files. Use --include instead of wildcards.`,
 		Example: `  godwit check ./photos s3://backup/photos/
   godwit check --content sftp://alice@example.com/~/out ./out
   godwit check report.csv s3://bucket/2026/`,
@@ -149,15 +149,15 @@ func (c *checkCommand) missingDestination(err error, to operand, arg string) err
 	return cli.WithExit(e, errcode.SourceMissing.Info().Exit)
 }
 
-const noWildcards = "'godwit check' takes no wildcards. Name the folders, and select files with --include PATTERN."
+const noWildcards = "'godwit check' does not support wildcards. Specify the folders and select files with --include PATTERN."
 
-var errNoOneWay = &cli.Error{Code: client.CodeIncompatible, Message: "the server is too old for --one-way"}
+var errNoOneWay = &cli.Error{Code: client.CodeIncompatible, Message: "server is too old to support --one-way"}
 
-var errNoFollowAll = &cli.Error{Code: client.CodeIncompatible, Message: "the server is too old for --links follow-all"}
+var errNoFollowAll = &cli.Error{Code: client.CodeIncompatible, Message: "server is too old to support --links follow-all"}
 
 var errNothingSelected = &cli.Error{
 	Code:    string(errcode.SourceMissing),
-	Message: "nothing was compared: no regular file of SRC or DST is selected",
+	Message: "nothing to compare: no regular files selected in SRC or DST",
 	Advice:  "Check the patterns and limits. Patterns are relative to SRC.",
 }
 
@@ -190,10 +190,10 @@ func (c *checkCommand) writeDifference(write func(string) error, d *pb.Differenc
 func (c *checkCommand) summarize(n *pb.ComparisonCounts) error {
 	equal := cli.Counted(int(n.GetEqual()), "file is equal", "files are equal")
 	if n.GetEqualByTime() > 0 {
-		equal += fmt.Sprintf(" (%d only by size and time; --content reads them)", n.GetEqualByTime())
+		equal += fmt.Sprintf(" (%d compared only by size and time; use --content to read them)", n.GetEqualByTime())
 	}
 	if n.GetSkipped() > 0 {
-		equal += ", " + cli.Counted(int(n.GetSkipped()), "link or special file", "links or special files") + " skipped"
+		equal += ", " + cli.Counted(int(n.GetSkipped()), "symlink or special file", "symlinks or special files") + " skipped"
 	}
 	unequal := cli.JoinParts(
 		cli.CountedIf(int(n.GetMissing()), "missing"),
@@ -209,10 +209,10 @@ func (c *checkCommand) summarize(n *pb.ComparisonCounts) error {
 	links := int(n.GetSkippedLinks())
 	unasked := links > 0 && cli.Enum[pb.Sync_Links](pb.Sync_Links_value, c.links) != pb.Sync_SKIP
 	if unasked && n.GetEqual() == 0 {
-		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: "nothing was compared: " + equal, Advice: "To compare links, pass --links."})
+		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: "nothing was compared: " + equal, Advice: "Use --links to compare symlinks."})
 	}
 	if unasked && !c.Quiet.Quiet {
-		c.App.Warn("the comparison has skipped " + cli.Counted(links, "symbolic link", "symbolic links") + "; pass --links, or exclude the links")
+		c.App.Warn("skipped " + cli.Counted(links, "symlink", "symlinks") + "; use --links to compare symlinks, or exclude them")
 	}
 	if !c.App.Structured() && !c.Quiet.Quiet {
 		fmt.Fprintln(c.App.Stderr, equal)

@@ -40,7 +40,7 @@ func (c *listChecks) look(n int) error {
 	}
 	if c.progress != nil && time.Since(c.shown) >= checksInterval {
 		c.shown = time.Now()
-		fmt.Fprintf(c.progress, "Checking the list: %d entries read\n", c.read)
+		fmt.Fprintf(c.progress, "Checking file list: %d entries read\n", c.read)
 	}
 	return context.Cause(c.ctx)
 }

@@ -21,8 +21,8 @@ func (c *listChecks) checkMemory(next int) error {
 	if residentMemory() < most {
 		return nil
 	}
-	return cli.WithAdvice(cli.Usagef("the list does not fit into the memory limit of %s", cli.HumanBytes(c.memoryLimit)),
-		"Split the list, and run one part after another, or raise the memory limit of the container or unit.")
+	return cli.WithAdvice(cli.Usagef("file list exceeds the memory limit of %s", cli.HumanBytes(c.memoryLimit)),
+		"Split the list into smaller parts, or raise the memory limit of the container or systemd unit.")
 }
 
 // residentMemory returns the bytes of this process in RAM that no file backs, or 0 if they are unknown.

@@ -59,7 +59,7 @@ func TestSlowChecksShowProgress(t *testing.T) {
 		flag  string
 		want  string
 	}{
-		{checksInterval, "--quiet=false", "Checking the list: 1024 entries read\n"},
+		{checksInterval, "--quiet=false", "Checking file list: 1024 entries read\n"},
 		{0, "--quiet=false", ""},
 		{checksInterval, "--quiet", ""},
 		{checksInterval, "--no-progress", ""},
@@ -125,7 +125,7 @@ func TestListMustFitIntoTheMemoryLimit(t *testing.T) {
 		c.App.Stdin = strings.NewReader(tc.list)
 		c.checks.memoryLimit = tc.limit
 		_, err := c.lists.readList(nil)
-		refused := err != nil && strings.Contains(err.Error(), "does not fit into the memory limit")
+		refused := err != nil && strings.Contains(err.Error(), "exceeds the memory limit")
 		if refused != tc.refused || (err != nil && !refused) || c.checks.read != tc.wantRead {
 			t.Errorf("%s: got %v after %d entries; want %d entries and a refusal: %v", name, err, c.checks.read, tc.wantRead, tc.refused)
 		}

@@ -67,11 +67,11 @@ func (c *command) checkBackground() error {
 	switch {
 	case !c.Detached() || !c.local():
 	case c.savedCookies != "":
-		return cli.Usagef("--save-cookies cannot be combined with --detach, because the command saves the cookies at its end")
+		return cli.Usagef("--save-cookies cannot be used with --detach: cookies are saved after the download finishes")
 	case c.transfer.GetWhileAttached():
-		return cli.Usagef("--while-attached cannot be combined with --detach, because nothing would watch the transfer")
+		return cli.Usagef("--while-attached cannot be used with --detach")
 	case c.NoStart && c.Target.Detach.HasThen():
-		return cli.Usagef("--then cannot be combined with --no-start; give it to 'godwit transfer start ID --detach'")
+		return cli.Usagef("--then cannot be used with --no-start; pass it to 'godwit transfer start ID --detach' instead")
 	}
 	c.StayIf(c.NoStart)
 	return nil

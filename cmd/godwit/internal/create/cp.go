@@ -35,19 +35,19 @@ func newCopyCommand(c *command) *copyCommand {
 func NewCopy(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cp SRC... DST",
-		Short: "Copy files or folders between any two places; run again to resume",
-		Long: `Copy SRC to DST. Each is a path, a URL, REMOTE:PATH, or USER@HOST:PATH for SFTP. After an
-interruption or a crash, run the same command again to resume.
+		Short: "Copy files or folders between any two locations; run again to resume",
+		Long: `Copy SRC to DST. Each can be a path, a URL, REMOTE:PATH, or USER@HOST:PATH for SFTP. To resume
+after an interruption or a crash, run the same command again.
 
 A URL starts with ` + place.Prefixes(place.Scheme.Known) + `.
-A DST that ends in a slash is a folder, in which files keep their names. SRC may have the wildcards
-*, ? and [], in quotes. A SRC of - is standard input, a DST of - is standard output.
+If DST ends with a slash, files are copied into that folder. SRC may contain the wildcards *, ?
+and [], which must be quoted. Use - for standard input as SRC, or standard output as DST.
 
-With -r the content of the folder SRC is copied into DST, as by 'godwit sync', but no index is kept
-and no different file is replaced by default.
+With -r, the contents of SRC are copied into DST. Unlike 'godwit sync', cp keeps no index and does
+not overwrite files that differ by default.
 
-For files, the options are those of get if DST is a path or an object, otherwise those of put. With
-two servers, give each login in its URL, or with --source-user and --dest-user.`,
+For files, cp accepts the options of get if DST is a path or an object, and those of put otherwise.
+Between two servers, pass credentials in the URLs or with --source-user and --dest-user.`,
 		Example: `  godwit cp https://example.com/big.iso sftp://bob@files.example.com/~/images/
   godwit cp 's3://raw/2026/*.parquet' notes.txt s3://lake/2026/
   godwit cp -r photos s3://backup/photos --exclude '*.tmp' --dry-run
@@ -67,10 +67,10 @@ func (c *copyCommand) run(ctx context.Context, args []string) error {
 	c.AsksServers = true
 	last := len(args) - 1
 	if slices.Contains(args[:last], "") {
-		return cli.Usagef("SRC is empty")
+		return cli.Usagef("SRC must not be empty")
 	}
 	if args[last] == "" {
-		return cli.Usagef("DST is empty; write . for the current folder")
+		return cli.Usagef("DST must not be empty; use . for the current folder")
 	}
 	if err := checkNoTime(args[last]); err != nil {
 		return err
@@ -139,7 +139,7 @@ func (c *copyCommand) copySources(ctx context.Context, s *session.Session, r rou
 		steps = append(steps, func() error { return failure })
 	}
 	if len(steps) == 0 {
-		return &cli.Error{Code: string(errcode.SourceMissing), Message: "no regular file outside DST matches"}
+		return &cli.Error{Code: string(errcode.SourceMissing), Message: "no matching regular files found outside DST"}
 	}
 	var failed error
 	for _, step := range steps {
@@ -150,7 +150,7 @@ func (c *copyCommand) copySources(ctx context.Context, s *session.Session, r rou
 			return err
 		default:
 			c.App.ReportError(err)
-			failed = &cli.Error{Code: cli.CodeSomeFailed, Message: "some of the sources failed"}
+			failed = &cli.Error{Code: cli.CodeSomeFailed, Message: "some sources failed"}
 		}
 	}
 	return failed
@@ -174,11 +174,11 @@ func (c *copyCommand) prepareFiles(r route, all *sources) error {
 	toFolder := all.to.IsFolder() || (!all.to.Scheme().OverNetwork() && err == nil && info.IsDir())
 	switch {
 	case streams && c.moves:
-		return cli.Usagef("mv cannot read standard input or write to standard output; use 'godwit cp'")
+		return cli.Usagef("mv does not support standard input or output; use 'godwit cp' instead")
 	case streams && all.several:
-		return cli.Usagef("standard input and standard output take a single file")
+		return cli.Usagef("only one file can be copied from standard input or to standard output")
 	case all.several && !toFolder:
-		return cli.Usagef("with several sources or a wildcard, DST must be a folder: end it with a slash")
+		return cli.Usagef("DST must be a folder (end it with a slash) when using multiple sources or a wildcard")
 	}
 	for _, f := range all.files {
 		if err := c.locateFile(r, f, all.several); err != nil {
@@ -199,7 +199,7 @@ func (c *copyCommand) prepareFiles(r route, all *sources) error {
 	}
 	forOne := hasChecksum || c.CustomID || len(c.mirrors) > 0 || c.upload.GetIdempotencyKey()+c.presigned != ""
 	if forOne && len(all.files) > 1 {
-		return cli.Usagef("--id, --checksum, --mirror, --idempotency-key and --presigned apply to a single file; there are %d", len(all.files))
+		return cli.Usagef("--id, --checksum, --mirror, --idempotency-key and --presigned require a single file, got %d", len(all.files))
 	}
 	for i, f := range all.files {
 		f.entry.Line = i + 1
@@ -240,7 +240,7 @@ func (c *copyCommand) locateFile(r route, f *file, several bool) error {
 // copyToServer prepares the upload of cp.
 func (c *copyCommand) copyToServer(f *file) (err error) {
 	if !f.to.Scheme().OverNetwork() && f.to.remote == "" {
-		return cli.Usagef("standard input is copied to a server or to a bucket; for a local file, redirect it with >")
+		return cli.Usagef("standard input can only be copied to a server or bucket; use shell redirection (>) to write a local file")
 	}
 	if f.to.IsFolder() && !f.from.isStream() {
 		if f.nameInFolder, err = f.targetName(); err != nil {
@@ -273,6 +273,6 @@ func errFolder(name string) error {
 	return &cli.Error{
 		Code:    string(errcode.PathInvalid),
 		Message: cli.Printable(name) + " is a folder" + place.WhyFolder(name),
-		Advice:  "Name a file in the folder, or add -r for all of its content.",
+		Advice:  "Specify a file in the folder, or use -r to include all of its contents.",
 	}
 }

@@ -93,9 +93,9 @@ func (sf *sourceFinder) addSource(ctx context.Context, all *sources, arg string)
 	case all.several && !from.IsFolder() && !strings.HasSuffix("/"+arg, "/."):
 		// The shell may have expanded *, and nobody expects that to merge folders.
 		return cli.WithAdvice(
-			cli.Usagef("%s is a folder among several sources, and its name would be lost", from.shown()),
-			"To keep the names of folders, use a wildcard in quotes, such as 'dir/*', or copy each to DST/NAME. "+
-				"To merge their content into DST, end each with a slash.")
+			cli.Usagef("cannot copy folder %s along with other sources: the folder name would be lost", from.shown()),
+			"To keep folder names, use a quoted wildcard such as 'dir/*', or copy each folder "+
+				"to DST/NAME. To merge their contents into DST, add a trailing slash to each.")
 	}
 	return sf.addFolder(ctx, all, arg, nil)
 }
@@ -177,9 +177,9 @@ func (sf *sourceFinder) addMatches(ctx context.Context, s *session.Session, all 
 		case entry.GetLink():
 			sf.wildcards.warnOfLink(name)
 		case entry.GetSpecial():
-			sf.warn("%s is skipped: it is not a regular file", cli.Printable(name))
+			sf.warn("skipping %s: not a regular file", cli.Printable(name))
 		case len(all.files) >= maxMatches:
-			return cli.Usagef("more than %d files match; add -r", maxMatches)
+			return cli.Usagef("more than %d files match; use -r", maxMatches)
 		default:
 			match := &file{operands: &operands{from: folder.at(urlIn(folder.URL(), name)), to: all.to, nameInFolder: name}}
 			all.files = append(all.files, match)
@@ -321,10 +321,10 @@ func (t targets) add(path string, from origin) (repeated bool, err error) {
 	first, repeated := t[path]
 	switch {
 	case repeated && first != from:
-		return false, cli.Usagef("%s and %s have the same destination %s; copy one of them under another name",
+		return false, cli.Usagef("%s and %s have the same destination %s; copy one of them under a different name",
 			operandAt(first.url).shown(), operandAt(from.url).shown(), cli.ShownPath(path))
 	case len(t) >= maxTargets:
-		return false, cli.Usagef("the sources have more than %d files; copy one folder at a time with 'godwit cp -r'", maxTargets)
+		return false, cli.Usagef("too many source files (more than %d); copy one folder at a time with 'godwit cp -r'", maxTargets)
 	}
 	t[path] = from
 	return repeated, nil

@@ -56,7 +56,7 @@ func (d *documentReader) read(ctx context.Context, s *session.Session, flag, at 
 	if len(found.GetContent()) < maxDocument {
 		return found.GetContent(), err
 	}
-	return nil, cli.Usagef("%s has %s or more; download it first, and name the file", cli.Printable(place.FileName(at)), cli.HumanBytes(maxDocument))
+	return nil, cli.Usagef("%s is too large (%s or more); download it first and pass the local file", cli.Printable(place.FileName(at)), cli.HumanBytes(maxDocument))
 }
 
 // shownDocument returns the path of a document, or its URL without secrets.

@@ -178,13 +178,13 @@ func (dl *downloader) sharingDestinations(all []*file) (found []*file) {
 
 func (dl *downloader) errSameDestination(first, second *file) error {
 	what := "lines"
-	how := "add a tab and another name to one of the lines"
+	how := "add a tab and a different name to one of the lines"
 	if dl.input == "" {
 		what = "URLs"
-		how = "get them one by one, with a DEST"
+		how = "download them separately, each with its own DEST"
 	}
 	if !second.named && !dl.forceDirectories && dl.has("force-directories") {
-		how += ", or keep the folders of the URLs with --force-directories"
+		how += ", or use --force-directories to preserve the URL paths"
 	}
 	return cli.Usagef("%s %d and %d have the same destination %s; %s", what, first.line, second.line, cli.ShownPlace(second.request.Destination()), how)
 }
@@ -193,7 +193,7 @@ func (dl *downloader) errSameDestination(first, second *file) error {
 func (dl *downloader) merge(first, again *file) error {
 	if size := again.request.ExpectedSize(); size > 0 {
 		if own := first.request.ExpectedSize(); own > 0 && own != size {
-			return cli.Usagef("lines %d and %d have different sizes for %s", first.line, again.line, first.name())
+			return cli.Usagef("lines %d and %d specify different sizes for %s", first.line, again.line, first.name())
 		}
 		first.request.SetExpectedSize(size)
 	}
@@ -204,7 +204,7 @@ func (dl *downloader) merge(first, again *file) error {
 	a := merged.entry
 	b := again.read().entry
 	if (len(b.Mirrors) > 0 && !slices.Equal(a.Mirrors, b.Mirrors)) || (len(b.Headers) > 0 && !slices.Equal(a.Headers, b.Headers)) {
-		dl.warn("a download is listed more than once; only the mirrors and headers of its first line are used")
+		dl.warn("duplicate download in list; only the mirrors and headers from the first entry are used")
 	}
 	return nil
 }

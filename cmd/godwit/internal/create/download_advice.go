@@ -23,7 +23,7 @@ const adviceTimeout = 3 * time.Second
 func adviseOfFolder(ctx context.Context, s *session.Session, t *pb.Transfer, err error) error {
 	scheme := place.SchemeOf(t.GetSource().GetUrl())
 	if (scheme.HasBuckets() || (scheme.ReadsUnchecked() && !scheme.SSH)) && cli.Describe(err).GetCode() == string(errcode.SourceMissing) && listsFiles(ctx, s, t) {
-		return cli.WithAdvice(err, "The URL names a folder; for all its files, repeat the command with -r.")
+		return cli.WithAdvice(err, "The URL is a folder. Use -r to download all of its files.")
 	}
 	return err
 }
@@ -31,7 +31,7 @@ func adviseOfFolder(ctx context.Context, s *session.Session, t *pb.Transfer, err
 // adviseOfList adds advice to the error of an argument that is not a URL, and may be the name of a list.
 func adviseOfList(err error, arg string) error {
 	if cli.Describe(err).GetCode() == string(errcode.URLScheme) && !strings.Contains(arg, ":") {
-		return cli.WithAdvice(err, "Start a URL with its scheme; a list of URLs is given with -i FILE.")
+		return cli.WithAdvice(err, "Include the scheme in the URL, or use -i FILE to download a list of URLs.")
 	}
 	return err
 }

@@ -31,7 +31,7 @@ func (dl *downloader) resolveChecksum() error {
 		return invalid
 	}
 	if dl.sums != "" {
-		return cli.Usagef("give the checksums once: with --checksum or with --checksum-file")
+		return cli.Usagef("--checksum cannot be used with --checksum-file")
 	}
 	dl.sums = text
 	return nil
@@ -62,7 +62,7 @@ func (dl *downloader) requireChecksumFile(ctx context.Context, s *session.Sessio
 			f.edit().required = append(slices.Clone(own.required), sums.Strongest())
 			f.edit().listed = slices.Concat(own.listed, sums)
 		case len(own.required) > 0 || (len(own.entry.Checksums) > 0 && !own.fromMetalink):
-			dl.warn("the checksum file has no entry for some downloads; these are verified against their own checksums only")
+			dl.warn("some downloads are not listed in the checksum file; only their own checksums will be verified")
 		default:
 			return &cli.Error{
 				Code:    string(errcode.Checksum),
@@ -91,7 +91,7 @@ func (dl *downloader) declareChecksums(f *file) error {
 		return &cli.Error{
 			Code:    string(conflict.Code),
 			Message: fmt.Sprintf("%s: %s; nothing was downloaded", f.name(), conflict.Message),
-			Advice:  "Check that the checksum and the list or Metalink are for the same version of the file.",
+			Advice:  "Check that the checksum and the list or Metalink refer to the same version of the file.",
 		}
 	}
 	var declared []content.Checksum
@@ -100,14 +100,14 @@ func (dl *downloader) declareChecksums(f *file) error {
 	}
 	for _, sum := range own.required {
 		if !fits(sum) {
-			return cli.Usagef("%s: two checksums can be checked only if one is a SHA-256; give the stronger one alone", f.name())
+			return cli.Usagef("%s: cannot verify two checksums unless one is SHA-256; specify only the stronger one", f.name())
 		}
 		declared = append(declared, sum)
 	}
 	if i := slices.IndexFunc(all, fits); i >= 0 {
 		declared = append(declared, all[i])
 		if i > 0 && !slices.ContainsFunc(declared, func(d content.Checksum) bool { return d.Algorithm == "sha256" }) {
-			dl.warn("the %s of the list is not checked, because the command line gives the %s", all[0].Algorithm, all[i].Algorithm)
+			dl.warn("ignoring the %s checksum in the list: using the %s checksum from the command line", all[0].Algorithm, all[i].Algorithm)
 		}
 	}
 	t := f.request.Message()

@@ -16,9 +16,9 @@ func (dl *downloader) continueFrom(all []*file) error {
 	case dl.partial == "":
 		return nil
 	case !dl.local():
-		return cli.Usagef("--continue-from names a file of this machine, which a server does not read; omit --server")
+		return cli.Usagef("--continue-from cannot be used with --server, which cannot read local files; omit --server")
 	case len(all) != 1 || dl.input != "":
-		return cli.Usagef("--continue-from applies to a single download")
+		return cli.Usagef("--continue-from requires a single download")
 	}
 	info, err := os.Stat(dl.partial)
 	if err != nil {

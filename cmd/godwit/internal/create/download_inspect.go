@@ -224,8 +224,8 @@ func (dl *downloader) useAnswers(files []*file, answers []submit.Answer) {
 		case a.Err != nil && (submit.IsBusy(a.Err) || cli.StoppedWaiting(a.Err) || needsOtherNode(a.Err) || !dl.needsTransfer(f.request.Options)):
 			f.note().Err = a.Err
 		case a.Diverted, a.Page && sendsFiles[scriptOf(f)]:
-			f.note().Err = errcode.Errorf(errcode.WebPage, "the server sent an HTML page in place of a file; "+
-				"if you want the page, give it a name that ends in .html")
+			f.note().Err = errcode.Errorf(errcode.WebPage, "server returned an HTML page instead of a file; "+
+				"to save the page, use a file name ending in .html")
 		case a.Name != "":
 			f.note().Err = dl.setName(f.request, a.Name)
 		}

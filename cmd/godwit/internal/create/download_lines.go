@@ -21,7 +21,7 @@ const maxInvalidShown = 20
 // listError converts an error of package manifest.
 func listError(err error) error {
 	if coded, ok := errors.AsType[*errcode.Error](err); ok {
-		return &cli.Error{Code: string(coded.Code), Message: cli.Printable(coded.Message), Advice: "Correct the list."}
+		return &cli.Error{Code: string(coded.Code), Message: cli.Printable(coded.Message), Advice: "Fix the list and try again."}
 	}
 	return cli.Usagef("%s", cli.Printable(err.Error()))
 }
@@ -61,8 +61,8 @@ func (dl *downloader) checkRejected() error {
 	}
 	return &cli.Error{
 		Code:    cli.Describe(all[0].Notes.Err).GetCode(),
-		Message: fmt.Sprintf("the list has %d invalid lines", len(all)),
-		Advice:  "Correct the list, or download its other lines with --skip-invalid.",
+		Message: fmt.Sprintf("list contains %d invalid lines", len(all)),
+		Advice:  "Fix the list, or use --skip-invalid to download the valid entries.",
 	}
 }
 

@@ -88,7 +88,7 @@ func (dl *downloader) separateNameless(all []*file) error {
 }
 
 func (dl *downloader) addHash(f *file) error {
-	dl.warn("several URLs would be saved as %s, so a hash of the URL is added to each name", f.name())
+	dl.warn("multiple URLs would be saved as %s: adding a URL hash to each file name", f.name())
 	return dl.setName(f.request, f.hashedName())
 }
 
@@ -132,6 +132,6 @@ func nameHint(all []*file) func(*pb.Transfer) string {
 		if offered == "" || offered == resultName(to) {
 			return ""
 		}
-		return cli.Printable(fmt.Sprintf("the server's name for %s is %s; --content-disposition uses that name", resultName(to), offered))
+		return cli.Printable(fmt.Sprintf("server suggests a different file name for %s: %s; use --content-disposition to accept it", resultName(to), offered))
 	}
 }

@@ -41,10 +41,10 @@ func (o *stdoutTarget) redirect(dest string) string {
 // run concurrently get separate files, because each removes its file at the end.
 func (o *stdoutTarget) file(url string) (string, error) {
 	if !o.local() {
-		return "", cli.Usagef("with --server the result stays there: give a DEST, and read it with 'godwit transfer cat ID'")
+		return "", cli.Usagef("cannot write to standard output with --server: specify a DEST and read it with 'godwit transfer cat ID'")
 	}
 	if o.Detached() {
-		return "", cli.Usagef("--detach needs a destination other than standard output, which ends with the command")
+		return "", cli.Usagef("--detach cannot be used when writing to standard output")
 	}
 	dir, err := o.Target.DataFolder(o.App.Lookup)
 	if err != nil {
@@ -52,7 +52,7 @@ func (o *stdoutTarget) file(url string) (string, error) {
 	}
 	file, lock, err := lockFreeName(filepath.Join(dir, "stdout", request.DeriveID(place.RedactURL(url), "-")))
 	if err != nil {
-		return "", cli.Usagef("the data folder cannot be used: %s; name another one with --data-dir", cli.Printable(err.Error()))
+		return "", cli.Usagef("cannot use data folder: %s; use --data-dir to choose a different one", cli.Printable(err.Error()))
 	}
 	o.lock = lock
 	return file, nil

@@ -102,7 +102,7 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 	if c.sync.GetDryRun() {
 		sends := r == downloads && (c.transfer.GetMethod() != "" || c.bodyFile != "")
 		if sends || c.stdout.chosen || len(c.form) > 0 || (r == uploads && len(all) > 0 && all[0].from.isStream()) {
-			return cli.Usagef("--dry-run lists files; it does not apply to forms, requests with a body, or standard input and output")
+			return cli.Usagef("--dry-run only lists files; do not use it with forms, request bodies, or standard input or output")
 		}
 	}
 	if r == downloads {
@@ -126,10 +126,10 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 	}
 	switch {
 	case c.webhook != "" && c.stdout.chosen:
-		return cli.Usagef("--webhook needs a destination other than standard output")
+		return cli.Usagef("--webhook cannot be used when writing to standard output")
 	case c.webhook != "" && c.webhookSecret == "" && isList:
-		return cli.Usagef("--webhook sends an event for each file, so several files need --webhook-secret-file; " +
-			"for one event, use --completion-group")
+		return cli.Usagef("--webhook with multiple files requires --webhook-secret-file; " +
+			"use --completion-group to get one event instead of one per file")
 	case c.sync.GetDryRun():
 		return c.Preview(ctx, requests(all))
 	case c.stdout.chosen:

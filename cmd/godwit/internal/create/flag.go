@@ -127,7 +127,7 @@ func (f flag) define(cmd *cobra.Command) {
 		cli.AddWord(cmd, field, f.name, f.short, f.usage, f.words...)
 		fs.Lookup(f.name).NoOptDefVal = f.bare
 	default:
-		panic("no flag for the type of --" + f.name)
+		panic("unsupported value type for flag --" + f.name)
 	}
 }
 
@@ -185,17 +185,15 @@ func (inv *invocation) checkRoute(r route) error {
 		case f.on == folders && !inv.isTyped(f.name):
 			// Nor must a variable for folders keep cp from copying a file.
 		case f.on == folders && inv.recursive:
-			return cli.Usagef("--%s applies to folders and to wildcards in quotes, but a source is a single file", f.name)
+			return cli.Usagef("--%s requires a folder or a quoted wildcard, but a source is a single file", f.name)
 		case f.on == folders:
-			return cli.Usagef("--%s needs -r", f.name)
+			return cli.Usagef("--%s requires -r", f.name)
 		case r == downloads:
-			return cli.Usagef("--%s needs a destination on a server", f.name)
+			return cli.Usagef("--%s requires a destination on a server", f.name)
 		case r == uploads:
-			return cli.Usagef("--%s needs a destination in a folder or in a bucket, "+
-				"and a source other than standard input", f.name)
+			return cli.Usagef("--%s requires a local or bucket destination and cannot be used with standard input", f.name)
 		default:
-			return cli.Usagef("--%s applies to single files, not to -r; "+
-				"'godwit sync' has more options for folders", f.name)
+			return cli.Usagef("--%s cannot be used with -r; see 'godwit sync' for more folder options", f.name)
 		}
 	}
 	return nil
@@ -222,9 +220,9 @@ func (inv *invocation) checkStandardInput() error {
 	case len(readers) < 2:
 		return nil
 	case slices.Equal(readers, []string{"body", "input-file"}):
-		return cli.Usagef("standard input can be the list or the body, not both")
+		return cli.Usagef("cannot read both the URL list and the request body from standard input")
 	}
-	return cli.Usagef("standard input can be read only once, but --%s and --%s both name it", readers[0], readers[1])
+	return cli.Usagef("--%s and --%s cannot both read from standard input", readers[0], readers[1])
 }
 
 // checkSide refuses a flag for one end that has no effect on that end.
@@ -233,9 +231,9 @@ func (inv *invocation) checkSide(s *side, at operand) error {
 		switch {
 		case f.side != s:
 		case !at.Scheme().HasHost():
-			return cli.Usagef("--%s needs a %s on a server", f.name, s.noun)
+			return cli.Usagef("--%s requires a %s on a server", f.name, s.noun)
 		case f.sshOnly && !at.Scheme().SSH:
-			return cli.Usagef("--%s needs a %s on an SFTP server", f.name, s.noun)
+			return cli.Usagef("--%s requires a %s on an SFTP server", f.name, s.noun)
 		}
 	}
 	return nil
@@ -283,7 +281,7 @@ func (inv *invocation) meets(all iter.Seq[use], need condition) bool {
 func (inv *invocation) checkS3Server(at *pb.Endpoint) error {
 	namesServer := func(f flag) bool { return f.name == "source-endpoint-url" || f.name == "source-profile" }
 	if !address.TakesFlags(at) && slices.ContainsFunc(inv.typedFlags(), namesServer) {
-		return cli.Usagef("--source-endpoint-url and --source-profile need the URL of a bucket; a remote has its own settings")
+		return cli.Usagef("--source-endpoint-url and --source-profile require a bucket URL; remotes use their own settings")
 	}
 	return nil
 }
@@ -292,7 +290,7 @@ func (inv *invocation) checkS3Server(at *pb.Endpoint) error {
 func (inv *invocation) resolveIfExists() error {
 	switch {
 	case inv.OnlyNewer && inv.ifExists != "" && inv.ifExists != "overwrite":
-		return cli.Usagef("--if-newer replaces an existing file; it cannot be combined with --if-exists %s", inv.ifExists)
+		return cli.Usagef("--if-newer cannot be used with --if-exists %s", inv.ifExists)
 	case inv.OnlyNewer:
 		inv.ifExists = "overwrite"
 	}

@@ -67,7 +67,7 @@ var (
 	}
 	waitsForResults = condition{
 		holds:     func(u use) bool { return !u.isOn("detach") && !u.isOn("no-start") },
-		otherwise: "while the command does not wait; to get the results later, repeat the command without --detach and --no-start",
+		otherwise: "unless the command waits; to get the results later, run it again without --detach and --no-start",
 		essential: true,
 	}
 )
@@ -76,28 +76,28 @@ var (
 var (
 	notStdout = condition{
 		holds:     func(u use) bool { return !u.stdout },
-		otherwise: "with standard output as the destination",
+		otherwise: "when writing to standard output",
 	}
 	canStayUnstarted = condition{
 		holds:     notStdout.holds,
-		otherwise: "with standard output as the destination, which starts the download",
+		otherwise: "when writing to standard output, which starts the download immediately",
 		essential: true,
 	}
 	belowPrefix = condition{
 		holds:     func(u use) bool { return !u.absolute },
-		otherwise: "on destinations with a folder of their own",
+		otherwise: "when the destination already includes a folder",
 	}
 	unnamed = condition{
 		holds:     func(u use) bool { return !u.named },
-		otherwise: "on a destination that has a file name",
+		otherwise: "when the destination includes a file name",
 	}
 	toFile = condition{
 		holds:     func(u use) bool { return !place.SchemeOf(u.GetDestination().GetUrl()).HasBuckets() },
-		otherwise: "on a destination in a bucket",
+		otherwise: "when the destination is a bucket",
 	}
 	toBucket = condition{
 		holds:     func(u use) bool { return !toFile.holds(u) },
-		otherwise: "on a destination that is not in a bucket",
+		otherwise: "unless the destination is a bucket",
 	}
 	notSkipping = condition{
 		holds:     func(u use) bool { return u.GetIfExists() != pb.ExistsPolicy_SKIP },
@@ -109,7 +109,7 @@ var (
 		holds: func(u use) bool {
 			return !u.sendsTo(place.Scheme.TakesHTTPOptions) || u.GetIfExists() != pb.ExistsPolicy_FAIL
 		},
-		otherwise: "on an HTTP server, which decides itself whether it replaces a file",
+		otherwise: "on HTTP uploads: the server decides whether to overwrite",
 		essential: true,
 	}
 	canFailIfBlobExists = condition{
@@ -117,7 +117,7 @@ var (
 			_, signed := sasurl.Parse(u.GetDestination().GetUrl())
 			return !signed || canFailIfExists.holds(u)
 		},
-		otherwise: "on a SAS URL, whose blob is always replaced; save the URL in FILE, " +
+		otherwise: "on a SAS URL, which always overwrites the blob; save the URL in FILE, " +
 			`run "godwit remote create azure az://CONTAINER/ --secret-file FILE", and copy to azure:PATH`,
 		essential: true,
 	}
@@ -131,12 +131,12 @@ var (
 	}
 	announcesDigest = condition{
 		holds:     use.mayAnnounce,
-		otherwise: announces.otherwise + ", so the server would check nothing",
+		otherwise: announces.otherwise + ": the server would not verify the upload",
 		essential: true,
 	}
 	hasParts = condition{
 		holds:     use.mayHaveParts,
-		otherwise: "on an upload in one request or to a file server",
+		otherwise: "on single-request uploads or uploads to a file server",
 	}
 )
 
@@ -152,13 +152,13 @@ var (
 	}
 	notInStore = condition{
 		holds:     func(u use) bool { return u.uses(place.Scheme.HasHost) },
-		otherwise: "on local files and buckets; a bucket is reached with the settings of its account",
+		otherwise: "on local files or buckets; buckets use their account settings",
 	}
 	takesProxy = condition{
 		holds: func(u use) bool {
 			return notInStore.holds(u) || proxyReachesS3(u.server, u.GetSource(), u.GetDestination())
 		},
-		otherwise: "on local files, on Azure and Google Cloud Storage, and on the remotes of a service",
+		otherwise: "on local files, Azure, Google Cloud Storage, or remotes stored on a server",
 	}
 	withHost = condition{
 		holds:     func(u use) bool { return u.uses(place.Scheme.OverNetwork) || toBucket.holds(u) },
@@ -180,7 +180,7 @@ var (
 	}
 	verifiesServer = condition{
 		holds:     func(u use) bool { return u.uses(overSSH) || !u.uses(unverified) },
-		otherwise: "on ftp:// and http:// URLs, whose servers are not verified",
+		otherwise: "on ftp:// and http:// URLs, which do not use TLS",
 		essential: true,
 	}
 	// An http:// URL may redirect to https, and a proxy may speak TLS.
@@ -190,8 +190,7 @@ var (
 				return s.OverHTTP() || s.TLS || (s.HasHost() && place.SchemeOf(u.GetNetwork().GetProxy()).TLS)
 			})
 		},
-		otherwise: "on ftp://, sftp://, local files and buckets; FTP with TLS is ftps://, " +
-			"and a bucket is reached with the settings of its account",
+		otherwise: "on ftp://, sftp://, local files or buckets; use ftps:// for FTP with TLS, and account settings for buckets",
 	}
 	takesCertificate = condition{
 		holds:     func(u use) bool { return mayUseTLS.holds(u) || u.hasSSHCertificate() },
@@ -202,12 +201,12 @@ var (
 		holds: func(u use) bool {
 			return address.TakesFlags(u.GetSource()) || u.namesObject("input-file") || u.namesObject("checksum-file")
 		},
-		otherwise: "without the URL of a bucket as the source; a remote has its own settings",
+		otherwise: "unless the source is a bucket URL; remotes use their own settings",
 		essential: true,
 	}
 	withS3 = condition{
 		holds:     func(u use) bool { return fromS3.holds(u) || address.TakesFlags(u.GetDestination()) },
-		otherwise: "without the URL of a bucket; a remote has its own settings",
+		otherwise: "without a bucket URL; remotes use their own settings",
 	}
 )
 
@@ -224,7 +223,7 @@ func without(flag string) condition {
 func notEmpty(flag string) condition {
 	return condition{
 		holds:     func(u use) bool { return u.flags.Lookup(flag).Value.String() != "" },
-		otherwise: "with an empty value, so nothing would be checked",
+		otherwise: "with an empty value: nothing would be verified",
 		essential: true,
 	}
 }

@@ -42,7 +42,7 @@ var digestApplies = condition{
 		}
 		return !u.stdout && !u.folder
 	},
-	otherwise: "here: a login needs an http:// or https:// URL, and a checksum needs a single file that is saved",
+	otherwise: "here: Digest authentication requires an http:// or https:// URL, and a checksum requires saving a single file",
 }
 
 // algorithmName matches what a user may mean as the algorithm of --digest, supported or not.

@@ -20,7 +20,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field:  "every",
 				in:     createCmd,
 				common: createCmd,
-				usage:  "time from the start of one run to the next, such as 6h or 7d; at least 1m",
+				usage:  "interval between runs, such as 6h or 7d (minimum 1m)",
 			},
 			{
 				name:   "cron",
@@ -28,35 +28,35 @@ func (inv *invocation) flagTable() []flagGroup {
 				field:  "cron",
 				in:     createCmd,
 				common: createCmd,
-				usage:  "schedule as a cron `expression`: '0 3 * * *' is every day at 3:00",
+				usage:  "run on a schedule given as a cron `expression`, such as '0 3 * * *' for 3:00 every day",
 			},
 			{
 				name:  "expect-every",
 				value: &inv.sync.ExpectEvery,
 				field: "expect_every",
 				in:    syncCmds,
-				usage: "report once that the sync is silent when no file has arrived for this long, such as 26h",
+				usage: "alert once if no file arrives for this long, such as 26h",
 			},
 			{
 				name:   "replace",
 				value:  &inv.replace,
 				in:     createCmd,
 				common: createCmd,
-				usage:  "replace the settings or the source of an existing sync and keep its index",
+				usage:  "replace the settings or source of an existing sync, keeping its index",
 			},
 			{
 				name:   "unset",
 				value:  &inv.unset,
 				in:     setCmd,
 				common: setCmd,
-				usage:  "give the setting of this `flag` its default, such as cron or exclude (repeatable)",
+				usage:  "reset this `flag` to its default, such as cron or exclude (repeatable)",
 			},
 			{
 				name:  "keep-runs",
 				value: &inv.sync.KeepRuns,
 				field: "keep_runs",
 				in:    syncCmds,
-				usage: "how many runs that changed files stay in the history (default 30)",
+				usage: "number of runs with changes to keep in the history (default 30)",
 			},
 		}},
 		{"Selection", []flag{
@@ -111,7 +111,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:    selectCmds,
 				on:    folders,
 				needs: []condition{withList},
-				usage: "the items of --include-from, --exclude-from and --files-from end in zero bytes",
+				usage: "entries in --include-from, --exclude-from and --files-from are NUL-terminated",
 			},
 			{
 				name:  "skip-archived",
@@ -119,7 +119,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field: "skip_archived",
 				in:    folderCmds,
 				on:    folders,
-				usage: "skip archived objects, such as those in Glacier, instead of failing them",
+				usage: "skip archived objects, such as those in Glacier, instead of failing",
 			},
 			{
 				name:  "min-size",
@@ -133,7 +133,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				name:  "max-size",
 				value: &inv.maxSize,
 				in:    getCmd,
-				usage: "fail a file larger than this, such as 2G; with -r or wildcards, skip it",
+				usage: "fail if a file is larger than this, such as 2G; with -r or wildcards, skip the file",
 			},
 			{
 				name:  "max-size",
@@ -149,7 +149,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field: "filter.min_age",
 				in:    selectCmds,
 				on:    folders,
-				usage: "skip files modified less than this long ago, such as 10m",
+				usage: "skip files newer than this, such as 10m",
 			},
 			{
 				name:  "max-age",
@@ -157,7 +157,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field: "filter.max_age",
 				in:    selectCmds,
 				on:    folders,
-				usage: "skip files modified more than this long ago, such as 7d",
+				usage: "skip files older than this, such as 7d",
 			},
 			{
 				name:  "stable-for",
@@ -165,7 +165,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field: "stable_for",
 				in:    folderCmds,
 				on:    folders,
-				usage: "copy only files that are unchanged in two listings this far apart, such as 1m",
+				usage: "copy only files that stay unchanged for this long, such as 1m",
 			},
 		}},
 		{"Changes", []flag{
@@ -177,21 +177,21 @@ func (inv *invocation) flagTable() []flagGroup {
 				field:  "delete",
 				in:     syncCmds,
 				common: syncCmds,
-				usage:  "delete synced files that are gone from SRC; with =all, any extra file",
+				usage:  "delete synced files that were removed from SRC; with =all, any extra file",
 			},
 			{
 				name:   "content",
 				value:  &inv.content,
 				in:     checkCmd,
 				common: checkCmd,
-				usage:  "read both files, and rely on no checksum or time",
+				usage:  "compare file contents instead of checksums or modification times",
 			},
 			{
 				name:   "one-way",
 				value:  &inv.oneWay,
 				in:     checkCmd,
 				common: checkCmd,
-				usage:  "ignore files that only DST has",
+				usage:  "ignore files that exist only in DST",
 			},
 			{
 				name:   "recursive",
@@ -199,27 +199,27 @@ func (inv *invocation) flagTable() []flagGroup {
 				value:  &inv.recursive,
 				in:     rmCmd,
 				common: rmCmd,
-				usage:  "remove folders with their content",
+				usage:  "remove folders and their contents",
 			},
 			{
 				name:   "yes",
 				value:  &inv.yes,
 				in:     rmCmd,
 				common: rmCmd,
-				usage:  "do not ask before removing folders",
+				usage:  "do not prompt before removing folders",
 			},
 			{
 				name:  "glob",
 				value: &inv.glob,
 				in:    mvCmd | rmCmd,
-				usage: "read ? and [] as wildcards even in an argument without *",
+				usage: "treat ? and [] as wildcards even if the argument contains no *",
 			},
 			{
 				name:   "dry-run",
 				value:  &inv.sync.DryRun,
 				in:     fileCmds | syncCmds | rmCmd,
 				common: copyCmds | syncCmd | rmCmd,
-				usage:  "list what would be done, and change nothing",
+				usage:  "show what would be done without making changes",
 			},
 			{
 				name:   "remove-source",
@@ -227,7 +227,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field:  "remove_source",
 				in:     syncCmds,
 				common: createCmd,
-				usage:  "remove each file from SRC once its copy is proven equal",
+				usage:  "remove each file from SRC after verifying its copy",
 			},
 			{
 				name:  "outbox",
@@ -235,7 +235,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field: "outbox",
 				in:    mvCmd | syncCmds,
 				on:    folders,
-				usage: "deliver each version of a file once: a copy that has disappeared from DST was collected",
+				usage: "copy each file version only once, even if it is later removed from DST",
 			},
 			{
 				name:  "done-file",
@@ -243,7 +243,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field: "done_file",
 				in:    mvCmd | syncCmds,
 				on:    folders,
-				usage: "take a file only when its marker exists; the `pattern` is like {name}.done, {stem}.ok or _SUCCESS",
+				usage: "copy a file only if its marker file exists; `pattern` examples: {name}.done, {stem}.ok, _SUCCESS",
 			},
 			{
 				name:  "archive-dir",
@@ -251,7 +251,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field: "archive_dir",
 				in:    mvCmd | syncCmds,
 				on:    folders,
-				usage: "move each file whose copy is proven equal to this `folder` on the server of SRC",
+				usage: "move each source file to this `folder` on the SRC server after verifying its copy",
 			},
 			{
 				name:   "max-delete",
@@ -259,22 +259,21 @@ func (inv *invocation) flagTable() []flagGroup {
 				field:  "max_delete",
 				in:     syncCmds,
 				common: createCmd,
-				usage: "wait for approval if a run would delete more than `N|P%|off` files " +
-					"(default 10% if more than 100 files)",
+				usage:  "require approval to delete more than `N|P%|off` files in a run (default 10% if more than 100 files)",
 			},
 			{
 				name:  "delete-excluded",
 				value: &inv.sync.DeleteExcluded,
 				field: "delete_excluded",
 				in:    syncCmds,
-				usage: "also delete the files at DST that are not selected; implies --delete",
+				usage: "also delete excluded files from DST; implies --delete",
 			},
 			{
 				name:  "ignore-errors",
 				value: &inv.sync.IgnoreErrors,
 				field: "ignore_errors",
 				in:    syncCmds,
-				usage: "delete even if files have failed or folders could not be listed",
+				usage: "delete even if some files failed or folders could not be listed",
 			},
 			{
 				name:  "backup-dir",
@@ -290,7 +289,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field: "backup_suffix",
 				in:    copyCmds | syncCmds,
 				on:    folders,
-				usage: "keep replaced and deleted files with this `text` after their names; {time} is the start of the run",
+				usage: "keep replaced and deleted files, appending this `text` to their names; {time} expands to the run's start time",
 			},
 			{
 				name:  "update",
@@ -298,7 +297,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field: "update",
 				in:    folderCmds,
 				on:    folders,
-				usage: "keep a file that is newer at the destination",
+				usage: "skip files that are newer at the destination",
 			},
 			{
 				name:  "compare",
@@ -315,7 +314,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				words: existsWords,
 				field: "if_exists",
 				in:    syncCmds,
-				usage: "what to do with a different file at DST (default overwrite; fail with --remove-source or --outbox)",
+				usage: "what to do if a file in DST differs (default overwrite; fail with --remove-source or --outbox)",
 			},
 			{
 				name:  "links",
@@ -324,7 +323,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field: "links",
 				in:    copyCmds | syncCmds | checkCmd,
 				on:    folders,
-				usage: "what to do with symbolic links; follow stays inside SRC (default skip)",
+				usage: "how to handle symlinks; follow only follows those within SRC (default skip)",
 			},
 			{
 				name:  "empty-dirs",
@@ -332,7 +331,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field: "empty_dirs",
 				in:    folderCmds,
 				on:    folders,
-				usage: "also create the empty folders of the source",
+				usage: "also copy empty folders",
 			},
 			{
 				name:  "perms",
@@ -340,14 +339,14 @@ func (inv *invocation) flagTable() []flagGroup {
 				field: "perms",
 				in:    copyCmds | syncCmds,
 				on:    folders,
-				usage: "copy permission bits, locally and to or from SFTP",
+				usage: "preserve permissions (local files and SFTP only)",
 			},
 			{
 				name:  "inplace",
 				value: &inv.upload.Inplace,
 				field: "template.upload.inplace",
 				in:    syncCmds,
-				usage: "write directly to the final names, for SFTP and FTP servers that refuse renames",
+				usage: "write files in place, for SFTP and FTP servers that do not allow renames",
 			},
 		}},
 		{"Files", []flag{
@@ -376,7 +375,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:    getCmd,
 				on:    downloads,
 				needs: []condition{overHTTP, unnamed},
-				usage: "use the server's file name, from Content-Disposition or a redirect",
+				usage: "use the file name from the Content-Disposition header or a redirect",
 			},
 			{
 				name:   "input-file",
@@ -386,8 +385,8 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:     getCmd,
 				common: getCmd,
 				on:     downloads,
-				usage: "download the URLs listed in this `file` or URL, one per line, " +
-					"each with an optional tab and DEST; - for standard input",
+				usage: "read URLs from this `file` or URL, one per line, optionally " +
+					"followed by a tab and DEST; - for standard input",
 			},
 			{
 				name:   "input-file",
@@ -396,8 +395,8 @@ func (inv *invocation) flagTable() []flagGroup {
 				stdin:  true,
 				in:     putCmd,
 				common: putCmd,
-				usage: "upload the paths listed in this `file`, one per line, " +
-					"each with an optional tab and destination name; - for standard input",
+				usage: "read paths to upload from this `file`, one per line, optionally " +
+					"followed by a tab and a destination name; - for standard input",
 			},
 			{
 				name:  "base",
@@ -413,7 +412,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:    getCmd,
 				on:    downloads,
 				needs: []condition{with("input-file")},
-				usage: "take URLs only from the column of the input file with this `name`",
+				usage: "read URLs only from the input file column with this `name`",
 			},
 			{
 				name:  "skip-invalid",
@@ -421,14 +420,14 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:    getCmd,
 				on:    downloads,
 				needs: []condition{with("input-file")},
-				usage: "count invalid lines of the input file as failed, and download the others",
+				usage: "report invalid lines in the input file as failed and continue",
 			},
 			{
 				name:  "force-directories",
 				value: &inv.forceDirectories,
 				in:    getCmd,
 				on:    downloads,
-				usage: "save each URL as HOST/PATH below DEST; with --base, under its path relative to the base",
+				usage: "save each URL as HOST/PATH under DEST; with --base, use the path relative to the base URL",
 			},
 			{
 				name:  "report",
@@ -436,7 +435,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:    getCmd,
 				on:    downloads,
 				needs: []condition{with("input-file").essentially(), waitsForResults},
-				usage: "write a line of JSON to this `file` for each URL of the input file, as it ends",
+				usage: "write the result for each URL in the input file to this `file` as JSON lines",
 			},
 			{
 				name:  "save-failed",
@@ -444,7 +443,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:    getCmd,
 				on:    downloads,
 				needs: []condition{with("input-file").essentially(), waitsForResults},
-				usage: "write the entries that have not arrived to this `file`, as a list for -i",
+				usage: "write entries that were not downloaded to this `file`, for use with -i",
 			},
 			{
 				name:   "recursive",
@@ -460,7 +459,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				value:  &inv.recursive,
 				in:     copyCmds,
 				common: copyCmds,
-				usage:  "take the content of a folder, with its subfolders",
+				usage:  "include the contents of folders recursively",
 			},
 			{
 				name:   "recursive",
@@ -468,21 +467,21 @@ func (inv *invocation) flagTable() []flagGroup {
 				value:  &inv.recursive,
 				in:     lsCmd,
 				common: lsCmd,
-				usage:  "list the files in all subfolders, and omit the folders",
+				usage:  "list files recursively, omitting folders",
 			},
 			{
 				name:   "total",
 				value:  &inv.listStyle.Total,
 				in:     lsCmd,
 				common: lsCmd,
-				usage:  "end with the number of files and their total size",
+				usage:  "also print the file count and total size",
 			},
 			{
 				name:   "human",
 				value:  &inv.listStyle.Human,
 				in:     lsCmd,
 				common: lsCmd,
-				usage:  "show sizes with units, such as 1.5 MiB",
+				usage:  "show human-readable sizes, such as 1.5 MiB",
 			},
 			{
 				name:  "after",
@@ -496,7 +495,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field: "sort_first",
 				in:    folderCmds | lsCmd | checkCmd | rmCmd,
 				on:    folders,
-				usage: "read the whole listing before using it, for S3 servers that do not sort",
+				usage: "read the full listing first, for S3 servers that return unsorted results",
 			},
 			{
 				name:  "any-index",
@@ -505,14 +504,14 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:    folderCmds | lsCmd | checkCmd,
 				on:    folders,
 				needs: []condition{overHTTP},
-				usage: "read a web page as the index of a folder even if it has no known title",
+				usage: "treat a web page as a folder index even if its title is not recognized",
 			},
 			{
 				name:  "mirror",
 				value: &inv.mirrors,
 				in:    getCmd | cpCmd,
 				on:    downloads,
-				usage: "another `URL` of the same file (repeatable)",
+				usage: "alternative `URL` for the same file (repeatable)",
 			},
 			{
 				name:   "if-exists",
@@ -573,15 +572,14 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:    getCmd | cpCmd,
 				on:    downloads,
 				needs: []condition{notStdout, toFile},
-				usage: "set the file's modification time to that on the server",
+				usage: "preserve the modification time reported by the server",
 			},
 			{
 				name:  "inplace",
 				value: &inv.upload.Inplace,
 				in:    putCmd | cpCmd,
 				on:    uploads | folders,
-				usage: "write directly to the final name, for SFTP and FTP servers that refuse renames or move " +
-					"files away when they are closed",
+				usage: "write the file in place, for SFTP and FTP servers that do not allow renames or that move files on close",
 			},
 		}},
 		{"Verification", []flag{
@@ -627,7 +625,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: &inv.transfer.IgnoreSize,
 				field: "template.ignore_size",
 				in:    getCmd | putCmd | cpCmd | syncCmds,
-				usage: "accept a source that grows while it is read, such as a log; a download cannot resume",
+				usage: "allow the source to grow while it is read, such as a log file; downloads cannot be resumed",
 			},
 		}},
 		{"After each run", []flag{
@@ -637,14 +635,14 @@ func (inv *invocation) flagTable() []flagGroup {
 				field:  "webhook",
 				in:     syncCmds,
 				common: createCmd,
-				usage:  "call this `URL` at the end of each run; for a move, only after arrivals or new failures",
+				usage:  "call this `URL` after each run; when moving files, only if there are new files or new failures",
 			},
 			{
 				name:  "webhook-secret-file",
 				value: &inv.webhookSecret,
 				field: "webhook",
 				in:    syncCmds,
-				usage: "`file` with the secret that signs webhook requests, whsec_… (default: a new secret)",
+				usage: "read the webhook signing secret (whsec_…) from this `file` (default: generate one)",
 			},
 			{
 				name:   "exec",
@@ -652,7 +650,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field:  "exec",
 				in:     syncCmds,
 				common: createCmd,
-				usage:  "after each run, run the command with this `NAME` in the server's configuration",
+				usage:  "after each run, execute the command `NAME` from the server configuration",
 			},
 			{
 				name:  "notify",
@@ -660,7 +658,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field: "notifications",
 				in:    syncCmds,
 				needs: []condition{withServer.essentially()},
-				usage: "send a `message` at the end of each run: 'CHANNEL:SUCCESS|FAILURE' (repeatable)",
+				usage: "send a `message` after each run: 'CHANNEL:SUCCESS|FAILURE' (repeatable)",
 			},
 		}},
 		{"Upload", []flag{
@@ -671,7 +669,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:     putCmd | cpCmd,
 				common: putCmd,
 				on:     uploads,
-				usage:  "upload protocol (default auto: ask the server)",
+				usage:  "upload protocol (default auto: detect from the server)",
 			},
 			{
 				name:   "form",
@@ -687,7 +685,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				name:  "form-related",
 				value: &inv.related,
 				in:    putCmd,
-				usage: "send the form as multipart/related, in which field names may be empty",
+				usage: "send the form as multipart/related, which allows empty field names",
 			},
 			{
 				name:  "presigned",
@@ -702,7 +700,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: &inv.partSize,
 				in:    putCmd | copyCmds,
 				needs: []condition{hasParts},
-				usage: "size of each part of an upload in parts, such as 16M (default automatic)",
+				usage: "part size for multipart uploads, such as 16M (default automatic)",
 			},
 			{
 				name:  "idempotency-key",
@@ -763,8 +761,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				bare:  digestLogin,
 				in:    fileCmds,
 				needs: []condition{digestApplies},
-				usage: "log in with Digest only, as in curl; " +
-					"with sha256, compute and report that checksum of the file instead",
+				usage: "use only Digest authentication, as in curl; with sha256, print the file's SHA-256 instead",
 			},
 			{
 				name:  "digest",
@@ -773,7 +770,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:    syncCmds | lsCmd | checkCmd | rmCmd,
 				needs: []condition{digestApplies},
 				// The empty back quotes keep the help from showing [=sha256], which only files take.
-				usage: "log in with Digest only, as in curl``",
+				usage: "use only Digest authentication, as in curl``",
 			},
 			{
 				name:  "load-cookies",
@@ -787,7 +784,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: &inv.both.caFile,
 				in:    allCmds,
 				needs: []condition{mayUseTLS},
-				usage: "trust the CA certificates in this PEM `file`, in addition to the system's",
+				usage: "also trust the CA certificates in this PEM `file`",
 			},
 			{
 				name:  "cert",
@@ -802,9 +799,9 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:     allCmds,
 				common: putCmd | lsCmd,
 				needs:  []condition{notInStore},
-				usage: "private key `file` for SFTP or for --cert; for SFTP, " +
-					"a public key selects that key from ssh-agent (default: the keys that ssh uses, " +
-					"or the --cert file)",
+				usage: "private key `file` for SFTP or --cert; for SFTP, a " +
+					"public key selects the matching ssh-agent key " +
+					"(default: the default SSH keys, or the --cert file)",
 			},
 			{
 				name:  "host-key",
@@ -819,16 +816,15 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: &inv.both.insecure,
 				in:    allCmds,
 				needs: []condition{mayUseTLS},
-				usage: "do not verify the file server's certificate; anyone on the network path can read and " +
-					"change the data",
+				usage: "skip verification of the file server's certificate; " +
+					"attackers on the network can then read and modify the data",
 			},
 			{
 				name:  "save-cookies",
 				value: &inv.savedCookies,
 				in:    getCmd,
 				needs: []condition{overHTTP},
-				usage: "write all cookies to this `file` at the end; URLs are downloaded in order, " +
-					"each with the cookies of those before",
+				usage: "write cookies to this `file` on exit; URLs are downloaded sequentially and share cookies",
 			},
 			{
 				name:  "sftp-mode",
@@ -836,7 +832,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				words: place.SFTPModeWords,
 				in:    allCmds,
 				needs: []condition{withSSH},
-				usage: "whether the SFTP server keeps a file that has been read (default auto)",
+				usage: "whether the SFTP server keeps or deletes files after they are read (default auto)",
 			},
 			{
 				name:  "ssh-config",
@@ -858,14 +854,14 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: &inv.ssh.Passphrase,
 				in:    allCmds,
 				needs: []condition{withSSH},
-				usage: "`passphrase` of the SSH key; other users can see it, so prefer --pass-file",
+				usage: "SSH key `passphrase`; visible to other users, so prefer --pass-file",
 			},
 			{
 				name:  "pass-file",
 				value: &inv.ssh.PassphraseFile,
 				in:    allCmds,
 				needs: []condition{withSSH},
-				usage: "read the passphrase of the SSH key from this `file` (default: ask on the terminal)",
+				usage: "read the SSH key passphrase from this `file` (default: prompt)",
 			},
 		}},
 		{"Network", []flag{
@@ -898,7 +894,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field:  "template.total_rate",
 				in:     fileCmds | syncCmds,
 				common: fileCmds &^ putCmd,
-				usage:  "maximum bytes per second for all files together, or a schedule",
+				usage:  "maximum total bytes per second across all files, or a schedule",
 			},
 			{
 				name:  "connections",
@@ -911,14 +907,14 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: &inv.transfer.Connections,
 				field: "template.connections",
 				in:    syncCmds,
-				usage: "maximum number of files to copy, and of folders to read, at a time (default automatic)",
+				usage: "maximum number of files to copy and folders to list in parallel (default automatic)",
 			},
 			{
 				name:  "slots",
 				value: &inv.Target.Slots,
 				in:    getCmd | putCmd | cpCmd,
 				needs: []condition{withoutServer},
-				usage: "maximum number of files to copy at a time (default automatic)",
+				usage: "maximum number of files to copy in parallel (default automatic)",
 			},
 			{
 				name:  "host-connections",
@@ -926,7 +922,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field: "*.host_limits.connections",
 				in:    allCmds,
 				needs: []condition{withHost},
-				usage: "maximum number of connections to each server or bucket, for all files together",
+				usage: "maximum number of connections per server or bucket, across all files",
 			},
 			{
 				name:  "request-rate",
@@ -948,8 +944,8 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: cli.DurationValue(&inv.retryFor),
 				field: "template.retry_for",
 				in:    fileCmds | syncCmds,
-				usage: "keep retrying for at least this long without progress while a server, the network or a disk is unreachable " +
-					"(default 14d with --detach, unless --server or --retries is given)",
+				usage: "minimum time to keep retrying without progress while a server, network or disk " +
+					"is unavailable (default 14d with --detach, unless --server or --retries is set)",
 			},
 			{name: "timeout", in: fileCmds | syncCmd},
 			{
@@ -957,7 +953,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: cli.TimeoutValue(&inv.maxTime),
 				in:    getCmd,
 				on:    downloads,
-				usage: "fail a file if an attempt to download it takes longer than this, such as 5m",
+				usage: "fail if a download attempt takes longer than this, such as 5m",
 			},
 			{
 				name:  "first-byte-timeout",
@@ -989,8 +985,8 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: &inv.proxyInsecure,
 				in:    allCmds,
 				needs: []condition{takesProxy},
-				usage: "do not verify the certificate of an https:// proxy; " +
-					"anyone on the network path can read the proxy password",
+				usage: "skip verification of the HTTPS proxy's certificate; " +
+					"attackers on the network can then read the proxy password",
 			},
 		}},
 		{"HTTP request", []flag{
@@ -1015,7 +1011,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: &inv.transfer.Method,
 				in:    cpCmd,
 				on:    singleFiles,
-				usage: "HTTP `method` for the destination if that is a server, and otherwise for the source",
+				usage: "HTTP `method` for the destination if it is a server, otherwise for the source",
 			},
 			{
 				name:  "body",
@@ -1047,7 +1043,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: &inv.resolverSecret,
 				in:    fileCmds,
 				on:    singleFiles,
-				usage: "`file` with the secret that signs requests to --resolver (default: a new secret)",
+				usage: "read the signing secret for --resolver requests from this `file` (default: generate one)",
 			},
 			{
 				name:  "attention-ttl",
@@ -1055,7 +1051,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:    fileCmds,
 				on:    singleFiles,
 				needs: []condition{with("recoverable"), overHTTP},
-				usage: "how long a transfer paused by --recoverable waits before it fails (default 7d)",
+				usage: "how long a transfer paused by --recoverable waits before failing (default 7d)",
 			},
 		}},
 		{"Object stores", []flag{
@@ -1064,14 +1060,14 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: &inv.places.Endpoint,
 				in:    allCmds,
 				needs: []condition{fromS3},
-				usage: "`URL` of the source's object store (default: from the environment)",
+				usage: "endpoint `URL` of the source object store (default: from the environment)",
 			},
 			{
 				name:  "source-profile",
 				value: &inv.places.Profile,
 				in:    allCmds,
 				needs: []condition{fromS3},
-				usage: "AWS `profile` with the credentials and the endpoint of the S3 source",
+				usage: "AWS `profile` to use for the S3 source",
 			},
 			{
 				name:   "no-sign-request",
@@ -1079,7 +1075,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:     allCmds,
 				common: lsCmd,
 				needs:  []condition{withS3},
-				usage:  "send no credentials: to the source if it is in a bucket, otherwise to the destination",
+				usage:  "access the source bucket anonymously, or the destination if the source is not a bucket",
 			},
 			{
 				name:  "request-payer",
@@ -1110,7 +1106,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field: "template.no_metadata",
 				in:    fileCmds | syncCmds,
 				needs: []condition{toBucket},
-				usage: "store objects without the headers and the user metadata of the source",
+				usage: "do not copy headers and user metadata from the source object",
 			},
 		}},
 		{"Scheduling", []flag{
@@ -1133,7 +1129,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				words: []string{"low", "default", "high"},
 				field: "template.priority",
 				in:    fileCmds | syncCmds,
-				usage: "priority in the queue",
+				usage: "queue priority",
 			},
 			{name: "start-at", in: fileCmds, on: singleFiles},
 			{name: "not-before", in: fileCmds, on: singleFiles},
@@ -1157,8 +1153,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: &inv.transfer.CompletionGroup,
 				in:    fileCmds,
 				on:    singleFiles,
-				usage: "add the transfer to the completion group with this `ID`, " +
-					"which must exist and not be enabled yet",
+				usage: "add the transfer to the completion group with this `ID`, which must exist and still be open",
 			},
 			{
 				name:  "cost-policy",
@@ -1172,21 +1167,21 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: &inv.transfer.WhileAttached,
 				in:    fileCmds,
 				on:    singleFiles,
-				usage: "run only while a client watches the transfer; see 'godwit transfer watch'",
+				usage: "run only while a client is watching the transfer; see 'godwit transfer watch'",
 			},
 			{
 				name:  "random-access",
 				value: &inv.transfer.RandomAccess,
 				in:    getCmd | cpCmd,
 				on:    downloads,
-				usage: "download the ranges that readers request first; see 'godwit transfer open'",
+				usage: "prioritize the byte ranges that readers request; see 'godwit transfer open'",
 			},
 			{
 				name:  "no-share",
 				value: &inv.transfer.NoShare,
 				in:    getCmd | cpCmd,
 				on:    downloads,
-				usage: "download from the source even if another transfer downloads the same URL",
+				usage: "download separately even if another transfer is downloading the same URL",
 			},
 			{
 				name:  "notify",
@@ -1194,7 +1189,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:    fileCmds,
 				on:    singleFiles,
 				needs: []condition{withServer},
-				usage: "send a `message` when the transfer ends, as 'CHANNEL:SUCCESS|FAILURE', " +
+				usage: "send a `message` when the transfer finishes: 'CHANNEL:SUCCESS|FAILURE', " +
 					"such as 'log:{id} is done|{id}: {error}' (repeatable)",
 			},
 			{
@@ -1202,14 +1197,14 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: &inv.webhook,
 				in:    fileCmds,
 				on:    singleFiles,
-				usage: "call this `URL` when the transfer has ended, with any outcome",
+				usage: "call this `URL` when the transfer completes, fails or is canceled",
 			},
 			{
 				name:  "webhook-secret-file",
 				value: &inv.webhookSecret,
 				in:    fileCmds,
 				on:    singleFiles,
-				usage: "`file` with the secret that signs webhook requests, whsec_… (default: a new secret)",
+				usage: "read the webhook signing secret (whsec_…) from this `file` (default: generate one)",
 			},
 		}},
 		{"Output", []flag{
@@ -1248,20 +1243,20 @@ func (inv *invocation) flagTable() []flagGroup {
 			{name: "data-dir", in: allCmds, needs: []condition{withoutServer}},
 			{name: "log-level", in: allCmds, needs: []condition{withoutServer}},
 		}},
-		{"Accepted as in curl", []flag{
+		{"curl compatibility", []flag{
 			{
 				name:  "location",
 				short: "L",
 				value: new(bool),
 				in:    getCmd,
-				usage: "no effect: redirects are always followed",
+				usage: "ignored: redirects are always followed",
 			},
 			{
 				name:  "fail",
 				short: "f",
 				value: new(bool),
 				in:    getCmd,
-				usage: "no effect: an HTTP error always fails the transfer",
+				usage: "ignored: HTTP errors always fail the transfer",
 			},
 			{
 				name:  "silent",
@@ -1275,20 +1270,20 @@ func (inv *invocation) flagTable() []flagGroup {
 				short: "S",
 				value: new(bool),
 				in:    getCmd,
-				usage: "no effect: errors are always printed",
+				usage: "ignored: errors are always printed",
 			},
 			{
 				name:  "url",
 				value: &inv.curl.urls,
 				in:    getCmd,
-				usage: "a `URL` to download, like an argument",
+				usage: "`URL` to download, same as passing it as an argument",
 			},
 			{
 				name:  "cookie",
 				short: "b",
 				value: &inv.curl.cookies,
 				in:    getCmd,
-				usage: "send cookies, as `NAME=VALUE` with semicolons between them",
+				usage: "send cookies, as semicolon-separated `NAME=VALUE` pairs",
 			},
 			{
 				name:  "data-raw",
@@ -1308,14 +1303,14 @@ func (inv *invocation) flagTable() []flagGroup {
 				name:  "compressed",
 				value: &inv.curl.compressed,
 				in:    getCmd,
-				usage: "save the file without the compression that a server adds",
+				usage: "decompress the response if the server compressed it",
 			},
 			{
 				name:  "globoff",
 				short: "g",
 				value: &inv.curl.globOff,
 				in:    getCmd,
-				usage: "read no wildcards in the URL of a file",
+				usage: "disable wildcards in file URLs",
 			},
 			{
 				name:  "insecure",

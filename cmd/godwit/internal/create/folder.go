@@ -41,15 +41,15 @@ func (b *syncBuilder) build(ctx context.Context, source, destination string) (m 
 	}
 	switch {
 	case b.sync.GetIgnoreErrors() && b.delete == "":
-		return nil, cli.Usagef("--ignore-errors needs --delete; a run always continues after a file has failed")
+		return nil, cli.Usagef("--ignore-errors requires --delete; runs already continue after a file fails")
 	case b.sync.GetUpdate() && b.ifExists != "" && b.ifExists != "overwrite":
-		return nil, cli.Usagef("--update replaces older files; it cannot be combined with --if-exists %s", b.ifExists)
+		return nil, cli.Usagef("--update cannot be used with --if-exists %s", b.ifExists)
 	case (b.sync.GetRemoveSource() || b.archiveDir != "") && b.delete != "":
-		return nil, cli.Usagef("--remove-source and --archive-dir cannot be combined with --delete: the next run would delete the copies")
+		return nil, cli.Usagef("--remove-source and --archive-dir cannot be used with --delete: the next run would delete the copies")
 	case b.sync.GetOutbox() && b.delete != "":
-		return nil, cli.Usagef("--outbox cannot be combined with --delete: a run would delete files that their recipient has not collected")
+		return nil, cli.Usagef("--outbox cannot be used with --delete: files could be deleted before the recipient collects them")
 	case b.sync.GetMaxDelete() != "" && b.delete == "":
-		return nil, cli.Usagef("--max-delete needs --delete")
+		return nil, cli.Usagef("--max-delete requires --delete")
 	}
 	b.warnAboutSuffix()
 	if m, err = b.settings(); err != nil {
@@ -118,7 +118,7 @@ func (b *syncBuilder) settings() (m *pb.Sync, err error) {
 func (b *syncBuilder) addFolderSettings(ctx context.Context, m *pb.Sync, from, to operand) (err error) {
 	if b.upload.GetInplace() {
 		if !to.Scheme().InPlace {
-			return cli.Usagef("--inplace needs a DST on an SFTP or FTP server")
+			return cli.Usagef("--inplace requires an SFTP or FTP destination")
 		}
 		m.Template.Direction = pb.Transfer_UPLOAD
 		m.Template.Upload = &pb.Upload{Inplace: true}
@@ -145,13 +145,13 @@ func (b *syncBuilder) addFolderSettings(ctx context.Context, m *pb.Sync, from, t
 func (b *syncBuilder) checkEmptyValues() error {
 	switch {
 	case b.flagSet.Changed("backup-suffix") && b.sync.GetBackupSuffix() == "" && b.backupDir == "":
-		return cli.Usagef("--backup-suffix is empty, so no file would be kept")
+		return cli.Usagef("--backup-suffix must not be empty")
 	case b.flagSet.Changed("backup-dir") && b.backupDir == "":
-		return cli.Usagef("--backup-dir is empty, so no file would be kept")
+		return cli.Usagef("--backup-dir must not be empty")
 	case b.flagSet.Changed("archive-dir") && b.archiveDir == "":
-		return cli.Usagef("--archive-dir is empty, so no file would be kept")
+		return cli.Usagef("--archive-dir must not be empty")
 	case b.flagSet.Changed("done-file") && b.sync.GetDoneFile() == "":
-		return cli.Usagef("--done-file is empty, so no file would wait for a marker")
+		return cli.Usagef("--done-file must not be empty")
 	case b.flagSet.Changed("max-size") && b.maxSize == 0:
 		return cli.Usagef("--max-size must be at least 1")
 	case b.flagSet.Changed("keep-runs") && b.sync.GetKeepRuns() < 1:
@@ -171,11 +171,11 @@ func (b *syncBuilder) folderBeside(e operand, endName, value, flag string) (stri
 		return "", err
 	}
 	if e.Scheme().OverNetwork() && folder.Scheme().IsLocal() && e.remote == "" && flag == "--archive-dir" {
-		return "", cli.Usagef("%s is a local path, but must be on the server of %s; give a URL, such as %s",
+		return "", cli.Usagef("%s must be on the same server as %s, not a local path; use a URL such as %s",
 			flag, endName, urlIn(place.ShownLocation(e.URL()), path.Base(value)))
 	}
 	if folder.remote != e.remote {
-		return "", cli.Usagef("%s and %s must both be in the same remote, or in none", flag, endName)
+		return "", cli.Usagef("%s and %s must use the same remote, or no remote", flag, endName)
 	}
 	url, _ := place.CutLogin(folder.URL())
 	return url, nil
@@ -184,7 +184,7 @@ func (b *syncBuilder) folderBeside(e operand, endName, value, flag string) (stri
 func (b *requestBuilder) hook() (hook *pb.Webhook, err error) {
 	if b.webhook == "" {
 		if b.webhookSecret != "" {
-			return nil, cli.Usagef("--webhook-secret-file needs --webhook")
+			return nil, cli.Usagef("--webhook-secret-file requires --webhook")
 		}
 		return nil, nil
 	}
@@ -192,7 +192,7 @@ func (b *requestBuilder) hook() (hook *pb.Webhook, err error) {
 	hook = &pb.Webhook{Url: bare, Headers: login.Add(nil, userinfo)}
 	if b.webhookSecret != "" {
 		if hook.Secret, err = cli.ReadSecret("--webhook-secret-file", b.webhookSecret); err == nil && hook.GetSecret() == "" {
-			err = cli.Usagef("--webhook-secret-file: the file is empty")
+			err = cli.Usagef("--webhook-secret-file: file is empty")
 		}
 	}
 	return hook, err
@@ -212,7 +212,7 @@ func (b *syncBuilder) warnAboutSuffix() {
 	rules.Outbox = b.sync.GetOutbox()
 	rules.BackupSuffix = b.sync.GetBackupSuffix()
 	if rules.DeliversOnce() && rules.BackupSuffix != "" && !rules.KeepsAllBackups() && b.ifExists == "" {
-		b.App.Warn("no file is replaced: without {time} in --backup-suffix, one backup would replace another; " +
-			"add {time}, or accept that with --if-exists overwrite")
+		b.App.Warn("existing files will not be replaced: backups could overwrite each " +
+			"other; add {time} to --backup-suffix, or use --if-exists overwrite")
 	}
 }

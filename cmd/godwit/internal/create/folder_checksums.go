@@ -42,7 +42,7 @@ func (b *syncBuilder) checksums(ctx context.Context, s *session.Session, source 
 	case e != nil:
 		return nil, e
 	case len(sums) == 0:
-		return nil, cli.Usagef("--checksum-file: no line has a checksum and a path")
+		return nil, cli.Usagef("--checksum-file: no entries with a checksum and a path found")
 	}
 	texts := make(map[string]string, len(sums))
 	for path, sum := range sums {

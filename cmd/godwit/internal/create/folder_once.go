@@ -23,7 +23,7 @@ import (
 // The wildcard may be nil.
 func (b *syncBuilder) singleRun(ctx context.Context, source, destination string, w *address.Wildcard) (*pb.Sync, error) {
 	if w != nil && len(b.include)+len(b.includeFrom) > 0 {
-		return nil, cli.Usagef("a wildcard cannot be combined with --include; name the folder, and select its files with --include")
+		return nil, cli.Usagef("wildcards cannot be used with --include; specify the folder and select files with --include")
 	}
 	want, err := b.build(ctx, source, destination)
 	if err != nil {
@@ -44,7 +44,7 @@ func (b *syncBuilder) singleRun(ctx context.Context, source, destination string,
 	to := want.GetTemplate().GetDestination()
 	if b.moves {
 		if want.GetUpdate() && b.ifExists == "" {
-			return nil, cli.Usagef("--update replaces older files, which mv does only with --if-exists overwrite")
+			return nil, cli.Usagef("mv --update requires --if-exists overwrite")
 		}
 		want.RemoveSource = true
 		want.RemoveSourceDirs = true

@@ -31,29 +31,28 @@ func NewGet(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "get URL... [DEST]",
 		Short: "Download files; run again to resume",
-		Long: `Download URL to DEST, which is a path, an object such as s3://bucket/key, or REMOTE:PATH. The default
-is the current folder. After an interruption or a crash, run the same command again to resume.
+		Long: `Download URL to DEST, which can be a path, an object such as s3://bucket/key, or REMOTE:PATH, and
+defaults to the current folder. To resume after an interruption or crash, run the same command again.
 
-If DEST is a folder, the file is named after the last segment of the URL or, if that is not a usable
-name, by the server. Several URLs go to one folder. REMOTE:PATH as DEST must be in a bucket or a local
-folder.
+If DEST is a folder, the file name comes from the URL or, failing that, from the server. Multiple
+URLs are saved to the same folder. A remote used as DEST must be a bucket or a local folder.
 
-A download to the same destination also resumes with a renewed link, another token or another host.
-If the file is already complete, the command says so. Without --server the work runs here,
-and commands that use the same data folder share one node.
+A download to the same destination resumes even if the URL, token or host has changed. If the file
+is already complete, godwit reports that. Without --server, downloads run locally, and commands
+that use the same data folder share one node.
 
-With -r the files in a folder are downloaded into DEST. A URL without a query may
-contain the wildcards *, ? and [], unless a file has exactly that name. Both forms are one run of
-'godwit sync' that deletes nothing.
+Use -r to download all files in a folder. A URL without a query may contain the wildcards *, ?
+and [], unless a file with that exact name exists. Both work like a single run of 'godwit sync'
+and never delete files.
 
---continue and --continue-from resume a partial file left by a browser, curl or wget. godwit compares
-its last 64 KiB with the server's, and the whole file with the expected checksum. With a checksum,
---continue is the default.
+--continue and --continue-from resume a partial file left by a browser, curl or wget. godwit checks
+its last 64 KiB against the server, and the whole file against the expected checksum. --continue is
+the default if a checksum is given.
 
-A URL or file that ends in .meta4 or .metalink is a Metalink, which provides mirrors, sizes and
-checksums; --checksum is verified as well. A list (-i) is text with one URL per line, a table or JSON.
+A URL or file ending in .meta4 or .metalink is read as a Metalink with mirrors, sizes and checksums;
+--checksum is verified as well. A list (-i) can be text with one URL per line, a table or JSON.
 
-A browser's "Copy as cURL" works with 'godwit get' in place of 'curl'.`,
+To use a browser's "Copy as cURL" command, replace 'curl' with 'godwit get'.`,
 		Example: `  godwit get https://example.com/big.iso
   godwit get https://example.com/big.iso --checksum-file https://example.com/SHA256SUMS
   godwit get -i urls.txt downloads/
@@ -78,7 +77,7 @@ func (c *getCommand) run(ctx context.Context, args []string) error {
 		return err
 	}
 	if n := c.both.proxy; n != "" && len(n) <= 2 && strings.Trim(n, "0123456789") == "" { // aria2's -x 16
-		c.warn("-x is short for --proxy, so -x %s is ignored; for a limit on connections, use --connections %s", n, n)
+		c.warn("ignoring -x %s: -x is short for --proxy; use --connections %s to limit connections", n, n)
 		c.both.proxy = ""
 	}
 	if _, err := c.connector.loadServer(&c.source, c.both); err != nil {
@@ -123,7 +122,7 @@ func (c *getCommand) checkPlaces(args []string) error {
 func (c *getCommand) getFiles(ctx context.Context, args []string) error {
 	for _, f := range c.typedFlags() {
 		if f.on == folders {
-			return cli.Usagef("--%s applies to -r and to wildcards, not to single files", f.name)
+			return cli.Usagef("--%s requires -r or a wildcard", f.name)
 		}
 	}
 	if err := c.limitFiles(); err != nil {
@@ -156,7 +155,7 @@ func (c *getCommand) getFiles(ctx context.Context, args []string) error {
 func (c *getCommand) limitFiles() error {
 	if c.isTyped("max-size") { // the variable is a default for folders
 		if c.maxSize == 0 {
-			return cli.Usagef("--max-size must be more than 0")
+			return cli.Usagef("--max-size must be greater than 0")
 		}
 		c.transfer.MaxSize = new(int64(c.maxSize))
 	}
@@ -227,7 +226,7 @@ func (c *getCommand) entries(args []string) ([]manifest.Entry, error) {
 	dest := c.out.Path
 	if n := len(args); n > 1 && endsWithDestination(args) {
 		if dest != "" {
-			return nil, cli.Usagef("give the destination once: as DEST or with --out")
+			return nil, cli.Usagef("cannot specify both DEST and --out")
 		}
 		dest = typed[n-1]
 		args = args[:n-1]
@@ -236,11 +235,11 @@ func (c *getCommand) entries(args []string) ([]manifest.Entry, error) {
 	forOne := c.transfer.GetId() != "" || c.out.Path != "" || c.stdout.chosen || len(c.downloader.checksum) > 0 || len(c.mirrors) > 0
 	switch {
 	case len(args) == 0:
-		return nil, cli.Usagef("an argument is missing: godwit get URL... [DEST]")
+		return nil, cli.Usagef("missing argument: godwit get URL... [DEST]")
 	case len(args) > 1 && forOne:
-		return nil, cli.Usagef("--id, --out, --checksum and --mirror apply to a single download; there are %d URLs", len(args))
+		return nil, cli.Usagef("--id, --out, --checksum and --mirror require a single URL, got %d", len(args))
 	case c.forceDirectories && (c.out.Path != "" || c.stdout.chosen):
-		return nil, cli.Usagef("--force-directories needs a folder as the destination")
+		return nil, cli.Usagef("--force-directories requires the destination to be a folder")
 	case (len(args) > 1 || c.forceDirectories) && dest != "" && !strings.HasSuffix(dest, "/"):
 		dest += "/"
 	}
@@ -250,15 +249,15 @@ func (c *getCommand) entries(args []string) ([]manifest.Entry, error) {
 		switch {
 		case isLocalMetalink(arg):
 		case meantAsDest && place.SchemeOf(arg).ServesFiles() && place.NamesFolder(arg):
-			return nil, cli.Usagef("%s is a folder on a server, and get takes it for another source; to copy a file there, use godwit cp", typed[i])
+			return nil, cli.Usagef("cannot download to server folder %s; use godwit cp to copy a file there", typed[i])
 		case (place.SchemeOf(arg).HasBuckets() || place.SchemeOf(arg).ServesFiles()) && place.NamesFolder(arg):
-			return nil, cli.Usagef("%s is a folder%s; name a file in it, or download all its files with get -r", place.ShownLocation(arg), place.WhyFolder(arg))
+			return nil, cli.Usagef("%s is a folder%s; specify a file in it, or use get -r to download the whole folder", place.ShownLocation(arg), place.WhyFolder(arg))
 		case i > 0 && !isSource(arg):
-			return nil, cli.Usagef("%q is not a URL; a destination comes last", arg)
+			return nil, cli.Usagef("%q is not a URL; the destination must be the last argument", arg)
 		case i == 0 && address.IsFile(arg):
-			return nil, cli.Usagef("%s is a file here, not a URL; a list of URLs is given with -i %s", arg, arg)
+			return nil, cli.Usagef("%s is a local file, not a URL; use -i %s to download a list of URLs", arg, arg)
 		case !isSource(arg) && len(args) > 1:
-			return nil, cli.Usagef("the URL comes first: godwit get URL... [DEST]")
+			return nil, cli.Usagef("first argument must be a URL: godwit get URL... [DEST]")
 		}
 		sums, invalid := manifest.FragmentChecksums(arg)
 		if invalid != nil {

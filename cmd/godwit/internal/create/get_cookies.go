@@ -20,7 +20,7 @@ func (c *getCommand) withCookies(run func() error) error {
 		}
 		return run()
 	case !c.local():
-		return cli.Usagef("--save-cookies does not work with --server, because a service does not return cookies")
+		return cli.Usagef("--save-cookies cannot be used with --server: the server does not return cookies")
 	}
 	c.InOrder = true
 	err := run()

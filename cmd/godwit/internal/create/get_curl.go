@@ -32,15 +32,15 @@ func (c *getCommand) applyCurlFlags(args []string) ([]string, error) {
 	case slices.ContainsFunc(f.cookies, place.Where(place.Scheme.HasHost)): // wget's -b, which would send a URL to another server
 		return nil, cli.Usagef("-b is short for --cookie; to download in the background, use --detach")
 	case slices.ContainsFunc(f.cookies, func(cookie string) bool { return !strings.Contains(cookie, "=") }):
-		return nil, cli.Usagef("--cookie takes NAME=VALUE; for a file, use --load-cookies FILE")
+		return nil, cli.Usagef("--cookie must be NAME=VALUE; use --load-cookies FILE to read a cookie file")
 	case slices.ContainsFunc(f.binary, func(text string) bool { return strings.HasPrefix(text, "@") }):
-		return nil, cli.Usagef("--data-binary takes the body itself; for a file, use --body FILE")
+		return nil, cli.Usagef("--data-binary cannot read from a file; use --body FILE instead")
 	case len(data) > 0 && c.bodyFile != "":
-		return nil, cli.Usagef("give the body once: with --body, or with --data-raw or --data-binary")
+		return nil, cli.Usagef("only one of --body, --data-raw and --data-binary can be used")
 	case slices.ContainsFunc(c.headers, isHeader("Proxy-Authorization")):
 		return nil, &cli.Error{
 			Code:    string(errcode.HeaderResrvd),
-			Message: "for the login of a proxy, omit Proxy-Authorization and use --proxy http://USER:PASSWORD@HOST:PORT",
+			Message: "cannot set the Proxy-Authorization header: use --proxy http://USER:PASSWORD@HOST:PORT instead",
 		}
 	}
 	args = slices.Concat(f.urls, args)

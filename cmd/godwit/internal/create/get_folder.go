@@ -25,12 +25,12 @@ func (c *getCommand) getFolder(ctx context.Context, args []string) error {
 		return err
 	}
 	if !isOneFolder(args) {
-		return cli.Usagef("-r takes one folder: godwit get -r URL [DIR]")
+		return cli.Usagef("-r requires exactly one folder URL: godwit get -r URL [DIR]")
 	}
 	source := args[0]
 	if !c.places.Names(source) {
 		if source = address.Complete(source); !isSource(source) {
-			err := cli.Usagef("%s is not a URL; local folders are copied with 'godwit cp -r'", cli.Printable(source))
+			err := cli.Usagef("%s is not a URL; use 'godwit cp -r' to copy local folders", cli.Printable(source))
 			return c.places.Advise(err, source)
 		}
 	}
@@ -87,7 +87,7 @@ func (c *getCommand) getMatches(ctx context.Context, args []string) (done bool, 
 	return true, c.Target.With(ctx, c.App, func(s *session.Session) error {
 		dir := c.folderArgument(args, ".")
 		if info, err := os.Stat(dir); len(args) == 2 && !place.NamesFolder(dir) && !strings.HasSuffix(dir, ":") && (err != nil || !info.IsDir()) {
-			return cli.Usagef("the URL is a pattern, so DEST must be a folder: end it with a slash")
+			return cli.Usagef("DEST must be a folder (end it with a slash) when the URL contains wildcards")
 		}
 		return c.runSync(ctx, s, w.Folder, dir, w)
 	})

@@ -36,17 +36,17 @@ type listReader struct {
 func (r *listReader) readList(args []string) ([]*file, error) {
 	switch {
 	case len(args) > 1 || (len(args) == 1 && (place.SchemeOf(args[0]).HasHost() || args[0] == "-")):
-		return nil, cli.Usagef("with --input-file only a folder may follow: godwit get -i FILE [FOLDER]")
+		return nil, cli.Usagef("--input-file accepts only a destination folder as an argument: godwit get -i FILE [FOLDER]")
 	case r.transfer.GetId() != "" || r.out.Path != "" || len(r.out.URLs) > 0:
-		return nil, cli.Usagef("--id and --out name one download; they cannot be combined with --input-file")
+		return nil, cli.Usagef("--id and --out cannot be used with --input-file")
 	case len(r.downloader.checksum) > 0:
-		return nil, cli.Usagef("a checksum applies to a single download; write it into the input file, or pass a checksum file with --checksum-file")
+		return nil, cli.Usagef("--checksum cannot be used with --input-file; add checksums to the input file, or use --checksum-file")
 	case len(r.mirrors) > 0:
-		return nil, cli.Usagef("a mirror applies to a single download; write it into the input file, after a tab")
+		return nil, cli.Usagef("--mirror cannot be used with --input-file; add mirrors to the input file, separated by tabs")
 	case isSameFile(r.ReportFile, r.input), isSameFile(r.ReportFile, r.FailedFile):
-		return nil, cli.Usagef("--report would overwrite the list %s", cli.Printable(r.ReportFile))
+		return nil, cli.Usagef("--report would overwrite the input file %s", cli.Printable(r.ReportFile))
 	case r.ReportFile == standardStream, r.FailedFile == standardStream:
-		return nil, cli.Usagef("--report and --save-failed need a file; for standard output, use /dev/stdout with --quiet")
+		return nil, cli.Usagef("--report and --save-failed require a file name; for standard output, use /dev/stdout with --quiet")
 	}
 	if len(args) == 1 {
 		r.folder = args[0]
@@ -93,7 +93,7 @@ func (r *listReader) validEntries(list manifest.List, check entryCheck) []manife
 		e := &list.Entries[i]
 		err := check(e, list.Metalink)
 		if err == nil && e.Dest == standardStream {
-			err = cli.Usagef("a download of a list cannot go to standard output")
+			err = cli.Usagef("cannot download a list entry to standard output")
 		}
 		if err != nil {
 			r.downloader.reject(*e, atLine(err, e.Line))
@@ -122,7 +122,7 @@ func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file
 	all, err := r.listRequests(saved, func(e *manifest.Entry, _ bool) error {
 		// A list that is stored on a remote may name files of the same remote.
 		if name, _, short := remote.Cut(e.URL); !place.SchemeOf(e.URL).OverNetwork() && (!short || name != input.remote) {
-			return cli.Usagef("the list has no URL of a server here; relative URLs need --base")
+			return cli.Usagef("list entry is not a server URL; use --base for relative URLs")
 		}
 		if e.Dest != "" || e.Dir != "" {
 			e.Dest = r.plainName(place.SafePath(e.Dir+"/"+e.Dest, e.URL))
@@ -217,7 +217,7 @@ func (r *listReader) listRequests(saved []byte, check entryCheck) ([]*file, erro
 		return nil, failed
 	}
 	if len(all)+len(r.downloader.rejected) == 0 {
-		r.warn("the list contains no URLs")
+		r.warn("list contains no URLs")
 	}
 	r.PipedList = isPipe(r.input)
 	return r.downloader.distinct(r.downloader.askOnCollision(all))

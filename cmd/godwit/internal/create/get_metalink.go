@@ -31,14 +31,14 @@ func (r *listReader) readMetalink(arg manifest.Entry) ([]*file, error) {
 		return nil, err
 	}
 	if !manifest.LooksLikeMetalink(saved) {
-		return nil, cli.Usagef("%s is not a Metalink; a list of URLs is given with -i", cli.Printable(arg.URL))
+		return nil, cli.Usagef("%s is not a Metalink file; use -i to download a list of URLs", cli.Printable(arg.URL))
 	}
 	files, err := r.metalinkFiles(saved, arg)
 	if err != nil {
 		return nil, err
 	}
 	if arg.Dest == "-" && len(files) > 1 {
-		return nil, cli.Usagef("standard output takes one download; the Metalink has %d files", len(files))
+		return nil, cli.Usagef("cannot write multiple files to standard output: Metalink lists %d files", len(files))
 	}
 	for i := range files {
 		if arg.Dest == "-" {
@@ -115,16 +115,16 @@ func (r *listReader) metalinkFiles(saved []byte, outer manifest.Entry) ([]manife
 	}
 	files := list.Entries
 	if len(files) > 1 && (r.transfer.GetId() != "" || len(r.downloader.checksum)+len(outer.Checksums)+len(outer.Mirrors) > 0 || outer.Size > 0) {
-		return nil, cli.Usagef("an id, a checksum, a size and a mirror apply to a single download; the Metalink has %d files. --checksum-file checks several", len(files))
+		return nil, cli.Usagef("ID, checksum, size and mirror require a single download, but the Metalink lists %d files; use --checksum-file to verify multiple files", len(files))
 	}
 	own := slices.DeleteFunc(slices.Clone(outer.Mirrors), isMetalink)
 	if len(own) < len(outer.Mirrors) {
-		r.warn("mirrors of the Metalink itself are not used")
+		r.warn("ignoring mirrors for the Metalink file itself")
 	}
 	for i := range files {
 		e := &files[i]
 		if outer.Size > 0 && e.Size > 0 && outer.Size != e.Size {
-			return nil, cli.Usagef("line %d declares %d bytes, but its Metalink declares %d", outer.Line, outer.Size, e.Size)
+			return nil, cli.Usagef("size mismatch: line %d specifies %d bytes, but the Metalink specifies %d", outer.Line, outer.Size, e.Size)
 		}
 		mirrors := slices.Concat(own, e.Mirrors)
 		e.Line = outer.Line

@@ -50,7 +50,7 @@ func (r *removal) excusesFolder(t *removalTarget, entry *pb.Entry) bool {
 		return false
 	}
 	if t.excused == "" {
-		r.App.Warn("the server does not list names that begin with a dot, so such files stay, and so do emptied folders such as " +
+		r.App.Warn("server does not list dotfiles: leaving them in place, along with emptied folders such as " +
 			cli.ShownPath(client.EntryPath(t.located(entry))))
 	}
 	t.excused = folder

@@ -30,17 +30,17 @@ type lsCommand struct {
 func NewLs(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ls PLACE",
-		Short: "List the files in a folder, in a bucket or on a server",
-		Long: `List PLACE: a path, REMOTE:PATH, or a URL that get accepts. A web server must have
-index pages. If PLACE is a file, ls lists that file. To list transfers, use
-'godwit transfer ls'. PLACE may have wildcards in quotes, and s3:// lists the buckets.
+		Short: "List files in a folder, in a bucket or on a server",
+		Long: `List the files in PLACE, which can be a path, REMOTE:PATH, or any URL that get accepts. Web
+servers must provide index pages. PLACE can also be a single file or contain quoted wildcards.
+Use s3:// to list buckets, and 'godwit transfer ls' to list transfers.
 
-Each line has the size in bytes, the modification time in UTC and the path, in the
-byte order of the paths. Folders end in a slash. Symbolic links are listed and not
-followed. With -o json each line is a JSON object.
+Each line shows the size in bytes, the modification time in UTC and the path, sorted bytewise
+by path. Folders end with a slash. Symlinks are listed but not followed. With -o json, each
+line is a JSON object.
 
-The exit code is 0 only if the listing is complete: 4 if PLACE does not exist, and 7
-if some folders could not be read.`,
+The exit code is 0 if the listing is complete, 4 if PLACE does not exist, and 7 if some
+folders could not be read.`,
 		Example: `  godwit ls s3://bucket/2026/
   godwit ls --total --human 's3://bucket/2026/*.csv'
   godwit ls -r sftp://alice@example.com/~/out
@@ -48,10 +48,10 @@ if some folders could not be read.`,
   godwit ls --server http://127.0.0.1:7480 /srv/files`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return cli.Usagef("name a folder or URL to list: godwit ls PLACE; did you mean 'godwit transfer ls'?")
+				return cli.Usagef("missing folder or URL: godwit ls PLACE; did you mean 'godwit transfer ls'?")
 			}
 			if len(args) > 1 {
-				return cli.Usagef("ls takes one PLACE, not %d; run it for each, or put a wildcard in quotes: godwit ls 'DIR/*.csv'", len(args))
+				return cli.Usagef("ls accepts one argument, got %d; run it once for each, or quote the wildcard: godwit ls 'DIR/*.csv'", len(args))
 			}
 			return nil
 		},
@@ -193,7 +193,7 @@ func placeURL(arg string) (string, error) {
 // pathURL returns the URL for a local path.
 func pathURL(arg string) (string, error) {
 	if arg == "" {
-		return "", cli.Usagef("PLACE is empty; the current folder is written as a dot")
+		return "", cli.Usagef("PLACE must not be empty; use . for the current folder")
 	}
 	path, err := abspath.Of(arg)
 	if err != nil {

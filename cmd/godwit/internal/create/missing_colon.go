@@ -21,6 +21,6 @@ func (l *locator) warnOfMissingColon(ctx context.Context, s *session.Session, de
 		return
 	}
 	if _, err := s.Remote(ctx, name); err == nil {
-		l.App.Warn(fmt.Sprintf("%s is a local path; for the remote, write %s:%s", destination, name, path))
+		l.App.Warn(fmt.Sprintf("treating %s as a local path; use %s:%s to refer to the remote", destination, name, path))
 	}
 }

@@ -111,7 +111,7 @@ func (l *locator) locateFolder(arg, name string) (operand, error) {
 	case strings.Contains(op.URL(), "://") || place.SchemeOf(url).SSH:
 		return operandAt(url), nil
 	case arg == "" || op.isStream():
-		return operand{}, cli.Usagef("%s must be a folder; the current folder is written as a dot", name)
+		return operand{}, cli.Usagef("%s must be a folder; use . for the current folder", name)
 	}
 	path, err := abspath.Of(arg)
 	if err != nil {
@@ -157,11 +157,11 @@ func sourceURL(source string, local bool) (string, error) {
 	case place.SchemeOf(source).IsStore():
 		return source, nil
 	case strings.Contains(source, "://"):
-		return "", cli.Usagef("a source is a path, file:///path or an object such as s3://bucket/key; godwit cp copies from a server")
+		return "", cli.Usagef("source must be a path, file:///path or an object such as s3://bucket/key; use godwit cp to copy from a server")
 	default:
 		abs, err := abspath.Of(source)
 		if err != nil {
-			return "", &cli.Error{Code: cli.CodeUnreadable, Message: "the current folder cannot be found", Err: err}
+			return "", &cli.Error{Code: cli.CodeUnreadable, Message: "cannot determine the current folder", Err: err}
 		}
 		path = abs
 		if strings.HasSuffix(source, "/") {
@@ -180,28 +180,28 @@ func checkSource(path string) error {
 	info, err := os.Stat(path)
 	switch {
 	case err != nil && os.IsNotExist(err):
-		return &cli.Error{Code: string(errcode.SourceMissing), Message: "there is no file " + path, Err: err}
+		return &cli.Error{Code: string(errcode.SourceMissing), Message: "no such file: " + path, Err: err}
 	case err != nil:
 		return cli.Unreadable("SRC", err)
 	case info.IsDir():
 		return &cli.Error{
 			Code:    string(errcode.PathInvalid),
 			Message: path + " is a folder",
-			Advice:  "End the URL with a slash to send each file of the folder, or send one archive: tar c FOLDER | godwit put - URL.",
+			Advice:  "End the URL with a slash to upload each file in the folder, or upload an archive: tar c FOLDER | godwit put - URL.",
 		}
 	case !info.Mode().IsRegular():
 		return &cli.Error{
 			Code:    string(errcode.PathInvalid),
 			Message: path + " is not a regular file",
-			Advice:  "Pipe it: godwit put - URL.",
+			Advice:  "Pipe it to standard input instead: godwit put - URL.",
 		}
 	}
 	f, err := os.Open(path)
 	if err != nil {
 		return &cli.Error{
 			Code:    string(errcode.StoreDenied),
-			Message: path + " cannot be read: " + cli.Reason(err),
-			Advice:  "Check the permissions of the file.",
+			Message: "cannot read " + path + ": " + cli.Reason(err),
+			Advice:  "Check the file permissions.",
 			Err:     err,
 		}
 	}
@@ -217,11 +217,11 @@ func (op operand) fileName() (string, error) {
 	case invalid != nil:
 		return "", invalid
 	case at.IsFolder():
-		return "", cli.Usagef("the source has no file name; name the file in DST")
+		return "", cli.Usagef("source has no file name; include a file name in DST")
 	}
 	name := at.NameInFolder()
 	if name == "" {
-		return "", cli.Usagef("the name of the source is not safe as a file name; name the file in DST")
+		return "", cli.Usagef("source name is not a safe file name; include a file name in DST")
 	}
 	return name, nil
 }

@@ -25,26 +25,26 @@ func NewPut(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "put [SRC...] URL",
 		Short: "Upload files or a form; run again to resume",
-		Long: `Upload SRC to URL, which is a bucket, http(s)://, sftp://, ftp(s)://, webdav(s):// or USER@HOST:PATH.
-If URL ends in a slash, you can upload several files and whole folders. After an interruption or a
-crash, run the same command again to resume.
+		Long: `Upload SRC to URL, which can be a bucket, http(s)://, sftp://, ftp(s)://, webdav(s):// or
+USER@HOST:PATH. If URL ends with a slash, you can upload multiple files and folders. To resume after
+an interruption or a crash, run the same command again.
 
-SRC is a path, an object, or - for standard input, which is stored in a temporary file before
-it is sent. URL is the target file, or the upload endpoint for tus, ietf and gcs. As in rsync, FOLDER
-creates that folder below URL, and FOLDER/ uploads only its contents. With --form there is no SRC:
-the fields make a multipart body. 'godwit cp' has wildcards and --include.
+SRC can be a path, an object, or - for standard input, which is buffered in a temporary file.
+URL is the target file, or the upload endpoint for tus, ietf and gcs. As in rsync, FOLDER uploads
+the folder itself and FOLDER/ only its contents. With --form, omit SRC: the fields are sent as a
+multipart body. For wildcards and --include, use 'godwit cp'.
 
-If the upload is already complete, and neither SRC nor its copy has changed, the command says so. To
-read the server's response, use 'godwit transfer cat'. Without --server the work runs on this machine;
-with --server, SRC is a path on the server's machine.
+If the upload is already complete and neither SRC nor its copy has changed, godwit reports that. To
+read the server's response, use 'godwit transfer cat'. Without --server, the upload runs locally.
+With --server, SRC is a path on the server.
 
-The protocol auto sends OPTIONS and uses tus or ietf if the server offers them; otherwise it uses put,
-or post for a form. put and post send one request, and start over if it is interrupted. The other
-protocols resume: tus, ietf, gcs (a resumable session of Google Cloud Storage), content-range (a PUT
-for each part) and s3-presigned (a multipart upload with the URLs from --presigned).
+--protocol auto sends OPTIONS and uses tus or ietf if the server supports them, and otherwise put
+(post for forms). put and post send a single request and restart if interrupted. The other
+protocols can resume: tus, ietf, gcs (Google Cloud Storage resumable upload), content-range (one PUT
+per part) and s3-presigned (multipart upload using the URLs from --presigned).
 
-A POST that the server may have processed is not sent again, even by the same command, unless you pass
---idempotency-key or --repeat-unsafe.`,
+A POST that the server may have processed is never retried, even if you run the same command again,
+unless you pass --idempotency-key or --repeat-unsafe.`,
 		Example: `  godwit put big.iso https://example.com/uploads/big.iso
   godwit put big.iso bob@files.example.com:incoming/
   godwit put a.jpg b.jpg holiday s3://bucket/photos/
@@ -99,12 +99,12 @@ func (c *putCommand) uploadsOf(args []string) ([]*file, error) {
 		case err != nil:
 			return nil, err
 		case len(found) == 0:
-			return nil, cli.Usagef("there is no file to send")
+			return nil, cli.Usagef("no files to upload")
 		case !to.IsFolder():
-			return nil, cli.Usagef("several files go to a folder: end the URL with a slash")
+			return nil, cli.Usagef("URL must be a folder (end it with a slash) when uploading multiple files")
 		case len(found) > 1 && (forOne || slices.Contains(sources, standardStream)):
-			return nil, cli.Usagef("--id, --checksum, --idempotency-key, --presigned and standard input "+
-				"apply to a single upload; there are %d files", len(found))
+			return nil, cli.Usagef("--id, --checksum, --idempotency-key, --presigned "+
+				"and standard input require a single file, got %d", len(found))
 		}
 	}
 
@@ -116,7 +116,7 @@ func (c *putCommand) uploadsOf(args []string) ([]*file, error) {
 		}
 		repeated, err := taken.add(s.name, origin{url: s.source})
 		if err != nil {
-			return nil, cli.WithAdvice(err, "A file that is named or listed loses its folders. To keep them, name only the folder as SRC.")
+			return nil, cli.WithAdvice(err, "Individual files are uploaded without their parent folders. To keep the folder structure, pass only the folder as SRC.")
 		}
 		if repeated {
 			continue
@@ -144,22 +144,22 @@ func (c *putCommand) splitArgs(args []string) (sources []string, url string, err
 	last := len(args) - 1
 	switch {
 	case form && (last > 0 || c.input != ""):
-		return nil, "", cli.Usagef("with --form there is no SRC: godwit put --form … URL")
+		return nil, "", cli.Usagef("SRC cannot be used with --form: godwit put --form … URL")
 	case form && last < 0:
-		return nil, "", cli.Usagef("an argument is missing: godwit put --form … URL")
+		return nil, "", cli.Usagef("missing argument: godwit put --form … URL")
 	case last < 0, !form && last == 0 && c.input == "":
-		return nil, "", cli.Usagef("an argument is missing: godwit put SRC... URL")
+		return nil, "", cli.Usagef("missing argument: godwit put SRC... URL")
 	case c.related && !form:
-		return nil, "", cli.Usagef("--form-related needs --form")
+		return nil, "", cli.Usagef("--form-related requires --form")
 	case slices.ContainsFunc(args[:last], place.Where(place.Scheme.TakesHTTPOptions)):
-		return nil, "", cli.Usagef("the sources come first, and one URL: godwit put SRC... URL")
+		return nil, "", cli.Usagef("expected sources followed by a single URL: godwit put SRC... URL")
 	}
 	if c.places.Names(args[last]) {
 		return args[:last], args[last], nil
 	}
 	url = address.Complete(args[last])
 	if _, _, likeRemote := remote.Cut(url); likeRemote {
-		return nil, "", c.places.Advise(errcode.Invalid(errcode.URLScheme, "destination", "the destination is neither a URL nor a remote"), url)
+		return nil, "", c.places.Advise(errcode.Invalid(errcode.URLScheme, "destination", "destination must be a URL or a remote"), url)
 	}
 	return args[:last], url, nil
 }

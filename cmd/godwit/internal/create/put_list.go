@@ -63,7 +63,7 @@ func (c *putCommand) readSources() ([]uploadSource, error) {
 		return slices.ContainsFunc(strings.Split(s.name, "\t"), manifest.LooksLikeDigest)
 	}
 	if slices.ContainsFunc(all, hasDigest) {
-		c.App.Warn("a name in the list looks like a checksum; it is used as a name, and nothing is checked")
+		c.App.Warn("a name in the list looks like a checksum; it is treated as a file name and not verified")
 	}
 	return all, nil
 }
@@ -103,13 +103,13 @@ func (c *putCommand) expand(s uploadSource) ([]uploadSource, error) {
 		}
 		if entry.IsDir() {
 			if absolute, err := filepath.Abs(file); err == nil && absolute == dataFolder {
-				fmt.Fprintf(c.App.Stderr, "%s is skipped: it is godwit's data folder\n", cli.Printable(file))
+				fmt.Fprintf(c.App.Stderr, "skipping %s: godwit data folder\n", cli.Printable(file))
 				return fs.SkipDir
 			}
 			return nil
 		}
 		if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
-			fmt.Fprintf(c.App.Stderr, "%s is skipped: it is not a regular file\n", cli.Printable(file))
+			fmt.Fprintf(c.App.Stderr, "skipping %s: not a regular file\n", cli.Printable(file))
 			return nil
 		}
 		name, err := filepath.Rel(at, file)

@@ -180,10 +180,10 @@ func TestSpoolReader(t *testing.T) {
 		step    time.Duration
 		want    string
 	}{
-		{false, 4 * time.Second, "standard input:        8 B buffered; the upload starts at the end of the input\nstandard input:       12 B buffered; the upload starts at the end of the input\n"},
+		{false, 4 * time.Second, "standard input:        8 B buffered; upload starts at end of input\nstandard input:       12 B buffered; upload starts at end of input\n"},
 		{
-			true, 150 * time.Millisecond, "standard input:        8 B buffered; the upload starts at the end of the input\r" +
-				"standard input:       12 B buffered; the upload starts at the end of the input\r" + strings.Repeat(" ", 62) + "\r",
+			true, 150 * time.Millisecond, "standard input:        8 B buffered; upload starts at end of input\r" +
+				"standard input:       12 B buffered; upload starts at end of input\r" + strings.Repeat(" ", 62) + "\r",
 		},
 		{true, time.Millisecond, ""},
 	} {

@@ -78,7 +78,7 @@ func (b *requestBuilder) build(r route, f *file) (t *pb.Transfer, err error) {
 	case b.resolver != "":
 		t.Resolver = &pb.Webhook{Url: b.resolver}
 	case b.resolverSecret != "":
-		return nil, cli.Usagef("--resolver-secret-file needs --resolver")
+		return nil, cli.Usagef("--resolver-secret-file requires --resolver")
 	}
 	if b.resolverSecret != "" {
 		if t.Resolver.Secret, err = cli.ReadSecret("--resolver-secret-file", b.resolverSecret); err != nil {
@@ -107,9 +107,9 @@ func (b *requestBuilder) objectHeaders() ([]*pb.Header, error) {
 	case err != nil || !b.flagSet.Changed("storage-class"):
 		return headers, err
 	case b.storageClass == "":
-		return nil, cli.Usagef("--storage-class is empty")
+		return nil, cli.Usagef("--storage-class must not be empty")
 	case slices.ContainsFunc(headers, func(h *pb.Header) bool { return strings.EqualFold(h.GetName(), name) }):
-		return nil, cli.Usagef("give the storage class once: with --storage-class or with --s3-header")
+		return nil, cli.Usagef("cannot set the storage class with both --storage-class and --s3-header")
 	}
 	return append(headers, &pb.Header{Name: name, Value: strings.ToUpper(b.storageClass)}), nil
 }

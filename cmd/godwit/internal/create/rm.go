@@ -40,20 +40,20 @@ func NewRm(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rm PLACE...",
 		Short: "Remove files from a folder, a bucket or a server",
-		Long: `Remove each PLACE: a path, a URL or REMOTE:PATH. With * it is a pattern; quote it.
-To remove the record of a transfer, use 'godwit transfer rm'.
+		Long: `Remove each PLACE, which can be a path, a URL or REMOTE:PATH. An argument containing * is a
+pattern and should be quoted. To remove a transfer record, use 'godwit transfer rm'.
 
-A folder needs -r. With -r or the wildcard **, rm lists the files and asks first, unless
---yes is given. Files that appear or change after the listing are kept. Symbolic links are
+Use -r to remove folders. With -r or the ** wildcard, rm lists the files and asks for confirmation
+unless --yes is given. Files created or modified after the listing are kept. Symlinks are
 removed, not followed.
 
-The exit code is 4 if PLACE does not exist, and 7 if some of several files were not removed.`,
+The exit code is 4 if PLACE does not exist, and 7 if some of the files could not be removed.`,
 		Example: `  godwit rm s3://bucket/report.csv
   godwit rm 'sftp://alice@example.com/~/out/*.tmp'
   godwit rm -r --min-age 30d --dry-run s3://bucket/logs/`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return cli.Usagef("name a file or URL to remove: godwit rm PLACE...; did you mean 'godwit transfer rm'?")
+				return cli.Usagef("missing file or URL: godwit rm PLACE...; did you mean 'godwit transfer rm'?")
 			}
 			return nil
 		},
@@ -109,7 +109,7 @@ func (c *rmCommand) run(ctx context.Context, args []string) error {
 func planError(err error) error {
 	return &cli.Error{
 		Code:    cli.CodeUnwritable,
-		Message: "the list of files cannot be kept in a temporary file: " + cli.Reason(err),
+		Message: "failed to write file list to a temporary file: " + cli.Reason(err),
 		Advice:  "Set TMPDIR to a writable folder with free space.",
 		Err:     err,
 	}
@@ -145,16 +145,16 @@ func (c *rmCommand) removalTargets(ctx context.Context, args []string) (targets 
 	}
 	switch {
 	case c.flagSet.Changed("max-size") && c.maxSize == 0, c.flagSet.Changed("max-age") && c.maxAge == 0:
-		return nil, cli.Usagef("--max-size and --max-age must be more than 0") // 0 would select everything
+		return nil, cli.Usagef("--max-size and --max-age must be greater than 0") // 0 would select everything
 	case len(c.filesFrom) > 0 && len(args) > 1:
-		return nil, cli.Usagef("--files-from names the files of one folder; give one PLACE")
+		return nil, cli.Usagef("--files-from requires a single folder; specify only one PLACE")
 	}
 	for _, arg := range args {
 		t := &removalTarget{wildcard: c.locator.wildcardOf(arg), stays: endsInDots(arg)}
 		named := arg
 		if t.wildcard != nil {
 			if strings.HasSuffix(arg, "/") && !c.recursive {
-				return nil, cli.Usagef("a pattern that ends in a slash matches folders; remove them and their content with -r")
+				return nil, cli.Usagef("a pattern ending in a slash matches folders; use -r to remove them and their contents")
 			}
 			named = t.wildcard.Folder
 		}
@@ -292,7 +292,7 @@ func (r *removal) receivePlan(ctx context.Context, t *removalTarget, show bool) 
 func (r *removal) confirm(ctx context.Context) error {
 	what := cli.TotalsText(&r.planned, true)
 	if !cli.IsTerminal(r.App.Stdin) {
-		return cli.Usagef("nothing was removed; add --yes to remove %s", what)
+		return cli.Usagef("nothing was removed; use --yes to remove %s", what)
 	}
 	return r.App.Confirm(ctx, "Remove "+what+"?", "nothing was removed")
 }
@@ -417,7 +417,7 @@ func (r *removal) checkListFound(ctx context.Context, req *pb.PlanRemovalRequest
 	}
 	return &cli.Error{
 		Code:    string(errcode.SourceMissing),
-		Message: "none of the paths in --files-from is a file here, such as " + cli.ShownPath(paths[0]),
-		Advice:  "They may have been removed already. Paths are relative to PLACE, and a folder must end in a slash.",
+		Message: "no files listed in --files-from were found, including " + cli.ShownPath(paths[0]),
+		Advice:  "They may have been removed already. Paths are relative to PLACE, and folders must end with a slash.",
 	}
 }

@@ -52,7 +52,7 @@ func (r *removal) removeOnce(ctx context.Context, req *pb.RemoveEntriesRequest, 
 		return entries, err
 	}
 	if len(results) != len(entries) {
-		return entries, errors.New("the service has not reported on all files")
+		return entries, errors.New("server did not return a result for every file")
 	}
 	for i, result := range results {
 		e := result.GetError()

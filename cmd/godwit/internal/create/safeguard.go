@@ -43,11 +43,11 @@ func (g *safeguard) checkNotEmpty(destroys bool) error {
 	case g.flagSet.Changed("server") && g.local():
 		return submit.ErrEmptyServer
 	case g.flagSet.Changed("webhook") && g.webhook == "":
-		return cli.Usagef("--webhook is empty, so files would be removed without an event")
+		return cli.Usagef("--webhook must not be empty: files would be removed without notification")
 	case g.flagSet.Changed("exec") && g.sync.GetExec() == "":
-		return cli.Usagef("--exec is empty, so files would be removed without an event")
+		return cli.Usagef("--exec must not be empty: files would be removed without notification")
 	case g.flagSet.Changed("max-delete") && g.sync.GetMaxDelete() == "":
-		return cli.Usagef("--max-delete is empty; give a number of files, a percentage, or off")
+		return cli.Usagef("--max-delete must not be empty; specify a file count, a percentage, or off")
 	}
 	return nil
 }
@@ -70,8 +70,8 @@ func (g *safeguard) checkNotExpanded(args []string) error {
 		flag := typed[0]
 		if (flag == "--include" || flag == "--exclude") && slices.Contains(args, typed[2]) && matchOnePattern(typed[1], typed[2]) {
 			return cli.WithAdvice(
-				cli.Usagef("%s %s is followed by %s, as if the shell had expanded a pattern", flag, cli.ShownPath(typed[1]), cli.ShownPath(typed[2])),
-				"Quote the pattern. If the second name is a place, write "+flag+"=PATTERN.")
+				cli.Usagef("%s %s is followed by %s: the shell may have expanded the pattern", flag, cli.ShownPath(typed[1]), cli.ShownPath(typed[2])),
+				"Quote the pattern. If the second name is a source or destination, use "+flag+"=PATTERN.")
 		}
 	}
 	return nil
@@ -113,7 +113,7 @@ func (g *safeguard) checkFolderReading(ctx context.Context, arg string, server *
 		case err != nil:
 			return err
 		case found:
-			return cli.Usagef("%q ends in white space, which may be part of its name; remove it, or add a final slash to keep it", shownName(exact))
+			return cli.Usagef("%q ends with whitespace; remove it, or add a trailing slash if it is part of the name", shownName(exact))
 		}
 	}
 	if g.moves { // addSource has checked the whole argument
@@ -154,8 +154,8 @@ func (g *safeguard) checkOneReading(ctx context.Context, arg string, server *pb.
 func errTwoReadings(literal string) error {
 	name := shownName(literal)
 	return cli.WithAdvice(
-		cli.Usagef("%s has two readings: the server has that name, but in a URL it stands for %s", cli.ShownPath(name), cli.ShownPath(place.DecodeEscapes(name))),
-		"For the first, write %25 in place of each percent sign. For the second, write the name without escapes.")
+		cli.Usagef("%s is ambiguous: that name exists on the server, but it also URL-decodes to %s", cli.ShownPath(name), cli.ShownPath(place.DecodeEscapes(name))),
+		"For the literal name, replace each percent sign with %25. For the decoded name, type it without escapes.")
 }
 
 // shownName returns the path of a URL, and so no login.

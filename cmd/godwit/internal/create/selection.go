@@ -47,9 +47,9 @@ func (sel *selector) filter(ctx context.Context, source *pb.Endpoint) (*pb.SyncF
 	}
 	switch { // an empty list would select everything
 	case len(sel.includeFrom) > 0 && len(m.GetInclude()) == 0:
-		return nil, cli.Usagef("--include-from: the list has no patterns")
+		return nil, cli.Usagef("--include-from: list contains no patterns")
 	case len(sel.filesFrom) > 0 && len(m.GetFiles()) == 0:
-		return nil, cli.Usagef("--files-from: the list has no paths")
+		return nil, cli.Usagef("--files-from: list contains no paths")
 	}
 	return m, nil
 }
@@ -70,7 +70,7 @@ func (sel *selector) readLists(flag string, names []string, read func(cli.File) 
 			return nil, err
 		}
 		if slices.ContainsFunc(items, func(item string) bool { return strings.Contains(item, "\x00") }) {
-			return nil, cli.Usagef("%s: the list has zero bytes; if they separate its items, add --from0", flag)
+			return nil, cli.Usagef("%s: list contains NUL bytes; use --from0 if its entries are NUL-separated", flag)
 		}
 		all = append(all, items...)
 	}

@@ -68,7 +68,7 @@ func withoutURLs(source *pb.Endpoint, lines []string) ([]string, error) {
 		bare, _ = place.CutLogin(line)
 		file := place.Of(bare)
 		if !folder.Contains(file) || slices.Contains(strings.Split(file.Path(), "/"), "..") {
-			return nil, cli.Usagef("--files-from: %s is not below the source %s; list paths that are relative to the source",
+			return nil, cli.Usagef("--files-from: %s is outside the source %s; use paths relative to the source",
 				cli.Printable(place.ShownLocation(bare)), folder.Shown())
 		}
 		lines[i] = "/" + strings.TrimPrefix(file.Path(), "/")

@@ -37,7 +37,7 @@ func listedPatterns(lines []string) (patterns []string) {
 func (sel *selector) checkPatterns(m *pb.SyncFilter, source *pb.Endpoint) error {
 	for _, text := range slices.Concat(m.GetInclude(), m.GetExclude(), m.GetFiles()) {
 		if !utf8.ValidString(text) {
-			return cli.Usagef("%s is not UTF-8; save its list as UTF-8, or select such a name with a pattern that has ? for each other byte", cli.ShownPath(text))
+			return cli.Usagef("%s is not valid UTF-8; save the list as UTF-8, or use ? in place of each invalid byte", cli.ShownPath(text))
 		}
 	}
 	patterns := filter.Patterns{Filter: filter.Filter{Include: m.GetInclude(), Exclude: m.GetExclude()}}
@@ -58,7 +58,7 @@ func (sel *selector) checkPatterns(m *pb.SyncFilter, source *pb.Endpoint) error 
 		sel.App.Warn(cli.Printable(warning))
 	}
 	if more := len(warnings) - maxPatternWarnings; more > 0 {
-		sel.App.Warn("there are warnings about " + cli.Counted(more, "more pattern", "more patterns"))
+		sel.App.Warn("omitted warnings for " + cli.Counted(more, "more pattern", "more patterns"))
 	}
 	return nil
 }

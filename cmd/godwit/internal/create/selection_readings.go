@@ -107,8 +107,8 @@ func (sel *selector) tidyPaths(ctx context.Context, s *session.Session, source *
 			return err
 		case sel.destroys():
 			return cli.WithAdvice(
-				cli.Usagef("--files-from: the source has no %q, but has %q", paths[i], tidy[i]),
-				"Remove the white space around the paths of the list, and separate folders with /. With --from0, names are taken as they are.")
+				cli.Usagef("--files-from: %q not found in the source, but %q exists", paths[i], tidy[i]),
+				"Remove whitespace around the listed paths and use / as the separator. With --from0, names are used exactly as given.")
 		}
 		paths[i] = tidy[i]
 		return nil

@@ -121,16 +121,16 @@ func (c *connector) loadServer(own *side, shared serverFlags) (s *server, err er
 		// Without --server, --tls-ca can only be meant for the server of the URL.
 		s.caFile = cmp.Or(s.caFile, c.Target.CAFile)
 		if c.Target.CertFile != "" {
-			fmt.Fprintln(a.Stderr, "godwit: --tls-cert has no effect without --server; for the file server, use --cert")
+			fmt.Fprintln(a.Stderr, "godwit: --tls-cert has no effect without --server; use --cert to authenticate to the file server")
 		}
 	}
 	if s.insecure {
 		fmt.Fprintln(a.Stderr, "godwit: WARNING: --insecure-tls disables certificate verification: "+
-			"anyone on the network path can read and change everything")
+			"attackers on the network can read and modify all data")
 	}
 	if c.proxyInsecure {
-		fmt.Fprintln(a.Stderr, "godwit: WARNING: --proxy-insecure does not verify the proxy: "+
-			"anyone on the network path can read its password")
+		fmt.Fprintln(a.Stderr, "godwit: WARNING: --proxy-insecure disables proxy certificate "+
+			"verification: attackers on the network can read the proxy password")
 	}
 	s.cookies = c.Target.Cookies
 	if n.CaCertificates, err = cli.ReadAuthorities("--cacert", s.caFile); err != nil {
@@ -149,7 +149,7 @@ func (c *connector) loadServer(own *side, shared serverFlags) (s *server, err er
 		s.network = n
 	}
 	if s.user != "" && !s.hasSSHKey() {
-		s.askPassword = sync.OnceValues(func() (string, error) { return login.Ask(a, "Password of "+s.user) })
+		s.askPassword = sync.OnceValues(func() (string, error) { return login.Ask(a, "Password for "+s.user) })
 	}
 	c.servers[key] = s
 	return s, nil
@@ -297,8 +297,8 @@ func (c *connector) connectServers(t *pb.Transfer, r route, f *file) error {
 	toServer := f.to.Scheme().HasHost()
 	twoServers := fromServer && toServer
 	if twoServers && (c.both.user != "" || len(c.headers) > 0) {
-		return cli.Usagef("with two servers, --user and --header do not say which one they are for; " +
-			"use --source-user, --dest-user, --source-header and --dest-header")
+		return cli.Usagef("--user and --header are ambiguous when copying between two servers; " +
+			"use --source-user, --dest-user, --source-header or --dest-header")
 	}
 
 	if r != folders && !twoServers {

@@ -89,13 +89,13 @@ func (c *spellingCheck) add(ctx context.Context, url string, t *pb.Transfer) err
 	case same:
 		return &cli.Error{
 			Code:    string(errcode.NameCollision),
-			Message: both + " are one file, because the destination ignores case or Unicode normalization",
-			Advice:  "Give one of them another name, or leave it out.",
+			Message: both + " refer to the same file: the destination ignores case or Unicode normalization",
+			Advice:  "Rename or omit one of them.",
 		}
 	case err != nil && (ctx.Err() != nil || c.ifExists == "overwrite"):
-		return cli.WithLocation(err, "cannot tell whether "+both+" are one file")
+		return cli.WithLocation(err, "cannot determine whether "+both+" refer to the same file")
 	case err != nil:
-		c.warn("cannot tell whether %s are one file: %s", both, cli.Describe(err).GetMessage())
+		c.warn("cannot determine whether %s refer to the same file: %s", both, cli.Describe(err).GetMessage())
 	}
 	c.settled[probe] = probe.ascii || err != nil
 	return nil

@@ -25,18 +25,18 @@ type syncCommand struct {
 func NewSync(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sync SRC DST",
-		Short: "Copy what has changed in a folder or bucket; run again to resume",
-		Long: `Copy new and changed files from the folder SRC into the folder DST. Each is a path, a URL,
+		Short: "Copy new and changed files between folders; run again to resume",
+		Long: `Copy new and changed files from the folder SRC into the folder DST. Each can be a path, a URL,
 REMOTE:PATH, or USER@HOST:PATH for SFTP. Nothing is deleted without --delete or --remove-source.
 
-Trailing slashes make no difference. Write ./ls for a folder that has the name of a command.
+Trailing slashes are ignored. If a folder is named like a subcommand, prefix it with ./, as in ./ls.
 
-After an interruption or a crash, run the same command again to resume. Later runs copy only what has
-changed. If you change the options, they apply to the same sync.
+To resume after an interruption or a crash, run the same command again. Later runs copy only what
+has changed. Running it with different options updates the same sync.
 
-The exit code is 0 if DST has every selected file that SRC had when the command was given, 4 if SRC
-does not exist, 5 if everything was copied and deletions wait for approval, and 7 if files failed or
-folders could not be listed.`,
+The exit code is 0 if DST contains every selected file that was in SRC when the command started,
+4 if SRC does not exist, 5 if all files were copied but deletions need approval, and 7 if files
+failed or folders could not be listed.`,
 		Example: `  godwit sync s3://data/2026/ /srv/data/
   godwit sync sftp://partner.example.com/out/ lake:incoming/ --include '*.csv'
   godwit sync /srv/out/ s3://backup/out/ --delete --dry-run
@@ -76,10 +76,10 @@ func newSyncCreate(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create NAME SRC DST",
 		Short: "Create a named sync, optionally with a schedule",
-		Long: `Create a sync with a name. A server starts the first run immediately, or with --cron at the first
-scheduled time. Without --server, start each run with 'godwit sync run NAME'.
+		Long: `Create a named sync. With --server, the first run starts immediately, or at the first scheduled
+time if --cron is set. Without --server, start each run with 'godwit sync run NAME'.
 
-With --dry-run, list what a run with these settings would do, and store nothing.`,
+Use --dry-run to show what a run would do without creating the sync.`,
 		Example: `  godwit sync create photos ~/photos/ s3://backup/photos/
   godwit sync create nightly https://example.com/pub/ /srv/mirror/ --delete --cron '0 3 * * *' \
     --webhook https://example.com/hook --server http://127.0.0.1:7480`,
@@ -92,7 +92,7 @@ With --dry-run, list what a run with these settings would do, and store nothing.
 
 func (c *syncCommand) createSync(ctx context.Context, args []string) error {
 	if args[0] == "" {
-		return cli.Usagef("NAME is empty")
+		return cli.Usagef("NAME must not be empty")
 	}
 	if err := c.checkSchedule(); err != nil {
 		return err
@@ -118,7 +118,7 @@ func (c *syncCommand) createSync(ctx context.Context, args []string) error {
 		m, err := s.CreateSync(ctx, &pb.CreateSyncRequest{Sync: want, Replace: c.replace, Run: runNow})
 		if err != nil {
 			if cli.Describe(err).GetCode() == string(errcode.IDConflict) && !c.replace {
-				return cli.WithAdvice(err, "Choose another name, change some settings with 'godwit sync set "+args[0]+"', or all with --replace.")
+				return cli.WithAdvice(err, "Choose a different name, update the sync with 'godwit sync set "+args[0]+"', or overwrite it with --replace.")
 			}
 			return err
 		}
@@ -133,8 +133,8 @@ func (c *syncCommand) createSync(ctx context.Context, args []string) error {
 
 func (c *syncCommand) checkSchedule() error {
 	if c.local() && (c.every != 0 || c.cron != "") {
-		return cli.WithAdvice(cli.Usagef("--every and --cron need --server: without a server no process would start the runs"),
-			"Without a service, let cron or a systemd timer run the sync.")
+		return cli.WithAdvice(cli.Usagef("--every and --cron require --server"),
+			"To schedule runs without a server, use cron or a systemd timer.")
 	}
 	return nil
 }
@@ -146,20 +146,20 @@ func (c *syncCommand) warnOfDropped(ctx context.Context, s *session.Session, old
 	}
 	now, err := s.Sync(ctx, old.GetName())
 	if dropped := progress.SettingsOnlyIn(old, now); err == nil && dropped != "" {
-		c.App.Warn("--replace has dropped " + dropped + "; 'godwit sync set' keeps the settings that are not given")
+		c.App.Warn("--replace removed " + dropped + "; use 'godwit sync set' to change some settings and keep the rest")
 	}
 }
 
 func (c *syncCommand) printSecret(m *pb.Sync) {
 	if secret := m.GetWebhook().GetSecret(); secret != "" && c.App.Format == cli.Table {
-		fmt.Fprintf(c.App.Stderr, "The secret that signs the webhook's deliveries: %s\n", secret)
+		fmt.Fprintf(c.App.Stderr, "Webhook signing secret: %s\n", secret)
 	}
 }
 
 // runFailed starts a run of the files that have failed.
 func (c *command) runFailed(ctx context.Context, s *session.Session, name string) (*pb.Sync, error) {
 	if len(c.filesFrom) > 0 {
-		return nil, cli.Usagef("--failed cannot be combined with --files-from")
+		return nil, cli.Usagef("--failed cannot be used with --files-from")
 	}
 	last, err := s.Sync(ctx, name)
 	if err != nil {
@@ -170,7 +170,7 @@ func (c *command) runFailed(ctx context.Context, s *session.Session, name string
 	}
 	m, err := s.RunSyncFailed(ctx, name, c.sync.GetDryRun())
 	if n := int(last.GetPendingDeletions()); err == nil && n > 0 {
-		c.App.Warn("only a whole run deletes the " + cli.Counted(n, "file", "files") + " that the last run has kept: " + submit.SyncCommandLine(&c.Target, "run", name))
+		c.App.Warn("a full run is required to delete the " + cli.Counted(n, "file", "files") + " left by the last run: " + submit.SyncCommandLine(&c.Target, "run", name))
 	}
 	return m, err
 }
@@ -178,7 +178,7 @@ func (c *command) runFailed(ctx context.Context, s *session.Session, name string
 func newSyncRun(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run NAME",
-		Short: "Start a run, after an unfinished one, and follow it",
+		Short: "Start a run and show its progress, finishing any earlier run first",
 		Example: `  godwit sync run nightly
   godwit sync run nightly --dry-run
   godwit sync run nightly --failed
@@ -186,11 +186,11 @@ func newSyncRun(a *cli.App) *cobra.Command {
 	}
 	c := assemble(newInvocation(a))
 	fs := cmd.Flags()
-	fs.BoolVar(&c.sync.DryRun, "dry-run", false, "list what the run would do, and change nothing")
+	fs.BoolVar(&c.sync.DryRun, "dry-run", false, "show what would be done without making changes")
 	failed := fs.Bool("failed", false, "copy only the files that failed in the last run")
 	fs.StringArrayVar(&c.filesFrom, "files-from", nil,
 		"copy only the paths listed in this `file`, without listing SRC; - for standard input (repeatable)")
-	fs.BoolVar(&c.from0, "from0", false, "the paths of --files-from end in zero bytes")
+	fs.BoolVar(&c.from0, "from0", false, "entries in --files-from are NUL-terminated")
 	return submit.SyncCommand(&c.Runner, cmd, true, func(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) {
 		if *failed {
 			return c.runFailed(ctx, s, name)
@@ -223,7 +223,7 @@ func newSyncRun(a *cli.App) *cobra.Command {
 		}
 		if m.GetPaused() && !c.sync.GetDryRun() {
 			// Programs announce new files in this way, so their paths must neither defeat the pause nor be lost.
-			c.App.Warn("the sync is paused, so the paths wait for: " + submit.SyncCommandLine(&c.Target, "resume", name))
+			c.App.Warn("sync is paused: the files are queued until you run " + submit.SyncCommandLine(&c.Target, "resume", name))
 		}
 		return s.RunSyncFiles(ctx, name, paths, c.sync.GetDryRun())
 	})

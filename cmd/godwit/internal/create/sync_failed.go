@@ -25,8 +25,8 @@ func (c *command) checkEarlierFailures(ctx context.Context, s *session.Session, 
 			if entry.GetOutcome() == pb.SyncEntry_FAILED && !handled[entry.GetPath()] {
 				return &cli.Error{
 					Code:    string(errcode.State),
-					Message: fmt.Sprintf("%q failed in run %d, and later runs covered only some files", entry.GetPath(), run.GetRun()),
-					Advice:  "To run the whole sync: " + submit.SyncCommandLine(&c.Target, "run", m.GetName()),
+					Message: fmt.Sprintf("%q failed in run %d, and later runs were only partial", entry.GetPath(), run.GetRun()),
+					Advice:  "To start a full run: " + submit.SyncCommandLine(&c.Target, "run", m.GetName()),
 				}
 			}
 			handled[entry.GetPath()] = true

@@ -23,7 +23,7 @@ func checkSyncArguments(cmd *cobra.Command, args []string) error {
 	if _, err := os.Lstat(word); err != nil && len(word) >= 3 && len(cli.SimilarCommands(cmd, word)) > 0 {
 		return cli.UnknownCommand(cmd, word)
 	}
-	return cli.Usagef("the destination is missing: %s", cmd.UseLine())
+	return cli.Usagef("missing destination: %s", cmd.UseLine())
 }
 
 // refuseGuessedCommand fails if the two arguments of sync are meant as a subcommand and the name of a sync. The
@@ -47,7 +47,7 @@ func (c *syncCommand) refuseGuessedCommand(ctx context.Context, word, name strin
 		}
 		hint = fmt.Sprintf("did you mean '%s'?", line)
 	}
-	return cli.Usagef("there is no command or folder %q; %s", word, hint)
+	return cli.Usagef("unknown command or folder %q; %s", word, hint)
 }
 
 func (c *syncCommand) syncExists(ctx context.Context, name string) bool {

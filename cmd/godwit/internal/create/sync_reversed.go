@@ -29,7 +29,7 @@ func (c *syncCommand) confirmReversal(ctx context.Context, s *session.Session, w
 	if newer+counts.GetDeleted() == 0 {
 		return ctx.Err()
 	}
-	question := fmt.Sprintf("The sync %s copies in the other direction. Replace %s and delete %s in %s?",
+	question := fmt.Sprintf("Sync %s copies in the opposite direction. Replace %s and delete %s in %s?",
 		cli.Printable(known), cli.Counted(int(newer), "newer file", "newer files"), cli.Counted(int(counts.GetDeleted()), "file", "files"),
 		cli.ShownPlace(folderOf(want.GetTemplate().GetDestination())))
 	return c.App.Confirm(ctx, question, "nothing was copied")

@@ -17,10 +17,10 @@ import (
 func newSyncSet(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "set NAME",
-		Short: "Change some settings of a sync, and keep the others",
-		Long: `Change the given settings, and keep the others, the index and the history. No run is started.
-A repeatable flag such as --exclude replaces the whole list. A sync that deletes or moves files
-drops exclusions only with --unset exclude.
+		Short: "Change the settings of a sync",
+		Long: `Change the given settings. Other settings, the index and the history are kept, and no run is started.
+A repeatable flag such as --exclude replaces the whole list. If the sync deletes or moves files,
+removing an exclusion requires --unset exclude.
 
 To change the source, a key, a certificate or a proxy, use 'godwit sync create --replace'.`,
 		Example: `  godwit sync set nightly --cron '0 4 * * *' --server http://127.0.0.1:7480
@@ -80,7 +80,7 @@ func (c *syncCommand) newValues(ctx context.Context, old *pb.Sync) (*pb.Sync, er
 		return nil, err
 	}
 	if (c.isTyped("user") || c.isTyped("header")) && !from.Scheme().HasHost() && !to.Scheme().HasHost() {
-		return nil, cli.Usagef("--user and --header need a folder on a server")
+		return nil, cli.Usagef("--user and --header require a source or destination on a server")
 	}
 	m, err := c.syncs.settings()
 	if err != nil {
@@ -117,6 +117,6 @@ func (c *syncCommand) printChanges(old, now *pb.Sync) {
 		fmt.Fprintln(c.App.Stderr, "Set:", text)
 	}
 	if client.SyncActive(old) || old.GetStatus() == pb.Sync_NEEDS_APPROVAL {
-		fmt.Fprintf(c.App.Stderr, "Run %d is canceled if the change concerns which files it copies, replaces or deletes.\n", old.GetRun())
+		fmt.Fprintf(c.App.Stderr, "Run %d will be canceled if this change affects which files are copied, replaced or deleted.\n", old.GetRun())
 	}
 }

@@ -24,7 +24,7 @@ func (inv *invocation) changedFields(old *pb.Transfer) ([]string, error) {
 		fields = append(fields, inv.rows[name].field)
 	}
 	if len(fields) == 0 {
-		return nil, cli.Usagef("give at least one setting, such as --cron or --exclude")
+		return nil, cli.Usagef("specify at least one setting, such as --cron or --exclude")
 	}
 	return forEachEnd(fields, old)
 }
@@ -42,14 +42,14 @@ func (inv *invocation) checkUnset(name string) error {
 	field := inv.rows[name].field
 	switch {
 	case field == "" || name == "webhook-secret-file":
-		return cli.Usagef("--unset: %q is not a flag of this command that has a default", name)
+		return cli.Usagef("--unset: %q is not a flag that can be reset", name)
 	case field == excludeField && (inv.isTyped("exclude") || inv.isTyped("exclude-from")): // replaces the list
 	case slices.ContainsFunc(inv.givenFlags(), func(f flag) bool { return f.field == field }):
-		return cli.Usagef("--%s is both given and unset", name)
+		return cli.Usagef("cannot both set and unset --%s", name)
 	case name == "storage-class":
-		return cli.Usagef("the storage class is one of the object headers; remove them all with --unset s3-header")
+		return cli.Usagef("storage class is stored as an object header; use --unset s3-header to remove all object headers")
 	case strings.HasSuffix(name, "user"):
-		return cli.Usagef("the login is one of the headers; remove them all with --unset %sheader", strings.TrimSuffix(name, "user"))
+		return cli.Usagef("credentials are stored as a header; use --unset %sheader to remove all headers", strings.TrimSuffix(name, "user"))
 	}
 	return nil
 }
@@ -70,7 +70,7 @@ func forEachEnd(fields []string, t *pb.Transfer) (all []string, _ error) {
 			all = append(all, "template.destination"+rest)
 		}
 		if len(all) == before {
-			return nil, cli.Usagef("both folders of the sync are local, so it has no login, headers or limits of a host")
+			return nil, cli.Usagef("cannot set credentials, headers or host limits on a sync between local folders")
 		}
 	}
 	return all, nil

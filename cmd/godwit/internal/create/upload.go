@@ -29,9 +29,9 @@ func (u *uploader) prepare(f *file) error {
 	presigned := string(outgoing.ProtocolS3)
 	switch {
 	case u.flagSet.Changed("idempotency-key") && u.upload.GetIdempotencyKey() == "":
-		return cli.Usagef("--idempotency-key is empty")
+		return cli.Usagef("--idempotency-key must not be empty")
 	case u.presigned == "" && u.upload.GetProtocol() == presigned:
-		return cli.Usagef("--protocol s3-presigned needs --presigned FILE, with the signed URLs")
+		return cli.Usagef("--protocol s3-presigned requires --presigned FILE")
 	case u.presigned != "" && u.upload.GetProtocol() == "":
 		u.upload.Protocol = presigned
 	}
@@ -107,7 +107,7 @@ func downloadToStore(t *pb.Transfer, f *file) error {
 	url := t.GetDestination().GetUrl()
 	if f.to.IsFolder() {
 		if f.nameInFolder == "" {
-			return cli.Usagef("give the object a name: s3://bucket/key")
+			return cli.Usagef("missing object name: expected s3://bucket/key")
 		}
 		if why := f.to.Scheme().RefusesName(f.nameInFolder); why != "" {
 			return errcode.Invalid(errcode.Key, "destination", "%s: %s", cli.ShownPath(f.nameInFolder), why)
@@ -133,7 +133,7 @@ func readPresigned(file string) (*pb.Presigned, error) {
 	}
 	p := &pb.Presigned{}
 	if err := protojson.Unmarshal([]byte(text), p); err != nil {
-		return nil, cli.Usagef("--presigned: the file is not JSON with partUrls, completeUrl, abortUrl and objectUrl")
+		return nil, cli.Usagef("--presigned: expected a JSON file with partUrls, completeUrl, abortUrl and objectUrl")
 	}
 	return p, nil
 }

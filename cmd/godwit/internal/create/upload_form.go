@@ -24,7 +24,7 @@ func (u *uploader) makeForm() (*pb.Form, error) {
 	for i, text := range u.form {
 		part, err := parsePart(text, u.App.Stdin, u.local())
 		if err != nil {
-			return nil, cli.WithLocation(err, fmt.Sprintf("part %d of the form", i+1))
+			return nil, cli.WithLocation(err, fmt.Sprintf("form field %d", i+1))
 		}
 		form.Parts = append(form.Parts, part)
 	}
@@ -36,7 +36,7 @@ func (u *uploader) makeForm() (*pb.Form, error) {
 func parsePart(text string, stdin io.Reader, local bool) (*pb.FormPart, error) {
 	name, rest, found := strings.Cut(text, "=")
 	if !found {
-		return nil, cli.Usagef("write name=value, name=@path or name=<path")
+		return nil, cli.Usagef("expected name=value, name=@path or name=<path")
 	}
 	part := &pb.FormPart{Name: name}
 	kind, rest := cutKind(rest)
@@ -79,12 +79,12 @@ func cutOptions(s string, isPath bool) (value string, options map[string]string,
 	if isPath && strings.HasPrefix(s, `"`) {
 		end := strings.Index(s[1:], `"`)
 		if end < 0 {
-			return "", nil, cli.Usagef("a quote is not closed")
+			return "", nil, cli.Usagef("missing closing quote")
 		}
 		value = s[1 : 1+end]
 		s = s[2+end:]
 		if s != "" && !strings.HasPrefix(s, ";type=") && !strings.HasPrefix(s, ";filename=") {
-			return "", nil, cli.Usagef("after the path only ;type= and ;filename= may follow")
+			return "", nil, cli.Usagef("only ;type= and ;filename= are allowed after the path")
 		}
 	}
 	for {
@@ -94,11 +94,11 @@ func cutOptions(s string, isPath bool) (value string, options map[string]string,
 		}
 		key, option, _ := strings.Cut(s[at+1:], "=")
 		if _, twice := options[key]; twice {
-			return "", nil, cli.Usagef("%s is given twice", key)
+			return "", nil, cli.Usagef("%s specified more than once", key)
 		}
 		options[key] = strings.Trim(option, `"`)
 		if options[key] == "" {
-			return "", nil, cli.Usagef("%s is empty", key)
+			return "", nil, cli.Usagef("%s must not be empty", key)
 		}
 		s = s[:at]
 	}
@@ -108,7 +108,7 @@ func cutOptions(s string, isPath bool) (value string, options map[string]string,
 // source.
 func storedPart(part *pb.FormPart, source string, local bool) error {
 	if source == "" || source == standardStream {
-		return cli.Usagef("a path is missing; standard input can be read as text, with name=<-")
+		return cli.Usagef("missing path; use name=<- to read text from standard input")
 	}
 	url, err := sourceURL(source, local)
 	if err != nil {
@@ -127,7 +127,7 @@ func readValue(name string, stdin io.Reader) (string, error) {
 		return "", err
 	}
 	if !utf8.Valid(text) {
-		return "", cli.Usagef("--form: the file is not UTF-8 text")
+		return "", cli.Usagef("--form: file is not valid UTF-8")
 	}
 	return string(text), nil
 }

@@ -20,14 +20,14 @@ func (u *uploader) spool(ctx context.Context, s *session.Session, t *pb.Transfer
 		k.w = u.App.Stderr
 		k.inPlace = terminal
 		if cli.IsTerminal(u.App.Stdin) {
-			fmt.Fprintln(u.App.Stderr, "Reading standard input; Ctrl-D ends it.")
+			fmt.Fprintln(u.App.Stderr, "Reading from standard input; press Ctrl-D to finish.")
 		}
 	}
 	url, _, err := s.Spool(ctx, k)
 	k.clearLine()
 	if err != nil {
 		if cli.StoppedWaiting(err) && !u.Quiet.Quiet && u.App.Format != cli.JSON {
-			fmt.Fprintln(u.App.Stderr, "Nothing was sent: standard input had not ended.")
+			fmt.Fprintln(u.App.Stderr, "Interrupted while reading standard input. Nothing was uploaded.")
 		}
 		return err
 	}
@@ -60,7 +60,7 @@ func (k *spoolReader) Read(p []byte) (int, error) {
 		end = "\r"
 	}
 	if now := k.now(); now.Sub(k.lastPrint) >= every {
-		fmt.Fprintf(k.w, "standard input: %10s buffered; the upload starts at the end of the input%s", cli.HumanBytes(k.n), end)
+		fmt.Fprintf(k.w, "standard input: %10s buffered; upload starts at end of input%s", cli.HumanBytes(k.n), end)
 		k.lastPrint = now
 		k.printed = true
 	}

@@ -113,17 +113,17 @@ func (m *matcher) hasMatch(ctx context.Context, s *session.Session, listing *pb.
 		m.warnOfDotFiles(&pb.SyncFilter{Include: selection.Include})
 	}
 	if !matched && w.HasStar && !m.glob {
-		m.warn("no file matches %s", cli.Printable(w.Name))
+		m.warn("no files match %s", cli.Printable(w.Name))
 	}
 	return matched, nil
 }
 
 func (m *matcher) warnOfFolder(name string) {
-	m.warn("%s is skipped: it is a folder; add -r", cli.Printable(name))
+	m.warn("skipping folder %s; use -r to include it", cli.Printable(name))
 }
 
 func (m *matcher) warnOfLink(name string) {
-	m.warn("%s is skipped: it is a symbolic link; name it without a wildcard", cli.Printable(name))
+	m.warn("skipping symlink %s; specify it without a wildcard to include it", cli.Printable(name))
 }
 
 // candidates lists the entries against which a wildcard is matched.
@@ -133,7 +133,7 @@ func (m *matcher) candidates(ctx context.Context, s *session.Session, listing *p
 		for entry, err := range s.Entries(ctx, listing) {
 			if name, ok := m.interruptedMove(scheme, client.EntryPath(entry)); ok {
 				if !m.recursive {
-					m.warn("an interrupted move has left %s; if %s is not found, repeat that move, or add -r",
+					m.warn("found %s left by an interrupted move; if %s is missing, run that move again or use -r",
 						cli.Printable(client.EntryPath(entry)), cli.Printable(name))
 				}
 				entry.RawPath = []byte(name)

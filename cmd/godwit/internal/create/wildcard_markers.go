@@ -66,12 +66,12 @@ func (m *markerFinder) omit(files []*file) []*file {
 // removeMarkers removes the markers of the folders that mv has emptied, which the next move would take for files.
 func (c *copyCommand) removeMarkers(ctx context.Context, s *session.Session, markers []marker) {
 	if c.Detached() && len(markers) > 0 { // the folders are not empty yet
-		c.warn("with --detach, the markers of emptied folders stay; 'godwit mv -r' would remove them")
+		c.warn("--detach leaves the markers of emptied folders in place; use 'godwit mv -r' to remove them")
 		return
 	}
 	for _, m := range slices.Backward(markers) {
 		if err := m.removeIfEmptied(ctx, s); err != nil && ctx.Err() == nil {
-			c.warn("the folder marker %s stays; remove it with 'godwit rm': %v", cli.ShownPath(client.EntryPath(m.entry)), err)
+			c.warn("failed to remove folder marker %s; remove it with 'godwit rm': %v", cli.ShownPath(client.EntryPath(m.entry)), err)
 		}
 	}
 }

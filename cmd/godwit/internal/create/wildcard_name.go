@@ -16,8 +16,8 @@ import (
 
 var errNoMatch = &cli.Error{
 	Code:    string(errcode.SourceMissing),
-	Message: "no file matches the wildcard",
-	Advice:  "Only ** matches a slash, and the content of folders needs -r.",
+	Message: "no files match the wildcard",
+	Advice:  "Use ** to match across slashes, or -r to include the contents of folders.",
 }
 
 // isName reports whether a file, folder or link has the text of a wildcard as its name, so that the text

@@ -22,7 +22,7 @@ func (m *matcher) removesMatches(ctx context.Context, s *session.Session, folder
 	}
 	named, err := m.isName(ctx, s, folder, w)
 	if named {
-		return false, cli.Usagef("%s is both a name and a pattern; write '%s' for that name alone, or add --glob for all matches",
+		return false, cli.Usagef("%s is both a file name and a pattern; use '%s' for that file only, or --glob for all matches",
 			cli.Printable(w.Name), cli.Printable(bracketed.Replace(w.Name)))
 	}
 	return err == nil, err
@@ -60,5 +60,5 @@ func (m *matcher) expandsSource(ctx context.Context, s *session.Session, w *addr
 }
 
 func (m *matcher) warnOfName(w *address.Wildcard) {
-	m.warn("%s has no *, so it is a name; if it is meant as a pattern, add --glob", cli.Printable(w.Name))
+	m.warn("%s contains no * and is treated as a literal name; use --glob to treat it as a pattern", cli.Printable(w.Name))
 }

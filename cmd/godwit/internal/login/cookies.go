@@ -57,11 +57,11 @@ func (c *Cookies) Load(flag, file string, warn func(string)) error {
 	c.current.Load(text)
 	switch count, invalid := c.loaded.Load(text); {
 	case len(invalid) > 0 && count == 0:
-		return cli.Usagef("%s: line %d is not a cookie, nor is any other; a line has seven fields separated by tabs, as curl -c and wget --save-cookies write them", flag, invalid[0])
+		return cli.Usagef("%s: line %d: invalid cookie file; expected seven tab-separated fields per line, as written by curl -c or wget --save-cookies", flag, invalid[0])
 	case len(invalid) == 1:
-		c.warn(fmt.Sprintf("line %d is not a valid cookie and is skipped", invalid[0]))
+		c.warn(fmt.Sprintf("skipping invalid cookie on line %d", invalid[0]))
 	case len(invalid) > 1:
-		c.warn(fmt.Sprintf("line %d and %d more are not valid cookies and are skipped", invalid[0], len(invalid)-1))
+		c.warn(fmt.Sprintf("skipping invalid cookies on line %d and %d more", invalid[0], len(invalid)-1))
 	}
 	return nil
 }
@@ -75,7 +75,7 @@ func (c *Cookies) Add(headers []*pb.Header, to string) []*pb.Header {
 	}
 	valid, expired := c.loaded.Names(u)
 	expired = slices.DeleteFunc(expired, func(name string) bool { return slices.Contains(valid, name) })
-	if text := cli.Printable("expired cookies are not sent to " + u.Hostname() + ": " + strings.Join(expired, ", ")); len(expired) > 0 && !c.reported[text] {
+	if text := cli.Printable("not sending expired cookies to " + u.Hostname() + ": " + strings.Join(expired, ", ")); len(expired) > 0 && !c.reported[text] {
 		c.reported[text] = true
 		c.warn(text)
 	}

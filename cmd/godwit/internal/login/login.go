@@ -1,5 +1,5 @@
-// Package login finds the credentials for a server: in a URL or a flag, in ~/.netrc and files of
-// cookies, and in the keys and the user name of ssh.
+// Package login looks up server credentials in URLs, flags, ~/.netrc, cookie files,
+// and the user's SSH keys and configuration.
 package login
 
 import (

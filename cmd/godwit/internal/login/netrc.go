@@ -29,7 +29,7 @@ func ReadNetrc(a *cli.App) Netrc {
 	path := NetrcPath(a)
 	content, err := a.ReadOnce(path)
 	if err != nil && !os.IsNotExist(err) {
-		fmt.Fprintf(a.Stderr, "godwit: %s is ignored, because it cannot be read: %s\n", cli.Printable(path), cli.Reason(err))
+		fmt.Fprintf(a.Stderr, "godwit: ignoring unreadable file %s: %s\n", cli.Printable(path), cli.Reason(err))
 	}
 	if err != nil {
 		return ""

@@ -76,7 +76,7 @@ func (s *SSHSettings) load() (err error) {
 	}
 	loaded, err := openssh.LoadConfig(env, file, s.Options)
 	if err != nil {
-		return cli.Usagef("the SSH configuration cannot be used: %s", cli.Printable(err.Error()))
+		return cli.Usagef("cannot use SSH configuration: %s", cli.Printable(err.Error()))
 	}
 	s.config = loaded
 	return nil
@@ -136,7 +136,7 @@ func (s *SSHSettings) route(asked openssh.Host, typed string) (route openssh.Rou
 		asked.Name = typed
 	}
 	if route, err = s.config.Route(asked); err != nil {
-		usage := cli.Usagef("the SSH configuration cannot be used: %s", cli.Printable(err.Error()))
+		usage := cli.Usagef("cannot use SSH configuration: %s", cli.Printable(err.Error()))
 		if errors.Is(err, openssh.ErrProxyCommand) {
 			return route, cli.WithAdvice(usage, "Use --ssh-option ProxyJump=HOST, or --ssh-option ProxyCommand=none with or without --proxy.")
 		}
@@ -144,10 +144,10 @@ func (s *SSHSettings) route(asked openssh.Host, typed string) (route openssh.Rou
 	}
 	if len(route.Skipped) > 0 && !s.warned {
 		s.warned = true
-		s.App.Warn("the SSH configuration has settings under 'Match " + route.Skipped[0] + "', which godwit does not evaluate; they are not used")
+		s.App.Warn("ignoring SSH configuration under 'Match " + route.Skipped[0] + "': condition is not supported")
 	}
 	if !s.Personal && slices.ContainsFunc(route.Hosts, func(h openssh.Host) bool { return h.NamesFiles() }) {
-		return route, cli.Usagef("with --server the SSH configuration must not name files; use --key and --host-key")
+		return route, cli.Usagef("SSH configuration cannot refer to files when --server is set; use --key and --host-key")
 	}
 	return route, nil
 }
@@ -176,7 +176,7 @@ func (s *SSHSettings) Key(file, certificateFile string) (string, error) {
 		if text, err = s.unlock(file, text); err != nil {
 			return "", err
 		} else if text == nil {
-			return "", cli.Usagef("--key: the key has a passphrase; give it with --pass-file, or add the key to ssh-agent")
+			return "", cli.Usagef("--key: key is passphrase-protected; use --pass-file, or add the key to ssh-agent")
 		}
 	}
 	if len(certificate) > 0 {
@@ -241,7 +241,7 @@ func (s *SSHSettings) unlockFile(file, agent string) (key []byte, err error) {
 	public, certificate := openssh.KeysBeside(file)
 	if keys := openssh.ParseKeys(text); len(keys) > 0 && keys[0].Locked && !s.inAgent(agent, slices.Concat(keys, openssh.ParseKeys(public))) {
 		if key, err = s.unlock(file, text); errors.Is(err, openssh.ErrPassphrase) {
-			s.App.Warn("the passphrase does not unlock " + file) // it may be that of another key
+			s.App.Warn("incorrect passphrase for " + file) // it may be that of another key
 		} else if err != nil {
 			return nil, err
 		}
@@ -271,7 +271,7 @@ func (s *SSHSettings) unlock(file string, text []byte) (key []byte, err error) {
 	if err != nil && !errors.Is(err, context.Canceled) {
 		err = &cli.Error{
 			Code:    cli.CodeUsage,
-			Message: "the key " + cli.Printable(file) + " cannot be unlocked: " + err.Error(),
+			Message: "failed to decrypt key " + cli.Printable(file) + ": " + err.Error(),
 			Err:     err,
 		}
 	}
