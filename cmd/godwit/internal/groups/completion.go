@@ -14,16 +14,16 @@ import (
 
 // NewCompletion makes the commands for completion groups.
 func NewCompletion(a *cli.App) *cobra.Command {
-	return cli.Group("completion", "Trigger a webhook or command when a set of transfers has ended",
+	return cli.Group("completion", "Trigger a webhook or command when a set of transfers finishes",
 		`  godwit completion create release --webhook https://ci.example.com/hooks/godwit
   godwit get --completion-group release --detach https://example.com/big.iso s3://bucket/big.iso
   godwit completion enable release
-  godwit completion show release   # which members it waits for
+  godwit completion show release   # show pending members
   godwit completion wait release`,
 		newCompletionCreate(a), newCompletionAdd(a),
 		session.NewVerb(a, session.Verb[*pb.CompletionGroup]{
 			Use:     "enable ID",
-			Short:   "Stop adding members, and trigger the task when all have ended",
+			Short:   "Close a group to new members and trigger its task when all finish",
 			Example: "  godwit completion enable release",
 			Do:      (*session.Session).EnableCompletionGroup,
 			Print:   printCompletion,
@@ -33,12 +33,12 @@ func NewCompletion(a *cli.App) *cobra.Command {
 		newCompletionWait(a),
 		session.NewVerb(a, session.Verb[*pb.CompletionGroup]{
 			Use:     "retry ID",
-			Short:   "Retry the failed members of an ended group in a new group",
+			Short:   "Retry the failed members of a finished group in a new group",
 			Example: "  godwit completion retry release",
 			Do:      retryCompletion,
 			Print:   printCompletion,
 		}),
-		session.NewVerb(a, session.Removal("rm ID...", "Remove open or ended completion groups; their transfers stay", "  godwit completion rm release",
+		session.NewVerb(a, session.Removal("rm ID...", "Remove open or finished completion groups, keeping their transfers", "  godwit completion rm release",
 			&pb.DeleteCompletionGroupResponse{}, (*session.Session).ForceDeleteCompletionGroup)),
 	)
 }

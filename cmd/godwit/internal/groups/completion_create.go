@@ -36,25 +36,25 @@ func newCompletionCreate(a *cli.App) *cobra.Command {
 		Use:   "create [ID]",
 		Short: "Create a completion group and its task",
 		Long: `Create a completion group. Add transfers with 'godwit get --completion-group ID' or
-'godwit completion add', then enable the group. When all members have ended, the group triggers its
-task once: it calls a webhook, runs a configured command or starts more transfers.
+'godwit completion add', then enable the group. When all members finish, the group triggers its
+task once. A task calls a webhook, runs a configured command or starts more transfers.
 
 A group without a task only waits for its members.
 
 Webhook requests are signed (Standard Webhooks). Without --webhook-secret-file, godwit generates a
-secret and prints it once, on a line of its own. Use --webhook-format json for receivers that accept
+secret and prints it once, on a separate line. Use --webhook-format json for receivers that accept
 only application/json.
 
-The file for --submit is a template of a transfer in JSON or YAML; one transfer is created for each
-completed member. Its source, destination, group and label values may contain {id}, {name},
+--submit takes a transfer template in JSON or YAML and creates one transfer for each completed
+member. The source, destination, group and label values may contain {id}, {name},
 {destination}, {group} and {task}.
 
-Repeating the command with the same settings returns the existing group. For a nightly job, use
---again to replace a group that has ended. A group that is still open keeps its members, and gets the
-new deadline.
+Running the command again with the same settings returns the existing group. For a nightly job, use
+--again to replace a finished group. If the group is still open, it keeps its members and its
+deadline is updated.
 
-The value of --notify is a channel, a colon, the text for success, a bar and the text for failure.
-Either text may be empty. It needs a service, which always has the channel log.`,
+--notify takes CHANNEL:SUCCESS|FAILURE, where SUCCESS and FAILURE are the messages to send.
+Either may be empty. Notifications require a service. The log channel is always available.`,
 		Example: `  godwit completion create release --webhook https://ci.example.com/hooks/godwit
   godwit completion create release --webhook https://ci.example.com/ -H "Authorization: Bearer $TOKEN"
   godwit completion create nightly --exec index --policy all-succeeded --deadline 24h
@@ -79,16 +79,16 @@ func (c *completionCommand) addFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	c.webhook.add(cmd)
 	fs.BoolVar(&c.onFailure, "webhook-on-failure", false, "also call the webhook if the policy cannot be met")
-	fs.StringVar(&c.exec, "exec", "", "run the command with this `NAME` in the nodes' configuration")
+	fs.StringVar(&c.exec, "exec", "", "run the command `NAME` from the node configuration")
 	fs.StringVar(&c.submit, "submit", "", "start a transfer from this template `file` for each completed member; - for standard input")
 	cli.AddWord(cmd, &c.policy, "policy", "", "when to trigger the task (default all-finished)", "all-finished", "all-succeeded", "quorum")
 	fs.Int32Var(&c.quorum, "quorum", 0, "number of members that must complete with --policy quorum")
 	fs.StringVar(&c.deadline, "deadline", "", "cancel unfinished members at this `time`: RFC 3339, or 24h or 7d")
 	fs.StringVar(&c.autoEnable, "auto-enable-after", "", "enable the group automatically after this `duration`, such as 1h")
 	fs.BoolVar(&c.noStart, "no-start-on-enable", false, "do not start idle members when the group is enabled")
-	fs.BoolVar(&c.again, "again", false, "replace the group with this ID if it has ended")
+	fs.BoolVar(&c.again, "again", false, "replace the group with this ID if it has finished")
 	fs.StringArrayVar(&c.labels, "label", nil, "add the label `key=value` (repeatable)")
-	fs.StringArrayVar(&c.notify, "notify", nil, "send a `message` at the end: 'CHANNEL:SUCCESS|FAILURE' (repeatable)")
+	fs.StringArrayVar(&c.notify, "notify", nil, "send a `message` when done: 'CHANNEL:SUCCESS|FAILURE' (repeatable)")
 }
 
 // request makes the group of the command line.
@@ -141,14 +141,14 @@ func (c *completionCommand) addTask(g *pb.CompletionGroup) error {
 	}
 	switch {
 	case tasks > 1:
-		return cli.Usagef("a group has one task: give --webhook, --exec or --submit")
+		return cli.Usagef("only one of --webhook, --exec and --submit can be used")
 	case hook.GetUrl() != "":
 		g.Webhook = hook
 		if c.onFailure {
 			g.WebhookOnFailure = new(true)
 		}
 	case c.onFailure || !proto.Equal(hook, &pb.Webhook{}):
-		return cli.Usagef("the --webhook-… flags need --webhook")
+		return cli.Usagef("--webhook-* flags require --webhook")
 	case c.submit != "":
 		template, err := readTransfer(c.submit, c.a.Stdin)
 		g.Submit = &pb.SubmitTemplate{Transfer: template}
@@ -172,7 +172,7 @@ func (c *completionCommand) run(ctx context.Context, s *session.Session, want *p
 		return err
 	}
 	if client.CompletionEnded(made.GetStatus()) {
-		fmt.Fprintf(c.a.Stderr, "This group has ended and accepts no transfers. To replace it, add --again: godwit completion create %s --again …\n", made.GetId())
+		fmt.Fprintf(c.a.Stderr, "This group has finished and no longer accepts transfers. To replace it, add --again: godwit completion create %s --again …\n", made.GetId())
 		return nil
 	}
 	if want.GetWebhook() == nil || want.GetWebhook().GetSecret() != "" || c.a.Format != cli.Table {
@@ -183,7 +183,7 @@ func (c *completionCommand) run(ctx context.Context, s *session.Session, want *p
 		return nil
 	}
 	if c.again {
-		fmt.Fprintln(c.a.Stderr, "Deliveries are signed with the same secret as those of the group before.")
+		fmt.Fprintln(c.a.Stderr, "Webhook requests are signed with the previous group's secret.")
 		return nil
 	}
 	fmt.Fprintln(c.a.Stderr, "The group already exists; its secret was shown when it was created.")
@@ -200,7 +200,7 @@ func parseDeadline(text string, now time.Time) (*timestamppb.Timestamp, error) {
 	}
 	after, err := cli.ParseDuration(text)
 	if err != nil {
-		return nil, cli.Usagef("--deadline: %q is neither a time such as 2027-01-31T12:00:00Z nor one from now such as 24h or 7d", text)
+		return nil, cli.Usagef("invalid --deadline %q: expected a time such as 2027-01-31T12:00:00Z or a duration such as 24h or 7d", text)
 	}
 	return timestamppb.New(now.Add(after)), nil
 }

@@ -29,7 +29,7 @@ var memberOrder = [][]pb.Transfer_Status{
 func newCompletionShow(a *cli.App) *cobra.Command {
 	return new(session.Target).Command(a, &cobra.Command{
 		Use:     "show ID",
-		Short:   "Show what a group waits for: its members, failures first",
+		Short:   "Show a completion group and its members, failures first",
 		Example: "  godwit completion show release",
 		Args:    cli.Arguments(1, 1),
 	}, func(ctx context.Context, s *session.Session, args []string) error {
@@ -40,7 +40,7 @@ func newCompletionShow(a *cli.App) *cobra.Command {
 		return a.Print(g, func(w io.Writer) {
 			members, err := firstMembers(ctx, s, g.GetId())
 			if err != nil {
-				a.Warn("cannot list the members: " + cli.Describe(err).GetMessage())
+				a.Warn("failed to list members: " + cli.Describe(err).GetMessage())
 			}
 			completionDetails(w, g, len(members) == 0 || !cli.IsTerminal(w))
 			if len(members) == 0 {

@@ -60,7 +60,7 @@ func policyText(g *pb.CompletionGroup) string {
 		s += fmt.Sprintf(" of %d", g.GetQuorum())
 	}
 	if g.StartOnEnable != nil && !g.GetStartOnEnable() {
-		s += ", leaves idle members idle"
+		s += ", does not start idle members"
 	}
 	return s
 }

@@ -40,7 +40,7 @@ func parseTransfer(text []byte) (*pb.Transfer, error) {
 		return nil, err
 	}
 	if doc == nil || doc.Kind != yaml.MappingNode {
-		return nil, fmt.Errorf("the file is not a transfer in JSON or YAML: it must have fields such as source and destination")
+		return nil, fmt.Errorf("invalid transfer template: expected JSON or YAML with fields such as source and destination")
 	}
 	t := &pb.Transfer{}
 	return t, fillMessage(t.ProtoReflect(), doc, "")
@@ -50,7 +50,7 @@ func parseTransfer(text []byte) (*pb.Transfer, error) {
 // field's path below parent.
 func fillMessage(m protoreflect.Message, node *yaml.Node, parent string) error {
 	if node.Kind != yaml.MappingNode {
-		return fmt.Errorf("line %d: %s must have fields of its own", node.Line, strings.TrimSuffix(parent, "."))
+		return fmt.Errorf("line %d: %s must be an object", node.Line, strings.TrimSuffix(parent, "."))
 	}
 	for i := 0; i+1 < len(node.Content); i += 2 {
 		key := node.Content[i]
@@ -63,9 +63,9 @@ func fillMessage(m protoreflect.Message, node *yaml.Node, parent string) error {
 		name := parent + cli.Printable(key.Value)
 		switch {
 		case field == nil:
-			return fmt.Errorf("line %d: there is no field %s", key.Line, name)
+			return fmt.Errorf("line %d: unknown field %s", key.Line, name)
 		case m.Has(field):
-			return fmt.Errorf("line %d: %s is there twice", key.Line, name)
+			return fmt.Errorf("line %d: duplicate field %s", key.Line, name)
 		default:
 			if err := fillField(m, field, value, name); err != nil {
 				return err
@@ -90,7 +90,7 @@ func fillField(m protoreflect.Message, field protoreflect.FieldDescriptor, value
 	case field.Enum() != nil && value.Kind == yaml.ScalarNode:
 		return fillWord(m, field, value, name)
 	}
-	wrong := fmt.Errorf("line %d: %s: the value does not fit; see %s in /openapi.yaml", value.Line, name, m.Descriptor().Name())
+	wrong := fmt.Errorf("line %d: invalid value for %s; see %s in /openapi.yaml", value.Line, name, m.Descriptor().Name())
 	var plain any
 	var texts map[string]string
 	err := value.Decode(&plain)
@@ -125,7 +125,7 @@ func fillWord(m protoreflect.Message, field protoreflect.FieldDescriptor, value 
 		for i := 1; i < words.Len(); i++ {
 			known = append(known, strings.ToLower(string(words.Get(i).Name())))
 		}
-		return fmt.Errorf("line %d: %s is one of %s", value.Line, name, strings.Join(known, ", "))
+		return fmt.Errorf("line %d: %s must be one of %s", value.Line, name, strings.Join(known, ", "))
 	}
 	m.Set(field, protoreflect.ValueOfEnum(word.Number()))
 	return nil

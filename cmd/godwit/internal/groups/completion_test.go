@@ -51,13 +51,13 @@ func TestTransferTemplateAsPeopleWriteIt(t *testing.T) {
 		t.Errorf("parseTransfer = %v, %v; want %v, nil", got, err, want)
 	}
 	for text, message := range map[string]string{
-		"source:\n  uri: CANARY":        "line 2: there is no field source.uri",
-		"id: a\npriority: CANARY":       "line 2: priority is one of low, default, high",
-		"id: a\n\nretries: CANARY":      "line 3: retries: the value does not fit",
-		"id: a\nid: CANARY":             "line 2: id is there twice",
-		"source: CANARY":                "line 1: source must have fields",
+		"source:\n  uri: CANARY":        "line 2: unknown field source.uri",
+		"id: a\npriority: CANARY":       "line 2: priority must be one of low, default, high",
+		"id: a\n\nretries: CANARY":      "line 3: invalid value for retries",
+		"id: a\nid: CANARY":             "line 2: duplicate field id",
+		"source: CANARY":                "line 1: source must be an object",
 		"source:\n  url: [CANARY":       "not valid YAML: line ",
-		"mirrors:\n- {url: [CANARY]}\n": "line 2: mirrors.url: the value does not fit",
+		"mirrors:\n- {url: [CANARY]}\n": "line 2: invalid value for mirrors.url",
 	} {
 		if _, err := parseTransfer([]byte(text)); err == nil || !strings.Contains(err.Error(), message) || strings.Contains(err.Error(), "CANARY") {
 			t.Errorf("%q: %v, want %s", text, err, message)

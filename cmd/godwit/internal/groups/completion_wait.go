@@ -29,12 +29,12 @@ func newCompletionWait(a *cli.App) *cobra.Command {
 	c := &completionWaitCommand{a: a}
 	cmd := &cobra.Command{
 		Use:   "wait ID",
-		Short: "Wait until a completion group and its task have ended",
-		Long: `Wait until a completion group is done or has failed, and print its state.
+		Short: "Wait for a completion group and its task to finish",
+		Long: `Wait until a completion group is done or has failed, then print its state.
 
 The exit code is 0 if all members completed, 7 if a member failed or was canceled or the group failed,
-and 10 if --timeout expired first. Without --timeout and without a service, the command exits with 1
-once the remaining members have used up their retries, unless you have given them --retry-for.`,
+and 10 if --timeout expired. Without --timeout or a service, the command exits with code 1 when the
+remaining members run out of retries, unless they were created with --retry-for.`,
 		Example: `  godwit completion wait release --timeout 2h
   godwit completion wait release -o json`,
 		Args: cli.Arguments(1, 1),
@@ -44,7 +44,7 @@ once the remaining members have used up their retries, unless you have given the
 			return c.target.With(ctx, a, func(s *session.Session) error { return c.run(ctx, s, args[0]) })
 		},
 	}
-	cmd.Flags().Var(cli.TimeoutValue(&c.timeout), "timeout", "stop waiting after this time, such as 10m, with exit code 10; the group continues")
+	cmd.Flags().Var(cli.TimeoutValue(&c.timeout), "timeout", "stop waiting and exit with code 10 after this long, such as 10m; the group continues")
 	c.target.Add(cmd)
 	c.quiet.Add(cmd.Flags())
 	a.AddOutput(cmd)
@@ -87,7 +87,7 @@ func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id 
 		return failure
 	}
 	if next := retryOf(ctx, s, last); next != nil {
-		fmt.Fprintf(c.a.Stderr, "The group has been retried. To wait for the retry: %s\n", c.a.CommandLine("completion", "wait", next.GetId()))
+		fmt.Fprintf(c.a.Stderr, "The group was retried. To wait for the retry: %s\n", c.a.CommandLine("completion", "wait", next.GetId()))
 	}
 	return failure
 }
@@ -162,7 +162,7 @@ func groupError(g *pb.CompletionGroup) error {
 	if g.GetStatus() != pb.CompletionGroup_FAILED {
 		return nil
 	}
-	message := "the completion group has failed"
+	message := "completion group failed"
 	if why := progress.ErrorText(g.GetError()); why != "" {
 		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: message + ": " + why})
 	}
@@ -175,7 +175,7 @@ func (c *completionWaitCommand) printNextSteps(s *session.Session, id string, er
 		return
 	}
 	again := cli.QuoteAll(append([]string{"godwit", "completion", "wait", id}, c.target.Flags()...))
-	fmt.Fprintf(c.a.Stderr, "The group continues. To wait for it: %s\n", again)
+	fmt.Fprintf(c.a.Stderr, "The group is still in progress. To wait for it: %s\n", again)
 }
 
 // printCompletion prints the state of a completion group.

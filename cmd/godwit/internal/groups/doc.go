@@ -1,3 +1,3 @@
-// Package groups has the commands for sets of transfers: group, completion (for completion groups) and warm (for warm
-// sets). It also has the command task, for the webhooks and commands that follow work. A file is named after its command.
+// Package groups implements the group, completion and warm commands, which manage sets of transfers, and the task command,
+// which manages the webhooks and commands triggered when a job finishes. Files are named after their commands.
 package groups

@@ -15,7 +15,7 @@ import (
 
 // NewGroup makes the commands for groups.
 func NewGroup(a *cli.App) *cobra.Command {
-	return cli.Group("group", "Manage queues that order transfers and limit their concurrency",
+	return cli.Group("group", "Manage transfer groups, which control order and concurrency",
 		`  godwit group create nightly --behavior serialized
   godwit get --group nightly --detach https://example.com/big.iso s3://bucket/big.iso
   godwit group move nightly ID --first`,
@@ -34,7 +34,7 @@ func NewGroup(a *cli.App) *cobra.Command {
 			&pb.DeleteGroupResponse{}, func(s *session.Session, ctx context.Context, name string) error { return s.DeleteGroup(ctx, name) })),
 		session.NewVerb(a, session.Verb[*pb.Group]{
 			Use:     "pause NAME",
-			Short:   "Pause all members of a group; partial data is kept",
+			Short:   "Pause all members of a group, keeping partial data",
 			Example: "  godwit group pause nightly",
 			Do:      (*session.Session).PauseGroup,
 			Print:   printGroup,
@@ -61,9 +61,9 @@ type groupFlags struct {
 
 func (f *groupFlags) add(cmd *cobra.Command) {
 	cli.AddWord(cmd, &f.behavior, "behavior", "", "run members in parallel or one at a time (default parallel)", "parallel", "serialized")
-	cmd.Flags().Int32Var(&f.limit, "limit", 0, "maximum number of members that run at a time; 0 for no limit")
-	cmd.Flags().BoolVar(&f.strict, "strict-order", false, "do not let members pass one that is paused or waiting to retry")
-	cmd.Flags().StringVar(&f.timetable, "timetable", "", "run members on this `schedule`, in the nodes' time zone: '22:00,off 06:00,0' is from 22:00 to 6:00")
+	cmd.Flags().Int32Var(&f.limit, "limit", 0, "maximum number of members to run in parallel; 0 for no limit")
+	cmd.Flags().BoolVar(&f.strict, "strict-order", false, "do not skip ahead when a member is paused or waiting to retry")
+	cmd.Flags().StringVar(&f.timetable, "timetable", "", "run members on this `schedule` in the node time zone, such as '22:00,off 06:00,0' for 22:00 to 6:00")
 }
 
 func (f *groupFlags) word() pb.Group_Behavior {
@@ -77,8 +77,8 @@ func newGroupCreate(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create NAME",
 		Short: "Create a transfer group",
-		Long: `Create a transfer group. Repeating the command returns the existing group. If a transfer names a
-group that does not exist, the group is created with the default settings.`,
+		Long: `Create a transfer group, or return it if it already exists. If a transfer refers to a group that
+does not exist, the group is created with default settings.`,
 		Example: `  godwit group create nightly --behavior serialized --strict-order
   godwit group create mirrors --limit 4 --label team=web`,
 		Args: cli.Arguments(1, 1),
@@ -133,7 +133,7 @@ func newGroupSet(a *cli.App) *cobra.Command {
 	var etag string
 	cmd := &cobra.Command{
 		Use:     "set NAME",
-		Short:   "Change how the members of a group run",
+		Short:   "Change the settings of a transfer group",
 		Example: `  godwit group set nightly --behavior parallel --limit 3`,
 		Args:    cli.Arguments(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -153,7 +153,7 @@ func newGroupSet(a *cli.App) *cobra.Command {
 		},
 	}
 	f.add(cmd)
-	cmd.Flags().StringVar(&etag, "etag", "", "change the group only if it still has this `etag`")
+	cmd.Flags().StringVar(&etag, "etag", "", "update the group only if its `etag` matches")
 	t.Add(cmd)
 	a.AddOutput(cmd)
 	return cmd

@@ -20,8 +20,8 @@ func newGroupMove(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "move NAME ID",
 		Short: "Move a transfer within its group",
-		Long: `Move a transfer within its group. With --play-from-here, the transfer and those after it run before
-the earlier ones, and the running transfer returns to the queue.`,
+		Long: `Move a transfer within its group. With --play-from-here, this transfer and the ones after it run
+first, and the currently running transfer is requeued.`,
 		Example: `  godwit group move nightly 01J… --first
   godwit group move nightly 01J… --after 01H…`,
 		Args: cli.Arguments(2, 2),
@@ -50,7 +50,7 @@ the earlier ones, and the running transfer returns to the queue.`,
 	fs.BoolVar(&f.last, "last", false, "move to the end")
 	fs.StringVar(&f.before, "before", "", "move before the member with this `ID`")
 	fs.StringVar(&f.after, "after", "", "move after the member with this `ID`")
-	fs.BoolVar(&f.playFromHere, "play-from-here", false, "run this transfer now, then those after it")
+	fs.BoolVar(&f.playFromHere, "play-from-here", false, "run this transfer now, followed by the ones after it")
 	t.Add(cmd)
 	a.AddOutput(cmd)
 	return cmd

@@ -18,14 +18,14 @@ import (
 
 // NewTask makes the commands for tasks.
 func NewTask(a *cli.App) *cobra.Command {
-	return cli.Group("task", "List and redeliver the webhooks and commands that follow transfers and syncs",
+	return cli.Group("task", "Manage the webhooks and commands triggered by transfers and syncs",
 		`  godwit task ls --status dead-letter
   godwit task redeliver ID
   godwit task set ID --webhook https://ci.example.com/hooks/new`,
 		newTaskLs(a),
 		session.NewVerb(a, session.Verb[*pb.Task]{
 			Use:     "show ID",
-			Short:   "Show a task and its last attempts",
+			Short:   "Show a task and its recent attempts",
 			Example: "  godwit task show ID",
 			Do:      (*session.Session).Task,
 			Print: func(a *cli.App, t *pb.Task) error {
@@ -34,7 +34,7 @@ func NewTask(a *cli.App) *cobra.Command {
 		}),
 		session.NewVerb(a, session.Verb[*pb.Task]{
 			Use:     "redeliver ID",
-			Short:   "Deliver a succeeded or abandoned task again",
+			Short:   "Redeliver a successful or abandoned task",
 			Example: "  godwit task redeliver ID",
 			Do:      (*session.Session).RedeliverTask,
 			Print:   printTask,
@@ -47,7 +47,7 @@ func NewTask(a *cli.App) *cobra.Command {
 			Do:      (*session.Session).CancelTask,
 			Print:   printTask,
 		}),
-		session.NewVerb(a, session.Removal("rm ID", "Remove a succeeded or abandoned task", "  godwit task rm ID", &pb.DeleteTaskResponse{},
+		session.NewVerb(a, session.Removal("rm ID", "Remove a successful or abandoned task", "  godwit task rm ID", &pb.DeleteTaskResponse{},
 			func(s *session.Session, ctx context.Context, id string) error { return s.DeleteTask(ctx, id) })),
 	)
 }
@@ -65,8 +65,8 @@ func newTaskSet(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "set ID",
 		Short: "Change the webhook that a task calls",
-		Long: `Change the URL, headers, secret or format of the webhook that a task calls, and deliver the task
-immediately. Settings that you omit are kept. Headers that you pass replace all existing headers.`,
+		Long: `Change the URL, headers, secret or format of a task's webhook, and deliver the task immediately.
+Omitted settings are unchanged. Any headers you pass replace all existing headers.`,
 		Example: `  godwit task set ID --webhook https://ci.example.com/hooks/new
   godwit task set ID -H "Authorization: Bearer $TOKEN"`,
 		Args: cli.Arguments(1, 1),
@@ -76,7 +76,7 @@ immediately. Settings that you omit are kept. Headers that you pass replace all 
 				return err
 			}
 			if proto.Equal(want, &pb.Webhook{}) {
-				return cli.Usagef("nothing to change; pass --webhook, -H or another --webhook-…")
+				return cli.Usagef("nothing to change; pass --webhook, -H or a --webhook-* flag")
 			}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
 				changed, err := s.UpdateTask(cmd.Context(), args[0], want)

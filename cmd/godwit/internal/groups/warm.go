@@ -38,7 +38,7 @@ func NewWarm(a *cli.App) *cobra.Command {
 			},
 		}),
 		newWarmRun(a),
-		session.NewClusterVerb(a, session.Removal("rm NAME", "Remove a warm set and cancel its downloads; finished files stay", "  godwit warm rm models",
+		session.NewClusterVerb(a, session.Removal("rm NAME", "Remove a warm set and cancel its downloads, keeping completed files", "  godwit warm rm models",
 			&pb.DeleteWarmSetResponse{}, func(s *session.Session, ctx context.Context, name string) error { return s.DeleteWarmSet(ctx, name) })),
 	)
 }
@@ -63,7 +63,7 @@ func newWarmRun(a *cli.App) *cobra.Command {
 			return warmError(found)
 		},
 	})
-	cmd.Flags().BoolVar(&wait, "wait", false, "wait until the run has ended; the exit code is 7 if a download failed")
+	cmd.Flags().BoolVar(&wait, "wait", false, "wait for the run to finish; exit with code 7 if a download fails")
 	return cmd
 }
 
@@ -101,12 +101,12 @@ func newWarmCreate(a *cli.App) *cobra.Command {
 	var f warmFlags
 	cmd := &cobra.Command{
 		Use:   "create NAME --manifest URL|FILE --to DEST",
-		Short: "Create a list of URLs whose files are kept up to date",
-		Long: `Create a warm set: a list of URLs whose files are kept up to date at a destination.
+		Short: "Create a warm set, which keeps a list of downloads up to date",
+		Long: `Create a warm set, which downloads a list of URLs and keeps the files up to date.
 
-A list with a URL is read again at each run. The list is text with one URL per line, a table, a
-Metalink, JSON, or ContentPrefetcher XML. An unchanged file costs one small request. The first run
-starts immediately. Repeating the command returns the existing set.`,
+If --manifest is a URL, it is fetched again on each run. It can be text with one URL per line, a
+table, a Metalink, JSON, or ContentPrefetcher XML. Checking an unchanged file takes one small request.
+The first run starts immediately. Running the command again returns the existing warm set.`,
 		Example: `  godwit warm create models --manifest https://example.com/models.txt --to /srv/models --every 6h
   godwit warm create images --manifest urls.txt --to s3://images/warm --cron '0 3 * * *' --keep 2`,
 		Args: cli.Arguments(1, 1),
@@ -125,7 +125,7 @@ starts immediately. Repeating the command returns the existing set.`,
 				return &cli.Error{
 					Code:    string(invalid.Code),
 					Message: "--manifest: " + invalid.Message,
-					Advice:  "Correct the list.",
+					Advice:  "Fix the list and try again.",
 				}
 			}
 			return t.WithCluster(cmd.Context(), a, func(s *session.Session) error {
@@ -156,23 +156,23 @@ starts immediately. Repeating the command returns the existing set.`,
 
 func (f *warmFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVar(&f.manifest, "manifest", "", "`URL` of the list on a server or in a bucket, or a local file (- for standard input), which is read once")
+	fs.StringVar(&f.manifest, "manifest", "", "`URL` of the list, or a local file to read once (- for standard input)")
 	fs.StringVar(&f.to, "to", "", "destination `folder`: a path on the nodes, or s3://bucket/prefix")
-	fs.StringVar(&f.every, "every", "", "`duration` from the start of one run to the next, such as 6h or 7d; at least 1m")
-	fs.StringVar(&f.cron, "cron", "", "schedule as a cron `expression`, in the nodes' time zone: '0 3 * * *' is every day at 3:00")
+	fs.StringVar(&f.every, "every", "", "`duration` between runs, such as 6h or 7d (minimum 1m)")
+	fs.StringVar(&f.cron, "cron", "", "run on a schedule given as a cron `expression` in the node time zone, such as '0 3 * * *' for 3:00 every day")
 	fs.Int32Var(&f.items, "max-items", 0, "maximum `number` of URLs; the rest of the list is skipped (default 1000)")
 	fs.Var(&f.bytes, "max-bytes", "maximum total size of the files, such as 500G")
 	fs.Int32Var(&f.keep, "keep", 0, "`number` of versions to keep of each file; with 2 or more, names start with a timestamp (default 1)")
-	fs.StringArrayVarP(&f.headers, "header", "H", nil, "add a request header `'Name: value'` (repeatable); credentials go to the list's server, or to all servers if the list is a file")
+	fs.StringArrayVarP(&f.headers, "header", "H", nil, "add a request header `'Name: value'` (repeatable); credentials are sent only to the list's server, or to all servers for a local list")
 	fs.StringVar(&f.group, "group", "", "add the downloads to the transfer group with this `name`")
 	cli.AddWord(cmd, &f.cost, "cost-policy", "", "which network links the downloads may use (default unrestricted-only)", "default", "unrestricted-only", "always")
 	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second for each file, such as 10M or the schedule \"08:00,1M 19:00,off\"")
 	fs.StringArrayVar(&f.labels, "label", nil, "add the label `key=value` to the downloads (repeatable)")
-	fs.StringVar(&f.webhook, "webhook", "", "call this `URL` after each run that had something to download")
-	fs.StringVar(&f.secretFile, "webhook-secret-file", "", "`file` with the secret that signs deliveries, whsec_… (default: one is made)")
-	fs.StringVar(&f.exec, "exec", "", "run the command with this `NAME` in the nodes' configuration then")
-	fs.StringArrayVar(&f.notify, "notify", nil, "message then, `'CHANNEL:SUCCESS|FAILURE'` (repeatable)")
-	fs.BoolVar(&f.replace, "replace", false, "give a set that exists these settings; what it has downloaded is kept")
+	fs.StringVar(&f.webhook, "webhook", "", "call this `URL` after each run with downloads")
+	fs.StringVar(&f.secretFile, "webhook-secret-file", "", "read the webhook signing secret (whsec_…) from this `file` (default: generate one)")
+	fs.StringVar(&f.exec, "exec", "", "run the configured command `NAME` after each run with downloads")
+	fs.StringArrayVar(&f.notify, "notify", nil, "send `'CHANNEL:SUCCESS|FAILURE'` after each run with downloads (repeatable)")
+	fs.BoolVar(&f.replace, "replace", false, "replace the settings of an existing warm set, keeping its files")
 }
 
 // request makes the set of the command line.
@@ -257,7 +257,7 @@ func readWarmList(name string, stdin io.Reader) ([]byte, error) {
 		return nil, err
 	}
 	if len(content) == 0 {
-		return nil, cli.Usagef("--manifest: the file is empty")
+		return nil, cli.Usagef("--manifest: file is empty")
 	}
 	return content, nil
 }

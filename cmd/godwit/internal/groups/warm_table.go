@@ -50,13 +50,13 @@ func warmStatusLine(s *pb.WarmSet) string {
 	for _, word := range warmOutcomes {
 		parts = append(parts, cli.CountedIf(int(s.GetCounts()[word]), word))
 	}
-	parts = append(parts, cli.CountedIf(int(s.GetLeftOut()), "beyond --max-items"), progress.ErrorText(s.GetError()))
+	parts = append(parts, cli.CountedIf(int(s.GetLeftOut()), "skipped by --max-items"), progress.ErrorText(s.GetError()))
 	return cli.JoinParts(parts...)
 }
 
 // warmDetails describes a set and the state of each URL.
 func warmDetails(a *cli.App, w io.Writer, s *pb.WarmSet) {
-	source := cmp.Or(s.GetDownload().GetSource().GetUrl(), "given with the set")
+	source := cmp.Or(s.GetDownload().GetSource().GetUrl(), "inline list")
 	when := s.GetCron()
 	if s.GetEvery() != nil {
 		when = "every " + cli.ShortDuration(s.GetEvery().AsDuration())
@@ -111,7 +111,7 @@ func printWarmSet(a *cli.App, s *pb.WarmSet) error {
 // warmError returns the error for a run with failures.
 func warmError(s *pb.WarmSet) error {
 	if why := progress.ErrorText(s.GetError()); why != "" {
-		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: "the list was not read: " + why})
+		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: "failed to read URL list: " + why})
 	}
 	if bad := s.GetCounts()["failed"]; bad > 0 {
 		return &cli.Error{
@@ -129,5 +129,5 @@ func showSecret(a *cli.App, secret string) {
 		return
 	}
 	fmt.Fprintln(a.Stdout, cli.Printable(secret))
-	fmt.Fprintln(a.Stderr, "The last line is the secret that signs deliveries; it is not shown again.")
+	fmt.Fprintln(a.Stderr, "The last line is the webhook signing secret; it will not be shown again.")
 }

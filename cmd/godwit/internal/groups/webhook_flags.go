@@ -19,12 +19,12 @@ type webhookFlags struct {
 
 func (f *webhookFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVar(&f.url, "webhook", "", "call this `URL` when the members have ended")
+	fs.StringVar(&f.url, "webhook", "", "call this `URL` when all members finish")
 	fs.StringArrayVarP(&f.headers, "webhook-header", "H", nil, "send the header `'Name: value'` to the webhook, such as Authorization (repeatable)")
-	fs.StringVar(&f.secretFile, "webhook-secret-file", "", "`file` with the secret that signs webhook requests, whsec_… (default: a new secret)")
-	cli.AddWord(cmd, &f.format, "webhook-format", "", "format of the event, described in docs/tasks.md (default cloudevents)", "cloudevents", "json", "binary")
-	fs.BoolVar(&f.summary, "webhook-summary", false, "send counts and a link instead of the list of transfers")
-	fs.StringVar(&f.timeout, "webhook-timeout", "", "wait this `duration` for a response, at most 10m (default 30s)")
+	fs.StringVar(&f.secretFile, "webhook-secret-file", "", "read the webhook signing secret (whsec_…) from this `file` (default: generate one)")
+	cli.AddWord(cmd, &f.format, "webhook-format", "", "event format, described in docs/tasks.md (default cloudevents)", "cloudevents", "json", "binary")
+	fs.BoolVar(&f.summary, "webhook-summary", false, "send counts and a URL instead of the full list of transfers")
+	fs.StringVar(&f.timeout, "webhook-timeout", "", "maximum `duration` to wait for a response, up to 10m (default 30s)")
 }
 
 // message returns the webhook of the flags.
@@ -55,7 +55,7 @@ func (f *webhookFlags) message() (*pb.Webhook, error) {
 	// An empty file is an error, not a request to generate a secret.
 	hook.Secret, err = cli.ReadSecret("--webhook-secret-file", f.secretFile)
 	if err == nil && hook.GetSecret() == "" {
-		err = cli.Usagef("--webhook-secret-file: the file is empty")
+		err = cli.Usagef("--webhook-secret-file: file is empty")
 	}
 	return hook, err
 }

@@ -12,7 +12,7 @@ import (
 type allNamespaces bool
 
 func (all *allNamespaces) add(cmd *cobra.Command) {
-	cmd.Flags().BoolVarP((*bool)(all), "all-namespaces", "A", false, "list all namespaces; needs the role operator or root")
+	cmd.Flags().BoolVarP((*bool)(all), "all-namespaces", "A", false, "list across all namespaces; requires the operator or root role")
 }
 
 // newTable returns a table for rows from [allNamespaces.row] whose second cell is a status.

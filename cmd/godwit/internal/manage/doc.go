@@ -1,3 +1,3 @@
-// Package manage has the commands that show and control existing transfers and syncs: status, transfer, and
-// the subcommands of sync. Package create has the command sync itself. A file is named after its command.
+// Package manage implements the commands that inspect and control existing jobs: status, transfer and the sync
+// subcommands. The sync command itself is in package create. Files are named after their commands.
 package manage

@@ -30,7 +30,7 @@ var statusSections = map[pb.StatusRow_Section]statusSection{
 	pb.StatusRow_NEEDS_ATTENTION: {"Needs attention", 8, []string{"--needs-attention", "--status paused,idle"}},
 	pb.StatusRow_RUNNING:         {"Running", 8, []string{"--status running,queued"}},
 	pb.StatusRow_SCHEDULED:       {"Scheduled", 5, []string{"--status paused"}},
-	pb.StatusRow_ENDED:           {"Recently ended", 5, []string{"--status completed,canceled,failed"}},
+	pb.StatusRow_ENDED:           {"Recently finished", 5, []string{"--status completed,canceled,failed"}},
 }
 
 // statusCommand is one invocation of status.
@@ -45,19 +45,19 @@ func NewStatus(a *cli.App) *cobra.Command {
 	c := &statusCommand{a: a}
 	cmd := c.target.Command(a, &cobra.Command{
 		Use:   "status",
-		Short: "Show the health of the cluster, what needs attention, and what runs",
-		Long: `Show transfers and syncs in one short list, with the completion groups and tasks that need attention.
-Whatever needs attention has its next step, and a command that dismisses it. The command starts and
-resumes nothing.
+		Short: "Show cluster health, active jobs and anything that needs attention",
+		Long: `Show a summary of transfers and syncs, plus any completion groups and tasks that need attention.
+Each item that needs attention is shown with a suggested next step and a command to dismiss it.
+This command does not start or resume anything.
 
-With a service, the status begins with the health of the nodes and of the state store. To see what
-changed on a node, run 'godwit node show NAME'.`,
+With a service, node and state store health is shown first. For details on a node's state, run
+'godwit node show NAME'.`,
 		Example: `  godwit status
   godwit status --server http://127.0.0.1:7480 --all-namespaces`,
 		Args: cli.Arguments(0, 0),
 	}, c.run)
 	c.all.add(cmd)
-	cmd.Flag("all-namespaces").Usage = "show all namespaces that you may see, with IDs as NAMESPACE/ID"
+	cmd.Flag("all-namespaces").Usage = "show all namespaces you can access, with IDs as NAMESPACE/ID"
 	return cmd
 }
 
@@ -141,7 +141,7 @@ func compareRows(x, y statusRow) int {
 
 func printStatus(a *cli.App, w io.Writer, report *pb.StatusReport, rows []statusRow, printRows func(io.Writer, []statusRow)) {
 	if len(rows) == 0 {
-		fmt.Fprintln(w, "Nothing needs attention, runs, is scheduled or has recently ended.")
+		fmt.Fprintln(w, "No active, scheduled or recent jobs.")
 	}
 	for _, group := range groupRows(rows, func(row statusRow) string { return row.GetSection().String() }) {
 		section := group[0].GetSection()

@@ -42,7 +42,7 @@ func readBackgroundStatus(ctx context.Context, a *cli.App, s *session.Session) *
 	folder.WarnOfLogout(ctx, a.Warn)
 	idle, err := folder.Idle()
 	if err != nil {
-		a.Warn("some background work is not shown: " + err.Error())
+		a.Warn("failed to list some background jobs: " + err.Error())
 	}
 	for _, t := range idle {
 		switch {
@@ -97,12 +97,12 @@ func workOf(t *background.Ticket) (all []work) {
 
 func stallOf(ctx context.Context, t *background.Ticket) stall {
 	if t.Elsewhere() {
-		return stall{reason: "it was started in the background of another machine"}
+		return stall{reason: "started in the background on another machine"}
 	}
 	if lacks := t.Lacks(ctx); lacks != "" {
-		return stall{reason: "it waits for credentials: " + lacks}
+		return stall{reason: "waiting for credentials: " + lacks}
 	}
-	return stall{reason: "it was interrupted in the background", resumable: true}
+	return stall{reason: "interrupted while running in the background", resumable: true}
 }
 
 // describe completes the row of a transfer or a sync. The argument interrupted reports that the work is paused although

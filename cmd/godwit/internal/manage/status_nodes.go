@@ -44,7 +44,7 @@ func (c clusterStatus) checkDrained() error {
 		if unowned && n.GetWarningDetails()[progress.AllDrained] != "" {
 			return &cli.Error{
 				Code:    string(errcode.ShuttingDown),
-				Message: "all nodes that run are drained, so no work runs or can be listed",
+				Message: "cannot run or list jobs: all running nodes are drained",
 				Advice:  "Run 'godwit node uncordon " + n.GetName() + "'.",
 			}
 		}
@@ -73,8 +73,8 @@ func (c clusterStatus) withoutStore() string {
 func (c clusterStatus) outageError() error {
 	return &cli.Error{
 		Code:    string(errcode.StoreUnavailable),
-		Message: "cannot list jobs: the state store is unreachable from " + c.withoutStore(),
-		Advice:  "Check the state store; the log of a node has the cause. Jobs resume when the store is back.",
+		Message: "cannot list jobs: state store is unreachable from " + c.withoutStore(),
+		Advice:  "Check the state store and the node logs. Jobs will resume when the store is reachable again.",
 	}
 }
 

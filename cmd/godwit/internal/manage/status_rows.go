@@ -178,7 +178,7 @@ func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) statusRow {
 		repair := submit.RepairOf(t)
 		transferSteps(t).adviseRepair(a, &row, repair)
 		if repair.Hint == "" && mayHaveExpired(t) {
-			row.addHint("if the link has expired, give a fresh one before you retry: " + a.CommandLine(kindTransfer, "set", t.GetId(), "--url", "NEW_URL"))
+			row.addHint("if the URL has expired, set a new one before retrying: " + a.CommandLine(kindTransfer, "set", t.GetId(), "--url", "NEW_URL"))
 		}
 	case client.Terminal(t.GetStatus()):
 		row.Section = pb.StatusRow_ENDED
@@ -269,7 +269,7 @@ func syncStatus(a *cli.App, m *pb.Sync, now time.Time) statusRow {
 	case m.GetAttention() != nil:
 		syncSteps(m).adviseRepair(a, &row, submit.RepairOfSync(m))
 		if m.GetAttention().GetCode() == string(errcode.ProxyAuth) {
-			row.Description += "; to change a proxy that --proxy has set, repeat the command of the sync or use 'godwit sync create --replace'"
+			row.Description += "; to change a proxy set with --proxy, run the sync command again or use 'godwit sync create --replace'"
 		}
 	case client.SyncActive(m):
 		row.Section = pb.StatusRow_RUNNING
@@ -310,7 +310,7 @@ func syncActivity(a *cli.App, m *pb.Sync, row *pb.StatusRow, now time.Time) stri
 	case client.SyncActive(m):
 		return status + ", " + progress.SyncAmount(m.GetProgress())
 	case m.GetStatus() == pb.Sync_NEEDS_APPROVAL:
-		return "deletions wait for approval (to list them: " + a.CommandLine(kindSync, "report", m.GetName(), "--only", "deleted") + ")"
+		return "deletions need approval (to list them: " + a.CommandLine(kindSync, "report", m.GetName(), "--only", "deleted") + ")"
 	}
 	text := endedText(status, row, now)
 	if changes := runChanges(&pb.SyncRun{Counts: m.GetCounts()}); changes != "-" {
@@ -325,9 +325,9 @@ func syncActivity(a *cli.App, m *pb.Sync, row *pb.StatusRow, now time.Time) stri
 // silenceText describes a silent sync.
 func silenceText(m *pb.Sync, now time.Time) string {
 	if m.GetArrivalTime() == nil {
-		return "silent: no file has arrived yet"
+		return "silent: no files received yet"
 	}
-	return "silent: no file for " + cli.Age(m.GetArrivalTime(), now)
+	return "silent: no files received for " + cli.Age(m.GetArrivalTime(), now)
 }
 
 // isInterrupted reports whether a run is paused only because its command has ended.

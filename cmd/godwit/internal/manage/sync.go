@@ -24,7 +24,7 @@ func SyncCommands(a *cli.App) []*cobra.Command {
 		newSyncLs(a), newSyncExplain(a), newSyncHistory(a), newSyncReport(a), newSyncVerify(a),
 		newSyncVerb(a, session.Verb[*pb.Sync]{
 			Use:     "show NAME",
-			Short:   "Show the settings of a sync and its current or last run",
+			Short:   "Show a sync's settings and its current or last run",
 			Example: "  godwit sync show nightly",
 			Do:      (*session.Session).Sync,
 			Print:   func(a *cli.App, m *pb.Sync) error { return a.Print(m, func(w io.Writer) { syncDetails(w, m) }) },
@@ -32,7 +32,7 @@ func SyncCommands(a *cli.App) []*cobra.Command {
 		newSyncPause(a),
 		newSyncVerb(a, session.Verb[*pb.Sync]{
 			Use:     "cancel NAME",
-			Short:   "Cancel the current run; copied files stay",
+			Short:   "Cancel the current run, keeping files already copied",
 			Example: "  godwit sync cancel nightly",
 			Do:      cancelSync,
 			Role:    session.Ends,
@@ -40,26 +40,26 @@ func SyncCommands(a *cli.App) []*cobra.Command {
 		}),
 		newSyncVerb(a, session.Verb[*pb.Sync]{
 			Use:     "ack NAME",
-			Short:   "Mark the failure or the warning of a sync as seen",
+			Short:   "Acknowledge a sync failure or warning",
 			Example: "  godwit sync ack nightly",
 			Do:      acknowledgeSync,
 			Print:   printAcknowledged,
 		}),
-		newSyncVerb(a, session.Removal("rm NAME", "Remove a sync with its index and history; the files stay", "  godwit sync rm nightly",
+		newSyncVerb(a, session.Removal("rm NAME", "Remove a sync, its index and its history without deleting files", "  godwit sync rm nightly",
 			&pb.DeleteSyncResponse{}, (*session.Session).DeleteSync)),
 		submit.SyncCommand(&submit.Runner{App: a}, &cobra.Command{
 			Use:     "watch NAME",
-			Short:   "Follow the current run to its end",
+			Short:   "Watch the current run until it finishes",
 			Example: "  godwit sync watch nightly",
 		}, false, requestedSync),
 		submit.SyncCommand(&submit.Runner{App: a}, &cobra.Command{
 			Use:     "resume NAME",
-			Short:   "Resume a paused sync, and follow its run",
+			Short:   "Resume a paused sync and show its progress",
 			Example: "  godwit sync resume nightly\n  godwit sync resume --all",
 		}, true, (*session.Session).ResumeSync),
 		submit.SyncCommand(&submit.Runner{App: a}, &cobra.Command{
 			Use:     "approve NAME",
-			Short:   "Approve the pending deletions, and follow them",
+			Short:   "Approve pending deletions and show their progress",
 			Example: "  godwit sync report nightly --only deleted\n  godwit sync approve nightly",
 		}, true, (*session.Session).ApproveSync),
 	}
@@ -86,7 +86,7 @@ func acknowledgeSync(s *session.Session, ctx context.Context, name string) (*pb.
 // printAcknowledged prints a sync, and says so if acknowledging it was not enough.
 func printAcknowledged(a *cli.App, m *pb.Sync) error {
 	if e := m.GetAttention(); e != nil {
-		a.Warn("the sync needs attention until it is run or removed: " + e.GetMessage())
+		a.Warn("sync still needs attention until you run or remove it: " + e.GetMessage())
 	}
 	return progress.PrintSync(a, m)
 }

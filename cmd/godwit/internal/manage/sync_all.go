@@ -18,7 +18,7 @@ func newSyncPause(a *cli.App) *cobra.Command {
 	var all bool
 	cmd := new(session.Target).Command(a, &cobra.Command{
 		Use:     "pause NAME",
-		Short:   "Pause the run and the schedule of a sync",
+		Short:   "Pause a sync's current run and schedule",
 		Example: "  godwit sync pause nightly\n  godwit sync pause --all",
 		Args:    submit.NameOrAll(&all),
 	}, func(ctx context.Context, s *session.Session, args []string) error {
@@ -52,7 +52,7 @@ func noteActiveSyncs(ctx context.Context, a *cli.App, s *session.Session) {
 	}
 	for m, err := range s.Syncs(ctx) {
 		if err == nil && runsOrIsScheduled(m) {
-			fmt.Fprintln(a.Stderr, "Syncs still run. To pause them too: "+a.CommandLine("sync", "pause", "--all"))
+			fmt.Fprintln(a.Stderr, "Syncs are still running. To pause them too: "+a.CommandLine("sync", "pause", "--all"))
 			return
 		}
 	}

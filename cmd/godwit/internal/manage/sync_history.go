@@ -72,16 +72,16 @@ func noteRun(a *cli.App, m *pb.Sync, run *pb.SyncRun, chosen bool) {
 	switch {
 	case chosen, len(m.GetRuns()) == 0, run == m.GetRuns()[0]:
 	case run == nil && m.GetRuns()[0].GetDryRun():
-		fmt.Fprintln(a.Stderr, "This is the report of a dry run.")
+		fmt.Fprintln(a.Stderr, "Showing the report for a dry run.")
 	case run != nil && m.GetRuns()[0].GetDryRun():
-		fmt.Fprintf(a.Stderr, "This is run %d. For the later dry run, add --run %d.\n", run.GetRun(), m.GetRuns()[0].GetRun())
+		fmt.Fprintf(a.Stderr, "Showing run %d. To see the more recent dry run, use --run %d.\n", run.GetRun(), m.GetRuns()[0].GetRun())
 	case run != nil:
-		fmt.Fprintf(a.Stderr, "This is run %d. Run %d has not ended yet.\n", run.GetRun(), m.GetRuns()[0].GetRun())
+		fmt.Fprintf(a.Stderr, "Showing run %d. Run %d has not finished yet.\n", run.GetRun(), m.GetRuns()[0].GetRun())
 	}
 	if e := run.GetError(); e != nil {
 		a.Warn(fmt.Sprintf("run %d stopped: %s [%s]", run.GetRun(), e.GetMessage(), e.GetCode()))
 	}
 	if n := int(run.GetOmittedFiles()); n > 0 {
-		a.Warn("the history lacks " + cli.Counted(n, "file", "files") + " of this large run; it keeps deleted and failed files first")
+		a.Warn("run history is truncated: " + cli.Counted(n, "file", "files") + " omitted; deleted and failed files are recorded first")
 	}
 }

@@ -20,7 +20,7 @@ func entriesCommand(a *cli.App, cmd *cobra.Command, work func(context.Context, *
 	var t session.Target
 	t.Add(cmd)
 	a.Format = cli.Table
-	cli.AddWord(cmd, &a.Format, "output", "o", "format of the entries; json prints one object per line", cli.Table, cli.JSON, cli.YAML, cli.CSV)
+	cli.AddWord(cmd, &a.Format, "output", "o", "output format; json prints one object per line", cli.Table, cli.JSON, cli.YAML, cli.CSV)
 	cmd.Args = cli.Arguments(1, 1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return t.With(cmd.Context(), a, func(s *session.Session) error {
@@ -38,9 +38,9 @@ func newSyncReport(a *cli.App) *cobra.Command {
 	var number int32
 	cmd := entriesCommand(a, &cobra.Command{
 		Use:   "report NAME",
-		Short: "List what a run did with each file",
-		Long: `List what the last run that was not a dry run did with each file. Earlier runs keep only the files
-that they copied, deleted, removed or failed on; 'godwit sync history' has their numbers.`,
+		Short: "List the result for each file in a run",
+		Long: `List the result for each file in the last run, not counting dry runs. Earlier runs record only files
+that were copied, deleted or removed, or that failed. Use 'godwit sync history' to find run numbers.`,
 		Example: `  godwit sync report nightly --only failed
   godwit sync report nightly --run 12 --only deleted
   godwit sync report nightly -o csv > report.csv`,
@@ -49,7 +49,7 @@ that they copied, deleted, removed or failed on; 'godwit sync history' has their
 		for i, word := range only {
 			outcomes[i] = cli.Enum[pb.SyncEntry_Outcome](pb.SyncEntry_Outcome_value, word)
 			if outcomes[i] == 0 {
-				return cli.Usagef("--only: %q is not one of %s", word, outcomeWords)
+				return cli.Usagef("invalid --only value %q: must be one of %s", word, outcomeWords)
 			}
 		}
 		m, err := s.Sync(ctx, name)
@@ -61,7 +61,7 @@ that they copied, deleted, removed or failed on; 'godwit sync history' has their
 		entries := s.SyncRunEntries(ctx, name, cmp.Or(number, run.GetRun()), outcomes...)
 		return progress.PrintSyncEntries(a, m.GetArchiveDir() != "", entries)
 	})
-	cmd.Flags().Int32Var(&number, "run", 0, "list the run with this `number`")
+	cmd.Flags().Int32Var(&number, "run", 0, "show the run with this `number`")
 	cmd.Flags().StringSliceVar(&only, "only", nil, "list only these `outcomes`: "+outcomeWords)
 	return cmd
 }
@@ -70,9 +70,9 @@ func newSyncVerify(a *cli.App) *cobra.Command {
 	var content bool
 	cmd := entriesCommand(a, &cobra.Command{
 		Use:   "verify NAME",
-		Short: "Check that the destination still has what the sync has written",
-		Long: `Compare the destination with the index of the sync, and list the files that are missing or have
-changed. The source is not used. The exit code is 7 if a file differs; the next run repairs it.`,
+		Short: "Verify the destination against the sync index",
+		Long: `Compare the destination with the sync index and list missing or modified files. The source is not
+accessed. The exit code is 7 if any file differs. The next run repairs such files.`,
 		Example: "  godwit sync verify nightly --content",
 	}, func(ctx context.Context, s *session.Session, name string) error {
 		checked := 0
@@ -94,7 +94,7 @@ changed. The source is not used. The exit code is 7 if a file differs; the next 
 			}
 		})
 		if unread > 0 {
-			a.Warn(fmt.Sprintf("the index has no checksum for %d of the files, for which only versions were compared", unread))
+			a.Warn(fmt.Sprintf("no checksum in the index for %d of the files: compared by version only", unread))
 		}
 		switch {
 		case err != nil:

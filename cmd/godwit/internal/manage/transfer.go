@@ -19,14 +19,14 @@ import (
 // NewTransfer makes the commands.
 func NewTransfer(a *cli.App) *cobra.Command {
 	return cli.Group("transfer", "List, watch, pause, resume and cancel transfers",
-		`  godwit transfer ls --server http://127.0.0.1:7480   # what runs on which node
-  godwit transfer show ID                             # what happened to it
+		`  godwit transfer ls --server http://127.0.0.1:7480   # list transfers and their nodes
+  godwit transfer show ID                             # show a transfer's history
   godwit transfer pause ID
   godwit transfer explain ID`,
 		newTransferLs(a), newTransferSummary(a), newTransferWatch(a), newTransferSet(a), newTransferCat(a), newTransferOpen(a),
 		session.NewVerb(a, session.Verb[*pb.Transfer]{
 			Use:     "show ID",
-			Short:   "Show what happened to a transfer: details, nodes and takeovers",
+			Short:   "Show a transfer's details and history, including node takeovers",
 			Example: "  godwit transfer show t2jr36mp\n  godwit transfer show big.iso",
 			Resolve: (*session.Session).ResolveTransfers,
 			Do:      (*session.Session).Get,
@@ -54,7 +54,7 @@ func NewTransfer(a *cli.App) *cobra.Command {
 		newTransferCommand(a, transferVerb{
 			name:   "pause",
 			action: pb.BulkTransfersRequest_PAUSE,
-			short:  "Pause transfers; partial data is kept",
+			short:  "Pause transfers, keeping partial data",
 			do:     (*session.Session).Pause,
 		}),
 		newTransferCommand(a, transferVerb{
@@ -74,7 +74,7 @@ func NewTransfer(a *cli.App) *cobra.Command {
 		newTransferCommand(a, transferVerb{
 			name:   "ack",
 			action: pb.BulkTransfersRequest_ACKNOWLEDGE,
-			short:  "Mark ended transfers as seen",
+			short:  "Acknowledge finished transfers",
 			do:     acknowledgeTransfer,
 		}),
 		newTransferCancel(a), newTransferRm(a),
@@ -148,7 +148,7 @@ func newTransferCommand(a *cli.App, v transferVerb) *cobra.Command {
 	if v.runs != "" {
 		cmd.Long = v.short + `.
 
-Without --server this process does the work, and stays until they have ended, unless you add --detach.`
+Without --server, the transfers run in the foreground until they finish, unless you pass --detach.`
 		w.target.Role = session.Works
 		w.target.Detach.Add(cmd)
 	}
@@ -227,7 +227,7 @@ func eachTransfer(a *cli.App, ids []string, do func(id string) (*pb.Transfer, er
 func stateAfterCommand(a *cli.App, t *pb.Transfer) string {
 	next := map[pb.Transfer_Status]string{pb.Transfer_FAILED: "retry", pb.Transfer_PAUSED: "resume"}[t.GetStatus()]
 	if a.Command.Name() == "set" && t.GetError() != nil && next != "" {
-		return cli.Printable("changed; to continue: " + a.CommandLine(kindTransfer, next, t.GetId()))
+		return cli.Printable("updated; to continue: " + a.CommandLine(kindTransfer, next, t.GetId()))
 	}
 	return progress.StatusLine(t, time.Now())
 }

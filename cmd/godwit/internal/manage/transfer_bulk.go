@@ -23,8 +23,8 @@ type selectionFlags struct {
 
 func (c *selectionFlags) add(cmd *cobra.Command) {
 	c.filters.add(cmd)
-	cmd.Flags().BoolVar(&c.all, "all", false, "select all transfers to which the command applies")
-	cmd.Flags().BoolVar(&c.dryRun, "dry-run", false, "list the selected transfers, and change nothing")
+	cmd.Flags().BoolVar(&c.all, "all", false, "select all applicable transfers")
+	cmd.Flags().BoolVar(&c.dryRun, "dry-run", false, "list the selected transfers without making changes")
 }
 
 // request returns the request for the transfers that the filters select, or nil if the transfers
@@ -37,13 +37,13 @@ func (c *selectionFlags) request(action pb.BulkTransfersRequest_Action, ids []st
 	selects := c.all || !proto.Equal(filter, &pb.ListTransfersRequest{})
 	switch {
 	case len(ids) > 0 && selects:
-		return nil, cli.Usagef("name the transfers or select them by flags, not both")
+		return nil, cli.Usagef("cannot use both transfer IDs and filter flags")
 	case len(ids) > 0 && !c.dryRun:
 		return nil, nil
 	case len(ids) > 0:
 		return &pb.BulkTransfersRequest{Action: action, Ids: ids, DryRun: true}, nil
 	case !selects:
-		return nil, cli.Usagef("name the transfers, or select them: --status, --search and others, or --all")
+		return nil, cli.Usagef("specify transfer IDs, a filter such as --status or --search, or --all")
 	}
 	return &pb.BulkTransfersRequest{Action: action, Filter: filter, DryRun: c.dryRun}, nil
 }
@@ -60,7 +60,7 @@ func changeInBulk(ctx context.Context, a *cli.App, s *session.Session, req *pb.B
 	if n := len(done.GetRefused()); n > 0 {
 		return &cli.Error{
 			Code:    cli.CodeSomeFailed,
-			Message: cli.Counted(n, "transfer was", "transfers were") + " left as before",
+			Message: cli.Counted(n, "transfer was", "transfers were") + " not changed",
 		}
 	}
 	return nil
@@ -71,7 +71,7 @@ func bulkText(w io.Writer, done *pb.BulkTransfersResponse, dryRun bool) {
 		fmt.Fprintf(w, "%s: %s\n", cli.Printable(id), cli.Printable(done.GetRefused()[id].GetMessage()))
 	}
 	if kept := int(done.GetKept()); kept > 0 {
-		fmt.Fprintf(w, "%s kept for completion groups that are not done; see 'godwit completion ls'\n", cli.Counted(kept, "transfer", "transfers"))
+		fmt.Fprintf(w, "%s kept for unfinished completion groups; see 'godwit completion ls'\n", cli.Counted(kept, "transfer", "transfers"))
 	}
 	if !dryRun {
 		fmt.Fprintf(w, "%s changed\n", cli.Counted(int(done.GetChanged()), "transfer", "transfers"))

@@ -17,8 +17,8 @@ func newTransferCat(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cat ID",
 		Short: "Print a downloaded file, or the response to an upload",
-		Long: `Write a download to standard output as it arrives. For an upload, wait until it has ended and print
-the first 64 KiB of the server's last response.`,
+		Long: `Stream a download to standard output. For an upload, wait until it finishes and print the first
+64 KiB of the server's last response.`,
 		Args: cli.Arguments(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return t.With(cmd.Context(), a, func(s *session.Session) error {

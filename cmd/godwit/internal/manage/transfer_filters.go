@@ -23,8 +23,8 @@ func (f *listFilters) add(cmd *cobra.Command) {
 	cli.AddWord(cmd, &f.direction, "direction", "", "select by destination: download for a local file or a bucket, upload for a server", "download", "upload")
 	fs.StringVar(&f.group, "group", "", "select the members of the transfer group with this `name`")
 	fs.StringVar(&f.completionGroup, "completion-group", "", "select the members of the completion group with this `ID`")
-	fs.BoolVar(&f.unacknowledged, "unacknowledged", false, "skip transfers that were marked as seen with 'transfer ack'")
-	fs.BoolVar(&f.attention, "needs-attention", false, "select transfers with a failure or a warning that nobody has acknowledged")
+	fs.BoolVar(&f.unacknowledged, "unacknowledged", false, "skip transfers acknowledged with 'transfer ack'")
+	fs.BoolVar(&f.attention, "needs-attention", false, "select transfers with an unacknowledged failure or warning")
 	fs.StringVar(&f.search, "search", "", "select transfers with this `text` in their ID or URLs")
 }
 

@@ -20,9 +20,9 @@ func newTransferLs(a *cli.App) *cobra.Command {
 		Use:     "ls",
 		Aliases: []string{"list"},
 		Short:   "List transfers with their status, progress and node",
-		Long: `List transfers, oldest first. On a terminal, the table has the unfinished transfers and the latest
-hundred of the others, unless you pass --limit, --sort or --reverse. A pipe gets whole IDs,
-sources and destinations.`,
+		Long: `List transfers, oldest first. On a terminal, only unfinished transfers and the last 100 finished
+ones are shown, unless you pass --limit, --sort or --reverse. When the output is piped, IDs,
+sources and destinations are not truncated.`,
 		Example: `  godwit transfer ls --status running,queued
   godwit transfer ls --node n2
   godwit transfer ls --newest-first --limit 20
@@ -36,7 +36,7 @@ sources and destinations.`,
 				return err
 			}
 			if f.filters.direction != "" && f.kind == "" && !a.Structured() {
-				a.Warn("--direction counts all that goes to a bucket as a download; to select by the column DIRECTION, use --kind " + f.filters.direction)
+				a.Warn("--direction treats transfers to a bucket as downloads; to filter by the DIRECTION column, use --kind " + f.filters.direction)
 			}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
 				if a.Format == cli.Table && cli.IsTerminal(a.Stdout) && !a.Given("limit") && filter.GetOrderBy() == "" {
@@ -49,8 +49,8 @@ sources and destinations.`,
 	f.filters.add(cmd)
 	f.all.add(cmd)
 	fs := cmd.Flags()
-	cli.AddWord(cmd, &f.kind, "kind", "", "select by the direction that the list shows", "download", "upload", "copy", "move")
-	fs.StringVar(&f.node, "node", "", "select the transfers that the node with this `name` owns")
+	cli.AddWord(cmd, &f.kind, "kind", "", "filter by the DIRECTION column", "download", "upload", "copy", "move")
+	fs.StringVar(&f.node, "node", "", "select transfers owned by the node with this `name`")
 	fs.BoolVar(&f.newestFirst, "newest-first", false, "list the newest transfers first")
 	cli.AddWord(cmd, &f.sort, "sort", "", "sort by this field", "created", "ended", "size", "id")
 	fs.BoolVar(&f.reverse, "reverse", false, "reverse the order")
@@ -109,10 +109,10 @@ func (f *transferLsFlags) filter() (*pb.ListTransfersRequest, error) {
 		return nil, err
 	}
 	if f.newestFirst && (f.sort != "" || f.reverse) {
-		return nil, cli.Usagef("--newest-first cannot be combined with --sort; use --reverse")
+		return nil, cli.Usagef("--newest-first cannot be used with --sort; use --reverse instead")
 	}
 	if f.limit < 0 {
-		return nil, cli.Usagef("--limit must not be negative; 0 lists all")
+		return nil, cli.Usagef("--limit must not be negative; use 0 to list all transfers")
 	}
 	filter.PageSize = session.PageSize
 	filter.AllNamespaces = bool(f.all)

@@ -32,7 +32,7 @@ func (f *transferLsFlags) printRecent(ctx context.Context, a *cli.App, s *sessio
 		return err
 	}
 	if omitted > 0 {
-		fmt.Fprintf(a.Stderr, "%s omitted; to list all, add --limit 0.\n", cli.Counted(omitted, "older ended transfer is", "older ended transfers are"))
+		fmt.Fprintf(a.Stderr, "%s omitted; use --limit 0 to list all.\n", cli.Counted(omitted, "older finished transfer", "older finished transfers"))
 	}
 	return nil
 }

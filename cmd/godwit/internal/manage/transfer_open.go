@@ -18,15 +18,15 @@ func newTransferOpen(a *cli.App) *cobra.Command {
 	var validity string
 	cmd := &cobra.Command{
 		Use:   "open ID",
-		Short: "Print a URL that serves a download to players, browsers and curl",
-		Long: `Print a URL that serves a download without a token, even while the download is running. Until the
-URL expires, anyone who has it can read this one file. It ends early if your token does.`,
+		Short: "Print a URL for streaming a download to a player, browser or curl",
+		Long: `Print a URL that serves a download without a token, even while it is still in progress. Anyone with
+the URL can read this file until the URL or your token expires, whichever comes first.`,
 		Example: `  mpv "$(godwit transfer open film)"
   curl -r 0-1023 "$(godwit transfer open big --for 1h)"`,
 		Args: cli.Arguments(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(t.Servers) == 0 {
-				return cli.Usagef("the URL needs a server; pass --server, or read with 'godwit transfer cat ID'")
+				return cli.Usagef("'transfer open' requires a server; pass --server, or use 'godwit transfer cat ID'")
 			}
 			ttl, err := cli.ParseDuration(validity)
 			if err != nil {
@@ -38,7 +38,7 @@ URL expires, anyone who has it can read this one file. It ends early if your tok
 					return err
 				}
 				if time.Until(expires) < ttl-clockMargin {
-					a.Warn("the URL expires with your token, at " + expires.Local().Format(time.RFC3339))
+					a.Warn("URL will expire together with your token at " + expires.Local().Format(time.RFC3339))
 				}
 				fmt.Fprintln(a.Stdout, link)
 				return nil

@@ -15,9 +15,9 @@ func newTransferRm(a *cli.App) *cobra.Command {
 	var selection selectionFlags
 	cmd := &cobra.Command{
 		Use:   "rm [ID...]",
-		Short: "Remove the records of transfers; finished files stay",
-		Long: `Remove the records of transfers, and the partial data that failed transfers keep for a retry.
-Downloaded and uploaded files stay. An unfinished transfer is canceled first.`,
+		Short: "Remove transfer records, keeping completed files",
+		Long: `Remove transfer records, along with any partial data kept for retrying failed transfers.
+Downloaded and uploaded files are not deleted. Unfinished transfers are canceled first.`,
 		Example: `  godwit transfer rm ID
   godwit transfer rm --status completed,canceled`,
 		RunE: func(cmd *cobra.Command, ids []string) error {

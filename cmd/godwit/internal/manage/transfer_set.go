@@ -39,15 +39,15 @@ func newTransferSet(a *cli.App) *cobra.Command {
 	var f transferSetFlags
 	cmd := &cobra.Command{
 		Use:   "set ID...",
-		Short: "Change the URL, login, headers, rate or scheduling of transfers",
-		Long: `Change unfinished transfers. To change the URL, login or headers, pause the transfer first.
+		Short: "Change the URL, credentials, headers, rate or scheduling of transfers",
+		Long: `Change unfinished transfers. To change the URL, credentials or headers, pause the transfer first.
 
-A header replaces existing headers of the same name. A URL on another server drops the login and other
-credentials, so pass them again. With a new URL, a download resumes if the file is the same and starts
-over otherwise; --url also replaces the mirrors. An upload to the same server resumes.
+A header replaces existing headers of the same name. Switching to a different server clears all
+credentials, so pass them again. With a new URL, a download resumes if the file is the same and
+restarts otherwise. --url also replaces the mirrors. An upload to the same server resumes.
 
 An empty --group removes the transfer from its group. --completion-group works only if the transfer
-has no completion group or that group has ended.`,
+has no completion group or that group has finished.`,
 		Example: `  godwit transfer set 01J… --limit-rate 10M
   godwit transfer set 01J… --url https://example.com/big.iso?token=…`,
 		Args: cli.Arguments(1, -1),
@@ -71,18 +71,18 @@ has no completion group or that group has ended.`,
 	fs.StringVar(&f.url, "url", "", "use this `URL` as the source of a download or the destination of an upload")
 	fs.StringVarP(&f.user, "user", "u", "", "log in as `USER:PASSWORD`")
 	fs.StringArrayVarP(&f.headers, "header", "H", nil, "set the request header `'Name: value'` (repeatable)")
-	fs.StringArrayVar(&f.append, "append-header", nil, "add the request header `'Name: value'` and keep others of that name (repeatable)")
+	fs.StringArrayVar(&f.append, "append-header", nil, "add the request header `'Name: value'`, keeping existing values (repeatable)")
 	fs.StringArrayVar(&f.remove, "remove-header", nil, "remove the request headers with this `name` (repeatable)")
-	fs.BoolVar(&f.replace, "replace-headers", false, "remove all request headers that are not given with -H")
-	cli.AddWord(cmd, &f.priority, "priority", "", "priority in the queue", "low", "default", "high")
+	fs.BoolVar(&f.replace, "replace-headers", false, "remove all request headers except those set with -H")
+	cli.AddWord(cmd, &f.priority, "priority", "", "queue priority", "low", "default", "high")
 	cli.AddWord(cmd, &f.cost, "cost-policy", "", "which network links the transfer may use", "default", "unrestricted-only", "always")
 	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second, such as 10M or the schedule \"08:00,1M 19:00,off\"; 0 for no limit")
 	f.start.Add(fs)
-	fs.Var(cli.DurationValue(&f.retryFor), "retry-for", "keep retrying for this long without progress while a server, the network or a disk is unreachable")
-	fs.BoolVar(&f.whileAttached, "while-attached", false, "run only while a client watches the transfer; =false turns this off")
+	fs.Var(cli.DurationValue(&f.retryFor), "retry-for", "how long to keep retrying without progress while a server, network or disk is unavailable")
+	fs.BoolVar(&f.whileAttached, "while-attached", false, "run only while a client is watching the transfer; use =false to disable")
 	fs.StringVar(&f.group, "group", "", "move to the transfer group with this `name`; empty for none")
 	fs.StringVar(&f.completionGroup, "completion-group", "", "join the completion group with this `ID`")
-	fs.StringVar(&f.etag, "etag", "", "change the transfer only if it still has this `etag`")
+	fs.StringVar(&f.etag, "etag", "", "update the transfer only if its `etag` matches")
 	t.Add(cmd)
 	a.AddOutput(cmd)
 	return cmd
@@ -96,7 +96,7 @@ func (f *transferSetFlags) request(given *pflag.FlagSet) (*pb.UpdateTransferRequ
 		CostPolicy: cli.Enum[pb.CostClass_CostPolicy](pb.CostClass_CostPolicy_value, f.cost),
 	}
 	if given.Changed("user") && !strings.Contains(f.user, ":") {
-		return nil, cli.Usagef("--user lacks the password; write USER:PASSWORD")
+		return nil, cli.Usagef("--user is missing a password; use USER:PASSWORD")
 	}
 	userinfo := ""
 	if given.Changed("url") {

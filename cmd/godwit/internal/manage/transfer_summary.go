@@ -16,12 +16,12 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-const incompleteSummary = "Some transfers are not counted: their node does not respond, or they are being handed over."
+const incompleteSummary = "Totals are incomplete: some transfers are on an unreachable node or are moving between nodes."
 
 func newTransferSummary(a *cli.App) *cobra.Command {
 	return new(session.Target).Command(a, &cobra.Command{
 		Use:   "summary",
-		Short: "Show the totals of all nodes, and what needs attention",
+		Short: "Show cluster-wide totals and transfers that need attention",
 		Args:  cli.Arguments(0, 0),
 	}, func(ctx context.Context, s *session.Session, _ []string) error {
 		found, err := s.Summary(ctx)

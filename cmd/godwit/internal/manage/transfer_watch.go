@@ -33,10 +33,10 @@ func newTransferWatch(a *cli.App) *cobra.Command {
 	w := &watchCommand{a: a, target: session.Target{Role: session.Works}}
 	cmd := &cobra.Command{
 		Use:   "watch [ID...]",
-		Short: "Show progress until all transfers have ended",
-		Long: `Show the progress of the named transfers, or of all unfinished transfers, until they have ended.
-With -o json, each change is one line on standard output. Transfers created with --while-attached run
-while you watch them.`,
+		Short: "Show progress until all transfers finish",
+		Long: `Show the progress of the given transfers, or of all unfinished transfers, until they finish.
+With -o json, each update is printed as one line on standard output. Transfers created with
+--while-attached run while you watch them.`,
 		RunE: func(cmd *cobra.Command, ids []string) error {
 			ctx, cancel := cli.WithTimeout(cmd.Context(), w.timeout)
 			defer cancel()
@@ -44,7 +44,7 @@ while you watch them.`,
 			return w.target.With(ctx, a, func(s *session.Session) error { return w.run(ctx, s, ids) })
 		},
 	}
-	cmd.Flags().Var(cli.TimeoutValue(&w.timeout), "timeout", "stop watching after this time, such as 10m, with exit code 10")
+	cmd.Flags().Var(cli.TimeoutValue(&w.timeout), "timeout", "stop watching and exit with code 10 after this long, such as 10m")
 	w.target.Add(cmd)
 	w.quiet.Add(cmd.Flags())
 	a.AddOutput(cmd)
@@ -58,7 +58,7 @@ func (w *watchCommand) run(ctx context.Context, s *session.Session, ids []string
 	}
 	if len(ids) == 0 {
 		if !w.quiet.Quiet {
-			fmt.Fprintln(w.a.Stderr, "there are no unfinished transfers")
+			fmt.Fprintln(w.a.Stderr, "no unfinished transfers")
 		}
 		return nil
 	}
@@ -175,8 +175,8 @@ func (w *watchCommand) checkUnattended(ctx context.Context, s *session.Session, 
 	slices.Sort(ids)
 	return &cli.Error{
 		Code:    cli.CodeInterrupted,
-		Message: "no command works on " + cli.Counted(len(ids), "transfer", "transfers") + " of this data folder",
-		Advice:  "To resume: run the command of the transfer again, or " + cli.QuoteAll(append([]string{"godwit", "transfer", "resume"}, ids...)),
+		Message: "no process is running " + cli.Counted(len(ids), "transfer", "transfers") + " in this data folder",
+		Advice:  "To resume, run the original command again, or run " + cli.QuoteAll(append([]string{"godwit", "transfer", "resume"}, ids...)),
 	}
 }
 

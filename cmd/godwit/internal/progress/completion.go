@@ -38,7 +38,7 @@ func CompletionStatusLine(g *pb.CompletionGroup) string {
 		task = "task " + task
 	}
 	if g.GetStatus() == pb.CompletionGroup_OPEN && g.GetParent() != "" {
-		return fmt.Sprintf("open, moving the members of %s, %d so far", cli.Printable(g.GetParent()), m.GetTotal())
+		return fmt.Sprintf("open, moving members from %s (%d so far)", cli.Printable(g.GetParent()), m.GetTotal())
 	}
 	return cli.JoinParts(cli.Lowered(g.GetStatus()), cli.Counted(int(m.GetTotal()), "member", "members"),
 		cli.CountedIf(int(m.GetCompleted()), "completed"), cli.CountedIf(int(m.GetFailed()), "failed"),

@@ -13,17 +13,17 @@ func Drained(n *pb.Node) bool { return n.GetState() == pb.Node_DRAINING && n.Get
 func NodeReason(n *pb.Node) string {
 	switch state := n.GetState(); {
 	case state == pb.Node_DEAD, state == pb.Node_SUSPECT:
-		return cmp.Or(n.GetCause(), "it stopped responding; check its process and network")
+		return cmp.Or(n.GetCause(), "node stopped responding; check its process and network")
 	case n.GetCause() != "":
 		return n.GetCause()
 	case Drained(n):
-		return "it was drained, and can be stopped; it takes no jobs until it is uncordoned"
+		return "node is drained and can be stopped; uncordon it to accept jobs again"
 	case state == pb.Node_DRAINING:
-		return "it is handing over its jobs for a drain or a shutdown"
+		return "node is handing off its jobs to drain or shut down"
 	case n.GetCordoned():
-		return "it was cordoned, and takes no jobs until it is uncordoned"
+		return "node is cordoned and accepts no jobs until uncordoned"
 	case n.GetEpoch() > 1:
-		return "it restarted, reconnected or was uncordoned"
+		return "node restarted, reconnected or was uncordoned"
 	}
-	return "it started, reconnected or was uncordoned"
+	return "node started, reconnected or was uncordoned"
 }

@@ -1,4 +1,4 @@
-// Package progress shows the progress of transfers and syncs, and words the states that several commands print.
+// Package progress displays the progress of transfers and syncs, and formats the status text shared by several commands.
 package progress
 
 import pb "godwit/protos/godwit/v1"

@@ -219,7 +219,7 @@ func TestAnswerDue(t *testing.T) {
 			Progress: &pb.Progress{BytesInFlight: inFlight, BytesTotal: &size},
 		}
 	}
-	const words = "awaiting the response"
+	const words = "waiting for response"
 	for _, tc := range []struct {
 		t    *pb.Transfer
 		want bool

@@ -22,7 +22,7 @@ func (s *Silent) Show(t *pb.Transfer) {
 		return
 	}
 	if _, reported := s.full.LoadOrStore(t.GetId(), true); !reported {
-		fmt.Fprintf(s.Errors, "%s waits: %s\n  %s The transfer then resumes automatically.\n", Name(t), Reason(t), errcode.StoreFull.Info().Advice)
+		fmt.Fprintf(s.Errors, "%s is waiting: %s\n  %s The transfer then resumes automatically.\n", Name(t), Reason(t), errcode.StoreFull.Info().Advice)
 	}
 }
 

@@ -22,10 +22,10 @@ func SettingsOnlyIn(m, other *pb.Sync) string {
 var hiddenSettings = map[string]string{
 	"checksums":                    "--checksum-file",
 	"template.objectHeaders":       "--s3-header or --storage-class",
-	"template.source.headers":      "the login or headers of the source",
-	"template.source.network":      "the keys or network settings of the source",
-	"template.destination.headers": "the login or headers of the destination",
-	"template.destination.network": "the keys or network settings of the destination",
+	"template.source.headers":      "source credentials or headers",
+	"template.source.network":      "source keys or network settings",
+	"template.destination.headers": "destination credentials or headers",
+	"template.destination.network": "destination keys or network settings",
 }
 
 // allSettings is like SyncOptions, with the schedule, the task, and the settings whose values are not shown.

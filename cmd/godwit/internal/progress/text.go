@@ -133,7 +133,7 @@ func Pace(since time.Time, from, to, total int64) string {
 // "".
 func answerDue(t *pb.Transfer) string {
 	if n := Total(t); t.GetDirection() == pb.Transfer_UPLOAD && t.GetStatus() == pb.Transfer_RUNNING && n > 0 && Position(t) >= n {
-		return "awaiting the response"
+		return "waiting for response"
 	}
 	return ""
 }
