@@ -1,5 +1,5 @@
-// Command godwit downloads and uploads big files in the background. Package root assembles its
-// commands; the work is done by the packages node and client.
+// Command godwit downloads and uploads large files in the background. The command tree is built in
+// package root, and transfers are implemented by packages node and client.
 package main
 
 import (

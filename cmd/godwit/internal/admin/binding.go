@@ -16,7 +16,7 @@ const bindingExample = "  godwit binding create -n ml --issuer k8s --subject 'sy
 
 // NewBinding returns the command binding.
 func NewBinding(a *cli.App) *cobra.Command {
-	return cli.Group("binding", "Give roles to OIDC and Kubernetes tokens", bindingExample+"\n  godwit binding ls",
+	return cli.Group("binding", "Grant roles to OIDC and Kubernetes tokens", bindingExample+"\n  godwit binding ls",
 		newBindingCreate(a), newBindingLs(a),
 		session.NewClusterVerb(a, session.Removal("rm ID", "Remove a binding", "  godwit binding rm 3f9c1a7e52b0",
 			&pb.DeleteBindingResponse{}, (*session.Session).DeleteBinding)),
@@ -26,24 +26,24 @@ func NewBinding(a *cli.App) *cobra.Command {
 func newBindingCreate(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create",
-		Short: "Give a role to the tokens of a subject or a group",
+		Short: "Grant a role to a token subject or group",
 		Args:  cli.Arguments(0, 0),
-		Long: `Give a role to the tokens of an issuer that have a subject or a group. With both
---subject and --group, a token must match both.
+		Long: `Grant a role to an issuer's tokens that match a subject or a group. If both
+--subject and --group are set, a token must match both.
 
 ` + rolesHelp,
 		Example: bindingExample + "\n  godwit binding create --issuer sso --group sre --role operator",
 	}
 	role := addRole(cmd)
 	b := &pb.Binding{}
-	cmd.Flags().StringVar(&b.Issuer, "issuer", "", "`name` of an issuer in the configuration of the server")
-	cmd.Flags().StringVar(&b.Subject, "subject", "", "`pattern` for the subject of the token; * matches any text")
-	cmd.Flags().StringVar(&b.Group, "group", "", "`name` of a group that the token must list")
+	cmd.Flags().StringVar(&b.Issuer, "issuer", "", "issuer `name` from the server configuration")
+	cmd.Flags().StringVar(&b.Subject, "subject", "", "`pattern` that the token subject must match; * matches any text")
+	cmd.Flags().StringVar(&b.Group, "group", "", "`name` of a group that the token must include")
 	return new(session.Target).ClusterCommand(a, cmd, func(ctx context.Context, s *session.Session, _ []string) error {
 		b.Role = *role
 		switch {
 		case b.GetIssuer() == "":
-			return cli.Usagef("--issuer is missing; name an issuer in the configuration of the server")
+			return cli.Usagef("--issuer is required; specify an issuer from the server configuration")
 		case b.GetRole() == "":
 			return errNoRole
 		}

@@ -1,4 +1,4 @@
-// Package admin has the commands for the operators of a service. The commands node, link and health concern its
-// cluster. The commands namespace, token, binding and whoami concern its users. A file is named after its command,
-// except that whoami is in token.go.
+// Package admin implements the administrative commands: node, link and health for cluster management, and
+// namespace, token, binding and whoami for access control. Files are named after their commands,
+// except for whoami, which is in token.go.
 package admin

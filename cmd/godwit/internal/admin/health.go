@@ -44,7 +44,7 @@ and its state store, run 'godwit status'.`,
 	}
 	t.AddServers(cmd)
 	timeout = healthTimeout
-	cmd.Flags().Var(cli.TimeoutValue(&timeout), "timeout", "how long to wait for each response")
+	cmd.Flags().Var(cli.TimeoutValue(&timeout), "timeout", "timeout for each request")
 	a.AddOutput(cmd)
 	return cmd
 }
@@ -73,7 +73,7 @@ func health(ctx context.Context, a *cli.App, s *session.Session, timeout time.Du
 			rows[i].Reason = h.Err.Message
 		}
 		if errors.Is(bounded.Err(), context.DeadlineExceeded) && rows[i].Code == client.CodeUnreachable {
-			rows[i].Reason = "the server did not respond within " + timeout.String()
+			rows[i].Reason = "server did not respond within " + timeout.String()
 		}
 	}
 	if err := printHealth(a, rows); err != nil {

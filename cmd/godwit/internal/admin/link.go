@@ -16,7 +16,7 @@ import (
 
 // NewLink makes the commands for network links.
 func NewLink(a *cli.App) *cobra.Command {
-	return cli.Group("link", "List network links, and override their schedules",
+	return cli.Group("link", "List network links and override their schedules",
 		`  godwit link ls --server http://127.0.0.1:7480
   godwit link open lte --for 2h
   godwit link close lte`,
@@ -27,7 +27,7 @@ func newLinkLs(a *cli.App) *cobra.Command {
 	return new(session.Target).ClusterCommand(a, &cobra.Command{
 		Use:     "ls",
 		Aliases: []string{"list"},
-		Short:   "List links with their rates and budgets",
+		Short:   "List network links with their rate limits and budgets",
 		Example: "  godwit link ls --server http://127.0.0.1:7480",
 		Args:    cli.Arguments(0, 0),
 	}, func(ctx context.Context, s *session.Session, _ []string) error {
@@ -43,19 +43,19 @@ func newLinkOpen(a *cli.App) *cobra.Command {
 	span := "1h"
 	cmd := newLinkCommand(a, &cobra.Command{
 		Use:   "open NAME",
-		Short: "Let all transfers use a link for some time",
-		Long: `Let all transfers use a link for some time, regardless of its schedule and their cost policies. The
-link's rate limit and budget still apply. The link records who opened it.`,
+		Short: "Temporarily allow all transfers to use a network link",
+		Long: `Temporarily allow all transfers to use a network link, overriding its schedule and their cost
+policies. The link's rate limit and budget still apply. godwit records who opened the link.`,
 		Example: "  godwit link open lte --for 2h --server http://127.0.0.1:7480",
 	}, &span)
-	cmd.Flags().StringVar(&span, "for", span, "keep the link open for this `duration`, such as 90m or 2d; at most 31d")
+	cmd.Flags().StringVar(&span, "for", span, "keep the link open for this `duration`, such as 90m or 2d (maximum 31d)")
 	return cmd
 }
 
 func newLinkClose(a *cli.App) *cobra.Command {
 	return newLinkCommand(a, &cobra.Command{
 		Use:     "close NAME",
-		Short:   "End the effect of 'link open' early",
+		Short:   "Cancel an override set with 'link open'",
 		Example: "  godwit link close lte --server http://127.0.0.1:7480",
 	}, new(string))
 }

@@ -16,7 +16,7 @@ import (
 
 // NewNamespace returns the command namespace.
 func NewNamespace(a *cli.App) *cobra.Command {
-	return cli.Group("namespace", "Separate the work of teams on a server",
+	return cli.Group("namespace", "Manage namespaces, which isolate teams on a shared server",
 		"  godwit namespace create ml --root /srv/ml --weight 2\n  godwit namespace ls",
 		newNamespaceCreate(a), newNamespaceLs(a),
 		session.NewClusterVerb(a, session.Verb[*pb.Namespace]{
@@ -27,7 +27,7 @@ func NewNamespace(a *cli.App) *cobra.Command {
 			Print:   printNamespace,
 		}),
 		newNamespaceSet(a),
-		session.NewClusterVerb(a, session.Removal("rm NAME", "Remove an empty namespace with its tokens and bindings; its files stay",
+		session.NewClusterVerb(a, session.Removal("rm NAME", "Remove an empty namespace and its tokens and bindings, keeping its files",
 			"  godwit namespace rm ml", &pb.DeleteNamespaceResponse{}, (*session.Session).DeleteNamespace)),
 	)
 }
@@ -46,12 +46,12 @@ var namespaceFlags = [][2]string{
 func addNamespaceFlags(cmd *cobra.Command) func(name string) (*pb.Namespace, error) {
 	fs := cmd.Flags()
 	n := &pb.Namespace{}
-	fs.StringArrayVar(&n.Roots, "root", nil, "absolute path of a `folder` for the namespace's files, within a --file-root of the server (repeatable)")
+	fs.StringArrayVar(&n.Roots, "root", nil, "`folder` the namespace may access; must be an absolute path within a server --file-root (repeatable)")
 	fs.StringArrayVar(&n.EgressAllow, "egress-allow", nil, "allow connections to this private network, in `CIDR` form (repeatable)")
-	fs.StringArrayVar(&n.Commands, "command", nil, "allow tasks to run the server's command of this `name` (repeatable)")
+	fs.StringArrayVar(&n.Commands, "command", nil, "allow tasks to run the configured command with this `name` (repeatable)")
 	fs.Int32Var(&n.Weight, "weight", 1, "share of slots and connections relative to other namespaces, a `number` from 1 to 1000")
-	fs.Int32Var(&n.MaxRunning, "max-running", 0, "`number` of transfers that may run at a time; further ones wait (0: no limit)")
-	fs.Int32Var(&n.MaxQueued, "max-queued", 0, "`number` of transfers that may wait; further ones are refused (0: no limit)")
+	fs.Int32Var(&n.MaxRunning, "max-running", 0, "maximum `number` of running transfers; additional transfers are queued (0 for no limit)")
+	fs.Int32Var(&n.MaxQueued, "max-queued", 0, "maximum `number` of queued transfers; additional transfers are rejected (0 for no limit)")
 	return func(name string) (*pb.Namespace, error) {
 		if n.GetWeight() < 1 {
 			return nil, cli.Usagef("--weight must be at least 1")
@@ -69,9 +69,9 @@ func newNamespaceCreate(a *cli.App) *cobra.Command {
 		Use:   "create NAME",
 		Short: "Create a namespace",
 		Args:  cli.Arguments(1, 1),
-		Long: `Create a namespace. It owns transfers, syncs, groups, tasks, warm sets and remotes, and
-cannot see those of others. Its transfers reach only its own roots, public addresses and
-its own private networks. Roots that do not exist are created.`,
+		Long: `Create a namespace. Each namespace has its own transfers, syncs, groups, tasks, warm sets and
+remotes, which other namespaces cannot see. Its transfers can access only its file roots, its
+allowed private networks and public addresses. Missing file roots are created.`,
 		Example: `  godwit namespace create ml --root /srv/ml
   godwit namespace create web --root /srv/web --egress-allow 10.2.0.0/16 --weight 2 --max-running 64`,
 	}
@@ -91,10 +91,10 @@ its own private networks. Roots that do not exist are created.`,
 func newNamespaceSet(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "set NAME",
-		Short: "Change a namespace",
+		Short: "Update a namespace",
 		Args:  cli.Arguments(1, 1),
-		Long: `Change a namespace. A repeatable flag replaces the whole list, and an empty value clears
-it. The namespace default has only a weight and limits.`,
+		Long: `Update a namespace. A repeatable flag replaces the whole list, and an empty value clears
+it. Only the weight and limits can be set for the default namespace.`,
 		Example: "  godwit namespace set ml --weight 3 --max-queued 100000\n  godwit namespace set ml --egress-allow ''",
 	}
 	settings := addNamespaceFlags(cmd)
@@ -106,7 +106,7 @@ it. The namespace default has only a weight and limits.`,
 			}
 		}
 		if len(fields) == 0 {
-			return cli.Usagef("there is nothing to change; see 'godwit namespace set --help'")
+			return cli.Usagef("nothing to change; see 'godwit namespace set --help'")
 		}
 		n, err := settings(args[0])
 		if err == nil {
@@ -123,7 +123,7 @@ func newNamespaceLs(a *cli.App) *cobra.Command {
 	return new(session.Target).ClusterCommand(a, &cobra.Command{
 		Use:     "ls",
 		Aliases: []string{"list"},
-		Short:   "List the namespaces that you may use",
+		Short:   "List the namespaces you can access",
 		Example: "  godwit namespace ls",
 		Args:    cli.Arguments(0, 0),
 	}, func(ctx context.Context, s *session.Session, _ []string) error {

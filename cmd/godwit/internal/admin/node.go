@@ -15,17 +15,17 @@ import (
 
 // NewNode makes the commands for the nodes of a cluster.
 func NewNode(a *cli.App) *cobra.Command {
-	return cli.Group("node", "List, inspect, drain and cordon the nodes of a cluster",
+	return cli.Group("node", "List, inspect, drain and cordon cluster nodes",
 		`  godwit node ls --server http://127.0.0.1:7480
   godwit node show n1
   godwit node drain n1 --server http://10.0.0.1:7480,http://10.0.0.2:7480
   godwit node uncordon n1`,
 		newNodeLs(a), newNodeHosts(a), newNodeDrain(a),
-		newNodeCommand(a, nodeVerb{"show", "Show the state of a node, since when, and why", (*session.Session).Node, func(a *cli.App, n *pb.Node) error {
+		newNodeCommand(a, nodeVerb{"show", "Show a node's state, and when and why it changed", (*session.Session).Node, func(a *cli.App, n *pb.Node) error {
 			return a.Print(n, func(w io.Writer) { nodeDetails(w, n, time.Now()) })
 		}}),
-		newNodeCommand(a, nodeVerb{"cordon", "Move all work off a node and assign it no more, without waiting", (*session.Session).Cordon, printNode}),
-		newNodeCommand(a, nodeVerb{"uncordon", "Let a cordoned or drained node take work again", (*session.Session).Uncordon, printNode}),
+		newNodeCommand(a, nodeVerb{"cordon", "Mark a node as unschedulable and move its jobs without waiting", (*session.Session).Cordon, printNode}),
+		newNodeCommand(a, nodeVerb{"uncordon", "Allow a cordoned or drained node to accept jobs again", (*session.Session).Uncordon, printNode}),
 	)
 }
 
@@ -33,7 +33,7 @@ func newNodeLs(a *cli.App) *cobra.Command {
 	return new(session.Target).ClusterCommand(a, &cobra.Command{
 		Use:     "ls",
 		Aliases: []string{"list"},
-		Short:   "List the nodes of the cluster and their load",
+		Short:   "List cluster nodes and their load",
 		Example: `  godwit node ls --server http://127.0.0.1:7480
   GODWIT_SERVER=http://10.0.0.1:7480,http://10.0.0.2:7480 godwit node ls -o json`,
 		Args: cli.Arguments(0, 0),

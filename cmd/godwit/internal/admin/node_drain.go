@@ -35,13 +35,13 @@ func newNodeDrain(a *cli.App) *cobra.Command {
 	d := &drainCommand{a: a}
 	cmd := &cobra.Command{
 		Use:   "drain NAME",
-		Short: "Move all work off a node, and wait until it is idle",
-		Long: `Move all shards and transfers of a node to the other nodes, and wait until it has none left. You can
-then stop the node without delaying any transfer. The node gets no work and reports that it is not
+		Short: "Move all jobs off a node and wait until it is idle",
+		Long: `Move all shards and transfers from a node to other nodes, and wait until none remain. You can
+then stop the node without delaying any transfer. The node accepts no jobs and reports itself as not
 ready until you run 'godwit node uncordon NAME'.
 
-The node first finishes the running work that cannot resume, such as a POST upload, a download
-without ranges or a script. This command names that work. Cancel it if you cannot wait.
+Anything that cannot be resumed, such as a POST upload, a download without range support or a
+script, is allowed to finish first. This command lists them so that you can cancel them if needed.
 
 If you interrupt this command, the drain continues.`,
 		Example: `  godwit node drain n1 --server http://10.0.0.2:7480,http://10.0.0.3:7480
@@ -53,7 +53,7 @@ If you interrupt this command, the drain continues.`,
 			return d.target.WithCluster(ctx, a, func(s *session.Session) error { return d.run(ctx, s, args[0]) })
 		},
 	}
-	cmd.Flags().Var(cli.TimeoutValue(&d.timeout), "timeout", "stop waiting after this time, such as 10m, with exit code 10; the drain continues")
+	cmd.Flags().Var(cli.TimeoutValue(&d.timeout), "timeout", "stop waiting and exit with code 10 after this long, such as 10m; the drain continues")
 	d.target.AddServers(cmd)
 	d.quiet.Add(cmd.Flags())
 	a.AddOutput(cmd)
@@ -88,7 +88,7 @@ func followDrain(ctx context.Context, c drainer, name string, out io.Writer) (dr
 	if err != nil {
 		return nil, false, err
 	}
-	fmt.Fprintf(out, "%s: draining, it has %s\n", cli.Printable(name), nodeLoad(before))
+	fmt.Fprintf(out, "%s: draining (%s)\n", cli.Printable(name), nodeLoad(before))
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -124,7 +124,7 @@ func printRemaining(ctx context.Context, c drainer, name string, out io.Writer) 
 		if len(work) > maxNamed {
 			named += fmt.Sprintf(" and %d more", len(work)-maxNamed)
 		}
-		fmt.Fprintf(out, "  waiting for work that cannot resume: %s\n", cli.Printable(named))
+		fmt.Fprintf(out, "  waiting for non-resumable jobs: %s\n", cli.Printable(named))
 	}
 }
 
@@ -136,5 +136,5 @@ func (d *drainCommand) printNextSteps(s *session.Session, name string, err error
 	command := func(verb string) string {
 		return cli.QuoteAll([]string{"godwit", "node", verb, name, "--server", strings.Join(s.Servers, ",")})
 	}
-	fmt.Fprintf(d.a.Stderr, "The drain continues. To wait for it: %s\n  To end it: %s\n", command("drain"), command("uncordon"))
+	fmt.Fprintf(d.a.Stderr, "The drain is still in progress. To wait for it: %s\n  To cancel it: %s\n", command("drain"), command("uncordon"))
 }

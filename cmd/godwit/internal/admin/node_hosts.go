@@ -19,13 +19,13 @@ import (
 func newNodeHosts(a *cli.App) *cobra.Command {
 	return new(session.Target).ClusterCommand(a, &cobra.Command{
 		Use:   "hosts",
-		Short: "List the servers and buckets in use, with their limits",
-		Long: `List the servers and buckets that the cluster uses. Connections and requests per second are
-shown as IN USE/ALLOWED, for all nodes together. REFUSALS counts those of the last minute, and
-WAITING the transfers and requests of each namespace.
+		Short: "List the servers and buckets in use and their limits",
+		Long: `List the servers and buckets that the cluster is using. Connections and requests per second are
+shown as IN USE/ALLOWED across all nodes. REFUSALS is the number of rejections in the last minute,
+and WAITING is the number of waiting transfers and requests per namespace.
 
-LIMITED BY names the setting that makes work wait. Change it under hosts in the configuration of
-'godwit serve'. Work and remotes with limits of their own have a line of their own.`,
+LIMITED BY shows the setting that causes the wait. Change it in the hosts section of the
+'godwit serve' configuration. Jobs and remotes that set their own limits are listed separately.`,
 		Example: "  godwit node hosts --server http://127.0.0.1:7480",
 		Args:    cli.Arguments(0, 0),
 	}, func(ctx context.Context, s *session.Session, _ []string) error {

@@ -49,7 +49,7 @@ func TestDrainSaysWhatIsLeft(t *testing.T) {
 		if err != nil || !begun || n.GetState() != pb.Node_DRAINING {
 			t.Errorf("%v, begun %v, %v", n, begun, err)
 		}
-		want := "n1: draining, it has 17 shards, 1 running, 0 queued\n" +
+		want := "n1: draining (17 shards, 1 running, 0 queued)\n" +
 			"n1: DRAINING, 12 shards, 1 running, 0 queued left\n" +
 			"n1: DRAINING, 2 shards, 1 running, 0 queued left\n"
 		if said.String() != want {
@@ -75,7 +75,7 @@ func (p *pinnedDrain) Node(ctx context.Context, name string) (*pb.Node, error) {
 func TestDrainNamesWhatItWaitsForAtItsTimeout(t *testing.T) {
 	for transfers, want := range map[int]string{
 		0:            "0 queued left\n",
-		1:            "  waiting for work that cannot resume: transfer p\n",
+		1:            "  waiting for non-resumable jobs: transfer p\n",
 		maxNamed + 2: ", transfer p and 2 more\n",
 	} {
 		synctest.Test(t, func(t *testing.T) {

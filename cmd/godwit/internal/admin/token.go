@@ -15,24 +15,24 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-const rolesHelp = `Roles in one namespace:
+const rolesHelp = `Namespace roles:
 
-  viewer    sees the status, but no content
-  writer    also creates, changes and removes, and reads content
-  admin     also manages the tokens and remotes of the namespace
+  viewer    can view status, but not file contents
+  writer    can also create, update, remove, and read file contents
+  admin     can also manage the namespace's tokens and remotes
 
-Roles for the cluster:
+Cluster roles:
 
-  monitor   reads metrics and the status of nodes
-  operator  also drains nodes; sees, pauses and cancels in all namespaces; no content`
+  monitor   can read metrics and node status
+  operator  can also drain nodes, and view, pause and cancel in all namespaces; no file contents`
 
 // wholeCluster is shown in place of the namespace of a role for the cluster.
 const wholeCluster = "(cluster)"
 
-var errNoRole = cli.Usagef("--role is missing; choose viewer, writer, admin, monitor or operator")
+var errNoRole = cli.Usagef("--role is required; choose viewer, writer, admin, monitor or operator")
 
 func addRole(cmd *cobra.Command) *string {
-	return cmd.Flags().String("role", "", "the `role`: viewer, writer or admin in the namespace; monitor or operator for the cluster")
+	return cmd.Flags().String("role", "", "`role` to grant: viewer, writer or admin for a namespace; monitor or operator for the cluster")
 }
 
 // NewToken returns the command token.
@@ -42,7 +42,7 @@ func NewToken(a *cli.App) *cobra.Command {
 		newTokenCreate(a), newTokenLs(a),
 		session.NewClusterVerb(a, session.Verb[string]{
 			Use:     "revoke NAME",
-			Short:   "Revoke a token; all nodes refuse it within 10 seconds",
+			Short:   "Revoke a token; takes effect on all nodes within 10 seconds",
 			Example: "  godwit token revoke ci -n ml",
 			Do: func(s *session.Session, ctx context.Context, name string) (string, error) {
 				return name, s.RevokeToken(ctx, name)
@@ -67,7 +67,7 @@ shown again.
 	}
 	role := addRole(cmd)
 	var expires cli.Duration
-	cmd.Flags().Var(&expires, "expires", "how long the token is valid, such as 12h or 90d (default: until it is revoked)")
+	cmd.Flags().Var(&expires, "expires", "token lifetime, such as 12h or 90d (default: valid until revoked)")
 	return new(session.Target).ClusterCommand(a, cmd, func(ctx context.Context, s *session.Session, args []string) error {
 		if *role == "" {
 			return errNoRole

@@ -1,4 +1,4 @@
-// Package apitest has a fake of the transfer API for tests.
+// Package apitest provides a fake transfer API for tests.
 package apitest
 
 import (

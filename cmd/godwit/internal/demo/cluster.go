@@ -88,7 +88,7 @@ func (p *demoRun) launch(ctx context.Context, name, join string) error {
 		err = cmd.Start()
 	}
 	if err != nil {
-		return errorf("node %s cannot be started: %v", name, err)
+		return errorf("failed to start node %s: %v", name, err)
 	}
 	p.cluster = append(p.cluster, n)
 	address, _ := bufio.NewReader(out).ReadString('\n') // empty if the node has ended
@@ -119,7 +119,7 @@ func (n *process) kill() {
 // waitUntilBalanced waits until the nodes report the same distribution of shards twice in a row.
 // From then on, no shard moves without a reason.
 func (p *demoRun) waitUntilBalanced(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, errorf("the nodes did not form a cluster within %s", startTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, errorf("nodes failed to form a cluster within %s", startTimeout))
 	defer cancel()
 	for before, now := "", ""; now == "" || now != before; {
 		select {

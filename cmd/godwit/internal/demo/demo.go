@@ -1,4 +1,4 @@
-// Package demo shows downloads that survive a kill -9 of their node.
+// Package demo implements the demo command, which kills a node mid-download to show that its transfers resume.
 package demo
 
 import (
@@ -60,20 +60,20 @@ func New(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Watch downloads survive a kill -9",
-		Long: `Start several nodes and kill one of them while they download. The other nodes take over its
-downloads and resume them. The demo takes about ten seconds.
+		Long: `Start several nodes and kill one of them mid-download. The other nodes take over its downloads and
+resume them. The demo takes about ten seconds.
 
-Each node is a process of its own and downloads from a server inside this command. The node with the
-most downloads gets kill -9 halfway. Afterwards every file is compared with its source, and the bytes
-that were downloaded twice are counted. The downloads form a completion group, which calls a webhook
-once when all have ended. Meanwhile the nodes sync a folder, which is compared too.
+Each node is a separate process that downloads from a built-in test server. Halfway through, the node
+with the most downloads is killed with kill -9. The demo then verifies every file and counts the bytes
+that were downloaded twice. The downloads belong to a completion group, which calls a webhook once
+when they all finish. The nodes also sync a folder, which is verified too.
 
-With --ui you can watch in a browser. The demo then takes under a minute, and the remaining nodes run
-until you press Ctrl-C. With --nodes 1 the killed node is restarted on the same data folder and
+Use --ui to watch in a browser. The demo then takes under a minute, and the remaining nodes run
+until you press Ctrl-C. With --nodes 1, the killed node is restarted with the same data folder and
 resumes its downloads.
 
-The demo uses only 127.0.0.1 and a temporary folder, which it removes. The exit code is 0 only if all
-checks pass.`,
+The demo uses only 127.0.0.1 and a temporary folder, which is removed on exit. The exit code is 0 only
+if all checks pass.`,
 		Example: `  godwit demo
   godwit demo --nodes 5 --transfers 8 --size 256MiB
   godwit demo --ui
@@ -83,11 +83,11 @@ checks pass.`,
 	}
 	fs := cmd.Flags()
 	d.size = 64 * mebibyte
-	fs.IntVar(&d.nodes, "nodes", 3, "number of nodes; with 1 the killed node is restarted")
+	fs.IntVar(&d.nodes, "nodes", 3, "number of nodes; if 1, the killed node is restarted")
 	fs.IntVar(&d.transfers, "transfers", 4, "number of concurrent downloads")
 	fs.Var((*cli.Bytes)(&d.size), "size", "size of each file")
 	fs.BoolVar(&d.noProgress, "no-progress", false, "do not show progress")
-	fs.BoolVar(&d.ui, "ui", false, "open the web page of a node, and keep running until Ctrl-C")
+	fs.BoolVar(&d.ui, "ui", false, "open the web UI and keep running until Ctrl-C")
 	a.AddOutput(cmd)
 	return cmd
 }
@@ -109,13 +109,13 @@ func (d *command) connections() int32 {
 func (d *command) validate() error {
 	switch {
 	case d.nodes < 1 || d.nodes > maxNodes:
-		return cli.Usagef("--nodes: use 1 to %d", maxNodes)
+		return cli.Usagef("--nodes must be between 1 and %d", maxNodes)
 	case d.transfers < 1 || d.transfers > maxTransfers:
-		return cli.Usagef("--transfers: use 1 to %d", maxTransfers)
+		return cli.Usagef("--transfers must be between 1 and %d", maxTransfers)
 	case d.ui && d.nodes == 1:
-		return cli.Usagef("--ui needs --nodes 2 or more: a surviving node must serve the page")
+		return cli.Usagef("--ui requires at least 2 nodes: a surviving node must serve the web UI")
 	case d.size < minSize:
-		return cli.Usagef("--size: use at least %s, so that the downloads are still running at the kill", cli.Bytes(minSize))
+		return cli.Usagef("--size must be at least %s so that downloads are still running when the node is killed", cli.Bytes(minSize))
 	}
 	return nil
 }
@@ -132,7 +132,7 @@ func (d *command) run(ctx context.Context) error {
 	if d.ui && d.pace == defaultPace {
 		d.pace = pagePace
 	}
-	ctx, stop := context.WithTimeoutCause(ctx, timeout, errorf("the demo did not finish in time"))
+	ctx, stop := context.WithTimeoutCause(ctx, timeout, errorf("demo timed out"))
 	defer stop()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -158,7 +158,7 @@ func (d *command) run(ctx context.Context) error {
 		return err
 	}
 	if !report.OK {
-		return errorf("some checks of the demo failed")
+		return errorf("some demo checks failed")
 	}
 	return nil
 }
@@ -180,7 +180,7 @@ func (p *demoRun) open() (err error) {
 		err = os.WriteFile(p.path("secrets.key"), randomBytes(32), 0o600)
 	}
 	if err != nil {
-		return errorf("the demo's temporary folder cannot be created: %v", err)
+		return errorf("failed to create temporary folder: %v", err)
 	}
 	for n := 1; n <= p.transfers; n++ {
 		p.downloads = append(p.downloads, &download{servedFile: newServedFile(fmt.Sprintf("file-%d.bin", n), p.size, p.pace)})
@@ -202,7 +202,7 @@ func (p *demoRun) close() {
 	}
 	if p.folder != "" {
 		if err := os.RemoveAll(p.folder); err != nil {
-			fmt.Fprintf(p.a.Stderr, "The temporary folder cannot be removed: %v\n", err)
+			fmt.Fprintf(p.a.Stderr, "Failed to remove temporary folder: %v\n", err)
 		}
 	}
 }

@@ -62,7 +62,7 @@ func (p *demoRun) execute(ctx context.Context) error {
 	if err := p.start(ctx); err != nil {
 		return err
 	}
-	p.notef("Nodes: %s.\nTo download: %s of %s. To sync: a folder of %d files.",
+	p.notef("Nodes: %s.\nDownloading %s of %s and syncing a folder of %d files.",
 		p.nodeTitles(), cli.Counted(p.transfers, "file", "files"), cli.HumanBytes(p.size), folderFiles)
 	if err := p.startSync(ctx); err != nil {
 		return err
@@ -79,7 +79,7 @@ func (p *demoRun) execute(ctx context.Context) error {
 		if err := p.start(ctx); err != nil {
 			return err
 		}
-		p.notef("Restarted: %s, on the same data folder.", p.nodeTitles())
+		p.notef("Restarted %s with the same data folder.", p.nodeTitles())
 	}
 	if err := p.follow(ctx, func() bool { return false }); err != nil {
 		return err
@@ -138,7 +138,7 @@ func (p *demoRun) follow(ctx context.Context, enough func() bool) error {
 			return err
 		}
 		if d := p.downloads[slices.Index(ids, t.GetId())]; d.update(t) {
-			p.notef("%s: %s resumes the download.", d.name, t.GetOwner().GetNode())
+			p.notef("%s: download resumed on %s.", d.name, t.GetOwner().GetNode())
 		}
 		p.display.Show(t)
 		if enough() {
@@ -188,7 +188,7 @@ func (p *demoRun) kill() {
 	for _, d := range has[p.killed] {
 		d.orphaned = true
 	}
-	p.notef("kill -9 %d: %s is dead. It had %s; %d%% of all bytes had arrived.",
+	p.notef("kill -9 %d: killed %s with %s running, at %d%% overall progress.",
 		busiest.cmd.Process.Pid, p.killed, cli.Counted(len(has[p.killed]), "download", "downloads"), p.percent)
 }
 

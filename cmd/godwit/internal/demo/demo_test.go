@@ -50,7 +50,7 @@ func TestDemoInterrupted(t *testing.T) {
 		nodes int
 		word  string
 		pids  int
-	}{{1, "Restarted", 2}, {3, "To download", 3}, {3, "resumes the download", 3}} {
+	}{{1, "Restarted", 2}, {3, "Downloading", 3}, {3, "download resumed on", 3}} {
 		t.Run(fmt.Sprintf("%d nodes, %s", test.nodes, test.word), func(t *testing.T) {
 			temporary := t.TempDir()
 			t.Setenv("TMPDIR", temporary)
@@ -72,7 +72,7 @@ func TestDemoNodeThatEnds(t *testing.T) {
 	speedtest.Slow(t)
 	temporary := t.TempDir()
 	t.Setenv("TMPDIR", temporary)
-	log := &logTrigger{word: "To download", action: func(text string) {
+	log := &logTrigger{word: "Downloading", action: func(text string) {
 		if process, err := os.FindProcess(pidsIn(text)[1]); err == nil {
 			_ = process.Signal(syscall.SIGTERM)
 		}
@@ -92,7 +92,7 @@ func TestDemoPage(t *testing.T) {
 	ctx, enough := context.WithCancel(t.Context())
 	defer enough()
 	var page string
-	log := &logTrigger{word: "The page is available", action: func(text string) {
+	log := &logTrigger{word: "Press Ctrl-C to stop the web UI", action: func(text string) {
 		defer enough()
 		address := regexp.MustCompile(`http://\S+/ui/`).FindString(text)
 		answer, err := http.Get(address) //nolint:noctx // it is on this machine

@@ -39,7 +39,7 @@ func (p *demoRun) startSync(ctx context.Context) error {
 			err = os.WriteFile(name, randomBytes(folderFileSize), 0o600)
 		}
 		if err != nil {
-			return errorf("the demo's folder cannot be filled: %v", err)
+			return errorf("failed to create demo files: %v", err)
 		}
 	}
 	_, err := p.api.CreateSync(ctx, &pb.CreateSyncRequest{

@@ -97,7 +97,7 @@ type origin struct {
 func startOrigin(files []*download, corrupt bool) (*origin, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
-		return nil, errorf("no port for the demo's server: %v", err)
+		return nil, errorf("failed to start demo server: %v", err)
 	}
 	s := &origin{
 		url:    "http://" + l.Addr().String(),

@@ -36,7 +36,7 @@ func (p *demoRun) openPage(ctx context.Context) {
 // keepPage keeps the web page until the user interrupts the command.
 func (p *demoRun) keepPage(ctx context.Context) {
 	if p.ui {
-		p.notef("The demo has finished, and the group has called its webhook. The page is available until you press Ctrl-C.")
+		p.notef("The demo finished and the completion group called its webhook. Press Ctrl-C to stop the web UI.")
 		<-ctx.Done()
 	}
 }

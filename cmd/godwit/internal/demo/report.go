@@ -75,16 +75,16 @@ func (p *demoRun) report() outcome {
 			epochs = max(2, t.Epochs)
 			r.TakeoverSeconds = max(r.TakeoverSeconds, float64(d.resumed.Sub(p.killedAt).Milliseconds())/1000)
 		}
-		expect(t.Status == "COMPLETED", "%s: the download ended as %s %s", d.name, t.Status, progress.Reason(d.last))
-		expect(t.SHA256Match, "%s: the SHA-256 differs from that of the source", d.name)
-		expect(t.Restarts == 0, "%s: the download restarted at byte 0", d.name)
-		expect(t.RefetchedBytes <= maxRefetch, "%s: %s were fetched twice; the limit is %s", d.name, cli.HumanBytes(t.RefetchedBytes), cli.HumanBytes(maxRefetch))
-		expect(t.Epochs == epochs, "%s: the download had %s", d.name, cli.Counted(t.Epochs, "owner", "owners"))
+		expect(t.Status == "COMPLETED", "%s: download finished with status %s %s", d.name, t.Status, progress.Reason(d.last))
+		expect(t.SHA256Match, "%s: SHA-256 does not match the source", d.name)
+		expect(t.Restarts == 0, "%s: download restarted from the beginning", d.name)
+		expect(t.RefetchedBytes <= maxRefetch, "%s: %s fetched twice; the limit is %s", d.name, cli.HumanBytes(t.RefetchedBytes), cli.HumanBytes(maxRefetch))
+		expect(t.Epochs == epochs, "%s: download had %s", d.name, cli.Counted(t.Epochs, "owner", "owners"))
 	}
-	expect(interrupted, "no transfer was interrupted by the kill")
-	expect(p.group.GetStatus() == pb.CompletionGroup_DONE, "the completion group ended as %s", p.group.GetStatus())
-	expect(r.TaskRuns == 1, "the group's task ran %s", cli.Counted(r.TaskRuns, "time", "times"))
-	expect(r.Sync.Status == "COMPLETED" && r.Sync.EqualFiles == folderFiles, "the sync ended as %s with %d of %d files", r.Sync.Status, r.Sync.EqualFiles, folderFiles)
+	expect(interrupted, "killing the node did not interrupt any transfer")
+	expect(p.group.GetStatus() == pb.CompletionGroup_DONE, "completion group finished with status %s", p.group.GetStatus())
+	expect(r.TaskRuns == 1, "completion group task ran %s", cli.Counted(r.TaskRuns, "time", "times"))
+	expect(r.Sync.Status == "COMPLETED" && r.Sync.EqualFiles == folderFiles, "sync finished with status %s and %d of %d matching files", r.Sync.Status, r.Sync.EqualFiles, folderFiles)
 	r.OK = len(r.Problems) == 0
 	return r
 }
@@ -146,11 +146,11 @@ func (p *demoRun) write(w io.Writer, r outcome, colored bool) {
 	if !r.OK {
 		return
 	}
-	fmt.Fprintf(w, `%s was killed with kill -9 when %d%% of all bytes had arrived.
-Its %s resumed %.1f s later, from the data already stored:
+	fmt.Fprintf(w, `%s was killed with kill -9 at %d%% overall progress.
+Its %s resumed %.1f s later from the data already saved:
 %s of %s had to be fetched twice (%.1f%%).
-When all downloads had ended, their group called a signed webhook once.
-Meanwhile a folder of %d files was synced.
+When all downloads finished, the completion group called a signed webhook once.
+A folder of %d files was synced at the same time.
 `, p.killed, p.percent, cli.Counted(orphans, "download", "downloads"), r.TakeoverSeconds,
 		cli.HumanBytes(refetched), cli.HumanBytes(all), 100*float64(refetched)/float64(all), r.Sync.Files)
 	fmt.Fprintln(w, paint(cli.Green, "All files are identical to their sources."))

@@ -48,23 +48,23 @@ func TestDemoPromises(t *testing.T) {
 			d.owners = []string{"n2", "n3"}
 			d.last.AttemptHistory = []*pb.Attempt{{Node: "n2", EndReason: new("balanced")}, {Node: "n3"}}
 		},
-		"the sync ended as COMPLETED with 99 of 100 files":               func(p *demoRun, _, _ *download) { p.synced.EqualFiles-- },
-		"file-1.bin: the download ended as FAILED":                       func(_ *demoRun, d, _ *download) { d.last.Status = pb.Transfer_FAILED },
-		"file-1.bin: the download restarted at byte 0":                   func(_ *demoRun, d, _ *download) { d.last.Progress = &pb.Progress{Restarts: 1} },
-		"file-1.bin: 19.0 MiB were fetched twice; the limit is 18.0 MiB": func(_ *demoRun, d, _ *download) { d.sent.Add(17 * mebibyte) },
-		"file-1.bin: the download had 1 owner":                           func(_ *demoRun, d, _ *download) { d.owners = d.owners[:1] },
-		"no transfer was interrupted":                                    func(_ *demoRun, d, _ *download) { d.orphaned = false },
-		"file-2.bin: 3.0 MiB were fetched twice; the limit is 2.0 MiB":   func(_ *demoRun, _, d *download) { d.sent.Add(3 * mebibyte) },
-		"file-2.bin: the download had 2 owners":                          func(_ *demoRun, _, d *download) { d.owners = []string{"n2", "n3"} },
-		"the group's task ran 0 times":                                   func(p *demoRun, _, _ *download) { p.server.runs.Clear() },
-		"the group's task ran 2 times":                                   func(p *demoRun, _, _ *download) { p.server.runs.Store("t2", true) },
-		"the completion group ended as FAILED":                           func(p *demoRun, _, _ *download) { p.group.Status = pb.CompletionGroup_FAILED },
+		"sync finished with status COMPLETED and 99 of 100 matching files": func(p *demoRun, _, _ *download) { p.synced.EqualFiles-- },
+		"file-1.bin: download finished with status FAILED":                 func(_ *demoRun, d, _ *download) { d.last.Status = pb.Transfer_FAILED },
+		"file-1.bin: download restarted from the beginning":                func(_ *demoRun, d, _ *download) { d.last.Progress = &pb.Progress{Restarts: 1} },
+		"file-1.bin: 19.0 MiB fetched twice; the limit is 18.0 MiB":        func(_ *demoRun, d, _ *download) { d.sent.Add(17 * mebibyte) },
+		"file-1.bin: download had 1 owner":                                 func(_ *demoRun, d, _ *download) { d.owners = d.owners[:1] },
+		"did not interrupt any transfer":                                   func(_ *demoRun, d, _ *download) { d.orphaned = false },
+		"file-2.bin: 3.0 MiB fetched twice; the limit is 2.0 MiB":          func(_ *demoRun, _, d *download) { d.sent.Add(3 * mebibyte) },
+		"file-2.bin: download had 2 owners":                                func(_ *demoRun, _, d *download) { d.owners = []string{"n2", "n3"} },
+		"completion group task ran 0 times":                                func(p *demoRun, _, _ *download) { p.server.runs.Clear() },
+		"completion group task ran 2 times":                                func(p *demoRun, _, _ *download) { p.server.runs.Store("t2", true) },
+		"completion group finished with status FAILED":                     func(p *demoRun, _, _ *download) { p.group.Status = pb.CompletionGroup_FAILED },
 	} {
 		p := finishedDemo(t)
 		change(p, p.downloads[0], p.downloads[1])
 		// There are no files, so each completed download also has a wrong checksum.
 		r := p.report()
-		problems := slices.DeleteFunc(r.Problems, func(s string) bool { return strings.HasSuffix(s, "the SHA-256 differs from that of the source") })
+		problems := slices.DeleteFunc(r.Problems, func(s string) bool { return strings.HasSuffix(s, "SHA-256 does not match the source") })
 		if (want == "" && len(problems) > 0) || !strings.Contains(strings.Join(problems, "\n"), want) || r.OK {
 			t.Errorf("want %q, got %q", want, problems)
 		}
@@ -79,7 +79,7 @@ func TestDemoReport(t *testing.T) {
 	}
 	var failed, text bytes.Buffer
 	p.write(&failed, r, true)
-	if !strings.Contains(failed.String(), cli.Red("Wrong: file-1.bin: the SHA-256 differs from that of the source")) || strings.Contains(failed.String(), "resumed") {
+	if !strings.Contains(failed.String(), cli.Red("Wrong: file-1.bin: SHA-256 does not match the source")) || strings.Contains(failed.String(), "resumed") {
 		t.Errorf("got %s", failed.String())
 	}
 	r.OK = true
@@ -98,11 +98,11 @@ FILE        STATUS     SIZE      SHA-256  NODES        FETCHED TWICE
 file-1.bin  completed  64.0 MiB  equal    n1, then n3  2.0 MiB
 file-2.bin  completed  64.0 MiB  equal    n2           0 B
 
-n1 was killed with kill -9 when 43% of all bytes had arrived.
-Its 1 download resumed 1.2 s later, from the data already stored:
+n1 was killed with kill -9 at 43% overall progress.
+Its 1 download resumed 1.2 s later from the data already saved:
 2.0 MiB of 128.0 MiB had to be fetched twice (1.6%).
-When all downloads had ended, their group called a signed webhook once.
-Meanwhile a folder of 100 files was synced.
+When all downloads finished, the completion group called a signed webhook once.
+A folder of 100 files was synced at the same time.
 All files are identical to their sources.
 `
 	if text.String() != want {

@@ -1,3 +1,3 @@
-// Package remotes has the command remote, which stores the addresses and credentials of servers under names,
-// and imports them from the configuration of rclone.
+// Package remotes implements the remote command, which manages named server addresses and credentials
+// and imports them from an rclone configuration.
 package remotes

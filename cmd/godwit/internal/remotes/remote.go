@@ -16,7 +16,7 @@ import (
 
 // NewRemote returns the command remote.
 func NewRemote(a *cli.App) *cobra.Command {
-	return cli.Group("remote", "Manage named places and their credentials",
+	return cli.Group("remote", "Manage named locations and their credentials",
 		`  godwit remote create lake s3://data/ml/ --endpoint https://s3.example --secret-file lake.key
   godwit get lake:2026/a.bin
   godwit remote import ~/.config/rclone/rclone.conf`,
@@ -32,12 +32,12 @@ func NewRemote(a *cli.App) *cobra.Command {
 	)
 }
 
-const secretHelp = `The file of --secret-file has one of these:
+const secretHelp = `The --secret-file file must contain one of the following:
 
   S3                       KEY_ID:SECRET, or KEY_ID:SECRET:SESSION_TOKEN
   Azure                    a connection string or a SAS URL; with --user ACCOUNT also a
-                           key, a SAS token, or the JSON of a service principal
-  Google Cloud Storage     the JSON key of a service account
+                           key, a SAS token, or service principal JSON
+  Google Cloud Storage     a service account JSON key
   SFTP, FTP, HTTP, WebDAV  USER:PASSWORD, or only the password if the user is known
   SFTP                     a private key without a passphrase
   HTTP, WebDAV             Bearer TOKEN`
@@ -47,10 +47,10 @@ func newRemoteCreate(a *cli.App) *cobra.Command {
 	cmd := new(session.Target).Command(a, &cobra.Command{
 		Use:   "create NAME URL",
 		Short: "Create a remote",
-		Long: `Create a remote: a name for the folder at URL, with the credentials that reach it.
-Other commands then take NAME:PATH as a source or a destination. With --server the
-service keeps the remote, otherwise the data folder does. The secret is stored
-encrypted and is never shown.
+		Long: `Create a remote, which stores a folder URL and its credentials under a name. You can then
+use NAME:PATH as a source or destination in other commands. The remote is stored on the
+server with --server, and in the data folder otherwise. The secret is encrypted and is
+never displayed.
 
 ` + secretHelp,
 		Example: `  godwit remote create lake s3://data/ml/ --endpoint https://s3.example --secret-file lake.key
@@ -76,9 +76,9 @@ func newRemoteSet(a *cli.App) *cobra.Command {
 	var f remoteFlags
 	cmd := new(session.Target).Command(a, &cobra.Command{
 		Use:   "set NAME",
-		Short: "Change a remote",
-		Long: `Change a remote. Running transfers use a new secret within seconds, on all nodes.
-A change of the server, its host key or its CA certificates needs the secret again.
+		Short: "Update a remote",
+		Long: `Update a remote. Running transfers on all nodes pick up a new secret within seconds.
+To change the server, host key or CA certificates, you must provide the secret again.
 An empty value removes a setting, and 0 removes a limit.
 
 ` + secretHelp,
@@ -95,11 +95,11 @@ An empty value removes a setting, and 0 removes a limit.
 		}
 		fields := f.changedFields(wanted)
 		if len(fields) == 0 {
-			return cli.Usagef("there is nothing to change; see 'godwit remote set --help'")
+			return cli.Usagef("nothing to change; see 'godwit remote set --help'")
 		}
 		changed, err := s.UpdateRemote(ctx, wanted, fields...)
 		if err != nil && cli.Describe(err).GetField() == "secret" && f.secretFile == "" {
-			return cli.WithAdvice(err, "Repeat the command with --secret-file FILE.")
+			return cli.WithAdvice(err, "Run the command again with --secret-file FILE.")
 		}
 		if err != nil {
 			return err
@@ -140,11 +140,11 @@ func newRemoteLs(a *cli.App) *cobra.Command {
 
 func newRemoteRm(a *cli.App) *cobra.Command {
 	var force bool
-	cmd := session.NewVerb(a, session.Removal("rm NAME", "Remove a remote; its files stay", "  godwit remote rm lake", &pb.DeleteRemoteResponse{},
+	cmd := session.NewVerb(a, session.Removal("rm NAME", "Remove a remote without deleting its files", "  godwit remote rm lake", &pb.DeleteRemoteResponse{},
 		func(s *session.Session, ctx context.Context, name string) error {
 			return s.DeleteRemote(ctx, name, force)
 		}))
-	cmd.Flags().BoolVar(&force, "force", false, "remove the remote even if syncs, warm sets or unfinished transfers use it, which then fail")
+	cmd.Flags().BoolVar(&force, "force", false, "remove the remote even if it is in use; syncs, warm sets and transfers that use it will fail")
 	return cmd
 }
 

@@ -51,20 +51,20 @@ var remoteFlagFields = map[string]string{
 func (f *remoteFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	f.set = fs
-	fs.StringVar(&f.secretFile, "secret-file", "", "`file` with the credentials; - for standard input")
+	fs.StringVar(&f.secretFile, "secret-file", "", "read credentials from this `file`; - for standard input")
 	fs.BoolVar(&f.readOnly, "read-only", false, "never write to the remote")
-	fs.Var(&f.limits.Connections, "host-connections", "maximum number of connections of all work with the remote; 0 for no limit of its own")
-	fs.Var(&f.limits.RequestRate, "request-rate", "maximum number of requests per second of all work with the remote; 0 for no limit of its own")
-	fs.StringVar(&f.endpoint, "endpoint", "", "`URL` of the object store (default: from the AWS settings, or the provider's)")
+	fs.Var(&f.limits.Connections, "host-connections", "maximum number of connections to the remote across all jobs; 0 for no per-remote limit")
+	fs.Var(&f.limits.RequestRate, "request-rate", "maximum requests per second to the remote across all jobs; 0 for no per-remote limit")
+	fs.StringVar(&f.endpoint, "endpoint", "", "object store endpoint `URL` (default: from the AWS settings, or the provider default)")
 	fs.StringVar(&f.region, "region", "", "`region` of the S3 server (default: automatic)")
-	fs.StringVar(&f.profile, "profile", "", "use this AWS `profile` instead of a secret; not with --server")
+	fs.StringVar(&f.profile, "profile", "", "use this AWS `profile` instead of a secret; cannot be used with --server")
 	cli.AddWord(cmd, &f.addressing, "addressing", "", "S3 addressing style: bucket in the path or in the host name", "auto", "path", "virtual")
-	fs.BoolVar(&f.unsigned, "no-sign-request", false, "send no credentials to the object store")
+	fs.BoolVar(&f.unsigned, "no-sign-request", false, "access the object store anonymously")
 	cli.AddWord(cmd, &f.payer, "request-payer", "", "who pays for requests to a bucket", "requester", "owner")
-	fs.StringVar(&f.user, "user", "", "`name` of the user, storage account or project (default: from the URL or the secret file)")
+	fs.StringVar(&f.user, "user", "", "user, storage account or project `name` (default: from the URL or the secret file)")
 	fs.StringVar(&f.hostKey, "host-key", "", "expected `fingerprint` of the SFTP host key, SHA256:… (default: from known_hosts)")
-	cli.AddWord(cmd, &f.sftpMode, "sftp-mode", "", "whether the SFTP server keeps a file that has been read", place.SFTPModeWords...)
-	fs.StringVar(&f.caFile, "cacert", "", "trust the CA certificates in this PEM `file`, in addition to the system's")
+	cli.AddWord(cmd, &f.sftpMode, "sftp-mode", "", "whether the SFTP server keeps or deletes files after they are read", place.SFTPModeWords...)
+	fs.StringVar(&f.caFile, "cacert", "", "also trust the CA certificates in this PEM `file`")
 }
 
 // remote returns the remote that the command line describes. The name comes from current, as do the
@@ -126,7 +126,7 @@ func (f *remoteFlags) changedFields(r *pb.Remote) (fields []string) {
 func setURL(r *pb.Remote, at string) error {
 	url, userinfo := place.CutLogin(address.Complete(at))
 	if _, _, short := remote.Cut(url); short {
-		return cli.Usagef("a remote is created from a URL or a local path, not from another remote; write ./ before a path with a colon")
+		return cli.Usagef("expected a URL or local path, not another remote; prefix the path with ./ if it contains a colon")
 	}
 	if !strings.Contains(url, "://") {
 		path, err := abspath.Of(url)
@@ -157,7 +157,7 @@ func readSettingFile(flag, name string, stdin io.Reader) (string, error) {
 func parseSecret(text string, scheme place.Scheme, user string) (string, *pb.RemoteSecret, error) {
 	if scheme.HasProvider() { // the node checks the form
 		if text = strings.TrimSpace(text); text == "" {
-			return "", nil, cli.Usagef("--secret-file: the file is empty")
+			return "", nil, cli.Usagef("--secret-file: file is empty")
 		}
 		return user, &pb.RemoteSecret{Credentials: text}, nil
 	}
@@ -175,12 +175,12 @@ func parseSecret(text string, scheme place.Scheme, user string) (string, *pb.Rem
 	token, isToken := strings.CutPrefix(line, "Bearer ")
 	switch {
 	case len(lines) > 1 && scheme.HasBuckets():
-		return "", nil, cli.Usagef("--secret-file: the file must have one line with KEY_ID:SECRET, " +
-			`or one key below the headings "Access key ID" and "Secret access key"`)
+		return "", nil, cli.Usagef("--secret-file: expected a single KEY_ID:SECRET line, " +
+			`or a single key under the columns "Access key ID" and "Secret access key"`)
 	case len(lines) != 1:
-		return "", nil, cli.Usagef("--secret-file: the file must have one line, or a private key")
+		return "", nil, cli.Usagef("--secret-file: expected a single line or a private key")
 	case scheme.HasBuckets() && !hasColon:
-		return "", nil, cli.Usagef("--secret-file: for S3 the file has KEY_ID:SECRET")
+		return "", nil, cli.Usagef("--secret-file: expected KEY_ID:SECRET for S3")
 	case scheme.HasBuckets():
 		key, session, _ := strings.Cut(strings.TrimSpace(after), ":")
 		return user, &pb.RemoteSecret{

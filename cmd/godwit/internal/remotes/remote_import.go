@@ -28,11 +28,11 @@ func newRemoteImport(a *cli.App) *cobra.Command {
 	return new(session.Target).Command(a, &cobra.Command{
 		Use:   "import RCLONE.CONF",
 		Short: "Import remotes from an rclone configuration",
-		Long: `Create a remote for each section of an rclone configuration whose type godwit
-supports, and for each alias. The output says which sections and options were left
-out, and why. Existing remotes are not changed. The file - is standard input.
+		Long: `Create a remote for each supported section and each alias in an rclone configuration.
+Skipped sections and options are listed with the reason. Existing remotes are not
+changed. Use - to read from standard input.
 
-The exit code is 7 if the node has refused a remote.`,
+The exit code is 7 if the node rejects any remote.`,
 		Example: `  godwit remote import ~/.config/rclone/rclone.conf
   rclone config show | godwit remote import -`,
 		Args: cli.Arguments(1, 1),
@@ -89,9 +89,9 @@ func createRemotes(ctx context.Context, a *cli.App, s *session.Session, found []
 	if err == nil && failed > 0 {
 		return cli.WithAdvice(&cli.Error{
 			Code:    cli.CodeSomeFailed,
-			Message: fmt.Sprintf("%d of %s could not be created", failed, cli.Counted(len(found), "remote", "remotes")),
+			Message: fmt.Sprintf("failed to create %d of %s", failed, cli.Counted(len(found), "remote", "remotes")),
 		},
-			"Correct the causes in the notes, and run the command again.")
+			"Fix the problems listed in the notes and run the command again.")
 	}
 	return err
 }

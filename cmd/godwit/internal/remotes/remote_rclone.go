@@ -44,7 +44,7 @@ type rcloneConfig struct {
 // notes nor errors contain a secret.
 func parseRclone(text string, readFile fileReader) ([]importedRemote, error) {
 	if strings.Contains(text, "RCLONE_ENCRYPT_V") {
-		return nil, cli.Usagef("the configuration is encrypted; use: rclone config show | godwit remote import -")
+		return nil, cli.Usagef("rclone configuration is encrypted; use: rclone config show | godwit remote import -")
 	}
 	c := rcloneConfig{sections: map[string]map[string]string{}, readFile: readFile}
 	var all []importedRemote
@@ -64,7 +64,7 @@ func parseRclone(text string, readFile fileReader) ([]importedRemote, error) {
 		case isOption && options != nil:
 			options[strings.TrimSpace(key)] = unquote(strings.TrimSpace(value))
 		default:
-			return nil, cli.Usagef("line %d is neither [NAME] nor an option of a section; is this the configuration of rclone?", i+1)
+			return nil, cli.Usagef("line %d: expected [NAME] or an option within a section; is this an rclone configuration file?", i+1)
 		}
 	}
 	for i := range all {
@@ -96,7 +96,7 @@ func (c rcloneConfig) convert(out *importedRemote) {
 	case err != nil:
 		out.notes = []string{err.Error()}
 	case place.CheckRemoteName(name) != nil || (taken && name != out.section):
-		out.notes = []string{"the name of a remote has only letters, digits, hyphens and underscores; rename the section"}
+		out.notes = []string{"remote names may contain only letters, digits, hyphens and underscores; rename the section"}
 	default:
 		s.remote.Name = name
 		s.noteHostKey()
@@ -135,15 +135,15 @@ func (c rcloneConfig) section(name string, aliases int) (*rcloneSection, error) 
 		s.webdav()
 	case "local":
 		s.remote.Url = place.FileURL("/")
-		s.notes = []string{"paths begin at /, not at the current folder"}
+		s.notes = []string{"paths are relative to /, not to the current folder"}
 	case "alias":
 		return c.alias(s.take("remote"), aliases+1)
 	case "":
-		return nil, errors.New("the section has no type")
+		return nil, errors.New("section has no type")
 	default:
 		convert := rcloneStores[kind]
 		if convert == nil {
-			return nil, fmt.Errorf("godwit does not speak %.30q; 'rclone serve webdav' can provide access", kind)
+			return nil, fmt.Errorf("unsupported remote type %.30q; use 'rclone serve webdav' to access it", kind)
 		}
 		convert(s, c.readFile)
 	}
@@ -164,13 +164,13 @@ func (c rcloneConfig) alias(target string, aliases int) (*rcloneSection, error) 
 	case strings.HasPrefix(target, "/"):
 		return &rcloneSection{remote: &pb.Remote{Url: place.FileURL(strings.TrimSuffix(target, "/") + "/")}}, nil
 	case aliases > maxAliases:
-		return nil, errors.New("the alias leads in a circle")
+		return nil, errors.New("alias cycle detected")
 	case c.sections[name] == nil || name == target:
-		return nil, errors.New("the alias names neither an absolute path nor another section")
+		return nil, errors.New("alias must refer to an absolute path or another section")
 	}
 	s, err := c.section(name, aliases)
 	if err != nil {
-		return nil, fmt.Errorf("the target is skipped: %w", err)
+		return nil, fmt.Errorf("alias target was skipped: %w", err)
 	}
 	root := s.remote.GetUrl()
 	if strings.HasPrefix(path, "/") && remote.IsHome(root) {
@@ -211,7 +211,7 @@ func (s *rcloneSection) skip(format string, args ...any) {
 func (s *rcloneSection) refuse(keys ...string) {
 	for _, key := range keys {
 		if value := s.take(key); value != "" && value != "false" {
-			s.skip("godwit does not support the option %s", key)
+			s.skip("unsupported option %s", key)
 		}
 	}
 }
@@ -242,7 +242,7 @@ func (s *rcloneSection) s3() {
 		fromEnvironment = false
 	case fromEnvironment:
 		settings.Profile = s.take("profile")
-		s.notes = append(s.notes, "the credentials are those of the AWS settings")
+		s.notes = append(s.notes, "using credentials from the AWS settings")
 	default:
 		settings.Unsigned = true
 	}
@@ -251,7 +251,7 @@ func (s *rcloneSection) s3() {
 		settings.Endpoint = "https://" + settings.GetEndpoint()
 	case settings.GetEndpoint() != "":
 	case provider != "AWS" && provider != "":
-		s.skip("the section has no endpoint")
+		s.skip("section has no endpoint")
 	case !fromEnvironment && strings.HasPrefix(settings.GetRegion(), "cn-"):
 		settings.Endpoint = "https://s3." + settings.GetRegion() + ".amazonaws.com.cn"
 	case !fromEnvironment:
@@ -265,7 +265,7 @@ func (s *rcloneSection) s3() {
 	}
 	if s.take("server_side_encryption")+s.take("sse_kms_key_id") != "" {
 		s.remote.ReadOnly = true
-		s.notes = append(s.notes, "read-only, because a remote does not request server-side encryption; see --s3-header")
+		s.notes = append(s.notes, "imported as read-only: remotes do not request server-side encryption; see --s3-header")
 	}
 	if s.options["acl"] == "private" { // the default of S3
 		s.take("acl")
@@ -277,7 +277,7 @@ func (s *rcloneSection) server(defaultPort string) string {
 	host := strings.Trim(s.take("host"), "[]")
 	port := cmp.Or(s.take("port"), defaultPort)
 	if host == "" {
-		s.skip("the section has no host")
+		s.skip("section has no host")
 	}
 	return strings.TrimSuffix(net.JoinHostPort(host, port), ":")
 }
@@ -288,7 +288,7 @@ func (s *rcloneSection) login() {
 	if obscured := s.take("pass"); obscured != "" {
 		password, ok := reveal(obscured)
 		if !ok {
-			s.skip("the password is not obscured as by 'rclone obscure'")
+			s.skip("password was not encoded with 'rclone obscure'")
 		}
 		s.remote.Secret = &pb.RemoteSecret{Password: password}
 	}
@@ -308,7 +308,7 @@ func (s *rcloneSection) sftp(readFile fileReader) {
 	switch {
 	case key == "":
 	case checkPrivateKey(key) != nil:
-		s.notes = append(s.notes, "the private key is left out, because it has a passphrase or an unknown format; use ssh-agent")
+		s.notes = append(s.notes, "skipped private key: passphrase-protected or unknown format; use ssh-agent")
 		s.take("key_file_pass")
 	default:
 		s.remote.Secret = &pb.RemoteSecret{PrivateKey: key}
@@ -324,12 +324,12 @@ func (s *rcloneSection) noteHostKey() {
 	if s.remote.GetSecret() != nil { // a new host key needs the secret again
 		command += " --secret-file FILE"
 	}
-	s.notes = append(s.notes, "the host key must be in known_hosts, or be set with '"+command+"'")
+	s.notes = append(s.notes, "add the host key to known_hosts, or set it with '"+command+"'")
 }
 
 func checkPrivateKey(key string) error {
 	if _, err := ssh.ParsePrivateKey([]byte(key)); err != nil {
-		return cli.Usagef("--secret-file: the private key has a passphrase, or a format that SSH does not know")
+		return cli.Usagef("--secret-file: private key is passphrase-protected or has an unsupported format")
 	}
 	return nil
 }
@@ -352,7 +352,7 @@ func (s *rcloneSection) ftp() {
 func (s *rcloneSection) web() {
 	url, userinfo := place.CutLogin(s.take("url"))
 	if !place.SchemeOf(url).TakesHTTPOptions() {
-		s.skip("the section has no http:// or https:// URL")
+		s.skip("section has no http:// or https:// URL")
 	}
 	user, password, _ := strings.Cut(userinfo, ":")
 	s.remote.Url = strings.TrimSuffix(url, "/") + "/"
@@ -365,7 +365,7 @@ func (s *rcloneSection) web() {
 func (s *rcloneSection) webdav() {
 	s.refuse("bearer_token_command", "unix_socket")
 	if strings.HasPrefix(s.take("vendor"), "sharepoint") {
-		s.skip("godwit does not support the login of SharePoint")
+		s.skip("SharePoint authentication is not supported")
 	}
 	s.web()
 	_, rest, _ := strings.Cut(s.remote.GetUrl(), "://")

@@ -32,7 +32,7 @@ func (s *rcloneSection) azure(readFile fileReader) {
 	secret := cmp.Or(s.take("key"), s.take("sas_url"), s.take("connection_string"), s.servicePrincipal())
 	if s.takeBool("use_emulator") {
 		if (secret == "") != (endpoint == "") {
-			s.skip("use_emulator needs both key and endpoint, or neither")
+			s.skip("use_emulator requires both key and endpoint, or neither")
 		}
 		secret = cmp.Or(secret, "UseDevelopmentStorage=true")
 	}
@@ -71,7 +71,7 @@ func (s *rcloneSection) google(readFile fileReader) {
 		secret = s.takeFile("service_account_file", readFile)
 	}
 	if secret == "" && !s.takeBool("env_auth") && s.take("token")+s.take("access_token") != "" {
-		s.skip("the login belongs to rclone; use the key of a service account, or env_auth")
+		s.skip("cannot import rclone's own credentials; use a service account key or env_auth")
 	}
 	s.credentials(secret)
 }
@@ -87,7 +87,7 @@ func (s *rcloneSection) takeFile(key string, readFile fileReader) string {
 	if err != nil {
 		s.skip("%v", err)
 	} else if text == "" {
-		s.skip("the file of %s is empty", key)
+		s.skip("file specified by %s is empty", key)
 	}
 	return text
 }
@@ -95,7 +95,7 @@ func (s *rcloneSection) takeFile(key string, readFile fileReader) string {
 // credentials sets the secret. Without one, the remote uses the default credentials.
 func (s *rcloneSection) credentials(secret string) {
 	if secret == "" {
-		s.notes = append(s.notes, "the credentials are those of the environment")
+		s.notes = append(s.notes, "using credentials from the environment")
 		return
 	}
 	s.remote.Secret = &pb.RemoteSecret{Credentials: secret}

@@ -26,7 +26,7 @@ func newCompletionScript(a *cli.App) *cobra.Command {
 			case "fish":
 				return root.GenFishCompletion(a.Stdout, true)
 			}
-			return cli.Usagef("there is no script for %q; use bash, zsh or fish", args[0])
+			return cli.Usagef("unsupported shell %q; use bash, zsh or fish", args[0])
 		},
 	}
 }

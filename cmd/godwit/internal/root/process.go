@@ -1,4 +1,4 @@
-// Package root assembles the commands, and runs a command line. Tests can import it, unlike package main.
+// Package root builds the command tree and runs it. It is separate from package main so that tests can import it.
 package root
 
 import (

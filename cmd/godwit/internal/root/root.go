@@ -24,14 +24,14 @@ func New(a *cli.App) *cobra.Command {
 		Use:   "godwit",
 		Short: "Download, upload and sync files, and resume after any crash",
 		Long: `godwit copies files over HTTP(S), S3, Azure, GCS, SFTP, FTP and WebDAV. If a command is interrupted,
-run it again to resume. With --detach, the work continues in the background.`,
+run it again to resume. With --detach, transfers continue in the background.`,
 		Example: `  godwit get https://example.com/big.iso
   godwit cp big.iso s3://bucket/images/ --detach
   godwit sync s3://bucket/2026/ /srv/data/
   godwit serve --file-root /srv/files
-  godwit transfer ls --server http://127.0.0.1:7480   # what runs on which node
-  godwit transfer show ID                             # what happened to it
-  godwit completion show ID                           # what a group waits for`,
+  godwit transfer ls --server http://127.0.0.1:7480   # list transfers and their nodes
+  godwit transfer show ID                             # show a transfer's history
+  godwit completion show ID                           # show a group's pending members`,
 		SilenceErrors:     true,
 		SilenceUsage:      true,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
@@ -50,7 +50,7 @@ run it again to resume. With --detach, the work continues in the background.`,
 	// Do not use cobra's own version flag, because its template makes the linker keep every method
 	// of the program.
 	version := root.Flags().BoolP("version", "v", false, "show the version")
-	manFolder := root.Flags().String("help-man", "", "write the man pages into this `folder`")
+	manFolder := root.Flags().String("help-man", "", "write man pages to this `folder`")
 	root.Flag("help-man").Hidden = true
 	root.RunE = func(cmd *cobra.Command, args []string) error {
 		// In rclone's "copy -v A B" the flag does not ask for the version.
