@@ -1,56 +1,52 @@
-// Package actors is the actor system of a node.
+// Package actors implements a node's actor system.
 //
-//  1. A transfer is a supervised actor with a persisted snapshot: transferactor/actor.go, with
+//  1. Each transfer is a supervised actor with a persisted snapshot. See transferactor/actor.go,
 //     transferactor/snapshot.go and shardactor/supervision.go.
-//  2. Gossip tells who is alive and how busy (../cluster/gossip.go, ../cluster/load.go), and shards of
-//     actors migrate between the nodes: shardactor/migration.go.
-//  3. A completion group is an aggregator actor: completionactor/actor.go.
-//  4. It triggers a task actor: taskactor/actor.go.
+//  2. Gossip reports each node's liveness and load (../cluster/gossip.go, ../cluster/load.go), and shards of
+//     actors migrate between nodes accordingly. See shardactor/migration.go.
+//  3. A completion group is an aggregator actor. See completionactor/actor.go.
+//  4. When its members have finished, it triggers a task actor. See taskactor/actor.go.
 //
-// docs/adr/actors.md has the reasons for this design.
+// See docs/adr/actors.md for the design rationale.
 //
-// # The tree of actors
+// # Supervision tree
 //
-//	shards               shardactor: the registry of the shards of this node
-//	└─ s<hhh>.<n>        shardactor: one shard, which supervises the actors of its active records
-//	   ├─ t-<id>.<n>     transferactor: one transfer
-//	   ├─ g-<id>.<n>     completionactor: one completion group, which counts its members and decides once
-//	   ├─ k-<id>.<n>     taskactor: one task, which is retried until it succeeds
-//	   ├─ q-<id>.<n>     groupactor: one transfer group, which gives turns
-//	   ├─ s-<id>.<n>     syncactor: one sync, which plans its runs
-//	   ├─ b-<id>.<n>     batchactor: one batch of the files of a run
-//	   └─ warm-<id>.<n>  warmactor: one warm set
-//	slots                internal/scheduling/admission: which transfers and batches run
-//	lease                internal/sharding/ownership: renews the lease of this node
+//	shards               shardactor: the registry of this node's shards
+//	└─ s<hhh>.<n>        shardactor: a shard, which supervises the actors of its active records
+//	   ├─ t-<id>.<n>     transferactor: a transfer
+//	   ├─ g-<id>.<n>     completionactor: a completion group, which waits for its members and fires once
+//	   ├─ k-<id>.<n>     taskactor: a task, which is retried until it succeeds
+//	   ├─ q-<id>.<n>     groupactor: a transfer group, which limits how many members run
+//	   ├─ s-<id>.<n>     syncactor: a sync, which plans its runs
+//	   ├─ b-<id>.<n>     batchactor: a batch of files in a sync run
+//	   └─ warm-<id>.<n>  warmactor: a warm set
+//	slots                internal/scheduling/admission: schedules transfers and batches
+//	lease                internal/sharding/ownership: renews this node's lease
 //
-// The three actors at the top are supervised in guardian.go. Package record has the stored formats.
+// guardian.go supervises the three top-level actors. Package record defines the storage formats.
 //
-// # Helpers
+// # Supporting packages
 //
-// [System] only combines the actors and their helpers (assemble.go), and its methods delegate to them:
+// [System] wires the actors to these packages (assemble.go) and delegates its methods to them:
 //
-//	internal/base        what actors are made of: messages, and the order of writes and effects
-//	internal/copying     moves the bytes of transfers, outside the mailboxes
-//	internal/requests    serves callers in any goroutine: creates, lists, watches and explains
-//	internal/scheduling  shares slots, connections, bandwidth and memory, and balances the nodes
-//	internal/sharding    knows which node owns a shard and what is in it, and routes requests there
+//	internal/base        defines messages, and orders writes and effects
+//	internal/copying     copies file content, which never passes through a mailbox
+//	internal/requests    creates, lists, watches and explains transfers for callers in any goroutine
+//	internal/scheduling  allocates slots, connections, bandwidth and memory, and balances load across nodes
+//	internal/sharding    tracks each shard's owner and contents, and routes requests
 //
-// The router sends a request to the node that owns the transfer's shard. There the request passes
-// through the registry and the shard to the transfer's actor, which responds once the change is
-// recorded. A transfer that waits or has ended has no actor, only an entry in its shard and its
-// record in the store.
+// The router sends each request to the node that owns the transfer's shard. There it passes through the registry
+// and the shard to the transfer's actor, which responds once the change is persisted. A queued or finished
+// transfer has no actor, only an index entry and a record in the state store.
 //
-// A Topology lists the members of the cluster. Requests from other nodes arrive through
-// System.Serve; requests to them are sent through Peers.
+// A Topology lists the cluster's nodes. System.Serve handles requests from other nodes, and Peers sends requests to them.
 //
-// # Rules
+// # Invariants
 //
 //   - A transfer runs only while this process owns its record. The first rejected write stops it.
-//   - Receive methods never wait, read or write. I/O runs in goroutines within the scope of the
-//     actor (package owner). Their results come back as messages that name the scope, so that an
-//     actor that has restarted ignores earlier results.
-//   - The Apply functions of package transfer and its neighbors decide what happens next. The
-//     packages below this one execute the decisions.
-//   - Every node that may own an upload must be able to read its source. Servers do not reject a
-//     stale sender, so an upload is taken over only from an owner that has certainly stopped.
+//   - Receive methods never block or do I/O. I/O runs in goroutines within the actor's scope (see package owner).
+//     Their results are messages tagged with that scope, so a restarted actor can ignore stale ones.
+//   - All decisions are made by the state machines in package transfer and its subpackages. Actors only execute them.
+//   - Every node that may own an upload must be able to read its source. Servers cannot fence off a stale
+//     sender, so an upload is taken over only when its previous owner is known to have stopped.
 package actors

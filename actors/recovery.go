@@ -67,8 +67,8 @@ func (r *recovery) loadCheckpoints(ctx context.Context, log *slog.Logger) {
 		return
 	}
 	if err := r.checkpoints.Load(ctx); err != nil && ctx.Err() == nil {
-		log.WarnContext(ctx, "checkpoints are not restored: if the state store has gone back in time, "+
-			"an inbox may have files that no event names", slog.Any("error", err))
+		log.WarnContext(ctx, "failed to restore checkpoints: if the state store was rolled back, "+
+			"some inbox files may be missing their events", slog.Any("error", err))
 	}
 }
 

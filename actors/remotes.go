@@ -12,7 +12,7 @@ import (
 // usersPage is how many records are examined at a time for the users of a remote.
 const usersPage = 500
 
-const unreadableUser = " (perhaps: its record is unreadable)"
+const unreadableUser = " (possibly: its record is unreadable)"
 
 // UsersOfRemote returns the syncs, the warm sets and some of the unfinished transfers that use a remote in
 // the namespace of ctx, as in "sync nightly".

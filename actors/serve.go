@@ -76,7 +76,7 @@ func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]b
 		s.owners.Refresh()
 		return nil, nil // an empty result
 	}
-	return nil, fmt.Errorf("this version does not know requests of the kind %q", kind)
+	return nil, fmt.Errorf("request kind %q is not supported by this version", kind)
 }
 
 // serve decodes a request, calls answer, and encodes the result.
@@ -90,7 +90,7 @@ func serve[Req, Res any, PReq interface {
 ) ([]byte, error) {
 	req := PReq(new(Req))
 	if err := proto.Unmarshal(body, req); err != nil {
-		return nil, errors.New("the request is not readable")
+		return nil, errors.New("failed to decode request")
 	}
 	res, err := answer(ctx, req)
 	if err != nil {

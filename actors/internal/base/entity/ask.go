@@ -44,7 +44,7 @@ func Ask(ctx context.Context, through Requester, at record.Address, op string, r
 		return nil
 	}
 	if err := proto.Unmarshal(answer.Body, res); err != nil {
-		return errcode.Errorf(errcode.Internal, "the response to %s is not readable", op)
+		return errcode.Errorf(errcode.Internal, "failed to decode the response to %s", op)
 	}
 	return nil
 }
@@ -77,6 +77,6 @@ func Conflict(what, id string) *errcode.Error {
 		Op:      "create " + what,
 		Subject: id,
 		Field:   "id",
-		Message: "there is another " + what + " with this ID and different settings",
+		Message: "a " + what + " with this ID already exists with different settings",
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Judge is a [Logic] whose entities may need attention. The registry keeps their verdicts, so that those which
+// Judge is a [Logic] whose entities may need attention. The registry tracks their health, so that those that
 // need attention can be listed and counted without reading all others.
 type Judge interface {
 	// Attention returns why a person should look at the entity, or nil.
@@ -18,9 +18,9 @@ type Judge interface {
 // Verdict says whether an entity needs attention.
 type Verdict uint8
 
-// The verdicts.
+// Health values.
 const (
-	// Unjudged means that the record has not been read, or that the entity is no [Judge].
+	// Unjudged means that the record has not been read, or that the entity is not a [Judge].
 	Unjudged Verdict = iota
 	// Calm means that the entity needs no attention.
 	Calm
@@ -30,7 +30,7 @@ const (
 	Troubled
 )
 
-// reportVerdict reports the verdict on an entity that has a record, if the verdict has changed.
+// reportVerdict reports a change in the health of an entity that has a record.
 func (e *Shell) reportVerdict(ctx actor.Context) {
 	if e.judge == nil || e.Record.Version == "" {
 		e.verdict = Unjudged

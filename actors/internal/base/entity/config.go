@@ -86,7 +86,7 @@ type (
 	Listed struct {
 		At   record.Address
 		Gone bool
-		// Verdict replaces an earlier verdict, unless it is Unjudged.
+		// Verdict replaces the previous value, unless it is [Unjudged].
 		Verdict Verdict
 	}
 )

@@ -1,7 +1,6 @@
-// Package entity has what the actors of groups, tasks, syncs, batches and warm sets have in common.
-// Each of these is an entity: one record, with an actor while there is something to do.
+// Package entity provides the code shared by the actors for groups, tasks, syncs, batches and warm sets.
+// These are called entities. Each is stored in one record, and has an actor only while it is active.
 //
-// The [Shell] reads the record, passes requests to the [Logic] of the entity's kind, and writes the
-// record before later effects are executed. [Ask] sends a request to an entity on any node; each
-// request may be repeated.
+// [Shell] reads the record, passes requests to the entity's [Logic], and persists changes before later effects
+// run. [Ask] sends a request to an entity on any node. Requests may be retried, so they must be idempotent.
 package entity

@@ -54,7 +54,7 @@ type Shell struct {
 	// anything else happens.
 	lister *actor.PID
 	shown  []byte
-	// judge is the logic once it has loaded its record, if it is a Judge. verdict is its last reported verdict.
+	// reporter is set once the record is loaded, if the logic is a [Judge]. health is the last value reported.
 	judge   Judge
 	verdict Verdict
 }
@@ -161,7 +161,7 @@ func Decode(r *message.EntityRequest, into proto.Message) *errcode.Error {
 
 // Unreadable returns the error for a request of another version.
 func Unreadable(op string) *errcode.Error {
-	return errcode.Errorf(errcode.Internal, "this version does not understand %q", op)
+	return errcode.Errorf(errcode.Internal, "operation %q is not supported by this version", op)
 }
 
 // Execute implements owner.Logic.
@@ -263,7 +263,7 @@ func (e *Shell) onSaved(ctx actor.Context, msg *recordSaved) {
 	if msg.err != nil {
 		// Another owner has the record, or this actor is being stopped. The pending effects were
 		// based on a state that is not recorded.
-		e.cfg.Logger.Warn("record lost to another owner", slog.String("entity", e.At.String()))
+		e.cfg.Logger.Warn("record was taken over by another process", slog.String("entity", e.At.String()))
 		e.Lose(ctx, record.NotHere(e.At.ID))
 		e.logic.Stopped(ctx)
 		ctx.Send(e.Reports, &Lost{At: e.At})

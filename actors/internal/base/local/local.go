@@ -1,4 +1,4 @@
-// Package local runs the top-level actors of this node, and lets any goroutine send them requests.
+// Package local runs a node's top-level actors and lets any goroutine send requests to them.
 package local
 
 import (
@@ -83,7 +83,7 @@ func (a *Actor) Ask(ctx context.Context, request any) (any, error) {
 	case <-ctx.Done():
 		return nil, &errcode.Error{
 			Code:    errcode.StoreUnavailable,
-			Message: "the request timed out, so its outcome is unknown",
+			Message: "request timed out and may or may not have taken effect",
 			Err:     context.Cause(ctx),
 		}
 	}

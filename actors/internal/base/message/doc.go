@@ -1,3 +1,3 @@
-// Package message has the requests for transfers and their responses, as exchanged by the actors of
-// a node. All are values without contexts, channels or content of transfers.
+// Package message defines the requests and responses that the actors on a node exchange.
+// Messages are plain values: they contain no contexts, channels or file content.
 package message

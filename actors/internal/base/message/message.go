@@ -45,7 +45,7 @@ func Ask[R any](ctx context.Context, to Asker, request any) (R, error) {
 	answer, err := to.Ask(ctx, request)
 	res, ok := answer.(R)
 	if err == nil && !ok {
-		err = errcode.Errorf(errcode.Internal, "a response of type %T", answer)
+		err = errcode.Errorf(errcode.Internal, "unexpected response type %T", answer)
 	}
 	return res, err
 }

@@ -12,69 +12,62 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Logic is the behavior of one kind of record. The actor calls its methods one at a time, so they
-// must not block and need no locks.
+// Logic implements one kind of record. Its methods are called one at a time; they need no locks but must not block.
 type Logic interface {
-	// Load loads the record. It must eventually result in a call of [Actor.Own] or [Actor.Lose].
+	// Load starts reading the record. It must eventually call [Actor.Own] or [Actor.Lose].
 	Load(ctx actor.Context)
-	// OnRequest handles a request, and responds immediately or with a [Reply].
+	// OnRequest handles a request. It either responds immediately or queues a [Reply].
 	OnRequest(ctx actor.Context, request any, sender *actor.PID)
-	// Execute executes a pending effect.
+	// Execute starts the next queued effect.
 	Execute(ctx actor.Context, effect any)
-	// OnResult handles the result of a goroutine or a timer.
+	// OnResult handles a message from a goroutine or a timer.
 	OnResult(ctx actor.Context, msg any)
-	// OnIdle is called when nothing is pending; lastSeen is the number of the last request.
+	// OnIdle is called when the queue is empty. lastSeen is the sequence number of the last request.
 	OnIdle(ctx actor.Context, lastSeen int)
-	// OnStop stops timers, and refuses requests that wait for a response outside of Pending.
+	// OnStop stops timers and fails any unanswered requests that are not in Pending.
 	OnStop(ctx actor.Context)
 }
 
-// Actor owns one record. The type that implements [Logic] embeds it.
+// Actor is the base of an actor that owns one record. It is embedded in the type that implements [Logic].
 type Actor struct {
-	id       string
+	ID       string
 	logic    Logic
 	newScope func() *Scope
 
-	// Scope ends with this instance of the actor, or when the record is lost. Results of an
-	// earlier scope are ignored.
+	// Scope is canceled when the actor stops, restarts or loses the record. Results from earlier scopes are ignored.
 	Scope *Scope
-	// Pending has the effects and responses that are still to be executed. awaiting means that they
-	// are blocked, for example until a write ends.
+	// Pending is the queue of effects and responses.
 	Pending  []any
-	awaiting bool
-	// owns means that the record is loaded and belongs to this node. Until then, requests are held.
-	owns bool
-	held []message.Held
-	// refusal, if set, is the response to all requests.
-	refusal *errcode.Error
-	seen    int
+	awaiting bool           // the queue is blocked, for example by a write
+	owns     bool           // the record is loaded and belongs to this node
+	held     []message.Held // the requests that arrived while owns was false
+	refusal  *errcode.Error // if set, all requests fail with this error
+	seen     int            // the sequence number of the last request
 }
 
 type (
-	// workResult is the result of a goroutine or a timer.
+	// workResult carries a message from a goroutine or a timer.
 	workResult struct {
-		scope *Scope
-		msg   any
-		// awaited means that the pending effects have waited for this result.
-		awaited bool
+		scope   *Scope
+		msg     any
+		awaited bool // the queue is blocked on this result
 	}
-	// crashed is a panic in a goroutine.
+	// crashed reports a panic in a goroutine.
 	crashed struct {
 		scope *Scope
 		cause *panics.Error
 	}
-	// Reply is a queued response, which is sent after all earlier pending effects. If Through is
-	// set, that actor forwards the response, which ensures that it has first handled all earlier
-	// messages from this actor.
+	// Reply is a response that is sent after all effects queued before it. If Through is set, the response is
+	// forwarded by that actor, which guarantees that it has handled this actor's earlier messages first.
 	Reply struct {
 		To, Through *actor.PID
 		Make        func() *message.Result
 	}
 )
 
-// New returns the actor of a record; newScope creates the scope of an instance.
+// New returns an Actor for the record with the given ID. newScope is called each time the record is loaded.
 func New(id string, logic Logic, newScope func() *Scope) *Actor {
-	return &Actor{id: id, logic: logic, newScope: newScope}
+	return &Actor{ID: id, logic: logic, newScope: newScope}
 }
 
 // Receive implements actor.Actor.
@@ -102,13 +95,13 @@ func (a *Actor) Receive(ctx actor.Context) {
 	}
 }
 
-// Reload loads the record again.
+// Reload cancels all running goroutines, clears the queue and loads the record again.
 func (a *Actor) Reload(ctx actor.Context) {
 	if a.Scope != nil {
 		a.Scope.Stop()
 	}
 	a.Scope = supervised(ctx, a.newScope())
-	a.Scope.Record = a.id
+	a.Scope.Record = a.ID
 	a.owns = false
 	a.refusal = nil
 	a.awaiting = false
@@ -116,25 +109,24 @@ func (a *Actor) Reload(ctx actor.Context) {
 	a.logic.Load(ctx)
 }
 
-// supervised makes the actor the supervisor of all goroutines in a new scope, including those that
-// they start. A panic ends the scope before any caller sees the panic's error, so the actor never
-// mistakes that error for the result of its work.
+// supervised makes a panic in any goroutine of the scope crash the actor. The scope is canceled before any caller
+// sees the panic as an error, so the actor never mistakes it for an ordinary result.
 func supervised(ctx actor.Context, s *Scope) *Scope {
 	self := ctx.Self()
 	root := ctx.ActorSystem().Root
 	log := ctx.ActorSystem().Logger()
 	s.Context = panics.WithSupervisor(s.Context, func(e *panics.Error) {
-		e.Log(log, "actor panicked", slog.String("actor", self.Id)) // here, because the actor may have ended
+		e.Log(log, "actor panicked", slog.String("actor", self.Id)) // log here, since the actor may have stopped
 		s.Stop()
 		root.Send(self, &crashed{scope: s, cause: e})
 	})
 	return s
 }
 
-// Hold keeps a request until the record is loaded.
+// Stash buffers a request until the record is loaded.
 func (a *Actor) Hold(request message.Held) { a.held = append(a.held, request) }
 
-// Own marks the record as loaded and belonging to this node, and handles the held requests.
+// Own marks the record as loaded and owned by this node, and handles the stashed requests.
 func (a *Actor) Own(ctx actor.Context) {
 	a.owns = true
 	held := a.held
@@ -148,21 +140,20 @@ func (a *Actor) Own(ctx actor.Context) {
 // Owns reports whether the record is loaded and belongs to this node.
 func (a *Actor) Owns() bool { return a.owns }
 
-// Lose stops all work, because the record cannot be read or has another owner. Later requests are
-// held.
+// Lose cancels all goroutines when the record is unreadable or has another owner. Later requests are stashed.
 func (a *Actor) Lose(ctx actor.Context, err *errcode.Error) {
 	a.owns = false
 	a.Scope.Stop()
 	a.Refuse(ctx, err)
 }
 
-// Close is like Lose, but later requests are refused until [Actor.Reload].
+// Close is like Lose, but later requests fail with err until [Actor.Reload].
 func (a *Actor) Close(ctx actor.Context, err *errcode.Error) {
 	a.refusal = err
 	a.Lose(ctx, err)
 }
 
-// Refuse refuses all requests that were not executed.
+// Refuse fails all stashed requests and queued replies with err.
 func (a *Actor) Refuse(ctx actor.Context, err *errcode.Error) {
 	for _, h := range a.held {
 		Refuse(ctx, h.Sender, err)
@@ -197,7 +188,7 @@ func (a *Actor) ask(ctx actor.Context, request any, sender *actor.PID) {
 // Queue appends effects and responses to Pending.
 func (a *Actor) Queue(effects ...any) { a.Pending = append(a.Pending, effects...) }
 
-// Step executes pending effects until it must wait for one of them.
+// Step executes queued effects until the queue is empty or blocked.
 func (a *Actor) Step(ctx actor.Context) {
 	for a.owns && !a.awaiting && len(a.Pending) > 0 {
 		next := a.Pending[0]
@@ -232,12 +223,10 @@ func (a *Actor) onResult(ctx actor.Context, msg *workResult) {
 	a.Step(ctx)
 }
 
-// Go runs work in a goroutine, and passes a non-nil result to the logic. If work panics, the actor
-// panics.
+// Go runs work in a goroutine and passes a non-nil result to OnResult. A panic in work crashes the actor.
 func (a *Actor) Go(ctx actor.Context, work func(context.Context) any) { a.run(ctx, work, false) }
 
-// Await is like Go, but pending effects wait for the result. If the result is nil, they wait
-// forever, since the actor is about to stop.
+// Await is like Go, but blocks the queue until the result arrives. work may return nil only if the actor is stopping.
 func (a *Actor) Await(ctx actor.Context, work func(context.Context) any) {
 	a.awaiting = true
 	a.run(ctx, work, true)
@@ -257,7 +246,7 @@ func (a *Actor) run(ctx actor.Context, work func(context.Context) any, awaited b
 	})
 }
 
-// Reporter returns a function that passes results from a goroutine to the logic.
+// Reporter returns a function that a goroutine can call to send messages to OnResult.
 func (a *Actor) Reporter(ctx actor.Context) func(msg any) {
 	self := ctx.Self()
 	root := ctx.ActorSystem().Root
@@ -265,7 +254,7 @@ func (a *Actor) Reporter(ctx actor.Context) func(msg any) {
 	return func(msg any) { root.Send(self, &workResult{scope: current, msg: msg}) }
 }
 
-// Later passes a message to the logic after a delay.
+// Later sends msg to OnResult after a delay.
 func (a *Actor) Later(ctx actor.Context, after time.Duration, msg any) *time.Timer {
 	return SendLater(ctx, after, &workResult{scope: a.Scope, msg: msg})
 }

@@ -1,5 +1,4 @@
-// Package entitytest runs the actors of entities without shards, leases or transfers, for tests in a
-// bubble of testing/synctest.
+// Package entitytest runs entity actors in a testing/synctest bubble, without shards, leases or transfers.
 package entitytest
 
 import (
