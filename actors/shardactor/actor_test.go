@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -315,5 +316,26 @@ func TestStopStartsNothing(t *testing.T) {
 		subscription := w.system.EventStream.Subscribe(func(event any) { w.Errorf("after the end of the shard: %#v", event) })
 		defer w.system.EventStream.Unsubscribe(subscription)
 		<-time.After(2 * time.Hour)
+	})
+}
+
+// TestUnknownMessageIsLogged checks that a shard logs a message without a handler, but none of protoactor's own.
+func TestUnknownMessageIsLogged(t *testing.T) {
+	inShard(t, func(w *fixture) {
+		var log strings.Builder
+		synctest.Wait()
+		w.actor.cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
+		w.entities.OtherOwner = func(context.Context, *recordpb.Envelope) ownership.Owner { return ownership.Nobody }
+		root := w.system.Root
+		root.RequestWithCustomSender(w.system.NewLocalPID("stopped"), &message.AskPins{}, w.shard) // causes a DeadLetterResponse
+		// This starts a child, whose passivation causes a Terminated message.
+		w.ask(&message.EntityRequest{At: record.Address{Kind: record.KindTask, ID: "k"}, Op: message.OpGet})
+		root.Send(w.shard, time.Second)
+		synctest.Wait()
+		root.Poison(w.shard)
+		synctest.Wait()
+		if got := log.String(); strings.Count(got, "unknown message") != 1 || !strings.Contains(got, "type=time.Duration") {
+			w.Errorf("log = %q, want only the time.Duration reported as unknown", got)
+		}
 	})
 }

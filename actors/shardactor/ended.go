@@ -15,9 +15,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// An ended transfer without work left rests: the index has its summary (see [index.Entry.Summarize]), and the shard
-// has no row for it. A message for such a transfer gives it a row again, and a request reads its record from the
-// store, as for any record without an actor.
+// Once a finished transfer is cleaned up, its row is evicted and only its summary stays in the index (see
+// [index.Entry.Summarize]). A message for it restores the row, and a request reads its record from the store.
 
 // verifyDelay lets the interrupted transfers of a takeover resume before ended records are read.
 const verifyDelay = 2 * time.Second
@@ -25,7 +24,7 @@ const verifyDelay = 2 * time.Second
 // recordsVerified has the records of summaries that were unverified.
 type recordsVerified struct{ records []listed }
 
-// find returns the row of a transfer, and adds it if the transfer rests.
+// find returns the row of a transfer, restoring it if it was evicted.
 func (s *shard) find(id string) (*transferRow, bool) {
 	if t, ok := s.transfers[id]; ok {
 		return t, true
@@ -36,23 +35,23 @@ func (s *shard) find(id string) (*transferRow, bool) {
 	}
 	t := &transferRow{entry: e, expiry: record.ExpiryAt(e.Finished(), s.cfg.Started.Add(e.Expires))}
 	s.transfers[e.ID] = t
-	s.mayRest = append(s.mayRest, t)
+	s.evictable = append(s.evictable, t)
 	return t, true
 }
 
-// dropResting drops the rows in s.mayRest that find can restore. It runs only between messages: if a caller still had
-// such a row, the transfer could get a second row, and a second actor.
-func (s *shard) dropResting() {
-	for _, t := range s.mayRest {
-		if s.transfers[t.id()] == t && t.rests() && s.cfg.Index.Entry(t.id()) == t.entry {
+// evictRows drops the rows in s.evictable that find can restore. It runs only between messages: if a caller still held
+// an evicted row, the transfer could end up with two rows and two actors.
+func (s *shard) evictRows() {
+	for _, t := range s.evictable {
+		if s.transfers[t.id()] == t && t.isEvictable() && s.cfg.Index.Entry(t.id()) == t.entry {
 			delete(s.transfers, t.id())
 		}
 	}
-	s.mayRest = nil
+	s.evictable = nil
 }
 
-// rests reports whether the row of a transfer has nothing that its entry lacks.
-func (t *transferRow) rests() bool {
+// isEvictable reports whether the row can be rebuilt from the transfer's index entry.
+func (t *transferRow) isEvictable() bool {
 	busy := t.pid != nil || t.writing || t.joining || t.wakeQueued || t.unverified
 	// A transfer that runs only while a client follows it must still know of that client after a retry.
 	followed := t.followed.Load() != nil && t.entry.Phase() != transfer.PhaseCompleted
@@ -154,7 +153,7 @@ func (s *shard) summarize(t *transferRow, version storage.Version) bool {
 	before := t.entry
 	if version != "" && t.fault == nil && !t.purged && t.entry.Terminal() {
 		t.entry = t.entry.Summarize(version, t.due(time.Now(), s.cfg.Entities.Retention).Sub(s.cfg.Started))
-		s.mayRest = append(s.mayRest, t)
+		s.evictable = append(s.evictable, t)
 	}
 	return t.entry != before
 }

@@ -22,15 +22,11 @@ import (
 // unless a summary says that it has ended.
 type entityRow struct {
 	row
-	at record.Address
-	// absent means that the entity does not exist.
-	absent bool
-	// timer starts the entity's actor when the entity has something to do.
-	timer *time.Timer
-	// expiry is shared with the actor.
-	expiry record.Expiry
-	// shown is the response for lists while the entity has no actor, or nil.
-	shown []byte
+	at     record.Address
+	absent bool          // the entity does not exist
+	timer  *time.Timer   // activates the entity when it next has something to do
+	expiry record.Expiry // shared with the actor
+	shown  []byte        // the cached list response while the entity has no actor, or nil
 }
 
 func (r *entityRow) id() string { return r.at.ID }
@@ -43,33 +39,6 @@ type (
 	// entityReload makes the actor read its record again after another owner has written it.
 	entityReload struct{ at record.Address }
 )
-
-// receiveEntities handles messages about groups and tasks.
-func (s *shard) receiveEntities(ctx actor.Context) bool {
-	switch msg := ctx.Message().(type) {
-	case *message.EntityRequest:
-		s.onEntityRequest(ctx, msg)
-	case *entity.Owned:
-		s.onEntityOwned(ctx, msg)
-	case *entity.Idle:
-		s.onEntityIdle(ctx, msg)
-	case *entity.Released:
-		s.onEntityReleased(ctx, msg)
-	case *entity.Lost:
-		s.reloadLater(ctx, msg.At)
-	case *entityReload:
-		s.onEntityReload(ctx, msg)
-	case *entityDue:
-		s.start(ctx, s.findOrAdd(msg.at))
-	case *entity.Faulty:
-		s.onEntityFaulty(ctx, msg)
-	case *entity.Readable:
-		s.setUnreadable(msg.At, nil)
-	default:
-		return false
-	}
-	return true
-}
 
 // findOrAdd returns the row of an entity, and adds it if necessary.
 func (s *shard) findOrAdd(at record.Address) *entityRow {
@@ -146,7 +115,7 @@ func (s *shard) onEntityOwned(ctx actor.Context, msg *entity.Owned) {
 	if r := s.entities[msg.At]; r != nil && r.pid != nil {
 		r.otherOwner = &msg.Owner
 		s.checkOwnersLater(ctx)
-		s.cfg.Logger.Info("entity waits for its owner to end",
+		s.cfg.Logger.Info("waiting for the record's previous owner to stop",
 			slog.String("entity", msg.At.String()), slog.String("owner", msg.Owner.Node))
 	}
 }

@@ -76,34 +76,6 @@ func (t *transferRow) takeRecent() *record.Transfer {
 	return recent.rec
 }
 
-// receiveRecords handles the results of reading records.
-func (s *shard) receiveRecords(ctx actor.Context) {
-	switch msg := ctx.Message().(type) {
-	case *load:
-		s.onLoadPermit(ctx, msg)
-	case *recordsListed:
-		s.onListed(ctx, msg)
-	case *recordsVerified:
-		s.onVerified(ctx, msg)
-	case *recordsRead:
-		s.onRead(ctx, msg)
-	case *recheckDue:
-		s.onRecheckDue(ctx)
-	case *ownersDue:
-		s.onOwnersDue(ctx)
-	case *ownersEnded:
-		s.onOwnersEnded(ctx, msg)
-	case *lookedUp:
-		s.onLookedUp(ctx, msg)
-	case *auditDue:
-		s.onAuditDue(ctx, msg)
-	case *entryContradicted:
-		s.onEntryContradicted(ctx, msg)
-	case *endRead:
-		s.onEndRead(ctx, msg)
-	}
-}
-
 // onLoadPermit loads the shard's records.
 func (s *shard) onLoadPermit(ctx actor.Context, msg *load) {
 	s.scope.Go(ctx, func(c context.Context) any {
@@ -141,7 +113,7 @@ func (s *shard) readEntry(ctx context.Context, id string) listed {
 func (s *shard) listRecord(ctx context.Context, id string, read func() (*record.Transfer, *errcode.Error)) (l listed) {
 	defer func() {
 		if e := panics.Recovered(recover()); e != nil {
-			e.Log(s.cfg.Logger, "reading a record panicked", slog.String("transfer", id))
+			e.Log(s.cfg.Logger, "panic while reading record", slog.String("transfer", id))
 			l = listed{entry: index.FaultyEntry(id, record.Quarantined(record.TransferAt(id), e))}
 		}
 	}()
@@ -187,7 +159,7 @@ func (s *shard) addRecord(ctx actor.Context, l listed) {
 	t := &transferRow{row: row{fault: l.entry.Fault}}
 	s.transfers[l.entry.ID] = t
 	if t.fault != nil && !record.IsUnreadable(t.fault) {
-		s.cfg.Logger.Error("record set aside", slog.String("transfer", l.entry.ID), slog.Any("error", t.fault))
+		s.cfg.Logger.Error("skipping unusable record", slog.String("transfer", l.entry.ID), slog.Any("error", t.fault))
 	}
 	s.applyRecord(ctx, t, l)
 }

@@ -22,8 +22,16 @@ import (
 // group, and then the group's record names the transfer. The request that creates a transfer gets
 // its response only after both writes.
 
+// creator holds the request that created a transfer, and its pending response.
+type creator struct {
+	to      *actor.PID
+	answer  *message.Result
+	rec     *record.Transfer
+	refused *errcode.Error // why the completion group rejected the transfer
+}
+
 type (
-	// joined is the result of joining a completion group.
+	// joined is the result of a request to join a completion group.
 	joined struct {
 		id, completion string
 		err            *errcode.Error
@@ -33,25 +41,6 @@ type (
 	// memberRejected reports that the record of a rejected transfer is deleted.
 	memberRejected struct{ id string }
 )
-
-// receiveMembers handles messages about members of groups.
-func (s *shard) receiveMembers(ctx actor.Context) bool {
-	switch msg := ctx.Message().(type) {
-	case *joined:
-		s.onJoined(ctx, msg)
-	case *retryJoin:
-		s.onRetryJoin(ctx, msg)
-	case *memberRejected:
-		s.onMemberRejected(ctx, msg)
-	case *message.TurnRequest:
-		s.onTurn(ctx, msg)
-	case *transferactor.TurnWanted:
-		s.onTurnWanted(ctx, msg)
-	default:
-		return false
-	}
-	return true
-}
 
 // join makes a transfer a member of its completion group.
 func (s *shard) join(ctx actor.Context, t *transferRow) {
@@ -149,7 +138,7 @@ func (s *shard) reportUnconfirmed(ctx actor.Context, t *transferRow, err *errcod
 		return
 	}
 	e := *record.OutcomeUnknown(t.entry.ID)
-	e.Message = "the completion group does not respond yet; repeat the request with the same ID"
+	e.Message = "completion group is not responding; retry the request with the same ID"
 	e.Err = errors.Join(record.ErrOutcomeUnknown, err)
 	if t.creator != nil {
 		ctx.Send(t.creator.to, &message.Result{Err: &e})
@@ -175,7 +164,7 @@ func (s *shard) rejectMember(ctx actor.Context, t *transferRow, why *errcode.Err
 	if t.creator == nil {
 		var ev transfer.Event = transfer.Cancel{
 			By:     "godwit",
-			Reason: "its completion group was enabled before it was accepted",
+			Reason: "completion group was enabled before the transfer could join it",
 		}
 		none := ""
 		if t.adding || why.Code == errcode.CompletionNotFound {
@@ -192,7 +181,7 @@ func (s *shard) rejectMember(ctx actor.Context, t *transferRow, why *errcode.Err
 	rec := t.creator.rec
 	s.scope.Go(ctx, func(c context.Context) any {
 		if err := s.cfg.Records.Delete(c, rec.Key, rec.Version); err != nil {
-			s.cfg.Logger.WarnContext(c, "record not removed", slog.String("transfer", id), slog.Any("error", err))
+			s.cfg.Logger.WarnContext(c, "failed to remove record", slog.String("transfer", id), slog.Any("error", err))
 		}
 		return &memberRejected{id: id}
 	})

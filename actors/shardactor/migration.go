@@ -12,19 +12,16 @@ import (
 	"godwit/internal/panics"
 )
 
-// Shards migrate between nodes, and their actors with them. Gossip delivers each new topology to the
-// registry. From it the [ownership.Keeper] decides, in the record of owners, which shards this node
-// acquires and releases. The registry executes these orders: a released shard persists and stops its
-// actors, and an acquired shard starts them from their records. A busy node also asks its Keeper to give
-// shards away; package placement chooses them.
+// Actors migrate between nodes one shard at a time. Gossip delivers each topology change to the registry, which
+// passes it to the [ownership.Manager]. The manager updates the ownership record and tells the registry which shards
+// to acquire and release. A released shard persists and stops its actors, and an acquired shard restores them from
+// their records. An overloaded node also asks its manager to shed shards, which package placement selects.
 
-type (
-	// ordersReceived are orders of the keeper.
-	ordersReceived struct {
-		keeper *ownership.Keeper
-		orders ownership.Orders
-	}
-)
+// ordersReceived carries the manager's instructions to the registry.
+type ordersReceived struct {
+	keeper *ownership.Keeper
+	orders ownership.Orders
+}
 
 func (r *registry) onTopology(ctx actor.Context, topology *placement.Topology) {
 	before := r.topology
@@ -42,17 +39,17 @@ func (r *registry) onTopology(ctx actor.Context, topology *placement.Topology) {
 	r.load(ctx)
 }
 
-// mayWait reports whether this node can finish its running work. A brief loss of the state store does not count: no
-// shard can be handed over in that time, and after a longer one the node loses its lease.
+// mayWait reports whether this node is healthy enough to finish its running jobs. A brief state store outage is
+// tolerated: no shard can be handed off during it, and a longer one costs the node its lease anyway.
 func (r *registry) mayWait() bool {
 	self := r.topology.Member(r.self.Node)
 	return self != nil && (self.Impairment == "" || self.Impairment == placement.NoStore || self.Impairment == placement.NoRootAnywhere)
 }
 
-// moveShard releases a shard, on a healthy node only after the work that pins it; see departure.go.
+// moveShard releases a shard. A healthy node first waits for jobs that cannot be resumed elsewhere; see handoff.go.
 func (r *registry) moveShard(ctx actor.Context, n int) {
 	if run := r.shards[n]; run.pid != nil && r.mayWait() {
-		ctx.Send(run.pid, &depart{nodeStops: r.leaving})
+		ctx.Send(run.pid, &startHandoff{nodeStops: r.leaving})
 		return
 	}
 	r.releaseShard(ctx, n)
@@ -63,7 +60,7 @@ func (r *registry) onPinned(ctx actor.Context, msg *pinned) {
 	if run == nil || !run.isRunBy(ctx.Sender()) {
 		return
 	}
-	if run.finish > 0 { // the move may have been called off
+	if run.finish > 0 { // the move may have been canceled
 		run.pinnedBy = msg.by
 	}
 	if len(msg.by) == 0 {
@@ -72,8 +69,7 @@ func (r *registry) onPinned(ctx actor.Context, msg *pinned) {
 	}
 }
 
-// updateOwnership makes the keeper acquire the shards of this incarnation. A node without a
-// cluster has all shards.
+// updateOwnership passes the topology to the manager, starting it if necessary. A standalone node owns all shards.
 func (r *registry) updateOwnership(ctx actor.Context) {
 	switch {
 	case r.fenced || r.stopping || len(r.topology.Members) == 0:
@@ -152,7 +148,7 @@ func (r *registry) applyOrders(ctx actor.Context, o *ownership.Orders) {
 	r.begin(ctx, o.Begin)
 }
 
-// begin loads new shards of this node. A shard that still has an actor stays, or else is loaded after that has ended.
+// begin loads newly acquired shards. If a shard is still being released, it is kept if possible and reloaded otherwise.
 func (r *registry) begin(ctx actor.Context, shards []int) {
 	if r.leaving {
 		return
@@ -161,7 +157,7 @@ func (r *registry) begin(ctx actor.Context, shards []int) {
 	for _, n := range shards {
 		if run := r.shards[n]; run != nil {
 			if run.finish > 0 {
-				ctx.Send(run.pid, &stay{})
+				ctx.Send(run.pid, &cancelHandoff{})
 			}
 			run.restart = true
 			run.finish = 0
@@ -193,11 +189,11 @@ func (r *registry) stopShard(ctx actor.Context, n int) {
 	ctx.Stop(run.pid)
 }
 
-// ended removes a shard whose work has ended.
+// ended removes a shard that has stopped.
 func (r *registry) ended(ctx actor.Context, n int, run *shardRow) {
 	delete(r.shards, n)
 	run.expiring.stop()
-	if !r.stopping || !r.cfg.Alone { // a command should not spend time on its index just before it exits
+	if !r.stopping || !r.cfg.Alone { // skip the cleanup if the process is about to exit
 		r.index.RemoveShard(n)
 	}
 	switch {
@@ -209,8 +205,7 @@ func (r *registry) ended(ctx actor.Context, n int, run *shardRow) {
 	}
 }
 
-// prioritizeInterrupted reads the leases of members that have just ended, to learn which transfers
-// they were running. The shards of those transfers are loaded first.
+// prioritizeInterrupted reads the leases of nodes that just left, so that the transfers they were running are loaded first.
 func (r *registry) prioritizeInterrupted(ctx actor.Context, before *placement.Topology) {
 	for _, old := range before.Others(r.self.Node) {
 		if now := r.topology.Member(old.Name); now != nil && now.Serves() && now.Incarnation == old.Incarnation {
@@ -236,8 +231,8 @@ func (r *registry) onInterrupted(msg *interrupted) {
 	}
 }
 
-// leaseTimeout is the timeout for reading the lease of an ended member.
+// leaseTimeout is the timeout for reading the lease of a node that left.
 const leaseTimeout = 2 * time.Second
 
-// interrupted has the transfers that an ended member was running.
+// interrupted lists the transfers that a node was running when it left.
 type interrupted struct{ ids []string }

@@ -31,9 +31,9 @@ func (s *shard) onMayMove(ctx actor.Context, msg *MayMove) {
 	switch {
 	case !bool(movable):
 	case len(msg.Stuck) > 0:
-		s.divertedUntil = time.Now().Add(orderTime)
+		s.handoff.reroutedUntil = time.Now().Add(orderTime)
 	default:
-		s.balancedUntil = time.Now().Add(orderTime)
+		s.handoff.balancedUntil = time.Now().Add(orderTime)
 	}
 	ctx.Respond(movable)
 }

@@ -38,11 +38,11 @@ func (s *shard) proceed(ctx actor.Context, t *transferRow) {
 func (s *shard) whyQueued(t *transferRow) string {
 	switch {
 	case s.isClosed() && t.entry.WantsSlot && !t.entry.Runs():
-		return "the transfer is moving to another node"
+		return "transfer is moving to another node"
 	case t.restarting:
-		return "the transfer's worker has crashed and restarts soon"
+		return "transfer worker crashed and will restart shortly"
 	case !t.entry.Joined && t.entry.WantsSlot:
-		return "the completion group " + t.entry.CompletionGroup() + " has not confirmed the transfer yet"
+		return "completion group " + t.entry.CompletionGroup() + " has not confirmed the transfer yet"
 	}
 	return ""
 }

@@ -21,43 +21,31 @@ import (
 // registry runs the shards of this node. It holds the state that spans several shards: the order of
 // lists, and which transfer writes to which destination.
 type registry struct {
-	cfg *RegistryConfig
-	// self is this incarnation of the node, shardConfig the configuration of its shards.
-	self        ownership.Owner
+	cfg         *RegistryConfig
+	self        ownership.Owner // this incarnation of the node
 	shardConfig *Config
 	topology    placement.Topology
-	// keeper acquires and releases shards. It runs in the scope stored in the field keeping, and is
-	// nil if the node is fenced or has no cluster. complete means that this node has all its
-	// shards.
-	keeper   *ownership.Keeper
-	keeping  *owner.Scope
-	complete bool
-	// loaded means that all shards are loaded.
-	loaded bool
-	shards map[int]*shardRow
-	// numbers has the shards that have an actor, by the id of the actor.
-	numbers map[string]int
-	// spawned counts started actors, so that their names are unique.
-	spawned int
-	// lists is the scope for listing keys, which ends with this incarnation; listings counts
-	// listings.
-	lists    *owner.Scope
-	listings int
-	// loading are the shards that wait for a permit to load, permits is the number of permits in
-	// use. Urgent shards have interrupted transfers.
-	loading     []int
-	permits     int
-	urgent      map[int]bool
+
+	keeper   *ownership.Keeper // acquires and releases shards; nil if the node is fenced or standalone
+	keeping  *owner.Scope      // the scope that it runs in
+	complete bool              // this node has acquired all its shards
+	loaded   bool              // all of them are loaded
+	shards   map[int]*shardRow
+	numbers  map[string]int // the shards that have an actor, by actor ID
+	spawned  int            // the number of actors started, which makes their names unique
+
+	lists       *owner.Scope // for listing keys; canceled when this incarnation ends
+	listings    int          // the number of listings started
+	loading     []int        // shards that are waiting for a permit to load
+	permits     int          // permits in use
+	urgent      map[int]bool // shards with interrupted transfers
 	loadWaiters []*actor.PID
-	// index has all transfers of this node.
-	index *index.Index
-	// summaries stores the summaries of the index.
-	summaries *index.Summaries
-	// stopWaiters get a response when all shards have stopped.
-	stopWaiters []*actor.PID
-	// leaving means that the node is about to stop, and starts no shard. leaveWaiter awaits the response to Leave.
-	leaving     bool
-	leaveWaiter *actor.PID
+	index       *index.Index     // all transfers on this node
+	summaries   *index.Summaries // persists the summaries in index
+
+	stopWaiters []*actor.PID // get a response when all shards have stopped
+	leaving     bool         // the node is about to stop, and starts no more shards
+	leaveWaiter *actor.PID   // gets the response to Leave
 	fenced      bool
 	stopping    bool
 }
@@ -244,7 +232,7 @@ func (r *registry) onLeaseLost(ctx actor.Context) {
 		}
 	}
 	r.reset()
-	r.cfg.Logger.Warn("all transfers stopped until the lease is written anew")
+	r.cfg.Logger.Warn("lease lost: stopping all transfers until it is reacquired")
 }
 
 // onLeaseRegained starts again as a new incarnation, which must claim all records again.
@@ -256,7 +244,7 @@ func (r *registry) onLeaseRegained(ctx actor.Context, msg *ownership.LeaseRegain
 	r.self.Incarnation = msg.Incarnation
 	r.configure(ctx)
 	r.updateOwnership(ctx)
-	r.cfg.Logger.Info("lease regained: transfers start again", slog.String("incarnation", msg.Incarnation))
+	r.cfg.Logger.Info("lease reacquired: resuming transfers", slog.String("incarnation", msg.Incarnation))
 }
 
 func (r *registry) onStopAll(ctx actor.Context) {

@@ -39,29 +39,18 @@ const (
 
 // shardRow is a shard of this node.
 type shardRow struct {
-	state shardState
-	// pid is nil if the shard has no records to read and was not needed yet.
-	pid *actor.PID
-	// listing is the number of the first listing that is valid for this shard. keys has the keys of
-	// the records that are not loaded yet.
-	listing int
-	keys    []string
-	// ended has the summaries that need the actor. unverified means that some of them
-	// may be outdated.
-	ended      []index.Summary
-	unverified bool
-	// expiring sends summariesExpire.
-	expiring alarm
-	// finish is the Number of the ownership.Orders that asked to release the shard, or 0 if there
-	// were none. restart means that the node has acquired the shard again, and will start it once
-	// its old actor has ended.
-	finish  uint64
-	restart bool
-	// pinnedBy has the records whose work the release waits for.
-	pinnedBy []record.Address
-	// permitted means that the shard has a permit and is loading its records.
-	permitted bool
-	entities  map[record.Address]entity.Verdict
+	state      shardState
+	pid        *actor.PID       // nil if the shard has no records to read and has not been needed yet
+	listing    int              // the number of the first listing that is valid for this shard
+	keys       []string         // the records that are not loaded yet
+	ended      []index.Summary  // the summaries that need the actor
+	unverified bool             // some of them may be stale
+	expiring   alarm            // sends summariesExpire
+	finish     uint64           // the Number of the ownership.Orders that asked to release the shard, or 0
+	restart    bool             // the shard was acquired again, and starts once its old actor has stopped
+	pinnedBy   []record.Address // the records that the release is waiting for
+	permitted  bool             // the shard has a permit and is loading its records
+	entities   map[record.Address]entity.Verdict
 }
 
 // releaseShard stops a shard: running transfers finish their parts and are recorded as released.
@@ -101,7 +90,7 @@ func (r *registry) onReleaseDue(ctx actor.Context, msg *releaseDue) {
 	case time.Now().Before(msg.deadline) && (r.cfg.Frozen == nil || !r.cfg.Frozen()):
 		owner.SendLater(ctx, releaseCheck, msg)
 	default:
-		r.cfg.Logger.Warn("shard is given up although its work has not stopped", slog.Int("shard", msg.shard))
+		r.cfg.Logger.Warn("releasing shard without waiting for its jobs to stop", slog.Int("shard", msg.shard))
 		msg.run.state = shardEnding
 		ctx.Stop(msg.run.pid)
 	}

@@ -34,6 +34,13 @@ const (
 	maxHoldCheckDelay = time.Hour
 )
 
+// retention tracks the deletion of expired transfers.
+type retention struct {
+	next     alarm // starts the next sweep
+	deleting bool  // the last sweep is still running
+	held     heldMembers
+}
+
 // heldMembers are expired transfers that their completion groups still need. Sweeps skip them until a time.
 type heldMembers struct {
 	ids   map[string]bool
@@ -42,30 +49,6 @@ type heldMembers struct {
 
 // sweepEnded reports the end of a sweep's deletions, and the transfers that it kept for their groups.
 type sweepEnded struct{ held []string }
-
-// receiveUpkeep handles messages about transfers that do not run: they are woken, repaired or
-// deleted.
-func (s *shard) receiveUpkeep(ctx actor.Context) bool {
-	switch msg := ctx.Message().(type) {
-	case *transferactor.Purged:
-		s.onPurged(ctx, msg)
-	case *sweep:
-		s.onSweep(ctx, msg)
-	case *sweepEnded:
-		s.onSweepEnded(msg)
-	case *wakeDue:
-		s.onWakeDue(ctx)
-	case *wakeTimedOut:
-		s.endWake(ctx, msg.transfer)
-	case *restarted:
-		s.onRestarted(msg)
-	case *quarantinedRecord:
-		s.onQuarantined(msg)
-	default:
-		return false
-	}
-	return true
-}
 
 // sweep starts the deletion of expired transfers. With crowded, that includes those within [record.OverdueGrace].
 type sweep struct{ crowded bool }
@@ -77,7 +60,7 @@ func (s *shard) scheduleExpiry(ctx actor.Context, t *transferRow) {
 		return
 	}
 	due := t.due(time.Now(), s.cfg.Entities.Retention)
-	if w := &s.sweeping; w.timer == nil || due.Before(w.at) {
+	if w := &s.retention.next; w.timer == nil || due.Before(w.at) {
 		s.sweepAt(ctx, due)
 	}
 }
@@ -91,17 +74,17 @@ func (t *transferRow) due(now time.Time, k record.Retention) time.Time {
 }
 
 func (s *shard) sweepAt(ctx actor.Context, at time.Time) {
-	s.sweeping.stop()
-	s.sweeping = alarm{at: at, timer: owner.SendLater(ctx, max(time.Until(at), minSweepInterval), &sweep{})}
+	s.retention.next.stop()
+	s.retention.next = alarm{at: at, timer: owner.SendLater(ctx, max(time.Until(at), minSweepInterval), &sweep{})}
 }
 
 // onSweep deletes expired transfers through their actors, and schedules the next sweep.
 func (s *shard) onSweep(ctx actor.Context, msg *sweep) {
-	s.sweeping.stop()
+	s.retention.next.stop()
 	if s.leaving {
 		return
 	}
-	if s.deleting {
+	if s.retention.deleting {
 		s.sweepAt(ctx, time.Now())
 		return
 	}
@@ -112,7 +95,7 @@ func (s *shard) onSweep(ctx actor.Context, msg *sweep) {
 		next = time.Now()
 	}
 	if len(expired) > 0 {
-		s.deleting = true
+		s.retention.deleting = true
 		s.scope.Go(ctx, func(c context.Context) any { return &sweepEnded{held: s.deleteInTurn(c, expired)} })
 	}
 	if again := time.Now().Add(sweepRetryDelay); len(expired) > 0 && (next.IsZero() || next.After(again)) {
@@ -124,12 +107,12 @@ func (s *shard) onSweep(ctx actor.Context, msg *sweep) {
 }
 
 func (s *shard) onSweepEnded(msg *sweepEnded) {
-	s.deleting = false
-	if now := time.Now(); !now.Before(s.held.until) {
-		s.held = heldMembers{ids: map[string]bool{}, until: now.Add(min(s.cfg.Entities.Retention.Period, maxHoldCheckDelay))}
+	s.retention.deleting = false
+	if now := time.Now(); !now.Before(s.retention.held.until) {
+		s.retention.held = heldMembers{ids: map[string]bool{}, until: now.Add(min(s.cfg.Entities.Retention.Period, maxHoldCheckDelay))}
 	}
 	for _, id := range msg.held {
-		s.held.ids[id] = true
+		s.retention.held.ids[id] = true
 	}
 }
 
@@ -173,9 +156,9 @@ func (s *shard) expired(now time.Time, crowded bool, next *time.Time) (found []*
 			overdue = false
 			due = now.Add(s.cfg.Entities.Retention.Period) // it is checked again then
 		}
-		if overdue && s.held.ids[e.ID] && now.Before(s.held.until) {
+		if overdue && s.retention.held.ids[e.ID] && now.Before(s.retention.held.until) {
 			overdue = false
-			due = s.held.until
+			due = s.retention.held.until
 		}
 		if overdue {
 			found = append(found, e)

@@ -16,24 +16,14 @@ import (
 // row is what a shard knows about the actor of a record, whatever the kind of the record.
 // [transferRow] and [entityRow] embed it.
 type row struct {
-	// pid is nil while there is no actor.
-	pid *actor.PID
-	// sent is the number of the last request. An idle actor that has seen that request may be
-	// stopped.
-	sent int
-	// stopping means that the actor was told to stop. held has the requests that wait until it has
-	// stopped.
-	stopping bool
-	held     []message.Held
-	// pins means that a planned move waits for the actor; see departure.go.
-	pins bool
-	// crashes counts crashes in a row.
-	crashes int
-	// fault is why no actor can be started any more, or nil.
-	fault *errcode.Error
-	// otherOwner is the node that still owns the record although this node has the shard, or nil;
-	// see [ownership.Claims].
-	otherOwner *ownership.Owner
+	pid        *actor.PID       // nil while there is no actor
+	sent       int              // the sequence number of the last request; an idle actor that has seen it may be passivated
+	stopping   bool             // the actor was told to stop
+	held       []message.Held   // requests that are stashed until it has stopped
+	pins       bool             // a planned move is waiting for the actor; see handoff.go
+	crashes    int              // consecutive crashes
+	fault      *errcode.Error   // if set, why no actor can be started
+	otherOwner *ownership.Owner // if set, the process that still owns the record; see [ownership.Claims]
 }
 
 // anyRow is a *transferRow or an *entityRow.
@@ -90,7 +80,7 @@ func (s *shard) spawn(ctx actor.Context, of anyRow, kind record.Kind, produce ac
 	props := actor.PropsFromProducer(owner.LogCrashes(s.cfg.Logger, produce), actor.WithDispatcher(s.cfg.Pool))
 	pid, err := ctx.SpawnNamed(props, name)
 	if err != nil {
-		s.cfg.Logger.Error("actor not started", slog.String("actor", name), slog.Any("error", err))
+		s.cfg.Logger.Error("failed to start actor", slog.String("actor", name), slog.Any("error", err))
 		return
 	}
 	r.pid = pid

@@ -3,10 +3,14 @@ package shardactor
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/actors/record"
 	"godwit/actors/transferactor"
 )
 
@@ -65,4 +69,46 @@ func (s *shard) maybeLeave(ctx actor.Context) {
 	if len(s.actors) == 0 && !s.creates() {
 		ctx.Request(s.cfg.Registry, &empty{Shard: s.number})
 	}
+}
+
+// onStopping fails all pending requests and withdraws all slot requests. It also blocks new actors: the shard keeps
+// receiving messages until its children have stopped, and nothing would stop a child that it started now.
+func (s *shard) onStopping(ctx actor.Context) {
+	s.leaving = true
+	s.scope.Stop()
+	s.releaseAll(ctx)
+	for _, t := range s.transfers {
+		for _, h := range t.release() {
+			s.refuse(ctx, t, h.Message, h.Sender)
+		}
+		if t.creator != nil {
+			ctx.Send(t.creator.to, &message.Result{Err: record.OutcomeUnknown(t.entry.ID)})
+		}
+	}
+	for _, r := range s.entities {
+		for _, h := range r.release() {
+			owner.Refuse(ctx, h.Sender, record.NotHere(r.at.ID))
+		}
+	}
+	s.refuseLookups(ctx)
+	s.forgetUnreadable()
+}
+
+// onStopped clears slot requests, timers and metrics, including any that were created while the shard was stopping.
+func (s *shard) onStopped(ctx actor.Context) {
+	s.releaseAll(ctx)
+	s.retention.next.stop()
+	s.waking.next.stop()
+	s.waking.timeout.stop()
+	for _, t := range s.transfers {
+		s.takeCachedRecord(t)
+	}
+	for _, r := range s.entities {
+		r.schedule(ctx, time.Time{})
+		s.stopMonitoring(r)
+	}
+}
+
+func (s *shard) releaseAll(ctx actor.Context) {
+	ctx.Send(s.cfg.Admission, &admission.ReleaseAll{ReplyTo: ctx.Self(), IDs: slices.Collect(maps.Keys(s.transfers))})
 }

@@ -30,14 +30,14 @@ type auditDue struct{ id string }
 // entryContradicted reports that the record of a transfer does not fit an entry.
 type entryContradicted struct{ entry *index.Entry }
 
-// isResting reports whether an entry in some phase requests no slot.
-func isResting(entry transfer.Phase) bool {
+// needsNoSlot reports whether a transfer in the given phase is not competing for a slot.
+func needsNoSlot(entry transfer.Phase) bool {
 	return entry == transfer.PhaseIdle || entry == transfer.PhasePaused || entry.Terminal()
 }
 
 // contradicts reports whether a record is missing, or has work that an entry in some phase would never start.
 func contradicts(read *message.Result, entry transfer.Phase) bool {
-	if !isResting(entry) {
+	if !needsNoSlot(entry) {
 		return false
 	}
 	if read.Err != nil {
@@ -59,10 +59,10 @@ func (s *shard) onAuditDue(ctx actor.Context, msg *auditDue) {
 		return
 	}
 	entry := t.entry
-	resting := isResting(entry.Phase())
+	inactive := needsNoSlot(entry.Phase())
 	s.scope.Go(ctx, func(c context.Context) any {
 		recorded := s.readEntry(c, msg.id).entry
-		if resting && recorded.WantsSlot {
+		if inactive && recorded.WantsSlot {
 			return &entryContradicted{entry}
 		}
 		return nil
@@ -83,7 +83,7 @@ func (s *shard) onEntryContradicted(ctx actor.Context, msg *entryContradicted) {
 	if !ok || t.entry != msg.entry || t.pid != nil || !t.isUsable() {
 		return
 	}
-	s.cfg.Logger.Warn("transfer differs from its record, and is loaded again", slog.String("transfer", t.id()))
+	s.cfg.Logger.Warn("transfer state does not match its record, reloading", slog.String("transfer", t.id()))
 	s.rereadLater(ctx, t)
 }
 

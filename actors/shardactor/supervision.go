@@ -19,20 +19,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// HandleFailure handles a panic of a record's actor. The actor restarts from the record after a
-// growing delay, and is given up after owner.CrashLimit crashes. HandleFailure runs in the shard's
-// own mailbox.
-func (s *shard) HandleFailure(sys *actor.ActorSystem, sup actor.Supervisor, child *actor.PID, _ *actor.RestartStatistics, reason, _ any) {
-	switch r := s.actors[child.Id].(type) {
-	case *transferRow:
-		s.superviseTransfer(sys, sup, r, reason)
-	case *entityRow:
-		s.superviseEntity(sup, r, reason)
-	default:
-		sup.StopChildren(child)
-	}
-}
-
+// superviseEntity restarts a crashed group, task, sync, batch or warm set with backoff, or quarantines it.
 func (s *shard) superviseEntity(sup actor.Supervisor, r *entityRow, reason any) {
 	child := r.pid
 	r.crashes++
@@ -46,7 +33,7 @@ func (s *shard) superviseEntity(sup actor.Supervisor, r *entityRow, reason any) 
 	time.AfterFunc(delay, panics.Guard(s.scope, func() { sup.RestartChildren(child) }))
 }
 
-// superviseTransfer also frees the transfer's slot, and records a quarantine.
+// superviseTransfer frees a crashed transfer's slot, and restarts it from its snapshot with backoff or quarantines it.
 func (s *shard) superviseTransfer(sys *actor.ActorSystem, sup actor.Supervisor, t *transferRow, reason any) {
 	child := t.pid
 	if t.stopping || s.leaving {
@@ -61,7 +48,7 @@ func (s *shard) superviseTransfer(sys *actor.ActorSystem, sup actor.Supervisor, 
 		return
 	}
 	delay := errcode.Backoff(t.crashes, s.cfg.Random())
-	s.cfg.Logger.Error("transfer actor restarts",
+	s.cfg.Logger.Error("restarting transfer actor",
 		slog.String("transfer", t.entry.ID), slog.Int("crashes", t.crashes), slog.Duration("delay", delay))
 	t.restarting = true
 	t.sent++
@@ -73,8 +60,7 @@ func (s *shard) superviseTransfer(sys *actor.ActorSystem, sup actor.Supervisor, 
 	}))
 }
 
-// countCrash counts a crash. The count is reset only by the passing of time, because a transfer may
-// wait in the queue between two crashes.
+// countCrash increments and returns the crash count. Only time resets it, since a transfer may be queued between crashes.
 func (t *transferRow) countCrash(now time.Time) int {
 	if t.crashed != nil && now.Sub(*t.crashed) > owner.CrashWindow {
 		t.crashes = 0
@@ -84,7 +70,7 @@ func (t *transferRow) countCrash(now time.Time) int {
 	return t.crashes
 }
 
-// restarted reports that a crashed actor was started again.
+// restarted reports that a crashed actor was restarted.
 type restarted struct{ pid *actor.PID }
 
 func (s *shard) onRestarted(msg *restarted) {
@@ -93,14 +79,14 @@ func (s *shard) onRestarted(msg *restarted) {
 	}
 }
 
-// quarantinedRecord is the result of recording a quarantine.
+// quarantinedRecord is the result of persisting a quarantine.
 type quarantinedRecord struct {
 	id       string
 	snapshot *record.Snapshot
 	err      error
 }
 
-// quarantine marks a transfer as failed, also in its record.
+// quarantine marks a transfer as failed, both in the index and in its record.
 func (s *shard) quarantine(sys *actor.ActorSystem, t *transferRow, reason any) {
 	id := t.entry.ID
 	t.fault = record.Quarantined(record.TransferAt(id), fmt.Errorf("%v", reason))
@@ -114,7 +100,7 @@ func (s *shard) quarantine(sys *actor.ActorSystem, t *transferRow, reason any) {
 	})
 }
 
-// recordFault records that a transfer has failed, unless it has ended already.
+// recordFault persists a transfer's failure, unless it has already finished.
 func (s *shard) recordFault(ctx context.Context, id string, fault *errcode.Error) (*record.Snapshot, error) {
 	rec, err := s.cfg.Records.ReadWithRetry(ctx, id)
 	if err != nil {
@@ -122,7 +108,7 @@ func (s *shard) recordFault(ctx context.Context, id string, fault *errcode.Error
 	}
 	state := rec.State()
 	if !state.Phase.Terminal() {
-		// The effects are left to the transfer's next actor, which finds them in the record.
+		// Ignore the effects: the transfer's next actor derives them from the record.
 		_, _ = state.Apply(transfer.Quarantine{Err: fault}, transfer.Context{Now: time.Now(), Node: s.cfg.Self.Node})
 		if err := s.write(ctx, rec, state, rec.Envelope.GetEpoch()); err != nil {
 			return nil, err
@@ -139,11 +125,11 @@ func (s *shard) recordFault(ctx context.Context, id string, fault *errcode.Error
 	}, nil
 }
 
-// onQuarantined allows a user to retry a quarantined transfer once that is recorded.
+// onQuarantined makes a quarantined transfer retryable once the quarantine is persisted.
 func (s *shard) onQuarantined(msg *quarantinedRecord) {
 	t, ok := s.transfers[msg.id]
 	if !ok || msg.err != nil {
-		s.cfg.Logger.Error("quarantine not recorded", slog.String("transfer", msg.id), slog.Any("error", msg.err))
+		s.cfg.Logger.Error("failed to record quarantine", slog.String("transfer", msg.id), slog.Any("error", msg.err))
 		return
 	}
 	e := index.EntryOf(&msg.snapshot.State)

@@ -73,7 +73,7 @@ func (s *shard) Receive(ctx actor.Context) {
 	case *actor.Started:
 		s.cfg.Admission = ctx.Self()
 		id := s.given.Snapshot.State.Spec.ID
-		start := Start{ID: id, Reports: ctx.Self(), Given: s.given, Gained: time.Now()}
+		start := Start{ID: id, Reports: ctx.Self(), NewRecord: s.given, AcquiredAt: time.Now()}
 		s.pid = ctx.Spawn(actor.PropsFromProducer(func() actor.Actor { return New(s.cfg, start) }))
 		ctx.Send(ctx.Self(), &admission.Granted{ID: id, Connections: 2})
 	case *admission.Request:

@@ -33,7 +33,7 @@ func (t *transferActor) announce(ctx actor.Context) {
 	t.Go(ctx, func(c context.Context) any {
 		for i := range tasks {
 			if err := t.cfg.CreateTask(c, &tasks[i], flush); err != nil {
-				t.cfg.Logger.WarnContext(c, "notification not sent", slog.String("transfer", t.ID), slog.Any("error", err))
+				t.cfg.Logger.WarnContext(c, "failed to send notification", slog.String("transfer", t.ID), slog.Any("error", err))
 			}
 		}
 		if c.Err() != nil {
@@ -47,10 +47,10 @@ func (t *transferActor) announce(ctx actor.Context) {
 func (t *transferActor) webhookTask() task.State {
 	s := &t.state
 	snap := &record.Snapshot{State: *s, OnWire: s.OnWire}
-	t.rec.Identify(snap)
+	t.stored.rec.Identify(snap)
 	data, err := t.cfg.Render(snap)
 	if err != nil {
-		t.cfg.Logger.Warn("event has only the status", slog.String("transfer", t.ID), slog.Any("error", err))
+		t.cfg.Logger.Warn("failed to render webhook event, sending only the status", slog.String("transfer", t.ID), slog.Any("error", err))
 		data = fmt.Appendf(nil, `{"id":%q,"status":%q}`, namespace.Plain(t.ID), s.Phase.Status())
 	}
 	spec := task.Calling(s.Spec.Webhook)

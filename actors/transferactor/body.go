@@ -22,7 +22,7 @@ func (t *transferActor) storedBody() storedBody {
 		Store: t.cfg.Stores.Of(&t.state.Spec, source),
 		URL:   source,
 		Pin:   t.state.Spec.BodyPin,
-		What:  "the body of the request",
+		What:  "the request body",
 	}}
 }
 

@@ -3,11 +3,13 @@ package transferactor
 import (
 	"context"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"go.opentelemetry.io/otel/trace"
 
+	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/base/owner"
 	"godwit/actors/internal/copying/ends"
 	"godwit/actors/internal/copying/fetch"
@@ -61,7 +63,7 @@ type Config struct {
 	// Crashed is the only incarnation that is considered to have crashed if OnDemand is set.
 	Crashed string
 	// Trials is a semaphore with capacity 1. A transfer that is suspected of crashing nodes holds
-	// it during its trial run; see trial.go.
+	// it during its isolated run; see isolation.go.
 	Trials chan struct{}
 	// NewScope returns the scope for an actor of this incarnation.
 	NewScope func() *owner.Scope
@@ -119,4 +121,25 @@ type Meter interface {
 	// Waited records how long a transfer waited for a slot, and Ended records how a transfer ended.
 	Waited(namespace string, priority request.Priority, d time.Duration)
 	Ended(e Outcome)
+}
+
+// Start holds the arguments for a transfer's actor.
+type Start struct {
+	ID           string
+	Reports      *actor.PID       // receives the actor's reports
+	NewRecord    *Created         // a record that was just created, or nil; saves a read
+	CachedRecord *record.Transfer // a record that was just read, or nil; saves a read
+	First        *message.Held    // the request that activated the actor, or nil
+	Recovered    bool             // the transfer's previous actor crashed in this process
+	Interrupted  bool             // the transfer was running on its previous node
+	AcquiredAt   time.Time        // when this node acquired the transfer
+	// Followed is when a client last watched the transfer, or nil. It is atomic because it outlives the actor:
+	// the shard updates it even while the transfer is passivated.
+	Followed *atomic.Pointer[time.Time]
+}
+
+// Created holds a new record and its state. Neither may be modified.
+type Created struct {
+	Record   *record.Transfer
+	Snapshot *record.Snapshot
 }

@@ -17,11 +17,11 @@ type firstBytes struct {
 	log *slog.Logger
 }
 
-// firstBytes sets t.source for the next requests. If the transfer continues from bytes that another
+// firstBytes sets t.io.source for the next requests. If the transfer continues from bytes that another
 // program has stored, that source reads those bytes from the store.
 func (t *transferActor) firstBytes() firstBytes {
 	spec := &t.state.Spec
-	t.source = t.cfg.Stores.Source(spec)
+	t.io.source = t.cfg.Stores.Source(spec)
 	if !t.state.UsesFirstBytes() {
 		return firstBytes{}
 	}
@@ -30,13 +30,13 @@ func (t *transferActor) firstBytes() firstBytes {
 		return firstBytes{}
 	}
 	p := &fetch.Prefixed{
-		Source:      t.source,
+		Source:      t.io.source,
 		Store:       store,
 		URL:         spec.ContinueFrom.URL(),
 		HasChecksum: spec.HasChecksum(),
 		Owned:       spec.ContinuesDestination(),
 	}
-	t.source = p
+	t.io.source = p
 	return firstBytes{Prefixed: p, log: t.cfg.Logger.With(slog.String("transfer", t.ID))}
 }
 
@@ -61,11 +61,11 @@ func (f firstBytes) confirm(ctx context.Context, req *backend.Request) transfer.
 			Exists: true,
 			Err: &errcode.Error{
 				Code:    errcode.DestExists,
-				Message: "the destination exists, and the server does not confirm that it is the beginning of the file",
+				Message: "destination already exists and could not be verified as a partial download of this file",
 			},
 		}
 	default:
-		f.log.InfoContext(ctx, "the first bytes are fetched too: the server does not confirm those that are there")
+		f.log.InfoContext(ctx, "cannot verify the existing partial file, downloading from the start")
 	}
 	return nil
 }

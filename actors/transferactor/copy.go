@@ -91,7 +91,7 @@ func (t *transferActor) spoolSource(ctx actor.Context) {
 		}
 		defer func() { _ = resp.Body.Close() }()
 		if spooled == nil {
-			return transfer.StoreFailed{Err: errcode.Errorf(errcode.StoreInvalid, "this node has no store for the spool folder")}
+			return transfer.StoreFailed{Err: errcode.Errorf(errcode.StoreInvalid, "no storage is configured for the spool folder on this node")}
 		}
 		pin, err := spooled.Write(c, &spoolReader{body: resp.Body, run: run, received: received})
 		run.RemoveInFlight(run.InFlight())
@@ -118,7 +118,7 @@ type spoolReader struct {
 
 func (r *spoolReader) Read(p []byte) (int, error) {
 	if r.run.Finishing() { // another node starts again at the first byte
-		return 0, errcode.Errorf(errcode.ShuttingDown, "this node is giving up the transfer")
+		return 0, errcode.Errorf(errcode.ShuttingDown, "transfer is being handed off to another node")
 	}
 	r.run.AwaitSource(1)
 	n, err := r.body.Read(p[:r.run.ChunkSize(len(p))])

@@ -1,6 +1,5 @@
-// Package transferactor has the actor of one running transfer. The actor owns the transfer's record, turns
-// messages into events, and executes the effects of transfer.Apply (actor.go). It persists a snapshot of
-// its state in that record (snapshot.go). Its supervisor is its shard (shardactor/supervision.go).
+// Package transferactor implements the actor for one active transfer. The actor turns messages into events, executes
+// the resulting effects (actor.go), and persists a snapshot of its state (snapshot.go). Its shard supervises it.
 //
-// It does not decide what happens next, and knows no other transfers, shards or nodes.
+// The state machine is in package transfer. The actor knows nothing about other transfers, shards or nodes.
 package transferactor

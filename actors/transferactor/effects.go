@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http" //nolint:depguard // only for http.Header; no request is made here
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -14,6 +15,7 @@ import (
 	"godwit/actors/internal/scheduling/admission"
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/filemove"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/parts"
@@ -21,71 +23,60 @@ import (
 	"godwit/transfer/request"
 )
 
-// Execute implements owner.Logic.
-func (t *transferActor) Execute(ctx actor.Context, e any) {
-	if t.carryOutSending(ctx, e) {
+// ioState holds what one effect leaves behind for the next.
+type ioState struct {
+	source           backend.Opener  // used by the last Open effect and the requests that follow it
+	copiesFromLeader bool            // the bytes come from another transfer that downloads the same URL
+	moveProbe        *filemove.Probe // confirms that a move has two distinct files; used only by the move's goroutines
+	// partsKnown is set once this actor has created the multipart upload or listed its parts. Until then the parts
+	// must not be synced, because a power loss may have dropped some that the record lists.
+	partsKnown bool
+	// overdueRun is the last run that exceeded the maximum time, or nil. It is atomic because a timer sets it.
+	overdueRun atomic.Pointer[fetch.Run]
+}
+
+type (
+	// eventReported carries an event from a goroutine to the state machine.
+	eventReported struct {
+		run     *fetch.Run // nil if the event does not belong to a run
+		event   transfer.Event
+		cleanup bool // the event is a result of cleanUp
+	}
+	effectDue struct{ effect transfer.Effect } // the delay of an After effect has elapsed
+	readable  struct{}                         // clients can now read the download
+)
+
+// onEvent applies an event from a goroutine, unless its run was halted in the meantime.
+func (t *transferActor) onEvent(ctx actor.Context, msg *eventReported) {
+	if msg.run != nil && msg.run != t.run {
 		return
 	}
-	switch e := e.(type) {
-	case transfer.Persist:
-		t.persist(ctx, false)
-	case transfer.Open:
-		if !t.failWithHost(ctx, t.abandonErr) && !t.describeSource(ctx, e) {
-			t.open(ctx, e)
-		}
-	case transfer.CheckSource:
-		t.checkSource(ctx)
-	case transfer.CheckDestination:
-		t.checkDestination(ctx)
-	case transfer.Begin:
-		t.begin(ctx, e)
-	case transfer.ListParts:
-		t.listParts(ctx, e)
-	case transfer.Fetch:
-		t.fetch(ctx)
-	case stopping:
-		t.awaitStopped(ctx, e.run)
-	case transfer.Digest:
-		t.digest(ctx, e)
-	case transfer.Complete:
-		t.complete(ctx, e)
-	case transfer.PrepareMove:
-		t.prepareMove(ctx)
-	case transfer.RemoveSource:
-		t.removeSource(ctx, e)
-	case transfer.Remove:
-		t.remove(ctx, e)
-	case transfer.Announce:
-		t.announce(ctx)
-	case transfer.Resolve:
-		t.resolve(ctx)
-	case transfer.Delete:
-		t.removeRecord(ctx)
-	case transfer.Queue:
-		t.queue(ctx, e)
-	case transfer.Release:
-		t.stopAwaitingTrial()
-		if !t.endFlushing() {
-			ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
-		}
-	case transfer.After:
-		t.Later(ctx, e.Delay, &effectDue{e.Effect})
-	case endTrial:
-		e.trial.end()
-	case stopSelf:
-		t.release(ctx)
+	raisePanic(msg.event)
+	t.reportBusyHost(ctx, msg.event)
+	_ = t.apply(ctx, msg.event)
+	if _, opened := msg.event.(transfer.Opened); opened && t.reporting.nextTick != nil && t.reporting.nextTick.Stop() {
+		t.reporting.nextTick.Reset(publishInterval)
+	}
+	if runs(msg.event) {
+		t.reportProgress(ctx, true)
+	}
+	if _, stored := msg.event.(transfer.PartStored); stored {
+		t.releaseSlotEarly(ctx)
+	}
+	if msg.cleanup {
+		t.cleanedUp()
 	}
 }
 
 // queue requests a slot. For a member of a transfer group, it first requests a turn in that group.
 func (t *transferActor) queue(ctx actor.Context, e transfer.Queue) {
 	if t.state.Spec.Group != "" {
-		ctx.Send(t.Reports, &TurnWanted{ID: t.ID, NotBefore: e.NotBefore, Started: hasRun(&t.state)})
+		ctx.Send(t.args.Reports, &TurnWanted{ID: t.ID, NotBefore: e.NotBefore, Started: hasRun(&t.state)})
 		return
 	}
 	ctx.Send(t.cfg.Admission, &admission.Request{
 		ID:        t.ID,
-		ReplyTo:   t.Reports,
+		ReplyTo:   t.args.Reports,
 		Host:      string(t.state.Spec.HostKey()),
 		Login:     t.state.Spec.Login(),
 		Priority:  t.state.Spec.Priority,
@@ -242,14 +233,14 @@ func (t *transferActor) begin(ctx actor.Context, e transfer.Begin) {
 	opts := backend.BeginOptions{
 		Token:       e.Token,
 		Size:        e.Size,
-		Retry:       e.Retry || t.epoch > 1, // after a rollback, even the next token may have been used
+		Retry:       e.Retry || t.stored.epoch > 1, // after a rollback, even the next token may have been used
 		Since:       e.Since,
 		Replace:     t.state.Spec.Replaces(),
 		ReplaceETag: to.ReplaceETag,
 		Header:      to.Header,
 		NoCRC64:     t.state.Gen.ServerSide,
 	}
-	inherited := t.epoch > 1
+	inherited := t.stored.epoch > 1
 	mayHaveParts := !t.state.Phase.Terminal() && !t.state.Traits.InOrder
 	do := t.runWork
 	if t.state.Phase.Terminal() { // it is looked for, to be removed
@@ -352,7 +343,7 @@ func (t *transferActor) complete(ctx actor.Context, e transfer.Complete) {
 		to.CRC64 = backend.CombineCRC64(to.CRC64, p.CRC64, p.Size)
 	}
 	mismatch := t.state.CompareCRC64(to.CRC64)
-	held := t.inMemory
+	held := t.buffer.file
 	large := t.isLargePut()
 	inherit := t.inheritance()
 	newer := t.newerCheck()
@@ -402,7 +393,7 @@ func (t *transferActor) fetch(ctx actor.Context) {
 			part.Length = length
 			return part
 		},
-		Source:      t.source,
+		Source:      t.io.source,
 		Store:       t.store(),
 		Connections: state.MaxConnections(),
 		MayOpenOnce: state.SourceScheme().ReadsUnchecked(),

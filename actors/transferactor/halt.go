@@ -2,13 +2,40 @@ package transferactor
 
 import (
 	"context"
+	"slices"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/copying/fetch"
+	"godwit/transfer"
 )
 
-// Stopping the running work of a transfer.
+type (
+	// stopping replaces a Halt effect in the queue. Later effects wait until the run's goroutines have exited.
+	stopping   struct{ run *fetch.Run }
+	runStopped struct{ run *fetch.Run }
+)
+
+// queueEffects queues effects in order. A Halt effect stops the current run immediately and drops its queued effects.
+func (t *transferActor) queueEffects(effects []transfer.Effect) {
+	for _, e := range effects {
+		if _, ok := e.(transfer.Halt); ok {
+			t.Pending = append(slices.DeleteFunc(t.Pending, endsWithRun), stopping{t.endRun()})
+			continue
+		}
+		t.Queue(e)
+	}
+}
+
+// endsWithRun reports whether a queued effect is dropped when its run is halted.
+func endsWithRun(e any) bool {
+	switch e.(type) {
+	case transfer.Open, transfer.CheckDestination, transfer.Begin, transfer.ListParts, transfer.Fetch, transfer.Digest, transfer.Complete,
+		transfer.Probe, transfer.OpenSession, transfer.FindSession, transfer.Send, transfer.PrepareMove, transfer.RemoveSource:
+		return true
+	}
+	return false
+}
 
 // endRun stops the current run and starts a new one. Events of the old run are ignored.
 func (t *transferActor) endRun() *fetch.Run {
@@ -17,7 +44,7 @@ func (t *transferActor) endRun() *fetch.Run {
 	t.state.OnWire += old.TakeOnWire()
 	t.run = fetch.NewRun(t.Scope)
 	t.run.Require(t.cfg.AwaitLease)
-	t.run.Share(t.connections, nil)
+	t.run.Share(t.slot.connections, nil)
 	return old
 }
 

@@ -18,7 +18,7 @@ type heldFile struct {
 }
 
 // errWithdrawn ends the request that sends withdrawn content.
-var errWithdrawn = errors.New("the transfer was paused or canceled")
+var errWithdrawn = errors.New("transfer was paused or canceled")
 
 // keep holds a file until it is taken or dropped.
 func (h *heldFile) keep(file *filecopy.File) {

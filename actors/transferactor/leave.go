@@ -8,32 +8,43 @@ import (
 
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/copying/fetch"
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/transfer"
 )
 
-// partsFinished reports that all running parts have finished, or that the wait for them timed out.
-type partsFinished struct{}
+// handoff tracks the release of a transfer to its next owner.
+type handoff struct {
+	started           bool
+	awaitsPublication bool               // the handoff is waiting until the file has its final name
+	reason            transfer.EndReason // empty on a standalone node
+	// unsentRun is the last run that skipped an upload request because it was already finishing. The state
+	// counts that request as sent, so the handoff must correct it.
+	unsentRun *fetch.Run
+}
 
-// publicationOverdue reports that the wait for the publication of the file has timed out.
-type publicationOverdue struct{}
+type (
+	partsFinished      struct{} // all parts in flight have finished, or the wait for them timed out
+	publicationOverdue struct{} // the wait for the file's publication timed out
+	stopSelf           struct{} // the effect that releases the record and stops the actor
+)
 
 // onStopAll stops gracefully: a running transfer is queued again and recorded as released, so that
 // the next owner need not wait.
 func (t *transferActor) onStopAll(ctx actor.Context, msg *message.StopAll) {
-	t.leaving = true
+	t.handoff.started = true
 	switch {
 	case msg.Balancing:
-		t.leavingReason = transfer.NodeBalanced
+		t.handoff.reason = transfer.NodeBalanced
 	case !t.cfg.Alone:
-		t.leavingReason = transfer.NodeDrained
+		t.handoff.reason = transfer.NodeDrained
 	}
 	switch {
 	case !t.Owns():
 		t.released(ctx)
 	case t.publishes():
-		t.awaitsPublication = true
+		t.handoff.awaitsPublication = true
 		t.Later(ctx, max(msg.Grace, owner.PublishGrace), &publicationOverdue{})
 	case msg.Grace > 0 && t.state.Phase == transfer.PhaseRunning && (t.state.Gen.Resumable || t.uploads()):
 		t.finishParts(ctx, msg.Grace)
@@ -54,8 +65,8 @@ func (t *transferActor) publishes() bool {
 }
 
 func (t *transferActor) endPublicationWait(ctx actor.Context) {
-	if t.awaitsPublication {
-		t.awaitsPublication = false
+	if t.handoff.awaitsPublication {
+		t.handoff.awaitsPublication = false
 		t.handOver(ctx)
 	}
 }
@@ -86,7 +97,7 @@ func (t *transferActor) finishParts(ctx actor.Context, grace time.Duration) {
 
 func (t *transferActor) handOver(ctx actor.Context) {
 	t.stopAwaitingTrial()
-	_ = t.apply(ctx, transfer.Revoked{Unsent: t.unsent(), Leaving: t.leavingReason})
+	_ = t.apply(ctx, transfer.Revoked{Unsent: t.unsent(), Leaving: t.handoff.reason})
 	t.Queue(stopSelf{})
 	t.Step(ctx)
 }
@@ -94,8 +105,8 @@ func (t *transferActor) handOver(ctx actor.Context) {
 // released tells the shard that it may stop the actor. Later requests are refused, because the next
 // owner must handle them.
 func (t *transferActor) released(ctx actor.Context) {
-	t.spans.Released(t.rec, &t.state)
+	t.reporting.spans.Released(t.stored.rec, &t.state)
 	t.Close(ctx, record.NotHere(t.ID))
 	t.refusePurgers(ctx, record.NotHere(t.ID))
-	ctx.Request(t.Reports, &Released{ID: t.ID})
+	ctx.Request(t.args.Reports, &Released{ID: t.ID})
 }

@@ -11,8 +11,8 @@ import (
 
 // useLinks sets the network path for the next request.
 func (t *transferActor) useLinks() {
-	t.path = t.cfg.Links.Path(t.state.Server().Host(), &t.state.Spec)
-	t.run.Through(t.path)
+	t.slot.path = t.cfg.Links.Path(t.state.Server().Host(), &t.state.Spec)
+	t.run.Through(t.slot.path)
 }
 
 // mustWait pauses the transfer if it may not run now. It returns false if the transfer may run, or
@@ -23,8 +23,8 @@ func (t *transferActor) mustWait(ctx actor.Context) bool {
 		return false
 	}
 	_ = t.apply(ctx, transfer.MustWait{Pause: answer.Pause, Until: answer.Until, Reason: answer.Message})
-	if !t.state.Waits() && t.path != nil {
-		t.path.Finish()
+	if !t.state.Waits() && t.slot.path != nil {
+		t.slot.path.Finish()
 	}
 	return t.state.Waits()
 }
@@ -51,11 +51,11 @@ func (c *Config) decide(s *transfer.State) link.Decision {
 		}
 	}
 	if c.Cordoned() && !s.LastRanOn(c.Self.Node) {
-		why := "the node " + c.Self.Node + " is cordoned and starts no transfers; uncordon it or another node"
+		why := "node " + c.Self.Node + " is cordoned and cannot start transfers; uncordon it or another node"
 		return link.Decision{Pause: transfer.PauseSystemPolicy, Message: why}
 	}
 	if spec.Start.After(now) {
-		why := "the transfer is scheduled to start at " + link.FormatTime(now.Local(), spec.Start.Local())
+		why := "transfer is scheduled to start at " + link.FormatTime(now.Local(), spec.Start.Local())
 		return link.Decision{Pause: transfer.PauseSystemPolicy, Until: spec.Start, Message: why}
 	}
 	if own := link.DecideOwn(spec, now); own.Pause != "" {
@@ -90,10 +90,10 @@ const attachTimeout = 35 * time.Second
 // attached reports whether a client follows the transfer. Clients get some time to find a transfer
 // that is new or has moved from another node.
 func (t *transferActor) attached(now time.Time) bool {
-	if last := t.Followed.Load(); last != nil && now.Sub(*last) < attachTimeout {
+	if last := t.args.Followed.Load(); last != nil && now.Sub(*last) < attachTimeout {
 		return true
 	}
-	return !t.state.Waits() && min(now.Sub(t.state.Created), now.Sub(t.Gained)) < attachTimeout
+	return !t.state.Waits() && min(now.Sub(t.state.Created), now.Sub(t.args.AcquiredAt)) < attachTimeout
 }
 
 // limitRate applies the transfer's own rate limit, which may depend on the time.

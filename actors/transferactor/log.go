@@ -5,11 +5,23 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
+
+// observe updates the metrics, the scheduler and the log after an event. storedBytes is the stored size before the event.
+func (t *transferActor) observe(ctx actor.Context, ev transfer.Event, before *transfer.State, storedBytes int64) {
+	if t.state.Restarts > before.Restarts {
+		t.cfg.Meter.Refetched("restart", storedBytes)
+	}
+	t.countTakeover(ev)
+	t.reportAttempt(ctx, ev, before)
+	t.logChange(before)
+}
 
 // logChange logs a phase change. To keep secrets out of the log, it logs only the host of a URL.
 // The end is logged when it is recorded.
@@ -30,18 +42,18 @@ func (t *transferActor) logChange(before *transfer.State) {
 		if s.Err == nil || s.NotBefore.IsZero() {
 			return
 		}
-		message = "transfer is tried again later"
+		message = "transfer will be retried"
 	case transfer.PhasePaused:
 		message = "transfer paused"
 	case transfer.PhaseCompleted, transfer.PhaseCanceled, transfer.PhaseFailed:
-		t.unrecordedEnd = new(OutcomeOf(s, before.Done()))
+		t.reporting.unrecordedEnd = new(OutcomeOf(s, before.Done()))
 		return
 	default:
 		return
 	}
 	t.logPhase(message)
 	if s.Phase == transfer.PhaseRunning && s.Spec.Site == "" && t.cfg.Stores.SiteOf(&s.Spec) != "" {
-		t.cfg.Logger.Warn("the record does not say which S3 server the transfer belongs to: the transfer resumes with the configured server",
+		t.cfg.Logger.Warn("transfer record has no S3 endpoint, resuming with the configured one",
 			slog.String("transfer", t.ID))
 	}
 }

@@ -17,6 +17,13 @@ import (
 	"godwit/transfer/syncid"
 )
 
+// buffer holds a small file in memory, so that it can be published in a single request.
+type buffer struct {
+	file         *heldFile // the content between download and publication, or nil
+	preferredPut int64     // the largest size in bytes that the destination prefers to get in one request
+	flushing     bool      // the slot was released early, and the transfer counts toward Config.Syncing while it waits for the disk
+}
+
 // maxSyncPut is the size in bytes up to which a sync sends a local file to a bucket in one request.
 const maxSyncPut = 32 << 20
 
@@ -35,14 +42,14 @@ func (t *transferActor) maxPut() int64 {
 }
 
 // isLargePut reports whether content in memory is larger than what its store prefers to get in one step.
-func (t *transferActor) isLargePut() bool { return t.state.Gen.Plan.Size > t.preferredPut }
+func (t *transferActor) isLargePut() bool { return t.state.Gen.Plan.Size > t.buffer.preferredPut }
 
 // withdrawFor abandons a large request for a command to pause or cancel, which could otherwise take effect
 // only after minutes on a slow link. The transfer is then queued.
 func (t *transferActor) withdrawFor(ctx actor.Context, command transfer.Event) {
 	switch command.(type) {
 	case transfer.Pause, transfer.Cancel:
-		if t.putting() && t.inMemory.withdraw() {
+		if t.putting() && t.buffer.file.withdraw() {
 			_ = t.apply(ctx, transfer.Revoked{Withdrawn: true})
 		}
 	}
@@ -55,11 +62,11 @@ func (t *transferActor) putting() bool {
 
 // receive fetches small content into memory.
 func (t *transferActor) receive(ctx actor.Context) {
-	t.inMemory.drop()
+	t.buffer.file.drop()
 	size := t.state.Gen.Plan.Size
-	t.inMemory = &heldFile{revocable: t.isLargePut()}
+	t.buffer.file = &heldFile{revocable: t.isLargePut()}
 	run := t.run
-	held := t.inMemory
+	held := t.buffer.file
 	memory := t.cfg.Memory.Share(t.ID)
 	digests := t.state.Digests()
 	count := t.counter(t.cfg.Meter.Received)
@@ -92,12 +99,12 @@ func (t *transferActor) receive(ctx actor.Context) {
 // releaseSlotEarly lets the next transfer start while a fully received small file waits for the
 // disk. The more files wait together, the fewer syncs they need.
 func (t *transferActor) releaseSlotEarly(ctx actor.Context) {
-	if t.flushing || !t.putting() || !t.state.Traits.ReadBack || t.state.Spec.RemoveSource {
+	if t.buffer.flushing || !t.putting() || !t.state.Traits.ReadBack || t.state.Spec.RemoveSource {
 		return
 	}
 	select {
 	case t.cfg.Syncing <- struct{}{}:
-		t.flushing = true
+		t.buffer.flushing = true
 		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
 	default:
 	}
@@ -105,10 +112,10 @@ func (t *transferActor) releaseSlotEarly(ctx actor.Context) {
 
 // endFlushing reports whether the slot was released early, and stops counting the transfer.
 func (t *transferActor) endFlushing() bool {
-	if !t.flushing {
+	if !t.buffer.flushing {
 		return false
 	}
-	t.flushing = false
+	t.buffer.flushing = false
 	<-t.cfg.Syncing
 	return true
 }

@@ -29,7 +29,7 @@ func (t *transferActor) prepareMove(ctx actor.Context) {
 	sums := spec.Checksums()
 	renames := t.state.TriesRename()
 	probe := new(filemove.Probe)
-	t.moveProbe = probe
+	t.io.moveProbe = probe
 	newer := t.newerCheck()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if err == nil {
@@ -84,7 +84,7 @@ func (t *transferActor) removeSource(ctx actor.Context, e transfer.RemoveSource)
 	mayBeMixed := copied.Fresh && t.state.MayMixVersions()
 	checkAttributes := t.attributeCheck()
 	setsTime := (t.state.Spec.RemoteTime || t.state.Spec.Destination.Scheme().ServesFiles()) && !e.Found
-	probe := t.moveProbe
+	probe := t.io.moveProbe
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if err == nil && copied.Fresh {
 			err = filemove.Prove(c, copied)

@@ -97,7 +97,7 @@ func isFromOtherHost(s *transfer.State, err *errcode.Error) bool {
 
 // onHostAbandoned ends the wait for a first response.
 func (t *transferActor) onHostAbandoned(ctx actor.Context, msg *admission.HostAbandoned) {
-	if t.firstResponse.run != t.run {
+	if t.progress.firstResponse.run != t.run {
 		t.failWithHost(ctx, msg.Err)
 	}
 }
@@ -117,9 +117,9 @@ func (t *transferActor) newReport(delivered bool) *admission.Attempt {
 	report := &admission.Attempt{
 		ID:        t.ID,
 		Host:      string(spec.HostKey()),
-		ReplyTo:   t.Reports,
+		ReplyTo:   t.args.Reports,
 		LongRetry: t.state.SharesProbes(),
-		Began:     t.granted,
+		Began:     t.slot.granted,
 		Listed:    spec.Listed,
 		Delivered: delivered,
 	}
@@ -221,10 +221,10 @@ type flow struct {
 func (t *transferActor) checkFlow(ctx actor.Context) {
 	moved := t.state.OnWire + t.run.OnWire()
 	switch {
-	case t.flow.run != t.run:
-		t.flow = flow{run: t.run, bytes: moved}
-	case t.state.Spec.RetryFor > 0 && moved > t.flow.bytes && !t.flow.reported:
-		t.flow.reported = true
+	case t.progress.flow.run != t.run:
+		t.progress.flow = flow{run: t.run, bytes: moved}
+	case t.state.Spec.RetryFor > 0 && moved > t.progress.flow.bytes && !t.progress.flow.reported:
+		t.progress.flow.reported = true
 		_ = t.apply(ctx, transfer.Flowing{})
 	}
 }

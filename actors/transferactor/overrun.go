@@ -20,7 +20,7 @@ func (t *transferActor) timeRun(ctx context.Context, run *fetch.Run, limit time.
 	if limit == 0 {
 		return ctx
 	}
-	ctx, timer := hostgate.AfterFunc(ctx, limit, func() { t.overdueRun.Store(run) })
+	ctx, timer := hostgate.AfterFunc(ctx, limit, func() { t.io.overdueRun.Store(run) })
 	context.AfterFunc(run.Context(), panics.Guard(ctx, timer.Stop))
 	return ctx
 }
@@ -30,8 +30,8 @@ func (t *transferActor) checkOverrun(ctx actor.Context) {
 	spec := &t.state.Spec
 	var err *errcode.Error
 	switch {
-	case t.overdueRun.Load() == t.run:
-		err = errcode.Errorf(errcode.Timeout, "the download took longer than the maximum time of %s; repeat 'godwit get' with a larger --max-time", spec.MaxTime)
+	case t.io.overdueRun.Load() == t.run:
+		err = errcode.Errorf(errcode.Timeout, "download exceeded the maximum time of %s; run 'godwit get' again with a larger --max-time", spec.MaxTime)
 	case t.state.Gen.Plan.Size < 0: // a known size was checked with the response
 		err = spec.CheckMaxSize(t.state.Done() + t.run.InFlight())
 	}

@@ -17,9 +17,9 @@ func (t *transferActor) performance() fetch.BottleneckReport {
 	recent := t.run.Sample()
 	report := recent.Report(most, t.uploads())
 	if report.Limit == fetch.Link {
-		report.Link = t.path.Slowest()
+		report.Link = t.slot.path.Slowest()
 	}
-	if f, ok := t.source.(fetch.Follower); ok {
+	if f, ok := t.io.source.(fetch.Follower); ok {
 		report.Leader = f.Leader()
 	}
 	return report

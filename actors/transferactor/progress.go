@@ -27,6 +27,13 @@ const (
 	responseWait = 3 * time.Second
 )
 
+// progress holds the measurements that are reported to the scheduler.
+type progress struct {
+	firstResponse firstResponse // speed is measured from here
+	flow          flow          // a long-retry transfer's bytes at the last tick
+	position      position      // a stalled transfer's bytes at the last tick
+}
+
 // firstResponse is when a run got its first response, and how many bytes were left then.
 type firstResponse struct {
 	run       *fetch.Run
@@ -39,7 +46,7 @@ type firstResponse struct {
 func (t *transferActor) reportProgress(ctx actor.Context, responded bool) {
 	s := &t.state
 	now := time.Now()
-	if s.Phase.Status() != string(transfer.PhaseRunning) || t.flushing {
+	if s.Phase.Status() != string(transfer.PhaseRunning) || t.buffer.flushing {
 		return
 	}
 	p := &admission.Progress{
@@ -48,14 +55,14 @@ func (t *transferActor) reportProgress(ctx actor.Context, responded bool) {
 		Size:      s.Size(),
 		Remaining: max(0, s.Size()-s.Done()-t.run.InFlight()),
 	}
-	if t.firstResponse.run != t.run {
+	if t.progress.firstResponse.run != t.run {
 		if !responded && s.Phase == transfer.PhaseRunning && t.run.OnWire() == 0 {
 			return
 		}
-		t.firstResponse = firstResponse{t.run, now, p.Remaining}
+		t.progress.firstResponse = firstResponse{t.run, now, p.Remaining}
 	}
-	if elapsed := now.Sub(t.firstResponse.at); elapsed >= minSample && t.resumable() {
-		perByte := elapsed.Seconds() / float64(max(1, t.firstResponse.remaining-p.Remaining))
+	if elapsed := now.Sub(t.progress.firstResponse.at); elapsed >= minSample && t.resumable() {
+		perByte := elapsed.Seconds() / float64(max(1, t.progress.firstResponse.remaining-p.Remaining))
 		timeFor := func(bytes int64) time.Duration {
 			return time.Duration(min(float64(bytes)*perByte, math.MaxInt32) * float64(time.Second))
 		}
@@ -86,7 +93,7 @@ func (t *transferActor) usefulConnections() int {
 func (t *transferActor) resumable() bool {
 	s := &t.state
 	return s.Phase == transfer.PhaseRunning && !t.uploads() && t.anyNodeResumes() &&
-		len(s.Fallbacks) == 0 && !s.Spec.RandomAccess && !t.copiesFromLeader && t.crashTrial == nil
+		len(s.Fallbacks) == 0 && !s.Spec.RandomAccess && !t.io.copiesFromLeader && t.takeover.isolation == nil
 }
 
 // anyNodeResumes reports whether a new request, from any node, would continue the transfer where it is.
@@ -107,7 +114,7 @@ func (t *transferActor) pins() bool {
 	if phase := t.state.Phase; phase != transfer.PhaseRunning && phase != transfer.PhaseVerifying {
 		return false
 	}
-	silent := !t.uploads() && t.usesGet() && t.firstResponse.run != t.run && t.run.OnWire() == 0 && time.Since(t.granted) >= responseWait
+	silent := !t.uploads() && t.usesGet() && t.progress.firstResponse.run != t.run && t.run.OnWire() == 0 && time.Since(t.slot.granted) >= responseWait
 	return !silent && !t.anyNodeResumes()
 }
 

@@ -25,8 +25,8 @@ type (
 
 // removeRecord deletes the record, as the last effect of a transfer.
 func (t *transferActor) removeRecord(ctx actor.Context) {
-	key := t.rec.Key
-	version := t.rec.Version
+	key := t.stored.rec.Key
+	version := t.stored.rec.Version
 	remove := t.spoolRemover()
 	t.Await(ctx, func(c context.Context) any {
 		err := t.removeSpooled(c, remove)
@@ -48,31 +48,31 @@ func (t *transferActor) onRemoved(ctx actor.Context, msg *recordRemoved) {
 		return
 	}
 	t.cfg.Logger.Info("transfer deleted", slog.String("transfer", t.ID))
-	ctx.Send(t.Reports, &Purged{ID: t.ID})
-	for _, pid := range t.purgers {
-		ctx.Send(t.Reports, &message.Answer{To: pid, Result: &message.Result{Snapshot: t.snapshot()}})
+	ctx.Send(t.args.Reports, &Purged{ID: t.ID})
+	for _, pid := range t.removal.purgers {
+		ctx.Send(t.args.Reports, &message.Answer{To: pid, Result: &message.Result{Snapshot: t.snapshot()}})
 	}
-	t.purgers = nil
-	t.removed = true
+	t.removal.purgers = nil
+	t.removal.recordDeleted = true
 	t.Close(ctx, record.NotFound(t.ID))
 }
 
 // returnCreation gives a request to create the transfer back to the shard if the record has been
 // deleted since the shard passed the request on. It reports whether it did.
 func (t *transferActor) returnCreation(ctx actor.Context, request any) bool {
-	if _, creates := request.(*message.Create); !creates || !t.removed {
+	if _, creates := request.(*message.Create); !creates || !t.removal.recordDeleted {
 		return false
 	}
-	ctx.RequestWithCustomSender(t.Reports, request, ctx.Sender())
+	ctx.RequestWithCustomSender(t.args.Reports, request, ctx.Sender())
 	return true
 }
 
 // refusePurgers refuses the requests to delete the transfer.
 func (t *transferActor) refusePurgers(ctx actor.Context, err *errcode.Error) {
-	for _, pid := range t.purgers {
+	for _, pid := range t.removal.purgers {
 		owner.Refuse(ctx, pid, err)
 	}
-	t.purgers = nil
+	t.removal.purgers = nil
 }
 
 // answerWhenGone delays the response to a Purge until the record is deleted. It returns false for
@@ -82,7 +82,7 @@ func (t *transferActor) answerWhenGone(ev transfer.Event, sender *actor.PID) boo
 		return false
 	}
 	if sender != nil {
-		t.purgers = append(t.purgers, sender)
+		t.removal.purgers = append(t.removal.purgers, sender)
 	}
 	return true
 }

@@ -12,12 +12,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// removals counts the uploads that are being removed, or looked up for removal. The actor stays
-// until they are removed, because a command that reports the end must leave nothing behind.
-type removals struct {
-	pending int
-	// leaving means that the actor was asked to stop.
-	leaving bool
+// removal tracks the removal of partial uploads and of the record. The actor outlives all pending removals,
+// because a command that reports a result must leave nothing behind.
+type removal struct {
+	pending       int          // uploads that are being removed, or looked up for removal
+	stopRequested bool         // the actor stops when pending reaches zero
+	purgers       []*actor.PID // senders of Purge requests, which get a response once the record is deleted
+	recordDeleted bool
 }
 
 // remove aborts an object, or deletes an upload on the server.
@@ -33,7 +34,7 @@ func (t *transferActor) remove(ctx actor.Context, e transfer.Remove) {
 
 // cleanUp runs work that does not end with the run.
 func (t *transferActor) cleanUp(ctx actor.Context, work func(context.Context) transfer.Event) {
-	t.removals.pending++
+	t.removal.pending++
 	t.Go(ctx, func(c context.Context) any {
 		ev := work(c)
 		if c.Err() != nil {
@@ -51,7 +52,7 @@ func (t *transferActor) abort(e transfer.Remove) func(context.Context) *errcode.
 	return func(c context.Context) *errcode.Error {
 		err := store.Abort(c, backend.Upload(e.Upload))
 		if errors.Is(err, backend.ErrNotPermitted) || errors.Is(err, &errcode.Error{Code: errcode.Egress}) || errcode.IsUnmounted(err) {
-			t.cfg.Logger.WarnContext(c, "an unfinished upload stays: it cannot be removed", slog.String("transfer", t.ID), slog.Any("error", err))
+			t.cfg.Logger.WarnContext(c, "failed to remove incomplete upload", slog.String("transfer", t.ID), slog.Any("error", err))
 			return nil
 		}
 		if err != nil {
@@ -63,17 +64,17 @@ func (t *transferActor) abort(e transfer.Remove) func(context.Context) *errcode.
 
 // cleanedUp handles the end of a cleanUp. After the last cleanUp the actor may stop.
 func (t *transferActor) cleanedUp() {
-	t.removals.pending--
-	if t.removals.leaving && t.removals.pending == 0 {
-		t.removals.leaving = false
+	t.removal.pending--
+	if t.removal.stopRequested && t.removal.pending == 0 {
+		t.removal.stopRequested = false
 		t.Queue(stopSelf{})
 	}
 }
 
 // release releases the record, after all removals.
 func (t *transferActor) release(ctx actor.Context) {
-	if t.removals.pending > 0 {
-		t.removals.leaving = true
+	if t.removal.pending > 0 {
+		t.removal.stopRequested = true
 		return
 	}
 	t.persist(ctx, true)

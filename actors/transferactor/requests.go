@@ -15,46 +15,18 @@ import (
 	"godwit/transfer/request"
 )
 
-// This file handles requests of users, and the response to the request for a slot.
+// This file handles client requests and slot grants.
 
-// OnRequest implements owner.Logic.
-func (t *transferActor) OnRequest(ctx actor.Context, request any, sender *actor.PID) {
-	switch msg := request.(type) {
-	case *message.Command:
-		t.command(ctx, msg, sender)
-		t.checkWait(ctx)
-	case *message.Create:
-		t.recreate(ctx, msg, sender)
-	case *message.Get:
-		if msg.Attached {
-			t.checkWait(ctx)
-		}
-		ctx.Send(sender, &message.Result{
-			Snapshot:    t.snapshot(),
-			Performance: t.performance(),
-			WhyQueued:   t.whyQueued(),
-		})
-	case *WakeUp:
-		if !t.checkWait(ctx) {
-			_ = t.apply(ctx, transfer.Woken{})
-		}
-	case *admission.Granted:
-		t.onGranted(ctx, msg)
-	case *admission.ConnectionsChanged:
-		t.onShare(ctx, msg)
-	case *admission.Preempt:
-		t.onPreempt(ctx, msg)
-	case *admission.HostAbandoned:
-		t.onHostAbandoned(ctx, msg)
-	case *admission.Broken:
-		t.onBroken(ctx)
-	case *TurnRevoked:
-		t.onTurnRevoked(ctx)
-	}
+// slot holds the resources that the scheduler granted to the transfer.
+type slot struct {
+	granted     time.Time
+	connections int             // how many connections the transfer may open
+	path        *admission.Path // meters and limits traffic on the network links; nil before the first request
+	abandonErr  *errcode.Error  // set if the host was abandoned; the transfer may fail with it instead of sending a request
 }
 
 func (t *transferActor) onGranted(ctx actor.Context, msg *admission.Granted) {
-	if t.flushing { // the shard does not know that it needs no slot any more
+	if t.buffer.flushing { // the shard does not know that it needs no slot any more
 		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
 		return
 	}
@@ -62,13 +34,19 @@ func (t *transferActor) onGranted(ctx actor.Context, msg *admission.Granted) {
 		_ = t.apply(ctx, transfer.HostAway{Err: msg.HostErr})
 		return
 	}
-	t.granted = time.Now()
-	t.connections = msg.Connections
-	t.abandonErr = msg.AbandonErr
+	t.slot.granted = time.Now()
+	t.slot.connections = msg.Connections
+	t.slot.abandonErr = msg.AbandonErr
 	t.run.Share(msg.Connections, nil)
 	if !t.awaitTrial(ctx) {
 		t.useSlot(ctx)
 	}
+}
+
+func (t *transferActor) onShare(ctx actor.Context, msg *admission.ConnectionsChanged) {
+	t.slot.connections = msg.Connections
+	root := ctx.ActorSystem().Root
+	t.run.Share(msg.Connections, func() { root.Send(t.cfg.Admission, &admission.ConnectionsClosed{Change: msg}) })
 }
 
 // useSlot starts the transfer, unless it must wait.
@@ -84,15 +62,15 @@ func (t *transferActor) command(ctx actor.Context, msg *message.Command, sender 
 	case msg.ETag != "" && msg.ETag != t.etag():
 		err = record.StaleETag(t.ID)
 	case !purge.EndedBefore.IsZero() && t.state.HasLeftovers() && t.cfg.Stores.LacksCredentials(&t.state.Spec):
-		err = errcode.Errorf(errcode.State, "an expired transfer stays until a command with its settings can remove what it has stored")
+		err = errcode.Errorf(errcode.State, "cannot delete expired transfer: missing credentials to remove its partial data")
 	case t.refusesDisplacement(msg.Event):
-		err = errcode.Errorf(errcode.State, "the upload waits for a response")
+		err = errcode.Errorf(errcode.State, "upload is still waiting for the server's response")
 	default:
 		t.withdrawFor(ctx, msg.Event)
 		err = t.apply(ctx, msg.Event)
 	}
 	if _, retry := msg.Event.(transfer.Retry); retry && err != nil {
-		ctx.Send(t.Reports, &RetryRefused{ID: t.ID})
+		ctx.Send(t.args.Reports, &RetryRefused{ID: t.ID})
 	}
 	switch {
 	case err == nil && t.answerWhenGone(msg.Event, sender):
@@ -102,7 +80,7 @@ func (t *transferActor) command(ctx actor.Context, msg *message.Command, sender 
 	default:
 		t.Queue(owner.Reply{
 			To:      sender,
-			Through: t.Reports,
+			Through: t.args.Reports,
 			Make:    func() *message.Result { return &message.Result{Snapshot: t.snapshot()} },
 		})
 	}
@@ -166,7 +144,7 @@ func (t *transferActor) onTurnRevoked(ctx actor.Context) {
 	case transfer.PhaseQueued:
 		t.stopAwaitingTrial()
 		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
-		ctx.Send(t.Reports, &TurnWanted{ID: t.ID, NotBefore: t.state.NotBefore, Started: hasRun(&t.state)})
+		ctx.Send(t.args.Reports, &TurnWanted{ID: t.ID, NotBefore: t.state.NotBefore, Started: hasRun(&t.state)})
 	}
 }
 

@@ -66,7 +66,7 @@ func (t *transferActor) resolve(ctx actor.Context) {
 		answer, err := resolver.Resolve(c, question)
 		ev, why := resolved(answer, err)
 		if why != nil {
-			t.cfg.Logger.WarnContext(c, "resolver of no help", slog.String("transfer", t.ID), slog.Any("error", why))
+			t.cfg.Logger.WarnContext(c, "resolver returned no usable response", slog.String("transfer", t.ID), slog.Any("error", why))
 		}
 		return &eventReported{event: ev}
 	})

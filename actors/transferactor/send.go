@@ -73,7 +73,7 @@ func (t *transferActor) unsent() bool {
 		_, ok := e.(transfer.Send)
 		return ok
 	}
-	return t.runWithUnsentRequest == t.run || slices.ContainsFunc(t.Pending, isSend)
+	return t.handoff.unsentRun == t.run || slices.ContainsFunc(t.Pending, isSend)
 }
 
 // sending runs requests to the destination.
@@ -91,7 +91,7 @@ func (t *transferActor) sending(ctx actor.Context, work func(*send.Sender, conte
 // reported before the run counts the work as ended.
 func (t *transferActor) withSender(ctx actor.Context, server backend.StreamWriter, work func(*send.Sender, context.Context) transfer.Event) {
 	if t.run.Finishing() {
-		t.runWithUnsentRequest = t.run
+		t.handoff.unsentRun = t.run
 		return
 	}
 	run := t.run
@@ -201,7 +201,7 @@ func (t *transferActor) discard(e transfer.Remove) func(context.Context) *errcod
 		defer cancel()
 		err := uploads.Discard(c, &u, e.Upload.ID)
 		if err != nil && ended && u.Session.Protocol.WritesFiles() {
-			t.cfg.Logger.WarnContext(c, "a temporary file could not be removed", slog.String("transfer", t.ID),
+			t.cfg.Logger.WarnContext(c, "failed to remove temporary file", slog.String("transfer", t.ID),
 				slog.String("file", path.Base(place.Of(e.Upload.ID).Path())), slog.Any("error", err))
 		}
 		return err

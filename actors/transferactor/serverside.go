@@ -123,7 +123,7 @@ func hasOtherVersion(ctx context.Context, to *filecopy.Target) bool {
 func copyFailed(err error) transfer.CopyFailed {
 	failed := storeFailed(err)
 	if storage.KindOf(err) == storage.ErrMismatch {
-		failed.Err = errcode.Errorf(errcode.SourceChanged, "the source has changed since the copy began")
+		failed.Err = errcode.Errorf(errcode.SourceChanged, "source changed during the copy")
 	}
 	return transfer.CopyFailed{StoreFailed: failed}
 }

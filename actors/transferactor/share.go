@@ -18,18 +18,18 @@ type copyingChanged struct {
 // share returns the source of the next requests, which may copy from another transfer.
 func (t *transferActor) share(ctx actor.Context) backend.Opener {
 	if t.cfg.Share == nil {
-		return t.source
+		return t.io.source
 	}
-	if t.copiesFromLeader { // later reports of the previous source are ignored
-		t.copiesFromLeader = false
+	if t.io.copiesFromLeader { // later reports of the previous source are ignored
+		t.io.copiesFromLeader = false
 		ctx.Send(t.cfg.Admission, &admission.NeedsHost{ID: t.ID, Needs: true})
 	}
 	run := t.run
 	report := t.Reporter(ctx)
-	t.source = t.cfg.Share(&t.state, t.source, func(copies bool) {
+	t.io.source = t.cfg.Share(&t.state, t.io.source, func(copies bool) {
 		report(&copyingChanged{run: run, copies: copies})
 	})
-	return t.source
+	return t.io.source
 }
 
 // onCopying releases the connections to the host while the transfer needs none.
@@ -37,7 +37,7 @@ func (t *transferActor) onCopying(ctx actor.Context, msg *copyingChanged) {
 	if msg.run != t.run {
 		return
 	}
-	t.copiesFromLeader = msg.copies
+	t.io.copiesFromLeader = msg.copies
 	ctx.Send(t.cfg.Admission, &admission.NeedsHost{ID: t.ID, Needs: !msg.copies})
 	if msg.copies {
 		_ = t.apply(ctx, transfer.Copied{})

@@ -1,14 +1,52 @@
 package transferactor
 
 import (
+	"sync"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/copying/tracing"
 	"godwit/actors/record"
 	"godwit/transfer"
 	"godwit/transfer/request"
 )
+
+const (
+	// publishInterval is how often a running transfer publishes its progress.
+	publishInterval = 200 * time.Millisecond
+	// quietInterval applies instead until the first response, since hundreds of transfers may be waiting for one.
+	quietInterval = time.Second
+)
+
+// reporting holds what watchers, the shard, the log and traces were last told.
+type reporting struct {
+	lastReported outline       // the last report to the shard
+	shown        shownPosition // the progress in the last view
+	published    time.Time     // when progress was last published
+	nextTick     *time.Timer   // publishes progress next; may be nil
+	suspended    bool          // the lease was late at the last tick, so the transfer is shown as waiting for the state store
+	// beforeEnd is the last state before the transfer finished. Watchers see it until the result is persisted,
+	// because a crash could still undo the result.
+	beforeEnd     *transfer.State
+	unrecordedEnd *Outcome // the result, which is logged and counted once it is persisted
+	spans         tracing.Spans
+}
+
+// tick triggers the next publication of progress.
+type tick struct{}
+
+// statePool recycles the 3 KiB state copy that apply makes for each event. Actors must not share state, so the
+// linter forbids package sync here, but no other goroutine sees these copies.
+var statePool = sync.Pool{New: func() any { return new(transfer.State) }} //nolint:forbidigo // the pool only recycles memory
+
+func pooledCopy(s *transfer.State) *transfer.State {
+	c := statePool.Get().(*transfer.State) //nolint:forbidigo // the pool only recycles memory
+	*c = *s
+	return c
+}
+
+func recycle(s *transfer.State) { statePool.Put(s) } //nolint:forbidigo // the pool only recycles memory
 
 // outline has the fields of a transfer's state whose changes the actor reports.
 type outline struct {
@@ -31,38 +69,38 @@ func outlineOf(s *transfer.State) outline {
 // visibleState returns the state to show. The end of a transfer is not shown before it is
 // recorded, because it would be lost if the node crashed.
 func (t *transferActor) visibleState() *transfer.State {
-	if t.beforeEnd != nil && t.state.Phase.Terminal() && t.recordedPhase != t.state.Phase {
-		return t.beforeEnd
+	if t.reporting.beforeEnd != nil && t.state.Phase.Terminal() && t.stored.phase != t.state.Phase {
+		return t.reporting.beforeEnd
 	}
 	return &t.state
 }
 
 // keepVisible preserves the state from before the transfer ended, until the end is recorded.
 func (t *transferActor) keepVisible(before *transfer.State) {
-	t.beforeEnd = before
-	if t.lastReported == (outline{}) {
-		t.lastReported = outlineOf(t.beforeEnd) // as the record says
+	t.reporting.beforeEnd = before
+	if t.reporting.lastReported == (outline{}) {
+		t.reporting.lastReported = outlineOf(t.reporting.beforeEnd) // as the record says
 	}
 }
 
 // changed reports whether there is something to report. A new size can wait for the next tick.
 func (t *transferActor) changed() bool {
 	now := outlineOf(t.visibleState())
-	if t.nextTick != nil {
-		now.size = t.lastReported.size
+	if t.reporting.nextTick != nil {
+		now.size = t.reporting.lastReported.size
 	}
-	return now != t.lastReported
+	return now != t.reporting.lastReported
 }
 
 // publish reports and publishes the current state.
 func (t *transferActor) publish(ctx actor.Context) {
 	snap := t.snapshot()
 	if t.changed() && !t.keepsTurn() {
-		t.lastReported = outlineOf(&snap.State)
-		ctx.Send(t.Reports, &Changed{State: &snap.State})
+		t.reporting.lastReported = outlineOf(&snap.State)
+		ctx.Send(t.args.Reports, &Changed{State: &snap.State})
 	}
 	t.cfg.Publish(t.ID, snap)
-	t.published = time.Now()
+	t.reporting.published = time.Now()
 	t.scheduleTick(ctx)
 }
 
@@ -70,19 +108,19 @@ func (t *transferActor) publish(ctx actor.Context) {
 // response ticks less often, so most small files end before their first tick. Only a tick notices an upload's first bytes
 // or the end of the maximum time.
 func (t *transferActor) scheduleTick(ctx actor.Context) {
-	if t.nextTick != nil || !t.hasProgress() {
+	if t.reporting.nextTick != nil || !t.hasProgress() {
 		return
 	}
 	interval := publishInterval
 	if t.awaitsResponse() && !t.uploads() && t.state.Spec.MaxTime == 0 {
 		interval = quietInterval
 	}
-	t.nextTick = t.Later(ctx, interval, &tick{})
+	t.reporting.nextTick = t.Later(ctx, interval, &tick{})
 }
 
 // awaitsResponse reports whether the server of a running transfer has neither responded nor accepted bytes.
 func (t *transferActor) awaitsResponse() bool {
-	return t.state.Phase == transfer.PhaseRunning && t.firstResponse.run != t.run
+	return t.state.Phase == transfer.PhaseRunning && t.progress.firstResponse.run != t.run
 }
 
 // keepsTurn reports whether a member of a transfer group has stopped, but is still recorded as
@@ -90,16 +128,16 @@ func (t *transferActor) awaitsResponse() bool {
 // start another member yet.
 func (t *transferActor) keepsTurn() bool {
 	running := string(transfer.PhaseRunning)
-	return t.state.Spec.Group != "" && t.recordedPhase.Status() == running && t.state.Phase.Status() != running
+	return t.state.Spec.Group != "" && t.stored.phase.Status() == running && t.state.Phase.Status() != running
 }
 
 // publishRecorded publishes changes that had to be recorded first.
 func (t *transferActor) publishRecorded(ctx actor.Context) {
-	t.spans.Recorded()
-	ended := t.state.Phase.Terminal() && t.recordedPhase == t.state.Phase
-	if ended && t.beforeEnd != nil {
-		spareStates.Put(t.beforeEnd) //nolint:forbidigo // the pool only recycles memory
-		t.beforeEnd = nil
+	t.reporting.spans.Recorded()
+	ended := t.state.Phase.Terminal() && t.stored.phase == t.state.Phase
+	if ended && t.reporting.beforeEnd != nil {
+		recycle(t.reporting.beforeEnd)
+		t.reporting.beforeEnd = nil
 	}
 	if ended || (!t.state.Phase.Terminal() && t.state.Dormant()) || t.changed() {
 		t.publish(ctx)
@@ -107,8 +145,8 @@ func (t *transferActor) publishRecorded(ctx actor.Context) {
 }
 
 func (t *transferActor) onTick(ctx actor.Context) {
-	t.nextTick = nil
-	t.suspended = !t.cfg.OnDemand && t.cfg.LeaseIsLate != nil && t.cfg.LeaseIsLate()
+	t.reporting.nextTick = nil
+	t.reporting.suspended = !t.cfg.OnDemand && t.cfg.LeaseIsLate != nil && t.cfg.LeaseIsLate()
 	if t.hasProgress() {
 		if t.state.FirstCheckpointDue(time.Now()) {
 			_ = t.apply(ctx, transfer.Lingered{})
@@ -125,7 +163,7 @@ func (t *transferActor) onTick(ctx actor.Context) {
 
 // publishProgress publishes the state at a tick.
 func (t *transferActor) publishProgress(ctx actor.Context) {
-	if !t.awaitsResponse() || time.Since(t.published) >= quietInterval || t.changed() {
+	if !t.awaitsResponse() || time.Since(t.reporting.published) >= quietInterval || t.changed() {
 		t.publish(ctx)
 	}
 	t.scheduleTick(ctx)
@@ -143,15 +181,15 @@ func (t *transferActor) snapshot() *record.Snapshot {
 	s := &record.Snapshot{
 		State:    *known,
 		Node:     t.cfg.Self.Node,
-		Epoch:    t.epoch,
-		Sequence: t.rec.Envelope.GetSequence(),
+		Epoch:    t.stored.epoch,
+		Sequence: t.stored.rec.Envelope.GetSequence(),
 		ETag:     t.etag(),
 		InFlight: t.shownInFlight(known),
 		OnWire:   known.OnWire + t.run.OnWire(),
 	}
 	s.State.Gen.Ledger = known.Gen.Ledger.Clone()
-	if t.suspended && known.Phase.Status() == string(transfer.PhaseRunning) {
-		s.State.WaitReason = "waiting for the state store, which is unavailable"
+	if t.reporting.suspended && known.Phase.Status() == string(transfer.PhaseRunning) {
+		s.State.WaitReason = "waiting for the state store to become available"
 	}
 	return s
 }
@@ -166,11 +204,11 @@ type shownPosition struct {
 // they are stored, so without the last position, progress would fall back in between, for a small file to 0.
 func (t *transferActor) shownInFlight(s *transfer.State) int64 {
 	inFlight := t.run.InFlight()
-	sameAttempt := s.Phase.Status() == string(transfer.PhaseRunning) && t.shown.attempts == s.Attempts && t.shown.restarts == s.Restarts
+	sameAttempt := s.Phase.Status() == string(transfer.PhaseRunning) && t.reporting.shown.attempts == s.Attempts && t.reporting.shown.restarts == s.Restarts
 	// An upload may pass over its content twice in one attempt, as after a redirect.
 	if sameAttempt && (!t.uploads() || inFlight == 0) {
-		inFlight = max(inFlight, t.shown.bytes-s.Done())
+		inFlight = max(inFlight, t.reporting.shown.bytes-s.Done())
 	}
-	t.shown = shownPosition{s.Attempts, s.Restarts, s.Done() + inFlight}
+	t.reporting.shown = shownPosition{s.Attempts, s.Restarts, s.Done() + inFlight}
 	return inFlight
 }

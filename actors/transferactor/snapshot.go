@@ -13,41 +13,66 @@ import (
 	"godwit/actors/internal/copying/tracing"
 	"godwit/actors/internal/scheduling/admission"
 	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
 
-// The actor persists a snapshot of its whole state in the transfer's record, with a conditional write.
+// The actor persists a snapshot of its whole transfer.State in the transfer's record, using a conditional write.
 // After a panic, a restart or a migration, the next actor loads that snapshot and resumes from it.
-//
-// The persisted snapshot is the transfer.State, which persist encodes into a [record.Transfer]. The type
-// [record.Snapshot] is not written to the store. It is the copy of the state that watchers get (show.go).
 
-// usualEffects is how many effects a small download has.
+// storedRecord describes the transfer's record as it was last read or written.
+type storedRecord struct {
+	rec   *record.Transfer
+	phase transfer.Phase // the phase in rec
+	epoch uint64         // the fencing token, which increases with each new owner
+}
+
+type (
+	// recordLoaded is the result of Load.
+	recordLoaded struct {
+		rec            *record.Transfer
+		state          *transfer.State
+		err            *errcode.Error
+		ownedElsewhere bool           // another live process still owns the record
+		died           bool           // the previous owner crashed
+		reason         takeoverReason // why the record changed owners, if it did
+	}
+	// recordSaved is the result of persist.
+	recordSaved struct {
+		env      *recordpb.Envelope
+		ver      storage.Version
+		phase    transfer.Phase
+		released bool // the write released the transfer to its next owner
+		fenced   bool // the write was rejected because another owner wrote first
+	}
+)
+
+// usualEffects is the initial capacity of the effect queue, which is enough for a small download.
 const usualEffects = 8
 
-// Load implements owner.Logic.
+// Load reads the transfer's record, unless the shard already passed it in.
 func (t *transferActor) Load(ctx actor.Context) {
 	t.Pending = make([]any, 0, usualEffects)
 	t.run = fetch.NewRun(t.Scope)
 	t.run.Require(t.cfg.AwaitLease)
-	t.spans = tracing.Spans{Tracer: t.cfg.Tracer, Node: t.cfg.Self.Node}
-	if t.First != nil {
-		t.Hold(*t.First)
-		t.First = nil
+	t.reporting.spans = tracing.Spans{Tracer: t.cfg.Tracer, Node: t.cfg.Self.Node}
+	if t.args.First != nil {
+		t.Hold(*t.args.First)
+		t.args.First = nil
 	}
-	if given := t.Given; given != nil {
-		t.Given = nil
-		t.onLoaded(ctx, &recordLoaded{rec: given.Record, state: &given.Snapshot.State})
+	if created := t.args.NewRecord; created != nil {
+		t.args.NewRecord = nil
+		t.onLoaded(ctx, &recordLoaded{rec: created.Record, state: &created.Snapshot.State})
 		return
 	}
-	rec := t.Read
-	gained := t.Gained
+	rec := t.args.CachedRecord
+	acquiredAt := t.args.AcquiredAt
 	priority := storage.PriorityNormal
-	t.Read = nil
-	if t.Interrupted {
+	t.args.CachedRecord = nil
+	if t.args.Interrupted {
 		priority = storage.PriorityHandover
 	}
 	t.Go(ctx, func(c context.Context) any {
@@ -60,79 +85,78 @@ func (t *transferActor) Load(ctx actor.Context) {
 		}
 		state := rec.State()
 		return &recordLoaded{
-			rec:    rec,
-			state:  state,
-			theirs: t.cfg.HasOtherOwner(c, rec),
-			died:   t.cfg.ownerDied(c, rec),
-			reason: t.cfg.takeoverOf(c, rec.Envelope, state, gained),
+			rec:            rec,
+			state:          state,
+			ownedElsewhere: t.cfg.HasOtherOwner(c, rec),
+			died:           t.cfg.ownerDied(c, rec),
+			reason:         t.cfg.takeoverOf(c, rec.Envelope, state, acquiredAt),
 		}
 	})
 }
 
-// onLoaded starts the actor's work with the loaded record. A record of a different incarnation is
-// claimed by the first write, which the Recovered event triggers.
+// onLoaded restores the state. If another process wrote the record, the Recovered event triggers a write that claims it.
 func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	if msg.err != nil {
 		refusal := msg.err
-		if refusal.Code == errcode.NotFound { // the request may be one to create the transfer again
+		if refusal.Code == errcode.NotFound { // a stashed request may be trying to recreate the transfer
 			refusal = record.NotHere(t.ID)
 		}
 		t.Lose(ctx, refusal)
-		ctx.Send(t.Reports, &Lost{ID: t.ID, Err: msg.err})
+		ctx.Send(t.args.Reports, &Lost{ID: t.ID, Err: msg.err})
 		return
 	}
 	owner := msg.rec.Envelope.GetOwner()
-	if msg.theirs {
+	if msg.ownedElsewhere {
 		t.Lose(ctx, record.OwnedElsewhere(t.cfg.Alone, t.ID))
-		ctx.Send(t.Reports, &Lost{ID: t.ID, Err: record.NotOwner(t.ID)})
+		ctx.Send(t.args.Reports, &Lost{ID: t.ID, Err: record.NotOwner(t.ID)})
 		return
 	}
-	t.rec = msg.rec
+	t.stored.rec = msg.rec
 	t.state = *msg.state
 	record.UseMonotonicClock(&t.state, time.Now())
-	t.recordedPhase = t.state.Phase
+	t.stored.phase = t.state.Phase
 	if store := t.store(); store != nil {
 		t.state.Traits = ends.Traits(store)
 	}
-	t.preferredPut = t.state.Traits.MaxPut
+	t.buffer.preferredPut = t.state.Traits.MaxPut
 	t.state.Traits.MaxPut = t.maxPut()
 	t.state.Traits.Checkpoint = max(t.state.Traits.Checkpoint, t.cfg.Checkpoint)
-	t.epoch = t.rec.Envelope.Epoch
+	t.stored.epoch = t.stored.rec.Envelope.Epoch
 	mine := owner.GetNode() == t.cfg.Self.Node && owner.GetIncarnation() == t.cfg.Self.Incarnation && !owner.GetReleased()
 	if !mine {
-		t.epoch++
+		t.stored.epoch++
 	}
-	// A new actor has no work in progress, whatever has ended the last one.
+	// Any I/O that the record shows as in progress was lost with the previous actor.
 	abandoned := !t.state.Phase.Terminal() && !t.state.Dormant()
-	// An ended transfer needs no owner until it changes.
-	if ended := t.state.Phase.Terminal() && t.state.Dormant(); !ended && (!mine || t.Recovered || abandoned) {
+	// A finished transfer needs no owner until it changes.
+	if ended := t.state.Phase.Terminal() && t.state.Dormant(); !ended && (!mine || t.args.Recovered || abandoned) {
 		if !mine {
-			t.takeoverReason = msg.reason
-			t.cfg.Logger.Info("transfer claimed", slog.String("transfer", t.ID), slog.Uint64("epoch", t.epoch),
-				slog.String("from", owner.GetNode()), slog.String("reason", string(t.takeoverReason)),
+			t.takeover.reason = msg.reason
+			t.cfg.Logger.Info("transfer claimed", slog.String("transfer", t.ID), slog.Uint64("epoch", t.stored.epoch),
+				slog.String("from", owner.GetNode()), slog.String("reason", string(t.takeover.reason)),
 				slog.String("host", t.state.Server().Host()), slog.Int64("bytes", t.state.Done()))
 		}
-		held := !mine && t.cfg.Holds(t.rec)
-		t.spans.TakeOver(t.rec, &t.state, held)
+		held := !mine && t.cfg.Holds(t.stored.rec)
+		t.reporting.spans.TakeOver(t.stored.rec, &t.state, held)
 		_ = t.apply(ctx, transfer.Recovered{Hold: held, Died: msg.died, LostAt: t.lostAt(owner.GetNode())})
 	}
-	t.Recovered = false
+	t.args.Recovered = false
 	t.Own(ctx)
 }
 
-// persist writes the current state to the record. Pending effects wait for the write.
+// persist writes the current state to the record. Queued effects wait until the write completes.
 func (t *transferActor) persist(ctx actor.Context, releasing bool) {
 	for len(t.Pending) > 0 && t.Pending[0] == any(transfer.Persist{}) {
 		t.Pending = t.Pending[1:]
 	}
 	owner := t.cfg.Records.Writer(t.cfg.Self.Record())
 	owner.Released = releasing
-	body, env, err := t.rec.Encode(&t.state, owner, t.epoch, t.cfg.Records.Sealer)
+	body, env, err := t.stored.rec.Encode(&t.state, owner, t.stored.epoch, t.cfg.Records.Sealer)
 	if err != nil {
 		panic(err)
 	}
-	key := t.rec.Key
-	version := t.rec.Version
+	key := t.stored.rec.Key
+	version := t.stored.rec.Version
 	phase := t.state.Phase
 	syncParts := t.syncParts(ctx)
 	dropSource := t.dropSource()
@@ -153,7 +177,7 @@ func (t *transferActor) persist(ctx actor.Context, releasing bool) {
 // writePriority returns the priority of the next write.
 func (t *transferActor) writePriority(releasing bool) storage.Priority {
 	switch {
-	case releasing, t.leaving, t.Interrupted && t.takeoverReason != "":
+	case releasing, t.handoff.started, t.args.Interrupted && t.takeover.reason != "":
 		return storage.PriorityHandover
 	case t.onlyProgressed():
 		return storage.PriorityProgress
@@ -161,18 +185,16 @@ func (t *transferActor) writePriority(releasing bool) storage.Priority {
 	return storage.PriorityNormal
 }
 
-// onlyProgressed reports whether the next write records only progress, with nothing waiting for the
-// write.
+// onlyProgressed reports whether the next write saves only progress and blocks no other effect.
 func (t *transferActor) onlyProgressed() bool {
-	running := t.state.Phase == transfer.PhaseRunning && t.recordedPhase == transfer.PhaseRunning
-	return running && t.rec.Envelope.GetEpoch() == t.epoch && len(t.Pending) == 0
+	running := t.state.Phase == transfer.PhaseRunning && t.stored.phase == transfer.PhaseRunning
+	return running && t.stored.rec.Envelope.GetEpoch() == t.stored.epoch && len(t.Pending) == 0
 }
 
-// syncParts returns a function that syncs the stored parts before they are recorded. If some could
-// not be written, the parts are listed again.
+// syncParts returns a function that flushes parts to disk before they are recorded. If any are lost, the parts are listed again.
 func (t *transferActor) syncParts(ctx actor.Context) func(context.Context) {
 	up := t.state.Gen.Upload
-	if !t.partsKnown || t.state.Phase.Terminal() || t.state.Phase == transfer.PhaseCompleting || up == (transfer.UploadRef{}) || t.state.Gen.Ledger.Bytes() == 0 {
+	if !t.io.partsKnown || t.state.Phase.Terminal() || t.state.Phase == transfer.PhaseCompleting || up == (transfer.UploadRef{}) || t.state.Gen.Ledger.Bytes() == 0 {
 		return func(context.Context) {}
 	}
 	store := t.store()
@@ -192,28 +214,31 @@ func (t *transferActor) onSaved(ctx actor.Context, msg *recordSaved) {
 	case msg.released:
 		t.released(ctx)
 	default:
-		t.rec.Wrote(msg.env, msg.ver)
-		if msg.phase.Terminal() && t.unrecordedEnd != nil {
-			t.cfg.ReportEnd(*t.unrecordedEnd)
-			t.unrecordedEnd = nil
+		t.stored.rec.Wrote(msg.env, msg.ver)
+		if msg.phase.Terminal() && t.reporting.unrecordedEnd != nil {
+			t.cfg.ReportEnd(*t.reporting.unrecordedEnd)
+			t.reporting.unrecordedEnd = nil
 		}
-		if msg.phase == transfer.PhaseCompleted && t.recordedPhase != msg.phase && !t.state.HasLeftovers() {
+		if msg.phase == transfer.PhaseCompleted && t.stored.phase != msg.phase && !t.state.HasLeftovers() {
 			t.cfg.Stores.Release(t.ID)
 		}
-		if t.cfg.MayRollBack && t.recordedPhase == transfer.PhaseRunning && msg.phase != t.recordedPhase {
-			ctx.Send(t.Reports, &RunEnded{ID: t.ID})
+		if t.cfg.MayRollBack && t.stored.phase == transfer.PhaseRunning && msg.phase != t.stored.phase {
+			ctx.Send(t.args.Reports, &RunEnded{ID: t.ID})
 		}
-		t.recordedPhase = msg.phase
+		t.stored.phase = msg.phase
 		t.publishRecorded(ctx)
 	}
 }
 
-// fenced stops the actor's work because another owner has taken over the record.
+// fenced stops the transfer after another process has taken over its record.
 func (t *transferActor) fenced(ctx actor.Context) {
-	t.cfg.Logger.Warn("transfer lost to another owner", slog.String("transfer", t.ID), slog.Uint64("epoch", t.epoch))
+	t.cfg.Logger.Warn("transfer was taken over by another process", slog.String("transfer", t.ID), slog.Uint64("epoch", t.stored.epoch))
 	t.run.Stop()
 	t.Lose(ctx, record.OwnedElsewhere(t.cfg.Alone, t.ID))
 	t.refusePurgers(ctx, record.OwnedElsewhere(t.cfg.Alone, t.ID))
 	ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
-	ctx.Send(t.Reports, &Lost{ID: t.ID, Err: record.NotOwner(t.ID)})
+	ctx.Send(t.args.Reports, &Lost{ID: t.ID, Err: record.NotOwner(t.ID)})
 }
+
+// etag returns the record's ETag.
+func (t *transferActor) etag() string { return t.stored.rec.ETag() }

@@ -32,7 +32,7 @@ func (t *transferActor) spoolRemover() func(context.Context) error {
 // removed with the transfer.
 func (t *transferActor) dropSource() func(context.Context) {
 	phase := t.state.Phase
-	if (phase != transfer.PhaseCompleted && phase != transfer.PhaseCanceled) || phase == t.recordedPhase {
+	if (phase != transfer.PhaseCompleted && phase != transfer.PhaseCanceled) || phase == t.stored.phase {
 		return func(context.Context) {}
 	}
 	remove := t.spoolRemover()
@@ -43,7 +43,7 @@ func (t *transferActor) dropSource() func(context.Context) {
 		c, cancel := context.WithTimeout(c, t.cfg.CallTimeout)
 		defer cancel()
 		if err := remove(c); err != nil {
-			t.cfg.Logger.WarnContext(c, "spooled source not removed yet", slog.String("transfer", t.ID), slog.Any("error", err))
+			t.cfg.Logger.WarnContext(c, "failed to remove spool file, will retry", slog.String("transfer", t.ID), slog.Any("error", err))
 		}
 	}
 }
@@ -62,6 +62,6 @@ func (t *transferActor) removeSpooled(ctx context.Context, remove func(context.C
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	t.cfg.Logger.WarnContext(ctx, "spooled source not removed", slog.String("transfer", t.ID), slog.Any("error", err))
+	t.cfg.Logger.WarnContext(ctx, "failed to remove spool file", slog.String("transfer", t.ID), slog.Any("error", err))
 	return nil
 }

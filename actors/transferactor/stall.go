@@ -22,9 +22,9 @@ func (t *transferActor) checkAdvance(ctx actor.Context) {
 	if !t.state.Stalled {
 		return
 	}
-	last := t.position
-	t.position = position{t.run, t.state.Done() + t.run.InFlight()}
-	if last.run == t.run && t.position.bytes > last.bytes && t.position.bytes != t.state.Size() {
+	last := t.progress.position
+	t.progress.position = position{t.run, t.state.Done() + t.run.InFlight()}
+	if last.run == t.run && t.progress.position.bytes > last.bytes && t.progress.position.bytes != t.state.Size() {
 		_ = t.apply(ctx, transfer.Advanced{})
 	}
 }
@@ -40,5 +40,5 @@ func (t *transferActor) refusesDisplacement(ev transfer.Event) bool {
 	cancel, _ := ev.(transfer.Cancel)
 	sends := s.Phase == transfer.PhaseRunning && t.uploads()
 	nearEnd := s.Size()-s.Done()-t.run.InFlight() <= lastBytes
-	return cancel.IfStalled && sends && nearEnd && time.Since(t.granted) < message.DisplaceGrace
+	return cancel.IfStalled && sends && nearEnd && time.Since(t.slot.granted) < message.DisplaceGrace
 }

@@ -22,3 +22,8 @@ func storeFailed(err error) transfer.StoreFailed {
 	}
 	return failed
 }
+
+// store returns the destination's store, or nil for an upload.
+func (t *transferActor) store() backend.PartWriter {
+	return t.cfg.Stores.DestinationStore(&t.state.Spec)
+}

@@ -69,26 +69,34 @@ func (t *transferActor) reportBusyHost(ctx actor.Context, ev transfer.Event) {
 	ctx.Send(t.cfg.Admission, busy)
 }
 
-// takeover is why a transfer was taken from another incarnation.
-type takeover string
+// takeover tracks a transfer that was claimed from another process.
+type takeover struct {
+	reason takeoverReason // empty if there was no takeover, or once the transfer is running
+	// isolation is set while the transfer waits for or is in an isolated run. If several nodes in a row died while
+	// they owned a transfer, it runs in isolation from other such transfers, to find the one that causes the crashes.
+	isolation *trial
+}
+
+// takeoverReason says why a transfer was claimed from another process.
+type takeoverReason string
 
 const (
 	// afterRestart means that an earlier incarnation of this node owned the transfer.
-	afterRestart takeover = "restart"
+	afterRestart takeoverReason = "restart"
 	// afterRelease means that the previous owner gave the transfer away.
-	afterRelease takeover = "release"
+	afterRelease takeoverReason = "release"
 	// afterDeath means that the previous owner is gone.
-	afterDeath takeover = "death"
+	afterDeath takeoverReason = "death"
 )
 
-// takeoverOf returns why a record of another owner has come to this node at the time gained.
-func (c *Config) takeoverOf(ctx context.Context, written *recordpb.Envelope, state *transfer.State, gained time.Time) takeover {
+// takeoverOf returns why a record of another owner moved to this node at acquiredAt.
+func (c *Config) takeoverOf(ctx context.Context, written *recordpb.Envelope, state *transfer.State, acquiredAt time.Time) takeoverReason {
 	switch owner := written.GetOwner(); {
 	case state.Phase.Terminal() && state.Dormant(): // an ended transfer is not claimed
 		return ""
 	case owner.GetNode() == c.Self.Node && owner.GetIncarnation() != c.Self.Incarnation:
 		return afterRestart
-	case c.Claims.WriterDied(ctx, written, !state.Dormant(), gained):
+	case c.Claims.WriterDied(ctx, written, !state.Dormant(), acquiredAt):
 		return afterDeath
 	}
 	return afterRelease
@@ -97,7 +105,7 @@ func (c *Config) takeoverOf(ctx context.Context, written *recordpb.Envelope, sta
 // lostAt returns when the previous owner stopped responding, or zero if the transfer has come for another
 // reason. The time of the last record stands in if this node has not seen the owner die.
 func (t *transferActor) lostAt(owner string) time.Time {
-	if t.takeoverReason != afterDeath {
+	if t.takeover.reason != afterDeath {
 		return time.Time{}
 	}
 	if t.cfg.DownSince != nil {
@@ -120,13 +128,13 @@ func runs(ev transfer.Event) bool {
 // countTakeover measures how long a claimed transfer took to run again: from
 // the start of this node, or from when it was given the transfer.
 func (t *transferActor) countTakeover(ev transfer.Event) {
-	if t.takeoverReason != "" && runs(ev) {
-		since := t.Gained
-		if t.takeoverReason == afterRestart {
+	if t.takeover.reason != "" && runs(ev) {
+		since := t.args.AcquiredAt
+		if t.takeover.reason == afterRestart {
 			since = t.cfg.Started
 		}
-		t.cfg.Meter.Takeover(string(t.takeoverReason), time.Since(since))
-		t.takeoverReason = ""
+		t.cfg.Meter.Takeover(string(t.takeover.reason), time.Since(since))
+		t.takeover.reason = ""
 	}
 }
 

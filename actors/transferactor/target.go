@@ -77,6 +77,6 @@ func writeFailed(to *filecopy.Target, err error) transfer.StoreFailed {
 
 // overtaken returns the event for a destination that does not have the version to replace.
 func overtaken() transfer.StoreFailed {
-	err := errcode.Errorf(errcode.DestExists, "another writer has changed the object at the destination")
+	err := errcode.Errorf(errcode.DestExists, "destination object was modified by another writer")
 	return transfer.StoreFailed{Exists: true, Err: err}
 }

@@ -11,11 +11,8 @@ import (
 	"godwit/transfer"
 )
 
-// Trials of transfers that are suspected of crashing their nodes; see transfer.Suspicion.
-
-// trial represents one trial run of a transfer that is suspected of crashing nodes. It lasts while
-// the transfer waits for Config.Trials and while it holds it. The transfer keeps its slot while it
-// waits.
+// isolatedRun is one run of a transfer that is suspected of crashing nodes; see transfer.Suspicion. It covers both
+// waiting for and holding the Config.Isolation semaphore. The transfer keeps its slot while it waits.
 type trial struct {
 	begun bool
 	end   context.CancelFunc
@@ -51,7 +48,7 @@ func (c *Config) ownerDied(ctx context.Context, rec *record.Transfer) bool {
 // nodes. It returns false for other transfers.
 func (t *transferActor) awaitTrial(ctx actor.Context) bool {
 	delay, needed := t.state.NextTrial()
-	if !needed || t.crashTrial != nil {
+	if !needed || t.takeover.isolation != nil {
 		return needed
 	}
 	if t.cfg.OnDemand {
@@ -60,7 +57,7 @@ func (t *transferActor) awaitTrial(ctx actor.Context) bool {
 	c, end := context.WithCancel(t.Scope)
 	next := &trial{end: end}
 	report := t.Reporter(ctx)
-	t.crashTrial = next
+	t.takeover.isolation = next
 	t.Go(ctx, func(context.Context) any {
 		if retry.Sleep(c, delay) != nil {
 			return nil
@@ -82,40 +79,42 @@ func (t *transferActor) awaitTrial(ctx actor.Context) bool {
 }
 
 func (t *transferActor) onTrialDue(ctx actor.Context, msg *trialDue) {
-	if msg.trial == t.crashTrial {
-		t.crashTrial.begun = true
+	if msg.trial == t.takeover.isolation {
+		t.takeover.isolation.begun = true
 		t.useSlot(ctx)
 	}
 }
 
 func (t *transferActor) onTrialSurvived(ctx actor.Context, msg *trialSurvived) {
-	if msg.trial == t.crashTrial {
+	if msg.trial == t.takeover.isolation {
 		_ = t.apply(ctx, transfer.Survived{})
 	}
 }
 
 // reviewTrial ends a trial, or the wait for a trial, if the state no longer needs it.
 func (t *transferActor) reviewTrial() {
-	if _, needed := t.state.NextTrial(); t.crashTrial == nil || t.state.Suspicion.OnTrial || (needed && !t.crashTrial.begun) {
+	if _, needed := t.state.NextTrial(); t.takeover.isolation == nil || t.state.Suspicion.OnTrial || (needed && !t.takeover.isolation.begun) {
 		return
 	}
 	// End the trial only after the pending writes. If the next suspect crashes the node, this
 	// transfer's record must no longer show it as on trial.
-	t.Queue(endTrial{t.crashTrial})
-	if !t.crashTrial.begun {
+	t.Queue(endTrial{t.takeover.isolation})
+	if !t.takeover.isolation.begun {
 		t.Queue(transfer.Release{}) // the state does not know of the slot
 	}
-	t.crashTrial = nil
+	t.takeover.isolation = nil
 }
 
 // awaitsTrial reports whether the transfer has a slot and waits for its trial.
-func (t *transferActor) awaitsTrial() bool { return t.crashTrial != nil && !t.crashTrial.begun }
+func (t *transferActor) awaitsTrial() bool {
+	return t.takeover.isolation != nil && !t.takeover.isolation.begun
+}
 
 // stopAwaitingTrial ends the wait for a trial, for a transfer that loses its slot.
 func (t *transferActor) stopAwaitingTrial() {
 	if t.awaitsTrial() {
-		t.crashTrial.end()
-		t.crashTrial = nil
+		t.takeover.isolation.end()
+		t.takeover.isolation = nil
 	}
 }
 
@@ -124,5 +123,5 @@ func (t *transferActor) whyQueued() string {
 	if !t.awaitsTrial() {
 		return ""
 	}
-	return "a node stopped several times while running this transfer; such transfers start one at a time"
+	return "a node crashed several times while running this transfer; such transfers run one at a time"
 }

@@ -25,7 +25,7 @@ type resultSearch struct {
 // resultSearch returns nil unless the transfer is a download that may have had another owner. A move compares
 // an existing destination with its source instead.
 func (t *transferActor) resultSearch() *resultSearch {
-	if (t.epoch <= 1 && !t.cfg.MayRollBack) || t.uploads() || t.state.Spec.RemoveSource {
+	if (t.stored.epoch <= 1 && !t.cfg.MayRollBack) || t.uploads() || t.state.Spec.RemoveSource {
 		return nil
 	}
 	if _, ofSync := syncid.SyncOf(t.ID); ofSync { // an index needs the version that was copied

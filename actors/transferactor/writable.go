@@ -58,7 +58,7 @@ func (w *writeCheck) open(ctx context.Context, run *fetch.Run, source backend.Op
 			w.failure = filecopy.CheckWritable(ctx, w.to)
 		}
 		if postponed || w.failure != nil {
-			return errcode.Errorf(errcode.State, "the file was not opened")
+			return errcode.Errorf(errcode.State, "file was not opened")
 		}
 		return nil
 	}

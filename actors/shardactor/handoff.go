@@ -1,0 +1,159 @@
+package shardactor
+
+import (
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/record"
+)
+
+// A record pins its shard while it is running a job that cannot be resumed elsewhere. Only the record's actor knows
+// this, so before a planned move the shard polls its actors until none of them pins it. There are two steps:
+//
+//  1. The shard waits for the jobs that were running when the move was requested. It keeps working as usual, since
+//     otherwise one script could block all its other records for an hour.
+//  2. The shard closes, so that nothing new starts, and waits for the jobs that started during the first step.
+//     Otherwise a steady stream of such jobs would pin it forever.
+
+// pinInterval is how often a shard polls the actors that pin it.
+const pinInterval = 100 * time.Millisecond
+
+// handoff tracks a planned move of the shard.
+type handoff struct {
+	step          handoffStep
+	nodeStops     bool      // the move is part of the node's shutdown
+	reroutedUntil time.Time // until then, the move waits for nothing
+	balancedUntil time.Time // until then, the move does not wait for batches
+	deniedSlots   []string  // transfers that were granted a slot while the shard was closed
+}
+
+type handoffStep int
+
+const (
+	handoffNone handoffStep = iota
+	handoffOpen
+	handoffClosed
+	handoffReady // nothing pins the shard anymore; it stays closed
+)
+
+type (
+	// startHandoff starts a planned move, and the shard responds with pinned. If nodeStops is set, the first step is
+	// skipped, because the node would have to interrupt any job that started during it.
+	startHandoff struct{ nodeStops bool }
+	// cancelHandoff cancels a move and reopens the shard, for example after an uncordon. It is ignored in handoffReady.
+	cancelHandoff struct{}
+	// pinned tells the registry which records a move is waiting for. If there are none, the shard may be released.
+	pinned struct {
+		shard int
+		by    []record.Address
+	}
+	pinsDue struct{}
+)
+
+// isClosed reports whether the shard starts nothing new because it is about to move.
+func (s *shard) isClosed() bool { return s.handoff.step >= handoffClosed }
+
+func (s *shard) onStartHandoff(ctx actor.Context, msg *startHandoff) {
+	s.handoff.step = handoffOpen
+	s.handoff.nodeStops = msg.nodeStops
+	if msg.nodeStops {
+		s.handoff.step = handoffClosed
+	}
+	s.askActors(ctx)
+	owner.SendLater(ctx, pinInterval, &pinsDue{})
+}
+
+// onPins records an actor's response. A late response from the first step is ignored: jobs may have started since.
+func (s *shard) onPins(ctx actor.Context, msg *message.Pins) {
+	if of, ok := s.actors[ctx.Sender().Id]; ok && msg.Closed == s.isClosed() {
+		of.common().pins = msg.Yes
+	}
+}
+
+// isHandingOff reports whether a planned move is in progress.
+func (s *shard) isHandingOff() bool {
+	return (s.handoff.step == handoffOpen || s.handoff.step == handoffClosed) && !s.leaving
+}
+
+func (s *shard) onCancelHandoff(ctx actor.Context) {
+	if !s.isHandingOff() {
+		return
+	}
+	s.handoff.step = handoffNone
+	s.askActors(ctx) // tell them that the shard is open again
+	for _, id := range s.handoff.deniedSlots {
+		if t, ok := s.transfers[id]; ok {
+			s.proceed(ctx, t)
+		}
+	}
+	s.handoff.deniedSlots = nil
+}
+
+func (s *shard) onPinsDue(ctx actor.Context) {
+	if !s.isHandingOff() {
+		return
+	}
+	owner.SendLater(ctx, pinInterval, &pinsDue{})
+	by := s.pinnedBy()
+	if len(by) == 0 {
+		return
+	}
+	ctx.Request(s.cfg.Registry, &pinned{shard: s.number, by: by})
+	for _, of := range s.actors {
+		if of.common().pins || s.isClosed() {
+			s.askActor(ctx, of)
+		}
+	}
+}
+
+// advanceHandoff moves to the next step once nothing pins the shard.
+func (s *shard) advanceHandoff(ctx actor.Context) {
+	if s.handoff.step == handoffOpen && len(s.pinnedBy()) == 0 {
+		s.handoff.step = handoffClosed
+		s.askActors(ctx)
+	}
+	if s.handoff.step == handoffClosed && len(s.pinnedBy()) == 0 {
+		s.handoff.step = handoffReady
+		ctx.Request(s.cfg.Registry, &pinned{shard: s.number})
+	}
+}
+
+func (s *shard) askActors(ctx actor.Context) {
+	for _, of := range s.actors {
+		s.askActor(ctx, of)
+	}
+}
+
+// askActor asks whether an actor pins the shard, and assumes so until the response arrives.
+func (s *shard) askActor(ctx actor.Context, of anyRow) {
+	kind := of.address().Kind
+	if r := of.common(); r.isActive() && (kind == record.KindTransfer || kind == record.KindTask || kind == record.KindBatch) {
+		r.pins = true
+		ctx.Request(r.pid, &message.AskPins{Closed: s.isClosed()})
+	}
+}
+
+// pinnedBy returns the records that the move is waiting for. A rerouted shard waits for none: its stuck jobs can
+// continue only on another node, and mayMove has already checked the others.
+//
+// A rebalancing move does not wait for a batch's small files, since the point is to let a faster node copy them.
+// One slow node would otherwise double the time of a sync (TestUnevenNodesAndFiles in chaos/scaleout). Neither does
+// a node that stops, because those files can be copied again.
+func (s *shard) pinnedBy() (by []record.Address) {
+	now := time.Now()
+	if now.Before(s.handoff.reroutedUntil) {
+		return nil
+	}
+	for _, of := range s.actors {
+		if of.address().Kind == record.KindBatch && (s.handoff.nodeStops || now.Before(s.handoff.balancedUntil)) {
+			continue
+		}
+		if r := of.common(); r.pins && r.isActive() {
+			by = append(by, of.address())
+		}
+	}
+	return by
+}

@@ -1,0 +1,258 @@
+package shardactor
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/requests/groups"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/actors/internal/sharding/index"
+	"godwit/actors/record"
+	"godwit/actors/transferactor"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// transferRow is the shard's bookkeeping for one transfer. There may be very many, so rarely used fields are pointers.
+type transferRow struct {
+	row
+	entry       *index.Entry              // shared with the index, so it is replaced rather than modified; see edit
+	created     *transferactor.Created    // a new record, cached until an actor takes it, to save a read
+	interrupted *recentRecord             // set until activation if the transfer was running on its previous node
+	creator     *creator                  // the request that is waiting for the completion group to accept the transfer
+	crashed     *time.Time                // when the actor last crashed, or nil
+	report      context.CancelFunc        // cancels the last report to the transfer group when a newer one is sent
+	followed    atomic.Pointer[time.Time] // when a client last watched the transfer; shared with the actor
+	expiry      *record.Expiry            // when the finished transfer is deleted; see due
+
+	writing    bool // the record is being created, and requests are stashed
+	joining    bool // the completion group is being asked to accept the transfer
+	adding     bool // the transfer already existed when it was added to the completion group
+	restarting bool // the actor crashed and is about to be restarted
+	retried    bool // a retry was requested, and the actor may not have handled it yet
+	wakeQueued bool // the transfer is in the wake queue
+	purged     bool // the record is deleted; the row is removed once the actor has stopped
+	unverified bool // the entry comes from a possibly stale summary, so the record must be read before activation
+}
+
+func (t *transferRow) id() string { return t.entry.ID }
+
+func (t *transferRow) address() record.Address { return record.TransferAt(t.entry.ID) }
+
+// needsRead reports whether the record must be read before the transfer can handle a request.
+func (t *transferRow) needsRead() bool {
+	return t.unverified || (t.pid == nil && record.IsUnreadable(t.fault))
+}
+
+// edit replaces the entry with a copy, which may be modified until it is put into the index.
+func (t *transferRow) edit() *index.Entry {
+	t.entry = new(*t.entry)
+	return t.entry
+}
+
+// activate starts the transfer's actor, passing it the request and the cached record, if any.
+func (s *shard) activate(ctx actor.Context, t *transferRow, request *message.Held) {
+	if !s.mayStart(&t.row) {
+		return
+	}
+	t.restarting = false
+	start := transferactor.Start{
+		ID:          t.entry.ID,
+		Reports:     ctx.Self(),
+		NewRecord:   s.takeCachedRecord(t),
+		Interrupted: t.interrupted != nil,
+		AcquiredAt:  s.acquiredAt,
+		Followed:    &t.followed,
+		First:       request,
+	}
+	start.CachedRecord = t.takeRecent()
+	s.spawn(ctx, t, record.KindTransfer, func() actor.Actor {
+		a := transferactor.New(&s.cfg.Config, start)
+		start.Recovered = true // the producer is called again only after a crash
+		start.NewRecord = nil
+		start.CachedRecord = nil
+		start.First = nil
+		return a
+	})
+}
+
+// deliver passes a request to the transfer's actor, starting the actor if necessary.
+func (s *shard) deliver(ctx actor.Context, t *transferRow, msg any, sender *actor.PID) {
+	if _, granted := msg.(*admission.Granted); granted && s.isClosed() { // the next owner will request its own slot
+		s.handoff.deniedSlots = append(s.handoff.deniedSlots, t.id())
+		s.refuse(ctx, t, msg, sender)
+		return
+	}
+	t.retried = t.retried || isRetry(msg)
+	if t.writing || t.stopping {
+		t.hold(msg, sender)
+		return
+	}
+	if t.pid != nil {
+		t.send(ctx, msg, sender)
+		return
+	}
+	s.activate(ctx, t, &message.Held{Message: msg, Sender: sender})
+	if t.pid == nil {
+		t.retried = false
+		s.refuse(ctx, t, msg, sender)
+	}
+}
+
+// refuse fails a message that cannot be delivered. If the message is a slot grant, the slot is released.
+func (s *shard) refuse(ctx actor.Context, t *transferRow, msg any, sender *actor.PID) {
+	if _, ok := msg.(*admission.Granted); ok {
+		ctx.Send(s.cfg.Admission, &admission.Release{ID: t.entry.ID})
+	}
+	owner.Refuse(ctx, sender, s.refusal(t))
+}
+
+func (s *shard) onRequest(ctx actor.Context, msg message.ForTransfer) {
+	t, ok := s.known(msg.TransferID())
+	if !ok {
+		s.lookUp(ctx, msg.TransferID(), msg, ctx.Sender())
+		return
+	}
+	s.deliver(ctx, t, msg, ctx.Sender())
+}
+
+func (s *shard) onGranted(ctx actor.Context, msg *admission.Granted) {
+	t, ok := s.transfers[msg.ID]
+	if !ok || s.leaving || !t.isUsable() || (t.entry.Group() != "" && !t.entry.Turn) {
+		ctx.Send(s.cfg.Admission, &admission.Release{ID: msg.ID})
+		return
+	}
+	s.deliver(ctx, t, msg, nil)
+}
+
+// onBroken forwards the message, reactivating a transfer that was passivated between attempts.
+func (s *shard) onBroken(ctx actor.Context, msg *admission.Broken) {
+	if t, ok := s.transfers[msg.ID]; ok && !s.leaving && t.isUsable() {
+		s.deliver(ctx, t, msg, nil)
+	}
+}
+
+// toRunning forwards a scheduler message to a transfer that holds a slot.
+func (s *shard) toRunning(ctx actor.Context, id string, msg any) {
+	t, ok := s.transfers[id]
+	if ok && (t.isActive() || len(t.held) > 0) { // the grant may be stashed
+		s.deliver(ctx, t, msg, nil)
+	}
+}
+
+func (s *shard) onChanged(ctx actor.Context, msg *transferactor.Changed) {
+	t, ok := s.transfers[msg.State.Spec.ID]
+	if !ok {
+		return
+	}
+	before := t.entry
+	t.entry = new(index.EntryOf(msg.State))
+	t.retried = t.retried && t.entry.Terminal()
+	switch {
+	case before.CompletionGroup() == t.entry.CompletionGroup():
+		t.entry.Joined = t.entry.Joined || before.Joined
+	case t.entry.CompletionGroup() != "":
+		t.entry.Joined = false
+		t.adding = true
+	}
+	// A running transfer that changes groups keeps running until the new group revokes its permit.
+	t.entry.Turn = before.Turn
+	if before.Group() != t.entry.Group() {
+		t.entry.Turn = t.entry.Group() != "" && t.entry.Runs()
+	}
+	s.cfg.Index.Put(t.entry)
+	s.reportToSets(ctx, before, t)
+	s.scheduleExpiry(ctx, t)
+	s.scheduleWake(ctx, t)
+	if t.entry.Runs() {
+		s.endWake(ctx, t)
+	}
+}
+
+// reportToSets notifies a transfer's completion group and transfer group of a change.
+func (s *shard) reportToSets(ctx actor.Context, before *index.Entry, t *transferRow) {
+	ended := t.entry.Terminal() && !before.Terminal()
+	retried := before.Terminal() && !t.entry.Terminal()
+	if ended && t.entry.CompletionGroup() != "" {
+		s.cfg.Completions.Reached(groups.PointMemberRecorded)
+	}
+	if t.entry.CompletionGroup() != "" && (ended || (retried && before.CompletionGroup() == t.entry.CompletionGroup())) {
+		s.reportToCompletion(t.entry.CompletionGroup(), t.entry.ID, t.entry.Phase())
+	}
+	if before.Group() != t.entry.Group() && before.Group() != "" {
+		s.leaveGroup(ctx, t, *before)
+	}
+	s.joinIfNeeded(ctx, t)
+	if t.entry.WantsSlot == t.entry.Turn {
+		s.reportToGroup(ctx, t)
+	}
+}
+
+// onIdle passivates an idle actor, unless another request was sent to it in the meantime.
+func (s *shard) onIdle(ctx actor.Context, msg *transferactor.Idle) {
+	t, ok := s.transfers[msg.ID]
+	if ok && t.entry.Turn && !t.entry.WantsSlot {
+		// Report to the group only now that all of the transfer's I/O has finished.
+		s.reportToGroup(ctx, t)
+	}
+	if !ok || !t.isIdle(ctx, msg.LastSeen) {
+		return
+	}
+	if t.entry.Terminal() {
+		t.crashes = 0
+	}
+	if s.summarize(t, msg.EndedVersion) {
+		s.cfg.Index.Put(t.entry)
+	}
+	t.retried = false
+	t.stop(ctx)
+	s.endWake(ctx, t)
+}
+
+// onLost stops an actor that cannot continue. If its record is invalid, the transfer is shown as
+// failed; if another node owns the record, the record is checked again later.
+func (s *shard) onLost(ctx actor.Context, msg *transferactor.Lost) {
+	t, ok := s.transfers[msg.ID]
+	if !ok || t.pid == nil {
+		return
+	}
+	ctx.Send(s.cfg.Admission, &admission.Release{ID: msg.ID})
+	t.poison(ctx)
+	if msg.Err.Code == errcode.NotOwner {
+		s.rereadLater(ctx, t)
+		return
+	}
+	t.fault = msg.Err
+	s.noteFault(msg.ID, t.fault)
+	t.edit().Fail(msg.Err.Code)
+	s.cfg.Index.Put(t.entry)
+	s.cfg.Publish(msg.ID, unusable(t))
+	if msg.Err.Code == errcode.NotFound { // the ID can be reused
+		t.purged = true
+		s.cfg.Index.Remove(t.entry)
+	}
+}
+
+// transferEnded cleans up after a transfer's actor has stopped, and redelivers the stashed requests.
+func (s *shard) transferEnded(ctx actor.Context, t *transferRow, waiting []message.Held) {
+	t.retried = false
+	// A transfer that finishes while queued still has a slot request, and releaseAll would not find its row.
+	// See TestCanceledTransferWithdrawsItsRequest.
+	if t.purged || (t.entry.Terminal() && t.entry.Phase() != transfer.PhaseCompleted) {
+		ctx.Send(s.cfg.Admission, &admission.Release{ID: t.id()})
+	}
+	if t.purged {
+		s.forget(ctx, t, waiting)
+		return
+	}
+	s.restartIfStranded(ctx, t)
+	for _, h := range waiting {
+		s.deliver(ctx, t, h.Message, h.Sender)
+	}
+	s.evictable = append(s.evictable, t)
+}
