@@ -2,7 +2,6 @@ package completionactor
 
 import (
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -10,76 +9,59 @@ import (
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
-	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
-// MemberCheckInterval is how often a completion group checks its members, in case a report was
-// lost.
-const MemberCheckInterval = 20 * time.Second
+// A completion group's actor goes through these steps. The embedded [entity.Shell] provides Receive and drives them:
+//
+//	Restore        decode the record; requests are stashed until then
+//	HandleRequest  OpCreate, OpEnable and OpDelete from clients; OpJoin and OpMember from shards; OpTaskEnded from the task
+//	apply          pass an event to the state machine, and queue the effects that it returns
+//	Perform        start the next effect, such as CheckMembers or CreateTask
+//	HandleResult   membersFound and completionEvent from goroutines and timers; events go back to apply
+//	Idle, Stopped  let the shard passivate the actor once the group has finished
 
-// recheckDelay is the delay before the members are checked again after an error.
-const recheckDelay = 500 * time.Millisecond
-
-// maxWaitingShown is the limit for members in WaitingOn.
-const maxWaitingShown = 100
-
-// aggregator runs one completion group: it turns messages into events, and executes the
-// effects of package completion.
+// aggregator collects the results of a completion group's members, and triggers a task when all have finished.
 type aggregator struct {
 	*entity.Shell
-	cfg   *Config
-	body  *recordpb.CompletionGroup
-	state completion.State
-	// exists means that the group has a record, or that its record is being created.
-	exists bool
-	// timer is for the next Tick, checkTimer for the next check of members.
-	timer, checkTimer *time.Timer
-	// checking and adopting mean that the members are being checked or adopted.
-	checking, adopting bool
-	// recorded is the last phase that was written, or is being written.
-	recorded completion.Phase
-	// joined tracks the members that have joined. It is kept while the group is open.
-	joined *joinedMembers
+	cfg *Config
+
+	state    completion.State
+	body     *recordpb.CompletionGroup // the encoded state
+	exists   bool                      // the record exists or is being created
+	recorded completion.Phase          // the last phase that was or is being persisted
+	joined   *joinedMembers            // where the members are stored while the group is open (members.go)
+
+	timer      *time.Timer // sends the next Tick
+	checkTimer *time.Timer // starts the next member check (check.go)
+	checking   bool        // a member check is running
+	adopting   bool        // members are being adopted from another group (adopt.go)
 }
 
-// New returns the actor of a completion group.
+type (
+	completionEvent struct{ event completion.Event } // an event from a goroutine or a timer
+	checkAgain      struct{}                         // the next member check is due
+	adoptionEnded   struct{}
+	phaseRecorded   struct{ phase completion.Phase } // the effect that follows the first write of a phase
+)
+
+// New returns the actor for a completion group.
 func New(cfg *Config, start entity.Start) actor.Actor {
 	a := &aggregator{cfg: cfg}
 	a.Shell = entity.New(cfg.Config, start, a)
 	return a
 }
 
-// Results of the group's goroutines.
-type (
-	membersFound struct {
-		// idle are members whose start has failed, or was undone by a rollback of the state store.
-		idle  []string
-		ended map[string]transfer.Phase
-		gone  []string
-		// retried has the members that failed and are running again.
-		retried []string
-		// incomplete means that some shards were moving between nodes, or that some records could
-		// not be read.
-		incomplete bool
-	}
-	completionEvent struct{ event completion.Event }
-	checkAgain      struct{}
-	adoptionEnded   struct{}
-	// phaseRecorded is queued after the first write of a phase.
-	phaseRecorded struct{ phase completion.Phase }
-)
-
+// Restore decodes the group's record. body is nil if the group does not exist.
 func (a *aggregator) Restore(ctx actor.Context, body []byte) error {
 	entity.StopTimers(a.timer, a.checkTimer)
-	// A check of the members may have been running when the actor restarted or reloaded its record. The
-	// result of that check is discarded, so it would never reset the flag, and no further check would begin.
+	// A restart or reload discards the result of a running check. Reset the flags, or no check would ever start again.
 	a.checking = false
 	a.adopting = false
 	a.body = &recordpb.CompletionGroup{}
@@ -89,7 +71,7 @@ func (a *aggregator) Restore(ctx actor.Context, body []byte) error {
 		return nil
 	}
 	if err := proto.Unmarshal(body, a.body); err != nil {
-		return errors.New("its record is not readable")
+		return errors.New("failed to decode record")
 	}
 	state, err := record.DecodeCompletion(a.body, a.cfg.Records.Sealer)
 	if err != nil {
@@ -102,7 +84,7 @@ func (a *aggregator) Restore(ctx actor.Context, body []byte) error {
 		recent:    a.body.GetMembers(),
 		inMarkers: !a.body.GetSealedMembers(),
 	}
-	if a.state.Phase == completion.PhaseEnabled { // it decides again
+	if a.state.Phase == completion.PhaseEnabled { // the outcome is computed again
 		a.state.Unsuccessful = nil
 	}
 	a.report(completion.Recovered{})
@@ -112,75 +94,7 @@ func (a *aggregator) Restore(ctx actor.Context, body []byte) error {
 	return nil
 }
 
-func (a *aggregator) Encode() (proto.Message, error) {
-	if a.state.Phase == completion.PhaseOpen || a.state.MembersUnread {
-		a.body.Members = a.joined.recent
-		a.body.MemberPages = a.joined.pages
-		a.body.SealedMembers = !a.joined.inMarkers
-	} else {
-		record.EncodeMembers(a.body, &a.state)
-	}
-	if a.state.Phase.Undecided() {
-		a.body.MemberPhases = nil // an earlier version would decide without updating them
-	}
-	return a.body, record.EncodeCompletion(a.body, &a.state, a.cfg.Records.Sealer)
-}
-
-// Idle reports whether the actor may stop. The actor of a group that has not ended keeps running to
-// receive reports from the members.
-func (a *aggregator) Idle() (bool, time.Time) {
-	if !a.exists || !a.state.Phase.Ended() {
-		return !a.exists, time.Time{}
-	}
-	return true, a.expiry()
-}
-
-// Attention implements [entity.Judge].
-func (a *aggregator) Attention() *errcode.Error {
-	return a.state.Attention(len(a.state.Members), a.state.Completed+a.state.Failed+a.state.Canceled)
-}
-
-// expiry returns when an ended group is deleted. A program that comes back after a month may still retry its group.
-func (a *aggregator) expiry() time.Time {
-	due := a.ExpiresAt(a.state.Finished)
-	last := a.state.Finished.Add(request.MaxKeep)
-	if a.state.Failed > 0 && a.state.Spec.Labels[request.KeepLabel] == "true" && last.After(due) {
-		return last
-	}
-	return due
-}
-
-func (a *aggregator) apply(ev completion.Event) *errcode.Error {
-	state, effects, err := completion.Apply(a.state, ev, completion.Context{Now: time.Now()})
-	a.state = state
-	a.queueEffects(effects)
-	return err
-}
-
-// report applies an event that cannot be refused.
-func (a *aggregator) report(ev completion.Event) {
-	if a.exists {
-		_ = a.apply(ev)
-	}
-}
-
-// queueEffects queues effects.
-func (a *aggregator) queueEffects(effects []completion.Effect) {
-	for _, e := range effects {
-		if _, ok := e.(completion.Persist); !ok {
-			_, gone := e.(completion.Remove) // from here on it answers that there is no such group
-			a.exists = a.exists && !gone
-			a.Queue(e)
-			continue
-		}
-		a.Queue(savePage{}, entity.Save{})
-		if a.state.Phase != a.recorded {
-			a.recorded = a.state.Phase
-			a.Queue(phaseRecorded{a.state.Phase})
-		}
-	}
-}
-
+// HandleRequest handles a request from a client, a member's shard or the group's task.
 func (a *aggregator) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	if !a.exists && r.Op != message.OpCreate && r.Op != message.OpCreateAgain {
 		return completionNotFound(a.At.ID)
@@ -227,133 +141,96 @@ func (a *aggregator) HandleRequest(_ actor.Context, r *message.EntityRequest, to
 				Err:       record.DecodeError(c.GetError()),
 			})
 		}
-		a.Answer(to, nil) // of an earlier group of this id
+		a.Answer(to, nil) // the task belongs to an earlier group with the same ID
 	default:
 		return entity.Unreadable(r.Op)
 	}
 	return nil
 }
 
-// answerPhase responds with the phase, and with the given transfer if it is a member. It is called
-// for every member, so it omits the other members.
-func (a *aggregator) answerPhase(r *message.EntityRequest, to *actor.PID) *errcode.Error {
-	var c clusterpb.MemberCall
-	if err := entity.Decode(r, &c); err != nil {
-		return err
-	}
-	if c.GetId() != "" && a.state.MembersUnread {
-		return errcode.Errorf(errcode.Overloaded, "completion group %s is loading its members; try again", a.At.ID)
-	}
-	a.Answer(to, func() proto.Message {
-		out := &recordpb.CompletionGroup{
-			Id:       a.At.ID,
-			Phase:    string(a.state.Phase),
-			Created:  a.body.GetCreated(),
-			TaskKind: a.body.GetTaskKind(),
-		}
-		if a.state.HasMember(c.GetId()) {
-			out.Members = []string{c.GetId()}
-		}
-		return &clusterpb.CompletionState{Group: out}
-	})
-	return nil
-}
-
-// create creates a group, or compares the request with the existing one.
-func (a *aggregator) create(r *message.EntityRequest, to *actor.PID) *errcode.Error {
-	var c recordpb.CompletionGroup
-	if err := entity.Decode(r, &c); err != nil {
-		return err
-	}
-	asked, err := record.DecodeCompletion(&c, a.cfg.Records.Sealer)
-	again := a.exists && r.Op == message.OpCreateAgain
-	replaces := again && a.state.Phase.Ended()
-	if old := a.state.Spec.Task; replaces && asked.Spec.Task.LacksSecret() && old != nil && old.URL == asked.Spec.Task.URL {
-		asked.Spec.Task.Secret = old.Secret
-	}
-	switch {
-	case err != nil:
-		return record.Quarantined(a.At, err)
-	case (!a.exists || replaces) && asked.Spec.Task.LacksSecret():
-		return completionNotFound(a.At.ID)
-	case replaces:
-	case again && (a.state.Phase != completion.PhaseOpen || len(a.state.Adopting) > 0):
-		return notEnded(&a.state)
-	case a.exists:
-		return a.repeatCreate(asked.Spec, again, to)
-	}
-	state, effects := completion.New(asked.Spec, time.Now().UTC(), asked.Adopting...)
-	state.Run = record.NewNonce()
-	state.Inherited = asked.Inherited
-	entity.StopTimers(a.timer, a.checkTimer)
-	a.checking = false
+// apply passes an event to the state machine and queues the resulting effects.
+func (a *aggregator) apply(ev completion.Event) *errcode.Error {
+	state, effects, err := completion.Apply(a.state, ev, completion.Context{Now: time.Now()})
 	a.state = state
-	a.exists = true
-	a.body = &recordpb.CompletionGroup{}
-	a.joined = &joinedMembers{}
-	a.Queue(removePages{})
 	a.queueEffects(effects)
-	a.Answer(to, func() proto.Message {
-		out := a.shown()
-		out.Created = true
-		return out
-	})
-	return nil
-}
-
-// repeatCreate returns the existing group if it has the same spec. With again, the group is open and
-// takes the new deadline, because "24h" is a different time every night. An open group is never
-// replaced: the script that fills it may still be running.
-func (a *aggregator) repeatCreate(spec completion.Spec, again bool, to *actor.PID) *errcode.Error {
-	existing := a.state.Spec
-	if again {
-		existing.Deadline = spec.Deadline
-	}
-	if record.SameCompletion(&spec, &existing) {
-		return a.answerAfter(to, completion.SetDeadline{Time: existing.Deadline})
-	}
-	err := entity.Conflict("completion group", a.At.ID)
-	if again {
-		err.Message += "; it is still open, so remove it first: godwit completion rm " + a.At.ID
-	}
 	return err
 }
 
-// onMemberReport handles a report about a member.
-func (a *aggregator) onMemberReport(r *message.EntityRequest, to *actor.PID) *errcode.Error {
-	var c clusterpb.MemberCall
-	if err := entity.Decode(r, &c); err != nil {
-		return err
+// report applies an event that cannot be rejected.
+func (a *aggregator) report(ev completion.Event) {
+	if a.exists {
+		_ = a.apply(ev)
 	}
-	var ev completion.Event
-	switch phase := transfer.Phase(c.GetStatus()); {
-	case r.Op == message.OpJoin:
-		ev = completion.Join{ID: c.GetId()}
-	case phase.Terminal():
-		ev = completion.Ended{ID: c.GetId(), Phase: phase}
-	default:
-		ev = completion.Retried{ID: c.GetId()}
-	}
-	before := len(a.state.Members)
-	if err := a.apply(ev); err != nil {
-		return err
-	}
-	if _, adopting := slices.BinarySearch(a.state.Adopting, c.GetId()); !adopting && len(a.state.Members) > before {
-		a.joined.recent = append(a.joined.recent, c.GetId())
-	}
-	a.Answer(to, nil)
-	return nil
 }
 
-// answerAfter applies an event, and responds when the result is recorded.
-func (a *aggregator) answerAfter(to *actor.PID, ev completion.Event) *errcode.Error {
-	if err := a.apply(ev); err != nil {
-		return err
+// queueEffects queues effects in order, and expands each Persist into the writes that it requires.
+func (a *aggregator) queueEffects(effects []completion.Effect) {
+	for _, e := range effects {
+		if _, ok := e.(completion.Persist); !ok {
+			_, gone := e.(completion.Remove) // later requests get "not found"
+			a.exists = a.exists && !gone
+			a.Queue(e)
+			continue
+		}
+		a.Queue(savePage{}, entity.Save{})
+		if a.state.Phase != a.recorded {
+			a.recorded = a.state.Phase
+			a.Queue(phaseRecorded{a.state.Phase})
+		}
 	}
-	a.Answer(to, a.show)
-	return nil
 }
 
+// Perform starts the next queued effect. Requests to other actors are retried until they succeed, even after a takeover.
+func (a *aggregator) Perform(ctx actor.Context, effect any) {
+	switch e := effect.(type) {
+	case completion.ReadMembers:
+		a.readMembers(ctx)
+	case savePage:
+		a.savePage(ctx)
+	case *pageWritten:
+		a.confirmPage(ctx, e.page)
+	case completion.CheckMembers:
+		a.checkMembers(ctx, false)
+	case completion.StartMembers:
+		a.startMembers(ctx, e.IDs)
+	case completion.CancelMembers:
+		a.cancelMembers(ctx, e.IDs)
+	case completion.CreateTask:
+		a.cfg.Reached(groups.PointGroupDecided)
+		a.submitTask(ctx, e.ID, e.Spec, completion.TaskCreated{})
+	case completion.AskTask:
+		a.askTask(ctx, e.ID)
+	case completion.Notify:
+		a.submitTask(ctx, e.ID, e.Spec, completion.Notified{Index: e.Index})
+	case completion.Adopt:
+		a.adopt(ctx, e.IDs)
+	case phaseRecorded:
+		a.onPhaseRecorded(e.phase)
+	case completion.WakeAt:
+		a.wakeAt(ctx, e.Time)
+	case completion.Remove:
+		a.Pending = append([]any{entity.Forget{}, removePages{}}, a.Pending...)
+	case removePages:
+		a.removePages(ctx)
+	}
+}
+
+// Encode returns the record to persist.
+func (a *aggregator) Encode() (proto.Message, error) {
+	if a.state.Phase == completion.PhaseOpen || a.state.MembersUnread {
+		a.body.Members = a.joined.recent
+		a.body.MemberPages = a.joined.pages
+		a.body.SealedMembers = !a.joined.inMarkers
+	} else {
+		record.EncodeMembers(a.body, &a.state)
+	}
+	if a.state.Phase.Undecided() {
+		a.body.MemberPhases = nil // an older release would compute the outcome from stale phases
+	}
+	return a.body, record.EncodeCompletion(a.body, &a.state, a.cfg.Records.Sealer)
+}
+
+// HandleResult handles a message from one of the actor's goroutines or timers.
 func (a *aggregator) HandleResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *membersRead:
@@ -363,24 +240,7 @@ func (a *aggregator) HandleResult(ctx actor.Context, msg any) {
 	case *pageSaved:
 		a.onPageSaved(msg)
 	case *membersFound:
-		a.checking = false
-		for id, phase := range msg.ended {
-			a.report(completion.Ended{ID: id, Phase: phase})
-		}
-		for _, id := range msg.gone {
-			a.report(completion.Left{ID: id})
-		}
-		for _, id := range msg.retried {
-			a.report(completion.Retried{ID: id})
-		}
-		if len(msg.idle) > 0 {
-			a.startMembers(ctx, msg.idle)
-		}
-		if msg.incomplete {
-			a.checkLater(ctx, recheckDelay)
-		} else if a.state.Phase == completion.PhaseEnabled {
-			a.checkLater(ctx, MemberCheckInterval)
-		}
+		a.onMembersFound(ctx, msg)
 	case *adoptionEnded:
 		a.adopting = false
 	case *checkAgain:
@@ -390,27 +250,28 @@ func (a *aggregator) HandleResult(ctx actor.Context, msg any) {
 	}
 }
 
-func completionNotFound(id string) *errcode.Error {
-	return &errcode.Error{
-		Code:    errcode.CompletionNotFound,
-		Op:      "find completion group",
-		Subject: id,
-		Message: "there is no completion group with the ID " + namespace.Plain(id),
-	}
+// Attention returns why the group needs attention, or nil.
+func (a *aggregator) Attention() *errcode.Error {
+	return a.state.Attention(len(a.state.Members), a.state.Completed+a.state.Failed+a.state.Canceled)
 }
 
-// notEnded returns the error for replacing a group that has not ended.
-func notEnded(s *completion.State) *errcode.Error {
-	e := &errcode.Error{
-		Code:    errcode.State,
-		Op:      "create completion group",
-		Subject: s.Spec.ID,
-		Field:   "id",
-		Message: "the completion group has not ended yet; wait for it (godwit completion wait " + s.Spec.ID + "), or choose another ID",
+// Idle reports whether the actor may be passivated. An unfinished group stays active to receive its members' reports.
+func (a *aggregator) Idle() (bool, time.Time) {
+	if !a.exists || !a.state.Phase.Ended() {
+		return !a.exists, time.Time{}
 	}
-	if s.Phase == completion.PhaseTriggered {
-		e.Message = "the members of this group have ended, but its task has not succeeded yet (godwit task show " + s.TaskID +
-			"); to cancel the task: godwit task cancel " + s.TaskID
-	}
-	return e
+	return true, a.expiry()
 }
+
+// expiry returns when a finished group is deleted. A failed group with the keep label stays longer, so that it can be retried.
+func (a *aggregator) expiry() time.Time {
+	due := a.ExpiresAt(a.state.Finished)
+	last := a.state.Finished.Add(request.MaxKeep)
+	if a.state.Failed > 0 && a.state.Spec.Labels[request.KeepLabel] == "true" && last.After(due) {
+		return last
+	}
+	return due
+}
+
+// Stopped stops the timers.
+func (a *aggregator) Stopped(actor.Context) { entity.StopTimers(a.timer, a.checkTimer) }

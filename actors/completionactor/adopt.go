@@ -54,7 +54,7 @@ func (a *aggregator) adoptMember(ctx context.Context, id string, report func(any
 		return
 	}
 	if err != nil {
-		a.cfg.Logger.WarnContext(ctx, "member not adopted", slog.String("completion_group", a.At.ID), slog.String("transfer", id), slog.Any("error", err))
+		a.cfg.Logger.WarnContext(ctx, "failed to add transfer to completion group", slog.String("completion_group", a.At.ID), slog.String("transfer", id), slog.Any("error", err))
 	}
 	report(&completionEvent{completion.Adopted{ID: id}})
 	if phase == transfer.PhaseCompleted {

@@ -12,10 +12,24 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/transfer"
+	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
 )
 
-// Checks of a completion group's members.
+// MemberCheckInterval is how often a completion group polls its members, in case a report was lost.
+const MemberCheckInterval = 20 * time.Second
+
+// recheckDelay is the delay before a failed check is retried.
+const recheckDelay = 500 * time.Millisecond
+
+// membersFound is the result of a member check.
+type membersFound struct {
+	idle       []string // members whose start failed, or was undone by a state store rollback
+	ended      map[string]transfer.Phase
+	gone       []string
+	retried    []string // members that failed and are running again
+	incomplete bool     // some shards were migrating, or some records could not be read
+}
 
 // checkMembers reads the phases of members that are not known to have ended, or may have been
 // retried. A node's response is not proof that a member has ended; only the record is
@@ -57,14 +71,34 @@ func (a *aggregator) checkMembers(ctx actor.Context, startIdle bool) {
 	})
 }
 
+// onMembersFound applies the result of a member check and schedules the next one.
+func (a *aggregator) onMembersFound(ctx actor.Context, msg *membersFound) {
+	a.checking = false
+	for id, phase := range msg.ended {
+		a.report(completion.Ended{ID: id, Phase: phase})
+	}
+	for _, id := range msg.gone {
+		a.report(completion.Left{ID: id})
+	}
+	for _, id := range msg.retried {
+		a.report(completion.Retried{ID: id})
+	}
+	if len(msg.idle) > 0 {
+		a.startMembers(ctx, msg.idle)
+	}
+	if msg.incomplete {
+		a.checkLater(ctx, recheckDelay)
+	} else if a.state.Phase == completion.PhaseEnabled {
+		a.checkLater(ctx, MemberCheckInterval)
+	}
+}
+
 // checkLater schedules the next check, since reports may be lost.
 func (a *aggregator) checkLater(ctx actor.Context, after time.Duration) {
 	if a.state.Phase.Undecided() {
 		a.checkTimer = a.Reschedule(ctx, a.checkTimer, after, &checkAgain{})
 	}
 }
-
-func (a *aggregator) Stopped(actor.Context) { entity.StopTimers(a.timer, a.checkTimer) }
 
 // readEnds reads the records of members that seem to have ended, or that no node knows.
 func (a *aggregator) readEnds(ctx context.Context, ids map[string]bool, out *membersFound) {

@@ -114,7 +114,7 @@ func TestSubmitTaskNeedsTheRecordsOfCompletedMembers(t *testing.T) {
 		c.Start("n1")
 		repair()
 		retry(c, "g")
-		if got := c.WantCompletion("g-r1", completion.PhaseFailed); !strings.Contains(got.State.Err.Message, "member g-000: its record is missing") {
+		if got := c.WantCompletion("g-r1", completion.PhaseFailed); !strings.Contains(got.State.Err.Message, "member g-000: transfer record not found") {
 			t.Errorf("the retry failed with %v", got.State.Err)
 		}
 	})

@@ -1,6 +1,5 @@
-// Package completionactor has the actor of a completion group. It is an aggregator: it collects the
-// ends of its members from all nodes, decides once, and then triggers a task (package taskactor).
-// Package completion makes the decisions.
+// Package completionactor implements the actor for a completion group. It is an aggregator: it collects its members'
+// results from all nodes, determines the outcome once, and then triggers a task (see package taskactor).
 //
-// docs/adr/groups.md has the reasons for this design.
+// The state machine is in package completion. See docs/adr/groups.md for the design rationale.
 package completionactor

@@ -23,42 +23,6 @@ import (
 	"godwit/transfer/task"
 )
 
-// Perform executes an effect of the group. Requests to other actors are retried until they succeed,
-// even after a takeover.
-func (a *aggregator) Perform(ctx actor.Context, effect any) {
-	switch e := effect.(type) {
-	case completion.ReadMembers:
-		a.readMembers(ctx)
-	case savePage:
-		a.savePage(ctx)
-	case *pageWritten:
-		a.confirmPage(ctx, e.page)
-	case completion.CheckMembers:
-		a.checkMembers(ctx, false)
-	case completion.StartMembers:
-		a.startMembers(ctx, e.IDs)
-	case completion.CancelMembers:
-		a.cancelMembers(ctx, e.IDs)
-	case completion.CreateTask:
-		a.cfg.Reached(groups.PointGroupDecided)
-		a.submitTask(ctx, e.ID, e.Spec, completion.TaskCreated{})
-	case completion.AskTask:
-		a.askTask(ctx, e.ID)
-	case completion.Notify:
-		a.submitTask(ctx, e.ID, e.Spec, completion.Notified{Index: e.Index})
-	case completion.Adopt:
-		a.adopt(ctx, e.IDs)
-	case phaseRecorded:
-		a.onPhaseRecorded(e.phase)
-	case completion.WakeAt:
-		a.wakeAt(ctx, e.Time)
-	case completion.Remove:
-		a.Pending = append([]any{entity.Forget{}, removePages{}}, a.Pending...)
-	case removePages:
-		a.removePages(ctx)
-	}
-}
-
 // onPhaseRecorded updates the meter and the log once the group's decision is recorded.
 func (a *aggregator) onPhaseRecorded(phase completion.Phase) {
 	switch {
@@ -113,7 +77,7 @@ func (a *aggregator) cancelMembers(ctx actor.Context, ids []string) {
 		panics.ForEach(c, entity.ParallelRequests, ids, func(_ int, id string) {
 			_ = a.cfg.command(c, id, transfer.Cancel{
 				By:     "completion group " + a.At.ID,
-				Reason: "its deadline has passed",
+				Reason: "group deadline exceeded",
 			})
 		})
 		return nil
@@ -131,7 +95,7 @@ func (a *aggregator) submitTask(ctx actor.Context, id string, spec task.Spec, th
 	})
 	a.Go(ctx, func(c context.Context) any {
 		if err := tasks.Create(c, &state, flush); err != nil {
-			a.cfg.Logger.WarnContext(c, "task not created", slog.String("task", id), slog.Any("error", err))
+			a.cfg.Logger.WarnContext(c, "failed to create task", slog.String("task", id), slog.Any("error", err))
 			return nil
 		}
 		a.cfg.Reached(groups.PointTaskCreated)
@@ -154,6 +118,9 @@ func (a *aggregator) askTask(ctx actor.Context, id string) {
 		return &completionEvent{completion.TaskEnded{Succeeded: t.State.Phase == task.PhaseSucceeded, Err: t.State.Err}}
 	})
 }
+
+// maxWaitingShown is the maximum number of members in WaitingOn.
+const maxWaitingShown = 100
 
 // show returns the group for users.
 func (a *aggregator) show() proto.Message { return a.shown() }

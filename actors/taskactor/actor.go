@@ -13,39 +13,59 @@ import (
 	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	"godwit/internal/panics"
-	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/namespace"
 	"godwit/transfer/task"
 )
 
-// taskActor runs one background task: see package task. Attempts run in goroutines, which end with
-// the actor.
+// A task's actor goes through these steps, which the embedded [entity.Shell] drives:
+//
+//	Restore        decode the record; requests are stashed until then
+//	HandleRequest  OpCreate from a group, transfer or sync; OpGet, OpCancel, OpRedeliver and others from clients
+//	apply          pass an event to the state machine, and queue the effects that it returns
+//	Perform        start the next effect: Deliver an attempt, Wait for the backoff, or Report the result
+//	HandleResult   deliveryOutcome and taskDue from goroutines and timers; events go back to apply
+//	Idle, Stopped  let the shard passivate the actor once the task has finished
+
+// taskActor runs one background task. Each attempt runs in a goroutine that is canceled when the actor stops.
 type taskActor struct {
 	*entity.Shell
-	cfg    *Config
-	body   *recordpb.Task
+	cfg *Config
+
 	state  task.State
-	exists bool
-	timer  *time.Timer
-	// stop cancels the running attempt.
-	stop context.CancelFunc
-	// closed means that further attempts are left to the next owner. stopping means that the running one must end too.
-	closed, stopping bool
+	body   *recordpb.Task // the encoded state
+	exists bool           // the record exists or is being created
+
+	timer    *time.Timer        // sends the next taskDue
+	stop     context.CancelFunc // cancels the running attempt
+	closed   bool               // further attempts are left to the next owner (leave.go)
+	stopping bool               // the running attempt must stop too
 }
 
-// New returns the actor of a task.
+// taskDue signals that the next attempt may start.
+type taskDue struct{}
+
+// New returns the actor for a task.
 func New(cfg *Config, start entity.Start) actor.Actor {
 	t := &taskActor{cfg: cfg}
 	t.Shell = entity.New(cfg.Config, start, t)
 	return t
 }
 
-type (
-	taskDue struct{}
-)
+// Receive handles the messages of a shard migration, and passes the rest to [entity.Shell].
+func (t *taskActor) Receive(ctx actor.Context) {
+	switch msg := ctx.Message().(type) {
+	case *message.AskPins:
+		t.setClosed(ctx, msg.Closed || t.stopping)
+		msg.Respond(ctx, t.runs())
+	case *message.StopAll:
+		t.onStopAll(ctx, msg)
+	default:
+		t.Shell.Receive(ctx)
+	}
+}
 
+// Restore decodes the task's record. body is nil if the task does not exist.
 func (t *taskActor) Restore(ctx actor.Context, body []byte) error {
 	entity.StopTimers(t.timer)
 	t.body = &recordpb.Task{}
@@ -54,7 +74,7 @@ func (t *taskActor) Restore(ctx actor.Context, body []byte) error {
 		return nil
 	}
 	if err := proto.Unmarshal(body, t.body); err != nil {
-		return errors.New("its record is not readable")
+		return errors.New("failed to decode record")
 	}
 	state, err := record.DecodeTask(t.body, t.cfg.Records.Sealer)
 	if err != nil {
@@ -71,37 +91,7 @@ func (t *taskActor) Restore(ctx actor.Context, body []byte) error {
 	return nil
 }
 
-func (t *taskActor) Encode() (proto.Message, error) {
-	return t.body, record.EncodeTask(t.body, &t.state, t.cfg.Records.Sealer)
-}
-
-func (t *taskActor) Idle() (bool, time.Time) {
-	if !t.exists || !t.state.Phase.Ended() {
-		return !t.exists, time.Time{}
-	}
-	return true, t.ExpiresAt(t.state.Finished)
-}
-
-// apply applies an event. It is the only place where the state changes.
-func (t *taskActor) apply(ev task.Event) *errcode.Error {
-	c := task.Context{Now: time.Now().UTC(), Node: t.cfg.Self.Node, Random: t.cfg.Random(), Leaving: t.closed}
-	before := t.state.Phase
-	state, effects, refused := task.Apply(t.state, ev, c)
-	t.state = state
-	t.logFailure(ev, before)
-	for _, e := range effects {
-		if _, ok := e.(task.Persist); ok {
-			t.Queue(entity.Save{})
-			continue
-		}
-		t.Queue(e)
-	}
-	return refused
-}
-
-// report applies an event that cannot be refused.
-func (t *taskActor) report(ev task.Event) { _ = t.apply(ev) }
-
+// HandleRequest handles a request from a client or from the task's creator.
 func (t *taskActor) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	if !t.exists && r.Op != message.OpCreate {
 		return taskNotFound(t.At.ID)
@@ -132,74 +122,27 @@ func (t *taskActor) HandleRequest(_ actor.Context, r *message.EntityRequest, to 
 	return nil
 }
 
-// answerAfter applies an event, and responds when the result is recorded.
-func (t *taskActor) answerAfter(to *actor.PID, ev task.Event) *errcode.Error {
-	if err := t.apply(ev); err != nil {
-		return err
+// apply passes an event to the state machine and queues the resulting effects. Every phase change goes through apply.
+func (t *taskActor) apply(ev task.Event) *errcode.Error {
+	c := task.Context{Now: time.Now().UTC(), Node: t.cfg.Self.Node, Random: t.cfg.Random(), Leaving: t.closed}
+	before := t.state.Phase
+	state, effects, refused := task.Apply(t.state, ev, c)
+	t.state = state
+	t.logFailure(ev, before)
+	for _, e := range effects {
+		if _, ok := e.(task.Persist); ok {
+			t.Queue(entity.Save{})
+			continue
+		}
+		t.Queue(e)
 	}
-	t.Answer(to, t.show)
-	return nil
+	return refused
 }
 
-// change changes how the task's webhook is called.
-func (t *taskActor) change(r *message.EntityRequest, to *actor.PID) *errcode.Error {
-	asked := &recordpb.Task{}
-	if err := entity.Decode(r, asked); err != nil {
-		return err
-	}
-	spec, err := record.OpenTask(asked.GetSealed(), t.At.Key(), t.cfg.Records.Sealer)
-	if err != nil {
-		return record.Quarantined(t.At, err)
-	}
-	t.body.Sealed = nil // it is encrypted again
-	return t.answerAfter(to, task.Update{Spec: *spec})
-}
+// report applies an event that cannot be rejected.
+func (t *taskActor) report(ev task.Event) { _ = t.apply(ev) }
 
-// create creates the task, unless it exists.
-func (t *taskActor) create(r *message.EntityRequest, to *actor.PID) *errcode.Error {
-	if t.exists {
-		t.Answer(to, nil)
-		return nil
-	}
-	asked := &recordpb.Task{}
-	if err := entity.Decode(r, asked); err != nil {
-		return err
-	}
-	state, err := record.DecodeTask(asked, t.cfg.Records.Sealer)
-	if err != nil {
-		return record.Quarantined(t.At, err)
-	}
-	t.state = task.New(t.At.ID, state.Spec, time.Now().UTC())
-	t.state.CompletionGroup = state.CompletionGroup
-	t.state.Transfer = state.Transfer
-	t.exists = true
-	t.body = &recordpb.Task{}
-	t.Queue(entity.Save{})
-	t.Answer(to, nil)
-	t.Queue(taskDue{})
-	return nil
-}
-
-func (t *taskActor) HandleResult(ctx actor.Context, msg any) {
-	switch msg := msg.(type) {
-	case *taskDue:
-		t.report(task.Due{})
-	case *deliveryOutcome:
-		t.cfg.Reached(groups.PointAttemptMade)
-		t.onOutcome(msg)
-	case graceOver:
-		t.interrupt()
-	}
-}
-
-func (t *taskActor) count(a *task.Attempt) {
-	outcome := "ok"
-	if a.Err != nil {
-		outcome = "failed"
-	}
-	t.cfg.Meter.TaskDelivery(outcome)
-}
-
+// Perform starts the next queued effect.
 func (t *taskActor) Perform(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
 	case taskDue:
@@ -212,19 +155,19 @@ func (t *taskActor) Perform(ctx actor.Context, effect any) {
 	case release:
 		t.release(ctx)
 	case task.Wait:
-		t.wait(ctx, e.Until)
+		t.timer = t.Reschedule(ctx, t.timer, time.Until(e.Until), &taskDue{})
 	case task.Report:
 		t.cfg.Reached(groups.PointAttemptRecorded)
 		t.reportEnd()
 	}
 }
 
-// deliver starts an attempt, which ends with the actor.
+// deliver starts an attempt in a goroutine.
 func (t *taskActor) deliver(ctx actor.Context, number int) {
 	state := t.state
 	c, stop := context.WithCancel(t.Scope)
 	t.stop = stop
-	if t.stopping { // the stop has come while the start of the attempt was being recorded
+	if t.stopping { // StopAll arrived while the start of the attempt was being persisted
 		stop()
 	}
 	t.Go(ctx, func(context.Context) any {
@@ -233,8 +176,8 @@ func (t *taskActor) deliver(ctx actor.Context, number int) {
 	})
 }
 
-// reportEnd reports the end of the task to its group, even if this actor stops meanwhile. If the
-// message is lost, the group queries the task.
+// reportEnd sends the task's result to its group, even if the actor stops in the meantime. If the message is lost,
+// the group polls the task.
 func (t *taskActor) reportEnd() {
 	if to, ended := groups.EndOfTask(&t.state); ended != nil {
 		c, cancel := context.WithTimeout(context.WithoutCancel(t.Scope), entity.AskTimeout)
@@ -245,37 +188,31 @@ func (t *taskActor) reportEnd() {
 	}
 }
 
-func (t *taskActor) wait(ctx actor.Context, until time.Time) {
-	t.timer = t.Reschedule(ctx, t.timer, time.Until(until), &taskDue{})
+// Encode returns the record to persist.
+func (t *taskActor) Encode() (proto.Message, error) {
+	return t.body, record.EncodeTask(t.body, &t.state, t.cfg.Records.Sealer)
 }
 
+// HandleResult handles a message from one of the actor's goroutines or timers.
+func (t *taskActor) HandleResult(ctx actor.Context, msg any) {
+	switch msg := msg.(type) {
+	case *taskDue:
+		t.report(task.Due{})
+	case *deliveryOutcome:
+		t.cfg.Reached(groups.PointAttemptMade)
+		t.onOutcome(msg)
+	case graceOver:
+		t.interrupt()
+	}
+}
+
+// Idle reports whether the actor may be passivated, and when its record expires.
+func (t *taskActor) Idle() (bool, time.Time) {
+	if !t.exists || !t.state.Phase.Ended() {
+		return !t.exists, time.Time{}
+	}
+	return true, t.ExpiresAt(t.state.Finished)
+}
+
+// Stopped stops the timer.
 func (t *taskActor) Stopped(actor.Context) { entity.StopTimers(t.timer) }
-
-func (t *taskActor) show() proto.Message {
-	body := &recordpb.Task{}
-	record.EncodePublicTask(body, &t.state)
-	shown := &clusterpb.TaskState{Task: body, Etag: t.ETag()}
-	if t.state.OfSync() {
-		shown.Sync = t.state.Spec.Tag
-	}
-	return shown
-}
-
-func taskNotFound(id string) *errcode.Error {
-	return &errcode.Error{
-		Code:    errcode.TaskNotFound,
-		Op:      "find task",
-		Subject: id,
-		Message: "there is no task with the ID " + namespace.Plain(id),
-	}
-}
-
-// taskNotEnded returns the error for deleting a running task, which its group would create again.
-func taskNotEnded(id string) *errcode.Error {
-	return &errcode.Error{
-		Code:    errcode.State,
-		Op:      "delete task",
-		Subject: id,
-		Message: "the task has not ended yet; cancel it first: godwit task cancel " + id,
-	}
-}

@@ -7,7 +7,7 @@ import (
 	"godwit/transfer/task"
 )
 
-// Attention implements the interface Judge of package entity.
+// Attention returns why the task needs attention, or nil.
 func (t *taskActor) Attention() *errcode.Error { return t.state.Attention() }
 
 // logFailure logs the end of an attempt that has failed. The argument before is the phase before the event.
@@ -30,6 +30,6 @@ func (t *taskActor) logFailure(ev task.Event, before task.Phase) {
 	if s.Phase.Ended() {
 		logger.Warn("task failed")
 	} else {
-		logger.Warn("task is tried again later")
+		logger.Warn("task will be retried")
 	}
 }

@@ -115,13 +115,13 @@ func (d *Deliverer) sendWebhook(ctx context.Context, t *task.State, out *deliver
 }
 
 func renderError(err error) *errcode.Error {
-	return errcode.Errorf(errcode.Internal, "render the event: %v", err)
+	return errcode.Errorf(errcode.Internal, "failed to render event: %v", err)
 }
 
 // send sends an event. It is delivered if the status of the response is 2xx.
 func (d *Deliverer) send(ctx context.Context, to request.Webhook, how task.Hook, event webhook.Event, out *deliveryOutcome) {
 	if d.Actions.Deliver == nil {
-		out.Attempt.Err = errcode.Errorf(errcode.Internal, "this node sends no webhooks")
+		out.Attempt.Err = errcode.Errorf(errcode.Internal, "webhooks are not supported on this node")
 		return
 	}
 	delivery := webhook.Delivery{
@@ -162,7 +162,7 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *delivery
 			Code:    errcode.Command,
 			Op:      "run",
 			Subject: t.Spec.Command,
-			Message: "the node's configuration has no command named " + t.Spec.Command,
+			Message: "node configuration has no command named " + t.Spec.Command,
 		}
 		return
 	}
@@ -248,7 +248,7 @@ func (d *Deliverer) submitAll(ctx context.Context, t *task.State, out *deliveryO
 		}
 		if m.Created.IsZero() { // see placeholderMember
 			if c.State.Phase != completion.PhaseDone { // otherwise an earlier delivery created its transfer
-				refused.Add(m.Spec.ID, errcode.Errorf(errcode.NotFound, "its record is missing"))
+				refused.Add(m.Spec.ID, errcode.Errorf(errcode.NotFound, "transfer record not found"))
 			}
 			return nil
 		}
@@ -303,7 +303,7 @@ func (d *Deliverer) sendNotice(ctx context.Context, t *task.State, out *delivery
 			Code:    errcode.Channel,
 			Op:      "send",
 			Subject: t.Spec.Channel,
-			Message: "the node's configuration has no channel named " + t.Spec.Channel,
+			Message: "node configuration has no channel named " + t.Spec.Channel,
 		}
 		return
 	}

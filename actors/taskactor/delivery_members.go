@@ -123,7 +123,7 @@ func (r *report) checkCanceled(canceled int) *errcode.Error {
 	if g.Canceled >= canceled || g.Completed+g.Failed+g.Canceled == r.counted || g.State.Spec.Policy == completion.Quorum {
 		return nil
 	}
-	return errcode.Errorf(errcode.StoreUnavailable, "the state store has lost the cancellation of a member, which must end again")
+	return errcode.Errorf(errcode.StoreUnavailable, "state store lost a group member's cancellation: waiting for the transfer to finish again")
 }
 
 // checkEnded postpones a task while a member is unfinished that had ended when the group fired. That
@@ -140,7 +140,7 @@ func (d *Deliverer) checkEnded(ctx context.Context, c *groups.Completion, member
 	if idle && c.State.Spec.StartOnEnable { // a group that has fired starts no members
 		_, _ = d.Cluster.Request(ctx, &message.Command{ID: id, Event: transfer.Start{}}) // the next attempt repeats it
 	}
-	return errcode.Errorf(errcode.StoreUnavailable, "the state store has lost the end of member %s, which must end again", id)
+	return errcode.Errorf(errcode.StoreUnavailable, "state store lost the result of transfer %s: waiting for it to finish again", id)
 }
 
 // streamMembers calls use with a reader of the rendered members, separated by commas. Members are
@@ -211,7 +211,7 @@ func replaced(t *task.State) *errcode.Error {
 		Code:    errcode.CompletionNotFound,
 		Op:      "run task",
 		Subject: t.ID,
-		Message: "completion group " + t.CompletionGroup + " has been replaced, so the members that this task reports are gone",
+		Message: "completion group " + t.CompletionGroup + " was replaced, and its original members are no longer available",
 	}
 }
 

@@ -1,6 +1,5 @@
-// Package taskactor has the actor of a background task, which is retried until it succeeds or is given up.
-// Package task makes the decisions.
+// Package taskactor implements the actor for a background task, which is retried until it succeeds or fails
+// permanently. The state machine is in package task.
 //
-// A [Deliverer] makes the attempts outside the actor: it calls webhooks, runs commands, creates
-// transfers and sends notifications.
+// A [Deliverer] runs each attempt outside the actor. It calls a webhook, runs a command, creates transfers or sends a notification.
 package taskactor

@@ -15,19 +15,6 @@ type (
 	release struct{}
 )
 
-// Receive implements actor.Actor.
-func (t *taskActor) Receive(ctx actor.Context) {
-	switch msg := ctx.Message().(type) {
-	case *message.AskPins:
-		t.setClosed(ctx, msg.Closed || t.stopping)
-		msg.Respond(ctx, t.runs())
-	case *message.StopAll:
-		t.onStopAll(ctx, msg)
-	default:
-		t.Shell.Receive(ctx)
-	}
-}
-
 // setClosed holds back further attempts, or makes up for the one that was held back.
 func (t *taskActor) setClosed(ctx actor.Context, closed bool) {
 	opens := t.closed && !closed
@@ -80,3 +67,11 @@ func (t *taskActor) onOutcome(msg *deliveryOutcome) {
 }
 
 func (t *taskActor) release(ctx actor.Context) { ctx.Send(t.Reports, &entity.Released{At: t.At}) }
+
+func (t *taskActor) count(a *task.Attempt) {
+	outcome := "ok"
+	if a.Err != nil {
+		outcome = "failed"
+	}
+	t.cfg.Meter.TaskDelivery(outcome)
+}

@@ -1,0 +1,162 @@
+package completionactor
+
+import (
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/base/message"
+	"godwit/actors/record"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/transfer"
+	"godwit/transfer/completion"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+)
+
+// answerPhase responds with the phase and whether the given transfer is a member. Every member asks, so the others are omitted.
+func (a *aggregator) answerPhase(r *message.EntityRequest, to *actor.PID) *errcode.Error {
+	var c clusterpb.MemberCall
+	if err := entity.Decode(r, &c); err != nil {
+		return err
+	}
+	if c.GetId() != "" && a.state.MembersUnread {
+		return errcode.Errorf(errcode.Overloaded, "completion group %s is still loading its members; try again", a.At.ID)
+	}
+	a.Answer(to, func() proto.Message {
+		out := &recordpb.CompletionGroup{
+			Id:       a.At.ID,
+			Phase:    string(a.state.Phase),
+			Created:  a.body.GetCreated(),
+			TaskKind: a.body.GetTaskKind(),
+		}
+		if a.state.HasMember(c.GetId()) {
+			out.Members = []string{c.GetId()}
+		}
+		return &clusterpb.CompletionState{Group: out}
+	})
+	return nil
+}
+
+// create creates the group. If it already exists, the request must match it or replace a finished group.
+func (a *aggregator) create(r *message.EntityRequest, to *actor.PID) *errcode.Error {
+	var c recordpb.CompletionGroup
+	if err := entity.Decode(r, &c); err != nil {
+		return err
+	}
+	asked, err := record.DecodeCompletion(&c, a.cfg.Records.Sealer)
+	again := a.exists && r.Op == message.OpCreateAgain
+	replaces := again && a.state.Phase.Ended()
+	if old := a.state.Spec.Task; replaces && asked.Spec.Task.LacksSecret() && old != nil && old.URL == asked.Spec.Task.URL {
+		asked.Spec.Task.Secret = old.Secret
+	}
+	switch {
+	case err != nil:
+		return record.Quarantined(a.At, err)
+	case (!a.exists || replaces) && asked.Spec.Task.LacksSecret():
+		return completionNotFound(a.At.ID)
+	case replaces:
+	case again && (a.state.Phase != completion.PhaseOpen || len(a.state.Adopting) > 0):
+		return notEnded(&a.state)
+	case a.exists:
+		return a.repeatCreate(asked.Spec, again, to)
+	}
+	state, effects := completion.New(asked.Spec, time.Now().UTC(), asked.Adopting...)
+	state.Run = record.NewNonce()
+	state.Inherited = asked.Inherited
+	entity.StopTimers(a.timer, a.checkTimer)
+	a.checking = false
+	a.state = state
+	a.exists = true
+	a.body = &recordpb.CompletionGroup{}
+	a.joined = &joinedMembers{}
+	a.Queue(removePages{})
+	a.queueEffects(effects)
+	a.Answer(to, func() proto.Message {
+		out := a.shown()
+		out.Created = true
+		return out
+	})
+	return nil
+}
+
+// repeatCreate returns the existing group if the specs match. If again is set, the open group adopts the new deadline, since a
+// relative one such as "24h" differs on each run. An open group is never replaced: a script may still be adding members.
+func (a *aggregator) repeatCreate(spec completion.Spec, again bool, to *actor.PID) *errcode.Error {
+	existing := a.state.Spec
+	if again {
+		existing.Deadline = spec.Deadline
+	}
+	if record.SameCompletion(&spec, &existing) {
+		return a.answerAfter(to, completion.SetDeadline{Time: existing.Deadline})
+	}
+	err := entity.Conflict("completion group", a.At.ID)
+	if again {
+		err.Message += "; remove the open group first: godwit completion rm " + a.At.ID
+	}
+	return err
+}
+
+// onMemberReport handles a member that joined, finished or was retried.
+func (a *aggregator) onMemberReport(r *message.EntityRequest, to *actor.PID) *errcode.Error {
+	var c clusterpb.MemberCall
+	if err := entity.Decode(r, &c); err != nil {
+		return err
+	}
+	var ev completion.Event
+	switch phase := transfer.Phase(c.GetStatus()); {
+	case r.Op == message.OpJoin:
+		ev = completion.Join{ID: c.GetId()}
+	case phase.Terminal():
+		ev = completion.Ended{ID: c.GetId(), Phase: phase}
+	default:
+		ev = completion.Retried{ID: c.GetId()}
+	}
+	before := len(a.state.Members)
+	if err := a.apply(ev); err != nil {
+		return err
+	}
+	if _, adopting := slices.BinarySearch(a.state.Adopting, c.GetId()); !adopting && len(a.state.Members) > before {
+		a.joined.recent = append(a.joined.recent, c.GetId())
+	}
+	a.Answer(to, nil)
+	return nil
+}
+
+// answerAfter applies an event and responds once the new state is persisted.
+func (a *aggregator) answerAfter(to *actor.PID, ev completion.Event) *errcode.Error {
+	if err := a.apply(ev); err != nil {
+		return err
+	}
+	a.Answer(to, a.show)
+	return nil
+}
+
+func completionNotFound(id string) *errcode.Error {
+	return &errcode.Error{
+		Code:    errcode.CompletionNotFound,
+		Op:      "find completion group",
+		Subject: id,
+		Message: "completion group " + namespace.Plain(id) + " not found",
+	}
+}
+
+// notEnded returns the error for replacing an unfinished group.
+func notEnded(s *completion.State) *errcode.Error {
+	e := &errcode.Error{
+		Code:    errcode.State,
+		Op:      "create completion group",
+		Subject: s.Spec.ID,
+		Field:   "id",
+		Message: "completion group has not finished yet; wait for it (godwit completion wait " + s.Spec.ID + "), or choose another ID",
+	}
+	if s.Phase == completion.PhaseTriggered {
+		e.Message = "all members have finished, but the group's task has not succeeded yet (godwit task show " + s.TaskID +
+			"); to cancel the task: godwit task cancel " + s.TaskID
+	}
+	return e
+}
