@@ -21,7 +21,7 @@ const maxAdded = 10000
 // startTimeout is how long after the creation of a member its StartGroup may still be running, perhaps in another program.
 const startTimeout = time.Minute
 
-var errAbandoned = errors.New("the transfer was never started; repeat its StartGroup, or cancel the transfer")
+var errAbandoned = errors.New("transfer was never started; call StartGroup again, or cancel the transfer")
 
 // Group says what happens once when all its transfers have ended, with any outcome, even if your program has exited.
 // The program of Run may be your own, which then opens the same folder and finds the members in Manager.Transfers.
@@ -228,7 +228,7 @@ func (m *Manager) discard(ctx context.Context, ids []string) {
 			return
 		}
 		if t.GetStatus() == pb.Transfer_IDLE && t.GetCompletionGroup() == "" {
-			_, _ = m.client.Cancel(ctx, id, "its group was refused")
+			_, _ = m.client.Cancel(ctx, id, "group creation failed")
 			_ = m.client.Delete(ctx, id)
 		}
 	}
@@ -281,7 +281,7 @@ func (m *Manager) RetryGroup(ctx context.Context, id string) error {
 	if err == nil {
 		lastEnded := func() string { return rounds[max(len(rounds)-2, 0)] }
 		// The retry of an interrupted call may have ended since, and must not be retried in its turn.
-		err = m.journal.run(id, lastEnded, func(round string) error {
+		err = m.journal.Run(id, lastEnded, func(round string) error {
 			return errorOnly(m.client.RetryCompletionGroup(ctx, round))
 		})
 	}

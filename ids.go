@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"slices"
 	"strings"
 
 	"godwit/client"
+	"godwit/internal/journal"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -30,11 +32,11 @@ func (m *Manager) chooseID(ctx context.Context, group any, rs []Request, start f
 		paths = append(paths, r.Path)
 		uploads = uploads || r.Upload || len(r.Form) > 0
 	}
-	hash := digest(paths)[:idHashLength]
+	hash := journal.Digest(paths)[:idHashLength]
 	newID := func() string { return (hash + rand.Text())[:idLength] }
-	err := m.journal.run(arguments, newID, start)
+	err := m.journal.Run(arguments, newID, start)
 	if client.CodeOf(err) == "id.conflict" { // for example, the file of an interrupted upload has changed since
-		err = m.journal.run(arguments, newID, start)
+		err = m.journal.Run(arguments, newID, start)
 	}
 	// If an equal call has returned, or has used a service, the journal lacks its ID, and its unfinished downloads make the
 	// node refuse this call. Only those are looked for: a second upload is other work, and a finished download may be old.
@@ -65,4 +67,10 @@ func (m *Manager) unfinishedID(ctx context.Context, hash string, membersHaveIDs 
 		}
 	}
 	return ""
+}
+
+// isInterruption reports whether a call failed without learning its result.
+func isInterruption(err error) bool {
+	e, ok := errors.AsType[*client.Error](err)
+	return ok && (e.Retryable || e.Code == client.CodeInterrupted || e.Code == client.CodeUnreachable)
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"godwit/client"
+	"godwit/internal/journal"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -14,7 +15,7 @@ type Manager struct {
 	client *client.Client
 	// relay is nil unless the manager comes from Open.
 	relay   *relay
-	journal journal
+	journal journal.Journal
 	// open ends with Close.
 	open     context.Context
 	endWaits context.CancelFunc
@@ -23,7 +24,7 @@ type Manager struct {
 // New uses a service or an embedded engine. Paths are on the machine of the service, and must be absolute.
 // With a service older than version 0.7.0, Start and StartGroup fail with ErrOutdated.
 func New(c *client.Client) *Manager {
-	m := &Manager{client: c}
+	m := &Manager{client: c, journal: journal.Journal{IsInterrupted: isInterruption}}
 	m.open, m.endWaits = context.WithCancel(context.Background())
 	return m
 }

@@ -42,7 +42,7 @@ func Open(ctx context.Context, dir string, opts *Options) (*Manager, error) {
 	}
 	m := New(c)
 	m.relay = r
-	m.journal.dir = filepath.Join(r.dataDir, "background", "calls")
+	m.journal.Dir = filepath.Join(r.dataDir, "background", "calls")
 	return m, nil
 }
 
@@ -66,5 +66,5 @@ func findProgram(given string) (string, error) {
 	if errors.Is(err, os.ErrNotExist) { // LookPath reports a path and a name differently
 		err = &exec.Error{Name: given, Err: exec.ErrNotFound}
 	}
-	return "", fmt.Errorf("install the godwit program, or name it in Options.Program: %w", err)
+	return "", fmt.Errorf("install the godwit binary or set Options.Program: %w", err)
 }
