@@ -1,30 +1,30 @@
-// Package godwit downloads and uploads files, and continues after your program has exited.
+// Package godwit downloads and uploads files in the background, continuing after your program exits.
 //
-// Start hands a transfer over. In the same run or a later one, Transfers finds it until you acknowledge its end:
+// Start submits a transfer. Transfers lists it, even after your program restarts, until you acknowledge the result:
 //
 //	m, err := godwit.Open(ctx, stateDir, nil) // check each error
 //	defer m.Close()
 //	_, err = m.Start(ctx, godwit.Request{ID: "film", URL: link, Path: "film.mp4"})
 //	for t, err := range m.Transfers(ctx) {
-//		t, err = t.Wait(ctx)     // t.Status.Ended() tells whether err is that of the transfer
-//		err = t.Acknowledge(ctx) // only after the end
+//		t, err = t.Wait(ctx)     // if t.Status.Ended(), err is the transfer's error
+//		err = t.Acknowledge(ctx) // only for finished transfers
 //	}
 //
-// An ID finds its transfer until you acknowledge it, even if the source has changed. If its file is gone or differs, Start is
-// new work, and StartGroup fails with ErrConflict. After Acknowledge, Start is new work, but accepts the earlier download
-// by its size and SHA256, unless you set Overwrite. An acknowledged member keeps its status, even without its file,
-// until all are acknowledged. The group's IDs are then free, except in the program it started.
+// An ID refers to the same transfer until you acknowledge it, even if the source changes. If the file is missing or was modified,
+// Start creates a new transfer and StartGroup fails with ErrConflict. After Acknowledge, Start creates a new transfer, which keeps
+// the earlier download if its size and SHA256 match, unless Overwrite is set. An acknowledged group member keeps its status, even
+// if its file is removed, until all members are acknowledged. The group's IDs can then be reused, except by the program it started.
 //
-// If Start, StartGroup or RetryGroup is interrupted, by its context or by a crash, the same call finishes its work. Without
-// an ID, a call after one that has returned is new work, unless it asks for the same unfinished downloads. With New,
-// only an ID finds uploads and ended downloads after a crash.
+// If Start, StartGroup or RetryGroup is interrupted by its context or by a crash, calling it again with the same arguments
+// completes it. Without an ID, repeating a call that already returned creates new transfers, unless it requests the same unfinished
+// downloads. With a Manager from New, uploads and finished downloads are matched only by ID after a crash.
 //
-// Transfers are patient: while a server is unreachable or responds with 5xx, they stay Queued, and fail only after 14 days
-// without progress. A context ends a call, never a transfer. All methods are safe for concurrent use.
+// While a server is unreachable or responds with 5xx, transfers stay Queued and are retried; they fail only after 14 days
+// without progress. Canceling a context stops the call but not the transfer. All methods are safe for concurrent use.
 //
-// With errors.Is, an error of Start or Wait matches fs.ErrNotExist (no source, status 404 or 410), fs.ErrPermission
-// (401 or 403) or fs.ErrExist (the destination exists). client.CodeOf returns its code.
+// Errors from Start and Wait can be tested with errors.Is for fs.ErrNotExist (missing source, status 404 or 410),
+// fs.ErrPermission (401 or 403) and fs.ErrExist (destination exists). client.CodeOf returns the error code.
 //
-// For a small response that you need at once, net/http is the better choice. docs/adr/go-package.md explains the design.
-// Other modules may rely on this package, client, embedded and protos/godwit/v1, and on no other.
+// For small responses that you need immediately, use net/http instead. See docs/adr/go-package.md for the design.
+// The public API consists of this package, client, embedded and protos/godwit/v1; all other packages may change.
 package godwit

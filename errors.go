@@ -12,12 +12,12 @@ import (
 
 // Errors for errors.Is.
 var (
-	ErrCanceled = errors.New("the transfer was canceled")                // matches the error of a canceled transfer
-	ErrUnknown  = errors.New("no transfer or group has this ID")         // never matches fs.ErrNotExist
-	ErrOutdated = errors.New("the godwit program or service is too old") // an upgrade helps
-	ErrConflict = errors.New("the ID or the destination is in use")      // a renewed token or signature is no conflict
-	ErrChecksum = errors.New("the content has another checksum")         // see Request.SHA256
-	ErrClosed   = errors.New("the manager is closed")                    // the transfers continue
+	ErrCanceled = errors.New("transfer was canceled")               // matches the error of a canceled transfer
+	ErrUnknown  = errors.New("transfer or group not found")         // never matches fs.ErrNotExist
+	ErrOutdated = errors.New("godwit binary or service is too old") // an upgrade helps
+	ErrConflict = errors.New("ID or destination is in use")         // a renewed token or signature is no conflict
+	ErrChecksum = errors.New("checksum mismatch")                   // see Request.SHA256
+	ErrClosed   = errors.New("manager is closed")                   // the transfers continue
 )
 
 // failure is an error of package client that also matches a sentinel.

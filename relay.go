@@ -48,7 +48,7 @@ type relay struct {
 
 func newRelay(dir string, opts *Options) (_ *relay, err error) {
 	if dir == "" {
-		return nil, errors.New("no folder is given")
+		return nil, errors.New("state folder is required")
 	}
 	r := &relay{}
 	r.transport = &http.Transport{DialContext: r.dial, MaxIdleConnsPerHost: 32, DisableCompression: true}
@@ -99,9 +99,9 @@ func (r *relay) start(ctx context.Context) error {
 	case hello.Error != "":
 		return errors.New(hello.Error)
 	case cmd.ProcessState.ExitCode() == exitUsage:
-		return fmt.Errorf("%w: %s must have version 0.7.0 or later (%s)", ErrOutdated, r.program, said)
+		return fmt.Errorf("%w: %s must be version 0.7.0 or later (%s)", ErrOutdated, r.program, said)
 	default:
-		return fmt.Errorf("%s has ended with %s: %s", r.program, cmd.ProcessState, said)
+		return fmt.Errorf("%s exited with %s: %s", r.program, cmd.ProcessState, said)
 	}
 }
 

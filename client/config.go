@@ -114,7 +114,7 @@ type Client struct {
 // has the code [CodeInvalid] and names the server.
 func New(cfg Config) (*Client, error) {
 	if len(cfg.Servers) == 0 {
-		return nil, &Error{Op: "configure client", Code: CodeInvalid, Field: "servers", Message: "no server is given"}
+		return nil, &Error{Op: "configure client", Code: CodeInvalid, Field: "servers", Message: "no server specified"}
 	}
 	c := &Client{cfg: cfg.withDefaults()}
 	for _, s := range cfg.Servers {
@@ -139,13 +139,13 @@ func baseURL(server string) (string, error) {
 	u, err := url.Parse(server)
 	switch {
 	case err != nil || u.Hostname() == "":
-		return "", refuse("a server is not a URL like https://host:port")
+		return "", refuse("invalid server URL: expected https://host:port")
 	case u.User != nil:
-		return "", refuse("a server URL must not contain credentials; use a token")
+		return "", refuse("server URL must not contain credentials; use a token")
 	case u.Scheme != "http" && u.Scheme != "https":
-		return "", refuse(fmt.Sprintf("server %s: the scheme must be http or https", u.Host))
+		return "", refuse(fmt.Sprintf("server %s: scheme must be http or https", u.Host))
 	case u.RawQuery != "" || u.Fragment != "":
-		return "", refuse(fmt.Sprintf("server %s: a server URL has no query and no fragment", u.Host))
+		return "", refuse(fmt.Sprintf("server %s: URL must not contain a query or fragment", u.Host))
 	}
 	return u.Scheme + "://" + u.Host + strings.TrimRight(u.Path, "/"), nil
 }
@@ -208,7 +208,7 @@ func (i identified) Do(r *http.Request) (*http.Response, error) {
 		if r.Body != nil {
 			_ = r.Body.Close() // as a transport does
 		}
-		return nil, connect.NewError(connect.CodeUnauthenticated, fmt.Errorf("no token: %w", err))
+		return nil, connect.NewError(connect.CodeUnauthenticated, fmt.Errorf("get token: %w", err))
 	}
 	if token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)

@@ -51,7 +51,7 @@ func (c *Client) Content(ctx context.Context, id string) (*Content, error) {
 					Op:      opContent,
 					ID:      id,
 					Code:    CodeInvalid,
-					Message: "the source does not say how long it is: use Read",
+					Message: "source size is unknown: use Read instead",
 				}
 			}
 			b.etag = resp.Header.Get("ETag")
@@ -69,7 +69,7 @@ func (b *Content) Size() int64 { return b.size }
 // ReadAt implements [io.ReaderAt].
 func (b *Content) ReadAt(p []byte, offset int64) (int, error) {
 	if offset < 0 {
-		return 0, &Error{Op: opContent, ID: b.id, Code: codeOffset, Message: "an offset is 0 or more bytes"}
+		return 0, &Error{Op: opContent, ID: b.id, Code: codeOffset, Message: "offset must not be negative"}
 	}
 	wanted := max(min(int64(len(p)), b.size-offset), 0)
 	part := b.readRange(offset, offset+wanted)
@@ -100,7 +100,7 @@ func (b *Content) Seek(offset int64, whence int) (int64, error) {
 		offset += b.size
 	}
 	if offset < 0 {
-		return b.pos, &Error{Op: opContent, ID: b.id, Code: codeOffset, Message: "an offset is 0 or more bytes"}
+		return b.pos, &Error{Op: opContent, ID: b.id, Code: codeOffset, Message: "offset must not be negative"}
 	}
 	if offset != b.pos {
 		_ = b.Close()
@@ -202,7 +202,7 @@ func (b *Content) head(s *server) (*http.Response, *Error) {
 	}
 	defer func() { _ = resp.Body.Close() }()
 	if resp.StatusCode == http.StatusOK { // the transfer has been resumed meanwhile, for example
-		return nil, &Error{Op: opContent, ID: b.id, Code: CodeUnreachable, Message: "the server was not ready", Retryable: true}
+		return nil, &Error{Op: opContent, ID: b.id, Code: CodeUnreachable, Message: "server is not ready", Retryable: true}
 	}
 	return nil, b.readError(resp)
 }
@@ -238,7 +238,7 @@ func (b *Content) send(s *server, method, query string, header http.Header) (*ht
 // readError returns the error in a response.
 func (b *Content) readError(resp *http.Response) *Error {
 	if resp.StatusCode == http.StatusPreconditionFailed {
-		return &Error{Op: opContent, ID: b.id, Code: codeSourceChanged, Message: "there is other content than before"}
+		return &Error{Op: opContent, ID: b.id, Code: codeSourceChanged, Message: "content changed while reading"}
 	}
 	var answer struct {
 		Message string
@@ -250,7 +250,7 @@ func (b *Content) readError(resp *http.Response) *Error {
 			Op:      opContent,
 			ID:      b.id,
 			Code:    CodeIncompatible,
-			Message: "the server responded with " + resp.Status,
+			Message: "server responded with " + resp.Status,
 			Err:     errors.Join(err),
 		}
 	}

@@ -1,25 +1,24 @@
-// Package client calls godwit servers.
+// Package client provides a client for the godwit API.
 //
-// Transfers run in the background: a transfer belongs to the server, not to the program that
-// created it. A program creates a transfer, attaches to it, follows its progress, and may exit at
-// any time. After a restart, the program lists the unfinished transfers ([Client.Current]) or
-// attaches by id ([Client.Attach]), and resumes watching. Ending a wait never ends a transfer; only
-// [Client.Cancel] does.
+// Transfers run on the server, independently of the program that created them. A program can create
+// a transfer, watch its progress and exit at any time. After a restart, it can list the unfinished
+// transfers ([Client.Current]) or attach to one by ID ([Client.Attach]) and continue watching.
+// Canceling a wait does not cancel the transfer; use [Client.Cancel] for that.
 //
-// A client may know several servers of one cluster, and every server handles calls about any
-// transfer and any node. A call goes to the server that responded last. If that server is
-// unreachable, breaks the connection, or is starting or stopping, the call goes to the next server.
-// After trying all servers, the client pauses and starts another round, up to a few times.
+// A client can be configured with several servers of a cluster, any of which can handle any call.
+// Calls go to the server that responded most recently. If that server is unreachable, drops the
+// connection, or is starting or stopping, the client fails over to the next one. After trying all
+// servers, it backs off and retries a few times.
 //
-// A call may therefore be executed twice. For most calls this is harmless: reads change nothing,
-// [Client.Create] chooses the id before sending the request, and commands name the desired state.
-// The exceptions are repeated on another server only if they were certainly not executed.
-// [Client.Retry] could retry a transfer that has failed again, and [Client.RetryCompletionGroup]
-// and [Client.RedeliverTask] are similar. [Client.Update] and [Client.UpdateGroup] with an etag
-// would fail because their first execution changed the etag.
+// A call may therefore be executed twice. Most calls are idempotent: reads have no side effects,
+// [Client.Create] chooses the ID before sending the request, and commands specify the desired state.
+// The others are retried on another server only if they are known not to have been executed:
+// [Client.Retry], [Client.RetryCompletionGroup] and [Client.RedeliverTask] could otherwise retry
+// something that failed again, and [Client.Update] and [Client.UpdateGroup] with an etag would fail
+// because the first attempt changed the etag.
 //
 // Watches and reads reconnect automatically and resume where they stopped.
 //
-// Every failure is an *[Error] with the stable code that the server returned, or with one of the
-// codes of this package if no server responded.
+// All errors are of type *[Error] and carry a stable code: the one returned by the server, or one
+// defined in this package if no server responded.
 package client

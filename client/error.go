@@ -123,7 +123,7 @@ func ErrorOf(t *pb.Transfer) error {
 	case pb.Transfer_FAILED:
 		return fromMessage("wait for transfer", t.GetId(), t.GetError())
 	case pb.Transfer_CANCELED:
-		why := cmp.Or(t.GetCancelReason(), "the transfer was canceled")
+		why := cmp.Or(t.GetCancelReason(), "transfer was canceled")
 		return &Error{Op: "wait for transfer", ID: t.GetId(), Code: CodeCanceled, Message: why}
 	default:
 		return nil

@@ -44,7 +44,7 @@ func (c *Client) checkReady(ctx context.Context, base string) *Error {
 	}
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, base+"/readyz", nil)
 	if err != nil {
-		return failed(CodeInvalid, "the server's URL cannot be used", err)
+		return failed(CodeInvalid, "invalid server URL", err)
 	}
 	resp, err := c.cfg.HTTPClient.Do(r)
 	if err != nil {
@@ -60,7 +60,7 @@ func (c *Client) checkReady(ctx context.Context, base string) *Error {
 	case resp.StatusCode == http.StatusOK:
 		return nil
 	case resp.StatusCode != http.StatusServiceUnavailable:
-		return failed(CodeIncompatible, fmt.Sprintf("the server responded with %d", resp.StatusCode), nil)
+		return failed(CodeIncompatible, fmt.Sprintf("server responded with status %d", resp.StatusCode), nil)
 	case err != nil || len(reason) == 0:
 		return failed(CodeNotReady, "not ready", err)
 	}

@@ -27,8 +27,8 @@ func TestHealthAsksEveryServer(t *testing.T) {
 		{answer(http.StatusOK, "ok\n"), "", ""},
 		{answer(http.StatusServiceUnavailable, "the node is starting\n"), client.CodeNotReady, "the node is starting"},
 		{answer(http.StatusServiceUnavailable, ""), client.CodeNotReady, "not ready"},
-		{answer(http.StatusNotFound, "no such page"), client.CodeIncompatible, "the server responded with 404"},
-		{answer(http.StatusFound, ""), client.CodeIncompatible, "the server responded with 302"},
+		{answer(http.StatusNotFound, "no such page"), client.CodeIncompatible, "server responded with status 404"},
+		{answer(http.StatusFound, ""), client.CodeIncompatible, "server responded with status 302"},
 		{unusedURL(t), client.CodeUnreachable, ""},
 	}
 	cfg := client.Config{Token: "sesame"}

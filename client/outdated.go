@@ -192,7 +192,7 @@ func (c *Client) checkFeed(ctx context.Context, op operation, req *pb.UpdateSync
 	if code := CodeOf(err); code != codePath && code != CodeIncompatible {
 		return nil
 	}
-	return &Error{Op: op.name, ID: op.id, Code: codeOutdated, Message: "the server runs a version that does not support an outbox which keeps its source"}
+	return &Error{Op: op.name, ID: op.id, Code: codeOutdated, Message: "server version does not support outboxes that keep their source files"}
 }
 
 // hasHostLimits reports whether a place in the request of a stream has limits.
@@ -242,7 +242,7 @@ func (s *server) strictUnary(ctx context.Context, req proto.Message) (*connect.R
 
 // outdated returns the refusal that the server cannot give itself.
 func (s *server) outdated(feature string) error {
-	cause := fmt.Errorf("server %s runs a version that does not support %s", s.base, feature)
+	cause := fmt.Errorf("server %s is too old to support %s", s.base, feature)
 	refusal := connect.NewError(connect.CodeFailedPrecondition, cause)
 	if detail, err := connect.NewErrorDetail(&pb.Error{Code: codeOutdated, Message: cause.Error()}); err == nil {
 		refusal.AddDetail(detail)

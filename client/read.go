@@ -132,7 +132,7 @@ func restartedError(id string) *Error {
 		Op:      "read transfer",
 		ID:      id,
 		Code:    codeSourceChanged,
-		Message: "the transfer started over while it was being read",
+		Message: "transfer restarted while it was being read",
 	}
 }
 

@@ -162,7 +162,7 @@ func (f failures) join(servers []*server) *Error {
 	}
 	out.Message = strings.Join(texts, "; ")
 	if len(texts) > 1 {
-		out.Message = fmt.Sprintf("none of %d servers can be used: %s", len(texts), out.Message)
+		out.Message = fmt.Sprintf("all %d servers failed: %s", len(texts), out.Message)
 	}
 	out.Err = errors.Join(causes...)
 	return &out

@@ -64,7 +64,7 @@ func (s *spoolSource) read(into []byte) ([]byte, error) {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		s.ended = true
 	case err != nil:
-		s.err = &Error{Op: "spool source", Code: CodeInvalid, Message: "the source cannot be read", Err: err}
+		s.err = &Error{Op: "spool source", Code: CodeInvalid, Message: "failed to read source", Err: err}
 		return nil, s.err
 	}
 	return into[:n], nil

@@ -142,7 +142,7 @@ func (c *Client) WatchSync(ctx context.Context, name string, run int32) iter.Seq
 			failure := &Error{
 				Op:        "watch sync",
 				Code:      CodeUnreachable,
-				Message:   "the server ended the stream",
+				Message:   "server closed the stream",
 				Retryable: true,
 			}
 			if err != nil {

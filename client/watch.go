@@ -107,7 +107,7 @@ func (w *watch) stream(ctx context.Context, ids []string, yield func(*pb.Transfe
 	return &Error{
 		Op:        "watch transfers",
 		Code:      CodeUnreachable,
-		Message:   "the server ended the stream",
+		Message:   "server closed the stream",
 		Retryable: true,
 	}, true
 }

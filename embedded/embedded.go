@@ -1,11 +1,11 @@
 // Package embedded runs godwit inside a Go program, without a service.
 //
-// The engine is that of the godwit command. It may use every file and address that the program may use,
-// with the credentials of the program's environment, so check URLs that come from untrusted users. It opens
-// no TCP port and handles no signals.
+// It uses the same engine as the godwit command. The engine can access every file and address that the
+// program can, using credentials from the environment, so validate URLs from untrusted users. It does not
+// listen on a TCP port or handle signals.
 //
-// Some gateways that inspect TLS issue certificates with negative serial numbers. Go can accept those only for a whole
-// process, so [Open] adds x509negativeserial=1 to the variable GODEBUG, unless the variable has that setting.
+// Some TLS-inspecting gateways issue certificates with negative serial numbers. Go can only accept these
+// process-wide, so [Open] adds x509negativeserial=1 to GODEBUG unless that setting is already present.
 package embedded
 
 import (
@@ -57,13 +57,13 @@ type Engine struct {
 // paused. The context limits only the start, and opts may be nil.
 func Open(ctx context.Context, dataDir string, opts *Options) (*Engine, error) {
 	if dataDir == "" {
-		return nil, errors.New("open engine: no data folder is given")
+		return nil, errors.New("open engine: data folder is required")
 	}
 	if opts == nil {
 		opts = &Options{}
 	}
 	if len(opts.Commands) > 0 && opts.Background == "" {
-		return nil, errors.New("open engine: the option Commands needs the option Background")
+		return nil, errors.New("open engine: Options.Commands requires Options.Background")
 	}
 	if err := acceptNegativeSerials(); err != nil {
 		return nil, fmt.Errorf("open engine: %w", err)

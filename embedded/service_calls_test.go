@@ -21,7 +21,7 @@ func TestEngineRefusesWhatNeedsAService(t *testing.T) {
 	_, refusals["Cordon"] = e.Cordon(ctx, "local")
 	_, refusals["CreateToken"] = e.CreateToken(ctx, "a", "viewer", 0)
 	for call, err := range refusals {
-		if client.CodeOf(err) != "server.required" || !strings.Contains(err.Error(), "needs a service") {
+		if client.CodeOf(err) != "server.required" || !strings.Contains(err.Error(), "requires a running service") {
 			t.Errorf("%s: got %v, want server.required with the reason", call, err)
 		}
 	}

@@ -1,4 +1,4 @@
-// Command example has a godwit server download a file, and waits for it:
+// Command example starts a download on a godwit server and waits for it to finish:
 //
 //	example http://127.0.0.1:7480 https://example.com/big.iso file:///srv/files/big.iso
 package main

@@ -1,7 +1,7 @@
-// Command example shows a download that continues after its program has exited. It needs godwit in $PATH.
+// Command example starts a download that continues after the program exits. It requires godwit in $PATH.
 //
-//	example FOLDER URL    starts a download into FOLDER, and exits at once
-//	example FOLDER        lists the transfers, and waits for those that have not ended
+//	example FOLDER URL    starts a download into FOLDER and exits immediately
+//	example FOLDER        lists the transfers and waits for unfinished ones
 package main
 
 import (

@@ -1,10 +1,10 @@
-// Command completion starts a group of downloads and exits. When all have ended, godwit starts this program again
-// as the group's task, which retries the failed downloads once. The task writes to completion.log beside the files.
+// Command completion starts a group of downloads and exits. When all have finished, godwit runs this program again as
+// the completion task, which retries failed downloads once. The task logs to completion.log in the download folder.
 //
 //	completion URL...    starts the downloads
 //	completion           resumes them after a crash
 //
-// godwit must find the program later, so build it: "go run" deletes its program.
+// Build the program first: godwit needs to run it later, and "go run" deletes the binary on exit.
 package main
 
 import (

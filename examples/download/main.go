@@ -1,7 +1,7 @@
-// Command download starts downloads, and attaches to those of its earlier runs.
+// Command download starts downloads and reattaches to downloads from previous runs.
 //
 //	download URL...    starts downloads into the current folder, and shows their progress
-//	download           attaches, also to downloads that have ended meanwhile
+//	download           reattaches, including to downloads that finished in the meantime
 //
 // Press Ctrl-C at any time: the downloads continue.
 package main

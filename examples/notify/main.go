@@ -1,4 +1,4 @@
-// Command notify starts downloads and exits. When all have ended, the desktop shows one notification.
+// Command notify starts downloads and exits. A desktop notification is shown when all of them have finished.
 //
 //	notify URL...    starts the downloads
 //	notify           resumes them after a crash, and prints their results

@@ -1,6 +1,6 @@
 // Command randomaccess reads from the middle of a file while it downloads, as a media player does after a seek.
 //
-//	randomaccess -offset N URL    starts the download, and prints 16 bytes from that offset as soon as they are there
+//	randomaccess -offset N URL    starts the download, and prints 16 bytes at that offset as soon as they arrive
 //	randomaccess -offset N        reads from the downloads of earlier runs
 package main
 

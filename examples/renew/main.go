@@ -1,4 +1,4 @@
-// Command renew downloads from links that expire. An expired link pauses its download, and a new link continues it.
+// Command renew downloads from expiring URLs. A download pauses when its URL expires and resumes with a new one.
 //
 //	renew URL...    starts downloads; each URL responds with a fresh link to a file
 //	renew           attaches, and renews the links that have expired meanwhile
@@ -58,7 +58,7 @@ func keepRenewing(ctx context.Context, t *godwit.Transfer) error {
 		if err != nil || t.Status != godwit.Paused || !errors.Is(t.Err, fs.ErrPermission) {
 			continue
 		}
-		fmt.Printf("the link has expired after %d bytes\n", t.Done)
+		fmt.Printf("link expired after %d bytes\n", t.Done)
 		link, err := freshLink(ctx, t.Labels["issuer"])
 		if err != nil {
 			return err

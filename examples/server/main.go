@@ -1,9 +1,9 @@
-// Command server is a slow web server for the examples. It prints its URL, and stores nothing.
+// Command server is a deliberately slow web server for the examples. It prints its URL and discards uploads.
 //
-//	GET /NAME         a file in which each line of 16 bytes has its own offset
+//	GET /NAME         a file of 16-byte lines, each containing its own offset
 //	GET /flaky/NAME   the same, but the first request fails
-//	GET /link/NAME    a link to that file, which expires
-//	PUT, POST /NAME   an upload, whose size is the response
+//	GET /link/NAME    an expiring URL for that file
+//	PUT, POST /NAME   accepts an upload and responds with its size
 package main
 
 import (

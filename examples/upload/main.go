@@ -25,7 +25,7 @@ func main() { sample.Main("upload", run) }
 
 func run(ctx context.Context, args []string) error {
 	if len(args) != 0 && len(args) != 2 {
-		return errors.New("give a file and a URL")
+		return errors.New("expected a file and a URL")
 	}
 	m, err := sample.Open(ctx, nil)
 	if err != nil {
@@ -86,7 +86,7 @@ func finish(ctx context.Context, t *godwit.Transfer) error {
 		return err
 	}
 	defer response.Close()
-	fmt.Printf("the server has responded with %d:\n", t.HTTPStatus)
+	fmt.Printf("server responded with %d:\n", t.HTTPStatus)
 	if _, err := io.Copy(os.Stdout, response); err != nil {
 		return err
 	}

@@ -162,4 +162,4 @@ def _copy_whole(file: Readable, copy: IO[bytes]) -> None:
         if isinstance(file, http.client.HTTPResponse) and file.length:
             raise http.client.IncompleteRead(b"", file.length)
     except http.client.IncompleteRead as error:
-        raise Error("size.short", "the response that was to be uploaded has broken off") from error
+        raise Error("size.short", "the response being uploaded ended unexpectedly") from error

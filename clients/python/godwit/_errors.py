@@ -43,14 +43,14 @@ def failure(subject: str, result: Object) -> Failed:
     if status == "CANCELED":
         return Failed("transfer.canceled", f"{subject} was canceled", result)
     if status == "NEEDS_APPROVAL":
-        return Failed("sync.needs_approval", f"{subject} waits for the approval of its deletions", result)
+        return Failed("sync.needs_approval", f"{subject} needs approval to delete files", result)
     if status == "IDLE":
         return Failed("state.conflict", f"{subject} has no such run", result)
     member = result.get("memberError")
     if error := result.get("error"):
         detail = f" ({member['message']})" if member else ""
         return Failed(error["code"], f"{subject}: {error.get('message', '')}{detail}", result, error.get("reason", ""))
-    cause = (member or result.get("attention") or {}).get("message", "some files have failed")
+    cause = (member or result.get("attention") or {}).get("message", "some files failed")
     return Failed("transfer.some_failed", f"{subject}: {cause}", result)
 
 

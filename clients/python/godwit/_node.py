@@ -99,7 +99,7 @@ def parse(body: bytes) -> Object:
         value = json.loads(body)
         if isinstance(value, dict):
             return value
-    raise Error("server.incompatible", "the body is not a JSON object; check that the server is godwit")
+    raise Error("server.incompatible", "response is not a JSON object; check that the server is godwit")
 
 
 def _encode(request: Object) -> bytes:
@@ -149,12 +149,12 @@ def _refusal(status: int, body: Any) -> Error:
     with contextlib.suppress(LookupError, TypeError):
         return from_api(body["details"][0]["debug"])
     if status == 413:
-        return Error("request.too_large", "a proxy has refused the body with status 413; raise its size limit")
+        return Error("request.too_large", "a proxy rejected the request with status 413; raise its size limit")
     if status in _RETRY_STATUSES:
-        return Error("server.unreachable", f"the response has status {status}", retryable=True)
+        return Error("server.unreachable", f"server responded with status {status}", retryable=True)
     if status in (401, 403, 407):
-        return Error("server.incompatible", f"a proxy has refused the request with status {status}; check its login")
+        return Error("server.incompatible", f"a proxy rejected the request with status {status}; check its credentials")
     if status == 415:
         return Error("server.incompatible", "call() cannot read a stream; use ls() or sync_report()")
-    advice = "check the method's name, the URL of the server and the routes of a proxy"
-    return Error("server.incompatible", f"the response with status {status} is not one of godwit's; {advice}")
+    advice = "check the method name, the server URL and any proxy routes"
+    return Error("server.incompatible", f"unexpected response with status {status}; {advice}")

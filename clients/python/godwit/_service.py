@@ -39,7 +39,7 @@ class Service:
         urls = servers.split(",") if isinstance(servers, str) else servers
         self._urls = [_parse_server(url) for url in urls]
         if not self._urls:
-            raise Error("client.invalid", "give the URL of at least one server")
+            raise Error("client.invalid", "at least one server URL is required")
         if token and not callable(token):
             _read_token(token)  # a wrong path fails now, and not after all retries
         self._token = token
@@ -167,7 +167,7 @@ def _read_token(source: Token) -> str:
     else:
         token = source() if callable(source) else source
     if not token.strip().isprintable():
-        raise Error("client.invalid", "a token is one line of text")
+        raise Error("client.invalid", "token must be a single line of text")
     return token.strip()
 
 
@@ -187,7 +187,7 @@ def _parse_server(url: str) -> urllib.parse.SplitResult:
         server = urllib.parse.urlsplit(url.strip().rstrip("/"))
         if server.scheme in ("http", "https") and server.hostname and server.port != 0 and server.username is None:
             return server
-    raise Error("client.invalid", "a server is written http://HOST:PORT or https://HOST:PORT")
+    raise Error("client.invalid", "invalid server URL: expected http://HOST:PORT or https://HOST:PORT")
 
 
 def _delays(limit: float = MAX_DELAY) -> Iterator[float]:

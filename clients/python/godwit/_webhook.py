@@ -24,9 +24,9 @@ def verify_webhook(secret: str, headers: Mapping[str, str], body: bytes, *, tole
     expected = b"v1," + base64.b64encode(hmac.digest(key, signed, "sha256"))
     signatures = values.get("webhook-signature", "").encode(errors="replace").split()
     if not any(hmac.compare_digest(expected, signature) for signature in signatures):
-        raise Error("auth.required", "the delivery is not signed with this secret")
+        raise Error("auth.required", "webhook signature does not match this secret")
     if not timestamp.isdecimal() or abs(time.time() - int(timestamp)) > tolerance:
-        raise Error("auth.required", "the delivery is too old, or a clock is wrong")
+        raise Error("auth.required", "webhook timestamp is too old, or a clock is wrong")
     content = parse(body)
     if "specversion" in content:
         return content
@@ -42,4 +42,4 @@ def _webhook_key(secret: str) -> bytes:
         key = base64.b64decode(secret.strip().removeprefix("whsec_"), validate=True)
         if 24 <= len(key) <= 64:
             return key
-    raise Error("secret.invalid", "a secret is whsec_ and the Base64 of 24 to 64 bytes")
+    raise Error("secret.invalid", "secret must be whsec_ followed by 24 to 64 bytes in Base64")

@@ -451,7 +451,7 @@ class Cases:
         with self.assertLogs("godwit", "WARNING") as logged:
             group = self.client.wait_group("pages", timeout=TIMEOUT)
         self.assertEqual(group["attention"]["code"], "source.maybe_page")
-        self.assertIn(": the result is a web page", logged.output[0])
+        self.assertIn(": downloaded a web page", logged.output[0])
 
     def test_transfer_joins_a_replaced_group_in_any_phase(self):
         for _ in range(2):

@@ -1,4 +1,4 @@
-// Package sample has what all examples need: their flags, their manager, and the transfers of their earlier runs.
+// Package sample provides helpers shared by the examples: common flags, manager setup and access to transfers from previous runs.
 package sample
 
 import (
