@@ -186,7 +186,7 @@ func (c *Cluster) Update(meta Meta) error {
 		return ErrClosed
 	}
 	if foreign := c.cfg.Meta.differs(meta, c.cfg.Name, c.addr); foreign != nil {
-		return fmt.Errorf("the %s of a node cannot change from %s to %s", foreign.Field, foreign.Ours, foreign.Theirs)
+		return fmt.Errorf("cannot change node %s from %s to %s", foreign.Field, foreign.Ours, foreign.Theirs)
 	}
 	return c.announce(meta)
 }
@@ -243,7 +243,7 @@ func (c *Cluster) Leave(ctx context.Context) error {
 		})
 	}
 	if err := c.list.Leave(max(timeout, time.Millisecond)); err != nil && !told {
-		return fmt.Errorf("leave the cluster: %w", err)
+		return fmt.Errorf("leave cluster: %w", err)
 	}
 	return nil
 }
@@ -285,7 +285,7 @@ func (c *Cluster) notifyLeaving(ctx context.Context, within time.Duration) (told
 		case err := <-answers:
 			if err != nil {
 				told = false
-				c.log.DebugContext(ctx, "cannot tell a member of the leaving", slog.String("error", err.Error()))
+				c.log.DebugContext(ctx, "failed to send leave message", slog.String("error", err.Error()))
 			}
 		case <-ctx.Done():
 			return false
@@ -306,7 +306,7 @@ func (c *Cluster) Close() error {
 	err := c.list.Shutdown()
 	c.wait()
 	if err != nil {
-		return fmt.Errorf("end gossip: %w", err)
+		return fmt.Errorf("stop gossip: %w", err)
 	}
 	return nil
 }

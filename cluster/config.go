@@ -88,13 +88,13 @@ type Transport = memberlist.Transport
 // withDefaults checks a configuration and fills in the unset fields.
 func (c Config) withDefaults() (Config, error) {
 	if c.Name == "" || strings.ContainsAny(c.Name, idMark+"/ ") {
-		return c, fmt.Errorf("%q cannot be the name of a node", c.Name)
+		return c, fmt.Errorf("invalid node name %q", c.Name)
 	}
 	if len(c.Key) != 0 && len(c.Key) != 32 {
-		return c, fmt.Errorf("a gossip key has 32 bytes, not %d", len(c.Key))
+		return c, fmt.Errorf("gossip key must be 32 bytes, got %d", len(c.Key))
 	}
 	if len(c.Label) > memberlist.LabelMaxSize {
-		return c, fmt.Errorf("a gossip label has at most %d bytes, not %d", memberlist.LabelMaxSize, len(c.Label))
+		return c, fmt.Errorf("gossip label must be at most %d bytes, got %d", memberlist.LabelMaxSize, len(c.Label))
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
@@ -142,7 +142,7 @@ func (c Config) memberlist(ctx context.Context, id string, g *gossip) (*memberli
 			return nil, fmt.Errorf("advertised gossip address: %w", err)
 		}
 	} else if net.ParseIP(out.BindAddr).IsUnspecified() && c.Transport == nil {
-		return nil, errors.New("gossip address: listening on all addresses needs one to advertise")
+		return nil, errors.New("gossip address: advertise address is required when listening on all interfaces")
 	}
 	out.Label = c.Label
 	out.SecretKey = c.Key
@@ -190,7 +190,7 @@ func splitAddr(ctx context.Context, addr string) (ip string, port int, err error
 	}
 	number, err := strconv.ParseUint(service, 10, 16)
 	if err != nil {
-		return "", 0, fmt.Errorf("%q is not a port number", service)
+		return "", 0, fmt.Errorf("invalid port %q", service)
 	}
 	if host == "" {
 		return "0.0.0.0", int(number), nil

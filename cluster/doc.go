@@ -1,18 +1,18 @@
-// Package cluster reports which nodes are alive. It wraps memberlist, detects within moments that a
-// process has ended, and publishes each change as a new, immutable [Topology].
+// Package cluster tracks which nodes are alive. It wraps memberlist, quickly detects process exits,
+// and publishes each membership change as a new, immutable [Topology].
 //
-// It rejects incompatible nodes. It decides neither which node should own a shard (package
-// placement does) nor which node owns it (the state store does).
+// The package rejects incompatible nodes. It does not assign shards: package placement proposes
+// owners, and the state store decides actual ownership.
 //
 // # Names and processes
 //
-// A member keeps its name across processes. Memberlist sees each process as a separate node, called
-// name@xxxxxxxx, so that late messages about an earlier process never affect a later one. If
-// several processes have the same name, the one with the highest epoch takes precedence;
-// [Cluster.Failed] notifies the others.
+// A node keeps its name across restarts, but memberlist sees each process as a separate node named
+// name@xxxxxxxx, so delayed messages about an old process cannot affect a new one. If several
+// processes use the same name, the one with the highest epoch wins, and the others are notified
+// through [Cluster.Failed].
 //
 // # Before Start
 //
-// A process must listen on its RemoteAddr from before it calls Start until it ends, because the
-// other nodes treat a refused connection to this port as proof that the process has ended.
+// A process must listen on its RemoteAddr before calling Start and keep listening until it exits,
+// because other nodes treat a refused connection on that port as proof that the process exited.
 package cluster

@@ -8,9 +8,9 @@ import (
 // Errors for calls that come too late or exceed a limit.
 var (
 	// ErrClosed means that the node has left or the cluster is closed.
-	ErrClosed = errors.New("the node has left the cluster")
+	ErrClosed = errors.New("node left the cluster")
 	// ErrMetaTooLong means that the node's metadata does not fit into a gossip message.
-	ErrMetaTooLong = errors.New("what the node says of itself is too long")
+	ErrMetaTooLong = errors.New("node metadata is too long")
 )
 
 // Field names a value that all nodes of a cluster must have in common.
@@ -43,13 +43,13 @@ type ForeignError struct {
 func (e *ForeignError) Error() string {
 	switch e.Field {
 	case FieldClusterID:
-		return fmt.Sprintf("node %s works on another state store (cluster %s, ours is %s): give all nodes the same --state-store", e.Node, e.Theirs, e.Ours)
+		return fmt.Sprintf("node %s uses a different state store (cluster %s, expected %s): use the same --state-store on all nodes", e.Node, e.Theirs, e.Ours)
 	case FieldShards:
-		return fmt.Sprintf("node %s counts %s shards, this one %s: give all nodes the same --state-store", e.Node, e.Theirs, e.Ours)
+		return fmt.Sprintf("node %s has %s shards, expected %s: use the same --state-store on all nodes", e.Node, e.Theirs, e.Ours)
 	case FieldProtocol:
-		return fmt.Sprintf("node %s runs a version of godwit that cannot work together with this one: stop all nodes, then start all with the same version", e.Node)
+		return fmt.Sprintf("node %s runs an incompatible version of godwit: stop all nodes, then restart them with the same version", e.Node)
 	}
-	return fmt.Sprintf("node %s says of itself what this version cannot read: is it godwit?", e.Node)
+	return fmt.Sprintf("cannot decode metadata from node %s: it may not be a godwit node", e.Node)
 }
 
 // KeyMismatchError reports that a seed was reached but cannot communicate with this node. Either
@@ -62,7 +62,7 @@ type KeyMismatchError struct {
 }
 
 func (e *KeyMismatchError) Error() string {
-	return fmt.Sprintf("the node at %s cannot be understood: is the gossip key the same on all nodes, and is this a gossip address? (%v)", e.Seed, e.Err)
+	return fmt.Sprintf("cannot communicate with node at %s: check that this is a gossip address and that all nodes use the same gossip key (%v)", e.Seed, e.Err)
 }
 
 func (e *KeyMismatchError) Unwrap() error { return e.Err }
@@ -74,5 +74,5 @@ type NameTakenError struct {
 }
 
 func (e *NameTakenError) Error() string {
-	return fmt.Sprintf("the node at %s runs under the name %s too: give each node its own --name", e.Addr, e.Name)
+	return fmt.Sprintf("node at %s already uses the name %s: give each node a unique --name", e.Addr, e.Name)
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// gossip implements memberlist's callbacks. They copy their arguments into the instance table and
-// return, because they run under memberlist's locks and the arguments change later.
+// gossip implements memberlist's delegate interfaces. The callbacks only copy their arguments into the
+// instance table, because they run under memberlist's locks and memberlist reuses the arguments.
 type gossip struct {
 	instances *instanceTable
 	ours      Meta
@@ -21,15 +21,15 @@ type gossip struct {
 
 	mu   sync.Mutex
 	meta []byte
-	// foreign holds the latest refusals. The caller of a join looks up its typed error here,
-	// because memberlist returns only the error's text.
+	// foreign holds the errors of recently rejected joins. memberlist returns only the error string,
+	// so the caller of a join looks up the typed error here.
 	foreign []*ForeignError
 }
 
-// maxForeign is how many refusals are kept.
+// maxForeign is the maximum number of rejected joins to remember.
 const maxForeign = 16
 
-// describe changes the node's metadata.
+// describe sets the metadata that this node advertises.
 func (g *gossip) describe(meta []byte) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -43,7 +43,7 @@ func (g *gossip) NodeMeta(int) []byte {
 	return g.meta
 }
 
-// NotifyMsg implements memberlist.Delegate: leave messages and loads arrive here.
+// NotifyMsg implements memberlist.Delegate. It handles leave messages and load reports.
 func (g *gossip) NotifyMsg(body []byte) {
 	if id := decodeLeaving(body); id != "" {
 		g.instances.left(id)
@@ -76,15 +76,15 @@ func (g *gossip) NotifyUpdate(n *memberlist.Node) {
 	}
 }
 
-// NotifyLeave implements memberlist.EventDelegate. The argument does not show whether the node died
-// or left gracefully, which is why a leaving node first sends a separate leave message.
+// NotifyLeave implements memberlist.EventDelegate. memberlist does not report whether the node crashed
+// or left gracefully, so a node sends a separate leave message before it leaves.
 func (g *gossip) NotifyLeave(n *memberlist.Node) {
 	g.instances.dead(n.Name)
 	g.loads.forget(n.Name)
 }
 
-// NotifyAlive implements memberlist.AliveDelegate. It keeps a foreign node that arrives by gossip
-// from becoming a member.
+// NotifyAlive implements memberlist.AliveDelegate. It prevents nodes from other clusters from
+// joining through gossip.
 func (g *gossip) NotifyAlive(n *memberlist.Node) error {
 	if foreign := g.check(n); foreign != nil {
 		return foreign
@@ -92,8 +92,8 @@ func (g *gossip) NotifyAlive(n *memberlist.Node) error {
 	return nil
 }
 
-// NotifyMerge implements memberlist.MergeDelegate. Both sides reject a join if any node that the
-// peer considers alive is foreign.
+// NotifyMerge implements memberlist.MergeDelegate. Both sides reject a join if any of the peer's
+// live nodes belongs to another cluster.
 func (g *gossip) NotifyMerge(peers []*memberlist.Node) error {
 	for _, n := range peers {
 		if n.State == memberlist.StateLeft {
@@ -113,8 +113,8 @@ func (g *gossip) NotifyMerge(peers []*memberlist.Node) error {
 	return nil
 }
 
-// check returns an error if a node does not belong to this cluster, and nil otherwise. It also logs
-// the error, at a limited rate.
+// check returns an error if n does not belong to this cluster. It also logs the error, subject to
+// rate limiting.
 func (g *gossip) check(n *memberlist.Node) *ForeignError {
 	node := nameOf(n.Name)
 	addr := n.Address()
@@ -124,39 +124,39 @@ func (g *gossip) check(n *memberlist.Node) *ForeignError {
 		foreign = &ForeignError{Node: node, Addr: addr, Field: FieldMeta}
 	}
 	if foreign != nil && g.often.allow("foreign "+addr) {
-		g.log.Warn("refused a node that does not belong to this cluster",
+		g.log.Warn("rejected node that does not belong to this cluster",
 			slog.String("node", node), slog.String("addr", addr),
 			slog.String("reason", fmt.Sprint(foreign)))
 	}
 	return foreign
 }
 
-// refusals returns the latest refused merges.
+// refusals returns the errors of recently rejected joins.
 func (g *gossip) refusals() []*ForeignError {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return slices.Clone(g.foreign)
 }
 
-// spreadTo is how many nodes are notified immediately.
+// spreadTo is the number of nodes to notify immediately of a change.
 const spreadTo = 3
 
-// spread immediately pings a few nodes, because every ping carries the pending gossip. Those nodes
-// do the same, and the next gossip round reaches the rest.
+// spread speeds up gossip by pinging a few nodes immediately, since pings piggyback pending
+// broadcasts. Those nodes do the same, and the next gossip round reaches the rest.
 func (c *Cluster) spread() {
 	others := c.instances.others(c.id)
 	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
 	givenUp := c.instances.justGivenUp()
 	if len(givenUp) > 0 && len(others) > 0 {
-		// Exchange state with another member, which may know that the node declared dead has in
-		// fact left gracefully.
+		// Sync state with another node, which may know that the node declared dead actually
+		// left gracefully.
 		c.wg.Go(func() { _ = c.join(others[0].addr()) })
 	}
 	for _, other := range others[:min(len(others), spreadTo)] {
 		c.wg.Go(func() { c.ping(other) })
 	}
-	// Also ping the nodes that were declared dead. If such a node is alive, its response to the
-	// second ping proves that, before a topology reports the node as dead.
+	// Also ping the nodes that were declared dead. A node that is still alive refutes this in its
+	// response to the second ping, before a topology update reports it as dead.
 	for _, other := range givenUp {
 		c.wg.Go(func() {
 			if c.ping(other) {

@@ -82,7 +82,7 @@ func (c *Cluster) firstJoin() error {
 		s := &seeds[i]
 		addrs, err := s.resolve(ctx)
 		if err != nil {
-			c.log.Warn("cannot look up a seed", slog.String("seed", s.configured), slog.String("error", err.Error()))
+			c.log.Warn("failed to resolve seed node", slog.String("seed", s.configured), slog.String("error", err.Error()))
 		}
 		for _, addr := range addrs {
 			if addr == c.addr {
@@ -116,7 +116,7 @@ func (c *Cluster) firstJoin() error {
 		return refusals[0]
 	}
 	for _, err := range refusals {
-		c.log.Warn("a seed is not a node of this cluster, which was joined through another seed", slog.Any("error", err))
+		c.log.Warn("ignoring seed node that is not part of the joined cluster", slog.Any("error", err))
 	}
 	return nil
 }
@@ -124,7 +124,7 @@ func (c *Cluster) firstJoin() error {
 // Join makes one attempt to join the node at a gossip address.
 func (c *Cluster) Join(addr string) error {
 	if addr == c.addr {
-		return errors.New("it advertises the same address as this node")
+		return errors.New("seed advertises the same address as this node")
 	}
 	return c.join(addr)
 }
@@ -144,7 +144,7 @@ func (c *Cluster) tryJoin(ctx context.Context, configured, addr string) joinResu
 	if isUndecodable(err) && !hasHungUp(err) {
 		return joinResult{err: &KeyMismatchError{Seed: configured, Err: err}}
 	}
-	c.log.InfoContext(ctx, "a seed cannot be reached", slog.String("seed", configured), slog.String("addr", addr), slog.String("error", err.Error()))
+	c.log.InfoContext(ctx, "seed node is unreachable", slog.String("seed", configured), slog.String("addr", addr), slog.String("error", err.Error()))
 	return joinResult{}
 }
 
@@ -259,7 +259,7 @@ func (c *Cluster) joinAbsent() (any bool) {
 				return nil
 			}
 			if err := c.join(addr); err != nil {
-				c.log.Debug("cannot join", slog.String("addr", addr), slog.String("error", err.Error()))
+				c.log.Debug("failed to join node", slog.String("addr", addr), slog.String("error", err.Error()))
 			}
 			return nil
 		})
@@ -282,7 +282,7 @@ func (c *Cluster) seedAddrs() []string {
 		}
 		addrs, err := c.seeds[i].resolve(ctx)
 		if err != nil {
-			c.log.Debug("cannot look up a seed", slog.String("seed", c.seeds[i].configured), slog.String("error", err.Error()))
+			c.log.Debug("failed to resolve seed node", slog.String("seed", c.seeds[i].configured), slog.String("error", err.Error()))
 		}
 		all = append(all, addrs...)
 	}

@@ -13,21 +13,21 @@ import (
 	clusterv1 "godwit/protos/godwit/cluster/v1"
 )
 
-// A node's load changes several times per second. That is too often to put it in Meta, because
-// every member retransmits each change of Meta many times. Instead, the node sends each new load
-// directly to the members, in one datagram each. The load is also part of every response to a
-// probe, which makes up for lost datagrams.
+// A node's load changes several times per second, which is too often to include it in Meta: every
+// node retransmits each Meta update many times. Instead, a node sends each load report directly to
+// its peers in a single datagram. Probe responses also carry the current load, which compensates
+// for lost datagrams.
 
-// loadFanout is how many members get a load at a time. In a cluster of more than eight they take turns.
+// loadFanout is the number of peers that receive each load report. Larger clusters use round-robin.
 const loadFanout = 7
 
-// loadTable has the latest load of each instance.
+// loadTable holds the most recent load reported by each node instance.
 type loadTable struct {
 	mu sync.Mutex
-	// note is the encoded load of this instance, nil before the first.
+	// note is this node's encoded load report, or nil if none was set yet.
 	note []byte
 	byID map[string]reportedLoad
-	// turn counts the datagrams to members that took turns, and changed is its value at the last change of note.
+	// turn is the round-robin counter, and changed is its value when note last changed.
 	turn, changed int
 }
 
@@ -36,8 +36,8 @@ type reportedLoad struct {
 	sequence uint64
 }
 
-// SetLoad reports the load of this node to the other members. In a large cluster, a load reaches all of
-// them only after several calls.
+// SetLoad sends this node's load to its peers. In a large cluster, it takes several calls to reach
+// all of them.
 func (c *Cluster) SetLoad(load placement.Load) {
 	helped := c.gossip.loads.setOwn(c.id, load)
 	isPartner := func(other instance, reported placement.Load) bool {
@@ -46,8 +46,8 @@ func (c *Cluster) SetLoad(load placement.Load) {
 	c.sendLoad(c.gossip.loads.recipients(c.id, c.instances.others(c.id), isPartner))
 }
 
-// recipients returns the members whose turn it is, and those with which this node is about to exchange
-// work. It returns none if all members have got the current load. others is sorted by id.
+// recipients returns the next peers in round-robin order, plus those about to exchange transfers with
+// this node. It returns nil once all peers were sent the current load. others must be sorted by id.
 func (t *loadTable) recipients(self string, others []instance, isPartner func(instance, placement.Load) bool) (to []instance) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -65,19 +65,19 @@ func (t *loadTable) recipients(self string, others []instance, isPartner func(in
 	return to
 }
 
-// sendLoad sends the load of this node to members.
+// sendLoad sends this node's load report to the given peers.
 func (c *Cluster) sendLoad(to []instance) {
 	note := c.gossip.AckPayload()
 	if note == nil || c.ctx.Err() != nil {
 		return
 	}
 	for _, other := range to {
-		_ = c.list.SendBestEffort(&memberlist.Node{Name: other.id, Addr: other.ip, Port: other.port}, note) // the next probe repeats it
+		_ = c.list.SendBestEffort(&memberlist.Node{Name: other.id, Addr: other.ip, Port: other.port}, note) // resent with the next probe
 	}
 }
 
-// Loads returns the loads of the living members by name, including this node. A member that has
-// not reported a load is absent.
+// Loads returns the load of each live node, including this one, keyed by name. Nodes that have not
+// reported a load are omitted.
 func (c *Cluster) Loads() map[string]placement.Load {
 	counted := current(c.instances.snapshot(c.cfg.DeadRetention))
 	t := &c.gossip.loads
@@ -92,7 +92,7 @@ func (c *Cluster) Loads() map[string]placement.Load {
 	return loads
 }
 
-// setOwn sets the load of this instance, and returns the node that it has helped until now.
+// setOwn updates this node's load and returns the name of the node it was previously helping.
 func (t *loadTable) setOwn(id string, load placement.Load) (helped string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -103,7 +103,7 @@ func (t *loadTable) setOwn(id string, load placement.Load) (helped string) {
 	next := reportedLoad{load, last.sequence + 1}
 	note, err := proto.Marshal(&clusterv1.Note{Kind: &clusterv1.Note_Load{Load: encodeLoad(id, next)}})
 	if err != nil {
-		return last.Helps // only for a name that is not UTF-8
+		return last.Helps // encoding fails only if the name is not valid UTF-8
 	}
 	t.note = note
 	t.put(id, next)
@@ -111,8 +111,8 @@ func (t *loadTable) setOwn(id string, load placement.Load) (helped string) {
 	return last.Helps
 }
 
-// receive stores the load that body encodes, unless a newer load has already arrived. It ignores
-// other kinds of messages.
+// receive decodes and stores a load report, unless a newer one is already stored. It ignores other
+// message types.
 func (t *loadTable) receive(body []byte) {
 	var note clusterv1.Note
 	if proto.Unmarshal(body, &note) != nil || note.GetLoad() == nil {
@@ -132,7 +132,7 @@ func (t *loadTable) put(id string, load reportedLoad) {
 	t.byID[id] = load
 }
 
-// forget removes the load of an instance that has ended.
+// forget removes the load report of a stopped node instance.
 func (t *loadTable) forget(id string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

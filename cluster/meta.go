@@ -75,10 +75,10 @@ func (m Meta) encode(joining bool) ([]byte, error) {
 	wire.Cause = strings.ToValidUTF8(m.Cause[:min(len(m.Cause), room)], "")
 	body, err := proto.Marshal(wire)
 	if err != nil {
-		return nil, fmt.Errorf("encode what the node says of itself: %w", err)
+		return nil, fmt.Errorf("encode node metadata: %w", err)
 	}
 	if len(body) > maxMeta {
-		return nil, fmt.Errorf("%w: %d bytes of at most %d; shorten addresses, incarnation or version", ErrMetaTooLong, len(body), maxMeta)
+		return nil, fmt.Errorf("%w: %d bytes (maximum %d); shorten the addresses, incarnation or version", ErrMetaTooLong, len(body), maxMeta)
 	}
 	return body, nil
 }
@@ -87,7 +87,7 @@ func (m Meta) encode(joining bool) ([]byte, error) {
 func decodeMeta(body []byte) (m Meta, joining bool, err error) {
 	var wire clusterv1.Meta
 	if err := proto.Unmarshal(body, &wire); err != nil {
-		return Meta{}, false, fmt.Errorf("read what a node says of itself: %w", err)
+		return Meta{}, false, fmt.Errorf("decode node metadata: %w", err)
 	}
 	var settings placement.Settings
 	copy(settings[:], wire.GetSettings())
@@ -141,7 +141,7 @@ func (m Meta) differs(theirs Meta, node, addr string) *ForeignError {
 func encodeLeaving(id string) ([]byte, error) {
 	body, err := proto.Marshal(&clusterv1.Note{Kind: &clusterv1.Note_Leaving{Leaving: id}})
 	if err != nil {
-		return nil, fmt.Errorf("encode a leave message: %w", err)
+		return nil, fmt.Errorf("encode leave message: %w", err)
 	}
 	return body, nil
 }

@@ -46,22 +46,22 @@ func TestForeignersAreRefused(t *testing.T) {
 		{
 			"another state store", func(c *cluster.Config) { c.Meta.ClusterID = "c2" },
 			cluster.ForeignError{Field: cluster.FieldClusterID, Theirs: "c1", Ours: "c2"},
-			"works on another state store (cluster c1, ours is c2): give all nodes the same --state-store",
+			"uses a different state store (cluster c1, expected c2): use the same --state-store on all nodes",
 		},
 		{
 			"another number of shards", func(c *cluster.Config) { c.Meta.Shards = 512 },
 			cluster.ForeignError{Field: cluster.FieldShards, Theirs: "1024", Ours: "512"},
-			"counts 1024 shards, this one 512",
+			"has 1024 shards, expected 512",
 		},
 		{
 			"an older version", func(c *cluster.Config) { c.Meta.Protocol = 0 },
 			cluster.ForeignError{Field: cluster.FieldProtocol, Theirs: "1", Ours: "0"},
-			"stop all nodes, then start all with the same version",
+			"stop all nodes, then restart them with the same version",
 		},
 		{
 			"a newer version", func(c *cluster.Config) { c.Meta.Protocol = 2 },
 			cluster.ForeignError{Field: cluster.FieldProtocol, Theirs: "1", Ours: "2"},
-			"stop all nodes, then start all with the same version",
+			"stop all nodes, then restart them with the same version",
 		},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -103,7 +103,7 @@ func TestForeignersThatMeetLaterStayApart(t *testing.T) {
 			w.network.Heal()
 			time.Sleep(3 * time.Minute)
 		})
-		if n := ours[0].log.count("another state store"); n < 1 || n > 2*7 {
+		if n := ours[0].log.count("different state store"); n < 1 || n > 2*7 {
 			t.Errorf("n1 says %d times that a node is foreign", n)
 		}
 	})
@@ -129,7 +129,7 @@ func TestWhoCannotBeUnderstoodIsRefused(t *testing.T) {
 					if !errors.As(err, &mismatch) {
 						t.Fatalf("start: %v", err)
 					}
-					if !strings.Contains(err.Error(), "is the gossip key the same on all nodes") || !strings.HasPrefix(mismatch.Seed, "10.0.0.") {
+					if !strings.Contains(err.Error(), "all nodes use the same gossip key") || !strings.HasPrefix(mismatch.Seed, "10.0.0.") {
 						t.Errorf("it says %q", err)
 					}
 					for _, key := range []string{one, two} {
@@ -221,7 +221,7 @@ func TestOneGoodSeedIsEnough(t *testing.T) {
 				w.start("n1", 1, alone, change)
 				w.start("n2", 1, alone)
 				n3 := w.start("n3", 1, func(c *cluster.Config) { c.Seeds = []string{"10.0.0.1:7482", "10.0.0.2:7482"} })
-				if got := view(n3.Topology()); got != "n2 n3" || n3.log.count("a seed is not a node of this cluster") != 1 {
+				if got := view(n3.Topology()); got != "n2 n3" || n3.log.count("seed node that is not part of the joined cluster") != 1 {
 					t.Errorf("n3 sees %s, want n2 n3 and one warning in:\n%s", got, n3.log)
 				}
 			})

@@ -1,7 +1,7 @@
-// Package clustertest is an in-memory network with packets and connections between hosts that can
-// be partitioned, cut off in one direction, paused and crashed. It never blocks on real I/O, so whole clusters can run in a
-// testing/synctest bubble, where hours pass in moments.
+// Package clustertest provides an in-memory network for tests. Hosts can be partitioned (in one or
+// both directions), paused and crashed. The network never blocks on real I/O, so an entire cluster
+// can run in virtual time inside a testing/synctest bubble.
 //
-// It transports bytes without interpreting them. Packets and dials take [Latency] each way; data
-// written to a connection arrives immediately.
+// The network does not interpret the data it carries. Packets and dials are delayed by [Latency] in
+// each direction; data written to a connection arrives immediately.
 package clustertest

@@ -38,17 +38,17 @@ func (i Impairment) Shown() Impairment {
 func (i Impairment) Describe() string {
 	switch i {
 	case NoStore:
-		return "it cannot renew its lease in the state store; check its network and credentials"
+		return "cannot renew lease in the state store; check the node's network and credentials"
 	case CutOff:
-		return "it cannot reach most other nodes; check its network"
+		return "cannot reach most other nodes; check the node's network"
 	case Shortage:
-		return "it has too little free disk space or memory"
+		return "low on disk space or memory"
 	case NoRoot, NoRootAnywhere:
-		return "it cannot use a file root of the cluster; check its mounts"
+		return "cannot access a file root; check the node's mounts"
 	case NoRoute:
-		return "it reaches none of the servers that other nodes use; check its network and proxy"
+		return "cannot reach any of the servers that other nodes use; check the node's network and proxy"
 	case Outdated:
-		return "its version cannot run all records of the cluster; upgrade it"
+		return "version is too old for some records in the cluster; upgrade the node"
 	}
 	return string(i)
 }

@@ -1,11 +1,11 @@
-// Package placement proposes the owners of shards and of keys. Every node computes the same result
-// from the same members, without communication.
+// Package placement assigns shards and keys to nodes using rendezvous hashing. Given the same member
+// list, every node computes the same assignment without coordination.
 //
-// The package defines the hash and the rules for which members may receive work. It never decides
-// actual ownership (a conditional write to the store does), has no clock and imports no other
-// godwit package.
+// The package defines the hash function and the eligibility rules. Its result is only a proposal:
+// actual ownership is decided by a conditional write to the state store. The package does not read
+// the clock or import other godwit packages.
 //
-// docs/adr/placement.md and docs/adr/impairments.md have the reasons for this design.
+// See docs/adr/placement.md and docs/adr/impairments.md for the design rationale.
 package placement
 
 import (
@@ -16,12 +16,12 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// Eligible returns the members that may receive work, in their original order. These are the
-// members that are not dead, draining, held, impaired or cordoned. A suspect member stays eligible
-// and keeps its shards.
+// Eligible returns the members that can be assigned shards, in their original order: those that are
+// not dead, draining, held, degraded or cordoned. A member suspected of having failed remains
+// eligible and keeps its shards.
 //
-// Some node must serve the existing records, so if no member qualifies, Eligible returns those of
-// the best rank. If all have the same impairment, no shard has a reason to move.
+// If no member qualifies, Eligible falls back to the best-ranked ones, since some node must serve
+// the existing records. As a result, no shards move if all members are degraded in the same way.
 func Eligible(members []Member) []Member {
 	eligible := make([]Member, 0, len(members))
 	best := math.MaxInt
@@ -39,11 +39,11 @@ func Eligible(members []Member) []Member {
 	return eligible
 }
 
-// rank orders members by how fit they are for work; 0 is best.
+// rank returns a member's placement preference; lower is better.
 func rank(m *Member) int {
 	unable := m.Impairment != "" && m.Impairment != Shortage && m.Impairment != NoRoute && m.Impairment != NoRootAnywhere
 	switch {
-	case m.Impairment == Outdated: // an outage of the store for the others does not make it fit
+	case m.Impairment == Outdated: // ranks below members that only lost access to the state store
 		return 7
 	case unable && m.Cordoned:
 		return 6
@@ -53,7 +53,7 @@ func rank(m *Member) int {
 		return 4
 	case m.Impairment == Shortage:
 		return 3
-	case m.Impairment == NoRoute: // it may still reach other servers
+	case m.Impairment == NoRoute: // the member may still be able to reach some servers
 		return 2
 	case m.Held:
 		return 1
@@ -74,27 +74,27 @@ func Table(members []Member, shards int) []string {
 	return owners
 }
 
-// OwnerOfKey returns the name of the member that should own a key, such as an origin's host, or ""
-// if no member is eligible. Keys and shards are placed independently of each other.
+// OwnerOfKey returns the name of the member that should own key (for example, a host name), or ""
+// if no member is eligible. Keys are placed independently of shards.
 func OwnerOfKey(members []Member, key string) string {
 	return best(contend(members, keyDomain), []byte(key))
 }
 
-// keyDomain is hashed before a key, so that keys and shard numbers never hash the same input. As
-// the first four bytes of a shard number, it would denote a number far beyond any real shard.
+// keyDomain is prepended to keys before hashing so that they never collide with shard numbers. Read
+// as the first four bytes of a shard number, it is far larger than any real shard number.
 const keyDomain = "key\x00"
 
-// shardKey appends a shard's number as 8 bytes in big-endian order.
+// shardKey appends the shard number as a big-endian 64-bit integer.
 func shardKey(to []byte, shard int) []byte {
 	return binary.BigEndian.AppendUint64(to, uint64(shard))
 }
 
-// contender is an eligible member, prepared for many keys.
+// contender is an eligible member with precomputed values for scoring keys.
 type contender struct {
 	name   string
 	weight float64
-	// hashed is the prefix that is hashed before each key. It consists of the name, a zero byte and
-	// the domain.
+	// hashed is the hash input that precedes each key: the member name, a zero byte and the
+	// domain separator.
 	hashed []byte
 }
 
@@ -111,13 +111,13 @@ func contend(members []Member, domain string) []contender {
 	return contenders
 }
 
-// best implements weighted rendezvous hashing. Each contender gets an independent score for the
-// key, so a member that joins or leaves moves only the keys that it gains or had. The smaller name
-// wins a tie.
+// best implements weighted rendezvous hashing. Each member is scored independently, so when a member
+// joins or leaves, only the keys it gains or loses are moved. Ties are broken in favor of the
+// smaller name.
 func best(contenders []contender, key []byte) string {
 	owner := ""
 	highest := math.Inf(-1)
-	// The logarithm takes most of the time, and does not change the order among equal weights.
+	// Skip the expensive logarithm if all weights are equal, since it does not affect the order.
 	weighted := slices.ContainsFunc(contenders, func(c contender) bool { return c.weight != contenders[0].weight })
 	var buffer [128]byte
 	for _, c := range contenders {
