@@ -112,7 +112,7 @@ func (n *Node) openCaller(settings attach.Settings, secrets attach.Secrets) (*ba
 func openWaitingS3(pool *backend.BufferPool) (*s3.Backend, error) {
 	cfg, err := s3.Config{Pool: pool}.WithSettings(aws.Settings{}, func(context.Context, aws.Server) (aws.Credentials, error) {
 		return aws.Credentials{}, &aws.CredentialsError{
-			Message:   "no running command has the settings of this transfer; run its command again",
+			Message:   "the command that started this transfer is no longer running; run it again",
 			Temporary: true,
 		}
 	})

@@ -136,7 +136,7 @@ func TestTransferWaitsForItsCommand(t *testing.T) {
 
 	stranger := startCommand(t, dir, "stranger", settingsFor(nodetest.NewKeyedStore(t, nil)))
 	retry := connect.NewRequest(&pb.RetryTransferRequest{Id: "a"})
-	if _, err := nodetest.Attached(stranger.Attachment).RetryTransfer(t.Context(), retry); err == nil || !strings.Contains(err.Error(), "another server") {
+	if _, err := nodetest.Attached(stranger.Attachment).RetryTransfer(t.Context(), retry); err == nil || !strings.Contains(err.Error(), "different server") {
 		t.Errorf("retry with the settings for another server: %v", err)
 	}
 	again := startCommand(t, dir, "new", settingsFor(store))

@@ -30,7 +30,7 @@ func (n *Node) recordCrashes(incarnation string) (crashed string) {
 		err = os.Rename(current, last)
 	}
 	if err = errors.Join(err, setCrashOutput(current, incarnation)); err != nil {
-		n.cfg.Logger.Debug("crashes are not recorded", slog.Any("error", err))
+		n.cfg.Logger.Debug("failed to set up crash log", slog.Any("error", err))
 	}
 	return crashedIncarnation(last)
 }
@@ -50,7 +50,7 @@ func setCrashOutput(path, incarnation string) error {
 func (n *Node) stopRecordingCrashes() {
 	err := errors.Join(debug.SetCrashOutput(nil, debug.CrashOptions{}), os.Remove(filepath.Join(n.cfg.DataDir, crashFile)))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		n.cfg.Logger.Debug("the file for crashes is left behind", slog.Any("error", err))
+		n.cfg.Logger.Debug("failed to remove crash log", slog.Any("error", err))
 	}
 }
 

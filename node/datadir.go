@@ -52,7 +52,7 @@ func (c dataDirChoice) choose(usual string) (string, error) {
 		return own, nil
 	}
 	if err := privateFolder(local); err != nil {
-		return "", &config.Error{Key: "data-dir", Message: "cannot be in the home folder or in " + c.local + "; choose a local folder with --data-dir", Err: err}
+		return "", &config.Error{Key: "data-dir", Message: "cannot be created in the home folder or in " + c.local + "; choose a local folder with --data-dir", Err: err}
 	}
 	return local, nil
 }

@@ -246,7 +246,7 @@ func TestLookupGoesToAnotherNode(t *testing.T) {
 	inTrio(t, func(c *trio) {
 		req := &pb.InspectSourceRequest{Transfer: nodetest.Between("", c.serveAt(partnerIP, 0).url+"f", "file://"+c.Shared.Root+"/f")}
 		nodetest.Must(c.Client(nodetest.IP3+":7480", nodetest.IP1+":7480").Inspect(c.Context(), req))(c)
-		if _, err := c.Client(nodetest.IP3+":7480").Inspect(c.Context(), req); !strings.Contains(fmt.Sprint(err), "although node "+nodetest.IP1+" can") {
+		if _, err := c.Client(nodetest.IP3+":7480").Inspect(c.Context(), req); !strings.Contains(fmt.Sprint(err), "but node "+nodetest.IP1+" can") {
 			c.Errorf("a lookup at the last node alone gives %v, want the name of the node that can do it", err)
 		}
 		nameless := nodetest.Between("", "http://"+partnerIP+"/get?id=1", "file://"+c.Shared.Root+"/")

@@ -1,9 +1,8 @@
-// Package node configures, starts and stops one godwit process.
+// Package node configures, starts and stops a godwit node.
 //
-// It opens the stores and the HTTP client that a [config.Config] names, starts the actors with
-// them, and serves the API. It holds the key that encrypts secrets. It has no rules about
-// transfers.
+// It opens the stores and HTTP client described by a [config.Config], starts the actor system and
+// serves the API. It also holds the key that encrypts secrets. It contains no transfer logic.
 //
-// A [Node] serves on an address. [Attach] shares one node among the commands of a user who runs no
-// server. [Doctor] checks a configuration without running it.
+// A [Node] listens on a network address. [Attach] lets several CLI commands share one node when no
+// service is running. [Doctor] checks a configuration without starting a node.
 package node

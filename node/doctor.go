@@ -146,7 +146,7 @@ func (d *doctor) dataDir(cfg config.Config) {
 	info, err := os.Stat(cfg.DataDir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		d.add(area, "folder", SeverityOK, "the folder does not exist yet and will be created")
+		d.add(area, "folder", SeverityOK, "folder does not exist yet and will be created")
 		return
 	case err != nil:
 		d.add(area, "folder", SeverityError, err.Error())
@@ -155,21 +155,21 @@ func (d *doctor) dataDir(cfg config.Config) {
 		d.add(area, "folder", SeverityError, cfg.DataDir+" is not a folder")
 		return
 	case info.Mode().Perm()&secret.GroupAndOtherBits != 0:
-		d.add(area, "permissions", SeverityWarning, fmt.Sprintf("%s has mode %04o, so other users have access: use chmod 700", cfg.DataDir, info.Mode().Perm()))
+		d.add(area, "permissions", SeverityWarning, fmt.Sprintf("%s is accessible to other users (mode %04o): run chmod 700", cfg.DataDir, info.Mode().Perm()))
 	default:
 		d.add(area, "permissions", SeverityOK, "only the owner has access")
 	}
-	d.note(area, "space", checkDataSpace(cfg), "the disk is not full")
+	d.note(area, "space", checkDataSpace(cfg), "disk has free space")
 }
 
 func (d *doctor) secretsKey(cfg config.Config) {
 	const area = "data dir"
 	sealer, err := secret.FindSealer(cfg.SecretsKeyFile, cfg.DataDir)
 	if sealer == nil && err == nil {
-		d.add(area, "secrets key", SeverityOK, "the key will be created at the first start")
+		d.add(area, "key will be created on first start", SeverityOK, "the key will be created at the first start")
 		return
 	}
-	d.note(area, "secrets key", err, "the key is valid; keep a copy, because the secrets in records cannot be read without it")
+	d.note(area, "key is valid; back it up, as stored secrets cannot be decrypted without it", err, "the key is valid; keep a copy, because the secrets in records cannot be read without it")
 }
 
 // files reads the other files that a node reads when it starts.
@@ -181,7 +181,7 @@ func (d *doctor) files(cfg config.Config) {
 		d.tokens = n.tokens
 		_, err = cfg.LoadChannels()
 	}
-	d.note("configuration", "files", err, "certificates, tokens and keys can be read")
+	d.note("configuration", "files", err, "certificates, tokens and keys are readable")
 }
 
 func (d *doctor) certificate() {
@@ -194,14 +194,14 @@ func (d *doctor) certificate() {
 		d.add(area, check, SeverityWarning, warning.Error())
 		return
 	}
-	d.note(area, check, err, "the certificate is valid until "+d.cert.Expiry().UTC().Format(time.DateOnly))
+	d.note(area, check, err, "certificate is valid until "+d.cert.Expiry().UTC().Format(time.DateOnly))
 }
 
 // addresses attempts to listen on the node's addresses, unless a node is already running.
 func (d *doctor) addresses(cfg config.Config) {
 	const area = "addresses"
 	if serviceRuns(cfg.DataDir) {
-		d.add(area, "listen", SeverityOK, "a node runs on this data folder")
+		d.add(area, "listen", SeverityOK, "a node is running on this data folder")
 		return
 	}
 	for _, addr := range []struct{ key, value string }{
@@ -212,7 +212,7 @@ func (d *doctor) addresses(cfg config.Config) {
 			err = listener.Close()
 		}
 		if errors.Is(err, syscall.EADDRINUSE) && addr.key != "api-addr" && cfg.Standalone() {
-			d.add(area, addr.key, SeverityOK, addr.value+" is in use, so the node takes a free port")
+			d.add(area, addr.key, SeverityOK, addr.value+" is in use, the node will pick a free port")
 			continue
 		}
 		d.note(area, addr.key, err, addr.value+" is free")
@@ -244,7 +244,7 @@ func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 	}
 	d.probed(area, probe.Records(d.ctx, records, statestore.ProbePrefix))
 	if state.Spool() == "" {
-		d.add(area, "spool", SeverityWarning, "the URL names no spool, so uploads of standard input and of sources without ranges are refused")
+		d.add(area, "spool", SeverityWarning, "no spool is set in the URL: uploads from standard input or from sources without range support will be rejected")
 	}
 	if state.Dir != "" {
 		d.features(area, state.Dir)
@@ -285,7 +285,7 @@ func (d *doctor) connections(area string, store database) {
 func (d *doctor) risks(area string, store database) {
 	risks, err := store.Risks(d.ctx)
 	if len(risks) == 0 {
-		d.note(area, "settings", err, "no risky setting of the server was found")
+		d.note(area, "settings", err, "no unsafe server settings found")
 	}
 	for _, risk := range risks {
 		d.add(area, "settings", SeverityWarning, risk)
@@ -300,7 +300,7 @@ func (d *doctor) fileRoots(cfg config.Config) {
 			d.add(area, "identity", SeverityError, err.Error())
 			continue
 		case readOnly:
-			d.add(area, "write", SeverityWarning, "the folder is read-only, so transfers can write only to writable subfolders")
+			d.add(area, "write", SeverityWarning, "folder is read-only: transfers can only write to writable subfolders")
 			continue
 		}
 		files, err := file.New(file.Config{Roots: []string{filepath.Clean(root)}})

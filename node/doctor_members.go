@@ -28,7 +28,7 @@ func (d *doctor) members(self *Node, records storage.RecordStore) {
 	var others []actors.Member
 	for i, lease := range leases {
 		if err := failures[i]; err != nil && !errors.Is(err, syscall.ECONNREFUSED) { // a crashed node leaves its lease behind
-			d.add("nodes", lease.GetNode(), SeverityWarning, "the node cannot be called: "+err.Error())
+			d.add("nodes", lease.GetNode(), SeverityWarning, "cannot reach node: "+err.Error())
 		}
 		warnings := results[i].GetWarnings()
 		for _, name := range slices.Sorted(maps.Keys(warnings)) {

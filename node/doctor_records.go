@@ -32,7 +32,7 @@ func (d *doctor) records(state config.StateStore, records storage.RecordStore, s
 		err = statestore.CheckKeys(d.ctx, records, sealer)
 	}
 	if err != nil || len(report.Findings) == 0 {
-		d.note(area, "read", err, "all records can be read")
+		d.note(area, "read", err, "all records are readable")
 	}
 	counts := map[Severity]int{}
 	for _, f := range report.Findings {
@@ -47,13 +47,13 @@ func (d *doctor) records(state config.StateStore, records storage.RecordStore, s
 	}
 	for _, severity := range []Severity{SeverityError, SeverityWarning} {
 		if more := counts[severity] - maxNamedRecords; more > 0 {
-			d.add(area, "read", severity, fmt.Sprintf("%d more; 'godwit state fsck' lists all", more))
+			d.add(area, "read", severity, fmt.Sprintf("%d more; run 'godwit state fsck' to list all", more))
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(report.Keys)) {
 		if slices.Contains(sealer.KeyIDs()[1:], id) {
 			d.add(area, "keys", SeverityWarning, fmt.Sprintf(
-				"the key with id %s is not the first, and is still needed (secrets: %d); run 'godwit state rekey' before you remove it", id, report.Keys[id]))
+				"non-primary key %s is still in use (secrets: %d); run 'godwit state rekey' before removing it", id, report.Keys[id]))
 		}
 	}
 }

@@ -83,7 +83,7 @@ type EmbedConfig struct {
 }
 
 // ErrInUse reports that a library cannot have a data dir to itself.
-var ErrInUse = errors.New("the data folder is in use")
+var ErrInUse = errors.New("data folder is in use")
 
 // AttachedURL is the URL of the API for the client of an [Attachment].
 const AttachedURL = "http://localhost"
@@ -128,7 +128,7 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, 
 	if err := os.MkdirAll(full.DataDir, 0o700); err != nil {
 		return nil, &config.Error{
 			Key:     "data-dir",
-			Message: "cannot be created; choose another folder with --data-dir",
+			Message: "cannot create folder; choose another with --data-dir",
 			Err:     err,
 		}
 	}
@@ -179,7 +179,7 @@ func (cfg *EmbedConfig) lockToHost(ctx context.Context, dataDir string) (io.Clos
 	}
 	lock, err := tryLock(filepath.Join(dataDir, lockFile))
 	if err != nil && !errors.Is(err, errLocked) {
-		return nil, &config.Error{Key: "data-dir", Message: "cannot be locked", Err: err}
+		return nil, &config.Error{Key: "data-dir", Message: "cannot lock folder", Err: err}
 	}
 	return lock, nil
 }
@@ -202,7 +202,7 @@ func host(ctx context.Context, cfg config.Config, r role, settings attach.Settin
 	r.lock = announceHolder(cfg.DataDir, socket, r.lock)
 	listener, err := listenPrivate(socket)
 	if err != nil {
-		return nil, errors.Join(&config.Error{Key: "data-dir", Message: "cannot hold a socket; choose a folder on another file system, or with a shorter path", Err: err}, r.lock.Close())
+		return nil, errors.Join(&config.Error{Key: "data-dir", Message: "cannot create socket; choose a folder with a shorter path or on another file system", Err: err}, r.lock.Close())
 	}
 	r.listener = listener
 	n, err := newNode(cfg, r)
@@ -217,7 +217,7 @@ func host(ctx context.Context, cfg config.Config, r role, settings attach.Settin
 		n.callers.SetDefault(id)
 	}
 	if err := clearSpool(n.state.SpoolDir()); err != nil {
-		n.cfg.Logger.WarnContext(ctx, "partly spooled sources are left behind", slog.Any("error", err))
+		n.cfg.Logger.WarnContext(ctx, "failed to remove incomplete spool files", slog.Any("error", err))
 	}
 	// The node outlives this call; Close stops it.
 	runCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -294,7 +294,7 @@ func join(ctx context.Context, socket string, settings attach.Settings, secrets 
 
 // errOutdatedHolder refuses a node that cannot receive the settings of a command. That node would use its own.
 var errOutdatedHolder = errcode.Errorf(errcode.NodeOutdated,
-	"a much older version of godwit is using the data folder: wait until that command has ended, or choose another folder with --data-dir")
+	"data folder is in use by a much older version of godwit: wait for that command to finish, or choose another folder with --data-dir")
 
 // introduce opens a connection that stays open until ctx or the node ends, and sends the settings
 // of this process. The returned function serves the connection until it ends.

@@ -58,8 +58,8 @@ func (n *Node) warnOfFormerCluster() {
 }
 
 func lacksCluster(former string) string {
-	return "the state store lacks the schedules and transfers of cluster " + former + ", to which this node belonged: stop all nodes, and " +
-		"correct state-store, or copy the former state into it ('godwit state export', and an import with --replace) and keep its secrets key"
+	return "state store is missing the schedules and transfers of cluster " + former + ", this node's previous cluster: stop all nodes, " +
+		"then either fix state-store, or restore the previous state ('godwit state export', then import with --replace) and keep its secrets key"
 }
 
 // formerCluster warns before a node starts on a store that lacks its cluster. A running node warns by itself.

@@ -38,8 +38,8 @@ func IgnoredSetting(dataDir string) string {
 	if h.Nice < max(Niceness(), 0)+10 {
 		return ""
 	}
-	return fmt.Sprintf("process %d does the work of this data folder at a low CPU priority (nice %d); "+
-		"wait until it has ended, or choose another folder with --data-dir", h.PID, h.Nice)
+	return fmt.Sprintf("data folder is in use by process %d, which runs at low CPU priority (nice "+
+		"%d); wait for it to finish, or choose another folder with --data-dir", h.PID, h.Nice)
 }
 
 // announceHolder describes this process in the lock file, which it must hold. Closing the result
@@ -74,7 +74,7 @@ func readHolder(dataDir string) (h holder) {
 // command sends its secrets there, and the description may be that of a process that was killed.
 func (h holder) trustedSocket() (string, error) {
 	if h.Socket == "" {
-		return "", errors.New("the holder of the lock has named no socket")
+		return "", errors.New("lock file contains no socket path")
 	}
 	return h.Socket, checkPrivate(filepath.Dir(h.Socket))
 }
@@ -84,11 +84,11 @@ func (h holder) whyWaiting(dataDir string) string {
 	const otherFolder = "choose another folder with --data-dir"
 	switch machine, _ := os.Hostname(); {
 	case h.PID == 0:
-		return fmt.Sprintf("waiting for another godwit process, which uses the data folder %s and does not respond", dataDir)
+		return fmt.Sprintf("waiting for an unresponsive godwit process that is using data folder %s", dataDir)
 	case h.Machine != machine:
-		return fmt.Sprintf("waiting for process %d on the machine %s, which uses the data folder %s; "+
-			"only one machine can use it at a time, so %s", h.PID, h.Machine, dataDir, otherFolder)
+		return fmt.Sprintf("waiting for process %d on machine %s to release data folder %s; "+
+			"only one machine can use it at a time, so wait or %s", h.PID, h.Machine, dataDir, otherFolder)
 	}
-	return fmt.Sprintf("waiting for process %d, which uses the data folder %s and does not respond; "+
-		"if it was stopped with Ctrl-Z, continue it with 'kill -CONT %[1]d'; if it runs under sudo, wait, or %[3]s", h.PID, dataDir, otherFolder)
+	return fmt.Sprintf("waiting for unresponsive process %d to release data folder %s; if it was "+
+		"suspended with Ctrl-Z, resume it with 'kill -CONT %[1]d'; if it runs under sudo, wait or %[3]s", h.PID, dataDir, otherFolder)
 }

@@ -108,7 +108,7 @@ func TestClusterShowsTheRateThatLimitsIt(t *testing.T) {
 		})
 		s.downloadFromStrictServer(c, files)
 		time.Sleep(5 * time.Second)
-		const want = "the request rate for " + nodetest.ServersIP + " (--request-rate 2)"
+		const want = "the request rate limit for " + nodetest.ServersIP + " (--request-rate 2)"
 		engine := s.Nodes["10.0.0.1"].engine
 		hosts, err := engine.Hosts(s.Context())
 		if err != nil || len(hosts) == 0 || hosts[0].Bottleneck() != want || len(hosts[0].Waiting) != 2 {

@@ -79,7 +79,7 @@ func TestHostThatSaysStopIsLeftAlone(t *testing.T) {
 					_, reasons, _ := engine.Explain(s.Context(), fmt.Sprint("t", i))
 					all += fmt.Sprintln(reasons)
 				}
-				if !strings.Contains(all, "refuses requests for now") || strings.Contains(all, "--request-rate") {
+				if !strings.Contains(all, "throttling by ") || strings.Contains(all, "--request-rate") {
 					s.Errorf("the explanations are\n%swant the ban as the cause", all)
 				}
 				time.Sleep(2 * time.Minute)

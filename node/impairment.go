@@ -30,11 +30,11 @@ func (m *member) reportImpairments(t *actors.Topology) {
 		before := sidelinedBy(m.topology, one.Name)
 		switch now := sidelinedBy(t, one.Name); {
 		case now != "" && now != before:
-			n.cfg.Logger.Warn("node gets no shards", name, slog.String("impairment", string(now)), slog.String("reason", trouble))
+			n.cfg.Logger.Warn("node is degraded and excluded from shard placement", name, slog.String("impairment", string(now)), slog.String("reason", trouble))
 		case before != "" && one.Impairment == "":
-			n.cfg.Logger.Info("node gets shards again", name)
+			n.cfg.Logger.Info("node recovered and is eligible for shards again", name)
 		case one.Cause != "" && trouble != logged[one.Name]:
-			n.cfg.Logger.Warn("node has a fault", name, slog.String("reason", trouble))
+			n.cfg.Logger.Warn("node reported a problem", name, slog.String("reason", trouble))
 		}
 	}
 	for _, i := range placement.Impairments {

@@ -53,13 +53,13 @@ func (n *Node) checkKeys(ctx context.Context) error {
 func (n *Node) reloadKeys() error {
 	next, err := secret.FindSealer(n.keyFile(), "")
 	if err != nil {
-		return &config.Error{Key: "secrets-key-file", Message: "cannot be used", Err: err}
+		return &config.Error{Key: "secrets-key-file", Message: "cannot load keys", Err: err}
 	}
 	if slices.Equal(n.sealer.KeyIDs(), next.KeyIDs()) {
 		return nil
 	}
 	if n.readiness.started() != nil {
-		return config.Errorf("secrets-key-file", "it has changed while the node is starting, and is read again within a minute")
+		return config.Errorf("secrets-key-file", "file changed during startup and will be reloaded within a minute")
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), keyCheckTimeout)
 	defer cancel()
@@ -100,7 +100,7 @@ func (m *member) checkKeys(ctx context.Context, sealer *secret.Sealer) error {
 		}
 		res, err := m.askMember(ctx, other, hello)
 		if err != nil {
-			return fmt.Errorf("ask node %s for its secrets keys: %w", other.Name, err)
+			return fmt.Errorf("query secrets keys of node %s: %w", other.Name, err)
 		}
 		if err := compareKeys(other.Name, hello, res); err != nil {
 			return err
@@ -125,12 +125,12 @@ func compareKeys(node string, hello *clusterpb.Hello, res *clusterpb.HelloResult
 	case res.GetSameKey():
 		return nil
 	case len(theirs) == 0:
-		return config.Errorf("secrets-key-file", "node %s has another secrets key: give all nodes the same file", node)
+		return config.Errorf("secrets-key-file", "node %s uses a different secrets key: use the same key file on all nodes", node)
 	case !slices.Contains(ours, theirs[0]):
 		return config.Errorf("secrets-key-file",
-			"node %s seals with another secrets key (id %s), which the file lacks (it has %s): give all nodes the same file",
+			"node %s encrypts with key %s, which is not in this file (found %s): use the same key file on all nodes",
 			node, theirs[0], strings.Join(ours, ", "))
 	}
 	return config.Errorf("secrets-key-file",
-		"node %s lacks the first secrets key of the file (id %s): add a new key as the last line on all nodes before it becomes the first", node, ours[0])
+		"node %s is missing this file's first key (id %s): append a new key to the file on all nodes before moving it to the first line", node, ours[0])
 }

@@ -173,7 +173,7 @@ func TestKeyChangesWhileNodesWork(t *testing.T) {
 		running := s.After(c, time.Second, nodetest.Between("running", slow.URL("/f"), "s3://results/running"))
 
 		// A node does not seal with a key that another node lacks, and rekey waits for that.
-		if err := s.reload(ips[0], newKey, oldKey); err == nil || !strings.Contains(err.Error(), "node 10.0.0.2 lacks the first secrets key") {
+		if err := s.reload(ips[0], newKey, oldKey); err == nil || !strings.Contains(err.Error(), "node 10.0.0.2 is missing this file's first key") {
 			s.Fatalf("a new first key on one node: %v", err)
 		}
 		s.Check(s.reload(ips[1], newKey, oldKey))
@@ -245,10 +245,10 @@ func TestNodesMustOpenEachOthersSecrets(t *testing.T) {
 		{"a", "a", false, ""},
 		{"ab", "a", false, ""},
 		{"ba", "ab", false, ""},
-		{"ba", "a", false, "lacks the first secrets key"},
-		{"a", "ba", false, "seals with another secrets key"},
+		{"ba", "a", false, "is missing this file's first key"},
+		{"a", "ba", false, "which is not in this file"},
 		{"a", "ab", true, ""},
-		{"a", "ba", true, "seals with another secrets key"},
+		{"a", "ba", true, "which is not in this file"},
 	} {
 		hello, _ := keyHello(sealer(tt.joining))
 		sent := proto.CloneOf(hello)
@@ -373,7 +373,7 @@ func TestUnreadableRecordIsOneRecord(t *testing.T) {
 					s.Errorf("rekey: %+v, %v", report, err)
 				}
 
-				if err := c.DeleteRemote(ctx, "broken", false); err == nil || !strings.Contains(err.Error(), "sync broken (perhaps") {
+				if err := c.DeleteRemote(ctx, "broken", false); err == nil || !strings.Contains(err.Error(), "sync broken (possibly") {
 					s.Errorf("the removal of a remote that the sync may use: %v", err)
 				}
 				remove := map[record.Kind]func(string) error{

@@ -92,7 +92,7 @@ func (l *lastSeen) keepSaving(ctx context.Context, log *slog.Logger) error {
 			last = true
 		}
 		if err := l.save(); err != nil {
-			log.DebugContext(ctx, "the position of the state store is not saved", slog.Any("error", err))
+			log.DebugContext(ctx, "failed to save state store position", slog.Any("error", err))
 		}
 	}
 	return nil

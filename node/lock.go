@@ -12,7 +12,7 @@ import (
 )
 
 // errLocked reports that another process holds a lock.
-var errLocked = errors.New("another process holds the lock")
+var errLocked = errors.New("locked by another process")
 
 // serveLock is held by the one `serve` that may run on a data dir. Embedded nodes use a different
 // lock, because they may share the state store with a server.
@@ -24,7 +24,7 @@ func lockDataDir(dir string) (io.Closer, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, &config.Error{
 			Key:     "data-dir",
-			Message: "cannot be created; choose another folder with --data-dir",
+			Message: "cannot create folder; choose another with --data-dir",
 			Err:     err,
 		}
 	}
@@ -35,7 +35,7 @@ func lockDataDir(dir string) (io.Closer, error) {
 	case errors.Is(err, errLocked):
 		return nil, &config.Error{Key: "data-dir", Message: "another node is running on this folder", Err: err}
 	case err != nil:
-		return nil, &config.Error{Key: "data-dir", Message: "cannot be locked", Err: err}
+		return nil, &config.Error{Key: "data-dir", Message: "cannot lock folder", Err: err}
 	}
 	return lock, nil
 }

@@ -267,7 +267,7 @@ func (m *member) join(ctx context.Context, clusterID string, self actors.Self) e
 		}
 		return m.checkMembers(ctx)
 	case cfg.Standalone() && errors.As(err, &listenErr):
-		cfg.Logger.WarnContext(ctx, "other nodes cannot join this one", slog.Any("error", err))
+		cfg.Logger.WarnContext(ctx, "clustering is disabled: other nodes cannot join this node", slog.Any("error", err))
 		return nil
 	}
 	return joinError(err)
@@ -326,7 +326,7 @@ func (m *member) others() []actors.Member {
 func listenError(key string, err error) *config.Error {
 	return &config.Error{
 		Key:     key,
-		Message: "cannot be listened on; if another process uses the address, stop it or choose another --" + key,
+		Message: "cannot listen on address; if another process is using it, stop that process or choose another --" + key,
 		Err:     err,
 	}
 }
@@ -352,7 +352,7 @@ func joinError(err error) error {
 	case errors.As(err, &keyMismatch):
 		return config.Errorf("gossip-key-file", "%s", keyMismatch)
 	}
-	return fmt.Errorf("join the cluster: %w", err)
+	return fmt.Errorf("join cluster: %w", err)
 }
 
 // admit gives the system its topology, and lets the node be given work.
@@ -384,7 +384,7 @@ func (m *member) keepAnnouncing() {
 		case <-m.node.announce:
 		}
 		if err := m.gossip.Update(m.meta()); err != nil && !errors.Is(err, cluster.ErrClosed) {
-			m.node.cfg.Logger.Error("the others were not told of a change", slog.Any("error", err))
+			m.node.cfg.Logger.Error("failed to broadcast node metadata", slog.Any("error", err))
 		}
 		m.hold()
 	}

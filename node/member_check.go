@@ -43,7 +43,7 @@ func (m *member) checkMembers(ctx context.Context) error {
 		}
 		res, err := m.askMember(ctx, other, hello)
 		if err != nil {
-			n.cfg.Logger.WarnContext(ctx, "a member was not asked whether it has the same key",
+			n.cfg.Logger.WarnContext(ctx, "secrets key not verified: node was not asked for its key",
 				slog.String("node", other.Name), slog.Any("error", err))
 			continue
 		}
@@ -74,14 +74,14 @@ func cleaned(roots []string) []string {
 func (n *Node) onHello(ctx context.Context, body []byte) ([]byte, error) {
 	var hello clusterpb.Hello
 	if err := proto.Unmarshal(body, &hello); err != nil {
-		return nil, errors.New("the request is not readable")
+		return nil, errors.New("malformed request")
 	}
 	res := &clusterpb.HelloResult{SameKey: n.sharesKeys(&hello), Keys: n.sealer.KeyIDs(), Roots: n.cfg.FileRoots}
 	res.Warnings = n.warnings.get()
 	res.HostLimits = n.hostLimits.Load()
 	res.Settings = new(n.settings())[:]
 	if !strings.HasPrefix(hello.GetMarker(), markerPrefix) || filepath.Base(hello.GetMarker()) != hello.GetMarker() {
-		return nil, fmt.Errorf("%q is not a valid marker name", hello.GetMarker())
+		return nil, fmt.Errorf("invalid marker name %q", hello.GetMarker())
 	}
 	if hello.GetRootsChanged() {
 		_ = n.roots.Load(ctx) // a node reads again as long as it has lost a root

@@ -77,14 +77,14 @@ func (m *member) callWitness(ctx context.Context, witness, kind string, req, res
 	if other := topology.Member(witness); other != nil {
 		return m.exchange(ctx, *other, kind, req, res)
 	}
-	return errors.New("the node has left")
+	return errors.New("node left the cluster")
 }
 
 // onConnect makes a test connection for another member.
 func (m *member) onConnect(ctx context.Context, body []byte) error {
 	var call clusterpb.ConnectCall
 	if err := proto.Unmarshal(body, &call); err != nil {
-		return errors.New("the request is not readable")
+		return errors.New("malformed request")
 	}
 	return m.Connect(ctx, decodeTarget(&call))
 }

@@ -84,7 +84,7 @@ func (n *Node) responds(ctx context.Context, other actors.Member) bool {
 }
 
 func copyError(other actors.Member) error {
-	return config.Errorf("state-store", "it is a copy: node %s of the same cluster is running at %s on another state store, and jobs would run twice. "+
-		"To join that node, use its --state-store. To restore this copy, first stop all nodes on the other store. "+
-		"To verify a backup, start no node: pass this --state-store to the command state fsck", other.Name, other.RemoteAddr)
+	return config.Errorf("state-store", "store is a copy: node %s of the same cluster is running at %s on another state store, so jobs would run "+
+		"twice. To join that node, use its --state-store. To restore this copy, first stop all nodes on the other store. To "+
+		"verify a backup without starting a node, pass this --state-store to state fsck", other.Name, other.RemoteAddr)
 }

@@ -76,7 +76,7 @@ func (m *member) joinStrangers(incarnation string) bool {
 		if err := m.gossip.Join(lease.GetGossipAddr()); err != nil {
 			missed.Store(true)
 			missedEarlier.CompareAndSwap(false, lease.GetIncarnation() < incarnation)
-			m.node.cfg.Logger.Warn("the node cannot join a node that runs: check --advertise, the gossip port and the gossip key",
+			m.node.cfg.Logger.Warn("failed to join a running node: check --advertise, the gossip port and the gossip key",
 				slog.String("node", lease.GetNode()), slog.String("addr", lease.GetGossipAddr()), slog.Any("error", err))
 		}
 	})

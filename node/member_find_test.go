@@ -79,7 +79,7 @@ func TestNodeWithoutSeedsIsComparedWithTheMembers(t *testing.T) {
 		s.Start(nodetest.IP1, joining())
 		time.Sleep(5 * time.Minute)
 		otherKey := func(c *config.Config) { c.SecretsKeyFile = nodetest.NewPair(s.T).Key }
-		if _, err := s.Try(nodetest.IP2, joining(), otherKey); err == nil || !strings.Contains(err.Error(), "another secrets key") {
+		if _, err := s.Try(nodetest.IP2, joining(), otherKey); err == nil || !strings.Contains(err.Error(), "which is not in this file") {
 			s.Errorf("a node with another secrets key starts with the error %v", err)
 		}
 	})

@@ -25,8 +25,8 @@ func (n *Node) checkFormat(ctx context.Context) error {
 	}
 	if format := n.formats.Known(); format > record.NewestFormat {
 		return errcode.Errorf(errcode.NodeOutdated,
-			"the state store has records of format %d, and this version of godwit knows up to %d: upgrade this node. "+
-				"To downgrade, remove the records that 'godwit state fsck' of the newer version lists, and repeat it with --repair",
+			"state store uses record format %d, but this version of godwit supports only up to %d: upgrade this "+
+				"node. To downgrade, remove the records listed by the newer version's 'godwit state fsck', then run it again with --repair",
 			format, record.NewestFormat)
 	}
 	return nil
@@ -38,7 +38,7 @@ func checkRelease(other actors.Member) error {
 		return nil
 	}
 	return errcode.Errorf(errcode.NodeOutdated,
-		"node %s runs version %s, which cannot form a cluster with this one: upgrade all nodes to %s first, or stop all nodes before the upgrade",
+		"node %s runs incompatible version %s: upgrade all nodes to %s first, or stop all nodes before upgrading",
 		other.Name, other.Version, record.LastRelease)
 }
 
@@ -63,9 +63,9 @@ func (m *member) refuseOutdated(ctx context.Context, from string, body []byte) *
 		return nil
 	}
 	cfg := &m.node.cfg
-	cfg.Logger.WarnContext(ctx, "refused a node whose version is too old", slog.String("node", from))
-	reason := fmt.Sprintf("a version of godwit that works only with %s or later: upgrade this node, and ignore the advice about keys or folders. "+
-		"Node %s runs version %s", record.LastRelease, cfg.Name, cfg.Version)
+	cfg.Logger.WarnContext(ctx, "rejected node with an outdated version", slog.String("node", from))
+	reason := fmt.Sprintf("a version of godwit that requires %s or later: upgrade this node and ignore the hint about keys or folders. Node %s "+
+		"runs version %s", record.LastRelease, cfg.Name, cfg.Version)
 	if len(hello.GetKeys()) > 0 {
 		return &clusterpb.HelloResult{Keys: []string{reason}}
 	}

@@ -25,7 +25,7 @@ func (n *Node) checkName(ctx context.Context, lease *recordpb.Lease) error {
 		return nil
 	}
 	// A response is no proof that the process still renews the lease.
-	n.cfg.Logger.InfoContext(ctx, "checking whether the last process with this name still runs", slog.String("addr", addr))
+	n.cfg.Logger.InfoContext(ctx, "checking whether a previous process with this node name is still running", slog.String("addr", addr))
 	held, err := actors.LeaseIsHeld(ctx, n.records, lease)
 	if held {
 		return joinError(&cluster.NameTakenError{Name: n.cfg.Name, Addr: lease.GetGossipAddr()})

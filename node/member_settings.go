@@ -37,10 +37,10 @@ func sharedSettings() []sharedSetting {
 	}
 	hosts := func(m *actors.Member) uint32 { return m.HostLimits }
 	return []sharedSetting{
-		{warnHosts, "hosts", "hosts, host-connections or request-rate", "a limit may be exceeded", hosts},
-		{warnTokens, "tokens", "the tokens in api-token-file or the issuers", "one node accepts callers that another refuses", at(settingTokens)},
-		{warnEgress, "egress", "the networks in egress-allow", "work fails on some nodes", at(settingEgress)},
-		{warnCommands, "commands", "the commands or channels", "a task depends on the node that runs it", at(settingCommands)},
+		{warnHosts, "hosts", "hosts, host-connections or request-rate", "limits may be exceeded", hosts},
+		{warnTokens, "tokens", "tokens in api-token-file or issuers", "clients may be accepted by some nodes and rejected by others", at(settingTokens)},
+		{warnEgress, "egress", "networks in egress-allow", "jobs may fail on some nodes", at(settingEgress)},
+		{warnCommands, "commands", "commands or channels", "tasks may behave differently on each node", at(settingCommands)},
 	}
 }
 
@@ -63,7 +63,7 @@ func (s sharedSetting) compare(self *actors.Member, others []actors.Member) (dif
 }
 
 func (s sharedSetting) differsFrom(nodes []string) error {
-	return fmt.Errorf("%s differ from those of %s, so %s: give all nodes the same values", s.keys, strings.Join(nodes, ", "), s.effect)
+	return fmt.Errorf("%s differ from those on %s (%s): use the same values on all nodes", s.keys, strings.Join(nodes, ", "), s.effect)
 }
 
 // settings returns the hashes that nodes compare. They depend on the secrets key, so that nobody who reads
@@ -120,7 +120,7 @@ func (m *member) warnOfMembers() {
 	excused := m.self.Role.Draining || m.self.Role.Cordoned
 	var err error
 	if excused && !slices.ContainsFunc(others, func(other actors.Member) bool { return !other.Draining && !other.Cordoned }) {
-		err = fmt.Errorf("all nodes that run are drained or cordoned, so no work starts: run 'godwit node uncordon %s'", n.cfg.Name)
+		err = fmt.Errorf("cannot start jobs while all running nodes are drained or cordoned: run 'godwit node uncordon %s'", n.cfg.Name)
 	}
 	n.warn(warnDrained, err)
 }

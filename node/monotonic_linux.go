@@ -13,7 +13,7 @@ import (
 func monotonic() int64 {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &t); err != nil {
-		panic(fmt.Errorf("read the clock of the history: %w", err))
+		panic(fmt.Errorf("read monotonic clock: %w", err))
 	}
 	return t.Nano()
 }

@@ -51,22 +51,22 @@ import (
 	"godwit/transfer/request"
 )
 
-// Timeouts of stopping.
+// Shutdown timeouts.
 const (
-	// stopTimeout bounds all steps of a service together.
+	// stopTimeout limits the total time a service takes to shut down.
 	stopTimeout = 25 * time.Second
-	// finishTimeout is how long the jobs of a service that cannot resume may take to finish.
+	// finishTimeout limits how long a service waits for non-resumable jobs to finish.
 	finishTimeout = 20 * time.Second
-	// haltTimeout bounds the time to finish or drop parts in flight, and to write and release
+	// haltTimeout limits the time to finish or abort in-flight parts and to save and release
 	// records.
 	haltTimeout = 20 * time.Second
-	// handoverGrace is how long the parts in flight of one transfer may take to finish.
+	// handoverGrace limits how long a transfer waits for its in-flight parts before a handoff.
 	handoverGrace = 1500 * time.Millisecond
-	// closeTimeout is how long API calls and streams may take to end.
+	// closeTimeout limits how long to wait for API calls and streams to finish.
 	closeTimeout = 5 * time.Second
 )
 
-// Node is the part of godwit that runs in one process. New opens everything, and Run serves.
+// Node is a single godwit server instance. Create one with New and start it with Run.
 type Node struct {
 	cfg       config.Config
 	role      role
@@ -85,71 +85,71 @@ type Node struct {
 	gates     *hostgate.Gates
 	servers   reach.Servers
 	backends  *backend.Resolver
-	// namespaces has the settings of namespaces. scopes has the resources that their work may use.
+	// namespaces holds the namespace settings, and scopes the resources each namespace may use.
 	namespaces  namespace.Directory
 	scopes      *scopes
 	taskActions taskActions
 	links       *actors.Links
 	metered     *metered.Watcher
 	hostRules   atomic.Pointer[hostlimit.Rules]
-	// hostLimits is the hash of hostRules that nodes compare.
+	// hostLimits is a hash of hostRules, used to detect configuration mismatches between nodes.
 	hostLimits atomic.Uint32
 	warnings   warnings
-	// callers are the commands that share the node; nil for a service.
+	// callers tracks the CLI processes that share this node. It is nil for a service.
 	callers   *attach.Registry
 	remotes   *remoteRegistry
 	shortages *shortage.Watcher
 	roots     *fileroot.Watcher
-	// lastSeen is nil for the node of a command. rolledBack signals that the state store has gone back in time.
+	// lastSeen is nil if the node is embedded in a CLI command. rolledBack signals a state store rollback.
 	lastSeen   *lastSeen
 	rolledBack chan struct{}
-	// teams is nil for the node of a command. audit is nil for a node without an audit log.
+	// teams is nil if the node is embedded in a CLI command. audit is nil if audit logging is disabled.
 	teams   *auth.Registry
 	issuers auth.Issuers
 	audit   *audit.Log
-	// traces is nil when none are exported.
+	// traces is nil if tracing is disabled.
 	traces    *telemetry.Traces
 	gossipKey []byte
-	// member is the node's membership in a cluster, or nil.
+	// member manages cluster membership. It is nil if the node is not part of a cluster.
 	member *member
-	// sharesStore means that another node has confirmed that it uses the same state store.
+	// sharesStore is set once another node confirms that it uses the same state store.
 	sharesStore atomic.Bool
-	// records is opened with the actors system; nil until then.
+	// records is nil until the actor system starts.
 	records storage.RecordStore
-	// formats has the record format of the cluster, and is opened with records.
+	// formats tracks the cluster's record format version. It is initialized together with records.
 	formats *record.Formats
-	// announce asks the member, if there is one, to tell the other nodes about a change.
+	// announce triggers a broadcast of this node's metadata if it is part of a cluster.
 	announce chan struct{}
 
 	server    *http.Server
 	readiness *readiness
-	// closing is closed when streams must end.
+	// closing is closed at shutdown to terminate API streams.
 	closing chan struct{}
-	// living ends when the node is killed.
+	// living is canceled when the node is killed.
 	living context.Context
 	kill   context.CancelFunc
 }
 
-// role describes how a node is reached and for whom it works.
+// role describes how a node is run: as a service, in a CLI command or as a library.
 type role struct {
 	listener net.Listener
-	// foreground marks the node of a user at a terminal. Such a node may reach anything that the
-	// user can reach anyway.
+	// foreground is set if the node runs on behalf of a local user. Such a node may access anything
+	// that the user can.
 	foreground bool
-	// library marks a foreground node inside another program; see [EmbedConfig.Library].
+	// library is set if the node is embedded in another program; see [EmbedConfig.Library].
 	library bool
-	// keeper marks a foreground node in a process that follows background work; see [EmbedConfig.Keeper].
+	// backgroundWorker is set if the node runs in the background worker process; see [EmbedConfig.Keeper].
 	keeper bool
-	// lock is released after everything else has ended, so that its next holder finds all records
-	// released.
+	// lock is the data folder lock. It is released last, so that the next process to acquire it
+	// finds all records released.
 	lock io.Closer
 }
 
-// ofCommand reports whether the node runs only for the duration of commands.
+// ofCommand reports whether the node is embedded in a CLI command.
 func (r role) ofCommand() bool { return r.foreground && !r.library }
 
-// New validates the configuration, opens stores and keys and begins to listen.
-// The caller must call Run, which also releases everything.
+// New validates the configuration, opens the stores, loads the keys and starts listening.
+// The caller must call Run, which releases these resources when it returns.
 func New(cfg config.Config) (*Node, error) {
 	cfg, err := cfg.Validate()
 	if err != nil {
@@ -193,7 +193,7 @@ func newNode(cfg config.Config, r role) (*Node, error) {
 	n.shortages = shortage.New(cfg, n.links.Recheck)
 	n.roots = fileroot.New(cfg, n.links.Recheck)
 	n.metered = metered.New(n.links.Recheck)
-	if r.foreground { // a service has links in its configuration instead
+	if r.foreground { // services use the network links from their configuration instead
 		n.links.Metered = n.metered.Metered
 	}
 	n.traces = telemetry.OpenTraces(cfg.Name, cfg.Version, cfg.Logger)
@@ -208,21 +208,21 @@ func newNode(cfg config.Config, r role) (*Node, error) {
 
 func (n *Node) openSecrets() (err error) {
 	if n.sealer, err = secret.LoadSealer(n.cfg.SecretsKeyFile, n.cfg.DataDir); err != nil {
-		err = &config.Error{Key: "secrets-key-file", Message: "cannot be used", Err: err}
+		err = &config.Error{Key: "secrets-key-file", Message: "cannot load keys", Err: err}
 		return err
 	}
 	return n.openCredentials()
 }
 
-// openCredentials reads the credentials that the node presents and the credentials that it requires
-// of others.
+// openCredentials loads the node's own credentials and those it uses to authenticate clients and
+// peers.
 func (n *Node) openCredentials() (err error) {
 	if n.cert, err = config.LoadCertificate(n.cfg); err != nil {
 		return err
 	}
 	if n.cfg.GossipKeyFile != "" {
 		if n.gossipKey, err = secret.ReadKey(n.cfg.GossipKeyFile); err != nil {
-			return &config.Error{Key: "gossip-key-file", Message: "cannot be used", Err: err}
+			return &config.Error{Key: "gossip-key-file", Message: "cannot load key", Err: err}
 		}
 	}
 	if n.cfg.APITokenFile == "" {
@@ -233,12 +233,12 @@ func (n *Node) openCredentials() (err error) {
 		n.tokens, err = auth.NewFileTokens(content)
 	}
 	if err != nil {
-		return &config.Error{Key: "api-token-file", Message: "cannot be used", Err: err}
+		return &config.Error{Key: "api-token-file", Message: "cannot load tokens", Err: err}
 	}
 	return nil
 }
 
-// openAccess sets the access rules. Self are the addresses at which the node listens.
+// openAccess initializes the access rules. self lists the node's listen addresses.
 func (n *Node) openAccess(self []netip.AddrPort) error {
 	n.access = auth.Rules{
 		Policy:       network.ForegroundPolicy(),
@@ -265,7 +265,7 @@ func (n *Node) openAccess(self []netip.AddrPort) error {
 			return err
 		}
 		n.access.Policy = network.ServerPolicy(allow, self)
-		n.access.Private = append(n.access.Private, credentialFiles()...) // a command may copy those of its user
+		n.access.Private = append(n.access.Private, credentialFiles()...) // CLI commands may copy the user's own credential files
 	}
 	return nil
 }
@@ -308,7 +308,7 @@ func (n *Node) openSource() error {
 	return err
 }
 
-// networkConfig returns how the node reaches servers.
+// networkConfig returns the configuration for outgoing connections.
 func (n *Node) networkConfig() network.Config {
 	config := network.Config{Policy: n.access.Policy, Network: n.cfg.Network(), UserAgent: "godwit/" + n.cfg.Version}
 	config.OpenFiles = disk.OpenFileLimit()
@@ -319,12 +319,12 @@ func (n *Node) networkConfig() network.Config {
 	return config
 }
 
-// whyWait returns why a transfer cannot run on this node at present, or "".
+// whyWait returns the reason a transfer cannot currently run on this node, or "" if it can.
 func (n *Node) whyWait(spec *request.Spec) string {
 	return cmp.Or(n.roots.Why(spec), n.shortages.Why(spec), n.scopes.whyWait(spec))
 }
 
-// self are the node's own listeners, which no transfer may call.
+// self returns the node's listen addresses, which transfers must not connect to.
 func (n *Node) self() []netip.AddrPort {
 	if tcp, ok := n.role.listener.Addr().(*net.TCPAddr); ok {
 		return []netip.AddrPort{tcp.AddrPort()}
@@ -332,19 +332,19 @@ func (n *Node) self() []netip.AddrPort {
 	return nil
 }
 
-// Addr returns the address of the API, with the actual port if port 0 was configured.
+// Addr returns the API listen address, including the actual port if port 0 was configured.
 func (n *Node) Addr() string { return n.role.listener.Addr().String() }
 
-// Ready returns a channel that is closed once the node serves.
+// Ready returns a channel that is closed once the node is ready to serve requests.
 func (n *Node) Ready() <-chan struct{} { return n.readiness.became }
 
-// Kill makes Run return without handing over work or writing records. Together with a
-// [config.Host] that was cut off first, it simulates the death of the process.
+// Kill makes Run return without handing off jobs or saving records. To simulate a process crash,
+// disconnect the [config.Host] first and then call Kill.
 func (n *Node) Kill() { n.kill() }
 
-// Run serves until ctx ends or the node cannot continue, and then shuts down cleanly: it stops
-// being ready, lets a service's jobs that cannot resume finish, halts transfers, releases records and
-// closes the API. Run may be called only once.
+// Run serves until ctx is canceled or a fatal error occurs, then shuts down gracefully: it marks the
+// node as not ready, waits for non-resumable jobs (services only), stops transfers, releases records
+// and closes the API. Run must be called only once.
 func (n *Node) Run(ctx context.Context) error {
 	aux, cancelAux := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancelAux()
@@ -384,7 +384,7 @@ func (n *Node) Run(ctx context.Context) error {
 	err = errors.Join(err, n.audit.Close())
 	n.traces.Close()
 	if log, ok := n.records.(*recordlog.Log); ok && n.role.ofCommand() && err == nil {
-		_ = log.Tidy() // the log stays as it is, for example on a full disk
+		_ = log.Tidy() // best effort: on failure, such as a full disk, the log is unchanged
 	}
 	if closer, ok := n.records.(io.Closer); ok {
 		err = errors.Join(err, closer.Close())
@@ -392,13 +392,13 @@ func (n *Node) Run(ctx context.Context) error {
 	return errors.Join(err, n.role.lock.Close())
 }
 
-// runSystem runs the actors system from start to stop.
+// runSystem starts the actor system and blocks until it stops.
 func (n *Node) runSystem(ctx context.Context) error {
 	began := time.Now()
 	system, err := n.startSystem(ctx)
 	switch {
 	case ctx.Err() != nil && err != nil:
-		// The node was asked to stop while it was starting.
+		// Shutdown was requested during startup.
 		return nil
 	case err != nil:
 		return err
@@ -408,7 +408,7 @@ func (n *Node) runSystem(ctx context.Context) error {
 	n.metrics.WatchHosts(system.HostsHere)
 	n.metrics.WatchAttention(system.TroubledHere)
 	if !n.role.ofCommand() {
-		debug.FreeOSMemory() // loading leaves as much garbage as it keeps, and an idle node would hold it for minutes
+		debug.FreeOSMemory() // half of the heap is garbage after loading, and an idle node would not collect it for minutes
 	}
 	n.readiness.ready()
 	n.notify(daemon.SdNotifyReady)
@@ -419,7 +419,7 @@ func (n *Node) runSystem(ctx context.Context) error {
 	case <-ctx.Done():
 	case failure = <-system.Failed():
 		if code := (*errcode.Error)(nil); errors.As(failure, &code) && code.Code == errcode.NotOwner {
-			failure = config.Errorf("name", "another process runs under the name %s: give each node its own", n.cfg.Name)
+			failure = config.Errorf("name", "node name %s is in use by another process: give each node a unique name", n.cfg.Name)
 		}
 	case failure = <-n.member.failed():
 		failure = joinError(failure)
@@ -433,8 +433,8 @@ func (n *Node) runSystem(ctx context.Context) error {
 	return errors.Join(failure, n.stopSystem(ctx, system))
 }
 
-// startSystem opens the state store, makes sure that it can be relied on, starts
-// the actors on it and joins the cluster.
+// startSystem opens and verifies the state store, starts the actor system and joins the
+// cluster.
 func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	records, err := n.openRecords()
 	if err != nil {
@@ -496,7 +496,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	}
 	if n.role.ofCommand() {
 		cfg.Crashed = n.recordCrashes(cfg.Incarnation)
-		cfg.Meter = nil // nothing scrapes a command
+		cfg.Meter = nil // CLI commands do not export metrics
 	}
 	if n.role.foreground {
 		cfg.Callers = n.callers
@@ -531,7 +531,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	return n.startMember(ctx, cfg, clusterID)
 }
 
-// checkRecords checks the state store, reads the namespaces, and returns the id of its cluster.
+// checkRecords verifies the state store, loads the namespaces and returns the cluster ID.
 func (n *Node) checkRecords(ctx context.Context) (clusterID string, err error) {
 	check := statestore.CheckReliable
 	if n.role.foreground || n.cfg.StoreProbed {
@@ -541,7 +541,7 @@ func (n *Node) checkRecords(ctx context.Context) (clusterID string, err error) {
 		if err = check(ctx, n.records); err == nil {
 			clusterID, err = record.CheckCluster(ctx, n.records)
 		}
-		if err == nil && !n.role.foreground { // a command runs only its own records
+		if err == nil && !n.role.foreground { // CLI commands load only their own records
 			err = n.checkFormat(ctx)
 		}
 		if err == nil {
@@ -564,8 +564,8 @@ func (n *Node) checkRecords(ctx context.Context) (clusterID string, err error) {
 	return clusterID, err
 }
 
-// awaitStore runs one startup step. If the state store is unavailable, a service retries the step,
-// whereas the node of a command fails.
+// awaitStore runs a startup step. If the state store is unavailable, a service retries the step,
+// while a CLI command fails immediately.
 func (n *Node) awaitStore(ctx context.Context, step func() error) error {
 	if n.role.foreground {
 		return step()
@@ -573,7 +573,7 @@ func (n *Node) awaitStore(ctx context.Context, step func() error) error {
 	return statestore.Await(ctx, n.cfg.Logger, step)
 }
 
-// startActors examines the file roots, and starts the system.
+// startActors checks the file roots and starts the actor system.
 func (n *Node) startActors(ctx context.Context, cfg actors.Config) (system *actors.System, err error) {
 	n.roots.AskEach = n.member.askEach
 	n.roots.Members = n.member.others
@@ -590,11 +590,11 @@ func (n *Node) startActors(ctx context.Context, cfg actors.Config) (system *acto
 	return system, err
 }
 
-// startMember joins the cluster and then starts the system.
+// startMember joins the cluster and then starts the actor system.
 func (n *Node) startMember(ctx context.Context, cfg actors.Config, clusterID string) (*actors.System, error) {
 	err := n.member.join(ctx, clusterID, actors.Self{Incarnation: cfg.Incarnation, Epoch: cfg.MinEpoch})
 	if gossip := n.member.gossip; gossip != nil {
-		cfg.GossipAddr = gossip.Addr() // the system may have chosen the port
+		cfg.GossipAddr = gossip.Addr() // the OS may have assigned the port
 	}
 	var system *actors.System
 	if err == nil {

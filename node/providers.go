@@ -48,7 +48,7 @@ func credentialFiles() []string {
 func findOwnToken(ctx context.Context, scheme string) (account.Token, error) {
 	p, found := providerOf(scheme)
 	if !found {
-		return account.Token{}, fmt.Errorf("this version of godwit has no store for %s:// URLs", scheme)
+		return account.Token{}, fmt.Errorf("%s:// URLs are not supported by this version of godwit", scheme)
 	}
 	return p.FindToken(ctx)
 }

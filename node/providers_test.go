@@ -60,7 +60,7 @@ func TestCommandsUseTheirOwnAccountAndToken(t *testing.T) {
 		t.Errorf("without a token: %v", err)
 	}
 	_, err := nodetest.Attached(host.Attachment).RetryTransfer(t.Context(), connect.NewRequest(&pb.RetryTransferRequest{Id: "b"}))
-	if err == nil || !strings.Contains(err.Error(), "another server or account") {
+	if err == nil || !strings.Contains(err.Error(), "different server or account") {
 		t.Errorf("retry in another account: %v", err)
 	}
 }

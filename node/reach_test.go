@@ -204,9 +204,9 @@ func TestWorkLeavesANodeWithoutARoute(t *testing.T) {
 	inTrio(t, func(c *trio) {
 		f.noRoute.Store(true)
 		c.wantStatus(pb.Transfer_COMPLETED, 15*time.Second, c.createAtTwoServers())
-		c.wantImpaired(placement.NoRoute, "there is no route")
+		c.wantImpaired(placement.NoRoute, "no route to")
 		nodetest.Must(c.Client(nodetest.IP1+":7480").Create(c.Context(), nodetest.Between("idle", c.origin.URL("/f"), "s3://results/f"), false))(c)
-		if _, reasons, _ := c.simulation.Nodes[nodetest.IP1].engine.Explain(c.Context(), "idle"); !strings.Contains(fmt.Sprint(reasons), "there is no route") {
+		if _, reasons, _ := c.simulation.Nodes[nodetest.IP1].engine.Explain(c.Context(), "idle"); !strings.Contains(fmt.Sprint(reasons), "no route to") {
 			c.Errorf("explain says %q, want the fault of the last node", reasons)
 		}
 		f.noRoute.Store(false)
@@ -226,7 +226,7 @@ func TestImpairmentEndsWhenTheNodeMayReachSomething(t *testing.T) {
 			inTrio(t, func(c *trio) {
 				f.noRoute.Store(true)
 				c.wantStatus(pb.Transfer_COMPLETED, 15*time.Second, c.createAtTwoServers())
-				c.wantImpaired(placement.NoRoute, "there is no route")
+				c.wantImpaired(placement.NoRoute, "no route to")
 				then(c)
 				c.wantRecovered()
 			}, f.install)

@@ -8,10 +8,10 @@ import (
 )
 
 var (
-	errStarting = errcode.Errorf(errcode.ShuttingDown, "the node is starting")
-	errDraining = errcode.Errorf(errcode.ShuttingDown, "the node is draining")
-	errApart    = errcode.Errorf(errcode.ShuttingDown, "the node has not yet joined the nodes that run")
-	errStopping = errcode.Errorf(errcode.ShuttingDown, "the node is stopping")
+	errStarting = errcode.Errorf(errcode.ShuttingDown, "node is starting")
+	errDraining = errcode.Errorf(errcode.ShuttingDown, "node is draining")
+	errApart    = errcode.Errorf(errcode.ShuttingDown, "node has not joined the cluster yet")
+	errStopping = errcode.Errorf(errcode.ShuttingDown, "node is stopping")
 )
 
 // readiness holds the reason why a node does not serve, or nil if it serves. A node goes from
@@ -57,7 +57,7 @@ func (r *readiness) impair(i placement.Impairment) {
 		r.impaired.Store(nil)
 		return
 	}
-	r.impaired.Store(errcode.Errorf(errcode.ShuttingDown, "the node gets no shards: %s", i.Describe()))
+	r.impaired.Store(errcode.Errorf(errcode.ShuttingDown, "node is degraded: %s", i.Describe()))
 }
 
 func (r *readiness) stopping() { r.reason.Store(errStopping) }

@@ -53,7 +53,7 @@ func (n *Node) reloadOn(ctx context.Context, hangup <-chan os.Signal) error {
 			continue
 		}
 		seen = now
-		n.cfg.Logger.InfoContext(ctx, "keys, tokens, certificate and limits were read again")
+		n.cfg.Logger.InfoContext(ctx, "reloaded keys, tokens, certificate and limits")
 	}
 }
 
@@ -90,7 +90,7 @@ func (n *Node) Reload() error {
 			err = n.tokens.Replace(content)
 		}
 		if err != nil {
-			failures = append(failures, &config.Error{Key: "api-token-file", Message: "cannot be used", Err: err})
+			failures = append(failures, &config.Error{Key: "api-token-file", Message: "cannot load tokens", Err: err})
 		}
 	}
 	if n.cert != nil {
@@ -102,7 +102,7 @@ func (n *Node) Reload() error {
 	}
 	err := errors.Join(append(failures, n.reloadKeys())...)
 	if err != nil {
-		err = fmt.Errorf("reload failed, what could not be read stays as it was: %w", err)
+		err = fmt.Errorf("reload failed, keeping previous values for the affected settings: %w", err)
 	}
 	n.tell() // of other tokens or keys
 	n.metrics.Reloaded(err == nil)
@@ -117,7 +117,7 @@ func (n *Node) reloadLimits() error {
 	}
 	ignored, err := n.cfg.NeedRestart(cfg)
 	if len(ignored) > 0 {
-		n.warn(warnRestart, fmt.Errorf("these settings have changed, and are ignored until a restart: %s", strings.Join(ignored, ", ")))
+		n.warn(warnRestart, fmt.Errorf("restart required to apply changed settings: %s", strings.Join(ignored, ", ")))
 	} else if err == nil {
 		n.warn(warnRestart, nil)
 	}

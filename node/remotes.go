@@ -60,11 +60,11 @@ func (d *doctor) remotesOf(store *record.Store, rules auth.Rules) {
 			case err != nil:
 				d.note(area, subject, err, "")
 			case r.SecretErr != nil:
-				d.add(area, subject, SeverityWarning, r.SecretErr.Message+"; give it again with 'godwit remote set NAME --secret-file FILE'")
+				d.add(area, subject, SeverityWarning, r.SecretErr.Message+"; set it again with 'godwit remote set NAME --secret-file FILE'")
 			case rules.CheckRemote(&r) != nil:
-				d.add(area, subject, SeverityWarning, "a service cannot use the remote: "+rules.CheckRemote(&r).Message)
+				d.add(area, subject, SeverityWarning, "remote cannot be used by a service: "+rules.CheckRemote(&r).Message)
 			default:
-				d.add(area, subject, SeverityOK, "the record can be read, and the access rules allow the place")
+				d.add(area, subject, SeverityOK, "remote is readable and allowed by the access rules")
 			}
 		}
 	}

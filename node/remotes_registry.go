@@ -139,7 +139,7 @@ func (g *remoteRegistry) List(ctx context.Context, after string, limit int) (pag
 }
 
 // errSameRemote aborts a change that would leave the record the same.
-var errSameRemote = errors.New("the remote exists with the same settings")
+var errSameRemote = errors.New("remote already exists with the same settings")
 
 // Create creates a remote. It is idempotent by name.
 func (g *remoteRegistry) Create(ctx context.Context, wanted remote.Remote) (remote.Remote, error) {
@@ -159,7 +159,7 @@ func (g *remoteRegistry) Create(ctx context.Context, wanted remote.Remote) (remo
 				Code:    errcode.RemoteExists,
 				Op:      "create remote",
 				Subject: r.Name,
-				Message: "remote " + r.Name + " exists with other settings",
+				Message: "remote " + r.Name + " already exists with different settings",
 			}
 		}
 		*r = wanted
@@ -194,7 +194,7 @@ func (g *remoteRegistry) Update(ctx context.Context, name string, set func(*remo
 		case newSecret:
 			r.SecretErr = nil
 		case hadSecret && r.Recipient() != before.Recipient():
-			return errcode.Invalid(errcode.RemoteInvalid, "secret", "a change of the server, its host key or its CA certificates needs the secret again")
+			return errcode.Invalid(errcode.RemoteInvalid, "secret", "secret must be provided again when changing the server, host key or CA certificates")
 		}
 		r.Updated = time.Now().UTC()
 		if r.Root != before.Root || r.User != before.User || r.Account() != before.Account() {

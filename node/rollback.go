@@ -11,8 +11,8 @@ import (
 
 // onRollback reports that the record with a key has gone back in time, and restores lost revocations.
 func (n *Node) onRollback(key string) {
-	n.cfg.Logger.Error("the state store has gone back in time, as after a failover or a restore: "+
-		"work resumes from the older records, and recent requests may have to be repeated", slog.String("record", key))
+	n.cfg.Logger.Error("state store was rolled back, possibly by a failover or restore: jobs "+
+		"resume from older records, and recent requests may need to be resubmitted", slog.String("record", key))
 	n.metrics.RolledBack()
 	wake(n.rolledBack)
 }
@@ -61,7 +61,7 @@ func (n *Node) continueLease(ctx context.Context, cfg *actors.Config) error {
 	cfg.RolledBack = stored.Before(written)
 	if cfg.RolledBack && stored.Epoch > 0 {
 		n.onRollback("nodes/" + n.cfg.Name)
-		n.cfg.Logger.WarnContext(ctx, "an inbox may have files that no event names if it runs before all nodes have started with their data folders")
+		n.cfg.Logger.WarnContext(ctx, "events may be missed for some files if an inbox runs before all nodes have restarted with their data folders")
 	}
 	return nil
 }

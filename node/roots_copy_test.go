@@ -235,7 +235,7 @@ func TestRootIsAddedInARollingRestart(t *testing.T) {
 					_, reasons, err := api.Explain(s.Context(), fmt.Sprint("job", i))
 					explanations += fmt.Sprint(reasons, err)
 				}
-				if !strings.Contains(explanations, "lacks the file root "+s.Shared.Root) {
+				if !strings.Contains(explanations, "is missing file root "+s.Shared.Root) {
 					s.Errorf("no transfer waits for the root: %s", explanations)
 				}
 

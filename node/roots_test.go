@@ -27,9 +27,9 @@ import (
 const (
 	mounted       = ""
 	unmounted     = "is not mounted"
-	frozenMount   = "does not respond"
+	frozenMount   = "is not responding"
 	readOnlyMount = "is read-only"
-	copiedMount   = "differs among nodes"
+	copiedMount   = "differs between nodes"
 )
 
 // acceptance is the name of the file with which an operator accepts a folder.

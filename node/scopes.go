@@ -138,14 +138,14 @@ func (s *scopes) Resolve(ctx context.Context, question webhook.Delivery) (webhoo
 func (s *scopes) whyWait(spec *request.Spec) string {
 	ns := namespace.Of(spec.ID)
 	if _, found := s.node.namespaces.Lookup(ns); !found {
-		return "the node does not know the namespace " + ns
+		return "unknown namespace " + ns
 	}
 	current := s.of(ns)
 	if current == s.whole {
 		return ""
 	}
 	if e := current.rules.Recheck(spec); e != nil {
-		return "the namespace " + ns + " no longer allows the transfer: " + e.Message
+		return "namespace " + ns + " no longer allows this transfer: " + e.Message
 	}
 	return ""
 }

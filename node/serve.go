@@ -117,7 +117,7 @@ func (n *Node) serve() error {
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil
 	}
-	return fmt.Errorf("serve the API: %w", err)
+	return fmt.Errorf("serve API: %w", err)
 }
 
 // closeAPI ends streams, waits for calls, and closes the remaining connections.

@@ -29,7 +29,7 @@ func socketPath(dataDir string) (string, error) {
 	folder := filepath.Join(os.TempDir(), fmt.Sprintf("godwit-%d-%x", os.Getuid(), sum[:8]))
 	path = filepath.Join(folder, socketFile)
 	if len(path) > maxSocketPath {
-		return "", config.Errorf("data-dir", "the paths of data dir and temporary folder are both too long for a socket")
+		return "", config.Errorf("data-dir", "cannot create socket: data folder and temporary folder paths are both too long")
 	}
 	return path, privateFolder(folder)
 }

@@ -17,7 +17,7 @@ func (n *Node) openStores() (err error) {
 		return err
 	}
 	for _, warning := range n.state.Warnings() {
-		n.cfg.Logger.Warn("a parameter of the state store has no effect", slog.String("reason", warning))
+		n.cfg.Logger.Warn("ignoring state store parameter", slog.String("reason", warning))
 	}
 	n.state.S3.Dial = n.cfg.Dialer()
 	if budget := n.cfg.Buffers(); budget < n.cfg.MemoryBudget {
@@ -45,7 +45,7 @@ func (n *Node) openFiles() error {
 	var roots []string
 	if spool := n.state.SpoolDir(); spool != "" {
 		if err := os.MkdirAll(spool, 0o700); err != nil {
-			return &config.Error{Key: "state-store", Message: "has no room for spooled sources", Err: err}
+			return &config.Error{Key: "state-store", Message: "cannot create spool folder", Err: err}
 		}
 		roots = append(roots, spool)
 	}
@@ -59,7 +59,7 @@ func (n *Node) openFiles() error {
 	}
 	files, err := file.New(cfg)
 	if err != nil {
-		return &config.Error{Key: "file-root", Message: "cannot be opened", Err: err}
+		return &config.Error{Key: "file-root", Message: "cannot open folder", Err: err}
 	}
 	if !n.role.foreground && len(roots) == 0 {
 		files = files.Within(nil, nil) // allows no file, but work waits in it for a root that other nodes have

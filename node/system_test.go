@@ -123,7 +123,7 @@ func TestHangupReadsTokensAgain(t *testing.T) {
 	if err := os.WriteFile(tokens, []byte("the-first-token-1234\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	h := heard{nodetest.Logger(t).Handler(), "keys, tokens, certificate and limits were read again", make(chan struct{}, 1)}
+	h := heard{nodetest.Logger(t).Handler(), "reloaded keys, tokens, certificate and limits", make(chan struct{}, 1)}
 	n, err := New(config.Config{DataDir: t.TempDir(), APIAddr: "127.0.0.1:0", RemoteAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0", APITokenFile: tokens, Logger: slog.New(h)})
 	if err != nil {
 		t.Fatal(err)

@@ -56,7 +56,7 @@ func teamsConfig(cfg config.Config, issuers auth.Issuers) auth.RegistryConfig {
 
 func (n *Node) openAudit() (err error) {
 	if n.audit, err = audit.Open(n.cfg.AuditLog, n.cfg.Name, n.cfg.Logger); err != nil {
-		return &config.Error{Key: "audit-log", Message: "cannot be opened", Err: err}
+		return &config.Error{Key: "audit-log", Message: "cannot open file", Err: err}
 	}
 	return nil
 }
@@ -77,7 +77,7 @@ func (m *member) announceTeams(ctx context.Context) error {
 		results = append(results, panics.Start(ctx, func() error {
 			_, err := m.Call(ctx, actors.Member{Name: other.Name, Incarnation: other.Incarnation, RemoteAddr: other.RemoteAddr}, kindTeams, nil)
 			if err != nil {
-				return fmt.Errorf("tell node %s: %w", other.Name, err)
+				return fmt.Errorf("notify node %s: %w", other.Name, err)
 			}
 			return nil
 		}))
@@ -104,7 +104,7 @@ func (d *doctor) teams(cfg config.Config, records storage.RecordStore) {
 			d.add(area, "issuer "+name, SeverityWarning, err.Error())
 			return
 		}
-		d.add(area, "issuer "+name, SeverityOK, "its keys can be read")
+		d.add(area, "issuer "+name, SeverityOK, "signing keys are available")
 	})
 	m, version, err := (&record.Store{Records: records}).Teams(d.ctx)
 	if err == nil && version == "" {
@@ -112,12 +112,12 @@ func (d *doctor) teams(cfg config.Config, records storage.RecordStore) {
 	}
 	problems := auth.TeamsProblems(teamsConfig(cfg, set), m, time.Now())
 	if cfg.APITokenFile == "" && len(m.GetTokens()) > 0 {
-		problems = append(problems, "there are tokens with roles, but without api-token-file all callers have full access")
+		problems = append(problems, "tokens with roles exist, but all clients have full access because api-token-file is not set")
 	}
 	for _, problem := range problems {
 		d.add(area, "record", SeverityWarning, problem)
 	}
 	if len(problems) == 0 {
-		d.note(area, "record", err, "namespaces, tokens and bindings fit the configuration")
+		d.note(area, "record", err, "namespaces, tokens and bindings are consistent with the configuration")
 	}
 }

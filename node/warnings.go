@@ -83,7 +83,7 @@ func (n *Node) warn(name string, cause error) {
 	n.tell()
 	n.metrics.Warning(name, cause != nil)
 	if cause == nil {
-		n.cfg.Logger.Info("warning has ended", slog.String("warning", name))
+		n.cfg.Logger.Info("warning cleared", slog.String("warning", name))
 		return
 	}
 	n.cfg.Logger.Warn("node needs attention", slog.String("warning", name), slog.Any("error", cause))
@@ -127,9 +127,9 @@ func (n *Node) warnOfHistory(ctx context.Context, most int) {
 	}
 	n.buffers.SetReserve(min(int64(crowding.Surplus)*int64(config.MemoryPerEnded), n.buffers.Budget()/2))
 	if fitting := crowding.Fitting; fitting > 0 && fitting < n.cfg.Retention { // otherwise the node is deleting expired records
-		err = fmt.Errorf("the memory holds about %d ended transfers, and is filling up: set --retention %s, or give the node more memory", most, fitting)
+		err = fmt.Errorf("running low on memory (capacity: about %d finished transfers): set --retention %s, or give the node more memory", most, fitting)
 	} else if fitting < 0 {
-		err = fmt.Errorf("the memory holds about %d ended transfers, and is filling up: acknowledge those with the label godwit/keep, or give the node more memory", most)
+		err = fmt.Errorf("running low on memory (capacity: about %d finished transfers): acknowledge those labeled godwit/keep, or give the node more memory", most)
 	}
 	n.warn(warnHistory, err)
 }
@@ -141,7 +141,7 @@ func checkDataSpace(cfg config.Config) error {
 		freeSpace = cfg.Host.FreeSpace
 	}
 	if free, err := freeSpace(cfg.DataDir); err == nil && free < float64(minDataSpace) {
-		return fmt.Errorf("the disk of the data folder %s is full (less than %s is left): free up space", cfg.DataDir, minDataSpace)
+		return fmt.Errorf("disk for data folder %s is full (less than %s free): free up space", cfg.DataDir, minDataSpace)
 	}
 	return nil
 }

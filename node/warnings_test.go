@@ -68,10 +68,10 @@ func TestWarningsReachOtherNodes(t *testing.T) {
 		want(warnReload, "line 3 is wrong", 0, 0)
 		unreadable = nil
 		file.Slots = 7
-		want(warnRestart, "until a restart: slots}", 1, 0)
+		want(warnRestart, "changed settings: slots}", 1, 0)
 		file.Slots = config.DefaultSlots
 		file.Hosts = map[string]config.HostLimits{"example.org": {Connections: 2}}
-		want(warnHosts, "differ from those of "+nodetest.IP3, 1, 1)
+		want(warnHosts, "differ from those on "+nodetest.IP3, 1, 1)
 		file.Hosts = nil
 		s.Network.SetFreeSpace(nodetest.IP3, 0)
 		want(warnDataDir, "is full", 1, 0)
@@ -127,7 +127,7 @@ func TestLargeHistoryWarnsWithARetentionThatFits(t *testing.T) {
 			kept.Labels = map[string]string{"godwit/keep": "true"}
 			s.After(api, time.Second, kept)
 		}
-		want("acknowledge those with the label godwit/keep", 1)
+		want("acknowledge those labeled godwit/keep", 1)
 	})
 }
 
@@ -142,7 +142,7 @@ func TestCertificatesAreChecked(t *testing.T) {
 		"31 days left": {nodetest.IP2, 699 * day, SeverityOK, "valid until"},
 		"29 days left": {nodetest.IP2, 701 * day, SeverityWarning, "expires at"},
 		"expired":      {nodetest.IP2, 731 * day, SeverityError, "expired at"},
-		"another host": {nodetest.IP3, 0, SeverityError, "reach this one at " + nodetest.IP2},
+		"another host": {nodetest.IP3, 0, SeverityError, "advertised host " + nodetest.IP2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(s *simulation) {

@@ -65,17 +65,17 @@ func (s *service) job(ctx context.Context, req *pb.BulkTransfersRequest) (job bu
 	job, known := bulkActions[req.GetAction()]
 	switch {
 	case !known:
-		return job, &errcode.Error{Code: errcode.Enum, Field: "action", Message: "the action is missing"}
+		return job, &errcode.Error{Code: errcode.Enum, Field: "action", Message: "action is required"}
 	case (req.GetFilter() == nil) == (len(req.GetIds()) == 0):
 		return job, &errcode.Error{
 			Code:    errcode.Filter,
 			Field:   "filter",
-			Message: "select transfers either by ids or by a filter; the filter {} selects all",
+			Message: "exactly one of ids and filter is required; use the filter {} to select all transfers",
 		}
 	case req.GetFilter().GetAllNamespaces():
-		return job, errcode.Invalid(errcode.Filter, "filter.allNamespaces", "transfers are changed in one namespace at a time")
+		return job, errcode.Invalid(errcode.Filter, "filter.allNamespaces", "cannot change transfers in multiple namespaces at once")
 	case req.GetReason() != "" && req.GetAction() != pb.BulkTransfersRequest_CANCEL:
-		return job, &errcode.Error{Code: errcode.Field, Field: "reason", Message: "only a cancel has a reason"}
+		return job, &errcode.Error{Code: errcode.Field, Field: "reason", Message: "reason can only be used with the CANCEL action"}
 	case req.GetAction() == pb.BulkTransfersRequest_CANCEL:
 		if job.Event, err = cancelFor(ctx, req.GetReason()); err != nil {
 			return job, err

@@ -136,7 +136,7 @@ func (r *bulkRun) each(ctx context.Context, ids []string, do func(ctx context.Co
 func (r *bulkRun) named(ctx context.Context, id string) error {
 	snap, err := r.transfers.Get(ctx, id)
 	if err == nil && !slices.Contains(r.job.Statuses, snap.State.Phase.Status()) {
-		err = &errcode.Error{Code: errcode.State, Subject: id, Message: "it is " + snap.State.Phase.Status()}
+		err = &errcode.Error{Code: errcode.State, Subject: id, Message: "transfer is " + snap.State.Phase.Status()}
 	}
 	if err != nil {
 		return r.refused(id, err)

@@ -93,7 +93,7 @@ func checkNodeName(name string) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.ID,
 		Field:   "name",
-		Message: "a node's name is letters, digits, dots, hyphens and underscores, the first a letter or a digit",
+		Message: "node name must contain only letters, digits, dots, hyphens and underscores and start with a letter or digit",
 	}
 }
 
@@ -124,7 +124,7 @@ func (s *service) member(ctx context.Context, name string) (actors.NodeStatus, e
 		Code:    errcode.NodeNotFound,
 		Op:      "find node",
 		Subject: name,
-		Message: "there is no node named " + name,
+		Message: "no such node: " + name,
 	}
 }
 

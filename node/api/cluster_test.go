@@ -114,7 +114,7 @@ const (
 		`"epoch":"1152921504606846976","shards":341,"transfers":{"running":2,"queued":9},"version":"1.2.3","warnings":[],"warningDetails":{},"finishing":[]}`
 	n2JSON = `{"name":"n2","state":"SUSPECT","apiAddr":"","remoteAddr":"","gossipAddr":"","epoch":"3","shards":0,` +
 		`"transfers":{"running":0,"queued":0},"version":"","cordoned":true,` +
-		`"cause":"its process exited, and its port refuses connections; read its log, and restart it","warnings":[],"warningDetails":{},"finishing":[]}`
+		`"cause":"process exited (connection refused); check the node's log and restart it","warnings":[],"warningDetails":{},"finishing":[]}`
 )
 
 func TestNodesAsJSON(t *testing.T) {

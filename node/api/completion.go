@@ -117,7 +117,7 @@ func added(ctx context.Context, ids []string) ([]string, *errcode.Error) {
 		return nil, &errcode.Error{
 			Code:    errcode.Members,
 			Field:   "transfers",
-			Message: "1 to 10000 transfers are added at a time",
+			Message: "number of transfers must be between 1 and 10000",
 		}
 	}
 	members, e := transferIDs(ctx, ids)

@@ -49,7 +49,7 @@ func (s *service) describe(ctx context.Context, r *http.Request, id string) (c a
 			return c, 0, &errcode.Error{
 				Code:    errcode.Duration,
 				Field:   "wait",
-				Message: "wait 0s to 10m for a transfer that is paused",
+				Message: "wait time for a paused transfer must be between 0s and 10m",
 			}
 		}
 	}

@@ -32,10 +32,10 @@ func sentDigests(h http.Header) (map[string]sentDigest, *errcode.Error) {
 		var err error
 		d.want, err = base64.StdEncoding.DecodeString(encoded)
 		if err != nil || len(d.want) != d.Size() {
-			return errcode.Invalid(errcode.Checksum, header, "a digest in %s is the Base64 of %d bytes", algorithm, d.Size())
+			return errcode.Invalid(errcode.Checksum, header, "invalid %s digest: expected %d bytes in Base64", algorithm, d.Size())
 		}
 		if earlier, found := digests[algorithm]; found && !bytes.Equal(earlier.want, d.want) {
-			return errcode.Invalid(errcode.Checksum, header, "the request has two different digests in %s", algorithm)
+			return errcode.Invalid(errcode.Checksum, header, "request contains conflicting %s digests", algorithm)
 		}
 		digests[algorithm] = d
 		return nil
@@ -51,7 +51,7 @@ func sentDigests(h http.Header) (map[string]sentDigest, *errcode.Error) {
 		}
 	}
 	if list != "" && len(digests) == 0 {
-		return nil, errcode.Invalid(errcode.Checksum, "Content-Digest", "send sha-256=:BASE64: or sha-512=:BASE64:")
+		return nil, errcode.Invalid(errcode.Checksum, "Content-Digest", "invalid digest: expected sha-256=:BASE64: or sha-512=:BASE64:")
 	}
 	for _, value := range h.Values("Content-Md5") {
 		if e := add("Content-MD5", "md5", value); e != nil {
@@ -66,5 +66,5 @@ func (d sentDigest) verify() error {
 	if bytes.Equal(d.Sum(nil), d.want) {
 		return nil
 	}
-	return errcode.Invalid(errcode.Mismatch, d.header, "the body does not have this digest, and was discarded; send the content again")
+	return errcode.Invalid(errcode.Mismatch, d.header, "digest mismatch, request body was discarded; send the content again")
 }

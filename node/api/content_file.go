@@ -31,7 +31,7 @@ func fileSubject(ns, name string) string { return fmt.Sprintf("link to a file\n%
 // not open the file, which some servers deliver only once.
 func (s *service) fileTarget(ctx context.Context, req *pb.LinkContentRequest) (linkTarget, error) {
 	if req.GetId() != "" {
-		return linkTarget{}, errcode.Invalid(errcode.Field, "url", "give id or url, not both")
+		return linkTarget{}, errcode.Invalid(errcode.Field, "url", "id and url are mutually exclusive")
 	}
 	name := req.GetUrl()
 	b, at, err := s.findFile(ctx, name)
@@ -43,7 +43,7 @@ func (s *service) fileTarget(ctx context.Context, req *pb.LinkContentRequest) (l
 		return linkTarget{}, err
 	}
 	if info.Dir || info.Special {
-		return linkTarget{}, errcode.Invalid(errcode.URLInvalid, "url", "this is not a regular file; a link leads to one file")
+		return linkTarget{}, errcode.Invalid(errcode.URLInvalid, "url", "not a regular file; create the link for a single file")
 	}
 	return linkTarget{path: filePath, query: url.Values{"url": {name}}, subject: fileSubject(caller.Namespace(ctx), name)}, nil
 }
@@ -55,7 +55,7 @@ func (s *service) findFile(ctx context.Context, name string) (backend.Backend, b
 		return nil, at, errcode.Invalid(e.Code, "url", "%s", e.Message)
 	}
 	if !at.Scheme().IsStore() && strings.Contains(at.URL(), "?") {
-		return nil, at, errcode.Invalid(errcode.URLInvalid, "url", "a link would show the query of the URL; download the file, and link to that transfer")
+		return nil, at, errcode.Invalid(errcode.URLInvalid, "url", "cannot create a link that would expose the URL's query string; download the file and link to that transfer")
 	}
 	b, err := s.places(ctx).Resolve(at)
 	return b, at, err
@@ -107,7 +107,7 @@ func (b *confirmedBody) Read(p []byte) (int, error) {
 	}
 	switch ended := errors.Is(err, io.EOF); {
 	case b.left < 0, ended && b.left > 0:
-		return 0, errcode.Errorf(errcode.SourceChanged, "the file does not have the size that its server has reported")
+		return 0, errcode.Errorf(errcode.SourceChanged, "file size differs from the size reported by the server")
 	case err != nil && !ended:
 		return 0, err
 	}

@@ -38,7 +38,7 @@ func (s *service) LinkContent(ctx context.Context, req *connect.Request[pb.LinkC
 		ttl = usualLink
 	}
 	if ttl < time.Second || ttl > longestLink {
-		return nil, &errcode.Error{Code: errcode.Duration, Field: "ttl", Message: "a link works for 1 second to 7 days"}
+		return nil, &errcode.Error{Code: errcode.Duration, Field: "ttl", Message: "link lifetime must be between 1 second and 7 days"}
 	}
 	find := s.transferTarget
 	if req.Msg.GetUrl() != "" {

@@ -61,7 +61,7 @@ func (s *service) supply(w http.ResponseWriter, r *http.Request, id string) ([]b
 }
 
 // errBodyCut does not wrap its cause, because callers of io.ReadFull take io.ErrUnexpectedEOF for the end.
-var errBodyCut = errcode.Errorf(errcode.Reset, "the request body was cut off or timed out; send the content again")
+var errBodyCut = errcode.Errorf(errcode.Reset, "request body was truncated or timed out; send the content again")
 
 // sentContent bounds and verifies the body of a request, and remembers why it is unusable.
 type sentContent struct {

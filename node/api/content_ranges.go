@@ -78,7 +78,7 @@ func (b *contentBody) Seek(offset int64, whence int) (int64, error) {
 		offset += b.size
 	}
 	if offset < 0 {
-		return b.pos, fmt.Errorf("seek to %d", offset)
+		return b.pos, fmt.Errorf("invalid seek offset %d", offset)
 	}
 	if offset != b.pos {
 		b.close()
@@ -154,7 +154,7 @@ func (a *contentWriter) WriteHeader(status int) {
 		err = &errcode.Error{
 			Code:    errcode.Offset,
 			Field:   "Range",
-			Message: fmt.Sprintf("the content has %d bytes", a.body.size),
+			Message: fmt.Sprintf("invalid range for content of %d bytes", a.body.size),
 		}
 	case status < http.StatusMultipleChoices && !a.head && !parts && a.body.size != 0:
 		err = a.body.wait()

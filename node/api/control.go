@@ -57,7 +57,7 @@ func (s *service) CancelTransfer(ctx context.Context, req *connect.Request[pb.Ca
 // cancelFor returns the event for a cancellation by the caller, with its reason.
 func cancelFor(ctx context.Context, reason string) (transfer.Event, error) {
 	if len(reason) > maxReason || !utf8.ValidString(reason) {
-		e := errcode.Errorf(errcode.TooLarge, "a reason has at most %d bytes", maxReason)
+		e := errcode.Errorf(errcode.TooLarge, "reason must be at most %d bytes", maxReason)
 		e.Field = "reason"
 		return nil, e
 	}

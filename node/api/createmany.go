@@ -39,7 +39,7 @@ func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.C
 		return nil, &errcode.Error{
 			Code:    errcode.TooLarge,
 			Field:   "transfers",
-			Message: fmt.Sprintf("one call creates at most %d transfers", maxCreated),
+			Message: fmt.Sprintf("cannot create more than %d transfers per request", maxCreated),
 		}
 	}
 	all, results, err := s.allWanted(ctx, req.Msg, req.Header())
@@ -183,7 +183,7 @@ func (s *service) refuseKnown(ctx context.Context, all []*wanted, results []*pb.
 			results[i] = refused(ctx, &errcode.Error{
 				Code:    errcode.DestBusy,
 				Field:   "transfer.destination.url",
-				Message: "transfer " + others[other] + " writes to this destination, or has done so",
+				Message: "transfer " + others[other] + " is writing or already wrote to this destination",
 			})
 		}
 	}

@@ -1,11 +1,10 @@
-// Package api is the HTTP surface of a node. One handler serves the Connect, gRPC and gRPC-Web
-// services, health, metrics and the API description.
+// Package api implements a node's HTTP API. A single handler serves the Connect, gRPC and gRPC-Web
+// services, health checks, metrics and the OpenAPI document.
 //
-// Package apigate checks requests before they are trusted, and package translate converts messages.
-// Package api decides nothing about transfers, groups, tasks or nodes: every call ends in the
-// [Engine], the [Sets] or the [Cluster].
+// Package apigate validates incoming requests, and package translate converts messages. This package
+// contains no business logic: it delegates every call to the [Engine], [Sets] or [Cluster].
 //
-// The API never reveals a secret. Request headers and bodies are never returned, and URLs are
-// returned without query and userinfo. The one exception is a webhook secret that the API
-// generated, which is in the response to the call that generated it.
+// The API does not expose secrets: it never returns request headers or bodies, and it strips the query
+// and userinfo from URLs. The only exception is a generated webhook secret, which is returned by the
+// call that generated it.
 package api

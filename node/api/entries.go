@@ -92,7 +92,7 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, a
 	if place == nil {
 		place = &pb.Endpoint{Url: req.GetUrl()}
 	} else if req.GetUrl() != "" {
-		return errcode.Invalid(errcode.Field, "url", "give url or place, not both")
+		return errcode.Invalid(errcode.Field, "url", "url and place are mutually exclusive")
 	}
 	place, e := s.resolveRemote(ctx, place, false, "place.url")
 	if e != nil {
@@ -176,7 +176,7 @@ func (s *service) locate(ctx context.Context, m *pb.Endpoint, write bool, field 
 	}
 	at, e := translate.ToLocation(m, field)
 	if e == nil && at.IsAllBuckets() {
-		e = errcode.Invalid(errcode.URLInvalid, field+".url", "the URL has no bucket; name one")
+		e = errcode.Invalid(errcode.URLInvalid, field+".url", "missing bucket name; add one to the URL")
 	}
 	return at, e
 }

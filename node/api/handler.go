@@ -227,13 +227,13 @@ func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []stri
 // nowhere, because it opens no port, and no other node would take the work that it gives up.
 func refuseServiceCalls(mux *http.ServeMux) {
 	for path, subject := range map[string]string{
-		godwitv1connect.TransferServiceLinkContentProcedure: "a link to content",
+		godwitv1connect.TransferServiceLinkContentProcedure: "creating a content link",
 		godwitv1connect.ClusterServiceDrainNodeProcedure:    "draining a node",
 		godwitv1connect.ClusterServiceCordonNodeProcedure:   "cordoning a node",
-		"/" + godwitv1connect.WarmServiceName + "/":         "a warm set",
-		"/" + godwitv1connect.TeamServiceName + "/":         "a namespace or a token",
+		"/" + godwitv1connect.WarmServiceName + "/":         "using warm sets",
+		"/" + godwitv1connect.TeamServiceName + "/":         "managing namespaces and tokens",
 	} {
-		refusal := errcode.Errorf(errcode.NeedsServer, "%s needs a service, which 'godwit serve' starts", subject)
+		refusal := errcode.Errorf(errcode.NeedsServer, "%s requires a running service (see 'godwit serve')", subject)
 		mux.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) { apigate.Refuse(w, r, refusal.Code.Info().HTTP, refusal) })
 	}
 }

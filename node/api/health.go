@@ -58,7 +58,7 @@ func (h grpcHealth) handler() http.Handler {
 func (h grpcHealth) Check(_ context.Context, req *grpchealth.CheckRequest) (*grpchealth.CheckResponse, error) {
 	switch {
 	case req.Service != "" && !slices.Contains(h.services, req.Service):
-		return nil, connect.NewError(connect.CodeNotFound, errors.New("there is no such service"))
+		return nil, connect.NewError(connect.CodeNotFound, errors.New("unknown service"))
 	case h.ready() != nil:
 		return &grpchealth.CheckResponse{Status: grpchealth.StatusNotServing}, nil
 	}

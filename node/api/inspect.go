@@ -26,7 +26,7 @@ func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.Ins
 		return nil, &errcode.Error{
 			Code:    errcode.SizeInvalid,
 			Field:   "readBytes",
-			Message: "the number of bytes to read must be 0 to 32 MiB",
+			Message: "number of bytes to read must be between 0 and 32 MiB",
 		}
 	}
 	asked := proto.CloneOf(req.Msg.GetTransfer())
@@ -44,7 +44,7 @@ func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.Ins
 		e = &errcode.Error{
 			Code:    errcode.Enum,
 			Field:   "transfer.direction",
-			Message: "only the source of a download can be inspected",
+			Message: "only download sources can be inspected",
 		}
 	}
 	if e == nil {

@@ -98,7 +98,7 @@ func (s *service) ownedByService(err error) error {
 	if s.serviceRuns == nil || !errcode.Has(err, errcode.NotOwner) || !s.serviceRuns() {
 		return err
 	}
-	return errcode.Errorf(errcode.NeedsServer, "this work belongs to the service that runs on the same data folder")
+	return errcode.Errorf(errcode.NeedsServer, "job is managed by the service running on this data folder")
 }
 
 // recovered returns the error for a handler that panicked.

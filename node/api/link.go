@@ -32,12 +32,12 @@ func (s *service) OpenLink(ctx context.Context, req *connect.Request[pb.OpenLink
 	var e *errcode.Error
 	switch {
 	case d < 0 || d > longestOpening:
-		e = &errcode.Error{Code: errcode.Duration, Field: "duration", Message: "a link is opened for 31 days at most"}
+		e = &errcode.Error{Code: errcode.Duration, Field: "duration", Message: "cannot open a network link for more than 31 days"}
 	case len(by) > maxReason || !utf8.ValidString(by):
 		e = &errcode.Error{
 			Code:    errcode.TooLarge,
 			Field:   "by",
-			Message: "the name of the requester has at most 1024 bytes",
+			Message: "requester name must be at most 1024 bytes",
 		}
 	}
 	if e != nil {

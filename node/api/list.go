@@ -71,7 +71,7 @@ func (s *service) query(ctx context.Context, req *pb.ListTransfersRequest) (acto
 			return q, err
 		}
 		if q.Group != "" || q.CompletionGroup != "" {
-			return q, errcode.Invalid(errcode.Filter, "allNamespaces", "a group belongs to one namespace; select that namespace instead of all")
+			return q, errcode.Invalid(errcode.Filter, "allNamespaces", "cannot filter by group across all namespaces; select the group's namespace")
 		}
 		q.Namespace = namespace.All
 	}
@@ -117,7 +117,7 @@ func kinds(req *pb.ListTransfersRequest) (out []string, _ *errcode.Error) {
 	for _, name := range req.GetKinds() {
 		kind := request.Kind(strings.ToLower(name))
 		if kind != request.KindMove && !slices.Contains(request.Kinds[:], kind) {
-			return nil, errcode.Invalid(errcode.Filter, "kinds", "a kind is download, upload, copy or move")
+			return nil, errcode.Invalid(errcode.Filter, "kinds", "kind must be download, upload, copy or move")
 		}
 		out = append(out, string(kind))
 	}
@@ -156,7 +156,7 @@ func order(req *pb.ListTransfersRequest) (by actors.Order, descending bool, _ *e
 		return by, false, &errcode.Error{
 			Code:    errcode.Filter,
 			Field:   "orderBy",
-			Message: `must be create_time, finish_time, size or id, followed by " desc" for the reverse order`,
+			Message: `must be create_time, finish_time, size or id, optionally followed by " desc"`,
 		}
 	case req.GetNewestFirst() && name != "":
 		return by, false, &errcode.Error{

@@ -39,7 +39,7 @@ func (s *service) CompareNames(ctx context.Context, req *connect.Request[pb.Comp
 		return nil, e
 	}
 	if !filter.MayFold(at.Scheme()) {
-		return nil, errcode.Invalid(errcode.URLScheme, "folder.url", "the folder must be local, or on an SFTP, FTP or WebDAV server")
+		return nil, errcode.Invalid(errcode.URLScheme, "folder.url", "folder must be local or on an SFTP, FTP or WebDAV server")
 	}
 	at = filetree.AsFolder(at)
 	b, err := resolveAllowed(s.places(ctx), at)
@@ -55,7 +55,7 @@ func (s *service) CompareNames(ctx context.Context, req *connect.Request[pb.Comp
 
 func checkFileName(name, field string) *errcode.Error {
 	if name == "" || strings.ContainsAny(name, "/\x00") {
-		return errcode.Invalid(errcode.PathInvalid, field, "a name is not empty, and has no slash and no zero byte")
+		return errcode.Invalid(errcode.PathInvalid, field, "name must not be empty or contain a slash or NUL byte")
 	}
 	return nil
 }

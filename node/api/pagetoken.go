@@ -54,7 +54,7 @@ func pageSize(req listRequest) (int, *errcode.Error) {
 	case size == 0:
 		return defaultPage, nil
 	case size < 0 || size > maxPage:
-		return 0, &errcode.Error{Code: errcode.PageSize, Field: "pageSize", Message: "a page has 1 to 1000 entries"}
+		return 0, &errcode.Error{Code: errcode.PageSize, Field: "pageSize", Message: "page size must be between 1 and 1000"}
 	default:
 		return size, nil
 	}
@@ -114,7 +114,7 @@ func badToken() *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.PageToken,
 		Field:   "pageToken",
-		Message: "the page token does not belong to this list; start again without a token",
+		Message: "invalid page token for this list; start again without a token",
 	}
 }
 

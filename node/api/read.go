@@ -26,7 +26,7 @@ func (s *service) ReadTransfer(ctx context.Context, req *connect.Request[pb.Read
 		return &errcode.Error{
 			Code:    errcode.SizeInvalid,
 			Field:   "offset",
-			Message: "an offset is 0 or more bytes",
+			Message: "offset must not be negative",
 		}
 	}
 	body, err := s.engine.Read(ctx, id, actors.ReadOptions{

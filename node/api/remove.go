@@ -32,7 +32,7 @@ func (s *service) PlanRemoval(ctx context.Context, req *connect.Request[pb.PlanR
 		return e
 	}
 	if f := wildcard.Filter; f.MinSize != 0 || f.MaxSize != 0 || f.MinAge != 0 || f.MaxAge != 0 {
-		return errcode.Invalid(errcode.Filter, "wildcard", "limits of size and age belong in filter")
+		return errcode.Invalid(errcode.Filter, "wildcard", "size and age limits must be set in filter")
 	}
 	spec.SortFirst = req.Msg.GetSortFirst()
 	selection := remove.Selection{At: at, Spec: spec, Wildcard: wildcard.Filter, Recursive: req.Msg.GetRecursive(), Busy: busy}
@@ -52,12 +52,12 @@ func (s *service) RemoveEntries(ctx context.Context, req *connect.Request[pb.Rem
 	}
 	entries := req.Msg.GetEntries()
 	if len(entries) > maxRemovals {
-		return nil, errcode.Invalid(errcode.Field, "entries", "a call removes at most %d entries", maxRemovals)
+		return nil, errcode.Invalid(errcode.Field, "entries", "cannot remove more than %d entries per request", maxRemovals)
 	}
 	planned := make([]backend.Info, len(entries))
 	for i, entry := range entries {
 		if entry.GetError() != nil {
-			return nil, errcode.Invalid(errcode.Field, "entries", "an entry with an error cannot be removed")
+			return nil, errcode.Invalid(errcode.Field, "entries", "cannot remove an entry that has an error")
 		}
 		planned[i] = translate.ToInfo(entry)
 	}

@@ -41,5 +41,5 @@ func (s *service) plain(calls http.Handler, guard apigate.Guard, syncs Syncs) ht
 
 // serveNothing responds to a request for an unknown path with a description of the available paths.
 func serveNothing(w http.ResponseWriter, r *http.Request) {
-	apigate.Refuse(w, r, http.StatusNotFound, errcode.Errorf(errcode.Path, "nothing is here; read with GET below %s, or POST to /godwit.v1.SERVICE/METHOD, see /openapi.yaml", rest.Prefix))
+	apigate.Refuse(w, r, http.StatusNotFound, errcode.Errorf(errcode.Path, "not found; use GET under %s or POST to /godwit.v1.SERVICE/METHOD (see /openapi.yaml)", rest.Prefix))
 }

@@ -75,7 +75,7 @@ func (o ordering[T]) timeOf(field string) (func(T) time.Time, *errcode.Error) {
 	if o.finished != nil {
 		fields = o.nameField + ", create_time or finish_time"
 	}
-	return nil, errcode.Invalid(errcode.Filter, "orderBy", `must be %s, followed by " desc" for the reverse order`, fields)
+	return nil, errcode.Invalid(errcode.Filter, "orderBy", `must be %s, optionally followed by " desc"`, fields)
 }
 
 // orderedPage is like [kind.page], with the search and the order of the request.

@@ -70,7 +70,7 @@ func (r *spooled) take(data []byte) {
 }
 
 func errSpoolLimit() error {
-	return errcode.Errorf(errcode.TooLarge, "at most %d bytes are spooled at a time", int64(maxSpooled))
+	return errcode.Errorf(errcode.TooLarge, "upload exceeds the spool limit of %d bytes", int64(maxSpooled))
 }
 
 // broken returns why a client stream ended prematurely, or nil if it ended normally.
@@ -80,7 +80,7 @@ func broken(err error) error {
 	case err == nil || errors.As(err, &known):
 		return err
 	case connect.CodeOf(err) == connect.CodeResourceExhausted:
-		return errcode.Errorf(errcode.TooLarge, "a message has at most %d bytes", apigate.MaxRequest)
+		return errcode.Errorf(errcode.TooLarge, "message exceeds %d bytes", apigate.MaxRequest)
 	}
-	return &errcode.Error{Code: errcode.JSON, Message: "the request body was cut off or timed out", Err: err}
+	return &errcode.Error{Code: errcode.JSON, Message: "request body was truncated or timed out", Err: err}
 }

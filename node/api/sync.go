@@ -151,11 +151,11 @@ func (s syncService) resolveSync(ctx context.Context, m *pb.Sync) (e *errcode.Er
 	if e := s.resolveRemotes(ctx, t, "sync.template."); e != nil || m == nil {
 		return e
 	}
-	m.BackupDir, e = s.resolveBeside(ctx, m.GetBackupDir(), t.GetDestination(), "sync.backupDir", "the backup folder and the destination")
+	m.BackupDir, e = s.resolveBeside(ctx, m.GetBackupDir(), t.GetDestination(), "sync.backupDir", "backup folder and destination")
 	if e != nil {
 		return e
 	}
-	m.ArchiveDir, e = s.resolveBeside(ctx, m.GetArchiveDir(), t.GetSource(), "sync.archiveDir", "the archive folder and the source")
+	m.ArchiveDir, e = s.resolveBeside(ctx, m.GetArchiveDir(), t.GetSource(), "sync.archiveDir", "archive folder and source")
 	return e
 }
 
@@ -166,7 +166,7 @@ func (s syncService) resolveBeside(ctx context.Context, url string, end *pb.Endp
 	}
 	folder, e := s.resolveRemote(ctx, &pb.Endpoint{Url: url, Remote: end.GetRemote()}, true, field)
 	if e == nil && folder.GetRemote() != end.GetRemote() {
-		return url, errcode.Invalid(errcode.DestInvalid, field, "%s must have the same remote", both)
+		return url, errcode.Invalid(errcode.DestInvalid, field, "%s must use the same remote", both)
 	}
 	return folder.GetUrl(), e
 }
@@ -188,7 +188,7 @@ func (s syncService) detailed(ctx context.Context, state *syncs.State, run *sync
 	ofRun.Runs = []syncs.Run{*run}
 	failures, err := s.syncs.Failures(ctx, &ofRun)
 	if err != nil { // the counts still say that files have failed
-		s.log.WarnContext(ctx, "cannot read the report of a sync", slog.String("sync", m.GetName()), slog.Any("error", err))
+		s.log.WarnContext(ctx, "failed to read sync report", slog.String("sync", m.GetName()), slog.Any("error", err))
 	}
 	m.Failures = translate.ToSyncFailures(caller.Namespace(ctx), failures)
 	return m
@@ -351,7 +351,7 @@ func (s syncService) Report(ctx context.Context, req *pb.ListSyncEntriesRequest,
 	case req.GetOnlyChanges():
 		return sendSyncEntries(ctx, s.syncs.Changes(ctx, name, run, string(req.GetAfter()), only), send)
 	case len(req.GetAfter()) > 0:
-		return errcode.Invalid(errcode.Filter, "after", "the field needs onlyChanges")
+		return errcode.Invalid(errcode.Filter, "after", "can only be used with onlyChanges")
 	}
 	return sendSyncEntries(ctx, s.syncs.Report(ctx, name, run, only), send)
 }

@@ -26,11 +26,11 @@ func (s syncService) create(ctx context.Context, spec *plan.Spec, req *pb.Create
 func (s syncService) run(ctx context.Context, name string, req *pb.RunSyncRequest) (*syncs.State, error) {
 	switch {
 	case req.GetKeepOrder() && (req.GetDryRun() || req.GetFailed() || len(req.GetFiles()) > 0 || req.GetPreview() != nil):
-		return nil, errcode.Invalid(errcode.Field, "keepOrder", "a run that keeps the last order takes no other options")
+		return nil, errcode.Invalid(errcode.Field, "keepOrder", "keepOrder cannot be used with other options")
 	case req.GetKeepOrder():
 		return s.syncs.Repeat(ctx, name)
 	case req.GetFailed() && len(req.GetFiles()) > 0:
-		return nil, errcode.Invalid(errcode.Filter, "failed", "a run covers either the failed files or a list of files")
+		return nil, errcode.Invalid(errcode.Filter, "failed", "failed and files are mutually exclusive")
 	case req.GetPreview() == nil && req.GetFailed():
 		return s.syncs.RunFailed(ctx, name, req.GetDryRun(), nil)
 	case req.GetPreview() == nil:
@@ -52,7 +52,7 @@ func previewOf(ctx context.Context, m *pb.SyncPreview, whole bool) (syncs.Previe
 		return syncs.PreviewID{}, errcode.Invalid(e.Code, "preview.name", "%s", e.Message)
 	}
 	if !whole {
-		return syncs.PreviewID{}, errcode.Invalid(errcode.Filter, "preview", "a preview binds only a request for a real run of all files, or of the failed ones")
+		return syncs.PreviewID{}, errcode.Invalid(errcode.Filter, "preview", "preview cannot be used with a dry run or a list of files")
 	}
 	return syncs.PreviewID{Sync: caller.Qualify(ctx, m.GetName()), Run: int64(m.GetRun())}, nil
 }

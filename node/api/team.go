@@ -122,9 +122,9 @@ func (t teamService) CreateToken(ctx context.Context, req *connect.Request[pb.Cr
 	access := apigate.AccessOf(ctx)
 	switch role := auth.Role(req.Msg.GetRole()); {
 	case !t.authenticates:
-		return nil, errcode.Errorf(errcode.TokenInvalid, "this server does not authenticate callers, so a token would have no effect; start the server with --api-token-file")
+		return nil, errcode.Errorf(errcode.TokenInvalid, "cannot create token: authentication is disabled on this server; start the server with --api-token-file")
 	case role.OfCluster() && access.Role != auth.Root:
-		return nil, errcode.Errorf(errcode.Denied, "%s has the role %s, and may give only the roles viewer, writer and admin", access.Name, access.Role)
+		return nil, errcode.Errorf(errcode.Denied, "%s has role %s and can only grant the viewer, writer and admin roles", access.Name, access.Role)
 	}
 	return respond(t.teams.CreateToken(ctx, access.Namespace, access.Name, req.Msg))
 }

@@ -74,13 +74,13 @@ func (s *service) follow(ctx context.Context, req *pb.WatchTransfersRequest, sen
 // watched checks and qualifies the ids that a call names.
 func watched(ctx context.Context, ids []string) ([]string, *errcode.Error) {
 	if len(ids) > maxWatched {
-		return nil, &errcode.Error{Code: errcode.Filter, Field: "ids", Message: "a call names at most 10000 transfers"}
+		return nil, &errcode.Error{Code: errcode.Filter, Field: "ids", Message: "cannot watch more than 10000 transfers per request"}
 	}
 	return transferIDs(ctx, ids)
 }
 
 // errClosing is the cause with which a stream's context ends when the node stops.
-var errClosing = errcode.Errorf(errcode.ShuttingDown, "the node is stopping; call again")
+var errClosing = errcode.Errorf(errcode.ShuttingDown, "node is shutting down; retry the request")
 
 // untilClosing derives a context that also ends, with errClosing as cause,
 // when the node stops.

@@ -19,15 +19,15 @@ func (c *Config) checkAddresses() error {
 		}
 	}
 	if c.Advertise == "" && strings.HasPrefix(c.RemoteAddr, ":") {
-		return Errorf("advertise", "is needed: %s does not say how other nodes reach this one", c.RemoteAddr)
+		return Errorf("advertise", "is required: other nodes cannot connect to %s", c.RemoteAddr)
 	}
 	for _, seed := range c.Join {
 		if host, port, err := net.SplitHostPort(seed); err != nil || host == "" || port == "" {
-			return Errorf("join", "must be gossip addresses of other nodes, host:port")
+			return Errorf("join", "must be a list of gossip addresses (host:port)")
 		}
 	}
 	if strings.ContainsAny(c.Advertise, ":/ ") && net.ParseIP(c.Advertise) == nil {
-		return Errorf("advertise", "must be a host name or an address, without a port")
+		return Errorf("advertise", "must be a host name or IP address without a port")
 	}
 	return nil
 }
@@ -49,21 +49,21 @@ func (c *Config) peerAddr(loopback string) string {
 // encryption.
 func (c *Config) checkExposure() error {
 	if (c.TLSCert == "") != (c.TLSKey == "") {
-		return Errorf("tls-cert", "tls-cert and tls-key go together")
+		return Errorf("tls-cert", "tls-cert and tls-key must be set together")
 	}
 	if c.TLSCA != "" && c.TLSCert == "" {
-		return Errorf("tls-ca", "needs tls-cert and tls-key")
+		return Errorf("tls-ca", "requires tls-cert and tls-key")
 	}
 	safe := c.APITokenFile != "" && c.TLSCert != ""
 	switch {
 	case c.Insecure:
 	case !IsLoopback(c.GossipAddr) && c.GossipKeyFile == "":
-		return Errorf("gossip-addr", "others can reach %s: give gossip-key-file, or set insecure", c.GossipAddr)
+		return Errorf("gossip-addr", "%s is not a loopback address: set gossip-key-file, or set insecure", c.GossipAddr)
 	case !IsLoopback(c.RemoteAddr) && c.TLSCA == "":
-		return Errorf("remote-addr", "others can reach %s: give tls-cert, tls-key and tls-ca, or set insecure", c.RemoteAddr)
+		return Errorf("remote-addr", "%s is not a loopback address: set tls-cert, tls-key and tls-ca, or set insecure", c.RemoteAddr)
 	}
 	if !c.Insecure && !safe && !IsLoopback(c.APIAddr) {
-		return Errorf("api-addr", "others can reach %s: give api-token-file, tls-cert and tls-key, or set insecure", c.APIAddr)
+		return Errorf("api-addr", "%s is not a loopback address: set api-token-file, tls-cert and tls-key, or set insecure", c.APIAddr)
 	}
 	return nil
 }

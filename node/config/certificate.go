@@ -44,11 +44,11 @@ func (c *Certificate) Current() *tls.Certificate { return c.current.Load() }
 // Reload reads the files again; on an error the certificate stays.
 func (c *Certificate) Reload() error {
 	if err := secret.Check(c.cfg.TLSKey, secret.OtherBits); err != nil {
-		return &Error{Key: "tls-key", Message: "cannot be used", Err: err}
+		return &Error{Key: "tls-key", Message: "cannot load private key", Err: err}
 	}
 	pair, err := loadKeyPair(c.cfg.TLSCert, c.cfg.TLSKey)
 	if err != nil {
-		return &Error{Key: "tls-cert", Message: "cannot be used", Err: err}
+		return &Error{Key: "tls-cert", Message: "cannot load certificate", Err: err}
 	}
 	c.chain.Store(new(c.chainOf(&pair)))
 	c.current.Store(&pair)
@@ -76,7 +76,7 @@ func (c *Certificate) ForCallers() *tls.Config {
 func (c *Certificate) authority() (*x509.CertPool, error) {
 	pem, err := os.ReadFile(c.cfg.TLSCA)
 	if err != nil {
-		return nil, &Error{Key: "tls-ca", Message: "cannot be read", Err: err}
+		return nil, &Error{Key: "tls-ca", Message: "cannot read file", Err: err}
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(textfile.PEM(pem)) {
@@ -101,7 +101,7 @@ func (c *Certificate) ForNodes() *tls.Config {
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return c.Current(), nil },
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if !isNode(s.PeerCertificates[0]) {
-				return errors.New("the certificate is one for calling the API, not a node's")
+				return errors.New("expected a node certificate, got an API client certificate")
 			}
 			return nil
 		},

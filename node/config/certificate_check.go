@@ -33,7 +33,7 @@ func (c *Certificate) Check() error {
 	}
 	host, _, _ := net.SplitHostPort(c.cfg.AdvertisedAddr(c.cfg.RemoteAddr))
 	if err := c.Current().Leaf.VerifyHostname(host); err != nil && c.servesNodes() {
-		return Errorf("tls-cert", "other nodes reach this one at %s: create a certificate for that host, or correct advertise (%s)", host, err)
+		return Errorf("tls-cert", "certificate is not valid for advertised host %s: create one for that host, or fix advertise (%s)", host, err)
 	}
 	return nil
 }
@@ -45,12 +45,12 @@ func (c *Certificate) Warning() error {
 		return err
 	}
 	if start := c.Current().Leaf.NotBefore; time.Now().Before(start) {
-		return Errorf("tls-cert", "the certificate is not valid before %s: check the clock", start.UTC().Format(time.RFC3339))
+		return Errorf("tls-cert", "certificate is not valid before %s: check the system clock", start.UTC().Format(time.RFC3339))
 	}
 	if c.servesNodes() {
 		for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 			if _, err := c.verify(c.Current(), usage); err != nil {
-				return Errorf("tls-cert", "a node needs a certificate for serverAuth and clientAuth from a valid CA in tls-ca")
+				return Errorf("tls-cert", "certificate must allow serverAuth and clientAuth and be signed by a valid CA in tls-ca")
 			}
 		}
 	}
@@ -66,9 +66,9 @@ func (c *Certificate) servesNodes() bool { return c.authorities != nil && !c.cfg
 func (c *Certificate) expiryError(verb string, of *x509.Certificate) error {
 	when := of.NotAfter.UTC().Format(time.RFC3339)
 	if !of.Equal(c.Current().Leaf) {
-		return Errorf("tls-ca", "the certificate of the CA %s at %s: renew it, and restart the node", verb, when)
+		return Errorf("tls-ca", "CA certificate %s at %s: renew it and restart the node", verb, when)
 	}
-	return Errorf("tls-cert", "the certificate %s at %s: renew it", verb, when)
+	return Errorf("tls-cert", "certificate %s at %s: renew it", verb, when)
 }
 
 // chainOf returns a certificate's longest-lived chain to tls-ca, or the certificate alone if it has no

@@ -212,7 +212,7 @@ func DefaultDataDir(lookup func(string) (string, bool)) (string, error) {
 	}
 	home := HomeFolder(lookup)
 	if home == "" {
-		return "", Errorf("data-dir", "there is no home folder: name a folder with --data-dir")
+		return "", Errorf("data-dir", "cannot determine home folder: specify a folder with --data-dir")
 	}
 	return filepath.Join(home, ".local", "share", "godwit"), nil
 }
@@ -264,7 +264,7 @@ func (c *Config) fillNames() error {
 		c.Name = nodeName(host)
 	}
 	if c.Name != nodeName(c.Name) {
-		return Errorf("name", "use 1 to %d letters, digits, dots, hyphens and underscores, beginning with a letter or digit", maxName)
+		return Errorf("name", "must be 1 to %d letters, digits, dots, hyphens or underscores and start with a letter or digit", maxName)
 	}
 	if c.DataDir == "" {
 		dir, err := DefaultDataDir(os.LookupEnv)
@@ -275,7 +275,7 @@ func (c *Config) fillNames() error {
 	}
 	dir, err := filepath.Abs(c.DataDir)
 	if err != nil {
-		return &Error{Key: "data-dir", Message: "has no absolute form", Err: err}
+		return &Error{Key: "data-dir", Message: "cannot resolve absolute path", Err: err}
 	}
 	c.DataDir = dir
 	c.StateStore = cmp.Or(c.StateStore, StateStore{Dir: filepath.Join(dir, StateFolder)}.Redacted())
@@ -305,19 +305,19 @@ func (c *Config) fillLimits() error {
 	c.KnownHosts = cmp.Or(c.KnownHosts, SystemKnownHosts)
 	switch {
 	case !slices.Contains([]string{"debug", "info", "warn", "error"}, c.LogLevel):
-		return Errorf("log-level", "use debug, info, warn or error")
+		return Errorf("log-level", "must be debug, info, warn or error")
 	case c.Retention < minRetention:
 		return Errorf("retention", "must be at least %s", minRetention)
 	case c.RetryFor < 0 || c.RetryFor > request.MaxRetryFor:
-		return Errorf("retry-for", "use 0 to 365d")
+		return Errorf("retry-for", "must be between 0 and 365d")
 	case c.Slots < 0 || c.Slots > maxSlots:
-		return Errorf("slots", "use 1 to %d", maxSlots)
+		return Errorf("slots", "must be between 1 and %d", maxSlots)
 	case c.GossipSuspicion < 0 || c.GossipSuspicion > maxSuspicion:
-		return Errorf("gossip-suspicion", "use 1 to %d", maxSuspicion)
+		return Errorf("gossip-suspicion", "must be between 1 and %d", maxSuspicion)
 	case c.GossipProbeInterval != 0 && c.GossipProbeInterval < minProbe:
 		return Errorf("gossip-probe-interval", "must be at least %s", minProbe)
 	case c.GossipProbeTimeout < 0 || c.GossipProbeTimeout > cmp.Or(c.GossipProbeInterval, cluster.DefaultProbeInterval):
-		return Errorf("gossip-probe-timeout", "must not be longer than the interval between probes")
+		return Errorf("gossip-probe-timeout", "must not exceed the probe interval")
 	case c.MemoryBudget < MinMemoryBudget:
 		return Errorf("memory-budget", "must be at least %s", MinMemoryBudget)
 	}
@@ -338,7 +338,7 @@ func statRoot(path string) (os.FileInfo, error) {
 	case err := <-done:
 		return info, err
 	case <-time.After(rootTimeout):
-		return nil, fmt.Errorf("%s does not respond; check its mount", path)
+		return nil, fmt.Errorf("%s is not responding; check the mount", path)
 	}
 }
 
@@ -347,9 +347,9 @@ func (c *Config) checkRoots() error {
 		info, err := statRoot(root)
 		switch {
 		case !filepath.IsAbs(root):
-			return Errorf("file-root", "must be absolute paths")
+			return Errorf("file-root", "must be an absolute path")
 		case err != nil:
-			return &Error{Key: "file-root", Message: "cannot be used", Err: err}
+			return &Error{Key: "file-root", Message: "cannot access folder", Err: err}
 		case !info.IsDir():
 			return Errorf("file-root", "%s is not a folder", root)
 		}
@@ -365,7 +365,7 @@ func (c *Config) checkEgress() error {
 	if e, ok := errors.AsType[*errcode.Error](network.CheckProxy(network.ServerPolicy(allow, nil), c.Proxy)); ok {
 		message := e.Message
 		if e.Code == errcode.Egress {
-			message = "its address is not public: name it with egress-allow too"
+			message = "address is private: add it to egress-allow"
 		}
 		return Errorf("proxy", "%s", message)
 	}
@@ -387,7 +387,7 @@ func ParsePrefixes(texts []string) ([]netip.Prefix, error) {
 			err = nil
 		}
 		if err != nil {
-			return nil, Errorf("egress-allow", "must be networks such as 10.0.0.0/8 or addresses")
+			return nil, Errorf("egress-allow", "must be a list of IP addresses or CIDR ranges such as 10.0.0.0/8")
 		}
 		out = append(out, prefix.Masked())
 	}
@@ -410,10 +410,10 @@ func (c *Config) checkSecrets() error {
 		}
 		err := secret.Check(file.path, file.forbidden)
 		if errors.Is(err, os.ErrNotExist) && c.KeysDir != "" && filepath.Dir(file.path) == filepath.Clean(c.KeysDir) {
-			return &Error{Key: "keys-dir", Message: "must be a folder that 'godwit certs node' has created", Err: err}
+			return &Error{Key: "keys-dir", Message: "must be a folder created by 'godwit certs node'", Err: err}
 		}
 		if err != nil {
-			return &Error{Key: file.key, Message: "cannot be used", Err: err}
+			return &Error{Key: file.key, Message: "cannot load file", Err: err}
 		}
 	}
 	return nil

@@ -1,2 +1,2 @@
-// Package config has the configuration of a node: flags and a file, with defaults and checks.
+// Package config loads and validates a node's configuration from flags and a configuration file.
 package config

@@ -20,9 +20,9 @@ func ParseDuration(s string) (time.Duration, error) {
 		return d, nil
 	}
 	if _, err := strconv.ParseUint(s, 10, 64); err == nil {
-		return 0, fmt.Errorf("%q has no unit; write %[1]ss, %[1]sm, %[1]sh or %[1]sd", s)
+		return 0, fmt.Errorf("missing unit in duration %q; use %[1]ss, %[1]sm, %[1]sh or %[1]sd", s)
 	}
-	invalid := fmt.Errorf("%q is not a duration such as 90m, 24h or 7d", s)
+	invalid := fmt.Errorf("invalid duration %q: expected a value such as 90m, 24h or 7d", s)
 	m := durationPattern().FindStringSubmatch(s)
 	if m == nil || m[1]+m[2] == "" {
 		return 0, invalid

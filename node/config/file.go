@@ -23,15 +23,15 @@ const maxConfig = 1 << 20
 func Load(path string) (Config, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return Config{}, &Error{Message: "cannot be read", Err: err}
+		return Config{}, &Error{Message: "cannot read file", Err: err}
 	}
 	defer func() { _ = f.Close() }()
 	content, err := io.ReadAll(io.LimitReader(f, maxConfig+1))
 	switch {
 	case err != nil:
-		return Config{}, &Error{Message: "cannot be read", Err: err}
+		return Config{}, &Error{Message: "cannot read file", Err: err}
 	case len(content) > maxConfig:
-		return Config{}, Errorf("", "the file has more than %d bytes", maxConfig)
+		return Config{}, Errorf("", "file is larger than %d bytes", maxConfig)
 	}
 	return parseConfig(content)
 }
@@ -47,7 +47,7 @@ func parseConfig(content []byte) (Config, error) {
 		return cfg, nil
 	}
 	if root.Kind != yaml.MappingNode {
-		return cfg, Errorf("", "the file must be a mapping from keys to values")
+		return cfg, Errorf("", "file must contain a YAML mapping")
 	}
 	if err := readStruct("", root, reflect.ValueOf(&cfg).Elem()); err != nil {
 		return Config{}, err
@@ -59,7 +59,7 @@ func parseConfig(content []byte) (Config, error) {
 // path of the mapping, for errors.
 func readStruct(prefix string, node *yaml.Node, into reflect.Value) error {
 	if node.Kind != yaml.MappingNode {
-		return Errorf(strings.TrimSuffix(prefix, "."), "line %d: must be a mapping from keys to values", node.Line)
+		return Errorf(strings.TrimSuffix(prefix, "."), "line %d: must be a YAML mapping", node.Line)
 	}
 	fields := configFields(into)
 	for i := 0; i+1 < len(node.Content); i += 2 {
@@ -68,7 +68,7 @@ func readStruct(prefix string, node *yaml.Node, into reflect.Value) error {
 		key := strings.ReplaceAll(name, "_", "-")
 		field, known := fields[key]
 		if !known {
-			return Errorf(prefix+name, "line %d: unknown or repeated key", node.Content[i].Line)
+			return Errorf(prefix+name, "line %d: unknown or duplicate key", node.Content[i].Line)
 		}
 		delete(fields, key)
 		if err := readValue(prefix+name, value, field); err != nil {
@@ -86,7 +86,7 @@ func readValue(key string, value *yaml.Node, field reflect.Value) error {
 	case field.Kind() == reflect.Struct:
 		return readStruct(key+".", value, field)
 	case value.Tag == "!!null":
-		return Errorf(key, "line %d: has no value: give one, or remove the key", value.Line)
+		return Errorf(key, "line %d: missing value: set one or remove the key", value.Line)
 	case !readText(key, value, field):
 		return Errorf(key, "line %d: must be %s", value.Line, expected(field))
 	}
@@ -96,16 +96,16 @@ func readValue(key string, value *yaml.Node, field reflect.Value) error {
 // readMap fills a map whose keys are names that the file chooses.
 func readMap(key string, value *yaml.Node, field reflect.Value) error {
 	if value.Kind != yaml.MappingNode {
-		return Errorf(key, "line %d: must be a mapping from names", value.Line)
+		return Errorf(key, "line %d: must be a YAML mapping", value.Line)
 	}
 	field.Set(reflect.MakeMap(field.Type()))
 	for i := 0; i+1 < len(value.Content); i += 2 {
 		name := value.Content[i]
 		if name.Kind != yaml.ScalarNode || name.Tag != "!!str" {
-			return Errorf(key, "line %d: a name must be a string (quote it if it looks like something else)", name.Line)
+			return Errorf(key, "line %d: name must be a string (try quoting it)", name.Line)
 		}
 		if field.MapIndex(reflect.ValueOf(name.Value)).IsValid() {
-			return Errorf(key+"."+name.Value, "line %d: repeated name", name.Line)
+			return Errorf(key+"."+name.Value, "line %d: duplicate name", name.Line)
 		}
 		element := reflect.New(field.Type().Elem()).Elem()
 		if err := readValue(key+"."+name.Value, value.Content[i+1], element); err != nil {
@@ -185,11 +185,11 @@ func expected(field reflect.Value) string {
 	case time.Duration:
 		return "a duration such as 500ms, 72h or 7d"
 	case int:
-		return "a whole number"
+		return "an integer"
 	case float64:
 		return "a number"
 	case bool:
 		return "true or false"
 	}
-	return "one text"
+	return "a string"
 }

@@ -36,7 +36,7 @@ func IsProtectedURL(raw string) bool {
 
 func (c *Config) checkIssuers() error {
 	if len(c.Issuers) > 0 && c.APITokenFile == "" {
-		return Errorf("issuers", "needs api-token-file: without it the API does not authenticate callers")
+		return Errorf("issuers", "requires api-token-file, which enables API authentication")
 	}
 	c.Issuers = maps.Clone(c.Issuers)
 	names := map[string]string{}
@@ -45,17 +45,17 @@ func (c *Config) checkIssuers() error {
 		key := "issuers." + name
 		switch {
 		case request.CheckID(name) != nil:
-			return Errorf(key, "a name has only letters, digits, dots, hyphens and underscores")
+			return Errorf(key, "name must contain only letters, digits, dots, hyphens and underscores")
 		case issuer.URL == "":
 			return Errorf(key+".url", "is required")
 		case issuer.KeysFile == "" && !IsProtectedURL(issuer.URL):
-			return Errorf(key+".url", "must be an https URL, unless keys-file is given")
+			return Errorf(key+".url", "must be an https URL unless keys-file is set")
 		case names[issuer.URL] != "":
-			return Errorf(key+".url", "is also the URL of issuer %s", names[issuer.URL])
+			return Errorf(key+".url", "is already used by issuer %s", names[issuer.URL])
 		case issuer.Audience == "":
-			return Errorf(key+".audience", "is required, so that tokens for other services are refused")
+			return Errorf(key+".audience", "is required to reject tokens issued for other services")
 		case issuer.KeysFile != "" && issuer.CAFile+issuer.TokenFile != "":
-			return Errorf(key+".keys-file", "replaces discovery, so ca-file and token-file have no effect")
+			return Errorf(key+".keys-file", "cannot be used with ca-file or token-file")
 		}
 		issuer.GroupsClaim = cmp.Or(issuer.GroupsClaim, "groups")
 		names[issuer.URL] = name

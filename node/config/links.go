@@ -74,7 +74,7 @@ func (c *Config) Limits() (actors.LinksConfig, error) {
 		}
 		for _, host := range named {
 			if other, taken := hosts[host]; taken {
-				return out, Errorf("links."+name+".hosts", "the link %s is for the same hosts", other)
+				return out, Errorf("links."+name+".hosts", "hosts are already assigned to network link %s", other)
 			}
 			hosts[host] = name
 		}
@@ -91,7 +91,7 @@ func (l *Link) read(key, name string) (*link.Link, error) {
 		Rates:    link.Rates{Down: link.Unlimited, Up: link.Unlimited},
 	}
 	if request.CheckID(name) != nil {
-		return nil, Errorf(key, "a name is letters, digits, dots, hyphens and underscores")
+		return nil, Errorf(key, "name must contain only letters, digits, dots, hyphens and underscores")
 	}
 	var err error
 	if l.Rate != "" {
@@ -106,7 +106,7 @@ func (l *Link) read(key, name string) (*link.Link, error) {
 	}
 	if l.Timezone != "" {
 		if out.Location, err = time.LoadLocation(l.Timezone); err != nil {
-			return nil, Errorf(key+".timezone", "%q is not a time zone; write, for example, Europe/Berlin or UTC", l.Timezone)
+			return nil, Errorf(key+".timezone", "unknown time zone %q; use a name such as Europe/Berlin or UTC", l.Timezone)
 		}
 	}
 	switch out.Class {
@@ -114,17 +114,17 @@ func (l *Link) read(key, name string) (*link.Link, error) {
 		out.Class = link.Free
 	case link.Free, link.Metered, link.Expensive:
 	default:
-		return nil, Errorf(key+".class", "use free, metered or expensive")
+		return nil, Errorf(key+".class", "must be free, metered or expensive")
 	}
 	if l.Price != "" {
 		if out.Price, err = strconv.ParseFloat(l.Price, 64); err != nil || !(out.Price >= 0) {
-			return nil, Errorf(key+".price", "must be a number: what 1 GB costs")
+			return nil, Errorf(key+".price", "must be a number (price per GB)")
 		}
 	}
 	for _, host := range l.Hosts {
 		host = strings.ToLower(host)
 		if host == "" || strings.ContainsAny(host, "/: ") || strings.Contains(strings.TrimPrefix(host, "*."), "*") {
-			return nil, Errorf(key+".hosts", "%q must be the name of a host without a port, or *.example.com for all below one", host)
+			return nil, Errorf(key+".hosts", "invalid host %q: expected a host name without a port, or a wildcard such as *.example.com", host)
 		}
 		out.Hosts = append(out.Hosts, host)
 	}
@@ -141,11 +141,11 @@ func (b *Budget) read(key string) (link.Budget, error) {
 	percent, err := strconv.Atoi(strings.TrimSuffix(b.Reserve, "%"))
 	switch {
 	case b.Bytes <= 0:
-		return out, Errorf(key+".bytes", "is required: the size of the budget, such as 500G")
+		return out, Errorf(key+".bytes", "budget size is required, for example 500G")
 	case out.Period != link.Day && out.Period != link.Month:
-		return out, Errorf(key+".every", "use day or month")
+		return out, Errorf(key+".every", "must be day or month")
 	case b.From < 0 || b.From > 31 || (b.From > 0 && out.Period == link.Day):
-		return out, Errorf(key+".from", "must be the day on which months begin, 1 to 31")
+		return out, Errorf(key+".from", "must be a day of the month (1 to 31)")
 	case b.Reserve != "" && (err != nil || percent < 0 || percent > 100):
 		return out, Errorf(key+".reserve", "must be a percentage such as 10%%")
 	}

@@ -46,21 +46,21 @@ links:
 
 func TestBadLinksAreRefused(t *testing.T) {
 	for content, want := range map[string]string{
-		"limit-rate: 0":                                            "limit-rate: 0 could mean no limit or a stop",
-		"limit-rate: 8:00,512":                                     `limit-rate: the rate "512" has no unit`,
+		"limit-rate: 0":                                            "limit-rate: rate 0 is ambiguous",
+		"limit-rate: 8:00,512":                                     `limit-rate: missing unit in rate "512"`,
 		"links: {lte: {rate: fast}}":                               "links.lte.rate",
 		"links: {lte: {timetable: '25:00,1M'}}":                    "links.lte.timetable",
-		"links: {lte: {timezone: Berlin}}":                         "for example, Europe/Berlin",
+		"links: {lte: {timezone: Berlin}}":                         "such as Europe/Berlin",
 		"links: {lte: {class: cheap}}":                             "links.lte.class",
 		"links: {lte: {hosts: ['https://a.example']}}":             "without a port",
-		"links: {lte: {}, dsl: {}}":                                "links.lte.hosts: the link dsl is for the same hosts",
+		"links: {lte: {}, dsl: {}}":                                "links.lte.hosts: hosts are already assigned to network link dsl",
 		"links: {lte: {budget: {every: day}}}":                     "links.lte.budget.bytes",
-		"links: {lte: {budget: {bytes: 1G, every: week}}}":         "use day or month",
+		"links: {lte: {budget: {bytes: 1G, every: week}}}":         "must be day or month",
 		"links: {lte: {budget: {bytes: 1G, every: day, from: 2}}}": "links.lte.budget.from",
 		"links: {lte: {budget: {bytes: 1G, reserve: much}}}":       "a percentage such as 10%",
 		"links: {lte: {price: cheap}}":                             "links.lte.price",
-		"links: {'l t e': {}}":                                     "a name is letters",
-		"links: {lte: {speed: 1M}}":                                "unknown or repeated key",
+		"links: {'l t e': {}}":                                     "name must contain only letters",
+		"links: {lte: {speed: 1M}}":                                "unknown or duplicate key",
 	} {
 		cfg, err := parseConfig([]byte(content))
 		if err == nil {

@@ -48,8 +48,8 @@ func (c *Config) checkMemory() error {
 	if c.budgetFits() || c.MemoryBudget == DefaultMemoryBudget {
 		return nil
 	}
-	return Errorf("memory-budget", "%s does not fit into the memory limit of %s, because a node needs %s besides: "+
-		"lower the budget, or raise the limit", c.MemoryBudget, c.Memory.Limit.inMebibytes(), BaseMemory)
+	return Errorf("memory-budget", "%s does not fit in the memory limit of %s (the node needs an additional %s): "+
+		"lower the budget or raise the limit", c.MemoryBudget, c.Memory.Limit.inMebibytes(), BaseMemory)
 }
 
 // Buffers returns the memory budget that applies. If it has to shrink, it leaves some memory for ended transfers.

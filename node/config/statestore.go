@@ -33,20 +33,20 @@ func ParseStateStore(raw string) (StateStore, error) {
 	case "dir":
 		folder, err := url.PathUnescape(rest)
 		if err != nil || !filepath.IsAbs(folder) || strings.ContainsAny(rest, "?#") || strings.Contains(folder, "\x00") {
-			return StateStore{}, Errorf("state-store", "write dir:///absolute/path, with %%25 for a percent sign, %%23 for # and %%3F for a question mark")
+			return StateStore{}, Errorf("state-store", "invalid URL: expected dir:///absolute/path (escape percent signs as %%25, # as %%23 and question marks as %%3F)")
 		}
 		return StateStore{Dir: filepath.Clean(folder), spoolDir: filepath.Join(folder, spoolFolder)}, nil
 	case "s3":
 		cfg, err := s3.ParseURL(raw)
 		if err != nil {
-			return StateStore{}, &Error{Key: "state-store", Message: "is not acceptable", Err: err}
+			return StateStore{}, &Error{Key: "state-store", Message: "invalid URL", Err: err}
 		}
 		cfg.AwaitRenewal = true
 		return StateStore{S3: cfg}, nil
 	case "postgres", "postgresql":
 		return parseDatabase(raw)
 	}
-	return StateStore{}, Errorf("state-store", "must begin with dir://, s3:// or postgres://")
+	return StateStore{}, Errorf("state-store", "must start with dir://, s3:// or postgres://")
 }
 
 // parseDatabase parses the URL of a database. Its spool is that of the state store in the parameter spool, so a
@@ -54,14 +54,14 @@ func ParseStateStore(raw string) (StateStore, error) {
 func parseDatabase(raw string) (StateStore, error) {
 	database, err := postgres.ParseURL(raw)
 	if err != nil {
-		return StateStore{}, &Error{Key: "state-store", Message: "is not acceptable", Err: err}
+		return StateStore{}, &Error{Key: "state-store", Message: "invalid URL", Err: err}
 	}
 	if database.Spool == "" {
 		return StateStore{database: database}, nil
 	}
 	other, err := ParseStateStore(database.Spool)
 	if err != nil || other.database != nil || other.Spool() == "" {
-		return StateStore{}, Errorf("state-store", "spool must be dir:///absolute/path or s3://bucket/prefix?endpoint=…, with %%26 for &")
+		return StateStore{}, Errorf("state-store", "spool must be dir:///absolute/path or s3://bucket/prefix?endpoint=… (escape & as %%26)")
 	}
 	return StateStore{S3: other.S3, database: database, spoolDir: other.spoolDir}, nil
 }

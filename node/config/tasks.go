@@ -53,7 +53,7 @@ func (c *Config) checkChannels() error {
 		channel := c.Channels[name]
 		key := "channels." + name
 		if request.CheckID(name) != nil || name == request.ChannelLog {
-			return Errorf(key, "a name is letters, digits, dots, hyphens and underscores, and not log, which every node has")
+			return Errorf(key, "name must contain only letters, digits, dots, hyphens and underscores, and must not be the reserved name log")
 		}
 		canonical, e := place.NormalizeURL(channel.Webhook, "webhook")
 		if e != nil {
@@ -64,7 +64,7 @@ func (c *Config) checkChannels() error {
 		}
 		if channel.SecretFile != "" {
 			if err := secret.Check(channel.SecretFile, secret.OtherBits); err != nil {
-				return &Error{Key: key + ".secret_file", Message: "cannot be used", Err: err}
+				return &Error{Key: key + ".secret_file", Message: "cannot load secret", Err: err}
 			}
 		}
 		channel.Webhook = canonical
@@ -83,11 +83,11 @@ func (c Config) LoadChannels() (map[string]request.Webhook, error) {
 			key := "channels." + name + ".secret_file"
 			content, err := secret.Read(channel.SecretFile, secret.OtherBits)
 			if err != nil {
-				return nil, &Error{Key: key, Message: "cannot be used", Err: err}
+				return nil, &Error{Key: key, Message: "cannot load secret", Err: err}
 			}
 			lines, err := textfile.Lines(content)
 			if err != nil || len(lines) != 1 {
-				return nil, &Error{Key: key, Message: "must hold one secret", Err: err}
+				return nil, &Error{Key: key, Message: "must contain exactly one secret", Err: err}
 			}
 			hook.Secret = lines[0]
 			if _, e := request.ParseSecret(hook.Secret, key); e != nil {

@@ -1,6 +1,6 @@
-// Package nodetest has what the tests of package node share with those of package systemtest: nodes and clusters
-// in real or virtual time, their clients, and checks of what they leave behind.
+// Package nodetest provides test helpers shared by packages node and systemtest: nodes and clusters that run in
+// real or virtual time, clients for them, and checks of their final state.
 //
-// It does not import package node, because the tests within that package could then not import it. A function that
-// starts a node takes the constructor as an argument.
+// To avoid an import cycle with the tests in package node, it does not import that package. Functions that start
+// a node take its constructor as an argument instead.
 package nodetest

@@ -40,7 +40,7 @@ type authority struct {
 func newAuthority(now time.Time) (*authority, []byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, nil, fmt.Errorf("generate the CA key: %w", err)
+		return nil, nil, fmt.Errorf("generate CA key: %w", err)
 	}
 	template := &x509.Certificate{
 		// The random text distinguishes the CAs of different folders.
@@ -54,18 +54,18 @@ func newAuthority(now time.Time) (*authority, []byte, error) {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
-		return nil, nil, fmt.Errorf("sign the CA certificate: %w", err)
+		return nil, nil, fmt.Errorf("sign CA certificate: %w", err)
 	}
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
-		return nil, nil, fmt.Errorf("read the CA certificate: %w", err)
+		return nil, nil, fmt.Errorf("parse CA certificate: %w", err)
 	}
 	keyPEM, err := encodeKey(key)
 	return &authority{cert: cert, certPEM: encodeCert(der), key: key}, keyPEM, err
 }
 
 // ErrAuthority is wrapped by the errors for a CA that cannot be used.
-var ErrAuthority = errors.New("the CA cannot be used")
+var ErrAuthority = errors.New("invalid CA")
 
 // loadAuthority reads the CA of a folder.
 func loadAuthority(dir string) (*authority, error) {
@@ -113,11 +113,11 @@ type subject struct {
 func (a *authority) sign(subject subject, now time.Time) (certPEM, keyPEM []byte, until time.Time, err error) {
 	until = earlier(now.Add(leafDays*day), a.cert.NotAfter)
 	if !until.After(now) {
-		return nil, nil, until, fmt.Errorf("%w: its certificate expired on %s", ErrAuthority, a.cert.NotAfter.Format(time.DateOnly))
+		return nil, nil, until, fmt.Errorf("%w: certificate expired on %s", ErrAuthority, a.cert.NotAfter.Format(time.DateOnly))
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, nil, until, fmt.Errorf("generate a key for %s: %w", subject.name, err)
+		return nil, nil, until, fmt.Errorf("generate key for %s: %w", subject.name, err)
 	}
 	template := &x509.Certificate{
 		Subject:               pkix.Name{Organization: []string{"godwit"}, CommonName: subject.name},
@@ -140,7 +140,7 @@ func (a *authority) sign(subject subject, now time.Time) (certPEM, keyPEM []byte
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, key.Public(), a.key)
 	if err != nil {
-		return nil, nil, until, fmt.Errorf("sign for %s: %w", subject.name, err)
+		return nil, nil, until, fmt.Errorf("sign certificate for %s: %w", subject.name, err)
 	}
 	keyPEM, err = encodeKey(key)
 	return encodeCert(der), keyPEM, until, err
@@ -160,10 +160,10 @@ func encodeCert(der []byte) []byte {
 func encodeKey(key *ecdsa.PrivateKey) ([]byte, error) {
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
-		return nil, fmt.Errorf("encode a key: %w", err)
+		return nil, fmt.Errorf("encode key: %w", err)
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
 }
 
 // errReadable is wrapped by the error for a key that others can read.
-var errReadable = errors.New("others can read it")
+var errReadable = errors.New("file is readable by other users")

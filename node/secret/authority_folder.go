@@ -75,7 +75,7 @@ type content struct {
 func InitAuthority(dir string) (Bundle, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
-		return Bundle{}, fmt.Errorf("create a CA in %s: %w", dir, err)
+		return Bundle{}, fmt.Errorf("create CA in %s: %w", dir, err)
 	}
 	a, key, err := newAuthority(time.Now())
 	if err != nil {
@@ -83,9 +83,9 @@ func InitAuthority(dir string) (Bundle, error) {
 	}
 	files := []content{
 		{BundleFile{AuthorityCert, "CA certificate"}, publicMode, a.certPEM},
-		{BundleFile{authorityKey, "CA key: keep it off the nodes"}, privateMode, key},
+		{BundleFile{authorityKey, "CA private key (do not copy to the nodes)"}, privateMode, key},
 		{BundleFile{GossipKey, "gossip encryption key"}, privateMode, sharedKey()},
-		{BundleFile{SecretsKey, "key that encrypts secrets in records: keep a copy elsewhere"}, privateMode, sharedKey()},
+		{BundleFile{SecretsKey, "encryption key for stored secrets (keep a backup)"}, privateMode, sharedKey()},
 		{BundleFile{TokenFile, "API token"}, privateMode, []byte(rand.Text() + "\n")},
 	}
 	if err := os.MkdirAll(dir, folderMode); err != nil {
@@ -173,7 +173,7 @@ func IssueNode(dir, name string, hosts []string) (Bundle, error) {
 	}
 	return issue(dir, subject{name, hosts}, []content{
 		{BundleFile{NodeCert, "node certificate"}, publicMode, nil},
-		{BundleFile{NodeKey, "private key of the certificate"}, privateMode, nil},
+		{BundleFile{NodeKey, "node private key"}, privateMode, nil},
 	}, GossipKey, SecretsKey, TokenFile)
 }
 
@@ -185,7 +185,7 @@ var loopback = []string{"localhost", "127.0.0.1", "::1"}
 func IssueClient(dir, name string) (Bundle, error) {
 	return issue(dir, subject{name, nil}, []content{
 		{BundleFile{ClientCert, "client certificate"}, publicMode, nil},
-		{BundleFile{ClientKey, "private key of the certificate"}, privateMode, nil},
+		{BundleFile{ClientKey, "client private key"}, privateMode, nil},
 	}, TokenFile)
 }
 
@@ -224,8 +224,8 @@ func issue(dir string, subject subject, files []content, copies ...string) (Bund
 
 // sharedFiles are the descriptions of the shared files.
 var sharedFiles = map[string]string{
-	GossipKey:  "gossip encryption key, the same on all nodes",
-	SecretsKey: "key that encrypts secrets in records, the same on all nodes",
+	GossipKey:  "gossip encryption key, shared by all nodes",
+	SecretsKey: "encryption key for stored secrets, shared by all nodes",
 	TokenFile:  "API token",
 }
 
@@ -286,7 +286,7 @@ func readPrivate(path string) ([]byte, error) {
 		return nil, err
 	}
 	if mode := info.Mode().Perm(); mode&0o077 != 0 {
-		return nil, fmt.Errorf("read %s: %w: it has mode %04o, use chmod 600", path, errReadable, mode)
+		return nil, fmt.Errorf("read %s: %w (mode %04o), use chmod 600", path, errReadable, mode)
 	}
 	return os.ReadFile(path)
 }

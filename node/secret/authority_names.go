@@ -9,7 +9,7 @@ import (
 )
 
 // ErrInvalidName is wrapped by the errors for names and hosts that cannot be used.
-var ErrInvalidName = errors.New("not acceptable")
+var ErrInvalidName = errors.New("not valid")
 
 // maxHosts bounds the hosts of one certificate; maxHostName is the longest DNS
 // name in bytes.
@@ -32,21 +32,21 @@ var (
 
 func checkName(name string) error {
 	if !nodeName().MatchString(name) {
-		return fmt.Errorf("the name %q is %w: use 1 to 63 letters, digits, dots, hyphens and underscores, beginning with a letter or digit", name, ErrInvalidName)
+		return fmt.Errorf("name %q is %w: use 1 to 63 letters, digits, dots, hyphens and underscores, starting with a letter or digit", name, ErrInvalidName)
 	}
 	return nil
 }
 
 func checkHosts(hosts []string) error {
 	if len(hosts) > maxHosts {
-		return fmt.Errorf("%d hosts are %w: a certificate has at most %d", len(hosts), ErrInvalidName, maxHosts)
+		return fmt.Errorf("list of %d hosts is %w: the maximum per certificate is %d", len(hosts), ErrInvalidName, maxHosts)
 	}
 	for _, host := range hosts {
 		addr, err := netip.ParseAddr(host)
 		isAddr := err == nil && addr.Zone() == ""
 		isName := hostName().MatchString(host) && len(host) <= maxHostName && !numeric().MatchString(host)
 		if !isAddr && !isName {
-			return fmt.Errorf("the host %q is %w: use a DNS name or an address, without a port", host, ErrInvalidName)
+			return fmt.Errorf("host %q is %w: use a DNS name or IP address without a port", host, ErrInvalidName)
 		}
 	}
 	return nil

@@ -1,9 +1,9 @@
-// Package secret handles the keys of a node. It reads files that only their owner may read, and
-// encrypts the secrets in records with the keys from such a file.
+// Package secret manages a node's keys. It reads key files, checking their permissions, and uses the
+// keys to encrypt secrets in stored records.
 //
-// For a trial or a small installation, [InitAuthority] creates a folder with a CA, the keys that all
-// nodes share and the API token, and [IssueNode] and [IssueClient] add certificates. They never
-// overwrite a file, never renew or revoke anything, and never read certificates from elsewhere.
+// For evaluation and small installations, [InitAuthority] creates a folder with a CA, the shared
+// cluster keys and an API token, and [IssueNode] and [IssueClient] issue certificates. These functions
+// never overwrite files, renew or revoke certificates, or read certificates from other locations.
 //
-// docs/adr/secrets.md has the reasons for this design.
+// See docs/adr/secrets.md for the design rationale.
 package secret

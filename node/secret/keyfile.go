@@ -70,7 +70,7 @@ func parseKey(content []byte) ([]byte, error) {
 	if key := decodeKey(strings.Join(lines, "")); key != nil {
 		return key, nil
 	}
-	return nil, fmt.Errorf("the file must hold %d bytes, raw or in hexadecimal or Base64", KeySize)
+	return nil, fmt.Errorf("file must contain a %d-byte key (raw, hex or Base64)", KeySize)
 }
 
 // parseKeys accepts one key in any form that parseKey does, or a text file with one key per line.
@@ -81,14 +81,14 @@ func parseKeys(content []byte) ([][]byte, error) {
 	}
 	lines, err := textfile.Lines(content)
 	if err != nil {
-		return nil, fmt.Errorf("%w; a raw key cannot share the file with other keys, so convert it with base64 first", notSingle)
+		return nil, fmt.Errorf("%w; to store multiple keys in one file, encode raw keys with base64 first", notSingle)
 	}
 	var keys [][]byte
 	for _, line := range lines {
 		// Joined files have a byte order mark in the middle.
 		key := decodeKey(strings.TrimPrefix(line, "\ufeff"))
 		if key == nil {
-			return nil, fmt.Errorf("key %d is not %d bytes in hexadecimal or Base64; write each key on one line of its own", len(keys)+1, KeySize)
+			return nil, fmt.Errorf("invalid key %d: expected %d bytes in hex or Base64; put each key on its own line", len(keys)+1, KeySize)
 		}
 		keys = append(keys, key)
 	}

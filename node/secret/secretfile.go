@@ -17,7 +17,7 @@ const (
 )
 
 // errPermissions is wrapped by the error for a secret that others can read.
-var errPermissions = errors.New("the file can be read by others")
+var errPermissions = errors.New("file is readable by other users")
 
 // maxSecret bounds a secret file in bytes.
 const maxSecret = 64 << 10

@@ -70,7 +70,7 @@ type Derived struct {
 // NewSealer returns a Sealer with one or more keys of 32 bytes.
 func NewSealer(keys ...[]byte) (*Sealer, error) {
 	if len(keys) == 0 {
-		return nil, errors.New("there is no secrets key")
+		return nil, errors.New("no secrets key found")
 	}
 	ring := &keyring{}
 	for _, material := range keys {
@@ -87,7 +87,7 @@ func NewSealer(keys ...[]byte) (*Sealer, error) {
 
 func newKey(material []byte) (*key, error) {
 	if len(material) != KeySize {
-		return nil, fmt.Errorf("a secrets key has %d bytes, not %d", KeySize, len(material))
+		return nil, fmt.Errorf("secrets key must be %d bytes, got %d", KeySize, len(material))
 	}
 	// The key itself is used only for derivation, so that each purpose has its own key.
 	var failures []error
@@ -109,7 +109,7 @@ func newKey(material []byte) (*key, error) {
 		k.aead, err = cipher.NewGCMWithRandomNonce(block)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("make the cipher: %w", err)
+		return nil, fmt.Errorf("create cipher: %w", err)
 	}
 	return k, nil
 }
@@ -232,18 +232,18 @@ func (s *Sealer) Open(name string, sealed []byte) ([]byte, error) {
 
 func open(keys []*key, name string, sealed []byte) ([]byte, error) {
 	if len(sealed) < sealHeader+nonceSize+tagSize {
-		return nil, sealError(name, "it is too short", nil)
+		return nil, sealError(name, "ciphertext is too short", nil)
 	}
 	if sealed[0] != sealVersion {
-		return nil, sealError(name, "its format is unknown to this version", record.ErrLaterFormat)
+		return nil, sealError(name, "unsupported format version", record.ErrLaterFormat)
 	}
 	i := slices.IndexFunc(keys, func(k *key) bool { return k.hasSealed(sealed) })
 	if i < 0 {
-		return nil, sealError(name, "it was sealed with another key (id "+KeyID(sealed)+")", record.ErrUnknownKey)
+		return nil, sealError(name, "encrypted with an unknown key (id "+KeyID(sealed)+")", record.ErrUnknownKey)
 	}
 	plain, err := keys[i].aead.Open(nil, nil, sealed[sealHeader:], additionalData(sealed[:sealHeader], name))
 	if err != nil {
-		return nil, sealError(name, "it is damaged or belongs to another record", nil)
+		return nil, sealError(name, "data is corrupt or belongs to another record", nil)
 	}
 	return plain, nil
 }
@@ -287,7 +287,7 @@ func sealError(name, message string, cause error) *errcode.Error {
 		Code:    errcode.StoreCorrupt,
 		Op:      "open secret",
 		Subject: name,
-		Message: "the secret cannot be read: " + message,
+		Message: "cannot decrypt secret: " + message,
 		Err:     cause,
 	}
 }

@@ -75,12 +75,12 @@ func TestSealerRefuses(t *testing.T) {
 		says   string
 	}{
 		"another record":   {s, "shards/001/t/b", sealed, "another record"},
-		"another key":      {testSealer(t, 2), "shards/001/t/a", sealed, "another key"},
-		"changed key id":   {s, "shards/001/t/a", flip(1), "another key"},
+		"another key":      {testSealer(t, 2), "shards/001/t/a", sealed, "unknown key"},
+		"changed key id":   {s, "shards/001/t/a", flip(1), "unknown key"},
 		"changed version":  {s, "shards/001/t/a", flip(0), "format"},
-		"changed nonce":    {s, "shards/001/t/a", flip(sealHeader), "damaged"},
-		"changed last bit": {s, "shards/001/t/a", flip(len(sealed) - 1), "damaged"},
-		"truncated":        {s, "shards/001/t/a", sealed[:len(sealed)-1], "damaged"},
+		"changed nonce":    {s, "shards/001/t/a", flip(sealHeader), "corrupt"},
+		"changed last bit": {s, "shards/001/t/a", flip(len(sealed) - 1), "corrupt"},
+		"truncated":        {s, "shards/001/t/a", sealed[:len(sealed)-1], "corrupt"},
 		"empty":            {s, "shards/001/t/a", nil, "too short"},
 	}
 	for name, tt := range tests {

@@ -48,7 +48,7 @@ type Finding struct {
 }
 
 // unknownKind is the detail for a key that this version does not know.
-const unknownKind = "this version does not know this kind of record"
+const unknownKind = "record type is unknown to this version"
 
 // unreadable returns the finding for a record that cannot be read.
 func unreadable(key string, cause error) Finding {
@@ -57,7 +57,7 @@ func unreadable(key string, cause error) Finding {
 		f.Detail = record.Unreadable(at, cause).Message
 	}
 	if parseKey(key).kind == kindLink && !record.IsIntact(cause) {
-		f.Detail += "; 'godwit state fsck --repair' removes it, and the link's budget starts again"
+		f.Detail += "; run 'godwit state fsck --repair' to remove it and reset the network link's budget"
 	}
 	return f
 }
@@ -68,7 +68,7 @@ func DescribeKey(key string) string {
 	ns, name := namespace.Split(at.ID)
 	switch {
 	case key == record.TeamsKey:
-		return "the namespaces other than default"
+		return "all namespaces except default"
 	case at.Kind.Noun() == "":
 		return key
 	case ns != namespace.Default:
@@ -192,8 +192,8 @@ func (c *checker) lowerFormat(ctx context.Context, cluster *recordpb.Cluster, ve
 	case err != nil:
 		return fmt.Errorf("write record %s: %w", record.ClusterKey, err)
 	}
-	c.addFinding(SeverityWarning, record.ClusterKey, "no record needs format %d any more; versions that know format %d may now join, "+
-		"but those before %s only after all newer nodes have stopped", before, max(c.format, record.OldestFormat), record.LastRelease)
+	c.addFinding(SeverityWarning, record.ClusterKey, "record format %d is no longer in use; versions that support format %d can now "+
+		"join, but versions before %s only after all newer nodes are stopped", before, max(c.format, record.OldestFormat), record.LastRelease)
 	return nil
 }
 
@@ -216,7 +216,7 @@ func (c *checker) checkRecord(one stored) error {
 		return one.readErr
 	}
 	if one.readErr != nil {
-		return fmt.Errorf("the record's data is lost: %w", one.readErr)
+		return fmt.Errorf("record data is lost: %w", one.readErr)
 	}
 	m, wrong := checkStored(one.Key, one.Body)
 	if format := record.FormatNeeded(one.Key, one.Body); format > 0 {
@@ -227,7 +227,7 @@ func (c *checker) checkRecord(one stored) error {
 	case wrong != nil:
 		return wrong
 	case info.kind == kindLink && proto.Unmarshal(one.Body, &recordpb.Link{}) != nil:
-		return errors.New("the record is not readable")
+		return errors.New("cannot decode record")
 	case info.kind == kindUnknown:
 		c.addFinding(SeverityWarning, one.Key, unknownKind)
 		return nil
@@ -271,7 +271,7 @@ func (c *checker) addUnreadable(ctx context.Context, one stored, cause error) {
 	kind := parseKey(one.Key).kind
 	if c.Repair && (kind == kindLink || kind == kindBatch) && c.isUseless(ctx, one, cause) {
 		if err := record.Discard(ctx, c.Records, one.Key); err != nil {
-			f.Detail += "; it cannot be deleted: " + err.Error()
+			f.Detail += "; failed to delete: " + err.Error()
 		} else {
 			f.Removed = true
 			f.Severity = SeverityWarning
@@ -314,17 +314,17 @@ func (r *references) note(key string, m proto.Message) {
 	switch m := m.(type) {
 	case *recordpb.Transfer:
 		if ended := transfer.Phase(m.GetPhase()).Terminal(); !ended {
-			needs(kindGroup, m.GetSpec().GetGroup(), "the group it belongs to")
-			needs(kindCompletion, m.GetSpec().GetCompletionGroup(), "the completion group it belongs to")
+			needs(kindGroup, m.GetSpec().GetGroup(), "transfer group")
+			needs(kindCompletion, m.GetSpec().GetCompletionGroup(), "completion group")
 		}
 	case *recordpb.CompletionGroup:
 		switch completion.Phase(m.GetPhase()) {
 		case completion.PhaseEnabled:
 			for _, id := range m.GetMembers() {
-				needs(kindTransfer, id, "a member that it waits for")
+				needs(kindTransfer, id, "group member")
 			}
 		case completion.PhaseTriggered:
-			needs(kindTask, m.GetTask(), "its task")
+			needs(kindTask, m.GetTask(), "completion task")
 		}
 	}
 }

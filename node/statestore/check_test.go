@@ -75,15 +75,15 @@ func TestEveryKindOfDamage(t *testing.T) {
 	w.raw("some/other", []byte("x"))
 	r := check(t, CheckConfig{Records: w.records, Sealer: wrongKeyOpener{}})
 	for subject, want := range map[string]string{
-		recordKey(kindTransfer, "sum"): "checksum", recordKey(kindTransfer, "bytes"): "not readable", recordKey(kindTask, "owner"): "owner",
-		recordKey(kindTask, "body"): "body is not readable", recordKey(kindTransfer, "other"): `belongs to "another"`, "shards/000/t/lost": "in the wrong folder",
-		recordKey(kindTransfer, "sealed"): "another key", recordKey(kindTransfer, "alone"): "the group it belongs to is missing",
-		recordKey(kindCompletion, "waits"): "a member that it waits for is missing", recordKey(kindCompletion, "fired"): "its task is missing", "nodes/n2": "not readable",
-		recordKey(kindTransfer, "newer"): "format 99", "some/other": "does not know this kind",
+		recordKey(kindTransfer, "sum"): "checksum", recordKey(kindTransfer, "bytes"): "cannot decode record", recordKey(kindTask, "owner"): "owner",
+		recordKey(kindTask, "body"): "cannot decode record body", recordKey(kindTransfer, "other"): `belongs to "another"`, "shards/000/t/lost": "in the wrong folder",
+		recordKey(kindTransfer, "sealed"): "another key", recordKey(kindTransfer, "alone"): "transfer group is missing",
+		recordKey(kindCompletion, "waits"): "group member is missing", recordKey(kindCompletion, "fired"): "completion task is missing", "nodes/n2": "corrupt or belongs to another node",
+		recordKey(kindTransfer, "newer"): "format 99", "some/other": "record type is unknown",
 	} {
 		found := find(r, subject)
 		severity := SeverityError
-		if strings.Contains(want, "format") || strings.Contains(want, "does not know") {
+		if strings.Contains(want, "format") || strings.Contains(want, "type is unknown") {
 			severity = SeverityWarning
 		}
 		if len(found) != 1 || !strings.Contains(found[0].Detail, want) || found[0].Severity != severity {

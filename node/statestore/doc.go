@@ -1,8 +1,8 @@
-// Package statestore is a node's access to the state store. The [Client] retries requests, orders
-// them by priority and limits how many run at once.
+// Package statestore provides access to the state store. [Client] adds retries, request priorities
+// and a concurrency limit.
 //
-// The package also maintains the store. It exports all records to a file, whose format it owns, and
-// imports them again, checks that they are intact and consistent, and finds leftovers of transfers
-// in stores. Maintenance never decides anything about a transfer, opens secrets only to check them or
-// to seal them with another key, and deletes nothing that a record names.
+// The package also implements maintenance: it defines the backup format, exports and imports
+// records, checks their integrity and consistency, and finds files left behind by transfers.
+// Maintenance never changes the outcome of a transfer, decrypts secrets only to verify or re-encrypt
+// them, and never deletes anything that a record refers to.
 package statestore

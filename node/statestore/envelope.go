@@ -105,32 +105,32 @@ func openEnvelope(body []byte) (*recordpb.Envelope, *fault) {
 // key. The message is nil for kinds that are not decoded here.
 func checkStored(key string, body []byte) (proto.Message, *fault) {
 	if !storage.ValidKey(key) || len(body) > storage.MaxRecordSize {
-		return nil, &fault{why: "the record has an invalid key or size"}
+		return nil, &fault{why: "invalid record key or size"}
 	}
 	info := parseKey(key)
 	switch info.kind {
 	case kindCluster:
 		m := &recordpb.Cluster{}
 		if proto.Unmarshal(body, m) != nil || m.GetId() == "" {
-			return nil, &fault{why: "the record is not readable"}
+			return nil, &fault{why: "cannot decode record"}
 		}
 		return m, nil
 	case kindLease:
 		m := &recordpb.Lease{}
 		if proto.Unmarshal(body, m) != nil || m.GetNode() != info.id {
-			return nil, &fault{why: "the record is not readable, or belongs to another node"}
+			return nil, &fault{why: "record is corrupt or belongs to another node"}
 		}
 		return m, nil
 	case kindRemote:
 		m := &recordpb.Remote{}
 		if proto.Unmarshal(body, m) != nil || m.GetAccount().GetRemote() != info.id {
-			return nil, &fault{why: "the record is not readable, or belongs to another remote"}
+			return nil, &fault{why: "record is corrupt or belongs to another remote"}
 		}
 		return m, nil
 	case kindTeams:
 		m, err := record.DecodeTeams(body)
 		if err != nil {
-			return nil, &fault{why: "the record is not readable"}
+			return nil, &fault{why: "cannot decode record"}
 		}
 		return m, nil
 	case kindProbe, kindMember, kindLink, kindWarm, kindUnknown:
@@ -161,11 +161,11 @@ func checkBody(info keyInfo, body []byte) (proto.Message, *fault) {
 	}
 	switch {
 	case proto.Unmarshal(body, m) != nil:
-		return nil, &fault{why: "the record's body is not readable"}
+		return nil, &fault{why: "cannot decode record body"}
 	case id() != info.id:
-		return nil, &fault{why: fmt.Sprintf("the record belongs to %q", id())}
+		return nil, &fault{why: fmt.Sprintf("record belongs to %q", id())}
 	case info.folder != record.FolderOf(info.id):
-		return nil, &fault{why: "the record is in the wrong folder; nodes look for it in " + record.FolderOf(info.id)}
+		return nil, &fault{why: "record is in the wrong folder; nodes look for it in " + record.FolderOf(info.id)}
 	}
 	return m, nil
 }

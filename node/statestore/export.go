@@ -16,7 +16,7 @@ import (
 
 // ErrNoStore is wrapped by the errors for a place without state, or whose cluster record cannot be
 // read.
-var ErrNoStore = errors.New("the store holds no cluster state")
+var ErrNoStore = errors.New("store contains no cluster state")
 
 // maxIndexChanges is how often an export begins again with a sync whose index has changed.
 const maxIndexChanges = 10
@@ -82,7 +82,7 @@ func (c *copyWriter) sync(ctx context.Context, records storage.RecordStore, obje
 			return c.record(rec.Key, rec.Body)
 		}
 		if err := pages.Open(objects, pagePrefix(s)).Each(ctx, isNew, write); err != nil {
-			return fmt.Errorf("read the index of %s: %w", rec.Key, err)
+			return fmt.Errorf("read index of %s: %w", rec.Key, err)
 		}
 		now, err := readOne(ctx, records, rec.Key)
 		if err != nil || now == nil { // the sync may have been removed
@@ -97,7 +97,7 @@ func (c *copyWriter) sync(ctx context.Context, records storage.RecordStore, obje
 	if !record.MayDeliverOnce(syncOf(rec)) { // a mirror rebuilds the pages that are missing
 		return c.record(rec.Key, rec.Body)
 	}
-	return fmt.Errorf("the index of %s keeps changing; pause that sync, and export again", rec.Key)
+	return fmt.Errorf("index of %s keeps changing; pause the sync and export again", rec.Key)
 }
 
 // syncOf returns nil for a record that this version cannot read.
@@ -117,14 +117,14 @@ func isDamaged(rec storage.Record) bool {
 func readCluster(ctx context.Context, records storage.RecordStore) (storage.Record, *recordpb.Cluster, error) {
 	rec, err := records.Get(ctx, record.ClusterKey)
 	if storage.KindOf(err) == storage.ErrNotFound {
-		return rec, nil, fmt.Errorf("%w: the record %q is missing", ErrNoStore, record.ClusterKey)
+		return rec, nil, fmt.Errorf("%w: record %q is missing", ErrNoStore, record.ClusterKey)
 	}
 	if err != nil {
 		return rec, nil, fmt.Errorf("read record %s: %w", record.ClusterKey, err)
 	}
 	m, wrong := checkStored(record.ClusterKey, rec.Body)
 	if wrong != nil {
-		return rec, nil, fmt.Errorf("%w: the record %q: %s", ErrNoStore, record.ClusterKey, wrong.why)
+		return rec, nil, fmt.Errorf("%w: record %q: %s", ErrNoStore, record.ClusterKey, wrong.why)
 	}
 	cluster := m.(*recordpb.Cluster)
 	if cluster.GetRestoring() {

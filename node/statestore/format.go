@@ -69,7 +69,7 @@ type Summary struct {
 }
 
 // ErrCopy is wrapped by the errors for a file that is not a complete copy.
-var ErrCopy = errors.New("the file is not a complete backup of a state store")
+var ErrCopy = errors.New("invalid or incomplete state store backup")
 
 // sum is the running checksum of a copy.
 type sum struct{ hash.Hash }
@@ -141,7 +141,7 @@ func (c *copyWriter) close() error {
 		return err
 	}
 	if err := c.tar.Close(); err != nil {
-		return fmt.Errorf("end the copy: %w", err)
+		return fmt.Errorf("finish backup: %w", err)
 	}
 	return nil
 }
@@ -160,10 +160,10 @@ func readCopy(r io.Reader, visit func(key string, body []byte) error) (Summary, 
 	}
 	var out Summary
 	if name != headerName || json.Unmarshal(text, &out.Header) != nil {
-		return out, invalidCopy("it does not begin with %s", headerName)
+		return out, invalidCopy("first entry is not %s", headerName)
 	}
 	if out.Format != copyFormat {
-		return out, invalidCopy("it has format %d, this version knows %d", out.Format, copyFormat)
+		return out, invalidCopy("unsupported format %d (expected %d)", out.Format, copyFormat)
 	}
 	found := Trailer{}
 	for s := newSum(text); ; {
@@ -177,7 +177,7 @@ func readCopy(r io.Reader, visit func(key string, body []byte) error) (Summary, 
 		}
 		key, isRecord := strings.CutPrefix(name, recordFolder)
 		if !isRecord || !storage.ValidKey(key) || len(body) > storage.MaxRecordSize {
-			return out, invalidCopy("it holds %q, which is not a record", name)
+			return out, invalidCopy("unexpected entry %q", name)
 		}
 		s.add(key, body)
 		found.Records++
@@ -191,13 +191,13 @@ func readCopy(r io.Reader, visit func(key string, body []byte) error) (Summary, 
 // end compares the trailer with the records that were read.
 func (s *Summary) end(archive *tar.Reader, text []byte, found Trailer) error {
 	if json.Unmarshal(text, &s.Trailer) != nil {
-		return invalidCopy("its trailer is not readable")
+		return invalidCopy("cannot decode trailer")
 	}
 	if s.Records != found.Records || s.Bytes != found.Bytes || s.SHA256 != found.SHA256 {
-		return invalidCopy("its records are not those that were written: %d with checksum %s, not %d with %s", found.Records, found.SHA256, s.Records, s.SHA256)
+		return invalidCopy("found %d records with checksum %s, expected %d with checksum %s", found.Records, found.SHA256, s.Records, s.SHA256)
 	}
 	if _, err := archive.Next(); !errors.Is(err, io.EOF) {
-		return invalidCopy("it has data after its trailer")
+		return invalidCopy("unexpected data after trailer")
 	}
 	return nil
 }
@@ -206,11 +206,11 @@ func nextEntry(archive *tar.Reader, maxSize int64) (string, []byte, error) {
 	header, err := archive.Next()
 	switch {
 	case errors.Is(err, io.EOF):
-		return "", nil, invalidCopy("it ends before its trailer")
+		return "", nil, invalidCopy("missing trailer")
 	case err != nil:
 		return "", nil, invalidCopy("%s", err)
 	case header.Typeflag != tar.TypeReg || header.Size > maxSize:
-		return "", nil, invalidCopy("%q is not a regular file, or is too large", header.Name)
+		return "", nil, invalidCopy("%q is too large or not a regular file", header.Name)
 	}
 	body, err := io.ReadAll(archive)
 	if err != nil {

@@ -22,8 +22,8 @@ import (
 
 // Reasons why an import is refused. Nothing was written.
 var (
-	ErrNotEmpty = errors.New("the state store is not empty")
-	ErrInUse    = errors.New("the state store is in use")
+	ErrNotEmpty = errors.New("state store is not empty")
+	ErrInUse    = errors.New("state store is in use")
 )
 
 // maxWrites is how many records are written at a time.
@@ -53,7 +53,7 @@ func ImportRecords(ctx context.Context, records storage.RecordStore, r io.ReadSe
 		return Summary{}, err
 	}
 	if _, err := r.Seek(0, io.SeekStart); err != nil {
-		return Summary{}, fmt.Errorf("read the copy again: %w", err)
+		return Summary{}, fmt.Errorf("rewind backup: %w", err)
 	}
 	if cfg.Replace {
 		err = checkIdle(ctx, records, cfg.LeaseExpiry)
@@ -97,7 +97,7 @@ func verifyCopy(r io.Reader) (Summary, *recordpb.Cluster, *recordpb.Teams, error
 			return invalidCopy("record %s: %s", key, wrong.why)
 		}
 		if seen[key] {
-			return invalidCopy("it holds %s twice", key)
+			return invalidCopy("duplicate record %s", key)
 		}
 		seen[key] = true
 		switch m := m.(type) {
@@ -112,9 +112,9 @@ func verifyCopy(r io.Reader) (Summary, *recordpb.Cluster, *recordpb.Teams, error
 	case err != nil:
 		return summary, nil, nil, err
 	case cluster == nil || cluster.GetId() != summary.ClusterID:
-		return summary, nil, nil, invalidCopy("it does not hold the record of its cluster")
+		return summary, nil, nil, invalidCopy("missing cluster record")
 	case cluster.GetShards() != record.Shards:
-		return summary, nil, nil, invalidCopy("it has %d shards, this version works with %d", cluster.GetShards(), record.Shards)
+		return summary, nil, nil, invalidCopy("backup has %d shards, expected %d", cluster.GetShards(), record.Shards)
 	}
 	return summary, cluster, teams, nil
 }
@@ -124,7 +124,7 @@ func checkEmpty(ctx context.Context, records storage.RecordStore) error {
 	return eachKey(ctx, records, "", func(page []string) error {
 		for _, key := range page {
 			if parseKey(key).kind != kindProbe {
-				return fmt.Errorf("%w: it holds the record %s", ErrNotEmpty, key)
+				return fmt.Errorf("%w: found record %s", ErrNotEmpty, key)
 			}
 		}
 		return nil
@@ -155,7 +155,7 @@ func lock(ctx context.Context, records storage.RecordStore, cluster *recordpb.Cl
 	return version, eachKey(ctx, records, "", func(page []string) error {
 		for _, key := range page {
 			if kind := parseKey(key).kind; kind != kindProbe && kind != kindCluster && kind != kindTeams {
-				return fmt.Errorf("%w: another process has written %s", ErrInUse, key)
+				return fmt.Errorf("%w: another process wrote %s", ErrInUse, key)
 			}
 		}
 		return nil
@@ -167,7 +167,7 @@ func lock(ctx context.Context, records storage.RecordStore, cluster *recordpb.Cl
 func unlock(ctx context.Context, records storage.RecordStore, cluster *recordpb.Cluster, version storage.Version) error {
 	err := eachKey(ctx, records, actors.LeasePrefix, func(page []string) error {
 		if len(page) > 0 {
-			return fmt.Errorf("%w: node %s was started meanwhile", ErrInUse, parseKey(page[0]).id)
+			return fmt.Errorf("%w: node %s started during the import", ErrInUse, parseKey(page[0]).id)
 		}
 		return nil
 	})
@@ -183,7 +183,7 @@ func unlock(ctx context.Context, records storage.RecordStore, cluster *recordpb.
 		_, err = storage.Settle(ctx, records, record.ClusterKey, body, version, err)
 	}
 	if err != nil {
-		return fmt.Errorf("let nodes use the store: %w", err)
+		return fmt.Errorf("mark restore as complete: %w", err)
 	}
 	return nil
 }
@@ -258,7 +258,7 @@ func create(ctx context.Context, records storage.RecordStore, key string, body [
 		case err == nil:
 			return version, nil
 		case kind == storage.ErrExists:
-			return "", fmt.Errorf("%w: another process has written %s", ErrInUse, key)
+			return "", fmt.Errorf("%w: another process wrote %s", ErrInUse, key)
 		case kind == storage.ErrCorrupt && n < maxTries: // no listing has a record whose key is damaged
 			if err := record.Discard(ctx, records, key); err != nil {
 				return "", fmt.Errorf("remove record %s: %w", key, err)

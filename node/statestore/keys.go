@@ -20,7 +20,7 @@ import (
 const maxKeyEvidence = 1000
 
 // errEnough ends a search.
-var errEnough = errors.New("enough records were read")
+var errEnough = errors.New("record limit reached")
 
 // CheckKeys returns an error if the store has secrets and the keys open none of them. With the right
 // keys it ends at the first secret.
@@ -60,8 +60,8 @@ func CheckKeys(ctx context.Context, records storage.RecordStore, sealer *secret.
 	case opened || unknown == 0:
 		return nil
 	}
-	return config.Errorf("secrets-key-file", "its keys (id %s) decrypt nothing in the state store, whose secrets are encrypted with the key with id %s: "+
-		"add that key to the file as another line. If that key is lost, run 'godwit state rekey --key-lost' with the same file and store",
+	return config.Errorf("secrets-key-file", "keys in this file (id %s) cannot decrypt the state store, which uses key %s: add that key to the file on "+
+		"a new line. If the key is lost, run 'godwit state rekey --key-lost' with the same file and store",
 		strings.Join(sealer.KeyIDs(), ", "), needed)
 }
 
@@ -85,7 +85,7 @@ func rememberKeys(cluster *recordpb.Cluster, sealer *secret.Sealer) error {
 	}
 	history := &recordpb.KeyHistory{}
 	if err := proto.Unmarshal(plain, history); err != nil {
-		return errors.New("the history of its keys is not readable")
+		return errors.New("cannot decode key history")
 	}
 	var derived []secret.Derived
 	for _, keys := range history.GetKeys() {
@@ -103,8 +103,8 @@ func saveKeyHistory(ctx context.Context, records storage.RecordStore, sealer *se
 		return err
 	}
 	if err := rememberKeys(cluster, sealer); err != nil && !keyLost {
-		return config.Errorf("secrets-key-file", "no key opens the record %q, which is sealed with the key with id %s: "+
-			"add that key to the file as another line, or pass --key-lost", record.ClusterKey, secret.KeyID(cluster.GetSealed()))
+		return config.Errorf("secrets-key-file", "cannot decrypt record %q without key %s: add that key to the file on "+
+			"a new line, or pass --key-lost", record.ClusterKey, secret.KeyID(cluster.GetSealed()))
 	}
 	history := &recordpb.KeyHistory{}
 	for _, d := range sealer.History() {

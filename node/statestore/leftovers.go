@@ -161,7 +161,7 @@ func (c *checker) checkLeftovers(ctx context.Context) error {
 		return err
 	}
 	if claims.unreadable > 0 && c.Repair {
-		c.addFinding(SeverityWarning, shardsPrefix, "nothing is deleted: %d records of transfers cannot be read, so the files that they use are unknown", claims.unreadable)
+		c.addFinding(SeverityWarning, shardsPrefix, "skipping deletion: %d transfer records are unreadable and may still reference files", claims.unreadable)
 	}
 	for _, s := range candidates {
 		why, deletable := c.explain(s, claims)
@@ -171,7 +171,7 @@ func (c *checker) checkLeftovers(ctx context.Context) error {
 		f := Finding{Severity: SeverityWarning, Subject: s.url(), Detail: why, Size: s.size()}
 		if c.Repair && deletable && claims.unreadable == 0 {
 			if f.Removed, err = c.remove(ctx, s); err != nil {
-				f.Detail += "; it cannot be deleted: " + err.Error()
+				f.Detail += "; failed to delete: " + err.Error()
 			}
 		}
 		c.report.Findings = append(c.report.Findings, f)
@@ -186,15 +186,15 @@ func (c *checker) explain(s candidate, claims *claims) (why string, deletable bo
 	case s.published != nil && claims.sources[place.ShownLocation(s.url())]:
 		return "", false
 	case s.published != nil:
-		return "temporary upload data that no transfer refers to", true
+		return "orphaned temporary upload data", true
 	case s.spooled:
 		return "incomplete temporary upload data", true
 	}
 	switch claims.classify(s.scheme, *s.pending) {
 	case uploadOrphaned:
-		return "an upload left behind by a transfer that has ended", true
+		return "leftover upload from a finished transfer", true
 	case uploadUnclaimed:
-		return "an upload whose destination no record names; it may belong to another installation", c.Unclaimed
+		return "upload to an unknown destination; it may belong to another installation", c.Unclaimed
 	}
 	return "", false
 }
@@ -230,7 +230,7 @@ func (c *checker) candidates(ctx context.Context) ([]candidate, error) {
 			return nil, context.Cause(ctx)
 		}
 		if err != nil {
-			c.addFinding(SeverityWarning, place, "cannot be listed: %s", err)
+			c.addFinding(SeverityWarning, place, "failed to list: %s", err)
 		}
 		out = append(out, found...)
 	}

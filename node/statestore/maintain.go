@@ -41,7 +41,7 @@ func withRecords(cfg config.Config, make bool, use func(config.Config, config.St
 		return err
 	}
 	if _, err := os.Stat(at.Dir); at.Dir != "" && !make && err != nil {
-		return &config.Error{Key: "state-store", Message: "cannot be opened", Err: err}
+		return &config.Error{Key: "state-store", Message: "cannot open store", Err: err}
 	}
 	records, err := at.OpenRecords()
 	if err != nil {
@@ -62,7 +62,7 @@ func OpenError(err error) error {
 	if storage.KindOf(err) != "" {
 		return backend.StoreError(err)
 	}
-	return &config.Error{Key: "state-store", Message: "cannot be opened", Err: err}
+	return &config.Error{Key: "state-store", Message: "cannot open store", Err: err}
 }
 
 // Export writes a copy of the records in a configuration's state store; see
@@ -105,7 +105,7 @@ func Rekey(ctx context.Context, cfg config.Config, keyLost bool) (out RekeyRepor
 			return err
 		}
 		if sealer == nil {
-			return config.Errorf("secrets-key-file", "is required, because the data folder has no key")
+			return config.Errorf("secrets-key-file", "is required: no key found in the data folder")
 		}
 		log, isLog := records.(*recordlog.Log)
 		out, err = RekeyRecords(ctx, records, RekeyConfig{Sealer: sealer, KeyLost: keyLost, LeaseExpiry: leaseWatch})
@@ -149,7 +149,7 @@ func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unc
 			out.Findings = append(out.Findings, Finding{
 				Severity: SeverityWarning,
 				Subject:  "secrets",
-				Detail:   fmt.Sprintf("those of %d records were not checked, their key is not here: name it with --secrets-key-file", guess.unread),
+				Detail:   fmt.Sprintf("secrets in %d records were not checked, key not found: specify it with --secrets-key-file", guess.unread),
 			})
 		}
 		return err
@@ -195,7 +195,7 @@ func addPlaces(check *CheckConfig, cfg config.Config, at config.StateStore, buck
 	for _, root := range cfg.FileRoots {
 		real, err := filepath.EvalSymlinks(root)
 		if err != nil {
-			return &config.Error{Key: "file-root", Message: "cannot be opened", Err: err}
+			return &config.Error{Key: "file-root", Message: "cannot open folder", Err: err}
 		}
 		roots = append(roots, real)
 		check.Places = append(check.Places, place.FileURL(real+"/"))
@@ -211,7 +211,7 @@ func addPlaces(check *CheckConfig, cfg config.Config, at config.StateStore, buck
 		return nil
 	}
 	if check.Objects["file"], err = file.New(file.Config{Roots: roots}); err != nil {
-		return &config.Error{Key: "file-root", Message: "cannot be opened", Err: err}
+		return &config.Error{Key: "file-root", Message: "cannot open folder", Err: err}
 	}
 	return nil
 }
@@ -220,7 +220,7 @@ func addPlaces(check *CheckConfig, cfg config.Config, at config.StateStore, buck
 func sealerIfAny(cfg config.Config) (*secret.Sealer, error) {
 	sealer, err := secret.FindSealer(cfg.SecretsKeyFile, cfg.DataDir)
 	if err != nil {
-		return nil, &config.Error{Key: "secrets-key-file", Message: "cannot be used", Err: err}
+		return nil, &config.Error{Key: "secrets-key-file", Message: "cannot load keys", Err: err}
 	}
 	return sealer, nil
 }

@@ -36,12 +36,12 @@ func (c *checker) checkPages(ctx context.Context) error {
 		if !readable || (s != nil && pagePrefix(s) == owner.Prefix) {
 			continue
 		}
-		f := Finding{Severity: SeverityWarning, Subject: owner.Prefix, Detail: "pages of a sync that no longer exists"}
+		f := Finding{Severity: SeverityWarning, Subject: owner.Prefix, Detail: "orphaned index pages from a deleted sync"}
 		if c.Repair {
 			err := pages.Open(c.Pages, owner.Prefix).Remove(ctx)
 			f.Removed = err == nil
 			if err != nil {
-				f.Detail += "; they cannot be deleted: " + err.Error()
+				f.Detail += "; failed to delete: " + err.Error()
 			}
 		}
 		c.report.Findings = append(c.report.Findings, f)
@@ -67,7 +67,7 @@ func (c *checker) checkIndex(ctx context.Context, s *recordpb.Sync) error {
 	now, _, err := c.readSync(ctx, s.GetId())
 	if err == nil && slices.Equal(index, pages.TableOf(now.GetIndex())) {
 		c.addFinding(SeverityWarning, recordKey(kindSync, s.GetId()),
-			"%d of the %d pages of the index are missing or damaged; the next run compares their files as a first run does", lost, index.Len())
+			"%d of %d index pages are missing or damaged; the next run compares the affected files from scratch", lost, index.Len())
 	}
 	return err
 }

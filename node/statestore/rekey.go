@@ -89,7 +89,7 @@ func RekeyRecords(ctx context.Context, records storage.RecordStore, cfg RekeyCon
 			report.Findings = append(report.Findings, Finding{
 				Severity: SeverityWarning,
 				Subject:  actors.LeasePrefix + node,
-				Detail:   "node " + node + " does not respond and counts as stopped; give it the new key file before it runs again",
+				Detail:   "node " + node + " is not responding and is assumed to be stopped; install the new key file before restarting it",
 			})
 		}
 		now, err := leasesWithOtherKey(ctx, records, report.Key)
@@ -98,7 +98,7 @@ func RekeyRecords(ctx context.Context, records storage.RecordStore, cfg RekeyCon
 		}
 		return report, err
 	}
-	return report, fmt.Errorf("%w: records keep being written with it", ErrOtherKey)
+	return report, fmt.Errorf("%w: records are still being written with it", ErrOtherKey)
 }
 
 // resealPass reads all records once.
@@ -211,9 +211,9 @@ func checkUnchanged(before, now map[string]*recordpb.Lease) error {
 		switch lease := now[node]; {
 		case lease.GetIncarnation() == before[node].GetIncarnation() && lease.GetRenewals() == before[node].GetRenewals():
 		case lease.GetSealingKey() == "":
-			running = append(running, fmt.Sprintf("node %s runs version %s, which knows only one key, and must be upgraded", node, lease.GetVersion()))
+			running = append(running, fmt.Sprintf("node %s must be upgraded: version %s does not support multiple keys", node, lease.GetVersion()))
 		default:
-			running = append(running, fmt.Sprintf("node %s seals with the key with id %s", node, lease.GetSealingKey()))
+			running = append(running, fmt.Sprintf("node %s encrypts with key %s", node, lease.GetSealingKey()))
 		}
 	}
 	if len(running) > 0 {

@@ -14,8 +14,8 @@ import (
 )
 
 // ErrNoTeams refuses the import of a copy that lacks the namespaces. Nothing was written.
-var ErrNoTeams = errors.New("the backup lacks the namespaces and tokens, because their record was damaged; " +
-	"without them, the namespace default could use the folders of all other namespaces")
+var ErrNoTeams = errors.New("backup is missing namespaces and tokens because their record was damaged; " +
+	"without them, the default namespace could access the folders of all other namespaces")
 
 // Access says who may use a cluster after an import.
 type Access struct {

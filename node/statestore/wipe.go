@@ -75,7 +75,7 @@ func checkIdle(ctx context.Context, records storage.RecordStore, expiry time.Dur
 	}
 	for key, version := range after {
 		if before[key] != version {
-			return fmt.Errorf("%w: node %s runs; stop it", ErrInUse, strings.TrimPrefix(key, actors.LeasePrefix))
+			return fmt.Errorf("%w: node %s is running; stop it first", ErrInUse, strings.TrimPrefix(key, actors.LeasePrefix))
 		}
 	}
 	return nil
@@ -93,7 +93,7 @@ func wakeLeases(ctx context.Context, records storage.RecordStore) error {
 			_, err = records.CompareAndSwap(ctx, one.Key, body, one.Version)
 		}
 		if storage.IsLost(err) {
-			return fmt.Errorf("%w: node %s runs; stop it", ErrInUse, lease.GetNode())
+			return fmt.Errorf("%w: node %s is running; stop it first", ErrInUse, lease.GetNode())
 		}
 		return err
 	})

@@ -46,7 +46,7 @@ func (access Access) CheckAllNamespaces() error {
 			return nil
 		}
 	}
-	return errcode.Errorf(errcode.Denied, "%s has the role %s, but a list of all namespaces is allowed only for: %s, %s",
+	return errcode.Errorf(errcode.Denied, "%s has role %s, but listing all namespaces requires one of: %s, %s",
 		access.Name, access.Role, auth.Operator, auth.Root)
 }
 
@@ -57,7 +57,7 @@ func (access Access) Methods() []string { return access.rights.methods() }
 func (access Access) check(route string) error {
 	rule, found := routeRules[route]
 	if !found {
-		return errcode.Errorf(errcode.Denied, "this route has no access rule, so all requests are denied")
+		return errcode.Errorf(errcode.Denied, "access denied: route has no access rule")
 	}
 	if access.rights&rule.needs != 0 {
 		return nil
@@ -68,7 +68,7 @@ func (access Access) check(route string) error {
 			allowed = append(allowed, string(r.role))
 		}
 	}
-	return errcode.Errorf(errcode.Denied, "%s has the role %s, but %s is allowed only for: %s",
+	return errcode.Errorf(errcode.Denied, "%s has role %s, but %s requires one of: %s",
 		access.Name, access.Role, route[strings.IndexByte(route, '/')+1:], strings.Join(allowed, ", "))
 }
 
@@ -79,7 +79,7 @@ func (g Guard) decide(ctx context.Context, who auth.Identity, named []string, ro
 	access = Access{Identity: who, Explicit: len(named) > 0 && named[0] != ""}
 	switch {
 	case len(named) > 1:
-		err = errcode.Invalid(errcode.NamespaceInvalid, "namespace", "a request has at most one header %s", NamespaceHeader)
+		err = errcode.Invalid(errcode.NamespaceInvalid, "namespace", "duplicate %s header", NamespaceHeader)
 	case access.Explicit:
 		err = g.selectNamed(ctx, &access, named[0])
 	default:
@@ -133,7 +133,7 @@ func (access *Access) selectImplied(route string) error {
 	case len(own) == 1 || routeRules[route].needs&(identify|monitor|operate) != 0: // these routes are the same in all
 		access.Namespace = own[0]
 	default:
-		return errcode.Invalid(errcode.NamespaceInvalid, "namespace", "%s has roles in several namespaces; select one of %s with --namespace or the header %s",
+		return errcode.Invalid(errcode.NamespaceInvalid, "namespace", "%s has roles in multiple namespaces; select one of %s with --namespace or the %s header",
 			access.Name, strings.Join(own, ", "), NamespaceHeader)
 	}
 	return nil

@@ -33,7 +33,7 @@ type identityKey struct{}
 func (g Guard) Authenticate(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if q := r.URL.Query(); g.Tokens != nil && (q.Has("token") || q.Has("access_token")) {
-			Refuse(w, r, http.StatusBadRequest, errcode.Errorf(errcode.Auth, "a token belongs in the Authorization header, never in a URL"))
+			Refuse(w, r, http.StatusBadRequest, errcode.Errorf(errcode.Auth, "token must be sent in the Authorization header, not in the URL"))
 			return
 		}
 		who, err := g.identify(r.Context(), bearer(r.Header))
@@ -100,7 +100,7 @@ func (g Guard) identify(ctx context.Context, token string) (auth.Identity, error
 	case g.Teams != nil && auth.IsJWT(token):
 		return g.identifyOIDC(ctx, token)
 	}
-	return auth.Identity{}, errcode.Errorf(errcode.Auth, "send a valid token as Authorization: Bearer …")
+	return auth.Identity{}, errcode.Errorf(errcode.Auth, "missing or invalid Authorization header: expected a bearer token")
 }
 
 func (g Guard) identifyStored(ctx context.Context, token string) (who auth.Identity, err error) {
@@ -112,9 +112,9 @@ func (g Guard) identifyStored(ctx context.Context, token string) (who auth.Ident
 	case err != nil:
 		return who, err
 	case !found:
-		return who, errcode.Errorf(errcode.Auth, "the token is unknown or was revoked")
+		return who, errcode.Errorf(errcode.Auth, "unknown or revoked token")
 	case !who.Expires.IsZero() && !time.Now().Before(who.Expires):
-		return who, errcode.Errorf(errcode.Auth, "the token expired at %s", who.Expires.UTC().Format(time.RFC3339))
+		return who, errcode.Errorf(errcode.Auth, "token expired at %s", who.Expires.UTC().Format(time.RFC3339))
 	}
 	return who, nil
 }
@@ -130,7 +130,7 @@ func (g Guard) identifyOIDC(ctx context.Context, token string) (auth.Identity, e
 		return len(who.Grants) > 0
 	})
 	if err == nil && !found {
-		err = errcode.Errorf(errcode.Denied, "no binding of issuer %s matches the subject %q or its groups", claims.Issuer, claims.Subject)
+		err = errcode.Errorf(errcode.Denied, "no role binding for issuer %s matches subject %q or its groups", claims.Issuer, claims.Subject)
 	}
 	return who, err
 }
@@ -151,7 +151,7 @@ func (g Guard) recheck(ctx context.Context, access Access, token, route string) 
 	who, err := g.identify(ctx, token)
 	if e, ok := errors.AsType[*errcode.Error](err); ok && e.Code == errcode.Auth {
 		// After this error code, clients reopen the stream with their current token.
-		return errcode.Errorf(errcode.AuthExpired, "the token became invalid during the call: %s", e.Message)
+		return errcode.Errorf(errcode.AuthExpired, "token became invalid during the call: %s", e.Message)
 	}
 	if err == nil {
 		_, err = g.decide(ctx, who, []string{access.Namespace}, route)
@@ -162,7 +162,7 @@ func (g Guard) recheck(ctx context.Context, access Access, token, route string) 
 func refuseCall(w http.ResponseWriter, r *http.Request, err error) {
 	e, ok := errors.AsType[*errcode.Error](err)
 	if !ok { // the context of the request has ended
-		e = errcode.Errorf(errcode.AuthUnavailable, "the token could not be checked in time")
+		e = errcode.Errorf(errcode.AuthUnavailable, "timed out verifying the token")
 	}
 	if e.Code == errcode.Auth {
 		w.Header().Set("WWW-Authenticate", `Bearer realm="godwit"`)

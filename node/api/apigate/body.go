@@ -40,11 +40,11 @@ func ContentBody(w http.ResponseWriter, r *http.Request) (io.Reader, *errcode.Er
 	media, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")) // the type is optional
 	switch {
 	case media == "multipart/form-data":
-		return nil, errcode.Errorf(errcode.MediaType, "send the content itself as the body, as curl -T does, and not a form")
+		return nil, errcode.Errorf(errcode.MediaType, "multipart forms are not supported: send the raw content as the request body (curl -T)")
 	case !isIdentity(r.Header.Values("Content-Encoding")):
-		return nil, errcode.Errorf(errcode.MediaType, "the body is stored as it is; send it without Content-Encoding")
+		return nil, errcode.Errorf(errcode.MediaType, "encoded request bodies are not supported; remove the Content-Encoding header")
 	case r.Header.Get("Content-Range") != "":
-		return nil, errcode.Errorf(errcode.Field, "send the whole content in one request, without Content-Range")
+		return nil, errcode.Errorf(errcode.Field, "Content-Range is not supported: send the whole content in one request")
 	}
 	return streamedBody(w, r), nil
 }

@@ -1,7 +1,7 @@
-// Package apigate decides which requests reach the API. It checks their host, origin, certificate,
-// media type, size and form. For every route, a [Guard] then decides who the caller is, in which
-// namespace the call works, and whether the caller's role allows it; the table is in rights.go.
-// A refused request gets an error with a stable code.
+// Package apigate validates and authorizes API requests. It checks each request's host, origin,
+// client certificate, media type, size and framing. A [Guard] then identifies the caller, selects the
+// namespace and checks the caller's role against the table in rights.go. Rejected requests get an
+// error with a stable code.
 //
-// docs/adr/tokens.md has the reasons for this design.
+// See docs/adr/tokens.md for the design rationale.
 package apigate

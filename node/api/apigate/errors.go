@@ -24,9 +24,9 @@ func Failure(err error) (*connect.Error, int) {
 	switch {
 	case errors.As(err, &known):
 	case errors.Is(err, context.DeadlineExceeded):
-		return connect.NewError(connect.CodeDeadlineExceeded, errors.New("the deadline of the call has passed")), 0
+		return connect.NewError(connect.CodeDeadlineExceeded, errors.New("request deadline exceeded")), 0
 	case errors.Is(err, context.Canceled):
-		return connect.NewError(connect.CodeCanceled, errors.New("the call was canceled")), 0
+		return connect.NewError(connect.CodeCanceled, errors.New("request canceled")), 0
 	default:
 		known = errcode.Errorf(errcode.Internal, "internal error; see the node's log")
 	}

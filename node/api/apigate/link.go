@@ -83,5 +83,5 @@ func (g Guard) checkSigner(ctx context.Context, link SignedLink) (err error) {
 }
 
 func errSignerGone() *errcode.Error {
-	return errcode.Errorf(errcode.Auth, "the token that made this link was revoked or has expired; create a new link")
+	return errcode.Errorf(errcode.Auth, "the token used to sign this link has expired or was revoked; create a new link")
 }

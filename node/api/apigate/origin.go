@@ -20,10 +20,10 @@ func GuardBrowser(loopbackHosts bool, next http.Handler) http.Handler {
 		switch {
 		case loopbackHosts && !isLoopbackHost(r.Host):
 			Refuse(w, r, http.StatusForbidden,
-				errcode.Errorf(errcode.Host, "without --api-token-file, the API accepts only requests for localhost and loopback addresses"))
+				errcode.Errorf(errcode.Host, "requests for hosts other than localhost or a loopback address require --api-token-file"))
 		case foreign.Check(r) != nil:
 			Refuse(w, r, http.StatusForbidden,
-				errcode.Errorf(errcode.Origin, "requests from another origin are refused"))
+				errcode.Errorf(errcode.Origin, "cross-origin requests are not allowed"))
 		default:
 			next.ServeHTTP(w, r)
 		}
@@ -76,7 +76,7 @@ func RequireCertificate(required bool, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
 			Refuse(w, r, http.StatusUnauthorized,
-				errcode.Errorf(errcode.Auth, "the node requires a client certificate from its CA"))
+				errcode.Errorf(errcode.Auth, "client certificate signed by the node's CA is required"))
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -60,12 +60,12 @@ func CheckRequest(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPost {
 			w.Header().Set("Allow", http.MethodPost)
-			Refuse(w, r, http.StatusMethodNotAllowed, errcode.Errorf(errcode.Method, "API calls are POST requests"))
+			Refuse(w, r, http.StatusMethodNotAllowed, errcode.Errorf(errcode.Method, "API calls must use POST"))
 			return
 		}
 		method := methodOf(r.URL.Path)
 		if method == nil {
-			Refuse(w, r, http.StatusNotFound, errcode.Errorf(errcode.Path, "this version has no such method; /openapi.yaml describes those that there are"))
+			Refuse(w, r, http.StatusNotFound, errcode.Errorf(errcode.Path, "unknown API method; see /openapi.yaml for the available methods"))
 			return
 		}
 		frame, e := mediaType(r)
@@ -98,11 +98,11 @@ func mediaType(r *http.Request) (framing, *errcode.Error) {
 	delete(params, "charset")
 	switch {
 	case err != nil || !known || len(params) > 0:
-		return frame, errcode.Errorf(errcode.MediaType, "the content type must be application/json, or one of Connect or gRPC")
+		return frame, errcode.Errorf(errcode.MediaType, "content type must be application/json or a Connect or gRPC type")
 	case charset != "" && !strings.EqualFold(charset, "utf-8"):
-		return frame, errcode.Errorf(errcode.MediaType, "the charset must be UTF-8")
+		return frame, errcode.Errorf(errcode.MediaType, "charset must be UTF-8")
 	case !isIdentity(r.Header.Values("Content-Encoding")):
-		return frame, errcode.Errorf(errcode.MediaType, "a compressed body is not accepted")
+		return frame, errcode.Errorf(errcode.MediaType, "compressed request bodies are not supported")
 	}
 	return frame, nil
 }
@@ -115,11 +115,11 @@ func isIdentity(encodings []string) bool {
 // protocols would allow. The messages themselves are checked as they arrive.
 func checkStream(r *http.Request, frame framing) *errcode.Error {
 	if !frame.enveloped {
-		return errcode.Errorf(errcode.MediaType, "this method takes a stream: use a content type of Connect's streams or of gRPC")
+		return errcode.Errorf(errcode.MediaType, "streaming methods require a Connect streaming or gRPC content type")
 	}
 	for _, name := range []string{"Connect-Content-Encoding", "Grpc-Encoding"} {
 		if !isIdentity(r.Header.Values(name)) {
-			return errcode.Errorf(errcode.MediaType, "a compressed message is not accepted")
+			return errcode.Errorf(errcode.MediaType, "compressed messages are not supported")
 		}
 	}
 	return nil
@@ -143,9 +143,9 @@ func checkBody(w http.ResponseWriter, r *http.Request, frame framing) *errcode.E
 	var tooLarge *http.MaxBytesError
 	switch {
 	case errors.As(err, &tooLarge):
-		return errcode.Errorf(errcode.TooLarge, "a request has at most %d bytes", limit)
+		return errcode.Errorf(errcode.TooLarge, "request exceeds %d bytes", limit)
 	case err != nil:
-		return &errcode.Error{Code: errcode.JSON, Message: "the request body was cut off or timed out", Err: err}
+		return &errcode.Error{Code: errcode.JSON, Message: "request body was truncated or timed out", Err: err}
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	message := body
@@ -164,10 +164,10 @@ func checkBody(w http.ResponseWriter, r *http.Request, frame framing) *errcode.E
 // unwrap takes the only message out of its envelope.
 func unwrap(body []byte) ([]byte, *errcode.Error) {
 	if len(body) < envelopeSize || uint64(binary.BigEndian.Uint32(body[1:])) != uint64(len(body)-envelopeSize) {
-		return nil, errcode.Errorf(errcode.JSON, "the body must be exactly one message in its envelope")
+		return nil, errcode.Errorf(errcode.JSON, "request body must contain exactly one length-prefixed message")
 	}
 	if body[0] != 0 {
-		return nil, errcode.Errorf(errcode.MediaType, "a compressed message is not accepted")
+		return nil, errcode.Errorf(errcode.MediaType, "compressed messages are not supported")
 	}
 	return body[envelopeSize:], nil
 }

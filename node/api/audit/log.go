@@ -1,6 +1,6 @@
-// Package audit writes one JSON line for each request that changes something, reads content or is
-// refused, and for each run of a sync that has deleted files. The lines never contain tokens, headers or
-// the query of a URL.
+// Package audit implements the audit log. It writes one JSON line for each request that modifies state,
+// reads content or is denied, and for each sync run that deletes files. Entries never contain tokens,
+// headers or URL query strings.
 package audit
 
 import (
@@ -110,7 +110,7 @@ func (l *Log) write(ctx context.Context, line line) {
 		_, err = l.file.Write(append(text, '\n'))
 	}
 	if err != nil && !l.failing {
-		l.logger.ErrorContext(ctx, "the audit log cannot be written, and lines are lost", slog.Any("error", err))
+		l.logger.ErrorContext(ctx, "failed to write audit log, dropping entries", slog.Any("error", err))
 	}
 	l.failing = err != nil
 }

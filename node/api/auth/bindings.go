@@ -33,13 +33,13 @@ func (r *Registry) CreateBinding(ctx context.Context, ns string, wanted *pb.Bind
 	claims := wanted.GetSubject() + wanted.GetGroup()
 	switch {
 	case wanted.GetId() != "" || wanted.GetNamespace() != "" || wanted.GetCreateTime() != nil:
-		return nil, errcode.Invalid(errcode.Field, "binding", "only the server sets id, namespace and createTime; the header Godwit-Namespace selects the namespace")
+		return nil, errcode.Invalid(errcode.Field, "binding", "id, namespace and createTime are read-only; select the namespace with the Godwit-Namespace header")
 	case !r.cfg.HasIssuer(wanted.GetIssuer()):
-		return nil, errcode.Invalid(errcode.BindingInvalid, "issuer", "the configuration of the node has no issuer of this name")
+		return nil, errcode.Invalid(errcode.BindingInvalid, "issuer", "issuer not found in the node configuration")
 	case claims == "":
-		return nil, errcode.Invalid(errcode.BindingInvalid, "subject", "a binding needs a subject or a group")
+		return nil, errcode.Invalid(errcode.BindingInvalid, "subject", "subject or group is required")
 	case max(len(wanted.GetSubject()), len(wanted.GetGroup())) > maxClaim || strings.ContainsFunc(claims, unicode.IsControl):
-		return nil, errcode.Invalid(errcode.BindingInvalid, "subject", "a subject or a group has at most %d bytes and no control characters", maxClaim)
+		return nil, errcode.Invalid(errcode.BindingInvalid, "subject", "subject and group must be at most %d bytes and contain no control characters", maxClaim)
 	}
 	b := &recordpb.Binding{
 		Namespace: grant.Namespace,
@@ -59,7 +59,7 @@ func (r *Registry) CreateBinding(ctx context.Context, ns string, wanted *pb.Bind
 		case i >= 0:
 			stored = m.GetBindings()[i]
 		case len(m.GetBindings()) >= maxBindings:
-			return errcode.Errorf(errcode.Quota, "a cluster has at most %d bindings", maxBindings)
+			return errcode.Errorf(errcode.Quota, "too many bindings (maximum %d per cluster)", maxBindings)
 		default:
 			stored = b
 			m.Bindings = append(m.Bindings, b)
@@ -77,7 +77,7 @@ func (r *Registry) DeleteBinding(ctx context.Context, scope Scope, id string) er
 	return r.change(ctx, func(m *recordpb.Teams) error {
 		i := slices.IndexFunc(m.GetBindings(), func(b *recordpb.Binding) bool { return b.GetId() == id && scope.includes(b.GetNamespace()) })
 		if i < 0 {
-			return errcode.Errorf(errcode.BindingNotFound, "there is no binding with this id")
+			return errcode.Errorf(errcode.BindingNotFound, "binding not found")
 		}
 		m.Bindings = slices.Delete(m.Bindings, i, i+1)
 		return nil

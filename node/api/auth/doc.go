@@ -1,15 +1,14 @@
-// Package auth knows who the users of a node are and what their work may use. Package apigate applies
-// that knowledge to the requests of the API.
+// Package auth manages API users and the resources their jobs may access. Package apigate uses it to
+// authorize requests.
 //
-// A caller is identified by a token of the node's token file ([FileTokens]), by a token of a
-// namespace, or by a token of an OpenID Connect provider ([Issuers]) together with a binding.
-// [Rules] refuse work that would make a node connect to addresses or use files that its
-// configuration or the namespace does not allow.
+// Callers authenticate with a token from the node's token file ([FileTokens]), a namespace token, or
+// an OpenID Connect token ([Issuers]) that matches a role binding. [Rules] reject jobs that would
+// access addresses or files not allowed by the node configuration or the namespace.
 //
-// The namespaces, tokens and bindings of a cluster are stored in a single record in the state store,
-// and the [Registry] of each node keeps a copy of that record. The node that changes the record
-// notifies the other nodes. Because that message can be lost, a node also rereads the record while
-// its copy is in use. A node that gets no calls reads nothing.
+// A cluster's namespaces, tokens and bindings are stored in a single state store record, which each
+// node caches in its [Registry]. A node that changes the record notifies the others. Since
+// notifications can be lost, nodes also refresh the cache periodically while it is in use. An idle
+// node does not poll.
 //
-// docs/adr/tokens.md has the reasons for this design.
+// See docs/adr/tokens.md for the design rationale.
 package auth

@@ -58,7 +58,7 @@ func NewIssuers(configured map[string]config.Issuer, log *slog.Logger) (Issuers,
 		cfg := configured[name]
 		keys, err := newKeySet(cfg, log.With(slog.String("issuer", name)))
 		if err != nil {
-			return Issuers{}, &config.Error{Key: "issuers." + name, Message: "cannot be used", Err: err}
+			return Issuers{}, &config.Error{Key: "issuers." + name, Message: "invalid issuer configuration", Err: err}
 		}
 		verifier := oidc.NewVerifier(cfg.URL, keys, &oidc.Config{
 			ClientID:             cfg.Audience,
@@ -93,18 +93,18 @@ func (s Issuers) Verify(ctx context.Context, raw string) (Claims, error) {
 		return Claims{}, err
 	}
 	if len(i.keys.get(ctx, keysMaxAge)) == 0 {
-		return Claims{}, errcode.Errorf(errcode.AuthUnavailable, "the keys of issuer %s cannot be fetched; see the log of the node", i.name)
+		return Claims{}, errcode.Errorf(errcode.AuthUnavailable, "failed to fetch signing keys for issuer %s; see the node's log", i.name)
 	}
 	token, err := i.verifier.Verify(ctx, raw)
 	if expired, ok := errors.AsType[*oidc.TokenExpiredError](err); ok {
-		return Claims{}, refusedToken("it expired at %s", expired.Expiry.UTC().Format(time.RFC3339))
+		return Claims{}, refusedToken("expired at %s", expired.Expiry.UTC().Format(time.RFC3339))
 	}
 	if err != nil {
 		return Claims{}, refusedToken("%.300s", strings.TrimPrefix(err.Error(), "oidc: "))
 	}
 	var claims map[string]json.RawMessage
 	if token.Subject == "" || len(token.Subject) > maxSubject || token.Claims(&claims) != nil {
-		return Claims{}, refusedToken("its subject must have 1 to %d bytes", maxSubject)
+		return Claims{}, refusedToken("subject must be 1 to %d bytes long", maxSubject)
 	}
 	return Claims{
 		Issuer:  i.name,
@@ -118,24 +118,24 @@ func (s Issuers) Verify(ctx context.Context, raw string) (Claims, error) {
 func (s Issuers) issuerOf(raw string) (*issuer, error) {
 	signed, err := jose.ParseSignedCompact(raw, algorithms)
 	if other, ok := errors.AsType[*jose.ErrUnexpectedSignatureAlgorithm](err); ok {
-		return nil, refusedToken("the signature algorithm %.20q is not accepted", other.Got)
+		return nil, refusedToken("unsupported signature algorithm %.20q", other.Got)
 	}
 	var claims struct {
 		Issuer string `json:"iss"`
 	}
 	if err != nil || json.Unmarshal(signed.UnsafePayloadWithoutVerification(), &claims) != nil {
-		return nil, refusedToken("it is malformed")
+		return nil, refusedToken("malformed JWT")
 	}
 	for _, i := range s.issuers {
 		if i.cfg.URL == claims.Issuer {
 			return i, nil
 		}
 	}
-	return nil, refusedToken("the issuer %.200q is not configured", claims.Issuer)
+	return nil, refusedToken("unknown issuer %.200q", claims.Issuer)
 }
 
 func refusedToken(format string, args ...any) error {
-	return errcode.Errorf(errcode.Auth, "the OIDC token is refused: "+format, args...)
+	return errcode.Errorf(errcode.Auth, "invalid OIDC token: "+format, args...)
 }
 
 // groupsOf reads a list of strings or a single string. Any other value has no groups.

@@ -35,7 +35,7 @@ func discovery(cfg config.Issuer) (func(context.Context) ([]byte, error), error)
 		}
 		transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool()}
 		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(textfile.PEM(certificates)) {
-			return nil, errors.New("ca-file has no PEM certificate")
+			return nil, errors.New("ca-file contains no PEM certificate")
 		}
 	}
 	client := &http.Client{
@@ -71,7 +71,7 @@ func download(ctx context.Context, client *http.Client, url string) ([]byte, err
 	}
 	defer res.Body.Close()
 	if res.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("the request for the keys failed with status %d", res.StatusCode)
+		return nil, fmt.Errorf("key request failed with status %d", res.StatusCode)
 	}
 	return io.ReadAll(res.Body)
 }

@@ -89,7 +89,7 @@ func (k *keySet) get(ctx context.Context, maxAge time.Duration) []crypto.PublicK
 	}
 	keys, err := k.fetch(context.WithoutCancel(ctx)) // other calls wait for the result
 	if err != nil {
-		k.log.WarnContext(ctx, "the keys of an issuer cannot be fetched", slog.Any("error", err))
+		k.log.WarnContext(ctx, "failed to fetch issuer signing keys", slog.Any("error", err))
 		keys = last.keys
 	}
 	k.last.Store(&fetched{keys, time.Now()})
@@ -111,7 +111,7 @@ func parseKeys(document []byte) ([]crypto.PublicKey, error) {
 		Keys []json.RawMessage `json:"keys"`
 	}
 	if err := json.Unmarshal(document, &set); err != nil {
-		return nil, fmt.Errorf("the keys are not a JSON Web Key Set: %w", err)
+		return nil, fmt.Errorf("invalid JSON Web Key Set: %w", err)
 	}
 	var keys []crypto.PublicKey
 	for _, raw := range set.Keys {
@@ -121,7 +121,7 @@ func parseKeys(document []byte) ([]crypto.PublicKey, error) {
 		}
 	}
 	if len(keys) == 0 {
-		return nil, errors.New("the key set has no public key for signatures")
+		return nil, errors.New("key set contains no public signing key")
 	}
 	return keys, nil
 }

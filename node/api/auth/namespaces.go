@@ -35,7 +35,7 @@ var settingFields = map[string]func(to *recordpb.Namespace, from *pb.Namespace){
 // NamespaceNotFound returns the error for a namespace that does not exist, or that a caller may not use. The
 // name must be valid.
 func NamespaceNotFound(name string) *errcode.Error {
-	return errcode.Errorf(errcode.NamespaceNotFound, "namespace %s does not exist, or the token may not use it", name)
+	return errcode.Errorf(errcode.NamespaceNotFound, "namespace %s does not exist or is not accessible with this token", name)
 }
 
 // findNamespace returns the entry of m for a namespace. For the default namespace the entry may be
@@ -71,12 +71,12 @@ func (r *Registry) CreateNamespace(ctx context.Context, wanted *pb.Namespace) (*
 		if existing, err := findNamespace(m, n.GetName()); err == nil {
 			n.Created = existing.GetCreated()
 			if !proto.Equal(n, existing) {
-				return errcode.Errorf(errcode.NamespaceExists, "namespace %s exists with other settings", n.GetName())
+				return errcode.Errorf(errcode.NamespaceExists, "namespace %s already exists with different settings", n.GetName())
 			}
 			return nil
 		}
 		if len(m.GetNamespaces()) >= maxNamespaces {
-			return errcode.Errorf(errcode.Quota, "a cluster has at most %d namespaces", maxNamespaces)
+			return errcode.Errorf(errcode.Quota, "too many namespaces (maximum %d per cluster)", maxNamespaces)
 		}
 		putNamespace(m, n)
 		return r.claimRoots(m, n)
@@ -90,7 +90,7 @@ func (r *Registry) CreateNamespace(ctx context.Context, wanted *pb.Namespace) (*
 // UpdateNamespace changes the settings that fields names.
 func (r *Registry) UpdateNamespace(ctx context.Context, wanted *pb.Namespace, fields []string) (*pb.Namespace, error) {
 	if len(fields) == 0 || slices.ContainsFunc(fields, func(field string) bool { return settingFields[field] == nil }) {
-		return nil, errcode.Invalid(errcode.NamespaceInvalid, "updateMask", "name any of roots, egress_allow, commands, weight, max_running and max_queued")
+		return nil, errcode.Invalid(errcode.NamespaceInvalid, "updateMask", "must list one or more of roots, egress_allow, commands, weight, max_running and max_queued")
 	}
 	var n *recordpb.Namespace
 	err := r.change(ctx, func(m *recordpb.Teams) (err error) {
@@ -124,25 +124,25 @@ func (r *Registry) normalize(n *recordpb.Namespace) error {
 	listed := max(len(n.GetRoots()), len(n.GetEgressAllow()), len(n.GetCommands()))
 	switch {
 	case n.GetName() == namespace.Default && listed > 0:
-		return errcode.Invalid(errcode.NamespaceInvalid, "namespace", "the roots, networks and commands of namespace default are those in the configuration of the nodes")
+		return errcode.Invalid(errcode.NamespaceInvalid, "namespace", "roots, networks and commands for the default namespace can only be set in the node configuration")
 	case listed > maxListed:
-		return errcode.Invalid(errcode.NamespaceInvalid, "namespace", "a namespace has at most %d roots, networks and commands each", maxListed)
+		return errcode.Invalid(errcode.NamespaceInvalid, "namespace", "too many roots, networks or commands (maximum %d of each per namespace)", maxListed)
 	case n.GetWeight() < 0 || n.GetWeight() > maxWeight:
-		return errcode.Invalid(errcode.NamespaceInvalid, "weight", "the weight must be between 1 and %d", maxWeight)
+		return errcode.Invalid(errcode.NamespaceInvalid, "weight", "weight must be between 1 and %d", maxWeight)
 	case n.GetMaxRunning() < 0:
-		return errcode.Invalid(errcode.NamespaceInvalid, "maxRunning", "a limit must not be negative; 0 means no limit")
+		return errcode.Invalid(errcode.NamespaceInvalid, "maxRunning", "limit must not be negative; use 0 for no limit")
 	case n.GetMaxQueued() < 0:
-		return errcode.Invalid(errcode.NamespaceInvalid, "maxQueued", "a limit must not be negative; 0 means no limit")
+		return errcode.Invalid(errcode.NamespaceInvalid, "maxQueued", "limit must not be negative; use 0 for no limit")
 	}
 	n.Weight = max(n.GetWeight(), 1)
 	for _, name := range n.GetCommands() {
 		if !r.cfg.HasCommand(name) {
-			return errcode.Invalid(errcode.NamespaceInvalid, "commands", "the configuration of the node has no command %.64q", name)
+			return errcode.Invalid(errcode.NamespaceInvalid, "commands", "command %.64q not found in the node configuration", name)
 		}
 	}
 	prefixes, err := config.ParsePrefixes(n.GetEgressAllow())
 	if err != nil {
-		return errcode.Invalid(errcode.NamespaceInvalid, "egressAllow", "each entry must be an address or a network such as 10.0.0.0/8")
+		return errcode.Invalid(errcode.NamespaceInvalid, "egressAllow", "each entry must be an IP address or a CIDR range such as 10.0.0.0/8")
 	}
 	for i, prefix := range prefixes {
 		n.EgressAllow[i] = prefix.String()
@@ -163,7 +163,7 @@ func (r *Registry) DeleteNamespace(ctx context.Context, name string) error {
 		return e
 	}
 	if name == namespace.Default {
-		return errcode.Invalid(errcode.NamespaceInvalid, "name", "namespace default cannot be removed")
+		return errcode.Invalid(errcode.NamespaceInvalid, "name", "cannot remove the default namespace")
 	}
 	switch kinds, err := r.cfg.Owned(ctx, name); {
 	case err != nil:

@@ -27,19 +27,19 @@ func TeamsProblems(cfg RegistryConfig, m *recordpb.Teams, now time.Time) []strin
 			}
 		}
 		for _, name := range slices.DeleteFunc(slices.Clone(n.GetCommands()), cfg.HasCommand) {
-			report("namespace %s: the configuration has no command %s", n.GetName(), name)
+			report("namespace %s: command %s is not configured", n.GetName(), name)
 		}
 	}
 	for _, b := range m.GetBindings() {
 		if !cfg.HasIssuer(b.GetIssuer()) {
-			report("binding %s: the configuration has no issuer %s", b.GetId(), b.GetIssuer())
+			report("binding %s: issuer %s is not configured", b.GetId(), b.GetIssuer())
 		}
 	}
 	for _, t := range m.GetTokens() {
 		expires := t.GetExpires().AsTime()
 		notice := min(expires.Sub(t.GetCreated().AsTime())/10, expiryWarning)
 		if t.Expires != nil && expires.Before(now.Add(notice)) {
-			report("token %s of namespace %s is valid only until %s", t.GetName(), home(t.GetNamespace()), expires.Format(time.RFC3339))
+			report("token %s in namespace %s is only valid until %s", t.GetName(), home(t.GetNamespace()), expires.Format(time.RFC3339))
 		}
 	}
 	return problems

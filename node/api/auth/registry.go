@@ -155,7 +155,7 @@ func (r *Registry) change(ctx context.Context, change func(*recordpb.Teams) erro
 		return err
 	}
 	if err := r.cfg.Announce(context.WithoutCancel(ctx)); err != nil {
-		r.cfg.Logger.WarnContext(ctx, "a node was not told about a change of namespaces or tokens, and will read it later", slog.Any("error", err))
+		r.cfg.Logger.WarnContext(ctx, "failed to notify node of a namespace or token change, it will pick up the change later", slog.Any("error", err))
 	}
 	return nil
 }
@@ -187,7 +187,7 @@ func (r *Registry) noteResult(err error) {
 		return
 	}
 	if r.failed.IsZero() && r.background.Err() == nil {
-		r.cfg.Logger.Warn("namespaces and tokens cannot be read; the last copy is used", slog.Any("error", err))
+		r.cfg.Logger.Warn("failed to read namespaces and tokens, using cached copy", slog.Any("error", err))
 	}
 	r.failed = time.Now()
 }
@@ -208,7 +208,7 @@ func (r *Registry) notOlder(ctx context.Context, limit time.Duration) (*Snapshot
 	age := time.Since(s.read)
 	switch {
 	case s.read.IsZero():
-		return nil, errcode.Errorf(errcode.ShuttingDown, "the node is starting")
+		return nil, errcode.Errorf(errcode.ShuttingDown, "node is starting")
 	case age < min(limit, refreshAge):
 		return s, nil
 	}

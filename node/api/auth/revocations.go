@@ -41,7 +41,7 @@ func (r *Registry) read(ctx context.Context) (*recordpb.Teams, error) {
 	}
 	repaired, err := r.write(ctx, func(*recordpb.Teams) error { return nil })
 	if err != nil {
-		r.cfg.Logger.WarnContext(ctx, "revocations that the state store has lost are not written yet", slog.Any("error", err))
+		r.cfg.Logger.WarnContext(ctx, "failed to restore token revocations missing from the state store", slog.Any("error", err))
 		return m, nil
 	}
 	return repaired, nil

@@ -52,12 +52,12 @@ func newGrant(ns string, role Role, code errcode.Code) (Grant, error) {
 		return Grant{Namespace: ns, Role: role}, nil
 	case Monitor, Operator:
 		if ns != namespace.Default {
-			return Grant{}, errcode.Invalid(code, "role", "the role %s applies to the whole cluster and cannot be limited to namespace %s", role, ns)
+			return Grant{}, errcode.Invalid(code, "role", "role %s is cluster-wide and cannot be limited to namespace %s", role, ns)
 		}
 		return Grant{Role: role}, nil
 	case Root:
 	}
-	return Grant{}, errcode.Invalid(code, "role", "the role must be viewer, writer, admin, monitor or operator")
+	return Grant{}, errcode.Invalid(code, "role", "role must be viewer, writer, admin, monitor or operator")
 }
 
 // Scope selects tokens and bindings.

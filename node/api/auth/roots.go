@@ -36,7 +36,7 @@ func (r *Registry) claimRoots(m *recordpb.Teams, n *recordpb.Namespace) error {
 	}
 	for _, root := range n.GetRoots() {
 		if err := os.MkdirAll(root, rootMode); err != nil {
-			return invalidRoot("the root cannot be created: %v", err)
+			return invalidRoot("cannot create file root: %v", err)
 		}
 	}
 	return nil
@@ -49,12 +49,12 @@ func checkRoots(nodeRoots []string, m *recordpb.Teams, n *recordpb.Namespace) er
 	for _, root := range n.GetRoots() {
 		resolved := resolve(root)
 		if !slices.ContainsFunc(nodeRoots, func(outer string) bool { return contains(outer, root) && contains(resolve(outer), resolved) }) {
-			return invalidRoot("%s is not inside a --file-root of the node", root)
+			return invalidRoot("%s is outside the node's --file-root folders", root)
 		}
 		for _, other := range m.GetNamespaces() {
 			for _, taken := range other.GetRoots() {
 				if other != n && (overlap(root, taken) || overlap(resolved, resolve(taken))) {
-					return invalidRoot("%s overlaps %s, a root of namespace %s", root, taken, other.GetName())
+					return invalidRoot("%s overlaps file root %s of namespace %s", root, taken, other.GetName())
 				}
 			}
 		}

@@ -147,7 +147,7 @@ func (r Rules) checkRead(spec *request.Spec) *errcode.Error {
 			Code:    errcode.PathDenied,
 			Op:      "create transfer",
 			Field:   "source.url",
-			Message: "only what was spooled here is a spooled source",
+			Message: "spooled source must refer to data uploaded to this server",
 		}
 	}
 	return nil
@@ -194,9 +194,9 @@ func (r Rules) checkNear(at, field string) *errcode.Error {
 	}
 	switch {
 	case r.spooled(at):
-		denied.Message = shown + " is reserved for the node's temporary upload data; choose another place"
+		denied.Message = shown + " is reserved for the node's temporary upload data; choose another location"
 	case r.isRecord(at):
-		denied.Message = shown + " is reserved for the node's state; choose another place"
+		denied.Message = shown + " is reserved for the node's state; choose another location"
 	case isFile && !r.Personal && !isBelow(r.Roots, path):
 		denied.Message = r.outside(path)
 	case isFile && (r.isForeign(path) || r.isForeign(resolved)):
@@ -215,9 +215,9 @@ func (r Rules) outside(path string) string {
 	case len(r.Roots) > 0:
 		return path + " is outside the allowed folders: " + strings.Join(r.Roots, ", ")
 	case r.restricted != "":
-		return path + " is not allowed: the namespace " + r.restricted + " has no root on this node"
+		return path + " is not allowed: namespace " + r.restricted + " has no file root on this node"
 	}
-	return path + " is not allowed: the node has no --file-root"
+	return path + " is not allowed: node was started without --file-root"
 }
 
 // isPrivate reports whether a path without links is a private path or is below one. A root inside a
@@ -260,7 +260,7 @@ func (r Rules) checkWebhook(url string) *errcode.Error {
 	}
 	var e *errcode.Error
 	if !errors.As(err, &e) {
-		e = errcode.Errorf(errcode.Egress, "this node delivers nothing to that address")
+		e = errcode.Errorf(errcode.Egress, "destination address is not allowed on this node")
 	}
 	named := *e
 	named.Field = "webhook.url"

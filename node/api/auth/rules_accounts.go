@@ -69,9 +69,9 @@ func (r Rules) checkAccounts(spec *request.Spec) *errcode.Error {
 	o := &spec.Outgoing
 	switch {
 	case spec.Destination.Account.Remote != "" && (len(o.AllowedHosts) > 0 || o.Protocol == outgoing.ProtocolS3):
-		return errcode.Invalid(errcode.Field, "upload", "an upload to a remote takes no further hosts and no presigned URLs")
+		return errcode.Invalid(errcode.Field, "upload", "additional hosts and presigned URLs cannot be used when uploading to a remote")
 	case !r.Personal && (reroutes(&spec.Source) || reroutes(&spec.Destination)):
-		return errcode.Invalid(errcode.Field, "network", "a service reaches a remote with the remote's own settings; omit proxies, certificates and keys")
+		return errcode.Invalid(errcode.Field, "network", "network settings of a remote cannot be overridden on a service; omit proxies, certificates and keys")
 	}
 	return nil
 }

@@ -42,7 +42,7 @@ func (r Rules) CheckCommand(name string) *errcode.Error {
 		Op:      "run",
 		Subject: name,
 		Field:   "exec",
-		Message: "the namespace " + r.restricted + " may not run the command " + name,
+		Message: "namespace " + r.restricted + " is not allowed to run command " + name,
 	}
 }
 

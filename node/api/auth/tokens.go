@@ -29,12 +29,12 @@ const (
 func checkTokenName(name string) error {
 	switch {
 	case strings.HasPrefix(name, TokenPrefix):
-		return errcode.Invalid(errcode.TokenInvalid, "name", "this is a token and not the name of a token; 'godwit token ls' shows the names")
+		return errcode.Invalid(errcode.TokenInvalid, "name", "expected a token name, got a token; run 'godwit token ls' to list the names")
 	case len(name) > maxTokenName || request.CheckID(name) != nil:
 		return errcode.Invalid(errcode.TokenInvalid, "name",
-			"the name of a token has 1 to %d letters, digits, dots, hyphens and underscores, and begins with a letter or a digit", maxTokenName)
+			"token name must be 1 to %d letters, digits, dots, hyphens or underscores and start with a letter or digit", maxTokenName)
 	case name == string(Root) || name == Anonymous:
-		return errcode.Invalid(errcode.TokenInvalid, "name", "the name %s is reserved", name)
+		return errcode.Invalid(errcode.TokenInvalid, "name", "name %s is reserved", name)
 	}
 	return nil
 }
@@ -61,7 +61,7 @@ func (r *Registry) CreateToken(ctx context.Context, ns, creator string, req *pb.
 	}
 	if ttl := req.GetTtl(); ttl != nil {
 		if !ttl.IsValid() || ttl.AsDuration() < time.Second {
-			return nil, errcode.Invalid(errcode.TokenInvalid, "ttl", "a token must be valid for at least a second")
+			return nil, errcode.Invalid(errcode.TokenInvalid, "ttl", "token lifetime must be at least 1s")
 		}
 		token.Expires = timestamppb.New(now.Add(ttl.AsDuration()))
 	}
@@ -85,14 +85,14 @@ func addToken(m *recordpb.Teams, token *recordpb.Token, now time.Time) error {
 	count := 0
 	for _, t := range m.GetTokens() {
 		if home(t.GetNamespace()) == ns && t.GetName() == token.GetName() {
-			return errcode.Errorf(errcode.TokenExists, "a token named %s exists already", t.GetName())
+			return errcode.Errorf(errcode.TokenExists, "token %s already exists", t.GetName())
 		}
 		if t.GetNamespace() == token.GetNamespace() {
 			count++
 		}
 	}
 	if count >= maxTokens {
-		return errcode.Errorf(errcode.Quota, "a namespace has at most %d tokens, expired ones included", maxTokens)
+		return errcode.Errorf(errcode.Quota, "too many tokens (maximum %d per namespace, including expired ones)", maxTokens)
 	}
 	m.Tokens = append(m.Tokens, token)
 	slices.SortFunc(m.Tokens, func(a, b *recordpb.Token) int {

@@ -36,12 +36,12 @@ func (t *FileTokens) Replace(content []byte) error {
 	var digests [][sha256.Size]byte
 	for _, token := range lines {
 		if len(token) < minToken {
-			return fmt.Errorf("a token is shorter than %d characters", minToken)
+			return fmt.Errorf("tokens must be at least %d characters long", minToken)
 		}
 		digests = append(digests, sha256.Sum256([]byte(token)))
 	}
 	if len(digests) == 0 {
-		return fmt.Errorf("there is no token")
+		return fmt.Errorf("no tokens found")
 	}
 	t.digests.Store(&digests)
 	return nil

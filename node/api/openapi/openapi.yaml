@@ -560,7 +560,7 @@ paths:
             application/connect+json:
               schema:
                 $ref: '#/components/schemas/ComparePlacesResponse'
-          description: The messages of the stream, one envelope each.
+          description: A stream of messages, each in its own envelope.
         default:
           $ref: '#/components/responses/Failure'
       tags:
@@ -581,7 +581,7 @@ paths:
             application/connect+json:
               schema:
                 $ref: '#/components/schemas/ListEntriesResponse'
-          description: The messages of the stream, one envelope each.
+          description: A stream of messages, each in its own envelope.
         default:
           $ref: '#/components/responses/Failure'
       tags:
@@ -602,7 +602,7 @@ paths:
             application/connect+json:
               schema:
                 $ref: '#/components/schemas/PlanRemovalResponse'
-          description: The messages of the stream, one envelope each.
+          description: A stream of messages, each in its own envelope.
         default:
           $ref: '#/components/responses/Failure'
       tags:
@@ -893,7 +893,7 @@ paths:
             application/connect+json:
               schema:
                 $ref: '#/components/schemas/ListSyncEntriesResponse'
-          description: The messages of the stream, one envelope each.
+          description: A stream of messages, each in its own envelope.
         default:
           $ref: '#/components/responses/Failure'
       tags:
@@ -1038,7 +1038,7 @@ paths:
             application/connect+json:
               schema:
                 $ref: '#/components/schemas/ListSyncEntriesResponse'
-          description: The messages of the stream, one envelope each.
+          description: A stream of messages, each in its own envelope.
         default:
           $ref: '#/components/responses/Failure'
       tags:
@@ -1059,7 +1059,7 @@ paths:
             application/connect+json:
               schema:
                 $ref: '#/components/schemas/Sync'
-          description: The messages of the stream, one envelope each.
+          description: A stream of messages, each in its own envelope.
         default:
           $ref: '#/components/responses/Failure'
       tags:
@@ -1743,7 +1743,7 @@ paths:
             application/connect+json:
               schema:
                 $ref: '#/components/schemas/ReadTransferResponse'
-          description: The messages of the stream, one envelope each.
+          description: A stream of messages, each in its own envelope.
         default:
           $ref: '#/components/responses/Failure'
       tags:
@@ -1805,7 +1805,7 @@ paths:
             application/connect+json:
               schema:
                 $ref: '#/components/schemas/SpoolSourceResponse'
-          description: The messages of the stream, one envelope each.
+          description: A stream of messages, each in its own envelope.
         default:
           $ref: '#/components/responses/Failure'
       tags:
@@ -1867,7 +1867,7 @@ paths:
             application/connect+json:
               schema:
                 $ref: '#/components/schemas/WatchTransfersResponse'
-          description: The messages of the stream, one envelope each.
+          description: A stream of messages, each in its own envelope.
         default:
           $ref: '#/components/responses/Failure'
       tags:
@@ -2434,7 +2434,7 @@ paths:
         - Reading
   /v1/syncs/{name}:
     get:
-      description: Calls GetSync. With watch, the route sends Sync whenever the run that was requested last changes, until that run has ended.
+      description: Calls GetSync. With watch, the route sends Sync whenever the most recently requested run changes, until that run finishes.
       operationId: fetchSync
       parameters:
         - description: Required.
@@ -2596,7 +2596,7 @@ paths:
         - Reading
   /v1/transfers:
     get:
-      description: Calls ListTransfers. With watch, the route sends {"summary":…} as /v1/summary does, {"page":…} when the page has other transfers than before, and {"transfer":…} when a transfer on the page has changed.
+      description: Calls ListTransfers. With watch, the route sends {"summary":…} as /v1/summary does, {"page":…} when the page lists different transfers than before, and {"transfer":…} when a transfer on the page has changed.
       operationId: fetchTransfers
       parameters:
         - description: At most 1000; 100 when 0.
@@ -2720,7 +2720,7 @@ paths:
         - Reading
   /v1/transfers/{id}:
     get:
-      description: Calls GetTransfer. With watch, the route sends {"transfer":…} whenever the transfer changes, until the transfer has ended.
+      description: Calls GetTransfer. With watch, the route sends {"transfer":…} whenever the transfer changes, until the transfer finishes.
       operationId: fetchTransfer
       parameters:
         - description: Required.
@@ -2926,7 +2926,7 @@ webhooks:
       security: []
   godwit.completion_group.finished:
     post:
-      description: A completion group has met its policy.
+      description: A completion group satisfied its policy.
       operationId: onGroupFinished
       parameters:
         - $ref: '#/components/parameters/webhookId'
@@ -2948,7 +2948,7 @@ webhooks:
       security: []
   godwit.notification:
     post:
-      description: A text for people, sent to a channel of the node's configuration.
+      description: A human-readable notification, sent to a configured channel.
       operationId: onNotification
       parameters:
         - $ref: '#/components/parameters/webhookId'
@@ -2970,7 +2970,7 @@ webhooks:
       security: []
   godwit.sync.finished:
     post:
-      description: A run of a sync has ended, or files of an inbox or outbox have arrived.
+      description: A sync run finished, or an inbox or outbox delivered files.
       operationId: onSyncFinished
       parameters:
         - $ref: '#/components/parameters/webhookId'
@@ -2992,7 +2992,7 @@ webhooks:
       security: []
   godwit.sync.silent:
     post:
-      description: No file has arrived through a sync in the time of its expectEvery.
+      description: A sync received no file within its expectEvery interval.
       operationId: onSyncSilent
       parameters:
         - $ref: '#/components/parameters/webhookId'
@@ -3014,7 +3014,7 @@ webhooks:
       security: []
   godwit.transfer.attention:
     post:
-      description: A recoverable status has paused a transfer, which asks its resolver.
+      description: A transfer was paused by a recoverable status and is calling its resolver.
       operationId: onTransferAttention
       parameters:
         - $ref: '#/components/parameters/webhookId'
@@ -3034,11 +3034,11 @@ webhooks:
                 $ref: '#/components/schemas/ResolutionData'
           description: The transfer resumes.
         default:
-          description: The resolver is asked again later.
+          description: The resolver is called again later.
       security: []
   godwit.transfer.finished:
     post:
-      description: A transfer has ended, with any outcome.
+      description: A transfer finished, with any outcome.
       operationId: onTransferFinished
       parameters:
         - $ref: '#/components/parameters/webhookId'
@@ -3538,7 +3538,7 @@ components:
           description: 'Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its task needs attention, or its members have ended and nothing will enable it. Otherwise, GetCompletionGroup returns the first warning of a completed member here once the group has ended, with field set to "members".'
           readOnly: true
         autoEnableAfter:
-          description: Enables the group automatically this long after its creation, unless it is already enabled. Seconds followed by s, such as 3600s.
+          description: Enables the group automatically this long after its creation, unless it is already enabled. A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         createTime:
@@ -3785,7 +3785,7 @@ components:
           description: Required.
           type: string
         ttl:
-          description: How long the token is valid; without it, the token does not expire. Seconds followed by s, such as 3600s.
+          description: How long the token is valid; without it, the token does not expire. A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
       required:
@@ -4115,7 +4115,7 @@ components:
           description: Relative to the listed folder, without escapes. The path of a folder ends in a slash.
           type: string
         precision:
-          description: The granularity of mod_time. Only PlanRemoval sets it. Seconds followed by s, such as 3600s.
+          description: The granularity of mod_time. Only PlanRemoval sets it. A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         rawPath:
@@ -4168,7 +4168,7 @@ components:
           description: A stable word that refines the code; see docs/client.md. Most errors have none. Decide by code and reason, never by the message.
           type: string
         retryAfter:
-          description: 'Present if a place has responded that it is busy, as with status 429 or 503: the delay that it has asked for, or zero. Seconds followed by s, such as 3600s.'
+          description: 'Present if a place has responded that it is busy, as with status 429 or 503: the delay that it has asked for, or zero. A duration in seconds, such as 3600s.'
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         retryable:
@@ -4586,7 +4586,7 @@ components:
           description: 'Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its task needs attention, or its members have ended and nothing will enable it. Otherwise, GetCompletionGroup returns the first warning of a completed member here once the group has ended, with field set to "members".'
           readOnly: true
         autoEnableAfter:
-          description: Enables the group automatically this long after its creation, unless it is already enabled. Seconds followed by s, such as 3600s.
+          description: Enables the group automatically this long after its creation, unless it is already enabled. A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         createTime:
@@ -4696,7 +4696,7 @@ components:
             - type
             - data
           type: object
-      description: A completion group has met its policy.
+      description: A completion group satisfied its policy.
     GroupMembers:
       properties:
         order:
@@ -4895,7 +4895,7 @@ components:
           description: The download. Either id or url must be set.
           type: string
         ttl:
-          description: 'How long the link works: 1 second to 7 days; a day when absent. Seconds followed by s, such as 3600s.'
+          description: 'How long the link works: 1 second to 7 days; a day when absent. A duration in seconds, such as 3600s.'
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         url:
@@ -5531,7 +5531,7 @@ components:
           description: Logs in to an HTTP server with Digest only, so that the password is never sent as Basic.
           type: boolean
         firstByteTimeout:
-          description: How long to wait for the first byte of a response; 15 minutes by default. Seconds followed by s, such as 3600s.
+          description: How long to wait for the first byte of a response; 15 minutes by default. A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         ftpProxy:
@@ -5683,7 +5683,7 @@ components:
           description: Messages with the same tag replace each other.
           type: string
         ttl:
-          description: How long the message stays relevant. Seconds followed by s, such as 3600s.
+          description: How long the message stays relevant. A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
       type: object
@@ -5717,7 +5717,7 @@ components:
             - type
             - data
           type: object
-      description: A text for people, sent to a channel of the node's configuration.
+      description: A human-readable notification, sent to a configured channel.
     OpenLinkRequest:
       additionalProperties: false
       examples:
@@ -5729,7 +5729,7 @@ components:
           description: The name of the requester, at most 1024 bytes.
           type: string
         duration:
-          description: How long the link stays open, at most 31 days. 0 ends the current opening. Seconds followed by s, such as 3600s.
+          description: How long the link stays open, at most 31 days. 0 ends the current opening. A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         name:
@@ -5911,7 +5911,7 @@ components:
           format: date-time
           type: string
         interval:
-          description: The length of each interval, currently 5 s. Seconds followed by s, such as 3600s.
+          description: The length of each interval, currently 5 s. A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         rates:
@@ -6169,7 +6169,7 @@ components:
         cause:
           $ref: '#/components/schemas/Error'
         delay:
-          description: Seconds followed by s, such as 3600s.
+          description: A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
       type: object
@@ -6483,13 +6483,13 @@ components:
           description: 'Output only: why the run failed as a whole, or why it waits.'
           readOnly: true
         every:
-          description: 'The schedule: the time from the start of one run to the next, or a cron expression of five fields. If neither is set, the sync runs only on request. Seconds followed by s, such as 3600s.'
+          description: 'The schedule: the time from the start of one run to the next, or a cron expression of five fields. If neither is set, the sync runs only on request. A duration in seconds, such as 3600s.'
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         exec:
           type: string
         expectEvery:
-          description: 'When no file has arrived for this long, the sync is silent: it needs attention, and its task and the failure texts of its notifications are sent once. The next arrival ends the silence. Seconds followed by s, such as 3600s.'
+          description: 'When no file has arrived for this long, the sync is silent: it needs attention, and its task and the failure texts of its notifications are sent once. The next arrival ends the silence. A duration in seconds, such as 3600s.'
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         failures:
@@ -6650,7 +6650,7 @@ components:
           description: Reads a whole S3 listing before it is used, for servers that do not sort their keys.
           type: boolean
         stableFor:
-          description: A file is copied only when it has had the same version in two listings at least this far apart. A requested run waits for that once; a scheduled run leaves the file to a later run. Seconds followed by s, such as 3600s.
+          description: A file is copied only when it has had the same version in two listings at least this far apart. A requested run waits for that once; a scheduled run leaves the file to a later run. A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         status:
@@ -6849,14 +6849,14 @@ components:
             type: string
           type: array
         maxAge:
-          description: Seconds followed by s, such as 3600s.
+          description: A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         maxSize:
           format: int64
           type: string
         minAge:
-          description: Counted from the start of the run. Seconds followed by s, such as 3600s.
+          description: Counted from the start of the run. A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         minSize:
@@ -6937,7 +6937,7 @@ components:
             - type
             - data
           type: object
-      description: A run of a sync has ended, or files of an inbox or outbox have arrived.
+      description: A sync run finished, or an inbox or outbox delivered files.
     SyncPreview:
       description: SyncPreview names a dry run that has ended. A run that is bound to it replaces, deletes and removes only the files that the dry run has reported, in the versions that it has seen. Any other such file fails with sync.not_previewed. The request fails with state.conflict if the dry run has expired or was replaced, or has compared other folders. Both fields must be set.
       properties:
@@ -7071,7 +7071,7 @@ components:
             - type
             - data
           type: object
-      description: No file has arrived through a sync in the time of its expectEvery.
+      description: A sync received no file within its expectEvery interval.
     Task:
       description: Task is the action that runs once when a completion group fires. It is retried until it succeeds or is abandoned.
       properties:
@@ -7236,7 +7236,7 @@ components:
           readOnly: true
           type: string
         attentionTtl:
-          description: How long a transfer that is paused by a recoverable status waits for attention before it fails; 7 days when absent. Seconds followed by s, such as 3600s.
+          description: How long a transfer that is paused by a recoverable status waits for attention before it fails; 7 days when absent. A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         autoName:
@@ -7379,7 +7379,7 @@ components:
           format: int64
           type: string
         maxTime:
-          description: A download fails with net.timeout, and is not retried, if an attempt takes longer. The wait for the limits of its host does not count. Seconds followed by s, such as 3600s.
+          description: A download fails with net.timeout, and is not retried, if an attempt takes longer. The wait for the limits of its host does not count. A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         method:
@@ -7484,7 +7484,7 @@ components:
           format: int32
           type: integer
         retryFor:
-          description: Failures that a network or a missing disk can cause end the transfer only after this long without progress. Once its retries are used up, the transfer stays queued and has attention. When absent, the default of the server applies, or 0 if retries is set. Seconds followed by s, such as 3600s.
+          description: Failures that a network or a missing disk can cause end the transfer only after this long without progress. Once its retries are used up, the transfer stays queued and has attention. When absent, the default of the server applies, or 0 if retries is set. A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         retryTime:
@@ -7598,7 +7598,7 @@ components:
             - type
             - data
           type: object
-      description: A recoverable status has paused a transfer, which asks its resolver.
+      description: A transfer was paused by a recoverable status and is calling its resolver.
     TransferFinishedEvent:
       allOf:
         - $ref: '#/components/schemas/Event'
@@ -7612,7 +7612,7 @@ components:
             - type
             - data
           type: object
-      description: A transfer has ended, with any outcome.
+      description: A transfer finished, with any outcome.
     UncordonNodeRequest:
       additionalProperties: false
       examples:
@@ -7665,7 +7665,7 @@ components:
           $ref: '#/components/schemas/Namespace'
           description: Required.
         updateMask:
-          description: Required. Any of roots, egress_allow, commands, weight, max_running and max_queued. Names of fields, separated by commas.
+          description: Required. Any of roots, egress_allow, commands, weight, max_running and max_queued. Comma-separated list of field names.
           type: string
       required:
         - namespace
@@ -7683,7 +7683,7 @@ components:
           $ref: '#/components/schemas/Remote'
           description: Required.
         updateMask:
-          description: Required. Any of url, read_only, user, host_key, sftp_mode, ca_certificates, secret, s3.endpoint, s3.region, s3.addressing, s3.profile, s3.unsigned, s3.requester_pays, host_limits.connections and host_limits.request_rate. Names of fields, separated by commas.
+          description: Required. Any of url, read_only, user, host_key, sftp_mode, ca_certificates, secret, s3.endpoint, s3.region, s3.addressing, s3.profile, s3.unsigned, s3.requester_pays, host_limits.connections and host_limits.request_rate. Comma-separated list of field names.
           type: string
       required:
         - remote
@@ -7703,7 +7703,7 @@ components:
           $ref: '#/components/schemas/Sync'
           description: Required. The name of the sync, and the new values.
         updateMask:
-          description: Required. The settings to change, such as cron, filter.exclude or template.limit_rate. One that has no value in sync gets its default. The headers in template.source.headers and template.destination.headers replace only those of the same name. The folders, their network settings and dry_run cannot be changed; see CreateSyncRequest.replace. Without a service, the single path proxy_variables applies template.network like UpdateTransferRequest.proxy_variables. Names of fields, separated by commas.
+          description: Required. The settings to change, such as cron, filter.exclude or template.limit_rate. One that has no value in sync gets its default. The headers in template.source.headers and template.destination.headers replace only those of the same name. The folders, their network settings and dry_run cannot be changed; see CreateSyncRequest.replace. Without a service, the single path proxy_variables applies template.network like UpdateTransferRequest.proxy_variables. Comma-separated list of field names.
           type: string
       required:
         - sync
@@ -7788,7 +7788,7 @@ components:
         replaceHeaders:
           type: boolean
         retryFor:
-          description: Seconds followed by s, such as 3600s.
+          description: A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         startTime:
@@ -7955,7 +7955,7 @@ components:
           description: 'Output only: why the last run failed as a whole, such as a list that cannot be read. The items stay as they were.'
           readOnly: true
         every:
-          description: The schedule is either an interval (every), measured from the start of one run to the next, or a cron expression of five fields, evaluated by the node's clock. If neither is set, the set runs when it is created and whenever RunWarmSet is called. Seconds followed by s, such as 3600s.
+          description: The schedule is either an interval (every), measured from the start of one run to the next, or a cron expression of five fields, evaluated by the node's clock. If neither is set, the set runs when it is created and whenever RunWarmSet is called. A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         items:
@@ -8101,7 +8101,7 @@ components:
           description: Sends counts and a link to the members instead of the members. A summary is also sent if the event is longer than 16 MiB, and after a 413 response.
           type: boolean
         timeout:
-          description: How long to wait for the response, 1 s to 10 min; 30 s when absent. Seconds followed by s, such as 3600s.
+          description: How long to wait for the response, 1 s to 10 min; 30 s when absent. A duration in seconds, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         url:

@@ -25,7 +25,7 @@ var healthSet []byte
 
 const healthFile = "grpc/health/v1/health.proto"
 
-var errNotFound = connect.NewError(connect.CodeNotFound, errors.New("the API has nothing of this name"))
+var errNotFound = connect.NewError(connect.CodeNotFound, errors.New("file or symbol not found"))
 
 // filesBySymbol returns the file that declares a symbol, followed by all that it imports.
 func filesBySymbol(symbol string) (*reflectionv1.Files, error) {
@@ -78,7 +78,7 @@ func encode(file protoreflect.FileDescriptor) ([]byte, error) {
 	}
 	message, ok := first.Zero().Interface().(interface{ Descriptor() ([]byte, []int) })
 	if !ok {
-		return nil, fmt.Errorf("the generated code of %s has no descriptor", file.Path())
+		return nil, fmt.Errorf("generated code for %s has no descriptor", file.Path())
 	}
 	compressed, _ := message.Descriptor()
 	r, err := gzip.NewReader(bytes.NewReader(compressed))

@@ -1,5 +1,5 @@
-// Package reflection serves gRPC server reflection, with which tools such as grpcurl call the API without
-// its .proto files.
+// Package reflection implements gRPC server reflection, which lets tools such as grpcurl call the API
+// without its .proto files.
 //
 // It uses neither connectrpc.com/grpcreflect nor package protodesc, because their initialization adds
 // 3 ms to every command.

@@ -16,7 +16,7 @@ func (g get) entries(r *http.Request, body []byte) (source, *errcode.Error) {
 	// Unlike other routes, this route makes the node contact a server, so no foreign page may call
 	// it.
 	if http.NewCrossOriginProtection().Check(rpcRequest(r, g.route.procedure, body)) != nil {
-		return nil, errcode.Errorf(errcode.Origin, "requests from another origin are refused")
+		return nil, errcode.Errorf(errcode.Origin, "cross-origin requests are not allowed")
 	}
 	req := &pb.ListEntriesRequest{}
 	e := translate.ReadJSON(body, req)

@@ -37,7 +37,7 @@ func requestBody(procedure string, params url.Values) ([]byte, *errcode.Error) {
 	for _, name := range slices.Sorted(maps.Keys(params)) {
 		field := fieldByName(fields, name)
 		if field == nil {
-			return nil, errcode.Errorf(errcode.Filter, "there is no parameter %.40q here, only %s", name, fieldNames(fields))
+			return nil, errcode.Errorf(errcode.Filter, "unknown parameter %.40q (valid parameters: %s)", name, fieldNames(fields))
 		}
 		value, e := parseValue(field, params[name])
 		if e != nil {
@@ -47,7 +47,7 @@ func requestBody(procedure string, params url.Values) ([]byte, *errcode.Error) {
 	}
 	body, err := json.Marshal(object)
 	if err != nil {
-		return nil, errcode.Errorf(errcode.Internal, "the parameters cannot be written as JSON")
+		return nil, errcode.Errorf(errcode.Internal, "failed to encode parameters as JSON")
 	}
 	return body, nil
 }
@@ -98,7 +98,7 @@ func parseValue(field protoreflect.FieldDescriptor, texts []string) (any, *errco
 				return nil, &errcode.Error{
 					Code:    errcode.Filter,
 					Field:   field.JSONName(),
-					Message: "must be key=value; the = between them may be written %3D",
+					Message: "must be key=value; you can escape the = as %3D",
 				}
 			}
 			entries[key] = value
@@ -113,7 +113,7 @@ func parseValue(field protoreflect.FieldDescriptor, texts []string) (any, *errco
 		}
 		return list, nil
 	case len(texts) != 1:
-		return nil, &errcode.Error{Code: errcode.Filter, Field: field.JSONName(), Message: "is there more than once"}
+		return nil, &errcode.Error{Code: errcode.Filter, Field: field.JSONName(), Message: "must not be specified more than once"}
 	}
 	return scalar(field, texts[0]), nil
 }

@@ -1,5 +1,5 @@
-// Package rest responds to GET requests such as /v1/transfers/ID, for curl and other plain HTTP
-// clients. Each request corresponds to an API call, which is repeated for clients that watch.
+// Package rest serves GET requests such as /v1/transfers/ID for curl and other plain HTTP clients.
+// Each request maps to an API call, which is polled if the client requests a watch.
 package rest
 
 import (
@@ -87,15 +87,15 @@ func refuseUnknown(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		w.Header().Set("Allow", "GET, HEAD")
 		apigate.Refuse(w, r, http.StatusMethodNotAllowed, errcode.Errorf(errcode.Path,
-			"the routes below /v1 are read-only, except for PUT /v1/transfers/{id}/content; "+
-				"to make changes, POST to a method such as /godwit.v1.TransferService/CreateTransfer, see /openapi.yaml"))
+			"routes under /v1 are read-only, except for PUT /v1/transfers/{id}/content; to "+
+				"make changes, POST to a method such as /godwit.v1.TransferService/CreateTransfer (see /openapi.yaml)"))
 		return
 	}
 	paths := make([]string, len(routes))
 	for i, route := range routes {
 		paths[i] = route.path
 	}
-	apigate.Refuse(w, r, http.StatusNotFound, errcode.Errorf(errcode.Path, "nothing is here; there are %s and /v1/transfers/{id}/content", strings.Join(paths, ", ")))
+	apigate.Refuse(w, r, http.StatusNotFound, errcode.Errorf(errcode.Path, "not found; available routes are %s and /v1/transfers/{id}/content", strings.Join(paths, ", ")))
 }
 
 // get serves one route.

@@ -23,7 +23,7 @@ import (
 func TestRequestBody(t *testing.T) {
 	for query, want := range map[string]string{
 		"":                               `{}`,
-		"status=failed,paused&newest":    "there is no parameter",
+		"status=failed,paused&newest":    "unknown parameter",
 		"status=failed,paused":           `{"statuses":["FAILED","PAUSED"]}`,
 		"statuses=FAILED&statuses=idle":  `{"statuses":["FAILED","IDLE"]}`,
 		"newestFirst&page_size=2":        `{"newestFirst":true,"pageSize":"2"}`,

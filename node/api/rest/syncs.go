@@ -18,7 +18,9 @@ type Syncs interface {
 	Report(ctx context.Context, req *pb.ListSyncEntriesRequest, send func(*pb.ListSyncEntriesResponse) error) error
 }
 
-func errNoSyncs() *errcode.Error { return errcode.Errorf(errcode.Path, "this node has no syncs") }
+func errNoSyncs() *errcode.Error {
+	return errcode.Errorf(errcode.Path, "syncs are not available on this node")
+}
 
 // syncRun returns the source for the run of a sync that was requested last.
 func (g get) syncRun(name string) (source, *errcode.Error) {

@@ -100,7 +100,7 @@ func (g get) source(r *http.Request, body []byte) (source, *errcode.Error) {
 		list := &pb.ListTransfersRequest{}
 		e := translate.ReadJSON(body, list)
 		if list.GetAllNamespaces() { // all watchers of a namespace share their responses
-			return nil, errcode.Invalid(errcode.Filter, "allNamespaces", "only the transfers of one namespace can be watched")
+			return nil, errcode.Invalid(errcode.Filter, "allNamespaces", "cannot watch transfers across all namespaces")
 		}
 		return (&overview{transfers: g.Transfers, list: list}).follow, e
 	case godwitv1connect.CompletionServiceGetCompletionGroupProcedure:

@@ -10,7 +10,7 @@ import (
 // ToSelection returns a spec that has only a filter and a limit of connections.
 func ToSelection(filter *pb.SyncFilter, connections int32) (spec plan.Spec, e *errcode.Error) {
 	if connections < 0 {
-		return spec, errcode.Invalid(errcode.Field, "connections", "the number of connections must not be negative")
+		return spec, errcode.Invalid(errcode.Field, "connections", "number of connections must not be negative")
 	}
 	spec.Template.Connections = int(connections)
 	if e := checkValues(filter, "sync.filter"); e != nil {

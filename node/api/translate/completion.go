@@ -79,7 +79,7 @@ func (n Names) toTaskSpec(m *pb.CompletionGroup, group string) (*task.Spec, stri
 			return nil, "", &errcode.Error{
 				Code:    errcode.Command,
 				Field:   "completionGroup.exec",
-				Message: "the node's configuration has no such command",
+				Message: "command not found in the node configuration",
 			}
 		}
 		spec = task.Spec{Kind: task.Exec, Command: m.GetExec()}
@@ -124,7 +124,7 @@ func oneTask(m *pb.CompletionGroup) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.Field,
 		Field:   "completionGroup." + field,
-		Message: "a group has one task: webhook, exec or submit",
+		Message: "only one of webhook, exec and submit can be set",
 	}
 }
 

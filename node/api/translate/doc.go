@@ -1,8 +1,8 @@
-// Package translate converts API messages to values of the engine, and back.
+// Package translate converts between API messages and internal types.
 //
-// It refuses input that a value cannot express, and names the field as in the request. It never
-// reveals a secret: request headers and bodies are omitted, and URLs lose their query and userinfo.
+// It rejects input that the internal types cannot represent, reporting the field name used in the
+// request. It redacts secrets by omitting request headers and bodies and URL queries and userinfo.
 //
-// [JSONCodec] is the JSON encoding of the messages. It refuses input that protojson would guess at,
-// and its errors name the invalid field, never its value.
+// [JSONCodec] encodes messages as JSON. It is stricter than protojson about ambiguous input, and its
+// errors include the name of the invalid field but never its value.
 package translate

@@ -50,15 +50,15 @@ func readEnds(m *pb.Transfer, spec *request.Spec) (e *errcode.Error) {
 	parent := "transfer." + serverField + "."
 	switch {
 	case spec.BetweenServers() && hasConnection(m):
-		return unsupported("headers", "both ends are on servers; give headers and network in source and in destination")
+		return unsupported("headers", "headers and network are ambiguous in a server-to-server transfer; set them in source and destination")
 	case spec.BetweenServers():
 		if spec.Source.Headers, spec.Source.Network, e = toConnection(other, "transfer.source."); e != nil {
 			return e
 		}
 	case hasConnection(other) && !repeatsProxy(other, cmp.Or(m.GetNetwork(), server.GetNetwork())):
-		return unsupported(otherField, "headers and network belong to an end that is on a server")
+		return unsupported(otherField, "headers and network cannot be set on a local endpoint")
 	case hasConnection(m) && hasConnection(server):
-		return unsupported(serverField, "give headers and network in the transfer or in its "+serverField+", not in both")
+		return unsupported(serverField, "set headers and network either on the transfer or on its "+serverField+", but not both")
 	case hasConnection(m):
 		settings = m
 		parent = "transfer."
@@ -81,7 +81,7 @@ func toConnection(c connection, parent string) ([]place.Header, place.Network, *
 
 // refuseConnections refuses headers, network settings, limits and accounts in endpoints that cannot have their own.
 func refuseConnections(m *pb.Transfer) *errcode.Error {
-	const why = "only source and destination have their own headers, network, host limits, remote and S3 settings"
+	const why = "headers, network, host limits, remote and S3 settings can only be set on source and destination"
 	hasOwn := func(m *pb.Endpoint) bool {
 		return hasConnection(m) || !ToAccount(m).IsZero() || m.GetHostLimits() != nil
 	}

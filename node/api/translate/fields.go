@@ -49,7 +49,7 @@ func refuseOutputOnly(m proto.Message, parent string, names ...protoreflect.Name
 			return &errcode.Error{
 				Code:    errcode.Field,
 				Field:   parent + "." + fd.JSONName(),
-				Message: "only the server sets this field",
+				Message: "field is read-only",
 			}
 		}
 	}

@@ -16,7 +16,7 @@ func Finished(c actors.Completion, members [][]byte) ([]byte, error) {
 	codec := JSONCodec("json")
 	group, err := codec.Marshal(ToCompletion(c))
 	if err != nil {
-		return nil, fmt.Errorf("render the group: %w", err)
+		return nil, fmt.Errorf("encode completion group: %w", err)
 	}
 	return slices.Concat(bytes.TrimSuffix(group, []byte("}")), []byte(`,"transfers":[`), bytes.Join(members, []byte(",")), []byte("]}")), nil
 }
@@ -32,7 +32,7 @@ func FinishedSummary(c actors.Completion, address string) ([]byte, error) {
 	codec := JSONCodec("json")
 	group, err := codec.Marshal(ToCompletion(c))
 	if err != nil {
-		return nil, fmt.Errorf("render the group: %w", err)
+		return nil, fmt.Errorf("encode completion group: %w", err)
 	}
 	link := address + godwitv1connect.TransferServiceListTransfersProcedure
 	return fmt.Appendf(bytes.TrimSuffix(group, []byte("}")), `,"transfersUrl":%q}`, link), nil

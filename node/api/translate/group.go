@@ -66,14 +66,14 @@ func ToMove(m *pb.MoveTransferRequest) (group.Move, *errcode.Error) {
 		return move, &errcode.Error{
 			Code:    errcode.Enum,
 			Field:   "where",
-			Message: "the position must be FIRST, LAST, BEFORE, AFTER or PLAY_FROM_HERE",
+			Message: "position must be FIRST, LAST, BEFORE, AFTER or PLAY_FROM_HERE",
 		}
 	case move.Where != group.Before && move.Where != group.After:
 		if move.Other != "" {
 			return move, &errcode.Error{
 				Code:    errcode.Field,
 				Field:   "other",
-				Message: "another member can be named only with BEFORE and AFTER",
+				Message: "a second transfer can only be specified with position BEFORE or AFTER",
 			}
 		}
 		return move, nil
@@ -81,7 +81,7 @@ func ToMove(m *pb.MoveTransferRequest) (group.Move, *errcode.Error) {
 		return move, &errcode.Error{
 			Code:    errcode.Members,
 			Field:   "other",
-			Message: "a member cannot be moved before or after itself",
+			Message: "cannot move a transfer before or after itself",
 		}
 	}
 	e := request.CheckID(move.Other)

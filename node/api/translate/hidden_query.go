@@ -36,7 +36,7 @@ func refuseHiddenQuery(field string, endpoints ...*pb.Endpoint) *errcode.Error {
 	for _, m := range endpoints {
 		if m.GetQueryHidden() && !strings.Contains(m.GetUrl(), "?") {
 			return errcode.Invalid(errcode.URLInvalid, field+".url",
-				"the URL comes from a response that has hidden its query; pass the whole URL in a new endpoint, or retry the transfer by its id")
+				"URL was copied from an API response and its query is redacted; pass the full URL in a new endpoint, or retry the transfer by id")
 		}
 	}
 	return nil
@@ -49,5 +49,5 @@ func RefuseShownURL(url, stored string) error {
 		return nil
 	}
 	return errcode.Invalid(errcode.URLInvalid, "url",
-		"this is the transfer's URL without its hidden query; pass the whole URL, or end it with ? to remove the query")
+		"URL is missing the transfer's redacted query string; pass the full URL, or end it with ? to remove the query")
 }

@@ -24,7 +24,7 @@ func (c JSONCodec) Name() string { return string(c) }
 func (JSONCodec) Marshal(message any) ([]byte, error) {
 	m, ok := message.(proto.Message)
 	if !ok {
-		return nil, fmt.Errorf("marshal %T: not a message", message)
+		return nil, fmt.Errorf("marshal %T: not a protobuf message", message)
 	}
 	raw, err := protojson.MarshalOptions{EmitDefaultValues: true}.Marshal(m)
 	if err != nil {
@@ -42,7 +42,7 @@ func (JSONCodec) Marshal(message any) ([]byte, error) {
 func (JSONCodec) Unmarshal(data []byte, message any) error {
 	m, ok := message.(proto.Message)
 	if !ok {
-		return fmt.Errorf("unmarshal %T: not a message", message)
+		return fmt.Errorf("unmarshal %T: not a protobuf message", message)
 	}
 	read := decodeJSON
 	if _, streamed := message.(*pb.SpoolSourceRequest); streamed {
@@ -64,7 +64,7 @@ func ReadJSON(data []byte, m proto.Message) *errcode.Error {
 
 func decodeJSON(data []byte, m proto.Message) *errcode.Error {
 	if protojson.Unmarshal(data, m) != nil {
-		return refusedJSON("", "the message does not fit the API") // the cause would repeat what the client sent
+		return refusedJSON("", "request does not match the API schema") // the cause would repeat what the client sent
 	}
 	return nil
 }

@@ -47,11 +47,11 @@ var valueCodes = map[protoreflect.FullName]errcode.Code{
 func CheckJSON(data []byte, md protoreflect.MessageDescriptor) *errcode.Error {
 	switch {
 	case len(data) == 0:
-		return refusedJSON("", "the body is empty; send {} at least")
+		return refusedJSON("", "request body is empty; send {} for an empty request")
 	case bytes.HasPrefix(data, []byte("\xef\xbb\xbf")):
-		return refusedJSON("", "the body begins with a byte order mark")
+		return refusedJSON("", "request body starts with a byte order mark")
 	case !utf8.Valid(data):
-		return refusedJSON("", "the body is not valid UTF-8")
+		return refusedJSON("", "request body is not valid UTF-8")
 	}
 	c := &jsonChecker{dec: json.NewDecoder(bytes.NewReader(data))}
 	c.dec.UseNumber()
@@ -60,13 +60,13 @@ func CheckJSON(data []byte, md protoreflect.MessageDescriptor) *errcode.Error {
 		return e
 	}
 	if token != json.Delim('{') {
-		return refusedJSON("", "the body must be a JSON object")
+		return refusedJSON("", "request body must be a JSON object")
 	}
 	if e := c.message(md, "", 1); e != nil {
 		return e
 	}
 	if _, err := c.dec.Token(); !errors.Is(err, io.EOF) {
-		return refusedJSON("", "there are bytes after the JSON object")
+		return refusedJSON("", "unexpected data after the JSON object")
 	}
 	return nil
 }
@@ -91,7 +91,7 @@ func (c *jsonChecker) next(path string) (json.Token, *errcode.Error) {
 // message checks the rest of an object whose opening brace was read.
 func (c *jsonChecker) message(md protoreflect.MessageDescriptor, path string, depth int) *errcode.Error {
 	if depth > maxDepth {
-		return refusedJSON(path, "objects nest too deep")
+		return refusedJSON(path, "JSON is nested too deeply")
 	}
 	seen := make(map[protoreflect.FieldNumber]bool)
 	for c.dec.More() {
@@ -251,11 +251,11 @@ func scalar(fd protoreflect.FieldDescriptor, token json.Token) string {
 		}
 	case protoreflect.StringKind:
 		if !isString || strings.ContainsRune(text, utf8.RuneError) {
-			return "a string of valid Unicode"
+			return "a valid Unicode string"
 		}
 	case protoreflect.BytesKind:
 		if _, err := base64.StdEncoding.DecodeString(text); !isString || err != nil {
-			return "a string in standard Base64"
+			return "a standard Base64 string"
 		}
 	case protoreflect.EnumKind:
 		if !isString || fd.Enum().Values().ByName(protoreflect.Name(text)) == nil {
@@ -269,7 +269,7 @@ func scalar(fd protoreflect.FieldDescriptor, token json.Token) string {
 			return fieldMask(token)
 		}
 		if _, err := time.Parse(time.RFC3339Nano, text); !isString || err != nil {
-			return "a time as in RFC 3339"
+			return "an RFC 3339 timestamp"
 		}
 	case protoreflect.Int32Kind:
 		return integer(token, 32)
@@ -297,7 +297,7 @@ func isFieldMask(fd protoreflect.FieldDescriptor) bool {
 func fieldMask(token json.Token) string {
 	text, isString := token.(string)
 	if !isString || !chars.Only(text, ",.") {
-		return "names of fields, separated by commas, such as readOnly,url"
+		return "a comma-separated list of field names, such as readOnly,url"
 	}
 	return ""
 }
@@ -313,7 +313,7 @@ var durationPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustC
 // accepts.
 func duration(token json.Token) string {
 	if text, isString := token.(string); !isString || !durationPattern().MatchString(text) {
-		return "seconds with an s, such as 3600s"
+		return "a duration in seconds, such as 3600s"
 	}
 	return ""
 }
@@ -328,7 +328,7 @@ func integer(token json.Token, bits int) string {
 		text = t
 	}
 	if _, err := strconv.ParseInt(text, 10, bits); err != nil || strings.HasPrefix(text, "+") {
-		return fmt.Sprintf("a whole number of at most %d bits", bits)
+		return fmt.Sprintf("a %d-bit integer", bits)
 	}
 	return ""
 }

@@ -44,9 +44,9 @@ func ToNode(n actors.NodeStatus) *pb.Node {
 	}
 	switch {
 	case n.Gone && n.Draining:
-		m.Cause = new("its process exited after a drain or a shutdown")
+		m.Cause = new("process exited after a drain or shutdown")
 	case n.Gone:
-		m.Cause = new("its process exited, and its port refuses connections; read its log, and restart it")
+		m.Cause = new("process exited (connection refused); check the node's log and restart it")
 	}
 	if n.Serves() {
 		m.Warnings = strings.Fields(n.Warnings)

@@ -31,7 +31,7 @@ func (n Names) ToNotifications(in []*pb.Notification, parent string) ([]request.
 			return nil, &errcode.Error{
 				Code:    errcode.Channel,
 				Field:   path + ".channel",
-				Message: "the node's configuration has no such channel; the channel log always exists",
+				Message: "channel not found in the node configuration; use a configured channel or the built-in log channel",
 			}
 		}
 		if e := checkValues(m, path); e != nil {
@@ -59,7 +59,7 @@ func toDuration(m *durationpb.Duration, field string) (time.Duration, *errcode.E
 	}
 	d := m.AsDuration()
 	if m.CheckValid() != nil || durationpb.New(d).GetSeconds() != m.GetSeconds() {
-		return 0, &errcode.Error{Code: errcode.Duration, Field: field, Message: "the duration is too long"}
+		return 0, &errcode.Error{Code: errcode.Duration, Field: field, Message: "duration is too long"}
 	}
 	return d, nil
 }
@@ -78,7 +78,7 @@ func toTime(m *timestamppb.Timestamp, field string) (time.Time, *errcode.Error) 
 	case m == nil:
 		return time.Time{}, nil
 	case m.CheckValid() != nil:
-		return time.Time{}, &errcode.Error{Code: errcode.JSON, Field: field, Message: "must be a time as in RFC 3339"}
+		return time.Time{}, &errcode.Error{Code: errcode.JSON, Field: field, Message: "must be an RFC 3339 timestamp"}
 	}
 	return m.AsTime(), nil
 }

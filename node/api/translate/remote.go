@@ -81,7 +81,7 @@ func ToRemoteChange(m *pb.UpdateRemoteRequest) (func(*remote.Remote), *errcode.E
 	}
 	for _, path := range paths {
 		if e == nil && !copyRemoteField(&remote.Remote{}, &from, path) {
-			e = errcode.Invalid(errcode.Field, "updateMask", "a remote has no field %.40q that can be changed", strings.ToValidUTF8(path, ""))
+			e = errcode.Invalid(errcode.Field, "updateMask", "unknown or read-only field %.40q", strings.ToValidUTF8(path, ""))
 		}
 	}
 	return func(to *remote.Remote) {
@@ -102,7 +102,7 @@ func InRemote(m *pb.Endpoint, r *remote.Remote, write bool) (*pb.Endpoint, *errc
 		}
 	}
 	if given := s3Fields.Value(m.GetS3()); given != (place.S3{}) && given != r.S3 {
-		return nil, errcode.Invalid(errcode.Field, "", "remote %s has its own S3 settings", r.Name)
+		return nil, errcode.Invalid(errcode.Field, "", "cannot override the S3 settings of remote %s", r.Name)
 	}
 	checked := url
 	if place, e := place.Parse(url, ""); e == nil {

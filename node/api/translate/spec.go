@@ -78,17 +78,17 @@ func expressible(m *pb.Transfer) *errcode.Error {
 	}
 	switch {
 	case m.GetChecksums().GetCrc64Nvme() != "":
-		return unsupported("checksums.crc64nvme", "the expected checksum must be a SHA-256, SHA-512, SHA-384, SHA-1 or MD5")
+		return unsupported("checksums.crc64nvme", "expected checksum must be SHA-256, SHA-512, SHA-384, SHA-1 or MD5")
 	case declaredTwice(m.GetChecksums()):
 		return &errcode.Error{
 			Code:    errcode.Checksum,
 			Field:   "transfer.checksums",
-			Message: "pass only one of SHA-512, SHA-384, SHA-1 and MD5",
+			Message: "only one of SHA-512, SHA-384, SHA-1 and MD5 can be set",
 		}
 	case ofTasksOnly(m.GetResolver()):
-		return unsupported("resolver", "a resolver has only the fields url and secret")
+		return unsupported("resolver", "resolver supports only the url and secret fields")
 	case m.GetDigest() != "" && m.GetDigest() != "sha256" && (m.GetDigest() != "sha384" || m.GetChecksums().GetSha384() == ""):
-		return &errcode.Error{Code: errcode.Checksum, Field: "transfer.digest", Message: "the only digest is sha256"}
+		return &errcode.Error{Code: errcode.Checksum, Field: "transfer.digest", Message: "unsupported digest: expected sha256"}
 	}
 	if e := link.CheckSchedule(m.GetLimitRateSchedule()); e != nil {
 		return WithField(e, "transfer.")
@@ -109,9 +109,9 @@ func checkTotalRate(m *pb.Transfer) *errcode.Error {
 	key := m.GetTotalRateKey()
 	switch {
 	case key != "" && (rate == "" || request.CheckID(key) != nil):
-		return errcode.Invalid(errcode.Rate, "transfer.totalRateKey", "totalRateKey needs totalRate, and has the form of an id")
+		return errcode.Invalid(errcode.Rate, "transfer.totalRateKey", "totalRateKey must be a valid id and requires totalRate")
 	case len(rate) > maxTotalRate:
-		return errcode.Invalid(errcode.Rate, "transfer.totalRate", "a schedule has at most %d bytes", maxTotalRate)
+		return errcode.Invalid(errcode.Rate, "transfer.totalRate", "rate schedule must be at most %d bytes", maxTotalRate)
 	case rate == "":
 		return nil
 	}
@@ -159,7 +159,7 @@ func toSFTPMode(word, field string) (place.SFTPMode, *errcode.Error) {
 	case place.SFTPFiles, place.SFTPMailbox:
 		return mode, nil
 	}
-	return "", errcode.Invalid(errcode.Network, field, "the SFTP mode is auto, files or mailbox, not %.40q", word)
+	return "", errcode.Invalid(errcode.Network, field, "invalid SFTP mode %.40q: expected auto, files or mailbox", word)
 }
 
 // specFields are the JSON paths, below the transfer, of the fields that request.Normalize names

@@ -67,7 +67,7 @@ func readSyncTemplate(m *pb.Sync, spec *plan.Spec) (e *errcode.Error) {
 	case t == nil:
 		return Missing("sync.template")
 	case len(t.GetNotifications()) > 0:
-		return errcode.Invalid(errcode.Field, "sync.template.notifications", "notifications are a field of the sync")
+		return errcode.Invalid(errcode.Field, "sync.template.notifications", "notifications must be set on the sync, not on its template")
 	}
 	if spec.Template, e = toTemplateSpec(t); e != nil {
 		named := *e
@@ -92,7 +92,7 @@ func readMaxDelete(m *pb.Sync, spec *plan.Spec) *errcode.Error {
 		*spec.MaxDelete.Files, err = strconv.ParseInt(number, 10, 64)
 	}
 	if err != nil {
-		return errcode.Invalid(errcode.Limit, "sync.maxDelete", "the limit of deletions is a number of files, a percentage such as 25%%, or off")
+		return errcode.Invalid(errcode.Limit, "sync.maxDelete", "deletion limit must be a number of files, a percentage such as 25%%, or off")
 	}
 	return nil
 }
@@ -116,7 +116,7 @@ func (n Names) readSyncEnd(m *pb.Sync, spec *plan.Spec) (e *errcode.Error) {
 	}
 	switch {
 	case m.GetWebhook() != nil && m.GetExec() != "":
-		return errcode.Invalid(errcode.Field, "sync.exec", "a sync has one task: a webhook or a command")
+		return errcode.Invalid(errcode.Field, "sync.exec", "webhook and exec are mutually exclusive")
 	case m.GetWebhook() != nil:
 		hook, e := ToHook(m.GetWebhook(), "sync.webhook")
 		hook.Secret = cmp.Or(hook.Secret, NewSecret()) // replaced when the name is known
@@ -124,7 +124,7 @@ func (n Names) readSyncEnd(m *pb.Sync, spec *plan.Spec) (e *errcode.Error) {
 		return e
 	case m.GetExec() == "":
 	case n.Commands == nil || !n.Commands(m.GetExec()):
-		return errcode.Invalid(errcode.Command, "sync.exec", "the node's configuration has no such command")
+		return errcode.Invalid(errcode.Command, "sync.exec", "command not found in the node configuration")
 	default:
 		spec.Task = &task.Spec{Kind: task.Exec, Command: m.GetExec()}
 	}

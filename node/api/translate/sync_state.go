@@ -283,7 +283,7 @@ func ToSyncEntry(ns string, e *plan.Entry) *pb.SyncEntry {
 // limits are those that hold back the files of the run.
 func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
 	if s.BeingRemoved() {
-		return []string{"The sync runs no more. It disappears when its unfinished files have been cleaned up."}
+		return []string{"The sync is being deleted. It will be gone once its partial files are cleaned up."}
 	}
 	var reasons []string
 	add := func(when bool, format string, args ...any) {
@@ -291,13 +291,13 @@ func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
 			reasons = append(reasons, validText(fmt.Sprintf(format, args...)))
 		}
 	}
-	add(s.Paused, "The sync is paused; until it is resumed, only a run that is requested by hand proceeds.")
+	add(s.Paused, "The sync is paused; only manual runs start until it is resumed.")
 	silent := s.Silent(time.Now())
-	add(silent, "The sync is silent: %s (--expect-every). If its runs complete, the source has nothing new.", s.SilenceReason())
+	add(silent, "The sync is silent: %s (--expect-every). If its runs succeed, the source has no new files.", s.SilenceReason())
 	add(run == nil, "The sync has not run yet.")
 	if run != nil {
 		add(true, "Run %d %s.", run.Number, runActivity(&s.Spec, run))
-		add(run.Counts.Removed > 0 && !run.DryRun, "It has removed %s from the source.", counted(run.Counts.Removed, "file"))
+		add(run.Counts.Removed > 0 && !run.DryRun, "It removed %s from the source.", counted(run.Counts.Removed, "file"))
 		add(run.Reason != "", "Reason: %s.", run.Reason)
 		for _, limit := range limits {
 			add(limit != run.Reason, "Limit: %s.", limit)
@@ -306,22 +306,22 @@ func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
 			add(true, "%s", strings.TrimSpace("Error: "+run.Err.Text()+". "+run.Err.Code.AdviceFor(run.Err.Message)))
 		}
 		add(!run.Status.Ended() && s.Spec.Template.RateLimit > 0, "The run is limited to %d bytes per second.", s.Spec.Template.RateLimit)
-		add(!run.Status.Ended() && s.Spec.Template.RateSchedule != "", "The run is limited by the schedule %s.", s.Spec.Template.RateSchedule)
+		add(!run.Status.Ended() && s.Spec.Template.RateSchedule != "", "The run is limited by the rate schedule %s.", s.Spec.Template.RateSchedule)
 		add(!run.Status.Ended() && s.Spec.Template.Connections > 0, "The run is limited to %s at a time (--connections).", counted(int64(s.Spec.Template.Connections), "file"))
 	}
 	if earlier := failedBefore(s, run); earlier != nil {
 		add(true, "Run %d %s.", earlier.Number, runActivity(&s.Spec, earlier))
 		if earlier.Err != nil {
-			add(true, "Its error: %s.", earlier.Err.Text())
+			add(true, "It failed with: %s.", earlier.Err.Text())
 		}
 	}
-	add(s.Spec.DryRun && !s.Draft, "All runs of this sync are dry runs; to copy files, replace its settings.")
-	add(s.Previewing() && !s.Draft, "A dry run is in progress; other runs wait for its end.")
-	add(s.SourceChange.BlocksRuns(), "The source has changed; runs wait until the index is rewritten.")
-	add(s.Queued, "Another run starts as soon as possible.")
+	add(s.Spec.DryRun && !s.Draft, "This sync is in dry-run mode; to copy files, replace its settings.")
+	add(s.Previewing() && !s.Draft, "A dry run is in progress; other runs start when it finishes.")
+	add(s.SourceChange.BlocksRuns(), "The source changed; runs are delayed until the index is rebuilt.")
+	add(s.Queued, "Another run is queued.")
 	add(!s.NextRun.IsZero() && !s.Paused, "The next scheduled run is at %s.", s.NextRun.UTC().Format(time.RFC3339))
 	add(!silent && !s.SilentFrom().IsZero(), "The next file is expected by %s.", s.SilentFrom().UTC().Format(time.RFC3339))
-	add(s.Dropped > 0, "%s omitted because a run was still waiting.", english.Plural(int(s.Dropped), "scheduled run was", "scheduled runs were"))
+	add(s.Dropped > 0, "%s skipped because a run was already queued.", english.Plural(int(s.Dropped), "scheduled run was", "scheduled runs were"))
 	return reasons
 }
 
@@ -345,22 +345,22 @@ func runActivity(spec *plan.Spec, run *syncs.Run) string {
 	counts := &run.Counts
 	switch {
 	case run.Status == syncs.StatusSucceeded && run.DryRun:
-		return "was a dry run, and has changed nothing"
+		return "was a dry run and made no changes"
 	case run.Status == syncs.StatusSucceeded && counts.Done[plan.Unstable].Files > 0:
-		return fmt.Sprintf("has completed, and has left %s that may still be changing to a later run", counted(counts.Done[plan.Unstable].Files, "file"))
+		return fmt.Sprintf("completed, deferring %s that may still be changing to a later run", counted(counts.Done[plan.Unstable].Files, "file"))
 	case run.Status == syncs.StatusSucceeded && run.Partial:
-		return "has completed; it covered only the paths that were named"
+		return "completed for the specified paths only"
 	case run.Status == syncs.StatusSucceeded:
-		return "has completed: the destination has everything that was selected"
+		return "completed: all selected files are up to date"
 	case run.Status == syncs.StatusHeld:
-		return "has copied everything, and waits for approval to delete " + counted(counts.Deletable.Files, "file")
+		return "finished copying and needs approval to delete " + counted(counts.Deletable.Files, "file")
 	case run.Status == syncs.StatusIncomplete && counts.Done[plan.Failed].Files+run.FolderErrorCount == 0:
 		return "is incomplete"
 	case run.Status == syncs.StatusIncomplete:
 		return fmt.Sprintf("is incomplete: %s failed, and %s could not be listed, created or updated",
 			counted(counts.Done[plan.Failed].Files, "file"), counted(run.FolderErrorCount, "folder"))
 	case run.Status == syncs.StatusFailed:
-		return "has failed"
+		return "failed"
 	case run.Status == syncs.StatusCanceled:
 		return "was canceled"
 	case run.Status == syncs.StatusPaused:
@@ -370,17 +370,17 @@ func runActivity(spec *plan.Spec, run *syncs.Run) string {
 		}
 		return fmt.Sprintf("is paused with %s left", counted(left, "file"))
 	case run.Step == plan.StepCopyDone:
-		return "is copying the markers (--done-file)"
+		return "is copying marker files (--done-file)"
 	case run.Step == plan.StepRemove, run.Step == plan.StepRemoveDone:
 		return fmt.Sprintf("is removing %s from the source", counted(counts.Removable, "copied file"))
 	case run.Step == plan.StepCopy && !run.StableAt.IsZero():
-		return "waits for files to become stable (--stable-for)"
+		return "is waiting for files to stop changing (--stable-for)"
 	case run.Step == plan.StepDelete:
 		return "is deleting " + counted(counts.Deletable.Files, "file")
 	case run.Step == plan.StepRetry, run.Step == plan.StepUnblock:
-		return "is retrying the files that have failed"
+		return "is retrying failed files"
 	case !run.Planned:
-		return fmt.Sprintf("has listed %s so far, and has %s left", counted(run.Cursor.Paths, "path"), pending)
+		return fmt.Sprintf("has scanned %s so far, with %s remaining", counted(run.Cursor.Paths, "path"), pending)
 	}
-	return fmt.Sprintf("has listed %s in all, and has %s left", counted(run.Cursor.Paths, "path"), pending)
+	return fmt.Sprintf("scanned %s in total, with %s remaining", counted(run.Cursor.Paths, "path"), pending)
 }

@@ -46,7 +46,7 @@ func TestUpdateEqualsCreation(t *testing.T) {
 		{old: moves + `,"ifExists":"OVERWRITE"`, field: "keep_runs", want: moves + `,"ifExists":"OVERWRITE"`},
 		{old: `"archiveDir":"sftp://a.test/done/"`, field: "remove_source", want: `"ifExists":"FAIL"`},
 		{old: `"archiveDir":"sftp://a.test/done/"`, field: "archive_dir", refusal: "would be deleted"},
-		{field: "template.source.network", refusal: "not a setting"},
+		{field: "template.source.network", refusal: "cannot be updated individually"},
 		{field: "keep_runs", values: `"keepRuns":1001`, refusal: "1 to 1000"},
 	} {
 		old := created(c.old)

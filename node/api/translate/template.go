@@ -26,13 +26,13 @@ func toTemplate(m *pb.Transfer, group string) (*request.Spec, *errcode.Error) {
 		return nil, &errcode.Error{
 			Code:    errcode.Template,
 			Field:   templateParent + "id",
-			Message: "the ids of new transfers follow from task and member",
+			Message: "cannot set an id in a template: transfer ids are generated",
 		}
 	case joins == group || strings.Contains(joins, "{group}"):
 		return nil, &errcode.Error{
 			Code:    errcode.Members,
 			Field:   templateParent + "completionGroup",
-			Message: "a group cannot wait for the transfers that it starts",
+			Message: "completion group cannot wait for transfers that it starts itself",
 		}
 	}
 	spec, e := toTemplateSpec(m)
@@ -46,9 +46,9 @@ func toTemplate(m *pb.Transfer, group string) (*request.Spec, *errcode.Error) {
 func toTemplateSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 	switch {
 	case m.GetWebhook() != nil:
-		return request.Spec{}, unsupported("webhook", "a template has no webhook; give it to the sync or to the completion group")
+		return request.Spec{}, unsupported("webhook", "cannot set a webhook in a template; set it on the sync or completion group")
 	case m.GetUpload().GetStream():
-		return request.Spec{}, unsupported("upload.stream", "only a single transfer can be a stream")
+		return request.Spec{}, unsupported("upload.stream", "streaming uploads cannot be used in a template")
 	}
 	return ToSpec(m)
 }

@@ -23,10 +23,10 @@ func expressibleUpload(m *pb.Transfer) *errcode.Error {
 	upload := m.GetUpload()
 	hasSource := m.GetSource() != nil || upload.GetForm() != nil || len(m.GetMirrors()) > 0 || m.GetContinueFrom() != nil
 	if upload.GetStream() && hasSource {
-		return unsupported("upload.stream", "a stream has no source and no form; its content is the body of PUT /v1/transfers/ID/content")
+		return unsupported("upload.stream", "streaming upload cannot have a source or form; send the content with PUT /v1/transfers/ID/content")
 	}
 	if directionOf(m) != request.Upload && !upload.GetSpooled() && !upload.GetStream() {
-		return unsupported("upload", "upload options apply only to transfers with the direction UPLOAD")
+		return unsupported("upload", "upload options require direction UPLOAD")
 	}
 	for _, part := range m.GetUpload().GetForm().GetParts() {
 		if err := refuseOutputOnly(part, "transfer.upload.form.parts", "source_time"); err != nil {

@@ -46,7 +46,7 @@ func (n Names) ToWarmSpec(m *pb.WarmSet) (spec warm.Spec, e *errcode.Error) {
 		return spec, &errcode.Error{
 			Code:    errcode.Field,
 			Field:   "warmSet.completionGroup",
-			Message: "each run has a group of its own: id, deadline and autoEnableAfter cannot be given",
+			Message: "id, deadline and autoEnableAfter cannot be set: each run creates its own group",
 		}
 	}
 	group.Id = warm.GroupID(spec.Name)

@@ -1,9 +1,8 @@
-// Package ui is the web page of a node: static files that call the node's API. The files hold no
-// data and need no token.
+// Package ui serves the web UI, a set of static files that call the node's API. The files contain no
+// user data and are served without authentication.
 //
-// static/app.js maps addresses to screens, static/lib has the code that the screens share, and
-// every other folder has the screens of one section. There is no build step: the files are served as
-// they are written.
+// static/app.js routes URLs to screens, static/lib contains shared code, and each of the other
+// folders implements one section of the UI. There is no build step; the files are served as is.
 package ui
 
 import (

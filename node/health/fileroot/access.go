@@ -92,7 +92,7 @@ func (w *Watcher) Await(ctx context.Context, path string, write bool) error {
 	var test writeTest
 	if write {
 		if strings.HasPrefix(filepath.Base(path), MarkerPrefix) {
-			return disk.Invalid("write", path, "the name is reserved for the marker of a file root")
+			return disk.Invalid("write", path, "name is reserved for file root markers")
 		}
 		test = deniesAccess
 	}

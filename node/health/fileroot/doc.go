@@ -1,7 +1,7 @@
-// Package fileroot tells whether the file roots of a service are those of its cluster, and whether they work.
+// Package fileroot checks that a service's file roots are usable and are the same folders that the other nodes use.
 //
-// A mount that is lost leaves another folder at its path. Each root therefore has an identity, which is in the
-// state store and in the name of a marker file. The marker can be copied and deleted, so a node also remembers
-// the folder that it uses, and shows the other nodes a fresh file in it. The file backend asks the [Watcher] before
-// each call. docs/adr/roots.md has the reasons.
+// When a mount is lost, a different folder appears at its path. To detect this, each file root has an ID that is
+// saved in the state store and in the name of a marker file. Since markers can be copied or deleted, a node also
+// remembers which folder it uses and has the other nodes look for a newly created file in it. The file backend
+// consults the [Watcher] before each operation. See docs/adr/roots.md for the design rationale.
 package fileroot

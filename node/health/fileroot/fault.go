@@ -8,7 +8,7 @@ import (
 )
 
 // errCopy means that a folder has the marker, but the other nodes use another one.
-var errCopy = errors.New("the folders of the nodes differ")
+var errCopy = errors.New("file root differs between nodes")
 
 // condition is what is known about a root.
 type condition int
@@ -29,7 +29,7 @@ type fault struct {
 }
 
 func newFault(c condition, path, predicate string) fault {
-	return fault{c, "the file root " + path + " " + predicate}
+	return fault{c, "file root " + path + " " + predicate}
 }
 
 // faultOf describes the result of examining a root that should have an id.
@@ -42,11 +42,11 @@ func faultOf(path, id string, err error) fault {
 	case errors.Is(err, errCopy):
 		// The other node may have the copy, if it was the first to start. The text is short, because gossip
 		// drops the command from a long cause.
-		return newFault(lost, path, "differs among nodes: mount one folder on all"+howToAccept(path, id))
+		return newFault(lost, path, "differs between nodes: mount one folder on all"+howToAccept(path, id))
 	case errors.Is(err, fs.ErrNotExist):
-		return newFault(lost, path, "is not mounted, or was replaced"+howToAccept(path, id))
+		return newFault(lost, path, "is not mounted or was replaced"+howToAccept(path, id))
 	}
-	return newFault(lost, path, "cannot be read: "+err.Error())
+	return newFault(lost, path, "is not readable: "+err.Error())
 }
 
 // howToAccept names a command that works in the image, which has no other program. Any file would do as its source.
@@ -55,7 +55,7 @@ func howToAccept(path, id string) string {
 	if !strings.HasPrefix(id, inodePrefix) {
 		id = acceptID
 	}
-	return "; only if this one is right, run there: godwit cp --server= /etc/group " + folder(path).marker(id)
+	return "; only if this one is correct, run there: godwit cp --server= /etc/group " + folder(path).marker(id)
 }
 
 // severity is 0 without a fault, 1 if the root can only be read, and otherwise 2.

@@ -70,7 +70,7 @@ func (w *Watcher) claim(ctx context.Context, r *root, old record.RootIdentity) e
 	if err != nil {
 		return err // the marker stays, because the write may have succeeded
 	}
-	w.logger.InfoContext(ctx, "file root has an identity", slog.String("root", r.path), slog.String("id", stored.ID))
+	w.logger.InfoContext(ctx, "recorded file root ID", slog.String("root", r.path), slog.String("id", stored.ID))
 	r.identify(stored)
 	w.AskEach(ctx, w.Members(), &clusterpb.Hello{RootsChanged: true})
 	_ = w.inFolder(r, func(f folder) error { // a marker that is left over does no harm

@@ -169,5 +169,5 @@ func (w *Watcher) Lacking() error {
 }
 
 func lackOf(root string) string {
-	return "the node lacks the file root " + root + ", which another node has: give all nodes the same --file-root"
+	return "node is missing file root " + root + ", which another node has: use the same --file-root on all nodes"
 }

@@ -110,7 +110,7 @@ func (w *Watcher) repeat(ctx context.Context, step func()) {
 
 func (w *Watcher) watch(ctx context.Context, r *root) {
 	if err := w.settle(ctx, r); err != nil && r.state.Load().condition == unchecked {
-		w.logger.WarnContext(ctx, "identity of a file root not stored", slog.String("root", r.path), slog.Any("error", err))
+		w.logger.WarnContext(ctx, "failed to store file root ID", slog.String("root", r.path), slog.Any("error", err))
 	}
 	w.look(r)
 }
@@ -132,7 +132,7 @@ func (w *Watcher) look(r *root) {
 // startTimer makes a root count as frozen unless the timer is stopped in time.
 func (w *Watcher) startTimer(r *root) *time.Timer {
 	return time.AfterFunc(frozenAfter, panics.Guard(context.Background(), func() {
-		w.setFault(r, newFault(frozen, r.path, "does not respond; check its mount"))
+		w.setFault(r, newFault(frozen, r.path, "is not responding; check the mount"))
 	}))
 }
 
@@ -188,9 +188,9 @@ func (w *Watcher) setFault(r *root, f fault) {
 	case f.condition == readOnly && !hasMarker(before.ID):
 		w.logger.Info("file root is read-only", slog.String("root", r.path))
 	case f.condition != usable:
-		w.logger.Warn("file root has a fault", slog.String("reason", f.text))
+		w.logger.Warn("file root is unavailable", slog.String("reason", f.text))
 	case before.condition != unchecked:
-		w.logger.Info("file root works again", slog.String("root", r.path))
+		w.logger.Info("file root is available again", slog.String("root", r.path))
 	}
 	w.changed()
 	select {

@@ -1,4 +1,4 @@
-// Package metered asks NetworkManager whether the connection of this machine is metered.
+// Package metered queries NetworkManager to determine whether the network connection is metered.
 package metered
 
 import (

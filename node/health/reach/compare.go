@@ -68,7 +68,7 @@ func (ss *Servers) test(ctx context.Context, to Target, witnesses []string) find
 		return finding{down: true}
 	}
 	why := network.Describe(ctx, err, to.Address).Message
-	return finding{witness: witness, cause: fmt.Sprintf("the node cannot connect to %s, although node %s can: %s", to.Address, witness, why)}
+	return finding{witness: witness, cause: fmt.Sprintf("node cannot connect to %s, but node %s can: %s", to.Address, witness, why)}
 }
 
 // firstToConnect returns one of the witnesses that reach a server, or "".

@@ -1,5 +1,5 @@
-// Package reach finds out from real calls and connections what a node cannot reach. [Members] judges the
-// paths to other nodes, and [Servers] the paths to the servers that work uses. Neither uses the state
+// Package reach detects connectivity problems by observing real calls and connections. [Members] monitors
+// connectivity to other nodes, and [Servers] to the remote servers that jobs use. Neither uses the state
 // store; see docs/adr/impairments.md.
 package reach
 

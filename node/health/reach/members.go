@@ -193,9 +193,9 @@ func (ms *Members) record(ctx context.Context, p *path, err error, inbound strin
 	if p.failures == maxFailures {
 		why := err.Error()
 		if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
-			why = "they time out; check whether the network drops large packets (MTU)"
+			why = "timed out; check whether the network drops large packets (MTU)"
 		}
-		p.outbound = fmt.Sprintf("calls from %s to %s fail: %s", ms.Self, p.to.Name, why)
+		p.outbound = fmt.Sprintf("requests from %s to %s failed: %s", ms.Self, p.to.Name, why)
 	}
 	return p.failure() != before
 }

@@ -254,7 +254,7 @@ func (ss *Servers) endComparison(s *server, f finding) {
 	s.compared = time.Now()
 	s.silence = 0
 	if f.witness != "" && s.witness == "" {
-		ss.Logger.Warn("work for a server moves to another node", slog.String("reason", f.cause))
+		ss.Logger.Warn("server is unreachable from this node, moving its jobs to another node", slog.String("reason", f.cause))
 	}
 	s.finding = f
 }

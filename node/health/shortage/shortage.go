@@ -123,11 +123,11 @@ func (s *Watcher) Why(spec *request.Spec) string {
 		return ""
 	}
 	if now.memory {
-		return fmt.Sprintf("this node has less than %s of memory left", s.leastMemory)
+		return fmt.Sprintf("node has less than %s of free memory", s.leastMemory)
 	}
 	path, toFile := place.FilePath(spec.Destination.URL())
 	if toFile && spec.Direction == request.Download && covers(now.folders, path) {
-		return fmt.Sprintf("less than %s is left on the disk of its destination", s.leastDisk)
+		return fmt.Sprintf("destination disk has less than %s free", s.leastDisk)
 	}
 	return ""
 }

@@ -37,8 +37,8 @@ func TestShortages(t *testing.T) {
 			changes      int64
 		}{
 			{100, 100, "", "", 0},
-			{49, 100, "less than 50 is left on the disk", "", 1},
-			{51, 100, "less than 50 is left on the disk", "", 1}, // a little more is not enough
+			{49, 100, "disk has less than 50 free", "", 1},
+			{51, 100, "disk has less than 50 free", "", 1}, // a little more is not enough
 			{55, 100, "", "", 2},
 			{55, 9, "memory", "memory", 3},
 			{55, 11, "", "", 4},

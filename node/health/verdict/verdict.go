@@ -1,5 +1,5 @@
-// Package verdict confirms what a node finds when it compares itself with other nodes, for its file roots and for
-// the servers that it connects to.
+// Package verdict debounces health checks that compare a node's file roots or connectivity with those of other
+// nodes. A new result is reported only after it has been stable for several checks.
 package verdict
 
 import (

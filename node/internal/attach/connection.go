@@ -133,11 +133,11 @@ func (c *remote) ask(ctx context.Context, q query) (reply, error) {
 		case r := <-replied:
 			return r, nil
 		case <-ctx.Done():
-			return reply{}, errors.New("the command of this transfer does not respond")
+			return reply{}, errors.New("the command that started this transfer is not responding")
 		case <-c.ended:
 		}
 	}
-	return reply{}, errors.New("the command of this transfer has ended; run it again")
+	return reply{}, errors.New("the command that started this transfer exited; run it again")
 }
 
 func (c *remote) deliver(r reply) {
@@ -217,7 +217,7 @@ func Introduce(conn io.ReadWriter, settings Settings, secrets Secrets) (id strin
 		err = in.Decode(&w)
 	}
 	if err != nil {
-		return "", nil, fmt.Errorf("send the settings to the node: %w", err)
+		return "", nil, fmt.Errorf("send settings to node: %w", err)
 	}
 	return w.ID, func(ctx context.Context) {
 		ctx, cancel := context.WithCancel(ctx)

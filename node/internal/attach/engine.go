@@ -71,8 +71,8 @@ func (e engine) create(ctx context.Context, spec *request.Spec, replace bool, do
 }
 
 // otherVersion is the message for a request whose settings cannot reach the node.
-const otherVersion = "another version of godwit is using the data folder, so this command cannot use its own AWS and ssh settings; " +
-	"wait until the other command has ended, or choose another folder with --data-dir"
+const otherVersion = "cannot apply this command's AWS and SSH settings: data folder is in use by another version of godwit; wait " +
+	"for the other command to finish, or choose another folder with --data-dir"
 
 // Command implements [api.Engine].
 func (e engine) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error) {
@@ -103,7 +103,7 @@ func (e engine) Command(ctx context.Context, id string, ev transfer.Event, etag 
 		return nil, &errcode.Error{
 			Code:    errcode.State,
 			Subject: id,
-			Message: "the transfer belongs to another server or account than the settings of this command; use the settings that it was created with",
+			Message: "transfer was created for a different server or account; use the settings it was created with",
 		}
 	}
 	return e.Engine.Command(ctx, id, ev, etag)

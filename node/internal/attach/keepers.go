@@ -16,7 +16,7 @@ import (
 
 // errNoKeeper makes a command wait until its keeper is attached. If the command started the work with
 // its own backends, they would close under that work when the command exits.
-var errNoKeeper = errors.New("the background process has not attached yet")
+var errNoKeeper = errors.New("background worker is not connected yet")
 
 // Guests returns the number of attached commands besides the one that runs the node.
 func (r *Registry) Guests() int {

@@ -1,12 +1,12 @@
-// Package attach lets the commands that share the node of a data folder work with their own
-// settings, whichever process runs the node.
+// Package attach lets several CLI commands share the node of a data folder while each keeps its own
+// settings, regardless of which process runs the node.
 //
-// A command sends its [Settings] when it attaches, and identifies itself in every request. The node
-// creates stores and clients for each command, and a transfer uses the stores and clients of the
-// command that works on it. Secrets stay with the command until they are needed. The node then
-// requests them over the connection of the attachment, so that a credential_process runs in the
-// environment of its command. Only hashes of the settings are recorded. A command cannot lend its
-// namespaces, so it is refused the places that the node sees differently; see [View]. A service does not use this package.
+// A command sends its [Settings] when it attaches and identifies itself in every request. The node
+// creates separate stores and clients for each command, and a transfer uses those of the command
+// that runs it. The node fetches secrets from the command on demand over the attach connection, so
+// a credential_process runs in the command's environment. Only hashes of the settings are persisted.
+// Linux namespaces cannot be shared this way, so locations that resolve differently in the node's
+// process are rejected; see [View]. Services do not use this package.
 package attach
 
 import (

@@ -47,7 +47,7 @@ func OwnView() View {
 // check returns an error unless all places mean the same to a command as to the process that runs the node. Other
 // namespaces alone are no reason to refuse, because a sandbox shares most folders with its surroundings.
 func (v View) check(node View, places ...place.Place) error {
-	const message = "another godwit process does the work of this data folder, and would reach %s through another %s namespace"
+	const message = "data folder is in use by another godwit process, which would access %s from a different %s namespace"
 	for i, p := range places {
 		written := i == 0 && len(places) > 1 // the places of new work begin with its destination
 		switch local := p.Scheme().IsLocal(); {
@@ -59,8 +59,8 @@ func (v View) check(node View, places ...place.Place) error {
 		case local && v.Mount != node.Mount && !v.sharesFiles(node, p):
 			return errcode.Errorf(errcode.Isolated, message, p.Shown(), "mount")
 		case local && v.User == node.User && v.UID == node.UID && v.needsOtherGroup(node, p, written):
-			return errcode.Errorf(errcode.Isolated, "another godwit process does the work of this data folder, "+
-				"and lacks a group that this command has for %s", p.Shown())
+			return errcode.Errorf(errcode.Isolated, "data folder is in use by another godwit process, which "+
+				"lacks this command's group permissions for %s", p.Shown())
 		}
 	}
 	return nil

@@ -1,17 +1,16 @@
-// Package peers carries requests between the nodes of a cluster. Each request gets one response, or
-// an error that reports whether the request may have been executed.
+// Package peers implements RPC between cluster nodes. Each request returns either a response or an
+// error that indicates whether the request may have been executed.
 //
-// A request is an HTTP/2 POST to the path that names its kind. The header names the calling node,
-// the intended incarnation of the called node, and the caller's timeout. The status of the response
-// is 200, 4xx for a request that was refused before anything was done, or 500 for a request that
-// failed.
+// A request is an HTTP/2 POST whose path identifies the request type. Headers carry the caller's
+// name, the expected incarnation of the target node, and the timeout. The response status is 200 on
+// success, 4xx if the request was rejected without being executed, or 500 if it failed.
 //
-// The body is sent only when the other node asks for it (Expect: 100-continue). A caller that was
-// not asked for the body therefore knows that nothing was executed. For the same reason, a request
-// that sat in a buffer while a node or its network was stalled is never executed: its caller has
-// given up and sends no body.
+// Requests use Expect: 100-continue, so the body is sent only once the target asks for it. If it
+// never asks, the caller knows that the request was not executed. This also prevents a request that
+// was buffered during a node or network stall from being executed late: by then the caller has
+// timed out and does not send the body.
 //
-// docs/adr/actors.md has the reasons for this design.
+// See docs/adr/actors.md for the design rationale.
 package peers
 
 import (
@@ -50,9 +49,9 @@ const (
 
 // ErrNotCarriedOut is wrapped by errors of [Client.Call] when the other node certainly did not
 // execute the request. After any other error the request may have been executed.
-var ErrNotCarriedOut = errors.New("the request was not carried out")
+var ErrNotCarriedOut = errors.New("request was not executed")
 
-var errMisdirected = errors.New("the process at its address is not the incarnation that was meant; if that lasts, check DNS")
+var errMisdirected = errors.New("a different node instance responded at this address; if this persists, check DNS")
 
 // FailedError is the error with which the other node has responded.
 type FailedError string
@@ -118,7 +117,7 @@ func onlyHTTP2() *http.Protocols {
 // returns the response. It sends the request once and waits until ctx ends.
 func (c *Client) Call(ctx context.Context, addr, incarnation, kind string, body []byte) ([]byte, error) {
 	if len(body) > maxBody {
-		return nil, fmt.Errorf("%w: it has %d bytes, more than %d", ErrNotCarriedOut, len(body), maxBody)
+		return nil, fmt.Errorf("%w: size %d exceeds the limit of %d bytes", ErrNotCarriedOut, len(body), maxBody)
 	}
 	ctx, cancel := context.WithTimeout(ctx, maxWait)
 	defer cancel()
@@ -157,7 +156,7 @@ func answer(res *http.Response) ([]byte, error) {
 	text := strings.ToValidUTF8(strings.TrimSpace(string(body)), "")
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("read the response: %w", unansweredError{err})
+		return nil, fmt.Errorf("read response: %w", unansweredError{err})
 	case res.StatusCode == http.StatusOK:
 		return body, nil
 	case res.StatusCode == http.StatusMisdirectedRequest:

@@ -183,7 +183,7 @@ func TestIncarnations(t *testing.T) {
 	b := start(t, "b", echo)
 	answers(t, a, b, "", "a kind: ")
 	b.SetIncarnation("b-2")
-	refused(t, a, b, "not the incarnation")
+	refused(t, a, b, "different node instance")
 	b.incarnation = "b-2"
 	answers(t, a, b, "", "a kind: ")
 }

@@ -130,7 +130,7 @@ func TestKilledAndStartedAgain(t *testing.T) {
 
 	second := startProcess(t, first.addr, "2")
 	answers(t, a, &second.node, "", "1")
-	refused(t, a, &first.node, "not the incarnation")
+	refused(t, a, &first.node, "different node instance")
 }
 
 // TestPaused calls a paused process. The callers learn that nothing was executed, and after the

@@ -66,7 +66,7 @@ func Serve(listener net.Listener, config *tls.Config, incarnation string, handle
 	go func() {
 		defer close(s.served)
 		if err := serve(listener); !errors.Is(err, http.ErrServerClosed) {
-			log.Error("requests of other nodes are no longer served", slog.Any("error", err))
+			log.Error("peer server stopped unexpectedly", slog.Any("error", err))
 		}
 	}()
 	return s
@@ -90,14 +90,14 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	case s.slots <- struct{}{}:
 		defer func() { <-s.slots }()
 	default:
-		http.Error(w, "the node has too many requests", http.StatusTooManyRequests)
+		http.Error(w, "too many requests", http.StatusTooManyRequests)
 		return
 	}
 	if !s.accepts(r.Header.Get(incarnationHeader)) {
 		// The caller may have dialed a name while that still had the former address of its node. It would keep
 		// the connection for ever, and never look up the name again.
 		w.Header().Set("Connection", "close")
-		http.Error(w, "the node is not the incarnation that was meant", http.StatusMisdirectedRequest)
+		http.Error(w, "request was addressed to a different node instance", http.StatusMisdirectedRequest)
 		return
 	}
 	timeout, err := time.ParseDuration(r.Header.Get(timeoutHeader))
@@ -129,7 +129,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 func (s *Server) handle(ctx context.Context, from, kind string, body []byte) (answer []byte, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			s.log.ErrorContext(ctx, "a request of another node panicked", slog.String("kind", kind), slog.String("node", from),
+			s.log.ErrorContext(ctx, "peer request handler panicked", slog.String("kind", kind), slog.String("node", from),
 				slog.Any("panic", p), slog.String("stack", string(debug.Stack())))
 			err = errors.New("internal error")
 		}

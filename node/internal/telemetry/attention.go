@@ -19,7 +19,7 @@ type attentionGauge struct {
 
 // WatchAttention adds the metric about work that needs attention. It calls count for each scrape.
 func (m *Meter) WatchAttention(count func(context.Context) (map[record.Kind]int, error)) {
-	help := "Work of this node that needs attention and that no user holds back, by kind."
+	help := "Number of jobs on this node that need attention, excluding those held by a user, by kind."
 	desc := prometheus.NewDesc("godwit_needs_attention", help, []string{"kind"}, nil)
 	m.registry.MustRegister(&attentionGauge{desc: desc, count: count, syncs: m.syncs})
 }

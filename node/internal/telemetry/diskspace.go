@@ -34,8 +34,8 @@ func newDiskSpace(folders []string) *diskSpace {
 	slices.Sort(clean)
 	clean = slices.Compact(clean)
 	return &diskSpace{
-		free:    prometheus.NewDesc("godwit_disk_free_bytes", "Room that is left in the data folder and the file roots.", []string{"folder"}, nil),
-		size:    prometheus.NewDesc("godwit_disk_size_bytes", "Size of the disks of the data folder and the file roots.", []string{"folder"}, nil),
+		free:    prometheus.NewDesc("godwit_disk_free_bytes", "Free disk space in the data folder and file roots.", []string{"folder"}, nil),
+		size:    prometheus.NewDesc("godwit_disk_size_bytes", "Total disk size for the data folder and file roots.", []string{"folder"}, nil),
 		space:   shortage.Space,
 		folders: clean,
 		asked:   make([]atomic.Bool, len(clean)),

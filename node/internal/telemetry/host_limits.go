@@ -28,10 +28,10 @@ func (m *Meter) WatchHosts(list func(context.Context) ([]hostlimit.Status, error
 	}
 	m.registry.MustRegister(&hostLimits{
 		list:        list,
-		connections: desc("godwit_host_connections", "Connections to a host that this node uses, and is allowed.", "host", "state"),
-		rate:        desc("godwit_host_request_rate", "Requests per second that this node sends to a host, and is allowed.", "host", "state"),
-		refusals:    desc("godwit_host_recent_refusals", "Requests that a host has refused in the last minute.", "host"),
-		waiting:     desc("godwit_host_waiting", "Transfers and requests that wait for a host, by the cause.", "host", "limit"),
+		connections: desc("godwit_host_connections", "Current and maximum number of connections from this node to a host.", "host", "state"),
+		rate:        desc("godwit_host_request_rate", "Current and maximum requests per second from this node to a host.", "host", "state"),
+		refusals:    desc("godwit_host_recent_refusals", "Number of requests rejected by a host in the last minute.", "host"),
+		waiting:     desc("godwit_host_waiting", "Number of transfers and requests waiting for a host, by cause.", "host", "limit"),
 	})
 }
 

@@ -33,9 +33,9 @@ type hostMetrics struct {
 
 func newHostMetrics(m *Meter) *hostMetrics {
 	h := &hostMetrics{used: map[string]float64{}, busy: map[string]time.Time{}, ranked: time.Now()}
-	h.bytes = m.counter("godwit_host_bytes_total", "Bytes from and to a remote host.", "host")
-	h.errors = m.counter("godwit_host_errors_total", "Requests to a remote host that failed.", "host")
-	h.throttled = m.counter("godwit_host_throttled_seconds_total", "Time for which a remote host asked for a pause.", "host")
+	h.bytes = m.counter("godwit_host_bytes_total", "Bytes sent to and received from a remote host.", "host")
+	h.errors = m.counter("godwit_host_errors_total", "Number of failed requests to a remote host.", "host")
+	h.throttled = m.counter("godwit_host_throttled_seconds_total", "Total backoff time requested by a remote host.", "host")
 	h.begin(otherHosts)
 	return h
 }

@@ -68,39 +68,39 @@ var _ actors.Meter = (*Meter)(nil)
 // NewMeter returns a meter whose counters all begin at 0.
 func NewMeter(version string) *Meter {
 	m := &Meter{registry: prometheus.NewRegistry()}
-	m.transfers = m.gauge("godwit_transfers", "Transfers by state and direction.", "state", "direction")
-	m.ended = m.counter("godwit_transfers_ended_total", "Transfers that ended, by state and direction.", "state", "direction")
-	m.failures = m.counter("godwit_transfer_failures_total", "Transfers that failed permanently, by code.", "code")
-	m.queued = m.histogram("godwit_queue_seconds", "Time that a transfer waited for a slot, by priority.", longTimes, "priority")
-	m.took = m.histogram("godwit_transfer_seconds", "Time from the first slot of a transfer until it was completed, by direction.", longTimes, "direction")
-	m.bytes = m.counter("godwit_transfer_bytes_total", "Bytes moved between server and storage.", "direction")
+	m.transfers = m.gauge("godwit_transfers", "Number of transfers by state and direction.", "state", "direction")
+	m.ended = m.counter("godwit_transfers_ended_total", "Number of finished transfers by state and direction.", "state", "direction")
+	m.failures = m.counter("godwit_transfer_failures_total", "Number of permanently failed transfers by error code.", "code")
+	m.queued = m.histogram("godwit_queue_seconds", "Time transfers spent queued, by priority.", longTimes, "priority")
+	m.took = m.histogram("godwit_transfer_seconds", "Time from the first start of a transfer to its completion, by direction.", longTimes, "direction")
+	m.bytes = m.counter("godwit_transfer_bytes_total", "Bytes transferred between server and storage.", "direction")
 	m.hosts = newHostMetrics(m)
 	m.syncs = newSyncMetrics(m)
 	m.namespaces = newNamespaceMetrics(m)
 	m.unreadable = &unreadableRecords{reasons: map[record.Address]record.Reason{}}
 	m.registry.MustRegister(m.unreadable)
 	m.refetched = m.counter("godwit_refetched_bytes_total", "Bytes that had to be fetched again, by reason.", "reason")
-	m.takeovers = m.counter("godwit_takeovers_total", "Transfers taken over from another owner, by reason.", "reason")
-	m.takeover = m.histogram("godwit_takeover_seconds", "Time until a transfer that was taken over ran again.",
+	m.takeovers = m.counter("godwit_takeovers_total", "Number of transfers taken over from another node, by reason.", "reason")
+	m.takeover = m.histogram("godwit_takeover_seconds", "Time to resume a transfer after a takeover.",
 		[]float64{.1, .25, .5, 1, 2, 3, 5, 10, 15, 22, 30, 60}).WithLabelValues()
-	m.fenced = m.counter("godwit_fenced_writes_total", "Writes refused because another owner has the record.").WithLabelValues()
-	m.rolledBack = m.gauge("godwit_state_rollback_timestamp_seconds", "When the node last found that the state store had gone back in time, or 0.").WithLabelValues()
-	m.expiry = m.gauge("godwit_certificate_expiry_timestamp_seconds", "When the node's certificate or its CA expires, or 0 without TLS.").WithLabelValues()
-	m.overdue = m.gauge("godwit_certificate_overdue_timestamp_seconds", "When the renewal of the certificate or its CA becomes overdue, or 0 without TLS.").WithLabelValues()
-	m.reloaded = m.gauge("godwit_config_reload_success", "0 if the last reload has failed, otherwise 1.").WithLabelValues()
+	m.fenced = m.counter("godwit_fenced_writes_total", "Number of writes rejected because another node owns the record.").WithLabelValues()
+	m.rolledBack = m.gauge("godwit_state_rollback_timestamp_seconds", "Time of the last detected state store rollback, or 0 if none.").WithLabelValues()
+	m.expiry = m.gauge("godwit_certificate_expiry_timestamp_seconds", "Expiry time of the node or CA certificate, or 0 without TLS.").WithLabelValues()
+	m.overdue = m.gauge("godwit_certificate_overdue_timestamp_seconds", "Renewal deadline for the node or CA certificate, or 0 without TLS.").WithLabelValues()
+	m.reloaded = m.gauge("godwit_config_reload_success", "Whether the last reload succeeded (1) or failed (0).").WithLabelValues()
 	m.reloaded.Set(1)
-	m.hostsDiffer = m.gauge("godwit_config_hosts_differ", "1 unless most members have the same limits of hosts as this node.").WithLabelValues()
-	m.history = m.gauge("godwit_history_large", "1 if ended transfers are about to fill the memory of the node.").WithLabelValues()
-	m.warnings = m.gauge("godwit_node_warning", "1 while the node has the warning.", "warning")
-	m.stateWrites = m.counter("godwit_state_writes_total", "Writes to the state store, by operation and result.", "op", "result")
-	m.storeTimes = m.histogram("godwit_state_write_seconds", "Duration of writes to the state store, by operation.", shortTimes, "op")
+	m.hostsDiffer = m.gauge("godwit_config_hosts_differ", "Whether this node's host limits differ from those of most cluster nodes (1) or not (0).").WithLabelValues()
+	m.history = m.gauge("godwit_history_large", "Whether finished transfers are about to exhaust the node's memory (1) or not (0).").WithLabelValues()
+	m.warnings = m.gauge("godwit_node_warning", "Whether the warning is active on this node (1) or not (0).", "warning")
+	m.stateWrites = m.counter("godwit_state_writes_total", "Number of state store writes by operation and result.", "op", "result")
+	m.storeTimes = m.histogram("godwit_state_write_seconds", "Duration of state store writes, by operation.", shortTimes, "op")
 	m.calls = m.histogram("godwit_api_seconds", "Duration of API calls, by method.", shortTimes, "method")
-	m.callErrors = m.counter("godwit_api_errors_total", "API calls that failed, by code of Connect.", "code")
-	m.members = m.gauge("godwit_cluster_members", "Members of the cluster by state, as this node sees them.", "state")
-	m.impaired = m.gauge("godwit_cluster_members_impaired", "Members that run but cannot work, by impairment, as this node sees them.", "impairment")
+	m.callErrors = m.counter("godwit_api_errors_total", "Number of failed API calls by Connect error code.", "code")
+	m.members = m.gauge("godwit_cluster_members", "Number of cluster nodes by state, as seen by this node.", "state")
+	m.impaired = m.gauge("godwit_cluster_members_impaired", "Number of degraded nodes by cause, as seen by this node.", "impairment")
 	m.triggers = m.counter("godwit_group_triggers_total", "Completion groups that triggered their task, by result.", "result")
-	m.deliveries = m.counter("godwit_task_deliveries_total", "Attempts to deliver background tasks, by result.", "result")
-	m.gauge("godwit_build_info", "Always 1; the labels say what runs.", "version", "go_version").WithLabelValues(version, runtime.Version()).Set(1)
+	m.deliveries = m.counter("godwit_task_deliveries_total", "Number of background task delivery attempts by result.", "result")
+	m.gauge("godwit_build_info", "Build information in labels; the value is always 1.", "version", "go_version").WithLabelValues(version, runtime.Version()).Set(1)
 	m.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	m.begin()
 	return m
@@ -127,11 +127,11 @@ func (m *Meter) histogram(name, help string, buckets []float64, labels ...string
 // Use adds metrics for the limits of a node, and for the usage of its buffers and folders.
 func (m *Meter) Use(slots int, buffers *backend.BufferPool, folders []string) {
 	m.registry.MustRegister(newDiskSpace(folders))
-	m.gauge("godwit_slots", "Transfers that may run at a time.").WithLabelValues().Set(float64(slots))
-	m.gauge("godwit_memory_budget_bytes", "Memory that the buffers of running transfers may use.").WithLabelValues().Set(float64(buffers.Budget()))
+	m.gauge("godwit_slots", "Maximum number of concurrent transfers.").WithLabelValues().Set(float64(slots))
+	m.gauge("godwit_memory_budget_bytes", "Memory limit for transfer buffers.").WithLabelValues().Set(float64(buffers.Budget()))
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "godwit_memory_in_use_bytes",
-		Help: "Memory that the buffers of running transfers use.",
+		Help: "Memory used by transfer buffers.",
 	}, func() float64 { return float64(buffers.InUse()) }))
 }
 

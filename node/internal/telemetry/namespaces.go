@@ -17,11 +17,11 @@ type namespaceMetrics struct {
 
 func newNamespaceMetrics(m *Meter) *namespaceMetrics {
 	n := &namespaceMetrics{
-		transfers: m.gauge("godwit_namespace_transfers", "Transfers by namespace, state and direction.", "namespace", "state", "direction"),
-		bytes:     m.counter("godwit_namespace_bytes_total", "Bytes moved between server and storage, by namespace and direction.", "namespace", "direction"),
-		ended:     m.counter("godwit_namespace_transfers_ended_total", "Transfers that ended, by namespace and state.", "namespace", "state"),
-		refused:   m.counter("godwit_namespace_quota_refusals_total", "Transfers that were refused because too many of their namespace wait.", "namespace"),
-		queued:    m.histogram("godwit_namespace_queue_seconds", "Time that a transfer waited for a slot, by namespace.", longTimes, "namespace"),
+		transfers: m.gauge("godwit_namespace_transfers", "Number of transfers by namespace, state and direction.", "namespace", "state", "direction"),
+		bytes:     m.counter("godwit_namespace_bytes_total", "Bytes transferred between server and storage, by namespace and direction.", "namespace", "direction"),
+		ended:     m.counter("godwit_namespace_transfers_ended_total", "Number of finished transfers by namespace and state.", "namespace", "state"),
+		refused:   m.counter("godwit_namespace_quota_refusals_total", "Number of transfers rejected because the namespace queue was full.", "namespace"),
+		queued:    m.histogram("godwit_namespace_queue_seconds", "Time transfers spent queued, by namespace.", longTimes, "namespace"),
 	}
 	// Initialize the series of the default namespace. Those of other namespaces are created at
 	// their first use.

@@ -16,7 +16,7 @@ import (
 const maxNamedRecords = 20
 
 var unreadableDesc = prometheus.NewDesc("godwit_records_unreadable",
-	"Records that this node cannot read. Beyond 20 records, the name is empty.", []string{"namespace", "kind", "name", "reason"}, nil)
+	"Number of records this node cannot read. Only the first 20 are labeled by name.", []string{"namespace", "kind", "name", "reason"}, nil)
 
 // unreadableRecords collects the records that a node cannot read.
 type unreadableRecords struct {

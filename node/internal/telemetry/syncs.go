@@ -33,15 +33,15 @@ func newSyncMetrics(m *Meter) *syncMetrics {
 		return prometheus.NewDesc(name, help, append([]string{"namespace", "name"}, labels...), nil)
 	}
 	s := &syncMetrics{
-		runs:        m.counter("godwit_sync_runs_total", "Runs of syncs that ended, by status. Dry runs do not count.", "status"),
-		removed:     m.counter("godwit_sync_removed_files_total", "Source files that ended runs of syncs have removed or archived."),
-		overdue:     prometheus.NewDesc("godwit_syncs_overdue", "Scheduled syncs that were due twice since their last success.", nil, nil),
-		lastSuccess: ofSync("godwit_sync_last_success_timestamp_seconds", "End of the last successful run of a sync; 0 if there was none."),
-		lastStatus:  ofSync("godwit_sync_last_run_status", "1 for the status of the last run that ended, 0 for the others.", "status"),
-		deadline:    ofSync("godwit_sync_deadline_timestamp_seconds", "When the current or next run of a sync should have ended."),
+		runs:        m.counter("godwit_sync_runs_total", "Number of finished sync runs by status, excluding dry runs.", "status"),
+		removed:     m.counter("godwit_sync_removed_files_total", "Number of source files removed or archived by finished sync runs."),
+		overdue:     prometheus.NewDesc("godwit_syncs_overdue", "Number of scheduled syncs that were due twice since their last successful run.", nil, nil),
+		lastSuccess: ofSync("godwit_sync_last_success_timestamp_seconds", "End time of the last successful sync run, or 0 if none."),
+		lastStatus:  ofSync("godwit_sync_last_run_status", "Status of the last finished run: 1 for its status, 0 for all others.", "status"),
+		deadline:    ofSync("godwit_sync_deadline_timestamp_seconds", "Time by which the current or next sync run is expected to finish."),
 		paused:      ofSync("godwit_sync_paused", "1 if a sync is paused, otherwise 0."),
-		lastArrival: ofSync("godwit_sync_last_arrival_timestamp_seconds", "When a file last arrived through a sync; 0 if none is known."),
-		silent:      ofSync("godwit_sync_silent", "1 if no file has arrived in the time that a sync expects, otherwise 0."),
+		lastArrival: ofSync("godwit_sync_last_arrival_timestamp_seconds", "Time a sync last received a file, or 0 if unknown."),
+		silent:      ofSync("godwit_sync_silent", "1 if a sync received no file within the expected interval, otherwise 0."),
 	}
 	for _, status := range endStatuses {
 		s.runs.WithLabelValues(string(status))

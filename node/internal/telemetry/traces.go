@@ -32,7 +32,7 @@ type Traces struct {
 func OpenTraces(node, version string, logger *slog.Logger) *Traces {
 	settings, err := fromEnvironment()
 	if err != nil {
-		logger.Warn("no traces are exported", slog.Any("error", err))
+		logger.Warn("trace export is disabled", slog.Any("error", err))
 	}
 	if err != nil || settings.endpoint == "" {
 		return nil
@@ -42,7 +42,7 @@ func OpenTraces(node, version string, logger *slog.Logger) *Traces {
 		attribute.String("service.name", "godwit"), attribute.String("service.version", version), attribute.String("service.instance.id", node),
 	), resource.WithFromEnv())
 	if err != nil {
-		logger.Warn("OTEL_RESOURCE_ATTRIBUTES is not used as a whole", slog.Any("error", err))
+		logger.Warn("ignoring invalid entries in OTEL_RESOURCE_ATTRIBUTES", slog.Any("error", err))
 	}
 	client := &http.Client{
 		Transport: http.DefaultTransport.(*http.Transport).Clone(),

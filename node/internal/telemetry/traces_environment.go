@@ -35,7 +35,7 @@ func fromEnvironment() (traceSettings, error) {
 		return s, errors.New("OTEL_EXPORTER_OTLP_ENDPOINT must be a URL such as http://localhost:4318")
 	}
 	if forTraces("PROTOCOL") == "grpc" {
-		return s, errors.New("OTEL_EXPORTER_OTLP_PROTOCOL is grpc, but only HTTP is spoken here: set it to http/protobuf, and the endpoint to the collector's port for HTTP, usually 4318")
+		return s, errors.New("OTEL_EXPORTER_OTLP_PROTOCOL=grpc is not supported: use http/protobuf and the collector's HTTP port (usually 4318)")
 	}
 	headers, err := parseHeaders(forTraces("HEADERS"))
 	if err != nil {
@@ -64,7 +64,7 @@ func parseHeaders(list string) (map[string]string, error) {
 		name, value, found := strings.Cut(pair, "=")
 		value, err := url.PathUnescape(strings.TrimSpace(value))
 		if name = strings.TrimSpace(name); !found || name == "" || err != nil {
-			return nil, errors.New("OTEL_EXPORTER_OTLP_HEADERS must be a list such as name=value,other=value, with %20 for a space")
+			return nil, errors.New("OTEL_EXPORTER_OTLP_HEADERS must be a list such as name=value,other=value (escape spaces as %20)")
 		}
 		headers[name] = value
 	}

@@ -82,14 +82,14 @@ func (e *exporter) send(ctx context.Context, body []byte) (retry bool, err error
 	defer answer.Body.Close()
 	_, _ = io.Copy(io.Discard, io.LimitReader(answer.Body, 64<<10)) // so that the connection can be reused
 	if answer.StatusCode/100 != 2 {
-		return slices.Contains(retryableStatuses, answer.StatusCode), fmt.Errorf("the collector responded with %s", answer.Status)
+		return slices.Contains(retryableStatuses, answer.StatusCode), fmt.Errorf("collector responded with %s", answer.Status)
 	}
 	return false, nil
 }
 
 func (e *exporter) report(ctx context.Context, err error) {
 	if err != nil && !e.failing {
-		e.logger.WarnContext(ctx, "traces are not taken: is OTEL_EXPORTER_OTLP_ENDPOINT the collector's address for OTLP over HTTP?", slog.Any("error", err))
+		e.logger.WarnContext(ctx, "failed to export traces: check that OTEL_EXPORTER_OTLP_ENDPOINT is the collector's OTLP/HTTP address", slog.Any("error", err))
 	}
 	e.failing = err != nil
 }

@@ -14,13 +14,13 @@ type event struct {
 }
 
 var events = []event{
-	{webhook.EventTransferFinished, "TransferFinished", "Transfer", "A transfer has ended, with any outcome."},
-	{webhook.EventCompletionFinished, "GroupFinished", "GroupFinishedData", "A completion group has met its policy."},
+	{webhook.EventTransferFinished, "TransferFinished", "Transfer", "A transfer finished, with any outcome."},
+	{webhook.EventCompletionFinished, "GroupFinished", "GroupFinishedData", "A completion group satisfied its policy."},
 	{webhook.EventCompletionFailed, "GroupFailed", "GroupFailedData", "A completion group with webhookOnFailure cannot meet its policy."},
-	{webhook.EventSyncFinished, "SyncFinished", "SyncFinishedData", "A run of a sync has ended, or files of an inbox or outbox have arrived."},
-	{webhook.EventSyncSilent, "SyncSilent", "SyncSilentData", "No file has arrived through a sync in the time of its expectEvery."},
-	{webhook.EventNotification, "Notification", "NotificationData", "A text for people, sent to a channel of the node's configuration."},
-	{eventAttention, "TransferAttention", "TransferAttentionData", "A recoverable status has paused a transfer, which asks its resolver."},
+	{webhook.EventSyncFinished, "SyncFinished", "SyncFinishedData", "A sync run finished, or an inbox or outbox delivered files."},
+	{webhook.EventSyncSilent, "SyncSilent", "SyncSilentData", "A sync received no file within its expectEvery interval."},
+	{webhook.EventNotification, "Notification", "NotificationData", "A human-readable notification, sent to a configured channel."},
+	{eventAttention, "TransferAttention", "TransferAttentionData", "A transfer was paused by a recoverable status and is calling its resolver."},
 }
 
 // eventAttention is the only event whose response has a body, and that has only one format.
@@ -63,7 +63,7 @@ func (e event) operation() object {
 		content = object{webhook.JSONContentType: body}
 		responses = object{
 			"200":     object{"description": "The transfer resumes.", "content": object{"application/json": object{"schema": schemaRef("ResolutionData")}}},
-			"default": object{"description": "The resolver is asked again later."},
+			"default": object{"description": "The resolver is called again later."},
 		}
 	}
 	var parameters []object

@@ -1,8 +1,8 @@
 // Command gen writes the OpenAPI document of the API to standard output. It reads a descriptor set
 // with source information from standard input; protos/generate.sh runs it.
 //
-// Generated clients depend on the names of operations and schemas, which is why no general-purpose
-// generator is used.
+// A custom generator is used to keep operation and schema names stable, since generated clients
+// depend on them.
 package main
 
 import (
@@ -94,7 +94,7 @@ func addExamples(schemas object) error {
 	for method, example := range byMethod {
 		schema, found := schemas[method+"Request"].(object)
 		if !found {
-			return fmt.Errorf("there is no method %s", method)
+			return fmt.Errorf("unknown method %s", method)
 		}
 		schema["examples"] = []any{example}
 	}

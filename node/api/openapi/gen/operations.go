@@ -20,7 +20,7 @@ func postOperation(method protoreflect.MethodDescriptor) object {
 	response := "The response."
 	if method.IsStreamingClient() || method.IsStreamingServer() {
 		media = "application/connect+json"
-		response = "The messages of the stream, one envelope each."
+		response = "A stream of messages, each in its own envelope."
 	}
 	return described(object{
 		"operationId": method.Name(),
@@ -39,10 +39,10 @@ func postOperation(method protoreflect.MethodDescriptor) object {
 // watchDescriptions says what each route that can be watched sends with the parameter watch.
 var watchDescriptions = map[string]string{
 	godwitv1connect.TransferServiceGetSummaryProcedure: `{"summary":…} whenever the numbers change`,
-	godwitv1connect.TransferServiceListTransfersProcedure: `{"summary":…} as /v1/summary does, {"page":…} when the page has other transfers ` +
+	godwitv1connect.TransferServiceListTransfersProcedure: `{"summary":…} as /v1/summary does, {"page":…} when the page lists different transfers ` +
 		`than before, and {"transfer":…} when a transfer on the page has changed`,
-	godwitv1connect.TransferServiceGetTransferProcedure: `{"transfer":…} whenever the transfer changes, until the transfer has ended`,
-	godwitv1connect.SyncServiceGetSyncProcedure:         "Sync whenever the run that was requested last changes, until that run has ended",
+	godwitv1connect.TransferServiceGetTransferProcedure: `{"transfer":…} whenever the transfer changes, until the transfer finishes`,
+	godwitv1connect.SyncServiceGetSyncProcedure:         "Sync whenever the most recently requested run changes, until that run finishes",
 
 	godwitv1connect.CompletionServiceGetCompletionGroupProcedure: "CompletionGroup whenever the group changes, until it is DONE or FAILED",
 }

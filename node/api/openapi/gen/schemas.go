@@ -122,12 +122,12 @@ func reference(message protoreflect.MessageDescriptor) object {
 	case "google.protobuf.Timestamp":
 		return object{"type": "string", "format": "date-time"}
 	case "google.protobuf.FieldMask":
-		return object{"type": "string", "description": "Names of fields, separated by commas."}
+		return object{"type": "string", "description": "Comma-separated list of field names."}
 	case "google.protobuf.Duration": // the format "duration" of JSON Schema is ISO 8601
 		return object{
 			"type":        "string",
 			"pattern":     `^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$`,
-			"description": "Seconds followed by s, such as 3600s.",
+			"description": "A duration in seconds, such as 3600s.",
 		}
 	}
 	return schemaRef(string(message.Name()))

@@ -33,7 +33,7 @@ func TestSectionsOfActivity(t *testing.T) {
 	origin.Handle("/missing", http.NotFoundHandler())
 	s := newServer(t, "n1")
 	p := visit(t, s, "")
-	p.shows("main", "Nothing needs attention, runs, is scheduled or has recently ended.")
+	p.shows("main", "There is no current, scheduled or recent activity.")
 
 	s.download(t, "running", slow.URL("/running"), "running.iso")
 	s.download(t, "failed", origin.URL("/missing"), "failed.iso")
@@ -49,7 +49,7 @@ func TestSectionsOfActivity(t *testing.T) {
 	p.sectionLists("Needs attention", "failed.iso", "idle.iso", "mirror", "models", "missing.bin")
 	p.sectionLists("Running", "running.iso")
 	p.sectionLists("Scheduled", "tomorrow.iso", "nightly")
-	p.sectionLists("Recently ended", "done.iso")
+	p.sectionLists("Recently finished", "done.iso")
 	for name, remedy := range map[string]string{"failed.iso": "Retry", "idle.iso": "Start", "mirror": "Review", "models": "Run"} {
 		p.rowShows(name, remedy)
 	}
@@ -60,7 +60,7 @@ func TestSectionsOfActivity(t *testing.T) {
 	}
 
 	p.press("Acknowledge failed.iso")
-	p.sectionLists("Recently ended", "done.iso", "failed.iso")
+	p.sectionLists("Recently finished", "done.iso", "failed.iso")
 	p.press("Scheduled")
 	p.sectionLists("Needs attention")
 	p.sectionLists("Scheduled", "tomorrow.iso", "nightly")
@@ -134,14 +134,14 @@ func TestGroupInActivity(t *testing.T) {
 	// The member with one byte has finished, and the other has stalled before its middle. Equal shares would give more than half.
 	p.until(`((bar) => bar?.position > 0.2 && bar.position < 0.51)(document.querySelector('[aria-label="Progress of set"]'))`)
 	p.sectionLists("Running", "set", "slow")
-	p.sectionLists("Recently ended")
+	p.sectionLists("Recently finished")
 	p.press("Members of set")
 	p.sectionLists("Running", "set", "slow", "quick")
 	release()
 	p.rowShows("set", "Not delivered after 1 attempt")
 	p.press("Redeliver set")
 	p.rowShows("set", "Called 127.0.0.1")
-	p.sectionLists("Recently ended", "set", "slow", "quick")
+	p.sectionLists("Recently finished", "set", "slow", "quick")
 }
 
 // A page that nobody touches notices other clients' work, but does not repeat the list of warm sets, which is
@@ -178,7 +178,7 @@ func TestSearchFindsACopiedFile(t *testing.T) {
 	s.runSync(t, name)
 	p := visit(t, s, "")
 	p.fill("search", strings.ToLower(file))
-	p.sectionLists("Recently ended", "2026/"+file)
+	p.sectionLists("Recently finished", "2026/"+file)
 	p.rowShows("2026/"+file, name+"/to/")
 	p.press("2026/" + file)
 	p.shows("main", "Files of run 1")

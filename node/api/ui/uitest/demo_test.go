@@ -70,7 +70,7 @@ func TestDemoTellsItsStory_Long(t *testing.T) {
 	defer p.do(theme(""))
 	p.do(chromedp.EmulateViewport(1366, 470))
 	p.shows("tbody", "Calls 127.0.0.1")
-	p.shows("main", "down, work taken over")
+	p.shows("main", "down, jobs taken over")
 	p.press("Members of dataset")
 	const takeover = `document.querySelector('tbody [title*="took over from"]')`
 	p.until(takeover)

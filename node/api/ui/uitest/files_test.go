@@ -299,7 +299,7 @@ func TestMoveASelectionUpAndDown(t *testing.T) {
 	p := visit(t, s, "")
 	for query, advice := range map[string]string{
 		s.between(name+"/a", name) + "&item=a/":       "select items that are not named like",
-		s.between(name+"/self", name) + "&item=other": "through a symbolic link",
+		s.between(name+"/self", name) + "&item=other": "through a symlink",
 		s.between(name, name+"/a") + "&item=a/":       "select items that do not contain it",
 	} {
 		p.goTo("#/files/move" + query)

@@ -86,7 +86,7 @@ func TestRetryOfAGroupAsksBeforeItOverwrites(t *testing.T) {
 	p := visit(t, s, "#/sets?search="+id)
 	p.press("Enable " + id)
 	p.press("Retry " + id)
-	p.shows("dialog", id+", whatever it holds now")
+	p.shows("dialog", id+", even if it has changed")
 	if calls := value[[]string](p, apiCalls); slices.Contains(calls, "RetryCompletionGroup") {
 		t.Errorf("before the answer, the page has made the calls %q", calls)
 	}
@@ -170,7 +170,7 @@ func TestRowsOfGroupsWithFailedMembers(t *testing.T) {
 	p := visit(t, s, "")
 	p.press("Acknowledge lone")
 	p.press("Members of lenient")
-	p.sectionLists("Recently ended", "whole", "lenient", "lenient-a", "lenient-missing", "lone")
+	p.sectionLists("Recently finished", "whole", "lenient", "lenient-a", "lenient-missing", "lone")
 	p.rowShows("strict", "Failed")
 	p.keepsRowsInOrder("groups", ":not(.quiet)", ".quiet:not(:last-child)")
 
@@ -189,7 +189,7 @@ func TestRowsOfGroupsWithFailedMembers(t *testing.T) {
 		}
 	}
 	p.goTo("#/sets/lenient")
-	p.shows(".steps", "The group has ended")
+	p.shows(".steps", "The group finished")
 	p.picture("group-lenient")
 	if value[bool](p, `document.querySelector('.head .ok, .steps .ok') !== null`) {
 		t.Error("the screen of a group with a failed member has a green mark")

@@ -25,7 +25,7 @@ const previewScreen = "files/sync?from=lab:results/&to=archive:2026/"
 
 // screens has the address of each screen, with a text that shows that it has loaded.
 var screens = map[string]string{
-	"activity": "Wants your approval", "activity?kind=transfers": "film.mp4", "activity?search=nothing": "Nothing matches",
+	"activity": "Needs your approval", "activity?kind=transfers": "film.mp4", "activity?search=nothing": "Nothing matches",
 	"transfers/failed": "History", "transfers/running": "What happens next", "add": "Destination",
 	"sets/nightly": "Completion group", "groups/images": "Transfer group",
 	"syncs/photos": "2025/beach.jpg", "syncs/datasets?outcome=FAILED": "403-b.csv",

@@ -2,7 +2,7 @@
 
 // Package uitest tests the web page in a real browser, against nodes in separate processes.
 //
-// The tests do not depend on the wording of a node's messages: they compare the page with the API.
+// The tests compare the page with API responses, so they do not depend on the wording of server messages.
 package uitest
 
 import (

@@ -243,7 +243,7 @@ func TestStartOfAMoveAsksFirst(t *testing.T) {
 	check(t, err)
 	p := visit(t, s, "#/transfers/"+name)
 	p.press("Start to")
-	p.shows("dialog", name+"/to, whatever it holds now, and removes")
+	p.shows("dialog", name+"/to, even if it has changed, and removes")
 	if status := s.get(t, name).GetStatus(); status != pb.Transfer_IDLE {
 		t.Errorf("the transfer is %s before the answer", status)
 	}

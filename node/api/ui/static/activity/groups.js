@@ -59,7 +59,7 @@ function taskTag(g) {
     || (g.exec && ['Runs', 'Ran', g.exec])
     || (g.submit && ['Starts', 'Started', 'further transfers'])
     || [];
-  const condition = conditions[g.policy]?.(g) ?? 'when all have ended';
+  const condition = conditions[g.policy]?.(g) ?? 'when all have finished';
   const text = g.task?.status === 'SUCCEEDED' ? `${past} ${object}` : `${present} ${object} ${condition}`;
   return present && h('span', { class: 'tag move', title: text }, icon('bolt', 's'), h('bdi', {}, text));
 }

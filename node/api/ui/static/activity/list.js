@@ -16,12 +16,12 @@ const emptySections = {
   attention: 'Nothing needs attention.',
   running: 'Nothing is running.',
   scheduled: 'Nothing is scheduled.',
-  ended: 'Nothing has recently ended.',
+  ended: 'Nothing has finished recently.',
 };
 
 const command = (text) => h('code', {}, `godwit ${text}`);
 const hints = {
-  groups: ['A transfer group sets the order of its transfers, and a completion group runs a task when they have ended. Create one with ',
+  groups: ['A transfer group sets the order of its transfers, and a completion group runs a task when they have finished. Create one with ',
     command('group create'), ' or ', command('completion create'), '.'],
   warm: ['A warm set downloads a list of URLs on a schedule. Create one with ', command('warm create NAME --manifest URL --to DEST'), '.'],
 };
@@ -49,8 +49,8 @@ export function view(page) {
       toolsView(page, attention),
       parts.map((part, i) => sectionTable(page, part, { first: i === 0, cluster })),
       parts.length === 0 && nothing(page)),
-    page.summary.incomplete && h('p', { key: 'incomplete', class: 'warn' }, 'Some transfers are not counted, because they are being handed over.'),
-    page.workIsCut && h('p', { key: 'cut', class: 'soft' }, 'Only the newest 1,000 syncs and groups are listed. A search finds the others.'),
+    page.summary.incomplete && h('p', { key: 'incomplete', class: 'warn' }, 'Transfers that are moving between nodes are not counted.'),
+    page.workIsCut && h('p', { key: 'cut', class: 'soft' }, 'Only the newest 1,000 syncs and groups are listed. Search to find older ones.'),
     pager(page, moreWork),
     page.selection.bar());
 }
@@ -65,13 +65,13 @@ function isCluster(parts) {
 function nothing({ query: { kind, section, search, filter }, files }) {
   const showAll = h('a', { href: '#/activity' }, 'Show everything');
   if (search && !files) return empty('Searching the latest copies and syncs …');
-  if (search) return empty('Nothing matches. Of folders, only the latest files are searched; each copy and sync lists its own. ', showAll);
+  if (search) return empty('Nothing matches. Only the latest files of copies and syncs are searched; open one to see all its files. ', showAll);
   if (Object.keys(filter).length > 0) return empty('Nothing matches. ', showAll);
   if (section) return empty(`${emptySections[section]} `, showAll);
   const hint = hints[kind] ?? (may('TransferService/CreateTransfer')
     && [h('a', { href: '#/add' }, 'Start a download, a copy or a sync'), '. It continues when you close this page.']);
   return h('div', { key: 'nothing', class: 'empty' },
-    h('h2', {}, kind ? `There are no ${kinds[kind].toLowerCase()} yet.` : 'Nothing needs attention, runs, is scheduled or has recently ended.'),
+    h('h2', {}, kind ? `There are no ${kinds[kind].toLowerCase()} yet.` : 'There is no current, scheduled or recent activity.'),
     h('p', {}, hint));
 }
 

@@ -12,7 +12,7 @@ export const sections = {
   attention: { title: 'Needs attention', tab: 'Attention', rows: 10, filter: { status: 'FAILED,PAUSED,IDLE', unacknowledged: true } },
   running: { title: 'Running', tab: 'Running', rows: overviewSize, filter: { status: 'RUNNING,QUEUED', orderBy: 'create_time' } },
   scheduled: { title: 'Scheduled', tab: 'Scheduled', rows: 10, filter: { status: 'PAUSED,IDLE' } },
-  ended: { title: 'Recently ended', tab: 'Ended', rows: overviewSize, filter: { status: 'COMPLETED,CANCELED,FAILED', orderBy: 'finish_time desc' } },
+  ended: { title: 'Recently finished', tab: 'Finished', rows: overviewSize, filter: { status: 'COMPLETED,CANCELED,FAILED', orderBy: 'finish_time desc' } },
 };
 
 export const kinds = {

@@ -22,7 +22,7 @@ const waits = (row) => Number(row.tone !== 'running');
 export const orders = {
   'create_time desc': { label: 'Newest first', compare: descending(byCreation) },
   create_time: { label: 'Oldest first', compare: byCreation },
-  'finish_time desc': { label: 'Recently ended', compare: descending(byTime) },
+  'finish_time desc': { label: 'Recently finished', compare: descending(byTime) },
   'size desc': { label: 'Largest first', compare: (a, b) => (b.size || 0) - (a.size || 0) },
   id: { label: 'By ID', compare: (a, b) => (a.transfer?.id ?? a.name).localeCompare(b.transfer?.id ?? b.name) },
 };

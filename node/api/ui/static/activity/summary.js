@@ -19,17 +19,17 @@ export function attentionOf({ summary, lists: { held } }, work) {
 
 function attentionNote({ errors, others, more }) {
   const waiting = others > 0 && `${others.toLocaleString()}${more} ${others === 1 ? 'waits' : 'wait'} for you`;
-  return [errors > 0 && `${errors.toLocaleString()} with a problem`, waiting].filter(Boolean).join(', ') || 'Nothing waits for you';
+  return [errors > 0 && `${errors.toLocaleString()} with a problem`, waiting].filter(Boolean).join(', ') || 'No action needed';
 }
 
 function speedNote({ download = 0, upload = 0, copy = 0 }) {
   const parts = [['↓', download], ['↑', upload], ['copies', copy]].filter(([, rate]) => Number(rate) > 0);
   const busy = nodes.filter(({ rate }) => Number(rate) > 0).length;
-  if (parts.length === 0) return 'Nothing is moving';
+  if (parts.length === 0) return 'No active transfers';
   return parts.length === 1 && busy > 1 ? `on ${count(busy, 'node')}` : parts.map(([label, rate]) => `${label} ${speed(rate)}`).join(', ');
 }
 
-const outages = { DEAD: 'down, work taken over', SUSPECT: 'not answering' };
+const outages = { DEAD: 'down, jobs taken over', SUSPECT: 'not answering' };
 
 function events() {
   return nodes.filter(({ state, stateTime }) => outages[state] && stateTime)

@@ -57,7 +57,7 @@ function rowTone(sync, section) {
 
 function stateOf(sync, section) {
   const status = statusText(sync);
-  if (sync.status === 'NEEDS_APPROVAL') return remark(`Wants your approval to delete ${count(sync.pendingDeletions, 'file')}`);
+  if (sync.status === 'NEEDS_APPROVAL') return remark(`Needs your approval to delete ${count(sync.pendingDeletions, 'file')}`);
   if (hiddenProblem(sync)) return remark(status, explain(sync.attention));
   if (sync.status === 'RUNNING') return progressOf(sync);
   if (section === 'scheduled') return remark(scheduleSentence(sync), lastRun(sync), why(sync), selection(sync));

@@ -22,7 +22,7 @@ const layouts = {
   attention: { state: 'What happened', time: 'Since', format: age },
   running: { state: 'Progress', time: 'Left' },
   scheduled: { state: 'Schedule', time: 'Next', format: ahead },
-  ended: { state: 'Result', time: 'Ended', format: endedAt },
+  ended: { state: 'Result', time: 'Finished', format: endedAt },
 };
 
 // Only a remedy is a button with text. The other buttons have these icons, by their key.

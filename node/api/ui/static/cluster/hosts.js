@@ -34,7 +34,7 @@ function usage(host, what, used, allowed) {
 
 // cause names the setting too, which an operator needs in order to change it.
 function cause({ limitedBy, allowed }) {
-  if (limitedBy === 'refusals') return 'Its refusals, after which godwit has slowed down';
+  if (limitedBy === 'refusals') return 'Rejected requests, which made godwit slow down';
   if (limitedBy === 'request-rate') return `Its limit of ${number(allowed.requestRate)} requests per second (request-rate)`;
   if (limitedBy === 'host-connections') return `Its limit of ${count(allowed.connections, 'connection')} (host-connections)`;
   return limitedBy;

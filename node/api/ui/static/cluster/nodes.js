@@ -22,8 +22,8 @@ const impairments = {
   'no-store': 'cannot use the state store',
   'cut-off': 'cannot reach most other nodes',
   'no-root': 'cannot use a file root',
-  'no-route': 'reaches none of the servers that other nodes use',
-  shortage: 'lacks disk space or memory',
+  'no-route': 'cannot reach the servers that other nodes use',
+  shortage: 'is low on disk space or memory',
   outdated: 'needs an upgrade',
 };
 const warnings = {
@@ -34,11 +34,11 @@ const warnings = {
   'tokens-differ': 'Its tokens differ from those of other nodes.',
   'egress-differs': 'Its egress rules differ from those of other nodes.',
   'commands-differ': 'Its commands differ from those of other nodes.',
-  'all-drained': 'No node takes work until you uncordon one.',
-  'new-cluster': 'The state store lacks the work of its former cluster.',
-  'roots-differ': 'It lacks a file root that another node has.',
+  'all-drained': 'No jobs start until you uncordon a node.',
+  'new-cluster': 'The state store is missing the jobs of its previous cluster.',
+  'roots-differ': 'It is missing a file root that another node has.',
   'data-dir-full': 'Its data folder is full.',
-  'history-large': 'Ended transfers are about to fill its memory.',
+  'history-large': 'Finished transfers are about to exhaust its memory.',
 };
 const cordonHint = 'Cordon and Drain move the transfers of a node to the other nodes. If no other node can take them, '
   + 'a cordoned node finishes the running transfers and pauses the rest.';
@@ -92,7 +92,7 @@ function lossNote({ name, stateTime }, heirs) {
     icon('hop', 'move'),
     h('span', {},
       h('b', {}, `${name} stopped answering${stateTime ? ` at ${timeText(stateTime)}` : ''}. `),
-      heirs.length > 0 ? continuing : 'The other nodes take over its work.'),
+      heirs.length > 0 ? continuing : 'The other nodes take over its jobs.'),
     may('TransferService/ListTransfers') && show);
 }
 
@@ -106,7 +106,7 @@ function health(n) {
 const troubles = (n) => h('ul', { class: 'troubles' },
   n.impairment && h('li', {}, h('b', { class: 'warn' }, `${n.name} ${impairments[n.impairment] ?? n.impairment}.`)),
   n.cause && !isDead(n) && h('li', {}, n.cause),
-  n.warnings.map((warning) => h('li', { class: 'warn' }, `${warnings[warning] ?? warning} The log of the node has the details.`)));
+  n.warnings.map((warning) => h('li', { class: 'warn' }, `${warnings[warning] ?? warning} See the log of the node for details.`)));
 
 function nodeCard(page, n, axes) {
   const inherited = [...page.takeovers?.values() ?? []].flat().filter((heir) => heir === n.name).length;
@@ -127,7 +127,7 @@ function nodeCard(page, n, axes) {
 
 // A node may not have reported its load yet.
 function load(n) {
-  if (isDead(n)) return h('p', { class: 'soft' }, n.shards > 0 ? 'Its work waits to be taken over' : 'Holds no work');
+  if (isDead(n)) return h('p', { class: 'soft' }, n.shards > 0 ? 'Its jobs are waiting to be taken over' : 'No jobs');
   const { running = 0, queued = 0 } = n.transfers ?? {};
   const waiting = n.load?.waiting > 0 ? ` (${n.load.waiting.toLocaleString()} for a slot or host)` : '';
   return [

@@ -58,7 +58,7 @@ function actions(page) {
     else if (from !== source.place && items.length > 0) page.say('The selected items are in another folder. Open the source first.', true);
     else showNew(page, { verb, from, to, items });
   };
-  const everything = source.filtered ? 'Everything in the source, also what the filter hides' : 'Everything in the source';
+  const everything = source.filtered ? 'Everything in the source, including filtered items' : 'Everything in the source';
   const subject = items.length > 0 ? `${count(items.length, 'item')} selected` : everything;
   return h('div', { class: 'bulk card launch' },
     Object.entries(verbs).map(([verb, { label }]) => h('button', { class: verb === 'copy' && 'primary', onclick: () => open(verb) }, `${label} …`)),

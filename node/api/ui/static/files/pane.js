@@ -272,7 +272,7 @@ export const destination = new Pane('to', 'Destination');
 // refuseSecret reports whether a place must stay out of the address, and tells the user.
 export function refuseSecret(page, place) {
   const refused = mayHaveSecret(place);
-  if (refused) page.say('A place cannot have a password or a query here. Add a remote for the login.', true);
+  if (refused) page.say('The location cannot contain a password or query. Add a remote to store credentials.', true);
   return refused;
 }
 

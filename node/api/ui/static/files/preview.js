@@ -31,7 +31,7 @@ export async function resultOf(started, signal) {
     sync = update;
     if (sync.error) throw new Failure(400, sync.error);
   }
-  if (!conclusive.includes(sync.status)) throw new Failure(409, { message: 'The dry run was stopped before its end.' });
+  if (!conclusive.includes(sync.status)) throw new Failure(409, { message: 'The dry run was stopped before it finished.' });
   const groups = groupsOf(sync).filter(({ n }) => n > 0);
   for (const group of groups) group.list = await readFiles(sync, sync, group.outcome, null, signal);
   return { id, sync, groups };

@@ -44,7 +44,7 @@ function confirmReplacing(folder, items) {
 
 async function uploadFile({ file, place, existing }) {
   if (existing && JSON.stringify(existing) !== JSON.stringify(await findFile(place, signal))) {
-    throw new Failure(409, { message: 'The file in the folder has changed since you were asked, so it was kept.' });
+    throw new Failure(409, { message: 'Not overwritten: the existing file changed after you confirmed.' });
   }
   const transfer = { destination: endpoint(place), upload: { stream: true }, expectedSize: file.size, ifExists: existing ? 'OVERWRITE' : 'FAIL' };
   const { id } = await call('TransferService/CreateTransfer', { transfer });

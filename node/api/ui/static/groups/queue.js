@@ -56,7 +56,7 @@ const counts = ({ members: { running, queued, paused } }) => h('section', { key:
 
 const details = (g) => card('Details', facts([
   ['At a time', limitOf(g) || 'no limit'],
-  ['Order', g.strictOrder && 'strict: no transfer overtakes one that waits'],
+  ['Order', g.strictOrder && 'strict: transfers never start out of order'],
   ['Timetable', g.timetable],
   ['Created', g.createTime && dateText(g.createTime)],
 ]));

@@ -70,7 +70,7 @@ export const notificationSteps = (notifications) => notifications.map(({ channel
 // conditionOf says when the task of a completion group fires.
 export function conditionOf({ policy, quorum }) {
   if (policy === 'QUORUM') return `as soon as ${count(quorum, 'transfer')} of the group ${quorum === 1 ? 'has' : 'have'} succeeded`;
-  return policy === 'ALL_SUCCEEDED' ? 'if all transfers of the group succeed' : 'when all transfers of the group have ended, with any outcome';
+  return policy === 'ALL_SUCCEEDED' ? 'if all transfers of the group succeed' : 'when all transfers of the group have finished, with any outcome';
 }
 
 // groupSteps leads from the members of a completion group to its task. id is the member whose screen is shown.
@@ -83,11 +83,11 @@ export function groupSteps(g, task, id) {
   const losses = tally({ failed, canceled });
   const others = total - finishedMembers(g) - 1;
   return [
-    step(statusIcon(tone), [subject, waiting ? ' ends' : ' has ended'],
+    step(statusIcon(tone), [subject, waiting ? ' finishes' : ' finished'],
       id && meter('Finished transfers', finishedMembers(g), total),
       missed ? explain(g.error) : `${completed} of ${total} succeeded${losses && `, ${losses}`}.`,
       waiting && waitingOn.includes(id) && `It waits for this file${others > 0 ? ` and ${others} more` : ''}.`,
-      g.status === 'OPEN' && 'It accepts more transfers, and does not end until it is enabled.'),
+      g.status === 'OPEN' && 'It accepts more transfers, and does not finish until it is enabled.'),
     taskStep(g, conditionOf(g)),
     deliveryStep(task),
     notificationSteps(g.notifications),

@@ -1,6 +1,6 @@
 // What a user of the page can do about an error, by its code.
 
-const checkLogin = 'Check the user and the password or key. Those of a remote are under Remotes.';
+const checkLogin = 'Check the user name and the password or key. For a remote, edit them under Remotes.';
 const checkAddress = 'Check the host and the port, and that the server is running.';
 const chooseName = 'Choose another name.';
 
@@ -13,16 +13,16 @@ const advice = {
   'dns.not_found': 'Check the spelling of the host name.',
   'egress.denied': 'Ask the operator of godwit to allow this address.',
   'filter.invalid': 'Write one pattern per line, such as *.csv. An exclusion wins over an inclusion.',
-  'list.denied': 'Check the login and the permissions of the folder.',
+  'list.denied': 'Check the credentials and the folder permissions.',
   'login.refused': checkLogin,
   'name.collision': 'Rename or exclude one of the two files.',
   'net.connect': checkAddress,
   'net.timeout': checkAddress,
   'path.denied': 'Choose a folder that Files offers, or ask the operator of godwit to allow this one.',
   'remote.exists': chooseName,
-  'remote.in_use': 'Delete its syncs, copies and warm sets first, and let its transfers end.',
+  'remote.in_use': 'Delete its syncs, copies and warm sets first, and wait for its transfers to finish.',
   'remote.not_found': 'Check the name under Remotes.',
-  'remote.read_only': 'Choose another place, or clear “Read-only” under Remotes.',
+  'remote.read_only': 'Choose another location, or clear “Read-only” under Remotes.',
   'remote.secret': 'Enter the secret again under Remotes.',
   'ssh.host_key': 'Ask the operator of that server for its fingerprint, and enter it as the host key under Remotes.',
   'store.denied': 'Check the permissions, or the credentials under Remotes.',

@@ -63,7 +63,7 @@ export async function send(path, { type = 'application/json', ...init }) {
     try {
       response = await fetch(apiURL(path), { ...init, headers, cache: 'no-store' });
     } catch (error) {
-      throw init.signal?.aborted ? error : new Failure(0, { message: 'The server does not respond.' });
+      throw init.signal?.aborted ? error : new Failure(0, { message: 'The server is not responding.' });
     }
     if (response.ok) return response;
     const failure = await failureOf(response);

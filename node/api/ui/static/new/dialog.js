@@ -216,7 +216,7 @@ class Job {
     if (kind === 'list' || source === asFolder(source) || !await isFolder(source)) return;
     this.set('urls', asFolder(source));
     if (hasFileOptions(values)) {
-      throw new Failure(400, { field: 'urls', message: 'This is a folder, which has other options than a file. Check them, and start again.' });
+      throw new Failure(400, { field: 'urls', message: 'This is a folder, so different options apply. Review them and start again.' });
     }
   }
 

@@ -41,7 +41,7 @@ export async function startDownloads(job, values, signal) {
 
   if (ids.length > 0) {
     remember(intoFolder ? place : parent(place));
-    noticeAtEnd(values, ids.length > 1 ? `${ids.length} downloads have ended` : 'A download has ended', () => outcomeOf(ids));
+    noticeAtEnd(values, ids.length > 1 ? `${ids.length} downloads finished` : 'Download finished', () => outcomeOf(ids));
     if (group) await showSecret(group);
   }
   if (!problem) return ids.length === 1 ? address('transfers', ids[0]) : address('activity');
@@ -53,7 +53,7 @@ export async function startDownloads(job, values, signal) {
 
 const confirmOverwrite = (place, intoFolder, files) => ask({
   title: `Overwrite ${count(files, 'file')}?`,
-  text: intoFolder ? 'A file in this folder is replaced if a download has its name, unless it came from another URL.' : 'Whatever this file holds now is replaced.',
+  text: intoFolder ? 'A file in this folder is replaced if a download has its name, unless it came from another URL.' : 'The existing file will be overwritten.',
   content: listView([place]), action: 'Overwrite', danger: true,
 });
 

@@ -29,7 +29,7 @@ async function selectionOf({ sources: [source], items }, signal) {
   if (!isFile) return { from: asFolder(source), items };
   const from = parent(source);
   if (hasQuery || !await isFolder(from)) {
-    throw new Failure(400, { field: 'urls', message: 'This file is in no folder that can be listed, so it can only be fetched once. Choose Copy and Now.' });
+    throw new Failure(400, { field: 'urls', message: 'The folder of this file cannot be listed, so the file cannot be synced. Choose Copy and Now.' });
   }
   return { from, items: [nameOf(source)] };
 }

@@ -28,7 +28,7 @@ export function taskOf({ then, channel, webhook, exec }) {
   if (then === 'exec') return { exec: exec.trim() };
   if (then !== 'channel') return undefined;
   const success = '{id} has completed.';
-  const failure = '{id} has ended with {failed} of {total} files failed. {error}';
+  const failure = '{id} finished: {failed} of {total} files failed. {error}';
   return { notifications: [{ channel: channel.trim(), success, failure }] };
 }
 

@@ -122,7 +122,7 @@ function lastRun(sync) {
     remarks([why(sync)], (sync.silent || sync.overdue) && 'warn'),
     remarks([
       sync.unlistedFolders > 0 && `${count(sync.unlistedFolders, 'folder')} could not be listed.`,
-      sync.indexLost && 'The index was partly lost, so the run compared those files as a first run does.',
+      sync.indexLost && 'The index was partly lost, so the run compared the affected files from scratch.',
       hiddenProblem(sync) && !sync.warnings.includes(sync.attention.message) && sync.attention.message,
       ...sync.warnings,
     ], 'warn'));

@@ -8,7 +8,7 @@ export const ifExistsField = {
 };
 export const deletesField = {
   name: 'deletes', label: 'Files that only the destination has',
-  options: [['', 'Keep them'], ['OWN', 'Delete those that have left the source'], ['ALL', 'Delete all of them, for an exact mirror']],
+  options: [['', 'Keep them'], ['OWN', 'Delete those removed from the source'], ['ALL', 'Delete all of them, for an exact mirror']],
 };
 
 const patterns = { rows: 2, spellcheck: 'false', autocapitalize: 'off' };

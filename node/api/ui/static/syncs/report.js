@@ -89,7 +89,7 @@ export function outcomes(page) {
   const title = run.dryRun ? `What a run would do (dry run ${run.run})` : `Files of run ${run.run}`;
   const beside = h('nav', { class: 'tabs filters', 'aria-label': 'Files by outcome' }, counts.map(outcomeChip));
   return panel({ kind: 'outcomes', title, beside },
-    run.omittedFiles > 0 && h('p', { class: 'attention' }, `The report is too large to keep whole, and lacks ${count(run.omittedFiles, 'file')}.`),
+    run.omittedFiles > 0 && h('p', { class: 'attention' }, `The report was truncated and omits ${count(run.omittedFiles, 'file')}.`),
     params.has('code') && h('p', {}, `Failed with ${params.get('code')}:`),
     selected && fileList(sync, `Files: ${countName(lower(selected))}`, currentReport(page)?.selected));
 }

@@ -41,10 +41,10 @@ const differentFiles = {
 };
 const comparisons = {
   CHECKSUM: 'Compares files of equal size by their content.',
-  SIZE: 'Takes files of equal size as equal.',
+  SIZE: 'Treats files of the same size as identical.',
 };
 const deletions = {
-  OWN: 'Deletes its own copies of files that have left the source.',
+  OWN: 'Deletes its own copies of files that were removed from the source.',
   ALL: 'Deletes all files that the source does not have.',
 };
 
@@ -74,8 +74,8 @@ function filterRules({ filter, stableFor, doneFile }) {
     maxAge && `files older than ${span(maxAge)}`,
   ].filter(Boolean);
   return [
-    fileCount > 0 && `Takes only ${count(fileCount, 'selected item')}.`,
-    include.length > 0 && !include.includes('**') && `Takes only ${listText(include)}.`,
+    fileCount > 0 && `Includes only ${count(fileCount, 'selected item')}.`,
+    include.length > 0 && !include.includes('**') && `Includes only ${listText(include)}.`,
     omitted.length > 0 && `Leaves out ${listText(omitted)}.`,
     stableFor && `Waits until a file has not changed for ${span(stableFor)}.`,
     doneFile && `Waits for the marker ${doneFile}.`,
@@ -87,7 +87,7 @@ function removalRules(sync) {
   return [
     archive ? `Moves each source to ${archive} after its copy.` : sync.removeSource && 'Removes each source after its copy.',
     deletions[sync.delete],
-    sync.deleteExcluded && 'Also deletes files that it leaves out.',
+    sync.deleteExcluded && 'Also deletes excluded files.',
     sync.ignoreErrors && 'Deletes even if files have failed.',
   ];
 }
@@ -107,7 +107,7 @@ function backupRule({ backupDir, backupSuffix, template }) {
 
 function rateRule({ limitRate, limitRateSchedule }) {
   if (limitRateSchedule) return `Limits its speed by the time of day: ${limitRateSchedule}.`;
-  return Number(limitRate) > 0 && `Moves at most ${speed(limitRate)}.`;
+  return Number(limitRate) > 0 && `Transfers at most ${speed(limitRate)}.`;
 }
 
 export function rulesCard(sync) {

@@ -77,7 +77,7 @@ export function timeLeft(t, bytesPerSecond) {
 
 // lossOf says what a transfer destroys when it completes, and is empty if that is nothing.
 export const lossOf = (t) => [
-  t.ifExists === 'OVERWRITE' && `replaces ${destination(t)}, whatever it holds now`,
+  t.ifExists === 'OVERWRITE' && `replaces ${destination(t)}, even if it has changed`,
   t.removeSource && `removes ${t.source?.url}`,
 ].filter(Boolean).join(', and ');
 

@@ -106,11 +106,11 @@ const repeatsWarning = (t, reason) => t.warnings.some(({ code }) => reason.endsW
 
 // reasons replaces those of the server that may advise commands. The history has the whole message of an error.
 function reasons(page, t) {
-  if (t.status === 'IDLE') return [t.upload?.spooled ? 'The transfer waits for its content.' : 'The transfer has not been started.'];
+  if (t.status === 'IDLE') return [t.upload?.spooled ? 'The transfer is waiting for its content.' : 'The transfer has not been started.'];
   if (t.skipped) return ['Nothing was fetched, because the destination exists.'];
   if (t.status === 'COMPLETED') return page.reasons.slice(1).filter((reason) => !repeatsWarning(t, reason)); // the first one repeats the status
   if (!t.error) return page.reasons;
-  if (awaitsRepair(t)) return [explainError(t), 'Correct the URL or the login, and resume the transfer.'];
+  if (awaitsRepair(t)) return [explainError(t), 'Correct the URL or the credentials, and resume the transfer.'];
   if (needsEdit(t)) return [explainError(t), 'If the link has expired or needs a login, choose Edit and enter a new URL or headers.'];
   return page.reasons.map((reason) => (reason.endsWith(`[${t.error.code}]`) ? `last failure: ${explainError(t)}` : reason));
 }
@@ -170,7 +170,7 @@ function fileStep(t) {
 
 function next({ group, task }, t) {
   const following = [
-    taskStep(t, 'when this transfer has ended, with any outcome'),
+    taskStep(t, 'when this transfer has finished, with any outcome'),
     notificationSteps(t.notifications),
     group && groupSteps(group, task, t.id),
   ].flat(2).filter(Boolean);

@@ -24,7 +24,7 @@ export function loginForm(page, t) {
     page.attempt('Log in', async () => {
       await call(update, { id: t.id, headers: [loginHeader(page.user, password.value)] });
       await call(continuation.method, { id: t.id });
-      page.say('The transfer was started with the new login.');
+      page.say('The transfer was started with the new credentials.');
     });
   };
   return h('form', { key: 'login', class: 'card pad note approval login', onsubmit },
