@@ -1,21 +1,20 @@
-// Package chaos tests the promises of the other packages on real processes. It builds the godwit
-// binary, runs it against origins and stores that the test controls, kills it, and checks the
-// results.
+// Package chaos tests godwit's guarantees using real processes. It builds the godwit binary, runs
+// it against test servers and state stores, kills it, and checks the results.
 //
-// It observes godwit only through the command line, the API and the nodes' requests to their store;
-// nothing imports it.
+// The tests observe godwit only through the command line, the API and the nodes' state store
+// requests. No other package imports this one.
 //
-// [RunMix] runs a mix: a cluster (package nodes) under a load of downloads, uploads, groups and syncs,
-// into which faults are injected. Each kind of fault is injected by a nemesis, a row of [Nemeses].
-// All events are recorded in one history (package history) and checked against every promise
-// (package check). A [Scenario] selects some of the faults, or one kind of load:
+// [RunMix] runs a cluster (package nodes) under a mixed workload of downloads, uploads, groups and
+// syncs while injecting faults. Each kind of fault has an injector, called a nemesis, in [Nemeses].
+// All events are recorded in a single history (package history) and checked against every guarantee
+// (package check). A [Scenario] selects a subset of the faults or a single workload:
 //
 //	go run ./chaos/cmd/chaos -scenario kill -duration 10m -seed 7
 //
-// The seed reproduces the decisions of the harness, but not the behavior of the machine. [Simulate]
-// runs many mixes in virtual time, with nodes inside the harness.
+// The seed makes the harness's decisions reproducible, but not the machine's timing. [Simulate]
+// runs many workloads in virtual time with in-process nodes.
 //
-// To add a nemesis, write a row and its function. The function uses its argument dice as its only
-// source of randomness, reserves the nodes that it affects, and returns the steps that inject and
-// undo the fault.
+// To add a nemesis, add an entry to [Nemeses] and write its function. The function must use its dice
+// argument as the only source of randomness, reserve the nodes it affects, and return the steps that
+// inject and undo the fault.
 package chaos

@@ -47,7 +47,7 @@ var databaseNemeses = []Nemesis{
 	},
 }
 
-// strikeDatabase returns a Strike function for a fault that lasts up to longest seconds. Such faults do not overlap.
+// strikeDatabase returns a Plan function for a fault that lasts up to longest seconds. Such faults do not overlap.
 func strikeDatabase(longest float64, begin func(*mixDatabase), end func(*mixDatabase) error) func(*mix, *mathrand.Rand) *strike {
 	return func(m *mix, dice *mathrand.Rand) *strike {
 		hold := m.lasts(dice, longest/10, longest)

@@ -171,7 +171,7 @@ func strikeStore(rule proxy.Rule) func(*mix, *mathrand.Rand) *strike {
 	return strikeStoreFor(2, 12, rule)
 }
 
-// strikeStoreFor returns a Strike function that applies a proxy rule for a random time. The
+// strikeStoreFor returns a Plan function that applies a proxy rule for a random time. The
 // arguments from and to bound that time, in seconds.
 func strikeStoreFor(from, to float64, rule proxy.Rule) func(*mix, *mathrand.Rand) *strike {
 	return func(m *mix, dice *mathrand.Rand) *strike {

@@ -28,7 +28,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// threeNodes starts a cluster whose state is in the store that it returns.
+// threeNodes starts a three-node cluster and returns it along with its state store.
 func threeNodes(ctx context.Context, t *testing.T) (*nodes.Cluster, *s3test.Fake) {
 	t.Helper()
 	fake := s3test.NewFake(t)
@@ -45,7 +45,7 @@ func threeNodes(ctx context.Context, t *testing.T) (*nodes.Cluster, *s3test.Fake
 	return c, fake
 }
 
-// completedElsewhere waits for the end of a transfer whose node was killed.
+// completedElsewhere waits for a transfer to complete on another node after its node was killed.
 func completedElsewhere(ctx context.Context, t *testing.T, c *nodes.Cluster, id string, killed *nodes.Node) {
 	t.Helper()
 	shown := &pb.Transfer{}
@@ -62,8 +62,8 @@ func completedElsewhere(ctx context.Context, t *testing.T, c *nodes.Cluster, id 
 	}
 }
 
-// TestKillNodeMidTransfer kills the one of three nodes that runs a download. Another node completes
-// the download without restarting it.
+// TestKillNodeMidTransfer starts a download on a three-node cluster and kills the node running it.
+// Another node must resume and complete the download.
 func TestKillNodeMidTransfer(t *testing.T) {
 	t.Parallel()
 	const size = 40 * mib
@@ -89,15 +89,15 @@ func TestKillNodeMidTransfer(t *testing.T) {
 	if err := origin.Content().Verify(bytes.NewReader(fake.Objects()["results/big"])); err != nil {
 		t.Error(err)
 	}
-	// Allow for parts in flight and buffered bytes. The allowance is less than a restart from the
-	// beginning would cost.
+	// Allow for in-flight parts and buffered data. Restarting from the beginning would exceed
+	// this margin.
 	if again := origin.BytesServed() - size; again > 24*mib {
 		t.Errorf("%d bytes were fetched twice", again)
 	}
 }
 
-// TestKillNodeMidTransferWithFiles_Long is like TestKillNodeMidTransfer, for transfers from and to file
-// servers. All of them run on the node that is killed halfway.
+// TestKillNodeMidTransferWithFiles_Long is like TestKillNodeMidTransfer, but transfers to and from file
+// servers. All transfers run on the same node, which is killed halfway through.
 func TestKillNodeMidTransferWithFiles_Long(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
@@ -120,7 +120,7 @@ func TestKillNodeMidTransferWithFiles_Long(t *testing.T) {
 	to := sftptest.New(t, far, nil)
 	plain := ftptest.New(t, far)
 	all := []struct {
-		name, source, dest string // what is moved has its id as its name
+		name, source, dest string // the transferred file is named after the transfer ID
 		key                ssh.PublicKey
 		moved              *atomic.Int64
 		folder             string
@@ -147,7 +147,7 @@ func TestKillNodeMidTransferWithFiles_Long(t *testing.T) {
 			t.Fatalf("changing the rate limit of %s: %v\n%s", name, err, c.Tails())
 		}
 	}
-	// Each transfer slows down at the halfway point, so that none ends while another lags.
+	// Throttle each transfer at the halfway point so that none finishes before the others catch up.
 	fast := map[string]*atomic.Int64{}
 	for _, at := range all {
 		limit(at.name, rate)
@@ -168,7 +168,7 @@ func TestKillNodeMidTransferWithFiles_Long(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// An upload resumes at its last checkpoint, and checkpoints are rare when the disk is busy.
+	// Wait for a checkpoint to resume the upload from. Checkpoints are infrequent when the disk is busy.
 	for recordedOffset(t, state, sealer, ids["upload"]) < size/4 {
 		if err := nodes.Idle(ctx, nodes.Glance); err != nil {
 			t.Fatalf("waiting for a checkpoint at a quarter of the upload: %v\n%s", err, c.Tails())
@@ -185,7 +185,7 @@ func TestKillNodeMidTransferWithFiles_Long(t *testing.T) {
 		}
 		again := at.moved.Load() - size
 		t.Logf("%s: %.1f MiB were moved twice", at.name, float64(again)/mib)
-		// Allow for parts in flight and buffered bytes. A restart would cost half of the total.
+		// Allow for in-flight parts and buffered data. A restart would resend half of the total.
 		if again > 32*mib {
 			t.Errorf("%s: %d bytes were moved twice", at.name, again)
 		}
@@ -214,7 +214,7 @@ func recordedOffset(t *testing.T, state *s3test.Fake, sealer *secret.Sealer, id 
 	return hidden.GetSession().GetOffset()
 }
 
-// createOn starts a transfer into a folder, with an id that belongs to a node.
+// createOn starts a transfer into folder, choosing an ID that is owned by node n.
 func createOn(ctx context.Context, t *testing.T, c *nodes.Cluster, n *nodes.Node, name, folder string, want *pb.Transfer) (id string) {
 	t.Helper()
 	for i := range 50 {

@@ -1,6 +1,6 @@
 //go:build integration
 
-// Package deploy_test runs the scripts of this folder.
+// Package deploy_test tests the deployment scripts.
 package deploy_test
 
 import (

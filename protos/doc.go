@@ -2,7 +2,7 @@
 // state store in godwit/record/v1, and the messages between nodes in godwit/cluster/v1. The
 // generated code is next to each .proto file. Run go generate after changing a .proto file.
 //
-// The package defines names, numbers and types of fields, and no behaviour.
+// The package contains only message definitions and no logic.
 package protos
 
 //go:generate ./generate.sh

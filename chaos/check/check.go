@@ -1,8 +1,8 @@
-// Package check judges a chaos run. It defines the promises and checks them against a history.
+// Package check defines godwit's guarantees and verifies them against the history of a chaos run.
 //
-// Each promise is a row of [All] with a function over a history. If the history lacks the events
-// that a function needs, the promise is reported as not judged, which differs from held. The
-// package reads only the history, never a cluster.
+// Each guarantee is an entry in [All] with a function that checks a history. If the history does not
+// contain the events needed for a check, the result is "not judged" rather than "held". The package
+// reads only the history and never contacts a cluster.
 package check
 
 import (

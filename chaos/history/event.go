@@ -1,6 +1,6 @@
-// Package history records a chaos run as a list of events on one clock. The harness runs origins,
-// the store proxy, receivers, clients and nemeses in one process and records their events; package
-// check judges them.
+// Package history records a chaos run as a list of events. The harness runs the test servers, store
+// proxy, webhook receivers, clients and fault injectors in one process, so all events share a clock.
+// Package check verifies the result.
 package history
 
 import (

@@ -2,5 +2,5 @@
 // and partitioned.
 //
 // A [Driver] determines where nodes run: on loopback, in network namespaces, or in a [Simulation].
-// The last two can be partitioned ([Links]).
+// The latter two support network partitions; see [Links].
 package nodes

@@ -1,9 +1,9 @@
-// Package protocols has the property tests of transfers over HTTP, S3, SFTP and FTP: whatever a
-// server does, a transfer never succeeds with other bytes than those of the source.
+// Package protocols contains property tests for transfers over HTTP, S3, SFTP and FTP. They check that
+// a successful transfer always matches its source, no matter how the server misbehaves.
 //
-// Each case is drawn from a seed. Its server cuts connections at any byte, misreports size or time,
-// changes the content and refuses one optional request. A case never combines faults that no client
-// could detect, such as new content with the old size and the old time.
+// Each case is generated from a seed. The server drops connections at arbitrary offsets, misreports
+// size or time, changes the content and rejects one optional request. Cases never combine faults that
+// no client could detect, such as new content with the same size and modification time.
 //
 //	go test -tags integration ./chaos/protocols                       # 60 cases of each protocol and direction
 //	GODWIT_TEST_LONG=1 go test -tags integration ./chaos/protocols    # 10,000

@@ -1,10 +1,10 @@
 // Package proxy forwards requests from nodes to an S3 server. It records every call and injects
 // faults according to rules.
 //
-// A proxy has one address for each node, so that it can identify the caller and cut off a single
-// node. It forwards the Host header unchanged, because signatures cover it; clients must use
-// path-style addressing. One [history.Store] is recorded per call, from the arrival of its header
-// to the server's response.
+// The proxy listens on a separate address for each node, so it can identify callers and disconnect a
+// single node. It forwards the Host header unchanged because the header is signed; clients must use
+// path-style addressing. Each call is recorded as a [history.Store] event that spans from the arrival
+// of the request header to the server's response.
 package proxy
 
 import (

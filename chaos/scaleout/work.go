@@ -1,6 +1,6 @@
-// Package scaleout measures how well a cluster uses its nodes. Each node reaches the source through a link
-// with a rate that the node is not told. The same work runs in virtual time for tests, and with processes
-// for benchmarks.
+// Package scaleout measures how well throughput scales with the number of nodes. Each node reaches the
+// source over a network link whose bandwidth it does not know. The same workload runs in virtual time for
+// tests and with real processes for benchmarks.
 package scaleout
 
 import (

@@ -1,3 +1,3 @@
-// Package servers has the servers that nodes under test use: the [Origin] of their downloads and
-// the [Receiver] of their webhooks. The servers inject faults on demand and record all requests.
+// Package servers provides test servers for chaos runs: [Origin] serves downloads and [Receiver]
+// accepts webhooks. Both record all requests and inject faults on demand.
 package servers

@@ -1,5 +1,5 @@
-// Command gen writes the pages of the manual that list the codes of package errcode, each from the
-// template of the same name in this folder. Run it from the root of the repository:
+// Command gen generates the manual pages that list the error codes in package errcode, using the
+// templates in this folder. Run it from the repository root:
 //
 //	go run ./docs/gen
 //

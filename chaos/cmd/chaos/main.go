@@ -1,11 +1,11 @@
-// Command chaos runs godwit nodes under a load of transfers, injects faults, and checks the outcome
-// against the promises to users:
+// Command chaos runs godwit nodes under load, injects faults and verifies that godwit's guarantees
+// hold:
 //
 //	go run ./chaos/cmd/chaos -duration 1h -seed 7
 //	go run ./chaos/cmd/chaos -scenario kill -nodes 3 -store dir
 //	go run ./chaos/cmd/chaos -simulate -seeds 30
 //
-// It exits with 0 when every promise held, 1 when one was broken, and 2 when it could not run.
+// The exit code is 0 if all guarantees held, 1 if one was violated and 2 if the test could not run.
 package main
 
 import (

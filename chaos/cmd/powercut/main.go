@@ -1,16 +1,16 @@
 //go:build linux
 
-// Command powercut runs godwit in a QEMU guest, cuts the power during and after each kind of job, and checks the disks:
+// Command powercut runs godwit in a QEMU guest, simulates power failures during and after each kind of job, and checks the disks:
 //
 //	go run ./chaos/cmd/powercut -kernel DIR -cuts 100 -seed 7
 //
-// A cut is SIGKILL for QEMU. The guest loses its page cache, and a disk keeps what it has received. The guest never writes
-// back by itself, so only a flush saves data. It has no network device, and nothing is mounted on the host.
+// A power failure is simulated by sending SIGKILL to QEMU: the guest loses its page cache, while the disks keep the writes they
+// received. Writeback is disabled, so only a flush persists data. The guest has no network, and nothing is mounted on the host.
 //
-// Each guest lists the disks of the previous cut, and then runs one command until the next cut. A job is first run to its end,
-// which counts its disk writes. Later trials cut it after a seeded share of those writes, repeat it, and cut again after its end.
+// Each guest lists the disk contents left by the previous failure, then runs one command. A job first runs to completion to
+// count its disk writes. Later runs cut power after a seeded fraction of those writes, rerun the job, and cut power again.
 //
-// The command exits with 0 when nothing was lost, 1 when something was, and 2 when it could not run.
+// The exit code is 0 if no data was lost, 1 if data was lost and 2 if the test could not run.
 package main
 
 import (

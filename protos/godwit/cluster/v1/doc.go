@@ -1,2 +1,2 @@
-// Package clusterv1 has the messages between nodes.
+// Package clusterv1 defines the messages exchanged between nodes.
 package clusterv1

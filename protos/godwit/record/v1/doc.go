@@ -1,2 +1,2 @@
-// Package recordv1 has the records of the state store.
+// Package recordv1 defines the records persisted in the state store.
 package recordv1

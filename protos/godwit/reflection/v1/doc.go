@@ -1,2 +1,2 @@
-// Package reflectionv1 has the messages of gRPC server reflection.
+// Package reflectionv1 defines the messages of the gRPC server reflection protocol.
 package reflectionv1
