@@ -12,116 +12,113 @@ import (
 	"godwit/cluster/placement"
 )
 
-// A node reports its load to the other nodes, and gives them shards as package placement decides.
-// This file adds the delays that keep work from moving back and forth.
+// This file reports the node's load to its peers and moves shards to them as decided by package placement. It adds
+// the delays that prevent shards from bouncing between nodes.
 
 const (
-	// tickInterval is how often a node with jobs examines its load; idleInterval is the interval
-	// for a cluster member without jobs.
+	// tickInterval is how often a node with jobs checks its load. idleInterval is used instead when a cluster node
+	// has no jobs.
 	tickInterval = 200 * time.Millisecond
 	idleInterval = time.Second
-	// turnoverTicks is about how long a move takes.
+	// turnoverTicks is the approximate duration of a shard move, in ticks.
 	turnoverTicks = 3
-	// settleTime is how long after a move the loads of all nodes are assumed to reflect the move. A
-	// shard that has not moved after moveTimeout resumes on this node.
+	// settleTime is how long it takes for the reported loads to reflect a shard move. If a shard is still on this
+	// node after moveTimeout, its jobs resume here.
 	settleTime  = time.Second
 	moveTimeout = 10 * time.Second
-	// A borrowed shard, which the hash proposes for a different node, stays on this node for at
-	// least minStay. By then the node has measured its speed with the new work.
+	// minStay is the minimum time a borrowed shard (one that hashes to another node) stays on this node. This gives
+	// the node time to measure its throughput with the new jobs.
 	minStay = 5 * time.Second
-	// For minStay after it has helped, a node keeps the jobs that end within finishOwn. They would only
-	// occupy the next helper.
+	// For minStay after taking over shards, a node does not move jobs that will finish within finishOwn. Moving them
+	// would only tie up another node.
 	finishOwn = 10 * time.Second
-	// returnAfter is how long a borrowed shard may be idle before it is returned to the node that
-	// the hash proposes.
+	// returnAfter is how long a borrowed shard may be idle before it is returned to the node it hashes to.
 	returnAfter = 30 * time.Second
-	// A node gives up its shards when it has had a shortage for shortAfter while another node accepted
-	// work. By then all nodes have reported a shortage that they share, such as a full network disk.
-	// It takes shards again after recoverAfter without the shortage, which its work may have caused.
+	// A node releases its shards after being low on resources for shortAfter while another node still accepts jobs.
+	// The delay lets all nodes report a shared problem, such as a full network disk. The node accepts shards again
+	// only after recoverAfter, since its own jobs may have caused the shortage.
 	shortAfter   = 6 * time.Second
 	recoverAfter = 30 * time.Second
 )
 
-// Gossip exchanges loads with the other nodes. Implementations must be safe for concurrent use and
-// must not block.
+// Gossip exchanges load reports with other nodes. Implementations must be safe for concurrent use and must not block.
 type Gossip interface {
 	// SetLoad reports the load of this node.
 	SetLoad(placement.Load)
-	// Loads returns a new map with the last reported loads, by node.
+	// Loads returns a new map of the last reported loads, keyed by node name.
 	Loads() map[string]placement.Load
 }
 
-// Balancing is what a node needs to move work to others.
+// Balancing holds the dependencies needed to move shards to other nodes.
 type Balancing struct {
 	Gossip Gossip
 	// Owners returns the last known owners of all shards, or nil.
 	Owners func() ownership.Table
-	// Capacity returns the node's limit in bytes per second, 0 for none, and reports whether the
-	// node would pause new work.
+	// Capacity returns the node's rate limit in bytes per second (0 means unlimited) and reports whether new jobs
+	// would be paused.
 	Capacity func() (rate int64, closed bool)
-	// Transferred returns how many bytes the jobs of the node have transferred so far.
+	// Transferred returns the total number of bytes transferred by this node.
 	Transferred func() int64
-	// Constrained reports whether the node lacks disk space or memory. Short is told when the node
-	// must give up its shards for that reason, and when that ends.
+	// Constrained reports whether the node is low on disk space or memory. Short is called with true when the node
+	// must release its shards for that reason, and with false when it recovers.
 	Constrained func() bool
 	Short       func(bool)
-	// Give starts to move shards, and returns those that cannot move now.
+	// MoveShards starts moving shards and returns the ones that cannot be moved right now.
 	Give func(ctx context.Context, gifts []Gift) (refused []int)
 }
 
-// Gift is a shard that moves to another node.
+// ShardMove describes the move of a shard to another node.
 type Gift struct {
 	Shard int
 	To    ownership.Owner
-	// Running are its jobs that have a slot. All of them can resume.
+	// Running lists the shard's jobs that hold a slot. All of them are resumable.
 	Running []string
-	// Stuck are the records for which the shard is diverted, if it is. Diversions is then for the recipient.
+	// Stuck lists the records that caused a reroute, if any. In that case, Reroutes is sent to the target node.
 	Stuck      []string
 	Diversions Keep
 }
 
 type (
-	// Place asks which node should get a new job. The response is Placed.
+	// Place asks which node should run a new job. The response is Placed.
 	Place struct{}
-	// Placed is the response to Place. Node is "" if the loads are not known.
+	// Placed is the response to Place. Node is empty if the node loads are unknown.
 	Placed struct{ Node string }
-	// giftsRefused has the result of Balancing.Give.
+	// movesRejected carries the result of Balancing.MoveShards.
 	giftsRefused struct{ shards []int }
 )
 
-// balancer is the state of balancing on one node.
+// balancer holds a node's load balancing state.
 type balancer struct {
-	// freed has the slots that were freed in each of the last ticks.
+	// freed holds the number of slots freed in each recent tick.
 	freed       [turnoverTicks]freedSlots
 	speedometer placement.Speedometer
-	// helps is the last value of Load.Helps. anyBusy means that some node has work, and may soon need help.
+	// helps is the last value of Load.Helps. anyBusy is true if any node has running jobs and may need to offload some.
 	helps   string
 	anyBusy bool
-	// helped is when the node that this one helps last gave shards away.
+	// helped is the last time the node named by helps moved shards.
 	helped time.Time
-	// intent holds the nodes' loads from the last tick if those loads called for a move. Otherwise
-	// it is nil.
+	// intent holds the node loads from the previous tick if they required a shard move, and is nil otherwise.
 	intent map[string]placement.Load
-	// leaving are the shards that were given away and are still here, with their deadlines.
+	// leaving maps each shard that is being moved off this node to the deadline of the move.
 	leaving map[int]time.Time
-	// unrequested is the last time at which no other node requested a shard of this one.
+	// unrequested is the last time there was no pending request for any of this node's shards.
 	unrequested time.Time
-	// movingUntil is the time until which the load of this node has the Moving flag.
+	// movingUntil is when the Moving flag is cleared from this node's load report.
 	movingUntil time.Time
 	borrowed    map[int]*stay
 	kept        map[int]*kept
-	// refused has the time until which a shard is not offered again.
+	// refused maps shards whose move was rejected to the time when it may be retried.
 	refused map[int]time.Time
-	// placed counts the answers to Place since placedSince.
+	// placed counts the Place responses per node since placedSince.
 	placed      map[string]int
 	placedSince time.Time
-	// short is the last value for Balancing.Short. shortChanging is the time since which the opposite
-	// has been true, or zero.
+	// short is the last value passed to Balancing.Short. shortChanging is when the actual state started to differ
+	// from it, or zero.
 	short         bool
 	shortChanging time.Time
 }
 
-// stay is when a borrowed shard arrived, and when it last had work.
+// stay records when a borrowed shard arrived and when it last had jobs.
 type stay struct{ arrived, used time.Time }
 
 func newBalancer() *balancer {
@@ -140,7 +137,7 @@ func (b *balancer) active(now time.Time) bool {
 	return b.anyBusy || b.helps != "" || len(b.leaving) > 0 || b.freed != [turnoverTicks]freedSlots{} || now.Before(b.movingUntil.Add(tickInterval))
 }
 
-// balance reports the load of this node, and gives shards away if that is worthwhile.
+// balance reports this node's load and moves shards to other nodes if necessary.
 func (s *slots) balance(ctx actor.Context, now time.Time) {
 	b := s.balancer
 	table := s.cfg.Balancing.Owners()
@@ -179,7 +176,7 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 	s.give(ctx, gifts, now)
 }
 
-// offerHelp adds the node's speed to its load, and the node that it would help. It updates loads too.
+// offerHelp sets the measured throughput and the Helps field in this node's load. It also updates loads.
 func (s *slots) offerHelp(load placement.Load, loads map[string]placement.Load, now time.Time) placement.Load {
 	b := s.balancer
 	if loads[b.helps].Moving {
@@ -199,7 +196,7 @@ func (s *slots) offerHelp(load placement.Load, loads map[string]placement.Load, 
 	return load
 }
 
-// followShortage reports when a shortage of only this node has begun or ended.
+// followShortage calls Balancing.Short when this node, but not the whole cluster, runs low on resources or recovers.
 func (s *slots) followShortage(loads map[string]placement.Load, now time.Time) {
 	b := s.balancer
 	othersAccept := false
@@ -223,8 +220,8 @@ func (s *slots) followShortage(loads map[string]placement.Load, now time.Time) {
 	}
 }
 
-// hurryLeases renews the connection leases immediately if some node has both waiting jobs and free
-// slots. Moving connections from one node to another takes three renewals.
+// hurryLeases renews the connection leases immediately if any node has both waiting jobs and free slots. It takes
+// three renewals to move connections between nodes.
 func (s *slots) hurryLeases(ctx actor.Context, loads map[string]placement.Load) {
 	for _, l := range loads {
 		if len(loads) > 1 && (l.Moving || (l.Waiting > 0 && l.Free() > 0)) {
@@ -234,10 +231,9 @@ func (s *slots) hurryLeases(ctx actor.Context, loads map[string]placement.Load) 
 	}
 }
 
-// decide returns the moves to free slots. A move must be called for in two consecutive ticks, and
-// planning does not begin while any node is moving shards. If a node starts moving between the two
-// ticks, its load from the first tick is used, so that nodes that planned together also move
-// together.
+// decide returns the shard moves that would fill free slots on other nodes. A move must be needed in two consecutive
+// ticks, and planning does not start while any node is moving shards. If a node starts a move between the two ticks,
+// its load from the first tick is used, so that nodes that planned at the same time also move at the same time.
 func (b *balancer) decide(self string, own placement.Load, loads map[string]placement.Load, work []placement.Work) []placement.Move {
 	before := b.intent
 	b.intent = nil
@@ -259,8 +255,8 @@ func (b *balancer) decide(self string, own placement.Load, loads map[string]plac
 	return moves
 }
 
-// peerLoads returns the loads of the nodes that may receive work. It returns nil while any of them
-// has reported no load yet.
+// peerLoads returns the loads of the nodes that can accept jobs. It returns nil until all of them have reported a
+// load.
 func (s *slots) peerLoads() map[string]placement.Load {
 	reported := s.cfg.Balancing.Gossip.Loads()
 	loads := map[string]placement.Load{}
@@ -276,9 +272,9 @@ func (s *slots) peerLoads() map[string]placement.Load {
 	return loads
 }
 
-// followOwners notes which shards have left and arrived. It reports whether the node is calm: it
-// knows its shards, and no other node requests any of them. A request that is older than moveTimeout waits for
-// work that cannot resume, which may take hours, and does not count.
+// followOwners tracks arriving and departing shards. It reports whether ownership is stable: the table is known and
+// no other node is requesting a shard from this node. Requests older than moveTimeout are ignored, because they are
+// waiting for non-resumable jobs, which can take hours.
 func (s *slots) followOwners(table ownership.Table, running map[int][]string, now time.Time) (calm bool) {
 	b := s.balancer
 	requested := false
@@ -316,13 +312,13 @@ func (s *slots) followOwners(table ownership.Table, running map[int][]string, no
 	return table != nil && (!requested || now.Sub(b.unrequested) > moveTimeout)
 }
 
-// keep ends the move of a shard.
+// endMove clears the state of a finished or canceled shard move.
 func (s *slots) keep(shard int) {
 	delete(s.balancer.leaving, shard)
 	s.scheduler.unhold(shard)
 }
 
-// mayMove reports whether a shard has stayed long enough, and was not diverted to this node.
+// mayMove reports whether a shard has been on this node long enough to move and was not rerouted here.
 func (b *balancer) mayMove(w placement.Work, now time.Time) bool {
 	if _, refused := b.refused[w.Shard]; refused || b.kept[w.Shard] != nil {
 		return false
@@ -334,8 +330,8 @@ func (b *balancer) mayMove(w placement.Work, now time.Time) bool {
 	return st == nil || now.Sub(st.arrived) >= minStay
 }
 
-// returns lists the moves that give idle borrowed shards back to the nodes that the hash proposes.
-// Once one shard is due, shards that would be due soon are included too, which saves writes.
+// returns lists the moves that send idle borrowed shards back to the nodes they hash to. Shards that are almost due
+// are batched with those that are due, to save writes.
 func (s *slots) returns(now time.Time) (moves []placement.Move) {
 	due := false
 	for shard, st := range s.balancer.borrowed {
@@ -353,7 +349,7 @@ func (s *slots) returns(now time.Time) (moves []placement.Move) {
 	return moves
 }
 
-// give starts moves.
+// startMoves starts moving shards to other nodes.
 func (s *slots) give(ctx actor.Context, gifts []Gift, now time.Time) {
 	if len(gifts) == 0 {
 		return
@@ -388,7 +384,7 @@ func (s *slots) place(now time.Time) string {
 	return node
 }
 
-// proposeOwners computes the owners that the hash proposes.
+// proposeOwners computes the preferred owner of each shard by hashing.
 func (s *slots) proposeOwners() {
 	if s.cfg.Balancing != nil {
 		s.proposed = placement.Table(s.coordinator.topology.Members, record.Shards)

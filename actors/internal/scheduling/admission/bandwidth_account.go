@@ -7,26 +7,24 @@ import (
 	"godwit/transfer/link"
 )
 
-// bandwidthAccount is this node's part of a shared link's budget. Bytes are reserved from the
-// budget before they are moved, so a crash can overcount the usage but never undercount it.
+// bandwidthAccount tracks this node's share of a network link's data budget. Bytes are reserved before they are
+// transferred, so a crash can overcount usage but never undercount it.
 type bandwidthAccount struct {
 	mu     sync.Mutex
 	shared link.Shared
-	// reserved is the unused part of the reservation for the period that began at periodStart; it
-	// is negative if more bytes were moved than reserved. lastUse is when bytes were last moved.
+	// reserved is the unused reservation for the period starting at periodStart. It is negative if more bytes were
+	// transferred than reserved. lastUse is the time of the last transfer.
 	reserved    int64
 	periodStart time.Time
 	lastUse     time.Time
-	// reservation is how many bytes are reserved at a time; reservedAt is the time of the last
-	// reservation.
+	// reservation is the number of bytes to reserve at a time. reservedAt is the time of the last reservation.
 	reservation int64
 	reservedAt  time.Time
 }
 
 const (
-	// minReservation and maxReservation limit the size of a reservation. The size grows if the next
-	// reservation follows within growWithin, and shrinks if the last reservation lasted for
-	// shrinkAfter.
+	// minReservation and maxReservation bound the reservation size. The size doubles if a reservation is used up
+	// within growWithin, and halves if it lasts longer than shrinkAfter.
 	minReservation = 64 << 10
 	maxReservation = 256 << 20
 	growWithin     = time.Second
@@ -35,7 +33,7 @@ const (
 	idleTimeout = 30 * time.Second
 )
 
-// count subtracts n bytes from the reservation, and reports whether more should be reserved.
+// count subtracts n bytes from the reservation and reports whether it is running low.
 func (a *bandwidthAccount) count(n int) (low bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -44,15 +42,14 @@ func (a *bandwidthAccount) count(n int) (low bool) {
 	return a.reserved < a.reservation/2
 }
 
-// empty reports whether nothing may be moved before more is reserved.
+// empty reports whether the reservation is used up.
 func (a *bandwidthAccount) empty() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.reserved <= 0
 }
 
-// adaptReservation sets the size of a reservation to between 1/64 and 1/8 of left, the remaining
-// budget.
+// adaptReservation adjusts the reservation size to between 1/64 and 1/8 of left, the remaining budget.
 func (a *bandwidthAccount) adaptReservation(left int64) {
 	switch since := time.Since(a.reservedAt); {
 	case since < growWithin:
@@ -63,13 +60,13 @@ func (a *bandwidthAccount) adaptReservation(left int64) {
 	a.reservation = max(minReservation, min(max(a.reservation, left/64), left/8, maxReservation))
 }
 
-// adjustment returns how many bytes to reserve from the budget, or a negative number to release
-// bytes. last means that no more bytes will be moved.
+// adjustment returns the number of bytes to reserve from the budget, or a negative number to release bytes. If last
+// is true, no more bytes will be transferred.
 func (a *bandwidthAccount) adjustment(b link.Budget, start time.Time, used int64, last bool) int64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if !a.periodStart.Equal(start) {
-		// The remaining reservation belongs to a period that has ended.
+		// The remaining reservation belongs to a previous budget period.
 		a.periodStart = start
 		a.reserved = min(a.reserved, 0)
 	}
@@ -80,7 +77,7 @@ func (a *bandwidthAccount) adjustment(b link.Budget, start time.Time, used int64
 		return 0
 	}
 	a.adaptReservation(b.Bytes - used)
-	// Always charge the budget for bytes that were moved without a reservation.
+	// Always charge the budget for bytes that were transferred without a reservation.
 	return max(-a.reserved, min(a.reservation-a.reserved, b.Bytes-used))
 }
 
@@ -98,15 +95,15 @@ func (a *bandwidthAccount) update(n int64, shared link.Shared) bool {
 	return changed
 }
 
-// openings returns when users have opened the link.
+// openings returns the periods for which users opened the network link manually.
 func (a *bandwidthAccount) openings() []link.Opening {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.shared.Openings
 }
 
-// usage returns the usage without this node's unused reservation, and the time until which the link
-// is open.
+// usage returns the link's usage, excluding this node's unused reservation, and the time until which the link was
+// opened manually.
 func (a *bandwidthAccount) usage() (link.Usage, time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -29,10 +29,10 @@ func (r *testRecord) ChangeLink(_ context.Context, _ string, change func(link.Sh
 	return r.shared, nil
 }
 
-// TestBudgetIsKept runs ten transfers with a budget of 1 GiB per day, and crashes their node twice,
-// so that the node loses its unused reservation. Each transfer may have one read in flight.
-func TestBudgetIsKept(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // from midnight
+// TestBudgetIsEnforced runs ten transfers with a budget of 1 GiB per day and crashes their node twice, so that it
+// loses its unused reservation. Each transfer may have one read in flight.
+func TestBudgetIsEnforced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) { // the fake clock starts at midnight
 		const budget, transfers = 1 << 30, 10
 		store := &testRecord{}
 		var moved []*atomic.Int64
@@ -54,7 +54,7 @@ func TestBudgetIsKept(t *testing.T) {
 			}
 			time.Sleep(lasts)
 			kill()
-			time.Sleep(time.Second) // until all goroutines have ended
+			time.Sleep(time.Second) // wait for all goroutines to exit
 		}
 		life(15 * time.Second)
 		life(15 * time.Second)

@@ -8,28 +8,26 @@ import (
 	"godwit/transfer/request"
 )
 
-// limiter is a token bucket for one direction of a link. Callers count their bytes first and wait
-// afterwards, so a new rate applies immediately to all waiting callers; golang.org/x/time/rate
-// would keep them waiting at the old rate.
+// tokenBucket limits one direction of a network link. Callers count their bytes first and then wait, so a rate change
+// applies immediately to all waiting callers. With golang.org/x/time/rate, they would keep waiting at the old rate.
 type limiter struct {
 	mu sync.Mutex
-	// tokens is how many bytes may be moved, as of the time at; negative after too many were
-	// moved.
+	// tokens is the number of bytes available as of the last refill. It is negative if the rate was exceeded.
 	tokens float64
 	at     time.Time
-	// rate is the rate of the link when it was last checked.
+	// rate is the cached rate of the network link.
 	rate    int64
 	checked time.Time
-	// requesting is set while tokens are being requested from other nodes. No tokens are requested
-	// until fallbackUntil.
+	// requesting is true while a token request to another node is in flight. No requests are sent before
+	// fallbackUntil.
 	requesting    bool
 	fallbackUntil time.Time
 }
 
-// refillDelay is about how long it takes to reserve more of a budget.
+// refillDelay is the approximate time it takes to reserve more bytes from a budget.
 const refillDelay = 10 * time.Millisecond
 
-// burst is how long unused tokens are kept, since timers may be late.
+// burst is how long unused tokens are kept, to make up for late timers.
 const burst = 400 * time.Millisecond
 
 func (f *limiter) count(n int64) {
@@ -38,8 +36,8 @@ func (f *limiter) count(n int64) {
 	f.tokens -= float64(n)
 }
 
-// refill adds tokens for the elapsed time, and returns how long to wait before more bytes may be
-// moved. The bucket holds at most the tokens that accumulate during the duration saved.
+// refill adds tokens for the elapsed time and returns how long to wait before transferring more bytes. The bucket
+// holds at most saved * rate tokens.
 func (f *limiter) refill(now time.Time, rate int64, saved time.Duration) time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -53,7 +51,7 @@ func (f *limiter) refill(now time.Time, rate int64, saved time.Duration) time.Du
 	return time.Duration(max(0, -f.tokens/float64(rate)) * float64(time.Second))
 }
 
-// wait returns how long to wait before more bytes may be moved over a link.
+// wait returns how long to wait before transferring more bytes over a network link.
 func (l *Links) wait(p *linkState, now time.Time, d request.Direction) time.Duration {
 	rate := p.rateAt(now, d)
 	switch {
@@ -68,7 +66,7 @@ func (l *Links) wait(p *linkState, now time.Time, d request.Direction) time.Dura
 	return p.limiter(d).refill(now, rate, burst)
 }
 
-// rateAt returns the rate of the link, which is updated regularly.
+// rateAt returns the link's current rate, which is cached for recheckInterval.
 func (p *linkState) rateAt(now time.Time, d request.Direction) int64 {
 	f := p.limiter(d)
 	f.mu.Lock()

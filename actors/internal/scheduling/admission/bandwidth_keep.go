@@ -9,23 +9,23 @@ import (
 	"godwit/transfer/link"
 )
 
-// LinkStore has the state of links that all nodes share.
+// LinkStore stores the network link state that is shared by all nodes.
 type LinkStore interface {
-	// ChangeLink changes the state of a link and returns the new one. Change may be called several
-	// times; it returns false if there is nothing to write.
+	// ChangeLink updates the state of a link and returns the new state. The change function may be called more than
+	// once; it returns false if there is nothing to write.
 	ChangeLink(ctx context.Context, name string, change func(link.Shared) (link.Shared, bool)) (link.Shared, error)
 }
 
 const (
-	// syncInterval is how often a node reads the changes of others.
+	// syncInterval is how often a node reads changes made by other nodes.
 	syncInterval = 5 * time.Second
-	// storeTimeout is the timeout of one change.
+	// storeTimeout is the timeout for a store update.
 	storeTimeout = 3 * time.Second
-	// retryDelay is the delay after an error of the store.
+	// retryDelay is the delay before retrying after a store error.
 	retryDelay = time.Second
 )
 
-// SyncAccounts updates the accounts of all links until ctx ends.
+// SyncAccounts periodically updates the accounts of all links until ctx is done.
 func (l *Links) SyncAccounts(ctx context.Context, store LinkStore, log *slog.Logger) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -39,7 +39,7 @@ func (l *Links) SyncAccounts(ctx context.Context, store LinkStore, log *slog.Log
 		}
 		wait := syncInterval
 		if err := l.syncAll(ctx, store, false); err != nil && ctx.Err() == nil {
-			log.WarnContext(ctx, "budgets of links not updated yet", slog.Any("error", err))
+			log.WarnContext(ctx, "failed to update network link budgets, will retry", slog.Any("error", err))
 			wait = retryDelay
 		}
 		timer.Reset(wait)
@@ -47,7 +47,7 @@ func (l *Links) SyncAccounts(ctx context.Context, store LinkStore, log *slog.Log
 	}
 }
 
-// Release returns unused bytes to the budgets when nothing will be moved any more.
+// Release returns unused reservations to the budgets. Call it after all transfers have stopped.
 func (l *Links) Release(ctx context.Context, store LinkStore) error {
 	return l.syncAll(ctx, store, true)
 }
@@ -105,7 +105,7 @@ func (l *Links) checkClock(since clockReading) clockReading {
 	return now
 }
 
-// Open opens a link on all nodes.
+// Open opens a network link on all nodes.
 func (l *Links) Open(ctx context.Context, store LinkStore, name string, o link.Opening) error {
 	shared, err := store.ChangeLink(ctx, name, func(s link.Shared) (link.Shared, bool) { return s.Opened(o), true })
 	if now := l.current.Load(); err == nil && now != nil && now.byName[name] != nil {

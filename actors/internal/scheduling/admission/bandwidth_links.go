@@ -9,11 +9,11 @@ import (
 	"godwit/transfer/request"
 )
 
-// LinksConfig has the limits for the transfers of a node.
+// LinksConfig holds the bandwidth limits for a node's transfers.
 type LinksConfig struct {
-	// Node limits all transfers together, whatever links they use; nil for no limit.
+	// Node limits all transfers combined, regardless of the links they use. If nil, there is no limit.
 	Node *link.Link
-	// Links are shared with other nodes that have links with the same names.
+	// Links are the named network links. Nodes that configure the same name share the link.
 	Links []*link.Link
 }
 
@@ -21,8 +21,8 @@ type LinksConfig struct {
 type Links struct {
 	// Now returns the wall clock time. Tests may replace it before the links are used.
 	Now func() time.Time
-	// Metered reports whether the system calls its network connection metered. It may be set before the
-	// links are used, and is called only for transfers that depend on the result.
+	// Metered reports whether the operating system marks the network connection as metered. It must be set, if at
+	// all, before the links are used, and is called only for transfers that depend on the result.
 	Metered func() bool
 	current atomic.Pointer[linkSet]
 	notify  atomic.Pointer[func()]
@@ -32,7 +32,7 @@ type Links struct {
 	totals  totalRates
 }
 
-// NewLinks returns links without a limit.
+// NewLinks returns a Links with no limits.
 func NewLinks() *Links {
 	return &Links{Now: time.Now, syncNow: make(chan struct{}, 1), totals: totalRates{byName: map[string]*totalRate{}}}
 }
@@ -40,20 +40,20 @@ func NewLinks() *Links {
 // Notify sets the function that is called when waiting transfers may be able to run.
 func (l *Links) Notify(changed func()) { l.notify.Store(&changed) }
 
-// linkSet is a configuration of links. Only the counters of its links change.
+// linkSet is a set of configured links. It is immutable except for the links' counters.
 type linkSet struct {
 	node   *linkState
 	all    []*link.Link
 	byName map[string]*linkState
 }
 
-// linkState is a link with its counters.
+// linkState holds a network link and its counters.
 type linkState struct {
 	*link.Link
 	account  *bandwidthAccount
 	now      func() time.Time
 	down, up limiter
-	// grantDown and grantUp limit the bytes that this node grants to all nodes.
+	// grantDown and grantUp limit the rate at which this node grants bytes to the cluster.
 	grantDown, grantUp limiter
 }
 
@@ -92,7 +92,7 @@ func (l *Links) requestSync() {
 	}
 }
 
-// next returns the links of a new configuration. Links that existed before keep their accounts.
+// next returns the link set for a new configuration. Existing links keep their accounts.
 func (l *Links) next(cfg LinksConfig, before *linkSet) *linkSet {
 	if cfg.Node == nil && len(cfg.Links) == 0 {
 		return nil
@@ -110,7 +110,7 @@ func (l *Links) next(cfg LinksConfig, before *linkSet) *linkSet {
 	return next
 }
 
-// Decide returns whether a transfer from or to a host may run now.
+// Decide determines whether a transfer to or from host may run now.
 func (l *Links) Decide(host string, spec *request.Spec) link.Decision {
 	if now := l.current.Load(); now != nil {
 		for _, pipe := range now.linksTo(host) {
@@ -126,8 +126,8 @@ func (l *Links) Decide(host string, spec *request.Spec) link.Decision {
 	return l.decideTotal(spec)
 }
 
-// NodeRate returns the node's own limit for downloads in bytes per second, 0 for none, and reports
-// whether its schedule currently stops downloads.
+// NodeRate returns the node's download limit in bytes per second (0 means unlimited) and reports whether the node's
+// schedule currently pauses downloads.
 func (l *Links) NodeRate() (rate int64, closed bool) {
 	now := l.current.Load()
 	if now == nil || now.node == nil {
@@ -139,7 +139,7 @@ func (l *Links) NodeRate() (rate int64, closed bool) {
 	return rate, rate == 0
 }
 
-// linksTo returns the links for bytes from or to a host. A nil set has none.
+// linksTo returns the links that carry traffic to or from host. It returns nil for a nil set.
 func (l *linkSet) linksTo(host string) []*linkState {
 	if l == nil {
 		return nil

@@ -26,7 +26,7 @@ func newLink(t testing.TB, name, timetable string, hosts ...string) *link.Link {
 	}
 }
 
-// move moves as many bytes as allowed until ctx ends, and counts them.
+// move transfers and counts as many bytes as allowed until ctx is done.
 func move(ctx context.Context, l *Links, host string, d request.Direction) *atomic.Int64 {
 	moved := &atomic.Int64{}
 	path := l.Path(host, &request.Spec{Direction: d})
@@ -38,7 +38,7 @@ func move(ctx context.Context, l *Links, host string, d request.Direction) *atom
 				return
 			}
 			if l.current.Load() == nil {
-				time.Sleep(time.Millisecond) // a network without a limit
+				time.Sleep(time.Millisecond) // simulate an unlimited network
 			}
 		}
 	}()
@@ -56,7 +56,7 @@ func near(t *testing.T, what string, got, want int64) {
 func TestLinksAreShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
-		defer time.Sleep(time.Second) // until all goroutines have ended
+		defer time.Sleep(time.Second) // wait for all goroutines to exit
 		defer stop()
 		l := NewLinks()
 		l.Set(LinksConfig{Node: newLink(t, "", "off:20M"), Links: []*link.Link{newLink(t, "lte", "1M:5M", "a.example")}})
@@ -74,11 +74,11 @@ func TestLinksAreShared(t *testing.T) {
 	})
 }
 
-// TestNewLimitsHoldAtOnce opens, closes and replaces a link during transfers.
-func TestNewLimitsHoldAtOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // which begins on a Saturday at midnight
+// TestLimitChangesApplyImmediately opens, closes and replaces a link during transfers.
+func TestLimitChangesApplyImmediately(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) { // the fake clock starts on a Saturday at midnight
 		ctx, stop := context.WithCancel(t.Context())
-		defer time.Sleep(time.Second) // until all goroutines have ended
+		defer time.Sleep(time.Second) // wait for all goroutines to exit
 		defer stop()
 		l := NewLinks()
 		l.Set(LinksConfig{Links: []*link.Link{newLink(t, "lte", "00:00,0 00:01,1M 00:02,0")}})
@@ -104,7 +104,7 @@ func TestNewLimitsHoldAtOnce(t *testing.T) {
 	})
 }
 
-func TestWaitEnds(t *testing.T) {
+func TestWaitRespectsContextDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewLinks()
 		path := l.Path("a.example", &request.Spec{Direction: request.Upload})

@@ -15,10 +15,10 @@ type Path struct {
 	links     *Links
 	host      string
 	direction request.Direction
-	// total is the name of the total rate, or "".
+	// total is the name of the transfer's --total-rate limit, if any.
 	total     string
 	finishing atomic.Bool
-	// heldUntil is the end of the latest wait, in nanoseconds since 1970.
+	// heldUntil is the end of the most recent wait, in Unix nanoseconds.
 	heldUntil atomic.Int64
 }
 
@@ -35,14 +35,13 @@ func (p *Path) through(links *linkSet) []*linkState {
 	return links.linksTo(p.host)
 }
 
-// Finish removes all limits from a transfer that cannot be interrupted any more.
+// Finish removes all limits from a transfer that can no longer be interrupted.
 func (p *Path) Finish() { p.finishing.Store(true) }
 
 // recheckInterval is how often waiting transfers check whether the limits have changed.
 const recheckInterval = 100 * time.Millisecond
 
-// Wait counts n bytes that were moved, and returns when the links allow more. It fails only when
-// ctx ends.
+// Wait counts n transferred bytes and blocks until the links allow more. It returns an error only if ctx is done.
 func (p *Path) Wait(ctx context.Context, n int) error {
 	links := p.links.current.Load()
 	pipes := p.through(links)
@@ -72,21 +71,21 @@ func (p *Path) Wait(ctx context.Context, n int) error {
 	return nil
 }
 
-// Held reports whether a link has delayed the path within the last second.
+// Held reports whether the transfer was throttled within the last second.
 func (p *Path) Held() bool { return time.Since(time.Unix(0, p.heldUntil.Load())) < time.Second }
 
-// DescribeLink describes a result of [Path.Slowest] for users.
+// DescribeLink returns a user-facing description of a name returned by [Path.Slowest].
 func DescribeLink(name string, spec *request.Spec) string {
 	switch {
 	case name == "":
-		return "the rate limit of the node, which all its transfers share"
+		return "the node's rate limit, shared by all its transfers"
 	case IsTotalRate(name):
-		return "the total rate of the command (--total-rate " + spec.TotalRate + ")"
+		return "the command's total rate limit (--total-rate " + spec.TotalRate + ")"
 	}
-	return "the link " + name + ", which other transfers may use too (godwit link ls)"
+	return "network link " + name + ", which may be shared with other transfers (godwit link ls)"
 }
 
-// Slowest returns the name of the link with the lowest rate; "" is the limit of the node itself.
+// Slowest returns the name of the link with the lowest rate, or "" for the node's own limit.
 func (p *Path) Slowest() string {
 	name := ""
 	least := link.Unlimited
@@ -99,10 +98,10 @@ func (p *Path) Slowest() string {
 	return name
 }
 
-// minChunk is the smallest number of bytes worth a system call.
+// minChunk is the minimum chunk size in bytes. Smaller chunks are not worth a system call.
 const minChunk = 4 << 10
 
-// ChunkSize returns how many of n bytes to move at once, so that the rate is even.
+// ChunkSize returns how many of n bytes to transfer at once to keep the rate smooth.
 func (p *Path) ChunkSize(n int) int {
 	for _, pipe := range p.through(p.links.current.Load()) {
 		rate := pipe.rateAt(time.Now(), p.direction)

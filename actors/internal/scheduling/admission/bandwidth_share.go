@@ -10,39 +10,36 @@ import (
 	"godwit/transfer/request"
 )
 
-// Nodes that use the same link share its rate: one node grants bytes to all of them, as fast as the
-// rate allows. Bandwidth that one node does not need is therefore immediately available to the
-// others.
+// Nodes that use the same network link share its rate. One node grants bytes to all the others as fast as the rate
+// allows, so bandwidth that one node does not use is immediately available to the rest.
 
-// LinkSharing connects a node with the others that share its links.
+// LinkSharing connects a node to the other nodes that share its network links.
 type LinkSharing struct {
 	// Nodes returns the number of nodes that may use the links.
 	Nodes func() int
-	// Ask requests n bytes of a link's rate from the granting node, which calls Grant, and blocks
-	// until the bytes may be moved. It fails if that node does not respond or does not know the
-	// link.
+	// Ask requests n bytes from the granting node, which calls Grant, and blocks until they may be transferred. It
+	// fails if that node does not respond or does not know the link.
 	Ask func(ctx context.Context, name string, d request.Direction, n int64) error
 }
 
-// Share shares the links with other nodes. The limit of the node itself is not shared.
+// Share enables sharing of the links with other nodes. The node's own limit is never shared.
 func (l *Links) Share(s LinkSharing) { l.sharing.Store(&s) }
 
 const (
-	// bandwidthAskTimeout is the timeout of one request to the granting node. After a request has
-	// failed, a node uses its own fraction of the rate for fallbackTime, without sending requests.
+	// bandwidthAskTimeout is the timeout for a request to the granting node. After a failed request, a node falls
+	// back to an equal share of the rate for fallbackTime and sends no requests.
 	bandwidthAskTimeout = 2 * time.Second
 	fallbackTime        = 500 * time.Millisecond
-	// grantBurst is how long the granting node keeps unused tokens for the bytes that it grants to
-	// all nodes.
+	// grantBurst is how long the granting node keeps unused tokens.
 	grantBurst = 200 * time.Millisecond
 )
 
 var (
-	errNoLink = errors.New("there is no such link")
-	errClosed = errors.New("the link is closed")
+	errNoLink = errors.New("network link not found")
+	errClosed = errors.New("network link is closed")
 )
 
-// Grant waits until any node may move n more bytes over a link.
+// Grant blocks until n more bytes may be transferred over the named link by any node.
 func (l *Links) Grant(ctx context.Context, name string, d request.Direction, n int64) error {
 	p := l.total(name)
 	if now := l.current.Load(); p == nil && now != nil {
@@ -106,7 +103,7 @@ func (p *linkState) ask(s *LinkSharing, d request.Direction, n int64) {
 	f.tokens += float64(n)
 }
 
-// shared returns how the link is shared, and by how many nodes.
+// shared returns the link's sharing configuration and the number of nodes that share it.
 func (l *Links) shared(p *linkState) (*LinkSharing, int) {
 	s := l.sharing.Load()
 	if s == nil || p.Name == "" {

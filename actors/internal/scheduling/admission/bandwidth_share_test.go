@@ -45,9 +45,9 @@ func (c *cluster) ask(ctx context.Context, name string, d request.Direction, n i
 	return errors.New("connection refused")
 }
 
-// TestNodesShareALink has three nodes use a link of 20 MiB/s. The granting node crashes: either its
+// TestNodesShareLinkBandwidth has three nodes use a link of 20 MiB/s. The granting node crashes: either its
 // process, which the other nodes notice immediately, or its whole machine.
-func TestNodesShareALink(t *testing.T) {
+func TestNodesShareLinkBandwidth(t *testing.T) {
 	for name, tt := range map[string]struct {
 		lost    bool
 		unknown time.Duration
@@ -58,7 +58,7 @@ func TestNodesShareALink(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				defer time.Sleep(5 * time.Second) // until all goroutines have ended
+				defer time.Sleep(5 * time.Second) // wait for all goroutines to exit
 				const rate = 20 * mib
 				c := newCluster(t, 3, "20M")
 				c.lost = tt.lost

@@ -9,9 +9,9 @@ import (
 // LinkStatus is the current state of a link.
 type LinkStatus struct {
 	*link.Link
-	// Now has the current rates; 0 means that transfers are stopped.
+	// Now holds the current rates. A rate of 0 means transfers are paused.
 	Now link.Rates
-	// Used is how many bytes of the budget were used in the period from Start to End.
+	// Used is the number of budget bytes used between Start and End.
 	Used       int64
 	Start, End time.Time
 	Openings   []link.Opening

@@ -12,18 +12,17 @@ import (
 	"godwit/transfer/request"
 )
 
-// The transfers of one command can share a combined rate limit, called a total rate. It is
-// implemented as a link that only these transfers use. The link's name encodes its schedule, so any
-// node can act as the granting node for it.
+// The transfers of one command can share a combined rate limit (--total-rate). It is implemented as a network link
+// that only those transfers use. The link's name encodes its schedule, so any node can act as its granting node.
 
 const (
-	// totalPrefix begins the name of a total rate. The names of configured links have no space.
+	// totalPrefix is the name prefix of total rate limits. Configured link names cannot contain spaces.
 	totalPrefix = "total "
-	// totalKept is how long a total rate is kept after its last use.
+	// totalKept is how long a total rate limit is cached after its last use.
 	totalKept = time.Minute
 )
 
-// totalName returns the name of a transfer's total rate, "" if it has none.
+// totalName returns the name of a transfer's total rate limit, or "" if it has none.
 func totalName(spec *request.Spec) string {
 	if spec.TotalRate == "" {
 		return ""
@@ -31,10 +30,10 @@ func totalName(spec *request.Spec) string {
 	return totalPrefix + namespace.Of(spec.ID) + "/" + spec.TotalRateKey + " " + spec.TotalRate
 }
 
-// IsTotalRate reports whether a name from [Path.Slowest] stands for the transfer's total rate.
+// IsTotalRate reports whether a name returned by [Path.Slowest] refers to a --total-rate limit.
 func IsTotalRate(name string) bool { return strings.HasPrefix(name, totalPrefix) }
 
-// totalRates has the total rates that were used recently.
+// totalRates caches recently used total rate limits.
 type totalRates struct {
 	mu     sync.Mutex
 	byName map[string]*totalRate
@@ -46,7 +45,7 @@ type totalRate struct {
 	used time.Time
 }
 
-// total returns the link for a name from totalName, and nil for any other name.
+// total returns the link for a name returned by totalName, or nil for any other name.
 func (l *Links) total(name string) *linkState {
 	if !IsTotalRate(name) {
 		return nil
@@ -64,7 +63,7 @@ func (l *Links) total(name string) *linkState {
 		_, text, _ := strings.Cut(name[len(totalPrefix):], " ")
 		table, err := link.ParseTimetable(text)
 		if err != nil {
-			return nil // the API refuses such a rate
+			return nil // the API rejects invalid rates
 		}
 		one := &link.Link{
 			Name:      name,
@@ -80,7 +79,7 @@ func (l *Links) total(name string) *linkState {
 	return r.linkState
 }
 
-// decideTotal pauses a transfer while the schedule of its total rate is 0.
+// decideTotal pauses a transfer while its --total-rate schedule sets the rate to 0.
 func (l *Links) decideTotal(spec *request.Spec) link.Decision {
 	total := l.total(totalName(spec))
 	if total == nil {
@@ -93,7 +92,7 @@ func (l *Links) decideTotal(spec *request.Spec) link.Decision {
 	d := link.Decision{
 		Pause:   transfer.PauseSystemPolicy,
 		Until:   total.Timetable.NextOpen(now, spec.Direction),
-		Message: "the schedule of --total-rate is 0",
+		Message: "paused by the --total-rate schedule",
 	}
 	if !d.Until.IsZero() {
 		d.Message += " until " + link.FormatTime(now, d.Until)

@@ -10,18 +10,18 @@ import (
 )
 
 const (
-	// failureThreshold consecutive failures open a breaker. That is more than one download has by default.
+	// failureThreshold is the number of consecutive failures that open a breaker. It exceeds one download's default retries.
 	failureThreshold = 12
-	// A host that never responded, while other hosts sent minResponses, is abandoned after abandonUnknownAfter.
-	// Ordinary jobs abandon any other host after abandonAfter.
+	// A host that never responded is abandoned after abandonUnknownAfter, provided that other hosts sent at least
+	// minResponses responses. Other hosts are abandoned after abandonAfter, except for long-retry jobs.
 	abandonUnknownAfter = 210 * time.Second
 	abandonAfter        = 10 * time.Minute
 	minResponses        = 5
-	// forgetAfter without jobs ends the countdown to abandoning a host, so that a later command starts afresh.
+	// forgetAfter is how long a host must have no jobs before its countdown is reset, so that a later command starts over.
 	forgetAfter = 4 * time.Second
-	// A download without a route pauses for less than noRoutePause, and is not a job meanwhile.
+	// noRoutePause bounds how long a download pauses, outside the scheduler, when there is no route to its host.
 	noRoutePause = 70 * time.Second
-	// A response may be reported up to responseLag after the network was lost.
+	// responseLag is how long after a network loss an earlier response may still be reported.
 	responseLag = 500 * time.Millisecond
 )
 
@@ -34,41 +34,41 @@ const (
 	breakerAbandoned
 )
 
-// breakerKey keeps namespaces apart, because each has its own proxies and trusts its own CAs.
+// breakerKey identifies a breaker. It includes the namespace because each has its own proxies and trusted CAs.
 type breakerKey struct {
 	namespace, host string
 	longRetry       bool
 }
 
-// breaker is the circuit breaker of one host. It exists from a failure until the next success.
+// breaker is the circuit breaker for one host. It is created on the first failure and removed on the next success.
 type breaker struct {
 	breakerKey
 	state breakerState
-	// failures counts consecutive failures. since is the time of the first, and err the error of the last.
+	// failures counts consecutive failures. since is the time of the first one, and err is the most recent error.
 	failures int
 	since    time.Time
 	err      *errcode.Error
-	// lastProbe is when the breaker opened, or when its last probe started.
+	// lastProbe is when the last probe started, or when the breaker opened.
 	lastProbe time.Time
-	// countdown is when the host stopped responding although the network was up, or zero.
+	// countdown is when the host stopped responding while the network was up, or zero.
 	countdown time.Time
-	// keepUntil is how long the breaker applies if its host has no jobs.
+	// keepUntil is when the breaker expires if its host has no jobs.
 	keepUntil time.Time
 }
 
-// breakers has the circuit breakers of all failing hosts.
+// breakers holds the circuit breakers of all failing hosts.
 type breakers struct {
 	byKey map[breakerKey]*breaker
-	// lastFailure has the jobs whose last attempt counted against a host, which may be a redirect target.
+	// lastFailure maps a job ID to the host that failed its last attempt, which may be a redirect target.
 	lastFailure map[string]hostFailure
-	// wakeups has the breakers that stopped delaying jobs. The value says whether those also skip their backoff.
+	// wakeups holds the breakers that no longer delay jobs. If the value is true, the jobs also skip their backoff.
 	wakeups map[breakerKey]bool
 	swept   time.Time
-	// abandonsHosts is [Config.AbandonsHosts]. Responses are tracked only with it.
+	// abandonsHosts is [Config.AbandonsHosts]. Responses are tracked only if it is set.
 	abandonsHosts bool
 	hasResponded  map[string]bool
 	responses     int
-	// lastLoss is when a host that had responded last failed as it would without a network.
+	// lastLoss is the last time a previously responsive host failed in a way that suggests a network loss.
 	lastResponse, lastLoss time.Time
 }
 
@@ -86,19 +86,19 @@ func newBreakers() *breakers {
 	}
 }
 
-// open limits the host to probes.
+// open opens the breaker, so that only probes are sent to the host.
 func (b *breaker) open(now time.Time) {
 	b.state = breakerOpen
 	b.lastProbe = now
 }
 
-// abandon gives up the host. Its downloads fail with the last error, and need not wait for their backoff.
+// abandon gives up on the host. Its downloads skip their backoff and fail with the last error.
 func (bs *breakers) abandon(b *breaker) {
 	b.state = breakerAbandoned
 	bs.wakeups[b.breakerKey] = true
 }
 
-// close removes a breaker. Jobs keep their backoff after a short outage, or broken URLs would follow each success.
+// close removes a breaker. After a short outage jobs keep their backoff, so that a success does not retry every broken URL.
 func (bs *breakers) close(key breakerKey, now time.Time) {
 	if b := bs.byKey[key]; b != nil && b.state != breakerClosed {
 		bs.wakeups[key] = now.Sub(b.since) >= errcode.LaterPause
@@ -106,7 +106,7 @@ func (bs *breakers) close(key breakerKey, now time.Time) {
 	delete(bs.byKey, key)
 }
 
-// get returns a breaker, and creates it if necessary.
+// get returns the breaker for key, creating it if necessary.
 func (bs *breakers) get(key breakerKey, now time.Time) *breaker {
 	if now.Sub(bs.swept) > errcode.LaterPause {
 		bs.swept = now
@@ -119,7 +119,7 @@ func (bs *breakers) get(key breakerKey, now time.Time) *breaker {
 	return b
 }
 
-// record applies the report of an attempt. listWaits is the result of [lists.awaitsFirstDelivery].
+// record updates the breakers with the result of an attempt. listWaits is the result of [lists.awaitsFirstDelivery].
 func (bs *breakers) record(a *Attempt, listWaits bool, now time.Time) {
 	if a.Responded {
 		bs.recordResponse(a.ID, a.Host, now)
@@ -133,18 +133,18 @@ func (bs *breakers) record(a *Attempt, listWaits bool, now time.Time) {
 	switch {
 	case !failed:
 		bs.close(key, now)
-	case a.LongRetry, bs.abandonsHosts && a.Err.Code != errcode.DNS: // an unknown name fails ordinary jobs at once
+	case a.LongRetry, bs.abandonsHosts && a.Err.Code != errcode.DNS: // without long retries, an unknown host name fails the job immediately
 		bs.recordFailure(bs.get(key, now), a, listWaits, now)
 	}
 }
 
-// recordResponse notes that a host responded. For long-retry jobs the attempt may still fail, as with status 502.
+// recordResponse records that a host responded. A long-retry attempt may still fail, for example with status 502.
 func (bs *breakers) recordResponse(id, host string, now time.Time) {
 	if !bs.abandonsHosts || host == localDisks {
 		return
 	}
 	bs.close(breakerKey{namespace.Of(id), host, false}, now)
-	if !bs.hasResponded[host] { // long-retry jobs may have abandoned it
+	if !bs.hasResponded[host] { // the long-retry breaker may have abandoned the host
 		bs.close(breakerKey{namespace.Of(id), host, true}, now)
 	}
 	bs.hasResponded[host] = true
@@ -154,13 +154,13 @@ func (bs *breakers) recordResponse(id, host string, now time.Time) {
 
 func (bs *breakers) recordFailure(b *breaker, a *Attempt, listWaits bool, now time.Time) {
 	offline := a.Abandonable && bs.mayBeOffline(b, a, now)
-	if offline && (!a.LongRetry || b.state == breakerAbandoned) { // a lost network must not fail a whole list at once
+	if offline && (!a.LongRetry || b.state == breakerAbandoned) { // a network loss must not fail a whole list at once
 		bs.close(b.breakerKey, now)
 		return
 	}
 	noRoute := a.Err.Code == errcode.Offline
 	if offline || (!noRoute && b.err != nil && b.err.Code == errcode.Offline) {
-		b.countdown = time.Time{} // time without a network does not count against the host
+		b.countdown = time.Time{} // time spent offline does not count against the host
 	}
 	bs.lastFailure[a.ID] = hostFailure{b.breakerKey, a.Abandonable}
 	b.err = a.Err
@@ -177,20 +177,20 @@ func (bs *breakers) recordFailure(b *breaker, a *Attempt, listWaits bool, now ti
 	}
 }
 
-// countDown starts the countdown after a request without a response, and abandons the host once it is over.
+// countDown starts the abandonment timer after a request got no response, and abandons the host when it expires.
 func (bs *breakers) countDown(b *breaker, listWaits bool, now time.Time) {
 	noRoute := b.err.Code == errcode.Offline
 	if b.countdown.IsZero() && (!b.longRetry || noRoute || (bs.neverResponded(b.host) && !listWaits)) {
 		b.countdown = now
 	}
-	// A missing route is the host's fault only if other hosts responded since.
+	// Blame the host for a missing route only if other hosts have responded since.
 	online := !noRoute || (bs.lastResponse.Sub(b.countdown) > responseLag && bs.lastResponse.After(bs.lastLoss))
 	if deadline := bs.deadline(b); online && !listWaits && !deadline.IsZero() && !now.Before(deadline) {
 		bs.abandon(b)
 	}
 }
 
-// deadline returns the time from which another failure abandons the host, or zero.
+// deadline returns the time after which another failure causes the host to be abandoned, or zero.
 func (bs *breakers) deadline(b *breaker) time.Time {
 	switch {
 	case b.countdown.IsZero():
@@ -202,27 +202,27 @@ func (bs *breakers) deadline(b *breaker) time.Time {
 	return time.Time{}
 }
 
-// neverResponded reports whether a host never responded although other hosts did, as in a list.
+// neverResponded reports whether host has never responded while other hosts have, as happens with URL lists.
 func (bs *breakers) neverResponded(host string) bool {
 	return !bs.hasResponded[host] && bs.responses >= minResponses
 }
 
-// mayBeOffline reports whether the network of this machine may have caused a failure, and updates lastLoss.
+// mayBeOffline reports whether a failure may be due to a local network problem. It also updates lastLoss.
 func (bs *breakers) mayBeOffline(b *breaker, a *Attempt, now time.Time) bool {
 	code := a.Err.Code
 	if code != errcode.Offline && code != errcode.Timeout && code != errcode.DNS && code != errcode.DNSTemporary {
-		return false // a refusal or a reset came through the network
+		return false // a refused or reset connection proves that the network is up
 	}
 	if bs.hasResponded[b.host] {
 		bs.lastLoss = now
 	}
 	lost := bs.lastLoss.After(bs.lastResponse)
 	switch code {
-	case errcode.Offline: // a download waits for a route without a limit, which must not keep a list from ending
+	case errcode.Offline: // downloads wait for a route indefinitely, which must not keep a list from finishing
 		return !a.Listed || bs.hasResponded[b.host]
-	case errcode.DNS: // a resolver responded, but a dropped VPN also takes names with it
+	case errcode.DNS: // the resolver responded, but names also disappear when a VPN drops
 		return lost
 	}
-	// A timeout counts while other hosts respond. At the end of a list none does, so a countdown then continues.
+	// Timeouts count only while other hosts respond. A running countdown continues, since no other host is left at the end of a list.
 	return !bs.lastResponse.After(a.Began) && (lost || b.countdown.IsZero())
 }

@@ -62,7 +62,7 @@ type scenario struct {
 	hosts  map[string]*scenarioHost
 	jobs   map[string]*scenarioJob
 	lastID int
-	// states has the last printed state of each breaker.
+	// states holds the last printed state of each breaker.
 	states map[string]breakerState
 }
 
@@ -75,7 +75,7 @@ type scenarioJob struct {
 	Request
 	failures     int
 	failingSince time.Time
-	// outcome and pass belong to the running attempt.
+	// outcome and pass describe the current attempt.
 	outcome string
 	pass    *hostgate.Pass
 }
@@ -136,7 +136,7 @@ func (sc *scenario) execute(words []string) {
 	}
 }
 
-// wait acts as the slots actor and the transfers do until the given time.
+// wait simulates the slots actor and the transfers until the given time.
 func (sc *scenario) wait(end time.Time) {
 	for time.Now().Before(end) {
 		for _, id := range slices.Sorted(maps.Keys(sc.s.running)) {
@@ -180,7 +180,7 @@ func (sc *scenario) startAttempt(r *Request) {
 	}
 }
 
-// continueAttempt ends an attempt whose time is over. A timeout takes 30 s, and a success one second.
+// continueAttempt finishes an attempt once it is due. A timeout takes 30 s, and a success takes 1 s.
 func (sc *scenario) continueAttempt(j *scenarioJob) {
 	began := sc.s.running[j.ID].since
 	durations := map[string]time.Duration{"ok": time.Second, string(errcode.Timeout): 30 * time.Second}

@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-func TestFileIsBrokenOnlyWhileItsHostDelivers(t *testing.T) {
+func TestBrokenFileDetectionRequiresHealthyHost(t *testing.T) {
 	// Each word is an attempt at a file, which fails unless it has a plus sign. The file z is on a host of its own.
 	// A dot is ten seconds. Canary requests pass after "up", which is the default, and fail after "down".
 	rounds := func(n int, round string) string { return strings.Repeat(" . "+round+" ", n) }
@@ -85,7 +85,7 @@ func TestFileIsBrokenOnlyWhileItsHostDelivers(t *testing.T) {
 	}
 }
 
-func TestCanaryRequestsAreRareInAnOutage(t *testing.T) {
+func TestCanaryRequestsBackOffDuringOutage(t *testing.T) {
 	fail := func(context.Context) bool { return false }
 	for name, c := range map[string]struct {
 		canary      func(context.Context) bool

@@ -5,26 +5,24 @@ import (
 	"slices"
 )
 
-// claim is a namespace's demand for a resource and its use of that resource: the slots of a node,
-// or the connections to a host.
+// claim describes a namespace's demand for and use of a resource, either a node's slots or the connections to a host.
 type claim struct {
 	name string
-	// weight and demand are at least 1. demand is how many units the namespace needs in total,
-	// including needed units that are already counted in inUse.
+	// weight and demand are at least 1. demand is the total number of units the namespace needs, including those
+	// counted in inUse.
 	weight, demand, inUse int
 	// share is set by divide.
 	share float64
 }
 
-// rounding absorbs the errors of floating-point division.
+// rounding is the tolerance for floating-point error.
 const rounding = 1e-9
 
-// whole returns the whole part of a share.
+// whole returns the integer part of a share.
 func whole(share float64) int { return int(share + rounding) }
 
-// divide sets the shares of claims in proportion to their weights. The part that a namespace does
-// not need goes to the others (weighted max-min fairness). It reorders claims, and returns the
-// unclaimed remainder.
+// divide sets each claim's share in proportion to its weight and redistributes what a namespace does not need
+// (weighted max-min fairness). It reorders claims and returns the unclaimed remainder.
 func divide(total int, claims []claim) (spare float64) {
 	slices.SortFunc(claims, func(a, b claim) int {
 		return cmp.Or(cmp.Compare(float64(a.demand)/float64(a.weight), float64(b.demand)/float64(b.weight)), cmp.Compare(a.name, b.name))
@@ -43,11 +41,10 @@ func divide(total int, claims []claim) (spare float64) {
 	return spare
 }
 
-// below reports whether the namespace uses at least one whole unit less than its share, or uses
-// nothing at all.
+// below reports whether the namespace uses nothing, or at least one unit less than its share.
 func (c claim) below() bool { return c.inUse < max(1, whole(c.share)) }
 
-// excess returns by how much the namespace exceeds its share.
+// excess returns the amount by which the namespace exceeds its share.
 func (c claim) excess() float64 { return max(0, float64(c.inUse)-c.share-rounding) }
 
 // indexOf returns the position of a namespace's claim, or -1.

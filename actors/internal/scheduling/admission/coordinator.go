@@ -10,61 +10,59 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// staleLeaseTime is how long after a change of the topology a node may still use what it had before.
+// staleLeaseTime is how long a node may keep using an old lease after a topology change.
 const staleLeaseTime = leaseTTL + renewInterval
 
-// coordinator leases connections and request rates of the hosts for which this node is responsible, so that the
-// cluster stays within the limit of each host. It leases slots for namespace quotas in the same
-// way. It has no clock: callers pass the time.
+// coordinator grants leases on connections and request rates for the hosts assigned to this node, keeping the cluster
+// within each host's limits. It leases namespace quotas the same way. Callers pass in the current time.
 type coordinator struct {
 	// self is the name of this node.
 	self string
-	// hostConnections applies to the hosts for which rules state nothing.
+	// hostConnections is the connection limit for hosts without a configured limit.
 	hostConnections int
 	rules           *hostlimit.Rules
 	topology        placement.Topology
 	limits          map[string]*hostLimit
-	// changed is when hosts may last have changed their coordinators.
+	// changed is the last time hosts may have been reassigned to other coordinators.
 	changed time.Time
-	// lastCutOff is when each member was last unreachable.
+	// lastCutOff records when each node was last unreachable.
 	lastCutOff map[string]time.Time
 }
 
-// demand is a node's need for connections to one host, or for a part of a quota.
+// demand is a node's request for connections to a host, or for a share of a namespace quota.
 type demand struct {
-	// host is the name of the host or, if quota is set, a key from quotaKey.
+	// host is the host name or, if quota is set, a key returned by quotaKey.
 	host string
-	// jobs is the number of running and waiting jobs. connections is how many connections these
-	// jobs have open, or may open before the coordinator responds.
+	// jobs is the number of running and waiting jobs. connections is the number of connections they have open or may
+	// open before the coordinator responds.
 	jobs, connections int
-	// stated has the limits in the settings of the node.
+	// stated holds the limits configured on the requesting node.
 	stated hostlimit.Limits
-	// rate is how many requests the node may be sending per second, and wantedRate how many it could use.
+	// rate is the node's current limit in requests per second, and wantedRate is the rate it could use.
 	rate, wantedRate float64
 	warnings         []warning
-	// busy has the pauses of the host that this node knows.
+	// busy holds the Retry-After pauses that the node received for the host.
 	busy pauses
-	// quota is how many jobs of a namespace may run on all nodes together.
+	// quota is the cluster-wide limit on the namespace's running jobs.
 	quota int
-	// claims divides the need by namespace. It is nil if all jobs belong to the default namespace.
+	// claims breaks the demand down by namespace. It is nil if all jobs are in the default namespace.
 	claims []claim
 }
 
-// lease is a node's part of the limits of a host.
+// lease is a node's share of a host's limits.
 type lease struct {
 	host        string
 	connections int
-	// rate is the node's part of the rate in stated.
+	// rate is the node's share of the configured request rate.
 	rate     float64
 	stated   hostlimit.Limits
 	warnings []warning
 	busy     pauses
-	// surplus lists the namespaces that use more than their share while another namespace uses less
-	// than its own.
+	// surplus lists the namespaces that are over their share while another namespace is under its share.
 	surplus []string
 }
 
-// setTopology releases the leases of nodes that have certainly ended.
+// setTopology updates the topology and releases the leases of nodes that are known to have stopped.
 func (c *coordinator) setTopology(topology *placement.Topology, now time.Time) {
 	if !slices.Equal(placement.Eligible(c.topology.Members), placement.Eligible(topology.Members)) {
 		c.changed = now
@@ -84,8 +82,8 @@ func (c *coordinator) setTopology(topology *placement.Topology, now time.Time) {
 	}
 }
 
-// noteCutOff records the unreachable members before the topology changes. One that comes back uses its reserve
-// until it has a lease.
+// noteCutOff records which nodes were unreachable before a topology change. A node that reconnects keeps using its
+// reserved share until it gets a lease.
 func (c *coordinator) noteCutOff(now time.Time) {
 	last := map[string]time.Time{}
 	for _, m := range c.topology.Members {
@@ -97,14 +95,13 @@ func (c *coordinator) noteCutOff(now time.Time) {
 	c.lastCutOff = last
 }
 
-// expire removes hosts that no node needs, and reports whether any are left.
+// expire removes unused hosts and reports whether any hosts remain.
 func (c *coordinator) expire(now time.Time) bool {
 	maps.DeleteFunc(c.limits, func(_ string, limit *hostLimit) bool { return limit.unused(now) })
 	return len(c.limits) > 0
 }
 
-// lease grants connections to a node. The result omits hosts for which the node no longer needs
-// connections.
+// lease grants connections to a node. The result omits hosts that the node no longer needs.
 func (c *coordinator) lease(node string, demands []demand, now time.Time) []lease {
 	out := make([]lease, 0, len(demands))
 	for _, d := range demands {
@@ -131,7 +128,7 @@ func (c *coordinator) lease(node string, demands []demand, now time.Time) []leas
 	return out
 }
 
-// terms returns the terms on which a node gets a lease.
+// terms returns the parameters for computing a node's lease.
 func (c *coordinator) terms(limit *hostLimit, node string, d demand, now time.Time) terms {
 	t := terms{limit: cmp.Or(d.quota, d.stated.Connections, c.hostConnections), nodes: c.nodes(), members: c.members()}
 	if !isStated(d.stated) || !c.clustered() {
@@ -160,7 +157,7 @@ func (c *coordinator) terms(limit *hostLimit, node string, d demand, now time.Ti
 	return t
 }
 
-// coordinates reports whether this node is the coordinator of a host.
+// coordinates reports whether this node is the coordinator for host.
 func (c *coordinator) coordinates(host string) bool {
 	return placement.OwnerOfKey(c.topology.Members, host) == c.self
 }
@@ -179,15 +176,15 @@ func (c *coordinator) members() int {
 // clustered reports whether there are other nodes.
 func (c *coordinator) clustered() bool { return len(c.topology.Members) > 1 }
 
-// coordinatorOf returns the node that coordinates a host, nil if there is none.
+// coordinatorOf returns the coordinator for host, or nil if there is none.
 func (c *coordinator) coordinatorOf(host string) *placement.Member {
 	return c.topology.Member(placement.OwnerOfKey(c.topology.Members, host))
 }
 
-// staticShare returns the part of a limit that each node may use without a lease.
+// staticShare returns the share of a limit that each node may use without a lease.
 func staticShare(limit, nodes int) int { return max(1, limit/nodes) }
 
-// nodes returns the number of nodes that take work, at least 1.
+// nodes returns the number of nodes that accept jobs, at least 1.
 func (c *coordinator) nodes() int {
 	n := 0
 	for i := range c.topology.Members {

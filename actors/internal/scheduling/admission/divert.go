@@ -10,31 +10,31 @@ import (
 	"godwit/actors/record"
 )
 
-// A shard is diverted when some of its work needs a server that only another node reaches. It moves as it
-// would by load, and the recipient keeps it while it has work. See docs/adr/impairments.md.
+// A shard is rerouted when one of its jobs needs a server that only another node can reach. The move works like a
+// load balancing move, and the target node keeps the shard as long as it has jobs. See docs/adr/impairments.md.
 
 const (
-	// maxDiversions is how often one record may divert its shard. Without a limit, a transfer whose source and
-	// destination only different nodes reach would neither end nor fail.
+	// maxReroutes is the number of times one record may cause its shard to be rerouted. Without a limit, a transfer
+	// whose source and destination are reachable only from different nodes would move between them forever.
 	maxDiversions = 3
-	// maxCounted bounds the earlier records whose diversions a shard takes along.
+	// maxCounted limits the number of earlier reroute counts that move with a shard.
 	maxCounted = 100
 )
 
 type (
-	// Stuck is the work of a record that waits for a server which the node To reaches. GiveUp is called if the
-	// work will not move, and must not block.
+	// Stuck describes a job that is waiting for a server reachable from node To. GiveUp is called if the job will not
+	// be moved. It must not block.
 	Stuck struct {
 		ID, To string
 		GiveUp func()
 	}
-	// Divert moves the shards of stuck work that can move now. It must be repeated while the work is stuck.
+	// Reroute moves the shards of stuck jobs where possible. It must be resent as long as the jobs are stuck.
 	Divert []Stuck
-	// Keep announces diverted shards. It has how often records have diverted them, by id.
+	// RerouteCounts notifies a node of shards rerouted to it. It maps record IDs to the number of reroutes they caused.
 	Keep map[string]uint32
 )
 
-// kept is a shard that was diverted to this node.
+// reroutedShard is a shard that was rerouted to this node.
 type kept struct {
 	stay
 	diversions Keep
@@ -79,8 +79,8 @@ func (s *slots) onDivert(ctx actor.Context, msg Divert, now time.Time) {
 		gifts[shard].Stuck = append(gifts[shard].Stuck, w.ID)
 	}
 	for id, g := range s.scheduler.running {
-		// A job that has had no response loses nothing. It may be waiting for the connection of the stuck work.
-		// In a diverted shard, any other job may need this node, so it must end first.
+		// A job that is still awaiting a response can move without loss, and may be waiting for the stuck job's connection.
+		// If the shard was already rerouted, its other jobs may depend on this node and must finish first.
 		if gift := gifts[g.shard]; gift != nil && (!g.hasResponse() || (g.progress.Movable && b.kept[g.shard] == nil)) {
 			gift.Running = append(gift.Running, id)
 		}

@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// maxDemands is the limit for hosts in one request.
+// maxDemands is the maximum number of hosts in one request.
 const maxDemands = 10_000
 
 func encodeDemands(demands []demand) *clusterpb.HostLimitCall {
@@ -100,7 +100,7 @@ func decodeLeases(r *clusterpb.HostLimitResult) []lease {
 	return out
 }
 
-// encodePauses separates the pause of all requests, which is the only one that earlier versions read.
+// encodePauses encodes the host-wide pause separately, because older versions read only that one.
 func encodePauses(p pauses) (ofEveryone *timestamppb.Timestamp, ofLogins map[string]*timestamppb.Timestamp) {
 	ofLogins = map[string]*timestamppb.Timestamp{}
 	for login, until := range p {
@@ -147,7 +147,7 @@ func decodeWarnings(warnings []*clusterpb.HostWarning) (out []warning) {
 	return out
 }
 
-// EncodeHosts returns the hosts of this node as a message to another node.
+// EncodeHosts encodes this node's host statuses for sending to another node.
 func EncodeHosts(hosts []hostlimit.Status) *clusterpb.HostsResult {
 	out := &clusterpb.HostsResult{}
 	for _, h := range hosts[:min(len(hosts), maxDemands)] {
@@ -169,7 +169,7 @@ func EncodeHosts(hosts []hostlimit.Status) *clusterpb.HostsResult {
 	return out
 }
 
-// DecodeHosts is the inverse of [EncodeHosts] for the message of a node.
+// DecodeHosts decodes a message produced by [EncodeHosts] on the given node.
 func DecodeHosts(node string, r *clusterpb.HostsResult) (hosts []hostlimit.Status) {
 	for _, h := range r.GetHosts() {
 		status := hostlimit.Status{

@@ -2,50 +2,50 @@ package admission
 
 import "time"
 
-// hostState is what the scheduler knows about one host.
+// hostState holds the scheduler's state for one host.
 type hostState struct {
 	name string
 	hostCounts
-	// quick is the credit for the small transfers that have ended lately.
+	// smallFileCredit grows with each recently finished small transfer and allows more concurrent jobs.
 	quick int
-	// ceilings counts the running jobs that cannot use any number of connections. It may be nil.
+	// ceilings counts the running jobs that have a connection limit of their own. It may be nil.
 	ceilings map[ceiling]int
-	// blocked has the jobs that wait for the host, and is nil if there are none.
+	// blocked holds the jobs waiting for this host, or is nil if there are none.
 	blocked *queue
-	// noRoom is nil, or the first job that was blocked by [scheduler.mayStart].
+	// capacityWaiter is the first job rejected by [scheduler.mayStart], or nil.
 	noRoom *waiter
-	// pauses are those that the host has asked for.
+	// pauses holds the pauses requested by the host with Retry-After.
 	pauses pauses
-	// lease is what the coordinator has granted to this node, or zero.
+	// lease is the lease granted to this node by the coordinator, if any.
 	lease hostLease
-	// asked is since when the node has waited for a lease in place of a missing or expired one, or zero.
+	// asked is when the node requested a lease to replace a missing or expired one, or zero.
 	asked time.Time
 }
 
 // hostCounts counts the jobs of a host.
 type hostCounts struct {
-	// jobs counts all jobs, and queued those that wait for a slot or a connection.
+	// jobs is the total number of jobs, and queued is the number waiting for a slot or a connection.
 	jobs, queued int
-	// running counts the running jobs that are not idle, and connections those that they may have open.
+	// running is the number of running, non-idle jobs, and connections is how many connections they may have open.
 	running, connections int
-	// slotted counts the jobs with a slot, pending the running jobs without a response, and large the large transfers.
+	// slotted counts jobs with a slot, pending counts running jobs awaiting a response, and large counts large transfers.
 	slotted, pending, large int
 }
 
-// leasedOrAsked reports whether the coordinator may be keeping a part of the host's limits for this node.
+// leasedOrAsked reports whether this node holds or has requested a lease for the host.
 func (h *hostState) leasedOrAsked() bool { return !h.lease.expires.IsZero() || !h.asked.IsZero() }
 
-// isHeldBack reports whether jobs or requests wait for something other than a free slot.
+// isBlocked reports whether jobs or requests for the host are waiting for something other than a free slot.
 func (h *hostState) isHeldBack() bool {
 	return h.blocked != nil || h.noRoom != nil || !h.asked.IsZero()
 }
 
-// isNeeded reports whether the scheduler must remember the host.
+// isNeeded reports whether the scheduler must keep the host's state.
 func (h *hostState) isNeeded() bool {
 	return h.jobs > 0 || h.noRoom != nil || len(h.pauses) > 0 || h.leasedOrAsked()
 }
 
-// hostSet has hosts by their names.
+// hostSet is a set of hosts, keyed by name.
 type hostSet map[string]*hostState
 
 func (set hostSet) put(h *hostState, belongs bool) {
@@ -56,7 +56,7 @@ func (set hostSet) put(h *hostState, belongs bool) {
 	}
 }
 
-// host returns the state of a host. That of an unknown host is new, and is kept only by [scheduler.update].
+// host returns the state of the named host. For an unknown host it returns a new value, which [scheduler.update] stores.
 func (s *scheduler) host(name string) *hostState {
 	if h := s.hosts[name]; h != nil {
 		return h
@@ -64,7 +64,7 @@ func (s *scheduler) host(name string) *hostState {
 	return &hostState{name: name}
 }
 
-// update puts a host that has changed into the sets to which it now belongs, and removes it from the others.
+// update adds h to or removes it from each of the scheduler's host sets. Call it after changing h.
 func (s *scheduler) update(h *hostState) {
 	s.hosts.put(h, h.isNeeded())
 	s.inUse.put(h, h.running > 0)

@@ -9,9 +9,9 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// leaseTTL is how long a lease of connections to a host is valid, and renewInterval is how often it
-// is renewed. Jobs move between nodes after a change of cluster membership, so leases are then
-// renewed every fastRenewInterval for rebalanceTime, which lets connections follow the jobs.
+// leaseTTL is the lifetime of a connection lease, and renewInterval is how often it is renewed. After a membership
+// change, leases are renewed every fastRenewInterval for rebalanceTime, so that connections are reassigned quickly as
+// jobs move between nodes.
 const (
 	leaseTTL          = 4 * time.Second
 	renewInterval     = time.Second
@@ -19,45 +19,45 @@ const (
 	rebalanceTime     = 3 * time.Second
 )
 
-// hostLimit has the leases of connections to one host. It has no clock: callers pass the time.
+// hostLimit tracks the connection leases for one host. Callers pass in the current time.
 type hostLimit struct {
-	// since is when the first demand arrived. Leases that an earlier coordinator granted are
-	// unknown here, but they have all expired leaseTTL after this time.
+	// since is when the first demand arrived. Any leases granted by a previous coordinator expire within leaseTTL of
+	// this time.
 	since time.Time
 	nodes map[string]*nodeUse
-	// busy has the pauses that the host has asked any node for.
+	// busy holds the Retry-After pauses that any node received from the host.
 	busy     pauses
 	warnings []postedWarning
-	// complete is since when no node can hold a part of a stated limit that is unknown here, or zero.
+	// complete is when all outstanding leases on a configured limit became known to this coordinator, or zero.
 	complete time.Time
-	// window is the [rateWindow] of the stated rate.
+	// window is the [rateWindow] of the configured request rate.
 	window time.Duration
 	spent  []spentRate
 }
 
-// terms has what a lease depends on besides the demands.
+// terms holds the inputs to a lease other than the demands.
 type terms struct {
 	// limit is the number of connections or slots to divide.
 	limit int
-	// nodes and members are as in [policy]. cutOff counts the unreachable members that have no lease.
+	// nodes and members are copied from [policy]. cutOff is the number of unreachable nodes without a lease.
 	nodes, members, cutOff int
-	// unknownLeases means that leases of an earlier coordinator may be valid. No node then gets more of a stated
-	// limit than it has.
+	// unknownLeases is true if leases from a previous coordinator may still be valid. While it is set, no node's
+	// share of a configured limit can grow.
 	unknownLeases bool
-	// unknownRates lasts a second longer, while the host still counts the requests of those leases.
+	// unknownRates stays true one second longer, while the host still counts requests made under those leases.
 	unknownRates bool
 }
 
-// reserved returns the part of a stated limit that stays free for the members that are cut off.
+// reserved returns the portion of a configured limit that is set aside for unreachable nodes.
 func (t terms) reserved(limit int) int { return t.cutOff * (limit / t.members) }
 
-// nodeUse is a node's part of the connections to a host.
+// nodeUse tracks one node's share of the connections to a host.
 type nodeUse struct {
 	jobs, connections int
 	claims            []claim
 	expires           time.Time
 	incarnation       string
-	// rate is the highest rate at which the node may be sending, and wantedUnits how many units it could use.
+	// rate is the node's maximum request rate, and wantedUnits is the number of rate units it could use.
 	rate        float64
 	wantedUnits int
 }
@@ -66,7 +66,7 @@ func newHostLimit(now time.Time) *hostLimit {
 	return &hostLimit{since: now, nodes: map[string]*nodeUse{}}
 }
 
-// lease returns a node's share of the limits, excluding what other nodes still hold.
+// lease returns a node's share of the limits, excluding anything still held by other nodes.
 func (l *hostLimit) lease(node string, d demand, terms terms, now time.Time) lease {
 	l.expire(now)
 	use := l.nodes[node]
@@ -78,7 +78,7 @@ func (l *hostLimit) lease(node string, d demand, terms terms, now time.Time) lea
 	use.claims = d.claims
 	use.expires = now.Add(leaseTTL)
 	if isStated(d.stated) {
-		use.expires = use.expires.Add(leaseTTL) // the node counts from the arrival of the response
+		use.expires = use.expires.Add(leaseTTL) // the node starts the lease timer only when the response arrives
 	}
 	if d.claims == nil {
 		use.claims = []claim{{name: namespace.Default, weight: 1, demand: d.jobs, inUse: min(d.jobs, d.connections)}}
@@ -121,13 +121,12 @@ func (l *hostLimit) leaseConnections(node string, d demand, terms terms, now tim
 	if d.stated.Connections > 0 && terms.unknownLeases {
 		connections = min(connections, d.connections)
 	}
-	// A smaller lease does not close the node's open connections, so they stay unavailable to other
-	// nodes.
+	// Shrinking a lease does not close the node's open connections, so they cannot be given to other nodes yet.
 	l.nodes[node].connections = max(connections, d.connections)
 	return connections, surplus
 }
 
-// claims returns the sum of the claims of all nodes for each namespace.
+// claims returns the claims of all nodes, summed by namespace.
 func (l *hostLimit) claims() (sums []claim) {
 	for _, use := range l.nodes {
 		for _, c := range use.claims {
@@ -142,8 +141,8 @@ func (l *hostLimit) claims() (sums []claim) {
 	return sums
 }
 
-// weightedShare divides limit among the namespaces, and the part of each namespace among the nodes in
-// proportion to their demands. It returns the node's share, and the value for lease.surplus.
+// weightedShare divides limit among the namespaces, then splits each namespace's share among the nodes in proportion
+// to their demand. It returns the node's share and the value for lease.surplus.
 func (l *hostLimit) weightedShare(node string, limit int, claims []claim) (connections int, surplus []string) {
 	claimed := float64(limit) - divide(limit, claims)
 	share := 0.0
@@ -161,16 +160,16 @@ func (l *hostLimit) weightedShare(node string, limit int, claims []claim) (conne
 	return max(1, whole(share*float64(limit)/claimed)), surplus
 }
 
-// quotaTurn is how long the same nodes keep the leftover slots when a quota does not divide evenly.
+// quotaRotation is how often the leftover slots rotate between nodes when a quota does not divide evenly.
 const quotaTurn = 10 * time.Second
 
-// quotaShare returns a node's part of a quota; the parts of all nodes add up to the quota. Each
-// node gets one slot, and the remaining slots are divided in proportion to the nodes' other jobs.
-// If there are too few slots for that, the nodes take turns.
+// quotaShare returns a node's share of a quota. The shares of all nodes add up to the quota. Each node gets one slot,
+// and the rest are divided in proportion to the nodes' remaining jobs. If there are fewer slots than nodes, the slots
+// rotate between them.
 func (l *hostLimit) quotaShare(node string, quota, nodes int, now time.Time) int {
 	total := l.jobs()
 	if total <= quota {
-		return l.nodes[node].jobs + (quota-total)/nodes // so that new jobs start without a request
+		return l.nodes[node].jobs + (quota-total)/nodes // spare slots let new jobs start without a lease request
 	}
 	names := inTurn(slices.Collect(maps.Keys(l.nodes)), quotaTurn, now)
 	shares := map[string]int{}
@@ -190,7 +189,7 @@ func (l *hostLimit) quotaShare(node string, quota, nodes int, now time.Time) int
 	return shares[node]
 }
 
-// inTurn returns names in an order in which each is first for one turn. It sorts its argument.
+// rotated returns names in round-robin order, advancing by one position per period. It sorts names in place.
 func inTurn(names []string, turn time.Duration, now time.Time) []string {
 	slices.Sort(names)
 	first := int(now.Unix() / int64(turn.Seconds()) % int64(max(1, len(names))))
@@ -205,8 +204,7 @@ func (l *hostLimit) jobs() (total int) {
 	return total
 }
 
-// fairShare divides limit in proportion to the numbers of jobs. A node with jobs gets at least one
-// connection.
+// fairShare divides limit in proportion to each node's job count. A node with jobs gets at least one connection.
 func (l *hostLimit) fairShare(node string, limit int) int {
 	total := l.jobs()
 	mine := l.nodes[node].jobs
@@ -216,7 +214,7 @@ func (l *hostLimit) fairShare(node string, limit int) int {
 	return max(1, limit*mine/total)
 }
 
-// remove removes a node that needs no connections any more.
+// remove removes a node that no longer needs connections.
 func (l *hostLimit) remove(node string, now time.Time) {
 	if l.nodes[node] != nil {
 		l.holdRate(node, 0, now)
@@ -224,7 +222,7 @@ func (l *hostLimit) remove(node string, now time.Time) {
 	}
 }
 
-// expire removes the leases and the pauses that have ended.
+// expire removes expired leases and pauses.
 func (l *hostLimit) expire(now time.Time) {
 	l.busy.expire(now)
 	l.spent = slices.DeleteFunc(l.spent, func(s spentRate) bool { return !s.until.After(now) })

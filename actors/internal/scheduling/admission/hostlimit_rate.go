@@ -7,32 +7,32 @@ import (
 	"time"
 )
 
-// A stated rate is leased in equal units of at least one request per second. Each node spaces its requests
-// evenly, so the sum then holds in every second, and not only on average.
+// A configured request rate is leased in equal units of at least one request per second. Each node spaces its
+// requests evenly, so the limit holds in every second, not just on average.
 
 // rateUnits returns the number of units in a rate.
 func rateUnits(rate float64) int { return max(1, whole(rate)) }
 
-// rateWindow returns the time in which a host may count the requests of a rate.
+// rateWindow returns the window over which a host is assumed to measure a request rate.
 func rateWindow(rate float64) time.Duration {
 	return time.Duration(float64(time.Second) / min(rate, 1))
 }
 
-// spentRate is a rate that a node has given up. No other node gets it while the host still counts its requests.
+// spentRate is a request rate that a node released. It is not reassigned until the current rate window has passed.
 type spentRate struct {
 	node  string
 	rate  float64
 	until time.Time
 }
 
-// leaseRate returns a node's part of the stated rate, excluding what other nodes still hold.
+// leaseRate returns a node's share of the configured request rate, excluding anything still held by other nodes.
 func (l *hostLimit) leaseRate(node string, d demand, terms terms, now time.Time) float64 {
 	use := l.nodes[node]
 	units := rateUnits(d.stated.RequestRate)
 	unit := d.stated.RequestRate / float64(units)
 	l.window = rateWindow(d.stated.RequestRate)
 	use.wantedUnits = 0
-	borrows := d.stated.Connections == 0 && d.wantedRate > 0 // a gate always has one of the default connections
+	borrows := d.stated.Connections == 0 && d.wantedRate > 0 // without a configured limit, the host limiter always allows one connection
 	if use.connections > 0 || borrows || isPerNode(d.host, d.stated) {
 		use.wantedUnits = max(1, int(math.Ceil(d.wantedRate/unit)))
 	}
@@ -47,7 +47,7 @@ func (l *hostLimit) leaseRate(node string, d demand, terms terms, now time.Time)
 	return rate
 }
 
-// holdRate sets the highest rate at which a node may be sending.
+// holdRate records a node's maximum request rate.
 func (l *hostLimit) holdRate(node string, rate float64, now time.Time) {
 	use := l.nodes[node]
 	if rate < use.rate {
@@ -56,8 +56,8 @@ func (l *hostLimit) holdRate(node string, rate float64, now time.Time) {
 	use.rate = rate
 }
 
-// disownSpent keeps the nodes without a lease from using their spent rates again. They may have restarted, and a
-// new gate does not know when the last request was sent.
+// disownSpent prevents nodes without a lease from reusing the rates they released. Such a node may have restarted, in
+// which case its host limiter does not know when the last request was sent.
 func (l *hostLimit) disownSpent() {
 	for i, spent := range l.spent {
 		if l.nodes[spent.node] == nil {
@@ -66,7 +66,7 @@ func (l *hostLimit) disownSpent() {
 	}
 }
 
-// rateOfOthers returns the sum of the highest rates that the other nodes have had in the last window.
+// rateOfOthers returns the sum of the other nodes' peak rates during the last window.
 func (l *hostLimit) rateOfOthers(node string) (sum float64) {
 	highest := map[string]float64{}
 	for name, use := range l.nodes {
@@ -82,10 +82,10 @@ func (l *hostLimit) rateOfOthers(node string) (sum float64) {
 	return sum
 }
 
-// turnWindows is for how many windows the same nodes keep the units that do not divide evenly.
+// rotationWindows is the number of rate windows after which leftover units rotate to other nodes.
 const turnWindows = 10
 
-// rateShare returns a node's part of the units of a rate. nodes is the size of the cluster.
+// rateShare returns a node's share of the rate units. nodes is the cluster size.
 func (l *hostLimit) rateShare(node string, units, nodes int, now time.Time) int {
 	claims := l.rateClaims()
 	spare := whole(divide(units, claims))
@@ -95,7 +95,7 @@ func (l *hostLimit) rateShare(node string, units, nodes int, now time.Time) int 
 	}
 	share := whole(claims[own].share)
 	if spare > 0 {
-		return share + spare/nodes // the rest lets other nodes start without a wait
+		return share + spare/nodes // keep the rest free so that other nodes can start immediately
 	}
 	var roundedDown []string
 	for _, c := range claims {
@@ -110,8 +110,8 @@ func (l *hostLimit) rateShare(node string, units, nodes int, now time.Time) int 
 	return share
 }
 
-// rateClaims returns a claim for each node that can send requests. The weight of a namespace is spread over the
-// nodes on which it has work.
+// rateClaims returns a claim for each node that can send requests. Each namespace's weight is split among the nodes
+// on which it has jobs.
 func (l *hostLimit) rateClaims() (claims []claim) {
 	const precision = 1 << 16
 	nodesOf := map[string]int{}

@@ -19,16 +19,16 @@ func TestHostLimit(t *testing.T) {
 		second        int
 		want          int
 	}{
-		{"a", 4, 0, 0, 12},   // no other node needs any
-		{"b", 4, 0, 0, 0},    // a holds all until it renews
-		{"a", 4, 4, 1, 6},    // half of them
-		{"b", 4, 0, 1, 6},    // and the other half
-		{"b", 12, 6, 2, 6},   // b should have more, and a holds the rest
-		{"a", 4, 4, 2, 3},    // a gives away, but four run
-		{"b", 12, 6, 2, 8},   // which b does not get
-		{"a", 4, 3, 3, 3},    // one has ended
-		{"b", 12, 8, 3, 9},   // now it does
-		{"b", 12, 9, 10, 12}, // a has not renewed
+		{"a", 4, 0, 0, 12},   // no other node needs connections
+		{"b", 4, 0, 0, 0},    // a holds all connections until it renews
+		{"a", 4, 4, 1, 6},    // a gets half
+		{"b", 4, 0, 1, 6},    // b gets the other half
+		{"b", 12, 6, 2, 6},   // b is entitled to more, but a still holds the rest
+		{"a", 4, 4, 2, 3},    // a's lease shrinks, but four connections are still open
+		{"b", 12, 6, 2, 8},   // b cannot use a's open connections
+		{"a", 4, 3, 3, 3},    // a closes one connection
+		{"b", 12, 8, 3, 9},   // b gets the closed connection
+		{"b", 12, 9, 10, 12}, // a's lease has expired
 		{"c", 1, 0, 10, 0},
 	} {
 		if got := l.lease(step.node, demand{host: "example.com:443", jobs: step.jobs, connections: step.running}, terms{limit: 12, nodes: 3}, at(step.second)).connections; got != step.want {
@@ -40,9 +40,9 @@ func TestHostLimit(t *testing.T) {
 	}
 }
 
-// TestHostLimitOfANewCoordinator: no node gets more than its static share while leases of an
-// earlier coordinator may be valid.
-func TestHostLimitOfANewCoordinator(t *testing.T) {
+// TestHostLimitAfterCoordinatorChange checks that no node gets more than an equal share while leases from a previous
+// coordinator may still be valid.
+func TestHostLimitAfterCoordinatorChange(t *testing.T) {
 	l := newHostLimit(at(0))
 	if got := l.lease("a", demand{host: "example.com:443", jobs: 9}, terms{limit: 12, nodes: 3}, at(1)).connections; got != 4 {
 		t.Errorf("a may open %d, want its static 4", got)
@@ -52,8 +52,8 @@ func TestHostLimitOfANewCoordinator(t *testing.T) {
 	}
 }
 
-// TestHostLimitProperties has nodes request and open connections at random: together they never
-// exceed the limit, as long as each keeps to its lease.
+// TestHostLimitProperties checks that nodes that request and open connections at random never exceed the limit in
+// total, as long as each stays within its lease.
 func TestHostLimitProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		limit := rapid.IntRange(1, 40).Draw(t, "limit")

@@ -11,36 +11,36 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// tinyBuffer is the size up to which the first buffer of a job needs no admission. The slots bound
-// the sum of those buffers.
+// tinyBuffer is the size up to which a job's first buffer is granted unconditionally. The number of slots bounds the
+// total size of these buffers.
 const tinyBuffer = 256 << 10
 
-// Memory shares the node's buffers among the jobs that keep small files in memory.
+// Memory shares the node's buffers among jobs that hold small files in memory.
 //
-// A buffer is held for as long as its source takes, and cannot be taken back. So nobody gets all that
-// is free: a job never holds more than it leaves to the others, and a namespace never more than
-// three times what it leaves. A slow job then waits only for itself. Memory is safe for concurrent use.
+// A buffer is held until its source has been read and cannot be reclaimed. To keep a slow job from blocking others, a
+// job may hold at most as much memory as remains free, and a namespace at most three times as much. Memory is safe
+// for concurrent use.
 type Memory struct {
 	pool *backend.BufferPool
-	// limit is the part of the pool for small files. The rest stays free for the parts of larger files.
+	// limit is the number of pool bytes available for small files. The rest is reserved for parts of larger files.
 	limit int
 
-	mu sync.Mutex // guards what follows
-	// used is the number of bytes that are lent; jobs and namespaces have it by name.
+	mu sync.Mutex // guards the fields below
+	// used is the number of allocated bytes. jobs and namespaces break it down by name.
 	used             int
 	jobs, namespaces map[string]int
-	// waiting has the requests in the order of their arrival.
+	// waiting holds the pending requests in arrival order.
 	waiting []*memoryRequest
 }
 
-// memoryRequest is a call of [MemoryShare.Get] that waits.
+// memoryRequest is a pending call to [MemoryShare.Get].
 type memoryRequest struct {
 	*MemoryShare
 	size    int
 	granted chan struct{}
 }
 
-// NewMemory returns a Memory that lends the buffers of a pool.
+// NewMemory returns a Memory that allocates buffers from pool.
 func NewMemory(pool *backend.BufferPool) *Memory {
 	return &Memory{
 		pool:       pool,
@@ -53,19 +53,19 @@ func NewMemory(pool *backend.BufferPool) *Memory {
 // Largest returns the size in bytes of the largest buffer that a job can get.
 func (m *Memory) Largest() int { return m.limit / 2 }
 
-// MemoryShare lends buffers to one job.
+// MemoryShare allocates buffers for one job.
 type MemoryShare struct {
 	memory         *Memory
 	job, namespace string
 }
 
-// Share returns the share of the transfer or sync with a qualified id.
+// Share returns the share for the transfer or sync with the given namespace-qualified ID.
 func (m *Memory) Share(id string) *MemoryShare {
 	return &MemoryShare{memory: m, job: id, namespace: namespace.Of(id)}
 }
 
-// Get waits until the job may hold n more bytes, and returns a buffer of that length. Its errors are
-// those of [backend.BufferPool.Get]; [storage.ErrInvalid] means that no job may ever hold so much.
+// Get blocks until the job may use n more bytes and returns a buffer of that length. It returns the same errors as
+// [backend.BufferPool.Get], with [storage.ErrInvalid] if n exceeds the per-job maximum.
 func (s *MemoryShare) Get(ctx context.Context, n int) ([]byte, error) {
 	m := s.memory
 	if n == 0 {
@@ -73,7 +73,7 @@ func (s *MemoryShare) Get(ctx context.Context, n int) ([]byte, error) {
 	}
 	r := &memoryRequest{MemoryShare: s, size: backend.BufferSize(n), granted: make(chan struct{})}
 	if r.size > m.Largest() {
-		cause := fmt.Errorf("the memory budget allows small files of %d bytes", m.Largest())
+		cause := fmt.Errorf("memory budget limits buffered files to %d bytes", m.Largest())
 		return nil, &storage.Error{Op: "get buffer", Name: fmt.Sprint(n), Kind: storage.ErrInvalid, Err: cause}
 	}
 	m.mu.Lock()
@@ -94,7 +94,7 @@ func (s *MemoryShare) Get(ctx context.Context, n int) ([]byte, error) {
 	return buffer, err
 }
 
-// Put returns a buffer from Get, as [backend.BufferPool.Put] does.
+// Put releases a buffer obtained from Get, like [backend.BufferPool.Put].
 func (s *MemoryShare) Put(buffer []byte) {
 	m := s.memory
 	m.pool.Put(buffer)
@@ -104,7 +104,7 @@ func (s *MemoryShare) Put(buffer []byte) {
 	m.grant()
 }
 
-// withdraw takes back a request, whether it has been granted or not.
+// withdraw cancels a request, whether or not it was granted.
 func (m *Memory) withdraw(r *memoryRequest) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -116,9 +116,8 @@ func (m *Memory) withdraw(r *memoryRequest) {
 	m.grant()
 }
 
-// grant grants the waiting requests that fit. Within a namespace, the jobs that hold nothing come
-// first. Apart from that no request overtakes an earlier one of its job, so that a large file is
-// not starved by smaller ones.
+// grant grants the pending requests that fit. Within a namespace, jobs that hold no memory go first. Each job's
+// requests are granted in order, so that small files do not starve a large one.
 func (m *Memory) grant() {
 	blockedNamespaces := map[string]bool{}
 	m.waiting = slices.DeleteFunc(m.waiting, func(r *memoryRequest) bool {
@@ -143,7 +142,7 @@ func (m *Memory) grant() {
 	})
 }
 
-// fits reports whether a request would leave enough to other jobs and namespaces.
+// fits reports whether granting r would leave enough memory for other jobs and namespaces.
 func (m *Memory) fits(r *memoryRequest) bool {
 	left := m.limit - m.used - r.size
 	return m.jobs[r.job]+r.size <= left && m.namespaces[r.namespace]+r.size <= 3*left
@@ -154,7 +153,7 @@ func (m *Memory) lend(r *memoryRequest) {
 	close(r.granted)
 }
 
-// count adds n bytes to what a job holds.
+// count adds n bytes to a job's memory usage.
 func (m *Memory) count(s *MemoryShare, n int) {
 	m.used += n
 	m.jobs[s.job] += n
@@ -167,7 +166,7 @@ func (m *Memory) count(s *MemoryShare, n int) {
 	}
 }
 
-// Waits reports whether the job waits for a buffer.
+// Waits reports whether the job is waiting for a buffer.
 func (s *MemoryShare) Waits() bool {
 	m := s.memory
 	m.mu.Lock()

@@ -11,13 +11,13 @@ import (
 	"godwit/storage/backend"
 )
 
-// The tests count in units that keep their buffers small, and still above tinyBuffer.
+// The tests use a unit that keeps buffers small but still larger than tinyBuffer.
 const (
 	testBudget = 16 << 20
 	testFile   = 1 << 20
 )
 
-// ask requests a buffer in the background. The channel has it once it is granted.
+// ask requests a buffer in the background and sends it on the returned channel once it is granted.
 func ask(ctx context.Context, s *MemoryShare, n int) chan []byte {
 	granted := make(chan []byte, 1)
 	go func() {
@@ -41,7 +41,7 @@ func fill(ctx context.Context, m *Memory, n int, jobs ...string) (held [][]byte)
 	return held
 }
 
-func TestSlowJobLeavesMemoryToOthers(t *testing.T) {
+func TestSlowJobCannotExhaustMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := NewMemory(backend.NewBufferPool(testBudget))
 		if held := fill(t.Context(), m, testFile, "slow"); len(held) != 6 {
@@ -53,7 +53,7 @@ func TestSlowJobLeavesMemoryToOthers(t *testing.T) {
 	})
 }
 
-func TestNamespaceLeavesMemoryToOthers(t *testing.T) {
+func TestNamespaceCannotExhaustMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := NewMemory(backend.NewBufferPool(testBudget))
 		var jobs []string
@@ -72,7 +72,7 @@ func TestNamespaceLeavesMemoryToOthers(t *testing.T) {
 	})
 }
 
-func TestJobWithoutMemoryComesFirst(t *testing.T) {
+func TestJobWithoutMemoryHasPriority(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := NewMemory(backend.NewBufferPool(testBudget))
 		held := fill(t.Context(), m, testFile, "a", "b")
@@ -89,7 +89,7 @@ func TestJobWithoutMemoryComesFirst(t *testing.T) {
 	})
 }
 
-func TestCanceledRequestsHoldNoMemory(t *testing.T) {
+func TestCanceledRequestsReleaseMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		pool := backend.NewBufferPool(testBudget)
 		m := NewMemory(pool)
@@ -109,7 +109,7 @@ func TestCanceledRequestsHoldNoMemory(t *testing.T) {
 	})
 }
 
-func TestFileAboveTheShareIsRefused(t *testing.T) {
+func TestOversizedBufferIsRejected(t *testing.T) {
 	share := NewMemory(backend.NewBufferPool(testBudget)).Share("a")
 	if _, err := share.Get(t.Context(), 6<<20+1); !errors.Is(err, storage.ErrInvalid) {
 		t.Errorf("got %v", err)

@@ -10,21 +10,21 @@ import (
 	"godwit/transfer/request"
 )
 
-// The keys of pauses for all requests, and for those without credentials.
+// Keys in a pauses map for all requests and for unauthenticated requests.
 const (
 	everyone  = ""
 	anonymous = "anonymous"
 )
 
-// statusUnavailable is the HTTP status whose Retry-After concerns the whole service (RFC 9110, section 10.2.3).
+// statusUnavailable is the HTTP status for which Retry-After applies to the whole service (RFC 9110, section 10.2.3).
 const statusUnavailable = 503
 
-// maxPauses is the limit for the logins whose pauses are kept for one host. The jobs of further
-// logins wait only for the responses that they get themselves.
+// maxPauses is the maximum number of credentials for which pauses are tracked per host. Beyond that, a job honors
+// only the Retry-After responses that it receives itself.
 const maxPauses = 1000
 
-// pseudonym returns the name of a login among the nodes that have the key. Without the key it
-// reveals nothing about the credentials.
+// pseudonym returns a keyed hash that identifies the credentials across nodes. Without the key, it reveals nothing
+// about the credentials.
 func pseudonym(keyOf func() []byte, login request.Login) string {
 	if login == (request.Login{}) {
 		return anonymous
@@ -39,11 +39,11 @@ func pseudonym(keyOf func() []byte, login request.Login) string {
 	return hex.EncodeToString(m.Sum(nil)[:8])
 }
 
-// pauses has the times until which one host asked for no requests, by the pseudonym of the login. A
-// server may count requests by credentials (RFC 6585, section 4), so other logins continue.
+// pauses maps hashed credentials to the end of the pause that a host requested for them. Servers may rate limit per
+// user (RFC 6585, section 4), so requests with other credentials are not paused.
 type pauses map[string]time.Time
 
-// with returns p with those of the other pauses that end later. It may change p, which may be nil.
+// with merges other into p, keeping the later end times, and returns the result. It may modify p, which may be nil.
 func (p pauses) with(other pauses) pauses {
 	for login, until := range other {
 		last, known := p[login]
@@ -58,12 +58,12 @@ func (p pauses) with(other pauses) pauses {
 	return p
 }
 
-// expire removes the pauses that have ended.
+// expire removes expired pauses.
 func (p pauses) expire(now time.Time) {
 	maps.DeleteFunc(p, func(_ string, until time.Time) bool { return !until.After(now) })
 }
 
-// hostBusy applies the pause that a response has asked for.
+// hostBusy applies the pause requested by a Retry-After response.
 func (s *scheduler) hostBusy(msg *HostBusy, now time.Time) {
 	login := everyone
 	if msg.Status != statusUnavailable {
@@ -74,13 +74,13 @@ func (s *scheduler) hostBusy(msg *HostBusy, now time.Time) {
 	s.pause(h, pauses{login: msg.Until})
 }
 
-// pause applies pauses of a host.
+// pause adds p to the host's pauses.
 func (s *scheduler) pause(h *hostState, p pauses) {
 	h.pauses = h.pauses.with(p)
 	s.update(h)
 }
 
-// expirePauses removes the pauses of a host that have ended.
+// expirePauses removes a host's expired pauses.
 func (s *scheduler) expirePauses(h *hostState, now time.Time) {
 	if len(h.pauses) > 0 {
 		h.pauses.expire(now)
@@ -88,7 +88,7 @@ func (s *scheduler) expirePauses(h *hostState, now time.Time) {
 	}
 }
 
-// pausedUntil returns the time until which the host of a job asked for no requests with its login.
+// pausedUntil returns the end of the host's pause for the job's credentials.
 func (w *waiter) pausedUntil() time.Time {
 	p := w.host.pauses
 	if p[w.login].After(p[everyone]) {
@@ -97,7 +97,7 @@ func (w *waiter) pausedUntil() time.Time {
 	return p[everyone]
 }
 
-// unstartedJobs counts the jobs of a namespace for a host, including those that a pause has postponed.
+// unstartedJobs counts a namespace's waiting jobs for a host, including those delayed by a pause.
 func (s *scheduler) unstartedJobs(namespace string, h *hostState) (jobs int) {
 	for _, e := range s.byID {
 		if e.host == h && e.tenant.name == namespace {

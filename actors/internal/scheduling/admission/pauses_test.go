@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/request"
 )
 
-func TestWhomAPauseHoldsOnAllNodes(t *testing.T) {
+func TestRetryAfterScopeAcrossNodes(t *testing.T) {
 	key := []byte("the key of the cluster")
 	logins := map[string]request.Login{"anonymous": {}, "ml": {1, 2, 3, 4}, "web": {5, 6, 7, 8}}
 	for _, test := range []struct {
@@ -61,7 +61,7 @@ func TestWhomAPauseHoldsOnAllNodes(t *testing.T) {
 	}
 }
 
-func TestPauseReachesTheGateOfAnotherNode(t *testing.T) {
+func TestRetryAfterPropagatesToOtherNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		send := func(node *scheduler, retryAfter time.Duration) time.Duration {
 			call := hostgate.Call{Host: "h", Login: hostgate.Login{Namespace: namespace.Default}}

@@ -8,19 +8,19 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// localDisks is the host of the jobs that copy between local folders.
+// localDisks is the host name used for copies between local folders.
 const localDisks = ""
 
-// The cost of a connection. It has buffers of its own, and a socket beside up to three local files. Half of the
-// open files are left to everything else, and so are all but one of memoryParts of the memory budget.
+// Estimated cost of a connection: its buffers, a socket and up to three local files. Connections may use half of the
+// file descriptors and 1/memoryParts of the memory budget.
 const (
 	connectionMemory = 64 << 10
 	connectionFiles  = 8
 	memoryParts      = 4
 )
 
-// NodeConnections returns how many connections a node can afford with a memory budget in bytes and a limit on
-// open files, which is 0 if it is unknown.
+// NodeConnections returns the maximum number of connections for a node, given its memory budget in bytes and its open
+// file limit (0 if unknown).
 func NodeConnections(memory, openFiles int64) int {
 	affordable := memory / memoryParts / connectionMemory
 	if openFiles > 0 {
@@ -29,32 +29,32 @@ func NodeConnections(memory, openFiles int64) int {
 	return int(affordable)
 }
 
-// ChargeConnections makes the connections in use count against the budget of a pool.
+// ChargeConnections counts the memory of active connections against the pool's budget.
 func ChargeConnections(gates *hostgate.Gates, pool *backend.BufferPool) {
 	pool.SetOverhead(func() int64 { return min(gates.InUse()*connectionMemory, pool.Budget()/memoryParts) })
 }
 
-// policy has the limits of hosts as they follow from the settings and the size of the cluster. It is a value that
-// other goroutines may use.
+// policy holds the host limits derived from the configuration and the cluster size. It is a value type and may be
+// passed to other goroutines.
 type policy struct {
 	rules *hostlimit.Rules
-	// hostConnections is the default limit of all nodes together for a server.
+	// hostConnections is the default cluster-wide connection limit per server.
 	hostConnections int
 	// nodeConnections is the result of [NodeConnections].
 	nodeConnections int
-	// nodes is the number of nodes that take work. members includes those that may merely be cut off.
+	// nodes is the number of nodes that accept jobs. members also includes nodes that are unreachable.
 	nodes, members int
-	// clustered means that there are other nodes, so that a host's coordinator must be asked.
+	// clustered is true if there are other nodes, in which case leases must be requested from each host's coordinator.
 	clustered bool
 }
 
-// isPerNode reports whether each node has connections of its own to a host with the stated limits.
+// isPerNode reports whether the connection limit for host applies to each node separately instead of cluster-wide.
 func isPerNode(host string, stated hostlimit.Limits) bool {
 	key := hostlimit.Key(host)
 	return stated.Connections == 0 && (host == localDisks || key.IsBucket() || key.IsWork())
 }
 
-// staticConnections returns this node's equal part of the connections to a host.
+// staticConnections returns this node's equal share of the connections to a host.
 func (p policy) staticConnections(host string, stated hostlimit.Limits) int {
 	switch {
 	case !isPerNode(host, stated):
@@ -65,24 +65,24 @@ func (p policy) staticConnections(host string, stated hostlimit.Limits) int {
 	return hostlimit.BucketConnections
 }
 
-// affordable returns how many connections this node may open to each of a number of hosts.
+// affordable returns how many connections this node may open per host, given the number of hosts in use.
 func (p policy) affordable(hosts int) int {
 	return max(hostlimit.ServerConnections, p.nodeConnections/max(1, hosts))
 }
 
-// allowance is a node's part of the limits of a host. The rate applies only if one is stated; 0 then allows
-// no request.
+// allowance is a node's share of a host's limits. The rate applies only if a request rate is configured, in which
+// case 0 blocks all requests.
 type allowance struct {
 	connections int
 	rate        float64
 }
 
-// equalPart returns the allowance of each node if no coordinator divides the limits.
+// equalPart returns each node's allowance when the limits are split equally, without a coordinator.
 func (p policy) equalPart(host string, stated hostlimit.Limits) allowance {
 	return allowance{connections: p.staticConnections(host, stated), rate: stated.RequestRate / float64(p.nodes)}
 }
 
-// unleased returns the allowance before the first lease. Other nodes may be using all of a stated limit.
+// unleased returns the allowance before the first lease, when other nodes may be using all of a configured limit.
 func (p policy) unleased(host string, stated hostlimit.Limits) allowance {
 	switch {
 	case !p.clustered:
@@ -93,7 +93,7 @@ func (p policy) unleased(host string, stated hostlimit.Limits) allowance {
 	return allowance{connections: p.staticConnections(host, stated)}
 }
 
-// reserve returns the allowance of a node that is cut off, which the coordinator keeps free ([terms.reserved]).
+// reserve returns the allowance that the coordinator sets aside for an unreachable node; see [terms.reserved].
 func (p policy) reserve(host string, stated hostlimit.Limits) allowance {
 	part := p.unleased(host, stated)
 	if stated.Connections > 0 {
@@ -104,7 +104,7 @@ func (p policy) reserve(host string, stated hostlimit.Limits) allowance {
 	return part
 }
 
-// gateShare returns the share with which a gate enforces an allowance.
+// limiterShare converts an allowance to the limits for a host limiter.
 func (p policy) gateShare(part allowance, stated hostlimit.Limits) hostgate.Share {
 	share := hostgate.Share{
 		Connections: min(part.connections, p.affordable(1)),
@@ -114,9 +114,9 @@ func (p policy) gateShare(part allowance, stated hostlimit.Limits) hostgate.Shar
 	switch {
 	case stated.RequestRate > 0 && part.rate == 0:
 		share.Connections = 0
-		share.RequestRate = stated.RequestRate / float64(p.nodes) // for a request that ends a deadlock
+		share.RequestRate = stated.RequestRate / float64(p.nodes) // used by a request that is let through to break a deadlock
 	case !share.Stated:
-		share.Connections = max(share.Connections, 1) // a default never stops a listing
+		share.Connections = max(share.Connections, 1) // a default limit must never block a listing
 	}
 	return share
 }

@@ -2,8 +2,8 @@ package admission
 
 import "cmp"
 
-// queue has waiting jobs by namespace. Choosing a namespace takes time in proportion to the number of
-// namespaces that wait.
+// queue holds waiting jobs by namespace. Choosing a namespace takes time linear in the number of namespaces with
+// waiting jobs.
 type queue struct {
 	of   map[*tenant]*groupQueue
 	size int
@@ -33,28 +33,26 @@ func (q *queue) remove(e *waiter) {
 	e.queue = nil
 }
 
-// pop removes the next job of a namespace that has one; see [groupQueue.next].
+// pop removes and returns the next job of a namespace, which must have one; see [groupQueue.next].
 func (q *queue) pop(t *tenant, dominant bool) *waiter {
 	e := q.of[t].next(dominant)
 	q.remove(e)
 	return e
 }
 
-// reorder must be called when a job has received its slot (granted) or has freed it.
+// reorder must be called after a job acquires (granted is true) or releases a slot.
 func (q *queue) reorder(g *grant, granted bool) {
 	if jobs := q.of[g.tenant]; jobs != nil {
 		jobs.reorder(g.path(), granted)
 	}
 }
 
-// These constants rank namespaces by their usage compared with their share. A lower value takes
-// precedence.
+// These constants rank namespaces by their usage relative to their share. Lower values take precedence.
 const (
-	// lacksWhole means that the namespace would still be within its share after getting one more
-	// unit. It also applies to a namespace that uses nothing, and either has never had a slot or is
-	// overdue (see tenant.overdue).
+	// lacksWhole is the rank of a namespace that would still be within its share with one more unit. It also applies
+	// to a namespace that uses nothing and either has never had a slot or is overdue (see namespaceState.overdue).
 	lacksWhole = iota
-	// lacksFraction means that the namespace is below its share, but one more unit would exceed it.
+	// lacksFraction is the rank of a namespace that is below its share by less than one unit.
 	lacksFraction
 	lacksNothing
 )
@@ -63,16 +61,16 @@ const (
 type contender struct {
 	*tenant
 	inUse, lacks int
-	// load orders contenders of equal precedence.
+	// load breaks ties between contenders of the same rank.
 	load float64
 }
 
-// choose returns the namespace that gets a free slot or connection, or nil if no namespace can use
-// it. state returns how many units a namespace has in use, and whether it can use another.
+// choose returns the namespace that should get a free slot or connection, or nil if none can use it. The state
+// function returns how many units a namespace is using and whether it can use another.
 //
-// The namespace with the lowest usage relative to its weight comes first. Shares are rarely whole
-// numbers, so the leftover slot goes to the namespace with the lowest recent usage: with weights of
-// 2 and 1, five slots are divided 3:2 at some times and 4:1 at others.
+// The namespace with the lowest usage relative to its weight goes first. Shares are rarely whole numbers, so the
+// leftover slot goes to the namespace with the lowest recent usage. For example, with weights 2 and 1, five slots
+// alternate between 3:2 and 4:1.
 func (q *queue) choose(state func(*tenant) (inUse int, eligible bool)) *tenant {
 	contenders := make([]contender, 0, 8)
 	total := 1

@@ -6,15 +6,15 @@ import (
 	"godwit/transfer/request"
 )
 
-// The slots of a namespace are shared first among transfer groups, and then, within each group,
-// among hosts. These constants number those levels.
+// A namespace's slots are divided first among transfer groups and then, within each group, among hosts. These
+// constants identify the two levels.
 const (
 	groupLevel = iota
 	hostLevel
 	levels
 )
 
-// path is the position of a job in a queue: its transfer group and its host.
+// path locates a job in a queue by its transfer group and host.
 type path [levels]string
 
 func (r *Request) path() path { return path{groupLevel: r.Group, hostLevel: r.Host} }
@@ -36,11 +36,11 @@ func (p path) account(level int) account {
 // usage counts the slots in use. All queues of a namespace share it.
 type usage struct {
 	slots map[account]int
-	// grants counts the slots that were ever granted, and serves as a clock.
+	// grants is the total number of slots granted so far. It serves as a logical clock.
 	grants uint64
 }
 
-// add changes the slots in use on a path.
+// add adds n to the number of slots in use at each level of p.
 func (u *usage) add(p path, n int) {
 	for level := range levels {
 		addCount(u.slots, p.account(level), n)
@@ -50,7 +50,7 @@ func (u *usage) add(p path, n int) {
 	}
 }
 
-// addCount changes a counter in a map that has no zeros.
+// addCount adds n to counts[key] and deletes the entry if it reaches zero.
 func addCount[K comparable](counts map[K]int, key K, n int) {
 	counts[key] += n
 	if counts[key] == 0 {
@@ -58,26 +58,25 @@ func addCount[K comparable](counts map[K]int, key K, n int) {
 	}
 }
 
-// groupQueue has the waiting jobs of one namespace in the order in which they get slots: at each
-// level the branch with the fewest slots in use comes first. Jobs of high priority have a tree of
-// their own. Every operation takes logarithmic time.
+// groupQueue is a priority queue of one namespace's waiting jobs. At each level, the branch with the fewest slots in
+// use goes first. High-priority jobs are kept in a separate tree. All operations take logarithmic time.
 type groupQueue struct {
 	usage       *usage
 	high, other branch
 	size        int
 }
 
-// branch has the waiting jobs of an account.
+// branch is a tree node that holds the waiting jobs of one transfer group or host.
 type branch struct {
-	// inUse is the branch's number of slots, copied from usage. served breaks ties, so that groups
-	// take turns: a new branch sorts after all others except the branch that got the latest slot.
-	// Branches for hosts have a served of 0 and are ordered by age instead.
+	// inUse is the number of slots the branch is using, copied from usage. served breaks ties between groups in
+	// round-robin order: a new branch sorts after all others except the one that got the most recent slot. For host
+	// branches, served is 0 and ties are broken by age.
 	inUse  int
 	served uint64
-	// first is the job that is next in this branch.
+	// first is the next job in this branch.
 	first *waiter
-	// A branch at the lowest level holds jobs; any other branch holds children. index is the
-	// branch's position in its parent's heap.
+	// Leaf branches hold jobs, and all other branches hold children. index is the branch's position in its parent's
+	// heap.
 	children map[string]*branch
 	order    branches
 	jobs     waiters
@@ -151,8 +150,7 @@ func (q *groupQueue) edit(b *branch, p path, level int, change func(leaf *branch
 	b.setFirst()
 }
 
-// reorder must be called when the usage of a path has changed. granted means that the path received
-// a slot.
+// reorder must be called after the usage of p changes. granted reports whether p acquired a slot.
 func (q *groupQueue) reorder(p path, granted bool) {
 	q.reorderBranch(&q.high, p, 0, granted)
 	q.reorderBranch(&q.other, p, 0, granted)
@@ -183,8 +181,7 @@ func (b *branch) setFirst() {
 	}
 }
 
-// groupsExamined is how many groups at the front of the queue [groupQueue.next] examines when it
-// looks for a group without a slot.
+// groupsExamined is the maximum number of groups that [groupQueue.next] scans for a group without a slot.
 const groupsExamined = 32
 
 // next returns the next job of a non-empty queue. High-priority jobs come first, with one
@@ -206,7 +203,7 @@ func (q *groupQueue) next(dominant bool) *waiter {
 	return e
 }
 
-// branches is a container/heap.
+// branches implements [heap.Interface].
 type branches []*branch
 
 func (h *branches) Len() int           { return len(*h) }

@@ -56,7 +56,7 @@ func TestConnectionsAreSharedByGroup(t *testing.T) {
 
 // A job that uses all connections to its host does not block the host's next job while a backlog
 // for a different host takes every free slot.
-func TestAConnectionIsReadyForTheNextSlot(t *testing.T) {
+func TestConnectionIsReservedForQueuedJob(t *testing.T) {
 	s := newScheduler(2, 8)
 	s.add(newRequest("large"))
 	addMany(s, 50, "backlog", "x", request.PriorityDefault, at(0))
@@ -71,7 +71,7 @@ func TestAConnectionIsReadyForTheNextSlot(t *testing.T) {
 	wantAdmitted(t, s, at(2), map[string]int{"single/h": 1})
 }
 
-func TestGroupsTakeTurnsAtOneSlot(t *testing.T) {
+func TestGroupsShareSingleSlotRoundRobin(t *testing.T) {
 	s := newScheduler(1, 1)
 	addMany(s, 50, "a", "x", request.PriorityDefault, at(0))
 	addMany(s, 50, "b", "x", request.PriorityDefault, at(1))
@@ -80,7 +80,7 @@ func TestGroupsTakeTurnsAtOneSlot(t *testing.T) {
 	}
 }
 
-func TestHighPriorityLeavesOneSlotToEachGroup(t *testing.T) {
+func TestHighPriorityDoesNotStarveOtherGroups(t *testing.T) {
 	s := newScheduler(8, 8)
 	addMany(s, 50, "old", "x", request.PriorityDefault, at(-1e8))
 	addMany(s, 50, "low", "x", request.PriorityLow, at(-1e8))
@@ -90,7 +90,7 @@ func TestHighPriorityLeavesOneSlotToEachGroup(t *testing.T) {
 	}
 }
 
-func TestSlotsOfSilentHostsAreLent(t *testing.T) {
+func TestUnresponsiveHostsReleaseSlots(t *testing.T) {
 	s := newScheduler(8, 32)
 	addMany(s, 50, "", "silent", request.PriorityHigh, at(0))
 	wantAdmitted(t, s, at(0), map[string]int{"/silent": 8})
@@ -110,7 +110,7 @@ func TestSlotsOfSilentHostsAreLent(t *testing.T) {
 	}
 	wantAdmitted(t, s, at(6), nil)
 
-	// A late response takes the slot back.
+	// The job reacquires a slot when the response finally arrives.
 	s.setProgress(&Progress{ID: "/silent/HIGH0"})
 	s.remove(good[0].ID)
 	wantAdmitted(t, s, at(7), nil)
@@ -118,7 +118,7 @@ func TestSlotsOfSilentHostsAreLent(t *testing.T) {
 	wantAdmitted(t, s, at(7), map[string]int{"/good": 1})
 }
 
-func TestOnlyResumableJobsOfLowPriorityArePreempted(t *testing.T) {
+func TestOnlyResumableLowPriorityJobsArePreempted(t *testing.T) {
 	for name, s := range map[string]*scheduler{"slots": newScheduler(3, 32), "connections": newScheduler(32, 3)} {
 		addMany(s, 2, "", "x", request.PriorityLow, at(0))
 		addMany(s, 1, "", "x", request.PriorityDefault, at(0))
@@ -140,7 +140,7 @@ func TestOnlyResumableJobsOfLowPriorityArePreempted(t *testing.T) {
 	}
 }
 
-func TestNothingStartsInAHeldShard(t *testing.T) {
+func TestJobsDoNotStartInMigratingShard(t *testing.T) {
 	s := newScheduler(2, 2)
 	s.hold(record.ShardOf("held"))
 	s.add(newRequest("held"))

@@ -7,8 +7,8 @@ import (
 	"godwit/internal/invariants"
 )
 
-// recount compares all counters and sets of the scheduler with what follows from its jobs. Only tests run it; see
-// package invariants.
+// recount recomputes the scheduler's counters and sets from its jobs and reports any mismatch. It runs only in tests;
+// see package invariants.
 func (s *scheduler) recount() (items int, err error) {
 	return len(s.byID) + len(s.running) + len(s.hosts), errors.Join(s.recountNode(), s.recountHosts(), s.recountTenants())
 }
@@ -50,13 +50,13 @@ func (s *scheduler) recountNode() error {
 	return errors.Join(
 		invariants.Equal("jobs in all queues", inQueues, len(s.byID)),
 		invariants.Equal("running jobs by class", s.inClass, inClass),
-		invariants.EqualMaps("jobs that share connections", s.sharing, sharing),
+		invariants.EqualMaps("jobs sharing connections", s.sharing, sharing),
 		invariants.EqualMaps("queued jobs by shard", s.queuedIn, queuedIn),
 		invariants.EqualMaps("queued jobs with a size", s.queuedSizes, queuedSizes),
 		invariants.EqualMaps("hosts", s.hosts, sets.hosts),
 		invariants.EqualMaps("hosts in use", s.inUse, sets.inUse),
 		invariants.EqualMaps("hosts with slots", s.withSlots, sets.withSlots),
-		invariants.EqualMaps("hosts that are held back", s.heldBack, sets.heldBack),
+		invariants.EqualMaps("blocked hosts", s.heldBack, sets.heldBack),
 	)
 }
 
@@ -126,9 +126,9 @@ func (s *scheduler) recountTenants() error {
 		err := errors.Join(
 			invariants.Equal("jobs", t.tenantCounts, want.tenantCounts),
 			invariants.EqualMaps("queued jobs by shard", t.queuedIn, want.queuedIn),
-			invariants.EqualMaps("queued jobs of high priority by shard", t.queuedHighIn, want.queuedHighIn),
+			invariants.EqualMaps("queued high-priority jobs by shard", t.queuedHighIn, want.queuedHighIn),
 			invariants.EqualMaps("slots by group and host", t.usage.slots, want.usage.slots),
-			invariants.EqualMaps("use of hosts", t.hosts, want.hosts),
+			invariants.EqualMaps("host usage", t.hosts, want.hosts),
 		)
 		if err != nil {
 			return fmt.Errorf("namespace %q: %w", t.name, err)

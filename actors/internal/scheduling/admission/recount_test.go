@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// delivery is the context of a message that needs no actor system.
+// delivery is a fake actor context that delivers one message without an actor system.
 type delivery struct {
 	actor.Context
 	message any
@@ -17,12 +17,12 @@ type delivery struct {
 
 func (d delivery) Message() any { return d.message }
 
-func TestWrongCountIsFound(t *testing.T) {
+func TestRecountDetectsWrongCounter(t *testing.T) {
 	for want, seed := range map[string]func(*scheduler){
 		`host "h": jobs`:            func(s *scheduler) { s.host("h").connections++ },
 		`namespace "default": jobs`: func(s *scheduler) { s.tenants[namespace.Default].queued-- },
 		"running jobs by class":     func(s *scheduler) { s.inClass[silent]++ },
-		"hosts that are held back":  func(s *scheduler) { clear(s.heldBack) },
+		"blocked hosts":             func(s *scheduler) { clear(s.heldBack) },
 	} {
 		node := &slots{scheduler: newScheduler(2, 1)}
 		node.scheduler.add(newRequest("running"))

@@ -12,20 +12,19 @@ import (
 	"godwit/cluster/placement"
 )
 
-// Connections for jobs are requested from the coordinators of their hosts, and renewed regularly.
+// This file requests connection leases from each host's coordinator and renews them periodically.
 
 type (
 	// renewalDue is sent when leases must be renewed.
 	renewalDue struct{}
-	// answered carries the leases granted by a coordinator on another node. It has no leases if
-	// that node could not be reached.
+	// answered carries the leases granted by a remote coordinator. leases is empty if that node was unreachable.
 	answered struct {
 		node   string
 		leases []lease
 	}
 )
 
-// renew requests connections to all hosts that jobs need.
+// renew renews the leases for all hosts in use.
 func (s *slots) renew(ctx actor.Context) {
 	now := time.Now()
 	s.refreshPolicy()
@@ -49,8 +48,7 @@ func (s *slots) scheduleRenewal(ctx actor.Context) {
 	s.renewal = owner.SendLater(ctx, after, &renewalDue{})
 }
 
-// demand sends each demand to the coordinator of its host, and reports whether this node granted
-// any of them itself.
+// demand sends each demand to its host's coordinator and reports whether any lease was granted locally.
 func (s *slots) demand(ctx actor.Context, all []demand) (granted bool) {
 	if len(all) > 0 {
 		s.scheduleRenewal(ctx)
@@ -89,14 +87,14 @@ func (s *slots) ask(ctx actor.Context, to placement.Member, part []demand) {
 	})
 }
 
-// onAnswered applies the leases from a node, and sends it the next demands.
+// onAnswered applies the leases received from a node and sends it any pending demands.
 func (s *slots) onAnswered(ctx actor.Context, msg *answered) {
 	next := slices.Collect(maps.Values(s.requested[msg.node]))
 	delete(s.requested, msg.node)
 	s.take(ctx, msg.leases)
 	for i, d := range next {
 		if _, isQuota := quotaOf(d.host); !isQuota {
-			next[i] = s.scheduler.demand(s.scheduler.host(d.host), time.Now()) // the node may hold more by now
+			next[i] = s.scheduler.demand(s.scheduler.host(d.host), time.Now()) // recompute, since this node may hold more connections by now
 		}
 	}
 	s.demand(ctx, next)
@@ -116,7 +114,7 @@ func (s *slots) take(ctx actor.Context, leases []lease) bool {
 	return len(leases) > 0
 }
 
-// renewFast renews leases more often for a while.
+// renewFast shortens the lease renewal interval for the duration d.
 func (s *slots) renewFast(ctx actor.Context, d time.Duration) {
 	if until := time.Now().Add(d); until.After(s.renewFastUntil) {
 		s.renewFastUntil = until

@@ -14,51 +14,50 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// scheduler decides which waiting jobs run. It has no clock and sends no messages; the slots actor
-// provides both.
+// scheduler decides which waiting jobs to run. It does not set timers or send messages; the slots actor does both.
 type scheduler struct {
 	slots int
 	// elastic is [Config.Elastic].
 	elastic bool
 	policy
-	// namespaces has the settings of all namespaces, tenants the state of those with jobs here.
+	// namespaces provides the settings of all namespaces. byNamespace holds the state of those with jobs on this node.
 	namespaces namespace.Directory
 	tenants    map[string]*tenant
-	// refreshed is the time of the last call of refreshTenants.
+	// refreshed is when refreshNamespaces was last called.
 	refreshed time.Time
-	// hosts has every host with a job, a lease or a pause. A list may name 100,000 hosts, so the frequent
-	// steps use these subsets: the hosts with running jobs, those with slots, and those that are held back.
-	// Only [scheduler.update] changes the four sets.
+	// hosts holds every host with a job, a lease or a pause. A URL list may contain 100,000 hosts, so hot paths
+	// iterate over subsets instead: hosts with running jobs, hosts with slots, and blocked hosts. Only
+	// [scheduler.update] modifies these sets.
 	hosts, inUse, withSlots, heldBack hostSet
-	// toAsk has the hosts whose demands are to be sent now.
+	// toAsk lists the hosts that need an immediate lease request.
 	toAsk []string
-	// gates enforce the leases. examined is the time of the last call of examineGates.
+	// limiters enforce the leases. examined is when checkLimiters was last called.
 	gates    *hostgate.Gates
 	examined time.Time
-	// unneeded are hosts for which this node may have a lease that no job needs.
+	// unneeded lists hosts whose leases may no longer be needed.
 	unneeded []string
-	// quotaDemands are the demands for quotas to send now.
+	// quotaDemands holds the quota requests to send immediately.
 	quotaDemands []demand
-	// Jobs that are not running are in one of five places: waiting if they need a slot, [hostState.blocked]
-	// if they wait for their host, delayed if their start time is in the future, held if their
-	// shard is moving, and parked if their command has reached its limit.
+	// A job that is not running is in one of five queues: waiting (for a slot), [hostState.blocked] (for its host),
+	// delayed (until its start time), migrating (while its shard moves) or commandQueues (while its command is at its
+	// slot limit).
 	waiting *queue
 	parked  map[command]*queue
 	delayed *waiters
 	held    map[int]*waiters
 	byID    map[string]*waiter
 	running map[string]*grant
-	// sharing has the running jobs that are not narrow.
+	// sharing holds the running jobs that are not limited to a single connection.
 	sharing map[string]*grant
 	// queuedIn counts the queued jobs by shard.
 	queuedIn map[int]int
-	// queuedSizes has the queued jobs whose requests have a size.
+	// queuedSizes holds the queued jobs whose size is known.
 	queuedSizes map[*waiter]int
-	// loginKey is the key of the pseudonyms in pauses.
+	// loginKey returns the key used to hash credentials in pauses.
 	loginKey func() []byte
 	breakers *breakers
 	lists    lists
-	// inClass counts the running jobs, and lightLimit is the current limit for the light ones.
+	// inClass counts the running jobs by class. slotlessLimit is the current limit on slotless jobs.
 	inClass    [classes]int
 	lightLimit int
 	freed      freedSlots
@@ -67,39 +66,38 @@ type scheduler struct {
 	checker         invariants.Checker
 }
 
-// freedSlots counts the slots that jobs of high and of other priority have freed.
+// freedSlots counts the slots released by high-priority jobs and by all other jobs.
 type freedSlots struct{ high, other int }
 
-// waiter is a waiting job. The field in is the heap that holds it, and index is its position there;
-// queue is the queue that the heap is part of, or nil.
+// waiter is a waiting job. The in field is the heap that contains it, index is its position in that heap, and queue
+// is the queue that owns the heap, if any.
 type waiter struct {
 	request Request
 	tenant  *tenant
 	host    *hostState
 	shard   int
-	// login is the pseudonym of the request's login.
+	// login is the hash of the request's credentials.
 	login string
-	// retryAt is the NotBefore with which the request came, which is zero unless an attempt has failed.
+	// retryAt is the request's original NotBefore time. It is zero unless a previous attempt failed.
 	retryAt time.Time
-	// arrived is when the request came.
+	// arrived is when the request was received.
 	arrived time.Time
-	// since is when the job began to wait for a slot.
+	// since is when the job started waiting for a slot.
 	since time.Time
 	index int
 	in    *waiters
 	queue *queue
 }
 
-// hostLease is a limit that expires.
+// hostLease is this node's time-limited share of a host's limits.
 type hostLease struct {
 	connections int
 	rate        float64
-	// stated has the limits that the coordinator has divided.
+	// stated holds the configured limits on which the coordinator based the lease.
 	stated  hostlimit.Limits
 	expires time.Time
-	// surplus lists the namespaces that use more than their share across the cluster while another
-	// namespace uses less than its own. exceededSince is when this node began to run more jobs than
-	// the lease allows while there was such a surplus.
+	// surplus lists the namespaces that are over their cluster-wide share while another namespace is under its share.
+	// exceededSince is when this node started running more jobs than the lease allows while surplus was non-empty.
 	surplus       []string
 	exceededSince time.Time
 }
@@ -129,8 +127,8 @@ func newScheduler(slots, hostConnections int) *scheduler {
 	}
 }
 
-// add queues a job, replacing any earlier request. A running job keeps its slot, unless the request
-// comes from a different actor, which means that the slot's actor has ended.
+// add queues a job, replacing any earlier request. A running job keeps its slot unless the request comes from a
+// different actor, which implies that the previous actor has stopped.
 func (s *scheduler) add(w Request) {
 	if has, ok := s.running[w.ID]; ok && has.ReplyTo.Equal(w.ReplyTo) {
 		return
@@ -147,7 +145,7 @@ func (s *scheduler) add(w Request) {
 	s.postpone(e)
 }
 
-// askedBy reports whether an actor made the request of a job.
+// askedBy reports whether the job was requested by requester.
 func (s *scheduler) askedBy(id string, requester *actor.PID) bool {
 	if e, ok := s.byID[id]; ok {
 		return e.request.ReplyTo.Equal(requester)
@@ -160,7 +158,7 @@ func (s *scheduler) askedBy(id string, requester *actor.PID) bool {
 func (s *scheduler) remove(id string) bool {
 	if e, ok := s.byID[id]; ok {
 		s.drop(e)
-		// This job was unblocked to use a free connection. Offer that connection to another job.
+		// The job may have been unblocked to use a free connection. Offer that connection to another job.
 		s.unblock(e.host, time.Now())
 		s.unneeded = append(s.unneeded, e.request.Host)
 		s.forgetJob(e.host)
@@ -189,7 +187,7 @@ func (s *scheduler) remove(id string) bool {
 	return true
 }
 
-// forgetJob counts a job of a host that was removed.
+// forgetJob updates a host's counters after one of its jobs is removed.
 func (s *scheduler) forgetJob(h *hostState) {
 	h.jobs--
 	if h.running == 0 && h.queued == 0 {
@@ -198,7 +196,7 @@ func (s *scheduler) forgetJob(h *hostState) {
 	s.update(h)
 }
 
-// countSlot counts a slot that a job takes (1) or frees (-1).
+// countSlot updates the counters when a job acquires (n = 1) or releases (n = -1) a slot.
 func (s *scheduler) countSlot(g *grant, n int) {
 	t := g.tenant
 	t.running += n
@@ -235,7 +233,7 @@ func (s *scheduler) drop(e *waiter) {
 // postpone delays a job until its NotBefore time.
 func (s *scheduler) postpone(e *waiter) { heap.Push(s.delayed, e) }
 
-// countQueued counts a job that begins (1) or ceases (-1) to wait for a slot or a connection.
+// countQueued updates the counters when a job starts (n = 1) or stops (n = -1) waiting for a slot or connection.
 func (s *scheduler) countQueued(e *waiter, n int) {
 	e.host.queued += n
 	addCount(s.queuedIn, e.shard, n)
@@ -245,7 +243,7 @@ func (s *scheduler) countQueued(e *waiter, n int) {
 	e.tenant.countQueued(e, n)
 }
 
-// block makes a job wait for its host.
+// block adds a job to its host's wait queue.
 func (s *scheduler) block(e *waiter) {
 	if e.host.blocked == nil {
 		e.host.blocked = newQueue()
@@ -254,8 +252,8 @@ func (s *scheduler) block(e *waiter) {
 	e.host.blocked.push(e)
 }
 
-// unblock lets the first blocked job of a host wait for a slot again, if the host has a free
-// connection. The other jobs stay blocked, because their order depends on the slots in use.
+// unblock moves a host's first blocked job back to the slot queue if the host has a free connection. The other jobs
+// stay blocked, because their order depends on the slots in use.
 func (s *scheduler) unblock(h *hostState, now time.Time) {
 	if h.blocked == nil || h.noRoom != nil || h.connections >= s.limit(h, now) {
 		return
@@ -281,8 +279,8 @@ func (s *scheduler) highDominates(t *tenant) bool {
 	return 2*t.runningHigh >= min(t.limit, s.slots-(len(s.running)-t.running))
 }
 
-// unblockAll calls unblock for every host. Leases may have expired, or a slot was taken or freed, which
-// can make another blocked job the first of its host.
+// unblockAll calls unblock for every blocked host. It is needed after a lease expires or a slot is acquired or
+// released, since that can change which blocked job is next.
 func (s *scheduler) unblockAll(now time.Time) {
 	for _, h := range s.heldBack {
 		s.unblock(h, now)
@@ -294,7 +292,7 @@ func (s *scheduler) limit(h *hostState, now time.Time) int {
 	return min(s.allowance(h, now).connections, s.affordable(len(s.inUse)))
 }
 
-// admit removes the jobs that may run now from the queue and returns them, best first.
+// admit dequeues the jobs that may run now and returns them in scheduling order.
 func (s *scheduler) admit(now time.Time) []Request {
 	s.applyWakeups(now)
 	for s.delayed.Len() > 0 && !s.delayed.all[0].request.NotBefore.After(now) {
@@ -351,12 +349,12 @@ func (s *scheduler) admit(now time.Time) []Request {
 	return out
 }
 
-// notBefore returns the time until which a job must leave its host alone.
+// notBefore returns the earliest time at which a job may contact its host.
 func (s *scheduler) notBefore(e *waiter) time.Time {
 	return latest(e.pausedUntil(), s.breakerDelay(e))
 }
 
-// start runs a job that has left the queue.
+// start marks a dequeued job as running.
 func (s *scheduler) start(e *waiter, now time.Time) {
 	delete(s.byID, e.request.ID)
 	s.expirePauses(e.host, now)
@@ -386,7 +384,7 @@ func (s *scheduler) start(e *waiter, now time.Time) {
 	s.serve(g.tenant)
 }
 
-// next returns the time of the next delayed job, zero if there is none.
+// next returns the start time of the next delayed job, or zero if there is none.
 func (s *scheduler) next() time.Time {
 	if s.delayed.Len() == 0 {
 		return time.Time{}
@@ -394,20 +392,20 @@ func (s *scheduler) next() time.Time {
 	return s.delayed.all[0].request.NotBefore
 }
 
-// explain returns why a job waits, "" if it does not.
+// explain returns the reason why a job is waiting, or "" if it is not waiting.
 func (s *scheduler) explain(id string, now time.Time) string {
 	e, ok := s.byID[id]
 	switch {
 	case !ok:
 		return ""
 	case e.pausedUntil().After(now):
-		why := "the origin " + e.request.Host + " asked for no requests until " + e.pausedUntil().UTC().Format(time.RFC3339)
+		why := "the server " + e.request.Host + " asked to pause requests until " + e.pausedUntil().UTC().Format(time.RFC3339)
 		if e.login != anonymous && e.pausedUntil().After(e.host.pauses[everyone]) {
-			why += " from this login or remote"
+			why += " for these credentials or this remote"
 		}
 		return why
 	case s.breakerDelay(e).After(now):
-		return "the host " + e.request.Host + " does not respond, so its transfers try one at a time"
+		return "the host " + e.request.Host + " is not responding, so its transfers are retried one at a time"
 	case e.request.NotBefore.After(now):
 		return Delayed(e.request.NotBefore)
 	case s.held[e.shard] != nil:
@@ -415,25 +413,24 @@ func (s *scheduler) explain(id string, now time.Time) string {
 	case e.tenant.capped():
 		return e.tenant.whyCapped()
 	case s.isFull(e.request.command, false):
-		return "all slots of its command are in use (--slots)"
+		return "the command's slots are all in use (--slots)"
 	case !s.mayStart(e):
-		return "all slots of this node are in use" + e.tenant.whyBehind(e.tenant.running, len(s.running))
+		return "all slots on this node are in use" + e.tenant.whyBehind(e.tenant.running, len(s.running))
 	case !s.hasConnection(e.tenant, e.host, now):
 		return s.whyNoConnection(e.tenant, e.host, now)
 	}
 	return AboutToRun
 }
 
-// AboutToRun is the explanation for a job that nothing holds back.
+// AboutToRun is the explanation for a job that is ready to start.
 const AboutToRun = "the transfer is about to run"
 
-// Delayed returns the explanation for a job that is retried later.
+// Delayed returns the explanation for a job that is waiting to be retried.
 func Delayed(until time.Time) string {
-	return "the transfer waits until " + until.UTC().Format(time.RFC3339) + " before the next attempt"
+	return "the transfer will be retried at " + until.UTC().Format(time.RFC3339)
 }
 
-// before orders waiters by rank. Jobs that were started before come first, because they hold
-// storage.
+// before orders waiters by rank. Previously started jobs go first, because their partial files take up storage.
 func (w *waiter) before(o *waiter) bool {
 	a := w.rank()
 	b := o.rank()
@@ -445,8 +442,8 @@ func (w *waiter) before(o *waiter) bool {
 
 func byTime(w, o *waiter) bool { return w.request.NotBefore.Before(o.request.NotBefore) }
 
-// startedBonus is the head start in rank for a job that was started before. It is larger than the
-// difference between the ranks of low and default priority.
+// startedBonus is subtracted from the rank of a previously started job. It exceeds the rank difference between low
+// and default priority.
 const startedBonus = time.Hour
 
 func (w *waiter) rank() time.Time {
@@ -456,7 +453,7 @@ func (w *waiter) rank() time.Time {
 	return w.request.Rank
 }
 
-// waiters is a container/heap in the order of before.
+// waiters implements [heap.Interface], ordered by the before function.
 type waiters struct {
 	all    []*waiter
 	before func(a, b *waiter) bool

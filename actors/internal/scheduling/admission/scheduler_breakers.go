@@ -10,9 +10,9 @@ import (
 
 const (
 	minProbeInterval = time.Second
-	// maxProbeInterval applies to ordinary jobs. Long-retry jobs use [errcode.LongestPause].
+	// maxProbeInterval caps the interval between probes. Long-retry jobs use [errcode.LongestPause] instead.
 	maxProbeInterval = 15 * time.Second
-	// abandonedTimeout limits an attempt at an abandoned host, so that each file does not cost a full timeout.
+	// abandonedTimeout is the shorter timeout for attempts on an abandoned host, so that its files fail quickly.
 	abandonedTimeout = 2 * time.Second
 )
 
@@ -21,8 +21,8 @@ func (r *Request) breakerKey() breakerKey { return breakerKey{namespace.Of(r.ID)
 // dueAt returns when a job would start if nothing delayed it.
 func (w *waiter) dueAt() time.Time { return latest(w.retryAt, w.arrived) }
 
-// blockingBreaker returns the breaker that lets a job run only as a probe, or nil. A long-retry job has one only after
-// its own attempt failed, or else broken URLs would delay the sound ones of their host for minutes.
+// blockingBreaker returns the breaker that restricts a job to probing, or nil. A long-retry job is restricted only
+// after its own attempt failed; otherwise broken URLs would delay working URLs on the same host for minutes.
 func (s *scheduler) blockingBreaker(e *waiter) *breaker {
 	r := &e.request
 	if !r.LongRetry {
@@ -38,7 +38,7 @@ func (s *scheduler) blockingBreaker(e *waiter) *breaker {
 	return b
 }
 
-// probeTime returns when a job may probe the host. The interval grows with the age of the outage.
+// probeTime returns when a job may probe the host. The interval grows with the duration of the outage.
 func (b *breaker) probeTime(e *waiter) time.Time {
 	age := b.lastProbe.Sub(b.since)
 	longest := maxProbeInterval
@@ -46,16 +46,16 @@ func (b *breaker) probeTime(e *waiter) time.Time {
 		longest = errcode.LongestPause(age)
 	}
 	next := b.lastProbe.Add(min(max(age/4, minProbeInterval), longest))
-	// Offsets of less than a second order the jobs, so that broken URLs cannot be the only probes of a sound host.
-	// First attempts go first, in the random order of their shards. Then comes the job that has waited longest.
+	// Use sub-second offsets to order the jobs, so that a healthy host is not probed only with broken URLs. First
+	// attempts go first, in shard order (effectively random), followed by the job that has been waiting longest.
 	if e.retryAt.IsZero() {
 		return next.Add(-300*time.Millisecond - time.Duration(e.shard)*100*time.Microsecond)
 	}
 	return next.Add(max(e.dueAt().Sub(b.lastProbe), -errcode.LaterPause) / 2000)
 }
 
-// breakerDelay returns the time until which a breaker delays a job, or zero. A long-retry job starts after
-// [errcode.LaterPause] at the latest, if only to receive the host's error.
+// breakerDelay returns the time until which a breaker delays a job, or zero. A long-retry job is delayed by at most
+// [errcode.LaterPause], after which it starts and receives the host's last error.
 func (s *scheduler) breakerDelay(e *waiter) time.Time {
 	b := s.blockingBreaker(e)
 	if b == nil {
@@ -67,7 +67,7 @@ func (s *scheduler) breakerDelay(e *waiter) time.Time {
 	return b.probeTime(e)
 }
 
-// startProbe makes a starting job the probe of its breaker. If no probe is due, the job gets the host's last error.
+// startProbe uses a starting job as its breaker's probe. If no probe is due, the job gets the host's last error instead.
 func (s *scheduler) startProbe(e *waiter, now time.Time) {
 	switch b := s.blockingBreaker(e); {
 	case b == nil:
@@ -78,7 +78,7 @@ func (s *scheduler) startProbe(e *waiter, now time.Time) {
 	}
 }
 
-// abandonErr returns the error for a job whose host is abandoned, or nil. The job must have had an attempt, or be in one.
+// abandonErr returns the error for a job whose host is abandoned. It returns nil until the job has started an attempt.
 func (s *scheduler) abandonErr(r *Request, inAttempt bool) *errcode.Error {
 	b := s.breakers.byKey[r.breakerKey()]
 	attempted := inAttempt || s.breakers.lastFailure[r.ID].abandonable
@@ -86,11 +86,11 @@ func (s *scheduler) abandonErr(r *Request, inAttempt bool) *errcode.Error {
 		return nil
 	}
 	err := *b.err
-	err.Message = "the host has not responded for minutes: " + err.Message
+	err.Message = "host has not responded for several minutes: " + err.Message
 	return &err
 }
 
-// applyCountdown shortens the backoff of an arriving job, which could outlast the countdown by five minutes.
+// applyCountdown caps a new job's backoff at the host's abandonment deadline, which it could otherwise exceed by five minutes.
 func (s *scheduler) applyCountdown(e *waiter, now time.Time) {
 	r := &e.request
 	b := s.breakers.byKey[r.breakerKey()]
@@ -107,7 +107,7 @@ func (s *scheduler) applyCountdown(e *waiter, now time.Time) {
 	}
 }
 
-// applyWakeups reschedules the delayed jobs of the breakers that closed or were abandoned.
+// applyWakeups reschedules the jobs that were delayed by breakers that are now closed or abandoned.
 func (s *scheduler) applyWakeups(now time.Time) {
 	if len(s.breakers.wakeups) == 0 {
 		return
@@ -125,8 +125,8 @@ func (s *scheduler) applyWakeups(now time.Time) {
 	clear(s.breakers.wakeups)
 }
 
-// abandonedJobs returns the messages for the running jobs that wait for an abandoned host. It also abandons a host that
-// never responded, and left a request open for too long. A job that waits at a gate has no request at its host.
+// abandonedJobs returns a message for each running job that is waiting for an abandoned host. It also abandons hosts that
+// never responded and left a request pending for too long. Requests still queued in the host limiter do not count.
 func (s *scheduler) abandonedJobs(now time.Time) (messages []*HostAbandoned) {
 	for _, g := range s.running {
 		if g.hasResponse() || now.Sub(g.since) < abandonedTimeout {

@@ -1,12 +1,12 @@
 package admission
 
-// command is one of the commands that share a node. At most slots of its jobs run at a time; 0 is no limit.
+// command identifies one of the CLI commands that share a node. slots limits its running jobs; 0 means unlimited.
 type command struct {
 	id    string
 	slots int
 }
 
-// isFull reports whether a command has reached its limit. Silent jobs count only if withSilent is set.
+// isFull reports whether a command is at its slot limit. Jobs in class awaitingResponse count only if countAwaiting is set.
 func (s *scheduler) isFull(c command, withSilent bool) bool {
 	if c.slots == 0 {
 		return false
@@ -18,7 +18,7 @@ func (s *scheduler) isFull(c command, withSilent bool) bool {
 	return running >= c.slots
 }
 
-// park makes a job wait until its command has room.
+// waitForCommand queues a job until its command has a free slot.
 func (s *scheduler) park(e *waiter) {
 	if s.parked[e.request.command] == nil {
 		s.parked[e.request.command] = newQueue()
@@ -26,7 +26,7 @@ func (s *scheduler) park(e *waiter) {
 	s.parked[e.request.command].push(e)
 }
 
-// unpark lets the next job of each command that has room wait for a slot again.
+// requeueCommandJobs moves one job back to the slot queue for each command that is below its limit.
 func (s *scheduler) unpark() {
 	for c, jobs := range s.parked {
 		if t := jobs.choose(func(*tenant) (int, bool) { return 0, true }); t == nil {

@@ -28,7 +28,7 @@ func wantStarted(t *testing.T, s *scheduler, second int, want ...string) {
 	}
 }
 
-func TestLimitOfACommandHoldsOnlyItsJobs(t *testing.T) {
+func TestCommandLimitDoesNotBlockOtherCommands(t *testing.T) {
 	s := elasticScheduler(0, 0)
 	addOfCommand(s, "h", 4)
 	wantStarted(t, s, 0, "h0")
@@ -42,7 +42,7 @@ func TestLimitOfACommandHoldsOnlyItsJobs(t *testing.T) {
 	wantStarted(t, s, 62, "h2")
 }
 
-func TestSilentJobLendsItsCommandsSlotToOtherHosts(t *testing.T) {
+func TestUnresponsiveHostReleasesCommandSlot(t *testing.T) {
 	s := elasticScheduler(0, 0)
 	addOfCommand(s, "silent", 3)
 	wantStarted(t, s, 0, "silent0")
@@ -51,7 +51,7 @@ func TestSilentJobLendsItsCommandsSlotToOtherHosts(t *testing.T) {
 	wantStarted(t, s, 11, "sound0")
 }
 
-func TestUrgentJobDisplacesOneOfItsOwnCommand(t *testing.T) {
+func TestHighPriorityPreemptsWithinCommand(t *testing.T) {
 	s := elasticScheduler(0, 0)
 	add := func(id string, priority request.Priority, c command) {
 		s.add(newRequest(id, func(r *Request) {

@@ -8,15 +8,15 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// A lease limits both the jobs that start and the requests that pass the node's gate. The gate also sees the
-// requests that belong to no job of their host: listings, and the other end of a copy.
+// A lease limits both the jobs that start and the requests that pass through the node's host limiter. The limiter
+// also covers requests that are not attributed to a job for that host, such as listings and the other side of a copy.
 
-// gate returns the state of a host's gate, which is zero if the host has had no request lately.
+// limiterUsage returns the state of a host's limiter, or the zero value if the host had no recent requests.
 func (s *scheduler) gate(host string) hostgate.Usage { return s.gates.UsageOf(hostlimit.Key(host)) }
 
 func isActive(gate hostgate.Usage) bool { return gate.InUse+gate.Waiting > 0 }
 
-// stated returns the limits that the settings have for a host, or that some work has at a host.
+// stated returns the limits configured for a host, or a job's own limits if the key identifies a job.
 func (s *scheduler) stated(host string) hostlimit.Limits {
 	if hostlimit.Key(host).IsWork() {
 		return s.gate(host).Own
@@ -24,13 +24,13 @@ func (s *scheduler) stated(host string) hostlimit.Limits {
 	return s.rules.For(hostlimit.Key(host))
 }
 
-// needs reports whether this node needs a lease of a host.
+// needs reports whether this node needs a lease for the host.
 func (s *scheduler) needs(h *hostState) bool {
 	return h.running > 0 || h.queued > 0 || (s.clustered && isActive(s.gate(h.name)))
 }
 
-// examineGates makes the demands urgent whose gates lack a lease, or have a new warning since the last
-// call. It reports whether any gate is in use.
+// checkLimiters schedules an immediate lease request for each host limiter that has no lease or has a new warning. It
+// reports whether any limiter is in use.
 func (s *scheduler) examineGates(now time.Time) bool {
 	gates := s.gates.Usage()
 	for _, gate := range gates {
@@ -46,8 +46,8 @@ func (s *scheduler) examineGates(now time.Time) bool {
 	return len(gates) > 0
 }
 
-// updateGate passes this node's part of a host's limits to the gate, and returns that part. The result is zero
-// if the gate keeps to its default.
+// updateLimiter applies this node's share of a host's limits to the host limiter and returns that share. It returns
+// zero if the limiter uses its default.
 func (s *scheduler) updateGate(h *hostState, now time.Time) allowance {
 	if !s.clustered || !h.leasedOrAsked() {
 		s.gates.ClearShare(hostlimit.Key(h.name))
@@ -58,7 +58,7 @@ func (s *scheduler) updateGate(h *hostState, now time.Time) allowance {
 	return enforced
 }
 
-// clearGates takes back the shares of all gates, before the leases are forgotten.
+// resetLimiters resets all host limiters to their defaults. Call it before discarding the leases.
 func (s *scheduler) clearGates() {
 	for _, h := range s.hosts {
 		if h.leasedOrAsked() {
@@ -67,20 +67,20 @@ func (s *scheduler) clearGates() {
 	}
 }
 
-// addGate completes a demand with what the host's gate holds and needs. enforced is the result of updateGate.
+// addLimiterUsage adds the host limiter's usage and backlog to d. enforced is the result of updateLimiter.
 func (s *scheduler) addGate(d *demand, enforced allowance, now time.Time) {
 	gate := s.gate(d.host)
 	if d.stated.Connections > 0 && gate.Host != "" {
-		// The jobs cannot open more than the gate allows. A job that waits there must not keep a connection
-		// from the other nodes, which may hold the one that it needs for its other end.
-		// The same goes for stalled requests.
+		// Jobs cannot open more connections than the limiter allows. A job queued in the limiter must not withhold a
+		// connection from other nodes, which may hold the connection it needs for the other side of its copy. The
+		// same applies to stalled requests.
 		d.connections = enforced.connections
 		if !gate.Stalled {
 			d.connections = max(d.connections, gate.InUse, gate.Open)
 		}
 	}
 	d.rate = enforced.rate
-	d.wantedRate = 2*gate.RequestRate + float64(gate.Waiting) // a node that uses all of its rate gets more
+	d.wantedRate = 2*gate.RequestRate + float64(gate.Waiting) // ask for more if the current rate is fully used
 	d.warnings = warningsOf(gate, now.Add(-renewInterval), now)
 	for _, login := range gate.Logins {
 		requests := login.InUse + login.Waiting

@@ -9,16 +9,16 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Demands for connections to hosts, and the leases that coordinators grant.
+// This file builds the node's connection demands and applies the leases granted by coordinators.
 
-// askTimeout is how long to wait for a coordinator before a host is used without a lease.
+// askTimeout is how long to wait for a coordinator before using a host without a lease.
 const askTimeout = time.Second
 
-// cutOffAfter is how long a node asks in vain before it uses its reserve of a stated limit. By then the
-// coordinator knows that the node is unreachable, and has taken that part from the others.
+// cutOffAfter is how long lease requests must fail before a node uses its reserved share of a configured limit. By
+// then, the coordinator has noticed that the node is unreachable and has reclaimed that share from the other nodes.
 const cutOffAfter = 8 * time.Second
 
-// allowance returns this node's part of the limits of a host.
+// allowance returns this node's share of a host's limits.
 func (s *scheduler) allowance(h *hostState, now time.Time) allowance {
 	stated := s.stated(h.name)
 	l := h.lease
@@ -41,8 +41,8 @@ func (s *scheduler) allowance(h *hostState, now time.Time) allowance {
 
 func isStated(limits hostlimit.Limits) bool { return limits != hostlimit.Limits{} }
 
-// leasedPart returns what a valid lease allows. A coordinator that responded before the stated limits were
-// lowered has not divided them. Equal parts apply then.
+// leasedPart returns the allowance under a valid lease. If the configured limits were lowered after the lease was
+// granted, it falls back to an equal share.
 func (s *scheduler) leasedPart(host string, l hostLease, stated hostlimit.Limits) allowance {
 	part := s.equalPart(host, stated)
 	strictest := l.stated.Lower(stated)
@@ -59,7 +59,7 @@ func (s *scheduler) leasedPart(host string, l hostLease, stated hostlimit.Limits
 	return part
 }
 
-// mustAsk reports whether to wait for the answer of a host's coordinator.
+// mustAsk requests a lease for the host if necessary and reports whether jobs must wait for the response.
 func (s *scheduler) mustAsk(h *hostState, now time.Time) bool {
 	if !s.clustered || h.name == localDisks || h.lease.expires.After(now) {
 		return false
@@ -72,12 +72,12 @@ func (s *scheduler) mustAsk(h *hostState, now time.Time) bool {
 	return h.awaitsAnswer(now)
 }
 
-// awaitsAnswer reports whether the host's coordinator was asked, and may still answer in time.
+// awaitsAnswer reports whether a lease request for the host is pending and has not timed out.
 func (h *hostState) awaitsAnswer(now time.Time) bool {
 	return !h.asked.IsZero() && now.Sub(h.asked) < askTimeout
 }
 
-// unanswered returns the number of hosts whose coordinators may still answer in time.
+// unanswered returns the number of hosts with a pending lease request that has not timed out.
 func (s *scheduler) unanswered(now time.Time) int {
 	n := 0
 	for _, h := range s.heldBack {
@@ -88,8 +88,8 @@ func (s *scheduler) unanswered(now time.Time) int {
 	return n
 }
 
-// refused reports whether the first demand for a host got nothing. The node that holds all
-// the connections may be about to release them, for example because a job moved here.
+// refused reports whether the first lease request for a host came back empty. The node that holds all the connections
+// may be about to release them, for example because a job moved to this node.
 func (s *scheduler) refused(l lease) bool {
 	h := s.host(l.host)
 	gotNothing := l.connections == 0 || (l.stated.RequestRate > 0 && l.rate == 0)
@@ -104,21 +104,21 @@ func (s *scheduler) leased(l lease, now time.Time) {
 	}
 	h := s.host(l.host)
 	s.pause(h, l.busy)
-	if isPerNode(l.host, s.stated(l.host)) { // the connections of the lease do not apply
+	if isPerNode(l.host, s.stated(l.host)) { // the lease's connection count does not apply
 		l.connections = hostlimit.BucketConnections
 		l.surplus = nil
 	}
 	if l.connections == 0 && l.rate == 0 && !s.needs(h) {
 		s.setLease(h, hostLease{})
 		s.updateGate(h, now)
-		return // nothing to give back
+		return // nothing to release
 	}
 	next := hostLease{connections: l.connections, rate: l.rate, stated: l.stated, expires: now.Add(leaseTTL), surplus: l.surplus}
 	if len(l.surplus) > 0 && h.running > l.connections {
 		next.exceededSince = cmp.Or(h.lease.exceededSince, now)
 	}
 	if l.rate < h.lease.rate {
-		s.toAsk = append(s.toAsk, l.host) // other nodes wait for the confirmation
+		s.toAsk = append(s.toAsk, l.host) // confirm the lower rate right away, since other nodes are waiting for it
 	}
 	s.setLease(h, next)
 	for _, w := range l.warnings {
@@ -129,15 +129,15 @@ func (s *scheduler) leased(l lease, now time.Time) {
 	s.unneeded = append(s.unneeded, l.host)
 }
 
-// setLease replaces the lease of a host, and ends the wait for its coordinator.
+// setLease replaces a host's lease and clears its pending request.
 func (s *scheduler) setLease(h *hostState, l hostLease) {
 	h.lease = l
 	h.asked = time.Time{}
 	s.update(h)
 }
 
-// demands returns the demands for hosts to which this node has or needs connections. It includes
-// busy hosts, so that their coordinators inform the other nodes.
+// demands returns a demand for each host for which this node holds or needs connections. It includes paused hosts, so
+// that their coordinators can notify the other nodes.
 func (s *scheduler) demands(now time.Time) []demand {
 	out := s.quotaRenewals(now)
 	for _, h := range s.hosts {
@@ -151,8 +151,8 @@ func (s *scheduler) demands(now time.Time) []demand {
 	return out
 }
 
-// dropUnneededLease drops a lease that no job needs, and reports whether there was one. The caller then sends
-// the host's demand, which is for zero connections. Other nodes may be waiting for those connections.
+// dropUnneededLease drops the host's lease if no job needs it, and reports whether it did. The caller must then send
+// a demand for zero connections, since other nodes may be waiting for them.
 func (s *scheduler) dropUnneededLease(h *hostState) bool {
 	if !h.leasedOrAsked() || s.needs(h) {
 		return false
@@ -161,8 +161,8 @@ func (s *scheduler) dropUnneededLease(h *hostState) bool {
 	return true
 }
 
-// demand returns what this node holds and needs of a host. It first updates the gate, so that no request passes
-// that the demand does not cover.
+// demand returns this node's current usage of and need for a host. It updates the host limiter first, so that the
+// demand covers every request that the limiter lets through.
 func (s *scheduler) demand(h *hostState, now time.Time) demand {
 	enforced := s.updateGate(h, now)
 	d := demand{host: h.name, connections: h.connections, jobs: h.running + h.queued, stated: s.stated(h.name)}
@@ -181,7 +181,7 @@ func (s *scheduler) demand(h *hostState, now time.Time) demand {
 	return d
 }
 
-// takeUrgent returns the demands for which jobs on this or other nodes are waiting.
+// takeUrgent returns and clears the demands that must be sent immediately because jobs are waiting for them.
 func (s *scheduler) takeUrgent(now time.Time) []demand {
 	out := s.quotaDemands
 	for _, host := range s.toAsk {

@@ -6,33 +6,33 @@ import (
 	"time"
 )
 
-// A small file of a distant host spends its time waiting for a response, so it may run without a slot. Such a job is
-// called light. Sizes are unknown until the response. Each small transfer therefore allows one more light job, and each
-// large one two fewer.
+// Downloading a small file from a high-latency host is mostly waiting, so such jobs may run without a slot. File
+// sizes are unknown until the host responds, so the limit on slotless jobs adapts: each small transfer raises it by
+// one, and each large transfer lowers it by two.
 
 const (
-	// maxLight is how many light jobs may run.
+	// maxSlotless is the maximum number of slotless jobs.
 	maxLight = 384
-	// A transfer is large if it has largeSize bytes, or is unfinished largeTime after its response. The time
-	// keeps hundreds of small files from sharing a slow link.
+	// A transfer is large if it is at least largeSize bytes or is still running largeTime after the first response.
+	// The time limit prevents hundreds of small files from competing for a slow network link.
 	largeSize = 1 << 20
 	largeTime = 2 * time.Second
-	// A transfer that takes less than minLightTime has no latency to hide.
+	// Transfers faster than minSlotlessTime do not raise the limit, since more concurrency would not help.
 	minLightTime = 20 * time.Millisecond
-	// lightAfter is how long a transfer with a slot waits for its response before it becomes light.
+	// slotlessAfter is how long a transfer may wait for a response before it becomes slotless.
 	lightAfter = 500 * time.Millisecond
 )
 
-// isRemoteTransfer reports whether the job is neither a batch nor a copy between local folders.
+// isRemoteTransfer reports whether the job is a network transfer, as opposed to a sync batch or a local copy.
 func (r *Request) isRemoteTransfer() bool { return r.MaxConnections == 0 && r.Host != localDisks }
 
-// mayBeLight reports whether nothing suggests that a job is large.
+// mayBeSlotless reports whether a job is expected to be small enough to run without a slot.
 func (s *scheduler) mayBeLight(r *Request, h *hostState) bool {
 	return s.elastic && r.isRemoteTransfer() && !r.Started && h.large <= h.quick
 }
 
-// hasLightRoom reports whether one more light job may run. A light job that turns out to be large takes a slot
-// even if none is free, and may be unable to give it back. So none starts while twice the slots are in use.
+// hasSlotlessCapacity reports whether another slotless job may start. A slotless job that turns out to be large takes
+// a slot even if none is free and may not be preemptible, so none start while slot usage is at twice the limit.
 func (s *scheduler) hasLightRoom() bool {
 	return s.inClass[light] < s.lightLimit && s.inClass[slotted] < 2*s.slots && len(s.running) < s.maxJobs()
 }
@@ -41,7 +41,7 @@ func (s *scheduler) mayStartLight(e *waiter) bool {
 	return s.hasLightRoom() && s.mayBeLight(&e.request, e.host)
 }
 
-// noteSize reports whether a transfer has just turned out to be large, and gives it a slot in that case.
+// noteSize reports whether a transfer just turned out to be large, and if so assigns it a slot.
 func (s *scheduler) noteSize(g *grant, now time.Time) bool {
 	small := g.progress.Size < largeSize && now.Sub(g.responded) < largeTime
 	if small || g.large || !s.elastic || !g.isRemoteTransfer() {
@@ -56,10 +56,10 @@ func (s *scheduler) noteSize(g *grant, now time.Time) bool {
 	return true
 }
 
-// distrust halves the credit that a host has for its small files.
+// halveCredit halves the host's small-file credit.
 func (h *hostState) distrust() { h.quick /= 2 }
 
-// noteEnd learns from a job that has left its host.
+// noteEnd updates the host's counters and the slotless limit after a job finishes.
 func (s *scheduler) noteEnd(g *grant, now time.Time) {
 	switch took := now.Sub(g.since); {
 	case !g.hasResponse():
@@ -74,11 +74,11 @@ func (s *scheduler) noteEnd(g *grant, now time.Time) {
 	}
 }
 
-// trimLightLimit takes back an unused limit, with which a later list could start hundreds of large files.
+// trimSlotlessLimit lowers the limit while it is unused, so that a later list cannot start hundreds of large files at once.
 func (s *scheduler) trimLightLimit() { s.lightLimit = min(s.lightLimit, 2*len(s.running)) }
 
-// surplus returns the transfers that must queue again because more large ones run than the node has slots. It
-// prefers low priorities, and then the latest transfers of the hosts that have the most.
+// surplus returns the transfers to preempt when more large transfers are running than the node has slots. It picks
+// low-priority transfers first, then the newest transfers from the hosts with the most transfers.
 func (s *scheduler) surplus(now time.Time) []*grant {
 	var large []*grant
 	for _, g := range s.running {
@@ -98,14 +98,14 @@ func (s *scheduler) surplus(now time.Time) []*grant {
 		position[g] = perHost[g.Host]
 	}
 	large = slices.DeleteFunc(large, func(g *grant) bool {
-		// A host that lost its only slot would get it back at once; see deservesSlot.
+		// Skip a host's only transfer, which would get its slot back immediately; see deservesSlot.
 		return !g.interruptible() || (position[g] == 1 && len(perHost) <= s.slots)
 	})
 	slices.SortFunc(large, func(a, b *grant) int {
 		return cmp.Or(cmp.Compare(a.urgency(), b.urgency()), cmp.Compare(position[b], position[a]), b.since.Compare(a.since))
 	})
 	victims := large[:min(excess, len(large))]
-	s.lightLimit = max(0, s.lightLimit-2*len(victims)) // or their places would go to more large files
+	s.lightLimit = max(0, s.lightLimit-2*len(victims)) // otherwise more large files would replace them
 	for _, g := range victims {
 		g.markPreempted(now)
 	}

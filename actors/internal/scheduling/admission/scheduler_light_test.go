@@ -13,7 +13,7 @@ import (
 	"godwit/storage/backend"
 )
 
-// runRound starts jobs and lets them report a size after a time. It returns their ids.
+// runRound starts jobs, has them report a size after a delay, and returns their IDs.
 func runRound(s *scheduler, size int64, took time.Duration) []string {
 	s.admit(time.Now())
 	time.Sleep(took)
@@ -25,7 +25,7 @@ func runRound(s *scheduler, size int64, took time.Duration) []string {
 	return ids
 }
 
-// elasticScheduler returns a scheduler with the defaults of a node, and with jobs for a number of hosts.
+// elasticScheduler returns a scheduler with the default settings and queued jobs for the given number of hosts.
 func elasticScheduler(hosts, jobs int) *scheduler {
 	s := newScheduler(32, 32)
 	s.elastic = true
@@ -36,7 +36,7 @@ func elasticScheduler(hosts, jobs int) *scheduler {
 	return s
 }
 
-func TestSmallFilesOfDistantHostsNeedNoSlots(t *testing.T) {
+func TestSmallFilesFromHighLatencyHostsRunWithoutSlots(t *testing.T) {
 	const trip = 100 * time.Millisecond
 	for name, tc := range map[string]struct {
 		hosts int
@@ -87,7 +87,7 @@ func TestSmallFilesOfDistantHostsNeedNoSlots(t *testing.T) {
 	}
 }
 
-func TestSlowHostLeavesASlotToAnother(t *testing.T) {
+func TestSlowHostDoesNotStarveOtherHosts(t *testing.T) {
 	for _, elastic := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
 			s := elasticScheduler(1, 300)
@@ -110,7 +110,7 @@ func TestSlowHostLeavesASlotToAnother(t *testing.T) {
 	}
 }
 
-func TestSilentHostsLeaveRoomForASoundOne(t *testing.T) {
+func TestUnresponsiveHostsDoNotBlockHealthyHost(t *testing.T) {
 	s := elasticScheduler(200, 4000)
 	for second := range 120 {
 		s.lendSlots(at(second))
@@ -120,7 +120,7 @@ func TestSilentHostsLeaveRoomForASoundOne(t *testing.T) {
 	wantAdmitted(t, s, at(120), map[string]int{"/sound": maxPending})
 }
 
-func TestConnectionsThatABatchCannotUseGoToOthers(t *testing.T) {
+func TestUnusedBatchConnectionsAreRedistributed(t *testing.T) {
 	s := newScheduler(8, 32)
 	for id, most := range map[string]int{"slow": 2, "short": 12, "download": 0} {
 		s.add(newRequest(id, func(r *Request) { r.MaxConnections = most }))

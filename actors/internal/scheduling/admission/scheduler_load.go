@@ -10,22 +10,21 @@ import (
 )
 
 const (
-	// The size of a job that has not started is estimated from about sizesAveraged earlier jobs.
-	// No job counts for more than maxSize bytes, so that sums do not overflow.
+	// The size of a job that has not started is estimated as a moving average over sizesAveraged jobs. Sizes are
+	// capped at maxSize bytes to prevent overflow.
 	sizesAveraged = 32
 	maxSize       = 1 << 42
 )
 
-// load returns the load of the node, except for the fields that only the caller knows, and the work
-// in the movable shards. A shard is movable if all its running jobs can resume and mayMove returns
-// true for it.
+// load returns the node's load, except for the fields that the caller fills in, and a summary of each movable shard.
+// A shard is movable if all of its running jobs are resumable and mayMove returns true for it.
 func (s *scheduler) load(mayMove func(placement.Work) bool) (placement.Load, []placement.Work) {
 	l := placement.Load{Slots: s.slots, Running: max(s.inClass[slotted], min(len(s.running), s.slots))}
 	work := map[int]placement.Work{}
 	pinned := map[int]bool{}
 	for _, t := range s.tenants {
 		if t.capped() {
-			continue // its jobs would not run on another node either
+			continue // the namespace is at its quota, so its jobs could not run on another node either
 		}
 		for shard, n := range t.queuedIn {
 			w := work[shard]
@@ -78,7 +77,7 @@ func (s *scheduler) load(mayMove func(placement.Work) bool) (placement.Load, []p
 	return l, movable
 }
 
-// runningByShard returns the ids of the running jobs.
+// runningByShard returns the IDs of the running jobs, grouped by shard.
 func (s *scheduler) runningByShard() map[int][]string {
 	ids := map[int][]string{}
 	for id, g := range s.running {
@@ -87,8 +86,8 @@ func (s *scheduler) runningByShard() map[int][]string {
 	return ids
 }
 
-// hold withholds slots from the jobs of a shard until unhold is called, so that no job starts that
-// a move would interrupt.
+// suspendShard prevents a shard's jobs from starting until resumeShard is called, since moving the shard would
+// interrupt them.
 func (s *scheduler) hold(shard int) {
 	if s.held[shard] == nil {
 		s.held[shard] = &waiters{before: (*waiter).before}

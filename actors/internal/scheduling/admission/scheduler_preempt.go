@@ -8,32 +8,32 @@ import (
 	"godwit/transfer/request"
 )
 
-// A running job that can resume is stopped if it has low priority and a high-priority job in its namespace is
-// waiting, if its namespace has borrowed another namespace's share, or if its host keeps another from getting any slot.
+// A resumable job is preempted if it has low priority while a high-priority job in its namespace is waiting, if its
+// namespace is using another namespace's share, or if its host leaves no slot for another host.
 
 const (
-	// preemptAfter is how long a job of high priority waits for a slot to become free.
+	// preemptAfter is how long a high-priority job waits for a free slot before it preempts another job.
 	preemptAfter = time.Second
-	// reclaimAfter is how long a namespace below its share waits for other jobs to end.
+	// reclaimAfter is how long a namespace stays below its share before it preempts another namespace's job.
 	reclaimAfter = 30 * time.Second
-	// shareAfter is how long a host without a slot waits for other jobs to end.
+	// shareAfter is how long a host waits for its first slot before it preempts another host's job.
 	shareAfter = 5 * time.Second
 	// releaseTime is how long a preempted job may take to release its slot before another is chosen.
 	releaseTime = 2 * time.Second
 )
 
-// interruptible reports whether stopping the job keeps its progress, and frees its slot sooner than waiting.
+// interruptible reports whether the job can be stopped without losing progress and is not about to finish anyway.
 func (g *grant) interruptible() bool {
 	return g.progress.Resumable && g.progress.Left >= preemptAfter && !g.idle
 }
 
-// preemptible reports whether the job would give its slot to one of high priority.
+// preemptible reports whether a high-priority job can preempt this job.
 func (g *grant) preemptible() bool {
 	return g.progress.Priority == request.PriorityLow && g.interruptible()
 }
 
-// victim marks and returns the matching running job with the lowest priority, preferring the most
-// recently started. It returns no job if none matches.
+// victim marks and returns the lowest-priority running job that matches, preferring the most recently started one. It
+// returns nil if no job matches.
 func (s *scheduler) victim(now time.Time, matches func(*grant) bool) []*grant {
 	var best *grant
 	for _, g := range s.running {
@@ -48,7 +48,7 @@ func (s *scheduler) victim(now time.Time, matches func(*grant) bool) []*grant {
 	return []*grant{best}
 }
 
-// markPreempted keeps a job from being chosen again before its next report.
+// markPreempted prevents a job from being preempted again before its next progress report.
 func (g *grant) markPreempted(now time.Time) {
 	g.progress.Resumable = false
 	g.preempted = now
@@ -64,8 +64,8 @@ func (g *grant) urgency() int {
 	return 0
 }
 
-// preempt returns the jobs that must free their slots or connections for jobs of high priority.
-// The caller leaves them time to do so before the next call.
+// preempt returns the jobs that must release their slots or connections for high-priority jobs. The caller must give
+// them time to do so before calling it again.
 func (s *scheduler) preempt(now time.Time) (victims []*grant) {
 	overdue := func(q *groupQueue) bool {
 		e := q.high.first
@@ -93,8 +93,8 @@ func (s *scheduler) preempt(now time.Time) (victims []*grant) {
 			continue
 		}
 		for t, q := range h.blocked.of {
-			// Preempt only if the number of jobs alone reaches the host's limit. Otherwise jobs
-			// with several connections can close some without being stopped.
+			// Preempt only if there are at least as many jobs as the host allows connections. Otherwise, jobs with
+			// several connections can close some and keep running.
 			if overdue(q) && h.running >= s.limit(h, now) {
 				add(t, h.name)
 			}
@@ -103,8 +103,8 @@ func (s *scheduler) preempt(now time.Time) (victims []*grant) {
 	return victims
 }
 
-// shareAmongHosts returns a job that must free one of its host's slots for a host that has none. An elastic node
-// has started that host's job already, unless each slot has a different host.
+// shareAmongHosts returns a job to preempt so that a host without a slot can get one. Elastic nodes do not need this,
+// because they start such a host's job right away unless every slot is used by a different host.
 func (s *scheduler) shareAmongHosts(now time.Time) []*grant {
 	if s.elastic || s.hasSlot() || s.stopping("", now) {
 		return nil
@@ -126,7 +126,7 @@ func (s *scheduler) shareAmongHosts(now time.Time) []*grant {
 	return nil
 }
 
-// fullHost returns the host of a job if that host has no free connection, and "" otherwise.
+// fullHost returns the job's host if it has no free connections, and "" otherwise.
 func (s *scheduler) fullHost(e *waiter, now time.Time) string {
 	if h := e.host; h.connections >= s.limit(h, now) {
 		return h.name
@@ -134,18 +134,18 @@ func (s *scheduler) fullHost(e *waiter, now time.Time) string {
 	return ""
 }
 
-// shortfall is a resource of which a namespace has less than its share.
+// shortfall records that a namespace has less than its share of a resource.
 type shortfall struct {
 	tenant *tenant
-	// host is the host whose connections the namespace lacks. If the namespace lacks slots, host is
-	// "", unless its next job also lacks a connection.
+	// host is the host for which the namespace needs more connections. If the namespace needs slots, host is empty
+	// unless its next job also needs a connection.
 	host string
-	// claims has the claims of all namespaces, with the number of their running jobs as inUse.
+	// claims holds the claims of all namespaces, with inUse set to the number of running jobs.
 	claims []claim
 }
 
-// reclaim returns the jobs that must free their slots or connections for other namespaces: at most one
-// for each resource, and none while an earlier one is still stopping.
+// reclaim returns the jobs that must release their slots or connections for other namespaces. It returns at most one
+// job per resource, and none while a previously preempted job is still stopping.
 func (s *scheduler) reclaim(now time.Time) (victims []*grant) {
 	shortfalls := slices.Concat(s.slotShortfalls(now), s.hostShortfalls(now))
 	for _, t := range s.tenants {
@@ -161,8 +161,8 @@ func (s *scheduler) reclaim(now time.Time) (victims []*grant) {
 			victims = append(victims, s.borrower(f, now)...)
 		}
 	}
-	// If this node runs more jobs than its lease allows, stop a job, so that a namespace that waits
-	// on another node gets the connection.
+	// If this node is running more jobs than its lease allows, preempt one to free a connection for a namespace that
+	// is waiting on another node.
 	for _, h := range s.inUse {
 		l := h.lease
 		if !l.exceededSince.IsZero() && now.Sub(l.exceededSince) >= reclaimAfter && l.expires.After(now) && h.running > l.connections && !s.stopping(h.name, now) {
@@ -174,7 +174,7 @@ func (s *scheduler) reclaim(now time.Time) (victims []*grant) {
 	return victims
 }
 
-// stopping reports whether a job of a host, or of any host for "", is about to release its slot.
+// stopping reports whether a job for host is about to release its slot. An empty host matches all jobs.
 func (s *scheduler) stopping(host string, now time.Time) bool {
 	for _, g := range s.running {
 		if (host == "" || g.Host == host) && now.Sub(g.preempted) < releaseTime {
@@ -184,13 +184,12 @@ func (s *scheduler) stopping(host string, now time.Time) bool {
 	return false
 }
 
-// borrower returns a stoppable job from the namespace that most exceeds its share, among the
-// namespaces that have such a job.
+// borrower returns an interruptible job from the namespace that is furthest over its share and has such a job.
 func (s *scheduler) borrower(f shortfall, now time.Time) []*grant {
 	slices.SortStableFunc(f.claims, func(a, b claim) int { return cmp.Compare(b.excess(), a.excess()) })
 	for _, c := range f.claims {
 		found := s.victim(now, func(g *grant) bool {
-			// If the shares are less than one job, the namespaces take turns.
+			// If the shares are smaller than one job, rotate between the namespaces.
 			turnIsOver := c.inUse > 1 || now.Sub(g.since) >= reclaimAfter
 			return g.tenant.name == c.name && c.excess() > 0 && turnIsOver && g.interruptible() && (f.host == "" || g.Host == f.host)
 		})
@@ -239,8 +238,7 @@ func (s *scheduler) hostShortfalls(now time.Time) (out []shortfall) {
 		}
 		claims := s.hostClaims(h, blocked)
 		divide(s.limit(h, now), claims)
-		// Jobs with several connections close some without being stopped, so only the number of
-		// jobs matters.
+		// Jobs with several connections can close some and keep running, so only the number of jobs matters.
 		jobs := slices.Clone(claims)
 		for i := range jobs {
 			jobs[i].inUse = s.tenants[jobs[i].name].hosts[h.name].jobs

@@ -2,32 +2,32 @@ package admission
 
 import "time"
 
-// Slots limit the jobs that move bytes. A job that mostly waits for its host runs without a slot.
+// Slots limit the number of jobs that transfer data. A job that is mostly waiting for its host runs without a slot.
 
 const (
-	// silentAfter is how long a job may wait for its first response before its slot is lent.
+	// slowResponseAfter is how long a job may wait for its first response before it loses its slot.
 	silentAfter = 3 * time.Second
-	// On a crowded node, a host starts no job while maxPending of its jobs have no response. Each small file
-	// that the host has delivered allows one more. Otherwise a few silent hosts would use up the open files.
+	// maxPending limits the jobs per host that are awaiting a response on a busy node, so that a few unresponsive
+	// hosts cannot exhaust the file descriptors. Each small file downloaded from the host raises the limit by one.
 	maxPending = 4
-	// minLendable is how many jobs may run without a slot even if the node can afford few connections.
+	// minLendable is the number of jobs that may run without a slot even if the node's connection limit is low.
 	minLendable = 32
 )
 
-// class says which limit a running job counts against.
+// class determines which limit a running job counts against.
 type class int
 
 const (
-	// slotted jobs have a slot.
+	// slotted jobs hold a slot.
 	slotted class = iota
-	// light jobs are expected to be small; see scheduler_light.go.
+	// slotless jobs are expected to be small; see scheduler_slotless.go.
 	light
-	// silent jobs have had no response for silentAfter. Only [scheduler.maxJobs] limits them.
+	// awaitingResponse jobs got no response within slowResponseAfter. Only [scheduler.maxJobs] limits them.
 	silent
 	classes
 )
 
-// countClass counts a job that enters (1) or leaves (-1) its class.
+// countClass updates the counters when a job enters (n = 1) or leaves (n = -1) its class.
 func (s *scheduler) countClass(g *grant, n int) {
 	s.inClass[g.class] += n
 	if g.class == slotted {
@@ -52,28 +52,28 @@ func (s *scheduler) freeSlots() int {
 
 func (s *scheduler) hasSlot() bool { return s.freeSlots() > 0 }
 
-// crowded reports whether at least as many jobs run as the node has slots.
+// crowded reports whether there are at least as many running jobs as slots.
 func (s *scheduler) crowded() bool { return len(s.running) >= s.slots }
 
-// deservesSlot reports whether a host gets a slot although none is free. That is the case if the host has no running
-// job while another host has several slots. Otherwise the large files of one slow host would stop all other hosts.
+// deservesSlot reports whether a host should get a slot even though none is free: it has no running jobs while
+// another host holds several slots. This prevents large files on one slow host from starving all other hosts.
 func (s *scheduler) deservesSlot(h *hostState) bool {
 	unserved := h.running == 0 && h.slotted == 0
 	return s.elastic && unserved && len(s.withSlots) < s.slots && len(s.running) < s.maxJobs()
 }
 
-// mayStart reports whether the node has room for a job. The job also needs a connection to its host.
+// mayStart reports whether the node has capacity for a job. It does not check for a free connection to the host.
 func (s *scheduler) mayStart(e *waiter) bool {
 	if s.crowded() && e.host.pending >= min(maxPending, s.slots)+e.host.quick {
 		return false
 	}
 	if c := e.request.command; e.host.pending >= min(maxPending, c.slots) && s.isFull(c, true) {
-		return false // or a host that is slow to respond would get any number of the command's jobs
+		return false // otherwise a slow host could take an unlimited number of the command's jobs
 	}
 	return s.hasSlot() || s.mayStartLight(e) || s.deservesSlot(e.host)
 }
 
-// lendSlots frees the slots of jobs that have waited too long for a response.
+// lendSlots releases the slots of jobs that have been waiting too long for a response.
 func (s *scheduler) lendSlots(now time.Time) {
 	for _, g := range s.running {
 		switch waited := now.Sub(g.since); {
@@ -91,8 +91,8 @@ func (s *scheduler) lendSlots(now time.Time) {
 
 func (g *grant) hasResponse() bool { return !g.responded.IsZero() }
 
-// setProgress stores the report of a job. It reports whether another job may start as a result, or this one may open
-// more connections.
+// setProgress stores a job's progress report. It reports whether this may allow another job to start or this job to
+// open more connections.
 func (s *scheduler) setProgress(p *Progress) bool {
 	g := s.running[p.ID]
 	if g == nil {
@@ -117,7 +117,7 @@ func (s *scheduler) setProgress(p *Progress) bool {
 	return s.noteSize(g, now) || (first && g.host.noRoom != nil)
 }
 
-// reconsider lets the hosts for which the node had no room wait for a slot again, so that preemption sees their jobs.
+// reconsider requeues the jobs that were blocked by the node's capacity, so that preemption takes them into account.
 func (s *scheduler) reconsider(now time.Time) {
 	for _, h := range s.heldBack {
 		if h.noRoom != nil {

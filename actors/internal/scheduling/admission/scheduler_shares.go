@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// Running jobs share the connections to a host. When a job must reduce its connections, other jobs
-// can use them only after the job has closed them.
+// Running jobs share the connections to a host. When a job's share shrinks, its connections become available to other
+// jobs only after it has closed them.
 
-// grant is a running job.
+// grant holds the state of a running job.
 type grant struct {
 	Request
 	tenant *tenant
@@ -17,25 +17,25 @@ type grant struct {
 	// since is when the job got its slot.
 	since time.Time
 	class class
-	// responded is when the job's host responded, or zero. progress is the job's last report since then.
+	// responded is when the host first responded, or zero. progress is the job's latest progress report.
 	responded time.Time
 	progress  Progress
-	// announced is the last message that told the job how many connections it may open. open is how
-	// many connections the job may still have open.
+	// announced is the last connection limit sent to the job. open is the number of connections the job may still
+	// have open.
 	announced *ConnectionsChanged
 	open      int
 	// wanted is how many connections the job could use.
 	wanted int
 	// preempted is when the job was last asked to release its slot.
 	preempted time.Time
-	// idle means that the job has a slot, but needs no connection to its host at the moment.
+	// idle is true if the job holds a slot but does not currently need a connection to its host.
 	idle bool
-	// narrow means that the job gets one connection, because it is expected to be small. large means that it has
-	// turned out not to be.
+	// singleConnection limits the job to one connection because it is expected to be small. large is set if it turns
+	// out to be large.
 	narrow, large bool
 }
 
-// maxConnections returns how many connections a job can use, 0 for any number.
+// maxConnections returns the number of connections the job can use, or 0 if there is no limit.
 func (g *grant) maxConnections() int {
 	if g.narrow {
 		return 1
@@ -43,13 +43,13 @@ func (g *grant) maxConnections() int {
 	return g.MaxConnections
 }
 
-// ceiling stands for the jobs of a namespace that can use only so many connections to a host.
+// ceiling is a key that groups a namespace's jobs by their maximum number of connections.
 type ceiling struct {
 	tenant      *tenant
 	connections int
 }
 
-// widen lets a job share the connections to its host.
+// allowMoreConnections removes a job's single-connection limit.
 func (s *scheduler) widen(g *grant) {
 	if g.narrow {
 		s.countHost(g, -1)
@@ -59,8 +59,8 @@ func (s *scheduler) widen(g *grant) {
 	}
 }
 
-// setIdle sets whether a running job needs connections. A job that needs a connection again gets
-// one immediately, regardless of how many other jobs have.
+// setIdle marks a running job as idle or active. A job that becomes active gets one connection immediately, even if
+// the host is at its limit.
 func (s *scheduler) setIdle(id string, idle bool) {
 	g := s.running[id]
 	if g == nil || g.idle == idle {
@@ -88,7 +88,7 @@ func (s *scheduler) setMaxConnections(id string, n int) {
 	}
 }
 
-// countHost counts a running job that begins (1) or ceases (-1) to need its host.
+// countHost updates the counters when a running job starts (n = 1) or stops (n = -1) using its host.
 func (s *scheduler) countHost(g *grant, n int) {
 	h := g.host
 	h.running += n
@@ -111,7 +111,7 @@ func (g *grant) setWanted(n int) {
 	g.wanted = n
 }
 
-// leaveHost frees the connections of a job.
+// leaveHost releases a job's connections.
 func (s *scheduler) leaveHost(g *grant) {
 	if g.idle {
 		return
@@ -122,9 +122,9 @@ func (s *scheduler) leaveHost(g *grant) {
 	s.unneeded = append(s.unneeded, g.Host)
 }
 
-// usable returns how many connections to a host its running jobs may divide among themselves. One
-// connection is kept free if the host has jobs that wait for a slot and a job of a different host
-// may free one. Without a free connection, that slot would always go to other hosts.
+// usable returns the number of connections to a host that its running jobs may share. One connection is kept free if
+// the host has jobs waiting for a slot and a job for another host may release one. Without a free connection, that
+// slot would always go to other hosts.
 func (s *scheduler) usable(h *hostState, now time.Time) int {
 	limit := s.limit(h, now)
 	if !s.hasSlot() && h.queued > 0 && h.running < len(s.running) {
@@ -133,9 +133,8 @@ func (s *scheduler) usable(h *hostState, now time.Time) int {
 	return limit
 }
 
-// share returns how many connections each job of a namespace may open to a host. The namespace's
-// part of the connections is divided among its running jobs and its jobs that wait only for a
-// connection.
+// share returns how many connections each of a namespace's jobs may open to a host. The namespace's share is divided
+// among its running jobs and the jobs that are waiting only for a connection.
 func (s *scheduler) share(t *tenant, h *hostState, now time.Time) int {
 	jobs := t.hosts[h.name].jobs
 	part := s.usable(h, now)
@@ -148,7 +147,7 @@ func (s *scheduler) share(t *tenant, h *hostState, now time.Time) int {
 	return s.level(t, h, part, jobs)
 }
 
-// vacancies returns how many more jobs of a host the node has room for.
+// vacancies returns how many more jobs the node can start for a host.
 func (s *scheduler) vacancies(h *hostState) int {
 	if h.large > h.quick {
 		return s.freeSlots()
@@ -156,7 +155,7 @@ func (s *scheduler) vacancies(h *hostState) int {
 	return s.freeSlots() + max(0, s.lightLimit-s.inClass[light])
 }
 
-// level divides connections equally among a number of jobs, and gives what some cannot use to the others.
+// level divides connections equally among jobs and redistributes the connections that capped jobs cannot use.
 func (s *scheduler) level(t *tenant, h *hostState, connections, jobs int) int {
 	level := max(1, connections/max(1, jobs))
 	for {
@@ -175,14 +174,14 @@ func (s *scheduler) level(t *tenant, h *hostState, connections, jobs int) int {
 	}
 }
 
-// contested reports whether a host has jobs of namespaces other than t.
+// contested reports whether the host has jobs from namespaces other than t.
 func (s *scheduler) contested(t *tenant, h *hostState) bool {
 	use := t.hosts[h.name]
 	return use.jobs+use.queued < h.running+h.queued
 }
 
-// partOf returns a namespace's part of the connections to a host. Unclaimed connections are also
-// divided by weight, because jobs must try more connections to learn whether they help.
+// partOf returns a namespace's share of the connections to a host. Unclaimed connections are also divided by weight,
+// because jobs need spare connections to find out whether more would help.
 func (s *scheduler) partOf(t *tenant, h *hostState, connections int) int {
 	claims := s.hostClaims(h, func(t *tenant) int { return min(t.hosts[h.name].queued, s.freeSlots()) })
 	spare := divide(connections, claims)
@@ -211,8 +210,7 @@ func (s *scheduler) hostClaims(h *hostState, waiting func(*tenant) int) (claims 
 	return claims
 }
 
-// owed returns how many more connections to a host the running jobs of a namespace want and are
-// entitled to.
+// owed returns how many additional connections to a host the namespace's running jobs want and are entitled to.
 func (s *scheduler) owed(t *tenant, h *hostState, now time.Time) int {
 	use := t.hosts[h.name]
 	if use.wanted <= use.open {
@@ -221,8 +219,7 @@ func (s *scheduler) owed(t *tenant, h *hostState, now time.Time) int {
 	return max(0, min(use.wanted, use.jobs*s.share(t, h, now))-use.open)
 }
 
-// hasConnection reports whether a connection to a host is free, and not owed to a namespace other
-// than t.
+// hasConnection reports whether the host has a free connection that is not reserved for a namespace other than t.
 func (s *scheduler) hasConnection(t *tenant, h *hostState, now time.Time) bool {
 	free := s.limit(h, now) - h.connections
 	for _, other := range s.tenants {
@@ -233,8 +230,7 @@ func (s *scheduler) hasConnection(t *tenant, h *hostState, now time.Time) bool {
 	return free > 0
 }
 
-// connectionsChanged returns the message about how many connections a running job may open, nil if
-// that has not changed.
+// connectionsChanged returns a message with a running job's new connection limit, or nil if the limit is unchanged.
 func (s *scheduler) connectionsChanged(id string, now time.Time) *ConnectionsChanged {
 	g := s.running[id]
 	if g.idle {
@@ -251,13 +247,13 @@ func (s *scheduler) connectionsChanged(id string, now time.Time) *ConnectionsCha
 	return g.announced
 }
 
-// sharesLike reports whether two jobs are equal in all that [scheduler.connectionsChanged] looks at.
+// sharesLike reports whether two jobs are equal in all fields that [scheduler.connectionsChanged] reads.
 func (g *grant) sharesLike(o *grant) bool {
 	return g.tenant == o.tenant && g.host == o.host && g.idle == o.idle && g.maxConnections() == o.maxConnections() &&
 		g.open == o.open && g.announced.Connections == o.announced.Connections
 }
 
-// closed frees the connections that a job has closed, and reports whether there were any.
+// closed releases the connections that a job closed and reports whether there were any.
 func (s *scheduler) closed(change *ConnectionsChanged, now time.Time) bool {
 	g := s.running[change.ID]
 	if g == nil || g.idle || g.announced != change || g.open == change.Connections {

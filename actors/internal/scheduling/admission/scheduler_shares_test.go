@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// TestConnectionsAreClosedFirst queues a job for a host whose connections another job holds. The
+// TestConnectionsAreReassignedAfterClose queues a job for a host whose connections another job holds. The
 // queued job runs once the other job has closed some of them.
-func TestConnectionsAreClosedFirst(t *testing.T) {
+func TestConnectionsAreReassignedAfterClose(t *testing.T) {
 	s := newScheduler(5, 6)
 	s.add(newRequest("a"))
 	s.admit(at(0))
@@ -44,9 +44,9 @@ func TestConnectionsAreClosedFirst(t *testing.T) {
 	}
 }
 
-// TestDemandCoversTheLease checks that a demand includes all connections that may be open when its
+// TestDemandIncludesLeasedConnections checks that a demand includes all connections that may be open when its
 // response arrives.
-func TestDemandCoversTheLease(t *testing.T) {
+func TestDemandIncludesLeasedConnections(t *testing.T) {
 	s := newScheduler(5, 2)
 	now := time.Now()
 	s.leased(lease{host: "h", connections: 5}, now)
@@ -60,8 +60,8 @@ func TestDemandCoversTheLease(t *testing.T) {
 	}
 }
 
-// TestIdleJobsNeedNoConnection checks that a job gets the connections of an idle job.
-func TestIdleJobsNeedNoConnection(t *testing.T) {
+// TestIdleJobsReleaseConnections checks that a job gets the connections of an idle job.
+func TestIdleJobsReleaseConnections(t *testing.T) {
 	s := newScheduler(5, 6)
 	s.add(newRequest("a"))
 	s.add(newRequest("b"))

@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// describeHosts describes the hosts that this node uses, in order.
+// describeHosts returns the status of each host that this node uses, sorted by name.
 func (s *scheduler) describeHosts(node string, now time.Time) (all []hostlimit.Status) {
 	var names []string
 	for _, h := range s.hosts {
@@ -42,8 +42,8 @@ func (s *scheduler) describeHosts(node string, now time.Time) (all []hostlimit.S
 	return all
 }
 
-// withWorks returns a host, followed by the work that has limits of its own there. A request waits at the gates of
-// both, but is counted only for the one that holds it back.
+// withWorks returns the host's status followed by that of each job with its own limits for the host. A request passes
+// through both limiters but is counted only for the one that is blocking it.
 func withWorks(host hostlimit.Status, gates []hostgate.Usage) []hostlimit.Status {
 	var works []hostlimit.Status
 	for _, gate := range gates {
@@ -52,7 +52,7 @@ func withWorks(host hostlimit.Status, gates []hostgate.Usage) []hostlimit.Status
 		i := slices.IndexFunc(host.Waiting, func(w hostlimit.Waiting) bool { return gate.IsWorkOf(w.Namespace, host.Host) })
 		switch {
 		case i < 0 || gate.Waiting == 0 || !work.IsStricterThan(host):
-		case gate.Waiting >= host.Waiting[i].Requests: // the jobs wait behind these requests
+		case gate.Waiting >= host.Waiting[i].Requests: // the queued jobs are waiting behind these requests
 			work.Waiting = []hostlimit.Waiting{host.Waiting[i]}
 			host.Waiting = slices.Delete(host.Waiting, i, i+1)
 		default:
@@ -65,7 +65,7 @@ func withWorks(host hostlimit.Status, gates []hostgate.Usage) []hostlimit.Status
 	return slices.Insert(works, 0, host)
 }
 
-// statusOf describes a gate that has a share of its host, except for who waits there.
+// statusOf returns the status of a host limiter with the given share. It leaves the Waiting field empty.
 func statusOf(gate hostgate.Usage, stated, share hostlimit.Limits) hostlimit.Status {
 	allowed := share
 	var pausedUntil time.Time
@@ -87,7 +87,7 @@ func statusOf(gate hostgate.Usage, stated, share hostlimit.Limits) hostlimit.Sta
 	}
 }
 
-// waitingFor counts the jobs and requests that wait for a host. Jobs that lack only a slot do not count.
+// waitingFor counts the jobs and requests waiting for a host, excluding jobs that only need a slot.
 func (s *scheduler) waitingFor(node string, h *hostState, gate hostgate.Usage, now time.Time) (all []hostlimit.Waiting) {
 	byNamespace := map[string]hostlimit.Waiting{}
 	for name, t := range s.tenants {
@@ -114,22 +114,22 @@ func (s *scheduler) waitingFor(node string, h *hostState, gate hostgate.Usage, n
 	return all
 }
 
-// whyNoConnection explains why a job of a namespace gets no connection to a host.
+// whyNoConnection explains why a namespace's job cannot get a connection to a host.
 func (s *scheduler) whyNoConnection(t *tenant, h *hostState, now time.Time) string {
 	why := "all connections to " + cmp.Or(h.name, "local disks") + " are in use"
 	switch allowed := s.allowance(h, now).connections; {
 	case s.limit(h, now) < allowed:
-		why += ", as far as this node can afford them (--memory-budget and the limit on open files)"
+		why += " (limited by --memory-budget and the open file limit)"
 	case allowed < s.staticConnections(h.name, s.stated(h.name)):
-		why += ", by other nodes too (--host-connections)"
+		why += ", some by other nodes (--host-connections)"
 	case h.name != localDisks:
 		why += " (--host-connections)"
 	}
 	return why + t.whyBehind(t.hosts[h.name].open, h.connections)
 }
 
-// DescribeGate names the limit for which the requests of a namespace wait at a host's gate, or returns "" if none
-// waits.
+// DescribeLimiter describes the limit that is delaying a namespace's requests to a host, or returns "" if no requests
+// are waiting.
 func DescribeGate(gates *hostgate.Gates, rules *hostlimit.Rules, host hostlimit.Key, ns string) string {
 	var own hostlimit.Limits
 	for _, work := range gates.Usage() {

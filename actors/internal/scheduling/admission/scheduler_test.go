@@ -75,7 +75,7 @@ func TestSchedulerNotBefore(t *testing.T) {
 	}
 }
 
-func TestSchedulerHold(t *testing.T) {
+func TestSchedulerPausedHost(t *testing.T) {
 	a := newScheduler(10, 10)
 	a.pause(a.host("h"), pauses{anonymous: at(30)})
 	a.pause(a.host("h"), pauses{anonymous: at(10)}) // an earlier end is ignored
@@ -95,9 +95,9 @@ func TestSchedulerHold(t *testing.T) {
 	}
 }
 
-// TestSchedulerAskedTwice repeats a request. While the job waits, the last request takes
+// TestSchedulerDuplicateRequest repeats a request. While the job waits, the last request takes
 // precedence. While the job runs, a request is ignored unless it comes from a new actor.
-func TestSchedulerAskedTwice(t *testing.T) {
+func TestSchedulerDuplicateRequest(t *testing.T) {
 	a := newScheduler(1, 1)
 	a.add(newRequest("a", func(w *Request) { w.NotBefore = at(50) }))
 	a.add(newRequest("a"))
@@ -121,9 +121,9 @@ func TestSchedulerAskedTwice(t *testing.T) {
 	}
 }
 
-// TestSchedulerPassesAConnectionOn unblocks one of two jobs, which then does not use the
-// connection: the other one gets it.
-func TestSchedulerPassesAConnectionOn(t *testing.T) {
+// TestSchedulerReassignsUnusedConnection checks that a free connection goes to the next blocked job if the first one does
+// not use it.
+func TestSchedulerReassignsUnusedConnection(t *testing.T) {
 	for name, leave := range map[string]func(a *scheduler){
 		"forgotten": func(a *scheduler) { a.remove("first") },
 		"later":     func(a *scheduler) { a.add(newRequest("first", func(w *Request) { w.NotBefore = at(50) })) },
@@ -194,7 +194,7 @@ func TestSchedulerReordersBlockedJobs(t *testing.T) {
 	})
 }
 
-func TestSchedulerWhy(t *testing.T) {
+func TestSchedulerExplain(t *testing.T) {
 	a := newScheduler(2, 1)
 	a.add(newRequest("runs"))
 	a.admit(at(0))
@@ -203,7 +203,7 @@ func TestSchedulerWhy(t *testing.T) {
 	a.add(newRequest("ready", func(w *Request) { w.Host = "i" }))
 	tests := map[string]string{
 		"host":    "all connections to h are in use (--host-connections)",
-		"time":    "the transfer waits until 2026-01-01T00:01:00Z before the next attempt",
+		"time":    "the transfer will be retried at 2026-01-01T00:01:00Z",
 		"ready":   "the transfer is about to run",
 		"runs":    "",
 		"unknown": "",
@@ -214,12 +214,12 @@ func TestSchedulerWhy(t *testing.T) {
 		}
 	}
 	a.admit(at(0))
-	if got := a.explain("host", at(0)); got != "all slots of this node are in use" {
+	if got := a.explain("host", at(0)); got != "all slots on this node are in use" {
 		t.Errorf("without a slot: %q", got)
 	}
 }
 
-// model is a simple model of the scheduler.
+// model is a simplified reference implementation of the scheduler.
 type model struct {
 	waiting, running map[string]Request
 	holds            map[string]time.Time
@@ -355,8 +355,8 @@ func checkAdmit(t *rapid.T, a *scheduler, m *model, now time.Time, slots, hostCo
 	checkShares(t, a, m, now, slots, hostConnections)
 }
 
-// checkShares checks that every job may open a connection, and that all together keep the limit of
-// the host. Connections may be left free for jobs that run after the host was busy.
+// checkShares checks that every job may open a connection and that the total is within the host's limit. Connections
+// may be left free for jobs that will run after a pause.
 func checkShares(t *rapid.T, a *scheduler, m *model, now time.Time, slots, hostConnections int) {
 	running := map[string]int{}
 	held := map[string]int{}
@@ -372,7 +372,7 @@ func checkShares(t *rapid.T, a *scheduler, m *model, now time.Time, slots, hostC
 		all := n + min(held[host], slots-len(m.running))
 		usable := hostConnections
 		if len(m.running) == slots && n < slots && a.host(host).queued > 0 {
-			usable-- // for the job that gets the next slot
+			usable-- // reserved for the job that gets the next slot
 		}
 		if share := a.share(a.tenants[namespace.Default], a.host(host), now); share < 1 || share*n > hostConnections || (share+1)*all <= usable {
 			t.Fatalf("%d jobs have %d of %d connections to %s each, and %d are held", n, share, hostConnections, host, held[host])

@@ -17,54 +17,54 @@ import (
 	"godwit/transfer/request"
 )
 
-// Config is the configuration of admission.
+// Config configures the slots actor.
 type Config struct {
 	// Node is the name of this node.
 	Node string
-	// Slots is how many jobs move bytes at a time.
+	// Slots is the number of jobs that may transfer data concurrently.
 	Slots int
-	// Elastic lets small files run without a slot, and gives a slot to a host that has none.
+	// Elastic lets small files run without a slot, and grants an extra slot to a host that has none.
 	Elastic bool
-	// SlotsOf, if not nil, returns the command that works on a job, and the limit of that command.
+	// SlotsOf, if not nil, returns the command that owns a job and that command's slot limit.
 	SlotsOf func(id, group string) (command string, slots int)
-	// AbandonsHosts gives ordinary jobs a circuit breaker, and lets breakers abandon hosts.
+	// AbandonsHosts enables circuit breakers for all jobs, not just long-retry jobs, and lets them abandon hosts.
 	AbandonsHosts bool
-	// HostRules returns the current limits of hosts. It may be nil.
+	// HostRules returns the current per-host limits. It may be nil.
 	HostRules func() *hostlimit.Rules
-	// Gates enforce the limits of hosts for each request. It may be nil.
+	// Limiters enforces the per-host limits on each request. It may be nil.
 	Gates *hostgate.Gates
 	// NodeConnections is the result of [NodeConnections].
 	NodeConnections int
-	// Namespaces has the weights and quotas; nil if there is only the default namespace.
+	// Namespaces provides namespace weights and quotas. It is nil if only the default namespace exists.
 	Namespaces namespace.Directory
-	// LoginKey returns a secret of the cluster, which changes with the secrets key. It hides the logins in the
-	// messages between nodes, and may be nil.
+	// LoginKey returns a cluster secret that changes with the secrets key. It is used to hash credentials in messages
+	// between nodes. It may be nil.
 	LoginKey func() []byte
-	// Ask sends a LeaseRequest to the coordinator of a host on another node.
+	// Ask sends a LeaseRequest to a remote coordinator.
 	Ask func(ctx context.Context, to placement.Member, call *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error)
-	// Balancing is nil on a node that moves no work to others.
+	// Balancing is nil if the node never moves shards to other nodes.
 	Balancing *Balancing
 }
 
-// slots runs the scheduler, and requests leases of connections.
+// slots is the actor that runs the scheduler and requests connection leases.
 type slots struct {
 	cfg         Config
 	scope       *owner.Scope
 	scheduler   *scheduler
 	coordinator *coordinator
-	// requested has an entry for each node that has not yet responded to a lease request. The entry
-	// holds the demands to send to that node next, by host.
+	// requested has an entry for each node with a lease request in flight. The entry holds the demands to send to
+	// that node next, keyed by host.
 	requested map[string]map[string]demand
 	// next is the timer for the next delayed job, and renewal is the timer for leases. Each is nil
 	// if not set.
 	next, renewal *time.Timer
 	// renewFastUntil is the time until which leases are renewed more often.
 	renewFastUntil time.Time
-	// tick is the timer for onTick, or nil. tickSoon means that the timer was set to tickInterval.
+	// tick is the timer for onTick, or nil. tickSoon is true if the timer was set to tickInterval.
 	tick     *time.Timer
 	tickSoon bool
 	balancer *balancer
-	// proposed has the owner that the hash proposes for each shard.
+	// proposed holds the preferred owner of each shard, as determined by hashing.
 	proposed []string
 }
 
@@ -72,48 +72,47 @@ type slots struct {
 type (
 	// Request requests a slot for a job. The response is Granted.
 	Request struct {
-		// ID is qualified with the job's namespace.
+		// ID is the namespace-qualified job ID.
 		ID string
-		// ReplyTo is the actor that gets the response.
+		// ReplyTo is the actor that receives the response.
 		ReplyTo *actor.PID
-		// Host is the [hostlimit.Key] of the host that the job connects to, and Login its credentials there.
+		// Host is the [hostlimit.Key] of the host that the job connects to. Login identifies the credentials it uses.
 		Host  string
 		Login request.Login
-		// Group is the job's transfer group. All jobs without one count as one group.
+		// Group is the job's transfer group. All ungrouped jobs are treated as one group.
 		Group    string
 		Priority request.Priority
-		// Rank orders the jobs of a group and host: the earliest runs first. Jobs that have Started
-		// before take precedence, because they hold storage.
+		// Rank orders jobs with the same group and host, earliest first. Jobs with Started set take precedence,
+		// because their partial files take up storage.
 		Rank    time.Time
 		Started bool
 		// NotBefore is the earliest time at which the job may run.
 		NotBefore time.Time
-		// Size is the number of bytes that the job has left, 0 if that is not known.
+		// Size is the number of bytes left to transfer, or 0 if unknown.
 		Size int64
-		// MaxConnections is how many connections a batch can use. It is 0 for a transfer.
+		// MaxConnections is the number of connections a sync batch can use. It is 0 for a transfer.
 		MaxConnections int
-		// LongRetry means that the job waits out outages, and may do so for days. Other jobs are called ordinary.
+		// LongRetry is true if the job keeps retrying during outages, possibly for days.
 		LongRetry bool
 		// hostErr is the value for Granted.HostErr.
 		hostErr *errcode.Error
 		// command is set on arrival, from [Config.SlotsOf].
 		command command
 	}
-	// Release withdraws a request, and frees its slot.
+	// Release cancels a request and frees its slot.
 	Release struct{ ID string }
-	// ReleaseAll is Release for several jobs, except those that another actor has requested
-	// meanwhile.
+	// ReleaseAll is like Release for several jobs. It skips jobs that another actor has requested in the meantime.
 	ReleaseAll struct {
 		ReplyTo *actor.PID
 		IDs     []string
 	}
-	// Granted tells a job that it may run, and how many connections it may open to its host.
+	// Granted notifies a job that it may run and how many connections it may open to its host.
 	Granted struct {
 		ID          string
 		Connections int
-		// AbandonErr is nil unless the host is abandoned. A download then fails with it.
+		// AbandonErr is set if the host is abandoned. Downloads fail with this error.
 		AbandonErr *errcode.Error
-		// HostErr is nil unless the breaker is open and no probe is due. It takes the place of an attempt.
+		// HostErr is set if the breaker is open and no probe is due. The job uses it instead of making an attempt.
 		HostErr *errcode.Error
 	}
 	// Attempt reports the outcome of an attempt. The response, if any, is Broken.
@@ -122,34 +121,33 @@ type (
 		ReplyTo   *actor.PID
 		LongRetry bool
 		Began     time.Time
-		// Responded means that Host responded to a request that failed. Progress reports all other responses.
+		// Responded is true if the request failed but Host did respond. Progress reports all other responses.
 		Responded bool
-		// Err is an error that an outage may have caused, or nil if the host may be back.
+		// Err is an error that may be due to an outage, or nil if the host may be reachable again.
 		Err *errcode.Error
-		// FailedHost caused Err. It is "" for Host, and otherwise the destination or a redirect target.
+		// FailedHost is the destination or redirect target that caused Err, or empty if Host caused it.
 		FailedHost string
-		// Abandonable means that Host did not respond, and that the job fails if Host is abandoned.
+		// Abandonable is true if Host did not respond and the job should fail once Host is abandoned.
 		Abandonable bool
-		// Listed means that the job is a line of a list. List names that list or the job's completion group, or is "".
+		// Listed is true if the job comes from a URL list. List is the name of that list or of the job's completion group, if any.
 		Listed bool
 		List   string
-		// Delivered means that the attempt moved content.
+		// Delivered is true if the attempt transferred data.
 		Delivered bool
-		// MayBeBroken means that a broken link may have caused Err. With MayBeFromProxy, it may if Host is not busy.
+		// MayBeBroken is true if Err may be due to a broken URL. MayBeFromProxy is the same, but only while Host serves other files.
 		MayBeBroken, MayBeFromProxy bool
-		// Canary reports whether a server still delivers a finished file: that of this attempt, or with Err one that the
-		// list kept from an earlier run. It is nil if it cannot be sent, or would say nothing about Err.
+		// Canary reports whether the server still serves a finished file: this attempt's file or, if Err is set, one from
+		// an earlier run of the list. It is nil if no such request is possible or its result would not explain Err.
 		Canary func(context.Context) bool
 	}
-	// Broken tells a long-retry job that its error concerns only its file, so that waiting is of no use.
+	// Broken notifies a long-retry job that its error is specific to its file, so retrying will not help.
 	Broken struct{ ID string }
-	// HostAbandoned tells a job to stop waiting for its first response.
+	// HostAbandoned instructs a job to stop waiting for its first response.
 	HostAbandoned struct {
 		ID  string
 		Err *errcode.Error
 	}
-	// ConnectionsChanged tells a running job how many connections it may open from now on. The
-	// response is ConnectionsClosed.
+	// ConnectionsChanged notifies a running job of its new connection limit. The response is ConnectionsClosed.
 	ConnectionsChanged struct {
 		ID          string
 		Connections int
@@ -166,39 +164,39 @@ type (
 		ID             string
 		MaxConnections int
 	}
-	// Progress is the regular report of a running job whose host has responded.
+	// Progress is sent periodically by a running job once its host has responded.
 	Progress struct {
 		ID       string
 		Priority request.Priority
 		// Size and Remaining are in bytes; Size is negative if it is not known.
 		Size, Remaining int64
-		// Resumable means that the job can be stopped and resumed without loss. Movable means that another
-		// node can resume it, and would transfer Unsaved bytes again. If either is set, Left is an estimate
-		// of the job's remaining time.
+		// Resumable is true if the job can be stopped and resumed without losing data. Movable is true if another
+		// node can resume it, at the cost of transferring Unsaved bytes again. If either is set, Left is the
+		// estimated remaining time.
 		Resumable, Movable bool
 		Unsaved            int64
 		Left               time.Duration
 		// Connections is how many connections the job could use; 0 means 1.
 		Connections int
 	}
-	// Preempt asks a running job to release its slot and to request one again.
+	// Preempt asks a running job to release its slot and request a new one.
 	Preempt struct {
 		ID string
-		// AnyPriority means that the slot is needed for a different namespace or host. Otherwise the
-		// request applies only if the job still has low priority.
+		// AnyPriority is true if the slot is needed for another namespace or host. Otherwise, the request applies
+		// only if the job still has low priority.
 		AnyPriority bool
 	}
-	// HostBusy reports that a host asked for no requests until a given time.
+	// HostBusy reports that a host responded with Retry-After.
 	HostBusy struct {
 		Host string
-		// Login is that of the refused request, and Status that of the response.
+		// Login identifies the credentials of the rejected request, and Status is the HTTP status code.
 		Login  request.Login
 		Status int
 		Until  time.Time
 	}
-	// Reset removes all jobs: the actors that requested slots have ended.
+	// Reset removes all jobs. It is sent after the actors that requested slots have stopped.
 	Reset struct{}
-	// Explain asks why a job waits. The response is Explanation.
+	// Explain asks why a job is waiting. The response is Explanation.
 	Explain struct{ ID string }
 	// Explanation is the response to Explain. Text is empty if the job is not waiting.
 	Explanation struct{ Text string }
@@ -206,14 +204,14 @@ type (
 	ListHosts struct{}
 	// HostList is the response to ListHosts.
 	HostList struct{ Hosts []hostlimit.Status }
-	// LeaseRequest has another node's demands for hosts that this node coordinates. The response is
-	// a *clusterpb.HostLimitResult.
+	// LeaseRequest carries another node's demands for hosts that this node coordinates. The response is a
+	// *clusterpb.HostLimitResult.
 	LeaseRequest struct {
-		// From is the name of the node that asks.
+		// From is the name of the requesting node.
 		From string
 		Call *clusterpb.HostLimitCall
 	}
-	// slotDue is sent when the time of the next delayed job has come.
+	// slotDue is sent when the next delayed job is due.
 	slotDue struct{}
 	tickDue struct{}
 )
@@ -242,7 +240,7 @@ func NewSlots(cfg Config) actor.Producer {
 	}
 }
 
-// reset forgets all jobs.
+// reset discards all jobs.
 func (s *slots) reset() {
 	s.scheduler = newScheduler(s.cfg.Slots, hostlimit.ServerConnections)
 	s.refreshPolicy()
@@ -355,11 +353,11 @@ func (s *slots) onTopology(ctx actor.Context, topology *placement.Topology) {
 	s.renew(ctx)
 	s.proposeOwners()
 	if s.cfg.Balancing != nil && !s.tickSoon {
-		s.onTick(ctx) // the others need a first load
+		s.onTick(ctx) // send an initial load report to the other nodes
 	}
 }
 
-// onTick does the work that depends on how long jobs have run or waited.
+// onTick runs the periodic checks that depend on how long jobs have been running or waiting.
 func (s *slots) onTick(ctx actor.Context) {
 	stop(&s.tick)
 	s.tickSoon = false
@@ -377,7 +375,7 @@ func (s *slots) onTick(ctx actor.Context) {
 		ctx.Send(g.ReplyTo, &Preempt{ID: g.ID, AnyPriority: true})
 	}
 	if len(s.scheduler.tenants) > 1 {
-		s.scheduler.unblockAll(now) // fewer connections may be owed to running jobs by now
+		s.scheduler.unblockAll(now) // running jobs may need fewer connections by now
 	}
 	if s.cfg.Balancing != nil && s.proposed != nil {
 		s.balance(ctx, now)
@@ -385,7 +383,7 @@ func (s *slots) onTick(ctx actor.Context) {
 	s.admit(ctx)
 }
 
-// scheduleTick sets the timer for onTick. An idle node without peers needs none.
+// scheduleTick sets the timer for onTick. No timer is set on an idle standalone node.
 func (s *slots) scheduleTick(ctx actor.Context) {
 	switch busy := len(s.scheduler.running)+len(s.scheduler.queuedIn) > 0; {
 	case s.tickSoon:
@@ -398,7 +396,7 @@ func (s *slots) scheduleTick(ctx actor.Context) {
 	}
 }
 
-// admit starts the jobs that may run now. Leases that this node grants to itself may allow more.
+// admit starts the jobs that may run now. It loops because locally granted leases may allow more jobs to start.
 func (s *slots) admit(ctx actor.Context) {
 	for again := true; again; {
 		now := time.Now()
@@ -416,10 +414,10 @@ func (s *slots) admit(ctx actor.Context) {
 	}
 }
 
-// announceShares tells running jobs when the number of connections that they may open has changed.
+// announceShares notifies running jobs of changes to their connection limits.
 func (s *slots) announceShares(ctx actor.Context) {
 	now := time.Now()
-	var unchanged *grant // the jobs of a list are alike, so one answer holds for all
+	var unchanged *grant // jobs from one list are usually alike, so reuse the last result
 	for id, g := range s.scheduler.sharing {
 		if unchanged != nil && g.sharesLike(unchanged) {
 			continue
@@ -432,7 +430,7 @@ func (s *slots) announceShares(ctx actor.Context) {
 	}
 }
 
-// stop stops a timer, if there is one.
+// stop stops and clears a timer if it is set.
 func stop(t **time.Timer) {
 	if *t != nil {
 		(*t).Stop()
@@ -440,7 +438,7 @@ func stop(t **time.Timer) {
 	}
 }
 
-// onAttempt applies a report. The Release, the Request or the tick that follows it starts the jobs that it woke.
+// onAttempt records the result of an attempt. Any jobs that it wakes are started by the next Release, Request or tick.
 func (s *slots) onAttempt(ctx actor.Context, msg *Attempt) {
 	switch broken, canary := s.scheduler.lists.record(msg, time.Now()); {
 	case broken:

@@ -13,9 +13,9 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// TestRefusedAtFirst has a job need a host while another node is still returning its connections:
-// the job does not wait for the next regular renewal.
-func TestRefusedAtFirst(t *testing.T) {
+// TestEmptyLeaseIsRetriedEarly checks that a job does not wait for the next regular renewal if another node is still releasing
+// its connections to the host.
+func TestEmptyLeaseIsRetriedEarly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		topology := &placement.Topology{Members: []placement.Member{
 			{Name: "here", Incarnation: "1", State: placement.Alive}, {Name: "there", Incarnation: "1", State: placement.Alive},
@@ -40,10 +40,10 @@ func TestRefusedAtFirst(t *testing.T) {
 		defer func() {
 			_ = system.Root.StopFuture(slots).Wait()
 			system.Shutdown()
-			<-time.After(10 * time.Second) // what the library has started ends by itself
+			<-time.After(10 * time.Second) // wait for protoactor's goroutines to exit
 		}()
 		system.Root.Send(slots, topology)
-		<-time.After(2 * rebalanceTime) // renewals are regular again
+		<-time.After(2 * rebalanceTime) // wait until the renewal interval is back to normal
 
 		granted := make(chan time.Time, 1)
 		job := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {

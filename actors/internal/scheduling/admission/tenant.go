@@ -8,13 +8,13 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// recentTime is the time constant of tenant.recent.
+// recentTime is the time constant of the moving average in namespaceState.recent.
 const recentTime = time.Minute
 
-// tenant is a namespace that has jobs on this node.
+// namespaceState holds the state of a namespace that has jobs on this node.
 type tenant struct {
 	name string
-	// weight is at least 1.
+	// weight is the namespace's scheduling weight, at least 1.
 	weight int
 	quota
 	tenantCounts
@@ -26,16 +26,16 @@ type tenant struct {
 	// of admit.
 	recent  float64
 	sampled int
-	// served means that a job of this namespace has received a slot.
+	// served is true once any job in this namespace has received a slot.
 	served bool
-	// belowSince is when the namespace fell below its share, or zero. overdue means that this was
-	// at least reclaimAfter ago.
+	// belowSince is when the namespace fell below its share, or zero. overdue is true if that was at least
+	// reclaimAfter ago.
 	belowSince time.Time
 	overdue    bool
 }
 
-// tenantCounts counts the jobs of a namespace: all of them, those that wait for a slot, a connection or the quota,
-// those that run, and those that run with high priority.
+// namespaceCounts counts a namespace's jobs: total, queued (for a slot, a connection or the quota), running, and
+// running with high priority.
 type tenantCounts struct{ jobs, queued, running, runningHigh int }
 
 func newTenant(name string) *tenant {
@@ -63,7 +63,7 @@ func weightOf(namespaces namespace.Directory, name string) int {
 	return max(1, settings.Weight)
 }
 
-// join returns the namespace of a new job.
+// join counts a new job and returns its namespace's state, creating it if necessary.
 func (s *scheduler) join(id string) *tenant {
 	name := namespace.Of(id)
 	t := s.tenants[name]
@@ -75,7 +75,7 @@ func (s *scheduler) join(id string) *tenant {
 	return t
 }
 
-// leave counts a job that was removed.
+// leave uncounts a removed job and deletes the namespace's state if no jobs remain.
 func (s *scheduler) leave(t *tenant) {
 	t.jobs--
 	if t.jobs == 0 {
@@ -84,9 +84,8 @@ func (s *scheduler) leave(t *tenant) {
 	}
 }
 
-// serve notes that a job of a namespace has received a slot. A new namespace starts with the lowest
-// recent usage of any namespace, so that it gets no extra slots to make up for the time before it
-// arrived.
+// serve records that one of the namespace's jobs received a slot. A new namespace starts with the lowest recent usage
+// of any namespace, so that it does not get extra slots for the time before it had jobs.
 func (s *scheduler) serve(t *tenant) {
 	t.sampled++
 	if t.served {
@@ -104,14 +103,14 @@ func (s *scheduler) serve(t *tenant) {
 	}
 }
 
-// refreshTenants applies the current settings of the namespaces, and the time that has passed.
+// refreshNamespaces reloads the namespace settings and updates the moving averages.
 func (s *scheduler) refreshTenants(now time.Time) {
 	keep := math.Exp(-max(0, now.Sub(s.refreshed).Seconds()) / recentTime.Seconds())
 	s.refreshed = now
 	for _, t := range s.tenants {
 		t.recent = keep*t.recent + (1-keep)*float64(t.sampled)
 		t.sampled = t.running
-		settings, _ := s.namespaces.Lookup(t.name) // the remaining jobs of a deleted namespace have the defaults
+		settings, _ := s.namespaces.Lookup(t.name) // remaining jobs in a deleted namespace use the defaults
 		t.weight = max(1, settings.Weight)
 		s.applyQuota(t, settings.MaxRunning, now)
 	}
@@ -139,12 +138,12 @@ func (t *tenant) countHost(host string, add hostUse) {
 	}
 }
 
-// whyBehind returns a suffix for the explanation of why a job waits, or "" if no other namespace
-// uses the resource. own is how many units the namespace has in use, and all is the total. The text
-// names no other namespace.
+// whyBehind returns a suffix that explains how the namespace shares a resource, or "" if no other namespace uses it.
+// own is the number of units the namespace is using, and all is the total. The text never reveals other namespaces'
+// names.
 func (t *tenant) whyBehind(own, all int) string {
 	if own >= all {
 		return ""
 	}
-	return fmt.Sprintf("; the namespace %s has %d of %d and shares them with other namespaces (its weight is %d)", t.name, own, all, t.weight)
+	return fmt.Sprintf("; namespace %s is using %d of %d, shared with other namespaces (weight %d)", t.name, own, all, t.weight)
 }

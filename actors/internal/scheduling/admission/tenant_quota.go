@@ -7,37 +7,37 @@ import (
 	"time"
 )
 
-// A namespace's limit of running jobs holds for the whole cluster. The nodes lease parts of it from a
-// coordinator, as they do with the connections to a host.
+// A namespace's limit on running jobs applies to the whole cluster. Nodes lease shares of it from a coordinator, just
+// as they do for host connections.
 
-// quota is a namespace's limit of running jobs.
+// quota is a namespace's limit on running jobs.
 type quota struct {
-	// maxRunning is the limit for the cluster, 0 for none. limit is the part of this node.
+	// maxRunning is the cluster-wide limit, or 0 if unlimited. limit is this node's share.
 	maxRunning, limit int
-	// asked is when the coordinator was first asked, zero if it was not.
+	// asked is when a lease was first requested, or zero.
 	asked time.Time
 	lease hostLease
 	// wasCapped is the result of capped when the blocked jobs were last examined.
 	wasCapped bool
 }
 
-// quotaPrefix begins the key under which a coordinator stores a quota alongside its hosts. The keys
-// cannot collide, because no key of a host has a slash before its first colon or space.
+// quotaPrefix is the prefix of the keys under which a coordinator stores quotas alongside hosts. The keys cannot
+// collide, because a host key never has a slash before its first colon or space.
 const quotaPrefix = "namespace/"
 
 func quotaKey(name string) string { return quotaPrefix + name }
 
-// quotaOf is the inverse of quotaKey; it returns false for a host.
+// quotaOf is the inverse of quotaKey. It returns false for a host key.
 func quotaOf(key string) (name string, ok bool) { return strings.CutPrefix(key, quotaPrefix) }
 
-// room returns how many more jobs of the namespace may run on this node.
+// remainingQuota returns how many more of the namespace's jobs may run on this node.
 func (t *tenant) room() int { return max(0, t.limit-t.running) }
 
-// capped reports whether the quota lets no further job run on this node.
+// capped reports whether the namespace has used up its quota on this node.
 func (t *tenant) capped() bool { return t.room() == 0 }
 
 func (t *tenant) whyCapped() string {
-	return fmt.Sprintf("the namespace %s has reached its limit of running transfers (--max-running %d)", t.name, t.maxRunning)
+	return fmt.Sprintf("namespace %s has reached its limit on running transfers (--max-running %d)", t.name, t.maxRunning)
 }
 
 // applyQuota sets how many jobs of a namespace may run on this node.
@@ -80,7 +80,7 @@ func (t *tenant) demand(now time.Time) demand {
 	return d
 }
 
-// quotaRenewals returns the demands for all quotas of which this node has or needs a part.
+// quotaRenewals returns a demand for each quota that this node has leased or requested.
 func (s *scheduler) quotaRenewals(now time.Time) (out []demand) {
 	for _, t := range s.tenants {
 		if !t.asked.IsZero() {
@@ -90,14 +90,14 @@ func (s *scheduler) quotaRenewals(now time.Time) (out []demand) {
 	return out
 }
 
-// leasedQuota applies a lease. The next call of admit uses it.
+// leasedQuota stores a quota lease. It takes effect on the next call to admit.
 func (s *scheduler) leasedQuota(name string, slots int, now time.Time) {
 	if t := s.tenants[name]; t != nil && !t.asked.IsZero() {
 		t.lease = hostLease{connections: slots, expires: now.Add(leaseTTL)}
 	}
 }
 
-// returnQuota gives up the lease of a namespace, if there is one.
+// returnQuota releases the namespace's quota lease, if any.
 func (s *scheduler) returnQuota(t *tenant) {
 	if !t.asked.IsZero() {
 		t.asked = time.Time{}

@@ -18,18 +18,18 @@ import (
 	"godwit/transfer/request"
 )
 
-// simulation runs a scheduler as the slots actor does, with jobs that do what they are told.
+// simulation drives a scheduler like the slots actor does, with simulated jobs.
 type simulation struct {
 	*scheduler
 	now    time.Time
 	random *rand.Rand
 	jobs   map[string]*simulatedJob
-	// seconds is the time that the jobs of each namespace have run; preempted counts their stops.
+	// seconds is the total run time per namespace, and preempted counts preemptions.
 	seconds   map[string]float64
 	preempted map[string]int
 }
 
-// simulatedJob describes a job. Its duration is the mean of a random time.
+// simulatedJob describes a job whose run time is random, with duration as the mean.
 type simulatedJob struct {
 	host        string
 	priority    request.Priority
@@ -75,7 +75,7 @@ func (s *simulation) settle() {
 	s.checker.Step(s.recount)
 }
 
-// run lets time pass in ticks. Jobs end one at a time, as they do on a node.
+// run advances time in ticks. Jobs finish one at a time, as they do on a real node.
 func (s *simulation) run(d time.Duration) {
 	for end := s.now.Add(d); s.now.Before(end); {
 		s.settle()
@@ -119,15 +119,14 @@ var (
 	long  = simulatedJob{host: "h", duration: 10 * time.Hour, resumable: true}
 )
 
-// limits has the numbers of slots and host connections for a node that is short of slots, of
-// connections, or of both.
+// limits holds the slot and connection limits for a node that is constrained by slots, by connections, or by both.
 var limits = map[string]func(n int) (slots, connections int){
 	"slots":       func(n int) (int, int) { return n, 100 },
 	"connections": func(n int) (int, int) { return 100, n },
 	"both":        func(n int) (int, int) { return n, n },
 }
 
-func TestWeightsHoldOverAMinute(t *testing.T) {
+func TestSharesMatchWeightsOverTime(t *testing.T) {
 	speedtest.Slow(t)
 	for name, limit := range limits {
 		for _, n := range []int{1, 2, 5, 10, 32} {
@@ -148,7 +147,7 @@ func TestWeightsHoldOverAMinute(t *testing.T) {
 	}
 }
 
-func TestOneJobPassesABacklogOfAnyPriorityAndWeight(t *testing.T) {
+func TestBacklogDoesNotStarveOtherNamespace(t *testing.T) {
 	speedtest.Slow(t)
 	s := simulate(32, 32, namespace.Settings{Name: "a", Weight: 100})
 	s.submit("a", 100_000, simulatedJob{host: "h", duration: time.Second, priority: request.PriorityHigh})
@@ -162,7 +161,7 @@ func TestOneJobPassesABacklogOfAnyPriorityAndWeight(t *testing.T) {
 	}
 }
 
-func TestLentSharesComeBack(t *testing.T) {
+func TestBorrowedSharesAreReclaimed(t *testing.T) {
 	for name, limit := range limits {
 		t.Run(name, func(t *testing.T) {
 			slots, connections := limit(12)
@@ -182,7 +181,7 @@ func TestLentSharesComeBack(t *testing.T) {
 	}
 }
 
-func TestOnlyResumableJobsGiveBackAShare(t *testing.T) {
+func TestReclaimPreemptsOnlyResumableJobs(t *testing.T) {
 	s := simulate(6, 6)
 	s.submit("a", 5, simulatedJob{host: "h", duration: 10 * time.Hour})
 	s.submit("a", 1, long)
@@ -192,7 +191,7 @@ func TestOnlyResumableJobsGiveBackAShare(t *testing.T) {
 	s.want(t, map[string]int{"a": 5, "b": 1})
 }
 
-func TestNamespacesTakeTurnsAtOneSlot(t *testing.T) {
+func TestNamespacesShareSingleSlotRoundRobin(t *testing.T) {
 	s := simulate(1, 1)
 	s.submit("a", 1, long)
 	s.run(time.Second)
@@ -204,7 +203,7 @@ func TestNamespacesTakeTurnsAtOneSlot(t *testing.T) {
 }
 
 // A batch of a sync has one slot, and copies a file over each of its connections.
-func TestAJobWithManyConnectionsGetsTheShareOfItsNamespace(t *testing.T) {
+func TestMultiConnectionJobGetsFullNamespaceShare(t *testing.T) {
 	for name, other := range map[string]simulatedJob{"short": short, "long": long} {
 		s := simulate(32, 30, namespace.Settings{Name: "b", Weight: 2})
 		s.submit("a", 2000, other)
@@ -219,15 +218,15 @@ func TestAJobWithManyConnectionsGetsTheShareOfItsNamespace(t *testing.T) {
 	}
 }
 
-func TestQuotaMakesJobsWait(t *testing.T) {
+func TestQuotaLimitsRunningJobs(t *testing.T) {
 	s := simulate(8, 8, namespace.Settings{Name: "a", MaxRunning: 2})
 	s.submit("a", 10, long)
 	s.submit("b", 10, long)
 	s.run(2 * reclaimAfter)
 	s.want(t, map[string]int{"a": 2, "b": 6})
 	for id, want := range map[string]string{
-		"_a.9":  "the namespace a has reached its limit of running transfers (--max-running 2)",
-		"_b.19": "all slots of this node are in use; the namespace b has 6 of 8 and shares them with other namespaces (its weight is 1)",
+		"_a.9":  "namespace a has reached its limit on running transfers (--max-running 2)",
+		"_b.19": "all slots on this node are in use; namespace b is using 6 of 8, shared with other namespaces (weight 1)",
 	} {
 		if got := s.explain(id, s.now); got != want {
 			t.Errorf("%s waits because %q, want %q", id, got, want)
@@ -242,7 +241,7 @@ func TestQuotaMakesJobsWait(t *testing.T) {
 	s.want(t, map[string]int{"a": 3, "b": 5})
 }
 
-func TestHighPriorityPreemptsWithinAQuota(t *testing.T) {
+func TestHighPriorityPreemptsWithinQuota(t *testing.T) {
 	s := simulate(8, 8, namespace.Settings{Name: "a", MaxRunning: 1})
 	low := long
 	low.priority = request.PriorityLow

@@ -8,16 +8,16 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// warning tells other nodes that a host has refused the requests of a login.
+// warning notifies other nodes that a host is throttling requests with certain credentials.
 type warning struct {
 	login hostgate.Login
-	// learned has the limits to which the refused node keeps.
+	// learned holds the reduced limits that the throttled node now uses.
 	learned hostlimit.Limits
-	// pause is how much longer the host has asked for no requests.
+	// pause is the remaining duration of the host's Retry-After pause.
 	pause time.Duration
 }
 
-// warningsOf returns a warning for each login whose limits were lowered after a time, or that was asked to pause.
+// warningsOf returns a warning for each set of credentials that is paused or whose limits were lowered since after.
 func warningsOf(gate hostgate.Usage, after, now time.Time) (warnings []warning) {
 	for _, login := range gate.Logins {
 		if pause := max(login.Asked.Sub(now), 0); pause > 0 || login.Alarmed.After(after) {
@@ -27,14 +27,14 @@ func warningsOf(gate hostgate.Usage, after, now time.Time) (warnings []warning) 
 	return warnings
 }
 
-// postedWarning is a warning that a coordinator passes on.
+// postedWarning is a warning that a coordinator forwards to other nodes.
 type postedWarning struct {
 	warning
 	from   string
 	posted time.Time
 }
 
-// post keeps the warnings of a node, which replace earlier ones for the same logins. The pauses of other nodes stay.
+// post stores a node's warnings, replacing earlier ones for the same credentials. Pauses from other nodes are kept.
 func (l *hostLimit) post(node string, warnings []warning, now time.Time) {
 	for _, w := range warnings {
 		l.warnings = slices.DeleteFunc(l.warnings, func(p postedWarning) bool { return p.login == w.login && (p.from == node || p.pause == 0) })
@@ -44,7 +44,7 @@ func (l *hostLimit) post(node string, warnings []warning, now time.Time) {
 	}
 }
 
-// warningsFor returns the warnings of the other nodes.
+// warningsFor returns the warnings posted by nodes other than node.
 func (l *hostLimit) warningsFor(node string, now time.Time) (warnings []warning) {
 	for _, p := range l.warnings {
 		if p.from != node {

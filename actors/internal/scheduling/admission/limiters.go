@@ -11,13 +11,13 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// gateInterval is the least time between two examinations of all gates.
+// limiterCheckInterval is the minimum time between two scans of the host limiters.
 const gateInterval = 20 * time.Millisecond
 
-// gatesChanged is sent when a gate may need a lease, or has a warning for other nodes.
+// limitersChanged is sent when a host limiter may need a lease or has a warning for other nodes.
 type gatesChanged struct{}
 
-// watchGates sends gatesChanged once, no sooner than after a delay.
+// watchLimiters waits for delay and then sends limitersChanged on the next change.
 func (s *slots) watchGates(ctx actor.Context, delay time.Duration) {
 	wanted := s.cfg.Gates.Wanted()
 	s.scope.Go(ctx, func(c context.Context) any {
@@ -58,7 +58,7 @@ func (s *slots) refreshPolicy() {
 	}
 	s.scheduler.policy = next
 	s.coordinator.rules = next.rules
-	rules := s.cfg.HostRules // an idle node learns of new rules only after the first request
+	rules := s.cfg.HostRules // reload the rules on each call, since an idle node does not refresh its policy
 	s.cfg.Gates.SetDefault(func(host hostlimit.Key, stated hostlimit.Limits) hostgate.Share {
 		if !host.IsWork() {
 			stated = rules().For(host)

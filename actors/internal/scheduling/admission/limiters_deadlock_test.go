@@ -28,7 +28,7 @@ func (c *gatedCluster) copyBetween(node int, from, to hostlimit.Key) error {
 	return err
 }
 
-func TestOppositeCopiesOnTwoNodesEnd(t *testing.T) {
+func TestOppositeCopiesDoNotDeadlock(t *testing.T) {
 	inGatedCluster(t, hostlimit.Limits{Connections: 1}, func(c *gatedCluster) {
 		hosts := []hostlimit.Key{"a.example", "b.example"}
 		for node := range hosts {
@@ -42,7 +42,7 @@ func TestOppositeCopiesOnTwoNodesEnd(t *testing.T) {
 	})
 }
 
-func TestDefaultConnectionsOfOthersWithholdNoRate(t *testing.T) {
+func TestRateIsLeasedWhenOtherNodesHoldAllConnections(t *testing.T) {
 	now := time.Unix(1000, 0)
 	limit := newHostLimit(now.Add(-time.Minute))
 	stated := hostlimit.Limits{RequestRate: 10}

@@ -26,8 +26,8 @@ import (
 
 const gatedHost = "example.org"
 
-// gatedCluster has the slots actors and gates of three nodes, and records what reaches gatedHost. The first node is
-// the host's coordinator.
+// gatedCluster runs the slots actors and host limiters of three nodes and records the requests to gatedHost. The
+// first node is the host's coordinator.
 type gatedCluster struct {
 	*testing.T
 	root    *actor.RootContext
@@ -35,11 +35,10 @@ type gatedCluster struct {
 	slots   map[string]*actor.PID
 	gates   []*hostgate.Gates
 	rules   atomic.Pointer[hostlimit.Rules]
-	// isolated is the name of a node whose messages are lost. outdated removes from the leases the stated
-	// limits.
+	// isolated names a node whose messages are dropped. outdated strips the configured limits from leases.
 	isolated atomic.Value
 	outdated atomic.Bool
-	// own has the limits of the work.
+	// own holds the job's own limits.
 	own     hostlimit.Limits
 	senders sync.WaitGroup
 
@@ -68,7 +67,7 @@ func inGatedCluster(t *testing.T, stated hostlimit.Limits, test func(*gatedClust
 				_ = c.root.StopFuture(pid).Wait()
 			}
 			system.Shutdown()
-			time.Sleep(10 * time.Second) // what the library has started ends by itself
+			time.Sleep(10 * time.Second) // wait for protoactor's goroutines to exit
 		}()
 		c.gossip()
 		time.Sleep(2 * leaseTTL)
@@ -110,7 +109,7 @@ func (c *gatedCluster) separated(a, b string) bool {
 	return (c.isolated.Load() == a) != (c.isolated.Load() == b)
 }
 
-// gossip tells each node which nodes it can reach.
+// gossip notifies each node of the nodes it can reach.
 func (c *gatedCluster) gossip() {
 	for name, pid := range c.slots {
 		members := slices.Clone(c.members)
@@ -123,7 +122,7 @@ func (c *gatedCluster) gossip() {
 	}
 }
 
-// send makes a namespace send requests from a node for some time, as fast as the gate allows.
+// send sends requests from a node for the given duration, as fast as the host limiter allows.
 func (c *gatedCluster) send(node int, ns string, d time.Duration, outcome hostlimit.Outcome) {
 	for worker := range 8 {
 		c.senders.Go(func() {
@@ -157,7 +156,7 @@ func (c *gatedCluster) serve(ctx context.Context, node int) {
 	c.mu.Unlock()
 }
 
-// keptTo waits for the senders, and checks that the host has never seen more than its limits.
+// keptTo waits for the senders and checks that the host's limits were never exceeded.
 func (c *gatedCluster) keptTo(limits hostlimit.Limits) {
 	c.Helper()
 	c.senders.Wait()
@@ -172,7 +171,7 @@ func (c *gatedCluster) keptTo(limits hostlimit.Limits) {
 	}
 }
 
-func TestStatedLimitsHoldWhileWorkComesAndGoes(t *testing.T) {
+func TestHostLimitsEnforcedUnderChangingLoad(t *testing.T) {
 	speedtest.Slow(t)
 	for _, limits := range []hostlimit.Limits{{RequestRate: 20}, {RequestRate: 0.5}, {Connections: 4}, {Connections: 1, RequestRate: 2}} {
 		inGatedCluster(t, limits, func(c *gatedCluster) {
@@ -186,11 +185,11 @@ func TestStatedLimitsHoldWhileWorkComesAndGoes(t *testing.T) {
 	}
 }
 
-func TestAllNodesGetAPartOfStatedLimits(t *testing.T) {
+func TestHostLimitsAreSharedByAllNodes(t *testing.T) {
 	speedtest.Slow(t)
 	for name, test := range map[string]struct {
 		ofHost, ofWork hostlimit.Limits
-		// least is a number of requests in a minute.
+		// least is the minimum number of requests per minute.
 		least int
 	}{
 		"rate":                         {ofHost: hostlimit.Limits{RequestRate: 20}, least: 1100},
@@ -212,12 +211,12 @@ func TestAllNodesGetAPartOfStatedLimits(t *testing.T) {
 	}
 }
 
-func TestNodeThatIsCutOffKeepsToItsShare(t *testing.T) {
+func TestPartitionedNodeStaysWithinItsShare(t *testing.T) {
 	speedtest.Slow(t)
 	for _, limits := range []hostlimit.Limits{{RequestRate: 15}, {Connections: 3}} {
 		for isolated := range 3 {
 			inGatedCluster(t, limits, func(c *gatedCluster) {
-				c.send(1, namespace.Default, time.Minute, hostlimit.Served) // it gets the whole limit
+				c.send(1, namespace.Default, time.Minute, hostlimit.Served) // node 1 leases the whole limit
 				time.Sleep(10 * time.Second)
 				c.isolated.Store(c.members[isolated].Name)
 				c.send(0, namespace.Default, 30*time.Second, hostlimit.Served)
@@ -236,7 +235,7 @@ func TestNodeThatIsCutOffKeepsToItsShare(t *testing.T) {
 	}
 }
 
-func TestNamespacesOnDifferentNodesShareARateByWeight(t *testing.T) {
+func TestRateIsSharedByNamespaceWeightAcrossNodes(t *testing.T) {
 	inGatedCluster(t, hostlimit.Limits{RequestRate: 16}, func(c *gatedCluster) {
 		c.send(0, "heavy", time.Minute, hostlimit.Served)
 		c.send(1, namespace.Default, time.Minute, hostlimit.Served)
@@ -248,7 +247,7 @@ func TestNamespacesOnDifferentNodesShareARateByWeight(t *testing.T) {
 	})
 }
 
-func TestRefusalsSlowTheSameLoginOnOtherNodes(t *testing.T) {
+func TestThrottlingPropagatesToOtherNodes(t *testing.T) {
 	inGatedCluster(t, hostlimit.Limits{}, func(c *gatedCluster) {
 		c.send(1, "heavy", time.Second, hostlimit.TooManyRequests)
 		c.send(2, "heavy", 2*time.Second, hostlimit.Served)
@@ -262,7 +261,7 @@ func TestRefusalsSlowTheSameLoginOnOtherNodes(t *testing.T) {
 	})
 }
 
-func TestStatedLimitsHoldWithACoordinatorThatLacksThem(t *testing.T) {
+func TestHostLimitsEnforcedWithOutdatedCoordinator(t *testing.T) {
 	limits := hostlimit.Limits{Connections: 3, RequestRate: 6}
 	inGatedCluster(t, limits, func(c *gatedCluster) {
 		c.outdated.Store(true)
@@ -274,7 +273,7 @@ func TestStatedLimitsHoldWithACoordinatorThatLacksThem(t *testing.T) {
 	})
 }
 
-func TestNewRulesApplyToRunningWork(t *testing.T) {
+func TestNewRulesApplyToRunningJobs(t *testing.T) {
 	inGatedCluster(t, hostlimit.Limits{RequestRate: 30}, func(c *gatedCluster) {
 		for node := range 3 {
 			c.send(node, namespace.Default, 15*time.Second, hostlimit.Served)
@@ -290,7 +289,7 @@ func TestNewRulesApplyToRunningWork(t *testing.T) {
 	})
 }
 
-func TestConnectionsOfANode(t *testing.T) {
+func TestNodeConnectionLimit(t *testing.T) {
 	for _, test := range []struct {
 		hosts             []string
 		memory, openFiles int64
@@ -316,12 +315,12 @@ func TestConnectionsOfANode(t *testing.T) {
 	}
 }
 
-func TestLimitOfTheWorkIsNamedToItsNamespace(t *testing.T) {
+func TestJobLimitIsReportedOnlyToItsNamespace(t *testing.T) {
 	inGatedCluster(t, hostlimit.Limits{RequestRate: 30}, func(c *gatedCluster) {
 		c.own = hostlimit.Limits{RequestRate: 2}
 		c.send(1, "heavy", 2*time.Second, hostlimit.Served)
 		time.Sleep(time.Second)
-		for ns, want := range map[string]string{"heavy": "the request rate for example.org (--request-rate 2)", namespace.Default: ""} {
+		for ns, want := range map[string]string{"heavy": "the request rate limit for example.org (--request-rate 2)", namespace.Default: ""} {
 			if got := DescribeGate(c.gates[1], c.rules.Load(), gatedHost, ns); got != want {
 				c.Errorf("the namespace %s waits for %q, want %q", ns, got, want)
 			}
@@ -330,7 +329,7 @@ func TestLimitOfTheWorkIsNamedToItsNamespace(t *testing.T) {
 	})
 }
 
-func TestRateOfADeadCoordinatorRests(t *testing.T) {
+func TestRateLimitEnforcedAfterCoordinatorFailure(t *testing.T) {
 	stated := hostlimit.Limits{RequestRate: 4}
 	c := &coordinator{self: "a", hostConnections: 32, limits: map[string]*hostLimit{}}
 	members := []placement.Member{{Name: "a", State: placement.Alive}, {Name: "b", State: placement.Dead, Gone: true}}
@@ -343,7 +342,7 @@ func TestRateOfADeadCoordinatorRests(t *testing.T) {
 	}
 }
 
-func TestRateOfARestartedNodeRests(t *testing.T) {
+func TestRateLimitEnforcedAfterNodeRestart(t *testing.T) {
 	c := &coordinator{self: "a", hostConnections: 32, limits: map[string]*hostLimit{}}
 	for _, step := range []struct {
 		incarnation string
