@@ -1,9 +1,9 @@
-// Package index has the entries that a node keeps in memory for its transfers. The entries are
-// sorted in each list order that was requested, so that the cost of a page depends on the page size and not on the
-// number of transfers. The entry of an ended transfer is its summary: it is all that the node keeps of
-// the transfer, and it is also stored, so that the next start need not read the record.
+// Package index implements a node's in-memory index of transfers. Entries are kept sorted in every order that was
+// requested, so the cost of listing a page depends on the page size and not on the number of transfers. For a
+// finished transfer, the node keeps only its entry, called a summary. Summaries are also persisted, so that the
+// records need not be read at startup.
 //
-// An index decides nothing about transfers.
+// The index contains no transfer logic.
 //
-// docs/adr/ended-records.md has the reasons for this design.
+// See docs/adr/ended-records.md for the design rationale.
 package index

@@ -180,7 +180,7 @@ func (x *Summaries) write(ctx context.Context, due threshold) {
 		err = x.writePage(page, x.index.takeChanged(page, due), update)
 	}
 	if err = cmp.Or(writes.Wait(), err); err != nil && ctx.Err() == nil {
-		x.store.Logger.WarnContext(ctx, "summaries of ended records not written; the next start will take longer", slog.Any("error", err))
+		x.store.Logger.WarnContext(ctx, "failed to write summaries of finished transfers; the next startup will be slower", slog.Any("error", err))
 	}
 }
 

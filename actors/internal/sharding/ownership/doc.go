@@ -1,89 +1,88 @@
-// Package ownership decides which node works on which shard, and holds the lease of this node.
+// Package ownership assigns shards to nodes and maintains this node's lease.
 //
-// Two nodes that run one transfer would corrupt its result, and no node can tell a dead peer from a slow one. Each
-// record therefore belongs to one of 1,024 shards, by a hash of its id, and conditional writes to the state store
-// decide who owns a shard. Gossip and messages between nodes are only hints. The package never reads a transfer,
-// and never starts or stops work itself. It sends [Orders] to the registry in package shardactor.
+// Running a transfer on two nodes would corrupt its result, and a node cannot distinguish a dead peer from a slow one. Each
+// record is therefore hashed by ID to one of 1,024 shards, and shard ownership is decided by conditional writes to the
+// state store. Gossip and messages between nodes are only hints. The package never reads transfers or starts or stops jobs
+// itself; it sends [Orders] to the registry in package shardactor.
 //
-// docs/adr/ownership.md and docs/adr/leases.md have the reasons for this design, and docs/adr/impairments.md
-// has those for the treatment of nodes that are alive but cannot work.
+// See docs/adr/ownership.md and docs/adr/leases.md for the design rationale, and docs/adr/impairments.md for the handling
+// of degraded nodes.
 //
 // # Leases
 //
-// An owner is an incarnation of a node: one period of work under one id. A node begins a new incarnation when it
-// starts, and whenever it has had to drop its state. Its lease is the record nodes/NAME, which names the
-// incarnation. The node passes its [Guard] before it moves bytes, writes a record, publishes or removes a file, or
-// delivers a task. The lease is in one of these states:
+// An owner is an incarnation of a node, identified by a unique ID. A node starts a new incarnation at startup and whenever
+// it has to discard its state. Its lease is the record nodes/NAME, which contains the incarnation ID. The node checks its
+// [Guard] before it transfers data, writes a record, publishes or removes a file, or delivers a task. A lease is in one of
+// four states:
 //
-//   - Valid: a successful renewal started less than 5 s ago. The node works, and renews every 2 s.
-//   - Late: a renewal is overdue. The node keeps its state and its connections, but the Guard makes all actions
-//     wait. If a renewal then succeeds, nothing was taken, and the work continues where it was.
-//   - Idle: there has been no action for 10 s, or for a moment after brief work that ended a rest of 30 s. The node
-//     marks the lease, and only reads it every 5 s. It renews the lease before its next action, when the lease has
-//     changed, or when the read fails.
-//   - Revoked: another node has marked the lease. The node learns that from its next renewal, or from other nodes
-//     if it cannot reach the store. It is then fenced: it drops all work without writing anything, and starts again
-//     as a new incarnation without shards. The Guard refuses the actions of the old incarnation for ever.
+//   - Valid: the last successful renewal started less than 5 s ago. The node runs normally and renews every 2 s.
+//   - Late: a renewal is overdue. The node keeps its state and connections, but the Guard blocks all actions. If a renewal
+//     then succeeds, no shard was taken over, and jobs continue where they left off.
+//   - Idle: there was no activity for 10 s, or only a brief burst after 30 s of inactivity. The node marks the lease as
+//     idle and polls it every 5 s instead of renewing it. It renews before its next action, or if the lease changes or
+//     cannot be read.
+//   - Revoked: another node revoked the lease. The node finds out at its next renewal, or from its peers if it cannot reach
+//     the store. It is then fenced: it drops all jobs without writing anything and restarts as a new incarnation with no
+//     shards. The Guard permanently rejects actions from the old incarnation.
 //
-// A node that finds the store older than it has written it also fences itself, and restores what it can before it
-// starts again; see [Recovery]. A node that finds the lease of another process under its name stops.
+// A node that detects a state store rollback also fences itself, and restores what it can before restarting; see
+// [Recovery]. A node stops if another process holds the lease for its name.
 //
-// # Handing over a shard
+// # Shard handoff
 //
-// The record "owners" is the [Table]. It has the owner of each shard, and the next owner while the shard moves.
-// The [Keeper] of each node reads the table at each renewal, after a hint, and at least once per minute.
+// The "owners" record holds the [Table], which lists each shard's owner and, during a move, its next owner. Each node's
+// [Manager] reads the table on every renewal, after a hint, and at least once a minute.
 //
-//  1. Rendezvous hashing over the members that can work proposes an owner for each shard.
-//  2. The proposed node takes a free shard by writing itself as the owner. If the shard has a live owner, it
-//     writes itself as the next owner, and sends a hint.
-//  3. The owner lets the work of that shard stop, which takes as long as its running work that cannot resume. It
-//     writes the new owner only when the work has stopped or was given up, and if the request still stands.
-//  4. The new owner reads the table, and loads the shard.
+//  1. Rendezvous hashing over the healthy nodes proposes an owner for each shard.
+//  2. If the shard is free, the proposed node writes itself as the owner. If the shard has a live owner, the proposed node
+//     writes itself as the next owner and sends a hint.
+//  3. The owner stops the shard's jobs, waiting for those that cannot be resumed to finish. Once all jobs have stopped or
+//     been abandoned, it writes the new owner, provided that the request is still pending.
+//  4. The new owner reads the table and loads the shard.
 //
-// A node that is drained or cordoned releases its shards unasked, but a cordoned node keeps them if no other node can
-// work. The requests of a node that cannot work are not granted. An owner may also lend a shard to balance the load,
-// and the proposed node does not request that shard.
+// A draining or cordoned node releases its shards without being asked, except that a cordoned node keeps them if no other
+// node is available. Requests from degraded nodes are not granted. An owner may also lend a shard to another node for load
+// balancing, in which case the proposed node does not request it.
 //
-// # Taking over from a dead node
+// # Failover
 //
-// An owner has ended when its lease is released or revoked, or names a newer incarnation. The first node that
-// notices this assigns the shards of that owner to the proposed nodes. A node examines a lease only while gossip
-// reports the owner as unreachable, or as having lost the store. It revokes the lease by a conditional write, which
-// fails if the owner has renewed meanwhile:
+// An owner is dead once its lease is released, revoked or held by a newer incarnation. The first node to notice reassigns
+// the owner's shards to the proposed nodes. A node monitors a peer's lease only while gossip reports that the peer is
+// unreachable or has lost access to the store. It revokes the lease with a conditional write, which fails if the owner
+// renewed it in the meantime:
 //
-//   - It revokes after it has watched the lease for 7.5 s without a renewal. It counts only time in which its own
-//     reads succeeded and its own lease was not late. An outage of the store for all nodes therefore moves no shard,
-//     however long it lasts: afterwards each owner has 7.5 s to renew.
-//   - If the lease is idle, it first clears the idle mark. A live owner notices that and renews in time.
-//   - It revokes at once if the owner's port used to accept connections and now refuses them, as after a kill. It
-//     notes that reason in the lease. If the owner is alive after all, it keeps the note for the life of its
-//     process, and refused connections no longer count against it.
+//   - A node revokes a lease after observing no renewal for 7.5 s. It counts only the time during which its own reads
+//     succeeded and its own lease was not late. A store outage that affects all nodes therefore moves no shards, no matter
+//     how long it lasts: each owner has 7.5 s to renew afterwards.
+//   - If the lease is idle, the node first clears the idle flag. A live owner notices this and renews in time.
+//   - The lease is revoked immediately if the owner's port used to accept connections and now refuses them, as happens when
+//     a process is killed. This reason is recorded in the lease. If the owner turns out to be alive, it keeps that record
+//     until its process exits, and refused connections no longer cause a revocation.
 //
-// An owner that no node can reach, but that reaches the store, keeps renewing and cannot be revoked. After 10 s of
-// silence, the larger side of such a partition requests the shards of the smaller side, which hands them over as
-// above. If both sides have the same size, no shard moves, and requests for the shards of the other side fail.
+// An owner that is unreachable from its peers but can reach the store keeps renewing its lease, which cannot be revoked.
+// After 10 s, the majority side of such a partition requests the minority's shards, which are handed off as described
+// above. If both sides are the same size, no shards move, and requests for the other side's shards fail.
 //
-// A node without a cluster has all shards and uses no table. A command on a data folder may thus share its state
-// with a server. Each leaves a record to the process that wrote it last, until that process releases it or has
-// ended; see [Claims].
+// A standalone node owns all shards and does not use the table, so a command can share a data folder with a server. Each
+// record then belongs to the process that last wrote it, until that process releases it or exits; see [Claims].
 //
 // # Invariants
 //
-//   - A node works on a shard only while its lease is valid, and the table that it last read or wrote names it. A
-//     table that is only planned, or whose write has an unknown outcome, starts no work.
-//   - A shard gets a new owner only from its old owner after the work has stopped or was given up, or after that owner
-//     has ended. The registry gives up work that has not obeyed the order to stop after 30 s, or after 3 s on a
-//     node with a frozen mount.
-//   - Clocks of different nodes are never compared. A node's own time includes suspensions of its machine.
+//   - A node runs a shard only while its lease is valid and it is the owner in the table it last read or wrote. No jobs
+//     start based on a table that is only planned, or whose write had an unknown outcome.
+//   - A shard changes owner only if the old owner hands it off after its jobs have stopped or been abandoned, or if the old
+//     owner is dead. The registry abandons jobs that do not stop within 30 s, or 3 s on a node with a hung mount.
+//   - Clocks on different nodes are never compared. A node's own clock includes time during which the machine was
+//     suspended.
 //
-// Two nodes can still work on one shard for up to 5 s after a live node was revoked for its refusing port. Work that
-// was given up may still be running when the next owner begins. A request can also be delayed after it has passed the
-// Guard. Every write of a record is therefore conditional too, which lets only one node publish. history_test.go
-// simulates these rules, also with mixed versions, and breaks each of them once to show that the simulation notices.
+// Two nodes can still run the same shard for up to 5 s if a live node is revoked because its port refused connections.
+// Abandoned jobs may still be running when the next owner starts, and a request can be delayed after passing the Guard.
+// Every record write is therefore conditional as well, so only one node can publish a result. history_test.go simulates
+// these rules, including mixed-version clusters, and violates each rule once to verify that the simulation detects it.
 //
-// # Order of reading
+// # Reading order
 //
-// For the shards, read table.go, which has the rules, then keeper.go and view.go, which run them. For the lease of
-// this node, read lease_guard.go, lease_holder.go and lease_record.go. For the leases of others, read leases.go and
-// nodes.go. The special cases are in partition.go, give.go, claims.go and lease_rollback.go.
+// For shards, read table.go for the rules, then manager.go and view.go, which apply them. For this node's lease, read
+// lease_guard.go, lease_holder.go and lease_record.go. For other nodes' leases, read leases.go and nodes.go. Special cases
+// are handled in partition.go, give.go, claims.go and lease_rollback.go.
 package ownership

@@ -14,108 +14,104 @@ import (
 )
 
 const (
-	// The table is read at each renewal of the node's lease, and whenever another node sends a
-	// hint. Because hints can be lost, the table is also polled: every readInterval during the
-	// alertTime that follows a change of the topology or the table, and every idleReadInterval
-	// otherwise.
+	// The ownership table is read on every lease renewal and whenever another node sends a hint. Because hints can be
+	// lost, it is also polled: every readInterval for alertTime after a topology or table change, and every
+	// idleReadInterval otherwise.
 	readInterval     = 3 * time.Second
 	alertTime        = 10 * time.Second
 	idleReadInterval = time.Minute
-	// maxStartWait is how long a starting node waits for the shards that it has requested before it sends
-	// Orders.Complete.
+	// maxStartWait is how long a starting node waits for its requested shards before sending Orders.Complete.
 	maxStartWait = 2 * time.Second
-	// leaseCheckInterval is the interval for reading the leases of owners that may have ended.
+	// leaseCheckInterval is how often to poll the leases of owners that may be dead.
 	leaseCheckInterval = 250 * time.Millisecond
-	// errorBackoff is the delay after an error of the store.
+	// errorBackoff is the delay before retrying after a store error.
 	errorBackoff = 500 * time.Millisecond
-	// conflictBackoff is the delay after every maxConflicts write conflicts. The other conflicts cause no
-	// delay, because each conflict means that another node's write has succeeded.
+	// conflictBackoff is the delay after every maxConflicts write conflicts. Other conflicts are retried immediately,
+	// because a conflict means that another node made progress.
 	conflictBackoff = 20 * time.Millisecond
 	maxConflicts    = 5
-	// requestTimeout is the timeout of one request to the store.
+	// requestTimeout is the timeout for a single store request.
 	requestTimeout = 3 * time.Second
 )
 
-// Config is the configuration of a Keeper.
+// Config configures a Manager.
 type Config struct {
 	Self   Owner
 	Shards int
-	// Records has the table, Nodes has the leases of its owners.
+	// Records stores the ownership table, and Nodes provides the owners' leases.
 	Records storage.RecordStore
 	Nodes   *Nodes
-	// Order receives instructions for shards, Changed each new table. Neither may block.
+	// Order is called to start or stop shards, and Changed is called with each new table. Neither may block.
 	Order   func(Orders)
 	Changed func(Table)
-	// Hint tells another member to read the table, because shards are requested from that member or
-	// were given to it.
+	// Hint asks another node to reread the table, because shards were requested from it or assigned to it.
 	Hint func(ctx context.Context, member placement.Member) error
-	// CutOff is called with true when this node is cut off from most others, and with false when that ends.
+	// CutOff is called with true when this node is partitioned from the majority, and with false when it reconnects.
 	// It must not block.
 	CutOff func(bool)
 	Logger *slog.Logger
 }
 
-// Keeper acquires and releases shards for one incarnation of a node.
+// Manager acquires and releases shards for one incarnation of a node.
 type Keeper struct {
 	cfg     Config
 	updates updates
 	wake    chan struct{}
-	// unreadSince is the time since which a change of the table has been waiting to be read, or nil.
+	// unreadSince is when a table change that has not been read yet was first signaled, or nil.
 	unreadSince atomic.Pointer[time.Time]
 
-	// The following fields are used by Run only.
+	// The following fields are accessed only by Run.
 	shards *heldShards
-	// table is the last table from the store, with its record and version; read is when it was
-	// read.
+	// table is the latest table from the store, along with its record and version. read is when it was last read.
 	table   Table
 	record  *recordpb.Owners
 	version storage.Version
 	read    time.Time
-	// began is when Run started. complete means that Orders.Complete was sent.
+	// began is when Run started. complete is true once Orders.Complete has been sent.
 	began    time.Time
 	complete bool
-	// lastBusy is when the Keeper last had work to do.
+	// lastBusy is the last time the Manager was not idle.
 	lastBusy time.Time
-	// proposed has the owners that the hash proposes in the topology proposedFor.
+	// proposed caches the owners computed by rendezvous hashing for the topology proposedFor.
 	proposed    []string
 	proposedFor *placement.Topology
 	// conflicts counts write conflicts.
 	conflicts int
-	// idle means that nothing is left to do for the current table and topology.
+	// idle is true if no action is needed for the current table and topology.
 	idle bool
-	// giving are the shards that this node gives away, with their recipients.
+	// giving maps the shards that this node is handing off to their new owners.
 	giving map[int]Owner
-	// contacts has the owners that have not ended but are unreachable according to gossip; see probe.
+	// contacts holds the owners that still have a lease but are unreachable according to gossip; see probe.
 	contacts map[Owner]*contact
-	// cutOff is the last value for Config.CutOff.
+	// cutOff is the last value passed to Config.CutOff.
 	cutOff bool
 }
 
-// updates are the changes that Run has not handled yet.
+// updates holds the changes that Run has not processed yet.
 type updates struct {
 	mu       sync.Mutex
 	topology *placement.Topology
-	// topologyChanged means that the topology has changed.
+	// topologyChanged is set by SetTopology.
 	topologyChanged bool
 	finished        []finished
-	// tableChanged means that the table in the store may have changed.
+	// tableChanged is true if the table in the store may have changed.
 	tableChanged bool
-	// handovers has the requests from calls of give.
+	// handovers holds the pending requests made by give.
 	handovers []handover
 }
 
-// finished reports that the work on a shard has ended, as the Orders with this number requested.
+// finished records that a shard's jobs have stopped, as requested by the Orders with the given number.
 type finished struct {
 	shard  int
 	number uint64
 }
 
-// NewKeeper returns a Keeper. It does nothing before Run.
+// NewManager returns a Manager. Call Run to start it.
 func NewKeeper(cfg Config) *Keeper {
 	return &Keeper{cfg: cfg, wake: make(chan struct{}, 1), shards: newHeldShards(cfg.Self, cfg.Shards)}
 }
 
-// SetTopology sets the members of the cluster. No shard is acquired before the first call.
+// SetTopology sets the cluster membership. No shards are acquired until it is called.
 func (k *Keeper) SetTopology(t placement.Topology) {
 	k.update(func(n *updates) {
 		n.topology = &t
@@ -123,14 +119,13 @@ func (k *Keeper) SetTopology(t placement.Topology) {
 	})
 }
 
-// tableChanged makes the Keeper read the table again.
+// tableChanged makes the Manager reread the table.
 func (k *Keeper) tableChanged() {
 	k.unreadSince.CompareAndSwap(nil, new(time.Now()))
 	k.update(func(n *updates) { n.tableChanged = true })
 }
 
-// Finished reports that all work on some shards has ended, as requested by the Orders with this
-// number.
+// Finished reports that all jobs in the given shards have stopped, as requested by the Orders with the given number.
 func (k *Keeper) Finished(number uint64, shards ...int) {
 	k.update(func(n *updates) {
 		for _, shard := range shards {
@@ -149,14 +144,14 @@ func (k *Keeper) update(change func(*updates)) {
 	}
 }
 
-// Run acquires and releases shards until ctx ends.
+// Run acquires and releases shards until ctx is done.
 func (k *Keeper) Run(ctx context.Context) {
 	ctx = storage.WithPriority(ctx, storage.PriorityLease)
 	k.began = time.Now()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	// The Keeper of the next incarnation assumes that the node is not cut off, and reports only changes.
-	// Without this call, the node would stay marked as cut off after the network has recovered.
+	// The next incarnation's Manager assumes that the node is connected and reports only changes. Without this call,
+	// the node would remain marked as partitioned after the network recovers.
 	defer k.setCutOff(false)
 	for {
 		select {
@@ -172,8 +167,8 @@ func (k *Keeper) Run(ctx context.Context) {
 	}
 }
 
-// reconcile handles updates, sends orders and writes the table if this node wants changes. It
-// returns the time until the next call.
+// reconcile processes updates, sends orders and writes the table if it needs to change. It returns the delay until
+// the next call.
 func (k *Keeper) reconcile(ctx context.Context) time.Duration {
 	topology, changed := k.takeUpdates()
 	if topology == nil {
@@ -204,8 +199,8 @@ func (k *Keeper) reconcile(ctx context.Context) time.Duration {
 		}
 		k.applyTable(view)
 		k.hint(ctx, topology, before, view)
-		// This node may have just released a shard that the hash proposes for this node. It must then request
-		// the shard again, so the Keeper is not idle yet.
+		// This node may have just released a shard that hashes to it. In that case it must request the shard again,
+		// so the Manager is not idle yet.
 		_, wanted = k.shards.plan(k.table, view)
 	}
 	if !k.complete && (!k.expectsShards() || time.Since(k.began) >= maxStartWait) {
@@ -219,7 +214,7 @@ func (k *Keeper) reconcile(ctx context.Context) time.Duration {
 	return readInterval
 }
 
-// expectsShards reports whether other nodes are about to give shards to this one.
+// expectsShards reports whether other nodes are about to hand off shards to this node.
 func (k *Keeper) expectsShards() bool {
 	return slices.ContainsFunc(k.table, func(row Row) bool { return row.Next == k.cfg.Self })
 }
@@ -239,8 +234,7 @@ func (k *Keeper) takeUpdates() (topology *placement.Topology, changed bool) {
 	return topology, changed
 }
 
-// retryAfter handles an error and returns the time until the next attempt, which reads the table
-// again.
+// retryAfter handles a store error and returns the delay before the next attempt, which rereads the table.
 func (k *Keeper) retryAfter(ctx context.Context, op string, err error) time.Duration {
 	k.updates.mu.Lock()
 	k.updates.tableChanged = true
@@ -254,7 +248,7 @@ func (k *Keeper) retryAfter(ctx context.Context, op string, err error) time.Dura
 		return conflictBackoff
 	}
 	if ctx.Err() == nil {
-		k.cfg.Logger.WarnContext(ctx, "who has which shard is not known", slog.String("op", op), slog.Any("error", err))
+		k.cfg.Logger.WarnContext(ctx, "failed to access shard ownership table", slog.String("op", op), slog.Any("error", err))
 	}
 	return errorBackoff
 }
@@ -286,7 +280,7 @@ func (k *Keeper) readTable(ctx context.Context) error {
 	return nil
 }
 
-// writeTable writes a plan. If the outcome is unknown, the next read of the table shows it.
+// writeTable writes the planned table to the store. If the outcome is unknown, the next read resolves it.
 func (k *Keeper) writeTable(ctx context.Context, plan Table) error {
 	body, record, err := encode(plan, k.record)
 	if err != nil {

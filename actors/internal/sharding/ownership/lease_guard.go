@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	errFenced = errors.New("this node has lost its lease, and other nodes may have taken over")
+	errFenced = errors.New("this node lost its lease and other nodes may have taken over")
 	errLate   = errors.New("this node cannot renew its lease in the state store")
 )
 

@@ -185,7 +185,7 @@ func (h *holder) Receive(ctx actor.Context) {
 		h.setImpaired(*msg)
 	case *revokedElsewhere:
 		if !h.fenced && msg.incarnation == h.next.GetIncarnation() {
-			h.cfg.Logger.Warn("node cannot renew its lease, which another node has revoked")
+			h.cfg.Logger.Warn("cannot renew lease: revoked by another node")
 			h.fence(ctx)
 		}
 	case *RolledBack:
@@ -239,7 +239,7 @@ func (h *holder) onTick(ctx actor.Context) {
 	}
 	if !h.late && !h.fenced && h.cfg.Guard.Late() {
 		h.late = true
-		h.cfg.Logger.Warn("lease is late: transfers are suspended until the state store accepts a renewal")
+		h.cfg.Logger.Warn("lease renewal is overdue: transfers are suspended until it succeeds")
 	}
 	if h.cfg.Guard.Late() {
 		h.setNoStore(true)
@@ -437,14 +437,14 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 			Op:      "renew lease",
 			Subject: h.next.GetNode(),
 			Err:     msg.err,
-			Message: "another process uses this node name; give each node a name of its own",
+			Message: "node name is in use by another process; give each node a unique name",
 		})
 		h.endRenewals(ctx)
 	case storage.KindOf(msg.err) == storage.ErrFull && !h.full:
 		h.full = true
-		h.cfg.Logger.Error("there is no space left for the lease of this node: free up space in the data folder, and transfers resume", slog.Any("error", msg.err))
+		h.cfg.Logger.Error("no space left to renew the node's lease: free up space in the data folder to resume transfers", slog.Any("error", msg.err))
 	default:
-		h.cfg.Logger.Warn("lease not renewed", slog.Any("error", msg.err))
+		h.cfg.Logger.Warn("failed to renew lease", slog.Any("error", msg.err))
 		if msg.lease.GetIdle() {
 			// The store failed just as the node became idle. An idle lease is never late, so the node would
 			// not report the outage. TestIdleNodesReportAnOutageOfTheStore in package node shows this.
@@ -455,7 +455,7 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 
 // onRevoked ends the incarnation whose lease another node has revoked, and starts the next one.
 func (h *holder) onRevoked(ctx actor.Context, e *revokedError) {
-	h.cfg.Logger.Warn("node was unreachable or could not renew its lease, which is now revoked",
+	h.cfg.Logger.Warn("lease revoked: node was unreachable or failed to renew it",
 		slog.String("revoked_by", e.lease.GetRevokedBy()), slog.Bool("port_refused", e.lease.GetPortRefused()))
 	h.lease = e.lease
 	h.version = e.version
@@ -500,7 +500,7 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 	}
 	if h.late && !h.cfg.Guard.Late() {
 		h.late = false
-		h.cfg.Logger.Info("lease renewed: transfers resume")
+		h.cfg.Logger.Info("lease renewed: resuming transfers")
 	}
 	if h.fenced && lease.GetIncarnation() == h.next.GetIncarnation() {
 		h.fenced = false

@@ -24,7 +24,7 @@ type revokedError struct {
 }
 
 func (e *revokedError) Error() string {
-	return "node " + e.lease.GetRevokedBy() + " has revoked the lease"
+	return "lease revoked by node " + e.lease.GetRevokedBy()
 }
 
 // write stores lease in place of last, which has the given version. If last is nil, write

@@ -54,7 +54,7 @@ type (
 // lease is missing.
 type outdatedError struct{ version storage.Version }
 
-func (e *outdatedError) Error() string { return "the state store has an older lease" }
+func (e *outdatedError) Error() string { return "state store contains an outdated lease" }
 
 // explainMissing finds out why the lease of a running node is missing. If the store still belongs to this
 // cluster, it has gone back to a time before the first start of the node, and the result is an outdatedError.
@@ -103,7 +103,7 @@ func (h *holder) onRolledBack(ctx actor.Context, evidence string) {
 // onRestored writes the lease of the new incarnation.
 func (h *holder) onRestored(ctx actor.Context, msg *restored) {
 	if msg.err != nil {
-		h.cfg.Logger.Error("syncs are not fully restored: a run may fail, and an inbox may have files that no event names", slog.Any("error", msg.err))
+		h.cfg.Logger.Error("failed to fully restore syncs: runs may fail, and some inbox files may have no event", slog.Any("error", msg.err))
 	}
 	h.restoring = false
 	h.renew(ctx)

@@ -82,7 +82,7 @@ func (k *Keeper) probe(ctx context.Context, t *placement.Topology, unconnected [
 	}
 	for o, c := range contacts {
 		if others.cutOff[o] && !c.logged {
-			k.cfg.Logger.WarnContext(ctx, "node gets no shards", slog.String("node", o.Node), slog.String("reason", "no request reaches it; check its network"))
+			k.cfg.Logger.WarnContext(ctx, "not assigning shards to node", slog.String("node", o.Node), slog.String("reason", "node is unreachable; check its network"))
 		}
 		c.logged = others.cutOff[o]
 	}

@@ -46,10 +46,10 @@ func encode(t Table, last *recordpb.Owners) ([]byte, *recordpb.Owners, error) {
 func decode(body []byte, shards int) (Table, *recordpb.Owners, error) {
 	rec := &recordpb.Owners{}
 	if err := proto.Unmarshal(body, rec); err != nil {
-		return nil, nil, fmt.Errorf("the record %q is not readable: %w", Key, err)
+		return nil, nil, fmt.Errorf("cannot decode record %q: %w", Key, err)
 	}
 	if len(rec.GetOwner()) != shards || len(rec.GetNext()) != shards {
-		return nil, nil, fmt.Errorf("the record %q has %d and %d rows, not %d", Key, len(rec.GetOwner()), len(rec.GetNext()), shards)
+		return nil, nil, fmt.Errorf("record %q has %d and %d rows, expected %d", Key, len(rec.GetOwner()), len(rec.GetNext()), shards)
 	}
 	owners := []Owner{Nobody}
 	for _, o := range rec.GetNodes() {
@@ -60,7 +60,7 @@ func decode(body []byte, shards int) (Table, *recordpb.Owners, error) {
 		owner := int(rec.GetOwner()[n])
 		next := int(rec.GetNext()[n])
 		if owner >= len(owners) || next >= len(owners) {
-			return nil, nil, fmt.Errorf("the record %q names a node that it does not have", Key)
+			return nil, nil, fmt.Errorf("record %q refers to an unknown node", Key)
 		}
 		t[n] = Row{Owner: owners[owner], Next: owners[next]}
 	}

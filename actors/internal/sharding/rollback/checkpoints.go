@@ -115,7 +115,7 @@ func (s *Checkpoints) Read(ctx context.Context, records *record.Store, at record
 			return rec, failure
 		}
 		if err := s.restoreWithRetry(ctx, at, c); err != nil && ctx.Err() == nil {
-			records.Logger.WarnContext(ctx, "sync is not restored", slog.String("sync", at.ID), slog.Any("error", err))
+			records.Logger.WarnContext(ctx, "failed to restore sync", slog.String("sync", at.ID), slog.Any("error", err))
 		}
 	}
 	return records.ReadEntity(ctx, at)

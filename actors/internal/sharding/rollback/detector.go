@@ -1,7 +1,7 @@
-// Package rollback has what a node remembers in case its state store goes back in time, as after a
-// failover to a standby that lags. The holder of the lease, in package ownership, directs the recovery.
+// Package rollback keeps the state that a node needs to detect and recover from a state store rollback, such as a
+// failover to a lagging replica. Recovery is driven by the lease holder in package ownership.
 //
-// docs/adr/leases.md has the reasons for this design.
+// See docs/adr/leases.md for the design rationale.
 package rollback
 
 import (

@@ -1,7 +1,5 @@
-// Package router sends each request to the node that owns the request's shard, which may be this
-// node, and executes the requests that other nodes send here. While a shard moves, it briefly has no
-// node that responds for it. The [Router] then retries, so that callers do not notice.
+// Package router sends each request to the node that owns its shard, which may be the local node, and serves requests
+// from other nodes. A moving shard is briefly unavailable; the [Router] retries so that callers do not notice.
 //
-// The router also holds the current topology, and makes the calls to other nodes for the packages
-// that work across the cluster.
+// The router also holds the current topology and makes remote calls on behalf of other cluster-wide packages.
 package router

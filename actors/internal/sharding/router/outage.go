@@ -24,14 +24,14 @@ func (rt *Router) ExplainOutage(err *errcode.Error) *errcode.Error {
 	}
 	switch t := rt.Topology(); {
 	case rt.storeIsDown():
-		e.Message = "the state store is unavailable, so the nodes have suspended their work"
+		e.Message = "state store is unavailable and all jobs are suspended"
 	case t != nil && len(placement.Eligible(t.Members)) == 0:
-		e.Message = "no node takes work, because all are draining; run 'godwit node uncordon " + rt.cfg.Node + "'"
+		e.Message = "cannot accept jobs: all nodes are draining; run 'godwit node uncordon " + rt.cfg.Node + "'"
 	default:
 		return err
 	}
 	if !errors.Is(err, record.ErrNotHere) {
-		e.Message += "; the outcome of the request is unknown, so check the current state"
+		e.Message += "; check the current state to see whether the request took effect"
 	}
 	return e
 }

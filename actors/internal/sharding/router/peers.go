@@ -22,7 +22,7 @@ type Peers interface {
 
 // ErrNotCarriedOut is wrapped by errors of Peers when a request did not reach
 // the member, or was refused before anything was done.
-var ErrNotCarriedOut = errors.New("the request was not carried out")
+var ErrNotCarriedOut = errors.New("request was not executed")
 
 // Kinds of requests between nodes. They must never change, because nodes of two versions may run
 // in one cluster.
@@ -74,10 +74,10 @@ func (rt *Router) call(ctx context.Context, to placement.Member, kind string, re
 	}
 	answer, err := rt.send(ctx, to, kind, body)
 	if err != nil {
-		return fmt.Errorf("ask node %s to %s: %w", to.Name, kind, err)
+		return fmt.Errorf("call node %s (%s): %w", to.Name, kind, err)
 	}
 	if err := proto.Unmarshal(answer, res); err != nil {
-		return fmt.Errorf("ask node %s to %s: the response is not readable", to.Name, kind)
+		return fmt.Errorf("call node %s (%s): cannot decode response", to.Name, kind)
 	}
 	return nil
 }

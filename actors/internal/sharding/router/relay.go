@@ -58,11 +58,11 @@ func (rt *Router) relay(ctx context.Context, via, to placement.Member, kind stri
 	}
 	answer, err := rt.cfg.Peers.Call(ctx, via, KindRelay, call)
 	if err != nil {
-		return nil, fmt.Errorf("through node %s: %w", via.Name, err)
+		return nil, fmt.Errorf("relay via node %s: %w", via.Name, err)
 	}
 	var res clusterpb.RelayResult
 	if err := proto.Unmarshal(answer, &res); err != nil {
-		return nil, fmt.Errorf("through node %s: the response is not readable", via.Name)
+		return nil, fmt.Errorf("relay via node %s: cannot decode response", via.Name)
 	}
 	if res.GetUndelivered() {
 		return nil, ErrNotCarriedOut

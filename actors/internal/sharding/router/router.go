@@ -18,39 +18,39 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Config is the configuration of a Router.
+// Config configures a Router.
 type Config struct {
 	// Node is the name of this node, and Registry is the actor that runs its shards.
 	Node     string
 	Registry message.Asker
-	// Peers is nil without a cluster.
+	// Peers is nil on a standalone node.
 	Peers Peers
-	// Owners has the owners of shards, and Nodes the leases of other nodes.
+	// Owners provides the shard owners, and Nodes provides the leases of other nodes.
 	Owners *ownership.Directory
 	Nodes  *ownership.Nodes
-	// Records are read if no node responds for a transfer. Their sealer also protects the secrets in
+	// Records is read directly if a transfer's owner does not respond. Its sealer also encrypts the secrets in
 	// requests to other nodes.
 	Records *record.Store
-	// RouteTimeout is how long a request waits for a shard that moves. CallTimeout is the timeout of
-	// one call to another node.
+	// RouteTimeout is how long a request waits for a moving shard. CallTimeout is the timeout for a single call to
+	// another node.
 	RouteTimeout, CallTimeout time.Duration
-	// Random is uniform in [0,1).
+	// Random returns a uniformly distributed number in [0,1).
 	Random func() float64
 }
 
-// Router is safe for concurrent use. Its errors are *errcode.Error, except those of Call.
+// Router routes requests to shard owners and is safe for concurrent use. All methods but Call return *errcode.Error errors.
 type Router struct {
 	cfg Config
 	// routes is nil until a topology is known.
 	routes atomic.Pointer[routes]
-	// stopping is set when the node begins to stop.
+	// stopping is set when the node starts shutting down.
 	stopping atomic.Bool
 }
 
-// New returns a Router, which refuses requests until it has a topology.
+// New returns a Router. It rejects requests until a topology is set.
 func New(cfg Config) *Router { return &Router{cfg: cfg} }
 
-// StopRetrying makes requests fail after their first attempt, because the node is stopping.
+// StopRetrying disables retries. It is called when the node is shutting down.
 func (rt *Router) StopRetrying() { rt.stopping.Store(true) }
 
 // The backoff doubles from minBackoff to maxBackoff.
@@ -59,12 +59,11 @@ const (
 	maxBackoff = 400 * time.Millisecond
 )
 
-// recordFallbackDelay is how long the router looks for a transfer's owner before it returns the
-// stored record.
+// recordFallbackDelay is how long a read waits for a transfer's owner before falling back to the stored record.
 const recordFallbackDelay = time.Second
 
-// Request sends a request to the owner of a transfer. Until RouteTimeout, it retries requests that
-// were not executed or are safe to repeat.
+// Request sends a request to the transfer's owner. Requests that were not executed or are idempotent are retried
+// until RouteTimeout.
 func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*message.Result, error) {
 	if create, ok := msg.(*message.Create); ok {
 		if err := rt.RequireFormat(func() uint32 { return record.TransferFormat(&create.State) }); err != nil {
@@ -99,9 +98,9 @@ func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*messag
 	}
 }
 
-// withRouteTimeout returns a context that ends after RouteTimeout. It lasts twice as long if a member
-// is about to lose its shards for lack of the store: an idle node that can read but not write notices
-// that only at the first request, and the takeover begins then.
+// withRouteTimeout returns a context that expires after RouteTimeout. The timeout is doubled if a node is about to
+// lose its shards because it cannot use the state store. An idle node that can read but not write detects this only
+// on its next request, so the failover does not start until then.
 func (rt *Router) withRouteTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, expire := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(rt.cfg.RouteTimeout, panics.Guard(ctx, func() {
@@ -116,8 +115,8 @@ func (rt *Router) withRouteTimeout(ctx context.Context) (context.Context, contex
 	}
 }
 
-// deleted reports whether a deletion failed because the entity does not exist, which means that an
-// earlier attempt deleted it.
+// deleted reports whether a delete request failed with a not-found error. On a retry, this means that an earlier
+// attempt succeeded.
 func deleted(msg message.ForTransfer, err *errcode.Error) bool {
 	switch msg := msg.(type) {
 	case *message.Command:
@@ -129,7 +128,7 @@ func deleted(msg message.ForTransfer, err *errcode.Error) bool {
 	return false
 }
 
-// isRead reports whether a request changes nothing.
+// isRead reports whether a request is read-only.
 func isRead(msg message.ForTransfer) bool {
 	switch msg.(type) {
 	case *message.Get, *explainRequest:
@@ -138,7 +137,7 @@ func isRead(msg message.ForTransfer) bool {
 	return false
 }
 
-// fromStore returns a transfer as recorded, for use when no node responds for it.
+// fromStore reads a transfer from the state store. It is the fallback when the owner does not respond.
 func (rt *Router) fromStore(ctx context.Context, id string, why *errcode.Error) (*message.Result, error) {
 	rec, err := rt.cfg.Records.Read(ctx, id)
 	if err != nil {
@@ -147,9 +146,8 @@ func (rt *Router) fromStore(ctx context.Context, id string, why *errcode.Error) 
 	return &message.Result{Snapshot: rec.Snapshot(), Reasons: []string{why.Message}}, nil
 }
 
-// mayRetry reports whether a request may be repeated after an error. A command that may have been
-// executed is not repeated if it has an ETag, which would no longer match, or if it appends
-// headers, which would be duplicated.
+// mayRetry reports whether a request may be retried after err. A command that may have been executed is not retried
+// if it has an ETag, which would no longer match, or if it appends headers, which would be duplicated.
 func (rt *Router) mayRetry(msg message.ForTransfer, err *errcode.Error) bool {
 	if c, ok := msg.(*message.Command); ok && !errors.Is(err, record.ErrNotHere) {
 		update, _ := c.Event.(transfer.Update)
@@ -160,7 +158,7 @@ func (rt *Router) mayRetry(msg message.ForTransfer, err *errcode.Error) bool {
 	return rt.IsTemporary(err)
 }
 
-// IsTemporary reports whether a request that failed may succeed a moment later, at another node.
+// IsTemporary reports whether a failed request may succeed if it is retried shortly, possibly on another node.
 func (rt *Router) IsTemporary(err *errcode.Error) bool {
 	if rt.cfg.Peers == nil || rt.stopping.Load() {
 		return false
@@ -197,7 +195,7 @@ func (rt *Router) requestAt(ctx context.Context, to placement.Member, msg messag
 	return rt.Local(ctx, msg)
 }
 
-// Local sends a request to the registry of this node, whichever node owns the shard.
+// Local sends a request to this node's registry, regardless of which node owns the shard.
 func (rt *Router) Local(ctx context.Context, msg message.ForTransfer) *message.Result {
 	res, err := message.Ask[*message.Result](ctx, rt.cfg.Registry, msg)
 	if err != nil {
@@ -206,18 +204,18 @@ func (rt *Router) Local(ctx context.Context, msg message.ForTransfer) *message.R
 	return res
 }
 
-// Get returns a transfer as it is now.
+// Get returns the current state of a transfer.
 func (rt *Router) Get(ctx context.Context, id string) (*record.Snapshot, error) {
 	return rt.Snapshot(ctx, &message.Get{ID: id})
 }
 
-// Command applies an event to a transfer without checking the event. If etag is set, it must be the
-// transfer's current ETag.
+// Command applies an event to a transfer without validating it. If etag is not empty, it must match the transfer's
+// current ETag.
 func (rt *Router) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error) {
 	return rt.Snapshot(ctx, &message.Command{ID: id, Event: ev, ETag: etag})
 }
 
-// Snapshot is like Request, but returns only the transfer.
+// View is like Request but returns only the transfer.
 func (rt *Router) Snapshot(ctx context.Context, msg message.ForTransfer) (*record.Snapshot, error) {
 	res, err := rt.Request(ctx, msg)
 	if err != nil {
@@ -226,13 +224,13 @@ func (rt *Router) Snapshot(ctx context.Context, msg message.ForTransfer) (*recor
 	return res.Snapshot, nil
 }
 
-// Explain requests a transfer with the reasons for its state. No single actor knows them all, so here
-// collects them if this node has the transfer.
+// Explain returns a transfer along with the reasons for its current state. If the transfer is on this node, the here
+// function collects the reasons from the actors involved.
 func (rt *Router) Explain(ctx context.Context, id string, here Explainer) (*message.Result, error) {
 	return rt.Request(ctx, &explainRequest{id: id, here: here})
 }
 
-// An Explainer returns a transfer of this node with the reasons for its state.
+// An Explainer returns a local transfer along with the reasons for its current state.
 type Explainer func(ctx context.Context, id string) *message.Result
 
 type explainRequest struct {

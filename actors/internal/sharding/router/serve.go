@@ -50,7 +50,7 @@ func (rt *Router) ServeEntity(ctx context.Context, c *clusterpb.EntityCall) (*cl
 	switch at.Kind {
 	case record.KindCompletion, record.KindGroup, record.KindTask, record.KindSync, record.KindBatch, record.KindWarm:
 	default:
-		return nil, errors.New("this version does not know entities of the kind " + c.GetKind())
+		return nil, errors.New("this version does not support entity kind " + c.GetKind())
 	}
 	res := rt.Local(ctx, &message.EntityRequest{At: at, Op: c.GetOp(), Body: c.GetBody(), Listed: c.GetListed()})
 	out := &clusterpb.EntityResult{Body: res.Body, Holder: res.Holder}

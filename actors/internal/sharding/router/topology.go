@@ -110,7 +110,7 @@ func (rt *Router) Member(name string) (placement.Member, error) {
 		Op:      "find node",
 		Subject: name,
 		Field:   "name",
-		Message: "there is no node named " + name,
+		Message: "no such node: " + name,
 	}
 }
 
@@ -179,7 +179,7 @@ func (rt *Router) owner(id string) (placement.Member, *errcode.Error) {
 	if m.Impairment == placement.Outdated && r.topology.Sidelined(m) {
 		// It would deny that records exist which it does not know.
 		e := record.NotHere(id)
-		e.Message = "its node " + m.Name + " runs a version that is too old, and is handing over its work; try again in a moment"
+		e.Message = "owner node " + m.Name + " runs an outdated version and is handing off its jobs; try again in a moment"
 		return placement.Member{}, e
 	}
 	return *m, nil
@@ -195,7 +195,7 @@ func (rt *Router) RequireFormat(format func() uint32) *errcode.Error {
 	for _, m := range t.Members {
 		older := m.Serves() && m.Format != 0 && m.Format < record.NewestFormat
 		if older && format() > max(m.Format, t.Format()) {
-			return errcode.Errorf(errcode.NodeOutdated, "node %s runs version %s, which cannot run this work: it needs record format %d, and that version knows up to %d",
+			return errcode.Errorf(errcode.NodeOutdated, "node %s runs version %s, which is too old: job needs record format %d, node supports up to %d",
 				m.Name, m.Version, format(), m.Format)
 		}
 	}
@@ -209,6 +209,6 @@ func freeFor(r *routes, id string) (placement.Member, *errcode.Error) {
 		return *m, nil
 	}
 	e := record.NotHere(id)
-	e.Message = "no node accepts transfers, because all are draining; uncordon a node"
+	e.Message = "cannot accept transfers: all nodes are draining; uncordon a node"
 	return placement.Member{}, e
 }

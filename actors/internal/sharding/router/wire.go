@@ -46,7 +46,7 @@ func (rt *Router) remote(ctx context.Context, to placement.Member, msg message.F
 			return entityResult(&res)
 		}
 	default:
-		err = fmt.Errorf("%T is not a request between nodes", msg)
+		err = fmt.Errorf("%T cannot be sent to another node", msg)
 	}
 	if err != nil {
 		return &message.Result{Err: peerError(msg.TransferID(), to.Name, err)}
@@ -64,10 +64,10 @@ func peerError(id, node string, err error) *errcode.Error {
 	}
 	if errors.Is(err, ErrNotCarriedOut) {
 		e.Err = errors.Join(record.ErrNotHere, err)
-		e.Message = "its node " + node + " does not respond; try again in a moment"
+		e.Message = "owner node " + node + " is not responding; try again in a moment"
 		return e
 	}
-	e.Message = "its node " + node + " did not respond; the outcome of the request is unknown, so check the current state"
+	e.Message = "owner node " + node + " did not respond; check the current state to see whether the request took effect"
 	return e
 }
 
