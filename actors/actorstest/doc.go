@@ -1,6 +1,5 @@
-// Package actorstest has in-memory sources, object stores and upload servers with scripted faults.
-// They do no I/O and wait only with timers and contexts, so that they work inside
-// testing/synctest.
+// Package actorstest provides in-memory sources, object stores and upload servers with scripted faults. They perform
+// no I/O and block only on timers and contexts, so they can be used with testing/synctest.
 //
-// To make a store fail, wrap it with storagetest.Faults.
+// To inject faults into a store, wrap it with storagetest.Faults.
 package actorstest

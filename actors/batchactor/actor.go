@@ -118,7 +118,7 @@ func (a *batchActor) Restore(ctx actor.Context, body []byte) error {
 	}
 	a.body = &recordpb.Batch{}
 	if proto.Unmarshal(body, a.body) != nil {
-		return errors.New("its record is not readable")
+		return errors.New("cannot decode record")
 	}
 	rec, err := decodeRecord(a.At, a.body, a.cfg.Records.Sealer)
 	if err != nil {

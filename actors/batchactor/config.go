@@ -90,7 +90,7 @@ func (c *Config) UsePages(ctx context.Context, use func() error) *errcode.Error 
 	if pages.IsLost(err) {
 		return &errcode.Error{
 			Code:    errcode.StoreCorrupt,
-			Message: "a page of the run is missing or damaged in the state store; run the sync again",
+			Message: "part of the sync plan is missing or corrupt in the state store; run the sync again",
 			Err:     err,
 		}
 	}

@@ -1,7 +1,7 @@
-// Package batchactor has the actor of a batch, which executes one page of the plan of a sync. Package
-// batch decides; the actor turns requests and results into its events, and executes its effects.
+// Package batchactor implements the batch actor, which executes one page of a sync plan. The state machine is in
+// package batch; the actor converts requests and results into events and executes the resulting effects.
 //
-// The sync polls its batches, so a lost message causes only a delay.
+// A sync polls its batches, so a lost message only causes a delay.
 //
-// docs/adr/batches.md has the reasons for this design.
+// See docs/adr/batches.md for the design rationale.
 package batchactor

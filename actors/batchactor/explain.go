@@ -36,7 +36,7 @@ func (a *batchActor) limits(whyNoSlot string) (limits []string) {
 		return []string{whyNoSlot}
 	}
 	if a.cfg.Memory.Share(a.state.Spec.Name).Waits() {
-		limits = append(limits, "small files wait for their share of the node's memory (--memory-budget)")
+		limits = append(limits, "small files are waiting for memory on this node (--memory-budget)")
 	}
 	t := &a.state.Spec.Template
 	gate := ""
@@ -51,7 +51,7 @@ func (a *batchActor) limits(whyNoSlot string) (limits []string) {
 	case s.unshared.Load() && s.unfinished > s.allowed:
 		limits = append(limits, plan.MailboxLimit)
 	case s.blocked.Load() > 0 && t.HostKey() != "":
-		limits = append(limits, fmt.Sprintf("small files wait for connections to %s, which all transfers share (--host-connections)", t.HostKey()))
+		limits = append(limits, fmt.Sprintf("small files are waiting for a free connection to %s (--host-connections)", t.HostKey()))
 	}
 	return limits
 }

@@ -75,7 +75,7 @@ func (c *largeCopy) run(scope, ctx context.Context, syncer *syncio.Syncer) error
 }
 
 // errOvertaken means that a transfer has not found the version that it was to replace.
-var errOvertaken = errors.New("another writer has changed the destination")
+var errOvertaken = errors.New("destination was modified by another writer")
 
 // attempt is like run, but may return errOvertaken.
 func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) error {

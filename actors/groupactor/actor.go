@@ -115,7 +115,7 @@ func (g *groupActor) Restore(ctx actor.Context, body []byte) error {
 		return nil
 	}
 	if err := proto.Unmarshal(body, g.body); err != nil {
-		return errors.New("its record is not readable")
+		return errors.New("cannot decode record")
 	}
 	g.state = record.DecodeGroup(g.body)
 	g.count(ctx)

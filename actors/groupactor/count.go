@@ -115,7 +115,7 @@ func (g *groupActor) answerCounted(ctx actor.Context) {
 				Code:    errcode.State,
 				Op:      "delete group",
 				Subject: g.At.ID,
-				Message: "it has members that have not ended; cancel them, move them to another group, or wait",
+				Message: "group has unfinished transfers; cancel them, move them to another group, or wait",
 			})
 		default:
 			g.exists = false

@@ -1,5 +1,5 @@
-// Package groupactor has the actor of a transfer group, which limits how many of its members run at a
-// time, and in which order. Package group makes the decisions.
+// Package groupactor implements the transfer group actor, which limits how many of a group's transfers run
+// concurrently and controls their order. The decision logic is in package group.
 //
-// docs/adr/groups.md has the reasons for this design.
+// See docs/adr/groups.md for the design rationale.
 package groupactor

@@ -31,7 +31,7 @@ func groupNotFound(name string) *errcode.Error {
 		Code:    errcode.GroupNotFound,
 		Op:      "find group",
 		Subject: name,
-		Message: "there is no transfer group named " + namespace.Plain(name),
+		Message: "no such transfer group: " + namespace.Plain(name),
 	}
 }
 
@@ -41,6 +41,6 @@ func staleGroup(name string) *errcode.Error {
 		Op:      "change group",
 		Subject: name,
 		Field:   "etag",
-		Message: "the group has changed since this etag was read; read it again",
+		Message: "group was modified since this etag was read; get the group again",
 	}
 }

@@ -27,13 +27,13 @@ func CheckCluster(ctx context.Context, store storage.RecordStore) (string, error
 	}
 	var c recordpb.Cluster
 	if err := proto.Unmarshal(rec.Body, &c); err != nil {
-		return "", errcode.Errorf(errcode.StoreCorrupt, "the record %q is not readable", ClusterKey)
+		return "", errcode.Errorf(errcode.StoreCorrupt, "cannot decode record %q", ClusterKey)
 	}
 	if c.Restoring {
-		return "", errcode.Errorf(errcode.StoreInvalid, "a backup is being restored into the state store; if no godwit state import runs, repeat it with --replace")
+		return "", errcode.Errorf(errcode.StoreInvalid, "backup restore in progress; if 'godwit state import' was interrupted, rerun it with --replace")
 	}
 	if c.Shards != Shards {
-		return "", errcode.Errorf(errcode.StoreInvalid, "the state store has %d shards, this version works with %d", c.Shards, Shards)
+		return "", errcode.Errorf(errcode.StoreInvalid, "state store has %d shards, but this version requires %d", c.Shards, Shards)
 	}
 	return c.GetId(), nil
 }

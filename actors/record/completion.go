@@ -145,7 +145,7 @@ func SealTask(t *task.Spec, key string, sealer Sealer) ([]byte, error) {
 	m := encodeTaskSpec(t)
 	plain, err := marshalTemplate(m, m.GetTemplate())
 	if err != nil {
-		return nil, fmt.Errorf("encode the task of %s: %w", key, err)
+		return nil, fmt.Errorf("encode task for %s: %w", key, err)
 	}
 	return sealer.Seal(key, plain)
 }
@@ -154,11 +154,11 @@ func SealTask(t *task.Spec, key string, sealer Sealer) ([]byte, error) {
 func OpenTask(sealed []byte, key string, sealer Sealer) (*task.Spec, error) {
 	plain, err := sealer.Open(key, sealed)
 	if err != nil {
-		return nil, fmt.Errorf("open the task of %s: do all nodes have the same secrets key? %w", key, err)
+		return nil, fmt.Errorf("decrypt task for %s (check that all nodes use the same secrets key): %w", key, err)
 	}
 	b := &recordpb.TaskSpec{}
 	if err := unmarshalTemplate(plain, b); err != nil {
-		return nil, errors.New("the task of " + key + " is not readable")
+		return nil, errors.New("cannot decode task for " + key)
 	}
 	return decodeTaskSpec(b), nil
 }

@@ -1,9 +1,7 @@
-// Package record defines the format in which transfers, groups and tasks are stored and sent
-// between nodes: keys, owners, encoding and decoding. Its writes succeed only if no other writer
-// has changed the record.
+// Package record defines how transfers, groups and tasks are encoded for storage and for messages between nodes,
+// including their keys and owners. All writes are conditional and fail if another writer changed the record.
 //
-// Most fields are copied by their struct tags; see fields.go and package protofield.
+// Most fields are copied according to their struct tags; see fields.go and package protofield.
 //
-// It does not decide what happens to records, and knows neither actors nor which node should own a
-// record.
+// The package contains no business logic and does not depend on actors or shard placement.
 package record

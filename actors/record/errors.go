@@ -14,7 +14,7 @@ func NotFound(id string) *errcode.Error {
 		Code:    errcode.NotFound,
 		Op:      "find transfer",
 		Subject: id,
-		Message: "there is no transfer with the ID " + namespace.Plain(id),
+		Message: "no transfer with ID " + namespace.Plain(id),
 	}
 }
 
@@ -24,16 +24,16 @@ func NotOwner(id string) *errcode.Error {
 		Code:    errcode.NotOwner,
 		Op:      "run transfer",
 		Subject: id,
-		Message: "another node owns this transfer now",
+		Message: "transfer is now owned by another node",
 	}
 }
 
 // ErrNotHere means that the request was not executed, because the transfer is on another node or
 // moving.
-var ErrNotHere = errors.New("not here at the moment")
+var ErrNotHere = errors.New("not available on this node")
 
 // ErrOutcomeUnknown means that the request may have been executed.
-var ErrOutcomeUnknown = errors.New("outcome not known")
+var ErrOutcomeUnknown = errors.New("outcome unknown")
 
 // NotHere is the error for a transfer that this node does not have at the moment.
 func NotHere(id string) *errcode.Error {
@@ -42,7 +42,7 @@ func NotHere(id string) *errcode.Error {
 		Op:      "reach transfer",
 		Subject: id,
 		Err:     ErrNotHere,
-		Message: "the transfer is moving to another node, or its node is starting or stopping; try again in a moment",
+		Message: "transfer is moving to another node, or its node is starting or stopping; try again in a moment",
 	}
 }
 
@@ -62,7 +62,7 @@ func OutcomeUnknown(id string) *errcode.Error {
 		Op:      "reach transfer",
 		Subject: id,
 		Err:     ErrOutcomeUnknown,
-		Message: "the transfer was interrupted; the outcome of the request is unknown, so check the current state",
+		Message: "transfer was interrupted; check its current state to see whether the request took effect",
 	}
 }
 
@@ -73,7 +73,7 @@ func StaleETag(id string) *errcode.Error {
 		Op:      "change transfer",
 		Subject: id,
 		Field:   "etag",
-		Message: "the transfer has changed since this etag was read; read it again",
+		Message: "transfer was modified since this etag was read; get the transfer again",
 	}
 }
 
@@ -84,7 +84,7 @@ func IDConflict(id string) *errcode.Error {
 		Op:      "create transfer",
 		Subject: id,
 		Field:   "id",
-		Message: "there is another transfer with this ID and different settings",
+		Message: "a transfer with this ID already exists with different settings",
 	}
 }
 
@@ -99,7 +99,7 @@ func OtherSetting(id, setting string) *errcode.Error {
 func OtherDisk(id string) *errcode.Error {
 	e := IDConflict(id)
 	e.Field = request.OtherDiskField
-	e.Message = "the transfer with this ID needs another disk at the same mount point; mount that disk, or cancel the transfer and choose another ID"
+	e.Message = "existing transfer with this ID uses a different disk at this mount point; mount that disk, or cancel the transfer and choose another ID"
 	return e
 }
 
@@ -110,6 +110,6 @@ func Quarantined(at Address, cause error) *errcode.Error {
 		Op:      "run " + at.Kind.Noun(),
 		Subject: at.ID,
 		Err:     cause,
-		Message: "this " + at.Kind.Noun() + " was set aside because of an internal fault: " + cause.Error(),
+		Message: at.Kind.Noun() + " was quarantined after an internal error: " + cause.Error(),
 	}
 }

@@ -30,7 +30,7 @@ func (w *Store) ChangeLink(ctx context.Context, name string, change func(link.Sh
 		}
 		m := &recordpb.Link{}
 		if err := proto.Unmarshal(rec.Body, m); err != nil {
-			return link.Shared{}, fmt.Errorf("the record %q is not readable: %w", key, err)
+			return link.Shared{}, fmt.Errorf("cannot decode record %q: %w", key, err)
 		}
 		shared, changed := change(linkFields.Value(m))
 		if !changed {

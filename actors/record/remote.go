@@ -112,7 +112,7 @@ func (w *Store) readRemote(ctx context.Context, name string) (*recordpb.Remote, 
 	case err != nil && storage.KindOf(err) != storage.ErrCorrupt:
 		return nil, "", backend.StoreError(err)
 	case err != nil || proto.Unmarshal(rec.Body, m) != nil || m.GetAccount().GetRemote() != name:
-		return nil, "", errcode.Errorf(errcode.StoreCorrupt, "the record of remote %s is damaged; remove the remote and create it again", name)
+		return nil, "", errcode.Errorf(errcode.StoreCorrupt, "record for remote %s is corrupt; remove the remote and create it again", name)
 	}
 	return m, rec.Version, nil
 }
@@ -129,10 +129,10 @@ func (w *Store) decodeRemote(m *recordpb.Remote) remote.Remote {
 	plain, err := w.Sealer.Open(RemotePrefix+account.Remote, m.GetSealed())
 	switch {
 	case err != nil:
-		r.SecretErr = errcode.Errorf(errcode.RemoteSecret, "the secret of remote %s is damaged or was sealed with another secrets key", r.Name)
+		r.SecretErr = errcode.Errorf(errcode.RemoteSecret, "secret for remote %s is corrupt or was encrypted with a different secrets key", r.Name)
 		r.SecretErr.Err = err
 	case proto.Unmarshal(plain, &s) != nil || s.GetRecipient() != r.Recipient():
-		r.SecretErr = errcode.Errorf(errcode.RemoteSecret, "the secret of remote %s was given for another server", r.Name)
+		r.SecretErr = errcode.Errorf(errcode.RemoteSecret, "secret for remote %s belongs to a different server", r.Name)
 	default:
 		r.Secret = remoteSecretFields.Value(&s)
 	}

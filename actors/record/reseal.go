@@ -91,7 +91,7 @@ func Decode(key string, raw []byte) (*Decoded, error) {
 	}
 	err := proto.Unmarshal(raw, d.Body)
 	if set, isWarm := d.Body.(*recordpb.WarmSet); err != nil || (isWarm && len(set.GetSealed()) == 0) {
-		return nil, errors.New("its body is not readable")
+		return nil, errors.New("cannot decode record body")
 	}
 	return d, nil
 }

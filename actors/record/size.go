@@ -32,6 +32,6 @@ func CheckSize(spec *request.Spec) *errcode.Error {
 		e.Code = errcode.Presigned
 		e.Field = "upload.presigned"
 	}
-	e.Message = fmt.Sprintf("the transfer would need a record of %d bytes, which may have %d", need, storage.MaxRecordSize)
+	e.Message = fmt.Sprintf("transfer record is too large: %d bytes (maximum %d)", need, storage.MaxRecordSize)
 	return e
 }

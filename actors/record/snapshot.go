@@ -50,7 +50,7 @@ func (s *Snapshot) Moment() Moment {
 // Before reports whether a snapshot is older than another.
 func (m Moment) Before(o Moment) bool {
 	if m.ended && m.updated.After(o.updated) {
-		return false // the counters are lower if the state store has gone back in time
+		return false // the counters are lower if the state store was rolled back
 	}
 	return cmp.Or(cmp.Compare(m.epoch, o.epoch), cmp.Compare(m.sequence, o.sequence), cmp.Compare(m.received, o.received)) < 0
 }

@@ -15,7 +15,7 @@ import (
 
 // ErrFenced means that another owner has the record. The caller must stop immediately and delete
 // nothing.
-var ErrFenced = errors.New("another owner has the record")
+var ErrFenced = errors.New("record is owned by another node")
 
 // Meter counts writes of records.
 type Meter interface {
@@ -58,7 +58,7 @@ func (w *Store) Write(ctx context.Context, key string, old storage.Version, body
 		body = w.resealed(key, body)
 		version, err = w.WriteOnce(ctx, key, old, body)
 		if first && storage.KindOf(err) == storage.ErrFull {
-			w.Logger.ErrorContext(ctx, "there is no space left for records: free up space in the data folder, and transfers resume", slog.Any("error", err))
+			w.Logger.ErrorContext(ctx, "no space left for records: free up space in the data folder to resume transfers", slog.Any("error", err))
 		}
 		first = false
 		if storage.IsLost(err) {

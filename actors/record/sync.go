@@ -23,7 +23,7 @@ func SealSync(s *plan.Spec, key string, sealer Sealer) ([]byte, error) {
 	}
 	plain, err := proto.MarshalOptions{}.MarshalAppend(mark, encodeSyncSpec(s))
 	if err != nil {
-		return nil, fmt.Errorf("encode the settings of %s: %w", key, err)
+		return nil, fmt.Errorf("encode settings for %s: %w", key, err)
 	}
 	return sealer.Seal(key, plain)
 }
@@ -32,11 +32,11 @@ func SealSync(s *plan.Spec, key string, sealer Sealer) ([]byte, error) {
 func OpenSync(sealed []byte, key string, sealer Sealer) (*plan.Spec, error) {
 	plain, err := sealer.Open(key, sealed)
 	if err != nil {
-		return nil, fmt.Errorf("open the settings of %s: do all nodes have the same secrets key? %w", key, err)
+		return nil, fmt.Errorf("decrypt settings for %s (check that all nodes use the same secrets key): %w", key, err)
 	}
 	b := &recordpb.SyncSpec{}
 	if unmarshalTemplate(plain, b) != nil {
-		return nil, fmt.Errorf("the settings of %s are not readable", key)
+		return nil, fmt.Errorf("cannot decode settings for %s", key)
 	}
 	return decodeSyncSpec(b), nil
 }

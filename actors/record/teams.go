@@ -25,7 +25,7 @@ func DecodeTeams(stored []byte) (*recordpb.Teams, error) {
 	err := proto.Unmarshal(stored, envelope)
 	sum := sha256.Sum256(envelope.GetBody())
 	if err != nil || !bytes.Equal(sum[:], envelope.GetChecksum()) || proto.Unmarshal(envelope.GetBody(), m) != nil {
-		return nil, errcode.Errorf(errcode.StoreCorrupt, "the record %q, which has the namespaces and tokens, is damaged; restore it from a backup", TeamsKey)
+		return nil, errcode.Errorf(errcode.StoreCorrupt, "namespace and token record %q is corrupt; restore it from a backup", TeamsKey)
 	}
 	return m, nil
 }
@@ -77,7 +77,7 @@ func EncodeTeams(m *recordpb.Teams) ([]byte, error) {
 	m.WriteId = hex.EncodeToString(newWriteID())
 	body, err := proto.Marshal(m)
 	if err != nil {
-		return nil, fmt.Errorf("encode the record of teams: %w", err)
+		return nil, fmt.Errorf("encode namespace record: %w", err)
 	}
 	sum := sha256.Sum256(body)
 	stored, err := proto.Marshal(&recordpb.TeamsEnvelope{Body: body, Checksum: sum[:]})

@@ -210,13 +210,13 @@ func OpenEnvelope(raw []byte) (*recordpb.Envelope, error) {
 	env := &recordpb.Envelope{}
 	switch err := proto.Unmarshal(raw, env); {
 	case err != nil:
-		return env, errors.New("its envelope is not readable")
+		return env, errors.New("cannot decode record envelope")
 	case env.Format > NewestFormat:
-		return env, fmt.Errorf("%w: it has format %d, this version knows up to %d", ErrLaterFormat, env.Format, NewestFormat)
+		return env, fmt.Errorf("%w: record has format %d, but this version supports up to %d", ErrLaterFormat, env.Format, NewestFormat)
 	case env.Format == 0 || xxhash.Sum64(env.Body) != env.Checksum:
-		return env, errors.New("it is damaged: its checksum does not match")
+		return env, errors.New("record is corrupt: checksum mismatch")
 	case env.Epoch == 0 || env.Epoch > math.MaxInt64 || env.GetOwner().GetNode() == "":
-		return env, errors.New("it names no valid owner")
+		return env, errors.New("record has no valid owner")
 	}
 	return env, nil
 }
@@ -264,7 +264,7 @@ func (r *stored) enclose(m proto.Message, format uint32, owner *recordpb.Owner, 
 		return nil, nil, fmt.Errorf("encode record %s: %w", r.Key, err)
 	}
 	if len(out) > storage.MaxRecordSize {
-		return nil, nil, fmt.Errorf("encode record %s: %d bytes are more than a record may have", r.Key, len(out))
+		return nil, nil, fmt.Errorf("encode record %s: %d bytes exceeds the maximum record size", r.Key, len(out))
 	}
 	return out, env, nil
 }
@@ -300,13 +300,13 @@ func parseTransfer(rec storage.Record, sealer Sealer) (*Transfer, error) {
 		return nil, err
 	}
 	if err := proto.Unmarshal(body, r.Body); err != nil {
-		return nil, errors.New("its body is not readable")
+		return nil, errors.New("cannot decode record body")
 	}
 	if r.Body.Id != IDOfKey(rec.Key) {
-		return nil, errors.New("it is of another transfer")
+		return nil, errors.New("record belongs to a different transfer")
 	}
 	if !isValid(r.Body.Generation) {
-		return nil, errors.New("it has a plan that cannot be")
+		return nil, errors.New("record has an invalid download plan")
 	}
 	plain, err := sealer.Open(rec.Key, r.Body.Sealed)
 	if err != nil {
@@ -315,7 +315,7 @@ func parseTransfer(rec storage.Record, sealer Sealer) (*Transfer, error) {
 	r.Secret = &recordpb.Secret{}
 	r.plain = plain
 	if err := proto.Unmarshal(plain, r.Secret); err != nil {
-		return nil, errors.New("its sealed fields are not readable")
+		return nil, errors.New("cannot decode encrypted fields")
 	}
 	return r, nil
 }
@@ -352,7 +352,7 @@ func (r *Transfer) seal(secret *recordpb.Secret, sealer Sealer) error {
 	plain = bytes.Clone(plain)
 	sealed, err := sealer.Seal(r.Key, plain)
 	if err != nil {
-		return fmt.Errorf("seal record %s: %w", r.Key, err)
+		return fmt.Errorf("encrypt record %s: %w", r.Key, err)
 	}
 	r.Body.Sealed = sealed
 	r.Secret = secret

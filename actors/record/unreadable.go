@@ -16,8 +16,8 @@ import (
 
 // Errors for records that may be intact, but that this node cannot read.
 var (
-	ErrUnknownKey  = errors.New("its secrets key is missing")
-	ErrLaterFormat = errors.New("a later version has written it")
+	ErrUnknownKey  = errors.New("secrets key not found")
+	ErrLaterFormat = errors.New("written by a newer version of godwit")
 	ErrUnserved    = errors.New(errcode.UnservedText)
 )
 
@@ -88,9 +88,9 @@ func Unreadable(at Address, cause error) *errcode.Error {
 	remove := "remove it with '" + command + "'"
 	switch {
 	case at.Kind == KindBatch && ReasonOf(cause) == Unserved:
-		remove = "cancel the run of its sync"
+		remove = "cancel the sync run"
 	case at.Kind == KindBatch:
-		remove = "let 'godwit state fsck --repair' remove it"
+		remove = "remove it with 'godwit state fsck --repair'"
 	}
 	reason := errcode.RecordUnreadable
 	switch ReasonOf(cause) {
@@ -100,7 +100,7 @@ func Unreadable(at Address, cause error) *errcode.Error {
 		remove = "upgrade godwit, or " + remove
 	case Unserved:
 		reason = errcode.RecordUnserved
-		remove = "make that object readable in the state store, or " + remove
+		remove = "fix access to the object in the state store, or " + remove
 	}
 	why := cause.Error()
 	if e, ok := errors.AsType[*errcode.Error](cause); ok {
@@ -112,7 +112,7 @@ func Unreadable(at Address, cause error) *errcode.Error {
 		Noun:    at.Kind.Noun(),
 		Subject: at.ID,
 		Err:     cause,
-		Message: at.Kind.Noun() + " " + name + " was set aside because its record is unreadable (" + why + "); " + remove,
+		Message: at.Kind.Noun() + " " + name + " was quarantined because its record is unreadable (" + why + "); " + remove,
 	}
 }
 

@@ -35,7 +35,7 @@ func (w *Store) WarmSet(ctx context.Context, name string) (warm.State, error) {
 	}
 	var body recordpb.WarmSet
 	if proto.Unmarshal(rec.Body, &body) != nil {
-		return warm.State{}, Unreadable(at, errors.New("its body is not readable"))
+		return warm.State{}, Unreadable(at, errors.New("cannot decode record body"))
 	}
 	state, err := OpenWarmSet(&body, name, &recordpb.WarmState{}, w.Sealer)
 	if err != nil {

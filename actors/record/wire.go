@@ -26,7 +26,7 @@ func EncodeNew(s *transfer.State, sealer Sealer) (*recordpb.Transfer, error) {
 	// A node that would ignore an option cannot read the result, and so refuses the request.
 	plain, err := marshalTemplate(secretOf(s), &recordpb.Spec{MinFormat: out.GetSpec().GetMinFormat()})
 	if err != nil {
-		return nil, fmt.Errorf("encode secrets of %s: %w", s.Spec.ID, err)
+		return nil, fmt.Errorf("encode secrets for %s: %w", s.Spec.ID, err)
 	}
 	out.Sealed, err = sealer.Seal(TransferKey(s.Spec.ID), plain)
 	return out, err
@@ -35,7 +35,7 @@ func EncodeNew(s *transfer.State, sealer Sealer) (*recordpb.Transfer, error) {
 // DecodeNew is the inverse of EncodeNew.
 func DecodeNew(t *recordpb.Transfer, sealer Sealer) (transfer.State, error) {
 	if t.GetId() == "" {
-		return transfer.State{}, errors.New("the request names no transfer")
+		return transfer.State{}, errors.New("request has no transfer")
 	}
 	secret, err := openSecret(t.GetSealed(), t.GetId(), sealer)
 	if err != nil {
@@ -47,7 +47,7 @@ func DecodeNew(t *recordpb.Transfer, sealer Sealer) (transfer.State, error) {
 func sealSecret(secret *recordpb.Secret, id string, sealer Sealer) ([]byte, error) {
 	plain, err := proto.Marshal(secret)
 	if err != nil {
-		return nil, fmt.Errorf("encode secrets of %s: %w", id, err)
+		return nil, fmt.Errorf("encode secrets for %s: %w", id, err)
 	}
 	return sealer.Seal(TransferKey(id), plain)
 }
@@ -55,11 +55,11 @@ func sealSecret(secret *recordpb.Secret, id string, sealer Sealer) ([]byte, erro
 func openSecret(sealed []byte, id string, sealer Sealer) (*recordpb.Secret, error) {
 	plain, err := sealer.Open(TransferKey(id), sealed)
 	if err != nil {
-		return nil, fmt.Errorf("open secrets of %s: do all nodes have the same secrets key? %w", id, err)
+		return nil, fmt.Errorf("decrypt secrets for %s (check that all nodes use the same secrets key): %w", id, err)
 	}
 	secret := &recordpb.Secret{}
 	if err := unmarshalTemplate(plain, secret); err != nil {
-		return nil, fmt.Errorf("open secrets of %s: not readable", id)
+		return nil, fmt.Errorf("decode secrets for %s: invalid data", id)
 	}
 	return secret, nil
 }
@@ -165,7 +165,7 @@ func DecodeCommand(c *clusterpb.CommandCall, sealer Sealer) (transfer.Event, err
 	case *clusterpb.CommandCall_Update:
 		return updateEvent(c.GetId(), cmd.Update, sealer)
 	}
-	return nil, errors.New("this version does not know the command")
+	return nil, errors.New("command is not supported by this version")
 }
 
 func updateEvent(id string, u *clusterpb.Update, sealer Sealer) (transfer.Event, error) {

@@ -53,7 +53,7 @@ func (a *syncActor) Restore(ctx actor.Context, body []byte) error {
 	}
 	b := &recordpb.Sync{}
 	if proto.Unmarshal(body, b) != nil {
-		return errors.New("its record is not readable")
+		return errors.New("cannot decode record")
 	}
 	state, err := record.DecodeSync(b, a.cfg.Records.Sealer)
 	if err != nil {

@@ -107,7 +107,7 @@ func (c *Config) tellBatches(ctx context.Context, ids []string, op string) {
 			}
 		})
 		if unreached.Load() {
-			return errors.New("a batch cannot be reached")
+			return errors.New("failed to reach batch")
 		}
 		return nil
 	})

@@ -86,7 +86,7 @@ func (w *worker) keep(ctx context.Context, c *checkpoint) {
 	if c == nil {
 		return
 	}
-	const problem = "arrivals are not protected against a rollback of the state store"
+	const problem = "record of received files may be lost in a state store rollback"
 	at := record.Address{Kind: record.KindSync, ID: w.name}
 	cached := pages.Open(cachedPages{w.cfg.Pages, w.checkpointed.pages}, w.prefix)
 	var refusal error

@@ -1,10 +1,10 @@
-// Package syncactor has the actor of a sync. [syncs.Apply] makes the decisions; the actor (actor.go)
-// turns requests and results into its events, and executes its effects.
+// Package syncactor implements the sync actor. The state machine is [syncs.Apply]; the actor (actor.go) converts
+// requests and results into events and executes the resulting effects.
 //
-// A worker (worker.go) executes the calls of one activity outside the actor: it reads and writes pages,
-// sends requests to batches, checks the ends of a run, and plans the run.
+// A worker (worker.go) performs blocking operations outside the actor: it reads and writes pages, sends requests to
+// batches, checks the source and destination, and plans the run.
 //
-// [Requests] sends requests to the syncs of all nodes.
+// [Requests] sends requests to syncs on any node.
 //
-// docs/adr/syncs.md has the reasons for this design.
+// See docs/adr/syncs.md for the design rationale.
 package syncactor

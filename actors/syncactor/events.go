@@ -39,7 +39,7 @@ func (w *worker) announce(ctx context.Context, arrivals *syncs.Announcement, tab
 		if err == nil {
 			return events
 		}
-		w.warn(ctx, "files not announced yet", backend.AsError(err))
+		w.warn(ctx, "failed to announce files, will retry", backend.AsError(err))
 		if retry.Sleep(ctx, announceRetry) != nil {
 			return 0
 		}
@@ -64,7 +64,7 @@ func (w *worker) createEvents(ctx context.Context, arrivals *syncs.Announcement,
 func (w *worker) createTasks(ctx context.Context, tasks ...task.State) {
 	for _, t := range tasks {
 		if err := w.createTask(ctx, &t); err != nil {
-			w.warn(ctx, "task not created", backend.AsError(err))
+			w.warn(ctx, "failed to create task", backend.AsError(err))
 		}
 	}
 }
@@ -76,7 +76,7 @@ func (w *worker) createTask(ctx context.Context, state *task.State) error {
 // arrivals yields the pages of a table that may have arrivals after a path.
 func (w *worker) arrivals(ctx context.Context, table plan.Table, after string) iter.Seq2[[]plan.Entry, error] {
 	table = slices.DeleteFunc(slices.Clone(table), func(ref plan.PageRef) bool { return ref.Counts.Arrived == 0 })
-	lost := func(err error) { w.warn(ctx, "files not announced", backend.StoreError(err)) }
+	lost := func(err error) { w.warn(ctx, "failed to announce files", backend.StoreError(err)) }
 	return w.pages.Index(ctx, table, after, lost)
 }
 
@@ -177,7 +177,7 @@ func (w *worker) reachDestination(ctx context.Context, c *syncs.ConfirmArrivals)
 	}
 	syncer, err := w.cfg.NewSyncer(c.Spec, c.Rules())
 	if err != nil {
-		w.warn(ctx, "copies not checked", backend.AsError(err))
+		w.warn(ctx, "failed to verify copied files", backend.AsError(err))
 		return nil
 	}
 	syncer.Mounts().AwaitRoots(ctx)
@@ -228,7 +228,7 @@ func (c *copyCheck) look(ctx context.Context, entries []plan.Entry) []plan.CopyS
 	states, err := c.syncer.LookAtCopies(limited, entries, c.Covers)
 	if err != nil {
 		panics.Raise(err)
-		c.warn(ctx, "copies not checked", backend.AsError(err))
+		c.warn(ctx, "failed to verify copied files", backend.AsError(err))
 		c.syncer = nil
 	}
 	return states

@@ -46,7 +46,7 @@ type (
 	}
 )
 
-var errListLost = errors.New("its list of paths and checksums is missing or damaged in the state store")
+var errListLost = errors.New("path and checksum list is missing or corrupt in the state store")
 
 func (a *syncActor) pages() *pages.Store {
 	return pages.Open(a.cfg.Pages, pages.Prefix(a.At.ID, a.sync.Created))
@@ -141,7 +141,7 @@ func (a *syncActor) removeList(ctx actor.Context, e removeList) {
 	store := a.pages()
 	a.Await(ctx, func(c context.Context) any {
 		if err := store.RemoveList(c, e.name); err != nil {
-			a.cfg.warn(c, a.At.ID, "old list not removed", backend.StoreError(err))
+			a.cfg.warn(c, a.At.ID, "failed to remove old file list", backend.StoreError(err))
 		}
 		return listsChanged{}
 	})

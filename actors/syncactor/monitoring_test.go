@@ -298,9 +298,9 @@ func TestLimitsOfAServerAreNamed(t *testing.T) {
 		connections int
 		linkRate    string
 	}{
-		"wait for connections to origin.example": {answer: actorstest.Answer{Rate: 64 << 10}, connections: 1},
-		"origin.example asked for no requests":   {answer: actorstest.Answer{Err: busy}},
-		"the link lte":                           {linkRate: "1K"},
+		"waiting for a free connection to origin.example": {answer: actorstest.Answer{Rate: 64 << 10}, connections: 1},
+		"origin.example asked to pause requests":          {answer: actorstest.Answer{Err: busy}},
+		"network link lte":                                {linkRate: "1K"},
 	} {
 		t.Run(want, func(t *testing.T) {
 			systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {

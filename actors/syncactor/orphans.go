@@ -17,7 +17,7 @@ import (
 // So each run looks for such orphans: in its listing of the destination, and at its end beside its large files.
 
 // orphanProblem is logged if an orphan may have stayed.
-const orphanProblem = "partial files of lost transfers not removed"
+const orphanProblem = "failed to remove orphaned partial files"
 
 // removesOrphans reports whether a run looks for orphans.
 func (w *worker) removesOrphans(spec *plan.Spec, run *syncs.Run) bool {

@@ -90,7 +90,7 @@ func (w *worker) copyPreview(ctx context.Context, c *syncs.CopyPreview) (syncs.R
 }
 
 func (w *worker) compactReport(ctx context.Context, c *syncs.CompactReport) (result syncs.ReportCompacted) {
-	w.tryPages(ctx, "the report of an earlier run is lost", func() (err error) {
+	w.tryPages(ctx, "report of a previous run is missing", func() (err error) {
 		result.Table, err = w.pages.CompactChanges(ctx, c.Run, c.Past, syncs.MaxRunChanges)
 		return err
 	})
@@ -128,7 +128,7 @@ func (w *worker) cutPage(ctx context.Context, run int64, ref plan.PageRef, after
 
 // rewriteIndex omits the pages that it cannot read. Their files do not belong to the sync afterwards.
 func (w *worker) rewriteIndex(ctx context.Context, c *syncs.RewriteIndex) (result syncs.IndexRewritten) {
-	const problem = "a part of the index of the earlier source is lost"
+	const problem = "file index of the previous source is incomplete"
 	lost := func(err error) { w.warn(ctx, problem, backend.StoreError(err)) }
 	from := pages.Open(w.cfg.Pages, pages.Prefix(c.Of, c.Created))
 	w.tryPages(ctx, problem, func() error {

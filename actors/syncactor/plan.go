@@ -67,7 +67,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 	progress := syncs.PagePlanned{Plan: c.Plan, Table: c.Run.Table}
 	lost := func(err error) {
 		progress.IndexLost = true
-		w.warn(ctx, "a page of the index is lost; its files are compared as in a first run", backend.StoreError(err))
+		w.warn(ctx, "file index page is missing; its files will be compared from scratch", backend.StoreError(err))
 	}
 	pageBegan := time.Now()
 	input := plan.Input{

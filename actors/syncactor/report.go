@@ -18,7 +18,7 @@ func (w *worker) reportEnd(ctx context.Context, end *syncs.RunEnd) plan.Failure 
 	if !run.DryRun && (run.Status == syncs.StatusFailed || run.Status == syncs.StatusIncomplete) {
 		level = slog.LevelWarn
 	}
-	w.cfg.Logger.LogAttrs(ctx, level, "sync ended", endAttrs(end, cause)...)
+	w.cfg.Logger.LogAttrs(ctx, level, "sync finished", endAttrs(end, cause)...)
 	if run.DryRun {
 		return cause
 	}

@@ -316,8 +316,8 @@ func (s *Requests) explainSlowRemoval(ctx context.Context, name string, cause er
 	if err != nil || !state.BeingRemoved() {
 		return cause
 	}
-	return errcode.Errorf(errcode.State, "sync %s runs no more, and disappears when its unfinished files have been cleaned up; "+
-		"that takes a few minutes if a server does not respond", namespace.Plain(name))
+	return errcode.Errorf(errcode.State, "sync %s is stopped and will be removed once its partial files are cleaned up; "+
+		"this can take a few minutes if a server is unreachable", namespace.Plain(name))
 }
 
 // all returns the syncs and drafts in the namespace of ctx.

@@ -16,7 +16,7 @@ import (
 // checkEnded refuses a run that does not exist or has not ended.
 func checkEnded(name string, run *syncs.Run) error {
 	if run == nil || !run.Status.Ended() {
-		return errcode.Errorf(errcode.State, "sync %s has no run that has ended, or a run is in progress; see 'godwit sync show %[1]s'", name)
+		return errcode.Errorf(errcode.State, "sync %s is still running or has no finished run; see 'godwit sync show %[1]s'", name)
 	}
 	return nil
 }
@@ -35,7 +35,7 @@ func (s *Requests) entries(ctx context.Context, name string, read func(*syncs.Sy
 		}
 		for page, err := range all {
 			if pages.IsLost(err) {
-				err = errcode.Errorf(errcode.State, "the report or the index of sync %s is missing or damaged; 'godwit sync run %[1]s' makes both again", name)
+				err = errcode.Errorf(errcode.State, "report or index of sync %s is missing or corrupt; run 'godwit sync run %[1]s' to rebuild them", name)
 			}
 			if err != nil {
 				yield(nil, backend.AsError(err))
@@ -76,7 +76,7 @@ func (s *Requests) changes(ctx context.Context, state *syncs.Sync, number int64,
 	case past != nil:
 		run = &past.Run
 	case run == nil:
-		return nil, errcode.Errorf(errcode.State, "sync %s has no report of run %d; see 'godwit sync history %[1]s'", namespace.Plain(state.Spec.Name), number)
+		return nil, errcode.Errorf(errcode.State, "sync %s has no report for run %d; see 'godwit sync history %[1]s'", namespace.Plain(state.Spec.Name), number)
 	case run.DryRun:
 		run = &syncs.Run{}
 	case !run.Status.Ended():
@@ -95,8 +95,8 @@ func (s *Requests) Verify(ctx context.Context, name string, content bool) iter.S
 			return nil, err
 		}
 		if spec.RemoveSource && !state.Index.Counts().HasFiles() {
-			return nil, errcode.Errorf(errcode.State, "there is nothing to verify: sync %s remembers only the files of its last run, "+
-				"which has moved none; each copy was proven before its source was removed", name)
+			return nil, errcode.Errorf(errcode.State, "nothing to verify: sync %s tracks only its last run, "+
+				"which moved no files; each copy was verified before its source was removed", name)
 		}
 		if err := s.readList(ctx, &state.State); err != nil {
 			return nil, err

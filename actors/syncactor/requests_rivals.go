@@ -30,11 +30,11 @@ func (s *Requests) CheckRemoteChange(ctx context.Context, changed *remote.Remote
 			return err
 		}
 		if rival != "" {
-			return errcode.Errorf(errcode.State, "syncs %s and %s would delete at the same destination; remove one of them, or its --delete",
+			return errcode.Errorf(errcode.State, "syncs %s and %s would delete files in the same destination; remove one or turn off its --delete",
 				namespace.Plain(spec.Name), namespace.Plain(rival))
 		}
 		if err := s.checkOtherNamespaces(ctx, spec, changed); err != nil {
-			return errcode.Errorf(err.Code, "sync %s would get another destination: %s", namespace.Plain(spec.Name), err.Message)
+			return errcode.Errorf(err.Code, "cannot change the destination of sync %s: %s", namespace.Plain(spec.Name), err.Message)
 		}
 	}
 	return nil
@@ -57,10 +57,10 @@ func (s *Requests) checkOtherNamespaces(ctx context.Context, spec *plan.Spec, ch
 		}
 		switch {
 		case err != nil:
-			return errcode.Errorf(backend.AsError(err).Code, "it is not known whether a sync of another namespace deletes at this destination; try again")
+			return errcode.Errorf(backend.AsError(err).Code, "cannot check for conflicting syncs in other namespaces; try again")
 		case rival != "":
-			return errcode.Errorf(errcode.State, "a sync of another namespace deletes at this destination too; "+
-				"omit --delete, choose another folder, or ask an operator whose sync it is")
+			return errcode.Errorf(errcode.State, "a sync in another namespace also deletes files in this destination; "+
+				"omit --delete, choose another folder, or ask an operator who owns that sync")
 		}
 	}
 	return nil

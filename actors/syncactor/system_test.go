@@ -208,7 +208,7 @@ func TestSyncExplainsThatItCannotReachABatch(t *testing.T) {
 		f.mustSync(f.startSync(sys))
 		systemtest.Settle(time.Minute)
 		run := f.mustSync(sys.Syncs().Get(c.Context(), "s")).Last()
-		if run.Status != syncs.StatusRunning || !strings.HasPrefix(run.Reason, "a batch is not reachable: its node n") {
+		if run.Status != syncs.StatusRunning || !strings.HasPrefix(run.Reason, "cannot reach batch: owner node n") {
 			c.Errorf("the run is %s: %q", run.Status, run.Reason)
 		}
 		c.Refused.Set(nil)
@@ -234,7 +234,7 @@ func TestSlowRemovalOfASyncSaysSo(t *testing.T) {
 		c.Start("n1")
 		f.mustSync(f.startSync(c.Any(0)))
 		systemtest.Settle(5 * time.Second)
-		if err := c.Any(0).Syncs().Delete(c.Context(), "s"); !errcode.Has(err, errcode.State) || !strings.Contains(err.Error(), "runs no more") {
+		if err := c.Any(0).Syncs().Delete(c.Context(), "s"); !errcode.Has(err, errcode.State) || !strings.Contains(err.Error(), "is stopped and will be removed") {
 			c.Errorf("the removal returns %v", err)
 		}
 		systemtest.Settle(5 * time.Minute)

@@ -97,7 +97,7 @@ func (w *worker) execute(ctx context.Context, call syncs.Call, report func(any))
 		}
 		result = w.rewriteIndex(ctx, &c)
 	case syncs.RemovePreviews:
-		w.tryPages(ctx, "old pages not removed", func() error { return w.pages.RemoveBetween(ctx, c.After, c.Before) })
+		w.tryPages(ctx, "failed to remove old sync pages", func() error { return w.pages.RemoveBetween(ctx, c.After, c.Before) })
 	case syncs.RemovePredecessor:
 		w.removeSync(ctx, c.Name)
 	case syncs.WrapUp:
@@ -108,7 +108,7 @@ func (w *worker) execute(ctx context.Context, call syncs.Call, report func(any))
 		}
 		w.cfg.tellBatches(ctx, c.Batches, message.OpDelete)
 		w.removeTransfers(ctx)
-		w.tryPages(ctx, "pages of a sync not removed", func() error { return w.pages.Remove(ctx) })
+		w.tryPages(ctx, "failed to remove sync pages", func() error { return w.pages.Remove(ctx) })
 	}
 	if err != nil {
 		return syncs.CallFailed{Err: err}
@@ -135,7 +135,7 @@ func (w *worker) wrapUp(ctx context.Context, c *syncs.WrapUp) {
 		w.warn(ctx, orphanProblem, backend.AsError(err))
 	}
 	w.detectRollback(ctx) // an older record needs the pages that the sweep removes
-	w.tryPages(ctx, "old pages not removed", func() error { return w.pages.Sweep(ctx, c.Through, c.Keep...) })
+	w.tryPages(ctx, "failed to remove old sync pages", func() error { return w.pages.Sweep(ctx, c.Through, c.Keep...) })
 }
 
 func (w *worker) removeTransfers(ctx context.Context) {
@@ -152,7 +152,7 @@ func (w *worker) removeSync(ctx context.Context, name string) {
 		}
 		failure := backend.AsError(err)
 		if !failure.Code.Retryable() || retry.Sleep(ctx, entity.RetryInterval) != nil {
-			w.warn(ctx, "the sync of the earlier source was not removed", failure)
+			w.warn(ctx, "failed to remove the sync for the previous source", failure)
 			return
 		}
 	}
@@ -165,7 +165,7 @@ func (w *worker) warn(ctx context.Context, problem string, err *errcode.Error) {
 // warn logs a problem of a sync, unless err is nil or ctx has ended.
 func (c *Config) warn(ctx context.Context, sync, problem string, err *errcode.Error) {
 	if err != nil && ctx.Err() == nil {
-		c.Logger.WarnContext(ctx, "sync has a problem",
+		c.Logger.WarnContext(ctx, "sync error",
 			slog.String("sync", sync), slog.String("problem", problem), slog.Any("error", err))
 	}
 }

@@ -94,7 +94,7 @@ func (a *warmActor) Restore(ctx actor.Context, body []byte) error {
 	}
 	a.body = &recordpb.WarmSet{}
 	if proto.Unmarshal(body, a.body) != nil {
-		return errors.New("its record is not readable")
+		return errors.New("cannot decode record")
 	}
 	state, err := record.OpenWarmSet(a.body, a.At.ID, a.message, a.cfg.Records.Sealer)
 	if err != nil {

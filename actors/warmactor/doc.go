@@ -1,3 +1,3 @@
-// Package warmactor has the actor of a warm set, which keeps a list of downloads up to date.
-// Package warm makes the decisions.
+// Package warmactor implements the warm set actor, which keeps a list of downloads up to date. The decision logic is
+// in package warm.
 package warmactor

@@ -72,7 +72,7 @@ func (a *warmActor) dispatch(ctx actor.Context, effect warm.Effect, w *work, req
 		a.queueStep(func(c context.Context) any {
 			err := w.Transfers.Repeat(c, func() error { return w.closeGroup(c, e.Group) })
 			if err != nil && c.Err() == nil {
-				w.log.WarnContext(c, "the completion group of a warm set was not enabled", slog.Any("error", err))
+				w.log.WarnContext(c, "failed to enable completion group for warm set", slog.Any("error", err))
 			}
 			return warm.Tick{}
 		})
@@ -100,7 +100,7 @@ func (a *warmActor) dispatch(ctx actor.Context, effect warm.Effect, w *work, req
 	case warm.CancelUnlisted:
 		a.Go(ctx, func(context.Context) any {
 			canceled := warm.UnlistedCanceled{Check: e.Check}
-			if _, err := w.cancel(check, e.Transfers, "the list has changed"); err != nil {
+			if _, err := w.cancel(check, e.Transfers, "URL list changed"); err != nil {
 				canceled.Err = backend.AsError(err)
 			}
 			return canceled
@@ -127,7 +127,7 @@ func (a *warmActor) dispatch(ctx actor.Context, effect warm.Effect, w *work, req
 	case warm.LogRun:
 		a.logRun(e)
 	case warm.LogWarning:
-		a.log.Warn("a download of a warm set has a warning",
+		a.log.Warn("warm set download has a warning",
 			slog.String("transfer", e.Transfer), slog.Any("warning", e.Warning))
 	}
 }
@@ -152,10 +152,10 @@ func (a *warmActor) Perform(ctx actor.Context, effect any) {
 
 func (a *warmActor) logRun(e warm.LogRun) {
 	if e.Err != nil {
-		a.log.Warn("warm set not brought up to date", slog.Any("error", e.Err))
+		a.log.Warn("failed to update warm set", slog.Any("error", e.Err))
 		return
 	}
-	a.log.Info("warm set looked at",
+	a.log.Info("warm set checked",
 		slog.Int("new", e.Counts[warm.New]),
 		slog.Int("unchanged", e.Counts[warm.Unchanged]),
 		slog.Int("failed", e.Counts[warm.Failed]),

@@ -88,7 +88,7 @@ func (s *Requests) admit(ctx context.Context, spec *warm.Spec) error {
 			Op:      "create warm set",
 			Subject: spec.Name,
 			Field:   "name",
-			Message: "there are 100 warm sets already; remove some",
+			Message: "limit of 100 warm sets reached; remove one first",
 		}
 	}
 	return err

@@ -76,7 +76,7 @@ func (w *work) list(ctx context.Context) (_ []warm.ListEntry, warnings []string,
 		}
 	}
 	if len(text) > warm.MaxList {
-		return nil, nil, errcode.Errorf(errcode.TooLarge, "the list has more than 1 MiB")
+		return nil, nil, errcode.Errorf(errcode.TooLarge, "list is larger than 1 MiB")
 	}
 	parsed, err := manifest.Parse(text, manifest.Options{MaxBytes: warm.MaxList})
 	if coded := (*errcode.Error)(nil); errors.As(err, &coded) {
@@ -85,11 +85,11 @@ func (w *work) list(ctx context.Context) (_ []warm.ListEntry, warnings []string,
 		return nil, nil, listError(err.Error())
 	}
 	for _, warning := range parsed.Warnings {
-		w.log.WarnContext(ctx, "a field of a list is not used", slog.String("warning", warning))
+		w.log.WarnContext(ctx, "ignoring field in URL list", slog.String("warning", warning))
 	}
 	entries := parsed.Entries
 	if len(entries) == 0 {
-		return nil, nil, listError("it contains no URL")
+		return nil, nil, listError("no URLs found")
 	}
 	list := make([]warm.ListEntry, len(entries))
 	for i, e := range entries {
@@ -102,7 +102,7 @@ func (w *work) list(ctx context.Context) (_ []warm.ListEntry, warnings []string,
 }
 
 func listError(why string) *errcode.Error {
-	return &errcode.Error{Code: errcode.List, Op: "read list", Message: "the list cannot be used: " + why}
+	return &errcode.Error{Code: errcode.List, Op: "read list", Message: "invalid list: " + why}
 }
 
 func listEntry(e manifest.Entry) warm.ListEntry {
@@ -260,14 +260,14 @@ func (w *work) dropPartial(ctx context.Context, end *transfer.State) {
 	if end == nil || end.Phase != transfer.PhaseFailed || !end.HasLeftovers() {
 		return
 	}
-	if _, err := w.cancel(ctx, []string{end.Spec.ID}, "it has failed"); err != nil && ctx.Err() == nil {
-		w.log.WarnContext(ctx, "the partial file of a failed download was not removed", slog.Any("error", err))
+	if _, err := w.cancel(ctx, []string{end.Spec.ID}, "download failed"); err != nil && ctx.Err() == nil {
+		w.log.WarnContext(ctx, "failed to remove partial file after failed download", slog.Any("error", err))
 	}
 }
 
 // stop cancels the downloads of a run and closes their group.
 func (w *work) stop(ctx context.Context, e warm.Stop) ([]*transfer.State, error) {
-	ends, err := w.cancel(ctx, e.Transfers, "the set was changed or removed")
+	ends, err := w.cancel(ctx, e.Transfers, "warm set was changed or removed")
 	if err == nil {
 		err = w.closeGroup(ctx, e.Group)
 	}
@@ -292,7 +292,7 @@ func (w *work) remove(ctx context.Context, destinations []string) (removed []str
 		if err == nil {
 			removed = append(removed, destinations[i])
 		} else if ctx.Err() == nil {
-			w.log.WarnContext(ctx, "an old version was not removed", slog.Any("error", err))
+			w.log.WarnContext(ctx, "failed to remove old version", slog.Any("error", err))
 		}
 	}
 	return removed

@@ -1,8 +1,8 @@
-// Package children creates, follows, cancels and removes the transfers that batches and warm sets
-// run for their files. A transfer may be on any node.
+// Package children creates, watches, cancels and removes the child transfers of sync batches and warm sets. Child
+// transfers may run on any node.
 //
-// The parent names a transfer in its own record before it creates the transfer, so every method
-// accepts the id of a transfer that does not exist, and may be repeated after a crash.
+// A parent saves a transfer's ID in its own record before creating the transfer. All methods therefore accept IDs of
+// transfers that do not exist, and are safe to retry after a crash.
 package children
 
 import (

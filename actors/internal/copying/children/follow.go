@@ -37,7 +37,7 @@ func (t *Transfers) Follow(ctx context.Context, ids []string, ended func(id stri
 			}
 		}
 		if len(open) > 0 {
-			return errors.New("the watch has ended before its transfers")
+			return errors.New("watch closed before the transfers finished")
 		}
 		return nil
 	})

@@ -33,7 +33,7 @@ func (t *Transfers) Cancel(ctx context.Context, ids []string, why transfer.Cance
 		defer cancel()
 		ends[i], errs[i] = t.awaitEnd(ctx, id, func(*record.Snapshot) {})
 		if ends[i] == nil && ctx.Err() != nil {
-			errs[i] = errcode.Errorf(errcode.Overloaded, "the download %s is still being finalized; try again", id)
+			errs[i] = errcode.Errorf(errcode.Overloaded, "download %s is still being finalized; try again", id)
 		}
 	})
 	if i := slices.IndexFunc(errs, isTransient); i >= 0 {
@@ -77,7 +77,7 @@ func (t *Transfers) Remove(ctx context.Context, ids []string, keepPartial bool) 
 func (t *Transfers) RemoveAll(ctx context.Context, prefix string) {
 	ids, err := t.Engine.WithPrefix(ctx, prefix)
 	if err != nil && ctx.Err() == nil {
-		t.Logger.WarnContext(ctx, "the transfers of a sync were not listed",
+		t.Logger.WarnContext(ctx, "failed to list sync transfers",
 			slog.String("prefix", prefix), slog.Any("error", err))
 	}
 	t.Remove(ctx, ids, false)
@@ -92,7 +92,7 @@ func (t *Transfers) remove(ctx context.Context, id string, keepPartial bool) err
 		return nil
 	}
 	if !snap.State.Phase.Terminal() {
-		end, err := t.cancel(ctx, id, transfer.Cancel{Reason: "its sync no longer needs it"})
+		end, err := t.cancel(ctx, id, transfer.Cancel{Reason: "no longer needed by the sync"})
 		if end == nil && err == nil {
 			_, err = t.awaitEnd(ctx, id, func(*record.Snapshot) {})
 		}
@@ -122,7 +122,7 @@ func (t *Transfers) commandAll(ctx context.Context, ids []string, op string, do 
 		defer cancel()
 		err := t.Repeat(limited, func() error { return do(limited, id) })
 		if err != nil && !errcode.Has(err, errcode.NotFound) && ctx.Err() == nil {
-			t.Logger.WarnContext(ctx, "a request to the transfer of a sync failed",
+			t.Logger.WarnContext(ctx, "request to sync transfer failed",
 				slog.String("op", op), slog.String("id", id), slog.Any("error", err))
 		}
 	})

@@ -115,7 +115,7 @@ func (s Stores) UploadsOf(spec *request.Spec, url string) (backend.StreamWriter,
 	}
 	w, ok := b.(backend.StreamWriter)
 	if !ok {
-		return nil, errcode.Errorf(errcode.UploadProtocol, "this node sends no uploads to %s:// URLs", place.SchemeOf(url).Name)
+		return nil, errcode.Errorf(errcode.UploadProtocol, "this node does not support uploads to %s:// URLs", place.SchemeOf(url).Name)
 	}
 	return w, nil
 }

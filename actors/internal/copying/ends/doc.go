@@ -1,4 +1,3 @@
-// Package ends returns the backends for the source, the destination and the other URLs of a transfer:
-// with the settings of the command or the namespace that the transfer belongs to, and fenced by the
-// lease of the node.
+// Package ends provides the storage backends for a transfer's source, destination and other URLs. The backends use
+// the settings of the transfer's command or namespace and are fenced by the node's lease.
 package ends

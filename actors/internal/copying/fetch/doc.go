@@ -1,6 +1,6 @@
-// Package fetch fetches one running download: its connections read from the source and write parts
-// to a store. It samples what the connections wait for, as a profiler does, to find the [Bottleneck].
+// Package fetch performs a single download, reading from the source over one or more connections and writing parts to
+// a store. Like a profiler, it samples what the connections are blocked on to find the [Bottleneck].
 //
-// The package reports progress and failures as events, and does not decide what a failure means for
-// the transfer. It writes no records, and neither publishes nor removes the result.
+// Progress and failures are reported as events, and the caller decides how to handle them. The package does not write
+// records or publish or remove the downloaded file.
 package fetch

@@ -22,7 +22,7 @@ type Follower interface {
 }
 
 // ErrNotAvailable is returned by the body of a [Follower] that has no more bytes for now.
-var ErrNotAvailable = errors.New("there are no more bytes yet")
+var ErrNotAvailable = errors.New("no more data available yet")
 
 // follows returns the source if it copies from another transfer, or nil.
 func (f *fetcher) follows() Follower {

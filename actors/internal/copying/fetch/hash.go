@@ -40,5 +40,5 @@ func asError(err error) *errcode.Error {
 	if te, ok := errors.AsType[*errcode.Error](err); ok {
 		return te
 	}
-	return &errcode.Error{Code: errcode.Reset, Message: "the connection was lost", Err: err}
+	return &errcode.Error{Code: errcode.Reset, Message: "connection lost", Err: err}
 }

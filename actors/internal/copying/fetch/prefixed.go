@@ -93,7 +93,7 @@ func (p *Prefixed) openStored(ctx context.Context, offset int64) (io.ReadCloser,
 	resp, err := p.Store.Open(ctx, req)
 	if errcode.Has(err, errcode.SourceMissing) || errcode.Has(err, errcode.SourceChanged) {
 		// These codes would blame the source. The next attempt looks at the stored bytes again.
-		return nil, errcode.Errorf(errcode.Reset, "the partial file was removed or shortened while it was read")
+		return nil, errcode.Errorf(errcode.Reset, "partial file was removed or truncated while it was being read")
 	}
 	if err != nil {
 		return nil, err
@@ -184,5 +184,5 @@ func (o *overlapped) Read(p []byte) (n int, err error) {
 func (o *overlapped) Close() error { return errors.Join(o.source.Close(), o.stored.Close()) }
 
 func errNotTheBeginning() error {
-	return errcode.Errorf(errcode.DestExists, "the existing file is not the beginning of the content")
+	return errcode.Errorf(errcode.DestExists, "existing file does not match the start of the source")
 }

@@ -12,7 +12,7 @@ import (
 func (r *Run) Receive(size int64, received func(n int64)) (io.ReadCloser, error) {
 	resp := r.Take()
 	if resp == nil {
-		return nil, errcode.Errorf(errcode.Reset, "the connection was closed")
+		return nil, errcode.Errorf(errcode.Reset, "connection closed")
 	}
 	r.Connected(1)
 	return &receiver{run: r, body: resp.Body, left: size, received: received}, nil
@@ -48,7 +48,7 @@ func (b *receiver) Read(p []byte) (int, error) {
 	case b.left == 0:
 		return n, io.EOF
 	case errors.Is(err, io.EOF):
-		return n, errcode.Errorf(errcode.Reset, "the response ended before the end of the file")
+		return n, errcode.Errorf(errcode.Reset, "response ended before the end of the file")
 	case err != nil:
 		return n, asError(err)
 	}

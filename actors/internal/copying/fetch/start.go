@@ -57,7 +57,7 @@ func (f *fetcher) checkStart(resp *backend.Response) *errcode.Error {
 	case resp.Offset == 0:
 		f.setFirstBytes(head)
 	case start != nil && bytes.Equal(*start, head):
-		return errcode.Errorf(errcode.Range, "the server sends the start of the file instead of the requested range from byte %d", resp.Offset)
+		return errcode.Errorf(errcode.Range, "server sent the start of the file instead of the range starting at byte %d", resp.Offset)
 	}
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // errFlushDue interrupts the reading of a part whose bytes a reader waits for.
-var errFlushDue = errors.New("bytes are waited for")
+var errFlushDue = errors.New("flush requested by a reader")
 
 // fetchTail fetches a part starting at the byte that a reader waits for. The bytes become readable,
 // but the part is stored only when it is fetched from its beginning.

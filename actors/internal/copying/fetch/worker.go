@@ -33,7 +33,7 @@ const (
 )
 
 // errStoreDue interrupts the reading of a part whose bytes must be stored.
-var errStoreDue = errors.New("bytes are due to be stored")
+var errStoreDue = errors.New("buffered data must be written")
 
 // worker is one connection. It fetches a run of parts, one after another. If the store can resume
 // parts, the worker stores a slow part in several steps.
@@ -231,11 +231,11 @@ func (w *worker) fill(pw backend.PartSink, offset, size int64) (ended bool, err 
 		switch {
 		case readErr == nil && w.resp.Length == content.UnknownSize && pw.Len() < size:
 			if w.Gen.Plan.Size != content.UnknownSize {
-				return false, errcode.Errorf(errcode.Reset, "the response ended before the end of the file"), nil
+				return false, errcode.Errorf(errcode.Reset, "response ended before the end of the file"), nil
 			}
 			return true, nil, nil
 		case readErr == nil && n == 0 && pw.Len() < size:
-			return false, errcode.Errorf(errcode.Reset, "the response was cut off"), nil
+			return false, errcode.Errorf(errcode.Reset, "response was truncated"), nil
 		case readErr == nil:
 			continue
 		case errors.Is(readErr, errStoreDue), errors.Is(readErr, ErrNotAvailable):
@@ -262,7 +262,7 @@ func (w *worker) fill(pw backend.PartSink, offset, size int64) (ended bool, err 
 func (w *worker) open(offset int64) *errcode.Error {
 	w.closeAnswer()
 	if !w.Gen.Resumable {
-		return errcode.Errorf(errcode.Reset, "the connection was lost and this source cannot be resumed")
+		return errcode.Errorf(errcode.Reset, "connection lost and the source does not support resuming")
 	}
 	resp, err := w.openRun(offset)
 	if err != nil {
@@ -306,7 +306,7 @@ func (f *fetcher) openAt(ctx context.Context, offset, length int64) (*backend.Re
 	}
 	if resp.Length == 0 {
 		_ = resp.Body.Close()
-		return nil, errcode.Errorf(errcode.Range, "the response is empty, but %d bytes were requested", length)
+		return nil, errcode.Errorf(errcode.Range, "empty response to a request for %d bytes", length)
 	}
 	return resp, nil
 }
@@ -321,11 +321,11 @@ func (f *fetcher) fullAnswerError(resp *backend.Response) *errcode.Error {
 	case resp.Validator.Empty() && resp.Size < webpage.HeadSize:
 		// This may be an error message, so the stored bytes stay until the transfer has judged the next response.
 	case change == errcode.SourceChanged, resp.Size >= 0 && resp.Size != f.Gen.Plan.Size:
-		return errcode.Errorf(errcode.SourceChanged, "the file has changed since the transfer started")
+		return errcode.Errorf(errcode.SourceChanged, "file changed since the transfer started")
 	case change != "":
-		return errcode.Errorf(change, "the response has a different ETag or encoding than the first response")
+		return errcode.Errorf(change, "ETag or encoding changed since the first response")
 	}
-	return errcode.Errorf(errcode.RangeIgnored, "the server ignores the range request and sends the whole file")
+	return errcode.Errorf(errcode.RangeIgnored, "server ignored the range request and sent the whole file")
 }
 
 // commit stores a complete part. It does so in the background if the store has buffered the part in

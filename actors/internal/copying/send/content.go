@@ -134,7 +134,7 @@ func (c *Content) openQuietly(ctx context.Context, offset, length int64) (io.Rea
 // open is Open without counting and limits.
 func (c *Content) open(ctx context.Context, offset, length int64) (*rawReader, error) {
 	if offset < 0 || length < 0 || offset > c.size-length {
-		return nil, errcode.Errorf(errcode.Internal, "bytes %d to %d of %d were asked for", offset, offset+length, c.size)
+		return nil, errcode.Errorf(errcode.Internal, "invalid byte range %d to %d for size %d", offset, offset+length, c.size)
 	}
 	r := &rawReader{ctx: ctx, content: c, at: offset, end: offset + length}
 	// A changed source is found before anything is sent.

@@ -1,9 +1,9 @@
-// Package send sends the content of one running upload: it reads the source, sends it with the
-// upload's protocol, and computes the CRC-64/NVME of everything that the server has confirmed.
+// Package send performs a single upload. It reads the source, sends it using the upload's protocol, and computes the
+// CRC-64/NVME of the data that the server acknowledged.
 //
-// It reports progress and failures as events, and does not decide what a failure means for the
-// transfer. It writes no records. It sends only the content as it was when the transfer was
-// created, and never changes or removes a source.
+// Progress and failures are reported as events, and the caller decides how to handle them. The package does not write
+// records or modify or remove the source. It sends the content only if it is unchanged since the transfer was
+// created.
 //
-// docs/adr/uploads.md has the reasons for this design.
+// See docs/adr/uploads.md for the design rationale.
 package send

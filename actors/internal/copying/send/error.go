@@ -14,7 +14,7 @@ func asError(err error) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.StoreUnavailable,
 		Reason:  errcode.AtSource,
-		Message: "the source cannot be read",
+		Message: "cannot read source",
 		Err:     err,
 	}
 }

@@ -42,7 +42,7 @@ func (p *Pinned) OpenRange(ctx context.Context, offset, length int64) (io.ReadCl
 		return nil, &errcode.Error{
 			Code:    errcode.StoreInvalid,
 			Reason:  errcode.AtSource,
-			Message: "this node has no store for " + p.What,
+			Message: "this node has no storage backend for " + p.What,
 		}
 	}
 	req := backend.At(p.URL).Request()
@@ -86,7 +86,7 @@ func (p *Pinned) failed(err error) *errcode.Error {
 	e := backend.AsError(err)
 	switch e.Code {
 	case errcode.SourceMissing:
-		return p.markLost("is gone")
+		return p.markLost("no longer exists")
 	case errcode.SourceChanged:
 		return p.changed()
 	}
@@ -95,7 +95,7 @@ func (p *Pinned) failed(err error) *errcode.Error {
 
 // changed records that the content has changed, and returns the error for it.
 func (p *Pinned) changed() *errcode.Error {
-	return p.markLost("has changed since the transfer was created")
+	return p.markLost("changed since the transfer was created")
 }
 
 func (p *Pinned) markLost(why string) *errcode.Error {

@@ -184,7 +184,7 @@ func (s *Sender) Expect(sum content.Checksum) {
 		if err != nil {
 			return err
 		}
-		if e := s.compare(crc, "the upload was not completed"); e != nil {
+		if e := s.compare(crc, "upload did not complete"); e != nil {
 			s.mismatch.Store(e)
 			return errcode.Errorf(errcode.SourceChanged, "%s", e.Message)
 		}
@@ -197,7 +197,7 @@ func (s *Sender) compare(crc uint64, outcome string) *errcode.Error {
 	if s.expected == (content.Checksum{}) || found == s.expected {
 		return nil
 	}
-	return errcode.Errorf(errcode.Mismatch, "the bytes from the source have %s, but %s was expected; %s", found, s.expected, outcome)
+	return errcode.Errorf(errcode.Mismatch, "source checksum is %s, expected %s; %s", found, s.expected, outcome)
 }
 
 // failed returns the event for a failure: BodyLost if the content has changed, nil if the request
@@ -278,7 +278,7 @@ func (s *Sender) answered(ctx context.Context, a *upload.Answer) transfer.Event 
 	if err != nil {
 		return s.unreadable(ctx, err)
 	}
-	if e := s.compare(crc, "the destination has the wrong content"); e != nil {
+	if e := s.compare(crc, "destination content does not match the source"); e != nil {
 		return transfer.BodyLost{Err: e}
 	}
 	return transfer.Answered{Response: a.Shown, Body: a.Body, BodySize: a.Size, CRC64: crc}

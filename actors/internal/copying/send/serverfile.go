@@ -85,11 +85,11 @@ func (s *ServerFile) open(ctx context.Context, offset, length int64) (*backend.R
 	}
 	switch change := req.Validator.Change(resp.Validator); {
 	case change == errcode.SourceChanged, resp.Size >= 0 && resp.Size != req.Size:
-		err = errcode.Errorf(errcode.SourceChanged, "the content has changed since its first bytes were read")
+		err = errcode.Errorf(errcode.SourceChanged, "content changed while it was being read")
 	case change != "":
-		err = errcode.Errorf(change, "the response has a different ETag or encoding than the first response")
+		err = errcode.Errorf(change, "ETag or encoding changed since the first response")
 	case resp.Offset != offset || (offset == 0 && resp.Validator.Empty()):
-		err = errcode.Errorf(errcode.RangeIgnored, "the server does not send the requested range of the recorded version")
+		err = errcode.Errorf(errcode.RangeIgnored, "server did not send the requested range of the original version")
 	default:
 		return resp, nil
 	}
@@ -202,7 +202,7 @@ func (r *serverRange) read(p []byte) (int, error) {
 	case ended && r.at > r.opened: // a server may send less than the requested range
 		return n, nil
 	case ended:
-		return 0, errcode.Errorf(errcode.Reset, "the response ended %d bytes early", r.end-r.at)
+		return 0, errcode.Errorf(errcode.Reset, "response ended %d bytes early", r.end-r.at)
 	case backend.AsError(err).Code.Class() == errcode.Transient && r.at-r.opened >= minBeforeReopen && r.ctx.Err() == nil:
 		return 0, nil
 	}

@@ -172,7 +172,7 @@ func (s *Spool) checkSpooled(spec *request.Spec) *errcode.Error {
 		Op:      createOp,
 		Subject: spec.ID,
 		Field:   "upload.spooled",
-		Message: "the source is not in this node's spool folder",
+		Message: "source is not in this node's spool folder",
 	}
 }
 
@@ -192,7 +192,7 @@ func checkAge(spec *request.Spec, now time.Time) *errcode.Error {
 		Op:      createOp,
 		Subject: spec.ID,
 		Field:   "source.url",
-		Message: fmt.Sprintf("the content was spooled more than %s ago: send it again", unclaimedTimeout),
+		Message: fmt.Sprintf("content was spooled more than %s ago and must be sent again", unclaimedTimeout),
 	}
 }
 
@@ -205,5 +205,5 @@ func (s *Spool) Owns(spec *request.Spec) bool {
 
 // noStoreFor returns the error for a source without a store.
 func noStoreFor(source string) *errcode.Error {
-	return errcode.Errorf(errcode.URLScheme, "this node has no store for %s:// sources", place.SchemeOf(source).Name)
+	return errcode.Errorf(errcode.URLScheme, "this node has no storage backend for %s:// sources", place.SchemeOf(source).Name)
 }

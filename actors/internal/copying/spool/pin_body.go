@@ -23,7 +23,7 @@ func (s *Spool) PinBody(ctx context.Context, spec *request.Spec) error {
 			Code:    errcode.URLScheme,
 			Op:      "create transfer",
 			Field:   "bodySource",
-			Message: "this node has no store for " + spec.BodySource.Scheme().Name + ":// bodies",
+			Message: "this node has no storage backend for " + spec.BodySource.Scheme().Name + ":// bodies",
 		}
 	}
 	info, err := store.Stat(ctx, backend.At(spec.BodySource.URL()))
@@ -40,7 +40,7 @@ func (s *Spool) PinBody(ctx context.Context, spec *request.Spec) error {
 	e.Field = "bodySource"
 	if storage.KindOf(err) == storage.ErrNotFound {
 		e.Code = errcode.Body
-		e.Message = "the file with the request body does not exist"
+		e.Message = "request body file does not exist"
 	}
 	return e
 }

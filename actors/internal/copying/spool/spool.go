@@ -1,5 +1,5 @@
-// Package spool stores content that has no other place, and records the versions of a new
-// transfer's sources, so that every attempt on every node sends the same bytes.
+// Package spool stores uploaded content that has no source URL, and pins the source versions of a new transfer so
+// that every attempt on every node sends the same bytes.
 package spool
 
 import (
@@ -95,7 +95,7 @@ func (s *Spool) dropSpooled(ctx context.Context, store backend.PartWriter, url s
 		err = store.Remove(ctx, backend.At(url))
 	}
 	if err != nil {
-		s.Logger.WarnContext(ctx, "spooled content is left behind", slog.String("name", up.Name), slog.Any("error", err))
+		s.Logger.WarnContext(ctx, "failed to remove spooled content", slog.String("name", up.Name), slog.Any("error", err))
 	}
 }
 
@@ -104,7 +104,7 @@ func spoolError(err error) *errcode.Error {
 	if storage.KindOf(err) == "" {
 		e = *backend.AsError(err)
 		if e.Code == errcode.Internal || e.Code == errcode.StoreUnavailable {
-			e = errcode.Error{Code: errcode.Reset, Message: "the content arrived incomplete", Err: err}
+			e = errcode.Error{Code: errcode.Reset, Message: "received incomplete content", Err: err}
 		}
 	} else {
 		e = *backend.StoreError(err)

@@ -36,6 +36,6 @@ func (s *Spool) Discard(ctx context.Context, url string) {
 	defer cancel()
 	store := s.Stores.For(ctx).At(url)
 	if err := store.Remove(ctx, backend.At(url)); err != nil {
-		s.Logger.WarnContext(ctx, "spooled content is left behind", slog.String("name", url), slog.Any("error", err))
+		s.Logger.WarnContext(ctx, "failed to remove spooled content", slog.String("name", url), slog.Any("error", err))
 	}
 }

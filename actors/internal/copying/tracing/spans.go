@@ -1,11 +1,10 @@
-// Package tracing creates OpenTelemetry spans for the work of nodes on a transfer. A span lasts
-// from the start or takeover of the transfer until it ends, pauses or moves to another node.
+// Package tracing creates OpenTelemetry spans for transfers. A span starts when a node starts or takes over a
+// transfer, and ends when the transfer finishes, pauses or moves to another node.
 //
-// All spans of a transfer are in one trace, which is the creator's trace if there is one, and each
-// span links to the previous span. The transfer's record names the open span, so that the next
-// owner can export that span if its owner was killed.
+// All spans of a transfer belong to one trace (the creator's, if any), and each links to the previous one. The open
+// span is saved in the transfer's record, so that the next owner can export it if the node is killed.
 //
-// A run of a sync has one span, with the spans of its transfers below it; see [Runs].
+// Each sync run has one span, which is the parent of its transfers' spans; see [Runs].
 package tracing
 
 import (

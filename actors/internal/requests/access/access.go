@@ -1,6 +1,6 @@
-// Package access defines the rules for the files, objects and servers that transfers and tasks may
-// name. The engine applies them to everything that it creates, changes or inspects, whoever asks for
-// it: the API, a task, a warm set or a resolver.
+// Package access defines which files, objects and servers a transfer or task may access. The engine enforces these
+// rules on everything it creates, modifies or inspects, whether the request comes from the API, a task, a warm set or
+// a resolver.
 package access
 
 import (

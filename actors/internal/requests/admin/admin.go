@@ -1,4 +1,4 @@
-// Package admin reports the status of the nodes of a cluster, and drains and cordons them.
+// Package admin implements cluster administration: reporting node status, and draining and cordoning nodes.
 package admin
 
 import (
@@ -142,7 +142,7 @@ func (a *Nodes) Drain(ctx context.Context, name string) (NodeStatus, error) {
 		}
 		draining := n.Draining || n.State == placement.Draining
 		if begun && !draining {
-			return n, errcode.Errorf(errcode.State, "the drain of %s was undone before it had ended", name)
+			return n, errcode.Errorf(errcode.State, "drain of %s was canceled before it finished", name)
 		}
 		begun = draining
 		if err := retry.Sleep(ctx, drainPoll); err != nil {
@@ -151,7 +151,7 @@ func (a *Nodes) Drain(ctx context.Context, name string) (NodeStatus, error) {
 				Op:      "drain",
 				Subject: name,
 				Err:     err,
-				Message: "the node is still draining; repeat the request",
+				Message: "node is still draining; retry the request",
 			}
 		}
 	}
@@ -180,7 +180,7 @@ func (a *Nodes) assign(ctx context.Context, name string, role ownership.Role) er
 			Code:    errcode.State,
 			Op:      "change node",
 			Subject: name,
-			Message: "this is the only node, so no other node can take its work",
+			Message: "no other node is available to take over its jobs",
 		}
 	case m.Name == a.Self:
 		return a.setRole(ctx, role)
@@ -190,7 +190,7 @@ func (a *Nodes) assign(ctx context.Context, name string, role ownership.Role) er
 	call := &clusterpb.RoleCall{Draining: role.Draining, Cordoned: role.Cordoned}
 	if err := a.Router.Call(ctx, m, router.KindRole, call, &clusterpb.RoleResult{}); err != nil {
 		e := nodeUnreachable(name, err)
-		e.Message += ", or cannot reach the state store"
+		e.Message += " or cannot reach the state store"
 		return e
 	}
 	return nil
@@ -203,7 +203,7 @@ func nodeUnreachable(name string, err error) *errcode.Error {
 		Subject: name,
 		Field:   "name",
 		Err:     err,
-		Message: "node " + name + " does not respond",
+		Message: "node " + name + " is not responding",
 	}
 }
 
@@ -217,7 +217,7 @@ func (a *Nodes) setRole(ctx context.Context, role ownership.Role) error {
 			Code:    errcode.StoreUnavailable,
 			Op:      "change node",
 			Subject: a.Self,
-			Message: "the node cannot store the change, so a restart would undo it; repeat the request",
+			Message: "node failed to save the change, which would be lost on restart; retry the request",
 		}
 	}
 	return err

@@ -1,5 +1,5 @@
-// Package explain says in sentences why a transfer does not run, or what limits its speed. It says the
-// same about the files of syncs and warm sets.
+// Package explain generates human-readable explanations of why a transfer is not running or what limits its speed. It
+// also covers the files of syncs and warm sets.
 package explain
 
 import (
@@ -59,7 +59,7 @@ func (e *Explainer) troubles(id string) (sentences []string) {
 			m.Cause = ""
 		}
 		if trouble := m.Trouble(); trouble != "" {
-			sentences = append(sentences, "node "+m.Name+" has a fault: "+trouble)
+			sentences = append(sentences, "node "+m.Name+" is degraded: "+trouble)
 		}
 	}
 	return sentences
@@ -114,7 +114,7 @@ func (e *Explainer) whyNoTurn(ctx context.Context, state *transfer.State) string
 	}
 	of, err := e.Groups.Group(ctx, state.Spec.Group)
 	if err != nil {
-		return "the transfer waits for its turn in the transfer group " + state.Spec.Group + ", which is counting its members or does not respond"
+		return "the transfer is queued in transfer group " + state.Spec.Group + ", which is still loading or is not responding"
 	}
 	return of.State.WhyWaiting(of.Running, now)
 }

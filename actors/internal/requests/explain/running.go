@@ -34,7 +34,7 @@ func (r progress) sentences(s *transfer.State) []string {
 		status = sending(s)
 	}
 	if r.Leader != "" {
-		return []string{status + " and copies the data that transfer " + r.Leader + " downloads from the same URL"}
+		return []string{status + " and copying data from transfer " + r.Leader + ", which is downloading the same URL"}
 	}
 	if r.Limit == fetch.LimitUnknown && r.Gate != "" {
 		return []string{status, limitedBy + r.Gate}
@@ -87,7 +87,7 @@ func (r progress) limit(s *transfer.State) string {
 	case (r.Limit == fetch.Source) != upload:
 		return server
 	case upload:
-		return "the disk or store of the source"
+		return "the source storage"
 	}
-	return "the disk or store of the destination"
+	return "the destination storage"
 }

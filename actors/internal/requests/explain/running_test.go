@@ -39,14 +39,14 @@ func TestRunning(t *testing.T) {
 	}{
 		{with(fetch.LimitUnknown, 0), nil, "the transfer is running"},
 		{with(fetch.Source, 2), nil, "the transfer is running: 1.0 MiB/s over 2 connections, about 5m1s left\nthe speed is limited by the server h or the network path to it"},
-		{with(fetch.Destination, 1), nil, "the disk or store of the destination"},
+		{with(fetch.Destination, 1), nil, "the destination storage"},
 		{with(fetch.Rate, 1), func(s *request.Spec) { s.RateLimit = 1 << 20 }, "the transfer's rate limit of 1.0 MiB/s (--limit-rate)"},
-		{link, nil, "the link lte, which"},
-		{with(fetch.Link, 1), nil, "the rate limit of the node"},
+		{link, nil, "network link lte, which"},
+		{with(fetch.Link, 1), nil, "the node's rate limit"},
 		{with(fetch.Connections, 2), nil, "the number of connections to h, which all transfers share (--host-connections)"},
 		{with(fetch.Connections, 2), func(s *request.Spec) { s.Connections = 2 }, "the network path to it; more connections may help (--connections)"},
 		{with(fetch.Destination, 1), func(s *request.Spec) { s.Direction = request.Upload }, "the server h or the network path to it"},
-		{with(fetch.Source, 1), func(s *request.Spec) { s.Direction = request.Upload }, "the disk or store of the source"},
+		{with(fetch.Source, 1), func(s *request.Spec) { s.Direction = request.Upload }, "the source storage"},
 	} {
 		if got := running(tc.running, tc.change); !strings.HasSuffix(got, tc.want) && !strings.Contains(got, "the speed is limited by "+tc.want) {
 			t.Errorf("%q, want %q", got, tc.want)

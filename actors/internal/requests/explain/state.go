@@ -27,7 +27,7 @@ func reasons(s *transfer.State, waiting string, now progress) []string {
 			out = append(out, pauseText(s, p))
 		}
 		if at := s.AttentionDeadline; !at.IsZero() {
-			out = append(out, "the transfer fails at "+at.UTC().Format(time.RFC3339)+" unless it is resumed")
+			out = append(out, "the transfer will fail at "+at.UTC().Format(time.RFC3339)+" unless it is resumed")
 		}
 	case transfer.PhaseRunning:
 		if s.WaitReason != "" {
@@ -35,7 +35,7 @@ func reasons(s *transfer.State, waiting string, now progress) []string {
 		}
 		out = append(out, now.sentences(s)...)
 	case transfer.PhaseVerifying:
-		out = append(out, "the transfer is running: all data has arrived and the checksum is being computed")
+		out = append(out, "the transfer is running: all data was received and the checksum is being computed")
 	case transfer.PhaseCompleting:
 		if s.Delivered {
 			out = append(out, "the transfer is running: the file was copied and the source is being removed")
@@ -63,7 +63,7 @@ func reasons(s *transfer.State, waiting string, now progress) []string {
 
 func idleText(s *transfer.State) string {
 	if s.AwaitsContent() {
-		return "the transfer waits for its content; send it with PUT /v1/transfers/" + namespace.Plain(s.Spec.ID) + "/content"
+		return "the transfer is waiting for its content; send it with PUT /v1/transfers/" + namespace.Plain(s.Spec.ID) + "/content"
 	}
 	return "the transfer was created without being started; start it with 'godwit transfer start'"
 }
@@ -71,9 +71,9 @@ func idleText(s *transfer.State) string {
 // failedFor returns advice for a failed transfer.
 func failedFor(e *errcode.Error) string {
 	if e != nil && e.Code == errcode.MaybeDuplicate {
-		return "the upload has failed; check whether it arrived, because a retry sends it again"
+		return "the upload failed; check whether the server received it, since a retry sends it again"
 	}
-	return "the transfer has failed; fix the cause, then retry it"
+	return "the transfer failed; fix the cause, then retry it"
 }
 
 func pauseText(s *transfer.State, p transfer.PauseReason) string {

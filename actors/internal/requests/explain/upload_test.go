@@ -18,12 +18,12 @@ func TestExplainUpload(t *testing.T) {
 		return s
 	}
 	for want, s := range map[string]*transfer.State{
-		"is being asked":                 upload(func(*transfer.State) {}),
-		"the checksum is being computed": upload(func(s *transfer.State) { s.Spec.Outgoing.DigestHeaders = true }),
-		"tus, because it says so; 4 of 10 bytes": upload(func(s *transfer.State) {
+		"detecting the server's upload protocol": upload(func(*transfer.State) {}),
+		"computing the checksum":                 upload(func(s *transfer.State) { s.Spec.Outgoing.DigestHeaders = true }),
+		"tus because it says so; 4 of 10 bytes": upload(func(s *transfer.State) {
 			s.Session = outgoing.Session{Protocol: outgoing.ProtocolTus, Reason: "it says so", Offset: 4}
 		}),
-		"put, because that protocol was requested; the number of bytes": upload(func(s *transfer.State) {
+		"put because that protocol was requested; progress is unknown": upload(func(s *transfer.State) {
 			s.Session = outgoing.Session{Protocol: outgoing.ProtocolPut, Reason: "that protocol was requested"}
 		}),
 	} {

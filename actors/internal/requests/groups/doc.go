@@ -1,3 +1,3 @@
-// Package groups sends requests to the actors of transfer groups, completion groups and tasks, on any
-// node. Each request may be repeated. Its tests run these three actors together.
+// Package groups sends requests to transfer group, completion group and task actors on any node. All requests are
+// safe to retry. The package's tests cover the three actors together.
 package groups

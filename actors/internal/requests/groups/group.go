@@ -64,7 +64,7 @@ func (s *Requests) checkQuota(ctx context.Context, name string) error {
 		return err
 	}
 	if len(ids) >= maxGroups {
-		e := errcode.Errorf(errcode.Quota, "there are %d transfer groups already; remove some", maxGroups)
+		e := errcode.Errorf(errcode.Quota, "limit of %d transfer groups reached; remove one first", maxGroups)
 		e.Op = "create group"
 		e.Subject = name
 		e.Field = "name"

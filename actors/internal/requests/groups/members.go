@@ -134,7 +134,7 @@ func undecidedError(op string, t *transfer.State) error {
 		Code:    errcode.State,
 		Op:      op,
 		Subject: t.Spec.ID,
-		Message: "completion group " + t.Spec.CompletionGroup + " includes the transfer and has not triggered its task yet",
+		Message: "completion group " + t.Spec.CompletionGroup + " contains this transfer and has not triggered its task yet",
 	}
 }
 
@@ -144,10 +144,10 @@ func closed(op, subject, id string, phase completion.Phase) *errcode.Error {
 		Code:    errcode.CompletionEnabled,
 		Op:      op,
 		Subject: subject,
-		Message: "completion group " + id + " is enabled and accepts no more members",
+		Message: "completion group " + id + " is already enabled and cannot accept new transfers",
 	}
 	if phase.Ended() {
-		e.Message = "completion group " + id + " has ended; replace it with 'godwit completion create " + id + " --again'"
+		e.Message = "completion group " + id + " has already finished; replace it with 'godwit completion create " + id + " --again'"
 	}
 	return e
 }

@@ -26,7 +26,7 @@ func CheckPurge(ctx context.Context, s *Requests, id string, ev transfer.Purge) 
 	}
 	t := &snap.State
 	g, err := lookUp(ctx, s.cluster, t.Spec.CompletionGroup, id)
-	heldErr := errcode.Errorf(errcode.State, "completion group %s needs the transfer for its task; wait for the group, or remove it", g.Spec.ID)
+	heldErr := errcode.Errorf(errcode.State, "completion group %s still needs this transfer; wait for the group or remove it", g.Spec.ID)
 	switch {
 	case !g.HasMember(id):
 		return err

@@ -105,7 +105,7 @@ func (s *Requests) DeleteTask(ctx context.Context, id string) error {
 				Code:    errcode.Overloaded,
 				Op:      "delete task",
 				Subject: t.ID,
-				Message: "the task's completion group is still using it",
+				Message: "task is still in use by its completion group",
 			}
 		}
 		if err != nil && backend.AsError(err).Code != errcode.CompletionNotFound {

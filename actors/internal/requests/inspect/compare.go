@@ -114,7 +114,7 @@ func readChecksums(ctx context.Context, f filemove.File, etag string, declared [
 	}
 	defer func() { _ = resp.Body.Close() }()
 	if f.At.Scheme().IsStore() && resp.File.ETag != etag {
-		return nil, errcode.Errorf(errcode.StoreUnavailable, "the destination changed while it was checked; try again")
+		return nil, errcode.Errorf(errcode.StoreUnavailable, "destination changed while it was being checked; try again")
 	}
 	var algorithms []string
 	for _, c := range declared {

@@ -1,3 +1,3 @@
-// Package inspect reads sources and destinations outside of a transfer: it describes a source, and
-// compares a destination with its source. Package current decides; this package fetches the evidence.
+// Package inspect examines sources and destinations without starting a transfer. It fetches the metadata needed to
+// describe a source or compare it with a destination; the comparison logic is in package current.
 package inspect

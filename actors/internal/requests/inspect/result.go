@@ -43,7 +43,7 @@ func (in *Inspector) checkMoved(ctx context.Context, spec *request.Spec, done *t
 	if err != nil || source.Missing || source.Hidden {
 		return err
 	}
-	return conflict(done, "its source exists again; use another id to move the new file")
+	return conflict(done, "the source file exists again; use a different id to move the new file")
 }
 
 func (in *Inspector) checkFile(ctx context.Context, spec *request.Spec, done *transfer.State, readUntil time.Time) error {
@@ -59,16 +59,16 @@ func (in *Inspector) checkFile(ctx context.Context, spec *request.Spec, done *tr
 	skips := spec.IfExists == request.IfExistsSkip
 	switch {
 	case there.Missing:
-		return conflict(done, "its result is gone; use another id")
+		return conflict(done, "the destination file no longer exists; use a different id")
 	case skips && done.Skipped && (spec.Direction == request.Upload || !done.ExaminesKept()):
 		return nil
 	// A web server that only accepts uploads may describe a page of its own. See TestStreamToAWebServer in node/systemtest.
 	case file.At.Scheme().TakesHTTPOptions() && there.Size != done.Done() && !servesFile(ctx, file):
 		return nil
 	case otherSize:
-		return conflict(done, "its result has another size"+copyAgain)
+		return conflict(done, "the destination file has a different size"+copyAgain)
 	case in.Disproves(ctx, spec, done):
-		return conflict(done, "its result is a web page or is still compressed"+copyAgain)
+		return conflict(done, "the destination file is a web page or is still compressed"+copyAgain)
 	case skips && (!spec.HasChecksum() || spec.Stream): // a new transfer would keep any content
 		return nil
 	}
@@ -83,15 +83,15 @@ func (in *Inspector) checkFile(ctx context.Context, spec *request.Spec, done *tr
 	if err != nil || c.Unchanged {
 		return err
 	}
-	changed := conflict(done, "its result was changed or replaced"+copyAgain)
+	changed := conflict(done, "the destination file was modified or replaced"+copyAgain)
 	changed.Reason = errcode.ContentChanged
 	return changed
 }
 
-const copyAgain = "; use another id, and overwrite the file"
+const copyAgain = "; use a different id and overwrite the file"
 
 func conflict(done *transfer.State, why string) *errcode.Error {
-	return errcode.Invalid(errcode.IDConflict, "id", "transfer %s has completed, but %s", done.Spec.ID, why)
+	return errcode.Invalid(errcode.IDConflict, "id", "transfer %s already completed, but %s", done.Spec.ID, why)
 }
 
 // servesFile reports whether a web server responds with a stored file, rather than with a page or a status.

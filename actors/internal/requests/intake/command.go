@@ -50,7 +50,7 @@ func (in *Intake) checkNotSuperseded(ctx context.Context, id string) error {
 	if newer == nil {
 		return err
 	}
-	return errcode.Errorf(errcode.State, "transfer %s has uploaded a newer file to this destination; to replace it, start a new upload", newer.State.Spec.ID)
+	return errcode.Errorf(errcode.State, "transfer %s uploaded a newer file to this destination; to replace it, start a new upload", newer.State.Spec.ID)
 }
 
 // hasWritten reports whether a completed transfer has done more than keep the file that it found.

@@ -1,4 +1,4 @@
-// Package intake checks what is asked of transfers before the router sends it to their owners. A new
-// transfer must pass the access rules and the quota of its namespace, its groups must accept it, and
-// its destination must be free or already hold its result.
+// Package intake validates transfer requests before they are routed to the owning node. A new transfer must satisfy
+// the access rules and its namespace's quota, its groups must accept it, and its destination must be unused or
+// already contain the result.
 package intake

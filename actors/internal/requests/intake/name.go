@@ -57,7 +57,7 @@ func (in *Intake) CheckName(ctx context.Context, spec request.Spec) error {
 		return nil
 	}
 	return errcode.Invalid(errcode.NameCollision, "destination.url",
-		"%s is the file of another URL, from transfer %s; give this one a name of its own, choose another folder, "+
+		"%s was downloaded from a different URL by transfer %s; choose another name or folder, "+
 			"or replace the file with --if-exists overwrite (without --if-newer)",
 		spec.Destination.NameInFolder(), other.Spec.ID)
 }

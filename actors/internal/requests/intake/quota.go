@@ -86,7 +86,7 @@ func (q *Quota) reserve(ctx context.Context, id string) (done func(), err error)
 	}
 	q.Meter.QuotaExceeded(ns)
 	e := errcode.Errorf(errcode.Quota,
-		"the namespace %s has reached its limit of waiting transfers (--max-queued %d); try again when some have started", ns, settings.MaxQueued)
+		"namespace %s has reached its limit on queued transfers (--max-queued %d); try again later", ns, settings.MaxQueued)
 	e.Op = "create transfer"
 	e.Subject = namespace.Plain(id)
 	return nil, e

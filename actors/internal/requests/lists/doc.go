@@ -1,4 +1,4 @@
-// Package lists lists and counts the transfers and entities of all nodes. Each node responds for the
-// shards that it owns, and names those shards, so that a [Lister] notices what is missing while shards
-// move. Transfers for which no node responds are listed from their records.
+// Package lists lists and counts transfers and other entities across the cluster. Each node reports which shards its
+// response covers, so that a [Lister] can detect gaps while shards are moving. Transfers that no node reports are
+// read from the state store.
 package lists

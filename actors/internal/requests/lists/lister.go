@@ -131,7 +131,7 @@ func findAll[T any](
 	if len(covered.Missing()) > 0 {
 		e := record.NotHere("")
 		e.Op = op
-		e.Message = "some shards are being handed to another node, or their nodes are starting or stopping; try again in a moment"
+		e.Message = "some shards are moving to another node, or their nodes are starting or stopping; try again in a moment"
 		return nil, e
 	}
 	return values, nil

@@ -61,7 +61,7 @@ func (l *Lister) List(ctx context.Context, q index.Query) (page index.Page, err 
 func notListed() *errcode.Error {
 	e := record.NotHere("")
 	e.Op = "list transfers"
-	e.Message = "some transfers are being handed to another node, or their nodes are starting or stopping; try again in a moment"
+	e.Message = "some transfers are moving to another node, or their nodes are starting or stopping; try again in a moment"
 	return e
 }
 

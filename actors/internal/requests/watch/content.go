@@ -44,7 +44,7 @@ func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Durati
 		switch {
 		case state.Spec.Direction == request.Upload:
 			e := noResult(state)
-			e.Message = "an upload has no content to read; read its source instead"
+			e.Message = "cannot read the content of an upload; read its source instead"
 			return content, e
 		case state.Phase == transfer.PhaseCompleted:
 			store := h.destination(ctx, &state.Spec)

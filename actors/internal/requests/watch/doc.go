@@ -1,12 +1,11 @@
-// Package watch follows transfers on all nodes, and reads their results while they grow.
+// Package watch streams transfer updates from all nodes and reads downloads that are still in progress.
 //
-// Nodes exchange changes of transfers. A change may be lost, so watches also reread their transfers
-// regularly. The package never changes a transfer.
+// Nodes send each other transfer updates. Because updates can be lost, watches also poll their transfers. The package
+// never modifies a transfer.
 //
-// [Sharing] downloads a URL only once if several transfers want it at the same time. The leader
-// fetches as if it were alone. The other transfers copy the parts that the leader's record names,
-// and check each part. If the leader fails, they keep their parts, and one of them becomes the
-// leader. Leaders are known in memory only, and losing that knowledge costs a second download.
+// [Sharing] deduplicates concurrent downloads of the same URL. One transfer, the leader, downloads as usual. The
+// others copy and verify the parts listed in the leader's record. If the leader fails, they keep their parts and one
+// of them takes over. Leaders are tracked only in memory; if that state is lost, the URL is downloaded twice.
 //
-// docs/adr/sharing.md has the reasons for this design.
+// See docs/adr/sharing.md for the design rationale.
 package watch

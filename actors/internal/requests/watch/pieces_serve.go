@@ -71,7 +71,7 @@ func (h *Hub) ServePiece(ctx context.Context, c *clusterpb.PieceCall) (*clusterp
 	}
 	res.Data = make([]byte, min(end-c.GetOffset(), pieceSize))
 	if _, err := io.ReadFull(body, res.Data); err != nil {
-		return nil, errcode.Errorf(errcode.StoreCorrupt, "the partial file is shorter than what was written")
+		return nil, errcode.Errorf(errcode.StoreCorrupt, "partial file is shorter than expected")
 	}
 	return res, nil
 }

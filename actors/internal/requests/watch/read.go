@@ -52,14 +52,14 @@ func noResult(s *transfer.State) *errcode.Error {
 			Code:    errcode.NoResult,
 			Op:      "read transfer",
 			Subject: s.Spec.ID,
-			Message: "the server has not responded: the transfer is " + s.Phase.Status(),
+			Message: "no response from the server yet: transfer is " + s.Phase.Status(),
 		}
 	}
 	return &errcode.Error{
 		Code:    errcode.NoResult,
 		Op:      "read transfer",
 		Subject: s.Spec.ID,
-		Message: "there is nothing to read: the transfer is " + s.Phase.Status(),
+		Message: "no content to read: transfer is " + s.Phase.Status(),
 	}
 }
 
@@ -69,7 +69,7 @@ func beyondEnd(s *transfer.State, size int64) *errcode.Error {
 		Op:      "read transfer",
 		Subject: s.Spec.ID,
 		Field:   "offset",
-		Message: fmt.Sprintf("the offset is beyond the end: the result has %d bytes", size),
+		Message: fmt.Sprintf("offset is past the end of the file (%d bytes)", size),
 	}
 }
 
@@ -79,7 +79,7 @@ func changedContent(id string) *errcode.Error {
 		Code:    errcode.SourceChanged,
 		Op:      "read transfer",
 		Subject: id,
-		Message: "the transfer started over while it was being read",
+		Message: "transfer restarted while it was being read",
 	}
 }
 
@@ -262,7 +262,7 @@ func paused(id string) *errcode.Error {
 		Code:    errcode.Paused,
 		Op:      "read transfer",
 		Subject: id,
-		Message: "the transfer is paused, or was never started, and these bytes are not stored",
+		Message: "requested bytes are not available: transfer is paused or not started",
 	}
 }
 

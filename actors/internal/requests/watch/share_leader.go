@@ -85,7 +85,7 @@ func (s *source) isStuck(v *view) bool {
 // isUseful reports whether to copy from a transfer, and to wait for it.
 func (s *source) isUseful(l *transfer.State, store backend.PartWriter) bool {
 	if l.Err != nil && l.Err.Code == errcode.Mismatch {
-		s.setFailure(errcode.Errorf(errcode.SourceChanged, "another transfer of this URL, whose bytes were copied, has found that its checksum is wrong"))
+		s.setFailure(errcode.Errorf(errcode.SourceChanged, "checksum mismatch in data copied from another transfer of the same URL"))
 		return false
 	}
 	switch l.Phase {

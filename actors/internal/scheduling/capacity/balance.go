@@ -102,7 +102,7 @@ func (b *Balancer) giveShards(ctx context.Context, gifts []admission.Gift) (refu
 		b.Owners.Give(recipients, deadline)
 	}
 	for node, n := range counts {
-		b.Logger.InfoContext(ctx, "giving shards to another node", slog.String("to", node), slog.Int("shards", n))
+		b.Logger.InfoContext(ctx, "moving shards to another node", slog.String("to", node), slog.Int("shards", n))
 		if to := b.Router.Topology().Member(node); to != nil && len(diversions[node]) > 0 {
 			// If the call fails, a shard that comes back is diverted again.
 			_ = b.Router.Call(ctx, *to, router.KindKeep, &clusterpb.KeepCall{Diversions: diversions[node]}, &clusterpb.KeepCall{})

@@ -1,7 +1,6 @@
-// Package capacity shares the capacity of a cluster among its nodes. The [Balancer] places new and
-// waiting work on the nodes with free slots, and [Links] divides the rates and budgets of network
-// links. Package admission decides both for one node; this package carries the decisions between
-// nodes. [Hosts] collects what all nodes use of each host.
+// Package capacity balances load across a cluster. [Balancer] places new and waiting jobs on nodes with free slots,
+// [Links] divides the rates and budgets of network links, and [Hosts] collects per-host usage from all nodes. Package
+// admission makes the decisions on each node; this package communicates them between nodes.
 //
-// docs/adr/placement.md has the reasons for this design.
+// See docs/adr/placement.md for the design rationale.
 package capacity

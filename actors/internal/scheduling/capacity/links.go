@@ -82,7 +82,7 @@ func (l *Links) ServeShare(ctx context.Context, c *clusterpb.ShareCall) (*cluste
 func (l *Links) Release(ctx context.Context) {
 	l.Stop()
 	if err := l.Limits.Release(ctx, l.Records); err != nil {
-		l.Logger.WarnContext(ctx, "budgets of links not released", slog.Any("error", err))
+		l.Logger.WarnContext(ctx, "failed to release network link budgets", slog.Any("error", err))
 	}
 }
 
@@ -94,7 +94,7 @@ func (l *Links) Open(ctx context.Context, name string, d time.Duration, by strin
 			Code:    errcode.LinkNotFound,
 			Op:      "open link",
 			Subject: name,
-			Message: "the node's configuration has no link named " + name,
+			Message: "node configuration has no network link named " + name,
 		}
 	}
 	now := l.Limits.Now().UTC()

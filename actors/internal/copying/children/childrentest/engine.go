@@ -1,4 +1,4 @@
-// Package childrentest has transfers that copy nothing, for tests of their parents.
+// Package childrentest provides fake transfers for testing the actors that create them.
 package childrentest
 
 import (
