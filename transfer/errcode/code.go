@@ -243,9 +243,9 @@ const (
 )
 
 // LostInCopy explains the warning [NotRenamed].
-const LostInCopy = "a copy does not keep owners, hard links, extended attributes or all permission bits"
+const LostInCopy = "copying does not preserve ownership, hard links, extended attributes or all permission bits"
 
 // LeftProbe explains the warning [ProbeLeft] for the file at a location.
 func LeftProbe(location string) string {
-	return "the file " + location + ", which has tested whether source and destination are the same, could not be removed"
+	return "temporary file " + location + " could not be removed after checking whether source and destination are the same"
 }

@@ -1,3 +1,2 @@
-// Package errcode defines a stable code for each kind of error, and the meaning of each code for
-// the transfer, the API, the command line and the user.
+// Package errcode defines stable error codes and maps each to a retry class, HTTP status, exit code and hint.
 package errcode
