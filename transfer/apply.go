@@ -12,30 +12,29 @@ import (
 )
 
 const (
-	// maxRefetch limits how many bytes must be fetched again after a crash. If the store can find
-	// an unfinished object without the record, the record is written right after Begin only for
-	// content larger than maxRefetch.
+	// maxRefetch limits how many bytes are downloaded again after a crash. If the store can find an
+	// unfinished object without the record, the record is written right after Begin only for content larger
+	// than this.
 	maxRefetch = 64 << 20
-	// minStoreRetries is the minimum number of retries after a store has lost data.
+	// minStoreRetries is the minimum number of retries after a store loses data.
 	minStoreRetries = 25
 	// maxStoreOutages keeps a transfer alive for about a day while its store is full or
 	// unresponsive, at two attempts per minute (see maxStoreBackoff).
 	maxStoreOutages = 3000
 )
 
-// Apply is the only function that decides what a transfer does next. Given the state and an event,
-// it returns the new state and the effects to execute, in order. The given state must not be used
-// afterwards.
+// Apply is the transfer's state transition function. It returns the new state and the effects to execute, in
+// order. The caller must not use s afterwards.
 //
-// A command that the phase does not allow is refused with state.conflict and changes nothing; a
-// report that arrives too late for its phase is ignored.
+// A command that is invalid in the current phase fails with state.conflict and changes nothing. Stale results
+// are ignored.
 func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 	effects, err := s.Apply(ev, c)
 	return s, effects, err
 }
 
-// Apply is like the function [Apply], but changes the state in place, because a State is too large
-// to copy for each event.
+// Apply is like the function [Apply] but updates s in place, because a State is too large to copy for each
+// event.
 func (s *State) Apply(ev Event, c Context) ([]Effect, *errcode.Error) {
 	m := &machine{State: s, c: c}
 	m.OnWire += c.OnWire
@@ -51,7 +50,7 @@ func (s *State) Apply(ev Event, c Context) ([]Effect, *errcode.Error) {
 	return m.effects, err
 }
 
-// machine is the state of one call of Apply.
+// machine holds the state for one call to Apply.
 type machine struct {
 	*State
 	c       Context
@@ -154,7 +153,7 @@ func (m *machine) handleCommand(ev Event) *errcode.Error {
 	return nil
 }
 
-// handlePaused handles events that concern the waiting of a transfer.
+// handlePaused handles the events that affect a paused or waiting transfer.
 func (m *machine) handlePaused(ev Event) {
 	switch ev := ev.(type) {
 	case Woken:
@@ -178,7 +177,7 @@ func (m *machine) handlePaused(ev Event) {
 	}
 }
 
-// handleSending handles events of uploads, copies and moves.
+// handleSending handles upload, copy and move events.
 func (m *machine) handleSending(ev Event) {
 	switch ev := ev.(type) {
 	case MovePrepared:
@@ -235,7 +234,7 @@ func (m *machine) persist() {
 	m.do(Persist{})
 }
 
-// movedBytes returns the number of bytes that need not be moved again.
+// movedBytes returns the number of bytes that do not need to be transferred again.
 func (m *machine) movedBytes() int64 {
 	if m.uploads() {
 		return m.Session.Bytes()
@@ -243,18 +242,17 @@ func (m *machine) movedBytes() int64 {
 	return m.Gen.Ledger.Bytes()
 }
 
-// hasPlan reports whether the content has been divided into parts, which happens when a response is
-// accepted.
+// hasPlan reports whether the content has been split into parts, which happens once a response is accepted.
 func (m *machine) hasPlan() bool { return m.Gen.Plan.PartSize > 0 }
 
 func (m *machine) running() bool { return m.Phase == PhaseRunning }
 
-// active reports whether the transfer has a slot.
+// active reports whether the transfer holds a slot.
 func (m *machine) active() bool {
 	return m.Phase == PhaseRunning || m.Phase == PhaseVerifying || m.Phase == PhaseCompleting
 }
 
-// queue makes the transfer wait for a slot.
+// queue puts the transfer in the queue for a slot.
 func (m *machine) queue(notBefore time.Time) {
 	if m.Phase != PhaseQueued {
 		m.Queued = m.c.Now
@@ -269,7 +267,7 @@ func (m *machine) queue(notBefore time.Time) {
 	m.do(Queue{NotBefore: notBefore})
 }
 
-// halt stops all running work and releases the slot.
+// halt stops all running operations and releases the slot.
 func (m *machine) halt() {
 	if m.active() {
 		m.do(Halt{})
@@ -277,7 +275,7 @@ func (m *machine) halt() {
 	}
 }
 
-// open requests the first missing byte.
+// open requests the content starting at the first missing byte.
 func (m *machine) open() {
 	if m.hasPlan() && !m.Gen.Resumable && m.Gen.Upload != (UploadRef{}) {
 		m.dropGeneration()
@@ -306,10 +304,10 @@ func (m *machine) request(whole bool) {
 	m.do(Open{URL: m.Server().URL(), Offset: offset, Whole: whole})
 }
 
-// addAttempt adds a request to the history. It copies the history, because snapshots share it.
+// addAttempt appends a request to the history. It copies the slice, which is shared with snapshots.
 func (m *machine) addAttempt(a Attempt) {
 	if m.LastRanOn(a.Node) {
-		m.recordEnd(time.Time{}, "") // no other node has taken over, as after a restart
+		m.recordEnd(time.Time{}, "") // no other node took over, as after a restart
 	}
 	old := m.History[max(0, len(m.History)+1-maxHistory):]
 	m.History = append(slices.Clone(old), a)
@@ -324,7 +322,7 @@ func (m *machine) recordAttempt(status int, err *errcode.Error) {
 	}
 }
 
-// recordEnd sets when and why the node of the last request has stopped.
+// recordEnd records when and why the node that made the last request stopped.
 func (m *machine) recordEnd(at time.Time, why EndReason) {
 	if n := len(m.History); n > 0 && m.History[n-1].EndReason != why {
 		m.History = slices.Clone(m.History)
@@ -333,7 +331,7 @@ func (m *machine) recordEnd(at time.Time, why EndReason) {
 	}
 }
 
-// recordOffset sets the first byte of the last request.
+// recordOffset records the starting offset of the last request.
 func (m *machine) recordOffset(offset int64) {
 	if n := len(m.History); n > 0 {
 		m.History = slices.Clone(m.History)
@@ -353,9 +351,9 @@ func (m *machine) wantOffset() int64 {
 	return offset + m.Gen.Ledger.Beginning(n).Size
 }
 
-// dropGeneration drops the content fetched so far, so that the next response starts a new
-// generation. The record is written before the old upload is removed, because a record that still
-// names that upload would imply that no other upload exists.
+// dropGeneration discards the downloaded content, so the next response starts a new generation. The record is
+// persisted before the old upload is removed, because a record that still refers to it would imply that no
+// other upload exists.
 func (m *machine) dropGeneration() {
 	if m.Gen.Ledger.Bytes() > 0 {
 		m.Restarts++
@@ -371,7 +369,7 @@ func (m *machine) dropGeneration() {
 	}
 }
 
-// removeUpload removes the upload.
+// removeUpload removes the current unfinished object or session.
 func (m *machine) removeUpload() {
 	if m.Gen.Upload == (UploadRef{}) {
 		return
@@ -380,8 +378,8 @@ func (m *machine) removeUpload() {
 	m.addGarbage()
 }
 
-// addGarbage marks the current upload (the unfinished object or session) for removal. It is removed
-// only after the mark is recorded.
+// addGarbage marks the current upload (the unfinished object or session) for removal. It is removed only
+// after the mark is persisted.
 func (m *machine) addGarbage() {
 	if m.uploads() {
 		m.discardSession()
@@ -411,8 +409,8 @@ func (m *machine) removeAll(garbage []UploadRef) {
 	}
 }
 
-// end moves the transfer to the terminal phase p. Uploads that must be removed are listed in the
-// record first, and removed afterwards.
+// end moves the transfer to the terminal phase p. Uploads to remove are persisted in the record before they
+// are removed.
 func (m *machine) end(p Phase, err *errcode.Error) {
 	m.halt()
 	m.Phase = p
@@ -436,7 +434,7 @@ func (m *machine) end(p Phase, err *errcode.Error) {
 	m.announce()
 }
 
-// findLostUpload searches for an upload that may exist without a record.
+// findLostUpload searches for an upload that may have been created but not recorded.
 func (m *machine) findLostUpload() {
 	if m.MaybeBegun && m.Phase.Terminal() {
 		m.Gen.Token = m.nextToken()
@@ -450,32 +448,32 @@ func (m *machine) lostUploadSearch() Begin {
 	return Begin{Token: m.Gen.Token, Retry: true, Since: m.Created}
 }
 
-// keepsBytes reports whether a failed transfer keeps its bytes for a retry.
+// keepsBytes reports whether a failed transfer keeps its partial data for a retry.
 func (m *machine) keepsBytes(err *errcode.Error) bool {
 	if m.Phase != PhaseFailed || err == nil {
 		return false
 	}
 	switch err.Code {
 	case errcode.Quarantined:
-		return true // removing them might crash as well
+		return true // removing the data might crash too
 	case errcode.MaybeDuplicate, errcode.UploadRename, errcode.SourceChanged:
 		return false
 	case errcode.UploadTooLarge, errcode.UploadIncomplete, errcode.SessionLost, errcode.Mismatch, errcode.DestExists, errcode.SizeExceeded, errcode.SizeShort:
-		// Keep the session if this upload may have written the destination in place. Otherwise a
-		// retry would take that file for someone else's and skip the upload.
+		// Keep the session if this upload may have written the destination in place. Otherwise a retry would
+		// mistake that file for an existing one and skip the upload.
 		return m.Session.Exposed
 	case errcode.UploadProtocol:
-		// Drop the session, unless it is a presigned upload. A retry would trust the server's
-		// report on the session, which might wrongly claim that the upload is complete.
+		// Drop the session unless it is a presigned upload. A retry would trust the server's session status,
+		// which might wrongly report the upload as complete.
 		return m.Session.Protocol == outgoing.ProtocolS3
 	}
 	return m.canContinue()
 }
 
-// canContinue reports whether a later attempt could reuse the bytes that were already transferred.
+// canContinue reports whether a later attempt could reuse the data already transferred.
 func (m *machine) canContinue() bool {
 	if m.uploads() {
-		// Always keep a presigned upload: the user started it, so godwit cannot start it again.
+		// Always keep a presigned upload: the user created it, so godwit cannot recreate it.
 		return m.Session.Protocol == outgoing.ProtocolS3 || m.Session.Exposed || (m.Session.Protocol.Resumes() && m.Session.Bytes() > 0)
 	}
 	return m.Gen.Resumable && m.Gen.Ledger.Bytes() > 0

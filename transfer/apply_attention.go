@@ -90,7 +90,7 @@ func (m *machine) handleAttention() {
 }
 
 func (m *machine) expire() {
-	why := errcode.Errorf(errcode.Attention, "the transfer was paused for a recoverable status and was not resumed in time")
+	why := errcode.Errorf(errcode.Attention, "transfer was paused on a recoverable HTTP status and not resumed in time")
 	if m.Err != nil {
 		why.Message += ": " + m.Err.Message
 		why.Status = m.Err.Status

@@ -20,12 +20,12 @@ func (m *machine) conflict(command, why string) *errcode.Error {
 func (m *machine) onStart() *errcode.Error {
 	switch {
 	case m.AwaitsContent():
-		return m.conflict("start", "it starts when its content is sent with PUT")
+		return m.conflict("start", "transfer starts when its content is uploaded with PUT")
 	case m.Phase == PhaseIdle:
 		m.renewOrder()
 		m.queue(time.Time{})
 	case m.Phase.Terminal():
-		return m.conflict("start", "it has ended; retry it if it failed, or create another")
+		return m.conflict("start", "already finished; retry it if it failed, or create a new transfer")
 	}
 	return nil
 }
@@ -34,11 +34,11 @@ func (m *machine) onPause(ev Pause) *errcode.Error {
 	switch {
 	case m.Phase == PhaseIdle && (!ev.Unattended || m.AwaitsContent()):
 		// An interrupted command may pause an idle transfer, to record the rest of its list without starting it.
-		return m.conflict("pause", "it has not been started")
+		return m.conflict("pause", "not started yet")
 	case m.Phase == PhaseCompleting:
-		return m.conflict("pause", "its file is being finalized")
+		return m.conflict("pause", "file is being finalized")
 	case m.Phase.Terminal():
-		return m.conflict("pause", "it has ended")
+		return m.conflict("pause", "already finished")
 	case m.interruptible() != nil:
 		return m.interruptible()
 	case ev.Unattended:
@@ -93,9 +93,9 @@ func (m *machine) pause() {
 func (m *machine) onResume() *errcode.Error {
 	switch {
 	case m.Phase == PhaseIdle:
-		return m.conflict("resume", "it has not been started")
+		return m.conflict("resume", "not started yet")
 	case m.Phase.Terminal():
-		return m.conflict("resume", "it has ended; retry it if it failed")
+		return m.conflict("resume", "already finished; retry it if it failed")
 	case m.Phase != PhasePaused:
 		m.tryAtOnce()
 		return nil
@@ -156,7 +156,7 @@ func (m *machine) onRetry(ev Retry) *errcode.Error {
 	switch m.Phase {
 	case PhaseFailed:
 		if m.Purging {
-			return m.conflict("retry", "it is being deleted")
+			return m.conflict("retry", "transfer is being deleted")
 		}
 		if ev.KeepOrder {
 			m.noteWait()
@@ -186,9 +186,9 @@ func (m *machine) onRetry(ev Retry) *errcode.Error {
 		m.queue(time.Time{})
 		return nil
 	case PhaseCompleted, PhaseCanceled:
-		return m.conflict("retry", "only a failed transfer can be retried")
+		return m.conflict("retry", "only failed transfers can be retried")
 	case PhaseIdle:
-		return m.conflict("retry", "it has not been started")
+		return m.conflict("retry", "not started yet")
 	case PhaseQueued, PhaseCompleting:
 		m.tryAtOnce()
 	}

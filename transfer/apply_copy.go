@@ -87,7 +87,7 @@ func (m *machine) onSourceOpened(ev Opened) {
 		m.sendSource(ev.Size)
 	case ev.Spool == "":
 		m.end(PhaseFailed, errcode.Errorf(errcode.NoRanges,
-			"the source lacks a size, ranges or a version, and this node has no spool folder for it; download it first"))
+			"source does not report a size or version or support ranges, and this node has no spool folder; download the file first"))
 	default:
 		if m.Spool == "" {
 			m.Spool = ev.Spool

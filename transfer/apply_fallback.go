@@ -42,18 +42,18 @@ type Fallback struct {
 // String explains the fallback to a user.
 func (f Fallback) String() string {
 	if f.Kind == FallbackDownload {
-		return "the data passes through the node, because the server does not copy it: " + f.Reason
+		return "server-side copy unavailable, copying through the node: " + f.Reason
 	}
 	if f.Kind == FallbackDropped {
-		return fmt.Sprintf("source %d is not used any more, because it has the wrong content: %s", f.Source+1, f.Reason)
+		return fmt.Sprintf("dropped source %d due to wrong content: %s", f.Source+1, f.Reason)
 	}
 	if f.Kind == FallbackWhole {
-		return "the download uses a single request, because range requests fail: " + f.Reason
+		return "range requests failed, falling back to a single request: " + f.Reason
 	}
 	if f.Connections > 0 {
-		return fmt.Sprintf("the transfer uses at most %d connections, because the server refused more: %s", f.Connections, f.Reason)
+		return fmt.Sprintf("server rejected additional connections, using at most %d: %s", f.Connections, f.Reason)
 	}
-	return "the transfer continues with its open connections, because the server refused more: " + f.Reason
+	return "server rejected additional connections, continuing with the open ones: " + f.Reason
 }
 
 // maxResumeFailures is how many consecutive responses may fail to match the stored bytes before

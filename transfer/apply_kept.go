@@ -55,7 +55,7 @@ func (m *machine) onKeptExamined(ev KeptExamined) {
 func (s *State) compareKept(ev KeptExamined) *errcode.Error {
 	for _, want := range s.Spec.Checksums() {
 		if ev.Digests.in(want.Algorithm) != want {
-			return errcode.Errorf(errcode.Mismatch, "the file exists, but does not have the expected checksum")
+			return errcode.Errorf(errcode.Mismatch, "file already exists with a different checksum")
 		}
 	}
 	if s.Spec.Size < 0 || s.Spec.Size == ev.Size {
@@ -65,5 +65,5 @@ func (s *State) compareKept(ev KeptExamined) *errcode.Error {
 	if ev.Size > s.Spec.Size {
 		code = errcode.SizeExceeded
 	}
-	return errcode.Errorf(code, "the file exists and has %d bytes, but %d were expected", ev.Size, s.Spec.Size)
+	return errcode.Errorf(code, "file already exists with a different size: %d bytes, expected %d", ev.Size, s.Spec.Size)
 }

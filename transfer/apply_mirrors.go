@@ -108,7 +108,7 @@ func (m *machine) onUnprovenCopy() {
 		m.onChanged(nil)
 		return
 	}
-	m.retrySources(errcode.Errorf(errcode.SourceChanged, "a mirror has no ETag or date that shows that it has the same file as the first source"))
+	m.retrySources(errcode.Errorf(errcode.SourceChanged, "cannot verify that the mirror matches the first source: no matching ETag or modification time"))
 }
 
 // withDroppedSources extends the error of a failed download with a note that other sources had the
@@ -120,7 +120,7 @@ func (m *machine) withDroppedSources(err *errcode.Error) *errcode.Error {
 		return err
 	}
 	told := *err
-	told.Message += fmt.Sprintf(" (%d of the %d sources had been dropped for wrong content)", m.sourceCount()-m.usableSources(), m.sourceCount())
+	told.Message += fmt.Sprintf(" (%d of %d sources were dropped due to wrong content)", m.sourceCount()-m.usableSources(), m.sourceCount())
 	if m.Spec.HasChecksum() && concernsSource(err.Code) {
 		told.Code = errcode.Mismatch
 		told.Status = 0

@@ -163,9 +163,9 @@ func sameMove(a, b *request.Spec) bool {
 // errSourceLeft returns the error of a move that has given up removing its source after a transient error.
 func errSourceLeft(cause *errcode.Error) *errcode.Error {
 	e := errcode.Errorf(errcode.NotRemoved,
-		"the file was copied, but the source may be left, perhaps with a name that ends in .moving: %s", cause.Message)
+		"copied the file, but the source may still exist, possibly with the suffix .moving: %s", cause.Message)
 	if cause.Code == errcode.StatusRetry && !errcode.HasAdvice(cause.Message) {
-		e.Message += "; repeat the command later, with a lower --request-rate if the server limits requests"
+		e.Message += "; run the command again later, with a lower --request-rate if the server limits requests"
 	}
 	return e
 }

@@ -7,7 +7,7 @@ import "godwit/transfer/errcode"
 func (m *machine) onAcknowledge() *errcode.Error {
 	switch {
 	case !m.Phase.Terminal():
-		return m.conflict("acknowledge", "it has not ended")
+		return m.conflict("acknowledge", "not finished yet")
 	case m.Acknowledged.IsZero():
 		m.Acknowledged = m.c.Now
 		var left []UploadRef

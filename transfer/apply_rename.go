@@ -19,13 +19,13 @@ func (s *State) Warning() *errcode.Error {
 	}
 	copied := s.Phase == PhaseCompleted && s.Attempts > 0 && !s.Renames && !s.Skipped
 	if s.Gen.Warning == nil && copied && s.Spec.ReplaceOtherURL {
-		return errcode.Errorf(errcode.NameCollision, "the download has replaced the file of another URL, which had the same name; "+
-			"if these are different files, give each a name of its own")
+		return errcode.Errorf(errcode.NameCollision, "download overwrote a file of the same name from another URL; "+
+			"if the files differ, give them different names")
 	}
 	if s.Gen.Warning != nil || !copied || !s.Spec.RemoveSource || !s.Spec.MayRename() {
 		return s.Gen.Warning
 	}
-	return errcode.Errorf(errcode.NotRenamed, "the file could not be renamed and was copied; %s", errcode.LostInCopy)
+	return errcode.Errorf(errcode.NotRenamed, "could not rename the file, copied it instead; %s", errcode.LostInCopy)
 }
 
 func (m *machine) onRenamePlanned(ev RenamePlanned) {

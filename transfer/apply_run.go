@@ -225,11 +225,11 @@ func (m *machine) checkRandomAccess(ev *Opened) *errcode.Error {
 	case !m.Spec.RandomAccess:
 		return nil
 	case m.Traits.InOrder:
-		return errcode.Invalid(errcode.Field, "randomAccess", "the destination accepts bytes only in order, which excludes random access")
+		return errcode.Invalid(errcode.Field, "randomAccess", "random access is not supported: destination requires sequential writes")
 	case ev.Size < 0:
-		return errcode.Errorf(errcode.NoLength, "the server does not report the size of the file, which random access needs")
+		return errcode.Errorf(errcode.NoLength, "random access is not supported: server does not report the file size")
 	case !ev.Ranges:
-		return errcode.Errorf(errcode.NoRanges, "the server does not support range requests, which random access needs")
+		return errcode.Errorf(errcode.NoRanges, "random access is not supported: server does not accept range requests")
 	}
 	return nil
 }
@@ -251,7 +251,7 @@ func (m *machine) onSameContent(ev Opened) {
 		m.Gen.Metadata = m.keptMetadata(&ev) // the record of an earlier version has none
 		m.fetchOrBegin()
 	case !m.askedWhole() && !m.hasFailedTooOften():
-		m.retryLater(errcode.Errorf(errcode.RangeIgnored, "the server ignores the range request and sends the whole file"), m.Spec.Retries)
+		m.retryLater(errcode.Errorf(errcode.RangeIgnored, "server ignored the range request and sent the whole file"), m.Spec.Retries)
 	default:
 		// The response starts at byte 0.
 		m.dropGeneration()
@@ -278,9 +278,9 @@ func (m *machine) onOtherContent(ev Opened) {
 		m.Gen.Metadata = m.keptMetadata(&ev)
 		m.fetchOrBegin()
 	case mirror && !m.leavesFirstSource():
-		m.retrySources(errcode.Errorf(errcode.SourceChanged, "a mirror serves a different file than the first source"))
+		m.retrySources(errcode.Errorf(errcode.SourceChanged, "file on the mirror does not match the first source"))
 	case otherCopy && !replaced && !mirror && !m.hasFailedTooOften():
-		m.retryLater(errcode.Errorf(errcode.OtherCopy, "the server reports a different ETag for the same file"), m.Spec.Retries)
+		m.retryLater(errcode.Errorf(errcode.OtherCopy, "server reported a different ETag for the same file"), m.Spec.Retries)
 	default:
 		m.onChanged(&ev)
 	}
@@ -291,9 +291,9 @@ func (m *machine) checkDeclaredSize(size int64) *errcode.Error {
 	case m.Spec.Size < 0 || size < 0 || size == m.Spec.Size:
 		return m.Spec.CheckMaxSize(size)
 	case size > m.Spec.Size:
-		return errcode.Errorf(errcode.SizeExceeded, "the source has %d bytes, but %d were expected", size, m.Spec.Size)
+		return errcode.Errorf(errcode.SizeExceeded, "size mismatch: source has %d bytes, expected %d", size, m.Spec.Size)
 	default:
-		return errcode.Errorf(errcode.SizeShort, "the source has %d bytes, but %d were expected", size, m.Spec.Size)
+		return errcode.Errorf(errcode.SizeShort, "size mismatch: source has %d bytes, expected %d", size, m.Spec.Size)
 	}
 }
 
@@ -312,7 +312,7 @@ func (m *machine) onChanged(ev *Opened) {
 		m.Changes++
 	}
 	if m.Changes > errcode.MaxRestarts {
-		m.end(PhaseFailed, errcode.Errorf(errcode.SourceChanged, "the source changed %d times during the download", m.Changes))
+		m.end(PhaseFailed, errcode.Errorf(errcode.SourceChanged, "source changed %d times during the download", m.Changes))
 		return
 	}
 	usable := ev != nil && ev.Offset == 0

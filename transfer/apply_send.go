@@ -53,7 +53,7 @@ func (m *machine) sendNext() {
 		return
 	}
 	if m.Session.Protocol == "" && m.Spec.Outgoing.Protocol != outgoing.ProtocolAuto {
-		m.choose(m.Spec.Outgoing.Protocol, "that protocol was requested")
+		m.choose(m.Spec.Outgoing.Protocol, "protocol was set explicitly")
 	}
 	s := &m.Session
 	if s.Protocol == outgoing.ProtocolS3 && s.PartSize == 0 {
@@ -114,7 +114,7 @@ func (m *machine) send(from int64) {
 func (m *machine) maybeExecuted() bool { return m.Session.Sent && !m.repeatable() }
 
 func (m *machine) maybeDuplicate(cause *errcode.Error) *errcode.Error {
-	e := errcode.Errorf(errcode.MaybeDuplicate, "the server may have processed the request, which is not safe to repeat")
+	e := errcode.Errorf(errcode.MaybeDuplicate, "cannot retry a non-idempotent request that the server may have processed")
 	if cause != nil {
 		e.Message += ": " + cause.Message
 		e.Status = cause.Status
@@ -178,9 +178,9 @@ func (m *machine) onSessionFound(ev SessionFound) {
 	}
 	switch {
 	case ev.Offset > size:
-		m.end(PhaseFailed, errcode.Errorf(errcode.UploadProtocol, "the server says that it has %d bytes of %d", ev.Offset, size))
+		m.end(PhaseFailed, errcode.Errorf(errcode.UploadProtocol, "server reported %d of %d bytes received", ev.Offset, size))
 	case ev.Offset < m.Session.Offset:
-		m.sessionLost(errcode.Errorf(errcode.SessionLost, "the server has %d bytes, it had %d before", ev.Offset, m.Session.Offset))
+		m.sessionLost(errcode.Errorf(errcode.SessionLost, "server reported %d bytes received, down from %d", ev.Offset, m.Session.Offset))
 	case m.Session.MustBeReplaced(ev.Offset):
 		left := m.releaseSession("")
 		m.removeAll(left)

@@ -20,13 +20,13 @@ func (s *State) CheckSupply(size int64) *errcode.Error {
 	m := machine{State: s}
 	switch {
 	case !s.Spec.Stream:
-		return m.conflict(supplyOp, "it has a source; create a transfer with upload.stream instead")
+		return m.conflict(supplyOp, "transfer already has a source; create a transfer with upload.stream instead")
 	case s.Phase == PhaseCanceled && s.CancelReason != "":
-		return m.conflict(supplyOp, "it was canceled: "+s.CancelReason)
+		return m.conflict(supplyOp, "canceled with reason: "+s.CancelReason)
 	case s.Phase.Terminal():
-		return m.conflict(supplyOp, "it has ended")
+		return m.conflict(supplyOp, "already finished")
 	case !s.AwaitsContent():
-		return m.conflict(supplyOp, "it already has its content")
+		return m.conflict(supplyOp, "content was already received")
 	case size < 0:
 		return nil
 	}
@@ -42,7 +42,7 @@ func (m *machine) onSupply(ev Supply) *errcode.Error {
 		return e
 	}
 	if !strings.HasPrefix(source.URL(), m.Spec.Source.URL()) {
-		return m.conflict(supplyOp, "it was created again while the content was being sent")
+		return m.conflict(supplyOp, "transfer was recreated during the upload")
 	}
 	spec := m.Spec
 	spec.Source.Place = source

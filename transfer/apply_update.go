@@ -14,7 +14,7 @@ import (
 
 func (m *machine) onUpdate(ev Update) *errcode.Error {
 	if (m.Phase.Terminal() && m.Phase != PhaseFailed && !ev.onlyJoins()) || m.Purging {
-		return m.conflict("change", "it has ended")
+		return m.conflict("change", "already finished")
 	}
 	if ev.changesRequest() && m.active() {
 		return m.conflict("change the request of", "pause it first")
@@ -189,13 +189,13 @@ func (m *machine) sourcesReplaced() {
 func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 	switch {
 	case spec.Stream || m.Spec.Stream:
-		return m.conflict("replace", "a stream cannot replace or be replaced; cancel the transfer and create another")
+		return m.conflict("replace", "streams cannot be replaced or used as a replacement; cancel the transfer and create a new one")
 	case spec.Direction != m.Spec.Direction:
-		return m.conflict("replace", "a download cannot become an upload, nor the reverse")
+		return m.conflict("replace", "direction cannot be changed")
 	case (m.Phase.Terminal() && m.Phase != PhaseFailed) || m.Purging:
-		return m.conflict("replace", "it has ended")
+		return m.conflict("replace", "already finished")
 	case !spec.Destination.Account.SameServer(m.Spec.Destination.Account):
-		return m.conflict("replace", "its destination is at another server")
+		return m.conflict("replace", "destination is on a different server")
 	case m.active():
 		return m.conflict("replace", "pause it first")
 	}
@@ -260,7 +260,7 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 // onNamed records the final destination before anything is written, so that a crash leaves no bytes under another name.
 func (m *machine) onNamed(ev Named) *errcode.Error {
 	if !m.running() || m.hasPlan() {
-		return m.conflict("name", "it does not wait for a name")
+		return m.conflict("name", "transfer is not waiting for a file name")
 	}
 	m.Spec.Destination.Place = ev.As.Spec.Destination.Place
 	m.Spec.NameLater = false

@@ -54,7 +54,7 @@ func (m *machine) onSourceChecked(ev SourceChecked) {
 func (m *machine) warnIfShort(size, reported int64) {
 	if 0 <= size && size < reported {
 		m.warnOfIncomplete(errcode.Errorf(errcode.WrongSize,
-			"the server reported a size of %d bytes, but confirmed the end of the file after %d; pass a checksum to verify the file", reported, size))
+			"server reported a size of %d bytes, but the file ended after %d; pass a checksum to verify the file", reported, size))
 	}
 }
 
@@ -68,7 +68,7 @@ func (s *State) encodingWarning() *errcode.Error {
 	if extra == "" || isStoredFile {
 		return nil
 	}
-	return errcode.Errorf(errcode.Encoded, "the file is compressed, because the server sent it with Content-Encoding %s; decompress it", extra)
+	return errcode.Errorf(errcode.Encoded, "file is compressed (server sent Content-Encoding %s); decompress it", extra)
 }
 
 // warnOfIncomplete sets a warning, which may be nil, unless a declared checksum or size will prove that

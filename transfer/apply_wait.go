@@ -22,9 +22,9 @@ func (s *State) IsStopped() bool {
 func (m *machine) interruptible() *errcode.Error {
 	switch {
 	case m.uploads() && m.running() && m.maybeExecuted():
-		return m.conflict("pause", "its request is not safe to repeat")
+		return m.conflict("pause", "request is not idempotent")
 	case !m.uploads() && m.Spec.Method != "" && m.Spec.Method != "GET":
-		return m.conflict("pause", "only GET requests can be repeated")
+		return m.conflict("pause", "only GET requests can be resumed")
 	}
 	return nil
 }

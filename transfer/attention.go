@@ -19,7 +19,7 @@ func (s *State) Attention() *errcode.Error {
 	case slices.Contains(s.Pauses, PauseApplication):
 		return errcode.Errorf(errcode.WorkPaused, "the transfer was paused by a user")
 	case s.Phase == PhaseIdle && !s.AwaitsContent():
-		return errcode.Errorf(errcode.WorkNotStarted, "the transfer has not been started")
+		return errcode.Errorf(errcode.WorkNotStarted, "transfer has not been started")
 	case s.held():
 		return errcode.Errorf(errcode.WorkInterrupted, "the command was interrupted")
 	}
@@ -39,7 +39,7 @@ func (s *State) Problem() *errcode.Error {
 	case s.Phase != PhaseFailed && (s.Phase != PhasePaused || !slices.Contains(s.Pauses, PauseRecoverableError)):
 		return nil
 	case s.Err == nil || s.Err.Code == "":
-		return errcode.Errorf(errcode.Internal, "the transfer has stopped for an unknown reason")
+		return errcode.Errorf(errcode.Internal, "transfer stopped for an unknown reason")
 	}
 	return s.Err
 }

@@ -1,11 +1,11 @@
-// Package transfer defines the state of a transfer and decides its next step.
+// Package transfer implements the state machine of a single file transfer.
 //
-// A transfer copies one file, and must end with the right bytes or an error, wherever its process dies. It is a
-// download if its destination is a folder or a bucket, and an upload if that is any other server. This package is
-// pure: no I/O, goroutine, clock or randomness. [Apply] takes a state and an event, and returns the new state and
-// the effects that the transfer's actor executes. The effect [Persist] writes the state to the transfer's record.
+// A transfer must finish with the correct content or an error, even if its process crashes. It is a download if
+// the destination is a folder or bucket, and an upload otherwise. This package is pure: it uses no I/O,
+// goroutines, clock or randomness. [Apply] takes a state and an event and returns the new state and the effects
+// for the transfer's actor to execute. The [Persist] effect writes the state to the transfer's record.
 //
-// docs/adr/pure-decisions.md and docs/adr/publishing.md have the reasons for this design.
+// See docs/adr/pure-decisions.md and docs/adr/publishing.md for the design rationale.
 //
 //	           Start            Granted
 //	IDLE ──────────────► QUEUED ─────────► RUNNING ──► VERIFYING ──► COMPLETING ──► COMPLETED
@@ -17,99 +17,98 @@
 //	                          COMPLETING                                 │
 //	                          given up, mismatch, refused ──► FAILED ◄───┘   Retry: QUEUED again
 //
-// # A download
+// # Downloads
 //
-//  1. The transfer waits for a slot, the node's permission to run. If it is to keep an existing destination and finds
-//     one, it completes without a request. It fails instead if that file contradicts a declared checksum or size.
-//  2. It requests the first missing byte. The response has the size and a validator, such as an ETag, which names the
-//     version. A web page or an error text in place of the file counts as a refusal, and is not saved. See also [Named].
-//  3. It begins a [Generation]: one version of the content, with its own hidden object at the destination. That is
-//     resumable if the source has a size and ranges, and either a strong validator or a declared checksum. On a
-//     first attempt, small content stays in memory instead. The code also calls the hidden object an upload.
-//  4. Connections fetch the missing parts; see package parts. Progress is recorded every few seconds.
-//  5. When all parts are stored, the checksums are compared, in VERIFYING if the object must be read for that.
-//  6. The record is set to COMPLETING, the object is published under its final name, and the record is set to
-//     COMPLETED. By default, publishing fails if that name exists. In COMPLETING the outcome may be unknown, so a
-//     pause is refused, and a cancel takes effect only if publishing has certainly failed.
+//  1. The transfer waits for a slot (permission to run on the node). If the destination exists and is to be kept, it
+//     completes without a request, or fails if that file does not match the expected checksum or size.
+//  2. It requests the first missing byte. The response provides the size and a validator, such as an ETag, that
+//     identifies the version. A web page or error message sent instead of the file is treated as an error and not saved.
+//     See also [Named].
+//  3. It starts a [Generation]: one version of the content, with its own hidden object (called an upload in the code) at
+//     the destination. It is resumable if the source reports a size, supports ranges, and has a strong validator or an
+//     expected checksum. On the first attempt, small content is buffered in memory instead.
+//  4. Connections fetch the missing parts; see package parts. Progress is checkpointed every few seconds.
+//  5. When all parts are stored, checksums are compared, in VERIFYING if that requires reading the object.
+//  6. The record is set to COMPLETING, the object is published under its final name, and the record is set to COMPLETED.
+//     By default, publishing fails if the name exists. In COMPLETING the outcome may be unknown, so pausing is rejected
+//     and canceling takes effect only if publishing definitely failed.
 //
-// # An upload
+// # Uploads
 //
-//  1. If a checksum is declared, the source is read and compared before anything is sent. A source on a server is
-//     read range by range if it has a size, ranges and a strong validator, and is otherwise stored locally first.
-//  2. Unless the user has chosen a protocol, the server is asked for one. If the protocol has sessions, in which the
-//     server collects the bytes, a session is opened and recorded before the first byte is sent.
-//  3. After an interruption, the server is asked which bytes it has, and gets the rest. If it has fewer than it had
-//     confirmed, the upload starts over, at most three times. A local source that changes fails the upload.
-//  4. A server without sessions gets everything in one request, which is recorded before it is sent. If its outcome
-//     is unknown, also after a crash, it is repeated only if the method is idempotent, it has an idempotency key, or
-//     the user allows it. Otherwise the upload fails with an error that says that the server may have processed it.
+//  1. If a checksum is given, the source is verified before anything is sent. A remote source is read in ranges if it has
+//     a size, range support and a strong validator, and is otherwise spooled locally first.
+//  2. Unless the user chose a protocol, it is negotiated with the server. For resumable protocols, a session is opened
+//     and recorded before the first byte is sent.
+//  3. After an interruption, the transfer queries the server's offset and sends the rest. If the server lost acknowledged
+//     bytes, the upload restarts, at most three times. The upload fails if a local source changes.
+//  4. Without sessions, the content is sent in one request, which is recorded first. If its outcome is unknown, including
+//     after a crash, it is retried only if the method is idempotent, it has an idempotency key, or the user allows it.
+//     Otherwise the upload fails with an error stating that the server may have processed it.
 //
-// A move is a download or an upload that then records its copy as delivered, and removes its source in COMPLETING.
-// Within one place it tries a rename first. Within one object store, the server copies the content if it can.
+// A move is a download or upload that records its copy as delivered and then removes its source in COMPLETING. On one
+// disk or server it tries a rename first. Within one object store it uses a server-side copy if possible.
 //
 // # Failures
 //
-//   - After a temporary error of the server, the transfer tries its mirrors, and then releases its slot and waits for
-//     a growing time. It fails when the failures in a row exceed its retries, 10 by default. Only getting further
-//     than ever before resets that count. A generation that is not resumable starts again at byte 0.
-//   - A permanent refusal leads to the next mirror, and without one fails the transfer. One in the middle of resumable
-//     content is first retried. A status that the user has declared recoverable pauses the transfer instead, until
-//     a user or a resolver service resumes it, for at most 7 days by default.
-//   - If the version changes, the stored bytes are dropped and a new generation begins. The fourth change fails.
-//   - If a checksum is wrong, nothing is published. The download starts over if its bytes may have come from different
-//     versions. Otherwise it drops the bytes and that source, and fails unless it has a mirror.
-//   - Without a network, the transfer is paused and checks again at least once per minute, for ever. While the
-//     destination of a download is full or unavailable, it waits for about a day. Neither uses up retries. In
-//     COMPLETING, publishing is repeated without a limit after a temporary error, because the last attempt may have
-//     succeeded.
-//   - A transfer with patience counts the errors that [errcode.Patience] outlasts separately from its retries, and
-//     fails only when they have gone on for that long without progress. It waits in QUEUED, or in COMPLETING without a
-//     slot. Once the usual retries would have ended, it needs attention until bytes flow again. Patience never
-//     shortens the waits above.
-//   - After an outage, a pause or the end of its command's process, a transfer has waited. It then fails instead of
-//     replacing or moving a file that was written after its order; see apply_order.go.
+//   - After a temporary server error, the transfer tries its mirrors, then releases its slot and backs off. It fails when
+//     consecutive failures exceed its retries, 10 by default. Only progress beyond the previous maximum resets the count.
+//     A generation that is not resumable restarts at byte 0.
+//   - After a permanent error, the transfer tries the next mirror or fails. An error in the middle of resumable content
+//     is retried first. A status that the user marked as recoverable pauses the transfer instead, until a user or
+//     resolver resumes it, for at most 7 days by default.
+//   - If the version changes, the stored bytes are discarded and a new generation starts. The fourth change fails the
+//     transfer.
+//   - On a checksum mismatch, nothing is published. The download restarts if its bytes may come from different versions.
+//     Otherwise it discards the bytes and that source, and fails unless it has a mirror.
+//   - While offline, the transfer is paused and rechecks at least once a minute, indefinitely. While a download's
+//     destination is full or unavailable, it waits for about a day. Neither counts against its retries. In COMPLETING,
+//     publishing is retried indefinitely after temporary errors, because the last attempt may have succeeded.
+//   - With --retry-for, errors covered by [errcode.RetryPolicy] are counted separately and fail the transfer only after
+//     lasting that long without progress. It waits in QUEUED, or in COMPLETING without a slot. Once the normal retries
+//     would be exhausted, it needs attention until data flows again. This never shortens the waits above.
+//   - After an outage, a pause or the exit of its command, a transfer counts as delayed. It then fails rather than
+//     replace or move a file written after it was submitted; see apply_submission.go.
 //
-// A failed transfer usually keeps resumable bytes for [Retry], but drops them after some errors, such as a wrong
-// checksum, a wrong size or a destination that exists. A canceled transfer removes them. [State.Attention] says why a
-// person should look at a transfer: it has failed, has completed with a doubt, waits unusually long, or continues only if
-// somebody acts.
+// A failed transfer usually keeps resumable data for [Retry], but discards it after errors such as a checksum or size
+// mismatch or an existing destination. A canceled transfer discards it. [State.Attention] returns why a transfer needs
+// attention: it failed, completed with a warning, has waited unusually long, or requires user action.
 //
-// # A later transfer
+// # Conflicting transfers
 //
-// A transfer is stalled from a failure, or from the end of the command that ran it, until bytes flow in the middle of
-// its content. A later transfer that overwrites the same destination cancels a stalled one, even in COMPLETING, and so
-// does a command that downloads the same file from another host. Beside one that runs or waits for its turn or its
-// time, it is refused. [State.DisplacementBy] has the whole rule.
+// A transfer is stalled from a failure, or the exit of its command, until it makes progress in the middle of its content.
+// A later transfer that overwrites the same destination cancels a stalled one, even in COMPLETING, as does a command that
+// downloads the same file from another host. If the earlier transfer is running, queued or scheduled, the later one is
+// rejected. See [State.DisplacementBy] for the full rule.
 //
-// # Crashes
+// # Crash recovery
 //
-// The next owner reads the record and applies [Recovered]. A running transfer is queued again, or is paused if a
-// command without a server had run it. A download asks the destination which parts it has, and its next response
-// shows whether they still belong to the current version. In COMPLETING, publishing is repeated; a token that is
-// stored with the result shows whether it had succeeded. Removals and notifications that may be missing are repeated.
+// The next owner reads the record and applies [Recovered]. A running transfer is requeued, or paused if it was run by a
+// command without a server. A download queries the destination for stored parts, and the next response shows whether they
+// match the current version. In COMPLETING, publishing is retried; a token stored with the result shows whether it
+// already succeeded. Removals and notifications that may have been lost are repeated.
 //
-// A transfer may itself crash its node. After three deaths of its node without progress, it is a suspect, and a node
-// runs only one suspect at a time. Three more deaths during such trials fail it in quarantine, with its data.
-// Progress, the end of an attempt, or 10 s of a trial clear the suspicion.
+// A transfer may itself crash its node. After three crashes without progress it becomes a suspect, and a node runs only
+// one suspect at a time. After three more crashes in isolation it is quarantined and fails, keeping its data. Progress, a
+// finished attempt or 10 s of running in isolation clears the suspicion.
 //
 // # Invariants
 //
-//   - Only Apply changes a State. Equal states, events and contexts give equal results.
-//   - Effects that follow a Persist wait until the record is written, and are dropped if another owner has written it.
-//   - Parts of two versions are never published together. Where no validator proves that, a declared checksum does.
-//   - An object is published only when its parts cover the content, and any declared checksum matches.
-//   - Every partial result is eventually published, removed, or kept for Retry. It is recorded as garbage before it
-//     is removed.
-//   - A request that must not be repeated is sent once, whatever fails.
-//   - The number of bytes that a server has confirmed decreases only with a restart, which is counted.
-//   - A move removes its source only after its copy is recorded as durable, and completes only after that. A skipped
-//     move removes nothing.
+//   - Only Apply modifies a State, and it is deterministic.
+//   - Effects that follow a Persist wait until the record is written, and are dropped if another owner wrote it first.
+//   - Parts of different versions are never published together. A validator or an expected checksum guarantees this.
+//   - An object is published only if its parts cover the content and any expected checksum matches.
+//   - Every partial result is eventually published, removed or kept for Retry. It is recorded as garbage before it is
+//     removed.
+//   - A request that is unsafe to retry is sent at most once.
+//   - The number of bytes acknowledged by a server decreases only on a restart, and restarts are counted.
+//   - A move removes its source only after the copy is recorded as durable, and completes only after that. A skipped move
+//     removes nothing.
 //   - COMPLETED, CANCELED and FAILED are final, except that Retry leaves FAILED.
-//   - No error of this package holds a URL's userinfo or query, a header's value or a body.
+//   - Errors never contain URL userinfo, queries, header values or bodies.
 //
-// # Order of reading
+// # Reading order
 //
-// Read state.go, event.go and effect.go for the vocabulary, and apply.go for the common steps. A download is in
-// apply_run.go and apply_finish.go, an upload in apply_send.go, and the commands of users in apply_command.go. Each
-// other file adds one case, which its name tells. The request of the user is a [request.Spec].
+// Start with state.go, event.go and effect.go for the types, and apply.go for the common steps. Downloads are in
+// apply_run.go and apply_finish.go, uploads in apply_send.go, and user commands in apply_command.go. The other files each
+// handle one case and are named after it. The user's settings are in [request.Spec].
 package transfer

@@ -21,9 +21,9 @@ func (s *State) explainLoss(err *errcode.Error) *errcode.Error {
 		return err
 	}
 	explained := *err
-	explained.Message = "the file has disappeared after godwit began to read it; the server may deliver a file only once"
+	explained.Message = "file disappeared after it was opened; the server may delete files once they are read"
 	if s.Err != nil && s.Err.Code != errcode.SourceMissing {
-		explained.Message += " (the attempt before: " + s.Err.Message + ")"
+		explained.Message += " (previous attempt: " + s.Err.Message + ")"
 	}
 	return &explained
 }

@@ -135,8 +135,8 @@ func (m *machine) convict() {
 		m.do(Release{})
 	}
 	m.quarantine(errcode.Errorf(errcode.Quarantined,
-		"godwit ended abnormally %d times in a row while it was running this transfer, so the transfer was set aside with its data; "+
-			"look for a fatal error or lack of memory in the log, then retry the transfer", m.Suspicion.Deaths))
+		"transfer quarantined: godwit crashed %d times in a row while running it (its data was kept); "+
+			"check the log for a fatal or out-of-memory error, then retry the transfer", m.Suspicion.Deaths))
 }
 
 func (m *machine) quarantine(err *errcode.Error) {

@@ -68,7 +68,7 @@ func (s *State) compareServer(found content.Checksum) *errcode.Error {
 	if s.Spec.HasChecksum() || found == want {
 		return nil
 	}
-	return errcode.Errorf(errcode.Mismatch, "%s mismatch: the server reports %s, but the data has %s, so nothing was %s; "+
+	return errcode.Errorf(errcode.Mismatch, "%s mismatch: server reported %s, got %s, so nothing was %s; "+
 		"retry, or if the server is wrong, pass the right checksum, which takes precedence",
 		found.Algorithm, want.Digits, found.Digits, s.outcome())
 }

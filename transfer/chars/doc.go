@@ -1,2 +1,2 @@
-// Package chars checks the characters of untrusted text, and makes such text safe to display.
+// Package chars validates untrusted text and escapes it for display.
 package chars

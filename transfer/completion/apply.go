@@ -150,18 +150,18 @@ func (m *machine) onSetDeadline(deadline time.Time) {
 func (m *machine) onDelete(force bool) *errcode.Error {
 	switch {
 	case len(m.Adopting) > 0:
-		return m.refuse(errcode.State, "delete", "the retry is still moving its members; wait for its end")
+		return m.refuse(errcode.State, "delete", "a retry is still moving its members; wait for it to finish")
 	case m.Phase == PhaseOpen && m.MembersUnread && !force:
-		return m.refuse(errcode.Overloaded, "delete", "its members are not known yet; try again")
+		return m.refuse(errcode.Overloaded, "delete", "members are still being loaded; try again")
 	case m.Phase == PhaseOpen && len(m.Members) > 0 && !force:
-		return m.refuse(errcode.State, "delete", "it has members; enable it and wait for its end")
+		return m.refuse(errcode.State, "delete", "group is not empty; enable it and wait for it to finish")
 	case m.Phase == PhaseOpen, m.Phase.Ended():
 		m.do(Remove{})
 		return nil
 	case m.Phase == PhaseTriggered:
-		return m.refuse(errcode.State, "delete", "its task is still running; to cancel the task: godwit task cancel "+m.TaskID)
+		return m.refuse(errcode.State, "delete", "task is still running; to cancel the task: godwit task cancel "+m.TaskID)
 	}
-	return m.refuse(errcode.State, "delete", "it has not ended yet")
+	return m.refuse(errcode.State, "delete", "not finished yet")
 }
 
 func (m *machine) refuse(code errcode.Code, command, why string) *errcode.Error {

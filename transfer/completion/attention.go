@@ -10,7 +10,7 @@ func (s *State) Attention(total, ended int) *errcode.Error {
 	case s.AwaitsRetry():
 		return s.Err
 	case s.Phase == PhaseOpen && s.AutoEnable.IsZero() && len(s.Adopting) == 0 && total > 0 && ended == total:
-		return errcode.Errorf(errcode.WorkNotStarted, "the members have ended, but the group has not been enabled")
+		return errcode.Errorf(errcode.WorkNotStarted, "all transfers finished, but the completion group is not enabled")
 	}
 	return nil
 }

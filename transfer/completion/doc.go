@@ -1,6 +1,5 @@
-// Package completion implements the state machine of a completion group. It tracks the group's
-// members, decides when the group fires (runs its task), and ensures that this decision is made
-// only once. Like package transfer, it is pure.
+// Package completion implements the state machine of a completion group. It tracks the group's members and
+// decides, exactly once, when to run the group's task. Like package transfer, it is pure.
 //
 //	      Enable, or by itself           policy met            task succeeded
 //	OPEN ─────────────────────► ENABLED ───────────► TRIGGERED ─────────────► DONE
@@ -10,15 +9,15 @@
 //	                               └───────────────► FAILED ◄──────┘           │ again
 //	                                                   └───────────────────────┘
 //
-// The group's record has the ids of all members. A transfer that joins gets its response after the
-// record is written. Transfers that join during a write share the next write. The phases of members
-// are recorded only with the decision; until then, a new owner reads them again.
+// The group's record holds the IDs of all members. A join is acknowledged after the record is written, and
+// joins that arrive during a write are batched into the next one. Member phases are persisted only with the
+// decision; until then, a new owner reloads them.
 //
-// Until the task has run, no member leaves the group and the policy does not change. A retry takes
-// over both, and the group keeps its members' records from expiring; see [State.HoldsMember].
+// Membership cannot shrink and the policy cannot change until the task has run. A retry inherits both, and the
+// group prevents its members' records from expiring; see [State.HoldsMember].
 //
-// The group creates its task before it records the phase TRIGGERED. The task's id is derived from
-// the group's id, so that two owners create only one task.
+// The task is created before the TRIGGERED phase is recorded. Its ID is derived from the group's ID, so
+// concurrent owners create only one task.
 //
-// docs/adr/groups.md has the reasons for this design.
+// See docs/adr/groups.md for the design rationale.
 package completion

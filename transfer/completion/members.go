@@ -31,11 +31,11 @@ func (m *machine) onJoin(id string) *errcode.Error {
 	}
 	switch {
 	case m.MembersUnread:
-		return m.refuse(errcode.Overloaded, "join", "its members are being counted; ask again")
+		return m.refuse(errcode.Overloaded, "join", "members are still being loaded; try again")
 	case m.Phase != PhaseOpen:
-		return m.refuse(errcode.CompletionEnabled, "join", "it accepts no more members")
+		return m.refuse(errcode.CompletionEnabled, "join", "group no longer accepts members")
 	case len(m.Members) >= MaxMembers, m.memory.bytes+len(id)+memberOverhead > maxMemberBytes:
-		return m.refuse(errcode.Members, "join", "it has as many members as it can have")
+		return m.refuse(errcode.Members, "join", "too many members")
 	}
 	m.add(id)
 	if !m.adopts(id) {

@@ -58,7 +58,7 @@ func Normalize(s Spec, now time.Time) (Spec, *errcode.Error) {
 func checkID(id string) *errcode.Error {
 	if request.CheckID(id) != nil || strings.Contains(id, ".") {
 		return invalid(errcode.ID, "id",
-			"an id is 1 to 128 letters, digits, hyphens and underscores, the first a letter or a digit")
+			"ID must be 1 to 128 letters, digits, hyphens or underscores and start with a letter or digit")
 	}
 	return nil
 }
@@ -67,24 +67,24 @@ func checkPolicy(s Spec) *errcode.Error {
 	switch s.Policy {
 	case AllFinished, AllSucceeded:
 		if s.Quorum != 0 {
-			return invalid(errcode.Policy, "quorum", "a quorum needs the policy QUORUM")
+			return invalid(errcode.Policy, "quorum", "quorum requires policy QUORUM")
 		}
 	case Quorum:
 		if s.Quorum < 1 || s.Quorum > MaxMembers {
-			return invalid(errcode.Policy, "quorum", "the policy QUORUM needs a quorum of 1 to 100000 members")
+			return invalid(errcode.Policy, "quorum", "policy QUORUM requires a quorum between 1 and 100000")
 		}
 	default:
-		return invalid(errcode.Policy, "policy", "the policy must be ALL_FINISHED, ALL_SUCCEEDED or QUORUM")
+		return invalid(errcode.Policy, "policy", "policy must be ALL_FINISHED, ALL_SUCCEEDED or QUORUM")
 	}
 	return nil
 }
 
 func checkTimes(s Spec, now time.Time) *errcode.Error {
 	if !s.Deadline.IsZero() && !s.Deadline.After(now) {
-		return invalid(errcode.Duration, "deadline", "the deadline must be in the future")
+		return invalid(errcode.Duration, "deadline", "deadline must be in the future")
 	}
 	if d := s.AutoEnableAfter; d != 0 && (d < minAutoEnable || d > maxAutoEnable) {
-		return invalid(errcode.Duration, "auto_enable_after", "the time until a group is enabled automatically must be 1 second to 30 days")
+		return invalid(errcode.Duration, "auto_enable_after", "auto-enable delay must be between 1 second and 30 days")
 	}
 	return nil
 }
@@ -96,7 +96,7 @@ func checkTask(s Spec) *errcode.Error {
 		return nil
 	}
 	if joins := s.Task.Template.CompletionGroup; joins == s.ID || strings.Contains(joins, "{group}") {
-		return invalid(errcode.Members, "submit", "the task's transfers cannot be members of the group that starts them")
+		return invalid(errcode.Members, "submit", "transfers created by a task cannot join the group that triggers it")
 	}
 	return nil
 }

@@ -57,9 +57,9 @@ func (s *State) WhyNoRetry(current Current) string {
 	}
 	switch {
 	case s.Phase.Undecided(): // unlike TRIGGERED, because a task may retry its own group
-		return "it has not ended yet"
+		return "group has not finished yet"
 	case s.missedPolicy() && len(s.Members) < required:
-		return "it has too few members for its quorum" + startOver
+		return "not enough members to reach the quorum" + startOver
 	case s.missedPolicy() && len(s.Members)-len(lost) < required:
 		if len(lost) > maxLostShown {
 			lost = append(lost[:maxLostShown], fmt.Sprintf("and %d more cannot complete", len(lost)-maxLostShown))
@@ -68,9 +68,9 @@ func (s *State) WhyNoRetry(current Current) string {
 	case s.AwaitsRetry(), len(s.failedMembers(current)) > 0:
 		return ""
 	case s.TaskID != "":
-		return "none of its members has failed; to repeat its task, use 'godwit task redeliver'"
+		return "no members failed; to run the task again, use 'godwit task redeliver'"
 	}
-	return "none of its members can be retried" + startOver
+	return "no members can be retried" + startOver
 }
 
 // lostMembers describes the members that can never complete.

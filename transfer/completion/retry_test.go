@@ -87,13 +87,13 @@ func TestRetryIsRejected(t *testing.T) {
 		quorum            int
 		then, since, want string
 	}{
-		{PhaseEnabled, 0, "F", "F", "not ended"},
+		{PhaseEnabled, 0, "F", "F", "not finished"},
 		{PhaseFailed, 0, "CFX", "CFX", "member c (c.iso) was canceled; to start over"},
 		{PhaseFailed, 0, "FFF", "XF-", "member a (a.iso) was canceled, member c was removed;"},
 		{PhaseFailed, 0, "XXXXXXX", "XXXXXXX", "(e.iso) was canceled, and 2 more"},
 		{PhaseFailed, 2, "FXX", "FXX", "member b (b.iso) was canceled"},
-		{PhaseFailed, 2, "F", "F", "too few members"},
-		{PhaseDone, 0, "CX", "CX", "none of its members"},
+		{PhaseFailed, 2, "F", "F", "not enough members"},
+		{PhaseDone, 0, "CX", "CX", "no members"},
 	} {
 		parent, current := decidedGroup(tc.phase, tc.quorum, tc.then, tc.since)
 		if _, _, err := RetrySpec(parent, current, now); err == nil || err.Code != errcode.State || !strings.Contains(err.Message, tc.want) {

@@ -28,7 +28,7 @@ func (c Checksum) String() string {
 func ParseChecksum(s string) (string, *errcode.Error) {
 	c, err := ReadChecksum(s)
 	if err == nil && c.Algorithm != "sha256" {
-		err = errcode.Invalid(errcode.Checksum, "checksum", "the algorithm must be sha256")
+		err = errcode.Invalid(errcode.Checksum, "checksum", "checksum algorithm must be sha256")
 	}
 	if err != nil {
 		return "", err
@@ -51,7 +51,7 @@ func ReadChecksum(s string) (Checksum, *errcode.Error) {
 			return decodeHex(a.name, s)
 		}
 	}
-	return Checksum{}, invalidChecksum("a SHA-256 has 64 hexadecimal digits, a SHA-512 128, a SHA-384 96, a SHA-1 40 and an MD5 32, but this value has %d characters", len(s))
+	return Checksum{}, invalidChecksum("invalid checksum length: expected 64 (SHA-256), 128 (SHA-512), 96 (SHA-384), 40 (SHA-1) or 32 (MD5) hex digits, got %d", len(s))
 }
 
 // DecodeChecksum reads a digest of a known algorithm, in hexadecimal or in any variant of Base64. It
@@ -60,7 +60,7 @@ func DecodeChecksum(algorithm, text string) (Checksum, *errcode.Error) {
 	algorithm = strings.ToLower(algorithm)
 	size := digestSize(algorithm)
 	if size == 0 {
-		return Checksum{}, invalidChecksum("the algorithm must be sha256, sha512, sha384, sha1 or md5")
+		return Checksum{}, invalidChecksum("checksum algorithm must be sha256, sha512, sha384, sha1 or md5")
 	}
 	if len(text) == 2*size {
 		return decodeHex(algorithm, text)
@@ -73,14 +73,14 @@ func DecodeChecksum(algorithm, text string) (Checksum, *errcode.Error) {
 			}
 		}
 	}
-	return Checksum{}, invalidChecksum("%s has %d hexadecimal digits, but this value has %d characters", algorithm, 2*size, len(text))
+	return Checksum{}, invalidChecksum("invalid %s checksum: expected %d hex digits, got %d", algorithm, 2*size, len(text))
 }
 
 const hexDigits = "0123456789abcdefABCDEF"
 
 func decodeHex(algorithm, digits string) (Checksum, *errcode.Error) {
 	if rest := strings.TrimLeft(digits, hexDigits); rest != "" {
-		return Checksum{}, invalidChecksum("character %d is not a hexadecimal digit", len(digits)-len(rest)+1)
+		return Checksum{}, invalidChecksum("invalid checksum: character %d is not a hex digit", len(digits)-len(rest)+1)
 	}
 	return Checksum{algorithm, strings.ToLower(digits)}, nil
 }
@@ -101,7 +101,7 @@ func (c Checksums) Add(more ...Checksum) (Checksums, *errcode.Error) {
 		if !found {
 			c = slices.Insert(c, i, sum)
 		} else if c[i] != sum {
-			return nil, errcode.Errorf(errcode.Mismatch, "the checksums %s and %s contradict each other", c[i], sum)
+			return nil, errcode.Errorf(errcode.Mismatch, "conflicting checksums %s and %s", c[i], sum)
 		}
 	}
 	return c, nil

@@ -1,2 +1,2 @@
-// Package content describes content by its size, its version on a server, and its checksums.
+// Package content defines types for file sizes, versions and checksums.
 package content

@@ -91,7 +91,7 @@ func (o *Object) KeepsAll(d Distance) bool {
 func (o *Object) Unwritable() []string {
 	var n names
 	n.add(o.BlobType != "", "its type ("+o.BlobType+")")
-	n.add(o.Hidden == HiddenTags, "its tags, which these credentials may not read")
+	n.add(o.Hidden == HiddenTags, "its tags (no permission to read them)")
 	return n
 }
 
@@ -143,15 +143,15 @@ func (o *Object) LeftBehind(d Distance, copied *Object, user textproto.MIMEHeade
 	losesEncryption := d == WithinServer && o.Encryption != "" && copied.Encryption == ""
 	var n names
 	n.add((d >= ToOtherKind || copied.NoTags) && (len(o.Tags) > 0 || o.Hidden == HiddenTags), "its tags")
-	n.add(d < ToFile && o.Hidden == UnknownTags, "any tags, which these credentials may not read")
+	n.add(d < ToFile && o.Hidden == UnknownTags, "any tags (no permission to read them)")
 	n.add(d == ToFile && len(metadata) > 0, "its metadata")
-	n.add(d == ToOtherKind && hasCapitals, "the capitals in the names of its metadata")
-	n.add(d == ToOtherKind && hasCaseTwins(metadata), "one of two metadata values whose names differ only in case")
-	n.add(d == ToOtherKind && hasFragileSpace(o.Metadata.User), "the line breaks and outer spaces of its metadata")
-	n.add(d < ToFile && o.Hidden == UnknownCase, "any capitals in the names of its metadata, which only a listing shows")
+	n.add(d == ToOtherKind && hasCapitals, "uppercase letters in metadata keys")
+	n.add(d == ToOtherKind && hasCaseTwins(metadata), "one of two metadata values whose keys differ only in case")
+	n.add(d == ToOtherKind && hasFragileSpace(o.Metadata.User), "line breaks and surrounding spaces in metadata values")
+	n.add(d < ToFile && o.Hidden == UnknownCase, "any uppercase letters in metadata keys (visible only in listings)")
 	n.add(d >= ToOtherKind && o.CustomTime != "", "its custom time")
 	n.add(d == ToOtherKind && o.BlobType != "", "its type ("+o.BlobType+")")
-	n.add(d == ToOtherKind && o.Metadata.Expires != "", "its Expires")
+	n.add(d == ToOtherKind && o.Metadata.Expires != "", "its Expires header")
 	n.add(d == ToOtherKind && o.Redirect != "", "its website redirect")
 	n.add(toOtherServer && hasOwnClass && user.Get("X-Amz-Storage-Class") == "", "its storage class")
 	n.add((losesKey || losesEncryption) && user.Get("X-Amz-Server-Side-Encryption") == "", "its encryption key")

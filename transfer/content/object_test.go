@@ -12,7 +12,7 @@ func TestMetadataThatHeadersCannotCarryIsNamed(t *testing.T) {
 	}{
 		{map[string]string{"K": "1", "k": "2"}, "differ only in case"},
 		{map[string]string{"k": "a\nb"}, "line breaks"},
-		{map[string]string{"k": " a"}, "outer spaces"},
+		{map[string]string{"k": " a"}, "surrounding spaces"},
 		{map[string]string{"k": "a b", "l": ""}, ""},
 	} {
 		o := Object{Metadata: Metadata{User: c.metadata}}

@@ -57,14 +57,14 @@ func PageError(status int) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.Status,
 		Status:  status,
-		Message: "the server sent a web page instead of the file: the link may have expired, or the server or a network's portal may need a login",
+		Message: "server sent a web page instead of the file: the link may have expired, or the server or a captive portal may require a login",
 	}
 }
 
 // MessageError returns the error for an error message in place of the rest of the content.
 func MessageError() *errcode.Error {
-	return errcode.Errorf(errcode.WebPage, "the server sent a short message in place of the rest of the file; "+
-		"the link may have expired or need a login. If the file has really changed, cancel the transfer and start again")
+	return errcode.Errorf(errcode.WebPage, "server sent a short message instead of the rest of the file; "+
+		"the link may have expired or require a login. If the file really changed, cancel the transfer and start again")
 }
 
 // AnswerName returns the file name from a response's Content-Disposition (RFC 6266) or from the URL

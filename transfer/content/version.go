@@ -10,7 +10,7 @@ import (
 // Kind is the type of a listed file.
 type Kind uint8
 
-// The kinds.
+// Kind values.
 const (
 	Regular Kind = iota
 	Link
@@ -18,41 +18,41 @@ const (
 	Special
 )
 
-// Version identifies the content of a file as far as its server allows. Whether a copy is current is
-// decided by [Version.Compare] and [Version.Stable], for every command and every kind of place.
+// Version identifies a file's content as precisely as its server allows. All commands and backends use
+// [Version.Compare] and [Version.Stable] to decide whether a copy is up to date.
 type Version struct {
 	Kind Kind
-	// Size is in bytes; negative if unknown.
+	// Size is in bytes, or negative if unknown.
 	Size int64
 	// ModTime is zero if unknown. Precision is its granularity.
 	ModTime   time.Time
 	Precision time.Duration
-	// Changed is the status change time of a local file; zero elsewhere.
+	// Changed is the ctime of a local file, or zero for other files.
 	Changed time.Time
-	// ETag is "" if the server reports none. For a link, it is the link's target.
+	// ETag is "" if the server reports none. For a symlink, it holds the target.
 	ETag string
-	// Seen is when the server has reported the version, by its own clock if it tells the time; zero
-	// for a listing. It is not later than the start of reading, and is not part of the version.
+	// Seen is when the server reported this version, by the server's clock if available, or zero for a
+	// listing. It is never later than the start of the read and is ignored in comparisons.
 	Seen time.Time
-	// Mode has the permission bits of a local file, or those that an SFTP server reports; zero elsewhere. It is not part of the content.
+	// Mode holds the permission bits of a local or SFTP file, or zero for other files. It is not part of the content.
 	Mode uint32
 }
 
 // Match is the result of [Version.Compare].
 type Match int
 
-// The results of a comparison.
+// Match values.
 const (
-	// Incomparable: the versions have neither entity tags nor precise times in common.
+	// Incomparable indicates that the versions have neither ETags nor precise times to compare.
 	Incomparable Match = iota
 	Unequal
 	Equal
 )
 
-// Compare compares two versions of one file. Entity tags take precedence over times. Times are
-// compared only for equality, because a new version may have an earlier time.
+// Compare compares two versions of a file. ETags take precedence over times. Times are compared only for
+// equality, because a new version may have an earlier time.
 //
-// Equal versions prove equal content only if the earlier one was [Version.Stable].
+// Equal versions imply equal content only if the earlier one was [Version.Stable].
 func (v *Version) Compare(o *Version) Match {
 	equalIf := func(equal bool) Match {
 		if equal {
@@ -77,13 +77,13 @@ func (v *Version) Compare(o *Version) Match {
 	return equalIf(v.SameTime(o))
 }
 
-// Same reports whether two versions of one file are conclusive and equal.
+// Same reports whether two versions of a file are conclusive and equal.
 func (v *Version) Same(o *Version) bool {
 	return v.Conclusive() && o.Conclusive() && v.Compare(o) == Equal
 }
 
-// SurvivesAs reports whether another version agrees with v in all that a rename keeps. Entity tags and the
-// status change time are not among that.
+// SurvivesAs reports whether o matches v in all attributes that a rename preserves, which excludes the ETag
+// and ctime.
 func (v *Version) SurvivesAs(o *Version) bool {
 	kept := *v
 	kept.Changed = time.Time{}
@@ -93,7 +93,7 @@ func (v *Version) SurvivesAs(o *Version) bool {
 	return kept.Compare(o) != Unequal
 }
 
-// Conclusive reports whether the version has a size, and an entity tag or a precise time.
+// Conclusive reports whether v has a size and either an ETag or a precise time.
 func (v *Version) Conclusive() bool {
 	return v.Kind != Regular || (v.Size >= 0 && (v.ETag != "" || v.hasPreciseTime()))
 }
@@ -107,13 +107,13 @@ func (v *Version) SameTime(o *Version) bool {
 	return v.ModTime.Truncate(precision).Equal(o.ModTime.Truncate(precision))
 }
 
-// Coarse reports whether the version has only a size and the minute or day that a listing shows.
+// Coarse reports whether v has only a size and a listing time with minute or day precision.
 func (v *Version) Coarse() bool {
 	return v.Kind == Regular && v.Size >= 0 && v.ETag == "" && !v.ModTime.IsZero() && !v.hasPreciseTime()
 }
 
-// SameListing reports whether two versions of one file are coarse and equal. That is all there is to
-// compare on a server that tells no exact times.
+// SameListing reports whether two versions are coarse and equal. This is the best available comparison on
+// servers that do not report exact times.
 func (v *Version) SameListing(o *Version) bool {
 	return v.Coarse() && o.Coarse() && v.Size == o.Size && v.ModTime.Equal(o.ModTime) && v.Precision == o.Precision
 }
@@ -121,22 +121,22 @@ func (v *Version) SameListing(o *Version) bool {
 func (v *Version) hasPreciseTime() bool { return !v.ModTime.IsZero() && v.Precision <= time.Second }
 
 const (
-	// tagResolution is how long after a change another change may still produce the same entity
-	// tag, on servers that build tags from a time in seconds.
+	// tagResolution is the window in which two changes can produce the same ETag on servers that derive ETags
+	// from a time in seconds.
 	tagResolution = 2 * time.Second
-	// MaxAhead is how far a wrong clock or time zone may put the time of a fresh change into the
-	// future. A later time was set on purpose.
+	// MaxAhead is how far in the future a recent change can appear due to clock skew or time zones. Later
+	// times are assumed to be intentional.
 	MaxAhead = 24 * time.Hour
-	// maxBehind is how much older a fresh change may look in a listing, whose time zone is unknown.
+	// maxBehind is how far in the past a recent change can appear in a listing with an unknown time zone.
 	maxBehind = 13 * time.Hour
 )
 
-// Stable reports whether every change after v.Seen gives the file another version. The scheme is
-// that of the file's place, or the zero value if that is unknown.
+// Stable reports whether any change after v.Seen is guaranteed to produce a different version. scheme is the
+// file's scheme, or zero if unknown.
 //
-// A version that was seen just after a change is not stable: a time in seconds stays the same, and
-// so do the entity tags that nginx, Apache and Nextcloud derive from such a time. Their form does not
-// tell them from hashes, so only the tags of stores and of the hub are stable at once.
+// A version seen right after a change is not stable: another change in the same second keeps the time, and
+// the ETags that nginx, Apache and Nextcloud derive from it. These look like hashes, so only object store and
+// Hugging Face ETags are stable immediately.
 func (v *Version) Stable(scheme place.Scheme) bool {
 	age := v.Seen.Sub(v.ModTime)
 	switch {
@@ -150,22 +150,21 @@ func (v *Version) Stable(scheme place.Scheme) bool {
 	return age >= tagResolution || age <= -MaxAhead
 }
 
-// HasFineTag reports whether the entity tag contains the modification time in hexadecimal
-// microseconds (Apache) or nanoseconds (rclone), with a fraction of a second. Such a tag is as
-// precise as the time of a local file.
+// HasFineTag reports whether the ETag encodes a sub-second modification time in hexadecimal microseconds
+// (Apache) or nanoseconds (rclone). Such an ETag is as precise as a local file's time.
 func (v *Version) HasFineTag() bool {
 	_, fraction := v.timeInTag()
 	return fraction > 0
 }
 
-// TagTimeUnit returns the unit in which the entity tag contains the modification time, or 0 if it does not. The unit
-// depends on the server's software.
+// TagTimeUnit returns the unit of the modification time encoded in the ETag, or 0 if there is none. The unit
+// depends on the server software.
 func (v *Version) TagTimeUnit() time.Duration {
 	unit, _ := v.timeInTag()
 	return unit
 }
 
-// timeInTag looks for the modification time in the entity tag, and returns its unit and the units beyond a whole second.
+// timeInTag finds the modification time in the ETag and returns its unit and its sub-second part in that unit.
 func (v *Version) timeInTag() (unit time.Duration, fraction uint64) {
 	for _, unit := range []time.Duration{time.Microsecond, time.Nanosecond, time.Second} {
 		perSecond := uint64(time.Second / unit)
@@ -181,8 +180,8 @@ func (v *Version) timeInTag() (unit time.Duration, fraction uint64) {
 	return 0, 0
 }
 
-// MD5 returns the ETag in lower case if it has the form of an MD5, and "" otherwise. Equal content
-// does not always have equal ETags of this form, for example in encrypted buckets.
+// MD5 returns the lowercase ETag if it looks like an MD5 digest, or "". Equal content can still have
+// different such ETags, for example in encrypted buckets.
 func (v *Version) MD5() string {
 	sum := TagChecksum(v.ETag)
 	if v.Kind != Regular || sum.Algorithm != "md5" {
@@ -191,7 +190,7 @@ func (v *Version) MD5() string {
 	return sum.Digits
 }
 
-// NewerThan reports whether v was modified after o, as far as the less precise of their times tells.
+// NewerThan reports whether v was modified after o, at the coarser of their precisions.
 func (v *Version) NewerThan(o *Version) bool {
 	precision := max(v.Precision, o.Precision, time.Nanosecond)
 	return !o.ModTime.IsZero() && v.ModTime.Truncate(precision).After(o.ModTime.Truncate(precision))

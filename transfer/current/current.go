@@ -1,14 +1,12 @@
-// Package current decides whether a destination holds the content that its source has now. The node asks that
-// when a download, an upload or a move is repeated, to find out whether anything has to be copied. The design
-// is in docs/adr/copying.md.
+// Package current decides whether a destination is up to date with its source. Nodes use it when a download,
+// upload or move is run again, to skip unnecessary copies. See docs/adr/copying.md for the design.
 //
-// A destination is current if two things hold: the source still has the version that was copied (see
-// [content.Version.Compare]), and the destination has not changed since. A wrong "current" leaves the user
-// with stale data, while a wrong "not current" usually only costs a copy. So a destination that cannot be
-// proven current is copied again, unless the [Strictness] says that another copy is impossible.
+// A destination is current if the source still has the copied version (see [content.Version.Compare]) and the
+// destination is unmodified. A false positive leaves stale data, while a false negative usually costs only a
+// copy. When in doubt, the file is therefore copied again, unless the [Strictness] rules out another copy.
 //
-// [Compare] does no input or output. It returns a final [Status] (Unchanged, Different or Unproven), or one
-// that names a missing fact. The caller fetches that fact and calls Compare again.
+// [Compare] does no I/O. It returns either a final [Status] (Unchanged, Different or Unproven) or one that
+// requests more information. The caller fetches it and calls Compare again.
 package current
 
 import (

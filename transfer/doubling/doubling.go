@@ -1,4 +1,4 @@
-// Package doubling computes the delays that double with each attempt.
+// Package backoff implements exponential backoff.
 package doubling
 
 import (

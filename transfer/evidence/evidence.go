@@ -1,17 +1,16 @@
-// Package evidence decides whether two files have the same content. A sync uses the answer to skip a copy,
-// and a move to remove a source. The design is in docs/adr/copying.md.
+// Package evidence decides whether two files have the same content. Syncs use it to skip copies, and moves to
+// decide whether a source can be removed. See docs/adr/copying.md for the design.
 //
-// [Judge] takes what is known about the two files and the required [Strength]. It returns either a [Verdict]
-// or the cheapest [Action] that can lead to one, such as reading one file. Package filecompare executes the
-// action and calls Judge again. This package does no input or output.
+// [Judge] takes the known facts about both files and the required [Strength]. It returns either a [Result] or
+// the cheapest [Action] that can produce one, such as reading a file. Package filecompare executes the action
+// and calls Judge again. This package does no I/O.
 //
-// Two rules hold for every question. Files are called different only because of their sizes, or because of
-// checksums that were computed from the content. And a verdict never rests on evidence that is weaker than
-// the required strength; the table in table.go gives the strength of each kind of evidence.
+// Files are reported as different only based on sizes or on checksums computed from the content. A result is
+// never based on evidence weaker than the required strength; table.go lists the strength of each kind.
 //
-// [Order.Yields] decides whether a delayed job must leave a file alone. Its design is in docs/adr/waiting.md.
+// [Submission.Yields] decides whether a delayed job must leave a file untouched; see docs/adr/waiting.md.
 //
-// A "place" is the disk, bucket or server that holds a file.
+// In this package, a "place" is the disk, bucket or server that holds a file.
 package evidence
 
 import (

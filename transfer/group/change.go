@@ -40,11 +40,11 @@ func normalizeLimit(s *Spec) *errcode.Error {
 	s.Behavior = cmp.Or(s.Behavior, Parallel)
 	switch {
 	case s.Behavior != Parallel && s.Behavior != Serialized:
-		return invalid(errcode.Enum, "behavior", "the behavior must be PARALLEL or SERIALIZED")
+		return invalid(errcode.Enum, "behavior", "behavior must be PARALLEL or SERIALIZED")
 	case s.Limit < 0 || s.Limit > maxLimit:
-		return invalid(errcode.Limit, "limit", "the limit must be 1 to 10000 members, or 0 for none")
+		return invalid(errcode.Limit, "limit", "limit must be between 1 and 10000, or 0 for no limit")
 	case s.Behavior == Serialized && s.Limit > 1:
-		return invalid(errcode.Limit, "limit", "a serialized group has the limit 1")
+		return invalid(errcode.Limit, "limit", "limit must be 1 for a serialized group")
 	case s.Behavior == Serialized:
 		s.Limit = 1
 	}

@@ -1,20 +1,18 @@
-// Package group decides in which order the members of a transfer group run, and how many at a time.
-// Like package transfer, it is pure.
+// Package group controls the order and concurrency of the transfers in a transfer group. Like package transfer,
+// it is pure.
 //
-// docs/adr/groups.md has the reasons for this design.
+// See docs/adr/groups.md for the design rationale.
 //
 // # Order
 //
-// Members run in the order of their rank, which is the time of creation plus an offset for the
-// priority ([request.Rank]). Moving a member records a position for it: a time that replaces its
-// creation time, chosen so that its rank is between the ranks of its new neighbors. A later member
-// of higher priority may still run before a moved member.
+// Members run in order of rank: their creation time plus a priority offset ([request.Rank]). Moving a member
+// assigns it a position, a time that replaces its creation time and ranks it between its new neighbors. A later
+// member with a higher priority may still run before it.
 //
 // # Turns
 //
-// A turn is a member's permission to run. There are never more turns than the group's limit; a
-// revoked turn counts until the member confirms its release. A member keeps its turn until it ends,
-// is paused or waits for a retry. It loses its turn to a member that is moved to the front, but not
-// to a member of higher priority. With strict order, a paused or waiting member keeps its position,
-// and the members behind it wait.
+// A turn is a permit to run. The number of turns never exceeds the group's limit; a revoked turn counts until
+// the member confirms its release. A member holds its turn until it finishes, is paused or waits for a retry.
+// It can be preempted by a member that is moved to the front, but not by one with a higher priority. With
+// strict order, a paused or waiting member keeps its position and blocks those behind it.
 package group

@@ -24,7 +24,7 @@ const frontGap = int64(time.Second)
 func applyMove(s State, m *Members, mv Move, now time.Time) (State, *errcode.Error) {
 	moved, member := m.byID[mv.ID]
 	if !member {
-		return s, refuse(errcode.NotFound, mv.ID, "no member of the group has this id, or it has ended")
+		return s, refuse(errcode.NotFound, mv.ID, "transfer is not in the group or has already finished")
 	}
 	m.sort(s)
 	order, from, to, err := rearrange(m, moved, mv)
@@ -36,7 +36,7 @@ func applyMove(s State, m *Members, mv Move, now time.Time) (State, *errcode.Err
 		arrange(order, from, to, positions)
 	}
 	if len(positions) > maxPositions {
-		return s, refuse(errcode.Members, mv.ID, "too many members were moved")
+		return s, refuse(errcode.Members, mv.ID, "too many transfers were reordered")
 	}
 	s.Positions = positions
 	s.Updated = now
@@ -69,14 +69,14 @@ func rearrange(m *Members, moved *entry, mv Move) (order []*entry, from, to int,
 	case Before, After:
 		other, member := m.byID[mv.Other]
 		if !member || other == moved {
-			return nil, 0, 0, refuse(errcode.Members, mv.ID, "the ID after --before or --after is not another member of the group")
+			return nil, 0, 0, refuse(errcode.Members, mv.ID, "--before and --after require the ID of another transfer in the group")
 		}
 		from = slices.Index(order, other)
 		if mv.Where == After {
 			from++
 		}
 	default:
-		return nil, 0, 0, refuse(errcode.Enum, mv.ID, "the position must be FIRST, LAST, BEFORE, AFTER or PLAY_FROM_HERE")
+		return nil, 0, 0, refuse(errcode.Enum, mv.ID, "position must be FIRST, LAST, BEFORE, AFTER or PLAY_FROM_HERE")
 	}
 	return slices.Insert(order, from, moved), from, from + 1, nil
 }

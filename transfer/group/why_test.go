@@ -15,13 +15,13 @@ func TestWhyWaiting(t *testing.T) {
 	}{
 		{func(s *State) { s.Paused = true }, 0, "is paused"},
 		{func(s *State) { s.Spec.Timetable = "22:00,off 06:00,0" }, 0, noon.Add(10 * time.Hour).UTC().Format(time.RFC3339)},
-		{func(s *State) { s.Spec.Behavior = Serialized }, 1, "runs 1 at a time"},
-		{func(s *State) { s.Spec.Limit = 3 }, 3, "runs 3 at a time"},
+		{func(s *State) { s.Spec.Behavior = Serialized }, 1, "limit: 1 at a time"},
+		{func(s *State) { s.Spec.Limit = 3 }, 3, "limit: 3 at a time"},
 		{func(s *State) {
 			s.Spec.Limit = 3
 			s.Spec.StrictOrder = true
 		}, 2, "strict order"},
-		{func(s *State) { s.Spec.Limit = 3 }, 2, "its turn in the transfer group q"},
+		{func(s *State) { s.Spec.Limit = 3 }, 2, "queued in transfer group q"},
 	} {
 		s := State{Spec: Spec{Name: "q", Behavior: Parallel}}
 		tc.change(&s)

@@ -18,7 +18,7 @@ func checkTimetable(text string) *errcode.Error {
 	case err != nil:
 		return invalid(errcode.Enum, "timetable", err.Error())
 	case !table.HasNoRates():
-		return invalid(errcode.Enum, "timetable", "the schedule of a group has no rates; write off where members may run, and 0 where they may not")
+		return invalid(errcode.Enum, "timetable", "group schedules cannot set rates; use off to allow transfers and 0 to block them")
 	}
 	return nil
 }

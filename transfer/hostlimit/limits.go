@@ -1,9 +1,9 @@
-// Package hostlimit says how many connections and requests a host or a bucket may get.
+// Package hostlimit defines per-host and per-bucket limits on connections and request rates.
 //
-// A [Key] names the host. [Rules] have the [Limits] that an operator has stated, which hold for all nodes
-// together. Where nothing is stated, [ServerConnections] or [BucketConnections] applies.
+// A [Key] identifies a host. [Rules] holds the configured [Limits], which apply to the whole cluster. The
+// defaults are [ServerConnections] and [BucketConnections].
 //
-// docs/adr/gate.md has the reasons for this design.
+// See docs/adr/gate.md for the design rationale.
 package hostlimit
 
 import (
@@ -34,11 +34,11 @@ type Limits place.HostLimits
 // Validate returns an error if a limit is out of range.
 func (l Limits) Validate() error {
 	if l.Connections < 0 || l.Connections > MaxConnections {
-		return fmt.Errorf("the number of connections must be from 1 to %d, not %d", MaxConnections, l.Connections)
+		return fmt.Errorf("connections must be between 1 and %d, got %d", MaxConnections, l.Connections)
 	}
 	inRange := minRequestRate <= l.RequestRate && l.RequestRate <= maxRequestRate
 	if l.RequestRate != 0 && !inRange {
-		return fmt.Errorf("the request rate must be from %v to %d per second, not %v", minRequestRate, maxRequestRate, l.RequestRate)
+		return fmt.Errorf("request rate must be between %v and %d per second, got %v", minRequestRate, maxRequestRate, l.RequestRate)
 	}
 	return nil
 }

@@ -43,10 +43,10 @@ func (r *Rules) add(pattern string, limits Limits) error {
 		return err
 	}
 	if _, exists := r.patterns[canonical]; exists {
-		return fmt.Errorf("another entry also names %s", canonical)
+		return fmt.Errorf("duplicate entry for %s", canonical)
 	}
 	if limits == (Limits{}) {
-		return errors.New("set connections, request-rate or both")
+		return errors.New("connections or request-rate is required")
 	}
 	r.patterns[canonical] = limits
 	return limits.Validate()
@@ -71,7 +71,7 @@ func (r *Rules) For(host Key) Limits {
 	return limits.or(r.defaults)
 }
 
-var errPattern = errors.New("write a server as example.org, example.org:8080 or *.example.org, and a bucket as s3://name")
+var errPattern = errors.New("invalid host: expected example.org, example.org:8080, *.example.org or s3://bucket")
 
 // parsePattern returns a pattern in the spelling of keys.
 func parsePattern(pattern string) (string, error) {
@@ -100,7 +100,7 @@ func parseBucket(pattern string) (string, error) {
 		return "", errPattern
 	}
 	if bucket.Path() != "" {
-		return "", fmt.Errorf("limits apply to a whole bucket: write %s", KeyOf(bucket))
+		return "", fmt.Errorf("limits apply to whole buckets: use %s", KeyOf(bucket))
 	}
 	return string(KeyOf(bucket)), nil
 }
@@ -113,7 +113,7 @@ func parseServer(pattern string) (string, error) {
 	_, port := Key(server).splitPort()
 	for _, scheme := range place.Schemes() {
 		if port == ":"+strconv.Itoa(scheme.Port) { // keys lack it, so the pattern would not match
-			return "", fmt.Errorf("leave out the default port %d", scheme.Port)
+			return "", fmt.Errorf("omit the default port %d", scheme.Port)
 		}
 	}
 	return server, nil

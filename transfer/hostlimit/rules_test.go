@@ -53,22 +53,22 @@ func TestInvalidRules(t *testing.T) {
 		limits  Limits
 		want    string
 	}{
-		{"", one, "write a server as"},
-		{"*", one, "write a server as"},
-		{"*.", one, "write a server as"},
-		{"*example.org", one, "write a server as"},
-		{"*.0.0.1", one, "write a server as"},
-		{"example.org/path", one, "write a server as"},
-		{"https://me:secret@example.org/?secret", one, `"...@example.org/": write a server as`},
-		{"s3://", one, "write a server as"},
-		{"s3://lake*", one, "write a server as"},
-		{"s3://lake/raw", one, "write s3://lake"},
+		{"", one, "invalid host: expected"},
+		{"*", one, "invalid host: expected"},
+		{"*.", one, "invalid host: expected"},
+		{"*example.org", one, "invalid host: expected"},
+		{"*.0.0.1", one, "invalid host: expected"},
+		{"example.org/path", one, "invalid host: expected"},
+		{"https://me:secret@example.org/?secret", one, `"...@example.org/": invalid host: expected`},
+		{"s3://", one, "invalid host: expected"},
+		{"s3://lake*", one, "invalid host: expected"},
+		{"s3://lake/raw", one, "use s3://lake"},
 		{"example.org:443", one, "default port 443"},
-		{"Taken.example", one, "also names taken.example"},
-		{"example.org", Limits{}, "set connections"},
-		{"example.org", Limits{Connections: -1}, "not -1"},
-		{"example.org", Limits{RequestRate: math.NaN()}, "not NaN"},
-		{"example.org", Limits{RequestRate: math.Inf(1)}, "not +Inf"},
+		{"Taken.example", one, "duplicate entry for taken.example"},
+		{"example.org", Limits{}, "request-rate is required"},
+		{"example.org", Limits{Connections: -1}, "got -1"},
+		{"example.org", Limits{RequestRate: math.NaN()}, "got NaN"},
+		{"example.org", Limits{RequestRate: math.Inf(1)}, "got +Inf"},
 	} {
 		_, err := NewRules(Limits{}, map[string]Limits{"taken.example": one, c.pattern: c.limits})
 		if err == nil || !strings.Contains(err.Error(), c.want) {

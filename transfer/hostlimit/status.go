@@ -40,15 +40,15 @@ func (s Status) Bottleneck() string {
 	case cause == "":
 		return ""
 	case !s.PausedUntil.IsZero():
-		return fmt.Sprintf("%s, which refuses requests for now; the next one is sent at %s", s.Host, s.PausedUntil.UTC().Format(time.RFC3339))
+		return fmt.Sprintf("throttling by %s; next request at %s", s.Host, s.PausedUntil.UTC().Format(time.RFC3339))
 	case cause == ByRefusals:
-		return fmt.Sprintf("%s, which has refused requests; a lower --request-rate or --host-connections avoids that", s.Host)
+		return fmt.Sprintf("throttling by %s; lower --request-rate or --host-connections to avoid it", s.Host)
 	case cause == ByRequestRate:
-		return fmt.Sprintf("the request rate for %s (--request-rate %v)", s.Host, s.Stated.RequestRate)
+		return fmt.Sprintf("the request rate limit for %s (--request-rate %v)", s.Host, s.Stated.RequestRate)
 	case s.Stated.Connections > 0:
-		return fmt.Sprintf("the number of connections to %s (--host-connections %d)", s.Host, s.Stated.Connections)
+		return fmt.Sprintf("the connection limit for %s (--host-connections %d)", s.Host, s.Stated.Connections)
 	}
-	return fmt.Sprintf("the number of connections to %s (--host-connections)", s.Host)
+	return fmt.Sprintf("the connection limit for %s (--host-connections)", s.Host)
 }
 
 // Merge combines what each node reports into one Status for each host, in order. It reorders parts.

@@ -14,7 +14,7 @@ func TestBottleneck(t *testing.T) {
 		"(--request-rate 10)":    {Stated: both, Allowed: both, Connections: 3, Waiting: requests},
 		"(--host-connections 4)": {Stated: both, Allowed: both, Connections: 4, Waiting: requests},
 		"(--host-connections)":   {Waiting: []Waiting{{Jobs: 1}}},
-		"has refused":            {Stated: both, Throttled: true, Waiting: requests},
+		"to avoid it":            {Stated: both, Throttled: true, Waiting: requests},
 	} {
 		if got := s.Bottleneck(); !strings.Contains(got, want) || (want == "" && got != "") {
 			t.Errorf("the bottleneck of %+v is %q, want %q in it", s, got, want)

@@ -1,3 +1,3 @@
-// Package link decides from schedule, cost and budget when transfers may use a network link, and
-// how fast. Like package transfer, it is pure: the time and the used bytes are inputs.
+// Package link decides when and how fast transfers may use a network link, based on its schedule, cost and data
+// budget. Like package transfer, it is pure: the time and data usage are inputs.
 package link

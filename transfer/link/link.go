@@ -88,15 +88,15 @@ func (l *Link) Decide(q Query) Decision {
 	case !opened && l.Timetable.At(now).Of(q.Direction) == 0:
 		return l.wait(now, transfer.PauseSystemPolicy, l.Timetable.NextOpen(now, q.Direction), "is closed")
 	case l.Budget.Limited() && used >= l.Budget.Bytes:
-		return l.wait(now, transfer.PauseCostedNetwork, end, "has used up its budget")
+		return l.wait(now, transfer.PauseCostedNetwork, end, "has exhausted its data budget")
 	case opened || q.Cost == request.CostAlways:
 		return Decision{}
 	case l.Class == Expensive:
-		return l.wait(now, transfer.PauseCostedNetwork, time.Time{}, "is expensive: only the cost policy always allows it")
+		return l.wait(now, transfer.PauseCostedNetwork, time.Time{}, "is marked expensive and requires cost policy \"always\"")
 	case l.Class == Metered && q.Cost == request.CostUnrestrictedOnly:
-		return l.wait(now, transfer.PauseCostedNetwork, time.Time{}, "is metered, which the cost policy unrestricted-only does not allow")
+		return l.wait(now, transfer.PauseCostedNetwork, time.Time{}, "is metered, but the cost policy is unrestricted-only")
 	case l.Budget.Limited() && used >= l.Budget.unreserved():
-		return l.wait(now, transfer.PauseCostedNetwork, end, "has used up its budget except for the reserve, which is only for the cost policy always")
+		return l.wait(now, transfer.PauseCostedNetwork, end, "has only its reserved data budget left, which requires cost policy \"always\"")
 	case l.Class == Metered && l.Budget.Limited():
 		return l.pace(now, start, end, float64(used)/float64(l.Budget.Bytes))
 	}
@@ -113,7 +113,7 @@ func AvoidsMetered(spec *request.Spec) bool {
 func OnMeteredConnection() Decision {
 	return Decision{
 		Pause:   transfer.PauseCostedNetwork,
-		Message: "NetworkManager reports a metered connection, which the cost policy unrestricted-only does not allow",
+		Message: "NetworkManager reports a metered connection, but the cost policy is unrestricted-only",
 	}
 }
 
@@ -124,11 +124,11 @@ func (l *Link) pace(now, start, end time.Time, used float64) Decision {
 		return Decision{}
 	}
 	until := start.Add(time.Duration((used - resumeAhead) * float64(period))).Truncate(time.Second).Add(time.Second)
-	return l.wait(now, transfer.PauseCostedNetwork, until, "is ahead of its budget")
+	return l.wait(now, transfer.PauseCostedNetwork, until, "is using its data budget too quickly")
 }
 
 func (l *Link) wait(now time.Time, reason transfer.PauseReason, until time.Time, why string) Decision {
-	words := fmt.Sprintf("the link %s %s", l.Name, why)
+	words := fmt.Sprintf("network link %s %s", l.Name, why)
 	if l.Name == "" {
 		words = "this node " + why
 	}

@@ -18,7 +18,7 @@ func CheckSchedule(schedule string) *errcode.Error {
 	}
 	const field, maxLength = "limitRateSchedule", 8 << 10
 	if len(schedule) > maxLength {
-		return errcode.Invalid(errcode.Rate, field, "a schedule has at most %d bytes", maxLength)
+		return errcode.Invalid(errcode.Rate, field, "schedule must not exceed %d bytes", maxLength)
 	}
 	table, err := ParseTimetable(schedule)
 	if err != nil {
@@ -32,10 +32,10 @@ func CheckSchedule(schedule string) *errcode.Error {
 			}
 		}
 		if len(rates) == 0 {
-			return errcode.Invalid(errcode.Rate, field, "the schedule has no time at which a transfer may run")
+			return errcode.Invalid(errcode.Rate, field, "schedule never allows transfers to run")
 		}
 		if least := slices.Min(rates); least < request.LeastRate {
-			return errcode.Invalid(errcode.Rate, field, "a rate is at least %d bytes per second, not %d", request.LeastRate, least)
+			return errcode.Invalid(errcode.Rate, field, "rate must be at least %d bytes per second, got %d", request.LeastRate, least)
 		}
 	}
 	return nil
@@ -77,5 +77,5 @@ func DecideOwn(spec *request.Spec, now time.Time) Decision {
 		return Decision{}
 	}
 	until := table.NextOpen(now, spec.Direction)
-	return Decision{transfer.PauseSystemPolicy, until, "the schedule of --limit-rate stops the transfer until " + FormatTime(now, until)}
+	return Decision{transfer.PauseSystemPolicy, until, "paused by the --limit-rate schedule until " + FormatTime(now, until)}
 }

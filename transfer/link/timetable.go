@@ -51,7 +51,7 @@ const maxChanges = 7 * 24
 func ParseTimetable(text string) (Timetable, error) {
 	words := strings.Fields(text)
 	if _, _, err := parseTime(text); err == nil {
-		return Timetable{}, fmt.Errorf("%q has no rate: write %s,512K", text, text)
+		return Timetable{}, fmt.Errorf("missing rate in %q: expected a value such as %s,512K", text, text)
 	}
 	if len(words) == 1 && !strings.Contains(words[0], ",") {
 		rates, err := ParseRates(words[0])
@@ -61,7 +61,7 @@ func ParseTimetable(text string) (Timetable, error) {
 	for _, word := range words {
 		when, limit, ok := strings.Cut(word, ",")
 		if !ok {
-			return Timetable{}, fmt.Errorf("%q has no comma between time and rate: write 08:00,512K", word)
+			return Timetable{}, fmt.Errorf("missing comma in %q: expected a value such as 08:00,512K", word)
 		}
 		days, minute, err := parseTime(when)
 		if err != nil {
@@ -83,11 +83,11 @@ func (t *Timetable) sort() error {
 	slices.SortFunc(t.changes, byTime)
 	for i := 1; i < len(t.changes); i++ {
 		if c := t.changes[i]; byTime(t.changes[i-1], c) == 0 {
-			return fmt.Errorf("%s %02d:%02d has two rates", c.day, c.minute/60, c.minute%60)
+			return fmt.Errorf("duplicate rate for %s %02d:%02d", c.day, c.minute/60, c.minute%60)
 		}
 	}
 	if len(t.changes) > maxChanges {
-		return fmt.Errorf("has %d changes a week, at most %d are possible", len(t.changes), maxChanges)
+		return fmt.Errorf("too many rate changes per week: %d (maximum %d)", len(t.changes), maxChanges)
 	}
 	return nil
 }
@@ -97,7 +97,7 @@ func parseTime(text string) (days []time.Weekday, minute int, err error) {
 	i := strings.LastIndex(text, "-")
 	clock, err := time.Parse("15:04", text[i+1:])
 	if err != nil {
-		return nil, 0, fmt.Errorf("%q is not a time; write 08:00, Mon-08:00 or Mon-Fri-08:00", text)
+		return nil, 0, fmt.Errorf("invalid time %q; use a value such as 08:00, Mon-08:00 or Mon-Fri-08:00", text)
 	}
 	first := time.Sunday
 	last := time.Saturday
@@ -129,7 +129,7 @@ func parseDay(text string) (time.Weekday, error) {
 			return day, nil
 		}
 	}
-	return 0, fmt.Errorf("%q is not a day; write Mon, Tue, Wed, Thu, Fri, Sat or Sun", text)
+	return 0, fmt.Errorf("invalid day %q; use Mon, Tue, Wed, Thu, Fri, Sat or Sun", text)
 }
 
 // ParseRates parses rates without times, as [ParseTimetable] does.
@@ -157,9 +157,9 @@ func parseRate(text string) (int64, error) {
 	rate, err := content.ParseSize(strings.TrimSuffix(text, "/s"))
 	switch {
 	case err != nil:
-		return 0, fmt.Errorf("%q is not a rate; write 512K or 10M (bytes per second, powers of 1024), or off for no limit", text)
+		return 0, fmt.Errorf("invalid rate %q; use a value such as 512K or 10M (bytes per second, powers of 1024), or off for no limit", text)
 	case rate == 0:
-		return 0, errors.New("0 could mean no limit or a stop: write off for no limit, or 00:00,0 for a stop")
+		return 0, errors.New("rate 0 is ambiguous: use off for no limit, or 00:00,0 to stop transfers")
 	}
 	return rate, nil
 }
@@ -172,7 +172,7 @@ func parseChangedRate(text string) (int64, error) {
 	case text == "0":
 		return 0, nil
 	case last >= "0" && last <= "9":
-		return 0, fmt.Errorf("the rate %q has no unit: write %sK for KiB per second, or %sB for bytes", text, text, text)
+		return 0, fmt.Errorf("missing unit in rate %q: use %sK for KiB per second, or %sB for bytes", text, text, text)
 	}
 	return parseRate(text)
 }

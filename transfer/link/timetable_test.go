@@ -117,18 +117,18 @@ func TestInstant(t *testing.T) {
 
 func TestParseTimetableRefuses(t *testing.T) {
 	for text, why := range map[string]string{
-		"fast":                  "is not a rate",
-		"0":                     "no limit or a stop",
-		"0:10M":                 "no limit or a stop",
-		"08:00,512":             "has no unit",
-		"08:00":                 "has no rate",
-		"08:00,":                "is not a rate",
-		"08:00,1M 12:00":        "no comma",
-		"25:00,1M":              "is not a time",
-		"Mo-08:00,1M":           "is not a day",
-		"Mon-Fri-Sat-8:00,1M":   "is not a day",
-		"8:00,1M 08:00,2M":      "two rates",
-		"08:00,1M Mon-08:00,2M": "Monday 08:00 has two rates",
+		"fast":                  "invalid rate",
+		"0":                     "rate 0 is ambiguous",
+		"0:10M":                 "rate 0 is ambiguous",
+		"08:00,512":             "missing unit",
+		"08:00":                 "missing rate",
+		"08:00,":                "invalid rate",
+		"08:00,1M 12:00":        "missing comma",
+		"25:00,1M":              "invalid time",
+		"Mo-08:00,1M":           "invalid day",
+		"Mon-Fri-Sat-8:00,1M":   "invalid day",
+		"8:00,1M 08:00,2M":      "duplicate rate",
+		"08:00,1M Mon-08:00,2M": "duplicate rate for Monday 08:00",
 	} {
 		if _, err := ParseTimetable(text); err == nil || !strings.Contains(err.Error(), why) {
 			t.Errorf("%q: %v, want %q", text, err, why)

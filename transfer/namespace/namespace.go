@@ -1,9 +1,8 @@
-// Package namespace determines which team a record belongs to, and which resources the work of that
-// team may use.
+// Package namespace determines which namespace a record belongs to and which resources its jobs may use.
 //
-// Inside a node, the id or name of a record is qualified: it carries its namespace. Store keys,
-// shards and maps therefore keep namespaces apart without knowing about them. The API qualifies the
-// ids that it receives and shows plain ids. In the namespace [Default], both forms are the same.
+// Inside a node, record IDs and names are qualified with their namespace, so store keys, shards and maps
+// isolate namespaces automatically. The API qualifies incoming IDs and returns unqualified ones. In the
+// [Default] namespace, both forms are the same.
 package namespace
 
 import (
@@ -37,7 +36,7 @@ const (
 func CheckName(name string) *errcode.Error {
 	if name == "" || len(name) > maxName || !chars.Only(name, "-") || name[0] == '-' || name != strings.ToLower(name) {
 		return errcode.Invalid(errcode.ID, "namespace",
-			"the name of a namespace has 1 to %d lowercase letters, digits and hyphens, and begins with a letter or a digit", maxName)
+			"namespace name must be 1 to %d lowercase letters, digits or hyphens and start with a letter or digit", maxName)
 	}
 	return nil
 }

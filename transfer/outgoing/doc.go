@@ -1,3 +1,2 @@
-// Package outgoing names the protocols of uploads, and describes the session that an upload has on
-// its server.
+// Package outgoing defines the upload protocols and the state of an upload session.
 package outgoing

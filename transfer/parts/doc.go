@@ -1,78 +1,78 @@
-// Package parts divides content into parts and assigns them to connections.
+// Package parts splits content into parts and assigns them to connections.
 //
-// A download should use as many connections as make it faster, should not wait for its slowest connection, and
-// should lose little in a crash. A part is the unit for all three: a numbered range of the content that one
-// connection fetches, and that the destination stores on its own. This package only calculates. It does no I/O
-// and has no clock; package fetch runs the connections and calls it.
+// A download should use as many connections as improve throughput, not wait for its slowest connection, and
+// lose little in a crash. All three goals rely on parts: numbered ranges that are fetched by one connection and
+// stored independently. This package does no I/O and has no clock; package fetch runs the connections.
 //
-// docs/adr/part-sizes.md has the reasons for this design.
+// See docs/adr/part-sizes.md for the design rationale.
 //
-// # The plan
+// # Plan
 //
-// A [Plan] gives each part its offset and size. It is made once for each version of the content, from the size of
-// the content and the [Limits] of the destination. All parts but the last have the same size:
+// A [Plan] defines each part's offset and size. It is computed once per content version from the content size
+// and the destination's [Limits]. All parts except the last have the same size:
 //
-//   - The size is the one that the destination prefers: 4 MiB for a file, and 5 MiB for S3.
-//   - If the destination has no minimum, content of 2 to 255 such parts gets parts of half that size, so that
-//     the connections finish closer together. A file above 4 MiB and below 1 GiB therefore has parts of 2 MiB. A file
-//     of up to 4 MiB is one part.
-//   - If there would be more parts than the destination allows, such as 10,000 in S3, the size grows until the
-//     content fits.
-//   - A size that the user has chosen is not adjusted. The plan fails if the destination does not accept that
-//     size, or if there would be too many parts.
+//   - The default is the destination's preferred size: 4 MiB for a file and 5 MiB for S3.
+//   - If the destination has no minimum, content of 2 to 255 such parts uses half that size, so that
+//     connections finish closer together. Files between 4 MiB and 1 GiB therefore use 2 MiB parts. Files up to
+//     4 MiB are a single part.
+//   - If the part count would exceed the destination's limit, such as 10,000 in S3, the size is increased to
+//     fit.
+//   - A user-specified size is not adjusted. Planning fails if the destination does not support it or there
+//     would be too many parts.
 //
-// Content of unknown size is the exception. Its parts double in size after every thousand, up to 5 GiB, and start
-// with at least 6 MiB if the destination has a minimum. One connection fetches all of them.
+// For content of unknown size, the part size doubles every 1,000 parts, up to 5 GiB, and starts at 6 MiB or
+// more if the destination has a minimum. A single connection fetches all parts.
 //
-// # The ledger
+// # Ledger
 //
-// A [Ledger] has the parts that the destination has stored, with their checksums. Where the destination can keep
-// an incomplete part, as a file can, the ledger also has the stored beginning of that part. The plan and the
-// ledger belong to the state of the transfer and outlast a crash. Everything below is in memory, and starts anew
-// with each attempt: it fetches what the ledger lacks, and begins with one connection again.
+// A [Ledger] lists the stored parts and their checksums. If the destination can keep incomplete parts, as a
+// file can, it also records their stored prefixes. The plan and ledger are part of the transfer's state and
+// survive a crash. Everything below is in memory and is reset for each attempt, which fetches the missing parts
+// starting with one connection.
 //
 // # Assigning parts
 //
-// A [Dispatcher] assigns the missing parts to workers, one for each connection. A run is a series of consecutive
-// parts, which one request can fetch.
+// A [Dispatcher] assigns missing parts to workers, one per connection. A run is a sequence of consecutive parts
+// that one request can fetch.
 //
-//  1. A worker without work gets the longest run that no worker has. The first worker of a new download
-//     therefore gets all parts.
-//  2. If no part is free, the worker takes the second half of the longest run that another worker has left. It
-//     never takes the part that the other worker is fetching, so no part is fetched by two workers at once.
-//  3. A worker that finishes its run continues with the free parts that follow directly, if there are any.
-//  4. If a worker fails or is stopped, its unfinished parts become free, including the part in progress.
+//  1. An idle worker gets the longest unassigned run. The first worker of a new download therefore gets all
+//     parts.
+//  2. If no part is free, the worker steals the second half of the longest remaining run. It never steals a
+//     part in progress, so no part is fetched by two workers at once.
+//  3. A worker that finishes its run continues with any free parts that directly follow it.
+//  4. If a worker fails or is stopped, its unfinished parts become free, including the one in progress.
 //
-// A slow connection thus loses its remaining parts to the others, and can delay the end only by its current part.
-// Because a new connection is slow at first, a short run is not worth splitting. A [Pace] compares how long a new
-// connection took for its first part with the time for later parts. Step 2 takes only a half that makes up for
-// twice the difference. If parts take long anyway, a single part is enough.
+// A slow connection thus loses its remaining parts and delays completion by at most its current part. New
+// connections start slowly, so short runs are not worth splitting. A [Pace] measures how much longer a
+// connection's first part takes than later ones, and step 2 steals only a half that is worth twice that
+// difference. If parts are slow anyway, a single part is enough.
 //
-// # The number of connections
+// # Connection count
 //
-// A [Tuner] gets the total rate about every 50 ms, and tries more connections in steps, up to a limit.
+// A [Tuner] samples the total rate about every 50 ms and adds connections in steps, up to a limit.
 //
-//  1. It starts with one connection. A step doubles the number. While each connection delivers less than
-//     64 MB/s and no step has failed, a step quadruples it, because the server probably limits each connection.
-//  2. A step is kept if it brings at least 35 % of the ideal gain, for example 1.35 times the rate for twice the
-//     connections. The next step follows at once.
-//  3. A step has failed if the rate stays below that and has not risen for 0.4 s. The tuner then keeps only as
-//     many connections as the rate justifies, and at least as many as before the step. It tries again after 1 s.
-//     Both times double with each failure in a row, up to 4 s and 2 minutes.
-//  4. If the server refuses or closes a connection while others work, the number falls to those that work. Unless
-//     the tuner is waiting already, it waits for 30 s. From then on, each step adds only one connection. After a
-//     refusal that is not temporary, the number that work becomes the limit, so the attempt never uses more again.
+//  1. It starts with one connection and doubles the count at each step. While each connection delivers less
+//     than 64 MB/s and no step has failed, it quadruples the count, because the server probably throttles each
+//     connection.
+//  2. A step is kept if it yields at least 35% of the ideal gain, for example 1.35 times the rate for twice the
+//     connections. The next step follows immediately.
+//  3. A step fails if the rate stays below that and has not risen for 0.4 s. The tuner then keeps as many
+//     connections as the rate justifies, but no fewer than before, and tries again after 1 s. Both times double
+//     with each consecutive failure, up to 4 s and 2 minutes.
+//  4. If the server rejects or closes a connection while others work, the count drops to the working ones, and
+//     the tuner waits 30 s unless it is already waiting. Later steps add one connection each. After a permanent
+//     rejection, the working count becomes the limit for the rest of the attempt.
 //
 // # Invariants
 //
 //   - The parts of a plan cover the content without gaps or overlaps.
-//   - Each part is finished, free, or in the run of exactly one worker. A finished part is not assigned again.
-//   - A ledger has each part at most once, either whole or as a beginning, and its byte count is their sum.
-//   - A ledger is complete only if the size is known, and its parts add up to that size without a gap.
-//   - The tuner asks for at least one connection, and never for more than its limit.
+//   - Each part is finished, free, or assigned to exactly one worker. Finished parts are never reassigned.
+//   - A ledger lists each part at most once, whole or as a prefix, and its byte count is their sum.
+//   - A ledger is complete only if the size is known and its parts cover it without gaps.
+//   - The tuner requests at least one connection and never exceeds its limit.
 //
-// # Order of reading
+// # Reading order
 //
-// Read part.go, plan.go and ledger.go for what is stored, and then dispatcher.go, pace.go and tuner.go. The loop
-// that combines them is in actors/internal/copying/fetch/fetcher.go.
+// Start with part.go, plan.go and ledger.go for the stored state, then dispatcher.go, pace.go and tuner.go.
+// They are combined in actors/internal/copying/fetch/fetcher.go.
 package parts

@@ -52,12 +52,12 @@ type Plan struct {
 // least 6 MiB in stores with a minimum.
 func MakePlan(size, wanted int64, l Limits) (Plan, *errcode.Error) {
 	if size < content.UnknownSize {
-		return Plan{}, errcode.Invalid(errcode.SizeInvalid, "size", "a size is 0 or more bytes, not %d", size)
+		return Plan{}, errcode.Invalid(errcode.SizeInvalid, "size", "size must not be negative, got %d", size)
 	}
 	minPart, maxPart := partBounds(l)
 	if wanted != 0 && (wanted < minPart || wanted > maxPart) {
 		return Plan{}, errcode.Invalid(errcode.PartSize, "part_size",
-			"the destination accepts parts of %d to %d bytes, not %d", minPart, maxPart, wanted)
+			"part size must be between %d and %d bytes for this destination, got %d", minPart, maxPart, wanted)
 	}
 	if size == content.UnknownSize {
 		return unknownPlan(wanted, minPart, maxPart, l), nil
@@ -75,7 +75,7 @@ func MakePlan(size, wanted int64, l Limits) (Plan, *errcode.Error) {
 	}
 	if wanted < need {
 		return Plan{}, errcode.Invalid(errcode.TooManyParts, "part_size",
-			"%d bytes in parts of %d bytes are more than %d parts; the part size must be at least %d",
+			"cannot split %d bytes into %d-byte parts: more than %d parts; use a part size of at least %d",
 			size, wanted, l.MaxParts, need)
 	}
 	return Plan{Size: size, PartSize: wanted}, nil

@@ -73,7 +73,7 @@ func TestTooManyPartsNamesTheMinimum(t *testing.T) {
 	if _, again := MakePlan(100_000_001, 10_001, Limits{MinPart: 1, MaxPart: 1 << 30, MaxParts: 10_000}); again != nil {
 		t.Fatalf("the named minimum is refused: %v", again)
 	}
-	if want := "must be at least 10001"; !strings.Contains(err.Message, want) {
+	if want := "part size of at least 10001"; !strings.Contains(err.Message, want) {
 		t.Fatalf("%q does not say %q", err.Message, want)
 	}
 }

@@ -92,17 +92,17 @@ func (s S3) Normalize(url, field string) (S3, *errcode.Error) {
 	case !scheme.HasBuckets():
 		return s, errcode.Invalid(errcode.Field, field, "S3 settings apply to object stores only")
 	case !scheme.S3 && s.Region+s.Addressing+s.Profile != "":
-		return s, errcode.Invalid(errcode.Field, field, "a region, an addressing style and a profile apply to s3:// URLs only")
+		return s, errcode.Invalid(errcode.Field, field, "region, addressing style and profile apply only to s3:// URLs")
 	case s.RequesterPays && !scheme.RequesterPays:
-		return s, errcode.Invalid(errcode.Field, field+".requesterPays", "%s has no Requester Pays buckets", scheme.Prefix())
+		return s, errcode.Invalid(errcode.Field, field+".requesterPays", "%s does not support Requester Pays", scheme.Prefix())
 	case len(s.Region) > maxSetting || !chars.Only(s.Region, "-_"):
-		return s, errcode.Invalid(errcode.Field, field+".region", "a region has at most %d letters, digits, hyphens and underscores", maxSetting)
+		return s, errcode.Invalid(errcode.Field, field+".region", "region must be at most %d letters, digits, hyphens or underscores", maxSetting)
 	case s.Addressing != "" && s.Addressing != "path" && s.Addressing != "virtual":
-		return s, errcode.Invalid(errcode.Enum, field+".addressing", "the addressing style is auto, path or virtual")
+		return s, errcode.Invalid(errcode.Enum, field+".addressing", "addressing style must be auto, path or virtual")
 	case len(s.Profile) > 4*maxSetting || strings.ContainsFunc(s.Profile, chars.Unprintable):
-		return s, errcode.Invalid(errcode.Field, field+".profile", "a profile name has at most %d bytes and no control characters", 4*maxSetting)
+		return s, errcode.Invalid(errcode.Field, field+".profile", "profile name must be at most %d bytes and contain no control characters", 4*maxSetting)
 	case s.Unsigned && s.RequesterPays:
-		return s, errcode.Invalid(errcode.Field, field+".requesterPays", "a Requester Pays bucket accepts signed requests only")
+		return s, errcode.Invalid(errcode.Field, field+".requesterPays", "Requester Pays requires signed requests")
 	case s.Endpoint == "":
 		return s, nil
 	}
@@ -115,7 +115,7 @@ func (s S3) Normalize(url, field string) (S3, *errcode.Error) {
 func NormalizeEndpoint(url, field string) (string, *errcode.Error) {
 	endpoint, e := NormalizeURL(url, field)
 	if e == nil && (strings.ContainsAny(endpoint, "?%") || HasDotSegment(endpoint)) {
-		e = errcode.Invalid(errcode.URLInvalid, field, "an endpoint has only a scheme, a host, a port and a plain path")
+		e = errcode.Invalid(errcode.URLInvalid, field, "endpoint must contain only a scheme, host, port and plain path")
 	}
 	return strings.TrimRight(endpoint, "/"), e
 }
@@ -123,13 +123,13 @@ func NormalizeEndpoint(url, field string) (string, *errcode.Error) {
 // NoProfiles returns the error for a request that names an AWS profile, which a service does not
 // allow.
 func NoProfiles(field string) *errcode.Error {
-	return errcode.Invalid(errcode.Field, field, "a service does not use the AWS profiles of its host; create a remote with an access key")
+	return errcode.Invalid(errcode.Field, field, "AWS profiles are not supported by a service; create a remote with an access key")
 }
 
 // NoIdentity returns the error with which a service refuses to use its own credentials for a
 // namespace.
 func NoIdentity(field string) *errcode.Error {
-	return errcode.Invalid(errcode.Field, field, "the credentials of the service belong to the namespace default; use a remote with a secret, or unsigned requests")
+	return errcode.Invalid(errcode.Field, field, "service credentials are available only in the default namespace; use a remote with a secret, or unsigned requests")
 }
 
 // maxRemoteName is the length limit of the name of a remote in bytes.
@@ -138,7 +138,7 @@ const maxRemoteName = 64
 // CheckRemoteName returns an error unless name can be the name of a remote.
 func CheckRemoteName(name string) *errcode.Error {
 	if name == "" || len(name) > maxRemoteName || !chars.Only(name, "_-") || !chars.Only(name[:1], "") {
-		return errcode.Invalid(errcode.RemoteInvalid, "name", "the name of a remote is 1 to %d letters, digits, hyphens and underscores, the first a letter or a digit", maxRemoteName)
+		return errcode.Invalid(errcode.RemoteInvalid, "name", "remote name must be 1 to %d letters, digits, hyphens or underscores and start with a letter or digit", maxRemoteName)
 	}
 	return nil
 }

@@ -1,12 +1,11 @@
-// Package place says where a file is and how it is reached.
+// Package place represents file locations and the settings needed to access them.
 //
-// A [Place] is a parsed URL. Text becomes a Place where it arrives, with [Parse], and the Place is passed
-// on. Its [Scheme], a row of the table in scheme.go, says what the place can do; no other code compares
-// schemes. An [End] adds the headers, network settings and account that belong to one place.
+// A [Place] is a parsed URL. Input is parsed once with [Parse] and passed around as a Place. Its [Scheme],
+// defined by the table in scheme.go, describes the supported operations; no other code compares schemes. An
+// [End] adds headers, network settings and an account.
 //
-// Names are bytes, and [Scheme.RefusesName] says which of them a place cannot have. A URL is always valid
-// UTF-8. It percent-encodes control characters and other bytes, except in the key of an object, which is
-// literal.
+// File names are byte strings, and [Scheme.RefusesName] reports which are unsupported. URLs are always valid
+// UTF-8, with control characters and other bytes percent-encoded, except in object keys, which are literal.
 //
-// The package also removes the secrets of URLs for display, and derives file names from URLs.
+// The package also redacts URLs for display and derives file names from URLs.
 package place

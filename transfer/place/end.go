@@ -5,40 +5,40 @@ import (
 	"encoding/hex"
 )
 
-// An End is a place together with all that is needed to reach it. A transfer and a sync have two ends,
-// and the settings of one never apply to the other. Treat an End as secret.
+// An End is a source or destination: a location plus the settings needed to access it. The settings of one
+// End never apply to the other. An End may contain secrets.
 type End struct {
 	Place
-	// Headers are the user's headers. The login of an SFTP or FTP server is an Authorization header.
+	// Headers holds user-supplied headers. SFTP and FTP credentials are passed as an Authorization header.
 	Headers []Header
-	// Network has the proxies, and the settings for TLS and SSH.
+	// Network holds the proxy, TLS and SSH settings.
 	Network Network
-	// Account names a remote, or selects the server and the credentials of an object store.
+	// Account names a remote, or selects an object store endpoint and credentials.
 	Account Account
-	// HostLimits are the user's limits for the requests to this end. Those of the service apply too.
+	// HostLimits holds user-supplied request limits, which apply in addition to the service's.
 	HostLimits HostLimits
 }
 
-// HostLimits limit the requests to a server or a bucket; see package hostlimit. A field that is 0 is not stated.
+// HostLimits limits requests to a server or bucket; see package hostlimit. Zero fields are unset.
 type HostLimits struct {
-	// Connections is how many requests may be in progress at a time.
+	// Connections is the maximum number of concurrent requests.
 	Connections int `option:"connections"`
-	// RequestRate is how many requests may begin per second.
+	// RequestRate is the maximum number of requests per second.
 	RequestRate float64 `option:"request_rate"`
 }
 
-// EndAt returns an end without settings. Like [Of], it does not check the URL.
+// EndAt returns an End with default settings. Like [Of], it does not validate the URL.
 func EndAt(url string) End { return End{Place: Of(url)} }
 
-// HasConnection reports whether the end has headers or network settings.
+// HasConnection reports whether e has headers or network settings.
 func (e End) HasConnection() bool { return len(e.Headers) > 0 || e.Network != Network{} }
 
-// Qualified returns a string that identifies the place across all servers; see [Account.Qualify].
+// Qualified returns a string that uniquely identifies e's location across servers; see [Account.Qualify].
 func (e End) Qualified() string { return e.Account.Qualify(e.url) }
 
-// UserKey returns a value that identifies the user name of the end, or "" if the user is not known.
-// It is a hash, because some servers take a token as the user name. An end without a name is not taken
-// for anonymous, because a transfer that another node describes has no headers.
+// UserKey returns a hash of e's user name, or "" if it is unknown. It is hashed because some servers accept a
+// token as the user name. A missing name is not treated as anonymous, because transfers reported by other
+// nodes have no headers.
 func (e End) UserKey() string {
 	name, _, _ := BasicLogin(e.Headers)
 	if e.Account.Remote != "" || name == "" {
@@ -48,18 +48,18 @@ func (e End) UserKey() string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// OtherUser reports whether two results of [End.UserKey] belong to different users, for whom the same
-// URL may name different files.
+// OtherUser reports whether two [End.UserKey] values belong to different users, who may see different files
+// at the same URL.
 func OtherUser(key, other string) bool { return key != "" && other != "" && key != other }
 
-// SharesStore reports whether two ends are in one object store and have the same account, so that the store
-// can copy from one to the other.
+// SharesStore reports whether e and other use the same object store and account, which allows a server-side
+// copy.
 func (e End) SharesStore(other End) bool {
 	return e.Scheme().HasBuckets() && e.scheme == other.scheme && e.Account == other.Account
 }
 
-// MovedTo returns the end at another place, which replaces its own or is named by its content. The
-// account is kept only on the same server, or in the same object store.
+// MovedTo returns e with its location changed to p. The account is kept only if p is on the same server or
+// object store.
 func (e End) MovedTo(p Place) End {
 	sameStore := e.scheme == p.scheme && p.Scheme().HasBuckets()
 	if !sameStore && OriginOf(e.url) != OriginOf(p.url) {

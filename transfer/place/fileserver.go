@@ -33,7 +33,7 @@ func NormalizeRemote(raw, field string) (string, *errcode.Error) {
 	}
 	canonical, err := normalizeFile(raw, field)
 	if err == nil && strings.HasSuffix(canonical, "/") {
-		return "", errcode.Invalid(errcode.URLInvalid, field, "the URL names a folder%s; name a file in it", WhyFolder(raw))
+		return "", errcode.Invalid(errcode.URLInvalid, field, "URL refers to a folder%s; specify a file", WhyFolder(raw))
 	}
 	return canonical, err
 }
@@ -50,7 +50,7 @@ func normalizeFile(raw, field string) (string, *errcode.Error) {
 	name, rest, _ := strings.Cut(raw, "://")
 	host, path, _ := strings.Cut(rest, "/")
 	if strings.ContainsAny(host, "?#") {
-		return "", errcode.Invalid(errcode.URLHost, field, "the URL's host is not a valid name")
+		return "", errcode.Invalid(errcode.URLHost, field, "invalid host name in URL")
 	}
 	scheme := SchemeNamed(name)
 	if path = pathOnServer(scheme, path); path == "~" && scheme.SSH {

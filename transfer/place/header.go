@@ -42,7 +42,7 @@ const (
 // trimmed values, in their order. Errors name the header, never its value.
 func NormalizeHeaders(in []Header) ([]Header, *errcode.Error) {
 	if len(in) > maxHeaders {
-		return nil, errcode.Invalid(errcode.HeaderCount, "headers", "the limit is %d headers, not %d", maxHeaders, len(in))
+		return nil, errcode.Invalid(errcode.HeaderCount, "headers", "too many headers: maximum is %d, got %d", maxHeaders, len(in))
 	}
 	out := slices.Clone(in)
 	total := 0
@@ -58,7 +58,7 @@ func NormalizeHeaders(in []Header) ([]Header, *errcode.Error) {
 		}
 		if name == "Authorization" || name == "Host" {
 			if single[name] {
-				return nil, errcode.Invalid(errcode.HeaderCount, "headers", "%s is given twice", name)
+				return nil, errcode.Invalid(errcode.HeaderCount, "headers", "duplicate header %s", name)
 			}
 			single[name] = true
 		}
@@ -66,7 +66,7 @@ func NormalizeHeaders(in []Header) ([]Header, *errcode.Error) {
 		out[i] = Header{Name: name, Value: value}
 	}
 	if total > maxHeaderBytes {
-		return nil, errcode.Invalid(errcode.HeaderCount, "headers", "all headers together have at most %d bytes", maxHeaderBytes)
+		return nil, errcode.Invalid(errcode.HeaderCount, "headers", "total header size must not exceed %d bytes", maxHeaderBytes)
 	}
 	return out, nil
 }
@@ -76,11 +76,11 @@ func NormalizeHeaders(in []Header) ([]Header, *errcode.Error) {
 func CheckHeaderName(name string) *errcode.Error {
 	switch {
 	case strings.EqualFold(name, "Range"):
-		return errcode.Invalid(errcode.HeaderResrvd, "headers", "Range cannot be set: godwit downloads whole files and asks for ranges itself, so omit the header; for a part of a file there is curl --range")
+		return errcode.Invalid(errcode.HeaderResrvd, "headers", "cannot set the Range header: godwit downloads whole files and manages ranges itself; omit the header, or use curl --range for part of a file")
 	case reservedHeader(strings.ToLower(name)):
 		return errcode.Invalid(errcode.HeaderResrvd, "headers", "%s is set by godwit and cannot be overridden", ShownHeaderName(name))
 	case len(name) > maxHeaderName || !httpguts.ValidHeaderFieldName(name):
-		return errcode.Invalid(errcode.HeaderName, "headers", "a header's name is not a token of at most %d bytes", maxHeaderName)
+		return errcode.Invalid(errcode.HeaderName, "headers", "header name must be a valid HTTP token of at most %d bytes", maxHeaderName)
 	}
 	return nil
 }
@@ -88,11 +88,11 @@ func CheckHeaderName(name string) *errcode.Error {
 func checkHeaderValue(name, value string) *errcode.Error {
 	switch {
 	case len(value) > maxHeaderValue:
-		return errcode.Invalid(errcode.HeaderValue, "headers", "the value of %s has more than %d bytes", name, maxHeaderValue)
+		return errcode.Invalid(errcode.HeaderValue, "headers", "value of header %s exceeds %d bytes", name, maxHeaderValue)
 	case !utf8.ValidString(value) || !httpguts.ValidHeaderFieldValue(value):
-		return errcode.Invalid(errcode.HeaderValue, "headers", "the value of %s contains a control character or is not UTF-8", name)
+		return errcode.Invalid(errcode.HeaderValue, "headers", "value of header %s contains a control character or invalid UTF-8", name)
 	case name == "Host" && (value == "" || !httpguts.ValidHostHeader(value)):
-		return errcode.Invalid(errcode.HeaderValue, "headers", "the value of Host is not a host name")
+		return errcode.Invalid(errcode.HeaderValue, "headers", "invalid Host header")
 	}
 	return nil
 }

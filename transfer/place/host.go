@@ -26,7 +26,7 @@ func NormalizeServer(server string) (string, *errcode.Error) {
 func normalizeAuthority(scheme, authority, field string) (string, *errcode.Error) {
 	host, port, ok := splitPort(authority)
 	if !ok {
-		return "", errcode.Invalid(errcode.URLHost, field, "the URL has a malformed host or port")
+		return "", errcode.Invalid(errcode.URLHost, field, "malformed host or port in URL")
 	}
 	host, err := normalizeHost(host, field)
 	if err != nil {
@@ -37,7 +37,7 @@ func normalizeAuthority(scheme, authority, field string) (string, *errcode.Error
 	}
 	n, ok := portNumber(port)
 	if !ok {
-		return "", errcode.Invalid(errcode.URLHost, field, "the URL's port is not a number from 1 to 65535")
+		return "", errcode.Invalid(errcode.URLHost, field, "port must be a number between 1 and 65535")
 	}
 	if n == SchemeNamed(scheme).Port {
 		return host, nil
@@ -72,17 +72,17 @@ func portNumber(s string) (int, bool) {
 // egress check, works on this form.
 func normalizeHost(host, field string) (string, *errcode.Error) {
 	bad := func(why string) (string, *errcode.Error) {
-		return "", errcode.Invalid(errcode.URLHost, field, "the URL's host %s", why)
+		return "", errcode.Invalid(errcode.URLHost, field, "host in URL %s", why)
 	}
 	if strings.HasPrefix(host, "[") {
 		addr, err := netip.ParseAddr(strings.Trim(host, "[]"))
 		if err != nil || !addr.Is6() || addr.Zone() != "" {
-			return bad("is not an IPv6 address")
+			return bad("is not a valid IPv6 address")
 		}
 		return "[" + addr.String() + "]", nil
 	}
 	if strings.Contains(host, "%") {
-		return bad("is percent-encoded")
+		return bad("must not be percent-encoded")
 	}
 	host, ok := mapName(host)
 	if !ok {

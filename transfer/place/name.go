@@ -11,13 +11,13 @@ import (
 func (s Scheme) RefusesName(name string) (why string) {
 	switch {
 	case strings.Contains(name, "\x00"):
-		return "no name can contain a zero byte"
+		return "name must not contain a NUL byte"
 	case s.HasBuckets() && !utf8.ValidString(name):
-		return "the key of an object must be valid UTF-8"
+		return "object key must be valid UTF-8"
 	case s.telnet && strings.ContainsAny(name, "\r\n"):
-		return "FTP cannot send a name with a line break"
+		return "FTP does not support line breaks in names"
 	case s.Repositories && strings.ContainsFunc(name, chars.Unprintable):
-		return "a path in a repository cannot contain a control character"
+		return "repository path must not contain control characters"
 	}
 	return ""
 }
@@ -26,7 +26,7 @@ func (s Scheme) RefusesName(name string) (why string) {
 // A user who knows the server may still name such a file.
 func (s Scheme) MayGarbleName(name string) (why string) {
 	if s.telnet && strings.IndexByte(name, 0xFF) >= 0 {
-		return "some FTP servers take the byte 0xFF in a name for a Telnet command"
+		return "name contains byte 0xFF, which some FTP servers interpret as a Telnet command"
 	}
 	return ""
 }

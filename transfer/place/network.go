@@ -74,7 +74,7 @@ func HostKeyProblem(hostKey string) string {
 	if hostKey == "" || slices.ContainsFunc(strings.Split(hostKey, ","), isFingerprint) {
 		return ""
 	}
-	return "give only the fingerprint of the host key, SHA256:…, which 'ssh-keygen -lf KEY.pub' prints"
+	return "invalid host key: expected only the SHA256:… fingerprint printed by 'ssh-keygen -lf KEY.pub'"
 }
 
 // SFTPMode tells whether an SFTP server keeps a file that has been read.

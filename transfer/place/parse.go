@@ -101,7 +101,7 @@ func ParseSource(raw, field string) (Place, *errcode.Error) {
 	}
 	url, err := NormalizeRemote(raw, field)
 	if err != nil && err.Code == errcode.URLScheme {
-		err.Message = "the URL must begin with " + Prefixes(Scheme.Known)
+		err.Message = "URL must start with " + Prefixes(Scheme.Known)
 	}
 	return Of(url), err
 }

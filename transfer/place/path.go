@@ -21,22 +21,22 @@ const (
 // path.escape. Names that no file can have fail with path.invalid.
 func cleanPath(raw, field string) (string, *errcode.Error) {
 	if !strings.HasPrefix(raw, "/") {
-		return "", errcode.Invalid(errcode.PathEscape, field, "a path must be absolute: file:///absolute/path")
+		return "", errcode.Invalid(errcode.PathEscape, field, "path must be absolute: file:///absolute/path")
 	}
 	if slices.Contains(strings.FieldsFunc(raw, separator), "..") {
-		return "", errcode.Invalid(errcode.PathEscape, field, "a path must not contain '..'")
+		return "", errcode.Invalid(errcode.PathEscape, field, "path must not contain '..'")
 	}
 	if len(raw) > maxPath {
-		return "", errcode.Invalid(errcode.PathInvalid, field, "a path has at most %d bytes", maxPath)
+		return "", errcode.Invalid(errcode.PathInvalid, field, "path must not exceed %d bytes", maxPath)
 	}
 	clean := path.Clean(raw)
 	names := strings.Split(clean[1:], "/")
 	if len(names) > maxDepth {
-		return "", errcode.Invalid(errcode.PathInvalid, field, "a path has at most %d components", maxDepth)
+		return "", errcode.Invalid(errcode.PathInvalid, field, "path must not have more than %d components", maxDepth)
 	}
 	for _, name := range names {
 		if why := nameTrouble(name); why != "" {
-			return "", errcode.Invalid(errcode.PathInvalid, field, "the name %.80q in the path %s", name, why)
+			return "", errcode.Invalid(errcode.PathInvalid, field, "path component %.80q %s", name, why)
 		}
 	}
 	if clean != "/" && (strings.HasSuffix(raw, "/") || strings.HasSuffix(raw, "/.")) {
@@ -53,7 +53,7 @@ func nameTrouble(name string) string {
 	case len(name) > maxName:
 		return "is longer than 255 bytes"
 	case strings.Contains(name, "\x00"):
-		return "contains a zero byte"
+		return "contains a NUL byte"
 	}
 	return ""
 }

@@ -2,10 +2,10 @@ package place
 
 import "strings"
 
-// A Place is a file or a folder, wherever it is: a URL and its parts. Two places are equal if their URLs
-// are. The zero Place is no place, and its URL is empty.
+// A Place is the parsed URL of a local or remote file or folder. Two Places are equal if their URLs are. The
+// zero Place has an empty URL.
 //
-// The URL may have a secret query; see [Place.Shown].
+// The URL's query may contain secrets; see [Place.Redacted].
 type Place struct {
 	url    string
 	scheme *Scheme // nil if unknown
@@ -13,8 +13,8 @@ type Place struct {
 	path   string
 }
 
-// Of splits a URL into its parts without checking or changing it. It is for URLs that [Parse] has
-// accepted before, perhaps in a version with other rules, and for those that are checked later.
+// Of splits a URL into its parts without validating or normalizing it. Use it for URLs that [Parse] already
+// accepted, possibly in an older version, or that are validated later.
 func Of(url string) Place {
 	p := Place{url: url}
 	name, rest, found := strings.Cut(url, "://")
@@ -32,7 +32,7 @@ func Of(url string) Place {
 		fallthrough
 	case FileServer:
 		authority, path := cutAuthority(rest)
-		p.host = authority[strings.LastIndexByte(authority, '@')+1:] // hosts go into logs, logins must not
+		p.host = authority[strings.LastIndexByte(authority, '@')+1:] // strip credentials, since hosts are logged
 		p.path = DecodeEscapes(path)
 	}
 	return p
@@ -46,7 +46,7 @@ func OfAll(urls []string) (places []Place) {
 	return places
 }
 
-// URLs returns the URLs of places.
+// URLs returns the URL of each Place.
 func URLs(places []Place) (urls []string) {
 	for _, p := range places {
 		urls = append(urls, p.url)
@@ -54,16 +54,16 @@ func URLs(places []Place) (urls []string) {
 	return urls
 }
 
-// IsZero reports whether p is no place.
+// IsZero reports whether p is the zero Place.
 func (p Place) IsZero() bool { return p.url == "" }
 
-// URL returns the URL, which is canonical if the place comes from [Parse].
+// URL returns the URL. It is canonical if p was returned by [Parse].
 func (p Place) URL() string { return p.url }
 
-// Shown returns the URL without its secrets.
+// Redacted returns the URL with secrets removed.
 func (p Place) Shown() string { return ShownLocation(p.url) }
 
-// Scheme returns the scheme, which says what the place can do.
+// Scheme returns p's scheme, which describes the supported operations.
 func (p Place) Scheme() Scheme {
 	if p.scheme == nil {
 		return Scheme{}
@@ -71,12 +71,11 @@ func (p Place) Scheme() Scheme {
 	return *p.scheme
 }
 
-// Host returns the server, with its port unless that is the default, or the bucket. It is empty for a
-// local file.
+// Host returns the bucket name, or the server and any non-default port. It is empty for a local file.
 func (p Place) Host() string { return p.host }
 
-// Path returns the path without escapes. It is absolute, except for the key of an object. The path of a
-// folder ends in a slash, or is the empty prefix of a bucket.
+// Path returns the unescaped path. It is absolute, except for object keys. A folder's path ends in a slash,
+// or is empty for the root of a bucket.
 func (p Place) Path() string { return p.path }
 
 // Name returns the name of a local file or an object within its store: the path, or "bucket/key".
@@ -88,14 +87,14 @@ func (p Place) Name() string {
 	return name
 }
 
-// IsFolder reports whether the URL is that of a folder or a prefix.
+// IsFolder reports whether p refers to a folder or prefix.
 func (p Place) IsFolder() bool { return NamesFolder(p.url) }
 
-// IsAllBuckets reports whether the URL is only the scheme of an object store, such as "s3://". The root of
-// a remote may be such a place.
+// IsAllBuckets reports whether p is just an object store scheme, such as "s3://". This is valid as the root
+// of a remote.
 func (p Place) IsAllBuckets() bool { return p.Scheme().HasBuckets() && p.Name() == "" }
 
-// Contains reports whether other is the folder p or is below it, however the two are reached.
+// Contains reports whether other is the folder p or is inside it, regardless of how they are accessed.
 func (p Place) Contains(other Place) bool {
 	a := p.Scheme()
 	b := other.Scheme()
@@ -103,5 +102,5 @@ func (p Place) Contains(other Place) bool {
 	return sameProtocol && p.host == other.host && strings.HasPrefix(other.path, p.path)
 }
 
-// Below returns the place of a relative path in a folder; see [BelowURL].
+// Below returns the location of a relative path in the folder p; see [BelowURL].
 func (p Place) Below(path string) Place { return Of(BelowURL(p.url, path)) }

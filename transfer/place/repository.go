@@ -53,27 +53,27 @@ func ParseRepoPath(raw, field string) (RepoPath, *errcode.Error) {
 		p.Type = first
 		rest = after
 	case slices.Contains(repoTypes, first+"s"):
-		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "the type of a repository is plural: write %s%ss/ORG/NAME", hubPrefix, first)
+		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "repository type must be plural: use %s%ss/ORG/NAME", hubPrefix, first)
 	case first == "buckets", first == "kernels":
 		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "%s are not supported, only models, datasets and spaces", first)
 	}
 	m := repoPattern.FindStringSubmatch(rest)
 	if m == nil {
-		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "write %[1]sORG/NAME[@REVISION][/PATH] or %[1]sdatasets/ORG/NAME[@REVISION][/PATH]", hubPrefix)
+		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "invalid repository URL: expected %[1]sORG/NAME[@REVISION][/PATH] or %[1]sdatasets/ORG/NAME[@REVISION][/PATH]", hubPrefix)
 	}
 	if !validEscapes(rest) {
-		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "the path has a %% without two hexadecimal digits after it; write %%25 for a percent sign")
+		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "invalid %% escape in path; use %%25 for a percent sign")
 	}
 	p.ID = m[1]
 	p.Revision = DecodeEscapes(m[2])
 	p.Path = DecodeEscapes(m[3])
 	switch {
 	case strings.ContainsFunc(p.Revision+p.Path, chars.Unprintable):
-		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "the path contains a control character")
+		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "path contains a control character")
 	case !plainElements(p.Revision), !plainElements(p.Path):
-		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, `the revision and the path must not have an empty element, "." or ".."`)
+		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, `revision and path must not contain empty, "." or ".." components`)
 	case len(p.String()) > maxURL:
-		return RepoPath{}, errcode.Invalid(errcode.URLTooLong, field, "a URL has at most %d bytes", maxURL)
+		return RepoPath{}, errcode.Invalid(errcode.URLTooLong, field, "URL must not exceed %d bytes", maxURL)
 	}
 	return p, nil
 }
@@ -90,7 +90,7 @@ func plainElements(path string) bool {
 // organization, as hf://gpt2/config.json does.
 func WhyFolder(url string) string {
 	if p, e := ParseRepoPath(url, ""); SchemeOf(url).Repositories && e == nil && p.Path == "" {
-		return " (the whole repository " + p.ID + "; a file needs the organization too, as in hf://ORG/NAME/FILE)"
+		return " (the whole repository " + p.ID + "; file URLs must include the organization, as in hf://ORG/NAME/FILE)"
 	}
 	return ""
 }

@@ -93,14 +93,14 @@ func S3Name(url string) (string, bool) {
 // key.invalid and key.reserved.
 func ParseStored(raw, field string) (Place, *errcode.Error) {
 	if !SchemeOf(raw).IsStore() {
-		return Place{}, errcode.Invalid(errcode.DestInvalid, field, "the location must be file:///absolute/path or an object such as s3://bucket/key")
+		return Place{}, errcode.Invalid(errcode.DestInvalid, field, "location must be file:///absolute/path or an object URL such as s3://bucket/key")
 	}
 	l, err := Parse(raw, field)
 	switch {
 	case err != nil || !l.IsFolder():
 		return l, err
 	case l.scheme.IsLocal():
-		return Place{}, errcode.Invalid(errcode.PathInvalid, field, "the path names a folder; add a file name")
+		return Place{}, errcode.Invalid(errcode.PathInvalid, field, "path refers to a folder; add a file name")
 	case l.path == "":
 		return Place{}, keyLength(field)
 	}
@@ -108,7 +108,7 @@ func ParseStored(raw, field string) (Place, *errcode.Error) {
 }
 
 func keyLength(field string) *errcode.Error {
-	return errcode.Invalid(errcode.Key, field, "an object key is 1 to %d bytes", MaxKey)
+	return errcode.Invalid(errcode.Key, field, "object key must be 1 to %d bytes long", MaxKey)
 }
 
 // lowerEscape matches the escape of a byte above ASCII that has a lower-case digit. If that byte is not
@@ -125,12 +125,12 @@ func normalizeLocal(raw, field string) (string, *errcode.Error) {
 	case err != nil:
 	case !chars.Plain(rest):
 		return "", errcode.Invalid(errcode.PathInvalid, field,
-			"the URL contains a control character or a byte that is not UTF-8; percent-encode it, as in %%0D")
+			"URL contains a control character or invalid UTF-8; percent-encode it, as in %%0D")
 	case !utf8.ValidString(decoded) && lowerEscape.MatchString(rest):
-		err = errcode.Invalid(errcode.PathInvalid, field, "the path is not valid UTF-8")
+		err = errcode.Invalid(errcode.PathInvalid, field, "path is not valid UTF-8")
 	}
 	if err != nil && err.Code == errcode.PathInvalid && decoded != rest {
-		err.Message += " after percent-decoding; write %25 for a percent sign"
+		err.Message += " after percent-decoding; use %25 for a percent sign"
 	}
 	if err != nil {
 		return "", err
@@ -147,11 +147,11 @@ func normalizeObject(raw, field string) (string, *errcode.Error) {
 	plain := strings.TrimPrefix(bucket, "$") // as in the containers that Azure creates, such as $web
 	if !p.scheme.S3 && (plain == "" || len(bucket) > maxName || !chars.Only(plain, "._-") || !chars.Only(plain[:1], "")) {
 		return "", errcode.Invalid(errcode.Bucket, field,
-			"a bucket name is 1 to %d letters, digits, dots, hyphens and underscores, the first a letter or a digit", maxName)
+			"bucket name must be 1 to %d letters, digits, dots, hyphens or underscores and start with a letter or digit", maxName)
 	}
 	if p.scheme.S3 && !validBucket(bucket) {
 		return "", errcode.Invalid(errcode.Bucket, field,
-			"a bucket name is 3 to 63 letters, digits, dots, hyphens and underscores, and is not an IP address")
+			"bucket name must be 3 to 63 letters, digits, dots, hyphens or underscores and must not be an IP address")
 	}
 	if len(key) > MaxKey {
 		return "", keyLength(field)

@@ -24,10 +24,10 @@ func NormalizeURL(raw, field string) (string, *errcode.Error) {
 // normalizeURL normalizes a URL with a host, if its scheme is allowed.
 func normalizeURL(raw, field string, allowed func(Scheme) bool) (string, *errcode.Error) {
 	if strings.TrimSpace(raw) == "" {
-		return "", errcode.Invalid(errcode.URLEmpty, field, "a URL is needed")
+		return "", errcode.Invalid(errcode.URLEmpty, field, "URL is required")
 	}
 	if len(raw) > maxURL {
-		return "", errcode.Invalid(errcode.URLTooLong, field, "a URL has at most %d bytes, this one has %d", maxURL, len(raw))
+		return "", errcode.Invalid(errcode.URLTooLong, field, "URL must not exceed %d bytes, got %d", maxURL, len(raw))
 	}
 	if err := checkURLBytes(raw, field); err != nil {
 		return "", err
@@ -39,7 +39,7 @@ func normalizeURL(raw, field string, allowed func(Scheme) bool) (string, *errcod
 	authority, target := cutAuthority(rest)
 	if strings.Contains(authority, "@") {
 		return "", errcode.Invalid(errcode.URLUserinfo, field,
-			"a URL must not contain a user name or a password; send them in an Authorization header")
+			"URL must not contain a user name or password; send them in an Authorization header")
 	}
 	host, err := normalizeAuthority(scheme, authority, field)
 	if err != nil {
@@ -51,11 +51,11 @@ func normalizeURL(raw, field string, allowed func(Scheme) bool) (string, *errcod
 	}
 	path, _, _ := strings.Cut(target, "?")
 	if !validEscapes(path) {
-		return "", errcode.Invalid(errcode.URLInvalid, field, "the path has a %% without two hexadecimal digits after it; write %%25 for a percent sign")
+		return "", errcode.Invalid(errcode.URLInvalid, field, "invalid %% escape in path; use %%25 for a percent sign")
 	}
 	canonical := scheme + "://" + host + target
 	if len(canonical) > maxURL {
-		return "", errcode.Invalid(errcode.URLTooLong, field, "a URL has at most %d bytes", maxURL)
+		return "", errcode.Invalid(errcode.URLTooLong, field, "URL must not exceed %d bytes", maxURL)
 	}
 	return canonical, nil
 }
@@ -65,13 +65,13 @@ func normalizeURL(raw, field string, allowed func(Scheme) bool) (string, *errcod
 func checkURLBytes(raw, field string) *errcode.Error {
 	switch {
 	case !utf8.ValidString(raw):
-		return errcode.Invalid(errcode.URLInvalid, field, "the URL is not valid UTF-8")
+		return errcode.Invalid(errcode.URLInvalid, field, "URL is not valid UTF-8")
 	case strings.ContainsFunc(raw, chars.Unprintable):
-		return errcode.Invalid(errcode.URLInvalid, field, "the URL contains a control character")
+		return errcode.Invalid(errcode.URLInvalid, field, "URL contains a control character")
 	case strings.Contains(raw, " "):
-		return errcode.Invalid(errcode.URLInvalid, field, "the URL contains a space; write %%20")
+		return errcode.Invalid(errcode.URLInvalid, field, "URL contains a space; encode it as %%20")
 	case strings.Contains(raw, `\`):
-		return errcode.Invalid(errcode.URLInvalid, field, "the URL contains a backslash; write %%5C")
+		return errcode.Invalid(errcode.URLInvalid, field, "URL contains a backslash; encode it as %%5C")
 	}
 	return nil
 }
@@ -81,10 +81,10 @@ func cutScheme(raw, field string, allowed func(Scheme) bool) (scheme, rest strin
 	name, rest, found := strings.Cut(raw, ":")
 	scheme = strings.ToLower(name)
 	if !found || !allowed(SchemeNamed(scheme)) {
-		return "", "", errcode.Invalid(errcode.URLScheme, field, "the URL must begin with %s", Prefixes(allowed))
+		return "", "", errcode.Invalid(errcode.URLScheme, field, "URL must start with %s", Prefixes(allowed))
 	}
 	if !strings.HasPrefix(rest, "//") {
-		return "", "", errcode.Invalid(errcode.URLInvalid, field, "two slashes must follow %s:", scheme)
+		return "", "", errcode.Invalid(errcode.URLInvalid, field, "invalid URL: expected // after %s:", scheme)
 	}
 	return scheme, rest[2:], nil
 }

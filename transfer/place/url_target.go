@@ -44,10 +44,10 @@ func CheckTarget(url, field string) *errcode.Error {
 	switch {
 	case fragment:
 		return errcode.Invalid(errcode.URLInvalid, field,
-			"the URL has a #, at which the name of the target would end; write %%23 for it, or remove the rest")
+			"destination URL contains #, which would truncate the file name; encode it as %%23, or remove the fragment")
 	case restOfName.MatchString(query):
 		return errcode.Invalid(errcode.URLInvalid, field,
-			"the URL has a ?, at which the name of the target would end; write %%3F for it, or end the query with & if it is one")
+			"destination URL contains ?, which would truncate the file name; encode it as %%3F, or append & if it starts a query")
 	}
 	return nil
 }

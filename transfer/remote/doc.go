@@ -1,3 +1,3 @@
-// Package remote describes remotes: named folders that keep the credentials and settings for their
-// server, so that a request can say NAME:PATH and carry no secret.
+// Package remote defines remotes: named folders with stored credentials and server settings, which let requests
+// use NAME:PATH without including secrets.
 package remote

@@ -128,18 +128,18 @@ func normalizeRoot(root string) (string, *errcode.Error) {
 		return "", e
 	}
 	if signed, ok := sasurl.Parse(root); ok {
-		return "", errcode.Invalid(errcode.URLInvalid, "url", "a SAS URL belongs in the secret of a remote; %s", signed.Advice())
+		return "", errcode.Invalid(errcode.URLInvalid, "url", "SAS URL must be passed as the remote's secret; %s", signed.Advice())
 	}
 	folder, e := place.ParseFolder(root, "url")
 	switch {
 	case e != nil:
 		return "", e
 	case folder.Scheme().Repositories:
-		return "", errcode.Invalid(errcode.URLScheme, "url", "a repository cannot be a remote; use its URL, with HF_TOKEN and HF_ENDPOINT")
+		return "", errcode.Invalid(errcode.URLScheme, "url", "cannot use a repository as a remote; use its URL with HF_TOKEN and HF_ENDPOINT")
 	case folder.Scheme().TakesHTTPOptions() && strings.ContainsAny(root, "?#"):
-		return "", errcode.Invalid(errcode.URLInvalid, "url", "the URL of a remote has no query and no fragment")
+		return "", errcode.Invalid(errcode.URLInvalid, "url", "remote URL must not contain a query or fragment")
 	case place.HasDotSegment(folder.URL()):
-		return "", errcode.Invalid(errcode.PathEscape, "url", `the URL of a remote must not contain ".."`)
+		return "", errcode.Invalid(errcode.PathEscape, "url", `remote URL must not contain ".."`)
 	}
 	return folder.URL(), nil
 }
@@ -153,7 +153,7 @@ func (r *Remote) checkLogin() *errcode.Error {
 	switch {
 	case scheme.HasProvider():
 		kinds = []string{KindCredentials}
-		needs = "the field credentials"
+		needs = "the credentials field"
 	case scheme.S3:
 		kinds = []string{KindAccessKey}
 		needs = "an access key"
@@ -172,33 +172,33 @@ func (r *Remote) checkLogin() *errcode.Error {
 	problem := ""
 	switch kind := s.Kind(); {
 	case kind != "" && !slices.Contains(kinds, kind):
-		problem = "this kind of place takes " + needs
+		problem = "this type of remote requires " + needs
 	case len(line)+len(s.PrivateKey)+len(s.Credentials) > maxSecret || strings.ContainsFunc(line, chars.Unprintable):
-		problem = "the user name or the secret is too long or contains a control character"
+		problem = "user name or secret is too long or contains a control character"
 	case kind == KindAccessKey && (s.AccessKeyID == "" || s.SecretAccessKey == ""):
-		problem = "an access key needs its ID and its secret"
+		problem = "access key requires both an ID and a secret"
 	case kind == KindAccessKey && (r.S3.Profile != "" || r.S3.Unsigned):
-		problem = "a remote with an access key has no profile, and signs its requests"
+		problem = "access key cannot be used with a profile or unsigned requests"
 	case kind == KindCredentials && r.S3.Unsigned:
-		problem = "a remote with a secret signs its requests"
+		problem = "secret cannot be used with unsigned requests"
 	case kind == KindPassword && r.User == "":
 		field = "user"
-		problem = "a password needs a user name"
+		problem = "password requires a user name"
 	case r.User != "" && !scheme.HasProvider() && (scheme.IsStore() || kind == KindToken || strings.Contains(r.User, ":")):
 		field = "user"
-		problem = "a user name has no colon, and does not apply to S3, local folders and tokens"
+		problem = "user name must not contain a colon and cannot be used with S3, local folders or tokens"
 	case r.HostKey != "" && !scheme.SSH:
 		field = "hostKey"
-		problem = "a host key applies to sftp:// URLs only"
+		problem = "host key applies only to sftp:// URLs"
 	case r.SFTPMode != place.SFTPAuto && !scheme.SSH:
 		field = "sftpMode"
-		problem = "an SFTP mode applies to sftp:// URLs only"
+		problem = "SFTP mode applies only to sftp:// URLs"
 	case place.HostKeyProblem(r.HostKey) != "":
 		field = "hostKey"
 		problem = place.HostKeyProblem(r.HostKey)
 	case r.Authorities != "" && (scheme.SSH || (scheme.IsStore() && r.S3.Endpoint == "")):
 		field = "caCertificates"
-		problem = "CA certificates apply to servers with TLS only; an object store needs an endpoint for them"
+		problem = "CA certificates require a TLS server; for an object store, set an endpoint"
 	default:
 		return nil
 	}
@@ -223,10 +223,10 @@ func (r *Remote) Recipient() string {
 func Join(root, path string) (string, *errcode.Error) {
 	if strings.HasPrefix(path, "/") && IsHome(root) {
 		// scp and rclone would treat this as an absolute path.
-		return "", errcode.Invalid(errcode.RemoteOutside, "", "the root of the remote is the home folder, so a path must not begin with a slash")
+		return "", errcode.Invalid(errcode.RemoteOutside, "", "path must not start with a slash: the remote's root is the home folder")
 	}
 	if path = strings.TrimLeft(path, "/"); place.HasDotSegment(path) {
-		return "", errcode.Invalid(errcode.RemoteOutside, "", `a path in a remote must not contain ".."`)
+		return "", errcode.Invalid(errcode.RemoteOutside, "", `remote path must not contain ".."`)
 	}
 	return place.BelowURL(root, path), nil
 }
@@ -257,10 +257,10 @@ func (r *Remote) Allow(a place.Account, url string, write bool) *errcode.Error {
 		e.Message = r.SecretErr.Message
 	case !a.SameServer(r.Account()):
 		e.Code = errcode.RemoteOutside
-		e.Message = "remote " + r.Name + " is at another server than when the transfer was created"
+		e.Message = "remote " + r.Name + " was changed to a different server after the transfer was created"
 	case !r.Contains(url):
 		e.Code = errcode.RemoteOutside
-		e.Message = "the URL is not below " + place.ShownLocation(r.Root) + ", the root of remote " + r.Name
+		e.Message = "URL is outside " + place.ShownLocation(r.Root) + ", the root of remote " + r.Name
 	case write && r.ReadOnly:
 		e.Code = errcode.RemoteReadOnly
 		e.Message = "remote " + r.Name + " is read-only"

@@ -17,6 +17,6 @@ func RefuseSignature(text, field string) *errcode.Error {
 	if !signed || !(inRemote || place.SchemeOf(before).HasBuckets()) {
 		return nil
 	}
-	return errcode.Invalid(errcode.Key, field, "the query of a SAS or of a presigned URL would become part of a name; "+
-		"omit it, and give a SAS in AZURE_STORAGE_SAS_TOKEN or as the secret of a remote, or use the whole https:// URL")
+	return errcode.Invalid(errcode.Key, field, "name contains the query string of a SAS or presigned URL; "+
+		"remove it and pass the SAS in AZURE_STORAGE_SAS_TOKEN or as a remote's secret, or use the full https:// URL")
 }

@@ -42,7 +42,7 @@ func TwoUsersNote(s *Spec) string {
 	if !s.BetweenServers() || (from.UserKey() == to.UserKey() && from.Account.Remote == to.Account.Remote) {
 		return ""
 	}
-	return "; godwit cannot tell whether two accounts on one server see the same files, " +
+	return "; two accounts on one server are assumed to share files, " +
 		"so if they do not, copy through a local folder"
 }
 
@@ -51,15 +51,15 @@ func TwoUsersNote(s *Spec) string {
 func normalizeSourceEnd(s *Spec) *errcode.Error {
 	switch {
 	case s.Direction == Download && s.Destination.HasConnection():
-		return errcode.Invalid(errcode.Field, "destination", "headers and network belong to an end that is on a server")
+		return errcode.Invalid(errcode.Field, "destination", "headers and network settings apply only to a source or destination on a server")
 	case s.Direction == Upload && !s.BetweenServers() && s.Source.HasConnection():
-		return errcode.Invalid(errcode.Field, "source", "the source has its own headers and network settings only if both ends are on servers")
+		return errcode.Invalid(errcode.Field, "source", "separate source headers and network settings require a copy between two servers")
 	case !s.BetweenServers():
 		return nil
 	case s.Source.Place == s.Destination.Place, s.Outgoing.Name != "" && s.Source.URL() == place.BelowURL(s.Destination.URL(), s.Outgoing.Name):
 		return errcode.Invalid(errcode.DestInvalid, "destination", "source and destination are the same%s", TwoUsersNote(s))
 	case s.Resolver.URL != "":
-		return errcode.Invalid(errcode.Field, "resolver", "a copy between two servers has no resolver: its response would not say which server it is for")
+		return errcode.Invalid(errcode.Field, "resolver", "resolver cannot be used for a copy between two servers")
 	}
 	download := Spec{Direction: Download, Source: s.Source}
 	var err *errcode.Error

@@ -16,7 +16,7 @@ func checkFileServer(s *Spec) *errcode.Error {
 	scheme := s.Server().Scheme()
 	onlyLogin := scheme.HasHost() && !scheme.OverHTTP()
 	if !onlyLogin && s.Server().Network.Key != "" && s.Server().Network.Certificate == "" {
-		return errcode.Invalid(errcode.Network, "network", "a key without a certificate applies only to sftp:// URLs")
+		return errcode.Invalid(errcode.Network, "network", "private key requires a certificate, except for sftp:// URLs")
 	}
 	if !scheme.ServesFiles() {
 		return nil
@@ -26,10 +26,10 @@ func checkFileServer(s *Spec) *errcode.Error {
 		method = http.MethodPut
 	}
 	if (s.Method != "" && s.Method != method) || len(s.Body) > 0 || !s.BodySource.IsZero() {
-		return errcode.Invalid(errcode.Method, "method", "methods and bodies apply only to http:// and https:// URLs")
+		return errcode.Invalid(errcode.Method, "method", "method and body apply only to http:// and https:// URLs")
 	}
 	if _, _, ok := place.BasicLogin(s.Server().Headers); onlyLogin && (len(s.Server().Headers) > 1 || (len(s.Server().Headers) == 1 && !ok)) {
-		return errcode.Invalid(errcode.Field, "headers", "SFTP and FTP accept no headers except a login (Authorization: Basic)")
+		return errcode.Invalid(errcode.Field, "headers", "SFTP and FTP do not support headers other than credentials (Authorization: Basic)")
 	}
 	if s.Direction == Upload {
 		return checkFileTarget(s)
@@ -48,7 +48,7 @@ func checkFileTarget(s *Spec) *errcode.Error {
 	case o.needsHTTP():
 		return errcode.Invalid(errcode.Field, "upload", "protocols, forms and idempotency keys apply only to uploads to http:// and https:// URLs")
 	case s.Outgoing.Name == "" && strings.HasSuffix(s.Destination.URL(), "/"):
-		return errcode.Invalid(errcode.URLInvalid, "destination", "the URL names a folder; add a file name")
+		return errcode.Invalid(errcode.URLInvalid, "destination", "URL refers to a folder; add a file name")
 	}
 	return nil
 }

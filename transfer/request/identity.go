@@ -21,7 +21,7 @@ const maxID = 128
 func CheckID(id string) *errcode.Error {
 	if id == "" || len(id) > maxID || !chars.Only(id, "_.-") || !chars.Only(id[:1], "") {
 		return errcode.Invalid(errcode.ID, "id",
-			"an id is 1 to %d letters, digits, dots, hyphens and underscores, the first a letter or a digit", maxID)
+			"ID must be 1 to %d letters, digits, dots, hyphens or underscores and start with a letter or digit", maxID)
 	}
 	return nil
 }

@@ -13,17 +13,17 @@ func checkMove(s *Spec) *errcode.Error {
 	case !s.RemoveSource:
 		return nil
 	case s.Source.IsZero(), s.Outgoing.Spooled:
-		return errcode.Invalid(errcode.Field, "removeSource", "only a file that the node itself can reach can be moved; copy it instead")
+		return errcode.Invalid(errcode.Field, "removeSource", "cannot move: source is not accessible from the node; copy it instead")
 	case !from.Removes:
-		return errcode.Invalid(errcode.Field, "removeSource", "files cannot be removed from %s:// URLs; copy the file instead", from.Name)
+		return errcode.Invalid(errcode.Field, "removeSource", "cannot remove files from %s:// URLs; copy the file instead", from.Name)
 	case !to.IsStore() && !to.ServesFiles():
 		if signed, ok := sasurl.Parse(s.Destination.URL()); ok {
-			return errcode.Invalid(errcode.Field, "removeSource", "moving to a SAS URL needs a remote; %s", signed.Advice())
+			return errcode.Invalid(errcode.Field, "removeSource", "moving to a SAS URL requires a remote; %s", signed.Advice())
 		}
 		return errcode.Invalid(errcode.Field, "removeSource",
-			"an upload to %s:// does not prove that the file is stored; copy it instead, or use webdav:// for a WebDAV server", to.Name)
+			"cannot move: uploads to %s:// cannot be verified; copy the file instead, or use webdav:// for a WebDAV server", to.Name)
 	case len(s.Mirrors) > 0, !s.ContinueFrom.IsZero():
-		return errcode.Invalid(errcode.Field, "removeSource", "a move reads one whole version of its source, so it excludes --continue and mirrors")
+		return errcode.Invalid(errcode.Field, "removeSource", "move cannot be used with --continue or mirrors")
 	}
 	return CheckMoveOptions(s, "removeSource")
 }
@@ -32,9 +32,9 @@ func checkMove(s *Spec) *errcode.Error {
 func CheckMoveOptions(s *Spec, field string) *errcode.Error {
 	switch {
 	case s.Outgoing.InPlace:
-		return errcode.Invalid(errcode.Field, field, "an incomplete copy could not be told from a file that was moved earlier; omit --inplace")
+		return errcode.Invalid(errcode.Field, field, "cannot move in place: a partial copy would look like a previously moved file; omit --inplace")
 	case s.IgnoreSize:
-		return errcode.Invalid(errcode.Field, field, "a copy of unchecked size is no proof; omit --ignore-size")
+		return errcode.Invalid(errcode.Field, field, "cannot move without checking the file size; omit --ignore-size")
 	}
 	return nil
 }

@@ -10,11 +10,11 @@ const maxNetwork = 512 << 10
 func checkNetwork(s *Spec) *errcode.Error {
 	n := &s.Server().Network
 	if n.FirstByteTimeout < 0 {
-		return errcode.Invalid(errcode.Duration, "network", "the time for the first byte cannot be negative")
+		return errcode.Invalid(errcode.Duration, "network", "first-byte timeout must not be negative")
 	}
 	if size := len(n.Proxy) + len(n.HTTPProxy) + len(n.HTTPSProxy) + len(n.FTPProxy) + len(n.SFTPProxy) + len(n.NoProxy) +
 		len(n.Authorities) + len(n.Certificate) + len(n.Key) + len(n.HostKey) + len(n.SSHConfig); size > maxNetwork {
-		return errcode.Invalid(errcode.Network, "network", "proxies and certificates together have at most %d bytes, not %d", maxNetwork, size)
+		return errcode.Invalid(errcode.Network, "network", "proxy settings and certificates must not exceed %d bytes in total, got %d", maxNetwork, size)
 	}
 	return nil
 }

@@ -42,7 +42,7 @@ type Notice struct {
 // does not change its argument.
 func NormalizeNotifications(list []Notification) ([]Notification, *errcode.Error) {
 	if len(list) > maxNotifications {
-		return nil, errcode.Invalid(errcode.Template, "notifications", "the limit is %d notifications, not %d", maxNotifications, len(list))
+		return nil, errcode.Invalid(errcode.Template, "notifications", "too many notifications: maximum is %d, got %d", maxNotifications, len(list))
 	}
 	var out []Notification
 	for _, n := range list {
@@ -60,10 +60,10 @@ func NormalizeNotifications(list []Notification) ([]Notification, *errcode.Error
 // duration.invalid.
 func normalizeNotification(n Notification) (Notification, *errcode.Error) {
 	if err := CheckID(n.Channel); err != nil {
-		return Notification{}, errcode.Invalid(errcode.Channel, "notifications.channel", "a channel is log or a name of the nodes' configuration")
+		return Notification{}, errcode.Invalid(errcode.Channel, "notifications.channel", "channel must be \"log\" or a channel name from the node configuration")
 	}
 	if n.Success == "" && n.Failure == "" {
-		return Notification{}, errcode.Invalid(errcode.Template, "notifications", "give a text for success, for failure, or both")
+		return Notification{}, errcode.Invalid(errcode.Template, "notifications", "notification requires a success or failure message")
 	}
 	if err := checkText(n.Success, "notifications.success"); err != nil {
 		return Notification{}, err
@@ -73,17 +73,17 @@ func normalizeNotification(n Notification) (Notification, *errcode.Error) {
 	}
 	if len(n.Tag) > maxTag || !chars.Only(n.Tag, "_.-") {
 		return Notification{}, errcode.Invalid(errcode.Template, "notifications.tag",
-			"a tag is at most %d letters, digits, dots, hyphens and underscores", maxTag)
+			"tag must be at most %d letters, digits, dots, hyphens or underscores", maxTag)
 	}
 	if n.TTL < 0 || n.TTL > maxTTL {
-		return Notification{}, errcode.Invalid(errcode.Duration, "notifications.ttl", "the lifetime of a notification must be 0 to %d days", maxTTL/(24*time.Hour))
+		return Notification{}, errcode.Invalid(errcode.Duration, "notifications.ttl", "notification lifetime must be between 0 and %d days", maxTTL/(24*time.Hour))
 	}
 	return n, nil
 }
 
 func checkText(text, field string) *errcode.Error {
 	if len(text) > maxText || !utf8.ValidString(text) || strings.ContainsFunc(text, chars.Unprintable) {
-		return errcode.Invalid(errcode.Template, field, "a text is one line of at most %d bytes", maxText)
+		return errcode.Invalid(errcode.Template, field, "notification text must be a single line of at most %d bytes", maxText)
 	}
 	_, err := ExpandTemplate(text, field, Notice{}.values())
 	return err

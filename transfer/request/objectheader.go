@@ -30,7 +30,7 @@ var objectPrefixes, objectHeaders = []string{"x-amz-grant-", UserMetadataPrefix}
 func checkObjectHeaders(s *Spec) *errcode.Error {
 	const field = "objectHeaders"
 	if len(s.ObjectHeaders) > 0 && !s.Destination.Scheme().HasBuckets() {
-		return errcode.Invalid(errcode.Field, field, "object headers apply only to a destination in an object store")
+		return errcode.Invalid(errcode.Field, field, "object headers require an object store destination")
 	}
 	headers, err := place.NormalizeHeaders(s.ObjectHeaders)
 	if err != nil {
@@ -45,7 +45,7 @@ func checkObjectHeaders(s *Spec) *errcode.Error {
 		})
 		switch {
 		case !known || strings.HasPrefix(name, UserMetadataPrefix+"godwit-"):
-			return errcode.Invalid(errcode.HeaderName, field, "%s is not a header of S3 objects, such as Cache-Control, x-amz-storage-class or x-amz-meta-NAME",
+			return errcode.Invalid(errcode.HeaderName, field, "unsupported object header %s: expected an S3 header such as Cache-Control, x-amz-storage-class or x-amz-meta-NAME",
 				place.ShownHeaderName(h.Name))
 		case scheme.S3 || strings.HasPrefix(name, UserMetadataPrefix):
 		case name == StorageClassHeader:
@@ -53,7 +53,7 @@ func checkObjectHeaders(s *Spec) *errcode.Error {
 				return err
 			}
 		case strings.HasPrefix(name, "x-amz-") || name == "expires":
-			return errcode.Invalid(errcode.HeaderName, field, "%s applies only to a destination in S3", place.ShownHeaderName(h.Name))
+			return errcode.Invalid(errcode.HeaderName, field, "%s requires an S3 destination", place.ShownHeaderName(h.Name))
 		}
 	}
 	s.ObjectHeaders = headers
@@ -71,5 +71,5 @@ func storageClass(scheme place.Scheme, name, field string) (string, *errcode.Err
 			return class, nil
 		}
 	}
-	return "", errcode.Invalid(errcode.Enum, field, "the storage classes of %s are %s", scheme.Prefix(), strings.Join(classes, ", "))
+	return "", errcode.Invalid(errcode.Enum, field, "storage class for %s must be one of %s", scheme.Prefix(), strings.Join(classes, ", "))
 }

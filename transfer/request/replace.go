@@ -12,11 +12,11 @@ func CheckReplacement(s Spec, url string) *errcode.Error {
 	scheme := place.SchemeOf(url)
 	switch {
 	case s.Direction == Upload && !scheme.HasHost():
-		return errcode.Invalid(errcode.URLScheme, "url", "an upload cannot be redirected to a folder or a bucket; create a new transfer")
+		return errcode.Invalid(errcode.URLScheme, "url", "cannot change the destination of an upload to a folder or bucket; create a new transfer")
 	case s.Direction == Upload:
 		s.Destination.Place = place.Of(url)
 	case s.Outgoing.Spooled:
-		return errcode.Invalid(errcode.Field, "url", "the source is spooled content, which cannot be replaced; create a new transfer")
+		return errcode.Invalid(errcode.Field, "url", "cannot replace a spooled source; create a new transfer")
 	default:
 		s.Source.Place = place.Of(url)
 		s.Mirrors = nil

@@ -12,11 +12,11 @@ func (s *Spec) CheckSize(op string, size int64) *errcode.Error {
 	switch {
 	case s.Size >= 0 && size > s.Size:
 		e.Code = errcode.SizeExceeded
-		e.Message = fmt.Sprintf("the content has %d bytes, but %d were expected", size, s.Size)
+		e.Message = fmt.Sprintf("size mismatch: got %d bytes, expected %d", size, s.Size)
 		return e
 	case s.Size >= 0 && size < s.Size:
 		e.Code = errcode.SizeShort
-		e.Message = fmt.Sprintf("the content has %d bytes, but %d were expected", size, s.Size)
+		e.Message = fmt.Sprintf("size mismatch: got %d bytes, expected %d", size, s.Size)
 		return e
 	}
 	return nil
@@ -27,5 +27,5 @@ func (s *Spec) CheckMaxSize(size int64) *errcode.Error {
 	if s.MaxSize == 0 || size <= s.MaxSize {
 		return nil
 	}
-	return errcode.Errorf(errcode.SizeExceeded, "the source is larger than the maximum size of %d bytes", s.MaxSize)
+	return errcode.Errorf(errcode.SizeExceeded, "source exceeds the maximum size of %d bytes", s.MaxSize)
 }

@@ -34,13 +34,13 @@ func checkStoredSource(s *Spec) *errcode.Error {
 	case s.Source.Place == s.Destination.Place && s.OnOneServer():
 		return errcode.Invalid(errcode.DestInvalid, "destination", "source and destination are the same")
 	case s.Method != "" && s.Method != "GET":
-		return errcode.Invalid(errcode.Method, "method", "a method applies only to http:// and https:// URLs")
+		return errcode.Invalid(errcode.Method, "method", "method applies only to http:// and https:// URLs")
 	case len(s.Mirrors) > 0:
-		return errcode.Invalid(errcode.Field, "mirrors", "a source in a folder or in a bucket cannot have mirrors")
+		return errcode.Invalid(errcode.Field, "mirrors", "mirrors cannot be used with a local or object store source")
 	}
 	for _, h := range s.Source.Headers {
 		if !strings.EqualFold(h.Name, "Content-Type") {
-			return errcode.Invalid(errcode.Field, "headers", "a source in a folder or in a bucket accepts no headers except Content-Type")
+			return errcode.Invalid(errcode.Field, "headers", "local and object store sources do not support headers other than Content-Type")
 		}
 	}
 	return nil

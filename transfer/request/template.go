@@ -22,7 +22,7 @@ func ExpandTemplate(text, field string, values map[string]string) (string, *errc
 		name, after, closed := strings.Cut(rest[i+1:], "}")
 		value, known := values[name]
 		if rest[i] == '}' || !closed || !known {
-			return "", errcode.Invalid(errcode.Template, field, "the only variables are {%s}",
+			return "", errcode.Invalid(errcode.Template, field, "unknown variable: expected one of {%s}",
 				strings.Join(slices.Sorted(maps.Keys(values)), "}, {"))
 		}
 		out.WriteString(rest[:i])

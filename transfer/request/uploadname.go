@@ -19,13 +19,13 @@ func checkName(s *Spec) *errcode.Error {
 	switch {
 	case name == "":
 	case !strings.HasSuffix(folder, "/"):
-		return errcode.Invalid(errcode.Field, "upload.name", "a name belongs to a destination whose path ends in a slash")
+		return errcode.Invalid(errcode.Field, "upload.name", "upload name requires a destination that ends in a slash")
 	case scheme.RefusesName(name) != "":
 		return errcode.Invalid(errcode.Field, "upload.name", "%s", scheme.RefusesName(name))
 	case !scheme.ServesFiles() && !chars.Plain(name):
-		return errcode.Invalid(errcode.Field, "upload.name", "a name for a web server is UTF-8 without control characters")
+		return errcode.Invalid(errcode.Field, "upload.name", "upload name must be valid UTF-8 without control characters")
 	case len(name) > place.MaxKey || slices.ContainsFunc(strings.Split(name, "/"), odd):
-		return errcode.Invalid(errcode.Field, "upload.name", "a name is a relative path of at most %d bytes", place.MaxKey)
+		return errcode.Invalid(errcode.Field, "upload.name", "upload name must be a relative path of at most %d bytes", place.MaxKey)
 	}
 	return nil
 }

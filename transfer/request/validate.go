@@ -60,16 +60,16 @@ func normalizeID(s *Spec) *errcode.Error { return CheckID(s.ID) }
 
 func normalizeEnums(s *Spec) *errcode.Error {
 	if !oneOf(&s.Direction, DirectionTo(s.Destination.Place), Download, Upload) {
-		return errcode.Invalid(errcode.Enum, "direction", "the direction must be DOWNLOAD or UPLOAD")
+		return errcode.Invalid(errcode.Enum, "direction", "direction must be DOWNLOAD or UPLOAD")
 	}
 	if !oneOf(&s.IfExists, IfExistsFail, IfExistsOverwrite, IfExistsSkip) {
-		return errcode.Invalid(errcode.Enum, "if_exists", "the policy for an existing destination must be FAIL, OVERWRITE or SKIP")
+		return errcode.Invalid(errcode.Enum, "if_exists", "if-exists policy must be FAIL, OVERWRITE or SKIP")
 	}
 	if !oneOf(&s.Priority, PriorityDefault, PriorityLow, PriorityHigh) {
-		return errcode.Invalid(errcode.Enum, "priority", "the priority must be LOW, DEFAULT or HIGH")
+		return errcode.Invalid(errcode.Enum, "priority", "priority must be LOW, DEFAULT or HIGH")
 	}
 	if !oneOf(&s.Cost, CostDefault, CostUnrestrictedOnly, CostAlways) {
-		return errcode.Invalid(errcode.Enum, "cost_policy", "the cost policy must be DEFAULT, UNRESTRICTED_ONLY or ALWAYS")
+		return errcode.Invalid(errcode.Enum, "cost_policy", "cost policy must be DEFAULT, UNRESTRICTED_ONLY or ALWAYS")
 	}
 	return nil
 }
@@ -99,7 +99,7 @@ func normalizeEnds(s *Spec) *errcode.Error {
 	s.Destination.Place = near
 	mirrors := place.URLs(s.Mirrors)
 	if len(mirrors) > MaxMirrors || len(strings.Join(mirrors, "")) > maxMirrorBytes {
-		return errcode.Invalid(errcode.URLInvalid, "mirrors", "a download has at most %d mirrors, with %d bytes of URLs", MaxMirrors, maxMirrorBytes)
+		return errcode.Invalid(errcode.URLInvalid, "mirrors", "too many mirrors: maximum is %d, with %d bytes of URLs in total", MaxMirrors, maxMirrorBytes)
 	}
 	for i, mirror := range mirrors {
 		if mirrors[i], err = place.NormalizeRemote(mirror, "mirrors"); err != nil {
@@ -115,7 +115,7 @@ func normalizeAccounts(s *Spec) (e *errcode.Error) {
 		return e
 	}
 	if s.Outgoing.Spooled && !s.Source.Account.IsZero() {
-		return errcode.Invalid(errcode.Field, "source", "a spooled source has no remote and no S3 settings")
+		return errcode.Invalid(errcode.Field, "source", "spooled source cannot be used with a remote or S3 settings")
 	}
 	s.Destination.Account, e = s.Destination.Account.Normalize(s.Destination.URL(), "destination")
 	return e
@@ -125,11 +125,11 @@ func normalizeAccounts(s *Spec) (e *errcode.Error) {
 func normalizeRequest(s *Spec) *errcode.Error {
 	s.Method = cmp.Or(s.Method, "GET")
 	if len(s.Method) > maxMethod || !httpguts.ValidHeaderFieldName(s.Method) {
-		return errcode.Invalid(errcode.Method, "method", "a method is a token of at most %d bytes", maxMethod)
+		return errcode.Invalid(errcode.Method, "method", "method must be a valid HTTP token of at most %d bytes", maxMethod)
 	}
 	switch strings.ToUpper(s.Method) {
 	case "HEAD", "CONNECT", "TRACE", "OPTIONS":
-		return errcode.Invalid(errcode.Method, "method", "%s does not transfer content", strings.ToUpper(s.Method))
+		return errcode.Invalid(errcode.Method, "method", "method %s cannot be used for a transfer", strings.ToUpper(s.Method))
 	}
 	if err := checkBody(s); err != nil {
 		return err
@@ -152,10 +152,10 @@ func checkBody(s *Spec) *errcode.Error {
 		}
 	}
 	if len(s.Body) > maxBody {
-		return errcode.Invalid(errcode.Body, "body", "a body has at most %d bytes, this one has %d", maxBody, len(s.Body))
+		return errcode.Invalid(errcode.Body, "body", "request body must not exceed %d bytes, got %d", maxBody, len(s.Body))
 	}
 	if method := strings.ToUpper(s.Method); len(s.Body) > 0 && (method == "GET" || method == "DELETE") {
-		return errcode.Invalid(errcode.Body, "body", "%s takes no body", method)
+		return errcode.Invalid(errcode.Body, "body", "%s requests cannot have a body", method)
 	}
 	return nil
 }
@@ -180,30 +180,30 @@ func checkNumbers(s *Spec) *errcode.Error {
 	least := max(leastPartSize, s.Destination.Scheme().MinPart)
 	switch {
 	case s.Size < content.UnknownSize:
-		return errcode.Invalid(errcode.SizeInvalid, "size", "a size is 0 or more bytes, not %d", s.Size)
+		return errcode.Invalid(errcode.SizeInvalid, "size", "size must not be negative, got %d", s.Size)
 	case s.MaxSize < 0:
-		return errcode.Invalid(errcode.SizeInvalid, "maxSize", "a size is 0 or more bytes, not %d", s.MaxSize)
+		return errcode.Invalid(errcode.SizeInvalid, "maxSize", "maximum size must not be negative, got %d", s.MaxSize)
 	case s.MaxTime != 0 && s.MaxTime < time.Millisecond:
-		return errcode.Invalid(errcode.Duration, "maxTime", "a time limit is 0 or at least 1ms, not %s", s.MaxTime)
+		return errcode.Invalid(errcode.Duration, "maxTime", "time limit must be 0 or at least 1ms, got %s", s.MaxTime)
 	case s.RetryFor < 0 || s.RetryFor > MaxRetryFor:
-		return errcode.Invalid(errcode.Duration, "retryFor", "the time to keep retrying must be 0 to 365 days, not %s", s.RetryFor)
+		return errcode.Invalid(errcode.Duration, "retryFor", "retry duration must be between 0 and 365 days, got %s", s.RetryFor)
 	case s.Direction == Upload && (s.MaxSize > 0 || s.MaxTime > 0):
-		return errcode.Invalid(errcode.Field, "direction", "only a download can have a maximum size or time")
+		return errcode.Invalid(errcode.Field, "direction", "maximum size and maximum time apply only to downloads")
 	case s.PartSize != 0 && (s.PartSize < least || s.PartSize > mostPartSize):
-		return errcode.Invalid(errcode.PartSize, "part_size", "a part has %d to %d bytes here, not %d",
+		return errcode.Invalid(errcode.PartSize, "part_size", "part size must be between %d and %d bytes for this destination, got %d",
 			least, int64(mostPartSize), s.PartSize)
 	case s.Connections < 0 || s.Connections > maxConnections:
-		return errcode.Invalid(errcode.Connections, "connections", "the number of connections must be 0 to %d, not %d", maxConnections, s.Connections)
+		return errcode.Invalid(errcode.Connections, "connections", "connections must be between 0 and %d, got %d", maxConnections, s.Connections)
 	case s.RateLimit != 0 && s.RateLimit < LeastRate:
-		return errcode.Invalid(errcode.Rate, "rate_limit", "the rate must be 0 or at least %d bytes per second, not %d", LeastRate, s.RateLimit)
+		return errcode.Invalid(errcode.Rate, "rate_limit", "rate must be 0 or at least %d bytes per second, got %d", LeastRate, s.RateLimit)
 	case s.RateLimit != 0 && s.RateSchedule != "":
-		return errcode.Invalid(errcode.Rate, "rate_limit", "give a rate or a schedule, not both")
+		return errcode.Invalid(errcode.Rate, "rate_limit", "specify either a rate or a schedule, not both")
 	case s.IgnoreSize && (s.RandomAccess || !s.ContinueFrom.IsZero()):
-		return errcode.Invalid(errcode.Field, "ignoreSize", "--ignore-size reads a file from its start, so it excludes --continue and --random-access")
+		return errcode.Invalid(errcode.Field, "ignoreSize", "--ignore-size cannot be used with --continue or --random-access")
 	case s.ListID != "" && CheckID(s.ListID) != nil:
-		return errcode.Invalid(errcode.Field, "listId", "listId has the form of an id")
+		return errcode.Invalid(errcode.Field, "listId", "listId must be a valid ID")
 	case s.RandomAccess && s.Direction == Upload:
-		return errcode.Invalid(errcode.Field, "randomAccess", "only a download can be read while it runs")
+		return errcode.Invalid(errcode.Field, "randomAccess", "random access applies only to downloads")
 	}
 	return CheckRetries(s.Retries)
 }
@@ -211,7 +211,7 @@ func checkNumbers(s *Spec) *errcode.Error {
 // CheckRetries refuses a number of retries that is negative or too large.
 func CheckRetries(retries int) *errcode.Error {
 	if retries < 0 || retries > maxRetries {
-		return errcode.Invalid(errcode.Retries, "retries", "the number of retries must be 0 to %d, not %d", maxRetries, retries)
+		return errcode.Invalid(errcode.Retries, "retries", "retries must be between 0 and %d, got %d", maxRetries, retries)
 	}
 	return nil
 }
@@ -219,7 +219,7 @@ func CheckRetries(retries int) *errcode.Error {
 func normalizeRecoverable(s *Spec) *errcode.Error {
 	for _, status := range s.Recoverable {
 		if status < 400 || status > 599 {
-			return errcode.Invalid(errcode.Recoverable, "recoverable", "a recoverable status is 400 to 599, not %d", status)
+			return errcode.Invalid(errcode.Recoverable, "recoverable", "recoverable status must be between 400 and 599, got %d", status)
 		}
 	}
 	s.Recoverable = slices.Compact(slices.Sorted(slices.Values(s.Recoverable)))
@@ -233,17 +233,17 @@ func checkLabels(s *Spec) *errcode.Error { return CheckLabels(s.Labels) }
 // label.invalid.
 func CheckLabels(labels map[string]string) *errcode.Error {
 	if len(labels) > maxLabels {
-		return errcode.Invalid(errcode.Label, "labels", "the limit is %d labels, not %d", maxLabels, len(labels))
+		return errcode.Invalid(errcode.Label, "labels", "too many labels: maximum is %d, got %d", maxLabels, len(labels))
 	}
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
 		if key == "" || len(key) > maxLabelKey || !chars.Only(key, "._/-") {
 			return errcode.Invalid(errcode.Label, "labels",
-				"a label's key is 1 to %d letters, digits, dots, slashes, hyphens and underscores", maxLabelKey)
+				"label key must be 1 to %d letters, digits, dots, slashes, hyphens or underscores", maxLabelKey)
 		}
 		value := labels[key]
 		if len(value) > maxLabelValue || !utf8.ValidString(value) || strings.ContainsFunc(value, chars.Unprintable) {
 			return errcode.Invalid(errcode.Label, "labels",
-				"the value of label %s has more than %d bytes or a control character", key, maxLabelValue)
+				"value of label %s exceeds %d bytes or contains a control character", key, maxLabelValue)
 		}
 	}
 	return nil

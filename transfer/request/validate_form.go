@@ -29,19 +29,19 @@ func normalizeForm(s *Spec) *errcode.Error {
 	f := &s.Outgoing.Form
 	if len(f.Parts) == 0 {
 		if f.Subtype != "" || f.Boundary != "" {
-			return errcode.Invalid(errcode.Form, formField, "a form needs a part")
+			return errcode.Invalid(errcode.Form, formField, "form must have at least one part")
 		}
 		return nil
 	}
 	if !oneOf(&f.Subtype, formData, "related", "mixed") {
-		return errcode.Invalid(errcode.Form, formField, "the subtype of a form must be form-data, related or mixed")
+		return errcode.Invalid(errcode.Form, formField, "form subtype must be form-data, related or mixed")
 	}
 	if len(f.Parts) > maxFormParts {
-		return errcode.Invalid(errcode.Form, formField, "a form has at most %d parts, not %d", maxFormParts, len(f.Parts))
+		return errcode.Invalid(errcode.Form, formField, "too many form parts: maximum is %d, got %d", maxFormParts, len(f.Parts))
 	}
 	if !validBoundary(f.Boundary) {
 		return errcode.Invalid(errcode.Form, formField,
-			"a boundary is 1 to %d letters, digits and '()+_,-./:=? or spaces, the last no space (RFC 2046)", maxBoundary)
+			"boundary must be 1 to %d letters, digits, spaces or '()+_,-./:=? and must not end in a space (RFC 2046)", maxBoundary)
 	}
 	f.Parts = f.TypedParts()
 	total := 0
@@ -53,7 +53,7 @@ func normalizeForm(s *Spec) *errcode.Error {
 		total += p.textSize()
 	}
 	if total > maxFormText {
-		return errcode.Invalid(errcode.Form, formField, "texts, names and headers have at most %d bytes together", maxFormText)
+		return errcode.Invalid(errcode.Form, formField, "form text, names and headers must not exceed %d bytes in total", maxFormText)
 	}
 	return nil
 }
@@ -76,13 +76,13 @@ func (p *FormPart) normalize(f *Form, number int) *errcode.Error {
 	case p.Name == "" && f.Subtype == formData:
 		return errcode.Invalid(errcode.Form, formField, "part %d has no name", number)
 	case !validPartName(p.Name):
-		return errcode.Invalid(errcode.Form, formField, "the name of part %d is too long, is not UTF-8 or contains a control character", number)
+		return errcode.Invalid(errcode.Form, formField, "name of part %d is too long or contains invalid UTF-8 or a control character", number)
 	case !validPartName(p.FileName) || strings.ContainsAny(p.FileName, `/\`):
-		return errcode.Invalid(errcode.Form, formField, "the file name of part %d is too long, is not UTF-8 or contains a slash or a control character", number)
+		return errcode.Invalid(errcode.Form, formField, "file name of part %d is too long or contains invalid UTF-8, a slash or a control character", number)
 	case !p.Source.IsZero() && p.Text != "":
-		return errcode.Invalid(errcode.Form, formField, "part %d has a text and a source", number)
+		return errcode.Invalid(errcode.Form, formField, "part %d cannot have both text and a source", number)
 	case f.Boundary != "" && strings.Contains(p.Text, f.Boundary):
-		return errcode.Invalid(errcode.Form, formField, "the boundary occurs in the text of part %d", number)
+		return errcode.Invalid(errcode.Form, formField, "text of part %d contains the boundary", number)
 	}
 	if err := p.normalizeHeaders(number); err != nil {
 		return err

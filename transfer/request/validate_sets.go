@@ -37,7 +37,7 @@ func CheckCompletionID(id, field string) *errcode.Error {
 		return err
 	}
 	if strings.Contains(id, ".") {
-		return errcode.Invalid(errcode.ID, field, "the id of a completion group has no dot")
+		return errcode.Invalid(errcode.ID, field, "completion group ID must not contain a dot")
 	}
 	return nil
 }
@@ -46,12 +46,12 @@ func CheckCompletionID(id, field string) *errcode.Error {
 // The body's version (Spec.BodyPin) is set elsewhere, by code that has access to the store.
 func checkBodySource(s *Spec) *errcode.Error {
 	if len(s.Body) > 0 {
-		return errcode.Invalid(errcode.Body, "bodySource", "pass the body or its location, not both")
+		return errcode.Invalid(errcode.Body, "bodySource", "specify either a body or a body location, not both")
 	}
 	switch strings.ToUpper(s.Method) {
 	case "POST", "PUT", "PATCH":
 	default:
-		return errcode.Invalid(errcode.Body, "bodySource", "a body needs the method POST, PUT or PATCH")
+		return errcode.Invalid(errcode.Body, "bodySource", "request body requires method POST, PUT or PATCH")
 	}
 	parsed, err := place.ParseStored(s.BodySource.URL(), "bodySource")
 	s.BodySource = parsed
@@ -64,7 +64,7 @@ func checkContinueFrom(s *Spec) *errcode.Error {
 		return nil
 	}
 	if s.Method != "GET" {
-		return errcode.Invalid(errcode.Field, "continueFrom", "only a download with GET can resume a partial file of another program")
+		return errcode.Invalid(errcode.Field, "continueFrom", "only GET downloads can resume another program's partial file")
 	}
 	parsed, err := place.ParseStored(s.ContinueFrom.URL(), "continueFrom")
 	s.ContinueFrom = parsed
@@ -85,7 +85,7 @@ func checkSets(s *Spec) *errcode.Error {
 
 func normalizeAttention(s *Spec) *errcode.Error {
 	if ttl := s.AttentionTTL; ttl != 0 && (ttl < leastAttention || ttl > mostAttention) {
-		return errcode.Invalid(errcode.Duration, "attentionTtl", "the time that a paused transfer waits must be between %v and 90 days", leastAttention)
+		return errcode.Invalid(errcode.Duration, "attentionTtl", "pause timeout must be between %v and 90 days", leastAttention)
 	}
 	if s.Resolver == (Webhook{}) {
 		return nil

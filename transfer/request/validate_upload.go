@@ -38,7 +38,7 @@ func normalizeOutgoing(s *Spec) *errcode.Error {
 		o := s.Outgoing
 		o.Spooled = o.Spooled && !s.Source.Scheme().IsStore()
 		if !reflect.ValueOf(o).IsZero() {
-			return errcode.Invalid(errcode.Field, "upload", "a download cannot have upload options; set the direction to UPLOAD")
+			return errcode.Invalid(errcode.Field, "upload", "upload options cannot be used with a download; set the direction to UPLOAD")
 		}
 		return nil
 	}
@@ -62,11 +62,11 @@ func normalizeUploadEnds(s *Spec) *errcode.Error {
 	s.Destination.Place = place.Of(far)
 	switch form := len(s.Outgoing.Form.Parts) > 0; {
 	case form && s.Source.URL() != "":
-		return errcode.Invalid(errcode.Form, "source", "give a source or a form, not both")
+		return errcode.Invalid(errcode.Form, "source", "specify either a source or a form, not both")
 	case form:
 		return nil
 	case s.Source.URL() == "":
-		return errcode.Invalid(errcode.DestInvalid, "source", "an upload needs a source or a form")
+		return errcode.Invalid(errcode.DestInvalid, "source", "upload requires a source or a form")
 	}
 	s.Source.Place, err = place.ParseSource(s.Source.URL(), "source")
 	return err
@@ -77,19 +77,19 @@ func refuseDownloadFields(s *Spec) *errcode.Error {
 	switch {
 	case s.IfExists != IfExistsFail && !s.Destination.Scheme().ServesFiles():
 		if signed, ok := sasurl.Parse(s.Destination.URL()); ok {
-			return errcode.Invalid(errcode.Field, "if_exists", "an upload to a SAS URL always replaces the blob; to choose, %s", signed.Advice())
+			return errcode.Invalid(errcode.Field, "if_exists", "uploads to a SAS URL always overwrite the blob; to control this, %s", signed.Advice())
 		}
-		return errcode.Invalid(errcode.Field, "if_exists", "over HTTP the server decides whether an upload replaces an existing file")
+		return errcode.Invalid(errcode.Field, "if_exists", "if-exists policy is not supported for HTTP uploads: the server decides whether to overwrite")
 	case len(s.Mirrors) > 0:
-		return errcode.Invalid(errcode.Field, "mirrors", "an upload has one destination and no mirrors")
+		return errcode.Invalid(errcode.Field, "mirrors", "mirrors cannot be used with an upload")
 	case len(s.Body) > 0:
-		return errcode.Invalid(errcode.Body, "body", "the body of an upload is its source or its form")
+		return errcode.Invalid(errcode.Body, "body", "request body cannot be used with an upload: use a source or form")
 	case !s.ContinueFrom.IsZero():
-		return errcode.Invalid(errcode.Field, "continueFrom", "only a download can resume a partial file of another program")
+		return errcode.Invalid(errcode.Field, "continueFrom", "only downloads can resume another program's partial file")
 	case len(s.ObjectHeaders) > 0:
-		return errcode.Invalid(errcode.Field, "objectHeaders", "object headers apply only to a destination in an object store; use request headers")
+		return errcode.Invalid(errcode.Field, "objectHeaders", "object headers require an object store destination; use request headers")
 	case !s.BodySource.IsZero():
-		return errcode.Invalid(errcode.Body, "bodySource", "the body of an upload is its source or its form")
+		return errcode.Invalid(errcode.Body, "bodySource", "request body cannot be used with an upload: use a source or form")
 	}
 	return nil
 }
@@ -99,7 +99,7 @@ func refuseDownloadFields(s *Spec) *errcode.Error {
 func normalizeProtocol(s *Spec) *errcode.Error {
 	o := &s.Outgoing
 	if !oneOf(&o.Protocol, outgoing.Protocols...) {
-		return errcode.Invalid(errcode.Enum, "upload.protocol", "the protocol must be one of %s", strings.Join(outgoing.ProtocolNames(), ", "))
+		return errcode.Invalid(errcode.Enum, "upload.protocol", "protocol must be one of %s", strings.Join(outgoing.ProtocolNames(), ", "))
 	}
 	form := len(o.Form.Parts) > 0
 	if s.Method == "" {
@@ -111,11 +111,11 @@ func normalizeProtocol(s *Spec) *errcode.Error {
 	method := strings.ToUpper(s.Method)
 	switch {
 	case method == http.MethodGet:
-		return errcode.Invalid(errcode.Method, "method", "GET does not send content")
+		return errcode.Invalid(errcode.Method, "method", "method GET cannot be used for an upload")
 	case o.Protocol == outgoing.ProtocolPut && method == http.MethodPost:
-		return errcode.Invalid(errcode.Method, "method", "the protocol put does not go with POST; use post or auto")
+		return errcode.Invalid(errcode.Method, "method", "protocol put cannot be used with method POST; use post or auto")
 	case form && o.Protocol.Resumes():
-		return errcode.Invalid(errcode.Form, "upload.protocol", "a form needs put, post or auto")
+		return errcode.Invalid(errcode.Form, "upload.protocol", "form uploads require protocol put, post or auto")
 	case o.Protocol == outgoing.ProtocolAuto && (form || method != http.MethodPut):
 		o.Protocol = outgoing.ProtocolPost
 		if outgoing.Idempotent(method) {
@@ -127,7 +127,7 @@ func normalizeProtocol(s *Spec) *errcode.Error {
 
 func checkInPlace(s *Spec) *errcode.Error {
 	if s.Outgoing.InPlace && !s.Destination.Scheme().InPlace {
-		return errcode.Invalid(errcode.Field, "upload.inplace", "only an upload to %s can be written in place",
+		return errcode.Invalid(errcode.Field, "upload.inplace", "in-place writes are supported only for uploads to %s",
 			place.Prefixes(func(s place.Scheme) bool { return s.InPlace }))
 	}
 	return nil
@@ -139,9 +139,9 @@ func checkUploadPartSize(s *Spec) *errcode.Error {
 	switch p := s.Outgoing.Protocol; {
 	case s.PartSize == 0:
 	case p == outgoing.ProtocolS3 && s.PartSize < leastS3Part:
-		return errcode.Invalid(errcode.PartSize, "part_size", "a part has at least %d bytes here, not %d", int64(leastS3Part), s.PartSize)
+		return errcode.Invalid(errcode.PartSize, "part_size", "part size must be at least %d bytes for this protocol, got %d", int64(leastS3Part), s.PartSize)
 	case p == outgoing.ProtocolGCS && s.PartSize%partStepGCS != 0:
-		return errcode.Invalid(errcode.PartSize, "part_size", "a part is a multiple of %d bytes here, not %d", int64(partStepGCS), s.PartSize)
+		return errcode.Invalid(errcode.PartSize, "part_size", "part size must be a multiple of %d bytes for this protocol, got %d", int64(partStepGCS), s.PartSize)
 	}
 	return nil
 }
@@ -150,7 +150,7 @@ func checkIdempotencyKey(s *Spec) *errcode.Error {
 	key := s.Outgoing.IdempotencyKey
 	visible := func(r rune) bool { return '!' <= r && r <= '~' }
 	if len(key) > maxIdempotencyKey || strings.ContainsFunc(key, func(r rune) bool { return !visible(r) }) {
-		return errcode.Invalid(errcode.KeyHeader, "upload.idempotencyKey", "a key has 1 to %d visible ASCII characters", maxIdempotencyKey)
+		return errcode.Invalid(errcode.KeyHeader, "upload.idempotencyKey", "idempotency key must be 1 to %d visible ASCII characters", maxIdempotencyKey)
 	}
 	return nil
 }
@@ -160,7 +160,7 @@ func checkIdempotencyKey(s *Spec) *errcode.Error {
 func normalizeAllowedHosts(s *Spec) *errcode.Error {
 	const field = "upload.allowedHosts"
 	if len(s.Outgoing.AllowedHosts) > maxAllowedHosts {
-		return errcode.Invalid(errcode.URLInvalid, field, "at most %d upload hosts can be allowed", maxAllowedHosts)
+		return errcode.Invalid(errcode.URLInvalid, field, "too many allowed upload hosts (maximum %d)", maxAllowedHosts)
 	}
 	s.Outgoing.AllowedHosts = slices.Clone(s.Outgoing.AllowedHosts)
 	for i, host := range s.Outgoing.AllowedHosts {
@@ -174,7 +174,7 @@ func normalizeAllowedHosts(s *Spec) *errcode.Error {
 		}
 		s.Outgoing.AllowedHosts[i] = place.OriginOf(url)
 		if url != place.OriginOf(url)+"/" {
-			return errcode.Invalid(errcode.URLInvalid, field, "a server is written https://HOST or https://HOST:PORT, without a path")
+			return errcode.Invalid(errcode.URLInvalid, field, "invalid upload host: expected https://HOST or https://HOST:PORT, without a path")
 		}
 	}
 	return nil
@@ -186,13 +186,13 @@ func normalizePresigned(s *Spec) *errcode.Error {
 	given := len(p.PartURLs) > 0 || p.CompleteURL != "" || p.AbortURL != "" || p.ObjectURL != ""
 	switch {
 	case s.Outgoing.Protocol != outgoing.ProtocolS3 && given:
-		return errcode.Invalid(errcode.Presigned, field, "signed URLs need the protocol %s", outgoing.ProtocolS3)
+		return errcode.Invalid(errcode.Presigned, field, "presigned URLs require protocol %s", outgoing.ProtocolS3)
 	case s.Outgoing.Protocol != outgoing.ProtocolS3:
 		return nil
 	case p.CompleteURL == "":
-		return errcode.Invalid(errcode.Presigned, field, "the URL that completes the upload is missing")
+		return errcode.Invalid(errcode.Presigned, field, "upload completion URL is required")
 	case len(p.PartURLs) > maxPartURLs:
-		return errcode.Invalid(errcode.Presigned, field, "an upload has at most %d part URLs", maxPartURLs)
+		return errcode.Invalid(errcode.Presigned, field, "too many part URLs (maximum %d)", maxPartURLs)
 	}
 	s.Destination.Place = place.Of(s.TargetURL(s.Destination.URL()))
 	if err := CheckPartToken(&s.Outgoing, s.Destination.URL()); err != nil {
@@ -219,7 +219,7 @@ func normalizePresigned(s *Spec) *errcode.Error {
 // CheckPartToken refuses a destination at which all parts would have the same URL.
 func CheckPartToken(o *Outgoing, destination string) *errcode.Error {
 	if o.Protocol == outgoing.ProtocolS3 && len(o.Presigned.PartURLs) == 0 && !strings.Contains(destination, partToken) {
-		return errcode.Invalid(errcode.Presigned, "upload.presigned", "there are no URLs for parts, and the destination's URL has no %s", partToken)
+		return errcode.Invalid(errcode.Presigned, "upload.presigned", "part URLs are required unless the destination URL contains %s", partToken)
 	}
 	return nil
 }
@@ -243,9 +243,9 @@ func CheckPresigned(s *Spec) *errcode.Error {
 	urls := cmp.Or(int64(len(s.Outgoing.Presigned.PartURLs)), MaxPresigned)
 	switch {
 	case part > mostPartSize:
-		return errcode.Invalid(errcode.Presigned, "upload.presigned", "%d bytes in %d parts are more than %d in one", size, urls, int64(mostPartSize))
+		return errcode.Invalid(errcode.Presigned, "upload.presigned", "cannot split %d bytes into %d parts: part size would exceed %d bytes", size, urls, int64(mostPartSize))
 	case (size-1)/part+1 > urls:
-		return errcode.Invalid(errcode.Presigned, "upload.presigned", "%d bytes in parts of %d are more than the %d parts there are URLs for", size, part, urls)
+		return errcode.Invalid(errcode.Presigned, "upload.presigned", "not enough part URLs for %d bytes in %d-byte parts: got %d", size, part, urls)
 	}
 	return nil
 }
@@ -257,9 +257,9 @@ func CheckUploadHeaders(headers []place.Header, form bool) *errcode.Error {
 		name := strings.ToLower(h.Name)
 		switch {
 		case form && name == "content-type":
-			return errcode.Invalid(errcode.HeaderResrvd, "headers", "a form sets its own Content-Type")
+			return errcode.Invalid(errcode.HeaderResrvd, "headers", "Content-Type cannot be set for a form upload")
 		case name == "idempotency-key":
-			return errcode.Invalid(errcode.HeaderResrvd, "headers", "pass the idempotency key with its own option, not as a header")
+			return errcode.Invalid(errcode.HeaderResrvd, "headers", "set the idempotency key with its option, not as a header")
 		case name == "upload-metadata": // of tus, for which only the user knows it
 		case name == "content-range", strings.HasPrefix(name, "upload-"), strings.HasPrefix(name, "tus-"):
 			return errcode.Invalid(errcode.HeaderResrvd, "headers", "%s is set by godwit and cannot be overridden", place.ShownHeaderName(h.Name))

@@ -47,5 +47,5 @@ func ParseSecret(secret, field string) ([]byte, *errcode.Error) {
 }
 
 func secretInvalid(field string) *errcode.Error {
-	return errcode.Invalid(errcode.Secret, field, "a secret is %s and the Base64 of %d to %d bytes", SecretPrefix, leastSecret, mostSecret)
+	return errcode.Invalid(errcode.Secret, field, "secret must be %s followed by %d to %d Base64-encoded bytes", SecretPrefix, leastSecret, mostSecret)
 }

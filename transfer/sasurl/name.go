@@ -7,9 +7,9 @@ import "strings"
 func NameProblem(name string) string {
 	switch {
 	case strings.Contains(name, `\`):
-		return "Azure turns a backslash into a slash; rename or exclude the file"
+		return "Azure converts backslashes in names to slashes; rename or exclude the file"
 	case strings.Contains(name+"/", "./"):
-		return "Azure drops the dot at the end of the name of a file or folder; rename or exclude it"
+		return "Azure strips trailing dots from names; rename or exclude the file or folder"
 	}
 	return ""
 }

@@ -1,4 +1,4 @@
-// Package sasurl recognizes the HTTP URLs of Azure Blob Storage that have a shared access signature (SAS).
+// Package sasurl parses Azure Blob Storage URLs that contain a shared access signature (SAS).
 package sasurl
 
 import (
@@ -81,6 +81,6 @@ func (u URL) Advice() string {
 	if u.Container != "" {
 		root += url.PathEscape(u.Container) + "/"
 	}
-	return fmt.Sprintf("save the URL in FILE, run \"godwit remote create azure '%s' --secret-file FILE\", and write %q in place of the URL",
+	return fmt.Sprintf("save the URL to FILE, run \"godwit remote create azure '%s' --secret-file FILE\", and use %q instead of the URL",
 		root, "azure:"+u.Path)
 }

@@ -23,18 +23,18 @@ func parse(text string) (expression, *errcode.Error) {
 	fields := strings.Fields(text)
 	switch {
 	case len(text) > maxCron:
-		return expression{}, errcode.Invalid(errcode.TooLarge, "cron", "an expression has at most %d bytes", maxCron)
+		return expression{}, errcode.Invalid(errcode.TooLarge, "cron", "cron expression must not exceed %d bytes", maxCron)
 	case strings.Contains(text, "@every"):
 		return expression{}, errcode.Invalid(errcode.Field, "cron", "@every is not supported; set an interval instead")
 	case strings.Contains(text, "TZ=") && len(fields) < 2: // the library would panic
-		return expression{}, errcode.Invalid(errcode.Field, "cron", "the time zone must be followed by an expression")
+		return expression{}, errcode.Invalid(errcode.Field, "cron", "missing cron expression after the time zone")
 	case len(fields) >= 5:
 		fields[len(fields)-1] = sundayAsZero(fields[len(fields)-1])
 	}
 	parsed, err := cron.ParseStandard(strings.Join(fields, " "))
 	spec, ok := parsed.(*cron.SpecSchedule)
 	if !ok {
-		return expression{}, errcode.Invalid(errcode.Duration, "cron", "the cron expression cannot be read: %v", err)
+		return expression{}, errcode.Invalid(errcode.Duration, "cron", "invalid cron expression: %v", err)
 	}
 	return expression{*spec}, nil
 }

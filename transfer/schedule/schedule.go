@@ -1,12 +1,11 @@
-// Package schedule decides when syncs and warm sets run: at an interval, or at the times of a cron
-// expression. It never reads a clock.
+// Package schedule computes when syncs and warm sets run, from an interval or a cron expression. It never reads
+// the clock.
 //
-// An expression has five fields (minute, hour, day of month, month, weekday) or is a name such as
-// @daily. The prefix CRON_TZ=ZONE sets its time zone. Both 0 and 7 are Sunday.
+// An expression has five fields (minute, hour, day of month, month, weekday) or is a name such as @daily. The
+// prefix CRON_TZ=ZONE sets its time zone. Both 0 and 7 are Sunday.
 //
-// Daylight saving time is handled as in cron. A time that the clock skips is due right after the
-// gap, and a time that the clock repeats is due only the first time. An expression that matches
-// every hour is not adjusted, and keeps its regular interval.
+// Daylight saving time is handled as in cron: a skipped time fires right after the gap, and a repeated time
+// fires only once. Expressions that match every hour are not adjusted.
 package schedule
 
 import (
@@ -26,15 +25,15 @@ const (
 func Check(every time.Duration, cron string) *errcode.Error {
 	switch {
 	case every != 0 && cron != "":
-		return errcode.Invalid(errcode.Field, "cron", "a schedule is an interval or a cron expression, not both")
+		return errcode.Invalid(errcode.Field, "cron", "specify either an interval or a cron expression, not both")
 	case every != 0 && (every < minInterval || every > maxInterval):
-		return errcode.Invalid(errcode.Duration, "every", "the time between runs must be 1 minute to 366 days, not %s", every)
+		return errcode.Invalid(errcode.Duration, "every", "interval must be between 1 minute and 366 days, got %s", every)
 	case cron == "":
 		return nil
 	}
 	x, e := parse(cron)
 	if e == nil && x.next(time.Unix(0, 0).UTC()).IsZero() {
-		return errcode.Invalid(errcode.Duration, "cron", "the cron expression matches no date; check the day and the month")
+		return errcode.Invalid(errcode.Duration, "cron", "cron expression never matches; check the day and month")
 	}
 	return e
 }

@@ -1,8 +1,8 @@
-// Package syncid derives the ids of the transfers that copy the large files of a sync. An id names its sync and
-// has a hash of the path, so that a later run finds the transfer, and a transfer can tell to which sync it belongs.
+// Package syncid derives IDs for the transfers that copy a sync's large files. An ID contains the sync name and
+// a hash of the path, so later runs can find the transfer and the transfer can identify its sync.
 //
-// [Variants] chooses among the ids of a file, to spread the transfers over a cluster. A [Mark] leads from the name of a
-// partial file back to its transfer.
+// [Variants] chooses among a file's possible IDs to spread transfers across a cluster. A [Mark] maps a partial
+// file's name back to its transfer.
 package syncid
 
 import (

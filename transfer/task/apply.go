@@ -68,7 +68,7 @@ func (m *machine) onRecovered() {
 		m.onDue()
 	case PhaseRunning:
 		// The attempt is recorded before it starts, so it may have run.
-		m.failed(Attempt{Err: m.unknownOutcome("the node that made this attempt is gone, so its outcome is unknown")})
+		m.failed(Attempt{Err: m.unknownOutcome("outcome unknown: the node running this attempt is gone")})
 	default:
 		// The previous owner may have stopped before it reported the end.
 		m.do(Report{})
@@ -185,7 +185,7 @@ func (m *machine) onInterrupted(ev Interrupted) {
 		return
 	}
 	if ev.Attempt.Err == nil {
-		ev.Attempt.Err = m.unknownOutcome("it was ended because its node stopped")
+		ev.Attempt.Err = m.unknownOutcome("attempt was aborted by a node shutdown")
 	}
 	m.Err = ev.Attempt.Err
 	m.recordOutcome(ev.Attempt)
@@ -253,7 +253,7 @@ func (m *machine) onUpdate(by Spec) *errcode.Error {
 			Code:    errcode.State,
 			Op:      "change task",
 			Subject: m.ID,
-			Message: "only a webhook can be changed, and this task has none",
+			Message: "cannot change a task that has no webhook",
 		}
 	}
 	m.Spec = m.Spec.with(by)
@@ -269,7 +269,7 @@ func (m *machine) onCancel() {
 	if m.Phase.Ended() {
 		return
 	}
-	err := &errcode.Error{Code: errcode.TaskCanceled, Op: "run task", Subject: m.ID, Message: "it was canceled"}
+	err := &errcode.Error{Code: errcode.TaskCanceled, Op: "run task", Subject: m.ID, Message: "task was canceled"}
 	if m.Phase == PhaseRunning {
 		m.do(Stop{})
 		if m.Spec.Kind.recordsStart() {

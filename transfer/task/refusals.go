@@ -42,7 +42,7 @@ func (r *Refusals) Err() *errcode.Error {
 	if r.count > 1 {
 		members = fmt.Sprintf("%d members, such as %s", r.count, r.member)
 	}
-	err.Message = fmt.Sprintf("no transfer was created for %s: %s", members, err.Message)
+	err.Message = fmt.Sprintf("failed to create a transfer for %s: %s", members, err.Message)
 	return &err
 }
 
@@ -51,5 +51,5 @@ func (r *Refusals) Output(created int) string {
 	if r.count == 0 {
 		return fmt.Sprintf("%d transfers created", created)
 	}
-	return fmt.Sprintf("%d transfers created, %d refused%s", created, r.count, r.lines.String())
+	return fmt.Sprintf("%d transfers created, %d rejected%s", created, r.count, r.lines.String())
 }

@@ -17,7 +17,7 @@ func TestRefusalThatMayPassKeepsTheTaskAlive(t *testing.T) {
 	}
 	r.Add("_ml.b", errcode.Errorf(errcode.DestBusy, "in use"))
 	r.Add("_ml.c", errcode.Errorf(errcode.Template, "bad label"))
-	want := "no transfer was created for 3 members, such as b: in use"
+	want := "failed to create a transfer for 3 members, such as b: in use"
 	if err := r.Err(); isPermanent(Submit, err) || err.Message != want {
 		t.Errorf("the error is %v, want %q, which is retried", err, want)
 	}

@@ -46,7 +46,7 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 		n.Expires = s.Expires
 		return n, checkNotification(s)
 	}
-	return n, invalid(errcode.Enum, "kind", "the kind of a task must be WEBHOOK, EXEC, SUBMIT or NOTIFICATION")
+	return n, invalid(errcode.Enum, "kind", "task kind must be WEBHOOK, EXEC, SUBMIT or NOTIFICATION")
 }
 
 // Limits of Hook.Timeout.
@@ -68,7 +68,7 @@ func normalizeHook(h Hook) (Hook, *errcode.Error) {
 		}
 	}
 	if h.Timeout != 0 && (h.Timeout < minTimeout || h.Timeout > maxTimeout) {
-		return h, invalid(errcode.Duration, "webhook.timeout", "the webhook timeout must be 1 second to 10 minutes")
+		return h, invalid(errcode.Duration, "webhook.timeout", "webhook timeout must be between 1 second and 10 minutes")
 	}
 	h.Headers = headers
 	return h, nil
@@ -106,7 +106,7 @@ func (s Spec) with(by Spec) Spec {
 
 func checkNotification(s Spec) *errcode.Error {
 	if s.Text == "" || len(s.Text) > maxText || !utf8.ValidString(s.Text) {
-		return invalid(errcode.Template, "text", "a text has 1 to %d bytes of UTF-8", maxText)
+		return invalid(errcode.Template, "text", "text must be 1 to %d bytes of valid UTF-8", maxText)
 	}
 	return checkName(s.Channel, "channel", errcode.Channel)
 }
@@ -117,7 +117,7 @@ func checkName(name, field string, code errcode.Code) *errcode.Error {
 	if request.CheckID(name) == nil {
 		return nil
 	}
-	return invalid(code, field, "a name is letters, digits, dots, hyphens and underscores, the first a letter or a digit")
+	return invalid(code, field, "name must contain only letters, digits, dots, hyphens and underscores and start with a letter or digit")
 }
 
 func invalid(code errcode.Code, field, format string, args ...any) *errcode.Error {

@@ -108,7 +108,7 @@ func (e *expander) expandPlace(template place.Place, field string) place.Place {
 	}
 	if strings.ContainsAny(authority, "{}") && e.err == nil {
 		// The name of a file must not be able to select the server.
-		e.err = invalid(errcode.Template, field, "the host of a URL takes no variables")
+		e.err = invalid(errcode.Template, field, "URL host must not contain variables")
 	}
 	encoded := make(map[string]string, len(e.values))
 	for name, value := range e.values {
@@ -144,7 +144,7 @@ func percentEncode(s string) string {
 // member of each kind.
 func checkTemplate(template *request.Spec) *errcode.Error {
 	if template == nil {
-		return invalid(errcode.Template, "submit.transfer", "a template is needed")
+		return invalid(errcode.Template, "submit.transfer", "template is required")
 	}
 	var first *errcode.Error
 	for _, destination := range []string{"file:///folder/name", "s3://bucket/name", "https://host/name"} {

@@ -121,7 +121,7 @@ func tooLarge() *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.TooLarge,
 		Op:      "write warm set",
-		Message: "the URLs of the warm set exceed the size limit of a record; use fewer items",
+		Message: "warm set URLs exceed the record size limit; use fewer items",
 	}
 }
 
@@ -169,7 +169,7 @@ func (m *machine) onConfigure(ev Configure) *errcode.Error {
 			Op:      "create warm set",
 			Subject: ev.Spec.Name,
 			Field:   "name",
-			Message: "there is a warm set of this name with other settings; replace them, or choose another name",
+			Message: "warm set already exists with different settings; replace it, or choose another name",
 		}
 	case m.busy():
 		m.stopForRequest()

@@ -107,11 +107,11 @@ func (m *machine) recordResult(id string, end *transfer.State) bool {
 	case item == nil:
 		return false
 	case end == nil:
-		item.fail(errcode.Errorf(errcode.NotFound, "its download was deleted"))
+		item.fail(errcode.Errorf(errcode.NotFound, "download was deleted"))
 	case end.Phase == transfer.PhaseFailed:
 		item.fail(end.Err)
 	case end.Phase != transfer.PhaseCompleted:
-		item.fail(errcode.Errorf(errcode.State, "its download was canceled"))
+		item.fail(errcode.Errorf(errcode.State, "download was canceled"))
 		m.discard(item, end.Spec.Destination.URL())
 	default:
 		if end.Gen.Warning != nil {

@@ -288,7 +288,7 @@ func (s *State) setList(list []ListEntry, identify func(url string) string) (unw
 		if names[one.Name] {
 			item.fail(&errcode.Error{
 				Code:    errcode.DestBusy,
-				Message: "another URL of the list has the same name; give this URL another name",
+				Message: "duplicate file name in list; give this URL a different name",
 			})
 		} else if old != nil {
 			item.Versions = old.Versions
@@ -337,7 +337,7 @@ func (s *State) applyMaxBytes(sizes, admitted map[int]int64) {
 			item.Outcome = Skipped
 			item.Err = &errcode.Error{
 				Code:    errcode.Quota,
-				Message: "the set would exceed its size limit; raise --max-bytes",
+				Message: "warm set would exceed its size limit; raise --max-bytes",
 			}
 		}
 	}

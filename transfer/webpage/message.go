@@ -47,8 +47,8 @@ func judgeText(spec *request.Spec, response *Content, previous *Previous) (Verdi
 	case !isBinary(Inflate(previous.Head)):
 		return Accept, nil
 	}
-	return Refuse, errcode.Errorf(errcode.WebPage, "the server sent a short text in place of the file; nothing was saved. "+
-		"The link may have expired or need a login. To read the text, give it a name that ends in .html")
+	return Refuse, errcode.Errorf(errcode.WebPage, "server sent a short text message instead of the file; "+
+		"nothing was saved. The link may have expired or require a login. To read the message, save it under a name that ends in .html")
 }
 
 // isMessage reports whether a response is a short text that the server has generated. A server may decompress a

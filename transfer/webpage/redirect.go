@@ -32,9 +32,9 @@ func guess(spec *request.Spec, response *Content) (reason, advice string) {
 	switch {
 	case !response.isShownAsPage():
 	case leadsToLogin(source, final), losesExtension(source, final):
-		return "a redirect has led to " + final, "if you wanted a file, the link may have expired or need a login"
+		return "the request was redirected to " + final, "if you expected a file, the link may have expired or require a login"
 	case !hasOwnName && isFolderIndex(response):
-		return "it is the index page of a folder", "to download the files in the folder, use get -r"
+		return "it is a folder index", "to download the files in the folder, use get -r"
 	}
 	return "", ""
 }
@@ -91,10 +91,10 @@ func JudgeUpload(url string, writesFile, interceptable bool, response *content.R
 	lostName := isPage && place.FileName(final) != place.FileName(url)
 	switch {
 	case leadsToLogin(url, final), writesFile && (isLogin || lostName):
-		refusal = errcode.Errorf(errcode.Status, "the upload has ended at a web page, %s; the server or a network's portal may need a login", final)
+		refusal = errcode.Errorf(errcode.Status, "upload ended at web page %s; the server or a captive portal may require a login", final)
 		refusal.Status = response.StatusCode
 	case isLogin, writesFile && interceptable && (isPage || place.OriginOf(final) != place.OriginOf(url)):
-		doubt = errcode.Errorf(errcode.Protocol, "the response to the upload may be a login page or a network's portal; check that the file has arrived")
+		doubt = errcode.Errorf(errcode.Protocol, "upload response may be a login page or captive portal; check that the file arrived")
 	}
 	return doubt, refusal
 }

@@ -1,20 +1,18 @@
-// Package webpage decides whether a response is a web page or an error message in place of the requested
-// file. Servers send login forms, quota notices and virus warnings with status 200, but users also download pages
-// on purpose. Only evidence therefore fails a download. [Judge] has five rules:
+// Package webpage detects responses that are a web page or error message instead of the requested file. Servers send
+// login forms, quota notices and virus warnings with status 200, but users also download pages on purpose, so a download
+// fails only on clear evidence. [Judge] applies five rules:
 //
-//  1. If a checksum, a declared size or a listing confirms the response, or the user has asked for a page, the
-//     response is the file.
-//  2. A page fails if the file is known to be something else: from the request (its extension, the form of its URL
-//     or its Accept header), from the listing, or from the previous copy. A short error message fails in place of
-//     a binary format or a table.
-//  3. The request is no evidence against a stored file, which has a date or a strong ETag, unless the server labels
-//     that file as HTML. A name in which users keep any output, such as page.txt, is no evidence either.
-//  4. After a redirect to a login address, a page fails only if it has a password field, or is private or uncacheable.
-//  5. The rest are guesses: a login address alone, a redirect that loses an unknown extension, and an index page to
-//     which the user has given no name. The page is saved, and the download needs attention.
+//  1. The response is accepted if a checksum, expected size or listing confirms it, or the user requested a page.
+//  2. A page is rejected if the request (extension, URL form or Accept header), the listing or the previous copy
+//     indicates another file type. A short error message is rejected if a binary or tabular format is expected.
+//  3. The request alone does not reject a static file (one with a date or strong ETag), unless the server labels it as
+//     HTML. Generic output names such as page.txt are not evidence either.
+//  4. After a redirect to a login URL, a page is rejected only if it has a password field or is private or uncacheable.
+//  5. The remaining cases are heuristic: a login URL alone, a redirect that drops an unknown extension, and an index page
+//     that the user did not name. The page is saved and the download needs attention.
 //
-// A guess fails a file that a listing has named, because the listing says that the file is there. It also fails a
-// move, which would remove the source. [JudgeUpload] has the rules for the response to an upload.
+// A heuristic match is an error for a file from a listing, which is known to exist, and for a move, which would remove
+// the source. See [JudgeUpload] for upload responses.
 package webpage
 
 import (
@@ -145,12 +143,12 @@ func Judge(spec *request.Spec, response Content, previous *Previous) (Verdict, *
 	case response.Listing != Unlisted, spec.RemoveSource, spec.HasChecksum():
 		return Refuse, refusal(reason)
 	}
-	return Doubt, errcode.Errorf(errcode.MaybePage, "the result is a web page, and %s; %s", reason, advice)
+	return Doubt, errcode.Errorf(errcode.MaybePage, "downloaded a web page: %s; %s", reason, advice)
 }
 
 func refusal(reason string) *errcode.Error {
 	return errcode.Errorf(errcode.WebPage, "the server sent an HTML page, but %s; nothing was saved. "+
-		"The link may have expired, or the server or a network's portal may need a login. If you want the page, give it a name that ends in .html, "+
+		"The link may have expired, or the server or a captive portal may require a login. To keep the page, save it under a name that ends in .html, "+
 		"or send the header 'Accept: text/html'", reason)
 }
 
@@ -188,7 +186,7 @@ func objection(spec *request.Spec, response *Content) string {
 		return ""
 	}
 	if declaredKind(spec) == kindData {
-		return "the request declares another media type"
+		return "the request specifies a different media type"
 	}
 	source := spec.Source.URL()
 	shownAsPage := response.isShownAsPage()
@@ -198,18 +196,18 @@ func objection(spec *request.Spec, response *Content) string {
 	}
 	for _, name := range names {
 		if k := nameKind(name); k >= kindData || (k == kindText && shownAsPage && !asksForPage(source)) {
-			return fmt.Sprintf("the name %q is not that of a web page", name)
+			return fmt.Sprintf("the name %q does not look like a web page", name)
 		}
 	}
 	switch {
 	case isHTMLType(response.Type) && response.Listing == ListedOtherwise:
-		return "the folder lists a file of another size"
+		return "the folder listing shows a different size"
 	case !shownAsPage:
 		return ""
 	case asksForFile(source):
-		return "the URL is that of a file"
+		return "the URL looks like a file download"
 	case leadsToLogin(source, response.Shown.ActualURL) && (loginForm.Match(response.Head) || isPersonal(&response.Shown)):
-		return "a redirect has led to a login page, " + response.Shown.ActualURL
+		return "the request was redirected to login page " + response.Shown.ActualURL
 	}
 	return ""
 }
