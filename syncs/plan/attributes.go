@@ -9,10 +9,10 @@ import (
 	"godwit/transfer/place"
 )
 
-// A disk or a server that has no permissions usually reports this bit for each file.
+// allMayWrite is the world-writable bit, which file systems and servers without permissions usually report for every file.
 const allMayWrite = 0o002
 
-// hasModes reports whether the files of a kind of place have permission bits.
+// hasModes reports whether files with scheme s have permission bits.
 func hasModes(s place.Scheme) bool { return s.IsLocal() || s.SSH }
 
 // SetsModes reports whether a run may change the permission bits of an existing copy.
@@ -20,13 +20,13 @@ func (r *Rules) SetsModes() bool {
 	return r.Perms || (r.SourceScheme.IsLocal() && r.DestinationScheme.IsLocal())
 }
 
-// WatchesModes reports whether a run warns of the permission bits that it does not copy.
+// WatchesModes reports whether a run warns about permission bits that it does not copy.
 func (r *Rules) WatchesModes() bool {
 	return !r.SetsModes() && !r.RemoveSource && !r.Outbox && hasModes(r.SourceScheme) && hasModes(r.DestinationScheme)
 }
 
-// leavesOtherMode reports whether the copy of a decided entry keeps other permissions than its source has, and no
-// run has seen that yet. What a server does to a new file is in the index from the start; see [Counts.Narrowed].
+// leavesOtherMode reports whether the copy's permissions will differ from the source's and no earlier run
+// detected it. Permissions that a server changes on upload are counted by [Counts.Narrowed] instead.
 func (r *Rules) leavesOtherMode(e *Entry, s, d *content.Version, last *Entry) bool {
 	const (
 		usualUmask  = 0o022
@@ -35,12 +35,12 @@ func (r *Rules) leavesOtherMode(e *Entry, s, d *content.Version, last *Entry) bo
 	if !r.WatchesModes() || s == nil || d == nil || s.Mode == 0 || d.Mode == 0 || (e.Action == NoAction && !e.IsInSync()) {
 		return false
 	}
-	// A copy command keeps no index, and would warn of the same unchanged file each time.
+	// Copy commands keep no index, so they would warn about the same unchanged file every time.
 	if r.CompareMode != CompareIfCheaper && e.Action != Copy {
 		return false
 	}
 	differing := (s.Mode ^ d.Mode) &^ (s.Mode & usualUmask)
-	if e.Action == Copy && r.DestinationScheme.IsLocal() { // the new file has no more than its source
+	if e.Action == Copy && r.DestinationScheme.IsLocal() { // a new file never gets more permissions than its source
 		differing &= s.Mode &^ ownerAccess
 	}
 	if last != nil && last.Synced != nil && last.Synced.Source.Mode != 0 && last.Synced.Destination.Mode != 0 {
@@ -49,7 +49,7 @@ func (r *Rules) leavesOtherMode(e *Entry, s, d *content.Version, last *Entry) bo
 	return differing != 0 && (s.Mode|d.Mode)&allMayWrite == 0
 }
 
-// isNarrowed reports whether a copy lacks permissions that the usual umask leaves, and that its users will miss.
+// isNarrowed reports whether the copy lost read or execute permissions that a typical umask would preserve.
 func (s *Synced) isNarrowed() bool {
 	const othersReadOrAnyExecute = 0o115
 	if s == nil || s.Destination.Mode == 0 || (s.Source.Mode|s.Destination.Mode)&allMayWrite != 0 {
@@ -62,9 +62,9 @@ func (s *Synced) hasModes(source, destination *content.Version) bool {
 	return s.Source.Mode == source.Mode && s.Destination.Mode == destination.Mode
 }
 
-// Mode returns the permission bits for an existing copy. Without Perms, the copy keeps its bits, except those
-// for group and others that its source lacks. These are removed only once for each mode of the source, so that
-// the owner of the destination can grant them again.
+// Mode returns the permission bits for an existing copy. Without Perms, the copy keeps its mode, minus any
+// group and other bits that are not set on the source. Those are cleared only once per source mode, so the
+// destination's owner can grant them again.
 func (r *Rules) Mode(source, destination uint32, was *Synced) uint32 {
 	const notOwner = 0o077
 	switch {
@@ -78,8 +78,8 @@ func (r *Rules) Mode(source, destination uint32, was *Synced) uint32 {
 	return destination &^ (notOwner &^ source)
 }
 
-// StoredAgain reports whether the source of an entry is an object that has kept its ETag but was stored
-// again, perhaps with other headers or another modification time, and whether its copy may be replaced.
+// StoredAgain reports whether the source object was re-uploaded with the same ETag, possibly with different
+// headers or modification time, and its copy may be replaced.
 func (r *Rules) StoredAgain(e *Entry) bool {
 	if !r.SourceScheme.HasBuckets() || !r.MayReplace() || e.Synced == nil {
 		return false
@@ -89,7 +89,7 @@ func (r *Rules) StoredAgain(e *Entry) bool {
 	return was.Same(now) && !was.ModTime.IsZero() && now.ModTime.Sub(was.ModTime) >= time.Second
 }
 
-// fingerprint identifies the declared checksum of a path. It returns 0 if there is none.
+// fingerprint returns a hash of the expected checksum for path, or 0 if there is none.
 func (r *Rules) fingerprint(path string) uint64 {
 	sum, declared := r.Checksums[path]
 	if !declared {
@@ -99,16 +99,14 @@ func (r *Rules) fingerprint(path string) uint64 {
 	return binary.BigEndian.Uint64(hash[:]) | 1
 }
 
-// Unverified reports whether an entry has a declared checksum that its synced content has not been
-// checked against.
+// Unverified reports whether e has an expected checksum that has not been verified yet.
 func (r *Rules) Unverified(e *Entry) bool {
 	declared := r.fingerprint(e.Path)
 	return declared != 0 && (e.Synced == nil || e.Synced.Verified != declared)
 }
 
-// MarkVerified records that the content of an entry whose action has succeeded has its declared
-// checksum. Every action checks that checksum, unless an earlier run has done so, or a feed has only
-// confirmed the version that it has delivered.
+// MarkVerified records that e matches its expected checksum after a successful action. Every action verifies
+// the checksum, unless an earlier run already did or a feed only confirmed the delivered version.
 func (r *Rules) MarkVerified(e *Entry) {
 	confirmed := r.IsFeed() && e.Outcome == Unchanged
 	if e.IsInSync() && e.Synced.Source.Kind == content.Regular && !confirmed {

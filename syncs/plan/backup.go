@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// timeVariable stands for the start of the run in a backup suffix, in the form of backupTime.
+	// timeVariable is the backup suffix placeholder for the run's start time, formatted with backupTime.
 	timeVariable = "{time}"
-	// backupTime sorts by time, and has no colon, which some file systems refuse.
+	// backupTime is a sortable time layout without colons, which some file systems reject.
 	backupTime = "2006-01-02T150405Z"
-	// maxSuffix is the longest backup suffix in bytes.
+	// maxSuffix is the maximum length of a backup suffix in bytes.
 	maxSuffix = 64
 )
 
@@ -24,49 +24,49 @@ func checkBackupSuffix(s *Spec) *errcode.Error {
 	text := strings.Replace(s.BackupSuffix, timeVariable, "", 1)
 	switch {
 	case len(text) > maxSuffix, !utf8.ValidString(text), strings.ContainsFunc(text, chars.Unprintable):
-		return errcode.Invalid(errcode.Field, field, "a suffix has at most %d bytes of printable text", maxSuffix)
+		return errcode.Invalid(errcode.Field, field, "backup suffix must be at most %d bytes of printable text", maxSuffix)
 	case strings.ContainsAny(text, `/\{}`):
-		return errcode.Invalid(errcode.Field, field, "a suffix has no slashes, and no braces except in one {time}")
+		return errcode.Invalid(errcode.Field, field, "backup suffix must not contain slashes or braces, except for a single {time}")
 	}
 	return nil
 }
 
-// checkFolderVariables refuses {time} in the name of a folder, where it would not be replaced.
+// checkFolderVariables rejects {time} in folder names, where it is not expanded.
 func checkFolderVariables(s *Spec) *errcode.Error {
-	const cause = "{time} is replaced only in --backup-suffix, not in the name of a folder"
+	const cause = "{time} is supported only in --backup-suffix, not in folder names"
 	switch {
 	case strings.Contains(place.Of(s.ArchiveDir).Path(), timeVariable):
-		return errcode.Invalid(errcode.Field, "archive_dir", "%s; omit it, because no file in the archive is ever replaced", cause)
+		return errcode.Invalid(errcode.Field, "archive_dir", "%s; omit it, since archived files are never overwritten", cause)
 	case strings.Contains(place.Of(s.BackupDir).Path(), timeVariable):
 		return errcode.Invalid(errcode.Field, "backup_dir", "%s; move it to that option", cause)
 	}
 	return CheckNoTime(s.Template.Destination.Path())
 }
 
-// CheckNoTime refuses {time} in a destination, where it would become part of a name, so that each run would
-// replace the files of the last.
+// CheckNoTime rejects {time} in a destination. It would be taken literally, and each run would overwrite the
+// previous run's files.
 func CheckNoTime(destination string) *errcode.Error {
 	if !strings.Contains(destination, timeVariable) {
 		return nil
 	}
-	return errcode.Invalid(errcode.DestInvalid, "template.destination", "{time} is replaced only in --backup-suffix, not in a destination; "+
-		"let the shell insert a date, as in $(date +%%F), or keep earlier versions with 'godwit sync --backup-suffix .{time}'")
+	return errcode.Invalid(errcode.DestInvalid, "template.destination", "{time} is supported only in --backup-suffix, not in a destination; "+
+		"insert the date in the shell, as in $(date +%%F), or keep old versions with 'godwit sync --backup-suffix .{time}'")
 }
 
-// BackupPath returns the path that the backup of a file gets in this run, in the backup folder or else
-// at the destination.
+// BackupPath returns the path of a file's backup for this run, relative to the backup folder or, if there is
+// none, the destination.
 func (r *Rules) BackupPath(path string) string { return r.LaterBackupPath(path, 0) }
 
-// LaterBackupPath is like [Rules.BackupPath] for a run that has started some seconds later.
+// LaterBackupPath is like [Rules.BackupPath] but adds seconds to the run's start time.
 func (r *Rules) LaterBackupPath(path string, seconds int) string {
 	started := r.Started.Add(time.Duration(seconds) * time.Second)
 	return path + strings.Replace(r.BackupSuffix, timeVariable, started.UTC().Format(backupTime), 1)
 }
 
-// KeepsAllBackups reports whether no backup may replace another, even one of the same second.
+// KeepsAllBackups reports whether backups must never be overwritten, even within the same second.
 func (r *Rules) KeepsAllBackups() bool { return strings.Contains(r.BackupSuffix, timeVariable) }
 
-// isBackup reports whether a path of the destination has the name of a backup from any run.
+// isBackup reports whether a destination path is named like a backup from any run.
 func (r *Rules) isBackup(path string) bool {
 	if !r.BackupsInPlace {
 		return false

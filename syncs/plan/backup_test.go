@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestBackupsOfEveryRunAreRecognized(t *testing.T) {
+func TestIsBackupMatchesAnyRun(t *testing.T) {
 	r := &Rules{BackupsInPlace: true, Started: time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)}
 	r.BackupSuffix = ".{time}.bak"
 	if got := r.BackupPath("a/b"); got != "a/b.2026-03-04T050607Z.bak" {

@@ -8,31 +8,31 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Binding has the entries of the preview that a run is bound to. The zero value allows no loss. A Binding is
-// replaced and never modified.
+// Binding restricts a run to the destructive changes shown by a dry run. The zero value allows none. A
+// Binding is immutable.
 type Binding struct {
 	Table Table `record:"table"`
-	// Of is the sync whose preview has the pages, and Created is its time of creation. Both are zero once the
-	// run has its own copy, which outlasts the preview.
+	// Of and Created are the name and creation time of the dry-run sync that owns the pages. Both are zero
+	// once the run has its own copy of the pages.
 	Of      string    `record:"sync"`
 	Created time.Time `record:"sync_created"`
 }
 
-// SharesPages reports whether two bindings have the same pages of the same preview. The first may be nil.
+// SharesPages reports whether b and o refer to the same pages of the same dry run. b may be nil.
 func (b *Binding) SharesPages(o *Binding) bool {
 	return b != nil && b.Of == o.Of && b.Created.Equal(o.Created) && slices.Equal(b.Table, o.Table)
 }
 
-// ShowsLoss reports whether an entry of a preview replaces or deletes a destination, or removes a source.
+// ShowsLoss reports whether a dry-run entry overwrites or deletes a destination file, or removes a source file.
 func (e *Entry) ShowsLoss() bool {
 	return e.Removed || e.Action == Delete || (e.Action == Copy && e.Destination != nil)
 }
 
-// Shown has entries of a preview by path. It is nil for a run that is not bound.
+// Previewed maps paths to dry-run entries. It is nil if the run is not bound to a dry run.
 type Shown map[string]Entry
 
-// Check returns an error if the pending action of an entry causes a loss that the preview has not shown. The
-// options are those of the run.
+// Check returns an error if e's pending action would destroy data that the dry run did not report. o holds
+// the run's options.
 func (s Shown) Check(e *Entry, o *Options) *errcode.Error {
 	if s == nil {
 		return nil
@@ -52,7 +52,7 @@ func (s Shown) Check(e *Entry, o *Options) *errcode.Error {
 	return o.policy().checkSourceShown(e, &shown)
 }
 
-// removes reports whether an entry of a preview removes a version of its source.
+// removes reports whether the dry-run entry e removes version v of its source.
 func (e *Entry) removes(v *content.Version) bool {
 	if e.Source == nil && e.Synced != nil {
 		return e.Removed && isShown(&e.Synced.Source, v)
@@ -60,7 +60,7 @@ func (e *Entry) removes(v *content.Version) bool {
 	return e.Removed && isShown(e.Source, v)
 }
 
-// isShown reports whether both versions exist, and nothing tells them apart.
+// isPreviewed reports whether both versions exist and are not known to differ.
 func isShown(shown, now *content.Version) bool {
 	switch {
 	case shown == nil || now == nil:
@@ -71,7 +71,7 @@ func isShown(shown, now *content.Version) bool {
 	return shown.Compare(now) != content.Unequal
 }
 
-// NotPreviewed returns the error for a file that is kept, because a preview has not shown its loss.
+// NotPreviewed returns the error for a file that is left untouched because the dry run did not report the change.
 func NotPreviewed(loss string) *errcode.Error {
-	return errcode.Errorf(errcode.NotPreviewed, "the file was not %s, because it is new or has changed since the dry run; review another dry run", loss)
+	return errcode.Errorf(errcode.NotPreviewed, "file not %s: it was added or changed after the dry run; review a new dry run", loss)
 }

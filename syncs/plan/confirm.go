@@ -2,29 +2,29 @@ package plan
 
 import "iter"
 
-// CopyState is what a look at the copy of an arrival has shown.
+// CopyState is the result of checking whether a delivered file still exists at the destination.
 type CopyState uint8
 
-// The states.
+// CopyState values.
 const (
-	// CopyUnknown means that the destination has not answered, or that its disk is not mounted.
+	// CopyUnknown indicates that the destination did not respond or its disk is not mounted.
 	CopyUnknown CopyState = iota
 	CopyPresent
 	CopyLost
 )
 
-// Confirmation decides which arrivals of a run the next event names. A later run assumes that the recipient
-// has taken an announced copy that is missing. A file is therefore marked as announced only if its copy was
-// there just before the event.
+// Confirmation decides which delivered files the next event reports. Later runs assume that a missing
+// announced copy was collected by the recipient, so a file is marked as announced only if its copy existed
+// just before the event.
 type Confirmation struct {
 	Run int64
-	// After is the last path that earlier events of the run cover.
+	// After is the last path covered by the run's earlier events.
 	After string
-	// OneEvent leaves the files that do not fit into one event to the next run. Blocked leaves all files to
-	// the next run, because an earlier event has not been delivered or the run will be repeated. Neither
-	// applies to a file whose source may be gone, because no later run would find that file.
+	// OneEvent defers files that do not fit in one event to the next run. Blocked defers all files, because
+	// an earlier event is undelivered or the run will be retried. Neither applies to a file whose source may
+	// be gone, since no later run would find it.
 	OneEvent, Blocked bool
-	// LastRun means that no run follows, so no file can be left to one.
+	// LastRun is set if this is the final run, so no files can be deferred.
 	LastRun bool
 
 	size EventSize
@@ -33,28 +33,27 @@ type Confirmation struct {
 // Covers reports whether an entry needs [Confirmation.Decide].
 func (c *Confirmation) Covers(e *Entry) bool { return e.ArrivedIn(c.Run) && e.Path > c.After }
 
-// Decide decides about the next entry, and reports whether it has changed it.
+// Decide updates the next entry according to state and reports whether it changed the entry.
 func (c *Confirmation) Decide(e *Entry, state CopyState) (changed bool) {
 	noRoom := c.Blocked || (c.OneEvent && c.size.IsFull())
-	// A file can be left to the next run only if its source stays. An interrupted removal may have succeeded.
+	// A file can be deferred only if its source still exists, and an interrupted removal may have succeeded.
 	canWait := !c.LastRun && !e.IsRemoving()
 	switch {
 	case state == CopyLost:
-		// The run has copied the file, and another program has removed the copy before the event. If the event
-		// named the file, a later run would assume that the recipient has taken it, and would remove the
-		// source, which is the only remaining copy. The file fails instead, and is copied again if its source
-		// is still there. TestConfirmation shows this in the case "a lost copy".
+		// Another program removed the copy before the event was sent. If the event reported the file, a later
+		// run would assume that the recipient collected it and would remove the source, the only remaining
+		// copy. Fail the file instead, so that it is copied again if the source still exists. See
+		// TestConfirmation, case "a lost copy".
 		e.LoseCopy()
 		return true
 	case e.Removed, state == CopyUnknown && !canWait:
 		c.size.Add(e.Path)
 		return false
 	case canWait && (state == CopyUnknown || noRoom):
-		// The destination has not responded, so the copy may be gone. Or the file would be named after another
-		// event, whose recipient may clear the destination first. Marking the file as announced would allow
-		// the removal of its source without a copy, so the next run looks for the copy and announces it.
-		// TestConfirmation shows this in the cases "a disk that is not mounted" and "an earlier event is
-		// open".
+		// The copy may be gone: the destination did not respond, or the recipient of an earlier event may
+		// clear it first. Marking the file as announced could remove the source without a copy, so let the
+		// next run find and announce the copy. See TestConfirmation, cases "a disk that is not mounted" and
+		// "an earlier event is open".
 		e.leaveToNextRun()
 		return true
 	}
@@ -63,8 +62,8 @@ func (c *Confirmation) Decide(e *Entry, state CopyState) (changed bool) {
 	return true
 }
 
-// leaveToNextRun drops the record of an arrival, and makes the entry look like an interrupted copy. The next
-// run finds that copy and announces it; see [deliverer.resume].
+// leaveToNextRun resets a delivered entry so that it looks like an interrupted copy. The next run finds and
+// announces the copy; see [deliverer.resume].
 func (e *Entry) leaveToNextRun() {
 	e.Source = clone(&e.Synced.Source)
 	e.Destination = nil
@@ -75,16 +74,16 @@ func (e *Entry) leaveToNextRun() {
 	}
 }
 
-// An event names at most maxEventFiles files, whose paths have about maxEventText bytes at most.
+// An event lists at most maxEventFiles files and roughly maxEventText bytes of paths.
 const (
 	maxEventFiles = 1000
 	maxEventText  = 128 << 10
 )
 
-// EventSize measures the files of an event.
+// EventSize tracks the number of files in an event and the length of their paths.
 type EventSize struct{ files, text int }
 
-// IsFull reports whether the event has no room for another file.
+// IsFull reports whether the event has reached its size limit.
 func (s *EventSize) IsFull() bool { return s.files >= maxEventFiles || s.text >= maxEventText }
 
 // Add counts a file.
@@ -93,8 +92,8 @@ func (s *EventSize) Add(path string) {
 	s.text += len(path)
 }
 
-// EventEnd returns the last path of the leading pages whose arrivals fit into one event, or "" if all
-// do. The first page with arrivals is always included.
+// EventEnd returns the last path of the leading pages whose delivered files fit in one event, or "" if all
+// pages fit. The first page with delivered files is always included.
 func EventEnd(run int64, pages iter.Seq2[[]Entry, error]) (string, error) {
 	var size EventSize
 	var last string

@@ -39,7 +39,7 @@ func TestConfirmation(t *testing.T) {
 	}
 }
 
-func TestAbortedRunFillsOneEvent(t *testing.T) {
+func TestAbortedRunSendsSingleEvent(t *testing.T) {
 	confirmation := plan.Confirmation{Run: 1, OneEvent: true}
 	named := 0
 	for i := range 1500 {
@@ -54,8 +54,8 @@ func TestAbortedRunFillsOneEvent(t *testing.T) {
 	}
 }
 
-// Earlier versions record arrivals without looking at their copies.
-func TestUnconfirmedArrivalNeedsItsCopy(t *testing.T) {
+// Older versions record deliveries without checking that the copies exist.
+func TestUnconfirmedDeliveryRequiresCopy(t *testing.T) {
 	e := arrivedEntry("a")
 	rules := plan.Rules{Run: 2, MayHaveRecipient: true}
 	if rules.Delivered(&e) {
@@ -63,7 +63,7 @@ func TestUnconfirmedArrivalNeedsItsCopy(t *testing.T) {
 	}
 }
 
-func TestEventDoesNotReplaceTheProof(t *testing.T) {
+func TestAnnouncedCopyStillRequiresVerification(t *testing.T) {
 	e := arrivedEntry("a")
 	e.Synced.Announced = true
 	e.Synced.Proven = false

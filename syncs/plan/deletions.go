@@ -2,74 +2,71 @@ package plan
 
 import "fmt"
 
-// The default limit holds back deletions of more than a tenth of the destination, unless they are
-// few.
+// By default, deleting more than 10% of the destination requires approval, unless only a few files are
+// affected.
 const (
 	defaultMaxPercent = 10
 	fewDeletions      = 100
 )
 
-// EmptySource is the reason to hold back deletions if the listing of the source has no selected file.
+// EmptySource is the reason given for holding deletions when the source listing has no selected files.
 const EmptySource = "the source is empty"
 
-// MaxDelete is the limit above which deletions wait for approval. The zero value is the default.
+// MaxDelete is the limit above which deletions require approval. The zero value selects the default limit.
 type MaxDelete struct {
 	// Files, if not nil, is the limit as a number of files. Percent, if not nil, is the limit as a
 	// percentage of the destination's files.
 	Files   *int64   `record:"max_delete_files"`
 	Percent *float64 `record:"max_delete_percent"`
-	// Off removes the limit, and allows deletions even if the source is empty.
+	// Off disables the limit and allows deletions even if the source is empty.
 	Off bool `record:"max_delete_off"`
-	// SourceChange is not a setting. A run sets it after the source or a server has changed, because a
-	// stricter limit then applies; see [SourceChange.Applied].
+	// SourceChange is set by the run, not the user, to apply a stricter limit after the source or a server
+	// changed; see [SourceChange.Applied].
 	SourceChange *SourceChange
 }
 
-// Listed counts the selected files in the listings of a run.
+// Listed counts the selected files in a run's listings.
 type Listed struct {
 	Source      int64 `record:"source_files"`
 	Destination int64 `record:"destination_files"`
 }
 
-// Verdict is the decision on the deletions of a run.
+// DeletionResult specifies whether a run may delete files.
 type Verdict uint8
 
-// The verdicts.
+// DeletionResult values.
 const (
-	// Proceed: the files may be deleted.
+	// Proceed allows the deletions.
 	Proceed Verdict = iota
-	// Refused means that nothing is deleted, because the listing of the source may be wrong.
-	// Approval has no effect.
+	// Refused blocks the deletions because the source listing may be wrong. Approval does not override it.
 	Refused
-	// Held: the deletions wait for approval.
+	// Held blocks the deletions until they are approved.
 	Held
 )
 
-// Deletions decides whether the entries with the action Delete may be executed. It is called after
-// all other actions have ended. The argument complete reports whether both listings were complete.
-// Files that wait for a deletion to make room do not hold it back. The reason is "" for Proceed.
+// Deletions decides whether the planned deletions may proceed, and if not, returns the reason. It is called
+// after all other actions have finished. complete reports whether both listings were complete. Files that are
+// blocked until a deletion happens do not prevent it.
 func Deletions(limit MaxDelete, counts Counts, listed Listed, complete bool) (v Verdict, reason string) {
 	n := counts.Deletable.Files
 	switch {
 	case n == 0:
 		return Proceed, ""
 	case !complete:
-		// A user moves a file into a folder of the source that the run cannot list. The run sees that the old
-		// path is gone, and does not see the new one. Deleting the old copy would leave the destination
-		// without the file, so the run deletes nothing. TestNext shows this in the case "a folder error".
+		// A file may have been moved into a source folder that could not be listed. Deleting its old copy
+		// would leave the destination without the file, so delete nothing. See TestNext, case "a folder
+		// error".
 		return Refused, "a listing was incomplete"
 	case counts.Done[Failed].Files > counts.Blocked+counts.Misnamed || counts.Pending.Files > 0:
-		// A user renames a file at the source, and the copy under the new name fails. Deleting the old name
-		// would leave the destination without the file. Blocked files do not count, because they can be copied
-		// only after the deletions; for misnamed files, see [Entry.Misnamed]. TestNext shows this in the case
-		// "a failure prevents deletions".
+		// A file may have been renamed at the source and failed to copy under its new name. Deleting the old
+		// name would lose it. Blocked files do not count, since they can be copied only after the deletions;
+		// see also [Entry.Misnamed] and TestNext, case "a failure prevents deletions".
 		return Refused, "not all files were copied"
 	case limit.Off:
 		return Proceed, ""
 	case listed.Source == 0:
-		// The disk of the source is not mounted, so its folder is listed as empty, without an error. The
-		// default limit allows 100 deletions, so the run would delete a small destination completely. The
-		// deletions wait for approval instead. TestDeletionLimits shows this.
+		// An unmounted source disk looks like an empty folder. The default limit allows 100 deletions, which
+		// would wipe a small destination, so require approval. See TestDeletionLimits.
 		return Held, EmptySource
 	}
 	if reason := limit.SourceChange.holds(n); reason != "" {
@@ -87,5 +84,5 @@ func Deletions(limit MaxDelete, counts Counts, listed Listed, complete bool) (v 
 	return Proceed, ""
 }
 
-// Deletes reports whether the runs of a sync delete files.
+// Deletes reports whether the sync deletes files at the destination.
 func (s *Spec) Deletes() bool { return s.Delete != "" && !s.DryRun }

@@ -6,15 +6,15 @@ import (
 	"godwit/transfer/request"
 )
 
-// deliverer is the part of a [policy] that a [feed] and a [move] share. It plans no change of the source.
+// deliverer implements the [policy] methods shared by [feed] and [move]. It never modifies the source.
 type deliverer struct{}
 
 func (deliverer) arrival(run int64) int64 { return run }
 
 func (deliverer) attempted(_ *Rules, e *Entry) bool { return e.isUnfinished() && !e.foundOtherFile() }
 
-// resume plans the action RecoverCopy if an earlier run may have written a copy without recording it. The
-// destination is not looked up for a path that the source has lost.
+// resume plans RecoverCopy if an earlier run may have written a copy without recording it. The destination is
+// not checked for paths that no longer exist at the source.
 func (d deliverer) resume(p *planner, last *Entry, from, to side) (_ *Entry, planned bool) {
 	if !from.known || !to.known || !d.attempted(p.rules, last) || last.Source.Kind != content.Regular {
 		return last, false
@@ -30,7 +30,7 @@ func (d deliverer) resume(p *planner, last *Entry, from, to side) (_ *Entry, pla
 	return last, true
 }
 
-// decideArrival chooses the action for a source whose content has not been delivered.
+// decideArrival chooses the action for a source file that has not been delivered yet.
 func (r *Rules) decideArrival(e *Entry) {
 	s := e.Source
 	d := e.Destination
@@ -41,8 +41,8 @@ func (r *Rules) decideArrival(e *Entry) {
 	case r.IfExists == request.IfExistsSkip, !mayBeEqual(s, d):
 		r.replace(e, Changed)
 	case r.Outbox && r.needsOwnCopy() && !r.Filter.Done.Matches(e.Path) && modifiedAfter(s, d):
-		// The older file belongs to an earlier set that the recipient has yet to collect. If it were adopted as the
-		// copy, it would leave with that set, and the new done file would arrive without it.
+		// The existing file belongs to an earlier set that the recipient has not collected yet. If it were
+		// reused as the copy, it would be collected with that set and be missing from the new one.
 		r.replace(e, Changed)
 	case s.Kind == content.Link:
 		e.Succeed(Adopted, r.InSync(*s, *d))
@@ -52,9 +52,9 @@ func (r *Rules) decideArrival(e *Entry) {
 	}
 }
 
-// needsOwnCopy reports whether a file that was written again for a new done file cannot adopt an equal older copy.
-// A done file for one name announces no set that could be incomplete. If a partner repeats such an upload, a refusal
-// would fail every run until the copy is collected, which some recipients never do.
+// needsOwnCopy reports whether a file rewritten for a new marker file must be copied even if an identical
+// older copy exists. Per-file markers are exempt: they cannot announce an incomplete set, and a repeated
+// upload would otherwise fail every run until the copy is collected, which may never happen.
 func (r *Rules) needsOwnCopy() bool {
 	return r.DoneFile != "" && (!r.Filter.Done.CoversOneFile() || r.IfExists != request.IfExistsFail)
 }
@@ -68,8 +68,8 @@ func (e *Entry) hasSyncedDestination() bool {
 	return e.Synced != nil && e.Destination != nil && e.Synced.Destination.Same(e.Destination)
 }
 
-// mayHaveConsumed is false for local folders and buckets. Reading does not remove a file there, so a missing
-// file has probably been taken by another move.
+// mayHaveConsumed returns false for local folders and buckets, where reading never deletes a file. A missing
+// file there was probably taken by another move.
 func (deliverer) mayHaveConsumed(e *Entry, source place.Scheme) bool {
 	return e.Opened && !source.IsStore()
 }

@@ -1,74 +1,73 @@
-// Package plan decides what a sync does to each path. A sync copies files between two folders, its ends, and each time
-// that it does so is a run. This package has the settings of a sync, makes the plan of a run from the listings of both
-// ends, and says how each path proceeds. It does no I/O: package syncio executes the plan, and package syncs leads a run
-// through its steps. The reasons for the design are in docs/adr/syncs.md and docs/adr/moves.md.
+// Package plan decides what a sync does with each path. A sync copies files from a source folder to a destination folder,
+// and each execution is called a run. This package defines the sync settings, builds a run's plan from the listings of
+// both folders, and tracks each path's progress. It does no I/O: package syncio executes the plan, and package syncs
+// drives a run through its steps. See docs/adr/syncs.md and docs/adr/moves.md for the design rationale.
 //
-// A sync is one of three kinds. A mirror keeps the destination equal to the source. A move removes each source file
-// after it has been copied. A feed only reads its source, and delivers each version of a file once.
+// There are three kinds of sync. A mirror keeps the destination equal to the source. A move removes each source file
+// after copying it. A feed leaves its source untouched and delivers each version of a file once.
 //
-// # A plan
+// # Plans
 //
-// A [Spec] has the settings of a sync, and [Rules] add the circumstances of one run. Each path has an [Entry], and
-// entries are stored in immutable pages of about 1,000. The index is the pages of the last run. It has the versions
-// (size, time and ETag) that both ends had when a file was last in sync, and only such a file counts as the sync's own.
+// A [Spec] holds the sync settings, and [Rules] adds the context of one run. Each path has an [Entry], and entries are
+// stored in immutable pages of about 1,000. The pages of the last run form the index. It records the versions (size, time
+// and ETag) of both sides when a file was last in sync. The sync owns only files that have such a record.
 //
-// [Pages] merges the sorted listings of both ends with the index, and [Rules.Decide] chooses the action for each path.
-// Whoever executes an action replaces it with its outcome. A run passes over its pages once for each [Step] that has
-// work, and [Rules.PrepareStep] chooses the actions of the later steps. With --done-file, a file waits until the source
-// has its done file, the marker with which a writer declares it complete.
+// [Pages] merges both sorted listings with the index, and [Rules.Decide] chooses the action for each path. Executing an
+// action replaces it with its outcome. A run makes one pass over its pages for each applicable [Step], and
+// [Rules.PrepareStep] chooses the actions for later steps. With --done-file, a file is not copied until its marker file
+// (done file) exists at the source.
 //
-// The request on which a sync acts is its [Order]. After an outage, a pause or a crash, that order is old. The sync then
-// replaces and moves no file that was written after the order, restores a missing copy only once, and deletes
-// unasked only its own unchanged files. A schedule of a service has no such order.
+// A [Submission] records when the user requested the sync. A sync that was delayed by an outage, pause or crash does not
+// replace or move files written after that time, restores a missing copy only once, and needs approval to delete anything
+// but its own unmodified files. This does not apply to runs scheduled by a service.
 //
-// Absence needs evidence. A listed file that is then missing has vanished, which is no failure, only if a second listing
-// lacks it too, the source is not empty, and the run has not opened it on a server that may deliver a file only once.
+// A listed file that turns out to be missing counts as vanished rather than failed only if a second listing confirms it,
+// the source is not empty, and the run did not open it on a delete-on-read server.
 //
 // # Mirrors
 //
-// Each end is compared with its own version in the index, so an unchanged file costs no request besides the listings.
-// A copy that is missing or was changed is made again. A version that was seen just after the file was written proves
-// nothing, so the next run compares the content. An equal file that the index lacks is adopted as the sync's own.
+// Each side is compared with its own indexed version, so unchanged files need no requests beyond the listings. A missing
+// or modified copy is copied again. A version seen right after a write is unreliable, so the next run compares the
+// content. An identical file that is not in the index is adopted.
 //
-// With --delete, a mirror deletes its own unchanged copies of files that the source has lost; --delete=all deletes other
-// files too. Without --ignore-errors, nothing is deleted if a listing was incomplete, or if a file has failed that does
-// not itself wait for a deletion. If the source is empty, or the deletions exceed the limit (by default both 100 files
-// and 10 %), they wait for approval; see [Deletions].
+// With --delete, a mirror deletes its own unmodified copies of files that are gone from the source; --delete=all deletes
+// other files too. Without --ignore-errors, nothing is deleted if a listing was incomplete or a file failed, unless that
+// file is blocked until a deletion. Deletions require approval if the source is empty or they exceed the limit (by
+// default both 100 files and 10%); see [Deletions].
 //
 // # Moves
 //
-// A file that a move or a feed has delivered is an arrival. Each copy is proven as soon as it is written: it is read
-// back, or compared by a checksum that the destination has computed. A damaged copy is made again. With --outbox, a
-// copy that a recipient collects before its proof counts as delivered, because the destination has confirmed the write.
-// An existing file is adopted only by its content, never by size and time. By default, other content under the name
-// fails the file, and both stay. The exception is a source that has grown and begins with its own copy, which it
-// replaces as a new arrival.
+// An arrival is a file delivered by a move or feed. Each copy is verified right after it is written, by reading it back
+// or by a server-side checksum, and is copied again if it is corrupt. With --outbox, a copy collected before verification
+// counts as delivered, because the destination acknowledged the write. An existing file is adopted only if its content
+// matches, never by size and time. By default, a different file with the same name is an error and both are kept, unless
+// the source was only appended to since it was copied: it then replaces that copy as a new arrival.
 //
-// The step REMOVE takes the source of every copy that is proven or counts as delivered, even if others have failed, and
-// also if a full destination fails the run. A source that has changed since it was copied stays. So does one whose copy
-// is gone, and the next run copies it again, unless an event has named the copy or --outbox says that a recipient
-// collects copies at any time. The index holds only unfinished work, so after a refused removal the next run repeats
-// the removal and not the copy. A move asks the destination only for the paths of the source, instead of listing it.
-// With --archive-dir, it moves each source into that folder instead of removing it. Otherwise a rename replaces copy
-// and removal within one disk or server.
+// The REMOVE step removes the source of every verified or delivered copy, even if other files failed or the destination
+// is full. A source that changed after it was copied is kept. So is a source whose copy is gone, and the next run copies
+// it again, unless an event reported the copy or --outbox is set. The index holds only unfinished files, so after a
+// failed removal the next run retries the removal but not the copy. A move looks up source paths at the destination
+// instead of listing it. With --archive-dir, sources are moved to that folder instead of being removed. Otherwise, files
+// on the same disk or server are renamed instead of copied.
 //
-// An event tells a program, the recipient, which files have arrived. An inbox is a move with events and without --outbox.
-// Its recipient may clear the whole destination after any event. An inbox therefore checks that a copy is there before
-// an event names it, never renames, and copies its done files before REMOVE.
+// An event notifies a program, the recipient, of arrived files. An inbox is a move with events and without --outbox. Its
+// recipient may clear the destination after any event, so an inbox checks that each copy exists before reporting it,
+// never renames, and copies marker files before REMOVE.
 //
 // # Feeds
 //
-// A feed proves and announces its copies as a move with --outbox does, and never waits for an event. Its index alone says
-// what was delivered, so a copy that was taken away or changed is not made again. By default, a new version, even one that
-// has only grown, fails while the earlier copy is there. An entry outlasts its source by 30 days, so that one empty
-// listing repeats nothing. A feed that gets --remove-source removes the sources that it has delivered.
+// A feed verifies and announces copies like a move with --outbox, and never waits for events. Only its index determines
+// what was delivered, so a removed or modified copy is not copied again. By default, a new version fails while the
+// earlier copy exists, even if the file only grew. Entries are kept for 30 days after their source disappears, so one
+// empty listing does not cause redelivery. Adding --remove-source to a feed removes the sources that it already
+// delivered.
 //
 // # Reading order
 //
-//  1. The data: spec.go, entry.go and table.go.
-//  2. One path: plan.go, rules.go and policy.go, and then mirror.go, deliverer.go (what the next two share), feed.go
-//     and move.go. move_states.go says when a source may be removed, and recover.go finds unrecorded copies.
-//  3. The later steps: step.go, deletions.go, donefile_release.go and confirm.go.
-//  4. As needed: source_change.go, order.go, binding.go (runs that are bound to a dry run), split.go (pages for a
-//     cluster) and lists.go (long lists of paths and checksums).
+//  1. Data types: spec.go, entry.go and table.go.
+//  2. Per-path decisions: plan.go, rules.go and policy.go, then mirror.go, deliverer.go (shared by feeds and moves),
+//     feed.go and move.go. move_states.go defines when a source may be removed, and recover.go finds unrecorded copies.
+//  3. Later steps: step.go, deletions.go, donefile_release.go and confirm.go.
+//  4. As needed: source_change.go, submission.go, binding.go (runs bound to a dry run), split.go (splitting pages across
+//     a cluster) and lists.go (long path and checksum lists).
 package plan

@@ -7,26 +7,26 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file remembers a failed file for as long as the source has the done file that declared it complete. That
-// done file is not copied without the file, even if the file leaves the source.
+// This file tracks failed files for as long as their marker file exists at the source. The marker is not
+// copied without the failed file, even if that file is removed from the source.
 
-// id identifies the version of a done file, for [Entry.DoneFileID]. It is never 0.
+// id returns a nonzero hash of the marker file's version, for [Entry.DoneFileID].
 func (f *File) id() uint64 {
 	v := &f.Version
 	digest := fnv.New64a()
-	_, _ = fmt.Fprintf(digest, "%q %d %d %d %q", f.Path, v.Size, v.ModTime.Unix(), v.ModTime.Nanosecond(), v.ETag) // a hash never fails
+	_, _ = fmt.Fprintf(digest, "%q %d %d %d %q", f.Path, v.Size, v.ModTime.Unix(), v.ModTime.Nanosecond(), v.ETag) // writing to a hash never fails
 	return digest.Sum64() | 1
 }
 
-// setDoneFileID records the done file that covers the file, 0 for none. A done file that was written again
-// declares a new set of files, so an earlier failure does not hold it back.
+// setDoneFileID records the marker file that covers e, or 0 for none. A rewritten marker starts a new set of
+// files, so earlier failures no longer block it.
 func (e *Entry) setDoneFileID(id uint64) {
 	e.FailedEarlier = e.FailedEarlier && e.DoneFileID == id
 	e.DoneFileID = id
 }
 
-// noteCopied forgets the earlier failure of a file that has been copied. An arrival keeps DoneFileID, because
-// the run may still find that the copy is lost, and that failure must hold back the done file.
+// noteCopied clears the earlier failure of a copied file. A delivered file keeps its DoneFileID, because the
+// run may still find that the copy was lost, which must block the marker file.
 func (e *Entry) noteCopied(synced *Synced) {
 	e.FailedEarlier = false
 	if !synced.isArrival() {
@@ -34,15 +34,15 @@ func (e *Entry) noteCopied(synced *Synced) {
 	}
 }
 
-// holdsBackDoneFile reports whether a copy of the file has failed while its present done file covered it. The
-// result is FailedEarlier for the next attempt. A file that has only vanished does not count, because a
-// listing that is older than the done file may show the writer's temporary files.
+// holdsBackDoneFile reports whether copying e failed under its current marker file. The result becomes
+// FailedEarlier for the next attempt. Vanished files do not count, because a listing taken before the marker
+// was written may include the writer's temporary files.
 func (e *Entry) holdsBackDoneFile() bool {
-	copied := e.Synced != nil && e.Source == nil // only the removal can have failed
+	copied := e.Synced != nil && e.Source == nil // only the removal could have failed
 	return e.FailedEarlier || (e.DoneFileID != 0 && e.Outcome == Failed && !copied)
 }
 
-// inheritFailure keeps the failure of an earlier entry of the path, if the settings still ask for the file.
+// inheritFailure carries over the failure from last if the file is still selected.
 func (r *Rules) inheritFailure(e, last *Entry) {
 	if last.holdsBackDoneFile() && r.DoneFile != "" && !r.Excludes(e.Path, e.Source) {
 		e.DoneFileID = last.DoneFileID
@@ -51,6 +51,6 @@ func (r *Rules) inheritFailure(e, last *Entry) {
 }
 
 func errIncompleteDelivery(path string) *errcode.Error {
-	return errcode.Errorf(errcode.SourceMissing, "the marker covers %.200q, which has failed and then left the source; "+
-		"put that file back, or write its marker again to do without the file", path)
+	return errcode.Errorf(errcode.SourceMissing, "marker file covers %.200q, which failed and is now missing from the source; "+
+		"restore that file, or rewrite the marker to continue without it", path)
 }

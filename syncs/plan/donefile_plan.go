@@ -9,10 +9,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file withholds planned copies: that of a file until the source has its done file, and that of a done file
-// until the step StepCopyDone.
+// This file defers copies for --done-file: a file waits until its marker file exists at the source, and a
+// marker file waits until StepCopyDone.
 
-// NeededDoneFiles returns the sorted paths of the done files on which the entries of a page depend.
+// NeededDoneFiles returns the sorted paths of the marker files that the page's entries depend on.
 func (r *Rules) NeededDoneFiles(page *Page) (paths []string) {
 	for i := range page.Entries {
 		if e := &page.Entries[i]; e.dependsOnDoneFile() {
@@ -23,7 +23,7 @@ func (r *Rules) NeededDoneFiles(page *Page) (paths []string) {
 	return slices.Compact(paths)
 }
 
-// Withhold takes the copies out of a page that have to wait.
+// Withhold defers the copies in page that must wait for a marker file or for the files it covers.
 func (r *Rules) Withhold(page *Page, doneFiles DoneFiles) {
 	page.Counts = Counts{}
 	for i := range page.Entries {
@@ -36,13 +36,13 @@ func (r *Rules) Withhold(page *Page, doneFiles DoneFiles) {
 	}
 }
 
-// IsDoneFile reports whether the result of a lookup can serve as a done file.
+// IsDoneFile reports whether the looked-up file is usable as a marker file.
 func (f *File) IsDoneFile() bool {
 	return f.Err == nil && !f.Absent && f.Version.Kind != content.Special
 }
 
-// doneFileIDFor returns the id of the nearest done file that covers a file. If there is none, it returns 0 and
-// the error of a done file that could not be looked up, if any.
+// doneFileIDFor returns the ID of the nearest marker file that covers e. If there is none, it returns 0 and
+// the lookup error, if any.
 func (r *Rules) doneFileIDFor(e *Entry, doneFiles DoneFiles) (_ uint64, failure *errcode.Error) {
 	for _, path := range slices.Backward(r.Filter.Done.For(e.Path)) {
 		f, known := doneFiles.Found[path]
@@ -64,14 +64,14 @@ func (r *Rules) requireDoneFile(e *Entry, doneFiles DoneFiles) {
 	}
 	e.Action = NoAction
 	e.Err = nil
-	// ignore clears the source of the entry, so that the steps which retry files do not copy it either.
+	// ignore clears the entry's source, so the retry steps skip it too.
 	e.ignore()
 	if failure == nil {
 		e.Withheld = true
 		return
 	}
 	err := *failure
-	err.Message = "cannot use its marker: " + err.Message
+	err.Message = "cannot use marker file: " + err.Message
 	e.Run = r.Run
 	e.Fail(&err)
 }
@@ -80,7 +80,7 @@ func (r *Rules) withholdDoneFile(e *Entry) {
 	if e.leadsToCopy() && r.Filter.Done.Matches(e.Path) {
 		e.Action = NoAction
 		e.Outcome = Unstable
-		// Without a run number the entry is the same in every run, so its page is not stored again.
+		// Clearing the run number keeps the entry identical across runs, so its page is not rewritten.
 		e.Run = 0
 		e.Withheld = true
 	}
@@ -88,7 +88,7 @@ func (r *Rules) withholdDoneFile(e *Entry) {
 
 func (e *Entry) leadsToCopy() bool { return e.Action == Copy || e.Action == Stat || e.Action == Verify }
 
-// mayBeCopied reports whether this step or a later one may copy a planned entry.
+// mayBeCopied reports whether e may be copied in this step or a later one.
 func (e *Entry) mayBeCopied() bool {
 	retried := e.Action == NoAction && e.Source != nil && (e.Outcome == Unstable || e.Outcome == Failed)
 	return retried || e.leadsToCopy()
@@ -96,11 +96,11 @@ func (e *Entry) mayBeCopied() bool {
 
 func (e *Entry) dependsOnDoneFile() bool { return e.mayBeCopied() || e.FailedEarlier }
 
-// awaitsFiles reports whether the entry is a done file that waits for the copies of its files.
+// awaitsFiles reports whether e is a marker file that is waiting for its files to be copied.
 func (e *Entry) awaitsFiles() bool { return e.Withheld && e.Outcome == Unstable }
 
-// mayHaveDeliveredFiles returns the value of FilesDelivered for the next run. A done file that still waits
-// counts too, because its run may have been interrupted after it moved the files.
+// mayHaveDeliveredFiles returns FilesDelivered for the next run. A marker file that is still waiting counts
+// too, because its run may have been interrupted after moving the files.
 func (e *Entry) mayHaveDeliveredFiles() bool { return e.FilesDelivered || e.awaitsFiles() }
 
 func checkDoneFile(s *Spec) *errcode.Error {
@@ -109,7 +109,7 @@ func checkDoneFile(s *Spec) *errcode.Error {
 	}
 	problem := filter.ParseDonePattern(s.DoneFile).Problem()
 	if problem == "" && (len(s.DoneFile) > maxDonePattern || CheckPath(s.DoneFile) != nil) {
-		problem = "the pattern is not a valid file name"
+		problem = "pattern is not a valid file name"
 	}
 	if problem == "" {
 		return nil
@@ -117,5 +117,5 @@ func checkDoneFile(s *Spec) *errcode.Error {
 	return errcode.Invalid(errcode.Field, "done_file", "%s; use a form such as '{name}.done', '{stem}.ok' or _SUCCESS", problem)
 }
 
-// maxDonePattern is the longest [filter.DonePattern] in bytes.
+// maxDonePattern is the maximum length of a [filter.DonePattern] in bytes.
 const maxDonePattern = 255

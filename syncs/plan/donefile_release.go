@@ -9,46 +9,46 @@ import (
 	"godwit/transfer/content"
 )
 
-// Release decides which done files of a page are copied in the step StepCopyDone, or removed in StepRemoveDone. It
-// needs a new listing of their files, because that of the plan may be older than a done file.
+// Release decides which marker files in a page are copied in StepCopyDone or removed in StepRemoveDone. It
+// requires a fresh listing, because the plan's listing may predate a marker file.
 type Release struct {
-	// Span is the part of the source and of the tables that matters.
+	// Span is the range of paths to read from the source and the tables.
 	Span filter.Span
 
 	rules *Rules
 	step  Step
-	// deliveries are keyed by the path of the done file.
+	// deliveries is keyed by marker file path.
 	deliveries map[string]*delivery
 }
 
-// fileStates is a set of states that the files of a done file have.
+// fileStates is a bit set of the states of the files covered by a marker file.
 type fileStates uint8
 
 const (
-	// fileArrived: the destination has received the file.
+	// fileArrived marks a file that reached the destination.
 	fileArrived fileStates = 1 << iota
-	// fileLate: the file should have arrived, but has not.
+	// fileLate marks a file that should have been copied but was not.
 	fileLate
-	// fileLeft: the settings leave the file at the source in this run, for example because of --min-age.
+	// fileLeft marks a file that this run intentionally skips, for example because of --min-age.
 	fileLeft
-	// fileUnremoved: the source still has a file that has arrived.
+	// fileUnremoved marks a copied file that still exists at the source.
 	fileUnremoved
-	// fileExcluded: the file is not part of the sync.
+	// fileExcluded marks a file that is not part of the sync.
 	fileExcluded
 )
 
-// delivery is a done file with the states of its files.
+// delivery holds a marker file and the states of the files it covers.
 type delivery struct {
 	entry *Entry
 	files fileStates
-	// lost is the path of a file that has failed and then left the source, or "".
+	// lost is the path of a file that failed and then disappeared from the source, or "".
 	lost string
-	// movedEarlier means that the previous run has moved one of the files. endedEarlier means that it has also
-	// moved a done file with this path, so those files belong to an earlier delivery.
+	// movedEarlier is set if the previous run moved one of the files. endedEarlier is set if it also moved a
+	// marker file with this path, in which case those files belong to an earlier delivery.
 	movedEarlier, endedEarlier bool
 }
 
-// NewRelease returns the release for the entries of a page, or nil if the step has no done file to decide about.
+// NewRelease returns a Release for entries, or nil if they contain no marker file to handle in step.
 func (r *Rules) NewRelease(entries []Entry, step Step) *Release {
 	release := &Release{rules: r, step: step, deliveries: map[string]*delivery{}}
 	var paths []string
@@ -67,8 +67,8 @@ func (r *Rules) NewRelease(entries []Entry, step Step) *Release {
 	return release
 }
 
-// ReadIndex notes what the previous run has moved. That run may have moved files without seeing their done
-// file in its listing. The done file must then be copied, although the source has none of its files.
+// ReadIndex records which files the previous run moved. That run may have moved files without listing their
+// marker file, which must then be copied even though none of its files remain at the source.
 func (r *Release) ReadIndex(index iter.Seq2[[]Entry, error]) error {
 	for entries, err := range index {
 		if err != nil {
@@ -89,7 +89,7 @@ func (r *Release) ReadIndex(index iter.Seq2[[]Entry, error]) error {
 	return nil
 }
 
-// Compare merges a listing of the source with the results that the run has so far.
+// Compare merges a source listing with the run's results so far.
 func (r *Release) Compare(source iter.Seq[File], results iter.Seq2[[]Entry, error]) error {
 	table := newIndex(results, r.Span.After)
 	defer table.stop()
@@ -108,7 +108,7 @@ func (r *Release) Compare(source iter.Seq[File], results iter.Seq2[[]Entry, erro
 	return table.err
 }
 
-// Predict is Compare for a dry run, which assumes that all copies succeed.
+// Predict is like Compare but assumes that all copies succeed. It is used for dry runs.
 func (r *Release) Predict(source iter.Seq[File]) error {
 	for f := range source {
 		if err := r.noteListed(&f, fileArrived); err != nil {
@@ -118,7 +118,7 @@ func (r *Release) Predict(source iter.Seq[File]) error {
 	return nil
 }
 
-// passUnlisted takes the next entry, whose file the source does not have.
+// passUnlisted consumes the next index entry, which has no source file.
 func (r *Release) passUnlisted(table *index) {
 	switch e, _ := table.take(table.rest[0].Path); {
 	case e.IsInSync():
@@ -132,7 +132,7 @@ func (r *Release) passUnlisted(table *index) {
 	}
 }
 
-// noteListed notes an item of the listing. progress is its state if it is a selected file.
+// noteListed records a listed item. progress is its state if it is a selected file.
 func (r *Release) noteListed(f *File, progress fileStates) error {
 	rules := r.rules
 	path := cmp.Or(f.Original, f.Path)
@@ -154,7 +154,7 @@ func (r *Release) noteListed(f *File, progress fileStates) error {
 	return nil
 }
 
-// noteUnreadable holds back the done files that may have files in a folder.
+// noteUnreadable blocks the marker files that may cover files in an unreadable folder.
 func (r *Release) noteUnreadable(folder string) {
 	r.note(folder, fileLate)
 	for path, d := range r.deliveries {
@@ -164,7 +164,7 @@ func (r *Release) noteUnreadable(folder string) {
 	}
 }
 
-// progressOf returns the state of a selected file that the source has. Its entry may be nil.
+// progressOf returns the state of a selected source file. e may be nil.
 func (r *Rules) progressOf(e *Entry, listed *content.Version) fileStates {
 	switch {
 	case e == nil || e.Removed:
@@ -192,7 +192,7 @@ func (r *Release) covering(path string) (found []*delivery) {
 	return found
 }
 
-// Apply gives the done files their actions, in the entries that [Rules.NewRelease] was given.
+// Apply sets the actions of the marker files in the entries passed to [Rules.NewRelease].
 func (r *Release) Apply() {
 	for _, d := range r.deliveries {
 		if r.step == StepCopyDone {
@@ -205,23 +205,20 @@ func (r *Release) Apply() {
 
 func (r *Release) decideCopy(d *delivery) {
 	e := d.entry
-	// A done file is copied only if it has files. Suppose that a move has delivered the files and removed
-	// their sources, and the copy of the done file has then failed in several runs. By now the source has only
-	// the done file, and the index has forgotten the others. Without the recorded flag, the done file would
-	// never arrive, and the recipient would never process the files. TestDoneFileOutlastsInterruptions in
-	// package syncactor shows this in the case "full at READY".
+	// A marker file is copied only if it covers files. If a move delivers and removes the files and the
+	// marker then fails for several runs, neither the source nor the index has the files any more. This flag
+	// ensures that the marker is still delivered, so the recipient processes the files. See syncactor's
+	// TestDoneFileOutlastsInterruptions, case "full at READY".
 	e.FilesDelivered = e.FilesDelivered || e.Synced != nil || d.files&fileArrived != 0 || (d.movedEarlier && !d.endedEarlier)
 	switch {
 	case d.files&fileLate != 0:
-		// A file that the done file covers has not arrived: its copy has failed, or the partner has written it
-		// after the plan listed the folder. Copying the done file would tell the recipient that an incomplete
-		// set is complete, so the done file continues to wait. TestDoneFileWaitsForAFileThatThePlanHasMissed
-		// in package syncactor shows this.
+		// A covered file has not arrived: its copy failed, or it was written after the folder was listed.
+		// Copying the marker would tell the recipient that an incomplete set is complete, so keep waiting.
+		// See syncactor's TestDoneFileWaitsForAFileThatThePlanHasMissed.
 	case d.lost != "":
-		// A file has failed in an earlier run, and somebody has then removed it from the source. All remaining
-		// files have arrived, so the done file would be copied, and the recipient would process a set that
-		// lacks a file. The done file fails until the file is back or the done file is written again.
-		// TestDoneFileStaysWithoutItsFailedFile in package syncactor shows this.
+		// A file failed in an earlier run and was then removed from the source. Copying the marker would make
+		// the recipient process an incomplete set, so fail it until the file is restored or the marker is
+		// rewritten. See syncactor's TestDoneFileStaysWithoutItsFailedFile.
 		e.Withheld = false
 		e.Run = r.rules.Run
 		e.Fail(errIncompleteDelivery(d.lost))

@@ -8,86 +8,82 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Synced records the versions at which the source and the destination of a path had the same
-// content. Only a file with this record counts as the sync's own, that is, as written or adopted by
-// the sync.
+// Synced records the source and destination versions at which a path was last in sync. A destination file is
+// owned by the sync (written or adopted by it) only if it has this record.
 type Synced struct {
 	Source, Destination content.Version
-	// CRC64 is the CRC-64/NVME of the content, if HasCRC64.
+	// CRC64 is the CRC-64/NVME of the content. It is valid only if HasCRC64 is set.
 	CRC64    uint64
 	HasCRC64 bool
-	// Recent means that the source may have changed again without getting a new version, so the next run
-	// compares the content. RecentDestination says the same of the destination. See [Rules.InSync].
+	// Recent is set if the source could have changed without its version changing, so the next run must
+	// compare content. RecentDestination is the same for the destination. See [Rules.InSync].
 	Recent, RecentDestination bool
-	// Verified identifies the declared checksum that the content is known to have; 0 for none.
+	// Verified is a hash of the expected checksum that the content was verified against, or 0.
 	Verified uint64
-	// Arrived is the run of a move or a feed that has written the copy or compared its content, and whose event
-	// names the file. It is 0 for all other copies, which never allow the removal of a source.
+	// Arrived is the number of the move or feed run that wrote or compared the copy and reports it in an
+	// event. It is 0 for all other copies, which never allow removing the source.
 	Arrived int64
-	// Announced means that the copy was there when the event of that run named it.
+	// Announced is set if the copy existed when the run's event reported it.
 	Announced bool
-	// Proven means that the copy of a move was read, or compared by a checksum of its store.
+	// Proven is set if a move verified the copy by reading it back or by a server-side checksum.
 	Proven bool
-	// Superseded means that the source is known or assumed to have other content than the copy. A move must
-	// not remove that source.
+	// Superseded is set if the source is known or assumed to differ from the copy. A move must not remove
+	// such a source.
 	Superseded bool
-	// MissingSince is the Unix time in seconds since which the runs of a feed have not found the source; 0 while it is there.
+	// MissingSince is the Unix time in seconds when a feed first found the source missing, or 0 if it exists.
 	MissingSince int64
 }
 
-// Size returns the size of the content in bytes. The server of one end may not have told it.
+// Size returns the content size in bytes, from whichever side reported it.
 func (s *Synced) Size() int64 { return max(s.Source.Size, s.Destination.Size) }
 
-// Action is what a batch has to do for a path.
+// Action is the operation that a batch performs for a path.
 type Action uint8
 
-// The actions.
+// Action values.
 const (
 	NoAction Action = iota
 	// Copy writes the destination. If Entry.Destination is nil, Copy must not overwrite an existing
 	// file.
 	Copy
-	// Stat fetches exact versions, because the versions in the listings are too coarse.
-	// [Rules.DecideExactly] then chooses the action again.
+	// Stat fetches exact versions when the listed ones are too imprecise. [Rules.DecideExactly] then chooses
+	// the next action.
 	Stat
-	// Verify compares the content of the source with that of the destination. If the destination is
-	// unchanged, it compares the source with Synced.CRC64 instead. If the contents differ,
-	// [Rules.Differs] chooses the next action.
+	// Verify compares the source and destination content. If the destination is unchanged, it compares the
+	// source with Synced.CRC64 instead. On a mismatch, [Rules.Differs] chooses the next action.
 	Verify
-	// Delete removes the destination, but only in the last phase of a run; see [Deletions].
+	// Delete removes the destination file in the last phase of a run; see [Deletions].
 	Delete
-	// RemoveSource removes or archives the source, in the step StepRemove. The entry keeps its outcome.
+	// RemoveSource removes or archives the source file in StepRemove. It does not change the outcome.
 	RemoveSource
-	// RecoverCopy records the copy that an interrupted run of a move has written. The entry has the versions
-	// with which that run has planned the copy.
+	// RecoverCopy records a copy written by an interrupted move. The entry holds the versions that the
+	// interrupted run planned with.
 	RecoverCopy
-	// Restore handles a source that an interrupted removal has renamed. Synced, if set, belongs to its
-	// former name.
+	// Restore recovers a source file that an interrupted removal left under a temporary name. Synced, if set,
+	// refers to the original name.
 	Restore
 )
 
-// Outcome is what a run did for a path.
+// Outcome is the result of a run for one path.
 type Outcome uint8
 
-// The outcomes.
+// Outcome values.
 const (
-	// Ignored paths are not part of the run, because a filter excludes them or only the destination
-	// has them.
+	// Ignored paths are excluded by a filter or exist only at the destination.
 	Ignored Outcome = iota
 	New
 	Changed
-	// Repaired: the destination had changed or was missing, and the source had not changed.
+	// Repaired files were copied again because the destination was modified or missing.
 	Repaired
-	// Adopted: the destination had the content already, from another program.
+	// Adopted files already existed at the destination with the same content.
 	Adopted
 	Unchanged
 	Deleted
 	Skipped
-	// Vanished means that the source was listed, by its server or in Filter.Files, but was then not
-	// found.
+	// Vanished files were listed, by the server or in Filter.Files, but then not found.
 	Vanished
 	Failed
-	// Unstable: the source may still be changing, and is left to a later run.
+	// Unstable files may still be changing and are deferred to a later run.
 	Unstable
 	outcomes
 )
@@ -98,12 +94,12 @@ func (o Outcome) String() string { return outcomeNames[o] }
 
 // Entry is the state of one path.
 type Entry struct {
-	// Path is relative to the source and to the destination, with slashes.
+	// Path is the slash-separated path relative to the source and destination.
 	Path string
-	// Synced is nil unless the sync has written or adopted the destination.
+	// Synced is nil unless the sync wrote or adopted the destination file.
 	Synced *Synced
-	// Differed means that a run has found other content or an unexpected file at the destination, and has kept
-	// it. A later run then does not adopt that file by its size and time.
+	// Differed is set if a run found and kept a different or unexpected destination file. Later runs do not
+	// adopt that file based on size and time.
 	Differed bool
 
 	// Action is the pending action. Source and Destination are the listed versions, or nil for a
@@ -111,52 +107,50 @@ type Entry struct {
 	Action              Action
 	Source, Destination *content.Version
 
-	// Outcome is the result of the run whose number is Run. While Action is pending, Outcome is the
-	// result that the action has if it succeeds. Run is 0 if the outcome applies to every run.
+	// Outcome is the result of run number Run. While Action is pending, it is the result expected on success.
+	// Run is 0 if the outcome applies to every run.
 	Outcome Outcome
 	Run     int64
-	// Err is the cause of the outcome Failed, and of Skipped for an archived object or a file that is not deleted.
-	// For a file that is in sync, it is the warning of [Rules.CheckSize].
+	// Err is the reason for Failed, or for Skipped if an object is archived or a deletion was skipped. For a
+	// file that is in sync, it holds the warning from [Rules.CheckSize].
 	Err *errcode.Error
-	// SizeCheck is nil unless the listed size is unconfirmed.
+	// SizeCheck is set while the listed size is unconfirmed.
 	SizeCheck *SizeCheck
-	// ComparedBytes is how much the run has downloaded to compare the files.
+	// ComparedBytes is the number of bytes downloaded to compare the files.
 	ComparedBytes int64
 
-	// Removed means that the source was removed or archived.
+	// Removed is set if the source was removed or archived.
 	Removed bool
-	// Renamed means that the source was removed by renaming it to the destination.
+	// Renamed is set if the source was renamed to the destination.
 	Renamed bool
-	// Copied means that the run has copied the file, although the removal may give it another outcome.
+	// Copied is set if the run copied the file, even if removing the source later changed the outcome.
 	Copied bool
-	// Stripped means that the source has attributes or a modification time that the destination cannot have.
+	// Stripped is set if the destination cannot store the source's attributes or modification time.
 	Stripped bool
-	// Opened means that the run may have opened the source, and has not copied it. Some servers delete a file
-	// once it has been read, so such a file fails if it is missing later; see [Rules.MayBeLost].
+	// Opened is set if the run may have opened the source without copying it. Some servers delete files once
+	// they are read, so such a file fails if it is later missing; see [Rules.MayBeLost].
 	Opened bool
-	// Unrecorded means that an attempt of the run may have published a copy that Synced does not describe.
+	// Unrecorded is set if the run may have written a copy that is not recorded in Synced.
 	Unrecorded bool
-	// Withheld means that --done-file keeps the entry from being copied. With the outcome Ignored, a file has
-	// no done file, or a done file has no files. With the outcome Unstable, a done file waits until its files
-	// have been copied.
+	// Withheld is set if --done-file prevents the copy. With outcome Ignored, a file has no marker or a
+	// marker has no files. With outcome Unstable, a marker is waiting for its files to be copied.
 	Withheld bool
-	// FilesDelivered is set for a done file whose files may have been delivered. The done file is then copied
-	// even if the source has none of those files.
+	// FilesDelivered is set on a marker file whose files may have been delivered. The marker is then copied
+	// even if none of them remain at the source.
 	FilesDelivered bool
-	// DoneFileID identifies the version of the nearest done file that covers this file; 0 for none.
+	// DoneFileID identifies the version of the nearest marker file that covers this file, or is 0.
 	DoneFileID uint64
-	// FailedEarlier means that an earlier attempt to copy the file has failed under the same DoneFileID. That
-	// done file is not copied without the file, even if the source loses the file.
+	// FailedEarlier is set if an earlier copy failed under the same DoneFileID. The marker file is not copied
+	// without this file, even if the file is removed from the source.
 	FailedEarlier bool
-	// Variant selects the id of the transfer that copies the file; see [syncid.Variants].
+	// Variant selects the ID of the transfer that copies the file; see [syncid.Variants].
 	Variant uint8
 	// Observation is nil unless the sync waits for stable files.
 	Observation *Observation
 }
 
-// OutcomeIn returns the outcome of the entry in the given run, whose pages must include the entry.
-// This can differ from e.Outcome: the entry of an unchanged file keeps the outcome of an earlier
-// run, so that its page need not be written again.
+// OutcomeIn returns e's outcome in the given run, whose pages must include e. It can differ from e.Outcome,
+// because unchanged files keep an earlier run's outcome to avoid rewriting their page.
 func (e *Entry) OutcomeIn(run int64) Outcome {
 	if e.Run != 0 && e.Run != run {
 		return Unchanged
@@ -164,16 +158,16 @@ func (e *Entry) OutcomeIn(run int64) Outcome {
 	return e.Outcome
 }
 
-// IsInSync reports whether source and destination were equal when the entry ended.
+// IsInSync reports whether source and destination were equal when the entry finished.
 func (e *Entry) IsInSync() bool {
 	return e.Action == NoAction && e.Outcome >= New && e.Outcome <= Unchanged
 }
 
-// hasOutcome reports whether the run has reached the outcome of the entry. Only a removal may still be pending.
+// hasOutcome reports whether e's outcome is decided. Removing the source may still be pending.
 func (e *Entry) hasOutcome() bool { return e.Action == NoAction || e.IsRemoving() }
 
-// Blocked reports whether the entry has failed because other files of the destination are in its
-// way, such as a folder in place of the file or a name that differs only in case.
+// Blocked reports whether e failed because of a conflicting destination file, such as a folder with the same
+// name or a name that differs only in case.
 func (e *Entry) Blocked() bool {
 	return e.Action == NoAction && e.Outcome == Failed && e.Err != nil && e.Err.Reason == errcode.InTheWay
 }
@@ -183,19 +177,19 @@ func (e *Entry) differed() bool {
 	return e.Differed || (e.Synced == nil && e.foundOtherFile())
 }
 
-// InTheWay returns the error for a file that cannot be written while another name exists at the
-// destination.
+// InTheWay returns the error for a file that cannot be written until a conflicting destination file is
+// removed.
 func InTheWay(code errcode.Code, message string) *errcode.Error {
 	return &errcode.Error{Code: code, Reason: errcode.InTheWay, Message: message}
 }
 
-// IsInTheWay reports whether an error comes from [InTheWay].
+// IsInTheWay reports whether err was created by [InTheWay].
 func IsInTheWay(err error) bool {
 	e, ok := errors.AsType[*errcode.Error](err)
 	return ok && e.Reason == errcode.InTheWay
 }
 
-// Clone returns a copy that shares no versions with the entry.
+// Clone returns a copy of e that does not share version pointers with it.
 func (e *Entry) Clone() Entry {
 	c := *e
 	c.Synced = clone(e.Synced)
@@ -218,7 +212,7 @@ func (e *Entry) Size() int64 {
 		return max(e.Source.Size, 0)
 	case e.Destination != nil:
 		return max(e.Destination.Size, 0)
-	case e.Synced != nil && e.Synced.Source.Size < 0: // the server of the source tells no size
+	case e.Synced != nil && e.Synced.Source.Size < 0: // the source server does not report sizes
 		return max(e.Synced.Destination.Size, 0)
 	case e.Synced != nil:
 		return e.Synced.Source.Size
@@ -226,7 +220,7 @@ func (e *Entry) Size() int64 {
 	return 0
 }
 
-// TextSize returns the length of the path and of the ETags.
+// TextSize returns the total length of the path and ETags.
 func (e *Entry) TextSize() int {
 	n := len(e.Path)
 	for _, v := range []*content.Version{e.Source, e.Destination} {
@@ -243,7 +237,7 @@ func (e *Entry) TextSize() int {
 	return n
 }
 
-// Succeed ends the pending action. Synced is nil for the outcome Deleted.
+// Succeed completes the pending action. synced is nil if outcome is Deleted.
 func (e *Entry) Succeed(outcome Outcome, synced *Synced) {
 	if synced != nil {
 		e.Source = nil
@@ -259,78 +253,76 @@ func (e *Entry) Succeed(outcome Outcome, synced *Synced) {
 	e.Variant = 0
 }
 
-// Vanish ends the pending action for a source that no longer exists.
+// Vanish completes the pending action for a source file that no longer exists.
 func (e *Entry) Vanish() {
 	e.Action = NoAction
 	e.Outcome = Vanished
 }
 
-// Skip ends the pending action, and leaves the destination as it is.
+// Skip completes the pending action without changing the destination.
 func (e *Entry) Skip() {
 	e.Action = NoAction
 	e.Outcome = Skipped
 }
 
-// Fail ends the pending action. The entry keeps Synced, so that the next run finds the same
-// difference.
+// Fail marks the pending action as failed. It keeps Synced, so the next run detects the same difference.
 func (e *Entry) Fail(err *errcode.Error) {
 	e.Action = NoAction
 	e.Outcome = Failed
 	e.Err = err
 }
 
-// Amount is a number of files and their size.
+// Amount is a file count and total size.
 type Amount struct{ Files, Bytes int64 }
 
-// Add adds another amount.
+// Add adds b to a.
 func (a *Amount) Add(b Amount) {
 	a.Files += b.Files
 	a.Bytes += b.Bytes
 }
 
-// Counts sums up entries.
+// Counts holds totals for a set of entries.
 type Counts struct {
-	// Done has the entries without a pending action, by Outcome.
+	// Done counts the finished entries by Outcome.
 	Done [outcomes]Amount
-	// Pending counts the entries that wait for a batch, and Deletable the entries with the action
-	// Delete.
+	// Pending counts the entries waiting for a batch. Deletable counts those with action Delete.
 	Pending, Deletable Amount
-	// Verified counts the files that are in sync and have their declared checksum. Blocked counts
-	// the failed files that a deletion may make room for; see [Entry.Blocked].
+	// Verified counts the synced files that match their expected checksum. Blocked counts the failed files
+	// that may succeed after the deletions; see [Entry.Blocked].
 	Verified, Blocked int64
-	// Misnamed counts the failed files whose names do not hold back deletions; see [Entry.Misnamed].
+	// Misnamed counts the files that failed because of their names and do not block deletions; see [Entry.Misnamed].
 	Misnamed int64
-	// These count the skipped files by cause. The other skipped files are kept at the destination.
+	// Skipped files by cause. Any other skipped file was kept at the destination.
 	SkippedLinks, SkippedSpecial, SkippedArchived int64
-	// SkippedDeletions counts the skipped files that the source lacks, and that the sync does not delete.
+	// SkippedDeletions counts the files that are missing from the source but were not deleted.
 	SkippedDeletions int64
 	// Removed counts the sources that were removed or archived.
 	Removed int64
-	// Stripped counts those among them that have lost attributes; see [Entry.Stripped].
+	// Stripped counts the removed sources whose attributes were lost; see [Entry.Stripped].
 	Stripped int64
-	// Arrived counts the files that the events of the run name. Removable counts the sources that wait
-	// for their removal, and Removing those among them that have the action RemoveSource.
+	// Arrived counts the files reported in the run's events. Removable counts the sources awaiting removal,
+	// and Removing those with action RemoveSource.
 	Arrived, Removable, Removing int64
-	// UnremovedBytes is the size of the files that were copied, and then have failed or turned out to be unstable.
+	// UnremovedBytes is the total size of files that were copied but then failed or turned out to be unstable.
 	UnremovedBytes int64
-	// Renamed counts the removed sources that needed no copy.
+	// Renamed counts the sources that were renamed instead of copied.
 	Renamed Amount
-	// Withheld counts the done files among the unstable entries that wait for the copies of their files.
-	// Unpaired counts the files without a done file, and the done files without a file.
+	// Withheld counts the unstable marker files that are waiting for their files. Unpaired counts files
+	// without a marker and markers without files.
 	Withheld, Unpaired int64
-	// Narrowed counts the new copies that others cannot read, or somebody cannot execute, unlike their sources.
+	// Narrowed counts the new copies that lost read or execute permissions compared to their sources.
 	Narrowed int64
-	// Outdated counts the files that suggest an outdated listing of the source. SizeMismatches counts those that
-	// have a warning from [Rules.CheckSize] instead.
+	// Outdated counts the files that indicate a stale source listing. SizeMismatches counts those that got a
+	// warning from [Rules.CheckSize] instead.
 	Outdated, SizeMismatches int64
-	// ComparedBytes sums up [Entry.ComparedBytes].
+	// ComparedBytes is the sum of [Entry.ComparedBytes].
 	ComparedBytes int64
 }
 
 // Changing returns the number of files whose sources may still be changing.
 func (c Counts) Changing() int64 { return c.Done[Unstable].Files - c.Withheld }
 
-// Count adds an entry of a run.
+// Count adds e to the totals for the given run.
 func (c *Counts) Count(e *Entry, run int64) {
 	to := &c.Pending
 	switch e.Action {
@@ -390,7 +382,7 @@ func (c Counts) HasFiles() bool {
 	return slices.ContainsFunc(c.Done[New:Unchanged+1], func(a Amount) bool { return a.Files > 0 })
 }
 
-// Add adds other counts.
+// Add adds o to c.
 func (c *Counts) Add(o Counts) {
 	for i := range c.Done {
 		c.Done[i].Add(o.Done[i])
@@ -419,7 +411,7 @@ func (c *Counts) Add(o Counts) {
 	c.ComparedBytes += o.ComparedBytes
 }
 
-// Subtract removes counts that were added.
+// Subtract subtracts o from c.
 func (c *Counts) Subtract(o Counts) {
 	negated := func(a Amount) Amount { return Amount{-a.Files, -a.Bytes} }
 	for i := range c.Done {
@@ -449,7 +441,7 @@ func (c *Counts) Subtract(o Counts) {
 	c.ComparedBytes -= o.ComparedBytes
 }
 
-// ChangedIn reports whether a run has copied, deleted, removed or failed on the file.
+// ChangedIn reports whether the file was copied, deleted, removed or failed in the given run.
 func (e *Entry) ChangedIn(run int64) bool {
 	if !e.hasOutcome() {
 		return false
@@ -463,8 +455,8 @@ func (e *Entry) ChangedIn(run int64) bool {
 	return e.Removed
 }
 
-// Changes returns the number of entries for which [Entry.ChangedIn] is true. It is a lower bound for a move
-// that has removed sources which it has not copied.
+// Changes returns the number of entries for which [Entry.ChangedIn] is true. It is a lower bound if a move
+// removed sources without copying them.
 func (c Counts) Changes() int64 {
 	copied := c.Done[New].Files + c.Done[Changed].Files + c.Done[Repaired].Files
 	return max(copied, c.Removed) + c.Done[Deleted].Files + c.Done[Failed].Files

@@ -7,7 +7,7 @@ import (
 	"godwit/transfer/content"
 )
 
-func TestCopyOfASourceWithoutASizeIsCounted(t *testing.T) {
+func TestCountsSourceWithUnknownSize(t *testing.T) {
 	e := plan.Entry{Action: plan.Copy, Source: &content.Version{Size: -1}}
 	e.Succeed(plan.New, &plan.Synced{Source: *e.Source, Destination: content.Version{Size: 5000}})
 	var c plan.Counts

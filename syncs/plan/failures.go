@@ -15,7 +15,7 @@ type Failure struct {
 	Count int64
 }
 
-// AddFailure counts the failure of a path.
+// AddFailure adds a failed path to failures and returns the updated slice.
 func AddFailure(failures []Failure, path string, err *errcode.Error) []Failure {
 	i := slices.IndexFunc(failures, func(f Failure) bool { return f.Err.Code == err.Code })
 	if i < 0 {
@@ -25,16 +25,16 @@ func AddFailure(failures []Failure, path string, err *errcode.Error) []Failure {
 	return failures
 }
 
-// IsFull reports whether an error means that the destination has no space left.
+// IsFull reports whether err indicates that the destination is out of space.
 func IsFull(err *errcode.Error) bool {
 	return err.Code == errcode.StoreFull || err.Status == http.StatusInsufficientStorage
 }
 
-// AwaitingRoom returns the error for a file that has failed with err, if the destination is full and the deletions of
-// the run may make room. Otherwise it returns nil. Such a file is blocked, so the run tries it again after the deletions.
+// AwaitingSpace returns an error that marks a file as blocked if err indicates a full destination and the
+// run's deletions may free space. Otherwise it returns nil. Blocked files are retried after the deletions.
 //
-// A full destination usually stops the run. After a large folder was renamed, no run would then get to delete the old
-// copies. TestDeletionsMakeRoomOnAFullDestination in package syncactor shows this.
+// A full destination normally stops the run, so after a large folder was renamed, no run would ever delete
+// the old copies. See syncactor's TestDeletionsMakeRoomOnAFullDestination.
 func (r *Rules) AwaitingRoom(err *errcode.Error) *errcode.Error {
 	if !r.IgnoreErrors || !IsFull(err) {
 		return nil
@@ -42,20 +42,20 @@ func (r *Rules) AwaitingRoom(err *errcode.Error) *errcode.Error {
 	return InTheWay(errcode.StoreFull, err.Message)
 }
 
-// errNoRoom returns the error of a file that a run has not reached, because it has stopped at a full destination.
+// errNoSpace returns the error for a file that was not processed because the destination is full.
 func errNoRoom() *errcode.Error {
-	return errcode.Errorf(errcode.StoreFull, "the file was not copied, because the destination is full")
+	return errcode.Errorf(errcode.StoreFull, "file not copied: destination is full")
 }
 
 const willBeRetried = " will be retried: "
 
-// RetryReason returns the reason of a run that waits because one of its places is full or unavailable.
-// The argument what names the work that has failed.
+// RetryReason returns the status message for a run that is waiting because the source or destination is full
+// or unavailable. what names the failed operation.
 func RetryReason(what string, err *errcode.Error) string { return what + willBeRetried + err.Text() }
 
-// IsRetryReason reports whether the reason of a run comes from [RetryReason].
+// IsRetryReason reports whether reason was returned by [RetryReason].
 func IsRetryReason(reason string) bool { return strings.Contains(reason, willBeRetried) }
 
-// MailboxLimit explains a run whose small files wait for each other, because each needs an SFTP session.
+// MailboxLimit explains why small files are copied slowly from a delete-on-read server: each needs its own SFTP session.
 const MailboxLimit = "few files are copied at a time, because the SFTP server may deliver each file only once; " +
 	"if it keeps its files, --sftp-mode files is faster"

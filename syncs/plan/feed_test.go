@@ -19,7 +19,7 @@ func feedSpec() plan.Spec {
 	return spec
 }
 
-func TestFeedDestroysNoCopyByDefault(t *testing.T) {
+func TestFeedDoesNotOverwriteByDefault(t *testing.T) {
 	spec := feedSpec()
 	if got, err := plan.Normalize(spec); err != nil || got.IfExists != request.IfExistsFail {
 		t.Errorf("a feed has the policy %s and the error %v; want FAIL", got.IfExists, err)
@@ -30,7 +30,7 @@ func TestFeedDestroysNoCopyByDefault(t *testing.T) {
 	}
 }
 
-func TestFeedForgetsAFileThatStaysMissing(t *testing.T) {
+func TestFeedForgetsMissingFile(t *testing.T) {
 	const day = 24 * time.Hour
 	spec := feedSpec()
 	start := time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -49,7 +49,7 @@ func TestFeedForgetsAFileThatStaysMissing(t *testing.T) {
 	}
 }
 
-// delivered returns the rules of a feed's second run, and the entry of a file that its first run has delivered.
+// delivered returns the rules for a feed's second run and the entry for a file delivered in its first run.
 func delivered(t *testing.T, spec plan.Spec, path string) (*plan.Rules, *plan.Entry) {
 	t.Helper()
 	spec, err := plan.Normalize(spec)
@@ -63,8 +63,8 @@ func delivered(t *testing.T, spec plan.Spec, path string) (*plan.Rules, *plan.En
 	return spec.Rules(2, start.Add(time.Hour)), last
 }
 
-// A recipient that has read the copy removes it by its name, which would take the longer version unread.
-func TestFeedKeepsTheCopyOfAFileThatGrows(t *testing.T) {
+// A recipient deletes the copy by name after reading it, so a replacement would be deleted unread.
+func TestFeedKeepsCopyWhenSourceGrows(t *testing.T) {
 	rules, last := delivered(t, feedSpec(), "a")
 	longer := &content.Version{Size: 2, ModTime: last.Synced.Source.ModTime.Add(time.Minute)}
 	e, _ := rules.Decide("a", longer, &last.Synced.Destination, last)
@@ -73,7 +73,7 @@ func TestFeedKeepsTheCopyOfAFileThatGrows(t *testing.T) {
 	}
 }
 
-func TestFeedDeliversTheDoneFileOfANewSource(t *testing.T) {
+func TestFeedDeliversMarkerFromNewSource(t *testing.T) {
 	spec := feedSpec()
 	spec.DoneFile = "_SUCCESS"
 	rules, last := delivered(t, spec, "_SUCCESS")
@@ -83,7 +83,7 @@ func TestFeedDeliversTheDoneFileOfANewSource(t *testing.T) {
 	}
 }
 
-func TestFeedThatBecomesAMirrorReplacesFiles(t *testing.T) {
+func TestFeedConvertedToMirrorOverwrites(t *testing.T) {
 	spec, err := plan.Normalize(feedSpec())
 	if err != nil {
 		t.Fatal(err)
@@ -95,7 +95,7 @@ func TestFeedThatBecomesAMirrorReplacesFiles(t *testing.T) {
 	}
 }
 
-func TestChecksumThatIsDeclaredAfterTheDeliveryIsNotVerified(t *testing.T) {
+func TestChecksumAddedAfterDeliveryIsNotVerified(t *testing.T) {
 	for name, earlier := range map[string]uint64{"no earlier checksum": 0, "another checksum": 1} {
 		rules, last := delivered(t, feedSpec(), "a")
 		last.Outcome = plan.Unchanged

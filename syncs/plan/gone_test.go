@@ -7,7 +7,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-func TestAbsenceNeedsEvidence(t *testing.T) {
+func TestMissingFileIsConfirmedByRelisting(t *testing.T) {
 	missing := errcode.Errorf(errcode.SourceMissing, "no such file")
 	listing := plan.Relisting{
 		Has:          map[string]bool{"listed": true},

@@ -7,7 +7,7 @@ import (
 	"godwit/transfer/content"
 )
 
-func TestAnotherHashIsCopiedWithoutComparison(t *testing.T) {
+func TestChangedHashSkipsComparison(t *testing.T) {
 	destination := content.Version{Size: 1, ModTime: time.Unix(1, 0), Precision: time.Second}
 	last := &Entry{Outcome: New, Synced: &Synced{Source: content.Version{Size: 1, ETag: "a"}, Destination: destination}}
 	for hashes, want := range map[bool]Action{true: Copy, false: Verify} {

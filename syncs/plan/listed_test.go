@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/content"
 )
 
-func TestListedPathsThatAreNoFilesHaveVanished(t *testing.T) {
+func TestListedNonFilesCountAsVanished(t *testing.T) {
 	file := func(path string) File { return File{Path: path, Version: content.Version{Size: 1, ETag: "1"}} }
 	rules := &Rules{Run: 1, Filter: filter.Filter{Files: []string{"a", "b", "dir", "kept", "x.tmp", "z"}, Exclude: []string{"*.tmp"}}.Compile()}
 	got := map[string]Outcome{}

@@ -12,23 +12,23 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// The record of a sync is written at every step, so it cannot hold 200,000 paths or checksums. Such a long list is
-// stored once beside the pages, and the settings or the scope in the record have only its name. The owner reads the
-// lists before a run or a change, so the state machine decides with whole lists. A batch gets the part that concerns its page.
+// A sync's record is written at every step, so it cannot hold 200,000 paths or checksums. Long lists are
+// stored once next to the pages and referenced by name. The owning node loads them before a run or update, so
+// the state machine always sees complete lists. Each batch gets only the part relevant to its page.
 
-// Limits of the paths and checksums of a sync, and of the paths of a run.
+// Size limits for path and checksum lists.
 const (
 	maxListItems = 1_000_000
 	maxListBytes = 48 << 20
 )
 
-// List has the sorted paths that are selected, and the declared checksums. It never changes.
+// List is an immutable list of sorted selected paths and expected checksums.
 type List struct {
 	Files     []string
 	Checksums map[string]content.Checksum
 }
 
-// ListRef stands for the long list of a [Spec]. It is zero if the record has the paths and checksums themselves.
+// ListRef refers to the externally stored list of a [Spec]. It is zero if the list is stored inline.
 type ListRef struct {
 	Name      string `record:"name"`
 	Paths     int64  `record:"paths"`
@@ -40,7 +40,7 @@ func (l List) Name() string {
 	hash := sha256.New()
 	w := bufio.NewWriter(hash)
 	add := func(text string) {
-		_, _ = w.WriteString(text) // a hash takes everything
+		_, _ = w.WriteString(text) // writing to a hash never fails
 		_ = w.WriteByte(0)
 	}
 	for _, path := range l.Files {
@@ -71,19 +71,19 @@ func textSize(texts []string) (size int) {
 	return size
 }
 
-// CheckSize refuses a list that would take too much memory.
+// CheckSize returns an error if the list is too large.
 func (l List) CheckSize(field string) *errcode.Error {
 	if len(l.Files)+len(l.Checksums) <= maxListItems && l.Size() <= maxListBytes {
 		return nil
 	}
-	return errcode.Invalid(errcode.TooLarge, field, "there may be at most 1,000,000 paths and checksums, with 48 MiB together; split the list")
+	return errcode.Invalid(errcode.TooLarge, field, "list exceeds 1,000,000 paths and checksums or 48 MiB; split the list")
 }
 
-// noteLongList checks the size of the normalized lists, and sets LongList if they do not fit into a record.
+// noteLongList checks the size of the normalized lists and sets LongList if they do not fit in a record.
 func (s *Spec) noteLongList() *errcode.Error {
 	patterns := textSize(s.Filter.Include) + textSize(s.Filter.Exclude)
 	if patterns > maxListed {
-		return errcode.Invalid(errcode.TooLarge, "filter", "the patterns have more than 1 MiB; name the wanted paths with --files-from instead")
+		return errcode.Invalid(errcode.TooLarge, "filter", "patterns exceed 1 MiB; list the paths with --files-from instead")
 	}
 	list := List{s.Filter.Files, s.Checksums}
 	if e := list.CheckSize("filter"); e != nil {
@@ -96,11 +96,11 @@ func (s *Spec) noteLongList() *errcode.Error {
 	return nil
 }
 
-// ListedPaths returns the number of paths in Filter.Files. It is also right if a long list has not been read, as in
-// every state that is shown.
+// ListedPaths returns the number of paths in Filter.Files. It works even if a long list is not loaded, as in
+// states returned by the API.
 func (s *Spec) ListedPaths() int64 { return max(int64(len(s.Filter.Files)), s.LongList.Paths) }
 
-// WithoutLongList returns the settings as the record of the sync has them.
+// WithoutLongList returns the spec as it is stored in the sync's record.
 func (s *Spec) WithoutLongList() *Spec {
 	short := *s
 	if s.LongList.Name != "" {
@@ -110,28 +110,28 @@ func (s *Spec) WithoutLongList() *Spec {
 	return &short
 }
 
-// checkListIsRead refuses settings whose long list has not been read. Without it, they would select every file.
+// checkListIsRead returns an error if the long list is not loaded, because the spec would then select every file.
 func (s *Spec) checkListIsRead() *errcode.Error {
 	if s.LongList.Name != "" && len(s.Filter.Files)+len(s.Checksums) == 0 {
-		return errcode.Errorf(errcode.Internal, "the list of paths and checksums has not been read")
+		return errcode.Errorf(errcode.Internal, "path and checksum list is not loaded")
 	}
 	return nil
 }
 
-// ForPage returns settings without a long list, which treat the entries of a page as s does.
+// ForPage returns a spec without a long list that is equivalent to s for the given entries.
 func (s *Spec) ForPage(entries []Entry, rules *Rules) *Spec {
 	own := s.WithoutLongList()
 	own.LongList = ListRef{}
 	own.Checksums = map[string]content.Checksum{}
 	listed := s.Filter.Files
 	kept := map[string]bool{}
-	// A path that is listed sorts before all others that begin with it.
+	// A path sorts before all paths that have it as a prefix.
 	keepFirstWith := func(prefix string) {
 		if i, _ := slices.BinarySearch(listed, prefix); i < len(listed) && strings.HasPrefix(listed[i], prefix) {
 			kept[listed[i]] = true
 		}
 	}
-	// An empty list would select every file, and one of which the patterns leave nothing would be refused.
+	// Keep at least one path: an empty list selects every file, and a fully excluded list is invalid.
 	keepFirstWith("")
 	if i := slices.IndexFunc(listed, rules.Filter.Leaves); i >= 0 {
 		kept[listed[i]] = true
@@ -143,7 +143,7 @@ func (s *Spec) ForPage(entries []Entry, rules *Rules) *Spec {
 		keepFirstWith(e.Path)
 		keepFirstWith(rules.BackupPath(e.Path))
 		for i, c := range e.Path + "/" {
-			if c == '/' { // whether a folder is selected depends on the paths in it
+			if c == '/' { // a folder's selection depends on the paths inside it
 				keepFirstWith(e.Path[:i] + "/")
 			}
 		}

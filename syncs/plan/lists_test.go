@@ -24,7 +24,7 @@ func withLongList(t *testing.T, change func(*plan.Spec)) *plan.Spec {
 	return &spec
 }
 
-func TestBatchSelectsAsItsSync(t *testing.T) {
+func TestForPagePreservesSelection(t *testing.T) {
 	sum := content.Checksum{Algorithm: "md5", Digits: strings.Repeat("0", 32)}
 	spec := withLongList(t, func(s *plan.Spec) {
 		s.Filter.Files = append(s.Filter.Files, "a.tmp", "b/file", "b/file~", "c/", "d/e/other")
@@ -52,14 +52,14 @@ func TestBatchSelectsAsItsSync(t *testing.T) {
 	}
 }
 
-func TestUnreadListSelectsNothing(t *testing.T) {
+func TestUnloadedListSelectsNothing(t *testing.T) {
 	selection := withLongList(t, func(*plan.Spec) {}).WithoutLongList().Selection()
 	if selection.Err() == nil || selection.SelectsPath("unlisted") {
 		t.Error("settings that lack their list select a file")
 	}
 }
 
-func TestListsAreBounded(t *testing.T) {
+func TestListSizeLimits(t *testing.T) {
 	long := strings.Repeat("folder/", 500)
 	for name, c := range map[string]struct {
 		list  func(*plan.Spec) *[]string

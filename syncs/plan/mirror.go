@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// mirror is the [policy] of a sync that keeps its source. Its index has every file that is in sync.
+// mirror is the [policy] for a sync that keeps its source files. Its index holds every file that is in sync.
 type mirror struct{}
 
 func (mirror) inherit(was *Synced) *Synced { return was }
@@ -49,7 +49,7 @@ func (mirror) decidePresent(r *Rules, e *Entry, exact bool) {
 	if !e.IsInSync() || s.Kind != content.Regular {
 		return
 	}
-	if r.WatchesModes() && !e.Synced.hasModes(s, d) { // so that only one run warns of them
+	if r.WatchesModes() && !e.Synced.hasModes(s, d) { // warn only once
 		e.Synced = clone(e.Synced)
 		e.Synced.Source.Mode = s.Mode
 		e.Synced.Destination.Mode = d.Mode
@@ -60,14 +60,13 @@ func (mirror) decidePresent(r *Rules, e *Entry, exact bool) {
 	case !exact && r.Mode(s.Mode, d.Mode, was) != d.Mode:
 		e.reopen(Stat, s, d, was)
 	case e.Synced.Verified != r.fingerprint(e.Path):
-		// The checksum that the file was checked against has been removed from the settings, so the file must
-		// not be counted as verified.
+		// The expected checksum was removed from the settings, so the file must no longer count as verified.
 		e.Synced = clone(e.Synced)
 		e.Synced.Verified = 0
 	}
 }
 
-// reopen gives an entry that counts as in sync one more action.
+// reopen assigns a new action to an entry that is in sync.
 func (e *Entry) reopen(action Action, source, destination *content.Version, was *Synced) {
 	e.Action = action
 	e.Source = source
@@ -75,9 +74,9 @@ func (e *Entry) reopen(action Action, source, destination *content.Version, was 
 	e.Synced = was
 }
 
-// decideUnknown decides for a destination that the sync has not written. It is adopted by the rules of the command check;
-// see docs/ls.md. The checksums that count are the hash of a hub, one that S3 stores, an ETag that is an MD5 or
-// that of an upload in parts (not with KMS), and the MD5 that rclone or s3cmd has noted if the times are equal too.
+// decideUnknown handles a destination file that the sync did not write. It is adopted by the same rules as
+// godwit check; see docs/ls.md. Accepted checksums are a Hugging Face hash, an S3 checksum, an MD5 or
+// multipart ETag (without KMS), and an MD5 stored by rclone or s3cmd if the times also match.
 func (r *Rules) decideUnknown(e *Entry) {
 	s := e.Source
 	d := e.Destination
@@ -94,29 +93,29 @@ func (r *Rules) decideUnknown(e *Entry) {
 	}
 }
 
-// provesEqual reports whether two files of equal size have the same MD5 or, if neither has an MD5 or is in
-// a bucket, the same modification time.
+// provesEqual reports whether two files of equal size have the same MD5 or, if neither has an MD5 or is in a
+// bucket, the same modification time.
 func (r *Rules) provesEqual(s, d *content.Version) bool {
-	// If only one file has an MD5, the result is false, and the caller compares the content.
+	// If only one file has an MD5, return false so that the caller compares the content.
 	if s.MD5() != "" || d.MD5() != "" {
 		return s.MD5() == d.MD5()
 	}
-	// A bucket lists the time of the upload instead of that of the file. Equal times would be a coincidence,
-	// and adopting the file could leave other content at the destination.
+	// Buckets list the upload time rather than the modification time. A match would be a coincidence and says
+	// nothing about the content.
 	if r.SourceScheme.HasBuckets() || r.DestinationScheme.HasBuckets() {
 		return false
 	}
 	return evidence.TimeShowsCopy(s, d, r.Started)
 }
 
-// decideKnown decides for a destination that was in sync.
+// decideKnown handles a destination file that was previously in sync.
 func (r *Rules) decideKnown(e *Entry) {
 	s := e.Source
 	d := e.Destination
 	was := e.Synced
 	sameSource := was.Source.Same(s) || was.Source.SameListing(s)
 	sameDestination := was.Destination.Same(d) || was.Destination.SameListing(d)
-	// The copy of one memory card would pass for that of the next. TestCardWithoutDatesIsComparedAgain shows this.
+	// Without real dates, files from different memory cards look identical. See TestUndatedFileIsComparedAgain.
 	undated := evidence.IsUndated(s.ModTime, s.Changed, r.Started)
 	trusted := !undated && !was.Recent && !was.Superseded && !was.RecentDestination && r.Compare != CompareChecksum && !r.StoredAgain(e)
 	switch {
@@ -127,8 +126,8 @@ func (r *Rules) decideKnown(e *Entry) {
 	case s.Kind == content.Link:
 		e.Succeed(Unchanged, r.InSync(*s, *d))
 	case r.Compare == CompareSize && s.Size >= 0 && d.Size >= 0 && (sameDestination || r.fingerprint(e.Path) == 0):
-		// With --compare size, equal sizes are enough. The record keeps the old versions, so that a later run
-		// with another comparison still finds the change.
+		// With --compare size, equal sizes are enough. Keep the old versions so that a later run with a
+		// stricter comparison still detects the change.
 		e.Succeed(Unchanged, was)
 	default:
 		e.Action = Verify
@@ -141,16 +140,15 @@ func (mirror) decideAbsent(r *Rules, e *Entry) {
 	deletable := r.Delete == DeleteAll || (r.Delete == DeleteOwn && e.Synced != nil)
 	changed := d != nil && e.Synced != nil && d.Conclusive() && !r.isOwn(e)
 	if d == nil || changed {
-		e.Synced = nil // the file is gone, or somebody else has written it
+		e.Synced = nil // the file was removed or overwritten by someone else
 	}
 	switch {
 	case d == nil || !deletable || d.Kind == content.Special || r.protects(e) || checkAt(r.DestinationScheme, e.Path) != nil:
 		e.ignore()
 	case changed && r.Delete == DeleteOwn:
-		// The sync has copied a file, somebody has overwritten the copy, and the source has then lost the
-		// file. The destination has that person's content, which exists nowhere else, and --delete is only
-		// meant to delete what the sync has written. The file is kept, with a warning. TestOutcomes shows this
-		// with the file "touched".
+		// The copy was modified at the destination and the source file is gone. That content exists nowhere
+		// else, and --delete removes only what the sync wrote, so keep the file and warn. See the file
+		// "touched" in TestOutcomes.
 		e.KeepChanged()
 	default:
 		e.Action = Delete
@@ -158,21 +156,20 @@ func (mirror) decideAbsent(r *Rules, e *Entry) {
 	}
 }
 
-// KeepChanged keeps a file that the source lacks, because somebody else has changed its copy.
+// KeepChanged skips deleting a file that was modified at the destination.
 func (e *Entry) KeepChanged() {
 	e.Synced = nil
-	e.skipDeletion(errcode.Errorf(errcode.DestChanged, "the file has changed at the destination, so it is not deleted"))
+	e.skipDeletion(errcode.Errorf(errcode.DestChanged, "not deleted: file was modified at the destination"))
 }
 
-// skipDeletion keeps a file that the user expects to be deleted. The run warns of it.
+// skipDeletion keeps a file that would normally be deleted and records a warning.
 func (e *Entry) skipDeletion(reason *errcode.Error) {
 	e.Skip()
 	e.Err = reason
 }
 
-// isOwn reports whether the destination is still the file that the index records. After a change of the S3
-// server, an equal ETag counts only if it is a hash, because two servers may give different objects the same
-// ETag.
+// isOwn reports whether the destination file still matches the index. After the S3 server changes, a matching
+// ETag counts only if it is a content hash, because two servers may use the same ETag for different objects.
 func (r *Rules) isOwn(e *Entry) bool {
 	inS3 := r.DestinationScheme.HasBuckets() && !r.DestinationScheme.HasProvider()
 	if inS3 && r.DestinationMoved && !HashedVersions.includes(e.Destination) {
@@ -181,20 +178,20 @@ func (r *Rules) isOwn(e *Entry) bool {
 	if r.DestinationMoved {
 		return e.Synced.Destination.Same(e.Destination)
 	}
-	// If only the status change time differs, the deletion compares the content before it deletes the file.
+	// If only the ctime differs, the content is compared before the file is deleted.
 	return sameExceptStatus(&e.Synced.Destination, e.Destination)
 }
 
-// sameExceptStatus is like [content.Version.Same], but ignores the status change time. A new hard link, chmod
-// and chown change that time too, so it is only a reason to look at the content.
+// sameExceptStatus is like [content.Version.Same] but ignores the ctime. Hard links, chmod and chown also
+// update it, so a changed ctime only calls for comparing the content.
 func sameExceptStatus(was, now *content.Version) bool {
 	v := *was
 	v.Changed = time.Time{}
 	return v.Same(now)
 }
 
-// protects reports whether a file that only the destination has is a backup, is outside the limits
-// of size and age, or may be the done file of files that are not selected.
+// protects reports whether a destination-only file must be kept because it is a backup, is outside the size
+// and age limits, or may be the marker for unselected files.
 func (r *Rules) protects(e *Entry) bool {
 	if r.Filter.Done.Matches(e.Path) && !r.DeleteExcluded {
 		return e.Synced == nil && r.Filter.Restricts()
@@ -202,13 +199,12 @@ func (r *Rules) protects(e *Entry) bool {
 	return r.isBackup(e.Path) || (!r.DeleteExcluded && !r.Filter.SelectsVersion(e.original(), r.Started))
 }
 
-// original returns the version of the destination with the modification time that its source had, if
-// that is known. Many servers date a file by its upload.
+// original returns the destination version with the source's modification time, if known. Many servers set
+// the modification time to the upload time.
 func (e *Entry) original() *content.Version {
 	v := *e.Destination
-	// An old file was uploaded recently, to a server that dates a file by its upload. The sync then gets
-	// --max-age, which excludes the file, and the source loses the file. By the date of its upload the copy
-	// would count as selected, and would be deleted. TestAgeOfAnExtraFileIsThatOfItsSource shows this.
+	// The server may date an old file by its recent upload. If --max-age is added and the source file is
+	// removed, the copy would look selected and be deleted. See TestMaxAgeUsesSourceTime.
 	if e.Synced != nil && !e.Synced.Source.ModTime.IsZero() {
 		v.ModTime = e.Synced.Source.ModTime
 	}
@@ -220,8 +216,8 @@ func (mirror) keepsEntry(last, e *Entry) bool {
 }
 
 func (mirror) errDiffers() *errcode.Error {
-	return errcode.Errorf(errcode.DestExists, "the destination exists and differs from the source; "+
-		"move that file away, or replace it with --if-exists overwrite")
+	return errcode.Errorf(errcode.DestExists, "destination exists and differs from the source; "+
+		"move it away, or replace it with --if-exists overwrite")
 }
 
 func (mirror) mayHaveConsumed(e *Entry, _ place.Scheme) bool { return e.Opened }
@@ -231,8 +227,8 @@ func (mirror) mayBeLaterDelivery(*Entry, *File) bool { return false }
 func (mirror) progressOf(r *Rules, e *Entry, listed *content.Version) fileStates {
 	switch {
 	case e.Outcome == Skipped:
-		// The settings keep the file of the destination, as with --if-exists skip. The file counts as arrived,
-		// or else its done file would wait forever.
+		// The existing destination file is kept, as with --if-exists skip. Count it as arrived, or its marker
+		// file would wait forever.
 		return fileArrived
 	case !e.IsInSync() || e.Synced == nil:
 		return fileLate

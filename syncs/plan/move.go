@@ -8,13 +8,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// move is the [policy] of a sync that removes its source files. Its index has only unfinished work: an entry
-// stays until its source is gone, and the next run drops it. The file move_states.go says when a source may be
+// move is the [policy] for a sync that removes its source files. Its index holds only unfinished files: an
+// entry is dropped by the first run after its source is gone. See move_states.go for when a source may be
 // removed.
 type move struct{ deliverer }
 
-// inherit drops a record that a mirror has made before the sync became a move. A mirror also adopts a file by
-// its size and time, which is not enough to remove the source.
+// inherit drops records made while the sync was a mirror. Mirrors adopt files by size and time, which is not
+// enough to justify removing the source.
 func (move) inherit(was *Synced) *Synced {
 	if !was.isArrival() {
 		return nil
@@ -33,8 +33,8 @@ func (m move) resume(p *planner, last *Entry, from, to side) (_ *Entry, planned 
 	return last, planned
 }
 
-// decideAbsent keeps the entry of a delivered file whose source is missing, so that the removal is repeated.
-// The earlier removal was not recorded, and may have stopped after it renamed the source to a temporary name.
+// decideAbsent retries the removal of a delivered file whose source is missing. The earlier removal was not
+// recorded and may have left the source under a temporary name.
 func (move) decideAbsent(_ *Rules, e *Entry) {
 	if e.Synced.AllowsRemoval() {
 		e.Succeed(Unchanged, e.Synced)
@@ -44,21 +44,21 @@ func (move) decideAbsent(_ *Rules, e *Entry) {
 	e.ignore()
 }
 
-// decidePresent never adopts a file by its size and time. Two different files can agree in both, and a move
-// removes the source of an adopted file, so the content is compared.
+// decidePresent always compares content before adopting a file. Different files can have the same size and
+// time, and a move removes the source of an adopted file.
 func (move) decidePresent(r *Rules, e *Entry, _ bool) {
 	s := e.Source
 	delivered := r.Delivered(e)
 	switch {
 	case delivered && e.hasSyncedSource():
-		// An earlier run has delivered this version, and could not remove the source. The recipient may have
-		// taken the copy since, and a second copy would deliver the file twice. Only the removal is left to do.
+		// An earlier run delivered this version but failed to remove the source. Copying it again could
+		// deliver it twice, so only retry the removal.
 		e.Succeed(Unchanged, e.Synced)
 	case delivered && s.Kind == content.Regular && (s.Size == e.Synced.Destination.Size || e.MayHaveGrown()):
-		// An earlier run has delivered the file without removing the source, and the source has since been
-		// touched or appended to. As a new arrival, the longer file would fail in every run, because its own
-		// earlier copy has its name. Verify finds out whether the source equals the copy or begins with it.
-		// TestAfterARefusedRemoval in package syncactor shows this in the case "the source grows".
+		// An earlier run delivered the file but left the source, which was then touched or appended to.
+		// Treated as a new file, it would conflict with its own earlier copy in every run. Verify checks
+		// whether the source equals or starts with the copy. See syncactor's TestAfterARefusedRemoval, case
+		// "the source grows".
 		e.Action = Verify
 		e.Outcome = Changed
 	default:
@@ -66,8 +66,8 @@ func (move) decidePresent(r *Rules, e *Entry, _ bool) {
 	}
 }
 
-// MayHaveGrown reports whether the destination is the move's own copy of a source that was not removed and
-// is larger now. If the source begins with that content, replacing the copy loses nothing.
+// MayHaveGrown reports whether the destination is this move's copy of a source that has since grown. If the
+// copy is a prefix of the source, it can be replaced safely.
 func (e *Entry) MayHaveGrown() bool {
 	return e.hasSyncedDestination() && e.Source.Size > e.Destination.Size
 }
@@ -75,8 +75,8 @@ func (e *Entry) MayHaveGrown() bool {
 func (move) keepsEntry(_, _ *Entry) bool { return false }
 
 func (move) errDiffers() *errcode.Error {
-	return errcode.Errorf(errcode.DestExists, "the destination has another file with this name, so the source was kept; "+
-		"move that file away, keep both with --backup-suffix '.{time}', or replace it with --if-exists overwrite")
+	return errcode.Errorf(errcode.DestExists, "not moved: a different file with this name exists at the destination; "+
+		"move it away, keep both with --backup-suffix '.{time}', or replace it with --if-exists overwrite")
 }
 
 func (move) checkSourceShown(e, shown *Entry) *errcode.Error {
@@ -85,7 +85,7 @@ func (move) checkSourceShown(e, shown *Entry) *errcode.Error {
 		return NotPreviewed("moved")
 	case e.IsRemoving():
 		copied := e.Synced.Source
-		// Removing another hard link to the file changes its status change time, but not its content.
+		// Removing another hard link changes the file's ctime but not its content.
 		copied.Changed = time.Time{}
 		if !shown.removes(&copied) {
 			return NotPreviewed("removed from the source")
@@ -99,10 +99,9 @@ func (move) predict(r *Rules, e *Entry) {
 	e.Renamed = r.Renames && e.Action == Copy
 }
 
-// finalSteps removes the sources of files before it copies their done file. A recipient may take the files as
-// soon as it sees the done file, and a source is removed only while its copy is there. The recipient of an
-// inbox waits for events instead. There the done files are copied first, so that the events of StepRemove name
-// them.
+// finalSteps removes source files before copying their marker file, because a recipient may collect the files
+// as soon as it sees the marker, and a source is removed only while its copy exists. An inbox recipient waits
+// for events instead, so markers are copied first and included in the StepRemove events.
 func (move) finalSteps(s *Spec) []Step {
 	switch {
 	case s.DoneFile == "":
@@ -113,8 +112,8 @@ func (move) finalSteps(s *Spec) []Step {
 	return []Step{StepRemove, StepCopyDone, StepRemoveDone}
 }
 
-// planRestore plans the action Restore for a source that an interrupted removal has left under a temporary
-// name. The argument original is the path that the file had before.
+// planRestore plans Restore for a source file that an interrupted removal left under a temporary name.
+// original is its previous path.
 func (p *planner) planRestore(path, original string) {
 	if !p.rules.Filter.SelectsPath(original) {
 		return
@@ -125,8 +124,8 @@ func (p *planner) planRestore(path, original string) {
 			continue
 		}
 		e.Synced = earlier.Synced
-		// This run is still looking for the copy of the file, with the action RecoverCopy. Restoring the file
-		// now could give it another name, under which it would be delivered a second time.
+		// RecoverCopy is still pending for this file. Restoring it now could give it a different name and
+		// deliver it twice.
 		if earlier.Synced == nil {
 			e.Action = NoAction
 		}
@@ -134,8 +133,8 @@ func (p *planner) planRestore(path, original string) {
 	p.add(e)
 }
 
-// noteUnremoved remembers an entry whose source may have a temporary name, for planRestore. That name begins
-// with the path of the entry, so the entry is dropped once the plan has passed all such paths.
+// noteUnremoved saves, for planRestore, an entry whose source may have a temporary name. That name starts
+// with the entry's path, so the entry is dropped once the planner is past all such paths.
 func (p *planner) noteUnremoved(last *Entry) {
 	for n := len(p.unremoved); n > 0 && !strings.HasPrefix(last.Path, p.unremoved[n-1].Path); n-- {
 		p.unremoved = p.unremoved[:n-1]
@@ -167,7 +166,7 @@ func (c *Counts) countMove(e *Entry, run int64) {
 	}
 }
 
-// renamesLink reports whether the source of an entry is a symbolic link that moves with its folder.
+// renamesLink reports whether e's source is a symlink that is renamed along with its folder.
 func (r *Rules) renamesLink(e *Entry) bool {
 	return r.Renames && r.RemoveSourceDirs && r.Links == "" && e.Source.Kind == content.Link && e.Destination == nil
 }

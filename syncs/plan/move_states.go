@@ -5,42 +5,42 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file says when a move may remove a source. All of these must hold:
+// This file defines when a move may remove a source file. All of the following must hold:
 //
-//   - The state of the source allows it; see removalTerms. A state is recorded before a removal relies on it.
-//   - The source still has the content that was copied. Package filemove compares it after setting it aside, so
-//     that no writer can replace it in between. A source that differs is kept; see [Entry.Supersede].
-//   - A marker of --done-file waits until all its files have left the source; see [Release].
+//   - Its state allows it; see removalTerms. The state is persisted before the removal.
+//   - It still has the copied content. Package filemove renames it before comparing, so no writer can replace
+//     it in between. A modified source is kept; see [Entry.Supersede].
+//   - For a marker file, all the files it covers were removed; see [Release].
 //
-// What was sent, a size, a time, a token, the index of a mirror or an error proves nothing about a copy. A proof that
-// has failed, or is from an earlier run, is repeated before the removal.
+// A copy is never considered verified based on bytes sent, size, time, a token, a mirror's index or an error.
+// A verification that failed or dates from an earlier run is repeated before the removal.
 //
-// A rename within one place is copy, proof and removal in one request; see [Rules.EndRenamed]. TestMoveModel in
-// package syncactor checks these rules against crashes and other programs.
+// A rename on one disk or server copies, verifies and removes in one step; see [Rules.EndRenamed].
+// syncactor's TestMoveModel tests these rules against crashes and concurrent programs.
 
-// sourceState is how far the move of a file has come. It is derived from the flags of its entry.
+// sourceState is the progress of moving a file, derived from its entry's flags.
 type sourceState uint8
 
 const (
-	// sourceWaiting: the move has no copy. A file that a mirror has left at the destination does not count, because
-	// a mirror also accepts equal sizes and times.
+	// sourceWaiting: not copied yet. A copy left by a mirror does not count, because mirrors accept files by
+	// size and time.
 	sourceWaiting sourceState = iota
-	// sourceCopied: the move has written a copy, which may have been damaged on the way.
+	// sourceCopied: copied but not verified.
 	sourceCopied
-	// sourceProven: the copy was read, or compared by a checksum that its store has computed.
+	// sourceProven: the copy was verified by reading it back or by a server-side checksum.
 	sourceProven
-	// sourceAnnounced: the proven copy was there when an event named it, so its recipient may have taken it.
+	// sourceAnnounced: an event reported the verified copy, so the recipient may have collected it.
 	sourceAnnounced
-	// sourceAside: an interrupted removal has left the file as NAME.godwit-TAG.moving, and the index knows no copy
-	// of it. The file gets its name back. With a copy, it has the state of that copy, and the removal is finished.
+	// sourceAside: an interrupted removal left the file as NAME.godwit-TAG.moving and the index has no copy,
+	// so it is renamed back. If there is a copy, the file has that copy's state and the removal is completed.
 	sourceAside
 	// sourceRemoved: the source was removed, archived or renamed. The next run drops the entry.
 	sourceRemoved
 )
 
-// removalTerms says whether a source may be removed, and what the run has to find out first. With --outbox, no
-// state needs the copy to be there: a write that the destination has confirmed is enough. A copy that is there is
-// still proven.
+// removalTerms specifies, for each state, whether the source may be removed and what must be checked first.
+// With --outbox, an acknowledged write is enough and the copy need not exist, but an existing copy is still
+// verified.
 var removalTerms = [...]struct{ allowed, needsProof, needsCopy bool }{
 	sourceWaiting:   {},
 	sourceCopied:    {allowed: true, needsProof: true, needsCopy: true},
@@ -60,12 +60,12 @@ func (e *Entry) state() sourceState {
 	return e.Synced.state()
 }
 
-// state returns the state that a copy gives to its source. The record may be nil.
+// state returns the source state implied by s, which may be nil.
 func (s *Synced) state() sourceState {
 	switch {
 	case !s.isArrival():
 		return sourceWaiting
-	case !s.Proven && s.Source.Kind != content.Link: // a link has no content to read
+	case !s.Proven && s.Source.Kind != content.Link: // symlinks have no content to verify
 		return sourceCopied
 	case !s.Announced:
 		return sourceProven
@@ -75,24 +75,24 @@ func (s *Synced) state() sourceState {
 
 func (s *Synced) isArrival() bool { return s != nil && s.Arrived != 0 }
 
-// ArrivedIn reports whether the event of a run names the entry.
+// ArrivedIn reports whether e is included in the given run's event.
 func (e *Entry) ArrivedIn(run int64) bool { return e.Synced.isArrival() && e.Synced.Arrived == run }
 
-// AllowsRemoval reports whether s, which may be nil, is the copy of a source that may still have its content.
+// AllowsRemoval reports whether s records a copy that permits removing the source. s may be nil.
 func (s *Synced) AllowsRemoval() bool { return removalTerms[s.state()].allowed && !s.Superseded }
 
-// CopyMayBeGone reports whether a copy counts as delivered even if it is gone. Any other source is removed only
-// while its copy is there, and is otherwise copied again.
+// CopyMayBeGone reports whether e counts as delivered even if its copy no longer exists. Otherwise the source
+// is removed only if the copy exists, and is copied again if it does not.
 func (r *Rules) CopyMayBeGone(e *Entry) bool {
 	terms := removalTerms[e.Synced.state()]
-	// A run marks its arrivals as announced before it creates their event, so the mark of the current run does
-	// not show that the recipient has been told. Done files are the exception: StepRemoveDone removes them
-	// after the events of StepRemove.
+	// Files are marked as announced before the event is created, so a mark from the current run does not
+	// prove that the recipient was notified. Marker files are the exception: StepRemoveDone runs after the
+	// StepRemove events.
 	eventEnded := !e.ArrivedIn(r.Run) || r.Filter.Done.Matches(e.Path)
 	return terms.allowed && (r.Outbox || (!terms.needsCopy && eventEnded))
 }
 
-// Delivered reports whether the content in e.Synced needs no other copy.
+// Delivered reports whether the content recorded in e.Synced does not need to be copied again.
 func (r *Rules) Delivered(e *Entry) bool {
 	if r.IsFeed() {
 		return e.Synced != nil
@@ -100,72 +100,72 @@ func (r *Rules) Delivered(e *Entry) bool {
 	return r.CopyMayBeGone(e) || (e.Synced.isArrival() && e.hasSyncedDestination())
 }
 
-// MustLookAtCopy reports whether the destination has to be asked for the copy before the source is removed. It
-// is false for a proven copy of an earlier run that the recipient may have taken, because another file may
-// have the name of that copy by now.
+// MustLookAtCopy reports whether the copy must be checked before the source is removed. It returns false for
+// a copy verified by an earlier run that the recipient may have collected, because a different file may now
+// have its name.
 func (r *Rules) MustLookAtCopy(e *Entry) bool {
 	return !r.CopyMayBeGone(e) || !e.Synced.Proven || e.ArrivedIn(r.Run)
 }
 
-// MustProveCopy reports whether the regular file that has been found in the place of the copy has to be proven
-// before the source is removed. A proof holds only within its run, and for the version that was read.
+// MustProveCopy reports whether found, the regular file at the destination, must be verified before the
+// source is removed. A verification is valid only for the run and version it was made for.
 func (r *Rules) MustProveCopy(e *Entry, found *content.Version) bool {
 	changed := e.Synced.Destination.Compare(found) == content.Unequal
 	return removalTerms[e.Synced.state()].needsProof || changed || !e.ArrivedIn(r.Run)
 }
 
-// removable reports whether the source waits for its removal.
+// removable reports whether the source is awaiting removal.
 func (e *Entry) removable() bool {
 	return e.IsRemoving() || (e.IsInSync() && removalTerms[e.state()].allowed && !e.Synced.Superseded)
 }
 
-// IsRemoving reports whether the removal is the pending action. After an interruption, the source may be aside or gone.
+// IsRemoving reports whether the source's removal is pending. After an interruption, the source may be renamed or gone.
 func (e *Entry) IsRemoving() bool { return e.Action == RemoveSource }
 
-// MarkProven notes that the content of a copy was compared with its source. A mirror does not record that.
+// MarkProven records that the copy was verified against its source. It has no effect for mirrors.
 func (s *Synced) MarkProven() { s.Proven = s.isArrival() }
 
-// markAnnounced notes that the copy is there, and that the next event names it.
+// markAnnounced records that the copy exists and will be reported in the next event.
 func (e *Entry) markAnnounced() {
 	e.Synced = clone(e.Synced)
 	e.Synced.Announced = true
 }
 
-// planRemoval makes the removal the pending action.
+// planRemoval sets the pending action to RemoveSource.
 func (e *Entry) planRemoval() {
 	e.Action = RemoveSource
 	e.Copied = e.Outcome == New || e.Outcome == Changed
 }
 
-// EndRemoved ends the pending action for a source that is gone.
+// EndRemoved completes the pending action after the source was removed.
 func (e *Entry) EndRemoved() {
 	e.Action = NoAction
 	e.Removed = true
 }
 
-// Supersede ends the pending action for a source that no longer has the content of its copy.
+// Supersede completes the pending action for a source that no longer matches its copy.
 func (e *Entry) Supersede(outcome Outcome) {
 	synced := *e.Synced
 	synced.Superseded = true
 	e.Succeed(outcome, &synced)
 }
 
-// LoseCopy fails an arrival whose copy is gone or has changed. Its source waits again, and no event names it.
+// LoseCopy fails a delivered file whose copy is missing or modified. It must be copied again and is omitted from events.
 func (e *Entry) LoseCopy() {
-	problem := "the source was kept, because its copy has since been removed or changed; the next run copies it again, " +
-		"unless --outbox says that a recipient collects the copies"
+	problem := "source not removed: its copy was deleted or modified; " +
+		"the next run copies it again, unless --outbox is set"
 	if e.Removed {
-		problem = "another program has removed the copy after the source was removed, and before an event named it; " +
-			"if a recipient collects the copies without waiting for events, pass --outbox"
+		problem = "another program removed the copy after the source was removed, but before an event reported it; " +
+			"if a recipient collects files without waiting for events, pass --outbox"
 	}
 	e.Synced = nil
 	e.Fail(errcode.Errorf(errcode.NotRemoved, "%s", problem))
 }
 
-// EndRenamed ends the action Copy for a source that has become the destination, with this version.
+// EndRenamed completes a Copy action that was done by renaming. v is the destination's version.
 func (r *Rules) EndRenamed(e *Entry, v content.Version) {
 	e.Succeed(e.Outcome, r.InSync(v, v))
-	e.Synced.Proven = true // it is the same file
+	e.Synced.Proven = true // a renamed file needs no verification
 	e.Removed = true
 	e.Renamed = true
 }

@@ -11,28 +11,28 @@ import (
 )
 
 const (
-	// maxName is the longest name in a folder, in bytes.
+	// maxName is the maximum length of a file name in bytes.
 	maxName = 255
-	// maxMarker is the largest size in bytes of an object that only marks a folder.
+	// maxMarker is the maximum size of a folder placeholder object in bytes.
 	maxMarker = 1024
 )
 
-// CheckPath refuses a relative path that could leave its folder, or that no folder can have.
+// CheckPath returns an error if a relative path is invalid or escapes its folder.
 func CheckPath(path string) *errcode.Error { return checkAt(place.Scheme{}, path) }
 
-// checkAt returns why a place of a scheme cannot have a file with a relative path, or nil. Only in a
-// bucket can a path have an empty name, as "a//b" and "/b" do.
+// checkAt returns an error if a relative path is not valid for scheme. Empty components, as in "a//b" and
+// "/b", are allowed only in buckets.
 func checkAt(scheme place.Scheme, path string) *errcode.Error {
 	for name := range strings.SplitSeq(path, "/") {
 		switch {
 		case name == "..":
-			return errcode.Errorf(errcode.PathEscape, `the path contains ".."`)
+			return errcode.Errorf(errcode.PathEscape, `path contains ".."`)
 		case name == "." || (name == "" && !scheme.HasBuckets()):
-			return errcode.Errorf(errcode.PathInvalid, `the path is absolute or contains an empty name or "."`)
+			return errcode.Errorf(errcode.PathInvalid, `path is absolute or contains an empty or "." component`)
 		}
 	}
 	if strings.HasSuffix(path, "/") {
-		return errcode.Errorf(errcode.PathInvalid, "the key ends in a slash like that of a folder, but the object has content")
+		return errcode.Errorf(errcode.PathInvalid, "object key ends in a slash, but the object is not empty")
 	}
 	if why := cmp.Or(scheme.RefusesName(path), scheme.MayGarbleName(path)); why != "" {
 		return errcode.Errorf(errcode.PathInvalid, "%s; rename or exclude the file", why)
@@ -40,12 +40,12 @@ func checkAt(scheme place.Scheme, path string) *errcode.Error {
 	return nil
 }
 
-// CheckPath returns why a file of the source cannot be copied under its path, or nil.
+// CheckPath returns an error if a source file cannot be copied to the given path.
 func (r *Rules) CheckPath(path string) *errcode.Error {
 	if !r.SourceScheme.HasBuckets() {
 		if err := CheckPath(path); err != nil {
-			// No folder can have such a file, so the listing may be wrong. The error lacks the reason
-			// Misnamed, and therefore holds back the deletions.
+			// The path is invalid everywhere, so the listing may be wrong. Omitting the reason Misnamed makes
+			// the error block deletions.
 			return err
 		}
 	}
@@ -58,7 +58,7 @@ func (r *Rules) CheckPath(path string) *errcode.Error {
 	}
 	tooLong := func(name string) bool { return len(name) > maxName }
 	if err == nil && r.Folders && tooLong(path) && slices.ContainsFunc(strings.Split(path, "/"), tooLong) {
-		err = errcode.Errorf(errcode.PathInvalid, "the path contains a name of more than %d bytes", maxName)
+		err = errcode.Errorf(errcode.PathInvalid, "path component exceeds %d bytes", maxName)
 	}
 	if err != nil {
 		err.Reason = errcode.Misnamed
@@ -66,11 +66,11 @@ func (r *Rules) CheckPath(path string) *errcode.Error {
 	return err
 }
 
-// SourceMayHave reports whether the source can be asked for a file with a path.
+// SourceMayHave reports whether path is valid at the source.
 func (r *Rules) SourceMayHave(path string) bool { return checkAt(r.SourceScheme, path) == nil }
 
-// IsMarker reports whether an object only marks a folder. Some programs store a few bytes
-// in such objects.
+// IsMarker reports whether an object is a folder placeholder. Some programs store a few bytes in such
+// objects.
 func IsMarker(scheme place.Scheme, path string, size int64) bool {
 	return scheme.HasBuckets() && strings.HasSuffix(path, "/") && size <= maxMarker
 }
@@ -80,8 +80,8 @@ func notInXML(r rune) bool {
 	return (r < ' ' && r != '\t' && r != '\n' && r != '\r') || r == 0xFFFE || r == 0xFFFF
 }
 
-// Misnamed reports whether the entry has failed because one of the two places cannot have its name, and no
-// deletion can lose its content. Every run fails it again, so it does not hold back the deletions.
+// Misnamed reports whether e failed because its name is invalid at the source or destination, and no deletion
+// can lose its content. Such a file fails in every run, so it does not block deletions.
 func (e *Entry) Misnamed() bool {
 	return e.Action == NoAction && e.Outcome == Failed && e.Err != nil && e.Err.Reason == errcode.Misnamed
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // A server that drops the byte would store the file under another name, in every run.
-func TestNameThatFTPServersGarbleIsRefused(t *testing.T) {
+func TestRejectsNamesUnsafeForFTP(t *testing.T) {
 	for scheme, refused := range map[string]bool{"ftp": true, "sftp": false} {
 		rules := Rules{SourceScheme: place.SchemeNamed("file"), DestinationScheme: place.SchemeNamed(scheme)}
 		if err := rules.CheckPath("a\xffb"); (err != nil) != refused {
@@ -16,7 +16,7 @@ func TestNameThatFTPServersGarbleIsRefused(t *testing.T) {
 	}
 }
 
-func TestPlanRefusesNamesThatAzureWouldChange(t *testing.T) {
+func TestRejectsNamesUnsafeForAzure(t *testing.T) {
 	for destination, refused := range map[string]bool{"az://container/": true, "s3://bucket/": false} {
 		rules := Rules{SourceScheme: place.SchemeOf("gs://bucket/"), DestinationScheme: place.SchemeOf(destination)}
 		for _, path := range []string{"file.", `a\b`, "d./x"} {

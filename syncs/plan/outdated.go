@@ -7,25 +7,25 @@ import (
 	"godwit/transfer/request"
 )
 
-// This file collects evidence that the listing of the source is outdated: a listed file has vanished, or a web
-// server sent another size than it listed. A mirror then makes a second run; see [Spec.MayListAgain].
+// This file detects a stale source listing: a listed file vanished, or a web server sent a different size
+// than it listed. A mirror then runs a second time; see [Spec.MayListAgain].
 
-// MayListAgain reports whether a second run is harmless. It is not if a file that keeps changing would fail in that
-// run or would overwrite the backup from the first, or if the run would upload every file again.
+// MayListAgain reports whether a second run is safe. It is not if a changing file would fail or overwrite the
+// first run's backup, or if every file would be uploaded again.
 func (s *Spec) MayListAgain() bool {
 	overwritesBackups := (s.BackupDir != "" || s.BackupSuffix != "") && !strings.Contains(s.BackupSuffix, timeVariable)
 	return !s.DeliversOnce() && s.IfExists != request.IfExistsFail && !overwritesBackups && !s.Rewrites()
 }
 
-// SizeCheck is the exact size that a web server listed for a file. An entry keeps it until the server sends that size.
-// It is replaced and never modified.
+// SizeCheck is the exact size that a web server listed for a file. An entry keeps it until the server sends
+// that size. It is immutable.
 type SizeCheck struct {
 	Listed int64
-	// Contradicted means that the server sent another size after a listing with this one.
+	// Contradicted is set if the server listed this size but sent a different one.
 	Contradicted bool
 }
 
-// planSizeCheck adds a check to a pending entry. The argument last is the entry in the index, or nil.
+// planSizeCheck adds a size check to a pending entry. last is the index entry, or nil.
 func (r *Rules) planSizeCheck(e, last *Entry) {
 	mayBeCached := r.SourceScheme.OverHTTP() && !r.SourceScheme.HasBuckets()
 	if !mayBeCached || r.DeliversOnce() || e.Action == NoAction || e.Source.Size < 0 {
@@ -37,11 +37,11 @@ func (r *Rules) planSizeCheck(e, last *Entry) {
 	}
 }
 
-// CheckSize compares the size of a file that is in sync with its listed size. The argument was is the record from
-// before the action, or nil.
+// CheckSize compares the size of a synced file with its listed size. was is the record before the action, or
+// nil.
 //
-// One mismatch proves nothing, because the file may have changed since the listing. In that case the next listing has
-// another size. Otherwise either the listing or the file is stale, and the entry gets a warning in Err.
+// A single mismatch is inconclusive: the file may have changed after the listing, in which case the next
+// listing shows the new size. Otherwise the listing or the file is stale, and e.Err is set to a warning.
 func (r *Rules) CheckSize(e *Entry, was *Synced) {
 	check := e.SizeCheck
 	if check == nil || !e.IsInSync() {
@@ -54,16 +54,16 @@ func (r *Rules) CheckSize(e *Entry, was *Synced) {
 	}
 	e.SizeCheck = &SizeCheck{Listed: check.Listed, Contradicted: true}
 	repeated := check.Contradicted && was != nil && was.Source.Size == sent.Size
-	// A redirector may choose its lagging mirror only in the second run.
+	// A redirector may not pick its stale mirror until the second run.
 	reverted := was != nil && !sent.ModTime.IsZero() && was.Source.NewerThan(sent)
-	// Without a second listing, only growth counts as an explanation.
+	// Without a second listing, only a file that grew is accepted.
 	unexplained := !r.MayListAgain && sent.Size < check.Listed
 	if repeated || reverted || unexplained {
-		e.Err = errcode.Errorf(errcode.SizeMismatch, "the server lists %d bytes and sends %d", check.Listed, sent.Size)
+		e.Err = errcode.Errorf(errcode.SizeMismatch, "size mismatch: server listed %d bytes but sent %d", check.Listed, sent.Size)
 	}
 }
 
-// countOutdated counts the evidence in an entry that the run has finished.
+// countOutdated counts a finished entry if it indicates a stale listing.
 func (c *Counts) countOutdated(e *Entry) {
 	contradicted := e.IsInSync() && e.SizeCheck != nil
 	switch {

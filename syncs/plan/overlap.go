@@ -13,12 +13,12 @@ import (
 	"godwit/transfer/request"
 )
 
-// This file decides which folders may be inside each other. A run leaves the inner folder out of the outer one.
+// This file decides which folders may be nested. A run excludes the inner folder from the outer one.
 
 // overlap reports whether one folder contains the other.
 func overlap(a, b place.Place) bool { return a.Contains(b) || b.Contains(a) }
 
-// pathWithin returns the path of inner below outer, with a final slash. It is "" if inner is elsewhere, or is outer.
+// pathWithin returns the path of inner relative to outer, with a trailing slash, or "" if it is not a subfolder.
 func pathWithin(outer, inner place.Place) string {
 	if !outer.Contains(inner) {
 		return ""
@@ -26,7 +26,7 @@ func pathWithin(outer, inner place.Place) string {
 	return strings.TrimPrefix(inner.Path(), outer.Path())
 }
 
-// SharesDestination reports whether two normalized specs that delete could delete each other's files.
+// SharesDestination reports whether two normalized specs could delete each other's files.
 func (s *Spec) SharesDestination(o *Spec) bool {
 	a := s.Template.LocatedDestination()
 	b := o.Template.LocatedDestination()
@@ -40,23 +40,23 @@ func (s *Spec) SharesDestination(o *Spec) bool {
 	return sameStore && overlap(a.Place, b.Place) && !(apart && sameNamespace)
 }
 
-// leavesTo reports whether the sync cannot delete the files of an inner sync that writes to a subfolder of its
-// destination. That holds if it excludes the subfolder, or if both syncs delete only their own files. The
-// folder is "" if the destination of the other sync is not such a subfolder.
+// leavesTo reports whether s cannot delete the files of inner, which writes to a subfolder of s's
+// destination. This is true if s excludes the subfolder or both syncs delete only their own files. folder is
+// "" if inner's destination is not such a subfolder.
 func (s *Spec) leavesTo(inner *Spec, folder string) bool {
 	selection := s.Filter.Compile()
 	excluded := selection.SkipsFolder(folder) && !s.DeleteExcluded
 	return folder != "" && (excluded || (s.Delete == DeleteOwn && inner.Delete == DeleteOwn))
 }
 
-// destinationEndpoint returns the server of the destination, even if that is the default server.
+// destinationEndpoint returns the destination's endpoint, resolving the default.
 func (s *Spec) destinationEndpoint() string {
 	to := s.Template.Destination
 	return cmp.Or(to.Account.S3.Endpoint, to.Scheme().ServerIn(s.Template.Site))
 }
 
-// NestedDestination returns the path of the destination within the source if that is allowed, and otherwise "".
-// The files there are also files of the source, so they may be replaced only if the user has excluded them.
+// NestedDestination returns the destination's path within the source if that nesting is allowed, or "". Files
+// there are also source files, so they may be replaced only if the user excluded them.
 func (s *Spec) NestedDestination() string {
 	folder := pathWithin(s.Template.Source.Place, s.Template.Destination.Place)
 	if folder == "" || s.Delete != "" || !s.Template.OnOneServer() {
@@ -69,7 +69,7 @@ func (s *Spec) NestedDestination() string {
 	return folder
 }
 
-// NestedSource returns the path of the source within the destination if that is allowed, and otherwise "".
+// NestedSource returns the source's path within the destination if that nesting is allowed, or "".
 func (s *Spec) NestedSource() string {
 	if s.Delete != "" || s.Links.Follows() || !s.Template.OnOneServer() {
 		return ""
@@ -81,8 +81,8 @@ func (s *Spec) NestedSource() string {
 	return folder
 }
 
-// listsPathIn reports whether the user has named a path in a folder that a run would leave out. That is a mistake, which
-// the run would report only late, or not at all.
+// listsPathIn reports whether the file list includes a path in folder, which a run would skip. A run would
+// report this mistake late or not at all.
 func (s *Spec) listsPathIn(folder string) bool {
 	return slices.ContainsFunc(s.Filter.Files, func(path string) bool { return MayEnter(path, folder) })
 }
@@ -95,11 +95,11 @@ func (s *Spec) NestedBackups() string {
 	return pathWithin(s.Template.Destination.Place, place.Of(s.BackupDir))
 }
 
-// Nested reports whether one of source and destination is inside the other, and that is allowed.
+// Nested reports whether source and destination are nested in an allowed way.
 func (s *Spec) Nested() bool { return s.NestedDestination() != "" || s.NestedSource() != "" }
 
-// MayEnter reports whether a path leads into a folder on some file system, which may ignore case, the form of
-// accents, and dots or spaces at the end of a name. The folder ends in a slash.
+// MayEnter reports whether path could resolve into folder on a file system that ignores case, Unicode
+// normalization, or trailing dots and spaces. folder must end in a slash.
 func MayEnter(path, folder string) bool {
 	plain := func(name string) string { return norm.NFC.String(strings.TrimRight(name, ". ")) }
 	for want := range strings.SplitSeq(strings.TrimSuffix(folder, "/"), "/") {
@@ -112,7 +112,7 @@ func MayEnter(path, folder string) bool {
 	return true
 }
 
-// checkOverlap refuses a sync that would read its own copies or change its source.
+// checkOverlap rejects a sync that would read its own copies or modify its source.
 func checkOverlap(s *Spec) *errcode.Error {
 	t := &s.Template
 	if !t.OnOneServer() || !overlap(t.Source.Place, t.Destination.Place) || s.Nested() {

@@ -7,17 +7,16 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// slowPage is the time after which a page with work is closed even if it is not full.
+// slowPage is the timeout after which a partial page with pending actions is flushed.
 const slowPage = 700 * time.Millisecond
 
-// PageIsDue is the rule for [Input.Due]. The run has a number of earlier pages, and the current page
-// has an age.
+// PageIsDue implements [Input.Due], given the number of earlier pages and the age of the current page.
 func PageIsDue(earlier int64, age time.Duration) bool {
 	return age >= slowPage*time.Duration(1+min(earlier, 10))
 }
 
-// RootError returns the folder error that ends the plan, or nil. That is an error at the root of a
-// source of which nothing was listed, or at either root with an error for which stopsRun is true.
+// RootError returns the folder error that aborts the plan, or nil: an error at the source root if nothing was
+// listed, or an error at either root for which stopsRun returns true.
 func (p *Page) RootError(stopsRun func(*errcode.Error) bool) *errcode.Error {
 	for _, g := range p.FolderErrors {
 		missing := !g.AtDestination && p.Next.Listed.Source == 0
@@ -28,9 +27,9 @@ func (p *Page) RootError(stopsRun func(*errcode.Error) bool) *errcode.Error {
 	return nil
 }
 
-// MustBeApart reports whether a move must check, before it executes the page, that source and destination are
-// not two names for one folder. The move would otherwise take each file for its own copy. The argument checked
-// means that an earlier run has made the check; only a path that both ends have is then a reason to repeat it.
+// MustBeApart reports whether a move must verify that source and destination are different folders before
+// executing p. Otherwise it could mistake each file for its own copy. If checked is true, an earlier run
+// verified this, and the check is repeated only if a path exists on both sides.
 func (p *Page) MustBeApart(checked bool) bool {
 	return slices.ContainsFunc(p.Entries, func(e Entry) bool {
 		mayMove := e.Action != NoAction || e.Outcome == Unstable || e.Outcome == Adopted
@@ -38,7 +37,7 @@ func (p *Page) MustBeApart(checked bool) bool {
 	})
 }
 
-// PredictRemovals marks the entries of a dry run whose sources a run would remove.
+// PredictRemovals marks the dry-run entries whose sources would be removed.
 func (r *Rules) PredictRemovals(entries []Entry) {
 	for i := range entries {
 		r.policy().predict(r, &entries[i])
@@ -57,5 +56,5 @@ func Predict(entries []Entry, run int64) (counts Counts) {
 	return counts
 }
 
-// PageIsFull reports whether entries are enough for a page.
+// PageIsFull reports whether a page has reached its entry or size limit.
 func PageIsFull(entries, textBytes int) bool { return entries >= PageEntries || textBytes >= pageText }

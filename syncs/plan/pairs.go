@@ -10,13 +10,13 @@ import (
 	"godwit/transfer/place"
 )
 
-// Pairs merges two listings, and yields an entry with the two versions for each selected path. A path of
-// the filter's list that neither listing has gets no version. A folder that cannot be listed is passed to
-// onFolderError, and the paths that it may have are omitted. hasFolder is as in [Input].
+// Pairs merges two listings and yields an entry with both versions for each selected path. A path from the
+// file list that is in neither listing has no versions. Unlistable folders are passed to onFolderError and
+// their contents are omitted. hasFolder is as in [Input].
 func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string) bool, onFolderError func(FolderError)) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		broken := false
-		var unread []FolderError // folders of the destination that matter only if the source has files in them
+		var unread []FolderError // destination folders that matter only if the source has files in them
 		errorAt := func(destination bool) func(string, *errcode.Error) {
 			return func(folder string, err *errcode.Error) {
 				broken = broken || folder == ""
@@ -41,7 +41,7 @@ func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string)
 			p.at.After = path
 			s, sourceKnown := p.source.take(path)
 			d, destinationKnown := p.destination.take(path)
-			belowLink := p.hiddenByLink(path, s, false) // as for a sync, the source may have the path
+			belowLink := p.hiddenByLink(path, s, false) // as in a sync, the path may exist at the source
 			switch {
 			case !sourceKnown, belowLink && s == nil && d != nil, !r.Filter.SelectsPath(path) && !r.hidesFolder(path, s):
 			case !destinationKnown && s != nil:
@@ -61,12 +61,12 @@ func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string)
 	}
 }
 
-// ComparisonResult is the result of comparing one path of two places.
+// ComparisonResult is the result of comparing a path in the source and destination.
 type ComparisonResult int
 
-// The results.
+// ComparisonResult values.
 const (
-	// Undecided means that only the content or its checksums can tell.
+	// Undecided indicates that the content or checksums must be compared.
 	Undecided ComparisonResult = iota
 	Equal
 	// EqualByTime means that only size and modification time were compared.
@@ -80,17 +80,17 @@ const (
 	NotSelected
 )
 
-// Judge compares two versions as far as that is possible without their content. Either may be nil.
+// Judge compares two versions without reading their content. Either may be nil.
 func (r *Rules) Judge(s, d *content.Version) (ComparisonResult, *errcode.Error) {
 	switch {
 	case s == nil && d == nil:
-		return Undecided, errcode.Errorf(errcode.SourceMissing, "neither place has this file")
+		return Undecided, errcode.Errorf(errcode.SourceMissing, "file not found in source or destination")
 	case s == nil && !r.Filter.SelectsVersion(d, r.Started):
 		return NotSelected, nil
 	case s == nil:
 		return OnlyAtDestination, nil
 	case r.isBrokenLink(s):
-		return Undecided, errcode.Errorf(errcode.ListFailed, "the link is broken, leads out of the source or forms a loop")
+		return Undecided, errcode.Errorf(errcode.ListFailed, "symlink is broken, points outside the source or forms a loop")
 	case r.skips(s):
 		return NotCompared, nil
 	case !r.Filter.SelectsVersion(s, r.Started):
@@ -98,7 +98,7 @@ func (r *Rules) Judge(s, d *content.Version) (ComparisonResult, *errcode.Error) 
 	case d == nil:
 		return OnlyAtSource, nil
 	case s.Kind == content.Link && d.Kind == content.Link && (s.ETag == "" || d.ETag == ""):
-		return Undecided, errcode.Errorf(errcode.ListFailed, "the server does not report the target of the link")
+		return Undecided, errcode.Errorf(errcode.ListFailed, "server does not report the symlink target")
 	case !mayBeEqual(s, d):
 		return Different, nil
 	case s.Kind == content.Link:
@@ -107,13 +107,13 @@ func (r *Rules) Judge(s, d *content.Version) (ComparisonResult, *errcode.Error) 
 	return Undecided, nil
 }
 
-// CheckListed returns why a request for a relative path may reach another file than the listed one, or nil.
+// CheckListed returns an error if requesting a relative path could reach a different file than the listed one.
 func CheckListed(scheme place.Scheme, path string) *errcode.Error {
 	if strings.Contains(path, "\x00") {
-		return errcode.Errorf(errcode.PathInvalid, "the path contains a zero byte")
+		return errcode.Errorf(errcode.PathInvalid, "path contains a NUL byte")
 	}
 	return checkAt(scheme, path)
 }
 
-// NormalizeFilter checks and sorts the filter of a spec that is never stored.
+// NormalizeFilter validates and sorts the filter of a spec that is not persisted.
 func (s *Spec) NormalizeFilter() *errcode.Error { return normalizeLists(s) }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestOneWayNeedsOnlyTheFoldersOfTheSource(t *testing.T) {
+func TestOneWayIgnoresDestinationOnlyFolders(t *testing.T) {
 	source := []File{{Path: "a"}, {Path: "needed/x"}, {Path: "needed/y"}}
 	destination := []File{{Path: "extra"}, {Path: "lost+found/", Err: errBrokenLink()}, {Path: "needed/", Err: errBrokenLink()}}
 	var got []string

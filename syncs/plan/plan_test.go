@@ -30,13 +30,13 @@ func (f file) version() content.Version {
 	return content.Version{Size: int64(len(f.content)), ModTime: f.at}
 }
 
-// world executes plans on two maps.
+// world executes plans against an in-memory source and destination.
 type world struct {
 	source, destination map[string]file
 	index               [][]Entry
 	rules               Rules
 	limit               MaxDelete
-	// damage may change the listing of the source.
+	// damage, if set, corrupts the source listing.
 	damage func([]File) []File
 	// restartEvery is the number of pages after which the plan is interrupted; 0 means never.
 	restartEvery int
@@ -96,7 +96,7 @@ func (w *world) execute(e *Entry) {
 	}
 }
 
-// run returns the counts of a run, the verdict on its deletions and whether its listings were complete.
+// run executes a run and returns its counts, its deletion result and whether its listings were complete.
 func (w *world) run(t *testing.T) (counts Counts, verdict Verdict, complete bool) {
 	w.rules.Run++
 	pages := w.plan(t)
@@ -248,8 +248,8 @@ func TestDeletionLimits(t *testing.T) {
 	}
 }
 
-// randomDamage returns a function that makes a listing fail in a folder, fail permanently, repeat itself
-// or lose its order.
+// randomDamage returns a function that injects a folder error, a permanent error, duplicates or misordered
+// paths into a listing.
 func randomDamage(r *rand.Rand) func([]File) []File {
 	failure := errcode.Errorf(errcode.ListFailed, "refused")
 	kind := r.IntN(4)
@@ -273,8 +273,8 @@ func randomDamage(r *rand.Rand) func([]File) []File {
 	}
 }
 
-// TestRandomRuns checks that a sync deletes only its own files, and only if the source lacks them.
-// It also checks that source and destination are equal after a run with complete listings.
+// TestRandomRuns checks that a sync deletes only its own files, and only if they are missing from the source.
+// It also checks that both sides are equal after a run with complete listings.
 func TestRandomRuns(t *testing.T) {
 	for seed := range seedtest.Seeds(200) {
 		r := rand.New(rand.NewPCG(seed, 0))
@@ -326,7 +326,7 @@ func TestFilteredFilesAreNotDeleted(t *testing.T) {
 	}
 }
 
-func TestAgeOfAnExtraFileIsThatOfItsSource(t *testing.T) {
+func TestMaxAgeUsesSourceTime(t *testing.T) {
 	recent := filter.Filter{MaxAge: time.Hour}
 	rules := Rules{Filter: recent.Compile(), Delete: DeleteOwn, Run: 2, Started: epoch}
 	uploaded := file{"one", epoch}.version()
@@ -336,8 +336,8 @@ func TestAgeOfAnExtraFileIsThatOfItsSource(t *testing.T) {
 	}
 }
 
-// A node dies after it has written a file, and the source changes within the same second.
-func TestFileOfAnUnfinishedRunIsNotAdoptedByItsTime(t *testing.T) {
+// The node crashes after writing a file, and the source changes within the same second.
+func TestUnrecordedCopyIsNotAdoptedByTime(t *testing.T) {
 	w := newWorld()
 	w.source["a"] = file{"one", epoch}
 	w.index = [][]Entry{w.plan(t)[0].Entries}
@@ -349,8 +349,8 @@ func TestFileOfAnUnfinishedRunIsNotAdoptedByItsTime(t *testing.T) {
 	}
 }
 
-// In each case the listing of the source lacks "d/f", although the source may have that file.
-func TestUnseenSourceKeepsItsCopy(t *testing.T) {
+// In each case "d/f" is missing from the source listing but may still exist.
+func TestUnlistedSourceKeepsCopy(t *testing.T) {
 	for name, c := range map[string]struct {
 		source []File
 		hidden func(string) bool
@@ -378,7 +378,7 @@ func TestUnseenSourceKeepsItsCopy(t *testing.T) {
 	}
 }
 
-func TestFileWithAPackageDateIsComparedAgain(t *testing.T) {
+func TestFixedPackageDateIsComparedAgain(t *testing.T) {
 	for year, want := range map[int]Action{1985: Verify, 2020: NoAction} {
 		rules := Rules{SourceScheme: place.SchemeNamed("sftp"), Run: 2, Started: epoch}
 		v := file{"one", time.Date(year, 10, 26, 8, 15, 0, 0, time.UTC)}.version()
@@ -389,7 +389,7 @@ func TestFileWithAPackageDateIsComparedAgain(t *testing.T) {
 	}
 }
 
-func TestCardWithoutDatesIsComparedAgain(t *testing.T) {
+func TestUndatedFileIsComparedAgain(t *testing.T) {
 	now := time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)
 	firstOfFAT := time.Date(1980, 1, 1, 0, 0, 6, 0, time.UTC)
 	newYear := time.Date(2010, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -413,7 +413,7 @@ func TestCardWithoutDatesIsComparedAgain(t *testing.T) {
 	}
 }
 
-func TestSourceWithOnlyALinkIsEmpty(t *testing.T) {
+func TestSourceWithOnlySymlinkIsEmpty(t *testing.T) {
 	w := newWorld()
 	w.rules.Delete = DeleteAll
 	w.destination["a"] = file{"one", epoch}
@@ -423,7 +423,7 @@ func TestSourceWithOnlyALinkIsEmpty(t *testing.T) {
 	}
 }
 
-func TestUnreadableFolderOfTheDestinationIsAFolderErrorOnlyIfItIsNeeded(t *testing.T) {
+func TestUnreadableDestinationFolderFailsOnlyIfNeeded(t *testing.T) {
 	denied := errcode.Errorf(errcode.ListDenied, "denied")
 	in := Input{
 		Source: slices.Values(list(map[string]file{"b/1": {}, "b/2": {}, "c": {}}, "")),

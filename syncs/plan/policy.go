@@ -6,42 +6,42 @@ import (
 	"godwit/transfer/place"
 )
 
-// policy has the decisions in which a [mirror], a [move] and a [feed] differ. The other decisions hold for all.
+// policy holds the behavior that differs between a [mirror], a [move] and a [feed].
 type policy interface {
-	// inherit returns the record of the index that a run may rely on. Both may be nil.
+	// inherit returns was if the run can rely on it, or nil. was may be nil.
 	inherit(was *Synced) *Synced
-	// arrival returns [Synced.Arrived] for a copy that a run has made or found.
+	// arrival returns [Synced.Arrived] for a copy made or found by the given run.
 	arrival(run int64) int64
-	// attempted reports whether the run of an entry may have tried to copy its file, and has recorded no copy.
+	// attempted reports whether an earlier run may have tried to copy e without recording a copy.
 	attempted(r *Rules, e *Entry) bool
-	// resume handles what an earlier run has left unfinished for a path. It returns the entry of the index with
-	// which the plan continues, or reports that it has planned the path.
+	// resume handles a path that an earlier run left unfinished. It returns the index entry to continue with,
+	// or reports that the path is already planned.
 	resume(p *planner, last *Entry, from, to side) (_ *Entry, planned bool)
-	// decidePresent chooses the action for a stable, selected file. With exact, no more precise versions are available.
+	// decidePresent chooses the action for a stable, selected file. exact is true if no more precise versions are available.
 	decidePresent(r *Rules, e *Entry, exact bool)
-	// decideAbsent chooses the action for a path that the source does not have.
+	// decideAbsent chooses the action for a path that is missing from the source.
 	decideAbsent(r *Rules, e *Entry)
-	// keepsEntry reports whether the entry of the index can be used in place of the new one, so that its page
-	// need not be stored again.
+	// keepsEntry reports whether the index entry last can be reused instead of e, to avoid rewriting its
+	// page.
 	keepsEntry(last, e *Entry) bool
-	// errDiffers returns the error for a destination that has other content and must not be replaced.
+	// errDiffers returns the error for a destination file that differs and must not be replaced.
 	errDiffers() *errcode.Error
-	// mayHaveConsumed reports whether a source that is missing may be gone because the run has opened it.
+	// mayHaveConsumed reports whether opening the source file may have deleted it.
 	mayHaveConsumed(e *Entry, source place.Scheme) bool
-	// mayBeLaterDelivery reports whether the file of an entry may belong to a later delivery than a done file.
+	// mayBeLaterDelivery reports whether e may belong to a later delivery than doneFile.
 	mayBeLaterDelivery(e *Entry, doneFile *File) bool
-	// progressOf returns the state of a file of a done file that the run has examined, and that the source still has.
+	// progressOf returns the state of a processed file that is covered by a marker and still exists at the source.
 	progressOf(r *Rules, e *Entry, listed *content.Version) fileStates
-	// checkSourceShown returns an error if the pending action would remove a source whose removal the preview
-	// has not shown. The argument shown is the entry of that preview.
+	// checkSourcePreviewed returns an error if the pending action would remove a source file that the dry run
+	// did not report. shown is the dry-run entry.
 	checkSourceShown(e, shown *Entry) *errcode.Error
-	// predict notes in an entry of a dry run what a run would do to its source.
+	// predict records in a dry-run entry what would happen to its source.
 	predict(r *Rules, e *Entry)
-	// finalSteps returns the steps that follow the copying of files, apart from deletions.
+	// finalSteps returns the steps that run after copying, excluding deletions.
 	finalSteps(s *Spec) []Step
 }
 
-// policy returns the policy for these settings. A run has one policy, because a change of the settings cancels it.
+// policy returns the policy for o. It is fixed for a run, because changing the options cancels the run.
 func (o *Options) policy() policy {
 	switch {
 	case o.RemoveSource:
@@ -52,18 +52,18 @@ func (o *Options) policy() policy {
 	return mirror{}
 }
 
-// IsFeed reports whether a sync delivers each version of a file once, and keeps its source.
+// IsFeed reports whether the sync delivers each file version once and keeps its source.
 func (o *Options) IsFeed() bool { return o.Outbox && !o.RemoveSource }
 
-// DeliversOnce reports whether a sync is a move or a feed. Its events name the files that have arrived, and no later
-// run repairs their copies.
+// DeliversOnce reports whether the sync is a move or a feed. Such a sync lists delivered files in its events
+// and never repairs their copies.
 func (o *Options) DeliversOnce() bool { return o.RemoveSource || o.Outbox }
 
-// A move shares the following behavior with some mirrors.
+// The following methods apply to moves and to some mirrors.
 
-// LooksUp reports whether the run asks the destination for the paths of the source, instead of listing it.
+// LooksUp reports whether the run looks up each source path at the destination instead of listing it.
 func (r *Rules) LooksUp() bool { return r.RemoveSource || r.Partial }
 
-// CopiesListedVersion reports whether a file that has changed since the listing is left for later. Other
-// syncs copy whatever version they find.
+// CopiesListedVersion reports whether a file that changed after the listing is deferred. Other syncs copy the
+// current version.
 func (r *Rules) CopiesListedVersion() bool { return r.DeliversOnce() || r.StableFor > 0 }

@@ -11,28 +11,26 @@ import (
 // coarsestTime is the precision of modification times on FAT, the least precise local file system.
 const coarsestTime = 2 * time.Second
 
-// recoverCopy returns the entry with which the plan continues for a file that an earlier run has tried to copy
-// without recording a copy. If found, the file at the destination, may be the result of that attempt, the
-// entry records it as the sync's own file. Any other file does not become the sync's own. A file server keeps
-// no token, so there a file that has appeared with the planned size counts as that result.
+// recoverCopy returns the entry to continue with for a file that an earlier run tried to copy but did not
+// record. If the destination file found may be the result of that attempt, the entry marks it as owned by the
+// sync. File servers store no token, so there a new file of the expected size is assumed to be that result.
 func (r *Rules) recoverCopy(last *Entry, found *content.Version) *Entry {
 	if !r.policy().attempted(r, last) || !last.MayHaveWritten(found) {
 		return last
 	}
-	// The earlier attempt is known to have written nothing, for example because its source had vanished.
-	// Another program has since written a file with that name and size. If that file became the sync's own,
-	// --delete would delete it. TestDeleteKeepsTheFileOfAnotherWriter in package syncio shows this.
+	// The earlier attempt wrote nothing, for example because its source vanished, so another program created
+	// this file. The sync must not own it, or --delete would delete it. See syncio's
+	// TestDeleteKeepsTheFileOfAnotherWriter.
 	if !last.mayHavePublished() {
 		foreign := *last
-		// The file may also be a stale copy that a failed transfer or release 0.4.0 has left. Differed keeps
-		// the run from adopting it by its size and time.
+		// The file may also be a stale copy left by a failed transfer or by version 0.4.0. Differed prevents
+		// adopting it by size and time.
 		foreign.Differed = true
 		return &foreign
 	}
-	// A node has died after it wrote the copy and before it recorded that. The source may have changed since,
-	// within the same second and with the same size. Without a record, the run would adopt the stale copy by
-	// its size and time. This record makes the copy the sync's own, and its unknown source version makes the
-	// run compare the content. TestFileOfAnUnfinishedRunIsNotAdoptedByItsTime shows this.
+	// The node crashed between writing and recording the copy. The source may have changed within the same
+	// second and kept its size, so adopting the copy by size and time is unsafe. Record it as owned with an
+	// unknown source version, which forces a content comparison. See TestUnrecordedCopyIsNotAdoptedByTime.
 	e := &Entry{Path: last.Path, Synced: &Synced{Source: unknownSource(last.Source.Kind), Destination: *found}}
 	r.inheritFailure(e, last)
 	return e
@@ -42,19 +40,19 @@ func unknownSource(kind content.Kind) content.Version {
 	return content.Version{Kind: kind, Size: content.UnknownSize}
 }
 
-// mayHavePublished reports whether the entry was interrupted, or has ended after a write with an unknown result.
+// mayHavePublished reports whether e was interrupted or finished after a write with an unknown result.
 func (e *Entry) mayHavePublished() bool { return e.Action != NoAction || e.Unrecorded }
 
-// isUnfinished reports whether the entry has a source, and its run has neither recorded a copy nor been blocked.
+// isUnfinished reports whether e has a source but was neither recorded as copied nor blocked.
 func (e *Entry) isUnfinished() bool {
 	open := e.Action != NoAction || e.Outcome == Vanished || e.Outcome == Failed || e.Outcome == Ignored
 	return open && e.Source != nil && !e.Blocked()
 }
 
-// foundOtherFile reports whether the entry has failed because the destination had another file.
+// foundOtherFile reports whether e failed because a different file exists at the destination.
 func (e *Entry) foundOtherFile() bool { return e.Err != nil && e.Err.Code == errcode.DestExists }
 
-// MayHaveWritten reports whether found, which may be nil, looks like the result of the entry's copy.
+// MayHaveWritten reports whether found, which may be nil, could be the result of copying e.
 func (e *Entry) MayHaveWritten(found *content.Version) bool {
 	if found == nil || !mayBeEqual(e.Source, found) || (e.Destination != nil && resembles(e.Destination, found)) {
 		return false
@@ -63,7 +61,7 @@ func (e *Entry) MayHaveWritten(found *content.Version) bool {
 	return !bothLocal || e.Source.ModTime.Sub(found.ModTime).Abs() <= coarsestTime
 }
 
-// carry returns what the index keeps of an entry, which may be nil, for a path that the run does not examine.
+// carry returns the index entry to keep for a path that the run does not examine. last may be nil.
 func (r *Rules) carry(last *Entry) (e Entry, keep bool) {
 	if last == nil {
 		return e, false
@@ -78,7 +76,7 @@ func (r *Rules) carry(last *Entry) (e Entry, keep bool) {
 	return e, e.Synced != nil || e.Differed || e.Observation != nil || e.Source != nil || e.FilesDelivered || e.FailedEarlier
 }
 
-// resembles reports whether two observations of one file show no change. One of them may be less exact.
+// resembles reports whether two versions of a file match, allowing for different precision.
 func resembles(v, o *content.Version) bool {
 	otherTag := v.ETag != "" && o.ETag != "" && v.ETag != o.ETag
 	timed := !v.ModTime.IsZero() && !o.ModTime.IsZero()

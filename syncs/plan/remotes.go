@@ -12,17 +12,17 @@ import (
 	"godwit/transfer/request"
 )
 
-// Remotes has the present settings of the remotes of a sync, or nil for an end that has none.
+// Remotes holds the current settings of a sync's remotes. A field is nil if that side does not use a remote.
 type Remotes struct{ Source, Destination *remote.Remote }
 
-// Users identifies the user names at the ends of a sync, because two users may see different files at
-// one URL. The values are hashes, and "" if they are not known; see [place.OtherUser].
+// Users identifies the source and destination users, since different users may see different files at the
+// same URL. Each value is a hash, or "" if unknown; see [place.OtherUser].
 type Users struct {
 	Source      string `record:"source_user"`
 	Destination string `record:"destination_user"`
 }
 
-// Users returns the users with which the ends of a template are reached.
+// Users returns the users that access the source and destination of t.
 func (r Remotes) Users(t *request.Spec) Users {
 	return Users{userOf(t.Source, r.Source), userOf(t.Destination, r.Destination)}
 }
@@ -36,8 +36,7 @@ func userOf(e place.End, r *remote.Remote) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// Follow returns the settings with their folders on the present servers of their remotes. The paths
-// stay the same.
+// Follow returns s updated to use the current servers of its remotes. Paths are unchanged.
 func (s *Spec) Follow(r Remotes) (*Spec, *errcode.Error) {
 	next := *s
 	t := &next.Template
@@ -66,7 +65,7 @@ func (s *Spec) Follow(r Remotes) (*Spec, *errcode.Error) {
 		next.ArchiveDir = archive.URL()
 	}
 	if checkOverlap(&next) != nil {
-		return nil, errcode.Errorf(errcode.DestInvalid, "source and destination overlap since a remote has got another server; change the remote")
+		return nil, errcode.Errorf(errcode.DestInvalid, "source and destination overlap after a remote's server was changed; update the remote")
 	}
 	return &next, cmp.Or(normalizeBackupDir(&next), normalizeArchiveDir(&next))
 }
@@ -80,7 +79,7 @@ func follow(e place.End, r *remote.Remote) (place.End, *errcode.Error) {
 		url = place.OriginOf(r.Root) + strings.TrimPrefix(url, place.OriginOf(url))
 	}
 	if !r.Contains(url) {
-		return e, errcode.Errorf(errcode.RemoteOutside, "%s is no longer below %s, the root of remote %s; change the remote, or create the sync again",
+		return e, errcode.Errorf(errcode.RemoteOutside, "%s is now outside %s, the root of remote %s; update the remote, or recreate the sync",
 			place.ShownLocation(e.URL()), place.ShownLocation(r.Root), r.Name)
 	}
 	e.Place = place.Of(url)
@@ -88,13 +87,13 @@ func follow(e place.End, r *remote.Remote) (place.End, *errcode.Error) {
 	return e, nil
 }
 
-// isLike reports whether the URLs of two schemes name servers with the same protocol, apart from TLS.
+// isLike reports whether two schemes use the same protocol, ignoring TLS.
 func isLike(a, b place.Scheme) bool {
 	return a.HasHost() && a.Kind == b.Kind && a.SSH == b.SSH && a.OverHTTP() == b.OverHTTP()
 }
 
-// onServerOf returns the place of e on the server of another end, if both have the same remote. One of
-// them may not have followed that remote yet.
+// onServerOf returns e's location on other's server if both use the same remote. One of them may still refer
+// to the remote's previous server.
 func onServerOf(e, other place.End) (_ place.Place, sameRemote bool) {
 	if e.Account.Remote == "" || e.Account.Remote != other.Account.Remote {
 		return e.Place, false
@@ -105,7 +104,7 @@ func onServerOf(e, other place.End) (_ place.Place, sameRemote bool) {
 	return place.Of(place.OriginOf(other.URL()) + strings.TrimPrefix(e.URL(), place.OriginOf(e.URL()))), true
 }
 
-// SameFolder reports whether two ends are one folder, or have the same path in one remote.
+// SameFolder reports whether a and b are the same folder or the same path in the same remote.
 func SameFolder(a, b place.End) bool {
 	moved, sameRemote := onServerOf(a, b)
 	return FolderOf(a) == FolderOf(b) || (sameRemote && moved.URL() == b.URL())

@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/task"
 )
 
-func TestWhatAMoveRenames(t *testing.T) {
+func TestMoveRenames(t *testing.T) {
 	for name, c := range map[string]struct {
 		change         func(*Spec)
 		files, folders bool

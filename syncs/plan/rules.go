@@ -12,10 +12,10 @@ import (
 	"godwit/transfer/request"
 )
 
-// Comparison is how a sync decides that a file is unchanged.
+// Comparison selects how a sync detects unchanged files.
 type Comparison string
 
-// The comparisons.
+// Comparison values.
 const (
 	// CompareVersion, the default, compares each side with the version in the index.
 	CompareVersion Comparison = "VERSION"
@@ -25,112 +25,109 @@ const (
 	CompareSize Comparison = "SIZE"
 )
 
-// CompareMode is what a run does about two files whose content is costly, risky or impossible to compare.
+// CompareMode selects what a run does when comparing content is expensive, risky or impossible.
 type CompareMode uint8
 
-// The modes.
+// CompareMode values.
 const (
 	// CompareIfCheaper copies a file if comparing it would cost as much; see [Rules.MustCompare] for exceptions.
 	CompareIfCheaper CompareMode = iota
-	// CompareOrFail is for runs in which a difference does not simply cause a copy: moves, and runs that replace nothing.
+	// CompareOrFail is used when a differing file cannot simply be copied: in moves and in runs that never overwrite.
 	CompareOrFail
-	// CompareOrOverwrite is for cp and get with --if-exists overwrite, which compare only to save a write. It replaces
-	// a destination that cannot be read, and reads no source for a comparison that its server may deliver only once.
+	// CompareOrOverwrite is used by cp and get with --if-exists overwrite, which compare only to avoid a write. It
+	// overwrites an unreadable destination and never reads a delete-on-read source just to compare it.
 	CompareOrOverwrite
 )
 
-// MustCompare reports whether files have to be compared even if a copy is cheaper.
+// MustCompare reports whether files must be compared even if copying is cheaper.
 func (r *Rules) MustCompare() bool {
 	return r.CompareMode == CompareOrFail || r.Compare == CompareChecksum || r.Backups
 }
 
-// DeleteMode selects the files to delete among those that only the destination has.
+// DeleteMode selects which destination-only files are deleted.
 type DeleteMode string
 
-// The modes. The zero value deletes nothing.
+// DeleteMode values. The zero value deletes nothing.
 const (
-	// DeleteOwn deletes files that the sync has written or adopted and that have not changed since.
+	// DeleteOwn deletes only unmodified files that the sync wrote or adopted.
 	DeleteOwn DeleteMode = "OWN"
 	DeleteAll DeleteMode = "ALL"
 )
 
-// LinkMode is what a sync does with symbolic links.
+// LinkMode selects how a sync handles symbolic links.
 type LinkMode string
 
-// The modes. The zero value skips links, unless they are renamed with the folders of a move.
+// LinkMode values. The zero value skips symlinks, unless a move renames their parent folder.
 const (
-	// LinksSkip also leaves those links behind. The user has asked for it, so skipped links are no doubt.
+	// LinksSkip skips all symlinks, including those in renamed folders, without a warning.
 	LinksSkip LinkMode = "SKIP"
 	// LinksKeep creates the same link at the destination.
 	LinksKeep LinkMode = "KEEP"
-	// LinksFollow copies the target. The listing must report targets in place of links.
+	// LinksFollow copies link targets. The listing must report targets instead of links.
 	LinksFollow LinkMode = "FOLLOW"
-	// LinksFollowAll also copies the targets that are outside the source.
+	// LinksFollowAll is like LinksFollow but also copies targets outside the source.
 	LinksFollowAll LinkMode = "FOLLOW_ALL"
 )
 
-// Follows reports whether a sync copies the targets of links.
+// Follows reports whether the sync copies link targets.
 func (m LinkMode) Follows() bool { return m == LinksFollow || m == LinksFollowAll }
 
-// ClockMargin is how far the clock of a server may be behind that of the node, if the server has not
-// told its time.
+// ClockMargin is the assumed maximum lag of a server's clock if the server does not report its time.
 const ClockMargin = time.Minute
 
-// Rules are the settings and circumstances of one run.
+// Rules holds the settings and context of one run.
 type Rules struct {
 	Options
 	Filter      filter.Selection
 	Compare     Comparison
 	CompareMode CompareMode
-	// Rewrites is [Spec.Rewrites].
+	// Rewrites caches [Spec.Rewrites].
 	Rewrites bool
-	// MayListAgain is [Spec.MayListAgain].
+	// MayListAgain caches [Spec.MayListAgain].
 	MayListAgain bool
 	// IfExists applies to a destination that differs from its source. The zero value overwrites.
 	IfExists request.IfExists
 	Delete   DeleteMode
 	Links    LinkMode
-	// Backups means that replaced and deleted files are kept, and BackupsInPlace that they are kept
-	// beside their files, and differ only by their suffix.
+	// Backups keeps replaced and deleted files. BackupsInPlace is set if they stay in the same folder, with a
+	// suffix.
 	Backups, BackupsInPlace bool
-	// Folders means that the destination has real folders, unlike a bucket, so the files "a" and
-	// "a/b" cannot both exist.
+	// Folders is set if the destination has real folders, unlike a bucket, so the files "a" and "a/b" cannot
+	// both exist.
 	Folders bool
-	// Hashes means that the ETags of the source are hashes of the content, so a different ETag
-	// proves a change.
+	// Hashes is set if source ETags are content hashes, so a different ETag implies different content.
 	Hashes bool
-	// SourceScheme and DestinationScheme are the kinds of the two places.
+	// SourceScheme and DestinationScheme are the URL schemes of the two folders.
 	SourceScheme, DestinationScheme place.Scheme
-	// DestinationMoved means that the index was made with another server, user or disk at the destination.
+	// DestinationMoved is set if the index was built with a different destination server, user or disk.
 	DestinationMoved bool
-	// Perms makes the permission bits of files equal; see [Rules.Mode].
+	// Perms copies permission bits; see [Rules.Mode].
 	Perms bool
-	// Checksums are the declared digests by path.
+	// Checksums maps paths to expected checksums.
 	Checksums map[string]content.Checksum
-	// Order limits what a run that has waited may destroy.
+	// Submission limits what a delayed run may overwrite or delete.
 	Order Order
-	// Run is the number of the run, from 1, and Started is its start.
+	// Run is the run number, starting at 1, and Started is its start time.
 	Run     int64
 	Started time.Time
-	// Partial means that the run covers only the paths that a request has named.
+	// Partial is set if the run covers only explicitly requested paths.
 	Partial bool
-	// OneWay makes [Rules.Pairs] omit the files and folders that only the destination has.
+	// OneWay makes [Rules.Pairs] omit destination-only files and folders.
 	OneWay bool
-	// MayHaveRecipient means that another program may take the copies away, so an empty destination is no sign
-	// of a fault. The flag never allows the removal of a source; move_states.go has those rules.
+	// MayHaveRecipient is set if another program may collect the copies, so an empty destination is normal.
+	// It never permits removing a source; see move_states.go.
 	MayHaveRecipient bool
-	// AwaitsEvents means that the sync is an inbox: it changes no file while one of its events is undelivered.
+	// AwaitsEvents is set for an inbox, which modifies no files while an event is undelivered.
 	AwaitsEvents bool
-	// Renames means that a move tries to rename each file before it copies the file.
+	// Renames is set if a move tries to rename each file before falling back to copying.
 	Renames bool
-	// StableFor is that of the [Spec]. Unless it is 0, Now must be set.
+	// StableFor is copied from the [Spec]. If it is nonzero, Now must be set.
 	StableFor time.Duration
 	Now       func() time.Time
 }
 
-// Decide returns the entry for a path, with the action to execute. The argument last is the path's
-// entry in the index. Each of source, destination and last is nil if it does not exist. The
-// returned entry is needed only if keep is true.
+// Decide returns the entry for path, including the action to execute. last is the path's index entry. source,
+// destination and last are nil if they do not exist. The returned entry is valid only if keep is true.
 func (r *Rules) Decide(path string, source, destination *content.Version, last *Entry) (e Entry, keep bool) {
 	e = Entry{Path: path, Source: source, Destination: destination, Run: r.Run}
 	if last != nil {
@@ -140,10 +137,9 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 		e.FilesDelivered = source != nil && last.mayHaveDeliveredFiles()
 		r.inheritFailure(&e, last)
 	}
-	// The destination is a server that may omit this name from its listings, as nginx does with ".env". If the
-	// run believed the listing, it would treat an existing file as new in every run, and would never delete
-	// the copy after the source has lost the file. The run therefore assumes that the file exists, and the
-	// action asks the server. TestDestinationThatDoesNotListDotFiles in package syncio shows this.
+	// The destination server may omit this name from listings, as nginx does with ".env". Trusting the
+	// listing would recopy the file in every run and never delete it. Assume that it exists and let the
+	// action query the server. See syncio's TestDestinationThatDoesNotListDotFiles.
 	if destination == nil && r.MayHide(path) && !r.LooksUp() {
 		e.Destination = unlisted(&e)
 	}
@@ -158,37 +154,35 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 	case source == nil:
 		r.policy().decideAbsent(r, &e)
 		if e.Outcome == Ignored && (r.Partial || r.Filter.Lists(path)) {
-			e.setLastingOutcome(Vanished) // the user has listed the path
+			e.setLastingOutcome(Vanished) // the path is in the user's file list
 		}
 	default:
 		r.decide(&e, false)
 		r.planSizeCheck(&e, last)
 		r.keepLaterChange(&e, last)
 	}
-	// The file was in sync and has not changed. A new entry would differ from the old one by the number of the
-	// run, so every run would have to store every page of the index again. With the old entry, a page without
-	// changes stays the same and is reused. TestChangeRewritesOnlyItsPage shows this.
+	// The file is unchanged. A new entry would have a new run number and force its page to be rewritten, so
+	// reuse the old entry. See TestChangeRewritesOnlyItsPage.
 	if last != nil && r.policy().keepsEntry(last, &e) {
 		return *last, true
 	}
 	return e, e.Action != NoAction || e.Outcome != Ignored || e.Synced != nil || e.Differed || e.FailedEarlier
 }
 
-// Writes reports whether a run would write a file of the source to an empty destination. A command with
-// several sources uses it to find the names that clash.
+// Writes reports whether a run would copy a source file to an empty destination. Commands with several
+// sources use it to detect name conflicts.
 func (r *Rules) Writes(path string, source *content.Version) bool {
 	e, _ := r.Decide(path, source, nil, nil)
 	return e.Action != NoAction || e.Outcome == Unstable
 }
 
-// Excludes reports whether the filter certainly excludes a path. The argument source is nil if the source
-// has no such file.
+// Excludes reports whether the filter definitely excludes path. source is nil if the file does not exist at
+// the source.
 func (r *Rules) Excludes(path string, source *content.Version) bool {
 	f := &r.Filter
 	if !f.SelectsPath(path) {
-		// The list of files may name a folder without its final slash. The files in that folder are not
-		// copied, but the user has not meant to exclude them, so --delete-excluded must not delete their
-		// copies.
+		// The file list may name a folder without its trailing slash. Its files are not copied, but the user
+		// did not intend to exclude them, so --delete-excluded must not delete their copies.
 		meant := f.ListsFolderOf(path, "") && f.Matches(path)
 		return f.Err() == nil && !meant
 	}
@@ -196,9 +190,8 @@ func (r *Rules) Excludes(path string, source *content.Version) bool {
 	return limited && !f.NeedsVersion(source) && !f.SelectsVersion(source, r.Started)
 }
 
-// MayHide reports whether the destination may have a path that its listing omits. The WebDAV module of
-// nginx and many FTP servers do not list names that begin with a dot. An S3 server that does not escape
-// its listings cannot list most control characters.
+// MayHide reports whether the destination listing may omit path. nginx's WebDAV module and many FTP servers
+// do not list dotfiles, and S3 servers that do not escape their listings cannot list most control characters.
 func (r *Rules) MayHide(path string) bool {
 	if r.DestinationScheme.HasBuckets() {
 		return strings.ContainsFunc(path, notInXML)
@@ -207,8 +200,8 @@ func (r *Rules) MayHide(path string) bool {
 	return hidesDots && (strings.HasPrefix(path, ".") || strings.Contains(path, "/."))
 }
 
-// unlisted returns the version to assume for a destination that its listing may have omitted. Every
-// action asks the server for the real version first.
+// unlisted returns a placeholder version for a destination file that the listing may have omitted. Every
+// action queries the real version first.
 func unlisted(e *Entry) *content.Version {
 	switch {
 	case e.Source != nil:
@@ -219,13 +212,13 @@ func unlisted(e *Entry) *content.Version {
 	return nil
 }
 
-// DecideExactly decides again for an entry whose versions the action Stat has replaced.
+// DecideExactly chooses the next action after Stat has fetched exact versions.
 func (r *Rules) DecideExactly(e *Entry) {
 	e.Action = NoAction
 	r.decide(e, true)
 }
 
-// Differs decides again for an entry whose action Verify has found different content.
+// Differs chooses the next action after Verify has found different content.
 func (r *Rules) Differs(e *Entry) {
 	outcome := Changed
 	if e.Synced != nil && e.Synced.Source.Same(e.Source) && !e.Synced.Destination.Same(e.Destination) {
@@ -237,7 +230,7 @@ func (r *Rules) Differs(e *Entry) {
 
 // InSync returns the Synced record for a source and a destination that have the same content.
 func (r *Rules) InSync(source, destination content.Version) *Synced {
-	if source.Size < 0 { // a decoded response has no size, and no later listing would match a version without one
+	if source.Size < 0 { // a decoded response has no size, which would never match a later listing
 		source.Size = destination.Size
 	}
 	synced := &Synced{Source: source, Destination: destination, Arrived: r.policy().arrival(r.Run)}
@@ -247,21 +240,17 @@ func (r *Rules) InSync(source, destination content.Version) *Synced {
 		return synced
 	}
 	source.Seen = r.seen(&source)
-	// Packers such as npm give the files of every release the same date. If the next release of a file also
-	// has the same size, a server reports the same version, including an ETag that it derives from size and
-	// date. The sync would keep the old release forever. Recent makes every run compare the content of such a
-	// file. TestFileWithAPackageDateIsComparedAgain shows this.
+	// Tools such as npm give the files of every release the same date. If the size is also unchanged, the
+	// server reports the same version and derived ETag, and the sync would keep the old release forever.
+	// Recent forces a content comparison in every run. See TestFixedPackageDateIsComparedAgain.
 	packaged := evidence.IsPackageDate(source.ModTime) && !r.SourceScheme.IsLocal() && !r.SourceScheme.IsStore() && !r.SourceScheme.Hashes
-	// A program writes a file, the run copies it, and the program rewrites it within the same second and with
-	// the same size. The version stays the same, so later runs would keep the stale copy. Recent makes the
-	// next run compare the content of a file that was copied just after a change.
-	// TestRecentSourceIsComparedAgain shows this.
+	// A file can be rewritten with the same size within the second in which it was copied, without changing
+	// its version. Recent makes the next run compare the content of any file copied right after a change. See
+	// TestRecentSourceIsComparedAgain.
 	synced.Recent = packaged || (!source.ModTime.IsZero() && !source.Stable(r.SourceScheme))
-	// The run writes a copy to a file server, and another program overwrites it within the same second and
-	// with the same size. The version stays the same, so no run would repair the copy. RecentDestination makes
-	// the next run read it. Reading every new copy back is costly, so local folders, buckets and servers whose
-	// ETags have a fraction of a second are trusted. TestDestinationRewrittenWithinTheSecond in package syncio
-	// shows this.
+	// Likewise, another program can overwrite a copy on a file server without changing its version.
+	// RecentDestination makes the next run read it. That is expensive, so local folders, buckets and servers
+	// with sub-second ETags are trusted. See syncio's TestDestinationRewrittenWithinTheSecond.
 	if r.DestinationScheme.HasHost() && !destination.ModTime.IsZero() {
 		destination.Seen = r.seen(&destination)
 		synced.RecentDestination = !destination.Stable(r.DestinationScheme) && !destination.HasFineTag()
@@ -269,21 +258,21 @@ func (r *Rules) InSync(source, destination content.Version) *Synced {
 	return synced
 }
 
-// seen returns when a server has reported a version. If that is not known, it returns the earliest possible
-// time, so that a doubtful version counts as recent.
+// seen returns the time at which the server reported v. If that is unknown, it returns the earliest possible
+// time, so that v is conservatively treated as recent.
 func (r *Rules) seen(v *content.Version) time.Time {
 	switch {
 	case !v.Seen.IsZero():
 		return v.Seen
 	case v.ETag == "":
-		// For a version without an ETag, [content.Version.Stable] has its own margin for a wrong clock.
+		// Without an ETag, [content.Version.Stable] adds its own margin for clock skew.
 		return r.Started
 	}
 	return r.Started.Add(-ClockMargin)
 }
 
-// setLastingOutcome gives the entry an outcome that is not tied to a run number, so that its page need not be
-// written again while the outcome stays the same.
+// setLastingOutcome sets an outcome without a run number, so the page is not rewritten until the outcome
+// changes.
 func (e *Entry) setLastingOutcome(outcome Outcome) {
 	e.Outcome = outcome
 	e.Run = 0
@@ -296,37 +285,35 @@ func (e *Entry) ignore() {
 	e.setLastingOutcome(Ignored)
 }
 
-// decide decides for a path that the source has. Exact means that no more precise versions are
-// available.
+// decide chooses the action for a path that exists at the source. exact is true if no more precise versions
+// are available.
 func (r *Rules) decide(e *Entry, exact bool) {
 	s := e.Source
 	d := e.Destination
 	switch {
 	case r.isBrokenLink(s) && d != nil && e.Synced != nil && e.Synced.Source.Kind == content.Regular:
-		// With --links follow, an earlier run has copied the target of this link, and the link has broken
-		// since. The next case would skip the link, and the run would succeed although the copy can never be
-		// updated. The file fails instead, and its copy stays. TestBrokenLinkKeepsItsCopies in package syncio
-		// shows this.
+		// An earlier run copied this symlink's target with --links follow, and the symlink is now broken.
+		// Skipping it would report success although the copy can never be updated, so fail the file and keep
+		// the copy. See syncio's TestBrokenLinkKeepsItsCopies.
 		e.Fail(errBrokenLink())
 		return
 	case r.skips(s) && !r.renamesLink(e), IsMarker(r.SourceScheme, e.Path, s.Size):
 		e.setLastingOutcome(Skipped)
 		return
 	case r.Filter.Done.Matches(e.Path):
-		// The limits of size and age apply to the files that a done file covers, not to the done file.
+		// Size and age limits apply to the files that a marker covers, not to the marker itself.
 	case !exact && r.Filter.NeedsVersion(s):
-		// The listing is too coarse for the limits of size and age. They are applied after the action Stat.
+		// The listing is too imprecise for the size and age limits, so apply them after Stat.
 	case !r.Filter.SelectsVersion(s, r.Started):
 		e.ignore()
 		return
 	}
 	if err := r.CheckPath(e.Path); err != nil {
 		if s.Size != 0 && !r.Backups {
-			// A user renames a source file to a name that the destination cannot have. The run cannot copy the
-			// new name, and plans to delete the old one, which would leave the destination without the
-			// content. Failures with the reason Misnamed do not hold back deletions, so the reason is cleared
-			// here. Nothing is lost if the file is empty or deleted files are backed up.
-			// TestMisnamedFileHoldsBackDeletionsThatMayLoseItsCopy shows this.
+			// A source file may have been renamed to a name that is invalid at the destination, so deleting
+			// the old name would lose its content. Clear the reason Misnamed so that this failure blocks
+			// deletions. That is unnecessary if the file is empty or backups are enabled. See
+			// TestMisnamedFileHoldsBackDeletionsThatMayLoseItsCopy.
 			err.Reason = ""
 		}
 		e.Fail(err)
@@ -334,10 +321,9 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	}
 	switch {
 	case !exact && r.needsStat(e):
-		// Some listings, such as the index pages of web servers, have only the minute of a change, or no size.
-		// Such a version cannot be compared with the exact one in the index, so every run would read the
-		// content of unchanged files. The action Stat asks the server for the exact version, and the run then
-		// decides again. TestCoarseListingNeedsStat shows this.
+		// Some listings, such as web server index pages, have minute precision or no sizes. They cannot be
+		// compared with the index, so every run would read unchanged files. Use Stat to fetch the exact
+		// version and then decide again. See TestCoarseListingNeedsStat.
 		e.Action = Stat
 		e.Outcome = Changed
 		if d == nil {
@@ -345,14 +331,14 @@ func (r *Rules) decide(e *Entry, exact bool) {
 		}
 	case !r.observe(e):
 		e.Outcome = Unstable
-		// Without a run number the entry is the same in every run, so its page is not stored again.
+		// Clearing the run number keeps the entry identical across runs, so its page is not rewritten.
 		e.Run = 0
 	default:
 		r.policy().decidePresent(r, e, exact)
 	}
 }
 
-// needsStat reports whether the listed versions of an entry are too coarse for a decision.
+// needsStat reports whether e's listed versions are too imprecise to choose an action.
 func (r *Rules) needsStat(e *Entry) bool {
 	s := e.Source
 	d := e.Destination
@@ -367,32 +353,32 @@ func (r *Rules) needsStat(e *Entry) bool {
 	return !s.Conclusive() || !d.Conclusive()
 }
 
-// skips reports whether a source is of a kind that the sync does not copy.
+// skips reports whether v is a type of file that the sync does not copy.
 func (r *Rules) skips(v *content.Version) bool {
 	return v.Kind == content.Special || (v.Kind == content.Link && r.Links != LinksKeep)
 }
 
-// MayHideFolder reports whether a source is a skipped link whose name is not selected, although files below that name
-// are, as with --include '*.csv'. If such a link leads to a folder, the listing sets its ETag to [LinkToFolder].
+// MayHideFolder reports whether v is a skipped symlink whose name is not selected although files under it
+// could be, as with --include '*.csv'. If it points to a folder, the listing sets its ETag to [LinkToFolder].
 func (r *Rules) MayHideFolder(path string, v *content.Version) bool {
 	return v.Kind == content.Link && r.skips(v) && !r.Filter.SelectsPath(path) && !r.Filter.SkipsFolder(path+"/")
 }
 
-// LinkToFolder is explained at [Rules.MayHideFolder].
+// LinkToFolder is the ETag that marks a symlink to a folder; see [Rules.MayHideFolder].
 const LinkToFolder = "/"
 
-// hidesFolder reports whether a source, which may be nil, counts as a skipped link in spite of the filter.
+// hidesFolder reports whether v, which may be nil, counts as a skipped symlink even though the filter excludes it.
 func (r *Rules) hidesFolder(path string, v *content.Version) bool {
 	return v != nil && v.ETag == LinkToFolder && r.MayHideFolder(path, v)
 }
 
-// isBrokenLink reports whether a source is a link that should be followed and cannot be.
+// isBrokenLink reports whether v is a symlink that should be followed but cannot be.
 func (r *Rules) isBrokenLink(v *content.Version) bool {
 	return v.Kind == content.Link && r.Links.Follows()
 }
 
 func errBrokenLink() *errcode.Error {
-	return errcode.Errorf(errcode.ListFailed, "the link is broken, leads out of the source or forms a loop, so its copy is kept; repair, remove or exclude the link")
+	return errcode.Errorf(errcode.ListFailed, "symlink is broken, points outside the source or forms a loop (existing copy kept); fix, remove or exclude the symlink")
 }
 
 // mayBeEqual reports whether two files can have the same content.

@@ -7,30 +7,30 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// PatternsField is the field of the errors with which [Destruction.Check] refuses a pattern.
+// PatternsField is the error field that [Destruction.Check] sets when it rejects a pattern.
 const PatternsField = "filter.patterns"
 
-// Destruction describes work that removes files: a removal, a move, or a sync that deletes. The caller
-// sets what it has observed; the zero value passes the check.
+// Destruction describes an operation that removes files: rm, a move, or a sync with --delete. The zero value
+// passes Check.
 type Destruction struct {
-	// Root means that the folder which loses files is the root of the local file system.
+	// Root is set if files would be removed from the root of the local file system.
 	Root bool
-	// Link is the name of the source of a move, if that is a symbolic link to a folder.
+	// Link is the name of a move's source if it is a symlink to a folder.
 	Link string
-	// Patterns are those of the work, with the folders to which they apply.
+	// Patterns holds the filter patterns and the folders they apply to.
 	Patterns filter.Patterns
 }
 
-// Check is the safeguard of all work that removes files. It refuses what is probably not meant as it would
-// be executed, including the patterns about which a copy only warns.
+// Check rejects destructive operations that are probably mistakes, including patterns that cause only a
+// warning when copying.
 func (d Destruction) Check() *errcode.Error {
 	switch {
 	case d.Root:
-		return errcode.Errorf(errcode.PathInvalid, "files are never moved or removed from the root of the file system as a whole; "+
-			"check whether a variable is empty, and name a file or folder in it")
+		return errcode.Errorf(errcode.PathInvalid, "refusing to move or remove the file system root; "+
+			"check for an empty shell variable, and specify a file or folder")
 	case d.Link != "":
-		return errcode.Errorf(errcode.PathInvalid, "the source %.200q is a symbolic link, so the move would empty its target and leave the link; "+
-			"name the target, or end the source with /. to move the files behind the link", d.Link)
+		return errcode.Errorf(errcode.PathInvalid, "source %.200q is a symlink: moving it would empty its target and leave the symlink; "+
+			"specify the target, or append /. to move its contents", d.Link)
 	}
 	if mistakes := d.Patterns.Mistakes(); len(mistakes) > 0 {
 		return errcode.Invalid(errcode.Filter, PatternsField, "%s", mistakes[0])
@@ -41,8 +41,8 @@ func (d Destruction) Check() *errcode.Error {
 // Destroys reports whether a sync removes files from its source, or deletes files at its destination.
 func (s *Spec) Destroys() bool { return s.RemoveSource || s.Delete != "" }
 
-// MovesFolderItself reports whether a move takes its source folder, as opposed to files in it. SRC/. and a
-// filter name the files. The argument url is the source, with its final dot if it had one.
+// MovesFolderItself reports whether a move applies to the source folder itself rather than its contents, as
+// with SRC/. or a filter. url is the source, including any trailing dot.
 func (s *Spec) MovesFolderItself(url string) bool {
 	return s.RemoveSourceDirs && !s.Filter.Restricts() && path.Base(url) != "."
 }

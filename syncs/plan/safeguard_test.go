@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// folderWith returns a folder that has some files, and the folders above them.
+// folderWith returns a folder that contains the given files and their parent folders.
 func folderWith(url string, files ...string) filter.Folder {
 	has := func(path string) bool {
 		return slices.ContainsFunc(files, func(file string) bool { return strings.HasPrefix(file+"/", path+"/") })
@@ -18,11 +18,11 @@ func folderWith(url string, files ...string) filter.Folder {
 	return filter.Folder{End: place.EndAt(url), Has: has}
 }
 
-func TestSafeguardRefusesRootAndLink(t *testing.T) {
+func TestSafeguardRejectsRootAndSymlink(t *testing.T) {
 	if e := (Destruction{}).Check(); e != nil {
 		t.Errorf("the zero value is refused: %v", e)
 	}
-	for want, d := range map[string]Destruction{"root of the file system": {Root: true}, `"current" is a symbolic link`: {Link: "current"}} {
+	for want, d := range map[string]Destruction{"file system root": {Root: true}, `"current" is a symlink`: {Link: "current"}} {
 		if e := d.Check(); e == nil || e.Code != errcode.PathInvalid || !strings.Contains(e.Message, want) {
 			t.Errorf("got %v, want %q", e, want)
 		}
@@ -50,7 +50,7 @@ func TestSafeguardComparesPatternsWithFolders(t *testing.T) {
 		{filter.Patterns{Source: logs}, "**/logs/keep", ""},
 		{filter.Patterns{Source: logs}, "logsx/keep", ""},
 		{filter.Patterns{Source: logs}, "logs/", ""},
-		{filter.Patterns{Source: logs, Removal: true}, "var/logs", "names the folder"},
+		{filter.Patterns{Source: logs, Removal: true}, "var/logs", "the folder being removed"},
 		{filter.Patterns{Source: nested, Removal: true}, "logs", ""},
 		{filter.Patterns{Source: nested}, "logs/inner", ""},
 		{filter.Patterns{Source: nested}, "logs/*.gz", ""},
@@ -59,10 +59,10 @@ func TestSafeguardComparesPatternsWithFolders(t *testing.T) {
 		{filter.Patterns{Source: server}, "bob@host:logs/keep", `write "/keep"`},
 		{filter.Patterns{Source: server}, "other:logs/keep", ""},
 		{filter.Patterns{Source: remote}, "lake:keep", `write "/keep"`},
-		{filter.Patterns{Source: logs, Destination: backup}, "backup/keep", "begins with DST"},
+		{filter.Patterns{Source: logs, Destination: backup}, "backup/keep", "starts with DST"},
 		{filter.Patterns{Source: logs, Destination: backup}, "backup/other", ""},
 		{filter.Patterns{Source: logs, Destination: backup}, "logs/kept", ""},
-		{filter.Patterns{}, "a//b", "empty name"},
+		{filter.Patterns{}, "a//b", "contains an empty"},
 	} {
 		tc.in.Filter.Exclude = []string{tc.exclude}
 		e := Destruction{Patterns: tc.in}.Check()

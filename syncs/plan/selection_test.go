@@ -7,7 +7,7 @@ import (
 	"godwit/transfer/place"
 )
 
-func TestAbsolutePathsAreRefused(t *testing.T) {
+func TestRejectsAbsolutePaths(t *testing.T) {
 	for pattern, refused := range map[string]bool{
 		"/srv/data/private/*":     true,
 		"- /srv/data/private":     true,

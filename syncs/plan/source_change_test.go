@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/content"
 )
 
-// Snapshots of one tree often have files with the same size and time, and different content.
-func TestForgottenSourceProvesNothing(t *testing.T) {
+// Snapshots of the same tree often contain different files with the same size and time.
+func TestSourceChangeForcesComparison(t *testing.T) {
 	v := content.Version{Size: 3, ModTime: time.Unix(1000, 0), Precision: time.Second, ETag: `"3e8-3"`}
 	index := []plan.Entry{{Path: "own", Synced: &plan.Synced{Source: v, Destination: v}}, {Path: "skipped", Outcome: plan.Skipped}}
 	own := plan.Trust{Destination: plan.AllVersions}.Apply(index)
@@ -25,7 +25,7 @@ func TestForgottenSourceProvesNothing(t *testing.T) {
 	}
 }
 
-func TestForeignFilesNeedApprovalWithAnEmptyIndex(t *testing.T) {
+func TestDeletingUnownedFilesRequiresApprovalWithEmptyIndex(t *testing.T) {
 	for moved, want := range map[bool]plan.Verdict{true: plan.Held, false: plan.Proceed} {
 		change := plan.SourceChange{DestinationMoved: moved}
 		limit := plan.MaxDelete{SourceChange: change.Applied(&plan.Spec{Delete: plan.DeleteAll}, 0)}
@@ -37,7 +37,7 @@ func TestForeignFilesNeedApprovalWithAnEmptyIndex(t *testing.T) {
 	}
 }
 
-func TestOnlyHashesHoldOnAnotherServer(t *testing.T) {
+func TestServerChangeTrustsOnlyHashes(t *testing.T) {
 	for tag, want := range map[string]plan.Action{
 		`"9e107d9d372bb6826bd81d3542a419d6"`:   plan.NoAction,
 		`"9e107d9d372bb6826bd81d3542a419d6-3"`: plan.NoAction,

@@ -25,7 +25,7 @@ import (
 // Limits of a Spec.
 const (
 	maxSyncName = 64
-	// maxListed limits the total size of the patterns, paths and checksums that a record holds, in bytes.
+	// maxListed limits the total size in bytes of the patterns, paths and checksums stored in a record.
 	maxListed = 1 << 20
 	// MaxKeepRuns limits [Options.KeepRuns].
 	MaxKeepRuns = 1000
@@ -34,38 +34,36 @@ const (
 	maxExpectEvery = 366 * 24 * time.Hour
 )
 
-// exampleFile is the path with which a template is checked.
+// exampleFile is the placeholder path used to validate a template.
 const exampleFile = "x"
 
-// Spec has the settings of a sync. It contains secrets. The tags name the fields of the API and of the
-// record; see package protofield. UpdateSync can change each field that the API has by its tag.
+// Spec holds the settings of a sync, including secrets. The tags name the API and record fields; see package
+// protofield. UpdateSync can change any field that has an API tag.
 type Spec struct {
-	// Name is derived from source and destination if it is empty; see [DeriveName].
+	// Name defaults to a name derived from the source and destination; see [DeriveName].
 	Name string `record:"name"`
-	// Template has the settings that all files share. Its Source and Destination are folders. The
-	// only other fields that are set are ObjectHeaders, Site, Settings, Priority, Cost, Connections,
-	// PartSize, Retries, RetryFor, Labels, TotalRate and RateLimit. RateLimit and Connections apply to the
-	// whole run.
+	// Template holds the settings shared by all files. Its Source and Destination are folders. The only other
+	// fields used are ObjectHeaders, Site, Settings, Priority, Cost, Connections, PartSize, Retries,
+	// RetryFor, Labels, TotalRate and RateLimit. RateLimit and Connections apply to the whole run.
 	Template request.Spec
 
 	Filter  filter.Filter `api:"filter" record:",inline"`
 	Compare Comparison    `option:"compare"`
-	// IfExists applies to a destination that differs from its source. The default is to overwrite,
-	// unless that could cost the only copy of a moved file.
+	// IfExists applies to a destination that differs from its source. The default is to overwrite, unless
+	// that could destroy the only copy of a moved file.
 	IfExists  request.IfExists `option:"if_exists"`
 	Delete    DeleteMode       `option:"delete"`
 	MaxDelete MaxDelete        `record:",inline"`
-	// BackupDir is the URL of a folder on the destination's server that receives the files which are
-	// replaced or deleted; "" for none.
+	// BackupDir is the URL of a folder on the destination's server for replaced and deleted files, or "".
 	BackupDir string   `option:"backup_dir"`
 	Links     LinkMode `option:"links"`
 	// Perms copies the permission bits; see [Rules.Mode].
 	Perms bool `option:"perms"`
-	// StableFor is how long a source must have kept its version before it is copied; 0 for no wait.
+	// StableFor is how long a source file must be unchanged before it is copied. Zero disables the wait.
 	StableFor time.Duration `option:"stable_for"`
-	// DryRun plans and reports, and changes neither the destination nor the index.
+	// DryRun reports the plan without changing the destination or the index.
 	DryRun bool `record:"dry_run"`
-	// Checksums are the declared digests by path.
+	// Checksums maps paths to expected checksums.
 	Checksums map[string]content.Checksum
 	// LongList is set by [Normalize] if Filter.Files and Checksums are stored outside the record.
 	LongList ListRef `record:"long_list,omitempty"`
@@ -74,71 +72,71 @@ type Spec struct {
 	// Every and Cron are the schedule. If neither is set, the sync runs only on request.
 	Every time.Duration `option:"every"`
 	Cron  string        `option:"cron"`
-	// ExpectEvery is how long no file may arrive before the sync is silent; 0 for no limit.
+	// ExpectEvery raises sync.silent if no file arrives for this long. Zero disables the check.
 	ExpectEvery time.Duration `option:"expect_every"`
-	// Task, a webhook or a command, runs at the end of each run; nil for none.
+	// Task is an optional webhook or command that runs at the end of each run.
 	Task          *task.Spec
 	Notifications []request.Notification `record:"notifications"`
 
-	// Binding is not a setting: a run that is bound to a preview sets it for its batches.
+	// Binding is set internally for the batches of a run that is bound to a dry run.
 	Binding *Binding `record:"binding"`
-	// Order is not a setting either: each run sets it.
+	// Submission is set internally by each run.
 	Order Order `record:"order,omitempty"`
 }
 
-// Options are the settings of a sync that [Rules] has too. Readers of format 4 know none of them.
+// Options holds the settings shared by [Spec] and [Rules]. Readers of record format 4 do not support them.
 type Options struct {
-	// KeepRuns is the length of the history; 0 for the default.
+	// KeepRuns is the number of runs to keep in the history, or 0 for the default.
 	KeepRuns int `option:"keep_runs"`
-	// Update keeps a destination that is newer than its source.
+	// Update skips files that are newer at the destination.
 	Update bool `option:"update"`
-	// EmptyDirs creates the empty folders of the source at the destination.
+	// EmptyDirs copies empty folders.
 	EmptyDirs bool `option:"empty_dirs"`
-	// BackupSuffix is appended to the names of replaced and deleted files, which are then kept even
+	// BackupSuffix is appended to the names of replaced and deleted files. Setting it enables backups even
 	// without a backup folder.
 	BackupSuffix string `option:"backup_suffix"`
-	// DeleteExcluded treats the files that the filter does not select as missing from the source.
+	// DeleteExcluded treats excluded files as missing from the source.
 	DeleteExcluded bool `option:"delete_excluded"`
-	// IgnoreErrors lets deletions proceed although files have failed or folders could not be listed.
+	// IgnoreErrors allows deletions even if files failed or folders could not be listed.
 	IgnoreErrors bool `option:"ignore_errors"`
-	// SkipArchived skips archived objects, which otherwise fail.
+	// SkipArchived skips archived objects instead of failing.
 	SkipArchived bool `option:"skip_archived"`
-	// SortFirst reads the whole listing of a bucket before it is used, for servers that do not sort.
+	// SortFirst reads and sorts a bucket's whole listing first, for servers that return unsorted listings.
 	SortFirst bool `option:"sort_first"`
-	// AnyIndex reads a web page as the index of a folder even if it has no known title.
+	// AnyIndex parses a web page as a folder index even if its title is not recognized.
 	AnyIndex bool `option:"any_index"`
-	// RemoveSource removes each source file whose copy is proven.
+	// RemoveSource removes each source file after its copy is verified.
 	RemoveSource bool `option:"remove_source"`
-	// ArchiveDir is the URL of a folder on the source's server that receives those files; "" for none.
+	// ArchiveDir is the URL of a folder on the source's server to move removed source files to, or "".
 	ArchiveDir string `option:"archive_dir"`
-	// RemoveSourceDirs also removes the empty folders of the source, including the source itself.
+	// RemoveSourceDirs also removes empty source folders, including the source itself.
 	RemoveSourceDirs bool `option:"remove_source_dirs"`
-	// Outbox means that a copy which has disappeared from the destination was collected by its recipient.
-	// Without RemoveSource, the sync is a feed.
+	// Outbox treats copies that disappear from the destination as collected by a recipient. Without
+	// RemoveSource, this makes the sync a feed.
 	Outbox bool `option:"outbox"`
-	// DoneFile is the text of a [filter.DonePattern]; "" if files need no marker.
+	// DoneFile is the [filter.DonePattern] for marker files, or "" if none are required.
 	DoneFile string `option:"done_file"`
-	// RequireListed makes a run incomplete if the source lacks any listed path, and not only if it lacks all.
+	// RequireListed makes a run incomplete if any listed path is missing, rather than only if all are.
 	RequireListed bool `option:"require_listed"`
 }
 
-// CheckName checks the name of a sync.
+// CheckName validates a sync name.
 func CheckName(name string) *errcode.Error {
 	if len(name) > maxSyncName || request.CheckID(name) != nil || strings.Contains(name, ".") {
-		return errcode.Invalid(errcode.ID, "name", "a name has 1 to %d letters, digits, hyphens and underscores, and begins with a letter or a digit", maxSyncName)
+		return errcode.Invalid(errcode.ID, "name", "name must be 1 to %d letters, digits, hyphens or underscores and start with a letter or digit", maxSyncName)
 	}
 	return nil
 }
 
-// DeriveName returns the name of the sync between the canonical ends of a template, so that a
-// repeated command finds its sync. The name reveals neither end.
+// DeriveName returns a name derived from the template's canonical source and destination, so that rerunning a
+// command finds the same sync. The name reveals neither URL.
 func DeriveName(template *request.Spec) string {
 	sum := sha256.Sum256([]byte(ends(template)))
 	return "sync-" + hex.EncodeToString(sum[:8])
 }
 
-// generatedName matches the results of [DeriveName], and the names that commands and the web page give
-// to their copies and moves of folders.
+// generatedName matches names from [DeriveName] and those that the CLI and web UI generate for folder copies
+// and moves.
 var generatedName = regexp.MustCompile(`^(sync|get|cp|mv|copy|move)-[0-9a-f]{16}$`)
 
 // OneOff reports whether a sync has a generated name and no schedule.
@@ -146,7 +144,7 @@ func (s *Spec) OneOff() bool {
 	return generatedName.MatchString(namespace.Plain(s.Name)) && s.Every == 0 && s.Cron == ""
 }
 
-// compareMode returns the mode of the runs. A one-off sync has the name of the command that has created it.
+// compareMode returns the CompareMode for s. A one-off sync's name starts with the command that created it.
 func (s *Spec) compareMode() CompareMode {
 	command, _, _ := strings.Cut(namespace.Plain(s.Name), "-")
 	switch {
@@ -158,8 +156,8 @@ func (s *Spec) compareMode() CompareMode {
 	return CompareIfCheaper
 }
 
-// RewriteLabel marks a single run that copies equal files too, in order to give them its object headers. No listing
-// shows headers, and some cannot be read back at all.
+// RewriteLabel marks a single run that also copies unchanged files to update their object headers. Listings
+// do not include headers, and some cannot be read back.
 const RewriteLabel = "godwit/rewrite"
 
 // Rewrites reports whether [RewriteLabel] applies.
@@ -167,12 +165,12 @@ func (s *Spec) Rewrites() bool {
 	return s.Template.Labels[RewriteLabel] != "" && s.compareMode() == CompareOrOverwrite
 }
 
-// ends identifies the two folders of a template.
+// ends returns a key that identifies the source and destination of t.
 func ends(t *request.Spec) string {
 	return FolderOf(t.LocatedSource()) + "\x00" + FolderOf(t.LocatedDestination())
 }
 
-// FolderOf identifies the folder of an end. It ignores logins and the signatures in queries, which may
+// FolderOf returns a key that identifies e's folder. It ignores credentials and query signatures, which may
 // change.
 func FolderOf(e place.End) string {
 	url := e.URL()
@@ -182,14 +180,14 @@ func FolderOf(e place.End) string {
 	return e.Account.Qualify(url)
 }
 
-// SameEnds reports whether two normalized specs connect the same folders, so that the index of one is
-// valid for the other.
+// SameEnds reports whether two normalized specs have the same source and destination, and can therefore share
+// an index.
 func (s *Spec) SameEnds(o *Spec) bool {
 	source, destination := MovedEnds(&s.Template, &o.Template)
 	return !source && !destination
 }
 
-// MovedEnds reports which ends of two templates differ in their folder or their server.
+// MovedEnds reports whether the source and destination of two templates differ in folder or server.
 func MovedEnds(from, to *request.Spec) (source, destination bool) {
 	moved := func(a, b place.End) bool { return FolderOf(a) != FolderOf(b) || a.MovesBetween(from.Site, to.Site) }
 	return moved(from.LocatedSource(), to.LocatedSource()), moved(from.LocatedDestination(), to.LocatedDestination())
@@ -198,8 +196,8 @@ func MovedEnds(from, to *request.Spec) (source, destination bool) {
 // Equal reports whether two normalized specs have the same settings.
 func (s *Spec) Equal(o *Spec) bool { return reflect.DeepEqual(s, o) }
 
-// HasRunLimit reports whether a limit on the rate or on connections applies to a run as a whole. Each
-// batch and each transfer uses the whole limit, so they must take turns.
+// HasRunLimit reports whether a rate or connection limit applies to the whole run. Each batch and transfer
+// uses the full limit, so they must run one at a time.
 func (s *Spec) HasRunLimit() bool { return s.Template.HasOwnRate() || s.Template.Connections > 0 }
 
 // ChangesFolders reports whether a run ends by creating or removing folders, or by setting their modes.
@@ -238,8 +236,8 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 	}
 }
 
-// File returns the normalized spec of the transfer that copies one entry. The transfer replaces a
-// file only if the entry has a destination. It has no rate limit.
+// File returns the normalized spec for the transfer that copies e. The transfer has no rate limit and
+// overwrites a file only if e has a destination.
 func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	f := below(s.Template, e.Path)
 	f.ID = namespace.Plain(id)
@@ -259,10 +257,10 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 		f.ListedSize = max(e.Source.Size, 0)
 	}
 	f.OfMove = s.RemoveSource && f.Source.Scheme().HasBuckets()
-	// Some file servers report the size 0 for all files. With that expected size, every copy would fail.
+	// Some file servers report size 0 for every file, which must not be used as the expected size.
 	sized := e.Source != nil && (e.Source.Size != 0 || !f.Source.Scheme().ReadsUnchecked())
 	if (s.DeliversOnce() || s.StableFor > 0) && sized && !f.IgnoreSize {
-		// With an expected size, the transfer fails instead of publishing a file that is still growing.
+		// An expected size makes the transfer fail instead of publishing a file that is still growing.
 		f.Size = max(e.Source.Size, content.UnknownSize)
 	}
 	if sum := s.Checksums[e.Path]; sum.Algorithm == "sha256" {
@@ -274,7 +272,7 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	return f.In(namespace.Of(s.Name)), err
 }
 
-// below returns the template for one path.
+// below returns a copy of t for the given relative path.
 func below(t request.Spec, path string) request.Spec {
 	t.Source.Place = t.Source.Below(path)
 	if t.Direction == request.Upload {
@@ -285,8 +283,8 @@ func below(t request.Spec, path string) request.Spec {
 	return t
 }
 
-// Normalize checks a Spec and returns its canonical form, with defaults filled in. It does not
-// change its argument. For errors in the template, the field name has the prefix "template.".
+// Normalize validates s and returns its canonical form, with defaults filled in. It does not modify s. Field
+// names in template errors have the prefix "template.".
 func Normalize(s Spec) (Spec, *errcode.Error) {
 	if e := normalizeTemplate(&s); e != nil {
 		named := *e
@@ -322,7 +320,7 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 	return s, nil
 }
 
-// normalizeTemplate checks the template as the transfer of an example file.
+// normalizeTemplate validates the template by normalizing a transfer for a placeholder file.
 func normalizeTemplate(s *Spec) *errcode.Error {
 	t := &s.Template
 	source, e := place.ParseFolder(t.Source.URL(), "source")
@@ -334,19 +332,19 @@ func normalizeTemplate(s *Spec) *errcode.Error {
 		return e
 	}
 	if signed, ok := sasurl.Parse(destination.URL()); ok {
-		return errcode.Invalid(errcode.DestInvalid, "destination", "copying a folder to a SAS URL needs a remote; %s", signed.Advice())
+		return errcode.Invalid(errcode.DestInvalid, "destination", "copying a folder to a SAS URL requires a remote; %s", signed.Advice())
 	}
 	switch {
 	case !source.Scheme().Lists:
-		return errcode.Invalid(errcode.URLScheme, "source", "%s:// has no folders that can be listed", source.Scheme().Name)
+		return errcode.Invalid(errcode.URLScheme, "source", "%s:// does not support listing folders", source.Scheme().Name)
 	case !writable(destination.Scheme()):
-		return errcode.Invalid(errcode.DestInvalid, "destination", "the destination of a sync is a path or begins with %s; "+
-			"for a WebDAV share, write webdavs:// instead of https:// in the URL or in its remote", place.Prefixes(writable))
+		return errcode.Invalid(errcode.DestInvalid, "destination", "sync destination must be a local path or start with %s; "+
+			"for a WebDAV share, use webdavs:// instead of https:// in the URL or remote", place.Prefixes(writable))
 	case t.ID != "" || len(t.Mirrors) > 0 || t.HasChecksum() || t.WantSHA256 || t.Size > 0 || !t.ContinueFrom.IsZero() || t.RandomAccess || t.WhileAttached ||
 		t.Group != "" || t.CompletionGroup != "" || !t.Start.IsZero() || len(t.Body) > 0 || !t.BodySource.IsZero() || t.Method != "" ||
 		t.IfExists != "" || len(t.Recoverable) > 0 || t.Resolver.URL != "" || len(t.Notifications) > 0 || t.RemoveSource ||
 		t.MaxSize != 0 || t.MaxTime != 0 || !reflect.DeepEqual(t.Outgoing, request.Outgoing{InPlace: t.Outgoing.InPlace}):
-		return errcode.Invalid(errcode.Field, "", "the template of a sync has only source, destination, their headers and network settings, "+
+		return errcode.Invalid(errcode.Field, "", "sync template supports only source, destination, their headers and network settings, "+
 			"objectHeaders, priority, costPolicy, limitRate, limitRateSchedule, totalRate, connections, partSize, ignoreSize, noMetadata, upload.inplace, retries, retryFor and labels")
 	}
 	t.Source.Place = source
@@ -361,7 +359,7 @@ func normalizeTemplate(s *Spec) *errcode.Error {
 	}
 	if t.OnOneServer() && destination.Contains(source) && s.NestedSource() == "" {
 		return errcode.Invalid(errcode.DestInvalid, "destination",
-			"source and destination overlap; choose another destination, or for a folder above the source omit --delete and --links follow%s",
+			"source and destination overlap; choose another destination, or omit --delete and --links follow to sync into a parent folder%s",
 			request.TwoUsersNote(t))
 	}
 	example := below(*t, exampleFile)
@@ -379,12 +377,11 @@ func normalizeTemplate(s *Spec) *errcode.Error {
 
 func writable(s place.Scheme) bool { return s.Lists && s.Removes && s.Writes != place.ReadOnly }
 
-// ShowsLinks reports whether the listings of a kind of place have symbolic links.
+// ShowsLinks reports whether listings for scheme s include symbolic links.
 func ShowsLinks(s place.Scheme) bool { return s.IsLocal() || (s.ServesFiles() && !s.OverHTTP()) }
 
-// mayDeleteSource reports whether a sync could delete its own source, because it deletes under a
-// prefix that contains the source's prefix. Different S3 endpoints do not rule this out, because
-// they may be names of one server.
+// mayDeleteSource reports whether s could delete its own source because the destination prefix contains the
+// source prefix. Different S3 endpoints do not rule this out, since they may refer to the same server.
 func mayDeleteSource(s *Spec) bool {
 	source := s.Template.Source.Place
 	destination := s.Template.Destination.Place
@@ -393,7 +390,7 @@ func mayDeleteSource(s *Spec) bool {
 
 func normalizeModes(s *Spec) *errcode.Error {
 	if mayDeleteSource(s) {
-		return errcode.Invalid(errcode.DestInvalid, "delete", "if both endpoints are one server, the destination contains the source; use --delete without =all")
+		return errcode.Invalid(errcode.DestInvalid, "delete", "destination may contain the source if both endpoints are the same server; use --delete instead of --delete=all")
 	}
 	s.Compare = cmp.Or(s.Compare, CompareVersion)
 	s.IfExists = cmp.Or(s.IfExists, request.IfExistsOverwrite)
@@ -402,38 +399,38 @@ func normalizeModes(s *Spec) *errcode.Error {
 	bothLocal := source.IsLocal() && destination.IsLocal()
 	switch {
 	case !slices.Contains([]Comparison{CompareVersion, CompareChecksum, CompareSize}, s.Compare):
-		return errcode.Invalid(errcode.Enum, "compare", "the comparison is VERSION, CHECKSUM or SIZE")
+		return errcode.Invalid(errcode.Enum, "compare", "comparison must be VERSION, CHECKSUM or SIZE")
 	case !slices.Contains([]request.IfExists{request.IfExistsOverwrite, request.IfExistsSkip, request.IfExistsFail}, s.IfExists):
-		return errcode.Invalid(errcode.Enum, "if_exists", "the policy is OVERWRITE, SKIP or FAIL")
+		return errcode.Invalid(errcode.Enum, "if_exists", "if-exists policy must be OVERWRITE, SKIP or FAIL")
 	case !slices.Contains([]DeleteMode{"", DeleteOwn, DeleteAll}, s.Delete):
-		return errcode.Invalid(errcode.Enum, "delete", "the mode is OWN or ALL")
+		return errcode.Invalid(errcode.Enum, "delete", "delete mode must be OWN or ALL")
 	case !slices.Contains([]LinkMode{"", LinksSkip, LinksKeep, LinksFollow, LinksFollowAll}, s.Links):
-		return errcode.Invalid(errcode.Enum, "links", "the mode is SKIP, KEEP, FOLLOW or FOLLOW_ALL")
+		return errcode.Invalid(errcode.Enum, "links", "link mode must be SKIP, KEEP, FOLLOW or FOLLOW_ALL")
 	case s.Links == LinksKeep && !bothLocal:
-		return errcode.Invalid(errcode.Field, "links", "links can be kept only between local folders; "+
-			"omit this option to skip links, or follow them")
+		return errcode.Invalid(errcode.Field, "links", "symlinks can be preserved only between local folders; "+
+			"omit this option to skip them, or follow them")
 	case s.Links.Follows() && !ShowsLinks(source):
-		return errcode.Invalid(errcode.Field, "links", "links can be followed only in a local folder, on SFTP and on FTP; omit this option")
+		return errcode.Invalid(errcode.Field, "links", "symlinks can be followed only in local, SFTP and FTP sources; omit this option")
 	case s.Perms && !(hasModes(source) && hasModes(destination)):
 		return errcode.Invalid(errcode.Field, "perms", "permissions can be copied only between local folders and SFTP servers; omit this option")
 	}
 	return nil
 }
 
-// checkOptions refuses options that could not have their effect.
+// checkOptions rejects options that would have no effect or conflict.
 func checkOptions(s *Spec) *errcode.Error {
 	switch {
 	case s.DeleteExcluded && s.Delete == "":
-		return errcode.Invalid(errcode.Field, "delete_excluded", "the option applies only to a sync that deletes")
+		return errcode.Invalid(errcode.Field, "delete_excluded", "option requires --delete")
 	case s.IgnoreErrors && s.Delete == "":
-		return errcode.Invalid(errcode.Field, "ignore_errors", "the option applies only to a sync that deletes")
+		return errcode.Invalid(errcode.Field, "ignore_errors", "option requires --delete")
 	case s.Update && s.IfExists != request.IfExistsOverwrite:
-		return errcode.Invalid(errcode.Field, "update", "older files are replaced, so the policy must be OVERWRITE")
+		return errcode.Invalid(errcode.Field, "update", "--update requires if-exists policy OVERWRITE")
 	case s.Update && s.Template.Outgoing.InPlace:
 		return errcode.Invalid(errcode.Field, "update",
-			"a file that is written in place and left incomplete would be kept as the newer one")
+			"--update cannot be used with --inplace: a partial file would be kept as the newer one")
 	case s.EmptyDirs && s.Template.Destination.Scheme().HasBuckets():
-		return errcode.Invalid(errcode.Field, "empty_dirs", "a bucket has no folders; omit this option")
+		return errcode.Invalid(errcode.Field, "empty_dirs", "buckets have no folders; omit this option")
 	}
 	return nil
 }
@@ -441,9 +438,9 @@ func checkOptions(s *Spec) *errcode.Error {
 func checkMaxDelete(s *Spec) *errcode.Error {
 	switch m := s.MaxDelete; {
 	case m != MaxDelete{} && s.Delete == "":
-		return errcode.Invalid(errcode.Field, "max_delete", "the limit applies only to a sync that deletes")
+		return errcode.Invalid(errcode.Field, "max_delete", "deletion limit requires --delete")
 	case m.Files != nil && *m.Files < 0, m.Percent != nil && !(*m.Percent >= 0 && *m.Percent <= 100):
-		return errcode.Invalid(errcode.Limit, "max_delete", "the limit is a number of files, a percentage from 0 to 100, or off")
+		return errcode.Invalid(errcode.Limit, "max_delete", "deletion limit must be a number of files, a percentage between 0 and 100, or off")
 	}
 	return nil
 }
@@ -460,15 +457,15 @@ func normalizeBackupDir(s *Spec) *errcode.Error {
 	destination := s.Template.Destination.Place
 	switch {
 	case backup.Scheme() != destination.Scheme() || backup.Host() != destination.Host():
-		return errcode.Invalid(errcode.DestInvalid, "backup_dir", "the backup folder must be on the server, or in the bucket, of the destination")
+		return errcode.Invalid(errcode.DestInvalid, "backup_dir", "backup folder must be on the same server or bucket as the destination")
 	case backup.Contains(destination), overlap(backup, source):
-		return errcode.Invalid(errcode.DestInvalid, "backup_dir", "the backup folder overlaps the source or contains the destination; choose a folder beside them")
+		return errcode.Invalid(errcode.DestInvalid, "backup_dir", "backup folder overlaps the source or contains the destination; choose a folder outside them")
 	}
 	s.BackupDir = backup.URL()
 	return nil
 }
 
-// normalizeLists checks patterns, paths and checksums.
+// normalizeLists validates patterns, paths and checksums.
 func normalizeLists(s *Spec) *errcode.Error {
 	f := &s.Filter
 	for _, list := range []*[]string{&f.Include, &f.Exclude, &f.Files} {
@@ -500,11 +497,11 @@ func normalizeLists(s *Spec) *errcode.Error {
 
 func checkSchedule(s *Spec) *errcode.Error { return schedule.Check(s.Every, s.Cron) }
 
-// normalizeEnd checks the settings for the end of a run.
+// normalizeEnd validates the settings that apply when a run finishes.
 func normalizeEnd(s *Spec) (e *errcode.Error) {
 	if s.Task != nil {
 		if s.Task.Kind != task.Webhook && s.Task.Kind != task.Exec {
-			return errcode.Invalid(errcode.Field, "task", "the task of a sync is a webhook or a command")
+			return errcode.Invalid(errcode.Field, "task", "sync task must be a webhook or a command")
 		}
 		normal, e := task.Normalize(*s.Task)
 		if e != nil {
@@ -516,7 +513,7 @@ func normalizeEnd(s *Spec) (e *errcode.Error) {
 	return e
 }
 
-// Selection compiles the filter of a spec, and checks its patterns against the two folders.
+// Selection compiles the filter and checks its patterns against the source and destination.
 func (s *Spec) Selection() filter.Selection {
 	selection := s.Filter.Compile()
 	selection.Done = filter.ParseDonePattern(s.DoneFile)
@@ -530,14 +527,14 @@ func (s *Spec) Selection() filter.Selection {
 
 func checkKeepRuns(s *Spec) *errcode.Error {
 	if s.KeepRuns < 0 || s.KeepRuns > MaxKeepRuns {
-		return errcode.Invalid(errcode.Limit, "keep_runs", "a sync keeps 1 to %d runs", MaxKeepRuns)
+		return errcode.Invalid(errcode.Limit, "keep_runs", "number of runs to keep must be between 1 and %d", MaxKeepRuns)
 	}
 	return nil
 }
 
 func checkExpectEvery(s *Spec) *errcode.Error {
 	if s.ExpectEvery != 0 && (s.ExpectEvery < minExpectEvery || s.ExpectEvery > maxExpectEvery) {
-		return errcode.Invalid(errcode.Duration, "expect_every", "the time between files must be 1 second to 366 days, not %s", s.ExpectEvery)
+		return errcode.Invalid(errcode.Duration, "expect_every", "expected interval between files must be between 1 second and 366 days, got %s", s.ExpectEvery)
 	}
 	return nil
 }

@@ -13,37 +13,37 @@ import (
 
 const maxStableFor = 30 * 24 * time.Hour
 
-// normalizeMove checks the settings of a sync that removes its source files, and of a feed.
+// normalizeMove validates the settings for moves and feeds.
 func normalizeMove(s *Spec) *errcode.Error {
 	const field = "remove_source"
 	s.RemoveSource = s.RemoveSource || s.ArchiveDir != ""
 	switch {
 	case !s.RemoveSource && s.RemoveSourceDirs:
-		return errcode.Invalid(errcode.Field, "remove_source_dirs", "the option applies only to a sync that removes its source files")
+		return errcode.Invalid(errcode.Field, "remove_source_dirs", "option requires --remove-source")
 	case !s.DeliversOnce():
 		return nil
 	case s.IsFeed() && s.Delete != "":
-		return errcode.Invalid(errcode.Field, "outbox", "a run would delete files that their recipient has not collected; omit --delete")
+		return errcode.Invalid(errcode.Field, "outbox", "cannot delete in an outbox: uncollected files would be lost; omit --delete")
 	case s.IsFeed():
 		return normalizeReplacing(s)
 	case s.Delete != "":
-		return errcode.Invalid(errcode.Field, field, "the next run would delete the files that were moved; omit --delete")
+		return errcode.Invalid(errcode.Field, field, "cannot delete in a move: the next run would delete the moved files; omit --delete")
 	case !writable(s.Template.Source.Scheme()):
 		return errcode.Invalid(errcode.URLScheme, field,
-			"files can be removed only from a source that is a path or begins with %s", place.Prefixes(writable))
+			"removing source files requires a local path or a URL that starts with %s", place.Prefixes(writable))
 	case s.Links.Follows():
-		return errcode.Invalid(errcode.Field, "links", "a move would remove the files that the links lead to; keep or skip the links")
+		return errcode.Invalid(errcode.Field, "links", "cannot follow symlinks in a move: their targets would be removed; keep or skip symlinks")
 	}
 	return cmp.Or(normalizeReplacing(s), request.CheckMoveOptions(&s.Template, field))
 }
 
-// normalizeReplacing keeps a delivered file from being replaced by default, because it may be the only copy of its version.
+// normalizeReplacing disables overwriting by default, because a delivered file may be the only copy of its version.
 func normalizeReplacing(s *Spec) *errcode.Error {
 	switch {
 	case strings.Contains(s.BackupSuffix, timeVariable):
-		// Each replaced file is kept under a name of its own, so overwriting loses nothing.
+		// Each replaced file gets a unique backup name, so overwriting is safe.
 	case s.Update && s.IfExists == "":
-		return errcode.Invalid(errcode.Field, "update", "a move or an outbox replaces older files only with --if-exists overwrite")
+		return errcode.Invalid(errcode.Field, "update", "--update requires --if-exists overwrite for a move or an outbox")
 	default:
 		s.IfExists = cmp.Or(s.IfExists, request.IfExistsFail)
 	}
@@ -64,11 +64,11 @@ func normalizeArchiveDir(s *Spec) *errcode.Error {
 	amongCopies := overlap(archive, destination.Place) || (s.BackupDir != "" && overlap(archive, place.Of(s.BackupDir)))
 	switch {
 	case archive.Scheme() != source.Scheme() || archive.Host() != source.Host():
-		return errcode.Invalid(errcode.DestInvalid, field, "the archive folder must be on the server, or in the bucket, of the source")
+		return errcode.Invalid(errcode.DestInvalid, field, "archive folder must be on the same server or bucket as the source")
 	case archive.Contains(source.Place):
-		return errcode.Invalid(errcode.DestInvalid, field, "the archive folder contains the source; choose a folder beside or inside the source")
+		return errcode.Invalid(errcode.DestInvalid, field, "archive folder must not contain the source; choose a folder next to or inside the source")
 	case amongCopies && s.Template.OnOneServer():
-		return errcode.Invalid(errcode.DestInvalid, field, "the archive folder overlaps the destination or the backup folder; choose a folder beside them")
+		return errcode.Invalid(errcode.DestInvalid, field, "archive folder overlaps the destination or backup folder; choose a folder outside them")
 	}
 	s.ArchiveDir = archive.URL()
 	return nil
@@ -76,17 +76,17 @@ func normalizeArchiveDir(s *Spec) *errcode.Error {
 
 func checkStableFor(s *Spec) *errcode.Error {
 	if s.StableFor < 0 || s.StableFor > maxStableFor {
-		return errcode.Invalid(errcode.Duration, "stable_for", "the time is 0 to 30 days")
+		return errcode.Invalid(errcode.Duration, "stable_for", "duration must be between 0 and 30 days")
 	}
 	return nil
 }
 
-// updateMove is the part of [Spec.Updated] for the settings of a move.
+// updateMove implements [Spec.Updated] for the move settings.
 func (s *Spec) updateMove(next *Spec, named func(field string) bool) *errcode.Error {
 	switch {
 	case s.ArchiveDir != "" && next.ArchiveDir == "" && !named("remove_source"):
 		return errcode.Invalid(errcode.Field, "archive_dir",
-			"without an archive folder the sources would be deleted; confirm that with --remove-source, or keep them with --remove-source=false")
+			"source files would be deleted without an archive folder; confirm with --remove-source, or keep them with --remove-source=false")
 	case next.ArchiveDir != "" && !next.RemoveSource && named("remove_source") && !named("archive_dir"):
 		next.ArchiveDir = ""
 	}
@@ -95,9 +95,9 @@ func (s *Spec) updateMove(next *Spec, named func(field string) bool) *errcode.Er
 		next.Outbox = next.Outbox && named("outbox")
 		next.RemoveSourceDirs = false
 	}
-	// The default of --if-exists is chosen again when the kind of the sync may have changed. A move that kept
-	// the default of a mirror would overwrite the only copy of a moved file. A mirror that kept the default of
-	// a feed would fail on every changed file.
+	// Reset the --if-exists default when the kind of sync may have changed. With a mirror's default, a move
+	// would overwrite the only copy of a file. With a feed's default, a mirror would fail on every changed
+	// file.
 	if (moves || next.Outbox || s.IsFeed()) && !named("if_exists") && s.IfExists == s.defaultIfExists() {
 		next.IfExists = ""
 	}
@@ -111,37 +111,36 @@ func (s *Spec) defaultIfExists() request.IfExists {
 	return request.IfExistsOverwrite
 }
 
-// mayHaveRecipient reports whether a sync may have a recipient, who takes the copies away.
+// mayHaveRecipient reports whether another program may collect the copied files.
 func (s *Spec) mayHaveRecipient() bool {
 	return s.Outbox || (s.RemoveSource && (s.Task != nil || s.Every != 0 || s.Cron != ""))
 }
 
-// AwaitsEvents reports whether a sync is an inbox: a move that changes no file while one of its events is
-// undelivered, because the recipient may clear the destination.
+// AwaitsEvents reports whether s is an inbox: a move that modifies no files while an event is undelivered,
+// because the recipient may clear the destination.
 func (s *Spec) AwaitsEvents() bool { return s.RemoveSource && s.Task != nil && !s.Outbox }
 
-// MayRename reports whether the sync renames where its place allows that. An archive needs a second copy.
+// MayRename reports whether s renames files when the backend supports it. Archiving requires a copy.
 func (s *Spec) MayRename() bool {
 	return s.RemoveSource && s.ArchiveDir == "" && s.Template.MayRename()
 }
 
-// renamesFiles reports whether the sync tries to rename each file instead of copying it. An inbox does not.
-// Its recipient may clear the destination, including files that no event has named yet. A copied file can then
-// be copied again from its source, but a renamed file would be lost. TestWhatAMoveRenames shows this in the
-// case "an inbox".
+// renamesFiles reports whether s tries to rename each file instead of copying it. An inbox does not, because
+// its recipient may clear files that no event has reported yet. A copied file can be copied again, but a
+// renamed one would be lost. See TestMoveRenames, case "an inbox".
 func (s *Spec) renamesFiles() bool { return s.MayRename() && !s.AwaitsEvents() }
 
-// RenamesFolders reports whether the sync renames whole folders that the destination lacks. It does if it
-// moves all that they contain, and has nothing to check or to announce for each file.
+// RenamesFolders reports whether s renames whole folders that do not exist at the destination. This requires
+// moving all their contents with no per-file checks or events.
 func (s *Spec) RenamesFolders() bool {
 	filter := s.Filter
-	// The pattern ** selects everything in the source, so its subfolders can be renamed as a whole. Only the
-	// source folder itself stays.
+	// The pattern ** selects everything, so subfolders can be renamed whole. Only the source folder itself
+	// remains.
 	if slices.Equal(filter.Include, []string{"**"}) {
 		filter.Include = nil
 	}
 	movesAll := s.RemoveSourceDirs && s.EmptyDirs && s.Links != LinksSkip && !filter.Restricts()
 	examinesFiles := s.Task != nil || s.StableFor > 0 || len(s.Checksums) > 0 || s.DoneFile != ""
-	// If one end is inside the other, renaming a whole folder could take the inner end along.
+	// If source and destination are nested, renaming a folder could move the inner one too.
 	return s.MayRename() && movesAll && !examinesFiles && !s.Nested()
 }

@@ -27,7 +27,7 @@ func normalized(t *testing.T, s plan.Spec) *plan.Spec {
 	return &normal
 }
 
-func TestSpecNameFollowsFromTheFolders(t *testing.T) {
+func TestSpecDerivesName(t *testing.T) {
 	name := normalized(t, between("https://example.com/pub/?sig=1", "s3://data/a/")).Name
 	same := between("HTTPS://example.com:443/pub?sig=2", "s3://data/a")
 	same.Delete = plan.DeleteAll
@@ -43,7 +43,7 @@ func TestSpecNameFollowsFromTheFolders(t *testing.T) {
 	}
 }
 
-func TestSpecRefusals(t *testing.T) {
+func TestSpecValidation(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*plan.Spec)
 		want   errcode.Code
@@ -79,13 +79,13 @@ func TestSpecRefusals(t *testing.T) {
 	}
 }
 
-func TestSpecAllowsOnePrefixOnTwoServers(t *testing.T) {
+func TestSpecAllowsSamePrefixOnDifferentServers(t *testing.T) {
 	s := between("s3://data/a", "s3://data/a")
 	s.Template.Source.Account = place.Account{S3: place.S3{Endpoint: "https://s3.example.com"}}
 	normalized(t, s)
 }
 
-func TestSpecOfLargeFile(t *testing.T) {
+func TestLargeFileSpec(t *testing.T) {
 	sum := content.Checksum{Algorithm: "md5", Digits: "0123456789abcdef0123456789abcdef"}
 	s := between("https://example.com/pub", "sftp://example.com/in")
 	s.Checksums = map[string]content.Checksum{"d/a b": sum}
@@ -99,7 +99,7 @@ func TestSpecOfLargeFile(t *testing.T) {
 	}
 }
 
-func TestMoveRefusesSettingsThatLoseFiles(t *testing.T) {
+func TestMoveRejectsUnsafeSettings(t *testing.T) {
 	for name, change := range map[string]func(*plan.Spec){
 		"deletions":              func(s *plan.Spec) { s.Delete = plan.DeleteOwn },
 		"followed links":         func(s *plan.Spec) { s.Links = plan.LinksFollow },
@@ -119,7 +119,7 @@ func TestMoveRefusesSettingsThatLoseFiles(t *testing.T) {
 	}
 }
 
-func TestSyncIntoAFolderAbove(t *testing.T) {
+func TestSyncIntoParentFolder(t *testing.T) {
 	up := between("file:///a/caf%C3%A9/b", "file:///a")
 	if got := normalized(t, up).NestedSource(); got != "café/b/" {
 		t.Errorf("the source is at %q", got)
@@ -145,9 +145,9 @@ func TestSyncIntoAFolderAbove(t *testing.T) {
 	}
 }
 
-func TestWebDestinationGetsAdviceOnWebDAV(t *testing.T) {
+func TestHTTPDestinationSuggestsWebDAV(t *testing.T) {
 	_, e := plan.Normalize(between("s3://data/a/", "https://example.com/share/"))
-	if e == nil || !strings.Contains(e.Error(), "write webdavs:// instead of https://") {
-		t.Errorf("a sync to an https:// URL is refused with %v, want advice to write webdavs://", e)
+	if e == nil || !strings.Contains(e.Error(), "use webdavs:// instead of https://") {
+		t.Errorf("a sync to an https:// URL is refused with %v, want advice to use webdavs://", e)
 	}
 }

@@ -5,31 +5,31 @@ import (
 	"time"
 )
 
-// BatchesPerNode is how many batches of a run are active on each node. More than one is needed to keep the node
-// busy, because starting and ending a batch takes several requests to the state store.
+// BatchesPerNode is the number of a run's batches that are active on each node. Several are needed to keep a
+// node busy, because starting and finishing a batch takes multiple state store requests.
 const BatchesPerNode = 3
 
-// In a cluster, the pages at the beginning and at the end of a plan are split, so that a short run has batches
-// for all nodes and the nodes finish together. Work is measured in bytes.
+// In a cluster, the first and last pages of a plan are split so that short runs use all nodes and the nodes
+// finish together. Cost is measured in bytes.
 const (
-	// FileWork is the work for a file apart from its content, and minBatchWork the least that is worth a batch.
+	// FileWork is the fixed cost per file, and minBatchWork is the minimum cost of a batch.
 	FileWork     = 16 << 10
 	minBatchWork = 1 << 20
-	// A batch gets one of partsPerNode parts of a node's remaining work, but at least one of maxPartsPerNode
-	// parts of a node's whole work.
+	// A batch gets 1/partsPerNode of a node's remaining cost, but at least 1/maxPartsPerNode of its total
+	// cost.
 	partsPerNode    = BatchesPerNode + 1
 	maxPartsPerNode = 32
-	// Up to maxLookahead pages are held back, so that the last pages of a plan are known to be the last when
-	// they are split. A page that has been held for lookaheadTime is released when the next page arrives.
+	// Up to maxLookahead pages are buffered so that the last pages can be recognized before they are split. A
+	// page buffered for lookaheadTime is released when the next page arrives.
 	maxLookahead  = 64
 	lookaheadTime = slowPage
-	// A full page of files below tinyFile bytes on average takes a few round trips, hardly longer than its listing.
-	// Such pages are not held back, and the first openingPages of them have one part for each node.
+	// A full page of files averaging less than tinyFile bytes takes about as long to copy as to list. Such
+	// pages are not buffered, and the first openingPages of them are split into one part per node.
 	tinyFile     = 8 << 10
 	openingPages = 16
 )
 
-// Split sets the parts of the pages of a plan for a number of nodes; see [Page.Parts].
+// Split divides pages into parts for the given number of nodes; see [Page.Parts].
 func Split(pages iter.Seq2[*Page, error], nodes int, now func() time.Time) iter.Seq2[*Page, error] {
 	if nodes < 2 {
 		return pages
@@ -66,15 +66,15 @@ func Split(pages iter.Seq2[*Page, error], nodes int, now func() time.Time) iter.
 type splitter struct {
 	nodes int64
 	held  []heldPage
-	// planned is the work of all pages so far, and remaining that of the held pages.
+	// planned is the total cost of all pages so far, and remaining is the cost of the buffered pages.
 	planned, remaining int64
-	// released counts the pages.
+	// released is the number of pages released so far.
 	released int
-	// ended means that no further page follows.
+	// ended is set after the last page.
 	ended bool
 }
 
-// heldPage is a page with the time at which its planning began.
+// heldPage is a buffered page and the time its planning started.
 type heldPage struct {
 	*Page
 	began time.Time
@@ -97,7 +97,7 @@ func (s *splitter) mustRelease(now time.Time) bool {
 	return full || s.remaining == 0 || s.held[0].isTiny() || now.Sub(s.held[0].began) >= lookaheadTime
 }
 
-// release splits and returns the first held page.
+// release splits and returns the first buffered page.
 func (s *splitter) release() *Page {
 	page := s.held[0].Page
 	s.held = s.held[1:]
@@ -116,8 +116,8 @@ func (s *splitter) release() *Page {
 	return page
 }
 
-// batchWork returns how much work the next batch of a page should have. Until the end is in sight, as much work is
-// assumed to follow as has been planned.
+// batchWork returns the target cost of the page's next batch. Until the last page is seen, it assumes that
+// the plan is half done.
 func (s *splitter) batchWork(page *Page) int64 {
 	if page.isTiny() && s.released <= openingPages {
 		pending := page.Counts.Pending
@@ -131,13 +131,13 @@ func (s *splitter) batchWork(page *Page) int64 {
 	return max(remaining/(partsPerNode*s.nodes), s.planned/(maxPartsPerNode*s.nodes), minBatchWork)
 }
 
-// isTiny reports whether the page is full of files that are so small that round trips take most of their time.
+// isTiny reports whether p is full of files so small that latency dominates their copy time.
 func (p *Page) isTiny() bool {
 	pending := p.Counts.Pending
 	return pending.Files >= PageEntries && pending.Bytes < pending.Files*tinyFile
 }
 
-// work returns the work that an entry causes for its batch. The transfer of a large file finds its own node.
+// work returns the cost of e for its batch. A large file's transfer is scheduled separately.
 func (e *Entry) work() int64 {
 	switch {
 	case e.Action == NoAction || e.Action == Delete:
@@ -148,7 +148,7 @@ func (e *Entry) work() int64 {
 	return FileWork + e.Size()
 }
 
-// Parts returns the entries of the page in one or more parts. Each is stored as a page, and becomes a batch.
+// Parts returns the page's entries in one or more parts. Each part is stored as a page and becomes a batch.
 func (p *Page) Parts() (parts [][]Entry) {
 	start := 0
 	for _, end := range p.cuts {

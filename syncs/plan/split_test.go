@@ -19,7 +19,7 @@ func pageToCopy(files int, size int64) *Page {
 	return page
 }
 
-// batchLengths returns the number of files in each batch of a plan whose pages arrive at once.
+// batchLengths returns the number of files in each batch when all pages arrive at once.
 func batchLengths(t *testing.T, nodes, pages, files int, size int64) (lengths []int) {
 	t.Helper()
 	plan := func(yield func(*Page, error) bool) {
@@ -56,14 +56,14 @@ func TestSplit(t *testing.T) {
 	}
 }
 
-func TestBatchesShrinkTowardsTheEnd(t *testing.T) {
+func TestFinalBatchesAreSmaller(t *testing.T) {
 	got := batchLengths(t, 2, 10, 64, 1<<20)
 	if got[0] != 64 || slices.Max(got[len(got)-6:]) > 10 {
 		t.Errorf("got batches of %v files, want 64 at first and at most 10 in the last six", got)
 	}
 }
 
-func TestSplitHoldsBackNeitherSlowPagesNorErrors(t *testing.T) {
+func TestSplitDoesNotBufferSlowPagesOrErrors(t *testing.T) {
 	var now time.Time
 	var got []error
 	failure := errors.New("on purpose")
@@ -84,7 +84,7 @@ func TestSplitHoldsBackNeitherSlowPagesNorErrors(t *testing.T) {
 	}
 }
 
-func TestPageOfTinyFilesGoesToAllNodesAtOnce(t *testing.T) {
+func TestSplitSpreadsTinyFilesAcrossNodes(t *testing.T) {
 	var got []int
 	plan := func(yield func(*Page, error) bool) {
 		page := pageToCopy(PageEntries, 4<<10)

@@ -9,15 +9,14 @@ import (
 // maxGrace limits [Rules.grace].
 const maxGrace = 15 * time.Second
 
-// Observation records a version of a source, and the time at which a node first saw it, by that node's clock.
-// It is replaced and never modified.
+// Observation records a source version and when a node first saw it, by that node's clock. It is immutable.
 type Observation struct {
 	Version content.Version
 	Since   time.Time
 }
 
-// SourceChanged reports whether two observations of a source show a change. Entity tags count only where
-// listings and responses are known to have the same.
+// SourceChanged reports whether a source file changed between two observations. ETags are compared only if
+// listings and responses are known to use the same ones.
 func (r *Rules) SourceChanged(before, now content.Version) bool {
 	if !r.SourceScheme.HasBuckets() && before.Kind == content.Regular && !before.Same(&now) {
 		before.ETag = ""
@@ -25,12 +24,12 @@ func (r *Rules) SourceChanged(before, now content.Version) bool {
 	return before.Compare(&now) == content.Unequal
 }
 
-// grace is how long before it is stable a file may be planned; its batch waits for the rest. Without it, a
-// sync whose interval equals StableFor would often find a file a moment too early, and leave it for another
+// grace returns how early a file may be planned before it is stable; its batch waits out the remainder.
+// Otherwise a sync whose interval equals StableFor would often just miss a file and defer it for a whole
 // interval.
 func (r *Rules) grace() time.Duration { return min(r.StableFor/4, maxGrace) }
 
-// StableIn returns how long a batch must wait before it looks at the source of an entry for the last time.
+// StableIn returns how long a batch must wait before its final check of e's source.
 func (r *Rules) StableIn(e *Entry) time.Duration {
 	if r.StableFor == 0 || e.Observation == nil {
 		return 0
@@ -38,7 +37,7 @@ func (r *Rules) StableIn(e *Entry) time.Duration {
 	return min(r.StableFor-r.Now().Sub(e.Observation.Since), r.grace())
 }
 
-// observe updates the observation of an entry, and reports whether its source is stable, or is about to be.
+// observe updates e's observation and reports whether its source is stable or about to be.
 func (r *Rules) observe(e *Entry) bool {
 	if r.StableFor == 0 || e.hasSyncedSource() || r.Filter.Done.Matches(e.Path) {
 		e.Observation = nil
@@ -51,7 +50,7 @@ func (r *Rules) observe(e *Entry) bool {
 	return now.Sub(e.Observation.Since) >= r.StableFor-r.grace()
 }
 
-// Postpone ends the pending action for a source that has just been seen with a new version.
+// Postpone defers e because its source has just changed.
 func (r *Rules) Postpone(e *Entry, now content.Version) {
 	e.Source = &now
 	e.Observation = nil

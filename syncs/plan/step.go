@@ -2,32 +2,32 @@ package plan
 
 import "godwit/transfer/errcode"
 
-// Step is the part of a run that is being executed.
+// Step is a phase of a run.
 type Step string
 
 // The steps, in order.
 const (
 	// StepCopy plans and copies at the same time.
 	StepCopy Step = "COPY"
-	// StepStable looks at the unstable files again, after a wait.
+	// StepStable rechecks unstable files after a delay.
 	StepStable Step = "STABLE"
-	// StepRetry tries the failed entries again.
+	// StepRetry retries failed entries.
 	StepRetry  Step = "RETRY"
 	StepDelete Step = "DELETE"
-	// StepUnblock copies the files for which the deletions have made room.
+	// StepUnblock copies the files that were blocked until the deletions finished.
 	StepUnblock Step = "UNBLOCK"
-	// StepRemove removes the sources whose copies the earlier steps have recorded.
+	// StepRemove removes the source files that earlier steps copied.
 	StepRemove Step = "REMOVE"
-	// StepCopyDone copies the done files whose files have arrived; [Spec.FinalSteps] has its position.
+	// StepCopyDone copies the marker files whose files have arrived; see [Spec.FinalSteps] for its position.
 	StepCopyDone Step = "COPY_DONE"
-	// StepRemoveDone removes the done files whose files have left the source.
+	// StepRemoveDone removes the marker files whose files were removed from the source.
 	StepRemoveDone Step = "REMOVE_DONE"
 )
 
-// FinalSteps returns the steps that follow the copying of files, apart from deletions.
+// FinalSteps returns the steps that run after copying, excluding deletions.
 func (s *Spec) FinalSteps() []Step { return s.policy().finalSteps(s) }
 
-// HasWork reports whether the step concerns any of the counted entries.
+// HasWork reports whether the step applies to any entry counted in c.
 func (s Step) HasWork(c *Counts) bool {
 	switch s {
 	case StepRetry:
@@ -46,12 +46,11 @@ func (s Step) HasWork(c *Counts) bool {
 	return c.Pending.Files > 0
 }
 
-// PrepareStep gives the entries of a page their actions for a step after the first, and reports whether it has
-// changed any.
+// PrepareStep assigns actions to entries for any step after the first and reports whether it changed any.
 func (r *Rules) PrepareStep(entries []Entry, step Step) (changed bool) {
 	for i, e := range entries {
-		// The run has stopped copying because the destination is full, and only removes the sources of
-		// complete copies. The files that it has not reached fail.
+		// The run stopped copying because the destination is full, and removes only the sources of complete
+		// copies. Unprocessed files fail.
 		if step == StepRemove && !e.hasOutcome() {
 			entries[i].Fail(errNoRoom())
 			changed = true
@@ -75,7 +74,7 @@ func (r *Rules) PrepareStep(entries []Entry, step Step) (changed bool) {
 	return changed
 }
 
-// triesAgain reports whether a step can have another result for an entry.
+// triesAgain reports whether retrying e in step could change its outcome.
 func triesAgain(e *Entry, step Step) bool {
 	switch {
 	case step == StepStable:
@@ -92,7 +91,7 @@ func triesAgain(e *Entry, step Step) bool {
 	return true
 }
 
-// MayNeedTransfer reports whether the entry is a large file that the run may have to copy, in any step.
+// MayNeedTransfer reports whether e is a large file that may be copied in any step.
 func (e *Entry) MayNeedTransfer() bool {
 	pending := e.Action != NoAction && e.Action != Delete
 	waiting := triesAgain(e, StepStable) || triesAgain(e, StepUnblock)

@@ -7,7 +7,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-func TestFilesOfLaterStepsMayNeedATransfer(t *testing.T) {
+func TestMayNeedTransferInLaterSteps(t *testing.T) {
 	large := &content.Version{Size: LargeFile + 1}
 	for name, c := range map[string]struct {
 		entry Entry

@@ -8,20 +8,20 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// File is an item of a listing.
+// File is an item in a listing.
 type File struct {
 	Path    string
 	Version content.Version
-	// Absent means that the path was looked up and has no file.
+	// Absent is set if the path was looked up and does not exist.
 	Absent bool
-	// Original is the former path of a source that an interrupted removal has renamed, or "".
+	// Original is the previous path of a source file renamed by an interrupted removal, or "".
 	Original string
-	// Err means that the rest of the folder Path could not be listed. Path then ends in a slash, or
-	// is "" for the root. The listing may continue after that folder.
+	// Err is set if the rest of the folder Path could not be listed. Path then ends in a slash, or is "" for
+	// the root. The listing may continue after that folder.
 	Err *errcode.Error
 }
 
-// FolderError describes a folder that could not be listed completely, created or given its mode.
+// FolderError describes a failure to list, create or chmod a folder.
 type FolderError struct {
 	// Folder ends in a slash, or is "" for the root.
 	Folder        string         `record:"folder"`
@@ -34,11 +34,11 @@ type FolderError struct {
 type listing struct {
 	next func() (File, bool)
 	stop func()
-	// head is the next file; nil at the end.
+	// head is the next file, or nil at the end.
 	head *File
-	// last is the path of the last file that was read, or the cursor.
+	// last is the path of the last file read, or the cursor position.
 	last string
-	// unlisted has the folders that could not be listed and that the merge has not yet moved past.
+	// unlisted holds the unlistable folders that the merge has not passed yet.
 	unlisted      []string
 	onFolderError func(folder string, err *errcode.Error)
 }
@@ -57,7 +57,7 @@ func (l *listing) advance() {
 			return
 		}
 		if f.Err == nil && f.Path <= l.last {
-			f = File{Err: errcode.Errorf(errcode.ListUnsorted, "the listing is not sorted or repeats itself: %.200q follows %.200q", f.Path, l.last)}
+			f = File{Err: errcode.Errorf(errcode.ListUnsorted, "listing is unsorted or has duplicates: %.200q follows %.200q", f.Path, l.last)}
 		}
 		if f.Err == nil {
 			l.head = &f
@@ -72,8 +72,8 @@ func (l *listing) advance() {
 	}
 }
 
-// take returns the version at a path, or nil if there is none. The result known is false if the
-// path is in a part of the listing that failed. Successive calls must pass ascending paths.
+// take returns the version at path, or nil if there is none. known is false if path is in a part of the
+// listing that failed. Successive calls must pass ascending paths.
 func (l *listing) take(path string) (v *content.Version, known bool) {
 	if l.head != nil && l.head.Path == path {
 		if !l.head.Absent {
@@ -97,7 +97,7 @@ func (l *listing) take(path string) (v *content.Version, known bool) {
 type index struct {
 	next func() ([]Entry, error, bool)
 	stop func()
-	// rest are the unread entries of the current page; empty at the end, and after an error.
+	// rest holds the unread entries of the current page. It is empty at the end or after an error.
 	rest  []Entry
 	after string
 	err   error
@@ -121,7 +121,7 @@ func (x *index) fill() {
 	}
 }
 
-// take returns the entry at a path, nil if there is none, and whether the entry ends its page.
+// take returns the entry at path, or nil, and reports whether it is the last in its page.
 func (x *index) take(path string) (e *Entry, endsPage bool) {
 	if len(x.rest) == 0 || x.rest[0].Path != path {
 		return nil, false

@@ -4,16 +4,15 @@ package plan
 // refers to no entries.
 type PageRef struct {
 	Name string
-	// Last is the last path in the pages that the reference covers.
+	// Last is the last path in the referenced pages.
 	Last string
-	// Pages is the number of pages of entries that the reference covers. It is 1 for a direct
-	// reference to such a page.
+	// Pages is the number of entry pages referenced. It is 1 for a direct reference.
 	Pages  int64
 	Counts Counts
 }
 
-// Table refers to the pages of a run, in the order of their paths. It stays short, because its
-// older references are stored in pages themselves.
+// Table lists a run's pages in path order. It stays small because older references are themselves stored in
+// pages.
 type Table []PageRef
 
 // Len returns the number of pages of entries.
@@ -24,7 +23,7 @@ func (t Table) Len() (n int64) {
 	return n
 }
 
-// Counts sums up all entries.
+// Counts returns the totals for all entries.
 func (t Table) Counts() (c Counts) {
 	for i := range t {
 		c.Add(t[i].Counts)
@@ -32,7 +31,7 @@ func (t Table) Counts() (c Counts) {
 	return c
 }
 
-// Last returns the last path, "" if the table is empty.
+// Last returns the last path, or "" if the table is empty.
 func (t Table) Last() string {
 	if len(t) == 0 {
 		return ""
@@ -40,7 +39,7 @@ func (t Table) Last() string {
 	return t[len(t)-1].Last
 }
 
-// Untouched returns the reference with which a partial run keeps a page of the index without reading it.
+// Untouched returns the reference that a partial run uses to keep an index page without reading it.
 func (r PageRef) Untouched() PageRef {
 	r.Counts = Counts{}
 	return r

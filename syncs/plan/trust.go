@@ -7,21 +7,21 @@ import (
 	"godwit/transfer/place"
 )
 
-// Trust says which versions in an index can still be compared with a listing after a [SourceChange].
+// Trust specifies which indexed versions are still valid after a [SourceChange].
 type Trust struct{ Source, Destination Evidence }
 
-// Evidence selects versions of one end.
+// Evidence selects which versions of one side are trusted.
 type Evidence uint8
 
-// The kinds of evidence.
+// Evidence values.
 const (
 	NoVersions Evidence = iota
-	// HashedVersions are those whose ETag is a hash of the content, which holds on any server.
+	// HashedVersions trusts versions whose ETag is a content hash, which is valid on any server.
 	HashedVersions
 	AllVersions
 )
 
-// Trust returns the versions that still hold for a sync with the given settings.
+// Trust returns which indexed versions remain valid for spec.
 func (c *SourceChange) Trust(spec *Spec) Trust {
 	evidence := func(e place.End, moved bool) Evidence {
 		switch {
@@ -40,14 +40,14 @@ func (c *SourceChange) Trust(spec *Spec) Trust {
 }
 
 func (e Evidence) includes(v *content.Version) bool {
-	// Some servers give all objects without a known hash the same tag of zeros.
+	// Some servers use an all-zero ETag for every object without a known hash.
 	digits, _, _ := strings.Cut(content.TagChecksum(v.ETag).Digits, "-")
 	return e == AllVersions || (e == HashedVersions && strings.Trim(digits, "0") != "")
 }
 
-// Apply returns the entries of an index that belong to the sync. Unless both versions of an entry
-// still hold, it loses that of its source, so that the next run compares the content. The version of
-// the destination stays, because it shows whether the file there is the sync's own.
+// Apply returns the index entries that the sync owns. Unless both versions of an entry are still valid, its
+// source version is cleared so that the next run compares content. The destination version is kept to track
+// ownership.
 func (t Trust) Apply(entries []Entry) (own []Entry) {
 	for _, e := range entries {
 		if e.Synced == nil || e.Removed {
@@ -63,10 +63,9 @@ func (t Trust) Apply(entries []Entry) (own []Entry) {
 			synced.Announced = false
 			synced.Proven = false
 		}
-		// The sync gets another source, such as the next snapshot of a tree, in which a file has the same size
-		// and time but other content. With the recorded version, the file would count as unchanged and its
-		// copy would stay stale. A version without time and ETag makes the run compare the content.
-		// TestForgottenSourceProvesNothing shows this.
+		// A file in the new source, such as the next snapshot of a tree, may have the same size and time but
+		// different content. Clear the time and ETag to force a content comparison. See
+		// TestSourceChangeForcesComparison.
 		if !sameDestination || !t.Source.includes(&synced.Source) {
 			synced.Superseded = synced.isArrival()
 			synced.Source = content.Version{Kind: synced.Source.Kind, Size: synced.Source.Size, Mode: synced.Source.Mode}

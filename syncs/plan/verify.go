@@ -7,12 +7,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Audit compares the listing of a destination with the index. It yields an entry for each selected
-// file that was in sync. The outcome is Unchanged if the file matches, Failed if it does not, and
-// Skipped if neither can be proven. The collected copies of a feed are left out.
+// Audit compares a destination listing with the index and yields an entry for each selected file that was in
+// sync. The outcome is Unchanged if the file matches, Failed if it does not, and Skipped if that cannot be
+// determined. A feed's collected copies are omitted.
 //
-// If an entry has the action Verify, the caller must read the file and call [Entry.VerifyCRC64]. If
-// read is true, an unchanged version is not accepted as proof that the file matches.
+// If an entry has action Verify, the caller must read the file and call [Entry.VerifyCRC64]. If read is true,
+// files are read even if their version is unchanged.
 func Audit(rules *Rules, destination iter.Seq[File], index iter.Seq2[[]Entry, error], read bool) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		var folderErr *errcode.Error
@@ -53,21 +53,21 @@ func (e *Entry) audit(found *content.Version, read bool) {
 	case found == nil:
 		e.Fail(errcode.Errorf(errcode.DestMissing, "the file is missing"))
 	case !mayBeEqual(was, found):
-		e.Fail(errcode.Errorf(errcode.DestChanged, "the size, the type or the link target has changed"))
+		e.Fail(errcode.Errorf(errcode.DestChanged, "size, type or symlink target changed"))
 	case was.Same(found) && (!read || found.Kind != content.Regular):
 	case e.Synced.HasCRC64 && (read || !was.Conclusive() || !found.Conclusive() || sameExceptStatus(was, found)):
 		e.Action = Verify
 	case !was.Same(found) && was.Conclusive() && found.Conclusive():
-		e.Fail(errcode.Errorf(errcode.DestChanged, "the time or the ETag has changed"))
+		e.Fail(errcode.Errorf(errcode.DestChanged, "modification time or ETag changed"))
 	default:
 		e.Outcome = Skipped
 	}
 }
 
-// VerifyCRC64 ends the action Verify of an entry from [Audit] with the checksum of the destination.
+// VerifyCRC64 completes the Verify action of an entry from [Audit], given the destination's checksum.
 func (e *Entry) VerifyCRC64(crc uint64) {
 	e.Action = NoAction
 	if crc != e.Synced.CRC64 {
-		e.Fail(errcode.Errorf(errcode.DestChanged, "the content has changed: its CRC-64/NVME is %016x, not %016x", crc, e.Synced.CRC64))
+		e.Fail(errcode.Errorf(errcode.DestChanged, "content changed: CRC-64/NVME is %016x, expected %016x", crc, e.Synced.CRC64))
 	}
 }
