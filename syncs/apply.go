@@ -9,28 +9,28 @@ import (
 	"godwit/transfer/schedule"
 )
 
-// Context has the inputs of [Apply] besides the event.
+// Context holds the inputs to [Apply] other than the event.
 type Context struct {
-	// Now is in the time zone of schedules.
+	// Now is the current time, in the time zone used for schedules.
 	Now time.Time
 	// Random is a random number in [0, 1).
 	Random float64
-	// OwnerOf returns the node that has an id, "" for none.
+	// OwnerOf returns the node that owns id, or "".
 	OwnerOf func(id string) string
-	// Nodes is the number of nodes that accept work, which is at least 1.
+	// Nodes is the number of nodes that accept jobs. It is at least 1.
 	Nodes int
 	// Seal encrypts settings for [Sealed].
 	Seal func(*plan.Spec) ([]byte, *errcode.Error)
 }
 
-// Apply decides what a sync does next. Given the sync and an event, it returns the new sync and the
-// effects to execute, in order. The given sync must not be used afterwards.
+// Apply is the sync's state transition function. It returns the new sync and the effects to execute, in
+// order. The caller must not use s afterwards.
 //
-// An event only changes the state; Apply then starts or stops the one activity that the state calls for.
-// A new owner therefore resumes with the same code that starts a run.
+// Events only update the state. Apply then starts or stops the single activity that the state requires, so
+// resuming on a new node uses the same code as starting a run.
 //
-// A refused request changes nothing and has no effects. The code server.stopping means that the
-// request can succeed in a moment.
+// A rejected request changes nothing and has no effects. If the code is server.stopping, it can be retried
+// shortly.
 func Apply(s Sync, ev Event, c Context) (Sync, []Effect, *errcode.Error) {
 	m := &machine{Sync: s, Context: c}
 	if err := m.handle(ev); err != nil {
@@ -48,7 +48,7 @@ func Apply(s Sync, ev Event, c Context) (Sync, []Effect, *errcode.Error) {
 	return m.Sync, m.effects, nil
 }
 
-// machine is the state of one call of Apply.
+// machine holds the state for one call to Apply.
 type machine struct {
 	Sync
 	Context
@@ -98,10 +98,10 @@ func (m *machine) handle(ev Event) *errcode.Error {
 func (m *machine) onRecovered(ev Recovered) {
 	m.Interrupted = m.Interrupted || (ev.OtherProcess && (m.OnDemand || ev.ByCommand))
 	m.checkInterruption()
-	if m.Order.Time.IsZero() && !m.Outage.Since.IsZero() { // an earlier version has left the sync waiting
+	if m.Order.Time.IsZero() && !m.Outage.Since.IsZero() { // an older version left the sync waiting
 		m.noteStop()
 	}
-	// The batches of an interrupted process wait for a user too, so they need no request to pause.
+	// Batches of an interrupted process already wait for the user, so they need not be paused.
 	m.batchesPaused = m.Interrupted
 	m.counted = m.tally()
 	if m.OnDemand && ev.OtherProcess {
@@ -110,9 +110,9 @@ func (m *machine) onRecovered(ev Recovered) {
 	m.adjustScheduleToClock()
 }
 
-// adjustScheduleToClock plans the next run again if the record was written by a clock that is ahead of this
-// one. If that clock is an hour ahead, a sync that runs every minute would otherwise stand still for an hour.
-// TestSlowerClockDoesNotDelayTheSchedule shows this. In return, a time of a cron expression may come twice.
+// adjustScheduleToClock reschedules the next run if the record was written by a node whose clock is ahead.
+// Otherwise an hour of skew would stall a sync that runs every minute for an hour. The tradeoff is that a
+// cron time may fire twice. See TestSlowerClockDoesNotDelayTheSchedule.
 func (m *machine) adjustScheduleToClock() {
 	if !m.Updated.After(m.Now.Add(plan.ClockMargin)) {
 		return
@@ -124,15 +124,15 @@ func (m *machine) adjustScheduleToClock() {
 	}
 }
 
-// checkInterruption clears Interrupted if no command has work left to resume, so that a service continues with
-// its scheduled runs. On a node that runs for one command, the flag stays until a user resumes the sync.
+// checkInterruption clears Interrupted if there is nothing to resume, so that a service continues its
+// scheduled runs. Without a service, the flag stays set until a user resumes the sync.
 func (m *machine) checkInterruption() {
 	active := m.Active()
 	unfinished := active != nil && m.Work.Ending == "" && (active.Requested || m.Work.Approved)
 	m.Interrupted = m.Interrupted && (m.OnDemand || unfinished || (m.Queued && m.QueuedScope.Requested))
 }
 
-// advance does everything that the state and the time call for.
+// advance performs all actions that are due in the current state.
 func (m *machine) advance() {
 	m.checkInterruption()
 	m.checkSchedule()
@@ -167,7 +167,7 @@ func (m *machine) checkSchedule() {
 	m.persist()
 }
 
-// checkExpiry begins to remove a draft that has expired.
+// checkExpiry starts removing an expired draft.
 func (m *machine) checkExpiry() {
 	if m.reached(m.Expires()) && !m.Work.Removing {
 		m.Work.Removing = true
@@ -186,7 +186,7 @@ func earliest(a, b time.Time) time.Time {
 	return a
 }
 
-// setAlarm requests a Tick for the next scheduled run, a silence, an attempt or the activity, whichever is first.
+// setAlarm requests a Tick at the earliest of the next scheduled run, the --expect-every deadline, a retry or the activity's timer.
 func (m *machine) setAlarm() {
 	at := earliest(m.scheduled(), m.silenceDue())
 	at = earliest(at, m.nextAttempt)

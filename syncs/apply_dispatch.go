@@ -252,7 +252,7 @@ func (m *machine) fill() {
 
 func (m *machine) onRefsRead(refs []plan.PageRef) {
 	if len(refs) == 0 {
-		m.fail(errcode.Errorf(errcode.Internal, "the plan of the run ends early"))
+		m.fail(errcode.Errorf(errcode.Internal, "sync plan is truncated"))
 		return
 	}
 	m.activity.dispatcher.queue = refs
@@ -507,7 +507,7 @@ func (m *machine) count() {
 	}
 	switch {
 	case unreached != nil:
-		run.Reason = "a batch is not reachable: " + unreached.Message
+		run.Reason = "cannot reach batch: " + unreached.Message
 	case waiting == "", working && !plan.IsRetryReason(waiting):
 		run.Reason = m.activity.planning.reason
 	default:

@@ -112,19 +112,19 @@ func (m *machine) onEventsChecked(r EventsChecked) {
 	if r.Failed {
 		giveUp = "rm"
 	}
-	advice := fmt.Sprintf("retry it with 'godwit task redeliver %[1]s', or give it up with 'godwit task %[2]s %[1]s'", id, giveUp)
+	advice := fmt.Sprintf("retry it with 'godwit task redeliver %[1]s', or discard it with 'godwit task %[2]s %[1]s'", id, giveUp)
 	// The recipient may be back hours before the next attempt of the event is due. A run therefore asks for
 	// one attempt of its own before it gives up. Otherwise runs would fail long after the outage has ended.
 	wait := &a.awaited
 	untried := r.Open != wait.tried
 	if !untried && (r.Failed || (m.OnDemand && r.NextAttempt.Sub(m.Now) > maxCommandWait)) {
-		m.fail(errcode.Errorf(errcode.NotRemoved, "no more files are moved until the previous event is delivered; %s", advice))
+		m.fail(errcode.Errorf(errcode.NotRemoved, "cannot move more files until the previous event is delivered; %s", advice))
 		return
 	}
 	run.Reason = "waiting until the previous event is delivered: task " + id
 	resting := r.Failed || !r.NextAttempt.IsZero()
 	if resting {
-		run.Reason = "waiting for the previous event, whose delivery has failed; " + advice
+		run.Reason = "waiting for the previous event, which could not be delivered; " + advice
 	}
 	wait.tryAgain = ""
 	if resting && (untried || m.Now.Sub(wait.triedAt) >= eventRetry) {

@@ -26,7 +26,7 @@ func (m *machine) onRequest(ev Event) *errcode.Error {
 	case m.Work.Removing && removes:
 		return nil
 	case m.Work.Removing && m.Draft:
-		return m.refuse(errcode.ShuttingDown, "an earlier dry run is being deleted; try again")
+		return m.refuse(errcode.ShuttingDown, "previous dry run is being deleted; try again")
 	case m.Work.Removing:
 		return m.refuse(errcode.State, "the sync is being deleted; try again")
 	}
@@ -90,7 +90,7 @@ func (m *machine) change(ev Event) *errcode.Error {
 func (m *machine) create(ev Create) *errcode.Error {
 	updates := len(ev.BasedOn) > 0
 	if updates && !slices.Equal(ev.BasedOn, m.Sealed.Version()) {
-		return m.refuse(errcode.Stale, "another request has changed the settings meanwhile; try again")
+		return m.refuse(errcode.Stale, "settings were changed by another request; try again")
 	}
 	if !m.Exists() {
 		m.State = State{Created: m.Now.UTC(), Draft: true}
@@ -105,10 +105,10 @@ func (m *machine) create(ev Create) *errcode.Error {
 		m.Spec = *spec
 		m.Sealed.Sync = ev.Sealed
 	case changed && !ev.Replace:
-		return m.refuse(errcode.IDConflict, "a sync with this name has other settings")
+		return m.refuse(errcode.IDConflict, "sync already exists with different settings")
 	case !spec.SameDestination(&m.Spec):
 		return m.refuse(errcode.IDConflict,
-			"a sync with this name has another destination; remove it, or choose another name")
+			"sync already exists with a different destination; remove it, or choose another name")
 	}
 	change, refusal := m.sourceChange(ev)
 	switch {
@@ -212,7 +212,7 @@ func (m *machine) sourceChange(ev Create) (*plan.SourceChange, *errcode.Error) {
 	case ev.Takeover == nil:
 		return m.changeTo(ev.Spec, plan.Users{}), nil
 	case len(m.Index) > 0 || m.Active() != nil:
-		return nil, m.refuse(errcode.State, "another command has started this sync meanwhile; try again")
+		return nil, m.refuse(errcode.State, "sync was started by another command; try again")
 	}
 	return ev.Takeover, nil
 }
@@ -245,7 +245,7 @@ func (m *machine) preview(spec *plan.Spec, sealed []byte, change *plan.SourceCha
 	switch {
 	case m.wanted() == runActivity:
 		return m.refuse(errcode.State,
-			"a run is in progress; wait for its end, or pause it: godwit sync pause "+namespace.Plain(m.Name))
+			"a run is in progress; wait for it to finish, or pause it: godwit sync pause "+namespace.Plain(m.Name))
 	case m.Previewing() && sameSettings(spec, &m.Preview.Spec) && slices.Equal(scope.Files, m.Preview.Run.Files):
 		m.Preview.Superseded = false
 	default:
@@ -370,10 +370,10 @@ func (m *machine) approve(ev Approve) *errcode.Error {
 	m.noteInterruption()
 	switch {
 	case last != nil && ev.Run != 0 && ev.Run != last.Number:
-		return m.refuse(errcode.State, "the approval is not for the last run; review the deletions of the last run")
+		return m.refuse(errcode.State, "only the last run can be approved; review its deletions")
 	case last != nil && m.Work.Approved: // the request is repeated
 	case last == nil || last.Status != StatusHeld || m.Work.Announce:
-		return m.refuse(errcode.State, "no deletions wait for approval")
+		return m.refuse(errcode.State, "no deletions are awaiting approval")
 	default:
 		last.Status = StatusRunning
 		last.Step = plan.StepDelete

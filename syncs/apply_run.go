@@ -371,7 +371,7 @@ func (m *machine) endStep() {
 // onFoldersDelayed shows the reason for a wait until the run ends.
 func (m *machine) onFoldersDelayed(ev FoldersDelayed) {
 	if a := m.activity; a != nil && a.calling && !a.ended {
-		m.run().Reason = plan.RetryReason("the removal of a folder", ev.Err)
+		m.run().Reason = plan.RetryReason("folder removal", ev.Err)
 	}
 }
 
@@ -409,7 +409,7 @@ func (m *machine) fail(err *errcode.Error) {
 	case previewActivity:
 		m.endPreview(StatusFailed, "", err)
 	case abortActivity:
-		m.do(Warn{"the progress of an unfinished run is lost", err})
+		m.do(Warn{"progress of an unfinished run was lost", err})
 		m.endRun(m.Work.Ending, "", m.Index)
 	case runActivity:
 		if !m.Last().isUntouched() || !m.awaitReturn(err) { // an abortActivity follows

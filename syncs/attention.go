@@ -50,7 +50,7 @@ func (s *State) Attention(run *Run, now time.Time) *errcode.Error {
 	case s.Outage.Err != nil:
 		return errcode.Errorf(s.Outage.Err.Code, "%s", s.outageReason())
 	case run == nil && s.NextRun.IsZero():
-		return errcode.Errorf(errcode.WorkNotStarted, "the sync has not run yet, and has no schedule")
+		return errcode.Errorf(errcode.WorkNotStarted, "sync has never run and has no schedule")
 	}
 	own := s.concernsOf(run)
 	earlier := s.concernsBefore(run)
@@ -64,7 +64,7 @@ func (s *State) delay(now time.Time) *errcode.Error {
 	case s.Silent(now) && !s.Silent(seen):
 		return errcode.Errorf(errcode.SyncSilent, "%s", s.SilenceReason())
 	case s.Overdue(now) && !s.Overdue(seen):
-		return errcode.Errorf(errcode.SyncOverdue, "two scheduled runs were due since the last success")
+		return errcode.Errorf(errcode.SyncOverdue, "sync is overdue: the last two scheduled runs did not succeed")
 	}
 	return nil
 }
@@ -105,9 +105,9 @@ func (s *State) concernsOf(run *Run) (c Concerns) {
 	case run.Status == StatusFailed:
 		c.Failure = run.Err
 	case run.Status == StatusHeld:
-		c.Failure = errcode.Errorf(errcode.NeedsApproval, "deletions wait for approval: %s", run.Reason)
+		c.Failure = errcode.Errorf(errcode.NeedsApproval, "deletions require approval: %s", run.Reason)
 	case run.Status == StatusCanceled && run.Retry && !run.DryRun: // it has taken the place of a failure
-		c.Failure = errcode.Errorf(errcode.SyncIncomplete, "the run that repeats the failed files was canceled")
+		c.Failure = errcode.Errorf(errcode.SyncIncomplete, "retry of the failed files was canceled")
 	case run.Status == StatusIncomplete && run.Reason == NoListedPath:
 		c.Failure = errcode.Errorf(errcode.SourceMissing, "%s", run.Reason)
 	case run.Status == StatusIncomplete:
@@ -131,7 +131,7 @@ func (s *State) doubts(run *Run) (doubts []*errcode.Error) {
 	// This doubt is first because it is not among the warnings, and a command prints only the first doubt besides
 	// them. A move within one place has a warning for its links.
 	if n := run.Counts.SkippedLinks; n > 0 && s.Spec.Links == "" && !keepsLinks(&s.Spec, run) {
-		doubts = append(doubts, errcode.Errorf(errcode.LinksSkipped, "the run has skipped %s; %s", links(n), adviceOnLinks(&s.Spec)))
+		doubts = append(doubts, errcode.Errorf(errcode.LinksSkipped, "skipped %s; %s", links(n), adviceOnLinks(&s.Spec)))
 	}
 	for _, w := range warningsOf(&s.Spec, run) {
 		if w.doubt != "" {
@@ -162,7 +162,7 @@ func ofEarlierRun(concern *errcode.Error, run *Run) *errcode.Error {
 		return nil
 	}
 	earlier := *concern
-	earlier.Message = fmt.Sprintf("earlier, in run %d, %s", run.Number, concern.Message)
+	earlier.Message = fmt.Sprintf("in earlier run %d: %s", run.Number, concern.Message)
 	if concern.Code == errcode.NeedsApproval { // only the last run can be approved
 		earlier.Code = errcode.SyncIncomplete
 	}

@@ -188,7 +188,7 @@ func TestTasksTellADoubtUntilItIsSeen(t *testing.T) {
 		w.start(spec)
 		run := w.wantLast(syncs.StatusSucceeded)
 		event := w.tasks[run.TaskID].Text
-		if strings.Contains(event, `"attention":{"code":"sync.hidden_files","message":"the server does not list`) != unseen {
+		if strings.Contains(event, `"attention":{"code":"sync.hidden_files","message":"server does not list`) != unseen {
 			t.Errorf("the event of run %d is %s", run.Number, event)
 		}
 		delete(w.tasks, run.TaskID)
@@ -196,7 +196,7 @@ func TestTasksTellADoubtUntilItIsSeen(t *testing.T) {
 			t.Fatalf("the notifications are %+v, want one", w.tasks)
 		}
 		for _, notice := range w.tasks {
-			if strings.HasPrefix(notice.Text, "fine (needs attention: the server does not list") != unseen {
+			if strings.HasPrefix(notice.Text, "fine (needs attention: server does not list") != unseen {
 				t.Errorf("the notification of run %d is %q", run.Number, notice.Text)
 			}
 		}

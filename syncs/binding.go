@@ -22,16 +22,16 @@ func (s *State) Bind(number int64, spec *plan.Spec) (*plan.Binding, *errcode.Err
 	case p == nil || p.Run.Number != number:
 		return nil, PreviewGone(s.Spec.Name)
 	case p.Run.Status != StatusSucceeded && p.Run.Status != StatusIncomplete:
-		return nil, errcode.Errorf(errcode.State, "the dry run has not seen all files; wait for its end, or repeat it")
+		return nil, errcode.Errorf(errcode.State, "dry run is incomplete; wait for it to finish, or run it again")
 	case !p.Spec.SameEnds(spec):
-		return nil, errcode.Errorf(errcode.State, "the dry run has compared other folders; repeat it")
+		return nil, errcode.Errorf(errcode.State, "dry run compared different folders; run it again")
 	}
 	return &plan.Binding{Table: p.Run.Table, Of: s.Spec.Name, Created: s.Created}, nil
 }
 
 // PreviewGone returns the error for a preview of a sync that does not exist any more.
 func PreviewGone(name string) *errcode.Error {
-	return errcode.Errorf(errcode.State, "the dry run of %s has expired or was replaced; repeat it", namespace.Plain(name))
+	return errcode.Errorf(errcode.State, "dry run of %s expired or was replaced; run it again", namespace.Plain(name))
 }
 
 // IsBound reports whether an unfinished run is bound to a preview.

@@ -39,10 +39,10 @@ func TestSomeFailuresNeedAWholeRun(t *testing.T) {
 		delete plan.DeleteMode
 		path   string
 	}{
-		"not reached all": {Run{Status: StatusCanceled}, "", "a"},
-		"whole folders":   {Run{Status: StatusIncomplete, FolderErrorCount: 1}, "", "a"},
+		"not process all": {Run{Status: StatusCanceled}, "", "a"},
+		"folders failed":  {Run{Status: StatusIncomplete, FolderErrorCount: 1}, "", "a"},
 		"a deletion":      {Run{Status: StatusIncomplete}, plan.DeleteAll, "a"},
-		"only a listing":  {Run{Status: StatusIncomplete}, "", "\xff"},
+		"a full listing":  {Run{Status: StatusIncomplete}, "", "\xff"},
 	} {
 		s := State{Spec: plan.Spec{Delete: c.delete}, Runs: []Run{c.run}}
 		_, err := s.FailedPaths(func(*Run) iter.Seq2[[]plan.Entry, error] {

@@ -54,7 +54,7 @@ func serverOf(e place.End, site string) string {
 // CheckCommand returns an error unless a command copies folders with a single run.
 func CheckCommand(command string) *errcode.Error {
 	if !slices.Contains([]string{"cp", "get", "mv"}, command) {
-		return errcode.Invalid(errcode.Enum, "command", "the command is cp, get or mv")
+		return errcode.Invalid(errcode.Enum, "command", "command must be cp, get or mv")
 	}
 	return nil
 }
@@ -119,6 +119,6 @@ func (m *machine) checkNotCanceling(spec *plan.Spec) *errcode.Error {
 	if !proceeds || !m.Spec.OneOff() || (sameWork(spec, &m.Spec) && identityOf(spec) == identityOf(&m.Spec)) {
 		return nil
 	}
-	return m.refuse(errcode.IDConflict, "another command is running between these folders with other options; "+
-		"wait for its end, or cancel it: godwit sync cancel "+namespace.Plain(m.Name))
+	return m.refuse(errcode.IDConflict, "another command is copying between these folders with different options; "+
+		"wait for it to finish, or cancel it: godwit sync cancel "+namespace.Plain(m.Name))
 }

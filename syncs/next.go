@@ -29,13 +29,13 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 	if late := spec.Order.Holds(run.Cursor.Findings.ForeignDeletions); late != "" && verdict == plan.Proceed {
 		verdict = plan.Held
 		reason = late
-		advice = "repeat the command"
+		advice = "run the command again"
 	}
 	if reason == plan.EmptySource && spec.Filter.Restricts() {
-		reason = "no file of the source is selected"
+		reason = "no source files match the filter"
 	}
 	if verdict == plan.Refused && !spec.IgnoreErrors {
-		reason += "; correct the errors, or pass --ignore-errors to delete in spite of them"
+		reason += "; fix the errors, or pass --ignore-errors to delete anyway"
 	}
 	deleted := run.Step == plan.StepDelete || run.Step == plan.StepUnblock
 	final := nextFinalStep(spec, run)
@@ -43,7 +43,7 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 	deletes := counts.Deletable.Files > 0 && verdict == plan.Proceed
 	switch {
 	case run.DryRun && verdict == plan.Refused:
-		return "", statusOf(run), "a run would delete nothing, because " + reason
+		return "", statusOf(run), "nothing would be deleted: " + reason
 	case run.DryRun:
 		return "", statusOf(run), reason
 	case run.Step == plan.StepCopy && run.leavesUnstable() && counts.Changing() > 0:
@@ -64,13 +64,13 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 	case verdict == plan.Proceed:
 		return plan.StepDelete, "", ""
 	case verdict == plan.Held && troubled:
-		reason += "; " + advice + ", because a run with errors does not wait for approval"
+		reason += "; " + advice + " (a run with errors cannot be approved)"
 	case verdict == plan.Held && counts.Blocked == 0:
 		return "", StatusHeld, reason
 	case verdict == plan.Held:
-		reason += "; " + advice + " to make room for the files that have failed"
+		reason += "; " + advice + " to free space for the failed files"
 	}
-	return "", StatusIncomplete, "nothing was deleted, because " + reason
+	return "", StatusIncomplete, "nothing was deleted: " + reason
 }
 
 // nextFinalStep returns the next of the final steps that has work, or "".
@@ -126,11 +126,11 @@ func unstableReason(spec *plan.Spec, run *Run) string {
 		return ""
 	}
 	if run.Counts.Changing() == 0 {
-		return "a marker counts as unstable, and is not copied, until all its files have arrived"
+		return "marker files count as unstable and are not copied until all their files have arrived"
 	}
-	reason := "unstable files have changed during the run or are open for writing; run it again when the writing has ended"
+	reason := "some files changed during the run or are open for writing; run the sync again once they are complete"
 	if spec.IfExists == request.IfExistsFail && run.Counts.Arrived > run.Counts.Removed {
-		reason += ", with --backup-suffix '.{time}' to keep the copies of their earlier content, or --if-exists overwrite to replace them"
+		reason += ", with --backup-suffix '.{time}' to keep the earlier copies, or --if-exists overwrite to replace them"
 	}
 	return reason
 }

@@ -85,7 +85,7 @@ func TestForeignDeletionsAreHeldAfterAStop(t *testing.T) {
 		run.Cursor.Listed = plan.Listed{Source: 10, Destination: 12}
 		run.Cursor.Findings.ForeignDeletions = c.foreign
 		step, status, reason := syncs.Next(&spec, &run)
-		held := status == syncs.StatusHeld && strings.Contains(reason, "has waited")
+		held := status == syncs.StatusHeld && strings.Contains(reason, "delayed sync")
 		if held != c.held || (step == plan.StepDelete) == c.held {
 			t.Errorf("%s: the next step is %q, with the status %q: %s", name, step, status, reason)
 		}

@@ -129,5 +129,5 @@ func (s *State) GivesUpAt(run *Run) time.Time {
 
 // outageReason returns the reason of a run that waits for the end of an outage.
 func (s *State) outageReason() string {
-	return fmt.Sprintf("the run is retried until %s: %s", s.outageDeadline().Format(time.RFC3339), s.Outage.Err.Text())
+	return fmt.Sprintf("retrying until %s: %s", s.outageDeadline().Format(time.RFC3339), s.Outage.Err.Text())
 }

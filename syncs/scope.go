@@ -32,7 +32,7 @@ func requestedScope(paths []string) (Scope, *errcode.Error) {
 	const field = "files"
 	for _, path := range paths {
 		if strings.HasSuffix(path, "/") {
-			return Scope{}, errcode.Invalid(errcode.PathInvalid, field, "%.80q is a folder; name its files, or run the whole sync", path)
+			return Scope{}, errcode.Invalid(errcode.PathInvalid, field, "%.80q is a folder; specify its files, or run the whole sync", path)
 		}
 		if e := plan.CheckPath(path); e != nil {
 			return Scope{}, errcode.Invalid(e.Code, field, "%.80q: %s; paths are relative to the source", path, e.Message)
@@ -116,7 +116,7 @@ func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 		m.requestRun(m.allowRuns)
 		return nil
 	case m.Queued && !scope.canJoin(m.QueuedScope):
-		return m.refuse(errcode.State, "too many paths already wait for the next run; try again when it has started")
+		return m.refuse(errcode.State, "too many paths are queued for the next run; try again after it starts")
 	}
 	if ev.Binding != nil {
 		m.bind(ev.Binding)

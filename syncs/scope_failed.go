@@ -23,18 +23,18 @@ func (s *State) FailedPaths(failed func(*Run) iter.Seq2[[]plan.Entry, error]) ([
 		for _, e := range entries {
 			switch {
 			case s.Spec.Delete != "" && e.Source == nil:
-				return nil, s.needsWholeRun("a deletion has failed")
+				return nil, s.needsWholeRun("a deletion failed")
 			case !utf8.ValidString(e.Path) || plan.CheckPath(e.Path) != nil:
-				return nil, s.needsWholeRun("a failed file has a name that only a listing can find")
+				return nil, s.needsWholeRun("a failed file cannot be found without a full listing")
 			}
 			list.Files = append(list.Files, e.Path)
 		}
 		if list.CheckSize("") != nil {
-			return nil, s.needsWholeRun("too many files have failed")
+			return nil, s.needsWholeRun("too many files failed")
 		}
 	}
 	if len(list.Files) == 0 {
-		return nil, s.needsWholeRun("no file has failed in the last run")
+		return nil, s.needsWholeRun("no files failed in the last run")
 	}
 	return list.Files, nil
 }
@@ -47,13 +47,13 @@ func (s *State) checkRetry() *errcode.Error {
 	case s.Paused:
 		return errcode.Errorf(errcode.State, "the sync is paused; resume it first: godwit sync resume %s", name)
 	case s.Queued || s.Active() != nil:
-		return errcode.Errorf(errcode.State, "a run has not ended yet; follow it: godwit sync watch %s", name)
+		return errcode.Errorf(errcode.State, "a run is still in progress; to watch it: godwit sync watch %s", name)
 	case last == nil:
 		return s.needsWholeRun("the sync has not run yet")
 	case last.Status == StatusFailed || last.Status == StatusCanceled:
-		return s.needsWholeRun("the last run has not reached all files")
+		return s.needsWholeRun("the last run did not process all files")
 	case last.FolderErrorCount > 0:
-		return s.needsWholeRun("whole folders have failed")
+		return s.needsWholeRun("one or more folders failed")
 	}
 	return nil
 }

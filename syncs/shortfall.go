@@ -35,15 +35,15 @@ func (s *State) shortfall(spec *plan.Spec, run *Run) string {
 	case missing > 0 && missing == vanished && !hasFiles && uncopyable == 0 && !mayHaveFolders:
 		return NoListedPath
 	case counts.SkippedLinks > 0 && spec.Links == plan.LinksFollowAll:
-		return fmt.Sprintf("%s could not be followed, because a link must not be broken, form a loop, or lead to the destination "+
-			"or out of its file root; repair or exclude such links", links(counts.SkippedLinks))
+		return fmt.Sprintf("could not follow %s: broken, looping, or pointing to the destination or outside the file root; "+
+			"fix or exclude such links", links(counts.SkippedLinks))
 	case counts.SkippedLinks > 0 && spec.Links == plan.LinksFollow:
-		return fmt.Sprintf("%s could not be followed, because a link must not be broken, lead out of the source or form a loop; "+
+		return fmt.Sprintf("could not follow %s: broken, looping or pointing outside the source; "+
 			"pass --links follow-all for targets outside the source, or exclude such links", links(counts.SkippedLinks))
 	case hasFiles, mayBeIdle, spec.Links == plan.LinksSkip:
 		return ""
 	case counts.SkippedLinks > 0:
-		return fmt.Sprintf("nothing was copied, because the source has only %s; %s", links(counts.SkippedLinks), adviceOnLinks(spec))
+		return fmt.Sprintf("nothing copied: source contains only %s; %s", links(counts.SkippedLinks), adviceOnLinks(spec))
 	}
 	return ""
 }
@@ -91,7 +91,7 @@ func adviceOnLinks(spec *plan.Spec) string {
 	case follows:
 		return "pass --links follow, or exclude the links"
 	}
-	return "copy the targets by their own paths, or exclude the links"
+	return "copy the link targets directly, or exclude the links"
 }
 
 // links returns a number of links in words.

@@ -30,7 +30,7 @@ func TestShortfall(t *testing.T) {
 		"an unread long list":    {spec: plan.Spec{LongList: plan.ListRef{Name: "n", Paths: 2}}, counts: counts{vanished: 2}, want: NoListedPath},
 		"no named file":          {scope: Scope{Partial: true}, counts: counts{vanished: 1}, want: NoListedPath},
 		"one required path":      {spec: plan.Spec{Filter: list, Options: plan.Options{RequireListed: true}}, counts: counts{vanished: 1, kept: 1}, want: "lacks 1 of"},
-		"a link is not followed": {spec: plan.Spec{Links: plan.LinksFollow}, counts: counts{links: 1, kept: 1}, want: "could not be followed"},
+		"a link is not followed": {spec: plan.Spec{Links: plan.LinksFollow}, counts: counts{links: 1, kept: 1}, want: "could not follow"},
 		"only links":             {counts: counts{links: 2}, want: "only 2 symbolic links"},
 		"a link and a pipe":      {counts: counts{links: 1, special: 1}, want: "only 1 symbolic link"},
 		"only listed links":      {spec: plan.Spec{Filter: list}, counts: counts{links: 2}, want: "only 2 symbolic links"},

@@ -282,7 +282,7 @@ const ReasonDropped = "the run was canceled or replaced"
 func (s *State) queued() *Run {
 	run := &Run{Number: s.QueuedRun, Status: StatusRunning, Reason: "the run has not started yet"}
 	if s.Active() != nil {
-		run.Reason = "the run starts when an earlier run has ended"
+		run.Reason = "waiting for the previous run to finish"
 	}
 	s.ShowPause(run)
 	return run

@@ -54,20 +54,20 @@ func DecideTakeover(spec *plan.Spec, replace bool, all []*State, onDemand bool) 
 		return Takeover{Change: other.Handover(spec)}, nil
 	case !abandoned:
 		return Takeover{}, errRival(other.Spec.Name,
-			", and is running or paused; wait for its end, or remove it with 'godwit sync rm %[1]s'")
+			" and is running or paused; wait for it to finish, or remove it with 'godwit sync rm %[1]s'")
 	}
 	return Takeover{Busy: other.Spec.Name, Cancel: true}, nil
 }
 
 // StillBusy returns the refusal for a caller that gives up waiting.
 func (t Takeover) StillBusy() *errcode.Error {
-	return errRival(t.Busy, ", and is still busy; try again")
+	return errRival(t.Busy, " and is still busy; try again")
 }
 
 // errRival returns the refusal because of another sync. The rest of the message may refer to its name
 // as %[1]s.
 func errRival(name, rest string) *errcode.Error {
-	return errcode.Errorf(errcode.State, "sync %[1]s deletes at this destination too"+rest, namespace.Plain(name))
+	return errcode.Errorf(errcode.State, "sync %[1]s also deletes files at this destination"+rest, namespace.Plain(name))
 }
 
 // rivalsOf returns the sync with the name of spec, or nil, and the other syncs that delete at its

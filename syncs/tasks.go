@@ -149,7 +149,7 @@ func (r *Run) explanation(cause plan.Failure) string {
 	}
 	if len(r.FolderErrors) > 0 && r.FolderErrors[0].Err != nil {
 		first := &r.FolderErrors[0]
-		causes = append(causes, fmt.Sprintf("the folder %s failed: %s", cmp.Or(first.Folder, "./"), first.Err.Text()))
+		causes = append(causes, fmt.Sprintf("folder %s failed: %s", cmp.Or(first.Folder, "./"), first.Err.Text()))
 	}
 	if r.Reason != "" {
 		causes = append(causes, r.Reason)

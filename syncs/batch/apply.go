@@ -10,33 +10,33 @@ import (
 )
 
 const (
-	// tickInterval is how often a batch checks its links and reports its progress.
+	// tickInterval is how often a batch checks its network links and reports progress.
 	tickInterval = time.Second
-	// checkpointInterval is the shortest time between two writes of progress to the record.
+	// checkpointInterval is the minimum interval between progress checkpoints.
 	checkpointInterval = 10 * time.Second
-	// outboxCheckpointInterval applies with --outbox, where unrecorded files may be delivered twice after a crash.
+	// outboxCheckpointInterval is used with --outbox, where a crash can deliver unrecorded files twice.
 	outboxCheckpointInterval = 2 * time.Second
-	// A batch that has received no request for orphanAfter asks its sync whether it is still needed.
-	// An idle batch then asks every orphanRecheck.
+	// A batch that receives no request for orphanAfter checks whether its sync still needs it. An idle batch
+	// repeats the check every orphanRecheck.
 	orphanAfter   = 30 * time.Second
 	orphanRecheck = time.Hour
-	// maxProblemWait is the longest wait after an error that affects the whole run, unless the
-	// server requests a longer wait. maxHostBusy limits such a request.
+	// maxProblemWait is the maximum backoff after an error that affects the whole run. A server can request a
+	// longer delay, up to maxHostBusy.
 	maxProblemWait = 30 * time.Second
 	maxHostBusy    = 5 * time.Minute
-	// internalWait is the wait after a transfer could not be reached.
+	// internalWait is the retry delay for an unreachable transfer.
 	internalWait = 3 * time.Second
 )
 
-// NotFound is the code with which a batch that does not exist responds. No user sees it, and syncs on
-// nodes of earlier releases expect this value.
+// NotFound is the error code for a batch that does not exist. It is internal, and nodes running older
+// releases expect this value.
 const NotFound = errcode.TaskNotFound
 
-// Apply decides what a batch does next. Given the state and an event, it returns the new state and
-// the effects to execute, in order. The given state must not be used afterwards.
+// Apply is the batch's state transition function. It returns the new state and the effects to execute, in
+// order. The caller must not use s afterwards.
 //
-// A request is refused with [NotFound] if the batch does not exist, and with server.overloaded
-// while it is being deleted; the error has no subject. Delete is never refused.
+// Requests fail with [NotFound] if the batch does not exist, and with server.overloaded while it is being
+// deleted. The error has no subject. Delete never fails.
 func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 	m := machine{State: s, Context: c}
 	var err *errcode.Error
@@ -51,8 +51,8 @@ func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 	return m.State, m.effects, err
 }
 
-// machine is the state of one call of Apply. Events only change the state; advance then starts or
-// stops the work that the state calls for.
+// machine holds the state for one call to Apply. Events only update the state; advance then starts or stops
+// operations to match it.
 type machine struct {
 	State
 	Context
@@ -68,7 +68,7 @@ func (m *machine) persist() {
 
 func (m *machine) hasUnrecordedProgress() bool { return len(m.Finished) > m.checkpoint.finished }
 
-// open replaces the state with that of a record.
+// open loads the state from r.
 func (m *machine) open(r Record) {
 	m.State = State{
 		Record:     r,
@@ -109,7 +109,7 @@ func (m *machine) onRequest(ev Event) *errcode.Error {
 		m.Created = m.Now
 		m.persist()
 	default:
-		return &errcode.Error{Code: NotFound, Op: "find batch", Message: "there is no batch with this id"}
+		return &errcode.Error{Code: NotFound, Op: "find batch", Message: "batch not found"}
 	}
 	m.contact.last = m.Now
 	m.contact.needed = false
@@ -156,7 +156,7 @@ func (m *machine) onReport(ev Event) {
 		return
 	}
 	switch ev := ev.(type) {
-	// These reports are frequent, and never start or stop work.
+	// These frequent events never start or stop an operation.
 	case SmallDone:
 		m.onSmallDone(ev)
 		return
@@ -199,7 +199,7 @@ func (m *machine) onReport(ev Event) {
 	m.advance()
 }
 
-// advance starts and stops work according to the state.
+// advance starts and stops operations to match the state.
 func (m *machine) advance() {
 	if m.step != noStep {
 		if m.deleting && m.step != removing {
@@ -268,7 +268,7 @@ func (m *machine) onTick(ev Tick) {
 }
 
 func (m *machine) onSyncAnswered(ev SyncAnswered) {
-	if !m.contact.asking { // an earlier batch with this id has asked
+	if !m.contact.asking { // an earlier batch with this ID sent the query
 		return
 	}
 	m.contact = contact{last: m.Now, needed: ev.Err == nil}
@@ -277,7 +277,7 @@ func (m *machine) onSyncAnswered(ev SyncAnswered) {
 	}
 }
 
-// onPlanRead adds the recorded progress to the entries of the plan.
+// onPlanRead merges the recorded progress into the plan's entries.
 func (m *machine) onPlanRead(ev PlanRead) {
 	m.step = noStep
 	if ev.Err != nil {
@@ -298,7 +298,7 @@ func (m *machine) onPlanRead(ev PlanRead) {
 	}
 }
 
-// replace replaces a pending entry with what has become of it.
+// replace replaces the pending entry at index i with e.
 func (m *machine) replace(i int, e plan.Entry) {
 	var before plan.Counts
 	before.Count(&m.entries[i], m.Run)
@@ -307,7 +307,7 @@ func (m *machine) replace(i int, e plan.Entry) {
 	m.entries[i] = e
 }
 
-// finish notes the outcome of an entry. Any outcome shows that the problem of the run is over.
+// finish records an entry's outcome. Any outcome shows that a run-wide error has cleared.
 func (m *machine) finish(i int, e plan.Entry) {
 	m.replace(i, e)
 	if e.Action == plan.NoAction {
@@ -333,8 +333,8 @@ func (m *machine) onProblem(err *errcode.Error) {
 	p.notBefore = m.Now.Add(max(backoff, min(err.RetryAfter, maxHostBusy)))
 }
 
-// onLeaving does not wait for a step, which the next owner repeats. The step may need transfers that have stopped with
-// the node, and would then hold up the stop.
+// onLeaving does not wait for the current step, which the next owner repeats. The step may depend on
+// transfers that stopped with the node, which would block the shutdown.
 func (m *machine) onLeaving() {
 	m.leaving = true
 	if m.step != noStep {
@@ -342,7 +342,7 @@ func (m *machine) onLeaving() {
 	}
 }
 
-// release records the progress, so that the next node need not find it out. The transfers keep running.
+// release checkpoints progress so that the next node need not rediscover it. Transfers keep running.
 func (m *machine) release() {
 	if m.hasUnrecordedProgress() && !m.deleting {
 		m.persist()
@@ -350,7 +350,7 @@ func (m *machine) release() {
 	m.do(Release{})
 }
 
-// park records the progress of a batch that does not continue, and pauses its transfers.
+// park checkpoints a stopped batch and pauses its transfers.
 func (m *machine) park() {
 	if m.parked {
 		return
@@ -368,7 +368,7 @@ func (m *machine) writeResult() {
 		m.problem.err = nil
 	}
 	write := WriteResult{Discard: m.leftovers(), Entries: m.entries}
-	// After a crash, a file may have ended without the transfer that is still running for it.
+	// After a crash, a finished file may still have a running transfer.
 	if m.Canceled || m.problem.err != nil || m.interrupted {
 		write.Pause = slices.Clone(m.Transfers)
 	}
@@ -385,8 +385,8 @@ func (m *machine) onResultWritten(ev ResultWritten) {
 	m.end(ev.Page, m.problem.err)
 }
 
-// end records the end of the batch. A batch that is being deleted does not end, because the deletion
-// may have interrupted the last step.
+// end marks the batch as finished, unless it is being deleted: the deletion may have interrupted the last
+// step.
 func (m *machine) end(result plan.PageRef, err *errcode.Error) {
 	if m.deleting {
 		return

@@ -1,84 +1,82 @@
-// Package batch decides what a batch does next.
+// Package batch implements the state machine of a batch, which executes one page of a sync.
 //
-// A run of a sync plans its work as pages, each with about a thousand entries. An entry is a path with the action
-// that it needs, and is pending until it has an outcome. A batch executes one page, on any node: either its
-// deletions or all its other actions. It has one record for the whole page, because a record for each small file
-// would cost more than the file. Like package transfer, this package is pure: [Apply] takes a state and an event,
-// and returns the new state and the effects that package batchactor executes. Effects that follow a [Persist]
-// wait until the record is written.
+// A sync run is planned in pages of about 1,000 entries. An entry is a path and its action, and is pending
+// until it has an outcome. A batch runs on any node and executes either a page's deletions or all its other
+// actions. It keeps one record per page, because a record per small file would cost more than the copy. Like
+// package transfer, this package is pure: [Apply] takes a state and an event and returns the new state and the
+// effects for package batchactor to execute. Effects that follow a [Persist] wait until the record is written.
 //
 //	Create ── read the plan ── copy ── write the result ── ended ── Delete ── clean up ── gone
 //	                           │  ▲
 //	                     Pause ▼  │ Create
 //	                          paused
 //
-// docs/adr/batches.md has the reasons for this design.
+// See docs/adr/batches.md for the design rationale.
 //
-// # The steps
+// # Lifecycle
 //
-//  1. The sync sends [Create]. The batch writes its record, and reads its page.
-//  2. The batch requests one slot, the node's permission to run a job. In that slot, one attempt executes the
-//     pending entries, many at a time. A file that fails for a reason of its own is retried if that may help, and
-//     then gets the failure as its outcome. The other files continue.
-//  3. The attempt hands back each file that needs an ordinary transfer, above all one of more than 16 MiB. The
-//     batch adds the id of the transfer to its record, and then creates the transfer and follows it. The id is made
-//     from the sync's name and the path, so a transfer that an earlier run has left is resumed. One that had
-//     completed before the batch was created proves nothing, and is replaced. Transfers get their own slots and run
-//     at the same time. If the run has a limit, they run one at a time, after the small files.
-//  4. The finished entries are added to the record at most every 10 s, or every 2 s with --outbox, whose
-//     recipient may collect the copies at any time. A single finished file causes no write.
-//  5. When no entry is pending, the batch stores all entries as a result page. It records the name of that page,
-//     which ends the batch, and tells the sync. The sync also polls, so a lost message costs only time.
-//  6. The sync sends [Delete] when it has the result. The batch deletes its transfers, and then its record. Unless
-//     the batch was canceled or has not ended, it keeps the transfers that have partial content, for a later run.
+//  1. The sync sends [Create]. The batch writes its record and reads its page.
+//  2. The batch acquires one slot (permission to run on the node) and starts an attempt, which executes the
+//     pending entries concurrently. A failed file is retried if that may help and then marked as failed; other
+//     files continue.
+//  3. The attempt returns files that need a regular transfer, mainly those over 16 MiB. The batch records each
+//     transfer's ID, then creates and watches it. The ID is derived from the sync name and path, so a transfer
+//     left by an earlier run is resumed. One that completed before the batch was created is replaced. Transfers
+//     get their own slots and run concurrently, or one at a time after the small files if the run has a limit.
+//  4. Finished entries are checkpointed at most every 10 s, or every 2 s with --outbox, where the recipient may
+//     collect copies at any time. Finishing a single file does not cause a write.
+//  5. When no entries are pending, the batch stores them as a result page, records the page's name and notifies
+//     the sync. The sync also polls, so a lost message only causes a delay.
+//  6. The sync sends [Delete] once it has the result. The batch deletes its transfers and then its record.
+//     Transfers with partial content are kept for a later run, unless the batch was canceled or is unfinished.
 //
 // # Problems
 //
-// A problem is an error that would fail every file, such as an unreachable server, a refused login or a full disk.
-// It leaves the entries pending. After a temporary problem, the batch releases its slot, waits for a growing time
-// of at most 30 s, and tries again. A server may ask for a longer wait, of up to 5 minutes. Each file that ends
-// resets the count of failures.
+// A problem is an error that would fail every file, such as an unreachable server, rejected credentials or a
+// full disk. It leaves the entries pending. After a temporary problem, the batch releases its slot and retries
+// with a backoff of up to 30 s, or up to 5 minutes if the server requests it. Each finished file resets the
+// failure count.
 //
-// The batch gives up after a permanent problem, after more failures in a row than the sync's retries allow, or when
-// a transfer has used up its own retries for a problem, even if patience keeps it from failing. It then pauses its
-// transfers, and ends with the error and a result page that still has pending entries. If a transfer cannot be reached
-// because a node or the state store is down, the batch tries again every 3 s, and that does not count as a failure.
+// The batch gives up after a permanent problem, after exhausting the sync's retries, or when a transfer
+// exhausts its own retries on a problem, even if --retry-for keeps it alive. It then pauses its transfers and
+// finishes with the error and a result page that has pending entries. If a transfer is unreachable because a
+// node or the state store is down, the batch retries every 3 s without counting a failure.
 //
 // # Interruptions
 //
-// Each of these first stops the attempt. Small files that were in flight start again from their first byte. With
-// --outbox, a file that is getting its final name is awaited for a few seconds, because nothing would show later whether
-// it has arrived.
+// Each event below stops the attempt first. Small files in flight restart from the beginning. With --outbox,
+// the batch waits a few seconds for a file that is being renamed into place, because its delivery cannot be
+// checked later.
 //
-//   - [Pause] records the progress and pauses the transfers. The batch continues only at the next Create.
-//   - [Cancel] pauses the transfers, and ends the batch without an error. Its remaining entries stay pending.
-//   - [Preempted] gives the slot to other work, and requests a slot again. The transfers keep running.
-//   - [Leaving] records the progress, when the node stops or the batch moves. The transfers are not paused. Before
-//     a planned move, the actor lets the files in flight finish.
+//   - [Pause] checkpoints and pauses the transfers. The batch continues on the next Create.
+//   - [Cancel] pauses the transfers and finishes the batch without an error. Remaining entries stay pending.
+//   - [Preempted] releases the slot and requests a new one. The transfers keep running.
+//   - [Leaving] checkpoints when the node stops or the batch migrates. The transfers keep running. Before a
+//     planned migration, the actor lets files in flight finish.
 //
-// After a crash, the next node reads the record and the page, and does not execute the recorded entries again. The
-// others may have been written since the last record, so the attempt first removes their temporary files and looks
-// at the destination. In a folder or a bucket, it recognizes a finished copy by a token that was stored with the
-// file. SFTP, FTP and WebDAV servers store no token, so a sync copies up to 10 s of files there again. Transfers
-// survive on their own, and the batch follows them again. A batch that a command without a server has left is held:
-// it waits for a Create, as if it were paused.
+// After a crash, the next node reads the record and the page and skips the recorded entries. Other entries may
+// have been written since the last checkpoint, so the attempt first removes their temporary files and checks
+// the destination. In a folder or bucket, a token stored with the file identifies a finished copy. SFTP, FTP
+// and WebDAV servers store no token, so up to 10 s of files are copied again. Transfers recover on their own,
+// and the batch resumes watching them. A batch left by a command that ran without a server waits for Create, as
+// if paused.
 //
-// A batch that has received no request for 30 s asks its sync whether it is still needed. It deletes itself only if
-// the sync denies that or does not exist. If the sync cannot be reached, the batch continues and asks again.
+// A batch that receives no request for 30 s checks whether its sync still needs it. It deletes itself only if
+// the sync says no or does not exist. If the sync is unreachable, the batch continues and checks again later.
 //
 // # Invariants
 //
-//   - The record names a transfer before the transfer is created, and is removed only after the transfers were
-//     deleted or deliberately kept. No crash therefore leaves a transfer that nothing knows of.
-//   - A batch that ends with pending entries pauses its transfers first, so none runs without a batch.
-//   - The result page is stored before the record names it, and the sync is told only after that.
-//   - At most one attempt runs. Reading the plan, pausing transfers, writing the result and cleaning up run one at
-//     a time, and never while the batch copies files.
-//   - The sync may repeat each request.
+//   - A transfer is recorded before it is created, and the record is removed only after its transfers are
+//     deleted or deliberately kept. A crash therefore never orphans a transfer.
+//   - A batch that finishes with pending entries pauses its transfers first, so none runs without a batch.
+//   - The result page is stored before the record refers to it, and the sync is notified after that.
+//   - At most one attempt runs. Reading the plan, pausing transfers, writing the result and cleaning up run one
+//     at a time, and never while files are being copied.
+//   - All requests from the sync are idempotent.
 //
-// # Order of reading
+// # Reading order
 //
-// Read state.go for what is stored, and event.go and effect.go for the vocabulary. In apply.go, events only change
-// the state, and the method advance then starts or stops what the state calls for. small.go has the attempt, large.go
-// the transfers, and transfer.go interprets their states. Package syncio executes the entries.
+// Start with state.go for the stored state, and event.go and effect.go for the inputs and outputs. In apply.go,
+// events update the state and advance starts or stops operations to match. small.go handles the attempt,
+// large.go manages the transfers, and transfer.go interprets their states. Package syncio executes the entries.
 package batch

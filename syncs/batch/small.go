@@ -158,7 +158,7 @@ func (m *machine) onSmallEnded(ev SmallEnded) {
 	if ev.Stopped || err != nil {
 		m.interrupted = true
 	} else if m.remainingSmall() > 0 {
-		err = errcode.Errorf(errcode.Internal, "the batch %s has entries that it cannot carry out", m.ID)
+		err = errcode.Errorf(errcode.Internal, "batch %s contains unsupported entries", m.ID)
 	}
 	if err != nil {
 		m.onProblem(err)

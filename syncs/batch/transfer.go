@@ -19,7 +19,7 @@ func CheckResult(end *transfer.State, listed *content.Version) *errcode.Error {
 	switch {
 	case end.Phase == transfer.PhaseCanceled:
 		return errcode.Errorf(errcode.State,
-			"the transfer %s was canceled; run the sync again to copy the file", end.Spec.ID)
+			"transfer %s was canceled; run the sync again to copy the file", end.Spec.ID)
 	case mayBeWrongFile(end, listed):
 		return end.Gen.Warning
 	}

@@ -1,5 +1,5 @@
-// Package check compares two files or folders for godwit check, and changes nothing. It selects the files that a
-// sync would copy.
+// Package check implements godwit check, a read-only comparison of two files or folders. It selects the same
+// files as a sync.
 package check
 
 import (
@@ -74,7 +74,7 @@ func Compare(
 		}
 		return c.compareFolders(ctx, report)
 	case spec.Filter.Restricts():
-		return errcode.Invalid(errcode.Filter, "filter", "a filter selects among the files of a folder, but the source is a file")
+		return errcode.Invalid(errcode.Filter, "filter", "filters cannot be used when the source is a single file")
 	case !exists:
 		return report([]Finding{{Path: source.Path, Result: plan.OnlyAtSource}})
 	}

@@ -87,7 +87,7 @@ func (e *Expected) checkSize(f *File) error {
 		return nil
 	}
 	if got.ETag == listed.ETag && (got.ModTime.IsZero() || listed.SameTime(got)) {
-		return errcode.Errorf(errcode.SourceChanged, "the server lists %d bytes and sends %d", listed.Size, got.Size)
+		return errcode.Errorf(errcode.SourceChanged, "size mismatch: server listed %d bytes but sent %d", listed.Size, got.Size)
 	}
 	return nil
 }

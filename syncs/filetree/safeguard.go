@@ -88,5 +88,5 @@ func LeavesName(path string) bool {
 
 // ErrLeavesName returns the error that refuses a path for which [LeavesName] holds.
 func ErrLeavesName() error {
-	return errcode.Errorf(errcode.PathInvalid, `the path has ".." after a name that may be a symbolic link; name the folder without ".."`)
+	return errcode.Errorf(errcode.PathInvalid, `path contains ".." after a possible symlink; specify the folder without ".."`)
 }

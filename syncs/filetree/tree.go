@@ -1,5 +1,5 @@
-// Package filetree describes, lists, reads and removes the files below a folder of any backend, by their
-// relative paths. Packages syncio, check and remove are built on it.
+// Package filetree stats, lists, reads and removes files by relative path in a folder on any backend. It is
+// used by packages syncio, check and remove.
 package filetree
 
 import (

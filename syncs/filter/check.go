@@ -29,15 +29,15 @@ func (s *Selection) checkSelectsSomething() *errcode.Error {
 	everything := pattern{tokens: []token{{kind: anyText}}}
 	switch {
 	case s.excludesAll(everything):
-		return errcode.Invalid(errcode.Filter, "filter", "nothing can be selected: an exclude pattern matches every path, and an exclusion always wins; "+
+		return errcode.Invalid(errcode.Filter, "filter", "filter matches no files: an exclude pattern matches every path, and excludes take precedence; "+
 			"to copy only some files, use --include alone, such as --include '*.csv'")
 	case !s.comparable():
 		return nil
 	case len(s.include.all) > 0 && !slices.ContainsFunc(s.include.all, s.canSelect):
-		return errcode.Invalid(errcode.Filter, "filter", "nothing can be selected: whatever matches %.80q is excluded or is no valid path; "+
-			"an exclusion always wins, so --include makes no exception to it", s.Include[0])
+		return errcode.Invalid(errcode.Filter, "filter", "filter matches no files: every match of %.80q is excluded or is not a valid path; "+
+			"note that --include cannot override an exclude", s.Include[0])
 	case len(s.Files) > 0 && !slices.ContainsFunc(s.Files, s.Leaves):
-		return errcode.Invalid(errcode.Filter, "filter", "nothing can be selected: the patterns leave none of the listed paths; change the patterns or the list")
+		return errcode.Invalid(errcode.Filter, "filter", "filter matches no files: the patterns exclude all listed paths; change the patterns or the list")
 	}
 	return nil
 }
@@ -84,12 +84,12 @@ func (f *Filter) CheckRelativeTo(url, what string) *errcode.Error {
 	for i, text := range slices.Concat(f.Include, f.Exclude) {
 		text = withoutSign(text, i >= len(f.Include))
 		if rest, found := strings.CutPrefix(text, url); found {
-			return errcode.Invalid(errcode.Filter, "filter", "a pattern begins with the URL of the %s, but patterns are relative to it; write %.80q", what, "/"+rest)
+			return errcode.Invalid(errcode.Filter, "filter", "pattern must be relative to the %s, but starts with its URL; use %.80q", what, "/"+rest)
 		}
 		rest, found := strings.CutPrefix(text, path)
 		if found && path != "/" && rest != "" {
-			return errcode.Invalid(errcode.Filter, "filter", "the pattern %.200q begins with the path of the %s, but patterns are relative to it; "+
-				"write %.80q, or begin with ./ if that path is repeated below the %s", text, what, "/"+rest, what)
+			return errcode.Invalid(errcode.Filter, "filter", "pattern %.200q must be relative to the %s, but starts with its path; "+
+				"use %.80q, or prefix it with ./ if that path also exists inside the %s", text, what, "/"+rest, what)
 		}
 	}
 	return nil

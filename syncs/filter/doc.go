@@ -1,14 +1,14 @@
-// Package filter selects the files of a folder by patterns, by a list of paths, and by size and age. Syncs, listings,
-// checks and removals all use it, so a pattern means the same in every command. It does no I/O.
+// Package filter selects files by pattern, path list, size and age. It is shared by sync, ls, check and rm, so
+// patterns behave the same in every command. It does no I/O.
 //
-// A [Filter] has the settings, and its comment describes the language of patterns. It compiles into a [Selection], which
-// says whether a path is selected and whether a folder need be listed at all. A filter that is refused selects nothing.
-// [Patterns.Mistakes] finds valid patterns that cannot match what they are meant to.
+// A [Filter] holds the settings and documents the pattern syntax. It compiles to a [Selection], which reports
+// whether a path is selected and whether a folder needs to be listed. An invalid filter selects nothing.
+// [Patterns.Mistakes] detects patterns that are valid but probably wrong.
 //
-// A [DonePattern] relates files to their done files, the markers with which a writer declares them complete. [Fold]
-// says which spellings of a path a file system may take for one.
+// A [DonePattern] maps files to the marker files that declare them complete. [Fold] normalizes paths that a
+// file system may treat as equal.
 //
-// Read filter.go first. parse.go turns a pattern into tokens, match.go matches those against a path, and set.go tries
-// only the patterns that may match. check.go refuses a filter that can select nothing. mistakes.go explains a pattern that
-// is probably wrong, and list.go recognizes several patterns in one argument.
+// Start with filter.go. parse.go tokenizes patterns, match.go matches them against a path, and set.go narrows
+// down the patterns to try. check.go rejects filters that match nothing, mistakes.go explains likely mistakes,
+// and list.go detects several patterns passed as one argument.
 package filter

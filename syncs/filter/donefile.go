@@ -30,11 +30,11 @@ func ParseDonePattern(text string) DonePattern {
 func (p DonePattern) Problem() string {
 	switch literal := p.prefix + p.suffix; {
 	case literal == "":
-		return "every file would be a marker"
+		return "pattern would match every file as a marker"
 	case strings.ContainsAny(literal, "{}*?"), strings.HasSuffix(p.prefix, "$"):
-		return "the pattern can have one variable and no wildcards"
+		return "pattern must have at most one variable and no wildcards"
 	case strings.Contains(literal, "/"):
-		return "a marker must be in the folder of its files"
+		return "marker must be in the same folder as its files"
 	}
 	return ""
 }

@@ -62,7 +62,7 @@ func compilePatterns(texts []string, exclude bool) (patternSet, *errcode.Error) 
 	for _, text := range texts {
 		alternatives, err := parser.parse(text)
 		if err != nil {
-			return patternSet{}, errcode.Invalid(errcode.Filter, "filter", "the pattern %.80q %v", text, err)
+			return patternSet{}, errcode.Invalid(errcode.Filter, "filter", "pattern %.80q %v", text, err)
 		}
 		all = append(all, alternatives...)
 	}

@@ -104,22 +104,22 @@ func TestSignsOfRsync(t *testing.T) {
 
 func TestRefusedPatterns(t *testing.T) {
 	for cause, patterns := range map[string][]string{
-		"names no file":         {"", "/", "./", "{,}"},
-		"is an exception":       {"!", "!keep.csv"},
-		"is a filter rule":      {"-! a", "-/ a", "-\ta", "- - a", "exclude a", "include,s a", "merge f", "dir-merge f", ". f", ":- .gitignore", "P /a"},
-		"is in quotes":          {`"*.key"`, "'*.key'"},
-		"leads out":             {"../a"},
-		"regular expression":    {"*.{{jpe?g}}"},
-		"escapes nothing":       {`logs\old`, `logs\`, `\d+`, `[\w]`},
-		"without ]":             {"a[", "[]", "[!]", "[[:digit:]"},
-		"without }":             {"{a,b"},
-		"without {":             {"a}"},
-		"unknown class":         {"[[:digits:]]"},
-		"range from":            {"[z-a]"},
-		"slash between":         {"a[/]b"},
-		"too many alternatives": {strings.Repeat("{a,b}", 30)},
-		"more than 4096 bytes":  {strings.Repeat("a", maxPattern+1)},
-		"not UTF-8":             {"a\xff", "a\x00"},
+		"no file or folder name": {"", "/", "./", "{,}"},
+		"uses negation":          {"!", "!keep.csv"},
+		"is a filter rule":       {"-! a", "-/ a", "-\ta", "- - a", "exclude a", "include,s a", "merge f", "dir-merge f", ". f", ":- .gitignore", "P /a"},
+		"is quoted":              {`"*.key"`, "'*.key'"},
+		"points outside":         {"../a"},
+		"regular expression":     {"*.{{jpe?g}}"},
+		"invalid backslash":      {`logs\old`, `logs\`, `\d+`, `[\w]`},
+		"unmatched [":            {"a[", "[]", "[!]", "[[:digit:]"},
+		"unmatched {":            {"{a,b"},
+		"unmatched }":            {"a}"},
+		"unknown character":      {"[[:digits:]]"},
+		"range from":             {"[z-a]"},
+		"has a slash in":         {"a[/]b"},
+		"too many alternatives":  {strings.Repeat("{a,b}", 30)},
+		"exceeds 4096 bytes":     {strings.Repeat("a", maxPattern+1)},
+		"not valid UTF-8":        {"a\xff", "a\x00"},
 	} {
 		for _, pattern := range patterns {
 			for _, f := range []Filter{{Include: []string{pattern}}, {Exclude: []string{pattern}}} {
@@ -169,12 +169,12 @@ func TestSelectionsOfNothingAreRefused(t *testing.T) {
 
 func TestWarningsAboutPatterns(t *testing.T) {
 	for want, f := range map[string]Filter{
-		"empty name":      {Exclude: []string{"a//b"}},
-		"selects nothing": {Include: []string{"*.csv", "keep.log"}, Exclude: []string{"*.log"}},
-		"named ~":         {Exclude: []string{"~/private"}},
-		"backslash":       {Exclude: []string{`private\*`}},
-		"white space":     {Exclude: []string{"*.key\r"}},
-		"only at the top": {Include: []string{"logs/*.gz"}},
+		"contains an empty": {Exclude: []string{"a//b"}},
+		"only excluded":     {Include: []string{"*.csv", "keep.log"}, Exclude: []string{"*.log"}},
+		"named ~":           {Exclude: []string{"~/private"}},
+		"backslash":         {Exclude: []string{`private\*`}},
+		"whitespace":        {Exclude: []string{"*.key\r"}},
+		"only at the top":   {Include: []string{"logs/*.gz"}},
 	} {
 		if got := append(Patterns{Filter: f}.Mistakes(), compiled(t, f).Warnings()...); len(got) != 1 || !strings.Contains(got[0], want) {
 			t.Errorf("%+v: got %q, want %q", f, got, want)
@@ -272,7 +272,7 @@ func TestSelectedFilesAreListed(t *testing.T) {
 func checkConsistent(f Filter, paths []string) error {
 	s := f.Compile()
 	refused := s.err
-	if refused != nil && !strings.HasPrefix(refused.Message, "nothing can be selected") {
+	if refused != nil && !strings.HasPrefix(refused.Message, "filter matches no files") {
 		return nil
 	}
 	s.err = nil

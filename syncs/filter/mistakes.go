@@ -36,7 +36,7 @@ func (p Patterns) Mistakes() (mistakes []string) {
 			mistake = p.repeatedFolder(withoutSign(text, exclude), exclude)
 		}
 		if mistake != "" {
-			mistakes = append(mistakes, fmt.Sprintf("the pattern %.80q %s", text, mistake))
+			mistakes = append(mistakes, fmt.Sprintf("pattern %.80q %s", text, mistake))
 		}
 	}
 	return mistakes
@@ -63,18 +63,18 @@ func (s *Selection) mistake(text string, exclude bool) string {
 	}
 	switch {
 	case hasInvalidName(alternatives[0].example(0)):
-		return "has an empty name, . or .. in it, so it matches no file that can be copied; write a path that is relative to SRC"
+		return "contains an empty, . or .. component and cannot match any file; use a path relative to SRC"
 	case !exclude && s.comparable() && !slices.ContainsFunc(alternatives, s.canSelect):
-		return "selects nothing: whatever it matches is excluded, and an exclusion always wins; omit it, or exclude less"
+		return "matches only excluded files, and excludes take precedence; remove it, or exclude fewer files"
 	case strings.HasPrefix(text, "~/"):
-		return "matches only a folder named ~; patterns are relative to SRC, and [~] stands for that name"
+		return "matches only a folder named ~; patterns are relative to SRC, so use [~] if you mean that name"
 	case strings.Contains(escapes, `\*`) || strings.Contains(escapes, `\.`):
-		return "has a backslash, which makes the next character literal; separate folders with /, write a dot without a backslash, and [*] for a star in a name"
+		return "contains a backslash, which escapes the next character; separate folders with /, leave dots unescaped, and use [*] for a literal asterisk"
 	case text != strings.TrimSpace(text) && !strings.HasSuffix(text, `\ `):
-		return "matches only names that begin or end with the same white space; remove it, or put it between [ and ]"
+		return "has leading or trailing whitespace; remove it, or enclose it in [ and ] to match it literally"
 	case looksLikeList(text):
-		return fmt.Sprintf("looks like a list, but is one pattern; write %.80q or repeat the flag, "+
-			"or put the separator between [ and ] if the names have it", "{"+strings.Join(listItems(text), ",")+"}")
+		return fmt.Sprintf("looks like a list but is a single pattern; "+
+			"use %.80q or repeat the flag, or enclose the separator in [ and ] to match it literally", "{"+strings.Join(listItems(text), ",")+"}")
 	}
 	return ""
 }
@@ -90,8 +90,8 @@ func (p Patterns) repeatedFolder(text string, exclude bool) string {
 		switch {
 		case prefix == "":
 		case rest == "" && exclude && p.Removal && !p.has(prefix):
-			return fmt.Sprintf("names the folder that is to be removed, but patterns apply only within it; "+
-				"omit that folder, or write %.80q for a subfolder of that name", anyDepth)
+			return fmt.Sprintf("includes the folder being removed, but patterns are relative to it; "+
+				"omit the folder, or use %.80q for a subfolder of that name", anyDepth)
 		case rest == "":
 		case p.meansOwnContent(p.Source, prefix, rest), !p.has(prefix) && alternative == rooted(alternative):
 			return repetition("SRC", rest, anyDepth, exclude)
@@ -105,9 +105,9 @@ func (p Patterns) repeatedFolder(text string, exclude bool) string {
 
 func repetition(folder, rest, anyDepth string, exclude bool) string {
 	if exclude && strings.Trim(rest, "*") == "" { // without the folder, the pattern would exclude everything
-		return fmt.Sprintf("begins with %[1]s, but patterns are relative to %[1]s; omit it, or write %.80[2]q for a subfolder of that name", folder, anyDepth)
+		return fmt.Sprintf("starts with %[1]s, but patterns are relative to %[1]s; omit it, or use %.80[2]q for a subfolder of that name", folder, anyDepth)
 	}
-	return fmt.Sprintf("begins with %[1]s, but patterns are relative to %[1]s; write %.80[2]q, or %.80[3]q for a subfolder of that name",
+	return fmt.Sprintf("starts with %[1]s, but patterns are relative to %[1]s; use %.80[2]q, or %.80[3]q for a subfolder of that name",
 		folder, "/"+rest, anyDepth)
 }
 
@@ -164,8 +164,8 @@ func (s *Selection) Warnings() (warnings []string) {
 		bare := withoutSign(text, false)
 		startsAnywhere := !strings.HasPrefix(rooted(bare), "/") && !strings.HasPrefix(bare, "**")
 		if startsAnywhere && hasInnerSlash(bare) && s.mistake(text, false) == "" {
-			warnings = append(warnings, fmt.Sprintf("the pattern %.80q selects only at the top of SRC, unlike in rsync and rclone; "+
-				"write %.80q for that, or %.80q for any depth", text, "/"+bare, "**/"+bare))
+			warnings = append(warnings, fmt.Sprintf("pattern %.80q matches only at the top level of SRC, unlike in rsync and rclone; "+
+				"use %.80q for the top level, or %.80q for any depth", text, "/"+bare, "**/"+bare))
 		}
 	}
 	return warnings

@@ -54,7 +54,7 @@ func (p *patternParser) parse(text string) ([]pattern, error) {
 		return nil, err
 	}
 	if p.exclude && endsWithComment(text) {
-		return nil, errors.New(`ends with a comment; give the comment a line of its own, or write \# for a name`)
+		return nil, errors.New(`has a trailing comment; move the comment to its own line, or use \# for a literal #`)
 	}
 	alternatives, err := p.expand(nil, text)
 	if err != nil {
@@ -74,7 +74,7 @@ func (p *patternParser) parse(text string) ([]pattern, error) {
 		all = append(all, one.otherSpellings()...)
 	}
 	if len(all) == 0 {
-		return nil, errors.New("names no file or folder")
+		return nil, errors.New("contains no file or folder name")
 	}
 	return all, nil
 }
@@ -102,19 +102,19 @@ func hasInnerSlash(text string) bool { return strings.Contains(strings.TrimSuffi
 func checkPatternText(text string) error {
 	switch {
 	case len(text) > maxPattern:
-		return fmt.Errorf("has more than %d bytes", maxPattern)
+		return fmt.Errorf("exceeds %d bytes", maxPattern)
 	case !utf8.ValidString(text) || strings.Contains(text, filler):
-		return errors.New("is not UTF-8 text")
+		return errors.New("is not valid UTF-8")
 	case strings.HasPrefix(text, "!"):
-		return errors.New(`is an exception or clears the list, but patterns have no order and an exclusion always wins; ` +
-			`exclude less, or write \! at the start of a name`)
+		return errors.New(`uses negation or a list reset, which is not supported: patterns are unordered and excludes take precedence; ` +
+			`exclude fewer files, or use \! for a literal !`)
 	case isFilterRule(text):
-		return fmt.Errorf("is a filter rule, but patterns have no order and an exclusion always wins; "+
-			"give the bare patterns to --include and --exclude, or write [%s]%.40s for a name", text[:1], text[1:])
+		return fmt.Errorf("is a filter rule, which is not supported: patterns are unordered and excludes take precedence; "+
+			"pass plain patterns to --include and --exclude, or use [%s]%.40s for a literal name", text[:1], text[1:])
 	case len(text) > 1 && strings.ContainsAny(text[:1], `"'`) && strings.HasSuffix(text, text[:1]):
-		return errors.New("is in quotes; remove them, or put a backslash before the first if the name has them")
+		return errors.New("is quoted; remove the quotes, or escape the first with a backslash to match them literally")
 	case strings.HasPrefix(text, "../"):
-		return errors.New("leads out of the source; patterns are relative to the source")
+		return errors.New("points outside the source; patterns are relative to the source")
 	}
 	return nil
 }
@@ -186,7 +186,7 @@ func firstBraces(text string) (marks []int, err error) {
 			i = len(text) - len(rest) - 1
 		case '{':
 			if strings.HasPrefix(text[i:], "{{") && strings.Contains(text[i:], "}}") {
-				return nil, errors.New(`has a regular expression, which is not supported; use wildcards and {a,b}, or write \{ and \} for braces in a name`)
+				return nil, errors.New(`contains an unsupported regular expression; use wildcards and {a,b}, or \{ and \} for literal braces`)
 			}
 			depth++
 			if depth == 1 {
@@ -202,12 +202,12 @@ func firstBraces(text string) (marks []int, err error) {
 				return append(marks, i), nil
 			}
 			if depth < 0 {
-				return nil, errors.New(`has } without {; write \} for a brace in a name`)
+				return nil, errors.New(`has an unmatched }; use \} for a literal brace`)
 			}
 		}
 	}
 	if depth > 0 {
-		return nil, errors.New(`has { without }; write \{ for a brace in a name`)
+		return nil, errors.New(`has an unmatched {; use \{ for a literal brace`)
 	}
 	return nil, nil
 }
@@ -303,7 +303,7 @@ func cutChar(text string) (c rune, rest string, err error) {
 	text, escaped := strings.CutPrefix(text, `\`)
 	c, width := utf8.DecodeRuneInString(text)
 	if escaped && (text == "" || unicode.IsLetter(c) || unicode.IsDigit(c) || c == '_') {
-		return 0, "", errors.New(`has a backslash that escapes nothing; separate folders with /, write [0-9] for \d, and \\ for a backslash in a name`)
+		return 0, "", errors.New(`has an invalid backslash escape; separate folders with /, use [0-9] for \d, and \\ for a literal backslash`)
 	}
 	return c, text[width:], nil
 }
@@ -322,7 +322,7 @@ func cutClass(text string) (t token, rest string, err error) {
 			return t, text[1:], nil
 		}
 		if text[0] == '/' && !t.negated {
-			return token{}, "", errors.New(`has a slash between [ and ], which match one character of a name; write \[ for a bracket in a name`)
+			return token{}, "", errors.New(`has a slash in a character class; use \[ for a literal bracket`)
 		}
 		var member string
 		member, text, err = cutClassMember(text)
@@ -331,7 +331,7 @@ func cutClass(text string) (t token, rest string, err error) {
 		}
 		ranges.WriteString(member)
 	}
-	return token{}, "", errors.New(`has [ without ]; write \[ for a bracket in a name`)
+	return token{}, "", errors.New(`has an unmatched [; use \[ for a literal bracket`)
 }
 
 // cutClassMember splits a text after a character, a range or a named class, and returns its ranges.
@@ -341,7 +341,7 @@ func cutClassMember(text string) (ranges, rest string, err error) {
 		name, named := strings.CutSuffix(name, ":")
 		if closed && named {
 			if namedClasses[name] == "" {
-				return "", "", fmt.Errorf("has the unknown class %.20q; classes are written like [[:digit:]] and [[:alpha:]]", name)
+				return "", "", fmt.Errorf("has unknown character class %.20q; use a class such as [[:digit:]] or [[:alpha:]]", name)
 			}
 			return namedClasses[name], rest, nil
 		}
@@ -352,7 +352,7 @@ func cutClassMember(text string) (ranges, rest string, err error) {
 		last, rest, err = cutChar(rest[1:])
 	}
 	if err == nil && last < first {
-		err = fmt.Errorf(`has a range from %q down to %q; put a hyphen last, or write \[ for a bracket in a name`, first, last)
+		err = fmt.Errorf(`has an invalid range from %q to %q; put a literal hyphen last, or use \[ for a literal bracket`, first, last)
 	}
 	return string(first) + string(last), rest, err
 }

@@ -16,7 +16,7 @@ import (
 const parallelRestores = 16
 
 // ErrTooLarge means that a [Backup] would exceed its limit.
-var ErrTooLarge = errors.New("the pages are too large to be kept in memory")
+var ErrTooLarge = errors.New("sync pages are too large to fit in memory")
 
 // Backup has the stored form of pages, by key.
 type Backup map[string][]byte

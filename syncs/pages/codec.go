@@ -34,7 +34,7 @@ func decode(body []byte) (*recordpb.Page, error) {
 		return nil, err
 	}
 	if page.GetFormat() != format {
-		return nil, fmt.Errorf("the page has format %d, and this version reads format %d", page.GetFormat(), format)
+		return nil, fmt.Errorf("unsupported page format %d, expected %d", page.GetFormat(), format)
 	}
 	return page, nil
 }
@@ -164,7 +164,7 @@ func EntriesOf(page *recordpb.Page) ([]plan.Entry, error) {
 func checkOrder(entries []plan.Entry) error {
 	for i := 1; i < len(entries); i++ {
 		if entries[i].Path <= entries[i-1].Path {
-			return errors.New("the entries are not sorted by path")
+			return errors.New("entries are not sorted by path")
 		}
 	}
 	return nil

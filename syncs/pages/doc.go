@@ -1,16 +1,13 @@
-// Package pages stores the plans, reports and indexes of syncs.
+// Package pages stores sync plans, reports and indexes.
 //
-// A page holds about 1,000 entries of package plan, and is immutable. Its key is
-// pages/<sync>/<run>-<hash>, where <run> is the run that wrote the page and <hash> is the hash of
-// its encoding. The hash is verified on reading. A later run refers to an unchanged page instead of
-// writing it again.
+// A page is an immutable list of about 1,000 plan entries. Its key is pages/<sync>/<run>-<hash>, where <run> is
+// the run that wrote it and <hash> is the hash of its encoding, which is verified on read. Later runs reuse
+// unchanged pages instead of rewriting them.
 //
-// A run refers only to pages that it has written and to pages of the index. Therefore, once a run
-// has ended, any of its pages that no table refers to is never needed again, and [Store.Sweep]
-// needs no lock.
+// A run refers only to its own pages and to index pages. Once a run has finished, its unreferenced pages are
+// therefore garbage, and [Store.Sweep] needs no lock.
 //
-// Pages are not stored as records, because a state store in a folder reads all its records when it
-// is opened.
+// Pages are not stored as records, because a folder-based state store loads all records when it is opened.
 //
-// docs/adr/syncs.md has the reasons for this design.
+// See docs/adr/syncs.md for the design rationale.
 package pages

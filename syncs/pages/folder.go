@@ -20,7 +20,7 @@ type Folder string
 
 func (f Folder) path(op, key string) (string, error) {
 	if !storage.ValidKey(key) || !strings.HasPrefix(key, Root) {
-		return "", disk.Invalid(op, key, "not the key of a page")
+		return "", disk.Invalid(op, key, "invalid page key")
 	}
 	return filepath.Join(string(f), filepath.FromSlash(key)), nil
 }

@@ -74,7 +74,7 @@ func (s *Store) readList(ctx context.Context, name string) (plan.List, error) {
 		list.Checksums[file] = content.Checksum{Algorithm: algorithm, Digits: digits}
 	}
 	if err != nil || list.Name() != name {
-		return plan.List{}, s.fail("read list", name, storage.ErrCorrupt, errors.New("the content does not match the hash in the name"))
+		return plan.List{}, s.fail("read list", name, storage.ErrCorrupt, errors.New("content does not match the hash in the file name"))
 	}
 	return list, nil
 }

@@ -134,7 +134,7 @@ func (s *Store) create(ctx context.Context, name string, body []byte) error {
 	}
 	_, err = s.objects.Get(ctx, s.prefix+name)
 	if storage.KindOf(err) == storage.ErrNotFound {
-		return s.fail("write page", name, storage.ErrConflict, errors.New("the store has refused a page that it does not have"))
+		return s.fail("write page", name, storage.ErrConflict, errors.New("store rejected the write, but the page does not exist"))
 	}
 	return err
 }
@@ -146,7 +146,7 @@ func (s *Store) read(ctx context.Context, name string) (*recordpb.Page, error) {
 		return nil, err
 	}
 	if !strings.HasSuffix(name, hashSuffix(object.Body)) {
-		return nil, s.fail(op, name, storage.ErrCorrupt, errors.New("the content does not match the hash in the name"))
+		return nil, s.fail(op, name, storage.ErrCorrupt, errors.New("content does not match the hash in the file name"))
 	}
 	page, err := decode(object.Body)
 	if err != nil { // the page is intact, so another version has written it

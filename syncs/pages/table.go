@@ -31,7 +31,7 @@ func (s *Store) Append(ctx context.Context, run int64, table plan.Table, refs ..
 			continue
 		}
 		if len(table) > 0 && ref.Last <= table.Last() {
-			return nil, s.fail("append page", ref.Name, storage.ErrInvalid, fmt.Errorf("%.200q does not follow %.200q", ref.Last, table.Last()))
+			return nil, s.fail("append page", ref.Name, storage.ErrInvalid, fmt.Errorf("path %.200q does not sort after %.200q", ref.Last, table.Last()))
 		}
 		table = append(table, ref)
 		for start := len(table) - fanOut; start >= 0 && table[start].Pages == table[len(table)-1].Pages; start = len(table) - fanOut {
@@ -112,7 +112,7 @@ func (s *Store) readTable(ctx context.Context, ref plan.PageRef) (plan.Table, er
 	}
 	table := TableOf(page.GetRefs())
 	if table.Len() != ref.Pages {
-		return nil, s.fail("read page", ref.Name, storage.ErrCorrupt, errors.New("the page does not match its reference"))
+		return nil, s.fail("read page", ref.Name, storage.ErrCorrupt, errors.New("page does not match its reference"))
 	}
 	return table, nil
 }

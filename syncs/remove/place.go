@@ -15,18 +15,18 @@ import (
 // checkRemoves refuses a place at which nothing may be removed, or which a server may take for another one.
 func checkRemoves(at backend.Location) error {
 	if signed, ok := sasurl.Parse(at.URL()); ok {
-		return errcode.Errorf(errcode.URLScheme, "removing at a SAS URL needs a remote; %s", signed.Advice())
+		return errcode.Errorf(errcode.URLScheme, "removing files at a SAS URL requires a remote; %s", signed.Advice())
 	}
 	switch scheme := at.Scheme(); {
 	case !scheme.Removes:
 		removes := func(s place.Scheme) bool { return s.Removes }
-		return errcode.Errorf(errcode.URLScheme, "files at %s URLs cannot be removed; use %s", scheme.Prefix(), place.Prefixes(removes))
+		return errcode.Errorf(errcode.URLScheme, "cannot remove files at %s URLs; use %s", scheme.Prefix(), place.Prefixes(removes))
 	case scheme.HasBuckets() && slices.Contains(strings.Split(at.Path(), "/"), ".."):
-		return errcode.Errorf(errcode.PathEscape, `the key contains "..", so some servers would remove another object`)
+		return errcode.Errorf(errcode.PathEscape, `cannot remove a key that contains "..": some servers would remove a different object`)
 	case scheme.ServesFiles() && at.IsFolder() && filetree.LeavesName(at.Path()):
 		return filetree.ErrLeavesName()
 	case scheme.HasHost() && strings.HasSuffix(at.Path(), "//"): // often an empty variable; it would also follow a link
-		return errcode.Errorf(errcode.PathInvalid, "the path ends in two slashes; check whether a name is missing between them")
+		return errcode.Errorf(errcode.PathInvalid, "path ends in two slashes; check for a missing name between them")
 	}
 	return nil
 }

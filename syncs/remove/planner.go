@@ -124,7 +124,7 @@ func (p *planner) withinLimits(ctx context.Context, info backend.Info) (bool, er
 		return true, err
 	}
 	if within, known = p.filter.WithinLimits(p.now, new(p.tree.Version(exact))); !known {
-		return true, errcode.Errorf(errcode.ListFailed, "the server does not report the exact size or time that the filter needs")
+		return true, errcode.Errorf(errcode.ListFailed, "cannot apply filter: server does not report exact sizes or times")
 	}
 	return within, nil
 }

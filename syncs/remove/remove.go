@@ -1,5 +1,5 @@
-// Package remove removes files and folders for godwit rm. [Selection.Plan] finds them and changes nothing, and
-// [Entries] removes those that are still as the plan has seen them.
+// Package remove implements godwit rm. [Selection.Plan] finds the files and folders to remove, and [Entries]
+// removes those that have not changed since.
 package remove
 
 import (
@@ -89,7 +89,7 @@ type remover struct {
 }
 
 // errChanged is the error for a file that no longer has its planned version.
-var errChanged = errors.New("the file has changed since it was listed, and is kept; run the command again to remove it")
+var errChanged = errors.New("not removed: file changed after it was listed; run the command again to remove it")
 
 // removeGroup removes the entries with the given indexes.
 func (r *remover) removeGroup(ctx context.Context, group []int) error {
@@ -142,7 +142,7 @@ func (r *remover) checkPath(info backend.Info, name string) error {
 	}
 	// The rules follow links, so a link is judged by its folder and by what the node hides there.
 	if r.tree.Root.IsFolder() && r.tree.HiddenPart(info.Path) != "" {
-		return errcode.Errorf(errcode.PathDenied, "this path has the state or the keys of godwit, or belongs to another namespace")
+		return errcode.Errorf(errcode.PathDenied, "path contains godwit's state or keys, or belongs to another namespace")
 	}
 	checked := filetree.WithoutSlash(r.tree.At(name)).URL()
 	if r.tree.Local != nil && !info.Dir && info.Version().Kind == content.Link {
@@ -164,7 +164,7 @@ func (r *remover) removeFile(ctx context.Context, it *filework.Item, name string
 		case err != nil:
 			return err
 		case now == nil && r.tree.MayBeGarbled(name):
-			return errcode.Errorf(errcode.ListName, "the server does not list the exact key of this object")
+			return errcode.Errorf(errcode.ListName, "server did not list the exact object key")
 		case now != nil && now.Kind == content.Link && planned.Kind == content.Link: // a link has no content to lose
 		case now != nil && planned.Compare(now) == content.Unequal:
 			return errChanged
@@ -187,7 +187,7 @@ func (r *remover) removeFile(ctx context.Context, it *filework.Item, name string
 // removeFolder removes an empty folder, whose name has no final slash.
 func (r *remover) removeFolder(ctx context.Context, name string) error {
 	at := filetree.WithoutSlash(r.tree.At(name))
-	notEmpty := errcode.Errorf(errcode.DestExists, "the folder is not empty; it has files that are new, were not removed, or belong to godwit")
+	notEmpty := errcode.Errorf(errcode.DestExists, "folder is not empty; it contains files that are new, could not be removed or belong to godwit")
 	folders, hasFolders := r.tree.Backend.(backend.FolderRemover)
 	switch {
 	case !hasFolders:
@@ -222,7 +222,7 @@ func (r *remover) explainDenial(err error) error {
 	}
 	return &errcode.Error{
 		Code:    errcode.StoreDenied,
-		Message: backend.AsError(err).Message + "; check that this user may delete in the parent folder",
+		Message: backend.AsError(err).Message + "; check that you have permission to delete in the parent folder",
 		Err:     backend.ErrNotPermitted,
 	}
 }

@@ -68,7 +68,7 @@ func (s Selection) Plan(ctx context.Context, backends *backend.Resolver, send fu
 	}
 	switch {
 	case backend.IsMissing(err) && !errors.Is(err, backend.ErrNoBucket):
-		return errcode.Errorf(errcode.SourceMissing, "there is no such file or folder")
+		return errcode.Errorf(errcode.SourceMissing, "no such file or folder")
 	case err != nil:
 		return err
 	case info.Dir && !s.Recursive:
@@ -78,14 +78,14 @@ func (s Selection) Plan(ctx context.Context, backends *backend.Resolver, send fu
 			}
 			break
 		}
-		return errcode.Errorf(errcode.PathInvalid, "this is a folder; remove it and its content with -r")
+		return errcode.Errorf(errcode.PathInvalid, "path is a folder; use -r to remove it and its contents")
 	case info.Dir:
 		return p.list(ctx, !isRoot && !s.Spec.Filter.Restricts())
 	case s.At.IsFolder():
-		return errcode.Errorf(errcode.PathInvalid, "this is a file or a symbolic link, not a folder; to remove it, omit the final slash")
+		return errcode.Errorf(errcode.PathInvalid, "path is a file or symlink, not a folder; omit the trailing slash to remove it")
 	case s.Spec.Filter.Restricts():
-		return errcode.Invalid(errcode.Filter, "filter", "a filter selects among the files of a folder, but this is a file or a symbolic link; "+
-			"omit the filter, or name the folder and add -r --include /NAME")
+		return errcode.Invalid(errcode.Filter, "filter", "filters cannot be used with a file or symlink; "+
+			"omit the filter, or specify the folder with -r --include /NAME")
 	}
 	info.Path = ""
 	return send(info, nil)
@@ -118,7 +118,7 @@ func (s Selection) lookUp(ctx context.Context, backends *backend.Resolver, tree 
 	info, err = walk.Describe(ctx, backends, s.At, backend.ListOptions{})
 	if err == nil && info.Dir && !s.At.IsFolder() {
 		err = errcode.Errorf(errcode.PathInvalid,
-			"the server does not list this folder, so it may be a symbolic link; to remove its content anyway, add a final slash")
+			"folder is not listed by the server and may be a symlink; add a trailing slash to remove its contents anyway")
 	}
 	return info, false, err
 }

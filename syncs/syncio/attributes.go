@@ -150,7 +150,7 @@ func (a *attributeKeeper) copyAgain(ctx context.Context, e *plan.Entry) (err err
 	if e.Destination, err = a.destination.Stat(ctx, e.Path); err != nil {
 		return err
 	}
-	return errcode.Errorf(errcode.StatusRetry, "the server has lost the content of the object while setting its time")
+	return errcode.Errorf(errcode.StatusRetry, "server lost the object's content while setting its modification time")
 }
 
 // isNewTime reports whether the index has the source with another modification time.

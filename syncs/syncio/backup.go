@@ -46,7 +46,7 @@ func (b *backupMaker) backUp(ctx context.Context, file string, listed content.Ki
 		case err != nil && filetree.StopsRun(backend.AsError(err)):
 			return err
 		case taken && b.rules.Filter.SelectsPath(path):
-			return errcode.Errorf(errcode.NameCollision, "the source has a file with the name of the backup, %.200q; "+
+			return errcode.Errorf(errcode.NameCollision, "backup name %.200q conflicts with a source file; "+
 				"exclude that file, or choose another --backup-suffix", path)
 		}
 		return b.backUpAs(ctx, file, listed, v, path) // a name with a mark would not be recognized as a backup
@@ -83,7 +83,7 @@ func (b *backupMaker) backupPath(ctx context.Context, file string, v *content.Ve
 			return "", err
 		}
 	}
-	return "", errcode.Errorf(errcode.NameCollision, "all names for the backup are taken; run the sync again later")
+	return "", errcode.Errorf(errcode.NameCollision, "all backup names are in use; run the sync again later")
 }
 
 // besideObstacles returns a path with a mark on each name that something of the other kind has taken.
@@ -126,7 +126,7 @@ func (b *backupMaker) backUpAs(ctx context.Context, file string, listed content.
 		}
 	}
 	if v.Size < 0 || listed != content.Regular {
-		return errcode.Errorf(errcode.PathInvalid, "a link or a file of unknown size cannot be copied to the backup folder")
+		return errcode.Errorf(errcode.PathInvalid, "cannot copy a symlink or a file of unknown size to the backup folder")
 	}
 	to := b.targetIn(b.backup, path)
 	to.Replace = true
@@ -145,10 +145,10 @@ func backupFailed(path string, err error) error {
 	name := path[strings.LastIndex(path, "/")+1:] // a whole path could exceed the length of a stored message
 	hint := ""
 	if len(name) > usualMaxName {
-		hint = fmt.Sprintf(", probably because its name is too long (%d bytes, more than %d)", len(name), usualMaxName)
+		hint = fmt.Sprintf(" (name is probably too long: %d bytes, maximum %d)", len(name), usualMaxName)
 	}
 	e := *cause
-	e.Message = fmt.Sprintf("the backup %q could not be made%s: %s", name, hint, cause.Message)
+	e.Message = fmt.Sprintf("failed to create backup %q%s: %s", name, hint, cause.Message)
 	e.Err = err
 	return &e
 }

@@ -96,10 +96,10 @@ func (c *copier) copy(ctx context.Context, e *plan.Entry) error {
 func (c *copier) copyLink(ctx context.Context, e *plan.Entry) error {
 	x := c.destination
 	if x.Local == nil || e.Source.ETag == "" {
-		return errcode.Errorf(errcode.PathInvalid, "links can be kept only between local folders")
+		return errcode.Errorf(errcode.PathInvalid, "symlinks can be preserved only between local folders")
 	}
 	if c.leadsToDestination(e) {
-		return errcode.Errorf(errcode.DestExists, "the source is a symbolic link to the file that it would replace; remove or exclude the link")
+		return errcode.Errorf(errcode.DestExists, "source is a symlink to the destination file; remove or exclude the symlink")
 	}
 	if err := c.preparer.makeRoom(ctx, e, c.attempt.maybeWritten); err != nil {
 		return err

@@ -65,7 +65,7 @@ func (l *Lister) WithDeliveries(ctx context.Context, paths []string) ([]string, 
 		case f.Err != nil && f.Path == "":
 			return nil, f.Err
 		case len(all) > len(paths)+maxCoveredFiles:
-			return nil, errcode.Errorf(errcode.TooLarge, "the markers cover more than %d files; run the whole sync", maxCoveredFiles)
+			return nil, errcode.Errorf(errcode.TooLarge, "marker files cover more than %d files; run the whole sync", maxCoveredFiles)
 		case f.Err == nil && l.rules.Filter.SelectsPath(path) && slices.ContainsFunc(pattern.For(path), exists):
 			all = append(all, path)
 		}

@@ -52,8 +52,8 @@ func (l *Lister) checkRoom(ctx context.Context, f, existing *plan.File) *errcode
 	case err != nil:
 		return backend.AsError(err)
 	}
-	return errcode.Errorf(errcode.DestExists, "the destination has another %q, so the source was kept; "+
-		"move that marker away, or keep both with --backup-suffix '.{time}'", f.Path)
+	return errcode.Errorf(errcode.DestExists, "not moved: a different marker file %q exists at the destination; "+
+		"move it away, or keep both with --backup-suffix '.{time}'", f.Path)
 }
 
 func (l *Lister) sameContent(ctx context.Context, path string, source, destination *content.Version) (bool, error) {

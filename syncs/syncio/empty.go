@@ -67,7 +67,7 @@ func (f *Folders) createFolder(ctx context.Context, folder string, links map[str
 	if x.HiddenPart(folder) != "" {
 		return errReserved()
 	}
-	inTheWay := errcode.Errorf(errcode.NameCollision, "the folder cannot be created, because a file or a link is in its way; remove that")
+	inTheWay := errcode.Errorf(errcode.NameCollision, "cannot create folder: a file or symlink is in the way; remove it")
 	inTheWay.Message += f.policy.suggestDelete(", or use 'godwit sync --delete' (--delete=all if that sync did not write it)")
 	for above := range foldersOf(folder) {
 		if links[above] {
@@ -102,7 +102,7 @@ func (f *Folders) createFolder(ctx context.Context, folder string, links map[str
 		if filetree.StopsRun(backend.AsError(err)) {
 			return err
 		}
-		return errcode.Errorf(errcode.Status, "the server refuses to create the folder; check the permissions")
+		return errcode.Errorf(errcode.Status, "server denied creating the folder; check the permissions")
 	}
 	return nil
 }

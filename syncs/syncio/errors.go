@@ -15,7 +15,7 @@ func (s *Syncer) explainRefusal(e *errcode.Error) *errcode.Error {
 		return e
 	}
 	explained := *e
-	explained.Message += "; it had accepted other files, so if the credentials are still valid for this one, it may be limiting requests: " +
+	explained.Message += "; other files succeeded, so if the credentials are valid for this one, the server may be limiting requests: " +
 		"raise its limit, or pass a low --connections, such as 2"
 	return &explained
 }

@@ -13,7 +13,7 @@ import (
 
 func errGarbled() *errcode.Error {
 	return errcode.Errorf(errcode.ListName,
-		"the server lists a key that it does not have, probably in place of one with a control character; rename the object")
+		"server listed a key that does not exist, probably because the real key contains a control character; rename the object")
 }
 
 // confirmKey fails an entry that has succeeded with a path such as "a//b", if the destination has stored it
@@ -30,10 +30,10 @@ func (c *copier) confirmKey(ctx context.Context, e *plan.Entry) {
 			c.learned.keepsSlashes.Store(true)
 			return
 		case info.Path == "" && !backend.IsMissing(err):
-			e.Fail(errcode.Errorf(errcode.ListFailed, "the key cannot be confirmed: %s", backend.AsError(err).Message))
+			e.Fail(errcode.Errorf(errcode.ListFailed, "cannot verify object key: %s", backend.AsError(err).Message))
 			return
 		}
 	}
 	e.Fail(errcode.Errorf(errcode.PathInvalid,
-		"the server has stored the object under a key without the extra slash; rename or exclude the file"))
+		"server dropped the extra slash from the object key; rename or exclude the file"))
 }

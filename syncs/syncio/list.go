@@ -71,7 +71,7 @@ func (l *Lister) ListSource(ctx context.Context, after string) iter.Seq[plan.Fil
 			return
 		}
 		if err.Code == errcode.SourceMissing && !ls.begun && l.source.IsObject(ctx) {
-			err = errcode.Errorf(errcode.NotFolder, "the URL names an object, not a folder")
+			err = errcode.Errorf(errcode.NotFolder, "URL refers to an object, not a folder")
 		}
 		if ls.begun || !l.policy.isEmptied(l, err) {
 			yield(plan.File{Err: err})
@@ -215,6 +215,6 @@ func (l *Lister) guardWrites(yield func(plan.File) bool) func(plan.File) bool {
 }
 
 func errReserved() *errcode.Error {
-	return errcode.Errorf(errcode.PathDenied, "this path of the destination has the source, the backups, the state or the keys of godwit, "+
+	return errcode.Errorf(errcode.PathDenied, "destination path contains the source, the backups or godwit's state or keys, "+
 		"or belongs to another namespace; exclude the path")
 }

@@ -193,7 +193,7 @@ func (l *Lister) confirmByListing(ctx context.Context, files []plan.File) []plan
 			closed[info.Path] = backend.AsError(err)
 		}
 		if info.Link {
-			closed[info.Path+"/"] = inTheWay(l.rules, "a link in place of a folder of this file")
+			closed[info.Path+"/"] = inTheWay(l.rules, "a symlink where a parent folder is expected")
 		}
 	}
 	for i, f := range files {

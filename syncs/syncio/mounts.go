@@ -82,8 +82,8 @@ func (m *Mounts) Check(known []string, sample func(folder string) []plan.Entry) 
 			missing.Code = errcode.SourceUnmounted
 			return known, nil, missing
 		default:
-			e := errcode.Errorf(errcode.ListFailed, "the disk that was mounted at %s is not mounted; "+
-				"mount it, or remove or exclude that folder if the disk is gone for good", point)
+			e := errcode.Errorf(errcode.ListFailed, "disk is no longer mounted at %s; "+
+				"mount it, or remove or exclude that folder if the disk is permanently gone", point)
 			folderErrs = append(folderErrs, plan.FolderError{Folder: folder, Err: e})
 			mounts = append(mounts, point)
 		}

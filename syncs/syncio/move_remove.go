@@ -93,7 +93,7 @@ func (r *sourceRemover) take(ctx context.Context, e *plan.Entry, path string) er
 		return filemove.Remove(ctx, source)
 	}
 	if r.archive.HiddenPart(path) != "" {
-		return errcode.Errorf(errcode.PathDenied, "this path of the archive folder belongs to godwit or to another namespace; exclude the file")
+		return errcode.Errorf(errcode.PathDenied, "archive path is reserved by godwit or belongs to another namespace; exclude the file")
 	}
 	if err := r.archive.prepareFolders(ctx, path, r.source, path, false); err != nil {
 		return err

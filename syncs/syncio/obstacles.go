@@ -33,14 +33,14 @@ func (p *pair) explainFailure(err *errcode.Error) *errcode.Error {
 	if !backend.IsPathTaken(err) {
 		return err
 	}
-	return p.folderInTheWay("a folder in place of this file, or a file in place of one of its folders")
+	return p.folderInTheWay("a folder where a file is expected, or a file where a parent folder is expected")
 }
 
 // inTheWay returns the error for a file whose place is taken by what.
 func inTheWay(rules *plan.Rules, what string) *errcode.Error {
 	remedy := "; remove it"
 	if rules.Delete == "" {
-		remedy += policyOf(rules).suggestDelete(", or let 'godwit sync --delete' do that if this sync wrote it")
+		remedy += policyOf(rules).suggestDelete(", or use 'godwit sync --delete' if this sync created it")
 	}
 	return plan.InTheWay(errcode.PathInvalid, "the destination has "+what+remedy)
 }
@@ -52,7 +52,7 @@ func (p *pair) folderInTheWay(what string) *errcode.Error {
 		return inTheWay(p.rules, what)
 	}
 	return plan.InTheWay(errcode.PathInvalid, "the destination has "+what+
-		"; the folder holds the backups of files deleted from it, which may be the only copies; "+
+		"; the folder contains backups of deleted files, which may be the only copies; "+
 		"move it elsewhere, and use --backup-dir to avoid this")
 }
 
@@ -65,9 +65,9 @@ func (p *preparer) obstacle(ctx context.Context, e *plan.Entry) error {
 	}
 	switch {
 	case x.IsFolder(ctx, e.Path):
-		return p.folderInTheWay("a folder in place of this file")
+		return p.folderInTheWay("a folder where a file is expected")
 	case x.HasFileAbove(ctx, e.Path):
-		return inTheWay(p.rules, "a file or link in place of a folder of this file")
+		return inTheWay(p.rules, "a file or symlink where a parent folder is expected")
 	}
 	return nil
 }

@@ -80,7 +80,7 @@ func TestFolderWithBackupsIsToBeMoved(t *testing.T) {
 	if !e.Blocked() || strings.Contains(e.Err.Message, "remove") {
 		t.Errorf("got %v", e.Err)
 	}
-	for _, want := range []string{"holds the backups", "move it", "--backup-dir"} {
+	for _, want := range []string{"contains backups", "move it", "--backup-dir"} {
 		if !strings.Contains(e.Err.Message, want) {
 			t.Errorf("%q lacks %q", e.Err.Message, want)
 		}

@@ -105,7 +105,7 @@ func TestBackupWithTooLongName(t *testing.T) {
 			p.to.put(name, "the old one")
 			entries := p.plan()
 			must(t, p.Apply(p.Context(), entries, syncio.Hooks{}))
-			want := name + `.previous" could not be made, probably because its name is too long (259 bytes`
+			want := name + `.previous" (name is probably too long: 259 bytes`
 			if e := entries[0].Err; e == nil || !strings.Contains(e.Message, want) {
 				t.Errorf("got %v", e)
 			}

@@ -131,7 +131,7 @@ func (o *OverlapCheck) checkServerLink(ctx context.Context, from string, x *side
 }
 
 func errOverlap(a, b string) error {
-	return errcode.Errorf(errcode.DestInvalid, "two folders of the sync overlap through a symbolic link or a mount: they are %s and %s", a, b)
+	return errcode.Errorf(errcode.DestInvalid, "folders %s and %s overlap through a symlink or mount", a, b)
 }
 
 // separateFolders hides each folder that is inside another from that one, and refuses any other overlap of local

@@ -27,7 +27,7 @@ func (s *Syncer) CheckDestination(ctx context.Context) *errcode.Error {
 		parent, hasParent := place.ParentURL(at.URL())
 		switch {
 		case empty && depth > 0:
-			return errcode.Errorf(errcode.DestUnmounted, "the destination has had files and is gone, and %s is empty, as if a disk were not mounted there; "+
+			return errcode.Errorf(errcode.DestUnmounted, "destination no longer exists and %s is empty, so a disk may be unmounted; "+
 				"mount the disk, or create the destination folder to copy everything again", at.Shown())
 		case err != nil && depth == 0 && filetree.StopsRun(backend.AsError(err)):
 			return backend.AsError(err) // a refused login must not be repeated
@@ -57,6 +57,6 @@ func (s *Syncer) CheckChecksums(ctx context.Context) *errcode.Error {
 			}
 		}
 	}
-	return errcode.Errorf(errcode.Checksum, "the checksum file lists none of the selected files of the source; "+
+	return errcode.Errorf(errcode.Checksum, "checksum file lists none of the selected source files; "+
 		"its paths, such as %.200q, must be relative to the source", example)
 }

@@ -110,7 +110,7 @@ func (r renamer) examineSource(ctx context.Context, e *plan.Entry) (*filetree.Di
 	case err != nil && !filetree.IsRefused(err):
 		return nil, err
 	case now == nil:
-		return nil, errcode.Errorf(errcode.NotRenamed, "the source cannot be found")
+		return nil, errcode.Errorf(errcode.NotRenamed, "source not found")
 	case !e.Source.SurvivesAs(now):
 		return nil, r.stability.leaveUnstable(ctx, e, *now)
 	}

@@ -60,7 +60,7 @@ func (w *FolderWatch) CheckCopies(entries []plan.Entry) *errcode.Error {
 			continue
 		}
 		if _, err := os.Lstat(w.destination.Name(e.Path)); errors.Is(err, fs.ErrNotExist) {
-			return errcode.Errorf(errcode.DestMissing, "the destination folder was renamed or removed during the run, and lacks %q", e.Path)
+			return errcode.Errorf(errcode.DestMissing, "destination folder was renamed or removed during the run: %q is missing", e.Path)
 		}
 	}
 	return nil

@@ -89,7 +89,7 @@ func (x *side) lockSpellings(path string) (unlock func()) {
 }
 
 func errOtherSpelling(what string) error {
-	return plan.InTheWay(errcode.NameCollision, "the destination has a "+what+" that differs only in case or Unicode normalization, and cannot have both")
+	return plan.InTheWay(errcode.NameCollision, "name conflicts with a destination "+what+" that differs only in case or Unicode normalization")
 }
 
 // checkFolderSpelling fails if the destination would put a new file into a folder with another spelling.

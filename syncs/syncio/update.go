@@ -38,8 +38,8 @@ func (r *reader) keepIfNewer(ctx context.Context, e *plan.Entry) error {
 	case err != nil:
 		return err
 	case source.ModTime.IsZero() || destination.ModTime.IsZero():
-		return errcode.Errorf(errcode.DestExists, "the files differ, and a server reports no time that shows "+
-			"which is newer; remove the file at the destination, or omit --update")
+		return errcode.Errorf(errcode.DestExists, "cannot determine which file is newer: server reports no usable modification time; "+
+			"remove the destination file, or omit --update")
 	case destination.NewerThan(source):
 		e.Skip()
 	}

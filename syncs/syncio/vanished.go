@@ -116,9 +116,9 @@ func (x *side) relist(ctx context.Context, paths []string) (*plan.Relisting, err
 		case errcode.Has(err, errcode.ListName) && x.Scheme.HasBuckets():
 			listing.Has[info.Path] = true
 		case err != nil:
-			listing.FolderErrors[folder] = errcode.Errorf(errcode.ListFailed, "the file is missing, and its folder cannot be listed: %s", backend.AsError(err).Message)
+			listing.FolderErrors[folder] = errcode.Errorf(errcode.ListFailed, "file is missing and its folder cannot be listed: %s", backend.AsError(err).Message)
 		case info.Link && x.Follow:
-			listing.FolderErrors[folder] = errcode.Errorf(errcode.ListFailed, "the link that led to the file is broken")
+			listing.FolderErrors[folder] = errcode.Errorf(errcode.ListFailed, "symlink to the file is broken")
 		default:
 			listing.Has[info.Path] = true
 		}

@@ -205,7 +205,7 @@ func (v *verifier) existing(ctx context.Context, e *plan.Entry, source filetree.
 	// has stored it. Accepting it would record a copy that does not exist, and a move would go on to remove
 	// the source. TestRepeatedPage shows this, with the file "taken".
 	case verdict != evidence.Equal:
-		return errcode.Errorf(errcode.DestExists, "a file with other content has appeared at the destination since the listing; run the sync again")
+		return errcode.Errorf(errcode.DestExists, "a different file appeared at the destination after the listing; run the sync again")
 	}
 	there, err := v.attributes.keep(ctx, e, c.destination, time.Time{})
 	if err == nil {

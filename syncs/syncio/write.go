@@ -15,13 +15,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-var errTruncated = errors.New("the server has published less than it was sent")
+var errTruncated = errors.New("server stored fewer bytes than were sent")
 
 // leftTruncated returns the error for a truncated copy that stays at the destination. Its code is permanent,
 // because another attempt would store the truncated copy as the backup of the old file.
 func leftTruncated() error {
-	return errcode.Errorf(errcode.DestExists, "the file on the server is shorter than what was sent; "+
-		"unless another program wrote it, remove it before the next run, which might keep it or back it up")
+	return errcode.Errorf(errcode.DestExists, "file on the server is truncated; unless another program wrote it, "+
+		"remove it before the next run, which might keep it or back it up")
 }
 
 // write publishes a small file at the destination, and ends the entry.
@@ -127,7 +127,7 @@ func (c *copier) overtaken(ctx context.Context, e *plan.Entry) error {
 
 // KeepsChanging returns the error for a file whose writes are overtaken again and again.
 func KeepsChanging() *errcode.Error {
-	return errcode.Errorf(errcode.StatusRetry, "another writer keeps changing the object at the destination")
+	return errcode.Errorf(errcode.StatusRetry, "destination object is repeatedly being modified by another writer")
 }
 
 // lookAgain gives the entry the version that another writer has left at the destination.
@@ -137,7 +137,7 @@ func (c *copier) lookAgain(ctx context.Context, e *plan.Entry) error {
 		return err
 	}
 	if now != nil && !c.rules.MayReplace() { // a move was about to replace its own copy
-		return errcode.Errorf(errcode.DestExists, "another writer has changed the object at the destination")
+		return errcode.Errorf(errcode.DestExists, "destination object was modified by another writer")
 	}
 	e.Destination = now
 	return nil

@@ -65,7 +65,7 @@ func (it *Item) CheckStranded() error {
 	if other.lost {
 		return Stop(other.explain())
 	}
-	return errcode.Errorf(errcode.StatusRetry, "the file was not opened, because %s cannot be stored: %s", other.path, other.cause.Message)
+	return errcode.Errorf(errcode.StatusRetry, "file not opened because %s cannot be stored: %s", other.path, other.cause.Message)
 }
 
 // noteStranded records the result of an attempt, which has failed with cause unless that is nil.
@@ -92,8 +92,8 @@ type strandedFile struct {
 
 // explain returns the error that stops a run after the loss of the file.
 func (f *strandedFile) explain() *errcode.Error {
-	return errcode.Errorf(errcode.SourceMissing, "%s was not copied and is gone from the source, which may deliver a file only once, "+
-		"so no further files were opened; ask its sender for the file again, after correcting this: %s", f.path, f.cause.Message)
+	return errcode.Errorf(errcode.SourceMissing, "%s was not copied and is gone from the source, which may delete files once they are read, "+
+		"so no further files were opened; ask the sender to resend it after fixing this error: %s", f.path, f.cause.Message)
 }
 
 // strandedFiles has the stranded files of a run. It is safe for concurrent use.

@@ -1,7 +1,7 @@
-// Package filework works on many files at once, for syncs, check and rm. It bounds the connections, lets
-// small files share them, and retries failed files in rounds.
+// Package filework processes files concurrently for sync, check and rm. It limits the number of connections,
+// shares them between small files, and retries failed files in rounds.
 //
-// An error that concerns one file fails that file. An error that would fail every file stops [Pool.Run].
+// A per-file error fails only that file. An error that would fail every file stops [Pool.Run].
 package filework
 
 import (

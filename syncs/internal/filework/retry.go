@@ -20,7 +20,7 @@ const (
 )
 
 // errFilesFailed is the result of a round in which some files have failed while their servers are available.
-var errFilesFailed = errors.New("some files have failed")
+var errFilesFailed = errors.New("some files failed")
 
 // rounds attempts items until each is finished. A round repeats the items that have failed with a temporary
 // error in the round before. All of them share one wait, so that many failing files take hardly longer than one.
