@@ -17,7 +17,7 @@ import (
 type childEngine struct{ *System }
 
 // Start implements [children.Engine].
-func (l childEngine) Start(ctx context.Context, spec request.Spec, replace bool) (*record.Snapshot, bool, error) {
+func (l childEngine) Start(ctx context.Context, spec request.Spec, replace bool) (*record.View, bool, error) {
 	return l.intake.CreateAccepted(ctx, spec, true, replace)
 }
 

@@ -20,12 +20,12 @@ func (s *System) NewID(ctx context.Context) string { return s.balancer.NewID(ctx
 // Create records a new transfer and, if start is set, starts it. The spec must come from
 // request.Normalize. If a transfer with the same id and spec exists, Create returns that transfer
 // and created is false.
-func (s *System) Create(ctx context.Context, spec request.Spec, start bool) (_ *record.Snapshot, created bool, _ error) {
+func (s *System) Create(ctx context.Context, spec request.Spec, start bool) (_ *record.View, created bool, _ error) {
 	return s.intake.Create(ctx, spec, start)
 }
 
 // Replace is like Create, but an existing transfer that is not running adopts the new spec.
-func (s *System) Replace(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, error) {
+func (s *System) Replace(ctx context.Context, spec request.Spec, start bool) (*record.View, error) {
 	return s.intake.Replace(ctx, spec, start)
 }
 
@@ -55,7 +55,7 @@ func (s *System) FindIntact(ctx context.Context, spec request.Spec) (FoundResult
 
 // CheckResult fails with id.conflict if the result of a completed transfer is gone or has changed. See
 // [inspect.Inspector.CheckResult].
-func (s *System) CheckResult(ctx context.Context, spec request.Spec, done *record.Snapshot, readUntil time.Time) error {
+func (s *System) CheckResult(ctx context.Context, spec request.Spec, done *record.View, readUntil time.Time) error {
 	spec.Site = done.State.Spec.Site
 	return s.inspector.CheckResult(ctx, &spec, &done.State, readUntil)
 }
@@ -73,24 +73,24 @@ func (s *System) NewSpoolURL(ctx context.Context) (string, *errcode.Error) {
 }
 
 // Supply stores the content of a stream and starts its transfer. See [intake.Intake.Supply].
-func (s *System) Supply(ctx context.Context, id string, r io.Reader, size int64) (*record.Snapshot, error) {
+func (s *System) Supply(ctx context.Context, id string, r io.Reader, size int64) (*record.View, error) {
 	return s.intake.Supply(ctx, id, r, size)
 }
 
 // Command applies a command event. If etag is set, the command is rejected unless etag is the
 // transfer's current ETag.
-func (s *System) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error) {
+func (s *System) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.View, error) {
 	return s.intake.Command(ctx, id, ev, etag)
 }
 
 // Get returns a transfer as it is now.
-func (s *System) Get(ctx context.Context, id string) (*record.Snapshot, error) {
+func (s *System) Get(ctx context.Context, id string) (*record.View, error) {
 	return s.router.Get(ctx, id)
 }
 
 // Explain returns the reasons why a transfer does not run, the most important first. For a running
 // transfer, it returns the speed and the limiting factor.
-func (s *System) Explain(ctx context.Context, id string) (*record.Snapshot, []string, error) {
+func (s *System) Explain(ctx context.Context, id string) (*record.View, []string, error) {
 	return s.explainer.Explain(ctx, id)
 }
 

@@ -99,11 +99,11 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 	var opened bool
 	earlier := math.MaxInt // the outages of the transfer in earlier runs
 	// The checks of the new transfer use the backends of the command that runs the sync.
-	end, err := c.cfg.Transfers.Run(ends.OnBehalfOf(scope, &spec), watching, &spec, c.since, func(snap *record.Snapshot) {
-		s := &snap.State
+	end, err := c.cfg.Transfers.Run(ends.OnBehalfOf(scope, &spec), watching, &spec, c.since, func(view *record.View) {
+		s := &view.State
 		c.report(batch.LargeProgress{
 			Index:   c.Index,
-			Done:    s.Done() + snap.InFlight,
+			Done:    s.Done() + view.InFlight,
 			Reason:  batch.WaitReason(s),
 			Failing: s.Stalled && s.Err != nil,
 			Waited:  s.Waited,

@@ -383,19 +383,19 @@ func transferFormat(body *recordpb.Transfer, s *transfer.State) uint32 {
 // State returns the recorded transfer, without Traits.
 func (r *Transfer) State() *transfer.State { return decodeState(r.Body, r.Secret) }
 
-// Snapshot returns the recorded transfer as a snapshot.
-func (r *Transfer) Snapshot() *Snapshot {
-	snap := &Snapshot{State: *r.State()}
-	r.Identify(snap)
-	return snap
+// View returns the recorded transfer as a snapshot.
+func (r *Transfer) View() *View {
+	view := &View{State: *r.State()}
+	r.Identify(view)
+	return view
 }
 
 // Identify sets the fields of a snapshot that identify the owner and the record's last write.
-func (r *Transfer) Identify(snap *Snapshot) {
-	snap.Node = r.Envelope.GetOwner().GetNode()
-	snap.Epoch = r.Envelope.GetEpoch()
-	snap.Sequence = r.Envelope.GetSequence()
-	snap.ETag = r.ETag()
+func (r *Transfer) Identify(view *View) {
+	view.Node = r.Envelope.GetOwner().GetNode()
+	view.Epoch = r.Envelope.GetEpoch()
+	view.Sequence = r.Envelope.GetSequence()
+	view.ETag = r.ETag()
 }
 
 const writeIDSize = 16

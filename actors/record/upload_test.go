@@ -161,7 +161,7 @@ func TestUploadRecordsHideSecrets(t *testing.T) {
 	if strings.Contains(string(raw), "canary") {
 		t.Error("a secret is in the record")
 	}
-	wire, err := proto.Marshal(EncodeSnapshot(&Snapshot{State: state, Node: "n1"}, testSealer{}, true))
+	wire, err := proto.Marshal(EncodeView(&View{State: state, Node: "n1"}, testSealer{}, true))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -170,15 +170,15 @@ func TestUploadRecordsHideSecrets(t *testing.T) {
 	}
 }
 
-// TestUploadSnapshotTravels checks that another node sees an upload's progress, source and
+// TestUploadViewRoundTrip checks that another node sees an upload's progress, source and
 // response, and the non-secret parts of its URLs.
-func TestUploadSnapshotTravels(t *testing.T) {
+func TestUploadViewRoundTrip(t *testing.T) {
 	state := fullState(request.Upload)
 	state.Spec.ID = "a"
 	state.Spec.Destination.Place = place.Of("https://far.example/put?canary")
 	state.Session.URL = "https://far.example/session?canary"
 	for _, answer := range []bool{true, false} {
-		got := DecodeSnapshot(EncodeSnapshot(&Snapshot{State: state, Node: "n1"}, testSealer{}, answer), testSealer{}).State
+		got := DecodeView(EncodeView(&View{State: state, Node: "n1"}, testSealer{}, answer), testSealer{}).State
 		if got.Done() != state.Done() || got.Size() != state.Size() || got.Session.Protocol != state.Session.Protocol {
 			t.Errorf("%d of %d bytes with %s", got.Done(), got.Size(), got.Session.Protocol)
 		}

@@ -219,9 +219,9 @@ func updateEvent(id string, u *clusterpb.Update, sealer Sealer) (transfer.Event,
 	return ev, nil
 }
 
-// EncodeSnapshot encodes the part of a transfer that users may see. Some fields of an upload are
+// EncodeView encodes the part of a transfer that users may see. Some fields of an upload are
 // still encrypted. If answer is set, these fields include the server's response.
-func EncodeSnapshot(s *Snapshot, sealer Sealer, answer bool) *clusterpb.Snapshot {
+func EncodeView(s *View, sealer Sealer, answer bool) *clusterpb.Snapshot {
 	state := s.State
 	ranges := state.Gen.Ledger.Ranges()
 	state.Gen.Ledger = parts.Ledger{}
@@ -256,8 +256,8 @@ func EncodeSnapshot(s *Snapshot, sealer Sealer, answer bool) *clusterpb.Snapshot
 	return out
 }
 
-// DecodeSnapshot is the approximate inverse of EncodeSnapshot: each range becomes one part.
-func DecodeSnapshot(w *clusterpb.Snapshot, sealer Sealer) *Snapshot {
+// DecodeView is the approximate inverse of EncodeView: each range becomes one part.
+func DecodeView(w *clusterpb.Snapshot, sealer Sealer) *View {
 	secret := &recordpb.Secret{}
 	if sealed := w.GetTransfer().GetSealed(); len(sealed) > 0 {
 		if opened, err := openSecret(sealed, w.GetTransfer().GetId(), sealer); err == nil {
@@ -270,7 +270,7 @@ func DecodeSnapshot(w *clusterpb.Snapshot, sealer Sealer) *Snapshot {
 	if url := w.GetWebhook(); url != "" {
 		secret.Webhook = &recordpb.TaskSpec{Url: url}
 	}
-	out := &Snapshot{
+	out := &View{
 		State:    *decodeState(w.GetTransfer(), secret),
 		Node:     w.GetNode(),
 		Epoch:    w.GetEpoch(),

@@ -144,7 +144,7 @@ func inShard(t *testing.T, test func(w *fixture)) {
 				CallTimeout: time.Second,
 				Links:       admission.NewLinks(),
 				Stores:      ends.Stores{Backends: actorstest.Backends(nil, nil)},
-				Publish:     func(string, *record.Snapshot) {},
+				Publish:     func(string, *record.View) {},
 			},
 			Entities:    w.entities,
 			Groups:      &groupactor.Config{Config: w.entities, Cluster: w.parent},
@@ -262,7 +262,7 @@ func TestGet(t *testing.T) {
 			t.Errorf("Get of an unknown transfer = %+v, want %s", res, errcode.NotFound)
 		}
 		w.write(request.Spec{ID: "b"}, transfer.PhaseIdle, "other")
-		if res := w.ask(&message.Get{ID: "b"}); res.Err != nil || res.Snapshot.State.Spec.ID != "b" {
+		if res := w.ask(&message.Get{ID: "b"}); res.Err != nil || res.View.State.Spec.ID != "b" {
 			t.Errorf("Get of another node's transfer = %+v, want the snapshot of b", res)
 		}
 		w.records.Records = (&storagetest.Faults{Hook: func(storagetest.Call) storagetest.Fault { return storagetest.Refused() }}).Records(w.records.Records)

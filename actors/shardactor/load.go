@@ -291,8 +291,8 @@ func (s *shard) publish(t *transferRow) {
 		return
 	}
 	panics.Go(s.scope, func() {
-		if res := s.snapshotOf(s.scope, id, ours); res.Err == nil {
-			s.cfg.Publish(id, res.Snapshot)
+		if res := s.viewOf(s.scope, id, ours); res.Err == nil {
+			s.cfg.Publish(id, res.View)
 		}
 	})
 }

@@ -114,7 +114,7 @@ func (s *shard) accept(ctx actor.Context, t *transferRow) {
 	if t.creator != nil {
 		ctx.Send(t.creator.to, t.creator.answer)
 		if t.entry.WantsSlot {
-			s.cacheRecord(t, &transferactor.Created{Record: t.creator.rec, Snapshot: t.creator.answer.Snapshot})
+			s.cacheRecord(t, &transferactor.Created{Record: t.creator.rec, View: t.creator.answer.View})
 		}
 	}
 	s.deliverHeld(ctx, t)

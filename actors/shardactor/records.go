@@ -34,8 +34,8 @@ func (s *shard) create(ctx actor.Context, msg *message.Create, sender *actor.PID
 		owner.Refuse(ctx, sender, record.NotHere(msg.ID))
 		return
 	}
-	answer := &message.Result{Snapshot: &record.Snapshot{State: msg.State}, Created: true}
-	state := &answer.Snapshot.State
+	answer := &message.Result{View: &record.View{State: msg.State}, Created: true}
+	state := &answer.View.State
 	s.cfg.PauseIfMustWait(state)
 	e := index.EntryOf(state)
 	t := &transferRow{entry: &e, writing: true}
@@ -44,7 +44,7 @@ func (s *shard) create(ctx actor.Context, msg *message.Create, sender *actor.PID
 	s.scope.Go(ctx, func(c context.Context) any {
 		rec := record.NewTransfer(msg.ID)
 		err := panics.Call(c, func() error { return s.write(storage.WithPriority(c, storage.PriorityCreate), rec, state, 1) })
-		rec.Identify(answer.Snapshot)
+		rec.Identify(answer.View)
 		return &recordWritten{id: msg.ID, rec: rec, answer: answer, err: err}
 	})
 }
@@ -91,11 +91,11 @@ func (s *shard) onWritten(ctx actor.Context, msg *recordWritten) {
 	switch {
 	case msg.err == nil:
 		s.cfg.Index.Put(t.entry)
-		s.cfg.Publish(msg.id, msg.answer.Snapshot)
+		s.cfg.Publish(msg.id, msg.answer.View)
 		ctx.Send(waiting[0].Sender, msg.answer)
 		waiting = waiting[1:]
 		if t.entry.WantsSlot {
-			s.cacheRecord(t, &transferactor.Created{Record: msg.rec, Snapshot: msg.answer.Snapshot})
+			s.cacheRecord(t, &transferactor.Created{Record: msg.rec, View: msg.answer.View})
 			s.proceed(ctx, t)
 		}
 	case errors.Is(msg.err, record.ErrFenced):
@@ -171,13 +171,13 @@ func (s *shard) show(ctx actor.Context, t *transferRow, msg *message.Get, sender
 	case t.writing || (t.isActive() && !t.restarting):
 		s.deliver(ctx, t, msg, sender)
 	case t.fault != nil:
-		ctx.Send(sender, &message.Result{Snapshot: unusable(t)})
+		ctx.Send(sender, &message.Result{View: unusable(t)})
 	case msg.Attached && t.entry.AwaitsClient && t.otherOwner == nil && !t.restarting:
 		s.deliver(ctx, t, msg, sender)
 	case msg.SkipQueued && t.pid == nil && t.otherOwner == nil && t.entry.JustQueued():
 		ctx.Send(sender, &message.Result{})
 	case t.created != nil:
-		ctx.Send(sender, &message.Result{Snapshot: t.created.Snapshot, WhyQueued: s.whyQueued(t)})
+		ctx.Send(sender, &message.Result{View: t.created.View, WhyQueued: s.whyQueued(t)})
 	default:
 		root := ctx.ActorSystem().Root
 		self := ctx.Self()
@@ -187,7 +187,7 @@ func (s *shard) show(ctx actor.Context, t *transferRow, msg *message.Get, sender
 		ended := entry.Terminal()
 		phase := entry.Phase()
 		panics.Go(s.scope, func() {
-			res := s.snapshotOf(s.scope, id, ours)
+			res := s.viewOf(s.scope, id, ours)
 			res.WhyQueued = why
 			if res.Err != nil && s.scope.Err() != nil {
 				res.Err = record.NotHere(id)
@@ -195,7 +195,7 @@ func (s *shard) show(ctx actor.Context, t *transferRow, msg *message.Get, sender
 			if ours && contradicts(res, phase) {
 				root.Send(self, &entryContradicted{entry})
 			}
-			if ours && !ended && res.Err == nil && res.Snapshot.State.Phase.Terminal() {
+			if ours && !ended && res.Err == nil && res.View.State.Phase.Terminal() {
 				root.RequestWithCustomSender(self, &endRead{get: msg, result: res}, sender)
 				return
 			}
@@ -221,45 +221,45 @@ func (s *shard) onEndRead(ctx actor.Context, msg *endRead) {
 	ctx.Respond(msg.result)
 }
 
-// snapshotOf returns the snapshot of a transfer without an actor. A transfer that waits here
+// viewOf returns the snapshot of a transfer without an actor. A transfer that waits here
 // belongs to this node regardless of who wrote its record, and is claimed when it runs.
-func (s *shard) snapshotOf(ctx context.Context, id string, ours bool) *message.Result {
+func (s *shard) viewOf(ctx context.Context, id string, ours bool) *message.Result {
 	var res *message.Result
-	if err := panics.Call(ctx, func() error { res = s.readSnapshot(ctx, id, ours); return nil }); err != nil {
+	if err := panics.Call(ctx, func() error { res = s.readView(ctx, id, ours); return nil }); err != nil {
 		return &message.Result{Err: backend.AsError(err)}
 	}
 	return res
 }
 
-func (s *shard) readSnapshot(ctx context.Context, id string, ours bool) *message.Result {
+func (s *shard) readView(ctx context.Context, id string, ours bool) *message.Result {
 	rec, err := s.cfg.Records.Read(ctx, id)
 	if err != nil {
 		return &message.Result{Err: err}
 	}
-	res := &message.Result{Snapshot: rec.Snapshot()}
-	snap := res.Snapshot
-	if !ours || snap.State.Phase.Terminal() {
+	res := &message.Result{View: rec.View()}
+	view := res.View
+	if !ours || view.State.Phase.Terminal() {
 		return res
 	}
-	snap.Node = s.cfg.Self.Node
-	switch phase := snap.State.Phase; {
+	view.Node = s.cfg.Self.Node
+	switch phase := view.State.Phase; {
 	case s.cfg.Holds(rec) && rec.Envelope.GetOwner().GetIncarnation() != s.cfg.Self.Incarnation:
 		// Show the state that the transfer will have when a command needs it; until then nothing is
 		// written.
 		if phase == transfer.PhaseCompleting { // shown as paused too: a command must resume it
-			snap.State.Phase = transfer.PhaseRunning
+			view.State.Phase = transfer.PhaseRunning
 		}
-		_, _ = snap.State.Apply(transfer.Recovered{Hold: true}, transfer.Context{Now: time.Now(), Node: s.cfg.Self.Node})
+		_, _ = view.State.Apply(transfer.Recovered{Hold: true}, transfer.Context{Now: time.Now(), Node: s.cfg.Self.Node})
 	case phase == transfer.PhaseRunning || phase == transfer.PhaseVerifying:
-		snap.State.Phase = transfer.PhaseQueued
+		view.State.Phase = transfer.PhaseQueued
 	}
 	return res
 }
 
 // unusable returns the snapshot of a transfer with an invalid record.
-func unusable(t *transferRow) *record.Snapshot {
-	snap := record.Unusable(t.entry.ID, t.fault)
-	snap.State.Spec.Direction = t.entry.Kind().Direction
-	snap.State.Created = t.entry.Created()
-	return snap
+func unusable(t *transferRow) *record.View {
+	view := record.Unusable(t.entry.ID, t.fault)
+	view.State.Spec.Direction = t.entry.Kind().Direction
+	view.State.Created = t.entry.Created()
+	return view
 }

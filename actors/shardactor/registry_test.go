@@ -82,7 +82,7 @@ func inRegistryWith(t *testing.T, summarized bool, test func(w *testFixture)) {
 						Self: self, Alone: true, Started: time.Now(), Records: w.records, Logger: quiet, Random: w.records.Random, NewScope: newScope, Admission: nobody,
 						Stores: ends.Stores{Backends: actorstest.Backends(nil, nil)},
 						Claims: claims, CallTimeout: time.Second, Spool: &spool.Spool{},
-						Publish: func(string, *record.Snapshot) {}, Links: admission.NewLinks(), Cordoned: func() bool { return false },
+						Publish: func(string, *record.View) {}, Links: admission.NewLinks(), Cordoned: func() bool { return false },
 					},
 					Entities: entities, Groups: &groupactor.Config{Config: entities},
 					Completions: &completionactor.Config{Config: entities},

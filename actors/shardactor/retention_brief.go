@@ -54,9 +54,9 @@ func DeleteExpired(ctx context.Context, registry message.Asker, rt *router.Route
 	var all errgroup.Group
 	for _, id := range ids {
 		all.Go(panics.Func(ctx, func() error {
-			snap, err := rt.Get(ctx, id)
-			if err != nil || isCompared(ctx, stores, &snap.State) ||
-				groups.IsHeld(ctx, rt, snap.State.Spec.CompletionGroup, id, snap.State.Finished) {
+			view, err := rt.Get(ctx, id)
+			if err != nil || isCompared(ctx, stores, &view.State) ||
+				groups.IsHeld(ctx, rt, view.State.Spec.CompletionGroup, id, view.State.Finished) {
 				return nil
 			}
 			// Errors are not reported, because the next command retries.

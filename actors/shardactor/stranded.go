@@ -43,7 +43,7 @@ func contradicts(read *message.Result, entry transfer.Phase) bool {
 	if read.Err != nil {
 		return read.Err.Code == errcode.NotFound
 	}
-	recorded := read.Snapshot.State.Phase
+	recorded := read.View.State.Phase
 	return recorded == transfer.PhaseQueued || recorded == transfer.PhaseCompleting
 }
 

@@ -81,9 +81,9 @@ func (s *shard) onRestarted(msg *restarted) {
 
 // quarantinedRecord is the result of persisting a quarantine.
 type quarantinedRecord struct {
-	id       string
-	snapshot *record.Snapshot
-	err      error
+	id   string
+	view *record.View
+	err  error
 }
 
 // quarantine marks a transfer as failed, both in the index and in its record.
@@ -95,13 +95,13 @@ func (s *shard) quarantine(sys *actor.ActorSystem, t *transferRow, reason any) {
 	fault := t.fault
 	self := s.self
 	panics.Go(s.scope, func() {
-		snap, err := s.recordFault(s.scope, id, fault)
-		sys.Root.Send(self, &quarantinedRecord{id: id, snapshot: snap, err: err})
+		view, err := s.recordFault(s.scope, id, fault)
+		sys.Root.Send(self, &quarantinedRecord{id: id, view: view, err: err})
 	})
 }
 
 // recordFault persists a transfer's failure, unless it has already finished.
-func (s *shard) recordFault(ctx context.Context, id string, fault *errcode.Error) (*record.Snapshot, error) {
+func (s *shard) recordFault(ctx context.Context, id string, fault *errcode.Error) (*record.View, error) {
 	rec, err := s.cfg.Records.ReadWithRetry(ctx, id)
 	if err != nil {
 		return nil, err
@@ -115,7 +115,7 @@ func (s *shard) recordFault(ctx context.Context, id string, fault *errcode.Error
 		}
 		s.cfg.ReportEnd(transferactor.OutcomeOf(state, state.Done()))
 	}
-	return &record.Snapshot{
+	return &record.View{
 		State:    *state,
 		Node:     s.cfg.Self.Node,
 		Epoch:    rec.Envelope.GetEpoch(),
@@ -132,11 +132,11 @@ func (s *shard) onQuarantined(msg *quarantinedRecord) {
 		s.cfg.Logger.Error("failed to record quarantine", slog.String("transfer", msg.id), slog.Any("error", msg.err))
 		return
 	}
-	e := index.EntryOf(&msg.snapshot.State)
+	e := index.EntryOf(&msg.view.State)
 	e.NeedsCleanup = false
 	t.fault = nil
 	t.crashes = 0
 	t.entry = &e
 	s.cfg.Index.Put(t.entry)
-	s.cfg.Publish(msg.id, msg.snapshot)
+	s.cfg.Publish(msg.id, msg.view)
 }

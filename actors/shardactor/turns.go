@@ -39,7 +39,7 @@ func (s *shard) turn(ctx actor.Context, t *transferRow, msg *message.TurnRequest
 	if t.entry.Group() == msg.Group {
 		s.takeTurn(ctx, t, msg.Granted)
 	}
-	ctx.Send(sender, &message.Result{Snapshot: &record.Snapshot{}})
+	ctx.Send(sender, &message.Result{View: &record.View{}})
 }
 
 // takeTurn records that t's group has granted or revoked its turn to run, and confirms the change

@@ -110,9 +110,9 @@ func (c *balanced) createOn(node, prefix string, n int, priority request.Priorit
 func (c *balanced) wantRunning(ids []string, want map[string]int) {
 	c.Helper()
 	got := map[string]int{}
-	for _, snap := range c.GetAll(ids) {
-		if snap.State.Phase == transfer.PhaseRunning {
-			got[snap.Node]++
+	for _, view := range c.GetAll(ids) {
+		if view.State.Phase == transfer.PhaseRunning {
+			got[view.Node]++
 		}
 	}
 	if !maps.Equal(got, want) {

@@ -157,55 +157,55 @@ func (b *Bubble) Spec(id string, change ...func(*request.Spec)) request.Spec {
 }
 
 // Create creates a transfer, which must be new.
-func (b *Bubble) Create(sys *actors.System, spec request.Spec, start bool) *record.Snapshot {
+func (b *Bubble) Create(sys *actors.System, spec request.Spec, start bool) *record.View {
 	b.Helper()
-	snap, created, err := sys.Create(b.Context(), spec, start)
+	view, created, err := sys.Create(b.Context(), spec, start)
 	if err != nil || !created {
 		b.Fatalf("create %s: created %v, %v", spec.ID, created, err)
 	}
-	return snap
+	return view
 }
 
 // Get returns the present state of a transfer.
-func (b *Bubble) Get(sys *actors.System, id string) *record.Snapshot {
+func (b *Bubble) Get(sys *actors.System, id string) *record.View {
 	b.Helper()
-	snap, err := sys.Get(b.Context(), id)
+	view, err := sys.Get(b.Context(), id)
 	if err != nil {
 		b.Fatalf("get %s: %v", id, err)
 	}
-	return snap
+	return view
 }
 
 // Command sends a command to a transfer, which must accept it.
-func (b *Bubble) Command(sys *actors.System, id string, ev transfer.Event) *record.Snapshot {
+func (b *Bubble) Command(sys *actors.System, id string, ev transfer.Event) *record.View {
 	b.Helper()
-	snap, err := sys.Command(b.Context(), id, ev, "")
+	view, err := sys.Command(b.Context(), id, ev, "")
 	if err != nil {
 		b.Fatalf("Command(%T) for transfer %s: %v, want no error", ev, id, err)
 	}
-	return snap
+	return view
 }
 
 // Want fails the test unless the transfer is in a phase.
-func (b *Bubble) Want(sys *actors.System, id string, phase transfer.Phase) *record.Snapshot {
+func (b *Bubble) Want(sys *actors.System, id string, phase transfer.Phase) *record.View {
 	b.Helper()
-	snap := b.Get(sys, id)
-	if snap.State.Phase != phase {
-		b.Fatalf("%s is %s (%v), want %s", id, snap.State.Phase, snap.State.Err, phase)
+	view := b.Get(sys, id)
+	if view.State.Phase != phase {
+		b.Fatalf("%s is %s (%v), want %s", id, view.State.Phase, view.State.Err, phase)
 	}
-	return snap
+	return view
 }
 
 // Await follows a transfer to its end, for an hour of virtual time at most.
-func (b *Bubble) Await(sys *actors.System, id string) *record.Snapshot {
+func (b *Bubble) Await(sys *actors.System, id string) *record.View {
 	b.Helper()
 	ctx, cancel := context.WithTimeout(b.Context(), time.Hour)
 	defer cancel()
 	watch := sys.Watch([]string{id})
 	defer watch.Close()
-	last := &record.Snapshot{}
+	last := &record.View{}
 	for {
-		snap, err := watch.Next(ctx)
+		view, err := watch.Next(ctx)
 		if errors.Is(err, io.EOF) {
 			return last
 		}
@@ -216,19 +216,19 @@ func (b *Bubble) Await(sys *actors.System, id string) *record.Snapshot {
 		if err != nil {
 			b.Fatalf("%s: %v; last seen %s %v", id, err, last.State.Phase, last.State.Err)
 		}
-		last = snap
+		last = view
 	}
 }
 
 // Completed waits for the end of a transfer and checks its result.
-func (b *Bubble) Completed(sys *actors.System, id string) *record.Snapshot {
+func (b *Bubble) Completed(sys *actors.System, id string) *record.View {
 	b.Helper()
-	snap := b.Await(sys, id)
-	if snap.State.Phase != transfer.PhaseCompleted {
-		b.Fatalf("%s ended %s: %v", id, snap.State.Phase, snap.State.Err)
+	view := b.Await(sys, id)
+	if view.State.Phase != transfer.PhaseCompleted {
+		b.Fatalf("%s ended %s: %v", id, view.State.Phase, view.State.Err)
 	}
 	b.CheckResult(id)
-	return snap
+	return view
 }
 
 // CheckResult fails the test unless the result of a transfer equals the source.

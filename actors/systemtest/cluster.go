@@ -203,9 +203,9 @@ func (c *Cluster) Any(i int) *actors.System {
 
 // GetAll requests transfers in parallel, because each response may be slow if the transfer's node
 // is gone.
-func (c *Cluster) GetAll(ids []string) []*record.Snapshot {
+func (c *Cluster) GetAll(ids []string) []*record.View {
 	c.Helper()
-	out := make([]*record.Snapshot, len(ids))
+	out := make([]*record.View, len(ids))
 	var calls sync.WaitGroup
 	for i, id := range ids {
 		calls.Go(func() {

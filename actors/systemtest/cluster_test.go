@@ -67,7 +67,7 @@ func TestClusterKilledOwner(t *testing.T) {
 		c.Kill("n2", true)
 		Settle(time.Second)
 		for i, id := range ids {
-			if snap := c.Want(c.Any(i), id, transfer.PhaseRunning); snap.Node == "n2" {
+			if view := c.Want(c.Any(i), id, transfer.PhaseRunning); view.Node == "n2" {
 				c.Errorf("%s is still shown on n2 after %v", id, time.Since(before))
 			}
 		}
@@ -113,8 +113,8 @@ func TestClusterLostSight(t *testing.T) {
 				for _, after := range []time.Duration{4 * time.Second, 10 * time.Second} {
 					Settle(time.Until(killed.Add(after)))
 					shown := c.listed(c.Any(0), ids, actors.Query{Limit: 100})
-					for i, snap := range c.GetAll(lost) {
-						for _, node := range []string{snap.Node, shown[lost[i]].Node} {
+					for i, view := range c.GetAll(lost) {
+						for _, node := range []string{view.Node, shown[lost[i]].Node} {
 							if taken := node != "n3"; taken != (after > 5*time.Second) {
 								c.Errorf("%s is shown on %q after %v", lost[i], node, after)
 							}
@@ -122,7 +122,7 @@ func TestClusterLostSight(t *testing.T) {
 					}
 				}
 				for i, id := range ids {
-					if snap := c.Completed(c.Any(i), id); snap.Node == "n3" {
+					if view := c.Completed(c.Any(i), id); view.Node == "n3" {
 						c.Errorf("%s completed on a dead node", id)
 					}
 				}
@@ -297,25 +297,25 @@ func TestClusterWatchFollows(t *testing.T) {
 		defer watch.Close()
 		nodes := []string{}
 		killed := false
-		last := &record.Snapshot{}
+		last := &record.View{}
 		for {
-			snap, err := watch.Next(c.Context())
+			view, err := watch.Next(c.Context())
 			if err != nil {
 				break
 			}
-			if snap.Epoch < last.Epoch || (snap.Epoch == last.Epoch && snap.OnWire < last.OnWire) {
-				c.Errorf("epoch %d with %d bytes comes after epoch %d with %d", snap.Epoch, snap.OnWire, last.Epoch, last.OnWire)
+			if view.Epoch < last.Epoch || (view.Epoch == last.Epoch && view.OnWire < last.OnWire) {
+				c.Errorf("epoch %d with %d bytes comes after epoch %d with %d", view.Epoch, view.OnWire, last.Epoch, last.OnWire)
 			}
-			last = snap
-			if !slices.Contains(nodes, snap.Node) {
-				nodes = append(nodes, snap.Node)
+			last = view
+			if !slices.Contains(nodes, view.Node) {
+				nodes = append(nodes, view.Node)
 			}
-			if !killed && snap.State.Done() > 3*PartSize {
+			if !killed && view.State.Done() > 3*PartSize {
 				killed = true
 				c.Kill(first, true)
 			}
-			if snap.State.Phase.Terminal() && snap.State.Phase != transfer.PhaseCompleted {
-				c.Fatalf("ended %s: %v", snap.State.Phase, snap.State.Err)
+			if view.State.Phase.Terminal() && view.State.Phase != transfer.PhaseCompleted {
+				c.Fatalf("ended %s: %v", view.State.Phase, view.State.Err)
 			}
 		}
 		if len(nodes) != 2 {
@@ -334,9 +334,9 @@ func TestClusterCommandsAnywhere(t *testing.T) {
 		ids := c.CreateMany(6, OneConnection)
 		Settle(2 * time.Second)
 		for i, id := range ids {
-			snap := c.Command(c.Any(i), id, transfer.Pause{})
-			if snap.State.Phase != transfer.PhasePaused {
-				c.Fatalf("%s is %s", id, snap.State.Phase)
+			view := c.Command(c.Any(i), id, transfer.Pause{})
+			if view.State.Phase != transfer.PhasePaused {
+				c.Fatalf("%s is %s", id, view.State.Phase)
 			}
 			_, err := c.Any(i+1).Command(c.Context(), id, transfer.Resume{}, `"0-0"`)
 			c.Code(err, errcode.Stale)
@@ -507,8 +507,8 @@ func TestClusterHostLimitOfTheDead(t *testing.T) {
 		Settle(3 * time.Second)
 		running := map[string]int{}
 		for i, id := range ids {
-			if snap := c.Get(c.Any(i), id); snap.State.Phase == transfer.PhaseRunning {
-				running[snap.Node]++
+			if view := c.Get(c.Any(i), id); view.State.Phase == transfer.PhaseRunning {
+				running[view.Node]++
 			}
 		}
 		busiest := slices.MaxFunc(slices.Collect(maps.Keys(running)), func(a, b string) int { return running[a] - running[b] })

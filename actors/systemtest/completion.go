@@ -71,8 +71,8 @@ func (c *Cluster) WantCompletion(id string, want completion.Phase) actors.Comple
 		Settle(time.Second)
 	}
 	for _, id := range got.WaitingOn {
-		snap, why, err := c.Any(0).Explain(c.Context(), id)
-		c.Logf("%s is %s on %s since epoch %d: %q, %v", id, snap.State.Phase, snap.Node, snap.Epoch, why, err)
+		view, why, err := c.Any(0).Explain(c.Context(), id)
+		c.Logf("%s is %s on %s since epoch %d: %q, %v", id, view.State.Phase, view.Node, view.Epoch, why, err)
 	}
 	c.Fatalf("completion group %s is %s, not %s: %+v", id, got.State.Phase, want, got)
 	return got

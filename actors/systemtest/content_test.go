@@ -70,8 +70,8 @@ func TestContentOfPaused(t *testing.T) {
 			}
 			Settle(3500 * time.Millisecond)
 		}
-		snap := b.Want(sys, "a", transfer.PhasePaused)
-		stored := snap.State.Done()
+		view := b.Want(sys, "a", transfer.PhasePaused)
+		stored := view.State.Done()
 		if stored < 3*PartSize || stored > 4*PartSize {
 			b.Fatalf("%d bytes are stored", stored)
 		}
@@ -128,8 +128,8 @@ func TestContentBeyondGaps(t *testing.T) {
 		sys := b.Node()
 		b.Create(sys, b.Spec("a", func(s *request.Spec) { s.Connections = 2 }), true)
 		Settle(3500 * time.Millisecond)
-		snap := b.Want(sys, "a", transfer.PhaseRunning)
-		ranges := snap.State.Gen.Ledger.Ranges()
+		view := b.Want(sys, "a", transfer.PhaseRunning)
+		ranges := view.State.Gen.Ledger.Ranges()
 		if len(ranges) < 2 {
 			b.Fatalf("there is no gap: %v", ranges)
 		}

@@ -93,9 +93,9 @@ func (c *sharedCluster) submit(ns, node string, n int) (ids []string) {
 // running returns the number of running downloads by namespace.
 func (c *sharedCluster) running() map[string]int {
 	counts := map[string]int{}
-	for _, snap := range c.GetAll(c.ids) {
-		if snap.State.Phase == transfer.PhaseRunning {
-			counts[namespace.Of(snap.State.Spec.ID)]++
+	for _, view := range c.GetAll(c.ids) {
+		if view.State.Phase == transfer.PhaseRunning {
+			counts[namespace.Of(view.State.Spec.ID)]++
 		}
 	}
 	return counts
@@ -152,9 +152,9 @@ func TestWeightsHoldInACluster(t *testing.T) {
 		c.submit("a", "", 220)
 		Settle(time.Minute)
 		done := map[string]float64{}
-		for _, snap := range c.GetAll(c.ids) {
-			if snap.State.Phase == transfer.PhaseCompleted {
-				done[namespace.Of(snap.State.Spec.ID)]++
+		for _, view := range c.GetAll(c.ids) {
+			if view.State.Phase == transfer.PhaseCompleted {
+				done[namespace.Of(view.State.Spec.ID)]++
 			}
 		}
 		done["b"] -= 12 // those that had started before
@@ -233,7 +233,7 @@ func TestMaxQueuedHoldsInACluster(t *testing.T) {
 		if _, created, err := c.Any(0).Create(c.Context(), again, true); created || err != nil {
 			c.Fatalf("created %v, %v", created, err)
 		}
-		waiting := slices.IndexFunc(c.GetAll(ids), func(s *record.Snapshot) bool { return s.State.Phase == transfer.PhaseQueued })
+		waiting := slices.IndexFunc(c.GetAll(ids), func(s *record.View) bool { return s.State.Phase == transfer.PhaseQueued })
 		c.Command(c.Any(0), ids[waiting], transfer.Cancel{})
 		synctest.Wait()
 		want(1, "a", 3, 1)

@@ -74,8 +74,8 @@ func TestFollowGrows(t *testing.T) {
 		if _, err := io.ReadFull(body, make([]byte, 2*PartSize)); err != nil {
 			b.Fatal(err)
 		}
-		if snap := b.Want(sys, "a", transfer.PhaseRunning); snap.State.Done() > 4*PartSize {
-			b.Errorf("two parts came when %d bytes were stored", snap.State.Done())
+		if view := b.Want(sys, "a", transfer.PhaseRunning); view.State.Done() > 4*PartSize {
+			b.Errorf("two parts came when %d bytes were stored", view.State.Done())
 		}
 		if err := body.Close(); err != nil {
 			b.Error(err)

@@ -70,8 +70,8 @@ func TestListsShowAnsweredCommands(t *testing.T) {
 				b.Fatal(err)
 			}
 			var listed []string
-			for _, snap := range page.Transfers {
-				listed = append(listed, snap.State.Phase.Status())
+			for _, view := range page.Transfers {
+				listed = append(listed, view.State.Phase.Status())
 			}
 			if len(listed) != min(len(step.want), 1) || (len(listed) == 1 && !slices.Contains(step.want, listed[0])) {
 				b.Errorf("%T was answered, and the list shows %v", step.event, listed)

@@ -145,8 +145,8 @@ func TestOutageForAllNodes(t *testing.T) {
 				Settle(15 * time.Second)
 				back.Store(false)
 				for _, id := range ids {
-					if snap := c.Completed(c.Any(1), id); snap.Epoch != 1 {
-						c.Errorf("%s completed in epoch %d", id, snap.Epoch)
+					if view := c.Completed(c.Any(1), id); view.Epoch != 1 {
+						c.Errorf("%s completed in epoch %d", id, view.Epoch)
 					}
 				}
 				if n := c.revocations(); n > 0 {

@@ -61,8 +61,8 @@ func TestLeaseNotRenewable(t *testing.T) {
 		Settle(10 * time.Second)
 		watched.Store(false)
 		for _, id := range []string{"a", "b", "c"} {
-			if snap := b.Completed(sys, id); snap.Epoch != 1 {
-				b.Errorf("%s completed in epoch %d, want 1", id, snap.Epoch)
+			if view := b.Completed(sys, id); view.Epoch != 1 {
+				b.Errorf("%s completed in epoch %d, want 1", id, view.Epoch)
 			}
 		}
 		if got := b.Meter.Count("received"); got != 24*PartSize {
@@ -135,8 +135,8 @@ func TestLeaseWriteLost(t *testing.T) {
 				b.Create(sys, b.Spec("a", OneConnection), true)
 				Settle(10 * time.Second)
 				armed.Store(true)
-				if snap := b.Completed(sys, "a"); snap.Epoch != 1 {
-					b.Errorf("it went on in epoch %d: the node had stopped it", snap.Epoch)
+				if view := b.Completed(sys, "a"); view.Epoch != 1 {
+					b.Errorf("it went on in epoch %d: the node had stopped it", view.Epoch)
 				}
 				if log := strings.Join(b.log.all(), "\n"); strings.Contains(log, "lease is late") {
 					b.Errorf("one write of the lease got no response: want no late lease, got the log:\n%s", log)
@@ -256,8 +256,8 @@ func TestLeaseReplyLost(t *testing.T) {
 		default:
 		}
 		b.Create(sys, b.Spec("a"), true)
-		if snap := b.Completed(sys, "a"); snap.Epoch != 1 {
-			b.Errorf("completed in epoch %d, want 1", snap.Epoch)
+		if view := b.Completed(sys, "a"); view.Epoch != 1 {
+			b.Errorf("completed in epoch %d, want 1", view.Epoch)
 		}
 	})
 }

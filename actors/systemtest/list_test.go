@@ -42,8 +42,8 @@ func TestPagesWhileThingsChange(t *testing.T) {
 			if len(page.Transfers) > 7 || (len(page.Transfers) < 7 && page.Next != nil) {
 				b.Errorf("a page of %d", len(page.Transfers))
 			}
-			for _, snap := range page.Transfers {
-				got = append(got, snap.State.Spec.ID)
+			for _, view := range page.Transfers {
+				got = append(got, view.State.Spec.ID)
 			}
 			if page.Next == nil {
 				break
@@ -76,8 +76,8 @@ func TestListByDestination(t *testing.T) {
 				b.Fatal(err)
 			}
 			var got []string
-			for _, snap := range page.Transfers {
-				got = append(got, snap.State.Spec.ID)
+			for _, view := range page.Transfers {
+				got = append(got, view.State.Spec.ID)
 			}
 			if !slices.Equal(got, ids) {
 				b.Errorf("listed %v, want %v", got, ids)
@@ -169,8 +169,8 @@ func TestListAfterRestart(t *testing.T) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		for i, snap := range before.Transfers {
-			if i >= len(after.Transfers) || after.Transfers[i].State.Spec.ID != snap.State.Spec.ID {
+		for i, view := range before.Transfers {
+			if i >= len(after.Transfers) || after.Transfers[i].State.Spec.ID != view.State.Spec.ID {
 				b.Fatalf("another order at %d", i)
 			}
 		}
@@ -188,13 +188,13 @@ func TestWatchCoalesces(t *testing.T) {
 		b.Create(sys, b.Spec("b"), true)
 		watch := sys.Watch([]string{"a"})
 		defer watch.Close()
-		if snap, err := watch.Next(b.Context()); err != nil || snap.State.Phase.Terminal() {
-			b.Fatalf("first %s: %v", snap.State.Phase, err)
+		if view, err := watch.Next(b.Context()); err != nil || view.State.Phase.Terminal() {
+			b.Fatalf("first %s: %v", view.State.Phase, err)
 		}
 		Settle(time.Hour)
-		snap, err := watch.Next(b.Context())
-		if err != nil || snap.State.Phase != transfer.PhaseCompleted || snap.State.Spec.ID != "a" {
-			b.Fatalf("then %s %s: %v", snap.State.Spec.ID, snap.State.Phase, err)
+		view, err := watch.Next(b.Context())
+		if err != nil || view.State.Phase != transfer.PhaseCompleted || view.State.Spec.ID != "a" {
+			b.Fatalf("then %s %s: %v", view.State.Spec.ID, view.State.Phase, err)
 		}
 		if _, err := watch.Next(b.Context()); !errors.Is(err, io.EOF) {
 			b.Errorf("at the end %v, want io.EOF", err)
@@ -215,7 +215,7 @@ func TestWatchShowsProgress(t *testing.T) {
 		var done, wire int64
 		looks := 0
 		for {
-			snap, err := watch.Next(b.Context())
+			view, err := watch.Next(b.Context())
 			if errors.Is(err, io.EOF) {
 				break
 			}
@@ -223,14 +223,14 @@ func TestWatchShowsProgress(t *testing.T) {
 				b.Fatal(err)
 			}
 			looks++
-			if snap.State.Done() < done {
-				b.Errorf("stored bytes fell from %d to %d", done, snap.State.Done())
+			if view.State.Done() < done {
+				b.Errorf("stored bytes fell from %d to %d", done, view.State.Done())
 			}
-			if !snap.State.Phase.Terminal() && snap.OnWire < wire {
-				b.Errorf("received bytes fell from %d to %d", wire, snap.OnWire)
+			if !view.State.Phase.Terminal() && view.OnWire < wire {
+				b.Errorf("received bytes fell from %d to %d", wire, view.OnWire)
 			}
-			done = snap.State.Done()
-			wire = snap.OnWire
+			done = view.State.Done()
+			wire = view.OnWire
 		}
 		if done != 8*PartSize || looks < 20 || looks > 80 {
 			b.Errorf("%d looks, %d bytes at the end", looks, done)
@@ -251,24 +251,24 @@ func TestWatchAll(t *testing.T) {
 		defer watch.Close()
 		seen := map[string]bool{}
 		for range 250 {
-			snap, err := watch.Next(b.Context())
+			view, err := watch.Next(b.Context())
 			if err != nil {
 				b.Fatal(err)
 			}
-			seen[snap.State.Spec.ID] = true
+			seen[view.State.Spec.ID] = true
 		}
 		if len(seen) != 250 {
 			b.Errorf("%d of 250 were delivered", len(seen))
 		}
 		b.Create(sys, b.Spec("new"), false)
-		snap, err := watch.Next(b.Context())
-		if err != nil || snap.State.Spec.ID != "new" {
-			b.Errorf("%s came: %v", snap.State.Spec.ID, err)
+		view, err := watch.Next(b.Context())
+		if err != nil || view.State.Spec.ID != "new" {
+			b.Errorf("%s came: %v", view.State.Spec.ID, err)
 		}
 		ctx, cancel := context.WithTimeout(b.Context(), time.Hour)
 		defer cancel()
-		if snap, err := watch.Next(ctx); err == nil {
-			b.Errorf("%s came out of nothing", snap.State.Spec.ID)
+		if view, err := watch.Next(ctx); err == nil {
+			b.Errorf("%s came out of nothing", view.State.Spec.ID)
 		}
 	})
 }

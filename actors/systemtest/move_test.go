@@ -53,8 +53,8 @@ func TestDownloadRunsUntilItsShardCanLeave(t *testing.T) {
 		})
 		second := c.Start("n2")
 		others.Wait()
-		if snap := c.Completed(second, running); snap.Node != "n2" {
-			c.Errorf("the download has ended on %s, want n2", snap.Node)
+		if view := c.Completed(second, running); view.Node != "n2" {
+			c.Errorf("the download has ended on %s, want n2", view.Node)
 		}
 	})
 }

@@ -92,24 +92,24 @@ func fetchFromOddServers(t *testing.T, w *world, servers []oddServer) {
 	for i, s := range servers {
 		t.Run(s.name, func(t *testing.T) {
 			id := fmt.Sprint("s", i)
-			snap := w.await(sys, id)
+			view := w.await(sys, id)
 			failure := ""
-			if snap.State.Phase != transfer.PhaseCompleted {
-				failure = snap.State.Err.Error()
+			if view.State.Phase != transfer.PhaseCompleted {
+				failure = view.State.Err.Error()
 			}
 			got := w.result(id)
 			switch {
 			case s.says == "" && !bytes.Equal(got, oddContent):
-				t.Errorf("%d bytes arrived that are not the content, %s after %d requests: %s", len(got), snap.State.Phase, snap.State.Attempts, failure)
+				t.Errorf("%d bytes arrived that are not the content, %s after %d requests: %s", len(got), view.State.Phase, view.State.Attempts, failure)
 			case s.says != "" && (got != nil || !strings.Contains(failure, s.says)):
 				t.Errorf("%d bytes, failure %q, which does not say %q", len(got), failure, s.says)
 			}
 			found := s.fallback == ""
-			for _, f := range snap.State.Fallbacks {
+			for _, f := range view.State.Fallbacks {
 				found = found || f.Kind == s.fallback
 			}
 			if !found {
-				t.Errorf("fallbacks %v, want %s", snap.State.Fallbacks, s.fallback)
+				t.Errorf("fallbacks %v, want %s", view.State.Fallbacks, s.fallback)
 			}
 		})
 	}

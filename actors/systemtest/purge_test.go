@@ -97,9 +97,9 @@ func (b *Bubble) failing(sys *actors.System) {
 		return actorstest.Answer{Cut: 3 * PartSize}
 	}
 	b.Create(sys, b.Spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
-	snap := b.Await(sys, "a")
-	if snap.State.Phase != transfer.PhaseFailed || snap.State.Gen.Ledger.Count() == 0 {
-		b.Fatalf("it is %s with %d parts", snap.State.Phase, snap.State.Gen.Ledger.Count())
+	view := b.Await(sys, "a")
+	if view.State.Phase != transfer.PhaseFailed || view.State.Gen.Ledger.Count() == 0 {
+		b.Fatalf("it is %s with %d parts", view.State.Phase, view.State.Gen.Ledger.Count())
 	}
 }
 

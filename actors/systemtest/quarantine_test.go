@@ -241,8 +241,8 @@ func TestSuspectsTakeTurns(t *testing.T) {
 			first = "b"
 			second = "a"
 		}
-		snap, reasons, err := sys.Explain(b.Context(), second)
-		if err != nil || snap.State.Phase != transfer.PhaseQueued || !strings.Contains(strings.Join(reasons, " "), "one at a time") {
+		view, reasons, err := sys.Explain(b.Context(), second)
+		if err != nil || view.State.Phase != transfer.PhaseQueued || !strings.Contains(strings.Join(reasons, " "), "one at a time") {
 			b.Fatalf("the second suspect: %q, %v", reasons, err)
 		}
 		b.Command(sys, second, transfer.Pause{})

@@ -78,7 +78,7 @@ func event(id string, data any) (webhook.Event, error) {
 func (r *Receiver) Outlets() actors.TaskActions {
 	return actors.TaskActions{
 		Deliver: r.deliver,
-		Member: func(m *record.Snapshot) ([]byte, error) {
+		Member: func(m *record.View) ([]byte, error) {
 			return []byte(m.State.Spec.ID + " " + m.State.Phase.Status()), nil
 		},
 		Finished: func(id string, _ time.Time, c *actors.Completion, members [][]byte) (webhook.Event, error) {

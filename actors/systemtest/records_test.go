@@ -87,12 +87,12 @@ func TestBadRecordsConcernNobodyElse(t *testing.T) {
 				before, _ := b.Records.Get(b.Context(), record.TransferKey("bad"))
 
 				sys = b.Node()
-				snap := b.Want(sys, "bad", transfer.PhaseFailed)
-				if snap.State.Err.Code != errcode.Quarantined {
-					b.Errorf("shown as %v, want %s", snap.State.Err, errcode.Quarantined)
+				view := b.Want(sys, "bad", transfer.PhaseFailed)
+				if view.State.Err.Code != errcode.Quarantined {
+					b.Errorf("shown as %v, want %s", view.State.Err, errcode.Quarantined)
 				}
-				if strings.Contains(snap.State.Err.Error(), "origin.example") {
-					b.Errorf("the error tells of the record: %v", snap.State.Err)
+				if strings.Contains(view.State.Err.Error(), "origin.example") {
+					b.Errorf("the error tells of the record: %v", view.State.Err)
 				}
 				for _, ev := range []transfer.Event{transfer.Start{}, transfer.Cancel{}, transfer.Retry{}} {
 					_, err := sys.Command(b.Context(), "bad", ev, "")
@@ -135,8 +135,8 @@ func TestRecordOfAnotherNode(t *testing.T) {
 
 		sys = b.Node()
 		Settle(time.Minute)
-		if snap := b.Want(sys, "theirs", transfer.PhaseQueued); snap.Node != "n2" {
-			b.Errorf("shown as owned by %s, want n2", snap.Node)
+		if view := b.Want(sys, "theirs", transfer.PhaseQueued); view.Node != "n2" {
+			b.Errorf("shown as owned by %s, want n2", view.Node)
 		}
 		_, err := sys.Command(b.Context(), "theirs", transfer.Cancel{}, "")
 		b.Code(err, errcode.NotOwner)
@@ -150,9 +150,9 @@ func TestRecordOfAnotherNode(t *testing.T) {
 
 		b.rewrite("theirs", foreign(true))
 		sys = b.Node()
-		snap := b.Await(sys, "theirs")
-		if snap.Epoch != 2 || snap.Node != "n1" {
-			b.Errorf("claimed by %s in epoch %d, want n1 in epoch 2", snap.Node, snap.Epoch)
+		view := b.Await(sys, "theirs")
+		if view.Epoch != 2 || view.Node != "n1" {
+			b.Errorf("claimed by %s in epoch %d, want n1 in epoch 2", view.Node, view.Epoch)
 		}
 	})
 }
@@ -231,8 +231,8 @@ func TestFencedByARecord(t *testing.T) {
 		if b.Meter.Count("fenced") == 0 {
 			b.Error("no fenced write was counted")
 		}
-		if snap := b.Get(sys, "a"); snap.Node != "n2" {
-			b.Errorf("shown as owned by %s, want n2", snap.Node)
+		if view := b.Get(sys, "a"); view.Node != "n2" {
+			b.Errorf("shown as owned by %s, want n2", view.Node)
 		}
 	})
 }

@@ -81,8 +81,8 @@ func TestShare(t *testing.T) {
 					b.Errorf(`Explain(s3) = %q, %v; want "transfer s0 downloads" in it, nil`, text, err)
 				}
 				for i := range 5 {
-					if snap := b.Completed(sys, fmt.Sprint("s", i)); snap.State.SHA256 != b.digest() {
-						b.Errorf("s%d has the digest %q", i, snap.State.SHA256)
+					if view := b.Completed(sys, fmt.Sprint("s", i)); view.State.SHA256 != b.digest() {
+						b.Errorf("s%d has the digest %q", i, view.State.SHA256)
 					}
 				}
 				b.served(1, 5)
@@ -144,8 +144,8 @@ func TestShareChecksums(t *testing.T) {
 					}
 				}
 				b.Await(sys, wrong)
-				if snap := b.Want(sys, wrong, transfer.PhaseFailed); snap.State.Err.Code != errcode.Mismatch {
-					b.Error(snap.State.Err)
+				if view := b.Want(sys, wrong, transfer.PhaseFailed); view.State.Err.Code != errcode.Mismatch {
+					b.Error(view.State.Err)
 				}
 				b.served(2, 4)
 			})

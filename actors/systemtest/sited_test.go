@@ -44,8 +44,8 @@ func TestSameCommandWithOtherSettings(t *testing.T) {
 		if _, err := sys.Replace(b.Context(), b.Spec("a", func(s *request.Spec) { s.Retries = 3 }), true); err != nil {
 			b.Fatal(err)
 		}
-		if snap, err := sys.Get(b.Context(), "a"); err != nil || snap.State.Spec.Site != private {
-			b.Errorf("it is at %q, %v", snap.State.Spec.Site, err)
+		if view, err := sys.Get(b.Context(), "a"); err != nil || view.State.Spec.Site != private {
+			b.Errorf("it is at %q, %v", view.State.Spec.Site, err)
 		}
 		sys.Abandon()
 

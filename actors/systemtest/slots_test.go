@@ -164,12 +164,12 @@ func TestWatchSkipsQueued(t *testing.T) {
 		defer w.Close()
 		w.SkipQueued()
 		var first, ended []string
-		for snap, err := w.Next(b.Context()); err == nil; snap, err = w.Next(b.Context()) {
+		for view, err := w.Next(b.Context()); err == nil; view, err = w.Next(b.Context()) {
 			if time.Since(began) == 0 {
-				first = append(first, snap.State.Spec.ID)
+				first = append(first, view.State.Spec.ID)
 			}
-			if snap.State.Phase == transfer.PhaseCompleted {
-				ended = append(ended, snap.State.Spec.ID)
+			if view.State.Phase == transfer.PhaseCompleted {
+				ended = append(ended, view.State.Spec.ID)
 			}
 		}
 		if !slices.Equal(first, []string{"attached", "ended", "running"}) || !slices.Equal(ended, []string{"ended", "running", "queued", "attached"}) {

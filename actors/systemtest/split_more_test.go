@@ -69,7 +69,7 @@ func TestClusterOverlookedIsNotDenied(t *testing.T) {
 				c.Command(n1, id, transfer.Start{})
 				c.Completed(n1, id)
 			case 2:
-				if snap, created, err := n1.Create(c.Context(), c.Spec(id, OneConnection), false); err != nil || created || snap.State.Spec.ID != id {
+				if view, created, err := n1.Create(c.Context(), c.Spec(id, OneConnection), false); err != nil || created || view.State.Spec.ID != id {
 					c.Errorf("%s again: %v, %v", id, created, err)
 				}
 			case 3:

@@ -101,15 +101,15 @@ func runWithFault(t *testing.T, test faultTest, k int, fault storagetest.Fault) 
 // checkOutcome waits for the end and checks the result.
 func checkOutcome(t *testing.T, w *world, sys *actors.System, k int) {
 	t.Helper()
-	snap := w.await(sys, "tortured")
-	if snap.State.Phase != transfer.PhaseCompleted {
-		t.Fatalf("call %d: ended %s: %v", k, snap.State.Phase, snap.State.Err)
+	view := w.await(sys, "tortured")
+	if view.State.Phase != transfer.PhaseCompleted {
+		t.Fatalf("call %d: ended %s: %v", k, view.State.Phase, view.State.Err)
 	}
 	if err := w.origin.Content().Verify(bytes.NewReader(w.result("tortured"))); err != nil {
 		t.Fatalf("call %d: %v", k, err)
 	}
-	if snap.State.SHA256 != w.origin.SHA256() {
-		t.Fatalf("call %d: sha256 %s, want %s", k, snap.State.SHA256, w.origin.SHA256())
+	if view.State.SHA256 != w.origin.SHA256() {
+		t.Fatalf("call %d: sha256 %s, want %s", k, view.State.SHA256, w.origin.SHA256())
 	}
 	if litter := w.unfinishedObjects(); len(litter) > 0 {
 		t.Fatalf("call %d: left behind: %v", k, litter)

@@ -323,8 +323,8 @@ func TestListOfLostNodeUsesSummaries(t *testing.T) {
 			if page, err = c.Any(0).List(c.Context(), actors.Query{Order: index.ByID, After: *next, Limit: 40}); err != nil {
 				c.Fatal(err)
 			}
-			for _, snap := range page.Transfers {
-				got = append(got, snap.State.Spec.ID)
+			for _, view := range page.Transfers {
+				got = append(got, view.State.Spec.ID)
 			}
 		}
 		slices.Sort(ids)

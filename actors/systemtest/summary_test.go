@@ -104,8 +104,8 @@ func (c *Cluster) pages(q actors.Query) (ids []string) {
 		if err != nil {
 			c.Fatal(err)
 		}
-		for _, snap := range page.Transfers {
-			ids = append(ids, snap.State.Spec.ID)
+		for _, view := range page.Transfers {
+			ids = append(ids, view.State.Spec.ID)
 		}
 		if page.Next == nil {
 			return ids

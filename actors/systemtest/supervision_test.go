@@ -98,9 +98,9 @@ func TestPoisonIsQuarantined(t *testing.T) {
 		b.Create(sys, b.Spec("a"), true)
 		b.Create(sys, b.Spec("b"), true)
 		b.Completed(sys, "b")
-		snap := b.Await(sys, "a")
-		if snap.State.Phase != transfer.PhaseFailed || snap.State.Err.Code != errcode.Quarantined {
-			b.Fatalf("ended %s: %v", snap.State.Phase, snap.State.Err)
+		view := b.Await(sys, "a")
+		if view.State.Phase != transfer.PhaseFailed || view.State.Err.Code != errcode.Quarantined {
+			b.Fatalf("ended %s: %v", view.State.Phase, view.State.Err)
 		}
 		if len(tries) < 3 || len(tries) > 10 {
 			b.Errorf("tried %d times", len(tries))

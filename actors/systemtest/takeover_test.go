@@ -24,9 +24,9 @@ func TestClusterSecondDeath(t *testing.T) {
 		c.Kill("n2", true)
 		c.Start("n3")
 		Settle(time.Until(killed.Add(500 * time.Millisecond)))
-		for i, snap := range c.GetAll(ids) {
-			if snap.State.Phase != transfer.PhaseRunning {
-				t.Errorf("%s is %s half a second after the death of its node", ids[i], snap.State.Phase)
+		for i, view := range c.GetAll(ids) {
+			if view.State.Phase != transfer.PhaseRunning {
+				t.Errorf("%s is %s half a second after the death of its node", ids[i], view.State.Phase)
 			}
 		}
 	})

@@ -79,24 +79,24 @@ func UploadSpec(id string, change ...func(*request.Spec)) request.Spec {
 }
 
 // Sent waits for the end, and checks that exactly the content arrived, once.
-func (b *Bubble) Sent(sys *actors.System, far *actorstest.UploadServer, id string) *record.Snapshot {
+func (b *Bubble) Sent(sys *actors.System, far *actorstest.UploadServer, id string) *record.View {
 	b.Helper()
-	snap := b.Await(sys, id)
-	if snap.State.Phase != transfer.PhaseCompleted {
-		b.Fatalf("%s ended %s: %v", id, snap.State.Phase, snap.State.Err)
+	view := b.Await(sys, id)
+	if view.State.Phase != transfer.PhaseCompleted {
+		b.Fatalf("%s ended %s: %v", id, view.State.Phase, view.State.Err)
 	}
-	b.arrived(far, snap)
-	return snap
+	b.arrived(far, view)
+	return view
 }
 
-func (b *Bubble) arrived(far *actorstest.UploadServer, snap *record.Snapshot) {
+func (b *Bubble) arrived(far *actorstest.UploadServer, view *record.View) {
 	b.Helper()
 	want := b.Objects.Result("/sources/a")
 	got := far.Arrived(FarURL)
 	if len(got) != 1 || !bytes.Equal(got[0], want) {
 		b.Fatalf("%d uploads arrived, or other bytes", len(got))
 	}
-	s := &snap.State
+	s := &view.State
 	if !s.HasCRC64 || s.CRC64 != crc64nvme.Checksum(want) || s.Done() != int64(len(want)) || s.Response.StatusCode != 201 {
 		b.Errorf("checksum %x, %d bytes done, status %d", s.CRC64, s.Done(), s.Response.StatusCode)
 	}

@@ -126,15 +126,15 @@ func (w *world) normalized(s request.Spec) request.Spec {
 }
 
 // await follows a transfer until it has ended and has no remaining work.
-func (w *world) await(sys *actors.System, id string) *record.Snapshot {
+func (w *world) await(sys *actors.System, id string) *record.View {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(w.t.Context(), 30*time.Second)
 	defer cancel()
 	watch := sys.Watch([]string{id})
 	defer watch.Close()
-	last := &record.Snapshot{}
+	last := &record.View{}
 	for {
-		snap, err := watch.Next(ctx)
+		view, err := watch.Next(ctx)
 		if errors.Is(err, io.EOF) {
 			return last
 		}
@@ -145,7 +145,7 @@ func (w *world) await(sys *actors.System, id string) *record.Snapshot {
 		if err != nil {
 			w.t.Fatalf("%v; last seen %s %+v", err, last.State.Phase, last.State.Err)
 		}
-		last = snap
+		last = view
 	}
 }
 

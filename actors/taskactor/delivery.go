@@ -44,7 +44,7 @@ type Deliverer struct {
 type Intake interface {
 	// CreateAccepted records a new transfer, whatever the quota of waiting transfers, or returns the
 	// existing one with this id if the specs are the same.
-	CreateAccepted(ctx context.Context, spec request.Spec, start, replace bool) (_ *record.Snapshot, created bool, _ error)
+	CreateAccepted(ctx context.Context, spec request.Spec, start, replace bool) (_ *record.View, created bool, _ error)
 }
 
 // deliveryOutcome is the result of an attempt. Submitted has the transfers that the attempt
@@ -241,7 +241,7 @@ func (d *Deliverer) submitAll(ctx context.Context, t *task.State, out *deliveryO
 		return
 	}
 	var refused task.Refusals
-	stopped := d.eachMember(ctx, c, func(member *record.Snapshot) *errcode.Error {
+	stopped := d.eachMember(ctx, c, func(member *record.View) *errcode.Error {
 		m := &member.State
 		if m.Phase != transfer.PhaseCompleted {
 			return d.checkEnded(ctx, c, m)

@@ -24,7 +24,7 @@ type Actions struct {
 	// Channel returns the webhook for the notifications of a channel.
 	Channel func(name string) (request.Webhook, bool)
 	// Member renders a member of a group for Finished.
-	Member func(*record.Snapshot) ([]byte, error)
+	Member func(*record.View) ([]byte, error)
 	// Finished returns the event for a finished group, including all its members. Summary returns
 	// the same event with a link to the members instead.
 	Finished func(id string, at time.Time, c *groups.Completion, members [][]byte) (webhook.Event, error)

@@ -91,7 +91,7 @@ func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*repo
 	}
 	canceled := c.Canceled
 	r := newReport(c, t.ID)
-	err = d.eachMember(ctx, c, func(member *record.Snapshot) *errcode.Error {
+	err = d.eachMember(ctx, c, func(member *record.View) *errcode.Error {
 		if err := d.checkEnded(ctx, c, &member.State); err != nil {
 			return err
 		}
@@ -154,7 +154,7 @@ func (d *Deliverer) streamMembers(ctx context.Context, c *groups.Completion, use
 	panics.Go(ctx, func() {
 		defer w.CloseWithError(io.ErrUnexpectedEOF) // after a panic; the first close takes precedence
 		var separator []byte
-		if err := d.eachMember(ctx, c, func(member *record.Snapshot) *errcode.Error {
+		if err := d.eachMember(ctx, c, func(member *record.View) *errcode.Error {
 			rendered, err := d.Actions.Member(member)
 			if err == nil {
 				_, err = w.Write(append(separator, rendered...)) // fails only after use has returned
@@ -194,7 +194,7 @@ func (d *Deliverer) askGroup(ctx context.Context, id string) (groups.Completion,
 // ignored, because a notification is still sent after its group has been removed.
 func (d *Deliverer) doubtOfMembers(ctx context.Context, group string) (text string) {
 	c, _ := d.askGroup(ctx, group)
-	_ = d.eachMember(ctx, &c, func(member *record.Snapshot) *errcode.Error {
+	_ = d.eachMember(ctx, &c, func(member *record.View) *errcode.Error {
 		doubt := member.State.Doubt()
 		if doubt != nil {
 			ns, id := namespace.Split(member.State.Spec.ID)
@@ -216,7 +216,7 @@ func replaced(t *task.State) *errcode.Error {
 }
 
 // eachMember visits the members in order, up to the first error.
-func (d *Deliverer) eachMember(ctx context.Context, c *groups.Completion, visit func(*record.Snapshot) *errcode.Error) *errcode.Error {
+func (d *Deliverer) eachMember(ctx context.Context, c *groups.Completion, visit func(*record.View) *errcode.Error) *errcode.Error {
 	for page := range slices.Chunk(slices.Sorted(maps.Keys(c.State.Members)), pageSize) {
 		members, err := d.readMembers(ctx, c, page)
 		if err != nil {
@@ -231,10 +231,10 @@ func (d *Deliverer) eachMember(ctx context.Context, c *groups.Completion, visit 
 	return nil
 }
 
-func (d *Deliverer) readMembers(ctx context.Context, c *groups.Completion, ids []string) ([]*record.Snapshot, error) {
+func (d *Deliverer) readMembers(ctx context.Context, c *groups.Completion, ids []string) ([]*record.View, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	members := make([]*record.Snapshot, len(ids))
+	members := make([]*record.View, len(ids))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(deliveryParallelReads)
 	for i, id := range ids {
@@ -242,7 +242,7 @@ func (d *Deliverer) readMembers(ctx context.Context, c *groups.Completion, ids [
 			rec, err := d.Records.ReadWithRetry(ctx, id)
 			switch {
 			case err == nil:
-				members[i] = rec.Snapshot()
+				members[i] = rec.View()
 				if reusesID(c, &members[i].State) {
 					members[i] = placeholderMember(id, transfer.PhaseCompleted, nil)
 				}
@@ -266,11 +266,11 @@ func reusesID(c *groups.Completion, t *transfer.State) bool {
 
 // placeholderMember returns a member that has only its id, and the phase in which its group last saw it.
 // That phase is unknown if the group reached its quorum without the member.
-func placeholderMember(id string, phase transfer.Phase, why *errcode.Error) *record.Snapshot {
-	snap := record.Unusable(id, why)
+func placeholderMember(id string, phase transfer.Phase, why *errcode.Error) *record.View {
+	view := record.Unusable(id, why)
 	if phase != transfer.PhaseFailed {
-		snap.State.Phase = phase
-		snap.State.Err = nil
+		view.State.Phase = phase
+		view.State.Err = nil
 	}
-	return snap
+	return view
 }

@@ -147,9 +147,9 @@ func TestCompletionTimes(t *testing.T) {
 		if took := time.Since(began); got.Canceled != 3 || took > 40*time.Second {
 			c.Errorf("%d canceled after %v", got.Canceled, took)
 		}
-		snap := c.Get(c.Any(0), "t000")
-		if snap.State.CanceledBy != "completion group g" {
-			c.Errorf("canceled by %q: %s", snap.State.CanceledBy, snap.State.CancelReason)
+		view := c.Get(c.Any(0), "t000")
+		if view.State.CanceledBy != "completion group g" {
+			c.Errorf("canceled by %q: %s", view.State.CanceledBy, view.State.CancelReason)
 		}
 	})
 }
@@ -187,8 +187,8 @@ func TestCompletionRetried(t *testing.T) {
 		if ids := r.Distinct(); len(ids) != 2 {
 			c.Errorf("delivered %v", ids)
 		}
-		if snap := c.Get(c.Any(2), "bad"); snap.State.Spec.CompletionGroup != child.State.Spec.ID {
-			c.Errorf("a member of %q", snap.State.Spec.CompletionGroup)
+		if view := c.Get(c.Any(2), "bad"); view.State.Spec.CompletionGroup != child.State.Spec.ID {
+			c.Errorf("a member of %q", view.State.Spec.CompletionGroup)
 		}
 		if _, err := c.Any(1).RetryCompletion(c.Context(), child.State.Spec.ID); systemtest.CodeOf(err) != errcode.State {
 			c.Errorf("retried what has not failed: %v", err)

@@ -83,7 +83,7 @@ func (t *transferActor) OnRequest(ctx actor.Context, request any, sender *actor.
 			t.checkWait(ctx)
 		}
 		ctx.Send(sender, &message.Result{
-			Snapshot:    t.snapshot(),
+			View:        t.view(),
 			Performance: t.performance(),
 			WhyQueued:   t.whyQueued(),
 		})

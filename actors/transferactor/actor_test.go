@@ -72,7 +72,7 @@ func (s *shard) Receive(ctx actor.Context) {
 	switch msg := ctx.Message().(type) {
 	case *actor.Started:
 		s.cfg.Admission = ctx.Self()
-		id := s.given.Snapshot.State.Spec.ID
+		id := s.given.View.State.Spec.ID
 		start := Start{ID: id, Reports: ctx.Self(), NewRecord: s.given, AcquiredAt: time.Now()}
 		s.pid = ctx.Spawn(actor.PropsFromProducer(func() actor.Actor { return New(s.cfg, start) }))
 		ctx.Send(ctx.Self(), &admission.Granted{ID: id, Connections: 2})
@@ -95,13 +95,13 @@ func run(t *testing.T, source *actorstest.Source, m *meter, spec request.Spec) [
 	objects := actorstest.NewObjects(backend.Limits{MinPart: 1, MaxPart: 1 << 30, Preferred: partSize, MaxParts: 100, Checkpoint: time.Second})
 	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
 	defer system.Shutdown()
-	parent := &shard{given: &Created{Record: rec, Snapshot: rec.Snapshot()}, cfg: &Config{
+	parent := &shard{given: &Created{Record: rec, View: rec.View()}, cfg: &Config{
 		Self: ownership.Owner{Node: "n", Incarnation: "1"}, Started: time.Now(), Alone: true, Records: store,
 		Stores: ends.Stores{Backends: actorstest.Backends(source, map[string]backend.PartWriter{"file": objects})},
 		Spool:  &spool.Spool{}, Meter: m, Logger: logger, Random: store.Random, Readers: &fetch.Readers{},
 		Claims:   &ownership.Claims{Serves: func(ownership.Owner) bool { return true }},
 		NewScope: func() *owner.Scope { return owner.NewScope(t.Context()) },
-		Publish:  func(string, *record.Snapshot) {},
+		Publish:  func(string, *record.View) {},
 		Cordoned: func() bool { return false },
 		Links:    admission.NewLinks(),
 	}}

@@ -46,9 +46,9 @@ func (t *transferActor) announce(ctx actor.Context) {
 // webhookTask returns the task that reports the end of the transfer to its webhook.
 func (t *transferActor) webhookTask() task.State {
 	s := &t.state
-	snap := &record.Snapshot{State: *s, OnWire: s.OnWire}
-	t.stored.rec.Identify(snap)
-	data, err := t.cfg.Render(snap)
+	view := &record.View{State: *s, OnWire: s.OnWire}
+	t.stored.rec.Identify(view)
+	data, err := t.cfg.Render(view)
 	if err != nil {
 		t.cfg.Logger.Warn("failed to render webhook event, sending only the status", slog.String("transfer", t.ID), slog.Any("error", err))
 		data = fmt.Appendf(nil, `{"id":%q,"status":%q}`, namespace.Plain(t.ID), s.Phase.Status())

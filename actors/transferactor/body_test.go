@@ -83,10 +83,10 @@ func TestBodyThatChanged(t *testing.T) {
 				systemtest.Settle(time.Second)
 				b.Objects.Publish("/bodies/query", content)
 				b.Command(sys, "a", transfer.Start{})
-				snap := b.Await(sys, "a")
-				b.Code(snap.State.Err, errcode.SourceChanged)
-				if len(bodies) > 0 || snap.State.Failures > 0 {
-					b.Errorf("sent %q, %d failures", bodies, snap.State.Failures)
+				view := b.Await(sys, "a")
+				b.Code(view.State.Err, errcode.SourceChanged)
+				if len(bodies) > 0 || view.State.Failures > 0 {
+					b.Errorf("sent %q, %d failures", bodies, view.State.Failures)
 				}
 			})
 		})

@@ -47,20 +47,20 @@ func TestCancelWhilePublishing(t *testing.T) {
 				sys := b.Node()
 				b.Create(sys, b.Spec("a"), true)
 				systemtest.Settle(10 * time.Second)
-				snap := b.Command(sys, "a", transfer.Cancel{By: "me", Reason: "enough"})
-				if snap.State.Phase != transfer.PhaseCompleting || !snap.State.CancelWanted {
-					b.Fatalf("answered with %s, cancel wanted: %v", snap.State.Phase, snap.State.CancelWanted)
+				view := b.Command(sys, "a", transfer.Cancel{By: "me", Reason: "enough"})
+				if view.State.Phase != transfer.PhaseCompleting || !view.State.CancelWanted {
+					b.Fatalf("answered with %s, cancel wanted: %v", view.State.Phase, view.State.CancelWanted)
 				}
 				if test.killed {
 					sys.Abandon()
 					systemtest.Settle(time.Second)
 					sys = b.Node()
 				}
-				snap = b.Await(sys, "a")
-				if snap.State.Phase != test.want {
-					b.Fatalf("it is %s, want %s", snap.State.Phase, test.want)
+				view = b.Await(sys, "a")
+				if view.State.Phase != test.want {
+					b.Fatalf("it is %s, want %s", view.State.Phase, test.want)
 				}
-				if by := snap.State.CanceledBy; (by == "me") != (test.want == transfer.PhaseCanceled) {
+				if by := view.State.CanceledBy; (by == "me") != (test.want == transfer.PhaseCanceled) {
 					b.Errorf("canceled by %q", by)
 				}
 				systemtest.Settle(time.Hour)
@@ -90,12 +90,12 @@ func TestAnotherURL(t *testing.T) {
 				url := "https://other.example/b"
 				b.Command(sys, "a", transfer.Update{Source: &url, SetHeaders: []place.Header{{Name: "X-Key", Value: "new"}}})
 				b.Command(sys, "a", transfer.Resume{})
-				snap := b.Completed(sys, "a")
+				view := b.Completed(sys, "a")
 				if before.State.Gen.Ledger.Count() == 0 {
 					b.Fatal("paused before anything was stored")
 				}
-				if restarted := snap.State.Restarts > 0; restarted != changed || snap.State.Changes > 0 {
-					b.Errorf("%d restarts, %d changes", snap.State.Restarts, snap.State.Changes)
+				if restarted := view.State.Restarts > 0; restarted != changed || view.State.Changes > 0 {
+					b.Errorf("%d restarts, %d changes", view.State.Restarts, view.State.Changes)
 				}
 				last := b.Source.Requests()[len(b.Source.Requests())-1]
 				if last.URL != url || len(last.Headers) != 1 || last.Headers[0].Value != "new" {

@@ -80,9 +80,9 @@ func TestPauseHoldsTheBytes(t *testing.T) {
 		b.Create(sys, b.Spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 		for range 3 {
 			systemtest.Settle(1300 * time.Millisecond)
-			snap := b.Command(sys, "a", transfer.Pause{})
-			if !slices.Equal(snap.State.Pauses, []transfer.PauseReason{transfer.PauseApplication}) {
-				b.Errorf("paused because %v", snap.State.Pauses)
+			view := b.Command(sys, "a", transfer.Pause{})
+			if !slices.Equal(view.State.Pauses, []transfer.PauseReason{transfer.PauseApplication}) {
+				b.Errorf("paused because %v", view.State.Pauses)
 			}
 			served := b.Source.Served()
 			systemtest.Settle(time.Hour)
@@ -105,9 +105,9 @@ func TestCancelRemoves(t *testing.T) {
 	for _, phase := range []transfer.Phase{transfer.PhaseIdle, transfer.PhaseQueued, transfer.PhaseRunning, transfer.PhasePaused} {
 		t.Run(string(phase), func(t *testing.T) {
 			systemtest.InPhase(t, phase, func(b *systemtest.Bubble, sys *actors.System) {
-				snap := b.Command(sys, "a", transfer.Cancel{By: "me", Reason: "enough"})
-				if snap.State.CanceledBy != "me" || snap.State.CancelReason != "enough" {
-					b.Errorf("canceled by %q because %q", snap.State.CanceledBy, snap.State.CancelReason)
+				view := b.Command(sys, "a", transfer.Cancel{By: "me", Reason: "enough"})
+				if view.State.CanceledBy != "me" || view.State.CancelReason != "enough" {
+					b.Errorf("canceled by %q because %q", view.State.CanceledBy, view.State.CancelReason)
 				}
 				systemtest.Settle(time.Hour)
 				b.Want(sys, "a", transfer.PhaseCanceled)
@@ -153,11 +153,11 @@ func TestEndIsRecordedFirst(t *testing.T) {
 			}
 		}()
 		for {
-			snap, err := watch.Next(ctx)
+			view, err := watch.Next(ctx)
 			if err != nil {
 				break
 			}
-			if snap.State.Phase.Terminal() {
+			if view.State.Phase.Terminal() {
 				b.Fatal("an end was shown that is not recorded")
 			}
 		}
@@ -199,12 +199,12 @@ func TestCreateAgain(t *testing.T) {
 		t.Run(string(phase), func(t *testing.T) {
 			systemtest.InPhase(t, phase, func(b *systemtest.Bubble, sys *actors.System) {
 				before := b.Get(sys, "a")
-				snap, created, err := sys.Create(b.Context(), before.State.Spec, true)
+				view, created, err := sys.Create(b.Context(), before.State.Spec, true)
 				if err != nil || created {
 					b.Fatalf("created %v: %v", created, err)
 				}
-				if snap.State.Nonce != before.State.Nonce || snap.State.Phase != phase {
-					b.Errorf("answered with another transfer, %s", snap.State.Phase)
+				if view.State.Nonce != before.State.Nonce || view.State.Phase != phase {
+					b.Errorf("answered with another transfer, %s", view.State.Phase)
 				}
 				_, _, err = sys.Create(b.Context(), b.Spec("a", func(s *request.Spec) { s.Source.Place = place.Of("https://origin.example/other") }), true)
 				b.Code(err, errcode.IDConflict)
@@ -259,7 +259,7 @@ func TestDestinations(t *testing.T) {
 		_, _, err = sys.Create(b.Context(), b.Spec("d", same), true)
 		b.Code(err, errcode.DestExists)
 		b.Create(sys, b.Spec("e", same, func(s *request.Spec) { s.IfExists = request.IfExistsSkip }), true)
-		if snap := b.Await(sys, "e"); !snap.State.Skipped {
+		if view := b.Await(sys, "e"); !view.State.Skipped {
 			b.Error("not skipped although the destination exists")
 		}
 		_, _, err = sys.Create(b.Context(), b.Spec("f", func(s *request.Spec) { s.Destination.Place = place.Of("s3://bucket/key") }), true)
@@ -332,7 +332,7 @@ func TestDeleteReplyLost(t *testing.T) {
 				return silent
 			})
 			c.Mu.Unlock()
-			if snap := c.Command(c.Systems["n1"], id, transfer.Purge{}); snap == nil {
+			if view := c.Command(c.Systems["n1"], id, transfer.Purge{}); view == nil {
 				c.Errorf("%s was deleted without an answer", id)
 			}
 			_, err := c.Systems["n1"].Get(c.Context(), id)
@@ -384,9 +384,9 @@ func TestExplain(t *testing.T) {
 	for phase := range systemtest.Phases {
 		t.Run(string(phase), func(t *testing.T) {
 			systemtest.InPhase(t, phase, func(b *systemtest.Bubble, sys *actors.System) {
-				snap, reasons, err := sys.Explain(b.Context(), "a")
-				if err != nil || snap.State.Phase != phase {
-					b.Fatalf("Explain = phase %s, %v; want %s, nil", snap.State.Phase, err, phase)
+				view, reasons, err := sys.Explain(b.Context(), "a")
+				if err != nil || view.State.Phase != phase {
+					b.Fatalf("Explain = phase %s, %v; want %s, nil", view.State.Phase, err, phase)
 				}
 				if want := words[phase]; !strings.Contains(strings.Join(reasons, "\n"), want) {
 					b.Errorf("explained by %q, want %q", reasons, want)

@@ -41,7 +41,7 @@ type Config struct {
 	// Memory holds small files.
 	Memory *admission.Memory
 	// Render returns a transfer as the API shows it, for the event of its webhook.
-	Render func(*record.Snapshot) ([]byte, error)
+	Render func(*record.View) ([]byte, error)
 	// Resolver may be nil.
 	Resolver Resolver
 	Meter    Meter
@@ -92,7 +92,7 @@ type Config struct {
 	// Name gives a running download the destination of spec, unless that belongs to another file.
 	Name func(ctx context.Context, spec request.Spec, ordered time.Time) error
 	// Publish delivers a snapshot to watchers. The snapshot must not be changed afterwards.
-	Publish func(id string, s *record.Snapshot)
+	Publish func(id string, s *record.View)
 	// MayRollBack means that the state store can lose its last writes, and with them a whole takeover.
 	MayRollBack bool
 	// CreateTask records a task if there is none with its id.
@@ -140,6 +140,6 @@ type Start struct {
 
 // Created holds a new record and its state. Neither may be modified.
 type Created struct {
-	Record   *record.Transfer
-	Snapshot *record.Snapshot
+	Record *record.Transfer
+	View   *record.View
 }

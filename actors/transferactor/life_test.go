@@ -21,8 +21,8 @@ func TestLife(t *testing.T) {
 		systemtest.Settle(time.Minute)
 		b.Want(sys, "a", transfer.PhaseIdle)
 		b.Command(sys, "a", transfer.Start{})
-		snap := b.Completed(sys, "a")
-		if got := snap.State.OnWire; got != 5*systemtest.PartSize {
+		view := b.Completed(sys, "a")
+		if got := view.State.OnWire; got != 5*systemtest.PartSize {
 			b.Errorf("%d bytes on the wire, want %d", got, 5*systemtest.PartSize)
 		}
 		if left := b.Objects.Uploads(); len(left) > 0 {

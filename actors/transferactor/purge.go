@@ -50,7 +50,7 @@ func (t *transferActor) onRemoved(ctx actor.Context, msg *recordRemoved) {
 	t.cfg.Logger.Info("transfer deleted", slog.String("transfer", t.ID))
 	ctx.Send(t.args.Reports, &Purged{ID: t.ID})
 	for _, pid := range t.removal.purgers {
-		ctx.Send(t.args.Reports, &message.Answer{To: pid, Result: &message.Result{Snapshot: t.snapshot()}})
+		ctx.Send(t.args.Reports, &message.Answer{To: pid, Result: &message.Result{View: t.view()}})
 	}
 	t.removal.purgers = nil
 	t.removal.recordDeleted = true

@@ -81,7 +81,7 @@ func (t *transferActor) command(ctx actor.Context, msg *message.Command, sender 
 		t.Queue(owner.Reply{
 			To:      sender,
 			Through: t.args.Reports,
-			Make:    func() *message.Result { return &message.Result{Snapshot: t.snapshot()} },
+			Make:    func() *message.Result { return &message.Result{View: t.view()} },
 		})
 	}
 }
@@ -116,7 +116,7 @@ func (t *transferActor) recreate(ctx actor.Context, msg *message.Create, sender 
 		// running, the caller would follow it to its failure instead of retrying it.
 		t.command(ctx, &message.Command{ID: t.ID, Event: transfer.Repeated{}}, sender)
 	default:
-		ctx.Send(sender, &message.Result{Snapshot: t.snapshot()})
+		ctx.Send(sender, &message.Result{View: t.view()})
 	}
 }
 

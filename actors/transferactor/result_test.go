@@ -74,20 +74,20 @@ func TestFindResult(t *testing.T) {
 					changes = append(changes, c.second)
 				}
 				requests := len(b.Source.Requests())
-				snap, created, err := sys.Create(b.Context(), b.Spec(c.id, changes...), true)
+				view, created, err := sys.Create(b.Context(), b.Spec(c.id, changes...), true)
 				if c.other {
 					b.Code(err, errcode.DestExists)
 					return
 				}
-				if err != nil || !created || snap.State.Phase != transfer.PhaseCompleted || !snap.State.Skipped || snap.State.Done() != first.State.Done() {
-					t.Fatalf("%+v, created %v, %v", snap, created, err)
+				if err != nil || !created || view.State.Phase != transfer.PhaseCompleted || !view.State.Skipped || view.State.Done() != first.State.Done() {
+					t.Fatalf("%+v, created %v, %v", view, created, err)
 				}
 				if len(b.Source.Requests()) != requests {
 					t.Error("the source was asked")
 				}
 				// Its record expires, too.
 				systemtest.Settle(2 * time.Hour)
-				_, err = sys.Get(b.Context(), snap.State.Spec.ID)
+				_, err = sys.Get(b.Context(), view.State.Spec.ID)
 				b.Code(err, errcode.NotFound)
 			})
 		})

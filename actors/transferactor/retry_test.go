@@ -26,9 +26,9 @@ func TestBackoff(t *testing.T) {
 		}
 		sys := b.Node()
 		b.Create(sys, b.Spec("a"), true)
-		snap := b.Await(sys, "a")
-		if snap.State.Phase != transfer.PhaseFailed || snap.State.Err.Code != errcode.Connect {
-			b.Fatalf("ended %s: %v", snap.State.Phase, snap.State.Err)
+		view := b.Await(sys, "a")
+		if view.State.Phase != transfer.PhaseFailed || view.State.Err.Code != errcode.Connect {
+			b.Fatalf("ended %s: %v", view.State.Phase, view.State.Err)
 		}
 		if len(tries) != 6 {
 			b.Fatalf("tried %d times, want once and 5 times again", len(tries))
@@ -174,9 +174,9 @@ func TestKill(t *testing.T) {
 			systemtest.Settle(time.Second)
 			sys = b.Node()
 		}
-		snap := b.Completed(sys, "a")
-		if kills < 3 || snap.Epoch != uint64(kills+1) {
-			b.Errorf("killed %d times, completed in epoch %d", kills, snap.Epoch)
+		view := b.Completed(sys, "a")
+		if kills < 3 || view.Epoch != uint64(kills+1) {
+			b.Errorf("killed %d times, completed in epoch %d", kills, view.Epoch)
 		}
 		if got := b.Objects.Commits(); got > 16 {
 			b.Errorf("%d parts were stored, want 16: the store lists what it has", got)
@@ -206,14 +206,14 @@ func TestContentChanges(t *testing.T) {
 					systemtest.Settle(600 * time.Millisecond)
 					b.Source.Change()
 				}
-				snap := b.Await(sys, "a")
-				if snap.State.Phase != test.want {
-					b.Fatalf("ended %s: %v", snap.State.Phase, snap.State.Err)
+				view := b.Await(sys, "a")
+				if view.State.Phase != test.want {
+					b.Fatalf("ended %s: %v", view.State.Phase, view.State.Err)
 				}
 				if test.want == transfer.PhaseCompleted {
 					b.CheckResult("a")
-				} else if snap.State.Err.Code != errcode.SourceChanged || b.Objects.Result("/results/a") != nil {
-					b.Errorf("failed with %v", snap.State.Err)
+				} else if view.State.Err.Code != errcode.SourceChanged || b.Objects.Result("/results/a") != nil {
+					b.Errorf("failed with %v", view.State.Err)
 				}
 				systemtest.Settle(time.Minute)
 				if left := b.Objects.Uploads(); len(left) > 0 {

@@ -94,12 +94,12 @@ func (t *transferActor) changed() bool {
 
 // publish reports and publishes the current state.
 func (t *transferActor) publish(ctx actor.Context) {
-	snap := t.snapshot()
+	view := t.view()
 	if t.changed() && !t.keepsTurn() {
-		t.reporting.lastReported = outlineOf(&snap.State)
-		ctx.Send(t.args.Reports, &Changed{State: &snap.State})
+		t.reporting.lastReported = outlineOf(&view.State)
+		ctx.Send(t.args.Reports, &Changed{State: &view.State})
 	}
-	t.cfg.Publish(t.ID, snap)
+	t.cfg.Publish(t.ID, view)
 	t.reporting.published = time.Now()
 	t.scheduleTick(ctx)
 }
@@ -174,11 +174,11 @@ func (t *transferActor) hasProgress() bool {
 	return !t.state.Dormant() && !t.state.Phase.Terminal()
 }
 
-// snapshot returns the transfer as watchers and callers see it, including progress that is not recorded yet.
+// view returns the transfer as watchers and callers see it, including progress that is not recorded yet.
 // The result is not stored; persist writes the record.
-func (t *transferActor) snapshot() *record.Snapshot {
+func (t *transferActor) view() *record.View {
 	known := t.visibleState()
-	s := &record.Snapshot{
+	s := &record.View{
 		State:    *known,
 		Node:     t.cfg.Self.Node,
 		Epoch:    t.stored.epoch,

@@ -65,7 +65,7 @@ func (t *transferActor) Load(ctx actor.Context) {
 	}
 	if created := t.args.NewRecord; created != nil {
 		t.args.NewRecord = nil
-		t.onLoaded(ctx, &recordLoaded{rec: created.Record, state: &created.Snapshot.State})
+		t.onLoaded(ctx, &recordLoaded{rec: created.Record, state: &created.View.State})
 		return
 	}
 	rec := t.args.CachedRecord

@@ -56,9 +56,9 @@ func sentAll(c *systemtest.Cluster, far *actorstest.UploadServer, ids []string) 
 	c.Helper()
 	want := c.Objects.Result("/sources/a")
 	for i, id := range ids {
-		snap := c.Await(c.Any(i), id)
-		if snap.State.Phase != transfer.PhaseCompleted {
-			c.Fatalf("%s ended %s: %v", id, snap.State.Phase, snap.State.Err)
+		view := c.Await(c.Any(i), id)
+		if view.State.Phase != transfer.PhaseCompleted {
+			c.Fatalf("%s ended %s: %v", id, view.State.Phase, view.State.Err)
 		}
 		if got := far.Arrived("https://far.example/" + id); len(got) != 1 || !bytes.Equal(got[0], want) {
 			c.Errorf("%s arrived %d times, or otherwise", id, len(got))
@@ -78,8 +78,8 @@ func TestUploadsOfAKilledNode(t *testing.T) {
 		c.Kill("n2", true)
 		systemtest.Settle(time.Second)
 		for i, id := range ids {
-			if snap := c.Want(c.Any(i), id, transfer.PhaseRunning); snap.Node == "n2" || snap.State.Done() == 0 {
-				c.Errorf("%s is on %s, %d bytes done", id, snap.Node, snap.State.Done())
+			if view := c.Want(c.Any(i), id, transfer.PhaseRunning); view.Node == "n2" || view.State.Done() == 0 {
+				c.Errorf("%s is on %s, %d bytes done", id, view.Node, view.State.Done())
 			}
 		}
 		if extra := sentAll(c, far, ids); mine == 0 || extra > int64(mine)*systemtest.Chunk {
@@ -116,20 +116,20 @@ func TestUploadsOfALostNode(t *testing.T) {
 		}
 		c.Kill("n3", false)
 		systemtest.Settle(4 * time.Second)
-		for i, snap := range c.GetAll(lost) {
-			if snap.Node != "n3" || snap.State.Phase.Terminal() {
-				c.Errorf("%s is on %q after 4 s: %s", lost[i], snap.Node, snap.State.Phase)
+		for i, view := range c.GetAll(lost) {
+			if view.Node != "n3" || view.State.Phase.Terminal() {
+				c.Errorf("%s is on %q after 4 s: %s", lost[i], view.Node, view.State.Phase)
 			}
 		}
 		for i, id := range ids {
-			snap := c.Await(c.Any(i), id)
+			view := c.Await(c.Any(i), id)
 			arrived := len(far.Arrived("https://far.example/" + id))
-			completed := snap.State.Phase == transfer.PhaseCompleted
+			completed := view.State.Phase == transfer.PhaseCompleted
 			if !completed {
-				c.Code(snap.State.Err, errcode.MaybeDuplicate)
+				c.Code(view.State.Err, errcode.MaybeDuplicate)
 			}
 			if arrived > 1 || (completed && arrived != 1) {
-				c.Errorf("%s is %s and arrived %d times", id, snap.State.Phase, arrived)
+				c.Errorf("%s is %s and arrived %d times", id, view.State.Phase, arrived)
 			}
 		}
 		if n := far.Count(actorstest.OpSend); n != 12 || len(lost) == 0 {
@@ -179,8 +179,8 @@ func TestPostsDrain(t *testing.T) {
 					c.Fatal(err)
 				}
 				for i, id := range ids {
-					if snap := c.Await(c.Any(i), id); snap.State.Phase != transfer.PhaseCompleted {
-						c.Errorf("%s is %s: %v", id, snap.State.Phase, snap.State.Err)
+					if view := c.Await(c.Any(i), id); view.State.Phase != transfer.PhaseCompleted {
+						c.Errorf("%s is %s: %v", id, view.State.Phase, view.State.Err)
 					}
 				}
 				if mine == 0 {

@@ -127,17 +127,17 @@ func TestFormIsTheSameEachTime(t *testing.T) {
 		systemtest.Settle(time.Second)
 		sys.Abandon()
 		sys = b.Node()
-		snap := b.Await(sys, "a")
+		view := b.Await(sys, "a")
 		arrived := far.Arrived(systemtest.FarURL)
-		if snap.State.Phase != transfer.PhaseCompleted || len(arrived) != 4 || !snap.State.MaybeDuplicate {
-			b.Fatalf("%s after %d, duplicate %v", snap.State.Phase, len(arrived), snap.State.MaybeDuplicate)
+		if view.State.Phase != transfer.PhaseCompleted || len(arrived) != 4 || !view.State.MaybeDuplicate {
+			b.Fatalf("%s after %d, duplicate %v", view.State.Phase, len(arrived), view.State.MaybeDuplicate)
 		}
 		for _, got := range arrived {
 			if !bytes.Equal(got, arrived[0]) || !bytes.Contains(got, b.Objects.Result("/sources/a")) {
 				b.Error("another form arrived")
 			}
 		}
-		boundary := snap.State.Spec.Outgoing.Form.Boundary
+		boundary := view.State.Spec.Outgoing.Form.Boundary
 		if len(boundary) < 26 || strings.Count(string(arrived[0]), "--"+boundary) != 4 {
 			b.Errorf("the boundary is %q", boundary)
 		}
@@ -162,8 +162,8 @@ func TestSpool(t *testing.T) {
 				s.Outgoing.Spooled = true
 			}), true)
 			b.Create(sys, systemtest.UploadSpec("b", putAs("b")), true)
-			if snap := b.Await(sys, "a"); snap.State.Phase != transfer.PhaseCompleted || !bytes.Equal(far.Arrived(systemtest.FarURL)[0], content) {
-				b.Errorf("%d bytes: %s, %v", size, snap.State.Phase, snap.State.Err)
+			if view := b.Await(sys, "a"); view.State.Phase != transfer.PhaseCompleted || !bytes.Equal(far.Arrived(systemtest.FarURL)[0], content) {
+				b.Errorf("%d bytes: %s, %v", size, view.State.Phase, view.State.Err)
 			}
 			b.Await(sys, "b")
 			systemtest.Settle(time.Second)

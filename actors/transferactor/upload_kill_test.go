@@ -156,7 +156,7 @@ func killAt(b *systemtest.Bubble, far *actorstest.UploadServer, where string, k 
 // the argument most limits the number of bytes that may have been sent twice.
 func checkInterruptedUpload(b *systemtest.Bubble, sys *actors.System, far *actorstest.UploadServer, spec *request.Spec, k int, most int64) {
 	b.Helper()
-	snap := b.Await(sys, "a")
+	view := b.Await(sys, "a")
 	arrived := far.Arrived(systemtest.FarURL)
 	want := b.Objects.Result("/sources/a")
 	for _, got := range arrived {
@@ -166,18 +166,18 @@ func checkInterruptedUpload(b *systemtest.Bubble, sys *actors.System, far *actor
 	}
 	once := spec.Method == "POST" && spec.Outgoing.IdempotencyKey == ""
 	switch {
-	case once && snap.State.Phase == transfer.PhaseFailed:
-		b.Code(snap.State.Err, errcode.MaybeDuplicate)
+	case once && view.State.Phase == transfer.PhaseFailed:
+		b.Code(view.State.Err, errcode.MaybeDuplicate)
 		if len(arrived) > 1 {
 			b.Errorf("kill at %d: carried out %d times", k, len(arrived))
 		}
 		return
-	case snap.State.Phase != transfer.PhaseCompleted:
-		b.Fatalf("kill at %d: ended %s: %v", k, snap.State.Phase, snap.State.Err)
+	case view.State.Phase != transfer.PhaseCompleted:
+		b.Fatalf("kill at %d: ended %s: %v", k, view.State.Phase, view.State.Err)
 	case once && far.Read() > int64(len(want)):
 		b.Errorf("kill at %d: the content was sent twice", k)
 	}
-	protocol := snap.State.Session.Protocol
+	protocol := view.State.Session.Protocol
 	if protocol != outgoing.ProtocolPut && len(arrived) != 1 {
 		b.Errorf("kill at %d: arrived %d times", k, len(arrived))
 	}
@@ -250,16 +250,16 @@ func TestPostOnce(t *testing.T) {
 		systemtest.Settle(time.Second)
 		_, err := sys.Command(context.Background(), "a", transfer.Pause{}, "")
 		b.Code(err, errcode.State)
-		snap := b.Await(sys, "a")
-		b.Code(snap.State.Err, errcode.MaybeDuplicate)
+		view := b.Await(sys, "a")
+		b.Code(view.State.Err, errcode.MaybeDuplicate)
 		systemtest.Settle(time.Hour)
 		if n := far.Count(actorstest.OpSend); n != 1 {
 			b.Errorf("%d requests were made", n)
 		}
 		far.Script = nil
 		b.Command(sys, "a", transfer.Retry{})
-		if snap := b.Await(sys, "a"); snap.State.Phase != transfer.PhaseCompleted {
-			b.Errorf("retried, it is %s: %v", snap.State.Phase, snap.State.Err)
+		if view := b.Await(sys, "a"); view.State.Phase != transfer.PhaseCompleted {
+			b.Errorf("retried, it is %s: %v", view.State.Phase, view.State.Err)
 		}
 		if n := len(far.Arrived(systemtest.FarURL)); n != 2 {
 			b.Errorf("after the retry %d uploads have arrived, want 2", n)

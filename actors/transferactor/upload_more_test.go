@@ -78,10 +78,10 @@ func TestUploadResolver(t *testing.T) {
 			s.Recoverable = []int{403}
 			s.Resolver = request.Webhook{URL: "https://resolver.example/", Secret: "whsec_c2VjcmV0IHNlY3JldCBzZWNyZXQgc2VjcmV0"}
 		}), true)
-		snap := b.Await(sys, "a")
-		if snap.State.Phase != transfer.PhaseCompleted || len(far.Arrived(fresh)) != 1 {
+		view := b.Await(sys, "a")
+		if view.State.Phase != transfer.PhaseCompleted || len(far.Arrived(fresh)) != 1 {
 			b.Fatalf("the upload is %s with error %v and arrived %d times at the resolved URL, want COMPLETED and once",
-				snap.State.Phase, snap.State.Err, len(far.Arrived(fresh)))
+				view.State.Phase, view.State.Err, len(far.Arrived(fresh)))
 		}
 		_, bodies := resolver.asked()
 		if text := strings.Join(bodies, ""); !strings.Contains(text, "https://far.example/put") || strings.Contains(text, "SECRET") {

@@ -46,15 +46,15 @@ func TestUpload(t *testing.T) {
 				sys := b.Node()
 				began := time.Now()
 				b.Create(sys, systemtest.UploadSpec("a", test.change), true)
-				snap := b.Sent(sys, far, "a")
-				if snap.State.OnWire != far.Read() || b.Meter.Count("sent") != int(far.Read()) || snap.InFlight != 0 {
-					b.Errorf("%d on the wire, %d counted, %d came", snap.State.OnWire, b.Meter.Count("sent"), far.Read())
+				view := b.Sent(sys, far, "a")
+				if view.State.OnWire != far.Read() || b.Meter.Count("sent") != int(far.Read()) || view.InFlight != 0 {
+					b.Errorf("%d on the wire, %d counted, %d came", view.State.OnWire, b.Meter.Count("sent"), far.Read())
 				}
 				if took := time.Since(began); took > time.Second {
 					b.Errorf("took %v", took)
 				}
-				if digest := snap.State.SHA256 != ""; digest != (name == "digest") {
-					b.Errorf("digest %q", snap.State.SHA256)
+				if digest := view.State.SHA256 != ""; digest != (name == "digest") {
+					b.Errorf("digest %q", view.State.SHA256)
 				}
 				systemtest.Settle(time.Second)
 				if n := systemtest.TransferActors(sys); n > 0 || len(far.Sessions()) > 0 {
@@ -133,8 +133,8 @@ func TestUploadPause(t *testing.T) {
 		sys := b.Node()
 		b.Create(sys, systemtest.UploadSpec("a"), true)
 		systemtest.Settle(2500 * time.Millisecond)
-		if snap := b.Want(sys, "a", transfer.PhaseRunning); snap.InFlight == 0 || snap.State.Done() != 2*systemtest.Chunk {
-			b.Errorf("%d in flight, %d done", snap.InFlight, snap.State.Done())
+		if view := b.Want(sys, "a", transfer.PhaseRunning); view.InFlight == 0 || view.State.Done() != 2*systemtest.Chunk {
+			b.Errorf("%d in flight, %d done", view.InFlight, view.State.Done())
 		}
 		b.Command(sys, "a", transfer.Pause{})
 		before := far.Read()
@@ -198,9 +198,9 @@ func TestUploadRetried(t *testing.T) {
 				}
 				sys := b.Node()
 				b.Create(sys, systemtest.UploadSpec("a"), true)
-				snap := b.Await(sys, "a")
-				if snap.State.Phase != transfer.PhaseFailed || snap.State.Session.Offset != 3*systemtest.Chunk || len(far.Sessions()) != 1 {
-					b.Fatalf("%s at %d, sessions %v", snap.State.Phase, snap.State.Session.Offset, far.Sessions())
+				view := b.Await(sys, "a")
+				if view.State.Phase != transfer.PhaseFailed || view.State.Session.Offset != 3*systemtest.Chunk || len(far.Sessions()) != 1 {
+					b.Fatalf("%s at %d, sessions %v", view.State.Phase, view.State.Session.Offset, far.Sessions())
 				}
 				if purged {
 					b.Command(sys, "a", transfer.Purge{})
@@ -237,8 +237,8 @@ func TestUploadOfWhatChanged(t *testing.T) {
 				b.Create(sys, systemtest.UploadSpec("a"), false)
 				change(b)
 				b.Command(sys, "a", transfer.Start{})
-				snap := b.Await(sys, "a")
-				b.Code(snap.State.Err, errcode.SourceChanged)
+				view := b.Await(sys, "a")
+				b.Code(view.State.Err, errcode.SourceChanged)
 				systemtest.Settle(time.Minute)
 				if far.Read() > 0 || len(far.Sessions()) > 0 {
 					b.Errorf("%d bytes were sent, sessions %v", far.Read(), far.Sessions())

@@ -51,9 +51,9 @@ func TestOffline(t *testing.T) {
 					s.Connections = 1
 				}), true)
 				systemtest.Settle(time.Duration(speedtest.Size(24, 2)) * time.Hour)
-				snap := b.Want(sys, "a", transfer.PhasePaused)
-				if !slices.Equal(snap.State.Pauses, []transfer.PauseReason{transfer.PauseNoNetwork}) || snap.State.Failures > 1 {
-					b.Errorf("paused because %v with %d failures", snap.State.Pauses, snap.State.Failures)
+				view := b.Want(sys, "a", transfer.PhasePaused)
+				if !slices.Equal(view.State.Pauses, []transfer.PauseReason{transfer.PauseNoNetwork}) || view.State.Failures > 1 {
+					b.Errorf("paused because %v with %d failures", view.State.Pauses, view.State.Failures)
 				}
 				if n := systemtest.TransferActors(sys); n > 0 {
 					b.Errorf("%d actors while there is no network", n)
@@ -88,9 +88,9 @@ func TestOfflineAndPaused(t *testing.T) {
 		sys := b.Node()
 		b.Create(sys, b.Spec("a"), true)
 		systemtest.Settle(time.Second)
-		snap := b.Command(sys, "a", transfer.Pause{})
-		if len(snap.State.Pauses) != 2 {
-			b.Errorf("paused because %v", snap.State.Pauses)
+		view := b.Command(sys, "a", transfer.Pause{})
+		if len(view.State.Pauses) != 2 {
+			b.Errorf("paused because %v", view.State.Pauses)
 		}
 		down.Store(false)
 		systemtest.Settle(time.Hour)
@@ -123,8 +123,8 @@ func TestAttentionExpires(t *testing.T) {
 		systemtest.Settle(30 * time.Minute)
 		b.Want(sys, "a", transfer.PhasePaused)
 		systemtest.Settle(time.Hour)
-		snap := b.Want(sys, "a", transfer.PhaseFailed)
-		b.Code(snap.State.Err, errcode.Attention)
+		view := b.Want(sys, "a", transfer.PhaseFailed)
+		b.Code(view.State.Err, errcode.Attention)
 	})
 }
 
@@ -198,9 +198,9 @@ func TestResolver(t *testing.T) {
 		}
 		sys.Abandon()
 		sys = b.Node()
-		snap := b.Completed(sys, "a")
-		if snap.State.Restarts > 0 || !snap.State.AttentionDeadline.IsZero() {
-			b.Errorf("%d restarts, deadline %v", snap.State.Restarts, snap.State.AttentionDeadline)
+		view := b.Completed(sys, "a")
+		if view.State.Restarts > 0 || !view.State.AttentionDeadline.IsZero() {
+			b.Errorf("%d restarts, deadline %v", view.State.Restarts, view.State.AttentionDeadline)
 		}
 		ids, bodies := resolver.asked()
 		if len(ids) != 5 || len(slices.Compact(slices.Sorted(slices.Values(ids)))) != 5 {
@@ -232,8 +232,8 @@ func TestHistoryOfAttempts(t *testing.T) {
 			s.Source.Place = place.Of("https://origin.example/a?SECRET")
 			s.Retries = 50
 		}), true)
-		snap := b.Completed(sys, "a")
-		history := snap.State.History
+		view := b.Completed(sys, "a")
+		history := view.State.History
 		if len(history) != 16 || history[15].Status != 206 || history[15].Err != nil || history[14].Status != 503 {
 			b.Fatalf("remembered: %+v", history)
 		}

@@ -371,7 +371,7 @@ func TestWatchStreamsUntilTerminal(t *testing.T) {
 			defer func() { _ = stream.Close() }()
 			want := []transfer.Phase{transfer.PhaseRunning, transfer.PhaseCompleted}
 			for _, phase := range want {
-				a.engine.changes <- &record.Snapshot{State: transfer.State{Phase: phase, Spec: request.Spec{ID: "t1"}}}
+				a.engine.changes <- &record.View{State: transfer.State{Phase: phase, Spec: request.Spec{ID: "t1"}}}
 				if !stream.Receive() {
 					t.Fatal(stream.Err())
 				}

@@ -19,8 +19,8 @@ import (
 // bulkEngine gives access to the transfers of a cluster.
 type bulkEngine interface {
 	List(ctx context.Context, q actors.Query) (actors.Page, error)
-	Get(ctx context.Context, id string) (*record.Snapshot, error)
-	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error)
+	Get(ctx context.Context, id string) (*record.View, error)
+	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.View, error)
 }
 
 const (
@@ -104,11 +104,11 @@ func (r *bulkRun) selected(ctx context.Context) error {
 			return err
 		}
 		var ids []string
-		for _, snap := range found.Transfers {
-			if snap.State.Created.After(began) {
+		for _, view := range found.Transfers {
+			if view.State.Created.After(began) {
 				return r.each(ctx, ids, r.change)
 			}
-			ids = append(ids, snap.State.Spec.ID)
+			ids = append(ids, view.State.Spec.ID)
 		}
 		if err := r.each(ctx, ids, r.change); err != nil || found.Next == nil {
 			return err
@@ -134,9 +134,9 @@ func (r *bulkRun) each(ctx context.Context, ids []string, do func(ctx context.Co
 
 // named checks the status of a transfer that was named by id, and changes the transfer.
 func (r *bulkRun) named(ctx context.Context, id string) error {
-	snap, err := r.transfers.Get(ctx, id)
-	if err == nil && !slices.Contains(r.job.Statuses, snap.State.Phase.Status()) {
-		err = &errcode.Error{Code: errcode.State, Subject: id, Message: "transfer is " + snap.State.Phase.Status()}
+	view, err := r.transfers.Get(ctx, id)
+	if err == nil && !slices.Contains(r.job.Statuses, view.State.Phase.Status()) {
+		err = &errcode.Error{Code: errcode.State, Subject: id, Message: "transfer is " + view.State.Phase.Status()}
 	}
 	if err != nil {
 		return r.refused(id, err)

@@ -35,7 +35,7 @@ func (s *fakeBulk) List(_ context.Context, q actors.Query) (actors.Page, error) 
 		if q.Compare(at, q.After) <= 0 || !slices.Contains(q.Statuses, state.Phase.Status()) {
 			continue
 		}
-		page.Transfers = append(page.Transfers, &record.Snapshot{State: state})
+		page.Transfers = append(page.Transfers, &record.View{State: state})
 		page.Next = &at
 		if len(page.Transfers) == 3 {
 			return page, nil
@@ -49,16 +49,16 @@ func (s *fakeBulk) at(id string) int {
 	return slices.IndexFunc(s.states, func(t transfer.State) bool { return t.Spec.ID == id })
 }
 
-func (s *fakeBulk) Get(_ context.Context, id string) (*record.Snapshot, error) {
+func (s *fakeBulk) Get(_ context.Context, id string) (*record.View, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if i := s.at(id); i >= 0 {
-		return &record.Snapshot{State: s.states[i]}, nil
+		return &record.View{State: s.states[i]}, nil
 	}
 	return nil, &errcode.Error{Code: errcode.NotFound}
 }
 
-func (s *fakeBulk) Command(_ context.Context, id string, ev transfer.Event, _ string) (*record.Snapshot, error) {
+func (s *fakeBulk) Command(_ context.Context, id string, ev transfer.Event, _ string) (*record.View, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if id == "t5" {
@@ -71,7 +71,7 @@ func (s *fakeBulk) Command(_ context.Context, id string, ev transfer.Event, _ st
 	s.states[s.at(id)] = state
 	// Each change also creates one more transfer.
 	s.states = append(s.states, transfer.State{Spec: request.Spec{ID: "new" + id}, Phase: transfer.PhaseIdle, Created: time.Now().Add(time.Hour)})
-	return &record.Snapshot{State: state}, nil
+	return &record.View{State: state}, nil
 }
 
 // TestRun cancels by filter and by name, after dry runs that change nothing.

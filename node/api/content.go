@@ -73,7 +73,7 @@ func (s *service) refuseContent(ctx context.Context, w http.ResponseWriter, r *h
 		status = http.StatusBadRequest // the caller is the source, so the fault is not that of a server
 	}
 	if known.Code == errcode.NoResult {
-		if snap, err := s.engine.Get(ctx, id); err == nil && snap.State.Phase == transfer.PhaseCanceled {
+		if view, err := s.engine.Get(ctx, id); err == nil && view.State.Phase == transfer.PhaseCanceled {
 			status = http.StatusGone
 		}
 	}

@@ -72,11 +72,11 @@ func (s *service) transferTarget(ctx context.Context, req *pb.LinkContentRequest
 // transferSubject identifies a transfer, given by its qualified id. A later transfer with the same id has
 // another subject.
 func (s *service) transferSubject(ctx context.Context, id string) (string, error) {
-	snap, err := s.engine.Get(ctx, id)
+	view, err := s.engine.Get(ctx, id)
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("link to content\n%s\n%d", id, snap.State.Created.UnixNano()), nil
+	return fmt.Sprintf("link to content\n%s\n%d", id, view.State.Created.UnixNano()), nil
 }
 
 // requestSubject returns the subject of what a request in a namespace would read.

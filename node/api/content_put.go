@@ -18,7 +18,7 @@ type Streams interface {
 	// NewSpoolURL returns the source for a new stream.
 	NewSpoolURL(ctx context.Context) (string, *errcode.Error)
 	// Supply stores the content of a stream and starts its transfer. The size is in bytes, or -1.
-	Supply(ctx context.Context, id string, r io.Reader, size int64) (*record.Snapshot, error)
+	Supply(ctx context.Context, id string, r io.Reader, size int64) (*record.View, error)
 }
 
 // putContent receives the content of a stream. It responds once the content is durable.
@@ -53,11 +53,11 @@ func (s *service) supply(w http.ResponseWriter, r *http.Request, id string) ([]b
 		return nil, e
 	}
 	content := &sentContent{body: body, digests: digests}
-	snap, err := s.streams.Supply(r.Context(), id, content, r.ContentLength)
+	view, err := s.streams.Supply(r.Context(), id, content, r.ContentLength)
 	if err != nil {
 		return nil, cmp.Or(content.err, err)
 	}
-	return translate.JSONCodec("json").Marshal(translate.ToMessage(snap))
+	return translate.JSONCodec("json").Marshal(translate.ToMessage(view))
 }
 
 // errBodyCut does not wrap its cause, because callers of io.ReadFull take io.ErrUnexpectedEOF for the end.

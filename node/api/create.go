@@ -31,31 +31,31 @@ func (s *service) CreateTransfer(ctx context.Context, req *connect.Request[pb.Cr
 		return nil, translate.WithField(e, "transfer.")
 	}
 	start := req.Msg.Start == nil || req.Msg.GetStart()
-	snap, err := s.create(ctx, w, start, req.Msg.GetReplace())
+	view, err := s.create(ctx, w, start, req.Msg.GetReplace())
 	if errors.As(err, &e) {
 		err = translate.WithField(e, "transfer.")
 	}
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(w.show(snap)), nil
+	return connect.NewResponse(w.show(view)), nil
 }
 
 // create is like createOrFind, and also adds an existing transfer to its completion group.
-func (s *service) create(ctx context.Context, w *wanted, start, replace bool) (*record.Snapshot, error) {
-	snap, err := s.createOrFind(ctx, w, start, replace)
-	if err != nil || !snap.NotJoined || w.deferJoin {
-		return snap, err
+func (s *service) create(ctx context.Context, w *wanted, start, replace bool) (*record.View, error) {
+	view, err := s.createOrFind(ctx, w, start, replace)
+	if err != nil || !view.NotJoined || w.deferJoin {
+		return view, err
 	}
 	// A command of 0.8.0 cannot defer the join, and cancels an unfinished transfer if its source has changed.
-	if w.HasDerivedID() && !snap.State.Phase.Terminal() {
-		return snap, nil
+	if w.HasDerivedID() && !view.State.Phase.Terminal() {
+		return view, nil
 	}
-	return snap, s.sets.AddMember(ctx, w.CompletionGroup, w.ID)
+	return view, s.sets.AddMember(ctx, w.CompletionGroup, w.ID)
 }
 
 // createOrFind creates a transfer, or returns the one with its id unless the result of that one is gone or has changed.
-func (s *service) createOrFind(ctx context.Context, w *wanted, start, replace bool) (snap *record.Snapshot, err error) {
+func (s *service) createOrFind(ctx context.Context, w *wanted, start, replace bool) (view *record.View, err error) {
 	if w.autoName && !w.ReplaceOtherURL {
 		unlock := s.engine.LockName(w.Destination.Qualified())
 		defer unlock()
@@ -64,32 +64,32 @@ func (s *service) createOrFind(ctx context.Context, w *wanted, start, replace bo
 		}
 	}
 	if replace {
-		snap, err = s.engine.Replace(ctx, w.Spec, start)
+		view, err = s.engine.Replace(ctx, w.Spec, start)
 	} else {
-		snap, _, err = s.engine.Create(ctx, w.Spec, start)
+		view, _, err = s.engine.Create(ctx, w.Spec, start)
 	}
 	// A command that derives an id requires stronger proof, and chooses the next id itself.
-	if err != nil || snap.State.Phase != transfer.PhaseCompleted || w.HasDerivedID() {
-		return snap, err
+	if err != nil || view.State.Phase != transfer.PhaseCompleted || w.HasDerivedID() {
+		return view, err
 	}
 	// A consumer may take a small file before a call whose response was lost is repeated. That call has succeeded.
-	if snap.State.Finished.After(w.firstSent) {
-		return snap, nil
+	if view.State.Finished.After(w.firstSent) {
+		return view, nil
 	}
 	// A program takes the files of the members that it acknowledges, and repeats its whole group at each start.
-	if w.CompletionGroup != "" && w.OfApplication() && !snap.State.Acknowledged.IsZero() {
-		return snap, nil
+	if w.CompletionGroup != "" && w.OfApplication() && !view.State.Acknowledged.IsZero() {
+		return view, nil
 	}
-	err = s.engine.CheckResult(ctx, w.Spec, snap, w.readUntil)
+	err = s.engine.CheckResult(ctx, w.Spec, view, w.readUntil)
 	// A download ends while its application is closed, and the user takes the file. A refusal would stop that application
 	// at each start, before it could acknowledge the transfer. A member stays, because its group has counted it.
 	isSingleDownload := w.Direction != request.Upload && w.CompletionGroup == ""
 	if errcode.Has(err, errcode.IDConflict) && w.OfApplication() && isSingleDownload {
 		if _, err = s.engine.Command(ctx, w.ID, transfer.Purge{Named: true}, ""); err == nil {
-			snap, _, err = s.engine.Create(ctx, w.Spec, start)
+			view, _, err = s.engine.Create(ctx, w.Spec, start)
 		}
 	}
-	return snap, err
+	return view, err
 }
 
 // maxResultRead is how long a create call reads earlier results. It is half of the Go client's default timeout.
@@ -202,16 +202,16 @@ func (s *service) receiver(ctx context.Context, id string, m *pb.Webhook) (_ *re
 
 // show returns the message for the created transfer. A generated secret is included in this
 // response only.
-func (w *wanted) show(snap *record.Snapshot) *pb.Transfer {
+func (w *wanted) show(view *record.View) *pb.Transfer {
 	toMessage := translate.ToMessage
-	if w.brief && !snap.State.Phase.Terminal() {
+	if w.brief && !view.State.Phase.Terminal() {
 		toMessage = translate.ToBriefMessage
 	}
-	t := toMessage(snap)
-	if w.deferJoin && snap.NotJoined {
+	t := toMessage(view)
+	if w.deferJoin && view.NotJoined {
 		t.DeferJoin = new(true)
 	}
-	if w.mayBeStale(&snap.State) {
+	if w.mayBeStale(&view.State) {
 		t.SourceNotAsked = new(true)
 	}
 	if t.Resolver != nil {

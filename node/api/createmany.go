@@ -95,9 +95,9 @@ func (s *service) createWorkers(ctx context.Context, all []*wanted, results []*p
 
 // createOne creates one transfer. It returns an error if another node must handle the whole call.
 func (s *service) createOne(ctx context.Context, w *wanted, start bool) (*pb.CreateTransferResult, error) {
-	snap, err := s.create(ctx, w, start, false)
+	view, err := s.create(ctx, w, start, false)
 	if err == nil {
-		return &pb.CreateTransferResult{Transfer: w.show(snap)}, nil
+		return &pb.CreateTransferResult{Transfer: w.show(view)}, nil
 	}
 	var e *errcode.Error
 	if !errors.As(err, &e) || needsOtherNode(e) {
@@ -165,9 +165,9 @@ func (s *service) refuseKnown(ctx context.Context, all []*wanted, results []*pb.
 		if err != nil {
 			return err
 		}
-		for _, snap := range page.Transfers {
-			to := snap.State.Spec.Destination.URL()
-			writers[to] = append(writers[to], snap.State.Spec.ID)
+		for _, view := range page.Transfers {
+			to := view.State.Spec.Destination.URL()
+			writers[to] = append(writers[to], view.State.Spec.ID)
 		}
 		if more = page.Next != nil; more {
 			query.After = *page.Next

@@ -23,11 +23,11 @@ type Engine interface {
 	NewID(ctx context.Context) string
 	// Create creates a transfer from a normalized spec. It is idempotent by id; the bool reports
 	// whether the transfer is new.
-	Create(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, bool, error)
-	Replace(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, error)
+	Create(ctx context.Context, spec request.Spec, start bool) (*record.View, bool, error)
+	Replace(ctx context.Context, spec request.Spec, start bool) (*record.View, error)
 	// Command applies a user's event, if etag is empty or current.
-	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error)
-	Get(ctx context.Context, id string) (*record.Snapshot, error)
+	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.View, error)
+	Get(ctx context.Context, id string) (*record.View, error)
 	List(ctx context.Context, q actors.Query) (actors.Page, error)
 	Summary(ctx context.Context) (actors.Summary, error)
 	// Inspect requests information about the source of a download.
@@ -44,9 +44,9 @@ type Engine interface {
 	FindIntact(ctx context.Context, spec request.Spec) (actors.FoundResult, error)
 	// CheckResult fails with id.conflict if the result of a completed transfer, which spec repeats, is gone or has changed.
 	// It stops reading the result at readUntil, unless that is zero.
-	CheckResult(ctx context.Context, spec request.Spec, done *record.Snapshot, readUntil time.Time) error
+	CheckResult(ctx context.Context, spec request.Spec, done *record.View, readUntil time.Time) error
 	// Explain returns a transfer, together with sentences that explain why it is not running.
-	Explain(ctx context.Context, id string) (*record.Snapshot, []string, error)
+	Explain(ctx context.Context, id string) (*record.View, []string, error)
 	// Describe describes the content of a download. It waits for the source's response.
 	Describe(ctx context.Context, id string, timeout time.Duration) (actors.Content, error)
 	// Read streams the result. If the result is still being written, Read follows it to its end.
@@ -94,8 +94,8 @@ type Watch interface {
 	// slot.
 	SkipQueued()
 	// Next waits for a change. It returns io.EOF when all named transfers are terminal.
-	Next(ctx context.Context) (*record.Snapshot, error)
+	Next(ctx context.Context) (*record.View, error)
 	// Poll is like Next, but returns nil instead of waiting.
-	Poll() *record.Snapshot
+	Poll() *record.View
 	Close()
 }

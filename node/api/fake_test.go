@@ -25,9 +25,9 @@ import (
 // refused as in the real system. Nothing is ever fetched.
 type fakeEngine struct {
 	mu    sync.Mutex
-	snaps map[string]*record.Snapshot
+	snaps map[string]*record.View
 	// changes carries the snapshots that watches deliver.
-	changes chan *record.Snapshot
+	changes chan *record.View
 	result  []byte
 	// breaks is the error that results return after their last byte, or nil.
 	breaks  error
@@ -41,14 +41,14 @@ type fakeEngine struct {
 }
 
 func newFake() *fakeEngine {
-	return &fakeEngine{snaps: make(map[string]*record.Snapshot), changes: make(chan *record.Snapshot, 16)}
+	return &fakeEngine{snaps: make(map[string]*record.View), changes: make(chan *record.View, 16)}
 }
 
 var fakeEpoch = time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)
 
 func (*fakeEngine) NewID(context.Context) string { return ulid.Make().String() }
 
-func (f *fakeEngine) Create(_ context.Context, spec request.Spec, start bool) (*record.Snapshot, bool, error) {
+func (f *fakeEngine) Create(_ context.Context, spec request.Spec, start bool) (*record.View, bool, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.creates++
@@ -63,12 +63,12 @@ func (f *fakeEngine) Create(_ context.Context, spec request.Spec, start bool) (*
 	}
 	st := transfer.State{Spec: spec, Phase: transfer.PhaseIdle, Created: fakeEpoch.Add(time.Duration(len(f.snaps)) * time.Second)}
 	st.Updated = st.Created
-	snap := &record.Snapshot{State: st, Node: "n1", Epoch: 1, ETag: "v1"}
+	view := &record.View{State: st, Node: "n1", Epoch: 1, ETag: "v1"}
 	if start {
-		snap.State, _, _ = transfer.Apply(st, transfer.Start{}, transfer.Context{Now: fakeEpoch})
+		view.State, _, _ = transfer.Apply(st, transfer.Start{}, transfer.Context{Now: fakeEpoch})
 	}
-	f.snaps[spec.ID] = snap
-	return snap, true, nil
+	f.snaps[spec.ID] = view
+	return view, true, nil
 }
 
 func (f *fakeEngine) Inspect(_ context.Context, _ request.Spec, known content.Validator, read int64) (actors.Inspected, error) {
@@ -88,27 +88,27 @@ func (f *fakeEngine) FindIntact(context.Context, request.Spec) (actors.FoundResu
 	return actors.FoundResult{}, f.err
 }
 
-func (f *fakeEngine) CheckResult(context.Context, request.Spec, *record.Snapshot, time.Time) error {
+func (f *fakeEngine) CheckResult(context.Context, request.Spec, *record.View, time.Time) error {
 	return nil
 }
 
-func (f *fakeEngine) Replace(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, error) {
+func (f *fakeEngine) Replace(ctx context.Context, spec request.Spec, start bool) (*record.View, error) {
 	f.mu.Lock()
 	delete(f.snaps, spec.ID)
 	f.mu.Unlock()
-	snap, _, err := f.Create(ctx, spec, start)
-	return snap, err
+	view, _, err := f.Create(ctx, spec, start)
+	return view, err
 }
 
-func (f *fakeEngine) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error) {
-	snap, err := f.Get(ctx, id)
+func (f *fakeEngine) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.View, error) {
+	view, err := f.Get(ctx, id)
 	if err != nil {
-		return snap, err
+		return view, err
 	}
-	if etag != "" && etag != snap.ETag {
+	if etag != "" && etag != view.ETag {
 		return nil, &errcode.Error{Code: errcode.Stale, Op: "update", Subject: id}
 	}
-	st, _, e := transfer.Apply(snap.State, ev, transfer.Context{Now: fakeEpoch})
+	st, _, e := transfer.Apply(view.State, ev, transfer.Context{Now: fakeEpoch})
 	if e != nil {
 		return nil, e
 	}
@@ -116,33 +116,33 @@ func (f *fakeEngine) Command(ctx context.Context, id string, ev transfer.Event, 
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		delete(f.snaps, id)
-		return snap, nil
+		return view, nil
 	}
-	snap.State = st
-	snap.ETag += "+"
+	view.State = st
+	view.ETag += "+"
 	f.mu.Lock()
-	f.snaps[id] = snap
+	f.snaps[id] = view
 	f.mu.Unlock()
-	return snap, nil
+	return view, nil
 }
 
-func (f *fakeEngine) Get(_ context.Context, id string) (*record.Snapshot, error) {
+func (f *fakeEngine) Get(_ context.Context, id string) (*record.View, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.err != nil {
 		return nil, f.err
 	}
-	snap, ok := f.snaps[id]
+	view, ok := f.snaps[id]
 	if !ok {
 		return nil, &errcode.Error{Code: errcode.NotFound, Op: "find transfer", Subject: id}
 	}
-	return new(*snap), nil
+	return new(*view), nil
 }
 
 func (f *fakeEngine) List(_ context.Context, q actors.Query) (actors.Page, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	var all []*record.Snapshot
+	var all []*record.View
 	for _, s := range f.snaps {
 		after := actors.Cursor{Key: s.State.Created.UnixNano(), ID: s.State.Spec.ID}.Compare(q.After) > 0
 		acknowledged := q.Unacknowledged && !s.State.Acknowledged.IsZero()
@@ -152,7 +152,7 @@ func (f *fakeEngine) List(_ context.Context, q actors.Query) (actors.Page, error
 			all = append(all, s)
 		}
 	}
-	slices.SortFunc(all, func(a, b *record.Snapshot) int { return a.State.Created.Compare(b.State.Created) })
+	slices.SortFunc(all, func(a, b *record.View) int { return a.State.Created.Compare(b.State.Created) })
 	page := actors.Page{Transfers: all}
 	if len(all) > q.Limit {
 		page.Transfers = all[:q.Limit]
@@ -168,9 +168,9 @@ func (f *fakeEngine) Summary(context.Context) (actors.Summary, error) {
 	}, f.err
 }
 
-func (f *fakeEngine) Explain(ctx context.Context, id string) (*record.Snapshot, []string, error) {
-	snap, err := f.Get(ctx, id)
-	return snap, []string{"It waits for a slot."}, err
+func (f *fakeEngine) Explain(ctx context.Context, id string) (*record.View, []string, error) {
+	view, err := f.Get(ctx, id)
+	return view, []string{"It waits for a slot."}, err
 }
 
 func (f *fakeEngine) Read(_ context.Context, id string, r actors.ReadOptions) (io.ReadCloser, error) {
@@ -197,15 +197,15 @@ func (fakeWatch) Close() {}
 
 func (fakeWatch) SkipQueued() {}
 
-func (fakeWatch) Poll() *record.Snapshot { return nil }
+func (fakeWatch) Poll() *record.View { return nil }
 
-func (w fakeWatch) Next(ctx context.Context) (*record.Snapshot, error) {
+func (w fakeWatch) Next(ctx context.Context) (*record.View, error) {
 	select {
-	case snap, ok := <-w.f.changes:
+	case view, ok := <-w.f.changes:
 		if !ok {
-			return snap, io.EOF
+			return view, io.EOF
 		}
-		return snap, nil
+		return view, nil
 	case <-ctx.Done():
 		return nil, fmt.Errorf("watch: %w", ctx.Err())
 	}

@@ -44,9 +44,9 @@ func (s *service) chooseName(ctx context.Context, w *wanted) *errcode.Error {
 
 func (s *service) nameOf(ctx context.Context, w *wanted) (string, *errcode.Error) {
 	// A repeated call keeps its name, because the server may now give another one, or none.
-	switch snap, err := s.engine.Get(ctx, w.ID); {
+	switch view, err := s.engine.Get(ctx, w.ID); {
 	case err == nil:
-		return path.Base(snap.State.Spec.Destination.Path()), nil
+		return path.Base(view.State.Spec.Destination.Path()), nil
 	case !errcode.Has(err, errcode.NotFound):
 		return "", backend.AsError(err)
 	}

@@ -34,10 +34,10 @@ func (s *service) ListTransfers(ctx context.Context, req *connect.Request[pb.Lis
 		return nil, err
 	}
 	out := &pb.ListTransfersResponse{Transfers: make([]*pb.Transfer, len(page.Transfers))}
-	for i, snap := range page.Transfers {
-		out.Transfers[i] = translate.ToMessage(snap)
+	for i, view := range page.Transfers {
+		out.Transfers[i] = translate.ToMessage(view)
 		if query.Namespace == namespace.All {
-			out.Transfers[i].Namespace = new(namespace.Of(snap.State.Spec.ID))
+			out.Transfers[i].Namespace = new(namespace.Of(view.State.Spec.ID))
 		}
 	}
 	if query.Namespace == namespace.All {

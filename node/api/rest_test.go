@@ -55,7 +55,7 @@ func TestGetWatches(t *testing.T) {
 	a := startAPI(t, nil)
 	a.post(t, "CreateTransfer", `{"transfer":{"id":"t1","source":{"url":"https://example.com/f"},"destination":{"url":"file:///srv/f"}}}`)
 	a.post(t, "CancelTransfer", `{"id":"t1"}`)
-	snap, err := a.engine.Get(t.Context(), "t1")
+	view, err := a.engine.Get(t.Context(), "t1")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,8 +63,8 @@ func TestGetWatches(t *testing.T) {
 		{"/v1/transfers/t1?watch", "*/*", "application/x-ndjson", `{"transfer":{"id":"t1"`, "}\n"},
 		{"/v1/transfers/t1", "text/event-stream", "text/event-stream", `data: {"transfer":{"id":"t1"`, "}\n\nevent: end\ndata: {}\n\n"},
 	} {
-		a.engine.changes = make(chan *record.Snapshot, 1)
-		a.engine.changes <- snap
+		a.engine.changes = make(chan *record.View, 1)
+		a.engine.changes <- view
 		close(a.engine.changes)
 		resp, body := a.read(t, test.path, "Accept", test.accept)
 		if resp.Header.Get("Content-Type") != test.media || !strings.HasPrefix(body, test.begin) || !strings.HasSuffix(body, test.end) {
@@ -79,13 +79,13 @@ func TestGetWatchesManyChanges(t *testing.T) {
 	const changes = 100
 	a := startAPI(t, nil)
 	a.post(t, "CreateTransfer", `{"transfer":{"id":"t1","source":{"url":"https://example.com/f"},"destination":{"url":"file:///srv/f"}}}`)
-	snap, err := a.engine.Get(t.Context(), "t1")
+	view, err := a.engine.Get(t.Context(), "t1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	a.engine.changes = make(chan *record.Snapshot, changes)
+	a.engine.changes = make(chan *record.View, changes)
 	for range changes {
-		a.engine.changes <- snap
+		a.engine.changes <- view
 	}
 	close(a.engine.changes)
 	if _, body := a.read(t, "/v1/transfers/t1?watch"); strings.Count(body, "\n") != changes {

@@ -45,11 +45,11 @@ type service struct {
 var _ godwitv1connect.TransferServiceHandler = (*service)(nil)
 
 // answer converts the result of an engine call to the result of an API call.
-func answer(snap *record.Snapshot, err error) (*connect.Response[pb.Transfer], error) {
+func answer(view *record.View, err error) (*connect.Response[pb.Transfer], error) {
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(translate.ToMessage(snap)), nil
+	return connect.NewResponse(translate.ToMessage(view)), nil
 }
 
 func (s *service) GetTransfer(ctx context.Context, req *connect.Request[pb.GetTransferRequest]) (*connect.Response[pb.Transfer], error) {
@@ -65,12 +65,12 @@ func (s *service) ExplainTransfer(ctx context.Context, req *connect.Request[pb.E
 	if e != nil {
 		return nil, e
 	}
-	snap, reasons, err := s.engine.Explain(ctx, id)
+	view, reasons, err := s.engine.Explain(ctx, id)
 	if err != nil {
 		return nil, err
 	}
 	return connect.NewResponse(&pb.ExplainTransferResponse{
-		Transfer: translate.ToMessage(snap),
+		Transfer: translate.ToMessage(view),
 		Reasons:  plainTexts(ctx, reasons),
 	}), nil
 }

@@ -53,18 +53,18 @@ func (s *service) follow(ctx context.Context, req *pb.WatchTransfersRequest, sen
 	}
 	seen := changes{}
 	for {
-		snap, err := watch.Next(ctx)
+		view, err := watch.Next(ctx)
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
 			return err
 		}
-		for snap != nil {
-			res := &pb.WatchTransfersResponse{Transfer: toMessage(snap)}
+		for view != nil {
+			res := &pb.WatchTransfersResponse{Transfer: toMessage(view)}
 			res.AddedRanges, res.Restarted = seen.since(res.GetTransfer())
-			snap = watch.Poll()
-			if err := send(res, snap != nil); err != nil {
+			view = watch.Poll()
+			if err := send(res, view != nil); err != nil {
 				return err
 			}
 		}

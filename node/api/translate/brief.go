@@ -14,10 +14,10 @@ import (
 
 // ToBriefMessage is like [ToMessage] for a caller that shows totals. The message for an uneventful transfer
 // has only its id, status and sizes.
-func ToBriefMessage(snap *record.Snapshot) *pb.Transfer {
-	st := &snap.State
+func ToBriefMessage(view *record.View) *pb.Transfer {
+	st := &view.State
 	if !isUneventful(st) {
-		return ToMessage(snap)
+		return ToMessage(view)
 	}
 	m := &pb.Transfer{
 		Id:     namespace.Plain(st.Spec.ID),

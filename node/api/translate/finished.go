@@ -22,7 +22,7 @@ func Finished(c actors.Completion, members [][]byte) ([]byte, error) {
 }
 
 // FinishedMember renders a member for [Finished].
-func FinishedMember(member *record.Snapshot) ([]byte, error) {
+func FinishedMember(member *record.View) ([]byte, error) {
 	return JSONCodec("json").Marshal(ToMessage(member))
 }
 

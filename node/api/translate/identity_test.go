@@ -95,7 +95,7 @@ func transferIdentity(t *testing.T, m *pb.Transfer) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	loaded := r.Snapshot()
+	loaded := r.View()
 	if !record.SameSpec(&spec, &loaded.State.Spec) || spec.Identity() != loaded.State.Spec.Identity() {
 		t.Errorf("%v is another request after it was stored", m)
 	}

@@ -19,30 +19,30 @@ import (
 
 // ToMessage returns the API message for a transfer. It omits request headers and the body, and
 // redacts URLs.
-func ToMessage(snap *record.Snapshot) *pb.Transfer {
-	st := &snap.State
-	spec := &snap.State.Spec
+func ToMessage(view *record.View) *pb.Transfer {
+	st := &view.State
+	spec := &view.State.Spec
 	m := &pb.Transfer{
 		Id:          namespace.Plain(spec.ID),
 		Direction:   enumValue[pb.Transfer_Direction](pb.Transfer_Direction_value, string(spec.Direction)),
 		Status:      enumValue[pb.Transfer_Status](pb.Transfer_Status_value, st.Phase.Status()),
 		Source:      withSettings(end(spec.Source.URL()), spec.Source),
 		Destination: withSettings(end(spec.Destination.URL()), spec.Destination),
-		Progress:    progress(snap),
+		Progress:    progress(view),
 		Attempts:    int32(st.Attempts),
 		Response:    response(st),
 		Checksums:   checksums(st),
 		CreateTime:  moment(st.Created),
 		UpdateTime:  moment(st.Updated),
 		FinishTime:  moment(st.Finished),
-		Etag:        snap.ETag,
+		Etag:        view.ETag,
 		Skipped:     st.Skipped,
 	}
 	transferFields.Encode(m, spec)
 	if m.Method == "" && spec.Direction != request.Upload {
 		m.Method = "GET"
 	}
-	fillOptional(m, snap)
+	fillOptional(m, view)
 	fillShown(m)
 	return m
 }
@@ -56,9 +56,9 @@ func end(url string) *pb.Endpoint {
 }
 
 // fillOptional sets the optional fields that have a value.
-func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
-	st := &snap.State
-	spec := &snap.State.Spec
+func fillOptional(m *pb.Transfer, view *record.View) {
+	st := &view.State
+	spec := &view.State.Spec
 	ns := namespace.Of(spec.ID)
 	m.Group = namespace.Plain(spec.Group)
 	m.CompletionGroup = namespace.Plain(spec.CompletionGroup)
@@ -67,8 +67,8 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	if st.IsStalled(time.Now()) {
 		m.Stalled = new(true)
 	}
-	if snap.Displaced != "" {
-		m.Displaced = new(namespace.Plain(snap.Displaced))
+	if view.Displaced != "" {
+		m.Displaced = new(namespace.Plain(view.Displaced))
 	}
 	m.Upload = fromUpload(st)
 	fillAfter(m, st)
@@ -83,8 +83,8 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	if spec.WantSHA256 {
 		m.Digest = "sha256"
 	}
-	if snap.Node != "" {
-		m.Owner = &pb.Owner{Node: snap.Node, Epoch: int64(snap.Epoch)}
+	if view.Node != "" {
+		m.Owner = &pb.Owner{Node: view.Node, Epoch: int64(view.Epoch)}
 	}
 	m.WaitReason = chars.EscapeInvalid(namespace.PlainText(ns, st.WaitReason))
 	m.Warnings = warnings(st.Warning())
@@ -109,15 +109,15 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	}
 }
 
-func progress(snap *record.Snapshot) *pb.Progress {
-	st := &snap.State
+func progress(view *record.View) *pb.Progress {
+	st := &view.State
 	p := &pb.Progress{
 		BytesDone: st.Done(),
 		// For a transfer that is not running, only the record has the count.
-		BytesOnWire:   max(snap.OnWire, st.OnWire),
+		BytesOnWire:   max(view.OnWire, st.OnWire),
 		Restarts:      int32(st.Restarts),
 		Generation:    int32(st.Gen.Number),
-		BytesInFlight: st.Done() + snap.InFlight,
+		BytesInFlight: st.Done() + view.InFlight,
 	}
 	for _, r := range st.Gen.Ledger.Ranges() {
 		p.Ranges = append(p.Ranges, &pb.Range{Offset: r.Offset, Length: r.Length})

@@ -35,7 +35,7 @@ var rewrite = flag.Bool("rewrite", false, "write golden files anew")
 var epoch = time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)
 
 // full returns a transfer with every visible field set.
-func full() *record.Snapshot {
+func full() *record.View {
 	st := transfer.State{
 		Spec: request.Spec{
 			ID: "01J9ZQ0000000000000000000A", Direction: request.Download, Method: "GET",
@@ -74,11 +74,11 @@ func full() *record.Snapshot {
 		Created: epoch, Updated: epoch.Add(time.Minute),
 	}
 	st.Gen.Ledger.Add(parts.Part{Number: 1, Size: 1 << 20})
-	return &record.Snapshot{State: st, Node: "n1", Epoch: 3, ETag: "etag", InFlight: 5, OnWire: 1<<20 + 5}
+	return &record.View{State: st, Node: "n1", Epoch: 3, ETag: "etag", InFlight: 5, OnWire: 1<<20 + 5}
 }
 
 // fullUpload returns an upload with every visible field set.
-func fullUpload() *record.Snapshot {
+func fullUpload() *record.View {
 	st := transfer.State{
 		Spec: request.Spec{
 			ID: "u", Direction: request.Upload, Method: "POST", Destination: place.End{
@@ -109,7 +109,7 @@ func fullUpload() *record.Snapshot {
 		Answer:         []byte("CANARY"), AnswerSize: 1 << 20,
 		Created: epoch, Updated: epoch,
 	}
-	return &record.Snapshot{State: st, Node: "n1", Epoch: 3, ETag: "etag", InFlight: 5, OnWire: 1<<20 + 25}
+	return &record.View{State: st, Node: "n1", Epoch: 3, ETag: "etag", InFlight: 5, OnWire: 1<<20 + 25}
 }
 
 func transferJSON(t *testing.T, m proto.Message) []byte {
@@ -126,13 +126,13 @@ func transferJSON(t *testing.T, m proto.Message) []byte {
 }
 
 func TestTransferAsJSON(t *testing.T) {
-	golden := map[string]*record.Snapshot{
+	golden := map[string]*record.View{
 		"full.json":   full(),
 		"upload.json": fullUpload(),
 		"fresh.json":  {State: transfer.State{Phase: transfer.PhaseIdle, Spec: request.Spec{ID: "t", Size: content.UnknownSize, Direction: request.Download, Source: place.EndAt("http://h/"), Destination: place.EndAt("file:///f")}}},
 	}
-	for name, snap := range golden {
-		got := transferJSON(t, ToMessage(snap))
+	for name, view := range golden {
+		got := transferJSON(t, ToMessage(view))
 		path := filepath.Join("testdata", name)
 		if *rewrite {
 			if err := os.WriteFile(path, got, 0o644); err != nil {
@@ -226,11 +226,11 @@ func TestBytesTotal(t *testing.T) {
 		"empty content":        {content.UnknownSize, parts.Plan{PartSize: 5}, size(0)},
 		"declared but changed": {7, parts.Plan{Size: content.UnknownSize, PartSize: 5}, nil},
 	} {
-		snap := record.Snapshot{State: transfer.State{
+		view := record.View{State: transfer.State{
 			Spec: request.Spec{Size: tt.declared},
 			Gen:  transfer.Generation{Plan: tt.plan},
 		}}
-		got := progress(&snap).BytesTotal
+		got := progress(&view).BytesTotal
 		if (got == nil) != (tt.want == nil) || (got != nil && *got != *tt.want) {
 			t.Errorf("%s: %v, want %v", name, got, tt.want)
 		}
@@ -238,8 +238,8 @@ func TestBytesTotal(t *testing.T) {
 }
 
 func TestBytesOnWireNeverFall(t *testing.T) {
-	running := record.Snapshot{OnWire: 9, State: transfer.State{OnWire: 5}}
-	atRest := record.Snapshot{State: transfer.State{OnWire: 9}}
+	running := record.View{OnWire: 9, State: transfer.State{OnWire: 5}}
+	atRest := record.View{State: transfer.State{OnWire: 9}}
 	a := progress(&running).GetBytesOnWire()
 	b := progress(&atRest).GetBytesOnWire()
 	if a != 9 || b != 9 {
@@ -278,7 +278,7 @@ func TestSpecRoundTrip(t *testing.T) {
 		if e != nil {
 			t.Fatalf("ToSpec and Normalize of %v: %v", in, e)
 		}
-		out := ToMessage(&record.Snapshot{State: transfer.State{Spec: spec}})
+		out := ToMessage(&record.View{State: transfer.State{Spec: spec}})
 		in.Direction = pb.Transfer_DOWNLOAD
 		in.Method = http.MethodGet
 		out.Progress = nil
@@ -313,7 +313,7 @@ func TestUploadRoundTrip(t *testing.T) {
 	if p := spec.Outgoing.Form.Parts; len(p) != 2 || p[0].Text != "CANARY" || len(p[0].Headers) != 1 || p[1].Source.URL() != "file:///srv/f" {
 		t.Errorf("parts: %v", p)
 	}
-	out := ToMessage(&record.Snapshot{State: transfer.State{Spec: spec}})
+	out := ToMessage(&record.View{State: transfer.State{Spec: spec}})
 	in.Upload.Presigned = nil
 	in.Upload.Form.Parts[0].Text = ""
 	in.Upload.Form.Parts[0].Headers = nil
@@ -323,8 +323,8 @@ func TestUploadRoundTrip(t *testing.T) {
 }
 
 func TestSentRanges(t *testing.T) {
-	snap := fullUpload()
-	st := &snap.State
+	view := fullUpload()
+	st := &view.State
 	if got := sentRanges(st); len(got) != 2 || got[0].GetLength() != 1<<20+10 || got[1].GetOffset() != 2<<20 {
 		t.Errorf("on the way: %v", got)
 	}

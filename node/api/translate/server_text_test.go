@@ -51,11 +51,11 @@ func checkEncodings(t *testing.T, s *transfer.State) *transfer.State {
 	if e != nil {
 		t.Fatal(e)
 	}
-	snapshot := &record.Snapshot{State: *s}
-	if _, err := proto.Marshal(record.EncodeSnapshot(snapshot, clearSealer{}, true)); err != nil {
+	view := &record.View{State: *s}
+	if _, err := proto.Marshal(record.EncodeView(view, clearSealer{}, true)); err != nil {
 		t.Errorf("encode for another node: %v", err)
 	}
-	if _, err := JSONCodec("json").Marshal(ToMessage(snapshot)); err != nil {
+	if _, err := JSONCodec("json").Marshal(ToMessage(view)); err != nil {
 		t.Errorf("encode for the API: %v", err)
 	}
 	return read.State()

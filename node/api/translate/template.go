@@ -67,7 +67,7 @@ func fromTemplate(spec *request.Spec) *pb.Transfer {
 	if spec == nil {
 		return nil
 	}
-	m := ToMessage(&record.Snapshot{State: transfer.State{Spec: *spec}})
+	m := ToMessage(&record.View{State: transfer.State{Spec: *spec}})
 	if spec.Source.URL() != "" {
 		m.Source = withSettings(shownTemplate(spec.Source.URL()), spec.Source)
 	}

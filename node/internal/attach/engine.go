@@ -21,7 +21,7 @@ type engine struct {
 }
 
 // Create implements [api.Engine].
-func (e engine) Create(ctx context.Context, spec request.Spec, start bool) (snap *record.Snapshot, created bool, err error) {
+func (e engine) Create(ctx context.Context, spec request.Spec, start bool) (snap *record.View, created bool, err error) {
 	err = e.create(ctx, &spec, false, func() (err error) {
 		snap, created, err = e.Engine.Create(ctx, spec, start)
 		return err
@@ -30,7 +30,7 @@ func (e engine) Create(ctx context.Context, spec request.Spec, start bool) (snap
 }
 
 // Replace implements [api.Engine].
-func (e engine) Replace(ctx context.Context, spec request.Spec, start bool) (snap *record.Snapshot, err error) {
+func (e engine) Replace(ctx context.Context, spec request.Spec, start bool) (snap *record.View, err error) {
 	err = e.create(ctx, &spec, true, func() (err error) {
 		snap, err = e.Engine.Replace(ctx, spec, start)
 		return err
@@ -75,7 +75,7 @@ const otherVersion = "cannot apply this command's AWS and SSH settings: data fol
 	"for the other command to finish, or choose another folder with --data-dir"
 
 // Command implements [api.Engine].
-func (e engine) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error) {
+func (e engine) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.View, error) {
 	c := callerOf(ctx)
 	runs := false
 	deletes := false
@@ -117,7 +117,7 @@ func (c *caller) isStranger(spec *request.Spec) bool {
 }
 
 // isActive reports whether a transfer proceeds without a further request.
-func isActive(snap *record.Snapshot) bool {
+func isActive(snap *record.View) bool {
 	phase := snap.State.Phase
 	return phase != transfer.PhaseIdle && phase != transfer.PhasePaused && !phase.Terminal()
 }

@@ -54,8 +54,8 @@ func (r *Registry) abandonedBy(c *caller) (ids []string) {
 
 // Work is the part of a node that [Interrupt] needs.
 type Work struct {
-	Get           func(ctx context.Context, id string) (*record.Snapshot, error)
-	Command       func(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error)
+	Get           func(ctx context.Context, id string) (*record.View, error)
+	Command       func(ctx context.Context, id string, ev transfer.Event, etag string) (*record.View, error)
 	InterruptSync func(ctx context.Context, name string) (*syncs.State, error)
 }
 

@@ -61,11 +61,11 @@ type waitingEngine struct {
 	err *errcode.Error
 }
 
-func (e waitingEngine) Get(context.Context, string) (*record.Snapshot, error) {
-	return &record.Snapshot{State: transfer.State{Phase: transfer.PhaseQueued, Err: e.err}}, nil
+func (e waitingEngine) Get(context.Context, string) (*record.View, error) {
+	return &record.View{State: transfer.State{Phase: transfer.PhaseQueued, Err: e.err}}, nil
 }
 
-func (e waitingEngine) Command(ctx context.Context, id string, _ transfer.Event, _ string) (*record.Snapshot, error) {
+func (e waitingEngine) Command(ctx context.Context, id string, _ transfer.Event, _ string) (*record.View, error) {
 	return e.Get(ctx, id)
 }
 

@@ -14,8 +14,8 @@ import (
 
 // Result is the response to a request: either a snapshot or an error.
 type Result struct {
-	Snapshot *record.Snapshot
-	Created  bool
+	View    *record.View
+	Created bool
 	// Performance is set for a transfer that runs on this node.
 	Performance fetch.BottleneckReport
 	Reasons     []string

@@ -25,9 +25,9 @@ const parallel = 32
 type Engine interface {
 	// Start creates and starts a transfer, whatever the quota of waiting transfers. With replace, an
 	// existing transfer that is not running gets the new spec.
-	Start(ctx context.Context, spec request.Spec, replace bool) (snap *record.Snapshot, created bool, err error)
-	Get(ctx context.Context, id string) (*record.Snapshot, error)
-	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error)
+	Start(ctx context.Context, spec request.Spec, replace bool) (view *record.View, created bool, err error)
+	Get(ctx context.Context, id string) (*record.View, error)
+	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.View, error)
 	Watch(ids []string) *watch.Watch
 	// WithPrefix returns the ids that begin with a prefix.
 	WithPrefix(ctx context.Context, prefix string) ([]string, error)

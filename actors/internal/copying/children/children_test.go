@@ -82,8 +82,8 @@ func TestRunResumesOrReplaces(t *testing.T) {
 				tc.change(&old)
 			}
 			e.Set(old)
-			end, err := e.Transfers().Run(t.Context(), t.Context(), &spec, since, func(snap *record.Snapshot) {
-				if snap.State.Phase == transfer.PhaseQueued {
+			end, err := e.Transfers().Run(t.Context(), t.Context(), &spec, since, func(view *record.View) {
+				if view.State.Phase == transfer.PhaseQueued {
 					e.Set(upload("a", transfer.PhaseCompleted))
 				}
 			})
@@ -114,7 +114,7 @@ func TestParentsWaitForAnUnservedTransfer(t *testing.T) {
 		})
 		followed := make(chan *transfer.State, 1)
 		go e.Transfers().Follow(t.Context(), []string{"a"}, func(_ string, end *transfer.State) { followed <- end })
-		end, err := e.Transfers().Run(t.Context(), t.Context(), &aside.Spec, began, func(*record.Snapshot) {})
+		end, err := e.Transfers().Run(t.Context(), t.Context(), &aside.Spec, began, func(*record.View) {})
 		for _, end := range []*transfer.State{end, <-followed} {
 			if end == nil || end.Phase != transfer.PhaseCompleted {
 				t.Errorf("the end is %+v, %v", end, err)
@@ -134,8 +134,8 @@ func TestRunCreatesADeletedTransferAgain(t *testing.T) {
 			return nil
 		}
 		spec := upload("a", transfer.PhaseQueued).Spec
-		_, err := e.Transfers().Run(t.Context(), t.Context(), &spec, time.Time{}, func(snap *record.Snapshot) {
-			if snap.State.Phase == transfer.PhaseQueued {
+		_, err := e.Transfers().Run(t.Context(), t.Context(), &spec, time.Time{}, func(view *record.View) {
+			if view.State.Phase == transfer.PhaseQueued {
 				e.Set(upload("a", transfer.PhaseCompleted))
 			}
 		})
@@ -151,7 +151,7 @@ type distantEngine struct {
 	delay time.Duration
 }
 
-func (e distantEngine) Start(ctx context.Context, spec request.Spec, replace bool) (*record.Snapshot, bool, error) {
+func (e distantEngine) Start(ctx context.Context, spec request.Spec, replace bool) (*record.View, bool, error) {
 	time.AfterFunc(e.delay, func() { e.Set(upload(spec.ID, transfer.PhaseQueued)) })
 	if err := retry.Sleep(ctx, 2*e.delay); err != nil {
 		return nil, false, err
@@ -168,7 +168,7 @@ func TestStoppedRunWaitsForItsRequestForAWhile(t *testing.T) {
 			wanted, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			spec := upload("a", transfer.PhaseQueued).Spec
-			_, err := transfers.Run(t.Context(), wanted, &spec, time.Time{}, func(*record.Snapshot) {})
+			_, err := transfers.Run(t.Context(), wanted, &spec, time.Time{}, func(*record.View) {})
 			if got := len(e.States()); err == nil || got != want {
 				t.Errorf("a request of %v: Run returns with %d transfers, want %d; %v", delay, got, want, err)
 			}
@@ -334,8 +334,8 @@ func TestRunReplacesATransferThatRefusesItsRetry(t *testing.T) {
 			}
 			return nil
 		}
-		end, err := e.Transfers().Run(t.Context(), t.Context(), &old.Spec, time.Time{}, func(snap *record.Snapshot) {
-			if snap.State.Phase == transfer.PhaseQueued {
+		end, err := e.Transfers().Run(t.Context(), t.Context(), &old.Spec, time.Time{}, func(view *record.View) {
+			if view.State.Phase == transfer.PhaseQueued {
 				e.Set(upload("a", transfer.PhaseCompleted))
 			}
 		})

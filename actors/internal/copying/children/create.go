@@ -51,7 +51,7 @@ func (t *Transfers) Create(ctx, wanted context.Context, specs []request.Spec) (r
 // Run stops when the context wanted ends. A request in progress gets some time to finish, because the
 // transfer might otherwise start after its parent has paused or removed its transfers.
 func (t *Transfers) Run(
-	ctx, wanted context.Context, spec *request.Spec, since time.Time, changed func(*record.Snapshot),
+	ctx, wanted context.Context, spec *request.Spec, since time.Time, changed func(*record.View),
 ) (*transfer.State, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -84,18 +84,18 @@ func (t *Transfers) Run(
 }
 
 func (t *Transfers) start(ctx context.Context, spec *request.Spec, since time.Time) error {
-	snap, created, err := t.Engine.Start(ctx, *spec, true)
+	view, created, err := t.Engine.Start(ctx, *spec, true)
 	if created {
 		return err
 	}
 	conflict := errcode.Has(err, errcode.IDConflict) || errcode.Has(err, errcode.State)
 	if conflict {
-		snap, err = t.Engine.Get(ctx, spec.ID)
+		view, err = t.Engine.Get(ctx, spec.ID)
 	}
 	if err != nil {
 		return err
 	}
-	s := &snap.State
+	s := &view.State
 	final := s.Phase == transfer.PhaseCompleted || s.Phase == transfer.PhaseCanceled
 	own := !since.IsZero() && !s.Finished.Before(since)
 	switch {

@@ -24,10 +24,10 @@ func (t *Transfers) Follow(ctx context.Context, ids []string, ended func(id stri
 		return
 	}
 	_ = retry.Do(ctx, retry.Soon(retry.Forever, nil, t.Random), func() error { // it fails only when ctx ends
-		err := t.watch(ctx, slices.Sorted(maps.Keys(open)), func(snap *record.Snapshot) {
-			if id := snap.State.Spec.ID; snap.State.Phase.Terminal() && open[id] && !record.IsUnserved(snap.State.Err) {
+		err := t.watch(ctx, slices.Sorted(maps.Keys(open)), func(view *record.View) {
+			if id := view.State.Spec.ID; view.State.Phase.Terminal() && open[id] && !record.IsUnserved(view.State.Err) {
 				delete(open, id)
-				ended(id, &snap.State)
+				ended(id, &view.State)
 			}
 		})
 		if err != nil && ctx.Err() == nil {
@@ -59,11 +59,11 @@ func (t *Transfers) Missing(ctx context.Context, ids []string) []string {
 }
 
 // awaitEnd calls changed with each state of a transfer, and returns the last.
-func (t *Transfers) awaitEnd(ctx context.Context, id string, changed func(*record.Snapshot)) (*transfer.State, error) {
+func (t *Transfers) awaitEnd(ctx context.Context, id string, changed func(*record.View)) (*transfer.State, error) {
 	var last *transfer.State
-	err := t.watch(ctx, []string{id}, func(snap *record.Snapshot) {
-		last = &snap.State
-		changed(snap)
+	err := t.watch(ctx, []string{id}, func(view *record.View) {
+		last = &view.State
+		changed(view)
 	})
 	if err != nil {
 		return nil, err
@@ -76,17 +76,17 @@ func (t *Transfers) awaitEnd(ctx context.Context, id string, changed func(*recor
 
 // watch calls changed with each state of some transfers, until all have ended. The list must not be
 // empty.
-func (t *Transfers) watch(ctx context.Context, ids []string, changed func(*record.Snapshot)) error {
+func (t *Transfers) watch(ctx context.Context, ids []string, changed func(*record.View)) error {
 	w := t.Engine.Watch(ids)
 	defer w.Close()
 	for {
-		snap, err := w.Next(ctx)
+		view, err := w.Next(ctx)
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		changed(snap)
+		changed(view)
 	}
 }

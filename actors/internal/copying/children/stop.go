@@ -31,7 +31,7 @@ func (t *Transfers) Cancel(ctx context.Context, ids []string, why transfer.Cance
 		}
 		ctx, cancel := context.WithTimeout(ctx, cancelTimeout)
 		defer cancel()
-		ends[i], errs[i] = t.awaitEnd(ctx, id, func(*record.Snapshot) {})
+		ends[i], errs[i] = t.awaitEnd(ctx, id, func(*record.View) {})
 		if ends[i] == nil && ctx.Err() != nil {
 			errs[i] = errcode.Errorf(errcode.Overloaded, "download %s is still being finalized; try again", id)
 		}
@@ -44,14 +44,14 @@ func (t *Transfers) Cancel(ctx context.Context, ids []string, why transfer.Cance
 
 // cancel cancels a transfer. It returns nil and no error if the caller has to wait for the end.
 func (t *Transfers) cancel(ctx context.Context, id string, why transfer.Cancel) (*transfer.State, error) {
-	snap, err := t.Engine.Command(ctx, id, why, "")
+	view, err := t.Engine.Command(ctx, id, why, "")
 	switch {
 	case errcode.Has(err, errcode.State): // it has ended, or is being published
 		return nil, nil
-	case err != nil || !snap.State.Phase.Terminal():
+	case err != nil || !view.State.Phase.Terminal():
 		return nil, err
 	}
-	return &snap.State, nil
+	return &view.State, nil
 }
 
 // Pause pauses the transfers that can be paused. It logs errors.
@@ -84,17 +84,17 @@ func (t *Transfers) RemoveAll(ctx context.Context, prefix string) {
 }
 
 func (t *Transfers) remove(ctx context.Context, id string, keepPartial bool) error {
-	snap, err := t.Engine.Get(ctx, id)
+	view, err := t.Engine.Get(ctx, id)
 	if err != nil {
 		return err
 	}
-	if keepPartial && isWorthKeeping(&snap.State) {
+	if keepPartial && isWorthKeeping(&view.State) {
 		return nil
 	}
-	if !snap.State.Phase.Terminal() {
+	if !view.State.Phase.Terminal() {
 		end, err := t.cancel(ctx, id, transfer.Cancel{Reason: "no longer needed by the sync"})
 		if end == nil && err == nil {
-			_, err = t.awaitEnd(ctx, id, func(*record.Snapshot) {})
+			_, err = t.awaitEnd(ctx, id, func(*record.View) {})
 		}
 		if err != nil {
 			return err

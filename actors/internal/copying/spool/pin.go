@@ -34,7 +34,7 @@ func (s *Spool) CheckUpload(ctx context.Context, spec *request.Spec) *errcode.Er
 	if spec.BetweenServers() || spec.Stream { // the source is opened when the transfer runs
 		return record.CheckSize(spec)
 	}
-	if snap, err := s.Find(ctx, spec.ID); err != nil || !TakePins(spec, &snap.State.Spec) {
+	if view, err := s.Find(ctx, spec.ID); err != nil || !TakePins(spec, &view.State.Spec) {
 		if err := checkAge(spec, time.Now()); err != nil {
 			return err
 		}

@@ -31,8 +31,8 @@ func (s *Spool) PinBody(ctx context.Context, spec *request.Spec) error {
 		spec.BodyPin = send.PinOf(info)
 		return nil
 	}
-	if snap, missing := s.Find(ctx, spec.ID); missing == nil && snap.State.Spec.BodySource == spec.BodySource {
-		spec.BodyPin = snap.State.Spec.BodyPin
+	if view, missing := s.Find(ctx, spec.ID); missing == nil && view.State.Spec.BodySource == spec.BodySource {
+		spec.BodyPin = view.State.Spec.BodyPin
 		return nil
 	}
 	e := backend.AsError(err)

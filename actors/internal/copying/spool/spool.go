@@ -27,7 +27,7 @@ type Spool struct {
 	// node stores none.
 	Folder string
 	// Find returns an existing transfer.
-	Find func(ctx context.Context, id string) (*record.Snapshot, error)
+	Find func(ctx context.Context, id string) (*record.View, error)
 	// DropTimeout is the timeout for removing incomplete content.
 	DropTimeout time.Duration
 	Logger      *slog.Logger

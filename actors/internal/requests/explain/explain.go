@@ -36,15 +36,15 @@ type Explainer struct {
 
 // Explain returns the reasons why a transfer does not run, the most important first. For a running
 // transfer, it returns the speed and the limiting factor.
-func (e *Explainer) Explain(ctx context.Context, id string) (*record.Snapshot, []string, error) {
+func (e *Explainer) Explain(ctx context.Context, id string) (*record.View, []string, error) {
 	res, err := e.Router.Explain(ctx, id, e.here)
 	if err != nil {
 		return nil, nil, err
 	}
-	if res.Snapshot.State.Phase.Terminal() {
-		return res.Snapshot, res.Reasons, nil
+	if res.View.State.Phase.Terminal() {
+		return res.View, res.Reasons, nil
 	}
-	return res.Snapshot, append(res.Reasons, e.troubles(id)...), nil
+	return res.View, append(res.Reasons, e.troubles(id)...), nil
 }
 
 // troubles names the nodes that cannot work, for the work with the given id. Only the default namespace
@@ -77,10 +77,10 @@ func (e *Explainer) here(ctx context.Context, id string) *message.Result {
 		return res
 	}
 	waiting := ""
-	switch state := &res.Snapshot.State; {
+	switch state := &res.View.State; {
 	case state.Phase.Terminal():
-	case res.Snapshot.Node != e.Node:
-		waiting = "node " + res.Snapshot.Node + " owns the transfer and may still be running, so its lease must expire first"
+	case res.View.Node != e.Node:
+		waiting = "node " + res.View.Node + " owns the transfer and may still be running, so its lease must expire first"
 	case state.Phase == transfer.PhaseQueued:
 		why, err := message.Ask[*admission.Explanation](ctx, e.Slots, &admission.Explain{ID: id})
 		if err != nil {
@@ -92,15 +92,15 @@ func (e *Explainer) here(ctx context.Context, id string) *message.Result {
 	}
 	now := progress{
 		BottleneckReport: res.Performance,
-		Host:             res.Snapshot.State.Server().Host(),
-		InFlight:         res.Snapshot.InFlight,
-		Gate:             e.GateLimit(&res.Snapshot.State.Spec),
+		Host:             res.View.State.Server().Host(),
+		InFlight:         res.View.InFlight,
+		Gate:             e.GateLimit(&res.View.State.Spec),
 	}
-	sentences := reasons(&res.Snapshot.State, waiting, now)
+	sentences := reasons(&res.View.State, waiting, now)
 	for i, sentence := range sentences { // they may quote a server
 		sentences[i] = chars.EscapeInvalid(sentence)
 	}
-	return &message.Result{Snapshot: res.Snapshot, Reasons: sentences}
+	return &message.Result{View: res.View, Reasons: sentences}
 }
 
 // whyNoTurn returns why a queued transfer does not request a slot.

@@ -76,8 +76,8 @@ func (e *Explainer) largeFiles(ctx context.Context, name string) (ids []string) 
 			Brief:     true,
 			Limit:     sampleSize / 2,
 		})
-		for _, snap := range page.Transfers {
-			if id := snap.State.Spec.ID; strings.HasPrefix(id, prefix) {
+		for _, view := range page.Transfers {
+			if id := view.State.Spec.ID; strings.HasPrefix(id, prefix) {
 				ids = append(ids, id)
 			}
 		}
@@ -95,11 +95,11 @@ func (e *Explainer) limitsOfBatch(ctx context.Context, id string) []string {
 }
 
 func (e *Explainer) limitsOfTransfer(ctx context.Context, id string) []string {
-	snap, reasons, err := e.Explain(ctx, id)
+	view, reasons, err := e.Explain(ctx, id)
 	if err != nil || len(reasons) == 0 {
 		return nil
 	}
-	if phase := snap.State.Phase; phase == transfer.PhaseQueued || phase == transfer.PhasePaused {
+	if phase := view.State.Phase; phase == transfer.PhaseQueued || phase == transfer.PhasePaused {
 		return reasons[:1]
 	}
 	return slices.DeleteFunc(reasons, func(reason string) bool { return !strings.HasPrefix(reason, limitedBy) })

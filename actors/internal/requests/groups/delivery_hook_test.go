@@ -81,7 +81,7 @@ func TestWebhookForms(t *testing.T) {
 func TestLargeEvent(t *testing.T) {
 	var rendered atomic.Int64
 	inBubble(t, func(f *fixture) {
-		f.actions.Member = func(*record.Snapshot) ([]byte, error) {
+		f.actions.Member = func(*record.View) ([]byte, error) {
 			rendered.Add(1)
 			return make([]byte, 9<<20), nil
 		}
@@ -110,7 +110,7 @@ func TestLargeInput(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(f *fixture) {
 				var rendered atomic.Int64
-				f.actions.Member = func(m *record.Snapshot) ([]byte, error) {
+				f.actions.Member = func(m *record.View) ([]byte, error) {
 					if rendered.Add(1) == tt.failAt {
 						return nil, errors.New("broken")
 					}

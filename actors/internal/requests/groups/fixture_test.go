@@ -74,7 +74,7 @@ func inBubble(t *testing.T, test func(f *fixture)) {
 		f := &fixture{T: t, store: actorstest.Records()}
 		f.actions = taskactor.Actions{
 			Deliver:  f.deliver,
-			Member:   func(m *record.Snapshot) ([]byte, error) { return []byte(m.State.Spec.ID), nil },
+			Member:   func(m *record.View) ([]byte, error) { return []byte(m.State.Spec.ID), nil },
 			Finished: event,
 			Summary: func(id string, at time.Time, c *groups.Completion) (webhook.Event, error) {
 				return event(id, at, c, nil)
@@ -137,15 +137,15 @@ func (cluster) Members(context.Context, record.Address) ([]message.Member, *errc
 
 func (cluster) List(context.Context, index.Query) (index.Page, error) { return index.Page{}, nil }
 
-func (cluster) Get(_ context.Context, id string) (*record.Snapshot, error) {
+func (cluster) Get(_ context.Context, id string) (*record.View, error) {
 	return nil, record.NotFound(id)
 }
 
-func (cluster) Command(_ context.Context, id string, _ transfer.Event, _ string) (*record.Snapshot, error) {
+func (cluster) Command(_ context.Context, id string, _ transfer.Event, _ string) (*record.View, error) {
 	return nil, record.NotFound(id)
 }
 
-func (cluster) Create(context.Context, request.Spec, bool) (*record.Snapshot, bool, error) {
+func (cluster) Create(context.Context, request.Spec, bool) (*record.View, bool, error) {
 	return nil, false, errors.ErrUnsupported
 }
 

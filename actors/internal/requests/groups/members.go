@@ -46,9 +46,9 @@ func (s *Requests) AddMember(ctx context.Context, id, member string) error {
 		return refused
 	}
 	// The group ignored any report that came before the join.
-	snap, err := s.cluster.Get(ctx, member)
-	if err == nil && snap.State.Phase.Terminal() {
-		_ = ReportMember(ctx, s.cluster, id, member, snap.State.Phase) // enabling the group checks all members
+	view, err := s.cluster.Get(ctx, member)
+	if err == nil && view.State.Phase.Terminal() {
+		_ = ReportMember(ctx, s.cluster, id, member, view.State.Phase) // enabling the group checks all members
 	}
 	return err
 }
@@ -60,7 +60,7 @@ func SetGroup(ctx context.Context, through entity.Requester, id, member string) 
 	if err != nil {
 		return nil, err
 	}
-	t := &res.Snapshot.State
+	t := &res.View.State
 	if t.Spec.CompletionGroup == id {
 		return t, nil
 	}

@@ -37,8 +37,8 @@ type Router interface {
 	entity.Requester
 	entity.Lister
 	List(ctx context.Context, q index.Query) (index.Page, error)
-	Get(ctx context.Context, id string) (*record.Snapshot, error)
-	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error)
+	Get(ctx context.Context, id string) (*record.View, error)
+	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.View, error)
 }
 
 // Cluster sends requests to transfers, groups and tasks on all nodes.
@@ -53,7 +53,7 @@ const listPage = 1000
 
 // listBrief returns the transfers that match a query for a completion group, without reading their records.
 // They may include members of earlier groups with the same id.
-func (s *Requests) listBrief(ctx context.Context, q index.Query) (found []*record.Snapshot, _ error) {
+func (s *Requests) listBrief(ctx context.Context, q index.Query) (found []*record.View, _ error) {
 	q.Namespace = namespace.Of(q.CompletionGroup)
 	q.Brief = true
 	q.Limit = listPage

@@ -44,27 +44,27 @@ func (s *Requests) firstError(ctx context.Context, g *completion.State) *errcode
 		return nil
 	}
 	cause := errcode.Errorf(errcode.Unsatisfied, "%s", strings.ToLower(phase.Status()))
-	snap, err := s.cluster.Get(ctx, g.Unsuccessful[i])
+	view, err := s.cluster.Get(ctx, g.Unsuccessful[i])
 	if err != nil {
 		return memberError(g.Unsuccessful[i], cause)
 	}
-	if snap.State.Phase == transfer.PhaseFailed {
-		cause = cmp.Or(snap.State.Err, cause)
-	} else if reason := snap.State.CancelReason; reason != "" {
+	if view.State.Phase == transfer.PhaseFailed {
+		cause = cmp.Or(view.State.Err, cause)
+	} else if reason := view.State.CancelReason; reason != "" {
 		cause.Message = "canceled: " + reason
 	}
-	return memberError(snap.State.Spec.ShortName(), cause)
+	return memberError(view.State.Spec.ShortName(), cause)
 }
 
 // firstWarning returns the warning of the first candidate that is a member of the group, or nil.
-func (s *Requests) firstWarning(ctx context.Context, g *completion.State, candidates []*record.Snapshot) (*errcode.Error, error) {
-	i := slices.IndexFunc(candidates, func(t *record.Snapshot) bool { return g.HasMember(t.State.Spec.ID) })
+func (s *Requests) firstWarning(ctx context.Context, g *completion.State, candidates []*record.View) (*errcode.Error, error) {
+	i := slices.IndexFunc(candidates, func(t *record.View) bool { return g.HasMember(t.State.Spec.ID) })
 	if i < 0 {
 		return nil, nil
 	}
-	switch snap, err := s.cluster.Get(ctx, candidates[i].State.Spec.ID); {
-	case err == nil && snap.State.Doubt() != nil:
-		return memberError(snap.State.Spec.ShortName(), snap.State.Doubt()), nil
+	switch view, err := s.cluster.Get(ctx, candidates[i].State.Spec.ID); {
+	case err == nil && view.State.Doubt() != nil:
+		return memberError(view.State.Spec.ShortName(), view.State.Doubt()), nil
 	case err != nil && backend.AsError(err).Code.Class() == errcode.Transient:
 		return nil, err
 	}

@@ -20,11 +20,11 @@ func IsHeld(ctx context.Context, through entity.Requester, group, id string, fin
 // CheckPurge refuses to delete a transfer that its completion group still needs. Once the group has recorded
 // how its members ended, users may delete those that they name, unless the task needs their destinations.
 func CheckPurge(ctx context.Context, s *Requests, id string, ev transfer.Purge) error {
-	snap, err := s.cluster.Get(ctx, id)
+	view, err := s.cluster.Get(ctx, id)
 	if err != nil {
 		return err
 	}
-	t := &snap.State
+	t := &view.State
 	g, err := lookUp(ctx, s.cluster, t.Spec.CompletionGroup, id)
 	heldErr := errcode.Errorf(errcode.State, "completion group %s still needs this transfer; wait for the group or remove it", g.Spec.ID)
 	switch {

@@ -66,19 +66,19 @@ func (s *Requests) currentStates(ctx context.Context, g *completion.State) (comp
 		if err != nil {
 			return nil, err
 		}
-		for _, snap := range listed {
-			current[snap.State.Spec.ID] = &snap.State
+		for _, view := range listed {
+			current[view.State.Spec.ID] = &view.State
 		}
 	}
 	unread := slices.DeleteFunc(slices.Clone(g.Unsuccessful), func(id string) bool { return current[id] != nil })
-	snaps := make([]*record.Snapshot, len(unread))
+	views := make([]*record.View, len(unread))
 	errs := make([]error, len(unread))
 	panics.ForEach(ctx, maxMemberReads, unread, func(i int, id string) {
-		snaps[i], errs[i] = s.cluster.Get(ctx, id)
+		views[i], errs[i] = s.cluster.Get(ctx, id)
 	})
 	for i, err := range errs {
 		if err == nil {
-			current[unread[i]] = &snaps[i].State
+			current[unread[i]] = &views[i].State
 		} else if !errcode.Has(err, errcode.NotFound) {
 			return nil, err
 		}

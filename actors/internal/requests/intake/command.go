@@ -15,7 +15,7 @@ import (
 
 // Command applies a command event. If etag is set, the command is rejected unless etag is the
 // transfer's current ETag.
-func (in *Intake) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error) {
+func (in *Intake) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.View, error) {
 	switch ev := ev.(type) {
 	case transfer.Purge:
 		return in.purge(ctx, id, ev, etag)
@@ -58,13 +58,13 @@ func hasWritten(s *transfer.State) bool {
 	return !s.Skipped || s.Spec.IfExists != request.IfExistsSkip
 }
 
-func (in *Intake) purge(ctx context.Context, id string, ev transfer.Purge, etag string) (*record.Snapshot, error) {
+func (in *Intake) purge(ctx context.Context, id string, ev transfer.Purge, etag string) (*record.View, error) {
 	if err := groups.CheckPurge(ctx, in.Groups, id, ev); err != nil {
 		return nil, err
 	}
-	snap, err := in.Router.Command(ctx, id, ev, etag)
+	view, err := in.Router.Command(ctx, id, ev, etag)
 	if !ev.Named || !record.TransferAt(id).Unreadable(err) {
-		return snap, err
+		return view, err
 	}
 	if err := record.Discard(ctx, in.Records.Records, record.TransferKey(id)); err != nil {
 		return nil, err

@@ -95,16 +95,16 @@ func (in *Intake) displace(ctx context.Context, id string, later *transfer.State
 
 // tryDisplace is one attempt of [Intake.displace].
 func (in *Intake) tryDisplace(ctx context.Context, id string, later *transfer.State, requested bool) (bool, error) {
-	snap, err := in.Router.Get(ctx, id)
+	view, err := in.Router.Get(ctx, id)
 	if err != nil {
 		return false, err
 	}
-	earlier := &snap.State
+	earlier := &view.State
 	_, ofSync := syncid.SyncOf(id)
 	standalone := requested && !ofSync && !warm.IsRunID(earlier.Spec.CompletionGroup)
 	cancel := transfer.Cancel{By: later.Spec.CreatedBy}
 	// Without the ETag, the command would also cancel a transfer that has just been resumed or got its content.
-	etag := snap.ETag
+	etag := view.ETag
 	switch why := earlier.DisplacementBy(later, standalone); {
 	case earlier.AwaitsContent() && !in.mayBeReceiving(ctx, id):
 		cancel.Reason = "it had received no content"
@@ -119,8 +119,8 @@ func (in *Intake) tryDisplace(ctx context.Context, id string, later *transfer.St
 		return false, nil
 	}
 	cancel.Reason += " when transfer " + namespace.Plain(later.Spec.ID) + " needed its destination"
-	snap, err = in.Router.Command(ctx, id, cancel, etag)
-	return err == nil && snap.State.Phase.Terminal(), err
+	view, err = in.Router.Command(ctx, id, cancel, etag)
+	return err == nil && view.State.Phase.Terminal(), err
 }
 
 // mayBeReceiving asks all nodes, because a client may send content to any of them. A node that does not respond

@@ -32,7 +32,7 @@ type Quota struct {
 		Summary(ctx context.Context) (lists.Summary, error)
 	}
 	Transfers interface {
-		Get(ctx context.Context, id string) (*record.Snapshot, error)
+		Get(ctx context.Context, id string) (*record.View, error)
 	}
 	Meter Meter
 

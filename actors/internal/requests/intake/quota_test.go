@@ -21,11 +21,11 @@ func (c *cluster) Summary(context.Context) (lists.Summary, error) {
 	return lists.Summary{Transfers: map[string]int{transfer.PhaseQueued.Status(): c.queued}}, nil
 }
 
-func (*cluster) Get(_ context.Context, id string) (*record.Snapshot, error) {
+func (*cluster) Get(_ context.Context, id string) (*record.View, error) {
 	if id != "known" {
 		return nil, record.NotFound(id)
 	}
-	return &record.Snapshot{}, nil
+	return &record.View{}, nil
 }
 
 func (c *cluster) QuotaExceeded(string) { c.refusals++ }

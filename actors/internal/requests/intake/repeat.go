@@ -42,7 +42,7 @@ func (in *Intake) unfinishedDownload(ctx context.Context, spec *request.Spec) *r
 	if spec.Direction == request.Upload || !spec.HasDerivedID() {
 		return nil
 	}
-	if snap, err := in.Router.Get(ctx, spec.ID); err != nil || snap.State.Phase.Terminal() {
+	if view, err := in.Router.Get(ctx, spec.ID); err != nil || view.State.Phase.Terminal() {
 		return nil
 	}
 	rec, err := in.Records.Read(ctx, spec.ID) // the URLs from other nodes have no query
@@ -54,7 +54,7 @@ func (in *Intake) unfinishedDownload(ctx context.Context, spec *request.Spec) *r
 
 // sourceChanged reports whether an unfinished upload was created for another version of its source. A
 // source that cannot be examined is left to the upload.
-func (in *Intake) sourceChanged(ctx context.Context, spec *request.Spec, last *record.Snapshot) bool {
+func (in *Intake) sourceChanged(ctx context.Context, spec *request.Spec, last *record.View) bool {
 	if spec.Direction != request.Upload || !spool.TakePins(spec, &last.State.Spec) {
 		return false
 	}
@@ -67,7 +67,7 @@ func (in *Intake) sourceChanged(ctx context.Context, spec *request.Spec, last *r
 }
 
 // isUploaded reports whether a completed upload has sent what spec would send, and its result is intact.
-func (in *Intake) isUploaded(ctx context.Context, spec *request.Spec, last *record.Snapshot) (bool, error) {
+func (in *Intake) isUploaded(ctx context.Context, spec *request.Spec, last *record.View) (bool, error) {
 	sent := &last.State
 	if sent.Doubtful() || !spool.TakePins(spec, &sent.Spec) || !isRepetition(spec, &sent.Spec) {
 		return false, nil
@@ -101,7 +101,7 @@ func isRepetition(spec, earlier *request.Spec) bool {
 
 // isMoved reports whether a completed move has done what spec asks for. A source that exists is a new
 // file, however much it resembles the earlier one.
-func (in *Intake) isMoved(ctx context.Context, spec *request.Spec, last *record.Snapshot) (bool, error) {
+func (in *Intake) isMoved(ctx context.Context, spec *request.Spec, last *record.View) (bool, error) {
 	moved := &last.State
 	sameEnds := moved.Spec.Source.Place == spec.Source.Place && moved.Spec.Destination.Place == spec.Destination.Place
 	if !moved.Spec.RemoveSource || moved.Skipped || !sameEnds || !in.Inspector.SourceMissing(ctx, spec) {

@@ -129,7 +129,7 @@ func (in *Intake) wroteForOtherUser(ctx context.Context, spec *request.Spec) (bo
 // Result is what [Intake.FindResult] has found.
 type Result struct {
 	// Current is the completed transfer whose result is current, or nil if the content must be copied.
-	Current *record.Snapshot
+	Current *record.View
 	// SourceChanged: the transfer with the id is unfinished. It is an upload that cannot send what its source has
 	// now, or a download of another source.
 	SourceChanged bool
@@ -184,7 +184,7 @@ func (in *Intake) FindIntact(ctx context.Context, spec request.Spec) (Result, er
 }
 
 // findDownload returns the completed download that wrote the destination of spec, if its result is current.
-func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt bool) (*record.Snapshot, error) {
+func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt bool) (*record.View, error) {
 	msg := in.NewRequest(spec, false)
 	t := &msg.State
 	there, exists := in.Inspector.Destination(ctx, &t.Spec)
@@ -232,11 +232,11 @@ func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt boo
 	} else if err != nil {
 		return nil, err
 	}
-	return res.Snapshot, nil
+	return res.View, nil
 }
 
 // changesHeaders reports whether spec may store its object with other headers than the download last did.
-func (in *Intake) changesHeaders(ctx context.Context, spec *request.Spec, last *record.Snapshot) bool {
+func (in *Intake) changesHeaders(ctx context.Context, spec *request.Spec, last *record.View) bool {
 	if last.State.Skipped || !spec.Destination.Scheme().HasBuckets() {
 		return len(spec.ObjectHeaders) > 0
 	}
@@ -249,7 +249,7 @@ func (in *Intake) changesHeaders(ctx context.Context, spec *request.Spec, last *
 }
 
 // rememberedOf describes the result of a download that lastDownload has returned.
-func rememberedOf(last *record.Snapshot) *current.Remembered {
+func rememberedOf(last *record.View) *current.Remembered {
 	remembered := last.State.Remembered()
 	remembered.Requested = backend.Identify(last.State.Spec.Source.URL())
 	// A result that findResult recognized by its token has a known origin, so it does not count as
@@ -276,7 +276,7 @@ func onlyReads(spec *request.Spec) bool { return spec.Method == "" || spec.Metho
 
 // lastDownload returns the newest completed download that has the destination of spec and a
 // recorded version, or nil.
-func (in *Intake) lastDownload(ctx context.Context, spec *request.Spec) (*record.Snapshot, error) {
+func (in *Intake) lastDownload(ctx context.Context, spec *request.Spec) (*record.View, error) {
 	q := index.Query{
 		Namespace:   namespace.Of(spec.ID),
 		Statuses:    []string{transfer.PhaseCompleted.Status()},
@@ -292,7 +292,7 @@ func (in *Intake) lastDownload(ctx context.Context, spec *request.Spec) (*record
 func (in *Intake) KeptFile(ctx context.Context, spec *request.Spec) *transfer.State {
 	// The index does not know lists, so only the newest downloads are read.
 	q := index.Query{Namespace: namespace.Of(spec.ID), Statuses: []string{transfer.PhaseCompleted.Status()}, Order: index.ByEnd, Descending: true, Limit: 100}
-	isOfList := func(s *record.Snapshot) bool { return spec.ListID != "" && s.State.Spec.ListID == spec.ListID }
+	isOfList := func(s *record.View) bool { return spec.ListID != "" && s.State.Spec.ListID == spec.ListID }
 	for _, search := range []string{"//" + spec.Source.Host() + "/", ""} {
 		q.Search = search
 		page, err := in.Lister.List(ctx, q)
@@ -310,16 +310,16 @@ func (in *Intake) KeptFile(ctx context.Context, spec *request.Spec) *transfer.St
 const firstPage = 4
 
 // first returns the first transfer of a list that matches, or nil.
-func (in *Intake) first(ctx context.Context, q index.Query, matches func(*transfer.State) bool) (*record.Snapshot, error) {
+func (in *Intake) first(ctx context.Context, q index.Query, matches func(*transfer.State) bool) (*record.View, error) {
 	q.Limit = firstPage
 	for {
 		page, err := in.Lister.List(ctx, q)
 		if err != nil {
 			return nil, err
 		}
-		for _, snap := range page.Transfers {
-			if matches(&snap.State) {
-				return snap, nil
+		for _, view := range page.Transfers {
+			if matches(&view.State) {
+				return view, nil
 			}
 		}
 		if page.Next == nil {

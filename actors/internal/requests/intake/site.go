@@ -17,8 +17,8 @@ func (in *Intake) siteOf(ctx context.Context, spec *request.Spec) string {
 	if site == "" || spec.Site != "" { // a large file has the site of its sync, even if that is AWS
 		return site
 	}
-	if snap, err := in.Router.Get(ctx, spec.ID); err == nil && !place.IsOtherSite(snap.State.Spec.Site, site) {
-		return place.CompleteSite(snap.State.Spec.Site, site)
+	if view, err := in.Router.Get(ctx, spec.ID); err == nil && !place.IsOtherSite(view.State.Spec.Site, site) {
+		return place.CompleteSite(view.State.Spec.Site, site)
 	}
 	return site
 }

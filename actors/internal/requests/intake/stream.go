@@ -11,25 +11,25 @@ import (
 
 // Supply stores the content of a stream and starts its transfer. The size is in bytes, and negative if it is
 // unknown. If r fails, the transfer keeps waiting for content.
-func (in *Intake) Supply(ctx context.Context, id string, r io.Reader, size int64) (*record.Snapshot, error) {
+func (in *Intake) Supply(ctx context.Context, id string, r io.Reader, size int64) (*record.View, error) {
 	in.receiving.add(id)
 	defer in.receiving.remove(id)
-	snap, err := in.Router.Get(ctx, id)
+	view, err := in.Router.Get(ctx, id)
 	if err != nil {
 		return nil, err
 	}
-	if e := snap.State.CheckSupply(size); e != nil {
+	if e := view.State.CheckSupply(size); e != nil {
 		return nil, e
 	}
-	supply, err := in.Spool.KeepStream(ctx, &snap.State.Spec, r)
+	supply, err := in.Spool.KeepStream(ctx, &view.State.Spec, r)
 	if err != nil {
 		return nil, err
 	}
-	snap, err = in.Router.Command(ctx, id, supply, "")
+	view, err = in.Router.Command(ctx, id, supply, "")
 	if err != nil && refusesContent(err) {
 		in.Spool.Discard(ctx, supply.Source)
 	}
-	return snap, err
+	return view, err
 }
 
 // refusesContent reports whether an error proves that the transfer has not taken the content.

@@ -31,17 +31,17 @@ func (l *Lister) listHere(ctx context.Context, q index.Query) (part, error) {
 		if err != nil {
 			return part{}, err
 		}
-		snaps, err := l.snapshots(ctx, &q, listed.Entries)
+		views, err := l.views(ctx, &q, listed.Entries)
 		if err != nil {
 			return part{}, err
 		}
 		out.shards = listed.Shards
-		for i, snap := range snaps {
-			if snap == nil || !l.matchesSpec(ctx, &q, &snap.State.Spec) {
+		for i, view := range views {
+			if view == nil || !l.matchesSpec(ctx, &q, &view.State.Spec) {
 				continue
 			}
-			out.snapshots = append(out.snapshots, snap)
-			if len(out.snapshots) == q.Limit && (listed.Next != nil || i < len(snaps)-1) {
+			out.views = append(out.views, view)
+			if len(out.views) == q.Limit && (listed.Next != nil || i < len(views)-1) {
 				out.more = true
 				return out, nil
 			}
@@ -53,12 +53,12 @@ func (l *Lister) listHere(ctx context.Context, q index.Query) (part, error) {
 	}
 }
 
-// snapshots returns the snapshots for entries, with the fields that the query needs.
-func (l *Lister) snapshots(ctx context.Context, q *index.Query, entries []*index.Entry) ([]*record.Snapshot, error) {
+// views returns the snapshots for entries, with the fields that the query needs.
+func (l *Lister) views(ctx context.Context, q *index.Query, entries []*index.Entry) ([]*record.View, error) {
 	if !q.Brief || q.Destination != "" {
 		return l.getAll(ctx, entries)
 	}
-	out := make([]*record.Snapshot, len(entries))
+	out := make([]*record.View, len(entries))
 	for i, e := range entries {
 		out[i] = e.Brief()
 	}
@@ -66,18 +66,18 @@ func (l *Lister) snapshots(ctx context.Context, q *index.Query, entries []*index
 }
 
 // getAll reads the transfers of entries; one that was deleted meanwhile is nil.
-func (l *Lister) getAll(ctx context.Context, entries []*index.Entry) ([]*record.Snapshot, error) {
-	out := make([]*record.Snapshot, len(entries))
+func (l *Lister) getAll(ctx context.Context, entries []*index.Entry) ([]*record.View, error) {
+	out := make([]*record.View, len(entries))
 	group, ctx := errgroup.WithContext(ctx)
 	var next atomic.Int64
 	for range min(parallelReads, len(entries)) {
 		group.Go(panics.Func(ctx, func() error {
 			for i := next.Add(1) - 1; i < int64(len(entries)); i = next.Add(1) - 1 {
-				snap, err := l.recall(ctx, entries[i])
+				view, err := l.recall(ctx, entries[i])
 				if err != nil && err.Code != errcode.NotFound {
 					return err
 				}
-				out[i] = snap
+				out[i] = view
 			}
 			return nil
 		}))
@@ -86,36 +86,36 @@ func (l *Lister) getAll(ctx context.Context, entries []*index.Entry) ([]*record.
 }
 
 // recall is like read, but reads a transfer at rest only once.
-func (l *Lister) recall(ctx context.Context, e *index.Entry) (*record.Snapshot, *errcode.Error) {
+func (l *Lister) recall(ctx context.Context, e *index.Entry) (*record.View, *errcode.Error) {
 	if e.Runs() || e.Fault != nil || l.cfg.Recent == nil {
 		return l.read(ctx, e)
 	}
-	snap, keep := l.cfg.Recent.find(e)
-	if snap != nil {
-		return snap, nil
+	view, keep := l.cfg.Recent.find(e)
+	if view != nil {
+		return view, nil
 	}
-	snap, err := l.read(ctx, e)
-	if err == nil && snap.State.Phase == e.Phase() { // otherwise the transfer is changing
-		keep(snap)
+	view, err := l.read(ctx, e)
+	if err == nil && view.State.Phase == e.Phase() { // otherwise the transfer is changing
+		keep(view)
 	}
-	return snap, err
+	return view, err
 }
 
 // read returns the transfer of an entry.
-func (l *Lister) read(ctx context.Context, e *index.Entry) (*record.Snapshot, *errcode.Error) {
-	if snap := l.recorded(ctx, e); snap != nil {
-		return snap, nil
+func (l *Lister) read(ctx context.Context, e *index.Entry) (*record.View, *errcode.Error) {
+	if view := l.recorded(ctx, e); view != nil {
+		return view, nil
 	}
 	res := l.get(ctx, e.ID)
 	if res.Err != nil {
 		return nil, res.Err
 	}
-	return res.Snapshot, nil
+	return res.View, nil
 }
 
 // recorded returns a transfer as recorded. It returns nil if the shard may have a newer state,
 // because the transfer is running, its command was killed, or this node did not write the record.
-func (l *Lister) recorded(ctx context.Context, e *index.Entry) *record.Snapshot {
+func (l *Lister) recorded(ctx context.Context, e *index.Entry) *record.View {
 	if e.Runs() || e.Fault != nil {
 		return nil
 	}
@@ -123,11 +123,11 @@ func (l *Lister) recorded(ctx context.Context, e *index.Entry) *record.Snapshot 
 	if err != nil {
 		return nil
 	}
-	snap := rec.Snapshot()
-	if snap.State.Phase != e.Phase() || snap.State.Waits() != e.Waits || (!e.Terminal() && snap.Node != l.cfg.Node) {
+	view := rec.View()
+	if view.State.Phase != e.Phase() || view.State.Waits() != e.Waits || (!e.Terminal() && view.Node != l.cfg.Node) {
 		return nil
 	}
-	return snap
+	return view
 }
 
 // matchesSpec checks the conditions of q that need the transfer's spec, because an index entry
@@ -143,8 +143,8 @@ func (l *Lister) ServeList(ctx context.Context, c *clusterpb.ListCall) (*cluster
 		return &clusterpb.ListResult{Error: record.EncodeError(backend.AsError(err))}, nil
 	}
 	out := &clusterpb.ListResult{More: part.more, Shards: part.shards}
-	for _, snap := range part.snapshots {
-		out.Transfers = append(out.Transfers, record.EncodeSnapshot(snap, l.cfg.Records.Sealer, false))
+	for _, view := range part.views {
+		out.Transfers = append(out.Transfers, record.EncodeView(view, l.cfg.Records.Sealer, false))
 	}
 	return out, nil
 }

@@ -111,8 +111,8 @@ func all(t *testing.T, l *Lister, q index.Query) (ids []string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, snap := range page.Transfers {
-			ids = append(ids, snap.State.Spec.ID)
+		for _, view := range page.Transfers {
+			ids = append(ids, view.State.Spec.ID)
 		}
 		if page.Next == nil {
 			return ids

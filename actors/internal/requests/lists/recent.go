@@ -20,8 +20,8 @@ type Recent struct {
 
 // recentTransfer has no snapshot while its record is being read.
 type recentTransfer struct {
-	entry    *index.Entry
-	snapshot *record.Snapshot
+	entry *index.Entry
+	view  *record.View
 }
 
 // Forget must be called after each attempt to write a record.
@@ -33,21 +33,21 @@ func (r *Recent) Forget(key string) {
 
 // find returns the kept snapshot of an entry. If there is none, it returns a function that keeps one. That
 // function has no effect if the record was written in the meantime, so an outdated snapshot is never kept.
-func (r *Recent) find(e *index.Entry) (_ *record.Snapshot, keep func(*record.Snapshot)) {
+func (r *Recent) find(e *index.Entry) (_ *record.View, keep func(*record.View)) {
 	key := record.TransferKey(e.ID)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if known := r.byKey[key]; known != nil && known.entry == e && known.snapshot != nil {
-		return known.snapshot, nil
+	if known := r.byKey[key]; known != nil && known.entry == e && known.view != nil {
+		return known.view, nil
 	}
 	if r.byKey == nil || len(r.byKey) == maxRecent {
 		r.byKey = map[string]*recentTransfer{}
 	}
 	reading := &recentTransfer{entry: e}
 	r.byKey[key] = reading
-	return nil, func(snap *record.Snapshot) {
+	return nil, func(view *record.View) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		reading.snapshot = snap
+		reading.view = view
 	}
 }

@@ -25,12 +25,12 @@ const storedReads = 32
 
 // listStored returns, in order, the first transfers of some shards that match a query. It returns
 // up to one more than the query's limit.
-func (l *Lister) listStored(ctx context.Context, shards []int, q index.Query) ([]*record.Snapshot, *errcode.Error) {
+func (l *Lister) listStored(ctx context.Context, shards []int, q index.Query) ([]*record.View, *errcode.Error) {
 	ids, ended, err := l.storedIDs(ctx, shards, &q)
 	if err != nil {
 		return nil, err
 	}
-	var out []*record.Snapshot
+	var out []*record.View
 	for some := range slices.Chunk(ended, q.Limit+1) {
 		if out, err = l.addStored(ctx, out, some, &q); err != nil {
 			return nil, err
@@ -49,21 +49,21 @@ func (l *Lister) listStored(ctx context.Context, shards []int, q index.Query) ([
 
 // addStored reads the records with the given ids and adds those that match q to page. It returns
 // the page sorted and truncated to q.Limit+1 transfers.
-func (l *Lister) addStored(ctx context.Context, page []*record.Snapshot, ids []string, q *index.Query) ([]*record.Snapshot, *errcode.Error) {
-	found := make([]*record.Snapshot, len(ids))
+func (l *Lister) addStored(ctx context.Context, page []*record.View, ids []string, q *index.Query) ([]*record.View, *errcode.Error) {
+	found := make([]*record.View, len(ids))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(storedReads)
 	for i, id := range ids {
 		group.Go(panics.Func(ctx, func() error {
-			snap, err := l.readStored(ctx, id)
+			view, err := l.readStored(ctx, id)
 			if err != nil {
 				if err.Code == errcode.NotFound { // it was deleted meanwhile
 					return nil
 				}
 				return err
 			}
-			if e := index.EntryOf(&snap.State); e.Follows(q) && e.Matches(q) && l.matchesSpec(ctx, q, &snap.State.Spec) {
-				found[i] = snap
+			if e := index.EntryOf(&view.State); e.Follows(q) && e.Matches(q) && l.matchesSpec(ctx, q, &view.State.Spec) {
+				found[i] = view
 			}
 			return nil
 		}))
@@ -71,7 +71,7 @@ func (l *Lister) addStored(ctx context.Context, page []*record.Snapshot, ids []s
 	if err := group.Wait(); err != nil {
 		return nil, backend.AsError(err)
 	}
-	page = append(page, slices.DeleteFunc(found, func(snap *record.Snapshot) bool { return snap == nil })...)
+	page = append(page, slices.DeleteFunc(found, func(view *record.View) bool { return view == nil })...)
 	index.Sort(page, q)
 	return page[:min(len(page), q.Limit+1)], nil
 }
@@ -119,20 +119,20 @@ func (l *Lister) storedIDs(ctx context.Context, shards []int, q *index.Query) (i
 }
 
 // readStored returns a transfer as recorded. A transfer with an invalid record is shown as failed.
-func (l *Lister) readStored(ctx context.Context, id string) (snap *record.Snapshot, err *errcode.Error) {
+func (l *Lister) readStored(ctx context.Context, id string) (view *record.View, err *errcode.Error) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			err = record.Quarantined(record.TransferAt(id), fmt.Errorf("%v", cause))
 		}
 		if err != nil && err.Code == errcode.Quarantined {
-			snap = record.Unusable(id, err)
+			view = record.Unusable(id, err)
 			err = nil
-			snap.State.Spec.Direction = request.Download
+			view.State.Spec.Direction = request.Download
 		}
 	}()
 	rec, err := l.cfg.Records.Read(ctx, id)
 	if err != nil {
 		return nil, err
 	}
-	return rec.Snapshot(), nil
+	return rec.View(), nil
 }

@@ -22,9 +22,9 @@ const storeFallbackDelay = time.Second
 
 // part is the contribution of one or more nodes to a page.
 type part struct {
-	snapshots []*record.Snapshot
-	more      bool
-	shards    index.ShardSet
+	views  []*record.View
+	more   bool
+	shards index.ShardSet
 }
 
 // List returns a page of transfers from all nodes. Limit must be at least 1. If the query selects a
@@ -44,9 +44,9 @@ func (l *Lister) List(ctx context.Context, q index.Query) (page index.Page, err 
 			if time.Since(began) < storeFallbackDelay {
 				err = notListed()
 			} else {
-				var stored []*record.Snapshot
+				var stored []*record.View
 				stored, err = l.listStored(ctx, missing, q)
-				all.snapshots = append(all.snapshots, stored...)
+				all.views = append(all.views, stored...)
 			}
 		}
 		if err == nil {
@@ -66,10 +66,10 @@ func notListed() *errcode.Error {
 }
 
 func pageOf(all part, q *index.Query) index.Page {
-	index.Sort(all.snapshots, q)
+	index.Sort(all.views, q)
 	// A transfer that moved meanwhile may be listed twice.
-	all.snapshots = slices.CompactFunc(all.snapshots, func(a, b *record.Snapshot) bool { return a.State.Spec.ID == b.State.Spec.ID })
-	page := index.Page{Transfers: all.snapshots}
+	all.views = slices.CompactFunc(all.views, func(a, b *record.View) bool { return a.State.Spec.ID == b.State.Spec.ID })
+	page := index.Page{Transfers: all.views}
 	if len(page.Transfers) > q.Limit {
 		page.Transfers = page.Transfers[:q.Limit]
 		all.more = true
@@ -78,7 +78,7 @@ func pageOf(all part, q *index.Query) index.Page {
 		page.Next = new(index.CursorOf(&page.Transfers[n-1].State, q.Order))
 	}
 	if q.Node != "" { // only records name the owner; filtering the finished page bounds the reads of one request
-		page.Transfers = slices.DeleteFunc(page.Transfers, func(s *record.Snapshot) bool { return s.Node != q.Node })
+		page.Transfers = slices.DeleteFunc(page.Transfers, func(s *record.View) bool { return s.Node != q.Node })
 	}
 	return page
 }
@@ -95,7 +95,7 @@ func (l *Lister) listAll(ctx context.Context, q index.Query) (part, *errcode.Err
 	for _, p := range parts {
 		all.shards.Merge(p.shards)
 		all.more = all.more || p.more
-		all.snapshots = append(all.snapshots, p.snapshots...)
+		all.views = append(all.views, p.views...)
 	}
 	return all, nil
 }
@@ -111,7 +111,7 @@ func (l *Lister) listAt(ctx context.Context, to placement.Member, q index.Query)
 	}
 	out := part{more: res.GetMore(), shards: res.GetShards()}
 	for _, t := range res.GetTransfers() {
-		out.snapshots = append(out.snapshots, record.DecodeSnapshot(t, l.cfg.Records.Sealer))
+		out.views = append(out.views, record.DecodeView(t, l.cfg.Records.Sealer))
 	}
 	return out, nil
 }
@@ -128,8 +128,8 @@ func (l *Lister) WithPrefix(ctx context.Context, prefix string) (ids []string, _
 		if err != nil {
 			return ids, err
 		}
-		for _, snap := range page.Transfers {
-			if id := snap.State.Spec.ID; strings.HasPrefix(id, prefix) {
+		for _, view := range page.Transfers {
+			if id := view.State.Spec.ID; strings.HasPrefix(id, prefix) {
 				ids = append(ids, id)
 			}
 		}

@@ -19,8 +19,8 @@ import (
 const (
 	// pollTimeout is how long a poll waits for changes.
 	pollTimeout = time.Second
-	// maxSnapshots is the limit for one response.
-	maxSnapshots = 256
+	// maxViews is the limit for one response.
+	maxViews = 256
 	// retryDelay is the delay after a failed request.
 	retryDelay = 250 * time.Millisecond
 	// followerExpiry is how long a follower is kept after its last request.
@@ -62,8 +62,8 @@ func (h *Hub) poll(ctx context.Context, node placement.Member) {
 				return err
 			}
 			for _, t := range res.GetTransfers() {
-				snap := record.DecodeSnapshot(t, h.cfg.Sealer)
-				h.all.publish(snap.State.Spec.ID, snap)
+				view := record.DecodeView(t, h.cfg.Sealer)
+				h.all.publish(view.State.Spec.ID, view)
 			}
 			fresh = res.GetFresh()
 			return nil
@@ -84,7 +84,7 @@ func (h *Hub) poll(ctx context.Context, node placement.Member) {
 
 // followers are the hubs of other nodes that poll the changes of this node.
 type followers struct {
-	own    *feed[*record.Snapshot]
+	own    *feed[*record.View]
 	sealer record.Sealer
 
 	mu  sync.Mutex
@@ -92,14 +92,14 @@ type followers struct {
 }
 
 type follower struct {
-	reader *reader[*record.Snapshot]
+	reader *reader[*record.View]
 	// busy means that a request of this follower is being served.
 	busy bool
 	// expiry removes the follower.
 	expiry *time.Timer
 }
 
-func newFollowers(own *feed[*record.Snapshot], sealer record.Sealer) *followers {
+func newFollowers(own *feed[*record.View], sealer record.Sealer) *followers {
 	return &followers{own: own, sealer: sealer, all: map[string]*follower{}}
 }
 
@@ -121,10 +121,10 @@ func (f *followers) serve(ctx context.Context, key string) *clusterpb.FollowResu
 	out := &clusterpb.FollowResult{}
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
-	snap, err := r.reader.Next(ctx)
-	for ok := err == nil; ok; snap, ok = r.reader.poll() {
-		out.Transfers = append(out.Transfers, record.EncodeSnapshot(snap, f.sealer, false))
-		if len(out.Transfers) == maxSnapshots {
+	view, err := r.reader.Next(ctx)
+	for ok := err == nil; ok; view, ok = r.reader.poll() {
+		out.Transfers = append(out.Transfers, record.EncodeView(view, f.sealer, false))
+		if len(out.Transfers) == maxViews {
 			break
 		}
 	}

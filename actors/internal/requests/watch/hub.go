@@ -32,7 +32,7 @@ type Config struct {
 
 // Cluster reaches the transfers and the nodes of a cluster. A *router.Router implements it.
 type Cluster interface {
-	Snapshot(ctx context.Context, request message.ForTransfer) (*record.Snapshot, error)
+	View(ctx context.Context, request message.ForTransfer) (*record.View, error)
 	OwnerName(id string) string
 	Member(name string) (placement.Member, error)
 	Call(ctx context.Context, to placement.Member, kind string, req, res proto.Message) error
@@ -48,7 +48,7 @@ type Lister interface {
 type Hub struct {
 	cfg Config
 	// own has the snapshots of this node's transfers, and all has the snapshots of all nodes.
-	own, all *feed[*record.Snapshot]
+	own, all *feed[*record.View]
 	// queued stays empty in a cluster, where a transfer may change on another node.
 	queued justQueued
 	// followers are the hubs of other nodes.
@@ -67,11 +67,11 @@ type Hub struct {
 
 // New returns a Hub. It must be closed.
 func New(cfg Config) *Hub {
-	own := &feed[*record.Snapshot]{}
+	own := &feed[*record.View]{}
 	return &Hub{
 		cfg:       cfg,
 		own:       own,
-		all:       &feed[*record.Snapshot]{},
+		all:       &feed[*record.View]{},
 		followers: newFollowers(own, cfg.Sealer),
 		watches:   map[*Watch]*interest{},
 		demand:    map[string]int{},
@@ -81,8 +81,8 @@ func New(cfg Config) *Hub {
 
 // get reads a transfer on behalf of a client that follows it, and notifies the transfer's node that
 // there is a client. With skipQueued it may return nil for a transfer that waits for its first slot.
-func (h *Hub) get(ctx context.Context, id string, skipQueued bool) (*record.Snapshot, error) {
-	return h.cfg.Cluster.Snapshot(ctx, &message.Get{ID: id, Attached: true, SkipQueued: skipQueued})
+func (h *Hub) get(ctx context.Context, id string, skipQueued bool) (*record.View, error) {
+	return h.cfg.Cluster.View(ctx, &message.Get{ID: id, Attached: true, SkipQueued: skipQueued})
 }
 
 // destination returns the store of a download's result.
@@ -91,7 +91,7 @@ func (h *Hub) destination(ctx context.Context, spec *request.Spec) backend.PartW
 }
 
 // Publish publishes a snapshot of one of this node's transfers. It does not block.
-func (h *Hub) Publish(id string, s *record.Snapshot) {
+func (h *Hub) Publish(id string, s *record.View) {
 	if h.cfg.Alone {
 		h.queued.update(id, s)
 	}

@@ -26,20 +26,20 @@ type cluster struct {
 	Cluster
 	// transfers has snapshots by id, whose nodes are the owners. Other transfers belong to the node a.
 	transfers *sync.Map
-	get       func(ctx context.Context, id string) (*record.Snapshot, error)
+	get       func(ctx context.Context, id string) (*record.View, error)
 	follow    func(ctx context.Context, to placement.Member, call *clusterpb.FollowCall) (*clusterpb.FollowResult, error)
 }
 
 func newHub(c cluster) *Hub { return New(Config{Cluster: c, Alone: c.follow == nil}) }
 
-func (c cluster) Snapshot(ctx context.Context, request message.ForTransfer) (*record.Snapshot, error) {
+func (c cluster) View(ctx context.Context, request message.ForTransfer) (*record.View, error) {
 	return c.get(ctx, request.TransferID())
 }
 
 func (c cluster) OwnerName(id string) string {
 	if c.transfers != nil {
-		if snap, ok := c.transfers.Load(id); ok {
-			return snap.(*record.Snapshot).Node
+		if view, ok := c.transfers.Load(id); ok {
+			return view.(*record.View).Node
 		}
 	}
 	return "a"
@@ -78,9 +78,9 @@ func connected(t *testing.T, names ...string) (all []*node) {
 		all = append(all, n)
 		n.hub = newHub(cluster{
 			transfers: transfers,
-			get: func(_ context.Context, id string) (*record.Snapshot, error) {
-				if snap, ok := transfers.Load(id); ok {
-					return snap.(*record.Snapshot), nil
+			get: func(_ context.Context, id string) (*record.View, error) {
+				if view, ok := transfers.Load(id); ok {
+					return view.(*record.View), nil
 				}
 				return nil, record.NotFound(id)
 			},
@@ -107,9 +107,9 @@ func connected(t *testing.T, names ...string) (all []*node) {
 
 // write changes a transfer of this node.
 func (n *node) write(id string, sequence uint64, phase transfer.Phase) {
-	snap := &record.Snapshot{Node: n.name, Epoch: 1, Sequence: sequence, State: transfer.State{Phase: phase, Spec: request.Spec{ID: id}}}
-	n.transfers.Store(id, snap)
-	n.hub.Publish(id, snap)
+	view := &record.View{Node: n.name, Epoch: 1, Sequence: sequence, State: transfer.State{Phase: phase, Spec: request.Spec{ID: id}}}
+	n.transfers.Store(id, view)
+	n.hub.Publish(id, view)
 }
 
 // follow returns the phases that a watcher receives until the transfer has ended, and how long that
@@ -119,14 +119,14 @@ func (n *node) follow(t *testing.T, id string) (phases []transfer.Phase, took ti
 	began := time.Now()
 	defer w.Close()
 	for {
-		snap, err := w.Next(t.Context())
+		view, err := w.Next(t.Context())
 		if errors.Is(err, io.EOF) {
 			return slices.Compact(phases), time.Since(began)
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		phases = append(phases, snap.State.Phase)
+		phases = append(phases, view.State.Phase)
 	}
 }
 

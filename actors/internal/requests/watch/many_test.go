@@ -21,12 +21,12 @@ import (
 func TestWatchMany(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var read atomic.Int64
-		snapshot := func(id string, sequence uint64, phase transfer.Phase) *record.Snapshot {
-			return &record.Snapshot{Sequence: sequence, State: transfer.State{Phase: phase, Spec: request.Spec{ID: id}}}
+		makeView := func(id string, sequence uint64, phase transfer.Phase) *record.View {
+			return &record.View{Sequence: sequence, State: transfer.State{Phase: phase, Spec: request.Spec{ID: id}}}
 		}
-		h := newHub(cluster{get: func(_ context.Context, id string) (*record.Snapshot, error) {
+		h := newHub(cluster{get: func(_ context.Context, id string) (*record.View, error) {
 			read.Add(1)
-			return snapshot(id, 1, transfer.PhaseQueued), nil
+			return makeView(id, 1, transfer.PhaseQueued), nil
 		}})
 		defer h.Close()
 		var ids []string
@@ -37,9 +37,9 @@ func TestWatchMany(t *testing.T) {
 		defer w.Close()
 		publish := func(ids []string) {
 			for _, id := range ids {
-				h.Publish(id, snapshot(id, 2, transfer.PhaseRunning))
+				h.Publish(id, makeView(id, 2, transfer.PhaseRunning))
 				time.Sleep(batchDelay / (4 * batchMinimum))
-				h.Publish(id, snapshot(id, 3, transfer.PhaseCompleted))
+				h.Publish(id, makeView(id, 3, transfer.PhaseCompleted))
 			}
 		}
 		publish(ids[:batchMinimum])
@@ -70,9 +70,9 @@ func TestLongListInCluster(t *testing.T) {
 		const watches, each = 40, 100
 		var read atomic.Int64
 		h := newHub(cluster{
-			get: func(_ context.Context, id string) (*record.Snapshot, error) {
+			get: func(_ context.Context, id string) (*record.View, error) {
 				read.Add(1)
-				return &record.Snapshot{State: transfer.State{Phase: transfer.PhaseQueued, Spec: request.Spec{ID: id}}}, nil
+				return &record.View{State: transfer.State{Phase: transfer.PhaseQueued, Spec: request.Spec{ID: id}}}, nil
 			},
 			follow: func(ctx context.Context, _ placement.Member, _ *clusterpb.FollowCall) (*clusterpb.FollowResult, error) {
 				<-ctx.Done()
@@ -114,12 +114,12 @@ func TestLongListInCluster(t *testing.T) {
 func TestWatchEndsWithItsList(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const count, delay = 1000, 100 * time.Millisecond
-		completed := func(id string) *record.Snapshot {
-			return &record.Snapshot{State: transfer.State{Phase: transfer.PhaseCompleted, Finished: time.Now(), Spec: request.Spec{ID: id}}}
+		completed := func(id string) *record.View {
+			return &record.View{State: transfer.State{Phase: transfer.PhaseCompleted, Finished: time.Now(), Spec: request.Spec{ID: id}}}
 		}
 		var read atomic.Int64
 		h := newHub(cluster{
-			get: func(_ context.Context, id string) (*record.Snapshot, error) {
+			get: func(_ context.Context, id string) (*record.View, error) {
 				read.Add(1)
 				time.Sleep(delay)
 				return completed(id), nil
@@ -141,8 +141,8 @@ func TestWatchEndsWithItsList(t *testing.T) {
 		}
 		began := time.Now()
 		seen := map[string]bool{}
-		for snap, err := w.Next(t.Context()); err == nil; snap, err = w.Next(t.Context()) {
-			seen[snap.State.Spec.ID] = true
+		for view, err := w.Next(t.Context()); err == nil; view, err = w.Next(t.Context()) {
+			seen[view.State.Spec.ID] = true
 		}
 		if took := time.Since(began); len(seen) != count || read.Load() != count/2 || took > 2*time.Second {
 			t.Errorf("%d of %d transfers delivered after %v and %d reads", len(seen), count, took, read.Load())
@@ -153,7 +153,7 @@ func TestWatchEndsWithItsList(t *testing.T) {
 // TestLastEndsAreNotDelayed: a watch stops collecting changes once all its transfers have ended.
 func TestLastEndsAreNotDelayed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := newHub(cluster{get: func(context.Context, string) (*record.Snapshot, error) { return nil, nil }})
+		h := newHub(cluster{get: func(context.Context, string) (*record.View, error) { return nil, nil }})
 		defer h.Close()
 		var ids []string
 		for i := range batchMinimum {
@@ -165,7 +165,7 @@ func TestLastEndsAreNotDelayed(t *testing.T) {
 		go func() {
 			for _, id := range ids {
 				time.Sleep(took / batchMinimum)
-				h.Publish(id, &record.Snapshot{State: transfer.State{Phase: transfer.PhaseCompleted, Spec: request.Spec{ID: id}}})
+				h.Publish(id, &record.View{State: transfer.State{Phase: transfer.PhaseCompleted, Spec: request.Spec{ID: id}}})
 			}
 		}()
 		began := time.Now()
@@ -182,12 +182,12 @@ func TestLastEndsAreNotDelayed(t *testing.T) {
 func TestJustQueuedTransferIsNotRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := &node{transfers: &sync.Map{}}
-		n.hub = newHub(cluster{get: func(_ context.Context, id string) (*record.Snapshot, error) {
+		n.hub = newHub(cluster{get: func(_ context.Context, id string) (*record.View, error) {
 			if id == "queued" {
 				t.Error("a transfer is read although only its creation was published")
 			}
-			snap, _ := n.transfers.Load(id)
-			return snap.(*record.Snapshot), nil
+			view, _ := n.transfers.Load(id)
+			return view.(*record.View), nil
 		}})
 		defer n.hub.Close()
 		n.write("queued", 1, transfer.PhaseQueued)
@@ -196,8 +196,8 @@ func TestJustQueuedTransferIsNotRead(t *testing.T) {
 		w := n.hub.Watch([]string{"queued", "ended"})
 		defer w.Close()
 		w.SkipQueued()
-		if snap, err := w.Next(t.Context()); err != nil || snap.State.Spec.ID != "ended" {
-			t.Fatalf("got %v, %v; want the transfer that ended before the watch", snap, err)
+		if view, err := w.Next(t.Context()); err != nil || view.State.Spec.ID != "ended" {
+			t.Fatalf("got %v, %v; want the transfer that ended before the watch", view, err)
 		}
 		if w.Poll() != nil {
 			t.Error("Poll has a snapshot without a change")

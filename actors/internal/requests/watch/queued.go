@@ -19,7 +19,7 @@ type justQueued struct {
 
 // update must precede the publication of a snapshot, so that a watch that has missed the snapshot reads
 // the transfer.
-func (q *justQueued) update(id string, s *record.Snapshot) {
+func (q *justQueued) update(id string, s *record.View) {
 	st := &s.State
 	isNew := s.Sequence == 1 && st.Phase == transfer.PhaseQueued && st.Attempts == 0 && st.Err == nil
 	q.mu.Lock()

@@ -232,21 +232,21 @@ func (r *stream) next() (*transfer.State, error) {
 		ctx, cancel = context.WithDeadlineCause(ctx, r.pausedSince.Add(r.PausedTimeout), paused(r.id))
 		defer cancel()
 	}
-	snap, err := r.watch.Next(ctx)
+	view, err := r.watch.Next(ctx)
 	if err != nil && ctx.Err() != nil {
 		return nil, backend.AsError(context.Cause(ctx)) // not err, which may be another consequence of the end
 	}
-	if err == nil && snap.State.Waits() && snap.State.Spec.WhileAttached {
-		snap, err = r.hub.get(ctx, r.id, false) // makes the transfer run for this reader
+	if err == nil && view.State.Waits() && view.State.Spec.WhileAttached {
+		view, err = r.hub.get(ctx, r.id, false) // makes the transfer run for this reader
 	}
 	if err != nil {
 		return nil, err
 	}
-	if snap.State.Spec.RandomAccess && snap.State.Phase == transfer.PhaseRunning && !snap.State.Gen.Mixed {
-		r.fetchedBy = snap.Node
-		r.size = snap.State.Size()
+	if view.State.Spec.RandomAccess && view.State.Phase == transfer.PhaseRunning && !view.State.Gen.Mixed {
+		r.fetchedBy = view.Node
+		r.size = view.State.Size()
 	}
-	switch snap.State.Phase {
+	switch view.State.Phase {
 	case transfer.PhasePaused, transfer.PhaseIdle:
 		if r.pausedSince.IsZero() {
 			r.pausedSince = time.Now()
@@ -254,7 +254,7 @@ func (r *stream) next() (*transfer.State, error) {
 	default:
 		r.pausedSince = time.Time{}
 	}
-	return &snap.State, nil
+	return &view.State, nil
 }
 
 func paused(id string) *errcode.Error {
@@ -334,11 +334,11 @@ func (r *stream) openAnswer(s *transfer.State) error {
 	if !s.Phase.Terminal() {
 		return nil
 	}
-	snap, err := r.hub.get(r.ctx, r.id, false)
+	view, err := r.hub.get(r.ctx, r.id, false)
 	if err != nil {
 		return err
 	}
-	s = &snap.State
+	s = &view.State
 	answered := s.Phase == transfer.PhaseCompleted || (s.Phase == transfer.PhaseFailed && s.Response.StatusCode != 0)
 	switch {
 	case !answered:

@@ -87,7 +87,7 @@ func (b *body) release() {
 // its final location.
 func (b *body) next() bool {
 	for began, attempt := time.Now(), 1; b.ctx.Err() == nil; attempt++ {
-		v := b.source.view.Load()
+		v := b.source.leaderState.Load()
 		if v == nil || v.Spec.ID != b.leader {
 			break
 		}
@@ -108,7 +108,7 @@ func (b *body) next() bool {
 }
 
 // read reads a part and checks it, because others may write to the result after publishing.
-func (b *body) read(v *view, part parts.Part) bool {
+func (b *body) read(v *leaderState, part parts.Part) bool {
 	if b.content == nil || b.offset != part.Offset {
 		b.closeContent()
 		content, err := b.open(v, part)
@@ -143,7 +143,7 @@ func (b *body) closeContent() {
 }
 
 // open opens the leader's result, or the stored part of it, at the beginning of a part.
-func (b *body) open(v *view, part parts.Part) (io.ReadCloser, error) {
+func (b *body) open(v *leaderState, part parts.Part) (io.ReadCloser, error) {
 	if v.completed() {
 		req := backend.At(v.Spec.Destination.URL()).Request()
 		req.Offset = part.Offset

@@ -36,12 +36,12 @@ func (s *source) Await(ctx context.Context, offset int64) bool {
 		if leader == "" || s.Has(offset) {
 			return true // there is no leader, or no need to wait
 		}
-		was := s.view.Load()
+		was := s.leaderState.Load()
 		if !s.readLeader(ctx, leader) {
 			s.dropLeader(leader)
 			return true
 		}
-		now := s.view.Load()
+		now := s.leaderState.Load()
 		switch {
 		case s.Has(offset):
 			return true
@@ -54,7 +54,7 @@ func (s *source) Await(ctx context.Context, offset int64) bool {
 
 // readLeader reads the leader's record; false if it cannot be used.
 func (s *source) readLeader(ctx context.Context, leader string) bool {
-	was := s.view.Load()
+	was := s.leaderState.Load()
 	rec, err := s.cfg.Records.Read(ctx, leader)
 	if err != nil {
 		// The leader may continue while the state store is not available.
@@ -65,16 +65,16 @@ func (s *source) readLeader(ctx context.Context, leader string) bool {
 	if store == nil || !s.isUseful(state, store) {
 		return false
 	}
-	now := newView(state, store)
+	now := newLeaderState(state, store)
 	if was.progress() != now.progress() {
 		s.progressAt.Store(time.Now().UnixNano())
 	}
-	s.view.Store(now)
+	s.leaderState.Store(now)
 	return !s.isStuck(now)
 }
 
 // isStuck reports whether a leader has made no progress for a long time.
-func (s *source) isStuck(v *view) bool {
+func (s *source) isStuck(v *leaderState) bool {
 	limit := stuckTimeout
 	if v != nil {
 		limit = max(limit, stuckCheckpoints*max(v.store.Limits().Checkpoint, s.cfg.Checkpoint))

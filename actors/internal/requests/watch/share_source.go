@@ -59,8 +59,8 @@ type source struct {
 	// grows means that the transfer's own result can be read while it grows.
 	grows bool
 
-	// view is the leader's record as last read, nil if it was not read.
-	view atomic.Pointer[view]
+	// leaderState is the leader's record as last read, nil if it was not read.
+	leaderState atomic.Pointer[leaderState]
 	// progressAt is when the leader last made progress, in nanoseconds since 1970.
 	progressAt atomic.Int64
 	// choosing has an element while the leader is requested.
@@ -109,7 +109,7 @@ func (s *source) Leader() string {
 
 // Has implements [fetch.Follower].
 func (s *source) Has(offset int64) bool {
-	v := s.view.Load()
+	v := s.leaderState.Load()
 	if v == nil {
 		return false
 	}
@@ -233,6 +233,6 @@ func (s *source) dropLeader(leader string) {
 	if s.leader == leader {
 		s.leader = ""
 		s.lastDropped = leader
-		s.view.Store(nil)
+		s.leaderState.Store(nil)
 	}
 }

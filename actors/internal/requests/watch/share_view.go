@@ -8,21 +8,21 @@ import (
 	"godwit/transfer/parts"
 )
 
-// view is the leader's record as last read.
-type view struct {
+// leaderState is the leader's record as last read.
+type leaderState struct {
 	*transfer.State
 	store backend.PartWriter
 	parts []parts.Part
 }
 
-func newView(s *transfer.State, store backend.PartWriter) *view {
-	return &view{State: s, store: store, parts: s.Gen.Ledger.Parts()}
+func newLeaderState(s *transfer.State, store backend.PartWriter) *leaderState {
+	return &leaderState{State: s, store: store, parts: s.Gen.Ledger.Parts()}
 }
 
 // part returns the part that contains an offset, and whether the part can be copied. The last part
 // can be copied only from a completed leader, because until then the leader's checksum may turn out
 // to be wrong.
-func (v *view) part(at int64) (parts.Part, bool) {
+func (v *leaderState) part(at int64) (parts.Part, bool) {
 	i := sort.Search(len(v.parts), func(i int) bool { return v.parts[i].Offset+v.parts[i].Size > at })
 	if i == len(v.parts) || v.parts[i].Offset > at {
 		return parts.Part{}, false
@@ -31,7 +31,7 @@ func (v *view) part(at int64) (parts.Part, bool) {
 	return part, v.completed() || (part.Offset+part.Size < v.Gen.Plan.Size && !v.store.Limits().Buffered)
 }
 
-func (v *view) completed() bool { return v.Phase == transfer.PhaseCompleted }
+func (v *leaderState) completed() bool { return v.Phase == transfer.PhaseCompleted }
 
 // progress changes whenever the leader makes progress.
 type progress struct {
@@ -39,7 +39,7 @@ type progress struct {
 	bytes int64
 }
 
-func (v *view) progress() progress {
+func (v *leaderState) progress() progress {
 	if v == nil {
 		return progress{}
 	}

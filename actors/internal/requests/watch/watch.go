@@ -39,7 +39,7 @@ const (
 const parallelReads = 32
 
 type readResult struct {
-	snap *record.Snapshot
+	view *record.View
 	err  error
 }
 
@@ -47,7 +47,7 @@ type readResult struct {
 // use.
 type Watch struct {
 	hub    *Hub
-	reader *reader[*record.Snapshot]
+	reader *reader[*record.View]
 	// unread are the ids whose current state must be read.
 	unread []string
 	// read has the results for the transfers that were read and are not delivered yet.
@@ -59,8 +59,8 @@ type Watch struct {
 	all        bool
 	// list has the transfers that were read but not delivered yet. next reads more of them, and is
 	// nil once all have been read.
-	list []*record.Snapshot
-	next func(context.Context) ([]*record.Snapshot, error)
+	list []*record.View
+	next func(context.Context) ([]*record.View, error)
 	// seen is the time of the last delivered snapshot of each transfer, because snapshots from
 	// several nodes may be out of order. If all transfers are watched, terminal ones are removed.
 	seen map[string]record.Moment
@@ -110,46 +110,46 @@ func (w *Watch) SkipQueued() { w.skipQueued = true }
 
 // Next waits for the next snapshot. It returns io.EOF when the last states of all named transfers
 // were delivered. A watch of all transfers delivers those in the namespace of ctx.
-func (w *Watch) Next(ctx context.Context) (*record.Snapshot, error) {
+func (w *Watch) Next(ctx context.Context) (*record.View, error) {
 	for {
-		snap, again, err := w.wait(ctx)
+		view, again, err := w.wait(ctx)
 		switch {
 		case err != nil:
 			return nil, err
 		case again:
-		case w.all && namespace.Of(snap.State.Spec.ID) != caller.Namespace(ctx):
-		case w.accept(snap):
-			return snap, nil
+		case w.all && namespace.Of(view.State.Spec.ID) != caller.Namespace(ctx):
+		case w.accept(view):
+			return view, nil
 		}
 	}
 }
 
 // Poll returns the next snapshot of a named transfer if that needs neither a wait nor a read, or else nil.
-func (w *Watch) Poll() *record.Snapshot {
+func (w *Watch) Poll() *record.View {
 	for len(w.unfinished) > 0 && len(w.read)+len(w.unread) == 0 {
-		snap, ok := w.reader.poll()
-		if !ok || w.accept(snap) {
-			return snap
+		view, ok := w.reader.poll()
+		if !ok || w.accept(view) {
+			return view
 		}
 	}
 	return nil
 }
 
 // wait waits for a snapshot, or until transfers must be read again.
-func (w *Watch) wait(ctx context.Context) (snap *record.Snapshot, again bool, err error) {
-	if snap, err := w.nextUnread(ctx); snap != nil || err != nil {
-		return snap, false, err
+func (w *Watch) wait(ctx context.Context) (view *record.View, again bool, err error) {
+	if view, err := w.nextUnread(ctx); view != nil || err != nil {
+		return view, false, err
 	}
 	if w.all {
-		if snap, ok, err := w.nextListed(ctx); ok || err != nil {
-			return snap, false, err
+		if view, ok, err := w.nextListed(ctx); ok || err != nil {
+			return view, false, err
 		}
 	} else if len(w.unfinished) == 0 {
 		return nil, false, io.EOF
 	}
 	for {
-		if snap, ok := w.reader.poll(); ok {
-			return snap, false, nil
+		if view, ok := w.reader.poll(); ok {
+			return view, false, nil
 		}
 		select {
 		case <-w.reader.Ready():
@@ -182,7 +182,7 @@ func (w *Watch) collect(ctx context.Context) {
 // allEnded reports whether the end of every unfinished transfer is ready to be delivered.
 func (w *Watch) allEnded() bool {
 	for id := range w.unfinished {
-		if snap, ok := w.reader.peek(id); !ok || !snap.State.Phase.Terminal() {
+		if view, ok := w.reader.peek(id); !ok || !view.State.Phase.Terminal() {
 			return false
 		}
 	}
@@ -190,7 +190,7 @@ func (w *Watch) allEnded() bool {
 }
 
 // nextUnread returns the current state of the next transfer that must be read, nil if there is none.
-func (w *Watch) nextUnread(ctx context.Context) (*record.Snapshot, error) {
+func (w *Watch) nextUnread(ctx context.Context) (*record.View, error) {
 	for len(w.read)+len(w.unread) > 0 {
 		if len(w.read) == 0 {
 			w.readAhead(ctx)
@@ -198,8 +198,8 @@ func (w *Watch) nextUnread(ctx context.Context) (*record.Snapshot, error) {
 		}
 		next := w.read[0]
 		w.read = w.read[1:]
-		if next.snap != nil || next.err != nil {
-			return next.snap, next.err
+		if next.view != nil || next.err != nil {
+			return next.view, next.err
 		}
 	}
 	return nil, nil
@@ -219,7 +219,7 @@ func (w *Watch) readAhead(ctx context.Context) {
 	var reads errgroup.Group
 	for i, id := range ids {
 		reads.Go(panics.Func(ctx, func() error {
-			w.read[i].snap, w.read[i].err = w.hub.get(ctx, id, w.skipQueued)
+			w.read[i].view, w.read[i].err = w.hub.get(ctx, id, w.skipQueued)
 			return nil
 		}))
 	}
@@ -231,11 +231,11 @@ func (w *Watch) readAhead(ctx context.Context) {
 // if it shows a completion after the watch started. A transfer that runs only while it is followed
 // is always read, so that its node learns of the follower.
 func (w *Watch) isPublished(id string) bool {
-	snap, ok := w.reader.peek(id)
+	view, ok := w.reader.peek(id)
 	if ok && !w.hub.cfg.Alone {
-		return snap.State.Phase == transfer.PhaseCompleted && snap.State.Finished.After(w.began)
+		return view.State.Phase == transfer.PhaseCompleted && view.State.Finished.After(w.began)
 	}
-	return ok && !snap.State.Spec.WhileAttached
+	return ok && !view.State.Spec.WhileAttached
 }
 
 // rereadDue reports whether the transfers must be read at this tick of the timer.
@@ -265,7 +265,7 @@ func (w *Watch) readStale() {
 }
 
 // nextListed returns the next transfer of the list; false at the end.
-func (w *Watch) nextListed(ctx context.Context) (*record.Snapshot, bool, error) {
+func (w *Watch) nextListed(ctx context.Context) (*record.View, bool, error) {
 	if len(w.list) == 0 && w.next != nil {
 		page, err := w.next(ctx)
 		if err != nil {
@@ -279,29 +279,29 @@ func (w *Watch) nextListed(ctx context.Context) (*record.Snapshot, bool, error) 
 	if len(w.list) == 0 {
 		return nil, false, nil
 	}
-	snap := w.list[0]
+	view := w.list[0]
 	w.list = w.list[1:]
-	return snap, true, nil
+	return view, true, nil
 }
 
 // accept records a snapshot, and reports whether it is at least as new as the last delivered
 // snapshot.
-func (w *Watch) accept(snap *record.Snapshot) bool {
-	id := snap.State.Spec.ID
-	now := snap.Moment()
+func (w *Watch) accept(view *record.View) bool {
+	id := view.State.Spec.ID
+	now := view.Moment()
 	if last, ok := w.seen[id]; ok && now.Before(last) {
 		return false
 	}
 	w.seen[id] = now
-	if snap.State.Spec.WhileAttached && !w.keepsRunning && !w.all {
+	if view.State.Spec.WhileAttached && !w.keepsRunning && !w.all {
 		w.keepsRunning = true
 		w.timer.Reset(rereadInterval)
 	}
-	if snap.State.Phase.Terminal() {
+	if view.State.Phase.Terminal() {
 		delete(w.unfinished, id)
 		if w.all {
 			delete(w.seen, id)
-		} else if snap.State.Phase != transfer.PhaseFailed { // a failed transfer may be retried
+		} else if view.State.Phase != transfer.PhaseFailed { // a failed transfer may be retried
 			w.hub.release(w, id)
 		}
 	}
@@ -320,9 +320,9 @@ const watchedPage = 100
 
 // pages returns a function that reads all transfers in the namespace of its context, page by page.
 // The last page is empty.
-func (h *Hub) pages() func(context.Context) ([]*record.Snapshot, error) {
+func (h *Hub) pages() func(context.Context) ([]*record.View, error) {
 	next := &index.Cursor{}
-	return func(ctx context.Context) ([]*record.Snapshot, error) {
+	return func(ctx context.Context) ([]*record.View, error) {
 		for next != nil {
 			page, err := h.cfg.Lister.List(ctx, index.Query{
 				Namespace: caller.Namespace(ctx),

@@ -272,8 +272,8 @@ func FaultyEntry(id string, fault *errcode.Error) Entry {
 }
 
 // Brief returns a snapshot with the fields of the entry. Its destination is the [DestinationKey].
-func (e *Entry) Brief() *record.Snapshot {
-	return &record.Snapshot{State: transfer.State{
+func (e *Entry) Brief() *record.View {
+	return &record.View{State: transfer.State{
 		Spec: request.Spec{
 			ID:          e.ID,
 			Direction:   e.Kind().Direction,

@@ -116,8 +116,8 @@ func CursorOf(s *transfer.State, by Order) Cursor {
 }
 
 // Sort sorts transfers in the order of a query.
-func Sort(snapshots []*record.Snapshot, q *Query) {
-	slices.SortFunc(snapshots, func(a, b *record.Snapshot) int {
+func Sort(views []*record.View, q *Query) {
+	slices.SortFunc(views, func(a, b *record.View) int {
 		return q.Compare(CursorOf(&a.State, q.Order), CursorOf(&b.State, q.Order))
 	})
 }

@@ -100,6 +100,6 @@ func (s ShardSet) Missing() []int {
 
 // Page is one page of a list. Next is nil on the last one.
 type Page struct {
-	Transfers []*record.Snapshot
+	Transfers []*record.View
 	Next      *Cursor
 }

@@ -80,7 +80,7 @@ func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*messag
 		case res.Err == nil:
 			return res, nil
 		case mayBeDone && deleted(msg, res.Err):
-			return &message.Result{Snapshot: &record.Snapshot{}}, nil
+			return &message.Result{View: &record.View{}}, nil
 		case !rt.mayRetry(msg, res.Err):
 			return nil, rt.ExplainOutage(res.Err)
 		case isRead(msg) && time.Since(began) >= recordFallbackDelay:
@@ -143,7 +143,7 @@ func (rt *Router) fromStore(ctx context.Context, id string, why *errcode.Error) 
 	if err != nil {
 		return nil, err
 	}
-	return &message.Result{Snapshot: rec.Snapshot(), Reasons: []string{why.Message}}, nil
+	return &message.Result{View: rec.View(), Reasons: []string{why.Message}}, nil
 }
 
 // mayRetry reports whether a request may be retried after err. A command that may have been executed is not retried
@@ -205,23 +205,23 @@ func (rt *Router) Local(ctx context.Context, msg message.ForTransfer) *message.R
 }
 
 // Get returns the current state of a transfer.
-func (rt *Router) Get(ctx context.Context, id string) (*record.Snapshot, error) {
-	return rt.Snapshot(ctx, &message.Get{ID: id})
+func (rt *Router) Get(ctx context.Context, id string) (*record.View, error) {
+	return rt.View(ctx, &message.Get{ID: id})
 }
 
 // Command applies an event to a transfer without validating it. If etag is not empty, it must match the transfer's
 // current ETag.
-func (rt *Router) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error) {
-	return rt.Snapshot(ctx, &message.Command{ID: id, Event: ev, ETag: etag})
+func (rt *Router) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.View, error) {
+	return rt.View(ctx, &message.Command{ID: id, Event: ev, ETag: etag})
 }
 
 // View is like Request but returns only the transfer.
-func (rt *Router) Snapshot(ctx context.Context, msg message.ForTransfer) (*record.Snapshot, error) {
+func (rt *Router) View(ctx context.Context, msg message.ForTransfer) (*record.View, error) {
 	res, err := rt.Request(ctx, msg)
 	if err != nil {
 		return nil, err
 	}
-	return res.Snapshot, nil
+	return res.View, nil
 }
 
 // Explain returns a transfer along with the reasons for its current state. If the transfer is on this node, the here

@@ -29,7 +29,7 @@ type outcome struct {
 }
 
 var (
-	done      = outcome{result: message.Result{Snapshot: &record.Snapshot{Node: "other"}}}
+	done      = outcome{result: message.Result{View: &record.View{Node: "other"}}}
 	moving    = outcome{result: message.Result{Err: record.NotHere("a")}}
 	notFound  = outcome{result: message.Result{Err: record.NotFound("a")}}
 	unreached = outcome{err: ErrNotCarriedOut}
@@ -118,7 +118,7 @@ func TestOnlyReadsFallBackToTheRecord(t *testing.T) {
 
 		began := time.Now()
 		res, err := rt.Explain(t.Context(), "a", nil)
-		if err != nil || res.Snapshot.State.Spec.ID != "a" || len(res.Reasons) != 1 {
+		if err != nil || res.View.State.Spec.ID != "a" || len(res.Reasons) != 1 {
 			t.Errorf("read: %+v, %v", res, err)
 		}
 		if took := time.Since(began); took < recordFallbackDelay || took > 2*recordFallbackDelay {

@@ -78,7 +78,7 @@ func wireResult(r *message.Result, sealer record.Sealer) *clusterpb.Result {
 		out.Elsewhere = errors.Is(r.Err, record.ErrNotHere)
 		return out
 	}
-	out.Snapshot = record.EncodeSnapshot(r.Snapshot, sealer, true)
+	out.Snapshot = record.EncodeView(r.View, sealer, true)
 	return out
 }
 
@@ -86,7 +86,7 @@ func resultFrom(w *clusterpb.Result, sealer record.Sealer) *message.Result {
 	out := &message.Result{Created: w.GetCreated(), Reasons: w.GetReasons(), Holder: w.GetHolder()}
 	switch err := record.DecodeError(w.GetError()); {
 	case err == nil:
-		out.Snapshot = record.DecodeSnapshot(w.GetSnapshot(), sealer)
+		out.View = record.DecodeView(w.GetSnapshot(), sealer)
 	case w.GetElsewhere():
 		err.Err = record.ErrNotHere
 		out.Err = err

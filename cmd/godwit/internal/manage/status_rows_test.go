@@ -20,7 +20,7 @@ func TestStatusOfPatientWorkThatWaits(t *testing.T) {
 	cause := errcode.Errorf(errcode.Connect, "no route")
 	spec := request.Spec{ID: "a", RetryFor: 24 * time.Hour}
 
-	snap := &record.Snapshot{State: transfer.State{
+	snap := &record.View{State: transfer.State{
 		Spec:         spec,
 		Phase:        transfer.PhaseQueued,
 		Err:          cause,

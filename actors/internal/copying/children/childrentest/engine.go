@@ -27,14 +27,14 @@ type Engine struct {
 
 	hub      *watch.Hub
 	mu       sync.Mutex
-	states   map[string]*record.Snapshot
+	states   map[string]*record.View
 	sequence uint64
 	changes  []string
 }
 
 // NewEngine returns an engine without transfers.
 func NewEngine() *Engine {
-	e := &Engine{states: map[string]*record.Snapshot{}}
+	e := &Engine{states: map[string]*record.View{}}
 	e.hub = watch.New(watch.Config{Alone: true, Cluster: oneNode{engine: e}})
 	return e
 }
@@ -45,7 +45,7 @@ type oneNode struct {
 	engine *Engine
 }
 
-func (n oneNode) Snapshot(ctx context.Context, request message.ForTransfer) (*record.Snapshot, error) {
+func (n oneNode) View(ctx context.Context, request message.ForTransfer) (*record.View, error) {
 	return n.engine.Get(ctx, request.TransferID())
 }
 
@@ -61,12 +61,12 @@ func (e *Engine) Set(s transfer.State) {
 	e.set(s)
 }
 
-func (e *Engine) set(s transfer.State) *record.Snapshot {
+func (e *Engine) set(s transfer.State) *record.View {
 	e.sequence++
-	snap := &record.Snapshot{State: s, Sequence: e.sequence}
-	e.states[s.Spec.ID] = snap
-	e.hub.Publish(s.Spec.ID, snap)
-	return snap
+	view := &record.View{State: s, Sequence: e.sequence}
+	e.states[s.Spec.ID] = view
+	e.hub.Publish(s.Spec.ID, view)
+	return view
 }
 
 // States returns the states of all transfers, in the order of their ids.
@@ -94,38 +94,38 @@ func (e *Engine) before(op, id string) error {
 }
 
 // Start implements [children.Engine]. Specs conflict if their sources differ.
-func (e *Engine) Start(_ context.Context, spec request.Spec, _ bool) (*record.Snapshot, bool, error) {
+func (e *Engine) Start(_ context.Context, spec request.Spec, _ bool) (*record.View, bool, error) {
 	if err := e.before("start", spec.ID); err != nil {
 		return nil, false, err
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	snap := e.states[spec.ID]
+	view := e.states[spec.ID]
 	switch {
-	case snap == nil:
+	case view == nil:
 		e.changes = append(e.changes, "start")
 		return e.set(transfer.State{Spec: spec, Phase: transfer.PhaseQueued}), true, nil
-	case snap.State.Spec.Source.URL() != spec.Source.URL():
+	case view.State.Spec.Source.URL() != spec.Source.URL():
 		return nil, false, errcode.Errorf(errcode.IDConflict, "%s has another source", spec.ID)
 	}
-	return snap, false, nil
+	return view, false, nil
 }
 
 // Get implements [children.Engine].
-func (e *Engine) Get(_ context.Context, id string) (*record.Snapshot, error) {
+func (e *Engine) Get(_ context.Context, id string) (*record.View, error) {
 	if err := e.before("get", id); err != nil {
 		return nil, err
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if snap := e.states[id]; snap != nil {
-		return snap, nil
+	if view := e.states[id]; view != nil {
+		return view, nil
 	}
 	return nil, record.NotFound(id)
 }
 
 // Command implements [children.Engine].
-func (e *Engine) Command(_ context.Context, id string, ev transfer.Event, _ string) (*record.Snapshot, error) {
+func (e *Engine) Command(_ context.Context, id string, ev transfer.Event, _ string) (*record.View, error) {
 	var op string
 	var from []transfer.Phase
 	to := transfer.PhaseQueued
@@ -153,23 +153,23 @@ func (e *Engine) Command(_ context.Context, id string, ev transfer.Event, _ stri
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	snap := e.states[id]
+	view := e.states[id]
 	switch {
-	case snap == nil:
+	case view == nil:
 		return nil, record.NotFound(id)
-	case op == "cancel" && snap.State.Phase == transfer.PhaseFailed: // only its stored bytes are removed
-		s := snap.State
+	case op == "cancel" && view.State.Phase == transfer.PhaseFailed: // only its stored bytes are removed
+		s := view.State
 		s.Gen.Upload = transfer.UploadRef{}
 		return e.set(s), nil
-	case !slices.Contains(from, snap.State.Phase):
-		return nil, errcode.Errorf(errcode.State, "%s is %s", id, snap.State.Phase)
+	case !slices.Contains(from, view.State.Phase):
+		return nil, errcode.Errorf(errcode.State, "%s is %s", id, view.State.Phase)
 	}
 	e.changes = append(e.changes, op)
 	if op == "purge" {
 		delete(e.states, id)
-		return snap, nil
+		return view, nil
 	}
-	s := snap.State
+	s := view.State
 	s.Phase = to
 	return e.set(s), nil
 }

@@ -10,10 +10,10 @@ import (
 	"godwit/transfer/request"
 )
 
-// Snapshot is a copy of a transfer at one time, as callers and watchers see it. A Snapshot is not stored. The
+// View is a copy of a transfer at one time, as callers and watchers see it. A Snapshot is not stored. The
 // stored form is the [Transfer] record, into which the actor encodes its transfer.State. A Snapshot from a
 // running actor may be newer than that record.
-type Snapshot struct {
+type View struct {
 	State transfer.State
 	// Node and Epoch identify the transfer's owner.
 	Node  string
@@ -43,7 +43,7 @@ type Moment struct {
 }
 
 // Moment returns the position of s in the order of its transfer's snapshots.
-func (s *Snapshot) Moment() Moment {
+func (s *View) Moment() Moment {
 	return Moment{s.Epoch, s.Sequence, max(s.OnWire, s.State.OnWire), s.State.Updated, s.State.Phase.Terminal()}
 }
 
@@ -56,8 +56,8 @@ func (m Moment) Before(o Moment) bool {
 }
 
 // Unusable returns the snapshot for a transfer with an invalid record.
-func Unusable(id string, why *errcode.Error) *Snapshot {
-	return &Snapshot{State: transfer.State{
+func Unusable(id string, why *errcode.Error) *View {
+	return &View{State: transfer.State{
 		Spec:  request.Spec{ID: id, Size: content.UnknownSize},
 		Phase: transfer.PhaseFailed,
 		Err:   why,
