@@ -19,7 +19,7 @@ import (
 
 // ordersReceived carries the manager's instructions to the registry.
 type ordersReceived struct {
-	keeper *ownership.Keeper
+	keeper *ownership.Manager
 	orders ownership.Orders
 }
 
@@ -86,7 +86,7 @@ func (r *registry) updateOwnership(ctx actor.Context) {
 	case r.keeper == nil:
 		r.keeper = r.newKeeper(ctx)
 		r.keeping = ownership.NewScope(r.self.Incarnation)
-		r.cfg.Owners.SetKeeper(r.keeper)
+		r.cfg.Owners.SetManager(r.keeper)
 		keeper := r.keeper
 		r.keeping.Go(ctx, func(c context.Context) any {
 			keeper.Run(c)
@@ -96,10 +96,10 @@ func (r *registry) updateOwnership(ctx actor.Context) {
 	r.keeper.SetTopology(r.topology)
 }
 
-func (r *registry) newKeeper(ctx actor.Context) (k *ownership.Keeper) {
+func (r *registry) newKeeper(ctx actor.Context) (k *ownership.Manager) {
 	self := ctx.Self()
 	root := ctx.ActorSystem().Root
-	k = ownership.NewKeeper(ownership.Config{
+	k = ownership.NewManager(ownership.Config{
 		Self:    r.self,
 		Shards:  record.Shards,
 		Records: r.cfg.Records.Records,

@@ -26,10 +26,10 @@ type registry struct {
 	shardConfig *Config
 	topology    placement.Topology
 
-	keeper   *ownership.Keeper // acquires and releases shards; nil if the node is fenced or standalone
-	keeping  *owner.Scope      // the scope that it runs in
-	complete bool              // this node has acquired all its shards
-	loaded   bool              // all of them are loaded
+	keeper   *ownership.Manager // acquires and releases shards; nil if the node is fenced or standalone
+	keeping  *owner.Scope       // the scope that it runs in
+	complete bool               // this node has acquired all its shards
+	loaded   bool               // all of them are loaded
 	shards   map[int]*shardRow
 	numbers  map[string]int // the shards that have an actor, by actor ID
 	spawned  int            // the number of actors started, which makes their names unique

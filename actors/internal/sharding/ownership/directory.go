@@ -8,8 +8,8 @@ type Directory struct {
 	// Updated, if not nil, is called after each Update. It must be set before the first one.
 	Updated func()
 
-	table  atomic.Pointer[Table]
-	keeper atomic.Pointer[Keeper]
+	table   atomic.Pointer[Table]
+	manager atomic.Pointer[Manager]
 }
 
 // Owner returns the owner of a shard, Nobody if it is not known.
@@ -22,13 +22,13 @@ func (d *Directory) Owner(shard int) Owner {
 
 // Refresh makes the keeper read the table again.
 func (d *Directory) Refresh() {
-	if keeper := d.keeper.Load(); keeper != nil {
-		keeper.tableChanged()
+	if manager := d.manager.Load(); manager != nil {
+		manager.tableChanged()
 	}
 }
 
-// SetKeeper sets the keeper that Refresh uses.
-func (d *Directory) SetKeeper(k *Keeper) { d.keeper.Store(k) }
+// SetManager sets the keeper that Refresh uses.
+func (d *Directory) SetManager(k *Manager) { d.manager.Store(k) }
 
 // Update replaces the table.
 func (d *Directory) Update(t Table) {

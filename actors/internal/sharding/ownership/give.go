@@ -15,7 +15,7 @@ type handover struct {
 // give makes the Keeper finish the work on the given shards and then write their new owners to the
 // table. A shard whose recipient is not the owner that the hash proposes is marked as lent. If the
 // Keeper cannot begin before the deadline, it does nothing.
-func (k *Keeper) give(recipients map[int]Owner, deadline time.Time) {
+func (k *Manager) give(recipients map[int]Owner, deadline time.Time) {
 	k.update(func(n *updates) { n.handovers = append(n.handovers, handover{recipients, deadline}) })
 }
 
@@ -24,7 +24,7 @@ func (k *Keeper) give(recipients map[int]Owner, deadline time.Time) {
 // A handover that has begun is never withdrawn. A write of the table that has timed out may still take
 // effect, and a node that had resumed its work would then run the shard together with the recipient. If the
 // recipient has left meanwhile, the shard becomes free.
-func (k *Keeper) addHandovers(v *view, t *placement.Topology) bool {
+func (k *Manager) addHandovers(v *view, t *placement.Topology) bool {
 	k.updates.mu.Lock()
 	handovers := k.updates.handovers
 	k.updates.handovers = nil
@@ -59,19 +59,19 @@ func (k *Keeper) addHandovers(v *view, t *placement.Topology) bool {
 // Give makes the current keeper, if there is one, finish the work on the given shards and hand them to their
 // recipients. The keeper does nothing if it cannot begin before the deadline.
 func (d *Directory) Give(recipients map[int]Owner, deadline time.Time) {
-	if keeper := d.keeper.Load(); keeper != nil {
-		keeper.give(recipients, deadline)
+	if manager := d.manager.Load(); manager != nil {
+		manager.give(recipients, deadline)
 	}
 }
 
 // Lags reports whether this node has been unable to read the table for the given duration. Such a
 // node would not notice shards that it is given.
 func (d *Directory) Lags(by time.Duration) bool {
-	keeper := d.keeper.Load()
-	if keeper == nil {
+	manager := d.manager.Load()
+	if manager == nil {
 		return true
 	}
-	since := keeper.unreadSince.Load()
+	since := manager.unreadSince.Load()
 	return since != nil && time.Since(*since) >= by
 }
 

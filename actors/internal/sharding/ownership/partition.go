@@ -42,7 +42,7 @@ type smallerSide struct {
 
 // probe calls the owners to which this node has no connection, without waiting for them, and
 // compares the sides by the earlier responses.
-func (k *Keeper) probe(ctx context.Context, t *placement.Topology, unconnected []Owner) smallerSide {
+func (k *Manager) probe(ctx context.Context, t *placement.Topology, unconnected []Owner) smallerSide {
 	reached := 0
 	for _, m := range t.Members {
 		if m.Reachable() {
@@ -89,7 +89,7 @@ func (k *Keeper) probe(ctx context.Context, t *placement.Topology, unconnected [
 	return others
 }
 
-func (k *Keeper) setCutOff(cutOff bool) {
+func (k *Manager) setCutOff(cutOff bool) {
 	if k.cutOff != cutOff {
 		k.cutOff = cutOff
 		k.cfg.CutOff(cutOff)
@@ -97,7 +97,7 @@ func (k *Keeper) setCutOff(cutOff bool) {
 }
 
 // call starts the next call to an owner if that is due.
-func (k *Keeper) call(ctx context.Context, t *placement.Topology, o Owner, c *contact) {
+func (k *Manager) call(ctx context.Context, t *placement.Topology, o Owner, c *contact) {
 	to := member(t, o)
 	if to == nil {
 		to = k.cfg.Nodes.Member(o)

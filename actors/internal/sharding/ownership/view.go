@@ -13,7 +13,7 @@ import (
 // view returns the current input for heldShards.plan. It examines the leases of owners that are not alive
 // according to gossip. If there are such owners, recheck is true, and the view must be refreshed soon even if
 // nothing changes.
-func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *view, recheck bool) {
+func (k *Manager) view(ctx context.Context, t *placement.Topology) (v *view, recheck bool) {
 	ended := map[Owner]bool{Nobody: false, k.cfg.Self: false}
 	var suspects []Owner
 	for _, row := range k.table {
@@ -88,7 +88,7 @@ func isAlive(t *placement.Topology, o Owner) bool {
 }
 
 // resolve reports for each suspected owner whether it has ended.
-func (k *Keeper) resolve(ctx context.Context, t *placement.Topology, suspects []Owner) []bool {
+func (k *Manager) resolve(ctx context.Context, t *placement.Topology, suspects []Owner) []bool {
 	ended := make([]bool, len(suspects))
 	var all sync.WaitGroup
 	for i, o := range suspects {
@@ -102,7 +102,7 @@ func (k *Keeper) resolve(ctx context.Context, t *placement.Topology, suspects []
 
 // hint notifies the members that a change of the table affects: the owners of shards that this node
 // requests, and the new owners of shards that it has released or assigned.
-func (k *Keeper) hint(ctx context.Context, t *placement.Topology, before Table, v *view) {
+func (k *Manager) hint(ctx context.Context, t *placement.Topology, before Table, v *view) {
 	concerned := map[string]bool{}
 	for n, row := range k.table {
 		switch {
@@ -124,7 +124,7 @@ func (k *Keeper) hint(ctx context.Context, t *placement.Topology, before Table, 
 // only after idleReadInterval.
 const hintAttempts = 4
 
-func (k *Keeper) sendHint(ctx context.Context, to placement.Member) {
+func (k *Manager) sendHint(ctx context.Context, to placement.Member) {
 	for range hintAttempts {
 		attempt, cancel := context.WithTimeout(ctx, requestTimeout)
 		err := k.cfg.Hint(attempt, to)
@@ -137,7 +137,7 @@ func (k *Keeper) sendHint(ctx context.Context, to placement.Member) {
 
 // proposal returns the owners that the hash proposes. They are computed once for a topology, because that
 // takes a hash for each pair of a shard and a member, and each conflicting write needs a new view.
-func (k *Keeper) proposal(t *placement.Topology) []string {
+func (k *Manager) proposal(t *placement.Topology) []string {
 	if k.proposedFor != t {
 		k.proposed = placement.Table(t.Members, k.cfg.Shards)
 		k.proposedFor = t

@@ -8,7 +8,7 @@ import (
 )
 
 // settle lets keepers take turns with a table, each with its own topology, until none of them changes it.
-func settle(t *testing.T, table Table, topologies map[*Keeper]*placement.Topology) Table {
+func settle(t *testing.T, table Table, topologies map[*Manager]*placement.Topology) Table {
 	t.Helper()
 	const mostRounds = 20
 	for range mostRounds {
@@ -41,18 +41,18 @@ func TestShardsWaitUntilTheirOwnerKnowsThatANodeIsBack(t *testing.T) {
 		"cordoned": {Name: b.Name, Incarnation: b.Incarnation, Cordoned: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			owner := NewKeeper(Config{Self: Owner{a.Name, a.Incarnation}, Shards: shards})
-			other := NewKeeper(Config{Self: Owner{b.Name, b.Incarnation}, Shards: shards})
+			owner := NewManager(Config{Self: Owner{a.Name, a.Incarnation}, Shards: shards})
+			other := NewManager(Config{Self: Owner{b.Name, b.Incarnation}, Shards: shards})
 			earlier := &placement.Topology{Members: []placement.Member{a, was}}
 			now := &placement.Topology{Members: []placement.Member{a, b}}
-			table := settle(t, make(Table, shards), map[*Keeper]*placement.Topology{owner: earlier, other: earlier})
+			table := settle(t, make(Table, shards), map[*Manager]*placement.Topology{owner: earlier, other: earlier})
 
-			table = settle(t, table, map[*Keeper]*placement.Topology{owner: earlier, other: now})
+			table = settle(t, table, map[*Manager]*placement.Topology{owner: earlier, other: now})
 			if slices.ContainsFunc(table, func(row Row) bool { return row.Owner != owner.cfg.Self }) {
 				t.Errorf("before the owner has the news, the table is %v; want no shard moved", table)
 			}
 
-			table = settle(t, table, map[*Keeper]*placement.Topology{owner: now, other: now})
+			table = settle(t, table, map[*Manager]*placement.Topology{owner: now, other: now})
 			for n, want := range placement.Table(now.Members, shards) {
 				if got := table[n].Owner.Node; got != want {
 					t.Errorf("after the news, shard %d is at %s, want %s", n, got, want)

@@ -53,7 +53,7 @@ type Config struct {
 }
 
 // Manager acquires and releases shards for one incarnation of a node.
-type Keeper struct {
+type Manager struct {
 	cfg     Config
 	updates updates
 	wake    chan struct{}
@@ -107,12 +107,12 @@ type finished struct {
 }
 
 // NewManager returns a Manager. Call Run to start it.
-func NewKeeper(cfg Config) *Keeper {
-	return &Keeper{cfg: cfg, wake: make(chan struct{}, 1), shards: newHeldShards(cfg.Self, cfg.Shards)}
+func NewManager(cfg Config) *Manager {
+	return &Manager{cfg: cfg, wake: make(chan struct{}, 1), shards: newHeldShards(cfg.Self, cfg.Shards)}
 }
 
 // SetTopology sets the cluster membership. No shards are acquired until it is called.
-func (k *Keeper) SetTopology(t placement.Topology) {
+func (k *Manager) SetTopology(t placement.Topology) {
 	k.update(func(n *updates) {
 		n.topology = &t
 		n.topologyChanged = true
@@ -120,13 +120,13 @@ func (k *Keeper) SetTopology(t placement.Topology) {
 }
 
 // tableChanged makes the Manager reread the table.
-func (k *Keeper) tableChanged() {
+func (k *Manager) tableChanged() {
 	k.unreadSince.CompareAndSwap(nil, new(time.Now()))
 	k.update(func(n *updates) { n.tableChanged = true })
 }
 
 // Finished reports that all jobs in the given shards have stopped, as requested by the Orders with the given number.
-func (k *Keeper) Finished(number uint64, shards ...int) {
+func (k *Manager) Finished(number uint64, shards ...int) {
 	k.update(func(n *updates) {
 		for _, shard := range shards {
 			n.finished = append(n.finished, finished{shard, number})
@@ -134,7 +134,7 @@ func (k *Keeper) Finished(number uint64, shards ...int) {
 	})
 }
 
-func (k *Keeper) update(change func(*updates)) {
+func (k *Manager) update(change func(*updates)) {
 	k.updates.mu.Lock()
 	change(&k.updates)
 	k.updates.mu.Unlock()
@@ -145,7 +145,7 @@ func (k *Keeper) update(change func(*updates)) {
 }
 
 // Run acquires and releases shards until ctx is done.
-func (k *Keeper) Run(ctx context.Context) {
+func (k *Manager) Run(ctx context.Context) {
 	ctx = storage.WithPriority(ctx, storage.PriorityLease)
 	k.began = time.Now()
 	timer := time.NewTimer(0)
@@ -169,7 +169,7 @@ func (k *Keeper) Run(ctx context.Context) {
 
 // reconcile processes updates, sends orders and writes the table if it needs to change. It returns the delay until
 // the next call.
-func (k *Keeper) reconcile(ctx context.Context) time.Duration {
+func (k *Manager) reconcile(ctx context.Context) time.Duration {
 	topology, changed := k.takeUpdates()
 	if topology == nil {
 		return readInterval
@@ -215,11 +215,11 @@ func (k *Keeper) reconcile(ctx context.Context) time.Duration {
 }
 
 // expectsShards reports whether other nodes are about to hand off shards to this node.
-func (k *Keeper) expectsShards() bool {
+func (k *Manager) expectsShards() bool {
 	return slices.ContainsFunc(k.table, func(row Row) bool { return row.Next == k.cfg.Self })
 }
 
-func (k *Keeper) takeUpdates() (topology *placement.Topology, changed bool) {
+func (k *Manager) takeUpdates() (topology *placement.Topology, changed bool) {
 	k.updates.mu.Lock()
 	defer k.updates.mu.Unlock()
 	for _, f := range k.updates.finished {
@@ -235,7 +235,7 @@ func (k *Keeper) takeUpdates() (topology *placement.Topology, changed bool) {
 }
 
 // retryAfter handles a store error and returns the delay before the next attempt, which rereads the table.
-func (k *Keeper) retryAfter(ctx context.Context, op string, err error) time.Duration {
+func (k *Manager) retryAfter(ctx context.Context, op string, err error) time.Duration {
 	k.updates.mu.Lock()
 	k.updates.tableChanged = true
 	k.updates.mu.Unlock()
@@ -253,7 +253,7 @@ func (k *Keeper) retryAfter(ctx context.Context, op string, err error) time.Dura
 	return errorBackoff
 }
 
-func (k *Keeper) readTable(ctx context.Context) error {
+func (k *Manager) readTable(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	rec, err := k.cfg.Records.Get(ctx, Key)
@@ -281,7 +281,7 @@ func (k *Keeper) readTable(ctx context.Context) error {
 }
 
 // writeTable writes the planned table to the store. If the outcome is unknown, the next read resolves it.
-func (k *Keeper) writeTable(ctx context.Context, plan Table) error {
+func (k *Manager) writeTable(ctx context.Context, plan Table) error {
 	body, record, err := encode(plan, k.record)
 	if err != nil {
 		return err
@@ -297,7 +297,7 @@ func (k *Keeper) writeTable(ctx context.Context, plan Table) error {
 	return nil
 }
 
-func (k *Keeper) applyTable(v *view) {
+func (k *Manager) applyTable(v *view) {
 	if o := k.shards.apply(k.table, v); len(o.Begin)+len(o.Finish)+len(o.Stop) > 0 {
 		k.cfg.Order(o)
 	}
