@@ -343,7 +343,7 @@ func (w *worker) commit(pw backend.PartSink, offset int64) {
 	done.background = true
 	w.messages <- committing{}
 	if w.appends != nil {
-		w.commitInTurn(pw, done, size)
+		w.commitInOrder(pw, done, size)
 		return
 	}
 	panics.Go(w.run.ctx, func() { w.messages <- w.store(pw, done, size) })

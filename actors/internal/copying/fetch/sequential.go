@@ -23,8 +23,8 @@ func newAppendQueue() *appendQueue {
 	return q
 }
 
-// commitInTurn stores a part in the background, after the part before it.
-func (w *worker) commitInTurn(pw backend.PartSink, done committed, size int64) {
+// commitInOrder stores a part in the background, after the part before it.
+func (w *worker) commitInOrder(pw backend.PartSink, done committed, size int64) {
 	queued := queuedSink{PartSink: pw, previous: w.appends.last}
 	result := make(chan error, 1)
 	w.appends.last = result
