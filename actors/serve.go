@@ -25,8 +25,8 @@ func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]b
 		return serve(ctx, body, s.router.ServeGet)
 	case router.KindEntity:
 		return serve(ctx, body, s.router.ServeEntity)
-	case router.KindTurn:
-		return serve(ctx, body, s.router.ServeTurn)
+	case router.KindPermit:
+		return serve(ctx, body, s.router.ServePermit)
 	case router.KindList:
 		return serve(ctx, body, s.lists.ServeList)
 	case router.KindEntities:

@@ -93,9 +93,9 @@ type (
 		err  *errcode.Error
 	}
 	recount struct{}
-	// turnConfirmed reports that a member knows of its turn, turnRefused that the message failed.
-	turnConfirmed struct{ id string }
-	turnRefused   struct{ id string }
+	// permitConfirmed reports that a member knows of its turn, permitRejected that the message failed.
+	permitConfirmed struct{ id string }
+	permitRejected  struct{ id string }
 	// revokeSent reports that a member was asked to give its turn back.
 	revokeSent struct{ id string }
 )
@@ -213,9 +213,9 @@ func (g *groupActor) onMemberReport(ctx actor.Context, r *message.EntityRequest,
 	g.put(message.DecodeMember(m), now)
 	if _, member := g.members.Get(m.GetId()); member && now.granted && last.source != m.GetSource() {
 		// The member has a new owner, and the turn may have been granted to the previous owner.
-		g.sendTurns(ctx, []string{m.GetId()}, true)
+		g.sendPermits(ctx, []string{m.GetId()}, true)
 	}
-	g.updateTurnsSoon(ctx)
+	g.updatePermitsSoon(ctx)
 	g.countLater(ctx, g.recountDelay())
 	return nil
 }
@@ -261,7 +261,7 @@ func groupMember(m *message.Member) group.Member {
 		ID:        m.ID,
 		Priority:  m.Priority,
 		Created:   m.Created,
-		Turn:      m.Turn,
+		Turn:      m.HasPermit,
 		NotBefore: m.NotBefore,
 	}
 	switch m.Phase {
@@ -301,7 +301,7 @@ func (g *groupActor) change(ctx actor.Context, r *message.EntityRequest, to *act
 		return err
 	}
 	g.state = state
-	g.Queue(entity.Save{}, updateTurns{})
+	g.Queue(entity.Save{}, updatePermits{})
 	g.Answer(to, func() proto.Message { return g.shown() })
 	return nil
 }
@@ -310,14 +310,14 @@ func (g *groupActor) HandleResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *recount:
 		g.timer = nil
-		g.updateTurns(ctx)
+		g.updatePermits(ctx)
 		g.count(ctx)
 	case *planDue:
 		g.planScheduled = false
-		g.updateTurns(ctx)
+		g.updatePermits(ctx)
 	case *counted:
 		g.onCounted(ctx, msg)
-	case *turnConfirmed:
+	case *permitConfirmed:
 		if g.reports[msg.id].granted {
 			h := g.newReport(msg.id)
 			h.confirmed = true
@@ -325,7 +325,7 @@ func (g *groupActor) HandleResult(ctx actor.Context, msg any) {
 		}
 	case *revokeSent:
 		delete(g.revoking, msg.id)
-	case *turnRefused:
+	case *permitRejected:
 		delete(g.revoking, msg.id)
 		// The next count shows whether the member has its turn.
 		if h, ok := g.reports[msg.id]; ok {

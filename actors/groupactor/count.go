@@ -76,7 +76,7 @@ func (g *groupActor) onCounted(ctx actor.Context, msg *counted) {
 		}
 		// If a member has confirmed its turn but no longer has it, the turn was lost with the
 		// member's previous owner.
-		h.granted = h.granted && !h.confirmed && !m.Turn
+		h.granted = h.granted && !h.confirmed && !m.HasPermit
 		g.put(*m, h)
 	}
 	for id, h := range gone {
@@ -84,7 +84,7 @@ func (g *groupActor) onCounted(ctx actor.Context, msg *counted) {
 			g.forgetMember(id)
 		}
 	}
-	g.updateTurns(ctx)
+	g.updatePermits(ctx)
 	g.answerCounted(ctx)
 	if g.members.Len() > 0 {
 		g.countLater(ctx, g.recountDelay())

@@ -21,7 +21,7 @@ import (
 //	lifecycle   Started, Terminated, StopAll, Stopping    stop.go, row.go
 //	records     load, recordsListed, lookedUp             load.go, lookup.go, unreadable.go, stranded.go
 //	requests    Create, Command, Get                      records.go, writers.go
-//	scheduling  joined, TurnRequest, Granted, wakeDue     members.go, turns.go, transfers.go, alarms.go
+//	scheduling  joined, PermitRequest, Granted, wakeDue     members.go, turns.go, transfers.go, alarms.go
 //	transfers   Changed, Idle, Lost, sweep                transfers.go, supervision.go, retention.go
 //	entities    EntityRequest, entity.Idle                entities.go
 //	migration   MayMove, startHandoff, Pins               migration_check.go, handoff.go
@@ -189,10 +189,10 @@ func (s *shard) receiveScheduling(ctx actor.Context) bool {
 		s.onRetryJoin(ctx, msg)
 	case *memberRejected:
 		s.onMemberRejected(ctx, msg)
-	case *transferactor.TurnWanted:
-		s.onTurnWanted(ctx, msg)
-	case *message.TurnRequest:
-		s.onTurn(ctx, msg)
+	case *transferactor.PermitWanted:
+		s.onPermitWanted(ctx, msg)
+	case *message.PermitRequest:
+		s.onPermit(ctx, msg)
 	case *admission.Granted:
 		s.onGranted(ctx, msg)
 	case *admission.ConnectionsChanged:

@@ -224,18 +224,18 @@ func TestLoad(t *testing.T) {
 	})
 }
 
-// TestTurnKept checks that a member runs again if it fails while it has its turn, and requests the
+// TestPermitKept checks that a member runs again if it fails while it has its turn, and requests the
 // turn again only after its backoff has already elapsed.
-func TestTurnKept(t *testing.T) {
+func TestPermitKept(t *testing.T) {
 	inShard(t, func(w *fixture) {
 		w.write(request.Spec{ID: "a", Group: "q"}, transfer.PhaseQueued, "dead")
 		w.system.Root.Send(w.shard, &load{Keys: []string{"t/a"}})
 		if got := w.take(); !slices.Equal(got.groups, []string{"q"}) {
 			t.Fatalf("groups %v are asked for turns", got.groups)
 		}
-		w.ask(&message.TurnRequest{ID: "a", Group: "q", Granted: true})
+		w.ask(&message.PermitRequest{ID: "a", Group: "q", Granted: true})
 		w.take()
-		w.system.Root.Send(w.shard, &transferactor.TurnWanted{ID: "a", NotBefore: time.Now().Add(-time.Second), Started: true})
+		w.system.Root.Send(w.shard, &transferactor.PermitWanted{ID: "a", NotBefore: time.Now().Add(-time.Second), Started: true})
 		if got := w.take(); !slices.Equal(got.slots, []string{"a"}) {
 			t.Errorf("slots are wanted for %v", got.slots)
 		}

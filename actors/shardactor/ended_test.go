@@ -267,7 +267,7 @@ func TestEndedTransfersHaveNoRows(t *testing.T) {
 		wantRows("loading", 0)
 		for _, msg := range []any{
 			&message.Get{ID: "a"},
-			&message.TurnRequest{ID: "a"},
+			&message.PermitRequest{ID: "a"},
 			&message.Command{ID: "a", Event: transfer.Acknowledge{}},
 			&message.Create{ID: "a", State: actorstest.Transfer(request.Spec{ID: "a"}, transfer.PhaseQueued)},
 		} {

@@ -26,10 +26,10 @@ const rereadDelay = time.Second
 // reportedAgainFor is how long after an end the next owner of its shard reports that end again.
 const reportedAgainFor = 2 * completionactor.MemberCheckInterval
 
-// turnGrace is how long a member of a transfer group keeps its turn after its node has ended.
+// permitGrace is how long a member of a transfer group keeps its turn after its node has ended.
 // Within that time the member resumes without asking the group, whose node may have ended too.
 // After that time it must ask, because the group's schedule may no longer allow it to run.
-const turnGrace = 30 * time.Second
+const permitGrace = 30 * time.Second
 
 type (
 	// listed is the index entry built from a transfer's record. owner is the other owner that still
@@ -132,7 +132,7 @@ func (s *shard) listRecord(ctx context.Context, id string, read func() (*record.
 	}
 	l.held = s.cfg.Holds(rec)
 	l.mayResume = !l.held && s.cfg.MayResume(state)
-	l.entry.Turn = l.entry.Group() != "" && l.entry.Runs() && time.Since(state.Updated) < turnGrace
+	l.entry.HasPermit = l.entry.Group() != "" && l.entry.Runs() && time.Since(state.Updated) < permitGrace
 	if s.cfg.HasOtherOwner(ctx, rec) {
 		l.owner = new(s.cfg.Claims.Writer(rec.Envelope))
 	}

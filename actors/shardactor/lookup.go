@@ -90,8 +90,8 @@ func (s *shard) handle(ctx actor.Context, t *transferRow, msg any, sender *actor
 	switch msg := msg.(type) {
 	case *message.Get:
 		s.show(ctx, t, msg, sender)
-	case *message.TurnRequest:
-		s.turn(ctx, t, msg, sender)
+	case *message.PermitRequest:
+		s.handlePermitRequest(ctx, t, msg, sender)
 	case *message.Create:
 		s.create(ctx, msg, sender)
 	default:

@@ -55,7 +55,7 @@ func (r *registry) receiveSets(ctx actor.Context) {
 	switch msg := ctx.Message().(type) {
 	case *message.EntityRequest:
 		r.forward(ctx, msg)
-	case *message.TurnRequest:
+	case *message.PermitRequest:
 		r.forward(ctx, msg)
 	case *entity.Listed:
 		r.onEntityListed(msg)

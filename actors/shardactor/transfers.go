@@ -123,7 +123,7 @@ func (s *shard) onRequest(ctx actor.Context, msg message.ForTransfer) {
 
 func (s *shard) onGranted(ctx actor.Context, msg *admission.Granted) {
 	t, ok := s.transfers[msg.ID]
-	if !ok || s.leaving || !t.isUsable() || (t.entry.Group() != "" && !t.entry.Turn) {
+	if !ok || s.leaving || !t.isUsable() || (t.entry.Group() != "" && !t.entry.HasPermit) {
 		ctx.Send(s.cfg.Admission, &admission.Release{ID: msg.ID})
 		return
 	}
@@ -161,9 +161,9 @@ func (s *shard) onChanged(ctx actor.Context, msg *transferactor.Changed) {
 		t.adding = true
 	}
 	// A running transfer that changes groups keeps running until the new group revokes its permit.
-	t.entry.Turn = before.Turn
+	t.entry.HasPermit = before.HasPermit
 	if before.Group() != t.entry.Group() {
-		t.entry.Turn = t.entry.Group() != "" && t.entry.Runs()
+		t.entry.HasPermit = t.entry.Group() != "" && t.entry.Runs()
 	}
 	s.cfg.Index.Put(t.entry)
 	s.reportToSets(ctx, before, t)
@@ -188,7 +188,7 @@ func (s *shard) reportToSets(ctx actor.Context, before *index.Entry, t *transfer
 		s.leaveGroup(ctx, t, *before)
 	}
 	s.joinIfNeeded(ctx, t)
-	if t.entry.WantsSlot == t.entry.Turn {
+	if t.entry.WantsSlot == t.entry.HasPermit {
 		s.reportToGroup(ctx, t)
 	}
 }
@@ -196,7 +196,7 @@ func (s *shard) reportToSets(ctx actor.Context, before *index.Entry, t *transfer
 // onIdle passivates an idle actor, unless another request was sent to it in the meantime.
 func (s *shard) onIdle(ctx actor.Context, msg *transferactor.Idle) {
 	t, ok := s.transfers[msg.ID]
-	if ok && t.entry.Turn && !t.entry.WantsSlot {
+	if ok && t.entry.HasPermit && !t.entry.WantsSlot {
 		// Report to the group only now that all of the transfer's I/O has finished.
 		s.reportToGroup(ctx, t)
 	}

@@ -101,8 +101,8 @@ func (t *transferActor) OnRequest(ctx actor.Context, request any, sender *actor.
 		t.onHostAbandoned(ctx, msg)
 	case *admission.Broken:
 		t.onBroken(ctx)
-	case *TurnRevoked:
-		t.onTurnRevoked(ctx)
+	case *PermitRevoked:
+		t.onPermitRevoked(ctx)
 	}
 }
 

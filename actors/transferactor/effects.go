@@ -71,7 +71,7 @@ func (t *transferActor) onEvent(ctx actor.Context, msg *eventReported) {
 // queue requests a slot. For a member of a transfer group, it first requests a turn in that group.
 func (t *transferActor) queue(ctx actor.Context, e transfer.Queue) {
 	if t.state.Spec.Group != "" {
-		ctx.Send(t.args.Reports, &TurnWanted{ID: t.ID, NotBefore: e.NotBefore, Started: hasRun(&t.state)})
+		ctx.Send(t.args.Reports, &PermitWanted{ID: t.ID, NotBefore: e.NotBefore, Started: hasRun(&t.state)})
 		return
 	}
 	ctx.Send(t.cfg.Admission, &admission.Request{

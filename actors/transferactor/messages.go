@@ -8,15 +8,15 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// TurnWanted requests a turn for a member of a transfer group.
-type TurnWanted struct {
+// PermitWanted requests a turn for a member of a transfer group.
+type PermitWanted struct {
 	ID        string
 	NotBefore time.Time
 	Started   bool
 }
 
-// TurnRevoked makes a transfer wait for its turn again.
-type TurnRevoked struct{}
+// PermitRevoked makes a transfer wait for its turn again.
+type PermitRevoked struct{}
 
 // Changed reports a change of a transfer. Its end is recorded by then. The state is shared with
 // watchers and must not be changed.

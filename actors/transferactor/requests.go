@@ -134,8 +134,8 @@ func (t *transferActor) renew(ctx actor.Context, repeated *request.Spec) (differ
 	return difference
 }
 
-// onTurnRevoked releases the slot. Publishing that is in progress continues.
-func (t *transferActor) onTurnRevoked(ctx actor.Context) {
+// onPermitRevoked releases the slot. Publishing that is in progress continues.
+func (t *transferActor) onPermitRevoked(ctx actor.Context) {
 	switch t.state.Phase {
 	case transfer.PhaseRunning, transfer.PhaseVerifying:
 		if unsent := t.unsent(); unsent || !t.state.Session.Sent {
@@ -144,7 +144,7 @@ func (t *transferActor) onTurnRevoked(ctx actor.Context) {
 	case transfer.PhaseQueued:
 		t.stopAwaitingTrial()
 		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
-		ctx.Send(t.args.Reports, &TurnWanted{ID: t.ID, NotBefore: t.state.NotBefore, Started: hasRun(&t.state)})
+		ctx.Send(t.args.Reports, &PermitWanted{ID: t.ID, NotBefore: t.state.NotBefore, Started: hasRun(&t.state)})
 	}
 }
 

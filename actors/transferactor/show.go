@@ -95,7 +95,7 @@ func (t *transferActor) changed() bool {
 // publish reports and publishes the current state.
 func (t *transferActor) publish(ctx actor.Context) {
 	view := t.view()
-	if t.changed() && !t.keepsTurn() {
+	if t.changed() && !t.keepsPermit() {
 		t.reporting.lastReported = outlineOf(&view.State)
 		ctx.Send(t.args.Reports, &Changed{State: &view.State})
 	}
@@ -123,10 +123,10 @@ func (t *transferActor) awaitsResponse() bool {
 	return t.state.Phase == transfer.PhaseRunning && t.progress.firstResponse.run != t.run
 }
 
-// keepsTurn reports whether a member of a transfer group has stopped, but is still recorded as
+// keepsPermit reports whether a member of a transfer group has stopped, but is still recorded as
 // running. If this node crashed, the next owner would resume the transfer, so the group must not
 // start another member yet.
-func (t *transferActor) keepsTurn() bool {
+func (t *transferActor) keepsPermit() bool {
 	running := string(transfer.PhaseRunning)
 	return t.state.Spec.Group != "" && t.stored.phase.Status() == running && t.state.Phase.Status() != running
 }

@@ -66,14 +66,14 @@ const (
 	OpBatchEnded = "task-ended"
 )
 
-// TurnRequest grants or revokes the turn of a transfer in its transfer group.
-type TurnRequest struct {
+// PermitRequest grants or revokes the turn of a transfer in its transfer group.
+type PermitRequest struct {
 	ID, Group string
 	Granted   bool
 }
 
 // TransferID implements ForTransfer.
-func (r *TurnRequest) TransferID() string { return r.ID }
+func (r *PermitRequest) TransferID() string { return r.ID }
 
 // Member is the view that groups have of a transfer.
 type Member struct {
@@ -84,7 +84,7 @@ type Member struct {
 	// Group and CompletionGroup are the transfer's groups, "" for none. Turn means that the
 	// transfer has a turn in its transfer group.
 	Group, CompletionGroup string
-	Turn                   bool
+	HasPermit              bool
 }
 
 // EncodeMember encodes a member for another node.
@@ -95,7 +95,7 @@ func EncodeMember(m *Member) *clusterpb.Member {
 		Priority:        string(m.Priority),
 		Created:         record.Timestamp(m.Created),
 		NotBefore:       record.Timestamp(m.NotBefore),
-		Turn:            m.Turn,
+		Turn:            m.HasPermit,
 		Group:           m.Group,
 		CompletionGroup: m.CompletionGroup,
 	}
@@ -111,6 +111,6 @@ func DecodeMember(m *clusterpb.Member) Member {
 		NotBefore:       record.FromTimestamp(m.GetNotBefore()),
 		Group:           m.GetGroup(),
 		CompletionGroup: m.GetCompletionGroup(),
-		Turn:            m.GetTurn(),
+		HasPermit:       m.GetTurn(),
 	}
 }

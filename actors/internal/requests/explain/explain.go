@@ -87,7 +87,7 @@ func (e *Explainer) here(ctx context.Context, id string) *message.Result {
 			return &message.Result{Err: backend.AsError(err)}
 		}
 		if waiting = cmp.Or(why.Text, res.WhyQueued); waiting == "" {
-			waiting = e.whyNoTurn(ctx, state)
+			waiting = e.whyNoPermit(ctx, state)
 		}
 	}
 	now := progress{
@@ -103,8 +103,8 @@ func (e *Explainer) here(ctx context.Context, id string) *message.Result {
 	return &message.Result{View: res.View, Reasons: sentences}
 }
 
-// whyNoTurn returns why a queued transfer does not request a slot.
-func (e *Explainer) whyNoTurn(ctx context.Context, state *transfer.State) string {
+// whyNoPermit returns why a queued transfer does not request a slot.
+func (e *Explainer) whyNoPermit(ctx context.Context, state *transfer.State) string {
 	now := time.Now()
 	if state.NotBefore.After(now) {
 		return admission.Delayed(state.NotBefore)

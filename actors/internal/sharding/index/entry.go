@@ -44,9 +44,9 @@ type Entry struct {
 	// WantsSlot means that the transfer is waiting to run, and Started that it has run before.
 	// NeedsCleanup means that it has ended, but something is left to remove.
 	WantsSlot, Started, NeedsCleanup bool
-	// Turn means that the transfer's group allows it to run. Joined means that the transfer is
+	// HasPermit means that the transfer's group allows it to run. Joined means that the transfer is
 	// known to be a member of its completion group.
-	Turn, Joined bool
+	HasPermit, Joined bool
 }
 
 // delay has the times that a transfer waits for.
@@ -215,7 +215,7 @@ func (e *Entry) Member() message.Member {
 		NotBefore:       e.NotBefore(),
 		Group:           c.group,
 		CompletionGroup: c.completionGroup,
-		Turn:            e.Turn,
+		HasPermit:       e.HasPermit,
 	}
 }
 
@@ -241,7 +241,7 @@ func (e *Entry) Pause() {
 	if e.WantsSlot {
 		e.SetPhase(transfer.PhasePaused)
 		e.WantsSlot = false
-		e.Turn = false
+		e.HasPermit = false
 	}
 	e.delay = newDelay(e.NotBefore(), time.Time{})
 	e.Waits = false

@@ -37,7 +37,7 @@ const (
 	KindRole     = "role"
 	KindLink     = "link"
 	KindEntity   = "entity"
-	KindTurn     = "turn"
+	KindPermit   = "turn"
 	KindPiece    = "piece"
 	KindShare    = "share"
 	KindLead     = "lead"

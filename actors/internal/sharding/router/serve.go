@@ -39,9 +39,9 @@ func (rt *Router) ServeExplain(ctx context.Context, c *clusterpb.ExplainCall, he
 	return wireResult(here(ctx, c.GetId()), rt.cfg.Records.Sealer), nil
 }
 
-// ServeTurn gives or takes the turn of a transfer in its group for another node.
-func (rt *Router) ServeTurn(ctx context.Context, c *clusterpb.TurnCall) (*clusterpb.Result, error) {
-	return rt.serve(ctx, &message.TurnRequest{ID: c.GetId(), Group: c.GetGroup(), Granted: c.GetGranted()}), nil
+// ServePermit gives or takes the turn of a transfer in its group for another node.
+func (rt *Router) ServePermit(ctx context.Context, c *clusterpb.TurnCall) (*clusterpb.Result, error) {
+	return rt.serve(ctx, &message.PermitRequest{ID: c.GetId(), Group: c.GetGroup(), Granted: c.GetGranted()}), nil
 }
 
 // ServeEntity passes a request to an entity for another node.

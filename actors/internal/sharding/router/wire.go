@@ -37,8 +37,8 @@ func (rt *Router) remote(ctx context.Context, to placement.Member, msg message.F
 		err = rt.Call(ctx, to, KindGet, &clusterpb.GetCall{Id: msg.ID, Attached: msg.Attached}, &res)
 	case *explainRequest:
 		err = rt.Call(ctx, to, KindExplain, &clusterpb.ExplainCall{Id: msg.id}, &res)
-	case *message.TurnRequest:
-		err = rt.Call(ctx, to, KindTurn, &clusterpb.TurnCall{Id: msg.ID, Group: msg.Group, Granted: msg.Granted}, &res)
+	case *message.PermitRequest:
+		err = rt.Call(ctx, to, KindPermit, &clusterpb.TurnCall{Id: msg.ID, Group: msg.Group, Granted: msg.Granted}, &res)
 	case *message.EntityRequest:
 		var res clusterpb.EntityResult
 		call := &clusterpb.EntityCall{Kind: string(msg.At.Kind), Id: msg.At.ID, Op: msg.Op, Body: msg.Body, Listed: msg.Listed}

@@ -26,29 +26,29 @@ const (
 // planDue ends the pause after a plan.
 type planDue struct{}
 
-// updateTurnsSoon updates the turns as soon as the pause after the last plan is over.
-func (g *groupActor) updateTurnsSoon(ctx actor.Context) {
+// updatePermitsSoon updates the turns as soon as the pause after the last plan is over.
+func (g *groupActor) updatePermitsSoon(ctx actor.Context) {
 	switch wait := time.Until(g.nextPlan); {
 	case g.planScheduled:
 	case wait < time.Millisecond:
-		g.updateTurns(ctx)
+		g.updatePermits(ctx)
 	default:
 		g.planScheduled = true
 		g.Later(ctx, wait, &planDue{})
 	}
 }
 
-// updateTurns is queued after a write.
-type updateTurns struct{}
+// updatePermits is queued after a write.
+type updatePermits struct{}
 
 func (g *groupActor) Perform(ctx actor.Context, effect any) {
-	if _, ok := effect.(updateTurns); ok {
-		g.updateTurns(ctx)
+	if _, ok := effect.(updatePermits); ok {
+		g.updatePermits(ctx)
 	}
 }
 
-// updateTurns grants and revokes turns.
-func (g *groupActor) updateTurns(ctx actor.Context) {
+// updatePermits grants and revokes turns.
+func (g *groupActor) updatePermits(ctx actor.Context) {
 	if !g.complete {
 		return
 	}
@@ -72,15 +72,15 @@ func (g *groupActor) updateTurns(ctx actor.Context) {
 	// Revoke in reverse order. Otherwise members that wait for a slot would start in place of the
 	// members that stop.
 	slices.Reverse(revoke)
-	g.sendTurns(ctx, grant, true)
-	g.sendTurns(ctx, revoke, false)
+	g.sendPermits(ctx, grant, true)
+	g.sendPermits(ctx, revoke, false)
 	if next := group.NextPlan(g.state, g.members, now); !next.IsZero() {
 		g.countLater(ctx, min(next.Sub(now), g.recountDelay()))
 	}
 	g.nextPlan = time.Now().Add(min(planPauseFactor*time.Since(now), maxPlanPause))
 }
 
-func (g *groupActor) sendTurns(ctx actor.Context, ids []string, granted bool) {
+func (g *groupActor) sendPermits(ctx actor.Context, ids []string, granted bool) {
 	if len(ids) == 0 {
 		return
 	}
@@ -90,12 +90,12 @@ func (g *groupActor) sendTurns(ctx actor.Context, ids []string, granted bool) {
 		panics.ForEach(c, entity.ParallelRequests, ids, func(_ int, id string) {
 			c, cancel := context.WithTimeout(c, entity.AskTimeout)
 			defer cancel()
-			_, err := g.cfg.Cluster.Request(c, &message.TurnRequest{ID: id, Group: name, Granted: granted})
+			_, err := g.cfg.Cluster.Request(c, &message.PermitRequest{ID: id, Group: name, Granted: granted})
 			switch {
 			case err != nil:
-				report(&turnRefused{id: id})
+				report(&permitRejected{id: id})
 			case granted:
-				report(&turnConfirmed{id: id})
+				report(&permitConfirmed{id: id})
 			default:
 				report(&revokeSent{id: id})
 			}

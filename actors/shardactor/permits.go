@@ -18,41 +18,41 @@ import (
 
 // A member of a transfer group requests a slot only while the group has given it a turn. The shard
 // reports each change of a member to the group, which also checks its members regularly. After a
-// takeover, a member that is recorded as running keeps its turn for a limited time; see turnGrace.
+// takeover, a member that is recorded as running keeps its turn for a limited time; see permitGrace.
 
-// onTurn applies a decision of the group. A running transfer that loses its turn stops immediately
+// onPermit applies a decision of the group. A running transfer that loses its turn stops immediately
 // and waits again; its bytes are kept.
-func (s *shard) onTurn(ctx actor.Context, msg *message.TurnRequest) {
+func (s *shard) onPermit(ctx actor.Context, msg *message.PermitRequest) {
 	t, ok := s.known(msg.ID)
 	if !ok {
 		s.lookUp(ctx, msg.ID, msg, ctx.Sender())
 		return
 	}
-	s.turn(ctx, t, msg, ctx.Sender())
+	s.handlePermitRequest(ctx, t, msg, ctx.Sender())
 }
 
-func (s *shard) turn(ctx actor.Context, t *transferRow, msg *message.TurnRequest, sender *actor.PID) {
+func (s *shard) handlePermitRequest(ctx actor.Context, t *transferRow, msg *message.PermitRequest, sender *actor.PID) {
 	if t.otherOwner != nil {
 		ctx.Send(sender, &message.Result{Err: record.OwnedElsewhere(s.cfg.Alone, msg.ID)})
 		return
 	}
 	if t.entry.Group() == msg.Group {
-		s.takeTurn(ctx, t, msg.Granted)
+		s.applyPermit(ctx, t, msg.Granted)
 	}
 	ctx.Send(sender, &message.Result{View: &record.View{}})
 }
 
-// takeTurn records that t's group has granted or revoked its turn to run, and confirms the change
+// applyPermit records that t's group has granted or revoked its turn to run, and confirms the change
 // to the group.
-func (s *shard) takeTurn(ctx actor.Context, t *transferRow, granted bool) {
-	changed := t.entry.Turn != granted
+func (s *shard) applyPermit(ctx actor.Context, t *transferRow, granted bool) {
+	changed := t.entry.HasPermit != granted
 	if changed {
-		s.setTurn(t, granted)
+		s.setPermit(t, granted)
 	}
 	switch {
 	case changed && granted:
 		s.proceed(ctx, t)
-	case changed && s.revokeTurn(ctx, t):
+	case changed && s.revokePermit(ctx, t):
 		return // it says so itself when it has stopped
 	case !changed && !granted && t.entry.Runs():
 		return // it does so too if it was told before: the group would only ask again
@@ -60,24 +60,24 @@ func (s *shard) takeTurn(ctx actor.Context, t *transferRow, granted bool) {
 	s.reportToGroup(ctx, t)
 }
 
-func (s *shard) setTurn(t *transferRow, has bool) {
-	t.edit().Turn = has
+func (s *shard) setPermit(t *transferRow, has bool) {
+	t.edit().HasPermit = has
 	s.cfg.Index.Put(t.entry)
 }
 
-// revokeTurn withdraws the request for a slot, or stops the transfer. It reports whether it stopped
+// revokePermit withdraws the request for a slot, or stops the transfer. It reports whether it stopped
 // the transfer.
-func (s *shard) revokeTurn(ctx actor.Context, t *transferRow) bool {
+func (s *shard) revokePermit(ctx actor.Context, t *transferRow) bool {
 	if !t.isActive() || !t.entry.WantsSlot {
 		ctx.Send(s.cfg.Admission, &admission.Release{ID: t.entry.ID})
 		return false
 	}
-	s.deliver(ctx, t, &transferactor.TurnRevoked{}, nil)
+	s.deliver(ctx, t, &transferactor.PermitRevoked{}, nil)
 	return true
 }
 
-// onTurnWanted handles a transfer that needs a turn before a slot.
-func (s *shard) onTurnWanted(ctx actor.Context, msg *transferactor.TurnWanted) {
+// onPermitWanted handles a transfer that needs a turn before a slot.
+func (s *shard) onPermitWanted(ctx actor.Context, msg *transferactor.PermitWanted) {
 	t, ok := s.transfers[msg.ID]
 	if !ok {
 		return
@@ -85,12 +85,12 @@ func (s *shard) onTurnWanted(ctx actor.Context, msg *transferactor.TurnWanted) {
 	e := t.edit()
 	e.SetNotBefore(msg.NotBefore)
 	e.Started = msg.Started
-	if t.entry.Runs() && !t.entry.Turn {
+	if t.entry.Runs() && !t.entry.HasPermit {
 		// The transfer began publishing its result before it needed a turn. Publishing continues,
 		// and the group counts the transfer as a running member.
-		s.setTurn(t, true)
+		s.setPermit(t, true)
 	}
-	if t.entry.Turn && !msg.NotBefore.After(time.Now()) {
+	if t.entry.HasPermit && !msg.NotBefore.After(time.Now()) {
 		s.proceed(ctx, t)
 		return
 	}
@@ -104,8 +104,8 @@ func (s *shard) reportToGroup(ctx actor.Context, t *transferRow) {
 	if e.Group() == "" || t.otherOwner != nil || s.leaving {
 		return
 	}
-	if e.Turn && (!e.WantsSlot || e.NotBefore().After(time.Now())) {
-		s.setTurn(t, false)
+	if e.HasPermit && (!e.WantsSlot || e.NotBefore().After(time.Now())) {
+		s.setPermit(t, false)
 		ctx.Send(s.cfg.Admission, &admission.Release{ID: e.ID})
 	}
 	t.report = s.reportMember(ctx, t, t.entry)
@@ -115,7 +115,7 @@ func (s *shard) reportToGroup(ctx actor.Context, t *transferRow) {
 // not cancel this report.
 func (s *shard) leaveGroup(ctx actor.Context, t *transferRow, before index.Entry) {
 	before.SetPhase(transfer.PhaseCanceled)
-	before.Turn = false
+	before.HasPermit = false
 	s.reportMember(ctx, t, &before)
 	t.report = nil
 }
