@@ -100,7 +100,7 @@ func (w *waiter) pausedUntil() time.Time {
 // unstartedJobs counts a namespace's waiting jobs for a host, including those delayed by a pause.
 func (s *scheduler) unstartedJobs(namespace string, h *hostState) (jobs int) {
 	for _, e := range s.byID {
-		if e.host == h && e.tenant.name == namespace {
+		if e.host == h && e.ns.name == namespace {
 			jobs++
 		}
 	}

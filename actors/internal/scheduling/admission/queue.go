@@ -5,36 +5,36 @@ import "cmp"
 // queue holds waiting jobs by namespace. Choosing a namespace takes time linear in the number of namespaces with
 // waiting jobs.
 type queue struct {
-	of   map[*tenant]*groupQueue
+	of   map[*namespaceState]*groupQueue
 	size int
 }
 
-func newQueue() *queue { return &queue{of: map[*tenant]*groupQueue{}} }
+func newQueue() *queue { return &queue{of: map[*namespaceState]*groupQueue{}} }
 
 // Len returns the number of jobs.
 func (q *queue) Len() int { return q.size }
 
 func (q *queue) push(e *waiter) {
-	if q.of[e.tenant] == nil {
-		q.of[e.tenant] = &groupQueue{usage: &e.tenant.usage}
+	if q.of[e.ns] == nil {
+		q.of[e.ns] = &groupQueue{usage: &e.ns.usage}
 	}
-	q.of[e.tenant].push(e)
+	q.of[e.ns].push(e)
 	q.size++
 	e.queue = q
 }
 
 func (q *queue) remove(e *waiter) {
-	jobs := q.of[e.tenant]
+	jobs := q.of[e.ns]
 	jobs.remove(e)
 	if jobs.Len() == 0 {
-		delete(q.of, e.tenant)
+		delete(q.of, e.ns)
 	}
 	q.size--
 	e.queue = nil
 }
 
 // pop removes and returns the next job of a namespace, which must have one; see [groupQueue.next].
-func (q *queue) pop(t *tenant, dominant bool) *waiter {
+func (q *queue) pop(t *namespaceState, dominant bool) *waiter {
 	e := q.of[t].next(dominant)
 	q.remove(e)
 	return e
@@ -42,7 +42,7 @@ func (q *queue) pop(t *tenant, dominant bool) *waiter {
 
 // reorder must be called after a job acquires (granted is true) or releases a slot.
 func (q *queue) reorder(g *grant, granted bool) {
-	if jobs := q.of[g.tenant]; jobs != nil {
+	if jobs := q.of[g.ns]; jobs != nil {
 		jobs.reorder(g.path(), granted)
 	}
 }
@@ -59,7 +59,7 @@ const (
 
 // contender is a namespace that could use a free slot or connection.
 type contender struct {
-	*tenant
+	*namespaceState
 	inUse, lacks int
 	// load breaks ties between contenders of the same rank.
 	load float64
@@ -71,13 +71,13 @@ type contender struct {
 // The namespace with the lowest usage relative to its weight goes first. Shares are rarely whole numbers, so the
 // leftover slot goes to the namespace with the lowest recent usage. For example, with weights 2 and 1, five slots
 // alternate between 3:2 and 4:1.
-func (q *queue) choose(state func(*tenant) (inUse int, eligible bool)) *tenant {
+func (q *queue) choose(state func(*namespaceState) (inUse int, eligible bool)) *namespaceState {
 	contenders := make([]contender, 0, 8)
 	total := 1
 	weights := 0
 	for t := range q.of {
 		if inUse, eligible := state(t); eligible {
-			contenders = append(contenders, contender{tenant: t, inUse: inUse})
+			contenders = append(contenders, contender{namespaceState: t, inUse: inUse})
 			total += inUse
 			weights += t.weight
 		}
@@ -94,16 +94,16 @@ func (q *queue) choose(state func(*tenant) (inUse int, eligible bool)) *tenant {
 			c.lacks = lacksFraction
 			c.load = c.recent / float64(c.weight)
 		}
-		if best.tenant == nil || q.before(c, best) {
+		if best.namespaceState == nil || q.before(c, best) {
 			best = c
 		}
 	}
-	return best.tenant
+	return best.namespaceState
 }
 
 func (q *queue) before(a, b contender) bool {
 	if order := cmp.Or(cmp.Compare(a.lacks, b.lacks), cmp.Compare(a.load, b.load), cmp.Compare(a.recent, b.recent)); order != 0 {
 		return order < 0
 	}
-	return q.of[a.tenant].next(false).before(q.of[b.tenant].next(false))
+	return q.of[a.namespaceState].next(false).before(q.of[b.namespaceState].next(false))
 }

@@ -134,8 +134,8 @@ func TestOnlyResumableLowPriorityJobsArePreempted(t *testing.T) {
 				s.remove(g.ID)
 			}
 		}
-		if want := []string{"/x/LOW1 at 6"}; !slices.Equal(preempted, want) || s.tenants[namespace.Default].runningHigh != 1 {
-			t.Errorf("%s: preempted %v for %d jobs, want %v for one", name, preempted, s.tenants[namespace.Default].runningHigh, want)
+		if want := []string{"/x/LOW1 at 6"}; !slices.Equal(preempted, want) || s.byNamespace[namespace.Default].runningHigh != 1 {
+			t.Errorf("%s: preempted %v for %d jobs, want %v for one", name, preempted, s.byNamespace[namespace.Default].runningHigh, want)
 		}
 	}
 }

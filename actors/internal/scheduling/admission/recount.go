@@ -10,7 +10,7 @@ import (
 // recount recomputes the scheduler's counters and sets from its jobs and reports any mismatch. It runs only in tests;
 // see package invariants.
 func (s *scheduler) recount() (items int, err error) {
-	return len(s.byID) + len(s.running) + len(s.hosts), errors.Join(s.recountNode(), s.recountHosts(), s.recountTenants())
+	return len(s.byID) + len(s.running) + len(s.hosts), errors.Join(s.recountNode(), s.recountHosts(), s.recountNamespaces())
 }
 
 func (s *scheduler) recountNode() error {
@@ -85,7 +85,7 @@ func (s *scheduler) recountHosts() error {
 		h.pending += oneIf(!g.hasResponse())
 		h.large += oneIf(g.large)
 		if most := g.maxConnections(); most > 0 && !g.idle {
-			h.ceilings[ceiling{g.tenant, most}]++
+			h.ceilings[ceiling{g.ns, most}]++
 		}
 	}
 	for name, want := range recounted {
@@ -98,23 +98,23 @@ func (s *scheduler) recountHosts() error {
 	return nil
 }
 
-func (s *scheduler) recountTenants() error {
-	recounted := map[*tenant]*tenant{}
-	join := func(t *tenant) *tenant {
+func (s *scheduler) recountNamespaces() error {
+	recounted := map[*namespaceState]*namespaceState{}
+	join := func(t *namespaceState) *namespaceState {
 		if recounted[t] == nil {
-			recounted[t] = newTenant(t.name)
+			recounted[t] = newNamespaceState(t.name)
 		}
 		recounted[t].jobs++
 		return recounted[t]
 	}
 	for _, e := range s.byID {
-		t := join(e.tenant)
+		t := join(e.ns)
 		if e.in != s.delayed {
 			t.countQueued(e, 1)
 		}
 	}
 	for _, g := range s.running {
-		t := join(g.tenant)
+		t := join(g.ns)
 		t.running++
 		t.runningHigh += oneIf(g.high())
 		t.usage.add(g.path(), 1)
@@ -124,7 +124,7 @@ func (s *scheduler) recountTenants() error {
 	}
 	for t, want := range recounted {
 		err := errors.Join(
-			invariants.Equal("jobs", t.tenantCounts, want.tenantCounts),
+			invariants.Equal("jobs", t.namespaceCounts, want.namespaceCounts),
 			invariants.EqualMaps("queued jobs by shard", t.queuedIn, want.queuedIn),
 			invariants.EqualMaps("queued high-priority jobs by shard", t.queuedHighIn, want.queuedHighIn),
 			invariants.EqualMaps("slots by group and host", t.usage.slots, want.usage.slots),
@@ -134,7 +134,7 @@ func (s *scheduler) recountTenants() error {
 			return fmt.Errorf("namespace %q: %w", t.name, err)
 		}
 	}
-	return invariants.Equal("namespaces", len(s.tenants), len(recounted))
+	return invariants.Equal("namespaces", len(s.byNamespace), len(recounted))
 }
 
 func oneIf(condition bool) int {

@@ -20,7 +20,7 @@ func (d delivery) Message() any { return d.message }
 func TestRecountDetectsWrongCounter(t *testing.T) {
 	for want, seed := range map[string]func(*scheduler){
 		`host "h": jobs`:            func(s *scheduler) { s.host("h").connections++ },
-		`namespace "default": jobs`: func(s *scheduler) { s.tenants[namespace.Default].queued-- },
+		`namespace "default": jobs`: func(s *scheduler) { s.byNamespace[namespace.Default].queued-- },
 		"running jobs by class":     func(s *scheduler) { s.inClass[silent]++ },
 		"blocked hosts":             func(s *scheduler) { clear(s.heldBack) },
 	} {

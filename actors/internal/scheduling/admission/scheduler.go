@@ -21,8 +21,8 @@ type scheduler struct {
 	elastic bool
 	policy
 	// namespaces provides the settings of all namespaces. byNamespace holds the state of those with jobs on this node.
-	namespaces namespace.Directory
-	tenants    map[string]*tenant
+	namespaces  namespace.Directory
+	byNamespace map[string]*namespaceState
 	// refreshed is when refreshNamespaces was last called.
 	refreshed time.Time
 	// hosts holds every host with a job, a lease or a pause. A URL list may contain 100,000 hosts, so hot paths
@@ -73,7 +73,7 @@ type freedSlots struct{ high, other int }
 // is the queue that owns the heap, if any.
 type waiter struct {
 	request Request
-	tenant  *tenant
+	ns      *namespaceState
 	host    *hostState
 	shard   int
 	// login is the hash of the request's credentials.
@@ -108,7 +108,7 @@ func newScheduler(slots, hostConnections int) *scheduler {
 		policy:      policy{hostConnections: hostConnections, nodeConnections: hostlimit.MaxConnections, nodes: 1, members: 1},
 		gates:       hostgate.New(),
 		namespaces:  namespace.Fixed{},
-		tenants:     map[string]*tenant{},
+		byNamespace: map[string]*namespaceState{},
 		hosts:       hostSet{},
 		inUse:       hostSet{},
 		withSlots:   hostSet{},
@@ -134,7 +134,7 @@ func (s *scheduler) add(w Request) {
 		return
 	}
 	s.remove(w.ID)
-	e := &waiter{request: w, tenant: s.join(w.ID), host: s.host(w.Host), shard: record.ShardOf(w.ID)}
+	e := &waiter{request: w, ns: s.join(w.ID), host: s.host(w.Host), shard: record.ShardOf(w.ID)}
 	e.login = pseudonym(s.loginKey, w.Login)
 	e.retryAt = w.NotBefore
 	e.arrived = time.Now()
@@ -162,7 +162,7 @@ func (s *scheduler) remove(id string) bool {
 		s.unblock(e.host, time.Now())
 		s.unneeded = append(s.unneeded, e.request.Host)
 		s.forgetJob(e.host)
-		s.leave(e.tenant)
+		s.leave(e.ns)
 	}
 	w, ok := s.running[id]
 	if !ok {
@@ -178,7 +178,7 @@ func (s *scheduler) remove(id string) bool {
 	}
 	s.forgetJob(w.host)
 	s.unblockAll(time.Now())
-	s.leave(w.tenant)
+	s.leave(w.ns)
 	if w.high() {
 		s.freed.high++
 	} else {
@@ -198,7 +198,7 @@ func (s *scheduler) forgetJob(h *hostState) {
 
 // countSlot updates the counters when a job acquires (n = 1) or releases (n = -1) a slot.
 func (s *scheduler) countSlot(g *grant, n int) {
-	t := g.tenant
+	t := g.ns
 	t.running += n
 	s.countClass(g, n)
 	if g.high() {
@@ -240,7 +240,7 @@ func (s *scheduler) countQueued(e *waiter, n int) {
 	if e.request.Size > 0 {
 		addCount(s.queuedSizes, e, n)
 	}
-	e.tenant.countQueued(e, n)
+	e.ns.countQueued(e, n)
 }
 
 // block adds a job to its host's wait queue.
@@ -258,7 +258,9 @@ func (s *scheduler) unblock(h *hostState, now time.Time) {
 	if h.blocked == nil || h.noRoom != nil || h.connections >= s.limit(h, now) {
 		return
 	}
-	t := h.blocked.choose(func(t *tenant) (int, bool) { return t.hosts[h.name].open, !t.capped() && s.hasConnection(t, h, now) })
+	t := h.blocked.choose(func(t *namespaceState) (int, bool) {
+		return t.hosts[h.name].open, !t.capped() && s.hasConnection(t, h, now)
+	})
 	if t == nil {
 		return
 	}
@@ -275,7 +277,7 @@ func (s *scheduler) dropEmptyQueue(h *hostState) {
 
 // highDominates reports whether a namespace's high-priority jobs have at least half of the slots
 // available to the namespace, given its quota and the other namespaces.
-func (s *scheduler) highDominates(t *tenant) bool {
+func (s *scheduler) highDominates(t *namespaceState) bool {
 	return 2*t.runningHigh >= min(t.limit, s.slots-(len(s.running)-t.running))
 }
 
@@ -306,12 +308,12 @@ func (s *scheduler) admit(now time.Time) []Request {
 			s.clearNoRoom(h, now)
 		}
 	}
-	s.refreshTenants(now)
+	s.refreshNamespaces(now)
 	var out []Request
 	asked := s.unanswered(now)
 	for asked+len(s.toAsk) < s.slots {
 		s.unpark()
-		t := s.waiting.choose(func(t *tenant) (int, bool) { return t.running, !t.capped() })
+		t := s.waiting.choose(func(t *namespaceState) (int, bool) { return t.running, !t.capped() })
 		if t == nil {
 			break
 		}
@@ -362,7 +364,7 @@ func (s *scheduler) start(e *waiter, now time.Time) {
 	s.startProbe(e, now)
 	g := &grant{
 		Request:   e.request,
-		tenant:    e.tenant,
+		ns:        e.ns,
 		host:      e.host,
 		shard:     e.shard,
 		since:     now,
@@ -381,7 +383,7 @@ func (s *scheduler) start(e *waiter, now time.Time) {
 	g.host.pending++
 	s.setOpen(g, 1)
 	s.countSlot(g, 1)
-	s.serve(g.tenant)
+	s.serve(g.ns)
 }
 
 // next returns the start time of the next delayed job, or zero if there is none.
@@ -410,14 +412,14 @@ func (s *scheduler) explain(id string, now time.Time) string {
 		return Delayed(e.request.NotBefore)
 	case s.held[e.shard] != nil:
 		return "the transfer is moving to another node"
-	case e.tenant.capped():
-		return e.tenant.whyCapped()
+	case e.ns.capped():
+		return e.ns.whyCapped()
 	case s.isFull(e.request.command, false):
 		return "the command's slots are all in use (--slots)"
 	case !s.mayStart(e):
-		return "all slots on this node are in use" + e.tenant.whyBehind(e.tenant.running, len(s.running))
-	case !s.hasConnection(e.tenant, e.host, now):
-		return s.whyNoConnection(e.tenant, e.host, now)
+		return "all slots on this node are in use" + e.ns.whyBehind(e.ns.running, len(s.running))
+	case !s.hasConnection(e.ns, e.host, now):
+		return s.whyNoConnection(e.ns, e.host, now)
 	}
 	return AboutToRun
 }

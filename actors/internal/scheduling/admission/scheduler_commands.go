@@ -29,7 +29,7 @@ func (s *scheduler) park(e *waiter) {
 // requeueCommandJobs moves one job back to the slot queue for each command that is below its limit.
 func (s *scheduler) unpark() {
 	for c, jobs := range s.parked {
-		if t := jobs.choose(func(*tenant) (int, bool) { return 0, true }); t == nil {
+		if t := jobs.choose(func(*namespaceState) (int, bool) { return 0, true }); t == nil {
 			delete(s.parked, c)
 		} else if !s.isFull(c, false) {
 			s.waiting.push(jobs.pop(t, false))

@@ -171,7 +171,7 @@ func (s *scheduler) demand(h *hostState, now time.Time) demand {
 	}
 	d.busy = maps.Clone(h.pauses)
 	d.busy.expire(now)
-	d.claims = s.hostClaims(h, func(t *tenant) int { return t.hosts[h.name].queued })
+	d.claims = s.hostClaims(h, func(t *namespaceState) int { return t.hosts[h.name].queued })
 	if s.clustered {
 		s.addGate(&d, enforced, now)
 	}

@@ -22,7 +22,7 @@ func (s *scheduler) load(mayMove func(placement.Work) bool) (placement.Load, []p
 	l := placement.Load{Slots: s.slots, Running: max(s.inClass[slotted], min(len(s.running), s.slots))}
 	work := map[int]placement.Work{}
 	pinned := map[int]bool{}
-	for _, t := range s.tenants {
+	for _, t := range s.byNamespace {
 		if t.capped() {
 			continue // the namespace is at its quota, so its jobs could not run on another node either
 		}
@@ -42,7 +42,7 @@ func (s *scheduler) load(mayMove func(placement.Work) bool) (placement.Load, []p
 		}
 	}
 	for e := range s.queuedSizes {
-		if !e.tenant.capped() {
+		if !e.ns.capped() {
 			correction := min(e.request.Size, maxSize) - s.meanSize
 			w := work[e.shard]
 			w.Remaining += correction

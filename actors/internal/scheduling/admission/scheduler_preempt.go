@@ -71,9 +71,9 @@ func (s *scheduler) preempt(now time.Time) (victims []*grant) {
 		e := q.high.first
 		return e != nil && now.Sub(e.since) >= preemptAfter && !e.pausedUntil().After(now) && s.held[e.shard] == nil
 	}
-	add := func(t *tenant, host string) {
+	add := func(t *namespaceState, host string) {
 		victims = append(victims, s.victim(now, func(g *grant) bool {
-			return g.tenant == t && g.preemptible() && (host == "" || g.Host == host)
+			return g.ns == t && g.preemptible() && (host == "" || g.Host == host)
 		})...)
 	}
 	for t, q := range s.waiting.of {
@@ -116,7 +116,7 @@ func (s *scheduler) shareAmongHosts(now time.Time) []*grant {
 			continue
 		}
 		found := s.victim(now, func(g *grant) bool {
-			isPeer := g.tenant == t && g.Group == r.Group && g.progress.Priority == r.Priority
+			isPeer := g.ns == t && g.Group == r.Group && g.progress.Priority == r.Priority
 			return isPeer && t.usage.slots[g.path().account(hostLevel)] > 1 && g.interruptible()
 		})
 		if found != nil {
@@ -136,7 +136,7 @@ func (s *scheduler) fullHost(e *waiter, now time.Time) string {
 
 // shortfall records that a namespace has less than its share of a resource.
 type shortfall struct {
-	tenant *tenant
+	ns *namespaceState
 	// host is the host for which the namespace needs more connections. If the namespace needs slots, host is empty
 	// unless its next job also needs a connection.
 	host string
@@ -148,8 +148,8 @@ type shortfall struct {
 // job per resource, and none while a previously preempted job is still stopping.
 func (s *scheduler) reclaim(now time.Time) (victims []*grant) {
 	shortfalls := slices.Concat(s.slotShortfalls(now), s.hostShortfalls(now))
-	for _, t := range s.tenants {
-		if slices.ContainsFunc(shortfalls, func(f shortfall) bool { return f.tenant == t }) {
+	for _, t := range s.byNamespace {
+		if slices.ContainsFunc(shortfalls, func(f shortfall) bool { return f.ns == t }) {
 			t.belowSince = cmp.Or(t.belowSince, now)
 		} else {
 			t.belowSince = time.Time{}
@@ -157,7 +157,7 @@ func (s *scheduler) reclaim(now time.Time) (victims []*grant) {
 		t.overdue = !t.belowSince.IsZero() && now.Sub(t.belowSince) >= reclaimAfter
 	}
 	for _, f := range shortfalls {
-		if f.tenant.overdue && !s.stopping(f.host, now) {
+		if f.ns.overdue && !s.stopping(f.host, now) {
 			victims = append(victims, s.borrower(f, now)...)
 		}
 	}
@@ -167,7 +167,7 @@ func (s *scheduler) reclaim(now time.Time) (victims []*grant) {
 		l := h.lease
 		if !l.exceededSince.IsZero() && now.Sub(l.exceededSince) >= reclaimAfter && l.expires.After(now) && h.running > l.connections && !s.stopping(h.name, now) {
 			victims = append(victims, s.victim(now, func(g *grant) bool {
-				return g.host == h && g.interruptible() && slices.Contains(l.surplus, g.tenant.name)
+				return g.host == h && g.interruptible() && slices.Contains(l.surplus, g.ns.name)
 			})...)
 		}
 	}
@@ -191,7 +191,7 @@ func (s *scheduler) borrower(f shortfall, now time.Time) []*grant {
 		found := s.victim(now, func(g *grant) bool {
 			// If the shares are smaller than one job, rotate between the namespaces.
 			turnIsOver := c.inUse > 1 || now.Sub(g.since) >= reclaimAfter
-			return g.tenant.name == c.name && c.excess() > 0 && turnIsOver && g.interruptible() && (f.host == "" || g.Host == f.host)
+			return g.ns.name == c.name && c.excess() > 0 && turnIsOver && g.interruptible() && (f.host == "" || g.Host == f.host)
 		})
 		if found != nil {
 			return found
@@ -201,18 +201,18 @@ func (s *scheduler) borrower(f shortfall, now time.Time) []*grant {
 }
 
 func (s *scheduler) slotShortfalls(now time.Time) (out []shortfall) {
-	if len(s.tenants) < 2 || s.hasSlot() {
+	if len(s.byNamespace) < 2 || s.hasSlot() {
 		return nil
 	}
 	var claims []claim
-	for _, t := range s.tenants {
+	for _, t := range s.byNamespace {
 		if demand := t.running + min(s.waiting.of[t].Len(), t.room()); demand > 0 {
 			claims = append(claims, claim{name: t.name, weight: t.weight, demand: demand, inUse: t.running})
 		}
 	}
 	divide(len(s.running), claims)
 	for _, c := range claims {
-		t := s.tenants[c.name]
+		t := s.byNamespace[c.name]
 		if c.below() {
 			next := s.waiting.of[t].next(false)
 			if next.pausedUntil().After(now) {
@@ -225,11 +225,11 @@ func (s *scheduler) slotShortfalls(now time.Time) (out []shortfall) {
 }
 
 func (s *scheduler) hostShortfalls(now time.Time) (out []shortfall) {
-	if len(s.tenants) < 2 {
+	if len(s.byNamespace) < 2 {
 		return nil
 	}
 	for _, h := range s.inUse {
-		blocked := func(t *tenant) int {
+		blocked := func(t *namespaceState) int {
 			q := h.blocked
 			if q == nil || q.of[t].Len() == 0 || q.of[t].next(false).pausedUntil().After(now) {
 				return 0
@@ -241,10 +241,10 @@ func (s *scheduler) hostShortfalls(now time.Time) (out []shortfall) {
 		// Jobs with several connections can close some and keep running, so only the number of jobs matters.
 		jobs := slices.Clone(claims)
 		for i := range jobs {
-			jobs[i].inUse = s.tenants[jobs[i].name].hosts[h.name].jobs
+			jobs[i].inUse = s.byNamespace[jobs[i].name].hosts[h.name].jobs
 		}
 		for _, c := range claims {
-			if t := s.tenants[c.name]; c.below() && (blocked(t) > 0 || s.owed(t, h, now) > 0) {
+			if t := s.byNamespace[c.name]; c.below() && (blocked(t) > 0 || s.owed(t, h, now) > 0) {
 				out = append(out, shortfall{t, h.name, jobs})
 			}
 		}

@@ -11,9 +11,9 @@ import (
 // grant holds the state of a running job.
 type grant struct {
 	Request
-	tenant *tenant
-	host   *hostState
-	shard  int
+	ns    *namespaceState
+	host  *hostState
+	shard int
 	// since is when the job got its slot.
 	since time.Time
 	class class
@@ -45,7 +45,7 @@ func (g *grant) maxConnections() int {
 
 // ceiling is a key that groups a namespace's jobs by their maximum number of connections.
 type ceiling struct {
-	tenant      *tenant
+	ns          *namespaceState
 	connections int
 }
 
@@ -97,16 +97,16 @@ func (s *scheduler) countHost(g *grant, n int) {
 		if h.ceilings == nil {
 			h.ceilings = map[ceiling]int{}
 		}
-		addCount(h.ceilings, ceiling{g.tenant, most}, n)
+		addCount(h.ceilings, ceiling{g.ns, most}, n)
 	}
-	g.tenant.countHost(g.Host, hostUse{jobs: n, wanted: n * g.wanted})
+	g.ns.countHost(g.Host, hostUse{jobs: n, wanted: n * g.wanted})
 }
 
 // setWanted sets how many connections a running job could use.
 func (g *grant) setWanted(n int) {
 	n = min(n, cmp.Or(g.MaxConnections, n))
 	if !g.idle {
-		g.tenant.countHost(g.Host, hostUse{wanted: n - g.wanted})
+		g.ns.countHost(g.Host, hostUse{wanted: n - g.wanted})
 	}
 	g.wanted = n
 }
@@ -135,7 +135,7 @@ func (s *scheduler) usable(h *hostState, now time.Time) int {
 
 // share returns how many connections each of a namespace's jobs may open to a host. The namespace's share is divided
 // among its running jobs and the jobs that are waiting only for a connection.
-func (s *scheduler) share(t *tenant, h *hostState, now time.Time) int {
+func (s *scheduler) share(t *namespaceState, h *hostState, now time.Time) int {
 	jobs := t.hosts[h.name].jobs
 	part := s.usable(h, now)
 	if h.blocked != nil {
@@ -156,13 +156,13 @@ func (s *scheduler) vacancies(h *hostState) int {
 }
 
 // level divides connections equally among jobs and redistributes the connections that capped jobs cannot use.
-func (s *scheduler) level(t *tenant, h *hostState, connections, jobs int) int {
+func (s *scheduler) level(t *namespaceState, h *hostState, connections, jobs int) int {
 	level := max(1, connections/max(1, jobs))
 	for {
 		rest := connections
 		others := jobs
 		for c, n := range h.ceilings {
-			if c.tenant == t && c.connections <= level {
+			if c.ns == t && c.connections <= level {
 				rest -= n * c.connections
 				others -= n
 			}
@@ -175,15 +175,15 @@ func (s *scheduler) level(t *tenant, h *hostState, connections, jobs int) int {
 }
 
 // contested reports whether the host has jobs from namespaces other than t.
-func (s *scheduler) contested(t *tenant, h *hostState) bool {
+func (s *scheduler) contested(t *namespaceState, h *hostState) bool {
 	use := t.hosts[h.name]
 	return use.jobs+use.queued < h.running+h.queued
 }
 
 // partOf returns a namespace's share of the connections to a host. Unclaimed connections are also divided by weight,
 // because jobs need spare connections to find out whether more would help.
-func (s *scheduler) partOf(t *tenant, h *hostState, connections int) int {
-	claims := s.hostClaims(h, func(t *tenant) int { return min(t.hosts[h.name].queued, s.freeSlots()) })
+func (s *scheduler) partOf(t *namespaceState, h *hostState, connections int) int {
+	claims := s.hostClaims(h, func(t *namespaceState) int { return min(t.hosts[h.name].queued, s.freeSlots()) })
 	spare := divide(connections, claims)
 	weights := 0
 	for _, c := range claims {
@@ -199,8 +199,8 @@ func (s *scheduler) partOf(t *tenant, h *hostState, connections int) int {
 
 // hostClaims returns each namespace's claim to the connections to a host. The function waiting
 // returns how many of a namespace's waiting jobs to include in its demand.
-func (s *scheduler) hostClaims(h *hostState, waiting func(*tenant) int) (claims []claim) {
-	for _, t := range s.tenants {
+func (s *scheduler) hostClaims(h *hostState, waiting func(*namespaceState) int) (claims []claim) {
+	for _, t := range s.byNamespace {
 		if use, ok := t.hosts[h.name]; ok {
 			if demand := use.wanted + min(waiting(t), t.room()); demand > 0 {
 				claims = append(claims, claim{name: t.name, weight: t.weight, demand: demand, inUse: use.open})
@@ -211,7 +211,7 @@ func (s *scheduler) hostClaims(h *hostState, waiting func(*tenant) int) (claims 
 }
 
 // owed returns how many additional connections to a host the namespace's running jobs want and are entitled to.
-func (s *scheduler) owed(t *tenant, h *hostState, now time.Time) int {
+func (s *scheduler) owed(t *namespaceState, h *hostState, now time.Time) int {
 	use := t.hosts[h.name]
 	if use.wanted <= use.open {
 		return 0
@@ -220,9 +220,9 @@ func (s *scheduler) owed(t *tenant, h *hostState, now time.Time) int {
 }
 
 // hasConnection reports whether the host has a free connection that is not reserved for a namespace other than t.
-func (s *scheduler) hasConnection(t *tenant, h *hostState, now time.Time) bool {
+func (s *scheduler) hasConnection(t *namespaceState, h *hostState, now time.Time) bool {
 	free := s.limit(h, now) - h.connections
-	for _, other := range s.tenants {
+	for _, other := range s.byNamespace {
 		if other != t && free > 0 {
 			free -= s.owed(other, h, now)
 		}
@@ -237,7 +237,7 @@ func (s *scheduler) connectionsChanged(id string, now time.Time) *ConnectionsCha
 		return nil
 	}
 	free := max(0, s.limit(g.host, now)-g.host.connections)
-	n := min(s.share(g.tenant, g.host, now), g.open+free)
+	n := min(s.share(g.ns, g.host, now), g.open+free)
 	n = min(n, cmp.Or(g.maxConnections(), n))
 	if n == g.announced.Connections {
 		return nil
@@ -249,7 +249,7 @@ func (s *scheduler) connectionsChanged(id string, now time.Time) *ConnectionsCha
 
 // sharesLike reports whether two jobs are equal in all fields that [scheduler.connectionsChanged] reads.
 func (g *grant) sharesLike(o *grant) bool {
-	return g.tenant == o.tenant && g.host == o.host && g.idle == o.idle && g.maxConnections() == o.maxConnections() &&
+	return g.ns == o.ns && g.host == o.host && g.idle == o.idle && g.maxConnections() == o.maxConnections() &&
 		g.open == o.open && g.announced.Connections == o.announced.Connections
 }
 
@@ -266,6 +266,6 @@ func (s *scheduler) closed(change *ConnectionsChanged, now time.Time) bool {
 
 func (s *scheduler) setOpen(g *grant, n int) {
 	g.host.connections += n - g.open
-	g.tenant.countHost(g.Host, hostUse{open: n - g.open})
+	g.ns.countHost(g.Host, hostUse{open: n - g.open})
 	g.open = n
 }

@@ -90,7 +90,7 @@ func statusOf(gate hostgate.Usage, stated, share hostlimit.Limits) hostlimit.Sta
 // waitingFor counts the jobs and requests waiting for a host, excluding jobs that only need a slot.
 func (s *scheduler) waitingFor(node string, h *hostState, gate hostgate.Usage, now time.Time) (all []hostlimit.Waiting) {
 	byNamespace := map[string]hostlimit.Waiting{}
-	for name, t := range s.tenants {
+	for name, t := range s.byNamespace {
 		if jobs := t.hosts[h.name].queued; jobs > 0 && !s.hasConnection(t, h, now) {
 			byNamespace[name] = hostlimit.Waiting{Jobs: jobs}
 		}
@@ -115,7 +115,7 @@ func (s *scheduler) waitingFor(node string, h *hostState, gate hostgate.Usage, n
 }
 
 // whyNoConnection explains why a namespace's job cannot get a connection to a host.
-func (s *scheduler) whyNoConnection(t *tenant, h *hostState, now time.Time) string {
+func (s *scheduler) whyNoConnection(t *namespaceState, h *hostState, now time.Time) string {
 	why := "all connections to " + cmp.Or(h.name, "local disks") + " are in use"
 	switch allowed := s.allowance(h, now).connections; {
 	case s.limit(h, now) < allowed:

@@ -374,7 +374,7 @@ func checkShares(t *rapid.T, a *scheduler, m *model, now time.Time, slots, hostC
 		if len(m.running) == slots && n < slots && a.host(host).queued > 0 {
 			usable-- // reserved for the job that gets the next slot
 		}
-		if share := a.share(a.tenants[namespace.Default], a.host(host), now); share < 1 || share*n > hostConnections || (share+1)*all <= usable {
+		if share := a.share(a.byNamespace[namespace.Default], a.host(host), now); share < 1 || share*n > hostConnections || (share+1)*all <= usable {
 			t.Fatalf("%d jobs have %d of %d connections to %s each, and %d are held", n, share, hostConnections, host, held[host])
 		}
 	}

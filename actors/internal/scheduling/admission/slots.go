@@ -374,7 +374,7 @@ func (s *slots) onTick(ctx actor.Context) {
 	for _, g := range slices.Concat(s.scheduler.reclaim(now), s.scheduler.surplus(now), s.scheduler.shareAmongHosts(now)) {
 		ctx.Send(g.ReplyTo, &Preempt{ID: g.ID, AnyPriority: true})
 	}
-	if len(s.scheduler.tenants) > 1 {
+	if len(s.scheduler.byNamespace) > 1 {
 		s.scheduler.unblockAll(now) // running jobs may need fewer connections by now
 	}
 	if s.cfg.Balancing != nil && s.proposed != nil {

@@ -31,17 +31,17 @@ func quotaKey(name string) string { return quotaPrefix + name }
 func quotaOf(key string) (name string, ok bool) { return strings.CutPrefix(key, quotaPrefix) }
 
 // remainingQuota returns how many more of the namespace's jobs may run on this node.
-func (t *tenant) room() int { return max(0, t.limit-t.running) }
+func (t *namespaceState) room() int { return max(0, t.limit-t.running) }
 
 // capped reports whether the namespace has used up its quota on this node.
-func (t *tenant) capped() bool { return t.room() == 0 }
+func (t *namespaceState) capped() bool { return t.room() == 0 }
 
-func (t *tenant) whyCapped() string {
+func (t *namespaceState) whyCapped() string {
 	return fmt.Sprintf("namespace %s has reached its limit on running transfers (--max-running %d)", t.name, t.maxRunning)
 }
 
 // applyQuota sets how many jobs of a namespace may run on this node.
-func (s *scheduler) applyQuota(t *tenant, maxRunning int, now time.Time) {
+func (s *scheduler) applyQuota(t *namespaceState, maxRunning int, now time.Time) {
 	t.maxRunning = maxRunning
 	if maxRunning <= 0 || !s.clustered || t.running+t.queued == 0 {
 		s.returnQuota(t)
@@ -65,14 +65,14 @@ func (s *scheduler) applyQuota(t *tenant, maxRunning int, now time.Time) {
 
 // noteCapped re-examines the blocked jobs when a namespace has reached its quota or has dropped
 // below it, because a free connection may then go to a different namespace.
-func (s *scheduler) noteCapped(t *tenant, now time.Time) {
+func (s *scheduler) noteCapped(t *namespaceState, now time.Time) {
 	if t.wasCapped != t.capped() {
 		t.wasCapped = t.capped()
 		s.unblockAll(now)
 	}
 }
 
-func (t *tenant) demand(now time.Time) demand {
+func (t *namespaceState) demand(now time.Time) demand {
 	d := demand{host: quotaKey(t.name), jobs: t.running + t.queued, connections: t.running, quota: t.maxRunning}
 	if t.lease.expires.After(now) {
 		d.connections = max(d.connections, t.lease.connections)
@@ -82,7 +82,7 @@ func (t *tenant) demand(now time.Time) demand {
 
 // quotaRenewals returns a demand for each quota that this node has leased or requested.
 func (s *scheduler) quotaRenewals(now time.Time) (out []demand) {
-	for _, t := range s.tenants {
+	for _, t := range s.byNamespace {
 		if !t.asked.IsZero() {
 			out = append(out, t.demand(now))
 		}
@@ -92,13 +92,13 @@ func (s *scheduler) quotaRenewals(now time.Time) (out []demand) {
 
 // leasedQuota stores a quota lease. It takes effect on the next call to admit.
 func (s *scheduler) leasedQuota(name string, slots int, now time.Time) {
-	if t := s.tenants[name]; t != nil && !t.asked.IsZero() {
+	if t := s.byNamespace[name]; t != nil && !t.asked.IsZero() {
 		t.lease = hostLease{connections: slots, expires: now.Add(leaseTTL)}
 	}
 }
 
 // returnQuota releases the namespace's quota lease, if any.
-func (s *scheduler) returnQuota(t *tenant) {
+func (s *scheduler) returnQuota(t *namespaceState) {
 	if !t.asked.IsZero() {
 		t.asked = time.Time{}
 		t.lease = hostLease{}

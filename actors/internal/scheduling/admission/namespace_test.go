@@ -92,7 +92,7 @@ func (s *simulation) run(d time.Duration) {
 			s.setProgress(&Progress{ID: id, Priority: job.priority, Resumable: job.resumable, Left: job.duration, Connections: job.connections})
 		}
 		for _, g := range slices.Concat(s.preempt(s.now), s.reclaim(s.now)) {
-			s.preempted[g.tenant.name]++
+			s.preempted[g.ns.name]++
 			s.remove(g.ID)
 			s.settle()
 			s.request(g.ID)
@@ -210,8 +210,8 @@ func TestMultiConnectionJobGetsFullNamespaceShare(t *testing.T) {
 		s.run(time.Second)
 		s.submit("b", 2, simulatedJob{host: "h", duration: 10 * time.Hour, connections: 100})
 		s.run(reclaimAfter + 10*time.Second)
-		a := s.tenants["a"].hosts["h"].open
-		b := s.tenants["b"].hosts["h"].open
+		a := s.byNamespace["a"].hosts["h"].open
+		b := s.byNamespace["b"].hosts["h"].open
 		if a != 10 || b != 20 {
 			t.Errorf("beside %s jobs: the connections are divided %d:%d, want 10:20", name, a, b)
 		}
@@ -301,8 +301,8 @@ func TestNamespaceProperties(t *testing.T) {
 		for _, id := range slices.Concat(slices.Collect(maps.Keys(s.byID)), slices.Collect(maps.Keys(s.running))) {
 			s.remove(id)
 		}
-		if len(s.tenants)+len(s.waiting.of)+s.countBlocked() > 0 {
-			t.Fatalf("namespaces are left: %v", s.tenants)
+		if len(s.byNamespace)+len(s.waiting.of)+s.countBlocked() > 0 {
+			t.Fatalf("namespaces are left: %v", s.byNamespace)
 		}
 	})
 }

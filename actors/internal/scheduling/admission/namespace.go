@@ -12,12 +12,12 @@ import (
 const recentTime = time.Minute
 
 // namespaceState holds the state of a namespace that has jobs on this node.
-type tenant struct {
+type namespaceState struct {
 	name string
 	// weight is the namespace's scheduling weight, at least 1.
 	weight int
 	quota
-	tenantCounts
+	namespaceCounts
 	// queuedIn counts the queued jobs by shard; queuedHighIn counts only high-priority jobs.
 	queuedIn, queuedHighIn map[int]int
 	usage                  usage
@@ -36,10 +36,10 @@ type tenant struct {
 
 // namespaceCounts counts a namespace's jobs: total, queued (for a slot, a connection or the quota), running, and
 // running with high priority.
-type tenantCounts struct{ jobs, queued, running, runningHigh int }
+type namespaceCounts struct{ jobs, queued, running, runningHigh int }
 
-func newTenant(name string) *tenant {
-	return &tenant{
+func newNamespaceState(name string) *namespaceState {
+	return &namespaceState{
 		name:         name,
 		weight:       1,
 		queuedIn:     map[int]int{},
@@ -64,35 +64,35 @@ func weightOf(namespaces namespace.Directory, name string) int {
 }
 
 // join counts a new job and returns its namespace's state, creating it if necessary.
-func (s *scheduler) join(id string) *tenant {
+func (s *scheduler) join(id string) *namespaceState {
 	name := namespace.Of(id)
-	t := s.tenants[name]
+	t := s.byNamespace[name]
 	if t == nil {
-		t = newTenant(name)
-		s.tenants[name] = t
+		t = newNamespaceState(name)
+		s.byNamespace[name] = t
 	}
 	t.jobs++
 	return t
 }
 
 // leave uncounts a removed job and deletes the namespace's state if no jobs remain.
-func (s *scheduler) leave(t *tenant) {
+func (s *scheduler) leave(t *namespaceState) {
 	t.jobs--
 	if t.jobs == 0 {
 		s.returnQuota(t)
-		delete(s.tenants, t.name)
+		delete(s.byNamespace, t.name)
 	}
 }
 
 // serve records that one of the namespace's jobs received a slot. A new namespace starts with the lowest recent usage
 // of any namespace, so that it does not get extra slots for the time before it had jobs.
-func (s *scheduler) serve(t *tenant) {
+func (s *scheduler) serve(t *namespaceState) {
 	t.sampled++
 	if t.served {
 		return
 	}
 	least := math.Inf(1)
-	for _, other := range s.tenants {
+	for _, other := range s.byNamespace {
 		if other.served {
 			least = min(least, other.recent/float64(other.weight))
 		}
@@ -104,22 +104,22 @@ func (s *scheduler) serve(t *tenant) {
 }
 
 // refreshNamespaces reloads the namespace settings and updates the moving averages.
-func (s *scheduler) refreshTenants(now time.Time) {
+func (s *scheduler) refreshNamespaces(now time.Time) {
 	keep := math.Exp(-max(0, now.Sub(s.refreshed).Seconds()) / recentTime.Seconds())
 	s.refreshed = now
-	for _, t := range s.tenants {
+	for _, t := range s.byNamespace {
 		t.recent = keep*t.recent + (1-keep)*float64(t.sampled)
 		t.sampled = t.running
 		settings, _ := s.namespaces.Lookup(t.name) // remaining jobs in a deleted namespace use the defaults
 		t.weight = max(1, settings.Weight)
 		s.applyQuota(t, settings.MaxRunning, now)
 	}
-	for _, t := range s.tenants {
+	for _, t := range s.byNamespace {
 		s.noteCapped(t, now)
 	}
 }
 
-func (t *tenant) countQueued(e *waiter, n int) {
+func (t *namespaceState) countQueued(e *waiter, n int) {
 	t.queued += n
 	addCount(t.queuedIn, e.shard, n)
 	if e.request.high() {
@@ -129,7 +129,7 @@ func (t *tenant) countQueued(e *waiter, n int) {
 }
 
 // countHost adds to the counters for a host.
-func (t *tenant) countHost(host string, add hostUse) {
+func (t *namespaceState) countHost(host string, add hostUse) {
 	use := t.hosts[host]
 	use = hostUse{use.jobs + add.jobs, use.open + add.open, use.wanted + add.wanted, use.queued + add.queued}
 	t.hosts[host] = use
@@ -141,7 +141,7 @@ func (t *tenant) countHost(host string, add hostUse) {
 // whyBehind returns a suffix that explains how the namespace shares a resource, or "" if no other namespace uses it.
 // own is the number of units the namespace is using, and all is the total. The text never reveals other namespaces'
 // names.
-func (t *tenant) whyBehind(own, all int) string {
+func (t *namespaceState) whyBehind(own, all int) string {
 	if own >= all {
 		return ""
 	}
