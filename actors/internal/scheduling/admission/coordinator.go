@@ -135,12 +135,12 @@ func (c *coordinator) terms(limit *hostLimit, node string, d demand, now time.Ti
 		return t
 	}
 	limit.expire(now)
-	silent := 0
+	unreported := 0
 	for _, m := range c.topology.Members {
 		if m.Gone || m.Name == node || limit.nodes[m.Name] != nil {
 			continue
 		}
-		silent++
+		unreported++
 		if !m.Reachable() || now.Sub(c.lastCutOff[m.Name]) < staleLeaseTime {
 			t.cutOff++
 		}
@@ -149,7 +149,7 @@ func (c *coordinator) terms(limit *hostLimit, node string, d demand, now time.Ti
 	case !limit.complete.IsZero(), !c.coordinates(d.host):
 	case !now.Before(stale):
 		limit.complete = stale
-	case silent == 0:
+	case unreported == 0:
 		limit.complete = now
 	}
 	t.unknownLeases = limit.complete.IsZero()

@@ -7,7 +7,7 @@ type hostState struct {
 	name string
 	hostCounts
 	// smallFileCredit grows with each recently finished small transfer and allows more concurrent jobs.
-	quick int
+	smallFileCredit int
 	// ceilings counts the running jobs that have a connection limit of their own. It may be nil.
 	ceilings map[ceiling]int
 	// blocked holds the jobs waiting for this host, or is nil if there are none.

@@ -18,7 +18,7 @@ func (s *scheduler) recountNode() error {
 	sharing := map[string]*grant{}
 	for id, g := range s.running {
 		inClass[g.class]++
-		if !g.narrow {
+		if !g.singleConnection {
 			sharing[id] = g
 		}
 	}

@@ -21,7 +21,7 @@ func TestRecountDetectsWrongCounter(t *testing.T) {
 	for want, seed := range map[string]func(*scheduler){
 		`host "h": jobs`:            func(s *scheduler) { s.host("h").connections++ },
 		`namespace "default": jobs`: func(s *scheduler) { s.byNamespace[namespace.Default].queued-- },
-		"running jobs by class":     func(s *scheduler) { s.inClass[silent]++ },
+		"running jobs by class":     func(s *scheduler) { s.inClass[awaitingResponse]++ },
 		"blocked hosts":             func(s *scheduler) { clear(s.heldBack) },
 	} {
 		node := &slots{scheduler: newScheduler(2, 1)}

@@ -58,9 +58,9 @@ type scheduler struct {
 	breakers *breakers
 	lists    lists
 	// inClass counts the running jobs by class. slotlessLimit is the current limit on slotless jobs.
-	inClass    [classes]int
-	lightLimit int
-	freed      freedSlots
+	inClass       [classes]int
+	slotlessLimit int
+	freed         freedSlots
 	// meanSize is the average size of recent jobs in bytes, and sized is the number of those jobs.
 	meanSize, sized int64
 	checker         invariants.Checker
@@ -191,7 +191,7 @@ func (s *scheduler) remove(id string) bool {
 func (s *scheduler) forgetJob(h *hostState) {
 	h.jobs--
 	if h.running == 0 && h.queued == 0 {
-		h.quick = 0
+		h.smallFileCredit = 0
 	}
 	s.update(h)
 }
@@ -318,7 +318,7 @@ func (s *scheduler) admit(now time.Time) []Request {
 			break
 		}
 		e := s.waiting.of[t].next(s.highDominates(t))
-		if !s.hasSlot() && !s.hasLightRoom() && !s.deservesSlot(e.host) {
+		if !s.hasSlot() && !s.hasSlotlessCapacity() && !s.deservesSlot(e.host) {
 			break
 		}
 		s.waiting.remove(e)
@@ -363,19 +363,19 @@ func (s *scheduler) start(e *waiter, now time.Time) {
 	s.countQueued(e, -1)
 	s.startProbe(e, now)
 	g := &grant{
-		Request:   e.request,
-		ns:        e.ns,
-		host:      e.host,
-		shard:     e.shard,
-		since:     now,
-		announced: &ConnectionsChanged{},
-		wanted:    1,
-		narrow:    s.crowded() && s.mayBeLight(&e.request, e.host),
+		Request:          e.request,
+		ns:               e.ns,
+		host:             e.host,
+		shard:            e.shard,
+		since:            now,
+		announced:        &ConnectionsChanged{},
+		wanted:           1,
+		singleConnection: s.crowded() && s.mayBeSlotless(&e.request, e.host),
 	}
-	if !s.hasSlot() && s.mayStartLight(e) {
-		g.class = light
+	if !s.hasSlot() && s.mayStartSlotless(e) {
+		g.class = slotless
 	}
-	if !g.narrow {
+	if !g.singleConnection {
 		s.sharing[g.ID] = g
 	}
 	s.running[g.ID] = g

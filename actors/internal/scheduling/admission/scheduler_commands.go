@@ -7,13 +7,13 @@ type command struct {
 }
 
 // isFull reports whether a command is at its slot limit. Jobs in class awaitingResponse count only if countAwaiting is set.
-func (s *scheduler) isFull(c command, withSilent bool) bool {
+func (s *scheduler) isFull(c command, countAwaiting bool) bool {
 	if c.slots == 0 {
 		return false
 	}
 	running := 0
 	for _, g := range s.running {
-		running += oneIf(g.command == c && (withSilent || g.class != silent))
+		running += oneIf(g.command == c && (countAwaiting || g.class != awaitingResponse))
 	}
 	return running >= c.slots
 }

@@ -6,7 +6,7 @@ import "time"
 
 const (
 	// slowResponseAfter is how long a job may wait for its first response before it loses its slot.
-	silentAfter = 3 * time.Second
+	slowResponseAfter = 3 * time.Second
 	// maxPending limits the jobs per host that are awaiting a response on a busy node, so that a few unresponsive
 	// hosts cannot exhaust the file descriptors. Each small file downloaded from the host raises the limit by one.
 	maxPending = 4
@@ -21,9 +21,9 @@ const (
 	// slotted jobs hold a slot.
 	slotted class = iota
 	// slotless jobs are expected to be small; see scheduler_slotless.go.
-	light
+	slotless
 	// awaitingResponse jobs got no response within slowResponseAfter. Only [scheduler.maxJobs] limits them.
-	silent
+	awaitingResponse
 	classes
 )
 
@@ -64,13 +64,13 @@ func (s *scheduler) deservesSlot(h *hostState) bool {
 
 // mayStart reports whether the node has capacity for a job. It does not check for a free connection to the host.
 func (s *scheduler) mayStart(e *waiter) bool {
-	if s.crowded() && e.host.pending >= min(maxPending, s.slots)+e.host.quick {
+	if s.crowded() && e.host.pending >= min(maxPending, s.slots)+e.host.smallFileCredit {
 		return false
 	}
 	if c := e.request.command; e.host.pending >= min(maxPending, c.slots) && s.isFull(c, true) {
 		return false // otherwise a slow host could take an unlimited number of the command's jobs
 	}
-	return s.hasSlot() || s.mayStartLight(e) || s.deservesSlot(e.host)
+	return s.hasSlot() || s.mayStartSlotless(e) || s.deservesSlot(e.host)
 }
 
 // lendSlots releases the slots of jobs that have been waiting too long for a response.
@@ -78,13 +78,13 @@ func (s *scheduler) lendSlots(now time.Time) {
 	for _, g := range s.running {
 		switch waited := now.Sub(g.since); {
 		case g.hasResponse():
-		case waited >= silentAfter:
-			if g.class != silent {
-				g.host.distrust()
+		case waited >= slowResponseAfter:
+			if g.class != awaitingResponse {
+				g.host.halveCredit()
 			}
-			s.setClass(g, silent)
-		case waited >= lightAfter && s.mayBeLight(&g.Request, g.host) && s.inClass[light] < maxLight:
-			s.setClass(g, light)
+			s.setClass(g, awaitingResponse)
+		case waited >= slotlessAfter && s.mayBeSlotless(&g.Request, g.host) && s.inClass[slotless] < maxSlotless:
+			s.setClass(g, slotless)
 		}
 	}
 }
@@ -111,7 +111,7 @@ func (s *scheduler) setProgress(p *Progress) bool {
 		g.host.pending--
 		s.breakers.recordResponse(g.ID, g.Host, now)
 	}
-	if g.class == silent {
+	if g.class == awaitingResponse {
 		s.setClass(g, slotted)
 	}
 	return s.noteSize(g, now) || (first && g.host.noRoom != nil)

@@ -32,12 +32,12 @@ type grant struct {
 	idle bool
 	// singleConnection limits the job to one connection because it is expected to be small. large is set if it turns
 	// out to be large.
-	narrow, large bool
+	singleConnection, large bool
 }
 
 // maxConnections returns the number of connections the job can use, or 0 if there is no limit.
 func (g *grant) maxConnections() int {
-	if g.narrow {
+	if g.singleConnection {
 		return 1
 	}
 	return g.MaxConnections
@@ -50,10 +50,10 @@ type ceiling struct {
 }
 
 // allowMoreConnections removes a job's single-connection limit.
-func (s *scheduler) widen(g *grant) {
-	if g.narrow {
+func (s *scheduler) allowMoreConnections(g *grant) {
+	if g.singleConnection {
 		s.countHost(g, -1)
-		g.narrow = false
+		g.singleConnection = false
 		s.countHost(g, 1)
 		s.sharing[g.ID] = g
 	}
@@ -67,7 +67,7 @@ func (s *scheduler) setIdle(id string, idle bool) {
 		return
 	}
 	if idle {
-		s.widen(g)
+		s.allowMoreConnections(g)
 		s.leaveHost(g)
 		g.idle = true
 		return
@@ -149,10 +149,10 @@ func (s *scheduler) share(t *namespaceState, h *hostState, now time.Time) int {
 
 // vacancies returns how many more jobs the node can start for a host.
 func (s *scheduler) vacancies(h *hostState) int {
-	if h.large > h.quick {
+	if h.large > h.smallFileCredit {
 		return s.freeSlots()
 	}
-	return s.freeSlots() + max(0, s.lightLimit-s.inClass[light])
+	return s.freeSlots() + max(0, s.slotlessLimit-s.inClass[slotless])
 }
 
 // level divides connections equally among jobs and redistributes the connections that capped jobs cannot use.

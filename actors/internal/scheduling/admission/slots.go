@@ -363,7 +363,7 @@ func (s *slots) onTick(ctx actor.Context) {
 	s.tickSoon = false
 	now := time.Now()
 	s.scheduler.lendSlots(now)
-	s.scheduler.trimLightLimit()
+	s.scheduler.trimSlotlessLimit()
 	s.scheduler.reconsider(now)
 	for _, msg := range s.scheduler.abandonedJobs(now) {
 		ctx.Send(s.scheduler.running[msg.ID].ReplyTo, msg)

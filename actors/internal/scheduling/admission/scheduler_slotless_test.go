@@ -45,8 +45,8 @@ func TestSmallFilesFromHighLatencyHostsRunWithoutSlots(t *testing.T) {
 		setup func(*scheduler)
 		want  int
 	}{
-		"small files":    {100, 4096, trip, nil, 32 + maxLight},
-		"unknown sizes":  {100, -1, trip, nil, 32 + maxLight},
+		"small files":    {100, 4096, trip, nil, 32 + maxSlotless},
+		"unknown sizes":  {100, -1, trip, nil, 32 + maxSlotless},
 		"large files":    {100, 1 << 20, trip, nil, 32},
 		"near":           {100, 4096, time.Millisecond, nil, 32},
 		"slow link":      {100, 4096, time.Minute, nil, 32},

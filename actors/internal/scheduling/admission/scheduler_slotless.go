@@ -12,33 +12,33 @@ import (
 
 const (
 	// maxSlotless is the maximum number of slotless jobs.
-	maxLight = 384
+	maxSlotless = 384
 	// A transfer is large if it is at least largeSize bytes or is still running largeTime after the first response.
 	// The time limit prevents hundreds of small files from competing for a slow network link.
 	largeSize = 1 << 20
 	largeTime = 2 * time.Second
 	// Transfers faster than minSlotlessTime do not raise the limit, since more concurrency would not help.
-	minLightTime = 20 * time.Millisecond
+	minSlotlessTime = 20 * time.Millisecond
 	// slotlessAfter is how long a transfer may wait for a response before it becomes slotless.
-	lightAfter = 500 * time.Millisecond
+	slotlessAfter = 500 * time.Millisecond
 )
 
 // isRemoteTransfer reports whether the job is a network transfer, as opposed to a sync batch or a local copy.
 func (r *Request) isRemoteTransfer() bool { return r.MaxConnections == 0 && r.Host != localDisks }
 
 // mayBeSlotless reports whether a job is expected to be small enough to run without a slot.
-func (s *scheduler) mayBeLight(r *Request, h *hostState) bool {
-	return s.elastic && r.isRemoteTransfer() && !r.Started && h.large <= h.quick
+func (s *scheduler) mayBeSlotless(r *Request, h *hostState) bool {
+	return s.elastic && r.isRemoteTransfer() && !r.Started && h.large <= h.smallFileCredit
 }
 
 // hasSlotlessCapacity reports whether another slotless job may start. A slotless job that turns out to be large takes
 // a slot even if none is free and may not be preemptible, so none start while slot usage is at twice the limit.
-func (s *scheduler) hasLightRoom() bool {
-	return s.inClass[light] < s.lightLimit && s.inClass[slotted] < 2*s.slots && len(s.running) < s.maxJobs()
+func (s *scheduler) hasSlotlessCapacity() bool {
+	return s.inClass[slotless] < s.slotlessLimit && s.inClass[slotted] < 2*s.slots && len(s.running) < s.maxJobs()
 }
 
-func (s *scheduler) mayStartLight(e *waiter) bool {
-	return s.hasLightRoom() && s.mayBeLight(&e.request, e.host)
+func (s *scheduler) mayStartSlotless(e *waiter) bool {
+	return s.hasSlotlessCapacity() && s.mayBeSlotless(&e.request, e.host)
 }
 
 // noteSize reports whether a transfer just turned out to be large, and if so assigns it a slot.
@@ -49,15 +49,15 @@ func (s *scheduler) noteSize(g *grant, now time.Time) bool {
 	}
 	g.large = true
 	g.host.large++
-	s.lightLimit = max(0, s.lightLimit-2)
-	g.host.distrust()
+	s.slotlessLimit = max(0, s.slotlessLimit-2)
+	g.host.halveCredit()
 	s.setClass(g, slotted)
-	s.widen(g)
+	s.allowMoreConnections(g)
 	return true
 }
 
 // halveCredit halves the host's small-file credit.
-func (h *hostState) distrust() { h.quick /= 2 }
+func (h *hostState) halveCredit() { h.smallFileCredit /= 2 }
 
 // noteEnd updates the host's counters and the slotless limit after a job finishes.
 func (s *scheduler) noteEnd(g *grant, now time.Time) {
@@ -66,16 +66,16 @@ func (s *scheduler) noteEnd(g *grant, now time.Time) {
 		g.host.pending--
 	case g.large:
 		g.host.large--
-	case s.elastic && g.isRemoteTransfer() && took < silentAfter:
-		g.host.quick = min(g.host.quick+1, maxLight)
-		if took >= minLightTime {
-			s.lightLimit = min(s.lightLimit+1, maxLight)
+	case s.elastic && g.isRemoteTransfer() && took < slowResponseAfter:
+		g.host.smallFileCredit = min(g.host.smallFileCredit+1, maxSlotless)
+		if took >= minSlotlessTime {
+			s.slotlessLimit = min(s.slotlessLimit+1, maxSlotless)
 		}
 	}
 }
 
 // trimSlotlessLimit lowers the limit while it is unused, so that a later list cannot start hundreds of large files at once.
-func (s *scheduler) trimLightLimit() { s.lightLimit = min(s.lightLimit, 2*len(s.running)) }
+func (s *scheduler) trimSlotlessLimit() { s.slotlessLimit = min(s.slotlessLimit, 2*len(s.running)) }
 
 // surplus returns the transfers to preempt when more large transfers are running than the node has slots. It picks
 // low-priority transfers first, then the newest transfers from the hosts with the most transfers.
@@ -105,7 +105,7 @@ func (s *scheduler) surplus(now time.Time) []*grant {
 		return cmp.Or(cmp.Compare(a.urgency(), b.urgency()), cmp.Compare(position[b], position[a]), b.since.Compare(a.since))
 	})
 	victims := large[:min(excess, len(large))]
-	s.lightLimit = max(0, s.lightLimit-2*len(victims)) // otherwise more large files would replace them
+	s.slotlessLimit = max(0, s.slotlessLimit-2*len(victims)) // otherwise more large files would replace them
 	for _, g := range victims {
 		g.markPreempted(now)
 	}
