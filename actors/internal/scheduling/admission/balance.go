@@ -315,7 +315,7 @@ func (s *slots) followOwners(table ownership.Table, running map[int][]string, no
 // endMove clears the state of a finished or canceled shard move.
 func (s *slots) keep(shard int) {
 	delete(s.balancer.leaving, shard)
-	s.scheduler.unhold(shard)
+	s.scheduler.resumeShard(shard)
 }
 
 // mayMove reports whether a shard has been on this node long enough to move and was not rerouted here.
@@ -356,7 +356,7 @@ func (s *slots) give(ctx actor.Context, gifts []Gift, now time.Time) {
 	}
 	for _, g := range gifts {
 		s.balancer.leaving[g.Shard] = now.Add(moveTimeout)
-		s.scheduler.hold(g.Shard)
+		s.scheduler.suspendShard(g.Shard)
 	}
 	s.scope.Go(ctx, func(c context.Context) any { return &giftsRefused{s.cfg.Balancing.Give(c, gifts)} })
 }

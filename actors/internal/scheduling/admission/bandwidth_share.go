@@ -76,12 +76,12 @@ func (p *linkState) waitShared(now time.Time, d request.Direction, rate int64, s
 		f.requesting = true
 		panics.Go(context.Background(), func() { p.ask(s, d, block) })
 	}
-	room := f.tokens
+	tokens := f.tokens
 	f.mu.Unlock()
 	switch {
 	case alone:
 		return f.refill(now, max(1, rate/int64(nodes)), burst)
-	case room >= 0:
+	case tokens >= 0:
 		return 0
 	}
 	return refillDelay

@@ -13,7 +13,7 @@ type hostState struct {
 	// blocked holds the jobs waiting for this host, or is nil if there are none.
 	blocked *queue
 	// capacityWaiter is the first job rejected by [scheduler.mayStart], or nil.
-	noRoom *waiter
+	capacityWaiter *waiter
 	// pauses holds the pauses requested by the host with Retry-After.
 	pauses pauses
 	// lease is the lease granted to this node by the coordinator, if any.
@@ -36,13 +36,13 @@ type hostCounts struct {
 func (h *hostState) leasedOrAsked() bool { return !h.lease.expires.IsZero() || !h.asked.IsZero() }
 
 // isBlocked reports whether jobs or requests for the host are waiting for something other than a free slot.
-func (h *hostState) isHeldBack() bool {
-	return h.blocked != nil || h.noRoom != nil || !h.asked.IsZero()
+func (h *hostState) isBlocked() bool {
+	return h.blocked != nil || h.capacityWaiter != nil || !h.asked.IsZero()
 }
 
 // isNeeded reports whether the scheduler must keep the host's state.
 func (h *hostState) isNeeded() bool {
-	return h.jobs > 0 || h.noRoom != nil || len(h.pauses) > 0 || h.leasedOrAsked()
+	return h.jobs > 0 || h.capacityWaiter != nil || len(h.pauses) > 0 || h.leasedOrAsked()
 }
 
 // hostSet is a set of hosts, keyed by name.
@@ -69,5 +69,5 @@ func (s *scheduler) update(h *hostState) {
 	s.hosts.put(h, h.isNeeded())
 	s.inUse.put(h, h.running > 0)
 	s.withSlots.put(h, h.slotted > 0)
-	s.heldBack.put(h, h.isHeldBack())
+	s.blockedHosts.put(h, h.isBlocked())
 }

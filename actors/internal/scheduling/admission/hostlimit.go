@@ -161,7 +161,7 @@ func (l *hostLimit) weightedShare(node string, limit int, claims []claim) (conne
 }
 
 // quotaRotation is how often the leftover slots rotate between nodes when a quota does not divide evenly.
-const quotaTurn = 10 * time.Second
+const quotaRotation = 10 * time.Second
 
 // quotaShare returns a node's share of a quota. The shares of all nodes add up to the quota. Each node gets one slot,
 // and the rest are divided in proportion to the nodes' remaining jobs. If there are fewer slots than nodes, the slots
@@ -171,7 +171,7 @@ func (l *hostLimit) quotaShare(node string, quota, nodes int, now time.Time) int
 	if total <= quota {
 		return l.nodes[node].jobs + (quota-total)/nodes // spare slots let new jobs start without a lease request
 	}
-	names := inTurn(slices.Collect(maps.Keys(l.nodes)), quotaTurn, now)
+	names := rotated(slices.Collect(maps.Keys(l.nodes)), quotaRotation, now)
 	shares := map[string]int{}
 	left := quota
 	if rest := quota - len(names); rest >= 0 {
@@ -190,7 +190,7 @@ func (l *hostLimit) quotaShare(node string, quota, nodes int, now time.Time) int
 }
 
 // rotated returns names in round-robin order, advancing by one position per period. It sorts names in place.
-func inTurn(names []string, turn time.Duration, now time.Time) []string {
+func rotated(names []string, turn time.Duration, now time.Time) []string {
 	slices.Sort(names)
 	first := int(now.Unix() / int64(turn.Seconds()) % int64(max(1, len(names))))
 	return slices.Concat(names[first:], names[:first])

@@ -83,7 +83,7 @@ func (l *hostLimit) rateOfOthers(node string) (sum float64) {
 }
 
 // rotationWindows is the number of rate windows after which leftover units rotate to other nodes.
-const turnWindows = 10
+const rotationWindows = 10
 
 // rateShare returns a node's share of the rate units. nodes is the cluster size.
 func (l *hostLimit) rateShare(node string, units, nodes int, now time.Time) int {
@@ -104,7 +104,7 @@ func (l *hostLimit) rateShare(node string, units, nodes int, now time.Time) int 
 			roundedDown = append(roundedDown, c.name)
 		}
 	}
-	if i := slices.Index(inTurn(roundedDown, turnWindows*l.window, now), node); i >= 0 && i < units {
+	if i := slices.Index(rotated(roundedDown, rotationWindows*l.window, now), node); i >= 0 && i < units {
 		share++
 	}
 	return share

@@ -31,10 +31,10 @@ func quotaKey(name string) string { return quotaPrefix + name }
 func quotaOf(key string) (name string, ok bool) { return strings.CutPrefix(key, quotaPrefix) }
 
 // remainingQuota returns how many more of the namespace's jobs may run on this node.
-func (t *namespaceState) room() int { return max(0, t.limit-t.running) }
+func (t *namespaceState) remainingQuota() int { return max(0, t.limit-t.running) }
 
 // capped reports whether the namespace has used up its quota on this node.
-func (t *namespaceState) capped() bool { return t.room() == 0 }
+func (t *namespaceState) capped() bool { return t.remainingQuota() == 0 }
 
 func (t *namespaceState) whyCapped() string {
 	return fmt.Sprintf("namespace %s has reached its limit on running transfers (--max-running %d)", t.name, t.maxRunning)

@@ -323,7 +323,7 @@ func TestQuotaShares(t *testing.T) {
 			leased := 0
 			used := 0
 			for name, use := range l.nodes {
-				share := l.quotaShare(name, quota, 5, epoch.Add(time.Duration(turn)*quotaTurn))
+				share := l.quotaShare(name, quota, 5, epoch.Add(time.Duration(turn)*quotaRotation))
 				leased += share
 				used += min(share, use.jobs)
 				served[name] = served[name] || share > 0

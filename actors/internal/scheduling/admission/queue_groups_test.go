@@ -142,13 +142,13 @@ func TestOnlyResumableLowPriorityJobsArePreempted(t *testing.T) {
 
 func TestJobsDoNotStartInMigratingShard(t *testing.T) {
 	s := newScheduler(2, 2)
-	s.hold(record.ShardOf("held"))
+	s.suspendShard(record.ShardOf("held"))
 	s.add(newRequest("held"))
 	s.add(newRequest("other"))
 	if got := idsOf(s.admit(at(0))); !slices.Equal(got, []string{"other"}) {
 		t.Errorf("admitted %v", got)
 	}
-	s.unhold(record.ShardOf("held"))
+	s.resumeShard(record.ShardOf("held"))
 	if got := idsOf(s.admit(at(0))); !slices.Equal(got, []string{"held"}) {
 		t.Errorf("admitted %v", got)
 	}

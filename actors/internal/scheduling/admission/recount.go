@@ -34,13 +34,13 @@ func (s *scheduler) recountNode() error {
 		}
 	}
 	inQueues := s.waiting.Len() + s.delayed.Len()
-	for _, held := range s.held {
+	for _, held := range s.migrating {
 		inQueues += held.Len()
 	}
-	for _, parked := range s.parked {
+	for _, parked := range s.commandQueues {
 		inQueues += parked.Len()
 	}
-	sets := scheduler{hosts: hostSet{}, inUse: hostSet{}, withSlots: hostSet{}, heldBack: hostSet{}}
+	sets := scheduler{hosts: hostSet{}, inUse: hostSet{}, withSlots: hostSet{}, blockedHosts: hostSet{}}
 	for _, h := range s.hosts {
 		sets.update(h)
 		if h.blocked != nil {
@@ -56,7 +56,7 @@ func (s *scheduler) recountNode() error {
 		invariants.EqualMaps("hosts", s.hosts, sets.hosts),
 		invariants.EqualMaps("hosts in use", s.inUse, sets.inUse),
 		invariants.EqualMaps("hosts with slots", s.withSlots, sets.withSlots),
-		invariants.EqualMaps("blocked hosts", s.heldBack, sets.heldBack),
+		invariants.EqualMaps("blocked hosts", s.blockedHosts, sets.blockedHosts),
 	)
 }
 

@@ -22,7 +22,7 @@ func TestRecountDetectsWrongCounter(t *testing.T) {
 		`host "h": jobs`:            func(s *scheduler) { s.host("h").connections++ },
 		`namespace "default": jobs`: func(s *scheduler) { s.byNamespace[namespace.Default].queued-- },
 		"running jobs by class":     func(s *scheduler) { s.inClass[awaitingResponse]++ },
-		"blocked hosts":             func(s *scheduler) { clear(s.heldBack) },
+		"blocked hosts":             func(s *scheduler) { clear(s.blockedHosts) },
 	} {
 		node := &slots{scheduler: newScheduler(2, 1)}
 		node.scheduler.add(newRequest("running"))

@@ -28,7 +28,7 @@ type scheduler struct {
 	// hosts holds every host with a job, a lease or a pause. A URL list may contain 100,000 hosts, so hot paths
 	// iterate over subsets instead: hosts with running jobs, hosts with slots, and blocked hosts. Only
 	// [scheduler.update] modifies these sets.
-	hosts, inUse, withSlots, heldBack hostSet
+	hosts, inUse, withSlots, blockedHosts hostSet
 	// toAsk lists the hosts that need an immediate lease request.
 	toAsk []string
 	// limiters enforce the leases. examined is when checkLimiters was last called.
@@ -41,12 +41,12 @@ type scheduler struct {
 	// A job that is not running is in one of five queues: waiting (for a slot), [hostState.blocked] (for its host),
 	// delayed (until its start time), migrating (while its shard moves) or commandQueues (while its command is at its
 	// slot limit).
-	waiting *queue
-	parked  map[command]*queue
-	delayed *waiters
-	held    map[int]*waiters
-	byID    map[string]*waiter
-	running map[string]*grant
+	waiting       *queue
+	commandQueues map[command]*queue
+	delayed       *waiters
+	migrating     map[int]*waiters
+	byID          map[string]*waiter
+	running       map[string]*grant
 	// sharing holds the running jobs that are not limited to a single connection.
 	sharing map[string]*grant
 	// queuedIn counts the queued jobs by shard.
@@ -104,26 +104,26 @@ type hostLease struct {
 
 func newScheduler(slots, hostConnections int) *scheduler {
 	return &scheduler{
-		slots:       slots,
-		policy:      policy{hostConnections: hostConnections, nodeConnections: hostlimit.MaxConnections, nodes: 1, members: 1},
-		gates:       hostgate.New(),
-		namespaces:  namespace.Fixed{},
-		byNamespace: map[string]*namespaceState{},
-		hosts:       hostSet{},
-		inUse:       hostSet{},
-		withSlots:   hostSet{},
-		heldBack:    hostSet{},
-		byID:        map[string]*waiter{},
-		running:     map[string]*grant{},
-		sharing:     map[string]*grant{},
-		queuedIn:    map[int]int{},
-		queuedSizes: map[*waiter]int{},
-		waiting:     newQueue(),
-		parked:      map[command]*queue{},
-		delayed:     &waiters{before: byTime},
-		held:        map[int]*waiters{},
-		breakers:    newBreakers(),
-		lists:       newLists(),
+		slots:         slots,
+		policy:        policy{hostConnections: hostConnections, nodeConnections: hostlimit.MaxConnections, nodes: 1, members: 1},
+		gates:         hostgate.New(),
+		namespaces:    namespace.Fixed{},
+		byNamespace:   map[string]*namespaceState{},
+		hosts:         hostSet{},
+		inUse:         hostSet{},
+		withSlots:     hostSet{},
+		blockedHosts:  hostSet{},
+		byID:          map[string]*waiter{},
+		running:       map[string]*grant{},
+		sharing:       map[string]*grant{},
+		queuedIn:      map[int]int{},
+		queuedSizes:   map[*waiter]int{},
+		waiting:       newQueue(),
+		commandQueues: map[command]*queue{},
+		delayed:       &waiters{before: byTime},
+		migrating:     map[int]*waiters{},
+		breakers:      newBreakers(),
+		lists:         newLists(),
 	}
 }
 
@@ -206,10 +206,10 @@ func (s *scheduler) countSlot(g *grant, n int) {
 	}
 	t.usage.add(g.path(), n)
 	s.waiting.reorder(g, n > 0)
-	for _, jobs := range s.parked {
+	for _, jobs := range s.commandQueues {
 		jobs.reorder(g, n > 0)
 	}
-	for _, h := range s.heldBack {
+	for _, h := range s.blockedHosts {
 		if h.blocked != nil {
 			h.blocked.reorder(g, n > 0)
 		}
@@ -255,7 +255,7 @@ func (s *scheduler) block(e *waiter) {
 // unblock moves a host's first blocked job back to the slot queue if the host has a free connection. The other jobs
 // stay blocked, because their order depends on the slots in use.
 func (s *scheduler) unblock(h *hostState, now time.Time) {
-	if h.blocked == nil || h.noRoom != nil || h.connections >= s.limit(h, now) {
+	if h.blocked == nil || h.capacityWaiter != nil || h.connections >= s.limit(h, now) {
 		return
 	}
 	t := h.blocked.choose(func(t *namespaceState) (int, bool) {
@@ -284,7 +284,7 @@ func (s *scheduler) highDominates(t *namespaceState) bool {
 // unblockAll calls unblock for every blocked host. It is needed after a lease expires or a slot is acquired or
 // released, since that can change which blocked job is next.
 func (s *scheduler) unblockAll(now time.Time) {
-	for _, h := range s.heldBack {
+	for _, h := range s.blockedHosts {
 		s.unblock(h, now)
 	}
 }
@@ -303,16 +303,16 @@ func (s *scheduler) admit(now time.Time) []Request {
 		s.countQueued(e, 1)
 		s.waiting.push(e)
 	}
-	for _, h := range s.heldBack {
-		if h.noRoom != nil && s.mayStart(h.noRoom) {
-			s.clearNoRoom(h, now)
+	for _, h := range s.blockedHosts {
+		if h.capacityWaiter != nil && s.mayStart(h.capacityWaiter) {
+			s.clearCapacityWaiter(h, now)
 		}
 	}
 	s.refreshNamespaces(now)
 	var out []Request
 	asked := s.unanswered(now)
 	for asked+len(s.toAsk) < s.slots {
-		s.unpark()
+		s.requeueCommandJobs()
 		t := s.waiting.choose(func(t *namespaceState) (int, bool) { return t.running, !t.capped() })
 		if t == nil {
 			break
@@ -323,17 +323,17 @@ func (s *scheduler) admit(now time.Time) []Request {
 		}
 		s.waiting.remove(e)
 		switch h := e.host; {
-		case s.held[e.shard] != nil:
-			heap.Push(s.held[e.shard], e)
+		case s.migrating[e.shard] != nil:
+			heap.Push(s.migrating[e.shard], e)
 		case s.notBefore(e).After(now):
 			e.request.NotBefore = s.notBefore(e)
 			s.countQueued(e, -1)
 			s.unneeded = append(s.unneeded, h.name)
 			s.postpone(e)
 		case s.isFull(e.request.command, false):
-			s.park(e)
+			s.waitForCommand(e)
 		case !s.mayStart(e):
-			h.noRoom = cmp.Or(h.noRoom, e)
+			h.capacityWaiter = cmp.Or(h.capacityWaiter, e)
 			s.block(e)
 			continue
 		case s.mustAsk(h, now) || !s.hasConnection(t, h, now):
@@ -410,7 +410,7 @@ func (s *scheduler) explain(id string, now time.Time) string {
 		return "the host " + e.request.Host + " is not responding, so its transfers are retried one at a time"
 	case e.request.NotBefore.After(now):
 		return Delayed(e.request.NotBefore)
-	case s.held[e.shard] != nil:
+	case s.migrating[e.shard] != nil:
 		return "the transfer is moving to another node"
 	case e.ns.capped():
 		return e.ns.whyCapped()

@@ -19,18 +19,18 @@ func (s *scheduler) isFull(c command, countAwaiting bool) bool {
 }
 
 // waitForCommand queues a job until its command has a free slot.
-func (s *scheduler) park(e *waiter) {
-	if s.parked[e.request.command] == nil {
-		s.parked[e.request.command] = newQueue()
+func (s *scheduler) waitForCommand(e *waiter) {
+	if s.commandQueues[e.request.command] == nil {
+		s.commandQueues[e.request.command] = newQueue()
 	}
-	s.parked[e.request.command].push(e)
+	s.commandQueues[e.request.command].push(e)
 }
 
 // requeueCommandJobs moves one job back to the slot queue for each command that is below its limit.
-func (s *scheduler) unpark() {
-	for c, jobs := range s.parked {
+func (s *scheduler) requeueCommandJobs() {
+	for c, jobs := range s.commandQueues {
 		if t := jobs.choose(func(*namespaceState) (int, bool) { return 0, true }); t == nil {
-			delete(s.parked, c)
+			delete(s.commandQueues, c)
 		} else if !s.isFull(c, false) {
 			s.waiting.push(jobs.pop(t, false))
 		}

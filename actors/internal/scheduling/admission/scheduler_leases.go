@@ -80,7 +80,7 @@ func (h *hostState) awaitsAnswer(now time.Time) bool {
 // unanswered returns the number of hosts with a pending lease request that has not timed out.
 func (s *scheduler) unanswered(now time.Time) int {
 	n := 0
-	for _, h := range s.heldBack {
+	for _, h := range s.blockedHosts {
 		if h.awaitsAnswer(now) {
 			n++
 		}

@@ -70,7 +70,9 @@ func (s *scheduler) load(mayMove func(placement.Work) bool) (placement.Load, []p
 		work[g.shard] = w
 		pinned[g.shard] = pinned[g.shard] || !g.progress.Movable
 	}
-	maps.DeleteFunc(work, func(shard int, w placement.Work) bool { return pinned[shard] || s.held[shard] != nil || !mayMove(w) })
+	maps.DeleteFunc(work, func(shard int, w placement.Work) bool {
+		return pinned[shard] || s.migrating[shard] != nil || !mayMove(w)
+	})
 	movable := slices.Collect(maps.Values(work))
 	l.Offers = placement.Offers(movable)
 	l.Spare = placement.SpareOf(movable)
@@ -88,15 +90,15 @@ func (s *scheduler) runningByShard() map[int][]string {
 
 // suspendShard prevents a shard's jobs from starting until resumeShard is called, since moving the shard would
 // interrupt them.
-func (s *scheduler) hold(shard int) {
-	if s.held[shard] == nil {
-		s.held[shard] = &waiters{before: (*waiter).before}
+func (s *scheduler) suspendShard(shard int) {
+	if s.migrating[shard] == nil {
+		s.migrating[shard] = &waiters{before: (*waiter).before}
 	}
 }
 
-func (s *scheduler) unhold(shard int) {
-	for h := s.held[shard]; h != nil && h.Len() > 0; {
+func (s *scheduler) resumeShard(shard int) {
+	for h := s.migrating[shard]; h != nil && h.Len() > 0; {
 		s.waiting.push(heap.Pop(h).(*waiter))
 	}
-	delete(s.held, shard)
+	delete(s.migrating, shard)
 }

@@ -69,7 +69,7 @@ func (g *grant) urgency() int {
 func (s *scheduler) preempt(now time.Time) (victims []*grant) {
 	overdue := func(q *groupQueue) bool {
 		e := q.high.first
-		return e != nil && now.Sub(e.since) >= preemptAfter && !e.pausedUntil().After(now) && s.held[e.shard] == nil
+		return e != nil && now.Sub(e.since) >= preemptAfter && !e.pausedUntil().After(now) && s.migrating[e.shard] == nil
 	}
 	add := func(t *namespaceState, host string) {
 		victims = append(victims, s.victim(now, func(g *grant) bool {
@@ -81,14 +81,14 @@ func (s *scheduler) preempt(now time.Time) (victims []*grant) {
 			add(t, s.fullHost(q.high.first, now))
 		}
 	}
-	for c, jobs := range s.parked {
+	for c, jobs := range s.commandQueues {
 		for _, q := range jobs.of {
 			if overdue(q) && s.isFull(c, false) {
 				victims = append(victims, s.victim(now, func(g *grant) bool { return g.command == c && g.preemptible() })...)
 			}
 		}
 	}
-	for _, h := range s.heldBack {
+	for _, h := range s.blockedHosts {
 		if h.blocked == nil {
 			continue
 		}
@@ -206,7 +206,7 @@ func (s *scheduler) slotShortfalls(now time.Time) (out []shortfall) {
 	}
 	var claims []claim
 	for _, t := range s.byNamespace {
-		if demand := t.running + min(s.waiting.of[t].Len(), t.room()); demand > 0 {
+		if demand := t.running + min(s.waiting.of[t].Len(), t.remainingQuota()); demand > 0 {
 			claims = append(claims, claim{name: t.name, weight: t.weight, demand: demand, inUse: t.running})
 		}
 	}
@@ -234,7 +234,7 @@ func (s *scheduler) hostShortfalls(now time.Time) (out []shortfall) {
 			if q == nil || q.of[t].Len() == 0 || q.of[t].next(false).pausedUntil().After(now) {
 				return 0
 			}
-			return min(q.of[t].Len(), t.room())
+			return min(q.of[t].Len(), t.remainingQuota())
 		}
 		claims := s.hostClaims(h, blocked)
 		divide(s.limit(h, now), claims)

@@ -114,20 +114,20 @@ func (s *scheduler) setProgress(p *Progress) bool {
 	if g.class == awaitingResponse {
 		s.setClass(g, slotted)
 	}
-	return s.noteSize(g, now) || (first && g.host.noRoom != nil)
+	return s.noteSize(g, now) || (first && g.host.capacityWaiter != nil)
 }
 
 // reconsider requeues the jobs that were blocked by the node's capacity, so that preemption takes them into account.
 func (s *scheduler) reconsider(now time.Time) {
-	for _, h := range s.heldBack {
-		if h.noRoom != nil {
-			s.clearNoRoom(h, now)
+	for _, h := range s.blockedHosts {
+		if h.capacityWaiter != nil {
+			s.clearCapacityWaiter(h, now)
 		}
 	}
 }
 
-func (s *scheduler) clearNoRoom(h *hostState, now time.Time) {
-	h.noRoom = nil
+func (s *scheduler) clearCapacityWaiter(h *hostState, now time.Time) {
+	h.capacityWaiter = nil
 	s.update(h)
 	s.unblock(h, now)
 }

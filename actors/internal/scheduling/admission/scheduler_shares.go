@@ -139,7 +139,7 @@ func (s *scheduler) share(t *namespaceState, h *hostState, now time.Time) int {
 	jobs := t.hosts[h.name].jobs
 	part := s.usable(h, now)
 	if h.blocked != nil {
-		jobs += min(h.blocked.of[t].Len(), s.vacancies(h), t.room())
+		jobs += min(h.blocked.of[t].Len(), s.vacancies(h), t.remainingQuota())
 	}
 	if s.contested(t, h) {
 		part = s.partOf(t, h, part)
@@ -202,7 +202,7 @@ func (s *scheduler) partOf(t *namespaceState, h *hostState, connections int) int
 func (s *scheduler) hostClaims(h *hostState, waiting func(*namespaceState) int) (claims []claim) {
 	for _, t := range s.byNamespace {
 		if use, ok := t.hosts[h.name]; ok {
-			if demand := use.wanted + min(waiting(t), t.room()); demand > 0 {
+			if demand := use.wanted + min(waiting(t), t.remainingQuota()); demand > 0 {
 				claims = append(claims, claim{name: t.name, weight: t.weight, demand: demand, inUse: use.open})
 			}
 		}
