@@ -48,7 +48,7 @@ type Stuck = admission.Stuck
 
 // Divert moves the shards of stuck work to the nodes that it names, except for shards whose other work would have
 // to start over. It must be called again while the work is stuck, and does not block.
-func (s *System) Divert(work []Stuck) { s.actors.Slots.Send(admission.Divert(work)) }
+func (s *System) Divert(work []Stuck) { s.actors.Slots.Send(admission.Reroute(work)) }
 
 // announce passes a topology to the parts that keep their own copy.
 func (s *System) announce(t *Topology) {

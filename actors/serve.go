@@ -59,7 +59,7 @@ func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]b
 		})
 	case router.KindKeep:
 		return serve(ctx, body, func(_ context.Context, c *clusterpb.KeepCall) (*clusterpb.KeepCall, error) {
-			s.actors.Slots.Send(admission.Keep(c.GetDiversions()))
+			s.actors.Slots.Send(admission.RerouteCounts(c.GetDiversions()))
 			return nil, nil // an empty result
 		})
 	case router.KindRelay:

@@ -64,18 +64,18 @@ type Balancing struct {
 	Constrained func() bool
 	Short       func(bool)
 	// MoveShards starts moving shards and returns the ones that cannot be moved right now.
-	Give func(ctx context.Context, gifts []Gift) (refused []int)
+	MoveShards func(ctx context.Context, shardMoves []ShardMove) (refused []int)
 }
 
 // ShardMove describes the move of a shard to another node.
-type Gift struct {
+type ShardMove struct {
 	Shard int
 	To    ownership.Owner
 	// Running lists the shard's jobs that hold a slot. All of them are resumable.
 	Running []string
 	// Stuck lists the records that caused a reroute, if any. In that case, Reroutes is sent to the target node.
-	Stuck      []string
-	Diversions Keep
+	Stuck    []string
+	Reroutes RerouteCounts
 }
 
 type (
@@ -84,7 +84,7 @@ type (
 	// Placed is the response to Place. Node is empty if the node loads are unknown.
 	Placed struct{ Node string }
 	// movesRejected carries the result of Balancing.MoveShards.
-	giftsRefused struct{ shards []int }
+	movesRejected struct{ shards []int }
 )
 
 // balancer holds a node's load balancing state.
@@ -106,7 +106,7 @@ type balancer struct {
 	// movingUntil is when the Moving flag is cleared from this node's load report.
 	movingUntil time.Time
 	borrowed    map[int]*stay
-	kept        map[int]*kept
+	rerouted    map[int]*reroutedShard
 	// refused maps shards whose move was rejected to the time when it may be retried.
 	refused map[int]time.Time
 	// placed counts the Place responses per node since placedSince.
@@ -126,7 +126,7 @@ func newBalancer() *balancer {
 		unrequested: time.Now(),
 		leaving:     map[int]time.Time{},
 		borrowed:    map[int]*stay{},
-		kept:        map[int]*kept{},
+		rerouted:    map[int]*reroutedShard{},
 		refused:     map[int]time.Time{},
 		placed:      map[string]int{},
 	}
@@ -142,8 +142,8 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 	b := s.balancer
 	table := s.cfg.Balancing.Owners()
 	running := s.scheduler.runningByShard()
-	calm := s.followOwners(table, running, now)
-	load, work := s.scheduler.load(func(w placement.Work) bool { return calm && b.mayMove(w, now) })
+	stable := s.followOwners(table, running, now)
+	load, work := s.scheduler.load(func(w placement.Work) bool { return stable && b.mayMove(w, now) })
 	copy(b.freed[1:], b.freed[:])
 	b.freed[0] = s.scheduler.freed
 	s.scheduler.freed = freedSlots{}
@@ -165,15 +165,15 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 	if len(moves) > 0 {
 		load.Moving = true
 		b.movingUntil = now.Add(settleTime)
-	} else if calm {
+	} else if stable {
 		moves = s.returns(now)
 	}
 	s.cfg.Balancing.Gossip.SetLoad(load)
-	gifts := make([]Gift, len(moves))
+	shardMoves := make([]ShardMove, len(moves))
 	for i, m := range moves {
-		gifts[i] = Gift{Shard: m.Shard, To: s.ownerNamed(m.To), Running: running[m.Shard]}
+		shardMoves[i] = ShardMove{Shard: m.Shard, To: s.ownerNamed(m.To), Running: running[m.Shard]}
 	}
-	s.give(ctx, gifts, now)
+	s.startMoves(ctx, shardMoves, now)
 }
 
 // offerHelp sets the measured throughput and the Helps field in this node's load. It also updates loads.
@@ -275,7 +275,7 @@ func (s *slots) peerLoads() map[string]placement.Load {
 // followOwners tracks arriving and departing shards. It reports whether ownership is stable: the table is known and
 // no other node is requesting a shard from this node. Requests older than moveTimeout are ignored, because they are
 // waiting for non-resumable jobs, which can take hours.
-func (s *slots) followOwners(table ownership.Table, running map[int][]string, now time.Time) (calm bool) {
+func (s *slots) followOwners(table ownership.Table, running map[int][]string, now time.Time) (stable bool) {
 	b := s.balancer
 	requested := false
 	for shard, row := range table {
@@ -286,7 +286,7 @@ func (s *slots) followOwners(table ownership.Table, running map[int][]string, no
 				b.movingUntil = now.Add(settleTime)
 			}
 			if !own || now.After(deadline) {
-				s.keep(shard)
+				s.endMove(shard)
 			}
 		}
 		switch st := b.borrowed[shard]; {
@@ -298,11 +298,11 @@ func (s *slots) followOwners(table ownership.Table, running map[int][]string, no
 			st.used = now
 		}
 	}
-	for shard, k := range b.kept {
+	for shard, k := range b.rerouted {
 		if s.scheduler.queuedIn[shard] > 0 || len(running[shard]) > 0 {
 			k.used = now
 		} else if now.Sub(k.used) >= returnAfter {
-			delete(b.kept, shard)
+			delete(b.rerouted, shard)
 		}
 	}
 	maps.DeleteFunc(b.refused, func(_ int, until time.Time) bool { return now.After(until) })
@@ -313,14 +313,14 @@ func (s *slots) followOwners(table ownership.Table, running map[int][]string, no
 }
 
 // endMove clears the state of a finished or canceled shard move.
-func (s *slots) keep(shard int) {
+func (s *slots) endMove(shard int) {
 	delete(s.balancer.leaving, shard)
 	s.scheduler.resumeShard(shard)
 }
 
 // mayMove reports whether a shard has been on this node long enough to move and was not rerouted here.
 func (b *balancer) mayMove(w placement.Work, now time.Time) bool {
-	if _, refused := b.refused[w.Shard]; refused || b.kept[w.Shard] != nil {
+	if _, refused := b.refused[w.Shard]; refused || b.rerouted[w.Shard] != nil {
 		return false
 	}
 	if w.Running > 0 && w.Left < finishOwn && now.Sub(b.helped) < minStay {
@@ -350,20 +350,20 @@ func (s *slots) returns(now time.Time) (moves []placement.Move) {
 }
 
 // startMoves starts moving shards to other nodes.
-func (s *slots) give(ctx actor.Context, gifts []Gift, now time.Time) {
-	if len(gifts) == 0 {
+func (s *slots) startMoves(ctx actor.Context, shardMoves []ShardMove, now time.Time) {
+	if len(shardMoves) == 0 {
 		return
 	}
-	for _, g := range gifts {
+	for _, g := range shardMoves {
 		s.balancer.leaving[g.Shard] = now.Add(moveTimeout)
 		s.scheduler.suspendShard(g.Shard)
 	}
-	s.scope.Go(ctx, func(c context.Context) any { return &giftsRefused{s.cfg.Balancing.Give(c, gifts)} })
+	s.scope.Go(ctx, func(c context.Context) any { return &movesRejected{s.cfg.Balancing.MoveShards(c, shardMoves)} })
 }
 
-func (s *slots) onGiftsRefused(ctx actor.Context, msg *giftsRefused) {
+func (s *slots) onMovesRejected(ctx actor.Context, msg *movesRejected) {
 	for _, shard := range msg.shards {
-		s.keep(shard)
+		s.endMove(shard)
 		s.balancer.refused[shard] = time.Now().Add(minStay)
 	}
 	s.admit(ctx)

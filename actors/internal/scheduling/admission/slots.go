@@ -301,12 +301,12 @@ func (s *slots) Receive(ctx actor.Context) {
 		s.onTick(ctx)
 	case *Place:
 		ctx.Respond(&Placed{Node: s.place(time.Now())})
-	case Divert:
-		s.onDivert(ctx, msg, time.Now())
-	case Keep:
-		s.balancer.onKeep(msg, time.Now())
-	case *giftsRefused:
-		s.onGiftsRefused(ctx, msg)
+	case Reroute:
+		s.onReroute(ctx, msg, time.Now())
+	case RerouteCounts:
+		s.balancer.onRerouteCounts(msg, time.Now())
+	case *movesRejected:
+		s.onMovesRejected(ctx, msg)
 	case *gatesChanged:
 		s.onGatesChanged(ctx)
 	case *ListHosts:

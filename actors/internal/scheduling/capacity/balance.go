@@ -55,9 +55,9 @@ func (b *Balancer) Balancing() *admission.Balancing {
 		return nil
 	}
 	return &admission.Balancing{
-		Gossip: b.Gossip,
-		Owners: b.Owners.Table,
-		Give:   b.giveShards,
+		Gossip:     b.Gossip,
+		Owners:     b.Owners.Table,
+		MoveShards: b.moveShards,
 		Capacity: func() (int64, bool) {
 			rate, closed := b.Links.NodeRate()
 			return rate, closed || b.storeLags() || b.constrained()
@@ -76,16 +76,16 @@ func (b *Balancer) storeLags() bool {
 	return b.Owners.Lags(maxStoreLag) || time.Since(b.Lease.LastLate()) < maxStoreLag || (b.Congested != nil && b.Congested())
 }
 
-// giveShards starts to hand shards over to other nodes. It returns the shards that cannot move
+// moveShards starts to hand shards over to other nodes. It returns the shards that cannot move
 // safely.
-func (b *Balancer) giveShards(ctx context.Context, gifts []admission.Gift) (refused []int) {
+func (b *Balancer) moveShards(ctx context.Context, moves []admission.ShardMove) (refused []int) {
 	deadline := time.Now().Add(giveTimeout)
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	recipients := map[int]ownership.Owner{}
 	counts := map[string]int{}
-	diversions := map[string]admission.Keep{}
-	for _, g := range gifts {
+	reroutes := map[string]admission.RerouteCounts{}
+	for _, g := range moves {
 		movable, err := message.Ask[shardactor.Movable](ctx, b.Registry, &shardactor.MayMove{Shard: g.Shard, Resumable: g.Running, Stuck: g.Stuck})
 		if err != nil || !bool(movable) || b.storeLags() {
 			refused = append(refused, g.Shard)
@@ -93,19 +93,19 @@ func (b *Balancer) giveShards(ctx context.Context, gifts []admission.Gift) (refu
 		}
 		recipients[g.Shard] = g.To
 		counts[g.To.Node]++
-		if diversions[g.To.Node] == nil {
-			diversions[g.To.Node] = admission.Keep{}
+		if reroutes[g.To.Node] == nil {
+			reroutes[g.To.Node] = admission.RerouteCounts{}
 		}
-		maps.Copy(diversions[g.To.Node], g.Diversions)
+		maps.Copy(reroutes[g.To.Node], g.Reroutes)
 	}
 	if len(recipients) > 0 {
 		b.Owners.Give(recipients, deadline)
 	}
 	for node, n := range counts {
 		b.Logger.InfoContext(ctx, "moving shards to another node", slog.String("to", node), slog.Int("shards", n))
-		if to := b.Router.Topology().Member(node); to != nil && len(diversions[node]) > 0 {
+		if to := b.Router.Topology().Member(node); to != nil && len(reroutes[node]) > 0 {
 			// If the call fails, a shard that comes back is diverted again.
-			_ = b.Router.Call(ctx, *to, router.KindKeep, &clusterpb.KeepCall{Diversions: diversions[node]}, &clusterpb.KeepCall{})
+			_ = b.Router.Call(ctx, *to, router.KindKeep, &clusterpb.KeepCall{Diversions: reroutes[node]}, &clusterpb.KeepCall{})
 		}
 	}
 	return refused

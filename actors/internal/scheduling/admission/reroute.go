@@ -16,7 +16,7 @@ import (
 const (
 	// maxReroutes is the number of times one record may cause its shard to be rerouted. Without a limit, a transfer
 	// whose source and destination are reachable only from different nodes would move between them forever.
-	maxDiversions = 3
+	maxReroutes = 3
 	// maxCounted limits the number of earlier reroute counts that move with a shard.
 	maxCounted = 100
 )
@@ -29,70 +29,70 @@ type (
 		GiveUp func()
 	}
 	// Reroute moves the shards of stuck jobs where possible. It must be resent as long as the jobs are stuck.
-	Divert []Stuck
+	Reroute []Stuck
 	// RerouteCounts notifies a node of shards rerouted to it. It maps record IDs to the number of reroutes they caused.
-	Keep map[string]uint32
+	RerouteCounts map[string]uint32
 )
 
 // reroutedShard is a shard that was rerouted to this node.
-type kept struct {
+type reroutedShard struct {
 	stay
-	diversions Keep
+	reroutes RerouteCounts
 }
 
-func (b *balancer) onKeep(msg Keep, now time.Time) {
+func (b *balancer) onRerouteCounts(msg RerouteCounts, now time.Time) {
 	for id, count := range msg {
 		shard := record.ShardOf(id)
-		if b.kept[shard] == nil {
-			b.kept[shard] = &kept{diversions: Keep{}}
+		if b.rerouted[shard] == nil {
+			b.rerouted[shard] = &reroutedShard{reroutes: RerouteCounts{}}
 		}
-		b.kept[shard].stay = stay{now, now}
-		b.kept[shard].diversions[id] = count
+		b.rerouted[shard].stay = stay{now, now}
+		b.rerouted[shard].reroutes[id] = count
 	}
 }
 
-func (s *slots) onDivert(ctx actor.Context, msg Divert, now time.Time) {
+func (s *slots) onReroute(ctx actor.Context, msg Reroute, now time.Time) {
 	b := s.balancer
 	loads := s.peerLoads()
-	gifts := map[int]*Gift{}
+	shardMoves := map[int]*ShardMove{}
 	for _, w := range msg {
 		shard := record.ShardOf(w.ID)
-		var earlier Keep
-		if k := b.kept[shard]; k != nil {
+		var earlier RerouteCounts
+		if k := b.rerouted[shard]; k != nil {
 			k.used = now
-			earlier = k.diversions
+			earlier = k.reroutes
 		}
-		if earlier[w.ID] >= maxDiversions {
+		if earlier[w.ID] >= maxReroutes {
 			w.GiveUp()
 			continue
 		}
 		if _, accepts := loads[w.To]; !accepts {
 			continue
 		}
-		if gifts[shard] == nil {
-			gifts[shard] = &Gift{Shard: shard, To: s.ownerNamed(w.To), Diversions: Keep{}}
+		if shardMoves[shard] == nil {
+			shardMoves[shard] = &ShardMove{Shard: shard, To: s.ownerNamed(w.To), Reroutes: RerouteCounts{}}
 			if len(earlier) <= maxCounted {
-				maps.Copy(gifts[shard].Diversions, earlier)
+				maps.Copy(shardMoves[shard].Reroutes, earlier)
 			}
 		}
-		gifts[shard].Diversions[w.ID] = earlier[w.ID] + 1
-		gifts[shard].Stuck = append(gifts[shard].Stuck, w.ID)
+		shardMoves[shard].Reroutes[w.ID] = earlier[w.ID] + 1
+		shardMoves[shard].Stuck = append(shardMoves[shard].Stuck, w.ID)
 	}
 	for id, g := range s.scheduler.running {
 		// A job that is still awaiting a response can move without loss, and may be waiting for the stuck job's connection.
 		// If the shard was already rerouted, its other jobs may depend on this node and must finish first.
-		if gift := gifts[g.shard]; gift != nil && (!g.hasResponse() || (g.progress.Movable && b.kept[g.shard] == nil)) {
-			gift.Running = append(gift.Running, id)
+		if shardMove := shardMoves[g.shard]; shardMove != nil && (!g.hasResponse() || (g.progress.Movable && b.rerouted[g.shard] == nil)) {
+			shardMove.Running = append(shardMove.Running, id)
 		}
 	}
-	var due []Gift
-	for shard, gift := range gifts {
+	var due []ShardMove
+	for shard, shardMove := range shardMoves {
 		_, leaving := b.leaving[shard]
-		if k := b.kept[shard]; !leaving && (k == nil || now.Sub(k.arrived) >= minStay) {
-			due = append(due, *gift)
+		if k := b.rerouted[shard]; !leaving && (k == nil || now.Sub(k.arrived) >= minStay) {
+			due = append(due, *shardMove)
 		}
 	}
-	s.give(ctx, due, now)
+	s.startMoves(ctx, due, now)
 }
 
 func (s *slots) ownerNamed(name string) ownership.Owner {
