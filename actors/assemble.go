@@ -269,7 +269,7 @@ func (s *System) admissionConfig() admission.Config {
 		SlotsOf:         s.cfg.SlotsOf,
 		AbandonsHosts:   s.cfg.OnDemand,
 		HostRules:       s.cfg.HostRules,
-		Gates:           s.cfg.Gates,
+		Limiters:        s.cfg.Gates,
 		NodeConnections: admission.NodeConnections(s.cfg.Buffers.Budget(), s.cfg.OpenFiles),
 		Namespaces:      s.cfg.Namespaces,
 		LoginKey:        func() []byte { return s.cfg.ResultKeys()[0] },

@@ -334,7 +334,7 @@ func (c *Config) restriction(t *request.Spec) string {
 // gateLimit names the limit of a host for which the requests of a transfer or a sync wait, or returns "".
 func (c *Config) gateLimit(t *request.Spec) string {
 	for _, end := range []*place.End{&t.Source, &t.Destination} {
-		limit := admission.DescribeGate(c.Gates, c.HostRules(), hostlimit.KeyOf(end.Place), namespace.Of(t.ID))
+		limit := admission.DescribeLimiter(c.Gates, c.HostRules(), hostlimit.KeyOf(end.Place), namespace.Of(t.ID))
 		if limit != "" {
 			return limit
 		}

@@ -10,7 +10,7 @@ import (
 
 // tokenBucket limits one direction of a network link. Callers count their bytes first and then wait, so a rate change
 // applies immediately to all waiting callers. With golang.org/x/time/rate, they would keep waiting at the old rate.
-type limiter struct {
+type tokenBucket struct {
 	mu sync.Mutex
 	// tokens is the number of bytes available as of the last refill. It is negative if the rate was exceeded.
 	tokens float64
@@ -30,7 +30,7 @@ const refillDelay = 10 * time.Millisecond
 // burst is how long unused tokens are kept, to make up for late timers.
 const burst = 400 * time.Millisecond
 
-func (f *limiter) count(n int64) {
+func (f *tokenBucket) count(n int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.tokens -= float64(n)
@@ -38,7 +38,7 @@ func (f *limiter) count(n int64) {
 
 // refill adds tokens for the elapsed time and returns how long to wait before transferring more bytes. The bucket
 // holds at most saved * rate tokens.
-func (f *limiter) refill(now time.Time, rate int64, saved time.Duration) time.Duration {
+func (f *tokenBucket) refill(now time.Time, rate int64, saved time.Duration) time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	passed := now.Sub(f.at).Seconds()
@@ -63,12 +63,12 @@ func (l *Links) wait(p *linkState, now time.Time, d request.Direction) time.Dura
 	if s, nodes := l.shared(p); nodes > 1 && rate != link.Unlimited {
 		return p.waitShared(now, d, rate, s, nodes)
 	}
-	return p.limiter(d).refill(now, rate, burst)
+	return p.bucket(d).refill(now, rate, burst)
 }
 
 // rateAt returns the link's current rate, which is cached for recheckInterval.
 func (p *linkState) rateAt(now time.Time, d request.Direction) int64 {
-	f := p.limiter(d)
+	f := p.bucket(d)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if age := now.Sub(f.checked); age >= recheckInterval || age < 0 {

@@ -52,19 +52,19 @@ type linkState struct {
 	*link.Link
 	account  *bandwidthAccount
 	now      func() time.Time
-	down, up limiter
+	down, up tokenBucket
 	// grantDown and grantUp limit the rate at which this node grants bytes to the cluster.
-	grantDown, grantUp limiter
+	grantDown, grantUp tokenBucket
 }
 
-func (p *linkState) grantLimiter(d request.Direction) *limiter {
+func (p *linkState) grantBucket(d request.Direction) *tokenBucket {
 	if d == request.Upload {
 		return &p.grantUp
 	}
 	return &p.grantDown
 }
 
-func (p *linkState) limiter(d request.Direction) *limiter {
+func (p *linkState) bucket(d request.Direction) *tokenBucket {
 	if d == request.Upload {
 		return &p.up
 	}

@@ -49,7 +49,7 @@ func (p *Path) Wait(ctx context.Context, n int) error {
 		return nil
 	}
 	for _, pipe := range pipes {
-		pipe.limiter(p.direction).count(int64(n))
+		pipe.bucket(p.direction).count(int64(n))
 		if pipe.Budget.Limited() && pipe.account.count(n) {
 			p.links.requestSync()
 		}

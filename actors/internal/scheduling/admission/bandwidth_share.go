@@ -48,7 +48,7 @@ func (l *Links) Grant(ctx context.Context, name string, d request.Direction, n i
 	if p == nil {
 		return errNoLink
 	}
-	f := p.grantLimiter(d)
+	f := p.grantBucket(d)
 	f.count(n)
 	for {
 		rate := p.rateAt(time.Now(), d)
@@ -68,7 +68,7 @@ func (l *Links) Grant(ctx context.Context, name string, d request.Direction, n i
 
 // waitShared is like [Links.wait], but for a link that other nodes also use.
 func (p *linkState) waitShared(now time.Time, d request.Direction, rate int64, s *LinkSharing, nodes int) time.Duration {
-	f := p.limiter(d)
+	f := p.bucket(d)
 	f.mu.Lock()
 	alone := now.Before(f.fallbackUntil)
 	block := max(minChunk, rate/10)
@@ -91,7 +91,7 @@ func (p *linkState) ask(s *LinkSharing, d request.Direction, n int64) {
 	ctx, cancel := context.WithTimeout(context.Background(), bandwidthAskTimeout)
 	defer cancel()
 	err := panics.Call(ctx, func() error { return s.Ask(ctx, p.Name, d, n) })
-	f := p.limiter(d)
+	f := p.bucket(d)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.requesting = false

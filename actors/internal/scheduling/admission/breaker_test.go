@@ -175,7 +175,7 @@ func (sc *scenario) startAttempt(r *Request) {
 		sc.hosts[j.Host].requests++
 		j.outcome = sc.hosts[j.Host].outcome
 		if j.outcome == "silent" {
-			j.pass, _ = hostgate.Enter(sc.s.gates.Context(sc.t.Context(), hostgate.Call{Host: hostlimit.Key(j.Host)}), hostgate.Request{})
+			j.pass, _ = hostgate.Enter(sc.s.limiters.Context(sc.t.Context(), hostgate.Call{Host: hostlimit.Key(j.Host)}), hostgate.Request{})
 		}
 	}
 }

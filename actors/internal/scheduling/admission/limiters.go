@@ -12,33 +12,33 @@ import (
 )
 
 // limiterCheckInterval is the minimum time between two scans of the host limiters.
-const gateInterval = 20 * time.Millisecond
+const limiterCheckInterval = 20 * time.Millisecond
 
 // limitersChanged is sent when a host limiter may need a lease or has a warning for other nodes.
-type gatesChanged struct{}
+type limitersChanged struct{}
 
 // watchLimiters waits for delay and then sends limitersChanged on the next change.
-func (s *slots) watchGates(ctx actor.Context, delay time.Duration) {
-	wanted := s.cfg.Gates.Wanted()
+func (s *slots) watchLimiters(ctx actor.Context, delay time.Duration) {
+	wanted := s.cfg.Limiters.Wanted()
 	s.scope.Go(ctx, func(c context.Context) any {
 		if retry.Sleep(c, delay) != nil {
 			return nil
 		}
 		select {
 		case <-wanted:
-			return &gatesChanged{}
+			return &limitersChanged{}
 		case <-c.Done():
 			return nil
 		}
 	})
 }
 
-func (s *slots) onGatesChanged(ctx actor.Context) {
-	s.watchGates(ctx, gateInterval)
+func (s *slots) onLimitersChanged(ctx actor.Context) {
+	s.watchLimiters(ctx, limiterCheckInterval)
 	s.refreshPolicy()
 	s.scheduleRenewal(ctx)
 	if s.scheduler.clustered {
-		s.scheduler.examineGates(time.Now())
+		s.scheduler.checkLimiters(time.Now())
 		s.admit(ctx)
 	}
 }
@@ -59,10 +59,10 @@ func (s *slots) refreshPolicy() {
 	s.scheduler.policy = next
 	s.coordinator.rules = next.rules
 	rules := s.cfg.HostRules // reload the rules on each call, since an idle node does not refresh its policy
-	s.cfg.Gates.SetDefault(func(host hostlimit.Key, stated hostlimit.Limits) hostgate.Share {
+	s.cfg.Limiters.SetDefault(func(host hostlimit.Key, stated hostlimit.Limits) hostgate.Share {
 		if !host.IsWork() {
 			stated = rules().For(host)
 		}
-		return next.gateShare(next.unleased(string(host), stated), stated)
+		return next.limiterShare(next.unleased(string(host), stated), stated)
 	})
 }

@@ -11,25 +11,25 @@ import (
 )
 
 // copyBetween holds a connection to the destination while it opens the source, as an upload does.
-func (c *gatedCluster) copyBetween(node int, from, to hostlimit.Key) error {
+func (c *limitedCluster) copyBetween(node int, from, to hostlimit.Key) error {
 	ctx, cancel := context.WithTimeout(c.Context(), 3*time.Minute)
 	defer cancel()
 	login := hostgate.Login{Namespace: namespace.Default}
-	ctx = c.gates[node].Context(ctx, hostgate.Call{Host: to, Login: login, Writes: true})
+	ctx = c.limiters[node].Context(ctx, hostgate.Call{Host: to, Login: login, Writes: true})
 	upload, err := hostgate.Enter(ctx, hostgate.Request{})
 	if err != nil {
 		return err
 	}
 	defer upload.Leave()
 	time.Sleep(time.Second)
-	ctx = c.gates[node].Context(ctx, hostgate.Call{Host: from, Login: login})
+	ctx = c.limiters[node].Context(ctx, hostgate.Call{Host: from, Login: login})
 	source, err := hostgate.Enter(ctx, hostgate.Request{})
 	source.Leave()
 	return err
 }
 
 func TestOppositeCopiesDoNotDeadlock(t *testing.T) {
-	inGatedCluster(t, hostlimit.Limits{Connections: 1}, func(c *gatedCluster) {
+	inLimitedCluster(t, hostlimit.Limits{Connections: 1}, func(c *limitedCluster) {
 		hosts := []hostlimit.Key{"a.example", "b.example"}
 		for node := range hosts {
 			c.senders.Go(func() {
@@ -48,8 +48,8 @@ func TestRateIsLeasedWhenOtherNodesHoldAllConnections(t *testing.T) {
 	stated := hostlimit.Limits{RequestRate: 10}
 	const all = hostlimit.ServerConnections
 	twoNodes := terms{limit: all, nodes: 2, members: 2}
-	limit.lease("downloads", demand{host: gatedHost, stated: stated, jobs: all, connections: all}, twoNodes, now)
-	got := limit.lease("lists", demand{host: gatedHost, stated: stated, jobs: 1, wantedRate: 1}, twoNodes, now)
+	limit.lease("downloads", demand{host: limitedHost, stated: stated, jobs: all, connections: all}, twoNodes, now)
+	got := limit.lease("lists", demand{host: limitedHost, stated: stated, jobs: 1, wantedRate: 1}, twoNodes, now)
 	if got.rate < 1 {
 		t.Errorf("a node with a waiting request has got the rate %v, want at least 1", got.rate)
 	}

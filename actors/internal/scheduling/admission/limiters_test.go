@@ -24,17 +24,17 @@ import (
 	"godwit/transfer/namespace"
 )
 
-const gatedHost = "example.org"
+const limitedHost = "example.org"
 
-// gatedCluster runs the slots actors and host limiters of three nodes and records the requests to gatedHost. The
+// limitedCluster runs the slots actors and host limiters of three nodes and records the requests to limitedHost. The
 // first node is the host's coordinator.
-type gatedCluster struct {
+type limitedCluster struct {
 	*testing.T
-	root    *actor.RootContext
-	members []placement.Member
-	slots   map[string]*actor.PID
-	gates   []*hostgate.Gates
-	rules   atomic.Pointer[hostlimit.Rules]
+	root     *actor.RootContext
+	members  []placement.Member
+	slots    map[string]*actor.PID
+	limiters []*hostgate.Gates
+	rules    atomic.Pointer[hostlimit.Rules]
 	// isolated names a node whose messages are dropped. outdated strips the configured limits from leases.
 	isolated atomic.Value
 	outdated atomic.Bool
@@ -48,15 +48,15 @@ type gatedCluster struct {
 	open, mostOpen int
 }
 
-func inGatedCluster(t *testing.T, stated hostlimit.Limits, test func(*gatedCluster)) {
+func inLimitedCluster(t *testing.T, stated hostlimit.Limits, test func(*limitedCluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
-		c := &gatedCluster{T: t, root: system.Root, slots: map[string]*actor.PID{}}
+		c := &limitedCluster{T: t, root: system.Root, slots: map[string]*actor.PID{}}
 		c.state(stated)
 		for i := range 3 {
 			c.members = append(c.members, placement.Member{Name: fmt.Sprint("n", i), State: placement.Alive})
 		}
-		for placement.OwnerOfKey(c.members, gatedHost) != c.members[0].Name {
+		for placement.OwnerOfKey(c.members, limitedHost) != c.members[0].Name {
 			c.members = append(c.members[1:], c.members[0])
 		}
 		for _, m := range c.members {
@@ -75,7 +75,7 @@ func inGatedCluster(t *testing.T, stated hostlimit.Limits, test func(*gatedClust
 	})
 }
 
-func (c *gatedCluster) state(limits hostlimit.Limits) {
+func (c *limitedCluster) state(limits hostlimit.Limits) {
 	rules, err := hostlimit.NewRules(limits, nil)
 	if err != nil {
 		c.Fatal(err)
@@ -83,8 +83,8 @@ func (c *gatedCluster) state(limits hostlimit.Limits) {
 	c.rules.Store(rules)
 }
 
-func (c *gatedCluster) start(name string) {
-	cfg := Config{Node: name, Slots: 8, HostRules: c.rules.Load, Gates: hostgate.New()}
+func (c *limitedCluster) start(name string) {
+	cfg := Config{Node: name, Slots: 8, HostRules: c.rules.Load, Limiters: hostgate.New()}
 	cfg.Namespaces = namespace.Fixed{{Name: "heavy", Weight: 3}}
 	cfg.Ask = func(ctx context.Context, to placement.Member, call *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error) {
 		if c.separated(name, to.Name) {
@@ -101,16 +101,16 @@ func (c *gatedCluster) start(name string) {
 		}
 		return result, err
 	}
-	c.gates = append(c.gates, cfg.Gates)
+	c.limiters = append(c.limiters, cfg.Limiters)
 	c.slots[name] = c.root.Spawn(actor.PropsFromProducer(NewSlots(cfg)))
 }
 
-func (c *gatedCluster) separated(a, b string) bool {
+func (c *limitedCluster) separated(a, b string) bool {
 	return (c.isolated.Load() == a) != (c.isolated.Load() == b)
 }
 
 // gossip notifies each node of the nodes it can reach.
-func (c *gatedCluster) gossip() {
+func (c *limitedCluster) gossip() {
 	for name, pid := range c.slots {
 		members := slices.Clone(c.members)
 		for i := range members {
@@ -123,12 +123,12 @@ func (c *gatedCluster) gossip() {
 }
 
 // send sends requests from a node for the given duration, as fast as the host limiter allows.
-func (c *gatedCluster) send(node int, ns string, d time.Duration, outcome hostlimit.Outcome) {
+func (c *limitedCluster) send(node int, ns string, d time.Duration, outcome hostlimit.Outcome) {
 	for worker := range 8 {
 		c.senders.Go(func() {
 			ctx, cancel := context.WithTimeout(c.Context(), d)
 			defer cancel()
-			ctx = c.gates[node].Context(ctx, hostgate.Call{Host: gatedHost, Login: hostgate.Login{Namespace: ns}})
+			ctx = c.limiters[node].Context(ctx, hostgate.Call{Host: limitedHost, Login: hostgate.Login{Namespace: ns}})
 			ctx = hostgate.WithLimits(ctx, "work", c.own)
 			for ctx.Err() == nil {
 				pass, err := hostgate.Enter(ctx, hostgate.Request{Subject: fmt.Sprint(worker)})
@@ -143,7 +143,7 @@ func (c *gatedCluster) send(node int, ns string, d time.Duration, outcome hostli
 	}
 }
 
-func (c *gatedCluster) serve(ctx context.Context, node int) {
+func (c *limitedCluster) serve(ctx context.Context, node int) {
 	c.mu.Lock()
 	c.began = append(c.began, time.Now())
 	c.byNode[node]++
@@ -157,7 +157,7 @@ func (c *gatedCluster) serve(ctx context.Context, node int) {
 }
 
 // keptTo waits for the senders and checks that the host's limits were never exceeded.
-func (c *gatedCluster) keptTo(limits hostlimit.Limits) {
+func (c *limitedCluster) keptTo(limits hostlimit.Limits) {
 	c.Helper()
 	c.senders.Wait()
 	if limits.Connections > 0 && c.mostOpen > limits.Connections {
@@ -174,7 +174,7 @@ func (c *gatedCluster) keptTo(limits hostlimit.Limits) {
 func TestHostLimitsEnforcedUnderChangingLoad(t *testing.T) {
 	speedtest.Slow(t)
 	for _, limits := range []hostlimit.Limits{{RequestRate: 20}, {RequestRate: 0.5}, {Connections: 4}, {Connections: 1, RequestRate: 2}} {
-		inGatedCluster(t, limits, func(c *gatedCluster) {
+		inLimitedCluster(t, limits, func(c *limitedCluster) {
 			random := rand.New(rand.NewPCG(seedtest.Seed(), 0))
 			for range 30 {
 				c.send(random.IntN(3), namespace.Default, time.Duration(random.IntN(8000))*time.Millisecond, hostlimit.Served)
@@ -198,7 +198,7 @@ func TestHostLimitsAreSharedByAllNodes(t *testing.T) {
 		"rate of the work":             {ofWork: hostlimit.Limits{RequestRate: 10}, least: 530},
 		"connections of the work":      {ofWork: hostlimit.Limits{Connections: 3}, least: 850},
 	} {
-		inGatedCluster(t, test.ofHost, func(c *gatedCluster) {
+		inLimitedCluster(t, test.ofHost, func(c *limitedCluster) {
 			c.own = test.ofWork
 			for node := range 3 {
 				c.send(node, namespace.Default, time.Minute, hostlimit.Served)
@@ -215,7 +215,7 @@ func TestPartitionedNodeStaysWithinItsShare(t *testing.T) {
 	speedtest.Slow(t)
 	for _, limits := range []hostlimit.Limits{{RequestRate: 15}, {Connections: 3}} {
 		for isolated := range 3 {
-			inGatedCluster(t, limits, func(c *gatedCluster) {
+			inLimitedCluster(t, limits, func(c *limitedCluster) {
 				c.send(1, namespace.Default, time.Minute, hostlimit.Served) // node 1 leases the whole limit
 				time.Sleep(10 * time.Second)
 				c.isolated.Store(c.members[isolated].Name)
@@ -236,7 +236,7 @@ func TestPartitionedNodeStaysWithinItsShare(t *testing.T) {
 }
 
 func TestRateIsSharedByNamespaceWeightAcrossNodes(t *testing.T) {
-	inGatedCluster(t, hostlimit.Limits{RequestRate: 16}, func(c *gatedCluster) {
+	inLimitedCluster(t, hostlimit.Limits{RequestRate: 16}, func(c *limitedCluster) {
 		c.send(0, "heavy", time.Minute, hostlimit.Served)
 		c.send(1, namespace.Default, time.Minute, hostlimit.Served)
 		c.send(2, namespace.Default, time.Minute, hostlimit.Served)
@@ -248,12 +248,12 @@ func TestRateIsSharedByNamespaceWeightAcrossNodes(t *testing.T) {
 }
 
 func TestThrottlingPropagatesToOtherNodes(t *testing.T) {
-	inGatedCluster(t, hostlimit.Limits{}, func(c *gatedCluster) {
+	inLimitedCluster(t, hostlimit.Limits{}, func(c *limitedCluster) {
 		c.send(1, "heavy", time.Second, hostlimit.TooManyRequests)
 		c.send(2, "heavy", 2*time.Second, hostlimit.Served)
 		c.send(2, namespace.Default, 2*time.Second, hostlimit.Served)
 		c.senders.Wait()
-		for _, login := range c.gates[2].UsageOf(gatedHost).Logins {
+		for _, login := range c.limiters[2].UsageOf(limitedHost).Logins {
 			if slowed := login.Learned.RequestRate > 0; slowed != (login.Namespace == "heavy") {
 				c.Errorf("the namespace %s keeps to %v, want limits only for the one that was refused", login.Namespace, login.Learned)
 			}
@@ -263,7 +263,7 @@ func TestThrottlingPropagatesToOtherNodes(t *testing.T) {
 
 func TestHostLimitsEnforcedWithOutdatedCoordinator(t *testing.T) {
 	limits := hostlimit.Limits{Connections: 3, RequestRate: 6}
-	inGatedCluster(t, limits, func(c *gatedCluster) {
+	inLimitedCluster(t, limits, func(c *limitedCluster) {
 		c.outdated.Store(true)
 		c.send(1, namespace.Default, 10*time.Second, hostlimit.Served)
 		c.keptTo(hostlimit.Limits{Connections: 1, RequestRate: 2})
@@ -274,7 +274,7 @@ func TestHostLimitsEnforcedWithOutdatedCoordinator(t *testing.T) {
 }
 
 func TestNewRulesApplyToRunningJobs(t *testing.T) {
-	inGatedCluster(t, hostlimit.Limits{RequestRate: 30}, func(c *gatedCluster) {
+	inLimitedCluster(t, hostlimit.Limits{RequestRate: 30}, func(c *limitedCluster) {
 		for node := range 3 {
 			c.send(node, namespace.Default, 15*time.Second, hostlimit.Served)
 		}
@@ -316,12 +316,12 @@ func TestNodeConnectionLimit(t *testing.T) {
 }
 
 func TestJobLimitIsReportedOnlyToItsNamespace(t *testing.T) {
-	inGatedCluster(t, hostlimit.Limits{RequestRate: 30}, func(c *gatedCluster) {
+	inLimitedCluster(t, hostlimit.Limits{RequestRate: 30}, func(c *limitedCluster) {
 		c.own = hostlimit.Limits{RequestRate: 2}
 		c.send(1, "heavy", 2*time.Second, hostlimit.Served)
 		time.Sleep(time.Second)
 		for ns, want := range map[string]string{"heavy": "the request rate limit for example.org (--request-rate 2)", namespace.Default: ""} {
-			if got := DescribeGate(c.gates[1], c.rules.Load(), gatedHost, ns); got != want {
+			if got := DescribeLimiter(c.limiters[1], c.rules.Load(), limitedHost, ns); got != want {
 				c.Errorf("the namespace %s waits for %q, want %q", ns, got, want)
 			}
 		}
@@ -335,7 +335,7 @@ func TestRateLimitEnforcedAfterCoordinatorFailure(t *testing.T) {
 	members := []placement.Member{{Name: "a", State: placement.Alive}, {Name: "b", State: placement.Dead, Gone: true}}
 	c.setTopology(&placement.Topology{Members: members}, at(0))
 	for second, want := range []float64{2, 4} {
-		d := demand{host: gatedHost, jobs: 1, stated: stated, rate: 2, wantedRate: 9}
+		d := demand{host: limitedHost, jobs: 1, stated: stated, rate: 2, wantedRate: 9}
 		if got := c.lease("a", []demand{d}, at(second))[0].rate; got != want {
 			t.Errorf("after %d s the rate is %v, want %v", second, got, want)
 		}
@@ -351,7 +351,7 @@ func TestRateLimitEnforcedAfterNodeRestart(t *testing.T) {
 	}{{"first", 0, 4}, {"second", 1, 0}, {"second", 2, 4}} {
 		member := placement.Member{Name: "a", Incarnation: step.incarnation, State: placement.Alive}
 		c.setTopology(&placement.Topology{Members: []placement.Member{member}}, at(step.second))
-		d := demand{host: gatedHost, jobs: 1, stated: hostlimit.Limits{RequestRate: 4}, wantedRate: 9}
+		d := demand{host: limitedHost, jobs: 1, stated: hostlimit.Limits{RequestRate: 4}, wantedRate: 9}
 		if got := c.lease("a", []demand{d}, at(step.second))[0].rate; got != step.want {
 			t.Errorf("after %d s the rate is %v, want %v", step.second, got, step.want)
 		}

@@ -65,7 +65,7 @@ func TestRetryAfterPropagatesToOtherNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		send := func(node *scheduler, retryAfter time.Duration) time.Duration {
 			call := hostgate.Call{Host: "h", Login: hostgate.Login{Namespace: namespace.Default}}
-			pass, _ := hostgate.Enter(node.gates.Context(t.Context(), call), hostgate.Request{})
+			pass, _ := hostgate.Enter(node.limiters.Context(t.Context(), call), hostgate.Request{})
 			pass.Respond(t.Context(), &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, retryAfter)
 			return pass.Waited()
 		}
@@ -76,7 +76,7 @@ func TestRetryAfterPropagatesToOtherNodes(t *testing.T) {
 		send(second, 0)
 
 		c := &coordinator{hostConnections: 10, limits: map[string]*hostLimit{}}
-		first.examineGates(time.Now())
+		first.checkLimiters(time.Now())
 		c.lease("first", decodeDemands(encodeDemands(first.takeUrgent(time.Now()))), time.Now())
 		time.Sleep(10 * time.Second)
 		result := encodeLeases(c.lease("second", []demand{{host: "h", jobs: 1}}, time.Now()))

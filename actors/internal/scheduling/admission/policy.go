@@ -30,8 +30,8 @@ func NodeConnections(memory, openFiles int64) int {
 }
 
 // ChargeConnections counts the memory of active connections against the pool's budget.
-func ChargeConnections(gates *hostgate.Gates, pool *backend.BufferPool) {
-	pool.SetOverhead(func() int64 { return min(gates.InUse()*connectionMemory, pool.Budget()/memoryParts) })
+func ChargeConnections(limiters *hostgate.Gates, pool *backend.BufferPool) {
+	pool.SetOverhead(func() int64 { return min(limiters.InUse()*connectionMemory, pool.Budget()/memoryParts) })
 }
 
 // policy holds the host limits derived from the configuration and the cluster size. It is a value type and may be
@@ -105,7 +105,7 @@ func (p policy) reserve(host string, stated hostlimit.Limits) allowance {
 }
 
 // limiterShare converts an allowance to the limits for a host limiter.
-func (p policy) gateShare(part allowance, stated hostlimit.Limits) hostgate.Share {
+func (p policy) limiterShare(part allowance, stated hostlimit.Limits) hostgate.Share {
 	share := hostgate.Share{
 		Connections: min(part.connections, p.affordable(1)),
 		RequestRate: part.rate,

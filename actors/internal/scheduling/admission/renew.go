@@ -28,8 +28,8 @@ type (
 func (s *slots) renew(ctx actor.Context) {
 	now := time.Now()
 	s.refreshPolicy()
-	gatesInUse := s.scheduler.examineGates(now)
-	if s.coordinator.expire(now) || gatesInUse {
+	limitersInUse := s.scheduler.checkLimiters(now)
+	if s.coordinator.expire(now) || limitersInUse {
 		s.scheduleRenewal(ctx)
 	}
 	s.demand(ctx, s.scheduler.demands(now))

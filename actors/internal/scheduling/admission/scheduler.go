@@ -32,7 +32,7 @@ type scheduler struct {
 	// toAsk lists the hosts that need an immediate lease request.
 	toAsk []string
 	// limiters enforce the leases. examined is when checkLimiters was last called.
-	gates    *hostgate.Gates
+	limiters *hostgate.Gates
 	examined time.Time
 	// unneeded lists hosts whose leases may no longer be needed.
 	unneeded []string
@@ -106,7 +106,7 @@ func newScheduler(slots, hostConnections int) *scheduler {
 	return &scheduler{
 		slots:         slots,
 		policy:        policy{hostConnections: hostConnections, nodeConnections: hostlimit.MaxConnections, nodes: 1, members: 1},
-		gates:         hostgate.New(),
+		limiters:      hostgate.New(),
 		namespaces:    namespace.Fixed{},
 		byNamespace:   map[string]*namespaceState{},
 		hosts:         hostSet{},

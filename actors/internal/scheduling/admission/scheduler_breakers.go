@@ -134,7 +134,7 @@ func (s *scheduler) abandonedJobs(now time.Time) (messages []*HostAbandoned) {
 		}
 		if now.Sub(g.since) >= abandonUnknownAfter && s.breakers.neverResponded(g.Host) && !s.lists.awaitsFirstDelivery(g.ID) {
 			b := s.breakers.get(g.breakerKey(), now)
-			if gate := s.gate(g.Host); gate.InUse > 0 && gate.TotalRefusals == 0 && b.state != breakerAbandoned {
+			if gate := s.limiterUsage(g.Host); gate.InUse > 0 && gate.TotalRefusals == 0 && b.state != breakerAbandoned {
 				b.err = errcode.Errorf(errcode.Timeout, "no response from %s; pass --first-byte-timeout to wait longer", g.Host)
 				s.breakers.abandon(b)
 			}

@@ -110,7 +110,7 @@ func (s *scheduler) leased(l lease, now time.Time) {
 	}
 	if l.connections == 0 && l.rate == 0 && !s.needs(h) {
 		s.setLease(h, hostLease{})
-		s.updateGate(h, now)
+		s.updateLimiter(h, now)
 		return // nothing to release
 	}
 	next := hostLease{connections: l.connections, rate: l.rate, stated: l.stated, expires: now.Add(leaseTTL), surplus: l.surplus}
@@ -122,9 +122,9 @@ func (s *scheduler) leased(l lease, now time.Time) {
 	}
 	s.setLease(h, next)
 	for _, w := range l.warnings {
-		s.gates.Warn(hostlimit.Key(l.host), w.login, w.learned, w.pause)
+		s.limiters.Warn(hostlimit.Key(l.host), w.login, w.learned, w.pause)
 	}
-	s.updateGate(h, now)
+	s.updateLimiter(h, now)
 	s.unblock(h, now)
 	s.unneeded = append(s.unneeded, l.host)
 }
@@ -164,7 +164,7 @@ func (s *scheduler) dropUnneededLease(h *hostState) bool {
 // demand returns this node's current usage of and need for a host. It updates the host limiter first, so that the
 // demand covers every request that the limiter lets through.
 func (s *scheduler) demand(h *hostState, now time.Time) demand {
-	enforced := s.updateGate(h, now)
+	enforced := s.updateLimiter(h, now)
 	d := demand{host: h.name, connections: h.connections, jobs: h.running + h.queued, stated: s.stated(h.name)}
 	if h.lease.expires.After(now) {
 		d.connections = max(d.connections, h.lease.connections)
@@ -173,7 +173,7 @@ func (s *scheduler) demand(h *hostState, now time.Time) demand {
 	d.busy.expire(now)
 	d.claims = s.hostClaims(h, func(t *namespaceState) int { return t.hosts[h.name].queued })
 	if s.clustered {
-		s.addGate(&d, enforced, now)
+		s.addLimiterUsage(&d, enforced, now)
 	}
 	if len(d.claims) == 1 && d.claims[0].name == namespace.Default && d.claims[0].weight == 1 {
 		d.claims = nil

@@ -136,9 +136,9 @@ func TestUnusedBatchConnectionsAreRedistributed(t *testing.T) {
 func TestConnectionsCountAgainstTheMemoryBudget(t *testing.T) {
 	const buffers = 16
 	synctest.Test(t, func(t *testing.T) {
-		gates := hostgate.New()
+		limiters := hostgate.New()
 		pool := backend.NewBufferPool(buffers * connectionMemory)
-		ChargeConnections(gates, pool)
+		ChargeConnections(limiters, pool)
 		expectBuffers := func(size, want int) {
 			t.Helper()
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -149,12 +149,12 @@ func TestConnectionsCountAgainstTheMemoryBudget(t *testing.T) {
 				got++
 			}
 			if got != want {
-				t.Errorf("got %d buffers of %d bytes beside %d connections, want %d", got, size, gates.InUse(), want)
+				t.Errorf("got %d buffers of %d bytes beside %d connections, want %d", got, size, limiters.InUse(), want)
 			}
 		}
 		var last *hostgate.Pass
 		for range 3 {
-			last, _ = hostgate.Enter(gates.Context(t.Context(), hostgate.Call{Host: "s3://lake"}), hostgate.Request{})
+			last, _ = hostgate.Enter(limiters.Context(t.Context(), hostgate.Call{Host: "s3://lake"}), hostgate.Request{})
 		}
 		expectBuffers(connectionMemory, buffers-3)
 		expectBuffers(buffers*connectionMemory, 1)

@@ -18,7 +18,7 @@ func (s *scheduler) describeHosts(node string, now time.Time) (all []hostlimit.S
 		}
 	}
 	works := map[string][]hostgate.Usage{}
-	for _, gate := range s.gates.Usage() {
+	for _, gate := range s.limiters.Usage() {
 		host, work := gate.Host.Split()
 		names = append(names, host)
 		if work != "" {
@@ -31,7 +31,7 @@ func (s *scheduler) describeHosts(node string, now time.Time) (all []hostlimit.S
 			continue
 		}
 		h := s.host(host)
-		gate := s.gate(host)
+		gate := s.limiterUsage(host)
 		part := s.allowance(h, now)
 		share := hostlimit.Limits{Connections: s.limit(h, now), RequestRate: part.rate}
 		status := statusOf(gate, s.stated(h.name), share)
@@ -44,9 +44,9 @@ func (s *scheduler) describeHosts(node string, now time.Time) (all []hostlimit.S
 
 // withWorks returns the host's status followed by that of each job with its own limits for the host. A request passes
 // through both limiters but is counted only for the one that is blocking it.
-func withWorks(host hostlimit.Status, gates []hostgate.Usage) []hostlimit.Status {
+func withWorks(host hostlimit.Status, limiters []hostgate.Usage) []hostlimit.Status {
 	var works []hostlimit.Status
-	for _, gate := range gates {
+	for _, gate := range limiters {
 		share := hostlimit.Limits{Connections: gate.Share.Connections, RequestRate: gate.Share.RequestRate}
 		work := statusOf(gate, gate.Own, share)
 		i := slices.IndexFunc(host.Waiting, func(w hostlimit.Waiting) bool { return gate.IsWorkOf(w.Namespace, host.Host) })
@@ -130,14 +130,14 @@ func (s *scheduler) whyNoConnection(t *namespaceState, h *hostState, now time.Ti
 
 // DescribeLimiter describes the limit that is delaying a namespace's requests to a host, or returns "" if no requests
 // are waiting.
-func DescribeGate(gates *hostgate.Gates, rules *hostlimit.Rules, host hostlimit.Key, ns string) string {
+func DescribeLimiter(limiters *hostgate.Gates, rules *hostlimit.Rules, host hostlimit.Key, ns string) string {
 	var own hostlimit.Limits
-	for _, work := range gates.Usage() {
+	for _, work := range limiters.Usage() {
 		if work.Waiting > 0 && work.IsWorkOf(ns, host) {
 			own = own.Lower(work.Own)
 		}
 	}
-	gate := gates.UsageOf(host)
+	gate := limiters.UsageOf(host)
 	gate.Logins = slices.DeleteFunc(gate.Logins, func(l hostgate.LoginUsage) bool { return l.Namespace != ns || l.Waiting == 0 })
 	share := hostlimit.Limits{Connections: gate.Share.Connections, RequestRate: gate.Share.RequestRate}
 	status := statusOf(gate, rules.For(host).Lower(own), share.Lower(own))

@@ -32,7 +32,7 @@ type Config struct {
 	// HostRules returns the current per-host limits. It may be nil.
 	HostRules func() *hostlimit.Rules
 	// Limiters enforces the per-host limits on each request. It may be nil.
-	Gates *hostgate.Gates
+	Limiters *hostgate.Gates
 	// NodeConnections is the result of [NodeConnections].
 	NodeConnections int
 	// Namespaces provides namespace weights and quotas. It is nil if only the default namespace exists.
@@ -222,13 +222,13 @@ func NewSlots(cfg Config) actor.Producer {
 	if cfg.HostRules == nil {
 		cfg.HostRules = func() *hostlimit.Rules { return nil }
 	}
-	if cfg.Gates == nil {
-		cfg.Gates = hostgate.New()
+	if cfg.Limiters == nil {
+		cfg.Limiters = hostgate.New()
 	}
 	if cfg.Namespaces == nil {
 		cfg.Namespaces = namespace.Fixed{}
 	}
-	cfg.Gates.SetWeights(func(name string) int { return weightOf(cfg.Namespaces, name) })
+	cfg.Limiters.SetWeights(func(name string) int { return weightOf(cfg.Namespaces, name) })
 	return func() actor.Actor {
 		s := &slots{
 			cfg:         cfg,
@@ -248,7 +248,7 @@ func (s *slots) reset() {
 	s.scheduler.breakers.abandonsHosts = s.cfg.AbandonsHosts
 	s.scheduler.loginKey = s.cfg.LoginKey
 	s.scheduler.namespaces = s.cfg.Namespaces
-	s.scheduler.gates = s.cfg.Gates
+	s.scheduler.limiters = s.cfg.Limiters
 	s.balancer = newBalancer()
 	stop(&s.next)
 }
@@ -257,10 +257,10 @@ func (s *slots) Receive(ctx actor.Context) {
 	switch msg := ctx.Message().(type) {
 	case *actor.Started:
 		s.scope = owner.NewScope(context.Background())
-		s.watchGates(ctx, 0)
+		s.watchLimiters(ctx, 0)
 	case *actor.Stopping, *actor.Restarting:
 		s.scope.Stop()
-		s.scheduler.clearGates()
+		s.scheduler.resetLimiters()
 		stop(&s.next)
 		stop(&s.renewal)
 		stop(&s.tick)
@@ -307,13 +307,13 @@ func (s *slots) Receive(ctx actor.Context) {
 		s.balancer.onRerouteCounts(msg, time.Now())
 	case *movesRejected:
 		s.onMovesRejected(ctx, msg)
-	case *gatesChanged:
-		s.onGatesChanged(ctx)
+	case *limitersChanged:
+		s.onLimitersChanged(ctx)
 	case *ListHosts:
 		s.refreshPolicy()
 		ctx.Respond(&HostList{Hosts: s.scheduler.describeHosts(s.cfg.Node, time.Now())})
 	case *Reset:
-		s.scheduler.clearGates()
+		s.scheduler.resetLimiters()
 		s.reset()
 	case *Explain:
 		ctx.Respond(&Explanation{Text: s.scheduler.explain(msg.ID, time.Now())})

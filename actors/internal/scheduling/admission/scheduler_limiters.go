@@ -12,28 +12,30 @@ import (
 // also covers requests that are not attributed to a job for that host, such as listings and the other side of a copy.
 
 // limiterUsage returns the state of a host's limiter, or the zero value if the host had no recent requests.
-func (s *scheduler) gate(host string) hostgate.Usage { return s.gates.UsageOf(hostlimit.Key(host)) }
+func (s *scheduler) limiterUsage(host string) hostgate.Usage {
+	return s.limiters.UsageOf(hostlimit.Key(host))
+}
 
 func isActive(gate hostgate.Usage) bool { return gate.InUse+gate.Waiting > 0 }
 
 // stated returns the limits configured for a host, or a job's own limits if the key identifies a job.
 func (s *scheduler) stated(host string) hostlimit.Limits {
 	if hostlimit.Key(host).IsWork() {
-		return s.gate(host).Own
+		return s.limiterUsage(host).Own
 	}
 	return s.rules.For(hostlimit.Key(host))
 }
 
 // needs reports whether this node needs a lease for the host.
 func (s *scheduler) needs(h *hostState) bool {
-	return h.running > 0 || h.queued > 0 || (s.clustered && isActive(s.gate(h.name)))
+	return h.running > 0 || h.queued > 0 || (s.clustered && isActive(s.limiterUsage(h.name)))
 }
 
 // checkLimiters schedules an immediate lease request for each host limiter that has no lease or has a new warning. It
 // reports whether any limiter is in use.
-func (s *scheduler) examineGates(now time.Time) bool {
-	gates := s.gates.Usage()
-	for _, gate := range gates {
+func (s *scheduler) checkLimiters(now time.Time) bool {
+	limiters := s.limiters.Usage()
+	for _, gate := range limiters {
 		host := string(gate.Host)
 		if isActive(gate) {
 			s.mustAsk(s.host(host), now)
@@ -43,33 +45,33 @@ func (s *scheduler) examineGates(now time.Time) bool {
 		}
 	}
 	s.examined = now
-	return len(gates) > 0
+	return len(limiters) > 0
 }
 
 // updateLimiter applies this node's share of a host's limits to the host limiter and returns that share. It returns
 // zero if the limiter uses its default.
-func (s *scheduler) updateGate(h *hostState, now time.Time) allowance {
+func (s *scheduler) updateLimiter(h *hostState, now time.Time) allowance {
 	if !s.clustered || !h.leasedOrAsked() {
-		s.gates.ClearShare(hostlimit.Key(h.name))
+		s.limiters.ClearShare(hostlimit.Key(h.name))
 		return allowance{}
 	}
 	enforced := s.allowance(h, now)
-	s.gates.SetShare(hostlimit.Key(h.name), s.gateShare(enforced, s.stated(h.name)))
+	s.limiters.SetShare(hostlimit.Key(h.name), s.limiterShare(enforced, s.stated(h.name)))
 	return enforced
 }
 
 // resetLimiters resets all host limiters to their defaults. Call it before discarding the leases.
-func (s *scheduler) clearGates() {
+func (s *scheduler) resetLimiters() {
 	for _, h := range s.hosts {
 		if h.leasedOrAsked() {
-			s.gates.ClearShare(hostlimit.Key(h.name))
+			s.limiters.ClearShare(hostlimit.Key(h.name))
 		}
 	}
 }
 
 // addLimiterUsage adds the host limiter's usage and backlog to d. enforced is the result of updateLimiter.
-func (s *scheduler) addGate(d *demand, enforced allowance, now time.Time) {
-	gate := s.gate(d.host)
+func (s *scheduler) addLimiterUsage(d *demand, enforced allowance, now time.Time) {
+	gate := s.limiterUsage(d.host)
 	if d.stated.Connections > 0 && gate.Host != "" {
 		// Jobs cannot open more connections than the limiter allows. A job queued in the limiter must not withhold a
 		// connection from other nodes, which may hold the connection it needs for the other side of its copy. The
