@@ -171,7 +171,7 @@ func (g *groupActor) create(ctx actor.Context, r *message.EntityRequest, to *act
 	}
 	g.begin(ctx, spec)
 	g.Answer(to, func() proto.Message {
-		out := g.shown()
+		out := g.publicState()
 		out.Created = true
 		return out
 	})
@@ -302,7 +302,7 @@ func (g *groupActor) change(ctx actor.Context, r *message.EntityRequest, to *act
 	}
 	g.state = state
 	g.Queue(entity.Save{}, updatePermits{})
-	g.Answer(to, func() proto.Message { return g.shown() })
+	g.Answer(to, func() proto.Message { return g.publicState() })
 	return nil
 }
 

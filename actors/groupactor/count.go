@@ -109,7 +109,7 @@ func (g *groupActor) answerCounted(ctx actor.Context) {
 				owner.Refuse(ctx, a.to, err)
 			}
 		case !a.remove:
-			g.Answer(a.to, func() proto.Message { return g.shown() })
+			g.Answer(a.to, func() proto.Message { return g.publicState() })
 		case g.members.Len() > 0:
 			owner.Refuse(ctx, a.to, &errcode.Error{
 				Code:    errcode.State,

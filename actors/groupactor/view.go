@@ -12,8 +12,8 @@ import (
 // maxOrderShown is the limit for members in Order.
 const maxOrderShown = 1000
 
-// shown returns the group for users.
-func (g *groupActor) shown() *clusterpb.GroupState {
+// publicState returns the group for users.
+func (g *groupActor) publicState() *clusterpb.GroupState {
 	body := &recordpb.Group{}
 	record.EncodeGroup(body, &g.state)
 	body.Places = nil

@@ -58,10 +58,10 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	b.ShownDestination = ""
 	if s.Direction == request.Upload {
 		b.Destination = ""
-		b.ShownDestination = shownURL(s.Destination.URL())
+		b.ShownDestination = redactedURL(s.Destination.URL())
 	}
 	b.MinFormat = specFormat(s)
-	b.ShownSource = encodeURL(shownURL(s.Source.URL()))
+	b.ShownSource = encodeURL(redactedURL(s.Source.URL()))
 	b.SourceLimits = hostLimitsFields.Optional(&s.Source.HostLimits)
 	b.DestinationLimits = hostLimitsFields.Optional(&s.Destination.HostLimits)
 	b.SourceAccount = accountFields.Optional(&s.Source.Account)
@@ -69,8 +69,8 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	return b
 }
 
-// shownURL returns a URL in the form that may be displayed, or "" if there is no URL.
-func shownURL(url string) string {
+// redactedURL returns a URL in the form that may be displayed, or "" if there is no URL.
+func redactedURL(url string) string {
 	if url == "" {
 		return ""
 	}

@@ -114,23 +114,23 @@ func decodeSending(s *transfer.State, b *recordpb.Transfer, secret *recordpb.Sec
 	s.Garbage = decodeUploads(secret.GetGarbage())
 }
 
-// ShownDestination returns the destination without secrets.
-func ShownDestination(s *request.Spec) string {
+// RedactedDestination returns the destination without secrets.
+func RedactedDestination(s *request.Spec) string {
 	if s.Direction == request.Upload {
 		return place.ShownLocation(s.Destination.URL())
 	}
 	return s.Destination.URL()
 }
 
-// shownSecret returns the part of a transfer's secret data that other nodes may display: its URLs
+// redactedSecret returns the part of a transfer's secret data that other nodes may display: its URLs
 // without their queries and, if answer is set, the server's response.
-func shownSecret(s *transfer.State, answer bool) *recordpb.Secret {
+func redactedSecret(s *transfer.State, answer bool) *recordpb.Secret {
 	out := &recordpb.Secret{Outgoing: outgoingFields.Message(&s.Spec.Outgoing), Session: sessionFields.Message(&s.Session)}
 	o := out.Outgoing
 	at := out.Session
 	o.PartUrls = nil
 	for _, url := range []*string{&o.CompleteUrl, &o.AbortUrl, &o.ObjectUrl, &at.Url} {
-		*url = shownURL(*url)
+		*url = redactedURL(*url)
 	}
 	at.Parts = nil
 	if len(s.Session.Parts) > 0 {

@@ -228,7 +228,7 @@ func EncodeView(s *View, sealer Sealer, answer bool) *clusterpb.Snapshot {
 	state.Gen.Hashed = nil
 	out := &clusterpb.Snapshot{
 		Transfer: &recordpb.Transfer{},
-		Source:   encodeURL(shownURL(state.Spec.Source.URL())),
+		Source:   encodeURL(redactedURL(state.Spec.Source.URL())),
 		Node:     s.Node,
 		Epoch:    s.Epoch,
 		Sequence: s.Sequence,
@@ -245,7 +245,7 @@ func EncodeView(s *View, sealer Sealer, answer bool) *clusterpb.Snapshot {
 	encodeState(out.Transfer, &state)
 	if state.Spec.Direction == request.Upload {
 		// If sealing fails, the upload is shown without its sealed fields.
-		out.Transfer.Sealed, _ = sealSecret(shownSecret(&state, answer), state.Spec.ID, sealer)
+		out.Transfer.Sealed, _ = sealSecret(redactedSecret(&state, answer), state.Spec.ID, sealer)
 	}
 	for _, m := range state.Spec.Mirrors {
 		out.Mirrors = append(out.Mirrors, place.RedactURL(m.URL()))

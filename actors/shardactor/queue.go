@@ -27,7 +27,7 @@ func (s *shard) proceed(ctx actor.Context, t *transferRow) {
 			Rank:      request.Rank(e.Priority(), e.Created()),
 			Started:   e.Started,
 			NotBefore: e.NotBefore(),
-			LongRetry: e.Patient(),
+			LongRetry: e.SharesProbes(),
 		})
 	case e.NeedsCleanup:
 		s.activate(ctx, t, nil)

@@ -269,7 +269,7 @@ func (d *Deliverer) submitAll(ctx context.Context, t *task.State, out *deliveryO
 
 // submit creates the transfer for one member, and returns its id.
 func (d *Deliverer) submit(ctx context.Context, t *task.State, m *transfer.State) (string, *errcode.Error) {
-	spec, err := task.Expand(*t.Spec.Template, task.VarsOf(m.Spec.ID, record.ShownDestination(&m.Spec), t.CompletionGroup, t.ID))
+	spec, err := task.Expand(*t.Spec.Template, task.VarsOf(m.Spec.ID, record.RedactedDestination(&m.Spec), t.CompletionGroup, t.ID))
 	if err != nil {
 		return "", err
 	}

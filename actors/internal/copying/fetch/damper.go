@@ -3,12 +3,12 @@ package fetch
 import "time"
 
 // A fall of the share is remembered for minDamping. The time grows by dampingFactor, up to maxDamping, if the
-// share falls again within calmTime after that.
+// share falls again within stableTime after that.
 const (
 	minDamping    = time.Second
 	maxDamping    = 16 * time.Second
 	dampingFactor = 4
-	calmTime      = 5 * time.Second
+	stableTime    = 5 * time.Second
 )
 
 // damper keeps a download from following every rise of a share of connections that goes up and down. Each
@@ -21,10 +21,10 @@ type damper struct {
 
 // fell records that connections must be closed to get down to share.
 func (d *damper) fell(share int, now time.Time) {
-	switch calm := now.Sub(d.until); {
-	case calm > calmTime:
+	switch stable := now.Sub(d.until); {
+	case stable > stableTime:
 		d.delay = minDamping
-	case calm >= 0:
+	case stable >= 0:
 		d.delay = min(dampingFactor*d.delay, maxDamping)
 	}
 	d.share = share

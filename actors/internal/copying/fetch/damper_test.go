@@ -36,7 +36,7 @@ func TestShareGoesUpAndDown(t *testing.T) {
 		if n := requests.Load(); n > 12 {
 			t.Errorf("%d requests, want at most 12", n)
 		}
-		if open := share(2, maxDamping+calmTime); open != 2 {
+		if open := share(2, maxDamping+stableTime); open != 2 {
 			t.Errorf("%d connections with a steady share of 2", open)
 		}
 		share(1, time.Second)

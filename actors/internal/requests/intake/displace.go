@@ -57,11 +57,11 @@ func (in *Intake) freeDestination(ctx context.Context, t *transfer.State, reques
 	if err != nil {
 		return "", false
 	}
-	for _, rival := range page.Transfers {
-		if rival.State.AwaitsContent() && retry.Sleep(ctx, displaceDelay) != nil {
+	for _, conflicting := range page.Transfers {
+		if conflicting.State.AwaitsContent() && retry.Sleep(ctx, displaceDelay) != nil {
 			return "", false
 		}
-		if id := rival.State.Spec.ID; in.displace(ctx, id, t, requested) {
+		if id := conflicting.State.Spec.ID; in.displace(ctx, id, t, requested) {
 			displaced = id
 		}
 	}

@@ -77,8 +77,8 @@ type common struct {
 	// untouched means that the transfer has made no request, and does not depend on a client
 	// following it.
 	untouched bool
-	// patient means that the transfer shares its attempts with others while its host is away.
-	patient bool
+	// sharesProbes means that the transfer shares its attempts with others while its host is away.
+	sharesProbes bool
 }
 
 // EntryOf returns the entry for a transfer.
@@ -96,7 +96,7 @@ func EntryOf(s *transfer.State) Entry {
 			takenFrom:       s.TakenFrom(),
 			attention:       attentionOf(s),
 			labels:          request.LabelText(s.Spec.Labels),
-			patient:         s.SharesProbes(),
+			sharesProbes:    s.SharesProbes(),
 			untouched:       s.Attempts == 0 && s.Started.IsZero() && !s.Spec.WhileAttached,
 		}),
 		created:      nanoseconds(s.Created),
@@ -150,8 +150,8 @@ func (e *Entry) Priority() request.Priority { return e.common.Value().priority }
 // Host returns the name of the transfer's server, to which per-host limits apply.
 func (e *Entry) Host() string { return e.common.Value().host }
 
-// Patient is the result of [transfer.State.SharesProbes].
-func (e *Entry) Patient() bool { return e.common.Value().patient }
+// SharesProbes is the result of [transfer.State.SharesProbes].
+func (e *Entry) SharesProbes() bool { return e.common.Value().sharesProbes }
 
 // Login returns the credentials of the transfer for its host.
 func (e *Entry) Login() request.Login { return e.common.Value().login }

@@ -214,8 +214,8 @@ func (h *holder) onStarted(ctx actor.Context) {
 // idleRenewals is the number of renewal intervals without an action after which a lease is idle.
 const idleRenewals = 5
 
-// resting reports whether the lease is idle and no write is needed.
-func (h *holder) resting() bool { return h.renewal == nil && h.lease.GetIdle() && h.next.GetIdle() }
+// isIdle reports whether the lease is idle and no write is needed.
+func (h *holder) isIdle() bool { return h.renewal == nil && h.lease.GetIdle() && h.next.GetIdle() }
 
 // schedule sets the timer for the next renewal, or the next read of an idle lease. A renewal in
 // progress is checked twice as often.
@@ -225,7 +225,7 @@ func (h *holder) schedule(ctx actor.Context) {
 	}
 	after := h.cfg.Renewal - elapsed(instantNow(), h.renewed)
 	switch {
-	case h.resting():
+	case h.isIdle():
 		after = h.cfg.Timeout
 	case h.renewal != nil || h.fenced:
 		after = h.cfg.Renewal / 2
@@ -248,7 +248,7 @@ func (h *holder) onTick(ctx actor.Context) {
 		h.askRevoked(ctx)
 	}
 	switch {
-	case h.resting():
+	case h.isIdle():
 		h.poll(ctx)
 	case elapsed(instantNow(), h.renewed) >= h.cfg.Renewal || h.fenced || h.releasing || h.lease.GetIdle():
 		h.renew(ctx)

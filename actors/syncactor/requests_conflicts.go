@@ -25,13 +25,13 @@ func (s *Requests) CheckRemoteChange(ctx context.Context, changed *remote.Remote
 		if !spec.Deletes() || spec.Template.Destination.Account.Remote != changed.Name {
 			continue
 		}
-		rival, err := s.findRival(ctx, spec, changed, all)
+		conflicting, err := s.findConflict(ctx, spec, changed, all)
 		if err != nil {
 			return err
 		}
-		if rival != "" {
+		if conflicting != "" {
 			return errcode.Errorf(errcode.State, "syncs %s and %s would delete files in the same destination; remove one or turn off its --delete",
-				namespace.Plain(spec.Name), namespace.Plain(rival))
+				namespace.Plain(spec.Name), namespace.Plain(conflicting))
 		}
 		if err := s.checkOtherNamespaces(ctx, spec, changed); err != nil {
 			return errcode.Errorf(err.Code, "cannot change the destination of sync %s: %s", namespace.Plain(spec.Name), err.Message)
@@ -50,15 +50,15 @@ func (s *Requests) checkOtherNamespaces(ctx context.Context, spec *plan.Spec, ch
 		if other.Name == namespace.Of(spec.Name) {
 			continue
 		}
-		var rival string
+		var conflicting string
 		all, err := s.all(caller.WithNamespace(ctx, other.Name))
 		if err == nil {
-			rival, err = s.findRival(ctx, spec, changed, all)
+			conflicting, err = s.findConflict(ctx, spec, changed, all)
 		}
 		switch {
 		case err != nil:
 			return errcode.Errorf(backend.AsError(err).Code, "cannot check for conflicting syncs in other namespaces; try again")
-		case rival != "":
+		case conflicting != "":
 			return errcode.Errorf(errcode.State, "a sync in another namespace also deletes files in this destination; "+
 				"omit --delete, choose another folder, or ask an operator who owns that sync")
 		}
@@ -66,9 +66,9 @@ func (s *Requests) checkOtherNamespaces(ctx context.Context, spec *plan.Spec, ch
 	return nil
 }
 
-// findRival returns the name of another sync that deletes where spec does, or "". Different users of a
+// findConflict returns the name of another sync that deletes where spec does, or "". Different users of a
 // file server may have different folders at one URL, so they are no rivals.
-func (s *Requests) findRival(ctx context.Context, spec *plan.Spec, changed *remote.Remote, among []*syncs.State) (string, error) {
+func (s *Requests) findConflict(ctx context.Context, spec *plan.Spec, changed *remote.Remote, among []*syncs.State) (string, error) {
 	own, user, err := s.locate(ctx, spec, changed)
 	if err != nil {
 		return "", err
