@@ -42,10 +42,10 @@ type shard struct {
 	spawned   int               // the number of actors started, which makes their names unique
 	reports   uint64            // the sequence number of the last report to a transfer group
 
-	lookups             map[string][]message.Held   // requests that are waiting for a record to be read, by transfer ID
-	unreadable          map[record.Address]struct{} // records whose last read failed
-	recheck             *time.Timer                 // sends the next recheckDue
-	ownerCheckScheduled bool                        // an ownersDue message is pending
+	lookups             map[string][]message.Stashed // requests that are waiting for a record to be read, by transfer ID
+	unreadable          map[record.Address]struct{}  // records whose last read failed
+	recheck             *time.Timer                  // sends the next recheckDue
+	ownerCheckScheduled bool                         // an ownersDue message is pending
 
 	waking    waking    // wakes paused transfers (alarms.go)
 	retention retention // deletes expired transfers (retention.go)
@@ -64,7 +64,7 @@ func New(cfg *Config, number int) actor.Producer {
 			transfers:  map[string]*transferRow{},
 			entities:   map[record.Address]*entityRow{},
 			actors:     map[string]anyRow{},
-			lookups:    map[string][]message.Held{},
+			lookups:    map[string][]message.Stashed{},
 			unreadable: map[record.Address]struct{}{},
 			acquiredAt: time.Now(),
 		}

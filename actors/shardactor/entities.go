@@ -97,7 +97,7 @@ func (s *shard) forgetShown() {
 
 func (s *shard) deliverEntity(ctx actor.Context, r *entityRow, msg any, sender *actor.PID) {
 	if r.stopping {
-		r.hold(msg, sender)
+		r.stash(msg, sender)
 		return
 	}
 	s.start(ctx, r)
@@ -159,7 +159,7 @@ func (s *shard) onEntityReload(ctx actor.Context, msg *entityReload) {
 }
 
 // entityEnded handles the end of an entity's actor, and the requests that have waited for it.
-func (s *shard) entityEnded(ctx actor.Context, r *entityRow, waiting []message.Held) {
+func (s *shard) entityEnded(ctx actor.Context, r *entityRow, waiting []message.Stashed) {
 	r.otherOwner = nil
 	if r.absent && len(waiting) == 0 {
 		delete(s.entities, r.at)

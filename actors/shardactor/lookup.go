@@ -38,7 +38,7 @@ func (s *shard) lookUp(ctx actor.Context, id string, msg any, sender *actor.PID)
 		owner.Refuse(ctx, sender, record.NotHere(id))
 		return
 	}
-	s.lookups[id] = append(s.lookups[id], message.Held{Message: msg, Sender: sender})
+	s.lookups[id] = append(s.lookups[id], message.Stashed{Message: msg, Sender: sender})
 	if len(s.lookups[id]) > 1 {
 		return
 	}

@@ -117,7 +117,7 @@ func (s *shard) accept(ctx actor.Context, t *transferRow) {
 			s.cacheRecord(t, &transferactor.Created{Record: t.creator.rec, View: t.creator.answer.View})
 		}
 	}
-	s.deliverHeld(ctx, t)
+	s.deliverStashed(ctx, t)
 }
 
 // createdTwice holds a second request to create a transfer until its group has responded. It
@@ -127,7 +127,7 @@ func (s *shard) createdTwice(ctx actor.Context, t *transferRow, msg *message.Cre
 		return false
 	}
 	t.writing = true
-	t.hold(msg, sender)
+	t.stash(msg, sender)
 	s.joinIfNeeded(ctx, t)
 	return true
 }
@@ -143,16 +143,16 @@ func (s *shard) reportUnconfirmed(ctx actor.Context, t *transferRow, err *errcod
 	if t.creator != nil {
 		ctx.Send(t.creator.to, &message.Result{Err: &e})
 	}
-	for _, h := range t.release() {
+	for _, h := range t.unstash() {
 		owner.Refuse(ctx, h.Sender, &e)
 	}
-	s.deliverHeld(ctx, t)
+	s.deliverStashed(ctx, t)
 }
 
-func (s *shard) deliverHeld(ctx actor.Context, t *transferRow) {
+func (s *shard) deliverStashed(ctx actor.Context, t *transferRow) {
 	t.creator = nil
 	t.writing = false
-	for _, h := range t.release() {
+	for _, h := range t.unstash() {
 		s.deliver(ctx, t, h.Message, h.Sender)
 	}
 	s.maybeLeave(ctx)
@@ -172,7 +172,7 @@ func (s *shard) rejectMember(ctx actor.Context, t *transferRow, why *errcode.Err
 		}
 		t.edit().Joined = true
 		t.adding = false
-		s.deliverHeld(ctx, t)
+		s.deliverStashed(ctx, t)
 		s.deliver(ctx, t, &message.Command{ID: t.entry.ID, Event: ev}, nil)
 		return
 	}
@@ -194,7 +194,7 @@ func (s *shard) onMemberRejected(ctx actor.Context, msg *memberRejected) {
 	}
 	s.cfg.Index.Remove(t.entry)
 	ctx.Send(t.creator.to, &message.Result{Err: t.creator.refused})
-	for _, h := range t.held {
+	for _, h := range t.stashed {
 		if _, again := h.Message.(*message.Create); again {
 			owner.Refuse(ctx, h.Sender, t.creator.refused)
 			continue

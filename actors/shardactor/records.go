@@ -40,7 +40,7 @@ func (s *shard) create(ctx actor.Context, msg *message.Create, sender *actor.PID
 	e := index.EntryOf(state)
 	t := &transferRow{entry: &e, writing: true}
 	s.transfers[msg.ID] = t
-	t.hold(msg, sender)
+	t.stash(msg, sender)
 	s.scope.Go(ctx, func(c context.Context) any {
 		rec := record.NewTransfer(msg.ID)
 		err := panics.Call(c, func() error { return s.write(storage.WithPriority(c, storage.PriorityCreate), rec, state, 1) })
@@ -76,7 +76,7 @@ func (s *shard) write(ctx context.Context, rec *record.Transfer, state *transfer
 // takes precedence.
 func (s *shard) onWritten(ctx actor.Context, msg *recordWritten) {
 	t := s.transfers[msg.id]
-	waiting := t.held
+	waiting := t.stashed
 	if msg.err == nil {
 		s.scheduleWake(ctx, t)
 		s.scheduleExpiry(ctx, t)
@@ -86,7 +86,7 @@ func (s *shard) onWritten(ctx actor.Context, msg *recordWritten) {
 		return
 	}
 	t.writing = false
-	t.held = nil
+	t.stashed = nil
 	defer s.maybeLeave(ctx)
 	switch {
 	case msg.err == nil:
@@ -146,8 +146,8 @@ func (s *shard) takeCachedRecord(t *transferRow) *transferactor.Created {
 // createdMember adds a new transfer to its completion group before the creator gets a response.
 func (s *shard) createdMember(ctx actor.Context, t *transferRow, msg *recordWritten) {
 	s.cfg.Index.Put(t.entry)
-	t.creator = &creator{to: t.held[0].Sender, answer: msg.answer, rec: msg.rec}
-	t.held = t.held[1:]
+	t.creator = &creator{to: t.stashed[0].Sender, answer: msg.answer, rec: msg.rec}
+	t.stashed = t.stashed[1:]
 	s.join(ctx, t)
 }
 

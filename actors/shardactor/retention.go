@@ -179,7 +179,7 @@ func (s *shard) onPurged(ctx actor.Context, msg *transferactor.Purged) {
 }
 
 // forget removes a deleted transfer. Its id can be used again.
-func (s *shard) forget(ctx actor.Context, t *transferRow, waiting []message.Held) {
+func (s *shard) forget(ctx actor.Context, t *transferRow, waiting []message.Stashed) {
 	delete(s.transfers, t.entry.ID)
 	for _, h := range waiting {
 		switch msg := h.Message.(type) {

@@ -16,14 +16,14 @@ import (
 // row is what a shard knows about the actor of a record, whatever the kind of the record.
 // [transferRow] and [entityRow] embed it.
 type row struct {
-	pid        *actor.PID       // nil while there is no actor
-	sent       int              // the sequence number of the last request; an idle actor that has seen it may be passivated
-	stopping   bool             // the actor was told to stop
-	held       []message.Held   // requests that are stashed until it has stopped
-	pins       bool             // a planned move is waiting for the actor; see handoff.go
-	crashes    int              // consecutive crashes
-	fault      *errcode.Error   // if set, why no actor can be started
-	otherOwner *ownership.Owner // if set, the process that still owns the record; see [ownership.Claims]
+	pid        *actor.PID        // nil while there is no actor
+	sent       int               // the sequence number of the last request; an idle actor that has seen it may be passivated
+	stopping   bool              // the actor was told to stop
+	stashed    []message.Stashed // requests that are stashed until it has stopped
+	pins       bool              // a planned move is waiting for the actor; see handoff.go
+	crashes    int               // consecutive crashes
+	fault      *errcode.Error    // if set, why no actor can be started
+	otherOwner *ownership.Owner  // if set, the process that still owns the record; see [ownership.Claims]
 }
 
 // anyRow is a *transferRow or an *entityRow.
@@ -100,9 +100,9 @@ func (s *shard) onTerminated(ctx actor.Context, msg *actor.Terminated) {
 		r.stopping = false
 		switch of := of.(type) {
 		case *transferRow:
-			s.transferEnded(ctx, of, r.release())
+			s.transferEnded(ctx, of, r.unstash())
 		case *entityRow:
-			s.entityEnded(ctx, of, r.release())
+			s.entityEnded(ctx, of, r.unstash())
 		}
 	}
 	s.maybeLeave(ctx)
@@ -114,9 +114,9 @@ func (r *row) send(ctx actor.Context, msg any, sender *actor.PID) {
 	ctx.RequestWithCustomSender(r.pid, &message.Numbered{Number: r.sent, Message: msg}, sender)
 }
 
-// hold keeps a request until the actor has stopped.
-func (r *row) hold(msg any, sender *actor.PID) {
-	r.held = append(r.held, message.Held{Message: msg, Sender: sender})
+// stash keeps a request until the actor has stopped.
+func (r *row) stash(msg any, sender *actor.PID) {
+	r.stashed = append(r.stashed, message.Stashed{Message: msg, Sender: sender})
 }
 
 // isIdle reports whether an actor that reported being idle has received no request since.
@@ -136,9 +136,9 @@ func (r *row) poison(ctx actor.Context) {
 	ctx.Poison(r.pid)
 }
 
-// release returns the held requests.
-func (r *row) release() []message.Held {
-	held := r.held
-	r.held = nil
+// unstash returns the held requests.
+func (r *row) unstash() []message.Stashed {
+	held := r.stashed
+	r.stashed = nil
 	return held
 }

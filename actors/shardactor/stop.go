@@ -78,7 +78,7 @@ func (s *shard) onStopping(ctx actor.Context) {
 	s.scope.Stop()
 	s.releaseAll(ctx)
 	for _, t := range s.transfers {
-		for _, h := range t.release() {
+		for _, h := range t.unstash() {
 			s.refuse(ctx, t, h.Message, h.Sender)
 		}
 		if t.creator != nil {
@@ -86,7 +86,7 @@ func (s *shard) onStopping(ctx actor.Context) {
 		}
 	}
 	for _, r := range s.entities {
-		for _, h := range r.release() {
+		for _, h := range r.unstash() {
 			owner.Refuse(ctx, h.Sender, record.NotHere(r.at.ID))
 		}
 	}

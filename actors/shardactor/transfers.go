@@ -56,7 +56,7 @@ func (t *transferRow) edit() *index.Entry {
 }
 
 // activate starts the transfer's actor, passing it the request and the cached record, if any.
-func (s *shard) activate(ctx actor.Context, t *transferRow, request *message.Held) {
+func (s *shard) activate(ctx actor.Context, t *transferRow, request *message.Stashed) {
 	if !s.mayStart(&t.row) {
 		return
 	}
@@ -90,14 +90,14 @@ func (s *shard) deliver(ctx actor.Context, t *transferRow, msg any, sender *acto
 	}
 	t.retried = t.retried || isRetry(msg)
 	if t.writing || t.stopping {
-		t.hold(msg, sender)
+		t.stash(msg, sender)
 		return
 	}
 	if t.pid != nil {
 		t.send(ctx, msg, sender)
 		return
 	}
-	s.activate(ctx, t, &message.Held{Message: msg, Sender: sender})
+	s.activate(ctx, t, &message.Stashed{Message: msg, Sender: sender})
 	if t.pid == nil {
 		t.retried = false
 		s.refuse(ctx, t, msg, sender)
@@ -140,7 +140,7 @@ func (s *shard) onBroken(ctx actor.Context, msg *admission.Broken) {
 // toRunning forwards a scheduler message to a transfer that holds a slot.
 func (s *shard) toRunning(ctx actor.Context, id string, msg any) {
 	t, ok := s.transfers[id]
-	if ok && (t.isActive() || len(t.held) > 0) { // the grant may be stashed
+	if ok && (t.isActive() || len(t.stashed) > 0) { // the grant may be stashed
 		s.deliver(ctx, t, msg, nil)
 	}
 }
@@ -239,7 +239,7 @@ func (s *shard) onLost(ctx actor.Context, msg *transferactor.Lost) {
 }
 
 // transferEnded cleans up after a transfer's actor has stopped, and redelivers the stashed requests.
-func (s *shard) transferEnded(ctx actor.Context, t *transferRow, waiting []message.Held) {
+func (s *shard) transferEnded(ctx actor.Context, t *transferRow, waiting []message.Stashed) {
 	t.retried = false
 	// A transfer that finishes while queued still has a slot request, and releaseAll would not find its row.
 	// See TestCanceledTransferWithdrawsItsRequest.

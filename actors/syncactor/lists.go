@@ -26,7 +26,7 @@ import (
 type listState struct {
 	unread, reading bool
 	// held has the requests that wait for the lists.
-	held []message.Held
+	held []message.Stashed
 }
 
 type (
@@ -60,7 +60,7 @@ func (a *syncActor) holdForLists(ctx actor.Context, r *message.EntityRequest, to
 		a.readLists(ctx, nil)
 	}
 	if a.lists.reading {
-		a.lists.held = append(a.lists.held, message.Held{Message: r, Sender: to})
+		a.lists.held = append(a.lists.held, message.Stashed{Message: r, Sender: to})
 	}
 	return a.lists.reading
 }

@@ -129,7 +129,7 @@ type Start struct {
 	Reports      *actor.PID       // receives the actor's reports
 	NewRecord    *Created         // a record that was just created, or nil; saves a read
 	CachedRecord *record.Transfer // a record that was just read, or nil; saves a read
-	First        *message.Held    // the request that activated the actor, or nil
+	First        *message.Stashed // the request that activated the actor, or nil
 	Recovered    bool             // the transfer's previous actor crashed in this process
 	Interrupted  bool             // the transfer was running on its previous node
 	AcquiredAt   time.Time        // when this node acquired the transfer

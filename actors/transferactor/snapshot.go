@@ -60,7 +60,7 @@ func (t *transferActor) Load(ctx actor.Context) {
 	t.run.Require(t.cfg.AwaitLease)
 	t.reporting.spans = tracing.Spans{Tracer: t.cfg.Tracer, Node: t.cfg.Self.Node}
 	if t.args.First != nil {
-		t.Hold(*t.args.First)
+		t.Stash(*t.args.First)
 		t.args.First = nil
 	}
 	if created := t.args.NewRecord; created != nil {

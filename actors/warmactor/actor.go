@@ -52,7 +52,7 @@ func New(cfg *Config, start entity.Start) actor.Actor {
 
 // apply passes an event to the state machine, and starts or queues the effects. The argument request
 // is the source of the event, if that is a request.
-func (a *warmActor) apply(ctx actor.Context, ev warm.Event, request message.Held) *errcode.Error {
+func (a *warmActor) apply(ctx actor.Context, ev warm.Event, request message.Stashed) *errcode.Error {
 	c := warm.Context{Now: time.Now(), Identify: backend.Identify, Fits: a.fits}
 	before := a.set.Spec
 	set, effects, err := warm.Apply(a.set, ev, c)
@@ -68,7 +68,7 @@ func (a *warmActor) apply(ctx actor.Context, ev warm.Event, request message.Held
 }
 
 // report applies an event that is never refused.
-func (a *warmActor) report(ctx actor.Context, ev warm.Event) { _ = a.apply(ctx, ev, message.Held{}) }
+func (a *warmActor) report(ctx actor.Context, ev warm.Event) { _ = a.apply(ctx, ev, message.Stashed{}) }
 
 func (a *warmActor) seal(s *warm.State) *recordpb.WarmSet {
 	body, err := record.SealWarmSet(s, a.message, a.cfg.Records.Sealer)
@@ -119,7 +119,7 @@ func (a *warmActor) HandleRequest(ctx actor.Context, r *message.EntityRequest, t
 	if err != nil {
 		return err
 	}
-	return a.apply(ctx, ev, message.Held{Message: r, Sender: to})
+	return a.apply(ctx, ev, message.Stashed{Message: r, Sender: to})
 }
 
 func (a *warmActor) eventOf(r *message.EntityRequest) (warm.Event, *errcode.Error) {

@@ -42,7 +42,7 @@ func (a *warmActor) queueStep(do func(context.Context) any) {
 }
 
 // dispatch executes an immediate effect, or queues an ordered one.
-func (a *warmActor) dispatch(ctx actor.Context, effect warm.Effect, w *work, request message.Held) {
+func (a *warmActor) dispatch(ctx actor.Context, effect warm.Effect, w *work, request message.Stashed) {
 	check := a.check
 	switch e := effect.(type) {
 	case warm.Persist:
@@ -90,7 +90,7 @@ func (a *warmActor) dispatch(ctx actor.Context, effect warm.Effect, w *work, req
 		})
 
 	case warm.Hold:
-		a.Hold(request)
+		a.Stash(request)
 	case warm.Release:
 		a.Own(ctx)
 	case warm.BeginCheck:

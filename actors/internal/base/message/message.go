@@ -125,8 +125,8 @@ type Numbered struct {
 	Message any
 }
 
-// Held is a message that waits until an actor can handle it.
-type Held struct {
+// Stashed is a message that waits until an actor can handle it.
+type Stashed struct {
 	Message any
 	Sender  *actor.PID
 }

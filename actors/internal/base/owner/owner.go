@@ -38,11 +38,11 @@ type Actor struct {
 	Scope *Scope
 	// Pending is the queue of effects and responses.
 	Pending  []any
-	awaiting bool           // the queue is blocked, for example by a write
-	owns     bool           // the record is loaded and belongs to this node
-	held     []message.Held // the requests that arrived while owns was false
-	refusal  *errcode.Error // if set, all requests fail with this error
-	seen     int            // the sequence number of the last request
+	awaiting bool              // the queue is blocked, for example by a write
+	owns     bool              // the record is loaded and belongs to this node
+	stashed  []message.Stashed // the requests that arrived while owns was false
+	refusal  *errcode.Error    // if set, all requests fail with this error
+	seen     int               // the sequence number of the last request
 }
 
 type (
@@ -124,13 +124,13 @@ func supervised(ctx actor.Context, s *Scope) *Scope {
 }
 
 // Stash buffers a request until the record is loaded.
-func (a *Actor) Hold(request message.Held) { a.held = append(a.held, request) }
+func (a *Actor) Stash(request message.Stashed) { a.stashed = append(a.stashed, request) }
 
 // Own marks the record as loaded and owned by this node, and handles the stashed requests.
 func (a *Actor) Own(ctx actor.Context) {
 	a.owns = true
-	held := a.held
-	a.held = nil
+	held := a.stashed
+	a.stashed = nil
 	for _, h := range held {
 		a.ask(ctx, h.Message, h.Sender)
 	}
@@ -155,7 +155,7 @@ func (a *Actor) Close(ctx actor.Context, err *errcode.Error) {
 
 // Refuse fails all stashed requests and queued replies with err.
 func (a *Actor) Refuse(ctx actor.Context, err *errcode.Error) {
-	for _, h := range a.held {
+	for _, h := range a.stashed {
 		Refuse(ctx, h.Sender, err)
 	}
 	for _, p := range a.Pending {
@@ -163,7 +163,7 @@ func (a *Actor) Refuse(ctx actor.Context, err *errcode.Error) {
 			Refuse(ctx, r.To, err)
 		}
 	}
-	a.held = nil
+	a.stashed = nil
 	a.Pending = nil
 }
 
@@ -179,7 +179,7 @@ func (a *Actor) ask(ctx actor.Context, request any, sender *actor.PID) {
 	case a.refusal != nil:
 		Refuse(ctx, sender, a.refusal)
 	case !a.owns:
-		a.Hold(message.Held{Message: request, Sender: sender})
+		a.Stash(message.Stashed{Message: request, Sender: sender})
 	default:
 		a.logic.OnRequest(ctx, request, sender)
 	}
