@@ -355,7 +355,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 			DownSince:   s.router.DownSince,
 			Readers:     s.readers,
 			Crashed:     cfg.Crashed,
-			Trials:      make(chan struct{}, 1),
+			Isolation:   make(chan struct{}, 1),
 			Syncing:     make(chan struct{}, cfg.maxSyncing()),
 			Share:       s.sharing.Source,
 			LastType:    s.intake.LastType,

@@ -126,7 +126,7 @@ func (t *transferActor) apply(ctx actor.Context, ev transfer.Event) *errcode.Err
 	if t.reporting.spans.Follow(t.stored.rec, before, &t.state) {
 		t.Queue(transfer.Persist{}) // persist the trace IDs before any bytes are transferred
 	}
-	t.reviewTrial()
+	t.updateIsolation()
 	t.limitRate()
 	if err == nil && t.changed() {
 		t.publish(ctx)
@@ -177,14 +177,14 @@ func (t *transferActor) Execute(ctx actor.Context, e any) {
 	case transfer.Queue:
 		t.queue(ctx, e)
 	case transfer.Release:
-		t.stopAwaitingTrial()
+		t.stopAwaitingIsolation()
 		if !t.endFlushing() {
 			ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
 		}
 	case transfer.After:
 		t.Later(ctx, e.Delay, &effectDue{e.Effect})
-	case endTrial:
-		e.trial.end()
+	case endIsolation:
+		e.isolation.end()
 	case stopSelf:
 		t.release(ctx)
 	}
@@ -220,16 +220,16 @@ func (t *transferActor) OnResult(ctx actor.Context, msg any) {
 		t.handOver(ctx)
 	case *publicationOverdue:
 		t.endPublicationWait(ctx)
-	case *trialDue:
-		t.onTrialDue(ctx, msg)
-	case *trialSurvived:
-		t.onTrialSurvived(ctx, msg)
+	case *isolationDue:
+		t.onIsolationDue(ctx, msg)
+	case *isolationSurvived:
+		t.onIsolationSurvived(ctx, msg)
 	}
 }
 
 // OnIdle tells the shard that it may passivate the actor, unless the transfer is still active.
 func (t *transferActor) OnIdle(ctx actor.Context, lastSeen int) {
-	if t.state.Dormant() && !t.awaitsTrial() {
+	if t.state.Dormant() && !t.awaitsIsolation() {
 		idle := &Idle{ID: t.ID, LastSeen: lastSeen}
 		if t.state.Phase.Terminal() && t.stored.phase == t.state.Phase {
 			idle.EndedVersion = t.stored.rec.Version

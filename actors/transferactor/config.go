@@ -62,9 +62,9 @@ type Config struct {
 	DownSince func(node string) time.Time
 	// Crashed is the only incarnation that is considered to have crashed if OnDemand is set.
 	Crashed string
-	// Trials is a semaphore with capacity 1. A transfer that is suspected of crashing nodes holds
+	// Isolation is a semaphore with capacity 1. A transfer that is suspected of crashing nodes holds
 	// it during its isolated run; see isolation.go.
-	Trials chan struct{}
+	Isolation chan struct{}
 	// NewScope returns the scope for an actor of this incarnation.
 	NewScope func() *owner.Scope
 	// Admission is the actor that grants slots.

@@ -96,7 +96,7 @@ func (t *transferActor) finishParts(ctx actor.Context, grace time.Duration) {
 }
 
 func (t *transferActor) handOver(ctx actor.Context) {
-	t.stopAwaitingTrial()
+	t.stopAwaitingIsolation()
 	_ = t.apply(ctx, transfer.Revoked{Unsent: t.unsent(), Leaving: t.handoff.reason})
 	t.Queue(stopSelf{})
 	t.Step(ctx)

@@ -38,7 +38,7 @@ func (t *transferActor) onGranted(ctx actor.Context, msg *admission.Granted) {
 	t.slot.connections = msg.Connections
 	t.slot.abandonErr = msg.AbandonErr
 	t.run.Share(msg.Connections, nil)
-	if !t.awaitTrial(ctx) {
+	if !t.awaitIsolation(ctx) {
 		t.useSlot(ctx)
 	}
 }
@@ -142,7 +142,7 @@ func (t *transferActor) onPermitRevoked(ctx actor.Context) {
 			_ = t.apply(ctx, transfer.Revoked{Unsent: unsent})
 		}
 	case transfer.PhaseQueued:
-		t.stopAwaitingTrial()
+		t.stopAwaitingIsolation()
 		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
 		ctx.Send(t.args.Reports, &PermitWanted{ID: t.ID, NotBefore: t.state.NotBefore, Started: hasRun(&t.state)})
 	}

@@ -74,7 +74,7 @@ type takeover struct {
 	reason takeoverReason // empty if there was no takeover, or once the transfer is running
 	// isolation is set while the transfer waits for or is in an isolated run. If several nodes in a row died while
 	// they owned a transfer, it runs in isolation from other such transfers, to find the one that causes the crashes.
-	isolation *trial
+	isolation *isolatedRun
 }
 
 // takeoverReason says why a transfer was claimed from another process.

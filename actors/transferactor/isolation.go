@@ -13,17 +13,17 @@ import (
 
 // isolatedRun is one run of a transfer that is suspected of crashing nodes; see transfer.Suspicion. It covers both
 // waiting for and holding the Config.Isolation semaphore. The transfer keeps its slot while it waits.
-type trial struct {
+type isolatedRun struct {
 	begun bool
 	end   context.CancelFunc
 }
 
 type (
-	// trialDue reports that a trial may begin, trialSurvived that it has lasted long enough.
-	trialDue      struct{ trial *trial }
-	trialSurvived struct{ trial *trial }
-	// endTrial is the effect that lets the next trial begin.
-	endTrial struct{ trial *trial }
+	// isolationDue reports that a trial may begin, isolationSurvived that it has lasted long enough.
+	isolationDue      struct{ isolation *isolatedRun }
+	isolationSurvived struct{ isolation *isolatedRun }
+	// endIsolation is the effect that lets the next trial begin.
+	endIsolation struct{ isolation *isolatedRun }
 )
 
 // ownerDied reports whether the previous owner of a record ended abnormally.
@@ -44,9 +44,9 @@ func (c *Config) ownerDied(ctx context.Context, rec *record.Transfer) bool {
 	}
 }
 
-// awaitTrial makes a transfer that has a slot wait for its trial if it is suspected of crashing
+// awaitIsolation makes a transfer that has a slot wait for its trial if it is suspected of crashing
 // nodes. It returns false for other transfers.
-func (t *transferActor) awaitTrial(ctx actor.Context) bool {
+func (t *transferActor) awaitIsolation(ctx actor.Context) bool {
 	delay, needed := t.state.NextTrial()
 	if !needed || t.takeover.isolation != nil {
 		return needed
@@ -55,7 +55,7 @@ func (t *transferActor) awaitTrial(ctx actor.Context) bool {
 		delay = 0 // the crashes are proven
 	}
 	c, end := context.WithCancel(t.Scope)
-	next := &trial{end: end}
+	next := &isolatedRun{end: end}
 	report := t.Reporter(ctx)
 	t.takeover.isolation = next
 	t.Go(ctx, func(context.Context) any {
@@ -63,14 +63,14 @@ func (t *transferActor) awaitTrial(ctx actor.Context) bool {
 			return nil
 		}
 		select {
-		case t.cfg.Trials <- struct{}{}:
-			defer func() { <-t.cfg.Trials }()
+		case t.cfg.Isolation <- struct{}{}:
+			defer func() { <-t.cfg.Isolation }()
 		case <-c.Done():
 			return nil
 		}
-		report(&trialDue{next})
+		report(&isolationDue{next})
 		if retry.Sleep(c, transfer.TrialTime) == nil {
-			report(&trialSurvived{next})
+			report(&isolationSurvived{next})
 		}
 		<-c.Done()
 		return nil
@@ -78,41 +78,41 @@ func (t *transferActor) awaitTrial(ctx actor.Context) bool {
 	return true
 }
 
-func (t *transferActor) onTrialDue(ctx actor.Context, msg *trialDue) {
-	if msg.trial == t.takeover.isolation {
+func (t *transferActor) onIsolationDue(ctx actor.Context, msg *isolationDue) {
+	if msg.isolation == t.takeover.isolation {
 		t.takeover.isolation.begun = true
 		t.useSlot(ctx)
 	}
 }
 
-func (t *transferActor) onTrialSurvived(ctx actor.Context, msg *trialSurvived) {
-	if msg.trial == t.takeover.isolation {
+func (t *transferActor) onIsolationSurvived(ctx actor.Context, msg *isolationSurvived) {
+	if msg.isolation == t.takeover.isolation {
 		_ = t.apply(ctx, transfer.Survived{})
 	}
 }
 
-// reviewTrial ends a trial, or the wait for a trial, if the state no longer needs it.
-func (t *transferActor) reviewTrial() {
+// updateIsolation ends a trial, or the wait for a trial, if the state no longer needs it.
+func (t *transferActor) updateIsolation() {
 	if _, needed := t.state.NextTrial(); t.takeover.isolation == nil || t.state.Suspicion.OnTrial || (needed && !t.takeover.isolation.begun) {
 		return
 	}
 	// End the trial only after the pending writes. If the next suspect crashes the node, this
 	// transfer's record must no longer show it as on trial.
-	t.Queue(endTrial{t.takeover.isolation})
+	t.Queue(endIsolation{t.takeover.isolation})
 	if !t.takeover.isolation.begun {
 		t.Queue(transfer.Release{}) // the state does not know of the slot
 	}
 	t.takeover.isolation = nil
 }
 
-// awaitsTrial reports whether the transfer has a slot and waits for its trial.
-func (t *transferActor) awaitsTrial() bool {
+// awaitsIsolation reports whether the transfer has a slot and waits for its trial.
+func (t *transferActor) awaitsIsolation() bool {
 	return t.takeover.isolation != nil && !t.takeover.isolation.begun
 }
 
-// stopAwaitingTrial ends the wait for a trial, for a transfer that loses its slot.
-func (t *transferActor) stopAwaitingTrial() {
-	if t.awaitsTrial() {
+// stopAwaitingIsolation ends the wait for a trial, for a transfer that loses its slot.
+func (t *transferActor) stopAwaitingIsolation() {
+	if t.awaitsIsolation() {
 		t.takeover.isolation.end()
 		t.takeover.isolation = nil
 	}
@@ -120,7 +120,7 @@ func (t *transferActor) stopAwaitingTrial() {
 
 // whyQueued returns why a queued transfer with a slot does not run, "" for other transfers.
 func (t *transferActor) whyQueued() string {
-	if !t.awaitsTrial() {
+	if !t.awaitsIsolation() {
 		return ""
 	}
 	return "a node crashed several times while running this transfer; such transfers run one at a time"
