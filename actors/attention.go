@@ -11,10 +11,10 @@ import (
 
 // WithoutCalm returns a context in which the lists of completion groups and tasks may omit those that need no
 // attention. Such a list does not read them.
-func WithoutCalm(ctx context.Context) context.Context { return entity.WithoutCalm(ctx) }
+func WithoutCalm(ctx context.Context) context.Context { return entity.WithoutHealthy(ctx) }
 
 // TroubledHere counts the transfers, completion groups and tasks of this node that need attention, except those
 // that a user holds back.
 func (s *System) TroubledHere(ctx context.Context) (map[record.Kind]int, error) {
-	return message.Ask[map[record.Kind]int](ctx, s.actors.Registry, &shardactor.CountTroubled{})
+	return message.Ask[map[record.Kind]int](ctx, s.actors.Registry, &shardactor.CountUnhealthy{})
 }

@@ -87,7 +87,7 @@ func (s *shard) addSummaries(ctx actor.Context, ended []index.Summary) (unverifi
 // addEndedEntity adds an entity that needs no actor until it expires. An entity that has just ended
 // gets an actor, which reports the end again. So does one that is due, because a command would not wait for a timer.
 func (s *shard) addEndedEntity(ctx actor.Context, summary *index.Summary) {
-	ctx.Send(s.cfg.Registry, &entity.Listed{At: summary.At, Verdict: entity.Calm})
+	ctx.Send(s.cfg.Registry, &entity.Listed{At: summary.At, Health: entity.Healthy})
 	r := s.findOrAdd(summary.At)
 	due := r.expiry.At(summary.Finished(), time.Now(), s.cfg.Entities.Retention)
 	if time.Since(summary.Finished()) < reportedAgainFor || time.Until(due) <= 0 {

@@ -293,6 +293,6 @@ func (r *registry) actorOf(ctx actor.Context, n int, run *shardRow) *actor.PID {
 	}
 	run.pid = pid
 	r.numbers[pid.Id] = n
-	run.entities = map[record.Address]entity.Verdict{}
+	run.entities = map[record.Address]entity.Health{}
 	return pid
 }

@@ -24,12 +24,12 @@ type (
 		Kind      record.Kind
 		After     string
 		Limit     int
-		// WithoutCalm omits those that are known to need no attention.
-		WithoutCalm bool
+		// WithoutHealthy omits those that are known to need no attention.
+		WithoutHealthy bool
 	}
-	// CountTroubled requests how many transfers, completion groups and tasks of this node need attention although
+	// CountUnhealthy requests how many transfers, completion groups and tasks of this node need attention although
 	// no user holds them back. The response is a map[record.Kind]int.
-	CountTroubled struct{}
+	CountUnhealthy struct{}
 	// ListedEntities is the response to ListEntities for some shards.
 	ListedEntities struct {
 		IDs    []string
@@ -61,8 +61,8 @@ func (r *registry) receiveSets(ctx actor.Context) {
 		r.onEntityListed(msg)
 	case *ListEntities:
 		r.onEntityList(ctx, msg)
-	case *CountTroubled:
-		ctx.Respond(r.countTroubled())
+	case *CountUnhealthy:
+		ctx.Respond(r.countUnhealthy())
 	case *Members:
 		r.onMembers(ctx, msg)
 	case *ownership.ReportRunning:
@@ -91,7 +91,7 @@ func (r *registry) onEntityListed(msg *entity.Listed) {
 	case msg.Gone:
 		delete(run.entities, msg.At)
 	default:
-		run.entities[msg.At] = cmp.Or(msg.Verdict, run.entities[msg.At])
+		run.entities[msg.At] = cmp.Or(msg.Health, run.entities[msg.At])
 	}
 }
 
@@ -102,8 +102,8 @@ func (r *registry) onEntityList(ctx actor.Context, msg *ListEntities) {
 			continue
 		}
 		out.Shards.Add(n)
-		for at, verdict := range run.entities {
-			if msg.WithoutCalm && verdict == entity.Calm {
+		for at, health := range run.entities {
+			if msg.WithoutHealthy && health == entity.Healthy {
 				continue
 			}
 			if at.Kind == msg.Kind && at.ID > msg.After && namespace.Selects(msg.Namespace, namespace.Of(at.ID)) {
@@ -116,15 +116,15 @@ func (r *registry) onEntityList(ctx actor.Context, msg *ListEntities) {
 	ctx.Respond(out)
 }
 
-func (r *registry) countTroubled() map[record.Kind]int {
+func (r *registry) countUnhealthy() map[record.Kind]int {
 	counts := map[record.Kind]int{}
 	_, byCode := r.index.Counts("")
 	for _, n := range byCode {
 		counts[record.KindTransfer] += int(n)
 	}
 	for _, run := range r.shards {
-		for at, verdict := range run.entities {
-			if verdict == entity.Troubled {
+		for at, health := range run.entities {
+			if health == entity.Unhealthy {
 				counts[at.Kind]++
 			}
 		}

@@ -50,7 +50,7 @@ type shardRow struct {
 	restart    bool             // the shard was acquired again, and starts once its old actor has stopped
 	pinnedBy   []record.Address // the records that the release is waiting for
 	permitted  bool             // the shard has a permit and is loading its records
-	entities   map[record.Address]entity.Verdict
+	entities   map[record.Address]entity.Health
 }
 
 // releaseShard stops a shard: running transfers finish their parts and are recorded as released.

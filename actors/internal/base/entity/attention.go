@@ -8,54 +8,54 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Judge is a [Logic] whose entities may need attention. The registry tracks their health, so that those that
+// HealthReporter is a [Logic] whose entities may need attention. The registry tracks their health, so that those that
 // need attention can be listed and counted without reading all others.
-type Judge interface {
+type HealthReporter interface {
 	// Attention returns why a person should look at the entity, or nil.
 	Attention() *errcode.Error
 }
 
-// Verdict says whether an entity needs attention.
-type Verdict uint8
+// Health says whether an entity needs attention.
+type Health uint8
 
 // Health values.
 const (
-	// Unjudged means that the record has not been read, or that the entity is not a [Judge].
-	Unjudged Verdict = iota
-	// Calm means that the entity needs no attention.
-	Calm
+	// HealthUnknown means that the record has not been read, or that the entity is not a [HealthReporter].
+	HealthUnknown Health = iota
+	// Healthy means that the entity needs no attention.
+	Healthy
 	// HeldBack means that the entity needs attention only because a user has not let it run.
 	HeldBack
-	// Troubled means that the entity needs attention for any other reason.
-	Troubled
+	// Unhealthy means that the entity needs attention for any other reason.
+	Unhealthy
 )
 
-// reportVerdict reports a change in the health of an entity that has a record.
-func (e *Shell) reportVerdict(ctx actor.Context) {
-	if e.judge == nil || e.Record.Version == "" {
-		e.verdict = Unjudged
+// reportHealth reports a change in the health of an entity that has a record.
+func (e *Shell) reportHealth(ctx actor.Context) {
+	if e.reporter == nil || e.Record.Version == "" {
+		e.health = HealthUnknown
 		return
 	}
-	verdict := Troubled
-	switch cause := e.judge.Attention(); {
+	health := Unhealthy
+	switch cause := e.reporter.Attention(); {
 	case cause == nil:
-		verdict = Calm
+		health = Healthy
 	case cause.Code.IsHeldBack():
-		verdict = HeldBack
+		health = HeldBack
 	}
-	if verdict != e.verdict {
-		e.verdict = verdict
-		ctx.Send(e.cfg.Lists, &Listed{At: e.At, Verdict: verdict})
+	if health != e.health {
+		e.health = health
+		ctx.Send(e.cfg.Lists, &Listed{At: e.At, Health: health})
 	}
 }
 
-// withoutCalm is the key that marks the context of [WithoutCalm].
-type withoutCalm struct{}
+// withoutHealthy is the key that marks the context of [WithoutHealthy].
+type withoutHealthy struct{}
 
-// WithoutCalm returns a context in which lists may omit the entities that need no attention.
-func WithoutCalm(ctx context.Context) context.Context {
-	return context.WithValue(ctx, withoutCalm{}, true)
+// WithoutHealthy returns a context in which lists may omit the entities that need no attention.
+func WithoutHealthy(ctx context.Context) context.Context {
+	return context.WithValue(ctx, withoutHealthy{}, true)
 }
 
-// OmitsCalm reports whether a context comes from [WithoutCalm].
-func OmitsCalm(ctx context.Context) bool { return ctx.Value(withoutCalm{}) != nil }
+// OmitsHealthy reports whether a context comes from [WithoutHealthy].
+func OmitsHealthy(ctx context.Context) bool { return ctx.Value(withoutHealthy{}) != nil }

@@ -68,7 +68,7 @@ type (
 		Version storage.Version
 		// Shown is the response to a list, if the entity has done nothing since. Otherwise it is nil.
 		Shown []byte
-		// NeedsAttention is the result of a [Judge].
+		// NeedsAttention is the result of a [HealthReporter].
 		NeedsAttention bool
 	}
 	// Released reports that the entity is ready to move to another node.
@@ -86,7 +86,7 @@ type (
 	Listed struct {
 		At   record.Address
 		Gone bool
-		// Verdict replaces the previous value, unless it is [Unjudged].
-		Verdict Verdict
+		// Health replaces the previous value, unless it is [HealthUnknown].
+		Health Health
 	}
 )

@@ -54,9 +54,9 @@ type Shell struct {
 	// anything else happens.
 	lister *actor.PID
 	shown  []byte
-	// reporter is set once the record is loaded, if the logic is a [Judge]. health is the last value reported.
-	judge   Judge
-	verdict Verdict
+	// reporter is set once the record is loaded, if the logic is a [HealthReporter]. health is the last value reported.
+	reporter HealthReporter
+	health   Health
 }
 
 // New returns the actor that runs a logic.
@@ -91,7 +91,7 @@ func (e *Shell) Receive(ctx actor.Context) {
 		return
 	}
 	e.Actor.Receive(ctx)
-	e.reportVerdict(ctx)
+	e.reportHealth(ctx)
 }
 
 // Load implements owner.Logic.
@@ -131,7 +131,7 @@ func (e *Shell) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	if e.WasUnreadable {
 		ctx.Send(e.Reports, &Readable{At: e.At})
 	}
-	e.judge, _ = e.logic.(Judge)
+	e.reporter, _ = e.logic.(HealthReporter)
 	e.Own(ctx)
 }
 
@@ -200,7 +200,7 @@ func (e *Shell) OnIdle(ctx actor.Context, lastSeen int) {
 			Until:          until,
 			Version:        e.Record.Version,
 			Shown:          e.shown,
-			NeedsAttention: e.judge != nil && e.judge.Attention() != nil,
+			NeedsAttention: e.reporter != nil && e.reporter.Attention() != nil,
 		})
 	}
 }

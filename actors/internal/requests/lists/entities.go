@@ -25,7 +25,7 @@ func (l *Lister) Entities(ctx context.Context, kind record.Kind, after string, l
 		Kind:           string(kind),
 		After:          after,
 		Limit:          int32(limit),
-		NeedsAttention: entity.OmitsCalm(ctx),
+		NeedsAttention: entity.OmitsHealthy(ctx),
 	}
 	here := func(ctx context.Context) (found[string], error) {
 		return l.entitiesHere(ctx, call)
@@ -50,11 +50,11 @@ func (l *Lister) Entities(ctx context.Context, kind record.Kind, after string, l
 
 func (l *Lister) entitiesHere(ctx context.Context, c *clusterpb.EntityListCall) (found[string], error) {
 	res, err := message.Ask[*shardactor.ListedEntities](ctx, l.cfg.Registry, &shardactor.ListEntities{
-		Namespace:   cmp.Or(c.GetNamespace(), namespace.Default),
-		Kind:        record.Kind(c.GetKind()),
-		After:       c.GetAfter(),
-		Limit:       int(c.GetLimit()),
-		WithoutCalm: c.GetNeedsAttention(),
+		Namespace:      cmp.Or(c.GetNamespace(), namespace.Default),
+		Kind:           record.Kind(c.GetKind()),
+		After:          c.GetAfter(),
+		Limit:          int(c.GetLimit()),
+		WithoutHealthy: c.GetNeedsAttention(),
 	})
 	if err != nil {
 		return found[string]{}, err
