@@ -19,8 +19,8 @@ import (
 
 // ordersReceived carries the manager's instructions to the registry.
 type ordersReceived struct {
-	keeper *ownership.Manager
-	orders ownership.Orders
+	manager *ownership.Manager
+	orders  ownership.Orders
 }
 
 func (r *registry) onTopology(ctx actor.Context, topology *placement.Topology) {
@@ -83,20 +83,20 @@ func (r *registry) updateOwnership(ctx actor.Context) {
 			r.applyOrders(ctx, &ownership.Orders{Begin: all, Complete: true})
 		}
 		return
-	case r.keeper == nil:
-		r.keeper = r.newKeeper(ctx)
-		r.keeping = ownership.NewScope(r.self.Incarnation)
-		r.cfg.Owners.SetManager(r.keeper)
-		keeper := r.keeper
-		r.keeping.Go(ctx, func(c context.Context) any {
-			keeper.Run(c)
+	case r.manager == nil:
+		r.manager = r.newManager(ctx)
+		r.managerScope = ownership.NewScope(r.self.Incarnation)
+		r.cfg.Owners.SetManager(r.manager)
+		manager := r.manager
+		r.managerScope.Go(ctx, func(c context.Context) any {
+			manager.Run(c)
 			return nil
 		})
 	}
-	r.keeper.SetTopology(r.topology)
+	r.manager.SetTopology(r.topology)
 }
 
-func (r *registry) newKeeper(ctx actor.Context) (k *ownership.Manager) {
+func (r *registry) newManager(ctx actor.Context) (k *ownership.Manager) {
 	self := ctx.Self()
 	root := ctx.ActorSystem().Root
 	k = ownership.NewManager(ownership.Config{
@@ -105,7 +105,7 @@ func (r *registry) newKeeper(ctx actor.Context) (k *ownership.Manager) {
 		Records: r.cfg.Records.Records,
 		Nodes:   r.cfg.Nodes,
 		Logger:  r.cfg.Logger,
-		Order:   func(o ownership.Orders) { root.Send(self, &ordersReceived{keeper: k, orders: o}) },
+		Order:   func(o ownership.Orders) { root.Send(self, &ordersReceived{manager: k, orders: o}) },
 		Changed: r.cfg.Owners.Update,
 		Hint:    r.cfg.Hint,
 		CutOff:  r.cfg.CutOff,
@@ -113,16 +113,16 @@ func (r *registry) newKeeper(ctx actor.Context) (k *ownership.Manager) {
 	return k
 }
 
-// stopKeeper stops acquiring and releasing shards.
-func (r *registry) stopKeeper() {
-	if r.keeper != nil {
-		r.keeping.Stop()
-		r.keeper = nil
+// stopManager stops acquiring and releasing shards.
+func (r *registry) stopManager() {
+	if r.manager != nil {
+		r.managerScope.Stop()
+		r.manager = nil
 	}
 }
 
 func (r *registry) onOrders(ctx actor.Context, msg *ordersReceived) {
-	if msg.keeper == r.keeper && !r.stopping {
+	if msg.manager == r.manager && !r.stopping {
 		r.applyOrders(ctx, &msg.orders)
 	}
 }
@@ -143,7 +143,7 @@ func (r *registry) applyOrders(ctx actor.Context, o *ownership.Orders) {
 		}
 	}
 	if len(done) > 0 {
-		r.keeper.Finished(o.Number, done...)
+		r.manager.Finished(o.Number, done...)
 	}
 	r.begin(ctx, o.Begin)
 }
@@ -200,8 +200,8 @@ func (r *registry) ended(ctx actor.Context, n int, run *shardRow) {
 	case r.stopping || r.fenced:
 	case run.restart:
 		r.begin(ctx, []int{n})
-	case run.finish > 0 && r.keeper != nil:
-		r.keeper.Finished(run.finish, n)
+	case run.finish > 0 && r.manager != nil:
+		r.manager.Finished(run.finish, n)
 	}
 }
 

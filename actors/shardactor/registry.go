@@ -26,13 +26,13 @@ type registry struct {
 	shardConfig *Config
 	topology    placement.Topology
 
-	keeper   *ownership.Manager // acquires and releases shards; nil if the node is fenced or standalone
-	keeping  *owner.Scope       // the scope that it runs in
-	complete bool               // this node has acquired all its shards
-	loaded   bool               // all of them are loaded
-	shards   map[int]*shardRow
-	numbers  map[string]int // the shards that have an actor, by actor ID
-	spawned  int            // the number of actors started, which makes their names unique
+	manager      *ownership.Manager // acquires and releases shards; nil if the node is fenced or standalone
+	managerScope *owner.Scope       // the scope that it runs in
+	complete     bool               // this node has acquired all its shards
+	loaded       bool               // all of them are loaded
+	shards       map[int]*shardRow
+	numbers      map[string]int // the shards that have an actor, by actor ID
+	spawned      int            // the number of actors started, which makes their names unique
 
 	lists       *owner.Scope // for listing keys; canceled when this incarnation ends
 	listings    int          // the number of listings started
@@ -114,7 +114,7 @@ func (r *registry) Receive(ctx actor.Context) {
 		r.configure(ctx)
 	case *actor.Stopping:
 		r.stopping = true
-		r.stopKeeper()
+		r.stopManager()
 		r.lists.Stop()
 	case *actor.Terminated:
 		r.onTerminated(ctx, msg)
@@ -223,7 +223,7 @@ func (r *registry) onLeaseLost(ctx actor.Context) {
 		return
 	}
 	r.fenced = true
-	r.stopKeeper()
+	r.stopManager()
 	ctx.Send(r.cfg.Admission, &admission.Reset{})
 	for _, run := range r.shards {
 		run.expiring.stop()
@@ -249,7 +249,7 @@ func (r *registry) onLeaseRegained(ctx actor.Context, msg *ownership.LeaseRegain
 
 func (r *registry) onStopAll(ctx actor.Context) {
 	r.stopping = true
-	r.stopKeeper()
+	r.stopManager()
 	r.stopWaiters = append(r.stopWaiters, ctx.Sender())
 	for n := range r.shards {
 		r.releaseShard(ctx, n)
