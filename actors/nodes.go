@@ -46,9 +46,9 @@ func (s *System) SetImpaired(i placement.Impairment, cause string) {
 // Stuck is work that waits for a server which only another node reaches.
 type Stuck = admission.Stuck
 
-// Divert moves the shards of stuck work to the nodes that it names, except for shards whose other work would have
+// Reroute moves the shards of stuck work to the nodes that it names, except for shards whose other work would have
 // to start over. It must be called again while the work is stuck, and does not block.
-func (s *System) Divert(work []Stuck) { s.actors.Slots.Send(admission.Reroute(work)) }
+func (s *System) Reroute(work []Stuck) { s.actors.Slots.Send(admission.Reroute(work)) }
 
 // announce passes a topology to the parts that keep their own copy.
 func (s *System) announce(t *Topology) {

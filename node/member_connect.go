@@ -40,7 +40,7 @@ func (m *member) Witnesses() (names []string) {
 }
 
 // Divert implements [reach.Cluster].
-func (m *member) Divert(work []actors.Stuck) { m.system.Load().Divert(work) }
+func (m *member) Divert(work []actors.Stuck) { m.system.Load().Reroute(work) }
 
 // SetNoRoute implements [reach.Cluster].
 func (m *member) SetNoRoute(cause string) { m.system.Load().SetImpaired(placement.NoRoute, cause) }
