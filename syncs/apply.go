@@ -98,7 +98,7 @@ func (m *machine) handle(ev Event) *errcode.Error {
 func (m *machine) onRecovered(ev Recovered) {
 	m.Interrupted = m.Interrupted || (ev.OtherProcess && (m.OnDemand || ev.ByCommand))
 	m.checkInterruption()
-	if m.Order.Time.IsZero() && !m.Outage.Since.IsZero() { // an older version left the sync waiting
+	if m.Submission.Time.IsZero() && !m.Outage.Since.IsZero() { // an older version left the sync waiting
 		m.noteStop()
 	}
 	// Batches of an interrupted process already wait for the user, so they need not be paused.

@@ -143,7 +143,7 @@ func (m *machine) create(ev Create) *errcode.Error {
 	m.takeDisks(ev.Disks)
 	if ev.Run {
 		m.bind(ev.Binding)
-		m.renewOrder()
+		m.renewSubmission()
 	}
 	switch {
 	case !ev.Run:

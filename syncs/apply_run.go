@@ -90,7 +90,7 @@ func (m *machine) takeRun() {
 	spec := m.Spec
 	spec.MaxDelete.SourceChange = m.SourceChange
 	spec.Binding = m.Last().Binding
-	spec.Order = m.orderOfRun()
+	spec.Submission = m.runSubmission()
 	m.Last().restrict(&spec)
 	m.activity.number = m.Last().Number
 	m.activity.spec = &spec
@@ -361,7 +361,7 @@ func (m *machine) endStep() {
 	case pass.Run.DryRun:
 		m.endRun(a.status, a.reason, m.Index)
 	case !pass.Run.Partial && a.spec.ChangesFolders():
-		prune := a.spec.Delete == plan.DeleteAll && a.status == StatusSucceeded && !a.spec.Order.Resumed
+		prune := a.spec.Delete == plan.DeleteAll && a.status == StatusSucceeded && !a.spec.Submission.Resumed
 		m.call(FinishFolders{Pass: pass, Prune: prune, Done: m.Work.Done})
 	default:
 		m.onFoldersFinished(nil)
@@ -442,7 +442,7 @@ func (m *machine) endRun(status Status, reason string, index plan.Table) {
 	if reason == reasonRelist {
 		m.relist(run)
 	}
-	m.noteEndInOrder(run, cause)
+	m.updateSubmission(run, cause)
 	run.Reason = reason
 	m.passOnDisks(run)
 	run.Finished = m.Now.UTC()

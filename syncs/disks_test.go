@@ -148,7 +148,7 @@ func TestRunBelongsToTheDisksOfItsRequest(t *testing.T) {
 
 func TestOnlyAPersonRepeatsAFailedRunOnAnotherDisk(t *testing.T) {
 	for want, again := range map[syncs.Status]syncs.RequestRun{
-		syncs.StatusFailed:    {KeepOrder: true},
+		syncs.StatusFailed:    {KeepSubmission: true},
 		syncs.StatusSucceeded: {Disks: usb("b")},
 	} {
 		w := newSimulation(t, page{copies: 1})

@@ -44,8 +44,8 @@ type (
 		Retry bool
 		// Binding binds the run to a preview; nil for none.
 		Binding *plan.Binding
-		// KeepOrder means that no person has asked for the run, which repeats the last [plan.Order] for all paths.
-		KeepOrder bool
+		// KeepSubmission means that no person has asked for the run, which repeats the last [plan.Submission] for all paths.
+		KeepSubmission bool
 	}
 	// Pause stops the active run and the schedule.
 	Pause struct{}

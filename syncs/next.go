@@ -26,7 +26,7 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 	complete := run.FolderErrorCount == 0 || (spec.IgnoreErrors && run.avoidsFolderErrors())
 	verdict, reason := plan.Deletions(spec.MaxDelete, obstacles, run.Cursor.Listed, complete)
 	advice := "raise --max-delete"
-	if late := spec.Order.Holds(run.Cursor.Findings.ForeignDeletions); late != "" && verdict == plan.Proceed {
+	if late := spec.Submission.Holds(run.Cursor.Findings.ForeignDeletions); late != "" && verdict == plan.Proceed {
 		verdict = plan.Held
 		reason = late
 		advice = "run the command again"

@@ -29,7 +29,7 @@ type Outage struct {
 func (m *machine) patience() errcode.Patience {
 	rule := m.Spec.Template.Patience()
 	rule.Retries = 0
-	rule.Underway = m.Order.Waited || m.Last().changedFiles()
+	rule.Underway = m.Submission.Waited || m.Last().changedFiles()
 	if m.Last().DryRun || m.Work.Removing {
 		rule.For = 0
 	}
@@ -79,7 +79,7 @@ func (m *machine) onFailuresFound(failures []plan.Failure) {
 func (m *machine) isBrokenFile(err *errcode.Error) bool {
 	recurs := m.Outage.Err != nil && m.Outage.Err.MayConcernOneFile() && err.MayConcernOneFile()
 	// The files that a move has delivered are no longer among those of its next run.
-	hasMoved := m.Spec.RemoveSource && !m.run().Partial && m.LastArrival.After(m.Order.Time)
+	hasMoved := m.Spec.RemoveSource && !m.run().Partial && m.LastArrival.After(m.Submission.Time)
 	return recurs && (m.run().Counts.Done[plan.Unchanged].Files > 0 || hasMoved)
 }
 

@@ -104,7 +104,7 @@ func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 		return err
 	case ev.DryRun:
 		return m.preview(&m.Spec, m.Sealed.Sync, nil, scope)
-	case ev.KeepOrder:
+	case ev.KeepSubmission:
 		m.noteStop()
 		m.keepDisks()
 		m.requestRun(m.allowRuns)
@@ -112,7 +112,7 @@ func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 	case !scope.Partial:
 		m.takeDisks(ev.Disks)
 		m.bind(ev.Binding)
-		m.renewOrder()
+		m.renewSubmission()
 		m.requestRun(m.allowRuns)
 		return nil
 	case m.Queued && !scope.canJoin(m.QueuedScope):
@@ -124,7 +124,7 @@ func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 	if m.hasWholeRunLeft() { // a request for some paths says nothing about the others
 		m.noteInterruption()
 	} else {
-		m.renewOrder()
+		m.renewSubmission()
 	}
 	m.queue(m.Spec.DryRun, scope)
 	m.SupersedePreview()

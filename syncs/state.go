@@ -139,10 +139,10 @@ type State struct {
 	// LastSuccess is the end of the last successful run, not counting dry runs.
 	LastSuccess time.Time `record:"last_success"`
 	// LastArrival is when a run last delivered a new or changed file; zero if that is not known.
-	LastArrival time.Time   `record:"last_arrival"`
-	Expectation Expectation `record:",inline"`
-	Outage      Outage      `record:",inline"`
-	Order       plan.Order  `record:"order,omitempty"`
+	LastArrival time.Time       `record:"last_arrival"`
+	Expectation Expectation     `record:",inline"`
+	Outage      Outage          `record:",inline"`
+	Submission  plan.Submission `record:"order,omitempty"`
 	// Inherited has the concerns of the runs before the last. They count until a whole run has replaced them.
 	Inherited    Concerns     `record:",inline"`
 	Acknowledged Acknowledged `record:",inline"`

@@ -22,7 +22,7 @@ func (m *machine) onStart() *errcode.Error {
 	case m.AwaitsContent():
 		return m.conflict("start", "transfer starts when its content is uploaded with PUT")
 	case m.Phase == PhaseIdle:
-		m.renewOrder()
+		m.renewSubmission()
 		m.queue(time.Time{})
 	case m.Phase.Terminal():
 		return m.conflict("start", "already finished; retry it if it failed, or create a new transfer")
@@ -161,7 +161,7 @@ func (m *machine) onRetry(ev Retry) *errcode.Error {
 		if ev.KeepOrder {
 			m.noteWait()
 		} else {
-			m.renewOrder()
+			m.renewSubmission()
 		}
 		m.Acknowledged = time.Time{}
 		m.Announced = false

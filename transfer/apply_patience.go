@@ -22,8 +22,8 @@ func (s *State) Outlasts(err *errcode.Error) bool {
 func (s *State) patience() errcode.Patience {
 	rule := s.Spec.Patience()
 	inMemory := s.Spec.Direction != request.Upload && s.Gen.Upload == (UploadRef{}) && !s.Delivered
-	hasCopied := s.Done() > 0 && !inMemory && s.OrderedAt.IsZero()
-	rule.Underway = s.Order().Waited || !s.Spec.Start.IsZero() || hasCopied
+	hasCopied := s.Done() > 0 && !inMemory && s.SubmittedAt.IsZero()
+	rule.Underway = s.Submission().Waited || !s.Spec.Start.IsZero() || hasCopied
 	return rule
 }
 

@@ -202,7 +202,7 @@ func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 	if !m.TakesPatienceOf(&spec) {
 		spec.RetryFor = m.Spec.RetryFor
 	}
-	m.OrderedAt = m.c.Now
+	m.SubmittedAt = m.c.Now
 	otherHost := spec.Source.Host() != m.Spec.Source.Host()
 	if m.uploads() {
 		m.Spec = m.Spec.WithOptionsOf(&spec)

@@ -32,7 +32,7 @@ func TestDisplacementBy(t *testing.T) {
 	named := func(ordered time.Time) func(*State) {
 		return func(s *State) {
 			s.Phase = PhaseRunning
-			s.OrderedAt = ordered
+			s.SubmittedAt = ordered
 		}
 	}
 	keepsFile := func(s *State) { s.Spec.IfExists = request.IfExistsFail }
@@ -69,7 +69,7 @@ func TestDisplacementBy(t *testing.T) {
 		"in a queue, after a crash":  {earlier: func(s *State) { s.Spec.Group = "q" }, events: []Event{crash, Resume{}}},
 		"removing its source":        {earlier: delivered, events: []Event{crash}},
 		"between removals":           {earlier: betweenRemovals, events: outage},
-		"an older download is named": {earlier: func(s *State) { s.OrderedAt = tomorrow }, events: outage, later: named(tomorrow.Add(-time.Hour))},
+		"an older download is named": {earlier: func(s *State) { s.SubmittedAt = tomorrow }, events: outage, later: named(tomorrow.Add(-time.Hour))},
 		"file of a sync":             {events: outage, ofSync: true},
 		"not overwriting":            {events: outage, later: keepsFile},
 		"upload, not overwriting":    {earlier: upload, events: []Event{crash}, later: keepsFile},

@@ -240,8 +240,8 @@ type (
 	}
 	// Yielded answers Complete, Send or PrepareMove, if a file was written after the order with the time Order.
 	Yielded struct {
-		Order time.Time
-		Err   *errcode.Error
+		SubmittedAt time.Time
+		Err         *errcode.Error
 	}
 	// Woken reports that the time of WakeAt may have come.
 	Woken struct{}

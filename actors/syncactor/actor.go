@@ -216,12 +216,12 @@ func (a *syncActor) decode(r *message.EntityRequest) (syncs.Event, *errcode.Erro
 		}, failure
 	case message.OpRun:
 		return syncs.RequestRun{
-			DryRun:    call.GetDryRun(),
-			Files:     call.GetFiles(),
-			Retry:     call.GetRetry(),
-			Binding:   record.DecodeBinding(call.GetBinding()),
-			KeepOrder: call.GetKeepOrder(),
-			Disks:     record.DecodeDisks(call.GetDisks()),
+			DryRun:         call.GetDryRun(),
+			Files:          call.GetFiles(),
+			Retry:          call.GetRetry(),
+			Binding:        record.DecodeBinding(call.GetBinding()),
+			KeepSubmission: call.GetKeepOrder(),
+			Disks:          record.DecodeDisks(call.GetDisks()),
 		}, nil
 	case message.OpPause:
 		return syncs.Pause{}, nil

@@ -41,7 +41,7 @@ func TestQueuedDownloadReplacesOnlyTheFileThatItFound(t *testing.T) {
 			n.stores.Backends.Register(func(backend.Location, backend.Guard) (backend.Backend, error) { return files, nil }, "file")
 			n.spec.Destination = n.at.End
 			n.spec.RetryFor = time.Hour
-			n.order.Time = time.Now().Add(-time.Minute)
+			n.submission.Time = time.Now().Add(-time.Minute)
 			found, err := files.Stat(t.Context(), n.at)
 			if err := errors.Join(err, c.meanwhile(path)); err != nil {
 				t.Fatal(err)

@@ -27,12 +27,12 @@ type pageCheck struct {
 	spec request.Spec
 	// upload is the transfer's own spec if the transfer replaces a file on a file server, or nil.
 	upload *request.Spec
-	// ordered is the time of the transfer's order.
-	ordered time.Time
+	// submitted is the time of the transfer's order.
+	submitted time.Time
 }
 
 func (t *transferActor) pageCheck(url string) *pageCheck {
-	p := &pageCheck{cfg: t.cfg, run: t.run, spec: t.state.Spec, ordered: t.state.Order().Time}
+	p := &pageCheck{cfg: t.cfg, run: t.run, spec: t.state.Spec, submitted: t.state.Submission().Time}
 	p.spec.Source.Place = place.Of(url)
 	return p
 }
@@ -67,7 +67,7 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 	doubt, refusal, err := check.Judge(ctx, resp)
 	p.run.AwaitSource(-1)
 	if p.spec.NameLater && refusal == nil && err == nil && storeErr == nil { // a portal's page must not name the file
-		if e := p.cfg.Name(ctx, p.spec, p.ordered); e != nil {
+		if e := p.cfg.Name(ctx, p.spec, p.submitted); e != nil {
 			return transfer.OpenFailed{Err: backend.AsError(e), Final: !backend.IsTransient(e)}
 		}
 	}

@@ -163,9 +163,9 @@ func (s *State) current() string {
 // Status returns the status of a batch that exists. The argument is [Context.Read].
 func (s *State) Status(read int64) Status {
 	if s.ended() {
-		return Status{Counts: s.counts, Waited: s.Spec.Order.Waited, Result: s.Result, Err: s.Err}
+		return Status{Counts: s.counts, Waited: s.Spec.Submission.Waited, Result: s.Result, Err: s.Err}
 	}
-	status := Status{Counts: s.counts, Paused: s.waitsForResume(), Waited: s.Spec.Order.Waited, Err: s.problem.err}
+	status := Status{Counts: s.counts, Paused: s.waitsForResume(), Waited: s.Spec.Submission.Waited, Err: s.problem.err}
 	if status.Paused {
 		return status
 	}

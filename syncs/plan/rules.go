@@ -106,7 +106,7 @@ type Rules struct {
 	// Checksums maps paths to expected checksums.
 	Checksums map[string]content.Checksum
 	// Submission limits what a delayed run may overwrite or delete.
-	Order Order
+	Submission Submission
 	// Run is the run number, starting at 1, and Started is its start time.
 	Run     int64
 	Started time.Time

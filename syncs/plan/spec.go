@@ -81,7 +81,7 @@ type Spec struct {
 	// Binding is set internally for the batches of a run that is bound to a dry run.
 	Binding *Binding `record:"binding"`
 	// Submission is set internally by each run.
-	Order Order `record:"order,omitempty"`
+	Submission Submission `record:"order,omitempty"`
 }
 
 // Options holds the settings shared by [Spec] and [Rules]. Readers of record format 4 do not support them.
@@ -226,7 +226,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 		DestinationScheme: destination,
 		DestinationMoved:  s.MaxDelete.SourceChange.MovesDestination(),
 		Checksums:         s.Checksums,
-		Order:             s.Order,
+		Submission:        s.Submission,
 		Run:               run,
 		Started:           started,
 		MayHaveRecipient:  s.mayHaveRecipient(),
@@ -251,8 +251,8 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	if e.Destination != nil && f.Destination.Scheme().HasBuckets() {
 		f.ReplaceETag = e.Destination.ETag
 	}
-	f.ParentWaited = s.Order.Waited
-	f.ParentScheduled = f.RetryFor > 0 && s.Order.Time.IsZero()
+	f.ParentWaited = s.Submission.Waited
+	f.ParentScheduled = f.RetryFor > 0 && s.Submission.Time.IsZero()
 	if e.Source != nil && f.Source.Scheme().OverHTTP() {
 		f.ListedSize = max(e.Source.Size, 0)
 	}

@@ -84,7 +84,7 @@ func (s *Syncer) execute(
 			return err
 		}
 		one.attempt.maybeWritten = true
-		if backend.IsTransient(err) && s.spec.AfterFailure().Order.Waited {
+		if backend.IsTransient(err) && s.spec.AfterFailure().Submission.Waited {
 			s.learned.hasWaited.Store(true)
 		}
 		return s.explainRefusal(backend.AsError(err))

@@ -16,8 +16,8 @@ import (
 // hasWaited gives the next runs an order that is older than all files that [side.edit] or a sync writes. So are those of
 // [side.put], except on a disk and in a bucket, which date every write.
 func (p *pair) hasWaited() {
-	p.spec.Order.Time = time.Now().Add(-time.Minute)
-	p.spec.Order.Waited = true
+	p.spec.Submission.Time = time.Now().Add(-time.Minute)
+	p.spec.Submission.Waited = true
 }
 
 // edit stores a file with the present time.
@@ -47,7 +47,7 @@ func TestRunThatHasWaitedKeepsNewerFiles(t *testing.T) {
 			p.run("edited=dest.changed", "own=changed", "same size=dest.changed", "unknown=dest.changed")
 			p.to.expect(map[string]string{"edited": "a day's work", "own": "ordered", "same size": "ORDERED", "unknown": "a day's work"})
 
-			p.spec.Order = plan.Order{}
+			p.spec.Submission = plan.Submission{}
 			p.run("edited=changed", "same size=changed", "unknown=changed")
 			p.to.expect(p.from.files())
 		})
@@ -63,7 +63,7 @@ func TestRunThatHasWaitedReplacesOlderFiles(t *testing.T) {
 			p.to.put("a", "old")
 			p.to.put("stale", "old")
 			p.hasWaited()
-			p.spec.Order.Time = time.Now()
+			p.spec.Submission.Time = time.Now()
 			p.run("a=changed", "stale=deleted")
 		})
 	}
@@ -143,8 +143,8 @@ func TestRunThatHasWaitedDeletesNoNewerFile(t *testing.T) {
 // resume makes the next runs repeat the order of the first.
 func (p *pair) resume() {
 	p.hasWaited()
-	p.spec.Order.Resumed = true
-	p.spec.Order.FirstRun = 1
+	p.spec.Submission.Resumed = true
+	p.spec.Submission.FirstRun = 1
 }
 
 func TestResumedRunKeepsReplacedCopy(t *testing.T) {
@@ -170,7 +170,7 @@ func TestResumedRunRestoresMissingCopyOnce(t *testing.T) {
 			p.run("a=sync.dest_emptied")
 			p.run("a=sync.dest_emptied")
 
-			p.spec.Order.FirstRun = p.number + 1 // the command is repeated, and has to wait again
+			p.spec.Submission.FirstRun = p.number + 1 // the command is repeated, and has to wait again
 			p.run("a=repaired")
 		})
 	}
@@ -179,7 +179,7 @@ func TestResumedRunRestoresMissingCopyOnce(t *testing.T) {
 // isSlow gives the next runs a retry period and an order that is a minute old, but no recorded wait.
 func (p *pair) isSlow() {
 	p.spec.Template.RetryFor = time.Hour
-	p.spec.Order.Time = time.Now().Add(-time.Minute)
+	p.spec.Submission.Time = time.Now().Add(-time.Minute)
 }
 
 func TestSlowRunKeepsNewerFiles(t *testing.T) {

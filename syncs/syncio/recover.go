@@ -125,7 +125,7 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *plan.Entry) error {
 		e.Outcome = plan.Changed
 	}
 	if verdict == evidence.Equal {
-		rewritten := r.isRewrittenAfterOrder(*e.Source, c.source)
+		rewritten := r.isRewrittenAfterSubmission(*e.Source, c.source)
 		r.succeed(e, filetree.Digest{Version: c.source, CRC64: c.Source.CRC64}, *found)
 		e.Synced.MarkProven()
 		// The transfer of a large file has outlived its run, and has copied what a user wrote during the outage. The order

@@ -86,7 +86,7 @@ func (in *Intake) Name(ctx context.Context, spec request.Spec, ordered time.Time
 	if err := in.CheckName(ctx, spec); err != nil && (!spec.Replaces() || !errcode.Has(err, errcode.NameCollision)) {
 		return err
 	}
-	t := &transfer.State{Spec: spec, Phase: transfer.PhaseRunning, Created: time.Now(), OrderedAt: ordered}
+	t := &transfer.State{Spec: spec, Phase: transfer.PhaseRunning, Created: time.Now(), SubmittedAt: ordered}
 	writer, err := in.first(ctx, sameDestination(t), func(s *transfer.State) bool { return s.Spec.ID != spec.ID && !s.Phase.Terminal() })
 	switch {
 	case err != nil:

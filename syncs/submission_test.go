@@ -22,7 +22,7 @@ func TestOrderOfASync(t *testing.T) {
 	}
 	hiccup := func(w *simulation) {
 		w.listingErr = errcode.Errorf(errcode.Connect, "the server cannot be reached")
-		w.until(func() bool { return w.sync.Order.Waited })
+		w.until(func() bool { return w.sync.Submission.Waited })
 	}
 	inCommand := func(w *simulation) {
 		w.sync.OnDemand = true
@@ -30,7 +30,7 @@ func TestOrderOfASync(t *testing.T) {
 	}
 	forgotten := func(w *simulation) { // as an earlier version stores it
 		outage(w)
-		w.record.Order = plan.Order{}
+		w.record.Submission = plan.Submission{}
 		w.crash()
 	}
 	spec := settings()
@@ -43,7 +43,7 @@ func TestOrderOfASync(t *testing.T) {
 		"an outage of an earlier version":  {happens: forgotten, waited: true, resumed: true},
 		"resuming in an outage":            {happens: outage, then: syncs.Resume{}, waited: true, resumed: true},
 		"some paths during an outage":      {happens: outage, then: syncs.RequestRun{Files: []string{"a"}}, waited: true, resumed: true},
-		"an automatic run":                 {happens: crash, then: syncs.RequestRun{KeepOrder: true}, waited: true, resumed: true},
+		"an automatic run":                 {happens: crash, then: syncs.RequestRun{KeepSubmission: true}, waited: true, resumed: true},
 		"resuming after a command's crash": {happens: inCommand, then: syncs.Resume{}, waited: true, resumed: true},
 		"one failed listing":               {happens: hiccup, waited: true},
 
@@ -59,7 +59,7 @@ func TestOrderOfASync(t *testing.T) {
 		if c.then != nil {
 			w.apply(c.then)
 		}
-		if o := w.sync.Order; o.Waited != c.waited || o.Resumed != c.resumed || o.Time.After(ordered) != c.renewed {
+		if o := w.sync.Submission; o.Waited != c.waited || o.Resumed != c.resumed || o.Time.After(ordered) != c.renewed {
 			t.Errorf("after %s the order is %+v, want waited %t, resumed %t and renewed %t", name, o, c.waited, c.resumed, c.renewed)
 		}
 	}
@@ -78,8 +78,8 @@ func TestForeignDeletionsAreHeldAfterAStop(t *testing.T) {
 	} {
 		spec := settings()
 		spec.MaxDelete = plan.MaxDelete{Off: c.unlimited}
-		spec.Order.Waited = true
-		spec.Order.Resumed = c.resumed
+		spec.Submission.Waited = true
+		spec.Submission.Resumed = c.resumed
 		run := syncs.Run{Step: plan.StepCopy}
 		run.Counts.Deletable.Files = 2
 		run.Cursor.Listed = plan.Listed{Source: 10, Destination: 12}

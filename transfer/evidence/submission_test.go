@@ -36,10 +36,10 @@ func TestOrderYields(t *testing.T) {
 		"a file on a server, dated years ahead": {onServer(10000*time.Hour, 0), false},
 		"a file without a time":                 {content.Version{Size: 1}, false},
 	} {
-		if got := (evidence.Order{Time: ordered, Waited: true}).Yields(&c.file, now); got != c.yields {
+		if got := (evidence.Submission{Time: ordered, Waited: true}).Yields(&c.file, now); got != c.yields {
 			t.Errorf("%s: Yields = %t, want %t", name, got, c.yields)
 		}
-		if (evidence.Order{Time: ordered}).Yields(&c.file, now) {
+		if (evidence.Submission{Time: ordered}).Yields(&c.file, now) {
 			t.Errorf("%s: work that has not waited yields", name)
 		}
 	}
@@ -48,7 +48,7 @@ func TestOrderYields(t *testing.T) {
 func TestOrderForDestination(t *testing.T) {
 	submitted := time.Unix(1_800_000_000, 0)
 	now := submitted.Add(10 * time.Minute)
-	order := evidence.Order{Time: submitted}
+	order := evidence.Submission{Time: submitted}
 	local := func(modified, changed time.Duration) content.Version {
 		return content.Version{ModTime: submitted.Add(modified), Changed: submitted.Add(changed), Precision: time.Nanosecond}
 	}
@@ -71,10 +71,10 @@ func TestOrderForDestination(t *testing.T) {
 			t.Errorf("%s: Yields = %t, want %t", name, got, c.want)
 		}
 	}
-	for name, o := range map[string]evidence.Order{
+	for name, o := range map[string]evidence.Submission{
 		"new job":         order.ForDestination(time.Hour, submitted.Add(time.Second)),
 		"no retry period": order.ForDestination(0, now),
-		"scheduled run":   evidence.Order{}.ForDestination(time.Hour, now),
+		"scheduled run":   evidence.Submission{}.ForDestination(time.Hour, now),
 	} {
 		if o.Waited {
 			t.Errorf("%s: presumed to be delayed", name)
@@ -85,7 +85,7 @@ func TestOrderForDestination(t *testing.T) {
 func TestOrderYieldsByClock(t *testing.T) {
 	submitted := time.Unix(1_800_000_000, 0)
 	now := submitted.Add(3 * time.Hour)
-	order := evidence.Order{Time: submitted, Waited: true}
+	order := evidence.Submission{Time: submitted, Waited: true}
 	const day = 24 * time.Hour
 	for _, offset := range []time.Duration{0, -5 * time.Hour, time.Hour, 90 * time.Second, -90 * time.Second, 400 * day, -9000 * day} {
 		for written, want := range map[time.Duration]bool{
@@ -110,7 +110,7 @@ func TestOrderYieldsByClock(t *testing.T) {
 
 func TestOrderYieldsToWrite(t *testing.T) {
 	submitted := time.Unix(1_800_000_000, 0)
-	order := evidence.Order{Time: submitted, Waited: true}
+	order := evidence.Submission{Time: submitted, Waited: true}
 	const before, after = -time.Hour, time.Minute
 	for name, c := range map[string]struct {
 		created, modified, changed time.Duration

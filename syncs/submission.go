@@ -7,54 +7,54 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// orderOfRun returns the order that limits the active run. Each run of a schedule is a new order, and an approval
+// runSubmission returns the order that limits the active run. Each run of a schedule is a new order, and an approval
 // covers exactly the deletions of its report.
-func (m *machine) orderOfRun() plan.Order {
+func (m *machine) runSubmission() plan.Submission {
 	scheduled := !m.OnDemand && (m.Spec.Every != 0 || m.Spec.Cron != "")
 	if scheduled || m.Work.Approved || m.Last().DryRun {
-		return plan.Order{}
+		return plan.Submission{}
 	}
-	return m.Order
+	return m.Submission
 }
 
-// setOrder changes the order, also for the work that the active run has yet to begin.
-func (m *machine) setOrder(order plan.Order) {
-	m.Order = order
+// setSubmission changes the order, also for the work that the active run has yet to begin.
+func (m *machine) setSubmission(order plan.Submission) {
+	m.Submission = order
 	if a := m.activity; a != nil && a.kind == runActivity {
 		spec := *a.spec
-		spec.Order = m.orderOfRun()
+		spec.Submission = m.runSubmission()
 		a.spec = &spec
 	}
 }
 
-// renewOrder is called when a user has requested a run, before that run starts.
-func (m *machine) renewOrder() {
-	order := plan.Order{FirstRun: m.newest() + 1}
+// renewSubmission is called when a user has requested a run, before that run starts.
+func (m *machine) renewSubmission() {
+	order := plan.Submission{FirstRun: m.newest() + 1}
 	order.Time = m.Now.UTC()
-	m.setOrder(order)
+	m.setSubmission(order)
 }
 
 // limitRun records the wait that the settings of the active run may have gained.
 func (m *machine) limitRun(spec *plan.Spec) {
 	if m.activity.kind == runActivity && spec != m.activity.spec {
-		m.setOrder(spec.Order)
+		m.setSubmission(spec.Submission)
 	}
 }
 
 // noteStop records that the work continues later, under the same order.
 func (m *machine) noteStop() {
-	order := m.Order
+	order := m.Submission
 	order.Waited = true
 	order.Resumed = true
 	if order.Time.IsZero() {
-		order.Time = m.unrecordedOrder()
+		order.Time = m.unrecordedSubmitTime()
 		order.FirstRun = max(m.newest(), 1)
 	}
-	m.setOrder(order)
+	m.setSubmission(order)
 }
 
-// unrecordedOrder estimates the time of an order that an earlier version has not recorded.
-func (m *machine) unrecordedOrder() time.Time {
+// unrecordedSubmitTime estimates the time of an order that an earlier version has not recorded.
+func (m *machine) unrecordedSubmitTime() time.Time {
 	at := earliest(m.Updated, m.Outage.Since)
 	for _, run := range m.History() {
 		if run.Status.Ended() && run.RepeatedBy == 0 && run.Number != m.Last().Earlier.Number {
@@ -78,9 +78,9 @@ func (s *State) hasWholeRunLeft() bool {
 	return (s.Queued && !s.QueuedScope.Partial) || (active != nil && !active.Partial)
 }
 
-// noteEndInOrder records what a run has seen to be in sync. The cause of its end may be nil.
-func (m *machine) noteEndInOrder(run *Run, cause *errcode.Error) {
-	switch o := &m.Order; {
+// updateSubmission records what a run has seen to be in sync. The cause of its end may be nil.
+func (m *machine) updateSubmission(run *Run, cause *errcode.Error) {
+	switch o := &m.Submission; {
 	case run.Number < o.FirstRun || o.Time.IsZero():
 	case cause != nil && cause.Code == errcode.DestUnmounted:
 		// Copies that were written just before the disk left may be lost. Nobody has taken those away.

@@ -7,12 +7,12 @@ import (
 	"godwit/transfer/evidence"
 )
 
-// This file keeps the [evidence.Order] of a transfer. The actor of a delayed transfer checks a file before it
+// This file keeps the [evidence.Submission] of a transfer. The actor of a delayed transfer checks a file before it
 // replaces or moves it, and reports [Yielded] if the file is newer than the order.
 
-// Order returns the order on which the transfer acts. A planned transfer means the files as they are at its start.
-func (s *State) Order() evidence.Order {
-	order := evidence.Order{Time: cmp.Or(s.OrderedAt, s.Created), Waited: s.Waited || s.Spec.ParentWaited}
+// Submission returns the order on which the transfer acts. A planned transfer means the files as they are at its start.
+func (s *State) Submission() evidence.Submission {
+	order := evidence.Submission{Time: cmp.Or(s.SubmittedAt, s.Created), Waited: s.Waited || s.Spec.ParentWaited}
 	if s.Spec.Start.After(order.Time) {
 		order.Time = s.Spec.Start
 	}
@@ -21,7 +21,7 @@ func (s *State) Order() evidence.Order {
 
 // MayBeDelayed reports whether the transfer must check a file before replacing it, now or once it is old enough.
 func (s *State) MayBeDelayed() bool {
-	order := s.Order()
+	order := s.Submission()
 	return order.Waited || (!s.Spec.ParentScheduled && order.MayBeDelayed(s.Spec.RetryFor))
 }
 
@@ -30,14 +30,14 @@ func (s *State) MayBeDelayed() bool {
 func (m *machine) onRepeated() {
 	mayDestroy := m.Spec.Replaces() || m.Spec.RemoveSource || m.uploads()
 	if mayDestroy && !m.Phase.Terminal() && (m.Waited || m.Spec.RetryFor > 0) {
-		m.OrderedAt = m.c.Now
+		m.SubmittedAt = m.c.Now
 		m.persist()
 	}
 }
 
-// renewOrder gives a transfer that is about to be queued the order of a user who starts or retries it.
-func (m *machine) renewOrder() {
-	m.OrderedAt = m.c.Now
+// renewSubmission gives a transfer that is about to be queued the order of a user who starts or retries it.
+func (m *machine) renewSubmission() {
+	m.SubmittedAt = m.c.Now
 	m.Waited = false
 }
 
@@ -46,9 +46,9 @@ func (m *machine) startNow() {
 	if m.Spec.Start.IsZero() {
 		return
 	}
-	m.OrderedAt = m.Order().Time
-	if m.OrderedAt.After(m.c.Now) {
-		m.OrderedAt = m.c.Now
+	m.SubmittedAt = m.Submission().Time
+	if m.SubmittedAt.After(m.c.Now) {
+		m.SubmittedAt = m.c.Now
 	}
 	m.Spec.Start = time.Time{}
 }
@@ -60,7 +60,7 @@ func (m *machine) noteWait() {
 
 func (m *machine) onYielded(ev Yielded) {
 	// The command was repeated while the actor looked at the file, and may cover it.
-	outdated := !ev.Order.Equal(m.Order().Time)
+	outdated := !ev.SubmittedAt.Equal(m.Submission().Time)
 	publishes := m.Phase == PhaseCompleting && !m.Delivered
 	if m.running() {
 		m.Session.Sent = false // the request was recorded before the look

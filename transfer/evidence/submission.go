@@ -14,8 +14,8 @@ const (
 	presumeAfter = 3 * time.Second
 )
 
-// Order is the submission of a job. Its permission to replace and remove files covers the files that existed then.
-type Order struct {
+// Submission is the submission of a job. Its permission to replace and remove files covers the files that existed then.
+type Submission struct {
 	// Time is when the job was submitted, or last repeated.
 	Time time.Time `record:"time"`
 	// Waited reports that the job was delayed by an outage, a pause or a crash. Other jobs do not check the times of
@@ -26,13 +26,13 @@ type Order struct {
 }
 
 // MayBeDelayed reports whether a job with the given retry period is delayed, or will be presumed so if it takes long.
-func (o Order) MayBeDelayed(retryFor time.Duration) bool {
+func (o Submission) MayBeDelayed(retryFor time.Duration) bool {
 	return o.Waited || (retryFor > 0 && !o.Time.IsZero())
 }
 
 // ForDestination returns the order that limits what a job may replace or delete. A queue, a full node or a busy host
 // delays a job without recording it, so a job with a retry period counts as delayed once it is a few seconds old.
-func (o Order) ForDestination(retryFor time.Duration, now time.Time) Order {
+func (o Submission) ForDestination(retryFor time.Duration, now time.Time) Submission {
 	if !o.Waited && o.MayBeDelayed(retryFor) && now.Sub(o.Time) > presumeAfter {
 		o.Waited = true
 		o.presumed = true
@@ -42,7 +42,7 @@ func (o Order) ForDestination(retryFor time.Duration, now time.Time) Order {
 
 // Yields reports whether the job is delayed and the file was written after the job was submitted. The argument now is
 // when the version was received. Without a time there is no evidence, and the job proceeds.
-func (o Order) Yields(file *content.Version, now time.Time) bool {
+func (o Submission) Yields(file *content.Version, now time.Time) bool {
 	// The status change time also shows a copy that kept the modification time of its original.
 	written := cmp.Or(file.Changed, file.ModTime)
 	if !o.Waited || written.IsZero() {
@@ -64,8 +64,8 @@ func (o Order) Yields(file *content.Version, now time.Time) bool {
 	return written.After(o.Time) && written.Before(latest)
 }
 
-// YieldsByClock is like [Order.Yields], for a file on a server whose clock was measured to be ahead of ours by offset.
-func (o Order) YieldsByClock(modified time.Time, offset time.Duration, now time.Time) bool {
+// YieldsByClock is like [Submission.Yields], for a file on a server whose clock was measured to be ahead of ours by offset.
+func (o Submission) YieldsByClock(modified time.Time, offset time.Duration, now time.Time) bool {
 	sinceOrder := func(t time.Time) bool {
 		t = t.Add(-clockTolerance)
 		return t.After(o.Time) && t.Before(now.Add(clockTolerance))
@@ -76,15 +76,15 @@ func (o Order) YieldsByClock(modified time.Time, offset time.Duration, now time.
 	return o.Waited && (sinceOrder(modified.Add(-offset)) || (!ambiguous && sinceOrder(modified)))
 }
 
-// YieldsUnzoned is like [Order.Yields], for a date whose time zone is unknown. Such a date is too weak to fail a job
+// YieldsUnzoned is like [Submission.Yields], for a date whose time zone is unknown. Such a date is too weak to fail a job
 // whose delay is only presumed.
-func (o Order) YieldsUnzoned(file *content.Version, now time.Time) bool {
+func (o Submission) YieldsUnzoned(file *content.Version, now time.Time) bool {
 	return !o.presumed && o.Yields(file, now)
 }
 
-// YieldsToWrite is like [Order.Yields], but requires that the file was created or modified after the job was submitted.
+// YieldsToWrite is like [Submission.Yields], but requires that the file was created or modified after the job was submitted.
 // The function created returns the file's creation time, or zero if that is unknown.
-func (o Order) YieldsToWrite(file *content.Version, created func() time.Time, now time.Time) bool {
+func (o Submission) YieldsToWrite(file *content.Version, created func() time.Time, now time.Time) bool {
 	if file.Changed.IsZero() {
 		o.presumed = true // a date in the future is from a client, or from a server east of UTC
 		return o.Yields(file, now)

@@ -13,8 +13,8 @@ import (
 // was moved in keep their old times, so a delayed sync needs approval to delete files it did not write.
 
 // Submission describes the user request that a sync's runs are executing.
-type Order struct {
-	evidence.Order `record:",inline"`
+type Submission struct {
+	evidence.Submission `record:",inline"`
 	// Resumed is set if the sync relists its folders after a pause, a crash or an outage that exhausted its retries. A
 	// single failed request sets only Delayed, so that brief errors do not make a mirror wait for approval.
 	Resumed bool `record:"resumed"`
@@ -24,11 +24,11 @@ type Order struct {
 
 // AfterWait returns the spec to use when a run continues after a delay.
 func (s *Spec) AfterWait() *Spec {
-	if s.Order.Waited || s.Order.Time.IsZero() {
+	if s.Submission.Waited || s.Submission.Time.IsZero() {
 		return s
 	}
 	waited := *s
-	waited.Order.Waited = true
+	waited.Submission.Waited = true
 	return &waited
 }
 
@@ -43,7 +43,7 @@ func (s *Spec) AfterFailure() *Spec {
 // keepLaterChange fails a mirror entry if an earlier run of the same submission copied the file and the copy
 // was then replaced, or removed a second time. It does not depend on clocks. last is the earlier run's entry.
 func (r *Rules) keepLaterChange(e, last *Entry) {
-	seen := r.Order.Resumed && last != nil && last.Run >= r.Order.FirstRun
+	seen := r.Submission.Resumed && last != nil && last.Run >= r.Submission.FirstRun
 	if !seen || e.Source == nil || e.Action == NoAction || r.DeliversOnce() {
 		return
 	}
@@ -75,7 +75,7 @@ func (e *Entry) OwnCopy() *Synced {
 
 // Holds returns the reason that a run's deletions require approval, or "". foreign is the number of files to
 // delete that the sync did not write or that were modified since.
-func (o *Order) Holds(foreign int64) string {
+func (o *Submission) Holds(foreign int64) string {
 	if !o.Resumed || foreign == 0 {
 		return ""
 	}
