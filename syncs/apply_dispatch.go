@@ -501,7 +501,7 @@ func (m *machine) count() {
 			waiting = p.status.Reason
 		}
 		working = working || p.status.Reason == ""
-		if p.status.Waited {
+		if p.status.Delayed {
 			m.limitRun(m.activity.spec.AfterWait())
 		}
 	}

@@ -218,8 +218,8 @@ type BatchStatus struct {
 	Paused bool
 	// Failing means that an attempt to copy a file has failed, and that the file waits for another.
 	Failing bool
-	// Waited means that the batch was held up, or has been told that the run was.
-	Waited bool
+	// Delayed means that the batch was held up, or has been told that the run was.
+	Delayed bool
 	// Result is nil until the batch has ended. Err is then the error with which it has given up.
 	Result *plan.PageRef
 	Err    *errcode.Error

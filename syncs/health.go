@@ -113,8 +113,8 @@ func (s *Sync) runTimeout(due time.Time, zone *time.Location) time.Duration {
 	least := firstTimeout
 	var longest time.Duration
 	for i, run := range s.Runs {
-		mayHaveWaited := i > 0 && s.Runs[i-1].Earlier.Number == run.Number
-		if run.Status == StatusSucceeded && !run.DryRun && !mayHaveWaited {
+		maybeDelayed := i > 0 && s.Runs[i-1].Earlier.Number == run.Number
+		if run.Status == StatusSucceeded && !run.DryRun && !maybeDelayed {
 			least = minTimeout
 			longest = max(longest, run.Finished.Sub(run.Started))
 		}

@@ -29,7 +29,7 @@ type Outage struct {
 func (m *machine) patience() errcode.Patience {
 	rule := m.Spec.Template.Patience()
 	rule.Retries = 0
-	rule.Underway = m.Submission.Waited || m.Last().changedFiles()
+	rule.Underway = m.Submission.Delayed || m.Last().changedFiles()
 	if m.Last().DryRun || m.Work.Removing {
 		rule.For = 0
 	}

@@ -28,7 +28,7 @@ func (m *machine) beginPlan() {
 	begins := run.isPlanning() && run.Cursor.Paths == 0 && !run.DryRun && !run.Partial
 	// A run that is bound to a preview moves file by file, because a folder may have gained files that the
 	// preview has not shown. So does a run that has waited.
-	if spec := m.activity.spec; begins && spec.RenamesFolders() && run.Binding == nil && !spec.Submission.Waited {
+	if spec := m.activity.spec; begins && spec.RenamesFolders() && run.Binding == nil && !spec.Submission.Delayed {
 		m.call(RenameFolders{m.pass()})
 		return
 	}

@@ -44,7 +44,7 @@ func (m *machine) limitRun(spec *plan.Spec) {
 // noteStop records that the work continues later, under the same order.
 func (m *machine) noteStop() {
 	order := m.Submission
-	order.Waited = true
+	order.Delayed = true
 	order.Resumed = true
 	if order.Time.IsZero() {
 		order.Time = m.unrecordedSubmitTime()

@@ -22,7 +22,7 @@ func TestOrderOfASync(t *testing.T) {
 	}
 	hiccup := func(w *simulation) {
 		w.listingErr = errcode.Errorf(errcode.Connect, "the server cannot be reached")
-		w.until(func() bool { return w.sync.Submission.Waited })
+		w.until(func() bool { return w.sync.Submission.Delayed })
 	}
 	inCommand := func(w *simulation) {
 		w.sync.OnDemand = true
@@ -59,7 +59,7 @@ func TestOrderOfASync(t *testing.T) {
 		if c.then != nil {
 			w.apply(c.then)
 		}
-		if o := w.sync.Submission; o.Waited != c.waited || o.Resumed != c.resumed || o.Time.After(ordered) != c.renewed {
+		if o := w.sync.Submission; o.Delayed != c.waited || o.Resumed != c.resumed || o.Time.After(ordered) != c.renewed {
 			t.Errorf("after %s the order is %+v, want waited %t, resumed %t and renewed %t", name, o, c.waited, c.resumed, c.renewed)
 		}
 	}
@@ -78,7 +78,7 @@ func TestForeignDeletionsAreHeldAfterAStop(t *testing.T) {
 	} {
 		spec := settings()
 		spec.MaxDelete = plan.MaxDelete{Off: c.unlimited}
-		spec.Submission.Waited = true
+		spec.Submission.Delayed = true
 		spec.Submission.Resumed = c.resumed
 		run := syncs.Run{Step: plan.StepCopy}
 		run.Counts.Deletable.Files = 2

@@ -23,7 +23,7 @@ func (s *State) patience() errcode.Patience {
 	rule := s.Spec.Patience()
 	inMemory := s.Spec.Direction != request.Upload && s.Gen.Upload == (UploadRef{}) && !s.Delivered
 	hasCopied := s.Done() > 0 && !inMemory && s.SubmittedAt.IsZero()
-	rule.Underway = s.Submission().Waited || !s.Spec.Start.IsZero() || hasCopied
+	rule.Underway = s.Submission().Delayed || !s.Spec.Start.IsZero() || hasCopied
 	return rule
 }
 

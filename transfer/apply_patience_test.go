@@ -229,7 +229,7 @@ func TestOnlyTransferUnderwayWaitsForRejectedLogin(t *testing.T) {
 	}{
 		"after an outage":  {afterOutage, errcode.MaybeLapsed, true},
 		"with stored part": {storePart, errcode.MaybeLapsed, true},
-		"file of a sync":   {func(r *patientRun) { r.Spec.ParentWaited = true }, errcode.MaybeLapsed, true},
+		"file of a sync":   {func(r *patientRun) { r.Spec.ParentDelayed = true }, errcode.MaybeLapsed, true},
 		"planned":          {func(r *patientRun) { r.Spec.Start = r.now }, errcode.MaybeLapsed, true},
 		"known to expire":  {func(*patientRun) {}, errcode.Lapsed, true},
 		"first attempt":    {func(*patientRun) {}, errcode.MaybeLapsed, false},

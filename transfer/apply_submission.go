@@ -12,7 +12,7 @@ import (
 
 // Submission returns the order on which the transfer acts. A planned transfer means the files as they are at its start.
 func (s *State) Submission() evidence.Submission {
-	order := evidence.Submission{Time: cmp.Or(s.SubmittedAt, s.Created), Waited: s.Waited || s.Spec.ParentWaited}
+	order := evidence.Submission{Time: cmp.Or(s.SubmittedAt, s.Created), Delayed: s.Delayed || s.Spec.ParentDelayed}
 	if s.Spec.Start.After(order.Time) {
 		order.Time = s.Spec.Start
 	}
@@ -22,14 +22,14 @@ func (s *State) Submission() evidence.Submission {
 // MayBeDelayed reports whether the transfer must check a file before replacing it, now or once it is old enough.
 func (s *State) MayBeDelayed() bool {
 	order := s.Submission()
-	return order.Waited || (!s.Spec.ParentScheduled && order.MayBeDelayed(s.Spec.RetryFor))
+	return order.Delayed || (!s.Spec.ParentScheduled && order.MayBeDelayed(s.Spec.RetryFor))
 }
 
 // onRepeated gives an unfinished transfer the time of its repeated command. It may still be waiting, so Waited stays.
 // The record is written only if the order can matter, because a repeated list may have a million transfers.
 func (m *machine) onRepeated() {
 	mayDestroy := m.Spec.Replaces() || m.Spec.RemoveSource || m.uploads()
-	if mayDestroy && !m.Phase.Terminal() && (m.Waited || m.Spec.RetryFor > 0) {
+	if mayDestroy && !m.Phase.Terminal() && (m.Delayed || m.Spec.RetryFor > 0) {
 		m.SubmittedAt = m.c.Now
 		m.persist()
 	}
@@ -38,7 +38,7 @@ func (m *machine) onRepeated() {
 // renewSubmission gives a transfer that is about to be queued the order of a user who starts or retries it.
 func (m *machine) renewSubmission() {
 	m.SubmittedAt = m.c.Now
-	m.Waited = false
+	m.Delayed = false
 }
 
 // startNow drops the planned start of a transfer. Its order still covers the files that were written until then.
@@ -55,7 +55,7 @@ func (m *machine) startNow() {
 
 // noteWait records that the transfer is held up, unless it is not due yet.
 func (m *machine) noteWait() {
-	m.Waited = m.Waited || !m.c.Now.Before(m.Spec.Start)
+	m.Delayed = m.Delayed || !m.c.Now.Before(m.Spec.Start)
 }
 
 func (m *machine) onYielded(ev Yielded) {

@@ -38,7 +38,7 @@ func TestOrderOfATransfer(t *testing.T) {
 		for _, ev := range c.events {
 			r.apply(ev)
 		}
-		if order := r.Submission(); order.Waited != c.waited || order.Time.Equal(r.now) != c.renewed {
+		if order := r.Submission(); order.Delayed != c.waited || order.Time.Equal(r.now) != c.renewed {
 			t.Errorf("after %s the order is %+v, want waited %t and renewed %t", name, order, c.waited, c.renewed)
 		}
 	}
@@ -50,7 +50,7 @@ func TestPlannedTransferIsOrderedForItsStart(t *testing.T) {
 	r.apply(MustWait{Pause: PauseSystemPolicy, Until: r.Spec.Start, Reason: "planned"})
 	r.now = r.Spec.Start
 	r.apply(MayRun{})
-	if order := r.Submission(); order.Waited || !order.Time.Equal(r.Spec.Start) {
+	if order := r.Submission(); order.Delayed || !order.Time.Equal(r.Spec.Start) {
 		t.Errorf("the order is %+v", order)
 	}
 
@@ -59,7 +59,7 @@ func TestPlannedTransferIsOrderedForItsStart(t *testing.T) {
 	r.apply(OpenFailed{Err: errcode.Errorf(errcode.Offline, "there is no route")})
 	r.now = r.now.Add(time.Hour)
 	r.apply(Resume{})
-	if order := r.Submission(); !order.Waited || !order.Time.Equal(start) {
+	if order := r.Submission(); !order.Delayed || !order.Time.Equal(start) {
 		t.Errorf("after resuming, the order is %+v", order)
 	}
 }
@@ -69,7 +69,7 @@ func TestOutageInAnEarlierVersionCountsAsAWait(t *testing.T) {
 	r.Phase = PhaseQueued
 	r.Outages = 3
 	r.apply(Recovered{})
-	if order := r.Submission(); !order.Waited || !order.Time.Equal(r.Created) {
+	if order := r.Submission(); !order.Delayed || !order.Time.Equal(r.Created) {
 		t.Errorf("the order is %+v", order)
 	}
 }
@@ -79,7 +79,7 @@ func TestCommandThatIsRepeatedDuringTheLookCounts(t *testing.T) {
 		for _, repeated := range []bool{false, true} {
 			r := newOverwritingRun(t)
 			r.Phase = phase
-			r.Waited = true
+			r.Delayed = true
 			yielded := Yielded{SubmittedAt: r.Submission().Time, Err: errcode.NewerDestination()}
 			if repeated {
 				r.apply(Repeated{})

@@ -106,7 +106,7 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 			Done:    s.Done() + view.InFlight,
 			Reason:  batch.WaitReason(s),
 			Failing: s.Stalled && s.Err != nil,
-			Waited:  s.Waited,
+			Delayed: s.Delayed,
 		})
 		opened = s.SourceOpened() // a request counts only until it is refused
 		earlier = min(earlier, s.Outages)

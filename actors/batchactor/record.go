@@ -68,7 +68,7 @@ func encodeStatus(s batch.Status) *recordpb.BatchStatus {
 		Reason:   chars.EscapeInvalid(s.Reason),
 		Paused:   s.Paused,
 		Failing:  s.Failing,
-		Waited:   s.Waited,
+		Waited:   s.Delayed,
 		Result:   encodeResult(s.Result),
 		Error:    record.EncodeError(s.Err),
 	}

@@ -27,7 +27,7 @@ func Difference(a, b *request.Spec) string {
 	there.Start = a.Start
 	there.Traceparent = a.Traceparent
 	there.NoShare = a.NoShare
-	there.ParentWaited = a.ParentWaited
+	there.ParentDelayed = a.ParentDelayed
 	there.ParentScheduled = a.ParentScheduled
 	there.ListedSize = a.ListedSize
 	there.ReplaceOtherURL = a.ReplaceOtherURL

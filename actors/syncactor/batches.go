@@ -80,7 +80,7 @@ func (c *Config) askBatch(
 		Reason:   res.GetReason(),
 		Paused:   res.GetPaused(),
 		Failing:  res.GetFailing(),
-		Waited:   res.GetWaited(),
+		Delayed:  res.GetWaited(),
 		Err:      record.DecodeError(res.GetError()),
 	}
 	if res.GetResult() != nil {

@@ -81,8 +81,8 @@ type (
 		Reason string
 		// Failing means that the transfer has made no progress since an error.
 		Failing bool
-		// Waited is that of the transfer's order.
-		Waited bool
+		// Delayed is that of the transfer's order.
+		Delayed bool
 	}
 	// LargeEnded is the last response to CopyLarge. Entry is still pending if the work was stopped,
 	// or if there is an Err, which affects the whole run. Exhausted means that the transfer has

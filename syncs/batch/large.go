@@ -76,7 +76,7 @@ func (m *machine) onLargeProgress(ev LargeProgress) {
 		f.reason = ev.Reason
 		f.failing = ev.Failing
 	}
-	if ev.Waited {
+	if ev.Delayed {
 		m.Spec = m.Spec.AfterWait()
 	}
 }

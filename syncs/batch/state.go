@@ -138,8 +138,8 @@ type Status struct {
 	Paused bool
 	// Failing means that an attempt to copy a file has failed, and that the file waits for another.
 	Failing bool
-	// Waited is that of the order with which the batch works.
-	Waited bool
+	// Delayed is that of the order with which the batch works.
+	Delayed bool
 	// Result is nil until the batch has ended. Err is the error that has ended the batch, or after
 	// which the batch waits.
 	Result *plan.PageRef
@@ -163,9 +163,9 @@ func (s *State) current() string {
 // Status returns the status of a batch that exists. The argument is [Context.Read].
 func (s *State) Status(read int64) Status {
 	if s.ended() {
-		return Status{Counts: s.counts, Waited: s.Spec.Submission.Waited, Result: s.Result, Err: s.Err}
+		return Status{Counts: s.counts, Delayed: s.Spec.Submission.Delayed, Result: s.Result, Err: s.Err}
 	}
-	status := Status{Counts: s.counts, Paused: s.waitsForResume(), Waited: s.Spec.Submission.Waited, Err: s.problem.err}
+	status := Status{Counts: s.counts, Paused: s.waitsForResume(), Delayed: s.Spec.Submission.Delayed, Err: s.problem.err}
 	if status.Paused {
 		return status
 	}

@@ -251,7 +251,7 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	if e.Destination != nil && f.Destination.Scheme().HasBuckets() {
 		f.ReplaceETag = e.Destination.ETag
 	}
-	f.ParentWaited = s.Submission.Waited
+	f.ParentDelayed = s.Submission.Delayed
 	f.ParentScheduled = f.RetryFor > 0 && s.Submission.Time.IsZero()
 	if e.Source != nil && f.Source.Scheme().OverHTTP() {
 		f.ListedSize = max(e.Source.Size, 0)

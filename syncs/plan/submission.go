@@ -24,11 +24,11 @@ type Submission struct {
 
 // AfterWait returns the spec to use when a run continues after a delay.
 func (s *Spec) AfterWait() *Spec {
-	if s.Submission.Waited || s.Submission.Time.IsZero() {
+	if s.Submission.Delayed || s.Submission.Time.IsZero() {
 		return s
 	}
 	waited := *s
-	waited.Submission.Waited = true
+	waited.Submission.Delayed = true
 	return &waited
 }
 

@@ -84,8 +84,8 @@ func (s *Syncer) execute(
 			return err
 		}
 		one.attempt.maybeWritten = true
-		if backend.IsTransient(err) && s.spec.AfterFailure().Submission.Waited {
-			s.learned.hasWaited.Store(true)
+		if backend.IsTransient(err) && s.spec.AfterFailure().Submission.Delayed {
+			s.learned.delayed.Store(true)
 		}
 		return s.explainRefusal(backend.AsError(err))
 	}

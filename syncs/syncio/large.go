@@ -51,7 +51,7 @@ func (c *copier) prepareLarge(ctx context.Context, e *plan.Entry) error {
 // called just before that transfer starts or resumes, which may be days after [Syncer.Apply]. From then on, the
 // transfer itself keeps what is written.
 func (s *Syncer) KeepNewer(ctx context.Context, e *plan.Entry) error {
-	if !s.forDestination(s.rules.Submission.Submission).Waited || e.Destination == nil {
+	if !s.forDestination(s.rules.Submission.Submission).Delayed || e.Destination == nil {
 		return nil
 	}
 	return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *plan.Entry) error { return a.newer.keepDestination(ctx, e) })

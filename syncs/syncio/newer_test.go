@@ -13,11 +13,11 @@ import (
 	"godwit/transfer/request"
 )
 
-// hasWaited gives the next runs an order that is older than all files that [side.edit] or a sync writes. So are those of
+// delayed gives the next runs an order that is older than all files that [side.edit] or a sync writes. So are those of
 // [side.put], except on a disk and in a bucket, which date every write.
-func (p *pair) hasWaited() {
+func (p *pair) delayed() {
 	p.spec.Submission.Time = time.Now().Add(-time.Minute)
-	p.spec.Submission.Waited = true
+	p.spec.Submission.Delayed = true
 }
 
 // edit stores a file with the present time.
@@ -40,7 +40,7 @@ func TestRunThatHasWaitedKeepsNewerFiles(t *testing.T) {
 			for _, name := range []string{"edited", "own", "same size", "unknown"} {
 				p.from.put(name, "ordered")
 			}
-			p.hasWaited()
+			p.delayed()
 			p.to.edit("edited", "a day's work")
 			p.to.edit("same size", "ORDERED")
 			p.to.edit("unknown", "a day's work")
@@ -62,7 +62,7 @@ func TestRunThatHasWaitedReplacesOlderFiles(t *testing.T) {
 			p.from.put("a", "ordered")
 			p.to.put("a", "old")
 			p.to.put("stale", "old")
-			p.hasWaited()
+			p.delayed()
 			p.spec.Submission.Time = time.Now()
 			p.run("a=changed", "stale=deleted")
 		})
@@ -73,7 +73,7 @@ func TestRunThatHasWaitedKeepsAnEditDuringItsDownload(t *testing.T) {
 	p := newPair(t, "http", "webdav")
 	p.from.put("a", "ordered")
 	p.to.put("a", "old")
-	p.hasWaited()
+	p.delayed()
 	edit := func(context.Context, int) error {
 		p.to.edit("a", "a day's work")
 		return nil
@@ -88,7 +88,7 @@ func TestRunThatHasWaitedRecognizesItsUnrecordedCopy(t *testing.T) {
 			p := newPair(t, "file", scheme)
 			p.from.put("a", "ordered")
 			p.to.put("a", "old")
-			p.hasWaited()
+			p.delayed()
 			entries := p.plan()
 			p.to.edit("a", "ordered")
 			must(t, p.Apply(t.Context(), entries, syncio.Hooks{Resumed: true}))
@@ -104,7 +104,7 @@ func TestRunThatHasWaitedCompletesItsCopyInPlace(t *testing.T) {
 	p.spec.Template.Outgoing.InPlace = true
 	p.from.put("cut off", "ordered")
 	p.from.put("edited", "ordered")
-	p.hasWaited()
+	p.delayed()
 	p.to.edit("cut off", "ord")
 	p.to.edit("edited", "my")
 	p.run("cut off=changed", "edited=dest.changed")
@@ -115,7 +115,7 @@ func TestSnapshotOfHardLinksIsNoEdit(t *testing.T) {
 	p.from.put("changed", "first")
 	p.from.put("removed", "first")
 	p.run("changed=new", "removed=new")
-	p.hasWaited()
+	p.delayed()
 	snapshot := t.TempDir()
 	for name := range p.to.files() {
 		must(t, os.Link(filepath.Join(p.to.folder, name), filepath.Join(snapshot, name)))
@@ -133,7 +133,7 @@ func TestRunThatHasWaitedDeletesNoNewerFile(t *testing.T) {
 			p.from.put("own", "first")
 			p.run("own=new")
 			p.from.remove("own")
-			p.hasWaited()
+			p.delayed()
 			p.to.edit("notes", "a day's work")
 			p.run("notes=skipped", "own=deleted")
 		})
@@ -142,7 +142,7 @@ func TestRunThatHasWaitedDeletesNoNewerFile(t *testing.T) {
 
 // resume makes the next runs repeat the order of the first.
 func (p *pair) resume() {
-	p.hasWaited()
+	p.delayed()
 	p.spec.Submission.Resumed = true
 	p.spec.Submission.FirstRun = 1
 }
@@ -242,7 +242,7 @@ func TestMoveThatHasWaitedLeavesLaterSources(t *testing.T) {
 			p.spec.RemoveSource = true
 			p.spec.IfExists = request.IfExistsFail
 			p.from.put("ordered", "first")
-			p.hasWaited()
+			p.delayed()
 			p.from.edit("later", "the next card")
 			p.run("later=source.changed", "ordered=new")
 			p.to.expect(map[string]string{"ordered": "first"})

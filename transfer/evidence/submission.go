@@ -18,23 +18,23 @@ const (
 type Submission struct {
 	// Time is when the job was submitted, or last repeated.
 	Time time.Time `record:"time"`
-	// Waited reports that the job was delayed by an outage, a pause or a crash. Other jobs do not check the times of
+	// Delayed reports that the job was delayed by an outage, a pause or a crash. Other jobs do not check the times of
 	// files, which would cost a request for each.
-	Waited bool `record:"waited"`
+	Delayed bool `record:"waited"`
 	// presumed reports that Waited follows only from the age of the job.
 	presumed bool
 }
 
 // MayBeDelayed reports whether a job with the given retry period is delayed, or will be presumed so if it takes long.
 func (o Submission) MayBeDelayed(retryFor time.Duration) bool {
-	return o.Waited || (retryFor > 0 && !o.Time.IsZero())
+	return o.Delayed || (retryFor > 0 && !o.Time.IsZero())
 }
 
 // ForDestination returns the order that limits what a job may replace or delete. A queue, a full node or a busy host
 // delays a job without recording it, so a job with a retry period counts as delayed once it is a few seconds old.
 func (o Submission) ForDestination(retryFor time.Duration, now time.Time) Submission {
-	if !o.Waited && o.MayBeDelayed(retryFor) && now.Sub(o.Time) > presumeAfter {
-		o.Waited = true
+	if !o.Delayed && o.MayBeDelayed(retryFor) && now.Sub(o.Time) > presumeAfter {
+		o.Delayed = true
 		o.presumed = true
 	}
 	return o
@@ -45,7 +45,7 @@ func (o Submission) ForDestination(retryFor time.Duration, now time.Time) Submis
 func (o Submission) Yields(file *content.Version, now time.Time) bool {
 	// The status change time also shows a copy that kept the modification time of its original.
 	written := cmp.Or(file.Changed, file.ModTime)
-	if !o.Waited || written.IsZero() {
+	if !o.Delayed || written.IsZero() {
 		return false
 	}
 	// A job that is merely slow must not fail because of chmod, a snapshot or the copies of an earlier job.
@@ -73,7 +73,7 @@ func (o Submission) YieldsByClock(modified time.Time, offset time.Duration, now 
 	// A date that a client set follows that client's clock. East of UTC, such a date cannot be told from one that
 	// the server gave to a file a few hours earlier.
 	ambiguous := offset > 0 && offset < content.MaxAhead
-	return o.Waited && (sinceOrder(modified.Add(-offset)) || (!ambiguous && sinceOrder(modified)))
+	return o.Delayed && (sinceOrder(modified.Add(-offset)) || (!ambiguous && sinceOrder(modified)))
 }
 
 // YieldsUnzoned is like [Submission.Yields], for a date whose time zone is unknown. Such a date is too weak to fail a job

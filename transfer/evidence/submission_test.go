@@ -36,7 +36,7 @@ func TestOrderYields(t *testing.T) {
 		"a file on a server, dated years ahead": {onServer(10000*time.Hour, 0), false},
 		"a file without a time":                 {content.Version{Size: 1}, false},
 	} {
-		if got := (evidence.Submission{Time: ordered, Waited: true}).Yields(&c.file, now); got != c.yields {
+		if got := (evidence.Submission{Time: ordered, Delayed: true}).Yields(&c.file, now); got != c.yields {
 			t.Errorf("%s: Yields = %t, want %t", name, got, c.yields)
 		}
 		if (evidence.Submission{Time: ordered}).Yields(&c.file, now) {
@@ -76,7 +76,7 @@ func TestOrderForDestination(t *testing.T) {
 		"no retry period": order.ForDestination(0, now),
 		"scheduled run":   evidence.Submission{}.ForDestination(time.Hour, now),
 	} {
-		if o.Waited {
+		if o.Delayed {
 			t.Errorf("%s: presumed to be delayed", name)
 		}
 	}
@@ -85,7 +85,7 @@ func TestOrderForDestination(t *testing.T) {
 func TestOrderYieldsByClock(t *testing.T) {
 	submitted := time.Unix(1_800_000_000, 0)
 	now := submitted.Add(3 * time.Hour)
-	order := evidence.Submission{Time: submitted, Waited: true}
+	order := evidence.Submission{Time: submitted, Delayed: true}
 	const day = 24 * time.Hour
 	for _, offset := range []time.Duration{0, -5 * time.Hour, time.Hour, 90 * time.Second, -90 * time.Second, 400 * day, -9000 * day} {
 		for written, want := range map[time.Duration]bool{
@@ -110,7 +110,7 @@ func TestOrderYieldsByClock(t *testing.T) {
 
 func TestOrderYieldsToWrite(t *testing.T) {
 	submitted := time.Unix(1_800_000_000, 0)
-	order := evidence.Submission{Time: submitted, Waited: true}
+	order := evidence.Submission{Time: submitted, Delayed: true}
 	const before, after = -time.Hour, time.Minute
 	for name, c := range map[string]struct {
 		created, modified, changed time.Duration

@@ -119,7 +119,7 @@ type Spec struct {
 	// OfMove is set if the source is an object that the parent sync will remove; see [Spec.KeepsAttributes].
 	OfMove bool `record:"of_move"`
 	// ParentDelayed is set if the parent sync was delayed, in which case the transfer counts as delayed too.
-	ParentWaited bool `record:"parent_waited"`
+	ParentDelayed bool `record:"parent_waited"`
 	// ParentScheduled is set if the transfer belongs to a scheduled run, which overwrites files of any age.
 	// It is set only with RetryFor, because other transfers are never presumed to be delayed.
 	ParentScheduled bool `record:"parent_scheduled"`
