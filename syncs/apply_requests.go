@@ -95,7 +95,7 @@ func (m *machine) create(ev Create) *errcode.Error {
 	if !m.Exists() {
 		m.State = State{Created: m.Now.UTC(), Draft: true}
 	}
-	if refusal := m.keepPatience(&ev); refusal != nil {
+	if refusal := m.keepRetryFor(&ev); refusal != nil {
 		return refusal
 	}
 	spec := ev.Spec

@@ -378,7 +378,7 @@ func (m *machine) onFoldersDelayed(ev FoldersDelayed) {
 func (m *machine) onFoldersFinished(folderErrs []plan.FolderError) {
 	run := m.run()
 	run.AddFolderErrors(folderErrs)
-	if m.patience().For > 0 && statusOf(run) == StatusIncomplete {
+	if m.retryPolicy().For > 0 && statusOf(run) == StatusIncomplete {
 		m.call(FindFailures{Run: run.Number, Table: m.Work.Done, FolderErrors: run.FolderErrors})
 		return
 	}

@@ -25,9 +25,9 @@ type Outage struct {
 	InFlight int64 `record:"outage_in_flight"`
 }
 
-// patience returns the retry rule for the active run, whose quick attempts are over.
-func (m *machine) patience() errcode.Patience {
-	rule := m.Spec.Template.Patience()
+// retryPolicy returns the retry rule for the active run, whose quick attempts are over.
+func (m *machine) retryPolicy() errcode.RetryPolicy {
+	rule := m.Spec.Template.RetryPolicy()
 	rule.Retries = 0
 	rule.Underway = m.Submission.Delayed || m.Last().changedFiles()
 	if m.Last().DryRun || m.Work.Removing {
@@ -38,7 +38,7 @@ func (m *machine) patience() errcode.Patience {
 
 // outlasts reports whether the active run waits for the end of an error, which may be nil, if it has time left.
 func (m *machine) outlasts(err *errcode.Error) bool {
-	return err != nil && m.patience().Outlasts(err)
+	return err != nil && m.retryPolicy().Outlasts(err)
 }
 
 // awaitReturn schedules another attempt after an error, which may be nil, and reports whether it has.
@@ -48,7 +48,7 @@ func (m *machine) awaitReturn(err *errcode.Error) bool {
 	}
 	since := earliest(m.Outage.Since, m.Now.UTC())
 	streak := errcode.Streak{Failures: request.DefaultRetries, Since: since, Err: err}
-	step, delay := m.patience().Next(streak, m.Now, m.Random)
+	step, delay := m.retryPolicy().Next(streak, m.Now, m.Random)
 	if step == errcode.GiveUp {
 		return false
 	}
@@ -101,9 +101,9 @@ func (m *machine) noteProgress(run *Run) {
 	}
 }
 
-// keepPatience gives the patience of an unfinished run to a request that has none. A command that is repeated without
+// keepRetryFor gives the patience of an unfinished run to a request that has none. A command that is repeated without
 // --detach would otherwise make the background work fail. The request also gets the run's disks, which may be missing now.
-func (m *machine) keepPatience(ev *Create) (err *errcode.Error) {
+func (m *machine) keepRetryFor(ev *Create) (err *errcode.Error) {
 	unfinished := m.Active() != nil || m.Queued
 	if unfinished && len(ev.BasedOn) == 0 && m.Spec.Template.RetryFor > 0 {
 		repeated := &ev.Spec.Template

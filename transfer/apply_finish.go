@@ -140,8 +140,8 @@ func (m *machine) onRemoveFailed(ev RemoveFailed) {
 func (s *State) FailsWithHost() bool {
 	spec := &s.Spec
 	plain := spec.Direction != request.Upload && spec.Source.Scheme().HasHost() && len(spec.Mirrors) == 0 && s.Gen.Ledger.Bytes() == 0
-	impatient := spec.RetryFor == 0 || spec.Listed
-	return plain && impatient && spec.Retries == request.DefaultRetries && spec.Source.Network.FirstByteTimeout == 0
+	failsFast := spec.RetryFor == 0 || spec.Listed
+	return plain && failsFast && spec.Retries == request.DefaultRetries && spec.Source.Network.FirstByteTimeout == 0
 }
 
 func (m *machine) onOpenFailed(ev OpenFailed) {
@@ -342,12 +342,12 @@ func (m *machine) onStoreFailed(ev StoreFailed) {
 // failure of the source, and does not switch sources.
 func (m *machine) waitForStore(err *errcode.Error) {
 	m.noteProgress()
-	delay, patient := m.countOutage(err)
-	if !patient && m.Outages > maxStoreOutages {
+	delay, longRetry := m.countOutage(err)
+	if !longRetry && m.Outages > maxStoreOutages {
 		m.end(PhaseFailed, err)
 		return
 	}
-	if !patient || err.Code == errcode.StoreFull {
+	if !longRetry || err.Code == errcode.StoreFull {
 		delay = m.storeBackoff(err)
 	}
 	m.halt()
@@ -379,8 +379,8 @@ func (m *machine) retrySearch(err *errcode.Error) {
 // completeLater repeats the Complete effect later. The last attempt may have published the result,
 // so the transfer cannot do anything else.
 func (m *machine) completeLater(err *errcode.Error) {
-	delay, patient := m.countOutage(err)
-	if !patient {
+	delay, longRetry := m.countOutage(err)
+	if !longRetry {
 		delay = m.storeBackoff(err)
 	}
 	if !m.Outlasts(err) || m.Outages == 1 { // small content is only in memory, and is lost with the slot

@@ -242,7 +242,7 @@ func (m *machine) onAnswered(ev Answered) {
 	if !m.running() {
 		return
 	}
-	doubt, refusal := webpage.JudgeUpload(m.SendURL(), m.WritesFile(), m.Spec.Patience().Interceptable, &ev.Response, ev.Body)
+	doubt, refusal := webpage.JudgeUpload(m.SendURL(), m.WritesFile(), m.Spec.RetryPolicy().Interceptable, &ev.Response, ev.Body)
 	if refusal != nil { // Unknown keeps patient work from repeating a POST
 		m.onSendFailed(SendFailed{Err: refusal, Unknown: true, Response: ev.Response, Body: ev.Body, BodySize: ev.BodySize})
 		return

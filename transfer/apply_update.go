@@ -91,9 +91,9 @@ func (m *machine) onRenew(ev Renew) {
 	}
 }
 
-// TakesPatienceOf reports whether a repeated request changes how long the transfer keeps trying. A request without
+// TakesRetryForOf reports whether a repeated request changes how long the transfer keeps trying. A request without
 // patience changes only a failed transfer, because a command that joins background work must not make it fail sooner.
-func (s *State) TakesPatienceOf(repeated *request.Spec) bool {
+func (s *State) TakesRetryForOf(repeated *request.Spec) bool {
 	takes := s.Phase == PhaseFailed || (!s.Phase.Terminal() && repeated.RetryFor != 0)
 	return takes && !s.Purging && repeated.RetryFor != s.Spec.RetryFor
 }
@@ -199,7 +199,7 @@ func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 	case m.active():
 		return m.conflict("replace", "pause it first")
 	}
-	if !m.TakesPatienceOf(&spec) {
+	if !m.TakesRetryForOf(&spec) {
 		spec.RetryFor = m.Spec.RetryFor
 	}
 	m.SubmittedAt = m.c.Now

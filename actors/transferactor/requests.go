@@ -109,7 +109,7 @@ func (t *transferActor) recreate(ctx actor.Context, msg *message.Create, sender 
 		t.command(ctx, &message.Command{ID: t.ID, Event: transfer.Replace{Spec: msg.State.Spec, Nonce: msg.State.Nonce}}, sender)
 	case !same:
 		ctx.Send(sender, &message.Result{Err: record.OtherSetting(t.ID, difference)})
-	case t.state.TakesPatienceOf(&msg.State.Spec):
+	case t.state.TakesRetryForOf(&msg.State.Spec):
 		t.command(ctx, &message.Command{ID: t.ID, Event: transfer.Update{RetryFor: &msg.State.Spec.RetryFor}}, sender)
 	case t.visibleState() != &t.state:
 		// The transfer has just ended, perhaps by yielding to a file that this request may replace. If it were shown as

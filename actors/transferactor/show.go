@@ -56,7 +56,7 @@ type outline struct {
 	group, completionGroup string
 	size                   int64
 	waits, whileAttached   bool
-	patient, overdue       bool
+	longRetry, overdue     bool
 	far, labels            string
 	destination            string
 	priority               request.Priority

@@ -134,7 +134,7 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 	if e := s.resolveRemotes(ctx, t, "transfer."); e != nil {
 		return nil, e
 	}
-	s.defaultPatience(t)
+	s.setDefaultRetryFor(t)
 	spec, e := translate.ToSpec(t)
 	if e != nil {
 		return nil, e
@@ -176,8 +176,8 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 	return w, nil
 }
 
-// defaultPatience gives the node's patience to a transfer or template that does not say how long to try.
-func (s *service) defaultPatience(t *pb.Transfer) {
+// setDefaultRetryFor gives the node's patience to a transfer or template that does not say how long to try.
+func (s *service) setDefaultRetryFor(t *pb.Transfer) {
 	if s.retryFor > 0 && t != nil && t.Retries == nil && t.GetRetryFor() == nil {
 		t.RetryFor = durationpb.New(s.retryFor)
 	}

@@ -142,7 +142,7 @@ func (s syncService) webhookSecret(ctx context.Context, name string) string {
 // resolveSync resolves the remotes of a sync.
 func (s syncService) resolveSync(ctx context.Context, m *pb.Sync) (e *errcode.Error) {
 	t := m.GetTemplate()
-	s.defaultPatience(t)
+	s.setDefaultRetryFor(t)
 	if m.GetRemoveSource() || m.GetArchiveDir() != "" {
 		if _, e := s.resolveRemote(ctx, proto.CloneOf(t.GetSource()), true, "sync.template.source.url"); e != nil {
 			return e

@@ -61,7 +61,7 @@ func patienceOf(spec *request.Spec, end place.End) time.Duration {
 	if len(spec.Mirrors) > 0 && end.URL() != spec.Destination.URL() {
 		return time.Second // another source may work
 	}
-	return hostlimit.Patience(spec.Retries)
+	return hostlimit.MaxBanWait(spec.Retries)
 }
 
 // sideOf tells the ends of a copy within one host apart.

@@ -17,7 +17,7 @@ const (
 	// Lapsed means that a store refuses requests until the credentials are renewed, or the clock is corrected.
 	Lapsed Reason = "renew login"
 	// MaybeLapsed is like Lapsed, but the credentials may also have been wrong from the start. The backend cannot tell
-	// after a restart, so the job decides; see [Patience.Underway].
+	// after a restart, so the job decides; see [RetryPolicy.Underway].
 	MaybeLapsed Reason = "check login"
 	// Unproved means that a response is not what its server would send, and that no certificate proves who has sent it.
 	Unproved Reason = "pass portal"

@@ -12,9 +12,9 @@ const (
 	maxProbeInterval   = 90 * time.Second
 )
 
-// Patience returns how long work with so many retries waits for the end of a ban. It is about the longest time
+// MaxBanWait returns how long work with so many retries waits for the end of a ban. It is about the longest time
 // that those retries could take: 17 minutes for ten.
-func Patience(retries int) time.Duration {
+func MaxBanWait(retries int) time.Duration {
 	const least, doubling, later = 3, 10, 5 * time.Minute
 	return time.Second<<min(max(retries, least), doubling) + later*time.Duration(max(retries-doubling, 0))
 }

@@ -108,7 +108,7 @@ const (
 // page, in which case [Judge] needs its first bytes. It is false if a checksum is declared, because
 // that is a stricter test, unless patient work has to tell a portal's page from wrong content.
 func Applies(spec *request.Spec, contentType string) bool {
-	if !spec.Source.Scheme().OverHTTP() || (spec.HasChecksum() && !spec.Patience().Outlasts(&errcode.Error{Code: errcode.WebPage})) {
+	if !spec.Source.Scheme().OverHTTP() || (spec.HasChecksum() && !spec.RetryPolicy().Outlasts(&errcode.Error{Code: errcode.WebPage})) {
 		return false
 	}
 	mayMislead := isHTMLType(contentType) || isGenericType(contentType) || isDataType(contentType)

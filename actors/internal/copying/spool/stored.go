@@ -19,7 +19,7 @@ func (s *Spool) CheckStored(ctx context.Context, spec *request.Spec) error {
 	if err == nil {
 		_, err = s.pinSource(ctx, spec)
 	}
-	if err != nil && (errors.Is(err, backend.ErrBusy) || spec.Patience().Accepts(err)) {
+	if err != nil && (errors.Is(err, backend.ErrBusy) || spec.RetryPolicy().Accepts(err)) {
 		err = nil // the transfer retries
 	}
 	if err == nil {

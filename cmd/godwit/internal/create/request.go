@@ -38,7 +38,7 @@ func (b *requestBuilder) build(r route, f *file) (t *pb.Transfer, err error) {
 	if b.flagSet.Changed("retries") {
 		t.Retries = &b.retries
 	}
-	t.RetryFor = b.patience()
+	t.RetryFor = b.retryDuration()
 	for _, url := range f.entry.Mirrors {
 		t.Mirrors = append(t.Mirrors, &pb.Endpoint{Url: url})
 	}
@@ -88,8 +88,8 @@ func (b *requestBuilder) build(r route, f *file) (t *pb.Transfer, err error) {
 	return t, nil
 }
 
-// patience returns how long the work keeps retrying, or nil to leave that to the node.
-func (inv *invocation) patience() *durationpb.Duration {
+// retryDuration returns how long the work keeps retrying, or nil to leave that to the node.
+func (inv *invocation) retryDuration() *durationpb.Duration {
 	switch {
 	case inv.flagSet.Changed("retry-for"):
 		return durationpb.New(inv.retryFor)

@@ -6,11 +6,11 @@ import (
 	"godwit/transfer/doubling"
 )
 
-// Patience is the rule that says how long a transfer or a sync keeps trying.
-type Patience struct {
+// RetryPolicy is the rule that says how long a transfer or a sync keeps trying.
+type RetryPolicy struct {
 	// Retries is how many quick attempts may follow the first.
 	Retries int
-	// For is how long failures that [Patience.Outlasts] may go on without progress. With 0, only Retries counts.
+	// For is how long failures that [RetryPolicy.Outlasts] may go on without progress. With 0, only Retries counts.
 	For time.Duration
 	// Interceptable means that no certificate proves who responds, so a page or a redirect may be a portal's.
 	Interceptable bool
@@ -42,7 +42,7 @@ const (
 
 // Next returns the step after a failure at the time now, and the delay before the next attempt. The argument random
 // is uniform in [0,1).
-func (p Patience) Next(s Streak, now time.Time, random float64) (Step, time.Duration) {
+func (p RetryPolicy) Next(s Streak, now time.Time, random float64) (Step, time.Duration) {
 	away := now.Sub(s.Since)
 	quick := Retry(s.Err.Code.Class(), s.Failures, p.Retries)
 	delay := Backoff(s.Failures, random)
@@ -89,7 +89,7 @@ func usualTime(retries int) (total time.Duration) {
 }
 
 // Outlasts reports whether patient work waits for the end of an error.
-func (p Patience) Outlasts(err *Error) bool {
+func (p RetryPolicy) Outlasts(err *Error) bool {
 	if err.Reason == MaybeLapsed && !p.Underway {
 		return false
 	}
@@ -98,7 +98,7 @@ func (p Patience) Outlasts(err *Error) bool {
 
 // Accepts reports whether new patient work is accepted despite an error. After a lapsed login it is not, because the
 // user is still there to log in again.
-func (p Patience) Accepts(err *Error) bool { return p.Outlasts(err) && !err.Reason.ConcernsLogin() }
+func (p RetryPolicy) Accepts(err *Error) bool { return p.Outlasts(err) && !err.Reason.ConcernsLogin() }
 
 // IsOutage reports whether a network, a portal, a server that is away, a missing disk or a lapsed login can cause an
 // error. A refused login is not among these: repeating it can lock an account. An unknown name is, because the names

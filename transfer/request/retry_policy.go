@@ -14,9 +14,9 @@ const (
 	MaxRetryFor        = 365 * 24 * time.Hour
 )
 
-// Patience returns the retry rule of a transfer, or of the sync whose template s is.
-func (s *Spec) Patience() errcode.Patience {
-	return errcode.Patience{
+// RetryPolicy returns the retry rule of a transfer, or of the sync whose template s is.
+func (s *Spec) RetryPolicy() errcode.RetryPolicy {
+	return errcode.RetryPolicy{
 		Retries:       s.Retries,
 		For:           s.RetryFor,
 		Interceptable: s.interceptable(&s.Source, &s.Destination) || s.interceptable(&s.Destination, &s.Source),

@@ -8,19 +8,19 @@ import (
 	"godwit/transfer/request"
 )
 
-// This file applies [errcode.Patience] to a transfer. The failures that patience outlasts count as Outages, and not as
+// This file applies [errcode.RetryPolicy] to a transfer. The failures that patience outlasts count as Outages, and not as
 // Failures. Otherwise a server that returns after a day would find no retries left for an expired session, and would
 // be suspected of refusing ranges; see TestOutageUsesNoRetries.
 
 // Outlasts reports whether the transfer is patient, and waits for the end of an error.
 func (s *State) Outlasts(err *errcode.Error) bool {
-	return s.Spec.RetryFor > 0 && s.patience().Outlasts(err) && (!err.IsResponse() || !s.actsAgain())
+	return s.Spec.RetryFor > 0 && s.retryPolicy().Outlasts(err) && (!err.IsResponse() || !s.actsAgain())
 }
 
-// patience returns the retry rule of the transfer. Content in memory does not show that the destination accepts the
+// retryPolicy returns the retry rule of the transfer. Content in memory does not show that the destination accepts the
 // credentials, and bytes from before a retry may have been stored with other credentials.
-func (s *State) patience() errcode.Patience {
-	rule := s.Spec.Patience()
+func (s *State) retryPolicy() errcode.RetryPolicy {
+	rule := s.Spec.RetryPolicy()
 	inMemory := s.Spec.Direction != request.Upload && s.Gen.Upload == (UploadRef{}) && !s.Delivered
 	hasCopied := s.Done() > 0 && !inMemory && s.SubmittedAt.IsZero()
 	rule.Underway = s.Submission().Delayed || !s.Spec.Start.IsZero() || hasCopied
@@ -52,7 +52,7 @@ func (m *machine) intercepted(err *errcode.Error) bool {
 
 // countOutage counts an attempt that has found the other side away. While the transfer has patience left for that
 // error, countOutage returns the delay before the next attempt and true.
-func (m *machine) countOutage(err *errcode.Error) (delay time.Duration, patient bool) {
+func (m *machine) countOutage(err *errcode.Error) (delay time.Duration, longRetry bool) {
 	m.Err = err
 	m.noteWait()
 	if !m.Outlasts(err) {
@@ -65,15 +65,15 @@ func (m *machine) countOutage(err *errcode.Error) (delay time.Duration, patient 
 		m.FailingSince = m.c.Now
 	}
 	streak := errcode.Streak{Failures: m.Outages, Since: m.FailingSince, Err: err}
-	step, delay := m.patience().Next(streak, m.c.Now, m.c.Random)
+	step, delay := m.retryPolicy().Next(streak, m.c.Now, m.c.Random)
 	m.Overdue = m.Overdue || step != errcode.TryAgain
 	return delay, step != errcode.GiveUp
 }
 
 // awaitReturn releases the slot and tries again later, or fails the transfer if its patience has ended.
 func (m *machine) awaitReturn(err *errcode.Error) {
-	delay, patient := m.countOutage(err)
-	if !patient {
+	delay, longRetry := m.countOutage(err)
+	if !longRetry {
 		m.end(PhaseFailed, err)
 		return
 	}

@@ -149,7 +149,7 @@ func TestRequestWithoutPatienceChangesOnlyAFailedTransfer(t *testing.T) {
 	for phase, want := range map[Phase]bool{PhaseQueued: false, PhaseFailed: true, PhaseCompleted: false} {
 		r := newPatientRun(t, time.Hour)
 		r.Phase = phase
-		if got := r.TakesPatienceOf(&request.Spec{}); got != want {
+		if got := r.TakesRetryForOf(&request.Spec{}); got != want {
 			t.Errorf("%s: %t", phase, got)
 		}
 	}

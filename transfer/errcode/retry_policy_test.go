@@ -7,19 +7,19 @@ import (
 
 func TestPatienceNext(t *testing.T) {
 	const day = 24 * time.Hour
-	patient := Patience{Retries: 10, For: 14 * day}
+	patient := RetryPolicy{Retries: 10, For: 14 * day}
 	refused := &Error{Code: Connect}
 	for name, c := range map[string]struct {
-		rule     Patience
+		rule     RetryPolicy
 		err      *Error
 		failures int
 		away     time.Duration
 		step     Step
 		delay    time.Duration
 	}{
-		"no patience, last retry":    {Patience{Retries: 10}, refused, 10, time.Hour, TryAgain, 150 * time.Second},
-		"no patience, one more":      {Patience{Retries: 10}, refused, 11, 0, GiveUp, 0},
-		"no patience, certificate":   {Patience{Retries: 10}, &Error{Code: TLSVerify}, 1, 0, GiveUp, 0},
+		"no patience, last retry":    {RetryPolicy{Retries: 10}, refused, 10, time.Hour, TryAgain, 150 * time.Second},
+		"no patience, one more":      {RetryPolicy{Retries: 10}, refused, 11, 0, GiveUp, 0},
+		"no patience, certificate":   {RetryPolicy{Retries: 10}, &Error{Code: TLSVerify}, 1, 0, GiveUp, 0},
 		"quick attempts are closer":  {patient, refused, 10, time.Minute, TryAgain, 50 * time.Second},
 		"others would still try":     {patient, refused, 11, 4 * time.Minute, TryAgain, 50 * time.Second},
 		"few attempts":               {patient, refused, 2, 10 * time.Minute, KeepWaiting, time.Second},
@@ -27,7 +27,7 @@ func TestPatienceNext(t *testing.T) {
 		"later":                      {patient, refused, 80, time.Hour, KeepWaiting, 9 * time.Minute},
 		"last attempt at the end":    {patient, refused, 2000, 14*day - time.Second, KeepWaiting, time.Second},
 		"deadline":                   {patient, refused, 2000, 14 * day, GiveUp, 0},
-		"retries outlast patience":   {Patience{Retries: 10, For: time.Second}, refused, 5, time.Minute, TryAgain, 8 * time.Second},
+		"retries outlast patience":   {RetryPolicy{Retries: 10, For: time.Second}, refused, 5, time.Minute, TryAgain, 8 * time.Second},
 		"certificate":                {patient, &Error{Code: TLSVerify}, 1, 0, KeepWaiting, 500 * time.Millisecond},
 		"the server names the delay": {patient, &Error{Code: StatusRetry, RetryAfter: time.Hour}, 20, 2 * time.Hour, KeepWaiting, time.Hour},
 		"not the network's doing":    {patient, &Error{Code: Range}, 11, time.Minute, GiveUp, 0},
@@ -41,7 +41,7 @@ func TestPatienceNext(t *testing.T) {
 }
 
 func TestNewWorkNeedsALogin(t *testing.T) {
-	patient := Patience{For: time.Hour}
+	patient := RetryPolicy{For: time.Hour}
 	if patient.Accepts(&Error{Code: StoreDenied, Reason: Lapsed}) {
 		t.Error("new work is accepted with expired keys")
 	}
@@ -77,7 +77,7 @@ func TestPatienceOutlasts(t *testing.T) {
 		{err: Error{Code: StoreDenied, Reason: Lapsed}, want: true},
 		{err: Error{Code: UploadTooLarge}},
 	} {
-		if got := (Patience{For: time.Hour, Interceptable: c.interceptable}).Outlasts(&c.err); got != c.want {
+		if got := (RetryPolicy{For: time.Hour, Interceptable: c.interceptable}).Outlasts(&c.err); got != c.want {
 			t.Errorf("%+v: got %t", c, got)
 		}
 	}

@@ -20,7 +20,7 @@ func TestStoreWithoutCertificateIsInterceptable(t *testing.T) {
 	} {
 		spec := Spec{Source: place.EndAt(c.source), Destination: place.EndAt("s3://bucket/a"), Site: c.site}
 		spec.Destination.Account.S3.Endpoint = c.endpoint
-		if got := spec.Patience().Interceptable; got != c.want {
+		if got := spec.RetryPolicy().Interceptable; got != c.want {
 			t.Errorf("%+v: got %t", c, got)
 		}
 	}
