@@ -451,7 +451,7 @@ func (m *machine) endRun(status Status, reason string, index plan.Table) {
 	run.Binding = nil
 	run.Current = ""
 	m.renewEventSalt(run)
-	m.forgetEndedDoubts(run)
+	m.forgetResolvedWarnings(run)
 	outdated := m.Work.Outdated && m.Queued
 	// A run without arrivals creates no event while an earlier event is undelivered; [State.tasks] has the
 	// reason. Such a run must not get a TaskID, because users would look for a task that does not exist.

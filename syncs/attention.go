@@ -16,20 +16,20 @@ import (
 type Concerns struct {
 	// Failure is why a run has not completed, and Doubt is what else it may have left out.
 	Failure *errcode.Error `record:"inherited_failure"`
-	Doubt   *errcode.Error `record:"inherited_doubt"`
+	Warning *errcode.Error `record:"inherited_doubt"`
 }
 
 // Acknowledged is what users have seen of a sync, besides [Run.Acknowledged].
 type Acknowledged struct {
 	// At is when a user last acknowledged the sync as a whole.
 	At time.Time `record:"acknowledged"`
-	// Doubts are the kinds of doubt that need no attention while they recur.
-	Doubts []string `record:"acknowledged_doubts"`
+	// Warnings are the kinds of doubt that need no attention while they recur.
+	Warnings []string `record:"acknowledged_doubts"`
 }
 
-// kindOfDoubt returns what a later doubt must share with this one to count as the same. The message about missing
+// warningKind returns what a later doubt must share with this one to count as the same. The message about missing
 // paths has their number. Without it, acknowledging one obsolete line would hide the loss of all other listed files.
-func kindOfDoubt(doubt *errcode.Error) string {
+func warningKind(doubt *errcode.Error) string {
 	if doubt.Code == errcode.ListedMissing {
 		return string(doubt.Code) + ": " + doubt.Message
 	}
@@ -54,7 +54,7 @@ func (s *State) Attention(run *Run, now time.Time) *errcode.Error {
 	}
 	own := s.concernsOf(run)
 	earlier := s.concernsBefore(run)
-	return cmp.Or(own.Failure, earlier.Failure, s.delay(now), own.Doubt, earlier.Doubt)
+	return cmp.Or(own.Failure, earlier.Failure, s.delay(now), own.Warning, earlier.Warning)
 }
 
 // delay returns the error for a sync that has become silent or overdue since it was last acknowledged, or nil.
@@ -89,8 +89,8 @@ func (s *State) concernsBefore(run *Run) (c Concerns) {
 	}
 	// Without the second condition, the next poll of an inbox would end a doubt within seconds. Without the third,
 	// nobody would see a doubt that only the first of two runs can have, such as a destination that was empty.
-	if doubt := s.Inherited.Doubt; (outlasts || s.isIdle(run) || run.isRelisting()) && doubt != nil && !slices.Contains(s.Acknowledged.Doubts, kindOfDoubt(doubt)) {
-		c.Doubt = doubt
+	if doubt := s.Inherited.Warning; (outlasts || s.isIdle(run) || run.isRelisting()) && doubt != nil && !slices.Contains(s.Acknowledged.Warnings, warningKind(doubt)) {
+		c.Warning = doubt
 	}
 	return c
 }
@@ -113,18 +113,18 @@ func (s *State) concernsOf(run *Run) (c Concerns) {
 	case run.Status == StatusIncomplete:
 		c.Failure = errcode.Errorf(errcode.SyncIncomplete, "%s", cmp.Or(run.explanation(plan.Failure{}), "the run is incomplete"))
 	}
-	for _, doubt := range s.doubts(run) {
-		if !slices.Contains(s.Acknowledged.Doubts, kindOfDoubt(doubt)) {
-			c.Doubt = doubt
+	for _, doubt := range s.attentionWarnings(run) {
+		if !slices.Contains(s.Acknowledged.Warnings, warningKind(doubt)) {
+			c.Warning = doubt
 			break
 		}
 	}
 	return c
 }
 
-// doubts returns the reasons why the destination may lack something besides the files that have failed. Those of an
+// attentionWarnings returns the reasons why the destination may lack something besides the files that have failed. Those of an
 // incomplete run ask when its failed files have been repeated.
-func (s *State) doubts(run *Run) (doubts []*errcode.Error) {
+func (s *State) attentionWarnings(run *Run) (doubts []*errcode.Error) {
 	if (run.Status != StatusSucceeded && run.Status != StatusIncomplete) || run.DryRun {
 		return nil
 	}
@@ -134,8 +134,8 @@ func (s *State) doubts(run *Run) (doubts []*errcode.Error) {
 		doubts = append(doubts, errcode.Errorf(errcode.LinksSkipped, "skipped %s; %s", links(n), adviceOnLinks(&s.Spec)))
 	}
 	for _, w := range warningsOf(&s.Spec, run) {
-		if w.doubt != "" {
-			doubts = append(doubts, errcode.Errorf(w.doubt, "%s", w.text))
+		if w.code != "" {
+			doubts = append(doubts, errcode.Errorf(w.code, "%s", w.text))
 		}
 	}
 	if n := s.missingPaths(&s.Spec, run); n > 0 {
@@ -153,7 +153,7 @@ func (s *State) inheritConcerns(last, next *Run) {
 		own.Failure = nil
 	}
 	s.Inherited.Failure = cmp.Or(ofEarlierRun(own.Failure, last), s.Inherited.Failure)
-	s.Inherited.Doubt = cmp.Or(ofEarlierRun(own.Doubt, last), s.Inherited.Doubt)
+	s.Inherited.Warning = cmp.Or(ofEarlierRun(own.Warning, last), s.Inherited.Warning)
 }
 
 // ofEarlierRun returns a concern, which may be nil, as it is shown with later runs.
@@ -169,18 +169,18 @@ func ofEarlierRun(concern *errcode.Error, run *Run) *errcode.Error {
 	return &earlier
 }
 
-// forgetEndedDoubts lets a doubt need attention again if it returns after a run without it.
-func (s *State) forgetEndedDoubts(run *Run) {
+// forgetResolvedWarnings lets a doubt need attention again if it returns after a run without it.
+func (s *State) forgetResolvedWarnings(run *Run) {
 	if run.Status != StatusSucceeded || !run.replacesEarlierResults() || s.isIdle(run) {
 		return
 	}
 	var recurring []string
-	for _, doubt := range s.doubts(run) {
-		if slices.Contains(s.Acknowledged.Doubts, kindOfDoubt(doubt)) {
-			recurring = append(recurring, kindOfDoubt(doubt))
+	for _, doubt := range s.attentionWarnings(run) {
+		if slices.Contains(s.Acknowledged.Warnings, warningKind(doubt)) {
+			recurring = append(recurring, warningKind(doubt))
 		}
 	}
-	s.Acknowledged.Doubts = recurring
+	s.Acknowledged.Warnings = recurring
 }
 
 // acknowledge handles an [Acknowledge].
@@ -188,17 +188,17 @@ func (m *machine) acknowledge(ev Acknowledge) {
 	var seen []*errcode.Error
 	// Users do not see the end of a run until it is announced.
 	if last := m.Last(); last != nil && last.Status.Ended() && !m.Work.Announce && (ev.Run == 0 || ev.Run == last.Number) {
-		seen = m.doubts(last)
+		seen = m.attentionWarnings(last)
 		last.Acknowledged = m.Now.UTC()
 	}
 	if ev.Run == 0 {
-		seen = append(seen, m.Inherited.Doubt)
+		seen = append(seen, m.Inherited.Warning)
 		m.Inherited = Concerns{}
 		m.Acknowledged.At = m.Now.UTC()
 	}
 	for _, doubt := range seen {
-		if doubt != nil && !slices.Contains(m.Acknowledged.Doubts, kindOfDoubt(doubt)) {
-			m.Acknowledged.Doubts = append(slices.Clip(m.Acknowledged.Doubts), kindOfDoubt(doubt))
+		if doubt != nil && !slices.Contains(m.Acknowledged.Warnings, warningKind(doubt)) {
+			m.Acknowledged.Warnings = append(slices.Clip(m.Acknowledged.Warnings), warningKind(doubt))
 		}
 	}
 }

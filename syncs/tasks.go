@@ -62,7 +62,7 @@ func (n *Notices) Tasks(cause plan.Failure) []task.State {
 	notice := n.notice
 	notice.Error = namespace.PlainText(namespace.Of(n.state.Spec.Name), n.run.explanation(cause))
 	if n.doubt != nil && n.run.Status == StatusSucceeded {
-		notice.Doubt = n.doubt.Text()
+		notice.Warning = n.doubt.Text()
 	}
 	idOf := func(purpose string) string { return n.state.taskID(&n.run, purpose) }
 	return n.state.notifications(notice, n.run.Finished, idOf)
@@ -112,7 +112,7 @@ func (s *State) tasks(run *Run) (tasks []task.State, notices *Notices, arrivals 
 			"report":          "/godwit.v1.SyncService/ListSyncEntries",
 			"warnings":        append([]string{}, Warnings(&s.Spec, run)...),
 		}
-		if e := cmp.Or(concerns.Failure, concerns.Doubt); e != nil {
+		if e := cmp.Or(concerns.Failure, concerns.Warning); e != nil {
 			data["attention"] = map[string]any{"code": e.Code, "message": namespace.PlainText(ns, e.Message)}
 		}
 		t := *s.Spec.Task
@@ -131,7 +131,7 @@ func (s *State) tasks(run *Run) (tasks []task.State, notices *Notices, arrivals 
 			tasks = append(tasks, withData(event, data))
 		}
 	}
-	return tasks, &Notices{state: *s, run: *run, notice: notice, doubt: concerns.Doubt}, arrivals
+	return tasks, &Notices{state: *s, run: *run, notice: notice, doubt: concerns.Warning}, arrivals
 }
 
 // explanation says in a sentence why an ended run has not succeeded, or what it has left undone.

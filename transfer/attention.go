@@ -33,7 +33,7 @@ func (s *State) Problem() *errcode.Error {
 	case s.Phase.Terminal() && !s.Acknowledged.IsZero():
 		return nil
 	case s.Phase == PhaseCompleted:
-		return s.Doubt()
+		return s.AttentionWarning()
 	case s.Overdue && s.Err != nil && !slices.Contains(s.Pauses, PauseApplication) && !s.held():
 		return s.Err
 	case s.Phase != PhaseFailed && (s.Phase != PhasePaused || !slices.Contains(s.Pauses, PauseRecoverableError)):
@@ -44,13 +44,13 @@ func (s *State) Problem() *errcode.Error {
 	return s.Err
 }
 
-// Doubt returns why the result of a completed transfer may be wrong or incomplete, or nil. Other warnings only inform.
-func (s *State) Doubt() *errcode.Error {
+// AttentionWarning returns why the result of a completed transfer may be wrong or incomplete, or nil. Other warnings only inform.
+func (s *State) AttentionWarning() *errcode.Error {
 	warning := s.Warning()
 	if s.Phase != PhaseCompleted || warning == nil {
 		return nil
 	}
-	if warning.Code.DoubtsContent() || warning.Code == errcode.AttributesLost || warning.Code == errcode.NameCollision {
+	if warning.Code.IsContentWarning() || warning.Code == errcode.AttributesLost || warning.Code == errcode.NameCollision {
 		return warning
 	}
 	return nil

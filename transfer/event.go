@@ -136,8 +136,8 @@ type (
 		Checksum content.Checksum
 		// PageErr is set if the body is a web page or an error message in place of the file.
 		PageErr *errcode.Error
-		// PageDoubt is set if the body is a web page that the user may not want.
-		PageDoubt *errcode.Error
+		// PageWarning is set if the body is a web page that the user may not want.
+		PageWarning *errcode.Error
 	}
 	// OpenFailed reports that Open failed. Final means that the host is dead; see [State.FailsWithHost].
 	OpenFailed struct {

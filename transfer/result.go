@@ -65,8 +65,8 @@ func (s *State) Result() *current.Remembered {
 	return r
 }
 
-// Doubtful reports whether a warning doubts the bytes of the result, which is then no proof for a repeated request.
-func (s *State) Doubtful() bool {
+// HasContentWarning reports whether a warning doubts the bytes of the result, which is then no proof for a repeated request.
+func (s *State) HasContentWarning() bool {
 	warning := s.Warning()
-	return warning != nil && warning.Code.DoubtsContent()
+	return warning != nil && warning.Code.IsContentWarning()
 }

@@ -285,7 +285,7 @@ func (d *Deliverer) submit(ctx context.Context, t *task.State, m *transfer.State
 func (d *Deliverer) sendNotice(ctx context.Context, t *task.State, out *deliveryOutcome) {
 	if t.CompletionGroup != "" { // a group knows only the phases of its members
 		told := *t
-		told.Spec.Text = request.WithDoubt(t.Spec.Text, d.doubtOfMembers(ctx, t.CompletionGroup))
+		told.Spec.Text = request.WithWarning(t.Spec.Text, d.memberWarnings(ctx, t.CompletionGroup))
 		t = &told
 	}
 	if t.Spec.Channel == request.ChannelLog {

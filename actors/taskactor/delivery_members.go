@@ -190,12 +190,12 @@ func (d *Deliverer) askGroup(ctx context.Context, id string) (groups.Completion,
 	return groups.ReadCompletion(ctx, d.Cluster, id)
 }
 
-// doubtOfMembers describes the first member of a group that has completed with a doubt, or returns "". Errors are
+// memberWarnings describes the first member of a group that has completed with a doubt, or returns "". Errors are
 // ignored, because a notification is still sent after its group has been removed.
-func (d *Deliverer) doubtOfMembers(ctx context.Context, group string) (text string) {
+func (d *Deliverer) memberWarnings(ctx context.Context, group string) (text string) {
 	c, _ := d.askGroup(ctx, group)
 	_ = d.eachMember(ctx, &c, func(member *record.View) *errcode.Error {
-		doubt := member.State.Doubt()
+		doubt := member.State.AttentionWarning()
 		if doubt != nil {
 			ns, id := namespace.Split(member.State.Spec.ID)
 			text = id + ": " + namespace.PlainError(ns, doubt).Text()

@@ -78,7 +78,7 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 		return transfer.OpenFailed{Err: backend.AsError(err)}
 	}
 	opened.PageErr = refusal
-	opened.PageDoubt = doubt
+	opened.PageWarning = doubt
 	return opened
 }
 

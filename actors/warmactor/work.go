@@ -153,7 +153,7 @@ func (w *work) checkAll(ctx context.Context, e warm.CheckItems, report func(any)
 // check returns the outcome for an item, or "" if it must be downloaded. It sets the size.
 func (w *work) check(ctx context.Context, d *warm.Download, down *atomic.Bool) (warm.Outcome, *errcode.Error) {
 	spec := d.Request
-	if d.Latest != nil && (d.Latest.Warning == nil || !d.Latest.Warning.Code.DoubtsContent()) {
+	if d.Latest != nil && (d.Latest.Warning == nil || !d.Latest.Warning.Code.IsContentWarning()) {
 		var unchanged bool
 		var source *current.Source
 		spec.Destination.Place = place.Of(d.Latest.Destination)

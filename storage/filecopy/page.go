@@ -48,7 +48,7 @@ func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (doubt, re
 		}
 		verdict, finding = webpage.Judge(c.Spec, response, &previous)
 	}
-	if verdict == webpage.Doubt {
+	if verdict == webpage.Warn {
 		return finding, nil, nil
 	}
 	if verdict == webpage.Refuse && c.Spec.HasChecksum() {

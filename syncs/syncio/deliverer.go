@@ -96,7 +96,7 @@ func (deliverer) correctMode(_ context.Context, _ *attributeKeeper, _ *plan.Entr
 	return synced, nil
 }
 
-func (deliverer) endDoubtful(ctx context.Context, v *verifier, e *plan.Entry, read filetree.Digest, _ backend.Info) error {
+func (deliverer) endUncertain(ctx context.Context, v *verifier, e *plan.Entry, read filetree.Digest, _ backend.Info) error {
 	return v.existing(ctx, e, read)
 }
 

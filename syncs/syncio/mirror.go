@@ -87,8 +87,8 @@ func (mirror) correctMode(ctx context.Context, a *attributeKeeper, e *plan.Entry
 
 func (mirror) explainUnreadable(err error) error { return err }
 
-// endDoubtful records the listed version, so that the next run copies the file again if it has changed since.
-func (mirror) endDoubtful(_ context.Context, v *verifier, e *plan.Entry, _ filetree.Digest, info backend.Info) error {
+// endUncertain records the listed version, so that the next run copies the file again if it has changed since.
+func (mirror) endUncertain(_ context.Context, v *verifier, e *plan.Entry, _ filetree.Digest, info backend.Info) error {
 	v.succeedUnread(e, v.attempt.listed, info)
 	return nil
 }

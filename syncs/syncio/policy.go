@@ -68,8 +68,8 @@ type filePolicy interface {
 	correctMode(ctx context.Context, a *attributeKeeper, e *plan.Entry, synced *plan.Synced) (*plan.Synced, error)
 	// explainUnreadable says what an error of reading the destination means.
 	explainUnreadable(err error) error
-	// endDoubtful ends the entry after a write whose object may be that of an earlier attempt, with other content.
-	endDoubtful(ctx context.Context, v *verifier, e *plan.Entry, read filetree.Digest, info backend.Info) error
+	// endUncertain ends the entry after a write whose object may be that of an earlier attempt, with other content.
+	endUncertain(ctx context.Context, v *verifier, e *plan.Entry, read filetree.Digest, info backend.Info) error
 	// adoptFile is called before the entry ends with an equal file that this attempt has not written.
 	adoptFile(ctx context.Context, found filemove.File) error
 }

@@ -107,7 +107,7 @@ func (c *copier) published(ctx context.Context, e *plan.Entry, read filetree.Dig
 	// The bucket may have answered with the object of an earlier attempt, because all attempts of a run share
 	// one token. That object may have other content than was just sent.
 	case doubtful:
-		return c.policy.endDoubtful(ctx, c.verifier, e, read, info)
+		return c.policy.endUncertain(ctx, c.verifier, e, read, info)
 	default:
 		c.verified = info.Verified
 		c.succeed(e, read, x.Version(info))

@@ -31,8 +31,8 @@ type Notice struct {
 	// ID and Status are those of the transfer or set, Error describes its
 	// failure in a sentence that ends with the code, if there is one.
 	ID, Status, Error string
-	// Doubt describes, as Error does, why a success needs attention. It is appended to every text.
-	Doubt string
+	// Warning describes, as Error does, why a success needs attention. It is appended to every text.
+	Warning string
 	// Total is the number of members, or 1 for a single transfer. The other fields count the
 	// members by outcome.
 	Total, Completed, Failed, Canceled int
@@ -93,14 +93,14 @@ func checkText(text, field string) *errcode.Error {
 // invalid text, which is possible only if the text was never checked.
 func (n Notice) Render(text string) (string, *errcode.Error) {
 	out, err := ExpandTemplate(text, "text", n.values())
-	return WithDoubt(out, n.Doubt), err
+	return WithWarning(out, n.Warning), err
 }
 
-// WithDoubt returns the text of a notification as it is sent. Without the doubt, which may be "", a text such as
+// WithWarning returns the text of a notification as it is sent. Without the doubt, which may be "", a text such as
 // "{id} has arrived" would announce a plain success. An empty text stays empty, because it is not sent.
-func WithDoubt(text, doubt string) string {
-	if text != "" && doubt != "" {
-		text += " (needs attention: " + doubt + ")"
+func WithWarning(text, warning string) string {
+	if text != "" && warning != "" {
+		text += " (needs attention: " + warning + ")"
 	}
 	return chars.Cut(chars.Printable(text), maxNotice)
 }

@@ -79,7 +79,7 @@ func isFolderIndex(response *Content) bool {
 
 // JudgeUpload returns a refusal if a login page or a portal has taken an upload to url, and a doubt if that may have
 // happened. An upload that writes no file at url, such as a POST, often ends in a page with its result.
-func JudgeUpload(url string, writesFile, interceptable bool, response *content.Response, body []byte) (doubt, refusal *errcode.Error) {
+func JudgeUpload(url string, writesFile, interceptable bool, response *content.Response, body []byte) (warning, refusal *errcode.Error) {
 	isPage := response.StatusCode == http.StatusOK && isHTML(body, response.Page()) // Apache adds a page to status 201
 	final := response.ActualURL
 	if response.StatusCode == http.StatusSeeOther {
@@ -94,7 +94,7 @@ func JudgeUpload(url string, writesFile, interceptable bool, response *content.R
 		refusal = errcode.Errorf(errcode.Status, "upload ended at web page %s; the server or a captive portal may require a login", final)
 		refusal.Status = response.StatusCode
 	case isLogin, writesFile && interceptable && (isPage || place.OriginOf(final) != place.OriginOf(url)):
-		doubt = errcode.Errorf(errcode.Protocol, "upload response may be a login page or captive portal; check that the file arrived")
+		warning = errcode.Errorf(errcode.Protocol, "upload response may be a login page or captive portal; check that the file arrived")
 	}
-	return doubt, refusal
+	return warning, refusal
 }

@@ -41,9 +41,9 @@ func TestJudgeUpload(t *testing.T) {
 			response.ActualURL = url
 			response.Headers = []place.Header{{Name: "Location", Value: c.final}}
 		}
-		doubt, refusal := JudgeUpload(url, !c.post, !c.secure, &response, []byte(c.body))
-		if (doubt != nil) != (c.want == "doubt") || (refusal != nil) != (c.want == "refusal") {
-			t.Errorf("%s: doubt %v, refusal %v; want %q", name, doubt, refusal, c.want)
+		warning, refusal := JudgeUpload(url, !c.post, !c.secure, &response, []byte(c.body))
+		if (warning != nil) != (c.want == "doubt") || (refusal != nil) != (c.want == "refusal") {
+			t.Errorf("%s: doubt %v, refusal %v; want %q", name, warning, refusal, c.want)
 		}
 	}
 }
@@ -54,7 +54,7 @@ func TestGuessIsADoubtOnlyForAPlainDownload(t *testing.T) {
 		listing Listing
 		want    Verdict
 	}{
-		"download":          {want: Doubt},
+		"download":          {want: Warn},
 		"move":              {spec: request.Spec{RemoveSource: true}, want: Refuse},
 		"listed file":       {listing: Listed, want: Refuse},
 		"listing that fits": {listing: ListedAlike, want: Accept},

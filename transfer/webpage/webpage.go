@@ -98,8 +98,8 @@ const (
 	Accept Verdict = iota
 	// Refuse: the response is an unexpected web page or an error message.
 	Refuse
-	// Doubt: the response is a web page, and a guess says that the user wants something else.
-	Doubt
+	// Warn: the response is a web page, and a guess says that the user wants something else.
+	Warn
 	// NeedsPrevious: the verdict depends on the previous version, which was not given.
 	NeedsPrevious
 )
@@ -143,7 +143,7 @@ func Judge(spec *request.Spec, response Content, previous *Previous) (Verdict, *
 	case response.Listing != Unlisted, spec.RemoveSource, spec.HasChecksum():
 		return Refuse, refusal(reason)
 	}
-	return Doubt, errcode.Errorf(errcode.MaybePage, "downloaded a web page: %s; %s", reason, advice)
+	return Warn, errcode.Errorf(errcode.MaybePage, "downloaded a web page: %s; %s", reason, advice)
 }
 
 func refusal(reason string) *errcode.Error {
@@ -164,7 +164,7 @@ func JudgeName(source place.End, shown content.Response) Verdict {
 	case objection(spec, &response) != "":
 		return Refuse
 	case response.isShownAsPage() && leadsToLogin(source.URL(), shown.ActualURL):
-		return Doubt
+		return Warn
 	}
 	return Accept
 }

@@ -44,7 +44,7 @@ func reasons(s *transfer.State, waiting string, now progress) []string {
 		}
 	case transfer.PhaseCompleted:
 		out = append(out, "the transfer has completed")
-		if doubt := s.Doubt(); doubt != nil {
+		if doubt := s.AttentionWarning(); doubt != nil {
 			out = append(out, "check the result: "+doubt.Text())
 		}
 	case transfer.PhaseCanceled:

@@ -63,8 +63,8 @@ func (s *Requests) firstWarning(ctx context.Context, g *completion.State, candid
 		return nil, nil
 	}
 	switch view, err := s.cluster.Get(ctx, candidates[i].State.Spec.ID); {
-	case err == nil && view.State.Doubt() != nil:
-		return memberError(view.State.Spec.ShortName(), view.State.Doubt()), nil
+	case err == nil && view.State.AttentionWarning() != nil:
+		return memberError(view.State.Spec.ShortName(), view.State.AttentionWarning()), nil
 	case err != nil && backend.AsError(err).Code.Class() == errcode.Transient:
 		return nil, err
 	}

@@ -69,7 +69,7 @@ func (in *Intake) sourceChanged(ctx context.Context, spec *request.Spec, last *r
 // isUploaded reports whether a completed upload has sent what spec would send, and its result is intact.
 func (in *Intake) isUploaded(ctx context.Context, spec *request.Spec, last *record.View) (bool, error) {
 	sent := &last.State
-	if sent.Doubtful() || !spool.TakePins(spec, &sent.Spec) || !isRepetition(spec, &sent.Spec) {
+	if sent.HasContentWarning() || !spool.TakePins(spec, &sent.Spec) || !isRepetition(spec, &sent.Spec) {
 		return false, nil
 	}
 	strictness := sent.StrictnessFor(spec)

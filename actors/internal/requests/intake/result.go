@@ -79,10 +79,10 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 		return false
 	}
 	var doubt *errcode.Error // it stays with the result
-	if recorded && last.State.Doubtful() {
+	if recorded && last.State.HasContentWarning() {
 		doubt = last.State.Warning()
 	}
-	if !recorded && onlyReads(&t.Spec) && in.Inspector.DoubtsUnrecorded(ctx, &t.Spec, there.Size) {
+	if !recorded && onlyReads(&t.Spec) && in.Inspector.IsUnrecordedSuspicious(ctx, &t.Spec, there.Size) {
 		return false
 	}
 	var remembered *current.Remembered
@@ -212,7 +212,7 @@ func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt boo
 	if policy.Overwrite && last != nil && in.changesHeaders(ctx, &spec, last) {
 		return nil, nil
 	}
-	if last != nil && in.Inspector.Doubts(ctx, &t.Spec, &last.State) {
+	if last != nil && in.Inspector.IsSuspicious(ctx, &t.Spec, &last.State) {
 		return nil, nil
 	}
 	c, err := in.Inspector.CompareWith(ctx, &t.Spec, there, remembered, policy)

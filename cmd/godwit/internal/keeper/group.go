@@ -89,7 +89,7 @@ func (r *result) notice(g *background.Group) string {
 		template = g.Failure
 		n.Error = fmt.Sprintf("%d of %d transfers did not complete", n.Total-n.Completed, n.Total)
 	} else {
-		n.Doubt = r.attention()
+		n.Warning = r.attention()
 	}
 	text, _ := n.Render(template) // it was checked when the group was created
 	return text

@@ -41,7 +41,7 @@ func (q *acquirer) doubts(ctx context.Context, last, want *pb.Transfer) bool {
 	if last.GetStatus() != pb.Transfer_COMPLETED {
 		return false
 	}
-	if slices.ContainsFunc(last.GetWarnings(), func(w *pb.Error) bool { return errcode.Code(w.GetCode()).DoubtsContent() }) {
+	if slices.ContainsFunc(last.GetWarnings(), func(w *pb.Error) bool { return errcode.Code(w.GetCode()).IsContentWarning() }) {
 		return true
 	}
 	response := responseOf(last.GetResponse())

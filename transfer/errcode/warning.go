@@ -1,7 +1,7 @@
 package errcode
 
-// DoubtsContent reports whether a warning with this code means that the result may have wrong or too few bytes.
-func (c Code) DoubtsContent() bool {
+// IsContentWarning reports whether a warning with this code means that the result may have wrong or too few bytes.
+func (c Code) IsContentWarning() bool {
 	return c.DisprovesContent() || c == MaybePage || c == Protocol || c == WrongSize
 }
 

@@ -13,9 +13,9 @@ import (
 
 // Versions up to 0.6.0 have saved web pages in place of files, some without a warning.
 
-// Doubts reports whether the result of the completed transfer done is no proof for spec, which repeats it.
-func (in *Inspector) Doubts(ctx context.Context, spec *request.Spec, done *transfer.State) bool {
-	return done.Doubtful() || in.judgeSaved(ctx, spec, done) != webpage.Accept
+// IsSuspicious reports whether the result of the completed transfer done is no proof for spec, which repeats it.
+func (in *Inspector) IsSuspicious(ctx context.Context, spec *request.Spec, done *transfer.State) bool {
+	return done.HasContentWarning() || in.judgeSaved(ctx, spec, done) != webpage.Accept
 }
 
 // Disproves is like Doubts, but needs evidence. A repeated request that cannot replace the result fails only then.
@@ -31,9 +31,9 @@ func (in *Inspector) judgeSaved(ctx context.Context, spec *request.Spec, done *t
 	return webpage.JudgeSaved(spec, done.Response, in.savedHead(ctx, spec))
 }
 
-// DoubtsUnrecorded is like Disproves for a result of size bytes whose record has expired. If the result is HTML, the
+// IsUnrecordedSuspicious is like Disproves for a result of size bytes whose record has expired. If the result is HTML, the
 // source shows whether that is right.
-func (in *Inspector) DoubtsUnrecorded(ctx context.Context, spec *request.Spec, size int64) bool {
+func (in *Inspector) IsUnrecordedSuspicious(ctx context.Context, spec *request.Spec, size int64) bool {
 	if size > webpage.MaxSize {
 		return false
 	}
