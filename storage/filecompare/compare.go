@@ -27,7 +27,7 @@ type Comparison struct {
 
 // Run describes and reads the files until there is a verdict, and records in them what it has learned. If a
 // file cannot be read, Run sets its field Failed and returns the error.
-func (c Comparison) Run(ctx context.Context) (evidence.Verdict, error) {
+func (c Comparison) Run(ctx context.Context) (evidence.Result, error) {
 	for {
 		step := evidence.Judge(&evidence.Question{
 			Need:        c.Need,
@@ -44,7 +44,7 @@ func (c Comparison) Run(ctx context.Context) (evidence.Verdict, error) {
 		var err error
 		switch step.Action {
 		case evidence.Done:
-			return step.Verdict, nil
+			return step.Result, nil
 		case evidence.Describe:
 			f.describe(ctx)
 		case evidence.Read:

@@ -32,12 +32,12 @@ type Listed struct {
 }
 
 // DeletionResult specifies whether a run may delete files.
-type Verdict uint8
+type DeletionResult uint8
 
 // DeletionResult values.
 const (
 	// Proceed allows the deletions.
-	Proceed Verdict = iota
+	Proceed DeletionResult = iota
 	// Refused blocks the deletions because the source listing may be wrong. Approval does not override it.
 	Refused
 	// Held blocks the deletions until they are approved.
@@ -47,7 +47,7 @@ const (
 // Deletions decides whether the planned deletions may proceed, and if not, returns the reason. It is called
 // after all other actions have finished. complete reports whether both listings were complete. Files that are
 // blocked until a deletion happens do not prevent it.
-func Deletions(limit MaxDelete, counts Counts, listed Listed, complete bool) (v Verdict, reason string) {
+func Deletions(limit MaxDelete, counts Counts, listed Listed, complete bool) (v DeletionResult, reason string) {
 	n := counts.Deletable.Files
 	switch {
 	case n == 0:

@@ -97,7 +97,7 @@ func (w *world) execute(e *Entry) {
 }
 
 // run executes a run and returns its counts, its deletion result and whether its listings were complete.
-func (w *world) run(t *testing.T) (counts Counts, verdict Verdict, complete bool) {
+func (w *world) run(t *testing.T) (counts Counts, verdict DeletionResult, complete bool) {
 	w.rules.Run++
 	pages := w.plan(t)
 	complete = true
@@ -231,7 +231,7 @@ func TestDeletionLimits(t *testing.T) {
 	for _, tc := range []struct {
 		limit               MaxDelete
 		deletable, from, of int64
-		want                Verdict
+		want                DeletionResult
 	}{
 		{MaxDelete{}, 100, 1, 101, Proceed},
 		{MaxDelete{}, 101, 1, 1009, Held},

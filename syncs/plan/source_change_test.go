@@ -26,7 +26,7 @@ func TestSourceChangeForcesComparison(t *testing.T) {
 }
 
 func TestDeletingUnownedFilesRequiresApprovalWithEmptyIndex(t *testing.T) {
-	for moved, want := range map[bool]plan.Verdict{true: plan.Held, false: plan.Proceed} {
+	for moved, want := range map[bool]plan.DeletionResult{true: plan.Held, false: plan.Proceed} {
 		change := plan.SourceChange{DestinationMoved: moved}
 		limit := plan.MaxDelete{SourceChange: change.Applied(&plan.Spec{Delete: plan.DeleteAll}, 0)}
 		var counts plan.Counts

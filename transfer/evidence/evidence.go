@@ -137,14 +137,14 @@ type Question struct {
 	WithinStore bool
 }
 
-// Verdict is the answer to a [Question].
-type Verdict int
+// Result is the answer to a [Question].
+type Result int
 
 // The verdicts.
 const (
 	// Unknown is the verdict while steps remain, and if a file would have to be read that has NoRead set or
 	// exceeds the budget.
-	Unknown Verdict = iota
+	Unknown Result = iota
 	Different
 	Equal
 	// EqualByTime means that only sizes and modification times were compared.
@@ -168,8 +168,8 @@ const (
 
 // Step is a verdict, or the next action.
 type Step struct {
-	Verdict Verdict
-	Action  Action
+	Result Result
+	Action Action
 	// OnCopy means that the action applies to the copy, and not to the source.
 	OnCopy bool
 	// Test, unless it is the zero value, is a checksum that Read must confirm or refute.

@@ -39,9 +39,9 @@ func Judge(q *Question) Step {
 
 func equalIf(equal bool) Step {
 	if equal {
-		return Step{Verdict: Equal}
+		return Step{Result: Equal}
 	}
-	return Step{Verdict: Different}
+	return Step{Result: Different}
 }
 
 // files returns the copy and then the source.
@@ -98,7 +98,7 @@ func (q *Question) haveSameTime() bool {
 // compareSizes decides if the sizes are known and differ. Equal sizes decide nothing.
 func compareSizes(q *Question) Step {
 	if q.Source.Size >= 0 && q.Copy.Size >= 0 && q.Source.Size != q.Copy.Size {
-		return Step{Verdict: Different}
+		return Step{Result: Different}
 	}
 	return Step{}
 }
@@ -120,10 +120,10 @@ func compareWithContent(q *Question) Step {
 	for _, f := range q.files() {
 		for _, sum := range q.sums(q.other(f)) {
 			if own, ok := f.computed(sum.Algorithm); ok && own == sum.Checksum {
-				return Step{Verdict: Equal}
+				return Step{Result: Equal}
 			}
 			if sum.Origin == Computed && slices.Contains(f.Refuted, sum.Checksum) {
-				return Step{Verdict: Different}
+				return Step{Result: Different}
 			}
 		}
 	}
@@ -167,7 +167,7 @@ func compareReportedSums(q *Question) Step {
 			continue
 		}
 		if sum.Checksum == others[i].Checksum {
-			return Step{Verdict: Equal}
+			return Step{Result: Equal}
 		}
 		break
 	}
@@ -218,7 +218,7 @@ func compareTimes(q *Question) Step {
 	unknown := lacksSums(&q.Source) && lacksSums(&q.Copy)
 	timed := !q.Now.IsZero() && q.haveSameTime() && TimeShowsCopy(&q.Source.Time, &q.Copy.Time, q.Now)
 	if unknown && timed && q.Source.Size >= 0 && q.Source.Size == q.Copy.Size {
-		return Step{Verdict: EqualByTime}
+		return Step{Result: EqualByTime}
 	}
 	return Step{}
 }

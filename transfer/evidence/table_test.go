@@ -57,9 +57,9 @@ func dated(modified time.Time) trait {
 func TestJudge(t *testing.T) {
 	var (
 		unknown    = Step{}
-		equal      = Step{Verdict: Equal}
-		byTime     = Step{Verdict: EqualByTime}
-		different  = Step{Verdict: Different}
+		equal      = Step{Result: Equal}
+		byTime     = Step{Result: EqualByTime}
+		different  = Step{Result: Different}
 		readSource = Step{Action: Read}
 		readCopy   = Step{Action: Read, OnCopy: true}
 		hashSource = Step{Action: Hash}

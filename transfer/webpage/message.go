@@ -25,7 +25,7 @@ var complaints = []string{
 var noError = regexp.MustCompile(`"errors?"\s*:\s*(null|false|0|""|\[\])`)
 
 // judgeText is [Judge] for a response that is no HTML.
-func judgeText(spec *request.Spec, response *Content, previous *Previous) (Verdict, *errcode.Error) {
+func judgeText(spec *request.Spec, response *Content, previous *Previous) (Result, *errcode.Error) {
 	if !isMessage(response) {
 		return Accept, nil
 	}

@@ -37,7 +37,7 @@ func TestExtensionHasOneKind(t *testing.T) {
 
 func TestNotebookMaySpeakOfErrors(t *testing.T) {
 	head := []byte(`{"cells": [{"outputs": [{"output_type": "error"}]}]}`)
-	for name, want := range map[string]Verdict{"a.ipynb": Accept, "a.gltf": Accept, "a.stl": Refuse} {
+	for name, want := range map[string]Result{"a.ipynb": Accept, "a.gltf": Accept, "a.stl": Refuse} {
 		spec := &request.Spec{Source: place.EndAt("https://h/" + name), Destination: place.EndAt("file:///" + name)}
 		if got, _ := Judge(spec, Content{Type: "application/json", Head: head, Size: int64(len(head))}, &Previous{}); got != want {
 			t.Errorf("%s has the verdict %d, want %d", name, got, want)

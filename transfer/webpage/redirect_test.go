@@ -52,7 +52,7 @@ func TestGuessIsADoubtOnlyForAPlainDownload(t *testing.T) {
 	for name, c := range map[string]struct {
 		spec    request.Spec
 		listing Listing
-		want    Verdict
+		want    Result
 	}{
 		"download":          {want: Warn},
 		"move":              {spec: request.Spec{RemoveSource: true}, want: Refuse},

@@ -89,13 +89,13 @@ type Previous struct {
 	Content
 }
 
-// Verdict is the result of [Judge].
-type Verdict int
+// Result is the result of [Judge].
+type Result int
 
 // The verdicts.
 const (
 	// Accept: the response is no web page, or nothing suggests another kind of file.
-	Accept Verdict = iota
+	Accept Result = iota
 	// Refuse: the response is an unexpected web page or an error message.
 	Refuse
 	// Warn: the response is a web page, and a guess says that the user wants something else.
@@ -118,7 +118,7 @@ func Applies(spec *request.Spec, contentType string) bool {
 // Judge decides what to do with the response to a download. Previous is nil if it has not been
 // looked up. With Refuse and Doubt, the error names the cause and the remedy. A declared checksum that
 // the response has overrules a refusal, but only the caller can read the whole response.
-func Judge(spec *request.Spec, response Content, previous *Previous) (Verdict, *errcode.Error) {
+func Judge(spec *request.Spec, response Content, previous *Previous) (Result, *errcode.Error) {
 	hasDeclaredSize := spec.Size > 0 && spec.Size == response.Size
 	if response.Listing == ListedAlike || hasDeclaredSize || !Applies(spec, response.Type) {
 		return Accept, nil
@@ -154,7 +154,7 @@ func refusal(reason string) *errcode.Error {
 
 // JudgeName decides by the headers of a response whether a download may take the name that a redirect offers. Under
 // a name such as login.html, [Judge] would accept any page. With Doubt, the download keeps the name in its URL.
-func JudgeName(source place.End, shown content.Response) Verdict {
+func JudgeName(source place.End, shown content.Response) Result {
 	spec := &request.Spec{Source: source}
 	response := Content{Type: shown.ContentType(), Shown: shown}
 	offersPage := shown.Page() && content.AnswerName(shown, source.URL()) != "" && !asksForFile(shown.ActualURL)
@@ -171,7 +171,7 @@ func JudgeName(source place.End, shown content.Response) Verdict {
 
 // JudgeSaved is [Judge] for a saved file that begins with head, and came with the given response. It accepts
 // everything but web pages.
-func JudgeSaved(spec *request.Spec, shown content.Response, head []byte) Verdict {
+func JudgeSaved(spec *request.Spec, shown content.Response, head []byte) Result {
 	response := Content{Type: shown.ContentType(), Head: Inflate(head), Size: shown.FileSize(), Shown: shown}
 	if !isHTML(response.Head, shown.Page()) || spec.HasChecksum() {
 		return Accept

@@ -23,7 +23,7 @@ func TestJudge(t *testing.T) {
 		// The defaults are a page with the type text/html, stored under the name of its source.
 		source, dest, contentType, body, accept, sha256 string
 		previous                                        Previous
-		want                                            Verdict
+		want                                            Result
 	}{
 		{name: "first download", source: "a.zip?sig=1", want: Refuse},
 		{name: "name of the destination", source: "get.php", dest: "a.CSV", want: Refuse},
@@ -81,7 +81,7 @@ func TestMessageKeepsABinaryCopy(t *testing.T) {
 	spec := &request.Spec{Source: place.EndAt("https://example.com/latest"), Destination: place.EndAt("file:///latest")}
 	for _, c := range []struct {
 		previous, body string
-		want           Verdict
+		want           Result
 	}{
 		{archive, `{"error": "quota exceeded"}`, Refuse},
 		{archive, `{"rows": [], "error": null}`, Accept},
@@ -105,7 +105,7 @@ func TestGeneratedArchiveIsNoMessage(t *testing.T) {
 	for name, c := range map[string]struct {
 		dest     string
 		response Content
-		want     Verdict
+		want     Result
 	}{
 		"without a size":           {"a.json.gz", Content{Head: rows, Size: -1}, Accept},
 		"first chunk":              {"a.json.gz", Content{Head: []byte(`[{"id": 1},`), Size: -1}, Accept},

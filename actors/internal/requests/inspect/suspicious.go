@@ -24,7 +24,7 @@ func (in *Inspector) Disproves(ctx context.Context, spec *request.Spec, done *tr
 	return (warning != nil && warning.Code.DisprovesContent()) || in.judgeSaved(ctx, spec, done) == webpage.Refuse
 }
 
-func (in *Inspector) judgeSaved(ctx context.Context, spec *request.Spec, done *transfer.State) webpage.Verdict {
+func (in *Inspector) judgeSaved(ctx context.Context, spec *request.Spec, done *transfer.State) webpage.Result {
 	if !done.Response.Page() {
 		return webpage.Accept
 	}
