@@ -540,8 +540,8 @@ func (m *machine) runEnd() RunEnd {
 	t := &m.Spec.Template
 	return RunEnd{
 		Sync:        m.Spec.Name,
-		Source:      t.Source.Shown(),
-		Destination: t.Destination.Shown(),
+		Source:      t.Source.Redacted(),
+		Destination: t.Destination.Redacted(),
 		Archive:     m.Spec.ArchiveDir,
 		Run:         *m.Last(),
 	}

@@ -168,7 +168,7 @@ func (s *State) silenceEvent() task.State {
 		"name":        event.Spec.Tag,
 		"status":      statusSilent,
 		"reason":      s.SilenceReason(),
-		"destination": s.Spec.Template.Destination.Shown(),
+		"destination": s.Spec.Template.Destination.Redacted(),
 		"files":       []arrival{}, // for the script of an inbox, which may not check the type
 		"attention":   map[string]any{"code": errcode.SyncSilent, "message": s.SilenceReason()},
 	}

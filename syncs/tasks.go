@@ -120,7 +120,7 @@ func (s *State) tasks(run *Run) (tasks []task.State, notices *Notices, arrivals 
 		id := cmp.Or(run.TaskID, s.taskID(run, "task")) // a run may have ended before an import
 		event := task.State{ID: id, Spec: t}
 		if s.moves(run) {
-			data["destination"] = s.Spec.Template.Destination.Shown()
+			data["destination"] = s.Spec.Template.Destination.Redacted()
 			arrivals = &Announcement{run: run.Number, early: run.Early, first: event, data: data}
 			// An earlier event names files and waits for a retry, and this run ends without files. An event
 			// that reports only its status could be delivered first. The recipient would then clear the

@@ -295,7 +295,7 @@ func (m *machine) request(whole bool) {
 	}
 	m.addAttempt(Attempt{
 		Time:       m.c.Now,
-		URL:        place.ShownLocation(m.Server().URL()),
+		URL:        place.RedactLocation(m.Server().URL()),
 		Node:       m.c.Node,
 		Offset:     offset,
 		Whole:      whole,

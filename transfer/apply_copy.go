@@ -36,7 +36,7 @@ func (m *machine) prepareSource() {
 // openSource requests the source from its first byte. If whole is true, the request has no range.
 func (m *machine) openSource(whole bool) {
 	whole = whole || m.Spec.MayGrow(m.Spec.Source.Place) || m.fallback(FallbackWhole) != nil
-	m.addAttempt(Attempt{Time: m.c.Now, URL: place.ShownLocation(m.Spec.Source.URL()), Node: m.c.Node, Whole: whole})
+	m.addAttempt(Attempt{Time: m.c.Now, URL: place.RedactLocation(m.Spec.Source.URL()), Node: m.c.Node, Whole: whole})
 	m.do(Open{URL: m.Spec.Source.URL(), Whole: whole})
 }
 
@@ -119,7 +119,7 @@ func (m *machine) sendSource(size int64) {
 		return
 	}
 	m.persist()
-	m.addAttempt(Attempt{Time: m.c.Now, URL: place.ShownLocation(m.Spec.Destination.URL()), Node: m.c.Node})
+	m.addAttempt(Attempt{Time: m.c.Now, URL: place.RedactLocation(m.Spec.Destination.URL()), Node: m.c.Node})
 	m.sendNext()
 }
 

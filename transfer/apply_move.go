@@ -43,7 +43,7 @@ func (m *machine) onMovePrepared(ev MovePrepared) {
 	case ev.Err.Code == errcode.SourceChanged:
 		m.retryLater(ev.Err, errcode.MaxRestarts)
 	default:
-		m.addAttempt(Attempt{Time: m.c.Now, URL: m.Server().Shown(), Node: m.c.Node, Status: ev.Err.Status, Err: ev.Err})
+		m.addAttempt(Attempt{Time: m.c.Now, URL: m.Server().Redacted(), Node: m.c.Node, Status: ev.Err.Status, Err: ev.Err})
 		m.onSourceFailed(ev.Err)
 	}
 }

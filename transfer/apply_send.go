@@ -37,7 +37,7 @@ func (m *machine) beginSending() {
 	if !m.AwaitsSource() || m.Spec.Destination.Scheme().ServesFiles() {
 		m.addAttempt(Attempt{
 			Time:   m.c.Now,
-			URL:    place.ShownLocation(m.Spec.Destination.URL()),
+			URL:    place.RedactLocation(m.Spec.Destination.URL()),
 			Node:   m.c.Node,
 			Offset: m.Session.Offset,
 		})

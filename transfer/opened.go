@@ -9,7 +9,7 @@ import (
 
 // SourceOpened reports whether the transfer may have opened its source.
 func (s *State) SourceOpened() bool {
-	source := place.ShownLocation(s.Spec.Source.URL())
+	source := place.RedactLocation(s.Spec.Source.URL())
 	opened := func(a Attempt) bool { return a.URL == source && s.Spec.Source.Scheme().MayHaveOpened(a.Err) }
 	return s.HighWater > 0 || s.Done() > 0 || slices.ContainsFunc(s.History, opened)
 }

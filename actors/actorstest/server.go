@@ -171,7 +171,7 @@ func (f *UploadServer) begin(ctx context.Context, u *upload.Upload, op ServerOp,
 		return fault, connectionLost(false)
 	}
 	if fault.Err != nil {
-		answer := &upload.Answer{Shown: content.Response{StatusCode: fault.Err.Status}, Body: []byte("no"), Size: 2}
+		answer := &upload.Answer{Redacted: content.Response{StatusCode: fault.Err.Status}, Body: []byte("no"), Size: 2}
 		if fault.Err.Status == 0 {
 			answer = nil
 		}
@@ -252,9 +252,9 @@ func (f *UploadServer) Discard(ctx context.Context, u *upload.Upload, url string
 
 func (f *UploadServer) answer(u *upload.Upload) *upload.Answer {
 	return &upload.Answer{
-		Shown: content.Response{ActualURL: place.RedactURL(u.URL), StatusCode: 201},
-		Body:  []byte(f.Answer),
-		Size:  int64(len(f.Answer)),
+		Redacted: content.Response{ActualURL: place.RedactURL(u.URL), StatusCode: 201},
+		Body:     []byte(f.Answer),
+		Size:     int64(len(f.Answer)),
 	}
 }
 

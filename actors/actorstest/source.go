@@ -136,7 +136,7 @@ func (s *Source) respond(ctx context.Context, req backend.Request, a Answer, c w
 		length = min(length, a.Length)
 	}
 	resp := &backend.Response{
-		Shown:     content.Response{ActualURL: place.RedactURL(req.URL), StatusCode: 206},
+		Redacted:  content.Response{ActualURL: place.RedactURL(req.URL), StatusCode: 206},
 		Validator: content.Validator{ETag: tag},
 		Size:      c.Size,
 		Offset:    offset,

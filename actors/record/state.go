@@ -74,7 +74,7 @@ func redactedURL(url string) string {
 	if url == "" {
 		return ""
 	}
-	return place.ShownLocation(url)
+	return place.RedactLocation(url)
 }
 
 func sizeOf(n int64) *int64 {

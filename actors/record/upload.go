@@ -117,7 +117,7 @@ func decodeSending(s *transfer.State, b *recordpb.Transfer, secret *recordpb.Sec
 // RedactedDestination returns the destination without secrets.
 func RedactedDestination(s *request.Spec) string {
 	if s.Direction == request.Upload {
-		return place.ShownLocation(s.Destination.URL())
+		return place.RedactLocation(s.Destination.URL())
 	}
 	return s.Destination.URL()
 }

@@ -63,7 +63,7 @@ func (t *transferActor) openSource(ctx actor.Context, e transfer.Open) {
 			return transfer.OpenFailed{Err: send.SourceError(err)}
 		}
 		ev := page.judge(c, resp, transfer.Opened{
-			Response:  resp.Shown,
+			Response:  resp.Redacted,
 			Validator: resp.Validator,
 			Size:      resp.Size,
 			Ranges:    resp.Ranges,

@@ -148,7 +148,7 @@ func (t *transferActor) open(ctx actor.Context, e transfer.Open) {
 			return body.failed(err)
 		}
 		ev := page.judge(c, resp, transfer.Opened{
-			Response:     resp.Shown,
+			Response:     resp.Redacted,
 			Validator:    resp.Validator,
 			Size:         resp.Size,
 			Offset:       resp.Offset,

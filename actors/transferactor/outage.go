@@ -147,8 +147,8 @@ func (c *Config) canary(s *transfer.State) func(context.Context) bool {
 		if err != nil {
 			return false
 		}
-		_ = resp.Body.Close()                                         // the header suffices
-		return (size >= 0 && resp.Size == size) || !resp.Shown.Page() // any other page may be a portal's
+		_ = resp.Body.Close()                                            // the header suffices
+		return (size >= 0 && resp.Size == size) || !resp.Redacted.Page() // any other page may be a portal's
 	}
 }
 

@@ -43,7 +43,7 @@ func (t *transferActor) describeSource(ctx actor.Context, e transfer.Open) bool 
 			return nil
 		}
 		return transfer.Opened{
-			Response:   resp.Shown,
+			Response:   resp.Redacted,
 			Validator:  resp.Validator,
 			Metadata:   resp.Metadata(),
 			Size:       resp.Size,

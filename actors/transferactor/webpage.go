@@ -41,8 +41,8 @@ func (t *transferActor) pageCheck(url string) *pageCheck {
 // different event if no verdict is possible. The body still delivers all its bytes afterwards.
 func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened transfer.Opened) transfer.Event {
 	if p.spec.NameLater { // the name comes with the content, because some links work only once
-		name := content.AnswerName(resp.Shown, p.spec.Source.URL())
-		if name == "" || webpage.JudgeName(p.spec.Source, resp.Shown) != webpage.Accept {
+		name := content.AnswerName(resp.Redacted, p.spec.Source.URL())
+		if name == "" || webpage.JudgeName(p.spec.Source, resp.Redacted) != webpage.Accept {
 			name = p.spec.Source.NameInFolder()
 		}
 		folder, _ := path.Split(p.spec.Destination.URL())

@@ -63,7 +63,7 @@ func (s *service) RemoveEntries(ctx context.Context, req *connect.Request[pb.Rem
 	}
 	failures, err := remove.Entries(ctx, s.places(ctx), at, spec, planned)
 	event := audit.From(ctx)
-	event.AddDetail("url", place.ShownLocation(at.URL())) // as resolved, not as the caller has spelled it
+	event.AddDetail("url", place.RedactLocation(at.URL())) // as resolved, not as the caller has spelled it
 	removed := 0
 	for i, failure := range failures {
 		if failure != nil {

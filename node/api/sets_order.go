@@ -45,7 +45,7 @@ var (
 		},
 		text: func(s *syncs.State) string {
 			template := &s.Spec.Template
-			return namespace.Plain(s.Spec.Name) + "\n" + template.Source.Shown() + "\n" + template.Destination.Shown()
+			return namespace.Plain(s.Spec.Name) + "\n" + template.Source.Redacted() + "\n" + template.Destination.Redacted()
 		},
 	}
 	completionOrdering = ordering[actors.Completion]{

@@ -73,7 +73,7 @@ func (c *claims) add(t *recordpb.Transfer) {
 	// A download may have a spooled source too: content that is sent to S3.
 	c.sources[t.GetSpec().GetShownSource()] = true
 	if t.GetSpec().GetDirection() == string(request.Upload) {
-		c.sources[place.Literal(place.ShownLocation(t.GetSpool()))] = true
+		c.sources[place.Literal(place.RedactLocation(t.GetSpool()))] = true
 		return
 	}
 	destination := record.DecodeName(t.GetSpec().GetDestination())
@@ -183,7 +183,7 @@ func (c *checker) checkLeftovers(ctx context.Context) error {
 // the candidate is in use.
 func (c *checker) explain(s candidate, claims *claims) (why string, deletable bool) {
 	switch {
-	case s.published != nil && claims.sources[place.ShownLocation(s.url())]:
+	case s.published != nil && claims.sources[place.RedactLocation(s.url())]:
 		return "", false
 	case s.published != nil:
 		return "orphaned temporary upload data", true

@@ -103,7 +103,7 @@ func shownName(url string) string {
 	if place.SchemeOf(url).IsStore() {
 		return place.NameInStore(url)
 	}
-	return place.ShownLocation(url)
+	return place.RedactLocation(url)
 }
 
 // Remotes looks up remotes by name. Errors are of type *errcode.Error.

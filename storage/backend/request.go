@@ -88,8 +88,8 @@ func Retried(ctx context.Context, refused time.Time) context.Context {
 
 // Response is an accepted response whose body is being delivered.
 type Response struct {
-	// Shown is the part of the response that is safe to show.
-	Shown     content.Response
+	// Redacted is the part of the response that is safe to show.
+	Redacted  content.Response
 	Validator content.Validator
 	// Size is the size of the whole content in bytes, or content.UnknownSize.
 	Size int64

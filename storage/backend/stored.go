@@ -81,7 +81,7 @@ func responseFor(req Request, info Info) *Response {
 		File: info,
 		// Although no HTTP server is involved, the released API reports status 200 and these
 		// headers for a file or object.
-		Shown:       content.Response{ActualURL: req.URL, StatusCode: http.StatusOK, Headers: headers},
+		Redacted:    content.Response{ActualURL: req.URL, StatusCode: http.StatusOK, Headers: headers},
 		Validator:   v,
 		Size:        info.Size,
 		Offset:      req.Offset,

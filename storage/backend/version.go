@@ -56,7 +56,7 @@ var selectors = []string{"id", "file", "fileid", "file_id", "filename", "name", 
 func Identify(rawURL string) string {
 	u, err := url.Parse(rawURL)
 	if err != nil || !place.SchemeOf(rawURL).TakesHTTPOptions() {
-		return place.ShownLocation(rawURL)
+		return place.RedactLocation(rawURL)
 	}
 	return IdentifyURL(u)
 }

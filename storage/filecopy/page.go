@@ -32,11 +32,11 @@ func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (doubt, re
 	if !readable || resp.Offset != 0 || resp.Stored || !webpage.Applies(c.Spec, resp.ContentType) {
 		return nil, nil, nil
 	}
-	head, err := peek(resp, webpage.NeedsWholeHead(c.Spec.Source.URL(), resp.Shown))
+	head, err := peek(resp, webpage.NeedsWholeHead(c.Spec.Source.URL(), resp.Redacted))
 	if err != nil {
 		return nil, nil, err
 	}
-	response := webpage.Content{Type: resp.ContentType, Head: head, Listing: c.Listing, Size: resp.Size, Encoded: encoding != "", Shown: resp.Shown}
+	response := webpage.Content{Type: resp.ContentType, Head: head, Listing: c.Listing, Size: resp.Size, Encoded: encoding != "", Redacted: resp.Redacted}
 	verdict, finding := webpage.Judge(c.Spec, response, nil)
 	if verdict == webpage.NeedsPrevious {
 		previous, err := c.Previous(ctx)

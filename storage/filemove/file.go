@@ -33,7 +33,7 @@ func (f File) shown() string {
 	if f.At.Scheme().IsLocal() {
 		return f.At.Path()
 	}
-	return f.At.Shown()
+	return f.At.Redacted()
 }
 
 // parent returns the folder that contains a file or folder.

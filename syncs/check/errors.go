@@ -19,7 +19,7 @@ func atEnd(destination bool, err error) *errcode.Error {
 
 // atPlace is like atEnd for an error of a whole place, and also names that place.
 func atPlace(destination bool, at backend.Location, err error) *errcode.Error {
-	shown := at.Shown()
+	shown := at.Redacted()
 	if at.Scheme().IsLocal() {
 		shown = chars.EscapeInvalid(at.Path())
 	}

@@ -80,7 +80,7 @@ func follow(e place.End, r *remote.Remote) (place.End, *errcode.Error) {
 	}
 	if !r.Contains(url) {
 		return e, errcode.Errorf(errcode.RemoteOutside, "%s is now outside %s, the root of remote %s; update the remote, or recreate the sync",
-			place.ShownLocation(e.URL()), place.ShownLocation(r.Root), r.Name)
+			place.RedactLocation(e.URL()), place.RedactLocation(r.Root), r.Name)
 	}
 	e.Place = place.Of(url)
 	e.Account = r.Account()

@@ -28,7 +28,7 @@ func (s *Syncer) CheckDestination(ctx context.Context) *errcode.Error {
 		switch {
 		case empty && depth > 0:
 			return errcode.Errorf(errcode.DestUnmounted, "destination no longer exists and %s is empty, so a disk may be unmounted; "+
-				"mount the disk, or create the destination folder to copy everything again", at.Shown())
+				"mount the disk, or create the destination folder to copy everything again", at.Redacted())
 		case err != nil && depth == 0 && filetree.StopsRun(backend.AsError(err)):
 			return backend.AsError(err) // a refused login must not be repeated
 		case !backend.IsMissing(err), !hasParent:

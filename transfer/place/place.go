@@ -61,7 +61,7 @@ func (p Place) IsZero() bool { return p.url == "" }
 func (p Place) URL() string { return p.url }
 
 // Redacted returns the URL with secrets removed.
-func (p Place) Shown() string { return ShownLocation(p.url) }
+func (p Place) Redacted() string { return RedactLocation(p.url) }
 
 // Scheme returns p's scheme, which describes the supported operations.
 func (p Place) Scheme() Scheme {

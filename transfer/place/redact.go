@@ -39,10 +39,10 @@ func RedactURL(raw string) string {
 	return scheme + "://" + chars.Printable(authority+target)
 }
 
-// ShownLocation is [RedactURL] for either end of a transfer. The key of an object is
+// RedactLocation is [RedactURL] for either end of a transfer. The key of an object is
 // literal: a question mark or a control character belongs to its name, so a terminal needs it escaped. Only
 // a signature is removed.
-func ShownLocation(raw string) string {
+func RedactLocation(raw string) string {
 	_, rest, _ := strings.Cut(raw, "://")
 	bucket, _, _ := strings.Cut(rest, "/")
 	if SchemeOf(raw).HasBuckets() && !strings.ContainsAny(bucket, ":@?#") {

@@ -24,8 +24,8 @@ func TestCutSignature(t *testing.T) {
 		if signed {
 			want = "az://box/what?/a" + strings.Repeat("?", strings.Count(query, "?")-1)
 		}
-		if got, found := CutSignature(url); got != want || found != signed || ShownLocation(url) != want {
-			t.Errorf("%s: got %q, %v, shown as %q", url, got, found, ShownLocation(url))
+		if got, found := CutSignature(url); got != want || found != signed || RedactLocation(url) != want {
+			t.Errorf("%s: got %q, %v, shown as %q", url, got, found, RedactLocation(url))
 		}
 	}
 }

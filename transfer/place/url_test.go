@@ -159,7 +159,7 @@ func checkAgainstNetURL(t *testing.T, canonical string) {
 	}
 }
 
-func TestShownLocation(t *testing.T) {
+func TestRedactLocation(t *testing.T) {
 	for in, want := range map[string]string{
 		"s3://bucket/a#1?b@c":            "s3://bucket/a#1?b@c",
 		"s3://bucket?access=secret":      "s3://bucket",
@@ -167,7 +167,7 @@ func TestShownLocation(t *testing.T) {
 		"s3://id:sec/ret@bucket/a":       "s3://REDACTED",
 		"https://h/a?token=secret":       "https://h/a",
 	} {
-		if got := ShownLocation(in); got != want {
+		if got := RedactLocation(in); got != want {
 			t.Errorf("%q: got %q, want %q", in, got, want)
 		}
 	}

@@ -260,7 +260,7 @@ func (r *Remote) Allow(a place.Account, url string, write bool) *errcode.Error {
 		e.Message = "remote " + r.Name + " was changed to a different server after the transfer was created"
 	case !r.Contains(url):
 		e.Code = errcode.RemoteOutside
-		e.Message = "URL is outside " + place.ShownLocation(r.Root) + ", the root of remote " + r.Name
+		e.Message = "URL is outside " + place.RedactLocation(r.Root) + ", the root of remote " + r.Name
 	case write && r.ReadOnly:
 		e.Code = errcode.RemoteReadOnly
 		e.Message = "remote " + r.Name + " is read-only"

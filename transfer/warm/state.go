@@ -309,7 +309,7 @@ func (s *State) setList(list []ListEntry, identify func(url string) string) (unw
 
 // itemKey identifies an item across runs. It ignores the query, which may be a new signature each
 // time.
-func itemKey(l *ListEntry) string { return place.ShownLocation(l.URL) + "\x00" + l.Name }
+func itemKey(l *ListEntry) string { return place.RedactLocation(l.URL) + "\x00" + l.Name }
 
 // applyMaxBytes skips downloads that would make the set exceed MaxBytes. Both maps are keyed by the
 // index of the item. The map sizes holds the new sizes of the items to be downloaded; unknown sizes

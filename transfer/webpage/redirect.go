@@ -27,7 +27,7 @@ var (
 // guess returns why the user may not want a page against which there is no evidence, or "", and what to do about it.
 func guess(spec *request.Spec, response *Content) (reason, advice string) {
 	source := spec.Source.URL()
-	final := response.Shown.ActualURL
+	final := response.Redacted.ActualURL
 	hasOwnName := nameHash.ReplaceAllString(path.Base(spec.Destination.URL()), "") != place.FileName(source)
 	switch {
 	case !response.isShownAsPage():
@@ -74,7 +74,7 @@ func losesExtension(source, final string) bool {
 func isFolderIndex(response *Content) bool {
 	_, title, _ := bytes.Cut(bytes.ToLower(response.Head), []byte("<title>"))
 	hasTitle := hasPrefixFold(title, "index of /") || hasPrefixFold(title, "directory listing for /")
-	return hasTitle && strings.HasSuffix(response.Shown.ActualURL, "/")
+	return hasTitle && strings.HasSuffix(response.Redacted.ActualURL, "/")
 }
 
 // JudgeUpload returns a refusal if a login page or a portal has taken an upload to url, and a doubt if that may have

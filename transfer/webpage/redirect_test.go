@@ -61,7 +61,7 @@ func TestGuessIsADoubtOnlyForAPlainDownload(t *testing.T) {
 	} {
 		c.spec.Source = place.EndAt("http://h/run.xyz")
 		c.spec.Destination = place.EndAt("file:///run.xyz")
-		response := Content{Type: "text/html", Head: []byte(page), Listing: c.listing, Shown: content.Response{ActualURL: "http://hotel/welcome"}}
+		response := Content{Type: "text/html", Head: []byte(page), Listing: c.listing, Redacted: content.Response{ActualURL: "http://hotel/welcome"}}
 		if got, err := Judge(&c.spec, response, &Previous{}); got != c.want {
 			t.Errorf("%s: verdict %d, %v; want %d", name, got, err, c.want)
 		}

@@ -41,8 +41,8 @@ type Content struct {
 	Size int64
 	// Encoded means that the response is compressed. Head is then decompressed, and Size is not.
 	Encoded bool
-	// Shown has the final URL and the headers of a response, as far as they are known.
-	Shown content.Response
+	// Redacted has the final URL and the headers of a response, as far as they are known.
+	Redacted content.Response
 }
 
 // Listing is what the listing of a folder says about the response for one of its files.
@@ -156,7 +156,7 @@ func refusal(reason string) *errcode.Error {
 // a name such as login.html, [Judge] would accept any page. With Doubt, the download keeps the name in its URL.
 func JudgeName(source place.End, shown content.Response) Result {
 	spec := &request.Spec{Source: source}
-	response := Content{Type: shown.ContentType(), Shown: shown}
+	response := Content{Type: shown.ContentType(), Redacted: shown}
 	offersPage := shown.Page() && content.AnswerName(shown, source.URL()) != "" && !asksForFile(shown.ActualURL)
 	switch {
 	case !offersPage || !Applies(spec, response.Type):
@@ -172,7 +172,7 @@ func JudgeName(source place.End, shown content.Response) Result {
 // JudgeSaved is [Judge] for a saved file that begins with head, and came with the given response. It accepts
 // everything but web pages.
 func JudgeSaved(spec *request.Spec, shown content.Response, head []byte) Result {
-	response := Content{Type: shown.ContentType(), Head: Inflate(head), Size: shown.FileSize(), Shown: shown}
+	response := Content{Type: shown.ContentType(), Head: Inflate(head), Size: shown.FileSize(), Redacted: shown}
 	if !isHTML(response.Head, shown.Page()) || spec.HasChecksum() {
 		return Accept
 	}
@@ -191,7 +191,7 @@ func objection(spec *request.Spec, response *Content) string {
 	source := spec.Source.URL()
 	shownAsPage := response.isShownAsPage()
 	names := []string{place.FileName(source)}
-	if name := path.Base(spec.Destination.URL()); !holdsAnyOutput(name) || name == place.FileName(response.Shown.ActualURL) {
+	if name := path.Base(spec.Destination.URL()); !holdsAnyOutput(name) || name == place.FileName(response.Redacted.ActualURL) {
 		names = append(names, name)
 	}
 	for _, name := range names {
@@ -206,8 +206,8 @@ func objection(spec *request.Spec, response *Content) string {
 		return ""
 	case asksForFile(source):
 		return "the URL looks like a file download"
-	case leadsToLogin(source, response.Shown.ActualURL) && (loginForm.Match(response.Head) || isPersonal(&response.Shown)):
-		return "the request was redirected to login page " + response.Shown.ActualURL
+	case leadsToLogin(source, response.Redacted.ActualURL) && (loginForm.Match(response.Head) || isPersonal(&response.Redacted)):
+		return "the request was redirected to login page " + response.Redacted.ActualURL
 	}
 	return ""
 }
@@ -215,11 +215,11 @@ func objection(spec *request.Spec, response *Content) string {
 // isShownAsPage reports whether a browser would show the response. A server that offers a page as an attachment
 // means it as a file, such as a table in HTML named report.xls.
 func (c *Content) isShownAsPage() bool {
-	return isHTMLType(c.Type) && c.Shown.Header("Content-Disposition") == ""
+	return isHTMLType(c.Type) && c.Redacted.Header("Content-Disposition") == ""
 }
 
 // isStoredFile reports whether the server has the response as a file that it does not take for a page.
-func (c *Content) isStoredFile() bool { return isStored(&c.Shown) && !isHTMLType(c.Type) }
+func (c *Content) isStoredFile() bool { return isStored(&c.Redacted) && !isHTMLType(c.Type) }
 
 // isStored reports whether a response has a date or a strong ETag, which a generated response rarely has.
 func isStored(r *content.Response) bool {

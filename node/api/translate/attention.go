@@ -41,7 +41,7 @@ func attempts(ns string, in []transfer.Attempt) []*pb.Attempt {
 	for _, a := range in {
 		m := &pb.Attempt{
 			Time:       moment(a.Time),
-			Url:        place.ShownLocation(a.URL),
+			Url:        place.RedactLocation(a.URL),
 			StatusCode: int32(a.Status),
 			Offset:     a.Offset,
 			Node:       a.Node,

@@ -10,7 +10,7 @@ import (
 )
 
 // ShownEndpoint returns the endpoint for a URL without its query, which may be a secret.
-func ShownEndpoint(url string) *pb.Endpoint { return shortened(url, place.ShownLocation(url)) }
+func ShownEndpoint(url string) *pb.Endpoint { return shortened(url, place.RedactLocation(url)) }
 
 // shortened returns the endpoint for the shown part of a URL, and marks it if that part lacks the query.
 func shortened(url, shown string) *pb.Endpoint {

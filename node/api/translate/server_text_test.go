@@ -86,7 +86,7 @@ func FuzzResponseToRecord(f *testing.F) {
 				return
 			}
 			defer resp.Body.Close()
-			s.Response = resp.Shown
+			s.Response = resp.Redacted
 			s.Gen.Validator = resp.Validator
 			s.Gen.Metadata = resp.File.Metadata
 			for _, s.Spec.Direction = range []request.Direction{request.Download, request.Upload} {
@@ -111,7 +111,7 @@ func TestUploadOfObjectWithInvalidTextIsEncoded(t *testing.T) {
 	}
 	s := &transfer.State{Spec: request.Spec{ID: "a", Direction: request.Upload, Source: source, Destination: place.EndAt("http://h.example/f")}}
 	s.Spec.Outgoing.SourcePin = request.Pin{ETag: etag, Modified: modified}
-	s.Response = resp.Shown
+	s.Response = resp.Redacted
 	s.Session = outgoing.Session{Reason: "\xe4", Expires: modified}
 	if got := checkEncodings(t, s).Spec.Outgoing.SourcePin.ETag; got != etag {
 		t.Errorf("stored ETag = %q, want %q", got, etag)

@@ -111,7 +111,7 @@ func ToWarmSet(s warm.State) *pb.WarmSet {
 
 func toWarmItem(ns string, i *warm.Item) *pb.WarmItem {
 	m := &pb.WarmItem{
-		Url:      place.ShownLocation(i.URL),
+		Url:      place.RedactLocation(i.URL),
 		Outcome:  enumValue[pb.WarmItem_Outcome](pb.WarmItem_Outcome_value, string(i.Outcome)),
 		Transfer: namespace.Plain(i.Transfer),
 	}

@@ -53,14 +53,14 @@ func (v View) check(node View, places ...place.Place) error {
 		switch local := p.Scheme().IsLocal(); {
 		case p.IsZero(), v.Mount == "", node.Mount == "":
 		case !local && v.Network != node.Network:
-			return errcode.Errorf(errcode.Isolated, message, p.Shown(), "network")
+			return errcode.Errorf(errcode.Isolated, message, p.Redacted(), "network")
 		case local && v.User != node.User && v.UID != node.UID:
-			return errcode.Errorf(errcode.Isolated, message, p.Shown(), "user")
+			return errcode.Errorf(errcode.Isolated, message, p.Redacted(), "user")
 		case local && v.Mount != node.Mount && !v.sharesFiles(node, p):
-			return errcode.Errorf(errcode.Isolated, message, p.Shown(), "mount")
+			return errcode.Errorf(errcode.Isolated, message, p.Redacted(), "mount")
 		case local && v.User == node.User && v.UID == node.UID && v.needsOtherGroup(node, p, written):
 			return errcode.Errorf(errcode.Isolated, "data folder is in use by another godwit process, which "+
-				"lacks this command's group permissions for %s", p.Shown())
+				"lacks this command's group permissions for %s", p.Redacted())
 		}
 	}
 	return nil

@@ -29,7 +29,7 @@ var UnknownFile = File{Size: content.UnknownSize}
 func (f File) Answer(req backend.Request) (*backend.Response, *errcode.Error) {
 	now := time.Now().UTC().Truncate(time.Second)
 	r := &backend.Response{
-		Shown:      content.Response{ActualURL: place.RedactURL(req.URL)},
+		Redacted:   content.Response{ActualURL: place.RedactURL(req.URL)},
 		Validator:  content.Validator{Date: now},
 		Size:       f.Size,
 		Offset:     req.Offset,
@@ -40,7 +40,7 @@ func (f File) Answer(req backend.Request) (*backend.Response, *errcode.Error) {
 	}
 	if !f.Modified.IsZero() {
 		r.Validator.LastModified = f.Modified.UTC().Format(http.TimeFormat)
-		r.Shown.Headers = []place.Header{{Name: "Last-Modified", Value: r.Validator.LastModified}}
+		r.Redacted.Headers = []place.Header{{Name: "Last-Modified", Value: r.Validator.LastModified}}
 	}
 	if e := backend.CheckVersion(req.Validator, r.Validator); e != nil {
 		return nil, e

@@ -245,5 +245,5 @@ func (a *attempt) mayWrite(there Entry) error {
 
 // answer returns the result of a complete upload.
 func answer(u *upload.Upload) *upload.Answer {
-	return &upload.Answer{Shown: content.Response{ActualURL: place.RedactURL(u.URL)}}
+	return &upload.Answer{Redacted: content.Response{ActualURL: place.RedactURL(u.URL)}}
 }

@@ -163,8 +163,8 @@ func (c *Client) identify(ctx context.Context, at backend.Location, file place.R
 		Resource: content.NotRedirected,
 		Revision: commit,
 	}
-	r.Shown.ActualURL = place.RedactURL(at.URL())
-	r.Shown.Headers = append(r.Shown.Headers, place.Header{Name: place.CommitHeader, Value: commit})
+	r.Redacted.ActualURL = place.RedactURL(at.URL())
+	r.Redacted.Headers = append(r.Redacted.Headers, place.Header{Name: place.CommitHeader, Value: commit})
 	return nil
 }
 

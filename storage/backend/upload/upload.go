@@ -141,8 +141,8 @@ type Found struct {
 
 // Answer is a server's response to an upload.
 type Answer struct {
-	// Shown is the part that is safe to show.
-	Shown content.Response
+	// Redacted is the part that is safe to show.
+	Redacted content.Response
 	// Body is the beginning of the response body, at most 64 KiB. Size is the length of
 	// the whole body, or content.UnknownSize.
 	Body []byte

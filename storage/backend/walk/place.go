@@ -158,6 +158,6 @@ func statPage(ctx context.Context, b backend.Backend, at backend.Location, htmlI
 	}
 	_ = r.Body.Close() // only the headers are needed
 	info := r.Info()
-	info.Dir = place.NamesFolder(r.Shown.ActualURL) || (htmlIsFolder && strings.HasPrefix(r.ContentType, "text/html"))
+	info.Dir = place.NamesFolder(r.Redacted.ActualURL) || (htmlIsFolder && strings.HasPrefix(r.ContentType, "text/html"))
 	return info, nil
 }

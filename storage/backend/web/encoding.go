@@ -34,7 +34,7 @@ func acceptedEncoding(req *backend.Request, given string) string {
 // decode returns r, or a response with the file itself if the server has compressed it unasked. Ranges, sizes and
 // digests refer to the compressed bytes, so such a response has none.
 func (c *Client) decode(ctx context.Context, req backend.Request, first hop, r *backend.Response) (*backend.Response, error) {
-	extra := r.Shown.ExtraEncoding(r.Validator.Encoding, req.URL, req.KeptEncoding)
+	extra := r.Redacted.ExtraEncoding(r.Validator.Encoding, req.URL, req.KeptEncoding)
 	if extra == "" {
 		return r, nil
 	}

@@ -94,7 +94,7 @@ func (c *Client) OpenByGateway(ctx context.Context, req backend.Request, noTunne
 	case e == nil:
 		r.Ranges = false
 		r.ReportedSize = r.Size
-		r.Shown.StatusCode = 0
+		r.Redacted.StatusCode = 0
 		return r, nil
 	case slices.Contains([]int{http.StatusBadRequest, http.StatusForbidden, http.StatusMethodNotAllowed, http.StatusNotImplemented}, e.Status):
 		if !missing {

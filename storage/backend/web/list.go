@@ -66,7 +66,7 @@ func (c *Client) readIndex(ctx context.Context, req backend.Request, dir string,
 		// Accept a redirect only if its path ends in the same folders, as the path on a mirror does.
 		// Any other redirect does not lead to this folder's index.
 		if !strings.HasSuffix(page.Folder.Path, "/"+dir) {
-			return "", errcode.Errorf(errcode.ListFailed, "server redirected to %s, which is not this folder's index", page.Shown.ActualURL)
+			return "", errcode.Errorf(errcode.ListFailed, "server redirected to %s, which is not this folder's index", page.Redacted.ActualURL)
 		}
 		at := autoindex.Source{
 			URL:       page.URL,

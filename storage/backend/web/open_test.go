@@ -95,8 +95,8 @@ func TestFirstRequestTellsEverything(t *testing.T) {
 				t.Errorf("fetch = %+v, want all %d bytes from offset 0, ranges, the ETag %s, both times and application/octet-stream",
 					r, testSize, o.ETag())
 			}
-			if r.Shown.ActualURL != o.URL("/dir/file") || r.Shown.StatusCode != 206 {
-				t.Errorf("shown as %+v", r.Shown)
+			if r.Redacted.ActualURL != o.URL("/dir/file") || r.Redacted.StatusCode != 206 {
+				t.Errorf("shown as %+v", r.Redacted)
 			}
 			q := o.Requests()[0]
 			if q.Header.Get("Range") != "bytes=0-" || q.Header.Get("If-Range") != "" || q.Header.Get("Accept-Encoding") != "identity" ||

@@ -28,7 +28,7 @@ type ListResponse struct {
 
 // FromNginx reports whether the response has come from or through nginx, or one of its forks.
 func (r *ListResponse) FromNginx() bool {
-	return slices.ContainsFunc(r.Shown.Headers, func(h place.Header) bool {
+	return slices.ContainsFunc(r.Redacted.Headers, func(h place.Header) bool {
 		product, _, _ := strings.Cut(h.Value, "/")
 		return h.Name == "Server" && slices.Contains([]string{"nginx", "openresty", "Tengine", "Angie"}, product)
 	})
@@ -67,7 +67,7 @@ func (c *Client) ReadPages(ctx context.Context, req backend.Request, read func(L
 // consume passes the page to read, closes it, and returns the link to the next page.
 func (r *ListResponse) consume(read func(ListResponse) (string, error)) (next string, err error) {
 	defer r.Body.Close()
-	if r.URL, err = url.Parse(r.Shown.ActualURL); err != nil {
+	if r.URL, err = url.Parse(r.Redacted.ActualURL); err != nil {
 		return "", errcode.Errorf(errcode.ListFailed, "server redirected to an invalid URL")
 	}
 	r.URL.RawQuery = ""

@@ -132,8 +132,8 @@ func TestRedirectsAreBounded(t *testing.T) {
 		if code(err) != tc.want {
 			t.Errorf("%s: fetch returns the error %v, want the code %q", name, err, tc.want)
 		}
-		if err == nil && r.Shown.ActualURL != o.URL(fmt.Sprintf("/%d", tc.hops)) {
-			t.Errorf("%s: the redirects end at %s, want the path /%d of the server", name, r.Shown.ActualURL, tc.hops)
+		if err == nil && r.Redacted.ActualURL != o.URL(fmt.Sprintf("/%d", tc.hops)) {
+			t.Errorf("%s: the redirects end at %s, want the path /%d of the server", name, r.Redacted.ActualURL, tc.hops)
 		}
 		if n := len(o.Requests()); n > 50+1 {
 			t.Errorf("%s: %d requests", name, n)

@@ -131,7 +131,7 @@ func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Re
 		return nil, e
 	}
 	// GET of a folder may return a page for browsers, which must not be mistaken for a file.
-	if kind, _, _ := mime.ParseMediaType(r.ContentType); req.Validator.Empty() && (kind == "text/html" || strings.HasSuffix(r.Shown.ActualURL, "/")) {
+	if kind, _, _ := mime.ParseMediaType(r.ContentType); req.Validator.Empty() && (kind == "text/html" || strings.HasSuffix(r.Redacted.ActualURL, "/")) {
 		info, e := c.describeFor(ctx, at, home)
 		if e == nil && info.Dir {
 			e = backend.IsFolder()
@@ -141,8 +141,8 @@ func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Re
 			return nil, e
 		}
 	}
-	if r.Shown.ActualURL == place.RedactURL(req.URL) {
-		r.Shown.ActualURL = place.RedactURL(at.URL())
+	if r.Redacted.ActualURL == place.RedactURL(req.URL) {
+		r.Redacted.ActualURL = place.RedactURL(at.URL())
 	}
 	return r, nil
 }
@@ -198,7 +198,7 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location, etag strin
 			return err
 		}
 		if content.BareTag(now.ETag) != etag {
-			return backend.StoreError(&storage.Error{Op: "delete", Name: at.Shown(), Kind: storage.ErrMismatch})
+			return backend.StoreError(&storage.Error{Op: "delete", Name: at.Redacted(), Kind: storage.ErrMismatch})
 		}
 	}
 	if e := c.delete(ctx, at); e != nil {

@@ -48,8 +48,8 @@ func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth 
 		return slices.ContainsFunc(own, func(o place.Header) bool { return strings.EqualFold(o.Name, h.Name) })
 	}), own...)
 	err := c.web.ReadPages(ctx, req, func(page web.ListResponse) (string, error) {
-		if page.Shown.StatusCode != http.StatusMultiStatus {
-			return "", notWebDAV(page.Shown.StatusCode)
+		if page.Redacted.StatusCode != http.StatusMultiStatus {
+			return "", notWebDAV(page.Redacted.StatusCode)
 		}
 		described := false
 		err := parseMultistatus(page.Body, func(r *resource) (bool, error) {

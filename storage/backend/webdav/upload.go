@@ -114,7 +114,7 @@ func (c *uploadConn) lookupOnce(url string) (fileserver.Entry, error) {
 		return fileserver.Entry{}, e
 	}
 	shown := content.Response{ActualURL: place.RedactURL(url), StatusCode: e.Status}
-	f := &upload.Failure{Err: upload.SendError(e, nil), Answer: &upload.Answer{Shown: shown}}
+	f := &upload.Failure{Err: upload.SendError(e, nil), Answer: &upload.Answer{Redacted: shown}}
 	return fileserver.Entry{}, requestError{f}
 }
 

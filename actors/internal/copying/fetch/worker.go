@@ -317,7 +317,7 @@ func (f *fetcher) fullAnswerError(resp *backend.Response) *errcode.Error {
 	change := f.Gen.Validator.Change(resp.Validator)
 	switch {
 	case content.IsPage(resp.ContentType) && !f.page:
-		return content.PageError(resp.Shown.StatusCode)
+		return content.PageError(resp.Redacted.StatusCode)
 	case resp.Validator.Empty() && resp.Size < webpage.HeadSize:
 		// This may be an error message, so the stored bytes stay until the transfer has judged the next response.
 	case change == errcode.SourceChanged, resp.Size >= 0 && resp.Size != f.Gen.Plan.Size:

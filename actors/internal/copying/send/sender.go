@@ -215,7 +215,7 @@ func (s *Sender) failed(ctx context.Context, f *upload.Failure) transfer.Event {
 		ev.Err = cmp.Or(from.failure.Load(), f.Err) // a writer may report a failed source as a lost connection
 	}
 	if a := f.Answer; a != nil {
-		ev.Response = a.Shown
+		ev.Response = a.Redacted
 		ev.Body = a.Body
 		ev.BodySize = a.Size
 	}
@@ -281,7 +281,7 @@ func (s *Sender) answered(ctx context.Context, a *upload.Answer) transfer.Event 
 	if e := s.compare(crc, "destination content does not match the source"); e != nil {
 		return transfer.BodyLost{Err: e}
 	}
-	return transfer.Answered{Response: a.Shown, Body: a.Body, BodySize: a.Size, CRC64: crc}
+	return transfer.Answered{Response: a.Redacted, Body: a.Body, BodySize: a.Size, CRC64: crc}
 }
 
 // checksum returns the CRC-64/NVME of the content, combined from confirmed ranges and bytes that were

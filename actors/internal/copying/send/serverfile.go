@@ -95,7 +95,7 @@ func (s *ServerFile) open(ctx context.Context, offset, length int64) (*backend.R
 	}
 	_ = resp.Body.Close() // nothing was read
 	if content.IsPage(resp.ContentType) && resp.Validator.Empty() {
-		return nil, content.PageError(resp.Shown.StatusCode)
+		return nil, content.PageError(resp.Redacted.StatusCode)
 	}
 	if resp.Validator.Empty() && 0 <= resp.Size && resp.Size < min(req.Size, webpage.HeadSize) {
 		return nil, content.MessageError()

@@ -199,11 +199,11 @@ func (in *Inspector) describeSource(ctx context.Context, spec *request.Spec, req
 	source := &current.Source{
 		Validator: resp.Validator,
 		Requested: backend.Identify(spec.Source.URL()),
-		URL:       resp.Shown.ActualURL,
+		URL:       resp.Redacted.ActualURL,
 		Size:      resp.Size,
 		Changed:   resp.File.Changed,
 	}
-	return Comparison{Source: source, Response: resp.Shown}, nil
+	return Comparison{Source: source, Response: resp.Redacted}, nil
 }
 
 // result describes the object at the destination of a download.

@@ -55,13 +55,13 @@ func (in *Inspector) inspect(ctx context.Context, spec request.Spec, known conte
 	}
 	defer func() { _ = answer.Body.Close() }()
 	found := Inspected{
-		Response:  answer.Shown,
+		Response:  answer.Redacted,
 		Validator: answer.Validator,
 		Size:      answer.Size,
-		Name:      content.AnswerName(answer.Shown, spec.Source.URL()),
+		Name:      content.AnswerName(answer.Redacted, spec.Source.URL()),
 		Unchanged: isKnown(known, answer),
 	}
-	if webpage.JudgeName(spec.Source, answer.Shown) != webpage.Accept {
+	if webpage.JudgeName(spec.Source, answer.Redacted) != webpage.Accept {
 		found.Name = ""
 	}
 	if read > 0 && !found.Unchanged {

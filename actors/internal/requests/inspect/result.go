@@ -101,7 +101,7 @@ func servesFile(ctx context.Context, f filemove.File) bool {
 		return false
 	}
 	_ = resp.Body.Close()
-	return resp.Validator.LastModified != "" && !resp.Shown.Page()
+	return resp.Validator.LastModified != "" && !resp.Redacted.Page()
 }
 
 // readResult adds the checksums of a file to its description, or marks it as unreadable.

@@ -333,7 +333,7 @@ func (in *Intake) first(ctx context.Context, q index.Query, matches func(*transf
 // spec, or "" if it is unknown.
 func (in *Intake) LastType(ctx context.Context, spec *request.Spec) string {
 	last, err := in.lastDownload(ctx, spec)
-	if err != nil || last == nil || place.ShownLocation(last.State.Spec.Source.URL()) != place.ShownLocation(spec.Source.URL()) {
+	if err != nil || last == nil || place.RedactLocation(last.State.Spec.Source.URL()) != place.RedactLocation(spec.Source.URL()) {
 		return ""
 	}
 	return last.State.Response.ContentType()

@@ -125,9 +125,9 @@ func Sort(views []*record.View, q *Query) {
 // searchable returns the text for searches, without the id and a download's destination.
 func searchable(s *request.Spec) string {
 	if s.Direction == request.Upload {
-		return s.Destination.Shown() + "\n" + s.Source.Shown()
+		return s.Destination.Redacted() + "\n" + s.Source.Redacted()
 	}
-	return s.Source.Shown()
+	return s.Source.Redacted()
 }
 
 // attentionOf returns the code by which lists select a transfer that needs attention, "" for none.

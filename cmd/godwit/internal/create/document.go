@@ -62,7 +62,7 @@ func (d *documentReader) read(ctx context.Context, s *session.Session, flag, at 
 // shownDocument returns the path of a document, or its URL without secrets.
 func shownDocument(at string) string {
 	if isSource(at) {
-		return place.ShownLocation(at)
+		return place.RedactLocation(at)
 	}
 	return at
 }

@@ -172,7 +172,7 @@ func (b *syncBuilder) folderBeside(e operand, endName, value, flag string) (stri
 	}
 	if e.Scheme().OverNetwork() && folder.Scheme().IsLocal() && e.remote == "" && flag == "--archive-dir" {
 		return "", cli.Usagef("%s must be on the same server as %s, not a local path; use a URL such as %s",
-			flag, endName, urlIn(place.ShownLocation(e.URL()), path.Base(value)))
+			flag, endName, urlIn(place.RedactLocation(e.URL()), path.Base(value)))
 	}
 	if folder.remote != e.remote {
 		return "", cli.Usagef("%s and %s must use the same remote, or no remote", flag, endName)

@@ -83,7 +83,7 @@ func earlierName(command, source string, want *pb.Sync) string {
 	if place.SchemeOf(folder).IsLocal() && from.GetRemote() == "" && !strings.Contains(source, "://") {
 		folder = strings.TrimSuffix(folder, "/.")
 	}
-	identity := []string{from.GetRemote(), place.ShownLocation(folder), to.GetRemote(), place.ShownLocation(to.GetUrl())}
+	identity := []string{from.GetRemote(), place.RedactLocation(folder), to.GetRemote(), place.RedactLocation(to.GetUrl())}
 	identity = append(identity, want.GetFilter().GetInclude()...)
 	identity = append(identity, want.GetFilter().GetFiles()...)
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", identity))

@@ -251,7 +251,7 @@ func (c *getCommand) entries(args []string) ([]manifest.Entry, error) {
 		case meantAsDest && place.SchemeOf(arg).ServesFiles() && place.NamesFolder(arg):
 			return nil, cli.Usagef("cannot download to server folder %s; use godwit cp to copy a file there", typed[i])
 		case (place.SchemeOf(arg).HasBuckets() || place.SchemeOf(arg).ServesFiles()) && place.NamesFolder(arg):
-			return nil, cli.Usagef("%s is a folder%s; specify a file in it, or use get -r to download the whole folder", place.ShownLocation(arg), place.WhyFolder(arg))
+			return nil, cli.Usagef("%s is a folder%s; specify a file in it, or use get -r to download the whole folder", place.RedactLocation(arg), place.WhyFolder(arg))
 		case i > 0 && !isSource(arg):
 			return nil, cli.Usagef("%q is not a URL; the destination must be the last argument", arg)
 		case i == 0 && address.IsFile(arg):

@@ -119,7 +119,7 @@ func (c *lsCommand) run(ctx context.Context, args []string) error {
 		err = submit.ExplainListing(c.App, at, err)
 		switch errcode.Code(client.CodeOf(err)) {
 		case errcode.SourceMissing, errcode.NotFolder, errcode.ListDenied, errcode.ListFailed, errcode.Status:
-			return cli.WithLocation(err, cli.ShownPlace(place.ShownLocation(folder.URL())))
+			return cli.WithLocation(err, cli.ShownPlace(place.RedactLocation(folder.URL())))
 		}
 		return err
 	})

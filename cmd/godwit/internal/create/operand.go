@@ -46,7 +46,7 @@ func (op operand) shown() string {
 	if !op.Scheme().Known() {
 		return cli.Printable(op.URL())
 	}
-	return cli.ShownPlace(op.Shown())
+	return cli.ShownPlace(op.Redacted())
 }
 
 // endpoint returns a new message for the operand.

@@ -24,7 +24,7 @@ func (l *locator) locateExactly(arg string) (operand, error) {
 		op = operandAt(url)
 	}
 	if !utf8.ValidString(op.URL()) {
-		return op, cli.Usagef("%s is not valid UTF-8; use a pattern with ? in place of each invalid byte", cli.ShownPath(op.Shown()))
+		return op, cli.Usagef("%s is not valid UTF-8; use a pattern with ? in place of each invalid byte", cli.ShownPath(op.Redacted()))
 	}
 	return op, nil
 }

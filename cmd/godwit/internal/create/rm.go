@@ -380,7 +380,7 @@ func (t *removalTarget) shown() string {
 	if parsed, e := place.Parse(url, ""); e == nil { // a # in a name must not be hidden like a fragment
 		url = parsed.URL()
 	}
-	url = place.ShownLocation(url)
+	url = place.RedactLocation(url)
 	if place.SchemeOf(url).HasHost() { // the paths of entries are not escaped either
 		url = place.DecodeEscapes(url)
 	}

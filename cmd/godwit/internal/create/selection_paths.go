@@ -69,7 +69,7 @@ func withoutURLs(source *pb.Endpoint, lines []string) ([]string, error) {
 		file := place.Of(bare)
 		if !folder.Contains(file) || slices.Contains(strings.Split(file.Path(), "/"), "..") {
 			return nil, cli.Usagef("--files-from: %s is outside the source %s; use paths relative to the source",
-				cli.Printable(place.ShownLocation(bare)), folder.Shown())
+				cli.Printable(place.RedactLocation(bare)), folder.Redacted())
 		}
 		lines[i] = "/" + strings.TrimPrefix(file.Path(), "/")
 	}

@@ -61,7 +61,7 @@ func reverseOf(ctx context.Context, s *session.Session, want *pb.Sync) string {
 func folderOf(e *pb.Endpoint) string {
 	url, _ := place.CutLogin(e.GetUrl())
 	folder, _ := place.ParseFolder(url, "")
-	return strings.TrimSuffix(place.ShownLocation(folder.URL()), "/")
+	return strings.TrimSuffix(place.RedactLocation(folder.URL()), "/")
 }
 
 // previewUpdate returns the counts of a dry run with --update, which skips the files that are newer at the

@@ -75,7 +75,7 @@ func shownPlace(e *pb.Endpoint) string {
 	if e.GetUrl() == "" {
 		return ""
 	}
-	return cli.ShownPlace(place.ShownLocation(e.GetUrl()))
+	return cli.ShownPlace(place.RedactLocation(e.GetUrl()))
 }
 
 // withSubject prefixes message with a URL or path, unless it already contains it.

@@ -111,7 +111,7 @@ func (o *outcome) path() string {
 	if path, isFile := place.FilePath(o.want.Destination()); isFile {
 		return path
 	}
-	return place.ShownLocation(o.want.Destination()) + o.want.Options.GetUpload().GetName()
+	return place.RedactLocation(o.want.Destination()) + o.want.Options.GetUpload().GetName()
 }
 
 // message returns the transfer to print for -o json, or nil. It is never nil for a failed line of an input file.

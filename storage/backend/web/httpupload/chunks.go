@@ -86,6 +86,6 @@ func (s *chunker) check(at, n int64, got chunkResult) *upload.Failure {
 		return nil
 	}
 	e.Op = "send"
-	e.Status = got.Answer.Shown.StatusCode
+	e.Status = got.Answer.Redacted.StatusCode
 	return &upload.Failure{Err: e, Sent: n > 0, Answer: got.Answer}
 }

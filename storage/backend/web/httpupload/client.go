@@ -82,7 +82,7 @@ func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p uploa
 // location alone may be enough to write to the upload.
 func conceal(d *upload.Upload, f *upload.Failure) *upload.Failure {
 	if f != nil && f.Answer != nil && d.Session.Protocol.HasSession() {
-		f.Answer.Shown.ActualURL = place.RedactURL(d.URL)
+		f.Answer.Redacted.ActualURL = place.RedactURL(d.URL)
 	}
 	return f
 }

@@ -189,7 +189,7 @@ func TestWholeDeliversExactly(t *testing.T) {
 				d, s := newUpload(outgoing.ProtocolPut, sink.URL(path+secretQuery), size)
 				d.Method = method
 				a, f := send(t, c, d, s, 0, &noted{})
-				if f != nil || a.Shown.StatusCode != 201 {
+				if f != nil || a.Redacted.StatusCode != 201 {
 					t.Fatalf("the upload to %s = %+v, %+v; want status 201 and no failure", path, a, f)
 				}
 				if o := has(t, sink, path, s); o.ContentType != "application/octet-stream" {
@@ -287,11 +287,11 @@ func TestSeeOtherIsTaken(t *testing.T) {
 	sink.Fault(webtest.SinkFault{Kind: webtest.FaultStatus, Status: 303, Location: "/result" + secretQuery})
 	d, s := newUpload(outgoing.ProtocolPost, sink.URL("/f"), 1000)
 	a, f := send(t, sinkClient(t, sink), d, s, 0, &noted{})
-	if f != nil || a.Shown.StatusCode != 303 || len(sink.Requests()) != 1 {
+	if f != nil || a.Redacted.StatusCode != 303 || len(sink.Requests()) != 1 {
 		t.Fatalf("the upload = %+v, %+v after %d requests; want status 303 and no failure after one request",
 			a, f, len(sink.Requests()))
 	}
-	if h := a.Shown.Headers; h[len(h)-1] != (place.Header{Name: "Location", Value: sink.URL("/result")}) {
+	if h := a.Redacted.Headers; h[len(h)-1] != (place.Header{Name: "Location", Value: sink.URL("/result")}) {
 		t.Errorf("the shown headers are %v, want the last one to be Location: %s", h, sink.URL("/result"))
 	}
 }
@@ -436,7 +436,7 @@ func TestUploadsBesideHTTP2(t *testing.T) {
 	c := newClient(t, o, func(c *network.Config) { c.HTTP2 = true })
 	d, s := newUpload(outgoing.ProtocolPut, o.URL("/f"), 1000)
 	a, f := send(t, c, d, s, 0, &noted{})
-	if f != nil || a.Shown.StatusCode != 200 || o.Requests()[0].Proto != "HTTP/1.1" {
+	if f != nil || a.Redacted.StatusCode != 200 || o.Requests()[0].Proto != "HTTP/1.1" {
 		t.Fatalf("the upload to a server with HTTP/2 = %+v, %+v; want status 200 over HTTP/1.1 (requests: %+v)",
 			a, f, o.Requests())
 	}

@@ -125,8 +125,8 @@ func TestIETFLeavesWhatIsThere(t *testing.T) {
 			if s.files["/f"] != tc.want || strings.Join(asked, " ") != tc.asked {
 				t.Errorf("it is %q after %v", s.files["/f"], s.methods)
 			}
-			if tc.handle != nil && f == nil && !slices.Contains(answer.Shown.Headers, place.Header{Name: "Location", Value: server.URL + "/result"}) {
-				t.Errorf("the response is shown as %+v, want the header Location: %s/result", answer.Shown, server.URL)
+			if tc.handle != nil && f == nil && !slices.Contains(answer.Redacted.Headers, place.Header{Name: "Location", Value: server.URL + "/result"}) {
+				t.Errorf("the response is shown as %+v, want the header Location: %s/result", answer.Redacted, server.URL)
 			}
 		})
 	}

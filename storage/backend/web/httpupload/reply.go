@@ -62,7 +62,7 @@ func (r *Reply) whole() (*Reply, *upload.Failure) {
 
 // Answer returns the part of a reply that users see.
 func (r *Reply) Answer() *upload.Answer {
-	return &upload.Answer{Shown: network.ShownResponse(r.URL, r.Status, r.Header), Body: r.Body, Size: r.size}
+	return &upload.Answer{Redacted: network.ShownResponse(r.URL, r.Status, r.Header), Body: r.Body, Size: r.size}
 }
 
 // Located is like Answer, but adds the location of the result, without its query.
@@ -70,7 +70,7 @@ func (r *Reply) Located() *upload.Answer {
 	a := r.Answer()
 	if locations := r.Header["Location"]; len(locations) == 1 {
 		if u, e := network.ResolveLocation(r.URL, locations[0]); e == nil {
-			a.Shown.Headers = append(a.Shown.Headers, place.Header{
+			a.Redacted.Headers = append(a.Redacted.Headers, place.Header{
 				Name:  "Location",
 				Value: place.RedactURL(u.String()),
 			})

@@ -156,8 +156,8 @@ func (u *sender) mustRun(t testing.TB, s *resumabletest.Server, tries int) *uplo
 	if f != nil {
 		t.Fatalf("the upload failed within %d attempts: %v; the response is %+v", tries, f.Err, f.Answer)
 	}
-	if answer.Shown.StatusCode/100 != 2 || answer.Shown.ActualURL == "" {
-		t.Errorf("the answer is %+v", answer.Shown)
+	if answer.Redacted.StatusCode/100 != 2 || answer.Redacted.ActualURL == "" {
+		t.Errorf("the answer is %+v", answer.Redacted)
 	}
 	u.check(t, s)
 	return answer

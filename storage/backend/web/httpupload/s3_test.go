@@ -156,7 +156,7 @@ func TestCompletionThatIsNotKnown(t *testing.T) {
 		tc.prepare(sink, d)
 		before := sink.Received("/o")
 		a, f := send(t, c, d, s, 0, &noted{})
-		if failureCode(f) != tc.want || (f != nil && f.Unknown != tc.unknown) || (f == nil && a.Shown.StatusCode != 200) {
+		if failureCode(f) != tc.want || (f != nil && f.Unknown != tc.unknown) || (f == nil && a.Redacted.StatusCode != 200) {
 			t.Errorf("%s: the second attempt = %+v, %+v; want the code %q and Unknown %t, or status 200 if that code is empty",
 				name, a, f, tc.want, tc.unknown)
 		}

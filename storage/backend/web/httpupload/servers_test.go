@@ -131,7 +131,7 @@ func TestVersityCompletedBefore(t *testing.T) {
 	slices.SortFunc(d.Session.Parts, func(a, b outgoing.SessionPart) int { return a.Number - b.Number })
 	content.read.Store(0)
 	a, f := send(t, c, d, content, 0, &noted{})
-	if f != nil || a.Shown.StatusCode != 200 || content.read.Load() != 0 {
+	if f != nil || a.Redacted.StatusCode != 200 || content.read.Load() != 0 {
 		t.Errorf("repeating a completed upload = %+v, %+v after reading %d bytes; want status 200, no failure and nothing read",
 			a, f, content.read.Load())
 	}

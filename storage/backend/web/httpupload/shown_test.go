@@ -28,7 +28,7 @@ func TestSessionsAreNotShown(t *testing.T) {
 	_, find := u.c.FindSession(t.Context(), &u.d)
 	_, send := u.c.Send(t.Context(), &u.d, 0, u.progress())
 	for name, f := range map[string]*upload.Failure{"find": find, "send": send} {
-		if f == nil || f.Answer == nil || f.Answer.Shown.StatusCode != http.StatusForbidden || f.Answer.Shown.ActualURL != s.URL() {
+		if f == nil || f.Answer == nil || f.Answer.Redacted.StatusCode != http.StatusForbidden || f.Answer.Redacted.ActualURL != s.URL() {
 			t.Errorf("%s fails with %+v, want a response with status 403 that is shown with the URL %s", name, f, s.URL())
 		}
 	}

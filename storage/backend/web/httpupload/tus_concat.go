@@ -154,7 +154,7 @@ func (j *joining) joined(ctx context.Context, r *Reply) (*upload.Answer, *upload
 		return nil, &upload.Failure{Err: network.OpenError(e, r.URL), Answer: r.Answer()}
 	}
 	answer := r.Answer()
-	answer.Shown.ActualURL = place.RedactURL(at)
+	answer.Redacted.ActualURL = place.RedactURL(at)
 	until := time.Now().Add(j.c.sender.AnswerTime(j.d, http.MethodPost))
 	for attempt, seen := 1, false; ; attempt++ {
 		head, f := j.look(ctx, at)

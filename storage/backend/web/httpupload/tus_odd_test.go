@@ -56,7 +56,7 @@ func TestTusPartsPutTogetherAreJudged(t *testing.T) {
 					},
 				}}
 				answer, f := c.Send(t.Context(), d, 0, upload.Progress{})
-				if failureCode(f) != tc.want || (f == nil && answer.Shown.ActualURL != "http://h.example/made") {
+				if failureCode(f) != tc.want || (f == nil && answer.Redacted.ActualURL != "http://h.example/made") {
 					t.Errorf("Send = %+v, %+v; want the code %q, or the URL http://h.example/made if that code is empty",
 						answer, f, tc.want)
 				}
@@ -105,7 +105,7 @@ func TestTusWithNothingLeftToSend(t *testing.T) {
 		o.Handle("/u", tc.answer)
 		d := &upload.Upload{URL: o.URL("/in"), Size: 1000, Session: outgoing.Session{Protocol: outgoing.ProtocolTus, URL: o.URL("/u")}}
 		answer, f := newClient(t, o).Send(t.Context(), d, 1000, upload.Progress{})
-		if (f == nil) != (tc.want == "") || (f != nil && f.Err.Code != tc.want) || (f == nil && answer.Shown.StatusCode != 200) {
+		if (f == nil) != (tc.want == "") || (f != nil && f.Err.Code != tc.want) || (f == nil && answer.Redacted.StatusCode != 200) {
 			t.Errorf("%s: Send from the end of the content = %+v, %+v; want the code %q, or status 200 if that code is empty",
 				name, answer, f, tc.want)
 		}

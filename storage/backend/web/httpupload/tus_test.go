@@ -192,8 +192,8 @@ func TestTusParts(t *testing.T) {
 	}
 	stored := s.Uploads()
 	final := stored[len(stored)-1]
-	if !strings.HasSuffix(answer.Shown.ActualURL, final.Path) || answer.Shown.StatusCode != http.StatusCreated || final.Metadata == "" {
-		t.Errorf("%+v is not the answer for %+v", answer.Shown, final)
+	if !strings.HasSuffix(answer.Redacted.ActualURL, final.Path) || answer.Redacted.StatusCode != http.StatusCreated || final.Metadata == "" {
+		t.Errorf("%+v is not the answer for %+v", answer.Redacted, final)
 	}
 	if s.Received() != u.d.Size {
 		t.Errorf("received %d", s.Received())

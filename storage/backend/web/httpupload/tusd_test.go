@@ -126,7 +126,7 @@ func TestTusdTakesUploads(t *testing.T) {
 			if f != nil {
 				t.Fatal(f.Err)
 			}
-			if got := fileSHA256(t, filepath.Join(dir, path.Base(answer.Shown.ActualURL))); got != u.content.SHA256() {
+			if got := fileSHA256(t, filepath.Join(dir, path.Base(answer.Redacted.ActualURL))); got != u.content.SHA256() {
 				t.Error("it has another content")
 			}
 			if u.lost > 0 {

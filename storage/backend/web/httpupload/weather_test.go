@@ -72,7 +72,7 @@ func TestResumableUploadInAnyWeather(t *testing.T) {
 			answer := u.inWeather(t, s, random)
 			kept := resumabletest.Stored{}
 			for _, stored := range s.Uploads() {
-				if strings.HasSuffix(answer.Shown.ActualURL, stored.Path) {
+				if strings.HasSuffix(answer.Redacted.ActualURL, stored.Path) {
 					kept = stored
 				}
 			}
