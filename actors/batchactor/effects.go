@@ -178,7 +178,7 @@ func (a *batchActor) boundOpener(entries ...plan.Entry) func(context.Context) (*
 			return syncer, err
 		}
 		failure := a.cfg.UsePages(ctx, func() (err error) {
-			syncer.Shown, err = pages.Open(a.cfg.Pages, prefix).Shown(ctx, binding.Table, entries)
+			syncer.Previewed, err = pages.Open(a.cfg.Pages, prefix).Previewed(ctx, binding.Table, entries)
 			return err
 		})
 		if failure != nil {

@@ -79,7 +79,7 @@ var errOvertaken = errors.New("destination was modified by another writer")
 
 // attempt is like run, but may return errOvertaken.
 func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) error {
-	if refusal := syncer.Shown.Check(&c.Entry, &c.spec.Options); refusal != nil { // the run was bound when it resumed
+	if refusal := syncer.Previewed.Check(&c.Entry, &c.spec.Options); refusal != nil { // the run was bound when it resumed
 		c.Entry.Fail(refusal)
 		return nil
 	}

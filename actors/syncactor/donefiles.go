@@ -21,7 +21,7 @@ func (p *planner) withhold(ctx context.Context, page *plan.Page) error {
 	if err := p.lister.FailBlockedDoneFiles(ctx, found); err != nil {
 		return err
 	}
-	indexed, err := p.pages.Shown(ctx, p.index, p.rules.OlderDoneFiles(page, found))
+	indexed, err := p.pages.Previewed(ctx, p.index, p.rules.OlderDoneFiles(page, found))
 	if err != nil && !pages.IsLost(err) {
 		return backend.StoreError(err)
 	}

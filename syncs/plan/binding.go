@@ -29,39 +29,39 @@ func (e *Entry) ShowsLoss() bool {
 }
 
 // Previewed maps paths to dry-run entries. It is nil if the run is not bound to a dry run.
-type Shown map[string]Entry
+type Previewed map[string]Entry
 
 // Check returns an error if e's pending action would destroy data that the dry run did not report. o holds
 // the run's options.
-func (s Shown) Check(e *Entry, o *Options) *errcode.Error {
+func (s Previewed) Check(e *Entry, o *Options) *errcode.Error {
 	if s == nil {
 		return nil
 	}
 	shown := s[e.Path]
 	switch e.Action {
 	case Delete:
-		if shown.Action != Delete || !isShown(shown.Destination, e.Destination) {
+		if shown.Action != Delete || !isPreviewed(shown.Destination, e.Destination) {
 			return NotPreviewed("deleted")
 		}
 	case Copy:
-		sameEnds := isShown(shown.Source, e.Source) && isShown(shown.Destination, e.Destination)
+		sameEnds := isPreviewed(shown.Source, e.Source) && isPreviewed(shown.Destination, e.Destination)
 		if e.Destination != nil && (shown.Action != Copy || !sameEnds) {
 			return NotPreviewed("replaced")
 		}
 	}
-	return o.policy().checkSourceShown(e, &shown)
+	return o.policy().checkSourcePreviewed(e, &shown)
 }
 
 // removes reports whether the dry-run entry e removes version v of its source.
 func (e *Entry) removes(v *content.Version) bool {
 	if e.Source == nil && e.Synced != nil {
-		return e.Removed && isShown(&e.Synced.Source, v)
+		return e.Removed && isPreviewed(&e.Synced.Source, v)
 	}
-	return e.Removed && isShown(e.Source, v)
+	return e.Removed && isPreviewed(e.Source, v)
 }
 
 // isPreviewed reports whether both versions exist and are not known to differ.
-func isShown(shown, now *content.Version) bool {
+func isPreviewed(shown, now *content.Version) bool {
 	switch {
 	case shown == nil || now == nil:
 		return false

@@ -35,7 +35,7 @@ func IsFull(err *errcode.Error) bool {
 //
 // A full destination normally stops the run, so after a large folder was renamed, no run would ever delete
 // the old copies. See syncactor's TestDeletionsMakeRoomOnAFullDestination.
-func (r *Rules) AwaitingRoom(err *errcode.Error) *errcode.Error {
+func (r *Rules) AwaitingSpace(err *errcode.Error) *errcode.Error {
 	if !r.IgnoreErrors || !IsFull(err) {
 		return nil
 	}
@@ -43,7 +43,7 @@ func (r *Rules) AwaitingRoom(err *errcode.Error) *errcode.Error {
 }
 
 // errNoSpace returns the error for a file that was not processed because the destination is full.
-func errNoRoom() *errcode.Error {
+func errNoSpace() *errcode.Error {
 	return errcode.Errorf(errcode.StoreFull, "file not copied: destination is full")
 }
 

@@ -119,7 +119,7 @@ func (f feed) mayBeLaterDelivery(e *Entry, doneFile *File) bool {
 	return f.deliverer.mayBeLaterDelivery(e, doneFile) && (!e.hasSyncedSource() || e.isWrittenAgain())
 }
 
-func (feed) checkSourceShown(_, _ *Entry) *errcode.Error { return nil }
+func (feed) checkSourcePreviewed(_, _ *Entry) *errcode.Error { return nil }
 
 func (feed) predict(*Rules, *Entry) {}
 

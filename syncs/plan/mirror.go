@@ -239,7 +239,7 @@ func (mirror) progressOf(r *Rules, e *Entry, listed *content.Version) fileStates
 	return fileArrived | fileUnremoved
 }
 
-func (mirror) checkSourceShown(_, _ *Entry) *errcode.Error { return nil }
+func (mirror) checkSourcePreviewed(_, _ *Entry) *errcode.Error { return nil }
 
 func (mirror) predict(*Rules, *Entry) {}
 

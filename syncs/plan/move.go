@@ -79,7 +79,7 @@ func (move) errDiffers() *errcode.Error {
 		"move it away, keep both with --backup-suffix '.{time}', or replace it with --if-exists overwrite")
 }
 
-func (move) checkSourceShown(e, shown *Entry) *errcode.Error {
+func (move) checkSourcePreviewed(e, shown *Entry) *errcode.Error {
 	switch {
 	case e.Action == Copy && !shown.removes(e.Source):
 		return NotPreviewed("moved")

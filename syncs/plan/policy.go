@@ -34,7 +34,7 @@ type policy interface {
 	progressOf(r *Rules, e *Entry, listed *content.Version) fileStates
 	// checkSourcePreviewed returns an error if the pending action would remove a source file that the dry run
 	// did not report. shown is the dry-run entry.
-	checkSourceShown(e, shown *Entry) *errcode.Error
+	checkSourcePreviewed(e, shown *Entry) *errcode.Error
 	// predict records in a dry-run entry what would happen to its source.
 	predict(r *Rules, e *Entry)
 	// finalSteps returns the steps that run after copying, excluding deletions.

@@ -52,7 +52,7 @@ func (r *Rules) PrepareStep(entries []Entry, step Step) (changed bool) {
 		// The run stopped copying because the destination is full, and removes only the sources of complete
 		// copies. Unprocessed files fail.
 		if step == StepRemove && !e.hasOutcome() {
-			entries[i].Fail(errNoRoom())
+			entries[i].Fail(errNoSpace())
 			changed = true
 		}
 		if step == StepRemove && e.removable() && !r.Filter.Done.Matches(e.Path) {

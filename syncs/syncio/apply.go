@@ -49,7 +49,7 @@ func (s *Syncer) applyEach(ctx context.Context, entries []plan.Entry, hooks Hook
 type applier struct {
 	*page
 	attempt *attempt
-	shown   plan.Shown
+	shown   plan.Previewed
 	learned *learned
 	// archive is the archive folder, or nil.
 	archive *side
@@ -69,7 +69,7 @@ type applier struct {
 }
 
 func (s *Syncer) newApplier(p *page, at *attempt, hooks *Hooks, again *relister) *applier {
-	a := &applier{page: p, attempt: at, shown: s.Shown, learned: &s.learned, archive: s.archive, resumed: hooks.Resumed}
+	a := &applier{page: p, attempt: at, shown: s.Previewed, learned: &s.learned, archive: s.archive, resumed: hooks.Resumed}
 	a.attributes = attributeKeeper{page: p}
 	a.newer = newerCheck{page: p, learned: &s.learned}
 	a.prover = prover{p}
@@ -102,7 +102,7 @@ func (a *applier) try(ctx context.Context, e *plan.Entry, do step) error {
 		shared = a.attempt.item.Share(ctx, e)
 	}
 	if err := a.copier.keepingAttributes(shared, e, func() error { return do(a, shared, e) }); err != nil {
-		blocked := a.rules.AwaitingRoom(backend.AsError(err))
+		blocked := a.rules.AwaitingSpace(backend.AsError(err))
 		if blocked == nil || filework.IsStop(err) {
 			return err
 		}
@@ -159,7 +159,7 @@ func (a *applier) deliver(ctx context.Context, e *plan.Entry, write func(context
 	if e.Action != plan.Copy || a.preview {
 		return nil
 	}
-	if err := a.checkShown(ctx, e, a.shown); err != nil {
+	if err := a.checkPreviewed(ctx, e, a.shown); err != nil {
 		return err
 	}
 	if err := a.newer.keepDestination(ctx, e); err != nil {

@@ -33,5 +33,5 @@ func (s *Syncer) ConcernsRun(ctx context.Context, err *errcode.Error) bool {
 }
 
 // AwaitsRoom reports whether a file that meets an error is left until the run has deleted; see
-// [godwit/syncs/plan.Rules.AwaitingRoom].
-func (s *Syncer) AwaitsRoom(err *errcode.Error) bool { return s.rules.AwaitingRoom(err) != nil }
+// [godwit/syncs/plan.Rules.AwaitingSpace].
+func (s *Syncer) AwaitsRoom(err *errcode.Error) bool { return s.rules.AwaitingSpace(err) != nil }

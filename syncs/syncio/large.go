@@ -155,7 +155,7 @@ func (s *Syncer) FinishFailed(ctx context.Context, e *plan.Entry, cause *errcode
 			return a.reader.sourceFailed(ctx, e, cause)
 		})
 	}
-	e.Fail(cmp.Or(s.rules.AwaitingRoom(cause), s.explainFailure(cause)))
+	e.Fail(cmp.Or(s.rules.AwaitingSpace(cause), s.explainFailure(cause)))
 	return nil
 }
 

@@ -40,7 +40,7 @@ func (move) apply(ctx context.Context, a *applier, e *plan.Entry) error {
 	remover := sourceRemover{prover: &a.prover, archive: a.archive}
 	switch {
 	case e.IsRemoving():
-		if err := a.checkShown(ctx, e, a.shown); err != nil {
+		if err := a.checkPreviewed(ctx, e, a.shown); err != nil {
 			return err
 		}
 		return remover.removeSource(ctx, e)

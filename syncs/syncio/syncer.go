@@ -24,8 +24,8 @@ type Syncer struct {
 	// Emptied means that earlier runs of a move may have left nothing of the source. It must be set before
 	// the Syncer is used.
 	Emptied bool
-	// Shown limits what a run that is bound to a preview may destroy. It must be set before the Syncer is used.
-	Shown plan.Shown
+	// Previewed limits what a run that is bound to a preview may destroy. It must be set before the Syncer is used.
+	Previewed plan.Previewed
 
 	*pair
 	pool *filework.Pool

@@ -26,9 +26,9 @@ func (s *Store) CopyLosses(ctx context.Context, run int64, from *Store, preview 
 	return losses, nil
 }
 
-// Shown returns what a table, such as one from [Store.CopyLosses], has for the paths of some entries.
-func (s *Store) Shown(ctx context.Context, losses plan.Table, entries []plan.Entry) (plan.Shown, error) {
-	shown := plan.Shown{}
+// Previewed returns what a table, such as one from [Store.CopyLosses], has for the paths of some entries.
+func (s *Store) Previewed(ctx context.Context, losses plan.Table, entries []plan.Entry) (plan.Previewed, error) {
+	shown := plan.Previewed{}
 	var paths []string
 	for i := range entries {
 		paths = append(paths, entries[i].Path)

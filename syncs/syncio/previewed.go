@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/content"
 )
 
-// checkShown refuses the pending action of a bound run if it causes a loss that the preview has not shown.
-func (p *pair) checkShown(ctx context.Context, e *plan.Entry, shown plan.Shown) error {
+// checkPreviewed refuses the pending action of a bound run if it causes a loss that the preview has not shown.
+func (p *pair) checkPreviewed(ctx context.Context, e *plan.Entry, shown plan.Previewed) error {
 	if shown == nil {
 		return nil
 	}
