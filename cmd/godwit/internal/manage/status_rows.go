@@ -169,7 +169,7 @@ func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) statusRow {
 		row.Description += ", retried until " + cli.Stamp(t.GetAttentionDeadline())
 	}
 	if client.Terminal(t.GetStatus()) {
-		row.Description = cli.JoinParts(endedText(progress.StatusText(t), row.StatusRow, now), progress.Reason(t), doubtText(t))
+		row.Description = cli.JoinParts(endedText(progress.StatusText(t), row.StatusRow, now), progress.Reason(t), warningText(t))
 	} else if progress.Position(t) > 0 {
 		row.Description = cli.JoinParts(row.GetDescription(), strings.TrimSpace(progress.Percent(t)+" "+progress.Amount(t)))
 	}
@@ -193,7 +193,7 @@ func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) statusRow {
 
 func transferResult(t *pb.Transfer) string {
 	switch {
-	case doubtText(t) != "":
+	case warningText(t) != "":
 		return resultWarning
 	case t.GetWaitReason() != "" && slices.Equal(t.GetPauseReasons(), []pb.Transfer_PauseReason{pb.Transfer_SYSTEM_POLICY}):
 		return "waiting"
@@ -237,8 +237,8 @@ func syncPace(ctx context.Context, s *session.Session, name string) string {
 	return progress.Pace(m.GetRunTime().AsTime(), 0, p.GetBytesDone(), p.GetBytesTotal())
 }
 
-// doubtText returns why a completed transfer needs attention, or "".
-func doubtText(t *pb.Transfer) string {
+// warningText returns why a completed transfer needs attention, or "".
+func warningText(t *pb.Transfer) string {
 	if t.GetStatus() != pb.Transfer_COMPLETED {
 		return ""
 	}
@@ -339,7 +339,7 @@ func isInterrupted(m *pb.Sync) bool {
 // not tell a doubt, or the failure of an earlier run.
 func stateShows(m *pb.Sync, cause *pb.Error) bool {
 	ofSchedule := []errcode.Code{errcode.WorkPaused, errcode.SyncOverdue, errcode.SyncSilent}
-	return slices.Contains(ofSchedule, errcode.Code(cause.GetCode())) || !slices.Contains(calmStatuses, m.GetStatus()) || progress.AwaitsReturn(m)
+	return slices.Contains(ofSchedule, errcode.Code(cause.GetCode())) || !slices.Contains(healthyStatuses, m.GetStatus()) || progress.AwaitsReturn(m)
 }
 
 // endedText returns a text like "completed 3m12s ago".

@@ -20,8 +20,8 @@ var syncColors = cli.Palette{
 	"needs-approval": cli.Yellow,
 }
 
-// calmStatuses do not show that a sync may need attention.
-var calmStatuses = []pb.Sync_Status{pb.Sync_RUNNING, pb.Sync_COMPLETED, pb.Sync_CANCELED}
+// healthyStatuses do not show that a sync may need attention.
+var healthyStatuses = []pb.Sync_Status{pb.Sync_RUNNING, pb.Sync_COMPLETED, pb.Sync_CANCELED}
 
 func syncSchedule(m *pb.Sync) string {
 	if m.GetEvery() != nil {
@@ -39,7 +39,7 @@ func syncTable(a *cli.App, w io.Writer, found []*pb.Sync, all allNamespaces, now
 		status := progress.SyncStatus(m)
 		if m.GetSilent() {
 			status += " (silent)"
-		} else if m.GetAttention() != nil && slices.Contains(calmStatuses, m.GetStatus()) {
+		} else if m.GetAttention() != nil && slices.Contains(healthyStatuses, m.GetStatus()) {
 			status += " (needs attention)"
 		}
 		table.Add(all.row(m.GetNamespace(), m.GetName(), status, success, cli.OrDash(syncSchedule(m)), source, destination)...)

@@ -143,7 +143,7 @@ func addTransferRows(tb *cli.TextTable, transfers []*pb.Transfer, all allNamespa
 			size = cli.HumanBytes(n)
 		}
 		status := progress.StatusText(t)
-		if doubtText(t) != "" {
+		if warningText(t) != "" {
 			status += " (needs attention)"
 		}
 		tb.Add(all.row(t.GetNamespace(), t.GetId(), status, progress.Done(t), size, cli.OrDash(t.GetOwner().GetNode()),
