@@ -140,7 +140,7 @@ func (c *checkCommand) run(ctx context.Context, args []string) error {
 func (c *checkCommand) missingDestination(err error, to operand, arg string) error {
 	e := &cli.Error{
 		Code:    string(errcode.DestMissing),
-		Message: "destination: " + to.shown() + ": " + cli.Describe(err).GetMessage(),
+		Message: "destination: " + to.redacted() + ": " + cli.Describe(err).GetMessage(),
 		Advice:  "Check the URL or path of DST.",
 	}
 	if c.locator.wildcardOf(arg) != nil {

@@ -63,7 +63,7 @@ func findChain(all []*file, key func(location) string) error {
 	}
 	for _, f := range all {
 		if other := readers[key(destinationLocation(f))]; other != nil && other != f {
-			return cli.Usagef("%s is both a source and the destination of %s; choose a different DST", other.from.shown(), f.from.shown())
+			return cli.Usagef("%s is both a source and the destination of %s; choose a different DST", other.from.redacted(), f.from.redacted())
 		}
 	}
 	return nil

@@ -70,7 +70,7 @@ func (sf *sourceFinder) addSource(ctx context.Context, all *sources, arg string)
 	if w != nil {
 		switch expands, err := sf.wildcards.expandsSource(ctx, s, w, all.to); {
 		case all.several && errors.As(err, new(undecidedError)):
-			all.failures = append(all.failures, cli.WithLocation(err, from.shown()))
+			all.failures = append(all.failures, cli.WithLocation(err, from.redacted()))
 			return nil
 		case err != nil:
 			return err
@@ -93,7 +93,7 @@ func (sf *sourceFinder) addSource(ctx context.Context, all *sources, arg string)
 	case all.several && !from.IsFolder() && !strings.HasSuffix("/"+arg, "/."):
 		// The shell may have expanded *, and nobody expects that to merge folders.
 		return cli.WithAdvice(
-			cli.Usagef("cannot copy folder %s along with other sources: the folder name would be lost", from.shown()),
+			cli.Usagef("cannot copy folder %s along with other sources: the folder name would be lost", from.redacted()),
 			"To keep folder names, use a quoted wildcard such as 'dir/*', or copy each folder "+
 				"to DST/NAME. To merge their contents into DST, add a trailing slash to each.")
 	}
@@ -322,7 +322,7 @@ func (t targets) add(path string, from origin) (repeated bool, err error) {
 	switch {
 	case repeated && first != from:
 		return false, cli.Usagef("%s and %s have the same destination %s; copy one of them under a different name",
-			operandAt(first.url).shown(), operandAt(from.url).shown(), cli.ShownPath(path))
+			operandAt(first.url).redacted(), operandAt(from.url).redacted(), cli.ShownPath(path))
 	case len(t) >= maxTargets:
 		return false, cli.Usagef("too many source files (more than %d); copy one folder at a time with 'godwit cp -r'", maxTargets)
 	}

@@ -59,8 +59,8 @@ func (d *documentReader) read(ctx context.Context, s *session.Session, flag, at 
 	return nil, cli.Usagef("%s is too large (%s or more); download it first and pass the local file", cli.Printable(place.FileName(at)), cli.HumanBytes(maxDocument))
 }
 
-// shownDocument returns the path of a document, or its URL without secrets.
-func shownDocument(at string) string {
+// redactedDocument returns the path of a document, or its URL without secrets.
+func redactedDocument(at string) string {
 	if isSource(at) {
 		return place.RedactLocation(at)
 	}

@@ -66,7 +66,7 @@ func (dl *downloader) requireChecksumFile(ctx context.Context, s *session.Sessio
 		default:
 			return &cli.Error{
 				Code:    string(errcode.Checksum),
-				Message: shownDocument(dl.sums) + " has no entry for " + f.name(),
+				Message: redactedDocument(dl.sums) + " has no entry for " + f.name(),
 			}
 		}
 	}

@@ -41,8 +41,8 @@ func (op operand) at(url string) operand {
 // isStream reports whether the operand is standard input or standard output.
 func (op operand) isStream() bool { return op.URL() == standardStream }
 
-// shown returns the place for messages, without its secrets.
-func (op operand) shown() string {
+// redacted returns the place for messages, without its secrets.
+func (op operand) redacted() string {
 	if !op.Scheme().Known() {
 		return cli.Printable(op.URL())
 	}

@@ -185,7 +185,7 @@ func (r *removal) run(ctx context.Context, targets []*removalTarget) error {
 		// mistaken filter concerns all targets.
 		concernsAll := client.CodeOf(err) == string(errcode.Login) || client.CodeOf(err) == string(errcode.Filter)
 		if len(targets) == 1 || t.entries > 0 || ctx.Err() != nil || concernsAll {
-			return cli.WithLocation(err, t.shown())
+			return cli.WithLocation(err, t.redacted())
 		}
 		r.fail(t, &pb.Entry{Error: cli.Describe(err)})
 	}
@@ -202,7 +202,7 @@ func (r *removal) run(ctx context.Context, targets []*removalTarget) error {
 	}
 	for _, t := range targets {
 		if err := r.remove(ctx, t, !asks || r.Verbose || r.App.Structured()); err != nil {
-			return cli.WithLocation(err, t.shown())
+			return cli.WithLocation(err, t.redacted())
 		}
 	}
 	return r.finish("removed", &r.removed)
@@ -375,7 +375,7 @@ func (t *removalTarget) isImpliedFolder(entry *pb.Entry) bool {
 	return inBucket && entry.GetPath() == "" && t.entries > 1
 }
 
-func (t *removalTarget) shown() string {
+func (t *removalTarget) redacted() string {
 	url := t.request.GetPlace().GetUrl()
 	if parsed, e := place.Parse(url, ""); e == nil { // a # in a name must not be hidden like a fragment
 		url = parsed.URL()
@@ -389,7 +389,7 @@ func (t *removalTarget) shown() string {
 
 // located returns a copy of an entry whose path begins with the place.
 func (t *removalTarget) located(entry *pb.Entry) *pb.Entry {
-	full := t.shown()
+	full := t.redacted()
 	if entry.GetPath() != "" || entry.GetDir() {
 		full = strings.TrimSuffix(full, "/") + "/" + client.EntryPath(entry)
 	}

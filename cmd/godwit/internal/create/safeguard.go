@@ -113,7 +113,7 @@ func (g *safeguard) checkFolderReading(ctx context.Context, arg string, server *
 		case err != nil:
 			return err
 		case found:
-			return cli.Usagef("%q ends with whitespace; remove it, or add a trailing slash if it is part of the name", shownName(exact))
+			return cli.Usagef("%q ends with whitespace; remove it, or add a trailing slash if it is part of the name", urlPath(exact))
 		}
 	}
 	if g.moves { // addSource has checked the whole argument
@@ -152,14 +152,14 @@ func (g *safeguard) checkOneReading(ctx context.Context, arg string, server *pb.
 }
 
 func errTwoReadings(literal string) error {
-	name := shownName(literal)
+	name := urlPath(literal)
 	return cli.WithAdvice(
 		cli.Usagef("%s is ambiguous: that name exists on the server, but it also URL-decodes to %s", cli.ShownPath(name), cli.ShownPath(place.DecodeEscapes(name))),
 		"For the literal name, replace each percent sign with %25. For the decoded name, type it without escapes.")
 }
 
-// shownName returns the path of a URL, and so no login.
-func shownName(url string) string { return place.Of(url).Path() }
+// urlPath returns the path of a URL, and so no login.
+func urlPath(url string) string { return place.Of(url).Path() }
 
 // findsURL reports whether something has the name in a URL on a server, or matches its wildcard.
 func (g *safeguard) findsURL(ctx context.Context, url string, server *pb.Endpoint) (bool, error) {
