@@ -14,11 +14,11 @@ import (
 // exists reports whether there is a file or a folder at an endpoint.
 func (inv *invocation) exists(ctx context.Context, s *session.Session, at *pb.Endpoint) (bool, error) {
 	err := probe(ctx, s, &pb.ListEntriesRequest{Place: at, SortFirst: inv.sync.GetSortFirst(), AnyIndex: inv.sync.GetAnyIndex()})
-	return err == nil, unlessAbsent(err)
+	return err == nil, ignoreNotFound(err)
 }
 
-// unlessAbsent returns nil for an error which says that a name does not exist, or cannot exist.
-func unlessAbsent(err error) error {
+// ignoreNotFound returns nil for an error which says that a name does not exist, or cannot exist.
+func ignoreNotFound(err error) error {
 	switch errcode.Code(client.CodeOf(err)) {
 	case errcode.NotFolder, errcode.ListDenied, errcode.URLInvalid, errcode.PathInvalid, errcode.PathEscape:
 		return nil

@@ -179,7 +179,7 @@ func (g *safeguard) findsURL(ctx context.Context, url string, server *pb.Endpoin
 	deep := strings.Contains(strings.TrimSuffix(w.Name, "/"), "/") || strings.Contains(w.Name, "**")
 	for entry, err := range s.Entries(ctx, &pb.ListEntriesRequest{Place: at, Recursive: deep}) {
 		if err != nil {
-			return false, unlessAbsent(err)
+			return false, ignoreNotFound(err)
 		}
 		if matches.SelectsPath(client.EntryPath(entry)) {
 			return true, nil

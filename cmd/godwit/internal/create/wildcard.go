@@ -38,7 +38,7 @@ func (m *matcher) listing(w *address.Wildcard, to operand) (*pb.ListEntriesReque
 // literal name and at least one file matches. It waits out an outage, as the transfer of a file with that
 // name would.
 func (m *matcher) expands(ctx context.Context, s *session.Session, w *address.Wildcard, to operand) (bool, error) {
-	policy := retry.Policy{Retries: int(m.retries), Retryable: isOutage, Waiting: m.retryPrinter()}
+	policy := retry.Policy{Retries: int(m.retries), Retryable: isTransient, Waiting: m.retryPrinter()}
 	expands, err := retry.Get(ctx, policy, func() (bool, error) { return m.expandsNow(ctx, s, w, to) })
 	if err != nil && ctx.Err() != nil {
 		return false, context.Cause(ctx)
@@ -46,8 +46,8 @@ func (m *matcher) expands(ctx context.Context, s *session.Session, w *address.Wi
 	return expands, err
 }
 
-// isOutage reports whether a listing has failed with a temporary error for which the node has not waited.
-func isOutage(err error) bool {
+// isTransient reports whether a listing has failed with a temporary error for which the node has not waited.
+func isTransient(err error) bool {
 	e, ok := errors.AsType[*client.Error](err)
 	return ok && errcode.Code(e.Code).Retryable() && !e.Busy
 }
