@@ -8,10 +8,10 @@ import (
 	"godwit/transfer/place"
 )
 
-// LiteralReadings returns the other URLs that an argument may mean if it is on a file server and has percent
+// LiteralURLs returns the other URLs that an argument may mean if it is on a file server and has percent
 // escapes. [CompleteExact] decodes those, but a name that was copied from a listing is not encoded. Such
 // names may follow an encoded folder, so there is one reading for each name with an escape.
-func LiteralReadings(arg string) (urls []string) {
+func LiteralURLs(arg string) (urls []string) {
 	if _, err := url.PathUnescape(arg); err != nil || !place.SchemeOf(CompleteExact(arg)).ServesFiles() {
 		return nil
 	}

@@ -18,17 +18,17 @@ func TestLiteralReadings(t *testing.T) {
 		"s3://b/x%20y":            nil,
 		"x%20y":                   nil,
 	} {
-		if got := LiteralReadings(arg); !slices.Equal(got, want) {
+		if got := LiteralURLs(arg); !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q", arg, got, want)
 		}
 	}
 }
 
-func FuzzLiteralReadings(f *testing.F) {
+func FuzzLiteralURLs(f *testing.F) {
 	f.Add("a%20b/c %41")
 	f.Fuzz(func(t *testing.T, path string) {
 		arg := "sftp://h/" + path
-		for _, url := range LiteralReadings(arg) {
+		for _, url := range LiteralURLs(arg) {
 			if url == CompleteExact(arg) || place.Of(url).Host() != "h" {
 				t.Errorf("%q has the reading %q", arg, url)
 			}

@@ -52,7 +52,7 @@ func (sf *sourceFinder) addSource(ctx context.Context, all *sources, arg string)
 	if err != nil {
 		return err
 	}
-	if err := sf.safeguard.checkMovedReading(ctx, arg, from, all.to); err != nil {
+	if err := sf.safeguard.checkMoveUnambiguous(ctx, arg, from, all.to); err != nil {
 		return err
 	}
 	if url, ok := sf.wildcards.interruptedMove(from.Scheme(), from.URL()); ok && (all.several || all.to.IsFolder()) {

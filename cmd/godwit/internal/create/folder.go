@@ -73,7 +73,7 @@ func (b *syncBuilder) build(ctx context.Context, source, destination string) (m 
 	if b.Target.Slots > 0 && b.local() { // a batch copies many files in one slot
 		m.Template.Connections = min(b.Target.Slots, cmp.Or(m.Template.GetConnections(), maxFolderConnections))
 	}
-	if err := b.safeguard.checkFolderReadings(ctx, source, destination, m.GetTemplate()); err != nil {
+	if err := b.safeguard.checkFoldersUnambiguous(ctx, source, destination, m.GetTemplate()); err != nil {
 		return nil, err
 	}
 	if m.Filter, err = b.selector.filter(ctx, m.GetTemplate().GetSource()); err != nil {

@@ -161,7 +161,7 @@ func (c *rmCommand) removalTargets(ctx context.Context, args []string) (targets 
 		if t.request, err = requestFor(named); err != nil {
 			return nil, err
 		}
-		if err := c.safeguard.checkOneReading(ctx, arg, t.request.GetPlace()); err != nil {
+		if err := c.safeguard.checkUnambiguous(ctx, arg, t.request.GetPlace()); err != nil {
 			return nil, err
 		}
 		targets = append(targets, t)

@@ -92,20 +92,20 @@ func matchOnePattern(a, b string) bool {
 	return strings.HasPrefix(b, prefix) || strings.HasSuffix(b, suffix)
 }
 
-// checkFolderReadings refuses a sync that removes files if an argument has two readings. With --delete that
+// checkFoldersUnambiguous refuses a sync that removes files if an argument has two readings. With --delete that
 // includes the source, because the wrong source would delete the copies of the right one.
-func (g *safeguard) checkFolderReadings(ctx context.Context, source, destination string, ends *pb.Transfer) error {
+func (g *safeguard) checkFoldersUnambiguous(ctx context.Context, source, destination string, ends *pb.Transfer) error {
 	if !g.destroys() {
 		return nil
 	}
-	if err := g.checkFolderReading(ctx, source, ends.GetSource()); err != nil || g.delete == "" {
+	if err := g.checkFolderUnambiguous(ctx, source, ends.GetSource()); err != nil || g.delete == "" {
 		return err
 	}
-	return g.checkFolderReading(ctx, destination, ends.GetDestination())
+	return g.checkFolderUnambiguous(ctx, destination, ends.GetDestination())
 }
 
-// checkFolderReading is checkOneReading for the argument of locateFolder, which drops spaces after a URL.
-func (g *safeguard) checkFolderReading(ctx context.Context, arg string, server *pb.Endpoint) error {
+// checkFolderUnambiguous is checkUnambiguous for the argument of locateFolder, which drops spaces after a URL.
+func (g *safeguard) checkFolderUnambiguous(ctx context.Context, arg string, server *pb.Endpoint) error {
 	arg = g.locator.expandHost(arg)
 	exact := address.CompleteExact(arg)
 	if server.GetRemote() == "" && place.SchemeOf(exact).Known() && exact != address.Complete(arg) {
@@ -119,11 +119,11 @@ func (g *safeguard) checkFolderReading(ctx context.Context, arg string, server *
 	if g.moves { // addSource has checked the whole argument
 		return nil
 	}
-	return g.checkOneReading(ctx, arg, server)
+	return g.checkUnambiguous(ctx, arg, server)
 }
 
-// checkMovedReading is checkOneReading for a source of mv.
-func (g *safeguard) checkMovedReading(ctx context.Context, arg string, from, to operand) error {
+// checkMoveUnambiguous is checkUnambiguous for a source of mv.
+func (g *safeguard) checkMoveUnambiguous(ctx context.Context, arg string, from, to operand) error {
 	if !g.moves || !strings.Contains(arg, "%") || !from.Scheme().ServesFiles() {
 		return nil
 	}
@@ -131,27 +131,27 @@ func (g *safeguard) checkMovedReading(ctx context.Context, arg string, from, to 
 	if err != nil {
 		return err
 	}
-	return g.checkOneReading(ctx, arg, listing.GetPlace())
+	return g.checkUnambiguous(ctx, arg, listing.GetPlace())
 }
 
-// checkOneReading refuses an argument with percent escapes if a file has that very name, because the
+// checkUnambiguous refuses an argument with percent escapes if a file has that very name, because the
 // command would remove the file with the decoded name. The endpoint has the login for the argument's server.
-func (g *safeguard) checkOneReading(ctx context.Context, arg string, server *pb.Endpoint) error {
+func (g *safeguard) checkUnambiguous(ctx context.Context, arg string, server *pb.Endpoint) error {
 	if server.GetRemote() != "" { // the path in a remote is never decoded
 		return nil
 	}
-	for _, url := range address.LiteralReadings(g.locator.expandHost(arg)) {
+	for _, url := range address.LiteralURLs(g.locator.expandHost(arg)) {
 		switch found, err := g.findsURL(ctx, url, server); {
 		case err != nil:
 			return err
 		case found:
-			return errTwoReadings(url)
+			return errAmbiguousURL(url)
 		}
 	}
 	return nil
 }
 
-func errTwoReadings(literal string) error {
+func errAmbiguousURL(literal string) error {
 	name := urlPath(literal)
 	return cli.WithAdvice(
 		cli.Usagef("%s is ambiguous: that name exists on the server, but it also URL-decodes to %s", cli.ShownPath(name), cli.ShownPath(place.DecodeEscapes(name))),

@@ -58,13 +58,13 @@ func (sel *selector) relativePaths(ctx context.Context, source *pb.Endpoint, lin
 
 func isBlank(line string) bool { return strings.TrimSpace(line) == "" }
 
-// checkListedURLs is checkOneReading for the lines that are URLs.
+// checkListedURLs is checkUnambiguous for the lines that are URLs.
 func (sel *selector) checkListedURLs(ctx context.Context, s *session.Session, source *pb.Endpoint, lines []string) error {
 	var urls []string
 	for _, line := range lines {
 		if place.SchemeOf(line).Known() {
 			bare, _ := place.CutLogin(line)
-			urls = append(urls, address.LiteralReadings(bare)...)
+			urls = append(urls, address.LiteralURLs(bare)...)
 		}
 	}
 	return lookUpAll(ctx, urls, func(url string) error {
@@ -72,7 +72,7 @@ func (sel *selector) checkListedURLs(ctx context.Context, s *session.Session, so
 		at.Url = url
 		found, err := sel.exists(ctx, s, at)
 		if found {
-			return cli.WithLocation(errTwoReadings(url), "--files-from")
+			return cli.WithLocation(errAmbiguousURL(url), "--files-from")
 		}
 		return err
 	})
