@@ -19,7 +19,7 @@ const (
 	startLock     = "start.lock"
 	groupsLock    = "groups.lock"
 	// These follow the key of a keeper.
-	keeperSuffix = ".lock"
+	workerSuffix = ".lock"
 	usersSuffix  = ".users"
 )
 
@@ -119,7 +119,7 @@ func (f Folder) tickets(followed bool) ([]*Ticket, error) {
 	var found []*Ticket
 	for _, name := range names {
 		if _, known := running[name.Owner]; !known {
-			running[name.Owner] = f.keeperRuns(name.Owner)
+			running[name.Owner] = f.workerRunning(name.Owner)
 		}
 		if running[name.Owner] != followed {
 			continue
@@ -133,9 +133,9 @@ func (f Folder) tickets(followed bool) ([]*Ticket, error) {
 	return found, failed
 }
 
-// keeperRuns probes the lock of a keeper with a shared lock, which other probes do not take for a keeper.
-func (f Folder) keeperRuns(key string) bool {
-	lock, err := os.Open(f.path(key + keeperSuffix))
+// workerRunning probes the lock of a keeper with a shared lock, which other probes do not take for a keeper.
+func (f Folder) workerRunning(key string) bool {
+	lock, err := os.Open(f.path(key + workerSuffix))
 	if err != nil {
 		return false
 	}
@@ -158,7 +158,7 @@ func (f Folder) hasUsers(key string) bool {
 // forget removes the lock files of a keeper that has ended. The caller holds the start lock.
 func (f Folder) forget(key string) {
 	// Files that stay are empty, and do no harm.
-	_ = os.Remove(f.path(key + keeperSuffix))
+	_ = os.Remove(f.path(key + workerSuffix))
 	if !f.hasUsers(key) {
 		_ = os.Remove(f.path(key + usersSuffix))
 	}

@@ -126,16 +126,16 @@ func (f Folder) checkRoom() error {
 // process, and does the work of this process with the credentials of the keeper.
 func (h *Handover) Attach(ctx context.Context, cfg node.EmbedConfig) (*node.Attachment, error) {
 	cfg.HandsOverTo = h.setup.Key
-	cfg.LeaveToKeeper = func(ctx context.Context) (bool, error) { return true, h.ensureKeeper(ctx) }
+	cfg.LeaveToKeeper = func(ctx context.Context) (bool, error) { return true, h.ensureWorker(ctx) }
 	return node.Attach(ctx, cfg)
 }
 
-// ensureKeeper starts the keeper unless it runs. If a keeper that it has started has failed, it returns that failure
+// ensureWorker starts the keeper unless it runs. If a keeper that it has started has failed, it returns that failure
 // instead, once. Otherwise a damaged data folder would make it start keepers without end.
-func (h *Handover) ensureKeeper(ctx context.Context) error {
+func (h *Handover) ensureWorker(ctx context.Context) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.folder.keeperRuns(h.setup.Key) {
+	if h.folder.workerRunning(h.setup.Key) {
 		return nil
 	}
 	if last := h.started; last != nil {
@@ -150,7 +150,7 @@ func (h *Handover) ensureKeeper(ctx context.Context) error {
 		return err
 	}
 	defer release(start)
-	if !h.folder.keeperRuns(h.setup.Key) {
+	if !h.folder.workerRunning(h.setup.Key) {
 		h.started, err = h.folder.start(ctx, h.launcher, h.setup, h.variables)
 	}
 	return err
@@ -192,7 +192,7 @@ func (h *Handover) Commit(ctx context.Context, w *Work) error {
 		return err
 	}
 	// The keeper may have been killed since it has last responded.
-	if err := h.ensureKeeper(ctx); err != nil {
+	if err := h.ensureWorker(ctx); err != nil {
 		return errors.Join(err, h.folder.Remove(w.Name))
 	}
 	h.folder.removeEarlier(w.Name)

@@ -48,8 +48,8 @@ func outlastLogout(ctx context.Context, supervised bool) (words []string, cgroup
 func (f Folder) WarnOfLogout(ctx context.Context, warn func(string)) {
 	files, _ := os.ReadDir(f.path()) // the folder is missing until work is sent to the background
 	for _, file := range files {
-		key, isLock := strings.CutSuffix(file.Name(), keeperSuffix)
-		if isLock && f.keeperRuns(key) && readLogin(f.path(file.Name())).endsAtLogout(ctx) {
+		key, isLock := strings.CutSuffix(file.Name(), workerSuffix)
+		if isLock && f.workerRunning(key) && readLogin(f.path(file.Name())).endsAtLogout(ctx) {
 			warn("background jobs stop when you log out and resume at your next login; to keep them running, run 'loginctl enable-linger'")
 			return
 		}

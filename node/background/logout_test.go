@@ -70,11 +70,11 @@ func TestWarningOfLogout(t *testing.T) {
 			if err := f.create(); err != nil {
 				t.Fatal(err)
 			}
-			keeper, err := f.start(t.Context(), Launcher{Program: bin + "/godwit", Supervised: tc.supervised}, setup{Key: "k"}, OwnVariables())
+			worker, err := f.start(t.Context(), Launcher{Program: bin + "/godwit", Supervised: tc.supervised}, setup{Key: "k"}, OwnVariables())
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer keeper.Stop()
+			defer worker.Stop()
 			cgroupFile = os.DevNull // the command that looks runs elsewhere
 			for linger, want := range map[string]bool{"b false": tc.warns, "b true": tc.stillWarns} {
 				t.Setenv("Linger", linger)
@@ -93,7 +93,7 @@ func TestLogoutIsNoDeliberateStop(t *testing.T) {
 		t.Run(state, func(t *testing.T) {
 			fakeSystemd(t, inUnit)
 			t.Setenv("State", state)
-			k := &Keeper{Folder: Folder{t.TempDir()}, setup: setup{Key: "k"}}
+			k := &Worker{Folder: Folder{t.TempDir()}, setup: setup{Key: "k"}}
 			if err := k.create(); err != nil {
 				t.Fatal(err)
 			}

@@ -16,11 +16,11 @@ import (
 	"godwit/storage/disk"
 )
 
-// KeeperFlag makes the command "godwit background" a keeper.
-const KeeperFlag = "keeper"
+// WorkerFlag makes the command "godwit background" a keeper.
+const WorkerFlag = "keeper"
 
-// keeperLockFD is the descriptor at which a keeper finds its lock.
-const keeperLockFD = 3
+// workerLockFD is the descriptor at which a keeper finds its lock.
+const workerLockFD = 3
 
 // setup is what a keeper reads from its standard input.
 type setup struct {
@@ -75,7 +75,7 @@ func (p *Process) Stop() {
 //
 // The keeper inherits its lock. If it took the lock itself, other commands would start more keepers meanwhile.
 func (f Folder) start(ctx context.Context, l Launcher, s setup, v Variables) (*Process, error) {
-	lock, err := openLock(f.path(s.Key + keeperSuffix))
+	lock, err := openLock(f.path(s.Key + workerSuffix))
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +84,7 @@ func (f Folder) start(ctx context.Context, l Launcher, s setup, v Variables) (*P
 		return nil, err
 	}
 	words, cgroup := outlastLogout(ctx, l.Supervised)
-	words = append(words, l.Program, "background", "--"+KeeperFlag, "--data-dir", f.DataDir)
+	words = append(words, l.Program, "background", "--"+WorkerFlag, "--data-dir", f.DataDir)
 	_ = os.WriteFile(lock.Name(), cgroup, 0o600) // only a warning is lost
 	output, err := f.openLog()
 	if err != nil {
@@ -134,7 +134,7 @@ func (f Folder) logSince(log *os.File) func() string {
 
 func readSetup(r io.Reader) (s setup, err error) {
 	if err := json.NewDecoder(r).Decode(&s); err != nil || s.Key == "" {
-		return s, errors.New("--" + KeeperFlag + " is for internal use only")
+		return s, errors.New("--" + WorkerFlag + " is for internal use only")
 	}
 	return s, nil
 }

@@ -22,11 +22,11 @@ func setUmask(mask fs.FileMode) { unix.Umask(int(mask)) }
 // closeInherited closes the descriptors that the command has inherited and passed on. Otherwise ssh, $(…) and
 // flock would wait until the keeper has exited. Those that this program has opened are marked close-on-exec.
 func closeInherited() {
-	unix.CloseOnExec(keeperLockFD)
+	unix.CloseOnExec(workerLockFD)
 	open, _ := os.ReadDir("/dev/fd") // without this folder they stay open
 	for _, entry := range open {
 		fd, err := strconv.Atoi(entry.Name())
-		if err != nil || fd <= keeperLockFD {
+		if err != nil || fd <= workerLockFD {
 			continue
 		}
 		if flags, err := unix.FcntlInt(uintptr(fd), unix.F_GETFD, 0); err == nil && flags&unix.FD_CLOEXEC == 0 {

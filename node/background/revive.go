@@ -73,11 +73,11 @@ func (f Folder) Dismiss(transfer, sync string) (failed error) {
 // Revival is the result of [Folder.Revive].
 type Revival struct {
 	Tickets []*Ticket
-	Keepers []*Process
+	Workers []*Process
 }
 
 // Running reports whether any of the keepers has not exited yet.
-func (r Revival) Running() bool { return slices.ContainsFunc(r.Keepers, (*Process).Running) }
+func (r Revival) Running() bool { return slices.ContainsFunc(r.Workers, (*Process).Running) }
 
 // Revive starts keepers for the idle tickets of this machine that pass a test. Tickets with equal settings get the
 // same keeper. An error does not keep the other tickets from being revived.
@@ -127,7 +127,7 @@ func (f Folder) reviveGroup(ctx context.Context, l Launcher, tickets []*Ticket, 
 	var moved []*Ticket
 	for _, t := range tickets {
 		// Another command may have revived the ticket since it was read.
-		if f.keeperRuns(t.Owner) || !f.exists(t.Name) {
+		if f.workerRunning(t.Owner) || !f.exists(t.Name) {
 			continue
 		}
 		if err := f.move(t.Name, key); err != nil {
@@ -140,10 +140,10 @@ func (f Folder) reviveGroup(ctx context.Context, l Launcher, tickets []*Ticket, 
 		return nil
 	}
 	s := moved[0].setup(key)
-	keeper, err := f.start(ctx, l, s, s.Environment.restore(OwnVariables()))
+	worker, err := f.start(ctx, l, s, s.Environment.restore(OwnVariables()))
 	if err == nil {
 		r.Tickets = append(r.Tickets, moved...)
-		r.Keepers = append(r.Keepers, keeper)
+		r.Workers = append(r.Workers, worker)
 	}
 	return err
 }

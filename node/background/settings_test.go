@@ -132,14 +132,14 @@ func readTicket(t *testing.T, dataDir string, name Name) *Ticket {
 	return ticket
 }
 
-func TestRevivedKeeperHasTheSettingsOfItsCommand(t *testing.T) {
+func TestResumedWorkerUsesOriginalSettings(t *testing.T) {
 	dir := t.TempDir()
 	want := node.EmbedConfig{DataDir: dir, Slots: 3, MemoryBudget: 4, Cookies: node.Cookies{File: []byte(cookieFile)}}
 	name := storeTicket(t, want)
 	ticket := readTicket(t, dir, name)
 	want.Group = os.Getegid()
 	got := node.EmbedConfig{DataDir: dir}
-	(&Keeper{setup: ticket.setup("")}).Configure(&got)
+	(&Worker{setup: ticket.setup("")}).Configure(&got)
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("the keeper has %+v, want %+v", got, want)
 	}
@@ -148,10 +148,10 @@ func TestRevivedKeeperHasTheSettingsOfItsCommand(t *testing.T) {
 	}
 }
 
-func TestRevivedKeeperHasTheGroupOfItsTicket(t *testing.T) {
+func TestResumedWorkerUsesTicketGroup(t *testing.T) {
 	project := Ticket{Environment: Environment{Group: 7}}
 	var got node.EmbedConfig
-	(&Keeper{setup: project.setup("")}).Configure(&got)
+	(&Worker{setup: project.setup("")}).Configure(&got)
 	if got.Group != 7 {
 		t.Errorf("the keeper has the group %d, want 7", got.Group)
 	}
@@ -160,7 +160,7 @@ func TestRevivedKeeperHasTheGroupOfItsTicket(t *testing.T) {
 	}
 }
 
-func TestOnlyEqualCookiesShareAKeeper(t *testing.T) {
+func TestWorkerIsSharedOnlyWithEqualCookies(t *testing.T) {
 	dir := t.TempDir()
 	groupOf := func(file string) string {
 		name := storeTicket(t, node.EmbedConfig{DataDir: dir, Cookies: node.Cookies{File: []byte(file)}})

@@ -65,7 +65,7 @@ type Outcome struct {
 //
 // The command also continues if the keeper is killed. The next keeper then waits for the lock, finds the exit code,
 // and does not run the command twice. Only if the command itself was cut off is the file empty.
-func (k *Keeper) RunThen(ctx context.Context, t *Ticket, outcome Outcome) error {
+func (k *Worker) RunThen(ctx context.Context, t *Ticket, outcome Outcome) error {
 	if !k.exists(t.Name) {
 		return ErrReplaced
 	}
@@ -95,7 +95,7 @@ func exitCode(result *os.File) (string, error) {
 	return strings.TrimSpace(string(text)), err
 }
 
-func (k *Keeper) runShell(ctx context.Context, t *Ticket, outcome Outcome, result *os.File) error {
+func (k *Worker) runShell(ctx context.Context, t *Ticket, outcome Outcome, result *os.File) error {
 	input, err := k.unnamedFile(outcome.Event) // a pipe would be cut off by the end of the keeper
 	if err != nil {
 		return err

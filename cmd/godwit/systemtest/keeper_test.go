@@ -11,8 +11,8 @@ import (
 	"godwit/storage/disk"
 )
 
-// killKeeper kills the process that runs the node of a data folder, if there is one, and waits until it has ended.
-func killKeeper(t *testing.T, dataDir string) {
+// killWorker kills the process that runs the node of a data folder, if there is one, and waits until it has ended.
+func killWorker(t *testing.T, dataDir string) {
 	t.Helper()
 	lock, err := os.OpenFile(filepath.Join(dataDir, "node.lock"), os.O_RDWR, 0)
 	if err != nil {
@@ -26,8 +26,8 @@ func killKeeper(t *testing.T, dataDir string) {
 	}
 	var holder struct{ PID int }
 	if json.NewDecoder(lock).Decode(&holder) == nil && holder.PID > 0 { // a keeper that is exiting has emptied the file
-		if keeper, err := os.FindProcess(holder.PID); err == nil {
-			_ = keeper.Kill()
+		if worker, err := os.FindProcess(holder.PID); err == nil {
+			_ = worker.Kill()
 		}
 	}
 	if err := disk.Lock(lock); err != nil {

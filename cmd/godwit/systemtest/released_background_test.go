@@ -31,7 +31,7 @@ func TestWriteReleasedStateInBackground(t *testing.T) {
 	}
 	<-r.server.partner.stalled
 	r.awaitFiles(true, partnerFolder+"/all/a", partnerFolder+"/all/folder/b")
-	killKeeper(t, r.path("data"))
+	killWorker(t, r.path("data"))
 	r.moveTickets("/nonexistent", strings.Repeat("0", 32)) // an archive must not identify the machine that wrote it
 	r.pack("../testdata/released/background/new.tar.gz")
 }

@@ -63,11 +63,11 @@ func (p *trip) work(args ...string) (exit int, output string) {
 	if p.way != detached && p.way != crashed {
 		return p.godwit(args...)
 	}
-	p.Cleanup(func() { killKeeper(p.T, p.data) })
+	p.Cleanup(func() { killWorker(p.T, p.data) })
 	eventFile := filepath.Join(p.TempDir(), "event")
 	exit, output = p.process(slices.Concat(args, []string{"--detach", "--then", "cat >" + cli.QuoteAll([]string{eventFile})})...)
 	if p.way == crashed {
-		killKeeper(p.T, p.data)
+		killWorker(p.T, p.data)
 	}
 	p.release()
 	if exit != 0 {
@@ -158,7 +158,7 @@ func (p *trip) createTransfer(request *pb.Transfer, start bool) (exit int, outpu
 
 // startInApplication is createTransfer through package godwit. It uses Edit only for what a Request cannot say.
 func (p *trip) startInApplication(ctx context.Context, want *pb.Transfer, start bool) (exit int, output string) {
-	p.Cleanup(func() { killKeeper(p.T, p.data) })
+	p.Cleanup(func() { killWorker(p.T, p.data) })
 	m, err := godwit.Open(ctx, p.data, nil)
 	p.must(err)
 	defer m.Close()

@@ -64,7 +64,7 @@ func Join(ctx context.Context, program string, cfg node.EmbedConfig, commands ma
 	if n.config.DataDir, err = filepath.Abs(cfg.DataDir); err != nil {
 		return nil, err
 	}
-	request := background.Request{Launcher: n.launcher, Config: n.config, Variables: keeperVariables(), RunsShell: len(commands) > 0}
+	request := background.Request{Launcher: n.launcher, Config: n.config, Variables: workerVariables(), RunsShell: len(commands) > 0}
 	if n.handover, err = background.OpenHandover(ctx, request); err != nil {
 		return nil, err
 	}
@@ -82,7 +82,7 @@ func Join(ctx context.Context, program string, cfg node.EmbedConfig, commands ma
 	return n, nil
 }
 
-func keeperVariables() background.Variables {
+func workerVariables() background.Variables {
 	variables := background.OwnVariables()
 	variables["NETRC"] = os.DevNull // an engine reads no .netrc file, but a command would
 	// A program that a group has started would otherwise get a keeper of its own each time.

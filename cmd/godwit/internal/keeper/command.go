@@ -27,7 +27,7 @@ import (
 // New makes the command.
 func New(a *cli.App) *cobra.Command {
 	var target session.Target
-	var isKeeper, isRelay, detach bool
+	var isWorker, isRelay, detach bool
 	cmd := &cobra.Command{
 		Use:   "background",
 		Short: "Resume all background jobs",
@@ -43,7 +43,7 @@ Without --detach, the command waits for all jobs to finish, which is useful in a
 				return err
 			}
 			folder := background.Folder{DataDir: dataDir}
-			if isKeeper {
+			if isWorker {
 				return keep(cmd.Context(), a, &target, folder)
 			}
 			if isRelay {
@@ -58,8 +58,8 @@ Without --detach, the command waits for all jobs to finish, which is useful in a
 	}
 	target.AddDataDir(cmd)
 	cmd.Flags().BoolVar(&detach, "detach", false, "exit immediately and continue in the background")
-	cmd.Flags().BoolVar(&isKeeper, background.KeeperFlag, false, "run as a background worker, reading settings from standard input")
-	cmd.Flag(background.KeeperFlag).Hidden = true
+	cmd.Flags().BoolVar(&isWorker, background.WorkerFlag, false, "run as a background worker, reading settings from standard input")
+	cmd.Flag(background.WorkerFlag).Hidden = true
 	cmd.Flags().BoolVar(&isRelay, "relay", false, "serve the API to the parent process")
 	cmd.Flag("relay").Hidden = true
 	return cmd
@@ -80,9 +80,9 @@ func supervise(ctx context.Context, a *cli.App, folder background.Folder) error 
 		return err
 	}
 	launcher := background.Launcher{Program: program, Supervised: true}
-	var keepers []*background.Process
+	var workers []*background.Process
 	defer func() {
-		for _, k := range keepers {
+		for _, k := range workers {
 			k.Stop()
 		}
 	}()
@@ -91,21 +91,21 @@ func supervise(ctx context.Context, a *cli.App, folder background.Folder) error 
 		revival, err := folder.Revive(ctx, launcher, func(t *background.Ticket) bool {
 			return (first || t.Owner != background.Waiting) && t.Resumable(ctx, first)
 		})
-		keepers = append(keepers, revival.Keepers...)
+		workers = append(workers, revival.Workers...)
 		if err != nil && first {
 			a.Warn("failed to resume some background jobs: " + err.Error())
 		}
 		followed, _ := folder.Followed() // a ticket that cannot be read was reported
-		for _, k := range keepers {
+		for _, k := range workers {
 			if err := k.Err(); err != nil {
 				return err
 			}
 		}
 		// The keepers that have exited are counted once more, because they may have been killed after Revive.
-		if len(keepers)+len(followed) == 0 {
+		if len(workers)+len(followed) == 0 {
 			return reportRest(ctx, a, folder)
 		}
-		keepers = slices.DeleteFunc(keepers, func(k *background.Process) bool { return !k.Running() && k.Err() == nil })
+		workers = slices.DeleteFunc(workers, func(k *background.Process) bool { return !k.Running() && k.Err() == nil })
 		if retry.Sleep(ctx, poll) != nil {
 			return context.Cause(ctx)
 		}

@@ -19,7 +19,7 @@ import (
 const watchSize = 5000
 
 // follow keeps the work of a ticket going, until each part has ended or a user has paused it.
-func (k *keeper) follow(ctx context.Context, t *background.Ticket) (*result, error) {
+func (k *worker) follow(ctx context.Context, t *background.Ticket) (*result, error) {
 	r := &result{runner: k.runner, incomplete: t.Incomplete, syncs: make([]*pb.Sync, len(t.Syncs))}
 	var once sync.Once // a desktop is told that the work waits, but not of each file or attempt
 	waiting := func(v submit.Verdict) { once.Do(func() { k.tell(ctx, t, v.String()) }) }
@@ -48,7 +48,7 @@ func (k *keeper) follow(ctx context.Context, t *background.Ticket) (*result, err
 }
 
 // followTransfers returns the last state of each transfer of a ticket.
-func (k *keeper) followTransfers(ctx context.Context, t *background.Ticket, waiting func(submit.Verdict)) ([]*pb.Transfer, error) {
+func (k *worker) followTransfers(ctx context.Context, t *background.Ticket, waiting func(submit.Verdict)) ([]*pb.Transfer, error) {
 	last := make(map[string]*pb.Transfer, len(t.Transfers))
 	open := make(map[string]bool, len(t.Transfers))
 	for _, id := range t.Transfers {
@@ -93,7 +93,7 @@ func pausedByUser(t *pb.Transfer) bool {
 }
 
 // watch sends the states of transfers until all have ended, and resumes those that no command works on.
-func (k *keeper) watch(ctx context.Context, req *pb.WatchTransfersRequest, states chan<- *pb.Transfer) error {
+func (k *worker) watch(ctx context.Context, req *pb.WatchTransfersRequest, states chan<- *pb.Transfer) error {
 	send := func(t *pb.Transfer) {
 		select {
 		case states <- t:

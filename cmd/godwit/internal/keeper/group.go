@@ -15,7 +15,7 @@ import (
 )
 
 // enableGroup enables the completion group of a ticket, because the writer of the ticket may have died before it did so.
-func (k *keeper) enableGroup(ctx context.Context, t *background.Ticket) error {
+func (k *worker) enableGroup(ctx context.Context, t *background.Ticket) error {
 	if t.Group == nil || k.BeganThen(t) { // that command may have created a new group with the same ID
 		return nil
 	}
@@ -26,7 +26,7 @@ func (k *keeper) enableGroup(ctx context.Context, t *background.Ticket) error {
 // retryGroup creates the retry that a ticket announces, if any, and gives the ticket the members of that retry. The
 // writer of the ticket replaces it under the same lock, unless it dies, or the node refuses the retry. A ticket that was
 // replaced or refused is obsolete.
-func (k *keeper) retryGroup(ctx context.Context, t *background.Ticket) (obsolete bool, _ error) {
+func (k *worker) retryGroup(ctx context.Context, t *background.Ticket) (obsolete bool, _ error) {
 	if t.Group == nil || t.Group.Retries == "" || k.BeganThen(t) {
 		return false, nil
 	}
@@ -53,7 +53,7 @@ func (k *keeper) retryGroup(ctx context.Context, t *background.Ticket) (obsolete
 
 // groupHasFired reports whether the node has seen the end of the ticket's group, if it has one, and adds the group to r.
 // Before that, the node would refuse a command that retries the group, and a repeated call may replace the ticket.
-func (k *keeper) groupHasFired(ctx context.Context, t *background.Ticket, r *result) (bool, error) {
+func (k *worker) groupHasFired(ctx context.Context, t *background.Ticket, r *result) (bool, error) {
 	if t.Group == nil || k.BeganThen(t) {
 		return true, nil
 	}

@@ -31,9 +31,9 @@ const (
 	maxFollowed = 1000
 )
 
-// keeper follows the tickets of one process.
-type keeper struct {
-	*background.Keeper
+// worker follows the tickets of one process.
+type worker struct {
+	*background.Worker
 	app     *cli.App
 	session *session.Session
 	runner  *submit.Runner
@@ -46,14 +46,14 @@ type keeper struct {
 
 // keep makes this process a keeper, and returns when it has no more work.
 func keep(ctx context.Context, a *cli.App, target *session.Target, folder background.Folder) error {
-	own, err := folder.BecomeKeeper(a.Stdin)
+	own, err := folder.BecomeWorker(a.Stdin)
 	if err != nil {
 		return cli.Usagef("%v", err)
 	}
 	defer own.Close()
 	a.Format = cli.Table
-	k := &keeper{
-		Keeper:    own,
+	k := &worker{
+		Worker:    own,
 		app:       a,
 		runner:    &submit.Runner{App: a},
 		following: map[background.Name]context.CancelFunc{},
@@ -82,7 +82,7 @@ func keep(ctx context.Context, a *cli.App, target *session.Target, folder backgr
 }
 
 // run follows tickets until it has had none for a while.
-func (k *keeper) run(ctx context.Context) error {
+func (k *worker) run(ctx context.Context) error {
 	var followers sync.WaitGroup
 	defer followers.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -118,7 +118,7 @@ func (k *keeper) run(ctx context.Context) error {
 }
 
 // resumeQueues resumes the members of queues that an earlier keeper has left. Their tickets are followed in any order.
-func (k *keeper) resumeQueues(ctx context.Context) {
+func (k *worker) resumeQueues(ctx context.Context) {
 	names, _ := k.Tickets() // followNew reports the error
 	if slices.ContainsFunc(names, k.Inherited) {
 		handover.ResumeQueues(ctx, k.session.Client, k.Folder, func(t *background.Ticket) bool {
@@ -129,7 +129,7 @@ func (k *keeper) resumeQueues(ctx context.Context) {
 
 // delivers reports whether a task has not finished its first attempt. The task of a completion group belongs to
 // no ticket, and would otherwise be cut off by the end of the node.
-func (k *keeper) delivers(ctx context.Context) bool {
+func (k *worker) delivers(ctx context.Context) bool {
 	for task, err := range k.session.Tasks(ctx, pb.Task_PENDING, pb.Task_RUNNING) {
 		if err == nil && task.GetError() == nil {
 			return true
@@ -139,7 +139,7 @@ func (k *keeper) delivers(ctx context.Context) bool {
 }
 
 // followNew starts to follow the new tickets, and stops following those that a repeated command has replaced.
-func (k *keeper) followNew(ctx context.Context, followers *sync.WaitGroup) error {
+func (k *worker) followNew(ctx context.Context, followers *sync.WaitGroup) error {
 	names, err := k.Tickets()
 	if err != nil {
 		return err
@@ -166,7 +166,7 @@ func (k *keeper) followNew(ctx context.Context, followers *sync.WaitGroup) error
 }
 
 // collect forgets the tickets that are no longer followed.
-func (k *keeper) collect(ctx context.Context) {
+func (k *worker) collect(ctx context.Context) {
 	if len(k.done) == 0 {
 		return
 	}
@@ -179,7 +179,7 @@ func (k *keeper) collect(ctx context.Context) {
 }
 
 // attend follows one ticket until it is removed or parked. After an error the ticket stays, and is followed again.
-func (k *keeper) attend(ctx context.Context, name background.Name) {
+func (k *worker) attend(ctx context.Context, name background.Name) {
 	t, err := k.Read(name)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
@@ -197,7 +197,7 @@ func (k *keeper) attend(ctx context.Context, name background.Name) {
 }
 
 // finish keeps the work of a ticket going, and then does what its command has asked for at the end.
-func (k *keeper) finish(ctx context.Context, t *background.Ticket) error {
+func (k *worker) finish(ctx context.Context, t *background.Ticket) error {
 	if k.Revived() {
 		if lost := t.LostCredentials(ctx); lost != "" && ctx.Err() == nil && !k.session.HasEnded(ctx, t) {
 			return k.Park(t, background.Waiting, lost)
@@ -248,7 +248,7 @@ func (k *keeper) finish(ctx context.Context, t *background.Ticket) error {
 }
 
 // runThen runs the shell command of a ticket, if it has one, and describes how that command has failed.
-func (k *keeper) runThen(ctx context.Context, t *background.Ticket, r *result) (failure string, err error) {
+func (k *worker) runThen(ctx context.Context, t *background.Ticket, r *result) (failure string, err error) {
 	if t.Then == "" {
 		return "", nil
 	}
@@ -272,6 +272,6 @@ func (k *keeper) runThen(ctx context.Context, t *background.Ticket, r *result) (
 	return "", err
 }
 
-func (k *keeper) log(format string, args ...any) {
+func (k *worker) log(format string, args ...any) {
 	fmt.Fprintf(k.app.Stderr, "%s %s\n", time.Now().Format(time.DateTime), cli.Printable(fmt.Sprintf(format, args...)))
 }

@@ -29,7 +29,7 @@ func (h withNotices) Handle(ctx context.Context, r slog.Record) error {
 }
 
 // tell logs a text. It also shows it, if the ticket asks for that.
-func (k *keeper) tell(ctx context.Context, t *background.Ticket, text string) {
+func (k *worker) tell(ctx context.Context, t *background.Ticket, text string) {
 	k.log("%s", text)
 	if t.Notify {
 		k.show(ctx, text)
@@ -37,7 +37,7 @@ func (k *keeper) tell(ctx context.Context, t *background.Ticket, text string) {
 }
 
 // show shows a desktop notification, if the text is not empty and the system has a program for that.
-func (k *keeper) show(ctx context.Context, text string) {
+func (k *worker) show(ctx context.Context, text string) {
 	if text == "" {
 		return
 	}

@@ -10,9 +10,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// followAndRepeat is like [keeper.follow]. If the ticket has waited for credentials, it repeats the work that was
+// followAndRepeat is like [worker.follow]. If the ticket has waited for credentials, it repeats the work that was
 // denied. It also repeats work that has found no route, because even with --retries background work waits for one.
-func (k *keeper) followAndRepeat(ctx context.Context, t *background.Ticket) (*result, error) {
+func (k *worker) followAndRepeat(ctx context.Context, t *background.Ticket) (*result, error) {
 	for denied := t.Denied; ; denied = false {
 		r, err := k.follow(ctx, t)
 		if err != nil || r.paused() {
@@ -49,7 +49,7 @@ func (r *result) failedWith(t *background.Ticket, isKind func(*pb.Error) bool) (
 }
 
 // repeat starts work again, and reports whether it has started any. A user may have removed or paused it meanwhile.
-func (k *keeper) repeat(ctx context.Context, transfers, syncs []string) (started bool) {
+func (k *worker) repeat(ctx context.Context, transfers, syncs []string) (started bool) {
 	for _, id := range transfers {
 		_, err := k.session.Repeat(ctx, id)
 		started = started || err == nil

@@ -12,8 +12,8 @@ import (
 	"godwit/node/config"
 )
 
-// Keeper is the view that a keeper has of its folder.
-type Keeper struct {
+// Worker is the view that a keeper has of its folder.
+type Worker struct {
 	Folder
 	setup setup
 	// locks are held until the process exits. They are kept here because the garbage collector closes files.
@@ -24,21 +24,21 @@ type Keeper struct {
 	found []Name
 }
 
-// BecomeKeeper makes this process the keeper that another one has started. It reads the settings from input.
-func (f Folder) BecomeKeeper(input io.Reader) (*Keeper, error) {
+// BecomeWorker makes this process the keeper that another one has started. It reads the settings from input.
+func (f Folder) BecomeWorker(input io.Reader) (*Worker, error) {
 	s, err := readSetup(input)
 	if err != nil {
 		return nil, err
 	}
 	closeInherited()
 	setUmask(s.Environment.Umask)
-	k := &Keeper{Folder: f, setup: s, locks: []*os.File{os.NewFile(keeperLockFD, "lock")}}
+	k := &Worker{Folder: f, setup: s, locks: []*os.File{os.NewFile(workerLockFD, "lock")}}
 	k.found, _ = k.Tickets() // the next look at the tickets reports the error
 	return k, nil
 }
 
 // Configure adds the settings of the keeper to those that this process would attach with.
-func (k *Keeper) Configure(cfg *node.EmbedConfig) {
+func (k *Worker) Configure(cfg *node.EmbedConfig) {
 	cfg.Keeper = k.setup.Key
 	cfg.Cookies = k.setup.Cookies
 	cfg.Group = k.setup.Environment.Group
@@ -47,19 +47,19 @@ func (k *Keeper) Configure(cfg *node.EmbedConfig) {
 }
 
 // Revived reports whether the keeper resumes the work of an earlier one.
-func (k *Keeper) Revived() bool { return k.setup.Revived }
+func (k *Worker) Revived() bool { return k.setup.Revived }
 
 // Inherited reports whether a ticket was that of an earlier keeper, so that nobody has followed its work for some time.
-func (k *Keeper) Inherited(name Name) bool { return k.Revived() || slices.Contains(k.found, name) }
+func (k *Worker) Inherited(name Name) bool { return k.Revived() || slices.Contains(k.found, name) }
 
 // Tickets lists the tickets of the keeper.
-func (k *Keeper) Tickets() ([]Name, error) {
+func (k *Worker) Tickets() ([]Name, error) {
 	names, err := k.names()
 	return slices.DeleteFunc(names, func(name Name) bool { return name.Owner != k.setup.Key }), err
 }
 
 // Park gives a ticket the owner [Paused], [Waiting] or [Failed]. The problem is for the user, and may be "".
-func (k *Keeper) Park(t *Ticket, owner, problem string) error {
+func (k *Worker) Park(t *Ticket, owner, problem string) error {
 	if !k.exists(t.Name) {
 		return nil // a repeated command has replaced it
 	}
@@ -75,7 +75,7 @@ func (k *Keeper) Park(t *Ticket, owner, problem string) error {
 
 // Retire reports whether the keeper has no ticket, and no command is about to give it one. The process must then
 // exit. Until it has, no other keeper starts, because a command would give its work to a node that is stopping.
-func (k *Keeper) Retire(ctx context.Context) (bool, error) {
+func (k *Worker) Retire(ctx context.Context) (bool, error) {
 	start, err := k.lockStart(ctx)
 	if err != nil {
 		return false, err
@@ -93,7 +93,7 @@ func (k *Keeper) Retire(ctx context.Context) (bool, error) {
 
 // Stop parks all tickets until the next boot or an explicit request, because a user or the system has asked the
 // keeper to end. After a logout they stay, as after a crash. The process must then exit. Later calls do nothing.
-func (k *Keeper) Stop(ctx context.Context) error {
+func (k *Worker) Stop(ctx context.Context) error {
 	if k.ended {
 		return nil
 	}
@@ -113,14 +113,14 @@ func (k *Keeper) Stop(ctx context.Context) error {
 	return err
 }
 
-func (k *Keeper) end(start *os.File) {
+func (k *Worker) end(start *os.File) {
 	k.ended = true
 	k.locks = append(k.locks, start)
 	k.forget(k.setup.Key)
 }
 
 // Close releases the locks of the keeper, after it has left the node.
-func (k *Keeper) Close() {
+func (k *Worker) Close() {
 	for _, lock := range k.locks {
 		release(lock)
 	}
