@@ -46,11 +46,11 @@ func (k *Worker) Configure(cfg *node.EmbedConfig) {
 	cfg.MemoryBudget = config.ByteSize(k.setup.Environment.MemoryBudget)
 }
 
-// Revived reports whether the keeper resumes the work of an earlier one.
-func (k *Worker) Revived() bool { return k.setup.Revived }
+// Resumed reports whether the keeper resumes the work of an earlier one.
+func (k *Worker) Resumed() bool { return k.setup.Revived }
 
 // Inherited reports whether a ticket was that of an earlier keeper, so that nobody has followed its work for some time.
-func (k *Worker) Inherited(name Name) bool { return k.Revived() || slices.Contains(k.found, name) }
+func (k *Worker) Inherited(name Name) bool { return k.Resumed() || slices.Contains(k.found, name) }
 
 // Tickets lists the tickets of the keeper.
 func (k *Worker) Tickets() ([]Name, error) {

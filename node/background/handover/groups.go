@@ -175,7 +175,7 @@ func (n *Node) commitGroup(ctx context.Context, g *pb.CompletionGroup, end *back
 // settleGroups finishes the groups whose tickets were parked by a pause, and whose members have ended since. A keeper
 // does so when it has followed a resumed member to its end, but it follows no member that is canceled during its pause.
 func (n *Node) settleGroups(ctx context.Context) {
-	n.revive(ctx, func(t *background.Ticket) bool {
+	n.resumeTickets(ctx, func(t *background.Ticket) bool {
 		return t.Group != nil && t.Owner == background.Paused && !slices.ContainsFunc(t.Transfers, func(id string) bool {
 			member, err := n.Client.Get(ctx, id)
 			return err == nil && !client.Terminal(member.GetStatus())

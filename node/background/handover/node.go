@@ -74,7 +74,7 @@ func Join(ctx context.Context, program string, cfg node.EmbedConfig, commands ma
 	}
 	n.open, n.endCalls = context.WithCancel(context.WithoutCancel(ctx))
 	n.warn(ctx, n.updateCommands(ctx))
-	n.revive(ctx, func(t *background.Ticket) bool { return t.Resumable(ctx, true) })
+	n.resumeTickets(ctx, func(t *background.Ticket) bool { return t.Resumable(ctx, true) })
 	n.settleGroups(ctx)
 	n.warn(ctx, n.adopt(ctx))
 	// This only waits for the keepers. A transfer that the program adds to a queue would otherwise overtake the others.
@@ -94,9 +94,9 @@ func workerVariables() background.Variables {
 
 func (n *Node) folder() background.Folder { return background.Folder{DataDir: n.config.DataDir} }
 
-// revive gives a keeper to the selected tickets among those that have none.
-func (n *Node) revive(ctx context.Context, selects func(*background.Ticket) bool) {
-	_, err := n.folder().Revive(ctx, n.launcher, selects)
+// resumeTickets gives a keeper to the selected tickets among those that have none.
+func (n *Node) resumeTickets(ctx context.Context, selects func(*background.Ticket) bool) {
+	_, err := n.folder().Resume(ctx, n.launcher, selects)
 	n.warn(ctx, err)
 }
 
@@ -125,7 +125,7 @@ func (n *Node) current(ctx context.Context) (*node.Attachment, error) {
 	}
 	n.at.HTTPClient().CloseIdleConnections()
 	n.at = at
-	n.revive(ctx, func(t *background.Ticket) bool { return t.Resumable(ctx, false) })
+	n.resumeTickets(ctx, func(t *background.Ticket) bool { return t.Resumable(ctx, false) })
 	return at, nil
 }
 

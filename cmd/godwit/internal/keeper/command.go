@@ -88,10 +88,10 @@ func supervise(ctx context.Context, a *cli.App, folder background.Folder) error 
 	}()
 	for first := true; ; first = false {
 		// After the first round, a ticket waits or is stopped for a reason that this command cannot remove.
-		revival, err := folder.Revive(ctx, launcher, func(t *background.Ticket) bool {
+		resumed, err := folder.Resume(ctx, launcher, func(t *background.Ticket) bool {
 			return (first || t.Owner != background.Waiting) && t.Resumable(ctx, first)
 		})
-		workers = append(workers, revival.Workers...)
+		workers = append(workers, resumed.Workers...)
 		if err != nil && first {
 			a.Warn("failed to resume some background jobs: " + err.Error())
 		}

@@ -198,7 +198,7 @@ func (k *worker) attend(ctx context.Context, name background.Name) {
 
 // finish keeps the work of a ticket going, and then does what its command has asked for at the end.
 func (k *worker) finish(ctx context.Context, t *background.Ticket) error {
-	if k.Revived() {
+	if k.Resumed() {
 		if lost := t.LostCredentials(ctx); lost != "" && ctx.Err() == nil && !k.session.HasEnded(ctx, t) {
 			return k.Park(t, background.Waiting, lost)
 		}

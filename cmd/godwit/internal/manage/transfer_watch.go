@@ -168,7 +168,7 @@ func (w *watchCommand) checkUnattended(ctx context.Context, s *session.Session, 
 			ids = append(ids, id)
 		}
 	}
-	kept := s.Revive(ctx).Transfers
+	kept := s.ResumeBackground(ctx).Transfers
 	if slices.ContainsFunc(ids, func(id string) bool { return kept[id] && session.Unattended(last[id]) }) {
 		return nil // its keeper is about to resume it
 	}

@@ -116,31 +116,31 @@ func (b *backgroundWork) folderError(err error) error {
 // attach connects to the node of the data folder. A keeper that it starts gets the chance to run that node.
 func (b *backgroundWork) attach(ctx context.Context, cfg node.EmbedConfig) (*node.Attachment, error) {
 	if b.handover == nil {
-		revival := b.revive(ctx)
-		cfg.LeaveToKeeper = func(context.Context) (bool, error) { return revival.Running(), nil }
+		resumed := b.resume(ctx)
+		cfg.LeaveToKeeper = func(context.Context) (bool, error) { return resumed.Running(), nil }
 		return node.Attach(ctx, cfg)
 	}
 	// The keeper of this command starts first, because it takes over the tickets of its predecessor.
 	at, err := b.handover.Attach(ctx, cfg)
 	if err == nil {
-		b.revive(ctx)
+		b.resume(ctx)
 	}
 	return at, err
 }
 
-// revive resumes the background work that a crash or a reboot has interrupted, if the role of the command allows that.
-func (b *backgroundWork) revive(ctx context.Context) background.Revival {
+// resume resumes the background work that a crash or a reboot has interrupted, if the role of the command allows that.
+func (b *backgroundWork) resume(ctx context.Context) background.ResumeResult {
 	if b.role < Works {
-		return background.Revival{}
+		return background.ResumeResult{}
 	}
-	revival, err := b.folder.Revive(ctx, b.launcher, func(t *background.Ticket) bool { return t.Resumable(ctx, b.role == Resumes) })
+	resumed, err := b.folder.Resume(ctx, b.launcher, func(t *background.Ticket) bool { return t.Resumable(ctx, b.role == Resumes) })
 	if err != nil && ctx.Err() == nil {
 		b.app.Warn("failed to resume some background jobs: " + err.Error())
 	}
-	if len(revival.Tickets) > 0 {
+	if len(resumed.Tickets) > 0 {
 		b.note("Resuming interrupted jobs in the background. To check progress: " + b.statusCommand())
 	}
-	return revival
+	return resumed
 }
 
 // close lets the keeper of a command with --detach exit.
@@ -289,10 +289,10 @@ func (s *Session) keepPaused(transfers []string, syncName string) {
 	}
 }
 
-// Revive resumes background work whose keeper has died since the command has started, and returns [Session.InBackground].
-func (s *Session) Revive(ctx context.Context) Followed {
+// ResumeBackground resumes background work whose keeper has died since the command has started, and returns [Session.InBackground].
+func (s *Session) ResumeBackground(ctx context.Context) Followed {
 	if s.background != nil {
-		s.background.revive(ctx)
+		s.background.resume(ctx)
 	}
 	return s.InBackground()
 }
@@ -307,7 +307,7 @@ func (s *Session) Settle(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	// Errors are not reported: the next command tries again, and revive has warned of a damaged ticket.
-	_, _ = b.folder.Revive(ctx, b.launcher, func(t *background.Ticket) bool {
+	_, _ = b.folder.Resume(ctx, b.launcher, func(t *background.Ticket) bool {
 		if t.Owner == background.Failed || !s.HasEnded(ctx, t) {
 			return false
 		}

@@ -392,7 +392,7 @@ func (f syncFollower) endsAtPause(ctx context.Context, m *pb.Sync) bool {
 	case f.works || !f.session.Embedded():
 		return false
 	}
-	return m.GetPaused() || !f.session.Revive(ctx).Syncs[m.GetName()]
+	return m.GetPaused() || !f.session.ResumeBackground(ctx).Syncs[m.GetName()]
 }
 
 // watch displays the progress of one run until it finishes or requires user action.

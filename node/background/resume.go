@@ -70,18 +70,18 @@ func (f Folder) Dismiss(transfer, sync string) (failed error) {
 	return failed
 }
 
-// Revival is the result of [Folder.Revive].
-type Revival struct {
+// ResumeResult is the result of [Folder.Resume].
+type ResumeResult struct {
 	Tickets []*Ticket
 	Workers []*Process
 }
 
 // Running reports whether any of the keepers has not exited yet.
-func (r Revival) Running() bool { return slices.ContainsFunc(r.Workers, (*Process).Running) }
+func (r ResumeResult) Running() bool { return slices.ContainsFunc(r.Workers, (*Process).Running) }
 
-// Revive starts keepers for the idle tickets of this machine that pass a test. Tickets with equal settings get the
+// Resume starts keepers for the idle tickets of this machine that pass a test. Tickets with equal settings get the
 // same keeper. An error does not keep the other tickets from being revived.
-func (f Folder) Revive(ctx context.Context, l Launcher, selects func(*Ticket) bool) (Revival, error) {
+func (f Folder) Resume(ctx context.Context, l Launcher, selects func(*Ticket) bool) (ResumeResult, error) {
 	idle, failed := f.Idle()
 	groups := map[string][]*Ticket{}
 	for _, t := range idle {
@@ -93,7 +93,7 @@ func (f Folder) Revive(ctx context.Context, l Launcher, selects func(*Ticket) bo
 			groups[group] = append(groups[group], t)
 		}
 	}
-	var r Revival
+	var r ResumeResult
 	if len(groups) == 0 {
 		return r, failed
 	}
@@ -103,7 +103,7 @@ func (f Folder) Revive(ctx context.Context, l Launcher, selects func(*Ticket) bo
 	}
 	defer release(start)
 	for _, tickets := range groups {
-		failed = errors.Join(failed, f.reviveGroup(ctx, l, tickets, &r))
+		failed = errors.Join(failed, f.resumeGroup(ctx, l, tickets, &r))
 	}
 	return r, failed
 }
@@ -120,9 +120,9 @@ func (t *Ticket) setup(key string) setup {
 	return setup{Key: key, Environment: t.Environment, Cookies: node.Cookies{File: t.cookies}, Revived: true}
 }
 
-// reviveGroup gives tickets with equal settings to a new keeper, and adds them to r. The keeper gets a key of its
+// resumeGroup gives tickets with equal settings to a new keeper, and adds them to r. The keeper gets a key of its
 // own, because it may lack secrets that a new command with the old key would count on.
-func (f Folder) reviveGroup(ctx context.Context, l Launcher, tickets []*Ticket, r *Revival) error {
+func (f Folder) resumeGroup(ctx context.Context, l Launcher, tickets []*Ticket, r *ResumeResult) error {
 	key := strings.ToLower(rand.Text()[:16])
 	var moved []*Ticket
 	for _, t := range tickets {
