@@ -106,7 +106,7 @@ func onlyWaitingMembers(ctx context.Context, s *session.Session, g *pb.Completio
 		if byDefault && session.WouldHaveFailed(t) && g.GetStatus() != pb.CompletionGroup_OPEN {
 			open--
 			if open == 0 {
-				return submit.JudgeTransfer(t).Err
+				return submit.TransferResult(t).Err
 			}
 		}
 	}

@@ -22,7 +22,7 @@ const watchSize = 5000
 func (k *worker) follow(ctx context.Context, t *background.Ticket) (*result, error) {
 	r := &result{runner: k.runner, incomplete: t.Incomplete, syncs: make([]*pb.Sync, len(t.Syncs))}
 	var once sync.Once // a desktop is told that the work waits, but not of each file or attempt
-	waiting := func(v submit.Verdict) { once.Do(func() { k.tell(ctx, t, v.String()) }) }
+	waiting := func(v submit.Result) { once.Do(func() { k.tell(ctx, t, v.String()) }) }
 	g, followCtx := errgroup.WithContext(ctx)
 	g.Go(func() (err error) {
 		r.transfers, err = k.followTransfers(followCtx, t, waiting)
@@ -48,7 +48,7 @@ func (k *worker) follow(ctx context.Context, t *background.Ticket) (*result, err
 }
 
 // followTransfers returns the last state of each transfer of a ticket.
-func (k *worker) followTransfers(ctx context.Context, t *background.Ticket, waiting func(submit.Verdict)) ([]*pb.Transfer, error) {
+func (k *worker) followTransfers(ctx context.Context, t *background.Ticket, waiting func(submit.Result)) ([]*pb.Transfer, error) {
 	last := make(map[string]*pb.Transfer, len(t.Transfers))
 	open := make(map[string]bool, len(t.Transfers))
 	for _, id := range t.Transfers {
@@ -72,7 +72,7 @@ func (k *worker) followTransfers(ctx context.Context, t *background.Ticket, wait
 			last[state.GetId()] = state
 			open[state.GetId()] = true
 			if session.WouldHaveFailed(state) {
-				waiting(submit.JudgeTransfer(state))
+				waiting(submit.TransferResult(state))
 			}
 			if client.Terminal(state.GetStatus()) || pausedByUser(state) {
 				delete(open, state.GetId())

@@ -45,13 +45,13 @@ func (r *result) mayHaveWritten(destination string) bool {
 	})
 }
 
-// verdicts judges each transfer and run as a waiting command would.
-func (r *result) verdicts() (all []submit.Verdict) {
+// jobResults judges each transfer and run as a waiting command would.
+func (r *result) jobResults() (all []submit.Result) {
 	for _, t := range r.transfers {
-		all = append(all, submit.JudgeTransfer(t))
+		all = append(all, submit.TransferResult(t))
 	}
 	for _, m := range r.syncs {
-		all = append(all, r.runner.JudgeRun(m))
+		all = append(all, r.runner.RunResult(m))
 	}
 	return all
 }
@@ -62,7 +62,7 @@ func (r *result) status() string {
 		return failed
 	}
 	status := completed
-	for _, v := range r.verdicts() {
+	for _, v := range r.jobResults() {
 		switch {
 		case v.Err == nil:
 		case status == completed:
@@ -76,7 +76,7 @@ func (r *result) status() string {
 
 // attention returns the code of the first part of the work that needs attention, or "".
 func (r *result) attention() string {
-	for _, v := range r.verdicts() {
+	for _, v := range r.jobResults() {
 		if v.Attention != nil {
 			return v.Attention.GetCode()
 		}
@@ -86,7 +86,7 @@ func (r *result) attention() string {
 
 // String describes the result in one sentence, for a notification and the log.
 func (r *result) String() string {
-	all := r.verdicts()
+	all := r.jobResults()
 	text := all[0].String()
 	if len(all) > 1 {
 		text = summary(all)
@@ -98,8 +98,8 @@ func (r *result) String() string {
 }
 
 // summary counts the parts that have completed, and describes the first failure and the first doubt.
-func summary(all []submit.Verdict) string {
-	var bad, doubtful []submit.Verdict
+func summary(all []submit.Result) string {
+	var bad, doubtful []submit.Result
 	for _, v := range all {
 		if v.Err != nil {
 			bad = append(bad, v)
@@ -123,7 +123,7 @@ func (r *result) members() *pb.CompletionMembers {
 		return r.group.GetMembers()
 	}
 	members := &pb.CompletionMembers{}
-	for _, v := range r.verdicts() {
+	for _, v := range r.jobResults() {
 		members.Total++
 		switch v.Status {
 		case completed:

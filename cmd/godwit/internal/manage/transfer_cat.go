@@ -30,7 +30,7 @@ func newTransferCat(a *cli.App) *cobra.Command {
 				go func() {
 					for t, err := range s.Watch(ctx, args[0]) { // reading reports the errors
 						if err == nil && session.WouldHaveFailed(t) {
-							stop(submit.JudgeTransfer(t).Err)
+							stop(submit.TransferResult(t).Err)
 						}
 					}
 				}()

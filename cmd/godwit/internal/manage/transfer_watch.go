@@ -72,7 +72,7 @@ func (w *watchCommand) run(ctx context.Context, s *session.Session, ids []string
 	inBackground := s.InBackground().Transfers
 	var failures []error
 	for _, t := range ended {
-		v := submit.JudgeTransfer(t)
+		v := submit.TransferResult(t)
 		switch waits := session.WouldHaveFailed(t); {
 		case v.Err == nil && v.Attention != nil:
 			w.a.Warn(v.Name + ": " + progress.ErrorText(v.Attention))

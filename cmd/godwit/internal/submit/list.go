@@ -357,7 +357,7 @@ func (l *listRun) follow(ctx context.Context, all []*outcome) {
 		if o := incomplete[t.GetId()]; o != nil {
 			l.observe(o, t)
 			if session.WouldHaveFailed(t) && o.want.Options.GetRetryFor().AsDuration() == 0 {
-				o.err = JudgeTransfer(t).Err
+				o.err = TransferResult(t).Err
 			}
 			if o.ended() {
 				delete(incomplete, o.id)

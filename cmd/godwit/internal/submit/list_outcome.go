@@ -86,7 +86,7 @@ func (o *outcome) failure() error {
 	if o.err != nil {
 		return o.err
 	}
-	return JudgeTransfer(o.last).Err
+	return TransferResult(o.last).Err
 }
 
 // ended reports whether the request completed or failed. An interrupt does not count as a failure.

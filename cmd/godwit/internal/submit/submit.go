@@ -240,7 +240,7 @@ func (r *Runner) printID(t *pb.Transfer) error {
 }
 
 func (r *Runner) finish(first, t *pb.Transfer, elapsed time.Duration) error {
-	if err := JudgeTransfer(t).Err; err != nil {
+	if err := TransferResult(t).Err; err != nil {
 		if !r.Quiet.Quiet && r.App.Format == cli.Table {
 			r.printAnswerHint(r.App.Stderr, t)
 		}

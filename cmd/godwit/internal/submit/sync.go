@@ -47,7 +47,7 @@ func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, 
 	f := syncFollower{Runner: r, session: s, works: true, once: once, strict: want.GetRequireListed(), again: cli.SameCommand(r.App.Args)}
 	f.removed = removed
 	if want.GetTemplate().GetRetryFor().AsDuration() > 0 {
-		f.waiting = func(Verdict) {} // the progress display already shows the reason
+		f.waiting = func(Result) {} // the progress display already shows the reason
 	}
 	m, err := s.CreateSync(ctx, &pb.CreateSyncRequest{Sync: want, Replace: true, Run: true})
 	if err != nil {
@@ -235,7 +235,7 @@ type syncFollower struct {
 	leavesPaused bool
 	// waiting is called on each update while the run keeps retrying through an outage. If it is nil, the command
 	// returns instead.
-	waiting func(Verdict)
+	waiting func(Result)
 }
 
 // finish waits for the sync run to finish and prints the result.
@@ -428,7 +428,7 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 			if f.waiting == nil {
 				break
 			}
-			f.waiting(f.JudgeRun(m))
+			f.waiting(f.RunResult(m))
 		}
 		if !warned && plan.IsRetryReason(m.GetReason()) {
 			warned = true

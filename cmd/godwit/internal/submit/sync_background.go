@@ -36,7 +36,7 @@ func (r *Runner) checkSourceBeforeLeaving(ctx context.Context, s *session.Sessio
 // superseded it. It calls waiting while a run keeps retrying through an outage. inherited indicates that the
 // run was unattended for an unknown time, such as after a crash.
 func KeepSyncGoing(
-	ctx context.Context, r *Runner, s *session.Session, run background.SyncRun, inherited bool, waiting func(Verdict),
+	ctx context.Context, r *Runner, s *session.Session, run background.SyncRun, inherited bool, waiting func(Result),
 ) (*pb.Sync, error) {
 	f := syncFollower{Runner: r, session: s, works: true, leavesPaused: true, strict: run.Strict, waiting: waiting}
 	var result *pb.Sync

@@ -12,7 +12,7 @@ import (
 
 // Result is the final result of a transfer or sync run. Foreground commands and background workers both use it,
 // so --detach does not affect the reported outcome.
-type Verdict struct {
+type Result struct {
 	// Name is the job's display name. Status is the value for GODWIT_STATUS.
 	Name, Status string
 	// Err is the error that a foreground command exits with, or nil if the job completed.
@@ -22,8 +22,8 @@ type Verdict struct {
 }
 
 // TransferResult returns the result of a transfer that has finished or exhausted its normal retries.
-func JudgeTransfer(t *pb.Transfer) Verdict {
-	v := Verdict{Name: t.GetId(), Status: t.GetStatus().String(), Err: failureOf(t), Attention: t.GetAttention()}
+func TransferResult(t *pb.Transfer) Result {
+	v := Result{Name: t.GetId(), Status: t.GetStatus().String(), Err: failureOf(t), Attention: t.GetAttention()}
 	if t.GetDestination() != nil {
 		v.Name = progress.Name(t)
 	}
@@ -56,9 +56,9 @@ func LeftWaiting(cause *pb.Error, resume string) error {
 }
 
 // RunResult returns the result of a sync run that has finished or stopped.
-func (r *Runner) JudgeRun(m *pb.Sync) Verdict {
+func (r *Runner) RunResult(m *pb.Sync) Result {
 	_, destination := progress.SyncEnds(m)
-	v := Verdict{
+	v := Result{
 		Name:      cmp.Or(destination, m.GetName()),
 		Status:    m.GetStatus().String(),
 		Err:       syncFollower{Runner: r}.outcome(m),
@@ -71,7 +71,7 @@ func (r *Runner) JudgeRun(m *pb.Sync) Verdict {
 }
 
 // String returns a one-line summary of the result.
-func (v Verdict) String() string {
+func (v Result) String() string {
 	text := v.Name + ": " + cli.Lowered(v.Status)
 	switch {
 	case v.Status == pb.Transfer_CANCELED.String():
