@@ -239,7 +239,7 @@ func (k *worker) finish(ctx context.Context, t *background.Ticket) error {
 	if failure != "" {
 		text += "; " + failure
 	}
-	submit.SettleDoubts(ctx, k.session, r.mayHaveWritten)
+	submit.DismissWarnings(ctx, k.session, r.mayHaveWritten)
 	k.tell(ctx, t, text)
 	if failure != "" {
 		return k.Park(t, background.Failed, failure)

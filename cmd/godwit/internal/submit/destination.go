@@ -38,7 +38,7 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 	if last.GetUpload().GetStream() && last.GetStatus() == pb.Transfer_IDLE {
 		last = nil // not resumable; the node decides whether to release the destination
 	}
-	if q.holdsDoubtfulResult(ctx, last, want) {
+	if q.holdsSuspiciousResult(ctx, last, want) {
 		want.IfExists = pb.ExistsPolicy_OVERWRITE
 	}
 	found, err := q.useExisting(ctx, last, want)

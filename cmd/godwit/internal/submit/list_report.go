@@ -35,7 +35,7 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 	r.reportNotAsked(s, all, list)
 	if ctx.Err() == nil && !r.Detached() {
 		// Routine outcomes were already discarded, so treat every destination as possibly written.
-		SettleDoubts(ctx, s, func(string) bool { return true })
+		DismissWarnings(ctx, s, func(string) bool { return true })
 		r.markListSeen(ctx, s, all)
 	}
 	sum := results.summary(all)

@@ -29,7 +29,7 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (acq
 	if last.GetRemoveSource() { // the source was moved, so any file now at that path is a different one
 		return acquired{}, nil
 	}
-	if q.doubts(ctx, last, want) {
+	if q.isSuspicious(ctx, last, want) {
 		return acquired{}, nil
 	}
 	if overwrites(want) {

@@ -51,12 +51,12 @@ func (q *acquirer) supersede(ctx context.Context, last *pb.Transfer) {
 }
 
 // maxWarnings limits the number of transfers that DismissWarnings examines.
-const maxDoubts = 1000
+const maxWarnings = 1000
 
 // DismissWarnings acknowledges obsolete warnings for the destination URLs that a command wrote to. On error,
 // the warnings are left in place. See TestAttentionOfDownloads.
-func SettleDoubts(ctx context.Context, s *session.Session, isWritten func(destination string) bool) {
-	doubts := &pb.ListTransfersRequest{
+func DismissWarnings(ctx context.Context, s *session.Session, isWritten func(destination string) bool) {
+	req := &pb.ListTransfersRequest{
 		NeedsAttention: true,
 		Statuses:       []pb.Transfer_Status{pb.Transfer_COMPLETED},
 		Direction:      pb.Transfer_DOWNLOAD,
@@ -64,12 +64,12 @@ func SettleDoubts(ctx context.Context, s *session.Session, isWritten func(destin
 	}
 	var settled []string
 	examined := 0
-	for t, err := range s.List(ctx, doubts) {
+	for t, err := range s.List(ctx, req) {
 		examined++
-		if err != nil || examined > maxDoubts {
+		if err != nil || examined > maxWarnings {
 			break
 		}
-		if isWritten(t.GetDestination().GetUrl()) && isSettled(ctx, s, t) {
+		if isWritten(t.GetDestination().GetUrl()) && isWarningObsolete(ctx, s, t) {
 			settled = append(settled, t.GetId())
 		}
 	}
@@ -77,16 +77,16 @@ func SettleDoubts(ctx context.Context, s *session.Session, isWritten func(destin
 }
 
 // dismissWarningsAfter calls [DismissWarnings] for the destination of a transfer that just finished.
-func settleDoubtsAfter(ctx context.Context, s *session.Session, ended *pb.Transfer) {
+func dismissWarningsAfter(ctx context.Context, s *session.Session, ended *pb.Transfer) {
 	// On a busy node, a watch may report completion before listings reflect it. Get blocks until they do.
 	_, _ = s.Get(ctx, ended.GetId()) // on error, listings are most likely up to date anyway
-	SettleDoubts(ctx, s, func(destination string) bool { return destination == ended.GetDestination().GetUrl() })
+	DismissWarnings(ctx, s, func(destination string) bool { return destination == ended.GetDestination().GetUrl() })
 }
 
 // isWarningObsolete reports whether a later download replaced the file, or the user acknowledged the same warning for
 // the previous download. Otherwise a server that always triggers the warning would require attention after every run.
-func isSettled(ctx context.Context, s *session.Session, doubtful *pb.Transfer) bool {
-	to := doubtful.GetDestination()
+func isWarningObsolete(ctx context.Context, s *session.Session, flagged *pb.Transfer) bool {
+	to := flagged.GetDestination()
 	completed := &pb.ListTransfersRequest{
 		Destination:   to.GetUrl(),
 		DestinationS3: to.GetS3(),
@@ -97,14 +97,14 @@ func isSettled(ctx context.Context, s *session.Session, doubtful *pb.Transfer) b
 		switch {
 		case err != nil:
 			return false
-		case other.GetId() == doubtful.GetId(), other.GetSkipped():
-		case other.GetCreateTime().AsTime().After(doubtful.GetCreateTime().AsTime()):
+		case other.GetId() == flagged.GetId(), other.GetSkipped():
+		case other.GetCreateTime().AsTime().After(flagged.GetCreateTime().AsTime()):
 			return true
 		default:
 			// Ignore acknowledgments made after this download started, which may have been automatic.
 			seen := other.GetAcknowledgeTime()
-			seenBefore := seen != nil && seen.AsTime().Before(doubtful.GetCreateTime().AsTime())
-			isSame := func(warning *pb.Error) bool { return warning.GetCode() == doubtful.GetAttention().GetCode() }
+			seenBefore := seen != nil && seen.AsTime().Before(flagged.GetCreateTime().AsTime())
+			isSame := func(warning *pb.Error) bool { return warning.GetCode() == flagged.GetAttention().GetCode() }
 			return seenBefore && slices.ContainsFunc(other.GetWarnings(), isSame)
 		}
 	}

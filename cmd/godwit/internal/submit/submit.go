@@ -134,7 +134,7 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		return err
 	}
 	r.acknowledgeMoves(ctx, s, last)
-	settleDoubtsAfter(ctx, s, last)
+	dismissWarningsAfter(ctx, s, last)
 	MarkSeen(ctx, r.App, s, last)
 	if last.GetSkipped() && !keptWhatExisted(last) && declaresChecksum(want) { // the node verified a file from an expired download
 		return r.alreadyDone(s, acquired{transfer: last}, want)

@@ -99,7 +99,7 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 	})
 	if !r.Detached() {
 		defer r.removeFinishedSync(ctx, s, want.GetName(), func(m *pb.Sync) bool {
-			if repeatsSeenDoubt(m, earlier) { // keep the sync so that the next command sees the acknowledgment
+			if repeatsSeenWarning(m, earlier) { // keep the sync so that the next command sees the acknowledgment
 				_, _ = s.AcknowledgeSync(ctx, m.GetName(), m.GetRun()) // on error, the warning is shown again
 			}
 			return m.GetStatus() == pb.Sync_FAILED || (m.GetStatus() == pb.Sync_COMPLETED && m.GetAttention() == nil)
@@ -110,7 +110,7 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 
 // repeatsSeenWarning reports whether the run's only warning is one that the user already acknowledged for
 // earlier, which may be nil. The node cannot check this itself, since the earlier sync was deleted.
-func repeatsSeenDoubt(m, earlier *pb.Sync) bool {
+func repeatsSeenWarning(m, earlier *pb.Sync) bool {
 	bothCompleted := m.GetStatus() == pb.Sync_COMPLETED && earlier.GetStatus() == pb.Sync_COMPLETED
 	sameLinks := m.GetCounts().GetSkippedLinks() == earlier.GetCounts().GetSkippedLinks()
 	same := sameLinks && slices.Equal(m.GetWarnings(), earlier.GetWarnings()) && m.GetCounts().GetVanished() == 0

@@ -21,9 +21,9 @@ func (f syncFollower) printRunWarnings(ctx context.Context, m *pb.Sync) {
 			f.App.Warn(warning)
 		}
 	}
-	doubt := m.GetAttention()
-	if !areKnown && doubt.GetCode() == string(errcode.LinksSkipped) && !slices.Contains(m.GetWarnings(), doubt.GetMessage()) {
-		f.App.Warn(doubt.GetMessage())
+	attention := m.GetAttention()
+	if !areKnown && attention.GetCode() == string(errcode.LinksSkipped) && !slices.Contains(m.GetWarnings(), attention.GetMessage()) {
+		f.App.Warn(attention.GetMessage())
 	}
 }
 

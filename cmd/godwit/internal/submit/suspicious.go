@@ -20,7 +20,7 @@ import (
 
 // holdsSuspiciousResult reports whether the destination still contains a file that the same command downloaded
 // with a content warning. last is the most recent download to the destination, or nil.
-func (q *acquirer) holdsDoubtfulResult(ctx context.Context, last, want *pb.Transfer) bool {
+func (q *acquirer) holdsSuspiciousResult(ctx context.Context, last, want *pb.Transfer) bool {
 	n := numberInSeries(last.GetId(), want.GetId())
 	if n == 0 || want.GetRemoveSource() {
 		return false
@@ -28,7 +28,7 @@ func (q *acquirer) holdsDoubtfulResult(ctx context.Context, last, want *pb.Trans
 	if n > 1 && last.GetStatus() != pb.Transfer_COMPLETED { // an attempt to replace the file may have failed
 		last, _ = q.session.Get(ctx, strings.TrimSuffix(fmt.Sprintf("%s-%d", want.GetId(), n-1), "-1"))
 	}
-	if last.GetRemoveSource() || !q.doubts(ctx, last, want) {
+	if last.GetRemoveSource() || !q.isSuspicious(ctx, last, want) {
 		return false
 	}
 	inPlace, _ := resultInPlace(ctx, q.session, last) // on error, keep the file
@@ -37,7 +37,7 @@ func (q *acquirer) holdsDoubtfulResult(ctx context.Context, last, want *pb.Trans
 
 // isSuspicious reports whether a download completed with a content warning, or is an HTML page that version
 // 0.6.0 saved without a warning.
-func (q *acquirer) doubts(ctx context.Context, last, want *pb.Transfer) bool {
+func (q *acquirer) isSuspicious(ctx context.Context, last, want *pb.Transfer) bool {
 	if last.GetStatus() != pb.Transfer_COMPLETED {
 		return false
 	}
