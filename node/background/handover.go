@@ -55,7 +55,7 @@ func OpenHandover(ctx context.Context, r Request) (*Handover, error) {
 	if h.setup.Key, err = r.key(); err != nil {
 		return nil, err
 	}
-	if err := h.folder.checkRoom(); err != nil {
+	if err := h.folder.checkSpace(); err != nil {
 		return nil, err
 	}
 	start, err := h.folder.lockStart(ctx)
@@ -106,8 +106,8 @@ func versionOf(path string) string {
 	return fmt.Sprint(path, info.Size(), info.ModTime().UnixNano())
 }
 
-// checkRoom creates the folder, and fails if its disk is full or read-only.
-func (f Folder) checkRoom() error {
+// checkSpace creates the folder, and fails if its disk is full or read-only.
+func (f Folder) checkSpace() error {
 	if err := f.create(); err != nil {
 		return err
 	}

@@ -41,8 +41,8 @@ func (r *Runner) explain(t *pb.Transfer, err error) error {
 // subjectOf returns the source or destination that an error refers to, or "" if it refers to neither or is
 // ambiguous.
 func subjectOf(t *pb.Transfer, e *pb.Error) string {
-	source := shownSource(t)
-	destination := shownPlace(t.GetDestination())
+	source := displaySource(t)
+	destination := displayLocation(t.GetDestination())
 	area, _, _ := strings.Cut(e.GetCode(), ".")
 	upload := t.GetDirection() == pb.Transfer_UPLOAD
 	switch {
@@ -63,15 +63,15 @@ func subjectOf(t *pb.Transfer, e *pb.Error) string {
 }
 
 // displaySource is like [displayLocation] for a transfer's source, but hides the name of the temporary file for stdin.
-func shownSource(t *pb.Transfer) string {
+func displaySource(t *pb.Transfer) string {
 	if t.GetUpload().GetSpooled() {
 		return "standard input"
 	}
-	return shownPlace(t.GetSource())
+	return displayLocation(t.GetSource())
 }
 
 // displayLocation formats an endpoint for display, as a redacted URL or a local path.
-func shownPlace(e *pb.Endpoint) string {
+func displayLocation(e *pb.Endpoint) string {
 	if e.GetUrl() == "" {
 		return ""
 	}
@@ -174,7 +174,7 @@ func (r *Runner) adviceForExisting(t *pb.Transfer) string {
 		return ""
 	}
 	advice := fmt.Sprintf("To keep it, pass --if-exists skip. To replace it with %s, pass --if-exists overwrite",
-		cmp.Or(shownSource(t), "the upload"))
+		cmp.Or(displaySource(t), "the upload"))
 	stored := func(e *pb.Endpoint) bool { return e.GetRemote() != "" || place.SchemeOf(e.GetUrl()).HasBuckets() }
 	switch {
 	case r.App.Command != nil && r.App.Command.Name() == "get" && stored(t.GetSource()) && stored(t.GetDestination()):

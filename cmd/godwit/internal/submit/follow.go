@@ -36,7 +36,7 @@ func restartCause(t *pb.Transfer) string {
 
 // followOne displays progress until the transfer finishes and returns its final state. Unless longRetry is set,
 // it also returns when normal retries are exhausted. The error is from the watch, not the transfer.
-func followOne(ctx context.Context, s *session.Session, found acquired, d progress.Display, patient bool) (*pb.Transfer, error) {
+func followOne(ctx context.Context, s *session.Session, found acquired, d progress.Display, longRetry bool) (*pb.Transfer, error) {
 	t := found.transfer
 	restarts := found.restarts
 	why := ""
@@ -55,7 +55,7 @@ func followOne(ctx context.Context, s *session.Session, found acquired, d progre
 		}
 		t = next
 		d.Show(t)
-		if !patient && session.WouldHaveFailed(t) {
+		if !longRetry && session.WouldHaveFailed(t) {
 			break
 		}
 	}

@@ -72,7 +72,7 @@ func (q *acquirer) findInHurry(ctx context.Context, want *pb.Transfer) (found *p
 	if err == nil {
 		h.answered.Store(hosts, true)
 	}
-	if isAway(err) {
+	if isUnreachable(err) {
 		return nil, nil
 	}
 	return found, err

@@ -36,7 +36,7 @@ func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Requ
 			continue
 		}
 		commit, err := r.chooseCommit(ctx, s, revision.ID, files, retries)
-		if handsOver && ctx.Err() == nil && isAway(err) {
+		if handsOver && ctx.Err() == nil && isUnreachable(err) {
 			r.App.Warn("hub is unreachable: files in " + revision.ID + " may be downloaded from different commits; " +
 				"to pin a commit, add @COMMIT to the URLs")
 			continue
@@ -88,7 +88,7 @@ func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repositor
 		})
 		if code := errcode.Code(client.CodeOf(err)); err == nil || code == errcode.HubNotFound || code == errcode.HubDenied {
 			return commitIn(found.GetResponse().GetHeaders()), nil
-		} else if code.Retryable() || (r.handsOver() && isAway(err)) || ctx.Err() != nil {
+		} else if code.Retryable() || (r.handsOver() && isUnreachable(err)) || ctx.Err() != nil {
 			return "", err
 		}
 	}

@@ -154,7 +154,7 @@ func failureLine(o *outcome) string {
 		return text
 	}
 	want := o.want.Message()
-	if source := shownPlace(want.GetSource()); o.path() == "" || subjectOf(cmp.Or(o.last, want), m) == source {
+	if source := displayLocation(want.GetSource()); o.path() == "" || subjectOf(cmp.Or(o.last, want), m) == source {
 		text = withSubject(source, text)
 	}
 	text = withSubject(cli.Printable(o.path()), text)

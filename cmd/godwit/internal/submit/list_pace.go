@@ -62,7 +62,7 @@ func (r *Request) mayWait() bool {
 // backlog tracks unfinished transfers to limit how many exist at once. It is safe for concurrent use.
 type backlog struct {
 	// hasSpace is signaled when enough transfers have finished to fill another chunk.
-	hasRoom chan struct{}
+	hasSpace chan struct{}
 	// ordered treats all entries as having the same host, which preserves their order.
 	ordered bool
 
@@ -79,7 +79,7 @@ type backlog struct {
 
 func newBacklog() *backlog {
 	return &backlog{
-		hasRoom:   make(chan struct{}, 1),
+		hasSpace:  make(chan struct{}, 1),
 		hostOf:    map[*outcome]string{},
 		perHost:   map[string]int{},
 		postponed: map[string][]*outcome{},
@@ -97,7 +97,7 @@ func (b *backlog) chunks(ctx context.Context, all []*outcome) iter.Seq[[]*outcom
 				return
 			}
 			if len(chunk) < watchedChunkSize {
-				b.awaitRoom(ctx)
+				b.awaitSpace(ctx)
 			}
 		}
 	}
@@ -167,8 +167,8 @@ func (b *backlog) remove(o *outcome) {
 		delete(b.perHost, host)
 	}
 	b.ended++
-	if b.ended == watchedChunkSize && len(b.hasRoom) == 0 {
-		b.hasRoom <- struct{}{}
+	if b.ended == watchedChunkSize && len(b.hasSpace) == 0 {
+		b.hasSpace <- struct{}{}
 	}
 }
 
@@ -183,12 +183,12 @@ func (b *backlog) finish(chunk []*outcome) {
 }
 
 // awaitSpace blocks until the next chunk is due or ctx is canceled.
-func (b *backlog) awaitRoom(ctx context.Context) {
+func (b *backlog) awaitSpace(ctx context.Context) {
 	b.mu.Lock()
 	delay := paceDelay + time.Duration(b.watches)*delayPerWatch
 	b.mu.Unlock()
 	select {
-	case <-b.hasRoom:
+	case <-b.hasSpace:
 	case <-time.After(delay):
 	case <-ctx.Done():
 	}

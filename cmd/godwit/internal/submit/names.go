@@ -31,16 +31,16 @@ const (
 
 // NameAsker looks up file names by querying servers.
 type NameAsker struct {
-	session *session.Session
-	patient bool
-	perHost int
-	waiting func(cause error, delay time.Duration)
-	turns   chan struct{}
+	session   *session.Session
+	longRetry bool
+	perHost   int
+	waiting   func(cause error, delay time.Duration)
+	turns     chan struct{}
 }
 
 // NewNameAsker returns a NameAsker that calls waiting before each retry. If longRetry is set, it retries as a transfer would.
-func (r *Runner) NewNameAsker(s *session.Session, patient bool, waiting func(error, time.Duration)) *NameAsker {
-	a := &NameAsker{session: s, patient: patient, perHost: maxHostNameRequests, waiting: waiting, turns: make(chan struct{}, maxNameRequests)}
+func (r *Runner) NewNameAsker(s *session.Session, longRetry bool, waiting func(error, time.Duration)) *NameAsker {
+	a := &NameAsker{session: s, longRetry: longRetry, perHost: maxHostNameRequests, waiting: waiting, turns: make(chan struct{}, maxNameRequests)}
 	if r.InOrder {
 		a.perHost = 1
 	}
@@ -115,12 +115,12 @@ func (a *NameAsker) ask(ctx context.Context, n *Naming, want *pb.Transfer) Answe
 	policy := retryPolicy(want, func(e *client.Error) bool {
 		failure := n.failure.Load()
 		givenUp := failure != nil && failure.Busy == e.Busy
-		mayWait := a.patient || (want.GetRefusePage() && attempts <= hurriedRetries)
+		mayWait := a.longRetry || (want.GetRefusePage() && attempts <= hurriedRetries)
 		mayRecover := isTemporary(e) && !isSilent(e) && want.GetMethod() == ""
 		return !givenUp && (e.Busy || (mayWait && mayRecover))
 	})
 	policy.Waiting = func(cause error, delay time.Duration) {
-		a.waiting(cli.WithLocation(cause, shownPlace(want.GetSource())), delay)
+		a.waiting(cli.WithLocation(cause, displayLocation(want.GetSource())), delay)
 	}
 	if limit := want.GetMaxTime(); limit != nil && want.GetNetwork().GetFirstByteTimeout() == nil {
 		proto.Merge(want, &pb.Transfer{Network: &pb.Network{FirstByteTimeout: limit}})

@@ -40,7 +40,7 @@ func (r *Runner) Preview(ctx context.Context, all []*Request) error {
 			if t.GetRemoveSource() {
 				verb = "move"
 			}
-			fmt.Fprintf(w, "would %s %s to %s\n", verb, shownPlace(t.GetSource()), shownPlace(t.GetDestination()))
+			fmt.Fprintf(w, "would %s %s to %s\n", verb, displayLocation(t.GetSource()), displayLocation(t.GetDestination()))
 		}
 		fmt.Fprintln(w, "dry run; single files are not compared with their destinations")
 	})

@@ -62,7 +62,7 @@ func InspectWhileBusy(
 func isTemporary(e *client.Error) bool { return errcode.Code(e.Code).Retryable() }
 
 // isUnreachable reports whether err is a temporary or DNS error that a background job can wait out. err may be nil.
-func isAway(err error) bool {
+func isUnreachable(err error) bool {
 	code := errcode.Code(client.CodeOf(err))
 	return code.Retryable() || code == errcode.DNS
 }

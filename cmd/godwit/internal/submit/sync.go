@@ -405,7 +405,7 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 	defer display.Close()
 	warned := false
 	var started *timestamppb.Timestamp
-	mailbox := mailboxHint{due: time.Now().Add(mailboxHintDelay)}
+	hint := deleteOnReadHint{due: time.Now().Add(deleteOnReadHintDelay)}
 	files := f.newChangeLister(f.session, display, run)
 	for m, err := range f.session.WatchSync(ctx, name, run) {
 		if last != nil && client.CodeOf(err) == string(errcode.SyncNotFound) {
@@ -435,7 +435,7 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 			display.Close()
 			f.App.Warn(m.GetReason())
 		}
-		if !f.Quiet.Quiet && mailbox.applies(ctx, f.session, m) {
+		if !f.Quiet.Quiet && hint.applies(ctx, f.session, m) {
 			display.Close()
 			f.App.Warn(plan.MailboxLimit)
 		}

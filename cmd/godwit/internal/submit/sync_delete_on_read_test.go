@@ -31,7 +31,7 @@ func TestDeleteOnReadHintShownOnce(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			m := &pb.Sync{Template: &pb.Transfer{Source: &pb.Endpoint{Url: "sftp://127.0.0.1/"}}}
-			hint := mailboxHint{due: time.Now().Add(mailboxHintDelay)}
+			hint := deleteOnReadHint{due: time.Now().Add(deleteOnReadHintDelay)}
 			given := 0
 			for range c.seconds {
 				time.Sleep(time.Second)

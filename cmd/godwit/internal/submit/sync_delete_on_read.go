@@ -12,10 +12,10 @@ import (
 )
 
 // deleteOnReadHintDelay is how long a sync must run before the hint about delete-on-read servers is shown.
-const mailboxHintDelay = 5 * time.Second
+const deleteOnReadHintDelay = 5 * time.Second
 
 // deleteOnReadHint decides when to print the hint about delete-on-read servers.
-type mailboxHint struct {
+type deleteOnReadHint struct {
 	// due is the earliest time for the next query to the node.
 	due   time.Time
 	given bool
@@ -26,14 +26,14 @@ type syncExplainer interface {
 }
 
 // applies reports whether the limit for delete-on-read servers is slowing down the run. It returns true at most once.
-func (h *mailboxHint) applies(ctx context.Context, node syncExplainer, m *pb.Sync) bool {
+func (h *deleteOnReadHint) applies(ctx context.Context, node syncExplainer, m *pb.Sync) bool {
 	overSSH := func(at *pb.Endpoint) bool { return place.SchemeOf(at.GetUrl()).SSH }
 	usesSFTP := overSSH(m.GetTemplate().GetSource()) || overSSH(m.GetTemplate().GetDestination())
 	if h.given || !usesSFTP || time.Now().Before(h.due) {
 		return false
 	}
 	why, _ := node.ExplainSync(ctx, m.GetName()) // best effort
-	h.due = time.Now().Add(2 * mailboxHintDelay)
+	h.due = time.Now().Add(2 * deleteOnReadHintDelay)
 	h.given = slices.ContainsFunc(why.GetReasons(), func(reason string) bool { return strings.Contains(reason, plan.MailboxLimit) })
 	return h.given
 }
