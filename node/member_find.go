@@ -34,7 +34,7 @@ func (m *member) findContact(ctx context.Context) (contact string) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var first sync.Once
-	leases, _ := m.strangers(ctx) // findOthers looks again
+	leases, _ := m.unjoinedNodes(ctx) // findOthers looks again
 	panics.ForEach(ctx, len(leases), leases, func(_ int, lease *recordpb.Lease) {
 		if !m.node.holderIsGone(ctx, lease) && m.isHeld(ctx, lease) {
 			first.Do(func() { contact = lease.GetGossipAddr() })
@@ -48,12 +48,12 @@ func (m *member) findContact(ctx context.Context) (contact string) {
 // least the one that has written its lease last reads the lease of the other.
 func (m *member) findOthers(incarnation string) {
 	// Most nodes find no stranger, and are ready at once.
-	if leases, err := m.strangers(m.running); m.gossip == nil || (err == nil && len(leases) == 0) {
+	if leases, err := m.unjoinedNodes(m.running); m.gossip == nil || (err == nil && len(leases) == 0) {
 		m.node.readiness.apart.Store(false)
 		return
 	}
 	m.loops.Go(panics.Guard(m.running, func() {
-		for !m.joinStrangers(incarnation) {
+		for !m.joinUnjoinedNodes(incarnation) {
 			if retry.Sleep(m.running, apartInterval) != nil {
 				return
 			}
@@ -61,10 +61,10 @@ func (m *member) findOthers(incarnation string) {
 	}))
 }
 
-// joinStrangers reports whether it has joined all nodes that run. After a kill of all nodes, it
+// joinUnjoinedNodes reports whether it has joined all nodes that run. After a kill of all nodes, it
 // returns when their leases have expired.
-func (m *member) joinStrangers(incarnation string) bool {
-	leases, err := m.strangers(m.running)
+func (m *member) joinUnjoinedNodes(incarnation string) bool {
+	leases, err := m.unjoinedNodes(m.running)
 	if err != nil {
 		return false
 	}
@@ -86,8 +86,8 @@ func (m *member) joinStrangers(incarnation string) bool {
 	return !missed.Load()
 }
 
-// strangers returns the leases of the other nodes that are not members.
-func (m *member) strangers(ctx context.Context) ([]*recordpb.Lease, error) {
+// unjoinedNodes returns the leases of the other nodes that are not members.
+func (m *member) unjoinedNodes(ctx context.Context) ([]*recordpb.Lease, error) {
 	leases, err := statestore.MemberLeases(ctx, m.node.records)
 	members := m.others()
 	return slices.DeleteFunc(leases, func(lease *recordpb.Lease) bool {

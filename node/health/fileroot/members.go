@@ -132,9 +132,9 @@ func (w *Watcher) Sees(path, marker string) bool {
 func (w *Watcher) learnRoots(ctx context.Context, known map[string]*clusterpb.HelloResult) map[string]*clusterpb.HelloResult {
 	members := w.Members()
 	present := map[string]*clusterpb.HelloResult{}
-	strangers := slices.DeleteFunc(slices.Clone(members), func(m actors.Member) bool { return known[m.Incarnation] != nil })
-	for i, res := range w.AskEach(ctx, strangers, &clusterpb.Hello{}) {
-		present[strangers[i].Incarnation] = res
+	unknown := slices.DeleteFunc(slices.Clone(members), func(m actors.Member) bool { return known[m.Incarnation] != nil })
+	for i, res := range w.AskEach(ctx, unknown, &clusterpb.Hello{}) {
+		present[unknown[i].Incarnation] = res
 	}
 	var lacked []string
 	for _, m := range members {

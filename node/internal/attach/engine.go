@@ -95,7 +95,7 @@ func (e engine) Command(ctx context.Context, id string, ev transfer.Event, etag 
 	case err != nil: // the command reports it
 	case runs && !isActive(there) && c.backends.Reaches(there.State.Spec.Places()...) != nil:
 		return nil, c.backends.Reaches(there.State.Spec.Places()...)
-	case !c.isStranger(&there.State.Spec):
+	case !c.credentialsMismatch(&there.State.Spec):
 		_, start := ev.(transfer.Start) // it leaves a paused transfer as it is
 		wakes := !isActive(there) && (!start || there.State.Phase == transfer.PhaseIdle)
 		e.registry.assign(c, id, runs && (wakes || hasLapsed(there.State.Err)))
@@ -109,9 +109,9 @@ func (e engine) Command(ctx context.Context, id string, ev transfer.Event, etag 
 	return e.Engine.Command(ctx, id, ev, etag)
 }
 
-// isStranger reports whether the credentials of a command are for a different server than the
+// credentialsMismatch reports whether the credentials of a command are for a different server than the
 // transfer's server.
-func (c *caller) isStranger(spec *request.Spec) bool {
+func (c *caller) credentialsMismatch(spec *request.Spec) bool {
 	identity := spec.Settings.Identity
 	return identity != "" && c.namesOtherServer(spec) && identity != c.settings.fingerprint(spec).Identity
 }

@@ -143,8 +143,8 @@ func (r *Registry) OfTransfer(spec *request.Spec) (backends *backend.Resolver, f
 	// Skip commands whose credentials are for a different server. Such a command is briefly among
 	// the workers, while its request for the same ID is being refused.
 	workers := r.workers[spec.ID]
-	if isStranger := func(c *caller) bool { return c.isStranger(spec) }; slices.ContainsFunc(workers, isStranger) {
-		workers = slices.DeleteFunc(slices.Clone(workers), isStranger)
+	if credentialsMismatch := func(c *caller) bool { return c.credentialsMismatch(spec) }; slices.ContainsFunc(workers, credentialsMismatch) {
+		workers = slices.DeleteFunc(slices.Clone(workers), credentialsMismatch)
 	}
 	if i := slices.IndexFunc(workers, r.isAttached); i >= 0 {
 		return workers[i].backends, true
