@@ -23,8 +23,8 @@ const (
 	kindUsed    = "used"
 )
 
-// Witnesses implements [reach.Cluster]. Their order is random.
-func (m *member) Witnesses() (names []string) {
+// ProbingPeers implements [reach.Cluster]. Their order is random.
+func (m *member) ProbingPeers() (names []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.topology == nil {
@@ -58,23 +58,23 @@ func (m *member) Connect(ctx context.Context, to reach.Target) error {
 }
 
 // ConnectFrom implements [reach.Cluster].
-func (m *member) ConnectFrom(ctx context.Context, witness string, to reach.Target) error {
-	return m.callWitness(ctx, witness, kindConnect, encodeTarget(to), &emptypb.Empty{})
+func (m *member) ConnectFrom(ctx context.Context, peer string, to reach.Target) error {
+	return m.callProbingPeer(ctx, peer, kindConnect, encodeTarget(to), &emptypb.Empty{})
 }
 
 // UsedBy implements [reach.Cluster]. A witness that does not respond names no server.
-func (m *member) UsedBy(ctx context.Context, witness string) (used []reach.Target) {
+func (m *member) UsedBy(ctx context.Context, peer string) (used []reach.Target) {
 	var res clusterpb.UsedResult
-	_ = m.callWitness(ctx, witness, kindUsed, &emptypb.Empty{}, &res)
+	_ = m.callProbingPeer(ctx, peer, kindUsed, &emptypb.Empty{}, &res)
 	for _, server := range res.GetServers() {
 		used = append(used, decodeTarget(server))
 	}
 	return used
 }
 
-func (m *member) callWitness(ctx context.Context, witness, kind string, req, res proto.Message) error {
+func (m *member) callProbingPeer(ctx context.Context, peer, kind string, req, res proto.Message) error {
 	topology := m.gossip.Topology()
-	if other := topology.Member(witness); other != nil {
+	if other := topology.Member(peer); other != nil {
 		return m.exchange(ctx, *other, kind, req, res)
 	}
 	return errors.New("node left the cluster")

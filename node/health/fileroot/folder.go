@@ -101,8 +101,8 @@ type knownFolder struct {
 	// born is zero if the file system does not tell when it created the folder.
 	born time.Time
 	// since is when the node found the folder. witnesses have seen a fresh file in it; only the root's goroutine uses them.
-	since     time.Time
-	witnesses []actors.Member
+	since       time.Time
+	confirmedBy []actors.Member
 }
 
 // recognize returns the folder if it has the marker of an id.

@@ -74,7 +74,7 @@ func (w *Watcher) showFreshFile(ctx context.Context, r *root, id string, found *
 			w.setFault(r, faultOf(r.path, id, errCopy))
 			return os.WriteFile(f.marker(id+copySuffix), text, 0o644)
 		case len(denied) == 0 && len(seen) > 0:
-			found.witnesses = append(found.witnesses, seen...)
+			found.confirmedBy = append(found.confirmedBy, seen...)
 			r.use(id, found)
 			_ = f.remove(id + copySuffix) // most folders have none
 		case denial != nil:
@@ -97,7 +97,7 @@ func (r *root) use(id string, found *knownFolder) {
 func (k *knownFolder) needsNoProofFor(m actors.Member) bool {
 	started, err := ulid.Parse(m.Incarnation)
 	isSame := func(other actors.Member) bool { return other.Incarnation == m.Incarnation }
-	return err != nil || started.Timestamp().After(k.since) || slices.ContainsFunc(k.witnesses, isSame)
+	return err != nil || started.Timestamp().After(k.since) || slices.ContainsFunc(k.confirmedBy, isSame)
 }
 
 // askFor returns the members that find the marker of an id in a root, and those that respond that they do not.

@@ -12,13 +12,13 @@ import (
 
 // Cluster is what [Servers] needs of the node and the other members.
 type Cluster interface {
-	// Witnesses returns the other members that could take the work of this node.
-	Witnesses() []string
+	// ProbingPeers returns the other members that could take the work of this node.
+	ProbingPeers() []string
 	// Connect makes a test connection from this node, and ConnectFrom from a witness.
 	Connect(ctx context.Context, to Target) error
-	ConnectFrom(ctx context.Context, witness string, to Target) error
+	ConnectFrom(ctx context.Context, probingPeer string, to Target) error
 	// UsedBy returns the result of [Servers.Used] on a witness.
-	UsedBy(ctx context.Context, witness string) []Target
+	UsedBy(ctx context.Context, probingPeer string) []Target
 	// Divert is [actors.System.Divert].
 	Divert([]actors.Stuck)
 	// SetNoRoute impairs this node, or ends its impairment if cause is "".
@@ -29,32 +29,32 @@ type Cluster interface {
 type finding struct {
 	// down means that the other nodes fail too.
 	down bool
-	// witness is a node that reaches the server although this one does not, or "". cause then says so.
-	witness, cause string
+	// probingPeer is a node that reaches the server although this one does not, or "". cause then says so.
+	probingPeer, cause string
 }
 
 // compare finds out whether a server fails here and works elsewhere.
 func (ss *Servers) compare(s *server) (last finding) {
 	progress := s.progress.Load()
-	witnesses := ss.cluster.Witnesses()
+	probingPeers := ss.cluster.ProbingPeers()
 	verdict.Confirm(ss.ctx, "", func(ctx context.Context) string {
 		before := last
-		last = ss.test(ctx, s.target, witnesses)
+		last = ss.test(ctx, s.target, probingPeers)
 		if s.progress.Load() != progress {
 			last = finding{} // a server that limits the connections of each client refuses the test, and still serves this node
 		}
-		if last.witness != "" && before.witness == "" {
+		if last.probingPeer != "" && before.probingPeer == "" {
 			ss.doubt()
 		}
-		witnesses = []string{last.witness}
-		return last.witness
+		probingPeers = []string{last.probingPeer}
+		return last.probingPeer
 	})
 	return last
 }
 
 // test connects to a server, and lets the witnesses try if that fails.
-func (ss *Servers) test(ctx context.Context, to Target, witnesses []string) finding {
-	if len(witnesses) == 0 {
+func (ss *Servers) test(ctx context.Context, to Target, probingPeers []string) finding {
+	if len(probingPeers) == 0 {
 		return finding{}
 	}
 	soon, cancel := context.WithTimeout(ctx, testTimeout)
@@ -63,22 +63,22 @@ func (ss *Servers) test(ctx context.Context, to Target, witnesses []string) find
 	if err == nil || isDenied(err) {
 		return finding{}
 	}
-	witness := ss.firstToConnect(ctx, witnesses, to)
-	if witness == "" {
+	probingPeer := ss.firstToConnect(ctx, probingPeers, to)
+	if probingPeer == "" {
 		return finding{down: true}
 	}
 	why := network.Describe(ctx, err, to.Address).Message
-	return finding{witness: witness, cause: fmt.Sprintf("node cannot connect to %s, but node %s can: %s", to.Address, witness, why)}
+	return finding{probingPeer: probingPeer, cause: fmt.Sprintf("node cannot connect to %s, but node %s can: %s", to.Address, probingPeer, why)}
 }
 
 // firstToConnect returns one of the witnesses that reach a server, or "".
-func (ss *Servers) firstToConnect(ctx context.Context, witnesses []string, to Target) string {
+func (ss *Servers) firstToConnect(ctx context.Context, probingPeers []string, to Target) string {
 	ctx, cancel := context.WithTimeout(ctx, testTimeout)
 	defer cancel()
-	connected := make(chan string, len(witnesses))
-	panics.ForEach(ctx, len(witnesses), witnesses, func(_ int, witness string) {
-		if ss.cluster.ConnectFrom(ctx, witness, to) == nil {
-			connected <- witness
+	connected := make(chan string, len(probingPeers))
+	panics.ForEach(ctx, len(probingPeers), probingPeers, func(_ int, probingPeer string) {
+		if ss.cluster.ConnectFrom(ctx, probingPeer, to) == nil {
+			connected <- probingPeer
 			cancel()
 		}
 	})

@@ -63,15 +63,15 @@ func (ss *Servers) followRoute(ctx context.Context) {
 
 // whyNoRoute returns "" unless this node reaches none of the servers in use, and others reach enough of them.
 func (ss *Servers) whyNoRoute(ctx context.Context, enough int) (cause string) {
-	witnesses := ss.cluster.Witnesses()
+	probingPeers := ss.cluster.ProbingPeers()
 	used := map[Target]bool{}
 	for _, to := range ss.Used() {
 		used[to] = true
 	}
 	soon, cancel := context.WithTimeout(ctx, testTimeout)
 	defer cancel()
-	for _, witness := range witnesses[:min(len(witnesses), maxAsked)] {
-		for _, to := range ss.cluster.UsedBy(soon, witness) {
+	for _, probingPeer := range probingPeers[:min(len(probingPeers), maxAsked)] {
+		for _, to := range ss.cluster.UsedBy(soon, probingPeer) {
 			used[to] = true
 		}
 	}
@@ -81,10 +81,10 @@ func (ss *Servers) whyNoRoute(ctx context.Context, enough int) (cause string) {
 		targets = append(targets, *former)
 	}
 	findings := make([]finding, len(targets))
-	panics.ForEach(ctx, len(targets), targets, func(i int, to Target) { findings[i] = ss.test(ctx, to, witnesses) })
+	panics.ForEach(ctx, len(targets), targets, func(i int, to Target) { findings[i] = ss.test(ctx, to, probingPeers) })
 	lost := map[string]bool{}
 	for i, f := range findings[:len(used)] {
-		if f.witness != "" {
+		if f.probingPeer != "" {
 			// One URL may lead from HTTP to HTTPS.
 			lost[strings.TrimSuffix(strings.TrimSuffix(targets[i].Address, ":80"), ":443")] = true
 			cause = max(cause, f.cause)

@@ -129,7 +129,7 @@ func (ss *Servers) review(context.Context) {
 // stuckAt returns the work that waits for a server which only other nodes reach. The caller holds ss.mu.
 func (ss *Servers) stuckAt(s *server) (stuck []actors.Stuck) {
 	switch {
-	case s.witness == "":
+	case s.probingPeer == "":
 		return nil
 	case len(s.waiting) > 0:
 		ss.startComparison(s) // the fault may end, and the witness may leave
@@ -137,7 +137,7 @@ func (ss *Servers) stuckAt(s *server) (stuck []actors.Stuck) {
 		s.finding = finding{}
 	}
 	for c := range s.waiting {
-		stuck = append(stuck, actors.Stuck{ID: c.record, To: s.witness, GiveUp: c.release})
+		stuck = append(stuck, actors.Stuck{ID: c.record, To: s.probingPeer, GiveUp: c.release})
 	}
 	return stuck
 }
@@ -215,7 +215,7 @@ func (ss *Servers) delayFailure(ctx context.Context, c *observedConn) (cause str
 		found := c.server.finding
 		ss.mu.Unlock()
 		undecided := comparing != nil && found == finding{}
-		if !undecided && (found.witness == "" || c.record == "") {
+		if !undecided && (found.probingPeer == "" || c.record == "") {
 			return found.cause
 		}
 		select {
@@ -253,7 +253,7 @@ func (ss *Servers) endComparison(s *server, f finding) {
 	s.comparing = nil
 	s.compared = time.Now()
 	s.silence = 0
-	if f.witness != "" && s.witness == "" {
+	if f.probingPeer != "" && s.probingPeer == "" {
 		ss.Logger.Warn("server is unreachable from this node, moving its jobs to another node", slog.String("reason", f.cause))
 	}
 	s.finding = f

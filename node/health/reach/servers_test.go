@@ -47,7 +47,7 @@ func startPair(t *testing.T, here, there func(time.Duration) bool, used ...strin
 	return p
 }
 
-func (p *pair) Witnesses() []string                               { return []string{"other"} }
+func (p *pair) ProbingPeers() []string                            { return []string{"other"} }
 func (p *pair) Divert([]actors.Stuck)                             {}
 func (p *pair) ConnectFrom(context.Context, string, Target) error { return p.result(p.there) }
 func (p *pair) SetNoRoute(cause string)                           { p.impaired.Store(cause != "") }
