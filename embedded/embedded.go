@@ -48,8 +48,8 @@ type Engine struct {
 	// Client calls the engine as it would call a service.
 	*client.Client
 	// An engine has a keeper if it has Options.Background, and otherwise a node.
-	node   *node.Attachment
-	keeper *handover.Node
+	node             *node.Attachment
+	backgroundWorker *handover.Node
 }
 
 // Open starts an engine that keeps its state in dataDir, and creates that folder if necessary. Work that was
@@ -84,9 +84,9 @@ func Open(ctx context.Context, dataDir string, opts *Options) (*Engine, error) {
 		e.node, err = node.Attach(ctx, cfg)
 		calls.HTTPClient = untilClosed{e.node}
 	} else {
-		e.keeper, err = handover.Join(ctx, opts.Background, cfg, opts.Commands)
-		calls.HTTPClient = e.keeper
-		calls.Intercept = e.keeper.Intercept
+		e.backgroundWorker, err = handover.Join(ctx, opts.Background, cfg, opts.Commands)
+		calls.HTTPClient = e.backgroundWorker
+		calls.Intercept = e.backgroundWorker.Intercept
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open engine in %s: %w", dataDir, err)
@@ -111,8 +111,8 @@ func acceptNegativeSerials() error {
 // they continue instead. Waits and later calls fail with [client.CodeUnreachable]. If the engine has failed,
 // Close returns the reason. It may be called more than once.
 func (e *Engine) Close() error {
-	if e.keeper != nil {
-		return e.keeper.Close()
+	if e.backgroundWorker != nil {
+		return e.backgroundWorker.Close()
 	}
 	// Otherwise the node would wait for these connections to close.
 	e.node.HTTPClient().CloseIdleConnections()

@@ -62,7 +62,7 @@ func (cfg *EmbedConfig) Settings() ([]byte, error) {
 func (n *Node) openCallers() error {
 	if n.role.foreground {
 		n.callers = attach.NewRegistry(n.openCaller, n.backends)
-		n.callers.HostedByKeeper = n.role.keeper
+		n.callers.HostedByBackgroundWorker = n.role.backgroundWorker
 		n.callers.Abandoned = n.interrupt
 	}
 	return nil

@@ -75,9 +75,9 @@ type EmbedConfig struct {
 	// Keeper is the name of this process if it follows background work. HandsOverTo is the name of the
 	// keeper that takes the work of this process, and runs it with the keeper's own settings.
 	Keeper, HandsOverTo string
-	// LeaveToKeeper, if not nil, is called before each attempt to attach. While it returns true, this process
+	// LeaveToBackgroundWorker, if not nil, is called before each attempt to attach. While it returns true, this process
 	// does not run the node. Otherwise the background work would be stopped and restarted when this process ends.
-	LeaveToKeeper func(context.Context) (bool, error)
+	LeaveToBackgroundWorker func(context.Context) (bool, error)
 	// Waiting, if not nil, is called once with a sentence for the user if the node does not respond.
 	Waiting func(why string)
 }
@@ -157,7 +157,7 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, 
 		if lock != nil {
 			silence.Stop()
 			full.Slots = max(full.Slots, config.DefaultSlots) // a lower limit is only for the work of this process
-			r := role{foreground: true, keeper: cfg.Keeper != "", lock: lock}
+			r := role{foreground: true, backgroundWorker: cfg.Keeper != "", lock: lock}
 			return host(ctx, full, r, settings, secrets, socket)
 		}
 		a, err := joinHolder(ctx, full.DataDir, socket, settings, secrets)
@@ -172,8 +172,8 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, 
 
 // lockToHost returns the lock of the data dir, or nil if another process runs the node or is about to.
 func (cfg *EmbedConfig) lockToHost(ctx context.Context, dataDir string) (io.Closer, error) {
-	if cfg.LeaveToKeeper != nil {
-		if leave, err := cfg.LeaveToKeeper(ctx); leave || err != nil {
+	if cfg.LeaveToBackgroundWorker != nil {
+		if leave, err := cfg.LeaveToBackgroundWorker(ctx); leave || err != nil {
 			return nil, err
 		}
 	}

@@ -139,7 +139,7 @@ type role struct {
 	// library is set if the node is embedded in another program; see [EmbedConfig.Library].
 	library bool
 	// backgroundWorker is set if the node runs in the background worker process; see [EmbedConfig.Keeper].
-	keeper bool
+	backgroundWorker bool
 	// lock is the data folder lock. It is released last, so that the next process to acquire it
 	// finds all records released.
 	lock io.Closer

@@ -126,7 +126,7 @@ func (f Folder) checkSpace() error {
 // process, and does the work of this process with the credentials of the keeper.
 func (h *Handover) Attach(ctx context.Context, cfg node.EmbedConfig) (*node.Attachment, error) {
 	cfg.HandsOverTo = h.setup.Key
-	cfg.LeaveToKeeper = func(ctx context.Context) (bool, error) { return true, h.ensureWorker(ctx) }
+	cfg.LeaveToBackgroundWorker = func(ctx context.Context) (bool, error) { return true, h.ensureWorker(ctx) }
 	return node.Attach(ctx, cfg)
 }
 

@@ -21,10 +21,10 @@ type Opener func(Settings, Secrets) (*backend.Resolver, error)
 // Registry knows the commands of a node and the transfers that each works on. It implements
 // [ends.Callers] and is safe for concurrent use.
 type Registry struct {
-	// HostedByKeeper reports that a keeper runs the node. Abandoned, if not nil, is called with the work
+	// HostedByBackgroundWorker reports that a keeper runs the node. Abandoned, if not nil, is called with the work
 	// that must stop because its command has ended. Both are set before the first command attaches.
-	HostedByKeeper bool
-	Abandoned      func(ids []string)
+	HostedByBackgroundWorker bool
+	Abandoned                func(ids []string)
 
 	open Opener
 	// nobody is the resolver without the credentials of any command.
@@ -32,8 +32,8 @@ type Registry struct {
 
 	mu       sync.Mutex // guards the fields below
 	attached map[string]*caller
-	// keepers has the attached keepers by name.
-	keepers map[string]*caller
+	// backgroundWorkers has the attached keepers by name.
+	backgroundWorkers map[string]*caller
 	// workers maps a transfer ID to the commands that have worked on the transfer, in order of
 	// precedence.
 	workers map[string][]*caller
@@ -51,11 +51,11 @@ type caller struct {
 // whose command is not attached.
 func NewRegistry(open Opener, nobody *backend.Resolver) *Registry {
 	return &Registry{
-		open:     open,
-		nobody:   nobody,
-		attached: map[string]*caller{},
-		keepers:  map[string]*caller{},
-		workers:  map[string][]*caller{},
+		open:              open,
+		nobody:            nobody,
+		attached:          map[string]*caller{},
+		backgroundWorkers: map[string]*caller{},
+		workers:           map[string][]*caller{},
 	}
 }
 
@@ -72,13 +72,13 @@ func (r *Registry) Attach(settings Settings, secrets Secrets) (id string, detach
 	c := &caller{id: rand.Text(), settings: settings, backends: backends}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if settings.HandsOverTo != "" && r.keeperOf(&settings) == nil {
+	if settings.HandsOverTo != "" && r.backgroundWorkerOf(&settings) == nil {
 		backends.Close()
-		return "", nil, errNoKeeper
+		return "", nil, errNoBackgroundWorker
 	}
 	r.attached[c.id] = c
 	if settings.Keeper != "" {
-		r.keepers[settings.Keeper] = c
+		r.backgroundWorkers[settings.Keeper] = c
 	}
 	return c.id, func() { r.detach(c) }, nil
 }
@@ -86,8 +86,8 @@ func (r *Registry) Attach(settings Settings, secrets Secrets) (id string, detach
 func (r *Registry) detach(c *caller) {
 	r.mu.Lock()
 	delete(r.attached, c.id)
-	if r.keepers[c.settings.Keeper] == c {
-		delete(r.keepers, c.settings.Keeper)
+	if r.backgroundWorkers[c.settings.Keeper] == c {
+		delete(r.backgroundWorkers, c.settings.Keeper)
 	}
 	abandoned := r.abandonedBy(c)
 	r.mu.Unlock()
@@ -114,7 +114,7 @@ func (r *Registry) withCaller(ctx context.Context, id string) context.Context {
 	defer r.mu.Unlock()
 	c := r.attached[id]
 	if c != nil {
-		c = cmp.Or(r.keeperOf(&c.settings), c)
+		c = cmp.Or(r.backgroundWorkerOf(&c.settings), c)
 	}
 	return context.WithValue(ctx, callerKey{}, c)
 }

@@ -117,7 +117,7 @@ func (b *backgroundWork) folderError(err error) error {
 func (b *backgroundWork) attach(ctx context.Context, cfg node.EmbedConfig) (*node.Attachment, error) {
 	if b.handover == nil {
 		resumed := b.resume(ctx)
-		cfg.LeaveToKeeper = func(context.Context) (bool, error) { return resumed.Running(), nil }
+		cfg.LeaveToBackgroundWorker = func(context.Context) (bool, error) { return resumed.Running(), nil }
 		return node.Attach(ctx, cfg)
 	}
 	// The keeper of this command starts first, because it takes over the tickets of its predecessor.

@@ -14,9 +14,9 @@ import (
 
 // A keeper is a command that follows background work; see package background.
 
-// errNoKeeper makes a command wait until its keeper is attached. If the command started the work with
+// errNoBackgroundWorker makes a command wait until its keeper is attached. If the command started the work with
 // its own backends, they would close under that work when the command exits.
-var errNoKeeper = errors.New("background worker is not connected yet")
+var errNoBackgroundWorker = errors.New("background worker is not connected yet")
 
 // Guests returns the number of attached commands besides the one that runs the node.
 func (r *Registry) Guests() int {
@@ -25,12 +25,12 @@ func (r *Registry) Guests() int {
 	return max(len(r.attached)-1, 0)
 }
 
-// keeperOf returns the keeper to which a command hands its work, or nil. It must be called with mu held.
-func (r *Registry) keeperOf(s *Settings) *caller {
+// backgroundWorkerOf returns the keeper to which a command hands its work, or nil. It must be called with mu held.
+func (r *Registry) backgroundWorkerOf(s *Settings) *caller {
 	if s.HandsOverTo == "" {
 		return nil
 	}
-	return r.keepers[s.HandsOverTo]
+	return r.backgroundWorkers[s.HandsOverTo]
 }
 
 // abandonedBy forgets a command that has ended, and returns the work on which no other command works. It must
@@ -40,7 +40,7 @@ func (r *Registry) keeperOf(s *Settings) *caller {
 // node for hours, so the work of a command that was killed would continue unasked. The work of a keeper that
 // was stopped would continue without its credentials, and fail.
 func (r *Registry) abandonedBy(c *caller) (ids []string) {
-	if r.Abandoned == nil || r.byDefault != nil || (!r.HostedByKeeper && c.settings.Keeper == "") {
+	if r.Abandoned == nil || r.byDefault != nil || (!r.HostedByBackgroundWorker && c.settings.Keeper == "") {
 		return nil
 	}
 	for id, workers := range r.workers {
