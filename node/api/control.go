@@ -84,7 +84,7 @@ func (s *service) UpdateTransfer(ctx context.Context, req *connect.Request[pb.Up
 	return s.join(ctx, req.Msg.GetId(), req.Msg.GetCompletionGroup())
 }
 
-// checkNewURL applies [translate.RefuseShownURL] to a transfer.
+// checkNewURL applies [translate.RejectRedactedURL] to a transfer.
 func (s *service) checkNewURL(ctx context.Context, id, url string) error {
 	id, e := transferID(ctx, id)
 	if e != nil {
@@ -94,7 +94,7 @@ func (s *service) checkNewURL(ctx context.Context, id, url string) error {
 	if err != nil {
 		return err
 	}
-	return translate.RefuseShownURL(url, now.State.Spec.Server().URL())
+	return translate.RejectRedactedURL(url, now.State.Spec.Server().URL())
 }
 
 // join adds a transfer to a completion group. It runs after all other changes, because the group

@@ -20,7 +20,7 @@ func fillAfter(m *pb.Transfer, st *transfer.State) {
 	m.AttentionDeadline = moment(cmp.Or(st.GivesUpAt(), st.AttentionDeadline))
 	m.AttemptHistory = attempts(namespace.Of(spec.ID), st.History)
 	if !spec.BodySource.IsZero() {
-		m.BodySource = ShownEndpoint(spec.BodySource.URL())
+		m.BodySource = RedactedEndpoint(spec.BodySource.URL())
 	}
 	if !spec.ContinueFrom.IsZero() {
 		m.ContinueFrom = &pb.Endpoint{Url: spec.ContinueFrom.URL()}

@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// ShownEndpoint returns the endpoint for a URL without its query, which may be a secret.
-func ShownEndpoint(url string) *pb.Endpoint { return shortened(url, place.RedactLocation(url)) }
+// RedactedEndpoint returns the endpoint for a URL without its query, which may be a secret.
+func RedactedEndpoint(url string) *pb.Endpoint { return shortened(url, place.RedactLocation(url)) }
 
 // shortened returns the endpoint for the shown part of a URL, and marks it if that part lacks the query.
 func shortened(url, shown string) *pb.Endpoint {
@@ -42,10 +42,10 @@ func refuseHiddenQuery(field string, endpoints ...*pb.Endpoint) *errcode.Error {
 	return nil
 }
 
-// RefuseShownURL refuses a new URL for a transfer if it is the stored URL as responses show it. An update has
+// RejectRedactedURL refuses a new URL for a transfer if it is the stored URL as responses show it. An update has
 // no endpoint that could carry the mark.
-func RefuseShownURL(url, stored string) error {
-	if shown := ShownEndpoint(stored); !shown.GetQueryHidden() || shown.GetUrl() != url {
+func RejectRedactedURL(url, stored string) error {
+	if shown := RedactedEndpoint(stored); !shown.GetQueryHidden() || shown.GetUrl() != url {
 		return nil
 	}
 	return errcode.Invalid(errcode.URLInvalid, "url",

@@ -52,7 +52,7 @@ func end(url string) *pb.Endpoint {
 	if url == "" {
 		return nil
 	}
-	return ShownEndpoint(url)
+	return RedactedEndpoint(url)
 }
 
 // fillOptional sets the optional fields that have a value.

@@ -80,11 +80,11 @@ func fromTemplate(spec *request.Spec) *pb.Transfer {
 	return m
 }
 
-// shownTemplate is [ShownEndpoint] for a text that may begin with a variable.
+// shownTemplate is [RedactedEndpoint] for a text that may begin with a variable.
 func shownTemplate(url string) *pb.Endpoint {
 	rest, found := strings.CutPrefix(url, memberDestination)
 	if !found {
-		return ShownEndpoint(url)
+		return RedactedEndpoint(url)
 	}
 	if i := strings.IndexAny(rest, "?#"); i >= 0 {
 		rest = rest[:i]

@@ -124,7 +124,7 @@ func (o *outcome) message() *pb.Transfer {
 		return t
 	}
 	if o.ended() && o.failure() != nil && client.ErrorOf(t) == nil {
-		t = cmp.Or(proto.CloneOf(t), &pb.Transfer{Source: translate.ShownEndpoint(o.want.Source)})
+		t = cmp.Or(proto.CloneOf(t), &pb.Transfer{Source: translate.RedactedEndpoint(o.want.Source)})
 		t.Status = pb.Transfer_FAILED
 		t.Error = cli.Describe(o.failure())
 	}

@@ -26,8 +26,8 @@ func (r *Runner) Preview(ctx context.Context, all []*Request) error {
 		}
 		t := want.Message()
 		list.Transfers = append(list.Transfers, &pb.Transfer{
-			Source:       translate.ShownEndpoint(t.GetSource().GetUrl()),
-			Destination:  translate.ShownEndpoint(uploadedURL(t)),
+			Source:       translate.RedactedEndpoint(t.GetSource().GetUrl()),
+			Destination:  translate.RedactedEndpoint(uploadedURL(t)),
 			RemoveSource: t.GetRemoveSource(),
 		})
 	}
