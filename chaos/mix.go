@@ -197,7 +197,7 @@ func RunMix(ctx context.Context, opts MixOptions) (MixReport, error) {
 		workers.Go(func() { work(working) })
 	}
 	m.began = time.Now()
-	if err = m.strikes(ctx); err == nil {
+	if err = m.injectFaults(ctx); err == nil {
 		err = m.settle(ctx)
 	}
 	if err == nil && opts.Everywhere != "" {
@@ -260,8 +260,8 @@ func (m *mix) total() (n int) {
 	return n
 }
 
-// strikes injects faults until the time is over, and then undoes them.
-func (m *mix) strikes(ctx context.Context) error {
+// injectFaults injects faults until the time is over, and then undoes them.
+func (m *mix) injectFaults(ctx context.Context) error {
 	dice := mathrand.New(mathrand.NewPCG(m.opts.Seed, 10))
 	table := m.able()
 	if len(table) == 0 {
@@ -290,7 +290,7 @@ func (m *mix) strikes(ctx context.Context) error {
 		for len(waiting) < min(waitingFaults, left) {
 			waiting = append(waiting, choose(dice, table))
 		}
-		var s *strike
+		var s *plannedFault
 		if s, waiting = m.decide(lasting, dice, waiting); s == nil {
 			continue
 		}
@@ -311,14 +311,14 @@ func (m *mix) strikes(ctx context.Context) error {
 
 // decide waits until one of the nemeses can strike, and returns its plan and the other nemeses. To
 // choose others instead would favor the mildest faults, which are always possible.
-func (m *mix) decide(ctx context.Context, dice *mathrand.Rand, waiting []Nemesis) (*strike, []Nemesis) {
+func (m *mix) decide(ctx context.Context, dice *mathrand.Rand, waiting []Nemesis) (*plannedFault, []Nemesis) {
 	ctx, cancel := context.WithTimeout(ctx, turnTimeout)
 	defer cancel()
 	// The number of attempts must not change the later decisions.
 	own := dice.Uint64()
 	for attempt := uint64(0); ; attempt++ {
 		for i, n := range waiting {
-			if s := n.Strike(m, mathrand.New(mathrand.NewPCG(own, attempt))); s != nil {
+			if s := n.Plan(m, mathrand.New(mathrand.NewPCG(own, attempt))); s != nil {
 				s.kind = n.Kind
 				return s, slices.Delete(waiting, i, i+1)
 			}
@@ -347,7 +347,7 @@ func choose(dice *mathrand.Rand, table []Nemesis) Nemesis {
 
 // perform injects a fault, keeps it in place for its planned time or until the context lasting
 // ends, and then undoes it. It records these steps in the history.
-func (m *mix) perform(ctx, lasting context.Context, s *strike) {
+func (m *mix) perform(ctx, lasting context.Context, s *plannedFault) {
 	overlaps := 1
 	if s.side {
 		overlaps = 0
@@ -385,7 +385,7 @@ func (m *mix) perform(ctx, lasting context.Context, s *strike) {
 		struck = union(struck, m.load.open())
 	}
 	e.End = m.rec.Now()
-	e.Fault.Struck = struck
+	e.Fault.Affected = struck
 	m.rec.Add(e)
 	m.mu.Lock()
 	for _, n := range s.nodes {

@@ -36,8 +36,8 @@ CREATE EVENT TRIGGER watch_records ON ddl_command_end WHEN TAG IN ('CREATE TABLE
 type mixDatabase struct {
 	server *postgrestest.Server
 	proxy  *postgrestest.Proxy
-	// struck is set while a nemesis has reserved the database.
-	struck atomic.Bool
+	// reserved is set while a nemesis has reserved the database.
+	reserved atomic.Bool
 }
 
 // openDatabase starts a database that by default loses its last commits in a crash.

@@ -23,7 +23,7 @@ func (m *mix) breakAll(ctx context.Context) error {
 	}
 	m.awaitShards(ctx)
 	m.opts.Logf("%s strikes all nodes", kind)
-	fault := &history.Fault{Kind: kind, Everywhere: true, Struck: m.load.open()}
+	fault := &history.Fault{Kind: kind, Everywhere: true, Affected: m.load.open()}
 	var repairs []undo
 	for _, n := range m.c.Live() {
 		repair, err := brokenNemeses[at].inject(ctx, m, n, int(m.opts.Seed))
@@ -37,7 +37,7 @@ func (m *mix) breakAll(ctx context.Context) error {
 	}
 	began := m.rec.Now()
 	err := nodes.Idle(ctx, everywhereFor)
-	fault.Struck = union(fault.Struck, m.load.open())
+	fault.Affected = union(fault.Affected, m.load.open())
 	m.rec.Add(history.Event{At: began, End: m.rec.Now(), Fault: fault})
 	return errors.Join(err, undoAll(repairs)(ctx))
 }

@@ -62,7 +62,7 @@ func TestRollingUpgrade_Long(t *testing.T) {
 func TestNemeses(t *testing.T) {
 	kinds := map[string]bool{}
 	for _, n := range slices.Concat(Nemeses, databaseNemeses, rollbackNemeses) {
-		if n.Kind == "" || n.About == "" || n.Weight <= 0 || n.Strike == nil || kinds[n.Kind] {
+		if n.Kind == "" || n.About == "" || n.Weight <= 0 || n.Plan == nil || kinds[n.Kind] {
 			t.Errorf("%q is not complete, or there are two", n.Kind)
 		}
 		kinds[n.Kind] = true

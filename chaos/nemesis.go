@@ -60,9 +60,9 @@ type Nemesis struct {
 	Weight int
 	// Permanent marks a fault of one node that may also be left in place for good.
 	Permanent bool
-	// Strike plans a fault for the nodes that are currently free, with dice as its only source of
+	// Plan plans a fault for the nodes that are currently free, with dice as its only source of
 	// randomness. It returns nil if no fault is possible.
-	Strike func(m *mix, dice *mathrand.Rand) *strike
+	Plan func(m *mix, dice *mathrand.Rand) *plannedFault
 	// inject is set for a fault that all nodes can have at once.
 	inject injector
 }
@@ -73,8 +73,8 @@ type injector func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, 
 // undo ends a fault.
 type undo func(context.Context) error
 
-// strike is a planned fault.
-type strike struct {
+// plannedFault is a planned fault.
+type plannedFault struct {
 	kind, detail string
 	nodes        []*nodes.Node
 	// begin injects the fault. It returns the function that undoes the fault, or nil if there is

@@ -31,7 +31,7 @@ func broken(part, about string, needs need, inject injector) Nemesis {
 		Needs:     needs | needMachines | needMany,
 		Weight:    3,
 		Permanent: true,
-		Strike:    lasting(3, 45, inject),
+		Plan:      lasting(3, 45, inject),
 		inject:    inject,
 	}
 }

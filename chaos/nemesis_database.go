@@ -16,21 +16,21 @@ var databaseNemeses = []Nemesis{
 		About:  "the database crashes, and starts again",
 		Needs:  needDatabase,
 		Weight: 6,
-		Strike: strikeDatabase(10, func(d *mixDatabase) { d.server.Crash() }, func(d *mixDatabase) error { return d.server.Start() }),
+		Plan:   planDatabaseFault(10, func(d *mixDatabase) { d.server.Crash() }, func(d *mixDatabase) error { return d.server.Start() }),
 	},
 	{
 		Kind:   "database.drop",
 		About:  "all connections to the database end",
 		Needs:  needDatabase,
 		Weight: 6,
-		Strike: strikeDatabase(0, func(d *mixDatabase) { d.proxy.Drop() }, func(*mixDatabase) error { return nil }),
+		Plan:   planDatabaseFault(0, func(d *mixDatabase) { d.proxy.Drop() }, func(*mixDatabase) error { return nil }),
 	},
 	{
 		Kind:   "database.silent",
 		About:  "the open connections to the database stop responding",
 		Needs:  needDatabase,
 		Weight: 3,
-		Strike: strikeDatabase(12, func(d *mixDatabase) { d.proxy.Silence() }, func(d *mixDatabase) error {
+		Plan: planDatabaseFault(12, func(d *mixDatabase) { d.proxy.Silence() }, func(d *mixDatabase) error {
 			d.proxy.Drop()
 			return nil
 		}),
@@ -40,28 +40,28 @@ var databaseNemeses = []Nemesis{
 		About:  "the reply to every fourth commit is lost",
 		Needs:  needDatabase,
 		Weight: 9,
-		Strike: strikeDatabase(6, func(d *mixDatabase) { d.proxy.LoseEvery.Store(4) }, func(d *mixDatabase) error {
+		Plan: planDatabaseFault(6, func(d *mixDatabase) { d.proxy.LoseEvery.Store(4) }, func(d *mixDatabase) error {
 			d.proxy.LoseEvery.Store(0)
 			return nil
 		}),
 	},
 }
 
-// strikeDatabase returns a Plan function for a fault that lasts up to longest seconds. Such faults do not overlap.
-func strikeDatabase(longest float64, begin func(*mixDatabase), end func(*mixDatabase) error) func(*mix, *mathrand.Rand) *strike {
-	return func(m *mix, dice *mathrand.Rand) *strike {
+// planDatabaseFault returns a Plan function for a fault that lasts up to longest seconds. Such faults do not overlap.
+func planDatabaseFault(longest float64, begin func(*mixDatabase), end func(*mixDatabase) error) func(*mix, *mathrand.Rand) *plannedFault {
+	return func(m *mix, dice *mathrand.Rand) *plannedFault {
 		hold := m.lasts(dice, longest/10, longest)
-		if !m.room() || m.database.struck.Swap(true) {
+		if !m.room() || m.database.reserved.Swap(true) {
 			return nil
 		}
-		return &strike{
+		return &plannedFault{
 			hold:   hold,
 			detail: fmt.Sprintf("for %.1f s", hold.Seconds()),
 			begin: func(context.Context) (undo, error) {
 				calm := m.disturb(proxy.Rule{Scope: proxy.State}) // matches no call, and tells storeFailedSince
 				begin(m.database)
 				return func(ctx context.Context) error {
-					defer m.database.struck.Store(false)
+					defer m.database.reserved.Store(false)
 					return errors.Join(end(m.database), calm(ctx))
 				}, nil
 			},

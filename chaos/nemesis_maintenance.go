@@ -34,8 +34,8 @@ var maintenanceNemesis = Nemesis{
 	About:  "drain, restart and uncordon each node, add one and remove one",
 	Needs:  needMaintenance,
 	Weight: 1,
-	Strike: func(m *mix, _ *mathrand.Rand) *strike {
-		s := &strike{ordinary: true, nodes: m.c.Nodes()}
+	Plan: func(m *mix, _ *mathrand.Rand) *plannedFault {
+		s := &plannedFault{ordinary: true, nodes: m.c.Nodes()}
 		s.begin = func(ctx context.Context) (undo, error) {
 			day := &maintenanceDay{m: m}
 			err := day.spend(ctx)
@@ -84,7 +84,7 @@ func (d *maintenanceDay) spend(ctx context.Context) error {
 
 // step performs a part of the day, and records it like a fault.
 func (d *maintenanceDay) step(ctx context.Context, kind string, n *nodes.Node, do func(context.Context, *nodes.Node) error) {
-	d.m.perform(ctx, ctx, &strike{
+	d.m.perform(ctx, ctx, &plannedFault{
 		kind:     kind,
 		nodes:    []*nodes.Node{n},
 		graceful: true,

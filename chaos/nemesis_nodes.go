@@ -17,39 +17,39 @@ import (
 
 // processNemeses strike processes.
 var processNemeses = []Nemesis{
-	{Kind: "kill", About: "kill -9 a node, and start it again", Weight: 30, Strike: strikeKill(false)},
+	{Kind: "kill", About: "kill -9 a node, and start it again", Weight: 30, Plan: planKillFault(false)},
 	{
 		Kind:   "kill.fresh",
 		About:  "the same, with an empty data folder, as on another machine",
 		Weight: 6,
-		Strike: strikeKill(true),
+		Plan:   planKillFault(true),
 	},
 	{
 		Kind:   history.FaultMachine,
 		About:  "a machine disappears with its node: nothing answers at its address",
 		Needs:  needLinks | needMany,
 		Weight: 2,
-		Strike: lasting(14, 20, unplug),
+		Plan:   lasting(14, 20, unplug),
 	},
 	{
 		Kind:   "kill.all",
 		About:  "kill -9 all nodes at once, and start them in random order",
 		Weight: 10,
-		Strike: strikeKillAll,
+		Plan:   planKillAllFault,
 	},
 	{
 		Kind:   "kill.call",
 		About:  "a node dies at a call to the store: the first, the second and so on, done or not",
 		Needs:  needObjects,
 		Weight: 16,
-		Strike: strikeCall,
+		Plan:   planCallFault,
 	},
 	{
 		Kind:   "stop",
 		About:  "stop a process for 1 s to 20 s, and let it go on",
 		Needs:  needProcesses,
 		Weight: 10,
-		Strike: lasting(1, 20, func(_ context.Context, _ *mix, n *nodes.Node, _ int) (undo, error) {
+		Plan: lasting(1, 20, func(_ context.Context, _ *mix, n *nodes.Node, _ int) (undo, error) {
 			return func(ctx context.Context) error {
 				if err := n.Continue(); err != nil {
 					return err
@@ -61,29 +61,29 @@ var processNemeses = []Nemesis{
 			}, n.Pause()
 		}),
 	},
-	{Kind: "restart", About: "end a node in good order, and start it again", Weight: 4, Strike: strikeRestart},
+	{Kind: "restart", About: "end a node in good order, and start it again", Weight: 4, Plan: planRestartFault},
 	{
 		Kind:   "drain",
 		About:  "drain a node by command, and take it back",
 		Needs:  needMany,
 		Weight: 3,
-		Strike: strikeOperate((*client.Client).Drain),
+		Plan:   planOperateFault((*client.Client).Drain),
 	},
 	{
 		Kind:   "drain.cordon",
 		About:  "keep new work off a node for a while",
 		Needs:  needMany,
 		Weight: 2,
-		Strike: strikeOperate((*client.Client).Cordon),
+		Plan:   planOperateFault((*client.Client).Cordon),
 	},
-	{Kind: "join", About: "one more node joins, and leaves again or is killed", Weight: 3, Strike: strikeJoin},
+	{Kind: "join", About: "one more node joins, and leaves again or is killed", Weight: 3, Plan: planJoinFault},
 	{
 		Kind:      "disk.full",
 		About:     "a node finds its disk full",
 		Needs:     needSimulation,
 		Weight:    3,
 		Permanent: true,
-		Strike: lasting(3, 15, func(_ context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {
+		Plan: lasting(3, 15, func(_ context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {
 			return m.simulation.Fill(n.Number), nil
 		}),
 	},
@@ -96,14 +96,14 @@ var linkNemeses = []Nemesis{
 		About:  "a node gets a tenth of the rate of one connection from the origin",
 		Needs:  needSimulation,
 		Weight: 3,
-		Strike: lasting(5, 20, slowDown),
+		Plan:   lasting(5, 20, slowDown),
 	},
 	{
 		Kind:   "cut.full",
 		About:  "cut a node, or half of them, off from all others",
 		Needs:  needLinks | needMany,
 		Weight: 6,
-		Strike: strikeCut(true, true),
+		Plan:   planCutFault(true, true),
 	},
 	{
 		Kind:      "cut.oneway",
@@ -111,7 +111,7 @@ var linkNemeses = []Nemesis{
 		Needs:     needLinks | needMany,
 		Weight:    4,
 		Permanent: true,
-		Strike:    strikeCut(true, false),
+		Plan:      planCutFault(true, false),
 	},
 	{
 		Kind:      "cut.deaf",
@@ -119,14 +119,14 @@ var linkNemeses = []Nemesis{
 		Needs:     needLinks | needMany,
 		Weight:    3,
 		Permanent: true,
-		Strike:    strikeCut(false, true),
+		Plan:      planCutFault(false, true),
 	},
 	{
 		Kind:   "cut.partial",
 		About:  "cut two nodes off from each other while all others see both",
 		Needs:  needLinks | needMany,
 		Weight: 4,
-		Strike: lasting(2, 20, func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error) {
+		Plan: lasting(2, 20, func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error) {
 			others := slices.DeleteFunc(m.c.Nodes(), func(o *nodes.Node) bool { return o == n || o == m.guest })
 			other := others[roll%len(others)]
 			return m.cut(ctx, [][2]int{{n.Number, other.Number}, {other.Number, n.Number}})
@@ -138,7 +138,7 @@ var linkNemeses = []Nemesis{
 		Needs:     needObjects,
 		Weight:    6,
 		Permanent: true,
-		Strike: lasting(1, 18, func(_ context.Context, m *mix, n *nodes.Node, roll int) (undo, error) {
+		Plan: lasting(1, 18, func(_ context.Context, m *mix, n *nodes.Node, roll int) (undo, error) {
 			return func(context.Context) error { return m.proxy.Cut(n.Name, proxy.Open) }, m.proxy.Cut(n.Name, []proxy.Cut{proxy.Silent, proxy.Refused}[roll%2])
 		}),
 	},
@@ -147,7 +147,7 @@ var linkNemeses = []Nemesis{
 		About:  "lose 1, 5, 20 or 50 percent of what arrives at a node",
 		Needs:  needLinks,
 		Weight: 5,
-		Strike: lasting(3, 20, func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error) {
+		Plan: lasting(3, 20, func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error) {
 			return m.links.Lose(ctx, []int{1, 5, 20, 50}[roll%4], n.Number)
 		}),
 	},
@@ -155,8 +155,8 @@ var linkNemeses = []Nemesis{
 
 // lasting returns a Strike function for a fault that affects one node and may overlap other faults.
 // The arguments from and to bound the fault's duration, in seconds.
-func lasting(from, to float64, begin injector) func(*mix, *mathrand.Rand) *strike {
-	return func(m *mix, dice *mathrand.Rand) *strike {
+func lasting(from, to float64, begin injector) func(*mix, *mathrand.Rand) *plannedFault {
+	return func(m *mix, dice *mathrand.Rand) *plannedFault {
 		hold := m.lasts(dice, from, to)
 		roll := dice.IntN(1 << 20)
 		if !m.room() {
@@ -166,7 +166,7 @@ func lasting(from, to float64, begin injector) func(*mix, *mathrand.Rand) *strik
 		if n == nil {
 			return nil
 		}
-		return &strike{
+		return &plannedFault{
 			nodes:  []*nodes.Node{n},
 			hold:   hold,
 			detail: fmt.Sprintf("for %.1f s", hold.Seconds()),
@@ -175,8 +175,8 @@ func lasting(from, to float64, begin injector) func(*mix, *mathrand.Rand) *strik
 	}
 }
 
-func strikeKill(fresh bool) func(*mix, *mathrand.Rand) *strike {
-	return func(m *mix, dice *mathrand.Rand) *strike {
+func planKillFault(fresh bool) func(*mix, *mathrand.Rand) *plannedFault {
+	return func(m *mix, dice *mathrand.Rand) *plannedFault {
 		// The node usually returns before other nodes take over, and sometimes much later.
 		hold := m.lasts(dice, 0, 1)
 		if dice.IntN(3) == 0 {
@@ -186,7 +186,7 @@ func strikeKill(fresh bool) func(*mix, *mathrand.Rand) *strike {
 		if n == nil {
 			return nil
 		}
-		return &strike{
+		return &plannedFault{
 			nodes:  []*nodes.Node{n},
 			hold:   hold,
 			detail: fmt.Sprintf("for %.1f s", hold.Seconds()),
@@ -209,14 +209,14 @@ func unplug(ctx context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {
 	}, err
 }
 
-func strikeKillAll(m *mix, dice *mathrand.Rand) *strike {
+func planKillAllFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	hold := m.lasts(dice, 0, 2)
 	all := m.takeAll()
 	if all == nil {
 		return nil
 	}
 	dice.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	return &strike{
+	return &plannedFault{
 		nodes: all,
 		hold:  hold,
 		begin: func(ctx context.Context) (undo, error) {
@@ -240,9 +240,9 @@ const (
 	mostCalls        = 60
 )
 
-// strikeCall kills a node before or after the store executes the node's k-th request. Each use of
-// strikeCall increases k by one.
-func strikeCall(m *mix, dice *mathrand.Rand) *strike {
+// planCallFault kills a node before or after the store executes the node's k-th request. Each use of
+// planCallFault increases k by one.
+func planCallFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	call := m.calls%mostCalls + 1
 	rule := proxy.Rule{Nth: call, Do: oneOf(dice, proxy.Drop, proxy.Lose)}
 	s := m.killAt(dice, rule, fmt.Sprintf("%s at call %d", rule.Do, call))
@@ -253,13 +253,13 @@ func strikeCall(m *mix, dice *mathrand.Rand) *strike {
 }
 
 // killAt plans to kill a node at the call that a rule selects.
-func (m *mix) killAt(dice *mathrand.Rand, rule proxy.Rule, detail string) *strike {
+func (m *mix) killAt(dice *mathrand.Rand, rule proxy.Rule, detail string) *plannedFault {
 	n := m.take(dice)
 	if n == nil {
 		return nil
 	}
 	rule.Node = n.Name
-	return &strike{
+	return &plannedFault{
 		nodes:  []*nodes.Node{n},
 		detail: detail,
 		begin: func(ctx context.Context) (undo, error) {
@@ -292,13 +292,13 @@ func (m *mix) ambush(ctx context.Context, rule proxy.Rule, do func()) {
 	_ = end(ctx) // a rule is always removed
 }
 
-func strikeRestart(m *mix, dice *mathrand.Rand) *strike {
+func planRestartFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	hold := m.lasts(dice, 0, 3)
 	n := m.take(dice)
 	if n == nil {
 		return nil
 	}
-	return &strike{
+	return &plannedFault{
 		nodes:    []*nodes.Node{n},
 		hold:     hold,
 		graceful: true,
@@ -326,12 +326,12 @@ func (m *mix) operate(ctx context.Context, verb operation, n *nodes.Node) error 
 	}
 }
 
-// strikeOperate drains or cordons a node.
-func strikeOperate(verb operation) func(*mix, *mathrand.Rand) *strike {
+// planOperateFault drains or cordons a node.
+func planOperateFault(verb operation) func(*mix, *mathrand.Rand) *plannedFault {
 	decide := lasting(2, 10, func(ctx context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {
 		return func(ctx context.Context) error { return m.operate(ctx, (*client.Client).Uncordon, n) }, m.operate(ctx, verb, n)
 	})
-	return func(m *mix, dice *mathrand.Rand) *strike {
+	return func(m *mix, dice *mathrand.Rand) *plannedFault {
 		s := decide(m, dice)
 		if s != nil {
 			s.graceful = true
@@ -340,7 +340,7 @@ func strikeOperate(verb operation) func(*mix, *mathrand.Rand) *strike {
 	}
 }
 
-func strikeJoin(m *mix, dice *mathrand.Rand) *strike {
+func planJoinFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	hold := m.lasts(dice, 5, 15)
 	leaves := dice.IntN(2) == 0
 	if !m.room() || (m.guest != nil && m.isHeld(m.guest)) {
@@ -358,7 +358,7 @@ func strikeJoin(m *mix, dice *mathrand.Rand) *strike {
 	m.mu.Lock()
 	m.held[n] = true
 	m.mu.Unlock()
-	return &strike{
+	return &plannedFault{
 		nodes:  []*nodes.Node{n},
 		hold:   hold,
 		mayEnd: true,
@@ -374,9 +374,9 @@ func strikeJoin(m *mix, dice *mathrand.Rand) *strike {
 	}
 }
 
-// strikeCut cuts the links from a node to the others (outward), those to it (inward), or both. Unless
+// planCutFault cuts the links from a node to the others (outward), those to it (inward), or both. Unless
 // the cut is permanent, up to half of the nodes may be on that side.
-func strikeCut(outward, inward bool) func(*mix, *mathrand.Rand) *strike {
+func planCutFault(outward, inward bool) func(*mix, *mathrand.Rand) *plannedFault {
 	return lasting(1, 15, func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error) {
 		side := []*nodes.Node{n}
 		for _, other := range m.c.Nodes() {

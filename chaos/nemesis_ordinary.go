@@ -48,10 +48,10 @@ func ordinary(name, about string, needs need, begin injector) Nemesis {
 		About:  about,
 		Needs:  needs,
 		Weight: 3,
-		Strike: func(m *mix, dice *mathrand.Rand) *strike {
+		Plan: func(m *mix, dice *mathrand.Rand) *plannedFault {
 			n := m.c.Nodes()[dice.IntN(m.opts.Nodes)]
 			roll := dice.IntN(1 << 20)
-			return &strike{
+			return &plannedFault{
 				ordinary: true,
 				nodes:    []*nodes.Node{n},
 				begin:    func(ctx context.Context) (undo, error) { return begin(ctx, m, n, roll) },
@@ -83,7 +83,7 @@ func swapAddresses(ctx context.Context, m *mix, n *nodes.Node, _ int) (undo, err
 }
 
 // spendDay lets an ordinary day pass, and records its harm. No fault may be under way.
-func (m *mix) spendDay(ctx context.Context, s *strike) error {
+func (m *mix) spendDay(ctx context.Context, s *plannedFault) error {
 	if trouble := m.awaitRecovery(ctx); trouble != nil {
 		m.opts.Logf("%s is left out: %q", s.kind, trouble)
 		return nil

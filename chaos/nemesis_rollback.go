@@ -18,18 +18,18 @@ var rollbackNemeses = []Nemesis{
 		About:  "the state store fails over to a replica that lacks up to 8 s",
 		Needs:  needState | needReplica,
 		Weight: 9,
-		Strike: strikeRollback,
+		Plan:   planRollbackFault,
 	},
 	{
 		Kind:   history.FaultRestore,
 		About:  "the same while all nodes are down",
 		Needs:  needState | needReplica,
 		Weight: 1,
-		Strike: strikeRestore,
+		Plan:   planRestoreFault,
 	},
 }
 
-func strikeRollback(m *mix, dice *mathrand.Rand) *strike {
+func planRollbackFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	lag := m.lasts(dice, 0.2, 8)
 	if !m.replica.freeze() {
 		return nil
@@ -39,7 +39,7 @@ func strikeRollback(m *mix, dice *mathrand.Rand) *strike {
 		m.replica.release(ctx)
 		return nil
 	}
-	return &strike{
+	return &plannedFault{
 		hold:   lag,
 		afresh: true,
 		detail: fmt.Sprintf("by %.1f s", lag.Seconds()),
@@ -50,8 +50,8 @@ func strikeRollback(m *mix, dice *mathrand.Rand) *strike {
 // lastRequests is how long the requests of a killed node may still be on their way to the store.
 const lastRequests = 2 * time.Second
 
-func strikeRestore(m *mix, dice *mathrand.Rand) *strike {
-	s := strikeRollback(m, dice)
+func planRestoreFault(m *mix, dice *mathrand.Rand) *plannedFault {
+	s := planRollbackFault(m, dice)
 	if s == nil {
 		return nil
 	}

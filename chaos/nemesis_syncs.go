@@ -18,41 +18,41 @@ var syncNemeses = []Nemesis{
 		About:  "a node dies when it writes a file of a sync, done or not",
 		Needs:  needSimulation | needSyncs,
 		Weight: 10,
-		Strike: strikeBatch("put"),
+		Plan:   planBatchFault("put"),
 	},
 	{
 		Kind:   "kill.delete",
 		About:  "a node dies when it deletes a file of a sync, done or not",
 		Needs:  needSimulation | needSyncs,
 		Weight: 6,
-		Strike: strikeBatch("delete"),
+		Plan:   planBatchFault("delete"),
 	},
 	{
 		Kind:   "store.lease",
 		About:  "a node loses the state store while it repeats a write to a destination",
 		Needs:  needSimulation,
 		Weight: 5,
-		Strike: strikeLease,
+		Plan:   planLeaseFault,
 	},
 	{
 		Kind:   "store.unconfirmed",
 		About:  "writes of a sync are done, but neither a response nor a look at the object confirms them",
 		Needs:  needSimulation | needSyncs,
 		Weight: 3,
-		Strike: strikeUnconfirmed,
+		Plan:   planUnconfirmedFault,
 	},
 	{
 		Kind:   "store.replay",
 		About:  "writes of a sync arrive again after later ones",
 		Needs:  needObjects | needSyncs,
 		Weight: 3,
-		Strike: strikeStore(proxy.Rule{Ops: []string{"put"}, Key: copyFolder, Do: proxy.Duplicate}),
+		Plan:   planStoreFault(proxy.Rule{Ops: []string{"put"}, Key: copyFolder, Do: proxy.Duplicate}),
 	},
 }
 
-// strikeBatch kills a node at one of its next requests of a kind to the destination of a sync.
-func strikeBatch(op string) func(*mix, *mathrand.Rand) *strike {
-	return func(m *mix, dice *mathrand.Rand) *strike {
+// planBatchFault kills a node at one of its next requests of a kind to the destination of a sync.
+func planBatchFault(op string) func(*mix, *mathrand.Rand) *plannedFault {
+	return func(m *mix, dice *mathrand.Rand) *plannedFault {
 		rule := proxy.Rule{Ops: []string{op}, Key: copyFolder, Nth: 1 + dice.IntN(2), Do: oneOf(dice, proxy.Drop, proxy.Lose, proxy.Lose)}
 		s := m.killAt(dice, rule, fmt.Sprintf("%s at request %d", rule.Do, rule.Nth))
 		if s != nil {
@@ -62,18 +62,18 @@ func strikeBatch(op string) func(*mix, *mathrand.Rand) *strike {
 	}
 }
 
-// strikeUnconfirmed makes a sync repeat writes that have succeeded, while their sources change.
-func strikeUnconfirmed(m *mix, dice *mathrand.Rand) *strike {
-	s := strikeStore(proxy.Rule{Ops: []string{"put", "head"}, Key: copyFolder, Do: proxy.Lose})(m, dice)
+// planUnconfirmedFault makes a sync repeat writes that have succeeded, while their sources change.
+func planUnconfirmedFault(m *mix, dice *mathrand.Rand) *plannedFault {
+	s := planStoreFault(proxy.Rule{Ops: []string{"put", "head"}, Key: copyFolder, Do: proxy.Lose})(m, dice)
 	if s != nil {
 		m.load.hurrySyncs()
 	}
 	return s
 }
 
-// strikeLease refuses a write of a node to a destination, and from then on its requests to the state
+// planLeaseFault refuses a write of a node to a destination, and from then on its requests to the state
 // store. Its further attempts fail so slowly that they outlast its lease.
-func strikeLease(m *mix, dice *mathrand.Rand) *strike {
+func planLeaseFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	writes := proxy.Rule{Ops: []string{"put", "delete"}, Scope: proxy.Data, Do: proxy.Refuse}
 	decide := lasting(14, 20, func(ctx context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {
 		first := writes

@@ -17,13 +17,13 @@ var upgradeNemeses = []Nemesis{
 		About:  "restart one node after another with the new version, and then with the old one again",
 		Needs:  needOld,
 		Weight: 90,
-		Strike: strikeUpgrade,
+		Plan:   planUpgradeFault,
 	},
 }
 
-// strikeUpgrade takes the next step of a rolling upgrade. When all nodes run the same version, it
+// planUpgradeFault takes the next step of a rolling upgrade. When all nodes run the same version, it
 // starts to roll out the other one.
-func strikeUpgrade(m *mix, dice *mathrand.Rand) *strike {
+func planUpgradeFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	if !slices.ContainsFunc(m.c.Nodes(), func(n *nodes.Node) bool { return n.Binary() != m.rollingOut }) {
 		if m.rollingOut == m.opts.Binary {
 			m.rollingOut = m.opts.OldBinary
@@ -46,7 +46,7 @@ func strikeUpgrade(m *mix, dice *mathrand.Rand) *strike {
 	if m.rollingOut == m.opts.OldBinary {
 		detail = "to the old version"
 	}
-	return &strike{
+	return &plannedFault{
 		nodes:    []*nodes.Node{n},
 		detail:   detail,
 		graceful: true,

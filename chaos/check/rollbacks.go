@@ -7,14 +7,14 @@ import (
 	"godwit/chaos/history"
 )
 
-// struck reports whether a kind of fault was in place at some time between from and to.
-func (v *view) struck(kind string, from, to time.Duration) bool {
+// faultActive reports whether a kind of fault was in place at some time between from and to.
+func (v *view) faultActive(kind string, from, to time.Duration) bool {
 	return slices.ContainsFunc(v.Faults, func(e *history.Event) bool { return e.Fault.Is(kind) && e.At <= to && from <= e.Until() })
 }
 
 // rolledBack reports whether a rollback or the recovery from it falls between from and to.
 func (v *view) rolledBack(from, to time.Duration) bool {
-	return v.struck(history.FaultRollback, from, to)
+	return v.faultActive(history.FaultRollback, from, to)
 }
 
 // lost reports whether a rollback may have undone a write between from and to.

@@ -76,7 +76,7 @@ func (v *view) fetchedTransfers() map[string]*fetched {
 		}
 	}
 	for _, e := range v.Faults {
-		for _, id := range e.Fault.Struck {
+		for _, id := range e.Fault.Affected {
 			f := all[id]
 			if f == nil || e.Fault.Graceful {
 				continue

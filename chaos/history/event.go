@@ -74,8 +74,8 @@ type Fault struct {
 	Nodes []string `json:"nodes,omitempty"`
 	// Detail is a human-readable description.
 	Detail string `json:"detail,omitempty"`
-	// Struck are the transfers that may have lost parts in flight.
-	Struck []string `json:"struck,omitempty"`
+	// Affected are the transfers that may have lost parts in flight.
+	Affected []string `json:"struck,omitempty"`
 	// Graceful marks a fault that must not lose anything, such as a drain or a planned restart.
 	Graceful bool `json:"graceful,omitempty"`
 	// Afresh means that the affected transfers restart at byte 0, because their uploads are gone.

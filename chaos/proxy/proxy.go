@@ -153,15 +153,15 @@ func (p *Proxy) Close() error {
 	return all
 }
 
-// strike returns the rule that applies to a call, and the call's delay.
-func (p *Proxy) strike(c *call) (_ *Rule, delay time.Duration) {
+// matchRule returns the rule that applies to a call, and the call's delay.
+func (p *Proxy) matchRule(c *call) (_ *Rule, delay time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if c.seen.Record {
 		delay = p.opts.Latency.at(p.dice.Float64())
 	}
 	for _, l := range p.rules {
-		if l.strikes(c, p.dice.Float64()) {
+		if l.applies(c, p.dice.Float64()) {
 			return &l.Rule, delay + l.Delay.at(p.dice.Float64())
 		}
 	}

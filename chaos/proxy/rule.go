@@ -89,8 +89,8 @@ type live struct {
 	limiter *rate.Limiter
 }
 
-// strikes counts a call if it matches, and reports whether the fault applies. chance is in [0, 1).
-func (l *live) strikes(c *call, chance float64) bool {
+// applies counts a call if it matches, and reports whether the fault applies. chance is in [0, 1).
+func (l *live) applies(c *call, chance float64) bool {
 	if (l.Node != "" && l.Node != c.node) || (len(l.Ops) > 0 && !slices.Contains(l.Ops, c.seen.Op)) || (l.Scope != "" && (l.Scope == State) != c.seen.Record) {
 		return false
 	}

@@ -30,7 +30,7 @@ type answer struct {
 // serve handles a call of a node.
 func (p *Proxy) serve(node string, w http.ResponseWriter, r *http.Request) {
 	c := p.read(node, r)
-	rule, delay := p.strike(c)
+	rule, delay := p.matchRule(c)
 	c.seen.Fault = string(rule.Do)
 	defer func() { p.opts.Record(c.event(p)) }()
 	p.idle(r.Context(), delay)

@@ -137,8 +137,8 @@ func (o *Origin) End() []string {
 	return slices.Compact(o.hits)
 }
 
-// strike chooses the fault for a response.
-func (o *Origin) strike(id string, s *served) Fault {
+// chooseFault chooses the fault for a response.
+func (o *Origin) chooseFault(id string, s *served) Fault {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.fault == "" {
@@ -169,7 +169,7 @@ func (o *Origin) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "there is no such content", http.StatusNotFound)
 		return
 	}
-	e.Serve.Fault = string(o.strike(id, s))
+	e.Serve.Fault = string(o.chooseFault(id, s))
 	o.answer(w, r, s, e.Serve)
 }
 
@@ -252,7 +252,7 @@ func (o *Origin) stream(w io.Writer, r *http.Request, s *served, c webtest.Conte
 	middle := first + (last-first)/2
 	next := time.Now()
 	for off := first; off <= last; {
-		if off >= middle && e.Fault != "" && !o.strikeMiddle(r, s, Fault(e.Fault)) {
+		if off >= middle && e.Fault != "" && !o.injectMidBody(r, s, Fault(e.Fault)) {
 			panic(http.ErrAbortHandler)
 		}
 		if off >= middle {
@@ -284,9 +284,9 @@ func (o *Origin) stream(w io.Writer, r *http.Request, s *served, c webtest.Conte
 	}
 }
 
-// strikeMiddle injects a fault in the middle of a body. It returns false if the connection must be
+// injectMidBody injects a fault in the middle of a body. It returns false if the connection must be
 // closed.
-func (o *Origin) strikeMiddle(r *http.Request, s *served, f Fault) bool {
+func (o *Origin) injectMidBody(r *http.Request, s *served, f Fault) bool {
 	switch f {
 	case Reset:
 		return false
