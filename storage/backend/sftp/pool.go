@@ -61,8 +61,8 @@ type pool struct {
 	conns  map[account][]*sharedConn
 	turns  map[serverName]chan struct{}
 	limits map[account]limits
-	// cautions holds the hosts that have lately failed under the usual load.
-	cautions map[serverName]hostCaution
+	// fallbacks holds the hosts that have lately failed under the usual load.
+	fallbacks map[serverName]hostFallback
 	// inOrder holds the accounts for which an upload with several streams has failed. Later uploads
 	// to them use one stream.
 	inOrder map[account]bool

@@ -88,8 +88,8 @@ type session struct {
 	extensions map[string]bool
 	// limits is the request for the limits of the server, or nil.
 	limits *call
-	// caution is that of the host when the session was opened.
-	caution caution
+	// fallback is that of the host when the session was opened.
+	fallback fallbackLevel
 	// dismissed is the last CLOSE whose response was not awaited, or nil.
 	dismissed atomic.Pointer[call]
 
@@ -177,7 +177,7 @@ func (c *Client) findRoom(to account, u use, mayAdd bool) (s *sessionLease, conn
 		return c.join(idle, u), nil, false
 	}
 	for _, conn := range c.conns[to] {
-		if !conn.full && conn.sessions < c.groups[to].sessionsPerConnection() && c.cautionOf(to) < oneChannel {
+		if !conn.full && conn.sessions < c.groups[to].sessionsPerConnection() && c.fallbackOf(to) < oneChannel {
 			conn.sessions++
 			return nil, conn, false
 		}
@@ -244,11 +244,11 @@ func (c *Client) openChannel(ctx context.Context, s *session) error {
 		return errLost
 	}
 	c.mu.Lock()
-	s.caution = c.cautionOf(conn.account)
+	s.fallback = c.fallbackOf(conn.account)
 	wasLost := c.hasLostSession(conn)
 	crowded := conn.sessions > maxSessions
 	c.mu.Unlock()
-	if conn.channels.Add(1) > 1 && s.caution >= oneChannel {
+	if conn.channels.Add(1) > 1 && s.fallback >= oneChannel {
 		return errNoChannel
 	}
 	err := s.open(ctx)
@@ -259,8 +259,8 @@ func (c *Client) openChannel(ctx context.Context, s *session) error {
 	if refused && crowded { // the server may still allow the usual number
 		return errNoChannel
 	}
-	if conn.channels.Load() > 1 && s.caution < oneChannel {
-		c.raiseCaution(conn.account, oneChannel)
+	if conn.channels.Load() > 1 && s.fallback < oneChannel {
+		c.raiseFallback(conn.account, oneChannel)
 		reportRefusal(ctx)
 		return errNoChannel
 	}
@@ -309,7 +309,7 @@ func (s *session) open(ctx context.Context) (err error) {
 		return err
 	}
 	s.serverKind = s.identify()
-	block, maxSent := s.caution.pace()
+	block, maxSent := s.fallback.pace()
 	if s.ordered {
 		block = smallBlock
 		maxSent = math.MaxInt
