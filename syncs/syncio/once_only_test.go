@@ -67,10 +67,10 @@ func TestFileThatAnInterruptedAttemptMayHaveOpened(t *testing.T) {
 	}
 }
 
-func newMailboxPair(t *testing.T, destination string) (*pair, *sftptest.Mailbox) {
+func newMailboxPair(t *testing.T, destination string) (*pair, *sftptest.DeleteOnRead) {
 	p := newPair(t, "sftp", destination)
-	mailbox := &sftptest.Mailbox{LosesOpenFile: true}
-	p.from.sftp.ServeMailbox(mailbox)
+	mailbox := &sftptest.DeleteOnRead{LosesOpenFile: true}
+	p.from.sftp.ServeDeleteOnRead(mailbox)
 	p.from.put("f", "new")
 	return p, mailbox
 }

@@ -20,7 +20,7 @@ func TestMailboxKeepsFilesThatTheDestinationCannotTake_Long(t *testing.T) {
 		for _, destination := range []string{"FILE", "SERVER"} {
 			t.Run(command+" "+destination, func(t *testing.T) {
 				t.Parallel()
-				mailbox := &sftptest.Mailbox{}
+				mailbox := &sftptest.DeleteOnRead{}
 				m := newMailboxTest(t, mailbox, 0, 10, 1000)
 				writeDated(t, filepath.Join(m.got, "file"), "x", time.Now())
 				dav := davHandler(m.got)
@@ -45,7 +45,7 @@ func TestMailboxKeepsFilesThatTheDestinationCannotTake_Long(t *testing.T) {
 }
 
 func TestUpdateLeavesAnOlderFileInAMailbox(t *testing.T) {
-	mailbox := &sftptest.Mailbox{}
+	mailbox := &sftptest.DeleteOnRead{}
 	m := newMailboxTest(t, mailbox, 10)
 	writeDated(t, m.got+"f10", strings.Repeat("x", 10), time.Now().Add(-time.Minute))
 	code, out := m.run("sync", "--update", m.box, m.got)

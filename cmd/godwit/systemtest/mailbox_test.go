@@ -30,10 +30,10 @@ type mailboxTest struct {
 	files    map[string]string
 }
 
-func newMailboxTest(t *testing.T, mailbox *sftptest.Mailbox, sizes ...int) *mailboxTest {
+func newMailboxTest(t *testing.T, mailbox *sftptest.DeleteOnRead, sizes ...int) *mailboxTest {
 	m := &mailboxTest{T: t, root: speedtest.MemoryDir(t), got: speedtest.MemoryDir(t) + "/", files: map[string]string{}}
 	m.server = sftptest.New(t, m.root, nil)
-	m.server.ServeMailbox(mailbox)
+	m.server.ServeDeleteOnRead(mailbox)
 	m.box = "sftp://bob:sesame@" + m.server.Addr + "/~/box/"
 	if err := os.MkdirAll(filepath.Join(m.root, "box", "archive"), 0o700); err != nil {
 		t.Fatal(err)
@@ -89,7 +89,7 @@ func TestMailboxIsReadOnce_Long(t *testing.T) {
 	} {
 		for _, noSizes := range []bool{false, true} {
 			t.Run(fmt.Sprint(route, " without sizes ", noSizes), func(t *testing.T) {
-				mailbox := &sftptest.Mailbox{LosesOpenFile: true, OneHandle: true, NoSizes: noSizes}
+				mailbox := &sftptest.DeleteOnRead{LosesOpenFile: true, OneHandle: true, NoSizes: noSizes}
 				m := newMailboxTest(t, mailbox, 0, 1000, 300_000, 2*plan.LargeFile+1)
 				fetch(m)
 				for name, want := range m.files {
@@ -109,7 +109,7 @@ func TestCutMailboxFileFails_Long(t *testing.T) {
 		for _, command := range []string{"get", "sync"} {
 			t.Run(fmt.Sprint(command, " ", size), func(t *testing.T) {
 				t.Parallel()
-				m := newMailboxTest(t, &sftptest.Mailbox{EndsAt: 32 << 10}, size)
+				m := newMailboxTest(t, &sftptest.DeleteOnRead{EndsAt: 32 << 10}, size)
 				name := fmt.Sprint("f", size)
 				source := map[string]string{"get": m.box + name, "sync": m.box}[command]
 				code, out := m.run(command, source, m.got)
@@ -129,7 +129,7 @@ func TestMailboxKeepsAFileWhoseNameIsTaken_Long(t *testing.T) {
 	} {
 		t.Run(command, func(t *testing.T) {
 			t.Parallel()
-			mailbox := &sftptest.Mailbox{}
+			mailbox := &sftptest.DeleteOnRead{}
 			m := newMailboxTest(t, mailbox, 1000)
 			writeDated(t, m.got+"f1000", strings.Repeat("x", 1000), time.Now().Add(-24*time.Hour))
 			server := httptest.NewServer(davHandler(m.got))
@@ -144,7 +144,7 @@ func TestMailboxKeepsAFileWhoseNameIsTaken_Long(t *testing.T) {
 }
 
 func TestOutboxLeavesItsCopyInAMailbox(t *testing.T) {
-	m := newMailboxTest(t, &sftptest.Mailbox{})
+	m := newMailboxTest(t, &sftptest.DeleteOnRead{})
 	writeDated(t, m.got+"order", "order", time.Now().Add(-time.Hour))
 	m.succeed("sync", "--remove-source", "--outbox", m.got, m.box)
 	_, sourceErr := os.Stat(m.got + "order")
@@ -159,7 +159,7 @@ func TestMoveToAMailboxKeepsOneCopy_Long(t *testing.T) {
 		for _, empties := range []bool{false, true} {
 			t.Run(fmt.Sprint(command, " empties ", empties), func(t *testing.T) {
 				t.Parallel()
-				m := newMailboxTest(t, &sftptest.Mailbox{Empties: empties})
+				m := newMailboxTest(t, &sftptest.DeleteOnRead{Empties: empties})
 				writeDated(t, m.got+"order", "order", time.Now().Add(-time.Hour))
 				places := strings.NewReplacer("FILE", m.got+"order", "SRC", m.got, "BOX", m.box)
 				code, out := m.run(strings.Fields(places.Replace(command))...)
@@ -203,7 +203,7 @@ func (w removesAtHeader) WriteHeader(status int) {
 
 func TestMailboxThatLooksLikeOpenSSH(t *testing.T) {
 	for _, command := range []string{"get", "sync"} {
-		m := newMailboxTest(t, &sftptest.Mailbox{LosesOpenFile: true}, 10)
+		m := newMailboxTest(t, &sftptest.DeleteOnRead{LosesOpenFile: true}, 10)
 		m.server.LikeOpenSSH.Store(true)
 		m.server.OpenSSHExtensions.Store(true)
 		source := m.box

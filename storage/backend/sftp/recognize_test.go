@@ -53,10 +53,10 @@ func TestKindsOfServers(t *testing.T) {
 }
 
 func TestGatewayThatRemovesFilesLosesNone(t *testing.T) {
-	mailbox := &sftptest.Mailbox{LosesOpenFile: true}
+	mailbox := &sftptest.DeleteOnRead{LosesOpenFile: true}
 	setUp := func(d *distant) {
 		d.Software.Store(new("SFTPGo_2.6.4"))
-		d.ServeMailbox(mailbox)
+		d.ServeDeleteOnRead(mailbox)
 	}
 	withServer(t, setUp, func(d *distant) {
 		names := d.put("f%d", 40)

@@ -374,11 +374,11 @@ func TestLargeFileOutwaitsOtherUsers(t *testing.T) {
 
 func TestDeliveredFileIsNotDescribed(t *testing.T) {
 	for _, status := range []sftptest.Status{sftptest.NoSuchFile, sftptest.Failure} {
-		testMailbox(t, status)
+		testDeleteOnRead(t, status)
 	}
 }
 
-func testMailbox(t *testing.T, stat sftptest.Status) {
+func testDeleteOnRead(t *testing.T, stat sftptest.Status) {
 	t.Helper()
 	withDistant(t, false, func(d *distant) {
 		var delivered sync.Map

@@ -80,7 +80,7 @@ var requestNames = map[byte]string{
 // relay passes requests to the server and responses back, until either side ends.
 func (s *Server) relay(client, server io.ReadWriter) {
 	handles := map[string]Request{}
-	mailbox := &mailboxSession{Mailbox: s.mailbox.Load(), dir: s.dir, downloads: map[string]bool{}}
+	deleteOnRead := &deleteOnReadSession{DeleteOnRead: s.deleteOnRead.Load(), dir: s.dir, downloads: map[string]bool{}}
 	for {
 		packet := readPacket(client)
 		if len(packet) < 5 {
@@ -101,13 +101,13 @@ func (s *Server) relay(client, server io.ReadWriter) {
 		} else {
 			status := cmp.Or(Status(s.HandleRefusal.Load()), Failure)
 			if most := int(s.MaxHandles.Load()); most == 0 || len(handles) < most || (r.Type != "open" && r.Type != "opendir") {
-				status = mailbox.refusal(r)
+				status = deleteOnRead.refusal(r)
 			}
 			if status == OK {
 				status = s.decide(r, forward)
 			}
 			if response != nil {
-				mailbox.served(r, response)
+				deleteOnRead.served(r, response)
 			}
 			if r.Type == "close" {
 				handle, _ := cutString(packet[5:])

@@ -63,8 +63,8 @@ type Server struct {
 	// AnnouncedBlock is the limit for reads and writes in the response to limits@openssh.com, or 0.
 	AnnouncedBlock atomic.Uint64
 
-	interceptor atomic.Pointer[Interceptor]
-	mailbox     atomic.Pointer[Mailbox]
+	interceptor  atomic.Pointer[Interceptor]
+	deleteOnRead atomic.Pointer[DeleteOnRead]
 
 	dir      string
 	config   *ssh.ServerConfig

@@ -8,9 +8,9 @@ import (
 	"sync"
 )
 
-// Mailbox is the behavior of a server that delivers each file once: it removes a file that was opened for
+// DeleteOnRead is the behavior of a server that delivers each file once: it removes a file that was opened for
 // reading when that file is closed.
-type Mailbox struct {
+type DeleteOnRead struct {
 	// RefusesOpenFile refuses to describe an open file, and LosesOpenFile also removes the file then.
 	RefusesOpenFile, LosesOpenFile bool
 	// OneHandle lets each open and each close end the other downloads of the session, whose reads then report the
@@ -28,31 +28,31 @@ type Mailbox struct {
 	opened, open map[string]int
 }
 
-// ServeMailbox gives new sessions the behavior of a mailbox.
-func (s *Server) ServeMailbox(m *Mailbox) {
+// ServeDeleteOnRead gives new sessions the behavior of a mailbox.
+func (s *Server) ServeDeleteOnRead(m *DeleteOnRead) {
 	m.opened = map[string]int{}
 	m.open = map[string]int{}
-	s.mailbox.Store(m)
+	s.deleteOnRead.Store(m)
 }
 
 // Opens returns how often a path was requested for reading.
-func (m *Mailbox) Opens(path string) int {
+func (m *DeleteOnRead) Opens(path string) int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.opened[path]
 }
 
-// mailboxSession is one session of a Mailbox, which may be nil.
-type mailboxSession struct {
-	*Mailbox
+// deleteOnReadSession is one session of a Mailbox, which may be nil.
+type deleteOnReadSession struct {
+	*DeleteOnRead
 	dir string
 	// downloads holds the open paths. The value is false for those that another file has ended.
 	downloads map[string]bool
 }
 
 // refusal returns the status with which the mailbox responds instead of the server, or OK.
-func (m *mailboxSession) refusal(r Request) Status {
-	if m.Mailbox == nil || r.Writes {
+func (m *deleteOnReadSession) refusal(r Request) Status {
+	if m.DeleteOnRead == nil || r.Writes {
 		return OK
 	}
 	m.mu.Lock()
@@ -75,14 +75,14 @@ func (m *mailboxSession) refusal(r Request) Status {
 	return OK
 }
 
-func (m *mailboxSession) exists(path string) bool {
+func (m *deleteOnReadSession) exists(path string) bool {
 	_, err := os.Stat(filepath.Join(m.dir, path))
 	return err == nil
 }
 
 // served notes a request that the server has executed, and may change the response.
-func (m *mailboxSession) served(r Request, response []byte) {
-	if m.Mailbox == nil || r.Writes {
+func (m *deleteOnReadSession) served(r Request, response []byte) {
+	if m.DeleteOnRead == nil || r.Writes {
 		return
 	}
 	if m.NoSizes {
@@ -104,14 +104,14 @@ func (m *mailboxSession) served(r Request, response []byte) {
 	}
 }
 
-func (m *mailboxSession) endDownloads() {
+func (m *deleteOnReadSession) endDownloads() {
 	for path, alive := range m.downloads {
 		m.downloads[path] = alive && !m.OneHandle
 	}
 }
 
 // deliver takes a file away, unless it is gone already.
-func (m *mailboxSession) deliver(file string) {
+func (m *deleteOnReadSession) deliver(file string) {
 	if m.Empties {
 		_ = os.Truncate(file, 0)
 	} else {

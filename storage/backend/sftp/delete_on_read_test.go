@@ -91,7 +91,7 @@ func TestEarlyEndIsNotTheEnd(t *testing.T) {
 }
 
 func TestMailboxDeliversEachFileOnce(t *testing.T) {
-	for name, mailbox := range map[string]*sftptest.Mailbox{
+	for name, mailbox := range map[string]*sftptest.DeleteOnRead{
 		"refuses to describe an open file": {RefusesOpenFile: true},
 		"loses a file that is described":   {LosesOpenFile: true},
 		"one handle for each session":      {OneHandle: true},
@@ -102,7 +102,7 @@ func TestMailboxDeliversEachFileOnce(t *testing.T) {
 			withDistant(t, false, func(d *distant) {
 				t := d.t
 				d.client.Close()
-				d.ServeMailbox(mailbox)
+				d.ServeDeleteOnRead(mailbox)
 				names := d.put("f%d", 30)
 				d.succeed(each(names, d.getSmall)...)
 				large := pattern(backend.SmallFile + 1)
@@ -184,9 +184,9 @@ func TestVersionOnServerThatDescribesOnlyOpenFiles(t *testing.T) {
 
 func TestUndescribedFileCanBeDeclined(t *testing.T) {
 	withDistant(t, false, func(d *distant) {
-		mailbox := &sftptest.Mailbox{}
+		mailbox := &sftptest.DeleteOnRead{}
 		d.client.Close()
-		d.ServeMailbox(mailbox)
+		d.ServeDeleteOnRead(mailbox)
 		d.refuse = refusePaths
 		name := d.put("f%d", 1)[0]
 		req := d.at(name).Request()
@@ -199,10 +199,10 @@ func TestUndescribedFileCanBeDeclined(t *testing.T) {
 }
 
 func TestMailboxThatDescribesNoPath(t *testing.T) {
-	for _, mailbox := range []*sftptest.Mailbox{{}, {Empties: true}, {RefusesOpenFile: true}, {LosesOpenFile: true}} {
+	for _, mailbox := range []*sftptest.DeleteOnRead{{}, {Empties: true}, {RefusesOpenFile: true}, {LosesOpenFile: true}} {
 		withDistant(t, false, func(d *distant) {
 			d.client.Close()
-			d.ServeMailbox(mailbox)
+			d.ServeDeleteOnRead(mailbox)
 			d.refuse = refusePaths
 			err := d.download(pattern(100_000))
 			if (err != nil) != mailbox.LosesOpenFile || errcode.IsMissing(err) {
@@ -252,7 +252,7 @@ func TestEarlyEndNeedsASecondHandle(t *testing.T) {
 		withDistant(t, false, func(d *distant) {
 			if c.mailbox {
 				d.client.Close()
-				d.ServeMailbox(&sftptest.Mailbox{})
+				d.ServeDeleteOnRead(&sftptest.DeleteOnRead{})
 			}
 			var opens atomic.Int32
 			d.refuse = func(r sftptest.Request) sftptest.Status {
