@@ -29,8 +29,8 @@ type Call struct {
 	Side  Side
 	// Writes is set if the call changes something.
 	Writes bool
-	// Patience is how long a ban may last before the requests fail without being sent, or 0 for the default.
-	Patience time.Duration
+	// MaxBanWait is how long a ban may last before the requests fail without being sent, or 0 for the default.
+	MaxBanWait time.Duration
 	// Recheck, if not nil, is called after a request has waited, because what the caller checked before the
 	// wait, such as the lease of the node, may have changed. If Recheck fails, the request is not sent.
 	Recheck func(context.Context) error

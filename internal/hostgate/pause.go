@@ -31,9 +31,9 @@ func (p *Pass) pausedUntil() time.Time {
 }
 
 // waitsForBan reports whether the ban of the login is still short enough for the request to wait for its end;
-// see [Call.Patience].
+// see [Call.MaxBanWait].
 func (p *Pass) waitsForBan() bool {
-	return p.login.pause.Lasted < cmp.Or(p.call.Patience, hostlimit.MaxBanWait(request.DefaultRetries))
+	return p.login.pause.Lasted < cmp.Or(p.call.MaxBanWait, hostlimit.MaxBanWait(request.DefaultRetries))
 }
 
 // pauseError returns an error if a queued request must fail instead of waiting for the end of a pause.

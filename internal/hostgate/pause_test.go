@@ -55,7 +55,7 @@ func TestEndlessBanEndsWorkAfterItsPatience(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := &server{latency: time.Millisecond, refusal: http.StatusServiceUnavailable, attempts: retries + 1, mayRepeat: true}
 			s.serves = func(int) bool { return false }
-			took := s.fetch(500, New().Context(t.Context(), Call{Host: host, Patience: hostlimit.MaxBanWait(retries)}))
+			took := s.fetch(500, New().Context(t.Context(), Call{Host: host, MaxBanWait: hostlimit.MaxBanWait(retries)}))
 			if took > longest || s.requests > 30 {
 				t.Errorf("with %d retries: got %d requests in %v, want at most 30 in %v", retries, s.requests, took, longest)
 			}

@@ -29,7 +29,7 @@ type Location struct {
 	// Side marks the location as the source or destination of a same-host copy.
 	Side hostgate.Side
 	// MaxBanWait is how long a request waits for a server to lift a ban; see [hostgate.Call].
-	Patience time.Duration
+	MaxBanWait time.Duration
 	// Disk is the disk that must be mounted for calls to succeed.
 	Disk Disk
 }
@@ -37,7 +37,7 @@ type Location struct {
 // LocationOf returns the Location for the source or destination of a transfer or sync template.
 // It sets Admitted, since access was checked when the request was accepted.
 func LocationOf(spec *request.Spec, end place.End) Location {
-	at := Location{End: end, Site: end.Scheme().SiteIn(spec.Site), Admitted: true, Side: sideOf(spec, end), Patience: patienceOf(spec, end)}
+	at := Location{End: end, Site: end.Scheme().SiteIn(spec.Site), Admitted: true, Side: sideOf(spec, end), MaxBanWait: maxBanWaitOf(spec, end)}
 	// If the transfer involves no server, the source holds the network settings for both sides. A server's proxy
 	// applies to the bucket only with ProxyS3, since the bucket may be on the local network.
 	if server := spec.Server(); end.Scheme().S3 && (!server.Scheme().HasHost() || server.Network.ProxyS3) {

@@ -18,10 +18,10 @@ import (
 
 // gateAccess is how the requests for one location pass the gates. With the zero value they pass none.
 type gateAccess struct {
-	gates    *hostgate.Gates
-	user     hostgate.Login
-	side     hostgate.Side
-	patience time.Duration
+	gates      *hostgate.Gates
+	user       hostgate.Login
+	side       hostgate.Side
+	maxBanWait time.Duration
 	// limits are those of the work itself.
 	limits hostlimit.Limits
 }
@@ -32,11 +32,11 @@ func (r *Resolver) gateAccess(at Location) gateAccess {
 	}
 	account := strings.Join([]string{at.Account.Remote, at.Account.S3.Profile, cmp.Or(at.UserKey(), tokenKey(at.Headers))}, "/")
 	return gateAccess{
-		gates:    r.Gates,
-		user:     hostgate.Login{Namespace: r.Namespace, Account: account},
-		side:     at.Side,
-		patience: at.Patience,
-		limits:   hostlimit.Limits(at.HostLimits),
+		gates:      r.Gates,
+		user:       hostgate.Login{Namespace: r.Namespace, Account: account},
+		side:       at.Side,
+		maxBanWait: at.MaxBanWait,
+		limits:     hostlimit.Limits(at.HostLimits),
 	}
 }
 
@@ -56,8 +56,8 @@ func tokenKey(headers []place.Header) string {
 	return hex.EncodeToString(sum[:2])
 }
 
-// patienceOf returns how long the requests for an end wait for the end of a ban.
-func patienceOf(spec *request.Spec, end place.End) time.Duration {
+// maxBanWaitOf returns how long the requests for an end wait for the end of a ban.
+func maxBanWaitOf(spec *request.Spec, end place.End) time.Duration {
 	if len(spec.Mirrors) > 0 && end.URL() != spec.Destination.URL() {
 		return time.Second // another source may work
 	}
@@ -81,7 +81,7 @@ func (g Guard) gated(ctx context.Context, use Use, url string, r *remote.Remote)
 		return ctx
 	}
 	host := hostlimit.KeyOf(place.Of(url))
-	c := hostgate.Call{Host: host, Login: g.user, Side: g.side, Writes: use != Read, Patience: g.patience}
+	c := hostgate.Call{Host: host, Login: g.user, Side: g.side, Writes: use != Read, MaxBanWait: g.maxBanWait}
 	if c.Writes && !host.IsBucket() { // the transport of a bucket checks each request behind the gate
 		c.Recheck = mayChange
 	}
