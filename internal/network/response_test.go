@@ -108,7 +108,7 @@ func FuzzHostPause(f *testing.F) {
 
 func TestShownHeadersHoldNoSecrets(t *testing.T) {
 	u := &url.URL{Scheme: "https", Host: "h.example", Path: "/a", RawQuery: "token=secret"}
-	r := ShownResponse(u, 200, http.Header{
+	r := RedactedResponse(u, 200, http.Header{
 		"Etag": {`"x"`}, "Set-Cookie": {"secret"}, "Www-Authenticate": {"secret"}, "Location": {"/?secret"},
 		"X-Internal": {"secret"}, "X-Amz-Checksum-Crc64nvme": {"AAAA"}, "Server": {"a\x1b[31mb\u202ec\r\n\u009b"},
 		"Content-Disposition": {strings.Repeat("é", 4000)},
@@ -123,7 +123,7 @@ func TestShownHeadersHoldNoSecrets(t *testing.T) {
 		t.Errorf("the response is shown as %+v, want 4 headers and the URL https://h.example/a", r)
 	}
 	for _, h := range r.Headers {
-		if len(h.Value) > maxShownValue || !utf8.ValidString(h.Value) {
+		if len(h.Value) > maxReportedValue || !utf8.ValidString(h.Value) {
 			t.Errorf("%s: %d bytes", h.Name, len(h.Value))
 		}
 	}

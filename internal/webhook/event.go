@@ -57,14 +57,14 @@ func (e Event) source() string {
 	if e.Cluster != "" {
 		source = "/clusters/" + e.Cluster
 	}
-	if ns := e.shownNamespace(); ns != "" {
+	if ns := e.displayNamespace(); ns != "" {
 		source += "/namespaces/" + ns
 	}
 	return source
 }
 
-// shownNamespace returns the namespace of the event, "" for the default namespace.
-func (e Event) shownNamespace() string {
+// displayNamespace returns the namespace of the event, "" for the default namespace.
+func (e Event) displayNamespace() string {
 	if ns := namespace.Of(e.ID); ns != namespace.Default {
 		return ns
 	}
@@ -84,7 +84,7 @@ func (e Event) Headers() []place.Header {
 	if e.Subject != "" {
 		out = append(out, place.Header{Name: "ce-subject", Value: namespace.Plain(e.Subject)})
 	}
-	if ns := e.shownNamespace(); ns != "" {
+	if ns := e.displayNamespace(); ns != "" {
 		out = append(out, place.Header{Name: "ce-namespace", Value: ns})
 	}
 	return out
@@ -107,7 +107,7 @@ func (e Event) Marshal() ([]byte, error) {
 		ContentType string          `json:"datacontenttype"`
 		Data        json.RawMessage `json:"data"`
 	}{
-		"1.0", e.Type, namespace.Plain(e.ID), e.source(), namespace.Plain(e.Subject), e.shownNamespace(),
+		"1.0", e.Type, namespace.Plain(e.ID), e.source(), namespace.Plain(e.Subject), e.displayNamespace(),
 		e.Time.UTC().Format(time.RFC3339Nano), JSONContentType, e.Data,
 	})
 	if err != nil {

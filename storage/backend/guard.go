@@ -67,7 +67,7 @@ func (g Guard) PermitWithRemote(ctx context.Context, use Use, url string) (conte
 
 func (g Guard) permit(ctx context.Context, use Use, url string) (context.Context, *remote.Remote, *errcode.Error) {
 	if use&CleanUp != 0 && g.lease != nil {
-		name := shownName(url)
+		name := redactedName(url)
 		if err := g.lease(ctx, "write", name); err != nil {
 			return ctx, nil, StoreError(err)
 		}
@@ -89,7 +89,7 @@ func (g Guard) permit(ctx context.Context, use Use, url string) (context.Context
 	if e == nil {
 		return g.gated(ctx, use, url, r), r, nil
 	}
-	cause := &storage.Error{Op: "use remote", Name: shownName(url), Kind: storage.ErrDenied, Err: e}
+	cause := &storage.Error{Op: "use remote", Name: redactedName(url), Kind: storage.ErrDenied, Err: e}
 	if e.Code.Class() == errcode.Transient {
 		cause.Kind = storage.ErrUnavailable
 	}
@@ -99,7 +99,7 @@ func (g Guard) permit(ctx context.Context, use Use, url string) (context.Context
 }
 
 // redactedName returns url in a form suitable for error messages, with secrets removed.
-func shownName(url string) string {
+func redactedName(url string) string {
 	if place.SchemeOf(url).IsStore() {
 		return place.NameInStore(url)
 	}

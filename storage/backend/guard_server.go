@@ -224,7 +224,7 @@ func (g Guard) Send(ctx context.Context, u *upload.Upload, from int64, p upload.
 	return step(ctx, g, Change, u, func(permitted context.Context, own *upload.Upload) (*upload.Answer, *upload.Failure) {
 		if g.lease != nil {
 			own.Open = func(request context.Context, offset, length int64) (io.ReadCloser, error) {
-				if err := g.lease(ctx, "write", shownName(u.URL)); err != nil {
+				if err := g.lease(ctx, "write", redactedName(u.URL)); err != nil {
 					return nil, StoreError(err)
 				}
 				return u.Open(request, offset, length)

@@ -62,7 +62,7 @@ func (p *Probe) checkApart(ctx context.Context, src File, dst filecopy.Target, d
 	})
 	if found {
 		return errcode.Errorf(errcode.DestInvalid, "%s and %s are the same folder, or one contains the other; nothing was removed",
-			src.shown(), fileOf(dst).shown())
+			src.redacted(), fileOf(dst).redacted())
 	}
 	return err
 }
@@ -75,7 +75,7 @@ func (p *Probe) CheckSubfolder(ctx context.Context, src File, dst filecopy.Targe
 		return written.below(name), []File{other.below(name)}
 	})
 	if found {
-		return errcode.Errorf(errcode.DestInvalid, "%s and %s are the same folder; nothing was removed", src.shown(), fileOf(dst).shown())
+		return errcode.Errorf(errcode.DestInvalid, "%s and %s are the same folder; nothing was removed", src.redacted(), fileOf(dst).redacted())
 	}
 	return err
 }
@@ -184,7 +184,7 @@ func CheckAdoptable(src, found File) error {
 		return nil
 	}
 	return errcode.Errorf(errcode.DestExists, "source not removed: %s already existed on a FUSE mount, which may be a cached view of the source; "+
-		"if the mount is a different location, pass --if-exists overwrite to copy it again (this also replaces files that differ)", found.shown())
+		"if the mount is a different location, pass --if-exists overwrite to copy it again (this also replaces files that differ)", found.redacted())
 }
 
 func errSameFile() error {

@@ -35,7 +35,7 @@ func Archive(ctx context.Context, src Copied, to filecopy.Target) error {
 		}
 		return withArchiveAdvice(err)
 	}
-	return refusal("copied the file, but failed to archive the source in "+first.parent().shown(), src.take(ctx, unlessOpen(archive)))
+	return refusal("copied the file, but failed to archive the source in "+first.parent().redacted(), src.take(ctx, unlessOpen(archive)))
 }
 
 // withArchiveAdvice replaces the advice in a refusal, which a backend gives for uploads. The error may be nil.

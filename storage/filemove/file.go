@@ -28,8 +28,8 @@ func fileOf(t filecopy.Target) File { return File{Backend: t.Backend, At: t.At} 
 
 func (f File) name() string { return path.Base(f.At.Path()) }
 
-// shown returns the location for messages.
-func (f File) shown() string {
+// redacted returns the location for messages.
+func (f File) redacted() string {
 	if f.At.Scheme().IsLocal() {
 		return f.At.Path()
 	}
@@ -90,7 +90,7 @@ func (f File) entry(ctx context.Context) (*content.Version, error) {
 func (f File) find(ctx context.Context, names map[string]bool) (string, *content.Version, error) {
 	lister, ok := f.Backend.(backend.Lister)
 	if !ok {
-		return "", nil, errcode.Errorf(errcode.NotRemoved, "cannot list %s", f.shown())
+		return "", nil, errcode.Errorf(errcode.NotRemoved, "cannot list %s", f.redacted())
 	}
 	isOther := func(path string) bool { return !names[strings.TrimSuffix(path, "/")] }
 	for info, err := range lister.List(ctx, f.At, backend.ListOptions{Skip: isOther}) {

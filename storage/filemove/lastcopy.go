@@ -76,7 +76,7 @@ func (c *Copied) checkStays(ctx context.Context, source *content.Version) error 
 		}
 		if found != nil {
 			return errcode.Errorf(errcode.NotRemoved,
-				"source not removed: another move is removing its copy; if that move was abandoned, remove %s", marker.shown())
+				"source not removed: another move is removing its copy; if that move was abandoned, remove %s", marker.redacted())
 		}
 	}
 	now, err := c.statCopy(ctx)

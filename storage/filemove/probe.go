@@ -80,7 +80,7 @@ func (p *Probe) run(ctx context.Context, src File, dst filecopy.Target, plan mar
 		from = atSource()
 	}
 	if !from.written {
-		return false, refusal("cannot write a probe file to check whether "+fileOf(dst).shown()+" is the source itself", to.err)
+		return false, refusal("cannot write a probe file to check whether "+fileOf(dst).redacted()+" is the source itself", to.err)
 	}
 	return from.found, from.err
 }
@@ -110,7 +110,7 @@ func (p *Probe) lookFor(ctx context.Context, marker File, views []File, options 
 	}
 	defer func() {
 		if removeMarker(ctx, marker) != nil {
-			p.Left = marker.shown()
+			p.Left = marker.redacted()
 		}
 	}()
 	found, err := isMarker(ctx, views[0])

@@ -71,7 +71,7 @@ func Prove(ctx context.Context, src Copied) error {
 	case !src.hasWritten(dst, now):
 		return errDamaged(errcode.DestExists, "source not removed: %s does not match the data sent; "+
 			"it was corrupted in transit or replaced by another program; check it, then remove it or run the command again with --if-exists overwrite",
-			src.Copy.shown())
+			src.Copy.redacted())
 	}
 	return src.discardDamaged(ctx, now)
 }
@@ -208,7 +208,7 @@ func (c *Copied) discardDamaged(ctx context.Context, now *content.Version) error
 	// copied again, so removing the damaged copy would destroy all that is left of it. The copy stays, and
 	// the user is told to check it. TestDamagedCopyStaysIfItsSourceIsGone shows this.
 	if !remains {
-		return errDamaged(errcode.DestExists, "%s, and the source was changed or removed; check %s", damage, c.Copy.shown())
+		return errDamaged(errcode.DestExists, "%s, and the source was changed or removed; check %s", damage, c.Copy.redacted())
 	}
 	err = c.Copy.checkUnchanged(ctx, now)
 	if err == nil {
@@ -223,7 +223,7 @@ func (c *Copied) discardDamaged(ctx context.Context, now *content.Version) error
 		return errCopyLost()
 	}
 	return errDamaged(errcode.DestExists, "%s and cannot be removed (%s), so the source was kept; remove %s, or run the command again with --if-exists overwrite",
-		damage, causeOf(err), c.Copy.shown())
+		damage, causeOf(err), c.Copy.redacted())
 }
 
 // remains reports whether the source seems to have the version that was copied, or is set aside.
@@ -281,7 +281,7 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 	// A link is not accepted as a copy. It may lead to the source, and would then break when the source is
 	// removed.
 	if entry != nil && entry.Kind == content.Link {
-		return nil, errcode.Errorf(errcode.DestExists, "%s exists and is a symlink", dst.shown())
+		return nil, errcode.Errorf(errcode.DestExists, "%s exists and is a symlink", dst.redacted())
 	}
 	if err := CheckAdoptable(src, dst); err != nil && from.Size == to.Size {
 		return nil, err
@@ -309,7 +309,7 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 // checkEqual fails with dest.exists unless two files with these versions have the same content. It makes an
 // equal destination durable.
 func checkEqual(ctx context.Context, src File, from *content.Version, dst File, to *content.Version, sums ...content.Checksum) (filecompare.Comparison, error) {
-	differ := errcode.Errorf(errcode.DestExists, "%s exists with different content", dst.shown())
+	differ := errcode.Errorf(errcode.DestExists, "%s exists with different content", dst.redacted())
 	c := filecompare.Comparison{Need: evidence.Proof, Source: src.comparable(*from, sums...), Copy: dst.comparable(*to)}
 	if from.Kind != content.Regular || to.Kind != content.Regular {
 		return c, differ
@@ -322,7 +322,7 @@ func checkEqual(ctx context.Context, src File, from *content.Version, dst File, 
 	verdict, err := c.Run(ctx)
 	switch {
 	case errors.Is(err, backend.ErrDeclined):
-		return c, errcode.Errorf(errcode.DestExists, "%s exists and is older than the source", dst.shown())
+		return c, errcode.Errorf(errcode.DestExists, "%s exists and is older than the source", dst.redacted())
 	case c.Copy.Failed:
 		return c, dst.explainUnread(ctx, err)
 	case err != nil:

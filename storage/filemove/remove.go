@@ -63,7 +63,7 @@ func CanRemove(ctx context.Context, f File) error {
 		}
 	}
 	if f.At.Scheme().IsLocal() && !f.At.IsFolder() && disk.IsReadOnly(f.parent().At.Path()) {
-		return errcode.Errorf(errcode.NotRemoved, "cannot move %s: its folder is read-only", f.shown())
+		return errcode.Errorf(errcode.NotRemoved, "cannot move %s: its folder is read-only", f.redacted())
 	}
 	return nil
 }
@@ -373,7 +373,7 @@ func (c *Copied) checkNoAlias(ctx context.Context, source *content.Version) erro
 		return nil
 	case err == nil && now.ETag == source.ETag && now.SameTime(source):
 		return errcode.Errorf(errcode.NotRemoved,
-			"source not removed: cannot rename it, and %s may be a link to it; check both paths and remove one", c.Copy.shown())
+			"source not removed: cannot rename it, and %s may be a link to it; check both paths and remove one", c.Copy.redacted())
 	}
 	return err
 }

@@ -122,7 +122,7 @@ func renameOver(ctx context.Context, from, to File) error {
 	}
 	mover, moves := from.Backend.(backend.Mover)
 	if !moves || source == nil || there == nil || source.Kind != content.Regular || there.Kind != content.Regular {
-		return errcode.Errorf(errcode.DestExists, "cannot replace %s: source and destination must both be files", to.shown())
+		return errcode.Errorf(errcode.DestExists, "cannot replace %s: source and destination must both be files", to.redacted())
 	}
 	if from.mayBeOneFile(source, there) {
 		if from.At.Scheme().IsLocal() {

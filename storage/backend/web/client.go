@@ -338,7 +338,7 @@ func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resou
 		c.explainLogin(h, e)
 		return nil, network.OpenError(e, h.url)
 	}
-	r.Redacted = network.ShownResponse(h.url, x.Response.StatusCode, header)
+	r.Redacted = network.RedactedResponse(h.url, x.Response.StatusCode, header)
 	r.NextLink = network.NextLink(header)
 	r.Checksum = checksumOf(header, r)
 	if h.linked.Digits != "" && r.Validator.Encoding == "" {

@@ -62,7 +62,7 @@ func (r *Reply) whole() (*Reply, *upload.Failure) {
 
 // Answer returns the part of a reply that users see.
 func (r *Reply) Answer() *upload.Answer {
-	return &upload.Answer{Redacted: network.ShownResponse(r.URL, r.Status, r.Header), Body: r.Body, Size: r.size}
+	return &upload.Answer{Redacted: network.RedactedResponse(r.URL, r.Status, r.Header), Body: r.Body, Size: r.size}
 }
 
 // Located is like Answer, but adds the location of the result, without its query.

@@ -11,12 +11,12 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxShownValue is how much of a header value is shown, in bytes.
-const maxShownValue = 1 << 10
+// maxReportedValue is how much of a header value is shown, in bytes.
+const maxReportedValue = 1 << 10
 
-// shownHeaders returns the headers that cannot hold a secret, in display order. Cookies,
+// reportedHeaders returns the headers that cannot hold a secret, in display order. Cookies,
 // challenges, Location and unknown headers are omitted.
-func shownHeaders() []string {
+func reportedHeaders() []string {
 	return []string{
 		"Accept-Ranges", "Age", "Cache-Control", "Content-Digest", "Content-Disposition", "Content-Language",
 		"Content-Length", "Content-Md5", "Content-Range", "Content-Type", "Date", "Etag", "Expires",
@@ -27,10 +27,10 @@ func shownHeaders() []string {
 // ChecksumPrefix is the prefix of the object store's checksum headers.
 const ChecksumPrefix = "X-Amz-Checksum-"
 
-// ShownResponse returns the part of a response that is safe to display.
-func ShownResponse(u *url.URL, status int, h http.Header) content.Response {
+// RedactedResponse returns the part of a response that is safe to display.
+func RedactedResponse(u *url.URL, status int, h http.Header) content.Response {
 	r := content.Response{ActualURL: place.RedactURL(u.String()), StatusCode: status}
-	shown := shownHeaders()
+	shown := reportedHeaders()
 	names := make([]string, 0, 16)
 	for name := range h {
 		if slices.Contains(shown, name) || strings.HasPrefix(name, ChecksumPrefix) {
@@ -54,8 +54,8 @@ func ShownResponse(u *url.URL, status int, h http.Header) content.Response {
 // can be shown on a terminal. C1 controls and bidi overrides are controls too.
 func printable(s string) string {
 	s = strings.ToValidUTF8(s, "\uFFFD")
-	if len(s) > maxShownValue {
-		cut := maxShownValue
+	if len(s) > maxReportedValue {
+		cut := maxReportedValue
 		for !utf8.RuneStart(s[cut]) {
 			cut--
 		}
