@@ -33,7 +33,7 @@ const (
 	AfterCheck
 )
 
-var errNoRoom = errors.New("all connections to the host are in use")
+var errNoCapacity = errors.New("all connections to the host are in use")
 
 // classValue is the class of a context.
 type classValue struct {
@@ -87,7 +87,7 @@ func (p *Pass) declines() bool {
 	paused := p.login.pause.Until().After(time.Now())
 	for _, l := range p.limiters {
 		strict := l.Stated || (l == &p.login.limiter && p.login.learner.Throttled())
-		full := !l.hasRoom(p) || len(l.holders)+l.waiting > l.Connections
+		full := !l.hasCapacity(p) || len(l.holders)+l.waiting > l.Connections
 		if (paused || (strict && full)) && p.state == queued {
 			// A download holds the last connection that the limit allows, and asks for one more to fetch
 			// another range. If that request stayed in the queue, it would wait for a connection that the

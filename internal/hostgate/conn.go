@@ -35,7 +35,7 @@ func (p *Pass) NewConn() *Conn {
 	c := &Conn{all: p.gate.all}
 	c.all.mu.Lock()
 	defer c.all.mu.Unlock()
-	p.makeRoom(nil)
+	p.evictIdle(nil)
 	p.use(c)
 	return c
 }
@@ -57,7 +57,7 @@ func (p *Pass) AwaitConn(ctx context.Context, pool any) (*Conn, error) {
 		// while the limit is reached or its request has a connection. An idle connection of the same pool is
 		// not closed to make room, because the pool is about to hand it out.
 		// TestDialWaitsForItsOwnPoolAndReplacesAnother shows this.
-		if (p.conn == nil || p.conn.closed) && p.makeRoom(pool) {
+		if (p.conn == nil || p.conn.closed) && p.evictIdle(pool) {
 			c := &Conn{all: all, pool: pool}
 			c.countFor(p.limiters)
 			return c, nil
@@ -108,9 +108,9 @@ func (p *Pass) releaseConn() {
 	}
 }
 
-// makeRoom closes idle connections that do not belong to pool until one more connection fits into the limits
+// evictIdle closes idle connections that do not belong to pool until one more connection fits into the limits
 // of the host and of the work. It reports whether one more fits. Learned limits are not applied here.
-func (p *Pass) makeRoom(pool any) bool {
+func (p *Pass) evictIdle(pool any) bool {
 	for _, l := range p.limiters {
 		if l != &p.login.limiter && l.counts(p) && !l.closeIdle(l.allowedConns()-1, pool) {
 			return false

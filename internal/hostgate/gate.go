@@ -200,7 +200,7 @@ func (g *gate) due(p *Pass, now time.Time) time.Time {
 		return nextCheck(now)
 	}
 	for _, l := range p.limiters {
-		if !l.hasRoom(p) && !g.mayOverdraw(l, p, now) {
+		if !l.hasCapacity(p) && !g.mayOverdraw(l, p, now) {
 			return nextCheck(now)
 		}
 		due = later(due, l.nextTurn())
@@ -256,7 +256,7 @@ func (g *gate) onTimer() {
 	defer g.all.mu.Unlock()
 	now := time.Now()
 	for _, p := range g.queue {
-		if l := p.login; !l.hasRoom(p) && now.Sub(l.changed) >= checkInterval {
+		if l := p.login; !l.hasCapacity(p) && now.Sub(l.changed) >= checkInterval {
 			// A login starts with few connections, and gets more as its requests are served. If the first
 			// requests take minutes, the others would wait that long although the server has refused nothing.
 			// The learner is therefore told that requests are stuck, and may raise the limit. The case

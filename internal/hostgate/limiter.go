@@ -53,8 +53,8 @@ func (l *limiter) nextTurn() time.Time {
 // counts only against a stated limit.
 func (l *limiter) counts(p *Pass) bool { return l.Stated || !p.request.Multiplexed }
 
-// hasRoom reports whether a connection is free for a request.
-func (l *limiter) hasRoom(p *Pass) bool {
+// hasCapacity reports whether a connection is free for a request.
+func (l *limiter) hasCapacity(p *Pass) bool {
 	if !l.counts(p) {
 		return l.Connections > 0
 	}

@@ -111,7 +111,7 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 	if p.declines() {
 		classValueOf(ctx).declined.Store(true)
 		p.Leave()
-		return nil, errNoRoom
+		return nil, errNoCapacity
 	}
 	err := p.await(ctx)
 	if err == nil && c.Recheck != nil {

@@ -130,7 +130,7 @@ func (c *Client) openSession(ctx context.Context, to account, u use) (*sessionLe
 		}
 	}()
 	for ctx.Err() == nil {
-		s, conn, isNew := c.findRoom(to, u, hasTurn)
+		s, conn, isNew := c.findCapacity(to, u, hasTurn)
 		switch {
 		case s != nil:
 			return s, nil
@@ -167,10 +167,10 @@ func (c *Client) turn(address serverName) chan struct{} {
 	return c.turns[address]
 }
 
-// findRoom returns a lease in an idle session, or else a connection whose count includes another
-// session. The login of that connection may be under way. If none has room and mayAdd is set, findRoom
+// findCapacity returns a lease in an idle session, or else a connection whose count includes another
+// session. The login of that connection may be under way. If none has room and mayAdd is set, findCapacity
 // adds one, for which the caller logs in.
-func (c *Client) findRoom(to account, u use, mayAdd bool) (s *sessionLease, conn *sharedConn, isNew bool) {
+func (c *Client) findCapacity(to account, u use, mayAdd bool) (s *sessionLease, conn *sharedConn, isNew bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if idle := c.groups[to].leastUsed(); idle != nil && idle.users.Load() == 0 {

@@ -76,8 +76,8 @@ type fetch struct {
 	// last is set if the next subfolder of the parent is not in the queue yet.
 	last  bool
 	began time.Time
-	// room is the memory that the folder may use once it is due, and 0 before.
-	room atomic.Int64
+	// capacity is the memory that the folder may use once it is due, and 0 before.
+	capacity atomic.Int64
 
 	// The results. After a failure, notBefore is the time until which the server wants no request.
 	folder    *folder
@@ -149,12 +149,12 @@ func (a *ahead) find(path string) (int, bool) {
 
 // take returns the folder whose turn has come, and which may use room bytes. If the walker has to read
 // the folder, take returns nil and the fetch that has failed, if any.
-func (a *ahead) take(dir string, room int) (*folder, *fetch) {
+func (a *ahead) take(dir string, capacity int) (*folder, *fetch) {
 	if len(a.queue) == 0 || a.queue[0].path != dir {
 		return nil, nil
 	}
 	r := a.queue[0]
-	r.room.Store(int64(room))
+	r.capacity.Store(int64(capacity))
 	for len(a.ended) > 0 {
 		a.receive()
 	}
@@ -189,7 +189,7 @@ func (a *ahead) fill() {
 		case finished:
 			before += r.folder.memory()
 		case waiting:
-			a.makeRoom()
+			a.freeCapacity()
 			a.start(a.ctx, r)
 		case running, dropped:
 		}
@@ -204,8 +204,8 @@ func (a *ahead) allowed() int {
 	return min(max(a.limit(), 1), a.concurrency)
 }
 
-// makeRoom drops the farthest results while there are too many. They are read again later.
-func (a *ahead) makeRoom() {
+// freeCapacity drops the farthest results while there are too many. They are read again later.
+func (a *ahead) freeCapacity() {
 	for i := len(a.queue) - 1; a.held > aheadMemory; i-- {
 		r := a.queue[i]
 		if r.state != finished {
@@ -234,7 +234,7 @@ func (a *ahead) start(ctx context.Context, r *fetch) {
 	r.folder = newFolder(r.parent, r.path, minSortMemory)
 	a.running++
 	panics.Go(ctx, func() {
-		r.err = panics.Call(ctx, func() error { return a.read(ctx, r.folder, r.checkRoom) })
+		r.err = panics.Call(ctx, func() error { return a.read(ctx, r.folder, r.checkCapacity) })
 		r.took = time.Since(r.began)
 		a.ended <- r
 	})
@@ -243,11 +243,11 @@ func (a *ahead) start(ctx context.Context, r *fetch) {
 	}
 }
 
-// checkRoom is called by the read before each entry.
-func (r *fetch) checkRoom() error {
+// checkCapacity is called by the read before each entry.
+func (r *fetch) checkCapacity() error {
 	entries := r.folder.entries
-	if room := r.room.Load(); room > 0 {
-		entries.limit = int(room)
+	if capacity := r.capacity.Load(); capacity > 0 {
+		entries.limit = int(capacity)
 	} else if len(entries.runs) >= maxAheadRuns {
 		return errTooLarge
 	}

@@ -23,8 +23,8 @@ type folder struct {
 }
 
 // newFolder returns an empty folder that may keep room bytes of entries in memory.
-func newFolder(parent *folder, path string, room int) *folder {
-	return &folder{path: path, parent: parent, entries: &sorter{limit: room}}
+func newFolder(parent *folder, path string, capacity int) *folder {
+	return &folder{path: path, parent: parent, entries: &sorter{limit: capacity}}
 }
 
 func (f *folder) close() {

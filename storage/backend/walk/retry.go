@@ -96,7 +96,7 @@ func (w *walker) readNew(ctx context.Context, dir string, keep func(item) bool) 
 	if len(w.open) > 0 {
 		current = w.open[len(w.open)-1]
 	}
-	f := newFolder(current, dir, w.room())
+	f := newFolder(current, dir, w.capacity())
 	if err := w.readOnce(ctx, f, keep, proceed); err != nil {
 		f.close()
 		return nil, err

@@ -179,7 +179,7 @@ func (w *walker) enter(ctx context.Context, dir string) (*folder, error) {
 	if len(w.open) > maxDepth {
 		return nil, errcode.Errorf(errcode.ListFailed, "folder is more than %d levels deep", maxDepth)
 	}
-	f, failed := w.ahead.take(dir, w.room())
+	f, failed := w.ahead.take(dir, w.capacity())
 	if f == nil {
 		var err error
 		if f, err = w.read(ctx, dir, w.wanted); err != nil {
@@ -205,13 +205,13 @@ func (w *walker) wanted(entry item) bool {
 	return (entry.Path > w.opts.After || leadsToAfter) && !hidden(entry.Info, w.opts)
 }
 
-// room returns how many bytes of entries the next folder may keep in memory.
-func (w *walker) room() int {
-	room := sortMemory
+// capacity returns how many bytes of entries the next folder may keep in memory.
+func (w *walker) capacity() int {
+	capacity := sortMemory
 	for _, above := range w.open {
-		room -= above.entries.held
+		capacity -= above.entries.held
 	}
-	return max(room, minSortMemory)
+	return max(capacity, minSortMemory)
 }
 
 // readOnce fills a folder with the entries that keep selects. It calls before for each entry, and stops

@@ -186,7 +186,7 @@ func (l *lane[C]) resize(ctx context.Context) {
 		case <-wanted:
 		case <-ticker.C:
 			l.shrink()
-			l.makeRoom(ctx)
+			l.freeCapacity(ctx)
 			wanted = l.wanted
 		}
 		if l.waiting.Load() > 0 && l.grow(ctx) != nil {
@@ -238,8 +238,8 @@ func (l *lane[C]) shrink() {
 	}
 }
 
-// makeRoom closes a spare connection if the server is crowded, so that more nodes can start while this one is busy.
-func (l *lane[C]) makeRoom(ctx context.Context) {
+// freeCapacity closes a spare connection if the server is crowded, so that more nodes can start while this one is busy.
+func (l *lane[C]) freeCapacity(ctx context.Context) {
 	if l.currentSize() == 1 {
 		return
 	}
