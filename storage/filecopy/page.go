@@ -26,7 +26,7 @@ type PageCheck struct {
 
 // Judge returns a refusal if a response is a web page or an error message in place of the file, and a doubt if it may
 // be one. The error is that of the body or of c.Previous. The body still delivers all its bytes afterwards.
-func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (doubt, refusal *errcode.Error, _ error) {
+func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (warning, refusal *errcode.Error, _ error) {
 	encoding := resp.Validator.Encoding
 	readable := encoding == "" || encoding == "gzip"
 	if !readable || resp.Offset != 0 || resp.Stored || !webpage.Applies(c.Spec, resp.ContentType) {

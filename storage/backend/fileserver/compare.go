@@ -12,29 +12,29 @@ import (
 // compareSize is how many bytes are compared at a time.
 const compareSize = 64 << 10
 
-// verdict says why a comparison has ended.
-type verdict int
+// compareResult says why a comparison has ended.
+type compareResult int
 
 const (
-	unreadable verdict = iota // the server refuses to read the file
-	absent                    // the server says that there is no such file
-	matches                   // the whole range equals the source
-	short                     // the file ends within the range
-	differs                   // the file has a different byte, or is longer than the source
+	unreadable compareResult = iota // the server refuses to read the file
+	absent                          // the server says that there is no such file
+	matches                         // the whole range equals the source
+	short                           // the file ends within the range
+	differs                         // the file has a different byte, or is longer than the source
 )
 
 // comparison is the result of reading a file back.
 type comparison struct {
-	verdict verdict
+	result compareResult
 	// equal is the offset up to which the file equals the source.
 	equal int64
 }
 
 // isPrefix reports whether the file equals the source up to the end of the range or of the file.
-func (c comparison) isPrefix() bool { return c.verdict == matches || c.verdict == short }
+func (c comparison) isPrefix() bool { return c.result == matches || c.result == short }
 
 // contradicts reports whether the file is known not to hold the range.
-func (c comparison) contradicts() bool { return c.verdict == differs || c.verdict == short }
+func (c comparison) contradicts() bool { return c.result == differs || c.result == short }
 
 // readBack compares the range [from, to) of a file with the source. If the range reaches the end of
 // the source, the file must end there too.
@@ -54,7 +54,7 @@ func (a *attempt) readBack(name string, from, to int64) (comparison, error) {
 	file, err := a.conn.Read(name, from, to)
 	if isRefusal(err) {
 		if errors.Is(err, fs.ErrNotExist) {
-			result.verdict = absent
+			result.result = absent
 		}
 		return result, nil
 	}

@@ -46,11 +46,11 @@ func (a *attempt) resumeVerified(there Entry) (upload.Found, error) {
 	switch {
 	case err != nil:
 		return upload.Found{}, err
-	case read.verdict == absent && there.unknown():
+	case read.result == absent && there.unknown():
 		return a.findRenamed()
 	case read.isPrefix(), read.equal > 0 && a.conn.Traits().Syncs:
 		return upload.Found{Offset: read.equal}, nil
-	case read.verdict == differs:
+	case read.result == differs:
 		return upload.Found{}, StartOver("partial file on the server differs from the source at byte %d", read.equal)
 	}
 	return upload.Found{}, StartOver("cannot verify the partial file: server did not sync it and does not allow reading it")
@@ -114,10 +114,10 @@ func (a *attempt) isRenamed(there Entry) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if read.verdict == unreadable {
+	if read.result == unreadable {
 		return expected && !hasTime, nil // the size is all that this server tells
 	}
-	return read.verdict == matches, nil
+	return read.result == matches, nil
 }
 
 // findInPlace examines the destination after an attempt that may have written it. The whole file is
@@ -137,13 +137,13 @@ func (a *attempt) findInPlace() (upload.Found, error) {
 	case there.Dir:
 		return upload.Found{}, errFolder()
 	case there.Size > u.Size:
-		read.verdict = differs
+		read.result = differs
 	case !there.Missing && end != content.UnknownSize:
 		read, err = a.readBack(a.destination, 0, end)
 	}
 	// remains reports whether the file is known to be still on the server, so that no consumer has
 	// picked it up. That is not known for a file that has the full size but cannot be read.
-	remains := read.verdict == differs || (0 <= there.Size && there.Size < u.Size)
+	remains := read.result == differs || (0 <= there.Size && there.Size < u.Size)
 	switch {
 	case err != nil:
 		return upload.Found{}, err
@@ -151,7 +151,7 @@ func (a *attempt) findInPlace() (upload.Found, error) {
 		return upload.Found{Answer: answer(u)}, nil
 	case read.isPrefix():
 		return upload.Found{Offset: read.equal}, nil
-	case !u.Replace && (there.Exists || read.verdict == differs):
+	case !u.Replace && (there.Exists || read.result == differs):
 		return upload.Found{}, errIncomplete("upload was interrupted, and the partial file on the server cannot be verified")
 	case !remains && !u.Outgoing.RepeatUnsafe:
 		return upload.Found{}, errInterrupted()

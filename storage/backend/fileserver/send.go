@@ -228,7 +228,7 @@ func (a *attempt) verify(from, to int64, required bool) error {
 		return err
 	case read.contradicts():
 		return a.damaged(fmt.Sprintf("file on the server differs from the source at byte %d", read.equal))
-	case read.verdict != matches && required:
+	case read.result != matches && required:
 		return a.damaged("cannot verify the upload: server did not confirm the write and does not allow reading the file")
 	}
 	return nil

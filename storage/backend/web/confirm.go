@@ -92,18 +92,18 @@ func (b *confirmingBody) Close() error {
 	return b.OpenEnded.Close()
 }
 
-// verdict is what a second response shows about the end of the first.
-type verdict int
+// confirmResult is what a second response shows about the end of the first.
+type confirmResult int
 
 const (
-	endIsUnknown verdict = iota
+	endIsUnknown confirmResult = iota
 	endIsWhole
 	endIsCut
 )
 
 // compareWithRepetition repeats a request, if that is safe, and compares the response with the content of
 // the first response.
-func (c *Client) compareWithRepetition(ctx context.Context, req backend.Request, first hop, content *fingerprint) verdict {
+func (c *Client) compareWithRepetition(ctx context.Context, req backend.Request, first hop, content *fingerprint) confirmResult {
 	if req.Method != http.MethodGet && req.Method != "PROPFIND" {
 		return endIsUnknown
 	}
