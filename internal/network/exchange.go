@@ -116,7 +116,7 @@ func (x *Exchange) Enter(u *url.URL) error {
 // to accept the password.
 func (x *Exchange) Result() (_ *hostgate.Pass, status int) {
 	status = x.Response.StatusCode
-	if status == http.StatusForbidden && isOnTrial(x.Context) {
+	if status == http.StatusForbidden && isUnverified(x.Context) {
 		return nil, status
 	}
 	return x.pass.Load(), status

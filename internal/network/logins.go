@@ -162,11 +162,11 @@ func refusedMeanwhile(ctx context.Context) (e *errcode.Error) {
 	return e
 }
 
-// isOnTrial reports whether the attempt of a context has a password that the server has not accepted.
-func isOnTrial(ctx context.Context) (onTrial bool) {
+// isUnverified reports whether the attempt of a context has a password that the server has not accepted.
+func isUnverified(ctx context.Context) (unverified bool) {
 	a, _ := ctx.Value(attemptKey{}).(*LoginAttempt)
-	a.update(func(s *loginState) { onTrial = !s.isAccepted() })
-	return onTrial
+	a.update(func(s *loginState) { unverified = !s.isAccepted() })
+	return unverified
 }
 
 func (l *Logins) begin(ctx context.Context, account any, folder string, wait time.Duration) (*LoginAttempt, *errcode.Error) {
