@@ -273,7 +273,7 @@ type FolderRemover interface {
 }
 
 // FolderRetainer is an object store Backend that has real folders in some accounts.
-type FolderKeeper interface {
+type FolderRetainer interface {
 	FolderRemover
 	// KeepsFolders reports whether a folder may remain after its last file is removed.
 	KeepsFolders(ctx context.Context, at Location) bool

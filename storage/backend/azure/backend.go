@@ -58,7 +58,7 @@ var _ interface {
 	backend.Copier
 	backend.TimeSetter
 	backend.VersionRemover
-	backend.FolderKeeper
+	backend.FolderRetainer
 	backend.FolderMarker
 	backend.ObjectDescriber
 	backend.Guarded

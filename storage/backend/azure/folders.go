@@ -53,7 +53,7 @@ func (c *client) namespaceOf(ctx context.Context, name string) (namespaceKind, e
 	return kind, nil
 }
 
-// KeepsFolders implements [backend.FolderKeeper].
+// KeepsFolders implements [backend.FolderRetainer].
 func (b *Backend) KeepsFolders(ctx context.Context, at backend.Location) bool {
 	ctx, c, err := b.account.Permit(ctx, backend.Read, at.URL())
 	if err != nil {
