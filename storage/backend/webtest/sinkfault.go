@@ -57,8 +57,8 @@ func (s *Sink) Heal() {
 	s.faults = nil
 }
 
-// strike returns the fault for a request; its Kind is 0 if there is none.
-func (s *Sink) strike(method, path string) SinkFault {
+// nextFault returns the fault for a request; its Kind is 0 if there is none.
+func (s *Sink) nextFault(method, path string) SinkFault {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, f := range s.faults {
@@ -110,7 +110,7 @@ func (t *taking) content(write func([]byte)) bool {
 		switch t.fault.Kind {
 		case FaultEarly, FaultCut, FaultStall:
 			if read == t.fault.At {
-				t.strike()
+				t.injectFault()
 				return false
 			}
 			p = p[:min(int64(len(p)), t.fault.At-read)]
@@ -150,7 +150,7 @@ func (t *taking) taken() bool {
 	return false
 }
 
-func (t *taking) strike() {
+func (t *taking) injectFault() {
 	switch t.fault.Kind {
 	case FaultEarly:
 		t.fault.reply(t.w)

@@ -21,7 +21,7 @@ func (s *Sink) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		At:     time.Now(),
 	})
 	s.mu.Unlock()
-	t := &taking{s: s, w: w, r: r, path: r.URL.Path, fault: s.strike(r.Method, r.URL.Path)}
+	t := &taking{s: s, w: w, r: r, path: r.URL.Path, fault: s.nextFault(r.Method, r.URL.Path)}
 	if (t.fault.Kind == FaultStatus && r.ContentLength == 0) || (t.fault.Kind == FaultEarly && t.fault.At == 0) {
 		t.fault.reply(w)
 		return

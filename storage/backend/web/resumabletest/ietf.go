@@ -42,7 +42,7 @@ func (t *ietfServer) serve(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case r.Method == http.MethodOptions:
 		t.options(w)
-	case t.strikes(w, r.Method, r.ContentLength):
+	case t.injectFault(w, r.Method, r.ContentLength):
 	case r.URL.Path == Path && (r.Method == http.MethodPost || r.Method == http.MethodPut):
 		t.create(w, r)
 	case r.URL.Path == Path:

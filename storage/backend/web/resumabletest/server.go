@@ -241,8 +241,8 @@ func (s *Server) record(r *http.Request) {
 	})
 }
 
-// strikes responds with an injected status, if one is due.
-func (s *Server) strikes(w http.ResponseWriter, method string, length int64) bool {
+// injectFault responds with an injected status, if one is due.
+func (s *Server) injectFault(w http.ResponseWriter, method string, length int64) bool {
 	status, after := s.striking(method, length)
 	if status == 0 {
 		return false

@@ -58,7 +58,7 @@ func (t *tusServer) serve(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Tus-Resumable", tusVersion)
 	switch {
-	case t.strikes(w, method, r.ContentLength):
+	case t.injectFault(w, method, r.ContentLength):
 	case r.Header.Get("Tus-Resumable") != tusVersion:
 		t.violated(r, "no Tus-Resumable")
 		w.Header().Set("Tus-Version", tusVersion)
