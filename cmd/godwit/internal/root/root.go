@@ -11,10 +11,10 @@ import (
 	"godwit/cmd/godwit/internal/create"
 	"godwit/cmd/godwit/internal/demo"
 	"godwit/cmd/godwit/internal/groups"
-	"godwit/cmd/godwit/internal/keeper"
 	"godwit/cmd/godwit/internal/manage"
 	"godwit/cmd/godwit/internal/remotes"
 	"godwit/cmd/godwit/internal/service"
+	"godwit/cmd/godwit/internal/worker"
 )
 
 // New assembles the commands. Flags are filled from the environment before
@@ -100,7 +100,7 @@ var topCommands = []struct {
 	{"rm", create.NewRm},
 	{"status", manage.NewStatus},
 	{"transfer", manage.NewTransfer},
-	{"background", keeper.New},
+	{"background", worker.New},
 	{"group", groups.NewGroup},
 	{"completion", groups.NewCompletion},
 	{"task", groups.NewTask},

@@ -6,7 +6,7 @@
 // This file defines the command, which can also run as a worker or a relay.
 //
 // See docs/adr/background.md for the design rationale.
-package keeper
+package worker
 
 import (
 	"context"
