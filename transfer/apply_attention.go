@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"godwit/transfer/doubling"
+	"godwit/transfer/backoff"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -24,7 +24,7 @@ const (
 // backoffBetween returns a delay that starts at first and doubles with each attempt up to most,
 // minus a jitter of up to a quarter.
 func backoffBetween(first, most time.Duration, tries int, random float64) time.Duration {
-	wait := doubling.Delay(first, most, tries)
+	wait := backoff.Delay(first, most, tries)
 	return max(wait-time.Duration(random*float64(wait/4)), first)
 }
 

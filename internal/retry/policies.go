@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"godwit/transfer/doubling"
+	"godwit/transfer/backoff"
 	"godwit/transfer/errcode"
 )
 
@@ -31,7 +31,7 @@ func Soon(retries int, retryable func(error) bool, random func() float64) Policy
 
 // Jitter returns a backoff with random delays below a limit that doubles from first to longest.
 func Jitter(first, longest time.Duration) func(failures int) time.Duration {
-	return func(failures int) time.Duration { return rand.N(doubling.Delay(first, longest, failures)) }
+	return func(failures int) time.Duration { return rand.N(backoff.Delay(first, longest, failures)) }
 }
 
 // LikeTransfer is the backoff of a transfer; see [errcode.Backoff].

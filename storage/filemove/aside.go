@@ -10,8 +10,8 @@ import (
 
 	"godwit/internal/retry"
 	"godwit/storage/backend"
+	"godwit/transfer/backoff"
 	"godwit/transfer/content"
-	"godwit/transfer/doubling"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -91,7 +91,7 @@ func AwaitRemoval(ctx context.Context, aside File) {
 		if now == nil || time.Since(start) >= asideTimeout(now.Size) {
 			return
 		}
-		if retry.Sleep(ctx, doubling.Delay(firstPause, lastPause, attempt)) != nil {
+		if retry.Sleep(ctx, backoff.Delay(firstPause, lastPause, attempt)) != nil {
 			return
 		}
 	}

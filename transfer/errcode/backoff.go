@@ -3,7 +3,7 @@ package errcode
 import (
 	"time"
 
-	"godwit/transfer/doubling"
+	"godwit/transfer/backoff"
 )
 
 // Limits of the backoff.
@@ -18,7 +18,7 @@ const (
 // random, which is uniform in [0,1), by a limit that starts at 1 s and doubles up to 5 min. This
 // full jitter keeps transfers that failed in the same outage from retrying at the same time.
 func Backoff(failures int, random float64) time.Duration {
-	bound := doubling.Delay(firstBackoff, maxBackoff, failures)
+	bound := backoff.Delay(firstBackoff, maxBackoff, failures)
 	wait := time.Duration(random * float64(bound))
 	return min(max(wait, minBackoff), bound)
 }

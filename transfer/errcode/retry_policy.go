@@ -3,7 +3,7 @@ package errcode
 import (
 	"time"
 
-	"godwit/transfer/doubling"
+	"godwit/transfer/backoff"
 )
 
 // RetryPolicy is the rule that says how long a transfer or a sync keeps trying.
@@ -83,7 +83,7 @@ func LongestPause(away time.Duration) time.Duration {
 // usualTime returns how long the delays of so many retries take on average without patience.
 func usualTime(retries int) (total time.Duration) {
 	for n := range retries {
-		total += doubling.Delay(firstBackoff, maxBackoff, n+1) / 2
+		total += backoff.Delay(firstBackoff, maxBackoff, n+1) / 2
 	}
 	return total
 }

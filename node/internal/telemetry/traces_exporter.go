@@ -16,7 +16,7 @@ import (
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 
-	"godwit/transfer/doubling"
+	"godwit/transfer/backoff"
 )
 
 // exporter sends spans to a collector. Of repeated failures only the first is logged.
@@ -51,7 +51,7 @@ func (e *exporter) UploadTraces(ctx context.Context, spans []*tracepb.ResourceSp
 			return nil // the error was logged
 		}
 		select {
-		case <-time.After(doubling.Delay(time.Second, doubling.NoLimit, attempt)):
+		case <-time.After(backoff.Delay(time.Second, backoff.NoLimit, attempt)):
 		case <-ctx.Done():
 			return nil
 		case <-e.closing:

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"godwit/internal/retry"
-	"godwit/transfer/doubling"
+	"godwit/transfer/backoff"
 	"godwit/transfer/errcode"
 )
 
@@ -34,6 +34,6 @@ func isBusy(err error) bool {
 }
 
 func busyPause(failures int) time.Duration {
-	pause := doubling.Delay(firstPause, doubling.NoLimit, failures)
+	pause := backoff.Delay(firstPause, backoff.NoLimit, failures)
 	return pause + rand.N(pause)
 }

@@ -14,8 +14,8 @@ import (
 	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/web/httpupload"
+	"godwit/transfer/backoff"
 	"godwit/transfer/content"
-	"godwit/transfer/doubling"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -84,7 +84,7 @@ func (c *uploadConn) Lookup(url string) (fileserver.Entry, error) {
 		if !there.Missing || url != c.stored || looks == maxLooks {
 			return there, err
 		}
-		if retry.Sleep(c.ctx, doubling.Delay(firstLookPause, doubling.NoLimit, looks+1)) != nil {
+		if retry.Sleep(c.ctx, backoff.Delay(firstLookPause, backoff.NoLimit, looks+1)) != nil {
 			return there, nil // an error would allow the content to be sent again
 		}
 	}

@@ -17,7 +17,7 @@ import (
 	"godwit/internal/retry"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage/backend"
-	"godwit/transfer/doubling"
+	"godwit/transfer/backoff"
 	"godwit/transfer/errcode"
 )
 
@@ -152,7 +152,7 @@ func (l *Lister) withRetry(ctx context.Context, try func(context.Context) *errco
 		switch {
 		case err == nil:
 			return nil
-		case !l.cfg.Cluster.IsTemporary(err) || retry.Sleep(retryCtx, doubling.Delay(minBackoff, maxBackoff, attempt)) != nil:
+		case !l.cfg.Cluster.IsTemporary(err) || retry.Sleep(retryCtx, backoff.Delay(minBackoff, maxBackoff, attempt)) != nil:
 			return l.cfg.Cluster.ExplainOutage(err)
 		}
 	}

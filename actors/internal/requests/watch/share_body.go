@@ -11,7 +11,7 @@ import (
 	"godwit/actors/internal/copying/fetch"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
-	"godwit/transfer/doubling"
+	"godwit/transfer/backoff"
 	"godwit/transfer/parts"
 )
 
@@ -98,7 +98,7 @@ func (b *body) next() bool {
 		if b.read(v, part) {
 			return true
 		}
-		_ = retry.Sleep(b.ctx, doubling.Delay(minPollInterval, maxPollInterval, attempt))
+		_ = retry.Sleep(b.ctx, backoff.Delay(minPollInterval, maxPollInterval, attempt))
 		if time.Since(began) > readTimeout || !b.source.readLeader(b.ctx, b.leader) {
 			b.source.dropLeader(b.leader)
 		}

@@ -8,7 +8,7 @@ import (
 	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/transfer"
-	"godwit/transfer/doubling"
+	"godwit/transfer/backoff"
 	"godwit/transfer/errcode"
 )
 
@@ -48,7 +48,7 @@ func (s *source) Await(ctx context.Context, offset int64) bool {
 		case was != nil && was.progress() != now.progress(), time.Since(began) >= awaitTimeout, ctx.Err() != nil:
 			return false
 		}
-		_ = retry.Sleep(ctx, doubling.Delay(first, maxPollInterval, attempt))
+		_ = retry.Sleep(ctx, backoff.Delay(first, maxPollInterval, attempt))
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/transfer"
-	"godwit/transfer/doubling"
+	"godwit/transfer/backoff"
 	"godwit/transfer/errcode"
 )
 
@@ -88,7 +88,7 @@ func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*messag
 		case ctx.Err() != nil:
 			return nil, rt.ExplainOutage(res.Err)
 		}
-		pause := doubling.Delay(minBackoff, maxBackoff, attempt)
+		pause := backoff.Delay(minBackoff, maxBackoff, attempt)
 		jittered := pause/2 + time.Duration(float64(pause)*rt.cfg.Random())
 		if retry.Sleep(retryCtx, jittered) != nil {
 			return nil, rt.ExplainOutage(res.Err)

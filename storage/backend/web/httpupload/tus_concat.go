@@ -9,7 +9,7 @@ import (
 
 	"godwit/internal/network"
 	"godwit/storage/backend/upload"
-	"godwit/transfer/doubling"
+	"godwit/transfer/backoff"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
@@ -172,7 +172,7 @@ func (j *joining) joined(ctx context.Context, r *Reply) (*upload.Answer, *upload
 		case f == nil && !network.IsTemporaryStatus(head.Status):
 			return answer, nil // it was made, and is not shown, or lies elsewhere by now
 		}
-		if f = j.pause(ctx, doubling.Delay(joinPause, joinPauseMost, attempt), until); f != nil {
+		if f = j.pause(ctx, backoff.Delay(joinPause, joinPauseMost, attempt), until); f != nil {
 			f.Answer = answer
 			return nil, f
 		}

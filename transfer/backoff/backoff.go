@@ -1,5 +1,5 @@
 // Package backoff implements exponential backoff.
-package doubling
+package backoff
 
 import (
 	"math"
