@@ -18,7 +18,7 @@ import (
 
 // notSettings are the fields that describe a process or are derived from other fields, so that work cannot lose them.
 var notSettings = []string{
-	"DataDir", "Version", "Logger", "Library", "Keeper", "HandsOverTo", "LeaveToKeeper", "Waiting",
+	"DataDir", "Version", "Logger", "Library", "Keeper", "HandsOverTo", "LeaveToBackgroundWorker", "Waiting",
 	"AWSError", "View", "local", "Login", "Cookies.Store",
 }
 
