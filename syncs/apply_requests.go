@@ -136,6 +136,7 @@ func (m *machine) create(ev Create) *errcode.Error {
 	m.SupersedePreview()
 	if changed {
 		m.ConfiguredBy = ev.By
+		m.ConfiguredByUser = ev.ByUser
 	}
 	if changed && !keepsSchedule {
 		m.NextRun = schedule.Next(spec.Every, spec.Cron, m.Now, m.Now)
@@ -382,6 +383,7 @@ func (m *machine) approve(ev Approve) *errcode.Error {
 		last.Acknowledged = time.Time{}
 		last.Approved = m.Now.UTC()
 		last.ApprovedBy = ev.By
+		last.ApprovedByUser = ev.ByUser
 		m.Work.Approved = true
 	}
 	if !ev.OnlyDeletions {

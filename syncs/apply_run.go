@@ -35,7 +35,8 @@ func (m *machine) startQueued() bool {
 		Disks:   m.QueuedDisks,
 		Started: m.Now.UTC(),
 
-		ConfiguredBy: m.ConfiguredBy,
+		ConfiguredBy:     m.ConfiguredBy,
+		ConfiguredByUser: m.ConfiguredByUser,
 	}
 	m.SupersedePreview()
 	if last := m.Last(); last != nil {

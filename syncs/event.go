@@ -30,8 +30,8 @@ type (
 		Disks request.Disks
 		// Takeover is set if the sync takes over the index of another sync.
 		Takeover *plan.SourceChange
-		// By is the name of the caller, or "".
-		By string
+		// By and ByUser are the name and the user name of the caller, or "".
+		By, ByUser string
 	}
 	// RequestRun queues a run and resumes the active one, or with DryRun starts a [Preview].
 	RequestRun struct {
@@ -64,7 +64,7 @@ type (
 	// OnlyDeletions is set.
 	Approve struct {
 		Run           int64
-		By            string
+		By, ByUser    string
 		OnlyDeletions bool
 	}
 	// Acknowledge records that a user has seen what needs attention; see [State.Attention]. Unless Run is 0, it

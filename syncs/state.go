@@ -106,10 +106,12 @@ type Run struct {
 	RepeatedBy int64 `record:"repeated_by"`
 
 	// ConfiguredBy is [State.ConfiguredBy] at the start of the run.
-	ConfiguredBy string `record:"configured_by"`
+	ConfiguredBy     string `record:"configured_by"`
+	ConfiguredByUser string `record:"configured_by_user"`
 	// Approved is when the caller ApprovedBy approved the deletions; zero if nobody has.
-	Approved   time.Time `record:"approved"`
-	ApprovedBy string    `record:"approved_by"`
+	Approved       time.Time `record:"approved"`
+	ApprovedBy     string    `record:"approved_by"`
+	ApprovedByUser string    `record:"approved_by_user"`
 	// Acknowledged is when a user acknowledged the end of the run; zero if nobody has.
 	Acknowledged time.Time `record:"acknowledged"`
 }
@@ -121,7 +123,8 @@ type State struct {
 	Created time.Time `record:"created"`
 	Updated time.Time `record:"updated"`
 	// ConfiguredBy is the caller who last changed the settings, "" if that is not known.
-	ConfiguredBy string `record:"configured_by"`
+	ConfiguredBy     string `record:"configured_by"`
+	ConfiguredByUser string `record:"configured_by_user"`
 	// Paused: no run starts or proceeds until the sync is resumed, except those up to the number AllowedRun, which a
 	// user has asked for during the pause.
 	Paused     bool  `record:"paused"`

@@ -126,6 +126,7 @@ func (m *machine) onCancel(ev Cancel) *errcode.Error {
 		if !m.CancelWanted {
 			m.CancelWanted = true
 			m.CanceledBy = ev.By
+			m.CanceledByUser = ev.ByUser
 			m.CancelReason = ev.Reason
 			m.persist()
 			m.tryAtOnce()
@@ -147,6 +148,7 @@ func (m *machine) onCancel(ev Cancel) *errcode.Error {
 		return nil
 	}
 	m.CanceledBy = ev.By
+	m.CanceledByUser = ev.ByUser
 	m.CancelReason = ev.Reason
 	m.end(PhaseCanceled, nil)
 	return nil

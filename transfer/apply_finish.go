@@ -107,6 +107,7 @@ func (m *machine) onPublished(ev Published) {
 	m.endOutage()
 	m.CancelWanted = false
 	m.CanceledBy = ""
+	m.CanceledByUser = ""
 	m.CancelReason = ""
 	m.delivered(ev.Verified)
 }

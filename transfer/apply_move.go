@@ -109,6 +109,7 @@ func (m *machine) onSourceRemoved(ev SourceRemoved) {
 	case ev.Err == nil:
 		m.Gen.Warning = cmp.Or(m.Gen.Warning, ev.Warning)
 		m.CanceledBy = ""
+		m.CanceledByUser = ""
 		m.CancelReason = ""
 		m.end(PhaseCompleted, nil)
 	case ev.Outdated && retriedByUser && !m.CancelWanted:

@@ -31,8 +31,8 @@ type (
 	// Cancel ends the transfer permanently and removes its bytes. With IfStalled, it frees the destination for
 	// a later transfer, and is refused unless the transfer is stalled.
 	Cancel struct {
-		By, Reason string
-		IfStalled  bool
+		By, ByUser, Reason string
+		IfStalled          bool
 	}
 	// Retry runs a failed transfer again, keeping its bytes. It is a new order, unless KeepOrder says that no person
 	// has asked for it.

@@ -10,6 +10,7 @@ import (
 type (
 	namespaceKey struct{}
 	nameKey      struct{}
+	userKey      struct{}
 )
 
 // WithNamespace returns a context for work in the namespace ns, which must be a valid name.
@@ -37,4 +38,15 @@ func WithName(ctx context.Context, name string) context.Context {
 func Name(ctx context.Context) string {
 	name, _ := ctx.Value(nameKey{}).(string)
 	return name
+}
+
+// WithUser returns a context for a request of a caller who has the given user name.
+func WithUser(ctx context.Context, user string) context.Context {
+	return context.WithValue(ctx, userKey{}, user)
+}
+
+// User returns the caller's user name, or "". It is for display only; use [Name] to identify the caller.
+func User(ctx context.Context) string {
+	user, _ := ctx.Value(userKey{}).(string)
+	return user
 }

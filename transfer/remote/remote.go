@@ -37,6 +37,9 @@ type Remote struct {
 	SecretErr *errcode.Error
 	Created   time.Time `record:"created"`
 	Updated   time.Time `record:"updated"`
+	// CreatedBy and CreatedByUser are the name and the user name of the caller who created the remote, or "".
+	CreatedBy     string `record:"created_by"`
+	CreatedByUser string `record:"created_by_user"`
 }
 
 // Secret has one kind of credentials. It prints as a placeholder.

@@ -187,6 +187,8 @@ type Spec struct {
 	Traceparent string `record:"traceparent"`
 	// CreatedBy is the name of the authenticated caller who created the transfer, or "".
 	CreatedBy string `option:"created_by"`
+	// CreatedByUser is the user name of that caller, for display only.
+	CreatedByUser string `option:"created_by_user"`
 }
 
 // In returns a copy of the normalized spec s with its IDs qualified by namespace ns.

@@ -3351,6 +3351,9 @@ components:
           items:
             type: string
           type: array
+        user:
+          description: 'The user name in an OIDC token, such as its claim "preferred_username"; absent for other callers. It is for display only: it may change and need not be unique.'
+          type: string
       type: object
     CancelSyncRequest:
       additionalProperties: false
@@ -5965,6 +5968,14 @@ components:
           format: date-time
           readOnly: true
           type: string
+        createdBy:
+          description: 'Output only: the name of the caller who created the remote, as in Caller. Absent without authentication, and for remotes created by version 0.8.0 or earlier.'
+          readOnly: true
+          type: string
+        createdByUser:
+          description: 'Output only: the user name of created_by, as in Caller.'
+          readOnly: true
+          type: string
         error:
           $ref: '#/components/schemas/Error'
           description: 'Output only: why the secret cannot be read, for example because its key is missing. In lists, also why the whole record cannot be read.'
@@ -6398,6 +6409,10 @@ components:
           description: Output only.
           readOnly: true
           type: string
+        approvedByUser:
+          description: 'Output only: the user name of approved_by, as in Caller.'
+          readOnly: true
+          type: string
         archiveDir:
           description: The URL of a folder on the source's server that receives the source files instead. It may be inside the source. It implies remove_source.
           type: string
@@ -6441,6 +6456,10 @@ components:
           type: string
         configuredBy:
           description: 'Output only: the caller who last changed the settings, and the caller who approved the deletions of the run. Empty without authentication.'
+          readOnly: true
+          type: string
+        configuredByUser:
+          description: 'Output only: the user name of configured_by, as in Caller.'
           readOnly: true
           type: string
         counts:
@@ -7190,6 +7209,9 @@ components:
           type: string
         createdBy:
           type: string
+        createdByUser:
+          description: The user name of created_by, as in Caller.
+          type: string
         expireTime:
           description: Absent if the token does not expire.
           format: date-time
@@ -7259,6 +7281,10 @@ components:
           description: 'Output only: who canceled the transfer, and why.'
           readOnly: true
           type: string
+        canceledByUser:
+          description: 'Output only: the user name of canceled_by, as in Caller.'
+          readOnly: true
+          type: string
         checksums:
           $ref: '#/components/schemas/Checksums'
           description: Checksums that are set at creation are the expected values. Computed checksums are filled in at the end.
@@ -7286,6 +7312,10 @@ components:
           type: string
         createdBy:
           description: 'Output only: the name of the caller who created the transfer, as in Caller. Empty on a server without authentication, and for transfers that a sync, a task or a warm set has created.'
+          readOnly: true
+          type: string
+        createdByUser:
+          description: 'Output only: the user name of created_by, as in Caller.'
           readOnly: true
           type: string
         deferJoin:

@@ -60,7 +60,12 @@ type Remote struct {
 	// Output only.
 	CreateTime *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
 	// Output only.
-	UpdateTime    *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=update_time,json=updateTime,proto3" json:"update_time,omitempty"`
+	UpdateTime *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=update_time,json=updateTime,proto3" json:"update_time,omitempty"`
+	// Output only: the name of the caller who created the remote, as in Caller. Absent without
+	// authentication, and for remotes created by version 0.8.0 or earlier.
+	CreatedBy *string `protobuf:"bytes,310,opt,name=created_by,json=createdBy,proto3,oneof" json:"created_by,omitempty"`
+	// Output only: the user name of created_by, as in Caller.
+	CreatedByUser *string `protobuf:"bytes,311,opt,name=created_by_user,json=createdByUser,proto3,oneof" json:"created_by_user,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -191,6 +196,20 @@ func (x *Remote) GetUpdateTime() *timestamppb.Timestamp {
 		return x.UpdateTime
 	}
 	return nil
+}
+
+func (x *Remote) GetCreatedBy() string {
+	if x != nil && x.CreatedBy != nil {
+		return *x.CreatedBy
+	}
+	return ""
+}
+
+func (x *Remote) GetCreatedByUser() string {
+	if x != nil && x.CreatedByUser != nil {
+		return *x.CreatedByUser
+	}
+	return ""
 }
 
 // RemoteSecret has one kind of credentials.
@@ -638,7 +657,7 @@ var File_godwit_v1_remote_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_remote_proto_rawDesc = "" +
 	"\n" +
-	"\x16godwit/v1/remote.proto\x12\tgodwit.v1\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\x93\x04\n" +
+	"\x16godwit/v1/remote.proto\x12\tgodwit.v1\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\x89\x05\n" +
 	"\x06Remote\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12%\n" +
@@ -658,7 +677,12 @@ const file_godwit_v1_remote_proto_rawDesc = "" +
 	"\vcreate_time\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x12;\n" +
 	"\vupdate_time\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"updateTime\"\xf8\x01\n" +
+	"updateTime\x12#\n" +
+	"\n" +
+	"created_by\x18\xb6\x02 \x01(\tH\x00R\tcreatedBy\x88\x01\x01\x12,\n" +
+	"\x0fcreated_by_user\x18\xb7\x02 \x01(\tH\x01R\rcreatedByUser\x88\x01\x01B\r\n" +
+	"\v_created_byB\x12\n" +
+	"\x10_created_by_user\"\xf8\x01\n" +
 	"\fRemoteSecret\x12\"\n" +
 	"\raccess_key_id\x18\x01 \x01(\tR\vaccessKeyId\x12*\n" +
 	"\x11secret_access_key\x18\x02 \x01(\tR\x0fsecretAccessKey\x12#\n" +
@@ -757,6 +781,7 @@ func file_godwit_v1_remote_proto_init() {
 		return
 	}
 	file_godwit_v1_transfer_proto_init()
+	file_godwit_v1_remote_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -492,6 +492,10 @@ type Sync struct {
 	ConfiguredBy string `protobuf:"bytes,61,opt,name=configured_by,json=configuredBy,proto3" json:"configured_by,omitempty"`
 	// Output only.
 	ApprovedBy string `protobuf:"bytes,62,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`
+	// Output only: the user name of configured_by, as in Caller.
+	ConfiguredByUser *string `protobuf:"bytes,310,opt,name=configured_by_user,json=configuredByUser,proto3,oneof" json:"configured_by_user,omitempty"`
+	// Output only: the user name of approved_by, as in Caller.
+	ApprovedByUser *string `protobuf:"bytes,311,opt,name=approved_by_user,json=approvedByUser,proto3,oneof" json:"approved_by_user,omitempty"`
 	// Output only: true if two scheduled runs were due since the last success; absent otherwise.
 	Overdue *bool `protobuf:"varint,63,opt,name=overdue,proto3,oneof" json:"overdue,omitempty"`
 	// Output only: the commit that the run reads, if the source is a repository.
@@ -980,6 +984,20 @@ func (x *Sync) GetConfiguredBy() string {
 func (x *Sync) GetApprovedBy() string {
 	if x != nil {
 		return x.ApprovedBy
+	}
+	return ""
+}
+
+func (x *Sync) GetConfiguredByUser() string {
+	if x != nil && x.ConfiguredByUser != nil {
+		return *x.ConfiguredByUser
+	}
+	return ""
+}
+
+func (x *Sync) GetApprovedByUser() string {
+	if x != nil && x.ApprovedByUser != nil {
+		return *x.ApprovedByUser
 	}
 	return ""
 }
@@ -3049,7 +3067,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xd9\x1a\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xe9\x1b\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -3125,17 +3143,19 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\tnamespace\x18< \x01(\tH\x01R\tnamespace\x88\x01\x01\x12#\n" +
 	"\rconfigured_by\x18= \x01(\tR\fconfiguredBy\x12\x1f\n" +
 	"\vapproved_by\x18> \x01(\tR\n" +
-	"approvedBy\x12\x1d\n" +
-	"\aoverdue\x18? \x01(\bH\x02R\aoverdue\x88\x01\x01\x12\x1b\n" +
-	"\x06commit\x18@ \x01(\tH\x03R\x06commit\x88\x01\x01\x12\x1c\n" +
-	"\aone_off\x18A \x01(\bH\x04R\x06oneOff\x88\x01\x01\x12'\n" +
+	"approvedBy\x122\n" +
+	"\x12configured_by_user\x18\xb6\x02 \x01(\tH\x02R\x10configuredByUser\x88\x01\x01\x12.\n" +
+	"\x10approved_by_user\x18\xb7\x02 \x01(\tH\x03R\x0eapprovedByUser\x88\x01\x01\x12\x1d\n" +
+	"\aoverdue\x18? \x01(\bH\x04R\aoverdue\x88\x01\x01\x12\x1b\n" +
+	"\x06commit\x18@ \x01(\tH\x05R\x06commit\x88\x01\x01\x12\x1c\n" +
+	"\aone_off\x18A \x01(\bH\x06R\x06oneOff\x88\x01\x01\x12'\n" +
 	"\x0fhidden_settings\x18Q \x03(\tR\x0ehiddenSettings\x12=\n" +
 	"\farrival_time\x18\\ \x01(\v2\x1a.google.protobuf.TimestampR\varrivalTime\x12\x1b\n" +
-	"\x06silent\x18] \x01(\bH\x05R\x06silent\x88\x01\x01\x12.\n" +
+	"\x06silent\x18] \x01(\bH\aR\x06silent\x88\x01\x01\x12.\n" +
 	"\tattention\x18^ \x01(\v2\x10.godwit.v1.ErrorR\tattention\x12J\n" +
 	"\x12attention_deadline\x18\xa9\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x11attentionDeadline\x12E\n" +
 	"\x10acknowledge_time\x18` \x01(\v2\x1a.google.protobuf.TimestampR\x0facknowledgeTime\x12\x1d\n" +
-	"\apartial\x18a \x01(\bH\x06R\apartial\x88\x01\x01\x1a<\n" +
+	"\apartial\x18a \x01(\bH\bR\apartial\x88\x01\x01\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x90\x01\n" +
@@ -3171,7 +3191,9 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"FOLLOW_ALL\x10\x04B\x17\n" +
 	"\x15_predecessor_canceledB\f\n" +
 	"\n" +
-	"_namespaceB\n" +
+	"_namespaceB\x15\n" +
+	"\x13_configured_by_userB\x13\n" +
+	"\x11_approved_by_userB\n" +
 	"\n" +
 	"\b_overdueB\t\n" +
 	"\a_commitB\n" +

@@ -145,9 +145,11 @@ type Token struct {
 	// Empty for the roles "monitor" and "operator".
 	Namespace string `protobuf:"bytes,2,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	// "viewer", "writer", "admin", "monitor" or "operator".
-	Role       string                 `protobuf:"bytes,3,opt,name=role,proto3" json:"role,omitempty"`
-	CreatedBy  string                 `protobuf:"bytes,4,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
-	CreateTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
+	Role      string `protobuf:"bytes,3,opt,name=role,proto3" json:"role,omitempty"`
+	CreatedBy string `protobuf:"bytes,4,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
+	// The user name of created_by, as in Caller.
+	CreatedByUser *string                `protobuf:"bytes,8,opt,name=created_by_user,json=createdByUser,proto3,oneof" json:"created_by_user,omitempty"`
+	CreateTime    *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
 	// Absent if the token does not expire.
 	ExpireTime *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
 	// The bearer token. Only the response of CreateToken has it.
@@ -210,6 +212,13 @@ func (x *Token) GetRole() string {
 func (x *Token) GetCreatedBy() string {
 	if x != nil {
 		return x.CreatedBy
+	}
+	return ""
+}
+
+func (x *Token) GetCreatedByUser() string {
+	if x != nil && x.CreatedByUser != nil {
+		return *x.CreatedByUser
 	}
 	return ""
 }
@@ -359,7 +368,10 @@ type Caller struct {
 	// The absolute paths of the namespace's file roots. Empty if the caller may not list files.
 	Roots []string `protobuf:"bytes,7,rep,name=roots,proto3" json:"roots,omitempty"`
 	// The id of the cluster that has identified the caller, as in its events and its backups.
-	ClusterId     string `protobuf:"bytes,8,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	ClusterId string `protobuf:"bytes,8,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	// The user name in an OIDC token, such as its claim "preferred_username"; absent for other callers. It is
+	// for display only: it may change and need not be unique.
+	User          *string `protobuf:"bytes,9,opt,name=user,proto3,oneof" json:"user,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -446,6 +458,13 @@ func (x *Caller) GetRoots() []string {
 func (x *Caller) GetClusterId() string {
 	if x != nil {
 		return x.ClusterId
+	}
+	return ""
+}
+
+func (x *Caller) GetUser() string {
+	if x != nil && x.User != nil {
+		return *x.User
 	}
 	return ""
 }
@@ -1240,18 +1259,20 @@ const file_godwit_v1_team_proto_rawDesc = "" +
 	"\n" +
 	"max_queued\x18\a \x01(\x05R\tmaxQueued\x12;\n" +
 	"\vcreate_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"createTime\"\xfe\x01\n" +
+	"createTime\"\xbf\x02\n" +
 	"\x05Token\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04role\x18\x03 \x01(\tR\x04role\x12\x1d\n" +
 	"\n" +
-	"created_by\x18\x04 \x01(\tR\tcreatedBy\x12;\n" +
+	"created_by\x18\x04 \x01(\tR\tcreatedBy\x12+\n" +
+	"\x0fcreated_by_user\x18\b \x01(\tH\x00R\rcreatedByUser\x88\x01\x01\x12;\n" +
 	"\vcreate_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"expireTime\x12\x16\n" +
-	"\x06secret\x18\a \x01(\tR\x06secret\"\xd0\x01\n" +
+	"\x06secret\x18\a \x01(\tR\x06secretB\x12\n" +
+	"\x10_created_by_user\"\xd0\x01\n" +
 	"\aBinding\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1c\n" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x16\n" +
@@ -1260,7 +1281,7 @@ const file_godwit_v1_team_proto_rawDesc = "" +
 	"\x05group\x18\x05 \x01(\tR\x05group\x12\x12\n" +
 	"\x04role\x18\x06 \x01(\tR\x04role\x12;\n" +
 	"\vcreate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"createTime\"\xfa\x01\n" +
+	"createTime\"\x9c\x02\n" +
 	"\x06Caller\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x1c\n" +
@@ -1273,7 +1294,9 @@ const file_godwit_v1_team_proto_rawDesc = "" +
 	"expireTime\x12\x14\n" +
 	"\x05roots\x18\a \x03(\tR\x05roots\x12\x1d\n" +
 	"\n" +
-	"cluster_id\x18\b \x01(\tR\tclusterId\"\x12\n" +
+	"cluster_id\x18\b \x01(\tR\tclusterId\x12\x17\n" +
+	"\x04user\x18\t \x01(\tH\x00R\x04user\x88\x01\x01B\a\n" +
+	"\x05_user\"\x12\n" +
 	"\x10GetCallerRequest\"L\n" +
 	"\x16CreateNamespaceRequest\x122\n" +
 	"\tnamespace\x18\x01 \x01(\v2\x14.godwit.v1.NamespaceR\tnamespace\")\n" +
@@ -1414,6 +1437,8 @@ func file_godwit_v1_team_proto_init() {
 	if File_godwit_v1_team_proto != nil {
 		return
 	}
+	file_godwit_v1_team_proto_msgTypes[1].OneofWrappers = []any{}
+	file_godwit_v1_team_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

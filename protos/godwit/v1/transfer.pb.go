@@ -583,6 +583,10 @@ type Transfer struct {
 	// Output only: the name of the caller who created the transfer, as in Caller. Empty on a server
 	// without authentication, and for transfers that a sync, a task or a warm set has created.
 	CreatedBy string `protobuf:"bytes,80,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
+	// Output only: the user name of created_by, as in Caller.
+	CreatedByUser *string `protobuf:"bytes,310,opt,name=created_by_user,json=createdByUser,proto3,oneof" json:"created_by_user,omitempty"`
+	// Output only: the user name of canceled_by, as in Caller.
+	CanceledByUser *string `protobuf:"bytes,311,opt,name=canceled_by_user,json=canceledByUser,proto3,oneof" json:"canceled_by_user,omitempty"`
 	// Output only: the last requests that opened the source, oldest first.
 	AttemptHistory []*Attempt `protobuf:"bytes,39,rep,name=attempt_history,json=attemptHistory,proto3" json:"attempt_history,omitempty"`
 	// Output only: when the end of the transfer was acknowledged.
@@ -1039,6 +1043,20 @@ func (x *Transfer) GetCancelReason() string {
 func (x *Transfer) GetCreatedBy() string {
 	if x != nil {
 		return x.CreatedBy
+	}
+	return ""
+}
+
+func (x *Transfer) GetCreatedByUser() string {
+	if x != nil && x.CreatedByUser != nil {
+		return *x.CreatedByUser
+	}
+	return ""
+}
+
+func (x *Transfer) GetCanceledByUser() string {
+	if x != nil && x.CanceledByUser != nil {
+		return *x.CanceledByUser
 	}
 	return ""
 }
@@ -5475,7 +5493,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x83!\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8a\"\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x12\x17\n" +
@@ -5532,7 +5550,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"canceledBy\x12#\n" +
 	"\rcancel_reason\x18& \x01(\tR\fcancelReason\x12\x1d\n" +
 	"\n" +
-	"created_by\x18P \x01(\tR\tcreatedBy\x12;\n" +
+	"created_by\x18P \x01(\tR\tcreatedBy\x12,\n" +
+	"\x0fcreated_by_user\x18\xb6\x02 \x01(\tH\x05R\rcreatedByUser\x88\x01\x01\x12.\n" +
+	"\x10canceled_by_user\x18\xb7\x02 \x01(\tH\x06R\x0ecanceledByUser\x88\x01\x01\x12;\n" +
 	"\x0fattempt_history\x18' \x03(\v2\x12.godwit.v1.AttemptR\x0eattemptHistory\x12E\n" +
 	"\x10acknowledge_time\x18( \x01(\v2\x1a.google.protobuf.TimestampR\x0facknowledgeTime\x12.\n" +
 	"\bresolver\x18) \x01(\v2\x12.godwit.v1.WebhookR\bresolver\x12>\n" +
@@ -5559,26 +5579,26 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\vno_metadata\x18G \x01(\bR\n" +
 	"noMetadata\x12#\n" +
 	"\rremove_source\x18n \x01(\bR\fremoveSource\x12+\n" +
-	"\x0fsource_user_key\x18f \x01(\tH\x05R\rsourceUserKey\x88\x01\x01\x12!\n" +
-	"\tnamespace\x18H \x01(\tH\x06R\tnamespace\x88\x01\x01\x12-\n" +
+	"\x0fsource_user_key\x18f \x01(\tH\aR\rsourceUserKey\x88\x01\x01\x12!\n" +
+	"\tnamespace\x18H \x01(\tH\bR\tnamespace\x88\x01\x01\x12-\n" +
 	"\awebhook\x18\x8c\x01 \x01(\v2\x12.godwit.v1.WebhookR\awebhook\x12\x1f\n" +
-	"\bmax_size\x18\xa0\x01 \x01(\x03H\aR\amaxSize\x88\x01\x01\x125\n" +
+	"\bmax_size\x18\xa0\x01 \x01(\x03H\tR\amaxSize\x88\x01\x01\x125\n" +
 	"\bmax_time\x18\xa1\x01 \x01(\v2\x19.google.protobuf.DurationR\amaxTime\x12%\n" +
-	"\vrefuse_page\x18\xa2\x01 \x01(\bH\bR\n" +
+	"\vrefuse_page\x18\xa2\x01 \x01(\bH\n" +
+	"R\n" +
 	"refusePage\x88\x01\x01\x12\x1d\n" +
-	"\alist_id\x18\xa9\x01 \x01(\tH\tR\x06listId\x88\x01\x01\x12\x18\n" +
-	"\x04line\x18\xa3\x01 \x01(\x05H\n" +
-	"R\x04line\x88\x01\x01\x12/\n" +
+	"\alist_id\x18\xa9\x01 \x01(\tH\vR\x06listId\x88\x01\x01\x12\x18\n" +
+	"\x04line\x18\xa3\x01 \x01(\x05H\fR\x04line\x88\x01\x01\x12/\n" +
 	"\tattention\x18\xa4\x01 \x01(\v2\x10.godwit.v1.ErrorR\tattention\x12!\n" +
-	"\tauto_name\x18\xbe\x01 \x01(\bH\vR\bautoName\x88\x01\x01\x12#\n" +
+	"\tauto_name\x18\xbe\x01 \x01(\bH\rR\bautoName\x88\x01\x01\x12#\n" +
 	"\n" +
-	"name_later\x18\xe6\x01 \x01(\bH\fR\tnameLater\x88\x01\x01\x12\x1e\n" +
-	"\astalled\x18\xfa\x01 \x01(\bH\rR\astalled\x88\x01\x01\x12\"\n" +
-	"\tdisplaced\x18\xfb\x01 \x01(\tH\x0eR\tdisplaced\x88\x01\x01\x120\n" +
-	"\x11replace_other_url\x18\x98\x02 \x01(\bH\x0fR\x0freplaceOtherUrl\x88\x01\x01\x12#\n" +
+	"name_later\x18\xe6\x01 \x01(\bH\x0eR\tnameLater\x88\x01\x01\x12\x1e\n" +
+	"\astalled\x18\xfa\x01 \x01(\bH\x0fR\astalled\x88\x01\x01\x12\"\n" +
+	"\tdisplaced\x18\xfb\x01 \x01(\tH\x10R\tdisplaced\x88\x01\x01\x120\n" +
+	"\x11replace_other_url\x18\x98\x02 \x01(\bH\x11R\x0freplaceOtherUrl\x88\x01\x01\x12#\n" +
 	"\n" +
-	"defer_join\x18\xa2\x02 \x01(\bH\x10R\tdeferJoin\x88\x01\x01\x12.\n" +
-	"\x10source_not_asked\x18\xac\x02 \x01(\bH\x11R\x0esourceNotAsked\x88\x01\x01\x1a9\n" +
+	"defer_join\x18\xa2\x02 \x01(\bH\x12R\tdeferJoin\x88\x01\x01\x12.\n" +
+	"\x10source_not_asked\x18\xac\x02 \x01(\bH\x13R\x0esourceNotAsked\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -5613,6 +5633,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
 	"\b_retriesB\x10\n" +
 	"\x0e_expected_sizeB\x12\n" +
+	"\x10_created_by_userB\x13\n" +
+	"\x11_canceled_by_userB\x12\n" +
 	"\x10_source_user_keyB\f\n" +
 	"\n" +
 	"_namespaceB\v\n" +

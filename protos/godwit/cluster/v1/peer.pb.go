@@ -583,7 +583,9 @@ type Cancel struct {
 	By     string                 `protobuf:"bytes,1,opt,name=by,proto3" json:"by,omitempty"`
 	Reason string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Cancels only a stalled transfer.
-	IfStalled     bool `protobuf:"varint,3,opt,name=if_stalled,json=ifStalled,proto3" json:"if_stalled,omitempty"`
+	IfStalled bool `protobuf:"varint,3,opt,name=if_stalled,json=ifStalled,proto3" json:"if_stalled,omitempty"`
+	// The user name of by, for display only.
+	ByUser        string `protobuf:"bytes,4,opt,name=by_user,json=byUser,proto3" json:"by_user,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -637,6 +639,13 @@ func (x *Cancel) GetIfStalled() bool {
 		return x.IfStalled
 	}
 	return false
+}
+
+func (x *Cancel) GetByUser() string {
+	if x != nil {
+		return x.ByUser
+	}
+	return ""
 }
 
 // Update changes the fields that are set.
@@ -4347,12 +4356,13 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x06Delete\"I\n" +
 	"\x06Supply\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12'\n" +
-	"\x03pin\x18\x02 \x01(\v2\x15.godwit.record.v1.PinR\x03pin\"O\n" +
+	"\x03pin\x18\x02 \x01(\v2\x15.godwit.record.v1.PinR\x03pin\"h\n" +
 	"\x06Cancel\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1d\n" +
 	"\n" +
-	"if_stalled\x18\x03 \x01(\bR\tifStalled\"\xc0\x06\n" +
+	"if_stalled\x18\x03 \x01(\bR\tifStalled\x12\x17\n" +
+	"\aby_user\x18\x04 \x01(\tR\x06byUser\"\xc0\x06\n" +
 	"\x06Update\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x1d\n" +
 	"\n" +

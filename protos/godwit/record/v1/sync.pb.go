@@ -56,6 +56,8 @@ type Sync struct {
 	MinFormat uint32 `protobuf:"varint,20,opt,name=min_format,json=minFormat,proto3" json:"min_format,omitempty"`
 	// The caller who last changed the settings.
 	ConfiguredBy string `protobuf:"bytes,21,opt,name=configured_by,json=configuredBy,proto3" json:"configured_by,omitempty"`
+	// The user name of configured_by, for display only. Earlier versions drop it.
+	ConfiguredByUser string `protobuf:"bytes,310,opt,name=configured_by_user,json=configuredByUser,proto3" json:"configured_by_user,omitempty"`
 	// Hashes of the user names with which the index was made; empty if they are not known.
 	SourceUser      string `protobuf:"bytes,30,opt,name=source_user,json=sourceUser,proto3" json:"source_user,omitempty"`
 	DestinationUser string `protobuf:"bytes,31,opt,name=destination_user,json=destinationUser,proto3" json:"destination_user,omitempty"`
@@ -269,6 +271,13 @@ func (x *Sync) GetMinFormat() uint32 {
 func (x *Sync) GetConfiguredBy() string {
 	if x != nil {
 		return x.ConfiguredBy
+	}
+	return ""
+}
+
+func (x *Sync) GetConfiguredByUser() string {
+	if x != nil {
+		return x.ConfiguredByUser
 	}
 	return ""
 }
@@ -1421,7 +1430,10 @@ type SyncRun struct {
 	// When the deletions were approved, and by whom.
 	Approved   *timestamppb.Timestamp `protobuf:"bytes,24,opt,name=approved,proto3" json:"approved,omitempty"`
 	ApprovedBy string                 `protobuf:"bytes,25,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`
-	Scope      *SyncScope             `protobuf:"bytes,26,opt,name=scope,proto3" json:"scope,omitempty"`
+	// The user names of configured_by and approved_by, for display only. Earlier versions drop them.
+	ConfiguredByUser string     `protobuf:"bytes,310,opt,name=configured_by_user,json=configuredByUser,proto3" json:"configured_by_user,omitempty"`
+	ApprovedByUser   string     `protobuf:"bytes,311,opt,name=approved_by_user,json=approvedByUser,proto3" json:"approved_by_user,omitempty"`
+	Scope            *SyncScope `protobuf:"bytes,26,opt,name=scope,proto3" json:"scope,omitempty"`
 	// When the wait for stable files ends.
 	StableAt *timestamppb.Timestamp `protobuf:"bytes,27,opt,name=stable_at,json=stableAt,proto3" json:"stable_at,omitempty"`
 	// These two are only shown to users, so a node that drops them does no harm.
@@ -1638,6 +1650,20 @@ func (x *SyncRun) GetApproved() *timestamppb.Timestamp {
 func (x *SyncRun) GetApprovedBy() string {
 	if x != nil {
 		return x.ApprovedBy
+	}
+	return ""
+}
+
+func (x *SyncRun) GetConfiguredByUser() string {
+	if x != nil {
+		return x.ConfiguredByUser
+	}
+	return ""
+}
+
+func (x *SyncRun) GetApprovedByUser() string {
+	if x != nil {
+		return x.ApprovedByUser
 	}
 	return ""
 }
@@ -2405,6 +2431,8 @@ type SyncCall struct {
 	Takeover *SyncSourceChange `protobuf:"bytes,6,opt,name=takeover,proto3" json:"takeover,omitempty"`
 	// The name of the authenticated caller.
 	Caller string `protobuf:"bytes,10,opt,name=caller,proto3" json:"caller,omitempty"`
+	// The user name of the caller, for display only.
+	CallerUser string `protobuf:"bytes,310,opt,name=caller_user,json=callerUser,proto3" json:"caller_user,omitempty"`
 	// The only paths that the run covers.
 	Files []string `protobuf:"bytes,11,rep,name=files,proto3" json:"files,omitempty"`
 	// The preview that the requested run is bound to.
@@ -2501,6 +2529,13 @@ func (x *SyncCall) GetTakeover() *SyncSourceChange {
 func (x *SyncCall) GetCaller() string {
 	if x != nil {
 		return x.Caller
+	}
+	return ""
+}
+
+func (x *SyncCall) GetCallerUser() string {
+	if x != nil {
+		return x.CallerUser
 	}
 	return ""
 }
@@ -2634,7 +2669,7 @@ var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9b\x10\n" +
+	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xca\x10\n" +
 	"\x04Sync\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x124\n" +
@@ -2658,7 +2693,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\rsource_change\x18\x13 \x01(\v2\".godwit.record.v1.SyncSourceChangeR\fsourceChange\x12\x1d\n" +
 	"\n" +
 	"min_format\x18\x14 \x01(\rR\tminFormat\x12#\n" +
-	"\rconfigured_by\x18\x15 \x01(\tR\fconfiguredBy\x12\x1f\n" +
+	"\rconfigured_by\x18\x15 \x01(\tR\fconfiguredBy\x12-\n" +
+	"\x12configured_by_user\x18\xb6\x02 \x01(\tR\x10configuredByUser\x12\x1f\n" +
 	"\vsource_user\x18\x1e \x01(\tR\n" +
 	"sourceUser\x12)\n" +
 	"\x10destination_user\x18\x1f \x01(\tR\x0fdestinationUser\x12\x1d\n" +
@@ -2763,8 +2799,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\tSyncBatch\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04page\x18\x02 \x01(\x03R\x04page\x121\n" +
-	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xfa\n" +
-	"\n" +
+	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xd4\v\n" +
 	"\aSyncRun\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x03R\x06number\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\x12\x16\n" +
@@ -2792,7 +2827,9 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\rconfigured_by\x18\x17 \x01(\tR\fconfiguredBy\x126\n" +
 	"\bapproved\x18\x18 \x01(\v2\x1a.google.protobuf.TimestampR\bapproved\x12\x1f\n" +
 	"\vapproved_by\x18\x19 \x01(\tR\n" +
-	"approvedBy\x121\n" +
+	"approvedBy\x12-\n" +
+	"\x12configured_by_user\x18\xb6\x02 \x01(\tR\x10configuredByUser\x12)\n" +
+	"\x10approved_by_user\x18\xb7\x02 \x01(\tR\x0eapprovedByUser\x121\n" +
 	"\x05scope\x18\x1a \x01(\v2\x1b.godwit.record.v1.SyncScopeR\x05scope\x127\n" +
 	"\tstable_at\x18\x1b \x01(\v2\x1a.google.protobuf.TimestampR\bstableAt\x12\x16\n" +
 	"\x06commit\x18\x1c \x01(\tR\x06commit\x12+\n" +
@@ -2897,7 +2934,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x13\n" +
 	"\x11_max_delete_filesB\x15\n" +
-	"\x13_max_delete_percent\"\xa5\x04\n" +
+	"\x13_max_delete_percent\"\xc7\x04\n" +
 	"\bSyncCall\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\areplace\x18\x02 \x01(\bR\areplace\x12\x10\n" +
@@ -2906,7 +2943,9 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\fapproved_run\x18\x05 \x01(\x03R\vapprovedRun\x12>\n" +
 	"\btakeover\x18\x06 \x01(\v2\".godwit.record.v1.SyncSourceChangeR\btakeover\x12\x16\n" +
 	"\x06caller\x18\n" +
-	" \x01(\tR\x06caller\x12\x14\n" +
+	" \x01(\tR\x06caller\x12 \n" +
+	"\vcaller_user\x18\xb6\x02 \x01(\tR\n" +
+	"callerUser\x12\x14\n" +
 	"\x05files\x18\v \x03(\tR\x05files\x127\n" +
 	"\abinding\x18\x14 \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x12%\n" +
 	"\x0eonly_deletions\x18\x15 \x01(\bR\ronlyDeletions\x122\n" +
