@@ -159,7 +159,7 @@ func (s *shard) addRecord(ctx actor.Context, l listed) {
 	t := &transferRow{row: row{fault: l.entry.Fault}}
 	s.transfers[l.entry.ID] = t
 	if t.fault != nil && !record.IsUnreadable(t.fault) {
-		s.cfg.Logger.Error("skipping unusable record", slog.String("transfer", l.entry.ID), slog.Any("error", t.fault))
+		s.cfg.Logger.Error("skipping unreadable record", slog.String("transfer", l.entry.ID), slog.Any("error", t.fault))
 	}
 	s.applyRecord(ctx, t, l)
 }

@@ -27,7 +27,7 @@ func (s *shard) setUnreadable(at record.Address, why *errcode.Error) {
 	switch {
 	case why != nil:
 		if !was && !s.cfg.OnDemand { // a command that needs the record reports the error itself
-			s.cfg.Logger.Error("skipping unusable record", slog.String("record", at.String()), slog.Any("error", why))
+			s.cfg.Logger.Error("skipping unreadable record", slog.String("record", at.String()), slog.Any("error", why))
 		}
 		s.unreadable[at] = struct{}{}
 		s.recheckLater()
@@ -57,7 +57,7 @@ func (s *shard) onEntityFaulty(ctx actor.Context, msg *entity.Faulty) {
 	}
 	s.stopMonitoring(r)
 	if !record.IsUnreadable(msg.Err) {
-		s.cfg.Logger.Error("skipping unusable record", slog.String("record", msg.At.String()), slog.Any("error", msg.Err))
+		s.cfg.Logger.Error("skipping unreadable record", slog.String("record", msg.At.String()), slog.Any("error", msg.Err))
 		r.fault = msg.Err
 		return
 	}
