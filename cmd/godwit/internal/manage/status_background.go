@@ -64,7 +64,7 @@ func readBackgroundStatus(ctx context.Context, a *cli.App, s *session.Session) *
 	followed, _ := folder.Followed() // no keeper follows a ticket that cannot be read
 	for _, t := range followed {
 		if folder.BeganThen(t) {
-			row := thenRow(t, pb.StatusRow_RUNNING, t.ThenName()+" runs")
+			row := thenRow(t, pb.StatusRow_RUNNING, t.ThenName()+" is running")
 			b.commands = append(b.commands, statusRow{StatusRow: row, result: "running"})
 		}
 	}
