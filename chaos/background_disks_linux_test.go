@@ -64,7 +64,7 @@ func TestWorkResumesOnlyOnItsDisks(t *testing.T) {
 			l.release()
 
 			l.run("godwit background")
-			l.says(l.run("godwit status; godwit transfer ls -o json; godwit sync ls -o json"), c.code+".unmounted", "mounted at "+l.path("usb"))
+			l.says(l.run("godwit status; godwit transfer ls -o json; godwit sync ls -o json"), c.code+".unmounted", "disk at "+l.path("usb")+" is not mounted")
 			l.wantEmptyMountPoint()
 			l.has(sources...)
 

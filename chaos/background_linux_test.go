@@ -126,13 +126,13 @@ func TestRepeatedCommandAttaches(t *testing.T) {
 	l.write("tree/big")
 	for _, c := range []struct{ command, attached, list string }{
 		{"get $URL/a --id a", "running", "transfer ls"},
-		{"sync tree/ mirror/ --limit-rate 10K", "began earlier", "sync ls"},
+		{"sync tree/ mirror/ --limit-rate 10K", "Finishing run 1 first", "sync ls"},
 	} {
 		l.run("godwit " + c.command + " --detach")
 		repeated := l.start("exec godwit " + c.command)
 		l.check(repeated.AwaitStderr(afterBuild(t, waitTimeout), c.attached))
 		l.check(repeated.Signal(syscall.SIGINT))
-		l.says(wait(t, repeated).stderr, "continues in the background")
+		l.says(wait(t, repeated).stderr, "Continuing in the background")
 		l.says(l.run("godwit -o json "+c.list), `"RUNNING"`)
 	}
 	if n := l.file("a").requests.Load(); n != 1 {
@@ -191,9 +191,9 @@ func TestThen(t *testing.T) {
 	}
 
 	l.run("mkfifo proceed; godwit get --detach --then 'read -r line <proceed; exit 3' $URL/c")
-	l.says(l.run("exec 3>proceed; godwit status"), "Running", "the command of --then runs")
+	l.says(l.run("exec 3>proceed; godwit status"), "Running", "--then command is running")
 	l.awaitQuiet()
-	l.says(l.run("godwit status"), "Needs attention", "--then has exited with code 3")
+	l.says(l.run("godwit status"), "Needs attention", "--then command exited with code 3")
 }
 
 func TestDetachedRepeatSaysThatItHasNotAsked(t *testing.T) {
@@ -217,7 +217,7 @@ func TestDetachOmitsNoStep(t *testing.T) {
 	l := newLaptop(t)
 	l.write("lib/target", "tree/a")
 	l.run("ln -s target lib/link; godwit mv --detach lib/target lib/link moved/")
-	l.says(l.run("godwit transfer retry --all --detach --then true"), "--then does not run")
+	l.says(l.run("godwit transfer retry --all --detach --then true"), "skipping --then command")
 
 	l.writeText("kept", "damaged")
 	sum := fmt.Sprintf("%x", sha256.Sum256(heldContent("kept")))
@@ -263,8 +263,8 @@ func TestDetachRefusals(t *testing.T) {
 		"- --detach":                             "standard output",
 		"--detach --save-cookies jar":            "--save-cookies",
 		"--detach --while-attached":              "--while-attached",
-		"--then true":                            "needs --detach",
-		"--detach --then true --server " + l.URL: "does not work with --server",
+		"--then true":                            "requires --detach",
+		"--detach --then true --server " + l.URL: "cannot be used with --server",
 	} {
 		l.says(l.exits(2, "godwit get $URL/a "+flags), want)
 	}
@@ -279,7 +279,7 @@ func TestDetachWhereNothingCouldContinue(t *testing.T) {
 	speedtest.Program(t, "unshare")
 	l := newLaptop(t)
 	l.needNamespaces()
-	l.says(l.exits(2, "unshare --map-root-user --pid --fork godwit get --detach $URL/a"), "process 1")
+	l.says(l.exits(2, "unshare --map-root-user --pid --fork godwit get --detach $URL/a"), "PID 1")
 	l.says(l.exits(1, `mkdir full; unshare --map-root-user --mount sh -ec '
 		mount -t tmpfs -o size=16k none full
 		godwit get --detach --data-dir full $URL/a'`), "no space left", "Free up space")

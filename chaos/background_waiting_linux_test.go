@@ -43,7 +43,7 @@ func TestCommandsDoNotWaitForAPatientSync(t *testing.T) {
 	const command = "godwit sync $SITE/ mirror/"
 	l.runOnTerminal("DISPLAY=:0 " + command + " --detach --then 'echo $GODWIT_STATUS >>ended' >name")
 	for _, script := range []string{"godwit sync watch $(cat name)", command, command + " --limit-rate 9M", "godwit sync resume $(cat name)"} {
-		l.says(l.exits(1, script), "511", "continues automatically")
+		l.says(l.exits(1, script), "511", "retrying automatically")
 	}
 	l.exits(10, command+" --retry-for 1h --timeout 1s")
 	l.says(l.run("godwit status"), "Needs attention", "511")
@@ -67,10 +67,10 @@ func TestCommandsDoNotWaitForPatientTransfers(t *testing.T) {
 	l.runOnTerminal("DISPLAY=:0 " + list + " --detach --then 'echo $GODWIT_STATUS >>ended' >/dev/null")
 	l.run(one + " --detach; godwit completion enable g")
 	for _, script := range []string{"godwit transfer watch c", one, "godwit transfer resume c", "godwit transfer cat c", "godwit completion wait g"} {
-		l.says(l.exits(1, script), "511", "continues automatically")
+		l.says(l.exits(1, script), "511", "retrying automatically")
 	}
 	for _, script := range []string{"godwit transfer watch", list, list + " --limit-rate 9M"} {
-		l.says(l.exits(7, script), "511", "continues automatically")
+		l.says(l.exits(7, script), "511", "retrying automatically")
 	}
 	l.exits(10, "godwit completion wait g --timeout 2s")
 	l.exits(10, one+" --retry-for 1h --timeout 1s")
@@ -121,7 +121,7 @@ func TestSyncWaitsForItsDisk(t *testing.T) {
 		godwit sync resume $(cat name)
 		godwit background
 		cmp from/c drawer/to/c`)
-	l.says(l.run("unshare --map-root-user --mount sh -e script"), "dest.unmounted", "continues automatically")
+	l.says(l.run("unshare --map-root-user --mount sh -e script"), "dest.unmounted", "retrying automatically")
 	l.awaitQuiet()
 	l.reads("ended", "COMPLETED\n")
 }
@@ -146,7 +146,7 @@ func TestMoveOfAFolderWaitsForItsDisk(t *testing.T) {
 		godwit sync resume $(cat name)
 		godwit background
 		diff -r drawer/to original`)
-	l.says(l.run("unshare --map-root-user --mount sh -e script"), "dest.unmounted", "continues automatically")
+	l.says(l.run("unshare --map-root-user --mount sh -e script"), "dest.unmounted", "retrying automatically")
 	l.awaitQuiet()
 	l.lacks("from/a")
 	l.reads("ended", "COMPLETED\n")
@@ -158,7 +158,7 @@ func TestCommandsDoNotWaitForAPatientTransfer(t *testing.T) {
 	const command = "godwit get $SITE/a a"
 	l.runOnTerminal("DISPLAY=:0 " + command + " --detach --then 'echo $GODWIT_STATUS >>ended' >id")
 	for _, script := range []string{"godwit transfer watch $(cat id)", command, command + " --limit-rate 9M", "godwit transfer resume $(cat id)"} {
-		l.says(l.exits(1, script), "511", "continues automatically")
+		l.says(l.exits(1, script), "511", "retrying automatically")
 	}
 	l.says(l.run("godwit status"), "Needs attention", "511")
 	l.lacks("ended")

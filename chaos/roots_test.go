@@ -34,7 +34,7 @@ func TestAdvisedCommandAcceptsARoot(t *testing.T) {
 	if r := godwit(t, env, strings.Fields(advice[1])...); r.code != 0 {
 		t.Fatalf("godwit %s exits with %d: %s", advice[1], r.code, r.stderr)
 	}
-	if err := s.AwaitStderr(ctx, "file root works again"); err != nil {
+	if err := s.AwaitStderr(ctx, "file root is available again"); err != nil {
 		t.Fatal(err)
 	}
 	o := webtest.New(t, webtest.Options{Size: 1})

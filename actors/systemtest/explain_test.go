@@ -24,7 +24,7 @@ func TestExplainDelayed(t *testing.T) {
 		c.Group(group.Spec{Name: "q", Behavior: group.Serialized})
 		id := c.queueUp(1, OfGroup("q"))[0]
 		Settle(5 * time.Second)
-		c.explains(id, "before the next attempt")
+		c.explains(id, "will be retried at")
 	})
 }
 

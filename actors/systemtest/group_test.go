@@ -94,7 +94,7 @@ func TestGroupLimit(t *testing.T) {
 		if got := c.Running(ids); !slices.Equal(got, ids[:2]) {
 			c.Errorf("%v run", got)
 		}
-		if _, why, err := c.Any(0).Explain(c.Context(), ids[4]); err != nil || len(why) == 0 || !strings.Contains(why[0], "turn in the transfer group q") {
+		if _, why, err := c.Any(0).Explain(c.Context(), ids[4]); err != nil || len(why) == 0 || !strings.Contains(why[0], "queued in transfer group q") {
 			c.Errorf("explained by %q, %v", why, err)
 		}
 		if err := c.Any(0).DeleteGroup(c.Context(), "q"); CodeOf(err) != errcode.State {

@@ -138,7 +138,7 @@ func TestLeaseWriteLost(t *testing.T) {
 				if view := b.Completed(sys, "a"); view.Epoch != 1 {
 					b.Errorf("it went on in epoch %d: the node had stopped it", view.Epoch)
 				}
-				if log := strings.Join(b.log.all(), "\n"); strings.Contains(log, "lease is late") {
+				if log := strings.Join(b.log.all(), "\n"); strings.Contains(log, "lease renewal is overdue") {
 					b.Errorf("one write of the lease got no response: want no late lease, got the log:\n%s", log)
 				}
 			})
@@ -172,7 +172,7 @@ func TestLeaseRegainedOnce(t *testing.T) {
 		b.Completed(sys, "a")
 		fenced := 0
 		for _, line := range b.log.all() {
-			if strings.Contains(line, "could not renew its lease") {
+			if strings.Contains(line, "lease revoked: node was unreachable or failed to renew it") {
 				fenced++
 			}
 		}

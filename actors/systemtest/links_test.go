@@ -131,7 +131,7 @@ func TestNextNodeMayTake(t *testing.T) {
 		b.Create(sys, b.Spec("a"), true)
 		later := b.Create(sys, b.Spec("later", func(s *request.Spec) { s.Start = time.Now().Add(time.Hour) }), true)
 		Settle(time.Second)
-		b.waits(sys, "a", transfer.PauseCostedNetwork, "is expensive")
+		b.waits(sys, "a", transfer.PauseCostedNetwork, "is marked expensive")
 		sys.Abandon()
 		b.withLink(link.Link{Class: link.Free}, "off")
 		sys = b.Node()
@@ -169,7 +169,7 @@ func TestBudget(t *testing.T) {
 		}
 		for _, id := range ids {
 			if b.Get(sys, id).State.Phase != transfer.PhaseCompleted {
-				b.waits(sys, id, transfer.PauseCostedNetwork, "has used up its budget, until Sun 2 Jan 00:00 UTC")
+				b.waits(sys, id, transfer.PauseCostedNetwork, "has exhausted its data budget, until Sun 2 Jan 00:00 UTC")
 			}
 		}
 		Settle(72 * time.Hour)
@@ -193,7 +193,7 @@ func TestStartTime(t *testing.T) {
 		}
 		Settle(23 * time.Hour)
 		for _, id := range ids {
-			if s := b.waits(sys, id, transfer.PauseSystemPolicy, "the transfer is scheduled to start at"); !s.WakeAt().Equal(tomorrow) {
+			if s := b.waits(sys, id, transfer.PauseSystemPolicy, "transfer is scheduled to start at"); !s.WakeAt().Equal(tomorrow) {
 				b.Errorf("%s wakes at %s", id, s.WakeAt())
 			}
 		}

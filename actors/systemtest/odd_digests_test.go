@@ -20,7 +20,7 @@ func TestDigestsOfServersForAnObjectStore(t *testing.T) {
 
 // oddDigests returns servers that send digests, most of which are not digests of the content.
 func oddDigests() []oddServer {
-	const differs = "mismatch: the server reports"
+	const differs = "mismatch: server reported"
 	wrong := md5.Sum([]byte("something else"))
 	right := md5.Sum(oddContent)
 	wrongMD5 := base64.StdEncoding.EncodeToString(wrong[:])

@@ -69,7 +69,7 @@ func TestWhatLimitsADownload(t *testing.T) {
 					return storagetest.Fault{}
 				}
 			}, nil,
-			[]string{"limited by the disk or store of the destination"},
+			[]string{"limited by the destination storage"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

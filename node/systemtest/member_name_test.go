@@ -31,7 +31,7 @@ func TestCloneLeavesTheOriginalRunning(t *testing.T) {
 					c.Name = nodetest.IP1
 					hide(s, c)
 				})
-				if err == nil || !strings.Contains(err.Error(), "its own --name") {
+				if err == nil || !strings.Contains(err.Error(), "a unique --name") {
 					s.Errorf("start of the clone: %v, want a refusal of its name", err)
 				}
 				time.Sleep(time.Minute)

@@ -159,7 +159,7 @@ func TestTransferWaitsWhileItsNamespaceDoesNotAllowIt(t *testing.T) {
 		ml.add(nodetest.Between("t", ml.local("a", "content"), "file://"+ml.file("b")))
 		nodetest.Must(p.c.UpdateNamespace(p.ctx, &pb.Namespace{Name: "ml"}, "roots"))(p)
 		nodetest.Must(ml.c.Start(p.ctx, "t"))(p)
-		if got := ml.status("t", pb.Transfer_PAUSED).GetWaitReason(); !strings.Contains(got, "has no root") {
+		if got := ml.status("t", pb.Transfer_PAUSED).GetWaitReason(); !strings.Contains(got, "has no file root") {
 			t.Errorf("the transfer waits because %q", got)
 		}
 		nodetest.Must(p.c.UpdateNamespace(p.ctx, &pb.Namespace{Name: "ml", Roots: []string{ml.root}}, "roots"))(p)

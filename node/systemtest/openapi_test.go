@@ -274,7 +274,7 @@ func TestFieldsOfTheServerAreReadOnly(t *testing.T) {
 			resource := map[string]any{field: property.sample()}
 			resource[key] = "-"
 			_, failure := d.call("Create"+name, map[string]any{strings.ToLower(name[:1]) + name[1:]: resource})
-			refused := strings.Contains(failure, "only the server sets")
+			refused := strings.Contains(failure, "read-only")
 			if (refused && !property.ReadOnly) || (!refused && field == "createTime") {
 				t.Errorf("%s.%s has readOnly %t: %s", name, field, property.ReadOnly, failure)
 			}

@@ -113,7 +113,7 @@ func TestOperatorFindsLastNightsSyncs(t *testing.T) {
 			Level, Msg, Namespace, Name, Status, Code, Error string
 			ApprovedBy                                       string `json:"approved_by"`
 		}
-		if json.Unmarshal([]byte(raw), &l) == nil && l.Msg == "sync ended" {
+		if json.Unmarshal([]byte(raw), &l) == nil && l.Msg == "sync finished" {
 			ends = append(ends, strings.Join(strings.Fields(fmt.Sprintln(l.Level, l.Namespace, l.Name, l.Status, l.Code, l.Error != "", l.ApprovedBy)), " "))
 		}
 	}

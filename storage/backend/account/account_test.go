@@ -47,7 +47,7 @@ func TestWhoseCredentialsAreUsed(t *testing.T) {
 		{service, at("home", ""), "key at home, restricted"},
 		{service, wish{Settings: Settings{Endpoint: "home"}, authorities: "CA"}, "anonymous at home, restricted"},
 		{service, at("far", ""), "anonymous at far, restricted"},
-		{team, wish{}, "belong to the namespace default"},
+		{team, wish{}, "available only in the default namespace"},
 		{team, wish{Settings: Settings{Anonymous: true}}, "anonymous at home, free"},
 		{team, at("home", ""), "anonymous at home, restricted"},
 		{team, at("", "own"), "own at home, restricted"},

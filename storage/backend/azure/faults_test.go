@@ -35,8 +35,8 @@ func TestRefusalsNameTheirCause(t *testing.T) {
 		{"", "box/f", "not public"},
 		{azuretest.Key, "name.blob.core.windows.net/box/f", "without the account"},
 		{azuretest.Key, `box/a\b`, "backslash"},
-		{azuretest.Key, "box/a.", "drops the dot"},
-		{azuretest.Key, "box/a/../b", "drops the dot"},
+		{azuretest.Key, "box/a.", "strips trailing dots"},
+		{azuretest.Key, "box/a/../b", "strips trailing dots"},
 	} {
 		s := scene{b: open(t, account.Settings{Endpoint: fake.Endpoint, Secret: c.secret, Anonymous: c.secret == ""}), root: urlPrefix}
 		for _, err := range []error{errorOf(s.b.Stat(t.Context(), s.at(c.name))), s.put(t, c.name, "x", optionsFor("x"))} {

@@ -91,7 +91,7 @@ func TestAddLeavesNamesToTheServer(t *testing.T) {
 	p.fill("destination", s.place("").GetUrl())
 	p.press("Download")
 	p.blames("destination", "Added 2 downloads.")
-	p.blames("destination", name+"2 is the file of another URL")
+	p.blames("destination", name+"2 was downloaded from a different URL")
 }
 
 // An error is shown beside its field, and accepted URLs are not added twice.

@@ -151,10 +151,10 @@ func TestEndlessPages(t *testing.T) {
 	const title = "<html><title>Index of /</title>"
 	for _, c := range []struct{ start, repeated, want string }{
 		{title, "<!--" + strings.Repeat("-x", 2000) + "-->", "without an entry"},
-		{title + `<a href="`, "x", "more than 1 MiB"},
-		{`[{"name":"`, "x", "more than 1 MiB"},
-		{`[]`, " ", "more than 1 MiB"},
-		{goHead + goStart, "x", "more than 1 MiB"},
+		{title + `<a href="`, "x", "larger than 1 MiB"},
+		{`[{"name":"`, "x", "larger than 1 MiB"},
+		{`[]`, " ", "larger than 1 MiB"},
+		{goHead + goStart, "x", "larger than 1 MiB"},
 	} {
 		page := io.MultiReader(strings.NewReader(c.start), &endless{text: strings.Repeat(c.repeated, 1000)})
 		_, err := Parse(page, firstPage, func(backend.Info) error { return nil })
