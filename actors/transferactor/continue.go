@@ -59,10 +59,8 @@ func (f firstBytes) confirm(ctx context.Context, req *backend.Request) transfer.
 	case f.Owned:
 		return transfer.StoreFailed{
 			Exists: true,
-			Err: &errcode.Error{
-				Code:    errcode.DestExists,
-				Message: "destination already exists and could not be verified as a partial download of this file",
-			},
+			Err: errcode.Errorf(errcode.DestExists,
+				"destination already exists and could not be verified as a partial download of this file"),
 		}
 	default:
 		f.log.InfoContext(ctx, "cannot verify the existing partial file, downloading from the start")

@@ -67,11 +67,8 @@ func (s *service) job(ctx context.Context, req *pb.BulkTransfersRequest) (job bu
 	case !known:
 		return job, &errcode.Error{Code: errcode.Enum, Field: "action", Message: "action is required"}
 	case (req.GetFilter() == nil) == (len(req.GetIds()) == 0):
-		return job, &errcode.Error{
-			Code:    errcode.Filter,
-			Field:   "filter",
-			Message: "exactly one of ids and filter is required; use the filter {} to select all transfers",
-		}
+		return job, errcode.FieldErrorf(errcode.Filter, "filter",
+			"exactly one of ids and filter is required; use the filter {} to select all transfers")
 	case req.GetFilter().GetAllNamespaces():
 		return job, errcode.Invalid(errcode.Filter, "filter.allNamespaces", "cannot change transfers in multiple namespaces at once")
 	case req.GetReason() != "" && req.GetAction() != pb.BulkTransfersRequest_CANCEL:

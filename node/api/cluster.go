@@ -90,11 +90,8 @@ func checkNodeName(name string) *errcode.Error {
 	if request.CheckID(name) == nil {
 		return nil
 	}
-	return &errcode.Error{
-		Code:    errcode.ID,
-		Field:   "name",
-		Message: "node name must contain only letters, digits, dots, hyphens and underscores and start with a letter or digit",
-	}
+	return errcode.FieldErrorf(errcode.ID, "name",
+		"node name must contain only letters, digits, dots, hyphens and underscores and start with a letter or digit")
 }
 
 // members returns all nodes. The role monitor may see them, but not the ids of their work.

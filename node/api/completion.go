@@ -114,11 +114,7 @@ func (s *service) AddTransfers(ctx context.Context, req *connect.Request[pb.AddT
 // added checks and qualifies the ids of members.
 func added(ctx context.Context, ids []string) ([]string, *errcode.Error) {
 	if len(ids) == 0 || len(ids) > maxAdded {
-		return nil, &errcode.Error{
-			Code:    errcode.Members,
-			Field:   "transfers",
-			Message: "number of transfers must be between 1 and 10000",
-		}
+		return nil, errcode.FieldErrorf(errcode.Members, "transfers", "number of transfers must be between 1 and 10000")
 	}
 	members, e := transferIDs(ctx, ids)
 	if e != nil {

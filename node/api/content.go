@@ -46,11 +46,7 @@ func (s *service) serveContent(w http.ResponseWriter, r *http.Request) {
 func (s *service) describe(ctx context.Context, r *http.Request, id string) (c actors.Content, timeout time.Duration, err error) {
 	if wait := r.URL.Query().Get("wait"); wait != "" {
 		if timeout, err = time.ParseDuration(wait); err != nil || timeout < 0 || timeout > maxTimeout {
-			return c, 0, &errcode.Error{
-				Code:    errcode.Duration,
-				Field:   "wait",
-				Message: "wait time for a paused transfer must be between 0s and 10m",
-			}
+			return c, 0, errcode.FieldErrorf(errcode.Duration, "wait", "wait time for a paused transfer must be between 0s and 10m")
 		}
 	}
 	c, err = s.engine.Describe(ctx, id, timeout)

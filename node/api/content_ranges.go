@@ -151,11 +151,7 @@ func (a *contentWriter) WriteHeader(status int) {
 	parts := strings.HasPrefix(a.Header().Get("Content-Type"), "multipart/") // each begins elsewhere
 	switch {
 	case status == http.StatusRequestedRangeNotSatisfiable:
-		err = &errcode.Error{
-			Code:    errcode.Offset,
-			Field:   "Range",
-			Message: fmt.Sprintf("invalid range for content of %d bytes", a.body.size),
-		}
+		err = errcode.FieldErrorf(errcode.Offset, "Range", "invalid range for content of %d bytes", a.body.size)
 	case status < http.StatusMultipleChoices && !a.head && !parts && a.body.size != 0:
 		err = a.body.wait()
 	}

@@ -57,9 +57,7 @@ func (s *service) CancelTransfer(ctx context.Context, req *connect.Request[pb.Ca
 // cancelFor returns the event for a cancellation by the caller, with its reason.
 func cancelFor(ctx context.Context, reason string) (transfer.Event, error) {
 	if len(reason) > maxReason || !utf8.ValidString(reason) {
-		e := errcode.Errorf(errcode.TooLarge, "reason must be at most %d bytes", maxReason)
-		e.Field = "reason"
-		return nil, e
+		return nil, errcode.FieldErrorf(errcode.TooLarge, "reason", "reason must be at most %d bytes", maxReason)
 	}
 	return transfer.Cancel{By: cmp.Or(caller.Name(ctx), auth.Anonymous), Reason: reason}, nil
 }

@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"sync/atomic"
@@ -36,11 +35,7 @@ const (
 func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.CreateTransfersRequest]) (*connect.Response[pb.CreateTransfersResponse], error) {
 	asked := req.Msg.GetTransfers()
 	if len(asked) > maxCreated {
-		return nil, &errcode.Error{
-			Code:    errcode.TooLarge,
-			Field:   "transfers",
-			Message: fmt.Sprintf("cannot create more than %d transfers per request", maxCreated),
-		}
+		return nil, errcode.FieldErrorf(errcode.TooLarge, "transfers", "cannot create more than %d transfers per request", maxCreated)
 	}
 	all, results, err := s.allWanted(ctx, req.Msg, req.Header())
 	if err != nil {
@@ -180,11 +175,8 @@ func (s *service) refuseKnown(ctx context.Context, all []*wanted, results []*pb.
 		others := writers[w.Destination.Qualified()]
 		// A repeated call finds the transfers that it created before.
 		if other := slices.IndexFunc(others, func(id string) bool { return id != w.ID }); other >= 0 {
-			results[i] = refused(ctx, &errcode.Error{
-				Code:    errcode.DestBusy,
-				Field:   "transfer.destination.url",
-				Message: "transfer " + others[other] + " is writing or already wrote to this destination",
-			})
+			results[i] = refused(ctx, errcode.FieldErrorf(errcode.DestBusy, "transfer.destination.url",
+				"transfer %s is writing or already wrote to this destination", others[other]))
 		}
 	}
 	return nil

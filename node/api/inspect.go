@@ -23,11 +23,7 @@ const maxInspected = 32 << 20
 func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.InspectSourceRequest]) (*connect.Response[pb.InspectSourceResponse], error) {
 	read := req.Msg.GetReadBytes()
 	if read < 0 || read > maxInspected {
-		return nil, &errcode.Error{
-			Code:    errcode.SizeInvalid,
-			Field:   "readBytes",
-			Message: "number of bytes to read must be between 0 and 32 MiB",
-		}
+		return nil, errcode.FieldErrorf(errcode.SizeInvalid, "readBytes", "number of bytes to read must be between 0 and 32 MiB")
 	}
 	asked := proto.CloneOf(req.Msg.GetTransfer())
 	if asked != nil {
@@ -41,11 +37,7 @@ func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.Ins
 	}
 	spec, e := translate.ToSpec(asked)
 	if e == nil && spec.Direction != request.Download {
-		e = &errcode.Error{
-			Code:    errcode.Enum,
-			Field:   "transfer.direction",
-			Message: "only download sources can be inspected",
-		}
+		e = errcode.FieldErrorf(errcode.Enum, "transfer.direction", "only download sources can be inspected")
 	}
 	if e == nil {
 		spec, e = request.Normalize(spec)

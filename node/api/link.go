@@ -34,11 +34,7 @@ func (s *service) OpenLink(ctx context.Context, req *connect.Request[pb.OpenLink
 	case d < 0 || d > longestOpening:
 		e = &errcode.Error{Code: errcode.Duration, Field: "duration", Message: "cannot open a network link for more than 31 days"}
 	case len(by) > maxReason || !utf8.ValidString(by):
-		e = &errcode.Error{
-			Code:    errcode.TooLarge,
-			Field:   "by",
-			Message: "requester name must be at most 1024 bytes",
-		}
+		e = errcode.FieldErrorf(errcode.TooLarge, "by", "requester name must be at most 1024 bytes")
 	}
 	if e != nil {
 		return nil, e

@@ -153,17 +153,11 @@ func order(req *pb.ListTransfersRequest) (by actors.Order, descending bool, _ *e
 	by, known := orders[name]
 	switch {
 	case !known || (name == "" && descending):
-		return by, false, &errcode.Error{
-			Code:    errcode.Filter,
-			Field:   "orderBy",
-			Message: `must be create_time, finish_time, size or id, optionally followed by " desc"`,
-		}
+		return by, false, errcode.FieldErrorf(errcode.Filter, "orderBy",
+			`must be create_time, finish_time, size or id, optionally followed by " desc"`)
 	case req.GetNewestFirst() && name != "":
-		return by, false, &errcode.Error{
-			Code:    errcode.Filter,
-			Field:   "newestFirst",
-			Message: `cannot be combined with orderBy; use orderBy "create_time desc"`,
-		}
+		return by, false, errcode.FieldErrorf(errcode.Filter, "newestFirst",
+			`cannot be combined with orderBy; use orderBy "create_time desc"`)
 	}
 	return by, descending || req.GetNewestFirst(), nil
 }

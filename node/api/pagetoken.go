@@ -111,11 +111,7 @@ func (p pageTokens) open(req listRequest) ([]byte, *errcode.Error) {
 }
 
 func badToken() *errcode.Error {
-	return &errcode.Error{
-		Code:    errcode.PageToken,
-		Field:   "pageToken",
-		Message: "invalid page token for this list; start again without a token",
-	}
+	return errcode.FieldErrorf(errcode.PageToken, "pageToken", "invalid page token for this list; start again without a token")
 }
 
 // mac authenticates a position together with its list, which is identified by the type of the

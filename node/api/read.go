@@ -23,11 +23,7 @@ func (s *service) ReadTransfer(ctx context.Context, req *connect.Request[pb.Read
 		return e
 	}
 	if req.Msg.GetOffset() < 0 {
-		return &errcode.Error{
-			Code:    errcode.SizeInvalid,
-			Field:   "offset",
-			Message: "offset must not be negative",
-		}
+		return errcode.FieldErrorf(errcode.SizeInvalid, "offset", "offset must not be negative")
 	}
 	body, err := s.engine.Read(ctx, id, actors.ReadOptions{
 		Offset:        req.Msg.GetOffset(),

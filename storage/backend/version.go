@@ -22,10 +22,7 @@ func CheckVersion(want, got content.Validator) *errcode.Error {
 		if want.OtherResource(got) {
 			return &errcode.Error{Code: errcode.OtherCopy, Message: "redirect target changed"}
 		}
-		return &errcode.Error{
-			Code:    errcode.OtherCopy,
-			Message: "ETag or encoding differs from the first response",
-		}
+		return errcode.Errorf(errcode.OtherCopy, "ETag or encoding differs from the first response")
 	}
 	return Changed("ETag or modification time differs")
 }
@@ -41,10 +38,7 @@ func LacksVersion(want, got content.Validator) bool {
 
 // Changed returns the error for content that is not the requested version.
 func Changed(how string) *errcode.Error {
-	return &errcode.Error{
-		Code:    errcode.SourceChanged,
-		Message: "file changed since the transfer started: " + how,
-	}
+	return errcode.Errorf(errcode.SourceChanged, "file changed since the transfer started: %s", how)
 }
 
 // selectors are query parameters that usually select a file. All other parameters are assumed to be

@@ -13,7 +13,7 @@ const maxUnsuccessful = 100
 
 func checkWebhookOnFailure(s Spec) *errcode.Error {
 	if s.WebhookOnFailure && (s.Task == nil || s.Task.Kind != task.Webhook) {
-		return invalid(errcode.Field, "webhook_on_failure", "failure events require a webhook")
+		return errcode.Invalid(errcode.Field, "webhook_on_failure", "failure events require a webhook")
 	}
 	return nil
 }

@@ -57,7 +57,7 @@ func Normalize(s Spec, now time.Time) (Spec, *errcode.Error) {
 // webhook deliveries, and a delivery's signed fields are separated by dots.
 func checkID(id string) *errcode.Error {
 	if request.CheckID(id) != nil || strings.Contains(id, ".") {
-		return invalid(errcode.ID, "id",
+		return errcode.Invalid(errcode.ID, "id",
 			"ID must be 1 to 128 letters, digits, hyphens or underscores and start with a letter or digit")
 	}
 	return nil
@@ -67,24 +67,24 @@ func checkPolicy(s Spec) *errcode.Error {
 	switch s.Policy {
 	case AllFinished, AllSucceeded:
 		if s.Quorum != 0 {
-			return invalid(errcode.Policy, "quorum", "quorum requires policy QUORUM")
+			return errcode.Invalid(errcode.Policy, "quorum", "quorum requires policy QUORUM")
 		}
 	case Quorum:
 		if s.Quorum < 1 || s.Quorum > MaxMembers {
-			return invalid(errcode.Policy, "quorum", "policy QUORUM requires a quorum between 1 and 100000")
+			return errcode.Invalid(errcode.Policy, "quorum", "policy QUORUM requires a quorum between 1 and 100000")
 		}
 	default:
-		return invalid(errcode.Policy, "policy", "policy must be ALL_FINISHED, ALL_SUCCEEDED or QUORUM")
+		return errcode.Invalid(errcode.Policy, "policy", "policy must be ALL_FINISHED, ALL_SUCCEEDED or QUORUM")
 	}
 	return nil
 }
 
 func checkTimes(s Spec, now time.Time) *errcode.Error {
 	if !s.Deadline.IsZero() && !s.Deadline.After(now) {
-		return invalid(errcode.Duration, "deadline", "deadline must be in the future")
+		return errcode.Invalid(errcode.Duration, "deadline", "deadline must be in the future")
 	}
 	if d := s.AutoEnableAfter; d != 0 && (d < minAutoEnable || d > maxAutoEnable) {
-		return invalid(errcode.Duration, "auto_enable_after", "auto-enable delay must be between 1 second and 30 days")
+		return errcode.Invalid(errcode.Duration, "auto_enable_after", "auto-enable delay must be between 1 second and 30 days")
 	}
 	return nil
 }
@@ -96,11 +96,7 @@ func checkTask(s Spec) *errcode.Error {
 		return nil
 	}
 	if joins := s.Task.Template.CompletionGroup; joins == s.ID || strings.Contains(joins, "{group}") {
-		return invalid(errcode.Members, "submit", "transfers created by a task cannot join the group that triggers it")
+		return errcode.Invalid(errcode.Members, "submit", "transfers created by a task cannot join the group that triggers it")
 	}
 	return nil
-}
-
-func invalid(code errcode.Code, field, message string) *errcode.Error {
-	return &errcode.Error{Code: code, Op: "validate", Field: field, Message: message}
 }

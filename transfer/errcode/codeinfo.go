@@ -65,8 +65,14 @@ func (c Class) String() string {
 
 // Invalid returns the error for an invalid field.
 func Invalid(code Code, field, format string, args ...any) *Error {
-	e := Errorf(code, format, args...)
+	e := FieldErrorf(code, field, format, args...)
 	e.Op = "validate"
+	return e
+}
+
+// FieldErrorf is like [Errorf], for an error about a field of a request.
+func FieldErrorf(code Code, field, format string, args ...any) *Error {
+	e := Errorf(code, format, args...)
 	e.Field = field
 	return e
 }

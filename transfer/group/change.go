@@ -40,11 +40,11 @@ func normalizeLimit(s *Spec) *errcode.Error {
 	s.Behavior = cmp.Or(s.Behavior, Parallel)
 	switch {
 	case s.Behavior != Parallel && s.Behavior != Serialized:
-		return invalid(errcode.Enum, "behavior", "behavior must be PARALLEL or SERIALIZED")
+		return errcode.Invalid(errcode.Enum, "behavior", "behavior must be PARALLEL or SERIALIZED")
 	case s.Limit < 0 || s.Limit > maxLimit:
-		return invalid(errcode.Limit, "limit", "limit must be between 1 and 10000, or 0 for no limit")
+		return errcode.Invalid(errcode.Limit, "limit", "limit must be between 1 and 10000, or 0 for no limit")
 	case s.Behavior == Serialized && s.Limit > 1:
-		return invalid(errcode.Limit, "limit", "limit must be 1 for a serialized group")
+		return errcode.Invalid(errcode.Limit, "limit", "limit must be 1 for a serialized group")
 	case s.Behavior == Serialized:
 		s.Limit = 1
 	}
@@ -90,8 +90,4 @@ func ApplyChange(s State, m *Members, c Change, now time.Time) (State, *errcode.
 		return s, err
 	}
 	return moved, nil
-}
-
-func invalid(code errcode.Code, field, message string) *errcode.Error {
-	return &errcode.Error{Code: code, Op: "validate", Field: field, Message: message}
 }

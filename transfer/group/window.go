@@ -16,9 +16,9 @@ func checkTimetable(text string) *errcode.Error {
 	table, err := link.ParseTimetable(text)
 	switch {
 	case err != nil:
-		return invalid(errcode.Enum, "timetable", err.Error())
+		return errcode.Invalid(errcode.Enum, "timetable", "%s", err)
 	case !table.HasNoRates():
-		return invalid(errcode.Enum, "timetable", "group schedules cannot set rates; use off to allow transfers and 0 to block them")
+		return errcode.Invalid(errcode.Enum, "timetable", "group schedules cannot set rates; use off to allow transfers and 0 to block them")
 	}
 	return nil
 }

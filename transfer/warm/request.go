@@ -49,7 +49,7 @@ func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 		}
 	}
 	if d.Source.Scheme().IsLocal() && s.Spec.Download.Source.Scheme().OverNetwork() {
-		return d.In(ns), invalid(errcode.URLScheme, "source", "a list fetched from a server must not refer to local files")
+		return d.In(ns), errcode.Invalid(errcode.URLScheme, "source", "a list fetched from a server must not refer to local files")
 	}
 	d.Source.Headers = s.headers(d.Source.Place)
 	if slices.ContainsFunc(i.Headers, place.Header.IsAuthorization) { // the item's login takes precedence

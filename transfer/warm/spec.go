@@ -57,7 +57,7 @@ func GroupID(name string) string {
 // CheckName checks the name of a set.
 func CheckName(name string) *errcode.Error {
 	if len(name) > maxName || request.CheckID(name) != nil || strings.Contains(name, ".") {
-		return invalid(errcode.ID, "name", "name must be 1 to 64 letters, digits, hyphens or underscores and start with a letter or digit")
+		return errcode.Invalid(errcode.ID, "name", "name must be 1 to 64 letters, digits, hyphens or underscores and start with a letter or digit")
 	}
 	return nil
 }
@@ -73,20 +73,20 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 	}
 	switch {
 	case s.MaxItems < 0 || s.MaxItems > MaxItems:
-		return s, invalid(errcode.Limit, "max_items", "warm set must not have more than 5000 items")
+		return s, errcode.Invalid(errcode.Limit, "max_items", "warm set must not have more than 5000 items")
 	case s.MaxBytes < 0:
-		return s, invalid(errcode.SizeInvalid, "max_bytes", "size limit must be a number of bytes, or 0 for no limit")
+		return s, errcode.Invalid(errcode.SizeInvalid, "max_bytes", "size limit must be a number of bytes, or 0 for no limit")
 	case s.Keep < 0 || s.Keep > MaxKeep:
-		return s, invalid(errcode.Limit, "keep", "number of versions to keep must be between 1 and 100")
+		return s, errcode.Invalid(errcode.Limit, "keep", "number of versions to keep must be between 1 and 100")
 	case len(s.List) > MaxList:
-		return s, invalid(errcode.TooLarge, "manifest", "list must not exceed 1 MiB")
+		return s, errcode.Invalid(errcode.TooLarge, "manifest", "list must not exceed 1 MiB")
 	case s.Download.Source.URL() == "" && len(s.List) == 0, s.Download.Source.URL() != "" && len(s.List) > 0:
-		return s, invalid(errcode.Field, "manifest", "specify either a list URL or an inline list")
+		return s, errcode.Invalid(errcode.Field, "manifest", "specify either a list URL or an inline list")
 	}
 	s.MaxItems = cmp.Or(s.MaxItems, defaultItems)
 	s.Keep = max(1, s.Keep)
 	if s.Keep > 1 && s.Keep*s.MaxItems > maxVersions {
-		return s, invalid(errcode.Limit, "keep", "keep multiplied by max_items must not exceed 10000")
+		return s, errcode.Invalid(errcode.Limit, "keep", "keep multiplied by max_items must not exceed 10000")
 	}
 	return s, normalizeDownload(&s)
 }
@@ -96,7 +96,7 @@ func normalizeDownload(s *Spec) *errcode.Error {
 	d := s.Download
 	if d.Direction == request.Upload || len(d.Mirrors) > 0 || d.HasChecksum() || d.Size != content.UnknownSize || !d.ContinueFrom.IsZero() || d.RemoveSource ||
 		d.CompletionGroup != "" || !d.Start.IsZero() || d.WhileAttached || len(d.Body) > 0 || !d.BodySource.IsZero() || (d.Method != "" && d.Method != "GET") {
-		return invalid(errcode.Field, "download", "warm set template supports only options that apply to all downloads")
+		return errcode.Invalid(errcode.Field, "download", "warm set template supports only options that apply to all downloads")
 	}
 	if !strings.HasSuffix(d.Destination.URL(), "/") {
 		d.Destination.Place = place.Of(d.Destination.URL() + "/")
@@ -120,8 +120,4 @@ func normalizeDownload(s *Spec) *errcode.Error {
 	d.Destination.Place = place.Of(strings.TrimSuffix(d.Destination.URL(), templateName))
 	s.Download = d
 	return nil
-}
-
-func invalid(code errcode.Code, field, message string) *errcode.Error {
-	return &errcode.Error{Code: code, Op: "validate", Field: field, Message: message}
 }

@@ -286,10 +286,7 @@ func (s *State) setList(list []ListEntry, identify func(url string) string) (unw
 		item := Item{ListEntry: one}
 		old := known[itemKey(&one)]
 		if names[one.Name] {
-			item.fail(&errcode.Error{
-				Code:    errcode.DestBusy,
-				Message: "duplicate file name in list; give this URL a different name",
-			})
+			item.fail(errcode.Errorf(errcode.DestBusy, "duplicate file name in list; give this URL a different name"))
 		} else if old != nil {
 			item.Versions = old.Versions
 			if (old.pending() || s.inRun(*old)) && old.Checksum == one.Checksum && identify(old.URL) == identify(one.URL) {
@@ -335,10 +332,7 @@ func (s *State) applyMaxBytes(sizes, admitted map[int]int64) {
 			sum += max(0, size)
 		} else if fetched {
 			item.Outcome = Skipped
-			item.Err = &errcode.Error{
-				Code:    errcode.Quota,
-				Message: "warm set would exceed its size limit; raise --max-bytes",
-			}
+			item.Err = errcode.Errorf(errcode.Quota, "warm set would exceed its size limit; raise --max-bytes")
 		}
 	}
 }

@@ -213,7 +213,7 @@ func TestReusedNameIsNotObsolete(t *testing.T) {
 func TestAbandonedRunIsNotRepeatedAtOnce(t *testing.T) {
 	s := startedState(t, func(s *Spec) { s.Every = time.Minute })
 	now := noon.Add(time.Hour)
-	s.abandonRun(invalid(errcode.TooLarge, "", "too large"), now)
+	s.abandonRun(errcode.Invalid(errcode.TooLarge, "", "too large"), now)
 	if s.Running || !s.Next.After(now) {
 		t.Errorf("running %v, next run at %v", s.Running, s.Next)
 	}

@@ -114,9 +114,6 @@ func (g get) source(r *http.Request, body []byte) (source, *errcode.Error) {
 	case godwitv1connect.TransferServiceGetSummaryProcedure:
 		return (&overview{transfers: g.Transfers}).follow, nil
 	}
-	return nil, &errcode.Error{
-		Code:    errcode.Filter,
-		Field:   watchParam,
-		Message: "only /v1/transfers, /v1/transfers/{id}, /v1/completions/{id}, /v1/syncs/{name} and /v1/summary can be watched",
-	}
+	return nil, errcode.FieldErrorf(errcode.Filter, watchParam,
+		"only /v1/transfers, /v1/transfers/{id}, /v1/completions/{id}, /v1/syncs/{name} and /v1/summary can be watched")
 }

@@ -76,11 +76,7 @@ func (n Names) toTaskSpec(m *pb.CompletionGroup, group string) (*task.Spec, stri
 		}
 	case m.GetExec() != "":
 		if n.Commands == nil || !n.Commands(m.GetExec()) {
-			return nil, "", &errcode.Error{
-				Code:    errcode.Command,
-				Field:   "completionGroup.exec",
-				Message: "command not found in the node configuration",
-			}
+			return nil, "", errcode.FieldErrorf(errcode.Command, "completionGroup.exec", "command not found in the node configuration")
 		}
 		spec = task.Spec{Kind: task.Exec, Command: m.GetExec()}
 	case m.GetSubmit() != nil:
@@ -121,11 +117,7 @@ func oneTask(m *pb.CompletionGroup) *errcode.Error {
 	default:
 		return nil
 	}
-	return &errcode.Error{
-		Code:    errcode.Field,
-		Field:   "completionGroup." + field,
-		Message: "only one of webhook, exec and submit can be set",
-	}
+	return errcode.FieldErrorf(errcode.Field, "completionGroup."+field, "only one of webhook, exec and submit can be set")
 }
 
 // secretSize is the number of random bytes in a generated secret.

@@ -46,11 +46,7 @@ func refuseOutputOnly(m proto.Message, parent string, names ...protoreflect.Name
 	msg := m.ProtoReflect()
 	for _, name := range names {
 		if fd := msg.Descriptor().Fields().ByName(name); msg.Has(fd) {
-			return &errcode.Error{
-				Code:    errcode.Field,
-				Field:   parent + "." + fd.JSONName(),
-				Message: "field is read-only",
-			}
+			return errcode.FieldErrorf(errcode.Field, parent+"."+fd.JSONName(), "field is read-only")
 		}
 	}
 	return nil

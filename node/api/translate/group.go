@@ -63,26 +63,15 @@ func ToMove(m *pb.MoveTransferRequest) (group.Move, *errcode.Error) {
 	move := group.Move{ID: m.GetId(), Where: group.Where(Word(m.GetWhere(), "")), Other: m.GetOther()}
 	switch {
 	case !Named(m.GetWhere()):
-		return move, &errcode.Error{
-			Code:    errcode.Enum,
-			Field:   "where",
-			Message: "position must be FIRST, LAST, BEFORE, AFTER or PLAY_FROM_HERE",
-		}
+		return move, errcode.FieldErrorf(errcode.Enum, "where", "position must be FIRST, LAST, BEFORE, AFTER or PLAY_FROM_HERE")
 	case move.Where != group.Before && move.Where != group.After:
 		if move.Other != "" {
-			return move, &errcode.Error{
-				Code:    errcode.Field,
-				Field:   "other",
-				Message: "a second transfer can only be specified with position BEFORE or AFTER",
-			}
+			return move, errcode.FieldErrorf(errcode.Field, "other",
+				"a second transfer can only be specified with position BEFORE or AFTER")
 		}
 		return move, nil
 	case move.Other == move.ID:
-		return move, &errcode.Error{
-			Code:    errcode.Members,
-			Field:   "other",
-			Message: "cannot move a transfer before or after itself",
-		}
+		return move, errcode.FieldErrorf(errcode.Members, "other", "cannot move a transfer before or after itself")
 	}
 	e := request.CheckID(move.Other)
 	if e != nil {

@@ -72,9 +72,7 @@ func CheckJSON(data []byte, md protoreflect.MessageDescriptor) *errcode.Error {
 }
 
 func refusedJSON(field, format string, args ...any) *errcode.Error {
-	e := errcode.Errorf(errcode.JSON, format, args...)
-	e.Field = field
-	return e
+	return errcode.FieldErrorf(errcode.JSON, field, format, args...)
 }
 
 // jsonChecker walks the tokens of one document.

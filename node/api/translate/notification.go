@@ -28,11 +28,8 @@ func (n Names) ToNotifications(in []*pb.Notification, parent string) ([]request.
 	for i, m := range in {
 		path := fmt.Sprintf("%s[%d]", parent, i)
 		if channel := m.GetChannel(); channel != logChannel && (n.Channels == nil || !n.Channels(channel)) {
-			return nil, &errcode.Error{
-				Code:    errcode.Channel,
-				Field:   path + ".channel",
-				Message: "channel not found in the node configuration; use a configured channel or the built-in log channel",
-			}
+			return nil, errcode.FieldErrorf(errcode.Channel, path+".channel",
+				"channel not found in the node configuration; use a configured channel or the built-in log channel")
 		}
 		if e := checkValues(m, path); e != nil {
 			return nil, e

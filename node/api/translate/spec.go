@@ -80,11 +80,7 @@ func expressible(m *pb.Transfer) *errcode.Error {
 	case m.GetChecksums().GetCrc64Nvme() != "":
 		return unsupported("checksums.crc64nvme", "expected checksum must be SHA-256, SHA-512, SHA-384, SHA-1 or MD5")
 	case declaredTwice(m.GetChecksums()):
-		return &errcode.Error{
-			Code:    errcode.Checksum,
-			Field:   "transfer.checksums",
-			Message: "only one of SHA-512, SHA-384, SHA-1 and MD5 can be set",
-		}
+		return errcode.FieldErrorf(errcode.Checksum, "transfer.checksums", "only one of SHA-512, SHA-384, SHA-1 and MD5 can be set")
 	case ofTasksOnly(m.GetResolver()):
 		return unsupported("resolver", "resolver supports only the url and secret fields")
 	case m.GetDigest() != "" && m.GetDigest() != "sha256" && (m.GetDigest() != "sha384" || m.GetChecksums().GetSha384() == ""):

@@ -23,17 +23,11 @@ func toTemplate(m *pb.Transfer, group string) (*request.Spec, *errcode.Error) {
 	case m == nil:
 		return nil, Missing(strings.TrimSuffix(templateParent, "."))
 	case m.GetId() != "":
-		return nil, &errcode.Error{
-			Code:    errcode.Template,
-			Field:   templateParent + "id",
-			Message: "cannot set an id in a template: transfer ids are generated",
-		}
+		return nil, errcode.FieldErrorf(errcode.Template, templateParent+"id",
+			"cannot set an id in a template: transfer ids are generated")
 	case joins == group || strings.Contains(joins, "{group}"):
-		return nil, &errcode.Error{
-			Code:    errcode.Members,
-			Field:   templateParent + "completionGroup",
-			Message: "completion group cannot wait for transfers that it starts itself",
-		}
+		return nil, errcode.FieldErrorf(errcode.Members, templateParent+"completionGroup",
+			"completion group cannot wait for transfers that it starts itself")
 	}
 	spec, e := toTemplateSpec(m)
 	if e != nil {

@@ -43,11 +43,8 @@ func (n Names) ToWarmSpec(m *pb.WarmSet) (spec warm.Spec, e *errcode.Error) {
 		group = &pb.CompletionGroup{}
 	}
 	if group.GetId() != "" || group.GetDeadline() != nil || group.GetAutoEnableAfter() != nil {
-		return spec, &errcode.Error{
-			Code:    errcode.Field,
-			Field:   "warmSet.completionGroup",
-			Message: "id, deadline and autoEnableAfter cannot be set: each run creates its own group",
-		}
+		return spec, errcode.FieldErrorf(errcode.Field, "warmSet.completionGroup",
+			"id, deadline and autoEnableAfter cannot be set: each run creates its own group")
 	}
 	group.Id = warm.GroupID(spec.Name)
 	made := ""

@@ -47,19 +47,15 @@ func (h *Hub) Read(ctx context.Context, id string, what ReadOptions) (io.ReadClo
 }
 
 func noResult(s *transfer.State) *errcode.Error {
+	what := "no content to read"
 	if s.Spec.Direction == request.Upload {
-		return &errcode.Error{
-			Code:    errcode.NoResult,
-			Op:      "read transfer",
-			Subject: s.Spec.ID,
-			Message: "no response from the server yet: transfer is " + s.Phase.Status(),
-		}
+		what = "no response from the server yet"
 	}
 	return &errcode.Error{
 		Code:    errcode.NoResult,
 		Op:      "read transfer",
 		Subject: s.Spec.ID,
-		Message: "no content to read: transfer is " + s.Phase.Status(),
+		Message: what + ": transfer is " + s.Phase.Status(),
 	}
 }
 
