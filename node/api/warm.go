@@ -36,8 +36,8 @@ type warmService struct {
 var _ godwitv1connect.WarmServiceHandler = warmService{}
 
 var (
-	warmSets     = ownedKind(translate.CheckWarmName, func(s warm.State) string { return s.Spec.Name }, translate.ToWarmSet)
-	warmSetsOnly = ownedKind(translate.CheckWarmName, warmSets.name, func(s warm.State) *pb.WarmSet {
+	warmSets     = ownedKind(warm.CheckName, func(s warm.State) string { return s.Spec.Name }, translate.ToWarmSet)
+	warmSetsOnly = ownedKind(warm.CheckName, warmSets.name, func(s warm.State) *pb.WarmSet {
 		m := translate.ToWarmSet(s)
 		m.Items = nil
 		return m

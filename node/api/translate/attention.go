@@ -53,9 +53,7 @@ func attempts(ns string, in []transfer.Attempt) []*pb.Attempt {
 			m.EndTime = moment(a.Ended)
 			m.EndReason = new(string(a.EndReason))
 		}
-		if a.Err != nil {
-			m.Error = ErrorIn(ns, a.Err)
-		}
+		m.Error = ErrorIn(ns, a.Err)
 		out = append(out, m)
 	}
 	return out

@@ -165,15 +165,9 @@ func ToCompletion(c actors.Completion) *pb.CompletionGroup {
 		Etag:            c.ETag,
 		Notifications:   fromNotifications(spec.Notifications),
 	}
-	if st.Err != nil {
-		m.Error = ErrorIn(namespace.Of(spec.ID), st.Err)
-	}
-	if c.MemberError != nil {
-		m.MemberError = ErrorIn(namespace.Of(spec.ID), c.MemberError)
-	}
-	if cause := cmp.Or(c.Attention(), c.MemberWarning); cause != nil {
-		m.Attention = ErrorIn(namespace.Of(spec.ID), cause)
-	}
+	m.Error = ErrorIn(namespace.Of(spec.ID), st.Err)
+	m.MemberError = ErrorIn(namespace.Of(spec.ID), c.MemberError)
+	m.Attention = ErrorIn(namespace.Of(spec.ID), cmp.Or(c.Attention(), c.MemberWarning))
 	if c.Task != nil {
 		m.Task = &pb.TaskSummary{
 			Id:       namespace.Plain(c.Task.State.ID),
@@ -181,9 +175,7 @@ func ToCompletion(c actors.Completion) *pb.CompletionGroup {
 			Attempts: int32(c.Task.State.Attempts),
 		}
 	}
-	if spec.WebhookOnFailure {
-		m.WebhookOnFailure = new(true)
-	}
+	m.WebhookOnFailure = nonzero(spec.WebhookOnFailure)
 	showTask(m, spec.Task)
 	return m
 }

@@ -53,18 +53,10 @@ func EntryMessage(info backend.Info, failure error) *pb.Entry {
 		m.Size = proto.Int64(info.Size)
 	}
 	m.ModTime = moment(info.ModTime)
-	if info.Link {
-		m.Link = proto.Bool(true)
-	}
-	if info.Special {
-		m.Special = proto.Bool(true)
-	}
-	if info.Target != "" {
-		m.Target = proto.String(validText(info.Target))
-	}
-	if info.ETag != "" {
-		m.Etag = proto.String(chars.EscapeInvalid(info.ETag))
-	}
+	m.Link = nonzero(info.Link)
+	m.Special = nonzero(info.Special)
+	m.Target = nonzero(validText(info.Target))
+	m.Etag = nonzero(chars.EscapeInvalid(info.ETag))
 	return m
 }
 

@@ -114,8 +114,11 @@ func warnings(w *errcode.Error) []*pb.Error {
 	return []*pb.Error{ErrorMessage(w)}
 }
 
-// ErrorMessage is a failure as API message.
+// ErrorMessage returns the API message for an error, or nil if e is nil.
 func ErrorMessage(e *errcode.Error) *pb.Error {
+	if e == nil {
+		return nil
+	}
 	message := e.Message
 	if message == "" {
 		message = e.Error()

@@ -13,8 +13,7 @@ import (
 // Finished renders the input of a background task: the completion group as the API returns it, with
 // all its members under "transfers".
 func Finished(c actors.Completion, members [][]byte) ([]byte, error) {
-	codec := JSONCodec("json")
-	group, err := codec.Marshal(ToCompletion(c))
+	group, err := JSONCodec("json").Marshal(ToCompletion(c))
 	if err != nil {
 		return nil, fmt.Errorf("encode completion group: %w", err)
 	}
@@ -29,8 +28,7 @@ func FinishedMember(member *record.View) ([]byte, error) {
 // FinishedSummary is like Finished, but omits the members. "transfersUrl" is the URL at which they
 // can be listed page by page. Address is the URL of the API.
 func FinishedSummary(c actors.Completion, address string) ([]byte, error) {
-	codec := JSONCodec("json")
-	group, err := codec.Marshal(ToCompletion(c))
+	group, err := JSONCodec("json").Marshal(ToCompletion(c))
 	if err != nil {
 		return nil, fmt.Errorf("encode completion group: %w", err)
 	}

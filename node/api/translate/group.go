@@ -45,9 +45,8 @@ func ToGroupChange(m *pb.UpdateGroupRequest) (group.Change, *errcode.Error) {
 		change.Behavior = &like.Behavior
 	}
 	if m.Limit != nil {
-		limit := int(m.GetLimit())
-		like.Limit = limit
-		change.Limit = &limit
+		like.Limit = int(m.GetLimit())
+		change.Limit = &like.Limit
 	}
 	if _, e := group.Normalize(like); e != nil {
 		return group.Change{}, e

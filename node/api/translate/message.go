@@ -64,9 +64,7 @@ func fillOptional(m *pb.Transfer, view *record.View) {
 	m.CompletionGroup = namespace.Plain(spec.CompletionGroup)
 	m.CanceledBy = namespace.PlainText(ns, st.CanceledBy)
 	m.CancelReason = namespace.PlainText(ns, st.CancelReason)
-	if st.IsStalled(time.Now()) {
-		m.Stalled = new(true)
-	}
+	m.Stalled = nonzero(st.IsStalled(time.Now()))
 	if view.Displaced != "" {
 		m.Displaced = new(namespace.Plain(view.Displaced))
 	}
@@ -77,9 +75,7 @@ func fillOptional(m *pb.Transfer, view *record.View) {
 	if spec.Size >= 0 {
 		m.ExpectedSize = new(spec.Size)
 	}
-	if key := spec.Source.UserKey(); key != "" {
-		m.SourceUserKey = &key
-	}
+	m.SourceUserKey = nonzero(spec.Source.UserKey())
 	if spec.WantSHA256 {
 		m.Digest = "sha256"
 	}
@@ -88,12 +84,8 @@ func fillOptional(m *pb.Transfer, view *record.View) {
 	}
 	m.WaitReason = chars.EscapeInvalid(namespace.PlainText(ns, st.WaitReason))
 	m.Warnings = warnings(st.Warning())
-	if st.Err != nil {
-		m.Error = ErrorIn(ns, st.Err)
-	}
-	if attention := st.Attention(); attention != nil {
-		m.Attention = ErrorIn(ns, attention)
-	}
+	m.Error = ErrorIn(ns, st.Err)
+	m.Attention = ErrorIn(ns, st.Attention())
 	switch {
 	case st.Phase == transfer.PhaseQueued:
 		m.RetryTime = moment(st.NotBefore)
@@ -190,3 +182,12 @@ func moment(t time.Time) *timestamppb.Timestamp {
 // enumValue returns the enum value for a name. Package transfer uses the same names as the API, so
 // 0 (unspecified) means that a newer version wrote the record.
 func enumValue[E ~int32](values map[string]int32, name string) E { return E(values[name]) }
+
+// nonzero returns the value of an optional field that is omitted if v is the zero value.
+func nonzero[T comparable](v T) *T {
+	var zero T
+	if v == zero {
+		return nil
+	}
+	return new(v)
+}

@@ -33,15 +33,11 @@ func ToNode(n actors.NodeStatus) *pb.Node {
 			WaitingHigh: int32(l.WaitingHigh),
 		}
 	}
-	if n.Cordoned {
-		m.Cordoned = &n.Cordoned
-	}
+	m.Cordoned = nonzero(n.Cordoned)
 	if n.Impairment != "" && n.Serves() {
 		m.Impairment = new(string(n.Impairment.Shown()))
 	}
-	if trouble := n.Trouble(); trouble != "" {
-		m.Cause = &trouble
-	}
+	m.Cause = nonzero(n.Trouble())
 	switch {
 	case n.Gone && n.Draining:
 		m.Cause = new("process exited after a drain or shutdown")

@@ -57,9 +57,7 @@ func FromRemote(r remote.Remote) *pb.Remote {
 	m.SecretKind = r.Secret.Kind()
 	m.CreateTime = moment(r.Created)
 	m.UpdateTime = moment(r.Updated)
-	if r.SecretErr != nil {
-		m.Error = ErrorMessage(r.SecretErr)
-	}
+	m.Error = ErrorMessage(r.SecretErr)
 	return m
 }
 

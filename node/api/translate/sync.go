@@ -70,9 +70,7 @@ func readSyncTemplate(m *pb.Sync, spec *plan.Spec) (e *errcode.Error) {
 		return errcode.Invalid(errcode.Field, "sync.template.notifications", "notifications must be set on the sync, not on its template")
 	}
 	if spec.Template, e = toTemplateSpec(t); e != nil {
-		named := *e
-		named.Field = "sync.template." + strings.TrimPrefix(e.Field, "transfer.")
-		return &named
+		return inTemplate(e, "sync.template.")
 	}
 	spec.Template.IfExists = request.IfExists(Word(t.GetIfExists(), ""))
 	return nil

@@ -38,25 +38,15 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	m.OnlyDryRuns = s.Spec.DryRun && !s.Draft
 	if s.SourceChange != nil {
 		m.Predecessor = namespace.Plain(s.SourceChange.Predecessor)
-	}
-	if m.GetPredecessor() != "" && s.SourceChange.PredecessorCanceled {
-		m.PredecessorCanceled = new(true)
+		m.PredecessorCanceled = nonzero(m.GetPredecessor() != "" && s.SourceChange.PredecessorCanceled)
 	}
 	if preview := s.Previewed(); preview != nil {
 		m.PreviewRun = int32(preview.Number)
 	}
-	if s.Overdue(time.Now()) {
-		m.Overdue = new(true)
-	}
-	if s.Silent(time.Now()) {
-		m.Silent = new(true)
-	}
-	if s.Spec.OneOff() {
-		m.OneOff = new(true)
-	}
-	if attention := s.Attention(run, time.Now()); attention != nil {
-		m.Attention = ErrorIn(ns, attention)
-	}
+	m.Overdue = nonzero(s.Overdue(time.Now()))
+	m.Silent = nonzero(s.Silent(time.Now()))
+	m.OneOff = nonzero(s.Spec.OneOff())
+	m.Attention = ErrorIn(ns, s.Attention(run, time.Now()))
 	m.CreateTime = moment(s.Created)
 	m.SuccessTime = moment(s.LastSuccess)
 	m.ArrivalTime = moment(s.LastArrival)
@@ -84,12 +74,8 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	m.ApprovedBy = run.ApprovedBy
 	m.AcknowledgeTime = moment(run.Acknowledged)
 	m.AttentionDeadline = moment(s.GivesUpAt(run))
-	if run.Partial {
-		m.Partial = new(true)
-	}
-	if run.Commit != "" {
-		m.Commit = new(run.Commit)
-	}
+	m.Partial = nonzero(run.Partial)
+	m.Commit = nonzero(run.Commit)
 	for _, warning := range syncs.Warnings(s.SpecOf(run), run) {
 		m.Warnings = append(m.Warnings, validText(warning))
 	}
@@ -101,9 +87,7 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	whole.RenamedFolders += run.Earlier.RenamedFolders
 	m.Counts = syncCounts(&whole)
 	m.Progress = syncProgress(&whole)
-	if run.Err != nil {
-		m.Error = ErrorIn(ns, run.Err)
-	}
+	m.Error = ErrorIn(ns, run.Err)
 	return m
 }
 
@@ -123,9 +107,7 @@ func ToSyncRuns(ns string, s *syncs.State) []*pb.SyncRun {
 			BytesCopied: syncProgress(run).GetBytesCopied(),
 			Reason:      validText(namespace.PlainText(ns, run.Reason)),
 		}
-		if run.Err != nil {
-			all[i].Error = ErrorIn(ns, run.Err)
-		}
+		all[i].Error = ErrorIn(ns, run.Err)
 		past := s.PastReport(run.Number)
 		if past != nil || (run.Status.Ended() && s.Reported(run.Number) != nil) {
 			all[i].HasReport = new(true)
@@ -139,12 +121,6 @@ func ToSyncRuns(ns string, s *syncs.State) []*pb.SyncRun {
 
 func syncCounts(run *syncs.Run) *pb.SyncCounts {
 	files := func(o plan.Outcome) int32 { return int32(run.Counts.Done[o].Files) }
-	ifAny := func(n int64) *int32 {
-		if n == 0 {
-			return nil
-		}
-		return new(int32(n))
-	}
 	return &pb.SyncCounts{
 		New:       files(plan.New),
 		Changed:   files(plan.Changed),
@@ -163,8 +139,8 @@ func syncCounts(run *syncs.Run) *pb.SyncCounts {
 		SkippedLinks:    int32(run.Counts.SkippedLinks),
 		SkippedSpecial:  int32(run.Counts.SkippedSpecial),
 		SkippedArchived: int32(run.Counts.SkippedArchived),
-		Renamed:         ifAny(run.Counts.Renamed.Files),
-		RenamedFolders:  ifAny(run.RenamedFolders),
+		Renamed:         nonzero(int32(run.Counts.Renamed.Files)),
+		RenamedFolders:  nonzero(int32(run.RenamedFolders)),
 	}
 }
 
@@ -273,9 +249,7 @@ func ToSyncEntry(ns string, e *plan.Entry) *pb.SyncEntry {
 		m.Etag = chars.EscapeInvalid(source.ETag)
 		m.ModTime = moment(source.ModTime)
 	}
-	if e.Err != nil {
-		m.Error = ErrorIn(ns, e.Err)
-	}
+	m.Error = ErrorIn(ns, e.Err)
 	return m
 }
 

@@ -25,18 +25,12 @@ func ToTask(t actors.Task) *pb.Task {
 		Submitted:       namespace.PlainAll(st.Submitted),
 		Etag:            t.ETag,
 	}
-	if t.Sync != "" {
-		m.Sync = new(t.Sync)
-	}
+	m.Sync = nonzero(t.Sync)
 	if st.Phase == task.PhasePending {
 		m.NextAttemptTime = moment(st.NotBefore)
 	}
-	if st.Err != nil {
-		m.Error = ErrorIn(ns, st.Err)
-	}
-	if cause := st.Attention(); cause != nil {
-		m.Attention = ErrorIn(ns, cause)
-	}
+	m.Error = ErrorIn(ns, st.Err)
+	m.Attention = ErrorIn(ns, st.Attention())
 	for _, attempt := range st.History {
 		m.AttemptHistory = append(m.AttemptHistory, toAttempt(ns, attempt))
 	}
@@ -54,9 +48,7 @@ func toAttempt(ns string, a task.Attempt) *pb.TaskAttempt {
 	if a.HasExit {
 		m.ExitCode = new(int32(a.Exit))
 	}
-	if a.Err != nil {
-		m.Error = ErrorIn(ns, a.Err)
-	}
+	m.Error = ErrorIn(ns, a.Err)
 	return m
 }
 

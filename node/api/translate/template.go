@@ -31,7 +31,7 @@ func toTemplate(m *pb.Transfer, group string) (*request.Spec, *errcode.Error) {
 	}
 	spec, e := toTemplateSpec(m)
 	if e != nil {
-		return nil, templateField(e)
+		return nil, inTemplate(e, templateParent)
 	}
 	return &spec, nil
 }
@@ -47,12 +47,11 @@ func toTemplateSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 	return ToSpec(m)
 }
 
-// templateField changes the field path of an error from the prefix "transfer." to the path of the
-// template.
-func templateField(e *errcode.Error) *errcode.Error {
-	inner := *e
-	inner.Field = templateParent + strings.TrimPrefix(e.Field, "transfer.")
-	return &inner
+// inTemplate replaces the prefix "transfer." in the field path of an error with the path of a template.
+func inTemplate(e *errcode.Error, parent string) *errcode.Error {
+	named := *e
+	named.Field = parent + strings.TrimPrefix(e.Field, "transfer.")
+	return &named
 }
 
 // fromTemplate returns the API message for a template as it was requested, without possible

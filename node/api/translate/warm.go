@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -20,7 +21,7 @@ func (n Names) ToWarmSpec(m *pb.WarmSet) (spec warm.Spec, e *errcode.Error) {
 	if e := refuseOutputOnly(m, "warmSet", "running", "run", "create_time", "run_time", "success_time", "next_run_time", "error", "counts", "left_out", "items", "list_warnings", "reasons"); e != nil {
 		return spec, e
 	}
-	if e := CheckWarmName(m.GetName()); e != nil {
+	if e := warm.CheckName(m.GetName()); e != nil {
 		return spec, WarmField(e)
 	}
 	if e := checkValues(m, "warmSet"); e != nil {
@@ -30,7 +31,7 @@ func (n Names) ToWarmSpec(m *pb.WarmSet) (spec warm.Spec, e *errcode.Error) {
 	spec.Name = m.GetName()
 	spec.List = m.GetManifest()
 	if spec.Download, e = toTemplateSpec(m.GetDownload()); e != nil {
-		return spec, inDownload(e)
+		return spec, inTemplate(e, "warmSet.download.")
 	}
 	if m.GetDownload().GetPriority() == 0 {
 		spec.Download.Priority = request.PriorityLow
@@ -38,10 +39,7 @@ func (n Names) ToWarmSpec(m *pb.WarmSet) (spec warm.Spec, e *errcode.Error) {
 	if m.GetDownload().GetCostPolicy() == 0 {
 		spec.Download.Cost = request.CostUnrestrictedOnly
 	}
-	group := m.GetCompletionGroup()
-	if group == nil {
-		group = &pb.CompletionGroup{}
-	}
+	group := cmp.Or(m.GetCompletionGroup(), &pb.CompletionGroup{})
 	if group.GetId() != "" || group.GetDeadline() != nil || group.GetAutoEnableAfter() != nil {
 		return spec, errcode.FieldErrorf(errcode.Field, "warmSet.completionGroup",
 			"id, deadline and autoEnableAfter cannot be set: each run creates its own group")
@@ -56,14 +54,6 @@ func (n Names) ToWarmSpec(m *pb.WarmSet) (spec warm.Spec, e *errcode.Error) {
 		spec.Group.Task.Secret = ""
 	}
 	return spec, nil
-}
-
-// inDownload changes the field path of an error so that it points into the template for the set's
-// downloads.
-func inDownload(e *errcode.Error) *errcode.Error {
-	named := *e
-	named.Field = "warmSet.download." + strings.TrimPrefix(e.Field, "transfer.")
-	return &named
 }
 
 // WarmField renames the field of an error to its path in the request.
@@ -94,9 +84,7 @@ func ToWarmSet(s warm.State) *pb.WarmSet {
 		Counts:          map[string]int32{},
 	}
 	warmFields.Encode(m, &s.Spec)
-	if s.Err != nil {
-		m.Error = ErrorIn(ns, s.Err)
-	}
+	m.Error = ErrorIn(ns, s.Err)
 	showTask(m.CompletionGroup, s.Spec.Group.Task)
 	for i := range s.Items {
 		item := toWarmItem(ns, &s.Items[i])
@@ -112,9 +100,7 @@ func toWarmItem(ns string, i *warm.Item) *pb.WarmItem {
 		Outcome:  enumValue[pb.WarmItem_Outcome](pb.WarmItem_Outcome_value, string(i.Outcome)),
 		Transfer: namespace.Plain(i.Transfer),
 	}
-	if i.Err != nil {
-		m.Error = ErrorIn(ns, i.Err)
-	}
+	m.Error = ErrorIn(ns, i.Err)
 	if latest := i.Latest(); latest != nil {
 		m.Destination = latest.Destination
 		m.Size = latest.Size
@@ -126,6 +112,3 @@ func toWarmItem(ns string, i *warm.Item) *pb.WarmItem {
 	}
 	return m
 }
-
-// CheckWarmName checks a name against the rules for new sets, which every existing set satisfies.
-func CheckWarmName(name string) *errcode.Error { return warm.CheckName(name) }
