@@ -136,10 +136,10 @@ func Terminal(s pb.Transfer_Status) bool {
 }
 
 func fromMessage(op, id string, m *pb.Error) *Error {
-	e := &Error{
+	return &Error{
 		Op:         op,
 		ID:         id,
-		Code:       m.GetCode(),
+		Code:       cmp.Or(m.GetCode(), CodeInternal),
 		Reason:     m.GetReason(),
 		Field:      m.GetField(),
 		Message:    m.GetMessage(),
@@ -149,10 +149,6 @@ func fromMessage(op, id string, m *pb.Error) *Error {
 
 		WebErrorStatus: m.GetWebErrorStatus(),
 	}
-	if e.Code == "" {
-		e.Code = CodeInternal
-	}
-	return e
 }
 
 // translate converts a Connect error to an Error. If the caller's context has ended, the Error

@@ -142,9 +142,7 @@ func (c *Cluster) listen() error {
 			return err
 		}
 		conf.Transport = own
-		if conf.BindPort == 0 {
-			conf.BindPort = own.port()
-		}
+		conf.BindPort = cmp.Or(conf.BindPort, own.port())
 		conf.AdvertisePort = cmp.Or(conf.AdvertisePort, conf.BindPort)
 	}
 	if c.list, err = memberlist.Create(conf); err != nil {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -93,9 +94,7 @@ func (n *Node) openCaller(settings attach.Settings, secrets attach.Secrets) (*ba
 	if settings.AWSError != "" {
 		err = errors.New(settings.AWSError)
 	}
-	if cfg.RootCAs == nil {
-		cfg.RootCAs = config.RootCAs
-	}
+	cfg.RootCAs = cmp.Or(cfg.RootCAs, config.RootCAs)
 	if err == nil {
 		objects, err = s3.New(cfg)
 	}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -29,10 +30,7 @@ const (
 
 // keyFile returns the path of the secrets keys.
 func (n *Node) keyFile() string {
-	if n.cfg.SecretsKeyFile != "" {
-		return n.cfg.SecretsKeyFile
-	}
-	return filepath.Join(n.cfg.DataDir, secret.KeyFile)
+	return cmp.Or(n.cfg.SecretsKeyFile, filepath.Join(n.cfg.DataDir, secret.KeyFile))
 }
 
 // checkKeys compares the keys with the state store. The node of a command runs with any keys, because

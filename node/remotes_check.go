@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"godwit/actors/record"
+	"godwit/internal/retry"
 )
 
 // Remotes have no owner that would notice that one is unreadable, so every service reads them all: at its
@@ -38,9 +39,7 @@ func (n *Node) checkRemotes(ctx context.Context) error {
 		if err != nil || len(found) > 0 {
 			next = time.Minute
 		}
-		select {
-		case <-time.After(next):
-		case <-ctx.Done():
+		if retry.Sleep(ctx, next) != nil {
 			return nil
 		}
 	}

@@ -2,6 +2,7 @@ package record
 
 import (
 	"encoding/hex"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -68,10 +69,6 @@ func hasOddName(s *request.Spec) bool {
 	for _, part := range s.Outgoing.Form.Parts {
 		places = append(places, part.Source)
 	}
-	for _, p := range places {
-		if !p.Scheme().TakesHTTPOptions() && !chars.Plain(p.Path()) {
-			return true
-		}
-	}
-	return !chars.Plain(s.Outgoing.Name)
+	isOdd := func(p place.Place) bool { return !p.Scheme().TakesHTTPOptions() && !chars.Plain(p.Path()) }
+	return slices.ContainsFunc(places, isOdd) || !chars.Plain(s.Outgoing.Name)
 }

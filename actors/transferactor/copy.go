@@ -1,6 +1,7 @@
 package transferactor
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net/http" //nolint:depguard // only for constants; no request is made here
@@ -124,11 +125,7 @@ func (r *spoolReader) Read(p []byte) (int, error) {
 	n, err := r.body.Read(p[:r.run.ChunkSize(len(p))])
 	r.run.AwaitSource(-1)
 	r.received(int64(n))
-	waitErr := r.run.Sent(n)
-	if err == nil {
-		err = waitErr
-	}
-	return n, err
+	return n, cmp.Or(err, r.run.Sent(n))
 }
 
 // counter returns a function that counts the bytes of the transfer, with a method of the [Meter].

@@ -1,6 +1,9 @@
 package hostgate
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // An overdraft admits one request beyond a limit on connections. These are the times for which all holders of
 // connections must have been idle first. Writes get the overdraft before reads, because a write consumes the
@@ -44,12 +47,8 @@ func (g *gate) mayOverdraw(l *limiter, p *Pass, now time.Time) bool {
 
 // isIdleSince reports whether a limiter has holders, and all of them have been idle since t.
 func (l *limiter) isIdleSince(t time.Time) bool {
-	for _, holder := range l.holders {
-		if !holder.isIdleSince(t) {
-			return false
-		}
-	}
-	return len(l.holders) > 0
+	isActive := func(p *Pass) bool { return !p.isIdleSince(t) }
+	return len(l.holders) > 0 && !slices.ContainsFunc(l.holders, isActive)
 }
 
 // heldSince returns when the newest holder was admitted. The limiter must have holders.

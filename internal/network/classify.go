@@ -1,6 +1,7 @@
 package network
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -9,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -23,9 +25,7 @@ func OpenError(err error, u *url.URL) *errcode.Error {
 		e = failure{err: err, host: u.Host}.classify()
 	}
 	e.Attribute("open")
-	if e.Subject == "" {
-		e.Subject = u.Host
-	}
+	e.Subject = cmp.Or(e.Subject, u.Host)
 	return e
 }
 
@@ -176,12 +176,8 @@ func isOffline(err error) bool {
 
 // unreachableText is like isOffline for resolver errors, of which package net keeps only the text.
 func unreachableText(text string) bool {
-	for _, n := range []syscall.Errno{syscall.ENETUNREACH, syscall.ENETDOWN, syscall.EHOSTUNREACH} {
-		if strings.Contains(text, n.Error()) {
-			return true
-		}
-	}
-	return false
+	unreachable := []syscall.Errno{syscall.ENETUNREACH, syscall.ENETDOWN, syscall.EHOSTUNREACH}
+	return slices.ContainsFunc(unreachable, func(n syscall.Errno) bool { return strings.Contains(text, n.Error()) })
 }
 
 // violation describes the defect of an invalid response, and returns "" for any other error.
@@ -210,8 +206,7 @@ func violation(err error) string {
 // safeCause returns the part of an error that is safe to keep: an errno, an EOF, or a context
 // error.
 func safeCause(err error) error {
-	var n syscall.Errno
-	if errors.As(err, &n) {
+	if n, ok := errors.AsType[syscall.Errno](err); ok {
 		return n
 	}
 	for _, known := range []error{context.DeadlineExceeded, context.Canceled, io.ErrUnexpectedEOF, io.EOF} {

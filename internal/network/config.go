@@ -131,24 +131,18 @@ func (c Config) withDefaults() Config {
 	set(&c.StallTimeout, defaultStallTimeout)
 	set(&c.IdleTimeout, defaultIdleTimeout)
 	set(&c.RateWindow, defaultRateWindow)
-	if c.MinRate == 0 {
-		c.MinRate = defaultMinRate
-	}
+	c.MinRate = cmp.Or(c.MinRate, defaultMinRate)
 	if c.MaxHeaderBytes <= 0 {
 		c.MaxHeaderBytes = defaultHeaderBytes
 	}
-	if c.MaxRedirects == 0 {
-		c.MaxRedirects = defaultRedirects
-	}
+	c.MaxRedirects = cmp.Or(c.MaxRedirects, defaultRedirects)
 	if c.MaxIdlePerHost <= 0 {
 		c.MaxIdlePerHost = defaultIdlePerHost
 	}
 	if c.ReadBuffer <= 0 {
 		c.ReadBuffer = defaultReadBuffer
 	}
-	if c.UserAgent == "" {
-		c.UserAgent = "godwit"
-	}
+	c.UserAgent = cmp.Or(c.UserAgent, "godwit")
 	if c.proxyLogins == nil {
 		c.proxyLogins = new(Logins)
 	}

@@ -3,6 +3,7 @@ package backend
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -58,11 +59,7 @@ func Identify(rawURL string) string {
 // IdentifyURL is [Identify] for the parsed URL of an HTTP server.
 func IdentifyURL(u *url.URL) string {
 	query := u.Query()
-	for name := range query {
-		if !slices.Contains(selectors, strings.ToLower(name)) {
-			delete(query, name)
-		}
-	}
+	maps.DeleteFunc(query, func(name string, _ []string) bool { return !slices.Contains(selectors, strings.ToLower(name)) })
 	resource := place.RedactURL(u.String())
 	if len(query) == 0 {
 		return resource

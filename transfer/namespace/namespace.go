@@ -6,6 +6,7 @@
 package namespace
 
 import (
+	"cmp"
 	"strings"
 
 	"godwit/transfer/chars"
@@ -45,9 +46,7 @@ func CheckName(name string) *errcode.Error {
 // for [Default]. The empty id stays empty. For any id the result belongs to ns, so an id from a
 // caller cannot name a record of another namespace.
 func Qualify(ns, id string) string {
-	if ns == "" {
-		ns = Default
-	}
+	ns = cmp.Or(ns, Default)
 	if id == "" || (ns == Default && !strings.HasPrefix(id, marker)) {
 		return id
 	}

@@ -3,6 +3,7 @@ package place
 import (
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -74,10 +75,7 @@ func isReadable(part string) bool {
 		return false
 	}
 	words := camelWord.FindAllString(part, -1)
-	for _, word := range words {
-		if len(word) > maxWord || (len(words) > 1 && !strings.ContainsAny(word, "aeiouyAEIOUY")) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(words, func(word string) bool {
+		return len(word) > maxWord || (len(words) > 1 && !strings.ContainsAny(word, "aeiouyAEIOUY"))
+	})
 }

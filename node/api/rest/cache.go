@@ -2,6 +2,7 @@ package rest
 
 import (
 	"context"
+	"maps"
 	"sync"
 	"time"
 
@@ -64,11 +65,7 @@ func cachedCall[Req, Res any](
 func (s *cachedTransfers) answer(key string) *cachedAnswer {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for k, a := range s.answers {
-		if time.Since(a.at) >= maxAge {
-			delete(s.answers, k)
-		}
-	}
+	maps.DeleteFunc(s.answers, func(_ string, a *cachedAnswer) bool { return time.Since(a.at) >= maxAge })
 	if s.answers[key] == nil {
 		s.answers[key] = &cachedAnswer{at: time.Now()}
 	}

@@ -2,6 +2,7 @@ package translate
 
 import (
 	"cmp"
+	"slices"
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -85,10 +86,8 @@ func refuseConnections(m *pb.Transfer) *errcode.Error {
 	hasOwn := func(m *pb.Endpoint) bool {
 		return hasConnection(m) || !ToAccount(m).IsZero() || m.GetHostLimits() != nil
 	}
-	for _, mirror := range m.GetMirrors() {
-		if hasOwn(mirror) {
-			return unsupported("mirrors", why)
-		}
+	if slices.ContainsFunc(m.GetMirrors(), hasOwn) {
+		return unsupported("mirrors", why)
 	}
 	for _, part := range m.GetUpload().GetForm().GetParts() {
 		if hasOwn(part.GetSource()) {

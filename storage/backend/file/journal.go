@@ -109,11 +109,7 @@ func (p *objectFolder) appendJournal(id string, part backend.Part, flag int) err
 		return err
 	}
 	_, err = f.Write(encodeEntry(part))
-	closeErr := f.Close()
-	if err == nil {
-		err = closeErr
-	}
-	return err
+	return cmp.Or(err, f.Close())
 }
 
 // journalState holds the journal entries of a partial file, oldest first. durable has the entries

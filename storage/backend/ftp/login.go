@@ -66,8 +66,7 @@ func (c *Client) connect(ctx context.Context, to account, pass *hostgate.Pass) (
 	err = c.transports[to.scheme].Logins.Connect(ctx, to, func() (err error) {
 		explicit := strings.HasSuffix(to.address, ":"+explicitPort)
 		on, err = c.connectBy(ctx, to, pass, explicit)
-		var greeting tls.RecordHeaderError
-		if !explicit && errors.As(err, &greeting) {
+		if !explicit && errors.As(err, new(tls.RecordHeaderError)) {
 			on, err = c.connectBy(ctx, to, pass, true)
 		}
 		return err

@@ -112,9 +112,7 @@ func begin(req *backend.Request) (hop, *errcode.Error) {
 		e.Op = "open"
 		return hop{}, e
 	}
-	if req.Method == "" {
-		req.Method = http.MethodGet
-	}
+	req.Method = cmp.Or(req.Method, http.MethodGet)
 	if req.Offset < 0 || (req.Length == 0 && !req.Validator.FromFileServer()) || req.Length < content.UnknownSize {
 		return hop{}, &errcode.Error{
 			Code:    errcode.Internal,

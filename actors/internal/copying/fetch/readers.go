@@ -1,6 +1,7 @@
 package fetch
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -197,10 +198,7 @@ func (f *fetcher) workerSpan(w *worker) span {
 
 // deliversSoon reports whether a worker will deliver a byte before a new connection could.
 func (f *fetcher) deliversSoon(w *worker, offset int64) bool {
-	passed := time.Since(f.began).Seconds()
-	if passed == 0 {
-		passed = 1
-	}
+	passed := cmp.Or(time.Since(f.began).Seconds(), 1)
 	rate := float64(f.run.total()-f.totalBefore) / passed / float64(max(len(f.workers), 1))
 	near := int64(rate * time.Duration(f.run.latency.Load()).Seconds())
 	if !w.answered {

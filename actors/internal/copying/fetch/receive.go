@@ -1,6 +1,7 @@
 package fetch
 
 import (
+	"cmp"
 	"errors"
 	"io"
 
@@ -40,10 +41,7 @@ func (b *receiver) Read(p []byte) (int, error) {
 	r.flight.Add(int64(n))
 	r.wire.Add(int64(n))
 	b.received(int64(n))
-	waitErr := r.wait(n, false, nil)
-	if err == nil {
-		err = waitErr
-	}
+	err = cmp.Or(err, r.wait(n, false, nil))
 	switch {
 	case b.left == 0:
 		return n, io.EOF

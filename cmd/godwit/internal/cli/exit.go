@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -195,10 +196,7 @@ const exitClosedPipe = 141
 
 // printError writes an error as text: message, code, and advice.
 func (a *App) printError(m *pb.Error, advice string, withCode bool) {
-	message := m.GetMessage()
-	if message == "" {
-		message = "failed"
-	}
+	message := cmp.Or(m.GetMessage(), "failed")
 	fmt.Fprintf(a.Stderr, "godwit: %s", Printable(a.WithTarget(message)))
 	if withCode && m.GetCode() != CodeUsage && m.GetCode() != CodeInterrupted {
 		fmt.Fprintf(a.Stderr, " [%s]", Printable(m.GetCode()))

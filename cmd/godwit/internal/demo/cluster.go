@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"godwit/client"
+	"godwit/internal/retry"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -122,10 +123,8 @@ func (p *demoRun) waitUntilBalanced(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, errorf("nodes failed to form a cluster within %s", startTimeout))
 	defer cancel()
 	for before, now := "", ""; now == "" || now != before; {
-		select {
-		case <-time.After(pollInterval):
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		if err := retry.Sleep(ctx, pollInterval); err != nil {
+			return err
 		}
 		nodes, _ := p.api.Nodes(ctx) // after an error there are none, and the loop repeats the call
 		before = now

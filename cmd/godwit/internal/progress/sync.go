@@ -1,6 +1,7 @@
 package progress
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"path"
@@ -35,9 +36,7 @@ func NewSync(w io.Writer, now time.Time) *Sync {
 // observe measures from the first progress that it sees. The time before is spent on connecting and
 // listing, and the first step includes what resumed files have kept.
 func (s *Sync) observe(p *pb.SyncProgress, now time.Time) {
-	if s.first == nil {
-		s.first = p
-	}
+	s.first = cmp.Or(s.first, p)
 	if p.GetBytesDone() != s.first.GetBytesDone() {
 		s.bytes.observe(now, p.GetBytesDone())
 	}

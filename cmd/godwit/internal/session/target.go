@@ -197,11 +197,7 @@ func (t *Target) With(ctx context.Context, a *cli.App, do func(*Session) error) 
 	t.opened = nil
 	err = cmp.Or(s.commit(ctx, err), err)
 	s.Settle(ctx)
-	leaveErr := s.leave()
-	if err == nil {
-		err = leaveErr
-	}
-	return err
+	return cmp.Or(err, s.leave())
 }
 
 // Session returns the session of a command, which is opened at the first call. With or Leave ends it.

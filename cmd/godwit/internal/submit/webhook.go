@@ -3,10 +3,10 @@ package submit
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"godwit/cmd/godwit/internal/progress"
 	"godwit/cmd/godwit/internal/session"
+	"godwit/internal/retry"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
 )
@@ -46,10 +46,7 @@ func (r *Runner) awaitTask(ctx context.Context, s *session.Session, id string) {
 			why = progress.ErrorText(t.GetError())
 			break
 		}
-		select {
-		case <-time.After(taskPoll):
-		case <-ctx.Done():
-		}
+		_ = retry.Sleep(ctx, taskPoll) // the loop checks ctx
 	}
 	r.App.Warn("failed to deliver webhook: " + why + "; see 'godwit task show " + id + "'")
 }

@@ -1,6 +1,7 @@
 package httpupload
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"strconv"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"godwit/internal/network"
+	"godwit/internal/retry"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/backoff"
 	"godwit/transfer/errcode"
@@ -32,10 +34,8 @@ const (
 // concatenated. It returns 0, for a sequential upload, if concatenation is not wanted, not
 // possible, or not useful.
 func (s *tusServer) partSize(d *upload.Upload) int64 {
-	size := d.PartSize
-	if size == 0 {
-		size = min(max(concatPart, (d.Size+concatParts-1)/concatParts), concatPartMost)
-	}
+	automatic := min(max(concatPart, (d.Size+concatParts-1)/concatParts), concatPartMost)
+	size := cmp.Or(d.PartSize, automatic)
 	switch {
 	case !s.has("concatenation"), d.AtATime(1) < 2,
 		d.Size <= 2*size, (d.Size-1)/size+1 > concatParts, concatInFlight/size < 2:
@@ -204,10 +204,7 @@ func (j *joining) pause(ctx context.Context, pause time.Duration, until time.Tim
 	if j.d.Ending() {
 		return upload.Stopping()
 	}
-	select {
-	case <-time.After(pause):
-	case <-ctx.Done():
-	}
+	_ = retry.Sleep(ctx, pause) // ctx is checked next
 	if ctx.Err() == nil && time.Now().Before(until) {
 		return nil
 	}
