@@ -59,6 +59,17 @@ func (r *reconnect) fail(failure *Error) (round bool) {
 	return r.tries%len(r.c.servers) == 0
 }
 
+// failOver handles the failure of a stream. It returns nil if the next server should be tried, and otherwise the final error.
+func (r *reconnect) failOver(ctx context.Context, failure *Error) *Error {
+	if !canRetry(failure, false) {
+		return failure
+	}
+	if round := r.fail(failure); !round {
+		return nil
+	}
+	return r.nextRound(ctx, failure)
+}
+
 // nextRound pauses before a call tries all servers again. If the call should give up instead,
 // nextRound returns the final error.
 func (r *reconnect) nextRound(ctx context.Context, failure *Error) *Error {

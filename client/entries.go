@@ -20,14 +20,7 @@ func (c *Client) Entries(ctx context.Context, req *pb.ListEntriesRequest) iter.S
 			if err == nil {
 				return
 			}
-			failure := translate(ctx, "list entries", "", err)
-			if canRetry(failure, false) {
-				if round := l.retry.fail(failure); !round {
-					continue
-				}
-				failure = l.retry.nextRound(ctx, failure)
-			}
-			if failure != nil {
+			if failure := l.retry.failOver(ctx, translate(ctx, "list entries", "", err)); failure != nil {
 				yield(nil, failure)
 				return
 			}

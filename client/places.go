@@ -63,11 +63,8 @@ func responses[Response proto.Message](ctx context.Context, c *Client, name stri
 		}
 		for err := receive(); err != nil; err = receive() {
 			failure := translate(ctx, name, "", err)
-			if !begun && canRetry(failure, false) {
-				if round := retry.fail(failure); !round {
-					continue
-				}
-				failure = retry.nextRound(ctx, failure)
+			if !begun {
+				failure = retry.failOver(ctx, failure)
 			}
 			if failure != nil {
 				var none Response

@@ -202,11 +202,8 @@ func (c *Client) syncEntries(ctx context.Context, op operation, req proto.Messag
 				return
 			}
 			failure := translate(ctx, op.name, op.id, err)
-			if !started && canRetry(failure, false) {
-				if round := retry.fail(failure); !round {
-					continue
-				}
-				failure = retry.nextRound(ctx, failure)
+			if !started {
+				failure = retry.failOver(ctx, failure)
 			}
 			if failure != nil {
 				yield(nil, failure)

@@ -116,9 +116,7 @@ func (m *machine) onResolved(ev Resolved) {
 	if ev.Source != nil {
 		m.replaceSource(*ev.Source)
 	}
-	if ev.Headers != nil {
-		m.Spec.Server().Headers = *ev.Headers
-	}
+	setIfGiven(&m.Spec.Server().Headers, ev.Headers)
 	m.SourcesTried = 0
 	m.unpause(PauseRecoverableError)
 }

@@ -27,9 +27,7 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 		return err
 	}
 	m.Spec.Server().Headers = headers
-	if ev.Network != nil {
-		m.Spec.Server().Network = *ev.Network
-	}
+	setIfGiven(&m.Spec.Server().Network, ev.Network)
 	if ev.ProxyVariables != nil {
 		m.Spec.Source.TakeProxyVariables(ev.ProxyVariables)
 		m.Spec.Destination.TakeProxyVariables(ev.ProxyVariables)
@@ -38,12 +36,8 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 	if ev.Source != nil {
 		m.replaceSource(*ev.Source)
 	}
-	if ev.Priority != nil {
-		m.Spec.Priority = *ev.Priority
-	}
-	if ev.Cost != nil {
-		m.Spec.Cost = *ev.Cost
-	}
+	setIfGiven(&m.Spec.Priority, ev.Priority)
+	setIfGiven(&m.Spec.Cost, ev.Cost)
 	if ev.RateLimit != nil {
 		m.Spec.RateLimit = *ev.RateLimit
 		m.Spec.RateSchedule = ""
@@ -52,21 +46,11 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 		m.Spec.RateLimit = 0
 		m.Spec.RateSchedule = ev.RateSchedule
 	}
-	if ev.Start != nil {
-		m.Spec.Start = *ev.Start
-	}
-	if ev.WhileAttached != nil {
-		m.Spec.WhileAttached = *ev.WhileAttached
-	}
-	if ev.RetryFor != nil {
-		m.Spec.RetryFor = *ev.RetryFor
-	}
-	if ev.Group != nil {
-		m.Spec.Group = *ev.Group
-	}
-	if ev.CompletionGroup != nil {
-		m.Spec.CompletionGroup = *ev.CompletionGroup
-	}
+	setIfGiven(&m.Spec.Start, ev.Start)
+	setIfGiven(&m.Spec.WhileAttached, ev.WhileAttached)
+	setIfGiven(&m.Spec.RetryFor, ev.RetryFor)
+	setIfGiven(&m.Spec.Group, ev.Group)
+	setIfGiven(&m.Spec.CompletionGroup, ev.CompletionGroup)
 	m.persist()
 	m.removeAll(m.Garbage[before:])
 	if m.Phase == PhaseQueued {
@@ -295,4 +279,11 @@ func SameRequest(a, b *request.Spec) bool {
 		return false
 	}
 	return a.Source.Account.Identity() == b.Source.Account.Identity() && a.Method == b.Method && bytes.Equal(a.Body, b.Body) && a.BodySource == b.BodySource && a.BodyPin == b.BodyPin
+}
+
+// setIfGiven sets a field to a value, unless that is nil.
+func setIfGiven[T any](field, value *T) {
+	if value != nil {
+		*field = *value
+	}
 }

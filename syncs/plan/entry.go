@@ -383,62 +383,39 @@ func (c Counts) HasFiles() bool {
 }
 
 // Add adds o to c.
-func (c *Counts) Add(o Counts) {
-	for i := range c.Done {
-		c.Done[i].Add(o.Done[i])
-	}
-	c.Pending.Add(o.Pending)
-	c.Deletable.Add(o.Deletable)
-	c.SkippedLinks += o.SkippedLinks
-	c.SkippedSpecial += o.SkippedSpecial
-	c.SkippedArchived += o.SkippedArchived
-	c.SkippedDeletions += o.SkippedDeletions
-	c.Verified += o.Verified
-	c.Blocked += o.Blocked
-	c.Arrived += o.Arrived
-	c.Removable += o.Removable
-	c.Removing += o.Removing
-	c.Removed += o.Removed
-	c.Stripped += o.Stripped
-	c.Withheld += o.Withheld
-	c.Unpaired += o.Unpaired
-	c.Renamed.Add(o.Renamed)
-	c.UnremovedBytes += o.UnremovedBytes
-	c.Misnamed += o.Misnamed
-	c.Narrowed += o.Narrowed
-	c.Outdated += o.Outdated
-	c.SizeMismatches += o.SizeMismatches
-	c.ComparedBytes += o.ComparedBytes
-}
+func (c *Counts) Add(o Counts) { c.addTimes(1, &o) }
 
 // Subtract subtracts o from c.
-func (c *Counts) Subtract(o Counts) {
-	negated := func(a Amount) Amount { return Amount{-a.Files, -a.Bytes} }
+func (c *Counts) Subtract(o Counts) { c.addTimes(-1, &o) }
+
+// addTimes adds n times o to c.
+func (c *Counts) addTimes(n int64, o *Counts) {
+	times := func(a Amount) Amount { return Amount{n * a.Files, n * a.Bytes} }
 	for i := range c.Done {
-		c.Done[i].Add(negated(o.Done[i]))
+		c.Done[i].Add(times(o.Done[i]))
 	}
-	c.Pending.Add(negated(o.Pending))
-	c.Deletable.Add(negated(o.Deletable))
-	c.SkippedLinks -= o.SkippedLinks
-	c.SkippedSpecial -= o.SkippedSpecial
-	c.SkippedArchived -= o.SkippedArchived
-	c.SkippedDeletions -= o.SkippedDeletions
-	c.Verified -= o.Verified
-	c.Blocked -= o.Blocked
-	c.Arrived -= o.Arrived
-	c.Removable -= o.Removable
-	c.Removing -= o.Removing
-	c.Removed -= o.Removed
-	c.Stripped -= o.Stripped
-	c.Withheld -= o.Withheld
-	c.Unpaired -= o.Unpaired
-	c.Renamed.Add(negated(o.Renamed))
-	c.UnremovedBytes -= o.UnremovedBytes
-	c.Misnamed -= o.Misnamed
-	c.Narrowed -= o.Narrowed
-	c.Outdated -= o.Outdated
-	c.SizeMismatches -= o.SizeMismatches
-	c.ComparedBytes -= o.ComparedBytes
+	c.Pending.Add(times(o.Pending))
+	c.Deletable.Add(times(o.Deletable))
+	c.SkippedLinks += n * o.SkippedLinks
+	c.SkippedSpecial += n * o.SkippedSpecial
+	c.SkippedArchived += n * o.SkippedArchived
+	c.SkippedDeletions += n * o.SkippedDeletions
+	c.Verified += n * o.Verified
+	c.Blocked += n * o.Blocked
+	c.Arrived += n * o.Arrived
+	c.Removable += n * o.Removable
+	c.Removing += n * o.Removing
+	c.Removed += n * o.Removed
+	c.Stripped += n * o.Stripped
+	c.Withheld += n * o.Withheld
+	c.Unpaired += n * o.Unpaired
+	c.Renamed.Add(times(o.Renamed))
+	c.UnremovedBytes += n * o.UnremovedBytes
+	c.Misnamed += n * o.Misnamed
+	c.Narrowed += n * o.Narrowed
+	c.Outdated += n * o.Outdated
+	c.SizeMismatches += n * o.SizeMismatches
+	c.ComparedBytes += n * o.ComparedBytes
 }
 
 // ChangedIn reports whether the file was copied, deleted, removed or failed in the given run.

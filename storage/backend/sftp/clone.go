@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/url"
 
-	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
@@ -21,21 +20,16 @@ const (
 // CloneFolder implements [backend.FolderCloner].
 func (c *Client) CloneFolder(ctx context.Context, model, at backend.Location) error {
 	return c.Guard.CreateFolders(ctx, at, func(ctx context.Context, at backend.Location) error {
-		u, err := url.Parse(at.URL())
-		original, modelErr := url.Parse(model.URL())
-		if err != nil || modelErr != nil {
+		original, err := url.Parse(model.URL())
+		if err != nil {
 			return errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
 		}
-		clone := func(r caller) error {
+		return c.createWith(ctx, at, func(r caller, name string) error {
 			if err := upload.MayChange(ctx); err != nil {
 				return err
 			}
-			return r.cloneFolder(fileserver.Clean(pathOf(original)), fileserver.Clean(pathOf(u)))
-		}
-		if err := c.inSession(ctx, c.accountFor(at.Request(), u), clone); optional(err) != nil {
-			return network.Describe(ctx, err, u.Host)
-		}
-		return nil
+			return r.cloneFolder(fileserver.Clean(pathOf(original)), name)
+		})
 	})
 }
 

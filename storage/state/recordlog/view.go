@@ -206,14 +206,7 @@ func (v *view) add(e scanned) {
 		v.apply(e)
 	case foundBadBody:
 		v.damage.inFile = true
-		v.put(location{
-			key:     e.key,
-			offset:  e.off,
-			size:    uint32(e.size),
-			damaged: true,
-			seq:     e.seq,
-			random:  e.head.random,
-		})
+		v.put(e.location(true))
 	case foundBadHead:
 		v.damage.inFile = true
 		v.damage.addKey(e.hash, e.seq)
@@ -228,11 +221,16 @@ func (v *view) add(e scanned) {
 	v.end = e.off + e.size
 }
 
+// location returns the location of the entry for the index.
+func (e *scanned) location(damaged bool) location {
+	return location{key: e.key, offset: e.off, size: uint32(e.size), damaged: damaged, seq: e.seq, random: e.head.random}
+}
+
 // apply applies a valid entry.
 func (v *view) apply(e scanned) {
 	switch e.head.kind {
 	case entryPut:
-		v.put(location{key: e.key, offset: e.off, size: uint32(e.size), seq: e.seq, random: e.head.random})
+		v.put(e.location(false))
 	case entryDelete:
 		v.remove(e.key, e.seq)
 		v.damage.clearKey(e.key)
@@ -241,14 +239,7 @@ func (v *view) apply(e scanned) {
 			v.damage.addKey(e.hash, e.seq)
 			return
 		}
-		v.put(location{
-			key:     e.key,
-			offset:  e.off,
-			size:    uint32(e.size),
-			damaged: true,
-			seq:     e.seq,
-			random:  e.head.random,
-		})
+		v.put(e.location(true))
 	}
 }
 

@@ -48,7 +48,7 @@ The exit code is 1 if a record is damaged or refers to a missing record.`,
 			if err != nil {
 				return stateError(err)
 			}
-			if err := printCheck(a, report); err != nil {
+			if err := a.Print(report, func(w io.Writer) { writeCheck(a, w, report) }); err != nil {
 				return err
 			}
 			if report.Damaged() {
@@ -66,10 +66,6 @@ The exit code is 1 if a record is damaged or refers to a missing record.`,
 	flags.addStores(cmd)
 	a.AddOutput(cmd)
 	return cmd
-}
-
-func printCheck(a *cli.App, r statestore.Report) error {
-	return a.Print(r, func(w io.Writer) { writeCheck(a, w, r) })
 }
 
 func writeCheck(a *cli.App, w io.Writer, r statestore.Report) {
