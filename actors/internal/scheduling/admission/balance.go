@@ -16,27 +16,25 @@ import (
 // the delays that prevent shards from bouncing between nodes.
 
 const (
-	// tickInterval is how often a node with jobs checks its load. idleInterval is used instead when a cluster node
-	// has no jobs.
+	// tickInterval is how often a busy node checks its load. An idle node uses idleInterval instead.
 	tickInterval = 200 * time.Millisecond
 	idleInterval = time.Second
 	// turnoverTicks is the approximate duration of a shard move, in ticks.
 	turnoverTicks = 3
-	// settleTime is how long it takes for the reported loads to reflect a shard move. If a shard is still on this
-	// node after moveTimeout, its jobs resume here.
+	// settleTime is how long it takes for load reports to reflect a shard move. A move is abandoned after moveTimeout.
 	settleTime  = time.Second
 	moveTimeout = 10 * time.Second
-	// minStay is the minimum time a borrowed shard (one that hashes to another node) stays on this node. This gives
-	// the node time to measure its throughput with the new jobs.
+	// minStay is how long a node keeps a shard it received through load balancing, so that it has time to measure the new
+	// throughput.
 	minStay = 5 * time.Second
-	// For minStay after taking over shards, a node does not move jobs that will finish within finishOwn. Moving them
-	// would only tie up another node.
+	// A node that just took on extra load keeps jobs with less than nearlyDoneTime left. Moving them would only tie up another
+	// node.
 	finishOwn = 10 * time.Second
-	// returnAfter is how long a borrowed shard may be idle before it is returned to the node it hashes to.
+	// returnAfter is how long a shard moved here by load balancing may be idle before it is returned to its default owner.
 	returnAfter = 30 * time.Second
-	// A node releases its shards after being low on resources for shortAfter while another node still accepts jobs.
-	// The delay lets all nodes report a shared problem, such as a full network disk. The node accepts shards again
-	// only after recoverAfter, since its own jobs may have caused the shortage.
+	// A node gives up its shards after being low on disk space or memory for shortageDelay. The delay gives other nodes time to
+	// report a shared problem, such as a full network disk. The node waits recoveryDelay before accepting shards again, since its
+	// own jobs may have caused the shortage.
 	shortAfter   = 6 * time.Second
 	recoverAfter = 30 * time.Second
 )
@@ -59,8 +57,8 @@ type Balancing struct {
 	Capacity func() (rate int64, closed bool)
 	// Transferred returns the total number of bytes transferred by this node.
 	Transferred func() int64
-	// Constrained reports whether the node is low on disk space or memory. Short is called with true when the node
-	// must release its shards for that reason, and with false when it recovers.
+	// Constrained reports whether the node is low on disk space or memory. SetDegraded is called with true when the node must give
+	// up its shards for that reason, and with false when it recovers.
 	Constrained func() bool
 	Short       func(bool)
 	// MoveShards starts moving shards and returns the ones that cannot be moved right now.
@@ -73,7 +71,7 @@ type ShardMove struct {
 	To    ownership.Owner
 	// Running lists the shard's jobs that hold a slot. All of them are resumable.
 	Running []string
-	// Stuck lists the records that caused a reroute, if any. In that case, Reroutes is sent to the target node.
+	// Stuck lists the jobs that need a server only the target node can reach. If there are any, Reroutes is sent to that node.
 	Stuck    []string
 	Reroutes RerouteCounts
 }
@@ -83,7 +81,7 @@ type (
 	Place struct{}
 	// Placed is the response to Place. Node is empty if the node loads are unknown.
 	Placed struct{ Node string }
-	// movesRejected carries the result of Balancing.MoveShards.
+	// movesRejected lists the shards that could not be moved.
 	movesRejected struct{ shards []int }
 )
 
@@ -92,33 +90,32 @@ type balancer struct {
 	// freed holds the number of slots freed in each recent tick.
 	freed       [turnoverTicks]freedSlots
 	speedometer placement.Speedometer
-	// helps is the last value of Load.Helps. anyBusy is true if any node has running jobs and may need to offload some.
+	// straggler is the slower node that this node offers to take jobs from. anyBusy is true if any node has running jobs.
 	helps   string
 	anyBusy bool
-	// helped is the last time the node named by helps moved shards.
+	// lastHelpedAt is when this node last saw a slower node offload shards.
 	helped time.Time
-	// intent holds the node loads from the previous tick if they required a shard move, and is nil otherwise.
+	// previousLoads holds the node loads from the previous tick if they were unbalanced, and is nil otherwise.
 	intent map[string]placement.Load
 	// leaving maps each shard that is being moved off this node to the deadline of the move.
 	leaving map[int]time.Time
-	// unrequested is the last time there was no pending request for any of this node's shards.
+	// noRequestsAt is the last time no other node was waiting to take over a shard from this node.
 	unrequested time.Time
-	// movingUntil is when the Moving flag is cleared from this node's load report.
+	// movingUntil is the time until which this node tells its peers that it is moving shards.
 	movingUntil time.Time
 	borrowed    map[int]*stay
 	rerouted    map[int]*reroutedShard
 	// refused maps shards whose move was rejected to the time when it may be retried.
 	refused map[int]time.Time
-	// placed counts the Place responses per node since placedSince.
+	// placedJobs counts the new jobs assigned to each node recently, which load reports do not reflect yet.
 	placed      map[string]int
 	placedSince time.Time
-	// short is the last value passed to Balancing.Short. shortChanging is when the actual state started to differ
-	// from it, or zero.
+	// degraded is true while the node is marked as low on resources. To debounce it, flipPendingSince records when a change began.
 	short         bool
 	shortChanging time.Time
 }
 
-// stay records when a borrowed shard arrived and when it last had jobs.
+// residency records when a shard was moved to this node and when it last had jobs.
 type stay struct{ arrived, used time.Time }
 
 func newBalancer() *balancer {
@@ -132,7 +129,7 @@ func newBalancer() *balancer {
 	}
 }
 
-// active reports whether the balancer needs the next tick soon.
+// active reports whether load balancing is in progress, in which case the load must be checked more often.
 func (b *balancer) active(now time.Time) bool {
 	return b.anyBusy || b.helps != "" || len(b.leaving) > 0 || b.freed != [turnoverTicks]freedSlots{} || now.Before(b.movingUntil.Add(tickInterval))
 }
@@ -176,7 +173,7 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 	s.startMoves(ctx, shardMoves, now)
 }
 
-// offerHelp sets the measured throughput and the Helps field in this node's load. It also updates loads.
+// offerHelp adds the measured throughput to this node's load report and picks a slower node to take jobs from. It updates loads.
 func (s *slots) offerHelp(load placement.Load, loads map[string]placement.Load, now time.Time) placement.Load {
 	b := s.balancer
 	if loads[b.helps].Moving {
@@ -196,7 +193,8 @@ func (s *slots) offerHelp(load placement.Load, loads map[string]placement.Load, 
 	return load
 }
 
-// followShortage calls Balancing.Short when this node, but not the whole cluster, runs low on resources or recovers.
+// updateDegraded marks the node as degraded when it runs low on resources while other nodes do not, and clears the mark on
+// recovery.
 func (s *slots) followShortage(loads map[string]placement.Load, now time.Time) {
 	b := s.balancer
 	othersAccept := false
@@ -220,8 +218,8 @@ func (s *slots) followShortage(loads map[string]placement.Load, now time.Time) {
 	}
 }
 
-// hurryLeases renews the connection leases immediately if any node has both waiting jobs and free slots. It takes
-// three renewals to move connections between nodes.
+// renewIfImbalanced renews the connection leases early if any node has both waiting jobs and free slots. Moving connections
+// between nodes takes three renewals, which would be too slow at the normal interval.
 func (s *slots) hurryLeases(ctx actor.Context, loads map[string]placement.Load) {
 	for _, l := range loads {
 		if len(loads) > 1 && (l.Moving || (l.Waiting > 0 && l.Free() > 0)) {
@@ -231,9 +229,9 @@ func (s *slots) hurryLeases(ctx actor.Context, loads map[string]placement.Load) 
 	}
 }
 
-// decide returns the shard moves that would fill free slots on other nodes. A move must be needed in two consecutive
-// ticks, and planning does not start while any node is moving shards. If a node starts a move between the two ticks,
-// its load from the first tick is used, so that nodes that planned at the same time also move at the same time.
+// planMoves returns the shard moves that would put idle capacity on other nodes to use. To avoid flapping, the imbalance must
+// last for two ticks, and no plan is started while another node is moving shards. If a node starts moving shards between the
+// ticks, its earlier load is used, so that nodes that planned concurrently do not block each other.
 func (b *balancer) decide(self string, own placement.Load, loads map[string]placement.Load, work []placement.Work) []placement.Move {
 	before := b.intent
 	b.intent = nil
@@ -272,8 +270,8 @@ func (s *slots) peerLoads() map[string]placement.Load {
 	return loads
 }
 
-// followOwners tracks arriving and departing shards. It reports whether ownership is stable: the table is known and
-// no other node is requesting a shard from this node. Requests older than moveTimeout are ignored, because they are
+// trackOwnership tracks arriving and departing shards. It reports whether ownership is stable, meaning that all owners are known
+// and no other node is waiting for one of this node's shards. Requests older than moveTimeout are ignored, because they are
 // waiting for non-resumable jobs, which can take hours.
 func (s *slots) followOwners(table ownership.Table, running map[int][]string, now time.Time) (stable bool) {
 	b := s.balancer
@@ -318,7 +316,7 @@ func (s *slots) endMove(shard int) {
 	s.scheduler.resumeShard(shard)
 }
 
-// mayMove reports whether a shard has been on this node long enough to move and was not rerouted here.
+// mayMove reports whether load balancing may move a shard. Shards that arrived recently or must run on this node are kept.
 func (b *balancer) mayMove(w placement.Work, now time.Time) bool {
 	if _, refused := b.refused[w.Shard]; refused || b.rerouted[w.Shard] != nil {
 		return false
@@ -330,8 +328,8 @@ func (b *balancer) mayMove(w placement.Work, now time.Time) bool {
 	return st == nil || now.Sub(st.arrived) >= minStay
 }
 
-// returns lists the moves that send idle borrowed shards back to the nodes they hash to. Shards that are almost due
-// are batched with those that are due, to save writes.
+// idleShardMoves returns the moves that send idle shards back to their default owners. To save writes, shards that will be due
+// soon are moved in the same batch.
 func (s *slots) returns(now time.Time) (moves []placement.Move) {
 	due := false
 	for shard, st := range s.balancer.borrowed {

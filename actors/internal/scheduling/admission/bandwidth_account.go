@@ -12,12 +12,12 @@ import (
 type bandwidthAccount struct {
 	mu     sync.Mutex
 	shared link.Shared
-	// reserved is the unused reservation for the period starting at periodStart. It is negative if more bytes were
-	// transferred than reserved. lastUse is the time of the last transfer.
+	// reserved is the number of bytes reserved but not yet transferred in the current budget period. It is negative after an
+	// overrun.
 	reserved    int64
 	periodStart time.Time
 	lastUse     time.Time
-	// reservation is the number of bytes to reserve at a time. reservedAt is the time of the last reservation.
+	// reservation is the number of bytes to reserve at a time.
 	reservation int64
 	reservedAt  time.Time
 }
@@ -60,8 +60,8 @@ func (a *bandwidthAccount) adaptReservation(left int64) {
 	a.reservation = max(minReservation, min(max(a.reservation, left/64), left/8, maxReservation))
 }
 
-// adjustment returns the number of bytes to reserve from the budget, or a negative number to release bytes. If last
-// is true, no more bytes will be transferred.
+// adjustment returns the number of bytes to reserve from the budget, or a negative number to give bytes back. The last parameter
+// is true during shutdown.
 func (a *bandwidthAccount) adjustment(b link.Budget, start time.Time, used int64, last bool) int64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -81,8 +81,7 @@ func (a *bandwidthAccount) adjustment(b link.Budget, start time.Time, used int64
 	return max(-a.reserved, min(a.reservation-a.reserved, b.Bytes-used))
 }
 
-// update stores the link's new shared state and adds n bytes to the reservation. It reports whether
-// the link was opened or closed.
+// update adds n bytes to the reservation and caches the cluster-wide state. It reports whether a manual override changed.
 func (a *bandwidthAccount) update(n int64, shared link.Shared) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -95,15 +94,14 @@ func (a *bandwidthAccount) update(n int64, shared link.Shared) bool {
 	return changed
 }
 
-// openings returns the periods for which users opened the network link manually.
+// overrides returns the time ranges during which a user manually allowed transfers over the network link.
 func (a *bandwidthAccount) openings() []link.Opening {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.shared.Openings
 }
 
-// usage returns the link's usage, excluding this node's unused reservation, and the time until which the link was
-// opened manually.
+// usage returns how much of the data budget has been used, and when the current manual override expires.
 func (a *bandwidthAccount) usage() (link.Usage, time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -18,8 +18,7 @@ type tokenBucket struct {
 	// rate is the cached rate of the network link.
 	rate    int64
 	checked time.Time
-	// requesting is true while a token request to another node is in flight. No requests are sent before
-	// fallbackUntil.
+	// requesting is true while a request for more tokens is in flight. After a failure, none is sent until fallbackUntil.
 	requesting    bool
 	fallbackUntil time.Time
 }
@@ -36,8 +35,8 @@ func (f *tokenBucket) count(n int64) {
 	f.tokens -= float64(n)
 }
 
-// refill adds tokens for the elapsed time and returns how long to wait before transferring more bytes. The bucket
-// holds at most saved * rate tokens.
+// refill adds tokens for the elapsed time and returns how long to wait before transferring more bytes. Unused tokens accumulate
+// for at most the duration saved.
 func (f *tokenBucket) refill(now time.Time, rate int64, saved time.Duration) time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()

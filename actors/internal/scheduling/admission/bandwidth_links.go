@@ -27,7 +27,7 @@ type Links struct {
 	current atomic.Pointer[linkSet]
 	notify  atomic.Pointer[func()]
 	sharing atomic.Pointer[LinkSharing]
-	// syncNow wakes SyncAccounts.
+	// syncNow triggers an immediate update of the data budgets in the store.
 	syncNow chan struct{}
 	totals  totalRates
 }
@@ -53,7 +53,7 @@ type linkState struct {
 	account  *bandwidthAccount
 	now      func() time.Time
 	down, up tokenBucket
-	// grantDown and grantUp limit the rate at which this node grants bytes to the cluster.
+	// These buckets enforce the cluster-wide rate limit when this node hands out bandwidth to the other nodes.
 	grantDown, grantUp tokenBucket
 }
 
@@ -92,7 +92,7 @@ func (l *Links) requestSync() {
 	}
 }
 
-// next returns the link set for a new configuration. Existing links keep their accounts.
+// newLinkSet returns the network links for a new configuration, preserving the usage counters of existing links.
 func (l *Links) next(cfg LinksConfig, before *linkSet) *linkSet {
 	if cfg.Node == nil && len(cfg.Links) == 0 {
 		return nil

@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Path is the network path of one transfer.
+// Path applies all relevant bandwidth limits to a single transfer.
 type Path struct {
 	links     *Links
 	host      string
@@ -18,16 +18,16 @@ type Path struct {
 	// total is the name of the transfer's --total-rate limit, if any.
 	total     string
 	finishing atomic.Bool
-	// heldUntil is the end of the most recent wait, in Unix nanoseconds.
+	// throttledUntil is when the most recent rate limit delay ends, in Unix nanoseconds.
 	heldUntil atomic.Int64
 }
 
-// Path returns the path of a transfer to or from a host.
+// Path returns the bandwidth limiter for a transfer to or from host.
 func (l *Links) Path(host string, spec *request.Spec) *Path {
 	return &Path{links: l, host: host, direction: spec.Direction, total: totalName(spec)}
 }
 
-// through returns the links that limit the path.
+// limitingLinks returns the network links whose rate limits apply to the transfer.
 func (p *Path) through(links *linkSet) []*linkState {
 	if total := p.links.total(p.total); total != nil {
 		return append(links.linksTo(p.host), total)
@@ -35,7 +35,7 @@ func (p *Path) through(links *linkSet) []*linkState {
 	return links.linksTo(p.host)
 }
 
-// Finish removes all limits from a transfer that can no longer be interrupted.
+// StopThrottling disables rate limiting, so that a transfer that can no longer be interrupted finishes promptly.
 func (p *Path) Finish() { p.finishing.Store(true) }
 
 // recheckInterval is how often waiting transfers check whether the limits have changed.
@@ -74,7 +74,7 @@ func (p *Path) Wait(ctx context.Context, n int) error {
 // Held reports whether the transfer was throttled within the last second.
 func (p *Path) Held() bool { return time.Since(time.Unix(0, p.heldUntil.Load())) < time.Second }
 
-// DescribeLink returns a user-facing description of a name returned by [Path.Slowest].
+// DescribeLink returns a user-facing description of the bandwidth limit with the given name.
 func DescribeLink(name string, spec *request.Spec) string {
 	switch {
 	case name == "":

@@ -10,15 +10,15 @@ import (
 	"godwit/transfer/request"
 )
 
-// Nodes that use the same network link share its rate. One node grants bytes to all the others as fast as the rate
-// allows, so bandwidth that one node does not use is immediately available to the rest.
+// Nodes that use the same network link share its rate limit. One node keeps the token bucket and the others request tokens from
+// it, so bandwidth that one node does not use is immediately available to the rest.
 
 // LinkSharing connects a node to the other nodes that share its network links.
 type LinkSharing struct {
 	// Nodes returns the number of nodes that may use the links.
 	Nodes func() int
-	// Ask requests n bytes from the granting node, which calls Grant, and blocks until they may be transferred. It
-	// fails if that node does not respond or does not know the link.
+	// Ask requests n bytes of bandwidth from the node that enforces the limit, and blocks until they may be transferred. It fails
+	// if that node does not respond or does not know the network link.
 	Ask func(ctx context.Context, name string, d request.Direction, n int64) error
 }
 
@@ -26,11 +26,11 @@ type LinkSharing struct {
 func (l *Links) Share(s LinkSharing) { l.sharing.Store(&s) }
 
 const (
-	// bandwidthAskTimeout is the timeout for a request to the granting node. After a failed request, a node falls
-	// back to an equal share of the rate for fallbackTime and sends no requests.
+	// bandwidthAskTimeout is the timeout for requesting bandwidth from another node. After a failed request, a node falls back to
+	// an equal share of the rate limit for fallbackTime.
 	bandwidthAskTimeout = 2 * time.Second
 	fallbackTime        = 500 * time.Millisecond
-	// grantBurst is how long the granting node keeps unused tokens.
+	// grantBurst is how long unused tokens accumulate in the cluster-wide token bucket.
 	grantBurst = 200 * time.Millisecond
 )
 

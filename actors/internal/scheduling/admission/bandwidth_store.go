@@ -25,7 +25,7 @@ const (
 	retryDelay = time.Second
 )
 
-// SyncAccounts periodically updates the accounts of all links until ctx is done.
+// SyncAccounts periodically writes this node's data usage to the store and reads that of other nodes, until ctx is done.
 func (l *Links) SyncAccounts(ctx context.Context, store LinkStore, log *slog.Logger) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -52,7 +52,7 @@ func (l *Links) Release(ctx context.Context, store LinkStore) error {
 	return l.syncAll(ctx, store, true)
 }
 
-// syncAll updates all accounts.
+// syncAll synchronizes the data usage of all network links with the store.
 func (l *Links) syncAll(ctx context.Context, store LinkStore, last bool) error {
 	now := l.current.Load()
 	if now == nil {
@@ -105,7 +105,7 @@ func (l *Links) checkClock(since clockReading) clockReading {
 	return now
 }
 
-// Open opens a network link on all nodes.
+// Open manually allows transfers over a network link on all nodes for the given period.
 func (l *Links) Open(ctx context.Context, store LinkStore, name string, o link.Opening) error {
 	shared, err := store.ChangeLink(ctx, name, func(s link.Shared) (link.Shared, bool) { return s.Opened(o), true })
 	if now := l.current.Load(); err == nil && now != nil && now.byName[name] != nil {

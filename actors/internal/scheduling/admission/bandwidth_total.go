@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// The transfers of one command can share a combined rate limit (--total-rate). It is implemented as a network link
-// that only those transfers use. The link's name encodes its schedule, so any node can act as its granting node.
+// The transfers of one command can share a combined rate limit (--total-rate). It is implemented as a virtual network link that
+// only those transfers use. The link's name encodes the rate schedule, so any node can enforce it without further state.
 
 const (
 	// totalPrefix is the name prefix of total rate limits. Configured link names cannot contain spaces.
@@ -30,7 +30,7 @@ func totalName(spec *request.Spec) string {
 	return totalPrefix + namespace.Of(spec.ID) + "/" + spec.TotalRateKey + " " + spec.TotalRate
 }
 
-// IsTotalRate reports whether a name returned by [Path.Slowest] refers to a --total-rate limit.
+// IsTotalRate reports whether the named bandwidth limit was created by the --total-rate flag.
 func IsTotalRate(name string) bool { return strings.HasPrefix(name, totalPrefix) }
 
 // totalRates caches recently used total rate limits.
@@ -45,7 +45,7 @@ type totalRate struct {
 	used time.Time
 }
 
-// total returns the link for a name returned by totalName, or nil for any other name.
+// totalRateLink returns the limiter for the named --total-rate limit, creating it if necessary. It returns nil for other names.
 func (l *Links) total(name string) *linkState {
 	if !IsTotalRate(name) {
 		return nil

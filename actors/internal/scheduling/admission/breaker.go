@@ -10,18 +10,18 @@ import (
 )
 
 const (
-	// failureThreshold is the number of consecutive failures that open a breaker. It exceeds one download's default retries.
+	// failureThreshold is the number of consecutive failures that open a circuit breaker. One download's retries cannot reach it.
 	failureThreshold = 12
-	// A host that never responded is abandoned after abandonUnknownAfter, provided that other hosts sent at least
-	// minResponses responses. Other hosts are abandoned after abandonAfter, except for long-retry jobs.
+	// An unresponsive host is given up on after abandonAfter, unless its jobs retry indefinitely. The shorter abandonUnknownAfter
+	// applies if the host has never responded while other hosts have sent at least minResponses responses.
 	abandonUnknownAfter = 210 * time.Second
 	abandonAfter        = 10 * time.Minute
 	minResponses        = 5
-	// forgetAfter is how long a host must have no jobs before its countdown is reset, so that a later command starts over.
+	// forgetAfter is how long a host must be unused before its past failures are forgotten, so that a later command starts afresh.
 	forgetAfter = 4 * time.Second
-	// noRoutePause bounds how long a download pauses, outside the scheduler, when there is no route to its host.
+	// noRoutePause is the maximum time a download waits before retrying when there is no route to its host.
 	noRoutePause = 70 * time.Second
-	// responseLag is how long after a network loss an earlier response may still be reported.
+	// responseLag is the maximum delay between receiving a response and reporting it to the scheduler.
 	responseLag = 500 * time.Millisecond
 )
 
@@ -50,7 +50,7 @@ type breaker struct {
 	err      *errcode.Error
 	// lastProbe is when the last probe started, or when the breaker opened.
 	lastProbe time.Time
-	// countdown is when the host stopped responding while the network was up, or zero.
+	// unresponsiveSince is when the host stopped responding while the local network was up, or zero.
 	countdown time.Time
 	// keepUntil is when the breaker expires if its host has no jobs.
 	keepUntil time.Time
@@ -61,14 +61,14 @@ type breakers struct {
 	byKey map[breakerKey]*breaker
 	// lastFailure maps a job ID to the host that failed its last attempt, which may be a redirect target.
 	lastFailure map[string]hostFailure
-	// wakeups holds the breakers that no longer delay jobs. If the value is true, the jobs also skip their backoff.
+	// wakeups lists the breakers whose delayed jobs must be rescheduled. If the value is true, the jobs also skip their backoff.
 	wakeups map[breakerKey]bool
 	swept   time.Time
-	// abandonsHosts is [Config.AbandonsHosts]. Responses are tracked only if it is set.
+	// abandonsHosts enables giving up on unresponsive hosts. Responses are tracked only if it is set.
 	abandonsHosts bool
 	hasResponded  map[string]bool
 	responses     int
-	// lastLoss is the last time a previously responsive host failed in a way that suggests a network loss.
+	// lastOutage is the last time a previously working host failed in a way that suggests the local network is down.
 	lastResponse, lastLoss time.Time
 }
 
@@ -98,7 +98,7 @@ func (bs *breakers) abandon(b *breaker) {
 	bs.wakeups[b.breakerKey] = true
 }
 
-// close removes a breaker. After a short outage jobs keep their backoff, so that a success does not retry every broken URL.
+// close removes a circuit breaker. After a short outage, jobs keep their backoff so that broken URLs are not all retried at once.
 func (bs *breakers) close(key breakerKey, now time.Time) {
 	if b := bs.byKey[key]; b != nil && b.state != breakerClosed {
 		bs.wakeups[key] = now.Sub(b.since) >= errcode.LaterPause
@@ -119,7 +119,8 @@ func (bs *breakers) get(key breakerKey, now time.Time) *breaker {
 	return b
 }
 
-// record updates the breakers with the result of an attempt. listWaits is the result of [lists.awaitsFirstDelivery].
+// record updates the circuit breakers with the result of an attempt. listWaits is true if the job's URL list has had no success
+// yet.
 func (bs *breakers) record(a *Attempt, listWaits bool, now time.Time) {
 	if a.Responded {
 		bs.recordResponse(a.ID, a.Host, now)
@@ -138,13 +139,13 @@ func (bs *breakers) record(a *Attempt, listWaits bool, now time.Time) {
 	}
 }
 
-// recordResponse records that a host responded. A long-retry attempt may still fail, for example with status 502.
+// recordResponse records that a host is reachable. The request itself may still have failed, for example with status 502.
 func (bs *breakers) recordResponse(id, host string, now time.Time) {
 	if !bs.abandonsHosts || host == localDisks {
 		return
 	}
 	bs.close(breakerKey{namespace.Of(id), host, false}, now)
-	if !bs.hasResponded[host] { // the long-retry breaker may have abandoned the host
+	if !bs.hasResponded[host] { // the host may have been abandoned for never responding
 		bs.close(breakerKey{namespace.Of(id), host, true}, now)
 	}
 	bs.hasResponded[host] = true
@@ -154,7 +155,7 @@ func (bs *breakers) recordResponse(id, host string, now time.Time) {
 
 func (bs *breakers) recordFailure(b *breaker, a *Attempt, listWaits bool, now time.Time) {
 	offline := a.Abandonable && bs.mayBeOffline(b, a, now)
-	if offline && (!a.LongRetry || b.state == breakerAbandoned) { // a network loss must not fail a whole list at once
+	if offline && (!a.LongRetry || b.state == breakerAbandoned) { // a local network outage must not fail all remaining downloads
 		bs.close(b.breakerKey, now)
 		return
 	}
@@ -177,7 +178,7 @@ func (bs *breakers) recordFailure(b *breaker, a *Attempt, listWaits bool, now ti
 	}
 }
 
-// countDown starts the abandonment timer after a request got no response, and abandons the host when it expires.
+// abandonIfOverdue starts timing a host that did not respond, and gives up on the host once its deadline has passed.
 func (bs *breakers) countDown(b *breaker, listWaits bool, now time.Time) {
 	noRoute := b.err.Code == errcode.Offline
 	if b.countdown.IsZero() && (!b.longRetry || noRoute || (bs.neverResponded(b.host) && !listWaits)) {
@@ -202,12 +203,12 @@ func (bs *breakers) deadline(b *breaker) time.Time {
 	return time.Time{}
 }
 
-// neverResponded reports whether host has never responded while other hosts have, as happens with URL lists.
+// neverResponded reports whether host has never responded even though other hosts have.
 func (bs *breakers) neverResponded(host string) bool {
 	return !bs.hasResponded[host] && bs.responses >= minResponses
 }
 
-// mayBeOffline reports whether a failure may be due to a local network problem. It also updates lastLoss.
+// mayBeOffline reports whether a failure may be due to a local network problem. It also updates lastOutage.
 func (bs *breakers) mayBeOffline(b *breaker, a *Attempt, now time.Time) bool {
 	code := a.Err.Code
 	if code != errcode.Offline && code != errcode.Timeout && code != errcode.DNS && code != errcode.DNSTemporary {
@@ -218,11 +219,12 @@ func (bs *breakers) mayBeOffline(b *breaker, a *Attempt, now time.Time) bool {
 	}
 	lost := bs.lastLoss.After(bs.lastResponse)
 	switch code {
-	case errcode.Offline: // downloads wait for a route indefinitely, which must not keep a list from finishing
+	case errcode.Offline: // downloads wait for a route indefinitely, so one unroutable host could block a URL list forever
 		return !a.Listed || bs.hasResponded[b.host]
 	case errcode.DNS: // the resolver responded, but names also disappear when a VPN drops
 		return lost
 	}
-	// Timeouts count only while other hosts respond. A running countdown continues, since no other host is left at the end of a list.
+	// A timeout is the host's fault only if other hosts are responding. A host that is already being timed is an exception, because
+	// it may be the only one left at the end of a URL list.
 	return !bs.lastResponse.After(a.Began) && (lost || b.countdown.IsZero())
 }

@@ -8,17 +8,16 @@ import (
 // claim describes a namespace's demand for and use of a resource, either a node's slots or the connections to a host.
 type claim struct {
 	name string
-	// weight and demand are at least 1. demand is the total number of units the namespace needs, including those
-	// counted in inUse.
+	// weight and demand are at least 1. demand includes the units that are already in use.
 	weight, demand, inUse int
-	// share is set by divide.
+	// share is the computed fair share of the resource.
 	share float64
 }
 
 // rounding is the tolerance for floating-point error.
 const rounding = 1e-9
 
-// whole returns the integer part of a share.
+// floorShare rounds a share down to an integer, allowing for floating-point error.
 func whole(share float64) int { return int(share + rounding) }
 
 // divide sets each claim's share in proportion to its weight and redistributes what a namespace does not need
@@ -41,7 +40,7 @@ func divide(total int, claims []claim) (spare float64) {
 	return spare
 }
 
-// below reports whether the namespace uses nothing, or at least one unit less than its share.
+// belowShare reports whether the namespace uses nothing, or at least one unit less than its fair share.
 func (c claim) below() bool { return c.inUse < max(1, whole(c.share)) }
 
 // excess returns the amount by which the namespace exceeds its share.

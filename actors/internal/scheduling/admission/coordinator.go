@@ -23,9 +23,8 @@ type coordinator struct {
 	rules           *hostlimit.Rules
 	topology        placement.Topology
 	limits          map[string]*hostLimit
-	// changed is the last time hosts may have been reassigned to other coordinators.
-	changed time.Time
-	// lastCutOff records when each node was last unreachable.
+	// topologyChangedAt is when the cluster membership last changed, which may have reassigned hosts to other coordinators.
+	changed    time.Time
 	lastCutOff map[string]time.Time
 }
 
@@ -36,12 +35,11 @@ type demand struct {
 	// jobs is the number of running and waiting jobs. connections is the number of connections they have open or may
 	// open before the coordinator responds.
 	jobs, connections int
-	// stated holds the limits configured on the requesting node.
-	stated hostlimit.Limits
+	stated            hostlimit.Limits
 	// rate is the node's current limit in requests per second, and wantedRate is the rate it could use.
 	rate, wantedRate float64
 	warnings         []warning
-	// busy holds the Retry-After pauses that the node received for the host.
+	// pauses holds the Retry-After delays that the node received from the host.
 	busy pauses
 	// quota is the cluster-wide limit on the namespace's running jobs.
 	quota int
@@ -58,7 +56,7 @@ type lease struct {
 	stated   hostlimit.Limits
 	warnings []warning
 	busy     pauses
-	// surplus lists the namespaces that are over their share while another namespace is under its share.
+	// overShare lists the namespaces that use more than their fair share while another namespace gets less than its own.
 	surplus []string
 }
 
@@ -82,8 +80,8 @@ func (c *coordinator) setTopology(topology *placement.Topology, now time.Time) {
 	}
 }
 
-// noteCutOff records which nodes were unreachable before a topology change. A node that reconnects keeps using its
-// reserved share until it gets a lease.
+// recordUnreachable records which nodes were unreachable before a topology change. Capacity must stay reserved for them, since a
+// node that reconnects keeps using its fallback limits until it gets a new lease.
 func (c *coordinator) noteCutOff(now time.Time) {
 	last := map[string]time.Time{}
 	for _, m := range c.topology.Members {
@@ -128,7 +126,7 @@ func (c *coordinator) lease(node string, demands []demand, now time.Time) []leas
 	return out
 }
 
-// terms returns the parameters for computing a node's lease.
+// leaseParams returns the parameters for computing a node's lease.
 func (c *coordinator) terms(limit *hostLimit, node string, d demand, now time.Time) terms {
 	t := terms{limit: cmp.Or(d.quota, d.stated.Connections, c.hostConnections), nodes: c.nodes(), members: c.members()}
 	if !isStated(d.stated) || !c.clustered() {

@@ -64,7 +64,7 @@
 // when it is no longer needed. The coordinator reassigns connections only after their holder confirms that it has released
 // them. It also forwards pauses and learned limits. Namespace quotas are leased the same way.
 //
-// A limit that comes from the configuration is called "stated" in the code. By default, the whole cluster opens at most 32
+// The configuration can set limits for each host. By default, the whole cluster opens at most 32
 // connections to a server, and each node at most 256 to a bucket, or fewer if memory or file descriptors are scarce.
 //
 // # Failures

@@ -100,7 +100,7 @@ func decodeLeases(r *clusterpb.HostLimitResult) []lease {
 	return out
 }
 
-// encodePauses encodes the host-wide pause separately, because older versions read only that one.
+// encodePauses encodes Retry-After delays. The host-wide delay has its own field, because older versions read only that one.
 func encodePauses(p pauses) (ofEveryone *timestamppb.Timestamp, ofLogins map[string]*timestamppb.Timestamp) {
 	ofLogins = map[string]*timestamppb.Timestamp{}
 	for login, until := range p {

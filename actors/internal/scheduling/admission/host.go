@@ -6,19 +6,19 @@ import "time"
 type hostState struct {
 	name string
 	hostCounts
-	// smallFileCredit grows with each recently finished small transfer and allows more concurrent jobs.
+	// smallFileCredit is the number of extra concurrent requests allowed because the host recently served small files.
 	smallFileCredit int
-	// ceilings counts the running jobs that have a connection limit of their own. It may be nil.
+	// ceilings counts the running jobs by their individual connection limit. It may be nil.
 	ceilings map[ceiling]int
 	// blocked holds the jobs waiting for this host, or is nil if there are none.
 	blocked *queue
-	// capacityWaiter is the first job rejected by [scheduler.mayStart], or nil.
+	// capacityWaiter is the first job that could not start because the node was at capacity, or nil.
 	capacityWaiter *waiter
 	// pauses holds the pauses requested by the host with Retry-After.
 	pauses pauses
 	// lease is the lease granted to this node by the coordinator, if any.
 	lease hostLease
-	// asked is when the node requested a lease to replace a missing or expired one, or zero.
+	// leaseRequestedAt is when the pending lease request was sent, or zero if there is none.
 	asked time.Time
 }
 
@@ -28,14 +28,13 @@ type hostCounts struct {
 	jobs, queued int
 	// running is the number of running, non-idle jobs, and connections is how many connections they may have open.
 	running, connections int
-	// slotted counts jobs with a slot, pending counts running jobs awaiting a response, and large counts large transfers.
+	// slotted counts jobs that hold a concurrency slot, pending counts jobs awaiting a response, and large counts large transfers.
 	slotted, pending, large int
 }
 
-// leasedOrAsked reports whether this node holds or has requested a lease for the host.
 func (h *hostState) leasedOrAsked() bool { return !h.lease.expires.IsZero() || !h.asked.IsZero() }
 
-// isBlocked reports whether jobs or requests for the host are waiting for something other than a free slot.
+// isBlocked reports whether any job or request is waiting for a connection or lease for the host.
 func (h *hostState) isBlocked() bool {
 	return h.blocked != nil || h.capacityWaiter != nil || !h.asked.IsZero()
 }
@@ -56,7 +55,7 @@ func (set hostSet) put(h *hostState, belongs bool) {
 	}
 }
 
-// host returns the state of the named host. For an unknown host it returns a new value, which [scheduler.update] stores.
+// host returns the state of the named host. For an unknown host, it returns a new value without storing it.
 func (s *scheduler) host(name string) *hostState {
 	if h := s.hosts[name]; h != nil {
 		return h
@@ -64,7 +63,7 @@ func (s *scheduler) host(name string) *hostState {
 	return &hostState{name: name}
 }
 
-// update adds h to or removes it from each of the scheduler's host sets. Call it after changing h.
+// reindex updates the scheduler's host indexes. It must be called after modifying h.
 func (s *scheduler) update(h *hostState) {
 	s.hosts.put(h, h.isNeeded())
 	s.inUse.put(h, h.running > 0)

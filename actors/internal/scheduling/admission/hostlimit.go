@@ -21,30 +21,30 @@ const (
 
 // hostLimit tracks the connection leases for one host. Callers pass in the current time.
 type hostLimit struct {
-	// since is when the first demand arrived. Any leases granted by a previous coordinator expire within leaseTTL of
-	// this time.
+	// createdAt is when the first lease request arrived. Leases granted by a previous coordinator expire within leaseTTL of it.
 	since time.Time
 	nodes map[string]*nodeUse
-	// busy holds the Retry-After pauses that any node received from the host.
+	// pauses holds the Retry-After delays that any node received from the host.
 	busy     pauses
 	warnings []postedWarning
-	// complete is when all outstanding leases on a configured limit became known to this coordinator, or zero.
+	// allLeasesKnownAt is when this coordinator finished learning about the leases granted by its predecessor, or zero.
 	complete time.Time
-	// window is the [rateWindow] of the configured request rate.
+	// window is the period over which the host is assumed to measure the request rate.
 	window time.Duration
 	spent  []spentRate
 }
 
-// terms holds the inputs to a lease other than the demands.
+// leaseParams holds the cluster-wide parameters for computing a lease.
 type terms struct {
 	// limit is the number of connections or slots to divide.
 	limit int
-	// nodes and members are copied from [policy]. cutOff is the number of unreachable nodes without a lease.
+	// nodes counts the nodes that accept jobs, members counts all nodes, and unreachable counts the unreachable ones without a
+	// lease.
 	nodes, members, cutOff int
 	// unknownLeases is true if leases from a previous coordinator may still be valid. While it is set, no node's
 	// share of a configured limit can grow.
 	unknownLeases bool
-	// unknownRates stays true one second longer, while the host still counts requests made under those leases.
+	// unknownRates is true if requests made under a previous coordinator's leases may still count against the host's rate limit.
 	unknownRates bool
 }
 
@@ -57,7 +57,7 @@ type nodeUse struct {
 	claims            []claim
 	expires           time.Time
 	incarnation       string
-	// rate is the node's maximum request rate, and wantedUnits is the number of rate units it could use.
+	// rate is the node's maximum request rate, and wantedUnits is the rate it asked for, in units of about one request per second.
 	rate        float64
 	wantedUnits int
 }
@@ -91,7 +91,7 @@ func (l *hostLimit) lease(node string, d demand, terms terms, now time.Time) lea
 	return out
 }
 
-// leaseConnections returns how many connections a node may open, and the value for lease.surplus.
+// leaseConnections returns how many connections a node may open, and the namespaces that exceed their fair share.
 func (l *hostLimit) leaseConnections(node string, d demand, terms terms, now time.Time) (connections int, surplus []string) {
 	if isPerNode(d.host, d.stated) {
 		return hostlimit.BucketConnections, nil
@@ -141,8 +141,8 @@ func (l *hostLimit) claims() (sums []claim) {
 	return sums
 }
 
-// weightedShare divides limit among the namespaces, then splits each namespace's share among the nodes in proportion
-// to their demand. It returns the node's share and the value for lease.surplus.
+// weightedShare divides limit among the namespaces, then splits each namespace's share among the nodes in proportion to their
+// demand. It returns the node's share and the namespaces that exceed their fair share.
 func (l *hostLimit) weightedShare(node string, limit int, claims []claim) (connections int, surplus []string) {
 	claimed := float64(limit) - divide(limit, claims)
 	share := 0.0
@@ -230,7 +230,7 @@ func (l *hostLimit) expire(now time.Time) {
 	maps.DeleteFunc(l.nodes, func(_ string, use *nodeUse) bool { return !use.expires.After(now) })
 }
 
-// unused reports whether no node needs connections and the host is not busy.
+// unused reports whether the host has no active leases, pauses or warnings, so that its state can be discarded.
 func (l *hostLimit) unused(now time.Time) bool {
 	l.expire(now)
 	return len(l.nodes)+len(l.busy)+len(l.spent)+len(l.warnings) == 0

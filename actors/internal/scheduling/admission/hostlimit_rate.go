@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// A configured request rate is leased in equal units of at least one request per second. Each node spaces its
+// A host's request rate limit is divided among nodes in equal units of at least one request per second. Each node spaces its
 // requests evenly, so the limit holds in every second, not just on average.
 
-// rateUnits returns the number of units in a rate.
+// rateUnits returns the number of equal parts into which a request rate is split for distribution among nodes.
 func rateUnits(rate float64) int { return max(1, whole(rate)) }
 
 // rateWindow returns the window over which a host is assumed to measure a request rate.
@@ -18,7 +18,7 @@ func rateWindow(rate float64) time.Duration {
 	return time.Duration(float64(time.Second) / min(rate, 1))
 }
 
-// spentRate is a request rate that a node released. It is not reassigned until the current rate window has passed.
+// releasedRate is request rate capacity that a node gave up. It cannot be reassigned until the current rate window has passed.
 type spentRate struct {
 	node  string
 	rate  float64
@@ -56,8 +56,8 @@ func (l *hostLimit) holdRate(node string, rate float64, now time.Time) {
 	use.rate = rate
 }
 
-// disownSpent prevents nodes without a lease from reusing the rates they released. Such a node may have restarted, in
-// which case its host limiter does not know when the last request was sent.
+// detachReleasedRates prevents a node that lost its lease from immediately reusing the request rate it gave up. The node may have
+// restarted, in which case it no longer knows when it sent its last request.
 func (l *hostLimit) disownSpent() {
 	for i, spent := range l.spent {
 		if l.nodes[spent.node] == nil {
@@ -82,10 +82,10 @@ func (l *hostLimit) rateOfOthers(node string) (sum float64) {
 	return sum
 }
 
-// rotationWindows is the number of rate windows after which leftover units rotate to other nodes.
+// rotationWindows is how often, in rate limit windows, the remainder of an uneven split is passed on to other nodes.
 const rotationWindows = 10
 
-// rateShare returns a node's share of the rate units. nodes is the cluster size.
+// rateShare returns how many units of the request rate a node gets. nodes is the cluster size.
 func (l *hostLimit) rateShare(node string, units, nodes int, now time.Time) int {
 	claims := l.rateClaims()
 	spare := whole(divide(units, claims))
@@ -110,8 +110,8 @@ func (l *hostLimit) rateShare(node string, units, nodes int, now time.Time) int 
 	return share
 }
 
-// rateClaims returns a claim for each node that can send requests. Each namespace's weight is split among the nodes
-// on which it has jobs.
+// rateClaims returns each node's weighted demand for the request rate. A namespace's weight is split among the nodes running its
+// jobs.
 func (l *hostLimit) rateClaims() (claims []claim) {
 	const precision = 1 << 16
 	nodesOf := map[string]int{}

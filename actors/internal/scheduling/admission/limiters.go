@@ -14,7 +14,7 @@ import (
 // limiterCheckInterval is the minimum time between two scans of the host limiters.
 const limiterCheckInterval = 20 * time.Millisecond
 
-// limitersChanged is sent when a host limiter may need a lease or has a warning for other nodes.
+// limitersChanged is sent when a per-host rate limiter needs a lease or has been throttled by the server.
 type limitersChanged struct{}
 
 // watchLimiters waits for delay and then sends limitersChanged on the next change.

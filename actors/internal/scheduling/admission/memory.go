@@ -11,8 +11,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// tinyBuffer is the size up to which a job's first buffer is granted unconditionally. The number of slots bounds the
-// total size of these buffers.
+// tinyBuffer is the size up to which a job's first buffer is granted without waiting. The job concurrency limit bounds the total.
 const tinyBuffer = 256 << 10
 
 // Memory shares the node's buffers among jobs that hold small files in memory.

@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// recentTime is the time constant of the moving average in namespaceState.recent.
+// usageAveragingTime is the time constant of the moving average of each namespace's running jobs.
 const recentTime = time.Minute
 
 // namespaceState holds the state of a namespace that has jobs on this node.
@@ -22,14 +22,12 @@ type namespaceState struct {
 	queuedIn, queuedHighIn map[int]int
 	usage                  usage
 	hosts                  map[string]hostUse
-	// recent is the moving average of running; sampled is the value of running after the last call
-	// of admit.
+	// avgRunning is the moving average of the number of running jobs, and lastSample is the most recent sample.
 	recent  float64
 	sampled int
-	// served is true once any job in this namespace has received a slot.
+	// hasRun is true once any job in this namespace has been started.
 	served bool
-	// belowSince is when the namespace fell below its share, or zero. overdue is true if that was at least
-	// reclaimAfter ago.
+	// belowSince is when the namespace fell below its fair share, or zero. overdue is true once it may preempt other namespaces.
 	belowSince time.Time
 	overdue    bool
 }
@@ -63,7 +61,7 @@ func weightOf(namespaces namespace.Directory, name string) int {
 	return max(1, settings.Weight)
 }
 
-// join counts a new job and returns its namespace's state, creating it if necessary.
+// addToNamespace counts a new job and returns its namespace's state, creating it if necessary.
 func (s *scheduler) join(id string) *namespaceState {
 	name := namespace.Of(id)
 	t := s.byNamespace[name]
@@ -75,7 +73,7 @@ func (s *scheduler) join(id string) *namespaceState {
 	return t
 }
 
-// leave uncounts a removed job and deletes the namespace's state if no jobs remain.
+// removeFromNamespace decrements a namespace's job count and deletes its state if no jobs remain.
 func (s *scheduler) leave(t *namespaceState) {
 	t.jobs--
 	if t.jobs == 0 {
@@ -84,8 +82,8 @@ func (s *scheduler) leave(t *namespaceState) {
 	}
 }
 
-// serve records that one of the namespace's jobs received a slot. A new namespace starts with the lowest recent usage
-// of any namespace, so that it does not get extra slots for the time before it had jobs.
+// recordStart records that one of the namespace's jobs was started. A new namespace inherits the lowest average usage of any
+// namespace, so that it does not get credit for the time before it had jobs.
 func (s *scheduler) serve(t *namespaceState) {
 	t.sampled++
 	if t.served {
@@ -138,9 +136,8 @@ func (t *namespaceState) countHost(host string, add hostUse) {
 	}
 }
 
-// whyBehind returns a suffix that explains how the namespace shares a resource, or "" if no other namespace uses it.
-// own is the number of units the namespace is using, and all is the total. The text never reveals other namespaces'
-// names.
+// describeSharing returns a message suffix saying that the namespace uses own out of all units of a shared resource, or "" if no
+// other namespace uses it. The text never reveals the names of other namespaces.
 func (t *namespaceState) whyBehind(own, all int) string {
 	if own >= all {
 		return ""

@@ -14,10 +14,10 @@ import (
 type quota struct {
 	// maxRunning is the cluster-wide limit, or 0 if unlimited. limit is this node's share.
 	maxRunning, limit int
-	// asked is when a lease was first requested, or zero.
+	// requestedAt is when this node first requested a share of the quota, or zero.
 	asked time.Time
 	lease hostLease
-	// wasCapped is the result of capped when the blocked jobs were last examined.
+	// wasCapped records whether the quota was exhausted at the last check.
 	wasCapped bool
 }
 
@@ -63,8 +63,8 @@ func (s *scheduler) applyQuota(t *namespaceState, maxRunning int, now time.Time)
 	}
 }
 
-// noteCapped re-examines the blocked jobs when a namespace has reached its quota or has dropped
-// below it, because a free connection may then go to a different namespace.
+// checkQuotaChange re-examines the blocked jobs when a namespace reaches its quota or drops below it, because a free connection
+// may then go to a different namespace.
 func (s *scheduler) noteCapped(t *namespaceState, now time.Time) {
 	if t.wasCapped != t.capped() {
 		t.wasCapped = t.capped()
@@ -80,7 +80,7 @@ func (t *namespaceState) demand(now time.Time) demand {
 	return d
 }
 
-// quotaRenewals returns a demand for each quota that this node has leased or requested.
+// quotaRenewals returns the requests needed to renew this node's share of each namespace quota.
 func (s *scheduler) quotaRenewals(now time.Time) (out []demand) {
 	for _, t := range s.byNamespace {
 		if !t.asked.IsZero() {
@@ -90,7 +90,7 @@ func (s *scheduler) quotaRenewals(now time.Time) (out []demand) {
 	return out
 }
 
-// leasedQuota stores a quota lease. It takes effect on the next call to admit.
+// setQuotaLease stores this node's share of a namespace quota. It takes effect in the next scheduling pass.
 func (s *scheduler) leasedQuota(name string, slots int, now time.Time) {
 	if t := s.byNamespace[name]; t != nil && !t.asked.IsZero() {
 		t.lease = hostLease{connections: slots, expires: now.Add(leaseTTL)}

@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Keys in a pauses map for all requests and for unauthenticated requests.
+// Special keys for pauses that apply to all requests or only to unauthenticated requests.
 const (
 	everyone  = ""
 	anonymous = "anonymous"
@@ -43,7 +43,7 @@ func pseudonym(keyOf func() []byte, login request.Login) string {
 // user (RFC 6585, section 4), so requests with other credentials are not paused.
 type pauses map[string]time.Time
 
-// with merges other into p, keeping the later end times, and returns the result. It may modify p, which may be nil.
+// merge adds other to p, keeping the later end times, and returns the result. It may modify p, which may be nil.
 func (p pauses) with(other pauses) pauses {
 	for login, until := range other {
 		last, known := p[login]
@@ -74,7 +74,6 @@ func (s *scheduler) hostBusy(msg *HostBusy, now time.Time) {
 	s.pause(h, pauses{login: msg.Until})
 }
 
-// pause adds p to the host's pauses.
 func (s *scheduler) pause(h *hostState, p pauses) {
 	h.pauses = h.pauses.with(p)
 	s.update(h)
@@ -88,7 +87,7 @@ func (s *scheduler) expirePauses(h *hostState, now time.Time) {
 	}
 }
 
-// pausedUntil returns the end of the host's pause for the job's credentials.
+// pausedUntil returns when the Retry-After delay that applies to the job expires.
 func (w *waiter) pausedUntil() time.Time {
 	p := w.host.pauses
 	if p[w.login].After(p[everyone]) {

@@ -40,7 +40,7 @@ type policy struct {
 	rules *hostlimit.Rules
 	// hostConnections is the default cluster-wide connection limit per server.
 	hostConnections int
-	// nodeConnections is the result of [NodeConnections].
+	// nodeConnections is the maximum number of connections this node can open to all hosts combined.
 	nodeConnections int
 	// nodes is the number of nodes that accept jobs. members also includes nodes that are unreachable.
 	nodes, members int
@@ -65,24 +65,24 @@ func (p policy) staticConnections(host string, stated hostlimit.Limits) int {
 	return hostlimit.BucketConnections
 }
 
-// affordable returns how many connections this node may open per host, given the number of hosts in use.
+// maxPerHost returns how many connections this node may open per host, given the number of hosts in use.
 func (p policy) affordable(hosts int) int {
 	return max(hostlimit.ServerConnections, p.nodeConnections/max(1, hosts))
 }
 
-// allowance is a node's share of a host's limits. The rate applies only if a request rate is configured, in which
-// case 0 blocks all requests.
+// allowance is a node's share of a host's limits. If the host has a request rate limit, a rate of 0 blocks all requests.
 type allowance struct {
 	connections int
 	rate        float64
 }
 
-// equalPart returns each node's allowance when the limits are split equally, without a coordinator.
+// equalShare returns each node's share of a host's limits when they are split equally.
 func (p policy) equalPart(host string, stated hostlimit.Limits) allowance {
 	return allowance{connections: p.staticConnections(host, stated), rate: stated.RequestRate / float64(p.nodes)}
 }
 
-// unleased returns the allowance before the first lease, when other nodes may be using all of a configured limit.
+// initialShare returns the limits a node uses before its first lease. They assume that other nodes use all of any configured
+// limit.
 func (p policy) unleased(host string, stated hostlimit.Limits) allowance {
 	switch {
 	case !p.clustered:
@@ -93,7 +93,7 @@ func (p policy) unleased(host string, stated hostlimit.Limits) allowance {
 	return allowance{connections: p.staticConnections(host, stated)}
 }
 
-// reserve returns the allowance that the coordinator sets aside for an unreachable node; see [terms.reserved].
+// fallbackShare returns the limits a node may use while it cannot reach the coordinator, which keeps that much in reserve.
 func (p policy) reserve(host string, stated hostlimit.Limits) allowance {
 	part := p.unleased(host, stated)
 	if stated.Connections > 0 {
@@ -104,7 +104,7 @@ func (p policy) reserve(host string, stated hostlimit.Limits) allowance {
 	return part
 }
 
-// limiterShare converts an allowance to the limits for a host limiter.
+// limiterShare converts this node's share of a host's limits to settings for the host's rate limiter.
 func (p policy) limiterShare(part allowance, stated hostlimit.Limits) hostgate.Share {
 	share := hostgate.Share{
 		Connections: min(part.connections, p.affordable(1)),

@@ -33,14 +33,14 @@ func (q *queue) remove(e *waiter) {
 	e.queue = nil
 }
 
-// pop removes and returns the next job of a namespace, which must have one; see [groupQueue.next].
+// pop removes and returns the next job of a namespace. The namespace must have a job in the queue.
 func (q *queue) pop(t *namespaceState, dominant bool) *waiter {
 	e := q.of[t].next(dominant)
 	q.remove(e)
 	return e
 }
 
-// reorder must be called after a job acquires (granted is true) or releases a slot.
+// reorder restores the queue order after a job starts (granted is true) or stops running.
 func (q *queue) reorder(g *grant, granted bool) {
 	if jobs := q.of[g.ns]; jobs != nil {
 		jobs.reorder(g.path(), granted)
@@ -49,10 +49,10 @@ func (q *queue) reorder(g *grant, granted bool) {
 
 // These constants rank namespaces by their usage relative to their share. Lower values take precedence.
 const (
-	// lacksWhole is the rank of a namespace that would still be within its share with one more unit. It also applies
-	// to a namespace that uses nothing and either has never had a slot or is overdue (see namespaceState.overdue).
+	// farBelowShare is the rank of a namespace that is at least one unit below its fair share. It also applies to a namespace that
+	// has nothing running and is either new or has been waiting too long.
 	lacksWhole = iota
-	// lacksFraction is the rank of a namespace that is below its share by less than one unit.
+	// slightlyBelowShare is the rank of a namespace that is less than one unit below its fair share.
 	lacksFraction
 	lacksNothing
 )

@@ -21,8 +21,7 @@ func (r *Request) path() path { return path{groupLevel: r.Group, hostLevel: r.Ho
 
 func (r *Request) high() bool { return r.Priority == request.PriorityHigh }
 
-// account identifies a set of jobs whose slots are counted together: all jobs of a group, or a
-// group's jobs for one host.
+// usageKey identifies the jobs that are counted together for fair scheduling: a whole group, or a group's jobs for one host.
 type account struct {
 	level int
 	path  path
@@ -33,14 +32,14 @@ func (p path) account(level int) account {
 	return account{level, p}
 }
 
-// usage counts the slots in use. All queues of a namespace share it.
+// usage counts a namespace's running jobs by group and host. All queues of the namespace share it.
 type usage struct {
 	slots map[account]int
 	// grants is the total number of slots granted so far. It serves as a logical clock.
 	grants uint64
 }
 
-// add adds n to the number of slots in use at each level of p.
+// add adds n to the running job counts for the group and the host in p.
 func (u *usage) add(p path, n int) {
 	for level := range levels {
 		addCount(u.slots, p.account(level), n)
@@ -68,9 +67,8 @@ type groupQueue struct {
 
 // branch is a tree node that holds the waiting jobs of one transfer group or host.
 type branch struct {
-	// inUse is the number of slots the branch is using, copied from usage. served breaks ties between groups in
-	// round-robin order: a new branch sorts after all others except the one that got the most recent slot. For host
-	// branches, served is 0 and ties are broken by age.
+	// The branch with the fewest running jobs (inUse) goes first. Ties between groups are broken in round-robin order using
+	// sequence: a new group sorts after all others except the one served last. Ties between hosts go to the oldest job.
 	inUse  int
 	served uint64
 	// first is the next job in this branch.
@@ -150,7 +148,7 @@ func (q *groupQueue) edit(b *branch, p path, level int, change func(leaf *branch
 	b.setFirst()
 }
 
-// reorder must be called after the usage of p changes. granted reports whether p acquired a slot.
+// reorder restores the heap order after a job with path p starts (granted is true) or stops running.
 func (q *groupQueue) reorder(p path, granted bool) {
 	q.reorderBranch(&q.high, p, 0, granted)
 	q.reorderBranch(&q.other, p, 0, granted)
@@ -181,12 +179,11 @@ func (b *branch) setFirst() {
 	}
 }
 
-// groupsExamined is the maximum number of groups that [groupQueue.next] scans for a group without a slot.
+// maxGroupsScanned limits how many groups are scanned when looking for one with no running jobs.
 const groupsExamined = 32
 
-// next returns the next job of a non-empty queue. High-priority jobs come first, with one
-// exception: if dominant is set (see [scheduler.highDominates]), a group without any slot gets a
-// slot for a job of default priority.
+// next returns the next job of a non-empty queue. High-priority jobs normally come first. To prevent starvation, if they already
+// take up most of the capacity (dominant is true), a default-priority job from a group with no running jobs goes first.
 func (q *groupQueue) next(dominant bool) *waiter {
 	e := q.high.first
 	switch {

@@ -17,7 +17,7 @@ import (
 type (
 	// renewalDue is sent when leases must be renewed.
 	renewalDue struct{}
-	// answered carries the leases granted by a remote coordinator. leases is empty if that node was unreachable.
+	// leaseResponse carries the leases granted by a remote coordinator. leases is empty if that node was unreachable.
 	answered struct {
 		node   string
 		leases []lease
@@ -48,7 +48,7 @@ func (s *slots) scheduleRenewal(ctx actor.Context) {
 	s.renewal = owner.SendLater(ctx, after, &renewalDue{})
 }
 
-// demand sends each demand to its host's coordinator and reports whether any lease was granted locally.
+// requestLeases sends each lease request to the coordinator for its host. It reports whether any lease was granted locally.
 func (s *slots) demand(ctx actor.Context, all []demand) (granted bool) {
 	if len(all) > 0 {
 		s.scheduleRenewal(ctx)
@@ -87,7 +87,7 @@ func (s *slots) ask(ctx actor.Context, to placement.Member, part []demand) {
 	})
 }
 
-// onAnswered applies the leases received from a node and sends it any pending demands.
+// onLeaseResponse applies the leases received from a node and sends it any requests that were queued in the meantime.
 func (s *slots) onAnswered(ctx actor.Context, msg *answered) {
 	next := slices.Collect(maps.Values(s.requested[msg.node]))
 	delete(s.requested, msg.node)

@@ -14,23 +14,23 @@ import (
 // load balancing move, and the target node keeps the shard as long as it has jobs. See docs/adr/impairments.md.
 
 const (
-	// maxReroutes is the number of times one record may cause its shard to be rerouted. Without a limit, a transfer
-	// whose source and destination are reachable only from different nodes would move between them forever.
+	// maxReroutes is how often one job may cause its shard to move to another node. Without a limit, a transfer whose source and
+	// destination are reachable only from different nodes would move between them forever.
 	maxReroutes = 3
-	// maxCounted limits the number of earlier reroute counts that move with a shard.
+	// maxRerouteCounts limits how many per-job reroute counters are sent along when a shard moves.
 	maxCounted = 100
 )
 
 type (
-	// Stuck describes a job that is waiting for a server reachable from node To. GiveUp is called if the job will not
+	// Stuck describes a job that needs a server that this node cannot reach but node To can. GiveUp is called if the job will not
 	// be moved. It must not block.
 	Stuck struct {
 		ID, To string
 		GiveUp func()
 	}
-	// Reroute moves the shards of stuck jobs where possible. It must be resent as long as the jobs are stuck.
+	// Reroute asks to move jobs to nodes that can reach their servers. It must be resent as long as the jobs are stuck.
 	Reroute []Stuck
-	// RerouteCounts notifies a node of shards rerouted to it. It maps record IDs to the number of reroutes they caused.
+	// RerouteCounts maps job IDs to the number of times each job was moved to reach a server. It is sent to the job's new node.
 	RerouteCounts map[string]uint32
 )
 
@@ -79,8 +79,8 @@ func (s *slots) onReroute(ctx actor.Context, msg Reroute, now time.Time) {
 		shardMoves[shard].Stuck = append(shardMoves[shard].Stuck, w.ID)
 	}
 	for id, g := range s.scheduler.running {
-		// A job that is still awaiting a response can move without loss, and may be waiting for the stuck job's connection.
-		// If the shard was already rerouted, its other jobs may depend on this node and must finish first.
+		// A job that has not received a response yet loses nothing by moving, and it may be blocked behind the stuck job. If the
+		// shard was moved here to reach a server, its other jobs may need this node, so they must finish first.
 		if shardMove := shardMoves[g.shard]; shardMove != nil && (!g.hasResponse() || (g.progress.Movable && b.rerouted[g.shard] == nil)) {
 			shardMove.Running = append(shardMove.Running, id)
 		}

@@ -17,24 +17,22 @@ import (
 // scheduler decides which waiting jobs to run. It does not set timers or send messages; the slots actor does both.
 type scheduler struct {
 	slots int
-	// elastic is [Config.Elastic].
+	// elastic allows small transfers and idle hosts to exceed the concurrency limit.
 	elastic bool
 	policy
 	// namespaces provides the settings of all namespaces. byNamespace holds the state of those with jobs on this node.
 	namespaces  namespace.Directory
 	byNamespace map[string]*namespaceState
-	// refreshed is when refreshNamespaces was last called.
-	refreshed time.Time
-	// hosts holds every host with a job, a lease or a pause. A URL list may contain 100,000 hosts, so hot paths
-	// iterate over subsets instead: hosts with running jobs, hosts with slots, and blocked hosts. Only
-	// [scheduler.update] modifies these sets.
+	refreshed   time.Time
+	// hosts holds every host with a job, a lease or a pause. A URL list may contain 100,000 hosts, so hot paths iterate over the
+	// smaller indexes instead. Only [scheduler.reindex] modifies these sets.
 	hosts, inUse, withSlots, blockedHosts hostSet
-	// toAsk lists the hosts that need an immediate lease request.
+	// hostsToLease lists the hosts for which a lease must be requested immediately.
 	toAsk []string
-	// limiters enforce the leases. examined is when checkLimiters was last called.
+	// limiters enforce the per-host limits on each request. limitersCheckedAt is when they were last scanned.
 	limiters *hostgate.Gates
 	examined time.Time
-	// unneeded lists hosts whose leases may no longer be needed.
+	// maybeIdleHosts lists the hosts whose leases may no longer be needed.
 	unneeded []string
 	// quotaDemands holds the quota requests to send immediately.
 	quotaDemands []demand
@@ -47,21 +45,21 @@ type scheduler struct {
 	migrating     map[int]*waiters
 	byID          map[string]*waiter
 	running       map[string]*grant
-	// sharing holds the running jobs that are not limited to a single connection.
+	// multiConnJobs holds the running jobs that may open more than one connection.
 	sharing map[string]*grant
 	// queuedIn counts the queued jobs by shard.
 	queuedIn map[int]int
 	// queuedSizes holds the queued jobs whose size is known.
 	queuedSizes map[*waiter]int
-	// loginKey returns the key used to hash credentials in pauses.
+	// loginKey returns the HMAC key used to hash credentials before they are sent to other nodes.
 	loginKey func() []byte
 	breakers *breakers
 	lists    lists
-	// inClass counts the running jobs by class. slotlessLimit is the current limit on slotless jobs.
+	// inClass counts the running jobs by class. slotlessLimit is how many small transfers may currently run without a slot.
 	inClass       [classes]int
 	slotlessLimit int
 	freed         freedSlots
-	// meanSize is the average size of recent jobs in bytes, and sized is the number of those jobs.
+	// meanSize is the average size of recent jobs in bytes, computed over sizeSamples jobs.
 	meanSize, sized int64
 	checker         invariants.Checker
 }
@@ -69,8 +67,7 @@ type scheduler struct {
 // freedSlots counts the slots released by high-priority jobs and by all other jobs.
 type freedSlots struct{ high, other int }
 
-// waiter is a waiting job. The in field is the heap that contains it, index is its position in that heap, and queue
-// is the queue that owns the heap, if any.
+// waiter is a job that is waiting to run.
 type waiter struct {
 	request Request
 	ns      *namespaceState
@@ -78,7 +75,7 @@ type waiter struct {
 	shard   int
 	// login is the hash of the request's credentials.
 	login string
-	// retryAt is the request's original NotBefore time. It is zero unless a previous attempt failed.
+	// retryAt is when the job's backoff ends. It is zero unless a previous attempt failed.
 	retryAt time.Time
 	// arrived is when the request was received.
 	arrived time.Time
@@ -93,11 +90,11 @@ type waiter struct {
 type hostLease struct {
 	connections int
 	rate        float64
-	// stated holds the configured limits on which the coordinator based the lease.
+	// configured holds the limits that were in effect when the lease was granted.
 	stated  hostlimit.Limits
 	expires time.Time
-	// surplus lists the namespaces that are over their cluster-wide share while another namespace is under its share.
-	// exceededSince is when this node started running more jobs than the lease allows while surplus was non-empty.
+	// overShare lists the namespaces that use more than their fair share at the expense of another namespace. exceededSince is when
+	// this node started exceeding the lease while there were such namespaces.
 	surplus       []string
 	exceededSince time.Time
 }
@@ -145,7 +142,7 @@ func (s *scheduler) add(w Request) {
 	s.postpone(e)
 }
 
-// askedBy reports whether the job was requested by requester.
+// requestedBy reports whether the job was queued by the given actor.
 func (s *scheduler) askedBy(id string, requester *actor.PID) bool {
 	if e, ok := s.byID[id]; ok {
 		return e.request.ReplyTo.Equal(requester)
@@ -252,8 +249,8 @@ func (s *scheduler) block(e *waiter) {
 	e.host.blocked.push(e)
 }
 
-// unblock moves a host's first blocked job back to the slot queue if the host has a free connection. The other jobs
-// stay blocked, because their order depends on the slots in use.
+// unblock makes the first job waiting for a host runnable again if the host has a free connection. The other jobs stay blocked,
+// because their order may change once that job starts.
 func (s *scheduler) unblock(h *hostState, now time.Time) {
 	if h.blocked == nil || h.capacityWaiter != nil || h.connections >= s.limit(h, now) {
 		return
@@ -275,14 +272,13 @@ func (s *scheduler) dropEmptyQueue(h *hostState) {
 	}
 }
 
-// highDominates reports whether a namespace's high-priority jobs have at least half of the slots
-// available to the namespace, given its quota and the other namespaces.
+// highDominates reports whether high-priority jobs use at least half of the concurrency slots available to a namespace.
 func (s *scheduler) highDominates(t *namespaceState) bool {
 	return 2*t.runningHigh >= min(t.limit, s.slots-(len(s.running)-t.running))
 }
 
-// unblockAll calls unblock for every blocked host. It is needed after a lease expires or a slot is acquired or
-// released, since that can change which blocked job is next.
+// unblockAll rechecks every host that has blocked jobs. It must be called after a lease expires or a job starts or stops, since
+// that can change which job is next.
 func (s *scheduler) unblockAll(now time.Time) {
 	for _, h := range s.blockedHosts {
 		s.unblock(h, now)
@@ -444,8 +440,7 @@ func (w *waiter) before(o *waiter) bool {
 
 func byTime(w, o *waiter) bool { return w.request.NotBefore.Before(o.request.NotBefore) }
 
-// startedBonus is subtracted from the rank of a previously started job. It exceeds the rank difference between low
-// and default priority.
+// startedBonus moves a previously started job ahead in the queue. It is large enough to outweigh a low priority.
 const startedBonus = time.Hour
 
 func (w *waiter) rank() time.Time {

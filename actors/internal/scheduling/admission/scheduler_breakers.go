@@ -10,7 +10,7 @@ import (
 
 const (
 	minProbeInterval = time.Second
-	// maxProbeInterval caps the interval between probes. Long-retry jobs use [errcode.LongestPause] instead.
+	// maxProbeInterval caps the interval between probes of an unreachable host. Jobs that retry indefinitely use a longer cap.
 	maxProbeInterval = 15 * time.Second
 	// abandonedTimeout is the shorter timeout for attempts on an abandoned host, so that its files fail quickly.
 	abandonedTimeout = 2 * time.Second
@@ -21,8 +21,8 @@ func (r *Request) breakerKey() breakerKey { return breakerKey{namespace.Of(r.ID)
 // dueAt returns when a job would start if nothing delayed it.
 func (w *waiter) dueAt() time.Time { return latest(w.retryAt, w.arrived) }
 
-// blockingBreaker returns the breaker that restricts a job to probing, or nil. A long-retry job is restricted only
-// after its own attempt failed; otherwise broken URLs would delay working URLs on the same host for minutes.
+// blockingBreaker returns the open circuit breaker that delays a job, or nil. A job that retries indefinitely is delayed only
+// after it has failed itself; otherwise broken URLs would hold up working URLs on the same host for minutes.
 func (s *scheduler) blockingBreaker(e *waiter) *breaker {
 	r := &e.request
 	if !r.LongRetry {
@@ -54,8 +54,8 @@ func (b *breaker) probeTime(e *waiter) time.Time {
 	return next.Add(max(e.dueAt().Sub(b.lastProbe), -errcode.LaterPause) / 2000)
 }
 
-// breakerDelay returns the time until which a breaker delays a job, or zero. A long-retry job is delayed by at most
-// [errcode.LaterPause], after which it starts and receives the host's last error.
+// breakerDelay returns the time until which a circuit breaker delays a job, or zero. For a job that retries indefinitely, the
+// delay is capped at [errcode.LaterPause], so that the job can report the host's last error.
 func (s *scheduler) breakerDelay(e *waiter) time.Time {
 	b := s.blockingBreaker(e)
 	if b == nil {
@@ -67,7 +67,8 @@ func (s *scheduler) breakerDelay(e *waiter) time.Time {
 	return b.probeTime(e)
 }
 
-// startProbe uses a starting job as its breaker's probe. If no probe is due, the job gets the host's last error instead.
+// startProbe lets a job probe an unreachable host. If it is too early for another probe, the job gets the host's last error
+// instead.
 func (s *scheduler) startProbe(e *waiter, now time.Time) {
 	switch b := s.blockingBreaker(e); {
 	case b == nil:
@@ -78,7 +79,7 @@ func (s *scheduler) startProbe(e *waiter, now time.Time) {
 	}
 }
 
-// abandonErr returns the error for a job whose host is abandoned. It returns nil until the job has started an attempt.
+// abandonErr returns the error to fail a job with if its host has been given up on. Every job gets at least one attempt first.
 func (s *scheduler) abandonErr(r *Request, inAttempt bool) *errcode.Error {
 	b := s.breakers.byKey[r.breakerKey()]
 	attempted := inAttempt || s.breakers.lastFailure[r.ID].abandonable
@@ -90,7 +91,7 @@ func (s *scheduler) abandonErr(r *Request, inAttempt bool) *errcode.Error {
 	return &err
 }
 
-// applyCountdown caps a new job's backoff at the host's abandonment deadline, which it could otherwise exceed by five minutes.
+// capBackoff shortens a job's backoff so that it ends when its host would be given up on, instead of up to five minutes later.
 func (s *scheduler) applyCountdown(e *waiter, now time.Time) {
 	r := &e.request
 	b := s.breakers.byKey[r.breakerKey()]
@@ -125,8 +126,8 @@ func (s *scheduler) applyWakeups(now time.Time) {
 	clear(s.breakers.wakeups)
 }
 
-// abandonedJobs returns a message for each running job that is waiting for an abandoned host. It also abandons hosts that
-// never responded and left a request pending for too long. Requests still queued in the host limiter do not count.
+// abandonedJobs returns a cancellation message for each running job whose host has been given up on. It also gives up on hosts
+// that have never responded and have left a request pending for too long. Time spent in the rate limiter does not count.
 func (s *scheduler) abandonedJobs(now time.Time) (messages []*HostAbandoned) {
 	for _, g := range s.running {
 		if g.hasResponse() || now.Sub(g.since) < abandonedTimeout {

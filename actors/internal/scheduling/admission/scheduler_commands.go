@@ -6,7 +6,8 @@ type command struct {
 	slots int
 }
 
-// isFull reports whether a command is at its slot limit. Jobs in class awaitingResponse count only if countAwaiting is set.
+// isFull reports whether a command has reached its concurrency limit. Jobs waiting on a slow host count only if countAwaiting is
+// set.
 func (s *scheduler) isFull(c command, countAwaiting bool) bool {
 	if c.slots == 0 {
 		return false

@@ -14,8 +14,8 @@ import (
 // askTimeout is how long to wait for a coordinator before using a host without a lease.
 const askTimeout = time.Second
 
-// cutOffAfter is how long lease requests must fail before a node uses its reserved share of a configured limit. By
-// then, the coordinator has noticed that the node is unreachable and has reclaimed that share from the other nodes.
+// fallbackAfter is how long lease requests must fail before a node switches to its fallback limits. By then, the coordinator has
+// noticed that the node is unreachable and has reserved that capacity for it.
 const cutOffAfter = 8 * time.Second
 
 // allowance returns this node's share of a host's limits.
@@ -88,15 +88,15 @@ func (s *scheduler) unanswered(now time.Time) int {
 	return n
 }
 
-// refused reports whether the first lease request for a host came back empty. The node that holds all the connections
-// may be about to release them, for example because a job moved to this node.
+// isDenied reports whether the coordinator granted nothing in response to a first lease request. It is worth retrying soon, since
+// the node that holds all the connections may be about to release them.
 func (s *scheduler) refused(l lease) bool {
 	h := s.host(l.host)
 	gotNothing := l.connections == 0 || (l.stated.RequestRate > 0 && l.rate == 0)
 	return !h.asked.IsZero() && gotNothing && s.needs(h)
 }
 
-// leased applies a lease from a coordinator.
+// applyLease applies a lease received from a coordinator.
 func (s *scheduler) leased(l lease, now time.Time) {
 	if name, ok := quotaOf(l.host); ok {
 		s.leasedQuota(name, l.connections, now)
@@ -136,8 +136,8 @@ func (s *scheduler) setLease(h *hostState, l hostLease) {
 	s.update(h)
 }
 
-// demands returns a demand for each host for which this node holds or needs connections. It includes paused hosts, so
-// that their coordinators can notify the other nodes.
+// demands returns a lease request for each host to which this node has or needs connections. It includes hosts that sent
+// Retry-After, so that their coordinators can notify the other nodes.
 func (s *scheduler) demands(now time.Time) []demand {
 	out := s.quotaRenewals(now)
 	for _, h := range s.hosts {
@@ -151,8 +151,8 @@ func (s *scheduler) demands(now time.Time) []demand {
 	return out
 }
 
-// dropUnneededLease drops the host's lease if no job needs it, and reports whether it did. The caller must then send
-// a demand for zero connections, since other nodes may be waiting for them.
+// dropUnneededLease drops the host's lease if no job needs it, and reports whether it did. The caller must then notify the
+// coordinator, since other nodes may be waiting for the connections.
 func (s *scheduler) dropUnneededLease(h *hostState) bool {
 	if !h.leasedOrAsked() || s.needs(h) {
 		return false
@@ -161,8 +161,8 @@ func (s *scheduler) dropUnneededLease(h *hostState) bool {
 	return true
 }
 
-// demand returns this node's current usage of and need for a host. It updates the host limiter first, so that the
-// demand covers every request that the limiter lets through.
+// demand builds the lease request for a host. It updates the host's rate limiter first, so that the limiter cannot allow more
+// than is reported to the coordinator.
 func (s *scheduler) demand(h *hostState, now time.Time) demand {
 	enforced := s.updateLimiter(h, now)
 	d := demand{host: h.name, connections: h.connections, jobs: h.running + h.queued, stated: s.stated(h.name)}
@@ -181,7 +181,7 @@ func (s *scheduler) demand(h *hostState, now time.Time) demand {
 	return d
 }
 
-// takeUrgent returns and clears the demands that must be sent immediately because jobs are waiting for them.
+// takeUrgent returns and clears the lease requests that must be sent immediately because jobs are waiting for them.
 func (s *scheduler) takeUrgent(now time.Time) []demand {
 	out := s.quotaDemands
 	for _, host := range s.toAsk {

@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// A lease limits both the jobs that start and the requests that pass through the node's host limiter. The limiter
-// also covers requests that are not attributed to a job for that host, such as listings and the other side of a copy.
+// A lease limits both how many jobs start and how many requests the per-host rate limiter allows. The limiter also covers
+// requests that the scheduler does not see, such as directory listings and writes to the destination of a copy.
 
 // limiterUsage returns the state of a host's limiter, or the zero value if the host had no recent requests.
 func (s *scheduler) limiterUsage(host string) hostgate.Usage {
@@ -18,7 +18,7 @@ func (s *scheduler) limiterUsage(host string) hostgate.Usage {
 
 func isActive(gate hostgate.Usage) bool { return gate.InUse+gate.Waiting > 0 }
 
-// stated returns the limits configured for a host, or a job's own limits if the key identifies a job.
+// configuredLimits returns the limits that the user set for a host, or for a single job if the key identifies one.
 func (s *scheduler) stated(host string) hostlimit.Limits {
 	if hostlimit.Key(host).IsWork() {
 		return s.limiterUsage(host).Own
@@ -26,13 +26,12 @@ func (s *scheduler) stated(host string) hostlimit.Limits {
 	return s.rules.For(hostlimit.Key(host))
 }
 
-// needs reports whether this node needs a lease for the host.
 func (s *scheduler) needs(h *hostState) bool {
 	return h.running > 0 || h.queued > 0 || (s.clustered && isActive(s.limiterUsage(h.name)))
 }
 
-// checkLimiters schedules an immediate lease request for each host limiter that has no lease or has a new warning. It
-// reports whether any limiter is in use.
+// checkLimiters schedules an immediate lease request for each host whose rate limiter has no lease or was recently throttled by
+// the server. It reports whether any limiter is in use.
 func (s *scheduler) checkLimiters(now time.Time) bool {
 	limiters := s.limiters.Usage()
 	for _, gate := range limiters {
@@ -69,13 +68,13 @@ func (s *scheduler) resetLimiters() {
 	}
 }
 
-// addLimiterUsage adds the host limiter's usage and backlog to d. enforced is the result of updateLimiter.
+// addLimiterUsage adds the active and queued requests in the host's rate limiter to d. enforced holds the limiter's current
+// limits.
 func (s *scheduler) addLimiterUsage(d *demand, enforced allowance, now time.Time) {
 	gate := s.limiterUsage(d.host)
 	if d.stated.Connections > 0 && gate.Host != "" {
-		// Jobs cannot open more connections than the limiter allows. A job queued in the limiter must not withhold a
-		// connection from other nodes, which may hold the connection it needs for the other side of its copy. The
-		// same applies to stalled requests.
+		// Report only the connections that the limiter allows or that are really in use. Counting queued or stalled requests could
+		// cause a deadlock: another node may need this connection while holding the one that a local copy is waiting for.
 		d.connections = enforced.connections
 		if !gate.Stalled {
 			d.connections = max(d.connections, gate.InUse, gate.Open)

@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// A resumable job is preempted if it has low priority while a high-priority job in its namespace is waiting, if its
-// namespace is using another namespace's share, or if its host leaves no slot for another host.
+// A resumable job can be preempted for three reasons: to make room for a high-priority job, to give another namespace its fair
+// share, or to let a job for another host start.
 
 const (
 	// preemptAfter is how long a high-priority job waits for a free slot before it preempts another job.
@@ -18,7 +18,7 @@ const (
 	reclaimAfter = 30 * time.Second
 	// shareAfter is how long a host waits for its first slot before it preempts another host's job.
 	shareAfter = 5 * time.Second
-	// releaseTime is how long a preempted job may take to release its slot before another is chosen.
+	// releaseTimeout is how long to wait for a preempted job to stop before preempting another one.
 	releaseTime = 2 * time.Second
 )
 
@@ -32,8 +32,8 @@ func (g *grant) preemptible() bool {
 	return g.progress.Priority == request.PriorityLow && g.interruptible()
 }
 
-// victim marks and returns the lowest-priority running job that matches, preferring the most recently started one. It
-// returns nil if no job matches.
+// pickVictim marks and returns the matching job with the lowest priority, preferring the most recently started one. It returns
+// nil if no running job matches.
 func (s *scheduler) victim(now time.Time, matches func(*grant) bool) []*grant {
 	var best *grant
 	for _, g := range s.running {
@@ -93,8 +93,8 @@ func (s *scheduler) preempt(now time.Time) (victims []*grant) {
 			continue
 		}
 		for t, q := range h.blocked.of {
-			// Preempt only if there are at least as many jobs as the host allows connections. Otherwise, jobs with
-			// several connections can close some and keep running.
+			// Preempt only if every job is down to a single connection. Otherwise, a job can close one of its connections and keep
+			// running.
 			if overdue(q) && h.running >= s.limit(h, now) {
 				add(t, h.name)
 			}
@@ -103,8 +103,8 @@ func (s *scheduler) preempt(now time.Time) (victims []*grant) {
 	return victims
 }
 
-// shareAmongHosts returns a job to preempt so that a host without a slot can get one. Elastic nodes do not need this,
-// because they start such a host's job right away unless every slot is used by a different host.
+// preemptForHost returns a job to preempt so that a host with no running jobs is not starved. This is unnecessary in elastic
+// mode, where such a host may exceed the concurrency limit.
 func (s *scheduler) shareAmongHosts(now time.Time) []*grant {
 	if s.elastic || s.hasSlot() || s.stopping("", now) {
 		return nil
@@ -126,7 +126,7 @@ func (s *scheduler) shareAmongHosts(now time.Time) []*grant {
 	return nil
 }
 
-// fullHost returns the job's host if it has no free connections, and "" otherwise.
+// saturatedHost returns the job's host if it has no free connections, and "" otherwise.
 func (s *scheduler) fullHost(e *waiter, now time.Time) string {
 	if h := e.host; h.connections >= s.limit(h, now) {
 		return h.name
@@ -137,10 +137,9 @@ func (s *scheduler) fullHost(e *waiter, now time.Time) string {
 // shortfall records that a namespace has less than its share of a resource.
 type shortfall struct {
 	ns *namespaceState
-	// host is the host for which the namespace needs more connections. If the namespace needs slots, host is empty
-	// unless its next job also needs a connection.
+	// host is the host to which the namespace needs another connection. It is empty if the namespace only needs a concurrency slot.
 	host string
-	// claims holds the claims of all namespaces, with inUse set to the number of running jobs.
+	// claims holds the fair share and the number of running jobs of every namespace.
 	claims []claim
 }
 
@@ -174,7 +173,7 @@ func (s *scheduler) reclaim(now time.Time) (victims []*grant) {
 	return victims
 }
 
-// stopping reports whether a job for host is about to release its slot. An empty host matches all jobs.
+// preemptionPending reports whether a preempted job for host is still stopping. An empty host matches all jobs.
 func (s *scheduler) stopping(host string, now time.Time) bool {
 	for _, g := range s.running {
 		if (host == "" || g.Host == host) && now.Sub(g.preempted) < releaseTime {
@@ -184,12 +183,12 @@ func (s *scheduler) stopping(host string, now time.Time) bool {
 	return false
 }
 
-// borrower returns an interruptible job from the namespace that is furthest over its share and has such a job.
+// pickOverShareVictim returns a job to preempt, preferring the namespace that exceeds its fair share the most.
 func (s *scheduler) borrower(f shortfall, now time.Time) []*grant {
 	slices.SortStableFunc(f.claims, func(a, b claim) int { return cmp.Compare(b.excess(), a.excess()) })
 	for _, c := range f.claims {
 		found := s.victim(now, func(g *grant) bool {
-			// If the shares are smaller than one job, rotate between the namespaces.
+			// A namespace's only job gets a minimum run time, so that namespaces take turns when there are too few slots for all.
 			turnIsOver := c.inUse > 1 || now.Sub(g.since) >= reclaimAfter
 			return g.ns.name == c.name && c.excess() > 0 && turnIsOver && g.interruptible() && (f.host == "" || g.Host == f.host)
 		})

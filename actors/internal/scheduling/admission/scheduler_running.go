@@ -7,10 +7,10 @@ import "time"
 const (
 	// slowResponseAfter is how long a job may wait for its first response before it loses its slot.
 	slowResponseAfter = 3 * time.Second
-	// maxPending limits the jobs per host that are awaiting a response on a busy node, so that a few unresponsive
-	// hosts cannot exhaust the file descriptors. Each small file downloaded from the host raises the limit by one.
+	// maxPending limits the jobs per host that may wait for a response on a busy node, so that a few unresponsive hosts cannot
+	// exhaust the file descriptors. Each small file downloaded from the host raises the limit by one.
 	maxPending = 4
-	// minLendable is the number of jobs that may run without a slot even if the node's connection limit is low.
+	// minExtraJobs is how many jobs may always run in addition to those holding a slot, even if the node's connection limit is low.
 	minLendable = 32
 )
 
@@ -18,11 +18,11 @@ const (
 type class int
 
 const (
-	// slotted jobs hold a slot.
+	// A slotted job counts against the node's concurrency limit.
 	slotted class = iota
-	// slotless jobs are expected to be small; see scheduler_slotless.go.
+	// A slotless job is exempt from the concurrency limit because it is expected to be small.
 	slotless
-	// awaitingResponse jobs got no response within slowResponseAfter. Only [scheduler.maxJobs] limits them.
+	// An awaitingResponse job is exempt from the concurrency limit because its host is slow to respond.
 	awaitingResponse
 	classes
 )
@@ -55,8 +55,8 @@ func (s *scheduler) hasSlot() bool { return s.freeSlots() > 0 }
 // crowded reports whether there are at least as many running jobs as slots.
 func (s *scheduler) crowded() bool { return len(s.running) >= s.slots }
 
-// deservesSlot reports whether a host should get a slot even though none is free: it has no running jobs while
-// another host holds several slots. This prevents large files on one slow host from starving all other hosts.
+// mayExceedLimit reports whether a host with no running jobs may start one even though the concurrency limit is reached. This
+// prevents large files on one slow host from starving all other hosts.
 func (s *scheduler) deservesSlot(h *hostState) bool {
 	unserved := h.running == 0 && h.slotted == 0
 	return s.elastic && unserved && len(s.withSlots) < s.slots && len(s.running) < s.maxJobs()
@@ -117,7 +117,7 @@ func (s *scheduler) setProgress(p *Progress) bool {
 	return s.noteSize(g, now) || (first && g.host.capacityWaiter != nil)
 }
 
-// reconsider requeues the jobs that were blocked by the node's capacity, so that preemption takes them into account.
+// requeueBlocked requeues the jobs that could not start because the node was full, so that they can trigger preemption.
 func (s *scheduler) reconsider(now time.Time) {
 	for _, h := range s.blockedHosts {
 		if h.capacityWaiter != nil {

@@ -8,7 +8,6 @@ import (
 // Running jobs share the connections to a host. When a job's share shrinks, its connections become available to other
 // jobs only after it has closed them.
 
-// grant holds the state of a running job.
 type grant struct {
 	Request
 	ns    *namespaceState
@@ -20,8 +19,7 @@ type grant struct {
 	// responded is when the host first responded, or zero. progress is the job's latest progress report.
 	responded time.Time
 	progress  Progress
-	// announced is the last connection limit sent to the job. open is the number of connections the job may still
-	// have open.
+	// announced is the last connection limit sent to the job. open may be higher until the job has closed its excess connections.
 	announced *ConnectionsChanged
 	open      int
 	// wanted is how many connections the job could use.
@@ -30,8 +28,7 @@ type grant struct {
 	preempted time.Time
 	// idle is true if the job holds a slot but does not currently need a connection to its host.
 	idle bool
-	// singleConnection limits the job to one connection because it is expected to be small. large is set if it turns
-	// out to be large.
+	// singleConnection is true while the job is expected to be small. large is set once the job is known to be large.
 	singleConnection, large bool
 }
 
@@ -43,7 +40,7 @@ func (g *grant) maxConnections() int {
 	return g.MaxConnections
 }
 
-// ceiling is a key that groups a namespace's jobs by their maximum number of connections.
+// ceiling is a map key that groups a namespace's jobs by their connection limit.
 type ceiling struct {
 	ns          *namespaceState
 	connections int
@@ -122,9 +119,8 @@ func (s *scheduler) leaveHost(g *grant) {
 	s.unneeded = append(s.unneeded, g.Host)
 }
 
-// usable returns the number of connections to a host that its running jobs may share. One connection is kept free if
-// the host has jobs waiting for a slot and a job for another host may release one. Without a free connection, that
-// slot would always go to other hosts.
+// usableConnections returns how many connections to a host its running jobs may share. If the host has queued jobs, one
+// connection is kept free for them. Otherwise, every slot that becomes available would go to a job for another host.
 func (s *scheduler) usable(h *hostState, now time.Time) int {
 	limit := s.limit(h, now)
 	if !s.hasSlot() && h.queued > 0 && h.running < len(s.running) {
@@ -133,7 +129,7 @@ func (s *scheduler) usable(h *hostState, now time.Time) int {
 	return limit
 }
 
-// share returns how many connections each of a namespace's jobs may open to a host. The namespace's share is divided
+// connectionsPerJob returns how many connections each of a namespace's jobs may open to a host. The namespace's share is divided
 // among its running jobs and the jobs that are waiting only for a connection.
 func (s *scheduler) share(t *namespaceState, h *hostState, now time.Time) int {
 	jobs := t.hosts[h.name].jobs
@@ -155,7 +151,7 @@ func (s *scheduler) vacancies(h *hostState) int {
 	return s.freeSlots() + max(0, s.slotlessLimit-s.inClass[slotless])
 }
 
-// level divides connections equally among jobs and redistributes the connections that capped jobs cannot use.
+// divideEvenly divides connections equally among jobs, redistributing those that jobs with a lower limit cannot use.
 func (s *scheduler) level(t *namespaceState, h *hostState, connections, jobs int) int {
 	level := max(1, connections/max(1, jobs))
 	for {
@@ -180,8 +176,8 @@ func (s *scheduler) contested(t *namespaceState, h *hostState) bool {
 	return use.jobs+use.queued < h.running+h.queued
 }
 
-// partOf returns a namespace's share of the connections to a host. Unclaimed connections are also divided by weight,
-// because jobs need spare connections to find out whether more would help.
+// namespaceShare returns a namespace's share of the connections to a host. Spare connections are also divided by weight, because
+// jobs need them to find out whether more connections would be faster.
 func (s *scheduler) partOf(t *namespaceState, h *hostState, connections int) int {
 	claims := s.hostClaims(h, func(t *namespaceState) int { return min(t.hosts[h.name].queued, s.freeSlots()) })
 	spare := divide(connections, claims)
@@ -197,8 +193,8 @@ func (s *scheduler) partOf(t *namespaceState, h *hostState, connections int) int
 	return 0
 }
 
-// hostClaims returns each namespace's claim to the connections to a host. The function waiting
-// returns how many of a namespace's waiting jobs to include in its demand.
+// hostClaims returns each namespace's demand for connections to a host. The waiting function returns how many of a namespace's
+// queued jobs to include.
 func (s *scheduler) hostClaims(h *hostState, waiting func(*namespaceState) int) (claims []claim) {
 	for _, t := range s.byNamespace {
 		if use, ok := t.hosts[h.name]; ok {
@@ -210,7 +206,7 @@ func (s *scheduler) hostClaims(h *hostState, waiting func(*namespaceState) int) 
 	return claims
 }
 
-// owed returns how many additional connections to a host the namespace's running jobs want and are entitled to.
+// connectionsOwed returns how many more connections to a host the namespace's running jobs need to reach their fair share.
 func (s *scheduler) owed(t *namespaceState, h *hostState, now time.Time) int {
 	use := t.hosts[h.name]
 	if use.wanted <= use.open {
@@ -247,7 +243,7 @@ func (s *scheduler) connectionsChanged(id string, now time.Time) *ConnectionsCha
 	return g.announced
 }
 
-// sharesLike reports whether two jobs are equal in all fields that [scheduler.connectionsChanged] reads.
+// hasSameShare reports whether two jobs are certain to get the same connection limit.
 func (g *grant) sharesLike(o *grant) bool {
 	return g.ns == o.ns && g.host == o.host && g.idle == o.idle && g.maxConnections() == o.maxConnections() &&
 		g.open == o.open && g.announced.Connections == o.announced.Connections

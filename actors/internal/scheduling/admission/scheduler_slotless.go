@@ -6,20 +6,20 @@ import (
 	"time"
 )
 
-// Downloading a small file from a high-latency host is mostly waiting, so such jobs may run without a slot. File
-// sizes are unknown until the host responds, so the limit on slotless jobs adapts: each small transfer raises it by
-// one, and each large transfer lowers it by two.
+// Downloading a small file from a high-latency host is mostly waiting, so such jobs may run without a concurrency slot. File
+// sizes are unknown until the host responds, so the limit on these jobs adapts: each small transfer raises it by one, and each
+// large transfer lowers it by two.
 
 const (
-	// maxSlotless is the maximum number of slotless jobs.
+	// maxSlotless is the maximum number of small transfers that may run in excess of the concurrency limit.
 	maxSlotless = 384
 	// A transfer is large if it is at least largeSize bytes or is still running largeTime after the first response.
 	// The time limit prevents hundreds of small files from competing for a slow network link.
 	largeSize = 1 << 20
 	largeTime = 2 * time.Second
-	// Transfers faster than minSlotlessTime do not raise the limit, since more concurrency would not help.
+	// Transfers faster than minSlotlessTime do not increase concurrency, since latency is not their bottleneck.
 	minSlotlessTime = 20 * time.Millisecond
-	// slotlessAfter is how long a transfer may wait for a response before it becomes slotless.
+	// slotlessAfter is how long a small transfer may wait for a response before it gives up its concurrency slot.
 	slotlessAfter = 500 * time.Millisecond
 )
 
@@ -31,8 +31,8 @@ func (s *scheduler) mayBeSlotless(r *Request, h *hostState) bool {
 	return s.elastic && r.isRemoteTransfer() && !r.Started && h.large <= h.smallFileCredit
 }
 
-// hasSlotlessCapacity reports whether another slotless job may start. A slotless job that turns out to be large takes
-// a slot even if none is free and may not be preemptible, so none start while slot usage is at twice the limit.
+// hasSlotlessCapacity reports whether another small transfer may start without a concurrency slot. A transfer that turns out to
+// be large takes a slot even if none is free, so no more are started once twice the configured number of slots are in use.
 func (s *scheduler) hasSlotlessCapacity() bool {
 	return s.inClass[slotless] < s.slotlessLimit && s.inClass[slotted] < 2*s.slots && len(s.running) < s.maxJobs()
 }
@@ -41,7 +41,7 @@ func (s *scheduler) mayStartSlotless(e *waiter) bool {
 	return s.hasSlotlessCapacity() && s.mayBeSlotless(&e.request, e.host)
 }
 
-// noteSize reports whether a transfer just turned out to be large, and if so assigns it a slot.
+// promoteIfLarge makes a transfer count against the concurrency limit once it is known to be large. It reports whether it did so.
 func (s *scheduler) noteSize(g *grant, now time.Time) bool {
 	small := g.progress.Size < largeSize && now.Sub(g.responded) < largeTime
 	if small || g.large || !s.elastic || !g.isRemoteTransfer() {
@@ -56,10 +56,9 @@ func (s *scheduler) noteSize(g *grant, now time.Time) bool {
 	return true
 }
 
-// halveCredit halves the host's small-file credit.
 func (h *hostState) halveCredit() { h.smallFileCredit /= 2 }
 
-// noteEnd updates the host's counters and the slotless limit after a job finishes.
+// recordCompletion updates the host's counters when a job finishes. Each small transfer allows one more to run concurrently.
 func (s *scheduler) noteEnd(g *grant, now time.Time) {
 	switch took := now.Sub(g.since); {
 	case !g.hasResponse():
@@ -74,11 +73,12 @@ func (s *scheduler) noteEnd(g *grant, now time.Time) {
 	}
 }
 
-// trimSlotlessLimit lowers the limit while it is unused, so that a later list cannot start hundreds of large files at once.
+// trimSlotlessLimit shrinks unused capacity for small transfers, so that a later burst cannot start hundreds of large files at
+// once.
 func (s *scheduler) trimSlotlessLimit() { s.slotlessLimit = min(s.slotlessLimit, 2*len(s.running)) }
 
-// surplus returns the transfers to preempt when more large transfers are running than the node has slots. It picks
-// low-priority transfers first, then the newest transfers from the hosts with the most transfers.
+// excessLargeJobs returns the transfers to preempt when more large transfers are running than the concurrency limit allows. It
+// picks low-priority transfers first, then the newest transfers from the hosts with the most transfers.
 func (s *scheduler) surplus(now time.Time) []*grant {
 	var large []*grant
 	for _, g := range s.running {
@@ -98,7 +98,7 @@ func (s *scheduler) surplus(now time.Time) []*grant {
 		position[g] = perHost[g.Host]
 	}
 	large = slices.DeleteFunc(large, func(g *grant) bool {
-		// Skip a host's only transfer, which would get its slot back immediately; see deservesSlot.
+		// Do not preempt a host's only transfer, since it would be restarted immediately.
 		return !g.interruptible() || (position[g] == 1 && len(perHost) <= s.slots)
 	})
 	slices.SortFunc(large, func(a, b *grant) int {

@@ -42,8 +42,8 @@ func (s *scheduler) describeHosts(node string, now time.Time) (all []hostlimit.S
 	return all
 }
 
-// withWorks returns the host's status followed by that of each job with its own limits for the host. A request passes
-// through both limiters but is counted only for the one that is blocking it.
+// withJobLimits returns the host's status, followed by one status for each job that has its own limits for the host. A request
+// passes through both the job's and the host's limiter, but is reported only under the one that is blocking it.
 func withWorks(host hostlimit.Status, limiters []hostgate.Usage) []hostlimit.Status {
 	var works []hostlimit.Status
 	for _, gate := range limiters {

@@ -23,17 +23,18 @@ type Config struct {
 	Node string
 	// Slots is the number of jobs that may transfer data concurrently.
 	Slots int
-	// Elastic lets small files run without a slot, and grants an extra slot to a host that has none.
+	// Elastic allows exceeding the concurrency limit for small files and for hosts with no running jobs.
 	Elastic bool
 	// SlotsOf, if not nil, returns the command that owns a job and that command's slot limit.
 	SlotsOf func(id, group string) (command string, slots int)
-	// AbandonsHosts enables circuit breakers for all jobs, not just long-retry jobs, and lets them abandon hosts.
+	// AbandonsHosts makes jobs fail once their host has been unresponsive for minutes. It also enables circuit breakers for all
+	// jobs.
 	AbandonsHosts bool
 	// HostRules returns the current per-host limits. It may be nil.
 	HostRules func() *hostlimit.Rules
 	// Limiters enforces the per-host limits on each request. It may be nil.
 	Limiters *hostgate.Gates
-	// NodeConnections is the result of [NodeConnections].
+	// NodeConnections is the maximum number of connections the node may open to all hosts combined.
 	NodeConnections int
 	// Namespaces provides namespace weights and quotas. It is nil if only the default namespace exists.
 	Namespaces namespace.Directory
@@ -52,15 +53,14 @@ type slots struct {
 	scope       *owner.Scope
 	scheduler   *scheduler
 	coordinator *coordinator
-	// requested has an entry for each node with a lease request in flight. The entry holds the demands to send to
-	// that node next, keyed by host.
+	// queuedDemands holds the lease requests to send next, by node and host. A node has an entry while a request to it is in
+	// flight.
 	requested map[string]map[string]demand
-	// next is the timer for the next delayed job, and renewal is the timer for leases. Each is nil
-	// if not set.
+	// next fires when the next delayed job is due, and renewal fires when leases must be renewed. Either may be nil.
 	next, renewal *time.Timer
 	// renewFastUntil is the time until which leases are renewed more often.
 	renewFastUntil time.Time
-	// tick is the timer for onTick, or nil. tickSoon is true if the timer was set to tickInterval.
+	// tick is the timer for periodic checks, or nil. tickSoon is true if it uses the short interval of a busy node.
 	tick     *time.Timer
 	tickSoon bool
 	balancer *balancer
@@ -94,9 +94,9 @@ type (
 		MaxConnections int
 		// LongRetry is true if the job keeps retrying during outages, possibly for days.
 		LongRetry bool
-		// hostErr is the value for Granted.HostErr.
+		// hostErr is the host's last error if its circuit breaker is open.
 		hostErr *errcode.Error
-		// command is set on arrival, from [Config.SlotsOf].
+		// command identifies the CLI command that submitted the job.
 		command command
 	}
 	// Release cancels a request and frees its slot.
@@ -110,37 +110,38 @@ type (
 	Granted struct {
 		ID          string
 		Connections int
-		// AbandonErr is set if the host is abandoned. Downloads fail with this error.
+		// AbandonErr is set if the host has been unresponsive for too long. Downloads should fail with this error.
 		AbandonErr *errcode.Error
-		// HostErr is set if the breaker is open and no probe is due. The job uses it instead of making an attempt.
+		// HostErr is set if the host's circuit breaker is open. The job should report this error instead of contacting the host.
 		HostErr *errcode.Error
 	}
-	// Attempt reports the outcome of an attempt. The response, if any, is Broken.
+	// Attempt reports the outcome of a transfer attempt. The scheduler replies with Broken if the job should stop retrying.
 	Attempt struct {
 		ID, Host  string
 		ReplyTo   *actor.PID
 		LongRetry bool
 		Began     time.Time
-		// Responded is true if the request failed but Host did respond. Progress reports all other responses.
+		// Responded is true if the request failed even though the host responded.
 		Responded bool
 		// Err is an error that may be due to an outage, or nil if the host may be reachable again.
 		Err *errcode.Error
 		// FailedHost is the destination or redirect target that caused Err, or empty if Host caused it.
 		FailedHost string
-		// Abandonable is true if Host did not respond and the job should fail once Host is abandoned.
+		// Abandonable is true if the host did not respond and the job should fail if the host stays unresponsive.
 		Abandonable bool
-		// Listed is true if the job comes from a URL list. List is the name of that list or of the job's completion group, if any.
+		// Listed is true if the job comes from a URL list. List names the list or group that the job belongs to, if any.
 		Listed bool
 		List   string
 		// Delivered is true if the attempt transferred data.
 		Delivered bool
-		// MayBeBroken is true if Err may be due to a broken URL. MayBeFromProxy is the same, but only while Host serves other files.
+		// MayBeBroken is true if a broken URL could have caused Err. MayBeFromProxy is true if a proxy could have sent Err, which
+		// suggests a broken URL only if the host serves other files.
 		MayBeBroken, MayBeFromProxy bool
-		// Canary reports whether the server still serves a finished file: this attempt's file or, if Err is set, one from
-		// an earlier run of the list. It is nil if no such request is possible or its result would not explain Err.
+		// Canary checks whether the server still serves a previously downloaded file, to distinguish an outage from a broken URL. It
+		// is nil if no such check is possible or its result would not explain Err.
 		Canary func(context.Context) bool
 	}
-	// Broken notifies a long-retry job that its error is specific to its file, so retrying will not help.
+	// Broken notifies a job that its error is specific to its file, so further retries will not help.
 	Broken struct{ ID string }
 	// HostAbandoned instructs a job to stop waiting for its first response.
 	HostAbandoned struct {
@@ -170,9 +171,8 @@ type (
 		Priority request.Priority
 		// Size and Remaining are in bytes; Size is negative if it is not known.
 		Size, Remaining int64
-		// Resumable is true if the job can be stopped and resumed without losing data. Movable is true if another
-		// node can resume it, at the cost of transferring Unsaved bytes again. If either is set, Left is the
-		// estimated remaining time.
+		// Resumable is true if the job can be stopped and resumed without losing data. Movable is true if another node can resume it,
+		// at the cost of transferring Unsaved bytes again. If either is set, Left is the estimated remaining time.
 		Resumable, Movable bool
 		Unsaved            int64
 		Left               time.Duration
@@ -182,8 +182,7 @@ type (
 	// Preempt asks a running job to release its slot and request a new one.
 	Preempt struct {
 		ID string
-		// AnyPriority is true if the slot is needed for another namespace or host. Otherwise, the request applies
-		// only if the job still has low priority.
+		// AnyPriority is true if the job must stop regardless of its priority. Otherwise, it stops only if its priority is still low.
 		AnyPriority bool
 	}
 	// HostBusy reports that a host responded with Retry-After.
@@ -204,7 +203,7 @@ type (
 	ListHosts struct{}
 	// HostList is the response to ListHosts.
 	HostList struct{ Hosts []hostlimit.Status }
-	// LeaseRequest carries another node's demands for hosts that this node coordinates. The response is a
+	// LeaseRequest is another node's request for connections to the hosts that this node coordinates. The response is a
 	// *clusterpb.HostLimitResult.
 	LeaseRequest struct {
 		// From is the name of the requesting node.
@@ -438,7 +437,7 @@ func stop(t **time.Timer) {
 	}
 }
 
-// onAttempt records the result of an attempt. Any jobs that it wakes are started by the next Release, Request or tick.
+// onAttempt records the result of a transfer attempt. Jobs that become runnable as a result start in the next scheduling pass.
 func (s *slots) onAttempt(ctx actor.Context, msg *Attempt) {
 	switch broken, canary := s.scheduler.lists.record(msg, time.Now()); {
 	case broken:

@@ -34,7 +34,8 @@ type postedWarning struct {
 	posted time.Time
 }
 
-// post stores a node's warnings, replacing earlier ones for the same credentials. Pauses from other nodes are kept.
+// storeWarnings stores a node's throttling reports, replacing earlier ones for the same credentials. Other nodes' pauses are
+// kept.
 func (l *hostLimit) post(node string, warnings []warning, now time.Time) {
 	for _, w := range warnings {
 		l.warnings = slices.DeleteFunc(l.warnings, func(p postedWarning) bool { return p.login == w.login && (p.from == node || p.pause == 0) })
