@@ -15,18 +15,18 @@ const allMayWrite = 0o002
 // hasModes reports whether files with scheme s have permission bits.
 func hasModes(s place.Scheme) bool { return s.IsLocal() || s.SSH }
 
-// SetsModes reports whether a run may change the permission bits of an existing copy.
+// SetsModes reports whether the sync may change the permissions of existing destination files.
 func (r *Rules) SetsModes() bool {
 	return r.Perms || (r.SourceScheme.IsLocal() && r.DestinationScheme.IsLocal())
 }
 
-// WatchesModes reports whether a run warns about permission bits that it does not copy.
+// WatchesModes reports whether the sync should warn about permissions that differ, because it does not copy them.
 func (r *Rules) WatchesModes() bool {
 	return !r.SetsModes() && !r.RemoveSource && !r.Outbox && hasModes(r.SourceScheme) && hasModes(r.DestinationScheme)
 }
 
-// leavesOtherMode reports whether the copy's permissions will differ from the source's and no earlier run
-// detected it. Permissions that a server changes on upload are counted by [Counts.Narrowed] instead.
+// hasNewModeMismatch reports whether the destination's permissions will differ from the source's and the user has not been warned
+// yet. Permissions that a server changes during upload are reported separately.
 func (r *Rules) leavesOtherMode(e *Entry, s, d *content.Version, last *Entry) bool {
 	const (
 		usualUmask  = 0o022
@@ -35,7 +35,7 @@ func (r *Rules) leavesOtherMode(e *Entry, s, d *content.Version, last *Entry) bo
 	if !r.WatchesModes() || s == nil || d == nil || s.Mode == 0 || d.Mode == 0 || (e.Action == NoAction && !e.IsInSync()) {
 		return false
 	}
-	// Copy commands keep no index, so they would warn about the same unchanged file every time.
+	// One-off copy commands keep no state, so they would warn about the same unchanged file every time.
 	if r.CompareMode != CompareIfCheaper && e.Action != Copy {
 		return false
 	}
@@ -49,7 +49,7 @@ func (r *Rules) leavesOtherMode(e *Entry, s, d *content.Version, last *Entry) bo
 	return differing != 0 && (s.Mode|d.Mode)&allMayWrite == 0
 }
 
-// isNarrowed reports whether the copy lost read or execute permissions that a typical umask would preserve.
+// lostPermissions reports whether the copy lost read or execute permissions that a typical umask would preserve.
 func (s *Synced) isNarrowed() bool {
 	const othersReadOrAnyExecute = 0o115
 	if s == nil || s.Destination.Mode == 0 || (s.Source.Mode|s.Destination.Mode)&allMayWrite != 0 {
@@ -62,9 +62,8 @@ func (s *Synced) hasModes(source, destination *content.Version) bool {
 	return s.Source.Mode == source.Mode && s.Destination.Mode == destination.Mode
 }
 
-// Mode returns the permission bits for an existing copy. Without Perms, the copy keeps its mode, minus any
-// group and other bits that are not set on the source. Those are cleared only once per source mode, so the
-// destination's owner can grant them again.
+// Mode returns the permissions to set on an existing destination file. Unless permissions are being copied, it only clears group
+// and other bits that the source does not have. It does so once per source mode, so that the user can grant them again.
 func (r *Rules) Mode(source, destination uint32, was *Synced) uint32 {
 	const notOwner = 0o077
 	switch {
@@ -78,8 +77,8 @@ func (r *Rules) Mode(source, destination uint32, was *Synced) uint32 {
 	return destination &^ (notOwner &^ source)
 }
 
-// StoredAgain reports whether the source object was re-uploaded with the same ETag, possibly with different
-// headers or modification time, and its copy may be replaced.
+// StoredAgain reports whether the source object was uploaded again with the same content, in which case its metadata may have
+// changed. It returns false if the destination must not be overwritten.
 func (r *Rules) StoredAgain(e *Entry) bool {
 	if !r.SourceScheme.HasBuckets() || !r.MayReplace() || e.Synced == nil {
 		return false
@@ -89,7 +88,7 @@ func (r *Rules) StoredAgain(e *Entry) bool {
 	return was.Same(now) && !was.ModTime.IsZero() && now.ModTime.Sub(was.ModTime) >= time.Second
 }
 
-// fingerprint returns a hash of the expected checksum for path, or 0 if there is none.
+// checksumID returns a hash of the expected checksum for path, or 0 if there is none.
 func (r *Rules) fingerprint(path string) uint64 {
 	sum, declared := r.Checksums[path]
 	if !declared {
@@ -105,8 +104,8 @@ func (r *Rules) Unverified(e *Entry) bool {
 	return declared != 0 && (e.Synced == nil || e.Synced.Verified != declared)
 }
 
-// MarkVerified records that e matches its expected checksum after a successful action. Every action verifies
-// the checksum, unless an earlier run already did or a feed only confirmed the delivered version.
+// MarkVerified records that e matches its expected checksum. Any successful action implies this, except one that only confirmed
+// that an already delivered file is unchanged.
 func (r *Rules) MarkVerified(e *Entry) {
 	confirmed := r.IsFeed() && e.Outcome == Unchanged
 	if e.IsInSync() && e.Synced.Source.Kind == content.Regular && !confirmed {

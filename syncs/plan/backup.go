@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// timeVariable is the backup suffix placeholder for the run's start time, formatted with backupTime.
+	// timeVariable is the placeholder in a backup suffix that is replaced with the time the sync started.
 	timeVariable = "{time}"
 	// backupTime is a sortable time layout without colons, which some file systems reject.
 	backupTime = "2006-01-02T150405Z"
@@ -53,11 +53,10 @@ func CheckNoTime(destination string) *errcode.Error {
 		"insert the date in the shell, as in $(date +%%F), or keep old versions with 'godwit sync --backup-suffix .{time}'")
 }
 
-// BackupPath returns the path of a file's backup for this run, relative to the backup folder or, if there is
-// none, the destination.
+// BackupPath returns the path of a file's backup, relative to the backup folder or, if there is none, the destination.
 func (r *Rules) BackupPath(path string) string { return r.LaterBackupPath(path, 0) }
 
-// LaterBackupPath is like [Rules.BackupPath] but adds seconds to the run's start time.
+// LaterBackupPath is like [Rules.BackupPath] but adds seconds to the timestamp in the name, to avoid a collision.
 func (r *Rules) LaterBackupPath(path string, seconds int) string {
 	started := r.Started.Add(time.Duration(seconds) * time.Second)
 	return path + strings.Replace(r.BackupSuffix, timeVariable, started.UTC().Format(backupTime), 1)
@@ -66,7 +65,7 @@ func (r *Rules) LaterBackupPath(path string, seconds int) string {
 // KeepsAllBackups reports whether backups must never be overwritten, even within the same second.
 func (r *Rules) KeepsAllBackups() bool { return strings.Contains(r.BackupSuffix, timeVariable) }
 
-// isBackup reports whether a destination path is named like a backup from any run.
+// isBackup reports whether a destination path has the backup suffix, with any timestamp.
 func (r *Rules) isBackup(path string) bool {
 	if !r.BackupsInPlace {
 		return false

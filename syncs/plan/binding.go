@@ -8,31 +8,30 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Binding restricts a run to the destructive changes shown by a dry run. The zero value allows none. A
+// Binding restricts a sync to the overwrites and deletions that the user reviewed in a dry run. The zero value allows none. A
 // Binding is immutable.
 type Binding struct {
 	Table Table `record:"table"`
-	// Of and Created are the name and creation time of the dry-run sync that owns the pages. Both are zero
-	// once the run has its own copy of the pages.
+	// Of and Created identify the dry run that stores the reviewed plan, by name and creation time. Both are zero once the plan has
+	// been copied.
 	Of      string    `record:"sync"`
 	Created time.Time `record:"sync_created"`
 }
 
-// SharesPages reports whether b and o refer to the same pages of the same dry run. b may be nil.
+// SharesPages reports whether b and o refer to the same stored dry-run plan. b may be nil.
 func (b *Binding) SharesPages(o *Binding) bool {
 	return b != nil && b.Of == o.Of && b.Created.Equal(o.Created) && slices.Equal(b.Table, o.Table)
 }
 
-// ShowsLoss reports whether a dry-run entry overwrites or deletes a destination file, or removes a source file.
+// ShowsLoss reports whether the planned action would overwrite or delete a destination file, or remove a source file.
 func (e *Entry) ShowsLoss() bool {
 	return e.Removed || e.Action == Delete || (e.Action == Copy && e.Destination != nil)
 }
 
-// Previewed maps paths to dry-run entries. It is nil if the run is not bound to a dry run.
+// Previewed maps paths to the actions that a dry run reported. It is nil if the sync is not restricted to a dry run's changes.
 type Previewed map[string]Entry
 
-// Check returns an error if e's pending action would destroy data that the dry run did not report. o holds
-// the run's options.
+// Check returns an error if e's pending action would destroy data in a way that the dry run did not report.
 func (s Previewed) Check(e *Entry, o *Options) *errcode.Error {
 	if s == nil {
 		return nil
@@ -60,7 +59,7 @@ func (e *Entry) removes(v *content.Version) bool {
 	return e.Removed && isPreviewed(e.Source, v)
 }
 
-// isPreviewed reports whether both versions exist and are not known to differ.
+// mayBeSameVersion reports whether both versions exist and are not known to differ.
 func isPreviewed(shown, now *content.Version) bool {
 	switch {
 	case shown == nil || now == nil:

@@ -13,24 +13,22 @@ const (
 	CopyLost
 )
 
-// Confirmation decides which delivered files the next event reports. Later runs assume that a missing
-// announced copy was collected by the recipient, so a file is marked as announced only if its copy existed
-// just before the event.
+// Confirmation selects the copied files to list in the next notification event. Once a file has been listed, its absence from the
+// destination is taken to mean that the recipient picked it up. A file is therefore listed only if it still exists.
 type Confirmation struct {
 	Run int64
-	// After is the last path covered by the run's earlier events.
+	// After is the last path covered by earlier events.
 	After string
-	// OneEvent defers files that do not fit in one event to the next run. Blocked defers all files, because
-	// an earlier event is undelivered or the run will be retried. Neither applies to a file whose source may
-	// be gone, since no later run would find it.
+	// OneEvent postpones files that do not fit in a single event until the sync runs again. Blocked postpones all files, for
+	// example because an earlier event is still undelivered. A file is never postponed if its source may already be gone.
 	OneEvent, Blocked bool
-	// LastRun is set if this is the final run, so no files can be deferred.
+	// LastRun is set if the sync will not run again, so no files can be postponed.
 	LastRun bool
 
 	size EventSize
 }
 
-// Covers reports whether an entry needs [Confirmation.Decide].
+// Covers reports whether e was just delivered and has not been listed in an event yet.
 func (c *Confirmation) Covers(e *Entry) bool { return e.ArrivedIn(c.Run) && e.Path > c.After }
 
 // Decide updates the next entry according to state and reports whether it changed the entry.
@@ -40,20 +38,18 @@ func (c *Confirmation) Decide(e *Entry, state CopyState) (changed bool) {
 	canWait := !c.LastRun && !e.IsRemoving()
 	switch {
 	case state == CopyLost:
-		// Another program removed the copy before the event was sent. If the event reported the file, a later
-		// run would assume that the recipient collected it and would remove the source, the only remaining
-		// copy. Fail the file instead, so that it is copied again if the source still exists. See
-		// TestConfirmation, case "a lost copy".
+		// Another program removed the copy before the event was sent. If the event listed the file anyway, the sync would assume that
+		// the recipient had picked it up and would delete the source, losing the data. Fail the file instead, so that it is copied
+		// again. See TestConfirmation, case "a lost copy".
 		e.LoseCopy()
 		return true
 	case e.Removed, state == CopyUnknown && !canWait:
 		c.size.Add(e.Path)
 		return false
 	case canWait && (state == CopyUnknown || noRoom):
-		// The copy may be gone: the destination did not respond, or the recipient of an earlier event may
-		// clear it first. Marking the file as announced could remove the source without a copy, so let the
-		// next run find and announce the copy. See TestConfirmation, cases "a disk that is not mounted" and
-		// "an earlier event is open".
+		// It is not certain that the copy will exist when the event is sent: either the destination did not respond, or the recipient
+		// of an earlier event may still clear it. Removing the source could lose data, so postpone the file until the sync runs
+		// again. See TestConfirmation, cases "a disk that is not mounted" and "an earlier event is open".
 		e.leaveToNextRun()
 		return true
 	}
@@ -62,8 +58,7 @@ func (c *Confirmation) Decide(e *Entry, state CopyState) (changed bool) {
 	return true
 }
 
-// leaveToNextRun resets a delivered entry so that it looks like an interrupted copy. The next run finds and
-// announces the copy; see [deliverer.resume].
+// leaveToNextRun resets a copied entry to look like an interrupted copy, so that the next sync run rediscovers and reports it.
 func (e *Entry) leaveToNextRun() {
 	e.Source = clone(&e.Synced.Source)
 	e.Destination = nil
@@ -92,8 +87,8 @@ func (s *EventSize) Add(path string) {
 	s.text += len(path)
 }
 
-// EventEnd returns the last path of the leading pages whose delivered files fit in one event, or "" if all
-// pages fit. The first page with delivered files is always included.
+// EventEnd returns the path at which to split the list of delivered files so that the first part fits in one event, or "" if all
+// files fit. It splits only at page boundaries and always includes at least one file.
 func EventEnd(run int64, pages iter.Seq2[[]Entry, error]) (string, error) {
 	var size EventSize
 	var last string

@@ -9,7 +9,7 @@ const (
 	fewDeletions      = 100
 )
 
-// EmptySource is the reason given for holding deletions when the source listing has no selected files.
+// EmptySource is the reason given when deletions require approval because no files were found in the source.
 const EmptySource = "the source is empty"
 
 // MaxDelete is the limit above which deletions require approval. The zero value selects the default limit.
@@ -20,18 +20,17 @@ type MaxDelete struct {
 	Percent *float64 `record:"max_delete_percent"`
 	// Off disables the limit and allows deletions even if the source is empty.
 	Off bool `record:"max_delete_off"`
-	// SourceChange is set by the run, not the user, to apply a stricter limit after the source or a server
-	// changed; see [SourceChange.Applied].
+	// SourceChange, if not nil, imposes a stricter limit because the source or a server has changed. It is set internally.
 	SourceChange *SourceChange
 }
 
-// Listed counts the selected files in a run's listings.
+// Listed counts the files in the source and destination that match the filter.
 type Listed struct {
 	Source      int64 `record:"source_files"`
 	Destination int64 `record:"destination_files"`
 }
 
-// DeletionResult specifies whether a run may delete files.
+// DeletionResult specifies whether a sync may delete files.
 type DeletionResult uint8
 
 // DeletionResult values.
@@ -44,9 +43,8 @@ const (
 	Held
 )
 
-// Deletions decides whether the planned deletions may proceed, and if not, returns the reason. It is called
-// after all other actions have finished. complete reports whether both listings were complete. Files that are
-// blocked until a deletion happens do not prevent it.
+// Deletions decides whether the planned deletions are safe, and if not, returns the reason. It is called after all files have
+// been copied. complete reports whether both folders were listed without errors.
 func Deletions(limit MaxDelete, counts Counts, listed Listed, complete bool) (v DeletionResult, reason string) {
 	n := counts.Deletable.Files
 	switch {
@@ -58,9 +56,9 @@ func Deletions(limit MaxDelete, counts Counts, listed Listed, complete bool) (v 
 		// error".
 		return Refused, "a listing was incomplete"
 	case counts.Done[Failed].Files > counts.Blocked+counts.Misnamed || counts.Pending.Files > 0:
-		// A file may have been renamed at the source and failed to copy under its new name. Deleting the old
-		// name would lose it. Blocked files do not count, since they can be copied only after the deletions;
-		// see also [Entry.Misnamed] and TestNext, case "a failure prevents deletions".
+		// A file may have been renamed at the source and failed to copy under its new name. Deleting the old name would lose it.
+		// Failures that only a deletion can fix, and harmless invalid names, are not counted. See TestNext, case "a failure prevents
+		// deletions".
 		return Refused, "not all files were copied"
 	case limit.Off:
 		return Proceed, ""

@@ -6,15 +6,15 @@ import (
 	"godwit/transfer/request"
 )
 
-// deliverer implements the [policy] methods shared by [feed] and [move]. It never modifies the source.
+// deliverer implements the behavior shared by syncs that copy each file only once. It never modifies the source.
 type deliverer struct{}
 
 func (deliverer) arrival(run int64) int64 { return run }
 
 func (deliverer) attempted(_ *Rules, e *Entry) bool { return e.isUnfinished() && !e.foundOtherFile() }
 
-// resume plans RecoverCopy if an earlier run may have written a copy without recording it. The destination is
-// not checked for paths that no longer exist at the source.
+// resume schedules a check of the destination if an interrupted sync may have copied the file without recording it. The
+// destination is not consulted for paths that no longer exist at the source.
 func (d deliverer) resume(p *planner, last *Entry, from, to side) (_ *Entry, planned bool) {
 	if !from.known || !to.known || !d.attempted(p.rules, last) || last.Source.Kind != content.Regular {
 		return last, false
@@ -30,7 +30,7 @@ func (d deliverer) resume(p *planner, last *Entry, from, to side) (_ *Entry, pla
 	return last, true
 }
 
-// decideArrival chooses the action for a source file that has not been delivered yet.
+// decideUndelivered chooses the action for a source file that has not been delivered yet.
 func (r *Rules) decideArrival(e *Entry) {
 	s := e.Source
 	d := e.Destination
@@ -41,8 +41,8 @@ func (r *Rules) decideArrival(e *Entry) {
 	case r.IfExists == request.IfExistsSkip, !mayBeEqual(s, d):
 		r.replace(e, Changed)
 	case r.Outbox && r.needsOwnCopy() && !r.Filter.Done.Matches(e.Path) && modifiedAfter(s, d):
-		// The existing file belongs to an earlier set that the recipient has not collected yet. If it were
-		// reused as the copy, it would be collected with that set and be missing from the new one.
+		// The destination file is left over from an earlier batch that the recipient has not picked up yet. Copy the file anyway;
+		// otherwise it would be picked up with the old batch and be missing from the new one.
 		r.replace(e, Changed)
 	case s.Kind == content.Link:
 		e.Succeed(Adopted, r.InSync(*s, *d))
@@ -52,9 +52,9 @@ func (r *Rules) decideArrival(e *Entry) {
 	}
 }
 
-// needsOwnCopy reports whether a file rewritten for a new marker file must be copied even if an identical
-// older copy exists. Per-file markers are exempt: they cannot announce an incomplete set, and a repeated
-// upload would otherwise fail every run until the copy is collected, which may never happen.
+// mustCopyRewritten reports whether a rewritten source file must be copied even if an identical older copy exists. This is needed
+// when one done file (such as _SUCCESS) covers several files, so that each batch is complete. With one done file per file it is
+// skipped if overwriting is forbidden, since the copy would fail until the old file is picked up.
 func (r *Rules) needsOwnCopy() bool {
 	return r.DoneFile != "" && (!r.Filter.Done.CoversOneFile() || r.IfExists != request.IfExistsFail)
 }
@@ -68,8 +68,8 @@ func (e *Entry) hasSyncedDestination() bool {
 	return e.Synced != nil && e.Destination != nil && e.Synced.Destination.Same(e.Destination)
 }
 
-// mayHaveConsumed returns false for local folders and buckets, where reading never deletes a file. A missing
-// file there was probably taken by another move.
+// mayHaveConsumed reports whether reading the source file may have deleted it. That never happens in local folders or buckets,
+// where a missing file was probably moved by another process.
 func (deliverer) mayHaveConsumed(e *Entry, source place.Scheme) bool {
 	return e.Opened && !source.IsStore()
 }

@@ -7,10 +7,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file tracks failed files for as long as their marker file exists at the source. The marker is not
-// copied without the failed file, even if that file is removed from the source.
+// A done file, such as _SUCCESS, signals that a set of files is complete. This file tracks which of those files failed to copy,
+// so that the done file is not copied without them, even if they are later removed from the source.
 
-// id returns a nonzero hash of the marker file's version, for [Entry.DoneFileID].
+// id returns a nonzero hash of the file's path, size, modification time and ETag.
 func (f *File) id() uint64 {
 	v := &f.Version
 	digest := fnv.New64a()
@@ -18,15 +18,15 @@ func (f *File) id() uint64 {
 	return digest.Sum64() | 1
 }
 
-// setDoneFileID records the marker file that covers e, or 0 for none. A rewritten marker starts a new set of
-// files, so earlier failures no longer block it.
+// setDoneFileID associates e with a done file, or with none if id is 0. A rewritten done file starts a new set of files, so
+// earlier failures are forgotten.
 func (e *Entry) setDoneFileID(id uint64) {
 	e.FailedEarlier = e.FailedEarlier && e.DoneFileID == id
 	e.DoneFileID = id
 }
 
-// noteCopied clears the earlier failure of a copied file. A delivered file keeps its DoneFileID, because the
-// run may still find that the copy was lost, which must block the marker file.
+// clearFailure clears the earlier failure of a file that has now been copied. If the file is being handed off to a recipient, it
+// stays associated with its done file, since the copy may still turn out to be lost.
 func (e *Entry) noteCopied(synced *Synced) {
 	e.FailedEarlier = false
 	if !synced.isArrival() {
@@ -34,15 +34,14 @@ func (e *Entry) noteCopied(synced *Synced) {
 	}
 }
 
-// holdsBackDoneFile reports whether copying e failed under its current marker file. The result becomes
-// FailedEarlier for the next attempt. Vanished files do not count, because a listing taken before the marker
-// was written may include the writer's temporary files.
+// blocksDoneFile reports whether e failed to copy, in which case the done file that marks its set as complete must not be copied.
+// Files that merely disappeared do not count, because they may have been the writer's temporary files.
 func (e *Entry) holdsBackDoneFile() bool {
 	copied := e.Synced != nil && e.Source == nil // only the removal could have failed
 	return e.FailedEarlier || (e.DoneFileID != 0 && e.Outcome == Failed && !copied)
 }
 
-// inheritFailure carries over the failure from last if the file is still selected.
+// inheritFailure carries an earlier copy failure over from last to e, unless the file is now excluded.
 func (r *Rules) inheritFailure(e, last *Entry) {
 	if last.holdsBackDoneFile() && r.DoneFile != "" && !r.Excludes(e.Path, e.Source) {
 		e.DoneFileID = last.DoneFileID

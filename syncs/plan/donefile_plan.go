@@ -9,10 +9,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file defers copies for --done-file: a file waits until its marker file exists at the source, and a
-// marker file waits until StepCopyDone.
+// This file implements --done-file. A file is not copied until its done file, such as _SUCCESS, exists at the source. The done
+// file itself is copied last.
 
-// NeededDoneFiles returns the sorted paths of the marker files that the page's entries depend on.
+// NeededDoneFiles returns the sorted paths of the done files (such as _SUCCESS) that must exist before the page's files are
+// copied.
 func (r *Rules) NeededDoneFiles(page *Page) (paths []string) {
 	for i := range page.Entries {
 		if e := &page.Entries[i]; e.dependsOnDoneFile() {
@@ -23,7 +24,7 @@ func (r *Rules) NeededDoneFiles(page *Page) (paths []string) {
 	return slices.Compact(paths)
 }
 
-// Withhold defers the copies in page that must wait for a marker file or for the files it covers.
+// Withhold postpones copying files whose done file does not exist yet. It also postpones the done files, which are copied last.
 func (r *Rules) Withhold(page *Page, doneFiles DoneFiles) {
 	page.Counts = Counts{}
 	for i := range page.Entries {
@@ -36,13 +37,13 @@ func (r *Rules) Withhold(page *Page, doneFiles DoneFiles) {
 	}
 }
 
-// IsDoneFile reports whether the looked-up file is usable as a marker file.
+// IsDoneFile reports whether f exists and can serve as a completion marker.
 func (f *File) IsDoneFile() bool {
 	return f.Err == nil && !f.Absent && f.Version.Kind != content.Special
 }
 
-// doneFileIDFor returns the ID of the nearest marker file that covers e. If there is none, it returns 0 and
-// the lookup error, if any.
+// doneFileIDFor returns the ID of the nearest done file that marks e as complete. If there is none, it returns 0 and the lookup
+// error, if any.
 func (r *Rules) doneFileIDFor(e *Entry, doneFiles DoneFiles) (_ uint64, failure *errcode.Error) {
 	for _, path := range slices.Backward(r.Filter.Done.For(e.Path)) {
 		f, known := doneFiles.Found[path]
@@ -64,7 +65,7 @@ func (r *Rules) requireDoneFile(e *Entry, doneFiles DoneFiles) {
 	}
 	e.Action = NoAction
 	e.Err = nil
-	// ignore clears the entry's source, so the retry steps skip it too.
+	// Ignoring the entry also keeps it from being retried.
 	e.ignore()
 	if failure == nil {
 		e.Withheld = true
@@ -80,7 +81,7 @@ func (r *Rules) withholdDoneFile(e *Entry) {
 	if e.leadsToCopy() && r.Filter.Done.Matches(e.Path) {
 		e.Action = NoAction
 		e.Outcome = Unstable
-		// Clearing the run number keeps the entry identical across runs, so its page is not rewritten.
+		// Clear the run number so that the entry stays the same between sync runs and does not have to be stored again.
 		e.Run = 0
 		e.Withheld = true
 	}
@@ -96,11 +97,11 @@ func (e *Entry) mayBeCopied() bool {
 
 func (e *Entry) dependsOnDoneFile() bool { return e.mayBeCopied() || e.FailedEarlier }
 
-// awaitsFiles reports whether e is a marker file that is waiting for its files to be copied.
+// isWaitingDoneFile reports whether e is a done file that cannot be copied until the files it marks as complete have been.
 func (e *Entry) awaitsFiles() bool { return e.Withheld && e.Outcome == Unstable }
 
-// mayHaveDeliveredFiles returns FilesDelivered for the next run. A marker file that is still waiting counts
-// too, because its run may have been interrupted after moving the files.
+// mayHaveDeliveredFiles reports whether the files belonging to done file e may already have been copied. This includes a done
+// file that is still waiting, because the sync may have been interrupted right after moving its files.
 func (e *Entry) mayHaveDeliveredFiles() bool { return e.FilesDelivered || e.awaitsFiles() }
 
 func checkDoneFile(s *Spec) *errcode.Error {

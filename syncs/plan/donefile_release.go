@@ -9,27 +9,27 @@ import (
 	"godwit/transfer/content"
 )
 
-// Release decides which marker files in a page are copied in StepCopyDone or removed in StepRemoveDone. It
-// requires a fresh listing, because the plan's listing may predate a marker file.
+// Release decides which done files (such as _SUCCESS) are ready to be copied, or removed from the source. It lists the source
+// again, because files may have been added between the first listing and the creation of the done file.
 type Release struct {
-	// Span is the range of paths to read from the source and the tables.
+	// Span is the range of paths that must be listed again.
 	Span filter.Span
 
 	rules *Rules
 	step  Step
-	// deliveries is keyed by marker file path.
+	// fileSets maps the path of each done file to the files it marks as complete.
 	deliveries map[string]*delivery
 }
 
-// fileStates is a bit set of the states of the files covered by a marker file.
+// fileStates is a bit set that summarizes the copy progress of a group of files.
 type fileStates uint8
 
 const (
 	// fileArrived marks a file that reached the destination.
 	fileArrived fileStates = 1 << iota
-	// fileLate marks a file that should have been copied but was not.
+	// fileNotCopied marks a file that should have been copied but was not.
 	fileLate
-	// fileLeft marks a file that this run intentionally skips, for example because of --min-age.
+	// fileDeferred marks a file that is intentionally skipped for now, for example because of --min-age.
 	fileLeft
 	// fileUnremoved marks a copied file that still exists at the source.
 	fileUnremoved
@@ -37,18 +37,18 @@ const (
 	fileExcluded
 )
 
-// delivery holds a marker file and the states of the files it covers.
+// fileSet holds a done file and the combined state of the files it marks as complete.
 type delivery struct {
 	entry *Entry
 	files fileStates
 	// lost is the path of a file that failed and then disappeared from the source, or "".
 	lost string
-	// movedEarlier is set if the previous run moved one of the files. endedEarlier is set if it also moved a
-	// marker file with this path, in which case those files belong to an earlier delivery.
+	// movedEarlier is set if the previous sync run moved one of the files. completedEarlier is set if it also moved the done file,
+	// in which case those files belong to an older set.
 	movedEarlier, endedEarlier bool
 }
 
-// NewRelease returns a Release for entries, or nil if they contain no marker file to handle in step.
+// NewRelease returns a Release for the done files among entries, or nil if none of them is handled in the given step.
 func (r *Rules) NewRelease(entries []Entry, step Step) *Release {
 	release := &Release{rules: r, step: step, deliveries: map[string]*delivery{}}
 	var paths []string
@@ -67,8 +67,8 @@ func (r *Rules) NewRelease(entries []Entry, step Step) *Release {
 	return release
 }
 
-// ReadIndex records which files the previous run moved. That run may have moved files without listing their
-// marker file, which must then be copied even though none of its files remain at the source.
+// ReadIndex records which files were moved by the previous sync run. If their done file appeared only afterwards, it must still
+// be copied even though none of the files remain at the source.
 func (r *Release) ReadIndex(index iter.Seq2[[]Entry, error]) error {
 	for entries, err := range index {
 		if err != nil {
@@ -89,7 +89,7 @@ func (r *Release) ReadIndex(index iter.Seq2[[]Entry, error]) error {
 	return nil
 }
 
-// Compare merges a source listing with the run's results so far.
+// Compare checks a fresh source listing against the results of the sync to find files that have not been copied.
 func (r *Release) Compare(source iter.Seq[File], results iter.Seq2[[]Entry, error]) error {
 	table := newIndex(results, r.Span.After)
 	defer table.stop()
@@ -118,7 +118,7 @@ func (r *Release) Predict(source iter.Seq[File]) error {
 	return nil
 }
 
-// passUnlisted consumes the next index entry, which has no source file.
+// recordUnlisted consumes the next index entry, whose file no longer exists at the source.
 func (r *Release) passUnlisted(table *index) {
 	switch e, _ := table.take(table.rest[0].Path); {
 	case e.IsInSync():
@@ -132,7 +132,7 @@ func (r *Release) passUnlisted(table *index) {
 	}
 }
 
-// noteListed records a listed item. progress is its state if it is a selected file.
+// recordListed records the state of a listed file. progress is used only if the file matches the filter.
 func (r *Release) noteListed(f *File, progress fileStates) error {
 	rules := r.rules
 	path := cmp.Or(f.Original, f.Path)
@@ -154,7 +154,7 @@ func (r *Release) noteListed(f *File, progress fileStates) error {
 	return nil
 }
 
-// noteUnreadable blocks the marker files that may cover files in an unreadable folder.
+// recordUnreadable prevents copying any done file whose set may include files in an unreadable folder.
 func (r *Release) noteUnreadable(folder string) {
 	r.note(folder, fileLate)
 	for path, d := range r.deliveries {
@@ -164,7 +164,7 @@ func (r *Release) noteUnreadable(folder string) {
 	}
 }
 
-// progressOf returns the state of a selected source file. e may be nil.
+// progressOf reports how far a source file has been processed. e may be nil.
 func (r *Rules) progressOf(e *Entry, listed *content.Version) fileStates {
 	switch {
 	case e == nil || e.Removed:
@@ -192,7 +192,7 @@ func (r *Release) covering(path string) (found []*delivery) {
 	return found
 }
 
-// Apply sets the actions of the marker files in the entries passed to [Rules.NewRelease].
+// Apply schedules each done file that is ready to be copied or removed.
 func (r *Release) Apply() {
 	for _, d := range r.deliveries {
 		if r.step == StepCopyDone {
@@ -205,20 +205,18 @@ func (r *Release) Apply() {
 
 func (r *Release) decideCopy(d *delivery) {
 	e := d.entry
-	// A marker file is copied only if it covers files. If a move delivers and removes the files and the
-	// marker then fails for several runs, neither the source nor the index has the files any more. This flag
-	// ensures that the marker is still delivered, so the recipient processes the files. See syncactor's
+	// A done file is copied only if at least one of its files was. Remember that here, because the files may be moved and forgotten
+	// while the done file itself keeps failing. Without the done file, the recipient would never process them. See syncactor's
 	// TestDoneFileOutlastsInterruptions, case "full at READY".
 	e.FilesDelivered = e.FilesDelivered || e.Synced != nil || d.files&fileArrived != 0 || (d.movedEarlier && !d.endedEarlier)
 	switch {
 	case d.files&fileLate != 0:
-		// A covered file has not arrived: its copy failed, or it was written after the folder was listed.
-		// Copying the marker would tell the recipient that an incomplete set is complete, so keep waiting.
-		// See syncactor's TestDoneFileWaitsForAFileThatThePlanHasMissed.
+		// One of the files failed to copy or was written after the folder was listed. Copying the done file would tell the recipient
+		// that an incomplete set is complete, so keep waiting. See syncactor's TestDoneFileWaitsForAFileThatThePlanHasMissed.
 	case d.lost != "":
-		// A file failed in an earlier run and was then removed from the source. Copying the marker would make
-		// the recipient process an incomplete set, so fail it until the file is restored or the marker is
-		// rewritten. See syncactor's TestDoneFileStaysWithoutItsFailedFile.
+		// A file failed to copy and was then removed from the source. Copying the done file would make the recipient process an
+		// incomplete set, so fail until the file is restored or the done file is rewritten. See syncactor's
+		// TestDoneFileStaysWithoutItsFailedFile.
 		e.Withheld = false
 		e.Run = r.rules.Run
 		e.Fail(errIncompleteDelivery(d.lost))

@@ -6,19 +6,19 @@ import (
 	"godwit/transfer/content"
 )
 
-// This file detects stale marker files that a move left at the source, so that they do not mark newer files
-// as complete. Comparing times is not enough, because a tool that copies a finished folder may write the
-// marker before the files.
+// This file detects stale done files (such as _SUCCESS) that remain at the source after their files were moved. They must not
+// mark newer files as complete. Comparing times is not enough, because a tool that copies a finished folder may write the done
+// file first.
 
-// DoneFiles holds the lookup results for the paths from [Rules.NeededDoneFiles].
+// DoneFiles holds the current and previous state of the done files (such as _SUCCESS) that a set of files depends on.
 type DoneFiles struct {
 	// Found maps each path to its source file.
 	Found map[string]File
-	// Indexed holds the index entries for [Rules.OlderDoneFiles].
+	// Indexed holds the previously recorded state of each done file that may be stale, keyed by path.
 	Indexed map[string]Entry
 }
 
-// OlderDoneFiles returns an entry for each marker file in found that is older than a file the page would move.
+// OlderDoneFiles returns the done files in found that may be stale because they are older than a file they mark as complete.
 func (r *Rules) OlderDoneFiles(page *Page, found map[string]File) (older []Entry) {
 	for i := range page.Entries {
 		e := &page.Entries[i]
@@ -31,16 +31,16 @@ func (r *Rules) OlderDoneFiles(page *Page, found map[string]File) (older []Entry
 	return older
 }
 
-// isStale reports whether doneFile belongs to an earlier delivery than e.
+// isStale reports whether doneFile is left over from an earlier set of files and therefore says nothing about e.
 func (r *Rules) isStale(doneFile *File, e *Entry, indexed map[string]Entry) bool {
 	if !r.policy().mayBeLaterDelivery(e, doneFile) {
 		return false
 	}
 	last := indexed[doneFile.Path]
 	delivered := last.Synced.isArrival() && !last.Removed && !r.SourceChanged(last.Synced.Source, doneFile.Version)
-	// Suppose "a" was moved but "a.ok" stayed at the source because it is excluded or cannot be removed. If
-	// the sender starts writing a new "a", the old marker would let the move take it while it is incomplete.
-	// See syncactor's TestDoneFileThatStaysCoversNoLaterFile.
+	// Suppose "a" was moved but its done file "a.ok" stayed at the source because it is excluded or cannot be removed. If the
+	// sender starts writing a new "a", the old "a.ok" would cause it to be moved while it is still incomplete. See syncactor's
+	// TestDoneFileThatStaysCoversNoLaterFile.
 	return delivered || !r.Filter.SelectsPath(doneFile.Path)
 }
 

@@ -8,36 +8,35 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Synced records the source and destination versions at which a path was last in sync. A destination file is
-// owned by the sync (written or adopted by it) only if it has this record.
+// Synced records the source and destination versions of a file when they were last known to be identical. The sync considers a
+// destination file its own only if it has such a record.
 type Synced struct {
 	Source, Destination content.Version
 	// CRC64 is the CRC-64/NVME of the content. It is valid only if HasCRC64 is set.
 	CRC64    uint64
 	HasCRC64 bool
-	// Recent is set if the source could have changed without its version changing, so the next run must
-	// compare content. RecentDestination is the same for the destination. See [Rules.InSync].
+	// Recent is set if the source was modified so recently that another write might not change its timestamp. The next sync run
+	// must then compare the content. RecentDestination is the same for the destination.
 	Recent, RecentDestination bool
 	// Verified is a hash of the expected checksum that the content was verified against, or 0.
 	Verified uint64
-	// Arrived is the number of the move or feed run that wrote or compared the copy and reports it in an
-	// event. It is 0 for all other copies, which never allow removing the source.
+	// Arrived is the number of the sync run that delivered the file, for syncs that copy each file only once. It is 0 otherwise. A
+	// source file is never removed while it is 0.
 	Arrived int64
-	// Announced is set if the copy existed when the run's event reported it.
+	// Announced is set once the copy has been confirmed to exist and listed in a notification event.
 	Announced bool
-	// Proven is set if a move verified the copy by reading it back or by a server-side checksum.
+	// Proven is set if the copy was verified by reading it back or by a server-side checksum.
 	Proven bool
-	// Superseded is set if the source is known or assumed to differ from the copy. A move must not remove
-	// such a source.
+	// Superseded is set if the source may have changed since it was copied, in which case it must not be removed.
 	Superseded bool
-	// MissingSince is the Unix time in seconds when a feed first found the source missing, or 0 if it exists.
+	// MissingSince is when the source file was first found to be missing, in Unix seconds, or 0 if it exists.
 	MissingSince int64
 }
 
 // Size returns the content size in bytes, from whichever side reported it.
 func (s *Synced) Size() int64 { return max(s.Source.Size, s.Destination.Size) }
 
-// Action is the operation that a batch performs for a path.
+// Action is the operation to perform for a path.
 type Action uint8
 
 // Action values.
@@ -46,25 +45,22 @@ const (
 	// Copy writes the destination. If Entry.Destination is nil, Copy must not overwrite an existing
 	// file.
 	Copy
-	// Stat fetches exact versions when the listed ones are too imprecise. [Rules.DecideExactly] then chooses
-	// the next action.
+	// Stat fetches a file's exact size and modification time when the listing is too imprecise to choose an action.
 	Stat
-	// Verify compares the source and destination content. If the destination is unchanged, it compares the
-	// source with Synced.CRC64 instead. On a mismatch, [Rules.Differs] chooses the next action.
+	// Verify compares the content of the source and destination. If the destination is unchanged, its stored checksum is used
+	// instead of reading it.
 	Verify
-	// Delete removes the destination file in the last phase of a run; see [Deletions].
+	// Delete removes the destination file after all copies have finished.
 	Delete
-	// RemoveSource removes or archives the source file in StepRemove. It does not change the outcome.
+	// RemoveSource deletes or archives the source file after it has been copied.
 	RemoveSource
-	// RecoverCopy records a copy written by an interrupted move. The entry holds the versions that the
-	// interrupted run planned with.
+	// RecoverCopy checks whether an interrupted sync already copied the file, and records the copy if so.
 	RecoverCopy
-	// Restore recovers a source file that an interrupted removal left under a temporary name. Synced, if set,
-	// refers to the original name.
+	// Restore recovers a source file that was left under a temporary name when its removal was interrupted.
 	Restore
 )
 
-// Outcome is the result of a run for one path.
+// Outcome is the result of syncing one path.
 type Outcome uint8
 
 // Outcome values.
@@ -80,10 +76,10 @@ const (
 	Unchanged
 	Deleted
 	Skipped
-	// Vanished files were listed, by the server or in Filter.Files, but then not found.
+	// Vanished files were expected at the source but did not exist when the sync tried to read them.
 	Vanished
 	Failed
-	// Unstable files may still be changing and are deferred to a later run.
+	// Unstable files may still be being written and are left for a later sync run.
 	Unstable
 	outcomes
 )
@@ -96,10 +92,10 @@ func (o Outcome) String() string { return outcomeNames[o] }
 type Entry struct {
 	// Path is the slash-separated path relative to the source and destination.
 	Path string
-	// Synced is nil unless the sync wrote or adopted the destination file.
+	// Synced is the last known in-sync state. It is nil unless the sync wrote the destination file or found it to be identical.
 	Synced *Synced
-	// Differed is set if a run found and kept a different or unexpected destination file. Later runs do not
-	// adopt that file based on size and time.
+	// Differed is set if the destination file is known or suspected to differ from the source but was not overwritten. A matching
+	// size and modification time are then not enough to treat the files as equal.
 	Differed bool
 
 	// Action is the pending action. Source and Destination are the listed versions, or nil for a
@@ -107,14 +103,14 @@ type Entry struct {
 	Action              Action
 	Source, Destination *content.Version
 
-	// Outcome is the result of run number Run. While Action is pending, it is the result expected on success.
-	// Run is 0 if the outcome applies to every run.
+	// Outcome is the result for this path, or the expected result while Action is pending. Run is the number of the sync run that
+	// produced it, or 0 if the outcome holds until something changes.
 	Outcome Outcome
 	Run     int64
-	// Err is the reason for Failed, or for Skipped if an object is archived or a deletion was skipped. For a
-	// file that is in sync, it holds the warning from [Rules.CheckSize].
+	// Err explains why the file failed or was skipped. For a file that was copied successfully, it may hold a size mismatch
+	// warning.
 	Err *errcode.Error
-	// SizeCheck is set while the listed size is unconfirmed.
+	// SizeCheck is set until the server has confirmed the file size shown in its listing.
 	SizeCheck *SizeCheck
 	// ComparedBytes is the number of bytes downloaded to compare the files.
 	ComparedBytes int64
@@ -123,34 +119,34 @@ type Entry struct {
 	Removed bool
 	// Renamed is set if the source was renamed to the destination.
 	Renamed bool
-	// Copied is set if the run copied the file, even if removing the source later changed the outcome.
+	// Copied is set if the file was copied, even if removing the source failed afterwards.
 	Copied bool
 	// Stripped is set if the destination cannot store the source's attributes or modification time.
 	Stripped bool
-	// Opened is set if the run may have opened the source without copying it. Some servers delete files once
-	// they are read, so such a file fails if it is later missing; see [Rules.MayBeLost].
+	// Opened is set if the source file may have been opened without being copied. Some servers delete files once they are read, so
+	// it is an error if such a file later disappears.
 	Opened bool
-	// Unrecorded is set if the run may have written a copy that is not recorded in Synced.
+	// Unrecorded is set if a write to the destination may have succeeded even though no success was recorded.
 	Unrecorded bool
-	// Withheld is set if --done-file prevents the copy. With outcome Ignored, a file has no marker or a
-	// marker has no files. With outcome Unstable, a marker is waiting for its files to be copied.
+	// Withheld is set if --done-file prevents the copy. Either the file has no done file yet, or it is itself a done file whose
+	// files are missing or have not been copied yet.
 	Withheld bool
-	// FilesDelivered is set on a marker file whose files may have been delivered. The marker is then copied
-	// even if none of them remain at the source.
+	// FilesDelivered is set on a done file (such as _SUCCESS) if the files it marks as complete may have been copied. The done file
+	// is then copied even if none of them remain at the source.
 	FilesDelivered bool
-	// DoneFileID identifies the version of the nearest marker file that covers this file, or is 0.
+	// DoneFileID identifies the version of the done file (such as _SUCCESS) that marks this file as complete, or is 0.
 	DoneFileID uint64
-	// FailedEarlier is set if an earlier copy failed under the same DoneFileID. The marker file is not copied
-	// without this file, even if the file is removed from the source.
+	// FailedEarlier is set if an earlier attempt to copy this file failed. Its done file (such as _SUCCESS) is then held back, even
+	// if this file is removed from the source.
 	FailedEarlier bool
-	// Variant selects the ID of the transfer that copies the file; see [syncid.Variants].
+	// Variant distinguishes between the IDs of several transfers for the same file.
 	Variant uint8
-	// Observation is nil unless the sync waits for stable files.
+	// Observation tracks how long the source file has been unchanged. It is nil unless --stable-for is set.
 	Observation *Observation
 }
 
-// OutcomeIn returns e's outcome in the given run, whose pages must include e. It can differ from e.Outcome,
-// because unchanged files keep an earlier run's outcome to avoid rewriting their page.
+// OutcomeIn returns e's outcome in the given sync run. Entries for unchanged files are not rewritten, so an outcome recorded by
+// an earlier run is reported as Unchanged.
 func (e *Entry) OutcomeIn(run int64) Outcome {
 	if e.Run != 0 && e.Run != run {
 		return Unchanged
@@ -163,7 +159,7 @@ func (e *Entry) IsInSync() bool {
 	return e.Action == NoAction && e.Outcome >= New && e.Outcome <= Unchanged
 }
 
-// hasOutcome reports whether e's outcome is decided. Removing the source may still be pending.
+// hasOutcome reports whether e has been processed. Removing the source file may still be pending.
 func (e *Entry) hasOutcome() bool { return e.Action == NoAction || e.IsRemoving() }
 
 // Blocked reports whether e failed because of a conflicting destination file, such as a folder with the same
@@ -172,7 +168,7 @@ func (e *Entry) Blocked() bool {
 	return e.Action == NoAction && e.Outcome == Failed && e.Err != nil && e.Err.Reason == errcode.InTheWay
 }
 
-// differed returns the value of Differed for the next run.
+// destinationDiffered reports whether the destination file was ever found to differ from the source and was left in place.
 func (e *Entry) differed() bool {
 	return e.Differed || (e.Synced == nil && e.foundOtherFile())
 }
@@ -237,7 +233,7 @@ func (e *Entry) TextSize() int {
 	return n
 }
 
-// Succeed completes the pending action. synced is nil if outcome is Deleted.
+// Succeed marks the pending action as successful. synced is nil if the file was deleted.
 func (e *Entry) Succeed(outcome Outcome, synced *Synced) {
 	if synced != nil {
 		e.Source = nil
@@ -265,7 +261,7 @@ func (e *Entry) Skip() {
 	e.Outcome = Skipped
 }
 
-// Fail marks the pending action as failed. It keeps Synced, so the next run detects the same difference.
+// Fail marks the pending action as failed. The last in-sync state is kept, so the next sync run detects the same difference.
 func (e *Entry) Fail(err *errcode.Error) {
 	e.Action = NoAction
 	e.Outcome = Failed
@@ -285,35 +281,35 @@ func (a *Amount) Add(b Amount) {
 type Counts struct {
 	// Done counts the finished entries by Outcome.
 	Done [outcomes]Amount
-	// Pending counts the entries waiting for a batch. Deletable counts those with action Delete.
+	// Pending counts the entries that have not been processed yet. Deletable counts the planned deletions.
 	Pending, Deletable Amount
-	// Verified counts the synced files that match their expected checksum. Blocked counts the failed files
-	// that may succeed after the deletions; see [Entry.Blocked].
+	// Verified counts the files that match their expected checksum. Blocked counts the files that failed but may succeed once
+	// conflicting destination files are deleted.
 	Verified, Blocked int64
-	// Misnamed counts the files that failed because of their names and do not block deletions; see [Entry.Misnamed].
+	// Misnamed counts the files that failed only because their names are invalid. These failures do not prevent deletions.
 	Misnamed int64
-	// Skipped files by cause. Any other skipped file was kept at the destination.
+	// These fields count skipped files by cause. All other skipped files already existed at the destination.
 	SkippedLinks, SkippedSpecial, SkippedArchived int64
 	// SkippedDeletions counts the files that are missing from the source but were not deleted.
 	SkippedDeletions int64
 	// Removed counts the sources that were removed or archived.
 	Removed int64
-	// Stripped counts the removed sources whose attributes were lost; see [Entry.Stripped].
+	// Stripped counts the moved files whose attributes could not be preserved at the destination.
 	Stripped int64
-	// Arrived counts the files reported in the run's events. Removable counts the sources awaiting removal,
-	// and Removing those with action RemoveSource.
+	// Arrived counts the newly delivered files. Removable counts the source files that are safe to remove, and Removing counts
+	// those whose removal is scheduled.
 	Arrived, Removable, Removing int64
-	// UnremovedBytes is the total size of files that were copied but then failed or turned out to be unstable.
+	// UnremovedBytes is the total size of the files that were copied but could not be removed from the source.
 	UnremovedBytes int64
 	// Renamed counts the sources that were renamed instead of copied.
 	Renamed Amount
-	// Withheld counts the unstable marker files that are waiting for their files. Unpaired counts files
-	// without a marker and markers without files.
+	// Withheld counts the done files (such as _SUCCESS) that are waiting for their files to be copied. Unpaired counts files with
+	// no done file, and done files with no files.
 	Withheld, Unpaired int64
 	// Narrowed counts the new copies that lost read or execute permissions compared to their sources.
 	Narrowed int64
-	// Outdated counts the files that indicate a stale source listing. SizeMismatches counts those that got a
-	// warning from [Rules.CheckSize] instead.
+	// Outdated counts the files that suggest the source listing is stale. SizeMismatches counts the files whose size still differs
+	// from the listing and is reported as a warning.
 	Outdated, SizeMismatches int64
 	// ComparedBytes is the sum of [Entry.ComparedBytes].
 	ComparedBytes int64
@@ -322,7 +318,7 @@ type Counts struct {
 // Changing returns the number of files whose sources may still be changing.
 func (c Counts) Changing() int64 { return c.Done[Unstable].Files - c.Withheld }
 
-// Count adds e to the totals for the given run.
+// Count adds e to the totals, using its outcome in the given sync run.
 func (c *Counts) Count(e *Entry, run int64) {
 	to := &c.Pending
 	switch e.Action {
@@ -418,7 +414,7 @@ func (c *Counts) addTimes(n int64, o *Counts) {
 	c.ComparedBytes += n * o.ComparedBytes
 }
 
-// ChangedIn reports whether the file was copied, deleted, removed or failed in the given run.
+// ChangedIn reports whether the file was copied, deleted or moved, or failed, in the given sync run.
 func (e *Entry) ChangedIn(run int64) bool {
 	if !e.hasOutcome() {
 		return false
@@ -432,8 +428,8 @@ func (e *Entry) ChangedIn(run int64) bool {
 	return e.Removed
 }
 
-// Changes returns the number of entries for which [Entry.ChangedIn] is true. It is a lower bound if a move
-// removed sources without copying them.
+// Changes returns the number of files that were copied, deleted or moved, or that failed. It may undercount if source files were
+// removed without being copied.
 func (c Counts) Changes() int64 {
 	copied := c.Done[New].Files + c.Done[Changed].Files + c.Done[Repaired].Files
 	return max(copied, c.Removed) + c.Done[Deleted].Files + c.Done[Failed].Files

@@ -30,11 +30,11 @@ func IsFull(err *errcode.Error) bool {
 	return err.Code == errcode.StoreFull || err.Status == http.StatusInsufficientStorage
 }
 
-// AwaitingSpace returns an error that marks a file as blocked if err indicates a full destination and the
-// run's deletions may free space. Otherwise it returns nil. Blocked files are retried after the deletions.
+// AwaitingSpace converts a disk-full error into one that makes the sync retry the file after its deletions have freed space. It
+// returns nil for other errors, or if deletions are not allowed after errors.
 //
-// A full destination normally stops the run, so after a large folder was renamed, no run would ever delete
-// the old copies. See syncactor's TestDeletionsMakeRoomOnAFullDestination.
+// A full destination normally stops the sync. Without this exception, renaming a large source folder could fill the destination,
+// and the old copies would never be deleted. See syncactor's TestDeletionsMakeRoomOnAFullDestination.
 func (r *Rules) AwaitingSpace(err *errcode.Error) *errcode.Error {
 	if !r.IgnoreErrors || !IsFull(err) {
 		return nil
@@ -49,13 +49,13 @@ func errNoSpace() *errcode.Error {
 
 const willBeRetried = " will be retried: "
 
-// RetryReason returns the status message for a run that is waiting because the source or destination is full
-// or unavailable. what names the failed operation.
+// RetryReason returns the status message for a sync that is waiting because the source or destination is full or unavailable.
+// what names the failed operation.
 func RetryReason(what string, err *errcode.Error) string { return what + willBeRetried + err.Text() }
 
 // IsRetryReason reports whether reason was returned by [RetryReason].
 func IsRetryReason(reason string) bool { return strings.Contains(reason, willBeRetried) }
 
-// MailboxLimit explains why small files are copied slowly from a delete-on-read server: each needs its own SFTP session.
+// MailboxLimit explains why copying is slow from an SFTP server that may delete files once they are read.
 const MailboxLimit = "few files are copied at a time, because the SFTP server may deliver each file only once; " +
 	"if it keeps its files, --sftp-mode files is faster"

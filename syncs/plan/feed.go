@@ -7,25 +7,23 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// feedMemory is how long a feed remembers a delivered file that is missing from the source. It prevents one
-// empty listing from redelivering everything, while keeping the index bounded.
+// missingFileRetention is how long a delivered file is remembered after it disappears from the source. This keeps one spurious
+// empty listing from causing every file to be delivered again.
 const feedMemory = 30 * 24 * time.Hour
 
-// feed is the [policy] for an outbox sync that keeps its source files. Its index holds the last delivered
-// version of each path, whether or not the copy still exists.
+// feed is the [policy] for a sync that delivers each version of a file only once and keeps the source. It remembers what it
+// delivered, so files that the recipient removes from the destination are not copied again.
 type feed struct{ deliverer }
 
-// inherit also accepts records made by a mirror, so that converting a mirror to a feed does not redeliver
-// files that were already collected.
+// usableState keeps all earlier sync state, so that turning on --outbox does not copy files again that were already picked up.
 func (feed) inherit(was *Synced) *Synced { return was }
 
 func (feed) decideAbsent(r *Rules, e *Entry) {
 	switch was := e.Synced; {
 	case was == nil:
 	case was.MissingSince == 0:
-		// A delivered file is missing from the source, possibly because of a single empty listing. Keep the
-		// entry for feedMemory, starting now, so the file is not redelivered when it reappears. See
-		// TestFeedForgetsMissingFile.
+		// The file may only appear to be missing, for example because the disk is not mounted. Remember it for a while so that it is
+		// not delivered again when it reappears. See TestFeedForgetsMissingFile.
 		e.Synced = clone(was)
 		e.Synced.MissingSince = r.Started.Unix()
 	case r.Started.Sub(time.Unix(was.MissingSince, 0)) > feedMemory:
@@ -35,18 +33,17 @@ func (feed) decideAbsent(r *Rules, e *Entry) {
 }
 
 func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
-	// The file was copied before this mirror became a feed. No event has reported the copy, so a recipient
-	// that waits for events would never collect it. Drop the record to compare and announce the copy. See
-	// syncactor's TestFeedNamesTheCopiesOfAMirror.
+	// The file was copied before --outbox was turned on, so the recipient was never notified and would never pick it up. Treat it
+	// as new, so that it is verified and reported. See syncactor's TestFeedNamesTheCopiesOfAMirror.
 	unnamed := !e.Synced.isArrival() && e.Destination != nil
 	if e.Synced == nil || unnamed || r.isRewrittenDoneFile(e) {
 		e.Synced = nil
 		r.decideArrival(e)
 		return
 	}
-	// The sender rewrote a whole set, and this file's content did not change. Skipping it would make the new
-	// marker file announce an incomplete set. An existing copy belongs to the earlier set and will be
-	// collected with it. See syncactor's TestFeedDeliversTheWholeSetOfANewDoneFile.
+	// The sender rewrote a whole set of files, so this file must be delivered again even if its content is the same. Otherwise the
+	// new set would be incomplete, because any existing copy is picked up with the old set. See syncactor's
+	// TestFeedDeliversTheWholeSetOfANewDoneFile.
 	if r.DoneFile != "" && e.isWrittenAgain() && (e.Destination == nil || r.needsOwnCopy()) {
 		r.deliverAgain(e)
 		return
@@ -63,9 +60,8 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 	}
 	was := e.Synced
 	hasChecksum := was.HasCRC64 && e.Source.Kind == content.Regular
-	// The file may have been rewritten with the same size within the second in which it was fetched. Its
-	// version would not change, so the new content would never be delivered. The copy may already be
-	// collected, so Verify compares the source with the recorded checksum. See syncactor's
+	// A file that is rewritten with the same size within one second looks unchanged, so its new content would never be delivered.
+	// The copy may already be gone, so compare the source with the stored checksum instead. See syncactor's
 	// TestFeedDeliversAVersionOfTheSameSecond.
 	doubtful := hasChecksum && (was.Recent || r.Compare == CompareChecksum)
 	mayBeSame := e.hasSyncedSource() || e.Source.Size < 0 || e.Source.Size == was.Size()
@@ -84,19 +80,19 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 	}
 }
 
-// isRewrittenDoneFile reports whether a delivered marker file was rewritten or belongs to a new source. A
-// sender that adds files usually rewrites _SUCCESS with the same empty content. Treating it as unchanged
-// would leave the recipient waiting forever. See TestFeedDeliversMarkerFromNewSource.
+// isRewrittenDoneFile reports whether a done file was written again since it was last copied. Senders usually rewrite _SUCCESS
+// with the same empty content, and treating it as unchanged would leave the recipient waiting forever. See
+// TestFeedDeliversMarkerFromNewSource.
 func (r *Rules) isRewrittenDoneFile(e *Entry) bool {
 	return r.Filter.Done.Matches(e.Path) && (e.Synced.Superseded || e.isWrittenAgain())
 }
 
-// isWrittenAgain reports whether the source is newer than the delivered version.
+// modifiedSinceCopy reports whether the source file's modification time is later than when it was last synced.
 func (e *Entry) isWrittenAgain() bool {
 	return e.Synced != nil && modifiedAfter(e.Source, &e.Synced.Source)
 }
 
-// deliverAgain chooses the action for a source that is treated as a new version regardless of its content.
+// deliverAgain schedules a file to be copied again even if its content has not changed.
 func (r *Rules) deliverAgain(e *Entry) {
 	if e.Destination != nil {
 		r.replace(e, Changed)
@@ -113,8 +109,8 @@ func (feed) errDiffers() *errcode.Error {
 		"move it away, keep both with --backup-suffix '.{time}', or replace it with --if-exists overwrite")
 }
 
-// mayBeLaterDelivery returns false for a delivered file that is reread only to confirm its version. Otherwise
-// the file would wait forever for a new marker file.
+// mayPostdateDoneFile excludes files that were already delivered and are only being read again to check for changes. Such a file
+// would otherwise wait forever for a new done file.
 func (f feed) mayBeLaterDelivery(e *Entry, doneFile *File) bool {
 	return f.deliverer.mayBeLaterDelivery(e, doneFile) && (!e.hasSyncedSource() || e.isWrittenAgain())
 }

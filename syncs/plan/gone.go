@@ -7,8 +7,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// Relisting is a second listing of some source paths. It confirms that a file reported as missing is really
-// gone, since a not-found response alone is unreliable; see [errcode.IsMissing].
+// Relisting is a second listing of the source, used to confirm that a file is really gone. A not-found response alone is
+// unreliable.
 type Relisting struct {
 	// Has is the set of listed paths.
 	Has map[string]bool
@@ -18,25 +18,24 @@ type Relisting struct {
 	Empty bool
 }
 
-// Absence is the result of [Relisting.Judge].
+// Absence classifies why a listed file could not be found.
 type Absence int
 
 // Absence values.
 const (
 	// FileGone indicates that the file was removed after the first listing.
 	FileGone Absence = iota
-	// FileUnavailable indicates that the file may still exist. Its entry fails.
+	// FileUnavailable indicates that the file may still exist but could not be read.
 	FileUnavailable
-	// SourceGone indicates that the source may be unmounted. The run stops.
+	// SourceGone indicates that the whole source is missing, for example because it was unmounted.
 	SourceGone
 )
 
 // Judge classifies a not-found response for path. The file is gone only if it is absent from a complete
 // listing of its folder and the source is not empty. The error is nil for FileGone.
 func (l *Relisting) Judge(path string, response *errcode.Error) (Absence, *errcode.Error) {
-	// If the source disk is unmounted during the run, all remaining files are reported missing and the second
-	// listing is empty. They must not count as vanished, or the run would succeed without them. See
-	// TestMissingFileIsConfirmedByRelisting.
+	// If the source disk is unmounted during a sync, all remaining files appear to be missing. Treating them as deleted would let
+	// the sync succeed without copying them. See TestMissingFileIsConfirmedByRelisting.
 	if l.Empty {
 		return SourceGone, errcode.Errorf(errcode.SourceMissing,
 			"source became empty during the run; check that it is mounted")
@@ -56,8 +55,8 @@ func (l *Relisting) Judge(path string, response *errcode.Error) (Absence, *errco
 	return FileGone, nil
 }
 
-// MayBeLost returns an error for a missing source file that the run may have opened, since some servers
-// delete files once they are read. It returns nil for all other entries, which need a [Relisting].
+// MayBeLost returns an error if a missing source file may have been lost because the sync opened it. Some servers delete files
+// once they are read.
 func (r *Rules) MayBeLost(e *Entry, source place.Scheme) *errcode.Error {
 	if !r.policy().mayHaveConsumed(e, source) {
 		return nil

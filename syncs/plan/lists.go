@@ -12,9 +12,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A sync's record is written at every step, so it cannot hold 200,000 paths or checksums. Long lists are
-// stored once next to the pages and referenced by name. The owning node loads them before a run or update, so
-// the state machine always sees complete lists. Each batch gets only the part relevant to its page.
+// A sync's state is saved at every step, so it cannot include 200,000 paths or checksums. Long lists are stored separately, once,
+// and referenced by name. They are loaded before the sync runs or is updated. Each batch of files gets only the part it needs.
 
 // Size limits for path and checksum lists.
 const (
@@ -79,7 +78,7 @@ func (l List) CheckSize(field string) *errcode.Error {
 	return errcode.Invalid(errcode.TooLarge, field, "list exceeds 1,000,000 paths and checksums or 48 MiB; split the list")
 }
 
-// noteLongList checks the size of the normalized lists and sets LongList if they do not fit in a record.
+// setLongList validates the size of the path and checksum lists, and sets LongList if they are too large to store inline.
 func (s *Spec) noteLongList() *errcode.Error {
 	patterns := textSize(s.Filter.Include) + textSize(s.Filter.Exclude)
 	if patterns > maxListed {
@@ -96,11 +95,10 @@ func (s *Spec) noteLongList() *errcode.Error {
 	return nil
 }
 
-// ListedPaths returns the number of paths in Filter.Files. It works even if a long list is not loaded, as in
-// states returned by the API.
+// ListedPaths returns the number of paths in the file list, even if the list is stored separately and has not been loaded.
 func (s *Spec) ListedPaths() int64 { return max(int64(len(s.Filter.Files)), s.LongList.Paths) }
 
-// WithoutLongList returns the spec as it is stored in the sync's record.
+// WithoutLongList returns a copy of the spec without the path and checksum lists if they are stored separately.
 func (s *Spec) WithoutLongList() *Spec {
 	short := *s
 	if s.LongList.Name != "" {
@@ -110,7 +108,7 @@ func (s *Spec) WithoutLongList() *Spec {
 	return &short
 }
 
-// checkListIsRead returns an error if the long list is not loaded, because the spec would then select every file.
+// checkListLoaded returns an error if the file list has not been loaded, because an empty list would select every file.
 func (s *Spec) checkListIsRead() *errcode.Error {
 	if s.LongList.Name != "" && len(s.Filter.Files)+len(s.Checksums) == 0 {
 		return errcode.Errorf(errcode.Internal, "path and checksum list is not loaded")
@@ -118,7 +116,7 @@ func (s *Spec) checkListIsRead() *errcode.Error {
 	return nil
 }
 
-// ForPage returns a spec without a long list that is equivalent to s for the given entries.
+// ForPage returns a copy of s whose path and checksum lists are reduced to what is needed to process the given entries.
 func (s *Spec) ForPage(entries []Entry, rules *Rules) *Spec {
 	own := s.WithoutLongList()
 	own.LongList = ListRef{}

@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// mirror is the [policy] for a sync that keeps its source files. Its index holds every file that is in sync.
+// mirror is the [policy] for an ordinary sync, which keeps the destination identical to the source.
 type mirror struct{}
 
 func (mirror) inherit(was *Synced) *Synced { return was }
@@ -74,9 +74,9 @@ func (e *Entry) reopen(action Action, source, destination *content.Version, was 
 	e.Synced = was
 }
 
-// decideUnknown handles a destination file that the sync did not write. It is adopted by the same rules as
-// godwit check; see docs/ls.md. Accepted checksums are a Hugging Face hash, an S3 checksum, an MD5 or
-// multipart ETag (without KMS), and an MD5 stored by rclone or s3cmd if the times also match.
+// decideUntracked handles an existing destination file that the sync did not write. If it is identical to the source by the rules
+// of godwit check (see docs/ls.md), it is treated as already copied. Accepted checksums are a Hugging Face hash, an S3 checksum,
+// an MD5 or multipart ETag (without KMS), and an MD5 stored by rclone or s3cmd if the times also match.
 func (r *Rules) decideUnknown(e *Entry) {
 	s := e.Source
 	d := e.Destination
@@ -93,8 +93,8 @@ func (r *Rules) decideUnknown(e *Entry) {
 	}
 }
 
-// provesEqual reports whether two files of equal size have the same MD5 or, if neither has an MD5 or is in a
-// bucket, the same modification time.
+// metadataMatches reports whether two files of the same size can be considered equal without reading them. It compares MD5 hashes
+// if available, and modification times otherwise.
 func (r *Rules) provesEqual(s, d *content.Version) bool {
 	// If only one file has an MD5, return false so that the caller compares the content.
 	if s.MD5() != "" || d.MD5() != "" {
@@ -108,14 +108,15 @@ func (r *Rules) provesEqual(s, d *content.Version) bool {
 	return evidence.TimeShowsCopy(s, d, r.Started)
 }
 
-// decideKnown handles a destination file that was previously in sync.
+// decideTracked handles a destination file that was previously in sync.
 func (r *Rules) decideKnown(e *Entry) {
 	s := e.Source
 	d := e.Destination
 	was := e.Synced
 	sameSource := was.Source.Same(s) || was.Source.SameListing(s)
 	sameDestination := was.Destination.Same(d) || was.Destination.SameListing(d)
-	// Without real dates, files from different memory cards look identical. See TestUndatedFileIsComparedAgain.
+	// Cameras without a clock give all files the same date, so different files can look identical. See
+	// TestUndatedFileIsComparedAgain.
 	undated := evidence.IsUndated(s.ModTime, s.Changed, r.Started)
 	trusted := !undated && !was.Recent && !was.Superseded && !was.RecentDestination && r.Compare != CompareChecksum && !r.StoredAgain(e)
 	switch {
@@ -146,9 +147,8 @@ func (mirror) decideAbsent(r *Rules, e *Entry) {
 	case d == nil || !deletable || d.Kind == content.Special || r.protects(e) || checkAt(r.DestinationScheme, e.Path) != nil:
 		e.ignore()
 	case changed && r.Delete == DeleteOwn:
-		// The copy was modified at the destination and the source file is gone. That content exists nowhere
-		// else, and --delete removes only what the sync wrote, so keep the file and warn. See the file
-		// "touched" in TestOutcomes.
+		// The source file is gone, but its copy was edited at the destination. Deleting it would lose those edits, so keep the file
+		// and warn. See the file "touched" in TestOutcomes.
 		e.KeepChanged()
 	default:
 		e.Action = Delete
@@ -168,8 +168,8 @@ func (e *Entry) skipDeletion(reason *errcode.Error) {
 	e.Err = reason
 }
 
-// isOwn reports whether the destination file still matches the index. After the S3 server changes, a matching
-// ETag counts only if it is a content hash, because two servers may use the same ETag for different objects.
+// destinationUnchanged reports whether the destination file is unchanged since it was last synced. After switching to another S3
+// server, only ETags that are content hashes are trusted, because two servers may use the same ETag for different objects.
 func (r *Rules) isOwn(e *Entry) bool {
 	inS3 := r.DestinationScheme.HasBuckets() && !r.DestinationScheme.HasProvider()
 	if inS3 && r.DestinationMoved && !HashedVersions.includes(e.Destination) {
@@ -182,16 +182,15 @@ func (r *Rules) isOwn(e *Entry) bool {
 	return sameExceptStatus(&e.Synced.Destination, e.Destination)
 }
 
-// sameExceptStatus is like [content.Version.Same] but ignores the ctime. Hard links, chmod and chown also
-// update it, so a changed ctime only calls for comparing the content.
+// sameExceptCtime is like [content.Version.Same] but ignores the ctime, which also changes on chmod, chown and hard linking.
 func sameExceptStatus(was, now *content.Version) bool {
 	v := *was
 	v.Changed = time.Time{}
 	return v.Same(now)
 }
 
-// protects reports whether a destination-only file must be kept because it is a backup, is outside the size
-// and age limits, or may be the marker for unselected files.
+// protectedFromDeletion reports whether a file that exists only at the destination must be kept. This applies to backups, files
+// outside the size and age limits, and done files that may belong to excluded files.
 func (r *Rules) protects(e *Entry) bool {
 	if r.Filter.Done.Matches(e.Path) && !r.DeleteExcluded {
 		return e.Synced == nil && r.Filter.Restricts()
@@ -199,12 +198,12 @@ func (r *Rules) protects(e *Entry) bool {
 	return r.isBackup(e.Path) || (!r.DeleteExcluded && !r.Filter.SelectsVersion(e.original(), r.Started))
 }
 
-// original returns the destination version with the source's modification time, if known. Many servers set
-// the modification time to the upload time.
+// withSourceModTime returns the destination version with the source's modification time, if known. Many servers set the
+// modification time to the upload time.
 func (e *Entry) original() *content.Version {
 	v := *e.Destination
-	// The server may date an old file by its recent upload. If --max-age is added and the source file is
-	// removed, the copy would look selected and be deleted. See TestMaxAgeUsesSourceTime.
+	// An old file looks new if the server reports its upload time. It would then match --max-age and be deleted once its source is
+	// gone. See TestMaxAgeUsesSourceTime.
 	if e.Synced != nil && !e.Synced.Source.ModTime.IsZero() {
 		v.ModTime = e.Synced.Source.ModTime
 	}
@@ -227,8 +226,7 @@ func (mirror) mayBeLaterDelivery(*Entry, *File) bool { return false }
 func (mirror) progressOf(r *Rules, e *Entry, listed *content.Version) fileStates {
 	switch {
 	case e.Outcome == Skipped:
-		// The existing destination file is kept, as with --if-exists skip. Count it as arrived, or its marker
-		// file would wait forever.
+		// The existing destination file was kept, as with --if-exists skip. Count it as copied, or its done file would wait forever.
 		return fileArrived
 	case !e.IsInSync() || e.Synced == nil:
 		return fileLate

@@ -8,13 +8,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// move is the [policy] for a sync that removes its source files. Its index holds only unfinished files: an
-// entry is dropped by the first run after its source is gone. See move_states.go for when a source may be
-// removed.
+// move is the [policy] for a sync that removes each source file after copying it. It forgets a file once its source is gone. See
+// move_states.go for when a source may be removed.
 type move struct{ deliverer }
 
-// inherit drops records made while the sync was a mirror. Mirrors adopt files by size and time, which is not
-// enough to justify removing the source.
+// usableState discards state recorded before --remove-source was turned on. An ordinary sync may consider files equal based on
+// size and modification time alone, which is not safe enough for deleting the source.
 func (move) inherit(was *Synced) *Synced {
 	if !was.isArrival() {
 		return nil
@@ -33,8 +32,8 @@ func (m move) resume(p *planner, last *Entry, from, to side) (_ *Entry, planned 
 	return last, planned
 }
 
-// decideAbsent retries the removal of a delivered file whose source is missing. The earlier removal was not
-// recorded and may have left the source under a temporary name.
+// decideAbsent retries the removal of a copied file whose source is missing. The earlier removal may have been interrupted and
+// left the source under a temporary name.
 func (move) decideAbsent(_ *Rules, e *Entry) {
 	if e.Synced.AllowsRemoval() {
 		e.Succeed(Unchanged, e.Synced)
@@ -44,21 +43,20 @@ func (move) decideAbsent(_ *Rules, e *Entry) {
 	e.ignore()
 }
 
-// decidePresent always compares content before adopting a file. Different files can have the same size and
-// time, and a move removes the source of an adopted file.
+// decidePresent never treats an existing destination file as a copy without comparing its content. Different files can have the
+// same size and modification time, and the source is about to be deleted.
 func (move) decidePresent(r *Rules, e *Entry, _ bool) {
 	s := e.Source
 	delivered := r.Delivered(e)
 	switch {
 	case delivered && e.hasSyncedSource():
-		// An earlier run delivered this version but failed to remove the source. Copying it again could
-		// deliver it twice, so only retry the removal.
+		// This version was already copied, but removing the source failed. Retry only the removal, so that the recipient does not get
+		// the file twice.
 		e.Succeed(Unchanged, e.Synced)
 	case delivered && s.Kind == content.Regular && (s.Size == e.Synced.Destination.Size || e.MayHaveGrown()):
-		// An earlier run delivered the file but left the source, which was then touched or appended to.
-		// Treated as a new file, it would conflict with its own earlier copy in every run. Verify checks
-		// whether the source equals or starts with the copy. See syncactor's TestAfterARefusedRemoval, case
-		// "the source grows".
+		// The file was copied but not removed, and has since been touched or appended to. If it were treated as a new file, it would
+		// always conflict with its own earlier copy. Instead, check whether the copy is a prefix of the source. See syncactor's
+		// TestAfterARefusedRemoval, case "the source grows".
 		e.Action = Verify
 		e.Outcome = Changed
 	default:
@@ -66,8 +64,8 @@ func (move) decidePresent(r *Rules, e *Entry, _ bool) {
 	}
 }
 
-// MayHaveGrown reports whether the destination is this move's copy of a source that has since grown. If the
-// copy is a prefix of the source, it can be replaced safely.
+// MayHaveGrown reports whether the source file has grown since it was copied, while the copy is unchanged. If the copy is a
+// prefix of the source, it can be replaced safely.
 func (e *Entry) MayHaveGrown() bool {
 	return e.hasSyncedDestination() && e.Source.Size > e.Destination.Size
 }
@@ -99,9 +97,9 @@ func (move) predict(r *Rules, e *Entry) {
 	e.Renamed = r.Renames && e.Action == Copy
 }
 
-// finalSteps removes source files before copying their marker file, because a recipient may collect the files
-// as soon as it sees the marker, and a source is removed only while its copy exists. An inbox recipient waits
-// for events instead, so markers are copied first and included in the StepRemove events.
+// finalSteps normally removes the source files before copying their done file. The recipient may take the copies as soon as it
+// sees the done file, and a source is not removed unless its copy exists. If the recipient waits for events instead, done files
+// are copied first so that the events include them.
 func (move) finalSteps(s *Spec) []Step {
 	switch {
 	case s.DoneFile == "":
@@ -112,8 +110,8 @@ func (move) finalSteps(s *Spec) []Step {
 	return []Step{StepRemove, StepCopyDone, StepRemoveDone}
 }
 
-// planRestore plans Restore for a source file that an interrupted removal left under a temporary name.
-// original is its previous path.
+// planRestore schedules the recovery of a source file that an interrupted removal left under a temporary name. original is its
+// previous path.
 func (p *planner) planRestore(path, original string) {
 	if !p.rules.Filter.SelectsPath(original) {
 		return
@@ -124,8 +122,7 @@ func (p *planner) planRestore(path, original string) {
 			continue
 		}
 		e.Synced = earlier.Synced
-		// RecoverCopy is still pending for this file. Restoring it now could give it a different name and
-		// deliver it twice.
+		// It is not yet known whether this file was copied. Restoring it now could give it a different name and deliver it twice.
 		if earlier.Synced == nil {
 			e.Action = NoAction
 		}
@@ -133,8 +130,8 @@ func (p *planner) planRestore(path, original string) {
 	p.add(e)
 }
 
-// noteUnremoved saves, for planRestore, an entry whose source may have a temporary name. That name starts
-// with the entry's path, so the entry is dropped once the planner is past all such paths.
+// rememberUnremoved remembers an entry whose source may have been left under a temporary name. The temporary name has the entry's
+// path as a prefix, so entries are discarded once the sorted listing has moved past that prefix.
 func (p *planner) noteUnremoved(last *Entry) {
 	for n := len(p.unremoved); n > 0 && !strings.HasPrefix(last.Path, p.unremoved[n-1].Path); n-- {
 		p.unremoved = p.unremoved[:n-1]

@@ -12,8 +12,8 @@ import (
 //     it in between. A modified source is kept; see [Entry.Supersede].
 //   - For a marker file, all the files it covers were removed; see [Release].
 //
-// A copy is never considered verified based on bytes sent, size, time, a token, a mirror's index or an error.
-// A verification that failed or dates from an earlier run is repeated before the removal.
+// A copy is never considered verified based only on its size, its time, the bytes sent, or what an ordinary sync recorded. A
+// verification that failed or dates from an earlier sync run is repeated before the removal.
 //
 // A rename on one disk or server copies, verifies and removes in one step; see [Rules.EndRenamed].
 // syncactor's TestMoveModel tests these rules against crashes and concurrent programs.
@@ -22,25 +22,24 @@ import (
 type sourceState uint8
 
 const (
-	// sourceWaiting: not copied yet. A copy left by a mirror does not count, because mirrors accept files by
-	// size and time.
+	// sourceWaiting means the file has not been copied yet. A copy made by an ordinary sync does not count, since it was not
+	// verified.
 	sourceWaiting sourceState = iota
-	// sourceCopied: copied but not verified.
+	// sourceCopied means the file has been copied, but the copy has not been verified.
 	sourceCopied
-	// sourceProven: the copy was verified by reading it back or by a server-side checksum.
+	// sourceVerified means the copy was verified by reading it back or by a server-side checksum.
 	sourceProven
-	// sourceAnnounced: an event reported the verified copy, so the recipient may have collected it.
+	// sourceAnnounced means the recipient was notified of the verified copy and may have removed it.
 	sourceAnnounced
-	// sourceAside: an interrupted removal left the file as NAME.godwit-TAG.moving and the index has no copy,
-	// so it is renamed back. If there is a copy, the file has that copy's state and the removal is completed.
+	// sourceTempName means an interrupted removal left the file under a temporary name and no copy is known, so it must be renamed
+	// back.
 	sourceAside
-	// sourceRemoved: the source was removed, archived or renamed. The next run drops the entry.
+	// sourceRemoved means the source file was deleted, archived or renamed.
 	sourceRemoved
 )
 
-// removalTerms specifies, for each state, whether the source may be removed and what must be checked first.
-// With --outbox, an acknowledged write is enough and the copy need not exist, but an existing copy is still
-// verified.
+// removalRules specifies, for each state, whether the source may be removed and what must be checked first. With --outbox, the
+// copy need not exist any more, but it is still verified if it does.
 var removalTerms = [...]struct{ allowed, needsProof, needsCopy bool }{
 	sourceWaiting:   {},
 	sourceCopied:    {allowed: true, needsProof: true, needsCopy: true},
@@ -75,24 +74,23 @@ func (s *Synced) state() sourceState {
 
 func (s *Synced) isArrival() bool { return s != nil && s.Arrived != 0 }
 
-// ArrivedIn reports whether e is included in the given run's event.
+// ArrivedIn reports whether the file was delivered during the given sync run.
 func (e *Entry) ArrivedIn(run int64) bool { return e.Synced.isArrival() && e.Synced.Arrived == run }
 
 // AllowsRemoval reports whether s records a copy that permits removing the source. s may be nil.
 func (s *Synced) AllowsRemoval() bool { return removalTerms[s.state()].allowed && !s.Superseded }
 
-// CopyMayBeGone reports whether e counts as delivered even if its copy no longer exists. Otherwise the source
-// is removed only if the copy exists, and is copied again if it does not.
+// CopyMayBeGone reports whether the source may be removed even if its copy no longer exists, because the recipient may have taken
+// it. Otherwise, a file whose copy is missing is copied again.
 func (r *Rules) CopyMayBeGone(e *Entry) bool {
 	terms := removalTerms[e.Synced.state()]
-	// Files are marked as announced before the event is created, so a mark from the current run does not
-	// prove that the recipient was notified. Marker files are the exception: StepRemoveDone runs after the
-	// StepRemove events.
+	// Files are marked as announced before the event is sent, so a mark set during this sync run does not prove that the recipient
+	// was notified. Done files are the exception, because they are removed only after the events are sent.
 	eventEnded := !e.ArrivedIn(r.Run) || r.Filter.Done.Matches(e.Path)
 	return terms.allowed && (r.Outbox || (!terms.needsCopy && eventEnded))
 }
 
-// Delivered reports whether the content recorded in e.Synced does not need to be copied again.
+// Delivered reports whether the last synced version of the file has reached the recipient and must not be copied again.
 func (r *Rules) Delivered(e *Entry) bool {
 	if r.IsFeed() {
 		return e.Synced != nil
@@ -100,15 +98,14 @@ func (r *Rules) Delivered(e *Entry) bool {
 	return r.CopyMayBeGone(e) || (e.Synced.isArrival() && e.hasSyncedDestination())
 }
 
-// MustLookAtCopy reports whether the copy must be checked before the source is removed. It returns false for
-// a copy verified by an earlier run that the recipient may have collected, because a different file may now
-// have its name.
+// MustLookAtCopy reports whether the copy must be checked before the source is removed. The check is skipped if the copy was
+// verified earlier and the recipient may have taken it, because a different file may now have its name.
 func (r *Rules) MustLookAtCopy(e *Entry) bool {
 	return !r.CopyMayBeGone(e) || !e.Synced.Proven || e.ArrivedIn(r.Run)
 }
 
-// MustProveCopy reports whether found, the regular file at the destination, must be verified before the
-// source is removed. A verification is valid only for the run and version it was made for.
+// MustProveCopy reports whether the destination file must be verified before the source is removed. An earlier verification
+// counts only if it was done during this sync run and the file has not changed since.
 func (r *Rules) MustProveCopy(e *Entry, found *content.Version) bool {
 	changed := e.Synced.Destination.Compare(found) == content.Unequal
 	return removalTerms[e.Synced.state()].needsProof || changed || !e.ArrivedIn(r.Run)
@@ -122,7 +119,7 @@ func (e *Entry) removable() bool {
 // IsRemoving reports whether the source's removal is pending. After an interruption, the source may be renamed or gone.
 func (e *Entry) IsRemoving() bool { return e.Action == RemoveSource }
 
-// MarkProven records that the copy was verified against its source. It has no effect for mirrors.
+// MarkProven records that the copy was verified against its source. It has no effect for an ordinary sync.
 func (s *Synced) MarkProven() { s.Proven = s.isArrival() }
 
 // markAnnounced records that the copy exists and will be reported in the next event.
@@ -143,14 +140,14 @@ func (e *Entry) EndRemoved() {
 	e.Removed = true
 }
 
-// Supersede completes the pending action for a source that no longer matches its copy.
+// Supersede finishes the pending action and records that the source changed after it was copied, so it must not be removed.
 func (e *Entry) Supersede(outcome Outcome) {
 	synced := *e.Synced
 	synced.Superseded = true
 	e.Succeed(outcome, &synced)
 }
 
-// LoseCopy fails a delivered file whose copy is missing or modified. It must be copied again and is omitted from events.
+// LoseCopy marks a file as failed because its copy was deleted or modified. The file must then be copied again.
 func (e *Entry) LoseCopy() {
 	problem := "source not removed: its copy was deleted or modified; " +
 		"the next run copies it again, unless --outbox is set"
@@ -162,7 +159,7 @@ func (e *Entry) LoseCopy() {
 	e.Fail(errcode.Errorf(errcode.NotRemoved, "%s", problem))
 }
 
-// EndRenamed completes a Copy action that was done by renaming. v is the destination's version.
+// EndRenamed records that a file was moved by renaming it instead of copying it. v is the destination's version.
 func (r *Rules) EndRenamed(e *Entry, v content.Version) {
 	e.Succeed(e.Outcome, r.InSync(v, v))
 	e.Synced.Proven = true // a renamed file needs no verification

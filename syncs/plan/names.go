@@ -13,15 +13,15 @@ import (
 const (
 	// maxName is the maximum length of a file name in bytes.
 	maxName = 255
-	// maxMarker is the maximum size of a folder placeholder object in bytes.
+	// maxPlaceholderSize is the maximum size in bytes of an object that represents a folder in a bucket.
 	maxMarker = 1024
 )
 
 // CheckPath returns an error if a relative path is invalid or escapes its folder.
 func CheckPath(path string) *errcode.Error { return checkAt(place.Scheme{}, path) }
 
-// checkAt returns an error if a relative path is not valid for scheme. Empty components, as in "a//b" and
-// "/b", are allowed only in buckets.
+// checkPathFor returns an error if a relative path is not valid for scheme. Empty components, as in "a//b" and "/b", are allowed
+// only in buckets.
 func checkAt(scheme place.Scheme, path string) *errcode.Error {
 	for name := range strings.SplitSeq(path, "/") {
 		switch {
@@ -44,8 +44,8 @@ func checkAt(scheme place.Scheme, path string) *errcode.Error {
 func (r *Rules) CheckPath(path string) *errcode.Error {
 	if !r.SourceScheme.HasBuckets() {
 		if err := CheckPath(path); err != nil {
-			// The path is invalid everywhere, so the listing may be wrong. Omitting the reason Misnamed makes
-			// the error block deletions.
+			// No file system allows this path, so the listing itself may be wrong. Report it as a regular failure, which prevents
+			// deletions.
 			return err
 		}
 	}
@@ -80,8 +80,8 @@ func notInXML(r rune) bool {
 	return (r < ' ' && r != '\t' && r != '\n' && r != '\r') || r == 0xFFFE || r == 0xFFFF
 }
 
-// Misnamed reports whether e failed because its name is invalid at the source or destination, and no deletion
-// can lose its content. Such a file fails in every run, so it does not block deletions.
+// Misnamed reports whether e failed only because its name is invalid at the source or destination. Such a file fails every time,
+// so it does not prevent deletions unless they could lose its content.
 func (e *Entry) Misnamed() bool {
 	return e.Action == NoAction && e.Outcome == Failed && e.Err != nil && e.Err.Reason == errcode.Misnamed
 }

@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// This file decides which folders may be nested. A run excludes the inner folder from the outer one.
+// This file decides whether the source, destination and backup folders may be nested. If so, the inner folder is skipped.
 
 // overlap reports whether one folder contains the other.
 func overlap(a, b place.Place) bool { return a.Contains(b) || b.Contains(a) }
@@ -40,9 +40,8 @@ func (s *Spec) SharesDestination(o *Spec) bool {
 	return sameStore && overlap(a.Place, b.Place) && !(apart && sameNamespace)
 }
 
-// leavesTo reports whether s cannot delete the files of inner, which writes to a subfolder of s's
-// destination. This is true if s excludes the subfolder or both syncs delete only their own files. folder is
-// "" if inner's destination is not such a subfolder.
+// sparesSubfolder reports whether s is guaranteed not to delete the files that inner writes to a subfolder of s's destination.
+// This is true if s excludes the subfolder or both syncs delete only files they wrote. It returns false if folder is empty.
 func (s *Spec) leavesTo(inner *Spec, folder string) bool {
 	selection := s.Filter.Compile()
 	excluded := selection.SkipsFolder(folder) && !s.DeleteExcluded
@@ -55,8 +54,8 @@ func (s *Spec) destinationEndpoint() string {
 	return cmp.Or(to.Account.S3.Endpoint, to.Scheme().ServerIn(s.Template.Site))
 }
 
-// NestedDestination returns the destination's path within the source if that nesting is allowed, or "". Files
-// there are also source files, so they may be replaced only if the user excluded them.
+// NestedDestination returns the destination's path relative to the source if it is inside the source and this is allowed, or "".
+// Files there are also source files, so they may be overwritten only if the user excluded them.
 func (s *Spec) NestedDestination() string {
 	folder := pathWithin(s.Template.Source.Place, s.Template.Destination.Place)
 	if folder == "" || s.Delete != "" || !s.Template.OnOneServer() {
@@ -81,8 +80,8 @@ func (s *Spec) NestedSource() string {
 	return folder
 }
 
-// listsPathIn reports whether the file list includes a path in folder, which a run would skip. A run would
-// report this mistake late or not at all.
+// listsPathIn reports whether the user's file list includes a path inside folder. Such a path would otherwise be skipped
+// silently.
 func (s *Spec) listsPathIn(folder string) bool {
 	return slices.ContainsFunc(s.Filter.Files, func(path string) bool { return MayEnter(path, folder) })
 }

@@ -7,16 +7,16 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// slowPage is the timeout after which a partial page with pending actions is flushed.
+// slowPage is how long to wait for a slow listing before starting to copy the files found so far.
 const slowPage = 700 * time.Millisecond
 
-// PageIsDue implements [Input.Due], given the number of earlier pages and the age of the current page.
+// PageIsDue reports whether a partly filled page of files should be flushed, given its age and the number of earlier pages.
 func PageIsDue(earlier int64, age time.Duration) bool {
 	return age >= slowPage*time.Duration(1+min(earlier, 10))
 }
 
-// RootError returns the folder error that aborts the plan, or nil: an error at the source root if nothing was
-// listed, or an error at either root for which stopsRun returns true.
+// RootError returns the listing error that should abort the sync, or nil. An error for the top-level source folder is fatal if no
+// files were listed. An error for either top-level folder is fatal if stopsRun returns true for it.
 func (p *Page) RootError(stopsRun func(*errcode.Error) bool) *errcode.Error {
 	for _, g := range p.FolderErrors {
 		missing := !g.AtDestination && p.Next.Listed.Source == 0
@@ -27,9 +27,9 @@ func (p *Page) RootError(stopsRun func(*errcode.Error) bool) *errcode.Error {
 	return nil
 }
 
-// MustBeApart reports whether a move must verify that source and destination are different folders before
-// executing p. Otherwise it could mistake each file for its own copy. If checked is true, an earlier run
-// verified this, and the check is repeated only if a path exists on both sides.
+// MustBeApart reports whether a move must first verify that the source and destination are different folders. Otherwise it could
+// mistake each file for its own copy and delete it. If they were already checked, the check is repeated only if a path exists on
+// both sides.
 func (p *Page) MustBeApart(checked bool) bool {
 	return slices.ContainsFunc(p.Entries, func(e Entry) bool {
 		mayMove := e.Action != NoAction || e.Outcome == Unstable || e.Outcome == Adopted

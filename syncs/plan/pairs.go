@@ -10,9 +10,9 @@ import (
 	"godwit/transfer/place"
 )
 
-// Pairs merges two listings and yields an entry with both versions for each selected path. A path from the
-// file list that is in neither listing has no versions. Unlistable folders are passed to onFolderError and
-// their contents are omitted. hasFolder is as in [Input].
+// Pairs merges two sorted listings and yields the source and destination versions of each path that matches the filter. An
+// explicitly requested path that is in neither listing has no versions. Folders that cannot be listed are reported to
+// onFolderError and skipped. hasFolder, if not nil, reports whether a source folder exists.
 func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string) bool, onFolderError func(FolderError)) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		broken := false
@@ -41,7 +41,7 @@ func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string)
 			p.at.After = path
 			s, sourceKnown := p.source.take(path)
 			d, destinationKnown := p.destination.take(path)
-			belowLink := p.hiddenByLink(path, s, false) // as in a sync, the path may exist at the source
+			belowLink := p.hiddenByLink(path, s, false) // a path below a skipped symlink may still exist at the source
 			switch {
 			case !sourceKnown, belowLink && s == nil && d != nil, !r.Filter.SelectsPath(path) && !r.hidesFolder(path, s):
 			case !destinationKnown && s != nil:

@@ -6,31 +6,31 @@ import (
 	"godwit/transfer/place"
 )
 
-// policy holds the behavior that differs between a [mirror], a [move] and a [feed].
+// policy defines the behavior that differs between ordinary syncs, moves, and syncs that deliver each file only once.
 type policy interface {
-	// inherit returns was if the run can rely on it, or nil. was may be nil.
+	// usableState returns the file's previously recorded state if this kind of sync can rely on it, or nil. was may be nil.
 	inherit(was *Synced) *Synced
-	// arrival returns [Synced.Arrived] for a copy made or found by the given run.
+	// deliveryRun returns the run number to record for a delivered file, or 0 if this kind of sync does not track deliveries.
 	arrival(run int64) int64
-	// attempted reports whether an earlier run may have tried to copy e without recording a copy.
+	// attempted reports whether an earlier sync run may have started copying e without recording the result.
 	attempted(r *Rules, e *Entry) bool
-	// resume handles a path that an earlier run left unfinished. It returns the index entry to continue with,
-	// or reports that the path is already planned.
+	// resume handles a path that an earlier sync run left unfinished. It returns the entry to continue with, or reports that it has
+	// already planned an action for the path.
 	resume(p *planner, last *Entry, from, to side) (_ *Entry, planned bool)
-	// decidePresent chooses the action for a stable, selected file. exact is true if no more precise versions are available.
+	// decidePresent chooses the action for a file that exists at the source. exact is true if its metadata is as precise as
+	// possible.
 	decidePresent(r *Rules, e *Entry, exact bool)
 	// decideAbsent chooses the action for a path that is missing from the source.
 	decideAbsent(r *Rules, e *Entry)
-	// keepsEntry reports whether the index entry last can be reused instead of e, to avoid rewriting its
-	// page.
+	// canReuseEntry reports whether the stored entry last is equivalent to e, so that it does not have to be written again.
 	keepsEntry(last, e *Entry) bool
 	// errDiffers returns the error for a destination file that differs and must not be replaced.
 	errDiffers() *errcode.Error
 	// mayHaveConsumed reports whether opening the source file may have deleted it.
 	mayHaveConsumed(e *Entry, source place.Scheme) bool
-	// mayBeLaterDelivery reports whether e may belong to a later delivery than doneFile.
+	// mayPostdateDoneFile reports whether e may have been written after doneFile marked an earlier set of files as complete.
 	mayBeLaterDelivery(e *Entry, doneFile *File) bool
-	// progressOf returns the state of a processed file that is covered by a marker and still exists at the source.
+	// progressOf reports whether a file that still exists at the source has been copied.
 	progressOf(r *Rules, e *Entry, listed *content.Version) fileStates
 	// checkSourcePreviewed returns an error if the pending action would remove a source file that the dry run
 	// did not report. shown is the dry-run entry.
@@ -41,7 +41,7 @@ type policy interface {
 	finalSteps(s *Spec) []Step
 }
 
-// policy returns the policy for o. It is fixed for a run, because changing the options cancels the run.
+// policy returns the policy for o. It never changes during a sync run, because changing the options cancels the run.
 func (o *Options) policy() policy {
 	switch {
 	case o.RemoveSource:
@@ -55,15 +55,12 @@ func (o *Options) policy() policy {
 // IsFeed reports whether the sync delivers each file version once and keeps its source.
 func (o *Options) IsFeed() bool { return o.Outbox && !o.RemoveSource }
 
-// DeliversOnce reports whether the sync is a move or a feed. Such a sync lists delivered files in its events
-// and never repairs their copies.
+// DeliversOnce reports whether each file is copied only once, as with --remove-source or --outbox. Such a sync does not restore
+// files that are later changed or removed at the destination.
 func (o *Options) DeliversOnce() bool { return o.RemoveSource || o.Outbox }
 
-// The following methods apply to moves and to some mirrors.
-
-// LooksUp reports whether the run looks up each source path at the destination instead of listing it.
+// LooksUp reports whether the sync checks each source path at the destination individually instead of listing the destination.
 func (r *Rules) LooksUp() bool { return r.RemoveSource || r.Partial }
 
-// CopiesListedVersion reports whether a file that changed after the listing is deferred. Other syncs copy the
-// current version.
+// CopiesListedVersion reports whether a file that changed after it was listed is postponed instead of being copied as it is now.
 func (r *Rules) CopiesListedVersion() bool { return r.DeliversOnce() || r.StableFor > 0 }

@@ -11,26 +11,24 @@ import (
 // coarsestTime is the precision of modification times on FAT, the least precise local file system.
 const coarsestTime = 2 * time.Second
 
-// recoverCopy returns the entry to continue with for a file that an earlier run tried to copy but did not
-// record. If the destination file found may be the result of that attempt, the entry marks it as owned by the
-// sync. File servers store no token, so there a new file of the expected size is assumed to be that result.
+// recoverCopy handles a file that an earlier sync run started to copy without recording the result. If the destination file could
+// be that copy, the returned entry marks it as written by the sync. File servers cannot tag files, so there any new file of the
+// expected size qualifies.
 func (r *Rules) recoverCopy(last *Entry, found *content.Version) *Entry {
 	if !r.policy().attempted(r, last) || !last.MayHaveWritten(found) {
 		return last
 	}
-	// The earlier attempt wrote nothing, for example because its source vanished, so another program created
-	// this file. The sync must not own it, or --delete would delete it. See syncio's
-	// TestDeleteKeepsTheFileOfAnotherWriter.
+	// The earlier attempt wrote nothing, so another program must have created this file. It must not be recorded as written by the
+	// sync, or --delete would delete it. See syncio's TestDeleteKeepsTheFileOfAnotherWriter.
 	if !last.mayHavePublished() {
 		foreign := *last
-		// The file may also be a stale copy left by a failed transfer or by version 0.4.0. Differed prevents
-		// adopting it by size and time.
+		// The file could also be an outdated copy left by a failed transfer or by version 0.4.0. Force a content comparison instead
+		// of trusting its size and modification time.
 		foreign.Differed = true
 		return &foreign
 	}
-	// The node crashed between writing and recording the copy. The source may have changed within the same
-	// second and kept its size, so adopting the copy by size and time is unsafe. Record it as owned with an
-	// unknown source version, which forces a content comparison. See TestUnrecordedCopyIsNotAdoptedByTime.
+	// The process crashed after writing the copy but before recording it. The source may have changed since without changing its
+	// size or time, so record its version as unknown to force a content comparison. See TestUnrecordedCopyIsNotAdoptedByTime.
 	e := &Entry{Path: last.Path, Synced: &Synced{Source: unknownSource(last.Source.Kind), Destination: *found}}
 	r.inheritFailure(e, last)
 	return e
@@ -40,10 +38,10 @@ func unknownSource(kind content.Kind) content.Version {
 	return content.Version{Kind: kind, Size: content.UnknownSize}
 }
 
-// mayHavePublished reports whether e was interrupted or finished after a write with an unknown result.
+// writeMayHaveSucceeded reports whether copying e was interrupted or ended with an unknown result.
 func (e *Entry) mayHavePublished() bool { return e.Action != NoAction || e.Unrecorded }
 
-// isUnfinished reports whether e has a source but was neither recorded as copied nor blocked.
+// isUnfinished reports whether e still needs to be copied, not counting files that conflict with a destination file.
 func (e *Entry) isUnfinished() bool {
 	open := e.Action != NoAction || e.Outcome == Vanished || e.Outcome == Failed || e.Outcome == Ignored
 	return open && e.Source != nil && !e.Blocked()
@@ -61,7 +59,7 @@ func (e *Entry) MayHaveWritten(found *content.Version) bool {
 	return !bothLocal || e.Source.ModTime.Sub(found.ModTime).Abs() <= coarsestTime
 }
 
-// carry returns the index entry to keep for a path that the run does not examine. last may be nil.
+// carryOver returns the state to keep for a path that this sync run does not examine. last may be nil.
 func (r *Rules) carry(last *Entry) (e Entry, keep bool) {
 	if last == nil {
 		return e, false

@@ -15,8 +15,8 @@ import (
 // Remotes holds the current settings of a sync's remotes. A field is nil if that side does not use a remote.
 type Remotes struct{ Source, Destination *remote.Remote }
 
-// Users identifies the source and destination users, since different users may see different files at the
-// same URL. Each value is a hash, or "" if unknown; see [place.OtherUser].
+// Users identifies the source and destination users, since different users may see different files at the same URL. Each value is
+// a hash of the user name, or "" if unknown.
 type Users struct {
 	Source      string `record:"source_user"`
 	Destination string `record:"destination_user"`
@@ -36,7 +36,7 @@ func userOf(e place.End, r *remote.Remote) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// Follow returns s updated to use the current servers of its remotes. Paths are unchanged.
+// Follow returns a copy of s that uses the server addresses currently configured for its remotes. Paths are unchanged.
 func (s *Spec) Follow(r Remotes) (*Spec, *errcode.Error) {
 	next := *s
 	t := &next.Template
@@ -87,13 +87,13 @@ func follow(e place.End, r *remote.Remote) (place.End, *errcode.Error) {
 	return e, nil
 }
 
-// isLike reports whether two schemes use the same protocol, ignoring TLS.
+// sameProtocol reports whether two schemes use the same protocol, ignoring TLS.
 func isLike(a, b place.Scheme) bool {
 	return a.HasHost() && a.Kind == b.Kind && a.SSH == b.SSH && a.OverHTTP() == b.OverHTTP()
 }
 
-// onServerOf returns e's location on other's server if both use the same remote. One of them may still refer
-// to the remote's previous server.
+// onServerOf rewrites e to use the server address of other if both refer to the same named remote. The addresses can differ if
+// the remote was reconfigured.
 func onServerOf(e, other place.End) (_ place.Place, sameRemote bool) {
 	if e.Account.Remote == "" || e.Account.Remote != other.Account.Remote {
 		return e.Place, false

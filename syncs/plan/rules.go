@@ -17,25 +17,25 @@ type Comparison string
 
 // Comparison values.
 const (
-	// CompareVersion, the default, compares each side with the version in the index.
+	// CompareVersion, the default, compares each file's size, modification time and ETag with those from the last sync.
 	CompareVersion Comparison = "VERSION"
-	// CompareChecksum reads the content of files of equal size in every run.
+	// CompareChecksum always compares the content of files of equal size.
 	CompareChecksum Comparison = "CHECKSUM"
 	// CompareSize treats files of equal size as equal.
 	CompareSize Comparison = "SIZE"
 )
 
-// CompareMode selects what a run does when comparing content is expensive, risky or impossible.
+// CompareMode selects what a sync does when comparing file content is expensive, risky or impossible.
 type CompareMode uint8
 
 // CompareMode values.
 const (
-	// CompareIfCheaper copies a file if comparing it would cost as much; see [Rules.MustCompare] for exceptions.
+	// CompareIfCheaper copies a file without comparing it if the comparison would cost as much as the copy.
 	CompareIfCheaper CompareMode = iota
-	// CompareOrFail is used when a differing file cannot simply be copied: in moves and in runs that never overwrite.
+	// CompareOrFail fails a file that cannot be compared. It is used when the destination must not simply be overwritten.
 	CompareOrFail
-	// CompareOrOverwrite is used by cp and get with --if-exists overwrite, which compare only to avoid a write. It
-	// overwrites an unreadable destination and never reads a delete-on-read source just to compare it.
+	// CompareOrOverwrite compares only to avoid an unnecessary write, as cp and get do with --if-exists overwrite. It overwrites
+	// the destination if that is unreadable, or if reading the source could delete it.
 	CompareOrOverwrite
 )
 
@@ -49,7 +49,7 @@ type DeleteMode string
 
 // DeleteMode values. The zero value deletes nothing.
 const (
-	// DeleteOwn deletes only unmodified files that the sync wrote or adopted.
+	// DeleteOwn deletes only files that were previously synced and have not been modified since.
 	DeleteOwn DeleteMode = "OWN"
 	DeleteAll DeleteMode = "ALL"
 )
@@ -75,15 +75,15 @@ func (m LinkMode) Follows() bool { return m == LinksFollow || m == LinksFollowAl
 // ClockMargin is the assumed maximum lag of a server's clock if the server does not report its time.
 const ClockMargin = time.Minute
 
-// Rules holds the settings and context of one run.
+// Rules holds the settings and context for a single execution of a sync.
 type Rules struct {
 	Options
 	Filter      filter.Selection
 	Compare     Comparison
 	CompareMode CompareMode
-	// Rewrites caches [Spec.Rewrites].
+	// Rewrites is set if unchanged files are also copied, to update their metadata.
 	Rewrites bool
-	// MayListAgain caches [Spec.MayListAgain].
+	// MayListAgain is set if the sync may be repeated when the source listing turns out to be stale.
 	MayListAgain bool
 	// IfExists applies to a destination that differs from its source. The zero value overwrites.
 	IfExists request.IfExists
@@ -99,35 +99,35 @@ type Rules struct {
 	Hashes bool
 	// SourceScheme and DestinationScheme are the URL schemes of the two folders.
 	SourceScheme, DestinationScheme place.Scheme
-	// DestinationMoved is set if the index was built with a different destination server, user or disk.
+	// DestinationMoved is set if the destination server, user or disk has changed since the last sync.
 	DestinationMoved bool
-	// Perms copies permission bits; see [Rules.Mode].
+	// Perms enables copying permission bits.
 	Perms bool
 	// Checksums maps paths to expected checksums.
 	Checksums map[string]content.Checksum
-	// Submission limits what a delayed run may overwrite or delete.
+	// Submission records when the sync was requested, which limits what it may overwrite or delete after a delay.
 	Submission Submission
-	// Run is the run number, starting at 1, and Started is its start time.
+	// Run counts the executions of this sync, starting at 1. Started is when the current one began.
 	Run     int64
 	Started time.Time
-	// Partial is set if the run covers only explicitly requested paths.
+	// Partial is set if only explicitly requested paths are synced.
 	Partial bool
 	// OneWay makes [Rules.Pairs] omit destination-only files and folders.
 	OneWay bool
-	// MayHaveRecipient is set if another program may collect the copies, so an empty destination is normal.
-	// It never permits removing a source; see move_states.go.
+	// MayHaveRecipient is set if another program may remove files from the destination, so an empty destination is normal. It does
+	// not affect whether source files may be removed.
 	MayHaveRecipient bool
-	// AwaitsEvents is set for an inbox, which modifies no files while an event is undelivered.
+	// AwaitsEvents is set if no files may be modified until the previous notification event has been delivered.
 	AwaitsEvents bool
 	// Renames is set if a move tries to rename each file before falling back to copying.
 	Renames bool
-	// StableFor is copied from the [Spec]. If it is nonzero, Now must be set.
+	// StableFor is how long a source file must be unchanged before it is copied. If it is nonzero, Now must be set.
 	StableFor time.Duration
 	Now       func() time.Time
 }
 
-// Decide returns the entry for path, including the action to execute. last is the path's index entry. source,
-// destination and last are nil if they do not exist. The returned entry is valid only if keep is true.
+// Decide chooses the action for path, given its source and destination versions and its entry from the previous sync run. Any of
+// the three may be nil. The returned entry is valid only if keep is true.
 func (r *Rules) Decide(path string, source, destination *content.Version, last *Entry) (e Entry, keep bool) {
 	e = Entry{Path: path, Source: source, Destination: destination, Run: r.Run}
 	if last != nil {
@@ -161,16 +161,15 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 		r.planSizeCheck(&e, last)
 		r.keepLaterChange(&e, last)
 	}
-	// The file is unchanged. A new entry would have a new run number and force its page to be rewritten, so
-	// reuse the old entry. See TestChangeRewritesOnlyItsPage.
+	// The file is unchanged, so reuse the old entry to avoid rewriting the stored state. See TestChangeRewritesOnlyItsPage.
 	if last != nil && r.policy().keepsEntry(last, &e) {
 		return *last, true
 	}
 	return e, e.Action != NoAction || e.Outcome != Ignored || e.Synced != nil || e.Differed || e.FailedEarlier
 }
 
-// Writes reports whether a run would copy a source file to an empty destination. Commands with several
-// sources use it to detect name conflicts.
+// Writes reports whether the sync would copy a source file to an empty destination. Commands with several sources use it to
+// detect name conflicts.
 func (r *Rules) Writes(path string, source *content.Version) bool {
 	e, _ := r.Decide(path, source, nil, nil)
 	return e.Action != NoAction || e.Outcome == Unstable
@@ -200,8 +199,8 @@ func (r *Rules) MayHide(path string) bool {
 	return hidesDots && (strings.HasPrefix(path, ".") || strings.Contains(path, "/."))
 }
 
-// unlisted returns a placeholder version for a destination file that the listing may have omitted. Every
-// action queries the real version first.
+// placeholderVersion returns a stand-in for a destination file that the listing may have omitted. The real version is fetched
+// before any action is taken.
 func unlisted(e *Entry) *content.Version {
 	switch {
 	case e.Source != nil:
@@ -212,13 +211,13 @@ func unlisted(e *Entry) *content.Version {
 	return nil
 }
 
-// DecideExactly chooses the next action after Stat has fetched exact versions.
+// DecideExactly chooses the action for e again after its exact size and modification time have been fetched.
 func (r *Rules) DecideExactly(e *Entry) {
 	e.Action = NoAction
 	r.decide(e, true)
 }
 
-// Differs chooses the next action after Verify has found different content.
+// Differs chooses the action for e after its source and destination were found to have different content.
 func (r *Rules) Differs(e *Entry) {
 	outcome := Changed
 	if e.Synced != nil && e.Synced.Source.Same(e.Source) && !e.Synced.Destination.Same(e.Destination) {
@@ -228,7 +227,7 @@ func (r *Rules) Differs(e *Entry) {
 	r.replace(e, outcome)
 }
 
-// InSync returns the Synced record for a source and a destination that have the same content.
+// InSync returns the state to record for a source and a destination that have the same content.
 func (r *Rules) InSync(source, destination content.Version) *Synced {
 	if source.Size < 0 { // a decoded response has no size, which would never match a later listing
 		source.Size = destination.Size
@@ -240,17 +239,15 @@ func (r *Rules) InSync(source, destination content.Version) *Synced {
 		return synced
 	}
 	source.Seen = r.seen(&source)
-	// Tools such as npm give the files of every release the same date. If the size is also unchanged, the
-	// server reports the same version and derived ETag, and the sync would keep the old release forever.
-	// Recent forces a content comparison in every run. See TestFixedPackageDateIsComparedAgain.
+	// Tools such as npm give the files of every release the same date. If the size is also unchanged, a new release looks identical
+	// to the old one, so always compare the content of such files. See TestFixedPackageDateIsComparedAgain.
 	packaged := evidence.IsPackageDate(source.ModTime) && !r.SourceScheme.IsLocal() && !r.SourceScheme.IsStore() && !r.SourceScheme.Hashes
-	// A file can be rewritten with the same size within the second in which it was copied, without changing
-	// its version. Recent makes the next run compare the content of any file copied right after a change. See
-	// TestRecentSourceIsComparedAgain.
+	// A file that is rewritten with the same size within one second looks unchanged. If the file was modified just before it was
+	// copied, compare its content next time. See TestRecentSourceIsComparedAgain.
 	synced.Recent = packaged || (!source.ModTime.IsZero() && !source.Stable(r.SourceScheme))
-	// Likewise, another program can overwrite a copy on a file server without changing its version.
-	// RecentDestination makes the next run read it. That is expensive, so local folders, buckets and servers
-	// with sub-second ETags are trusted. See syncio's TestDestinationRewrittenWithinTheSecond.
+	// A destination file can also be overwritten within the same second without looking changed, so read it next time. This is
+	// expensive, so local folders, buckets and servers with sub-second ETags are trusted. See syncio's
+	// TestDestinationRewrittenWithinTheSecond.
 	if r.DestinationScheme.HasHost() && !destination.ModTime.IsZero() {
 		destination.Seen = r.seen(&destination)
 		synced.RecentDestination = !destination.Stable(r.DestinationScheme) && !destination.HasFineTag()
@@ -271,8 +268,7 @@ func (r *Rules) seen(v *content.Version) time.Time {
 	return r.Started.Add(-ClockMargin)
 }
 
-// setLastingOutcome sets an outcome without a run number, so the page is not rewritten until the outcome
-// changes.
+// setLastingOutcome sets an outcome that is not tied to one sync run, so the entry need not be stored again until it changes.
 func (e *Entry) setLastingOutcome(outcome Outcome) {
 	e.Outcome = outcome
 	e.Run = 0
@@ -301,7 +297,7 @@ func (r *Rules) decide(e *Entry, exact bool) {
 		e.setLastingOutcome(Skipped)
 		return
 	case r.Filter.Done.Matches(e.Path):
-		// Size and age limits apply to the files that a marker covers, not to the marker itself.
+		// Size and age limits do not apply to done files such as _SUCCESS.
 	case !exact && r.Filter.NeedsVersion(s):
 		// The listing is too imprecise for the size and age limits, so apply them after Stat.
 	case !r.Filter.SelectsVersion(s, r.Started):
@@ -310,9 +306,8 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	}
 	if err := r.CheckPath(e.Path); err != nil {
 		if s.Size != 0 && !r.Backups {
-			// A source file may have been renamed to a name that is invalid at the destination, so deleting
-			// the old name would lose its content. Clear the reason Misnamed so that this failure blocks
-			// deletions. That is unnecessary if the file is empty or backups are enabled. See
+			// A source file may have been renamed to a name that is invalid at the destination. Deleting the old name would then lose
+			// its content, so treat this as a regular failure, which prevents deletions. See
 			// TestMisnamedFileHoldsBackDeletionsThatMayLoseItsCopy.
 			err.Reason = ""
 		}
@@ -321,9 +316,8 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	}
 	switch {
 	case !exact && r.needsStat(e):
-		// Some listings, such as web server index pages, have minute precision or no sizes. They cannot be
-		// compared with the index, so every run would read unchanged files. Use Stat to fetch the exact
-		// version and then decide again. See TestCoarseListingNeedsStat.
+		// Some listings, such as web server index pages, have minute precision or no sizes, which is not enough to detect changes.
+		// Fetch the exact metadata and then decide again. See TestCoarseListingNeedsStat.
 		e.Action = Stat
 		e.Outcome = Changed
 		if d == nil {
@@ -331,7 +325,7 @@ func (r *Rules) decide(e *Entry, exact bool) {
 		}
 	case !r.observe(e):
 		e.Outcome = Unstable
-		// Clearing the run number keeps the entry identical across runs, so its page is not rewritten.
+		// Clear the run number so that the entry stays the same between sync runs and does not have to be stored again.
 		e.Run = 0
 	default:
 		r.policy().decidePresent(r, e, exact)
@@ -348,7 +342,7 @@ func (r *Rules) needsStat(e *Entry) bool {
 	case d == nil:
 		return (e.Synced != nil || r.CopiesListedVersion()) && !s.Conclusive()
 	case r.Compare == CompareSize && s.Size >= 0 && s.Size == d.Size && !r.CopiesListedVersion() && r.fingerprint(e.Path) == 0:
-		return e.Synced == nil && !d.Conclusive() // --delete needs the exact version of an adopted file
+		return e.Synced == nil && !d.Conclusive() // --delete needs the exact version to detect later modifications
 	}
 	return !s.Conclusive() || !d.Conclusive()
 }
@@ -358,16 +352,16 @@ func (r *Rules) skips(v *content.Version) bool {
 	return v.Kind == content.Special || (v.Kind == content.Link && r.Links != LinksKeep)
 }
 
-// MayHideFolder reports whether v is a skipped symlink whose name is not selected although files under it
-// could be, as with --include '*.csv'. If it points to a folder, the listing sets its ETag to [LinkToFolder].
+// MayHideFolder reports whether v is a skipped symlink that the filter excludes by name but that could lead to matching files, as
+// with --include '*.csv'. The caller should then check whether it points to a folder.
 func (r *Rules) MayHideFolder(path string, v *content.Version) bool {
 	return v.Kind == content.Link && r.skips(v) && !r.Filter.SelectsPath(path) && !r.Filter.SkipsFolder(path+"/")
 }
 
-// LinkToFolder is the ETag that marks a symlink to a folder; see [Rules.MayHideFolder].
+// LinkToFolder is the placeholder ETag of a symlink that points to a folder.
 const LinkToFolder = "/"
 
-// hidesFolder reports whether v, which may be nil, counts as a skipped symlink even though the filter excludes it.
+// hidesFolder reports whether v is a skipped symlink to a folder that may contain files matching the filter. v may be nil.
 func (r *Rules) hidesFolder(path string, v *content.Version) bool {
 	return v != nil && v.ETag == LinkToFolder && r.MayHideFolder(path, v)
 }

@@ -41,8 +41,8 @@ func (d Destruction) Check() *errcode.Error {
 // Destroys reports whether a sync removes files from its source, or deletes files at its destination.
 func (s *Spec) Destroys() bool { return s.RemoveSource || s.Delete != "" }
 
-// MovesFolderItself reports whether a move applies to the source folder itself rather than its contents, as
-// with SRC/. or a filter. url is the source, including any trailing dot.
+// MovesFolderItself reports whether the source folder itself is moved. Only its contents are moved if url ends in "/." or a
+// filter is set.
 func (s *Spec) MovesFolderItself(url string) bool {
 	return s.RemoveSourceDirs && !s.Filter.Restricts() && path.Base(url) != "."
 }

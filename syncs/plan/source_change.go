@@ -7,44 +7,42 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// SourceChange is the state of a sync whose index was built with a different source, such as yesterday's
-// snapshot, or a different server or user on either side. The index still identifies the destination files
-// that the sync owns. The change is complete once a run with deletions succeeds.
+// SourceChange tracks a sync whose source folder, or whose server or user on either side, has changed since it last ran. The
+// saved state is kept, since it still shows which destination files the sync wrote. The change is complete once the sync has
+// succeeded, including its deletions.
 type SourceChange struct {
-	// Pending is set while the index still holds versions from the old source. No run starts until
-	// [Trust.Apply] has removed them.
+	// Pending is set until the old source's file versions have been cleared from the saved state. The sync cannot run until then.
 	Pending bool `record:"pending"`
 	// SameSource is set if the source folder is unchanged. SourceMoved and DestinationMoved are set if that
 	// side has a different URL, server, user or disk.
 	SameSource       bool `record:"same_source"`
 	SourceMoved      bool `record:"source_moved"`
 	DestinationMoved bool `record:"destination_moved"`
-	// Predecessor names the sync that used the old source, until it is removed, or is "" if that was this
-	// sync. Created, Index and Mounts describe the predecessor.
+	// Predecessor is the name of the sync that this one replaces. It is empty once that sync is removed, or if there is none.
+	// Created, Index and Mounts are copied from it.
 	Predecessor string    `record:"predecessor"`
 	Created     time.Time `record:"predecessor_created"`
 	Index       Table     `record:"index"`
 	Mounts      []string  `record:"mounts"`
-	// PredecessorCanceled is set if this change canceled an unfinished run of the predecessor.
+	// PredecessorCanceled is set if the replaced sync was still running and had to be canceled.
 	PredecessorCanceled bool `record:"predecessor_canceled"`
-	// Files is the number of inherited files, and Limit is the number a run may delete without approval.
-	// While Pending is set, both refer to an earlier, incomplete change.
+	// Files is the number of files copied from the old source, and Limit is how many may be deleted without approval. While Pending
+	// is set, both still describe the previous source change, if it was incomplete.
 	Files int64 `record:"files"`
 	Limit int64 `record:"limit"`
 }
 
-// BlocksRuns reports whether runs must wait until the change is applied. c may be nil.
+// BlocksRuns reports whether the sync must wait for the source change to be applied before it can run. c may be nil.
 func (c *SourceChange) BlocksRuns() bool { return c != nil && (c.Pending || c.Predecessor != "") }
 
 // MovesDestination reports whether the destination's server or user changed. c may be nil.
 func (c *SourceChange) MovesDestination() bool { return c != nil && c.DestinationMoved }
 
-// Applied returns the updated change after [Trust.Apply] has kept the given number of files in the index.
+// Applied returns the state after the source change has been applied. files is the number of previously synced files.
 //
-// If most of them are missing from the new source, the user may intend to merge both sources into one folder,
-// so deleting them requires approval. Every deletion requires approval if the index mixes several sources
-// because earlier deletions were held, or with [DeleteAll] at a new destination, whose files the user never
-// agreed to delete.
+// If most of them are missing from the new source, the user may intend to merge both sources, so deleting them requires approval.
+// Every deletion requires approval if the files came from several earlier sources. The same goes for --delete=all at a new
+// destination, whose files the user never agreed to delete.
 func (c SourceChange) Applied(spec *Spec, files int64) *SourceChange {
 	switch {
 	case c.DestinationMoved && spec.Delete == DeleteAll:
@@ -52,10 +50,9 @@ func (c SourceChange) Applied(spec *Spec, files int64) *SourceChange {
 	case c.Files == 0:
 		c.Limit = files / 2
 	case files > c.Files:
-		// Suppose photos and then music are synced into one folder with --delete. Deleting the photos is
-		// held, so the index has both. When the photos are synced again, the music may be less than half of
-		// the index and would be deleted without approval. See syncactor's
-		// TestSyncsThatFillOneFolderDoNotDeleteEachOthersFiles.
+		// Suppose photos and then music are synced into one folder with --delete, and deleting the photos is never approved. When the
+		// photos are synced again, the music may be less than half of the files and would be deleted without approval. See
+		// syncactor's TestSyncsThatFillOneFolderDoNotDeleteEachOthersFiles.
 		c.Limit = 0
 	default:
 		c.Limit = min(c.Limit, files/2)
@@ -66,7 +63,7 @@ func (c SourceChange) Applied(spec *Spec, files int64) *SourceChange {
 	return &c
 }
 
-// holds returns the reason that the deletions require approval, or "". c may be nil.
+// approvalReason returns the reason that the deletions require approval, or "" if they do not. c may be nil.
 func (c *SourceChange) holds(deletions int64) string {
 	if c == nil || (c.Files == 0 && !c.DestinationMoved) || deletions <= c.Limit {
 		return ""
@@ -84,8 +81,8 @@ func (s *Spec) SameDestination(o *Spec) bool {
 	return SameFolder(s.Template.LocatedDestination(), o.Template.LocatedDestination())
 }
 
-// IsSuccessorOf reports whether s is the same command as o with a different source. Named and scheduled syncs
-// are never replaced.
+// IsSuccessorOf reports whether s replaces o because both write to the same destination. Named and scheduled syncs are never
+// replaced.
 func (s *Spec) IsSuccessorOf(o *Spec) bool {
 	return s.Unnamed() && o.Unnamed() && s.SameDestination(o)
 }

@@ -25,7 +25,7 @@ import (
 // Limits of a Spec.
 const (
 	maxSyncName = 64
-	// maxListed limits the total size in bytes of the patterns, paths and checksums stored in a record.
+	// maxInlineListSize limits the total size in bytes of the patterns, paths and checksums stored with a sync's settings.
 	maxListed = 1 << 20
 	// MaxKeepRuns limits [Options.KeepRuns].
 	MaxKeepRuns = 1000
@@ -34,7 +34,7 @@ const (
 	maxExpectEvery = 366 * 24 * time.Hour
 )
 
-// exampleFile is the placeholder path used to validate a template.
+// exampleFile is the placeholder file name used to validate the transfer settings of a sync.
 const exampleFile = "x"
 
 // Spec holds the settings of a sync, including secrets. The tags name the API and record fields; see package
@@ -57,34 +57,34 @@ type Spec struct {
 	// BackupDir is the URL of a folder on the destination's server for replaced and deleted files, or "".
 	BackupDir string   `option:"backup_dir"`
 	Links     LinkMode `option:"links"`
-	// Perms copies the permission bits; see [Rules.Mode].
+	// Perms enables copying permission bits.
 	Perms bool `option:"perms"`
 	// StableFor is how long a source file must be unchanged before it is copied. Zero disables the wait.
 	StableFor time.Duration `option:"stable_for"`
-	// DryRun reports the plan without changing the destination or the index.
+	// DryRun reports what would be done without changing any files or saved state.
 	DryRun bool `record:"dry_run"`
 	// Checksums maps paths to expected checksums.
 	Checksums map[string]content.Checksum
-	// LongList is set by [Normalize] if Filter.Files and Checksums are stored outside the record.
+	// LongList refers to the file list and checksums if they are too large to store inline.
 	LongList ListRef `record:"long_list,omitempty"`
 	Options  `option:",inline"`
 
 	// Every and Cron are the schedule. If neither is set, the sync runs only on request.
 	Every time.Duration `option:"every"`
 	Cron  string        `option:"cron"`
-	// ExpectEvery raises sync.silent if no file arrives for this long. Zero disables the check.
+	// ExpectEvery triggers the sync.silent event if no file is copied for this long. Zero disables the check.
 	ExpectEvery time.Duration `option:"expect_every"`
-	// Task is an optional webhook or command that runs at the end of each run.
+	// Task is an optional webhook or command that is invoked each time the sync finishes.
 	Task          *task.Spec
 	Notifications []request.Notification `record:"notifications"`
 
-	// Binding is set internally for the batches of a run that is bound to a dry run.
+	// Binding, if not nil, restricts the sync to the changes shown by a dry run. It is set internally.
 	Binding *Binding `record:"binding"`
-	// Submission is set internally by each run.
+	// Submission records when the sync was requested. It is set internally.
 	Submission Submission `record:"order,omitempty"`
 }
 
-// Options holds the settings shared by [Spec] and [Rules]. Readers of record format 4 do not support them.
+// Options holds the settings shared by [Spec] and [Rules]. They were added after version 4 of the storage format.
 type Options struct {
 	// KeepRuns is the number of runs to keep in the history, or 0 for the default.
 	KeepRuns int `option:"keep_runs"`
@@ -111,12 +111,11 @@ type Options struct {
 	ArchiveDir string `option:"archive_dir"`
 	// RemoveSourceDirs also removes empty source folders, including the source itself.
 	RemoveSourceDirs bool `option:"remove_source_dirs"`
-	// Outbox treats copies that disappear from the destination as collected by a recipient. Without
-	// RemoveSource, this makes the sync a feed.
+	// Outbox assumes that a recipient removes files from the destination, so missing files are not copied again.
 	Outbox bool `option:"outbox"`
-	// DoneFile is the [filter.DonePattern] for marker files, or "" if none are required.
+	// DoneFile is the name pattern of the files, such as _SUCCESS, that mark other files as ready to copy. It may be empty.
 	DoneFile string `option:"done_file"`
-	// RequireListed makes a run incomplete if any listed path is missing, rather than only if all are.
+	// RequireListed makes it an error if any path in the file list is missing, rather than only if all are.
 	RequireListed bool `option:"require_listed"`
 }
 
@@ -156,8 +155,8 @@ func (s *Spec) compareMode() CompareMode {
 	return CompareIfCheaper
 }
 
-// RewriteLabel marks a single run that also copies unchanged files to update their object headers. Listings
-// do not include headers, and some cannot be read back.
+// RewriteLabel is the label that makes a sync also copy unchanged files, to update their object headers. Headers cannot be
+// compared, because listings omit them and some cannot be read back.
 const RewriteLabel = "godwit/rewrite"
 
 // Rewrites reports whether [RewriteLabel] applies.
@@ -165,7 +164,7 @@ func (s *Spec) Rewrites() bool {
 	return s.Template.Labels[RewriteLabel] != "" && s.compareMode() == CompareOrOverwrite
 }
 
-// ends returns a key that identifies the source and destination of t.
+// locationsKey returns a key that identifies the source and destination of t.
 func ends(t *request.Spec) string {
 	return FolderOf(t.LocatedSource()) + "\x00" + FolderOf(t.LocatedDestination())
 }
@@ -180,8 +179,7 @@ func FolderOf(e place.End) string {
 	return e.Account.Qualify(url)
 }
 
-// SameEnds reports whether two normalized specs have the same source and destination, and can therefore share
-// an index.
+// SameEnds reports whether two normalized specs have the same source and destination.
 func (s *Spec) SameEnds(o *Spec) bool {
 	source, destination := MovedEnds(&s.Template, &o.Template)
 	return !source && !destination
@@ -196,14 +194,14 @@ func MovedEnds(from, to *request.Spec) (source, destination bool) {
 // Equal reports whether two normalized specs have the same settings.
 func (s *Spec) Equal(o *Spec) bool { return reflect.DeepEqual(s, o) }
 
-// HasRunLimit reports whether a rate or connection limit applies to the whole run. Each batch and transfer
-// uses the full limit, so they must run one at a time.
+// HasRunLimit reports whether the sync has an overall rate or connection limit. Each of its transfers uses the full limit, so
+// they must run one at a time.
 func (s *Spec) HasRunLimit() bool { return s.Template.HasOwnRate() || s.Template.Connections > 0 }
 
-// ChangesFolders reports whether a run ends by creating or removing folders, or by setting their modes.
+// ChangesFolders reports whether the sync creates or removes folders, or sets their permissions, after copying the files.
 func (s *Spec) ChangesFolders() bool { return s.Perms || s.EmptyDirs || s.RemoveSourceDirs }
 
-// Rules returns the rules for the run with the given number and start time.
+// Rules returns the rules for one execution of the sync, given its sequence number and start time.
 func (s *Spec) Rules(run int64, started time.Time) *Rules {
 	source := s.Template.Source.Scheme()
 	destination := s.Template.Destination.Scheme()
@@ -272,7 +270,7 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	return f.In(namespace.Of(s.Name)), err
 }
 
-// below returns a copy of t for the given relative path.
+// specForPath returns a copy of t that refers to the file at the given relative path.
 func below(t request.Spec, path string) request.Spec {
 	t.Source.Place = t.Source.Below(path)
 	if t.Direction == request.Upload {
@@ -497,7 +495,7 @@ func normalizeLists(s *Spec) *errcode.Error {
 
 func checkSchedule(s *Spec) *errcode.Error { return schedule.Check(s.Every, s.Cron) }
 
-// normalizeEnd validates the settings that apply when a run finishes.
+// normalizeHooks validates the task and the notifications that are triggered when the sync finishes.
 func normalizeEnd(s *Spec) (e *errcode.Error) {
 	if s.Task != nil {
 		if s.Task.Kind != task.Webhook && s.Task.Kind != task.Exec {

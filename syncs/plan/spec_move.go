@@ -13,7 +13,7 @@ import (
 
 const maxStableFor = 30 * 24 * time.Hour
 
-// normalizeMove validates the settings for moves and feeds.
+// normalizeMove validates the --remove-source and --outbox settings.
 func normalizeMove(s *Spec) *errcode.Error {
 	const field = "remove_source"
 	s.RemoveSource = s.RemoveSource || s.ArchiveDir != ""
@@ -81,7 +81,7 @@ func checkStableFor(s *Spec) *errcode.Error {
 	return nil
 }
 
-// updateMove implements [Spec.Updated] for the move settings.
+// updateMove adjusts the settings in next that depend on --remove-source, --archive-dir and --outbox.
 func (s *Spec) updateMove(next *Spec, named func(field string) bool) *errcode.Error {
 	switch {
 	case s.ArchiveDir != "" && next.ArchiveDir == "" && !named("remove_source"):
@@ -95,9 +95,8 @@ func (s *Spec) updateMove(next *Spec, named func(field string) bool) *errcode.Er
 		next.Outbox = next.Outbox && named("outbox")
 		next.RemoveSourceDirs = false
 	}
-	// Reset the --if-exists default when the kind of sync may have changed. With a mirror's default, a move
-	// would overwrite the only copy of a file. With a feed's default, a mirror would fail on every changed
-	// file.
+	// The default for --if-exists depends on the kind of sync, so reset it. Otherwise a move could overwrite the only copy of a
+	// file, or an ordinary sync could fail on every changed file.
 	if (moves || next.Outbox || s.IsFeed()) && !named("if_exists") && s.IfExists == s.defaultIfExists() {
 		next.IfExists = ""
 	}
@@ -111,13 +110,13 @@ func (s *Spec) defaultIfExists() request.IfExists {
 	return request.IfExistsOverwrite
 }
 
-// mayHaveRecipient reports whether another program may collect the copied files.
+// mayHaveRecipient reports whether another program may remove the copied files from the destination.
 func (s *Spec) mayHaveRecipient() bool {
 	return s.Outbox || (s.RemoveSource && (s.Task != nil || s.Every != 0 || s.Cron != ""))
 }
 
-// AwaitsEvents reports whether s is an inbox: a move that modifies no files while an event is undelivered,
-// because the recipient may clear the destination.
+// AwaitsEvents reports whether s is a move that must not modify files until its last notification event is delivered. The
+// recipient may clear the destination when it receives an event.
 func (s *Spec) AwaitsEvents() bool { return s.RemoveSource && s.Task != nil && !s.Outbox }
 
 // MayRename reports whether s renames files when the backend supports it. Archiving requires a copy.
@@ -125,9 +124,8 @@ func (s *Spec) MayRename() bool {
 	return s.RemoveSource && s.ArchiveDir == "" && s.Template.MayRename()
 }
 
-// renamesFiles reports whether s tries to rename each file instead of copying it. An inbox does not, because
-// its recipient may clear files that no event has reported yet. A copied file can be copied again, but a
-// renamed one would be lost. See TestMoveRenames, case "an inbox".
+// renamesFiles reports whether s tries to rename each file instead of copying it. Renaming is unsafe if the recipient may clear
+// the destination after any event, since a renamed file has no source left to copy again. See TestMoveRenames, case "an inbox".
 func (s *Spec) renamesFiles() bool { return s.MayRename() && !s.AwaitsEvents() }
 
 // RenamesFolders reports whether s renames whole folders that do not exist at the destination. This requires

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// BatchesPerNode is the number of a run's batches that are active on each node. Several are needed to keep a
-// node busy, because starting and finishing a batch takes multiple state store requests.
+// BatchesPerNode is how many batches of one sync run concurrently on each node. Several are needed to keep a node busy, because
+// starting and finishing a batch takes multiple state store requests.
 const BatchesPerNode = 3
 
-// In a cluster, the first and last pages of a plan are split so that short runs use all nodes and the nodes
-// finish together. Cost is measured in bytes.
+// In a cluster, the work at the start and end of a sync is split into smaller batches, so that short syncs use all nodes and the
+// nodes finish together. The cost of a batch is measured in bytes.
 const (
 	// FileWork is the fixed cost per file, and minBatchWork is the minimum cost of a batch.
 	FileWork     = 16 << 10
@@ -19,17 +19,16 @@ const (
 	// cost.
 	partsPerNode    = BatchesPerNode + 1
 	maxPartsPerNode = 32
-	// Up to maxLookahead pages are buffered so that the last pages can be recognized before they are split. A
-	// page buffered for lookaheadTime is released when the next page arrives.
+	// Up to maxLookahead pages are buffered, for about lookaheadTime, to detect the end of the plan in time to split it evenly.
 	maxLookahead  = 64
 	lookaheadTime = slowPage
-	// A full page of files averaging less than tinyFile bytes takes about as long to copy as to list. Such
-	// pages are not buffered, and the first openingPages of them are split into one part per node.
+	// Files smaller than tinyFile bytes take about as long to copy as to list, so buffering them would only add delay. Instead, the
+	// first initialPages pages of such files are split evenly among the nodes.
 	tinyFile     = 8 << 10
 	openingPages = 16
 )
 
-// Split divides pages into parts for the given number of nodes; see [Page.Parts].
+// Split divides pages into batches so that the work is spread across the given number of nodes.
 func Split(pages iter.Seq2[*Page, error], nodes int, now func() time.Time) iter.Seq2[*Page, error] {
 	if nodes < 2 {
 		return pages
@@ -137,7 +136,7 @@ func (p *Page) isTiny() bool {
 	return pending.Files >= PageEntries && pending.Bytes < pending.Files*tinyFile
 }
 
-// work returns the cost of e for its batch. A large file's transfer is scheduled separately.
+// cost returns the estimated cost of processing e. The size of a large file is not included, since it is copied separately.
 func (e *Entry) work() int64 {
 	switch {
 	case e.Action == NoAction || e.Action == Delete:
@@ -148,7 +147,7 @@ func (e *Entry) work() int64 {
 	return FileWork + e.Size()
 }
 
-// Parts returns the page's entries in one or more parts. Each part is stored as a page and becomes a batch.
+// Parts returns the page's entries, split into one or more batches.
 func (p *Page) Parts() (parts [][]Entry) {
 	start := 0
 	for _, end := range p.cuts {

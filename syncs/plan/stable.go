@@ -6,10 +6,9 @@ import (
 	"godwit/transfer/content"
 )
 
-// maxGrace limits [Rules.grace].
 const maxGrace = 15 * time.Second
 
-// Observation records a source version and when a node first saw it, by that node's clock. It is immutable.
+// Observation records when a version of a source file was first seen, to tell how long it has been unchanged. It is immutable.
 type Observation struct {
 	Version content.Version
 	Since   time.Time
@@ -24,12 +23,11 @@ func (r *Rules) SourceChanged(before, now content.Version) bool {
 	return before.Compare(&now) == content.Unequal
 }
 
-// grace returns how early a file may be planned before it is stable; its batch waits out the remainder.
-// Otherwise a sync whose interval equals StableFor would often just miss a file and defer it for a whole
-// interval.
+// grace returns how long the sync is willing to wait for a file that is almost old enough to count as stable. Without it, a sync
+// whose interval equals StableFor would often just miss a file and postpone it for a whole interval.
 func (r *Rules) grace() time.Duration { return min(r.StableFor/4, maxGrace) }
 
-// StableIn returns how long a batch must wait before its final check of e's source.
+// StableIn returns how much longer the source file must stay unchanged before it can be copied.
 func (r *Rules) StableIn(e *Entry) time.Duration {
 	if r.StableFor == 0 || e.Observation == nil {
 		return 0
@@ -37,7 +35,7 @@ func (r *Rules) StableIn(e *Entry) time.Duration {
 	return min(r.StableFor-r.Now().Sub(e.Observation.Since), r.grace())
 }
 
-// observe updates e's observation and reports whether its source is stable or about to be.
+// checkStable records the current version of the source file and reports whether it has been unchanged for (almost) long enough.
 func (r *Rules) observe(e *Entry) bool {
 	if r.StableFor == 0 || e.hasSyncedSource() || r.Filter.Done.Matches(e.Path) {
 		e.Observation = nil

@@ -2,7 +2,7 @@ package plan
 
 import "godwit/transfer/errcode"
 
-// Step is a phase of a run.
+// Step is a phase of a sync.
 type Step string
 
 // The steps, in order.
@@ -14,13 +14,13 @@ const (
 	// StepRetry retries failed entries.
 	StepRetry  Step = "RETRY"
 	StepDelete Step = "DELETE"
-	// StepUnblock copies the files that were blocked until the deletions finished.
+	// StepUnblock copies the files that could not be written until conflicting files were deleted.
 	StepUnblock Step = "UNBLOCK"
 	// StepRemove removes the source files that earlier steps copied.
 	StepRemove Step = "REMOVE"
-	// StepCopyDone copies the marker files whose files have arrived; see [Spec.FinalSteps] for its position.
+	// StepCopyDone copies each done file (such as _SUCCESS) once the files it marks as complete have been copied.
 	StepCopyDone Step = "COPY_DONE"
-	// StepRemoveDone removes the marker files whose files were removed from the source.
+	// StepRemoveDone removes each done file from the source once the files it marks as complete have been removed.
 	StepRemoveDone Step = "REMOVE_DONE"
 )
 
@@ -49,8 +49,7 @@ func (s Step) HasWork(c *Counts) bool {
 // PrepareStep assigns actions to entries for any step after the first and reports whether it changed any.
 func (r *Rules) PrepareStep(entries []Entry, step Step) (changed bool) {
 	for i, e := range entries {
-		// The run stopped copying because the destination is full, and removes only the sources of complete
-		// copies. Unprocessed files fail.
+		// Copying stopped early because the destination is full. Mark the remaining files as failed so that their sources are kept.
 		if step == StepRemove && !e.hasOutcome() {
 			entries[i].Fail(errNoSpace())
 			changed = true

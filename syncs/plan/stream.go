@@ -93,7 +93,7 @@ func (l *listing) take(path string) (v *content.Version, known bool) {
 	return nil, true
 }
 
-// index reads the pages of the last run entry by entry.
+// index iterates over the entries saved by the previous sync run.
 type index struct {
 	next func() ([]Entry, error, bool)
 	stop func()

@@ -8,21 +8,21 @@ import (
 	"godwit/transfer/evidence"
 )
 
-// This file prevents a delayed sync from destroying files written after it was submitted. Batches check the
-// time of each file they replace or move. That does not work for deletions, because files in a folder that
-// was moved in keep their old times, so a delayed sync needs approval to delete files it did not write.
+// This file prevents a delayed sync from destroying files that were written after it was requested. Modification times are
+// checked before a file is overwritten or moved. That does not work for deletions, because files keep their old times when their
+// folder is moved, so a delayed sync needs approval to delete files it did not write.
 
-// Submission describes the user request that a sync's runs are executing.
+// Submission records when the user requested a sync and whether it has been delayed since.
 type Submission struct {
 	evidence.Submission `record:",inline"`
-	// Resumed is set if the sync relists its folders after a pause, a crash or an outage that exhausted its retries. A
-	// single failed request sets only Delayed, so that brief errors do not make a mirror wait for approval.
+	// Resumed is set if the sync had to start over after a pause, a crash or a long outage. It is not set for a single failed
+	// request, so that brief errors do not make deletions require approval.
 	Resumed bool `record:"resumed"`
-	// FirstRun is the lowest [Entry.Run] among the files synced for this submission.
+	// FirstRun is the number of the first sync run whose results belong to this request.
 	FirstRun int64 `record:"first_run"`
 }
 
-// AfterWait returns the spec to use when a run continues after a delay.
+// AfterWait returns a spec that is marked as delayed, for use when the sync continues after an interruption.
 func (s *Spec) AfterWait() *Spec {
 	if s.Submission.Delayed || s.Submission.Time.IsZero() {
 		return s
@@ -40,8 +40,8 @@ func (s *Spec) AfterFailure() *Spec {
 	return s.AfterWait()
 }
 
-// keepLaterChange fails a mirror entry if an earlier run of the same submission copied the file and the copy
-// was then replaced, or removed a second time. It does not depend on clocks. last is the earlier run's entry.
+// protectLaterChanges keeps a resumed sync from undoing changes made to a file after the sync copied it. It fails the entry if
+// the copy has since been replaced, or has been removed twice. It does not depend on clocks.
 func (r *Rules) keepLaterChange(e, last *Entry) {
 	seen := r.Submission.Resumed && last != nil && last.Run >= r.Submission.FirstRun
 	if !seen || e.Source == nil || e.Action == NoAction || r.DeliversOnce() {
@@ -54,7 +54,7 @@ func (r *Rules) keepLaterChange(e, last *Entry) {
 	missing := e.Destination == nil && e.Synced != nil && e.Synced.Source.Compare(e.Source) != content.Unequal
 	switch {
 	case missing && (failedWith(errcode.DestEmptied) || (delivered && last.Outcome == Repaired)):
-		// Otherwise a program that collects the copies would receive them again on every retry.
+		// Otherwise a program that removes files from the destination would receive them again on every retry.
 		e.Fail(errcode.Errorf(errcode.DestEmptied, "destination file disappeared twice; "+
 			"run the command again to copy it, or use 'godwit sync --outbox' if a program collects the files"))
 	case e.Destination == nil, e.Action != Copy:
@@ -63,8 +63,8 @@ func (r *Rules) keepLaterChange(e, last *Entry) {
 	}
 }
 
-// OwnCopy returns the record of the file that the sync is known to have written or adopted, or nil. A file
-// that merely resembles an interrupted copy could be a user's edit of the same size; see [Rules.recoverCopy].
+// OwnCopy returns the file's last synced state if the destination is known to be a copy of the source, and nil otherwise. A file
+// that only looks like the result of an interrupted copy does not count, since a user could have written it.
 func (e *Entry) OwnCopy() *Synced {
 	s := e.Synced
 	if s == nil || s.Source == unknownSource(s.Source.Kind) || (s.isArrival() && s.Superseded) {
@@ -73,8 +73,8 @@ func (e *Entry) OwnCopy() *Synced {
 	return s
 }
 
-// Holds returns the reason that a run's deletions require approval, or "". foreign is the number of files to
-// delete that the sync did not write or that were modified since.
+// Holds returns the reason that the deletions require approval, or "" if they do not. foreign is the number of files to delete
+// that the sync did not write or that were modified since.
 func (o *Submission) Holds(foreign int64) string {
 	if !o.Resumed || foreign == 0 {
 		return ""

@@ -1,7 +1,6 @@
 package plan
 
-// PageRef refers to a stored page of entries, or to a stored part of a [Table]. The zero value
-// refers to no entries.
+// PageRef refers to a stored page of entries, or to a stored list of further references. The zero value refers to nothing.
 type PageRef struct {
 	Name string
 	// Last is the last path in the referenced pages.
@@ -11,8 +10,8 @@ type PageRef struct {
 	Counts Counts
 }
 
-// Table lists a run's pages in path order. It stays small because older references are themselves stored in
-// pages.
+// Table is a sorted list of references to the stored pages of a sync plan. To keep it small, older references are grouped and
+// stored separately, forming a tree.
 type Table []PageRef
 
 // Len returns the number of pages of entries.
@@ -39,7 +38,7 @@ func (t Table) Last() string {
 	return t[len(t)-1].Last
 }
 
-// Untouched returns the reference that a partial run uses to keep an index page without reading it.
+// Untouched returns r with its counts cleared, for reusing a stored page whose files were not examined.
 func (r PageRef) Untouched() PageRef {
 	r.Counts = Counts{}
 	return r

@@ -7,13 +7,13 @@ import (
 	"godwit/transfer/place"
 )
 
-// Trust specifies which indexed versions are still valid after a [SourceChange].
+// Trust specifies which recorded file versions are still valid after a sync's source or server has changed.
 type Trust struct{ Source, Destination Evidence }
 
-// Evidence selects which versions of one side are trusted.
+// TrustLevel selects which recorded file versions are trusted.
 type Evidence uint8
 
-// Evidence values.
+// TrustLevel values.
 const (
 	NoVersions Evidence = iota
 	// HashedVersions trusts versions whose ETag is a content hash, which is valid on any server.
@@ -21,7 +21,7 @@ const (
 	AllVersions
 )
 
-// Trust returns which indexed versions remain valid for spec.
+// Trust returns which recorded file versions remain valid after the change.
 func (c *SourceChange) Trust(spec *Spec) Trust {
 	evidence := func(e place.End, moved bool) Evidence {
 		switch {
@@ -45,9 +45,8 @@ func (e Evidence) includes(v *content.Version) bool {
 	return e == AllVersions || (e == HashedVersions && strings.Trim(digits, "0") != "")
 }
 
-// Apply returns the index entries that the sync owns. Unless both versions of an entry are still valid, its
-// source version is cleared so that the next run compares content. The destination version is kept to track
-// ownership.
+// Apply returns the entries for previously synced files, with untrusted source versions cleared so that the next sync run
+// compares their content. Destination versions are kept, since they show which files the sync wrote.
 func (t Trust) Apply(entries []Entry) (own []Entry) {
 	for _, e := range entries {
 		if e.Synced == nil || e.Removed {

@@ -7,9 +7,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Audit compares a destination listing with the index and yields an entry for each selected file that was in
-// sync. The outcome is Unchanged if the file matches, Failed if it does not, and Skipped if that cannot be
-// determined. A feed's collected copies are omitted.
+// Audit checks a destination listing against the state recorded by the last sync and yields an entry for each synced file. The
+// outcome is Unchanged if the file matches, Failed if it does not, and Skipped if that cannot be determined. Files that a
+// recipient is expected to remove are omitted if they are missing.
 //
 // If an entry has action Verify, the caller must read the file and call [Entry.VerifyCRC64]. If read is true,
 // files are read even if their version is unchanged.
