@@ -44,7 +44,7 @@ func (a *batchActor) limits(whyNoSlot string) (limits []string) {
 		gate = a.cfg.GateLimit(t)
 	}
 	switch {
-	case s.path.Held():
+	case s.path.Throttled():
 		limits = append(limits, "the speed is limited by "+admission.DescribeLink(s.path.Slowest(), t))
 	case gate != "":
 		limits = append(limits, "the speed is limited by "+gate)

@@ -24,7 +24,7 @@ func (t *transferActor) mustWait(ctx actor.Context) bool {
 	}
 	_ = t.apply(ctx, transfer.MustWait{Pause: answer.Pause, Until: answer.Until, Reason: answer.Message})
 	if !t.state.Waits() && t.slot.path != nil {
-		t.slot.path.Finish()
+		t.slot.path.StopThrottling()
 	}
 	return t.state.Waits()
 }

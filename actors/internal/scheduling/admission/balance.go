@@ -29,14 +29,14 @@ const (
 	minStay = 5 * time.Second
 	// A node that just took on extra load keeps jobs with less than nearlyDoneTime left. Moving them would only tie up another
 	// node.
-	finishOwn = 10 * time.Second
+	nearlyDoneTime = 10 * time.Second
 	// returnAfter is how long a shard moved here by load balancing may be idle before it is returned to its default owner.
 	returnAfter = 30 * time.Second
 	// A node gives up its shards after being low on disk space or memory for shortageDelay. The delay gives other nodes time to
 	// report a shared problem, such as a full network disk. The node waits recoveryDelay before accepting shards again, since its
 	// own jobs may have caused the shortage.
-	shortAfter   = 6 * time.Second
-	recoverAfter = 30 * time.Second
+	shortageDelay = 6 * time.Second
+	recoveryDelay = 30 * time.Second
 )
 
 // Gossip exchanges load reports with other nodes. Implementations must be safe for concurrent use and must not block.
@@ -60,7 +60,7 @@ type Balancing struct {
 	// Constrained reports whether the node is low on disk space or memory. SetDegraded is called with true when the node must give
 	// up its shards for that reason, and with false when it recovers.
 	Constrained func() bool
-	Short       func(bool)
+	SetDegraded func(bool)
 	// MoveShards starts moving shards and returns the ones that cannot be moved right now.
 	MoveShards func(ctx context.Context, shardMoves []ShardMove) (refused []int)
 }
@@ -91,47 +91,47 @@ type balancer struct {
 	freed       [turnoverTicks]freedSlots
 	speedometer placement.Speedometer
 	// straggler is the slower node that this node offers to take jobs from. anyBusy is true if any node has running jobs.
-	helps   string
-	anyBusy bool
+	straggler string
+	anyBusy   bool
 	// lastHelpedAt is when this node last saw a slower node offload shards.
-	helped time.Time
+	lastHelpedAt time.Time
 	// previousLoads holds the node loads from the previous tick if they were unbalanced, and is nil otherwise.
-	intent map[string]placement.Load
+	previousLoads map[string]placement.Load
 	// leaving maps each shard that is being moved off this node to the deadline of the move.
 	leaving map[int]time.Time
 	// noRequestsAt is the last time no other node was waiting to take over a shard from this node.
-	unrequested time.Time
+	noRequestsAt time.Time
 	// movingUntil is the time until which this node tells its peers that it is moving shards.
 	movingUntil time.Time
-	borrowed    map[int]*stay
+	borrowed    map[int]*residency
 	rerouted    map[int]*reroutedShard
 	// refused maps shards whose move was rejected to the time when it may be retried.
 	refused map[int]time.Time
 	// placedJobs counts the new jobs assigned to each node recently, which load reports do not reflect yet.
-	placed      map[string]int
+	placedJobs  map[string]int
 	placedSince time.Time
 	// degraded is true while the node is marked as low on resources. To debounce it, flipPendingSince records when a change began.
-	short         bool
-	shortChanging time.Time
+	degraded         bool
+	flipPendingSince time.Time
 }
 
 // residency records when a shard was moved to this node and when it last had jobs.
-type stay struct{ arrived, used time.Time }
+type residency struct{ arrived, used time.Time }
 
 func newBalancer() *balancer {
 	return &balancer{
-		unrequested: time.Now(),
-		leaving:     map[int]time.Time{},
-		borrowed:    map[int]*stay{},
-		rerouted:    map[int]*reroutedShard{},
-		refused:     map[int]time.Time{},
-		placed:      map[string]int{},
+		noRequestsAt: time.Now(),
+		leaving:      map[int]time.Time{},
+		borrowed:     map[int]*residency{},
+		rerouted:     map[int]*reroutedShard{},
+		refused:      map[int]time.Time{},
+		placedJobs:   map[string]int{},
 	}
 }
 
 // active reports whether load balancing is in progress, in which case the load must be checked more often.
 func (b *balancer) active(now time.Time) bool {
-	return b.anyBusy || b.helps != "" || len(b.leaving) > 0 || b.freed != [turnoverTicks]freedSlots{} || now.Before(b.movingUntil.Add(tickInterval))
+	return b.anyBusy || b.straggler != "" || len(b.leaving) > 0 || b.freed != [turnoverTicks]freedSlots{} || now.Before(b.movingUntil.Add(tickInterval))
 }
 
 // balance reports this node's load and moves shards to other nodes if necessary.
@@ -139,7 +139,7 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 	b := s.balancer
 	table := s.cfg.Balancing.Owners()
 	running := s.scheduler.runningByShard()
-	stable := s.followOwners(table, running, now)
+	stable := s.trackOwnership(table, running, now)
 	load, work := s.scheduler.load(func(w placement.Work) bool { return stable && b.mayMove(w, now) })
 	copy(b.freed[1:], b.freed[:])
 	b.freed[0] = s.scheduler.freed
@@ -152,10 +152,10 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 	load.Moving = now.Before(b.movingUntil)
 
 	loads := s.peerLoads()
-	s.hurryLeases(ctx, loads)
-	s.followShortage(loads, now)
+	s.renewIfImbalanced(ctx, loads)
+	s.updateDegraded(loads, now)
 	load = s.offerHelp(load, loads, now)
-	moves := b.decide(s.cfg.Node, load, maps.Clone(loads), work)
+	moves := b.planMoves(s.cfg.Node, load, maps.Clone(loads), work)
 	if len(moves) == 0 && !load.Moving {
 		moves = placement.Relieve(s.cfg.Node, loads, work)
 	}
@@ -163,7 +163,7 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 		load.Moving = true
 		b.movingUntil = now.Add(settleTime)
 	} else if stable {
-		moves = s.returns(now)
+		moves = s.idleShardMoves(now)
 	}
 	s.cfg.Balancing.Gossip.SetLoad(load)
 	shardMoves := make([]ShardMove, len(moves))
@@ -176,16 +176,16 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 // offerHelp adds the measured throughput to this node's load report and picks a slower node to take jobs from. It updates loads.
 func (s *slots) offerHelp(load placement.Load, loads map[string]placement.Load, now time.Time) placement.Load {
 	b := s.balancer
-	if loads[b.helps].Moving {
-		b.helped = now
+	if loads[b.straggler].Moving {
+		b.lastHelpedAt = now
 	}
-	load.Helps = b.helps
+	load.Helps = b.straggler
 	load = b.speedometer.Measure(load, s.cfg.Balancing.Transferred(), loads, now)
 	if _, takesPart := loads[s.cfg.Node]; takesPart {
 		loads[s.cfg.Node] = load
 	}
-	b.helps = placement.Straggler(s.cfg.Node, loads)
-	load.Helps = b.helps
+	b.straggler = placement.Straggler(s.cfg.Node, loads)
+	load.Helps = b.straggler
 	b.anyBusy = false
 	for _, l := range loads {
 		b.anyBusy = b.anyBusy || l.Running > 0
@@ -195,32 +195,32 @@ func (s *slots) offerHelp(load placement.Load, loads map[string]placement.Load, 
 
 // updateDegraded marks the node as degraded when it runs low on resources while other nodes do not, and clears the mark on
 // recovery.
-func (s *slots) followShortage(loads map[string]placement.Load, now time.Time) {
+func (s *slots) updateDegraded(loads map[string]placement.Load, now time.Time) {
 	b := s.balancer
 	othersAccept := false
 	for name, l := range loads {
 		othersAccept = othersAccept || (name != s.cfg.Node && !l.Closed)
 	}
-	short := s.cfg.Balancing.Constrained() && (b.short || othersAccept)
-	delay := recoverAfter
+	short := s.cfg.Balancing.Constrained() && (b.degraded || othersAccept)
+	delay := recoveryDelay
 	if short {
-		delay = shortAfter
+		delay = shortageDelay
 	}
 	switch {
-	case short == b.short:
-		b.shortChanging = time.Time{}
-	case b.shortChanging.IsZero():
-		b.shortChanging = now
-	case now.Sub(b.shortChanging) >= delay:
-		b.short = short
-		b.shortChanging = time.Time{}
-		s.cfg.Balancing.Short(short)
+	case short == b.degraded:
+		b.flipPendingSince = time.Time{}
+	case b.flipPendingSince.IsZero():
+		b.flipPendingSince = now
+	case now.Sub(b.flipPendingSince) >= delay:
+		b.degraded = short
+		b.flipPendingSince = time.Time{}
+		s.cfg.Balancing.SetDegraded(short)
 	}
 }
 
 // renewIfImbalanced renews the connection leases early if any node has both waiting jobs and free slots. Moving connections
 // between nodes takes three renewals, which would be too slow at the normal interval.
-func (s *slots) hurryLeases(ctx actor.Context, loads map[string]placement.Load) {
+func (s *slots) renewIfImbalanced(ctx actor.Context, loads map[string]placement.Load) {
 	for _, l := range loads {
 		if len(loads) > 1 && (l.Moving || (l.Waiting > 0 && l.Free() > 0)) {
 			s.renew(ctx)
@@ -232,9 +232,9 @@ func (s *slots) hurryLeases(ctx actor.Context, loads map[string]placement.Load) 
 // planMoves returns the shard moves that would put idle capacity on other nodes to use. To avoid flapping, the imbalance must
 // last for two ticks, and no plan is started while another node is moving shards. If a node starts moving shards between the
 // ticks, its earlier load is used, so that nodes that planned concurrently do not block each other.
-func (b *balancer) decide(self string, own placement.Load, loads map[string]placement.Load, work []placement.Work) []placement.Move {
-	before := b.intent
-	b.intent = nil
+func (b *balancer) planMoves(self string, own placement.Load, loads map[string]placement.Load, work []placement.Work) []placement.Move {
+	before := b.previousLoads
+	b.previousLoads = nil
 	if _, takesPart := loads[self]; !takesPart || own.Moving || len(work) == 0 {
 		return nil
 	}
@@ -247,7 +247,7 @@ func (b *balancer) decide(self string, own placement.Load, loads map[string]plac
 	}
 	moves := placement.Balance(self, loads, work)
 	if before == nil && len(moves) > 0 {
-		b.intent = loads
+		b.previousLoads = loads
 		return nil
 	}
 	return moves
@@ -273,7 +273,7 @@ func (s *slots) peerLoads() map[string]placement.Load {
 // trackOwnership tracks arriving and departing shards. It reports whether ownership is stable, meaning that all owners are known
 // and no other node is waiting for one of this node's shards. Requests older than moveTimeout are ignored, because they are
 // waiting for non-resumable jobs, which can take hours.
-func (s *slots) followOwners(table ownership.Table, running map[int][]string, now time.Time) (stable bool) {
+func (s *slots) trackOwnership(table ownership.Table, running map[int][]string, now time.Time) (stable bool) {
 	b := s.balancer
 	requested := false
 	for shard, row := range table {
@@ -291,7 +291,7 @@ func (s *slots) followOwners(table ownership.Table, running map[int][]string, no
 		case !own || !row.Lent:
 			delete(b.borrowed, shard)
 		case st == nil:
-			b.borrowed[shard] = &stay{now, now}
+			b.borrowed[shard] = &residency{now, now}
 		case s.scheduler.queuedIn[shard] > 0 || len(running[shard]) > 0:
 			st.used = now
 		}
@@ -305,9 +305,9 @@ func (s *slots) followOwners(table ownership.Table, running map[int][]string, no
 	}
 	maps.DeleteFunc(b.refused, func(_ int, until time.Time) bool { return now.After(until) })
 	if !requested {
-		b.unrequested = now
+		b.noRequestsAt = now
 	}
-	return table != nil && (!requested || now.Sub(b.unrequested) > moveTimeout)
+	return table != nil && (!requested || now.Sub(b.noRequestsAt) > moveTimeout)
 }
 
 // endMove clears the state of a finished or canceled shard move.
@@ -321,7 +321,7 @@ func (b *balancer) mayMove(w placement.Work, now time.Time) bool {
 	if _, refused := b.refused[w.Shard]; refused || b.rerouted[w.Shard] != nil {
 		return false
 	}
-	if w.Running > 0 && w.Left < finishOwn && now.Sub(b.helped) < minStay {
+	if w.Running > 0 && w.Left < nearlyDoneTime && now.Sub(b.lastHelpedAt) < minStay {
 		return false
 	}
 	st := b.borrowed[w.Shard]
@@ -330,7 +330,7 @@ func (b *balancer) mayMove(w placement.Work, now time.Time) bool {
 
 // idleShardMoves returns the moves that send idle shards back to their default owners. To save writes, shards that will be due
 // soon are moved in the same batch.
-func (s *slots) returns(now time.Time) (moves []placement.Move) {
+func (s *slots) idleShardMoves(now time.Time) (moves []placement.Move) {
 	due := false
 	for shard, st := range s.balancer.borrowed {
 		_, leaving := s.balancer.leaving[shard]
@@ -374,11 +374,11 @@ func (s *slots) place(now time.Time) string {
 	}
 	b := s.balancer
 	if now.Sub(b.placedSince) > settleTime {
-		clear(b.placed)
+		clear(b.placedJobs)
 		b.placedSince = now
 	}
-	node := placement.Roomiest(s.peerLoads(), b.placed)
-	b.placed[node]++
+	node := placement.Roomiest(s.peerLoads(), b.placedJobs)
+	b.placedJobs[node]++
 	return node
 }
 

@@ -95,7 +95,7 @@ func (a *bandwidthAccount) update(n int64, shared link.Shared) bool {
 }
 
 // overrides returns the time ranges during which a user manually allowed transfers over the network link.
-func (a *bandwidthAccount) openings() []link.Opening {
+func (a *bandwidthAccount) overrides() []link.Opening {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.shared.Openings

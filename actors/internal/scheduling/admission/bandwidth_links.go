@@ -54,14 +54,14 @@ type linkState struct {
 	now      func() time.Time
 	down, up tokenBucket
 	// These buckets enforce the cluster-wide rate limit when this node hands out bandwidth to the other nodes.
-	grantDown, grantUp tokenBucket
+	clusterDown, clusterUp tokenBucket
 }
 
 func (p *linkState) grantBucket(d request.Direction) *tokenBucket {
 	if d == request.Upload {
-		return &p.grantUp
+		return &p.clusterUp
 	}
-	return &p.grantDown
+	return &p.clusterDown
 }
 
 func (p *linkState) bucket(d request.Direction) *tokenBucket {
@@ -73,7 +73,7 @@ func (p *linkState) bucket(d request.Direction) *tokenBucket {
 
 // Set replaces the links. The new limits apply to running transfers immediately.
 func (l *Links) Set(cfg LinksConfig) {
-	l.current.Store(l.next(cfg, l.current.Load()))
+	l.current.Store(l.newLinkSet(cfg, l.current.Load()))
 	l.requestSync()
 	l.Recheck()
 }
@@ -93,7 +93,7 @@ func (l *Links) requestSync() {
 }
 
 // newLinkSet returns the network links for a new configuration, preserving the usage counters of existing links.
-func (l *Links) next(cfg LinksConfig, before *linkSet) *linkSet {
+func (l *Links) newLinkSet(cfg LinksConfig, before *linkSet) *linkSet {
 	if cfg.Node == nil && len(cfg.Links) == 0 {
 		return nil
 	}

@@ -19,7 +19,7 @@ type Path struct {
 	total     string
 	finishing atomic.Bool
 	// throttledUntil is when the most recent rate limit delay ends, in Unix nanoseconds.
-	heldUntil atomic.Int64
+	throttledUntil atomic.Int64
 }
 
 // Path returns the bandwidth limiter for a transfer to or from host.
@@ -28,15 +28,15 @@ func (l *Links) Path(host string, spec *request.Spec) *Path {
 }
 
 // limitingLinks returns the network links whose rate limits apply to the transfer.
-func (p *Path) through(links *linkSet) []*linkState {
-	if total := p.links.total(p.total); total != nil {
+func (p *Path) limitingLinks(links *linkSet) []*linkState {
+	if total := p.links.totalRateLink(p.total); total != nil {
 		return append(links.linksTo(p.host), total)
 	}
 	return links.linksTo(p.host)
 }
 
 // StopThrottling disables rate limiting, so that a transfer that can no longer be interrupted finishes promptly.
-func (p *Path) Finish() { p.finishing.Store(true) }
+func (p *Path) StopThrottling() { p.finishing.Store(true) }
 
 // recheckInterval is how often waiting transfers check whether the limits have changed.
 const recheckInterval = 100 * time.Millisecond
@@ -44,7 +44,7 @@ const recheckInterval = 100 * time.Millisecond
 // Wait counts n transferred bytes and blocks until the links allow more. It returns an error only if ctx is done.
 func (p *Path) Wait(ctx context.Context, n int) error {
 	links := p.links.current.Load()
-	pipes := p.through(links)
+	pipes := p.limitingLinks(links)
 	if len(pipes) == 0 {
 		return nil
 	}
@@ -63,7 +63,7 @@ func (p *Path) Wait(ctx context.Context, n int) error {
 		if wait == 0 {
 			return nil
 		}
-		p.heldUntil.Store(now.Add(wait).UnixNano())
+		p.throttledUntil.Store(now.Add(wait).UnixNano())
 		if err := retry.Sleep(ctx, min(wait, recheckInterval)); err != nil {
 			return err
 		}
@@ -71,8 +71,10 @@ func (p *Path) Wait(ctx context.Context, n int) error {
 	return nil
 }
 
-// Held reports whether the transfer was throttled within the last second.
-func (p *Path) Held() bool { return time.Since(time.Unix(0, p.heldUntil.Load())) < time.Second }
+// Throttled reports whether the transfer was throttled within the last second.
+func (p *Path) Throttled() bool {
+	return time.Since(time.Unix(0, p.throttledUntil.Load())) < time.Second
+}
 
 // DescribeLink returns a user-facing description of the bandwidth limit with the given name.
 func DescribeLink(name string, spec *request.Spec) string {
@@ -89,7 +91,7 @@ func DescribeLink(name string, spec *request.Spec) string {
 func (p *Path) Slowest() string {
 	name := ""
 	least := link.Unlimited
-	for _, pipe := range p.through(p.links.current.Load()) {
+	for _, pipe := range p.limitingLinks(p.links.current.Load()) {
 		if rate := pipe.rateAt(time.Now(), p.direction); rate <= least {
 			name = pipe.Name
 			least = rate
@@ -103,7 +105,7 @@ const minChunk = 4 << 10
 
 // ChunkSize returns how many of n bytes to transfer at once to keep the rate smooth.
 func (p *Path) ChunkSize(n int) int {
-	for _, pipe := range p.through(p.links.current.Load()) {
+	for _, pipe := range p.limitingLinks(p.links.current.Load()) {
 		rate := pipe.rateAt(time.Now(), p.direction)
 		n = min(n, int(max(minChunk, rate/100)))
 	}

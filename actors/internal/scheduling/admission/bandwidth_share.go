@@ -41,7 +41,7 @@ var (
 
 // Grant blocks until n more bytes may be transferred over the named link by any node.
 func (l *Links) Grant(ctx context.Context, name string, d request.Direction, n int64) error {
-	p := l.total(name)
+	p := l.totalRateLink(name)
 	if now := l.current.Load(); p == nil && now != nil {
 		p = now.byName[name]
 	}

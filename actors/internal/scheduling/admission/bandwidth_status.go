@@ -39,6 +39,6 @@ func (p *linkState) status(now time.Time) LinkStatus {
 		Used:     usage.Bytes(start),
 		Start:    start,
 		End:      end,
-		Openings: p.account.openings(),
+		Openings: p.account.overrides(),
 	}
 }

@@ -18,8 +18,8 @@ import (
 const (
 	// totalPrefix is the name prefix of total rate limits. Configured link names cannot contain spaces.
 	totalPrefix = "total "
-	// totalKept is how long a total rate limit is cached after its last use.
-	totalKept = time.Minute
+	// totalRateTTL is how long a total rate limit is cached after its last use.
+	totalRateTTL = time.Minute
 )
 
 // totalName returns the name of a transfer's total rate limit, or "" if it has none.
@@ -46,7 +46,7 @@ type totalRate struct {
 }
 
 // totalRateLink returns the limiter for the named --total-rate limit, creating it if necessary. It returns nil for other names.
-func (l *Links) total(name string) *linkState {
+func (l *Links) totalRateLink(name string) *linkState {
 	if !IsTotalRate(name) {
 		return nil
 	}
@@ -54,8 +54,8 @@ func (l *Links) total(name string) *linkState {
 	now := time.Now()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if now.Sub(t.swept) > totalKept {
-		maps.DeleteFunc(t.byName, func(_ string, r *totalRate) bool { return now.Sub(r.used) > totalKept })
+	if now.Sub(t.swept) > totalRateTTL {
+		maps.DeleteFunc(t.byName, func(_ string, r *totalRate) bool { return now.Sub(r.used) > totalRateTTL })
 		t.swept = now
 	}
 	r := t.byName[name]
@@ -81,7 +81,7 @@ func (l *Links) total(name string) *linkState {
 
 // decideTotal pauses a transfer while its --total-rate schedule sets the rate to 0.
 func (l *Links) decideTotal(spec *request.Spec) link.Decision {
-	total := l.total(totalName(spec))
+	total := l.totalRateLink(totalName(spec))
 	if total == nil {
 		return link.Decision{}
 	}

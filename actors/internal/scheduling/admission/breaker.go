@@ -51,7 +51,7 @@ type breaker struct {
 	// lastProbe is when the last probe started, or when the breaker opened.
 	lastProbe time.Time
 	// unresponsiveSince is when the host stopped responding while the local network was up, or zero.
-	countdown time.Time
+	unresponsiveSince time.Time
 	// keepUntil is when the breaker expires if its host has no jobs.
 	keepUntil time.Time
 }
@@ -69,7 +69,7 @@ type breakers struct {
 	hasResponded  map[string]bool
 	responses     int
 	// lastOutage is the last time a previously working host failed in a way that suggests the local network is down.
-	lastResponse, lastLoss time.Time
+	lastResponse, lastOutage time.Time
 }
 
 type hostFailure struct {
@@ -161,7 +161,7 @@ func (bs *breakers) recordFailure(b *breaker, a *Attempt, listWaits bool, now ti
 	}
 	noRoute := a.Err.Code == errcode.Offline
 	if offline || (!noRoute && b.err != nil && b.err.Code == errcode.Offline) {
-		b.countdown = time.Time{} // time spent offline does not count against the host
+		b.unresponsiveSince = time.Time{} // time spent offline does not count against the host
 	}
 	bs.lastFailure[a.ID] = hostFailure{b.breakerKey, a.Abandonable}
 	b.err = a.Err
@@ -174,18 +174,18 @@ func (bs *breakers) recordFailure(b *breaker, a *Attempt, listWaits bool, now ti
 		b.open(now)
 	}
 	if a.Abandonable && !offline && b.state != breakerAbandoned {
-		bs.countDown(b, listWaits, now)
+		bs.abandonIfOverdue(b, listWaits, now)
 	}
 }
 
 // abandonIfOverdue starts timing a host that did not respond, and gives up on the host once its deadline has passed.
-func (bs *breakers) countDown(b *breaker, listWaits bool, now time.Time) {
+func (bs *breakers) abandonIfOverdue(b *breaker, listWaits bool, now time.Time) {
 	noRoute := b.err.Code == errcode.Offline
-	if b.countdown.IsZero() && (!b.longRetry || noRoute || (bs.neverResponded(b.host) && !listWaits)) {
-		b.countdown = now
+	if b.unresponsiveSince.IsZero() && (!b.longRetry || noRoute || (bs.neverResponded(b.host) && !listWaits)) {
+		b.unresponsiveSince = now
 	}
 	// Blame the host for a missing route only if other hosts have responded since.
-	online := !noRoute || (bs.lastResponse.Sub(b.countdown) > responseLag && bs.lastResponse.After(bs.lastLoss))
+	online := !noRoute || (bs.lastResponse.Sub(b.unresponsiveSince) > responseLag && bs.lastResponse.After(bs.lastOutage))
 	if deadline := bs.deadline(b); online && !listWaits && !deadline.IsZero() && !now.Before(deadline) {
 		bs.abandon(b)
 	}
@@ -194,11 +194,11 @@ func (bs *breakers) countDown(b *breaker, listWaits bool, now time.Time) {
 // deadline returns the time after which another failure causes the host to be abandoned, or zero.
 func (bs *breakers) deadline(b *breaker) time.Time {
 	switch {
-	case b.countdown.IsZero():
+	case b.unresponsiveSince.IsZero():
 	case bs.neverResponded(b.host):
-		return b.countdown.Add(abandonUnknownAfter)
+		return b.unresponsiveSince.Add(abandonUnknownAfter)
 	case b.state == breakerOpen && !b.longRetry:
-		return b.countdown.Add(abandonAfter)
+		return b.unresponsiveSince.Add(abandonAfter)
 	}
 	return time.Time{}
 }
@@ -215,9 +215,9 @@ func (bs *breakers) mayBeOffline(b *breaker, a *Attempt, now time.Time) bool {
 		return false // a refused or reset connection proves that the network is up
 	}
 	if bs.hasResponded[b.host] {
-		bs.lastLoss = now
+		bs.lastOutage = now
 	}
-	lost := bs.lastLoss.After(bs.lastResponse)
+	lost := bs.lastOutage.After(bs.lastResponse)
 	switch code {
 	case errcode.Offline: // downloads wait for a route indefinitely, so one unroutable host could block a URL list forever
 		return !a.Listed || bs.hasResponded[b.host]
@@ -226,5 +226,5 @@ func (bs *breakers) mayBeOffline(b *breaker, a *Attempt, now time.Time) bool {
 	}
 	// A timeout is the host's fault only if other hosts are responding. A host that is already being timed is an exception, because
 	// it may be the only one left at the end of a URL list.
-	return !bs.lastResponse.After(a.Began) && (lost || b.countdown.IsZero())
+	return !bs.lastResponse.After(a.Began) && (lost || b.unresponsiveSince.IsZero())
 }

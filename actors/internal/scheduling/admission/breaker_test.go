@@ -147,7 +147,7 @@ func (sc *scenario) wait(end time.Time) {
 		for _, msg := range abandoned {
 			sc.fail(sc.jobs[msg.ID])
 		}
-		sc.s.reconsider(time.Now())
+		sc.s.requeueBlocked(time.Now())
 		for _, r := range sc.s.admit(time.Now()) {
 			sc.startAttempt(&r)
 		}
@@ -202,7 +202,7 @@ func (sc *scenario) continueAttempt(j *scenarioJob) {
 		a.Abandonable = true
 	}
 	sc.s.lists.record(a, time.Now())
-	sc.s.breakers.record(a, sc.s.lists.awaitsFirstDelivery(a.ID), time.Now())
+	sc.s.breakers.record(a, sc.s.lists.hasNoSuccessYet(a.ID), time.Now())
 	if a.Delivered {
 		sc.hosts[j.Host].completed++
 		sc.remove(j)

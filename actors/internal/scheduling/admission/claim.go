@@ -18,7 +18,7 @@ type claim struct {
 const rounding = 1e-9
 
 // floorShare rounds a share down to an integer, allowing for floating-point error.
-func whole(share float64) int { return int(share + rounding) }
+func floorShare(share float64) int { return int(share + rounding) }
 
 // divide sets each claim's share in proportion to its weight and redistributes what a namespace does not need
 // (weighted max-min fairness). It reorders claims and returns the unclaimed remainder.
@@ -41,7 +41,7 @@ func divide(total int, claims []claim) (spare float64) {
 }
 
 // belowShare reports whether the namespace uses nothing, or at least one unit less than its fair share.
-func (c claim) below() bool { return c.inUse < max(1, whole(c.share)) }
+func (c claim) belowShare() bool { return c.inUse < max(1, floorShare(c.share)) }
 
 // excess returns the amount by which the namespace exceeds its share.
 func (c claim) excess() float64 { return max(0, float64(c.inUse)-c.share-rounding) }

@@ -24,8 +24,8 @@ type coordinator struct {
 	topology        placement.Topology
 	limits          map[string]*hostLimit
 	// topologyChangedAt is when the cluster membership last changed, which may have reassigned hosts to other coordinators.
-	changed    time.Time
-	lastCutOff map[string]time.Time
+	topologyChangedAt time.Time
+	lastUnreachable   map[string]time.Time
 }
 
 // demand is a node's request for connections to a host, or for a share of a namespace quota.
@@ -35,12 +35,12 @@ type demand struct {
 	// jobs is the number of running and waiting jobs. connections is the number of connections they have open or may
 	// open before the coordinator responds.
 	jobs, connections int
-	stated            hostlimit.Limits
+	configured        hostlimit.Limits
 	// rate is the node's current limit in requests per second, and wantedRate is the rate it could use.
 	rate, wantedRate float64
 	warnings         []warning
 	// pauses holds the Retry-After delays that the node received from the host.
-	busy pauses
+	pauses pauses
 	// quota is the cluster-wide limit on the namespace's running jobs.
 	quota int
 	// claims breaks the demand down by namespace. It is nil if all jobs are in the default namespace.
@@ -52,45 +52,45 @@ type lease struct {
 	host        string
 	connections int
 	// rate is the node's share of the configured request rate.
-	rate     float64
-	stated   hostlimit.Limits
-	warnings []warning
-	busy     pauses
+	rate       float64
+	configured hostlimit.Limits
+	warnings   []warning
+	pauses     pauses
 	// overShare lists the namespaces that use more than their fair share while another namespace gets less than its own.
-	surplus []string
+	overShare []string
 }
 
 // setTopology updates the topology and releases the leases of nodes that are known to have stopped.
 func (c *coordinator) setTopology(topology *placement.Topology, now time.Time) {
 	if !slices.Equal(placement.Eligible(c.topology.Members), placement.Eligible(topology.Members)) {
-		c.changed = now
+		c.topologyChangedAt = now
 	}
-	c.noteCutOff(now)
+	c.recordUnreachable(now)
 	c.topology = *topology
 	for host, limit := range c.limits {
 		if !c.coordinates(host) {
-			limit.complete = time.Time{}
+			limit.allLeasesKnownAt = time.Time{}
 		}
 		for name, use := range limit.nodes {
 			if m := topology.Member(name); m != nil && (m.Gone || m.Incarnation != use.incarnation) {
 				limit.remove(name, now)
 			}
 		}
-		limit.disownSpent()
+		limit.detachReleasedRates()
 	}
 }
 
 // recordUnreachable records which nodes were unreachable before a topology change. Capacity must stay reserved for them, since a
 // node that reconnects keeps using its fallback limits until it gets a new lease.
-func (c *coordinator) noteCutOff(now time.Time) {
+func (c *coordinator) recordUnreachable(now time.Time) {
 	last := map[string]time.Time{}
 	for _, m := range c.topology.Members {
-		last[m.Name] = c.lastCutOff[m.Name]
+		last[m.Name] = c.lastUnreachable[m.Name]
 		if !m.Reachable() && !m.Gone {
 			last[m.Name] = now
 		}
 	}
-	c.lastCutOff = last
+	c.lastUnreachable = last
 }
 
 // expire removes unused hosts and reports whether any hosts remain.
@@ -108,16 +108,16 @@ func (c *coordinator) lease(node string, demands []demand, now time.Time) []leas
 			limit = newHostLimit(now)
 			c.limits[d.host] = limit
 		}
-		limit.busy = limit.busy.with(d.busy)
-		limit.post(node, d.warnings, now)
+		limit.pauses = limit.pauses.merge(d.pauses)
+		limit.storeWarnings(node, d.warnings, now)
 		if d.jobs == 0 {
 			limit.remove(node, now)
 			continue
 		}
 		if d.quota == 0 && !hostlimit.Key(d.host).IsWork() {
-			d.stated = d.stated.Lower(c.rules.For(hostlimit.Key(d.host)))
+			d.configured = d.configured.Lower(c.rules.For(hostlimit.Key(d.host)))
 		}
-		granted := limit.lease(node, d, c.terms(limit, node, d, now), now)
+		granted := limit.lease(node, d, c.leaseParams(limit, node, d, now), now)
 		if m := c.topology.Member(node); m != nil {
 			limit.nodes[node].incarnation = m.Incarnation
 		}
@@ -127,9 +127,9 @@ func (c *coordinator) lease(node string, demands []demand, now time.Time) []leas
 }
 
 // leaseParams returns the parameters for computing a node's lease.
-func (c *coordinator) terms(limit *hostLimit, node string, d demand, now time.Time) terms {
-	t := terms{limit: cmp.Or(d.quota, d.stated.Connections, c.hostConnections), nodes: c.nodes(), members: c.members()}
-	if !isStated(d.stated) || !c.clustered() {
+func (c *coordinator) leaseParams(limit *hostLimit, node string, d demand, now time.Time) leaseParams {
+	t := leaseParams{limit: cmp.Or(d.quota, d.configured.Connections, c.hostConnections), nodes: c.nodes(), members: c.members()}
+	if !isConfigured(d.configured) || !c.clustered() {
 		return t
 	}
 	limit.expire(now)
@@ -139,19 +139,19 @@ func (c *coordinator) terms(limit *hostLimit, node string, d demand, now time.Ti
 			continue
 		}
 		unreported++
-		if !m.Reachable() || now.Sub(c.lastCutOff[m.Name]) < staleLeaseTime {
-			t.cutOff++
+		if !m.Reachable() || now.Sub(c.lastUnreachable[m.Name]) < staleLeaseTime {
+			t.unreachable++
 		}
 	}
-	switch stale := c.changed.Add(staleLeaseTime); {
-	case !limit.complete.IsZero(), !c.coordinates(d.host):
+	switch stale := c.topologyChangedAt.Add(staleLeaseTime); {
+	case !limit.allLeasesKnownAt.IsZero(), !c.coordinates(d.host):
 	case !now.Before(stale):
-		limit.complete = stale
+		limit.allLeasesKnownAt = stale
 	case unreported == 0:
-		limit.complete = now
+		limit.allLeasesKnownAt = now
 	}
-	t.unknownLeases = limit.complete.IsZero()
-	t.unknownRates = t.unknownLeases || now.Sub(limit.complete) < time.Second
+	t.unknownLeases = limit.allLeasesKnownAt.IsZero()
+	t.unknownRates = t.unknownLeases || now.Sub(limit.allLeasesKnownAt) < time.Second
 	return t
 }
 

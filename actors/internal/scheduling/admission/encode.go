@@ -21,12 +21,12 @@ func encodeDemands(demands []demand) *clusterpb.HostLimitCall {
 			Transfers:   int32(d.jobs),
 			Running:     int32(d.connections),
 			Quota:       int64(d.quota),
-			Stated:      encodeLimits(d.stated),
+			Stated:      encodeLimits(d.configured),
 			RequestRate: d.rate,
 			WantedRate:  d.wantedRate,
 			Warnings:    encodeWarnings(d.warnings),
 		}
-		wire.BusyUntil, wire.LoginsBusyUntil = encodePauses(d.busy)
+		wire.BusyUntil, wire.LoginsBusyUntil = encodePauses(d.pauses)
 		for _, c := range d.claims {
 			wire.Claims = append(wire.Claims, &clusterpb.HostDemand_Claim{
 				Namespace: c.name,
@@ -47,9 +47,9 @@ func decodeDemands(c *clusterpb.HostLimitCall) []demand {
 			host:        d.GetHost(),
 			jobs:        int(d.GetTransfers()),
 			connections: int(d.GetRunning()),
-			busy:        decodePauses(d.GetBusyUntil(), d.GetLoginsBusyUntil()),
+			pauses:      decodePauses(d.GetBusyUntil(), d.GetLoginsBusyUntil()),
 			quota:       int(d.GetQuota()),
-			stated:      decodeLimits(d.GetStated()),
+			configured:  decodeLimits(d.GetStated()),
 			rate:        d.GetRequestRate(),
 			wantedRate:  d.GetWantedRate(),
 			warnings:    decodeWarnings(d.GetWarnings()),
@@ -73,12 +73,12 @@ func encodeLeases(leases []lease) *clusterpb.HostLimitResult {
 		wire := &clusterpb.HostLease{
 			Host:        l.host,
 			Connections: int32(l.connections),
-			Surplus:     l.surplus,
-			Stated:      encodeLimits(l.stated),
+			Surplus:     l.overShare,
+			Stated:      encodeLimits(l.configured),
 			RequestRate: l.rate,
 			Warnings:    encodeWarnings(l.warnings),
 		}
-		wire.BusyUntil, wire.LoginsBusyUntil = encodePauses(l.busy)
+		wire.BusyUntil, wire.LoginsBusyUntil = encodePauses(l.pauses)
 		out.Leases = append(out.Leases, wire)
 	}
 	return out
@@ -91,10 +91,10 @@ func decodeLeases(r *clusterpb.HostLimitResult) []lease {
 			host:        l.GetHost(),
 			connections: int(l.GetConnections()),
 			rate:        l.GetRequestRate(),
-			stated:      decodeLimits(l.GetStated()),
+			configured:  decodeLimits(l.GetStated()),
 			warnings:    decodeWarnings(l.GetWarnings()),
-			busy:        decodePauses(l.GetBusyUntil(), l.GetLoginsBusyUntil()),
-			surplus:     l.GetSurplus(),
+			pauses:      decodePauses(l.GetBusyUntil(), l.GetLoginsBusyUntil()),
+			overShare:   l.GetSurplus(),
 		})
 	}
 	return out
@@ -112,9 +112,9 @@ func encodePauses(p pauses) (ofEveryone *timestamppb.Timestamp, ofLogins map[str
 }
 
 func decodePauses(ofEveryone *timestamppb.Timestamp, ofLogins map[string]*timestamppb.Timestamp) (p pauses) {
-	p = p.with(pauses{everyone: ofEveryone.AsTime()})
+	p = p.merge(pauses{everyone: ofEveryone.AsTime()})
 	for login, until := range ofLogins {
-		p = p.with(pauses{login: until.AsTime()})
+		p = p.merge(pauses{login: until.AsTime()})
 	}
 	return p
 }

@@ -19,7 +19,7 @@ type hostState struct {
 	// lease is the lease granted to this node by the coordinator, if any.
 	lease hostLease
 	// leaseRequestedAt is when the pending lease request was sent, or zero if there is none.
-	asked time.Time
+	leaseRequestedAt time.Time
 }
 
 // hostCounts counts the jobs of a host.
@@ -32,16 +32,18 @@ type hostCounts struct {
 	slotted, pending, large int
 }
 
-func (h *hostState) leasedOrAsked() bool { return !h.lease.expires.IsZero() || !h.asked.IsZero() }
+func (h *hostState) hasOrAwaitsLease() bool {
+	return !h.lease.expires.IsZero() || !h.leaseRequestedAt.IsZero()
+}
 
 // isBlocked reports whether any job or request is waiting for a connection or lease for the host.
 func (h *hostState) isBlocked() bool {
-	return h.blocked != nil || h.capacityWaiter != nil || !h.asked.IsZero()
+	return h.blocked != nil || h.capacityWaiter != nil || !h.leaseRequestedAt.IsZero()
 }
 
 // isNeeded reports whether the scheduler must keep the host's state.
 func (h *hostState) isNeeded() bool {
-	return h.jobs > 0 || h.capacityWaiter != nil || len(h.pauses) > 0 || h.leasedOrAsked()
+	return h.jobs > 0 || h.capacityWaiter != nil || len(h.pauses) > 0 || h.hasOrAwaitsLease()
 }
 
 // hostSet is a set of hosts, keyed by name.
@@ -64,7 +66,7 @@ func (s *scheduler) host(name string) *hostState {
 }
 
 // reindex updates the scheduler's host indexes. It must be called after modifying h.
-func (s *scheduler) update(h *hostState) {
+func (s *scheduler) reindex(h *hostState) {
 	s.hosts.put(h, h.isNeeded())
 	s.inUse.put(h, h.running > 0)
 	s.withSlots.put(h, h.slotted > 0)

@@ -22,25 +22,25 @@ const (
 // hostLimit tracks the connection leases for one host. Callers pass in the current time.
 type hostLimit struct {
 	// createdAt is when the first lease request arrived. Leases granted by a previous coordinator expire within leaseTTL of it.
-	since time.Time
-	nodes map[string]*nodeUse
+	createdAt time.Time
+	nodes     map[string]*nodeUse
 	// pauses holds the Retry-After delays that any node received from the host.
-	busy     pauses
+	pauses   pauses
 	warnings []postedWarning
 	// allLeasesKnownAt is when this coordinator finished learning about the leases granted by its predecessor, or zero.
-	complete time.Time
+	allLeasesKnownAt time.Time
 	// window is the period over which the host is assumed to measure the request rate.
-	window time.Duration
-	spent  []spentRate
+	window   time.Duration
+	released []releasedRate
 }
 
 // leaseParams holds the cluster-wide parameters for computing a lease.
-type terms struct {
+type leaseParams struct {
 	// limit is the number of connections or slots to divide.
 	limit int
 	// nodes counts the nodes that accept jobs, members counts all nodes, and unreachable counts the unreachable ones without a
 	// lease.
-	nodes, members, cutOff int
+	nodes, members, unreachable int
 	// unknownLeases is true if leases from a previous coordinator may still be valid. While it is set, no node's
 	// share of a configured limit can grow.
 	unknownLeases bool
@@ -49,7 +49,7 @@ type terms struct {
 }
 
 // reserved returns the portion of a configured limit that is set aside for unreachable nodes.
-func (t terms) reserved(limit int) int { return t.cutOff * (limit / t.members) }
+func (t leaseParams) reserved(limit int) int { return t.unreachable * (limit / t.members) }
 
 // nodeUse tracks one node's share of the connections to a host.
 type nodeUse struct {
@@ -63,11 +63,11 @@ type nodeUse struct {
 }
 
 func newHostLimit(now time.Time) *hostLimit {
-	return &hostLimit{since: now, nodes: map[string]*nodeUse{}}
+	return &hostLimit{createdAt: now, nodes: map[string]*nodeUse{}}
 }
 
 // lease returns a node's share of the limits, excluding anything still held by other nodes.
-func (l *hostLimit) lease(node string, d demand, terms terms, now time.Time) lease {
+func (l *hostLimit) lease(node string, d demand, terms leaseParams, now time.Time) lease {
 	l.expire(now)
 	use := l.nodes[node]
 	if use == nil {
@@ -77,27 +77,27 @@ func (l *hostLimit) lease(node string, d demand, terms terms, now time.Time) lea
 	use.jobs = d.jobs
 	use.claims = d.claims
 	use.expires = now.Add(leaseTTL)
-	if isStated(d.stated) {
+	if isConfigured(d.configured) {
 		use.expires = use.expires.Add(leaseTTL) // the node starts the lease timer only when the response arrives
 	}
 	if d.claims == nil {
 		use.claims = []claim{{name: namespace.Default, weight: 1, demand: d.jobs, inUse: min(d.jobs, d.connections)}}
 	}
-	out := lease{host: d.host, stated: d.stated, busy: maps.Clone(l.busy), warnings: l.warningsFor(node, now)}
-	out.connections, out.surplus = l.leaseConnections(node, d, terms, now)
-	if d.stated.RequestRate > 0 {
+	out := lease{host: d.host, configured: d.configured, pauses: maps.Clone(l.pauses), warnings: l.warningsFor(node, now)}
+	out.connections, out.overShare = l.leaseConnections(node, d, terms, now)
+	if d.configured.RequestRate > 0 {
 		out.rate = l.leaseRate(node, d, terms, now)
 	}
 	return out
 }
 
 // leaseConnections returns how many connections a node may open, and the namespaces that exceed their fair share.
-func (l *hostLimit) leaseConnections(node string, d demand, terms terms, now time.Time) (connections int, surplus []string) {
-	if isPerNode(d.host, d.stated) {
+func (l *hostLimit) leaseConnections(node string, d demand, terms leaseParams, now time.Time) (connections int, surplus []string) {
+	if isPerNode(d.host, d.configured) {
 		return hostlimit.BucketConnections, nil
 	}
 	limit := terms.limit
-	if d.stated.Connections > 0 {
+	if d.configured.Connections > 0 {
 		limit -= terms.reserved(limit)
 	}
 	free := limit
@@ -109,16 +109,16 @@ func (l *hostLimit) leaseConnections(node string, d demand, terms terms, now tim
 	switch claims := l.claims(); {
 	case len(claims) > 1:
 		connections, surplus = l.weightedShare(node, limit, claims)
-	case d.quota > 0, d.stated.Connections > 0 && l.jobs() > limit:
+	case d.quota > 0, d.configured.Connections > 0 && l.jobs() > limit:
 		connections = l.quotaShare(node, limit, terms.nodes, now)
 	default:
 		connections = l.fairShare(node, limit)
 	}
 	connections = min(connections, max(free, 0))
-	if now.Sub(l.since) < leaseTTL {
+	if now.Sub(l.createdAt) < leaseTTL {
 		connections = min(connections, staticShare(limit, terms.nodes))
 	}
-	if d.stated.Connections > 0 && terms.unknownLeases {
+	if d.configured.Connections > 0 && terms.unknownLeases {
 		connections = min(connections, d.connections)
 	}
 	// Shrinking a lease does not close the node's open connections, so they cannot be given to other nodes yet.
@@ -150,14 +150,14 @@ func (l *hostLimit) weightedShare(node string, limit int, claims []claim) (conne
 		all := claims[indexOf(claims, own.name)]
 		share += all.share * float64(own.demand) / float64(all.demand)
 	}
-	if slices.ContainsFunc(claims, claim.below) {
+	if slices.ContainsFunc(claims, claim.belowShare) {
 		for _, c := range claims {
 			if c.excess() > 0 {
 				surplus = append(surplus, c.name)
 			}
 		}
 	}
-	return max(1, whole(share*float64(limit)/claimed)), surplus
+	return max(1, floorShare(share*float64(limit)/claimed)), surplus
 }
 
 // quotaRotation is how often the leftover slots rotate between nodes when a quota does not divide evenly.
@@ -217,15 +217,15 @@ func (l *hostLimit) fairShare(node string, limit int) int {
 // remove removes a node that no longer needs connections.
 func (l *hostLimit) remove(node string, now time.Time) {
 	if l.nodes[node] != nil {
-		l.holdRate(node, 0, now)
+		l.setRate(node, 0, now)
 		delete(l.nodes, node)
 	}
 }
 
 // expire removes expired leases and pauses.
 func (l *hostLimit) expire(now time.Time) {
-	l.busy.expire(now)
-	l.spent = slices.DeleteFunc(l.spent, func(s spentRate) bool { return !s.until.After(now) })
+	l.pauses.expire(now)
+	l.released = slices.DeleteFunc(l.released, func(s releasedRate) bool { return !s.until.After(now) })
 	l.warnings = slices.DeleteFunc(l.warnings, func(w postedWarning) bool { return now.Sub(w.posted) >= max(leaseTTL, w.pause) })
 	maps.DeleteFunc(l.nodes, func(_ string, use *nodeUse) bool { return !use.expires.After(now) })
 }
@@ -233,5 +233,5 @@ func (l *hostLimit) expire(now time.Time) {
 // unused reports whether the host has no active leases, pauses or warnings, so that its state can be discarded.
 func (l *hostLimit) unused(now time.Time) bool {
 	l.expire(now)
-	return len(l.nodes)+len(l.busy)+len(l.spent)+len(l.warnings) == 0
+	return len(l.nodes)+len(l.pauses)+len(l.released)+len(l.warnings) == 0
 }

@@ -11,7 +11,7 @@ import (
 // requests evenly, so the limit holds in every second, not just on average.
 
 // rateUnits returns the number of equal parts into which a request rate is split for distribution among nodes.
-func rateUnits(rate float64) int { return max(1, whole(rate)) }
+func rateUnits(rate float64) int { return max(1, floorShare(rate)) }
 
 // rateWindow returns the window over which a host is assumed to measure a request rate.
 func rateWindow(rate float64) time.Duration {
@@ -19,21 +19,21 @@ func rateWindow(rate float64) time.Duration {
 }
 
 // releasedRate is request rate capacity that a node gave up. It cannot be reassigned until the current rate window has passed.
-type spentRate struct {
+type releasedRate struct {
 	node  string
 	rate  float64
 	until time.Time
 }
 
 // leaseRate returns a node's share of the configured request rate, excluding anything still held by other nodes.
-func (l *hostLimit) leaseRate(node string, d demand, terms terms, now time.Time) float64 {
+func (l *hostLimit) leaseRate(node string, d demand, terms leaseParams, now time.Time) float64 {
 	use := l.nodes[node]
-	units := rateUnits(d.stated.RequestRate)
-	unit := d.stated.RequestRate / float64(units)
-	l.window = rateWindow(d.stated.RequestRate)
+	units := rateUnits(d.configured.RequestRate)
+	unit := d.configured.RequestRate / float64(units)
+	l.window = rateWindow(d.configured.RequestRate)
 	use.wantedUnits = 0
-	borrows := d.stated.Connections == 0 && d.wantedRate > 0 // without a configured limit, the host limiter always allows one connection
-	if use.connections > 0 || borrows || isPerNode(d.host, d.stated) {
+	borrows := d.configured.Connections == 0 && d.wantedRate > 0 // without a configured limit, the host limiter always allows one connection
+	if use.connections > 0 || borrows || isPerNode(d.host, d.configured) {
 		use.wantedUnits = max(1, int(math.Ceil(d.wantedRate/unit)))
 	}
 
@@ -43,25 +43,25 @@ func (l *hostLimit) leaseRate(node string, d demand, terms terms, now time.Time)
 	if terms.unknownRates {
 		rate = min(rate, d.rate)
 	}
-	l.holdRate(node, max(rate, d.rate), now)
+	l.setRate(node, max(rate, d.rate), now)
 	return rate
 }
 
-// holdRate records a node's maximum request rate.
-func (l *hostLimit) holdRate(node string, rate float64, now time.Time) {
+// setRate records a node's maximum request rate.
+func (l *hostLimit) setRate(node string, rate float64, now time.Time) {
 	use := l.nodes[node]
 	if rate < use.rate {
-		l.spent = append(l.spent, spentRate{node: node, rate: use.rate, until: now.Add(l.window)})
+		l.released = append(l.released, releasedRate{node: node, rate: use.rate, until: now.Add(l.window)})
 	}
 	use.rate = rate
 }
 
 // detachReleasedRates prevents a node that lost its lease from immediately reusing the request rate it gave up. The node may have
 // restarted, in which case it no longer knows when it sent its last request.
-func (l *hostLimit) disownSpent() {
-	for i, spent := range l.spent {
+func (l *hostLimit) detachReleasedRates() {
+	for i, spent := range l.released {
 		if l.nodes[spent.node] == nil {
-			l.spent[i].node = "former " + spent.node
+			l.released[i].node = "former " + spent.node
 		}
 	}
 }
@@ -72,7 +72,7 @@ func (l *hostLimit) rateOfOthers(node string) (sum float64) {
 	for name, use := range l.nodes {
 		highest[name] = use.rate
 	}
-	for _, spent := range l.spent {
+	for _, spent := range l.released {
 		highest[spent.node] = max(highest[spent.node], spent.rate)
 	}
 	delete(highest, node)
@@ -88,19 +88,19 @@ const rotationWindows = 10
 // rateShare returns how many units of the request rate a node gets. nodes is the cluster size.
 func (l *hostLimit) rateShare(node string, units, nodes int, now time.Time) int {
 	claims := l.rateClaims()
-	spare := whole(divide(units, claims))
+	spare := floorShare(divide(units, claims))
 	own := indexOf(claims, node)
 	if own < 0 {
 		return 0
 	}
-	share := whole(claims[own].share)
+	share := floorShare(claims[own].share)
 	if spare > 0 {
 		return share + spare/nodes // keep the rest free so that other nodes can start immediately
 	}
 	var roundedDown []string
 	for _, c := range claims {
-		units -= whole(c.share)
-		if whole(c.share) < c.demand {
+		units -= floorShare(c.share)
+		if floorShare(c.share) < c.demand {
 			roundedDown = append(roundedDown, c.name)
 		}
 	}

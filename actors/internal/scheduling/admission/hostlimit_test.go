@@ -31,7 +31,7 @@ func TestHostLimit(t *testing.T) {
 		{"b", 12, 9, 10, 12}, // a's lease has expired
 		{"c", 1, 0, 10, 0},
 	} {
-		if got := l.lease(step.node, demand{host: "example.com:443", jobs: step.jobs, connections: step.running}, terms{limit: 12, nodes: 3}, at(step.second)).connections; got != step.want {
+		if got := l.lease(step.node, demand{host: "example.com:443", jobs: step.jobs, connections: step.running}, leaseParams{limit: 12, nodes: 3}, at(step.second)).connections; got != step.want {
 			t.Fatalf("step %d: %s may open %d, want %d", i, step.node, got, step.want)
 		}
 	}
@@ -44,10 +44,10 @@ func TestHostLimit(t *testing.T) {
 // coordinator may still be valid.
 func TestHostLimitAfterCoordinatorChange(t *testing.T) {
 	l := newHostLimit(at(0))
-	if got := l.lease("a", demand{host: "example.com:443", jobs: 9}, terms{limit: 12, nodes: 3}, at(1)).connections; got != 4 {
+	if got := l.lease("a", demand{host: "example.com:443", jobs: 9}, leaseParams{limit: 12, nodes: 3}, at(1)).connections; got != 4 {
 		t.Errorf("a may open %d, want its static 4", got)
 	}
-	if got := l.lease("a", demand{host: "example.com:443", jobs: 9, connections: 4}, terms{limit: 12, nodes: 3}, at(5)).connections; got != 12 {
+	if got := l.lease("a", demand{host: "example.com:443", jobs: 9, connections: 4}, leaseParams{limit: 12, nodes: 3}, at(5)).connections; got != 12 {
 		t.Errorf("a may open %d, want all", got)
 	}
 }
@@ -69,7 +69,7 @@ func TestHostLimitProperties(t *testing.T) {
 				nodes[name] = n
 			}
 			jobs := rapid.IntRange(max(1, n.running), 50).Draw(t, "jobs")
-			n.lease = l.lease(name, demand{host: "example.com:443", jobs: jobs, connections: n.running}, terms{limit: limit, nodes: 1}, now).connections
+			n.lease = l.lease(name, demand{host: "example.com:443", jobs: jobs, connections: n.running}, leaseParams{limit: limit, nodes: 1}, now).connections
 			if n.lease < 0 {
 				t.Fatalf("%s may open %d", name, n.lease)
 			}

@@ -63,6 +63,6 @@ func (s *slots) refreshPolicy() {
 		if !host.IsWork() {
 			stated = rules().For(host)
 		}
-		return next.limiterShare(next.unleased(string(host), stated), stated)
+		return next.limiterShare(next.initialShare(string(host), stated), stated)
 	})
 }

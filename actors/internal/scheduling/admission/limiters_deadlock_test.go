@@ -47,9 +47,9 @@ func TestRateIsLeasedWhenOtherNodesHoldAllConnections(t *testing.T) {
 	limit := newHostLimit(now.Add(-time.Minute))
 	stated := hostlimit.Limits{RequestRate: 10}
 	const all = hostlimit.ServerConnections
-	twoNodes := terms{limit: all, nodes: 2, members: 2}
-	limit.lease("downloads", demand{host: limitedHost, stated: stated, jobs: all, connections: all}, twoNodes, now)
-	got := limit.lease("lists", demand{host: limitedHost, stated: stated, jobs: 1, wantedRate: 1}, twoNodes, now)
+	twoNodes := leaseParams{limit: all, nodes: 2, members: 2}
+	limit.lease("downloads", demand{host: limitedHost, configured: stated, jobs: all, connections: all}, twoNodes, now)
+	got := limit.lease("lists", demand{host: limitedHost, configured: stated, jobs: 1, wantedRate: 1}, twoNodes, now)
 	if got.rate < 1 {
 		t.Errorf("a node with a waiting request has got the rate %v, want at least 1", got.rate)
 	}

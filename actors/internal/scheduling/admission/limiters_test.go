@@ -335,7 +335,7 @@ func TestRateLimitEnforcedAfterCoordinatorFailure(t *testing.T) {
 	members := []placement.Member{{Name: "a", State: placement.Alive}, {Name: "b", State: placement.Dead, Gone: true}}
 	c.setTopology(&placement.Topology{Members: members}, at(0))
 	for second, want := range []float64{2, 4} {
-		d := demand{host: limitedHost, jobs: 1, stated: stated, rate: 2, wantedRate: 9}
+		d := demand{host: limitedHost, jobs: 1, configured: stated, rate: 2, wantedRate: 9}
 		if got := c.lease("a", []demand{d}, at(second))[0].rate; got != want {
 			t.Errorf("after %d s the rate is %v, want %v", second, got, want)
 		}
@@ -351,7 +351,7 @@ func TestRateLimitEnforcedAfterNodeRestart(t *testing.T) {
 	}{{"first", 0, 4}, {"second", 1, 0}, {"second", 2, 4}} {
 		member := placement.Member{Name: "a", Incarnation: step.incarnation, State: placement.Alive}
 		c.setTopology(&placement.Topology{Members: []placement.Member{member}}, at(step.second))
-		d := demand{host: limitedHost, jobs: 1, stated: hostlimit.Limits{RequestRate: 4}, wantedRate: 9}
+		d := demand{host: limitedHost, jobs: 1, configured: hostlimit.Limits{RequestRate: 4}, wantedRate: 9}
 		if got := c.lease("a", []demand{d}, at(step.second))[0].rate; got != step.want {
 			t.Errorf("after %d s the rate is %v, want %v", step.second, got, step.want)
 		}

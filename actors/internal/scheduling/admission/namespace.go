@@ -9,7 +9,7 @@ import (
 )
 
 // usageAveragingTime is the time constant of the moving average of each namespace's running jobs.
-const recentTime = time.Minute
+const usageAveragingTime = time.Minute
 
 // namespaceState holds the state of a namespace that has jobs on this node.
 type namespaceState struct {
@@ -23,10 +23,10 @@ type namespaceState struct {
 	usage                  usage
 	hosts                  map[string]hostUse
 	// avgRunning is the moving average of the number of running jobs, and lastSample is the most recent sample.
-	recent  float64
-	sampled int
+	avgRunning float64
+	lastSample int
 	// hasRun is true once any job in this namespace has been started.
-	served bool
+	hasRun bool
 	// belowSince is when the namespace fell below its fair share, or zero. overdue is true once it may preempt other namespaces.
 	belowSince time.Time
 	overdue    bool
@@ -42,7 +42,7 @@ func newNamespaceState(name string) *namespaceState {
 		weight:       1,
 		queuedIn:     map[int]int{},
 		queuedHighIn: map[int]int{},
-		usage:        usage{slots: map[account]int{}},
+		usage:        usage{slots: map[usageKey]int{}},
 		hosts:        map[string]hostUse{},
 	}
 }
@@ -62,7 +62,7 @@ func weightOf(namespaces namespace.Directory, name string) int {
 }
 
 // addToNamespace counts a new job and returns its namespace's state, creating it if necessary.
-func (s *scheduler) join(id string) *namespaceState {
+func (s *scheduler) addToNamespace(id string) *namespaceState {
 	name := namespace.Of(id)
 	t := s.byNamespace[name]
 	if t == nil {
@@ -74,46 +74,46 @@ func (s *scheduler) join(id string) *namespaceState {
 }
 
 // removeFromNamespace decrements a namespace's job count and deletes its state if no jobs remain.
-func (s *scheduler) leave(t *namespaceState) {
+func (s *scheduler) removeFromNamespace(t *namespaceState) {
 	t.jobs--
 	if t.jobs == 0 {
-		s.returnQuota(t)
+		s.releaseQuota(t)
 		delete(s.byNamespace, t.name)
 	}
 }
 
 // recordStart records that one of the namespace's jobs was started. A new namespace inherits the lowest average usage of any
 // namespace, so that it does not get credit for the time before it had jobs.
-func (s *scheduler) serve(t *namespaceState) {
-	t.sampled++
-	if t.served {
+func (s *scheduler) recordStart(t *namespaceState) {
+	t.lastSample++
+	if t.hasRun {
 		return
 	}
 	least := math.Inf(1)
 	for _, other := range s.byNamespace {
-		if other.served {
-			least = min(least, other.recent/float64(other.weight))
+		if other.hasRun {
+			least = min(least, other.avgRunning/float64(other.weight))
 		}
 	}
-	t.served = true
+	t.hasRun = true
 	if !math.IsInf(least, 1) {
-		t.recent = least * float64(t.weight)
+		t.avgRunning = least * float64(t.weight)
 	}
 }
 
 // refreshNamespaces reloads the namespace settings and updates the moving averages.
 func (s *scheduler) refreshNamespaces(now time.Time) {
-	keep := math.Exp(-max(0, now.Sub(s.refreshed).Seconds()) / recentTime.Seconds())
-	s.refreshed = now
+	keep := math.Exp(-max(0, now.Sub(s.namespacesRefreshedAt).Seconds()) / usageAveragingTime.Seconds())
+	s.namespacesRefreshedAt = now
 	for _, t := range s.byNamespace {
-		t.recent = keep*t.recent + (1-keep)*float64(t.sampled)
-		t.sampled = t.running
+		t.avgRunning = keep*t.avgRunning + (1-keep)*float64(t.lastSample)
+		t.lastSample = t.running
 		settings, _ := s.namespaces.Lookup(t.name) // remaining jobs in a deleted namespace use the defaults
 		t.weight = max(1, settings.Weight)
 		s.applyQuota(t, settings.MaxRunning, now)
 	}
 	for _, t := range s.byNamespace {
-		s.noteCapped(t, now)
+		s.checkQuotaChange(t, now)
 	}
 }
 
@@ -138,7 +138,7 @@ func (t *namespaceState) countHost(host string, add hostUse) {
 
 // describeSharing returns a message suffix saying that the namespace uses own out of all units of a shared resource, or "" if no
 // other namespace uses it. The text never reveals the names of other namespaces.
-func (t *namespaceState) whyBehind(own, all int) string {
+func (t *namespaceState) describeSharing(own, all int) string {
 	if own >= all {
 		return ""
 	}

@@ -15,8 +15,8 @@ type quota struct {
 	// maxRunning is the cluster-wide limit, or 0 if unlimited. limit is this node's share.
 	maxRunning, limit int
 	// requestedAt is when this node first requested a share of the quota, or zero.
-	asked time.Time
-	lease hostLease
+	requestedAt time.Time
+	lease       hostLease
 	// wasCapped records whether the quota was exhausted at the last check.
 	wasCapped bool
 }
@@ -44,9 +44,9 @@ func (t *namespaceState) whyCapped() string {
 func (s *scheduler) applyQuota(t *namespaceState, maxRunning int, now time.Time) {
 	t.maxRunning = maxRunning
 	if maxRunning <= 0 || !s.clustered || t.running+t.queued == 0 {
-		s.returnQuota(t)
-	} else if t.asked.IsZero() {
-		t.asked = now
+		s.releaseQuota(t)
+	} else if t.requestedAt.IsZero() {
+		t.requestedAt = now
 		s.quotaDemands = append(s.quotaDemands, t.demand(now))
 	}
 	switch {
@@ -56,7 +56,7 @@ func (s *scheduler) applyQuota(t *namespaceState, maxRunning int, now time.Time)
 		t.limit = maxRunning
 	case t.lease.expires.After(now):
 		t.limit = min(t.lease.connections, maxRunning)
-	case t.asked.IsZero() || now.Sub(t.asked) < askTimeout:
+	case t.requestedAt.IsZero() || now.Sub(t.requestedAt) < leaseRequestTimeout:
 		t.limit = 0
 	default:
 		t.limit = staticShare(maxRunning, s.nodes)
@@ -65,7 +65,7 @@ func (s *scheduler) applyQuota(t *namespaceState, maxRunning int, now time.Time)
 
 // checkQuotaChange re-examines the blocked jobs when a namespace reaches its quota or drops below it, because a free connection
 // may then go to a different namespace.
-func (s *scheduler) noteCapped(t *namespaceState, now time.Time) {
+func (s *scheduler) checkQuotaChange(t *namespaceState, now time.Time) {
 	if t.wasCapped != t.capped() {
 		t.wasCapped = t.capped()
 		s.unblockAll(now)
@@ -83,7 +83,7 @@ func (t *namespaceState) demand(now time.Time) demand {
 // quotaRenewals returns the requests needed to renew this node's share of each namespace quota.
 func (s *scheduler) quotaRenewals(now time.Time) (out []demand) {
 	for _, t := range s.byNamespace {
-		if !t.asked.IsZero() {
+		if !t.requestedAt.IsZero() {
 			out = append(out, t.demand(now))
 		}
 	}
@@ -91,16 +91,16 @@ func (s *scheduler) quotaRenewals(now time.Time) (out []demand) {
 }
 
 // setQuotaLease stores this node's share of a namespace quota. It takes effect in the next scheduling pass.
-func (s *scheduler) leasedQuota(name string, slots int, now time.Time) {
-	if t := s.byNamespace[name]; t != nil && !t.asked.IsZero() {
+func (s *scheduler) setQuotaLease(name string, slots int, now time.Time) {
+	if t := s.byNamespace[name]; t != nil && !t.requestedAt.IsZero() {
 		t.lease = hostLease{connections: slots, expires: now.Add(leaseTTL)}
 	}
 }
 
-// returnQuota releases the namespace's quota lease, if any.
-func (s *scheduler) returnQuota(t *namespaceState) {
-	if !t.asked.IsZero() {
-		t.asked = time.Time{}
+// releaseQuota releases the namespace's quota lease, if any.
+func (s *scheduler) releaseQuota(t *namespaceState) {
+	if !t.requestedAt.IsZero() {
+		t.requestedAt = time.Time{}
 		t.lease = hostLease{}
 		s.quotaDemands = append(s.quotaDemands, demand{host: quotaKey(t.name)})
 	}

@@ -67,7 +67,7 @@ func (s *simulation) settle() {
 		again = len(s.admit(s.now)) > 0
 		for id := range s.running {
 			if change := s.connectionsChanged(id, s.now); change != nil {
-				s.closed(change, s.now)
+				s.onConnectionsClosed(change, s.now)
 				again = true
 			}
 		}

@@ -23,9 +23,9 @@ const statusUnavailable = 503
 // only the Retry-After responses that it receives itself.
 const maxPauses = 1000
 
-// pseudonym returns a keyed hash that identifies the credentials across nodes. Without the key, it reveals nothing
+// hashCredentials returns a keyed hash that identifies the credentials across nodes. Without the key, it reveals nothing
 // about the credentials.
-func pseudonym(keyOf func() []byte, login request.Login) string {
+func hashCredentials(keyOf func() []byte, login request.Login) string {
 	if login == (request.Login{}) {
 		return anonymous
 	}
@@ -44,7 +44,7 @@ func pseudonym(keyOf func() []byte, login request.Login) string {
 type pauses map[string]time.Time
 
 // merge adds other to p, keeping the later end times, and returns the result. It may modify p, which may be nil.
-func (p pauses) with(other pauses) pauses {
+func (p pauses) merge(other pauses) pauses {
 	for login, until := range other {
 		last, known := p[login]
 		if !until.After(last) || (!known && login != everyone && len(p) >= maxPauses) {
@@ -67,23 +67,23 @@ func (p pauses) expire(now time.Time) {
 func (s *scheduler) hostBusy(msg *HostBusy, now time.Time) {
 	login := everyone
 	if msg.Status != statusUnavailable {
-		login = pseudonym(s.loginKey, msg.Login)
+		login = hashCredentials(s.loginKey, msg.Login)
 	}
 	h := s.host(msg.Host)
 	h.pauses.expire(now)
-	s.pause(h, pauses{login: msg.Until})
+	s.addPauses(h, pauses{login: msg.Until})
 }
 
-func (s *scheduler) pause(h *hostState, p pauses) {
-	h.pauses = h.pauses.with(p)
-	s.update(h)
+func (s *scheduler) addPauses(h *hostState, p pauses) {
+	h.pauses = h.pauses.merge(p)
+	s.reindex(h)
 }
 
 // expirePauses removes a host's expired pauses.
 func (s *scheduler) expirePauses(h *hostState, now time.Time) {
 	if len(h.pauses) > 0 {
 		h.pauses.expire(now)
-		s.update(h)
+		s.reindex(h)
 	}
 }
 

@@ -45,7 +45,7 @@ func TestRetryAfterScopeAcrossNodes(t *testing.T) {
 		}
 		c.lease("first", decodeDemands(call), at(1))
 		result := encodeLeases(c.lease("second", []demand{{host: "h", jobs: len(logins)}}, at(1)))
-		second.leased(decodeLeases(result)[0], at(1))
+		second.applyLease(decodeLeases(result)[0], at(1))
 
 		for i, node := range []*scheduler{first, second} {
 			if got := slices.Sorted(slices.Values(idsOf(node.admit(at(2))))); !slices.Equal(got, test.free) {
@@ -80,7 +80,7 @@ func TestRetryAfterPropagatesToOtherNodes(t *testing.T) {
 		c.lease("first", decodeDemands(encodeDemands(first.takeUrgent(time.Now()))), time.Now())
 		time.Sleep(10 * time.Second)
 		result := encodeLeases(c.lease("second", []demand{{host: "h", jobs: 1}}, time.Now()))
-		second.leased(decodeLeases(result)[0], time.Now())
+		second.applyLease(decodeLeases(result)[0], time.Now())
 		second.add(newRequest("postponed", func(r *Request) { r.NotBefore = time.Now().Add(time.Minute) }))
 		if got := second.describeHosts("second", time.Now())[0]; got.Cause() != hostlimit.ByRefusals {
 			t.Errorf("during the pause the host is %+v, want it limited by refusals", got)

@@ -66,7 +66,7 @@ func (p policy) staticConnections(host string, stated hostlimit.Limits) int {
 }
 
 // maxPerHost returns how many connections this node may open per host, given the number of hosts in use.
-func (p policy) affordable(hosts int) int {
+func (p policy) maxPerHost(hosts int) int {
 	return max(hostlimit.ServerConnections, p.nodeConnections/max(1, hosts))
 }
 
@@ -77,16 +77,16 @@ type allowance struct {
 }
 
 // equalShare returns each node's share of a host's limits when they are split equally.
-func (p policy) equalPart(host string, stated hostlimit.Limits) allowance {
+func (p policy) equalShare(host string, stated hostlimit.Limits) allowance {
 	return allowance{connections: p.staticConnections(host, stated), rate: stated.RequestRate / float64(p.nodes)}
 }
 
 // initialShare returns the limits a node uses before its first lease. They assume that other nodes use all of any configured
 // limit.
-func (p policy) unleased(host string, stated hostlimit.Limits) allowance {
+func (p policy) initialShare(host string, stated hostlimit.Limits) allowance {
 	switch {
 	case !p.clustered:
-		return p.equalPart(host, stated)
+		return p.equalShare(host, stated)
 	case stated.Connections > 0:
 		return allowance{}
 	}
@@ -94,8 +94,8 @@ func (p policy) unleased(host string, stated hostlimit.Limits) allowance {
 }
 
 // fallbackShare returns the limits a node may use while it cannot reach the coordinator, which keeps that much in reserve.
-func (p policy) reserve(host string, stated hostlimit.Limits) allowance {
-	part := p.unleased(host, stated)
+func (p policy) fallbackShare(host string, stated hostlimit.Limits) allowance {
+	part := p.initialShare(host, stated)
 	if stated.Connections > 0 {
 		part.connections = stated.Connections / p.members
 	}
@@ -107,7 +107,7 @@ func (p policy) reserve(host string, stated hostlimit.Limits) allowance {
 // limiterShare converts this node's share of a host's limits to settings for the host's rate limiter.
 func (p policy) limiterShare(part allowance, stated hostlimit.Limits) hostgate.Share {
 	share := hostgate.Share{
-		Connections: min(part.connections, p.affordable(1)),
+		Connections: min(part.connections, p.maxPerHost(1)),
 		RequestRate: part.rate,
 		Stated:      stated.Connections > 0,
 	}

@@ -41,7 +41,7 @@ func (q *queue) pop(t *namespaceState, dominant bool) *waiter {
 }
 
 // reorder restores the queue order after a job starts (granted is true) or stops running.
-func (q *queue) reorder(g *grant, granted bool) {
+func (q *queue) reorder(g *runningJob, granted bool) {
 	if jobs := q.of[g.ns]; jobs != nil {
 		jobs.reorder(g.path(), granted)
 	}
@@ -51,16 +51,16 @@ func (q *queue) reorder(g *grant, granted bool) {
 const (
 	// farBelowShare is the rank of a namespace that is at least one unit below its fair share. It also applies to a namespace that
 	// has nothing running and is either new or has been waiting too long.
-	lacksWhole = iota
+	farBelowShare = iota
 	// slightlyBelowShare is the rank of a namespace that is less than one unit below its fair share.
-	lacksFraction
-	lacksNothing
+	slightlyBelowShare
+	atOrAboveShare
 )
 
 // contender is a namespace that could use a free slot or connection.
 type contender struct {
 	*namespaceState
-	inUse, lacks int
+	inUse, rank int
 	// load breaks ties between contenders of the same rank.
 	load float64
 }
@@ -85,14 +85,14 @@ func (q *queue) choose(state func(*namespaceState) (inUse int, eligible bool)) *
 	var best contender
 	for _, c := range contenders {
 		share := float64(total) * float64(c.weight) / float64(weights)
-		c.lacks = lacksNothing
+		c.rank = atOrAboveShare
 		c.load = float64(c.inUse) / float64(c.weight)
 		switch {
-		case c.inUse < whole(share), c.inUse == 0 && (!c.served || c.overdue):
-			c.lacks = lacksWhole
+		case c.inUse < floorShare(share), c.inUse == 0 && (!c.hasRun || c.overdue):
+			c.rank = farBelowShare
 		case float64(c.inUse) < share:
-			c.lacks = lacksFraction
-			c.load = c.recent / float64(c.weight)
+			c.rank = slightlyBelowShare
+			c.load = c.avgRunning / float64(c.weight)
 		}
 		if best.namespaceState == nil || q.before(c, best) {
 			best = c
@@ -102,7 +102,7 @@ func (q *queue) choose(state func(*namespaceState) (inUse int, eligible bool)) *
 }
 
 func (q *queue) before(a, b contender) bool {
-	if order := cmp.Or(cmp.Compare(a.lacks, b.lacks), cmp.Compare(a.load, b.load), cmp.Compare(a.recent, b.recent)); order != 0 {
+	if order := cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.load, b.load), cmp.Compare(a.avgRunning, b.avgRunning)); order != 0 {
 		return order < 0
 	}
 	return q.of[a.namespaceState].next(false).before(q.of[b.namespaceState].next(false))

@@ -22,19 +22,19 @@ func (r *Request) path() path { return path{groupLevel: r.Group, hostLevel: r.Ho
 func (r *Request) high() bool { return r.Priority == request.PriorityHigh }
 
 // usageKey identifies the jobs that are counted together for fair scheduling: a whole group, or a group's jobs for one host.
-type account struct {
+type usageKey struct {
 	level int
 	path  path
 }
 
-func (p path) account(level int) account {
+func (p path) usageKey(level int) usageKey {
 	clear(p[level+1:])
-	return account{level, p}
+	return usageKey{level, p}
 }
 
 // usage counts a namespace's running jobs by group and host. All queues of the namespace share it.
 type usage struct {
-	slots map[account]int
+	slots map[usageKey]int
 	// grants is the total number of slots granted so far. It serves as a logical clock.
 	grants uint64
 }
@@ -42,7 +42,7 @@ type usage struct {
 // add adds n to the running job counts for the group and the host in p.
 func (u *usage) add(p path, n int) {
 	for level := range levels {
-		addCount(u.slots, p.account(level), n)
+		addCount(u.slots, p.usageKey(level), n)
 	}
 	if n > 0 {
 		u.grants++
@@ -69,8 +69,8 @@ type groupQueue struct {
 type branch struct {
 	// The branch with the fewest running jobs (inUse) goes first. Ties between groups are broken in round-robin order using
 	// sequence: a new group sorts after all others except the one served last. Ties between hosts go to the oldest job.
-	inUse  int
-	served uint64
+	inUse    int
+	sequence uint64
 	// first is the next job in this branch.
 	first *waiter
 	// Leaf branches hold jobs, and all other branches hold children. index is the branch's position in its parent's
@@ -85,8 +85,8 @@ func (b *branch) before(o *branch) bool {
 	switch {
 	case b.inUse != o.inUse:
 		return b.inUse < o.inUse
-	case b.served != o.served:
-		return b.served < o.served
+	case b.sequence != o.sequence:
+		return b.sequence < o.sequence
 	}
 	return b.first.before(o.first)
 }
@@ -126,9 +126,9 @@ func (q *groupQueue) edit(b *branch, p path, level int, change func(leaf *branch
 	}
 	child, known := b.children[p[level]]
 	if !known {
-		child = &branch{inUse: q.usage.slots[p.account(level)], jobs: waiters{before: (*waiter).before}}
+		child = &branch{inUse: q.usage.slots[p.usageKey(level)], jobs: waiters{before: (*waiter).before}}
 		if level <= groupLevel {
-			child.served = 2 * q.usage.grants
+			child.sequence = 2 * q.usage.grants
 		}
 	}
 	q.edit(child, p, level+1, change)
@@ -159,9 +159,9 @@ func (q *groupQueue) reorderBranch(b *branch, p path, level int, granted bool) {
 		return
 	}
 	child := b.children[p[level]]
-	child.inUse = q.usage.slots[p.account(level)]
+	child.inUse = q.usage.slots[p.usageKey(level)]
 	if granted && level <= groupLevel {
-		child.served = 2*q.usage.grants + 1
+		child.sequence = 2*q.usage.grants + 1
 	}
 	q.reorderBranch(child, p, level+1, granted)
 	heap.Fix(&b.order, child.index)
@@ -180,7 +180,7 @@ func (b *branch) setFirst() {
 }
 
 // maxGroupsScanned limits how many groups are scanned when looking for one with no running jobs.
-const groupsExamined = 32
+const maxGroupsScanned = 32
 
 // next returns the next job of a non-empty queue. High-priority jobs normally come first. To prevent starvation, if they already
 // take up most of the capacity (dominant is true), a default-priority job from a group with no running jobs goes first.
@@ -190,7 +190,7 @@ func (q *groupQueue) next(dominant bool) *waiter {
 	case e == nil:
 		e = q.other.first
 	case dominant:
-		for _, b := range q.other.order[:min(len(q.other.order), groupsExamined)] {
+		for _, b := range q.other.order[:min(len(q.other.order), maxGroupsScanned)] {
 			if b.inUse == 0 && b.first.request.Priority != request.PriorityLow {
 				e = b.first
 				break

@@ -50,7 +50,7 @@ func TestConnectionsAreSharedByGroup(t *testing.T) {
 	addMany(s, 50, "a", "x", request.PriorityDefault, at(0))
 	addMany(s, 50, "b", "x", request.PriorityDefault, at(1))
 	wantAdmitted(t, s, at(3), nil)
-	s.leased(lease{host: "x", connections: 8}, at(3))
+	s.applyLease(lease{host: "x", connections: 8}, at(3))
 	wantAdmitted(t, s, at(3), map[string]int{"a/x": 4, "b/x": 4})
 }
 
@@ -65,7 +65,7 @@ func TestConnectionIsReservedForQueuedJob(t *testing.T) {
 	addMany(s, 1, "single", "h", request.PriorityDefault, at(1))
 	s.admit(at(1))
 	if change := s.connectionsChanged("large", at(1)); change != nil {
-		s.closed(change, at(1))
+		s.onConnectionsClosed(change, at(1))
 	}
 	s.remove("backlog/x/DEFAULT0")
 	wantAdmitted(t, s, at(2), map[string]int{"single/h": 1})
@@ -95,11 +95,11 @@ func TestUnresponsiveHostsReleaseSlots(t *testing.T) {
 	addMany(s, 50, "", "silent", request.PriorityHigh, at(0))
 	wantAdmitted(t, s, at(0), map[string]int{"/silent": 8})
 	addMany(s, 50, "", "mute", request.PriorityDefault, at(0))
-	s.lendSlots(at(2))
+	s.releaseWaitingSlots(at(2))
 	wantAdmitted(t, s, at(2), nil)
-	s.lendSlots(at(3))
+	s.releaseWaitingSlots(at(3))
 	wantAdmitted(t, s, at(3), map[string]int{"/mute": maxPending})
-	s.lendSlots(at(6))
+	s.releaseWaitingSlots(at(6))
 	addMany(s, 50, "", "good", request.PriorityLow, at(6))
 	var good []Request
 	for range 2 {

@@ -15,7 +15,7 @@ func (s *scheduler) recount() (items int, err error) {
 
 func (s *scheduler) recountNode() error {
 	var inClass [classes]int
-	sharing := map[string]*grant{}
+	sharing := map[string]*runningJob{}
 	for id, g := range s.running {
 		inClass[g.class]++
 		if !g.singleConnection {
@@ -42,7 +42,7 @@ func (s *scheduler) recountNode() error {
 	}
 	sets := scheduler{hosts: hostSet{}, inUse: hostSet{}, withSlots: hostSet{}, blockedHosts: hostSet{}}
 	for _, h := range s.hosts {
-		sets.update(h)
+		sets.reindex(h)
 		if h.blocked != nil {
 			inQueues += h.blocked.Len()
 		}
@@ -50,7 +50,7 @@ func (s *scheduler) recountNode() error {
 	return errors.Join(
 		invariants.Equal("jobs in all queues", inQueues, len(s.byID)),
 		invariants.Equal("running jobs by class", s.inClass, inClass),
-		invariants.EqualMaps("jobs sharing connections", s.sharing, sharing),
+		invariants.EqualMaps("jobs sharing connections", s.multiConnJobs, sharing),
 		invariants.EqualMaps("queued jobs by shard", s.queuedIn, queuedIn),
 		invariants.EqualMaps("queued jobs with a size", s.queuedSizes, queuedSizes),
 		invariants.EqualMaps("hosts", s.hosts, sets.hosts),

@@ -18,7 +18,7 @@ type (
 	// renewalDue is sent when leases must be renewed.
 	renewalDue struct{}
 	// leaseResponse carries the leases granted by a remote coordinator. leases is empty if that node was unreachable.
-	answered struct {
+	leaseResponse struct {
 		node   string
 		leases []lease
 	}
@@ -32,7 +32,7 @@ func (s *slots) renew(ctx actor.Context) {
 	if s.coordinator.expire(now) || limitersInUse {
 		s.scheduleRenewal(ctx)
 	}
-	s.demand(ctx, s.scheduler.demands(now))
+	s.requestLeases(ctx, s.scheduler.demands(now))
 	s.scheduler.unblockAll(now)
 	s.admit(ctx)
 }
@@ -49,7 +49,7 @@ func (s *slots) scheduleRenewal(ctx actor.Context) {
 }
 
 // requestLeases sends each lease request to the coordinator for its host. It reports whether any lease was granted locally.
-func (s *slots) demand(ctx actor.Context, all []demand) (granted bool) {
+func (s *slots) requestLeases(ctx actor.Context, all []demand) (granted bool) {
 	if len(all) > 0 {
 		s.scheduleRenewal(ctx)
 	}
@@ -62,13 +62,13 @@ func (s *slots) demand(ctx actor.Context, all []demand) (granted bool) {
 	for node, part := range byNode {
 		switch {
 		case node == s.cfg.Node:
-			granted = s.take(ctx, s.coordinator.lease(node, part, time.Now()))
-		case s.requested[node] == nil:
-			s.requested[node] = map[string]demand{}
+			granted = s.applyLeases(ctx, s.coordinator.lease(node, part, time.Now()))
+		case s.queuedDemands[node] == nil:
+			s.queuedDemands[node] = map[string]demand{}
 			s.ask(ctx, *s.coordinator.topology.Member(node), part)
 		default:
 			for _, d := range part {
-				s.requested[node][d.host] = d
+				s.queuedDemands[node][d.host] = d
 			}
 		}
 	}
@@ -79,7 +79,7 @@ func (s *slots) ask(ctx actor.Context, to placement.Member, part []demand) {
 	s.scope.Go(ctx, func(c context.Context) any {
 		c, cancel := context.WithTimeout(c, leaseTTL/2)
 		defer cancel()
-		answer := &answered{node: to.Name}
+		answer := &leaseResponse{node: to.Name}
 		if res, err := s.cfg.Ask(c, to, encodeDemands(part)); err == nil {
 			answer.leases = decodeLeases(res)
 		}
@@ -88,25 +88,25 @@ func (s *slots) ask(ctx actor.Context, to placement.Member, part []demand) {
 }
 
 // onLeaseResponse applies the leases received from a node and sends it any requests that were queued in the meantime.
-func (s *slots) onAnswered(ctx actor.Context, msg *answered) {
-	next := slices.Collect(maps.Values(s.requested[msg.node]))
-	delete(s.requested, msg.node)
-	s.take(ctx, msg.leases)
+func (s *slots) onLeaseResponse(ctx actor.Context, msg *leaseResponse) {
+	next := slices.Collect(maps.Values(s.queuedDemands[msg.node]))
+	delete(s.queuedDemands, msg.node)
+	s.applyLeases(ctx, msg.leases)
 	for i, d := range next {
 		if _, isQuota := quotaOf(d.host); !isQuota {
 			next[i] = s.scheduler.demand(s.scheduler.host(d.host), time.Now()) // recompute, since this node may hold more connections by now
 		}
 	}
-	s.demand(ctx, next)
+	s.requestLeases(ctx, next)
 	s.admit(ctx)
 }
 
-func (s *slots) take(ctx actor.Context, leases []lease) bool {
+func (s *slots) applyLeases(ctx actor.Context, leases []lease) bool {
 	now := time.Now()
 	refused := false
 	for _, l := range leases {
-		refused = s.scheduler.refused(l) || refused
-		s.scheduler.leased(l, now)
+		refused = s.scheduler.isDenied(l) || refused
+		s.scheduler.applyLease(l, now)
 	}
 	if refused {
 		s.renewFast(ctx, renewInterval)

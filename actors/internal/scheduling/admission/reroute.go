@@ -18,7 +18,7 @@ const (
 	// destination are reachable only from different nodes would move between them forever.
 	maxReroutes = 3
 	// maxRerouteCounts limits how many per-job reroute counters are sent along when a shard moves.
-	maxCounted = 100
+	maxRerouteCounts = 100
 )
 
 type (
@@ -36,7 +36,7 @@ type (
 
 // reroutedShard is a shard that was rerouted to this node.
 type reroutedShard struct {
-	stay
+	residency
 	reroutes RerouteCounts
 }
 
@@ -46,7 +46,7 @@ func (b *balancer) onRerouteCounts(msg RerouteCounts, now time.Time) {
 		if b.rerouted[shard] == nil {
 			b.rerouted[shard] = &reroutedShard{reroutes: RerouteCounts{}}
 		}
-		b.rerouted[shard].stay = stay{now, now}
+		b.rerouted[shard].residency = residency{now, now}
 		b.rerouted[shard].reroutes[id] = count
 	}
 }
@@ -71,7 +71,7 @@ func (s *slots) onReroute(ctx actor.Context, msg Reroute, now time.Time) {
 		}
 		if shardMoves[shard] == nil {
 			shardMoves[shard] = &ShardMove{Shard: shard, To: s.ownerNamed(w.To), Reroutes: RerouteCounts{}}
-			if len(earlier) <= maxCounted {
+			if len(earlier) <= maxRerouteCounts {
 				maps.Copy(shardMoves[shard].Reroutes, earlier)
 			}
 		}

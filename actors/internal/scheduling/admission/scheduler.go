@@ -21,19 +21,19 @@ type scheduler struct {
 	elastic bool
 	policy
 	// namespaces provides the settings of all namespaces. byNamespace holds the state of those with jobs on this node.
-	namespaces  namespace.Directory
-	byNamespace map[string]*namespaceState
-	refreshed   time.Time
+	namespaces            namespace.Directory
+	byNamespace           map[string]*namespaceState
+	namespacesRefreshedAt time.Time
 	// hosts holds every host with a job, a lease or a pause. A URL list may contain 100,000 hosts, so hot paths iterate over the
 	// smaller indexes instead. Only [scheduler.reindex] modifies these sets.
 	hosts, inUse, withSlots, blockedHosts hostSet
 	// hostsToLease lists the hosts for which a lease must be requested immediately.
-	toAsk []string
+	hostsToLease []string
 	// limiters enforce the per-host limits on each request. limitersCheckedAt is when they were last scanned.
-	limiters *hostgate.Gates
-	examined time.Time
+	limiters          *hostgate.Gates
+	limitersCheckedAt time.Time
 	// maybeIdleHosts lists the hosts whose leases may no longer be needed.
-	unneeded []string
+	maybeIdleHosts []string
 	// quotaDemands holds the quota requests to send immediately.
 	quotaDemands []demand
 	// A job that is not running is in one of five queues: waiting (for a slot), [hostState.blocked] (for its host),
@@ -44,9 +44,9 @@ type scheduler struct {
 	delayed       *waiters
 	migrating     map[int]*waiters
 	byID          map[string]*waiter
-	running       map[string]*grant
+	running       map[string]*runningJob
 	// multiConnJobs holds the running jobs that may open more than one connection.
-	sharing map[string]*grant
+	multiConnJobs map[string]*runningJob
 	// queuedIn counts the queued jobs by shard.
 	queuedIn map[int]int
 	// queuedSizes holds the queued jobs whose size is known.
@@ -60,8 +60,8 @@ type scheduler struct {
 	slotlessLimit int
 	freed         freedSlots
 	// meanSize is the average size of recent jobs in bytes, computed over sizeSamples jobs.
-	meanSize, sized int64
-	checker         invariants.Checker
+	meanSize, sizeSamples int64
+	checker               invariants.Checker
 }
 
 // freedSlots counts the slots released by high-priority jobs and by all other jobs.
@@ -91,11 +91,11 @@ type hostLease struct {
 	connections int
 	rate        float64
 	// configured holds the limits that were in effect when the lease was granted.
-	stated  hostlimit.Limits
-	expires time.Time
+	configured hostlimit.Limits
+	expires    time.Time
 	// overShare lists the namespaces that use more than their fair share at the expense of another namespace. exceededSince is when
 	// this node started exceeding the lease while there were such namespaces.
-	surplus       []string
+	overShare     []string
 	exceededSince time.Time
 }
 
@@ -111,8 +111,8 @@ func newScheduler(slots, hostConnections int) *scheduler {
 		withSlots:     hostSet{},
 		blockedHosts:  hostSet{},
 		byID:          map[string]*waiter{},
-		running:       map[string]*grant{},
-		sharing:       map[string]*grant{},
+		running:       map[string]*runningJob{},
+		multiConnJobs: map[string]*runningJob{},
 		queuedIn:      map[int]int{},
 		queuedSizes:   map[*waiter]int{},
 		waiting:       newQueue(),
@@ -131,19 +131,19 @@ func (s *scheduler) add(w Request) {
 		return
 	}
 	s.remove(w.ID)
-	e := &waiter{request: w, ns: s.join(w.ID), host: s.host(w.Host), shard: record.ShardOf(w.ID)}
-	e.login = pseudonym(s.loginKey, w.Login)
+	e := &waiter{request: w, ns: s.addToNamespace(w.ID), host: s.host(w.Host), shard: record.ShardOf(w.ID)}
+	e.login = hashCredentials(s.loginKey, w.Login)
 	e.retryAt = w.NotBefore
 	e.arrived = time.Now()
-	s.applyCountdown(e, e.arrived)
+	s.capBackoff(e, e.arrived)
 	e.host.jobs++
-	s.update(e.host)
+	s.reindex(e.host)
 	s.byID[w.ID] = e
 	s.postpone(e)
 }
 
 // requestedBy reports whether the job was queued by the given actor.
-func (s *scheduler) askedBy(id string, requester *actor.PID) bool {
+func (s *scheduler) requestedBy(id string, requester *actor.PID) bool {
 	if e, ok := s.byID[id]; ok {
 		return e.request.ReplyTo.Equal(requester)
 	}
@@ -157,25 +157,25 @@ func (s *scheduler) remove(id string) bool {
 		s.drop(e)
 		// The job may have been unblocked to use a free connection. Offer that connection to another job.
 		s.unblock(e.host, time.Now())
-		s.unneeded = append(s.unneeded, e.request.Host)
+		s.maybeIdleHosts = append(s.maybeIdleHosts, e.request.Host)
 		s.forgetJob(e.host)
-		s.leave(e.ns)
+		s.removeFromNamespace(e.ns)
 	}
 	w, ok := s.running[id]
 	if !ok {
 		return false
 	}
 	delete(s.running, id)
-	delete(s.sharing, id)
+	delete(s.multiConnJobs, id)
 	s.countSlot(w, -1)
 	s.leaveHost(w)
-	s.noteEnd(w, time.Now())
+	s.recordCompletion(w, time.Now())
 	if b := s.breakers.byKey[w.breakerKey()]; b != nil {
 		b.keepUntil = latest(b.keepUntil, time.Now().Add(forgetAfter))
 	}
 	s.forgetJob(w.host)
 	s.unblockAll(time.Now())
-	s.leave(w.ns)
+	s.removeFromNamespace(w.ns)
 	if w.high() {
 		s.freed.high++
 	} else {
@@ -190,11 +190,11 @@ func (s *scheduler) forgetJob(h *hostState) {
 	if h.running == 0 && h.queued == 0 {
 		h.smallFileCredit = 0
 	}
-	s.update(h)
+	s.reindex(h)
 }
 
 // countSlot updates the counters when a job acquires (n = 1) or releases (n = -1) a slot.
-func (s *scheduler) countSlot(g *grant, n int) {
+func (s *scheduler) countSlot(g *runningJob, n int) {
 	t := g.ns
 	t.running += n
 	s.countClass(g, n)
@@ -244,7 +244,7 @@ func (s *scheduler) countQueued(e *waiter, n int) {
 func (s *scheduler) block(e *waiter) {
 	if e.host.blocked == nil {
 		e.host.blocked = newQueue()
-		s.update(e.host)
+		s.reindex(e.host)
 	}
 	e.host.blocked.push(e)
 }
@@ -268,7 +268,7 @@ func (s *scheduler) unblock(h *hostState, now time.Time) {
 func (s *scheduler) dropEmptyQueue(h *hostState) {
 	if h.blocked != nil && h.blocked.Len() == 0 {
 		h.blocked = nil
-		s.update(h)
+		s.reindex(h)
 	}
 }
 
@@ -287,7 +287,7 @@ func (s *scheduler) unblockAll(now time.Time) {
 
 // limit returns how many connections this node may open to a host.
 func (s *scheduler) limit(h *hostState, now time.Time) int {
-	return min(s.allowance(h, now).connections, s.affordable(len(s.inUse)))
+	return min(s.allowance(h, now).connections, s.maxPerHost(len(s.inUse)))
 }
 
 // admit dequeues the jobs that may run now and returns them in scheduling order.
@@ -306,15 +306,15 @@ func (s *scheduler) admit(now time.Time) []Request {
 	}
 	s.refreshNamespaces(now)
 	var out []Request
-	asked := s.unanswered(now)
-	for asked+len(s.toAsk) < s.slots {
+	asked := s.pendingLeases(now)
+	for asked+len(s.hostsToLease) < s.slots {
 		s.requeueCommandJobs()
 		t := s.waiting.choose(func(t *namespaceState) (int, bool) { return t.running, !t.capped() })
 		if t == nil {
 			break
 		}
 		e := s.waiting.of[t].next(s.highDominates(t))
-		if !s.hasSlot() && !s.hasSlotlessCapacity() && !s.deservesSlot(e.host) {
+		if !s.hasSlot() && !s.hasSlotlessCapacity() && !s.mayExceedLimit(e.host) {
 			break
 		}
 		s.waiting.remove(e)
@@ -324,7 +324,7 @@ func (s *scheduler) admit(now time.Time) []Request {
 		case s.notBefore(e).After(now):
 			e.request.NotBefore = s.notBefore(e)
 			s.countQueued(e, -1)
-			s.unneeded = append(s.unneeded, h.name)
+			s.maybeIdleHosts = append(s.maybeIdleHosts, h.name)
 			s.postpone(e)
 		case s.isFull(e.request.command, false):
 			s.waitForCommand(e)
@@ -332,13 +332,13 @@ func (s *scheduler) admit(now time.Time) []Request {
 			h.capacityWaiter = cmp.Or(h.capacityWaiter, e)
 			s.block(e)
 			continue
-		case s.mustAsk(h, now) || !s.hasConnection(t, h, now):
+		case s.mustWaitForLease(h, now) || !s.hasConnection(t, h, now):
 			s.block(e)
 			continue
 		default:
 			s.start(e, now)
 			out = append(out, e.request)
-			s.noteCapped(t, now)
+			s.checkQuotaChange(t, now)
 			s.unblockAll(now)
 			continue
 		}
@@ -358,7 +358,7 @@ func (s *scheduler) start(e *waiter, now time.Time) {
 	s.expirePauses(e.host, now)
 	s.countQueued(e, -1)
 	s.startProbe(e, now)
-	g := &grant{
+	g := &runningJob{
 		Request:          e.request,
 		ns:               e.ns,
 		host:             e.host,
@@ -366,20 +366,20 @@ func (s *scheduler) start(e *waiter, now time.Time) {
 		since:            now,
 		announced:        &ConnectionsChanged{},
 		wanted:           1,
-		singleConnection: s.crowded() && s.mayBeSlotless(&e.request, e.host),
+		singleConnection: s.atCapacity() && s.mayBeSlotless(&e.request, e.host),
 	}
 	if !s.hasSlot() && s.mayStartSlotless(e) {
 		g.class = slotless
 	}
 	if !g.singleConnection {
-		s.sharing[g.ID] = g
+		s.multiConnJobs[g.ID] = g
 	}
 	s.running[g.ID] = g
 	s.countHost(g, 1)
 	g.host.pending++
 	s.setOpen(g, 1)
 	s.countSlot(g, 1)
-	s.serve(g.ns)
+	s.recordStart(g.ns)
 }
 
 // next returns the start time of the next delayed job, or zero if there is none.
@@ -413,7 +413,7 @@ func (s *scheduler) explain(id string, now time.Time) string {
 	case s.isFull(e.request.command, false):
 		return "the command's slots are all in use (--slots)"
 	case !s.mayStart(e):
-		return "all slots on this node are in use" + e.ns.whyBehind(e.ns.running, len(s.running))
+		return "all slots on this node are in use" + e.ns.describeSharing(e.ns.running, len(s.running))
 	case !s.hasConnection(e.ns, e.host, now):
 		return s.whyNoConnection(e.ns, e.host, now)
 	}

@@ -83,7 +83,7 @@ func (s *scheduler) startProbe(e *waiter, now time.Time) {
 func (s *scheduler) abandonErr(r *Request, inAttempt bool) *errcode.Error {
 	b := s.breakers.byKey[r.breakerKey()]
 	attempted := inAttempt || s.breakers.lastFailure[r.ID].abandonable
-	if b == nil || b.state != breakerAbandoned || !attempted || s.lists.awaitsFirstDelivery(r.ID) {
+	if b == nil || b.state != breakerAbandoned || !attempted || s.lists.hasNoSuccessYet(r.ID) {
 		return nil
 	}
 	err := *b.err
@@ -92,10 +92,10 @@ func (s *scheduler) abandonErr(r *Request, inAttempt bool) *errcode.Error {
 }
 
 // capBackoff shortens a job's backoff so that it ends when its host would be given up on, instead of up to five minutes later.
-func (s *scheduler) applyCountdown(e *waiter, now time.Time) {
+func (s *scheduler) capBackoff(e *waiter, now time.Time) {
 	r := &e.request
 	b := s.breakers.byKey[r.breakerKey()]
-	if b == nil || (b.countdown.IsZero() && b.state != breakerAbandoned) {
+	if b == nil || (b.unresponsiveSince.IsZero() && b.state != breakerAbandoned) {
 		return
 	}
 	switch deadline := s.breakers.deadline(b); {
@@ -133,7 +133,7 @@ func (s *scheduler) abandonedJobs(now time.Time) (messages []*HostAbandoned) {
 		if g.hasResponse() || now.Sub(g.since) < abandonedTimeout {
 			continue
 		}
-		if now.Sub(g.since) >= abandonUnknownAfter && s.breakers.neverResponded(g.Host) && !s.lists.awaitsFirstDelivery(g.ID) {
+		if now.Sub(g.since) >= abandonUnknownAfter && s.breakers.neverResponded(g.Host) && !s.lists.hasNoSuccessYet(g.ID) {
 			b := s.breakers.get(g.breakerKey(), now)
 			if gate := s.limiterUsage(g.Host); gate.InUse > 0 && gate.TotalRefusals == 0 && b.state != breakerAbandoned {
 				b.err = errcode.Errorf(errcode.Timeout, "no response from %s; pass --first-byte-timeout to wait longer", g.Host)

@@ -21,7 +21,7 @@ func addOfCommand(s *scheduler, host string, jobs int) {
 
 func wantStarted(t *testing.T, s *scheduler, second int, want ...string) {
 	t.Helper()
-	s.lendSlots(at(second))
+	s.releaseWaitingSlots(at(second))
 	got := idsOf(s.admit(at(second)))
 	if _, err := s.recount(); err != nil || !slices.Equal(got, want) {
 		t.Fatalf("at second %d, %q have started (%v), want %q", second, got, err, want)

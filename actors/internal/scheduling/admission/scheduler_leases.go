@@ -11,25 +11,25 @@ import (
 
 // This file builds the node's connection demands and applies the leases granted by coordinators.
 
-// askTimeout is how long to wait for a coordinator before using a host without a lease.
-const askTimeout = time.Second
+// leaseRequestTimeout is how long to wait for a coordinator before using a host without a lease.
+const leaseRequestTimeout = time.Second
 
 // fallbackAfter is how long lease requests must fail before a node switches to its fallback limits. By then, the coordinator has
 // noticed that the node is unreachable and has reserved that capacity for it.
-const cutOffAfter = 8 * time.Second
+const fallbackAfter = 8 * time.Second
 
 // allowance returns this node's share of a host's limits.
 func (s *scheduler) allowance(h *hostState, now time.Time) allowance {
-	stated := s.stated(h.name)
+	stated := s.configuredLimits(h.name)
 	l := h.lease
 	switch {
-	case !s.clustered && (isStated(stated) || isStated(l.stated)):
-		return s.equalPart(h.name, stated)
+	case !s.clustered && (isConfigured(stated) || isConfigured(l.configured)):
+		return s.equalShare(h.name, stated)
 	case l.expires.After(now):
-		return s.leasedPart(h.name, l, stated)
+		return s.leasedShare(h.name, l, stated)
 	}
-	part := s.reserve(h.name, stated)
-	if !h.asked.IsZero() && now.Sub(h.asked) >= cutOffAfter {
+	part := s.fallbackShare(h.name, stated)
+	if !h.leaseRequestedAt.IsZero() && now.Sub(h.leaseRequestedAt) >= fallbackAfter {
 		return part
 	}
 	part.rate = min(part.rate, l.rate)
@@ -39,49 +39,49 @@ func (s *scheduler) allowance(h *hostState, now time.Time) allowance {
 	return part
 }
 
-func isStated(limits hostlimit.Limits) bool { return limits != hostlimit.Limits{} }
+func isConfigured(limits hostlimit.Limits) bool { return limits != hostlimit.Limits{} }
 
-// leasedPart returns the allowance under a valid lease. If the configured limits were lowered after the lease was
+// leasedShare returns the allowance under a valid lease. If the configured limits were lowered after the lease was
 // granted, it falls back to an equal share.
-func (s *scheduler) leasedPart(host string, l hostLease, stated hostlimit.Limits) allowance {
-	part := s.equalPart(host, stated)
-	strictest := l.stated.Lower(stated)
+func (s *scheduler) leasedShare(host string, l hostLease, stated hostlimit.Limits) allowance {
+	part := s.equalShare(host, stated)
+	strictest := l.configured.Lower(stated)
 	switch {
 	case isPerNode(host, stated):
-	case l.stated.Connections == strictest.Connections:
+	case l.configured.Connections == strictest.Connections:
 		part.connections = l.connections
 	default:
 		part.connections = min(part.connections, l.connections)
 	}
-	if l.stated.RequestRate == strictest.RequestRate {
+	if l.configured.RequestRate == strictest.RequestRate {
 		part.rate = l.rate
 	}
 	return part
 }
 
-// mustAsk requests a lease for the host if necessary and reports whether jobs must wait for the response.
-func (s *scheduler) mustAsk(h *hostState, now time.Time) bool {
+// mustWaitForLease requests a lease for the host if necessary and reports whether jobs must wait for the response.
+func (s *scheduler) mustWaitForLease(h *hostState, now time.Time) bool {
 	if !s.clustered || h.name == localDisks || h.lease.expires.After(now) {
 		return false
 	}
-	if h.asked.IsZero() {
-		h.asked = now
-		s.update(h)
-		s.toAsk = append(s.toAsk, h.name)
+	if h.leaseRequestedAt.IsZero() {
+		h.leaseRequestedAt = now
+		s.reindex(h)
+		s.hostsToLease = append(s.hostsToLease, h.name)
 	}
-	return h.awaitsAnswer(now)
+	return h.leasePending(now)
 }
 
-// awaitsAnswer reports whether a lease request for the host is pending and has not timed out.
-func (h *hostState) awaitsAnswer(now time.Time) bool {
-	return !h.asked.IsZero() && now.Sub(h.asked) < askTimeout
+// leasePending reports whether a lease request for the host is pending and has not timed out.
+func (h *hostState) leasePending(now time.Time) bool {
+	return !h.leaseRequestedAt.IsZero() && now.Sub(h.leaseRequestedAt) < leaseRequestTimeout
 }
 
-// unanswered returns the number of hosts with a pending lease request that has not timed out.
-func (s *scheduler) unanswered(now time.Time) int {
+// pendingLeases returns the number of hosts with a pending lease request that has not timed out.
+func (s *scheduler) pendingLeases(now time.Time) int {
 	n := 0
 	for _, h := range s.blockedHosts {
-		if h.awaitsAnswer(now) {
+		if h.leasePending(now) {
 			n++
 		}
 	}
@@ -90,35 +90,35 @@ func (s *scheduler) unanswered(now time.Time) int {
 
 // isDenied reports whether the coordinator granted nothing in response to a first lease request. It is worth retrying soon, since
 // the node that holds all the connections may be about to release them.
-func (s *scheduler) refused(l lease) bool {
+func (s *scheduler) isDenied(l lease) bool {
 	h := s.host(l.host)
-	gotNothing := l.connections == 0 || (l.stated.RequestRate > 0 && l.rate == 0)
-	return !h.asked.IsZero() && gotNothing && s.needs(h)
+	gotNothing := l.connections == 0 || (l.configured.RequestRate > 0 && l.rate == 0)
+	return !h.leaseRequestedAt.IsZero() && gotNothing && s.needsLease(h)
 }
 
 // applyLease applies a lease received from a coordinator.
-func (s *scheduler) leased(l lease, now time.Time) {
+func (s *scheduler) applyLease(l lease, now time.Time) {
 	if name, ok := quotaOf(l.host); ok {
-		s.leasedQuota(name, l.connections, now)
+		s.setQuotaLease(name, l.connections, now)
 		return
 	}
 	h := s.host(l.host)
-	s.pause(h, l.busy)
-	if isPerNode(l.host, s.stated(l.host)) { // the lease's connection count does not apply
+	s.addPauses(h, l.pauses)
+	if isPerNode(l.host, s.configuredLimits(l.host)) { // the lease's connection count does not apply
 		l.connections = hostlimit.BucketConnections
-		l.surplus = nil
+		l.overShare = nil
 	}
-	if l.connections == 0 && l.rate == 0 && !s.needs(h) {
+	if l.connections == 0 && l.rate == 0 && !s.needsLease(h) {
 		s.setLease(h, hostLease{})
 		s.updateLimiter(h, now)
 		return // nothing to release
 	}
-	next := hostLease{connections: l.connections, rate: l.rate, stated: l.stated, expires: now.Add(leaseTTL), surplus: l.surplus}
-	if len(l.surplus) > 0 && h.running > l.connections {
+	next := hostLease{connections: l.connections, rate: l.rate, configured: l.configured, expires: now.Add(leaseTTL), overShare: l.overShare}
+	if len(l.overShare) > 0 && h.running > l.connections {
 		next.exceededSince = cmp.Or(h.lease.exceededSince, now)
 	}
 	if l.rate < h.lease.rate {
-		s.toAsk = append(s.toAsk, l.host) // confirm the lower rate right away, since other nodes are waiting for it
+		s.hostsToLease = append(s.hostsToLease, l.host) // confirm the lower rate right away, since other nodes are waiting for it
 	}
 	s.setLease(h, next)
 	for _, w := range l.warnings {
@@ -126,14 +126,14 @@ func (s *scheduler) leased(l lease, now time.Time) {
 	}
 	s.updateLimiter(h, now)
 	s.unblock(h, now)
-	s.unneeded = append(s.unneeded, l.host)
+	s.maybeIdleHosts = append(s.maybeIdleHosts, l.host)
 }
 
 // setLease replaces a host's lease and clears its pending request.
 func (s *scheduler) setLease(h *hostState, l hostLease) {
 	h.lease = l
-	h.asked = time.Time{}
-	s.update(h)
+	h.leaseRequestedAt = time.Time{}
+	s.reindex(h)
 }
 
 // demands returns a lease request for each host to which this node has or needs connections. It includes hosts that sent
@@ -144,7 +144,7 @@ func (s *scheduler) demands(now time.Time) []demand {
 		s.expirePauses(h, now)
 		dropped := s.dropUnneededLease(h)
 		isBusy := len(h.pauses) > 0 && h.queued == 0
-		if dropped || h.leasedOrAsked() || h.running > 0 || isBusy {
+		if dropped || h.hasOrAwaitsLease() || h.running > 0 || isBusy {
 			out = append(out, s.demand(h, now))
 		}
 	}
@@ -154,7 +154,7 @@ func (s *scheduler) demands(now time.Time) []demand {
 // dropUnneededLease drops the host's lease if no job needs it, and reports whether it did. The caller must then notify the
 // coordinator, since other nodes may be waiting for the connections.
 func (s *scheduler) dropUnneededLease(h *hostState) bool {
-	if !h.leasedOrAsked() || s.needs(h) {
+	if !h.hasOrAwaitsLease() || s.needsLease(h) {
 		return false
 	}
 	s.setLease(h, hostLease{})
@@ -165,12 +165,12 @@ func (s *scheduler) dropUnneededLease(h *hostState) bool {
 // than is reported to the coordinator.
 func (s *scheduler) demand(h *hostState, now time.Time) demand {
 	enforced := s.updateLimiter(h, now)
-	d := demand{host: h.name, connections: h.connections, jobs: h.running + h.queued, stated: s.stated(h.name)}
+	d := demand{host: h.name, connections: h.connections, jobs: h.running + h.queued, configured: s.configuredLimits(h.name)}
 	if h.lease.expires.After(now) {
 		d.connections = max(d.connections, h.lease.connections)
 	}
-	d.busy = maps.Clone(h.pauses)
-	d.busy.expire(now)
+	d.pauses = maps.Clone(h.pauses)
+	d.pauses.expire(now)
 	d.claims = s.hostClaims(h, func(t *namespaceState) int { return t.hosts[h.name].queued })
 	if s.clustered {
 		s.addLimiterUsage(&d, enforced, now)
@@ -184,16 +184,16 @@ func (s *scheduler) demand(h *hostState, now time.Time) demand {
 // takeUrgent returns and clears the lease requests that must be sent immediately because jobs are waiting for them.
 func (s *scheduler) takeUrgent(now time.Time) []demand {
 	out := s.quotaDemands
-	for _, host := range s.toAsk {
+	for _, host := range s.hostsToLease {
 		out = append(out, s.demand(s.host(host), now))
 	}
-	for _, host := range s.unneeded {
+	for _, host := range s.maybeIdleHosts {
 		if h := s.hosts[host]; h != nil && s.dropUnneededLease(h) {
 			out = append(out, s.demand(h, now))
 		}
 	}
-	s.toAsk = nil
-	s.unneeded = nil
+	s.hostsToLease = nil
+	s.maybeIdleHosts = nil
 	s.quotaDemands = nil
 	return out
 }

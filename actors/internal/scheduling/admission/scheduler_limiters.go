@@ -19,14 +19,14 @@ func (s *scheduler) limiterUsage(host string) hostgate.Usage {
 func isActive(gate hostgate.Usage) bool { return gate.InUse+gate.Waiting > 0 }
 
 // configuredLimits returns the limits that the user set for a host, or for a single job if the key identifies one.
-func (s *scheduler) stated(host string) hostlimit.Limits {
+func (s *scheduler) configuredLimits(host string) hostlimit.Limits {
 	if hostlimit.Key(host).IsWork() {
 		return s.limiterUsage(host).Own
 	}
 	return s.rules.For(hostlimit.Key(host))
 }
 
-func (s *scheduler) needs(h *hostState) bool {
+func (s *scheduler) needsLease(h *hostState) bool {
 	return h.running > 0 || h.queued > 0 || (s.clustered && isActive(s.limiterUsage(h.name)))
 }
 
@@ -37,32 +37,32 @@ func (s *scheduler) checkLimiters(now time.Time) bool {
 	for _, gate := range limiters {
 		host := string(gate.Host)
 		if isActive(gate) {
-			s.mustAsk(s.host(host), now)
+			s.mustWaitForLease(s.host(host), now)
 		}
-		if slices.ContainsFunc(gate.Logins, func(l hostgate.LoginUsage) bool { return l.Alarmed.After(s.examined) }) {
-			s.toAsk = append(s.toAsk, host)
+		if slices.ContainsFunc(gate.Logins, func(l hostgate.LoginUsage) bool { return l.Alarmed.After(s.limitersCheckedAt) }) {
+			s.hostsToLease = append(s.hostsToLease, host)
 		}
 	}
-	s.examined = now
+	s.limitersCheckedAt = now
 	return len(limiters) > 0
 }
 
 // updateLimiter applies this node's share of a host's limits to the host limiter and returns that share. It returns
 // zero if the limiter uses its default.
 func (s *scheduler) updateLimiter(h *hostState, now time.Time) allowance {
-	if !s.clustered || !h.leasedOrAsked() {
+	if !s.clustered || !h.hasOrAwaitsLease() {
 		s.limiters.ClearShare(hostlimit.Key(h.name))
 		return allowance{}
 	}
 	enforced := s.allowance(h, now)
-	s.limiters.SetShare(hostlimit.Key(h.name), s.limiterShare(enforced, s.stated(h.name)))
+	s.limiters.SetShare(hostlimit.Key(h.name), s.limiterShare(enforced, s.configuredLimits(h.name)))
 	return enforced
 }
 
 // resetLimiters resets all host limiters to their defaults. Call it before discarding the leases.
 func (s *scheduler) resetLimiters() {
 	for _, h := range s.hosts {
-		if h.leasedOrAsked() {
+		if h.hasOrAwaitsLease() {
 			s.limiters.ClearShare(hostlimit.Key(h.name))
 		}
 	}
@@ -72,7 +72,7 @@ func (s *scheduler) resetLimiters() {
 // limits.
 func (s *scheduler) addLimiterUsage(d *demand, enforced allowance, now time.Time) {
 	gate := s.limiterUsage(d.host)
-	if d.stated.Connections > 0 && gate.Host != "" {
+	if d.configured.Connections > 0 && gate.Host != "" {
 		// Report only the connections that the limiter allows or that are really in use. Counting queued or stalled requests could
 		// cause a deadlock: another node may need this connection while holding the one that a local copy is waiting for.
 		d.connections = enforced.connections

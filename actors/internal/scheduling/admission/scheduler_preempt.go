@@ -19,23 +19,23 @@ const (
 	// shareAfter is how long a host waits for its first slot before it preempts another host's job.
 	shareAfter = 5 * time.Second
 	// releaseTimeout is how long to wait for a preempted job to stop before preempting another one.
-	releaseTime = 2 * time.Second
+	releaseTimeout = 2 * time.Second
 )
 
 // interruptible reports whether the job can be stopped without losing progress and is not about to finish anyway.
-func (g *grant) interruptible() bool {
+func (g *runningJob) interruptible() bool {
 	return g.progress.Resumable && g.progress.Left >= preemptAfter && !g.idle
 }
 
 // preemptible reports whether a high-priority job can preempt this job.
-func (g *grant) preemptible() bool {
+func (g *runningJob) preemptible() bool {
 	return g.progress.Priority == request.PriorityLow && g.interruptible()
 }
 
 // pickVictim marks and returns the matching job with the lowest priority, preferring the most recently started one. It returns
 // nil if no running job matches.
-func (s *scheduler) victim(now time.Time, matches func(*grant) bool) []*grant {
-	var best *grant
+func (s *scheduler) pickVictim(now time.Time, matches func(*runningJob) bool) []*runningJob {
+	var best *runningJob
 	for _, g := range s.running {
 		if matches(g) && (best == nil || cmp.Or(cmp.Compare(g.urgency(), best.urgency()), best.since.Compare(g.since)) < 0) {
 			best = g
@@ -45,16 +45,16 @@ func (s *scheduler) victim(now time.Time, matches func(*grant) bool) []*grant {
 		return nil
 	}
 	best.markPreempted(now)
-	return []*grant{best}
+	return []*runningJob{best}
 }
 
 // markPreempted prevents a job from being preempted again before its next progress report.
-func (g *grant) markPreempted(now time.Time) {
+func (g *runningJob) markPreempted(now time.Time) {
 	g.progress.Resumable = false
 	g.preempted = now
 }
 
-func (g *grant) urgency() int {
+func (g *runningJob) urgency() int {
 	switch g.progress.Priority {
 	case request.PriorityLow:
 		return -1
@@ -66,25 +66,25 @@ func (g *grant) urgency() int {
 
 // preempt returns the jobs that must release their slots or connections for high-priority jobs. The caller must give
 // them time to do so before calling it again.
-func (s *scheduler) preempt(now time.Time) (victims []*grant) {
+func (s *scheduler) preempt(now time.Time) (victims []*runningJob) {
 	overdue := func(q *groupQueue) bool {
 		e := q.high.first
 		return e != nil && now.Sub(e.since) >= preemptAfter && !e.pausedUntil().After(now) && s.migrating[e.shard] == nil
 	}
 	add := func(t *namespaceState, host string) {
-		victims = append(victims, s.victim(now, func(g *grant) bool {
+		victims = append(victims, s.pickVictim(now, func(g *runningJob) bool {
 			return g.ns == t && g.preemptible() && (host == "" || g.Host == host)
 		})...)
 	}
 	for t, q := range s.waiting.of {
 		if (!s.hasSlot() || t.capped()) && overdue(q) {
-			add(t, s.fullHost(q.high.first, now))
+			add(t, s.saturatedHost(q.high.first, now))
 		}
 	}
 	for c, jobs := range s.commandQueues {
 		for _, q := range jobs.of {
 			if overdue(q) && s.isFull(c, false) {
-				victims = append(victims, s.victim(now, func(g *grant) bool { return g.command == c && g.preemptible() })...)
+				victims = append(victims, s.pickVictim(now, func(g *runningJob) bool { return g.command == c && g.preemptible() })...)
 			}
 		}
 	}
@@ -105,8 +105,8 @@ func (s *scheduler) preempt(now time.Time) (victims []*grant) {
 
 // preemptForHost returns a job to preempt so that a host with no running jobs is not starved. This is unnecessary in elastic
 // mode, where such a host may exceed the concurrency limit.
-func (s *scheduler) shareAmongHosts(now time.Time) []*grant {
-	if s.elastic || s.hasSlot() || s.stopping("", now) {
+func (s *scheduler) preemptForHost(now time.Time) []*runningJob {
+	if s.elastic || s.hasSlot() || s.preemptionPending("", now) {
 		return nil
 	}
 	for t, q := range s.waiting.of {
@@ -115,9 +115,9 @@ func (s *scheduler) shareAmongHosts(now time.Time) []*grant {
 		if now.Sub(e.since) < shareAfter || e.host.running > 0 || s.notBefore(e).After(now) || !s.hasConnection(t, e.host, now) {
 			continue
 		}
-		found := s.victim(now, func(g *grant) bool {
+		found := s.pickVictim(now, func(g *runningJob) bool {
 			isPeer := g.ns == t && g.Group == r.Group && g.progress.Priority == r.Priority
-			return isPeer && t.usage.slots[g.path().account(hostLevel)] > 1 && g.interruptible()
+			return isPeer && t.usage.slots[g.path().usageKey(hostLevel)] > 1 && g.interruptible()
 		})
 		if found != nil {
 			return found
@@ -127,7 +127,7 @@ func (s *scheduler) shareAmongHosts(now time.Time) []*grant {
 }
 
 // saturatedHost returns the job's host if it has no free connections, and "" otherwise.
-func (s *scheduler) fullHost(e *waiter, now time.Time) string {
+func (s *scheduler) saturatedHost(e *waiter, now time.Time) string {
 	if h := e.host; h.connections >= s.limit(h, now) {
 		return h.name
 	}
@@ -145,7 +145,7 @@ type shortfall struct {
 
 // reclaim returns the jobs that must release their slots or connections for other namespaces. It returns at most one
 // job per resource, and none while a previously preempted job is still stopping.
-func (s *scheduler) reclaim(now time.Time) (victims []*grant) {
+func (s *scheduler) reclaim(now time.Time) (victims []*runningJob) {
 	shortfalls := slices.Concat(s.slotShortfalls(now), s.hostShortfalls(now))
 	for _, t := range s.byNamespace {
 		if slices.ContainsFunc(shortfalls, func(f shortfall) bool { return f.ns == t }) {
@@ -156,17 +156,17 @@ func (s *scheduler) reclaim(now time.Time) (victims []*grant) {
 		t.overdue = !t.belowSince.IsZero() && now.Sub(t.belowSince) >= reclaimAfter
 	}
 	for _, f := range shortfalls {
-		if f.ns.overdue && !s.stopping(f.host, now) {
-			victims = append(victims, s.borrower(f, now)...)
+		if f.ns.overdue && !s.preemptionPending(f.host, now) {
+			victims = append(victims, s.pickOverShareVictim(f, now)...)
 		}
 	}
 	// If this node is running more jobs than its lease allows, preempt one to free a connection for a namespace that
 	// is waiting on another node.
 	for _, h := range s.inUse {
 		l := h.lease
-		if !l.exceededSince.IsZero() && now.Sub(l.exceededSince) >= reclaimAfter && l.expires.After(now) && h.running > l.connections && !s.stopping(h.name, now) {
-			victims = append(victims, s.victim(now, func(g *grant) bool {
-				return g.host == h && g.interruptible() && slices.Contains(l.surplus, g.ns.name)
+		if !l.exceededSince.IsZero() && now.Sub(l.exceededSince) >= reclaimAfter && l.expires.After(now) && h.running > l.connections && !s.preemptionPending(h.name, now) {
+			victims = append(victims, s.pickVictim(now, func(g *runningJob) bool {
+				return g.host == h && g.interruptible() && slices.Contains(l.overShare, g.ns.name)
 			})...)
 		}
 	}
@@ -174,9 +174,9 @@ func (s *scheduler) reclaim(now time.Time) (victims []*grant) {
 }
 
 // preemptionPending reports whether a preempted job for host is still stopping. An empty host matches all jobs.
-func (s *scheduler) stopping(host string, now time.Time) bool {
+func (s *scheduler) preemptionPending(host string, now time.Time) bool {
 	for _, g := range s.running {
-		if (host == "" || g.Host == host) && now.Sub(g.preempted) < releaseTime {
+		if (host == "" || g.Host == host) && now.Sub(g.preempted) < releaseTimeout {
 			return true
 		}
 	}
@@ -184,10 +184,10 @@ func (s *scheduler) stopping(host string, now time.Time) bool {
 }
 
 // pickOverShareVictim returns a job to preempt, preferring the namespace that exceeds its fair share the most.
-func (s *scheduler) borrower(f shortfall, now time.Time) []*grant {
+func (s *scheduler) pickOverShareVictim(f shortfall, now time.Time) []*runningJob {
 	slices.SortStableFunc(f.claims, func(a, b claim) int { return cmp.Compare(b.excess(), a.excess()) })
 	for _, c := range f.claims {
-		found := s.victim(now, func(g *grant) bool {
+		found := s.pickVictim(now, func(g *runningJob) bool {
 			// A namespace's only job gets a minimum run time, so that namespaces take turns when there are too few slots for all.
 			turnIsOver := c.inUse > 1 || now.Sub(g.since) >= reclaimAfter
 			return g.ns.name == c.name && c.excess() > 0 && turnIsOver && g.interruptible() && (f.host == "" || g.Host == f.host)
@@ -212,12 +212,12 @@ func (s *scheduler) slotShortfalls(now time.Time) (out []shortfall) {
 	divide(len(s.running), claims)
 	for _, c := range claims {
 		t := s.byNamespace[c.name]
-		if c.below() {
+		if c.belowShare() {
 			next := s.waiting.of[t].next(false)
 			if next.pausedUntil().After(now) {
 				continue
 			}
-			out = append(out, shortfall{t, s.fullHost(next, now), slices.Clone(claims)})
+			out = append(out, shortfall{t, s.saturatedHost(next, now), slices.Clone(claims)})
 		}
 	}
 	return out
@@ -243,7 +243,7 @@ func (s *scheduler) hostShortfalls(now time.Time) (out []shortfall) {
 			jobs[i].inUse = s.byNamespace[jobs[i].name].hosts[h.name].jobs
 		}
 		for _, c := range claims {
-			if t := s.byNamespace[c.name]; c.below() && (blocked(t) > 0 || s.owed(t, h, now) > 0) {
+			if t := s.byNamespace[c.name]; c.belowShare() && (blocked(t) > 0 || s.connectionsOwed(t, h, now) > 0) {
 				out = append(out, shortfall{t, h.name, jobs})
 			}
 		}

@@ -11,7 +11,7 @@ const (
 	// exhaust the file descriptors. Each small file downloaded from the host raises the limit by one.
 	maxPending = 4
 	// minExtraJobs is how many jobs may always run in addition to those holding a slot, even if the node's connection limit is low.
-	minLendable = 32
+	minExtraJobs = 32
 )
 
 // class determines which limit a running job counts against.
@@ -28,22 +28,22 @@ const (
 )
 
 // countClass updates the counters when a job enters (n = 1) or leaves (n = -1) its class.
-func (s *scheduler) countClass(g *grant, n int) {
+func (s *scheduler) countClass(g *runningJob, n int) {
 	s.inClass[g.class] += n
 	if g.class == slotted {
 		g.host.slotted += n
-		s.update(g.host)
+		s.reindex(g.host)
 	}
 }
 
-func (s *scheduler) setClass(g *grant, c class) {
+func (s *scheduler) setClass(g *runningJob, c class) {
 	s.countClass(g, -1)
 	g.class = c
 	s.countClass(g, 1)
 }
 
 // maxJobs returns how many jobs may run, with or without a slot.
-func (s *scheduler) maxJobs() int { return max(s.nodeConnections, s.slots+max(s.slots, minLendable)) }
+func (s *scheduler) maxJobs() int { return max(s.nodeConnections, s.slots+max(s.slots, minExtraJobs)) }
 
 // freeSlots returns how many more jobs may get a slot.
 func (s *scheduler) freeSlots() int {
@@ -52,29 +52,29 @@ func (s *scheduler) freeSlots() int {
 
 func (s *scheduler) hasSlot() bool { return s.freeSlots() > 0 }
 
-// crowded reports whether there are at least as many running jobs as slots.
-func (s *scheduler) crowded() bool { return len(s.running) >= s.slots }
+// atCapacity reports whether there are at least as many running jobs as slots.
+func (s *scheduler) atCapacity() bool { return len(s.running) >= s.slots }
 
 // mayExceedLimit reports whether a host with no running jobs may start one even though the concurrency limit is reached. This
 // prevents large files on one slow host from starving all other hosts.
-func (s *scheduler) deservesSlot(h *hostState) bool {
+func (s *scheduler) mayExceedLimit(h *hostState) bool {
 	unserved := h.running == 0 && h.slotted == 0
 	return s.elastic && unserved && len(s.withSlots) < s.slots && len(s.running) < s.maxJobs()
 }
 
 // mayStart reports whether the node has capacity for a job. It does not check for a free connection to the host.
 func (s *scheduler) mayStart(e *waiter) bool {
-	if s.crowded() && e.host.pending >= min(maxPending, s.slots)+e.host.smallFileCredit {
+	if s.atCapacity() && e.host.pending >= min(maxPending, s.slots)+e.host.smallFileCredit {
 		return false
 	}
 	if c := e.request.command; e.host.pending >= min(maxPending, c.slots) && s.isFull(c, true) {
 		return false // otherwise a slow host could take an unlimited number of the command's jobs
 	}
-	return s.hasSlot() || s.mayStartSlotless(e) || s.deservesSlot(e.host)
+	return s.hasSlot() || s.mayStartSlotless(e) || s.mayExceedLimit(e.host)
 }
 
-// lendSlots releases the slots of jobs that have been waiting too long for a response.
-func (s *scheduler) lendSlots(now time.Time) {
+// releaseWaitingSlots releases the slots of jobs that have been waiting too long for a response.
+func (s *scheduler) releaseWaitingSlots(now time.Time) {
 	for _, g := range s.running {
 		switch waited := now.Sub(g.since); {
 		case g.hasResponse():
@@ -89,7 +89,7 @@ func (s *scheduler) lendSlots(now time.Time) {
 	}
 }
 
-func (g *grant) hasResponse() bool { return !g.responded.IsZero() }
+func (g *runningJob) hasResponse() bool { return !g.responded.IsZero() }
 
 // setProgress stores a job's progress report. It reports whether this may allow another job to start or this job to
 // open more connections.
@@ -99,8 +99,8 @@ func (s *scheduler) setProgress(p *Progress) bool {
 		return false
 	}
 	if p.Size > 0 && g.progress.Size <= 0 {
-		s.sized = min(s.sized+1, sizesAveraged)
-		s.meanSize += (min(p.Size, maxSize) - s.meanSize) / s.sized
+		s.sizeSamples = min(s.sizeSamples+1, sizesAveraged)
+		s.meanSize += (min(p.Size, maxSize) - s.meanSize) / s.sizeSamples
 	}
 	g.progress = *p
 	g.setWanted(max(1, p.Connections))
@@ -114,11 +114,11 @@ func (s *scheduler) setProgress(p *Progress) bool {
 	if g.class == awaitingResponse {
 		s.setClass(g, slotted)
 	}
-	return s.noteSize(g, now) || (first && g.host.capacityWaiter != nil)
+	return s.promoteIfLarge(g, now) || (first && g.host.capacityWaiter != nil)
 }
 
 // requeueBlocked requeues the jobs that could not start because the node was full, so that they can trigger preemption.
-func (s *scheduler) reconsider(now time.Time) {
+func (s *scheduler) requeueBlocked(now time.Time) {
 	for _, h := range s.blockedHosts {
 		if h.capacityWaiter != nil {
 			s.clearCapacityWaiter(h, now)
@@ -128,6 +128,6 @@ func (s *scheduler) reconsider(now time.Time) {
 
 func (s *scheduler) clearCapacityWaiter(h *hostState, now time.Time) {
 	h.capacityWaiter = nil
-	s.update(h)
+	s.reindex(h)
 	s.unblock(h, now)
 }

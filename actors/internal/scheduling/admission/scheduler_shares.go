@@ -8,7 +8,7 @@ import (
 // Running jobs share the connections to a host. When a job's share shrinks, its connections become available to other
 // jobs only after it has closed them.
 
-type grant struct {
+type runningJob struct {
 	Request
 	ns    *namespaceState
 	host  *hostState
@@ -33,7 +33,7 @@ type grant struct {
 }
 
 // maxConnections returns the number of connections the job can use, or 0 if there is no limit.
-func (g *grant) maxConnections() int {
+func (g *runningJob) maxConnections() int {
 	if g.singleConnection {
 		return 1
 	}
@@ -47,12 +47,12 @@ type ceiling struct {
 }
 
 // allowMoreConnections removes a job's single-connection limit.
-func (s *scheduler) allowMoreConnections(g *grant) {
+func (s *scheduler) allowMoreConnections(g *runningJob) {
 	if g.singleConnection {
 		s.countHost(g, -1)
 		g.singleConnection = false
 		s.countHost(g, 1)
-		s.sharing[g.ID] = g
+		s.multiConnJobs[g.ID] = g
 	}
 }
 
@@ -73,7 +73,7 @@ func (s *scheduler) setIdle(id string, idle bool) {
 	g.announced = &ConnectionsChanged{}
 	s.countHost(g, 1)
 	s.setOpen(g, 1)
-	s.toAsk = append(s.toAsk, g.Host)
+	s.hostsToLease = append(s.hostsToLease, g.Host)
 }
 
 // setMaxConnections sets how many connections a running job can use.
@@ -86,10 +86,10 @@ func (s *scheduler) setMaxConnections(id string, n int) {
 }
 
 // countHost updates the counters when a running job starts (n = 1) or stops (n = -1) using its host.
-func (s *scheduler) countHost(g *grant, n int) {
+func (s *scheduler) countHost(g *runningJob, n int) {
 	h := g.host
 	h.running += n
-	s.update(h)
+	s.reindex(h)
 	if most := g.maxConnections(); most > 0 {
 		if h.ceilings == nil {
 			h.ceilings = map[ceiling]int{}
@@ -100,7 +100,7 @@ func (s *scheduler) countHost(g *grant, n int) {
 }
 
 // setWanted sets how many connections a running job could use.
-func (g *grant) setWanted(n int) {
+func (g *runningJob) setWanted(n int) {
 	n = min(n, cmp.Or(g.MaxConnections, n))
 	if !g.idle {
 		g.ns.countHost(g.Host, hostUse{wanted: n - g.wanted})
@@ -109,19 +109,19 @@ func (g *grant) setWanted(n int) {
 }
 
 // leaveHost releases a job's connections.
-func (s *scheduler) leaveHost(g *grant) {
+func (s *scheduler) leaveHost(g *runningJob) {
 	if g.idle {
 		return
 	}
 	s.setOpen(g, 0)
 	s.countHost(g, -1)
 	s.unblock(g.host, time.Now())
-	s.unneeded = append(s.unneeded, g.Host)
+	s.maybeIdleHosts = append(s.maybeIdleHosts, g.Host)
 }
 
 // usableConnections returns how many connections to a host its running jobs may share. If the host has queued jobs, one
 // connection is kept free for them. Otherwise, every slot that becomes available would go to a job for another host.
-func (s *scheduler) usable(h *hostState, now time.Time) int {
+func (s *scheduler) usableConnections(h *hostState, now time.Time) int {
 	limit := s.limit(h, now)
 	if !s.hasSlot() && h.queued > 0 && h.running < len(s.running) {
 		limit--
@@ -131,16 +131,16 @@ func (s *scheduler) usable(h *hostState, now time.Time) int {
 
 // connectionsPerJob returns how many connections each of a namespace's jobs may open to a host. The namespace's share is divided
 // among its running jobs and the jobs that are waiting only for a connection.
-func (s *scheduler) share(t *namespaceState, h *hostState, now time.Time) int {
+func (s *scheduler) connectionsPerJob(t *namespaceState, h *hostState, now time.Time) int {
 	jobs := t.hosts[h.name].jobs
-	part := s.usable(h, now)
+	part := s.usableConnections(h, now)
 	if h.blocked != nil {
 		jobs += min(h.blocked.of[t].Len(), s.vacancies(h), t.remainingQuota())
 	}
 	if s.contested(t, h) {
-		part = s.partOf(t, h, part)
+		part = s.namespaceShare(t, h, part)
 	}
-	return s.level(t, h, part, jobs)
+	return s.divideEvenly(t, h, part, jobs)
 }
 
 // vacancies returns how many more jobs the node can start for a host.
@@ -152,7 +152,7 @@ func (s *scheduler) vacancies(h *hostState) int {
 }
 
 // divideEvenly divides connections equally among jobs, redistributing those that jobs with a lower limit cannot use.
-func (s *scheduler) level(t *namespaceState, h *hostState, connections, jobs int) int {
+func (s *scheduler) divideEvenly(t *namespaceState, h *hostState, connections, jobs int) int {
 	level := max(1, connections/max(1, jobs))
 	for {
 		rest := connections
@@ -178,7 +178,7 @@ func (s *scheduler) contested(t *namespaceState, h *hostState) bool {
 
 // namespaceShare returns a namespace's share of the connections to a host. Spare connections are also divided by weight, because
 // jobs need them to find out whether more connections would be faster.
-func (s *scheduler) partOf(t *namespaceState, h *hostState, connections int) int {
+func (s *scheduler) namespaceShare(t *namespaceState, h *hostState, connections int) int {
 	claims := s.hostClaims(h, func(t *namespaceState) int { return min(t.hosts[h.name].queued, s.freeSlots()) })
 	spare := divide(connections, claims)
 	weights := 0
@@ -187,7 +187,7 @@ func (s *scheduler) partOf(t *namespaceState, h *hostState, connections int) int
 	}
 	for _, c := range claims {
 		if c.name == t.name {
-			return whole(c.share + spare*float64(c.weight)/float64(weights))
+			return floorShare(c.share + spare*float64(c.weight)/float64(weights))
 		}
 	}
 	return 0
@@ -207,12 +207,12 @@ func (s *scheduler) hostClaims(h *hostState, waiting func(*namespaceState) int) 
 }
 
 // connectionsOwed returns how many more connections to a host the namespace's running jobs need to reach their fair share.
-func (s *scheduler) owed(t *namespaceState, h *hostState, now time.Time) int {
+func (s *scheduler) connectionsOwed(t *namespaceState, h *hostState, now time.Time) int {
 	use := t.hosts[h.name]
 	if use.wanted <= use.open {
 		return 0
 	}
-	return max(0, min(use.wanted, use.jobs*s.share(t, h, now))-use.open)
+	return max(0, min(use.wanted, use.jobs*s.connectionsPerJob(t, h, now))-use.open)
 }
 
 // hasConnection reports whether the host has a free connection that is not reserved for a namespace other than t.
@@ -220,7 +220,7 @@ func (s *scheduler) hasConnection(t *namespaceState, h *hostState, now time.Time
 	free := s.limit(h, now) - h.connections
 	for _, other := range s.byNamespace {
 		if other != t && free > 0 {
-			free -= s.owed(other, h, now)
+			free -= s.connectionsOwed(other, h, now)
 		}
 	}
 	return free > 0
@@ -233,7 +233,7 @@ func (s *scheduler) connectionsChanged(id string, now time.Time) *ConnectionsCha
 		return nil
 	}
 	free := max(0, s.limit(g.host, now)-g.host.connections)
-	n := min(s.share(g.ns, g.host, now), g.open+free)
+	n := min(s.connectionsPerJob(g.ns, g.host, now), g.open+free)
 	n = min(n, cmp.Or(g.maxConnections(), n))
 	if n == g.announced.Connections {
 		return nil
@@ -244,13 +244,13 @@ func (s *scheduler) connectionsChanged(id string, now time.Time) *ConnectionsCha
 }
 
 // hasSameShare reports whether two jobs are certain to get the same connection limit.
-func (g *grant) sharesLike(o *grant) bool {
+func (g *runningJob) hasSameShare(o *runningJob) bool {
 	return g.ns == o.ns && g.host == o.host && g.idle == o.idle && g.maxConnections() == o.maxConnections() &&
 		g.open == o.open && g.announced.Connections == o.announced.Connections
 }
 
-// closed releases the connections that a job closed and reports whether there were any.
-func (s *scheduler) closed(change *ConnectionsChanged, now time.Time) bool {
+// onConnectionsClosed releases the connections that a job closed and reports whether there were any.
+func (s *scheduler) onConnectionsClosed(change *ConnectionsChanged, now time.Time) bool {
 	g := s.running[change.ID]
 	if g == nil || g.idle || g.announced != change || g.open == change.Connections {
 		return false
@@ -260,7 +260,7 @@ func (s *scheduler) closed(change *ConnectionsChanged, now time.Time) bool {
 	return true
 }
 
-func (s *scheduler) setOpen(g *grant, n int) {
+func (s *scheduler) setOpen(g *runningJob, n int) {
 	g.host.connections += n - g.open
 	g.ns.countHost(g.Host, hostUse{open: n - g.open})
 	g.open = n

@@ -30,10 +30,10 @@ func TestConnectionsAreReassignedAfterClose(t *testing.T) {
 	s.add(newRequest("b"))
 	s.admit(at(3))
 	second := s.connectionsChanged("a", at(3))
-	if s.closed(first, at(3)) {
+	if s.onConnectionsClosed(first, at(3)) {
 		t.Error("an answer from before a had six again frees some")
 	}
-	if !s.closed(second, at(4)) || s.closed(second, at(4)) {
+	if !s.onConnectionsClosed(second, at(4)) || s.onConnectionsClosed(second, at(4)) {
 		t.Error("connections are given back exactly once")
 	}
 	if got := idsOf(s.admit(at(4))); !slices.Equal(got, []string{"b"}) {
@@ -49,7 +49,7 @@ func TestConnectionsAreReassignedAfterClose(t *testing.T) {
 func TestDemandIncludesLeasedConnections(t *testing.T) {
 	s := newScheduler(5, 2)
 	now := time.Now()
-	s.leased(lease{host: "h", connections: 5}, now)
+	s.applyLease(lease{host: "h", connections: 5}, now)
 	s.add(newRequest("a"))
 	s.add(newRequest("b"))
 	s.admit(now)

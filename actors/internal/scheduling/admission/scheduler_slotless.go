@@ -42,7 +42,7 @@ func (s *scheduler) mayStartSlotless(e *waiter) bool {
 }
 
 // promoteIfLarge makes a transfer count against the concurrency limit once it is known to be large. It reports whether it did so.
-func (s *scheduler) noteSize(g *grant, now time.Time) bool {
+func (s *scheduler) promoteIfLarge(g *runningJob, now time.Time) bool {
 	small := g.progress.Size < largeSize && now.Sub(g.responded) < largeTime
 	if small || g.large || !s.elastic || !g.isRemoteTransfer() {
 		return false
@@ -59,7 +59,7 @@ func (s *scheduler) noteSize(g *grant, now time.Time) bool {
 func (h *hostState) halveCredit() { h.smallFileCredit /= 2 }
 
 // recordCompletion updates the host's counters when a job finishes. Each small transfer allows one more to run concurrently.
-func (s *scheduler) noteEnd(g *grant, now time.Time) {
+func (s *scheduler) recordCompletion(g *runningJob, now time.Time) {
 	switch took := now.Sub(g.since); {
 	case !g.hasResponse():
 		g.host.pending--
@@ -79,10 +79,10 @@ func (s *scheduler) trimSlotlessLimit() { s.slotlessLimit = min(s.slotlessLimit,
 
 // excessLargeJobs returns the transfers to preempt when more large transfers are running than the concurrency limit allows. It
 // picks low-priority transfers first, then the newest transfers from the hosts with the most transfers.
-func (s *scheduler) surplus(now time.Time) []*grant {
-	var large []*grant
+func (s *scheduler) excessLargeJobs(now time.Time) []*runningJob {
+	var large []*runningJob
 	for _, g := range s.running {
-		if g.large && now.Sub(g.preempted) >= releaseTime {
+		if g.large && now.Sub(g.preempted) >= releaseTimeout {
 			large = append(large, g)
 		}
 	}
@@ -90,18 +90,18 @@ func (s *scheduler) surplus(now time.Time) []*grant {
 	if excess <= 0 {
 		return nil
 	}
-	slices.SortFunc(large, func(a, b *grant) int { return a.since.Compare(b.since) })
+	slices.SortFunc(large, func(a, b *runningJob) int { return a.since.Compare(b.since) })
 	perHost := map[string]int{}
-	position := map[*grant]int{}
+	position := map[*runningJob]int{}
 	for _, g := range large {
 		perHost[g.Host]++
 		position[g] = perHost[g.Host]
 	}
-	large = slices.DeleteFunc(large, func(g *grant) bool {
+	large = slices.DeleteFunc(large, func(g *runningJob) bool {
 		// Do not preempt a host's only transfer, since it would be restarted immediately.
 		return !g.interruptible() || (position[g] == 1 && len(perHost) <= s.slots)
 	})
-	slices.SortFunc(large, func(a, b *grant) int {
+	slices.SortFunc(large, func(a, b *runningJob) int {
 		return cmp.Or(cmp.Compare(a.urgency(), b.urgency()), cmp.Compare(position[b], position[a]), b.since.Compare(a.since))
 	})
 	victims := large[:min(excess, len(large))]

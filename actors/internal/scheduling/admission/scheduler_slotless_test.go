@@ -72,7 +72,7 @@ func TestSmallFilesFromHighLatencyHostsRunWithoutSlots(t *testing.T) {
 			for _, id := range large {
 				s.setProgress(&Progress{ID: id, Size: 1 << 30, Resumable: true, Left: time.Hour})
 			}
-			for _, g := range s.surplus(time.Now()) {
+			for _, g := range s.excessLargeJobs(time.Now()) {
 				s.remove(g.ID)
 			}
 			if got := len(runRound(s, 1<<30, tc.took)); got != s.slots {
@@ -99,7 +99,7 @@ func TestSlowHostDoesNotStarveOtherHosts(t *testing.T) {
 			for range 10 {
 				s.admit(time.Now())
 				time.Sleep(shareAfter)
-				for _, g := range s.shareAmongHosts(time.Now()) {
+				for _, g := range s.preemptForHost(time.Now()) {
 					s.remove(g.ID)
 				}
 			}
@@ -113,7 +113,7 @@ func TestSlowHostDoesNotStarveOtherHosts(t *testing.T) {
 func TestUnresponsiveHostsDoNotBlockHealthyHost(t *testing.T) {
 	s := elasticScheduler(200, 4000)
 	for second := range 120 {
-		s.lendSlots(at(second))
+		s.releaseWaitingSlots(at(second))
 		s.admit(at(second))
 	}
 	addMany(s, 10, "", "sound", "", at(1))

@@ -34,17 +34,17 @@ func (s *scheduler) describeHosts(node string, now time.Time) (all []hostlimit.S
 		gate := s.limiterUsage(host)
 		part := s.allowance(h, now)
 		share := hostlimit.Limits{Connections: s.limit(h, now), RequestRate: part.rate}
-		status := statusOf(gate, s.stated(h.name), share)
+		status := statusOf(gate, s.configuredLimits(h.name), share)
 		status.Host = hostlimit.Key(host)
 		status.Waiting = s.waitingFor(node, h, gate, now)
-		all = append(all, withWorks(status, works[host])...)
+		all = append(all, withJobLimits(status, works[host])...)
 	}
 	return all
 }
 
 // withJobLimits returns the host's status, followed by one status for each job that has its own limits for the host. A request
 // passes through both the job's and the host's limiter, but is reported only under the one that is blocking it.
-func withWorks(host hostlimit.Status, limiters []hostgate.Usage) []hostlimit.Status {
+func withJobLimits(host hostlimit.Status, limiters []hostgate.Usage) []hostlimit.Status {
 	var works []hostlimit.Status
 	for _, gate := range limiters {
 		share := hostlimit.Limits{Connections: gate.Share.Connections, RequestRate: gate.Share.RequestRate}
@@ -120,12 +120,12 @@ func (s *scheduler) whyNoConnection(t *namespaceState, h *hostState, now time.Ti
 	switch allowed := s.allowance(h, now).connections; {
 	case s.limit(h, now) < allowed:
 		why += " (limited by --memory-budget and the open file limit)"
-	case allowed < s.staticConnections(h.name, s.stated(h.name)):
+	case allowed < s.staticConnections(h.name, s.configuredLimits(h.name)):
 		why += ", some by other nodes (--host-connections)"
 	case h.name != localDisks:
 		why += " (--host-connections)"
 	}
-	return why + t.whyBehind(t.hosts[h.name].open, h.connections)
+	return why + t.describeSharing(t.hosts[h.name].open, h.connections)
 }
 
 // DescribeLimiter describes the limit that is delaying a namespace's requests to a host, or returns "" if no requests

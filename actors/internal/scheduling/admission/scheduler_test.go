@@ -77,8 +77,8 @@ func TestSchedulerNotBefore(t *testing.T) {
 
 func TestSchedulerPausedHost(t *testing.T) {
 	a := newScheduler(10, 10)
-	a.pause(a.host("h"), pauses{anonymous: at(30)})
-	a.pause(a.host("h"), pauses{anonymous: at(10)}) // an earlier end is ignored
+	a.addPauses(a.host("h"), pauses{anonymous: at(30)})
+	a.addPauses(a.host("h"), pauses{anonymous: at(10)}) // an earlier end is ignored
 	a.add(newRequest("held"))
 	a.add(newRequest("other", func(w *Request) { w.Host = "i" }))
 	if got := idsOf(a.admit(at(20))); !slices.Equal(got, []string{"other"}) {
@@ -128,7 +128,7 @@ func TestSchedulerReassignsUnusedConnection(t *testing.T) {
 		"forgotten": func(a *scheduler) { a.remove("first") },
 		"later":     func(a *scheduler) { a.add(newRequest("first", func(w *Request) { w.NotBefore = at(50) })) },
 		"held and forgotten": func(a *scheduler) {
-			a.pause(a.host("h"), pauses{anonymous: at(4)})
+			a.addPauses(a.host("h"), pauses{anonymous: at(4)})
 			a.admit(at(3))
 			a.remove("first")
 		},
@@ -298,7 +298,7 @@ func TestSchedulerProperties(t *testing.T) {
 			"hold": func(t *rapid.T) {
 				h := host.Draw(t, "host")
 				until := at(now + rapid.IntRange(0, 6).Draw(t, "for"))
-				a.pause(a.host(h), pauses{anonymous: until})
+				a.addPauses(a.host(h), pauses{anonymous: until})
 				if until.After(m.holds[h]) {
 					m.holds[h] = until
 				}
@@ -374,7 +374,7 @@ func checkShares(t *rapid.T, a *scheduler, m *model, now time.Time, slots, hostC
 		if len(m.running) == slots && n < slots && a.host(host).queued > 0 {
 			usable-- // reserved for the job that gets the next slot
 		}
-		if share := a.share(a.byNamespace[namespace.Default], a.host(host), now); share < 1 || share*n > hostConnections || (share+1)*all <= usable {
+		if share := a.connectionsPerJob(a.byNamespace[namespace.Default], a.host(host), now); share < 1 || share*n > hostConnections || (share+1)*all <= usable {
 			t.Fatalf("%d jobs have %d of %d connections to %s each, and %d are held", n, share, hostConnections, host, held[host])
 		}
 	}

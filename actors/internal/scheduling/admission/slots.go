@@ -55,7 +55,7 @@ type slots struct {
 	coordinator *coordinator
 	// queuedDemands holds the lease requests to send next, by node and host. A node has an entry while a request to it is in
 	// flight.
-	requested map[string]map[string]demand
+	queuedDemands map[string]map[string]demand
 	// next fires when the next delayed job is due, and renewal fires when leases must be renewed. Either may be nil.
 	next, renewal *time.Timer
 	// renewFastUntil is the time until which leases are renewed more often.
@@ -230,9 +230,9 @@ func NewSlots(cfg Config) actor.Producer {
 	cfg.Limiters.SetWeights(func(name string) int { return weightOf(cfg.Namespaces, name) })
 	return func() actor.Actor {
 		s := &slots{
-			cfg:         cfg,
-			requested:   map[string]map[string]demand{},
-			coordinator: &coordinator{self: cfg.Node, hostConnections: hostlimit.ServerConnections, limits: map[string]*hostLimit{}},
+			cfg:           cfg,
+			queuedDemands: map[string]map[string]demand{},
+			coordinator:   &coordinator{self: cfg.Node, hostConnections: hostlimit.ServerConnections, limits: map[string]*hostLimit{}},
 		}
 		s.reset()
 		return s
@@ -275,7 +275,7 @@ func (s *slots) Receive(ctx actor.Context) {
 	case *ReleaseAll:
 		s.onReleaseAll(ctx, msg)
 	case *ConnectionsClosed:
-		if s.scheduler.closed(msg.Change, time.Now()) {
+		if s.scheduler.onConnectionsClosed(msg.Change, time.Now()) {
 			s.admit(ctx)
 		}
 	case *NeedsHost:
@@ -321,8 +321,8 @@ func (s *slots) Receive(ctx actor.Context) {
 	case *renewalDue:
 		s.renewal = nil
 		s.renew(ctx)
-	case *answered:
-		s.onAnswered(ctx, msg)
+	case *leaseResponse:
+		s.onLeaseResponse(ctx, msg)
 	case *LeaseRequest:
 		s.refreshPolicy()
 		s.scheduleRenewal(ctx)
@@ -339,7 +339,7 @@ func (s *slots) onRelease(ctx actor.Context, msg *Release) {
 
 func (s *slots) onReleaseAll(ctx actor.Context, msg *ReleaseAll) {
 	for _, id := range msg.IDs {
-		if s.scheduler.askedBy(id, msg.ReplyTo) {
+		if s.scheduler.requestedBy(id, msg.ReplyTo) {
 			s.scheduler.remove(id)
 		}
 	}
@@ -361,16 +361,16 @@ func (s *slots) onTick(ctx actor.Context) {
 	stop(&s.tick)
 	s.tickSoon = false
 	now := time.Now()
-	s.scheduler.lendSlots(now)
+	s.scheduler.releaseWaitingSlots(now)
 	s.scheduler.trimSlotlessLimit()
-	s.scheduler.reconsider(now)
+	s.scheduler.requeueBlocked(now)
 	for _, msg := range s.scheduler.abandonedJobs(now) {
 		ctx.Send(s.scheduler.running[msg.ID].ReplyTo, msg)
 	}
 	for _, g := range s.scheduler.preempt(now) {
 		ctx.Send(g.ReplyTo, &Preempt{ID: g.ID})
 	}
-	for _, g := range slices.Concat(s.scheduler.reclaim(now), s.scheduler.surplus(now), s.scheduler.shareAmongHosts(now)) {
+	for _, g := range slices.Concat(s.scheduler.reclaim(now), s.scheduler.excessLargeJobs(now), s.scheduler.preemptForHost(now)) {
 		ctx.Send(g.ReplyTo, &Preempt{ID: g.ID, AnyPriority: true})
 	}
 	if len(s.scheduler.byNamespace) > 1 {
@@ -403,7 +403,7 @@ func (s *slots) admit(ctx actor.Context) {
 			share := s.scheduler.connectionsChanged(w.ID, now)
 			ctx.Send(w.ReplyTo, &Granted{ID: w.ID, Connections: share.Connections, AbandonErr: s.scheduler.abandonErr(&w, false), HostErr: w.hostErr})
 		}
-		again = s.demand(ctx, s.scheduler.takeUrgent(now))
+		again = s.requestLeases(ctx, s.scheduler.takeUrgent(now))
 	}
 	s.announceShares(ctx)
 	s.scheduleTick(ctx)
@@ -416,9 +416,9 @@ func (s *slots) admit(ctx actor.Context) {
 // announceShares notifies running jobs of changes to their connection limits.
 func (s *slots) announceShares(ctx actor.Context) {
 	now := time.Now()
-	var unchanged *grant // jobs from one list are usually alike, so reuse the last result
-	for id, g := range s.scheduler.sharing {
-		if unchanged != nil && g.sharesLike(unchanged) {
+	var unchanged *runningJob // jobs from one list are usually alike, so reuse the last result
+	for id, g := range s.scheduler.multiConnJobs {
+		if unchanged != nil && g.hasSameShare(unchanged) {
 			continue
 		}
 		unchanged = g
@@ -445,5 +445,5 @@ func (s *slots) onAttempt(ctx actor.Context, msg *Attempt) {
 	case canary != nil:
 		s.scope.Go(ctx, canary.run)
 	}
-	s.scheduler.breakers.record(msg, s.scheduler.lists.awaitsFirstDelivery(msg.ID), time.Now())
+	s.scheduler.breakers.record(msg, s.scheduler.lists.hasNoSuccessYet(msg.ID), time.Now())
 }

@@ -36,7 +36,7 @@ type postedWarning struct {
 
 // storeWarnings stores a node's throttling reports, replacing earlier ones for the same credentials. Other nodes' pauses are
 // kept.
-func (l *hostLimit) post(node string, warnings []warning, now time.Time) {
+func (l *hostLimit) storeWarnings(node string, warnings []warning, now time.Time) {
 	for _, w := range warnings {
 		l.warnings = slices.DeleteFunc(l.warnings, func(p postedWarning) bool { return p.login == w.login && (p.from == node || p.pause == 0) })
 		if len(l.warnings) < maxPauses {

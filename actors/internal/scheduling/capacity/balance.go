@@ -64,7 +64,7 @@ func (b *Balancer) Balancing() *admission.Balancing {
 		},
 		Transferred: b.Transferred,
 		Constrained: b.constrained,
-		Short:       b.Short,
+		SetDegraded: b.Short,
 	}
 }
 
