@@ -27,7 +27,7 @@ func (r *Rules) WatchesModes() bool {
 
 // hasNewModeMismatch reports whether the destination's permissions will differ from the source's and the user has not been warned
 // yet. Permissions that a server changes during upload are reported separately.
-func (r *Rules) leavesOtherMode(e *Entry, s, d *content.Version, last *Entry) bool {
+func (r *Rules) hasNewModeMismatch(e *Entry, s, d *content.Version, last *Entry) bool {
 	const (
 		usualUmask  = 0o022
 		ownerAccess = 0o700
@@ -50,7 +50,7 @@ func (r *Rules) leavesOtherMode(e *Entry, s, d *content.Version, last *Entry) bo
 }
 
 // lostPermissions reports whether the copy lost read or execute permissions that a typical umask would preserve.
-func (s *Synced) isNarrowed() bool {
+func (s *Synced) lostPermissions() bool {
 	const othersReadOrAnyExecute = 0o115
 	if s == nil || s.Destination.Mode == 0 || (s.Source.Mode|s.Destination.Mode)&allMayWrite != 0 {
 		return false
@@ -89,7 +89,7 @@ func (r *Rules) StoredAgain(e *Entry) bool {
 }
 
 // checksumID returns a hash of the expected checksum for path, or 0 if there is none.
-func (r *Rules) fingerprint(path string) uint64 {
+func (r *Rules) checksumID(path string) uint64 {
 	sum, declared := r.Checksums[path]
 	if !declared {
 		return 0
@@ -100,7 +100,7 @@ func (r *Rules) fingerprint(path string) uint64 {
 
 // Unverified reports whether e has an expected checksum that has not been verified yet.
 func (r *Rules) Unverified(e *Entry) bool {
-	declared := r.fingerprint(e.Path)
+	declared := r.checksumID(e.Path)
 	return declared != 0 && (e.Synced == nil || e.Synced.Verified != declared)
 }
 
@@ -110,6 +110,6 @@ func (r *Rules) MarkVerified(e *Entry) {
 	confirmed := r.IsFeed() && e.Outcome == Unchanged
 	if e.IsInSync() && e.Synced.Source.Kind == content.Regular && !confirmed {
 		e.Synced = clone(e.Synced)
-		e.Synced.Verified = r.fingerprint(e.Path)
+		e.Synced.Verified = r.checksumID(e.Path)
 	}
 }

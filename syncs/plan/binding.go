@@ -39,11 +39,11 @@ func (s Previewed) Check(e *Entry, o *Options) *errcode.Error {
 	shown := s[e.Path]
 	switch e.Action {
 	case Delete:
-		if shown.Action != Delete || !isPreviewed(shown.Destination, e.Destination) {
+		if shown.Action != Delete || !mayBeSameVersion(shown.Destination, e.Destination) {
 			return NotPreviewed("deleted")
 		}
 	case Copy:
-		sameEnds := isPreviewed(shown.Source, e.Source) && isPreviewed(shown.Destination, e.Destination)
+		sameEnds := mayBeSameVersion(shown.Source, e.Source) && mayBeSameVersion(shown.Destination, e.Destination)
 		if e.Destination != nil && (shown.Action != Copy || !sameEnds) {
 			return NotPreviewed("replaced")
 		}
@@ -54,13 +54,13 @@ func (s Previewed) Check(e *Entry, o *Options) *errcode.Error {
 // removes reports whether the dry-run entry e removes version v of its source.
 func (e *Entry) removes(v *content.Version) bool {
 	if e.Source == nil && e.Synced != nil {
-		return e.Removed && isPreviewed(&e.Synced.Source, v)
+		return e.Removed && mayBeSameVersion(&e.Synced.Source, v)
 	}
-	return e.Removed && isPreviewed(e.Source, v)
+	return e.Removed && mayBeSameVersion(e.Source, v)
 }
 
 // mayBeSameVersion reports whether both versions exist and are not known to differ.
-func isPreviewed(shown, now *content.Version) bool {
+func mayBeSameVersion(shown, now *content.Version) bool {
 	switch {
 	case shown == nil || now == nil:
 		return false

@@ -67,7 +67,7 @@ func Deletions(limit MaxDelete, counts Counts, listed Listed, complete bool) (v 
 		// would wipe a small destination, so require approval. See TestDeletionLimits.
 		return Held, EmptySource
 	}
-	if reason := limit.SourceChange.holds(n); reason != "" {
+	if reason := limit.SourceChange.approvalReason(n); reason != "" {
 		return Held, reason
 	}
 	percent := 100 * float64(n) / float64(max(listed.Destination, n))

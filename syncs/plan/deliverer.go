@@ -9,7 +9,7 @@ import (
 // deliverer implements the behavior shared by syncs that copy each file only once. It never modifies the source.
 type deliverer struct{}
 
-func (deliverer) arrival(run int64) int64 { return run }
+func (deliverer) deliveryRun(run int64) int64 { return run }
 
 func (deliverer) attempted(_ *Rules, e *Entry) bool { return e.isUnfinished() && !e.foundOtherFile() }
 
@@ -22,7 +22,7 @@ func (d deliverer) resume(p *planner, last *Entry, from, to side) (_ *Entry, pla
 	if (from.version != nil && !last.MayHaveWritten(to.version)) || p.rules.Excludes(last.Path, from.version) || p.rules.CheckPath(last.Path) != nil {
 		return last, false
 	}
-	e, _ := p.rules.carry(last)
+	e, _ := p.rules.carryOver(last)
 	e.Action = RecoverCopy
 	e.Outcome = New
 	e.Run = p.rules.Run
@@ -31,7 +31,7 @@ func (d deliverer) resume(p *planner, last *Entry, from, to side) (_ *Entry, pla
 }
 
 // decideUndelivered chooses the action for a source file that has not been delivered yet.
-func (r *Rules) decideArrival(e *Entry) {
+func (r *Rules) decideUndelivered(e *Entry) {
 	s := e.Source
 	d := e.Destination
 	switch {
@@ -40,7 +40,7 @@ func (r *Rules) decideArrival(e *Entry) {
 		e.Outcome = New
 	case r.IfExists == request.IfExistsSkip, !mayBeEqual(s, d):
 		r.replace(e, Changed)
-	case r.Outbox && r.needsOwnCopy() && !r.Filter.Done.Matches(e.Path) && modifiedAfter(s, d):
+	case r.Outbox && r.mustCopyRewritten() && !r.Filter.Done.Matches(e.Path) && modifiedAfter(s, d):
 		// The destination file is left over from an earlier batch that the recipient has not picked up yet. Copy the file anyway;
 		// otherwise it would be picked up with the old batch and be missing from the new one.
 		r.replace(e, Changed)
@@ -55,7 +55,7 @@ func (r *Rules) decideArrival(e *Entry) {
 // mustCopyRewritten reports whether a rewritten source file must be copied even if an identical older copy exists. This is needed
 // when one done file (such as _SUCCESS) covers several files, so that each batch is complete. With one done file per file it is
 // skipped if overwriting is forbidden, since the copy would fail until the old file is picked up.
-func (r *Rules) needsOwnCopy() bool {
+func (r *Rules) mustCopyRewritten() bool {
 	return r.DoneFile != "" && (!r.Filter.Done.CoversOneFile() || r.IfExists != request.IfExistsFail)
 }
 
@@ -74,16 +74,16 @@ func (deliverer) mayHaveConsumed(e *Entry, source place.Scheme) bool {
 	return e.Opened && !source.IsStore()
 }
 
-func (deliverer) mayBeLaterDelivery(e *Entry, doneFile *File) bool {
+func (deliverer) mayPostdateDoneFile(e *Entry, doneFile *File) bool {
 	return e.mayBeCopied() && modifiedAfter(e.Source, &doneFile.Version)
 }
 
 func (deliverer) progressOf(r *Rules, e *Entry, listed *content.Version) fileStates {
 	switch {
 	case e.Outcome == Skipped:
-		return fileLeft
+		return fileDeferred
 	case !e.IsInSync() || e.Synced == nil, r.SourceChanged(*listed, e.Synced.Source):
-		return fileLate
+		return fileNotCopied
 	}
 	return fileArrived | fileUnremoved
 }

@@ -27,7 +27,7 @@ func (e *Entry) setDoneFileID(id uint64) {
 
 // clearFailure clears the earlier failure of a file that has now been copied. If the file is being handed off to a recipient, it
 // stays associated with its done file, since the copy may still turn out to be lost.
-func (e *Entry) noteCopied(synced *Synced) {
+func (e *Entry) clearFailure(synced *Synced) {
 	e.FailedEarlier = false
 	if !synced.isArrival() {
 		e.DoneFileID = 0
@@ -36,14 +36,14 @@ func (e *Entry) noteCopied(synced *Synced) {
 
 // blocksDoneFile reports whether e failed to copy, in which case the done file that marks its set as complete must not be copied.
 // Files that merely disappeared do not count, because they may have been the writer's temporary files.
-func (e *Entry) holdsBackDoneFile() bool {
+func (e *Entry) blocksDoneFile() bool {
 	copied := e.Synced != nil && e.Source == nil // only the removal could have failed
 	return e.FailedEarlier || (e.DoneFileID != 0 && e.Outcome == Failed && !copied)
 }
 
 // inheritFailure carries an earlier copy failure over from last to e, unless the file is now excluded.
 func (r *Rules) inheritFailure(e, last *Entry) {
-	if last.holdsBackDoneFile() && r.DoneFile != "" && !r.Excludes(e.Path, e.Source) {
+	if last.blocksDoneFile() && r.DoneFile != "" && !r.Excludes(e.Path, e.Source) {
 		e.DoneFileID = last.DoneFileID
 		e.FailedEarlier = true
 	}

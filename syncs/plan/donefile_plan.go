@@ -98,11 +98,11 @@ func (e *Entry) mayBeCopied() bool {
 func (e *Entry) dependsOnDoneFile() bool { return e.mayBeCopied() || e.FailedEarlier }
 
 // isWaitingDoneFile reports whether e is a done file that cannot be copied until the files it marks as complete have been.
-func (e *Entry) awaitsFiles() bool { return e.Withheld && e.Outcome == Unstable }
+func (e *Entry) isWaitingDoneFile() bool { return e.Withheld && e.Outcome == Unstable }
 
 // mayHaveDeliveredFiles reports whether the files belonging to done file e may already have been copied. This includes a done
 // file that is still waiting, because the sync may have been interrupted right after moving its files.
-func (e *Entry) mayHaveDeliveredFiles() bool { return e.FilesDelivered || e.awaitsFiles() }
+func (e *Entry) mayHaveDeliveredFiles() bool { return e.FilesDelivered || e.isWaitingDoneFile() }
 
 func checkDoneFile(s *Spec) *errcode.Error {
 	if s.DoneFile == "" {

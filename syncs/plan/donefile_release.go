@@ -18,7 +18,7 @@ type Release struct {
 	rules *Rules
 	step  Step
 	// fileSets maps the path of each done file to the files it marks as complete.
-	deliveries map[string]*delivery
+	fileSets map[string]*fileSet
 }
 
 // fileStates is a bit set that summarizes the copy progress of a group of files.
@@ -28,9 +28,9 @@ const (
 	// fileArrived marks a file that reached the destination.
 	fileArrived fileStates = 1 << iota
 	// fileNotCopied marks a file that should have been copied but was not.
-	fileLate
+	fileNotCopied
 	// fileDeferred marks a file that is intentionally skipped for now, for example because of --min-age.
-	fileLeft
+	fileDeferred
 	// fileUnremoved marks a copied file that still exists at the source.
 	fileUnremoved
 	// fileExcluded marks a file that is not part of the sync.
@@ -38,25 +38,25 @@ const (
 )
 
 // fileSet holds a done file and the combined state of the files it marks as complete.
-type delivery struct {
+type fileSet struct {
 	entry *Entry
 	files fileStates
 	// lost is the path of a file that failed and then disappeared from the source, or "".
 	lost string
 	// movedEarlier is set if the previous sync run moved one of the files. completedEarlier is set if it also moved the done file,
 	// in which case those files belong to an older set.
-	movedEarlier, endedEarlier bool
+	movedEarlier, completedEarlier bool
 }
 
 // NewRelease returns a Release for the done files among entries, or nil if none of them is handled in the given step.
 func (r *Rules) NewRelease(entries []Entry, step Step) *Release {
-	release := &Release{rules: r, step: step, deliveries: map[string]*delivery{}}
+	release := &Release{rules: r, step: step, fileSets: map[string]*fileSet{}}
 	var paths []string
 	for i := range entries {
 		e := &entries[i]
-		due := (step == StepCopyDone && e.awaitsFiles()) || (step == StepRemoveDone && e.removable())
+		due := (step == StepCopyDone && e.isWaitingDoneFile()) || (step == StepRemoveDone && e.removable())
 		if due && r.Filter.Done.Matches(e.Path) {
-			release.deliveries[e.Path] = &delivery{entry: e}
+			release.fileSets[e.Path] = &fileSet{entry: e}
 			paths = append(paths, e.Path)
 		}
 	}
@@ -75,8 +75,8 @@ func (r *Release) ReadIndex(index iter.Seq2[[]Entry, error]) error {
 			return err
 		}
 		for _, e := range entries {
-			if d := r.deliveries[e.Path]; d != nil {
-				d.endedEarlier = e.Removed
+			if d := r.fileSets[e.Path]; d != nil {
+				d.completedEarlier = e.Removed
 			}
 			for _, d := range r.covering(e.Path) {
 				d.movedEarlier = d.movedEarlier || e.Removed
@@ -95,15 +95,15 @@ func (r *Release) Compare(source iter.Seq[File], results iter.Seq2[[]Entry, erro
 	defer table.stop()
 	for f := range source {
 		for len(table.rest) > 0 && table.rest[0].Path < f.Path {
-			r.passUnlisted(table)
+			r.recordUnlisted(table)
 		}
 		e, _ := table.take(f.Path)
-		if err := r.noteListed(&f, r.rules.progressOf(e, &f.Version)); err != nil {
+		if err := r.recordListed(&f, r.rules.progressOf(e, &f.Version)); err != nil {
 			return err
 		}
 	}
 	for len(table.rest) > 0 && !r.Span.EndsBefore(table.rest[0].Path) {
-		r.passUnlisted(table)
+		r.recordUnlisted(table)
 	}
 	return table.err
 }
@@ -111,7 +111,7 @@ func (r *Release) Compare(source iter.Seq[File], results iter.Seq2[[]Entry, erro
 // Predict is like Compare but assumes that all copies succeed. It is used for dry runs.
 func (r *Release) Predict(source iter.Seq[File]) error {
 	for f := range source {
-		if err := r.noteListed(&f, fileArrived); err != nil {
+		if err := r.recordListed(&f, fileArrived); err != nil {
 			return err
 		}
 	}
@@ -119,13 +119,13 @@ func (r *Release) Predict(source iter.Seq[File]) error {
 }
 
 // recordUnlisted consumes the next index entry, whose file no longer exists at the source.
-func (r *Release) passUnlisted(table *index) {
+func (r *Release) recordUnlisted(table *index) {
 	switch e, _ := table.take(table.rest[0].Path); {
 	case e.IsInSync():
-		r.note(e.Path, fileArrived)
+		r.addState(e.Path, fileArrived)
 	case e.OutcomeIn(r.rules.Run) == Failed:
-		r.note(e.Path, fileLate)
-	case e.holdsBackDoneFile():
+		r.addState(e.Path, fileNotCopied)
+	case e.blocksDoneFile():
 		for _, d := range r.covering(e.Path) {
 			d.lost = cmp.Or(d.lost, e.Path)
 		}
@@ -133,7 +133,7 @@ func (r *Release) passUnlisted(table *index) {
 }
 
 // recordListed records the state of a listed file. progress is used only if the file matches the filter.
-func (r *Release) noteListed(f *File, progress fileStates) error {
+func (r *Release) recordListed(f *File, progress fileStates) error {
 	rules := r.rules
 	path := cmp.Or(f.Original, f.Path)
 	oldEnough := filter.Filter{MinAge: rules.Filter.MinAge}
@@ -141,25 +141,25 @@ func (r *Release) noteListed(f *File, progress fileStates) error {
 	case f.Err != nil && f.Path == "":
 		return f.Err
 	case f.Err != nil:
-		r.noteUnreadable(f.Path)
+		r.recordUnreadable(f.Path)
 	case !rules.Filter.SelectsPath(path), rules.skips(&f.Version):
-		r.note(path, fileExcluded)
+		r.addState(path, fileExcluded)
 	case !oldEnough.SelectsVersion(&f.Version, rules.Started):
-		r.note(path, fileLeft)
+		r.addState(path, fileDeferred)
 	case rules.Excludes(path, &f.Version):
-		r.note(path, fileExcluded)
+		r.addState(path, fileExcluded)
 	default:
-		r.note(path, progress)
+		r.addState(path, progress)
 	}
 	return nil
 }
 
 // recordUnreadable prevents copying any done file whose set may include files in an unreadable folder.
-func (r *Release) noteUnreadable(folder string) {
-	r.note(folder, fileLate)
-	for path, d := range r.deliveries {
+func (r *Release) recordUnreadable(folder string) {
+	r.addState(folder, fileNotCopied)
+	for path, d := range r.fileSets {
 		if strings.HasPrefix(path, folder) {
-			d.files |= fileLate
+			d.files |= fileNotCopied
 		}
 	}
 }
@@ -168,24 +168,24 @@ func (r *Release) noteUnreadable(folder string) {
 func (r *Rules) progressOf(e *Entry, listed *content.Version) fileStates {
 	switch {
 	case e == nil || e.Removed:
-		return fileLate
+		return fileNotCopied
 	case e.Outcome == Ignored && !e.Withheld && r.Filter.NeedsVersion(listed) && r.Filter.MinAge == 0:
 		return fileExcluded
 	case e.Outcome == Ignored, e.Outcome == Skipped && e.Err != nil:
-		return fileLeft
+		return fileDeferred
 	}
 	return r.policy().progressOf(r, e, listed)
 }
 
-func (r *Release) note(path string, state fileStates) {
+func (r *Release) addState(path string, state fileStates) {
 	for _, d := range r.covering(path) {
 		d.files |= state
 	}
 }
 
-func (r *Release) covering(path string) (found []*delivery) {
+func (r *Release) covering(path string) (found []*fileSet) {
 	for _, doneFile := range r.rules.Filter.Done.For(path) {
-		if d := r.deliveries[doneFile]; d != nil {
+		if d := r.fileSets[doneFile]; d != nil {
 			found = append(found, d)
 		}
 	}
@@ -194,23 +194,23 @@ func (r *Release) covering(path string) (found []*delivery) {
 
 // Apply schedules each done file that is ready to be copied or removed.
 func (r *Release) Apply() {
-	for _, d := range r.deliveries {
+	for _, d := range r.fileSets {
 		if r.step == StepCopyDone {
 			r.decideCopy(d)
-		} else if d.files&(fileLate|fileLeft|fileUnremoved) == 0 {
+		} else if d.files&(fileNotCopied|fileDeferred|fileUnremoved) == 0 {
 			d.entry.planRemoval()
 		}
 	}
 }
 
-func (r *Release) decideCopy(d *delivery) {
+func (r *Release) decideCopy(d *fileSet) {
 	e := d.entry
 	// A done file is copied only if at least one of its files was. Remember that here, because the files may be moved and forgotten
 	// while the done file itself keeps failing. Without the done file, the recipient would never process them. See syncactor's
 	// TestDoneFileOutlastsInterruptions, case "full at READY".
-	e.FilesDelivered = e.FilesDelivered || e.Synced != nil || d.files&fileArrived != 0 || (d.movedEarlier && !d.endedEarlier)
+	e.FilesDelivered = e.FilesDelivered || e.Synced != nil || d.files&fileArrived != 0 || (d.movedEarlier && !d.completedEarlier)
 	switch {
-	case d.files&fileLate != 0:
+	case d.files&fileNotCopied != 0:
 		// One of the files failed to copy or was written after the folder was listed. Copying the done file would tell the recipient
 		// that an incomplete set is complete, so keep waiting. See syncactor's TestDoneFileWaitsForAFileThatThePlanHasMissed.
 	case d.lost != "":
@@ -220,7 +220,7 @@ func (r *Release) decideCopy(d *delivery) {
 		e.Withheld = false
 		e.Run = r.rules.Run
 		e.Fail(errIncompleteDelivery(d.lost))
-	case e.FilesDelivered && d.files&fileLeft == 0:
+	case e.FilesDelivered && d.files&fileDeferred == 0:
 		*e, _ = r.rules.Decide(e.Path, e.Source, e.Destination, e)
 	default:
 		e.ignore()

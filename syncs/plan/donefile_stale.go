@@ -23,7 +23,7 @@ func (r *Rules) OlderDoneFiles(page *Page, found map[string]File) (older []Entry
 	for i := range page.Entries {
 		e := &page.Entries[i]
 		for _, path := range r.Filter.Done.For(e.Path) {
-			if f := found[path]; r.policy().mayBeLaterDelivery(e, &f) {
+			if f := found[path]; r.policy().mayPostdateDoneFile(e, &f) {
 				older = append(older, Entry{Path: path})
 			}
 		}
@@ -33,7 +33,7 @@ func (r *Rules) OlderDoneFiles(page *Page, found map[string]File) (older []Entry
 
 // isStale reports whether doneFile is left over from an earlier set of files and therefore says nothing about e.
 func (r *Rules) isStale(doneFile *File, e *Entry, indexed map[string]Entry) bool {
-	if !r.policy().mayBeLaterDelivery(e, doneFile) {
+	if !r.policy().mayPostdateDoneFile(e, doneFile) {
 		return false
 	}
 	last := indexed[doneFile.Path]

@@ -169,7 +169,7 @@ func (e *Entry) Blocked() bool {
 }
 
 // destinationDiffered reports whether the destination file was ever found to differ from the source and was left in place.
-func (e *Entry) differed() bool {
+func (e *Entry) destinationDiffered() bool {
 	return e.Differed || (e.Synced == nil && e.foundOtherFile())
 }
 
@@ -238,7 +238,7 @@ func (e *Entry) Succeed(outcome Outcome, synced *Synced) {
 	if synced != nil {
 		e.Source = nil
 		e.Destination = nil
-		e.noteCopied(synced)
+		e.clearFailure(synced)
 	}
 	e.Action = NoAction
 	e.Outcome = outcome
@@ -348,12 +348,12 @@ func (c *Counts) Count(e *Entry, run int64) {
 		c.countOutdated(e)
 		c.ComparedBytes += e.ComparedBytes
 	}
-	if e.awaitsFiles() {
+	if e.isWaitingDoneFile() {
 		c.Withheld++
 	} else if e.Withheld {
 		c.Unpaired++
 	}
-	if e.IsInSync() && e.OutcomeIn(run) == New && e.Synced.isNarrowed() {
+	if e.IsInSync() && e.OutcomeIn(run) == New && e.Synced.lostPermissions() {
 		c.Narrowed++
 	}
 	if e.Blocked() {

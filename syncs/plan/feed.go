@@ -9,14 +9,14 @@ import (
 
 // missingFileRetention is how long a delivered file is remembered after it disappears from the source. This keeps one spurious
 // empty listing from causing every file to be delivered again.
-const feedMemory = 30 * 24 * time.Hour
+const missingFileRetention = 30 * 24 * time.Hour
 
 // feed is the [policy] for a sync that delivers each version of a file only once and keeps the source. It remembers what it
 // delivered, so files that the recipient removes from the destination are not copied again.
 type feed struct{ deliverer }
 
 // usableState keeps all earlier sync state, so that turning on --outbox does not copy files again that were already picked up.
-func (feed) inherit(was *Synced) *Synced { return was }
+func (feed) usableState(was *Synced) *Synced { return was }
 
 func (feed) decideAbsent(r *Rules, e *Entry) {
 	switch was := e.Synced; {
@@ -26,7 +26,7 @@ func (feed) decideAbsent(r *Rules, e *Entry) {
 		// not delivered again when it reappears. See TestFeedForgetsMissingFile.
 		e.Synced = clone(was)
 		e.Synced.MissingSince = r.Started.Unix()
-	case r.Started.Sub(time.Unix(was.MissingSince, 0)) > feedMemory:
+	case r.Started.Sub(time.Unix(was.MissingSince, 0)) > missingFileRetention:
 		e.Synced = nil
 	}
 	e.ignore()
@@ -38,13 +38,13 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 	unnamed := !e.Synced.isArrival() && e.Destination != nil
 	if e.Synced == nil || unnamed || r.isRewrittenDoneFile(e) {
 		e.Synced = nil
-		r.decideArrival(e)
+		r.decideUndelivered(e)
 		return
 	}
 	// The sender rewrote a whole set of files, so this file must be delivered again even if its content is the same. Otherwise the
 	// new set would be incomplete, because any existing copy is picked up with the old set. See syncactor's
 	// TestFeedDeliversTheWholeSetOfANewDoneFile.
-	if r.DoneFile != "" && e.isWrittenAgain() && (e.Destination == nil || r.needsOwnCopy()) {
+	if r.DoneFile != "" && e.modifiedSinceCopy() && (e.Destination == nil || r.mustCopyRewritten()) {
 		r.deliverAgain(e)
 		return
 	}
@@ -54,7 +54,7 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 	}
 	// The expected checksum was changed or removed after the file was verified, so the file must no longer
 	// count as verified.
-	if e.Synced.Verified != 0 && e.Synced.Verified != r.fingerprint(e.Path) {
+	if e.Synced.Verified != 0 && e.Synced.Verified != r.checksumID(e.Path) {
 		e.Synced = clone(e.Synced)
 		e.Synced.Verified = 0
 	}
@@ -74,7 +74,7 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 		e.Outcome = Unchanged
 		return
 	}
-	r.decideArrival(e)
+	r.decideUndelivered(e)
 	if e.Outcome == New {
 		e.Outcome = Changed
 	}
@@ -84,11 +84,11 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 // with the same empty content, and treating it as unchanged would leave the recipient waiting forever. See
 // TestFeedDeliversMarkerFromNewSource.
 func (r *Rules) isRewrittenDoneFile(e *Entry) bool {
-	return r.Filter.Done.Matches(e.Path) && (e.Synced.Superseded || e.isWrittenAgain())
+	return r.Filter.Done.Matches(e.Path) && (e.Synced.Superseded || e.modifiedSinceCopy())
 }
 
 // modifiedSinceCopy reports whether the source file's modification time is later than when it was last synced.
-func (e *Entry) isWrittenAgain() bool {
+func (e *Entry) modifiedSinceCopy() bool {
 	return e.Synced != nil && modifiedAfter(e.Source, &e.Synced.Source)
 }
 
@@ -102,7 +102,7 @@ func (r *Rules) deliverAgain(e *Entry) {
 	e.Outcome = Changed
 }
 
-func (feed) keepsEntry(last, e *Entry) bool { return mirror{}.keepsEntry(last, e) }
+func (feed) canReuseEntry(last, e *Entry) bool { return mirror{}.canReuseEntry(last, e) }
 
 func (feed) errDiffers() *errcode.Error {
 	return errcode.Errorf(errcode.DestExists, "a different file with this name has not been collected from the destination yet; "+
@@ -111,8 +111,8 @@ func (feed) errDiffers() *errcode.Error {
 
 // mayPostdateDoneFile excludes files that were already delivered and are only being read again to check for changes. Such a file
 // would otherwise wait forever for a new done file.
-func (f feed) mayBeLaterDelivery(e *Entry, doneFile *File) bool {
-	return f.deliverer.mayBeLaterDelivery(e, doneFile) && (!e.hasSyncedSource() || e.isWrittenAgain())
+func (f feed) mayPostdateDoneFile(e *Entry, doneFile *File) bool {
+	return f.deliverer.mayPostdateDoneFile(e, doneFile) && (!e.hasSyncedSource() || e.modifiedSinceCopy())
 }
 
 func (feed) checkSourcePreviewed(_, _ *Entry) *errcode.Error { return nil }

@@ -79,9 +79,9 @@ func (l List) CheckSize(field string) *errcode.Error {
 }
 
 // setLongList validates the size of the path and checksum lists, and sets LongList if they are too large to store inline.
-func (s *Spec) noteLongList() *errcode.Error {
+func (s *Spec) setLongList() *errcode.Error {
 	patterns := textSize(s.Filter.Include) + textSize(s.Filter.Exclude)
-	if patterns > maxListed {
+	if patterns > maxInlineListSize {
 		return errcode.Invalid(errcode.TooLarge, "filter", "patterns exceed 1 MiB; list the paths with --files-from instead")
 	}
 	list := List{s.Filter.Files, s.Checksums}
@@ -89,7 +89,7 @@ func (s *Spec) noteLongList() *errcode.Error {
 		return e
 	}
 	s.LongList = ListRef{}
-	if patterns+list.Size() > maxListed {
+	if patterns+list.Size() > maxInlineListSize {
 		s.LongList = ListRef{Name: list.Name(), Paths: int64(len(list.Files)), Checksums: int64(len(list.Checksums))}
 	}
 	return nil
@@ -109,7 +109,7 @@ func (s *Spec) WithoutLongList() *Spec {
 }
 
 // checkListLoaded returns an error if the file list has not been loaded, because an empty list would select every file.
-func (s *Spec) checkListIsRead() *errcode.Error {
+func (s *Spec) checkListLoaded() *errcode.Error {
 	if s.LongList.Name != "" && len(s.Filter.Files)+len(s.Checksums) == 0 {
 		return errcode.Errorf(errcode.Internal, "path and checksum list is not loaded")
 	}

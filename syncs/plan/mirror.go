@@ -13,9 +13,9 @@ import (
 // mirror is the [policy] for an ordinary sync, which keeps the destination identical to the source.
 type mirror struct{}
 
-func (mirror) inherit(was *Synced) *Synced { return was }
+func (mirror) usableState(was *Synced) *Synced { return was }
 
-func (mirror) arrival(int64) int64 { return 0 }
+func (mirror) deliveryRun(int64) int64 { return 0 }
 
 func (mirror) attempted(r *Rules, e *Entry) bool {
 	return e.isUnfinished() && (r.MayReplace() || !e.foundOtherFile())
@@ -42,9 +42,9 @@ func (mirror) decidePresent(r *Rules, e *Entry, exact bool) {
 	case r.Rewrites:
 		r.replace(e, Changed)
 	case e.Synced == nil:
-		r.decideUnknown(e)
+		r.decideUntracked(e)
 	default:
-		r.decideKnown(e)
+		r.decideTracked(e)
 	}
 	if !e.IsInSync() || s.Kind != content.Regular {
 		return
@@ -59,7 +59,7 @@ func (mirror) decidePresent(r *Rules, e *Entry, exact bool) {
 		e.reopen(Verify, s, d, was)
 	case !exact && r.Mode(s.Mode, d.Mode, was) != d.Mode:
 		e.reopen(Stat, s, d, was)
-	case e.Synced.Verified != r.fingerprint(e.Path):
+	case e.Synced.Verified != r.checksumID(e.Path):
 		// The expected checksum was removed from the settings, so the file must no longer count as verified.
 		e.Synced = clone(e.Synced)
 		e.Synced.Verified = 0
@@ -77,7 +77,7 @@ func (e *Entry) reopen(action Action, source, destination *content.Version, was 
 // decideUntracked handles an existing destination file that the sync did not write. If it is identical to the source by the rules
 // of godwit check (see docs/ls.md), it is treated as already copied. Accepted checksums are a Hugging Face hash, an S3 checksum,
 // an MD5 or multipart ETag (without KMS), and an MD5 stored by rclone or s3cmd if the times also match.
-func (r *Rules) decideUnknown(e *Entry) {
+func (r *Rules) decideUntracked(e *Entry) {
 	s := e.Source
 	d := e.Destination
 	switch sized := s.Size >= 0 && d.Size >= 0; {
@@ -85,7 +85,7 @@ func (r *Rules) decideUnknown(e *Entry) {
 		r.replace(e, Changed)
 	case s.Kind == content.Link, sized && r.Compare == CompareSize:
 		e.Succeed(Adopted, r.InSync(*s, *d))
-	case sized && r.Compare != CompareChecksum && !e.Differed && r.provesEqual(s, d):
+	case sized && r.Compare != CompareChecksum && !e.Differed && r.metadataMatches(s, d):
 		e.Succeed(Adopted, r.InSync(*s, *d))
 	default:
 		e.Action = Verify
@@ -95,7 +95,7 @@ func (r *Rules) decideUnknown(e *Entry) {
 
 // metadataMatches reports whether two files of the same size can be considered equal without reading them. It compares MD5 hashes
 // if available, and modification times otherwise.
-func (r *Rules) provesEqual(s, d *content.Version) bool {
+func (r *Rules) metadataMatches(s, d *content.Version) bool {
 	// If only one file has an MD5, return false so that the caller compares the content.
 	if s.MD5() != "" || d.MD5() != "" {
 		return s.MD5() == d.MD5()
@@ -109,7 +109,7 @@ func (r *Rules) provesEqual(s, d *content.Version) bool {
 }
 
 // decideTracked handles a destination file that was previously in sync.
-func (r *Rules) decideKnown(e *Entry) {
+func (r *Rules) decideTracked(e *Entry) {
 	s := e.Source
 	d := e.Destination
 	was := e.Synced
@@ -126,7 +126,7 @@ func (r *Rules) decideKnown(e *Entry) {
 		r.Differs(e)
 	case s.Kind == content.Link:
 		e.Succeed(Unchanged, r.InSync(*s, *d))
-	case r.Compare == CompareSize && s.Size >= 0 && d.Size >= 0 && (sameDestination || r.fingerprint(e.Path) == 0):
+	case r.Compare == CompareSize && s.Size >= 0 && d.Size >= 0 && (sameDestination || r.checksumID(e.Path) == 0):
 		// With --compare size, equal sizes are enough. Keep the old versions so that a later run with a
 		// stricter comparison still detects the change.
 		e.Succeed(Unchanged, was)
@@ -139,12 +139,12 @@ func (r *Rules) decideKnown(e *Entry) {
 func (mirror) decideAbsent(r *Rules, e *Entry) {
 	d := e.Destination
 	deletable := r.Delete == DeleteAll || (r.Delete == DeleteOwn && e.Synced != nil)
-	changed := d != nil && e.Synced != nil && d.Conclusive() && !r.isOwn(e)
+	changed := d != nil && e.Synced != nil && d.Conclusive() && !r.destinationUnchanged(e)
 	if d == nil || changed {
 		e.Synced = nil // the file was removed or overwritten by someone else
 	}
 	switch {
-	case d == nil || !deletable || d.Kind == content.Special || r.protects(e) || checkAt(r.DestinationScheme, e.Path) != nil:
+	case d == nil || !deletable || d.Kind == content.Special || r.protectedFromDeletion(e) || checkPathFor(r.DestinationScheme, e.Path) != nil:
 		e.ignore()
 	case changed && r.Delete == DeleteOwn:
 		// The source file is gone, but its copy was edited at the destination. Deleting it would lose those edits, so keep the file
@@ -170,7 +170,7 @@ func (e *Entry) skipDeletion(reason *errcode.Error) {
 
 // destinationUnchanged reports whether the destination file is unchanged since it was last synced. After switching to another S3
 // server, only ETags that are content hashes are trusted, because two servers may use the same ETag for different objects.
-func (r *Rules) isOwn(e *Entry) bool {
+func (r *Rules) destinationUnchanged(e *Entry) bool {
 	inS3 := r.DestinationScheme.HasBuckets() && !r.DestinationScheme.HasProvider()
 	if inS3 && r.DestinationMoved && !HashedVersions.includes(e.Destination) {
 		return false
@@ -179,11 +179,11 @@ func (r *Rules) isOwn(e *Entry) bool {
 		return e.Synced.Destination.Same(e.Destination)
 	}
 	// If only the ctime differs, the content is compared before the file is deleted.
-	return sameExceptStatus(&e.Synced.Destination, e.Destination)
+	return sameExceptCtime(&e.Synced.Destination, e.Destination)
 }
 
 // sameExceptCtime is like [content.Version.Same] but ignores the ctime, which also changes on chmod, chown and hard linking.
-func sameExceptStatus(was, now *content.Version) bool {
+func sameExceptCtime(was, now *content.Version) bool {
 	v := *was
 	v.Changed = time.Time{}
 	return v.Same(now)
@@ -191,16 +191,16 @@ func sameExceptStatus(was, now *content.Version) bool {
 
 // protectedFromDeletion reports whether a file that exists only at the destination must be kept. This applies to backups, files
 // outside the size and age limits, and done files that may belong to excluded files.
-func (r *Rules) protects(e *Entry) bool {
+func (r *Rules) protectedFromDeletion(e *Entry) bool {
 	if r.Filter.Done.Matches(e.Path) && !r.DeleteExcluded {
 		return e.Synced == nil && r.Filter.Restricts()
 	}
-	return r.isBackup(e.Path) || (!r.DeleteExcluded && !r.Filter.SelectsVersion(e.original(), r.Started))
+	return r.isBackup(e.Path) || (!r.DeleteExcluded && !r.Filter.SelectsVersion(e.withSourceModTime(), r.Started))
 }
 
 // withSourceModTime returns the destination version with the source's modification time, if known. Many servers set the
 // modification time to the upload time.
-func (e *Entry) original() *content.Version {
+func (e *Entry) withSourceModTime() *content.Version {
 	v := *e.Destination
 	// An old file looks new if the server reports its upload time. It would then match --max-age and be deleted once its source is
 	// gone. See TestMaxAgeUsesSourceTime.
@@ -210,7 +210,7 @@ func (e *Entry) original() *content.Version {
 	return &v
 }
 
-func (mirror) keepsEntry(last, e *Entry) bool {
+func (mirror) canReuseEntry(last, e *Entry) bool {
 	return e.Action == NoAction && e.Outcome == Unchanged && last.Synced == e.Synced && last.IsInSync() && last.SizeCheck == nil
 }
 
@@ -221,7 +221,7 @@ func (mirror) errDiffers() *errcode.Error {
 
 func (mirror) mayHaveConsumed(e *Entry, _ place.Scheme) bool { return e.Opened }
 
-func (mirror) mayBeLaterDelivery(*Entry, *File) bool { return false }
+func (mirror) mayPostdateDoneFile(*Entry, *File) bool { return false }
 
 func (mirror) progressOf(r *Rules, e *Entry, listed *content.Version) fileStates {
 	switch {
@@ -229,10 +229,10 @@ func (mirror) progressOf(r *Rules, e *Entry, listed *content.Version) fileStates
 		// The existing destination file was kept, as with --if-exists skip. Count it as copied, or its done file would wait forever.
 		return fileArrived
 	case !e.IsInSync() || e.Synced == nil:
-		return fileLate
+		return fileNotCopied
 	case r.Compare == CompareSize && e.Synced.Destination.Size == listed.Size:
 	case r.SourceChanged(*listed, e.Synced.Source):
-		return fileLate
+		return fileNotCopied
 	}
 	return fileArrived | fileUnremoved
 }

@@ -14,7 +14,7 @@ type move struct{ deliverer }
 
 // usableState discards state recorded before --remove-source was turned on. An ordinary sync may consider files equal based on
 // size and modification time alone, which is not safe enough for deleting the source.
-func (move) inherit(was *Synced) *Synced {
+func (move) usableState(was *Synced) *Synced {
 	if !was.isArrival() {
 		return nil
 	}
@@ -25,9 +25,9 @@ func (m move) resume(p *planner, last *Entry, from, to side) (_ *Entry, planned 
 	_, planned = m.deliverer.resume(p, last, from, to)
 	switch {
 	case last.Synced.AllowsRemoval():
-		p.noteUnremoved(last)
+		p.rememberUnremoved(last)
 	case planned:
-		p.noteUnremoved(&Entry{Path: last.Path})
+		p.rememberUnremoved(&Entry{Path: last.Path})
 	}
 	return last, planned
 }
@@ -60,7 +60,7 @@ func (move) decidePresent(r *Rules, e *Entry, _ bool) {
 		e.Action = Verify
 		e.Outcome = Changed
 	default:
-		r.decideArrival(e)
+		r.decideUndelivered(e)
 	}
 }
 
@@ -70,7 +70,7 @@ func (e *Entry) MayHaveGrown() bool {
 	return e.hasSyncedDestination() && e.Source.Size > e.Destination.Size
 }
 
-func (move) keepsEntry(_, _ *Entry) bool { return false }
+func (move) canReuseEntry(_, _ *Entry) bool { return false }
 
 func (move) errDiffers() *errcode.Error {
 	return errcode.Errorf(errcode.DestExists, "not moved: a different file with this name exists at the destination; "+
@@ -132,7 +132,7 @@ func (p *planner) planRestore(path, original string) {
 
 // rememberUnremoved remembers an entry whose source may have been left under a temporary name. The temporary name has the entry's
 // path as a prefix, so entries are discarded once the sorted listing has moved past that prefix.
-func (p *planner) noteUnremoved(last *Entry) {
+func (p *planner) rememberUnremoved(last *Entry) {
 	for n := len(p.unremoved); n > 0 && !strings.HasPrefix(last.Path, p.unremoved[n-1].Path); n-- {
 		p.unremoved = p.unremoved[:n-1]
 	}

@@ -7,7 +7,7 @@ import (
 
 // This file defines when a move may remove a source file. All of the following must hold:
 //
-//   - Its state allows it; see removalTerms. The state is persisted before the removal.
+//   - Its state allows it; see removalRules. The state is persisted before the removal.
 //   - It still has the copied content. Package filemove renames it before comparing, so no writer can replace
 //     it in between. A modified source is kept; see [Entry.Supersede].
 //   - For a marker file, all the files it covers were removed; see [Release].
@@ -28,24 +28,24 @@ const (
 	// sourceCopied means the file has been copied, but the copy has not been verified.
 	sourceCopied
 	// sourceVerified means the copy was verified by reading it back or by a server-side checksum.
-	sourceProven
+	sourceVerified
 	// sourceAnnounced means the recipient was notified of the verified copy and may have removed it.
 	sourceAnnounced
 	// sourceTempName means an interrupted removal left the file under a temporary name and no copy is known, so it must be renamed
 	// back.
-	sourceAside
+	sourceTempName
 	// sourceRemoved means the source file was deleted, archived or renamed.
 	sourceRemoved
 )
 
 // removalRules specifies, for each state, whether the source may be removed and what must be checked first. With --outbox, the
 // copy need not exist any more, but it is still verified if it does.
-var removalTerms = [...]struct{ allowed, needsProof, needsCopy bool }{
+var removalRules = [...]struct{ allowed, needsProof, needsCopy bool }{
 	sourceWaiting:   {},
 	sourceCopied:    {allowed: true, needsProof: true, needsCopy: true},
-	sourceProven:    {allowed: true, needsCopy: true},
+	sourceVerified:  {allowed: true, needsCopy: true},
 	sourceAnnounced: {allowed: true},
-	sourceAside:     {},
+	sourceTempName:  {},
 	sourceRemoved:   {},
 }
 
@@ -54,7 +54,7 @@ func (e *Entry) state() sourceState {
 	case e.Removed:
 		return sourceRemoved
 	case e.Action == Restore && e.Synced == nil:
-		return sourceAside
+		return sourceTempName
 	}
 	return e.Synced.state()
 }
@@ -67,7 +67,7 @@ func (s *Synced) state() sourceState {
 	case !s.Proven && s.Source.Kind != content.Link: // symlinks have no content to verify
 		return sourceCopied
 	case !s.Announced:
-		return sourceProven
+		return sourceVerified
 	}
 	return sourceAnnounced
 }
@@ -78,12 +78,12 @@ func (s *Synced) isArrival() bool { return s != nil && s.Arrived != 0 }
 func (e *Entry) ArrivedIn(run int64) bool { return e.Synced.isArrival() && e.Synced.Arrived == run }
 
 // AllowsRemoval reports whether s records a copy that permits removing the source. s may be nil.
-func (s *Synced) AllowsRemoval() bool { return removalTerms[s.state()].allowed && !s.Superseded }
+func (s *Synced) AllowsRemoval() bool { return removalRules[s.state()].allowed && !s.Superseded }
 
 // CopyMayBeGone reports whether the source may be removed even if its copy no longer exists, because the recipient may have taken
 // it. Otherwise, a file whose copy is missing is copied again.
 func (r *Rules) CopyMayBeGone(e *Entry) bool {
-	terms := removalTerms[e.Synced.state()]
+	terms := removalRules[e.Synced.state()]
 	// Files are marked as announced before the event is sent, so a mark set during this sync run does not prove that the recipient
 	// was notified. Done files are the exception, because they are removed only after the events are sent.
 	eventEnded := !e.ArrivedIn(r.Run) || r.Filter.Done.Matches(e.Path)
@@ -108,12 +108,12 @@ func (r *Rules) MustLookAtCopy(e *Entry) bool {
 // counts only if it was done during this sync run and the file has not changed since.
 func (r *Rules) MustProveCopy(e *Entry, found *content.Version) bool {
 	changed := e.Synced.Destination.Compare(found) == content.Unequal
-	return removalTerms[e.Synced.state()].needsProof || changed || !e.ArrivedIn(r.Run)
+	return removalRules[e.Synced.state()].needsProof || changed || !e.ArrivedIn(r.Run)
 }
 
 // removable reports whether the source is awaiting removal.
 func (e *Entry) removable() bool {
-	return e.IsRemoving() || (e.IsInSync() && removalTerms[e.state()].allowed && !e.Synced.Superseded)
+	return e.IsRemoving() || (e.IsInSync() && removalRules[e.state()].allowed && !e.Synced.Superseded)
 }
 
 // IsRemoving reports whether the source's removal is pending. After an interruption, the source may be renamed or gone.

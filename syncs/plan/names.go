@@ -14,15 +14,15 @@ const (
 	// maxName is the maximum length of a file name in bytes.
 	maxName = 255
 	// maxPlaceholderSize is the maximum size in bytes of an object that represents a folder in a bucket.
-	maxMarker = 1024
+	maxPlaceholderSize = 1024
 )
 
 // CheckPath returns an error if a relative path is invalid or escapes its folder.
-func CheckPath(path string) *errcode.Error { return checkAt(place.Scheme{}, path) }
+func CheckPath(path string) *errcode.Error { return checkPathFor(place.Scheme{}, path) }
 
 // checkPathFor returns an error if a relative path is not valid for scheme. Empty components, as in "a//b" and "/b", are allowed
 // only in buckets.
-func checkAt(scheme place.Scheme, path string) *errcode.Error {
+func checkPathFor(scheme place.Scheme, path string) *errcode.Error {
 	for name := range strings.SplitSeq(path, "/") {
 		switch {
 		case name == "..":
@@ -49,9 +49,9 @@ func (r *Rules) CheckPath(path string) *errcode.Error {
 			return err
 		}
 	}
-	err := checkAt(r.SourceScheme, path)
+	err := checkPathFor(r.SourceScheme, path)
 	if err == nil {
-		err = checkAt(r.DestinationScheme, path)
+		err = checkPathFor(r.DestinationScheme, path)
 	}
 	if err == nil && r.DestinationScheme.ChangesNames && sasurl.NameProblem(path) != "" {
 		err = errcode.Errorf(errcode.PathInvalid, "%s", sasurl.NameProblem(path))
@@ -67,12 +67,12 @@ func (r *Rules) CheckPath(path string) *errcode.Error {
 }
 
 // SourceMayHave reports whether path is valid at the source.
-func (r *Rules) SourceMayHave(path string) bool { return checkAt(r.SourceScheme, path) == nil }
+func (r *Rules) SourceMayHave(path string) bool { return checkPathFor(r.SourceScheme, path) == nil }
 
 // IsMarker reports whether an object is a folder placeholder. Some programs store a few bytes in such
 // objects.
 func IsMarker(scheme place.Scheme, path string, size int64) bool {
-	return scheme.HasBuckets() && strings.HasSuffix(path, "/") && size <= maxMarker
+	return scheme.HasBuckets() && strings.HasSuffix(path, "/") && size <= maxPlaceholderSize
 }
 
 // notInXML reports whether XML 1.0 cannot represent a character.

@@ -36,13 +36,13 @@ func (s *Spec) SharesDestination(o *Spec) bool {
 		a.Place = moved
 		sameStore = true
 	}
-	apart := s.leavesTo(o, pathWithin(a.Place, b.Place)) || o.leavesTo(s, pathWithin(b.Place, a.Place))
+	apart := s.sparesSubfolder(o, pathWithin(a.Place, b.Place)) || o.sparesSubfolder(s, pathWithin(b.Place, a.Place))
 	return sameStore && overlap(a.Place, b.Place) && !(apart && sameNamespace)
 }
 
 // sparesSubfolder reports whether s is guaranteed not to delete the files that inner writes to a subfolder of s's destination.
 // This is true if s excludes the subfolder or both syncs delete only files they wrote. It returns false if folder is empty.
-func (s *Spec) leavesTo(inner *Spec, folder string) bool {
+func (s *Spec) sparesSubfolder(inner *Spec, folder string) bool {
 	selection := s.Filter.Compile()
 	excluded := selection.SkipsFolder(folder) && !s.DeleteExcluded
 	return folder != "" && (excluded || (s.Delete == DeleteOwn && inner.Delete == DeleteOwn))

@@ -52,7 +52,7 @@ func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string)
 				}
 				unread = slices.DeleteFunc(unread, func(e FolderError) bool { return e.Folder <= path })
 			case !destinationKnown, r.OneWay && s == nil && d != nil:
-			case s == nil && d == nil && p.findsListedFolder(path):
+			case s == nil && d == nil && p.isRequestedFolder(path):
 			case s != nil && IsMarker(r.SourceScheme, path, s.Size):
 			case !yield(Entry{Path: path, Source: s, Destination: d}):
 				return
@@ -112,7 +112,7 @@ func CheckListed(scheme place.Scheme, path string) *errcode.Error {
 	if strings.Contains(path, "\x00") {
 		return errcode.Errorf(errcode.PathInvalid, "path contains a NUL byte")
 	}
-	return checkAt(scheme, path)
+	return checkPathFor(scheme, path)
 }
 
 // NormalizeFilter validates and sorts the filter of a spec that is not persisted.

@@ -9,9 +9,9 @@ import (
 // policy defines the behavior that differs between ordinary syncs, moves, and syncs that deliver each file only once.
 type policy interface {
 	// usableState returns the file's previously recorded state if this kind of sync can rely on it, or nil. was may be nil.
-	inherit(was *Synced) *Synced
+	usableState(was *Synced) *Synced
 	// deliveryRun returns the run number to record for a delivered file, or 0 if this kind of sync does not track deliveries.
-	arrival(run int64) int64
+	deliveryRun(run int64) int64
 	// attempted reports whether an earlier sync run may have started copying e without recording the result.
 	attempted(r *Rules, e *Entry) bool
 	// resume handles a path that an earlier sync run left unfinished. It returns the entry to continue with, or reports that it has
@@ -23,13 +23,13 @@ type policy interface {
 	// decideAbsent chooses the action for a path that is missing from the source.
 	decideAbsent(r *Rules, e *Entry)
 	// canReuseEntry reports whether the stored entry last is equivalent to e, so that it does not have to be written again.
-	keepsEntry(last, e *Entry) bool
+	canReuseEntry(last, e *Entry) bool
 	// errDiffers returns the error for a destination file that differs and must not be replaced.
 	errDiffers() *errcode.Error
 	// mayHaveConsumed reports whether opening the source file may have deleted it.
 	mayHaveConsumed(e *Entry, source place.Scheme) bool
 	// mayPostdateDoneFile reports whether e may have been written after doneFile marked an earlier set of files as complete.
-	mayBeLaterDelivery(e *Entry, doneFile *File) bool
+	mayPostdateDoneFile(e *Entry, doneFile *File) bool
 	// progressOf reports whether a file that still exists at the source has been copied.
 	progressOf(r *Rules, e *Entry, listed *content.Version) fileStates
 	// checkSourcePreviewed returns an error if the pending action would remove a source file that the dry run

@@ -20,7 +20,7 @@ func (r *Rules) recoverCopy(last *Entry, found *content.Version) *Entry {
 	}
 	// The earlier attempt wrote nothing, so another program must have created this file. It must not be recorded as written by the
 	// sync, or --delete would delete it. See syncio's TestDeleteKeepsTheFileOfAnotherWriter.
-	if !last.mayHavePublished() {
+	if !last.writeMayHaveSucceeded() {
 		foreign := *last
 		// The file could also be an outdated copy left by a failed transfer or by version 0.4.0. Force a content comparison instead
 		// of trusting its size and modification time.
@@ -39,7 +39,7 @@ func unknownSource(kind content.Kind) content.Version {
 }
 
 // writeMayHaveSucceeded reports whether copying e was interrupted or ended with an unknown result.
-func (e *Entry) mayHavePublished() bool { return e.Action != NoAction || e.Unrecorded }
+func (e *Entry) writeMayHaveSucceeded() bool { return e.Action != NoAction || e.Unrecorded }
 
 // isUnfinished reports whether e still needs to be copied, not counting files that conflict with a destination file.
 func (e *Entry) isUnfinished() bool {
@@ -60,16 +60,16 @@ func (e *Entry) MayHaveWritten(found *content.Version) bool {
 }
 
 // carryOver returns the state to keep for a path that this sync run does not examine. last may be nil.
-func (r *Rules) carry(last *Entry) (e Entry, keep bool) {
+func (r *Rules) carryOver(last *Entry) (e Entry, keep bool) {
 	if last == nil {
 		return e, false
 	}
-	e = Entry{Path: last.Path, Synced: last.Synced, Differed: last.differed(), Observation: last.Observation, FilesDelivered: last.mayHaveDeliveredFiles()}
+	e = Entry{Path: last.Path, Synced: last.Synced, Differed: last.destinationDiffered(), Observation: last.Observation, FilesDelivered: last.mayHaveDeliveredFiles()}
 	r.inheritFailure(&e, last)
 	if (r.DeliversOnce() || r.Partial) && r.policy().attempted(r, last) {
 		e.Source = last.Source
 		e.Destination = last.Destination
-		e.Unrecorded = last.mayHavePublished()
+		e.Unrecorded = last.writeMayHaveSucceeded()
 	}
 	return e, e.Synced != nil || e.Differed || e.Observation != nil || e.Source != nil || e.FilesDelivered || e.FailedEarlier
 }

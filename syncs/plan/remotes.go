@@ -75,7 +75,7 @@ func follow(e place.End, r *remote.Remote) (place.End, *errcode.Error) {
 		return e, nil
 	}
 	url := e.URL()
-	if isLike(e.Scheme(), place.SchemeOf(r.Root)) {
+	if sameProtocol(e.Scheme(), place.SchemeOf(r.Root)) {
 		url = place.OriginOf(r.Root) + strings.TrimPrefix(url, place.OriginOf(url))
 	}
 	if !r.Contains(url) {
@@ -88,7 +88,7 @@ func follow(e place.End, r *remote.Remote) (place.End, *errcode.Error) {
 }
 
 // sameProtocol reports whether two schemes use the same protocol, ignoring TLS.
-func isLike(a, b place.Scheme) bool {
+func sameProtocol(a, b place.Scheme) bool {
 	return a.HasHost() && a.Kind == b.Kind && a.SSH == b.SSH && a.OverHTTP() == b.OverHTTP()
 }
 
@@ -98,7 +98,7 @@ func onServerOf(e, other place.End) (_ place.Place, sameRemote bool) {
 	if e.Account.Remote == "" || e.Account.Remote != other.Account.Remote {
 		return e.Place, false
 	}
-	if !isLike(e.Scheme(), other.Scheme()) {
+	if !sameProtocol(e.Scheme(), other.Scheme()) {
 		return e.Place, true
 	}
 	return place.Of(place.OriginOf(other.URL()) + strings.TrimPrefix(e.URL(), place.OriginOf(e.URL()))), true

@@ -131,8 +131,8 @@ type Rules struct {
 func (r *Rules) Decide(path string, source, destination *content.Version, last *Entry) (e Entry, keep bool) {
 	e = Entry{Path: path, Source: source, Destination: destination, Run: r.Run}
 	if last != nil {
-		e.Synced = r.policy().inherit(last.Synced)
-		e.Differed = destination != nil && last.differed()
+		e.Synced = r.policy().usableState(last.Synced)
+		e.Differed = destination != nil && last.destinationDiffered()
 		e.Observation = last.Observation
 		e.FilesDelivered = source != nil && last.mayHaveDeliveredFiles()
 		r.inheritFailure(&e, last)
@@ -141,7 +141,7 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 	// listing would recopy the file in every run and never delete it. Assume that it exists and let the
 	// action query the server. See syncio's TestDestinationThatDoesNotListDotFiles.
 	if destination == nil && r.MayHide(path) && !r.LooksUp() {
-		e.Destination = unlisted(&e)
+		e.Destination = placeholderVersion(&e)
 	}
 	switch {
 	case r.DeleteExcluded && r.Excludes(path, source):
@@ -159,10 +159,10 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 	default:
 		r.decide(&e, false)
 		r.planSizeCheck(&e, last)
-		r.keepLaterChange(&e, last)
+		r.protectLaterChanges(&e, last)
 	}
 	// The file is unchanged, so reuse the old entry to avoid rewriting the stored state. See TestChangeRewritesOnlyItsPage.
-	if last != nil && r.policy().keepsEntry(last, &e) {
+	if last != nil && r.policy().canReuseEntry(last, &e) {
 		return *last, true
 	}
 	return e, e.Action != NoAction || e.Outcome != Ignored || e.Synced != nil || e.Differed || e.FailedEarlier
@@ -201,7 +201,7 @@ func (r *Rules) MayHide(path string) bool {
 
 // placeholderVersion returns a stand-in for a destination file that the listing may have omitted. The real version is fetched
 // before any action is taken.
-func unlisted(e *Entry) *content.Version {
+func placeholderVersion(e *Entry) *content.Version {
 	switch {
 	case e.Source != nil:
 		return &content.Version{Size: content.UnknownSize}
@@ -232,7 +232,7 @@ func (r *Rules) InSync(source, destination content.Version) *Synced {
 	if source.Size < 0 { // a decoded response has no size, which would never match a later listing
 		source.Size = destination.Size
 	}
-	synced := &Synced{Source: source, Destination: destination, Arrived: r.policy().arrival(r.Run)}
+	synced := &Synced{Source: source, Destination: destination, Arrived: r.policy().deliveryRun(r.Run)}
 	synced.Source.Seen = time.Time{}
 	synced.Destination.Seen = time.Time{}
 	if source.Kind != content.Regular {
@@ -323,7 +323,7 @@ func (r *Rules) decide(e *Entry, exact bool) {
 		if d == nil {
 			e.Outcome = New
 		}
-	case !r.observe(e):
+	case !r.checkStable(e):
 		e.Outcome = Unstable
 		// Clear the run number so that the entry stays the same between sync runs and does not have to be stored again.
 		e.Run = 0
@@ -341,7 +341,7 @@ func (r *Rules) needsStat(e *Entry) bool {
 		return true
 	case d == nil:
 		return (e.Synced != nil || r.CopiesListedVersion()) && !s.Conclusive()
-	case r.Compare == CompareSize && s.Size >= 0 && s.Size == d.Size && !r.CopiesListedVersion() && r.fingerprint(e.Path) == 0:
+	case r.Compare == CompareSize && s.Size >= 0 && s.Size == d.Size && !r.CopiesListedVersion() && r.checksumID(e.Path) == 0:
 		return e.Synced == nil && !d.Conclusive() // --delete needs the exact version to detect later modifications
 	}
 	return !s.Conclusive() || !d.Conclusive()

@@ -64,7 +64,7 @@ func (c SourceChange) Applied(spec *Spec, files int64) *SourceChange {
 }
 
 // approvalReason returns the reason that the deletions require approval, or "" if they do not. c may be nil.
-func (c *SourceChange) holds(deletions int64) string {
+func (c *SourceChange) approvalReason(deletions int64) string {
 	if c == nil || (c.Files == 0 && !c.DestinationMoved) || deletions <= c.Limit {
 		return ""
 	}

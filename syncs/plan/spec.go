@@ -26,7 +26,7 @@ import (
 const (
 	maxSyncName = 64
 	// maxInlineListSize limits the total size in bytes of the patterns, paths and checksums stored with a sync's settings.
-	maxListed = 1 << 20
+	maxInlineListSize = 1 << 20
 	// MaxKeepRuns limits [Options.KeepRuns].
 	MaxKeepRuns = 1000
 	// The bounds of [Spec.ExpectEvery].
@@ -130,7 +130,7 @@ func CheckName(name string) *errcode.Error {
 // DeriveName returns a name derived from the template's canonical source and destination, so that rerunning a
 // command finds the same sync. The name reveals neither URL.
 func DeriveName(template *request.Spec) string {
-	sum := sha256.Sum256([]byte(ends(template)))
+	sum := sha256.Sum256([]byte(locationsKey(template)))
 	return "sync-" + hex.EncodeToString(sum[:8])
 }
 
@@ -165,7 +165,7 @@ func (s *Spec) Rewrites() bool {
 }
 
 // locationsKey returns a key that identifies the source and destination of t.
-func ends(t *request.Spec) string {
+func locationsKey(t *request.Spec) string {
 	return FolderOf(t.LocatedSource()) + "\x00" + FolderOf(t.LocatedDestination())
 }
 
@@ -237,7 +237,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 // File returns the normalized spec for the transfer that copies e. The transfer has no rate limit and
 // overwrites a file only if e has a destination.
 func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
-	f := below(s.Template, e.Path)
+	f := specForPath(s.Template, e.Path)
 	f.ID = namespace.Plain(id)
 	f.RateLimit = 0
 	f.RateSchedule = ""
@@ -271,7 +271,7 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 }
 
 // specForPath returns a copy of t that refers to the file at the given relative path.
-func below(t request.Spec, path string) request.Spec {
+func specForPath(t request.Spec, path string) request.Spec {
 	t.Source.Place = t.Source.Below(path)
 	if t.Direction == request.Upload {
 		t.Outgoing.Name = path // so that missing folders are created
@@ -309,7 +309,7 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 		checkSchedule,
 		checkExpectEvery,
 		checkKeepRuns,
-		normalizeEnd,
+		normalizeHooks,
 	} {
 		if e := step(&s); e != nil {
 			return Spec{}, e
@@ -360,7 +360,7 @@ func normalizeTemplate(s *Spec) *errcode.Error {
 			"source and destination overlap; choose another destination, or omit --delete and --links follow to sync into a parent folder%s",
 			request.TwoUsersNote(t))
 	}
-	example := below(*t, exampleFile)
+	example := specForPath(*t, exampleFile)
 	example.ID = exampleFile
 	if example, e = request.Normalize(example); e != nil {
 		return e
@@ -486,7 +486,7 @@ func normalizeLists(s *Spec) *errcode.Error {
 		sums[path] = sum
 	}
 	s.Checksums = sums
-	if e := s.noteLongList(); e != nil {
+	if e := s.setLongList(); e != nil {
 		return e
 	}
 	selection := s.Selection()
@@ -496,7 +496,7 @@ func normalizeLists(s *Spec) *errcode.Error {
 func checkSchedule(s *Spec) *errcode.Error { return schedule.Check(s.Every, s.Cron) }
 
 // normalizeHooks validates the task and the notifications that are triggered when the sync finishes.
-func normalizeEnd(s *Spec) (e *errcode.Error) {
+func normalizeHooks(s *Spec) (e *errcode.Error) {
 	if s.Task != nil {
 		if s.Task.Kind != task.Webhook && s.Task.Kind != task.Exec {
 			return errcode.Invalid(errcode.Field, "task", "sync task must be a webhook or a command")
@@ -516,7 +516,7 @@ func (s *Spec) Selection() filter.Selection {
 	selection := s.Filter.Compile()
 	selection.Done = filter.ParseDonePattern(s.DoneFile)
 	selection.Refuse(cmp.Or(
-		s.checkListIsRead(),
+		s.checkListLoaded(),
 		s.Filter.CheckRelativeTo(s.Template.Source.URL(), "source"),
 		s.Filter.CheckRelativeTo(s.Template.Destination.URL(), "destination"),
 	))

@@ -25,7 +25,7 @@ const (
 	// Files smaller than tinyFile bytes take about as long to copy as to list, so buffering them would only add delay. Instead, the
 	// first initialPages pages of such files are split evenly among the nodes.
 	tinyFile     = 8 << 10
-	openingPages = 16
+	initialPages = 16
 )
 
 // Split divides pages into batches so that the work is spread across the given number of nodes.
@@ -82,7 +82,7 @@ type heldPage struct {
 func (s *splitter) hold(page *Page, began time.Time) {
 	s.held = append(s.held, heldPage{page, began})
 	for i := range page.Entries {
-		work := page.Entries[i].work()
+		work := page.Entries[i].cost()
 		s.planned += work
 		s.remaining += work
 	}
@@ -103,9 +103,9 @@ func (s *splitter) release() *Page {
 	s.released++
 	var part int64
 	for i := range page.Entries {
-		work := page.Entries[i].work()
+		work := page.Entries[i].cost()
 		if work > 0 && part > 0 && part+work/2 > s.batchWork(page) {
-			page.cuts = append(page.cuts, i)
+			page.splitPoints = append(page.splitPoints, i)
 			s.remaining -= part
 			part = 0
 		}
@@ -118,7 +118,7 @@ func (s *splitter) release() *Page {
 // batchWork returns the target cost of the page's next batch. Until the last page is seen, it assumes that
 // the plan is half done.
 func (s *splitter) batchWork(page *Page) int64 {
-	if page.isTiny() && s.released <= openingPages {
+	if page.isTiny() && s.released <= initialPages {
 		pending := page.Counts.Pending
 		files := (pending.Files + s.nodes - 1) / s.nodes
 		return max(files*FileWork+pending.Bytes/s.nodes, minBatchWork)
@@ -137,7 +137,7 @@ func (p *Page) isTiny() bool {
 }
 
 // cost returns the estimated cost of processing e. The size of a large file is not included, since it is copied separately.
-func (e *Entry) work() int64 {
+func (e *Entry) cost() int64 {
 	switch {
 	case e.Action == NoAction || e.Action == Delete:
 		return 0
@@ -150,7 +150,7 @@ func (e *Entry) work() int64 {
 // Parts returns the page's entries, split into one or more batches.
 func (p *Page) Parts() (parts [][]Entry) {
 	start := 0
-	for _, end := range p.cuts {
+	for _, end := range p.splitPoints {
 		parts = append(parts, p.Entries[start:end])
 		start = end
 	}

@@ -36,7 +36,7 @@ func (r *Rules) StableIn(e *Entry) time.Duration {
 }
 
 // checkStable records the current version of the source file and reports whether it has been unchanged for (almost) long enough.
-func (r *Rules) observe(e *Entry) bool {
+func (r *Rules) checkStable(e *Entry) bool {
 	if r.StableFor == 0 || e.hasSyncedSource() || r.Filter.Done.Matches(e.Path) {
 		e.Observation = nil
 		return true
@@ -52,7 +52,7 @@ func (r *Rules) observe(e *Entry) bool {
 func (r *Rules) Postpone(e *Entry, now content.Version) {
 	e.Source = &now
 	e.Observation = nil
-	r.observe(e)
+	r.checkStable(e)
 	e.Action = NoAction
 	e.Outcome = Unstable
 }

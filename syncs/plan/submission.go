@@ -42,7 +42,7 @@ func (s *Spec) AfterFailure() *Spec {
 
 // protectLaterChanges keeps a resumed sync from undoing changes made to a file after the sync copied it. It fails the entry if
 // the copy has since been replaced, or has been removed twice. It does not depend on clocks.
-func (r *Rules) keepLaterChange(e, last *Entry) {
+func (r *Rules) protectLaterChanges(e, last *Entry) {
 	seen := r.Submission.Resumed && last != nil && last.Run >= r.Submission.FirstRun
 	if !seen || e.Source == nil || e.Action == NoAction || r.DeliversOnce() {
 		return
@@ -58,7 +58,7 @@ func (r *Rules) keepLaterChange(e, last *Entry) {
 		e.Fail(errcode.Errorf(errcode.DestEmptied, "destination file disappeared twice; "+
 			"run the command again to copy it, or use 'godwit sync --outbox' if a program collects the files"))
 	case e.Destination == nil, e.Action != Copy:
-	case failedWith(errcode.DestChanged), delivered && e.Destination.Conclusive() && !r.isOwn(e):
+	case failedWith(errcode.DestChanged), delivered && e.Destination.Conclusive() && !r.destinationUnchanged(e):
 		e.Fail(errcode.NewerDestination())
 	}
 }

@@ -8,14 +8,14 @@ import (
 )
 
 // Trust specifies which recorded file versions are still valid after a sync's source or server has changed.
-type Trust struct{ Source, Destination Evidence }
+type Trust struct{ Source, Destination TrustLevel }
 
 // TrustLevel selects which recorded file versions are trusted.
-type Evidence uint8
+type TrustLevel uint8
 
 // TrustLevel values.
 const (
-	NoVersions Evidence = iota
+	NoVersions TrustLevel = iota
 	// HashedVersions trusts versions whose ETag is a content hash, which is valid on any server.
 	HashedVersions
 	AllVersions
@@ -23,7 +23,7 @@ const (
 
 // Trust returns which recorded file versions remain valid after the change.
 func (c *SourceChange) Trust(spec *Spec) Trust {
-	evidence := func(e place.End, moved bool) Evidence {
+	evidence := func(e place.End, moved bool) TrustLevel {
 		switch {
 		case !moved:
 			return AllVersions
@@ -39,7 +39,7 @@ func (c *SourceChange) Trust(spec *Spec) Trust {
 	return trust
 }
 
-func (e Evidence) includes(v *content.Version) bool {
+func (e TrustLevel) includes(v *content.Version) bool {
 	// Some servers use an all-zero ETag for every object without a known hash.
 	digits, _, _ := strings.Cut(content.TagChecksum(v.ETag).Digits, "-")
 	return e == AllVersions || (e == HashedVersions && strings.Trim(digits, "0") != "")

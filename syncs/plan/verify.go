@@ -55,7 +55,7 @@ func (e *Entry) audit(found *content.Version, read bool) {
 	case !mayBeEqual(was, found):
 		e.Fail(errcode.Errorf(errcode.DestChanged, "size, type or symlink target changed"))
 	case was.Same(found) && (!read || found.Kind != content.Regular):
-	case e.Synced.HasCRC64 && (read || !was.Conclusive() || !found.Conclusive() || sameExceptStatus(was, found)):
+	case e.Synced.HasCRC64 && (read || !was.Conclusive() || !found.Conclusive() || sameExceptCtime(was, found)):
 		e.Action = Verify
 	case !was.Same(found) && was.Conclusive() && found.Conclusive():
 		e.Fail(errcode.Errorf(errcode.DestChanged, "modification time or ETag changed"))
