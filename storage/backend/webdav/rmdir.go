@@ -39,7 +39,7 @@ func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 	}
 	listed, err := c.listsProbe(ctx, at)
 	if err == nil && !listed {
-		err = errcode.Errorf(errcode.ListHidden, "folder not removed: it may contain dot files, which the server does not list")
+		err = errcode.Errorf(errcode.ListHidden, "folder not removed: it may contain dotfiles, which the server does not list")
 	}
 	if err == nil {
 		err = c.deleteWithProbe(ctx, at)

@@ -157,7 +157,7 @@ func (t *Target) tlsConfig() (*tls.Config, error) {
 		}
 		// With TLS 1.3, the server's refusal comes after the handshake, and often shows only as a broken pipe.
 		if end := pair.Leaf.NotAfter; time.Now().After(end) {
-			return nil, fmt.Errorf("certificate %s expired on %s", t.CertFile, end.UTC().Format(time.RFC3339))
+			return nil, fmt.Errorf("%s is an expired certificate (valid until %s)", t.CertFile, end.UTC().Format(time.RFC3339))
 		}
 		return &pair, nil
 	}
