@@ -242,7 +242,7 @@ func (r *release) checkHelmTest() {
 func (r *release) checkMounts() {
 	r.expect("get https://public.example/file s3://results/public", 0)
 	r.expect(download(r.known, "known"), 0)
-	r.expect(download(r.unknown, "unknown"), 1, "host key is not known")
+	r.expect(download(r.unknown, "unknown"), 1, "unknown host key")
 	r.checkCommand("first")
 
 	const podTemplate = "kubectl get statefulset godwit --output 'jsonpath={.spec.template}'"

@@ -19,7 +19,7 @@ import (
 )
 
 // flagInAdvice matches the advice to add a flag, with the flag's value if that is a placeholder or a fingerprint.
-var flagInAdvice = regexp.MustCompile(`(?:use|give|with) (--?[a-z-]+(?: [A-Z][^\s,;.]*)?)`)
+var flagInAdvice = regexp.MustCompile(`(?:[Uu]se|with|username:) (--?[a-z-]+(?: [A-Z][^\s,;.]*)?)`)
 
 // Each command fails. The test runs the commands that its error advises, or else puts the advised flag in
 // place of the mistake. The command must then succeed.
@@ -175,7 +175,7 @@ func TestStatusAdvisesEachKindOfLogin(t *testing.T) {
 		{"get sftp://bob@$SFTP/~/d/f saved/f --id a --host-key $KEY", "set a --user USER:PASSWORD", "transfer set a --user bob:sesame\ntransfer retry a"},
 		{"sync create a sftp://bob:old@$SFTP/~/d saved --host-key $KEY\nsync run a", "sync set a --user USER:PASSWORD", "sync set a --user bob:sesame\nsync run a"},
 		{
-			"cp $SITE/401/f sftp://bob:sesame@$SFTP/~/saved/f --dest-host-key $KEY", "the source needs a valid login",
+			"cp $SITE/401/f sftp://bob:sesame@$SFTP/~/saved/f --dest-host-key $KEY", "valid source credentials",
 			"cp $SITE/401/f sftp://bob:sesame@$SFTP/~/saved/f --dest-host-key $KEY --source-user ann:sesame",
 		},
 		{
@@ -233,7 +233,7 @@ func TestOnlyAnUnknownCAAsksForCACert(t *testing.T) {
 		t.Errorf("the advice for the certificate of another host is:\n%s", out)
 	}
 	w.godwit(t, 1, "get", url)
-	if out := w.godwit(t, 0, "status"); !strings.Contains(out, "repeat its command with --cacert FILE") || strings.Contains(out, "transfer retry") {
+	if out := w.godwit(t, 0, "status"); !strings.Contains(out, "run the original command with --cacert FILE") || strings.Contains(out, "transfer retry") {
 		t.Errorf("the advice for an unknown CA is:\n%s", out)
 	}
 	if out := w.godwit(t, 0, "get", url, "--cacert", "ca.pem"); strings.Contains(out, "unknown CA") {
@@ -288,7 +288,7 @@ func TestTransferThatNoNodeAcceptedIsNotSaidToContinue(t *testing.T) {
 		t.Fatalf("drain: exit code %d\n%s", code, out)
 	}
 	code, out := godwit("get", site(t, guardedFolder)+"/f?fresh", root+"/f", "--timeout", "500ms")
-	if code != 10 || strings.Contains(out, "continues") || !strings.Contains(out, "run the same command again") {
+	if code != 10 || strings.Contains(out, "still running") || strings.Contains(out, "automatically") || strings.Contains(out, "Continuing") || !strings.Contains(out, "run the same command again") {
 		t.Errorf("get: exit code %d\n%s", code, out)
 	}
 }
@@ -302,13 +302,13 @@ func TestAdviceForSlips(t *testing.T) {
 		code        int
 		says, omits string
 	}{
-		{"get urls.txt", 2, "a list of URLs is given with -i", "remote"},
+		{"get urls.txt", 2, "use -i FILE to download a list", "remote"},
 		{"get gopher://127.0.0.1/a", 2, "url.scheme", "-i"},
-		{"sync a", 2, "the destination is missing", "approve"},
-		{"sync app", 2, "the destination is missing", "approve"},
+		{"sync a", 2, "missing destination", "approve"},
+		{"sync app", 2, "missing destination", "approve"},
 		{"sync aprove", 2, "did you mean 'godwit sync approve", "destination"},
-		{"get $SITE/part-[01-12].csv", 1, "write {01..12}", "Check the URL"},
-		{"get $SITE/part-[01-12].csv --globoff", 1, "Check the URL", "ranges"},
+		{"get $SITE/part-[01-12].csv", 1, "instead: {01..12}", "Check the URL"},
+		{"get $SITE/part-[01-12].csv --globoff", 1, "Check the URL", "Ranges"},
 		{"ls partner:", 4, "'godwit remote ls --data-dir " + w.data + "'", "'godwit remote ls'"},
 	} {
 		out := w.exits(t, c.code, strings.Fields(strings.ReplaceAll(c.command, "$SITE", web))...)

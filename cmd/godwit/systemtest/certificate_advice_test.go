@@ -33,7 +33,7 @@ func TestAdviceForExpiredCertificates(t *testing.T) {
 	})
 	must(secret.IssueNode(dir, "new", nil))
 	for _, tc := range []struct{ server, client, want string }{
-		{"old", "new", "Renew the certificate of the service"},
+		{"old", "new", "Renew the server certificate"},
 		{"new", "old", "Your client certificate has expired"},
 	} {
 		cfg, err := config.Config{KeysDir: filepath.Join(dir, tc.server), DataDir: dir}.Validate()

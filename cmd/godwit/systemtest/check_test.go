@@ -15,7 +15,7 @@ func TestCheckSaysWhyNothingWasCompared(t *testing.T) {
 			before:   "a/x=1 b/x=2",
 			commands: "check a b --include y",
 			code:     4,
-			says:     "nothing was compared",
+			says:     "nothing to compare",
 		},
 		{
 			name:     "two empty folders",
@@ -34,7 +34,7 @@ func TestCheckSaysWhyNothingWasCompared(t *testing.T) {
 			before:   "a/x=1 b/x=1",
 			commands: "check a/* b",
 			code:     4,
-			says:     "takes no wildcards",
+			says:     "does not support wildcards",
 		},
 		{
 			name:     "no source",

@@ -31,7 +31,7 @@ func TestPastedSASURL(t *testing.T) {
 		return
 	}
 	const query = "?sv=2022-11-02&sr=c&sp=rwdl&sig=hidden"
-	const command = `godwit remote create azure 'az://bucket/' --secret-file FILE", and write "azure:in/"`
+	const command = `godwit remote create azure 'az://bucket/' --secret-file FILE", and use "azure:in/"`
 	w := newCopyWorld(t)
 	fake := azuretest.Start(t, "bucket")
 	folder := fake.Endpoint + "/bucket/in/" + query
@@ -56,13 +56,13 @@ func TestPastedSASURL(t *testing.T) {
 		{2, command, []string{"cp", "-r", out, folder}},
 		{2, command, []string{"rm", "-r", "--yes", folder}},
 		{1, `write "azure:in/*"`, []string{"cp", fake.Endpoint + "/bucket/in/*" + query, out}},
-		{2, "backslash into a slash", []string{"cp", file, fake.Endpoint + "/bucket/in%5Cf" + query}},
-		{1, "names no blob", []string{"cp", file, fake.Endpoint + "/" + query}},
+		{2, "backslashes in names to slashes", []string{"cp", file, fake.Endpoint + "/bucket/in%5Cf" + query}},
+		{1, "has no blob name", []string{"cp", file, fake.Endpoint + "/" + query}},
 		{2, "remote create", []string{"mv", file, folder}},
 		{2, "remote create", []string{"cp", file, folder, "--if-exists", "skip"}},
 		{2, "remote create", []string{"cp", file, folder, "--if-exists", "fail"}},
 		{2, command, []string{"remote", "create", "azure", folder}},
-		{1, "permission to write", []string{"cp", file, fake.Endpoint + "/bucket/g?sr=c&sp=r&sig=hidden"}},
+		{1, "write permission", []string{"cp", file, fake.Endpoint + "/bucket/g?sr=c&sp=r&sig=hidden"}},
 	} {
 		if got := w.exits(t, c.code, c.args...); !strings.Contains(got, c.want) || strings.Contains(got, "hidden") {
 			t.Errorf("%s: got %s, want %s", c.args, got, c.want)
@@ -81,7 +81,7 @@ func TestLeftoverBlocksAreExplained(t *testing.T) {
 	}
 	large := fileNamedF(t, noise(1, 6<<20))
 	// The file has two blocks. The limit leaves room for those of the failed upload, which may arrive late.
-	for want, maxBlocks := range map[string]int{"left uncommitted blocks": 0, "too many blocks": 4} {
+	for want, maxBlocks := range map[string]int{"uncommitted blocks from another program": 0, "too many uncommitted blocks": 4} {
 		w := newCopyWorld(t)
 		fake := azuretest.Start(t, "bucket")
 		fake.MaxBlocks = maxBlocks

@@ -241,14 +241,14 @@ func TestCopyRefuses(t *testing.T) {
 	folder := t.TempDir()
 	const server = "ftp://127.0.0.1:1/"
 	for want, args := range map[string][]string{
-		"is a folder":                             {folder, server},
-		"add -r":                                  {server, folder},
-		"has no file name":                        {"http://127.0.0.1:1/", server},
-		"--inplace needs a destination on a":      {server + "a", folder, "--inplace"},
-		"--if-newer needs a destination in a":     {server + "a", server + "b", "--if-newer"},
-		"--dest-user needs a destination on a":    {server + "a", folder, "--dest-user=a:b"},
-		"--source-host-key needs a source on an ": {server + "a", folder, "--source-host-key=x"},
-		"source and destination are the same":     {server + "a", server},
+		"is a folder":                           {folder, server},
+		"use -r":                                {server, folder},
+		"has no file name":                      {"http://127.0.0.1:1/", server},
+		"--inplace requires a destination on a": {server + "a", folder, "--inplace"},
+		"--if-newer requires a local or bucket destination": {server + "a", server + "b", "--if-newer"},
+		"--dest-user requires a destination on a":           {server + "a", folder, "--dest-user=a:b"},
+		"--source-host-key requires a source on an ":        {server + "a", folder, "--source-host-key=x"},
+		"source and destination are the same":               {server + "a", server},
 	} {
 		if out := w.cp(t, 2, args...); !strings.Contains(out, want) {
 			t.Errorf("cp %s printed %q, want %q in it", args, out, want)

@@ -51,7 +51,7 @@ func TestDoneFiles(t *testing.T) {
 			before:   "a/x.csv=1 a/x.xml=2 a/x.ok= a/y=3 a/y.ok= b/x.xml=other",
 			commands: move + "{stem}.ok",
 			code:     7,
-			says:     "until all its files have arrived",
+			says:     "until all their files have arrived",
 			after:    "b/x.csv=1 a/x.xml=2 a/x.ok= b/y=3 b/y.ok= b/x.xml=other",
 		},
 		{

@@ -72,7 +72,7 @@ func TestDotFilesThatAServerHides(t *testing.T) {
 			code, out := runCommand(t, strings.Fields(places.Replace(c.command))...)
 			_, listed := os.Stat(filepath.Join(folder, "x.log"))
 			_, hidden := os.Stat(filepath.Join(folder, ".env"))
-			if code != c.code || strings.Contains(out, "begin with a dot") != c.says || listed == nil || (hidden == nil) != c.hides {
+			if code != c.code || strings.Contains(out, "dotfiles") != c.says || listed == nil || (hidden == nil) != c.hides {
 				t.Errorf("exit code %d, x.log: %v, .env: %v:\n%s", code, listed, hidden, out)
 			}
 		})
@@ -123,7 +123,7 @@ func TestWarningOfDotFilesOnNginx(t *testing.T) {
 			places := strings.NewReplacer("SRC", "webdav://"+server.Listener.Addr().String()+"/", "DST", speedtest.MemoryDir(t))
 			_, out := runCommand(t, strings.Fields(places.Replace(command))...)
 			server.Close()
-			if got, want := strings.Count(out, "begin with a dot"), warns && module; (got == 1) != want || got > 1 {
+			if got, want := strings.Count(out, "does not list dotfiles"), warns && module; (got == 1) != want || got > 1 {
 				t.Errorf("%s, with nginx's own module: %t: %d warnings, want one: %t\n%s", command, module, got, want, out)
 			}
 		}

@@ -67,7 +67,7 @@ func TestParentOfALinkOnAServer(t *testing.T) {
 	const files = "real/sub/k=0 real/d/x=1 d/x=2 link->real/sub"
 	for _, commands := range []string{"rm -r --yes @link/../d", "mv -r @link/../d new", "sync real/sub @link/../d --delete=all"} {
 		t.Run(commands, func(t *testing.T) {
-			playOnFTP(t, situation{before: files, commands: commands, code: 2, says: `name the folder without ".."`})
+			playOnFTP(t, situation{before: files, commands: commands, code: 2, says: `specify the folder without ".."`})
 		})
 	}
 }

@@ -90,7 +90,7 @@ func TestCopyAsCurl(t *testing.T) {
 		{nil, []string{url, "-b", "sesame"}, 2, "--load-cookies FILE"},
 		{nil, []string{"-b", url + "?token=sesame", url}, 2, "--detach"},
 		{nil, []string{url, "--data-binary", "@file"}, 2, "--body FILE"},
-		{nil, []string{url, "--data-raw", "a", "--body", "file"}, 2, "give the body once"},
+		{nil, []string{url, "--data-raw", "a", "--body", "file"}, 2, "only one of --body"},
 	} {
 		folder := fmt.Sprint(i)
 		out := w.exits(t, c.code, slices.Concat([]string{"get", "-P", folder}, c.args, c.browser)...)

@@ -136,7 +136,7 @@ func TestGetIfNewerWithoutRecord(t *testing.T) {
 	args := []string{web.URL + "/source?signature=CANARY", "--if-newer", "-H", "X-Api-Key: CANARY"}
 
 	writeDated(t, "cut", "who", time.Now())
-	nightly{t, "cut", args}.expect("other size", "whole", false)
+	nightly{t, "cut", args}.expect("different size", "whole", false)
 
 	writeDated(t, "damaged", "wh0le", time.Now())
 	checked := append([]string{"--checksum", "md5:356c9ee60e9da05301adc3bd96f6b383"}, args...)

@@ -33,7 +33,7 @@ func TestLongListReportsItsExceptions(t *testing.T) {
 	args := []string{"get", "--if-exists", "skip", "-i", listOfSmallFiles(t, server.URL, 24), folder + "/"}
 	for _, summary := range []string{"22 downloaded (220 B), 1 kept", "0 downloaded, 23 kept"} {
 		out := w.exits(t, 7, args...)
-		for _, want := range []string{"23/24 files, 1 failed, 220 B: " + summary, "small-0003.bin", "small-0004.bin is offered.bin"} {
+		for _, want := range []string{"23/24 files, 1 failed, 220 B: " + summary, "small-0003.bin", "for small-0004.bin: offered.bin"} {
 			if !strings.Contains(out, want) {
 				t.Errorf("the output lacks %q:\n%s", want, out)
 			}

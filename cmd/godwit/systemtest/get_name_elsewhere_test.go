@@ -46,7 +46,7 @@ func TestGetKeepsTheNameThatTheNodeCannotLookUp_Long(t *testing.T) {
 					forward.ServeHTTP(w, r)
 					return
 				}
-				refusal, _ := apigate.Failure(errcode.Errorf(errcode.ShuttingDown, "the node cannot connect"))
+				refusal, _ := apigate.Failure(errcode.Errorf(errcode.ShuttingDown, "node cannot connect"))
 				connect.NewErrorWriter().Write(w, r, refusal)
 			}))
 			defer node.Close()

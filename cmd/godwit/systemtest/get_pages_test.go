@@ -213,7 +213,7 @@ func TestGuessOnlyNeedsAttention(t *testing.T) {
 		{path: "/manual/old", target: "/manual/login/", body: plainPage, header: "Cache-Control: max-age=600"},
 		{path: "/pub", target: "/pub/", body: folderPage},
 	}, func(s *pageSite, asList bool) {
-		if out := s.get(0, asList); !strings.Contains(out, "the result is a web page") {
+		if out := s.get(0, asList); !strings.Contains(out, "downloaded a web page") {
 			s.Errorf("the command prints %q", out)
 		}
 		s.wantSaved(cmp.Or(s.body, articlePage))
@@ -248,7 +248,7 @@ func TestCompletionWaitShowsTheWarningOfAMember(t *testing.T) {
 			godwit("get", s.url, filepath.Join(s.dir, "pub"), "--completion-group", "g")
 		}
 		godwit("completion", "enable", "g")
-		if out := godwit("completion", "wait", "g", "-q"); strings.Contains(out, "warning: pub: the result is a web page") != isMember {
+		if out := godwit("completion", "wait", "g", "-q"); strings.Contains(out, "warning: pub: downloaded a web page") != isMember {
 			t.Errorf("with a member: %t, the output is %q", isMember, out)
 		}
 	}
@@ -270,7 +270,7 @@ func TestGuessWithoutAName(t *testing.T) {
 func TestRepeatedIDKeepsItsDoubt(t *testing.T) {
 	s := newPageSite(t, pageCase{path: "/10.1000/bmj.n71", target: "@/content/71"})
 	for range 2 {
-		if out := s.get(0, false, "--id", "paper"); !strings.Contains(out, "the result is a web page") {
+		if out := s.get(0, false, "--id", "paper"); !strings.Contains(out, "downloaded a web page") {
 			t.Errorf("the command prints %q", out)
 		}
 	}

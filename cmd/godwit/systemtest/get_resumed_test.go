@@ -137,11 +137,11 @@ func TestListsThatNeedNoHub(t *testing.T) {
 	// The files of a branch are handed over too, and arrive when the hub is back.
 	root := t.TempDir()
 	args := append(files, root+"/", "--server", serveHere(t, root))
-	if out := getWithCode(t, 0, append(args, "--detach")...); !strings.Contains(out, "write @COMMIT") {
+	if out := getWithCode(t, 0, append(args, "--detach")...); !strings.Contains(out, "add @COMMIT") {
 		t.Errorf("get --detach does not warn of mixed commits:\n%s", out)
 	}
 	const unknownProxy = "http://proxy.onion:3128" // resolvers deny this name without a query (RFC 7686)
-	if out := getWithCode(t, 0, append(files, "later/", "--no-start", "--proxy", unknownProxy)...); !strings.Contains(out, "write @COMMIT") {
+	if out := getWithCode(t, 0, append(files, "later/", "--no-start", "--proxy", unknownProxy)...); !strings.Contains(out, "add @COMMIT") {
 		t.Errorf("without the name of its proxy, get --no-start does not warn of mixed commits:\n%s", out)
 	}
 	hub.Set(hftest.Faults{})

@@ -151,8 +151,8 @@ func TestGetFTPThroughAGateway(t *testing.T) {
 	mustGet(t, map[string]string{"a.txt": "ftp bob pw"}, "ftp://bob:pw@127.0.0.1:1/a.txt", "-x", proxy)
 	mustGet(t, map[string]string{"plain.txt": "no type code"}, "ftp://127.0.0.1:1/plain.txt", "-x", proxy)
 	for url, want := range map[string]string{
-		"ftp://127.0.0.1:1/folder": "names a folder", "ftp://127.0.0.1:1/missing": "source.not_found",
-		"ftp://127.0.0.1:1/denied": "refuses CONNECT", "ftps://127.0.0.1:1/a.txt": "refuses CONNECT",
+		"ftp://127.0.0.1:1/folder": "refers to a folder", "ftp://127.0.0.1:1/missing": "source.not_found",
+		"ftp://127.0.0.1:1/denied": "rejected CONNECT", "ftps://127.0.0.1:1/a.txt": "rejected CONNECT",
 	} {
 		if code, out := get(t, url, "other", "-x", proxy); code == 0 || !strings.Contains(out, want) {
 			t.Errorf("%s: exit %d: %s", url, code, out)
@@ -171,7 +171,7 @@ func TestGetNamesFiles(t *testing.T) {
 		}
 		http.ServeContent(w, r, "a.bin", time.Time{}, bytes.NewReader([]byte(r.URL.RequestURI())))
 	})
-	if out := mustGet(t, map[string]string{"17": "/17"}, url+"/17"); !strings.Contains(out, "tides.csv; --content-disposition") {
+	if out := mustGet(t, map[string]string{"17": "/17"}, url+"/17"); !strings.Contains(out, "tides.csv; use --content-disposition") {
 		t.Errorf("no hint: %s", out)
 	}
 	if out := mustGet(t, map[string]string{"tides.csv": "/17", "plain.txt": "/plain.txt"}, url+"/17", url+"/plain.txt", "--content-disposition"); strings.Contains(out, "hint") {

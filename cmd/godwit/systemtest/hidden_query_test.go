@@ -73,7 +73,7 @@ func TestHiddenQueryIsRefusedAsInput(t *testing.T) {
 		"inspection":  inspectErr,
 		"listing":     listErr,
 	} {
-		if client.CodeOf(err) != "url.invalid" || !strings.Contains(err.Error(), "hidden") {
+		if client.CodeOf(err) != "url.invalid" || !strings.Contains(err.Error(), "redacted") {
 			t.Errorf("%s: got %v, want a refusal", way, err)
 		}
 	}

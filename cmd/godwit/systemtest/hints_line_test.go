@@ -12,7 +12,7 @@ func TestOneMessageNamesAllForeignFlags(t *testing.T) {
 	// must contain its part of want.
 	for line, want := range map[string][]string{
 		"sync -avz -e ssh A B":                             {"-a; omit it", "-z: ", "-e: SFTP is built in"},
-		"sync -avze ssh --bwlimit=2M A B":                  {"-a; ", "-z: ", "-e: ", "--bwlimit: use --limit-rate 2M,"},
+		"sync -avze ssh --bwlimit=2M A B":                  {"-a; ", "-z: ", "-e: ", "--bwlimit: use --limit-rate 2M ("},
 		"sync -n -az A B":                                  {"use --dry-run", "-a: ", "-z: "},
 		"sync -a -n -H A B":                                {"-a; ", "-n: use --dry-run", "-H: "},
 		"ls -lh A":                                         {"-l; ", "-h: use --human"},

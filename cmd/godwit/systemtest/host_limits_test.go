@@ -114,7 +114,7 @@ func TestHostLimitsAreCheckedAndStored(t *testing.T) {
 		says string
 	}{
 		{"ls @ --request-rate 10/s", 2, "requests per second"},
-		{"rm @a --host-connections=-1", 2, "from 1 to"},
+		{"rm @a --host-connections=-1", 2, "between 1 and"},
 		{"sync create local a b --request-rate 1", 0, "--request-rate has no effect between local files"},
 		{"sync create up a @ --host-connections 3 --request-rate 0.5", 0, ""},
 		{"sync show up", 0, "--host-connections 3 --request-rate 0.5"},

@@ -193,7 +193,7 @@ func TestSyncReportsVeryLateWrite(t *testing.T) {
 	t.Parallel()
 	l := newLateWrite(t, 2)
 	args := append([]string{"sync", l.source + "/"}, l.serveFTP()...)
-	if exit, out := runCommand(t, args...); exit != 7 || !strings.Contains(out, "shorter than what was sent") {
+	if exit, out := runCommand(t, args...); exit != 7 || !strings.Contains(out, "file on the server is truncated") {
 		t.Fatalf("exit code %d: %s", exit, out)
 	}
 	l.deliver(args...)

@@ -52,16 +52,16 @@ func TestErrorsNameTheirSubjectAndAdviseOnce(t *testing.T) {
 	}
 	expand := strings.NewReplacer("$URL", url, "$HOST", strings.TrimPrefix(url, "http://"), "$DIR", dir).Replace
 	for _, c := range []struct{ command, want string }{
-		{"get -fsSL $URL/404?token=sesame $DIR/a", "$URL/404: the server responded with 404 Not Found [http.status]\n  Check the URL.\n"},
-		{"get -q $URL/418 $DIR/b", "$URL/418: the server responded with 418 I'm a teapot [http.status]\n"},
-		{"get -q $URL/403 $DIR/c --timeout 600", "$URL/403: the server responded with 403 Forbidden [http.status]\n  Check that the login has permission, and that a signed URL or the cookies have not expired. Quote a signed URL, because a shell may change it at & or %.\n"},
-		{"get -q https://$HOST/a $DIR/d --retries 0 --timeout 1d", "https://$HOST/a: the server $HOST responds with plain HTTP, not TLS; use http:// [tls.handshake]\n"},
+		{"get -fsSL $URL/404?token=sesame $DIR/a", "$URL/404: server responded with 404 Not Found [http.status]\n  Check the URL.\n"},
+		{"get -q $URL/418 $DIR/b", "$URL/418: server responded with 418 I'm a teapot [http.status]\n"},
+		{"get -q $URL/403 $DIR/c --timeout 600", "$URL/403: server responded with 403 Forbidden [http.status]\n  Check your permissions, and that the signed URL or cookies have not expired. Quote signed URLs so that the shell does not interpret & or %.\n"},
+		{"get -q https://$HOST/a $DIR/d --retries 0 --timeout 1d", "https://$HOST/a: the server $HOST responded with plain HTTP instead of TLS; use http:// [tls.handshake]\n"},
 		{"get -q $URL/a $DIR/mine", "$DIR/mine already exists [dest.exists]\n  To keep it, pass --if-exists skip. To replace it with $URL/a, pass --if-exists overwrite, or --if-newer to do so only if the source has changed.\n"},
-		{"get -q $URL/401 $DIR/g -u ann:pw", "$URL/401: the server responded with 401 Unauthorized [http.status]\n  The server has refused the login: check the value of --user.\n"},
-		{"get -q $URL/a $DIR/e --checksum sha512:abc", "sha512 has 128 hexadecimal digits, but this value has 3 characters [checksum.invalid]\n"},
+		{"get -q $URL/401 $DIR/g -u ann:pw", "$URL/401: server responded with 401 Unauthorized [http.status]\n  Authentication failed: check the value of --user.\n"},
+		{"get -q $URL/a $DIR/e --checksum sha512:abc", "invalid sha512 checksum: expected 128 hex digits, got 3 [checksum.invalid]\n"},
 		{"get -q $URL/a $DIR/f --checksum-file $DIR/SUMS", "$DIR/SUMS has no entry for f [checksum.invalid]\n"},
-		{"ls $DIR/none/", "$DIR/none/: there is no such file or folder [source.not_found]\n  Check the URL or path of the source.\n"},
-		{"transfer show nightly", "there is no transfer with the ID nightly [transfer.not_found]\n  Check the ID with 'godwit transfer ls --data-dir $DIR/data'.\n"},
+		{"ls $DIR/none/", "$DIR/none/: no such file or folder [source.not_found]\n  Check the source URL or path.\n"},
+		{"transfer show nightly", "no transfer with ID nightly [transfer.not_found]\n  Check the ID with 'godwit transfer ls --data-dir $DIR/data'.\n"},
 	} {
 		if got, want := outputOf(t, dir, strings.Fields(expand(c.command))...), "godwit: "+expand(c.want); got != want {
 			t.Errorf("%s:\ngot  %q\nwant %q", c.command, got, want)
@@ -77,7 +77,7 @@ func TestListSummarySaysWhatWasDownloaded(t *testing.T) {
 		{"a b", `^2/2 files, 16 B: 2 downloaded, 0 kept  \S+ \(.*/s\)\n$`},
 		{"a b", `^2/2 files, 16 B: 0 downloaded, 2 kept  \S+\n$`},
 		{"a b c", `^3/3 files, 24 B: 1 downloaded \(8 B\), 2 kept `},
-		{"a 404", `^1/2 files, 1 failed, 8 B: 0 downloaded, 1 kept .*\n.*/out/404: .*/404: the server responded with 404`},
+		{"a 404", `^1/2 files, 1 failed, 8 B: 0 downloaded, 1 kept .*\n.*/out/404: .*/404: server responded with 404`},
 	} {
 		if err := os.WriteFile(list, []byte(url+"/"+strings.ReplaceAll(c.names, " ", "\n"+url+"/")), 0o600); err != nil {
 			t.Fatal(err)
@@ -168,7 +168,7 @@ func TestMessagesNameTheRightPlace(t *testing.T) {
 			before:   "a/f=1 b/f=2 list=b/f",
 			commands: "put a/f -i list s3://one/ --if-exists overwrite",
 			code:     2,
-			says:     "loses its folders",
+			says:     "without their parent folders",
 		},
 		{name: "missing DST", before: "a/", commands: "check a b", code: 4, says: "[dest.missing]"},
 		{
@@ -200,7 +200,7 @@ func TestOutputOmitsWhatWouldMislead(t *testing.T) {
 		says, omits string
 	}{
 		{"cp -r a/ other/ b", 0, "1 new", "extra"},
-		{"sync a b --delete", 0, "keeps 1 file ", "them"},
+		{"sync a b --delete", 0, "kept 1 file ", "them"},
 		{"sync a b --delete=all --max-delete 0", 5, "1 file would", "1 files would"},
 	} {
 		out := w.godwit(t, c.code, strings.Fields(c.command)...)

@@ -217,7 +217,7 @@ func TestMoveKeepsSourceOfPoorerCopy(t *testing.T) {
 		w.putObject("bucket/from/file", []byte("same"), http.Header{"X-Amz-Tagging": {"retain=forever"}})
 		w.putObject("bucket/to/file", []byte("same"), http.Header{})
 		for range 2 {
-			wantInOutput(t, move.run(t, w, code, "s3://bucket/"), "lacks its tags")
+			wantInOutput(t, move.run(t, w, code, "s3://bucket/"), "is missing its tags")
 		}
 		w.exits(t, 0, "rm", "s3://bucket/to/file")
 		move.run(t, w, 0, "s3://bucket/")
@@ -249,7 +249,7 @@ func TestMoveWhoseTagsAreRefused(t *testing.T) {
 				return s3test.Fault{}
 			})
 			w.putObject("bucket/from/file", []byte("text"), http.Header{})
-			if out := move.run(t, w, 0, "s3://bucket/"); strings.Contains(out, "may not read") != warns {
+			if out := move.run(t, w, 0, "s3://bucket/"); strings.Contains(out, "no permission to read") != warns {
 				t.Errorf("after status %d the output is:\n%s", refusal, out)
 			}
 		}
@@ -307,5 +307,5 @@ func TestMoveIntoBucketWarnsOfEmptyFolders(t *testing.T) {
 		}
 	}
 	writeDated(t, filepath.Join(source, "full", "file"), "text", time.Unix(1e9, 0))
-	wantInOutput(t, w.exits(t, 0, "mv", "-r", source, "s3://bucket/to/"), "lacks 1 of the source's folders")
+	wantInOutput(t, w.exits(t, 0, "mv", "-r", source, "s3://bucket/to/"), "empty source folders not created at the destination: 1")
 }

@@ -210,7 +210,7 @@ func TestLastingDamageKeepsTheSource_Long(t *testing.T) {
 		r := newDamagedRoute(t, w, "to FTP", soundText, &d)
 		args := moveArgs(t, name, r.from, r.to)
 		out := w.exits(t, code, args...)
-		if r.source() != soundText || r.copy() != "" || !strings.Contains(out, "other content than was sent") {
+		if r.source() != soundText || r.copy() != "" || !strings.Contains(out, "does not match the uploaded data") {
 			t.Errorf("%s: the source has %q, and the copy %q\n%s", name, r.source(), r.copy(), out)
 		}
 		d.left.Store(0)
@@ -233,7 +233,7 @@ func TestDamagedCopyOfUnknownOriginStays(t *testing.T) {
 		r := newDamagedRoute(t, w, "to WebDAV", soundText, &d)
 		args := moveArgs(t, name, r.from, r.to)
 		out := w.exits(t, code, args...)
-		if r.source() != soundText || r.copy() != damagedText || !strings.Contains(out, "other content than was sent") {
+		if r.source() != soundText || r.copy() != damagedText || !strings.Contains(out, "does not match the uploaded data") {
 			t.Errorf("%s: the source has %q, and the copy %q\n%s", name, r.source(), r.copy(), out)
 		}
 		w.exits(t, code, args...)
@@ -284,7 +284,7 @@ func TestUnreadableCopyKeepsTheSource(t *testing.T) {
 		writeFiles(t, from, map[string]string{"a.csv": soundText})
 		args := moveArgs(t, name, from, url+"in")
 		out := w.exits(t, code, args...)
-		if filesIn(t, from)["a.csv"] != soundText || !strings.Contains(out, "its copy cannot be read") {
+		if filesIn(t, from)["a.csv"] != soundText || !strings.Contains(out, "cannot read its copy") {
 			t.Errorf("%s leaves %q\n%s", name, filesIn(t, from), out)
 		}
 		readable.Store(true)
@@ -335,7 +335,7 @@ func TestMoveToWriteOnlyBucket(t *testing.T) {
 			from := t.TempDir()
 			writeFiles(t, from, map[string]string{"a.csv": soundText + strings.Repeat("x", c.size)})
 			out := w.exits(t, c.code, "mv", from+"/a.csv", "s3://one/", "--part-size=5MiB", "--retries=0")
-			if kept := len(filesIn(t, from)) > 0; kept != (c.code != 0) || kept != strings.Contains(out, "its copy cannot be read") {
+			if kept := len(filesIn(t, from)) > 0; kept != (c.code != 0) || kept != strings.Contains(out, "cannot read its copy") {
 				t.Errorf("the source was kept: %t\n%s", kept, out)
 			}
 			if c.code == 0 && !bytes.HasPrefix(w.s3.Objects()["one/a.csv"], []byte(soundText)) {

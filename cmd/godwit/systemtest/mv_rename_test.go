@@ -48,7 +48,7 @@ func TestMoveWithinOnePlaceIsARename(t *testing.T) {
 				command := strings.ReplaceAll(step.command, "@", p.URL)
 				out := w.exits(t, 0, strings.Fields(command+" "+bothEnds)...)
 				renamed := os.SameFile(file, mustStat(t, filepath.Join(p.Folder, step.result)))
-				if !renamed || !strings.Contains(out, step.says) || strings.Contains(out, "does not keep") {
+				if !renamed || !strings.Contains(out, step.says) || strings.Contains(out, "does not preserve") {
 					t.Fatalf("%s: renamed: %v\n%s", step.command, renamed, out)
 				}
 			}
@@ -67,7 +67,7 @@ func TestMoveCopiesIfRenamesAreRefused(t *testing.T) {
 		})
 		writeFiles(t, dir, map[string]string{"in/b": "two"})
 		out := w.exits(t, 0, strings.Fields(strings.ReplaceAll(args, "@", url))...)
-		if got := filesIn(t, dir); got["out/b"] != "two" || len(got) != 2 || !strings.Contains(out, "a copy does not keep owners") {
+		if got := filesIn(t, dir); got["out/b"] != "two" || len(got) != 2 || !strings.Contains(out, "copying does not preserve ownership") {
 			t.Errorf("%s leaves %q\n%s", args, got, out)
 		}
 	}
@@ -94,7 +94,7 @@ func TestRenameWhoseResponseIsLost(t *testing.T) {
 		writeFiles(t, dir, map[string]string{"in/b": "two"})
 		pending.Store(&dir)
 		out := w.exits(t, 0, strings.Fields(strings.ReplaceAll(c.command, "@", url))...)
-		if pending.Load() != nil || strings.Contains(out, "vanished") || strings.Contains(out, "does not keep") {
+		if pending.Load() != nil || strings.Contains(out, "vanished") || strings.Contains(out, "does not preserve") {
 			t.Errorf("%s: response lost: %t; want true, and neither \"vanished\" nor \"does not keep\" in the output:\n%s",
 				c.command, pending.Load() == nil, out)
 		}
@@ -127,7 +127,7 @@ func TestMoveOfSymbolicLinks(t *testing.T) {
 			before:   "a/ a/x->../b/x b/x=1",
 			commands: "mv -r a b --links keep --if-exists overwrite",
 			code:     7,
-			says:     "a symbolic link to the file that it would replace",
+			says:     "source is a symlink to the destination file",
 			after:    "a/x->../b/x b/x=1",
 		},
 		{
@@ -135,7 +135,7 @@ func TestMoveOfSymbolicLinks(t *testing.T) {
 			before:   "a/ a/x->../b/x b/x=1",
 			commands: "sync a b --links keep",
 			code:     7,
-			says:     "a symbolic link to the file that it would replace",
+			says:     "source is a symlink to the destination file",
 			after:    "a/x->../b/x b/x=1",
 		},
 		{

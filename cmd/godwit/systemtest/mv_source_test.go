@@ -135,7 +135,7 @@ func TestMoveKeepsTheLastCopy(t *testing.T) {
 			return ""
 		})
 		out := w.exits(t, code, "mv", flag, url+"*.csv", to)
-		if left := filesIn(t, dir); left["a.csv"] != "one" || !strings.Contains(out, "the source was kept") {
+		if left := filesIn(t, dir); left["a.csv"] != "one" || !strings.Contains(out, "source not removed") {
 			t.Errorf("%s leaves %q\n%s", flag, left, out)
 		}
 	}
@@ -295,8 +295,8 @@ func TestMoveToArchiveWithoutRenames(t *testing.T) {
 		return ""
 	})
 	out := newCopyWorld(t).exits(t, 7, "mv", "-r", url, t.TempDir(), "--archive-dir", url+"old")
-	if !strings.Contains(out, "which archiving needs") {
-		t.Errorf(`mv --archive-dir without renames printed %q, want "which archiving needs" in it`, out)
+	if !strings.Contains(out, "cannot archive: server does not allow renaming") {
+		t.Errorf(`mv --archive-dir without renames printed %q, want "cannot archive: server does not allow renaming" in it`, out)
 	}
 }
 
@@ -333,8 +333,8 @@ func TestMoveExplainsSuffixWithoutTime(t *testing.T) {
 		dir := t.TempDir()
 		writeFiles(t, dir, map[string]string{"from/a": "newer", "to/a": "old"})
 		out := newCopyWorld(t).exits(t, code, "mv", "-r", dir+"/from", dir+"/to", "--backup-suffix", suffix)
-		if strings.Contains(out, "without {time}") != (code != 0) {
-			t.Errorf(`mv --backup-suffix %s printed %q, want "without {time}" in it: %t`, suffix, out, code != 0)
+		if strings.Contains(out, "add {time}") != (code != 0) {
+			t.Errorf(`mv --backup-suffix %s printed %q, want "add {time}" in it: %t`, suffix, out, code != 0)
 		}
 	}
 }

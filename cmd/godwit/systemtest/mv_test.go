@@ -59,7 +59,7 @@ func TestMovesOfOtherTools(t *testing.T) {
 			peer:     "rclone move a b --delete-empty-src-dirs",
 		},
 		{
-			name:     "emptied folders stay",
+			name:     "leaves the markers of emptied folders",
 			before:   "a/s/x=1 a/t/u/y=2 b/",
 			commands: "sync a b --remove-source",
 			says:     "2 removed",

@@ -87,7 +87,7 @@ func TestReplacingTheFileOfAnotherURLAsksOnce(t *testing.T) {
 	t.Chdir(t.TempDir())
 	url := reportServer(t)
 	w.exits(t, 0, "get", url+"mon", "--if-newer")
-	if out := w.exits(t, 0, "get", url+"tue", "--if-newer"); !strings.Contains(out, "replaced the file of another URL") {
+	if out := w.exits(t, 0, "get", url+"tue", "--if-newer"); !strings.Contains(out, "overwrote a file of the same name from another URL") {
 		t.Errorf("the command does not warn:\n%s", out)
 	}
 	w.exits(t, 0, "get", url+"wed", "--if-newer")

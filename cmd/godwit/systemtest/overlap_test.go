@@ -57,7 +57,7 @@ func TestFoldersThatOverlapOnAServer(t *testing.T) {
 
 // Like vsftpd, the server describes a link to a folder as a missing file.
 func TestMoveOntoALinkToAFolderOnAServer(t *testing.T) {
-	playOnFTP(t, situation{before: "a=1 d/x=2 link->d", commands: "mv @a @link", code: 1, says: "there is a folder of that name"})
+	playOnFTP(t, situation{before: "a=1 d/x=2 link->d", commands: "mv @a @link", code: 1, says: "a folder with that name exists"})
 }
 
 func TestFolderInsideAnother(t *testing.T) {
@@ -77,7 +77,7 @@ func TestFolderInsideAnother(t *testing.T) {
 				before:   "in/sub/x=1 in/sub/sub/x=2",
 				commands: "mv -r in/sub in/ --if-exists overwrite",
 				code:     7,
-				says:     "has the source",
+				says:     "contains the source",
 				after:    "in/x=1 in/sub/sub/x=2",
 			},
 			{

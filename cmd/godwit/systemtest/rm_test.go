@@ -16,7 +16,7 @@ func TestRemovalsDoNotGuessPatterns(t *testing.T) {
 			before:   "x[1]=1 x1=2",
 			commands: "rm x[1]; rm x[1]",
 			code:     4,
-			says:     "add --glob",
+			says:     "use --glob",
 			after:    "x1=2",
 		},
 		{
@@ -24,7 +24,7 @@ func TestRemovalsDoNotGuessPatterns(t *testing.T) {
 			before:   "s3://one/x%3F/f=1 s3://one/x1/f=2",
 			commands: "rm -r --yes s3://one/x?; rm -r --yes s3://one/x?",
 			code:     4,
-			says:     "add --glob",
+			says:     "use --glob",
 			after:    "s3://one/x1/f=2",
 		},
 		{
@@ -32,7 +32,7 @@ func TestRemovalsDoNotGuessPatterns(t *testing.T) {
 			before:   "x[1]=1 x1=2",
 			commands: "mv x[1] d/; mv x[1] d/",
 			code:     4,
-			says:     "add --glob",
+			says:     "use --glob",
 			after:    "d/x[1]=1 x1=2",
 		},
 		{
@@ -46,7 +46,7 @@ func TestRemovalsDoNotGuessPatterns(t *testing.T) {
 			before:   "x[1]=1 x1=2",
 			commands: "mv --glob x[1] d/; mv --glob x[1] d/",
 			code:     4,
-			says:     "no file matches",
+			says:     "no files match",
 			after:    "x[1]=1 d/x1=2",
 		},
 		{
@@ -54,14 +54,14 @@ func TestRemovalsDoNotGuessPatterns(t *testing.T) {
 			before:   "[x]*=1 x1=2",
 			commands: "rm [x]*",
 			code:     2,
-			says:     "write '[[]x][*]'",
+			says:     "use '[[]x][*]'",
 		},
 		{
 			name:     "mv of a name with a star",
 			before:   "x*=1 x1=2",
 			commands: "mv x* d/",
 			code:     2,
-			says:     "write 'x[*]'",
+			says:     "use 'x[*]'",
 		},
 		{
 			name:     "a star in brackets",
@@ -86,20 +86,20 @@ func TestRmExplainsWhatStays(t *testing.T) {
 			before:   "s3://one/d/x=1",
 			commands: "rm s3://one/d/",
 			code:     2,
-			says:     "with -r",
+			says:     "use -r",
 		},
 		{
 			name:     "matching folder",
 			before:   "e/x=1 e/d/y=2",
 			commands: "rm e/*",
-			says:     "d/ is skipped: it is a folder; add -r",
+			says:     "skipping folder d/; use -r",
 			after:    "e/d/y=2",
 		},
 		{
 			name:     "matching prefix at the second level",
 			before:   "s3://one/e/x=1 s3://one/e/d/y=2",
 			commands: "rm s3://one/*/*",
-			says:     "e/d/ is skipped",
+			says:     "skipping folder e/d/",
 			after:    "s3://one/e/d/y=2",
 		},
 		{
@@ -156,7 +156,7 @@ func TestRmReportsTheRefusalOfAServer(t *testing.T) {
 	}
 	url := "ftp://" + ftptest.User + ":" + ftptest.Password + "@" + server.Addr
 	out := w.godwit(t, 3, "rm", url+"/a locked")
-	for _, want := range []string{"/a locked: ", "On hold", "may delete", "store.denied"} {
+	for _, want := range []string{"/a locked: ", "On hold", "permission to delete", "store.denied"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("the output lacks %q:\n%s", want, out)
 		}

@@ -104,7 +104,7 @@ func TestSyncThatAlternatesBetweenS3ServersWarnsOfWhatItKeeps(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantInOutput(t, syncTo(w.s3), "2 unchanged, 1 deleted")
-	wantInOutput(t, syncTo(other), "--delete keeps 1 file")
+	wantInOutput(t, syncTo(other), "--delete kept 1 file")
 }
 
 func TestSyncKeepsAForeignObjectWithTheTagOfItsOwn(t *testing.T) {
@@ -119,5 +119,5 @@ func TestSyncKeepsAForeignObjectWithTheTagOfItsOwn(t *testing.T) {
 	w.useNewS3(t, "version-1")
 	w.s3.SetClock(time.Now)
 	w.addState(t, []string{"s3://bucket/to/gone=4"})
-	wantInOutput(t, w.exits(t, 0, "sync", "a", "s3://bucket/to/", "--delete"), "--delete keeps 1 file")
+	wantInOutput(t, w.exits(t, 0, "sync", "a", "s3://bucket/to/", "--delete"), "--delete kept 1 file")
 }

@@ -33,15 +33,15 @@ func TestValueThatLooksLikeAFlag(t *testing.T) {
 			"cp -r a b --exclude --dryrun", "check a b --exclude --content"),
 		[]situation{
 			{name: "with an equals sign", before: "a/-n=1 a/x=2", commands: "rm -r --yes a --exclude=-n", after: "a/-n=1"},
-			{name: "harmless command", before: "a/x=1", commands: "check a a --exclude -old", says: "warning: --exclude takes a value"},
+			{name: "harmless command", before: "a/x=1", commands: "check a a --exclude -old", says: "warning: --exclude requires a value"},
 		},
 	))
 }
 
 func TestFlagWithTypographicDash(t *testing.T) {
 	playSituations(t, slices.Concat(
-		refused("a/x=1", "write --dry-run", "rm -r a --yes —dry-run", "mv a/x –dry-run", "rm a/x ––dry-run=true"),
-		refused("a/x=1", "write -r", "rm a/x –r"),
+		refused("a/x=1", "use --dry-run", "rm -r a --yes —dry-run", "mv a/x –dry-run", "rm a/x ––dry-run=true"),
+		refused("a/x=1", "use -r", "rm a/x –r"),
 		[]situation{{name: "files with such names", before: "a=1 —yes=2 —other=3", commands: "rm ./—yes —other", after: "a=1"}},
 	))
 }
@@ -57,7 +57,7 @@ func TestPatternThatTheShellHasExpanded(t *testing.T) {
 		refused("logs/old=1 .env=2 .git/HEAD=3 a/keep/f=4 b/keep/f=5", "Quote the pattern",
 			"rm -r --yes logs --exclude .env .git",
 			"rm -r --yes . --exclude a/keep b/keep"),
-		refused(before, "this is a file", "rm -r --yes logs b.tmp --exclude keep"),
+		refused(before, "cannot be used with a file", "rm -r --yes logs b.tmp --exclude keep"),
 		[]situation{
 			{name: "with an equals sign", before: before, commands: "rm -r --yes logs --exclude=raw1 raw2", after: "logs/ raw1/f=2 raw2/ a.tmp=4 b.tmp=5"},
 			{name: "unrelated names", before: before, commands: "rm -r --yes --exclude raw1 logs raw2", after: "logs/ raw1/f=2 raw2/ a.tmp=4 b.tmp=5"},
@@ -68,7 +68,7 @@ func TestPatternThatTheShellHasExpanded(t *testing.T) {
 func TestPatternThatCannotMatch(t *testing.T) {
 	const before = "logs/old=1 logs/keep/a=2 b/keep/c=3 list=logs/keep s3://one/logs/keep/a=4"
 	playSituations(t, slices.Concat(
-		refused(before, `write "/keep"`,
+		refused(before, `use "/keep"`,
 			"rm -r --yes logs --exclude logs/keep",
 			"rm -r --yes ./logs --exclude ./logs/keep",
 			"rm -r --yes logs/* --exclude-from list",
@@ -78,7 +78,7 @@ func TestPatternThatCannotMatch(t *testing.T) {
 			"sync logs c --remove-source --exclude-from list",
 			"sync logs b --delete=all --exclude b/keep",
 			"sync create n logs c --delete --exclude logs/keep"),
-		refused(before, "names the folder", "rm -r --yes b logs/keep --exclude keep"),
+		refused(before, "includes the folder being removed", "rm -r --yes b logs/keep --exclude keep"),
 		refused(before, "backslash", `rm -r --yes logs --exclude keep\*`),
 		[]situation{
 			{
@@ -99,14 +99,14 @@ func TestSyncThatWouldEmptyTheRoot(t *testing.T) {
 	for _, root := range []string{"/", "//", "/.", "/tmp/..", "file:///", "link", "link/."} {
 		commands = append(commands, "sync create n "+root+" s3://one/ --remove-source", "sync create n s3://one/ "+root+" --delete")
 	}
-	playSituations(t, refused("link->/", "root of the file system", commands...))
+	playSituations(t, refused("link->/", "file system root", commands...))
 }
 
 func TestMoveFromALinkToAFolder(t *testing.T) {
 	const before = "a/x=1 link->a"
 	const moved = "a/ b/x=1 link->a"
 	playSituations(t, slices.Concat(
-		refused(before, "symbolic link", "mv -r link b", "mv -r link/ b"),
+		refused(before, "is a symlink", "mv -r link b", "mv -r link/ b"),
 		[]situation{
 			{name: "mv with a dot", before: before, commands: "mv -r link/. b", after: moved},
 			{name: "mv with a wildcard", before: before, commands: "mv -r link/* b", after: moved},
@@ -177,8 +177,8 @@ func TestNameWithTwoReadings(t *testing.T) {
 			{"sync", p.URL + "a%20b/", "moved", "--remove-source"},
 			{"sync", "src", p.URL + "a%20b", "--delete=all"},
 		} {
-			if out := godwit(2, args...); !strings.Contains(out, "two readings") {
-				t.Errorf(`godwit %q printed %q, want "two readings" in it`, args, out)
+			if out := godwit(2, args...); !strings.Contains(out, "is ambiguous") {
+				t.Errorf(`godwit %q printed %q, want "is ambiguous" in it`, args, out)
 			}
 		}
 		godwit(2, "mv", "-r", p.URL+"e ", "moved")
@@ -221,7 +221,7 @@ func TestListWhosePathsAllMiss(t *testing.T) {
 		{name: "move", before: before, commands: move, code: 4},
 		{name: "move after another run", before: before, commands: "sync a b --include z; " + move, code: 4},
 		{name: "repeated move", before: "a/y=1 list=y", commands: move + ";" + move, after: "a/ b/y=1 list=y"},
-		{name: "rm", before: before, commands: "rm -r --yes a --files-from list", code: 4, says: "none of the paths"},
+		{name: "rm", before: before, commands: "rm -r --yes a --files-from list", code: 4, says: "no files listed in --files-from were found"},
 		{name: "rm with a limit", before: before, commands: "rm -r --yes a --files-from list --min-size 5", code: 4},
 		{name: "rm of a small file", before: "a/y=1 list=y", commands: "rm -r --yes a --files-from list --min-size 5"},
 		{name: "quiet get", before: "list=", commands: "get -q -i list", says: "no URLs"},
@@ -243,7 +243,7 @@ func TestListedPathsWaitForTheEndOfAPause(t *testing.T) {
 		defer stderr.Close()
 		code <- run(t.Context(), []string{"sync", "run", "n", "--files-from", "list", "--server", server}, strings.NewReader(""), io.Discard, stderr)
 	}()
-	if line, _ := bufio.NewReader(warnings).ReadString('\n'); !strings.Contains(line, "the paths wait for: godwit sync resume n") {
+	if line, _ := bufio.NewReader(warnings).ReadString('\n'); !strings.Contains(line, "queued until you run godwit sync resume n") {
 		t.Errorf("the command says %q, want how to end the pause", line)
 	}
 	w.godwit(t, 0, "sync", "resume", "n", "--server", server)
@@ -263,11 +263,11 @@ func TestTimeInTheNameOfAFolder(t *testing.T) {
 func TestEmptyValueWhereFilesAreRemoved(t *testing.T) {
 	const before = "a/x=1"
 	playSituations(t, slices.Concat(
-		refused(before, "--server is empty", "rm -r --yes a --server=", "mv a/x y --server=", "sync a b --delete-excluded --server=",
+		refused(before, "--server must not be empty", "rm -r --yes a --server=", "mv a/x y --server=", "sync a b --delete-excluded --server=",
 			"sync create n a b --remove-source; sync run n --server="),
-		refused(before, "--webhook is empty", "sync a b --remove-source --webhook=", "mv a/x y --webhook="),
-		refused(before, "--exec is empty", "sync create n a b --remove-source --exec="),
-		refused(before, "--max-delete is empty", "sync a b --delete --max-delete=", "sync create n a b --delete; sync set n --max-delete="),
+		refused(before, "--webhook must not be empty", "sync a b --remove-source --webhook=", "mv a/x y --webhook="),
+		refused(before, "--exec must not be empty", "sync create n a b --remove-source --exec="),
+		refused(before, "--max-delete must not be empty", "sync a b --delete --max-delete=", "sync create n a b --delete; sync set n --max-delete="),
 		[]situation{{name: "a copy", before: before, commands: "sync create n a b --webhook= --server=; sync run n --server=", after: "a/x=1 b/x=1"}},
 	))
 }
@@ -276,7 +276,7 @@ func TestTimeInADestination(t *testing.T) {
 	playSituations(t, slices.Concat(
 		refused("a/x=1", "only in --backup-suffix", "sync a days/{time}/", "sync create n a s3://one/{time}", "cp a/x x.{time}", "mv -r a {time}",
 			"put a/x s3://one/{time}/", "get s3://one/x {time}/", "get s3://one/x -P {time}"),
-		[]situation{{name: "in the name of a source", before: "a/{time}=1", commands: "sync a b", after: "a/{time}=1 b/{time}=1"}},
+		[]situation{{name: "{time} is supported only in --backup-suffix", before: "a/{time}=1", commands: "sync a b", after: "a/{time}=1 b/{time}=1"}},
 	))
 }
 

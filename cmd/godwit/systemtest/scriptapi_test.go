@@ -29,7 +29,7 @@ func scriptAPI(nodes *scriptNodes) (url string, stop func()) {
 	s := &scriptTransfers{Transfers: apitest.Transfers{ByID: map[string]*pb.Transfer{}}}
 	for _, t := range []*pb.Transfer{
 		{Id: "done", Status: pb.Transfer_COMPLETED, Labels: map[string]string{"result": "there"}, Checksums: &pb.Checksums{Sha256: "00ff"}},
-		{Id: "broken", Status: pb.Transfer_FAILED, Error: &pb.Error{Code: "http.status", Message: "the server responded with 404"}},
+		{Id: "broken", Status: pb.Transfer_FAILED, Error: &pb.Error{Code: "http.status", Message: "server responded with 404"}},
 		{Id: "wrong", Status: pb.Transfer_FAILED, Error: &pb.Error{Code: "checksum.mismatch", Message: "the content is another"}},
 		{Id: "stopped", Status: pb.Transfer_CANCELED, CancelReason: "not needed"},
 		{Id: "waiting", Status: pb.Transfer_PAUSED, Owner: &pb.Owner{Node: "n1", Epoch: 3}, PauseReasons: []pb.Transfer_PauseReason{pb.Transfer_APPLICATION}},

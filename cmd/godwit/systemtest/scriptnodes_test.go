@@ -94,7 +94,7 @@ func (s *scriptNodes) serveReady(w http.ResponseWriter, _ *http.Request) {
 	defer s.mu.Unlock()
 	if s.members[0].GetState() == pb.Node_DRAINING {
 		w.WriteHeader(http.StatusServiceUnavailable)
-		fmt.Fprintln(w, "the node is draining")
+		fmt.Fprintln(w, "node is draining")
 	}
 }
 

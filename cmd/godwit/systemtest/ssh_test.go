@@ -85,9 +85,9 @@ func TestSSHConfiguration(t *testing.T) {
 			t.Errorf("godwit %s: %q, %d connections through the jump host", command, got, jump.Forwarded.Load()-before)
 		}
 	}
-	h.run("ls safe:served/", 3, "locked has a passphrase")
+	h.run("ls safe:served/", 3, "locked requires a passphrase")
 	h.run("ls safe:served/ --pass-file passphrase", 0, " a\n")
-	h.run("ls safe:served/ --key .ssh/locked", 2, "has a passphrase")
+	h.run("ls safe:served/ --key .ssh/locked", 2, "requires a passphrase")
 	h.run("ls box:served/ --ssh-option ProxyCommand=nc", 2, "does not run")
 	h.run("ls sftp://bob@"+server.Addr+"/~/ --ssh-config none", 3, "no key to try")
 	h.write(".ssh/config", "Include config\n")

@@ -148,7 +148,7 @@ func TestStaleMD5OfABlob(t *testing.T) {
 	t.Setenv("AZURE_STORAGE_CONNECTION_STRING", azuretest.ConnectionString(fake.Endpoint))
 	data := []byte("new")
 	fake.Put("box/in/a", azuretest.Blob{Data: data, Header: http.Header{"Content-Md5": {"2UCSJv6jSVE7I7+8h/z0BQ=="}}})
-	const cause = "the server has stored the checksum md5:d9409226"
+	const cause = "server reported md5:d9409226"
 	wantInOutput(t, w.exits(t, 7, "sync", "az://box/in/", t.TempDir(), "--retries=0"), cause)
 	wantInOutput(t, w.exits(t, 7, "check", fileWith(t, "new"), "az://box/in/a"), cause)
 	if output := w.exits(t, 9, "cp", "az://box/in/a", "az://box/b"); strings.Contains(output, "range requests") {
@@ -169,8 +169,8 @@ func TestCommandsInEachStore(t *testing.T) {
 		if o, _ := store.Get("cold"); !strings.EqualFold(o.StorageClass, "archive") || o.ContentType != "a/b" {
 			t.Errorf("stored as %+v", o)
 		}
-		wantInOutput(t, w.exits(t, 2, "put", file, bucket+"x", "--storage-class", "GLACIER"), "the storage classes of")
-		wantInOutput(t, w.exits(t, 2, "put", file, bucket+"x", "--s3-header", "x-amz-acl: private"), "only to a destination in S3")
+		wantInOutput(t, w.exits(t, 2, "put", file, bucket+"x", "--storage-class", "GLACIER"), "storage class for")
+		wantInOutput(t, w.exits(t, 2, "put", file, bucket+"x", "--s3-header", "x-amz-acl: private"), "requires an S3 destination")
 		w.succeeds(t, "mv", file, bucket+"a.txt")
 		w.succeeds(t, "cp", bucket+"*.txt", bucket+"in/")
 		w.succeeds(t, "mv", "-r", bucket+"in/", bucket+"out/")
@@ -241,7 +241,7 @@ func TestVariablesForS3DoNotApplyToOtherStores(t *testing.T) {
 		wantInOutput(t, w.exits(t, 0, "ls", bucket), "own")
 		t.Setenv("GODWIT_SOURCE_PROFILE", "lab")
 		w.succeeds(t, "get", bucket+"own", t.TempDir()+"/got")
-		wantInOutput(t, w.exits(t, 2, "ls", bucket, "--source-profile", "lab"), "s3:// URLs only")
+		wantInOutput(t, w.exits(t, 2, "ls", bucket, "--source-profile", "lab"), "only to s3:// URLs")
 	})
 }
 
@@ -302,7 +302,7 @@ func TestNamespaceNeverGetsTheAccountOfTheNode(t *testing.T) {
 		for _, args := range [][]string{
 			{"ls", bucket}, {"ls", scheme + "://"}, {"rm", bucket + "key"}, {"cp", bucket + "key", bucket + "copy"}, {"sync", bucket + "a/", bucket + "b/"},
 		} {
-			wantInOutput(t, exits(2, append(args, "-n", "team")...), "belong to the namespace default")
+			wantInOutput(t, exits(2, append(args, "-n", "team")...), "only in the default namespace")
 		}
 	}
 	endpoint := store.Settings(store.url).Endpoint

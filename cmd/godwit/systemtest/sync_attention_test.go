@@ -7,10 +7,10 @@ import "testing"
 func TestRunThatLacksWhatWasAskedFor(t *testing.T) {
 	const cache = "blobs/1=w a/model->../blobs/1"
 	playSituations(t, []situation{
-		{name: "only links", before: "a/ " + cache, after: cache, commands: "sync a b", code: 7, says: "nothing was copied"},
-		{name: "copy of only links", before: "a/ " + cache, after: cache, commands: "cp -r a b", code: 7, says: "nothing was copied"},
-		{name: "dry run", before: "a/ " + cache, after: cache, commands: "sync a b --dry-run", code: 7, says: "nothing was copied"},
-		{name: "link out of the source", before: "a/x=1 " + cache, commands: "sync a b --links follow", code: 7, says: "could not be followed", after: cache + " a/x=1 b/x=1"},
+		{name: "only links", before: "a/ " + cache, after: cache, commands: "sync a b", code: 7, says: "nothing copied"},
+		{name: "copy of only links", before: "a/ " + cache, after: cache, commands: "cp -r a b", code: 7, says: "nothing copied"},
+		{name: "dry run", before: "a/ " + cache, after: cache, commands: "sync a b --dry-run", code: 7, says: "nothing copied"},
+		{name: "link out of the source", before: "a/x=1 " + cache, commands: "sync a b --links follow", code: 7, says: "could not follow", after: cache + " a/x=1 b/x=1"},
 		{name: "excluded link", before: "a/ " + cache, after: cache, commands: "sync a b --links follow --exclude model"},
 		{name: "empty source", before: "a/", commands: "sync a b"},
 		{name: "files that are too small", before: "a/x=1 " + cache, commands: "sync a b --min-size 5"},

@@ -59,7 +59,7 @@ func TestDeleteAfterStatusChange(t *testing.T) {
 			}
 			out := w.godwit(t, 0, "sync", "a", "b", "--delete", "-q")
 			_, kept := filesIn(t, "b")["x"]
-			if warned := strings.Contains(out, "--delete keeps 1 file"); kept != c.kept || warned != c.kept {
+			if warned := strings.Contains(out, "--delete kept 1 file"); kept != c.kept || warned != c.kept {
 				t.Errorf("the copy is kept: %t, with a warning: %t; want %t for both\n%s", kept, warned, c.kept, out)
 			}
 		})
@@ -81,7 +81,7 @@ func TestDeleteBelowAFolderThatBecameALink(t *testing.T) {
 		sync := func(warns bool, want ...string) {
 			t.Helper()
 			out := w.godwit(t, 0, command...)
-			if got := slices.Sorted(maps.Keys(filesIn(t, "b"))); !slices.Equal(got, want) || strings.Contains(out, "symbolic link") != warns {
+			if got := slices.Sorted(maps.Keys(filesIn(t, "b"))); !slices.Equal(got, want) || strings.Contains(out, "symlink") != warns {
 				t.Errorf("sync %s leaves %q, want %q and a warning: %t\n%s", flag, got, want, warns, out)
 			}
 		}

@@ -235,7 +235,7 @@ func TestServerThatChangesKeys(t *testing.T) {
 	placetest.PutObject(t, w.s3, "source/a//b", []byte("b"))
 	t.Setenv("AWS_ENDPOINT_URL", cleaning.URL)
 	out := w.godwit(t, 7, "sync", "s3://source", "s3://mirror", "--source-endpoint-url", w.s3.Endpoint)
-	if !strings.Contains(out, "without the extra slash") {
+	if !strings.Contains(out, "dropped the extra slash") {
 		t.Errorf("no cause is given:\n%s", out)
 	}
 }
@@ -264,7 +264,7 @@ func TestMarkersHideNoData(t *testing.T) {
 	}
 
 	put(map[string]string{"data/": strings.Repeat("x", 2000)})
-	if out := w.godwit(t, 7, "sync", "s3://lake", folder); !strings.Contains(out, "the object has content") {
+	if out := w.godwit(t, 7, "sync", "s3://lake", folder); !strings.Contains(out, "the object is not empty") {
 		t.Errorf("an object that is no marker is not reported:\n%s", out)
 	}
 }

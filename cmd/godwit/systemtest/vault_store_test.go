@@ -202,7 +202,7 @@ func (v *vault) List(ctx context.Context, dir backend.Location, opts backend.Lis
 			}
 		}
 		if len(entries) == 0 && dir.Path() != "" {
-			return walk.Fail(errcode.Errorf(errcode.SourceMissing, "no key has this prefix"))
+			return walk.Fail(errcode.Errorf(errcode.SourceMissing, "no such object or prefix"))
 		}
 		return func(yield func(backend.Info, error) bool) {
 			for _, path := range slices.Sorted(maps.Keys(entries)) {
