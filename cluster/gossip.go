@@ -29,7 +29,7 @@ type gossip struct {
 // maxForeign is the maximum number of rejected joins to remember.
 const maxForeign = 16
 
-// describe sets the metadata that this node advertises.
+// setMeta sets the metadata that this node advertises.
 func (g *gossip) describe(meta []byte) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -131,32 +131,31 @@ func (g *gossip) check(n *memberlist.Node) *ForeignError {
 	return foreign
 }
 
-// refusals returns the errors of recently rejected joins.
+// joinErrors returns the errors of recently rejected joins.
 func (g *gossip) refusals() []*ForeignError {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return slices.Clone(g.foreign)
 }
 
-// spreadTo is the number of nodes to notify immediately of a change.
+// spreadTo is the number of nodes that are notified immediately after a change.
 const spreadTo = 3
 
-// spread speeds up gossip by pinging a few nodes immediately, since pings piggyback pending
-// broadcasts. Those nodes do the same, and the next gossip round reaches the rest.
+// spread speeds up the propagation of a change by pinging a few nodes immediately. Pending broadcasts are piggybacked on the
+// pings. The recipients do the same, and regular gossip reaches the remaining nodes.
 func (c *Cluster) spread() {
 	others := c.instances.others(c.id)
 	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
 	givenUp := c.instances.justGivenUp()
 	if len(givenUp) > 0 && len(others) > 0 {
-		// Sync state with another node, which may know that the node declared dead actually
-		// left gracefully.
+		// A node that appears dead may have left gracefully. Sync state with another node to find out.
 		c.wg.Go(func() { _ = c.join(others[0].addr()) })
 	}
 	for _, other := range others[:min(len(others), spreadTo)] {
 		c.wg.Go(func() { c.ping(other) })
 	}
-	// Also ping the nodes that were declared dead. A node that is still alive refutes this in its
-	// response to the second ping, before a topology update reports it as dead.
+	// Ping nodes that were just declared dead twice. If one is still alive, the second response refutes its death before the
+	// topology is updated.
 	for _, other := range givenUp {
 		c.wg.Go(func() {
 			if c.ping(other) {

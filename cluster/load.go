@@ -24,10 +24,10 @@ const loadFanout = 7
 // loadTable holds the most recent load reported by each node instance.
 type loadTable struct {
 	mu sync.Mutex
-	// note is this node's encoded load report, or nil if none was set yet.
+	// payload is this node's encoded load report, or nil if none was set yet.
 	note []byte
 	byID map[string]reportedLoad
-	// turn is the round-robin counter, and changed is its value when note last changed.
+	// cursor is the round-robin position. cursorAtChange is its value when the load last changed.
 	turn, changed int
 }
 
@@ -46,8 +46,8 @@ func (c *Cluster) SetLoad(load placement.Load) {
 	c.sendLoad(c.gossip.loads.recipients(c.id, c.instances.others(c.id), isPartner))
 }
 
-// recipients returns the next peers in round-robin order, plus those about to exchange transfers with
-// this node. It returns nil once all peers were sent the current load. others must be sorted by id.
+// recipients returns the peers that should receive the next load report. Peers are selected round-robin, but those for which
+// isPartner returns true are always included. It returns nil once all peers are up to date. others must be sorted by ID.
 func (t *loadTable) recipients(self string, others []instance, isPartner func(instance, placement.Load) bool) (to []instance) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -92,7 +92,7 @@ func (c *Cluster) Loads() map[string]placement.Load {
 	return loads
 }
 
-// setOwn updates this node's load and returns the name of the node it was previously helping.
+// setOwn updates this node's load. It returns the name of the node that this node was previously taking jobs from.
 func (t *loadTable) setOwn(id string, load placement.Load) (helped string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

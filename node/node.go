@@ -57,8 +57,7 @@ const (
 	stopTimeout = 25 * time.Second
 	// finishTimeout limits how long a service waits for non-resumable jobs to finish.
 	finishTimeout = 20 * time.Second
-	// haltTimeout limits the time to finish or abort in-flight parts and to save and release
-	// records.
+	// haltTimeout limits the time spent stopping transfers and saving their state.
 	haltTimeout = 20 * time.Second
 	// handoverGrace limits how long a transfer waits for its in-flight parts before a handoff.
 	handoverGrace = 1500 * time.Millisecond
@@ -85,7 +84,7 @@ type Node struct {
 	gates     *hostgate.Gates
 	servers   reach.Servers
 	backends  *backend.Resolver
-	// namespaces holds the namespace settings, and scopes the resources each namespace may use.
+	// namespaces holds the namespace settings. scopes holds the resources that each namespace may use.
 	namespaces  namespace.Directory
 	scopes      *scopes
 	taskActions taskActions
@@ -100,10 +99,10 @@ type Node struct {
 	remotes   *remoteRegistry
 	shortages *shortage.Watcher
 	roots     *fileroot.Watcher
-	// lastSeen is nil if the node is embedded in a CLI command. rolledBack signals a state store rollback.
+	// lastSeen is used to detect state store rollbacks, which are signaled on rolledBack. It is nil in CLI commands.
 	lastSeen   *lastSeen
 	rolledBack chan struct{}
-	// teams is nil if the node is embedded in a CLI command. audit is nil if audit logging is disabled.
+	// teams is the namespace registry, or nil in CLI commands. audit is nil if audit logging is disabled.
 	teams   *auth.Registry
 	issuers auth.Issuers
 	audit   *audit.Log
@@ -125,7 +124,7 @@ type Node struct {
 	readiness *readiness
 	// closing is closed at shutdown to terminate API streams.
 	closing chan struct{}
-	// living is canceled when the node is killed.
+	// killed is canceled when Kill is called.
 	living context.Context
 	kill   context.CancelFunc
 }
@@ -140,8 +139,7 @@ type role struct {
 	library bool
 	// backgroundWorker is set if the node runs in the background worker process; see [EmbedConfig.Keeper].
 	backgroundWorker bool
-	// lock is the data folder lock. It is released last, so that the next process to acquire it
-	// finds all records released.
+	// lock is the data folder lock. It is released last, so that the next process does not start before all state is saved.
 	lock io.Closer
 }
 
@@ -319,7 +317,7 @@ func (n *Node) networkConfig() network.Config {
 	return config
 }
 
-// whyWait returns the reason a transfer cannot currently run on this node, or "" if it can.
+// whyWait returns the reason why a transfer cannot currently run on this node, or "" if it can.
 func (n *Node) whyWait(spec *request.Spec) string {
 	return cmp.Or(n.roots.Why(spec), n.shortages.Why(spec), n.scopes.whyWait(spec))
 }

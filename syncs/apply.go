@@ -26,8 +26,8 @@ type Context struct {
 // Apply is the sync's state transition function. It returns the new sync and the effects to execute, in
 // order. The caller must not use s afterwards.
 //
-// Events only update the state. Apply then starts or stops the single activity that the state requires, so
-// resuming on a new node uses the same code as starting a run.
+// Event handlers only update the state. Apply then starts or stops operations to match it, so recovery after a failover needs no
+// special handling.
 //
 // A rejected request changes nothing and has no effects. If the code is server.stopping, it can be retried
 // shortly.
@@ -101,7 +101,7 @@ func (m *machine) onRecovered(ev Recovered) {
 	if m.Submission.Time.IsZero() && !m.Outage.Since.IsZero() { // an older version left the sync waiting
 		m.noteStop()
 	}
-	// Batches of an interrupted process already wait for the user, so they need not be paused.
+	// If the process was interrupted, its batches are already waiting to be resumed and do not need to be paused.
 	m.batchesPaused = m.Interrupted
 	m.counted = m.tally()
 	if m.OnDemand && ev.OtherProcess {
@@ -110,9 +110,8 @@ func (m *machine) onRecovered(ev Recovered) {
 	m.adjustScheduleToClock()
 }
 
-// adjustScheduleToClock reschedules the next run if the record was written by a node whose clock is ahead.
-// Otherwise an hour of skew would stall a sync that runs every minute for an hour. The tradeoff is that a
-// cron time may fire twice. See TestSlowerClockDoesNotDelayTheSchedule.
+// adjustScheduleToClock recomputes the next run time if it was set by a node whose clock is ahead. Otherwise the sync would be
+// delayed by the clock skew. As a side effect, a cron schedule may fire twice. See TestSlowerClockDoesNotDelayTheSchedule.
 func (m *machine) adjustScheduleToClock() {
 	if !m.Updated.After(m.Now.Add(plan.ClockMargin)) {
 		return
@@ -124,8 +123,8 @@ func (m *machine) adjustScheduleToClock() {
 	}
 }
 
-// checkInterruption clears Interrupted if there is nothing to resume, so that a service continues its
-// scheduled runs. Without a service, the flag stays set until a user resumes the sync.
+// checkInterruption clears the Interrupted flag if there is nothing to resume, so that scheduled runs continue. For syncs that
+// run without a server, the flag stays set until the user resumes the sync.
 func (m *machine) checkInterruption() {
 	active := m.Active()
 	unfinished := active != nil && m.Work.Ending == "" && (active.Requested || m.Work.Approved)
@@ -152,7 +151,7 @@ func (m *machine) advance() {
 	}
 }
 
-// checkSchedule queues a run that is due.
+// checkSchedule queues the next scheduled run if it is due.
 func (m *machine) checkSchedule() {
 	if !m.reached(m.scheduled()) {
 		return
@@ -167,7 +166,7 @@ func (m *machine) checkSchedule() {
 	m.persist()
 }
 
-// checkExpiry starts removing an expired draft.
+// checkExpiry starts deleting a draft sync once it has expired.
 func (m *machine) checkExpiry() {
 	if m.reached(m.Expires()) && !m.Work.Removing {
 		m.Work.Removing = true
@@ -186,7 +185,7 @@ func earliest(a, b time.Time) time.Time {
 	return a
 }
 
-// setAlarm requests a Tick at the earliest of the next scheduled run, the --expect-every deadline, a retry or the activity's timer.
+// setAlarm sets the timer for the next deadline, such as a scheduled run, a retry or the --expect-every timeout.
 func (m *machine) setAlarm() {
 	at := earliest(m.scheduled(), m.silenceDue())
 	at = earliest(at, m.nextAttempt)

@@ -12,14 +12,13 @@ import (
 )
 
 const (
-	// maxRefetch limits how many bytes are downloaded again after a crash. If the store can find an
-	// unfinished object without the record, the record is written right after Begin only for content larger
-	// than this.
+	// maxRefetch is the maximum number of bytes that may have to be downloaded again after a crash. For smaller files, the state
+	// is not saved right after starting an upload, provided that the store can find the upload without it.
 	maxRefetch = 64 << 20
 	// minStoreRetries is the minimum number of retries after a store loses data.
 	minStoreRetries = 25
-	// maxStoreOutages keeps a transfer alive for about a day while its store is full or
-	// unresponsive, at two attempts per minute (see maxStoreBackoff).
+	// maxStoreOutages is the number of retries while the destination is full or unavailable. At two attempts per minute (see
+	// maxStoreBackoff), this is about one day.
 	maxStoreOutages = 3000
 )
 
@@ -234,7 +233,7 @@ func (m *machine) persist() {
 	m.do(Persist{})
 }
 
-// movedBytes returns the number of bytes that do not need to be transferred again.
+// transferredBytes returns the number of bytes successfully transferred so far.
 func (m *machine) movedBytes() int64 {
 	if m.uploads() {
 		return m.Session.Bytes()
@@ -242,17 +241,17 @@ func (m *machine) movedBytes() int64 {
 	return m.Gen.Ledger.Bytes()
 }
 
-// hasPlan reports whether the content has been split into parts, which happens once a response is accepted.
+// hasPlan reports whether the file has been split into parts. This happens after the first successful response.
 func (m *machine) hasPlan() bool { return m.Gen.Plan.PartSize > 0 }
 
 func (m *machine) running() bool { return m.Phase == PhaseRunning }
 
-// active reports whether the transfer holds a slot.
+// active reports whether the transfer counts against the concurrency limit.
 func (m *machine) active() bool {
 	return m.Phase == PhaseRunning || m.Phase == PhaseVerifying || m.Phase == PhaseCompleting
 }
 
-// queue puts the transfer in the queue for a slot.
+// queue schedules the transfer to run no earlier than notBefore.
 func (m *machine) queue(notBefore time.Time) {
 	if m.Phase != PhaseQueued {
 		m.Queued = m.c.Now
@@ -267,7 +266,7 @@ func (m *machine) queue(notBefore time.Time) {
 	m.do(Queue{NotBefore: notBefore})
 }
 
-// halt stops all running operations and releases the slot.
+// halt stops all running operations and releases the concurrency slot.
 func (m *machine) halt() {
 	if m.active() {
 		m.do(Halt{})
@@ -322,7 +321,7 @@ func (m *machine) recordAttempt(status int, err *errcode.Error) {
 	}
 }
 
-// recordEnd records when and why the node that made the last request stopped.
+// recordEnd sets the end time and reason of the last attempt.
 func (m *machine) recordEnd(at time.Time, why EndReason) {
 	if n := len(m.History); n > 0 && m.History[n-1].EndReason != why {
 		m.History = slices.Clone(m.History)
@@ -351,9 +350,8 @@ func (m *machine) wantOffset() int64 {
 	return offset + m.Gen.Ledger.Beginning(n).Size
 }
 
-// dropGeneration discards the downloaded content, so the next response starts a new generation. The record is
-// persisted before the old upload is removed, because a record that still refers to it would imply that no
-// other upload exists.
+// dropGeneration discards the downloaded data so that the download starts over. The state is saved before the old upload is
+// removed. Otherwise, after a crash, it would still refer to the old upload and a newer one would be leaked.
 func (m *machine) dropGeneration() {
 	if m.Gen.Ledger.Bytes() > 0 {
 		m.Restarts++
@@ -378,8 +376,7 @@ func (m *machine) removeUpload() {
 	m.addGarbage()
 }
 
-// addGarbage marks the current upload (the unfinished object or session) for removal. It is removed only
-// after the mark is persisted.
+// addGarbage schedules the current upload or upload session for removal. The removal happens after the state is saved.
 func (m *machine) addGarbage() {
 	if m.uploads() {
 		m.discardSession()
@@ -409,8 +406,7 @@ func (m *machine) removeAll(garbage []UploadRef) {
 	}
 }
 
-// end moves the transfer to the terminal phase p. Uploads to remove are persisted in the record before they
-// are removed.
+// end moves the transfer to the final phase p. It saves the list of unfinished uploads before removing them.
 func (m *machine) end(p Phase, err *errcode.Error) {
 	m.halt()
 	m.Phase = p
@@ -425,8 +421,7 @@ func (m *machine) end(p Phase, err *errcode.Error) {
 		m.addGarbage()
 	}
 	m.persist()
-	// Also remove uploads that were marked earlier. Their Remove effects may have been dropped when
-	// the transfer was queued.
+	// Also remove uploads from earlier attempts, whose removal may have been canceled when the transfer was requeued.
 	for _, up := range m.Garbage {
 		m.do(Remove{Upload: up})
 	}
@@ -434,7 +429,7 @@ func (m *machine) end(p Phase, err *errcode.Error) {
 	m.announce()
 }
 
-// findLostUpload searches for an upload that may have been created but not recorded.
+// findLostUpload looks for an upload that was started but whose ID was never saved, so that it can be cleaned up.
 func (m *machine) findLostUpload() {
 	if m.MaybeBegun && m.Phase.Terminal() {
 		m.Gen.Token = m.nextToken()
@@ -442,8 +437,8 @@ func (m *machine) findLostUpload() {
 	}
 }
 
-// lostUploadSearch returns the effect that finds an unrecorded upload: a Begin with the same token
-// returns that upload. The size is 0, so that no space is reserved.
+// lostUploadSearch returns a Begin effect with the previous token, which makes the store return the existing upload if there is
+// one. The size is 0 to avoid reserving space.
 func (m *machine) lostUploadSearch() Begin {
 	return Begin{Token: m.Gen.Token, Retry: true, Since: m.Created}
 }
@@ -463,8 +458,7 @@ func (m *machine) keepsBytes(err *errcode.Error) bool {
 		// mistake that file for an existing one and skip the upload.
 		return m.Session.Exposed
 	case errcode.UploadProtocol:
-		// Drop the session unless it is a presigned upload. A retry would trust the server's session status,
-		// which might wrongly report the upload as complete.
+		// Discard the session, because the server might wrongly report it as complete on a retry. Presigned S3 uploads are kept.
 		return m.Session.Protocol == outgoing.ProtocolS3
 	}
 	return m.canContinue()

@@ -61,7 +61,7 @@ func New(cfg *Config, start entity.Start) actor.Actor {
 // Restore decodes the group's record. body is nil if the group does not exist.
 func (a *aggregator) Restore(ctx actor.Context, body []byte) error {
 	entity.StopTimers(a.timer, a.checkTimer)
-	// A restart or reload discards the result of a running check. Reset the flags, or no check would ever start again.
+	// The result of any running check is discarded on restart, so reset these flags to allow a new check to start.
 	a.checking = false
 	a.adopting = false
 	a.body = &recordpb.CompletionGroup{}
@@ -156,14 +156,14 @@ func (a *aggregator) apply(ev completion.Event) *errcode.Error {
 	return err
 }
 
-// report applies an event that cannot be rejected.
+// report applies an internal event, which never fails.
 func (a *aggregator) report(ev completion.Event) {
 	if a.exists {
 		_ = a.apply(ev)
 	}
 }
 
-// queueEffects queues effects in order, and expands each Persist into the writes that it requires.
+// queueEffects queues effects in order. Each Persist effect is replaced with the individual writes that it needs.
 func (a *aggregator) queueEffects(effects []completion.Effect) {
 	for _, e := range effects {
 		if _, ok := e.(completion.Persist); !ok {
@@ -180,7 +180,7 @@ func (a *aggregator) queueEffects(effects []completion.Effect) {
 	}
 }
 
-// Perform starts the next queued effect. Requests to other actors are retried until they succeed, even after a takeover.
+// Perform starts the next queued effect. Requests to other actors are retried until they succeed, even across failovers.
 func (a *aggregator) Perform(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
 	case completion.ReadMembers:
@@ -250,7 +250,7 @@ func (a *aggregator) HandleResult(ctx actor.Context, msg any) {
 	}
 }
 
-// Attention returns why the group needs attention, or nil.
+// Attention returns an error if the group requires user action, or nil otherwise.
 func (a *aggregator) Attention() *errcode.Error {
 	return a.state.Attention(len(a.state.Members), a.state.Completed+a.state.Failed+a.state.Canceled)
 }
@@ -263,7 +263,8 @@ func (a *aggregator) Idle() (bool, time.Time) {
 	return true, a.expiry()
 }
 
-// expiry returns when a finished group is deleted. A failed group with the keep label stays longer, so that it can be retried.
+// expiry returns the time at which a finished group is deleted. Failed groups that have request.KeepLabel set are retained longer
+// so that they can be retried.
 func (a *aggregator) expiry() time.Time {
 	due := a.ExpiresAt(a.state.Finished)
 	last := a.state.Finished.Add(request.MaxKeep)

@@ -17,7 +17,7 @@ import (
 // to acquire and release. A released shard persists and stops its actors, and an acquired shard restores them from
 // their records. An overloaded node also asks its manager to shed shards, which package placement selects.
 
-// ordersReceived carries the manager's instructions to the registry.
+// ordersReceived is sent by the ownership manager to start or stop shards.
 type ordersReceived struct {
 	manager *ownership.Manager
 	orders  ownership.Orders
@@ -39,14 +39,14 @@ func (r *registry) onTopology(ctx actor.Context, topology *placement.Topology) {
 	r.load(ctx)
 }
 
-// mayWait reports whether this node is healthy enough to finish its running jobs. A brief state store outage is
-// tolerated: no shard can be handed off during it, and a longer one costs the node its lease anyway.
+// mayWait reports whether this node is healthy enough to let running jobs finish before a handoff. State store outages are
+// ignored, because no handoff is possible during one and a long outage revokes the node's lease anyway.
 func (r *registry) mayWait() bool {
 	self := r.topology.Member(r.self.Node)
 	return self != nil && (self.Impairment == "" || self.Impairment == placement.NoStore || self.Impairment == placement.NoRootAnywhere)
 }
 
-// moveShard releases a shard. A healthy node first waits for jobs that cannot be resumed elsewhere; see handoff.go.
+// moveShard hands off a shard to another node. If this node is healthy, it first waits for non-resumable jobs to finish.
 func (r *registry) moveShard(ctx actor.Context, n int) {
 	if run := r.shards[n]; run.pid != nil && r.mayWait() {
 		ctx.Send(run.pid, &startHandoff{nodeStops: r.leaving})
@@ -69,7 +69,7 @@ func (r *registry) onPinned(ctx actor.Context, msg *pinned) {
 	}
 }
 
-// updateOwnership passes the topology to the manager, starting it if necessary. A standalone node owns all shards.
+// updateOwnership passes the topology to the ownership manager, starting it if necessary. A standalone node owns all shards.
 func (r *registry) updateOwnership(ctx actor.Context) {
 	switch {
 	case r.fenced || r.stopping || len(r.topology.Members) == 0:
@@ -148,7 +148,8 @@ func (r *registry) applyOrders(ctx actor.Context, o *ownership.Orders) {
 	r.begin(ctx, o.Begin)
 }
 
-// begin loads newly acquired shards. If a shard is still being released, it is kept if possible and reloaded otherwise.
+// startShards loads newly acquired shards. If a shard is being handed off, it cancels the handoff or restarts the shard
+// afterwards.
 func (r *registry) begin(ctx actor.Context, shards []int) {
 	if r.leaving {
 		return
@@ -189,7 +190,7 @@ func (r *registry) stopShard(ctx actor.Context, n int) {
 	ctx.Stop(run.pid)
 }
 
-// ended removes a shard that has stopped.
+// onShardStopped cleans up after a shard has stopped.
 func (r *registry) ended(ctx actor.Context, n int, run *shardRow) {
 	delete(r.shards, n)
 	run.expiring.stop()
@@ -205,7 +206,8 @@ func (r *registry) ended(ctx actor.Context, n int, run *shardRow) {
 	}
 }
 
-// prioritizeInterrupted reads the leases of nodes that just left, so that the transfers they were running are loaded first.
+// prioritizeInterrupted looks up the transfers that were running on nodes that just left the cluster, so that they are resumed
+// first.
 func (r *registry) prioritizeInterrupted(ctx actor.Context, before *placement.Topology) {
 	for _, old := range before.Others(r.self.Node) {
 		if now := r.topology.Member(old.Name); now != nil && now.Serves() && now.Incarnation == old.Incarnation {

@@ -19,7 +19,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// superviseEntity restarts a crashed group, task, sync, batch or warm set with backoff, or quarantines it.
+// superviseEntity handles a crash of any actor other than a transfer. It restarts the actor with backoff, or stops it after too
+// many crashes.
 func (s *shard) superviseEntity(sup actor.Supervisor, r *entityRow, reason any) {
 	child := r.pid
 	r.crashes++
@@ -33,7 +34,8 @@ func (s *shard) superviseEntity(sup actor.Supervisor, r *entityRow, reason any) 
 	time.AfterFunc(delay, panics.Guard(s.scope, func() { sup.RestartChildren(child) }))
 }
 
-// superviseTransfer frees a crashed transfer's slot, and restarts it from its snapshot with backoff or quarantines it.
+// superviseTransfer handles a crash of a transfer actor. It releases the concurrency slot and restarts the actor with backoff.
+// After too many crashes, it marks the transfer as failed.
 func (s *shard) superviseTransfer(sys *actor.ActorSystem, sup actor.Supervisor, t *transferRow, reason any) {
 	child := t.pid
 	if t.stopping || s.leaving {
@@ -60,7 +62,8 @@ func (s *shard) superviseTransfer(sys *actor.ActorSystem, sup actor.Supervisor, 
 	}))
 }
 
-// countCrash increments and returns the crash count. Only time resets it, since a transfer may be queued between crashes.
+// countCrash increments and returns the crash count. The count is reset only after CrashWindow passes without a crash, since a
+// transfer may be requeued between crashes.
 func (t *transferRow) countCrash(now time.Time) int {
 	if t.crashed != nil && now.Sub(*t.crashed) > owner.CrashWindow {
 		t.crashes = 0
@@ -79,14 +82,14 @@ func (s *shard) onRestarted(msg *restarted) {
 	}
 }
 
-// quarantinedRecord is the result of persisting a quarantine.
+// quarantinedRecord is sent after attempting to save the failure of a transfer that kept crashing.
 type quarantinedRecord struct {
 	id   string
 	view *record.View
 	err  error
 }
 
-// quarantine marks a transfer as failed, both in the index and in its record.
+// quarantine marks a transfer that keeps crashing as failed, both in the index and in the state store.
 func (s *shard) quarantine(sys *actor.ActorSystem, t *transferRow, reason any) {
 	id := t.entry.ID
 	t.fault = record.Quarantined(record.TransferAt(id), fmt.Errorf("%v", reason))
@@ -108,7 +111,7 @@ func (s *shard) recordFault(ctx context.Context, id string, fault *errcode.Error
 	}
 	state := rec.State()
 	if !state.Phase.Terminal() {
-		// Ignore the effects: the transfer's next actor derives them from the record.
+		// The effects can be ignored, because they are recomputed when the transfer is next loaded.
 		_, _ = state.Apply(transfer.Quarantine{Err: fault}, transfer.Context{Now: time.Now(), Node: s.cfg.Self.Node})
 		if err := s.write(ctx, rec, state, rec.Envelope.GetEpoch()); err != nil {
 			return nil, err
@@ -125,7 +128,7 @@ func (s *shard) recordFault(ctx context.Context, id string, fault *errcode.Error
 	}, nil
 }
 
-// onQuarantined makes a quarantined transfer retryable once the quarantine is persisted.
+// onQuarantined updates the index after the failure was saved, which allows the transfer to be retried.
 func (s *shard) onQuarantined(msg *quarantinedRecord) {
 	t, ok := s.transfers[msg.id]
 	if !ok || msg.err != nil {

@@ -52,7 +52,7 @@ func New(cfg *Config, start entity.Start) actor.Actor {
 	return t
 }
 
-// Receive handles the messages of a shard migration, and passes the rest to [entity.Shell].
+// Receive implements actor.Actor. It handles shard migration messages and delegates all others to [entity.Shell].
 func (t *taskActor) Receive(ctx actor.Context) {
 	switch msg := ctx.Message().(type) {
 	case *message.AskPins:
@@ -139,7 +139,7 @@ func (t *taskActor) apply(ev task.Event) *errcode.Error {
 	return refused
 }
 
-// report applies an event that cannot be rejected.
+// report applies an internal event, which never fails.
 func (t *taskActor) report(ev task.Event) { _ = t.apply(ev) }
 
 // Perform starts the next queued effect.
@@ -176,8 +176,8 @@ func (t *taskActor) deliver(ctx actor.Context, number int) {
 	})
 }
 
-// reportEnd sends the task's result to its group, even if the actor stops in the meantime. If the message is lost,
-// the group polls the task.
+// reportEnd sends the task's result to its completion group in the background. Delivery is best effort, since the group also
+// polls the task.
 func (t *taskActor) reportEnd() {
 	if to, ended := groups.EndOfTask(&t.state); ended != nil {
 		c, cancel := context.WithTimeout(context.WithoutCancel(t.Scope), entity.AskTimeout)

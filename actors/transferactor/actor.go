@@ -24,7 +24,8 @@ import (
 //	OnIdle     tell the shard that it may passivate the actor
 //	OnStop     on actor.Stopping or actor.Restarting, cancel all I/O; message.StopAll first hands the transfer off
 
-// transferActor runs one transfer. Only state and stored survive a crash or a migration; the next actor rebuilds the rest.
+// transferActor runs a single transfer. After a crash or migration, its state is restored from the last snapshot and all other
+// fields are rebuilt.
 type transferActor struct {
 	*owner.Actor
 	cfg  *Config
@@ -53,7 +54,7 @@ func New(cfg *Config, start Start) actor.Actor {
 	return t
 }
 
-// Receive handles the messages that must not wait for the record to load, and passes the rest to [owner.Actor].
+// Receive implements actor.Actor. It handles urgent messages directly and delegates all others to [owner.Actor].
 func (t *transferActor) Receive(ctx actor.Context) {
 	switch msg := ctx.Message().(type) {
 	case *message.StopAll:
@@ -134,7 +135,7 @@ func (t *transferActor) apply(ctx actor.Context, ev transfer.Event) *errcode.Err
 	return err
 }
 
-// Execute starts the next queued effect. The effects of uploads are in send.go.
+// Execute starts the next queued effect. See send.go for upload effects.
 func (t *transferActor) Execute(ctx actor.Context, e any) {
 	if t.carryOutSending(ctx, e) {
 		return

@@ -53,7 +53,7 @@ type (
 // usualEffects is the initial capacity of the effect queue, which is enough for a small download.
 const usualEffects = 8
 
-// Load reads the transfer's record, unless the shard already passed it in.
+// Load reads the transfer's record from the state store, unless it was provided when the actor was started.
 func (t *transferActor) Load(ctx actor.Context) {
 	t.Pending = make([]any, 0, usualEffects)
 	t.run = fetch.NewRun(t.Scope)
@@ -94,7 +94,7 @@ func (t *transferActor) Load(ctx actor.Context) {
 	})
 }
 
-// onLoaded restores the state. If another process wrote the record, the Recovered event triggers a write that claims it.
+// onLoaded restores the state from the loaded record. If it was written by another process, this process takes ownership.
 func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	if msg.err != nil {
 		refusal := msg.err
@@ -126,9 +126,9 @@ func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	if !mine {
 		t.stored.epoch++
 	}
-	// Any I/O that the record shows as in progress was lost with the previous actor.
+	// If the saved state has I/O in progress, that I/O was aborted when the previous actor stopped.
 	abandoned := !t.state.Phase.Terminal() && !t.state.Dormant()
-	// A finished transfer needs no owner until it changes.
+	// There is no need to take ownership of a finished transfer until it is modified.
 	if ended := t.state.Phase.Terminal() && t.state.Dormant(); !ended && (!mine || t.args.Recovered || abandoned) {
 		if !mine {
 			t.takeover.reason = msg.reason
@@ -185,13 +185,14 @@ func (t *transferActor) writePriority(releasing bool) storage.Priority {
 	return storage.PriorityNormal
 }
 
-// onlyProgressed reports whether the next write saves only progress and blocks no other effect.
+// onlyProgressed reports whether the next write is just a progress checkpoint that nothing is waiting for.
 func (t *transferActor) onlyProgressed() bool {
 	running := t.state.Phase == transfer.PhaseRunning && t.stored.phase == transfer.PhaseRunning
 	return running && t.stored.rec.Envelope.GetEpoch() == t.stored.epoch && len(t.Pending) == 0
 }
 
-// syncParts returns a function that flushes parts to disk before they are recorded. If any are lost, the parts are listed again.
+// syncParts returns a function that flushes downloaded parts to disk. It must run before the progress is saved. If parts were
+// lost, it notifies the actor so that they are checked again.
 func (t *transferActor) syncParts(ctx actor.Context) func(context.Context) {
 	up := t.state.Gen.Upload
 	if !t.io.partsKnown || t.state.Phase.Terminal() || t.state.Phase == transfer.PhaseCompleting || up == (transfer.UploadRef{}) || t.state.Gen.Ledger.Bytes() == 0 {
@@ -230,7 +231,7 @@ func (t *transferActor) onSaved(ctx actor.Context, msg *recordSaved) {
 	}
 }
 
-// fenced stops the transfer after another process has taken over its record.
+// fenced stops the transfer because another process has taken ownership of it.
 func (t *transferActor) fenced(ctx actor.Context) {
 	t.cfg.Logger.Warn("transfer was taken over by another process", slog.String("transfer", t.ID), slog.Uint64("epoch", t.stored.epoch))
 	t.run.Stop()

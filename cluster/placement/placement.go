@@ -80,8 +80,8 @@ func OwnerOfKey(members []Member, key string) string {
 	return best(contend(members, keyDomain), []byte(key))
 }
 
-// keyDomain is prepended to keys before hashing so that they never collide with shard numbers. Read
-// as the first four bytes of a shard number, it is far larger than any real shard number.
+// keyDomain is prepended to keys before hashing so that they never collide with encoded shard numbers, which start with zero
+// bytes.
 const keyDomain = "key\x00"
 
 // shardKey appends the shard number as a big-endian 64-bit integer.
@@ -89,12 +89,11 @@ func shardKey(to []byte, shard int) []byte {
 	return binary.BigEndian.AppendUint64(to, uint64(shard))
 }
 
-// contender is an eligible member with precomputed values for scoring keys.
+// candidate is a node that takes part in rendezvous hashing.
 type contender struct {
 	name   string
 	weight float64
-	// hashed is the hash input that precedes each key: the member name, a zero byte and the
-	// domain separator.
+	// prefix is prepended to each key before hashing. It consists of the node name, a zero byte and the domain separator.
 	hashed []byte
 }
 
@@ -111,9 +110,8 @@ func contend(members []Member, domain string) []contender {
 	return contenders
 }
 
-// best implements weighted rendezvous hashing. Each member is scored independently, so when a member
-// joins or leaves, only the keys it gains or loses are moved. Ties are broken in favor of the
-// smaller name.
+// best selects the owner of key using weighted rendezvous hashing, which minimizes the number of keys that move when a node joins
+// or leaves. Ties are broken by name.
 func best(contenders []contender, key []byte) string {
 	owner := ""
 	highest := math.Inf(-1)

@@ -20,15 +20,13 @@ import (
 // Location is a source or destination, with the settings a node needs to access it. Its URL is canonical.
 type Location struct {
 	place.End
-	// Site identifies the server, as [place.Scheme.SiteIn] returns it. If it is "", the server
-	// from the current settings is used.
+	// Site identifies the object store endpoint; see [place.Scheme.SiteIn]. If it is empty, the configured endpoint is used.
 	Site string
-	// Admitted reports whether the URL has already passed the access checks, as a transfer's URLs have.
-	// If set, the Resolver skips them.
+	// Admitted is true if access to the URL was already checked, so the Resolver does not need to check it again.
 	Admitted bool
-	// Side marks the location as the source or destination of a same-host copy.
+	// Side indicates whether this is the source or the destination when both are on the same host.
 	Side hostgate.Side
-	// MaxBanWait is how long a request waits for a server to lift a ban; see [hostgate.Call].
+	// MaxBanWait is the maximum time to wait if the server has temporarily blocked this client; see [hostgate.Call].
 	MaxBanWait time.Duration
 	// Disk is the disk that must be mounted for calls to succeed.
 	Disk Disk
@@ -38,8 +36,8 @@ type Location struct {
 // It sets Admitted, since access was checked when the request was accepted.
 func LocationOf(spec *request.Spec, end place.End) Location {
 	at := Location{End: end, Site: end.Scheme().SiteIn(spec.Site), Admitted: true, Side: sideOf(spec, end), MaxBanWait: maxBanWaitOf(spec, end)}
-	// If the transfer involves no server, the source holds the network settings for both sides. A server's proxy
-	// applies to the bucket only with ProxyS3, since the bucket may be on the local network.
+	// S3 uses the transfer's network settings if no other server is involved. Otherwise they are meant for that server, and apply
+	// to S3 only if ProxyS3 is set, since the bucket may be on the local network.
 	if server := spec.Server(); end.Scheme().S3 && (!server.Scheme().HasHost() || server.Network.ProxyS3) {
 		at.Network = server.Network
 	}
@@ -52,8 +50,7 @@ func LocationOf(spec *request.Spec, end place.End) Location {
 	return at
 }
 
-// At returns the location of a URL that needs no headers or network settings, such as the URL of a
-// [PartWriter].
+// At returns a Location for url with default settings.
 func At(url string) Location { return Location{End: place.EndAt(url)} }
 
 // Request returns a request for the entire file, without a version constraint.
@@ -80,7 +77,7 @@ type Info struct {
 	Special bool
 	// Size is in bytes, or content.UnknownSize.
 	Size int64
-	// Decoded is copied from the [Response] that described the file.
+	// Decoded has the same meaning as in [Response].
 	Decoded bool
 	// ModTime is zero if the server reports none. Precision is its granularity. A time without a
 	// zone, as in FTP's LIST and in index pages, is read as UTC.
@@ -101,8 +98,8 @@ type Info struct {
 
 	// ServerTime is the server's time when it responded to Stat, on the same clock as ModTime. It is zero if unknown.
 	ServerTime time.Time
-	// Token is the BeginOptions.Token the file was written with. It is empty if the backend does not
-	// store tokens or the file size has changed.
+	// Token is the value of BeginOptions.Token when the file was written. It is empty if the backend does not store tokens or the
+	// file size has changed.
 	Token string
 	// Metadata is the metadata to preserve when copying the file. It may be unset in the result of a write.
 	Metadata content.Metadata
@@ -111,7 +108,7 @@ type Info struct {
 	HasCRC64 bool
 	// OpaqueETag reports whether the ETag is unrelated to the content, as with KMS encryption.
 	OpaqueETag bool
-	// Tagged reports whether the object has tags or a custom time; see [ObjectDescriber].
+	// Tagged reports whether the object has tags or a Custom-Time attribute; see [ObjectDescriber].
 	Tagged bool
 	// NotedMD5 is the MD5 the uploader stored in the metadata, if any. The server does not verify it.
 	NotedMD5 content.Checksum
@@ -122,7 +119,7 @@ type Info struct {
 	Verified bool
 }
 
-// Version returns the file's version. Listings, reads and writes all yield the same value for it.
+// Version returns the file's version. The result is the same whether i came from a listing, a read or a write.
 func (i Info) Version() content.Version {
 	switch {
 	case i.Link:
@@ -146,9 +143,8 @@ type Opener interface {
 	Open(ctx context.Context, req Request) (*Response, error)
 }
 
-// Backend reads files from one kind of storage. It is bound to the [Guard] passed to its [Driver],
-// and checks that guard on every call. All methods, including those of the optional interfaces,
-// return errors of type *errcode.Error.
+// Backend provides access to one type of storage. Every call is authorized by the [Guard] that the backend was created with. All
+// methods, including those of the optional interfaces, return errors of type *errcode.Error.
 type Backend interface {
 	Opener
 	// Stat returns information about a file without reading it. It fails if the file does not exist.
@@ -182,16 +178,17 @@ type ListOptions struct {
 	// Skip, if not nil, omits entries for which it returns true. Skipped folders are not read. Calls are
 	// serialized, but may run on another goroutine, concurrently with the consumer of the listing.
 	Skip func(path string) bool
-	// Temporary, if not nil, is called with each godwit temporary file that is omitted. It runs like Skip.
+	// Temporary, if not nil, is called for each of godwit's own temporary files, which are not listed. Like Skip, it may be
+	// called from another goroutine.
 	Temporary func(path string)
-	// Probes includes the temporary probe files that godwit writes to test a folder.
+	// Probes includes the temporary files that godwit creates to test a folder's capabilities.
 	Probes bool
 	// Concurrency, if nonzero, limits how many folders or key ranges a recursive listing reads in parallel.
 	Concurrency int
 	// SplitPoints, if not nil, suggests where to split a large bucket into key ranges. It affects only performance.
 	SplitPoints SplitPoints
-	// Retry is the retry policy for bucket pages after the first, and receives *errcode.Error values. Retrying in place
-	// keeps the listing's position; resuming with After may reread all pages and relies on the server's sort order.
+	// Retry is the retry policy for fetching subsequent pages of a bucket listing. It is passed *errcode.Error values. Retrying a
+	// page is cheaper than restarting with After, which may reread all pages and depends on the server's sort order.
 	Retry retry.Policy
 	// SortFirst buffers and sorts a whole S3 listing before yielding entries, for servers that do not sort.
 	SortFirst bool
@@ -202,12 +199,14 @@ type ListOptions struct {
 	FollowLinks, FollowOutside bool
 	// Unfollowed, if not nil, reports whether a symlink must not be followed. It may be called concurrently.
 	Unfollowed func(path string) bool
-	// Avoided is an optional real folder path on the server. Symlinks into it or to its ancestors are not followed.
+	// Avoided is an optional resolved folder path. Symlinks that point into this folder or to one of its parents are not
+	// followed.
 	Avoided string
 }
 
-// SplitPoints yields paths greater than after in ascending order, each with the estimated file count since the previous
-// one. The paths need not exist. It runs on a separate goroutine and must return when ctx is done.
+// SplitPoints returns an iterator over paths at which a listing can be split, in ascending order and starting after the given
+// path. Each path comes with the estimated number of files since the previous one, and need not exist. The iterator runs in a
+// separate goroutine and must stop when ctx is done.
 type SplitPoints func(ctx context.Context, after string) iter.Seq2[string, int64]
 
 // Lister is a Backend that lists folders.
@@ -256,13 +255,13 @@ type Renamer interface {
 	Rename(ctx context.Context, from, to Location) error
 }
 
-// IsAside reports whether at ends in [place.AsideSuffix]. Such names are private to one writer, so a [Renamer] that
-// can guard only one side of a rename against races should guard the old name.
+// IsAside reports whether at is a temporary name ending in [place.AsideSuffix]. Only one writer uses such a name, so a [Renamer]
+// does not need to protect it against concurrent changes and should protect the old name instead.
 func IsAside(at Location) bool { return strings.HasSuffix(at.Path(), place.AsideSuffix) }
 
-// Guarded is a Backend whose [Guard] can be queried before making a call.
+// Guarded is a Backend that can check in advance whether an operation is allowed.
 type Guarded interface {
-	// Permits returns the error the guard would return for use, or nil. It does not contact the server.
+	// Permits returns an error if the operation is not allowed at the given location. It does not contact the server.
 	Permits(ctx context.Context, use Use, at Location) error
 }
 
@@ -272,7 +271,7 @@ type FolderRemover interface {
 	RemoveFolder(ctx context.Context, at Location) error
 }
 
-// FolderRetainer is an object store Backend that has real folders in some accounts.
+// FolderRetainer is implemented by object stores that may have real folders, depending on the account.
 type FolderRetainer interface {
 	FolderRemover
 	// KeepsFolders reports whether a folder may remain after its last file is removed.
@@ -286,21 +285,20 @@ type FolderMarker interface {
 	MarkFolder(ctx context.Context, at Location, opts CompleteOptions) error
 }
 
-// ObjectDescriber is an object store Backend that reports all the attributes a move must preserve.
+// ObjectDescriber is implemented by object stores that can return all attributes of an object, so that a move can preserve them.
 type ObjectDescriber interface {
 	// Describe is like Stat, but may need several requests.
 	Describe(ctx context.Context, at Location) (content.Object, error)
 }
 
-// FolderCreator is a server Backend that can create folders.
+// FolderCreator is a Backend that can create folders on a server.
 type FolderCreator interface {
 	// CreateFolders creates a folder and any missing parents. The URL must end in a slash. It may return nil
 	// if the server rejects the request, since many servers report an existing folder the same way.
 	CreateFolders(ctx context.Context, at Location) error
 }
 
-// TimeSetter is a server Backend that can change a file's modification time without uploading
-// the file again.
+// TimeSetter is a Backend that can change a file's modification time without uploading the file again.
 type TimeSetter interface {
 	// SetModTime sets the modification time and returns the file's new ETag, or "" if the server has no
 	// ETags. It returns a permanent error if the change is unsupported or denied.
@@ -314,7 +312,7 @@ type ClockReader interface {
 	ClockOffset(ctx context.Context, at Location) (offset time.Duration, known bool, err error)
 }
 
-// ModeSetter is a server Backend that supports file and folder permissions. Its methods follow symlinks.
+// ModeSetter is a Backend that supports file and folder permissions. Its methods follow symlinks.
 type ModeSetter interface {
 	// Describe is like Stat, but also accepts folders.
 	Describe(ctx context.Context, at Location) (Info, error)

@@ -9,9 +9,9 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Guard authorizes backend calls and supplies their credentials. It checks the node's lease and looks up
-// the location's remote on every call, so that changes to a remote apply to running transfers.
-// Requests made by an authorized call go through the host limiter. The zero value permits everything.
+// Guard authorizes backend calls and provides their credentials. On every call, it checks the node's lease and looks up the
+// remote, so that configuration changes apply to running transfers. It also applies per-host request limits. The zero value
+// allows all calls.
 //
 // Every [PartWriter] method starts by calling [Guard.Permit]. Server backends route each call through
 // the Guard method of the same name. Package backendtest verifies that no method skips the guard.
@@ -20,33 +20,31 @@ type Guard struct {
 	lease   Lease
 	remotes Remotes
 	account place.Account
-	// personal is copied from Resolver.Personal.
+	// personal is true if the remotes belong to the user who makes the request; see Resolver.Personal.
 	personal bool
 	gateAccess
 }
 
-// A Lease returns a temporary *storage.Error while other nodes may have taken over this node's jobs.
-// It may block until the lease is renewed. op and name are included in the error.
+// A Lease checks that this node still holds its lease, and may block while the lease is being renewed. It returns a temporary
+// *storage.Error for op and name if the lease may have been lost.
 type Lease func(ctx context.Context, op, name string) error
 
-// Use classifies a backend call by its effects, which determine the checks it must pass.
+// Access is the type of access that a backend operation requires.
 type Use int
 
 const (
 	// Read is a call without side effects.
 	Read Use = 0
-	// Stage writes data that is not yet visible to others. It requires a writable remote.
+	// Stage writes temporary data, such as the parts of an upload. It is not allowed on read-only remotes.
 	Stage Use = 1
-	// CleanUp removes staged data. It requires the lease, but is allowed even if the remote has become
-	// read-only.
+	// CleanUp removes temporary data. It requires a valid lease, but is allowed on read-only remotes.
 	CleanUp Use = 2
-	// Change publishes, replaces or removes a file. It requires the lease and a writable remote.
+	// Change creates, replaces or removes a file. It requires a valid lease and is not allowed on read-only remotes.
 	Change = Stage | CleanUp
 )
 
-// Permit returns an error if the given use of url is not currently allowed. If the use requires the lease,
-// the returned context carries it as a precondition, which the backend checks before each write attempt;
-// see [storage.CheckPrecondition].
+// Permit returns an error if the requested access to url is not allowed. If the access requires a valid lease, the returned
+// context makes the backend check the lease again before each write attempt; see [storage.CheckPrecondition].
 func (g Guard) Permit(ctx context.Context, use Use, url string) (context.Context, error) {
 	ctx, _, e := g.permit(ctx, use, url)
 	if e != nil {
@@ -55,8 +53,7 @@ func (g Guard) Permit(ctx context.Context, use Use, url string) (context.Context
 	return ctx, nil
 }
 
-// PermitWithRemote is like Permit, and also returns the current state of the remote, or nil if the
-// location has none.
+// PermitWithRemote is like Permit, but also returns the remote's configuration, or nil if no remote is used.
 func (g Guard) PermitWithRemote(ctx context.Context, use Use, url string) (context.Context, *remote.Remote, error) {
 	ctx, r, e := g.permit(ctx, use, url)
 	if e != nil {
@@ -108,8 +105,7 @@ func redactedName(url string) string {
 
 // Remotes looks up remotes by name. Errors are of type *errcode.Error.
 type Remotes interface {
-	// Cached returns a copy of a remote that is at most a few seconds old. Current returns its
-	// current state.
+	// Cached returns a remote from a cache that may be a few seconds out of date. Current bypasses the cache.
 	Cached(ctx context.Context, name string) (*remote.Remote, error)
 	Current(ctx context.Context, name string) (*remote.Remote, error)
 }

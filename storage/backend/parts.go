@@ -28,13 +28,12 @@ type Limits struct {
 	// Buffered reports whether each in-flight part is held entirely in memory. If false, parts are
 	// streamed through a small buffer; see [StreamBuffer].
 	Buffered bool
-	// Fenced reports whether the store prevents a stale owner from completing an upload. S3 does,
-	// because the ETags recorded by the owner must match the stored parts.
+	// Fenced reports whether the store prevents a node from completing an upload that another node has taken over. This is true
+	// for S3, which verifies the ETags of all parts.
 	Fenced bool
-	// InOrder reports whether a Buffered store appends parts to a single stream. If so, parts are committed
-	// sequentially, and all but the last must be multiples of MinPart. Commits are idempotent. The last part
-	// is durable only after Complete. ListParts and CopyPart return ErrUnsupported, and CopyFile accepts
-	// any size.
+	// InOrder is true if parts must be uploaded sequentially, which requires Buffered. The size of each part except the last must
+	// be a multiple of MinPart, and the last part is not durable until Complete returns. Commit is idempotent. Such stores do not
+	// support ListParts or CopyPart, but CopyFile has no size limit.
 	InOrder bool
 	// Checkpoint is the interval at which a running transfer saves its progress.
 	Checkpoint time.Duration
@@ -48,8 +47,7 @@ func (l Limits) ForPlan() parts.Limits {
 // StreamBuffer is the buffer size in bytes for each part in a store that is not Buffered.
 const StreamBuffer = 256 << 10
 
-// Upload is a handle to an unfinished file. It is persisted in records and is opaque to everything
-// but the kind of backend that returned it.
+// Upload identifies an upload in progress. It can be persisted, and is only meaningful to the backend that created it.
 type Upload struct {
 	// Name is the file's location, in the format returned by place.NameInStore.
 	Name string
@@ -71,14 +69,13 @@ type Part struct {
 
 // BeginOptions configures a new upload.
 type BeginOptions struct {
-	// Token uniquely identifies the transfer attempt and is safe to use as a file name. It is stored
-	// with the object so that the transfer can recognize its own output after moving to another
-	// node; see Info.Token.
+	// Token uniquely identifies the transfer attempt and is safe to use as a file name. It is stored with the object, so that
+	// after a failover the transfer can tell whether it wrote the object.
 	Token string
 	// Size is the object's size in bytes, or UnknownSize.
 	Size int64
-	// Retry indicates that an earlier Begin with the same Token, at or after Since, may have
-	// succeeded. The store removes or reuses that upload to avoid leaking it.
+	// Retry is true if an earlier call to Begin with the same Token may have succeeded. The store then removes or reuses that
+	// upload to avoid leaking it. Since is the earliest possible time of that call.
 	Retry bool
 	Since time.Time
 	// Replace indicates that Complete will be allowed to overwrite an existing object. If false, stores
@@ -88,7 +85,7 @@ type BeginOptions struct {
 	ReplaceETag string
 	// Metadata is stored with the object, if the store supports it.
 	Metadata content.Metadata
-	// Inherited holds extra attributes copied from an object in the same kind of store. Header takes precedence.
+	// Inherited holds additional attributes to copy from the source object. Values in Header take precedence.
 	Inherited content.Attributes
 	// Header holds additional S3 object headers. They take precedence over Metadata.
 	Header http.Header
@@ -124,14 +121,14 @@ type CompleteOptions struct {
 	// Replace allows overwriting an existing object. If false, Complete returns ErrExists when an
 	// object with a different token already has the name.
 	Replace bool
-	// ReplaceETag, if set, is the only version that may be overwritten. Writes return ErrMismatch if the object is
-	// missing or has a different version. Local folders ignore it. For S3 it may also be request.NoObject.
+	// ReplaceETag, if set, makes the write fail with ErrMismatch unless the existing object has this ETag. It is ignored for
+	// local files. S3 also accepts request.NoObject.
 	ReplaceETag string
-	// TrustServer indicates that a listing already showed the name to be unused. The store may skip its own existence
-	// check if the server is known to honor preconditions for this kind of write. A local Put then returns
-	// ErrExists for any file or symlink with that name, even one created by an earlier call.
+	// TrustServer indicates that the caller has already checked that the file does not exist. The store may then skip its own
+	// check if the server supports conditional writes. For local files, Put returns ErrExists if the name is taken, even by an
+	// earlier call.
 	TrustServer bool
-	// OnlyCondition relies solely on the server's preconditions to prevent overwrites. It is used to test servers.
+	// OnlyCondition disables the client-side existence check. It is used to test whether a server supports conditional writes.
 	OnlyCondition bool
 	// Check verifies the parts again before publishing, if the store does not do so automatically.
 	// A modified part results in ErrPartLost. Callers should set it when they did not just write
@@ -144,8 +141,8 @@ type CompleteOptions struct {
 	Header    http.Header
 	// ExactMode applies the permissions in Metadata to a local or SFTP file without masking them.
 	ExactMode bool
-	// BeforeEnd, if not nil, is called during a Put to a bucket just before each request sends its last byte,
-	// after the precondition is rechecked. If either fails, the request publishes nothing.
+	// BeforeEnd, if not nil, is called just before Put sends the last byte of an object, after the precondition is checked again.
+	// If it returns an error or the precondition fails, the object is not created.
 	BeforeEnd func() error
 }
 
@@ -182,9 +179,9 @@ type PartWriter interface {
 	Backend
 	Remover
 	Limits() Limits
-	// Site identifies the server in use, so that an upload resumes on the same server even if the settings
-	// change; see Location.Site. It consists of the server's URL (omitted for the default server) and a
-	// query string. It contains no secrets, and is "" if the backend has only one possible server.
+	// Site returns the endpoint in use, so that an upload can resume on the same server after a configuration change. The result
+	// is a URL (omitted for the default endpoint) and a query string, without secrets. It is empty if the endpoint is not
+	// configurable.
 	Site() string
 	// Begin starts an upload. The object is not visible until Complete.
 	Begin(ctx context.Context, at Location, opts BeginOptions) (Upload, error)
@@ -219,11 +216,11 @@ type PartWriter interface {
 	Abort(ctx context.Context, up Upload) error
 }
 
-// ConditionChecker is a [PartWriter] that cannot always prevent overwrites: its server may not support
-// conditional writes, and its credentials may not allow checking whether a file exists.
+// ConditionChecker is implemented by a [PartWriter] that may be unable to prevent overwrites. This happens if the server does not
+// support conditional writes and the credentials do not allow checking whether a file exists.
 type ConditionChecker interface {
-	// CheckConditions returns ErrUnsupported if the file can be published only with Replace set. It has
-	// no side effects.
+	// CheckConditions returns ErrUnsupported if the file cannot be written without the risk of overwriting. It has no side
+	// effects.
 	CheckConditions(ctx context.Context, at Location) error
 }
 

@@ -14,29 +14,29 @@ const (
 	tickInterval = time.Second
 	// checkpointInterval is the minimum interval between progress checkpoints.
 	checkpointInterval = 10 * time.Second
-	// outboxCheckpointInterval is used with --outbox, where a crash can deliver unrecorded files twice.
+	// outboxCheckpointInterval is shorter because with --outbox, files sent since the last checkpoint are sent again after a
+	// crash.
 	outboxCheckpointInterval = 2 * time.Second
-	// A batch that receives no request for orphanAfter checks whether its sync still needs it. An idle batch
-	// repeats the check every orphanRecheck.
+	// orphanAfter is how long a batch waits without requests before checking whether its parent sync still needs it.
+	// orphanRecheck is the interval between further checks while the batch is idle.
 	orphanAfter   = 30 * time.Second
 	orphanRecheck = time.Hour
-	// maxProblemWait is the maximum backoff after an error that affects the whole run. A server can request a
-	// longer delay, up to maxHostBusy.
+	// maxProblemWait is the maximum backoff after an error that affects all files. The server can extend it up to maxHostBusy
+	// with Retry-After.
 	maxProblemWait = 30 * time.Second
 	maxHostBusy    = 5 * time.Minute
-	// internalWait is the retry delay for an unreachable transfer.
+	// internalWait is the retry delay after an internal request to a transfer fails.
 	internalWait = 3 * time.Second
 )
 
-// NotFound is the error code for a batch that does not exist. It is internal, and nodes running older
-// releases expect this value.
+// NotFound is the error code for a batch that does not exist. It reuses the code for tasks for compatibility with older nodes.
 const NotFound = errcode.TaskNotFound
 
 // Apply is the batch's state transition function. It returns the new state and the effects to execute, in
 // order. The caller must not use s afterwards.
 //
-// Requests fail with [NotFound] if the batch does not exist, and with server.overloaded while it is being
-// deleted. The error has no subject. Delete never fails.
+// Requests other than Delete fail with [NotFound] if the batch does not exist, and with server.overloaded while it is being
+// deleted. The error does not name the batch.
 func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 	m := machine{State: s, Context: c}
 	var err *errcode.Error
@@ -156,7 +156,7 @@ func (m *machine) onReport(ev Event) {
 		return
 	}
 	switch ev := ev.(type) {
-	// These frequent events never start or stop an operation.
+	// Fast path: these events are frequent and never start or stop an operation.
 	case SmallDone:
 		m.onSmallDone(ev)
 		return
@@ -277,7 +277,7 @@ func (m *machine) onSyncAnswered(ev SyncAnswered) {
 	}
 }
 
-// onPlanRead merges the recorded progress into the plan's entries.
+// onPlanRead loads the batch's file list and merges in the results that were already saved.
 func (m *machine) onPlanRead(ev PlanRead) {
 	m.step = noStep
 	if ev.Err != nil {
@@ -307,7 +307,7 @@ func (m *machine) replace(i int, e plan.Entry) {
 	m.entries[i] = e
 }
 
-// finish records an entry's outcome. Any outcome shows that a run-wide error has cleared.
+// finish records the result for one file. Since the batch made progress, it also resets the failure count.
 func (m *machine) finish(i int, e plan.Entry) {
 	m.replace(i, e)
 	if e.Action == plan.NoAction {
@@ -319,7 +319,7 @@ func (m *machine) finish(i int, e plan.Entry) {
 	}
 }
 
-// onProblem decides whether to wait and retry after an error that affects the whole run.
+// onProblem handles an error that affects all files by either scheduling a retry or giving up.
 func (m *machine) onProblem(err *errcode.Error) {
 	p := &m.problem
 	if p.givenUp {
@@ -333,8 +333,8 @@ func (m *machine) onProblem(err *errcode.Error) {
 	p.notBefore = m.Now.Add(max(backoff, min(err.RetryAfter, maxHostBusy)))
 }
 
-// onLeaving does not wait for the current step, which the next owner repeats. The step may depend on
-// transfers that stopped with the node, which would block the shutdown.
+// onLeaving handles a node shutdown or handoff. It does not wait for the current step, which could block forever on transfers
+// that have already stopped. The next owner repeats the step.
 func (m *machine) onLeaving() {
 	m.leaving = true
 	if m.step != noStep {
@@ -342,7 +342,7 @@ func (m *machine) onLeaving() {
 	}
 }
 
-// release checkpoints progress so that the next node need not rediscover it. Transfers keep running.
+// release saves the batch's progress and hands it off to another node. Its transfers keep running.
 func (m *machine) release() {
 	if m.hasUnrecordedProgress() && !m.deleting {
 		m.persist()
@@ -350,7 +350,7 @@ func (m *machine) release() {
 	m.do(Release{})
 }
 
-// park checkpoints a stopped batch and pauses its transfers.
+// park saves the progress of a stopped batch and pauses its transfers.
 func (m *machine) park() {
 	if m.parked {
 		return
@@ -368,7 +368,7 @@ func (m *machine) writeResult() {
 		m.problem.err = nil
 	}
 	write := WriteResult{Discard: m.leftovers(), Entries: m.entries}
-	// After a crash, a finished file may still have a running transfer.
+	// Pause any remaining transfers. After a crash, one may still be running even though its file is marked as finished.
 	if m.Canceled || m.problem.err != nil || m.interrupted {
 		write.Pause = slices.Clone(m.Transfers)
 	}
@@ -385,8 +385,7 @@ func (m *machine) onResultWritten(ev ResultWritten) {
 	m.end(ev.Page, m.problem.err)
 }
 
-// end marks the batch as finished, unless it is being deleted: the deletion may have interrupted the last
-// step.
+// end marks the batch as finished. It does nothing if the batch is being deleted, since the result may then be incomplete.
 func (m *machine) end(result plan.PageRef, err *errcode.Error) {
 	if m.deleting {
 		return

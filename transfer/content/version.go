@@ -18,7 +18,7 @@ const (
 	Special
 )
 
-// Version identifies a file's content as precisely as its server allows. All commands and backends use
+// Version holds the metadata used to detect changes to a file, such as its size, modification time and ETag. Use
 // [Version.Compare] and [Version.Stable] to decide whether a copy is up to date.
 type Version struct {
 	Kind Kind
@@ -31,10 +31,10 @@ type Version struct {
 	Changed time.Time
 	// ETag is "" if the server reports none. For a symlink, it holds the target.
 	ETag string
-	// Seen is when the server reported this version, by the server's clock if available, or zero for a
-	// listing. It is never later than the start of the read and is ignored in comparisons.
+	// Seen is when the metadata was retrieved, according to the server's clock if available. It is never later than the start of
+	// the read, and is zero if the metadata came from a listing. Comparisons ignore it.
 	Seen time.Time
-	// Mode holds the permission bits of a local or SFTP file, or zero for other files. It is not part of the content.
+	// Mode holds the permission bits of a local or SFTP file, or zero for other files. Comparisons ignore it.
 	Mode uint32
 }
 
@@ -52,7 +52,7 @@ const (
 // Compare compares two versions of a file. ETags take precedence over times. Times are compared only for
 // equality, because a new version may have an earlier time.
 //
-// Equal versions imply equal content only if the earlier one was [Version.Stable].
+// A result of Equal guarantees identical content only if [Version.Stable] is true for the earlier version.
 func (v *Version) Compare(o *Version) Match {
 	equalIf := func(equal bool) Match {
 		if equal {
@@ -77,13 +77,12 @@ func (v *Version) Compare(o *Version) Match {
 	return equalIf(v.SameTime(o))
 }
 
-// Same reports whether two versions of a file are conclusive and equal.
+// Same reports whether two versions are equal and both have enough metadata for a reliable comparison.
 func (v *Version) Same(o *Version) bool {
 	return v.Conclusive() && o.Conclusive() && v.Compare(o) == Equal
 }
 
-// SurvivesAs reports whether o matches v in all attributes that a rename preserves, which excludes the ETag
-// and ctime.
+// EqualAfterRename reports whether v and o match, ignoring the ETag and ctime, which a rename may change.
 func (v *Version) SurvivesAs(o *Version) bool {
 	kept := *v
 	kept.Changed = time.Time{}
@@ -93,12 +92,13 @@ func (v *Version) SurvivesAs(o *Version) bool {
 	return kept.Compare(o) != Unequal
 }
 
-// Conclusive reports whether v has a size and either an ETag or a precise time.
+// Comparable reports whether v has enough metadata to detect changes: a size, and either an ETag or a precise modification time.
 func (v *Version) Conclusive() bool {
 	return v.Kind != Regular || (v.Size >= 0 && (v.ETag != "" || v.hasPreciseTime()))
 }
 
-// SameTime reports whether two precise modification times are equal at the coarser of their precisions.
+// SameTime reports whether the modification times are equal when truncated to the lower of the two precisions. It returns false
+// if either time is less precise than one second.
 func (v *Version) SameTime(o *Version) bool {
 	if !v.hasPreciseTime() || !o.hasPreciseTime() {
 		return false
@@ -107,12 +107,12 @@ func (v *Version) SameTime(o *Version) bool {
 	return v.ModTime.Truncate(precision).Equal(o.ModTime.Truncate(precision))
 }
 
-// Coarse reports whether v has only a size and a listing time with minute or day precision.
+// Coarse reports whether v has no ETag and only a low-precision modification time (minutes or days), as in FTP listings.
 func (v *Version) Coarse() bool {
 	return v.Kind == Regular && v.Size >= 0 && v.ETag == "" && !v.ModTime.IsZero() && !v.hasPreciseTime()
 }
 
-// SameListing reports whether two versions are coarse and equal. This is the best available comparison on
+// SameListing reports whether two versions have the same size and the same low-precision modification time. It is a fallback for
 // servers that do not report exact times.
 func (v *Version) SameListing(o *Version) bool {
 	return v.Coarse() && o.Coarse() && v.Size == o.Size && v.ModTime.Equal(o.ModTime) && v.Precision == o.Precision
@@ -121,22 +121,22 @@ func (v *Version) SameListing(o *Version) bool {
 func (v *Version) hasPreciseTime() bool { return !v.ModTime.IsZero() && v.Precision <= time.Second }
 
 const (
-	// tagResolution is the window in which two changes can produce the same ETag on servers that derive ETags
-	// from a time in seconds.
+	// tagResolution is how long an ETag may stay the same despite changes, on servers that derive ETags from the modification
+	// time.
 	tagResolution = 2 * time.Second
-	// MaxAhead is how far in the future a recent change can appear due to clock skew or time zones. Later
-	// times are assumed to be intentional.
+	// MaxAhead is the maximum clock skew, including time zone errors. Timestamps further in the future are assumed to have been
+	// set deliberately.
 	MaxAhead = 24 * time.Hour
-	// maxBehind is how far in the past a recent change can appear in a listing with an unknown time zone.
+	// maxBehind is the maximum amount by which a timestamp can appear too old because the server's time zone is unknown.
 	maxBehind = 13 * time.Hour
 )
 
-// Stable reports whether any change after v.Seen is guaranteed to produce a different version. scheme is the
-// file's scheme, or zero if unknown.
+// Stable reports whether later changes to the file are guaranteed to be detected. scheme is the file's URL scheme, or zero if
+// unknown.
 //
-// A version seen right after a change is not stable: another change in the same second keeps the time, and
-// the ETags that nginx, Apache and Nextcloud derive from it. These look like hashes, so only object store and
-// Hugging Face ETags are stable immediately.
+// This is not the case for a file that was just modified, because a second write within the same second does not change the
+// modification time. nginx, Apache and Nextcloud derive their ETags from that time, so only ETags from object stores and Hugging
+// Face are trusted immediately.
 func (v *Version) Stable(scheme place.Scheme) bool {
 	age := v.Seen.Sub(v.ModTime)
 	switch {
@@ -150,8 +150,8 @@ func (v *Version) Stable(scheme place.Scheme) bool {
 	return age >= tagResolution || age <= -MaxAhead
 }
 
-// HasFineTag reports whether the ETag encodes a sub-second modification time in hexadecimal microseconds
-// (Apache) or nanoseconds (rclone). Such an ETag is as precise as a local file's time.
+// HasFineTag reports whether the ETag contains a modification time with sub-second precision. Apache uses hexadecimal
+// microseconds, and rclone uses nanoseconds.
 func (v *Version) HasFineTag() bool {
 	_, fraction := v.timeInTag()
 	return fraction > 0
@@ -164,7 +164,8 @@ func (v *Version) TagTimeUnit() time.Duration {
 	return unit
 }
 
-// timeInTag finds the modification time in the ETag and returns its unit and its sub-second part in that unit.
+// timeInTag searches the ETag for the modification time, encoded as a hexadecimal Unix timestamp. It returns the timestamp's
+// resolution and fractional seconds, or zeros if it is not found.
 func (v *Version) timeInTag() (unit time.Duration, fraction uint64) {
 	for _, unit := range []time.Duration{time.Microsecond, time.Nanosecond, time.Second} {
 		perSecond := uint64(time.Second / unit)
@@ -180,8 +181,8 @@ func (v *Version) timeInTag() (unit time.Duration, fraction uint64) {
 	return 0, 0
 }
 
-// MD5 returns the lowercase ETag if it looks like an MD5 digest, or "". Equal content can still have
-// different such ETags, for example in encrypted buckets.
+// MD5 returns the ETag in lowercase if it looks like an MD5 digest, or "" otherwise. The result is not guaranteed to be the MD5
+// of the content, for example in encrypted buckets.
 func (v *Version) MD5() string {
 	sum := TagChecksum(v.ETag)
 	if v.Kind != Regular || sum.Algorithm != "md5" {
@@ -190,7 +191,7 @@ func (v *Version) MD5() string {
 	return sum.Digits
 }
 
-// NewerThan reports whether v was modified after o, at the coarser of their precisions.
+// NewerThan reports whether v was modified after o. Both times are truncated to the lower of the two precisions.
 func (v *Version) NewerThan(o *Version) bool {
 	precision := max(v.Precision, o.Precision, time.Nanosecond)
 	return !o.ModTime.IsZero() && v.ModTime.Truncate(precision).After(o.ModTime.Truncate(precision))

@@ -5,15 +5,15 @@ import (
 	"encoding/hex"
 )
 
-// An End is a source or destination: a location plus the settings needed to access it. The settings of one
-// End never apply to the other. An End may contain secrets.
+// An End is the source or destination of a transfer. It consists of a URL and the settings needed to access it, which may include
+// secrets. The source and destination never share these settings.
 type End struct {
 	Place
 	// Headers holds user-supplied headers. SFTP and FTP credentials are passed as an Authorization header.
 	Headers []Header
 	// Network holds the proxy, TLS and SSH settings.
 	Network Network
-	// Account names a remote, or selects an object store endpoint and credentials.
+	// Account selects a configured remote, or an object store endpoint and credentials.
 	Account Account
 	// HostLimits holds user-supplied request limits, which apply in addition to the service's.
 	HostLimits HostLimits
@@ -30,15 +30,14 @@ type HostLimits struct {
 // EndAt returns an End with default settings. Like [Of], it does not validate the URL.
 func EndAt(url string) End { return End{Place: Of(url)} }
 
-// HasConnection reports whether e has headers or network settings.
+// HasConnection reports whether any custom headers or network settings are set.
 func (e End) HasConnection() bool { return len(e.Headers) > 0 || e.Network != Network{} }
 
 // Qualified returns a string that uniquely identifies e's location across servers; see [Account.Qualify].
 func (e End) Qualified() string { return e.Account.Qualify(e.url) }
 
-// UserKey returns a hash of e's user name, or "" if it is unknown. It is hashed because some servers accept a
-// token as the user name. A missing name is not treated as anonymous, because transfers reported by other
-// nodes have no headers.
+// UserKey returns a hash of the user name, or "" if it is unknown. The name is hashed because some servers accept a token as the
+// user name. An empty name does not imply anonymous access, since credentials are not included in data from other nodes.
 func (e End) UserKey() string {
 	name, _, _ := BasicLogin(e.Headers)
 	if e.Account.Remote != "" || name == "" {
@@ -48,8 +47,8 @@ func (e End) UserKey() string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// OtherUser reports whether two [End.UserKey] values belong to different users, who may see different files
-// at the same URL.
+// OtherUser reports whether two user name hashes are both set and differ. Different users may see different files at the same
+// URL.
 func OtherUser(key, other string) bool { return key != "" && other != "" && key != other }
 
 // SharesStore reports whether e and other use the same object store and account, which allows a server-side
@@ -58,8 +57,7 @@ func (e End) SharesStore(other End) bool {
 	return e.Scheme().HasBuckets() && e.scheme == other.scheme && e.Account == other.Account
 }
 
-// MovedTo returns e with its location changed to p. The account is kept only if p is on the same server or
-// object store.
+// MovedTo returns a copy of e with its URL set to p. The account is cleared if p is on a different server or object store.
 func (e End) MovedTo(p Place) End {
 	sameStore := e.scheme == p.scheme && p.Scheme().HasBuckets()
 	if !sameStore && OriginOf(e.url) != OriginOf(p.url) {

@@ -13,8 +13,8 @@ type Place struct {
 	path   string
 }
 
-// Of splits a URL into its parts without validating or normalizing it. Use it for URLs that [Parse] already
-// accepted, possibly in an older version, or that are validated later.
+// Of parses a URL without validating or normalizing it. Use it only for URLs that were already validated by [Parse], or that will
+// be validated later.
 func Of(url string) Place {
 	p := Place{url: url}
 	name, rest, found := strings.Cut(url, "://")
@@ -38,7 +38,7 @@ func Of(url string) Place {
 	return p
 }
 
-// OfAll is [Of] for several URLs.
+// OfAll calls [Of] for each URL and returns the results.
 func OfAll(urls []string) (places []Place) {
 	for _, url := range urls {
 		places = append(places, Of(url))
@@ -78,7 +78,7 @@ func (p Place) Host() string { return p.host }
 // or is empty for the root of a bucket.
 func (p Place) Path() string { return p.path }
 
-// Name returns the name of a local file or an object within its store: the path, or "bucket/key".
+// Name returns the path of a local file, or "bucket/key" for an object.
 func (p Place) Name() string {
 	if p.Scheme().IsLocal() {
 		return p.path
@@ -90,11 +90,10 @@ func (p Place) Name() string {
 // IsFolder reports whether p refers to a folder or prefix.
 func (p Place) IsFolder() bool { return NamesFolder(p.url) }
 
-// IsAllBuckets reports whether p is just an object store scheme, such as "s3://". This is valid as the root
-// of a remote.
+// IsAllBuckets reports whether p is an object store URL without a bucket name, such as "s3://".
 func (p Place) IsAllBuckets() bool { return p.Scheme().HasBuckets() && p.Name() == "" }
 
-// Contains reports whether other is the folder p or is inside it, regardless of how they are accessed.
+// Contains reports whether other is equal to or inside the folder p.
 func (p Place) Contains(other Place) bool {
 	a := p.Scheme()
 	b := other.Scheme()
@@ -102,5 +101,5 @@ func (p Place) Contains(other Place) bool {
 	return sameProtocol && p.host == other.host && strings.HasPrefix(other.path, p.path)
 }
 
-// Below returns the location of a relative path in the folder p; see [BelowURL].
+// Below joins the folder p with a relative path; see [BelowURL].
 func (p Place) Below(path string) Place { return Of(BelowURL(p.url, path)) }

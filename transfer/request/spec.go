@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// Direction specifies how a transfer writes. A download stores parts in a file or object, and an upload
-// streams to a server. It is determined by the destination; see [DirectionTo].
+// Direction indicates whether a transfer is a download (to a file or object store) or an upload (to any other server). It is
+// determined by the destination; see [DirectionTo].
 type Direction string
 
 // Direction values.
@@ -52,12 +52,10 @@ const (
 // Spec holds the user's settings for a transfer. Only update commands change it. Treat all fields as secret
 // by default, since URLs and headers may contain credentials.
 //
-// The "api", "record" and "option" tags name the API and record fields; see package protofield. Tagged fields
-// are displayed and stored unencrypted. The "template" tag lets UpdateSync change the field in a sync's
-// template.
+// The "api", "record" and "option" struct tags map fields to protobuf fields; see package protofield. Tagged fields are shown to
+// users and stored unencrypted. Fields with a "template" tag can be changed with UpdateSync.
 type Spec struct {
-	// ID, Group and CompletionGroup are unqualified in a request or template, and namespace-qualified in a
-	// transfer; see [Spec.In].
+	// ID, Group and CompletionGroup get a namespace prefix when the transfer is created; see [Spec.In].
 	ID        string
 	Direction Direction `record:"direction"`
 	// Source is the location to read from. It is zero for a form upload.
@@ -65,12 +63,13 @@ type Spec struct {
 	// Mirrors lists alternative sources for the same content, tried in order. They use Source's network
 	// settings.
 	Mirrors []place.Place
-	// Destination is a local file or object for a download, or a server URL for an upload. Only the End
-	// returned by [Spec.Server] has headers and network settings, unless [Spec.BetweenServers] is true.
+	// Destination is a local file or object for a download, or a server URL for an upload. Unless the transfer is between two
+	// servers, headers and network settings are set only on the side returned by [Spec.Server].
 	Destination place.End
-	// NameLater marks the destination name as a placeholder to be replaced when the source responds.
+	// NameLater indicates that the destination file name is a placeholder until the server provides the real name.
 	NameLater bool `record:"name_later"`
-	// ReplaceOtherURL allows a server-chosen name to overwrite a file from another URL, with a warning.
+	// ReplaceOtherURL allows overwriting a file that was downloaded from a different URL when the server chooses the file name. A
+	// warning is reported in that case.
 	ReplaceOtherURL bool `option:"replace_other_url"`
 	// Method is the HTTP method. The default is GET for a download and PUT for an upload, or POST
 	// for a form and for outgoing.ProtocolPost.
@@ -79,31 +78,30 @@ type Spec struct {
 	// ContinueFrom is an optional partial download left by another program. It may be the destination itself,
 	// which is then replaced on completion.
 	ContinueFrom place.Place `record:"continue_from"`
-	// Previous is the prior version of the file, if it is not at the destination. It is set by warm sets that
-	// keep several versions.
+	// Previous is the location of the previous version of the file, if each version is stored under a different name.
 	Previous place.Place `record:"previous"`
-	// Site identifies the object store servers that the transfer uses; see [place.Scheme.SiteIn]. It is "" if
-	// there are none, and in older records.
+	// Site identifies the object store endpoints that the transfer uses; see [place.Scheme.SiteIn]. It is empty if no object
+	// store is used or the transfer was created by an older version.
 	Site string `record:"site"`
-	// SourceMount and DestinationMount are the mount points of the local source and destination when the job
-	// was created. They are "" if no particular disk is required, and in older records.
+	// SourceMount and DestinationMount are the mount points of the local source and destination at creation time. They are empty
+	// if no particular disk is required or the job was created by an older version.
 	SourceMount      string `record:"source_mount"`
 	DestinationMount string `record:"destination_mount"`
-	// SourceUUID and DestinationUUID identify the file systems; see [Disks]. A sync sets them per run, not in its template.
+	// SourceUUID and DestinationUUID are the file system UUIDs; see [Disks]. Syncs determine them anew for each run.
 	SourceUUID      string `record:"source_uuid"`
 	DestinationUUID string `record:"destination_uuid"`
-	// Settings is a hash of the settings of the command that created the transfer. It is zero on a service
-	// and in older records.
+	// Settings is a hash of the settings of the command that created the transfer. It is zero if the transfer was created on a
+	// server or by an older version.
 	Settings Fingerprint `record:",inline"`
 	// SHA256 is the expected SHA-256 digest in lowercase hex, or "".
 	SHA256 string `record:"sha256"`
-	// Declared is the expected checksum for any other algorithm.
+	// Declared is the expected checksum if it uses an algorithm other than SHA-256.
 	Declared content.Checksum `record:"declared_checksum"`
 	// WantSHA256 computes the SHA-256 digest even if none is expected.
 	WantSHA256 bool `record:"want_sha256"`
 	// RemoteTime preserves the source's modification time.
 	RemoteTime bool `option:"remote_time"`
-	// RandomAccess prioritizes the ranges that readers are waiting for.
+	// RandomAccess downloads byte ranges first if a client is waiting to read them.
 	RandomAccess bool `option:"random_access"`
 	// NoShare disables reusing data from other transfers of the same URL.
 	NoShare bool `option:"no_share"`
@@ -113,18 +111,17 @@ type Spec struct {
 	NoMetadata bool `option:"no_metadata" template:"no_metadata"`
 	// RemoveSource removes the source once its copy is durable.
 	RemoveSource bool `option:"remove_source"`
-	// ReplaceETag, if set, restricts overwriting to the object with this ETag; see also [NoObject]. Syncs set
-	// it for their large files.
+	// ReplaceETag, if set, allows overwriting the destination only if it has this ETag. It is used by syncs; see also [NoObject].
 	ReplaceETag string `record:"replace_etag"`
-	// OfMove is set if the source is an object that the parent sync will remove; see [Spec.KeepsAttributes].
+	// OfMove is true if the transfer is part of a sync that deletes the source object afterwards; see [Spec.KeepsAttributes].
 	OfMove bool `record:"of_move"`
-	// ParentDelayed is set if the parent sync was delayed, in which case the transfer counts as delayed too.
+	// ParentDelayed is true if the transfer is part of a sync that was delayed, for example by an outage.
 	ParentDelayed bool `record:"parent_waited"`
-	// ParentScheduled is set if the transfer belongs to a scheduled run, which overwrites files of any age.
-	// It is set only with RetryFor, because other transfers are never presumed to be delayed.
+	// ParentScheduled is true if the transfer is part of a scheduled sync, which may overwrite newer files even after a delay. It
+	// is only needed, and only set, if RetryFor is set.
 	ParentScheduled bool `record:"parent_scheduled"`
-	// Stream is set if the client sends the content after creating the transfer. Source is then a spool URL,
-	// and holds only its prefix until the content arrives.
+	// Stream is true if the client sends the content after creating the transfer. Source then refers to a temporary file, and its
+	// URL is incomplete until the content arrives.
 	Stream bool `record:"stream"`
 	// ListedSize is the source size in bytes from a sync's listing, or 0. Unlike Size, it is not enforced.
 	ListedSize int64 `record:"listed_size"`
@@ -138,8 +135,8 @@ type Spec struct {
 	// MaxSize limits a download's size in bytes, and MaxTime the duration of each attempt. Zero means no limit.
 	MaxSize int64         `option:"max_size"`
 	MaxTime time.Duration `option:"max_time"`
-	// Listed marks a download from a URL list, which fails sooner if its host is unreachable. ListID
-	// identifies the list, or is "" if the client did not name it.
+	// Listed is true if the download is part of a URL list. Such downloads fail sooner if the host is unreachable. ListID is the
+	// optional ID of the list.
 	Listed bool   `option:"refuse_page"`
 	ListID string `record:"list_id"`
 	// PartSize is the requested part size in bytes, or 0 for automatic.
@@ -169,13 +166,12 @@ type Spec struct {
 	Group string `option:"group"`
 	// CompletionGroup is the completion group to join, or "".
 	CompletionGroup string `option:"completion_group"`
-	// Resolver is an optional webhook that supplies a new URL or headers when a recoverable status pauses the
-	// transfer.
+	// Resolver is an optional webhook that is called to get a new URL or headers after a recoverable HTTP error.
 	Resolver Webhook
-	// AttentionTTL is how long a transfer that needs attention waits before it fails.
+	// AttentionTTL is how long a transfer waits for user action before it fails.
 	AttentionTTL time.Duration `option:"attention_ttl"`
-	// BodySource is a file or object that contains the request body, as an alternative to Body. BodyPin is
-	// its required version.
+	// BodySource is a file or object to read the request body from, instead of Body. BodyPin is the expected version of that
+	// file.
 	BodySource    place.Place    `record:"body_source"`
 	BodyPin       Pin            `record:"body_pin,omitempty"`
 	Notifications []Notification `record:"notifications"`
@@ -191,7 +187,7 @@ type Spec struct {
 	CreatedByUser string `option:"created_by_user"`
 }
 
-// In returns a copy of the normalized spec s with its IDs qualified by namespace ns.
+// In returns a copy of s with the namespace ns prefixed to its IDs. s must be normalized.
 func (s Spec) In(ns string) Spec {
 	s.ID = namespace.Qualify(ns, s.ID)
 	s.Group = namespace.Qualify(ns, s.Group)
@@ -199,19 +195,19 @@ func (s Spec) In(ns string) Spec {
 	return s
 }
 
-// LocatedSource returns the source in a form that can be compared with other Ends; see [place.End.AtSite].
+// LocatedSource returns the source with its object store endpoint filled in, so that it can be compared with other locations.
 func (s *Spec) LocatedSource() place.End { return s.Source.AtSite(s.Site) }
 
 // LocatedDestination is like LocatedSource, for the destination.
 func (s *Spec) LocatedDestination() place.End { return s.Destination.AtSite(s.Site) }
 
-// OnOneServer reports whether the same URL refers to the same file for the source and the destination.
+// OnOneServer reports whether the source and destination accounts use the same server.
 func (s *Spec) OnOneServer() bool {
 	return s.LocatedSource().Account.SameServer(s.LocatedDestination().Account)
 }
 
-// DefaultPlaces is like [Spec.Places] but omits locations whose account selects its own server. It is called
-// for every request, and is kept inlinable so that the slice stays on the stack.
+// DefaultPlaces is like [Spec.Places], but omits locations that use a custom endpoint. It is on a hot path and must remain
+// inlinable to avoid a heap allocation.
 func (s *Spec) DefaultPlaces() []place.Place { return s.appendDefaultPlaces(make([]place.Place, 0, 4)) }
 
 func (s *Spec) appendDefaultPlaces(places []place.Place) []place.Place {
@@ -230,8 +226,8 @@ func (s *Spec) HasHostLimits() bool {
 	return s.Source.HostLimits != place.HostLimits{} || s.Destination.HostLimits != place.HostLimits{}
 }
 
-// HasRateLimit reports whether the user set a rate limit, which requires the data to pass through the
-// transfer's own connections.
+// HasRateLimit reports whether the user set a per-transfer or shared rate limit. If so, the transfer must use its own connections
+// so that the limit can be enforced.
 func (s *Spec) HasRateLimit() bool { return s.HasOwnRate() || s.TotalRate != "" }
 
 // HasOwnRate reports whether the transfer has its own rate limit or rate schedule.
@@ -252,8 +248,7 @@ func (s *Spec) Checksums() []content.Checksum {
 	return sums
 }
 
-// Server returns the End that the HTTP method and status codes apply to: the source of a download or the
-// destination of an upload.
+// Server returns the source of a download or the destination of an upload. HTTP options apply to this side.
 func (s *Spec) Server() *place.End {
 	if s.Direction == Upload {
 		return &s.Destination
@@ -280,8 +275,8 @@ func (s *Spec) appendPlaces(places []place.Place) []place.Place {
 // MayGrow reports whether a source may grow while it is read.
 func (s *Spec) MayGrow(source place.Place) bool { return s.IgnoreSize && !source.Scheme().Immutable }
 
-// ContinuesDestination reports whether the download resumes from a partial file at its destination. That file
-// is replaced only if it is a prefix of the content.
+// ContinuesDestination reports whether the download resumes an existing partial file at the destination. The file is replaced
+// only if it matches the beginning of the source.
 func (s *Spec) ContinuesDestination() bool {
 	return s.IfExists == IfExistsFail && !s.ContinueFrom.IsZero() && s.ContinueFrom == s.Destination.Place
 }
@@ -289,7 +284,7 @@ func (s *Spec) ContinuesDestination() bool {
 // Replaces reports whether the result may replace an existing object.
 func (s *Spec) Replaces() bool { return s.IfExists == IfExistsOverwrite || s.ContinuesDestination() }
 
-// NoObject is the ReplaceETag that requires the object not to exist. Only transfers created by older releases use it.
+// NoObject is a special ReplaceETag value that requires the destination not to exist. It is kept for backward compatibility.
 const NoObject = "-"
 
 // KeepsAttributes reports whether all attributes of the source object must be copied because the source is
@@ -330,8 +325,8 @@ const DefaultRetries = 10
 
 // Fingerprint holds hashes of a command's settings.
 type Fingerprint struct {
-	// Local is the hash of the settings that affect every transfer. Identity is the hash of the settings that
-	// select S3 and SFTP credentials, or "" if the transfer uses neither.
+	// Local is a hash of the general settings. Identity is a hash of the S3 and SFTP credential settings, or "" if neither is
+	// used.
 	Local    string `record:"local_settings"`
 	Identity string `record:"identity_settings"`
 }

@@ -12,9 +12,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Logic implements one kind of record. Its methods are called one at a time; they need no locks but must not block.
+// Logic defines the behavior of an actor. Its methods are never called concurrently and must not block.
 type Logic interface {
-	// Load starts reading the record. It must eventually call [Actor.Own] or [Actor.Lose].
+	// Load starts loading the actor's persisted state. It must eventually call [Actor.Own] on success or [Actor.Lose] on failure.
 	Load(ctx actor.Context)
 	// OnRequest handles a request. It either responds immediately or queues a [Reply].
 	OnRequest(ctx actor.Context, request any, sender *actor.PID)
@@ -24,17 +24,17 @@ type Logic interface {
 	OnResult(ctx actor.Context, msg any)
 	// OnIdle is called when the queue is empty. lastSeen is the sequence number of the last request.
 	OnIdle(ctx actor.Context, lastSeen int)
-	// OnStop stops timers and fails any unanswered requests that are not in Pending.
+	// OnStop is called when the actor stops. It must stop all timers and fail any outstanding requests that are not in Pending.
 	OnStop(ctx actor.Context)
 }
 
-// Actor is the base of an actor that owns one record. It is embedded in the type that implements [Logic].
+// Actor provides the common functionality of persistent actors. Embed it in a type that implements [Logic].
 type Actor struct {
 	ID       string
 	logic    Logic
 	newScope func() *Scope
 
-	// Scope is canceled when the actor stops, restarts or loses the record. Results from earlier scopes are ignored.
+	// Scope is canceled when the actor stops, restarts or loses ownership. Results that arrive after that are ignored.
 	Scope *Scope
 	// Pending is the queue of effects and responses.
 	Pending  []any
@@ -57,8 +57,8 @@ type (
 		scope *Scope
 		cause *panics.Error
 	}
-	// Reply is a response that is sent after all effects queued before it. If Through is set, the response is
-	// forwarded by that actor, which guarantees that it has handled this actor's earlier messages first.
+	// Reply is a response that is sent once all previously queued effects have run. If Through is set, the response is routed
+	// through that actor, so that it processes any earlier messages before the caller gets the response.
 	Reply struct {
 		To, Through *actor.PID
 		Make        func() *message.Result
@@ -109,8 +109,8 @@ func (a *Actor) Reload(ctx actor.Context) {
 	a.logic.Load(ctx)
 }
 
-// supervised makes a panic in any goroutine of the scope crash the actor. The scope is canceled before any caller
-// sees the panic as an error, so the actor never mistakes it for an ordinary result.
+// supervised propagates panics from the scope's goroutines to the actor. The scope is canceled first, so that the actor does not
+// handle the panic as an ordinary error.
 func supervised(ctx actor.Context, s *Scope) *Scope {
 	self := ctx.Self()
 	root := ctx.ActorSystem().Root
@@ -140,7 +140,8 @@ func (a *Actor) Own(ctx actor.Context) {
 // Owns reports whether the record is loaded and belongs to this node.
 func (a *Actor) Owns() bool { return a.owns }
 
-// Lose cancels all goroutines when the record is unreadable or has another owner. Later requests are stashed.
+// Lose is called when the record cannot be read or is owned by another node. It cancels all goroutines and fails pending
+// requests. Later requests are buffered.
 func (a *Actor) Lose(ctx actor.Context, err *errcode.Error) {
 	a.owns = false
 	a.Scope.Stop()

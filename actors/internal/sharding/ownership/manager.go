@@ -20,14 +20,14 @@ const (
 	readInterval     = 3 * time.Second
 	alertTime        = 10 * time.Second
 	idleReadInterval = time.Minute
-	// maxStartWait is how long a starting node waits for its requested shards before sending Orders.Complete.
+	// maxStartWait is the maximum time to wait at startup for other nodes to hand off shards.
 	maxStartWait = 2 * time.Second
 	// leaseCheckInterval is how often to poll the leases of owners that may be dead.
 	leaseCheckInterval = 250 * time.Millisecond
 	// errorBackoff is the delay before retrying after a store error.
 	errorBackoff = 500 * time.Millisecond
-	// conflictBackoff is the delay after every maxConflicts write conflicts. Other conflicts are retried immediately,
-	// because a conflict means that another node made progress.
+	// Write conflicts are normally retried immediately, since they mean that another node made progress. After every maxConflicts
+	// conflicts, the Manager sleeps for conflictBackoff.
 	conflictBackoff = 20 * time.Millisecond
 	maxConflicts    = 5
 	// requestTimeout is the timeout for a single store request.
@@ -41,10 +41,10 @@ type Config struct {
 	// Records stores the ownership table, and Nodes provides the owners' leases.
 	Records storage.RecordStore
 	Nodes   *Nodes
-	// Order is called to start or stop shards, and Changed is called with each new table. Neither may block.
+	// Order is called to start or stop shards. Changed is called whenever the ownership table changes. Neither may block.
 	Order   func(Orders)
 	Changed func(Table)
-	// Hint asks another node to reread the table, because shards were requested from it or assigned to it.
+	// Hint notifies another node that the ownership table has changed.
 	Hint func(ctx context.Context, member placement.Member) error
 	// CutOff is called with true when this node is partitioned from the majority, and with false when it reconnects.
 	// It must not block.
@@ -52,36 +52,35 @@ type Config struct {
 	Logger *slog.Logger
 }
 
-// Manager acquires and releases shards for one incarnation of a node.
+// Manager acquires and releases shards on behalf of this node. A new Manager is created whenever the node restarts.
 type Manager struct {
 	cfg     Config
 	updates updates
 	wake    chan struct{}
-	// unreadSince is when a table change that has not been read yet was first signaled, or nil.
+	// unreadSince is the time of the oldest unprocessed change notification, or nil if there is none.
 	unreadSince atomic.Pointer[time.Time]
 
 	// The following fields are accessed only by Run.
 	shards *heldShards
-	// table is the latest table from the store, along with its record and version. read is when it was last read.
+	// table is the cached ownership table. record and version are its stored form, and read is when it was last read.
 	table   Table
 	record  *recordpb.Owners
 	version storage.Version
 	read    time.Time
-	// began is when Run started. complete is true once Orders.Complete has been sent.
+	// startedAt is when Run was called. complete is true once the initial shard assignment has finished.
 	began    time.Time
 	complete bool
 	// lastBusy is the last time the Manager was not idle.
 	lastBusy time.Time
-	// proposed caches the owners computed by rendezvous hashing for the topology proposedFor.
+	// proposed caches the result of rendezvous hashing. proposedFor is the topology that it was computed for.
 	proposed    []string
 	proposedFor *placement.Topology
-	// conflicts counts write conflicts.
-	conflicts int
+	conflicts   int
 	// idle is true if no action is needed for the current table and topology.
 	idle bool
 	// giving maps the shards that this node is handing off to their new owners.
 	giving map[int]Owner
-	// contacts holds the owners that still have a lease but are unreachable according to gossip; see probe.
+	// contacts tracks the nodes that are unreachable according to gossip but still hold a lease.
 	contacts map[Owner]*contact
 	// cutOff is the last value passed to Config.CutOff.
 	cutOff bool
@@ -89,18 +88,17 @@ type Manager struct {
 
 // updates holds the changes that Run has not processed yet.
 type updates struct {
-	mu       sync.Mutex
-	topology *placement.Topology
-	// topologyChanged is set by SetTopology.
+	mu              sync.Mutex
+	topology        *placement.Topology
 	topologyChanged bool
 	finished        []finished
 	// tableChanged is true if the table in the store may have changed.
 	tableChanged bool
-	// handovers holds the pending requests made by give.
+	// handovers holds the pending requests to move shards to other nodes.
 	handovers []handover
 }
 
-// finished records that a shard's jobs have stopped, as requested by the Orders with the given number.
+// stoppedShard identifies a shard that has stopped. number is the sequence number of the stop request.
 type finished struct {
 	shard  int
 	number uint64
@@ -125,7 +123,7 @@ func (k *Manager) tableChanged() {
 	k.update(func(n *updates) { n.tableChanged = true })
 }
 
-// Finished reports that all jobs in the given shards have stopped, as requested by the Orders with the given number.
+// Finished notifies the Manager that the given shards have stopped. number is the sequence number of the stop request.
 func (k *Manager) Finished(number uint64, shards ...int) {
 	k.update(func(n *updates) {
 		for _, shard := range shards {
@@ -150,8 +148,7 @@ func (k *Manager) Run(ctx context.Context) {
 	k.began = time.Now()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	// The next incarnation's Manager assumes that the node is connected and reports only changes. Without this call,
-	// the node would remain marked as partitioned after the network recovers.
+	// Clear the partition flag on exit. The next Manager reports only changes, so it would never clear the flag itself.
 	defer k.setCutOff(false)
 	for {
 		select {
@@ -167,8 +164,8 @@ func (k *Manager) Run(ctx context.Context) {
 	}
 }
 
-// reconcile processes updates, sends orders and writes the table if it needs to change. It returns the delay until
-// the next call.
+// reconcile processes pending updates, starts or stops shards, and updates the ownership table if necessary. It returns the delay
+// until the next call.
 func (k *Manager) reconcile(ctx context.Context) time.Duration {
 	topology, changed := k.takeUpdates()
 	if topology == nil {
@@ -199,8 +196,7 @@ func (k *Manager) reconcile(ctx context.Context) time.Duration {
 		}
 		k.applyTable(view)
 		k.hint(ctx, topology, before, view)
-		// This node may have just released a shard that hashes to it. In that case it must request the shard again,
-		// so the Manager is not idle yet.
+		// Plan again, because this node may have just released a shard that it should own and needs to request it back.
 		_, wanted = k.shards.plan(k.table, view)
 	}
 	if !k.complete && (!k.expectsShards() || time.Since(k.began) >= maxStartWait) {
@@ -280,7 +276,7 @@ func (k *Manager) readTable(ctx context.Context) error {
 	return nil
 }
 
-// writeTable writes the planned table to the store. If the outcome is unknown, the next read resolves it.
+// writeTable saves the new ownership table. If it is unclear whether the write succeeded, the next read will show it.
 func (k *Manager) writeTable(ctx context.Context, plan Table) error {
 	body, record, err := encode(plan, k.record)
 	if err != nil {

@@ -25,14 +25,14 @@ type Config struct {
 	Registry message.Asker
 	// Peers is nil on a standalone node.
 	Peers Peers
-	// Owners provides the shard owners, and Nodes provides the leases of other nodes.
+	// Owners looks up the owner of each shard, and Nodes looks up the leases of other nodes.
 	Owners *ownership.Directory
 	Nodes  *ownership.Nodes
-	// Records is read directly if a transfer's owner does not respond. Its sealer also encrypts the secrets in
+	// Records is used to read a transfer directly from the store if its owner does not respond, and to encrypt secrets in
 	// requests to other nodes.
 	Records *record.Store
-	// RouteTimeout is how long a request waits for a moving shard. CallTimeout is the timeout for a single call to
-	// another node.
+	// RouteTimeout is how long a request is retried while its shard is being migrated. CallTimeout is the timeout for a single
+	// call to another node.
 	RouteTimeout, CallTimeout time.Duration
 	// Random returns a uniformly distributed number in [0,1).
 	Random func() float64
@@ -98,9 +98,8 @@ func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*messag
 	}
 }
 
-// withRouteTimeout returns a context that expires after RouteTimeout. The timeout is doubled if a node is about to
-// lose its shards because it cannot use the state store. An idle node that can read but not write detects this only
-// on its next request, so the failover does not start until then.
+// withRouteTimeout returns a context that expires after RouteTimeout. The timeout is doubled if a node has lost access to the
+// state store, to allow time for the failover. An idle node may not notice that its writes fail until this request arrives.
 func (rt *Router) withRouteTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, expire := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(rt.cfg.RouteTimeout, panics.Guard(ctx, func() {
@@ -115,7 +114,7 @@ func (rt *Router) withRouteTimeout(ctx context.Context) (context.Context, contex
 	}
 }
 
-// deleted reports whether a delete request failed with a not-found error. On a retry, this means that an earlier
+// alreadyDeleted reports whether msg is a delete request and err is a not-found error. On a retry, this means that an earlier
 // attempt succeeded.
 func deleted(msg message.ForTransfer, err *errcode.Error) bool {
 	switch msg := msg.(type) {
@@ -146,8 +145,8 @@ func (rt *Router) fromStore(ctx context.Context, id string, why *errcode.Error) 
 	return &message.Result{View: rec.View(), Reasons: []string{why.Message}}, nil
 }
 
-// mayRetry reports whether a request may be retried after err. A command that may have been executed is not retried
-// if it has an ETag, which would no longer match, or if it appends headers, which would be duplicated.
+// mayRetry reports whether a request can be retried after err. If a command may already have been executed, it is not safe to
+// retry when it is conditional on an ETag or appends headers.
 func (rt *Router) mayRetry(msg message.ForTransfer, err *errcode.Error) bool {
 	if c, ok := msg.(*message.Command); ok && !errors.Is(err, record.ErrNotHere) {
 		update, _ := c.Event.(transfer.Update)
@@ -224,13 +223,13 @@ func (rt *Router) View(ctx context.Context, msg message.ForTransfer) (*record.Vi
 	return res.View, nil
 }
 
-// Explain returns a transfer along with the reasons for its current state. If the transfer is on this node, the here
-// function collects the reasons from the actors involved.
+// Explain returns a transfer and diagnostics that explain its status. If the transfer is on this node, it calls here to collect
+// them.
 func (rt *Router) Explain(ctx context.Context, id string, here Explainer) (*message.Result, error) {
 	return rt.Request(ctx, &explainRequest{id: id, here: here})
 }
 
-// An Explainer returns a local transfer along with the reasons for its current state.
+// An Explainer collects diagnostics for a transfer that is running on this node.
 type Explainer func(ctx context.Context, id string) *message.Result
 
 type explainRequest struct {

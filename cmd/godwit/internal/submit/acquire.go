@@ -19,12 +19,12 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxSeries is the maximum number of IDs in a series (ID, ID-2, ID-3…) that a command tries. Reaching it
-// indicates that the command is being run in a loop.
+// maxSeries is the maximum number of numeric suffixes to try when looking for an unused ID. Reaching it suggests that the command
+// is being run in a loop.
 const maxSeries = 1000
 
-// busyRetries is the number of retries when another download is writing to the destination. An unfinished
-// download may publish its file twice; see settle.
+// busyRetries is the number of retries if another download is writing to the destination. Two are needed because an interrupted
+// download may try to finalize its file twice; see waitAndPause.
 const busyRetries = 2
 
 // step is the action to take when a transfer with the requested ID already exists.
@@ -33,15 +33,14 @@ type step int
 const (
 	// stepFollow waits for a transfer that is in progress.
 	stepFollow step = iota
-	// The next three steps also wait for the transfer afterwards.
+	// stepStart, stepResume and stepRetry start, resume or retry the transfer, and then wait for it.
 	stepStart
 	stepResume
 	stepRetry
 	// stepCheckResult verifies that the output of a completed transfer still exists, and creates a new transfer if
 	// it does not.
 	stepCheckResult
-	// stepCreateNext replaces a finished transfer with a new one, using the next ID in the series (ID, ID-2,
-	// ID-3…).
+	// stepCreateNext creates a new transfer with the next available ID suffix (ID-2, ID-3 and so on).
 	stepCreateNext
 	// stepCancelAndCreateNext is like stepCreateNext, but first deletes the old transfer's partial data.
 	stepCancelAndCreateNext
@@ -49,8 +48,8 @@ const (
 	stepRefuse
 )
 
-// nextStep returns the action to take for an existing transfer. same indicates that its options match the
-// command's, and start that it should be started.
+// nextStep decides what to do with an existing transfer. same is true if it has the requested options, and start is true if it
+// should be started.
 func nextStep(t *pb.Transfer, same, start bool) step {
 	switch t.GetStatus() {
 	case pb.Transfer_COMPLETED:
@@ -88,15 +87,14 @@ func liveStep(t *pb.Transfer, start bool) step {
 	return stepFollow
 }
 
-// acquired is the transfer that a command found or created. Functions that inspect an existing transfer return
-// the zero value if it cannot be reused.
+// acquired is the result of finding or creating a transfer. The zero value means that no reusable transfer was found.
 type acquired struct {
 	transfer *pb.Transfer
 	// done is true if the transfer had already completed and its output still exists.
 	done bool
 	// unchanged is true if the server confirmed that the source has not changed.
 	unchanged bool
-	// leftRunning is true if the source was not checked despite --if-newer; see [acquirer.interrupt].
+	// leftRunning is true if --if-newer was not applied because the download is still running; see [acquirer.pauseForRecheck].
 	leftRunning bool
 	// restarts is the transfer's restart count when the command started.
 	restarts int32
@@ -118,34 +116,34 @@ type acquirer struct {
 	start bool
 	// detached is true if the command does not wait for the transfer.
 	detached bool
-	// hurry limits retries. It is nil unless the command is detached.
+	// quickCheck limits the time spent checking the source for changes. It is set only with --detach.
 	hurry *hurry
-	// derivedID is true if the ID was derived from the source and destination rather than set by the user, in
-	// which case another ID may be used.
+	// derivedID is true if the ID was generated rather than specified by the user. Generated IDs may be changed to avoid
+	// conflicts.
 	derivedID bool
 	// onlyNewer keeps an existing file if it is up to date, even if there is no record of downloading it.
 	onlyNewer bool
-	// asksServers enables comparing a completed download with its source even if the source is remote.
+	// checkRemote enables checking the server for changes before reusing a completed download.
 	asksServers bool
 	// continueFile makes the download resume from an existing file at the destination.
 	continueFile bool
-	// laterID is [Runner.LaterID].
+	// laterID is an alternative ID for the download; see [Runner.LaterID].
 	laterID string
 	// last caches previous downloads. If it is nil, the server is queried for each destination.
 	last lastDownloads
 	// lastUploads caches the highest sequence number for each upload ID. If it is nil, the server is queried for
 	// each ID.
 	lastUploads map[string]int
-	// mustJoin is true if an existing transfer was found that may still need to be added to the completion group.
+	// mustJoin is true if an existing transfer is reused and may need to be added to the completion group.
 	mustJoin bool
 }
 
-// acquire creates a transfer, or finds the one created by a previous run of the same command, and starts it.
-// Downloads without an explicit ID are looked up by destination. IDs are never reused, so any other transfer
-// that finished without a result is recreated with the next ID in the series ID, ID-2, ID-3…
+// acquire finds or creates the requested transfer and starts it. Downloads without an explicit ID are looked up by destination.
+// If an earlier transfer cannot be reused, a new one is created with a numeric suffix (ID-2, ID-3 and so on), since IDs must be
+// unique.
 func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, error) {
-	// Give in-flight calls one second to finish after cancellation. An aborted call might start a transfer that
-	// the command then fails to pause.
+	// Let in-flight calls finish after cancellation. Otherwise a transfer could be started without the command knowing about it,
+	// and would not be paused on exit.
 	ctx, cancel := withGrace(ctx, time.Second)
 	defer cancel()
 	deferJoin(want)
@@ -159,8 +157,8 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 	return found, err
 }
 
-// deferJoin prevents an existing transfer from joining the completion group until the command selects it.
-// Otherwise, merely trying the ID of a previously canceled transfer would fail the new group.
+// deferJoin tells the server not to add an existing transfer to the completion group automatically. Otherwise an old, canceled
+// transfer with the same ID would make the group fail.
 func deferJoin(want *pb.Transfer) {
 	if want.GetCompletionGroup() != "" {
 		want.DeferJoin = new(true)
@@ -214,7 +212,7 @@ func (q *acquirer) choose(ctx context.Context, want *pb.Transfer) (acquired, err
 		if err != nil {
 			return acquired{}, err
 		}
-		// A queued or idle transfer fails if its source has changed, so it is safe to treat it as new.
+		// A transfer that has not started yet can be treated as new, because it fails on its own if the source has changed.
 		waits := got.GetStatus() == pb.Transfer_QUEUED || got.GetStatus() == pb.Transfer_IDLE
 		found, err := q.reuse(ctx, got, want, same, n > last && waits)
 		found.leftRunning = same && startsOver(got) && q.mayReadOldVersion(got, want)
@@ -237,8 +235,8 @@ func (q *acquirer) choose(ctx context.Context, want *pb.Transfer) (acquired, err
 	return acquired{}, tooManyTransfers()
 }
 
-// reuse continues the existing transfer t, which has the same ID as want. same indicates that their options
-// match, and isNew that t was just created.
+// reuse continues an existing transfer that has the requested ID. same is true if it has the requested options, and isNew is true
+// if it was just created.
 func (q *acquirer) reuse(ctx context.Context, t, want *pb.Transfer, same, isNew bool) (acquired, error) {
 	if !isNew {
 		switch outdated, err := q.isOutdated(ctx, t, want); {
@@ -264,8 +262,8 @@ func (q *acquirer) reuse(ctx context.Context, t, want *pb.Transfer, same, isNew 
 	return q.revalidateNamed(ctx, t, want)
 }
 
-// lastInSeries returns the highest sequence number among the uploads with the given base ID, or 0 if there are
-// none. Older uploads may have been deleted.
+// lastInSeries returns the highest numeric suffix of any upload with the given base ID, or 0 if there is no such upload. Uploads
+// with lower suffixes may have been deleted.
 func (q *acquirer) lastInSeries(ctx context.Context, base string) (int, error) {
 	if q.lastUploads != nil {
 		return q.lastUploads[base], nil
@@ -276,8 +274,8 @@ func (q *acquirer) lastInSeries(ctx context.Context, base string) (int, error) {
 	return 0, nil
 }
 
-// listUploads returns the highest sequence number for each upload ID, avoiding one call per file. It returns
-// nil if the number of uploads exceeds most, since individual calls are then cheaper.
+// listUploads returns the highest numeric suffix for each upload ID, which avoids one API call per file. It returns nil if there
+// are more than limit uploads, since individual calls are then cheaper.
 func listUploads(ctx context.Context, s *session.Session, most int) (map[string]int, error) {
 	newest := map[string]int{}
 	n := 0
@@ -315,7 +313,7 @@ func (q *acquirer) createOrGet(ctx context.Context, want *pb.Transfer) (got *pb.
 	if err != nil || q.derivedID {
 		return got, false, err
 	}
-	// The node limits the time it spends reading a modified file, so revalidateNamed verifies the checksum instead.
+	// The server may give up on hashing a large modified file, so let revalidateNamed verify the checksum instead.
 	verifies := want.GetDirection() != pb.Transfer_UPLOAD && !want.GetRemoveSource() && declaresChecksum(want)
 	if verifies && conflict.GetReason() == string(errcode.ContentChanged) {
 		return got, true, nil
@@ -354,7 +352,6 @@ func mayResumeUpload(t *pb.Transfer) bool {
 	return !client.Terminal(t.GetStatus()) && t.GetStatus() != pb.Transfer_RUNNING
 }
 
-// runStep performs the action that nextStep selects for t.
 func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (acquired, error) {
 	var err error
 	switch nextStep(t, same, q.start) {
@@ -394,8 +391,8 @@ func conflictAdvice(id string) string {
 		"  or delete its partial data with 'godwit transfer cancel %s'.", id, id)
 }
 
-// resultInPlace reports whether a downloaded file exists and has the expected size, which is all that get
-// checks for its own downloads. With an embedded node it stats the file; otherwise it reads the last byte.
+// resultInPlace reports whether a downloaded file still exists and has the expected size. The content is not verified. Local
+// files are checked with stat, and other files by reading their last byte.
 func resultInPlace(ctx context.Context, s *session.Session, t *pb.Transfer) (bool, error) {
 	size := t.GetProgress().GetBytesDone()
 	if path, isFile := place.FilePath(t.GetDestination().GetUrl()); isFile && s.Embedded() {

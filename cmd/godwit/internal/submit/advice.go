@@ -38,8 +38,7 @@ func (r *Runner) explain(t *pb.Transfer, err error) error {
 	return err
 }
 
-// subjectOf returns the source or destination that an error refers to, or "" if it refers to neither or is
-// ambiguous.
+// subjectOf returns the URL or path that an error refers to, or "" if it cannot be determined.
 func subjectOf(t *pb.Transfer, e *pb.Error) string {
 	source := displaySource(t)
 	destination := displayLocation(t.GetDestination())
@@ -89,7 +88,7 @@ func withSubject(subject, message string) string {
 	return subject + ": " + message
 }
 
-// beginsWithObject reports whether message starts with an object URL whose scheme is omitted.
+// beginsWithObject reports whether message starts with the "bucket/key" part of url.
 func beginsWithObject(message, url string) bool {
 	p := place.Of(url)
 	return p.Scheme().HasBuckets() && strings.HasPrefix(message, p.Name()+":")
@@ -135,8 +134,8 @@ func (r *Runner) adviceFor(t *pb.Transfer, e *client.Error) string {
 // curlRange matches a curl-style URL range such as [1-9] and captures its bounds.
 var curlRange = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\[(\d+|[a-zA-Z])-(\d+|[a-zA-Z])\]`) })
 
-// typedRange returns the [curlRange] match in the URL of an HTTP download, or nil if there is none. With
-// --globoff, brackets are treated literally.
+// typedRange returns the first curl-style range, such as [1-9], in a download URL. It returns nil if there is none or --globoff
+// is set.
 func (r *Runner) typedRange(t *pb.Transfer) []string {
 	url := t.GetSource().GetUrl()
 	if t.GetDirection() == pb.Transfer_UPLOAD || !place.SchemeOf(url).TakesHTTPOptions() || r.App.Given("globoff") {
@@ -226,7 +225,7 @@ func adviceForStatus(t *pb.Transfer) string {
 	return ""
 }
 
-// startsOver reports whether t is known to restart from the beginning if it is interrupted.
+// startsOver reports whether t is known not to be resumable.
 func startsOver(t *pb.Transfer) bool {
 	if protocol := outgoing.Protocol(t.GetUpload().GetChosenProtocol()); protocol != "" {
 		return !protocol.Resumes()
@@ -234,7 +233,7 @@ func startsOver(t *pb.Transfer) bool {
 	return t.GetResponse().GetStatusCode() == http.StatusOK && !t.GetResponse().GetResumable()
 }
 
-// interruptsUnrepeatable reports whether interrupting t now would abort a request that is not safe to retry.
+// unsafeToInterrupt reports whether t is currently sending a non-idempotent request.
 func interruptsUnrepeatable(t *pb.Transfer) bool {
 	u := t.GetUpload()
 	once := u.GetChosenProtocol() == string(outgoing.ProtocolPut) || u.GetChosenProtocol() == string(outgoing.ProtocolPost)
@@ -242,9 +241,8 @@ func interruptsUnrepeatable(t *pb.Transfer) bool {
 	return t.GetStatus() == pb.Transfer_RUNNING && once && !idempotent && u.GetIdempotencyKey() == "" && !u.GetRepeatUnsafe()
 }
 
-// retryCommand returns the command line for manually retrying a request that godwit does not retry
-// automatically. Without a server, a retried transfer would stop as soon as the retry command exits, so it must
-// be removed and recreated instead.
+// retryCommand returns the command that the user can run to retry a transfer manually. Without a server, "transfer retry" would
+// exit before the transfer finishes, so the user is told to remove the transfer and start again.
 func (r *Runner) retryCommand(id string) string {
 	if len(r.Target.Servers) > 0 {
 		return cli.QuoteAll(r.command("retry", id))

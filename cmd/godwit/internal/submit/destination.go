@@ -24,9 +24,8 @@ import (
 // settleTimeout is how long to wait for a previous download to finish moving its file into place.
 const settleTimeout = 10 * time.Second
 
-// acquireDownload resumes the last download to the same destination, even if its options differ (for example, a
-// renewed signed URL, a new token or a corrected host); see [acquirer.mayContinue]. If there is nothing to
-// resume, it creates a new download.
+// acquireDownload resumes the previous download to the same destination, or creates a new one. The previous download may have
+// different options, such as a renewed signed URL or a new token; see [acquirer.mayContinue].
 func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acquired, error) {
 	last, err := q.lastDownloadTo(ctx, want.GetDestination())
 	if err != nil {
@@ -64,17 +63,17 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 	return found, q.checkRecognized(ctx, found.transfer, want)
 }
 
-// interrupt applies --if-newer to a running download, which may be reading an outdated version, and returns the new state. It
-// pauses the download so that the source is checked again on resume. If it is too late to pause, or pausing would discard all
-// progress, it waits for the download to finish instead. A detached command leaves a non-resumable download running, since
-// frequent invocations would keep it from ever finishing. See TestIfNewerAsksAgainForUnfinishedWork.
+// pauseForRecheck pauses a running download so that --if-newer can check whether the source has changed. It returns the updated
+// transfer. If the download cannot be paused or resumed, it waits for it to finish instead. With --detach, non-resumable
+// downloads are left running, since restarting them on every invocation could prevent them from ever finishing. See
+// TestIfNewerAsksAgainForUnfinishedWork.
 func (q *acquirer) interrupt(ctx context.Context, t, want *pb.Transfer) (*pb.Transfer, error) {
 	if !q.mayReadOldVersion(t, want) || (q.detached && startsOver(t)) {
 		return t, nil
 	}
 	pause := q.session.PauseUnattended
 	if commit := commitIn(want.GetHeaders()); commit != "" && commit != commitIn(t.GetResponse().GetHeaders()) {
-		// Keep the previous command from resuming the download before it is pinned to the new commit.
+		// The commit has changed. Pause explicitly so that no other command resumes the download before it is updated.
 		pause = q.session.Pause
 	}
 	if !startsOver(t) {
@@ -102,7 +101,7 @@ func (q *acquirer) awaitEndOrFailure(ctx context.Context, t *pb.Transfer) (last 
 	return last, err
 }
 
-// mayReadOldVersion reports whether t is a running download, started by a previous command, that --if-newer must recheck.
+// mayReadOldVersion reports whether --if-newer is set and t is already running, so it may be downloading an outdated version.
 func (q *acquirer) mayReadOldVersion(t, want *pb.Transfer) bool {
 	return q.onlyNewer && q.start && overwrites(t) && t.GetStatus() == pb.Transfer_RUNNING && numberInSeries(t.GetId(), want.GetId()) != 0
 }
@@ -138,8 +137,8 @@ func (d lastDownloads) add(t *pb.Transfer) {
 	}
 }
 
-// listDownloads fetches all downloads at once, avoiding one call per destination. It returns nil if the number
-// of downloads exceeds most, since individual calls are then cheaper.
+// listDownloads fetches all downloads at once, which avoids one API call per file. It returns nil if there are more than limit
+// downloads, since individual calls are then cheaper.
 func listDownloads(ctx context.Context, s *session.Session, most int) (lastDownloads, error) {
 	found := lastDownloads{}
 	n := 0
@@ -156,8 +155,7 @@ func listDownloads(ctx context.Context, s *session.Session, most int) (lastDownl
 	return found, nil
 }
 
-// useExisting tries to reuse last, the most recent download to the destination, resuming it if necessary. last
-// may be nil.
+// useExisting tries to reuse the previous download to the same destination, resuming it if necessary. last may be nil.
 func (q *acquirer) useExisting(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
 	switch status := last.GetStatus(); {
 	case status == pb.Transfer_COMPLETED:
@@ -214,9 +212,9 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (a
 	return found, err
 }
 
-// settle waits for a running download that is about to finish, and pauses it if no command is attached to it. A
-// download that was interrupted while moving its file into place continues as soon as it receives any request,
-// and restarts if its data was only buffered in memory.
+// waitAndPause waits briefly for a download that is about to finish, and then pauses it unless another command is waiting for it.
+// This is needed because any request resumes a download that was interrupted during its final rename, and the download starts
+// over if its data was only in memory.
 func (q *acquirer) settle(ctx context.Context, last *pb.Transfer) {
 	q.awaitPublishing(ctx, last)
 	if session.Unattended(last) {
@@ -224,7 +222,7 @@ func (q *acquirer) settle(ctx context.Context, last *pb.Transfer) {
 	}
 }
 
-// awaitPublishing waits briefly for a download to move its file into place, unless that step has already failed.
+// awaitPublishing waits briefly for a fully downloaded file to be renamed to its final name. It returns early on failure.
 func (q *acquirer) awaitPublishing(ctx context.Context, last *pb.Transfer) {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
@@ -243,9 +241,8 @@ func hasAllBytes(t *pb.Transfer) bool {
 // isFailing reports whether t has made no progress since its last error.
 func isFailing(t *pb.Transfer) bool { return t.GetStalled() && t.GetError() != nil }
 
-// create creates a transfer with the next unused ID in its series. last is the most recent transfer to the same
-// destination, or nil. IDs of finished transfers are skipped, unless the transfer is newer than last: the node
-// has then just created it for an existing file whose original record had expired.
+// create creates a transfer with the next unused ID suffix. last is the previous transfer to the same destination, or nil. If the
+// server returns a finished transfer that is newer than last, the file already exists and that transfer is returned.
 func (q *acquirer) create(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
 	want = proto.CloneOf(want)
 	base := want.GetId()
@@ -265,7 +262,7 @@ func (q *acquirer) create(ctx context.Context, last, want *pb.Transfer) (acquire
 	return acquired{}, tooManyTransfers()
 }
 
-// numberInSeries returns the position of id in the series BASE, BASE-2, BASE-3…, or 0 if it is not in the series.
+// numberInSeries returns 1 if id equals base, n if id has the form "base-n", and 0 otherwise.
 func numberInSeries(id, base string) int {
 	if id == base {
 		return 1

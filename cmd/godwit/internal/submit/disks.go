@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// If a different disk is now mounted at the same path, the new command uses it and the previous job is canceled. This
-// keeps that job's --then command from processing files from the wrong disk, such as another camera card.
+// needsOtherDisk explains why a job was canceled when a different disk was mounted at the same path. Canceling it prevents its
+// --then command from processing files from the wrong disk.
 
 const needsOtherDisk = "a different disk is now mounted; any partial data remains on the original disk"
 
@@ -29,7 +29,7 @@ func (q *acquirer) cancelForOtherDisk(ctx context.Context, t *pb.Transfer) error
 	return nil
 }
 
-// warnOfOtherDisk prints a warning if starting the sync run m canceled an earlier run.
+// warnOfOtherDisk prints a warning if the previous sync run was canceled because the disk changed.
 func (f syncFollower) warnOfOtherDisk(ctx context.Context, m *pb.Sync) {
 	if m.GetEarlierRun() == 0 {
 		return

@@ -34,8 +34,8 @@ func restartCause(t *pb.Transfer) string {
 	return "the file changed or the server does not support range requests"
 }
 
-// followOne displays progress until the transfer finishes and returns its final state. Unless longRetry is set,
-// it also returns when normal retries are exhausted. The error is from the watch, not the transfer.
+// followOne displays progress until the transfer finishes, and returns its final state. Unless longRetry is set, it also returns
+// once the regular retries are exhausted. A failed transfer is not reported as an error.
 func followOne(ctx context.Context, s *session.Session, found acquired, d progress.Display, longRetry bool) (*pb.Transfer, error) {
 	t := found.transfer
 	restarts := found.restarts
@@ -62,7 +62,7 @@ func followOne(ctx context.Context, s *session.Session, found acquired, d progre
 	return t, nil
 }
 
-// lastReason returns the most recent reason that t was waiting, or "" if it has made progress since.
+// lastReason returns the most recent reason why t was waiting, or "" if it has made progress since then.
 func lastReason(before string, old, t *pb.Transfer) string {
 	if why := progress.Reason(t); why != "" || progress.Position(t) > progress.Position(old) {
 		return why
@@ -114,7 +114,7 @@ func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Tran
 	if err != nil {
 		return r.explain(want, err)
 	}
-	// Watch the transfer while reading it, since reading alone does not resume it if its node exits.
+	// Watch the transfer while reading it, so that it is resumed if the process running it exits.
 	var last *pb.Transfer
 	var followErr error
 	var follower sync.WaitGroup

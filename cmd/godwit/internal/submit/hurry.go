@@ -19,21 +19,21 @@ import (
 // that check if the server is unreachable, and download the file again in the background.
 
 const (
-	// hurriedWait is how long a detached command keeps retrying a server that has never responded.
+	// quickCheckTimeout is how long to keep retrying an unresponsive server when --detach is set.
 	hurriedWait = 3 * time.Second
-	// hurriedResponse is the HTTP response timeout for a detached command.
+	// quickResponseTimeout is the HTTP response timeout when --detach is set.
 	hurriedResponse = 10 * time.Second
 )
 
-// hurry limits the retries of a detached command. It is safe for concurrent use.
+// quickCheck limits the time spent checking servers for changes when --detach is set. It is safe for concurrent use.
 type hurry struct {
 	deadline time.Time
-	// answered is the set of hosts that have responded at least once. Later rejections only mean that they are
-	// busy, and giving up on them would download the rest of a long list again.
+	// reachable is the set of hosts that have responded at least once. They are retried past the deadline when they throttle
+	// requests, since giving up would cause the remaining files to be downloaded again.
 	answered sync.Map
 }
 
-// newHurry returns the retry limiter for a detached command, or nil if the command is not detached.
+// newQuickCheck returns a quickCheck, or nil if --detach is not set.
 func (r *Runner) newHurry() *hurry {
 	if !r.Detached() {
 		return nil
@@ -41,13 +41,13 @@ func (r *Runner) newHurry() *hurry {
 	return &hurry{deadline: time.Now().Add(hurriedWait)}
 }
 
-// mayHurry reports whether the check for changes may be skipped. The download then overwrites the file
-// unconditionally, so the file must have been written by godwit: the check might have preserved any other file.
+// maySkipCheck reports whether it is safe to download the file again without checking the source for changes. This is the case
+// only if the file has not been modified locally, since it will be overwritten.
 func (q *acquirer) mayHurry(last, want *pb.Transfer) bool {
 	return q.hurry != nil && q.onlyNewer && q.derivedID && isUntouchedResult(localFile(q.session, want), last)
 }
 
-// isUntouchedResult reports whether the file at path is unmodified since last downloaded it. path may be empty.
+// isUnmodified reports whether the file at path is unchanged since it was downloaded. path may be empty.
 func isUntouchedResult(path string, last *pb.Transfer) bool {
 	if last.GetStatus() != pb.Transfer_COMPLETED || last.GetSkipped() {
 		return false
@@ -56,7 +56,7 @@ func isUntouchedResult(path string, last *pb.Transfer) bool {
 	return err == nil && info.Size() == last.GetProgress().GetBytesDone() && !disk.ChangeTime(info).After(last.GetFinishTime().AsTime())
 }
 
-// findInHurry is like [acquirer.findResult], but returns nil if the server is unreachable; see [acquirer.mayHurry].
+// findQuickly is like [acquirer.findResult], but gives up and returns nil if the server is unreachable.
 func (q *acquirer) findInHurry(ctx context.Context, want *pb.Transfer) (found *pb.Transfer, err error) {
 	h := q.hurry
 	limitResponseTime(want)

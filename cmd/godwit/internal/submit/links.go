@@ -12,9 +12,8 @@ import (
 // maxLinks is the maximum number of symlinks that Linux follows when resolving a path.
 const maxLinks = 40
 
-// linksFirst splits transfers into rounds so that each local symlink is moved before its target. If there are
-// no symlinks, it returns a single round. With --detach and a server, a round does not wait for the previous
-// one.
+// linksFirst splits transfers into rounds so that local symlinks are moved before their targets. If there are no symlinks, it
+// returns a single round. The order is not guaranteed if --detach is used with a server.
 func linksFirst(all []*outcome) [][]*outcome {
 	if !slices.ContainsFunc(all, func(o *outcome) bool { return o.want.Options.GetRemoveSource() }) {
 		return [][]*outcome{all}

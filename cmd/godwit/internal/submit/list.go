@@ -16,9 +16,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// chunkSize is the number of transfers created per call, which is the API maximum. The smaller watchedChunkSize
-// is used when each chunk is followed on its own watch stream, since the stream must read the record of every
-// transfer that starts before it opens.
+// chunkSize is the maximum number of transfers that the API can create in one call. watchedChunkSize is used instead if the
+// transfers are watched. It is smaller because a new watch has to load every transfer that has already started.
 const (
 	chunkSize        = 1000
 	watchedChunkSize = 256
@@ -27,7 +26,7 @@ const (
 // maxListedDownloads limits the number of previous downloads cached in memory, at about 3 KiB each.
 const maxListedDownloads = 20_000
 
-// maxHints limits the number of transfers retained for their hints. Every file may have one, but only one is printed.
+// maxHints limits the number of finished transfers that are kept in memory in order to print a hint.
 const maxHints = 1000
 
 // RunAll runs a list of transfers concurrently. It clears the slice so that finished requests can be garbage collected.
@@ -108,8 +107,8 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 	return cmp.Or(logErr, err)
 }
 
-// runRounds runs the transfers in a list. If interrupted, it returns the unsubmitted ones, unless they rely on
-// the command for ordering or file names.
+// runRounds runs all transfers in the list. If it is interrupted, it returns the entries that can still be submitted later. This
+// excludes entries that must run in order or whose file names are not known yet.
 func (r *Runner) runRounds(ctx context.Context, l *listRun) (rest []*outcome) {
 	if ctx.Err() != nil {
 		return nil
@@ -144,7 +143,7 @@ func (r *Runner) isReported(t *pb.Transfer) bool {
 type listRun struct {
 	// completed is called once for each watched transfer that completes.
 	completed func(*pb.Transfer)
-	// reported reports whether a transfer's full state must be retained.
+	// reported reports whether a transfer must be kept in memory for the final report.
 	reported func(*pb.Transfer) bool
 	results  *results
 	log      *resultLog
@@ -156,12 +155,11 @@ type listRun struct {
 	paced    bool
 	// ordered is true if transfers must be created one at a time, in list order.
 	ordered bool
-	// mayRevise allows rejected transfers to be retried. printsIDs is true if the report lists all IDs.
+	// mayRevise allows retrying rejected transfers with a modified request. printsIDs is true if all IDs are printed at the end.
 	mayRevise, printsIDs bool
-	// brief omits details for transfers with nothing to report; they are only counted.
+	// brief saves memory by only counting successful transfers instead of keeping their details.
 	brief bool
-	// maxListed limits the number of previous transfers to fetch. listed is true once fetching them has been
-	// attempted.
+	// maxListed is the maximum number of previous transfers to prefetch. listed is true once the prefetch has been attempted.
 	maxListed int
 	listed    bool
 }
@@ -172,7 +170,7 @@ func (l *listRun) runInOrder(ctx context.Context, all []*outcome) {
 	}
 }
 
-// runBeforeLeaving runs a round and waits for it despite --detach, since symlinks must be moved before their targets.
+// runBeforeLeaving runs transfers and waits for them even if --detach is set. It is used to move symlinks before their targets.
 func (l *listRun) runBeforeLeaving(ctx context.Context, round []*outcome) {
 	l.wait = true
 	l.run(ctx, round)
@@ -270,10 +268,10 @@ func (l *listRun) acquireAll(ctx context.Context, chunk []*outcome) {
 	_ = g.Wait() // the functions return no errors
 }
 
-// acquirerFor returns an acquirer preloaded with the previous transfers relevant to want. If only is non-nil,
-// it is the sole download to the destination.
+// acquirerFor returns an acquirer with its cache of previous transfers filled. If only is not nil, the cache contains just that
+// transfer.
 func (l *listRun) acquirerFor(ctx context.Context, want *Request, only *pb.Transfer) acquirer {
-	// Ignore listing errors; they will recur for the first transfer.
+	// Errors can be ignored here, because the per-transfer lookups will report them.
 	switch {
 	case only != nil:
 		q := l.acquirer
@@ -290,8 +288,8 @@ func (l *listRun) acquirerFor(ctx context.Context, want *Request, only *pb.Trans
 	return l.acquirer
 }
 
-// createNew creates all downloads to new destinations in a single call, leaving other transfers to acquire. It
-// returns the transfers that an identical request has already completed.
+// createNew creates all downloads with new destinations in a single API call, and skips all other transfers. It returns the
+// downloads that were already complete.
 func (l *listRun) createNew(ctx context.Context, chunk []*outcome) map[*outcome]*pb.Transfer {
 	if l.acquirer.onlyNewer || l.acquirer.continueFile {
 		return nil
@@ -343,7 +341,7 @@ func (l *listRun) trim(o *outcome) {
 	}
 }
 
-// follow watches transfers until all have finished, recording their states and removing them from the backlog.
+// follow watches transfers until all have finished, and records their results.
 func (l *listRun) follow(ctx context.Context, all []*outcome) {
 	incomplete := make(map[string]*outcome, len(all))
 	for _, o := range all {
@@ -384,7 +382,7 @@ func (l *listRun) end(ctx context.Context, o *outcome, t *pb.Transfer) {
 	l.settle(o)
 }
 
-// settle logs a final outcome exactly once and frees any data not needed for the report.
+// settle logs the result of a finished transfer once, and frees any data that is not needed for the final report.
 func (l *listRun) settle(o *outcome) {
 	if o.logged || !o.ended() {
 		return

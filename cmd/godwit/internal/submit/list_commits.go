@@ -62,18 +62,19 @@ func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Requ
 	}
 }
 
-// handsOver reports whether the transfers outlive the command, in which case a hub outage must not block or fail it.
+// outlivesCommand reports whether the transfers continue after the command exits. In that case, the command should succeed even
+// if the repository server is unavailable.
 func (r *Runner) handsOver() bool { return r.Detached() || r.NoStart }
 
-// chooseCommit returns the commit to download files from. It returns "" if all files already exist, or on an
-// error that the transfers will report themselves. If previous downloads are kept, their commit is used.
+// chooseCommit returns the commit to download files from. If some files were already downloaded and will be kept, it returns
+// their commit. It returns "" if all files exist, or after an error that the transfers will report anyway.
 func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repository string, files []*Request, retries func(*client.Error) bool) (string, error) {
 	if !r.AsksServers && !overwrites(files[0].Options) {
 		isMissing := func(file *Request) bool {
 			_, err := os.Lstat(localFile(s, file.Message()))
 			return err != nil
 		}
-		// If all files exist, skip querying the hub, even if their records have expired or have no commit.
+		// Avoid querying the server if all files exist, even if their commit is unknown.
 		commit, err := begunCommit(ctx, s, repository, files)
 		if commit != "" || err != nil || (!r.ContinueFile && !slices.ContainsFunc(files, isMissing)) {
 			return commit, err
@@ -95,7 +96,8 @@ func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repositor
 	return "", nil
 }
 
-// begunCommit returns the commit used by the latest download of these files that is unfinished or still on disk, or "".
+// previousCommit returns the commit used by an earlier download of these files, or "" if there is none. Completed downloads are
+// considered only if their files still exist.
 func begunCommit(ctx context.Context, s *session.Session, repository string, files []*Request) (commit string, _ error) {
 	listed := map[string]bool{}
 	for _, want := range files {

@@ -21,7 +21,7 @@ type resultLog struct {
 	printLine func(string)
 	// report and failed may be nil.
 	report, failed *os.File
-	// failedPath is the path that failed is renamed to once it is complete.
+	// failedPath is the final path of the --save-failed file.
 	failedPath string
 
 	mu sync.Mutex // guards err and the output
@@ -55,8 +55,9 @@ func (r *Runner) openLog() (_ *resultLog, err error) {
 	return g, nil
 }
 
-// openFailed opens a temporary file next to path, with mode 0600 since entries may contain secrets. Writing to path directly
-// could destroy the input file in a crash, or leave a misleading empty list. Symlinks and pipes are written directly.
+// openFailed creates a temporary file for --save-failed, which is renamed to path when complete. This keeps the old file intact
+// after a crash, since it may also be the input file. Symlinks and pipes are written directly. The file mode is 0600 because URLs
+// may contain secrets.
 func (g *resultLog) openFailed(path string) (err error) {
 	g.failedPath = path
 	if info, err := os.Lstat(path); err != nil || info.Mode().IsRegular() {

@@ -19,14 +19,14 @@ type outcome struct {
 	want *Request
 	// index is the request's position in the list.
 	index int
-	// state points to the shared notBegun value until [outcome.activate] is called, to save memory.
+	// To save memory, state points to a shared zero value until [outcome.activate] is called.
 	*state
 }
 
 // notBegun is the initial state shared by all outcomes. It must not be modified.
 var notBegun = new(state)
 
-// activate gives o its own state so that it can be modified.
+// activate allocates the outcome's state. It must be called before the state is modified.
 func (o *outcome) activate() {
 	if o.state == notBegun {
 		o.state = new(state)
@@ -35,7 +35,7 @@ func (o *outcome) activate() {
 
 // state tracks the progress of one transfer in a list.
 type state struct {
-	// id is empty until the transfer is found or created. status and position come from the latest update.
+	// id is the transfer ID, or "" if the transfer has not been created yet. status and position hold its latest progress.
 	id       string
 	position int64
 	status   pb.Transfer_Status
@@ -44,14 +44,13 @@ type state struct {
 	done, skipped bool
 	// unchanged is true if the server confirmed that the source has not changed.
 	unchanged bool
-	// leftRunning is copied from [acquired.leftRunning].
+	// leftRunning is true if --if-newer was not applied because the download is still running.
 	leftRunning bool
-	// logged is true once the final result has been passed to the [resultLog]. printed is true once the failure
-	// has been printed.
+	// logged is true once the result has been written to the report. printed is true once the error has been printed.
 	logged, printed bool
 	// resumed is the number of bytes transferred by previous commands.
 	resumed int64
-	// last is the most recent state, or nil if the other fields are sufficient.
+	// last is the latest state of the transfer. It is set to nil to save memory when it is no longer needed.
 	last *pb.Transfer
 	err  error
 	// why is the reason that the transfer is waiting; see [lastReason].
@@ -114,7 +113,7 @@ func (o *outcome) path() string {
 	return place.RedactLocation(o.want.Destination()) + o.want.Options.GetUpload().GetName()
 }
 
-// message returns the transfer to print for -o json, or nil. It is never nil for a failed line of an input file.
+// message returns the transfer to include in JSON output, or nil. Failed entries from an input file are always included.
 func (o *outcome) message() *pb.Transfer {
 	t := o.last
 	if o.done && o.err == nil {

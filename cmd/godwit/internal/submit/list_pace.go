@@ -13,16 +13,17 @@ import (
 	"godwit/transfer/place"
 )
 
-// A queued transfer uses ten times as much memory as its list entry, so long lists are paced: new transfers are created as others finish.
+// A queued transfer uses ten times as much memory as a list entry. For long lists, transfers are therefore created gradually as
+// others finish.
 
 const (
-	// Each host may use an eighth of the free part of sharedBacklog, so that stalled hosts cannot starve the
-	// others. A host always gets at least minHostBacklog, until the total reaches maxBacklog.
+	// These constants limit the number of unfinished transfers. To keep a slow host from starving the others, each host may use
+	// only 1/8 of the remaining sharedBacklog, but at least minHostBacklog. The total never exceeds maxBacklog.
 	sharedBacklog  = 8192
 	minHostBacklog = 16
 	maxBacklog     = 12288
-	// Each chunk needs its own watch stream, so a partial chunk is delayed by paceDelay plus delayPerWatch for
-	// each stream that is still open.
+	// To limit the number of open watch streams, a partially filled chunk is delayed by paceDelay, plus delayPerWatch for each
+	// open stream.
 	paceDelay     = 100 * time.Millisecond
 	delayPerWatch = 10 * time.Millisecond
 )
@@ -30,9 +31,9 @@ const (
 // serverMemory is the amount of memory assumed for a server, since servers do not report it.
 const serverMemory = 8 << 30
 
-// isPaced reports whether transfers are created incrementally. A server receives the whole list at once, since
-// it continues without the command. A piped list would be lost if the command were killed, so it is paced only
-// when necessary. An unpaced list is rejected if it would make the node run out of memory on every start.
+// isPaced reports whether to create transfers gradually to save memory. This is never done with a server, which must be able to
+// finish the list on its own. It is avoided for piped input, which would be lost if the command were killed. isPaced returns an
+// error if the list must be queued at once but does not fit in memory.
 func (r *Runner) isPaced(all []*Request, embedded bool, own config.Memory) (bool, error) {
 	memory := cmp.Or(own.Limit, own.Machine)
 	if !embedded {
@@ -53,8 +54,8 @@ func (r *Runner) isPaced(all []*Request, embedded bool, own config.Memory) (bool
 		"Split the list into smaller parts. For downloads, this limit applies only with --detach, --no-start or groups.")
 }
 
-// mayWait reports whether creating the transfer can be deferred. Group members cannot, since they determine when the group's
-// tasks run. Local copies and moves cannot, since they would keep modifying files after an interrupt while the rest is saved.
+// mayWait reports whether the transfer can be created later. Only plain downloads can. Groups need all of their members up front,
+// and local copies and moves could keep modifying files after an interrupt.
 func (r *Request) mayWait() bool {
 	return r.isDownload() && r.Options.GetGroup() == "" && r.Options.GetCompletionGroup() == ""
 }
@@ -63,16 +64,18 @@ func (r *Request) mayWait() bool {
 type backlog struct {
 	// hasSpace is signaled when enough transfers have finished to fill another chunk.
 	hasSpace chan struct{}
-	// ordered treats all entries as having the same host, which preserves their order.
+	// ordered disables per-host limits so that the list order is preserved.
 	ordered bool
 
 	mu sync.Mutex // guards the fields below
 	// hostOf maps each unfinished transfer to its host. perHost counts the transfers per host.
 	hostOf  map[*outcome]string
 	perHost map[string]int
-	// ended counts the transfers finished since the last chunk. watches counts the unfinished chunks.
+	// ended is the number of transfers that finished since the last chunk was submitted. watches is the number of open watch
+	// streams.
 	ended, watches int
-	// unread is the rest of the list. postponed holds earlier entries whose hosts were at their limit.
+	// unread holds the entries that have not been processed yet. postponed holds those that were skipped due to the per-host
+	// limit.
 	unread    []*outcome
 	postponed map[string][]*outcome
 }

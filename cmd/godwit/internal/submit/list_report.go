@@ -14,7 +14,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// report prints the results of all transfers and returns the command's error. all holds the outcomes still retained.
+// report prints the results of all transfers and returns the command's error.
 func (r *Runner) report(ctx context.Context, s *session.Session, results *results, all []*outcome, elapsed time.Duration) error {
 	total := len(results.outcomes)
 	list := &pb.ListTransfersResponse{}
@@ -34,7 +34,7 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 	}
 	r.reportNotAsked(s, all, list)
 	if ctx.Err() == nil && !r.Detached() {
-		// Routine outcomes were already discarded, so treat every destination as possibly written.
+		// Successful transfers are no longer in memory, so check all destinations.
 		DismissWarnings(ctx, s, func(string) bool { return true })
 		r.markListSeen(ctx, s, all)
 	}
@@ -70,7 +70,7 @@ func someFailed(failed, total int) error {
 	return &cli.Error{Code: cli.CodeSomeFailed, Message: fmt.Sprintf("%d of %d transfers failed", failed, total)}
 }
 
-// stopError annotates the cause of an interrupt with the reason that an unfinished transfer was waiting.
+// stopError adds the reason why a transfer has not finished to a timeout error.
 func stopError(cause error, all []*outcome) error {
 	for _, o := range all {
 		switch {

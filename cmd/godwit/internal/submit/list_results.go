@@ -10,7 +10,7 @@ import (
 // results holds the outcomes of a list. To save memory, outcomes with nothing to report are only counted.
 type results struct {
 	mu sync.Mutex
-	// outcomes contains nil for each entry that was added to counted.
+	// outcomes holds the result of each list entry. Entries are set to nil once they have been added to the totals in counted.
 	outcomes []*outcome
 	counted  progress.ListSummary
 	// first is the first request, or nil. All requests share the same command-line options.
@@ -34,7 +34,7 @@ func newResults(all []*Request) *results {
 // isSingle reports whether the list consists of one valid request. If so, the command returns its error directly.
 func (r *results) isSingle() bool { return len(r.outcomes) == 1 && r.first != nil }
 
-// release counts and discards the outcome of a completed transfer, unless it is needed for the report.
+// release adds a completed transfer to the totals and frees its memory, unless it is needed for the final report.
 func (r *results) release(o *outcome) {
 	if o.last != nil || o.err != nil {
 		return
@@ -45,19 +45,19 @@ func (r *results) release(o *outcome) {
 	r.outcomes[o.index] = nil
 }
 
-// kept returns a new slice of the outcomes that have not been released, in list order.
+// kept returns the outcomes that are still in memory, in list order.
 func (r *results) kept() []*outcome {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(r.outcomes), func(o *outcome) bool { return o == nil })
 }
 
-// unsubmitted is like kept, but returns only the outcomes for which no transfer has been created.
+// unsubmitted returns the entries for which no transfer has been created yet.
 func (r *results) unsubmitted() []*outcome {
 	return slices.DeleteFunc(r.kept(), func(o *outcome) bool { return o.id != "" || o.ended() || o.want.notes().Err != nil })
 }
 
-// summary returns the totals for kept and released outcomes. It must not be called while transfers are being watched.
+// summary returns the totals for the whole list. It must not be called while transfers are being watched.
 func (r *results) summary(kept []*outcome) progress.ListSummary {
 	sum := r.counted
 	if sum.Kept+sum.Moved == 0 && r.first != nil {

@@ -10,9 +10,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// mayReportMove reports whether the completed transfer done can satisfy the requested move. A move that was
-// already reported is not reused unless the user specifies its ID; the command then fails because the source is
-// missing.
+// mayReportMove reports whether an earlier, completed move can be reported as the result of this command. Unless the user
+// specified an ID, each move is reported only once, so repeating it fails because the source no longer exists.
 func (q *acquirer) mayReportMove(done, want *pb.Transfer) bool {
 	if !done.GetRemoveSource() || numberInSeries(done.GetId(), want.GetId()) == 0 {
 		return false
@@ -35,8 +34,8 @@ func (r *Runner) printAllWarnings(all []*pb.Transfer) {
 	}
 }
 
-// acknowledgeMoves marks completed moves as reported. It skips moves with warnings, which only the user may
-// dismiss.
+// acknowledgeMoves records that completed moves were reported to the user. Moves with warnings are skipped, because the user must
+// dismiss those explicitly.
 func (r *Runner) acknowledgeMoves(ctx context.Context, s *session.Session, all ...*pb.Transfer) {
 	var ids []string
 	for _, t := range all {

@@ -25,7 +25,7 @@ const (
 	// maxNameRequests and maxHostNameRequests limit concurrent file name lookups, in total and per host.
 	maxNameRequests     = 128
 	maxHostNameRequests = 16
-	// hurriedRetries is the retry limit for errors other than throttling when the whole list is blocked on a lookup.
+	// blockingRetries is the number of retries for a lookup that blocks the whole list. It does not apply to throttling errors.
 	hurriedRetries = 2
 )
 
@@ -38,7 +38,8 @@ type NameAsker struct {
 	turns     chan struct{}
 }
 
-// NewNameAsker returns a NameAsker that calls waiting before each retry. If longRetry is set, it retries as a transfer would.
+// NewNameAsker returns a NameAsker that calls waiting before each retry. If longRetry is set, it uses the transfer's full retry
+// limit.
 func (r *Runner) NewNameAsker(s *session.Session, longRetry bool, waiting func(error, time.Duration)) *NameAsker {
 	a := &NameAsker{session: s, longRetry: longRetry, perHost: maxHostNameRequests, waiting: waiting, turns: make(chan struct{}, maxNameRequests)}
 	if r.InOrder {
@@ -60,13 +61,13 @@ type Answer struct {
 
 // Naming tracks the file name lookups for one host.
 type Naming struct {
-	// Answers is valid once Await has returned true.
+	// Answers holds the lookup results. It must not be read until Await returns true.
 	Answers []Answer
-	// Apply stores the names or errors in the requests. It is called for each [Notes.Naming] in a list.
+	// Apply copies the lookup results to the requests. It is called once the lookups have finished.
 	Apply func()
 
 	done chan struct{}
-	// failure is the last error that exhausted its retries, or nil. It is cleared on success.
+	// failure is the error of the last lookup that failed after all retries. It is reset to nil when a lookup succeeds.
 	failure atomic.Pointer[client.Error]
 	// served is true once any lookup has succeeded.
 	served atomic.Bool
@@ -158,7 +159,8 @@ func IsBusy(err error) bool {
 	return ok && refusal.Busy
 }
 
-// runWhenNamed starts one goroutine per host to run the entries that are waiting for file names, and returns the others.
+// runWhenNamed runs entries in the background once their file names have been looked up, using one goroutine per host. It returns
+// the entries whose names are already known.
 func (l *listRun) runWhenNamed(ctx context.Context, hosts *sync.WaitGroup, all []*outcome) []*outcome {
 	unnamed := map[*Naming][]*outcome{}
 	all = slices.DeleteFunc(all, func(o *outcome) bool {

@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// Running get again keeps the existing download without contacting the server. All output formats note that it may be stale.
+// Messages shown when an existing download is kept without checking the server for changes.
 
 const (
 	notAskedText    = "the server was not asked for changes"
@@ -25,7 +25,7 @@ func (r *Runner) skipsServer(want *pb.Transfer) bool {
 	return fromServer && !asks && !declaresChecksum(want)
 }
 
-// notAsked returns the suffix that tells the user that the server was not checked for changes, or "".
+// notAsked returns a message suffix saying that the server was not checked for changes, or "" if it was checked.
 func (r *Runner) notAsked(want *pb.Transfer) string {
 	if !r.skipsServer(want) {
 		return ""
@@ -36,15 +36,15 @@ func (r *Runner) notAsked(want *pb.Transfer) string {
 	return "; " + notAskedText + useIfNewer
 }
 
-// noteNotAsked prints the notice to standard error, for commands that print only IDs to standard output.
+// noteNotAsked prints a status message to standard error, unless the output format is JSON or YAML.
 func (r *Runner) noteNotAsked(what, why string) {
 	if !r.App.Structured() {
 		r.note(what + ": " + why)
 	}
 }
 
-// WithNotAsked returns a copy of t with the [cli.CodeNotAsked] warning added. The node does not store this
-// warning, since it applies to one invocation rather than to the transfer.
+// WithNotAsked returns a copy of t with a warning that the server was not checked for changes. The warning applies only to the
+// current command and is not stored.
 func WithNotAsked(t *pb.Transfer) *pb.Transfer {
 	t = proto.CloneOf(t)
 	t.SourceNotAsked = new(true)
@@ -52,7 +52,8 @@ func WithNotAsked(t *pb.Transfer) *pb.Transfer {
 	return t
 }
 
-// reportNotAsked flags downloads that were kept without checking the server, both in printed and in the background ticket.
+// reportNotAsked adds a warning to each download that was kept without checking the server for changes. The warning is also
+// passed on to the background worker.
 func (r *Runner) reportNotAsked(s *session.Session, all []*outcome, printed *pb.ListTransfersResponse) {
 	ids := map[string]bool{}
 	running := 0

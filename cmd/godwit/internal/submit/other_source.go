@@ -17,11 +17,11 @@ import (
 	"godwit/transfer/place"
 )
 
-// The destination may already be in use by a download from a different source. Changing that download's source
-// would report success to its callers for a file they never received. The command therefore creates a new
-// transfer, and the node either cancels the old one or rejects the new one; see transfer.State.DisplacementBy.
+// If another URL is already being downloaded to the same destination, that download is not modified, since anyone waiting for it
+// would get the wrong file. Instead, a new transfer is created, and the server either cancels the old one or rejects the new one;
+// see transfer.State.DisplacementBy.
 
-// mayContinue reports whether last, an unfinished or failed download to the same destination, can be updated to match want.
+// mayContinue reports whether an unfinished or failed download can be resumed with the options in want.
 func (q *acquirer) mayContinue(ctx context.Context, last, want *pb.Transfer) (bool, error) {
 	otherUser := place.OtherUser(last.GetSourceUserKey(), sourceUserKey(want))
 	if !otherUser && numberInSeries(last.GetId(), want.GetId()) > 0 {
@@ -34,7 +34,7 @@ func (q *acquirer) mayContinue(ctx context.Context, last, want *pb.Transfer) (bo
 	case otherUser:
 		return false, nil
 	case !q.detached && !wasDetached && last.GetError() != nil:
-		// On a server, a download with a mistyped host keeps retrying after its command is interrupted.
+		// Ignore the host when comparing, since the user may be correcting a typo while the old download is still retrying.
 		want = withHostOf(last, want)
 	}
 	return q.hasSameSource(ctx, last, want)
@@ -76,7 +76,7 @@ func (q *acquirer) hasSameSource(ctx context.Context, last, want *pb.Transfer) (
 	return !found.GetSourceChanged(), nil
 }
 
-// explainRefusal returns a more specific error if the download was rejected due to a conflict with last, which may be nil.
+// explainRefusal returns a more helpful error if the destination is in use by another download. last may be nil.
 func (q *acquirer) explainRefusal(ctx context.Context, last *pb.Transfer, err error) error {
 	conflicts := []errcode.Code{errcode.DestBusy, errcode.DestExists, errcode.NameCollision}
 	if last == nil || client.Terminal(last.GetStatus()) || !slices.Contains(conflicts, errcode.Code(client.CodeOf(err))) {
@@ -90,9 +90,9 @@ func (q *acquirer) explainRefusal(ctx context.Context, last *pb.Transfer, err er
 	}
 }
 
-// takeName is like whileBusy, but handles name collisions. If a different URL already uses the server-provided
-// file name, --if-newer overwrites the file, since the URL may differ only in a timestamp or session ID. Lists
-// never overwrite, since retrying failed entries would destroy the files of other entries.
+// withNameConflictRetry is like whileBusy, but also handles file name conflicts. With --if-newer, it overwrites a file that was
+// downloaded from a different URL, since the URLs may differ only in a timestamp or session ID. This is disabled for URL lists,
+// where one entry could overwrite the file of another.
 func (q *acquirer) takeName(ctx context.Context, want *pb.Transfer, call func() (*pb.Transfer, error)) (*pb.Transfer, error) {
 	t, err := q.whileBusy(ctx, want, call)
 	isListed := want.GetRefusePage()

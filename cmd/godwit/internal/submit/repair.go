@@ -14,8 +14,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// Repair describes a change that a transfer or sync needs before a retry can succeed. The zero value means that
-// no fix is known.
+// Repair is a suggested fix for a failed transfer or sync. The zero value means that no fix is known.
 type Repair struct {
 	// Hint describes the problem.
 	Hint string
@@ -34,9 +33,9 @@ var wantsPassword = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`; it has refused [^;]*the password|no password (and no key to try|was given)$`)
 })
 
-// hasOwnAdvice reports whether an error message includes a hint that must not be combined with others, since it may
-// refer to different credentials (after a redirect or on a jump host). The hint for a rejected password does not count,
-// since it assumes the password was correct. urls lists the URLs that may appear in the message.
+// hasOwnAdvice reports whether an error message already includes a hint. No other hint should be added then, since the error may
+// be about a redirect target or jump host. Hints about rejected passwords are ignored, because they assume that the password is
+// correct. urls lists the URLs that may appear in the message.
 func hasOwnAdvice(reason, message string, urls ...string) bool {
 	aboutPassword := reason == string(errcode.PasswordRefused)
 	if reason == "" {
@@ -109,8 +108,8 @@ func ExplainListing(a *cli.App, at *pb.Endpoint, err error) error {
 	return repairOfRemoteLogin(a, at, &pb.Error{Code: e.Code, Reason: &e.Reason, Message: e.Message, WebErrorStatus: e.WebErrorStatus}).Explain(a, err)
 }
 
-// repairOfRemoteLogin returns a fix only if a remote's credentials were rejected and none were passed as flags.
-// The default hint suggests --user, which has no effect on a remote with stored credentials.
+// repairOfRemoteLogin suggests a fix if the stored credentials of a remote were rejected. It replaces the default hint to use
+// --user, which does not apply to remotes.
 func repairOfRemoteLogin(a *cli.App, end *pb.Endpoint, e *pb.Error) Repair {
 	repair := repairAt(end, e)
 	if repair.Hint != needsLogin || end.GetRemote() == "" || a.Given("user") || a.Given("key") {
@@ -125,7 +124,7 @@ func serversOf(m *pb.Sync) []*pb.Endpoint {
 	return slices.DeleteFunc(ends, func(end *pb.Endpoint) bool { return !place.SchemeOf(end.GetUrl()).HasHost() })
 }
 
-// repairBetween returns the fix for a server-to-server sync, where the error does not say which server denied access.
+// repairBetween suggests a fix for a sync between two servers. The error does not indicate which of them denied access.
 func repairBetween(from, to *pb.Endpoint, e *pb.Error, set []string) Repair {
 	const hint = "the source or destination requires valid credentials"
 	switch {
@@ -145,7 +144,7 @@ func loginHint(end *pb.Endpoint) string {
 	return needsLogin
 }
 
-// repairAt returns the fix for an error at one endpoint. Step is set only if the endpoint is a configured remote.
+// repairAt suggests a fix for an error at the source or destination. It includes a command only for configured remotes.
 func repairAt(end *pb.Endpoint, e *pb.Error) Repair {
 	code := errcode.Code(e.GetCode())
 	scheme := place.SchemeOf(end.GetUrl())

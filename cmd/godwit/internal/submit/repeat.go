@@ -17,12 +17,12 @@ import (
 	"godwit/transfer/place"
 )
 
-// When a command is run again, the node decides whether an existing upload or move already satisfies it.
+// This file checks whether an earlier upload or move is still up to date when a command is run again.
 
 // slowComparison is the file size in bytes at which a status message is printed before comparing.
 const slowComparison = 64 << 20
 
-// compareRepeated asks the node to compare want with t, which has the same source and destination.
+// compareRepeated asks the server whether the existing transfer t is still up to date for the request want.
 func (q *acquirer) compareRepeated(ctx context.Context, t, want *pb.Transfer) (*pb.FindResultResponse, error) {
 	same := proto.CloneOf(want)
 	same.Id = t.GetId()
@@ -57,15 +57,15 @@ func (q *acquirer) isOutdated(ctx context.Context, t, want *pb.Transfer) (bool, 
 	return found.GetSourceChanged(), err
 }
 
-// readsLocalFile reports whether a copy has opened or fully read its local source. A copy that was interrupted
-// while moving its file into place does not read the source again.
+// readsLocalFile reports whether a copy has already opened its local source file. This includes copies that were interrupted
+// after reading the whole file, since they do not read it again.
 func readsLocalFile(t *pb.Transfer) bool {
 	reads := t.GetStatus() == pb.Transfer_RUNNING || (session.Unattended(t) && hasAllBytes(t))
 	return reads && t.GetResponse() != nil && place.SchemeOf(t.GetSource().GetUrl()).IsLocal()
 }
 
-// readsReplacedFile reports whether the running copy t is reading an outdated version of its source. An open
-// file stays readable after it is replaced, so reusing t would silently produce the old content.
+// readsReplacedFile reports whether the source file was replaced after t opened it. In that case, t would still copy the old
+// content and must not be reused.
 func (q *acquirer) readsReplacedFile(ctx context.Context, t, want *pb.Transfer) bool {
 	if !readsLocalFile(t) || numberInSeries(t.GetId(), want.GetId()) == 0 {
 		return false

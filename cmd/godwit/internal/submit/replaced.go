@@ -12,16 +12,16 @@ import (
 	"godwit/transfer/request"
 )
 
-// acknowledgeReplaced dismisses a failed upload once its replacement has been created, so that status does not
-// suggest a command that was already run. t may be nil.
+// acknowledgeReplaced dismisses a failed upload after it has been replaced, so that the status command no longer reports it. t
+// may be nil.
 func (q *acquirer) acknowledgeReplaced(ctx context.Context, t, next *pb.Transfer) {
 	if isObsoleteFailure(t, next) {
 		_, _ = q.session.Acknowledge(ctx, t.GetId()) // on error, the user can still dismiss it manually
 	}
 }
 
-// isObsoleteFailure reports whether t is a failed upload that can be ignored because next rewrites the same file. This
-// excludes POST requests, which may carry different content, and failed moves, which may have renamed the source.
+// isObsoleteFailure reports whether the failed upload t is superseded by next. POST requests are never superseded, since their
+// content may differ. Neither are moves that may have already renamed the source.
 func isObsoleteFailure(t, next *pb.Transfer) bool {
 	puts := outgoing.Protocol(t.GetUpload().GetChosenProtocol()).AppendsName() && outgoing.Idempotent(t.GetMethod())
 	writesFile := puts || !place.SchemeOf(t.GetDestination().GetUrl()).TakesHTTPOptions()

@@ -10,14 +10,14 @@ import (
 	"godwit/transfer/place"
 )
 
-// Request is a compact representation of a transfer request; requests in a list share their options. Keep this
-// struct small: each byte adds a megabyte for a long list. See TestMemoryOfALongList.
+// Request is a memory-efficient representation of a transfer request. Keep this struct small, since a list can contain millions
+// of requests. See TestMemoryOfALongList.
 type Request struct {
 	// Source is the source URL.
 	Source string
 	// name is the destination URL without the [details.folder] prefix.
 	name string
-	// Options holds all fields not stored in this struct or in details. It must not be modified.
+	// Options holds the remaining transfer options. It is shared between requests and must not be modified.
 	Options *pb.Transfer
 	details *details
 	// Notes may be nil.
@@ -28,10 +28,10 @@ type Request struct {
 	AutoName bool
 }
 
-// maxFolders limits the size of [details.folders], which is retained until the whole list finishes.
+// maxFolders limits the size of the per-folder cache, which is kept until the whole list finishes.
 const maxFolders = 100_000
 
-// details is immutable, since [Request.WithURLs] shares it between requests.
+// details holds additional request fields. It may be shared between requests and must not be modified.
 type details struct {
 	// folder is the prefix of the destination URL.
 	folder string
@@ -53,7 +53,7 @@ type Notes struct {
 	Text string
 	// Repeats lists the line numbers of duplicate entries.
 	Repeats []int
-	// Naming is non-nil while the destination file name is being looked up.
+	// Naming is the pending file name lookup, or nil.
 	Naming *Naming
 }
 
@@ -64,7 +64,6 @@ func (r *Request) notes() Notes {
 	return *r.Notes
 }
 
-// more returns a copy of the details.
 func (r *Request) more() details {
 	if r.details == nil {
 		return details{}
@@ -72,7 +71,7 @@ func (r *Request) more() details {
 	return *r.details
 }
 
-// ID returns the transfer ID. It is as expensive as [Request.Message].
+// ID returns the transfer ID. It builds the full protobuf message, so avoid calling it in hot paths.
 func (r *Request) ID() string { return r.Message().GetId() }
 
 // Destination returns the destination URL.
@@ -99,9 +98,8 @@ func (r *Request) SetExpectedSize(size int64) {
 	r.details.expectedSize = &size
 }
 
-// WithURLs returns a new request with the same options and body as r. setID is called to compute its ID on
-// demand. To save memory, requests for the same folder share everything but the source and name, and the name
-// is usually a substring of the source. WithURLs is not safe for concurrent use.
+// WithURLs returns a copy of r with a different source and destination. setID is called lazily to compute the ID. To save memory,
+// requests for the same folder share most of their data. WithURLs is not safe for concurrent use.
 func (r *Request) WithURLs(source, destination string, setID func(*pb.Transfer)) *Request {
 	folders := r.details.folders
 	if folders == nil {

@@ -10,14 +10,13 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Result is the final result of a transfer or sync run. Foreground commands and background workers both use it,
-// so --detach does not affect the reported outcome.
+// Result is the final result of a transfer or sync run. It is the same whether the job ran in the foreground or the background.
 type Result struct {
 	// Name is the job's display name. Status is the value for GODWIT_STATUS.
 	Name, Status string
 	// Err is the error that a foreground command exits with, or nil if the job completed.
 	Err error
-	// Attention is the job's attention field. If Err is nil, it is a warning.
+	// Attention describes a problem that requires user action, if any. It is only a warning if Err is nil.
 	Attention *pb.Error
 }
 
@@ -33,8 +32,8 @@ func TransferResult(t *pb.Transfer) Result {
 	return v
 }
 
-// stillWaiting returns the error for a job that keeps retrying after the command stops waiting. Existing
-// scripts expect a failure at this point. stop is the command line that cancels the job.
+// stillWaiting returns the error for a job that has exhausted its regular retries but keeps retrying in the background. The
+// command still fails for compatibility with existing scripts. stop is the command that cancels the job.
 func stillWaiting(cause *pb.Error, stop string) error {
 	e := &cli.Error{
 		Code:    cause.GetCode(),
@@ -44,8 +43,8 @@ func stillWaiting(cause *pb.Error, stop string) error {
 	return cli.WithExit(e, cli.ExitOf(client.CodeCanceled))
 }
 
-// LeftWaiting is like stillWaiting, but for a foreground job, which stops when the command exits. resume is the
-// command line that continues the job in the background.
+// LeftWaiting returns the error for a foreground job that is still retrying when the command exits. resume is the command that
+// continues the job in the background.
 func LeftWaiting(cause *pb.Error, resume string) error {
 	e := &cli.Error{
 		Code:    cause.GetCode(),

@@ -17,7 +17,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// retryPolicy returns a policy that retries the errors selected by retries, up to the transfer's retry limit.
+// retryPolicy returns a policy with the transfer's retry limit. The retries function decides which errors are retried.
 func retryPolicy(want *pb.Transfer, retries func(*client.Error) bool) retry.Policy {
 	policy := retry.Policy{Retries: request.DefaultRetries}
 	if want.Retries != nil {
@@ -29,7 +29,7 @@ func retryPolicy(want *pb.Transfer, retries func(*client.Error) bool) retry.Poli
 	return policy
 }
 
-// withRetries calls ask, retrying according to [retryPolicy] and printing a message before each retry.
+// withRetries calls fn and retries it on failure, printing a message before each retry.
 func (q *acquirer) withRetries(ctx context.Context, want *pb.Transfer, retries func(*client.Error) bool, ask func() error) error {
 	why := ""
 	policy := retryPolicy(want, retries)
@@ -61,7 +61,7 @@ func InspectWhileBusy(
 
 func isTemporary(e *client.Error) bool { return errcode.Code(e.Code).Retryable() }
 
-// isUnreachable reports whether err is a temporary or DNS error that a background job can wait out. err may be nil.
+// isUnreachable reports whether err is a temporary error or a DNS error. err may be nil.
 func isUnreachable(err error) bool {
 	code := errcode.Code(client.CodeOf(err))
 	return code.Retryable() || code == errcode.DNS

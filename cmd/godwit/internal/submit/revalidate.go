@@ -49,16 +49,16 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (acq
 	return found, err
 }
 
-// revalidateNamed is like revalidate, but for a download with a user-specified ID, which cannot be run again.
+// revalidateNamed is like revalidate, but for downloads with a user-specified ID.
 func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer) (acquired, error) {
 	if q.onlyNewer {
 		return q.findResult(ctx, done, want)
 	}
-	// If the file is missing, the node has already rejected the ID, unless it looks like a derived ID.
+	// The server normally rejects the request if the file is missing, but not if the ID looks like a generated one.
 	if inPlace, err := verifyResult(ctx, q.session, done, want); err != nil || !inPlace {
 		return acquired{}, err
 	}
-	// A skipped download from a server has no recorded version to compare against.
+	// If the download was skipped, there is no saved version to compare the source against.
 	unrecorded := done.GetSkipped() && (keptWhatExisted(done) || !hasStoredSource(want))
 	if unrecorded || !q.asksSource(done, want) {
 		return acquired{transfer: done, done: true}, nil
@@ -68,8 +68,8 @@ func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer)
 	return found, err
 }
 
-// asksSource reports whether to check the source for changes even though overwriting is not allowed. Requests
-// with a custom method or a body are never resent for this purpose.
+// shouldCheckSource reports whether to check the source for changes when overwriting is disabled. Requests with a custom method
+// or a body are never sent again just for this check.
 func (q *acquirer) asksSource(last, want *pb.Transfer) bool {
 	onlyReads := want.GetMethod() == "" && len(want.GetBody()) == 0 && want.GetBodySource() == nil
 	had := commitIn(last.GetResponse().GetHeaders())
@@ -80,8 +80,8 @@ func (q *acquirer) asksSource(last, want *pb.Transfer) bool {
 
 func hasStoredSource(t *pb.Transfer) bool { return place.SchemeOf(t.GetSource().GetUrl()).IsStore() }
 
-// checkRecognized returns an error if the remote source is newer than the existing file. It is used when the
-// node matched the file to an expired download without contacting the server.
+// checkRecognized returns an error if the source is newer than the existing file. It is needed when the download was skipped
+// without contacting the source, because the file was downloaded before.
 func (q *acquirer) checkRecognized(ctx context.Context, recognized, want *pb.Transfer) error {
 	if !recognized.GetSkipped() || hasStoredSource(want) || !q.asksSource(recognized, want) {
 		return nil
@@ -94,7 +94,7 @@ func (q *acquirer) checkRecognized(ctx context.Context, recognized, want *pb.Tra
 	return &cli.Error{Code: string(errcode.DestExists), Message: cli.ShownPlace(want.GetDestination().GetUrl()) + " already exists"}
 }
 
-// sourceUserKey returns the [place.End.UserKey] of the download's source.
+// sourceUserKey returns a hash of the user name for the download's source.
 func sourceUserKey(want *pb.Transfer) string {
 	source := sourceOf(want)
 	return source.UserKey()
@@ -154,8 +154,7 @@ func localFile(s *session.Session, t *pb.Transfer) string {
 	return path
 }
 
-// throughAbsoluteLink resolves the destination if it is an absolute symlink, since the node does not follow
-// those.
+// resolveAbsoluteLink resolves the destination if it is an absolute symlink, since transfers do not follow those.
 func throughAbsoluteLink(s *session.Session, t *pb.Transfer) *pb.Transfer {
 	link := localFile(s, t)
 	if target, err := os.Readlink(link); err != nil || !filepath.IsAbs(target) {

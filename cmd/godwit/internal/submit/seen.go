@@ -12,8 +12,8 @@ import (
 
 // This file acknowledges failures and warnings that were already shown to the user or are obsolete.
 
-// MarkSeen acknowledges the failures and warnings of finished transfers if standard error is a terminal.
-// Otherwise, as in a pipe or cron job, the user may not have seen them, so they stay flagged.
+// MarkSeen acknowledges the errors and warnings of finished transfers. It does nothing unless standard error is a terminal, since
+// the user may not see the output of a script or cron job.
 func MarkSeen(ctx context.Context, a *cli.App, s *session.Session, ended ...*pb.Transfer) {
 	if !cli.IsTerminal(a.Stderr) {
 		return
@@ -30,7 +30,7 @@ func MarkSeen(ctx context.Context, a *cli.App, s *session.Session, ended ...*pb.
 	_ = acknowledge(ctx, s, ids) // on error (such as a read-only token), they stay flagged
 }
 
-// markListSeen is like [MarkSeen] for a list. For long lists, only the IDs of failed transfers are available.
+// markListSeen calls [MarkSeen] for all transfers in a list.
 func (r *Runner) markListSeen(ctx context.Context, s *session.Session, all []*outcome) {
 	var ended []*pb.Transfer
 	for _, o := range all {
@@ -83,8 +83,9 @@ func dismissWarningsAfter(ctx context.Context, s *session.Session, ended *pb.Tra
 	DismissWarnings(ctx, s, func(destination string) bool { return destination == ended.GetDestination().GetUrl() })
 }
 
-// isWarningObsolete reports whether a later download replaced the file, or the user acknowledged the same warning for
-// the previous download. Otherwise a server that always triggers the warning would require attention after every run.
+// isWarningObsolete reports whether a download's warning can be dismissed automatically. This is the case if the file has since
+// been replaced, or if the user already acknowledged the same warning for the previous download. This avoids repeating a warning
+// that occurs every time.
 func isWarningObsolete(ctx context.Context, s *session.Session, flagged *pb.Transfer) bool {
 	to := flagged.GetDestination()
 	completed := &pb.ListTransfersRequest{

@@ -27,14 +27,13 @@ type Runner struct {
 	Quiet  progress.Verbosity
 	// Verbose prints each file, even if Quiet is set.
 	Verbose bool
-	// CustomID is true if the user specified the ID. FromStdin is true if the source is standard input, in which
-	// case running the command again cannot resume the transfer.
+	// CustomID is true if the user specified the ID. FromStdin is true if the source is standard input.
 	CustomID, FromStdin bool
 	// PipedList is true if the list of transfers was read from standard input or another pipe.
 	PipedList bool
 	// OnlyNewer keeps an existing file if it is up to date, even if there is no record of downloading it.
 	OnlyNewer bool
-	// AsksServers enables comparing a completed download with its source even if the source is remote.
+	// CheckRemote enables checking the server for changes before reusing a completed download.
 	AsksServers bool
 	// ContinueFile resumes a download from a partial file left by another program.
 	ContinueFile bool
@@ -44,7 +43,7 @@ type Runner struct {
 	InOrder bool
 	// ReportFile and FailedFile are the paths given by --report and --save-failed, if any.
 	ReportFile, FailedFile string
-	// LaterID is the ID that the download would have if it had been created before its file name was known. It may be empty.
+	// LaterID is an optional alternative ID. It matches earlier downloads that were created before the file name was known.
 	LaterID string
 	// Revise, if non-nil, is called after all transfers in a list have finished, for each one that failed with
 	// status 400, 401 or 403. If it modifies the request and returns true, the transfer is retried once.
@@ -142,7 +141,7 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 	return r.finish(found.transfer, last, time.Since(started))
 }
 
-// StayIf disables --detach if there is no server and the command starts no transfers, as in a dry run.
+// DisableDetachIf turns off --detach if startsNothing is true and no server is used. It is intended for dry runs.
 func (r *Runner) StayIf(startsNothing bool) {
 	if startsNothing && len(r.Target.Servers) == 0 {
 		if r.Target.Detach.HasThen() {
@@ -187,8 +186,8 @@ func (r *Runner) alreadyDone(s *session.Session, found acquired, want *pb.Transf
 	})
 }
 
-// asSkipped returns a copy of t marked as skipped, so that scripts can distinguish an already complete transfer
-// from a new one. Moves are returned unchanged, since for them the field means that the source was not moved.
+// asSkipped returns a copy of t marked as skipped, so that scripts can tell that it was already complete. Moves are returned
+// unchanged, because a skipped move means that the source was not moved.
 func asSkipped(t *pb.Transfer) *pb.Transfer {
 	if t.GetRemoveSource() {
 		return t
@@ -211,7 +210,7 @@ func (r *Runner) printHint(t *pb.Transfer) {
 // printWarnings prints the warnings of a completed transfer, even with --quiet.
 func (r *Runner) printWarnings(name string, t *pb.Transfer) {
 	r.printHint(t)
-	// URLs with timestamps trigger this warning on every run, so suppress it to avoid cron mail. The transfer stays flagged.
+	// This warning occurs every time for URLs that contain a timestamp. Suppress it with --quiet to avoid repeated cron emails.
 	recurs := slices.ContainsFunc(t.GetWarnings(), func(w *pb.Error) bool { return w.GetCode() == string(errcode.NameCollision) })
 	if recurs && r.Quiet.Quiet && !cli.IsTerminal(r.App.Stderr) {
 		return

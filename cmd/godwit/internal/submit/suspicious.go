@@ -16,10 +16,11 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// A download with a content warning never counts as up to date: running the command again downloads the file again.
+// A download that completed with a warning about its content is never considered up to date, and is repeated on the next
+// invocation.
 
-// holdsSuspiciousResult reports whether the destination still contains a file that the same command downloaded
-// with a content warning. last is the most recent download to the destination, or nil.
+// holdsSuspiciousResult reports whether the destination file comes from an earlier download with a warning about its content.
+// last is the previous download to the destination, or nil.
 func (q *acquirer) holdsSuspiciousResult(ctx context.Context, last, want *pb.Transfer) bool {
 	n := numberInSeries(last.GetId(), want.GetId())
 	if n == 0 || want.GetRemoveSource() {
@@ -35,7 +36,7 @@ func (q *acquirer) holdsSuspiciousResult(ctx context.Context, last, want *pb.Tra
 	return inPlace
 }
 
-// isSuspicious reports whether a download completed with a content warning, or is an HTML page that version
+// isSuspicious reports whether a completed download may have the wrong content. It also detects HTML error pages that version
 // 0.6.0 saved without a warning.
 func (q *acquirer) isSuspicious(ctx context.Context, last, want *pb.Transfer) bool {
 	if last.GetStatus() != pb.Transfer_COMPLETED {

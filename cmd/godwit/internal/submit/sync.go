@@ -24,7 +24,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Without a server, the command polls the webhook task every taskPoll, for up to taskTimeout.
+// Polling interval and timeout for webhook delivery when running without a server.
 const (
 	taskPoll    = 20 * time.Millisecond
 	taskTimeout = 40 * time.Second
@@ -79,9 +79,8 @@ func syncsWithWebhook(ctx context.Context, s *session.Session) (names []string) 
 	return names
 }
 
-// RunSyncOnce is like [RunSync], but deletes the sync afterwards unless there is something to resume or report.
-// The sync is kept until the next invocation if the command is detached (it holds the result) or if it has a
-// warning that the user has not seen.
+// RunSyncOnce is like [RunSync], but deletes the sync afterwards. The sync is kept if it can be resumed, if --detach is set, or
+// if it has a warning that the user has not seen yet.
 func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync) error {
 	if err := r.checkSourceBeforeLeaving(ctx, s, want); err != nil {
 		return err
@@ -90,8 +89,8 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 	if want.GetDryRun() {
 		return runSync(ctx, r, s, want, true, nil)
 	}
-	// Remove any sync that a previous command kept for its result. A finished move would hide a missing source,
-	// and a finished copy would mistake a deleted destination for an unmounted disk. See sync_attention.txtar.
+	// Start fresh by removing any finished sync left by a previous command. Its saved state would hide a missing source, or make
+	// a deleted destination look like an unmounted disk. See sync_attention.txtar.
 	var earlier *pb.Sync
 	r.removeFinishedSync(ctx, s, want.GetName(), func(m *pb.Sync) bool {
 		earlier = m
@@ -108,8 +107,8 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 	return runSync(ctx, r, s, want, true, earlier)
 }
 
-// repeatsSeenWarning reports whether the run's only warning is one that the user already acknowledged for
-// earlier, which may be nil. The node cannot check this itself, since the earlier sync was deleted.
+// repeatsSeenWarning reports whether m has the same warnings as an earlier sync that the user already acknowledged. The check is
+// done on the client because the earlier sync has been deleted. earlier may be nil.
 func repeatsSeenWarning(m, earlier *pb.Sync) bool {
 	bothCompleted := m.GetStatus() == pb.Sync_COMPLETED && earlier.GetStatus() == pb.Sync_COMPLETED
 	sameLinks := m.GetCounts().GetSkippedLinks() == earlier.GetCounts().GetSkippedLinks()
@@ -117,7 +116,7 @@ func repeatsSeenWarning(m, earlier *pb.Sync) bool {
 	return bothCompleted && same && m.GetAttention() != nil && earlier.GetAcknowledgeTime() != nil
 }
 
-// removeFinishedSync deletes a one-off sync if it has nothing to resume and unwanted returns true.
+// removeFinishedSync deletes a temporary sync if it has finished and shouldRemove returns true.
 func (r *Runner) removeFinishedSync(ctx context.Context, s *session.Session, name string, unwanted func(*pb.Sync) bool) {
 	if ctx.Err() != nil || s.InBackground().Syncs[name] { // a background worker would treat a deleted sync as canceled
 		return
@@ -143,8 +142,8 @@ var (
 // ErrEmptyServer is returned if a command that removes files is given an empty --server, such as an unset variable.
 var ErrEmptyServer = cli.Usagef("--server must not be empty when removing files; specify the service URL, or omit --server to run locally")
 
-// SyncCommand configures cmd to call start and then watch the sync run. works indicates that start starts or
-// resumes the run, in which case the command must drive it if there is no server.
+// SyncCommand sets up cmd to call start and then display the sync's progress. executes is true if start starts or resumes the
+// sync, rather than just looking it up.
 func SyncCommand(r *Runner, cmd *cobra.Command, works bool, start func(*session.Session, context.Context, string) (*pb.Sync, error)) *cobra.Command {
 	a := r.App
 	r.AddFlags(cmd)
@@ -200,8 +199,8 @@ func SyncCommand(r *Runner, cmd *cobra.Command, works bool, start func(*session.
 	return cmd
 }
 
-// SyncResult adjusts the exit code of a command that runs or watches a sync. For these commands, exit code 5
-// guarantees that all files were copied, so other conflicts are mapped to the general failure code.
+// SyncResult adjusts the exit code for sync commands. They reserve exit code 5 for runs that copied all files but need approval,
+// so other conflicts use the general failure code.
 func SyncResult(err error) error {
 	if err == nil {
 		return nil
@@ -217,9 +216,9 @@ func SyncResult(err error) error {
 type syncFollower struct {
 	*Runner
 	session *session.Session
-	// works is true if this command drives the run when there is no server.
+	// executes is true if this command runs the sync itself when there is no server, rather than just watching it.
 	works bool
-	// again is the command line that resumes the run. If it is empty, "sync resume" is suggested.
+	// rerunCommand is the command to suggest for resuming the sync. It defaults to "sync resume".
 	again string
 	// listsFiles is true if the files were selected with --files-from.
 	listsFiles bool
@@ -227,14 +226,13 @@ type syncFollower struct {
 	strict bool
 	// once is true if the sync and its report are deleted after the run completes.
 	once bool
-	// removed is the sync left by the previous invocation of the same command, or nil.
+	// previous is the deleted sync from the previous invocation of the same command, or nil.
 	removed *pb.Sync
 	// onlyFailed is true if the run retries only the files that failed.
 	onlyFailed bool
-	// leavesPaused stops waiting when the user pauses the run.
+	// stopOnPause makes the command stop waiting if the user pauses the sync.
 	leavesPaused bool
-	// waiting is called on each update while the run keeps retrying through an outage. If it is nil, the command
-	// returns instead.
+	// onRetrying is called for each update while the sync is retrying during an outage. If it is nil, the command stops waiting.
 	waiting func(Result)
 }
 
@@ -292,7 +290,7 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 
 // acknowledge tells the node that the user has seen the run's failure or warning.
 func (f syncFollower) acknowledge(ctx context.Context, m *pb.Sync) {
-	// These conditions still require user action after being seen, or may have hidden another warning.
+	// Never acknowledge these codes automatically. They require user action or may be hiding another warning.
 	lasting := []errcode.Code{errcode.NeedsApproval, errcode.WorkPaused, errcode.SyncOverdue, errcode.SyncSilent}
 	code := errcode.Code(m.GetAttention().GetCode())
 	if m.GetStatus() == pb.Sync_COMPLETED && f.session.InBackground().Syncs[m.GetName()] {
@@ -303,8 +301,7 @@ func (f syncFollower) acknowledge(ctx context.Context, m *pb.Sync) {
 	}
 }
 
-// label returns the name to display for a sync. For a temporary sync, whose name is of no use afterwards, it
-// returns the command name.
+// label returns the name to display for a sync. Temporary syncs use the command name, since they are deleted afterwards.
 func (f syncFollower) label(m *pb.Sync) string {
 	if f.once && m.GetStatus() == pb.Sync_COMPLETED && !m.GetDryRun() {
 		return f.App.Command.Name()
@@ -312,7 +309,7 @@ func (f syncFollower) label(m *pb.Sync) string {
 	return m.GetName()
 }
 
-// awaitAllEvents keeps the embedded node running until it has tried to deliver the webhook events for runs.
+// awaitAllEvents waits until webhook delivery has been attempted for all runs. It does nothing if a server is used.
 func (f syncFollower) awaitAllEvents(ctx context.Context, runs []*pb.Sync) {
 	for _, run := range runs {
 		if f.session.Embedded() && run.GetTask() != "" {
@@ -321,9 +318,8 @@ func (f syncFollower) awaitAllEvents(ctx context.Context, runs []*pb.Sync) {
 	}
 }
 
-// awaitOpenTasks waits for the sync's tasks that have not been attempted yet, and for earlier events that an
-// outbox run is retrying. Stopping the node during delivery would send them twice. It skips own, which the
-// caller already waited for.
+// awaitOpenTasks waits for the sync's pending notifications, except for the task with the ID own. With --outbox, it also waits
+// for those that are being retried. Exiting during a delivery would cause it to be sent twice.
 func (f syncFollower) awaitOpenTasks(ctx context.Context, m *pb.Sync, own string) {
 	for t, err := range f.session.Tasks(ctx, pb.Task_PENDING, pb.Task_RUNNING) {
 		if err == nil && t.GetSync() == m.GetName() && t.GetId() != own && (t.GetError() == nil || m.GetOutbox()) {
@@ -332,7 +328,7 @@ func (f syncFollower) awaitOpenTasks(ctx context.Context, m *pb.Sync, own string
 	}
 }
 
-// awaitEvents waits for each webhook event of a run. Moving many files produces several events.
+// awaitEvents waits for all webhook events of a sync run. Large runs are split into several events.
 func (f syncFollower) awaitEvents(ctx context.Context, first string) {
 	for part := 1; ; part++ {
 		f.awaitTask(ctx, f.session, syncs.EventID(first, part))
@@ -364,8 +360,8 @@ func (f syncFollower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, ea
 		case err != nil:
 			return nil, nil, err
 		case f.orphaned(last):
-			// The node moves to another process when its host command exits. This must not count as a delay, or a mirror would require
-			// approval just because another command ran concurrently; see TestSyncThatOutlivesAnotherCommandHasNotWaited.
+			// The process that was running the sync has exited, so continue it here. Unlike a resume, this does not count as a
+			// delay, which could make deletions require approval. See TestSyncThatOutlivesAnotherCommandHasNotWaited.
 			if m, err = f.session.ContinueSync(ctx, m.GetName()); err != nil {
 				return nil, nil, err
 			}
@@ -379,7 +375,7 @@ func (f syncFollower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, ea
 	}
 }
 
-// orphaned reports whether this command must resume the run because the process hosting the node exited.
+// orphaned reports whether the sync was paused because the process running it exited, so this command should take over.
 func (f syncFollower) orphaned(m *pb.Sync) bool {
 	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil && f.session.Embedded() && f.works
 }

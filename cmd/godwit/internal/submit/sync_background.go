@@ -15,8 +15,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// checkSourceBeforeLeaving rejects a detached sync whose local source does not exist, so that the user notices
-// right away. Unfinished moves are exempt, since they may have renamed the source.
+// checkSourceExists returns an error if --detach is set and the local source does not exist, so that the command fails
+// immediately. The check is skipped for unfinished syncs, since a move may have already renamed the source.
 func (r *Runner) checkSourceBeforeLeaving(ctx context.Context, s *session.Session, want *pb.Sync) error {
 	path, isFile := place.FilePath(want.GetTemplate().GetSource().GetUrl())
 	if !r.Detached() || !s.Embedded() || !isFile {
@@ -31,10 +31,9 @@ func (r *Runner) checkSourceBeforeLeaving(ctx context.Context, s *session.Sessio
 	return &cli.Error{Code: string(errcode.SourceMissing), Message: cli.ShownPath(path) + " does not exist"}
 }
 
-// KeepSyncGoing drives a sync run, and any runs requested in the meantime, on behalf of a background worker
-// until the last one finishes, fails or is paused by the user. It returns the given run, or a later run that
-// superseded it. It calls waiting while a run keeps retrying through an outage. inherited indicates that the
-// run was unattended for an unknown time, such as after a crash.
+// KeepSyncGoing runs a sync in the background worker until it finishes, fails or is paused, including any runs requested in the
+// meantime. It returns the result of the given run, or of a later run that superseded it. waiting is called while the sync is
+// retrying during an outage. inherited is true if the sync was taken over from another process, for example after a crash.
 func KeepSyncGoing(
 	ctx context.Context, r *Runner, s *session.Session, run background.SyncRun, inherited bool, waiting func(Result),
 ) (*pb.Sync, error) {
@@ -56,14 +55,15 @@ func KeepSyncGoing(
 		if canceled := canceledForOtherDisk(append(earlier, last), run.Run); canceled != nil {
 			return canceled, nil
 		}
-		// Ignore later partial runs, which may not cover the failed files (see TestWorkerReportsItsOwnRun). Also
-		// ignore a run that replaced a dropped one, since it uses a different disk or different settings.
+		// A later run replaces the result only if it covers all files (see TestWorkerReportsItsOwnRun) and uses the same disk and
+		// settings.
 		dropped := result.GetReason() == syncs.ReasonDropped
 		if result == nil || (!last.GetPartial() && !isUpToDate(result) && !dropped) {
 			f.requireListed(last)
 			result = last
 		}
-		// A resumed run is followed by a second run that lists the source again. The ticket records only the first.
+		// After resuming, the sync runs once more to pick up changes. Check for that run too, since the worker was not told about
+		// it.
 		m, err = s.Sync(ctx, run.Name)
 		if err == nil && (client.SyncActive(last) || m.GetRun() <= last.GetRun()) {
 			return result, nil
@@ -72,12 +72,12 @@ func KeepSyncGoing(
 	return nil, err
 }
 
-// isUpToDate reports whether a run completed and counts as a successful sync. Resumed runs do not count.
+// isUpToDate reports whether a sync run completed successfully. Resumed runs are excluded, since their file list may be stale.
 func isUpToDate(m *pb.Sync) bool {
 	return m.GetStatus() == pb.Sync_COMPLETED && (m.GetPartial() || !m.GetSuccessTime().AsTime().Before(m.GetFinishTime().AsTime()))
 }
 
-// CurrentRun returns the sync with the current state of the given run. Run 0 selects the most recently requested run.
+// CurrentRun returns the status of a sync for the given run number. If run is 0, the latest run is used.
 func CurrentRun(ctx context.Context, s *session.Session, name string, run int32) (m *pb.Sync, err error) {
 	for m, err = range s.WatchSync(ctx, name, run) {
 		break

@@ -11,12 +11,12 @@ import (
 	"godwit/transfer/place"
 )
 
-// deleteOnReadHintDelay is how long a sync must run before the hint about delete-on-read servers is shown.
+// deleteOnReadHintDelay is how long to wait before showing a hint about servers that delete files after they are read.
 const deleteOnReadHintDelay = 5 * time.Second
 
-// deleteOnReadHint decides when to print the hint about delete-on-read servers.
+// deleteOnReadHint shows a hint if a sync is throttled because the server may delete files after they are read.
 type deleteOnReadHint struct {
-	// due is the earliest time for the next query to the node.
+	// due is the earliest time for the next check.
 	due   time.Time
 	given bool
 }
@@ -25,7 +25,7 @@ type syncExplainer interface {
 	ExplainSync(ctx context.Context, name string) (*pb.ExplainSyncResponse, error)
 }
 
-// applies reports whether the limit for delete-on-read servers is slowing down the run. It returns true at most once.
+// applies reports whether the hint should be shown now. It returns true at most once.
 func (h *deleteOnReadHint) applies(ctx context.Context, node syncExplainer, m *pb.Sync) bool {
 	overSSH := func(at *pb.Endpoint) bool { return place.SchemeOf(at.GetUrl()).SSH }
 	usesSFTP := overSSH(m.GetTemplate().GetSource()) || overSSH(m.GetTemplate().GetDestination())

@@ -15,7 +15,7 @@ import (
 // maxExamined limits the number of missing paths that are inspected to build a hint.
 const maxExamined = 20
 
-// lackedPaths returns the number of listed paths that were not found in the source.
+// missingPaths returns the number of explicitly requested paths that were not found in the source.
 func (f syncFollower) lackedPaths(m *pb.Sync) int32 {
 	if f.listsFiles || m.GetFilter().GetFileCount() > 0 || m.GetAttention().GetCode() == string(errcode.ListedMissing) {
 		return m.GetCounts().GetVanished()
@@ -67,8 +67,8 @@ func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
 	return e
 }
 
-// requireListed marks a strict run as incomplete if a listed path was missing. The node normally does this, but
-// for syncs created by version 0.6.0 the strict flag is stored only in the background ticket.
+// requireListed marks the run as incomplete if a required path is missing. This is normally done by the server, and is only
+// needed for syncs created by version 0.6.0.
 func (f syncFollower) requireListed(m *pb.Sync) {
 	mayBeIdle := (m.GetRemoveSource() || m.GetOutbox()) && m.GetRun() > 1
 	lacked := f.lackedPaths(m)

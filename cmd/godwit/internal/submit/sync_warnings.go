@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// printRunWarnings prints a run's warnings, including those about skipped symlinks. With --quiet, symlinks that
-// a previous run also skipped are omitted to avoid repeated cron mail. The sync stays flagged.
+// printRunWarnings prints the warnings of a sync run. With --quiet, it omits warnings about symlinks that were also skipped last
+// time, to avoid repeated cron emails.
 func (f syncFollower) printRunWarnings(ctx context.Context, m *pb.Sync) {
 	links := m.GetCounts().GetSkippedLinks()
 	unattended := f.Quiet.Quiet && !cli.IsTerminal(f.App.Stderr) // on a terminal, the warning gets marked as seen

@@ -23,11 +23,11 @@ const VerboseUsage = "print a line for each file that is copied, deleted or remo
 // changesPoll is the minimum interval between polls for changed files while a sync is running.
 const changesPoll = 250 * time.Millisecond
 
-// maxEarlyRemovals limits the number of removed source files printed before the run finishes. Removed marker
-// files may also be deferred until the end.
+// maxEarlyRemovals limits the number of removed source files that are printed while the sync is running. The rest, which may
+// include marker files, are printed at the end.
 const maxEarlyRemovals = 100_000
 
-// fileOutput returns the writer for --verbose. Standard output is reserved if the format is JSON or YAML.
+// fileOutput returns the writer for --verbose output. This is standard error if the output format is JSON or YAML.
 func (r *Runner) fileOutput() io.Writer {
 	if r.App.Structured() {
 		return r.App.Stderr
@@ -53,7 +53,7 @@ func (r *Runner) fileLister(display progress.Display) func(*pb.Transfer) {
 	}
 }
 
-// changeLister prints each file that a sync run copies, deletes or removes exactly once, as batches finish.
+// changeLister prints each file that a sync copies or deletes, while the sync is running. Each file is printed only once.
 type changeLister struct {
 	*Runner
 	session *session.Session
@@ -62,11 +62,12 @@ type changeLister struct {
 	// run is the run number, or 0 if not yet known.
 	run int32
 
-	// All copies up to the path lastCopy have been printed, except those in later, which had failed or were still changing.
+	// lastCopy is the last copied path that was printed. later holds earlier paths that were not printed because the files failed
+	// or were still changing.
 	lastCopy string
 	later    map[string]bool
-	// gone counts the printed deletions and removals, and lastGone is their greatest path. Deletions happen in
-	// path order, but sources may be removed in several passes, so removed tracks each printed removal.
+	// gone is the number of deleted files printed so far, and lastGone is the last of them in sort order. Source files may be
+	// removed out of order, so they are tracked individually in removed.
 	gone     int32
 	lastGone string
 	removed  map[string]bool

@@ -15,8 +15,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// verifyKept verifies a file that a version 0.6.0 node skipped without checking because of --if-exists skip.
-// Newer nodes check the file themselves and report its size.
+// verifyKept verifies the size and checksums of a file that was skipped by --if-exists skip. This is only needed for version
+// 0.6.0 servers, since newer ones do it themselves.
 func verifyKept(ctx context.Context, s *session.Session, t, want *pb.Transfer) error {
 	if !keptWhatExisted(t) || t.GetDirection() == pb.Transfer_UPLOAD || t.GetProgress().GetBytesDone() > 0 {
 		return nil

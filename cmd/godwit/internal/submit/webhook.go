@@ -25,14 +25,15 @@ func (r *Runner) describeWebhook(want *pb.Transfer, found acquired) {
 	}
 }
 
-// AwaitWebhook keeps the embedded node running until it has tried to deliver the webhook for t, which may be nil.
+// AwaitWebhook waits until delivery of the transfer's webhook has been attempted. It does nothing if a server is used or t is
+// nil.
 func (r *Runner) AwaitWebhook(ctx context.Context, s *session.Session, t *pb.Transfer) {
 	if t.GetWebhook() != nil && t.GetFinishTime() != nil && s.Embedded() {
 		r.awaitTask(ctx, s, transfer.WebhookTaskID(t.GetId(), t.GetFinishTime().AsTime()))
 	}
 }
 
-// awaitTask keeps the embedded node running until the task has been attempted at least once and is not running.
+// awaitTask waits until the task has finished at least one attempt, and prints a warning if it failed.
 func (r *Runner) awaitTask(ctx context.Context, s *session.Session, id string) {
 	ctx, cancel := context.WithTimeout(ctx, taskTimeout)
 	defer cancel()
