@@ -229,12 +229,12 @@ func (m *machine) do(e Effect) { m.effects = append(m.effects, e) }
 
 func (m *machine) persist() {
 	m.Persisted = m.c.Now
-	m.PersistedBytes = m.movedBytes()
+	m.PersistedBytes = m.transferredBytes()
 	m.do(Persist{})
 }
 
 // transferredBytes returns the number of bytes successfully transferred so far.
-func (m *machine) movedBytes() int64 {
+func (m *machine) transferredBytes() int64 {
 	if m.uploads() {
 		return m.Session.Bytes()
 	}

@@ -163,9 +163,9 @@ func (m *machine) partRefused(err *errcode.Error) bool {
 	case err.Status < http.StatusBadRequest, slices.Contains(m.Spec.Recoverable, err.Status), m.intercepted(err):
 		return false
 	case m.Outlasts(err): // only once, because each attempt would otherwise be two requests
-		return m.wantOffset() > 0 && m.Outages == max(m.Spec.Retries, 1) && m.movedBytes() <= m.HighWater
+		return m.wantOffset() > 0 && m.Outages == max(m.Spec.Retries, 1) && m.transferredBytes() <= m.HighWater
 	case err.Code.Class() == errcode.Transient:
-		return m.wantOffset() > 0 && m.Failures >= max(m.Spec.Retries, 1) && m.movedBytes() <= m.HighWater
+		return m.wantOffset() > 0 && m.Failures >= max(m.Spec.Retries, 1) && m.transferredBytes() <= m.HighWater
 	}
 	return true
 }
@@ -186,7 +186,7 @@ func (m *machine) requestWhole(err *errcode.Error) {
 // hasFailedTooOften reports whether the source has reached the limit of consecutive failures at
 // which the stored bytes are dropped.
 func (m *machine) hasFailedTooOften() bool {
-	return m.Failures >= max(1, min(maxResumeFailures, m.Spec.Retries)) && m.movedBytes() <= m.HighWater
+	return m.Failures >= max(1, min(maxResumeFailures, m.Spec.Retries)) && m.transferredBytes() <= m.HighWater
 }
 
 // answeredWhole decides whether the source supports ranges, given its response to a request without

@@ -268,7 +268,7 @@ func (m *machine) retriesExhausted(budget int) bool {
 
 // noteProgress resets the failure count once more bytes have been moved than ever before.
 func (m *machine) noteProgress() {
-	if done := m.movedBytes(); done > m.HighWater {
+	if done := m.transferredBytes(); done > m.HighWater {
 		m.HighWater = done
 		m.Failures = 0
 		m.endOutage()

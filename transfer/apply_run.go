@@ -522,7 +522,7 @@ func (s *State) FirstCheckpointDue(now time.Time) bool {
 // shared download wait for.
 func (m *machine) onLingered() {
 	if m.FirstCheckpointDue(m.c.Now) {
-		m.PersistedBytes = m.movedBytes()
+		m.PersistedBytes = m.transferredBytes()
 		m.do(Persist{})
 	}
 }

@@ -92,7 +92,7 @@ func (m *machine) handleAndTrackCrashes(ev Event) *errcode.Error {
 	wasActive := m.active()
 	err := m.handle(ev)
 	// An attempt that ends, even with an error, has not crashed its node.
-	if m.Suspicion.Deaths > 0 && (m.movedBytes() > m.Suspicion.Bytes || (wasActive && !m.active())) {
+	if m.Suspicion.Deaths > 0 && (m.transferredBytes() > m.Suspicion.Bytes || (wasActive && !m.active())) {
 		m.clearSuspicion()
 	}
 	return err
@@ -105,7 +105,7 @@ func (m *machine) countDeath(died bool) {
 	// The start of an attempt is not recorded, so a queued transfer may have been running.
 	if died && (m.active() || m.Phase == PhaseQueued) && (s.Deaths < suspectAfter || s.OnTrial) {
 		s.Deaths++
-		s.Bytes = max(s.Bytes, m.movedBytes())
+		s.Bytes = max(s.Bytes, m.transferredBytes())
 	}
 	s.OnTrial = false
 	if died && m.Phase == PhaseFailed && m.Err != nil && m.Err.Code == errcode.Quarantined {

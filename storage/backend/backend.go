@@ -262,7 +262,7 @@ func IsAside(at Location) bool { return strings.HasSuffix(at.Path(), place.Aside
 // Guarded is a Backend that can check in advance whether an operation is allowed.
 type Guarded interface {
 	// Permits returns an error if the operation is not allowed at the given location. It does not contact the server.
-	Permits(ctx context.Context, use Use, at Location) error
+	Permits(ctx context.Context, use Access, at Location) error
 }
 
 // FolderRemover is a Backend that removes empty folders, or their markers in a bucket.

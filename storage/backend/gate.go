@@ -76,7 +76,7 @@ func sideOf(spec *request.Spec, end place.End) hostgate.Side {
 }
 
 // gated returns the context in which the requests of a call pass the gates of their hosts. The remote may be nil.
-func (g Guard) gated(ctx context.Context, use Use, url string, r *remote.Remote) context.Context {
+func (g Guard) gated(ctx context.Context, use Access, url string, r *remote.Remote) context.Context {
 	if g.gates == nil {
 		return ctx
 	}

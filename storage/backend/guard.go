@@ -30,22 +30,22 @@ type Guard struct {
 type Lease func(ctx context.Context, op, name string) error
 
 // Access is the type of access that a backend operation requires.
-type Use int
+type Access int
 
 const (
 	// Read is a call without side effects.
-	Read Use = 0
+	Read Access = 0
 	// Stage writes temporary data, such as the parts of an upload. It is not allowed on read-only remotes.
-	Stage Use = 1
+	Stage Access = 1
 	// CleanUp removes temporary data. It requires a valid lease, but is allowed on read-only remotes.
-	CleanUp Use = 2
+	CleanUp Access = 2
 	// Change creates, replaces or removes a file. It requires a valid lease and is not allowed on read-only remotes.
 	Change = Stage | CleanUp
 )
 
 // Permit returns an error if the requested access to url is not allowed. If the access requires a valid lease, the returned
 // context makes the backend check the lease again before each write attempt; see [storage.CheckPrecondition].
-func (g Guard) Permit(ctx context.Context, use Use, url string) (context.Context, error) {
+func (g Guard) Permit(ctx context.Context, use Access, url string) (context.Context, error) {
 	ctx, _, e := g.permit(ctx, use, url)
 	if e != nil {
 		return ctx, e
@@ -54,7 +54,7 @@ func (g Guard) Permit(ctx context.Context, use Use, url string) (context.Context
 }
 
 // PermitWithRemote is like Permit, but also returns the remote's configuration, or nil if no remote is used.
-func (g Guard) PermitWithRemote(ctx context.Context, use Use, url string) (context.Context, *remote.Remote, error) {
+func (g Guard) PermitWithRemote(ctx context.Context, use Access, url string) (context.Context, *remote.Remote, error) {
 	ctx, r, e := g.permit(ctx, use, url)
 	if e != nil {
 		return ctx, nil, e
@@ -62,7 +62,7 @@ func (g Guard) PermitWithRemote(ctx context.Context, use Use, url string) (conte
 	return ctx, r, nil
 }
 
-func (g Guard) permit(ctx context.Context, use Use, url string) (context.Context, *remote.Remote, *errcode.Error) {
+func (g Guard) permit(ctx context.Context, use Access, url string) (context.Context, *remote.Remote, *errcode.Error) {
 	if use&CleanUp != 0 && g.lease != nil {
 		name := redactedName(url)
 		if err := g.lease(ctx, "write", name); err != nil {

@@ -61,7 +61,7 @@ func (g Guard) renewed(ctx context.Context, used *remote.Remote, err error) bool
 }
 
 // call makes an idempotent call, and repeats it once if the login was renewed in the meantime.
-func call[T any](ctx context.Context, g Guard, use Use, at Location, do func(context.Context, Location) (T, error)) (T, error) {
+func call[T any](ctx context.Context, g Guard, use Access, at Location, do func(context.Context, Location) (T, error)) (T, error) {
 	for repeated := false; ; repeated = true {
 		permitted, r, e := g.permit(ctx, use, at.URL())
 		if e != nil {
@@ -181,7 +181,7 @@ func (g Guard) SetMode(ctx context.Context, at Location, set func(context.Contex
 // step makes one call of an upload, with a copy of the upload. The call is not repeated here, because
 // the session may have advanced. If a refused login was renewed in the meantime, the failure is
 // temporary.
-func step[T any](ctx context.Context, g Guard, use Use, u *upload.Upload, do func(context.Context, *upload.Upload) (T, *upload.Failure)) (T, *upload.Failure) {
+func step[T any](ctx context.Context, g Guard, use Access, u *upload.Upload, do func(context.Context, *upload.Upload) (T, *upload.Failure)) (T, *upload.Failure) {
 	permitted, r, e := g.permit(ctx, use, u.URL)
 	if e != nil {
 		var none T

@@ -141,7 +141,7 @@ func (f File) mayBeOneFile(a, b *content.Version) bool {
 	if f.At.Scheme().IsLocal() && a.Kind == content.Regular && a.ETag != "" && b.ETag != "" && !backend.SameFile(a.ETag, b.ETag) {
 		return false
 	}
-	return a.SurvivesAs(b)
+	return a.EqualAfterRename(b)
 }
 
 // IsRenamed reports whether an interrupted [Rename] has moved the version planned. If so, it flushes a local

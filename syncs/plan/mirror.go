@@ -139,7 +139,7 @@ func (r *Rules) decideTracked(e *Entry) {
 func (mirror) decideAbsent(r *Rules, e *Entry) {
 	d := e.Destination
 	deletable := r.Delete == DeleteAll || (r.Delete == DeleteOwn && e.Synced != nil)
-	changed := d != nil && e.Synced != nil && d.Conclusive() && !r.destinationUnchanged(e)
+	changed := d != nil && e.Synced != nil && d.Comparable() && !r.destinationUnchanged(e)
 	if d == nil || changed {
 		e.Synced = nil // the file was removed or overwritten by someone else
 	}

@@ -340,11 +340,11 @@ func (r *Rules) needsStat(e *Entry) bool {
 	case r.Filter.NeedsVersion(s):
 		return true
 	case d == nil:
-		return (e.Synced != nil || r.CopiesListedVersion()) && !s.Conclusive()
+		return (e.Synced != nil || r.CopiesListedVersion()) && !s.Comparable()
 	case r.Compare == CompareSize && s.Size >= 0 && s.Size == d.Size && !r.CopiesListedVersion() && r.checksumID(e.Path) == 0:
-		return e.Synced == nil && !d.Conclusive() // --delete needs the exact version to detect later modifications
+		return e.Synced == nil && !d.Comparable() // --delete needs the exact version to detect later modifications
 	}
-	return !s.Conclusive() || !d.Conclusive()
+	return !s.Comparable() || !d.Comparable()
 }
 
 // skips reports whether v is a type of file that the sync does not copy.

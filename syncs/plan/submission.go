@@ -58,7 +58,7 @@ func (r *Rules) protectLaterChanges(e, last *Entry) {
 		e.Fail(errcode.Errorf(errcode.DestEmptied, "destination file disappeared twice; "+
 			"run the command again to copy it, or use 'godwit sync --outbox' if a program collects the files"))
 	case e.Destination == nil, e.Action != Copy:
-	case failedWith(errcode.DestChanged), delivered && e.Destination.Conclusive() && !r.destinationUnchanged(e):
+	case failedWith(errcode.DestChanged), delivered && e.Destination.Comparable() && !r.destinationUnchanged(e):
 		e.Fail(errcode.NewerDestination())
 	}
 }

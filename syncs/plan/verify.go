@@ -55,9 +55,9 @@ func (e *Entry) audit(found *content.Version, read bool) {
 	case !mayBeEqual(was, found):
 		e.Fail(errcode.Errorf(errcode.DestChanged, "size, type or symlink target changed"))
 	case was.Same(found) && (!read || found.Kind != content.Regular):
-	case e.Synced.HasCRC64 && (read || !was.Conclusive() || !found.Conclusive() || sameExceptCtime(was, found)):
+	case e.Synced.HasCRC64 && (read || !was.Comparable() || !found.Comparable() || sameExceptCtime(was, found)):
 		e.Action = Verify
-	case !was.Same(found) && was.Conclusive() && found.Conclusive():
+	case !was.Same(found) && was.Comparable() && found.Comparable():
 		e.Fail(errcode.Errorf(errcode.DestChanged, "modification time or ETag changed"))
 	default:
 		e.Outcome = Skipped

@@ -170,7 +170,7 @@ func (r *recovery) recoverCopy(ctx context.Context, e *plan.Entry) error {
 // the former name.
 func (r *recovery) findRenamed(ctx context.Context, e *plan.Entry) error {
 	replaced := r.attempt.listedDestination
-	wasThere := replaced != nil && !r.rules.MayReplace() && e.Source.SurvivesAs(replaced)
+	wasThere := replaced != nil && !r.rules.MayReplace() && e.Source.EqualAfterRename(replaced)
 	if !r.rules.Renames || wasThere {
 		return nil
 	}

@@ -111,7 +111,7 @@ func (r renamer) examineSource(ctx context.Context, e *plan.Entry) (*filetree.Di
 		return nil, err
 	case now == nil:
 		return nil, errcode.Errorf(errcode.NotRenamed, "source not found")
-	case !e.Source.SurvivesAs(now):
+	case !e.Source.EqualAfterRename(now):
 		return nil, r.stability.leaveUnstable(ctx, e, *now)
 	}
 	announced := r.spec.Task != nil && r.source.Local != nil && e.Source.Size <= plan.LargeFile
@@ -122,7 +122,7 @@ func (r renamer) examineSource(ctx context.Context, e *plan.Entry) (*filetree.Di
 	if err != nil {
 		return nil, r.reader.sourceFailed(ctx, e, err)
 	}
-	if !e.Source.SurvivesAs(&read.Version) {
+	if !e.Source.EqualAfterRename(&read.Version) {
 		return nil, r.stability.leaveUnstable(ctx, e, read.Version)
 	}
 	return &read, nil

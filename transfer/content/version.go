@@ -79,11 +79,11 @@ func (v *Version) Compare(o *Version) Match {
 
 // Same reports whether two versions are equal and both have enough metadata for a reliable comparison.
 func (v *Version) Same(o *Version) bool {
-	return v.Conclusive() && o.Conclusive() && v.Compare(o) == Equal
+	return v.Comparable() && o.Comparable() && v.Compare(o) == Equal
 }
 
 // EqualAfterRename reports whether v and o match, ignoring the ETag and ctime, which a rename may change.
-func (v *Version) SurvivesAs(o *Version) bool {
+func (v *Version) EqualAfterRename(o *Version) bool {
 	kept := *v
 	kept.Changed = time.Time{}
 	if v.Kind == Regular {
@@ -93,7 +93,7 @@ func (v *Version) SurvivesAs(o *Version) bool {
 }
 
 // Comparable reports whether v has enough metadata to detect changes: a size, and either an ETag or a precise modification time.
-func (v *Version) Conclusive() bool {
+func (v *Version) Comparable() bool {
 	return v.Kind != Regular || (v.Size >= 0 && (v.ETag != "" || v.hasPreciseTime()))
 }
 

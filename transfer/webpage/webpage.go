@@ -64,7 +64,7 @@ const (
 // Encoded means that the response is compressed, so that its size is not that of the file.
 func CompareListing(listed, got *content.Version, encoded bool) Listing {
 	sized := got.Size >= 0 && !encoded
-	timed := listed.Conclusive() && !listed.ModTime.IsZero() && !got.ModTime.IsZero()
+	timed := listed.Comparable() && !listed.ModTime.IsZero() && !got.ModTime.IsZero()
 	switch {
 	case listed.Size < 0:
 		return Listed

@@ -131,7 +131,7 @@ var (
 
 // request asks the guard, passes the gate of the bucket and logs in. Unless it fails, the caller has
 // the server to itself until it calls done.
-func (v *vault) request(ctx context.Context, use backend.Use, name string) (done func(), err error) {
+func (v *vault) request(ctx context.Context, use backend.Access, name string) (done func(), err error) {
 	ctx, login, err := v.account.Permit(ctx, use, vaultScheme.Prefix()+name)
 	if err != nil {
 		return nil, err
@@ -259,7 +259,7 @@ func (v *vault) Begin(ctx context.Context, at backend.Location, opts backend.Beg
 }
 
 // upload is like request, for an upload that must exist.
-func (v *vault) upload(ctx context.Context, use backend.Use, up backend.Upload) (u *vaultUpload, done func(), err error) {
+func (v *vault) upload(ctx context.Context, use backend.Access, up backend.Upload) (u *vaultUpload, done func(), err error) {
 	done, err = v.request(ctx, use, up.Name)
 	if err != nil {
 		return nil, nil, err

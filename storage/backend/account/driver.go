@@ -61,7 +61,7 @@ type Binding[C any] struct {
 }
 
 // Permit is like [backend.Guard.Permit], and also returns the client for the current state of the account.
-func (b Binding[C]) Permit(ctx context.Context, use backend.Use, url string) (context.Context, C, error) {
+func (b Binding[C]) Permit(ctx context.Context, use backend.Access, url string) (context.Context, C, error) {
 	ctx, r, err := b.guard.PermitWithRemote(ctx, use, url)
 	if err != nil {
 		var none C

@@ -65,7 +65,7 @@ var _ interface {
 } = (*Backend)(nil)
 
 // permit asks the guard, and returns the blob at a URL.
-func (b *Backend) permit(ctx context.Context, use backend.Use, url string) (context.Context, object, error) {
+func (b *Backend) permit(ctx context.Context, use backend.Access, url string) (context.Context, object, error) {
 	ctx, c, err := b.account.Permit(ctx, use, url)
 	if err != nil {
 		return ctx, object{}, err
@@ -76,7 +76,7 @@ func (b *Backend) permit(ctx context.Context, use backend.Use, url string) (cont
 }
 
 // Permits implements [backend.Guarded].
-func (b *Backend) Permits(ctx context.Context, use backend.Use, at backend.Location) error {
+func (b *Backend) Permits(ctx context.Context, use backend.Access, at backend.Location) error {
 	_, _, err := b.account.Permit(ctx, use, at.URL())
 	return err
 }

@@ -124,7 +124,7 @@ func (o object) blocks(ctx context.Context, which blockblob.BlockListType) (list
 }
 
 // permitUpload is like permit, for an upload.
-func (b *Backend) permitUpload(ctx context.Context, use backend.Use, up backend.Upload) (context.Context, object, blockIDs, error) {
+func (b *Backend) permitUpload(ctx context.Context, use backend.Access, up backend.Upload) (context.Context, object, blockIDs, error) {
 	ctx, o, err := b.permit(ctx, use, urlPrefix+up.Name)
 	if err != nil {
 		return ctx, o, blockIDs{}, err

@@ -105,7 +105,7 @@ func (g *guarded) Current(_ context.Context, name string) (*remote.Remote, error
 // A call is one method of a backend, and what the contract says that the method needs.
 type call struct {
 	name string
-	use  backend.Use
+	use  backend.Access
 	do   func() error
 }
 
@@ -123,7 +123,7 @@ func (p Place) calls(ctx context.Context, name string) []call {
 			return r.Body.Close()
 		}},
 	}
-	add := func(name string, use backend.Use, do func() error) { calls = append(calls, call{name, use, do}) }
+	add := func(name string, use backend.Access, do func() error) { calls = append(calls, call{name, use, do}) }
 	if b, ok := p.Backend.(backend.Lister); ok {
 		add("List", backend.Read, func() error {
 			for _, err := range b.List(ctx, p.Root, backend.ListOptions{}) {
@@ -257,7 +257,7 @@ func (p Place) testGuard(t *testing.T) {
 		remote *remote.Remote
 		leases int
 		// refused are the uses that fail with want. If it is Read, all fail.
-		refused backend.Use
+		refused backend.Access
 		want    error
 	}{
 		{"removed remote", nil, -1, backend.Read, &errcode.Error{Code: errcode.RemoteNotFound}},

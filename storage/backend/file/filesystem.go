@@ -18,7 +18,7 @@ import (
 // step describes a call that works in the folder of one entry.
 type step struct {
 	op  string
-	use backend.Use
+	use backend.Access
 	// create makes the folders above the entry.
 	create bool
 }
@@ -256,7 +256,7 @@ func (o *Backend) ChmodFolder(ctx context.Context, at backend.Location, mode fs.
 }
 
 // Permits implements [backend.Guarded].
-func (o *Backend) Permits(ctx context.Context, use backend.Use, at backend.Location) error {
+func (o *Backend) Permits(ctx context.Context, use backend.Access, at backend.Location) error {
 	_, err := o.permit(ctx, use, at.URL())
 	return err
 }

@@ -24,7 +24,7 @@ type Mounts interface {
 func (o *Backend) HoldsRoot(folder string) bool { return o.mounts != nil && o.mounts.HoldsRoot(folder) }
 
 // permit waits for the root of a URL, checks its disk, and then asks the guard.
-func (o *Backend) permit(ctx context.Context, use backend.Use, url string) (context.Context, error) {
+func (o *Backend) permit(ctx context.Context, use backend.Access, url string) (context.Context, error) {
 	if o.mounts == nil && o.disk.MountPoint == "" {
 		return o.guard.Permit(ctx, use, url)
 	}

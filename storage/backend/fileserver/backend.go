@@ -67,7 +67,7 @@ func (b *Backend) Rename(ctx context.Context, from, to backend.Location) error {
 }
 
 // Permits implements [backend.Guarded].
-func (b *Backend) Permits(ctx context.Context, use backend.Use, at backend.Location) error {
+func (b *Backend) Permits(ctx context.Context, use backend.Access, at backend.Location) error {
 	_, err := b.Guard.Permit(ctx, use, at.URL())
 	return err
 }

@@ -43,7 +43,7 @@ var (
 )
 
 // permit asks the guard about the URL of an object, and returns the client that makes the call.
-func (b *Backend) permit(ctx context.Context, use backend.Use, url string) (context.Context, *client, error) {
+func (b *Backend) permit(ctx context.Context, use backend.Access, url string) (context.Context, *client, error) {
 	ctx, c, err := b.account.Permit(ctx, use, url)
 	if err == nil {
 		err = checkName(place.NameInStore(url))
@@ -53,7 +53,7 @@ func (b *Backend) permit(ctx context.Context, use backend.Use, url string) (cont
 }
 
 // Permits implements [backend.Guarded].
-func (b *Backend) Permits(ctx context.Context, use backend.Use, at backend.Location) error {
+func (b *Backend) Permits(ctx context.Context, use backend.Access, at backend.Location) error {
 	_, _, err := b.account.Permit(ctx, use, at.URL())
 	return err
 }

@@ -241,7 +241,7 @@ func (b *Backend) ReadBack(ctx context.Context, up backend.Upload, _ int64) (io.
 }
 
 // unsupported returns the refusal of the guard, or else ErrUnsupported.
-func (b *Backend) unsupported(ctx context.Context, use backend.Use, op string, up backend.Upload) error {
+func (b *Backend) unsupported(ctx context.Context, use backend.Access, op string, up backend.Upload) error {
 	if _, _, err := b.permit(ctx, use, urlPrefix+up.Name); err != nil {
 		return err
 	}

@@ -116,7 +116,7 @@ func New(cfg Config) (*Backend, error) {
 }
 
 // permit asks the guard, and returns the backend that makes the call.
-func (s *Backend) permit(ctx context.Context, use backend.Use, url string) (context.Context, *Backend, error) {
+func (s *Backend) permit(ctx context.Context, use backend.Access, url string) (context.Context, *Backend, error) {
 	ctx, r, err := s.guard.PermitWithRemote(ctx, use, url)
 	if r != nil {
 		return ctx, s.ofRemote(r), nil
@@ -289,7 +289,7 @@ func objectInfo(o minio.ObjectInfo, header http.Header) backend.Info {
 }
 
 // Permits implements [backend.Guarded].
-func (s *Backend) Permits(ctx context.Context, use backend.Use, at backend.Location) error {
+func (s *Backend) Permits(ctx context.Context, use backend.Access, at backend.Location) error {
 	_, _, err := s.permit(ctx, use, at.URL())
 	return err
 }
